@@ -39,6 +39,8 @@ static const struct cli_option rows[] = {
      "behind a reverse proxy that provides TLS and appends to X-Forwarded-For", NULL},
     {"domain", 0, CLI_TEXT, "NAMES", AT(domains), 0, 0, CLI_ALL, "DSDN_S3_DOMAIN", NULL,
      "also serve each bucket at BUCKET.NAME; several names are separated by commas", NULL},
+    {"tolerate", 0, CLI_TEXT, "NAMES", AT(tolerated), 0, 0, CLI_ALL, "DSDN_S3_TOLERATE", NULL,
+     "ignore these headers and XML elements where they cannot be obeyed, instead of refusing the request; separated by commas", NULL},
     {"registry", 0, CLI_TEXT, "HOST:PORT", AT(registry), 0, 0, CLI_ALL, "DSDN_S3_REGISTRY", NULL,
      "also serve an OCI registry on this address; any but loopback needs TLS or --proxy", NULL},
     {"registry-bucket", 0, CLI_TEXT, "NAME", AT(registry_bucket), 0, 0, CLI_ALL, "DSDN_S3_REGISTRY_BUCKET", NULL,

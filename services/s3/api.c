@@ -7,6 +7,7 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 
 enum { SMALL_BODY_MAX = 64 << 10, FORM_MAX = 32 << 10, ANSWER_MAX = 64 << 20 };
 
@@ -41,6 +42,7 @@ static int prepare(struct task *t)
     const struct operation *op = c->operation;
     int rc = op->without_bucket ? DSDN_OK : call_open(c, c->request->bucket, &c->bucket);
     if (rc || (rc = call_check_headers(c))) return rc;
+    if (!op->without_bucket && (rc = call_check_privacy(c))) return rc;
     if (c->bucket) c->created_ms = bucket_settings(c->bucket)->created_ms;
     if (op->body == BODY_NONE) return task_collect(t, 0, op->start);
     if (s3_body_init(&c->body, c->request, &c->caller, op->body == BODY_COMPLETE ? S3_BODY_OBJECT_CHECKSUM : 0, &c->failure)) return TASK_REFUSED;
@@ -56,6 +58,14 @@ static bool is_allowed(const struct call *c)
     return !r->bucket || s3_scope_allows(&c->caller.key.scope, action, r->bucket, action == S3_MAY_LIST ? s3_param(r, "prefix") : r->key);
 }
 
+/* Its signature is in the body. */
+static bool is_form_upload(const struct s3_request *r)
+{
+    static const char form[] = "multipart/form-data";
+    const char *type = s3_header(r, "content-type");
+    return !strcmp(r->method, "POST") && !r->key && type && !strncasecmp(type, form, strlen(form));
+}
+
 static int authorize(struct task *t)
 {
     struct call *c = call_of(t);
@@ -64,6 +74,8 @@ static int authorize(struct task *t)
     int rc = call_allow_origin(c, &allowed);
     if (rc) return rc;
     if (s3_authenticate(c->request, o->keys(o->self), &c->api->key_cache, clock_time() / 1000, &c->caller, &c->failure)) return TASK_REFUSED;
+    if (c->caller.anonymous && is_form_upload(c->request))
+        return CALL_REFUSE(c, S3_NOT_IMPLEMENTED, "Uploads by POST form are not implemented. Use a presigned PUT.");
     if (c->caller.anonymous) return call_refuse(c, S3_ACCESS_DENIED);
     c->authenticated = true;
     if ((rc = call_route(c))) return rc;

@@ -28,6 +28,7 @@ struct s3_api_options {
     enum s3_ack ack;
     const char *domains;             /* NULL, or a comma-separated list: BUCKET.DOMAIN names a bucket */
     bool https;                      /* clients use TLS, to this server or to a proxy */
+    const char *tolerated;           /* NULL, or comma-separated headers and elements that are ignored instead of refused */
     const char *owner;               /* the ID of the owner in ACLs and listings: the space's public key in hex */
     struct bucket_settings defaults; /* enc, copies and keep_ms of new buckets */
     uint64_t wait_ms;                /* how long a request waits without progress before 503 SlowDown; 0: 50 s */

@@ -139,7 +139,7 @@ int call_algorithm(struct call *c, enum s3_algorithm *algorithm)
 {
     const char *name = s3_header(c->request, "x-amz-checksum-algorithm");
     if (!name || (*algorithm = s3_algorithm_find(name))) return DSDN_OK;
-    return CALL_REFUSE(c, S3_INVALID_REQUEST, "The checksum algorithm must be CRC32, CRC32C, CRC64NVME, SHA1 or SHA256.");
+    return CALL_REFUSE(c, S3_INVALID_REQUEST, "The checksum algorithm must be CRC32, CRC32C, CRC64NVME, SHA1, SHA256 or SHA512.");
 }
 
 enum s3_algorithm entry_algorithm(const struct bucket_entry *entry)
@@ -174,11 +174,17 @@ void call_header_checksum(struct call *c, const struct s3_checksum *checksum, un
     call_header(c, s3_algorithms[checksum->algorithm].header, text);
 }
 
+bool note_holds(enum s3_algorithm algorithm)
+{
+    return 17 + s3_algorithms[algorithm].len <= BUCKET_NOTE_MAX;
+}
+
 struct dsdn_view note_write(const uint8_t md5[16], const struct s3_checksum *checksum, uint8_t out[BUCKET_NOTE_MAX])
 {
-    size_t len = s3_algorithms[checksum->algorithm].len;
+    enum s3_algorithm algorithm = note_holds(checksum->algorithm) ? checksum->algorithm : S3_NO_CHECKSUM;
+    size_t len = s3_algorithms[algorithm].len;
     memcpy(out, md5, 16);
-    out[16] = (uint8_t)checksum->algorithm;
+    out[16] = (uint8_t)algorithm;
     memcpy(out + 17, checksum->bytes, len);
     return (struct dsdn_view){out, 17 + len};
 }

@@ -4,14 +4,24 @@
 #include <stdio.h>
 
 enum { BUCKETS_PAGE_MAX = 10000, LOCATION_MAX = 64 };
+#define DEFAULT_REGION "us-east-1"
+#define OWNERSHIPS     "BucketOwnerEnforced, BucketOwnerPreferred, ObjectWriter"
 
 struct page {
     struct call *call;
-    const char *prefix, *after;
+    const char *prefix, *after, *region;
+    int failure; /* of reading a bucket's region */
     uint64_t room;
     bool truncated;
     char last[BUCKET_NAME_MAX + 1];
 };
+
+static bool is_in_region(struct page *p, struct bucket *bucket)
+{
+    const char *location = NULL;
+    if (!p->failure) p->failure = call_get_setting(p->call, bucket, "location", &location);
+    return !p->failure && !strcmp(location ? location : DEFAULT_REGION, p->region);
+}
 
 static void add_bucket(void *self, struct bucket *bucket)
 {
@@ -20,6 +30,7 @@ static void add_bucket(void *self, struct bucket *bucket)
     const struct bucket_settings *s = bucket_settings(bucket);
     if (!s3_scope_allows(&c->caller.key.scope, S3_MAY_SEE, s->name, NULL)) return;
     if ((p->prefix && strncmp(s->name, p->prefix, strlen(p->prefix)) != 0) || (p->after && strcmp(s->name, p->after) <= 0)) return;
+    if (p->truncated || (p->region && !is_in_region(p, bucket))) return;
     p->truncated = !p->room;
     if (p->truncated) return;
     p->room--;
@@ -27,6 +38,7 @@ static void add_bucket(void *self, struct bucket *bucket)
     s3_xml_open(&c->out, "Bucket");
     s3_xml_string(&c->out, "Name", s->name);
     s3_xml_date(&c->out, "CreationDate", s->created_ms);
+    s3_xml_string(&c->out, "BucketRegion", p->region);
     s3_xml_close(&c->out, "Bucket");
 }
 
@@ -34,7 +46,8 @@ int op_list_buckets(struct task *t)
 {
     struct call *c = call_of(t);
     struct page p = {.call = c, .prefix = s3_param(c->request, "prefix"), .after = s3_param(c->request, "continuation-token"), .room = UINT64_MAX};
-    const char *max = s3_param(c->request, "max-buckets");
+    const char *max = s3_param(c->request, "max-buckets"), *region = s3_param(c->request, "bucket-region");
+    if (region && *region) p.region = region;
     if (max && (!parse_number(max, &p.room) || !p.room || p.room > BUCKETS_PAGE_MAX))
         return CALL_REFUSE(c, S3_INVALID_ARGUMENT, "max-buckets must be an integer from 1 to %d.", BUCKETS_PAGE_MAX);
     dsdn_text_clear(&c->out);
@@ -42,6 +55,7 @@ int op_list_buckets(struct task *t)
     call_xml_owner(c, &c->out, "Owner");
     s3_xml_open(&c->out, "Buckets");
     int rc = space_list(t->tasks->options.space, add_bucket, &p, &t->error);
+    if (!rc) rc = p.failure;
     if (rc) return rc == DSDN_E_INCOMPLETE ? DSDN_E_IO : rc; /* a client would take a shorter list for the whole */
     s3_xml_close(&c->out, "Buckets");
     s3_xml_string(&c->out, "ContinuationToken", p.truncated ? p.last : NULL);
@@ -58,10 +72,50 @@ static int answer_created(struct task *t)
     return answer_200(t);
 }
 
-static int keep_location(struct task *t)
+/* The settings that CreateBucket asks for. */
+struct creation {
+    uint32_t cnt;
+    struct dsdn_pair settings[SETTINGS_MAX];
+};
+
+static int read_creation(struct call *c, struct creation *asked)
+{
+    const char *ownership = s3_header(c->request, "x-amz-object-ownership"), *tags = NULL;
+    int rc = c->task.body.len ? call_parse(c, "CreateBucketConfiguration") : DSDN_OK;
+    if (rc || (rc = call_read_tags(c, s3_xml_child(c->document, "Tags"), &tags))) return rc;
+    const char *location = s3_xml_child_text(c->document, "LocationConstraint");
+    if (location && strlen(location) > LOCATION_MAX) return CALL_REFUSE(c, S3_INVALID_ARGUMENT, "The location constraint is too long.");
+    /* Every writer is the bucket's owner, so all three hold. */
+    if (ownership && *ownership && !name_listed(OWNERSHIPS, ownership))
+        return CALL_REFUSE(c, S3_INVALID_ARGUMENT, "x-amz-object-ownership must be one of " OWNERSHIPS ".");
+    const struct dsdn_pair all[SETTINGS_MAX] = {{"location", location}, {"ownership", ownership}, {"tags", tags}};
+    for (size_t i = 0; i < SETTINGS_MAX; i++)
+        if (all[i].value && *all[i].value) asked->settings[asked->cnt++] = all[i];
+    return DSDN_OK;
+}
+
+static int keep_settings(struct task *t)
+{
+    struct creation asked = {0};
+    int rc = read_creation(call_of(t), &asked);
+    return rc ? rc : call_put_settings(call_of(t), asked.settings, asked.cnt, answer_created);
+}
+
+/* The settings of an existing bucket stay.  Clients send their region with every CreateBucket, and any region reaches the bucket. */
+static int confirm_existing(struct task *t)
 {
     struct call *c = call_of(t);
-    return call_put_setting(c, "location", s3_xml_child_text(c->document, "LocationConstraint"), answer_created);
+    struct creation asked = {0};
+    int rc = read_creation(c, &asked);
+    for (const struct dsdn_pair *s = asked.settings; !rc && s < asked.settings + asked.cnt; s++) {
+        const char *stored;
+        if ((rc = call_get_setting(c, c->bucket, s->name, &stored)) || (stored && !strcmp(stored, s->value))) continue;
+        if (!strcmp(s->name, "tags"))
+            rc = call_decline(c, S3_BUCKET_ALREADY_OWNED, "Tags", "The bucket exists, with other tags. PutBucketTagging replaces them.");
+        else
+            call_ignore(c, !strcmp(s->name, "location") ? "LocationConstraint" : "x-amz-object-ownership");
+    }
+    return rc ? rc : task_settle(t, c->bucket, space_serial(t->tasks->options.space), TASK_UNCHANGED, answer_created);
 }
 
 /* Clients create their bucket before they upload, so that succeeds for every key that may write to it, as in S3's us-east-1. */
@@ -73,21 +127,22 @@ int op_create_bucket(struct task *t)
     struct bucket_settings settings = t->tasks->options.defaults;
     uint64_t serial;
     if (bucket_name_check(name, &t->error)) return CALL_REFUSE(c, S3_INVALID_BUCKET_NAME, "%s", t->error.message);
-    int rc = t->body.len ? call_parse(c, "CreateBucketConfiguration") : DSDN_OK;
+    struct creation asked = {0};
+    int rc = read_creation(c, &asked);
     if (rc) return rc;
-    const char *location = s3_xml_child_text(c->document, "LocationConstraint");
-    if (location && strlen(location) > LOCATION_MAX) return CALL_REFUSE(c, S3_INVALID_ARGUMENT, "The location constraint is too long.");
 
     if (c->bucket) bucket_release(c->bucket);
     c->bucket = NULL;
     rc = space_find(space, name, &c->bucket, &t->error);
-    if (rc != DSDN_E_NOT_FOUND) return rc ? rc : task_settle(t, c->bucket, space_serial(space), TASK_UNCHANGED, answer_created);
+    if (rc && rc != DSDN_E_NOT_FOUND) return rc;
+    if (call_check_privacy(c)) return TASK_REFUSED;
+    if (!rc) return task_then(t, confirm_existing);
     if (!s3_scope_allows(&c->caller.key.scope, S3_MAY_MANAGE, name, NULL))
         return CALL_REFUSE(c, S3_ACCESS_DENIED, "An access key with a prefix cannot create buckets.");
     snprintf(settings.name, sizeof settings.name, "%s", name);
     if ((rc = space_create(space, &settings, &c->bucket, &serial, &t->error))) return rc;
     c->created_ms = bucket_settings(c->bucket)->created_ms;
-    return location && *location ? task_then(t, keep_location) : task_settle(t, c->bucket, serial, TASK_PLAIN, answer_created);
+    return asked.cnt ? task_then(t, keep_settings) : task_settle(t, c->bucket, serial, TASK_PLAIN, answer_created);
 }
 
 int op_delete_bucket(struct task *t)
@@ -111,11 +166,24 @@ int op_get_location(struct task *t)
 {
     struct call *c = call_of(t);
     const char *location;
-    int rc = call_get_setting(c, "location", &location);
+    int rc = call_get_setting(c, c->bucket, "location", &location);
     if (rc) return rc;
     s3_xml_begin(&c->out, "LocationConstraint");
-    if (location && strcmp(location, "us-east-1") != 0) s3_url_encode(&c->out, location, strlen(location), true);
+    if (location && strcmp(location, DEFAULT_REGION) != 0) s3_url_encode(&c->out, location, strlen(location), true);
     return call_send_xml(c, "LocationConstraint");
+}
+
+int op_get_ownership(struct task *t)
+{
+    struct call *c = call_of(t);
+    const char *ownership;
+    int rc = call_get_setting(c, c->bucket, "ownership", &ownership);
+    if (rc || !ownership) return rc ? rc : call_refuse(c, S3_NO_SUCH_OWNERSHIP);
+    s3_xml_begin(&c->out, "OwnershipControls");
+    s3_xml_open(&c->out, "Rule");
+    s3_xml_string(&c->out, "ObjectOwnership", ownership);
+    s3_xml_close(&c->out, "Rule");
+    return call_send_xml(c, "OwnershipControls");
 }
 
 int op_get_versioning(struct task *t)
@@ -127,38 +195,4 @@ int op_get_versioning(struct task *t)
 int op_absent(struct task *t)
 {
     return call_refuse(call_of(t), call_of(t)->operation->absent);
-}
-
-/* ---- ACLs, of buckets and objects: the owner has full control, and nobody else has anything ---- */
-
-int op_get_acl(struct task *t)
-{
-    struct call *c = call_of(t);
-    int rc = c->request->key ? call_find_object(c) : DSDN_OK;
-    if (rc) return rc;
-    s3_xml_begin(&c->out, "AccessControlPolicy");
-    call_xml_owner(c, &c->out, "Owner");
-    dsdn_text_format(&c->out, "<AccessControlList><Grant>"
-                              "<Grantee xmlns:xsi=\"http://www.w3.org/2001/XMLSchema-instance\" xsi:type=\"CanonicalUser\">");
-    s3_xml_string(&c->out, "ID", t->tasks->options.owner);
-    s3_xml_string(&c->out, "DisplayName", OWNER_NAME);
-    dsdn_text_format(&c->out, "</Grantee><Permission>FULL_CONTROL</Permission></Grant></AccessControlList>");
-    return call_send_xml(c, "AccessControlPolicy");
-}
-
-static bool grants_owner_only(const struct call *c)
-{
-    const struct s3_xml *grant = s3_xml_child(s3_xml_child(c->document, "AccessControlList"), "Grant");
-    const char *id = s3_xml_child_text(s3_xml_child(grant, "Grantee"), "ID"), *permission = s3_xml_child_text(grant, "Permission");
-    return id && permission && !s3_xml_next(grant) && !strcmp(id, c->task.tasks->options.owner) && !strcmp(permission, "FULL_CONTROL");
-}
-
-int op_put_acl(struct task *t)
-{
-    struct call *c = call_of(t);
-    int rc = c->request->key ? call_find_object(c) : DSDN_OK;
-    if (!rc && (t->body.len || !s3_header(c->request, "x-amz-acl"))) rc = call_parse(c, "AccessControlPolicy");
-    if (rc) return rc;
-    if (c->document && !grants_owner_only(c)) return CALL_REFUSE(c, S3_ACL_NOT_SUPPORTED, "The only ACL is full control for the owner.");
-    return call_write(c, NULL, 0, answer_200);
 }

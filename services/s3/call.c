@@ -140,21 +140,33 @@ static struct raw_key setting_key(const char *name)
     return key;
 }
 
-int call_get_setting(struct call *c, const char *name, const char **value)
+int call_get_setting(struct call *c, struct bucket *bucket, const char *name, const char **value)
 {
     const struct raw_key key = setting_key(name);
-    int rc = call_find(c, c->bucket, raw_key_view(&key), &c->entry);
+    int rc = call_find(c, bucket, raw_key_view(&key), &c->entry);
     *value = c->entry ? bucket_entry_attribute(c->entry, ":value") : NULL;
     return rc;
 }
 
+int call_put_settings(struct call *c, const struct dsdn_pair *settings, uint32_t cnt, task_step *then)
+{
+    struct raw_key keys[SETTINGS_MAX];
+    struct bucket_attribute values[SETTINGS_MAX];
+    struct bucket_entry entries[SETTINGS_MAX];
+    struct bucket_change changes[SETTINGS_MAX] = {0};
+    for (uint32_t i = 0; i < cnt; i++) {
+        keys[i] = setting_key(settings[i].name);
+        values[i] = (struct bucket_attribute){":value", settings[i].value};
+        entries[i] = (struct bucket_entry){.key = raw_key_view(&keys[i]), .kind = settings[i].value ? BUCKET_OBJECT : BUCKET_DELETED,
+                                           .attribute_cnt = settings[i].value != NULL, .attributes = &values[i]};
+        changes[i].entry = &entries[i];
+    }
+    return call_write(c, changes, cnt, then);
+}
+
 int call_put_setting(struct call *c, const char *name, const char *value, task_step *then)
 {
-    const struct raw_key key = setting_key(name);
-    const struct bucket_attribute attribute = {":value", value};
-    const struct bucket_entry entry = {.key = raw_key_view(&key), .kind = value ? BUCKET_OBJECT : BUCKET_DELETED,
-                                       .attribute_cnt = value != NULL, .attributes = &attribute};
-    return call_write(c, &(struct bucket_change){.entry = &entry}, 1, then);
+    return call_put_settings(c, &(struct dsdn_pair){name, value}, 1, then);
 }
 
 void raw_key_add(struct raw_key *key, const void *bytes, size_t len)
@@ -169,7 +181,7 @@ void raw_key_add(struct raw_key *key, const void *bytes, size_t len)
 int call_parse(struct call *c, const char *root)
 {
     if (c->document) return DSDN_OK;
-    return s3_xml_parse(c->task.body.bytes, c->task.body.len, root, &c->document, &c->failure) ? TASK_REFUSED : DSDN_OK;
+    return s3_xml_parse(c->task.body.bytes, c->task.body.len, root, &c->document, &c->failure) ? TASK_REFUSED : call_check_elements(c, c->document);
 }
 
 bool parse_number(const char *text, uint64_t *number)

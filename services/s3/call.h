@@ -17,6 +17,7 @@ enum { PAGE_MAX = 1000, PARTS_MAX = 10000, PART_MIN = 5 << 20, UPLOAD_ID_LEN = 3
 #define ATTRIBUTE_TYPE      ":checksum-type"      /* of a multipart upload: "COMPOSITE" or "FULL_OBJECT" */
 #define ATTRIBUTE_TAGS      ":tags"               /* as in x-amz-tagging */
 #define ATTRIBUTE_UPLOAD    ":upload"             /* the ID of the multipart upload that made the object */
+#define ATTRIBUTE_ENCRYPTION ":encryption"        /* "AES256", if the upload asked for it */
 
 /* The internal keys of multipart uploads begin with these (docs/formats/s3-entries.md). */
 #define UPLOAD_KEYS "\377uk"
@@ -40,7 +41,8 @@ struct operation {
     enum s3_action action;
     task_step *start;
     enum body_use body;
-    const char *params;  /* the other parameters that it knows, with a space before and after each */
+    /* What it handles besides, as lists for name_listed.  An element is PARENT/NAME, or /NAME below the root, with + if it may repeat. */
+    const char *params, *headers, *elements;
     bool copies;         /* x-amz-copy-source selects it */
     bool without_bucket; /* `start` runs without c->bucket */
     enum s3_code absent; /* for op_absent */
@@ -67,6 +69,7 @@ struct call {
     const struct operation *operation;
     struct s3_caller caller;
     bool authenticated;
+    bool ignores; /* the answer has x-dsdn-ignored */
     struct s3_body body;
     struct s3_failure failure;
     char id[17];
@@ -127,9 +130,32 @@ static inline bool key_begins(struct dsdn_view key, struct dsdn_view prefix)
 /* ---- route.c ---- */
 
 extern const struct operation s3_operations[]; /* a NULL name ends it */
+extern const char s3_common_headers[];         /* that every operation handles */
 int call_route(struct call *c);
-/* call_check_headers refuses a request that asks for a feature that is missing. */
+
+/* ---- screen.c ---- */
+
+/* `list` is NULL, or names with spaces or commas between them.  One that ends in * is a prefix. */
+bool name_listed(const char *list, const char *name);
+/* The same in any case, for the value of --tolerate. */
+bool name_tolerated(const char *tolerated, const char *name);
+/* These name a header, parameter or element in x-dsdn-ignored.  call_ignore does so only for a request's first, and returns DSDN_OK. */
+void answer_ignored(struct dsdn_request *r, const char *name);
+int call_ignore(struct call *c, const char *name);
+/* call_decline refuses the request because of the header or element `name`, unless the operator tolerates that. */
+int call_decline(struct call *c, enum s3_code code, const char *name, const char *why);
+int call_check_params(struct call *c);
 int call_check_headers(struct call *c);
+int call_check_elements(struct call *c, const struct s3_xml *parent);
+
+/* ---- privacy.c ---- */
+
+/* call_check_privacy refuses an ACL or encryption that c->bucket does not provide. */
+int call_check_privacy(struct call *c);
+/* call_take_encryption records in c->attributes whether the request asks for encryption. */
+void call_take_encryption(struct call *c);
+/* call_give_encryption confirms it, if the request or the upload of `entry` asked for it.  `entry` may be NULL. */
+void call_give_encryption(struct call *c, const struct bucket_entry *entry);
 
 /* ---- call.c ---- */
 
@@ -149,9 +175,11 @@ int call_next(struct call *c, struct dsdn_view prefix);
 /* call_write is task_write on c->bucket. */
 int call_write(struct call *c, const struct bucket_change *changes, uint32_t cnt, task_step *then);
 /* A setting is a text that the bucket keeps under a name.  *value is NULL if there is none, and otherwise points into c->entry. */
-int call_get_setting(struct call *c, const char *name, const char **value);
+int call_get_setting(struct call *c, struct bucket *bucket, const char *name, const char **value);
 /* `value` NULL deletes it. */
 int call_put_setting(struct call *c, const char *name, const char *value, task_step *then);
+enum { SETTINGS_MAX = 3 }; /* of one write */
+int call_put_settings(struct call *c, const struct dsdn_pair *settings, uint32_t cnt, task_step *then);
 
 /* call_parse sets c->document from the body. */
 int call_parse(struct call *c, const char *root);
@@ -195,7 +223,8 @@ static inline const char *checksum_type(bool composite)
 void xml_checksum(struct dsdn_text *out, const struct s3_checksum *checksum, unsigned parts);
 void call_header_checksum(struct call *c, const struct s3_checksum *checksum, unsigned parts);
 
-/* The note of a part's extent. */
+/* The note of a part's extent.  It has no room for SHA-512, which only the part's own entry keeps. */
+bool note_holds(enum s3_algorithm algorithm);
 struct dsdn_view note_write(const uint8_t md5[16], const struct s3_checksum *checksum, uint8_t out[BUCKET_NOTE_MAX]);
 /* False: it has none, and the checksum is S3_NO_CHECKSUM.  `md5` may be NULL. */
 bool note_read(const struct bucket_extent *extent, uint8_t md5[16], struct s3_checksum *checksum);
@@ -206,7 +235,13 @@ bool note_read(const struct bucket_extent *extent, uint8_t md5[16], struct s3_ch
 bool etag_listed(const char *list, const struct bucket_entry *entry, bool weak);
 /* Judges the four If-* headers whose names follow `prefix`, and returns 200, 304 or 412. */
 unsigned call_read_conditions(const struct call *c, const char *prefix, const struct bucket_entry *entry);
-/* Judges If-Match and If-None-Match against the request's object as it is now, and sets the condition of `change`. */
+/* time_matches: `text`, an HTTP or ISO date, is the second in which the entry was written. */
+bool time_matches(const char *text, const struct bucket_entry *entry);
+/* call_is_conditional: the request has one of the four If-* headers. */
+bool call_is_conditional(const struct call *c);
+/* Judges If-Modified-Since and If-Unmodified-Since for a write. */
+bool call_dates_hold(const struct call *c, const struct bucket_entry *entry);
+/* Judges all four against the request's object as it is now, and sets the condition of `change` unless that is NULL. */
 int call_write_conditions(struct call *c, struct bucket_change *change);
 
 /* ---- put.c ---- */
@@ -221,6 +256,8 @@ int call_write_object(struct call *c, const struct bucket_entry *content, struct
 
 /* call_find_upload sets c->upload and c->upload_id from the request. */
 int call_find_upload(struct call *c);
+/* call_continue_upload also refuses metadata and tags that differ from the upload's, since only its start can set them. */
+int call_continue_upload(struct call *c);
 /* call_start_part does that, and sets c->part. */
 int call_start_part(struct call *c);
 /* call_write_part writes part c->part with this extent and c->checksum, if the upload is still there. */
@@ -231,18 +268,22 @@ void call_part_keys(const struct call *c, struct raw_key *prefix);
 void call_xml_upload(struct call *c, const struct bucket_entry *upload);
 /* part_number: 0 if the entry is no valid part. */
 uint16_t part_number(const struct bucket_entry *entry);
+void part_checksum(const struct bucket_entry *part, struct s3_checksum *checksum);
 
 /* ---- tags.c, cors.c ---- */
 
 /* call_take_tags puts x-amz-tagging, or its absence, into c->attributes. */
 int call_take_tags(struct call *c);
+/* call_read_tags encodes the Tag elements of `set`.  *form is in c->tags, or NULL if there are none. */
+int call_read_tags(struct call *c, const struct s3_xml *set, const char **form);
 unsigned entry_tag_count(const struct bucket_entry *entry);
 /* call_allow_origin adds the CORS headers that the bucket's rules give to the request. */
 int call_allow_origin(struct call *c, bool *allowed);
 
 /* ---- the operations ---- */
 
-task_step op_list_buckets, op_create_bucket, op_delete_bucket, op_get_location, op_get_versioning, op_absent, op_get_acl, op_put_acl;
+task_step op_list_buckets, op_create_bucket, op_delete_bucket, op_get_location, op_get_versioning, op_get_ownership, op_absent;
+task_step op_get_acl, op_put_acl;
 task_step op_list_objects, op_list_versions, op_list_uploads;
 task_step op_put_object, op_get_object, op_get_attributes, op_copy_object, op_copy_part, op_delete_object, op_delete_objects;
 task_step op_create_upload, op_upload_part, op_list_parts, op_complete_upload, op_abort_upload;

@@ -13,6 +13,7 @@ struct parts {
     struct bucket_change *changes; /* [0] is for the object, [1] deletes the upload */
     struct bucket_extent *extents;
     uint8_t (*md5s)[16];
+    struct s3_checksum *checksums;
 };
 
 static void parts_free(struct parts *p)
@@ -23,6 +24,7 @@ static void parts_free(struct parts *p)
     free(p->changes);
     free(p->extents);
     free(p->md5s);
+    free(p->checksums);
 }
 
 static int parts_read(struct call *c, struct parts *p)
@@ -41,7 +43,8 @@ static int parts_read(struct call *c, struct parts *p)
     p->changes = calloc(p->cnt + 2, sizeof *p->changes);
     p->extents = calloc(p->cnt + 1, sizeof *p->extents);
     p->md5s = calloc(p->cnt + 1, sizeof *p->md5s);
-    if (!p->tombstones || !p->changes || !p->extents || !p->md5s) return call_no_memory(c);
+    p->checksums = calloc(p->cnt + 1, sizeof *p->checksums);
+    if (!p->tombstones || !p->changes || !p->extents || !p->md5s || !p->checksums) return call_no_memory(c);
     for (uint32_t i = 0; i <= p->cnt; i++) {
         p->tombstones[i] = (struct bucket_entry){.key = i ? p->entries[i - 1]->key : c->upload->key, .kind = BUCKET_DELETED};
         p->changes[i + 1].entry = &p->tombstones[i];
@@ -53,7 +56,9 @@ int op_abort_upload(struct task *t)
 {
     struct call *c = call_of(t);
     struct parts p = {0};
+    const char *initiated = s3_header(c->request, "x-amz-if-match-initiated-time");
     int rc = call_find_upload(c);
+    if (!rc && initiated && !time_matches(initiated, c->upload)) rc = call_refuse(c, S3_PRECONDITION_FAILED);
     if (!rc) rc = parts_read(c, &p);
     if (!rc) rc = call_write(c, p.changes + 1, p.cnt + 1, answer_204);
     parts_free(&p);
@@ -74,14 +79,24 @@ static int check_list(struct call *c)
     return DSDN_OK;
 }
 
+/* A checksum that the part was not uploaded with cannot be confirmed. */
+static bool checksums_match(const struct s3_xml *listed, const struct s3_checksum *stored)
+{
+    for (enum s3_algorithm a = S3_CRC32; a < S3_ALGORITHMS; a++) {
+        const char *text = s3_xml_child_text(listed, s3_algorithms[a].element);
+        struct s3_checksum claimed;
+        if (text && *text && !(s3_checksum_parse(a, text, &claimed, NULL) && s3_checksum_equal(stored, &claimed))) return false;
+    }
+    return true;
+}
+
+/* Some clients repeat all that ListParts has told them. */
 static bool part_matches(const struct s3_xml *listed, const struct bucket_entry *part)
 {
-    const char *etag = s3_xml_child_text(listed, "ETag");
-    struct s3_checksum stored, claimed;
-    if (strchr(etag, '*') || !etag_listed(etag, part, false)) return false;
-    note_read(part->extents, NULL, &stored);
-    const char *text = stored.algorithm ? s3_xml_child_text(listed, s3_algorithms[stored.algorithm].element) : NULL;
-    return !text || !*text || (s3_checksum_parse(stored.algorithm, text, &claimed, NULL) && s3_checksum_equal(&stored, &claimed));
+    const char *etag = s3_xml_child_text(listed, "ETag"), *time = s3_xml_child_text(listed, "LastModified");
+    uint64_t size;
+    if (parse_number(s3_xml_child_text(listed, "Size"), &size) && size != part->size) return false;
+    return !strchr(etag, '*') && etag_listed(etag, part, false) && (!time || time_matches(time, part));
 }
 
 static int assemble(struct call *c, struct parts *p, struct bucket_entry *object)
@@ -92,6 +107,9 @@ static int assemble(struct call *c, struct parts *p, struct bucket_entry *object
         (void)parse_number(s3_xml_child_text(x, "PartNumber"), &number); /* checked before */
         while (at < p->cnt && part_number(p->entries[at]) < number) at++;
         if (at == p->cnt || part_number(p->entries[at]) != number || !part_matches(x, p->entries[at])) return call_refuse(c, S3_INVALID_PART);
+        part_checksum(p->entries[at], &p->checksums[cnt]);
+        if (!checksums_match(x, &p->checksums[cnt]))
+            return CALL_REFUSE(c, S3_INVALID_PART, "Part %u was not uploaded with the checksum that the list gives for it.", (unsigned)number);
         p->extents[cnt] = p->entries[at]->extents[0];
         memcpy(p->md5s[cnt], p->entries[at]->md5, 16);
         object->size += p->extents[cnt].size;
@@ -109,7 +127,8 @@ static int assemble(struct call *c, struct parts *p, struct bucket_entry *object
 static int choose_checksum(struct call *c, enum s3_algorithm *algorithm, const char **claim)
 {
     const char *stored = bucket_entry_attribute(c->upload, ATTRIBUTE_TYPE), *type = s3_header(c->request, "x-amz-checksum-type");
-    *algorithm = entry_algorithm(c->upload);
+    enum s3_algorithm named = *algorithm = entry_algorithm(c->upload);
+    if (call_algorithm(c, &named)) return TASK_REFUSED;
     for (enum s3_algorithm a = S3_CRC32; a < S3_ALGORITHMS; a++) {
         const char *text = s3_header(c->request, s3_algorithms[a].header);
         if (!text) continue;
@@ -117,13 +136,14 @@ static int choose_checksum(struct call *c, enum s3_algorithm *algorithm, const c
         *algorithm = a;
         *claim = text;
     }
+    if (named && named != *algorithm) call_ignore(c, "x-amz-checksum-algorithm");
     if (stored && type && strcasecmp(stored, type) != 0) return CALL_REFUSE(c, S3_BAD_DIGEST, "The upload has another checksum type.");
     c->composite = stored ? !strcmp(stored, checksum_type(true)) : *claim && strchr(*claim, '-');
     c->composite |= !s3_algorithms[*algorithm].full_object;
     return DSDN_OK;
 }
 
-static int sum_parts(struct call *c, const struct bucket_entry *object)
+static int sum_parts(struct call *c, const struct parts *p, const struct bucket_entry *object)
 {
     enum s3_algorithm algorithm;
     struct s3_checksum checksum;
@@ -133,7 +153,7 @@ static int sum_parts(struct call *c, const struct bucket_entry *object)
     if (rc || !algorithm) return rc;
     s3_hasher_init(&c->hasher, algorithm);
     for (const struct bucket_extent *x = object->extents; x < object->extents + object->extent_cnt; x++) {
-        note_read(x, NULL, &checksum);
+        checksum = p->checksums[x - object->extents];
         if (checksum.algorithm != algorithm)
             return CALL_REFUSE(c, S3_INVALID_REQUEST, "Part %u has no checksum %s.", x->part, s3_algorithms[algorithm].name);
         if (c->composite)
@@ -163,6 +183,7 @@ static void write_location(struct call *c)
 static int answer(struct task *t)
 {
     struct call *c = call_of(t);
+    call_give_encryption(c, c->upload ? c->upload : c->entry);
     s3_xml_begin(&c->out, "CompleteMultipartUploadResult");
     write_location(c);
     s3_xml_string(&c->out, "Bucket", c->request->bucket);
@@ -180,7 +201,7 @@ static int complete(struct call *c, struct parts *p)
     struct bucket_entry object = {0};
     const char *size = s3_header(c->request, "x-amz-mp-object-size");
     int rc = check_list(c);
-    if (rc || (rc = parts_read(c, p)) || (rc = assemble(c, p, &object)) || (rc = sum_parts(c, &object))) return rc;
+    if (rc || (rc = parts_read(c, p)) || (rc = assemble(c, p, &object)) || (rc = sum_parts(c, p, &object))) return rc;
     uint64_t expected = object.size;
     if ((rc = call_number(c, "x-amz-mp-object-size", size, &expected))) return rc;
     if (expected != object.size) return CALL_REFUSE(c, S3_INVALID_REQUEST, "x-amz-mp-object-size is not the size of the parts.");
@@ -203,7 +224,7 @@ static int repeat(struct task *t)
     c->composite = parts;
     call_set_checksum(c, parts);
     bucket_entry_etag(c->entry, c->etag);
-    bool conditional = s3_header(c->request, "if-match") || s3_header(c->request, "if-none-match");
+    bool conditional = call_is_conditional(c);
     /* An object under the head may still lack copies.  Its serial may be from another spool, so this one may
      * never reach it, or may have lost an unrelated write with that serial. */
     uint64_t serial = c->entry->version.serial, newest = space_serial(t->tasks->options.space);
@@ -217,7 +238,7 @@ int op_complete_upload(struct task *t)
 {
     struct call *c = call_of(t);
     struct parts p = {0};
-    int rc = call_find_upload(c);
+    int rc = call_continue_upload(c);
     if (rc == TASK_REFUSED && c->failure.code == S3_NO_SUCH_UPLOAD) return task_then(t, repeat);
     if (!rc) rc = call_parse(c, "CompleteMultipartUpload");
     if (!rc) rc = complete(c, &p);

@@ -37,15 +37,40 @@ unsigned call_read_conditions(const struct call *c, const char *prefix, const st
     return 200;
 }
 
+bool time_matches(const char *text, const struct bucket_entry *entry)
+{
+    char iso[S3_DATE_CAP];
+    uint64_t seconds;
+    if (s3_date_parse(text, &seconds)) return seconds == entry->time_ms / 1000;
+    s3_date_iso(entry->time_ms, iso);
+    return !strncmp(text, iso, strlen("1994-11-06T08:49:37"));
+}
+
+bool call_is_conditional(const struct call *c)
+{
+    const struct s3_request *r = c->request;
+    return s3_header(r, "if-match") || s3_header(r, "if-none-match") || s3_header(r, "if-modified-since") || s3_header(r, "if-unmodified-since");
+}
+
+bool call_dates_hold(const struct call *c, const struct bucket_entry *entry)
+{
+    const char *until = s3_header(c->request, "if-unmodified-since"), *after = s3_header(c->request, "if-modified-since");
+    uint64_t modified = entry->time_ms / 1000, seconds;
+    if (until && s3_date_parse(until, &seconds) && modified > seconds) return false;
+    return !after || !s3_date_parse(after, &seconds) || modified > seconds;
+}
+
 int call_write_conditions(struct call *c, struct bucket_change *change)
 {
     const char *match = s3_header(c->request, "if-match"), *none_match = s3_header(c->request, "if-none-match");
-    if (!match && !none_match) return DSDN_OK;
+    if (!call_is_conditional(c)) return DSDN_OK;
     int rc = call_find(c, c->bucket, bucket_key_of(c->request->key), &c->entry);
     if (rc) return rc;
     if (match && !c->entry) return call_refuse(c, S3_NO_SUCH_KEY);
     if (c->entry && ((match && !etag_listed(match, c->entry, false)) || (none_match && etag_listed(none_match, c->entry, true))))
         return call_refuse(c, S3_PRECONDITION_FAILED);
+    if (c->entry && !call_dates_hold(c, c->entry)) return call_refuse(c, S3_PRECONDITION_FAILED);
+    if (!change) return DSDN_OK;
     change->conditional = true;
     change->expected = c->entry ? c->entry->version : (struct bucket_version){0};
     return DSDN_OK;

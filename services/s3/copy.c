@@ -1,6 +1,8 @@
 /* copy.c: CopyObject and UploadPartCopy.  Within a bucket, whole extents are shared.  Everything else is read and stored again. */
 #include "services/s3/call.h"
 
+#define REDIRECT "x-amz-website-redirect-location"
+
 /* Sets c->source and c->original. */
 static int find_source(struct call *c)
 {
@@ -25,6 +27,7 @@ static int answer(struct task *t)
 {
     struct call *c = call_of(t);
     const char *root = c->part ? "CopyPartResult" : "CopyObjectResult";
+    call_give_encryption(c, c->upload);
     s3_xml_begin(&c->out, root);
     s3_xml_date(&c->out, "LastModified", c->time_ms);
     s3_xml_etag(&c->out, c->etag);
@@ -78,17 +81,35 @@ static int read_directive(struct call *c, const char *name, bool *replaces)
     return !value || *replaces || !strcmp(value, "COPY") ? DSDN_OK : CALL_REFUSE(c, S3_INVALID_ARGUMENT, "%s must be COPY or REPLACE.", name);
 }
 
+/* S3 defines that new metadata and tags count only with REPLACE, and clients send them regardless. */
+static void report_overruled(struct call *c, const char *names)
+{
+    for (size_t i = 0; i < c->request->field_cnt; i++)
+        if (name_listed(names, c->request->fields[i].name)) call_ignore(c, c->request->fields[i].name);
+}
+
+static int keep_headers(struct call *c)
+{
+    const char *redirect = s3_header(c->request, REDIRECT);
+    int rc = redirect ? call_take_headers(c) : DSDN_OK; /* for its limit on the size */
+    attributes_copy(&c->attributes, c->original);
+    if (redirect && *redirect) attributes_set(&c->attributes, REDIRECT, redirect);
+    report_overruled(c, "x-amz-meta-*");
+    return rc;
+}
+
 static int choose_attributes(struct call *c)
 {
-    static const char *const reasons[] = {"x-amz-storage-class", "x-amz-server-side-encryption", "x-amz-checksum-algorithm"};
+    static const char *const reasons[] = {"x-amz-storage-class", "x-amz-server-side-encryption", "x-amz-checksum-algorithm", REDIRECT};
     bool headers, tags;
     int rc = read_directive(c, "x-amz-metadata-directive", &headers);
     if (rc || (rc = read_directive(c, "x-amz-tagging-directive", &tags))) return rc;
     bool changes = headers || tags || !within_bucket(c) || bucket_key_compare(c->original->key, bucket_key_of(c->request->key));
     for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++) changes |= s3_header(c->request, reasons[i]) != NULL;
     if (!changes) return CALL_REFUSE(c, S3_INVALID_REQUEST, "A copy of an object onto itself must change its metadata.");
-    if (!headers) attributes_copy(&c->attributes, c->original);
-    if (headers && (rc = call_take_headers(c))) return rc;
+    if ((rc = headers ? call_take_headers(c) : keep_headers(c))) return rc;
+    if (!tags) report_overruled(c, "x-amz-tagging");
+    call_take_encryption(c);
     attributes_set(&c->attributes, ATTRIBUTE_UPLOAD, NULL);
     attributes_set(&c->attributes, ATTRIBUTE_TAGS, bucket_entry_attribute(c->original, ATTRIBUTE_TAGS));
     return tags ? call_take_tags(c) : DSDN_OK;

@@ -12,7 +12,7 @@ static int load(struct call *c, struct s3_xml **rules)
 {
     struct s3_failure ignored;
     const char *text;
-    int rc = call_get_setting(c, "cors", &text);
+    int rc = call_get_setting(c, c->bucket, "cors", &text);
     if (rc || !text || strlen(text) > DOCUMENT_MAX || s3_xml_parse(text, strlen(text), ROOT, rules, &ignored)) *rules = NULL;
     return rc;
 }

@@ -10,6 +10,7 @@ struct s3_daemon_options {
     const char *public_da; /* used without host.da, and never sent a token */
     const char *listen;    /* HOST:PORT */
     const char *domains;   /* as in s3_api_options */
+    const char *tolerated; /* likewise */
     const char *registry;  /* HOST:PORT of the OCI registry; NULL: there is none */
     const char *registry_bucket; /* NULL: "registry" */
     enum s3_ack ack;

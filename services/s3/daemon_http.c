@@ -201,6 +201,7 @@ int s3_daemon_listen(struct s3_daemon *d, struct dsdn_error *error)
                                  .domains = o->domains,
                                  .https = o->host.tls_cert || o->proxy,
                                  .owner = d->owner,
+                                 .tolerated = d->options->tolerated,
                                  .defaults = o->defaults,
                                  .self = d,
                                  .keys = s3_daemon_keys,

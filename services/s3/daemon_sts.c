@@ -2,6 +2,7 @@
 #include "services/s3/daemon_private.h"
 
 #include "log/text/number.h"
+#include "services/s3/call.h"
 #include "services/s3/daemon_issuer.h"
 #include "sinks/s3/dates.h"
 #include "sinks/s3/roles.h"
@@ -169,6 +170,25 @@ static const char *read_params(const struct dsdn_pair *params, size_t cnt, struc
     return NULL;
 }
 
+/* An unknown parameter, or a second value of a known one, may have been meant to restrict the credentials.  True: it is answered. */
+static bool refuse_unhandled(struct s3_daemon *d, struct dsdn_request *r, const struct dsdn_pair *params, size_t cnt)
+{
+    static const char handled[] = "Action Version WebIdentityToken RoleArn RoleSessionName DurationSeconds";
+    char why[256];
+    for (const struct dsdn_pair *p = params; p < params + cnt; p++) {
+        const char *first = find(params, cnt, p->name);
+        if (!*p->value || (name_listed(handled, p->name) && first && !strcmp(first, p->value))) continue;
+        if (name_tolerated(d->options->tolerated, p->name)) {
+            answer_ignored(r, p->name);
+            continue;
+        }
+        snprintf(why, sizeof why, "the parameter %.64s is unknown or repeated; to have it ignored, start dsdn-s3 with --tolerate %.64s", p->name, p->name);
+        refuse(d->sts, r, 400, "ValidationError", why);
+        return true;
+    }
+    return false;
+}
+
 void s3_sts_answer(void *self, struct dsdn_request *r, const struct dsdn_pair *params, size_t cnt)
 {
     struct s3_daemon *d = self;
@@ -190,7 +210,7 @@ void s3_sts_answer(void *self, struct dsdn_request *r, const struct dsdn_pair *p
     r->gone = on_gone;
     const char *wrong = read_params(params, cnt, a);
     if (wrong) refuse(s, r, 400, "ValidationError", wrong);
-    if (wrong || decide(d, a, true)) return;
+    if (wrong || refuse_unhandled(d, r, params, cnt) || decide(d, a, true)) return;
     for (size_t i = 0; i < WAITING_MAX && !a->slot; i++)
         if (!s->waiting[i]) a->slot = &s->waiting[i];
     if (a->slot)

@@ -6,25 +6,17 @@
 struct deletion {
     const char *key, *version;
     const char *etag, *size, *time; /* conditions, or NULL */
+    bool dated;                     /* the If-*-Since headers of the request apply */
     enum s3_code refusal;
     struct bucket_entry tombstone;
 };
-
-static bool time_matches(const char *text, const struct bucket_entry *entry)
-{
-    char iso[S3_DATE_CAP];
-    uint64_t seconds;
-    if (s3_date_parse(text, &seconds)) return seconds == entry->time_ms / 1000;
-    s3_date_iso(entry->time_ms, iso);
-    return !strncmp(text, iso, strlen("1994-11-06T08:49:37"));
-}
 
 /* Adds the change, unless the deletion is refused or there is nothing to delete. */
 static int judge(struct call *c, struct deletion *d, struct bucket_change *changes, uint32_t *cnt)
 {
     uint64_t size;
     d->tombstone = (struct bucket_entry){.key = bucket_key_of(d->key), .kind = BUCKET_DELETED};
-    struct bucket_change change = {.entry = &d->tombstone, .conditional = d->etag || d->size || d->time};
+    struct bucket_change change = {.entry = &d->tombstone, .conditional = d->etag || d->size || d->time || d->dated};
     int rc = bucket_key_check(d->tombstone.key, NULL);
     d->refusal = rc == DSDN_E_TOO_LARGE ? S3_KEY_TOO_LONG : rc ? S3_INVALID_ARGUMENT : S3_OK;
     if (!s3_scope_allows(&c->caller.key.scope, S3_MAY_WRITE, c->request->bucket, d->key)) d->refusal = S3_ACCESS_DENIED;
@@ -33,7 +25,7 @@ static int judge(struct call *c, struct deletion *d, struct bucket_change *chang
     if (change.conditional) {
         if ((rc = call_find(c, c->bucket, d->tombstone.key, &c->entry)) || !c->entry) return rc;
         if ((d->etag && !etag_listed(d->etag, c->entry, false)) || (d->time && !time_matches(d->time, c->entry)) ||
-            (d->size && !(parse_number(d->size, &size) && size == c->entry->size))) {
+            (d->size && !(parse_number(d->size, &size) && size == c->entry->size)) || (d->dated && !call_dates_hold(c, c->entry))) {
             d->refusal = S3_PRECONDITION_FAILED;
             return DSDN_OK;
         }
@@ -48,10 +40,9 @@ int op_delete_object(struct task *t)
     struct call *c = call_of(t);
     const struct s3_request *r = c->request;
     struct deletion d = {.key = r->key, .etag = s3_header(r, "if-match"), .size = s3_header(r, "x-amz-if-match-size"),
-                         .time = s3_header(r, "x-amz-if-match-last-modified-time")};
+                         .time = s3_header(r, "x-amz-if-match-last-modified-time"), .dated = call_is_conditional(c)};
     struct bucket_change change;
     uint32_t cnt = 0;
-    if (s3_header(r, "if-none-match")) return CALL_REFUSE(c, S3_NOT_IMPLEMENTED, "DELETE with If-None-Match is not implemented.");
     int rc = judge(c, &d, &change, &cnt);
     if (rc) return rc;
     return d.refusal ? call_refuse(c, d.refusal) : call_write(c, &change, cnt, answer_204);
@@ -73,7 +64,7 @@ static int answer(struct task *t)
     s3_xml_begin(&c->out, "DeleteResult");
     for (const struct deletion *d = all->items; d < all->items + all->cnt; d++) {
         const char *element = d->refusal ? "Error" : "Deleted";
-        if (!d->refusal && quiet && !strcmp(quiet, "true")) continue;
+        if (!d->refusal && quiet && name_listed("true True 1", quiet)) continue;
         s3_xml_open(&c->out, element);
         s3_xml_string(&c->out, "Key", d->key);
         s3_xml_string(&c->out, "VersionId", d->version);

@@ -66,6 +66,7 @@ static int answer(struct task *t)
     unsigned tags = entry_tag_count(c->entry), status = c->partial ? 206 : 200;
     char range[80];
     call_give_headers(c, c->entry, true);
+    call_give_encryption(c, c->entry);
     give_checksum(c);
     call_header(c, "Accept-Ranges", "bytes");
     if (tags) call_header_number(c, "x-amz-tagging-count", tags);
@@ -83,17 +84,20 @@ static int download(struct task *t)
     return task_download(t, c->bucket, c->entry, c->offset, c->len, answer);
 }
 
+static int answer_unmet(struct call *c, unsigned status)
+{
+    if (status == 412) return call_refuse(c, S3_PRECONDITION_FAILED);
+    call_give_headers(c, c->entry, false);
+    return task_answer_head(&c->task, status, c->entry->size);
+}
+
 int op_get_object(struct task *t)
 {
     struct call *c = call_of(t);
     int rc = call_find_object(c);
     if (rc) return rc;
     unsigned status = call_read_conditions(c, "", c->entry);
-    if (status == 412) return call_refuse(c, S3_PRECONDITION_FAILED);
-    if (status == 304) {
-        call_give_headers(c, c->entry, false);
-        return task_answer_head(t, 304, c->entry->size);
-    }
+    if (status != 200) return answer_unmet(c, status);
     return (rc = select_range(c)) ? rc : task_then(t, t->request->head ? answer : download);
 }
 
@@ -132,6 +136,8 @@ int op_get_attributes(struct task *t)
     int rc = call_number(c, "x-amz-max-parts", s3_header(c->request, "x-amz-max-parts"), &max);
     if (!rc) rc = call_number(c, "x-amz-part-number-marker", s3_header(c->request, "x-amz-part-number-marker"), &marker);
     if (rc || (rc = call_find_object(c))) return rc;
+    unsigned status = call_read_conditions(c, "", c->entry);
+    if (status != 200) return answer_unmet(c, status);
 
     unsigned parts = entry_checksum(c->entry, &checksum);
     bucket_entry_etag(c->entry, c->etag);

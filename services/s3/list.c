@@ -179,7 +179,7 @@ static int list_v2(struct call *c)
     size_t len = token ? strlen(token) : 0;
     if (len % 2 || len / 2 >= sizeof name || (len && !dsdn_hex_decode(token, len / 2, (uint8_t *)name)))
         return CALL_REFUSE(c, S3_INVALID_ARGUMENT, "The continuation token is not valid.");
-    l->owner = owner && !strcmp(owner, "true");
+    l->owner = owner && name_listed("true True 1", owner);
     l->finish = finish_v2;
     write_head(c, "ListBucketResult", "Name", "MaxKeys", true);
     s3_xml_string(&c->out, "ContinuationToken", token);

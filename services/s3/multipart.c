@@ -38,6 +38,14 @@ uint16_t part_number(const struct bucket_entry *entry)
     return number <= PARTS_MAX ? (uint16_t)number : 0;
 }
 
+void part_checksum(const struct bucket_entry *part, struct s3_checksum *checksum)
+{
+    if (entry_algorithm(part))
+        entry_checksum(part, checksum);
+    else
+        note_read(part->extents, NULL, checksum);
+}
+
 /* The object's key is part of the upload's, so an ID gives no access to the upload of another key. */
 int call_find_upload(struct call *c)
 {
@@ -47,6 +55,23 @@ int call_find_upload(struct call *c)
     const struct raw_key key = upload_key(c);
     int rc = call_find(c, c->bucket, raw_key_view(&key), &c->upload);
     return rc || c->upload ? rc : call_refuse(c, S3_NO_SUCH_UPLOAD);
+}
+
+static int check_repeated(struct call *c, const char *header, const char *attribute, const char *value)
+{
+    const char *stored = bucket_entry_attribute(c->upload, attribute);
+    if (!*value || (stored && !strcmp(stored, value))) return DSDN_OK;
+    return call_decline(c, S3_INVALID_ARGUMENT, header, "Only CreateMultipartUpload can set the metadata and tags of an upload.");
+}
+
+int call_continue_upload(struct call *c)
+{
+    const struct s3_request *r = c->request;
+    int rc = call_find_upload(c);
+    for (const struct dsdn_pair *h = r->fields; !rc && h < r->fields + r->field_cnt; h++)
+        if (name_listed("x-amz-meta-* x-amz-website-redirect-location", h->name)) rc = check_repeated(c, h->name, h->name, h->value);
+    if (rc || (rc = call_take_tags(c))) return rc;
+    return c->tags.len ? check_repeated(c, "x-amz-tagging", ATTRIBUTE_TAGS, c->tags.bytes) : DSDN_OK;
 }
 
 void call_xml_upload(struct call *c, const struct bucket_entry *upload)
@@ -84,6 +109,7 @@ static int answer_created(struct task *t)
         call_header(c, "x-amz-checksum-algorithm", s3_algorithms[c->checksum.algorithm].name);
         call_header(c, "x-amz-checksum-type", checksum_type(c->composite));
     }
+    call_give_encryption(c, NULL);
     s3_xml_begin(&c->out, "InitiateMultipartUploadResult");
     s3_xml_string(&c->out, "Bucket", c->request->bucket);
     s3_xml_string(&c->out, "Key", c->request->key);
@@ -97,7 +123,8 @@ int op_create_upload(struct task *t)
     uint64_t now = clock_time();
     uint8_t id[UPLOAD_ID_LEN / 2];
     int rc = call_take_headers(c);
-    if (rc || (rc = call_take_tags(c)) || (rc = choose_checksum(c))) return rc;
+    if (rc || (rc = call_take_tags(c)) || (rc = choose_checksum(c)) || (rc = call_write_conditions(c, NULL))) return rc;
+    call_take_encryption(c);
     randombytes_buf(id, sizeof id);
     for (int i = 0; i < 6; i++) id[i] = (uint8_t)(now >> (40 - 8 * i));
     dsdn_hex_encode(id, sizeof id, c->upload_id);
@@ -115,7 +142,8 @@ int call_start_part(struct call *c)
     if (!parse_number(s3_param(c->request, "partNumber"), &number) || !number || number > PARTS_MAX)
         return CALL_REFUSE(c, S3_INVALID_ARGUMENT, "partNumber must be an integer from 1 to %d.", PARTS_MAX);
     c->part = (uint16_t)number;
-    return call_find_upload(c);
+    int rc = call_continue_upload(c);
+    return rc ? rc : call_write_conditions(c, NULL);
 }
 
 int call_write_part(struct call *c, const struct bucket_extent *content, const uint8_t md5[16], task_step *then)
@@ -127,9 +155,11 @@ int call_write_part(struct call *c, const struct bucket_extent *content, const u
     struct bucket_extent extent = *content;
     extent.part = c->part;
     extent.note = note_write(md5, &c->checksum, note);
+    c->attributes.cnt = 0;
+    if (!note_holds(c->checksum.algorithm)) call_set_checksum(c, 0);
     c->time_ms = clock_time();
     struct bucket_entry entry = {.key = raw_key_view(&key), .kind = BUCKET_OBJECT, .size = extent.size, .time_ms = c->time_ms,
-                                 .extent_cnt = 1, .extents = &extent};
+                                 .extent_cnt = 1, .extents = &extent, .attribute_cnt = c->attributes.cnt, .attributes = c->attributes.items};
     memcpy(entry.md5, md5, 16);
     bucket_entry_etag(&entry, c->etag);
     return call_write(c, &(struct bucket_change){.entry = &entry}, 1, then);
@@ -138,6 +168,7 @@ int call_write_part(struct call *c, const struct bucket_extent *content, const u
 static int answer_part(struct task *t)
 {
     struct call *c = call_of(t);
+    call_give_encryption(c, c->upload);
     call_header_etag(c, c->etag);
     call_header_checksum(c, &c->checksum, 0);
     return answer_200(t);
@@ -168,7 +199,7 @@ int op_upload_part(struct task *t)
 static void write_listed(struct call *c)
 {
     struct s3_checksum checksum;
-    note_read(c->entry->extents, NULL, &checksum);
+    part_checksum(c->entry, &checksum);
     bucket_entry_etag(c->entry, c->etag);
     s3_xml_open(&c->out, "Part");
     s3_xml_number(&c->out, "PartNumber", part_number(c->entry));

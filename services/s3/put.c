@@ -47,6 +47,7 @@ int call_write_object(struct call *c, const struct bucket_entry *content, struct
 static int answer(struct task *t)
 {
     struct call *c = call_of(t);
+    call_give_encryption(c, NULL);
     call_header_etag(c, c->etag);
     call_header_checksum(c, &c->checksum, 0);
     if (c->checksum.algorithm) call_header(c, "x-amz-checksum-type", checksum_type(false));
@@ -64,8 +65,9 @@ static int write_object(struct task *t)
 int op_put_object(struct task *t)
 {
     struct call *c = call_of(t);
-    struct bucket_change early; /* a condition that fails already saves the upload */
     int rc = call_take_headers(c);
-    if (rc || (rc = call_take_tags(c)) || (rc = call_write_conditions(c, &early))) return rc;
+    /* A condition that fails already saves the upload. */
+    if (rc || (rc = call_take_tags(c)) || (rc = call_write_conditions(c, NULL))) return rc;
+    call_take_encryption(c);
     return call_receive(c, write_object);
 }

@@ -80,8 +80,30 @@ static int download(struct task *t)
     return task_download(t, c->bucket, c->entry, c->offset, c->len, send_content);
 }
 
+static bool names_digest(const char *condition, const char *digest)
+{
+    return digest && (!strcmp(condition, "*") || strstr(condition, digest));
+}
+
+static int refuse_condition(struct oci_call *c)
+{
+    return oci_refuse(c, 412, "DENIED", "the condition of If-Match or If-None-Match does not hold");
+}
+
+int oci_check_conditions(struct oci_call *c, const char *digest)
+{
+    const char *match = s3_header(c->request, "if-match"), *none_match = s3_header(c->request, "if-none-match");
+    return (match && !names_digest(match, digest)) || (none_match && names_digest(none_match, digest)) ? refuse_condition(c) : DSDN_OK;
+}
+
 int oci_send_content(struct oci_call *c)
 {
+    const char *match = s3_header(c->request, "if-match"), *none_match = s3_header(c->request, "if-none-match");
+    if (match && !names_digest(match, c->digest)) return refuse_condition(c);
+    if (none_match && names_digest(none_match, c->digest)) {
+        oci_header(c, "ETag", "\"%s\"", c->digest);
+        return task_answer_head(&c->task, 304, c->entry->size);
+    }
     const char *condition = s3_header(c->request, "if-range");
     bool applies = !condition || strstr(condition, c->digest);
     c->len = c->entry->size;
@@ -223,22 +245,23 @@ static const struct oci_operation {
     enum s3_action action;
     bool stores; /* it reads the body itself, and needs the bucket */
     task_step *start;
+    const char *params, *headers; /* that a write handles, for name_listed */
 } operations[] = {
-    {OCI_PING, "GET", "registry ping", S3_MAY_SEE, false, ping},
-    {OCI_CATALOG, "GET", "registry catalog", S3_MAY_SEE, false, oci_list_repositories},
-    {OCI_TAGS, "GET", "tag listing", S3_MAY_LIST, false, oci_list_tags},
-    {OCI_REFERRERS, "GET", "referrer listing", S3_MAY_LIST, false, oci_list_referrers},
-    {OCI_BLOB, "GET", "blob download", S3_MAY_READ, false, oci_get_blob},
-    {OCI_BLOB, "DELETE", "blob deletion", S3_MAY_WRITE, false, oci_delete_blob},
-    {OCI_UPLOADS, "POST", "blob upload", S3_MAY_WRITE, true, oci_post_upload},
-    {OCI_UPLOAD, "GET", "blob upload", S3_MAY_WRITE, false, oci_get_upload},
-    {OCI_UPLOAD, "PATCH", "blob upload", S3_MAY_WRITE, true, oci_patch_upload},
-    {OCI_UPLOAD, "PUT", "blob upload", S3_MAY_WRITE, true, oci_put_upload},
-    {OCI_UPLOAD, "DELETE", "blob upload", S3_MAY_WRITE, false, oci_delete_upload},
-    {OCI_MANIFEST, "GET", "manifest download", S3_MAY_READ, false, oci_get_manifest},
-    {OCI_MANIFEST, "PUT", "manifest upload", S3_MAY_WRITE, true, oci_put_manifest},
-    {OCI_MANIFEST, "DELETE", "manifest deletion", S3_MAY_WRITE, false, oci_delete_manifest},
-    {OCI_NOTHING, NULL, NULL, S3_MAY_SEE, false, NULL},
+    {OCI_PING, "GET", "registry ping", S3_MAY_SEE, false, ping, NULL, NULL},
+    {OCI_CATALOG, "GET", "registry catalog", S3_MAY_SEE, false, oci_list_repositories, NULL, NULL},
+    {OCI_TAGS, "GET", "tag listing", S3_MAY_LIST, false, oci_list_tags, NULL, NULL},
+    {OCI_REFERRERS, "GET", "referrer listing", S3_MAY_LIST, false, oci_list_referrers, NULL, NULL},
+    {OCI_BLOB, "GET", "blob download", S3_MAY_READ, false, oci_get_blob, NULL, NULL},
+    {OCI_BLOB, "DELETE", "blob deletion", S3_MAY_WRITE, false, oci_delete_blob, NULL, "if-match if-none-match"},
+    {OCI_UPLOADS, "POST", "blob upload", S3_MAY_WRITE, true, oci_post_upload, "digest digest-algorithm mount from origin", NULL},
+    {OCI_UPLOAD, "GET", "blob upload", S3_MAY_WRITE, false, oci_get_upload, NULL, NULL},
+    {OCI_UPLOAD, "PATCH", "blob upload", S3_MAY_WRITE, true, oci_patch_upload, NULL, "content-range"},
+    {OCI_UPLOAD, "PUT", "blob upload", S3_MAY_WRITE, true, oci_put_upload, "digest", "content-range"},
+    {OCI_UPLOAD, "DELETE", "blob upload", S3_MAY_WRITE, false, oci_delete_upload, NULL, NULL},
+    {OCI_MANIFEST, "GET", "manifest download", S3_MAY_READ, false, oci_get_manifest, NULL, NULL},
+    {OCI_MANIFEST, "PUT", "manifest upload", S3_MAY_WRITE, true, oci_put_manifest, "tag", "if-match if-none-match"},
+    {OCI_MANIFEST, "DELETE", "manifest deletion", S3_MAY_WRITE, false, oci_delete_manifest, NULL, "if-match if-none-match"},
+    {OCI_NOTHING, NULL, NULL, S3_MAY_SEE, false, NULL, NULL, NULL},
 };
 
 static int open_bucket(struct task *t)
@@ -258,6 +281,27 @@ static int open_bucket(struct task *t)
     return c->operation->stores ? task_then(t, c->operation->start) : task_collect(t, 0, c->operation->start);
 }
 
+static int decline(struct oci_call *c, const char *kind, const char *name)
+{
+    if (!name_tolerated(c->task.tasks->options.tolerated, name))
+        return oci_refuse(c, 400, "UNSUPPORTED", "a %s does not take the %s %.64s; to have it ignored, start dsdn-s3 with --tolerate %.64s",
+                          c->operation->name, kind, name, name);
+    answer_ignored(c->task.request, name);
+    return DSDN_OK;
+}
+
+/* containerd adds the registry's name to its requests, as `ns`. */
+static int screen_write(struct oci_call *c)
+{
+    const struct s3_request *r = c->request;
+    int rc = DSDN_OK;
+    for (const struct dsdn_pair *p = r->params; !rc && p < r->params + r->param_cnt; p++)
+        if (strcmp(p->name, "ns") != 0 && !name_listed(c->operation->params, p->name)) rc = decline(c, "parameter", p->name);
+    for (const struct dsdn_pair *h = r->headers; !rc && h < r->headers + r->header_cnt; h++)
+        if (name_listed("if-* content-range", h->name) && !name_listed(c->operation->headers, h->name)) rc = decline(c, "header", h->name);
+    return rc;
+}
+
 static int route(struct oci_call *c)
 {
     const char *method = strcmp(c->request->method, "HEAD") != 0 ? c->request->method : "GET";
@@ -271,7 +315,7 @@ static int route(struct oci_call *c)
     if (!oci_may(c, op->action, c->path.name)) return oci_refuse(c, 403, "DENIED", "the scope of the access key does not allow this request");
     c->operation = op;
     c->task.name = op->name;
-    return DSDN_OK;
+    return strcmp(method, "GET") != 0 ? screen_write(c) : DSDN_OK;
 }
 
 static int start(struct task *t)

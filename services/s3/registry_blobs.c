@@ -27,7 +27,7 @@ int oci_delete_blob(struct task *t)
 {
     struct oci_call *c = oci_of(t);
     int rc = find_blob(c);
-    if (rc) return rc;
+    if (rc || (rc = oci_check_conditions(c, c->digest))) return rc;
     const struct raw_key key = oci_key(c->path.name, BLOB_KEYS, c->digest);
     const struct bucket_entry gone = oci_tombstone(&key);
     return oci_write(c, &gone, 1, oci_answer_202);

@@ -42,12 +42,26 @@ int oci_get_manifest(struct task *t)
 
 /* ---- PUT ---- */
 
+/* NULL: the manifest gets no tag. */
+static const char *new_tag(const struct oci_call *c)
+{
+    return by_digest(c) ? s3_param(c->request, "tag") : c->path.reference;
+}
+
+static int check_replaced(struct oci_call *c)
+{
+    if (!s3_header(c->request, "if-match") && !s3_header(c->request, "if-none-match")) return DSDN_OK;
+    int rc = find_manifest(c);
+    return rc && rc != TASK_REFUSED ? rc : oci_check_conditions(c, rc ? NULL : c->digest);
+}
+
 static int answer_created(struct task *t)
 {
     struct oci_call *c = oci_of(t);
     oci_header(c, "Location", "/v2/%s/manifests/%s", c->path.name, c->manifest.digest);
     oci_header(c, "Docker-Content-Digest", "%s", c->manifest.digest);
     if (*c->manifest.subject) oci_header(c, "OCI-Subject", "%s", c->manifest.subject);
+    if (s3_param(c->request, "tag")) oci_header(c, "OCI-Tag", "%s", new_tag(c));
     return task_answer(t, 201, NULL, NULL, 0);
 }
 
@@ -55,9 +69,11 @@ static int write_manifest(struct task *t)
 {
     struct oci_call *c = oci_of(t);
     const struct oci_manifest *m = &c->manifest;
-    const char *name = c->path.name;
+    const char *name = c->path.name, *tag_name = new_tag(c);
+    int rc = check_replaced(c);
+    if (rc) return rc;
     const struct raw_key key = oci_key(name, MANIFEST_KEYS, m->digest), listed = oci_key(CATALOG_KEYS, name, ""),
-                         tag = oci_key(name, TAG_KEYS, c->path.reference), referrer = oci_referrer_key(name, m->subject, m->digest);
+                         tag = oci_key(name, TAG_KEYS, tag_name ? tag_name : ""), referrer = oci_referrer_key(name, m->subject, m->digest);
     const struct bucket_attribute own[] = {{"content-type", m->type}, {OCI_DIGEST, m->digest}, {OCI_TYPE, m->type}, {OCI_SUBJECT, m->subject}},
                                   target = {OCI_TARGET, m->digest},
                                   described[] = {{OCI_DESCRIPTOR, m->descriptor.bytes}, {OCI_TYPE, m->artifact_type}};
@@ -66,7 +82,7 @@ static int write_manifest(struct task *t)
     entries[0].key = raw_key_view(&key);
     entries[0].attributes = own;
     entries[0].attribute_cnt = *m->subject ? 4 : 3;
-    if (!by_digest(c)) entries[cnt++] = oci_empty_entry(&tag, &target, 1);
+    if (tag_name) entries[cnt++] = oci_empty_entry(&tag, &target, 1);
     if (*m->subject) entries[cnt++] = oci_empty_entry(&referrer, described, 2);
     return oci_write(c, entries, cnt, answer_created);
 }
@@ -112,7 +128,8 @@ int oci_put_manifest(struct task *t)
     struct oci_call *c = oci_of(t);
     uint64_t len = BUCKET_SIZE_UNKNOWN;
     if (by_digest(c) && oci_take_digest(c, c->path.reference)) return TASK_REFUSED;
-    if (!by_digest(c) && !oci_tag_valid(c->path.reference))
+    if (!by_digest(c) && s3_param(c->request, "tag")) return oci_refuse(c, 400, "UNSUPPORTED", "the parameter tag needs a digest in the path");
+    if (new_tag(c) && !oci_tag_valid(new_tag(c)))
         return oci_refuse(c, 400, "MANIFEST_INVALID", "a tag has at most 128 letters, digits, _ . or -, and does not begin with . or -");
     if (parse_number(s3_header(c->request, "content-length"), &len) && len > OCI_MANIFEST_MAX)
         return oci_refuse(c, 413, "MANIFEST_INVALID", "the manifest exceeds 4 MiB");
@@ -166,7 +183,7 @@ int oci_delete_manifest(struct task *t)
 {
     struct oci_call *c = oci_of(t);
     int rc = by_digest(c) ? find_manifest(c) : resolve(c);
-    if (rc) return rc;
+    if (rc || (rc = oci_check_conditions(c, c->digest))) return rc;
     if (by_digest(c)) return start_removing_tags(c);
     const struct raw_key key = oci_key(c->path.name, TAG_KEYS, c->path.reference);
     const struct bucket_entry gone = oci_tombstone(&key);

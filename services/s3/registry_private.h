@@ -97,6 +97,8 @@ struct bucket_entry oci_empty_entry(const struct raw_key *key, const struct buck
 struct bucket_entry oci_tombstone(const struct raw_key *key);
 /* Answers with c->entry, which has c->digest and c->type. */
 int oci_send_content(struct oci_call *c);
+/* oci_check_conditions judges If-Match and If-None-Match of a write.  `digest` is what the path names now, or NULL. */
+int oci_check_conditions(struct oci_call *c, const char *digest);
 
 /* ---- registry_blobs.c, registry_manifests.c, registry_lists.c ---- */
 

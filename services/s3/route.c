@@ -1,20 +1,42 @@
-/* route.c: finds the operation of a request, and refuses what the gateway does not implement. */
+/* route.c: the operations, with all that each of them handles.  screen.c refuses the rest.
+ * test_s3_screen compares this table with docs/reference/s3-requests.md. */
 #include "services/s3/call.h"
 
-#include "sinks/files/format.h"
+const char s3_common_headers[] =
+    /* the signature and the framing */
+    "x-amz-date x-amz-content-sha256 x-amz-security-token x-amz-algorithm x-amz-credential x-amz-expires x-amz-signedheaders x-amz-signature "
+    "x-amz-decoded-content-length x-amz-sdk-checksum-algorithm "
+    /* what the client is, and what it would accept */
+    "x-amz-user-agent x-amz-api-version x-amz-sdk-invocation-id x-amz-sdk-request x-amz-te x-amz-checksum-mode x-amz-request-payer "
+    /* what must be true of the bucket */
+    "x-amz-expected-bucket-owner x-amz-acl x-amz-storage-class x-amz-server-side-encryption x-amz-bucket-object-lock-enabled";
 
-#include <strings.h>
-
-#define LISTING " prefix delimiter encoding-type "
-#define READING " partNumber versionId response-cache-control response-content-disposition response-content-encoding " \
+/* parameters */
+#define LISTING "prefix delimiter encoding-type "
+#define READING "partNumber versionId response-cache-control response-content-disposition response-content-encoding " \
                 "response-content-language response-content-type response-expires "
+/* headers */
+#define CONDITIONS "if-match if-none-match if-modified-since if-unmodified-since "
+#define CHECKSUMS  "x-amz-checksum-* x-amz-trailer "
+#define METADATA   "x-amz-meta-* x-amz-tagging x-amz-website-redirect-location "
+#define SOURCE     "x-amz-copy-source x-amz-copy-source-if-match x-amz-copy-source-if-none-match x-amz-copy-source-if-modified-since " \
+                   "x-amz-copy-source-if-unmodified-since x-amz-copy-source-range x-amz-source-expected-bucket-owner "
+#define DELETING   "x-amz-bypass-governance-retention "
+#define RESTORES   "x-amz-optional-object-attributes "
+/* elements */
+#define TAG     "Tag/Key Tag/Value "
+#define TAGGING "/TagSet TagSet/Tag+ " TAG
+#define POLICY  "/Owner Owner/ID Owner/DisplayName /AccessControlList AccessControlList/Grant+ Grant/Grantee Grant/Permission Grantee/ID " \
+                "Grantee/DisplayName Grantee/URI Grantee/EmailAddress Grantee/Type "
+
 #define ON(target_, method_, subresource_, action_) \
     .target = ON_##target_, .method = method_, .subresource = subresource_, .action = S3_MAY_##action_
 #define ABSENT(subresource_, code) ON(BUCKET, "GET", subresource_, SEE), .start = op_absent, .absent = code
 
 /* The first match counts, so an operation with a subresource comes before the one without. */
 const struct operation s3_operations[] = {
-    {"ListBuckets", ON(SERVICE, "GET", NULL, SEE), op_list_buckets, .params = " prefix max-buckets continuation-token ", .without_bucket = true},
+    {"ListBuckets", ON(SERVICE, "GET", NULL, SEE), op_list_buckets, .params = "prefix max-buckets continuation-token bucket-region",
+     .without_bucket = true},
 
     {"GetBucketLocation", ON(BUCKET, "GET", "location", SEE), .start = op_get_location},
     {"GetBucketVersioning", ON(BUCKET, "GET", "versioning", SEE), .start = op_get_versioning},
@@ -23,77 +45,75 @@ const struct operation s3_operations[] = {
     {"GetBucketCors", ON(BUCKET, "GET", "cors", SEE), .start = op_get_cors},
     {"GetBucketEncryption", ABSENT("encryption", S3_NO_SUCH_ENCRYPTION)},
     {"GetBucketLifecycleConfiguration", ABSENT("lifecycle", S3_NO_SUCH_LIFECYCLE)},
-    {"GetBucketOwnershipControls", ABSENT("ownershipControls", S3_NO_SUCH_OWNERSHIP)},
+    {"GetBucketOwnershipControls", ON(BUCKET, "GET", "ownershipControls", SEE), .start = op_get_ownership},
     {"GetBucketPolicy", ABSENT("policy", S3_NO_SUCH_POLICY)},
     {"GetBucketReplication", ABSENT("replication", S3_NO_SUCH_REPLICATION)},
     {"GetBucketWebsite", ABSENT("website", S3_NO_SUCH_WEBSITE)},
     {"GetObjectLockConfiguration", ABSENT("object-lock", S3_NO_SUCH_OBJECT_LOCK)},
     {"GetPublicAccessBlock", ABSENT("publicAccessBlock", S3_NO_SUCH_PUBLIC_ACCESS_BLOCK)},
-    {"ListMultipartUploads", ON(BUCKET, "GET", "uploads", LIST), op_list_uploads, .params = LISTING "max-uploads key-marker upload-id-marker "},
-    {"ListObjectVersions", ON(BUCKET, "GET", "versions", LIST), op_list_versions, .params = LISTING "max-keys key-marker version-id-marker "},
+    {"ListMultipartUploads", ON(BUCKET, "GET", "uploads", LIST), op_list_uploads, .params = LISTING "max-uploads key-marker upload-id-marker"},
+    {"ListObjectVersions", ON(BUCKET, "GET", "versions", LIST), op_list_versions, .params = LISTING "max-keys key-marker version-id-marker",
+     .headers = RESTORES},
     {"ListObjectsV2", ON(BUCKET, "GET", "list-type", LIST), op_list_objects,
-     .params = LISTING "max-keys continuation-token start-after fetch-owner "},
-    {"ListObjects", ON(BUCKET, "GET", NULL, LIST), op_list_objects, .params = LISTING "max-keys marker "},
+     .params = LISTING "max-keys continuation-token start-after fetch-owner",
+     .headers = RESTORES},
+    {"ListObjects", ON(BUCKET, "GET", NULL, LIST), op_list_objects, .params = LISTING "max-keys marker",
+     .headers = RESTORES},
     {"HeadBucket", ON(BUCKET, "HEAD", NULL, SEE), .start = answer_200},
-    {"PutBucketAcl", ON(BUCKET, "PUT", "acl", MANAGE), op_put_acl, .body = BODY_XML},
-    {"PutBucketTagging", ON(BUCKET, "PUT", "tagging", MANAGE), op_put_tags, .body = BODY_XML},
-    {"PutBucketCors", ON(BUCKET, "PUT", "cors", MANAGE), op_put_cors, .body = BODY_XML},
-    {"CreateBucket", ON(BUCKET, "PUT", NULL, SEE), op_create_bucket, .body = BODY_XML, .without_bucket = true},
+    {"PutBucketAcl", ON(BUCKET, "PUT", "acl", MANAGE), op_put_acl, .body = BODY_XML,
+     .headers = CHECKSUMS, .elements = POLICY},
+    {"PutBucketTagging", ON(BUCKET, "PUT", "tagging", MANAGE), op_put_tags, .body = BODY_XML,
+     .headers = CHECKSUMS, .elements = TAGGING},
+    {"PutBucketCors", ON(BUCKET, "PUT", "cors", MANAGE), op_put_cors, .body = BODY_XML,
+     .headers = CHECKSUMS,
+     .elements = "/CORSRule+ CORSRule/ID CORSRule/AllowedHeader+ CORSRule/AllowedMethod+ CORSRule/AllowedOrigin+ "
+                 "CORSRule/ExposeHeader+ CORSRule/MaxAgeSeconds"},
+    {"CreateBucket", ON(BUCKET, "PUT", NULL, SEE), op_create_bucket, .body = BODY_XML, .without_bucket = true,
+     .headers = CHECKSUMS "x-amz-object-ownership x-amz-bucket-namespace",
+     .elements = "/LocationConstraint /Tags Tags/Tag+ " TAG},
     {"DeleteBucketTagging", ON(BUCKET, "DELETE", "tagging", MANAGE), .start = op_delete_tags},
     {"DeleteBucketCors", ON(BUCKET, "DELETE", "cors", MANAGE), .start = op_delete_cors},
     {"DeleteBucket", ON(BUCKET, "DELETE", NULL, MANAGE), .start = op_delete_bucket},
-    {"DeleteObjects", ON(BUCKET, "POST", "delete", SEE), op_delete_objects, .body = BODY_LIST},
+    {"DeleteObjects", ON(BUCKET, "POST", "delete", SEE), op_delete_objects, .body = BODY_LIST,
+     .headers = CHECKSUMS DELETING,
+     .elements = "/Object+ Object/Key Object/VersionId Object/ETag Object/Size Object/LastModifiedTime /Quiet"},
 
-    {"GetObjectAcl", ON(OBJECT, "GET", "acl", READ), op_get_acl, .params = " versionId "},
-    {"GetObjectTagging", ON(OBJECT, "GET", "tagging", READ), op_get_tags, .params = " versionId "},
-    {"GetObjectAttributes", ON(OBJECT, "GET", "attributes", READ), op_get_attributes, .params = " versionId "},
-    {"ListParts", ON(OBJECT, "GET", "uploadId", WRITE), op_list_parts, .params = " max-parts part-number-marker "},
-    {"GetObject", ON(OBJECT, "GET", NULL, READ), op_get_object, .params = READING},
-    {"HeadObject", ON(OBJECT, "HEAD", NULL, READ), op_get_object, .params = READING},
-    {"PutObjectAcl", ON(OBJECT, "PUT", "acl", WRITE), op_put_acl, .body = BODY_XML, .params = " versionId "},
-    {"PutObjectTagging", ON(OBJECT, "PUT", "tagging", WRITE), op_put_tags, .body = BODY_XML, .params = " versionId "},
-    {"UploadPartCopy", ON(OBJECT, "PUT", "uploadId", WRITE), op_copy_part, .params = " partNumber ", .copies = true},
-    {"UploadPart", ON(OBJECT, "PUT", "uploadId", WRITE), op_upload_part, .body = BODY_OBJECT, .params = " partNumber "},
-    {"CopyObject", ON(OBJECT, "PUT", NULL, WRITE), op_copy_object, .copies = true},
-    {"PutObject", ON(OBJECT, "PUT", NULL, WRITE), op_put_object, .body = BODY_OBJECT},
-    {"DeleteObjectTagging", ON(OBJECT, "DELETE", "tagging", WRITE), op_delete_tags, .params = " versionId "},
-    {"AbortMultipartUpload", ON(OBJECT, "DELETE", "uploadId", WRITE), .start = op_abort_upload},
-    {"DeleteObject", ON(OBJECT, "DELETE", NULL, WRITE), op_delete_object, .params = " versionId "},
-    {"CreateMultipartUpload", ON(OBJECT, "POST", "uploads", WRITE), .start = op_create_upload},
-    {"CompleteMultipartUpload", ON(OBJECT, "POST", "uploadId", WRITE), op_complete_upload, .body = BODY_COMPLETE},
+    {"GetObjectAcl", ON(OBJECT, "GET", "acl", READ), op_get_acl, .params = "versionId"},
+    {"GetObjectTagging", ON(OBJECT, "GET", "tagging", READ), op_get_tags, .params = "versionId"},
+    {"GetObjectAttributes", ON(OBJECT, "GET", "attributes", READ), op_get_attributes, .params = "versionId",
+     .headers = CONDITIONS "x-amz-object-attributes x-amz-max-parts x-amz-part-number-marker"},
+    {"ListParts", ON(OBJECT, "GET", "uploadId", WRITE), op_list_parts, .params = "max-parts part-number-marker"},
+    {"GetObject", ON(OBJECT, "GET", NULL, READ), op_get_object, .params = READING,
+     .headers = CONDITIONS "range if-range"},
+    {"HeadObject", ON(OBJECT, "HEAD", NULL, READ), op_get_object, .params = READING,
+     .headers = CONDITIONS "range if-range"},
+    {"PutObjectAcl", ON(OBJECT, "PUT", "acl", WRITE), op_put_acl, .body = BODY_XML, .params = "versionId",
+     .headers = CONDITIONS CHECKSUMS, .elements = POLICY},
+    {"PutObjectTagging", ON(OBJECT, "PUT", "tagging", WRITE), op_put_tags, .body = BODY_XML, .params = "versionId",
+     .headers = CONDITIONS CHECKSUMS, .elements = TAGGING},
+    {"UploadPartCopy", ON(OBJECT, "PUT", "uploadId", WRITE), op_copy_part, .params = "partNumber", .copies = true,
+     .headers = CONDITIONS METADATA SOURCE},
+    {"UploadPart", ON(OBJECT, "PUT", "uploadId", WRITE), op_upload_part, .body = BODY_OBJECT, .params = "partNumber",
+     .headers = CONDITIONS METADATA CHECKSUMS "content-range"},
+    {"CopyObject", ON(OBJECT, "PUT", NULL, WRITE), op_copy_object, .copies = true,
+     .headers = CONDITIONS METADATA SOURCE "x-amz-metadata-directive x-amz-tagging-directive x-amz-checksum-algorithm"},
+    {"PutObject", ON(OBJECT, "PUT", NULL, WRITE), op_put_object, .body = BODY_OBJECT,
+     .headers = CONDITIONS METADATA CHECKSUMS "content-range"},
+    {"DeleteObjectTagging", ON(OBJECT, "DELETE", "tagging", WRITE), op_delete_tags, .params = "versionId",
+     .headers = CONDITIONS},
+    {"AbortMultipartUpload", ON(OBJECT, "DELETE", "uploadId", WRITE), .start = op_abort_upload,
+     .headers = "x-amz-if-match-initiated-time"},
+    {"DeleteObject", ON(OBJECT, "DELETE", NULL, WRITE), op_delete_object, .params = "versionId",
+     .headers = DELETING "if-match if-modified-since if-unmodified-since x-amz-if-match-size x-amz-if-match-last-modified-time"},
+    {"CreateMultipartUpload", ON(OBJECT, "POST", "uploads", WRITE), .start = op_create_upload,
+     .headers = CONDITIONS METADATA "x-amz-checksum-algorithm x-amz-checksum-type"},
+    {"CompleteMultipartUpload", ON(OBJECT, "POST", "uploadId", WRITE), op_complete_upload, .body = BODY_COMPLETE,
+     .headers = CONDITIONS METADATA CHECKSUMS "x-amz-mp-object-size",
+     .elements = "/Part+ Part/PartNumber Part/ETag Part/Size Part/LastModified Part/ChecksumCRC32 Part/ChecksumCRC32C "
+                 "Part/ChecksumCRC64NVME Part/ChecksumSHA1 Part/ChecksumSHA256 Part/ChecksumSHA512"},
     {.name = NULL},
 };
 _Static_assert(sizeof s3_operations / sizeof *s3_operations <= OPERATIONS_MAX, "each operation has a counter");
-
-static bool is_listed(const char *list, const char *word)
-{
-    size_t len = strlen(word);
-    if (!list || !len || strchr(word, ' ')) return false;
-    for (const char *at = list; (at = strstr(at, word)); at++)
-        if (at[-1] == ' ' && at[len] == ' ') return true;
-    return false;
-}
-
-static bool begins(const char *text, const char *prefix)
-{
-    return !strncasecmp(text, prefix, strlen(prefix));
-}
-
-/* A parameter without a value is taken for a subresource.  Others are ignored in a read, such as those that defeat a cache. */
-static int check_params(struct call *c)
-{
-    const struct s3_request *r = c->request;
-    const struct operation *op = c->operation;
-    for (size_t i = 0; i < r->param_cnt; i++) {
-        const char *name = r->params[i].name;
-        if ((op->subresource && !strcmp(name, op->subresource)) || is_listed(op->params, name)) continue;
-        if (begins(name, "x-amz-") || !strcmp(name, "x-id") || (call_reads(c) && *r->params[i].value)) continue;
-        return CALL_REFUSE(c, S3_NOT_IMPLEMENTED, "%s with the parameter \"%.64s\" is not implemented.", r->method, name);
-    }
-    const char *version = s3_param(r, "versionId");
-    if (version && strcmp(version, "null") != 0) return CALL_REFUSE(c, S3_INVALID_ARGUMENT, "Buckets have no versions: the only version ID is null.");
-    return DSDN_OK;
-}
 
 int call_route(struct call *c)
 {
@@ -103,35 +123,7 @@ int call_route(struct call *c)
         if (op->target != target || strcmp(op->method, r->method) != 0) continue;
         if ((op->subresource && !s3_param(r, op->subresource)) || (op->copies && !s3_header(r, "x-amz-copy-source"))) continue;
         c->operation = op;
-        return check_params(c);
+        return call_check_params(c);
     }
     return call_refuse(c, strcmp(r->method, "POST") != 0 ? S3_METHOD_NOT_ALLOWED : S3_NOT_IMPLEMENTED);
-}
-
-static int check_encryption(struct call *c, const char *value)
-{
-    if (strcmp(value, "AES256") != 0) return CALL_REFUSE(c, S3_NOT_IMPLEMENTED, "Encryption with a key management service is not implemented.");
-    if (c->bucket && bucket_settings(c->bucket)->enc == DSDN_FILE_PLAIN)
-        return CALL_REFUSE(c, S3_INVALID_REQUEST, "The bucket is public, so its objects cannot be encrypted.");
-    call_header(c, "x-amz-server-side-encryption", value);
-    return DSDN_OK;
-}
-
-int call_check_headers(struct call *c)
-{
-    static const char *const missing[] = {"server-side-encryption-", "copy-source-server-side-encryption-", "object-lock-", "write-offset-bytes"};
-    for (size_t i = 0; i < c->request->field_cnt; i++) {
-        const char *name = c->request->fields[i].name, *value = c->request->fields[i].value;
-        if (!begins(name, "x-amz-") || !*value) continue;
-        const char *rest = name + strlen("x-amz-");
-        bool lacks = !strcmp(rest, "bucket-object-lock-enabled") && strcasecmp(value, "false") != 0;
-        for (size_t j = 0; j < sizeof missing / sizeof *missing; j++) lacks |= begins(rest, missing[j]);
-        if (lacks) return CALL_REFUSE(c, S3_NOT_IMPLEMENTED, "The header %.64s is not implemented.", name);
-        if (begins(rest, "grant-") || (!strcmp(rest, "acl") && !is_listed(" private bucket-owner-read bucket-owner-full-control ", value)))
-            return CALL_REFUSE(c, S3_ACL_NOT_SUPPORTED, "The only ACL is private. Give others an access key or a presigned URL.");
-        if (!strcmp(rest, "storage-class") && strcmp(value, "STANDARD") != 0)
-            return CALL_REFUSE(c, S3_INVALID_STORAGE_CLASS, "The only storage class is STANDARD.");
-        if (!strcmp(rest, "server-side-encryption") && check_encryption(c, value)) return TASK_REFUSED;
-    }
-    return DSDN_OK;
 }

@@ -68,7 +68,7 @@ int op_get_tags(struct task *t)
     struct call *c = call_of(t);
     const char *form = NULL;
     struct tags tags = {0};
-    int rc = c->request->key ? call_find_object(c) : call_get_setting(c, "tags", &form);
+    int rc = c->request->key ? call_find_object(c) : call_get_setting(c, c->bucket, "tags", &form);
     if (rc) return rc;
     if (c->request->key) form = bucket_entry_attribute(c->entry, ATTRIBUTE_TAGS);
     if (!c->request->key && !form) return call_refuse(c, S3_NO_SUCH_TAG_SET);
@@ -90,31 +90,38 @@ int op_get_tags(struct task *t)
 static int replace(struct call *c, const char *form, task_step *then)
 {
     if (!c->request->key) return call_put_setting(c, "tags", form, answer_204);
+    struct bucket_entry entry;
+    struct bucket_change change = {.entry = &entry};
     int rc = call_find_object(c);
-    if (rc) return rc;
-    struct bucket_entry entry = *c->entry;
+    if (rc || (rc = call_write_conditions(c, &change))) return rc;
+    entry = *c->entry;
     attributes_copy(&c->attributes, c->entry);
     attributes_set(&c->attributes, ATTRIBUTE_TAGS, form);
     entry.attributes = c->attributes.items;
     entry.attribute_cnt = c->attributes.cnt;
-    return call_write(c, &(struct bucket_change){.entry = &entry}, 1, then);
+    return call_write(c, &change, 1, then);
 }
 
-int op_put_tags(struct task *t)
+int call_read_tags(struct call *c, const struct s3_xml *set, const char **form)
 {
-    struct call *c = call_of(t);
     struct tags tags = {0};
-    const char *form = NULL;
-    int rc = call_parse(c, "Tagging");
-    if (rc) return rc;
-    const struct s3_xml *set = s3_xml_child(c->document, "TagSet");
-    if (!set) return call_refuse(c, S3_MALFORMED_XML);
     for (const struct s3_xml *x = s3_xml_child(set, "Tag"); x && tags.cnt <= BUCKET_TAGS_MAX; x = s3_xml_next(x)) {
         const struct dsdn_pair tag = {s3_xml_child_text(x, "Key"), s3_xml_child_text(x, "Value")};
         if (!tag.name || !tag.value) return call_refuse(c, S3_MALFORMED_XML);
         tags.pairs[tags.cnt++] = tag;
     }
-    return (rc = encode(c, &tags, &form)) ? rc : replace(c, form, answer_200);
+    return encode(c, &tags, form);
+}
+
+int op_put_tags(struct task *t)
+{
+    struct call *c = call_of(t);
+    const char *form = NULL;
+    int rc = call_parse(c, "Tagging");
+    if (rc) return rc;
+    const struct s3_xml *set = s3_xml_child(c->document, "TagSet");
+    if (!set) return call_refuse(c, S3_MALFORMED_XML);
+    return (rc = call_read_tags(c, set, &form)) ? rc : replace(c, form, answer_200);
 }
 
 int op_delete_tags(struct task *t)

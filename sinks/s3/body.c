@@ -29,7 +29,9 @@ static int read_form(struct s3_body *b, const char *form, struct s3_failure *fai
 
 static int read_size(struct s3_body *b, const struct s3_request *r, struct s3_failure *failure)
 {
-    const char *name = b->chunked ? "x-amz-decoded-content-length" : "content-length", *text = s3_header(r, name);
+    /* Chunks that x-amz-content-sha256 does not announce must not be stored with their framing. */
+    bool decoded = b->chunked || s3_header(r, "x-amz-decoded-content-length");
+    const char *name = decoded ? "x-amz-decoded-content-length" : "content-length", *text = s3_header(r, name);
     b->size = b->chunked || s3_header(r, "transfer-encoding") ? S3_SIZE_UNKNOWN : 0;
     if (text && (!text_number(text, &b->size) || b->size == S3_SIZE_UNKNOWN))
         return s3_fail_with(failure, S3_INVALID_ARGUMENT, "%s is not a valid length.", name);
@@ -72,8 +74,9 @@ static int read_checksum(struct s3_body *b, const struct s3_request *r, unsigned
         b->algorithm = a;
         if (claim(b, text, failure)) return (int)failure->code;
     }
+    if (!named) named = s3_header(r, "x-amz-checksum-algorithm");
     if (!b->algorithm && named && !(b->algorithm = s3_algorithm_find(named)))
-        return s3_fail_with(failure, S3_INVALID_REQUEST, "The algorithm in x-amz-sdk-checksum-algorithm is not supported.");
+        return s3_fail_with(failure, S3_INVALID_REQUEST, "The checksum algorithm %.32s is not supported.", named);
     return S3_OK;
 }
 

@@ -2,7 +2,7 @@
 
 #include "log/text/number.h"
 
-/* The low-level SHA-1 needs no allocation, so a hasher stays plain memory. */
+/* The low-level SHA-1 and SHA-512 need no allocation, so a hasher stays plain memory. */
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include <isa-l/crc.h>
 #include <openssl/sha.h>
@@ -11,6 +11,7 @@
 #include <strings.h>
 
 _Static_assert(sizeof(SHA_CTX) <= sizeof(struct dsdn_sha256), "a hasher has room for SHA-1");
+_Static_assert(sizeof(SHA512_CTX) <= sizeof((struct s3_hasher *)0)->sha512, "a hasher has room for SHA-512");
 
 const struct s3_algorithm_info s3_algorithms[S3_ALGORITHMS] = {
     [S3_NO_CHECKSUM] = {"", "", "", 0, false, false},
@@ -19,6 +20,7 @@ const struct s3_algorithm_info s3_algorithms[S3_ALGORITHMS] = {
     [S3_CRC64NVME] = {"CRC64NVME", "x-amz-checksum-crc64nvme", "ChecksumCRC64NVME", 8, false, true},
     [S3_SHA1] = {"SHA1", "x-amz-checksum-sha1", "ChecksumSHA1", 20, true, false},
     [S3_SHA256] = {"SHA256", "x-amz-checksum-sha256", "ChecksumSHA256", 32, true, false},
+    [S3_SHA512] = {"SHA512", "x-amz-checksum-sha512", "ChecksumSHA512", 64, true, false},
 };
 
 enum s3_algorithm s3_algorithm_find(const char *name)
@@ -57,11 +59,17 @@ static SHA_CTX *sha1_of(struct s3_hasher *hasher)
     return (void *)hasher->sha.opaque;
 }
 
+static SHA512_CTX *sha512_of(struct s3_hasher *hasher)
+{
+    return (void *)hasher->sha512;
+}
+
 void s3_hasher_init(struct s3_hasher *hasher, enum s3_algorithm algorithm)
 {
     *hasher = (struct s3_hasher){.algorithm = algorithm};
     if (algorithm == S3_SHA1) SHA1_Init(sha1_of(hasher));
     if (algorithm == S3_SHA256) dsdn_sha256_init(&hasher->sha);
+    if (algorithm == S3_SHA512) SHA512_Init(sha512_of(hasher));
 }
 
 void s3_hasher_update(struct s3_hasher *hasher, const void *bytes, size_t len)
@@ -73,6 +81,7 @@ void s3_hasher_update(struct s3_hasher *hasher, const void *bytes, size_t len)
     case S3_CRC64NVME: hasher->crc = s3_crc64nvme(hasher->crc, bytes, len); break;
     case S3_SHA1: SHA1_Update(sha1_of(hasher), bytes, len); break;
     case S3_SHA256: dsdn_sha256_update(&hasher->sha, bytes, len); break;
+    case S3_SHA512: SHA512_Update(sha512_of(hasher), bytes, len); break;
     default: break;
     }
 }
@@ -84,6 +93,7 @@ void s3_hasher_final(struct s3_hasher *hasher, struct s3_checksum *checksum)
     if (info->full_object) dsdn_store64_be(checksum->bytes, hasher->crc << (64 - 8 * info->len));
     if (hasher->algorithm == S3_SHA1) SHA1_Final(checksum->bytes, sha1_of(hasher));
     if (hasher->algorithm == S3_SHA256) dsdn_sha256_final(&hasher->sha, checksum->bytes);
+    if (hasher->algorithm == S3_SHA512) SHA512_Final(checksum->bytes, sha512_of(hasher));
 }
 
 void s3_hasher_add_composite(struct s3_hasher *hasher, const struct s3_checksum *part)

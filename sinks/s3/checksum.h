@@ -5,7 +5,7 @@
 #include "log/hash.h"
 
 /* These numbers are stored in buckets. */
-enum s3_algorithm { S3_NO_CHECKSUM, S3_CRC32, S3_CRC32C, S3_CRC64NVME, S3_SHA1, S3_SHA256, S3_ALGORITHMS };
+enum s3_algorithm { S3_NO_CHECKSUM, S3_CRC32, S3_CRC32C, S3_CRC64NVME, S3_SHA1, S3_SHA256, S3_SHA512, S3_ALGORITHMS };
 
 struct s3_algorithm_info {
     const char *name;    /* "CRC32" */
@@ -21,10 +21,10 @@ enum s3_algorithm s3_algorithm_find(const char *name);
 
 struct s3_checksum {
     enum s3_algorithm algorithm;
-    uint8_t bytes[32]; /* big-endian; zeros follow */
+    uint8_t bytes[64]; /* big-endian; zeros follow */
 };
 
-enum { S3_CHECKSUM_TEXT_CAP = 56 };
+enum { S3_CHECKSUM_TEXT_CAP = 100 };
 /* s3_checksum_text writes base64, and "-N" after it if `parts` is not 0, as for a composite checksum. */
 void s3_checksum_text(const struct s3_checksum *checksum, unsigned parts, char out[S3_CHECKSUM_TEXT_CAP]);
 /* s3_checksum_parse reads that text.  With `parts` NULL, "-N" is refused. */
@@ -35,7 +35,10 @@ bool s3_checksum_equal(const struct s3_checksum *a, const struct s3_checksum *b)
 struct s3_hasher {
     enum s3_algorithm algorithm;
     uint64_t crc;
-    struct dsdn_sha256 sha; /* also holds the state of SHA-1 */
+    union {
+        struct dsdn_sha256 sha; /* also holds the state of SHA-1 */
+        uint64_t sha512[27];
+    };
 };
 void s3_hasher_init(struct s3_hasher *hasher, enum s3_algorithm algorithm);
 void s3_hasher_update(struct s3_hasher *hasher, const void *bytes, size_t len);

@@ -134,14 +134,15 @@ static size_t read_headers(const struct dsdn_http_head *head, struct dsdn_pair *
 static bool is_placeholder(const struct s3_request *r, const char *name)
 {
     const char *crc = s3_param(r, "x-amz-checksum-crc32");
-    return crc && strcmp(crc, "AAAAAA==") == 0 &&
+    return crc && strcmp(crc, "AAAAAA==") == 0 && s3_param(r, "X-Amz-Signature") &&
            (strcmp(name, "x-amz-checksum-crc32") == 0 || strcmp(name, "x-amz-sdk-checksum-algorithm") == 0);
 }
 
-/* Only signature version 4 covers the whole query.  A parameter outranks a header of its name. */
+/* Every kind of signature covers the x-amz-* parameters.  A parameter outranks a header of its name. */
 static int merge_fields(struct s3_request *r, struct dsdn_pair *fields, char **pool, struct s3_failure *failure)
 {
-    size_t hoisted = 0, params = s3_param(r, "X-Amz-Signature") ? r->param_cnt : 0;
+    bool is_signed = s3_param(r, "X-Amz-Signature") || s3_param(r, "AWSAccessKeyId") || s3_pair_find(r->headers, r->header_cnt, "authorization");
+    size_t hoisted = 0, params = is_signed ? r->param_cnt : 0;
     for (const struct dsdn_pair *p = r->params; p < r->params + params; p++)
         if (strncasecmp(p->name, "x-amz-", 6) == 0 && !is_placeholder(r, p->name))
             fields[hoisted++] = (struct dsdn_pair){keep_lower(pool, p->name, strlen(p->name)), p->value};

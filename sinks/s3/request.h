@@ -19,7 +19,7 @@ struct s3_request {
     /* Sorted by their lower-case names.  Values are trimmed, and the lines of one name are joined with commas. */
     const struct dsdn_pair *headers;
     size_t param_cnt, header_cnt;
-    /* `headers`, and the x-amz-* parameters of a presigned URL, which stand for headers.  Sorted, lower case, no name twice. */
+    /* `headers`, and the x-amz-* parameters of a signed request, which stand for headers.  Sorted, lower case, no name twice. */
     const struct dsdn_pair *fields;
     size_t field_cnt;
 };

@@ -330,20 +330,43 @@ static int check_v4(struct check *c)
 
 /* ---- checking version 2 ---- */
 
+/* A line break or a colon in the wrong place would let two headers pass for one. */
+static int v2_put_headers(struct check *c)
+{
+    for (const struct dsdn_pair *h = c->request->fields; h < c->request->fields + c->request->field_cnt; h++) {
+        if (strncmp(h->name, "x-amz-", 6) != 0) continue;
+        if (strpbrk(h->name, ":\n") || strchr(h->value, '\n'))
+            return s3_fail_with(c->failure, S3_ACCESS_DENIED, "An x-amz- parameter of the URL is not a valid header.");
+        dsdn_text_format(&c->rest, "%s:%s\n", h->name, h->value);
+    }
+    return S3_OK;
+}
+
+/* boto3 repeats the signed headers in the query.  Counts those parameters. */
+static int v2_count_headers(struct check *c, size_t *cnt)
+{
+    for (const struct dsdn_pair *p = c->request->params; p < c->request->params + c->request->param_cnt; p++) {
+        bool standard = strcmp(p->name, "content-type") == 0 || strcmp(p->name, "content-md5") == 0;
+        const char *sent = sent_header(c, p->name);
+        if (standard && (!sent || strcmp(sent, p->value) != 0))
+            return s3_fail_with(c->failure, S3_SIGNATURE_MISMATCH, "The request needs the header %s, with the value that is in the URL.", p->name);
+        *cnt += standard || strncmp(p->name, "x-amz-", 6) == 0;
+    }
+    return S3_OK;
+}
+
 /* Version 2 signs only some parameters.  All others are refused, or the holder of a URL could turn it into another request. */
-static int v2_string_to_sign(struct check *c, const char *expires, const char *token)
+static int v2_string_to_sign(struct check *c, const char *expires)
 {
     static const char *const signed_params[] = {
         "partNumber",       "response-cache-control", "response-content-disposition", "response-content-encoding", "response-content-language",
-        "response-content-type", "response-expires",  "versionId"};
+        "response-content-type", "response-expires",  "uploadId", "versionId"};
     const struct s3_request *r = c->request;
     const char *md5 = sent_header(c, "content-md5"), *type = sent_header(c, "content-type");
-    size_t cnt = 0;
-    for (size_t i = 0; i < r->header_cnt; i++)
-        if (strncmp(r->headers[i].name, "x-amz-", 6) == 0)
-            return s3_fail_with(c->failure, S3_ACCESS_DENIED, "The header %.100s needs signature version 4.", r->headers[i].name);
+    size_t cnt = 0, headers = 0;
     dsdn_text_format(&c->rest, "%s\n%s\n%s\n%s\n", r->method, md5 ? md5 : "", type ? type : "", expires);
-    if (token) dsdn_text_format(&c->rest, "x-amz-security-token:%s\n", token);
+    int rc = v2_put_headers(c);
+    if (rc || (rc = v2_count_headers(c, &headers))) return rc;
     if (r->virtual_host) {
         put(&c->rest, "/");
         put_encoded(&c->rest, r->bucket);
@@ -353,7 +376,7 @@ static int v2_string_to_sign(struct check *c, const char *expires, const char *t
         const char *value = s3_param(r, signed_params[i]);
         if (value) dsdn_text_format(&c->rest, "%c%s=%s", cnt++ ? '&' : '?', signed_params[i], value);
     }
-    if (r->param_cnt != cnt + 3 + (token != NULL))
+    if (r->param_cnt != cnt + 3 + headers)
         return s3_fail_with(c->failure, S3_ACCESS_DENIED, "The URL has a parameter that needs signature version 4.");
     return c->rest.failed ? s3_fail(c->failure, S3_SLOW_DOWN) : S3_OK;
 }
@@ -366,13 +389,13 @@ static int check_v2(struct check *c)
     uint8_t mac[20];
     char expected[29];
     uint64_t until;
-    if (!r->key || (strcmp(r->method, "GET") != 0 && strcmp(r->method, "HEAD") != 0))
-        return s3_fail_with(c->failure, S3_INVALID_REQUEST, "Signature version 2 can only download an object. Please use " ALGORITHM ".");
+    if (!r->key)
+        return s3_fail_with(c->failure, S3_INVALID_REQUEST, "Signature version 2 works only for objects. Please use " ALGORITHM ".");
     if (!expires || !signature || !text_number(expires, &until))
         return s3_fail_with(c->failure, S3_ACCESS_DENIED, "A presigned URL needs AWSAccessKeyId, Expires and Signature.");
     if (c->now >= until) return s3_fail_with(c->failure, S3_ACCESS_DENIED, "Request has expired");
     int rc = s3_keys_resolve(c->keys, id, token, c->now, &c->caller->key, c->failure);
-    if (!rc) rc = v2_string_to_sign(c, expires, token);
+    if (!rc) rc = v2_string_to_sign(c, expires);
     if (rc) return rc;
     if (!HMAC(EVP_sha1(), secret, (int)strlen(secret), (const uint8_t *)c->rest.bytes, c->rest.len, mac, NULL))
         return s3_fail(c->failure, S3_INTERNAL_ERROR);

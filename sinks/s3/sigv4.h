@@ -1,4 +1,4 @@
-/* sigv4.h: who signed a request.  Signature version 4 in the header or the query, for any region; version 2 in a presigned GET or HEAD. */
+/* sigv4.h: who signed a request.  Signature version 4 in the header or the query, for any region; version 2 in an object's presigned URL. */
 #ifndef DSDN_SINKS_S3_SIGV4_H
 #define DSDN_SINKS_S3_SIGV4_H
 

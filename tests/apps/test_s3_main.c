@@ -24,6 +24,7 @@ static const struct field fields[] = {
     HTTPS_FIELDS(host),
     PLAIN("proxy DSDN_S3_PROXY", proxy),
     PLAIN("domain DSDN_S3_DOMAIN", domains),
+    PLAIN("tolerate DSDN_S3_TOLERATE", tolerated),
     PLAIN("registry DSDN_S3_REGISTRY", registry),
     PLAIN("registry-bucket DSDN_S3_REGISTRY_BUCKET", registry_bucket),
     PLAIN("admin-from DSDN_ADMIN_FROM", host.admin_from),

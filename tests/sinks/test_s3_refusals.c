@@ -139,7 +139,7 @@ static void signatures(void **state)
         {S3_INVALID_ARGUMENT, "GET /b/k" V2 "1&X-Amz-Signature=0"},
         {S3_SIGNATURE_MISMATCH, "HEAD /b/k" V2 "1369353601"},
         {S3_ACCESS_DENIED, "GET /b/k" V2 "1369353600"},
-        {S3_ACCESS_DENIED, "GET /b/k" V2 "1369353601\nx-amz-acl:private"},
+        {S3_SIGNATURE_MISMATCH, "GET /b/k" V2 "1369353601\nx-amz-acl:private"},
         {S3_ACCESS_DENIED, "GET /b/k?AWSAccessKeyId=a&Expires=1369353601"},
         {S3_ACCESS_DENIED, "GET /b/k?AWSAccessKeyId=a&Signature=0"},
         {S3_ACCESS_DENIED, "GET /b/k" V2 "1369353601x"},

@@ -180,7 +180,7 @@ static void real_clients(void **state)
 
     text = recorded("s3cmd-signurl");
     assert_int_equal(at(text, RECORDED_AT + 700), S3_ACCESS_DENIED);
-    assert_int_equal(changed_at(text, "GET", "PUT", RECORDED_AT), S3_INVALID_REQUEST);
+    assert_int_equal(changed_at(text, "GET", "PUT", RECORDED_AT), S3_SIGNATURE_MISMATCH);
     assert_int_equal(changed_at(text, "?", "?tagging&", RECORDED_AT), S3_ACCESS_DENIED);
     assert_int_equal(changed_at(text, "?", "?response-content-type=text/html&", RECORDED_AT), S3_SIGNATURE_MISMATCH);
 }
@@ -239,7 +239,8 @@ static struct s3_checksum checksum_of(enum s3_algorithm algorithm, const void *b
 static void checksums(void **state)
 {
     static const char *const checks[] = {"", "y/Q5Jg==", "4waSgw==", "rosUhgp5mIg=", "98O8HYCOBHMq32eZZczDTKeuNEE=",
-                                         "FeKw08M4keuw8e9gnsQZQgwg4yDOlMZfvIwzEkSOsiU="};
+                                         "FeKw08M4keuw8e9gnsQZQgwg4yDOlMZfvIwzEkSOsiU=",
+                                         "2eZ2LdHI6vbWGzxhkvxAjU1tXxF20MKRabwk5xw/J0rSf81YEbMT1oH35V7ALXPUmclUVba1u1A6z1dPuo/+hQ=="};
     uint8_t bytes[700];
     uint64_t bytewise = 0;
     (void)state;
@@ -252,7 +253,7 @@ static void checksums(void **state)
         struct s3_checksum sum = checksum_of(a, "123456789", 9), parts[] = {checksum_of(a, bytes, 301), checksum_of(a, bytes + 301, 399)};
         struct s3_hasher full, composite;
         char text[S3_CHECKSUM_TEXT_CAP];
-        uint8_t joined[64];
+        uint8_t joined[2 * sizeof sum.bytes];
         s3_checksum_text(&sum, 0, text);
         assert_string_equal(text, checks[a]);
         s3_hasher_init(&full, a);
@@ -265,7 +266,7 @@ static void checksums(void **state)
         s3_hasher_final(&full, &sum);
         if (s3_algorithms[a].full_object) assert_memory_equal(sum.bytes, checksum_of(a, bytes, 700).bytes, 32);
         s3_hasher_final(&composite, &sum);
-        assert_memory_equal(sum.bytes, checksum_of(a, joined, 2 * (size_t)s3_algorithms[a].len).bytes, 32);
+        assert_memory_equal(sum.bytes, checksum_of(a, joined, 2 * (size_t)s3_algorithms[a].len).bytes, sizeof sum.bytes);
     }
 }
 

@@ -102,6 +102,23 @@ static struct text push(const char *name, const char *tag, const char *more)
     return digest;
 }
 
+static void conditions_and_parameters_are_obeyed_or_refused(void **state)
+{
+    (void)state;
+    const struct text first = push("a", "v1", ""), second = push("a", NULL, " ");
+    OCI_SEND(412, "", image(" "), "PUT /v2/a/manifests/v1\nif-none-match:*\ncontent-type:" IMAGE);
+    OCI_SEND(412, "", image(" "), "PUT /v2/a/manifests/v2\nif-match:*\ncontent-type:" IMAGE);
+    OCI(412, "", "DELETE /v2/a/manifests/v1\nif-match:\"%s\"", second.s);
+    OCI(412, "", "DELETE /v2/a/blobs/" HELLO "\nif-none-match:*");
+    OCI(400, "--tolerate dry-run", "DELETE /v2/a/manifests/v1?dry-run=true");
+    OCI(400, "UNSUPPORTED", "DELETE /v2/a/manifests/v1\nif-unmodified-since:Sat, 01 Jan 2000 00:00:00 GMT");
+    OCI(304, first.s, "GET /v2/a/manifests/v1\nif-none-match:\"%s\"", first.s);
+    OCI_SEND(201, "", image(" "), "PUT /v2/a/manifests/v1?ns=here\nif-match:\"%s\"\ncontent-type:" IMAGE, first.s);
+    OCI(412, "", "GET /v2/a/manifests/v1\nif-match:\"%s\"", first.s);
+    OCI_SEND(201, "OCI-Tag: v2", image(""), "PUT /v2/a/manifests/%s?tag=v2\ncontent-type:" IMAGE, first.s);
+    OCI(200, first.s, "GET /v2/a/manifests/v2");
+}
+
 static void chunks_resume_after_a_restart(void **state)
 {
     (void)state;
@@ -722,6 +739,7 @@ int main(void)
         cmocka_unit_test(a_hash_continues_from_any_saved_state),
         cmocka_unit_test(a_saved_hash_keeps_a_length_of_many_gibibytes),
         OCI_TEST(entries_have_the_documented_format),
+        OCI_TEST(conditions_and_parameters_are_obeyed_or_refused),
         OCI_TEST(s3_sees_chunks_as_parts),
         OCI_TEST(each_request_has_its_status_and_headers),
         OCI_TEST(every_operation_needs_its_permission),

@@ -88,6 +88,7 @@ static const struct step {
     {"PutObjectTagging", "PUT /new/a%20b?tagging&versionId=null", TAGS, 200, SPOOL, ""},
     {"GetObject", "GET /new/a%20b\nx-amz-checksum-mode:ENABLED", "", 200,
      MODIFIED "ETag: \"" MD5 "\"|Content-Type: binary/octet-stream|x-amz-meta-m: 1|Accept-Ranges: bytes|"
+              "x-amz-server-side-encryption: AES256|"
               "x-amz-tagging-count: 1|x-amz-checksum-type: FULL_OBJECT|x-amz-checksum-crc32: " CRC "|",
      "hello"},
     {"DeleteObjectTagging", "DELETE /new/a%20b?tagging&versionId=null", "", 204, SPOOL, ""},
@@ -179,7 +180,7 @@ static const struct step {
      200, SPOOL XML,
      "DeleteResult(Deleted(Key(a b)VersionId(null))Error(Key(a d)VersionId(1)Code(NoSuchVersion)"
      "Message(*version*))Deleted(Key(m n))Deleted(Key(a c/1)))"},
-    {"DeleteObject", "DELETE /new/a%20d?versionId=null&X-Amz-Other=1", "", 204, SPOOL, ""},
+    {"DeleteObject", "DELETE /new/a%20d?versionId=null&X-Amz-User-Agent=1", "", 204, SPOOL, ""},
     {"DeleteBucket", "DELETE /new", "", 204, SPOOL, ""},
 };
 

@@ -98,6 +98,9 @@ static void credentials_last_as_long_as_both_request_and_role_allow(void **state
         {"long", "DurationSeconds", "900s", 400, 0},
         {"long", "Policy", "{}", 400, 0},
         {"long", "PolicyArns.member.1.arn", "a", 400, 0},
+        {"long", "RoleSessionName", "nightly", 200, 3600},
+        {"long", "ProviderId", "example.com", 400, 0},
+        {"long", "RoleArn", "short", 400, 0},
         {"other", "Policy", "", 403, 0},
     };
     static struct s3_daemon d;
