@@ -3,6 +3,7 @@
 #include "log/io.h"
 #include "sinks/exec/wasi/folder.h"
 #include "sinks/exec/wasi/format.h"
+#include "sinks/exec/wasi/initialize.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -72,6 +73,13 @@ static int prepare_wasi(struct running *r, const struct audit_options *o, const 
     return rc;
 }
 
+/* A bare module runs as it is, so that the result of any workload in a log can be repeated. */
+static void warn_of_initializer(const struct audit_options *o, struct dsdn_view module)
+{
+    const char *name = dsdn_wasm_uncalled_initializer(module);
+    if (name) fprintf(o->err, "dsdn-replay: warning: the module runs as it is, without a call of its %s; `dsdn link` adds one, as `dsdn run` does\n", name);
+}
+
 int exec_load(struct running *r, const struct audit_options *o, const struct exec_files *files, struct dsdn_error *error)
 {
     *r = (struct running){.w = {.steps_max = o->steps}};
@@ -85,6 +93,7 @@ int exec_load(struct running *r, const struct audit_options *o, const struct exe
     bool from_a_node = dsdn_wasi_is_linked(r->w.module) && is_envelope(r->w.input) && !with_options;
     if (wasi && !from_a_node && (rc = prepare_wasi(r, o, files, error))) return rc;
     rc = dsdn_workload_load(&r->w, &r->ids, error);
+    if (!rc) warn_of_initializer(o, r->w.module);
     if (!rc && !wasi && with_options)
         rc = dsdn_fail(error, DSDN_E_USAGE,
                        "the module does not use WASI, so it takes no arguments, --env, --dir, --data, --seed, --time or --reserve");

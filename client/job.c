@@ -169,6 +169,7 @@ int client_job_load(struct job *j, const struct dsdn_options *client, const stru
     rc = read_parts(j, error);
     if (!rc && !is_repetition(j))
         rc = dsdn_wasi_wanted(j->parts[JOB_PROGRAM].bytes) ? client_job_link(j, error) : refuse_wasi_options(&j->options, error);
+    if (!rc) rc = client_job_initialize(j, error);
     if (rc) return rc;
     j->workload.module = j->parts[JOB_PROGRAM].bytes;
     j->workload.input = j->parts[JOB_INPUT].bytes;

@@ -41,6 +41,8 @@ void client_job_close(struct job *j);
 /* client_job_link is the step of client_job_load that turns the parts of a WASI program into a linked module, an envelope and an
  * image of /data. */
 int client_job_link(struct job *j, struct dsdn_error *error);
+/* client_job_initialize is the step that makes a bare module call the initializers that it exports. */
+int client_job_initialize(struct job *j, struct dsdn_error *error);
 
 /* client_job_upload_options are those of one part. */
 struct dsdn_put_options client_job_upload_options(const struct job *j, int part);

@@ -2,6 +2,7 @@
 #include "client/job.h"
 
 #include "sinks/exec/wasi/folder.h"
+#include "sinks/exec/wasi/initialize.h"
 
 #include <stdlib.h>
 
@@ -9,6 +10,16 @@ static void replace_part(struct job_part *part, uint8_t *bytes, size_t len)
 {
     free(part->owned);
     *part = (struct job_part){.bytes = {bytes, len}, .owned = bytes};
+}
+
+int client_job_initialize(struct job *j, struct dsdn_error *error)
+{
+    uint8_t *module;
+    size_t len;
+    int rc = dsdn_wasm_initialize(j->parts[JOB_PROGRAM].bytes, &module, &len, error);
+    if (rc) dsdn_error_at(error, j->options.program, DSDN_NO_OFFSET);
+    if (module) replace_part(&j->parts[JOB_PROGRAM], module, len);
+    return rc;
 }
 
 static int link_program(struct job *j, struct dsdn_error *error)

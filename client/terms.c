@@ -5,6 +5,7 @@
 #include "roles/book/queries.h"
 #include "roles/storage/queries.h"
 #include "roles/work/queries.h"
+#include "sinks/exec/wasi/initialize.h"
 #include "sinks/exec/wasi/link.h"
 #include "views/market/market.h"
 #include "views/tokens.h"
@@ -126,6 +127,9 @@ int client_terms_load_model(struct dsdn *a, const uint8_t module[32], struct dsd
     o->program = "model";
     o->program_bytes = bytes.bytes;
     o->program_len = bytes.len;
+    const char *uncalled = dsdn_wasm_uncalled_initializer(bytes);
+    if (uncalled)
+        return dsdn_fail(error, DSDN_E_FORMAT, "nodes run a model's file as it is, so a module that exports %s must go through `dsdn link` before it is uploaded", uncalled);
     if (!dsdn_wasi_wanted(bytes) || dsdn_wasi_is_linked(bytes)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_FORMAT, "nodes run a model's file as it is, so a WASI program must go through `dsdn link` before it is uploaded");
 }

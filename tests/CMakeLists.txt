@@ -171,13 +171,13 @@ target_link_libraries(link-compare PRIVATE PkgConfig::CMOCKA)
 target_link_libraries(wasm-official PRIVATE PkgConfig::JANSSON)
 target_link_libraries(wasm-compare PRIVATE PkgConfig::CMOCKA)
 foreach(name test_accused test_node_beat test_node_bid test_node_crew test_node_errands test_node_market test_node_play test_node_work test_reexecute test_wasm_decode test_wasm_generated test_wasm_run test_wasm_hostile test_wasi_local wasm-official wasm-compare
-             link-compare test_wasi_link test_wasi_refusals test_wasi_dispute)
+             link-compare test_wasi_initialize test_wasi_link test_wasi_refusals test_wasi_dispute)
   target_link_libraries(${name} PRIVATE dsdn_exec)
   target_compile_definitions(${name} PRIVATE DSDN_WASM_FILES="${wasm_files}")
   add_dependencies(${name} wasm_modules)
 endforeach()
 
-foreach(name wasi_link wasi_refusals wasi_dispute workload handler_requests replay_commands)
+foreach(name wasi_initialize wasi_link wasi_refusals wasi_dispute workload handler_requests replay_commands)
   target_compile_definitions(test_${name} PRIVATE DSDN_WAT2WASM="${WAT2WASM}")
 endforeach()
 
@@ -206,7 +206,7 @@ endforeach()
 set(threaded test_carrier test_carrier_limits test_celestia_client test_celestia_hostile test_certified_log test_checkpoint test_chunks test_chunks_index test_crash_replay
              test_dashboard_reader test_engine_properties test_fixture_statements test_join_fetch test_join_links test_lines test_outage_span test_packs test_reexecute test_takeover test_tree
              test_s3_api test_s3_stored test_sdk_handle test_wasm_run test_workers test_deploy_runs test_channel test_engine_threads test_s3_answers test_nats_stream
-             test_follow_ahead test_replay_groups test_sign)
+             test_follow_ahead test_replay_groups test_s3_screen test_sign)
 add_custom_target(threaded)
 add_dependencies(threaded ${threaded})
 set_property(TEST ${threaded} APPEND PROPERTY LABELS threads)

@@ -4,6 +4,7 @@
 #include "apps/dsdn/options.h"
 
 #include "log/io.h"
+#include "sinks/exec/wasi/initialize.h"
 #include "sinks/exec/wasi/link.h"
 #include "sinks/exec/wasm.h"
 #include "sinks/files/output.h"
@@ -20,6 +21,9 @@ static int link_file(const char *path, uint32_t reserve_bytes, struct dsdn_wasi_
     struct dsdn_wasm_program *bare;
     if (dsdn_wasi_wanted(program)) {
         rc = dsdn_wasi_link(program, reserve_bytes, linked, error);
+    } else if (dsdn_wasm_uncalled_initializer(program)) {
+        rc = reserve_bytes ? dsdn_fail(error, DSDN_E_USAGE, "--reserve is for WASI programs, and this is not one")
+                           : dsdn_wasm_initialize(program, &linked->module, &linked->len, error);
     } else if (!(rc = dsdn_wasm_load(bytes, len, &bare, error))) { /* otherwise the loader says what is wrong with it */
         dsdn_wasm_unload(bare);
         rc = dsdn_fail(error, DSDN_E_USAGE, "the module does not use WASI and needs no linking; run it with `dsdn run`");

@@ -4,6 +4,7 @@
 #include "log/json_value.h"
 #include "log/typed.h"
 #include "roles/wasm/machine.h"
+#include "sinks/exec/wasi/initialize.h"
 #include "sinks/exec/wasi/link.h"
 #include "sinks/exec/wasm.h"
 #include "sinks/gateway/site_path.h"
@@ -251,13 +252,13 @@ static int add_program(struct project *p, struct dsdn_error *error)
     struct dsdn_wasi_linked linked = {.module = NULL};
     struct dsdn_wasm_program *loaded = NULL;
     bool is_handler = p->intent.type == INTENT_WEB_APP, is_wasi = dsdn_wasi_wanted(built);
-    int rc = is_wasi ? dsdn_wasi_link(built, 0, &linked, error) : DSDN_OK;
-    if (!rc) rc = dsdn_wasm_load(is_wasi ? linked.module : built.bytes, is_wasi ? linked.len : built.len, &loaded, error);
+    int rc = is_wasi ? dsdn_wasi_link(built, 0, &linked, error) : dsdn_wasm_initialize(built, &linked.module, &linked.len, error);
+    if (!rc) rc = dsdn_wasm_load(linked.module ? linked.module : built.bytes, linked.module ? linked.len : built.len, &loaded, error);
     if (rc && p->module_file) dsdn_error_at(error, p->module_file, DSDN_NO_OFFSET);
     if (!rc && is_handler && !is_wasi) rc = dsdn_fail(error, DSDN_E_FORMAT, "a handler must be a WASI program");
     if (!rc) memcpy(p->program_hash, dsdn_wasm_program_id(loaded), 32);
     if (loaded) dsdn_wasm_unload(loaded);
-    if (!rc && is_wasi) {
+    if (!rc && linked.module) {
         free(p->program);
         p->program = linked.module;
         p->program_len = linked.len;

@@ -254,6 +254,17 @@ else
     close_site
 fi
 
+# ---- a deployed module has its initializer called ----
+mkdir reactor
+wat2wasm - -o reactor/reactor.wasm <<'END'
+(module (global $status (mut i32) (i32.const 0))
+  (func (export "_initialize") (global.set $status (i32.const 17)))
+  (func (export "dsdn_run") (result i32) (global.get $status)))
+END
+dsdn deploy reactor --json >out 2>err
+detail_is ".program == \"$(dsdn link reactor/reactor.wasm -o initialized.wasm --check)\""
+ends 17 dsdn exec reactor
+
 # ---- the key alone ----
 ends 0 dsdn status --json
 jq -c '.details | [.deployments, [.workloads[]?.id]]' out >before

@@ -92,7 +92,9 @@ holds '.list == []' market contracts --key reserve.key
 # ---- a model ----
 succeeds wat2wasm "$wasm/wasi_echo.wat" -o echo.wasm
 succeeds dsdn link echo.wasm -o linked.wasm
-for file in echo.wasm linked.wasm; do succeeds as reserve upload $file --public --copies 1; done
+echo '(module (func (export "_initialize") unreachable) (func (export "dsdn_run") (result i32) (i32.const 0)))' | wat2wasm - -o reactor.wasm
+for file in echo.wasm linked.wasm reactor.wasm; do succeeds as reserve upload $file --public --copies 1; done
+refuses 4 'exports _initialize' dsdn market publish reactor.wasm --name reactor --key reserve.key --yes
 refuses 4 'must go through `dsdn link`' dsdn market publish echo.wasm --name echo --key reserve.key --yes
 holds '.transaction.status == "applied"' market publish linked.wasm --name '<b>echo</b>' --royalty 0.25 --key reserve.key --yes
 model=$(detail id)

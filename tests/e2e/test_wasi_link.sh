@@ -95,6 +95,23 @@ refuses 1 "needs no linking" dsdn link bare.wasm -o refused.wasm
 refuses 1 "does not use WASI" dsdn-replay exec run bare.wasm -- x
 [ ! -e refused.wasm ] || fail "a refused module was written"
 
+# ---- constructors that the host is expected to run
+cat >constructed.c <<'END'
+static volatile int status = 10;
+__attribute__((constructor)) static void construct(void) { status += 7; }
+int ENTRY(void) { return status; }
+END
+succeeds compile -DENTRY=dsdn_run -mexec-model=reactor -Wl,--export=dsdn_run constructed.c -o bare-reactor.wasm
+succeeds compile -DENTRY=dsdn_run -nostdlib -Wl,--no-entry,--export-all constructed.c -o exported.wasm
+succeeds compile -DENTRY=main -Wl,--export=__wasm_call_ctors constructed.c -o command.wasm
+for module in bare-reactor exported command; do
+    refuses 6 "returned 17" dsdn run --local $module.wasm
+    succeeds dsdn link $module.wasm -o $module-linked.wasm --check
+    refuses 6 "returned 17" dsdn run --local $module-linked.wasm
+done
+dsdn-replay exec run bare-reactor.wasm >out 2>err
+says "without a call of its _initialize" err
+
 # ---- random programs
 if can_run "random programs" node; then
     node "$random" "$bin" "${DSDN_SEED:-1}" "${DSDN_MODULES:-30}" || fail "a linked program differs from V8"

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "sinks/exec/wasi/adapter.h"
+#include "sinks/exec/wasi/initialize.h"
 #include "sinks/exec/wasi/link_plan.h"
 #include "sinks/exec/wasm/advice.h"
 #include "sinks/exec/wasm/stack.h"
@@ -32,26 +33,15 @@ static bool imports_wasi(struct dsdn_view module)
     return false;
 }
 
-static bool exports(struct dsdn_view module, const char *name)
-{
-    struct link_cursor c = link_find_section(module, SECTION_EXPORTS, NULL);
-    for (uint32_t cnt = link_u32(&c); cnt && link_more(&c); cnt--) {
-        if (wasm_named(link_name(&c), name)) return true;
-        link_byte(&c);
-        link_u32(&c);
-    }
-    return false;
-}
-
 bool dsdn_wasi_is_linked(struct dsdn_view module)
 {
-    return exports(module, LINK_MARK) && !imports_wasi(module);
+    return link_exports(module, LINK_MARK) && !imports_wasi(module);
 }
 
 bool dsdn_wasi_wanted(struct dsdn_view module)
 {
-    return imports_wasi(module) || exports(module, LINK_MARK) ||
-           (exports(module, "_start") && !exports(module, "dsdn_run"));
+    return imports_wasi(module) || link_exports(module, LINK_MARK) ||
+           (link_exports(module, "_start") && !link_exports(module, "dsdn_run"));
 }
 
 /* ---- refusals ---- */
@@ -201,7 +191,11 @@ int dsdn_wasi_link_with(struct dsdn_view program, struct dsdn_view adapter, uint
     struct link_plan *plan = calloc(1, sizeof *plan);
     if (!plan) return no_memory(error);
     plan->reserve_bytes = reserve_bytes ? reserve_bytes : DSDN_WASI_RESERVE_DEFAULT;
+    uint8_t *initialized = NULL;
+    size_t len = 0;
     int rc = check_size(program, error);
+    if (!rc) rc = dsdn_wasm_initialize(program, &initialized, &len, error);
+    if (initialized) program = (struct dsdn_view){initialized, len};
     if (!rc) rc = decode(&plan->program, program, error);
     if (!rc) rc = decode(&plan->adapter, adapter, error);
     if (!rc) rc = link_resolve(plan, error);
@@ -212,6 +206,7 @@ int dsdn_wasi_link_with(struct dsdn_view program, struct dsdn_view adapter, uint
     release(&plan->program);
     release(&plan->adapter);
     free(plan);
+    free(initialized);
     if (rc) dsdn_wasi_linked_free(out);
     return rc;
 }

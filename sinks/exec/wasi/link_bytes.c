@@ -39,6 +39,17 @@ struct link_cursor link_find_section(struct dsdn_view module, enum link_section 
     return c;
 }
 
+bool link_exports(struct dsdn_view module, const char *name)
+{
+    struct link_cursor c = link_find_section(module, SECTION_EXPORTS, NULL);
+    for (uint32_t cnt = link_u32(&c); cnt && link_more(&c); cnt--) {
+        if (wasm_named(link_name(&c), name)) return true;
+        link_byte(&c);
+        link_u32(&c);
+    }
+    return false;
+}
+
 /* ---- writing ---- */
 
 void link_put(struct link_writer *w, const void *bytes, size_t len)

@@ -66,6 +66,7 @@ struct dsdn_view link_name(struct link_cursor *c);
 struct link_cursor link_sections(struct dsdn_view module);
 /* The content of the first section with this id, or of the first custom section with this name; empty if there is none. */
 struct link_cursor link_find_section(struct dsdn_view module, enum link_section id, const char *name);
+bool link_exports(struct dsdn_view module, const char *name);
 
 /* ---- writing ---- */
 
