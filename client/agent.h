@@ -58,6 +58,7 @@ struct dsdn {
     void (*applied)(void *self, const struct dsdn_prepared *batch); /* may be NULL */
     void *self;
     struct tracker tracker;
+    bool as_work_account;       /* `key` and the home are those of work_account.h */
     uint64_t nonce;             /* the highest that was handed out */
     struct tracker_result sent; /* of the transaction that was submitted last */
     struct dsdn_error refused;  /* the first refusal by a coordinator; code 0: none */

@@ -161,6 +161,9 @@ static void print_space(const struct report *r, const struct client_space *s, ui
     report_line(r, TR(r, "balance:     %s tokens"), cli_tokens_text(money->balance, tokens));
     report_line(r, TR(r, "paid for:    %llu bytes"), (unsigned long long)money->paid_bytes);
     if (money->deletion_ms != UINT64_MAX) report_line(r, TR(r, "lasts until: %s"), report_date(r->words, money->deletion_ms, date));
+    if (money->commit_fees)
+        report_line(r, TR(r, "fees:        at most %s tokens for a commit; the balance pays for %llu"), cli_tokens_text(money->commit_fees, tokens),
+                    (unsigned long long)(money->balance / money->commit_fees));
 }
 
 int client_space_report(struct client_space *s, FILE *out, struct dsdn_text *json, struct dsdn_error *error)
@@ -183,6 +186,7 @@ int client_space_report(struct client_space *s, FILE *out, struct dsdn_text *jso
     dsdn_text_member_decimal(json, "balance", money.balance);
     dsdn_text_member_u64(json, "paid_bytes", money.paid_bytes);
     client_describe_time(json, "deletion_ms", money.deletion_ms);
+    dsdn_text_member_decimal(json, "commit_fees", money.commit_fees);
     put_spool(json, &status);
     return DSDN_OK;
 }

@@ -84,7 +84,7 @@ static int read_part(const struct job *j, struct job_part *part, const char *pat
     path = client_input_path(path);
     int rc = client_read_input(j->client, path, most, &part->owned, &part->bytes.len, error);
     part->bytes.bytes = part->owned;
-    part->path = client_is_stream(path) ? NULL : path; /* an upload reads its file more than once, which a pipe does not allow */
+    part->path = client_is_stream(path) ? NULL : path; /* the name of a pipe says nothing */
     return rc;
 }
 
@@ -190,14 +190,16 @@ static int read_memory(void *part, uint64_t offset, void *bytes, size_t len)
 struct dsdn_put_options client_job_upload_options(const struct job *j, int part)
 {
     const struct job_part *p = &j->parts[part];
-    struct dsdn_put_options put = {
-        .struct_size = sizeof put, .path = p->path, .is_public = true, .copies = j->options.copies, .days = j->options.days};
-    if (p->path) return put;
-    put.read = read_memory;
-    put.self = (void *)p;
-    put.size = p->bytes.len;
-    put.name = p->name;
-    return put;
+    const char *slash = p->path ? strrchr(p->path, '/') : NULL;
+    /* From memory, because the file may have changed since its hash was taken. */
+    return (struct dsdn_put_options){.struct_size = sizeof(struct dsdn_put_options),
+                                     .read = read_memory,
+                                     .self = (void *)p,
+                                     .size = p->bytes.len,
+                                     .name = slash ? slash + 1 : p->path ? p->path : p->name,
+                                     .is_public = true,
+                                     .copies = j->options.copies,
+                                     .days = j->options.days};
 }
 
 void client_job_close(struct job *j)
@@ -308,9 +310,20 @@ static uint64_t most_of_one(const struct dsdn_state *s, const struct dsdn_row_wo
     return most + dsdn_network_price(s) / (1024 / (DSDN_PROGRAM_OUTPUT_MAX >> 20)) + 1;
 }
 
-int client_job_bill(const struct job *j, const struct dsdn *a, struct job_bill *bill, struct dsdn_error *error)
+static uint64_t row_fee(const struct dsdn *a)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
+    return dsdn_rows_priced(s) ? (uint64_t)DSDN_SETTING(s, row_fee) : 0;
+}
+
+static uint64_t gas_fees(const struct dsdn *a, uint64_t transactions)
+{
+    enum { PAYLOAD_LEN = 512 }; /* no event of a run is as long */
+    return client_fee_bound(a, dsdn_EVENT_workload_submitted, PAYLOAD_LEN, transactions);
+}
+
+static int bill_files(const struct job *j, const struct dsdn *a, struct job_bill *bill, struct dsdn_error *error)
+{
     struct dsdn_put_options put = {.path = NULL};
     struct quote all = {0};
     uint64_t files = 0, objects = 0; /* to upload, and to declare */
@@ -319,6 +332,7 @@ int client_job_bill(const struct job *j, const struct dsdn *a, struct job_bill *
         enum upload_extent extent;
         if (!j->parts[i].bytes.len) continue;
         put = client_job_upload_options(j, i);
+        put.copies = client_work_copies(a, put.copies);
         int rc = client_quote_prepare(&put, error);
         if (!rc) rc = client_upload_quote(a, &put, j->parts[i].bytes, &q, &extent, error);
         if (rc) return rc;
@@ -327,20 +341,26 @@ int client_job_bill(const struct job *j, const struct dsdn *a, struct job_bill *
         files += extent != UPLOAD_NOTHING;
         objects += extent == UPLOAD_ALL;
     }
-    /* Explicit days also extend the rent of files that are stored already. */
-    if (files || put.days) client_quote_money(a, &put, NULL, &all);
-    /* That has the row of one object; there are those of the others, and the workload's. */
-    uint64_t rows = files ? objects : 1,
-             row_fee = dsdn_rows_priced(s) ? (uint64_t)DSDN_SETTING(s, row_fee) : 0;
-    uint64_t least = dsdn_work_worth(s, &j->asks), most = most_of_one(s, &j->asks) * j->asks.replicas;
-    /* Each file may need a payment of rent and an object; then comes the workload.  None of these events has
-     * 512 bytes. */
-    uint64_t gas = client_fee_bound(a, dsdn_EVENT_workload_submitted, 512,
-                                    (files ? files : 1) + (objects ? objects - 1 : 0));
-    *bill = (struct job_bill){.least = least,
-                              .most = most > least ? most : least,
-                              .files = all.pay + all.fee + rows * row_fee + gas,
-                              .days = all.days,
-                              .spendable = dsdn_chain_spendable(s, a->key.public_key, agent_now(a))};
+    if (!put.copies) return DSDN_OK; /* there are no files */
+    client_quote_money(a, &put, NULL, &all);
+    /* That has the fees of one object and of one payment of rent.  Files that are stored already may still need rent. */
+    if (files)
+        all.fee = all.fee - row_fee(a) + objects * row_fee(a) + gas_fees(a, files - 1 + (objects ? objects - 1 : 0));
+    else
+        all.fee = gas_fees(a, all.pay && !a->as_work_account);
+    bill->funding = client_work_quote(a, &all, put.copies, objects);
+    bill->days = all.days;
     return DSDN_OK;
+}
+
+int client_job_bill(const struct job *j, struct dsdn *a, struct job_bill *bill, struct dsdn_error *error)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    uint64_t least = dsdn_work_worth(s, &j->asks), most = most_of_one(s, &j->asks) * j->asks.replicas;
+    struct work_visit visit;
+    *bill = (struct job_bill){.least = least, .most = most > least ? most : least, .spendable = dsdn_chain_spendable(s, a->key.public_key, agent_now(a))};
+    int rc = client_work_enter(a, j->options.days, &visit, error);
+    if (!rc) rc = bill_files(j, a, bill, error);
+    bill->files = bill->funding.total + row_fee(a) + gas_fees(a, 1); /* with the workload's own row and event */
+    return client_work_leave(a, &visit, rc);
 }

@@ -4,6 +4,7 @@
 #define DSDN_CLIENT_JOB_H
 
 #include "client/terms.h"
+#include "client/work_account.h"
 
 #include "roles/tables.h"
 #include "sinks/exec/program.h"
@@ -92,8 +93,9 @@ struct job_bill {
     uint64_t files;       /* rent for those that are not stored yet, and the fee for all rows */
     uint64_t days;        /* of that rent */
     uint64_t spendable;   /* what we have */
+    struct work_funding funding;
 };
-int client_job_bill(const struct job *j, const struct dsdn *a, struct job_bill *bill, struct dsdn_error *error);
+int client_job_bill(const struct job *j, struct dsdn *a, struct job_bill *bill, struct dsdn_error *error);
 
 /* client_job_confirm states the price, or fails with INCOMPLETE if the balance does not cover it. */
 int client_job_confirm(const struct dsdn *a, uint64_t fee, const struct job_bill *bill, struct dsdn_error *error);

@@ -12,7 +12,7 @@
 
 #include <stdlib.h>
 
-enum { COPIES = 3, OVERHEAD_MB = 64 };
+enum { OVERHEAD_MB = 64 };
 #define OVERHEAD_NS UINT64_C(10000000000)
 
 /* A as it is, or the transpose of a B. */
@@ -28,6 +28,7 @@ struct multiplication {
     struct work_terms terms;
     struct factor *factors;
     struct raw_upload upload;
+    struct work_funding funding;
 };
 
 /* ---- the files ---- */
@@ -63,8 +64,9 @@ static void add_object(struct raw_upload *u, struct factor *f)
 
 static int open_multiplication(struct multiplication *m, const struct multiply_options *o, struct dsdn_error *error)
 {
-    *m = (struct multiplication){o, o->terms, calloc(o->path_cnt, sizeof *m->factors), {.objects = calloc(o->path_cnt, sizeof *m->upload.objects)}};
-    m->upload.put = (struct dsdn_put_options){.is_public = true, .copies = o->copies ? o->copies : COPIES, .days = o->days};
+    *m = (struct multiplication){.options = o, .terms = o->terms, .factors = calloc(o->path_cnt, sizeof *m->factors)};
+    m->upload.objects = calloc(o->path_cnt, sizeof *m->upload.objects);
+    m->upload.put = (struct dsdn_put_options){.is_public = true, .copies = o->copies, .days = o->days};
     int rc = m->factors && m->upload.objects ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u matrices", o->path_cnt);
     for (uint32_t i = 0; i < o->path_cnt && !rc; i++)
         if (!(rc = read_factor(m, i, error))) add_object(&m->upload, &m->factors[i]);
@@ -97,11 +99,22 @@ static struct dsdn_row_workload asks_of(const struct dsdn_product *p)
                                       .steps_max = OVERHEAD_NS + (uint64_t)p->rows * p->inner * p->columns};
 }
 
+static int quote_factors(struct multiplication *m, struct dsdn *a, uint64_t *days, struct dsdn_error *error)
+{
+    struct work_visit visit;
+    struct quote q;
+    m->upload.put.copies = client_work_copies(a, m->upload.put.copies);
+    int rc = client_work_enter(a, m->options->days, &visit, error);
+    client_raw_quote(a, &m->upload, &q);
+    m->funding = client_work_quote(a, &q, m->upload.put.copies, q.paid ? m->upload.cnt : 0);
+    *days = q.days;
+    return client_work_leave(a, &visit, rc);
+}
+
 /* Checks that nodes would take each product and that all of it can be paid. */
 static int check(struct multiplication *m, struct dsdn *a, struct dsdn_error *error)
 {
     struct job_bill all = {0}, bill = {0};
-    struct quote q;
     int rc = client_market_needed(follower_state(&a->follower), error);
     if (!rc) rc = client_terms_resolve(a, &m->terms, error);
     for (uint32_t i = 1; i < m->options->path_cnt && !rc; i++) {
@@ -114,11 +127,10 @@ static int check(struct multiplication *m, struct dsdn *a, struct dsdn_error *er
         all.most = dsdn_capped_add(all.most, m->factors[i].fee);
         all.files = dsdn_capped_add(all.files, bill.files);
     }
-    if (rc) return rc;
-    client_raw_quote(a, &m->upload, &q);
-    all.files = dsdn_capped_add(all.files, dsdn_capped_add(q.pay, q.fee));
-    all.spendable = q.spendable;
-    all.days = q.days;
+    if (rc || (rc = quote_factors(m, a, &all.days, error))) return rc;
+    all.files = dsdn_capped_add(all.files, m->funding.total);
+    all.funding = m->funding;
+    all.spendable = bill.spendable;
     return client_job_confirm(a, all.most, &all, error);
 }
 
@@ -166,11 +178,22 @@ static void add_submission(struct submissions *all, const struct multiplication 
     all->events[all->cnt++] = (struct agent_event){dsdn_EVENT_workload_submitted, e};
 }
 
+static int store_factors(struct multiplication *m, struct dsdn *a, struct dsdn_error *error)
+{
+    struct work_visit visit;
+    int rc = client_work_fund(a, &m->funding, error);
+    if (rc) return rc;
+    rc = client_work_enter(a, m->options->days, &visit, error);
+    if (!rc) rc = client_raw_store(a, &m->upload, error);
+    for (struct factor *f = m->factors; f < m->factors + m->options->path_cnt; f++)
+        dsdn_object_key(a->key.public_key, m->upload.objects[f->object].chunk.content, f->key);
+    return client_work_leave(a, &visit, rc);
+}
+
 static int submit(struct multiplication *m, struct dsdn *a, uint8_t (*workloads)[32], uint32_t *cnt, struct dsdn_error *error)
 {
     uint32_t path_cnt = m->options->path_cnt;
-    int rc = client_raw_store(a, &m->upload, error);
-    for (uint32_t i = 0; i < path_cnt; i++) dsdn_object_key(a->key.public_key, m->upload.objects[m->factors[i].object].chunk.content, m->factors[i].key);
+    int rc = store_factors(m, a, error);
     for (uint32_t next = 1; next < path_cnt && !rc;) {
         struct submissions some = {.cnt = 0};
         uint32_t before = *cnt;
@@ -193,6 +216,7 @@ int client_multiply(struct dsdn *a, const struct multiply_options *o, uint8_t (*
     if (rc || (rc = agent_begin(a, AGENT_WRITES, error))) return close_multiplication(&m, rc);
     rc = check(&m, a, error);
     if (!rc) rc = submit(&m, a, workloads, cnt, error);
+    if (!rc) client_work_tidy(a);
     return close_multiplication(&m, agent_end(a, rc));
 }
 

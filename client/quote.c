@@ -2,6 +2,7 @@
 #include "client/rent.h"
 
 #include "client/fee.h"
+#include "client/work_account.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "roles/economy/queries.h"
@@ -20,7 +21,7 @@
 #include <sys/random.h>
 #include <sys/stat.h>
 
-enum { DAY_S = 86400, UPLOAD_DAYS = 30, COPIES = 3, COPIES_MAX = 16 };
+enum { DAY_S = 86400, COPIES = 3, COPIES_MAX = 16, PAYLOAD_LEN = 120 /* no event of an upload is longer */ };
 
 /* Chunk 0 is made as an upload would make it, for its length alone: of zeros, with a key that opens nothing. */
 static int manifest_len(const struct dsdn_put_options *put, const struct dsdn_file *file, const uint8_t owner[32], uint32_t *len,
@@ -160,10 +161,24 @@ void client_quote_deduct(const struct dsdn *a, const struct dsdn_put_options *pu
 /* The most that gas costs: chunks may be declared one by one, as they are read. */
 static uint64_t gas_fees(const struct dsdn *a, const struct quote *q, uint32_t objects, uint32_t chunks)
 {
-    enum { PAYLOAD_LEN = 120 }; /* none of these events is longer */
     uint64_t fees = client_fee_bound(a, dsdn_EVENT_chunk_declared, PAYLOAD_LEN, chunks);
     fees = dsdn_capped_add(fees, client_fee_bound(a, dsdn_EVENT_object_declared, PAYLOAD_LEN, objects));
     return dsdn_capped_add(fees, client_fee_bound(a, dsdn_EVENT_rent_paid, PAYLOAD_LEN, q->pay != 0));
+}
+
+/* Adds what keeps the lease's date with `bytes` more, if that may be paid unasked. */
+static void keep_date(const struct dsdn *a, uint64_t bytes, struct quote *q)
+{
+    const struct dsdn_rent_view view = client_rent_view(a, a->key.public_key);
+    q->keeper = client_rent_keeper(a, view.owner);
+    uint64_t extra = dsdn_capped_sub(rent_keeper_needed(&q->keeper, &view, bytes), q->pay);
+    uint64_t fee = dsdn_capped_add(q->fee, client_fee_bound(a, dsdn_EVENT_rent_paid, PAYLOAD_LEN, !q->pay));
+    q->keeps = extra && rent_keeper_allows(&q->keeper, &view, extra, dsdn_capped_sub(q->spendable, dsdn_capped_add(q->pay, fee)));
+    if (q->keeps) {
+        q->pay += extra;
+        q->fee = fee;
+    }
+    q->after_ms = dsdn_rent_paid_until(&view, bytes, q->pay);
 }
 
 void client_quote_money(const struct dsdn *a, const struct dsdn_put_options *put, const uint8_t *object, struct quote *q)
@@ -175,14 +190,14 @@ void client_quote_money(const struct dsdn *a, const struct dsdn_put_options *put
     uint32_t objects = row == DSDN_NO_ROW, chunks = undeclared_chunks(s, row, q->chunks);
     uint64_t copies = put->copies, bytes = q->paid * copies, there = kept(s, row), now_ms = agent_now(a);
     /* What runs out within rent_grace_ms takes nothing new, and an upload may last a while. */
-    uint64_t seconds = (uint64_t)(put->days ? put->days : UPLOAD_DAYS) * DAY_S;
+    uint64_t seconds = (uint64_t)(put->days ? put->days : a->as_work_account ? WORK_ACCOUNT_DAYS : RENT_WRITE_DAYS) * DAY_S;
     uint64_t least = (uint64_t)DSDN_SETTING(s, rent_grace_ms) / 1000 + DAY_S;
     if (seconds < least && !dsdn_rent_deposits(s)) seconds = least; /* a deposit comes on top of the days */
     q->rented = dsdn_rent_known(s) && dsdn_storage_price(s) > 0;
     q->days = seconds / DAY_S;
-    q->cost = dsdn_rent_cost(s, bytes, seconds);
     const struct dsdn_rent_view view = client_rent_view(a, owner);
-    q->pay = dsdn_rent_needed(&view, bytes > there ? bytes - there : 0, seconds);
+    q->cost = dsdn_rent_forecast(&view, bytes, seconds);
+    q->pay = dsdn_rent_needed(&view, dsdn_capped_sub(bytes, there), seconds);
     /* For rows that stay: the object's, those of each chunk, its place and its copies, and a new lease. */
     uint64_t rows = objects + chunks * (2 + copies) +
                     ((q->pay || dsdn_rent_deposits(s)) && !dsdn_rent_lease(s, owner, now_ms, &lease));
@@ -190,6 +205,7 @@ void client_quote_money(const struct dsdn *a, const struct dsdn_put_options *put
     q->fee = dsdn_capped_add(q->fee, gas_fees(a, q, objects, chunks));
     q->fee = dsdn_capped_add(q->fee, dsdn_capped_mul(dsdn_proof_fee(s), chunks * copies));
     q->spendable = dsdn_chain_spendable(s, owner, now_ms);
+    if (!a->as_work_account) keep_date(a, dsdn_capped_sub(bytes, there), q);
 }
 
 static uint64_t free_bytes(const struct dsdn_state *s, uint64_t now_ms, uint32_t *nodes)

@@ -2,6 +2,7 @@
 
 #include "client/fee.h"
 #include "client/space.h"
+#include "client/work_account.h"
 #include "views/tokens.h"
 
 #include "roles/amount.h"
@@ -16,6 +17,7 @@
 
 enum {
     RENEW_DAYS = 60,    /* renewed when 45 are left, which is well before the warning */
+    URGENT_DAYS = 7,    /* a write fails if it leaves less paid time than this, and than it should */
     TRANSIT_MS = 60000, /* rent runs on while a withdrawal is on its way to the log ... */
     TYPING_MS = 600000  /* ... and while the user types an amount that was named */
 };
@@ -23,6 +25,38 @@ enum {
 struct dsdn_rent_view client_rent_view(const struct dsdn *a, const uint8_t owner[32])
 {
     return payer_rent_view(&a->follower, owner);
+}
+
+/* ---- keeping the date ---- */
+
+struct rent_keeper client_rent_keeper(const struct dsdn *a, const uint8_t owner[32])
+{
+    const struct dsdn_rent_view view = client_rent_view(a, owner);
+    return rent_keeper_begin(a->options.home, &view, !dsdn_equal32(owner, a->key.public_key));
+}
+
+/* The home's gateway, if it has one, gets a copy of the record of a space. */
+void client_rent_record(const struct dsdn *a, const uint8_t owner[32], const struct rent_keeper *keeper, uint64_t days, uint64_t paying)
+{
+    const struct dsdn_rent_view view = client_rent_view(a, owner);
+    char gateway[AGENT_PATH_LEN];
+    rent_keeper_save(keeper, a->options.home, &view, days, paying);
+    if (!dsdn_equal32(owner, a->key.public_key) && !client_path(a->options.home, "s3", gateway, NULL)) rent_keeper_save(keeper, gateway, &view, days, paying);
+}
+
+void client_rent_tell_move(const struct dsdn *a, const uint8_t owner[32], const struct rent_keeper *keeper, uint64_t after_ms)
+{
+    const struct dsdn_rent_view view = client_rent_view(a, owner);
+    char before[REPORT_DATE_LEN], after[REPORT_DATE_LEN];
+    enum rent_move move = rent_keeper_judge(keeper, &view, after_ms);
+    if (move == RENT_KEPT) return;
+    report_date(a->words, dsdn_rent_deletion(&view, keeper->before_ms), before);
+    report_date(a->words, dsdn_rent_deletion(&view, after_ms), after);
+    if (move == RENT_SURPLUS_USED)
+        agent_info(a, TR(a, "this uses spare rent, so the lease ends earlier: on %s instead of %s"), after, before);
+    else
+        agent_warn(a, TR(a, "warning: with this, all data of the lease is deleted earlier: on %s instead of %s.  `dsdn rent renew --days N` extends it"),
+                   after, before);
 }
 
 /* ---- paying ---- */
@@ -41,7 +75,7 @@ static int pay(struct dsdn *a, const uint8_t owner[32], uint64_t units, struct d
 
 int client_rent_ahead(struct dsdn *a, const struct quote *q, bool confirm, struct dsdn_error *error)
 {
-    char tokens[CLI_TOKENS_LEN], there[CLI_TOKENS_LEN], lacks[CLI_TOKENS_LEN], key[65];
+    char tokens[CLI_TOKENS_LEN], there[CLI_TOKENS_LEN], lacks[CLI_TOKENS_LEN], key[65], date[REPORT_DATE_LEN];
     uint64_t all = q->pay + q->fee;
     if (!q->rented) return confirm ? agent_confirm(a, &(struct dsdn_price){all, q->spendable, q->days}, error) : DSDN_OK;
     if (all > q->spendable) {
@@ -53,13 +87,19 @@ int client_rent_ahead(struct dsdn *a, const struct quote *q, bool confirm, struc
                          cli_tokens_text(all - q->spendable, lacks), key);
     }
     cli_tokens_text(q->cost, tokens);
-    if (confirm && q->pay)
+    const struct dsdn_rent_view view = client_rent_view(a, a->key.public_key);
+    if (q->keeps)
+        agent_info(a, TR(a, "%s tokens for %s; paying %s now, so that all your files still last until %s"), tokens, TR_COUNTED(a, q->days, "day", "days"),
+                   cli_tokens_text(q->pay, there), report_date(a->words, dsdn_rent_deletion(&view, q->after_ms), date));
+    else if (confirm && q->pay)
         agent_info(a, TR(a, "%s tokens for %s; paying %s now, so that all your files last that long"), tokens, TR_COUNTED(a, q->days, "day", "days"),
                    cli_tokens_text(q->pay, there));
     else if (confirm)
         agent_info(a, TR(a, "%s tokens for %s, already paid"), tokens, TR_COUNTED(a, q->days, "day", "days"));
+    client_rent_tell_move(a, view.owner, &q->keeper, q->after_ms);
     uint64_t before = funds(a, a->key.public_key);
     int rc = confirm ? agent_confirm(a, &(struct dsdn_price){all, q->spendable, q->days}, error) : DSDN_OK;
+    if (!rc) client_rent_record(a, view.owner, &q->keeper, q->days, q->pay);
     if (rc || !q->pay) return rc;
     rc = pay(a, a->key.public_key, q->pay, error);
     /* The payment of the same upload, which was stopped, may have come first. */
@@ -85,17 +125,20 @@ static int pay_amount(struct dsdn *a, const uint8_t owner[32], uint64_t units, s
 {
     char tokens[CLI_TOKENS_LEN];
     uint64_t most = dsdn_capped_sub(spendable(a), payment_fee(a, owner));
+    const struct rent_keeper keeper = client_rent_keeper(a, owner);
+    client_rent_record(a, owner, &keeper, 0, 0); /* the next write sees that the funds have grown */
     if (units <= most) return pay(a, owner, units, error);
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "the account has only %s tokens%s; nothing was paid", cli_tokens_text(most, tokens),
                      payment_fee(a, owner) ? " after the fee" : "");
 }
 
 /* Pays as much of what is needed as the account and the limit allow: every day that it buys may save the files. */
-static int renew(struct dsdn *a, const uint8_t owner[32], uint64_t days, uint64_t limit, uint64_t *paid, struct dsdn_error *error)
+static int pay_towards(struct dsdn *a, const uint8_t owner[32], uint64_t needed, uint64_t days, uint64_t limit, uint64_t *paid,
+                       struct dsdn_error *error)
 {
-    const struct dsdn_rent_view view = client_rent_view(a, owner);
+    const struct rent_keeper keeper = client_rent_keeper(a, owner);
     char tokens[CLI_TOKENS_LEN], key[65];
-    uint64_t needed = dsdn_rent_renewal(&view, days), units = needed;
+    uint64_t units = needed;
     /* One more fee stays in the account, so that the owner can still delete a file or withdraw rent. */
     uint64_t fee = payment_fee(a, owner), most = dsdn_capped_sub(spendable(a), dsdn_capped_mul(fee, 2));
     if (units > most) units = most;
@@ -104,12 +147,46 @@ static int renew(struct dsdn *a, const uint8_t owner[32], uint64_t days, uint64_
     int rc = agent_confirm(a, &(struct dsdn_price){units ? units + fee : 0, spendable(a), days}, error);
     if (!rc && units) rc = pay(a, owner, units, error);
     if (rc) return rc;
+    client_rent_record(a, owner, &keeper, days, 0);
     if (paid) *paid = units;
     if (units == needed) return DSDN_OK;
     dsdn_hex_encode(a->key.public_key, 32, key);
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s more tokens are needed for %s; %s%s", cli_tokens_text(needed - units, tokens),
                      COUNTED(days, "day", "days"), limited ? "raise the limit given to `rent renew`" : "send them to the account ",
                      limited ? "" : key);
+}
+
+static int renew(struct dsdn *a, const uint8_t owner[32], uint64_t days, uint64_t limit, uint64_t *paid, struct dsdn_error *error)
+{
+    if (dsdn_equal32(owner, a->key.public_key)) (void)client_work_settle(a);
+    const struct dsdn_rent_view view = client_rent_view(a, owner);
+    return pay_towards(a, owner, dsdn_rent_renewal(&view, days), days, limit, paid, error);
+}
+
+/* The first test spares most calls the search through the objects. */
+uint64_t client_rent_top_up(const struct dsdn *a, const uint8_t owner[32], uint32_t days)
+{
+    const struct dsdn_rent_view view = client_rent_view(a, owner);
+    uint64_t wanted_ms = (days ? days : RENT_WRITE_DAYS) * DSDN_DAY_MS, due_ms = wanted_ms - (days ? DSDN_DAY_MS : wanted_ms) / 4;
+    if (!dsdn_rent_needed(&view, 0, due_ms / 1000) || dsdn_rent_outlook(&view).arrears_ms == UINT64_MAX) return 0;
+    return dsdn_rent_needed(&view, 0, wanted_ms / 1000);
+}
+
+int client_rent_keep_alive(struct dsdn *a, const uint8_t owner[32], uint32_t days, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    char tokens[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
+    uint64_t needed = client_rent_top_up(a, owner, days), paid = 0;
+    int rc = needed ? pay_towards(a, owner, needed, days ? days : RENT_WRITE_DAYS, 0, &paid, &why) : DSDN_OK;
+    if (paid) agent_info(a, TR(a, "renewed the rent with %s tokens"), cli_tokens_text(paid, tokens));
+    if (!rc) return DSDN_OK;
+    if (a->stopped || !a->connected) return client_fail(error, &why);
+    const struct dsdn_rent_outlook outlook = client_rent_outlook(a, owner);
+    if (outlook.arrears_ms < agent_now(a) + URGENT_DAYS * DSDN_DAY_MS && client_rent_top_up(a, owner, days))
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the data is stored only until %s, since the rent was not renewed: %s; or lower --days",
+                         report_date(NULL, outlook.deletion_ms, date), why.message);
+    agent_warn(a, TR(a, "warning: the rent was not renewed in full: %s"), why.message);
+    return DSDN_OK;
 }
 
 bool client_rent_is_due(const struct dsdn *a, const uint8_t owner[32], uint64_t days)
@@ -128,7 +205,9 @@ static uint64_t spare_after(const struct dsdn *a, uint64_t delay_ms)
 static int withdraw(struct dsdn *a, uint64_t units, struct dsdn_error *error)
 {
     char tokens[CLI_TOKENS_LEN];
+    bool settled = !units && client_work_settle(a);
     uint64_t most = spare_after(a, TRANSIT_MS);
+    if (!most && settled) return DSDN_OK;
     if (!most) return dsdn_fail(error, DSDN_E_INCOMPLETE, "nothing can be withdrawn: the rent is used, or reserved for files that are still stored");
     if (units > most)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,

@@ -15,7 +15,9 @@ enum { NEWS_MS = 15000 }; /* in which a node that has just begun tells the log w
 struct running {
     struct job job;
     uint8_t objects[JOB_PARTS][32]; /* zeros: none */
+    uint8_t owner[32];              /* of the objects */
     uint64_t fee;
+    struct job_bill bill;
     struct work_terms terms;
     struct dsdn_buffer model; /* its program */
 };
@@ -40,7 +42,8 @@ int client_job_confirm(const struct dsdn *a, uint64_t fee, const struct job_bill
     char all[CLI_TOKENS_LEN], run[CLI_TOKENS_LEN], there[CLI_TOKENS_LEN], lacks[CLI_TOKENS_LEN], key[65];
     uint64_t needed = fee < UINT64_MAX - bill->files ? fee + bill->files : UINT64_MAX;
     if (needed <= bill->spendable) {
-        agent_info(a, TR(a, "at most %s tokens for the run, and about %s to store its files"), cli_tokens_text(fee, run), cli_tokens_text(bill->files, all));
+        agent_info(a, TR(a, "at most %s tokens for the run, and about %s to store its files"), cli_tokens_text(fee, run),
+                   cli_tokens_text(bill->files + bill->funding.prepaid, all));
         return agent_confirm(a, &(struct dsdn_price){needed, bill->spendable, bill->days}, error);
     }
     dsdn_hex_encode(a->key.public_key, 32, key);
@@ -51,17 +54,16 @@ int client_job_confirm(const struct dsdn *a, uint64_t fee, const struct job_bill
                      cli_tokens_text(needed - bill->spendable, lacks), key);
 }
 
-static int check_money(struct running *r, const struct dsdn *a, struct dsdn_error *error)
+static int check_money(struct running *r, struct dsdn *a, struct dsdn_error *error)
 {
     char royalty[CLI_TOKENS_LEN];
-    struct job_bill bill;
-    int rc = client_job_bill(&r->job, a, &bill, error);
-    if (!rc) rc = client_terms_escrow(a, &r->terms, bill.least, bill.most, &r->fee, error);
+    int rc = client_job_bill(&r->job, a, &r->bill, error);
+    if (!rc) rc = client_terms_escrow(a, &r->terms, r->bill.least, r->bill.most, &r->fee, error);
     if (!rc && r->terms.royalty) agent_info(a, TR(a, "the fee includes the model's royalty of %s tokens"), cli_tokens_text(r->terms.royalty, royalty));
-    return rc ? rc : client_job_confirm(a, r->fee, &bill, error);
+    return rc ? rc : client_job_confirm(a, r->fee, &r->bill, error);
 }
 
-/* Before anything is paid: is there a network that computes it, and is there enough for all of it? */
+/* Before anything is paid: is there a network that computes it? */
 static int check(struct running *r, struct dsdn *a, struct dsdn_error *error)
 {
     int rc = agent_begin(a, AGENT_READS, error);
@@ -71,18 +73,21 @@ static int check(struct running *r, struct dsdn *a, struct dsdn_error *error)
                        "this network does not run workloads: its feature level is %u",
                        dsdn_head(follower_state(&a->follower))->feature_level);
     if (!rc) rc = client_job_await_workers(&r->job, a, &r->terms, error);
-    if (!rc) rc = check_money(r, a, error);
     return agent_end(a, rc);
 }
 
 static int upload(struct running *r, struct dsdn *a, struct dsdn_error *error)
 {
-    int rc = DSDN_OK;
+    struct work_visit visit;
+    int rc = client_work_enter(a, r->job.options.days, &visit, error);
+    memcpy(r->owner, a->key.public_key, 32);
     for (int i = 0; i < JOB_PARTS && !rc; i++) {
         const struct dsdn_put_options put = client_job_upload_options(&r->job, i);
         if (r->job.parts[i].bytes.len) rc = client_upload_for_workload(a, &put, r->objects[i], error);
+        const char *const given[JOB_PARTS] = {r->job.options.program, r->job.options.input, r->job.options.store};
+        if (rc && rc != DSDN_E_INTERRUPTED) dsdn_error_at(error, given[i] ? given[i] : put.name, DSDN_NO_OFFSET);
     }
-    return rc;
+    return client_work_leave(a, &visit, rc);
 }
 
 /* A command that is repeated while the bundle of the first is on its way has the same nonce: so it means the same
@@ -119,7 +124,7 @@ static int submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsd
     name_of(r, a, name);
     for (int i = 0; i < 3; i++)
         if (!dsdn_zero32(r->objects[i])) {
-            uint32_t row = dsdn_query_object(s, a->key.public_key, r->objects[i]);
+            uint32_t row = dsdn_query_object(s, r->owner, r->objects[i]);
             if (row == DSDN_NO_ROW)
                 return dsdn_fail(error, DSDN_E_NOT_FOUND, "a file of the workload was deleted after its upload");
             memcpy(rows[i], dsdn_object_at(s, row)->object, 32);
@@ -151,6 +156,18 @@ static int submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsd
     return rc;
 }
 
+/* One call that writes, so that no other command of this home uses up the funds or deletes a file in between. */
+static int store_and_submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsdn_error *error)
+{
+    r->job.options.copies = client_work_copies(a, r->job.options.copies);
+    int rc = check_money(r, a, error);
+    if (!rc) rc = client_work_fund(a, &r->bill.funding, error);
+    if (!rc) rc = upload(r, a, error);
+    if (!rc) rc = submit(r, a, key, error);
+    if (!rc) client_work_tidy(a);
+    return rc;
+}
+
 /* Finds the contract or the model, and adapts the options to them. */
 static int take_terms(struct running *r, struct dsdn *a, struct dsdn_run_options *o, struct dsdn_error *error)
 {
@@ -177,9 +194,8 @@ static int run(struct running *r, struct dsdn *client, const struct dsdn_run_opt
     if (!rc && with_trial && r->job.asks.kind == DSDN_WORK_WASM) rc = client_job_try(&r->job, DSDN_WORK_LIGHT_STEPS, JOB_TRY_MS, error);
     if (r->terms.model) r->job.parts[JOB_PROGRAM].bytes.len = 0; /* its publisher stores it */
     if (!rc) rc = check(r, client, error);
-    if (!rc) rc = upload(r, client, error);
     if (!rc) rc = agent_begin(client, AGENT_WRITES, error);
-    if (!rc) rc = agent_end(client, submit(r, client, workload, error));
+    if (!rc) rc = agent_end(client, store_and_submit(r, client, workload, error));
     client_job_close(&r->job);
     dsdn_buffer_free(&r->model);
     return rc;

@@ -1,6 +1,7 @@
 /* space.c: opens a space for a command, and turns its loop. */
 #include "client/space.h"
 
+#include "client/space_rent.h"
 #include "client/trail.h"
 #include "log/external_key.h"
 #include "log/key_file.h"
@@ -103,7 +104,9 @@ static int open_remote(struct client_space *s, struct dsdn_error *error)
                                            .key = &s->key,
                                            .coordinators = s->options.writes ? &a->coordinators : NULL,
                                            .gas_price = a->options.gas_price,
-                                           .days = s->options.days};
+                                           .days = s->options.days,
+                                           .keeper = &s->keeper};
+    client_space_rent_begin(s);
     if ((rc = remote_open(&options, &s->remote, error))) return rc;
     a->out = on_out;
     a->applied = on_applied;
@@ -165,6 +168,7 @@ void client_space_close(struct client_space *s)
 {
     if (!s) return;
     struct dsdn *a = s->client;
+    client_space_rent_end(s);
     if (s->jobs) workers_free(s->jobs);
     if (s->space) space_close(s->space);
     remote_close(s->remote);

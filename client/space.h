@@ -32,6 +32,7 @@ struct client_space {
     struct dsdn_sign_key key;
     struct bucket_writer writer;
     struct client_space_options options;
+    struct rent_keeper keeper;
     char dir[AGENT_PATH_LEN], gateway[AGENT_PATH_LEN]; /* gateway "": this home has none for this space */
     char own_dir[AGENT_PATH_LEN];                      /* of writing commands; a reading one has the gateway's as `dir` */
     struct client_space_loop *loop;
@@ -80,7 +81,7 @@ int client_space_gateway_upkeep(struct client_space *s, const char *name, enum u
 /* client_space_gateway_backlog counts the unpublished changes in the spool of a gateway that does not run; 0 if it runs. */
 int client_space_gateway_backlog(struct client_space *s, uint64_t *changes, struct dsdn_error *error);
 
-/* ---- space_funds.c ---- */
+/* ---- space_funds.c, space_rent.c ---- */
 
 struct space_need {
     uint64_t bytes, files; /* that will be written; both may be 0 */

@@ -2,11 +2,14 @@
 #include "client/space_quote.h"
 
 #include "client/fee.h"
+#include "client/rent.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/rent/queries.h"
 #include "views/tokens.h"
+
+#include <sys/param.h>
 
 enum {
     ENTRY_BYTES = 1024, /* of a file in the index, with the runs that are merged and kept */
@@ -37,10 +40,28 @@ static int most_copies(struct client_space *s, uint8_t *copies, struct dsdn_erro
     return rc == DSDN_E_INCOMPLETE ? DSDN_OK : rc; /* a bucket that cannot be read is not written to */
 }
 
+/* What keeping the date adds to a quote. */
+static uint64_t rent_to_keep(const struct client_space *s, const struct remote_quote *quote)
+{
+    const struct dsdn_rent_view view = client_rent_view(s->client, s->key.public_key);
+    return dsdn_capped_sub(rent_keeper_needed(&s->keeper, &view, quote->bytes), quote->rent);
+}
+
+static bool is_too_dear(const struct client_space *s, const struct remote_quote *quote)
+{
+    const struct dsdn *a = s->client;
+    const struct dsdn_rent_view view = client_rent_view(a, s->key.public_key);
+    uint64_t extra = rent_to_keep(s, quote), balance = balance_of(a, a->key.public_key) + balance_of(a, s->key.public_key);
+    return extra && !rent_keeper_allows(&s->keeper, &view, extra, dsdn_capped_sub(balance, dsdn_capped_add(quote->rent, quote->fees + quote->spare)));
+}
+
 /* What the space lacks for so many bytes. */
 static uint64_t shortfall(const struct client_space *s, uint64_t bytes, uint8_t copies, struct remote_quote *quote)
 {
     *quote = remote_quote(s->remote, bytes, copies);
+    uint64_t extra = is_too_dear(s, quote) ? 0 : rent_to_keep(s, quote);
+    if (extra) quote->days = (dsdn_capped_sub(s->keeper.until_ms, agent_now(s->client)) + DSDN_DAY_MS / 2) / DSDN_DAY_MS;
+    quote->rent += extra;
     return dsdn_capped_sub(dsdn_capped_add(quote->rent, quote->fees), balance_of(s->client, s->key.public_key));
 }
 
@@ -74,8 +95,11 @@ int client_space_quote(const struct client_space *s, uint64_t bytes, uint64_t fi
     add_packs(q, files * ENTRY_BYTES);
     uint64_t lacks = shortfall(s, q->stored, (uint8_t)put->copies, &quote);
     q->days = quote.days;
-    q->cost = dsdn_rent_cost(state, q->paid * put->copies, quote.days * (DSDN_DAY_MS / 1000));
+    const struct dsdn_rent_view view = client_rent_view(s->client, s->key.public_key);
+    q->cost = dsdn_rent_forecast(&view, q->paid * put->copies, quote.days * (DSDN_DAY_MS / 1000));
     q->pay = quote.rent;
+    q->keeper = s->keeper;
+    q->after_ms = dsdn_rent_paid_until(&view, q->paid * put->copies, q->pay);
     q->fee = dsdn_capped_add(quote.fees, lacks ? fees_of_transfer(s, lacks) : 0);
     q->spendable = balance_of(s->client, s->client->key.public_key);
     return DSDN_OK;
@@ -89,7 +113,7 @@ static int fund(struct client_space *s, uint64_t bytes, uint64_t ahead, uint8_t 
     char tokens[3][CLI_TOKENS_LEN], key[65];
     uint64_t wanted = shortfall(s, dsdn_capped_add(bytes, ahead), copies, &quote);
     uint64_t lacks = shortfall(s, bytes, copies, &quote), balance = balance_of(a, a->key.public_key);
-    uint64_t units = dsdn_capped_add(wanted, quote.spare);
+    uint64_t units = dsdn_capped_add(MAX(wanted, lacks), quote.spare);
     a->sent.end = TRACKER_PENDING;
     if (!lacks) return DSDN_OK;
     if (dsdn_capped_add(units, fees_of_transfer(s, units)) > balance) units = lacks;
@@ -142,6 +166,9 @@ int client_space_fund_ahead(struct client_space *s, const struct space_need *nee
     space_status(s->space, NULL, &status);
     uint64_t bytes = dsdn_capped_add(need->bytes, need->bytes / CIPHER_SHARE + status.packs.unstored_bytes);
     bytes = dsdn_capped_add(bytes, dsdn_capped_mul(dsdn_capped_add(need->files, status.unpublished_cnt), ENTRY_BYTES));
+    quote = remote_quote(s->remote, bytes, copies);
+    s->keeper.given_up |= is_too_dear(s, &quote);
+    client_rent_record(s->client, s->key.public_key, &s->keeper, s->options.days, 0);
     if (!shortfall(s, bytes, copies, &quote)) return DSDN_OK;
     if ((rc = begin_transfer(s, error))) return end_transfer(s, rc, error);
     do rc = fund(s, bytes, ahead, copies, error);
@@ -150,17 +177,6 @@ int client_space_fund_ahead(struct client_space *s, const struct space_need *nee
     const struct bucket_remote *remote = remote_calls(s->remote);
     if (rc == DSDN_E_INCOMPLETE && !need->bytes && !remote->afford(remote->self, status.packs.undeclared_bytes, copies, NULL)) rc = DSDN_OK;
     return end_transfer(s, rc, error);
-}
-
-int client_space_renew(struct client_space *s, struct dsdn_error *error)
-{
-    struct remote_status status;
-    int rc = DSDN_OK;
-    for (remote_renew(s->remote); !rc && remote_is_renewing(s->remote); rc = client_space_wait(s, error))
-        dsdn_fail(error, DSDN_E_AGAIN, "waiting for the log to record the rent");
-    remote_status(s->remote, &status);
-    if (!rc && status.trouble.code) agent_warn(s->client, TR(s->client, "warning: the rent was not renewed in full: %s"), status.trouble.message);
-    return rc;
 }
 
 int client_space_deposit(struct client_space *s, uint64_t units, struct dsdn_error *error)

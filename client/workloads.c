@@ -3,6 +3,7 @@
 #include "client/describe.h"
 #include "client/draw.h"
 #include "client/files.h"
+#include "client/work_account.h"
 
 #include "log/typed.h"
 #include "roles/dsdn.h"
@@ -79,6 +80,7 @@ int client_workloads_receipt(const struct dsdn *a, const char *text, uint8_t rec
 /* Of program and input, where they were uploaded from here. */
 struct file_names {
     const struct dsdn_row_workload *workload;
+    uint8_t owner[32]; /* of the files in the cache */
     char of[2][REPORT_NAME_LEN];
 };
 
@@ -88,16 +90,25 @@ static bool take_name(void *self, const struct file_entry *e)
     const uint8_t *const objects[2] = {n->workload->module, n->workload->input};
     uint8_t key[32];
     if (strcmp(e->name, FILES_NOT_A_FILE) == 0) return true;
-    dsdn_object_key(n->workload->submitter, e->object, key);
+    dsdn_object_key(n->owner, e->object, key);
     for (int i = 0; i < 2; i++)
         if (dsdn_equal32(objects[i], key)) (void)report_name((const uint8_t *)e->name, strlen(e->name), n->of[i]);
     return true;
 }
 
+static int find_names(const struct dsdn *a, struct file_names *n, struct dsdn_error *error)
+{
+    char dir[AGENT_PATH_LEN];
+    memcpy(n->owner, n->workload->submitter, 32);
+    int rc = client_files_each(a->options.home, take_name, n, error);
+    if (rc || !client_work_account(a, n->owner) || (rc = client_path(a->options.home, WORK_ACCOUNT_DIR, dir, error))) return rc;
+    return client_files_each(dir, take_name, n, error);
+}
+
 int client_workloads_report(const struct dsdn *a, const struct report *r, const uint8_t workload[32], struct dsdn_error *error)
 {
     struct file_names n = {.workload = dsdn_workload_at(r->state, dsdn_workload_find(r->state, workload))};
-    int rc = client_files_each(a->options.home, take_name, &n, error);
+    int rc = find_names(a, &n, error);
     report_workload(r, n.workload, n.of[0], n.of[1]);
     (void)client_describe_workload(r->json, a, workload);
     client_describe_name(r->json, "program", *n.of[0] ? n.of[0] : NULL);

@@ -3,6 +3,7 @@
 
 #include "client/folders/measure.h"
 #include "client/job.h"
+#include "client/rent.h"
 #include "client/space_quote.h"
 #include "roles/rent/queries.h"
 #include "roles/work/queries.h"
@@ -64,6 +65,7 @@ static int tell_upload(const struct dsdn *a, const struct quote *q, const struct
     }
     say_line(spoken("room         %llu bytes free on %s"), (unsigned long long)plan.free_bytes, SPOKEN_COUNTED(plan.nodes, "node", "nodes"));
     print_money(q, copies);
+    client_rent_tell_move(a, a->key.public_key, &q->keeper, q->after_ms);
     note_upload(q, &plan, copies);
     if (!plan.copies) return dsdn_fail(error, DSDN_E_INCOMPLETE, "no node can take a copy now: none is active and has free space");
     if (plan.copies < copies)
@@ -129,13 +131,14 @@ static int tell_limits(struct job *j, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-static int tell_bill(const struct dsdn *a, const struct job *j, struct dsdn_error *error)
+static int tell_bill(struct dsdn *a, const struct job *j, struct dsdn_error *error)
 {
     struct dsdn_error lacks = DSDN_ERROR_INIT;
     struct job_bill bill;
     char one[CLI_TOKENS_LEN], two[CLI_TOKENS_LEN];
     int rc = client_job_bill(j, a, &bill, error);
     if (rc) return rc;
+    bill.files += bill.funding.prepaid;
     struct dsdn_text *t = answer_details();
     dsdn_text_member_u64(t, "steps_max", j->asks.steps_max);
     client_describe_bool(t, "heavy", dsdn_work_heavy(&j->asks));
@@ -159,7 +162,7 @@ static bool is_meant_to_run(const struct options *o)
 /* For a program, also what a run may cost, or why `dsdn run` would refuse it. */
 static int tell_run(const struct session *s, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
-    const struct dsdn *a = s->client;
+    struct dsdn *a = s->client;
     const struct dsdn_run_options run = options_for_run(s->options, arguments);
     struct job j;
     bool module;
@@ -180,7 +183,8 @@ static int tell_run(const struct session *s, const struct cli_arguments *argumen
 static void tell_month(struct session *s, const struct quote *q, uint64_t copies)
 {
     const struct report *r = session_report(s);
-    uint64_t rent = q->rented ? dsdn_rent_cost(r->state, q->paid * copies, UINT64_C(30) * 86400) : 0;
+    const struct dsdn_rent_view view = client_rent_view(s->client, s->owner);
+    uint64_t rent = q->rented ? dsdn_rent_forecast(&view, q->paid * copies, UINT64_C(30) * 86400) : 0;
     report_monthly_costs(r, usd_rate_of(r->state, r->now_ms), q->size, rent, s->options->egress_gib);
 }
 

@@ -156,7 +156,7 @@ static const struct cli_option options[] = {
     {"erasure", 0, CLI_TEXT, "K+M", AT(erasure), 0, 0, UPLOADS | ESTIMATE, NULL, NULL,
      "store K data and M parity pieces instead of copies, on K+M nodes (at most 16), of which any M may fail; for example 8+4", NULL},
     {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650, UPLOADS | ESTIMATE | SUBMITS | RENT | SYNC | DEPLOY | EXEC, NULL, NULL,
-     "prepay rent so that all your files last this long (30; rent renew: 60)", NULL},
+     "prepay rent so that all your files last this long (30; rent renew: 60); a workload's files then count as yours", NULL},
     {"min-days", 0, CLI_NUMBER, "N", AT(min_days), 1, 3650, STATUS | VERIFY | RENT, NULL, NULL,
      "exit with status 6 if the rent lasts for fewer days, or has run out", NULL},
     {"metrics", 0, CLI_TEXT, "FILE", AT(metrics), 0, 0, RENT, NULL, "FILE",
@@ -500,7 +500,7 @@ static const struct cli_command commands[] = {
     {"rent", RENT, 0, 2, "rent\nrent pay TOKENS [--owner KEY]\nrent renew [LIMIT] [--days N] [--owner KEY]\nrent withdraw TOKENS|all\nrent dismiss",
      "Shows how long the rent for your files lasts.  After that and a grace period all files are deleted, even if the account has tokens.\n"
      "`renew` pays any arrears and tops it up to --days once a quarter of them is used, paying at most LIMIT tokens; run it daily from a timer.\n"
-     "It also renews the rent of your buckets.\n"
+     "It also renews the rent of your buckets, and deletes the files of workloads whose results are final.\n"
      "`withdraw` returns unused rent to the account.  `dismiss` turns off the notice that files were deleted.",
      command_rent},
     {"rewards", REWARDS, 0, 1, "rewards [NODE]",

@@ -2,6 +2,7 @@
 
 #include "client/key_backup.h"
 #include "client/folders/meter.h"
+#include "client/space_rent.h"
 #include "log/typed.h"
 #include "roles/storage/chunk.h"
 #include "sinks/gateway/label.h"
@@ -181,6 +182,7 @@ int visit_finish(struct visit *v, bool names, struct dsdn_error *error)
     print_result(v, names);
     (void)fflush(stdout);
     if (v->space->options.writes && t->copied) client_key_backup_remind(v->session.client);
+    if (v->folders.sending && (rc = client_space_keep_alive(v->space, error))) return rc;
     client_space_tidy(v->space);
     return folder_check_complete(&v->folders, error);
 }

@@ -3,39 +3,16 @@
 
 #include "client/rent.h"
 #include "client/space.h"
+#include "client/work_account.h"
 #include "views/account.h"
 #include "views/tokens.h"
 
 /* ---- notices ---- */
 
-static void warn_of_space(void *self, uint32_t number, const uint8_t key[32])
-{
-    const struct dsdn *a = self;
-    const struct dsdn_rent_outlook outlook = client_rent_outlook(a, key);
-    char date[REPORT_DATE_LEN];
-    if (outlook.lost_cnt && client_rent_loss_pending(a, key))
-        agent_warn(a, spoken("warning: the rent of space %u ran out on %s, and its buckets were deleted.  `dsdn rent dismiss` ends this notice"),
-                   number, report_date(spoken, outlook.lost_ms, date));
-    if (!outlook.warn) return;
-    agent_warn(a, spoken("warning: the buckets of space %u will be deleted on %s unless rent is paid: `dsdn rent renew`"), number,
-               report_date(spoken, outlook.deletion_ms, date));
-}
-
 void print_rent_warnings(const struct session *s)
 {
-    const struct dsdn *a = s->client;
-    const struct dsdn_rent_outlook outlook = client_rent_outlook(a, dsdn_public_key(a));
-    char date[REPORT_DATE_LEN], tokens[CLI_TOKENS_LEN];
     fflush(stdout); /* the warnings come last */
-    if (client_rent_loss_pending(a, dsdn_public_key(a)))
-        agent_warn(a, spoken("warning: the rent ran out on %s; files deleted: %u.  `dsdn list --long` shows them, `dsdn rent dismiss` ends this notice"),
-                   report_date(spoken, outlook.lost_ms, date), outlook.lost_cnt);
-    if (outlook.debt)
-        agent_warn(a, spoken("warning: the rent is in arrears by %s tokens"), cli_tokens_text(outlook.debt, tokens));
-    if (outlook.warn)
-        agent_warn(a, spoken("warning: all files will be deleted on %s unless rent is paid: `dsdn rent renew`"),
-                   report_date(spoken, outlook.deletion_ms, date));
-    client_spaces_each(a, warn_of_space, s->client);
+    client_rent_warn(s->client);
 }
 
 void print_deletion_date(const struct session *s, const uint8_t owner[32])
@@ -149,6 +126,26 @@ int check_min_days(const struct session *s, bool with_spaces, struct dsdn_error 
 
 /* ---- the command ---- */
 
+static void print_work_rent(const struct session *s)
+{
+    struct dsdn_rent_info rent = {.struct_size = sizeof rent};
+    char tokens[CLI_TOKENS_LEN];
+    uint8_t key[32];
+    uint64_t balance;
+    if (!dsdn_equal32(s->owner, dsdn_public_key(s->client)) || !client_work_account(s->client, key) || dsdn_lease_find(session_state(s), key) == DSDN_NO_ROW)
+        return;
+    if (dsdn_get_rent(s->client, key, &rent, NULL) || dsdn_get_balance(s->client, key, &balance, NULL)) return;
+    say_line(spoken("workloads    %s tokens are set aside for %llu bytes; `dsdn rent renew` frees them once the results are final"),
+             cli_tokens_text(balance + rent.unused, tokens), (unsigned long long)rent.bytes);
+    struct dsdn_text *t = answer_details();
+    dsdn_text_key(t, "workload_files");
+    dsdn_text_open(t, '{');
+    client_describe_id(t, "owner", key);
+    dsdn_text_member_decimal(t, "balance", balance);
+    client_describe_rent(t, &rent);
+    dsdn_text_close(t, '}');
+}
+
 static int print_rent(const struct session *s, struct dsdn_error *error)
 {
     struct dsdn_rent_info rent = {.struct_size = sizeof rent};
@@ -173,6 +170,7 @@ static int print_rent(const struct session *s, struct dsdn_error *error)
         say_line(spoken("arrears      %s tokens are owed; uploads need them paid first"), cli_tokens_text(rent.debt, one));
     else if (rent.arrears_ms < rent.deletion_ms)
         say_line(spoken("grace from   %s"), report_date(spoken, rent.arrears_ms, date));
+    print_work_rent(s);
     return visit_spaces(&(struct visit){.session = s}, print_space_rent);
 }
 

@@ -1,7 +1,7 @@
 /* s3.c: `dsdn s3`: the data directory and the access keys of the S3 gateway. */
 #include "apps/dsdn/session.h"
 
-#include "client/space.h"
+#include "client/space_rent.h"
 #include "log/external_key.h"
 #include "log/key_file.h"
 #include "net/clock.h"
@@ -63,6 +63,7 @@ static void fund(const struct command *c)
     int rc = session_open(&s, &o, &why);
     if (!rc) rc = client_space_open(s.client, &(struct client_space_options){.number = o.space}, &space, &why);
     if (!rc) rc = client_space_fund(space, &(struct space_need){.bytes = UINT64_C(1) << 30, .files = 10000, .copies = 3}, &why);
+    if (!rc) client_space_tell_fees(space);
     client_space_close(space);
     if (!session_close(&s, rc)) return;
     char warning[2 * sizeof why.message];

@@ -2,6 +2,7 @@
 #include "client/deploy/private.h"
 
 #include "client/quote.h"
+#include "client/space_rent.h"
 #include "sinks/gateway/site_path.h"
 
 #include <stdlib.h>
@@ -123,7 +124,7 @@ static int publish(struct publishing *u, struct deployment *d, struct dsdn_error
     bool unchanged = current && !d->sent_files && !s->change_cnt && memcmp(&current->intent, &d->intent, sizeof d->intent) == 0;
     if (unchanged && memcmp(current->origin, d->origin, sizeof d->origin) == 0) {
         *d = *current;
-        return DSDN_OK;
+        return client_space_keep_alive(s->space, error);
     }
     /* Rollbacks order deployments by their times, so a new origin alone keeps the time. */
     d->time_ms = agent_now(s->client);

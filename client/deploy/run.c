@@ -128,7 +128,7 @@ static int run_on_nodes(struct running *r, uint8_t workload[32], struct dsdn_res
     int rc = schedule(r, error);
     r->run.nodes = spec->nodes;
     r->run.copies = spec->copies;
-    r->run.days = r->options->days;
+    r->run.days = r->announces ? 0 : r->options->days; /* the days of a deployment are for its bucket */
     if (!rc) rc = client_run_workload(r->client, &r->run, !spec->heavy, workload, error);
     if (rc) return rc;
     dsdn_hex_encode(workload, 32, hex);

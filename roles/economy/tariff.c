@@ -1,4 +1,6 @@
 /* tariff.c: the token price, the cost index, and the daily step of the prices that follow from the USD tariff. */
+#include "roles/economy/tariff.h"
+
 #include "roles/economy/economy.h"
 #include "roles/governance/queries.h"
 
@@ -68,7 +70,7 @@ static uint16_t cost_index(const struct dsdn_state *s, const struct dsdn_row_tar
                        10 * within(load, COST_MIN, COST_MAX)) / 100);
 }
 
-static uint64_t toward(uint64_t from, uint64_t target)
+uint64_t dsdn_tariff_toward(uint64_t from, uint64_t target)
 {
     uint64_t step = dsdn_larger(1, from / 5);
     return within(target, dsdn_capped_sub(from, step), dsdn_capped_add(from, step));
@@ -81,13 +83,27 @@ struct line {
     uint64_t *shadow, *live;
 };
 
-static void step_line(const struct line *line, uint64_t price, uint16_t index, bool live)
+static uint64_t target_of(const struct line *line, uint64_t price, uint16_t index)
 {
     enum { UNITS_PER_BPS = 100000000 / BASE_BPS };
     uint64_t exact = dsdn_mul_div(dsdn_whole(line->usd), (uint64_t)UNITS_PER_BPS * index, price) / line->parts;
-    uint64_t target = within(exact, dsdn_whole(line->least), dsdn_whole(line->most));
-    *line->shadow = toward(*line->shadow ? *line->shadow : dsdn_whole(line->fixed), target);
-    if (live) *line->live = line->fixed > 0 ? toward(dsdn_price_in_force(line->fixed, *line->live), target) : 0;
+    return within(exact, dsdn_whole(line->least), dsdn_whole(line->most));
+}
+
+uint64_t dsdn_tariff_storage_target(const struct dsdn_state *s, int64_t usd_storage)
+{
+    const struct line line = {
+        .usd = usd_storage, .least = DSDN_SETTING(s, tariff_storage_min), .most = DSDN_SETTING(s, tariff_storage_max), .parts = COPIES};
+    uint16_t index = dsdn_tariff_of(s)->cost_index;
+    uint64_t price;
+    return dsdn_token_price(s, &price) == DSDN_PRICE_NONE ? 0 : target_of(&line, price, index ? index : BASE_BPS);
+}
+
+static void step_line(const struct line *line, uint64_t price, uint16_t index, bool live)
+{
+    uint64_t target = target_of(line, price, index);
+    *line->shadow = dsdn_tariff_toward(*line->shadow ? *line->shadow : dsdn_whole(line->fixed), target);
+    if (live) *line->live = line->fixed > 0 ? dsdn_tariff_toward(dsdn_price_in_force(line->fixed, *line->live), target) : 0;
 }
 
 /* A lease that runs out loses its files, so an owner gets a whole grace period for each rise of the rent. */

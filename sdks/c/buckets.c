@@ -4,6 +4,7 @@
 #include "client/bucket_history.h"
 #include "client/deploy/store.h"
 #include "client/folders/folders.h"
+#include "client/space_rent.h"
 #include "roles/storage/chunk.h"
 
 #include <errno.h>
@@ -129,6 +130,7 @@ static int finish(struct visit *v, struct dsdn_error *error)
     if (totals->conflicts)
         agent_warn(v->space->client, "another writer changed %" PRIu64 " of the keys first, and that change stays; your uploads are in dsdn://%s/%s",
                    totals->conflicts, v->place.name, BUCKET_CONFLICTS);
+    if (v->folders.sending && (rc = client_space_keep_alive(v->space, error))) return rc;
     if (flushes) client_space_tidy(v->space);
     if (totals->failed)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "%" PRIu64 " of the files failed, and the others are done; the first was %s", totals->failed,

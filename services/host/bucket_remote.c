@@ -234,10 +234,12 @@ int remote_open_on_host(struct host *host, const struct remote_options *options,
                                        .key = options->key,
                                        .coordinators = options->key ? &host->post.coordinators : NULL,
                                        .gas_price = options->gas_price,
-                                       .days = options->days};
+                                       .days = options->days,
+                                       .rent_dir = options->rent_dir};
     int rc = remote_open(&own, remote, error);
     if (rc) return rc;
     (*remote)->host = host;
+    (*remote)->lines = &host->lines;
     if (!(rc = open_exchange(*remote, error))) return DSDN_OK;
     remote_close(*remote);
     *remote = NULL;

@@ -4,6 +4,7 @@
 #define DSDN_SERVICES_HOST_BUCKET_REMOTE_H
 
 #include "services/host/follower.h"
+#include "services/host/rent_keeper.h"
 #include "sinks/buckets/remote.h"
 #include "sinks/transfer/client.h"
 
@@ -22,13 +23,15 @@ struct remote_options {
     struct coordinators *coordinators; /* the owner calls coordinators_turn; NULL: it only reads */
     uint64_t gas_price;                /* 0: the network's minimum */
     uint32_t days;                     /* the lease is kept paid for this long; 0: 30 */
+    struct rent_keeper *keeper;        /* of a command, which decides whether the date is kept; may be NULL */
+    const char *rent_dir;              /* of a service's record (rent_keeper.h), with which the remote decides that; may be NULL */
 };
 
 struct remote;
 
 int remote_open(const struct remote_options *options, struct remote **remote, struct dsdn_error *error);
 /* For a service that has no transfer client, after host_open_log.  It takes the follower, the coordinators and the phase from the host,
- * and reads only key, gas_price and days of the options.  The remote has its own connections, which wake the host's loop. */
+ * and reads only key, gas_price, days and rent_dir of the options.  The remote has its own connections, which wake the host's loop. */
 int remote_open_on_host(struct host *host, const struct remote_options *options, struct remote **remote, struct dsdn_error *error);
 /* After space_close.  Accepts NULL. */
 void remote_close(struct remote *remote);
@@ -49,7 +52,8 @@ struct remote_status {
     uint64_t paid_bytes;  /* that rent is charged for, over all copies */
     uint64_t lease_ms;    /* when the prepaid rent runs out; UINT64_MAX: never */
     uint64_t deletion_ms; /* when everything is deleted if nobody pays; likewise */
-    uint64_t funded_ms;   /* when the rent runs out if all of the balance goes into it; likewise */
+    uint64_t funded_ms;   /* when the balance no longer pays for the rent, and for fees at the recent rate; likewise */
+    uint64_t commit_fees; /* the most for a commit with three copies */
     uint64_t transactions, fetched_bytes, pushed_bytes; /* since the start; transactions that were applied */
     struct dsdn_error trouble;                          /* why the lease cannot be renewed; code 0: it can */
 };
@@ -66,6 +70,7 @@ struct remote_quote {
     uint64_t fees;  /* the most for the packs and their commits */
     uint64_t spare; /* the fees of some more commits */
     uint64_t days;
+    uint64_t bytes; /* that rent is charged for, over all copies */
 };
 /* Of a remote that has a key.  `bytes` are those of one copy. */
 struct remote_quote remote_quote(const struct remote *remote, uint64_t bytes, uint8_t copies);

@@ -8,6 +8,11 @@
 #include "sinks/transfer/away.h"
 #include "sinks/transfer/exchange.h"
 
+struct remote_payment {
+    uint64_t rent, fees;
+    uint64_t kept; /* the part of the rent that keeps the lease's date */
+};
+
 struct remote {
     struct remote_options options;
     struct bucket_remote calls;
@@ -27,8 +32,14 @@ struct remote {
     uint64_t renew_ms;     /* when the lease is checked next */
     struct dsdn_error trouble;
 
+    struct remote_payment payment;   /* of the last transaction */
+    uint64_t fees, fees_since_ms;    /* of recent writes */
+    uint64_t kept, kept_balance;     /* what a service has spent on keeping the date since its balance last rose, and that balance now */
+    uint64_t told_ms;                /* the date that a service compares with, so that small moves add up */
+
     /* After remote_open_on_host. */
     struct host *host;
+    const struct dsdn_lines *lines;
     struct dsdn_exchange exchange;
     struct dsdn_sign_key anonymous; /* asks the nodes if there is no key */
 };
@@ -75,8 +86,10 @@ struct remote_cost {
 void remote_rent_open(struct remote *r);
 void remote_cost_pack(const struct remote *r, uint32_t size, uint8_t copies, struct remote_cost *cost);
 void remote_cost_object(const struct remote *r, struct remote_cost *cost);
-/* remote_rent_due sets *units to the rent that this transaction pays.  INCOMPLETE: the balance is too low for it. */
-int remote_rent_due(const struct remote *r, const struct remote_cost *cost, uint64_t *units, struct dsdn_error *error);
+/* remote_rent_due sets what this transaction pays.  INCOMPLETE: the balance is too low for it. */
+int remote_rent_due(struct remote *r, const struct remote_cost *cost, struct remote_payment *payment, struct dsdn_error *error);
+/* remote_rent_paid counts r->payment, whose transaction was applied. */
+void remote_rent_paid(struct remote *r);
 /* remote_rent_renewal sets *units to what a renewal pays now.  INCOMPLETE: that is less than the lease needs. */
 int remote_rent_renewal(const struct remote *r, uint64_t *units, struct dsdn_error *error);
 /* The rent that is paid beyond the remote's days, and that the log would give back. */

@@ -6,8 +6,12 @@
 #include "roles/dsdn.h"
 #include "roles/gas/queries.h"
 #include "roles/rent/queries.h"
+#include "net/lines.h"
 #include "sinks/buckets/entry.h"
+#include "views/report.h"
 #include "views/tokens.h"
+
+#include <sys/param.h>
 
 enum {
     DAY_S = 86400,
@@ -19,6 +23,8 @@ enum {
     KEPT_COMMITS = 2,   /* their fees never go into the lease, so that the owner can still delete */
     SPARE_COMMITS = 16,
     USUAL_COPIES = 3,
+    RENEWALS = 4,              /* within the days that are kept paid */
+    FEE_SPAN_MIN_MS = 3600000, /* the first commits are not taken for the rate of a whole day */
 };
 
 /* ---- fees ---- */
@@ -74,9 +80,14 @@ static bool read_lease(const struct remote *r, struct dsdn_lease_now *lease)
     return dsdn_rent_lease(remote_state(r), r->options.key->public_key, payer_now(r->options.follower), lease);
 }
 
+static struct dsdn_rent_view view_of(const struct remote *r)
+{
+    return payer_rent_view(r->options.follower, r->options.key->public_key);
+}
+
 static uint64_t lacks(const struct remote *r, uint64_t bytes, uint64_t seconds)
 {
-    const struct dsdn_rent_view view = payer_rent_view(r->options.follower, r->options.key->public_key);
+    const struct dsdn_rent_view view = view_of(r);
     return dsdn_rent_needed(&view, bytes, seconds);
 }
 
@@ -113,18 +124,81 @@ static int fail_short(const struct remote *r, const char *purpose, uint64_t need
                      cli_tokens_text(needed, tokens), purpose, cli_tokens_text(remote_balance(r), balance), key);
 }
 
-int remote_rent_due(const struct remote *r, const struct remote_cost *cost, uint64_t *units, struct dsdn_error *error)
+/* What keeping the date adds to `rent`.  A date within the days that are kept paid needs nothing. */
+static uint64_t rent_to_keep(const struct remote *r, const struct rent_keeper *keeper, uint64_t bytes, uint64_t rent)
+{
+    const struct dsdn_rent_view view = view_of(r);
+    if (!keeper || keeper->until_ms <= view.now_ms + (paid_seconds(r) + DAY_S) * 1000) return 0;
+    return dsdn_capped_sub(rent_keeper_needed(keeper, &view, bytes), rent);
+}
+
+static void log_move(struct remote *r, struct rent_keeper keeper, uint64_t after_ms)
+{
+    const struct dsdn_rent_view view = view_of(r);
+    char dates[2][REPORT_DATE_LEN];
+    uint64_t untold_ms = keeper.before_ms ? dsdn_capped_sub(r->told_ms, keeper.before_ms) : 0;
+    keeper.before_ms += untold_ms;
+    if (keeper.given_up) keeper.until_ms += untold_ms;
+    enum rent_move move = rent_keeper_judge(&keeper, &view, after_ms);
+    r->told_ms = move == RENT_KEPT ? keeper.before_ms : after_ms;
+    if (move == RENT_KEPT) return;
+    dsdn_line(r->lines, move == RENT_SHORTENED ? DSDN_WARN : DSDN_INFO, "rent",
+              "new data makes the lease end earlier: on %s instead of %s; `dsdn rent renew --days N` extends it",
+              report_date(NULL, dsdn_rent_deletion(&view, after_ms), dates[0]), report_date(NULL, dsdn_rent_deletion(&view, keeper.before_ms), dates[1]));
+}
+
+/* For a service, all that it writes between two deposits counts as one write.  `spare` is the balance after rent and fees. */
+static uint64_t keep_as_service(struct remote *r, uint64_t bytes, uint64_t rent, uint64_t spare)
+{
+    const struct dsdn_rent_view view = view_of(r);
+    struct rent_keeper keeper = rent_keeper_begin(r->options.rent_dir, &view, true);
+    if (remote_balance(r) > r->kept_balance) r->kept = 0;
+    r->kept_balance = remote_balance(r);
+    keeper.spent = r->kept;
+    uint64_t extra = rent_to_keep(r, &keeper, bytes, rent);
+    keeper.given_up = extra && !rent_keeper_allows(&keeper, &view, extra, spare);
+    if (keeper.given_up) extra = 0;
+    rent_keeper_save(&keeper, r->options.rent_dir, &view, 0, rent + extra);
+    log_move(r, keeper, dsdn_rent_paid_until(&view, bytes, rent + extra));
+    return extra;
+}
+
+int remote_rent_due(struct remote *r, const struct remote_cost *cost, struct remote_payment *payment, struct dsdn_error *error)
 {
     struct dsdn_lease_now lease;
     uint64_t balance = remote_balance(r), least = least_rent(r, cost, TRANSIT_S), wanted = cost->declares ? full_rent(r, cost->bytes) : 0;
     if (wanted < least) wanted = least_rent(r, cost, DAY_S);
     uint64_t fees = cost->fees + row_fees(remote_state(r), cost->declares && !read_lease(r, &lease));
-    fees += payer_fee(&r->payer, cost->gas + (wanted ? payer_event_gas(dsdn_EVENT_rent_paid, PAYLOAD_LEN) : 0));
+    uint64_t fees_with_rent = fees + payer_fee(&r->payer, cost->gas + payer_event_gas(dsdn_EVENT_rent_paid, PAYLOAD_LEN));
+    fees = wanted ? fees_with_rent : fees + payer_fee(&r->payer, cost->gas);
     if (dsdn_capped_add(fees, least) > balance) return fail_short(r, "for rent and fees", dsdn_capped_add(fees, least), error);
-    uint64_t most = dsdn_capped_sub(balance - fees, KEPT_COMMITS * commit_fees(r, USUAL_COPIES));
-    if (most < least) most = least;
-    *units = wanted < most ? wanted : most;
+    uint64_t most = MAX(least, dsdn_capped_sub(balance, fees_with_rent + KEPT_COMMITS * commit_fees(r, USUAL_COPIES)));
+    uint64_t rent = MIN(wanted, most);
+    uint64_t kept = r->options.rent_dir ? keep_as_service(r, cost->bytes, rent, most - rent)
+                                        : MIN(rent_to_keep(r, r->options.keeper, cost->bytes, rent), most - rent);
+    *payment = (struct remote_payment){.rent = rent + kept, .fees = kept ? fees_with_rent : fees, .kept = kept};
     return DSDN_OK;
+}
+
+static uint64_t fees_per_day(const struct remote *r, uint64_t now_ms)
+{
+    return dsdn_mul_div(r->fees, DSDN_DAY_MS, MAX(dsdn_capped_sub(now_ms, r->fees_since_ms), FEE_SPAN_MIN_MS));
+}
+
+/* Fees that are older than a day fade out. */
+void remote_rent_paid(struct remote *r)
+{
+    uint64_t now_ms = payer_now(r->options.follower);
+    char tokens[CLI_TOKENS_LEN];
+    if (!r->fees) r->fees_since_ms = now_ms;
+    if (now_ms > r->fees_since_ms + 2 * DSDN_DAY_MS) {
+        r->fees = fees_per_day(r, now_ms);
+        r->fees_since_ms = now_ms - DSDN_DAY_MS;
+    }
+    r->fees += r->payment.fees;
+    *(r->options.keeper ? &r->options.keeper->spent : &r->kept) += r->payment.kept;
+    if (r->lines && r->payment.kept)
+        dsdn_line(r->lines, DSDN_INFO, "rent", "paid %s more tokens to keep the date of the lease", cli_tokens_text(r->payment.kept, tokens));
 }
 
 int remote_rent_renewal(const struct remote *r, uint64_t *units, struct dsdn_error *error)
@@ -147,7 +221,8 @@ uint64_t remote_rent_surplus(const struct remote *r)
     struct dsdn_lease_now lease;
     if (!read_lease(r, &lease)) return 0;
     uint64_t seconds = paid_seconds(r) + TRANSIT_S + (uint64_t)DSDN_SETTING(s, rent_grace_ms) / 1000 - grace_seconds(s);
-    uint64_t surplus = dsdn_capped_sub(lease.left, dsdn_rent_cost(s, lease.bytes > lease.declared ? lease.bytes : lease.declared, seconds));
+    const struct dsdn_rent_view view = view_of(r);
+    uint64_t surplus = dsdn_capped_sub(lease.left, dsdn_rent_forecast(&view, lease.bytes > lease.declared ? lease.bytes : lease.declared, seconds));
     return surplus < lease.spare ? surplus : lease.spare;
 }
 
@@ -171,7 +246,8 @@ struct remote_quote remote_quote(const struct remote *r, uint64_t bytes, uint8_t
     return (struct remote_quote){.rent = least > full ? least : full,
                                  .fees = dsdn_capped_add(cost.fees, KEPT_COMMITS * commit_fees(r, copies > USUAL_COPIES ? copies : USUAL_COPIES)),
                                  .spare = SPARE_COMMITS * commit_fees(r, copies),
-                                 .days = paid_seconds(r) / DAY_S};
+                                 .days = paid_seconds(r) / DAY_S,
+                                 .bytes = cost.bytes};
 }
 
 /* New data shortens the lease of all data, so it is refused well before the log would refuse it. */
@@ -205,14 +281,18 @@ void remote_status(const struct remote *r, struct remote_status *status)
                                      .lease_ms = UINT64_MAX,
                                      .deletion_ms = UINT64_MAX,
                                      .funded_ms = UINT64_MAX,
+                                     .commit_fees = commit_fees(r, USUAL_COPIES),
                                      .transactions = r->transactions,
                                      .fetched_bytes = r->fetched_bytes,
                                      .pushed_bytes = r->pushed_bytes,
                                      .trouble = r->trouble};
-    if (!read_lease(r, &lease) || !lease.bytes || lease.over) return;
-    uint64_t daily = dsdn_rent_cost(remote_state(r), lease.bytes, DAY_S);
+    const struct dsdn_rent_view view = view_of(r);
+    if (!dsdn_rent_foresee(&view, &lease) || !lease.bytes || lease.over) return;
+    const struct dsdn_rent_budget budget = {.units = status->balance,
+                                            .write_fees = fees_per_day(r, view.now_ms),
+                                            .renewal_fees = dsdn_mul_div(gas_fee(r, 1), (uint64_t)RENEWALS * DAY_S, paid_seconds(r))};
     status->paid_bytes = lease.bytes;
     status->lease_ms = lease.arrears_ms;
     status->deletion_ms = lease.deletion_ms;
-    if (daily) status->funded_ms = dsdn_capped_add(lease.arrears_ms, dsdn_capped_mul(dsdn_capped_sub(status->balance, lease.debt) / daily, DSDN_DAY_MS));
+    status->funded_ms = dsdn_rent_funded_until(&view, &budget);
 }

@@ -33,6 +33,7 @@ struct event {
 struct transaction {
     const struct remote *remote;
     struct remote_cost cost;
+    struct remote_payment payment;
     uint32_t cnt;
     struct event events[2 * REMOTE_CHANGES_MAX];
 };
@@ -146,12 +147,13 @@ static int put_event(struct dsdn_batch_builder *b, const struct event *e, struct
 }
 
 /* The rent comes first, because the declarations need it. */
-static int sign(const struct remote *r, const struct transaction *t, uint64_t rent, uint64_t valid_until, struct dsdn_batch_builder *b,
+static int sign(const struct remote *r, const struct transaction *t, uint64_t valid_until, struct dsdn_batch_builder *b,
                 struct dsdn_view *bundle, struct dsdn_error *error)
 {
     const struct dsdn_sign_key *key = r->options.key;
     struct dsdn_header header = {.sequence = 0};
     struct event payment;
+    uint64_t rent = t->payment.rent;
     int rc = dsdn_batch_builder_begin(b, DSDN_BUNDLE_POOL, key->public_key, remote_nonce(r) + 1, valid_until, error);
     if (!rc && rent) rc = encode(&payment, dsdn_EVENT_rent_paid, &(struct dsdn_ev_rent_paid){key->public_key, {0, rent}}, error);
     if (!rc && rent) rc = put_event(b, &payment, error);
@@ -162,7 +164,7 @@ static int sign(const struct remote *r, const struct transaction *t, uint64_t re
     return rc;
 }
 
-static int send_transaction(struct remote *r, const struct transaction *t, uint64_t rent, struct dsdn_error *error)
+static int send_transaction(struct remote *r, const struct transaction *t, struct dsdn_error *error)
 {
     struct dsdn_batch_builder *plain = dsdn_batch_builder_new(), *offered = dsdn_batch_builder_new();
     struct dsdn_view bundle = {NULL, 0};
@@ -173,12 +175,13 @@ static int send_transaction(struct remote *r, const struct transaction *t, uint6
     if (t->cnt && dsdn_rent_lease(remote_state(r), r->options.key->public_key, valid_until - VALID_MS, &lease) &&
         lease.deletion_ms > valid_until - VALID_MS && lease.deletion_ms <= valid_until)
         valid_until = lease.deletion_ms - 1;
-    int rc = plain && offered ? sign(r, t, rent, valid_until, plain, &bundle, error)
+    int rc = plain && offered ? sign(r, t, valid_until, plain, &bundle, error)
                               : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
     if (!rc) rc = payer_offer(&r->payer, offered, &bundle, error);
     if (!rc) {
         tracker_clear(&r->tracker);
         r->renews = !t->cnt;
+        r->payment = t->payment;
         r->unavailable[0] = 0;
         rc = tracker_submit(&r->tracker, bundle, clock_ticks() + VALID_MS + LATE_MS, &started, error);
     }
@@ -200,7 +203,6 @@ static int submit(void *self, const struct remote_change *changes, uint32_t cnt,
 {
     struct remote *r = self;
     struct transaction t = {.remote = r};
-    uint64_t rent = 0;
     int rc = check_may_submit(r, error);
     if (!rc && cnt > REMOTE_CHANGES_MAX) rc = dsdn_fail(error, DSDN_E_USAGE, "a transaction has at most %d changes", REMOTE_CHANGES_MAX);
     for (const struct remote_change *c = changes; !rc && c < changes + cnt; c++)
@@ -213,8 +215,8 @@ static int submit(void *self, const struct remote_change *changes, uint32_t cnt,
     if (rc) return rc;
     r->result = (struct dsdn_error)DSDN_ERROR_INIT;
     if (!t.cnt) return DSDN_OK; /* all of it was deleted already */
-    rc = remote_rent_due(r, &t.cost, &rent, error);
-    return rc ? rc : send_transaction(r, &t, rent, error);
+    rc = remote_rent_due(r, &t.cost, &t.payment, error);
+    return rc ? rc : send_transaction(r, &t, error);
 }
 
 int remote_withdraw(struct remote *r, const uint8_t to[32], uint64_t *units, struct dsdn_error *error)
@@ -230,7 +232,7 @@ int remote_withdraw(struct remote *r, const uint8_t to[32], uint64_t *units, str
     if (!*units) *units = most;
     if (rent) rc = add(&t, dsdn_EVENT_rent_withdrawn, &(struct dsdn_ev_rent_withdrawn){{0, rent}}, error);
     if (!rc) rc = add(&t, dsdn_EVENT_transfer, &(struct dsdn_ev_transfer){.to = to, .amount = {0, *units}, .max_fee = {0, fees}}, error);
-    return rc ? rc : send_transaction(r, &t, 0, error);
+    return rc ? rc : send_transaction(r, &t, error);
 }
 
 /* ---- the end of a transaction ---- */
@@ -247,6 +249,7 @@ static void on_ended(void *self, const struct tracker_result *result)
     r->ended = true;
     r->submissions_ended++;
     r->transactions += result->end == TRACKER_APPLIED;
+    if (result->end == TRACKER_APPLIED) remote_rent_paid(r);
     if (result->end == TRACKER_APPLIED || result->end == TRACKER_OVERTAKEN) {
         if (!r->renews) why->code = DSDN_OK;
         return;
@@ -278,11 +281,10 @@ void remote_applied(struct remote *r, const struct dsdn_prepared *batch)
 
 static void renew(struct remote *r)
 {
-    const struct transaction none = {.remote = r};
-    uint64_t units;
+    struct transaction t = {.remote = r};
     r->trouble = (struct dsdn_error)DSDN_ERROR_INIT;
-    (void)remote_rent_renewal(r, &units, &r->trouble);
-    if (units && !check_may_submit(r, &r->trouble)) (void)send_transaction(r, &none, units, &r->trouble);
+    (void)remote_rent_renewal(r, &t.payment.rent, &r->trouble);
+    if (t.payment.rent && !check_may_submit(r, &r->trouble)) (void)send_transaction(r, &t, &r->trouble);
 }
 
 void remote_renew(struct remote *r)

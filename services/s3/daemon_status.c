@@ -57,7 +57,7 @@ uint32_t s3_daemon_figures(const void *self, struct figure *out)
         {"s3", "balance_units", "spendable balance of the space, in base units", false, funds.balance},
         {"s3", "paid_bytes", "bytes that rent is charged for, over all copies", false, funds.paid_bytes},
         {"s3", "lease_days", "days until the prepaid rent runs out; at most 36500", false, days_until(funds.lease_ms)},
-        {"s3", "funded_days", "days until the rent runs out if all of the balance goes into it; at most 36500", false, days_until(funds.funded_ms)}};
+        {"s3", "funded_days", "days for which the balance pays the rent, and fees at the recent rate; at most 36500", false, days_until(funds.funded_ms)}};
     memcpy(out, all, sizeof all);
     return sizeof all / sizeof *all + s3_sts_figures(d, out + sizeof all / sizeof *all);
 }

@@ -1,32 +1,98 @@
 #include "sinks/files/outlook.h"
 
 #include "roles/economy/queries.h"
+#include "roles/economy/tariff.h"
 #include "roles/rent/rent.h"
 #include "roles/storage/queries.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 enum { SECONDS_MAX = 1 << 30 /* 34 years: keeps products within 128 bits */, WARN_DAYS_MIN = 7, WARN_DAYS_MAX = 30 };
 
-/* What the scheduled increases of the price add to the rent of `bytes` over so many seconds. */
+/* ---- coming prices ---- */
+
+/* A walk through the increases of the storage price, in the order of time. */
+struct prices {
+    const struct dsdn_rent_view *view;
+    uint64_t seconds; /* from now, over which they are summed */
+    uint64_t price;   /* the highest so far */
+    int64_t fixed, usd, mode; /* storage_price, usd_storage and tariff_mode */
+    uint64_t step_ms;         /* the tariff cannot raise the price earlier */
+    dsdn_u128 sum;            /* of each increase times the seconds for which it applies */
+};
+
+static void raise_price(struct prices *p, uint64_t price, uint64_t time_ms)
+{
+    if (price <= p->price) return;
+    p->sum += (dsdn_u128)(price - p->price) * dsdn_capped_sub(p->seconds, dsdn_capped_sub(time_ms, p->view->now_ms) / 1000);
+    p->price = price;
+}
+
+/* The live tariff steps once a day, and raises the rent at most once in a grace period. */
+static void follow_tariff(struct prices *p, uint64_t until_ms)
+{
+    const struct dsdn_state *s = p->view->state;
+    uint64_t target = p->mode == DSDN_TARIFF_LIVE && p->fixed > 0 ? dsdn_tariff_storage_target(s, p->usd) : 0;
+    uint64_t period_ms = MAX(dsdn_whole(DSDN_SETTING(s, day_ms)), dsdn_whole(DSDN_SETTING(s, rent_grace_ms)));
+    for (; p->price < target && p->step_ms < until_ms; p->step_ms = dsdn_capped_add(p->step_ms, period_ms))
+        raise_price(p, dsdn_tariff_toward(p->price, target), p->step_ms);
+    p->step_ms = MAX(p->step_ms, until_ms);
+}
+
+static uint64_t next_tariff_step(const struct dsdn_rent_view *view)
+{
+    const struct dsdn_state *s = view->state;
+    uint64_t day_ms = dsdn_economy_of(s)->start_ms + dsdn_whole(DSDN_SETTING(s, day_ms)) * (dsdn_economy_of(s)->day + 1);
+    uint64_t rose_ms = dsdn_tariff_of(s)->storage_rose_ms, allowed_ms = rose_ms ? rose_ms + dsdn_whole(DSDN_SETTING(s, rent_grace_ms)) : 0;
+    return MAX(MAX(view->now_ms, day_ms), allowed_ms);
+}
+
+static bool changes(const struct dsdn_sys_row_pending_param *change, const char *parameter)
+{
+    return strncmp((const char *)change->name, parameter, sizeof change->name) == 0;
+}
+
+static void follow_change(struct prices *p, const struct dsdn_sys_row_pending_param *change)
+{
+    const struct dsdn_state *s = p->view->state;
+    uint64_t blocks = dsdn_capped_sub(dsdn_load64_be(change->effective), dsdn_head(s)->origin_height);
+    uint64_t start_ms = dsdn_capped_add(dsdn_head(s)->origin_time, dsdn_capped_mul(blocks, p->view->block_ms));
+    follow_tariff(p, start_ms);
+    if (changes(change, "storage_price")) p->fixed = change->value;
+    if (changes(change, "usd_storage")) p->usd = change->value;
+    if (changes(change, "tariff_mode")) p->mode = change->value;
+    raise_price(p, dsdn_price_in_force(p->fixed, p->mode == DSDN_TARIFF_LIVE ? dsdn_tariff_of(s)->live_storage : 0), start_ms);
+}
+
+/* What the coming increases add to the rent of `bytes` over so many seconds. */
 static uint64_t surcharge(const struct dsdn_rent_view *view, uint64_t bytes, uint64_t seconds)
 {
     const struct dsdn_state *s = view->state;
-    uint64_t price = dsdn_storage_price(s);
-    if (price && dsdn_tariff_live(s) && dsdn_tariff_of(s)->live_storage) return 0; /* the parameter is not what is charged */
-    dsdn_u128 sum = 0;
+    struct prices p = {.view = view,
+                       .seconds = MIN(seconds, SECONDS_MAX),
+                       .price = dsdn_storage_price(s),
+                       .fixed = DSDN_SETTING(s, storage_price),
+                       .usd = DSDN_SETTING(s, usd_storage),
+                       .mode = DSDN_SETTING(s, tariff_mode),
+                       .step_ms = next_tariff_step(view)};
     struct dsdn_walk by_height;
     dsdn_walk_begin(&by_height, &s->tables[dsdn_sys_TABLE_pending_param], 0, NULL, 0);
-    for (uint32_t row; (row = dsdn_walk_next(&by_height)) != DSDN_NO_ROW;) {
-        const struct dsdn_sys_row_pending_param *p = dsdn_sys_pending_param_at(s, row);
-        if (strncmp((const char *)p->name, "storage_price", sizeof p->name) != 0 || dsdn_whole(p->value) <= price) continue;
-        uint64_t blocks = dsdn_capped_sub(dsdn_load64_be(p->effective), dsdn_head(s)->origin_height);
-        uint64_t start_ms = dsdn_capped_add(dsdn_head(s)->origin_time, dsdn_capped_mul(blocks, view->block_ms));
-        uint64_t applies_s = dsdn_capped_sub(seconds < SECONDS_MAX ? seconds : SECONDS_MAX, dsdn_capped_sub(start_ms, view->now_ms) / 1000);
-        sum += (dsdn_u128)bytes * (dsdn_whole(p->value) - price) * applies_s;
-        price = dsdn_whole(p->value);
-    }
-    return dsdn_rent_units(sum, true);
+    for (uint32_t row; (row = dsdn_walk_next(&by_height)) != DSDN_NO_ROW;) follow_change(&p, dsdn_sys_pending_param_at(s, row));
+    follow_tariff(&p, view->now_ms + p.seconds * 1000);
+    return dsdn_rent_units(p.sum * bytes, true);
+}
+
+uint64_t dsdn_rent_forecast(const struct dsdn_rent_view *view, uint64_t bytes, uint64_t seconds)
+{
+    return dsdn_capped_add(dsdn_rent_cost(view->state, bytes, seconds), dsdn_rent_known(view->state) ? surcharge(view, bytes, seconds) : 0);
+}
+
+/* ---- amounts and dates ---- */
+
+static uint64_t committed(const struct dsdn_rent_view *view, const struct dsdn_lease_now *lease, uint64_t bytes)
+{
+    return dsdn_lease_committed(view->state, &(struct dsdn_row_lease){.bytes = lease->bytes, .declared = lease->declared}, bytes);
 }
 
 /* For how long a lease keeps back a deposit. */
@@ -40,23 +106,65 @@ uint64_t dsdn_rent_needed(const struct dsdn_rent_view *view, uint64_t bytes, uin
     struct dsdn_lease_now lease;
     if (!dsdn_rent_known(view->state)) return 0;
     (void)dsdn_rent_lease(view->state, view->owner, view->now_ms, &lease);
-    uint64_t all = dsdn_lease_committed(view->state, &(struct dsdn_row_lease){.bytes = lease.bytes, .declared = lease.declared}, bytes);
+    uint64_t all = committed(view, &lease, bytes);
     uint64_t funded_s = dsdn_capped_add(seconds, deposit_seconds(view->state)), extra = surcharge(view, all, funded_s);
     uint64_t lacks = dsdn_rent_lacks(view->state, view->owner, bytes, seconds, view->now_ms);
     uint64_t surplus = lacks ? 0 : dsdn_capped_sub(lease.left, dsdn_rent_cost(view->state, all, funded_s));
     return dsdn_capped_add(lacks, dsdn_capped_sub(extra, surplus));
 }
 
-/* When the paid time ends, which is before the grace period. */
-static uint64_t arrears_time(const struct dsdn_rent_view *view, const struct dsdn_lease_now *lease)
+static uint64_t fees_over(uint64_t per_day, uint64_t seconds)
 {
-    uint64_t covered = 0, uncovered = SECONDS_MAX;
-    if (!surcharge(view, lease->bytes, SECONDS_MAX) || !dsdn_rent_needed(view, 0, SECONDS_MAX)) return lease->arrears_ms;
+    return dsdn_mul_div(per_day, seconds, DSDN_DAY_MS / 1000);
+}
+
+/* `prepaid_s` need no renewal. */
+static uint64_t funded_seconds(const struct dsdn_rent_view *view, uint64_t bytes, const struct dsdn_rent_budget *budget, uint64_t prepaid_s)
+{
+    uint64_t covered = 0, uncovered = SECONDS_MAX + 1;
     while (covered + 1 < uncovered) {
         uint64_t middle = (covered + uncovered) / 2;
-        *(dsdn_rent_needed(view, 0, middle) ? &uncovered : &covered) = middle;
+        uint64_t fees = dsdn_capped_add(fees_over(budget->write_fees, middle), fees_over(budget->renewal_fees, dsdn_capped_sub(middle, prepaid_s)));
+        *(dsdn_capped_add(dsdn_rent_needed(view, bytes, middle), fees) > budget->units ? &uncovered : &covered) = middle;
     }
-    return view->now_ms + covered * 1000;
+    return covered;
+}
+
+/* Rent is charged by whole seconds. */
+static uint64_t time_after(const struct dsdn_rent_view *view, uint64_t seconds)
+{
+    return dsdn_capped_mul(dsdn_capped_add(view->now_ms / 1000, seconds), 1000);
+}
+
+uint64_t dsdn_rent_paid_until(const struct dsdn_rent_view *view, uint64_t bytes, uint64_t units)
+{
+    struct dsdn_lease_now lease;
+    if (!dsdn_rent_known(view->state)) return UINT64_MAX;
+    (void)dsdn_rent_lease(view->state, view->owner, view->now_ms, &lease);
+    uint64_t longest = dsdn_rent_forecast(view, committed(view, &lease, bytes), SECONDS_MAX), funds = dsdn_capped_add(lease.left, units);
+    if (!longest) return UINT64_MAX;
+    if (funds < longest) return time_after(view, funded_seconds(view, bytes, &(struct dsdn_rent_budget){.units = units}, 0));
+    return time_after(view, dsdn_mul_div(funds, SECONDS_MAX, longest) - deposit_seconds(view->state));
+}
+
+uint64_t dsdn_rent_funded_until(const struct dsdn_rent_view *view, const struct dsdn_rent_budget *budget)
+{
+    uint64_t seconds = funded_seconds(view, 0, budget, dsdn_capped_sub(dsdn_rent_paid_until(view, 0, 0), view->now_ms) / 1000);
+    return seconds < SECONDS_MAX ? time_after(view, seconds) : dsdn_rent_paid_until(view, 0, budget->units);
+}
+
+uint64_t dsdn_rent_deletion(const struct dsdn_rent_view *view, uint64_t paid_until_ms)
+{
+    return dsdn_capped_add(paid_until_ms, deposit_seconds(view->state) * 1000);
+}
+
+bool dsdn_rent_foresee(const struct dsdn_rent_view *view, struct dsdn_lease_now *lease)
+{
+    if (!dsdn_rent_lease(view->state, view->owner, view->now_ms, lease)) return false;
+    if (lease->debt || lease->over || !surcharge(view, lease->bytes, SECONDS_MAX)) return true;
+    lease->arrears_ms = MIN(lease->arrears_ms, dsdn_rent_paid_until(view, 0, 0));
+    lease->deletion_ms = dsdn_rent_deletion(view, lease->arrears_ms);
+    return true;
 }
 
 struct dsdn_rent_outlook dsdn_rent_outlook(const struct dsdn_rent_view *view)
@@ -66,7 +174,7 @@ struct dsdn_rent_outlook dsdn_rent_outlook(const struct dsdn_rent_view *view)
     struct dsdn_rent_outlook outlook = {.deletion_ms = UINT64_MAX, .arrears_ms = UINT64_MAX};
     struct dsdn_lease_now lease;
     uint64_t uploaded_ms = 0;
-    if (!dsdn_rent_known(s) || !dsdn_rent_lease(s, view->owner, view->now_ms, &lease)) return outlook;
+    if (!dsdn_rent_known(s) || !dsdn_rent_foresee(view, &lease)) return outlook;
     outlook.lost_ms = dsdn_rent_ended(s, view->owner);
     for (uint32_t row = 0; row < objects->row_end; row++) {
         if (!dsdn_table_live(objects, row)) continue;
@@ -79,8 +187,8 @@ struct dsdn_rent_outlook dsdn_rent_outlook(const struct dsdn_rent_view *view)
     }
     if (!uploaded_ms) return outlook;
     outlook.debt = lease.debt;
-    outlook.arrears_ms = arrears_time(view, &lease);
-    outlook.deletion_ms = outlook.arrears_ms == lease.arrears_ms ? lease.deletion_ms : outlook.arrears_ms + deposit_seconds(s) * 1000;
+    outlook.arrears_ms = lease.arrears_ms;
+    outlook.deletion_ms = lease.deletion_ms;
     uint64_t notice_ms = dsdn_capped_sub(outlook.deletion_ms, uploaded_ms) / 2;
     uint64_t grace_ms = dsdn_whole(DSDN_SETTING(s, rent_grace_ms)); /* within it the log accepts no new files */
     if (notice_ms > WARN_DAYS_MAX * DSDN_DAY_MS) notice_ms = WARN_DAYS_MAX * DSDN_DAY_MS;

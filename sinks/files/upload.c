@@ -123,7 +123,7 @@ static int look(struct dsdn_upload *u, uint32_t index, struct dsdn_upload_seen *
     if (seen->conflict)
         return dsdn_fail(error, DSDN_E_EXISTS, "different content is already declared as chunk %u of this object", index);
     if (seen->object && seen->rf && seen->rf != u->r.rf)
-        return dsdn_fail(error, DSDN_E_EXISTS, "the file is already stored with --copies %u, not %u",
+        return dsdn_fail(error, DSDN_E_EXISTS, "%.200s: the file is already stored with --copies %u, not %u", u->r.file.name,
                          seen->rf, u->r.rf);
     if (seen->deleted && u->object)
         return dsdn_fail(error, DSDN_E_NOT_FOUND, "the file was deleted while it was uploaded");

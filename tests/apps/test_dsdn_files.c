@@ -295,7 +295,7 @@ static void uploads_get_their_options(void **unused)
         {"upload dsdn://abc", 1, "in front of the address"},
         {"estimate --file a --copies 2 --days 200 --json", 0,
          "\"size\":7,\"chunks\":1|\"copies\":2,\"zones\":1,\"nodes\":3|\"days\":200,\"rent\":\"34560000\""},
-        {"estimate a --days 1", 0, "786432 bytes for rent|for 1 day, already paid|3 copies, in 1 zone"},
+        {"estimate a --days 1", 0, "786432 bytes for rent|for 1 day; 0.26049600 to pay now|3 copies, in 1 zone"},
         {"estimate a --copies 4", 6, "--copies 3 would succeed"},
         {"estimate a --erasure 2+2", 6, "needs 4 nodes"},
         {"estimate", 1, "name one file"},

@@ -478,7 +478,7 @@ INSTEAD(int, client_job_measure, (struct job * j, struct job_measures *took, ERR
     return DSDN_OK;
 }
 
-INSTEAD(int, client_job_bill, (const struct job *j, const struct dsdn *a, struct job_bill *bill, ERROR))
+INSTEAD(int, client_job_bill, (const struct job *j, struct dsdn *a, struct job_bill *bill, ERROR))
 {
     (void)j, (void)a, (void)why;
     *bill = (struct job_bill){.least = 1, .most = 20, .files = 3};
@@ -507,7 +507,7 @@ static void an_estimate_of_a_program_includes_its_run(void **unused)
         {"estimate module --json", 0,
          "\"memory_bytes\":65536,\"read_bytes\":6,\"written_bytes\":7,\"steps_max\"|"
          "\"heavy\":false,\"run_cost_max\":\"20\",\"run_files_cost\":\"3\",\"cannot_run\"|"
-         "\"free_bytes\":\"322122544200\"|\"rent_due\":\"0\""},
+         "\"free_bytes\":\"322122544200\"|\"rent_due\":\"26049600\""},
         {"estimate module --measure --nodes 3", 0,
          "0.00000020 tokens, on 3 nodes|0.00000023 tokens, including 0.00000003|not now|!pass "
          "--steps|!limits"},

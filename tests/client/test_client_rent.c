@@ -17,6 +17,7 @@
 #include "client/rent.h"
 #include "client/space.h"
 #include "client/upload.h"
+#include "roles/economy/economy.h"
 #include "roles/gas/queries.h"
 #include "roles/work/queries.h"
 
@@ -220,7 +221,7 @@ static void a_resumed_upload_is_quoted_only_the_chunks_that_are_not_declared(voi
     chain_set(&chain, "gas_price_min", GAS_PRICE);
     assert_int_equal(quote_of(30, file.id).fee, 0);
     client_quote_money(rig.client, &put, file.id, &two);
-    assert_int_equal(two.fee, (2 + COPIES) * ROW_FEE +
+    assert_int_equal(two.fee, (2 + COPIES) * ROW_FEE + client_fee_bound(rig.client, dsdn_EVENT_rent_paid, 120, 1) +
                                   client_fee_bound(rig.client, dsdn_EVENT_chunk_declared, 120, 1) +
                                   COPIES * dsdn_proof_fee(rig_state()));
     chain_set(&chain, "gas_price_min", 0);
@@ -326,6 +327,7 @@ static void a_run_is_billed_for_more_days_of_files_that_are_stored(void **unused
     struct job_bill plain, longer;
     (void)unused;
     open_with_file(2, 10);
+    job.options.days = 9;
     dsdn_sha256("code", 4, fingerprinted);
     memcpy(fingerprinted + 32, rig_key(BOB), 32);
     dsdn_sha256(fingerprinted, sizeof fingerprinted, entry.print);
@@ -364,6 +366,7 @@ static void a_run_is_not_billed_again_for_an_unfinished_upload(void **unused)
                       .asks = {.kind = DSDN_WORK_WASM, .replicas = 1}};
     (void)unused;
     open_network(5);
+    job.options.days = 30;
     uint64_t bill = bill_of(&job);
     assert_int_equal(begin_upload(&job, JOB_PROGRAM) + ROW_FEE, bill);
     assert_int_equal(bill_of(&job), ROW_FEE);
@@ -405,6 +408,132 @@ static void an_upload_pays_only_what_was_confirmed(void **unused)
     succeeds(pay_ahead(q, true));
     assert_has(rig.notices, "already paid");
     assert_int_equal(rig.submitted_cnt, 3);
+}
+
+/* ---- keeping the date ---- */
+
+/* Pays for one more small file as an upload does, and stores it. */
+static void write_file(struct file *f, uint32_t number, uint32_t days)
+{
+    rig.notices[0] = 0;
+    succeeds(pay_ahead(quote_of(days, NULL), true));
+    chain.nonces[BOB] = nonce_of(BOB);
+    file_store(&chain, f, BOB, number, COPIES);
+}
+
+static uint64_t paid_days(void)
+{
+    return (rent_info().arrears_ms - chain.time_ms + DAY_MS / 2) / DAY_MS;
+}
+
+static void remove_file(const struct file *f)
+{
+    chain.nonces[BOB] = nonce_of(BOB);
+    gives(OK, file_delete(&chain, f));
+    for (int i = 0; i < COPIES; i++) gives(OK, file_remove(&chain, f, NODE_0 + i, NODE_0 + i, 0));
+}
+
+static void a_write_keeps_a_date_that_anybody_has_paid_for(void **unused)
+{
+    struct file more[2];
+    (void)unused;
+    open_with_file(3, 7 + 200);
+    write_file(&more[0], 2, 0);
+    assert_int_equal(paid_days(), 200);
+    assert_has(rig.notices, "still last until");
+    gives(OK, rent_pay(&chain, ALICE, BOB, 2 * 100 * DAY_S * COPIES));
+    write_file(&more[1], 3, 1);
+    assert_int_equal(paid_days(), 300);
+}
+
+static void rotating_backups_do_not_inflate_the_lease(void **unused)
+{
+    struct file backups[6];
+    (void)unused;
+    open_network(3);
+    write_file(&backups[0], 1, 90);
+    for (uint32_t i = 1; i < 6; i++) {
+        write_file(&backups[i], i + 1, 0);
+        assert_int_equal(paid_days(), 90);
+        assert_lacks(rig.notices, "warning");
+        remove_file(&backups[i - 1]);
+    }
+    assert_has(rig.notices, "spare rent");
+}
+
+static void a_date_that_costs_a_fortune_is_given_up_with_a_warning(void **unused)
+{
+    static const struct {
+        uint64_t days, chunks;
+        bool keeps;
+    } cases[] = {{365, 500, true}, {365, 600, false}, {3000, 1, true}, {3000, 2, false}, {40000, 4, false}};
+    char date[REPORT_DATE_LEN];
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct quote q = {.paid = cases[i].chunks * DSDN_RENT_LEAST, .chunks = 1};
+        if (i) rig_end(unused);
+        open_with_file(3, 7 + cases[i].days);
+        report_date(NULL, rent_info().deletion_ms, date);
+        date[strlen("2000-01-01")] = 0;
+        succeeds(PREPARE(NAMED));
+        client_quote_money(rig.client, &put, NULL, &q);
+        succeeds(pay_ahead(q, true));
+        assert_has(rig.notices, date);
+        assert_has(rig.notices, cases[i].keeps ? "still last until" : "warning: with this, all data of the lease is deleted earlier");
+        assert_true(cases[i].keeps || q.pay <= cases[i].chunks * 37 * DAY_S * COPIES);
+    }
+}
+
+static int keep_alive(uint32_t days)
+{
+    succeeds(agent_begin(rig.client, AGENT_WRITES, no_error()));
+    return agent_end(rig.client, client_rent_keep_alive(rig.client, rig_key(BOB), days, no_error()));
+}
+
+static void a_write_without_changes_renews_or_fails_near_the_end(void **unused)
+{
+    (void)unused;
+    open_with_file(3, 7 + 23);
+    succeeds(keep_alive(0));
+    assert_int_equal(rig.submitted_cnt, 0);
+    rig_pass(DAY_MS);
+    succeeds(keep_alive(0));
+    assert_int_equal(paid_days(), 30);
+    succeeds(keep_alive(32));
+    assert_int_equal(paid_days(), 32);
+    rig_event(BOB, dsdn_EVENT_rent_paid, &(struct dsdn_ev_rent_paid){rig_key(CAROL), {0, chain_balance(&chain, BOB) - ROW_FEE}});
+    rig_pass(24 * DAY_MS);
+    succeeds(keep_alive(0));
+    assert_has(rig.notices, "not renewed in full");
+    rig_pass(2 * DAY_MS);
+    fails(INCOMPLETE, "stored only until", keep_alive(0));
+}
+
+/* A day passes, with a report of the token price.  Withdrawing a unit applies the new price to the lease, as any upload would. */
+static void pass_tariff_day(uint64_t token_price)
+{
+    rig_pass(DAY_MS);
+    struct dsdn_context c = {.state = rig_state(), .time_ms = chain.time_ms};
+    dsdn_economy_window(&c, &(struct dsdn_observed){.price = token_price});
+    dsdn_state_settle(rig_state());
+    (void)rent_withdraw(&chain, BOB, 1);
+}
+
+static void the_date_foresees_what_the_live_tariff_charges(void **unused)
+{
+    (void)unused;
+    open_with_file(5, 7 + 365);
+    chain.unchecked = true;
+    chain_set(&chain, "tariff_mode", DSDN_TARIFF_LIVE);
+    for (uint32_t table = 0; table < 2; table++)
+        assert_int_equal(dsdn_table_reserve(&rig_state()->tables[table ? dsdn_TABLE_tariff : dsdn_TABLE_economy], 1, NULL), 0);
+    dsdn_economy_open(&(struct dsdn_context){.state = rig_state()});
+    dsdn_state_settle(rig_state());
+    chain_set(&chain, "tariff_storage_max", 4 * PRICE);
+    pass_tariff_day(1);
+    const uint64_t foreseen_ms = rent_info().arrears_ms;
+    assert_in_range(paid_days(), 100, 120);
+    while (!rent_info().debt) pass_tariff_day(1);
+    assert_in_range(chain.time_ms, foreseen_ms, foreseen_ms + DAY_MS);
 }
 
 /* ---- the rent commands ---- */
@@ -654,6 +783,11 @@ int main(void)
         TEST(a_run_is_billed_for_more_days_of_files_that_are_stored),
         TEST(a_run_is_not_billed_again_for_an_unfinished_upload),
         TEST(an_upload_pays_only_what_was_confirmed),
+        TEST(a_write_keeps_a_date_that_anybody_has_paid_for),
+        TEST(rotating_backups_do_not_inflate_the_lease),
+        TEST(a_date_that_costs_a_fortune_is_given_up_with_a_warning),
+        TEST(a_write_without_changes_renews_or_fails_near_the_end),
+        TEST(the_date_foresees_what_the_live_tariff_charges),
         TEST(the_rent_is_described_until_the_files_are_deleted),
         TEST(a_payment_leaves_enough_for_its_fee),
         TEST(the_first_payment_leaves_enough_for_the_lease),

@@ -441,7 +441,8 @@ static void the_files_of_a_workload_have_milestones_only_while_they_are_held_up(
     assert_true(up.progress.last && up.progress.done == 10 && up.progress.total == 10);
     up.for_workload = true;
     succeeds(put(PUBLIC, script, COUNT(script)));
-    assert_string_equal(up.milestones, "..!!!!!..!!!.");
+    assert_string_equal(up.milestones, "..!!!!!..!!."); /* no third node is to come */
+    succeeds(put(PUBLIC, script + COUNT(script) - 2, 2));
     assert_string_equal(up.trace, "pay-unasked ");
     assert_true(!up.progress.last && up.progress.done == 5 && !cached(9).stored);
 }

@@ -215,9 +215,9 @@ static void the_default_fee_covers_the_limits_on_each_node(void **unused)
     const uint64_t one = 20 * 3 * 1000000 + 20 * 100 + 5000;
     assert_in_range(bill_of(PROGRAM(linux_program, .seconds = 20, .processes = 3, .memory_mb = 100)).most, 2 * one, 2 * (one + 100 + 2));
 
-    /* A small file has two chunks.  The rows are the workload, the lease, and for each file the object and five for each chunk. */
+    /* A small file has two chunks.  The rows are the workload, the account and its lease, and for each file the object and five for each chunk. */
     const uint64_t program = bill_of(PROGRAM(succeeding, PLAIN)).files, both = bill_of(PROGRAM(succeeding, .input_bytes = "a", .input_len = 1)).files;
-    assert_int_equal(2 * program - both, 2 * ROW_FEE);
+    assert_int_equal(2 * program - both, 3 * ROW_FEE);
 }
 
 static void nothing_is_uploaded_before_the_price_is_accepted(void **unused)
@@ -237,8 +237,8 @@ static void nothing_is_uploaded_before_the_price_is_accepted(void **unused)
 static void assert_object(const uint8_t object[32], uint32_t size)
 {
     struct file f;
-    file_make(&f, BOB, size);
-    assert_int_equal(dsdn_object_find(rig_state(), object), dsdn_query_object(rig_state(), rig_key(BOB), f.id));
+    file_make(&f, FILE_OWNER, size);
+    assert_int_equal(dsdn_object_find(rig_state(), object), dsdn_query_object(rig_state(), rig_key(FILE_OWNER), f.id));
 }
 
 static void the_log_gets_the_files_and_limits_of_the_workload(void **unused)
@@ -264,6 +264,7 @@ static void a_run_that_is_repeated_on_its_way_is_the_same_workload(void **unused
 {
     uint8_t first[32];
     (void)unused;
+    fund_work_account();
     rent_workers(&chain);
     rig.response = SUBMISSION_REFUSED;
     fails(AUTHORITY, "says no", run(PROGRAM(succeeding, PLAIN)));
@@ -284,6 +285,7 @@ static void a_pending_run_does_not_stand_in_for_one_with_other_pricing(void **un
 {
     uint8_t first[32];
     (void)unused;
+    fund_work_account();
     rent_workers(&chain);
     dsdn_set_timeout(rig.client, 1);
     rig.stalled = true;
@@ -339,6 +341,7 @@ static void a_contract_serves_only_its_buyer_and_what_its_node_can_run(void **un
 static void only_a_waiting_workload_is_cancelled_and_only_by_its_submitter(void **unused)
 {
     (void)unused;
+    fund_work_account();
     rent_workers(&chain);
     succeeds(run(PROGRAM(succeeding, PLAIN)));
     rig_become(CAROL);
@@ -383,6 +386,46 @@ static void own_workloads_are_found_by_a_prefix_and_listed_oldest_first(void **u
     rig_become(CAROL);
     fails(NOT_FOUND, "", client_workloads_find(rig.client, hex_of(key, 63), found, no_error()));
     succeeds(client_workloads_find(rig.client, hex_of(key, 64), found, no_error()));
+}
+
+static bool is_stored(const uint8_t object[32])
+{
+    return !dsdn_object_gone(rig_state(), dsdn_object_at(rig_state(), dsdn_object_find(rig_state(), object)));
+}
+
+static void renew(void)
+{
+    succeeds(dsdn_renew_rent(rig.client, NULL, 0, 0, NULL, no_error()));
+}
+
+static void files_are_deleted_once_no_workload_needs_them(void **unused)
+{
+    (void)unused;
+    rent_workers(&chain);
+    succeeds(run(PROGRAM(succeeding, .input_bytes = "own", .input_len = 3, .days = 30)));
+    const struct dsdn_row_workload own = *workload();
+    succeeds(cancel());
+    succeeds(run(PROGRAM(succeeding, .input_bytes = "a", .input_len = 1)));
+    const struct dsdn_row_workload first = *workload();
+    succeeds(cancel());
+    succeeds(run(PROGRAM(succeeding, .input_bytes = "bb", .input_len = 2)));
+    const struct dsdn_row_workload second = *workload();
+    assert_true(is_stored(first.input));
+    renew();
+    assert_true(!is_stored(first.input) && is_stored(first.module) && is_stored(second.input));
+
+    succeeds(cancel());
+    rig_pass(HOUR_MS);
+    succeeds(run(PROGRAM(succeeding, PLAIN)));
+    assert_true(!is_stored(second.input) && is_stored(second.module));
+    assign();
+    renew();
+    commit((struct dsdn_ev_execution_committed){.output_hash = key, .state_root_after = key, .instructions = 3});
+    renew();
+    assert_true(is_stored(second.module)); /* the result can be disputed */
+    rig_pass(DAY_MS);
+    renew();
+    assert_true(!is_stored(second.module) && is_stored(own.module) && is_stored(own.input));
 }
 
 static void a_result_is_checked_against_the_log(void **unused)
@@ -527,6 +570,7 @@ int main(void)
         TEST(the_default_fee_covers_the_limits_on_each_node),
         TEST(nothing_is_uploaded_before_the_price_is_accepted),
         TEST(the_log_gets_the_files_and_limits_of_the_workload),
+        TEST(files_are_deleted_once_no_workload_needs_them),
         TEST(a_run_that_is_repeated_on_its_way_is_the_same_workload),
         TEST(an_auction_has_one_node_and_time_for_bids),
         TEST(a_pending_run_does_not_stand_in_for_one_with_other_pricing),

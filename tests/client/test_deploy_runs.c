@@ -190,7 +190,7 @@ static void the_intent_decides_how_a_program_runs(void **state)
         unsigned warnings;
     } cases[] = {{"here", "type: batch", "local here.wasm steps=10000000000", false, 0},
                  {"test", "{type: batch, visibility: public}",
-                  "sized test.wasm steps=10000000000 nodes=1 copies=3 days=9", true, 0},
+                  "sized test.wasm steps=10000000000 nodes=1 copies=3 days=0", true, 0},
                  {"test", "{type: ai, visibility: public}", "heavy test.wasm steps=17179869184", false, 1},
                  {"test", "{type: ai, visibility: public, priority: high}", "nodes=1 copies=4", true, 1}};
     (void)state;

@@ -187,6 +187,7 @@ static void pending_runs_with_other_limits_or_files_are_other_workloads(void **u
         PROGRAM(linux_program, .max_fee = TOKEN, .input_bytes = "four", .input_len = 4)};
     uint8_t first[32] = {0};
     (void)unused;
+    fund_work_account();
     rig.stalled = true;
     for (size_t i = 0; i < COUNT(cases); i++) {
         fails(INCOMPLETE, "not in the log yet", run(cases[i]));
@@ -391,9 +392,9 @@ static void an_auction_is_reported_with_its_files_and_bid(void **unused)
     for (size_t i = 0; i < COUNT(files); i++) {
         struct file_entry e = files[i];
         struct file f;
-        file_make(&f, BOB, (uint32_t)e.size);
+        file_make(&f, FILE_OWNER, (uint32_t)e.size);
         memcpy(e.object, f.id, 32);
-        succeeds(client_files_add(rig.home.text, &e, no_error()));
+        succeeds(client_files_add(sub(&rig.home, WORK_ACCOUNT_DIR).text, &e, no_error()));
     }
     rig_event(NODE_0, dsdn_EVENT_bid_placed,
               &(struct dsdn_ev_bid_placed){key, {0, TOKEN / 2}, 2 * MINUTE_MS});
@@ -451,19 +452,19 @@ static void the_draw_is_recorded_before_anybody_can_know_the_workload(void **unu
     (void)unused;
     uint8_t first[32];
     record_code = DSDN_E_IO;
-    for (int i = 0; i < 2; i++) fails(IO, "no record", run(PROGRAM(linux_program, .nodes = 3)));
+    for (int i = 0; i < 2; i++) fails(IO, "no record", run(PROGRAM(linux_program, .nodes = 3, .days = 1)));
     assert_true(!rig.submitted_cnt && dsdn_zero32(key));
     assert_true(recorded.replicas == 3 && dsdn_equal32(recorded.submitter, rig_key(BOB)));
     memcpy(first, recorded.workload, 32);
     uint8_t *const inputs[] = {rig.client->key.secret, dsdn_sys_head_edit(rig_state(), 0)->genesis};
     for (size_t i = 0; i < COUNT(inputs); i++) {
         inputs[i][31] ^= 1;
-        fails(IO, "no record", run(PROGRAM(linux_program, .nodes = 3)));
+        fails(IO, "no record", run(PROGRAM(linux_program, .nodes = 3, .days = 1)));
         assert_false(dsdn_equal32(first, recorded.workload));
         inputs[i][31] ^= 1;
     }
     record_code = DSDN_OK;
-    succeeds(run(PROGRAM(linux_program, .nodes = 3)));
+    succeeds(run(PROGRAM(linux_program, .nodes = 3, .days = 1)));
     assert_memory_equal(key, first, 32);
 }
 

@@ -114,20 +114,30 @@ INSTEAD(bool, client_probe_refuses, (const struct dsdn *a, const uint8_t node[32
     return nodes.unreachable && dsdn_equal32(node, rig_key(nodes.unreachable));
 }
 
+enum { FILE_OWNER = sizeof chain.keys / sizeof *chain.keys - 1 }; /* takes the key of whoever uploads */
+
 /* The object's number is the size of the file. */
 INSTEAD(int, client_upload_for_workload,
         (struct dsdn * a, const struct dsdn_put_options *put, uint8_t object[32], ERROR))
 {
     struct file f;
-    (void)a, (void)why;
+    (void)why;
     assert_true(put->is_public);
     nodes.upload_cnt++;
-    file_make(&f, BOB, (uint32_t)put->size);
+    chain.keys[FILE_OWNER] = a->key;
+    file_make(&f, FILE_OWNER, (uint32_t)put->size);
     memcpy(object, f.id, 32);
-    chain.nonces[BOB] = nonce_of(BOB);
-    if (dsdn_query_object(rig_state(), rig_key(BOB), f.id) == DSDN_NO_ROW)
-        gives(OK, file_declare(&chain, &f, 1));
+    chain.nonces[FILE_OWNER] = nonce_of(FILE_OWNER);
+    if (client_quote_object(a, f.id) == DSDN_NO_ROW) gives(OK, file_declare(&chain, &f, 1));
     return DSDN_OK;
+}
+
+/* A run then submits nothing but its workload. */
+static inline void fund_work_account(void)
+{
+    uint8_t account[32];
+    assert_true(client_work_account(rig.client, account));
+    rig_transfer(ALICE, account, TOKEN);
 }
 
 /* ---- the sandbox ---- */

@@ -306,9 +306,20 @@ static void the_status_says_how_long_the_money_lasts(void **unused)
     assert_true(status.balance == 3 * DAY - 1 && status.paid_bytes == DSDN_RENT_LEAST);
     assert_int_equal(status.lease_ms, T0 + 10000 * DAY);
     assert_int_equal(status.deletion_ms, T0 + 1000 * (10 * DAY + GRACE));
-    assert_int_equal(status.funded_ms, T0 + 12000 * DAY);
+    assert_int_equal(status.funded_ms, T0 + 13000 * DAY - 1000);
     unix_ms = T0 + 11000 * DAY; /* a day of debt comes first */
-    assert_int_equal(status_now().funded_ms, T0 + 12000 * DAY);
+    assert_int_equal(status_now().funded_ms, T0 + 13000 * DAY - 1000);
+
+    /* At one commit an hour, the fees use the balance up long before the rent does. */
+    open_network(3);
+    store_a_file(1000 * DAY);
+    set_balance(49 * ROW);
+    write_changes(move_to(1));
+    assert_in_range(status_now().funded_ms - unix_ms, 2000 * DAY, 2001 * DAY);
+    chain_set(&chain, "storage_price", 0);
+    set_balance(RICH);
+    open_remote(0, 0);
+    assert_int_equal(status_now().funded_ms, UINT64_MAX);
 }
 
 static void a_quote_counts_packs_commits_and_copies(void **unused)

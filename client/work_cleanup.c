@@ -1,0 +1,152 @@
+/* work_cleanup.c: deletes the files of workloads whose results are final, and refunds their rent. */
+#include "client/work_account.h"
+
+#include "client/fee.h"
+#include "client/rent.h"
+#include "roles/amount.h"
+#include "roles/chain/queries.h"
+#include "roles/dsdn.h"
+#include "roles/game/queries.h"
+#include "roles/storage/queries.h"
+#include "roles/work/queries.h"
+#include "views/tokens.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+enum {
+    REUSE_MS = 3600000,           /* in a series of runs, each file is uploaded once */
+    UNCLAIMED_MS = DSDN_DAY_MS,   /* another machine may be about to submit the workload of a new file */
+    PRODUCT_MS = 3 * DSDN_DAY_MS, /* nodes keep a product this long, and checking it takes its factors */
+    TRANSIT_MS = 60000,           /* rent runs on while a withdrawal is on its way */
+    PAYLOAD_LEN = 120,            /* no event here is longer */
+};
+
+enum use { UNCLAIMED, FINISHED, NEEDED };
+
+struct cleanup {
+    struct dsdn *client;
+    uint8_t user[32];
+    uint64_t idle_ms; /* files stay this long after their workload has ended */
+    uint32_t deleted;
+    uint64_t refunded;
+};
+
+/* ---- deleting ---- */
+
+/* The log has no time for a failure or a cancellation.  The row's end gives that of the submission, or a later one. */
+static uint64_t last_activity(const struct dsdn_state *s, const struct dsdn_row_workload *w)
+{
+    return w->done_ms ? w->done_ms : dsdn_capped_sub(w->end_ms, dsdn_whole(DSDN_SETTING(s, claim_ms)));
+}
+
+static bool needs_files(const struct cleanup *c, const struct dsdn_state *s, const struct dsdn_row_workload *w)
+{
+    if (w->state == DSDN_WORK_QUEUED || w->state == DSDN_WORK_ASSIGNED) return true;
+    if (dsdn_work_until(s, w->workload) || dsdn_game_about(s, w->workload) || dsdn_task_dispute_find(s, w->workload) != DSDN_NO_ROW) return true;
+    bool is_product = w->kind == DSDN_WORK_MATRIX && w->state == DSDN_WORK_DONE;
+    return agent_now(c->client) < last_activity(s, w) + (is_product ? PRODUCT_MS : c->idle_ms);
+}
+
+/* `uses` has an enum use for each row of the objects. */
+static void mark_uses(const struct cleanup *c, const struct dsdn_state *s, uint8_t *uses)
+{
+    const struct dsdn_table *workloads = &s->tables[dsdn_TABLE_workload];
+    for (uint32_t row = 0; row < workloads->row_end; row++) {
+        const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
+        if (!dsdn_table_live(workloads, row) || !dsdn_equal32(w->submitter, c->user)) continue;
+        const uint8_t *const files[] = {w->module, w->input, w->store};
+        bool needed = needs_files(c, s, w);
+        for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
+            uint32_t object = dsdn_object_find(s, files[i]);
+            if (object == DSDN_NO_ROW || uses[object] == NEEDED) continue;
+            if (needed || dsdn_object_at(s, object)->declared_ms <= last_activity(s, w)) uses[object] = needed ? NEEDED : FINISHED;
+        }
+    }
+}
+
+/* Deletes as many as fit into a transaction, by the newest state. */
+static int delete_some(struct cleanup *c, uint32_t *cnt, struct dsdn_error *error)
+{
+    struct dsdn *a = c->client;
+    const struct dsdn_state *s = follower_state(&a->follower);
+    const struct dsdn_table *objects = &s->tables[dsdn_TABLE_object];
+    struct dsdn_ev_delete_requested deletions[AGENT_EVENTS_MAX];
+    struct agent_event events[AGENT_EVENTS_MAX];
+    uint64_t unclaimed_ms = MIN(UNCLAIMED_MS, dsdn_whole(DSDN_SETTING(s, claim_ms))); /* after which the log has forgotten the workload */
+    uint8_t *uses = calloc((size_t)objects->row_end + 1, 1);
+    *cnt = 0;
+    if (!uses) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u objects", objects->row_end);
+    mark_uses(c, s, uses);
+    for (uint32_t row = 0; row < objects->row_end && *cnt < AGENT_EVENTS_MAX; row++) {
+        const struct dsdn_row_object *o = dsdn_object_at(s, row);
+        if (!dsdn_table_live(objects, row) || !dsdn_equal32(o->owner, a->key.public_key) || dsdn_object_gone(s, o)) continue;
+        if (uses[row] == NEEDED || (uses[row] == UNCLAIMED && agent_now(a) < o->declared_ms + unclaimed_ms)) continue;
+        deletions[*cnt] = (struct dsdn_ev_delete_requested){.target = o->root};
+        events[*cnt] = (struct agent_event){dsdn_EVENT_delete_requested, &deletions[*cnt]};
+        ++*cnt;
+    }
+    free(uses);
+    int rc = *cnt ? agent_do_all(a, events, *cnt, error) : DSDN_OK;
+    if (!rc) c->deleted += *cnt;
+    return rc;
+}
+
+/* ---- refunding ---- */
+
+/* Deleted files keep their deposit until the nodes have removed them, so the gas for one more refund stays behind. */
+static int refund(struct cleanup *c, struct dsdn_error *error)
+{
+    struct dsdn *a = c->client;
+    const struct dsdn_rent_view view = client_rent_view(a, a->key.public_key);
+    const struct payer payer = client_payer(a);
+    struct dsdn_lease_now lease;
+    (void)dsdn_rent_lease(view.state, view.owner, view.now_ms + TRANSIT_MS, &lease);
+    bool has_files = dsdn_rent_outlook(&view).arrears_ms != UINT64_MAX;
+    uint64_t reserved = has_files ? dsdn_rent_forecast(&view, MAX(lease.bytes, lease.declared), (WORK_ACCOUNT_DAYS + 1) * DSDN_DAY_MS / 1000) : 0;
+    uint64_t rent = dsdn_capped_sub(lease.spare, reserved), balance = dsdn_chain_spendable(view.state, view.owner, view.now_ms);
+    uint64_t gas = payer_fee(&payer, 2 * payer_event_gas(dsdn_EVENT_transfer, PAYLOAD_LEN)), fees = payer_transfer_fees(&payer, c->user, balance + rent);
+    uint64_t staying = has_files ? balance : lease.left - rent > gas ? gas : 0;
+    uint64_t units = dsdn_capped_sub(balance + rent, staying + gas + fees);
+    if (!units || balance < gas) return DSDN_OK;
+    const struct agent_event events[] = {{dsdn_EVENT_rent_withdrawn, &(struct dsdn_ev_rent_withdrawn){{0, rent}}},
+                                         {dsdn_EVENT_transfer, &(struct dsdn_ev_transfer){.to = c->user, .amount = {0, units}, .max_fee = {0, fees}}}};
+    int rc = rent ? agent_do_all(a, events, 2, error) : agent_do_all(a, events + 1, 1, error);
+    if (!rc) c->refunded = units;
+    return rc;
+}
+
+/* ---- both ---- */
+
+static bool was_used(const struct dsdn *a)
+{
+    uint8_t account[32];
+    return client_work_account(a, account) && (agent_next(a, account) > 1 || dsdn_lease_find(follower_state(&a->follower), account) != DSDN_NO_ROW);
+}
+
+static void clean_up(struct dsdn *a, uint64_t idle_ms, bool refunds)
+{
+    struct cleanup c = {.client = a, .idle_ms = idle_ms};
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct work_visit visit;
+    char tokens[CLI_TOKENS_LEN];
+    memcpy(c.user, a->key.public_key, 32);
+    int rc = client_work_enter(a, 0, &visit, &why);
+    for (uint32_t cnt = AGENT_EVENTS_MAX; !rc && cnt == AGENT_EVENTS_MAX;) rc = delete_some(&c, &cnt, &why);
+    if (!rc && refunds) rc = refund(&c, &why);
+    if (client_work_leave(a, &visit, rc)) agent_warn(a, TR(a, "warning: the files of finished workloads were not cleaned up: %s"), why.message);
+    if (c.deleted) agent_info(a, TR(a, "deleted %s of workloads whose results are final"), TR_COUNTED(a, c.deleted, "file", "files"));
+    if (c.refunded) agent_info(a, TR(a, "%s unused tokens came back from the files of workloads"), cli_tokens_text(c.refunded, tokens));
+}
+
+void client_work_tidy(struct dsdn *a)
+{
+    if (was_used(a)) clean_up(a, REUSE_MS, false);
+}
+
+bool client_work_settle(struct dsdn *a)
+{
+    if (!was_used(a)) return false;
+    clean_up(a, 0, true);
+    return true;
+}

@@ -1,0 +1,14 @@
+/* tariff.h: the arithmetic of the tariff's steps, for forecasts. */
+#ifndef DSDN_ROLES_ECONOMY_TARIFF_H
+#define DSDN_ROLES_ECONOMY_TARIFF_H
+
+#include "roles/tables.h"
+
+/* dsdn_tariff_storage_target is the storage price that a value of usd_storage leads to, at the last reported token price and costs.
+ * 0: there is no token price. */
+uint64_t dsdn_tariff_storage_target(const struct dsdn_state *s, int64_t usd_storage);
+
+/* dsdn_tariff_toward is a price after one step. */
+uint64_t dsdn_tariff_toward(uint64_t from, uint64_t target);
+
+#endif
