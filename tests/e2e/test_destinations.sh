@@ -13,7 +13,7 @@ cd "$work" || exit 1
 umask 022
 DSDN_PARAMETERS="$no_missed_challenges" "$run" start >out 2>err || { cat err; exit 1; }
 
-same() { diff -r --no-dereference "$1" "$2" >differences 2>&1 || fail "$1 and $2 differ: $(head -c 600 differences)"; }
+same() { diff -rq --no-dereference "$1" "$2" >differences 2>&1 || fail "$1 and $2 differ: $(head -c 600 differences)"; }
 has() { # FORMAT VALUE FILE
     [ "$(stat -c "$1" "$3")" = "$2" ] || fail "$3 has $1 = $(stat -c "$1" "$3"), not $2"
 }
