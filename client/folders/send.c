@@ -1,6 +1,8 @@
 /* send.c: uploads files and folders. */
 #include "client/folders/send.h"
 
+#include "sinks/files/format.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -168,6 +170,7 @@ int folder_send(struct folders *f, const struct folder_source *sources, uint32_t
     if (rc) return rc;
     struct sending s = {.f = f, .place = place, .trees = calloc(cnt, sizeof *s.trees), .tree_cnt = cnt, .piece = malloc(BUCKET_FEED_MAX)};
     f->sending = true;
+    s.is_public = want->settings.enc == DSDN_FILE_PLAIN;
     folder_plan_init(&s.plan, f, place, &s.local, &s.remote);
     folder_machine_load(f);
     for (uint32_t i = 0; s.trees && i < cnt; i++) folder_tree_init(&s.trees[i], f, sources[i].path);

@@ -8,6 +8,7 @@
 struct sending {
     struct folders *f;
     struct folder_place *place;
+    bool is_public;
     struct folder_tree *trees; /* one for each source */
     uint32_t tree_cnt;
     struct folder_items local, remote;

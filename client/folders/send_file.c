@@ -1,6 +1,8 @@
 /* send_file.c: reads a local file for an upload, while other programs may be using it. */
 #include "client/folders/send.h"
 
+#include "sinks/files/secrets.h"
+
 #include <errno.h>
 #include <inttypes.h>
 #include <unistd.h>
@@ -60,6 +62,12 @@ static int send_sized(struct sending *s, struct folder_item *item, struct readin
     return rc;
 }
 
+static int check_not_secret(const struct sending *s, const struct folder_item *item, int fd, struct dsdn_error *error)
+{
+    const char *name = item->tree->is_file ? item->tree->path : item->file.name;
+    return s->is_public && dsdn_secret_in_file(fd, name) ? dsdn_secret_refuse("it", error) : DSDN_OK;
+}
+
 /* AGAIN: it changed meanwhile. */
 static int try_file(struct sending *s, struct folder_item *item, bool is_last_attempt, struct dsdn_error *error)
 {
@@ -67,8 +75,9 @@ static int try_file(struct sending *s, struct folder_item *item, bool is_last_at
     int rc = folder_tree_open(item->tree, item->file.name, &r.fd, &r.opened, error);
     if (rc) return rc;
     item->file = folder_file_of_stat(item->file.name, &r.opened);
-    if (item->file.size) rc = send_sized(s, item, &r, error);
-    if (!item->file.size || (rc == DSDN_E_TRUNCATED && !s->f->stopped))
+    rc = check_not_secret(s, item, r.fd, error);
+    if (!rc && item->file.size) rc = send_sized(s, item, &r, error);
+    if (rc ? rc == DSDN_E_TRUNCATED && !s->f->stopped : !item->file.size)
         rc = send_unsized(s, item, &r, error);
     close(r.fd);
     return rc;
@@ -102,6 +111,7 @@ static int rehearse(struct sending *s, struct folder_item *item, struct dsdn_err
     struct bucket_entry entry = {.size = item->file.size};
     struct stat st;
     int fd = -1, rc = S_ISREG(item->file.mode) ? folder_tree_open(item->tree, item->file.name, &fd, &st, error) : DSDN_OK;
+    if (fd >= 0) rc = check_not_secret(s, item, fd, error);
     if (fd >= 0) close(fd);
     if (!rc && item->set_aside) rc = folder_hash_item(s->f, item, error);
     memcpy(entry.md5, item->content.md5, FOLDER_MD5_LEN);

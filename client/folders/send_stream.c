@@ -2,6 +2,8 @@
 #include "client/folders/send.h"
 
 #include "sinks/files/descriptor.h"
+#include "sinks/files/format.h"
+#include "sinks/files/secrets.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
@@ -40,6 +42,12 @@ static int stored_size(struct sending *s, const char *name, uint64_t *size, stru
     *size = entry ? entry->size : 0;
     free(entry);
     return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
+}
+
+static int check_not_secret(const struct folder_bucket *want, struct dsdn_view content, struct dsdn_error *error)
+{
+    bool is_public = want->settings.enc == DSDN_FILE_PLAIN;
+    return is_public && dsdn_secret_in_text(content) ? dsdn_secret_refuse("the input", error) : DSDN_OK;
 }
 
 /* ---- streams ---- */
@@ -138,6 +146,7 @@ int send_stream(struct sending *s, const struct folder_source *source, const str
     if (!dry_run) rc = read_piece(s, &in, error);
     if (!rc && (dry_run ? has_ended(in.fd) : !in.len)) rc = check_empty(s, &in, source->name, key, error);
     if (!rc && dry_run) folder_report(f, FOLDER_UPLOAD, key, NULL, 0);
+    if (!rc) rc = check_not_secret(want, (struct dsdn_view){s->piece, in.len}, error);
     if (!rc && !dry_run) rc = store(s, &in, source->name, want, error);
     if (opens) close(in.fd);
     return rc;
@@ -153,6 +162,7 @@ int folder_send_bytes(struct folders *f, struct dsdn_view bytes, const char *nam
     char key[FOLDER_KEY_CAP];
     int rc = folder_check_bucket(f, place, want, NULL, error);
     if (!rc) rc = check_key(&s, name, key, error);
+    if (!rc) rc = check_not_secret(want, bytes, error);
     if (!rc && !bytes.len) rc = stored_size(&s, name, &old.file.size, error);
     if (rc) return rc;
     if (f->options.dry_run) return send_entry(&s, &item, (struct bucket_entry){.size = bytes.len}, error);

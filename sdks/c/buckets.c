@@ -72,6 +72,7 @@ static int visit_open(struct visit *v, struct dsdn_sdk_call *call, struct dsdn *
                                               .deletes = o->deletes,
                                               .checksum = o->checksum,
                                               .replaces = o->replace || o->operation == SDK_SYNC,
+                                              .force = o->force,
                                               .type = o->type,
                                               .excludes = (const char *const *)o->exclude.items,
                                               .exclude_cnt = (uint32_t)o->exclude.cnt}};
@@ -152,7 +153,7 @@ static int check_source(const char *path, bool as_folder, struct dsdn_error *err
 {
     struct stat st;
     if (stat(path, &st) != 0) return dsdn_fail_errno(error, errno, "opening %.250s", path);
-    if (as_folder ? S_ISDIR(st.st_mode) : S_ISREG(st.st_mode)) return DSDN_OK;
+    if (as_folder ? S_ISDIR(st.st_mode) : S_ISREG(st.st_mode) || S_ISFIFO(st.st_mode)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE, "%.200s is not a %s; put stores a file, and sync a folder", path, as_folder ? "folder" : "regular file");
 }
 

@@ -49,6 +49,7 @@ type PutOptions struct {
 	Days   int    `json:"days,omitempty"`
 	Type   string `json:"type,omitempty"`
 	Flush  *bool  `json:"flush,omitempty"` // nil means true. With false, a later Flush publishes the write
+	Force  bool   `json:"force,omitempty"` // keep no conflict copy, and accept an empty pipe
 }
 
 // GetOptions are the options of Get and GetFile.
@@ -81,6 +82,7 @@ type SyncOptions struct {
 	Checksum bool     `json:"checksum,omitempty"`
 	DryRun   bool     `json:"dry_run,omitempty"`
 	Exclude  []string `json:"exclude,omitempty"`
+	Force    bool     `json:"force,omitempty"` // keep no conflict copies
 }
 
 // DeployOptions are the options of Deploy.

@@ -99,8 +99,8 @@ export interface StoreOptions extends CallOptions {
   days?: number;
 }
 export interface UploadOptions extends StoreOptions { type?: string; readers?: string[]; erasure?: string }
-export interface PutOptions extends StoreOptions { type?: string; flush?: boolean }
-export interface SyncOptions extends StoreOptions { delete?: boolean; checksum?: boolean; dryRun?: boolean; exclude?: string[] }
+export interface PutOptions extends StoreOptions { type?: string; flush?: boolean; force?: boolean }
+export interface SyncOptions extends StoreOptions { delete?: boolean; checksum?: boolean; dryRun?: boolean; exclude?: string[]; force?: boolean }
 export interface ReadOptions extends CallOptions { offset?: number; length?: number }
 export interface DeployOptions extends CallOptions { name?: string; public?: boolean; days?: number }
 

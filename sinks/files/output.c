@@ -222,12 +222,13 @@ static int copy_into_place(struct dsdn_output *out, const struct stat *old, stru
     if (!out->is_open && (out->fd = open_name(out, out->temporary, O_RDONLY, 0)) < 0) return dsdn_output_fail(out, error);
     out->is_open = true;
     struct dsdn_output target = *out;
+    target.is_elsewhere = false;
     target.warnings = 0; /* those about the temporary file no longer apply */
     target.fd = open_name(out, out->path, O_WRONLY | (old ? O_NONBLOCK : O_CREAT | O_EXCL), dsdn_output_creation_mode(out, old));
     if (target.fd < 0) return dsdn_output_fail(out, error);
     dsdn_output_set_mode(&target, old);
     int rc = dsdn_output_copy(&target, out->fd, error);
-    if (!rc) rc = complete(&target, true, error);
+    if (!rc) rc = dsdn_output_note_damage(complete(&target, true, error), error);
     if (out->io->close(out->io->self, target.fd) != 0 && !rc) rc = dsdn_output_fail(out, error);
     if (rc && !old) remove_name(out, out->path);
     out->warnings = target.warnings;

@@ -17,6 +17,7 @@
 #include "sinks/files/descriptor.h"
 
 #include <limits.h>
+#include <sys/stat.h>
 #include <time.h>
 
 enum {
@@ -104,6 +105,10 @@ int dsdn_output_sync_volume(int fd, const char *name, struct dsdn_error *error);
 
 /* dsdn_output_set_attributes changes an open file or directory, and returns warnings. */
 unsigned dsdn_output_set_attributes(int fd, const struct dsdn_output_attributes *attributes);
+
+/* dsdn_output_copy_access gives an open file or directory the owner, group and extended attributes of `name` in
+ * `dir`, whose status is `old`.  It returns the part of `mode` that then lets nobody else in. */
+mode_t dsdn_output_copy_access(int fd, int dir, const char *name, const struct stat *old, mode_t mode);
 
 /* dsdn_output_next_warning removes one warning from the set, and returns a sentence to follow the file's name.  NULL: none is left. */
 const char *dsdn_output_next_warning(unsigned *warnings);

@@ -1,6 +1,7 @@
 /* output_attributes.c: the owner, permissions, extended attributes and time of an output. */
 #include "sinks/files/output_private.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/xattr.h>
 #include <unistd.h>
@@ -136,9 +137,9 @@ static mode_t mode_without_group(const struct dsdn_output *out, mode_t mode)
     return mode & (out->attributes.has_mode ? S_IRWXU | (mode & S_IRWXO) << 3 | S_IRWXO : S_IRWXU);
 }
 
-void dsdn_output_inherit(struct dsdn_output *out, const struct stat *old)
+/* Returns whether the group and the access control list are kept. */
+static bool inherit_access(struct dsdn_output *out, const struct stat *old, mode_t mode)
 {
-    mode_t mode = wanted_mode(out, old);
     bool same_group = inherit_owner(out, old), is_shared = same_group && mode & (S_IRWXG | S_IRWXO);
     int from = openat(out->dir, out->path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     bool same_xattrs = from >= 0 && copy_xattrs_except_acl(from, out->fd);
@@ -146,7 +147,20 @@ void dsdn_output_inherit(struct dsdn_output *out, const struct stat *old)
     bool same_acl = !is_shared || (from >= 0 && copy_xattr(from, out->fd, ACL));
     if (from >= 0) close(from);
     if (!same_xattrs || !same_acl) out->warnings |= DSDN_OUTPUT_NO_XATTRS;
-    if (same_group && same_acl)
+    return same_group && same_acl;
+}
+
+mode_t dsdn_output_copy_access(int fd, int dir, const char *name, const struct stat *old, mode_t mode)
+{
+    struct dsdn_output out = {.dir = dir, .fd = fd, .attributes.has_mode = true};
+    (void)snprintf(out.path, sizeof out.path, "%s", name);
+    return inherit_access(&out, old, mode) ? mode : mode_without_group(&out, mode);
+}
+
+void dsdn_output_inherit(struct dsdn_output *out, const struct stat *old)
+{
+    mode_t mode = wanted_mode(out, old);
+    if (inherit_access(out, old, mode))
         dsdn_output_set_mode(out, old);
     else
         out->warnings |= change_mode(out->fd, mode_without_group(out, mode));

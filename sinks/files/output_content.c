@@ -23,14 +23,22 @@ static size_t run_length(const uint8_t *bytes, size_t len, uint64_t offset, bool
     return at;
 }
 
+static int write_at(const struct dsdn_output *out, const void *bytes, size_t len, uint64_t offset, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = dsdn_io_write_at(out->io, out->fd, bytes, len, offset, NULL, &why);
+    return rc ? dsdn_fail(error, rc, "writing %.250s%s: %s", out->path, out->is_elsewhere ? " to TMPDIR" : "", why.message) : DSDN_OK;
+}
+
 int dsdn_output_append(struct dsdn_output *out, struct dsdn_view bytes, uint64_t offset, struct dsdn_error *error)
 {
-    if (out->is_stream) return dsdn_descriptor_write(out->fd, bytes, out->path, out->waiter, error);
+    const char *name = strcmp(out->path, "/dev/stdout") == 0 ? "standard output" : out->path;
+    if (out->is_stream) return dsdn_descriptor_write(out->fd, bytes, name, out->waiter, error);
     int rc = DSDN_OK;
     for (size_t at = 0; at < bytes.len && !rc;) {
         at += run_length(bytes.bytes + at, bytes.len - at, offset + at, true);
         size_t len = run_length(bytes.bytes + at, bytes.len - at, offset + at, false);
-        rc = dsdn_io_write_at(out->io, out->fd, bytes.bytes + at, len, offset + at, out->path, error);
+        rc = write_at(out, bytes.bytes + at, len, offset + at, error);
         out->hole_end = len ? 0 : offset + at;
         at += len;
     }
@@ -40,14 +48,14 @@ int dsdn_output_append(struct dsdn_output *out, struct dsdn_view bytes, uint64_t
 /* Not every file system can extend a file with ftruncate. */
 int dsdn_output_end_content(struct dsdn_output *out, struct dsdn_error *error)
 {
-    return out->hole_end ? dsdn_io_write_at(out->io, out->fd, "", 1, out->hole_end - 1, out->path, error) : DSDN_OK;
+    return out->hole_end ? write_at(out, "", 1, out->hole_end - 1, error) : DSDN_OK;
 }
 
 static int overwrite(struct dsdn_output *out, struct dsdn_view bytes, uint64_t offset, struct dsdn_error *error)
 {
     const int punch = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
     if (is_zero(bytes.bytes, bytes.len) && fallocate(out->fd, punch, (off_t)offset, (off_t)bytes.len) == 0) return DSDN_OK;
-    return dsdn_io_write_at(out->io, out->fd, bytes.bytes, bytes.len, offset, out->path, error);
+    return write_at(out, bytes.bytes, bytes.len, offset, error);
 }
 
 typedef int write_fn(struct dsdn_output *out, struct dsdn_view bytes, uint64_t offset, struct dsdn_error *error);
@@ -73,7 +81,15 @@ int dsdn_output_copy(struct dsdn_output *out, int from, struct dsdn_error *error
     out->hole_end = 0;
     rc = copy_range(out, from, old_size, size, dsdn_output_append, error);
     if (!rc) rc = dsdn_output_end_content(out, error);
-    if (rc) (void)dsdn_io_truncate(out->io, out->fd, old_size, out->path, NULL); /* the first error is reported */
+    if (rc && dsdn_io_truncate(out->io, out->fd, old_size, out->path, NULL) == DSDN_OK) return rc;
     if (!rc) rc = copy_range(out, from, 0, size < old_size ? size : old_size, overwrite, error);
-    return rc || size >= old_size ? rc : dsdn_io_truncate(out->io, out->fd, size, out->path, error);
+    if (!rc && size < old_size) rc = dsdn_io_truncate(out->io, out->fd, size, out->path, error);
+    return old_size ? dsdn_output_note_damage(rc, error) : rc;
+}
+
+int dsdn_output_note_damage(int rc, struct dsdn_error *error)
+{
+    if (!rc || !error) return rc;
+    const struct dsdn_error why = *error;
+    return dsdn_fail(error, rc, "the file was being overwritten in place, and is now incomplete: %s", why.message);
 }

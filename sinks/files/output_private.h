@@ -22,6 +22,8 @@ int dsdn_output_whole(const char *path, unsigned flags, struct dsdn_view bytes, 
 int dsdn_output_end_content(struct dsdn_output *out, struct dsdn_error *error);
 /* Makes out->fd, which may have content, a copy of the file `from`. */
 int dsdn_output_copy(struct dsdn_output *out, int from, struct dsdn_error *error);
+/* Adds to a failure that the old content is lost.  Returns rc. */
+int dsdn_output_note_damage(int rc, struct dsdn_error *error);
 
 /* ---- output_attributes.c; `old` is the replaced file, or NULL ---- */
 

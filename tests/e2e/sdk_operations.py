@@ -67,6 +67,23 @@ class Operations(unittest.TestCase):
         net.delete("copy")
         self.fails("NOT_FOUND", "", net.download, "copy")
 
+    def test_protections(self):
+        net, key = self.net, Path(self.net.home, "key")
+        net.upload("dump", b"rows")
+        self.fails("USAGE", "your secret key", net.download_file, "dump", key, replace=True)
+        self.fails("USAGE", "not published", net.upload, "leak", key, public=True)
+        self.fails("USAGE", "not published", net.put, "leaks", "key", key.read_bytes(), public=True)
+        with self.assertLogs("dsdn") as logged:
+            net.upload("dump", b"")
+        self.assertIn("is empty", str(logged.output))
+
+        net.put("drafts", "note", b"stored")
+        for folder, force in (Path("careful"), False), (Path("forced"), True):
+            net.sync("dsdn://drafts", folder)
+            (folder / "note").write_text("edited here")
+            net.sync("dsdn://drafts", folder, force=force)
+            self.assertEqual("edited here" in [path.read_text() for path in folder.rglob("note")], not force)
+
     def test_buckets(self):
         net = self.net
         self.assertEqual(net.put("photos", "2026/cat.jpg", memoryview(DATA)).bytes, len(DATA))

@@ -118,6 +118,9 @@ if can_run "mounts" namespaces; then
         says "No space" err
         [ "$(<out)" = $'old\na' ] || fail "a full disk damaged $path"
     done
+    mounted "mount -t tmpfs -o size=64k none small; truncate -s 1M small/a; mount --bind small/a container/a
+             ! dsdn get a -o container/a --force"
+    says "is now incomplete" err
 fi
 
 # ---- other users ----

@@ -363,7 +363,7 @@ static void only_directories_keep_special_permissions(void **unused)
     struct stat old, st;
     (void)unused;
     assert_int_equal(mkdir("data/tmp", 0700), 0);
-    if (chown("data", (uid_t)-1, 1) != 0) assert_int_equal(chown("data", (uid_t)-1, getegid()), 0);
+    if (chown("data", 1, 1) != 0) assert_int_equal(chown("data", (uid_t)-1, getegid()), 0);
     for (size_t i = 0; i < 3; i++) assert_int_equal(chmod(cases[i].path, cases[i].before), 0);
     assert_int_equal(stat("data", &old), 0);
     assert_int_equal(dsdn_wasi_folder_pack("data", &bytes, &len, &error), DSDN_OK);

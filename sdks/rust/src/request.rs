@@ -121,11 +121,11 @@ operations! {
     Upload { public: bool, cipher: &str, copies: u32, days: u32, r#type: &str, readers: &[&str], erasure: &str }
     Download { owner: &str, offset: u64, length: u64, replace: bool }
     Delete { all: bool }
-    Put { public: bool, cipher: &str, copies: u32, days: u32, r#type: &str, flush: bool }
+    Put { public: bool, cipher: &str, copies: u32, days: u32, r#type: &str, flush: bool, force: bool }
     Get { offset: u64, length: u64, replace: bool }
     List { bucket: &str, prefix: &str, recursive: bool }
     Remove { recursive: bool, flush: bool }
-    Sync { public: bool, cipher: &str, copies: u32, days: u32, delete: bool, checksum: bool, dry_run: bool, exclude: &[&str] }
+    Sync { public: bool, cipher: &str, copies: u32, days: u32, delete: bool, checksum: bool, dry_run: bool, exclude: &[&str], force: bool }
     Run {
         input_path: impl AsRef<Path> + Serialize, args: &[&str], env: &BTreeMap<&str, &str>, dirs: &[&Path], nodes: u32, steps: u64, seconds: u32,
         processes: u32, memory: u32, copies: u32, days: u32, max_fee: u64, seed: &str, time: u64

@@ -2,6 +2,7 @@
 
 #include "log/io.h"
 #include "sinks/exec/workload.h"
+#include "sinks/files/output.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -223,24 +224,42 @@ static void swap_end(struct swap *s)
     if (s->lock >= 0) close(s->lock);
 }
 
+/* Describes what the old folder has at a path, if that is of the same kind. */
+static bool find_old(const struct swap *s, const char *path, bool is_directory, struct stat *old)
+{
+    return s->old_fd >= 0 && fstatat(s->old_fd, path, old, AT_SYMLINK_NOFOLLOW) == 0 &&
+           (is_directory ? S_ISDIR(old->st_mode) : S_ISREG(old->st_mode));
+}
+
+/* A replacement stays private where modes cannot be changed. */
+static mode_t creation_mode(const struct swap *s, const char *path, bool is_directory)
+{
+    struct stat old;
+    return (is_directory ? 0777u : 0666u) & (find_old(s, path, is_directory, &old) ? S_IRWXU : ACCESSPERMS);
+}
+
 static int keep_mode(const struct swap *s, const char *path, bool is_directory)
 {
     struct stat old;
-    if (s->old_fd < 0 || fstatat(s->old_fd, path, &old, AT_SYMLINK_NOFOLLOW) != 0) return 0;
-    if (is_directory ? !S_ISDIR(old.st_mode) : !S_ISREG(old.st_mode)) return 0;
+    if (!find_old(s, path, is_directory, &old)) return 0;
     /* The content of a file is untrusted, so it never gets a set-ID bit. */
     mode_t mode = is_directory ? (old.st_mode & (S_ISVTX | 0777)) | S_IRWXU : old.st_mode & 0777;
     if (is_directory && old.st_mode & S_ISGID && fchownat(s->new_fd, path, (uid_t)-1, old.st_gid, 0) == 0)
         mode |= S_ISGID;
-    return fchmodat(s->new_fd, path, mode, 0);
+    int fd = openat(s->new_fd, path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0) return -1;
+    mode = dsdn_output_copy_access(fd, s->old_fd, path, &old, mode);
+    close(fd);
+    return fchmodat(s->new_fd, path, mode, 0) == 0 || dsdn_is_refusal(errno) ? 0 : -1;
 }
 
 /* The new folder is private and holds no links, and the paths of an image are checked, so this stays inside it. */
 static int write_file(void *self, const struct dsdn_wasi_file *file, struct dsdn_error *error)
 {
     const struct swap *s = self;
-    int fd = file->is_directory ? mkdirat(s->new_fd, file->path, 0777)
-                                : openat(s->new_fd, file->path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+    mode_t mode = creation_mode(s, file->path, file->is_directory);
+    int fd = file->is_directory ? mkdirat(s->new_fd, file->path, mode)
+                                : openat(s->new_fd, file->path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
     if (fd < 0) return dsdn_fail_errno(error, errno, "creating %.150s/%.150s", s->target, file->path);
     int rc = DSDN_OK;
     if (!file->is_directory) {
@@ -289,7 +308,8 @@ static int swap_in(struct swap *s, const char *folder, struct dsdn_view image, c
     bool same;
     snprintf(fresh, sizeof fresh, "%s/new", s->staging);
     s->old_fd = open(s->target, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (mkdir(fresh, 0777) != 0 || (s->new_fd = open(fresh, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0 || keep_mode(s, ".", true) != 0)
+    if (mkdir(fresh, creation_mode(s, ".", true)) != 0 ||
+        (s->new_fd = open(fresh, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0 || keep_mode(s, ".", true) != 0)
         return dsdn_fail_errno(error, errno, "creating %.300s", fresh);
     int rc = dsdn_wasi_image_read(image, write_file, s, error);
     if (!rc && syncfs(s->new_fd) != 0) rc = dsdn_fail_errno(error, errno, "writing %.300s", s->target);

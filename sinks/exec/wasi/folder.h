@@ -21,7 +21,7 @@ int dsdn_wasi_folder_pack(const char *folder, uint8_t **image, size_t *len, stru
 int dsdn_wasi_folder_claim(const char *folder, void (*waiting)(const char *folder), int *claim, struct dsdn_error *error);
 
 /* dsdn_wasi_folder_replace makes a folder hold exactly the files of an untrusted image.  It builds them next to the folder and swaps
- * the two, so a failure leaves the old content.  Paths that existed keep their permissions.
+ * the two, so a failure leaves the old content.  Paths that existed keep their owner and permissions.
  *
  * It discards only files whose image has the hash `before` (dsdn_workload_hash; may be NULL).  Otherwise it fails with EXISTS. */
 int dsdn_wasi_folder_replace(const char *folder, struct dsdn_view image, const uint8_t *before, struct dsdn_error *error);
