@@ -47,7 +47,11 @@ static unsigned change_mode(int fd, mode_t mode)
 static unsigned change_time(int fd, const struct dsdn_output_attributes *attributes)
 {
     const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, attributes->time};
-    return !attributes->has_time || futimens(fd, times) == 0 ? 0 : DSDN_OUTPUT_NO_TIME;
+    enum { RESOLUTION_S = 2 }; /* of FAT */
+    struct stat st;
+    if (!attributes->has_time) return 0;
+    bool is_set = futimens(fd, times) == 0 && fstat(fd, &st) == 0 && llabs(st.st_mtime - attributes->time.tv_sec) <= RESOLUTION_S;
+    return is_set ? 0 : DSDN_OUTPUT_NO_TIME;
 }
 
 unsigned dsdn_output_set_attributes(int fd, const struct dsdn_output_attributes *attributes)

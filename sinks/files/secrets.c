@@ -47,7 +47,9 @@ static bool looks_like_key_file(const char *path, mode_t mode, struct dsdn_view 
 {
     const char *name = strrchr(path, '/') ? strrchr(path, '/') + 1 : path;
     bool is_named_so = strcmp(name, "key") == 0 || fnmatch("*.key", name, 0) == 0 || fnmatch("key.????????????????", name, 0) == 0;
-    return is_named_so && !(mode & (S_IRWXG | S_IRWXO)) && text.len == KEY_DIGITS + 1 && count_digits(text, 0) == KEY_DIGITS;
+    bool is_key = is_named_so && text.len == KEY_DIGITS + 1 && count_digits(text, 0) == KEY_DIGITS;
+    bool has_s3_keys = strcmp(name, "access.keys") == 0;
+    return (is_key || has_s3_keys) && !(mode & (S_IRWXG | S_IRWXO));
 }
 
 bool dsdn_secret_in_file(int fd, const char *name)

@@ -363,21 +363,23 @@ static void only_directories_keep_special_permissions(void **unused)
     struct stat old, st;
     (void)unused;
     assert_int_equal(mkdir("data/tmp", 0700), 0);
-    if (chown("data", 1, 1) != 0) assert_int_equal(chown("data", (uid_t)-1, getegid()), 0);
+    for (size_t i = 0; i < 3; i++)
+        if (chown(cases[i].path, 1, 1) != 0) assert_int_equal(chown(cases[i].path, (uid_t)-1, getegid()), 0);
     for (size_t i = 0; i < 3; i++) assert_int_equal(chmod(cases[i].path, cases[i].before), 0);
     assert_int_equal(stat("data", &old), 0);
     assert_int_equal(dsdn_wasi_folder_pack("data", &bytes, &len, &error), DSDN_OK);
     dsdn_workload_hash((struct dsdn_view){bytes, len}, before);
     free(bytes);
-    assert_true(!add("old", "changed") && !add("tmp", NULL));
+    assert_true(!add("old", "changed") && !add("tmp", NULL) && !add("tmp2", "new"));
     assert_int_equal(dsdn_wasi_image_pack(&files, DSDN_WASI_BLOCK, &bytes, &len, &error), DSDN_OK);
     assert_int_equal(dsdn_wasi_folder_replace("data", (struct dsdn_view){bytes, len}, before, &error),
                      DSDN_OK);
     for (size_t i = 0; i < 3; i++) {
         assert_int_equal(stat(cases[i].path, &st), 0);
         assert_int_equal(st.st_mode & 07777, cases[i].after);
-        assert_int_equal(st.st_gid, old.st_gid);
+        assert_true(st.st_uid == old.st_uid && st.st_gid == old.st_gid);
     }
+    assert_true(stat("data/tmp2", &st) == 0 && st.st_gid == old.st_gid);
 }
 
 static void two_renames_replace_an_exchange(void **state)
