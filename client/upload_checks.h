@@ -13,6 +13,7 @@ int client_upload_check_secret(const struct dsdn_put_options *put, int fd, struc
 void client_upload_warn_if_hiding(struct dsdn *client, const struct dsdn_put_options *put);
 
 /* client_upload_warn_if_changed compares the file with its status from before it was read. */
-void client_upload_warn_if_changed(const struct dsdn *client, const char *path, int fd, const struct stat *before);
+void client_upload_warn_if_changed(const struct dsdn *client, const char *path, int fd,
+                                   const struct stat *before);
 
 #endif

@@ -1,7 +1,8 @@
-/* key_guard.h: recognises the secret keys that this process uses, so that no output replaces them and no upload publishes them.
+/* key_guard.h: recognises the secret keys that this process uses, so that no output replaces them and no
+ * upload publishes them.
  *
- * key_file.h adds every key that it reads or writes.  Only short hashes are kept, of the last 128 keys.  Any thread may call these
- * functions. */
+ * key_file.h adds every key that it reads or writes.  Only short hashes are kept, of the last 128 keys.  Any
+ * thread may call these functions. */
 #ifndef DSDN_LOG_KEY_GUARD_H
 #define DSDN_LOG_KEY_GUARD_H
 

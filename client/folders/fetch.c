@@ -15,8 +15,9 @@ static int give_turn(void *f, struct dsdn_error *error)
 }
 
 /* Writes to `memory`, or with NULL to the output. */
-static int copy(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry, uint64_t offset, uint64_t len,
-                struct dsdn_output *out, char *memory, struct dsdn_error *error)
+static int copy(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry,
+                uint64_t offset, uint64_t len, struct dsdn_output *out, char *memory,
+                struct dsdn_error *error)
 {
     struct bucket_download *download;
     struct dsdn_view bytes;
@@ -36,8 +37,8 @@ static int copy(struct folders *f, const struct folder_place *place, const struc
     return rc;
 }
 
-int folder_fetch(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry, uint64_t offset, uint64_t len, int fd,
-                 struct dsdn_error *error)
+int folder_fetch(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry,
+                 uint64_t offset, uint64_t len, int fd, struct dsdn_error *error)
 {
     struct dsdn_output stream = {.is_stream = true, .fd = fd, .path = "the output", .waiter = {give_turn, f}};
     int rc = copy(f, place, entry, offset, len, &stream, NULL, error);
@@ -62,7 +63,8 @@ static void warn_once(struct folders *f, const char *name, unsigned warnings)
     warnings &= ~f->warned;
     f->warned |= warnings;
     while (warnings) {
-        (void)snprintf(text, sizeof text, "%s (not repeated for other files)", dsdn_output_next_warning(&warnings));
+        (void)snprintf(text, sizeof text, "%s (not repeated for other files)",
+                       dsdn_output_next_warning(&warnings));
         folder_report(f, FOLDER_WARNING, name, text, 0);
     }
 }
@@ -75,18 +77,20 @@ void folder_restore(struct folders *f, int fd, const struct folder_file *file)
 
 /* ---- the files of a folder ---- */
 
-static int fetch_link(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry, struct dsdn_output *out,
-                      struct dsdn_error *error)
+static int fetch_link(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry,
+                      struct dsdn_output *out, struct dsdn_error *error)
 {
     char target[PATH_MAX] = "";
-    int rc = entry->size < sizeof target ? copy(f, place, entry, 0, entry->size, NULL, target, error) : DSDN_OK;
+    int rc =
+        entry->size < sizeof target ? copy(f, place, entry, 0, entry->size, NULL, target, error) : DSDN_OK;
     if (rc) return rc;
-    if (!*target || strlen(target) != entry->size) return dsdn_fail(error, DSDN_E_MALFORMED, "it is a link, and its content is not a path");
+    if (!*target || strlen(target) != entry->size)
+        return dsdn_fail(error, DSDN_E_MALFORMED, "it is a link, and its content is not a path");
     return dsdn_output_link(out, target, !folder_is_public(place), error);
 }
 
-static int fetch_file(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry, struct dsdn_output *out,
-                      struct dsdn_error *error)
+static int fetch_file(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry,
+                      struct dsdn_output *out, struct dsdn_error *error)
 {
     int rc = dsdn_output_open(out, !folder_is_public(place), error);
     if (!rc) rc = copy(f, place, entry, 0, entry->size, out, NULL, error);
@@ -97,21 +101,24 @@ static int fetch_file(struct folders *f, const struct folder_place *place, const
 static bool is_new_for_another_user(const struct dsdn_output *out)
 {
     struct stat folder;
-    return !(out->flags & DSDN_OUTPUT_REPLACE) && geteuid() == 0 && fstat(out->dir, &folder) == 0 && folder.st_uid != 0;
+    return !(out->flags & DSDN_OUTPUT_REPLACE) && geteuid() == 0 && fstat(out->dir, &folder) == 0 &&
+           folder.st_uid != 0;
 }
 
-int folder_fetch_part(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry, const struct folder_file *file,
-                      struct dsdn_output *out, struct dsdn_error *error)
+int folder_fetch_part(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry,
+                      const struct folder_file *file, struct dsdn_output *out, struct dsdn_error *error)
 {
     out->attributes = attributes_of(file);
     int rc = (S_ISLNK(file->mode) ? fetch_link : fetch_file)(f, place, entry, out, error);
     if (rc) dsdn_output_close(out);
-    if (!rc) warn_once(f, file->name, out->warnings | (is_new_for_another_user(out) ? DSDN_OUTPUT_OWNED_BY_ROOT : 0));
+    if (!rc)
+        warn_once(f, file->name,
+                  out->warnings | (is_new_for_another_user(out) ? DSDN_OUTPUT_OWNED_BY_ROOT : 0));
     return rc;
 }
 
-int folder_name_part(struct folders *f, const struct folder_place *place, const struct folder_file *file, struct dsdn_output *out,
-                     struct dsdn_error *error)
+int folder_name_part(struct folders *f, const struct folder_place *place, const struct folder_file *file,
+                     struct dsdn_output *out, struct dsdn_error *error)
 {
     out->attributes = attributes_of(file);
     out->is_private = !folder_is_public(place);
@@ -123,29 +130,35 @@ int folder_name_part(struct folders *f, const struct folder_place *place, const 
 
 /* ---- one key ---- */
 
-/* The folder may hold links that a bucket has put there, so only a typed one is followed.  None is made: later commands would follow it. */
-static int save(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry, uint64_t offset, uint64_t len,
-                const char *path, struct dsdn_error *error)
+/* The folder may hold links that a bucket has put there, so only a typed one is followed.  None is made:
+ * later commands would follow it. */
+static int save(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry,
+                uint64_t offset, uint64_t len, const char *path, struct dsdn_error *error)
 {
     const struct folder_file file = folder_file_of_entry(place, path, entry);
     struct dsdn_output out = {.is_open = false};
-    unsigned flags = (f->options.replaces ? DSDN_OUTPUT_REPLACE : 0u) | (f->options.path_is_typed ? DSDN_OUTPUT_TYPED : 0u);
+    unsigned flags = (f->options.replaces ? DSDN_OUTPUT_REPLACE : 0u) |
+                     (f->options.path_is_typed ? DSDN_OUTPUT_TYPED : 0u);
     int rc = dsdn_output_prepare(&out, &dsdn_io_system, path, flags, error);
     if (rc || f->options.dry_run) return rc;
-    if (S_ISLNK(file.mode)) folder_report(f, FOLDER_WARNING, place->key, "it is a link, and its target is saved as text; a download of its folder makes the link", 0);
+    if (S_ISLNK(file.mode))
+        folder_report(
+            f, FOLDER_WARNING, place->key,
+            "it is a link, and its target is saved as text; a download of its folder makes the link", 0);
     if (len == entry->size && !S_ISLNK(file.mode)) out.attributes = attributes_of(&file);
     out.waiter = (struct dsdn_waiter){give_turn, f};
     rc = dsdn_output_open(&out, !folder_is_public(place), error);
     if (!rc) rc = copy(f, place, entry, offset, len, &out, NULL, error);
     if (!rc) rc = dsdn_output_commit(&out, error);
-    while (!rc && out.warnings) folder_report(f, FOLDER_WARNING, path, dsdn_output_next_warning(&out.warnings), 0);
+    while (!rc && out.warnings)
+        folder_report(f, FOLDER_WARNING, path, dsdn_output_next_warning(&out.warnings), 0);
     dsdn_output_close(&out);
     return rc;
 }
 
 /* Finds the place's entry, and cuts the range at its end. */
-static int find_range(struct folders *f, const struct folder_place *place, uint64_t offset, uint64_t *len, struct bucket_entry **entry,
-                      struct dsdn_error *error)
+static int find_range(struct folders *f, const struct folder_place *place, uint64_t offset, uint64_t *len,
+                      struct bucket_entry **entry, struct dsdn_error *error)
 {
     int rc = folder_entry(f, place, "", entry, error);
     if (rc) return rc;
@@ -156,7 +169,8 @@ static int find_range(struct folders *f, const struct folder_place *place, uint6
     return DSDN_OK;
 }
 
-int folder_get(struct folders *f, const struct folder_place *place, uint64_t offset, uint64_t len, const char *path, int fd, struct dsdn_error *error)
+int folder_get(struct folders *f, const struct folder_place *place, uint64_t offset, uint64_t len,
+               const char *path, int fd, struct dsdn_error *error)
 {
     struct bucket_entry *entry;
     int rc = find_range(f, place, offset, &len, &entry, error);
@@ -167,13 +181,14 @@ int folder_get(struct folders *f, const struct folder_place *place, uint64_t off
     return rc;
 }
 
-int folder_get_bytes(struct folders *f, const struct folder_place *place, uint64_t offset, uint64_t len, uint8_t **bytes, size_t *bytes_len,
-                     struct dsdn_error *error)
+int folder_get_bytes(struct folders *f, const struct folder_place *place, uint64_t offset, uint64_t len,
+                     uint8_t **bytes, size_t *bytes_len, struct dsdn_error *error)
 {
     struct bucket_entry *entry;
     char *memory = NULL;
     int rc = find_range(f, place, offset, &len, &entry, error);
-    if (!rc && (len >= PTRDIFF_MAX || !(memory = malloc(len + 1)))) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %" PRIu64 " bytes", len);
+    if (!rc && (len >= PTRDIFF_MAX || !(memory = malloc(len + 1))))
+        rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %" PRIu64 " bytes", len);
     if (!rc) rc = copy(f, place, entry, offset, len, NULL, memory, error);
     if (!rc) folder_report(f, FOLDER_DOWNLOAD, place->key, NULL, len);
     if (rc) free(memory);

@@ -40,11 +40,13 @@ static bool becomes_ready(int fd, short events)
     return poll(&(struct pollfd){.fd = fd, .events = events}, 1, IDLE_MS) > 0;
 }
 
-int dsdn_descriptor_open(const char *path, int access_mode, struct dsdn_waiter waiter, int *fd, struct dsdn_error *error)
+int dsdn_descriptor_open(const char *path, int access_mode, struct dsdn_waiter waiter, int *fd,
+                         struct dsdn_error *error)
 {
     struct stat st;
     bool polls = waiter.check && stat(path, &st) == 0 && S_ISFIFO(st.st_mode);
-    int inherited = dsdn_descriptor_named(path), flags = access_mode | O_CLOEXEC | O_NOCTTY | (polls ? O_NONBLOCK : 0);
+    int inherited = dsdn_descriptor_named(path),
+        flags = access_mode | O_CLOEXEC | O_NOCTTY | (polls ? O_NONBLOCK : 0);
     int rc = DSDN_OK;
     while (!rc && (*fd = inherited >= 0 ? fcntl(inherited, F_DUPFD_CLOEXEC, 0) : open(path, flags)) < 0) {
         bool lacks_reader = polls && errno == ENXIO;
@@ -55,14 +57,16 @@ int dsdn_descriptor_open(const char *path, int access_mode, struct dsdn_waiter w
     return rc;
 }
 
-/* It polls first, because a pipe whose writer has not come yet reads like one that has ended.  It checks last, because the signal
- * that cancels a command also ends its producer. */
-int dsdn_descriptor_read(int fd, void *bytes, size_t *len, const char *name, struct dsdn_waiter waiter, struct dsdn_error *error)
+/* It polls first, because a pipe whose writer has not come yet reads like one that has ended.  It checks
+ * last, because the signal that cancels a command also ends its producer. */
+int dsdn_descriptor_read(int fd, void *bytes, size_t *len, const char *name, struct dsdn_waiter waiter,
+                         struct dsdn_error *error)
 {
     ssize_t got = -1;
     int rc = DSDN_OK;
     while (!rc && got < 0) {
-        if (becomes_ready(fd, POLLIN) && (got = read(fd, bytes, *len)) < 0 && errno != EINTR && errno != EAGAIN)
+        if (becomes_ready(fd, POLLIN) && (got = read(fd, bytes, *len)) < 0 && errno != EINTR &&
+            errno != EAGAIN)
             rc = dsdn_fail_errno(error, errno, "reading %.300s", name);
         if (!rc) rc = check(waiter, error);
     }
@@ -70,7 +74,8 @@ int dsdn_descriptor_read(int fd, void *bytes, size_t *len, const char *name, str
     return rc;
 }
 
-int dsdn_descriptor_write(int fd, struct dsdn_view bytes, const char *name, struct dsdn_waiter waiter, struct dsdn_error *error)
+int dsdn_descriptor_write(int fd, struct dsdn_view bytes, const char *name, struct dsdn_waiter waiter,
+                          struct dsdn_error *error)
 {
     int rc = DSDN_OK;
     for (size_t at = 0; at < bytes.len && !rc;) {

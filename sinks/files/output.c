@@ -16,7 +16,8 @@ int dsdn_output_fail(const struct dsdn_output *out, struct dsdn_error *error)
     return dsdn_fail_errno(error, errno, "writing %.300s", out->path);
 }
 
-/* ---- names.  dsdn_io has no calls that are relative to a directory, so a batch goes to the system directly. ---- */
+/* ---- names.  dsdn_io has no calls that are relative to a directory, so a batch goes to the system directly.
+ * ---- */
 
 static bool is_in_batch(const struct dsdn_output *out)
 {
@@ -27,7 +28,9 @@ static int open_name(const struct dsdn_output *out, const char *name, int flags,
 {
     int fd;
     flags |= O_CLOEXEC | O_NOFOLLOW;
-    do fd = is_in_batch(out) ? openat(out->dir, name, flags, mode) : out->io->open(out->io->self, name, flags, mode);
+    do
+        fd = is_in_batch(out) ? openat(out->dir, name, flags, mode)
+                              : out->io->open(out->io->self, name, flags, mode);
     while (fd < 0 && errno == EINTR);
     return fd;
 }
@@ -58,7 +61,9 @@ bool dsdn_output_stat(const struct dsdn_output *out, struct stat *st)
 static bool sibling(const struct dsdn_output *out, const char *name, char path[PATH_MAX])
 {
     const char *slash = strrchr(out->path, '/');
-    if (snprintf(path, PATH_MAX, "%.*s%s", slash ? (int)(slash + 1 - out->path) : 0, out->path, name) < PATH_MAX) return true;
+    if (snprintf(path, PATH_MAX, "%.*s%s", slash ? (int)(slash + 1 - out->path) : 0, out->path, name) <
+        PATH_MAX)
+        return true;
     errno = ENAMETOOLONG;
     return false;
 }
@@ -80,10 +85,16 @@ static int check_destination(const struct dsdn_output *out, struct stat *old, st
     *old = (struct stat){.st_mode = 0};
     if (!dsdn_output_stat(out, old)) return errno == ENOENT ? DSDN_OK : dsdn_output_fail(out, error);
     if (replaces && dsdn_key_guard_has_file(old))
-        return dsdn_fail(error, DSDN_E_USAGE, "%.200s is your secret key, and is not replaced; " DSDN_KEY_GUARD_OVERRIDE, out->path);
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "%.200s is your secret key, and is not replaced; " DSDN_KEY_GUARD_OVERRIDE,
+                         out->path);
     if (is_in_batch(out))
-        return replaces ? DSDN_OK : dsdn_fail(error, DSDN_E_EXISTS, "a folder or another file has this name here, perhaps in another case");
-    if (S_ISREG(old->st_mode)) return replaces ? DSDN_OK : dsdn_fail(error, DSDN_E_EXISTS, "the file %.280s already exists", out->path);
+        return replaces ? DSDN_OK
+                        : dsdn_fail(error, DSDN_E_EXISTS,
+                                    "a folder or another file has this name here, perhaps in another case");
+    if (S_ISREG(old->st_mode))
+        return replaces ? DSDN_OK
+                        : dsdn_fail(error, DSDN_E_EXISTS, "the file %.280s already exists", out->path);
     return dsdn_fail(error, DSDN_E_IO, "%.280s is %s, and is not replaced; choose another output", out->path,
                      S_ISDIR(old->st_mode)   ? "a directory"
                      : S_ISLNK(old->st_mode) ? "a symbolic link"
@@ -94,7 +105,9 @@ static int check_stream(const struct dsdn_output *out, struct dsdn_error *error)
 {
     struct stat st;
     bool is_disk = dsdn_descriptor_named(out->path) < 0 && stat(out->path, &st) == 0 && S_ISBLK(st.st_mode);
-    return is_disk && !(out->flags & DSDN_OUTPUT_REPLACE) ? dsdn_fail(error, DSDN_E_EXISTS, "%.280s is a disk", out->path) : DSDN_OK;
+    return is_disk && !(out->flags & DSDN_OUTPUT_REPLACE)
+               ? dsdn_fail(error, DSDN_E_EXISTS, "%.280s is a disk", out->path)
+               : DSDN_OK;
 }
 
 int dsdn_output_prepare(struct dsdn_output *out, const struct dsdn_io *io, const char *path, unsigned flags,
@@ -102,16 +115,18 @@ int dsdn_output_prepare(struct dsdn_output *out, const struct dsdn_io *io, const
 {
     struct stat st;
     *out = (struct dsdn_output){.io = io, .flags = flags, .dir = AT_FDCWD};
-    out->is_stream = flags & DSDN_OUTPUT_STREAMS && (dsdn_descriptor_named(path) >= 0 || dsdn_io_special(path));
-    bool follow = !out->is_stream && flags & DSDN_OUTPUT_FOLLOW && lstat(path, &st) == 0 && S_ISLNK(st.st_mode) &&
-                  (st.st_uid == geteuid() || st.st_uid == 0);
+    out->is_stream =
+        flags & DSDN_OUTPUT_STREAMS && (dsdn_descriptor_named(path) >= 0 || dsdn_io_special(path));
+    bool follow = !out->is_stream && flags & DSDN_OUTPUT_FOLLOW && lstat(path, &st) == 0 &&
+                  S_ISLNK(st.st_mode) && (st.st_uid == geteuid() || st.st_uid == 0);
     if (follow && realpath(path, out->path)) return check_destination(out, &st, error);
     if (snprintf(out->path, sizeof out->path, "%s", path) >= (int)sizeof out->path)
         return dsdn_fail(error, DSDN_E_USAGE, "the output's path is longer than %d bytes", PATH_MAX - 1);
     return out->is_stream ? check_stream(out, error) : check_destination(out, &st, error);
 }
 
-void dsdn_output_prepare_at(struct dsdn_output *out, int dir, const char *name, const char *temporary, unsigned flags)
+void dsdn_output_prepare_at(struct dsdn_output *out, int dir, const char *name, const char *temporary,
+                            unsigned flags)
 {
     *out = (struct dsdn_output){.io = &dsdn_io_system, .flags = flags, .dir = dir};
     (void)snprintf(out->path, sizeof out->path, "%s", name);
@@ -123,8 +138,10 @@ static bool may_overwrite(const struct dsdn_output *out, const struct stat *old)
 {
     char path[PATH_MAX];
     struct stat directory;
-    if (!S_ISREG(old->st_mode) || !sibling(out, ".", path) || fstatat(out->dir, path, &directory, 0) != 0) return false;
-    bool is_planted = directory.st_mode & S_IWOTH && old->st_uid != geteuid() && old->st_uid != directory.st_uid;
+    if (!S_ISREG(old->st_mode) || !sibling(out, ".", path) || fstatat(out->dir, path, &directory, 0) != 0)
+        return false;
+    bool is_planted =
+        directory.st_mode & S_IWOTH && old->st_uid != geteuid() && old->st_uid != directory.st_uid;
     return !is_planted && faccessat(out->dir, out->path, W_OK, AT_EACCESS) == 0;
 }
 
@@ -134,7 +151,9 @@ static bool may_overwrite(const struct dsdn_output *out, const struct stat *old)
 static int open_unnamed(const struct dsdn_output *out, mode_t mode)
 {
     char directory[PATH_MAX];
-    if (out->io->open != dsdn_io_system.open || access("/proc/self/fd", X_OK) != 0 || !sibling(out, ".", directory)) return -1;
+    if (out->io->open != dsdn_io_system.open || access("/proc/self/fd", X_OK) != 0 ||
+        !sibling(out, ".", directory))
+        return -1;
     return open(directory, O_TMPFILE | O_RDWR | O_CLOEXEC, mode);
 }
 
@@ -152,7 +171,9 @@ static int open_elsewhere(struct dsdn_output *out, struct dsdn_error *error)
     out->fd = dsdn_descriptor_scratch(chosen && *chosen ? chosen : "/var/tmp");
     if (out->fd < 0) out->fd = dsdn_descriptor_scratch("/tmp");
     out->is_open = out->is_elsewhere = out->fd >= 0;
-    return out->is_open ? DSDN_OK : dsdn_fail_errno(error, errno, "creating a temporary file next to %.250s or in TMPDIR", out->path);
+    return out->is_open ? DSDN_OK
+                        : dsdn_fail_errno(error, errno,
+                                          "creating a temporary file next to %.250s or in TMPDIR", out->path);
 }
 
 static int open_temporary(struct dsdn_output *out, bool needs_name, struct dsdn_error *error)
@@ -165,7 +186,8 @@ static int open_temporary(struct dsdn_output *out, bool needs_name, struct dsdn_
     out->is_open = out->fd >= 0;
     if (!out->is_open) {
         int number = errno;
-        if ((dsdn_is_refusal(number) || number == EROFS) && old && may_overwrite(out, old)) return open_elsewhere(out, error);
+        if ((dsdn_is_refusal(number) || number == EROFS) && old && may_overwrite(out, old))
+            return open_elsewhere(out, error);
         errno = number;
         return dsdn_output_fail(out, error);
     }
@@ -202,7 +224,8 @@ static int name_temporary(struct dsdn_output *out, struct dsdn_error *error)
     char proc_path[32];
     int unnamed = out->fd;
     snprintf(proc_path, sizeof proc_path, "/proc/self/fd/%d", unnamed);
-    if (temporary_path(out, out->temporary) && linkat(AT_FDCWD, proc_path, AT_FDCWD, out->temporary, AT_SYMLINK_FOLLOW) == 0)
+    if (temporary_path(out, out->temporary) &&
+        linkat(AT_FDCWD, proc_path, AT_FDCWD, out->temporary, AT_SYMLINK_FOLLOW) == 0)
         return DSDN_OK;
     out->temporary[0] = 0;
     if (!dsdn_is_refusal(errno) && errno != EXDEV && errno != EMLINK) return dsdn_output_fail(out, error);
@@ -219,12 +242,14 @@ static int name_temporary(struct dsdn_output *out, struct dsdn_error *error)
 /* old: NULL if the destination has to be created. */
 static int copy_into_place(struct dsdn_output *out, const struct stat *old, struct dsdn_error *error)
 {
-    if (!out->is_open && (out->fd = open_name(out, out->temporary, O_RDONLY, 0)) < 0) return dsdn_output_fail(out, error);
+    if (!out->is_open && (out->fd = open_name(out, out->temporary, O_RDONLY, 0)) < 0)
+        return dsdn_output_fail(out, error);
     out->is_open = true;
     struct dsdn_output target = *out;
     target.is_elsewhere = false;
     target.warnings = 0; /* those about the temporary file no longer apply */
-    target.fd = open_name(out, out->path, O_WRONLY | (old ? O_NONBLOCK : O_CREAT | O_EXCL), dsdn_output_creation_mode(out, old));
+    target.fd = open_name(out, out->path, O_WRONLY | (old ? O_NONBLOCK : O_CREAT | O_EXCL),
+                          dsdn_output_creation_mode(out, old));
     if (target.fd < 0) return dsdn_output_fail(out, error);
     dsdn_output_set_mode(&target, old);
     int rc = dsdn_output_copy(&target, out->fd, error);
@@ -299,7 +324,8 @@ static bool needs_own_sync(int fd)
     struct statfs volume;
     if (fstatfs(fd, &volume) != 0) return true;
     uint32_t type = (uint32_t)volume.f_type;
-    return type == FUSE_SUPER_MAGIC || type == CIFS_SUPER_MAGIC || type == SMB2_SUPER_MAGIC || type == V9FS_MAGIC;
+    return type == FUSE_SUPER_MAGIC || type == CIFS_SUPER_MAGIC || type == SMB2_SUPER_MAGIC ||
+           type == V9FS_MAGIC;
 }
 
 int dsdn_output_set_aside(struct dsdn_output *out, struct dsdn_error *error)
@@ -329,7 +355,8 @@ int dsdn_output_link(struct dsdn_output *out, const char *target, bool is_privat
     if (!dsdn_is_refusal(errno) || errno == EACCES) return dsdn_fail_errno(error, errno, "creating the link");
     out->warnings |= DSDN_OUTPUT_NO_SYMLINK;
     int rc = dsdn_output_open(out, is_private, error);
-    if (!rc) rc = dsdn_output_append(out, (struct dsdn_view){(const uint8_t *)target, strlen(target)}, 0, error);
+    if (!rc)
+        rc = dsdn_output_append(out, (struct dsdn_view){(const uint8_t *)target, strlen(target)}, 0, error);
     return rc ? rc : dsdn_output_set_aside(out, error);
 }
 
@@ -343,7 +370,8 @@ int dsdn_output_sync_volume(int fd, const char *name, struct dsdn_error *error)
 
 /* ---- whole files ---- */
 
-int dsdn_output_whole(const char *path, unsigned flags, struct dsdn_view bytes, unsigned *warnings, struct dsdn_error *error)
+int dsdn_output_whole(const char *path, unsigned flags, struct dsdn_view bytes, unsigned *warnings,
+                      struct dsdn_error *error)
 {
     struct dsdn_output out;
     int rc = dsdn_output_prepare(&out, &dsdn_io_system, path, DSDN_OUTPUT_REPLACE | flags, error);

@@ -1,8 +1,9 @@
-/* output.h: writes a file on the user's disk without damaging or exposing anything (docs/reference/files.md#downloads).
+/* output.h: writes a file on the user's disk without damaging or exposing anything
+ * (docs/reference/files.md#downloads).
  *
- * The bytes go to a temporary file that belongs to this one output: an unnamed one where the file system has them, so that not
- * even `kill -9` leaves anything behind.  It gets its name when it is complete and synced.  If the old file can be written but not
- * replaced, the complete content is then copied into it.
+ * The bytes go to a temporary file that belongs to this one output: an unnamed one where the file system has
+ * them, so that not even `kill -9` leaves anything behind.  It gets its name when it is complete and synced.
+ * If the old file can be written but not replaced, the complete content is then copied into it.
  *
  * A replaced file keeps its owner, group and extended attributes.  Unless the caller gives a mode, that is:
  *
@@ -23,8 +24,10 @@
 enum {
     DSDN_OUTPUT_REPLACE = 1, /* an existing regular file may be replaced; otherwise EXISTS */
     DSDN_OUTPUT_FOLLOW = 2,  /* ... also through a symbolic link of this user or of root */
-    DSDN_OUTPUT_STREAMS = 4, /* a pipe, a device or an inherited descriptor is written to directly; a disk needs REPLACE */
-    DSDN_OUTPUT_TYPED = DSDN_OUTPUT_FOLLOW | DSDN_OUTPUT_STREAMS /* both are only for paths that the user typed */
+    DSDN_OUTPUT_STREAMS =
+        4, /* a pipe, a device or an inherited descriptor is written to directly; a disk needs REPLACE */
+    DSDN_OUTPUT_TYPED =
+        DSDN_OUTPUT_FOLLOW | DSDN_OUTPUT_STREAMS /* both are only for paths that the user typed */
 };
 
 enum dsdn_output_warning {
@@ -71,9 +74,10 @@ int dsdn_output_prepare(struct dsdn_output *out, const struct dsdn_io *io, const
 /* dsdn_output_open creates the temporary file. */
 int dsdn_output_open(struct dsdn_output *out, bool is_private, struct dsdn_error *error);
 
-/* dsdn_output_append adds bytes to the `offset` earlier ones.  Blocks of zeros become holes.  A caller may instead write everything
- * to out->fd. */
-int dsdn_output_append(struct dsdn_output *out, struct dsdn_view bytes, uint64_t offset, struct dsdn_error *error);
+/* dsdn_output_append adds bytes to the `offset` earlier ones.  Blocks of zeros become holes.  A caller may
+ * instead write everything to out->fd. */
+int dsdn_output_append(struct dsdn_output *out, struct dsdn_view bytes, uint64_t offset,
+                       struct dsdn_error *error);
 
 /* dsdn_output_commit syncs the file and gives it its name.  EXISTS if a file appeared there and may not be
  * replaced. It can be repeated after a failure, but keeps failing once the sync of the file has failed. */
@@ -82,20 +86,26 @@ int dsdn_output_commit(struct dsdn_output *out, struct dsdn_error *error);
 /* dsdn_output_close discards whatever was not committed.  A zeroed output is fine. */
 void dsdn_output_close(struct dsdn_output *out);
 
-/* dsdn_output_replace does all of the above for a whole file.  It follows a link, and replaces what is there. */
+/* dsdn_output_replace does all of the above for a whole file.  It follows a link, and replaces what is there.
+ */
 int dsdn_output_replace(const char *path, const void *bytes, size_t len, struct dsdn_error *error);
 
 /* ---- many files with one sync ----
  *
- * For each file: prepare_at, open, append, set_aside.  Then sync_volume.  For each file: prepare_at, publish, close.  Then sync_volume. */
+ * For each file: prepare_at, open, append, set_aside.  Then sync_volume.  For each file: prepare_at, publish,
+ * close.  Then sync_volume. */
 
 /* Both names are in the directory `dir`.  With REPLACE, a symbolic link is replaced itself. */
-void dsdn_output_prepare_at(struct dsdn_output *out, int dir, const char *name, const char *temporary, unsigned flags);
-/* dsdn_output_link makes the temporary file a symbolic link.  It takes the place of open, append and set_aside. */
+void dsdn_output_prepare_at(struct dsdn_output *out, int dir, const char *name, const char *temporary,
+                            unsigned flags);
+/* dsdn_output_link makes the temporary file a symbolic link.  It takes the place of open, append and
+ * set_aside. */
 int dsdn_output_link(struct dsdn_output *out, const char *target, bool is_private, struct dsdn_error *error);
-/* dsdn_output_set_aside completes and closes the temporary file, which dsdn_output_close then leaves alone. */
+/* dsdn_output_set_aside completes and closes the temporary file, which dsdn_output_close then leaves alone.
+ */
 int dsdn_output_set_aside(struct dsdn_output *out, struct dsdn_error *error);
-/* An output that is_elsewhere stays open instead.  dsdn_output_take_over moves its file, if it has one, to the newly prepared output. */
+/* An output that is_elsewhere stays open instead.  dsdn_output_take_over moves its file, if it has one, to
+ * the newly prepared output. */
 void dsdn_output_take_over(struct dsdn_output *out, struct dsdn_output *earlier);
 int dsdn_output_publish(struct dsdn_output *out, struct dsdn_error *error);
 /* dsdn_output_sync_volume syncs the file system of a descriptor.  `name` is for messages. */
@@ -106,11 +116,12 @@ int dsdn_output_sync_volume(int fd, const char *name, struct dsdn_error *error);
 /* dsdn_output_set_attributes changes an open file or directory, and returns warnings. */
 unsigned dsdn_output_set_attributes(int fd, const struct dsdn_output_attributes *attributes);
 
-/* dsdn_output_copy_access gives an open file or directory the owner, group and extended attributes of `name` in
- * `dir`, whose status is `old`.  It returns the part of `mode` that then lets nobody else in. */
+/* dsdn_output_copy_access gives an open file or directory the owner, group and extended attributes of `name`
+ * in `dir`, whose status is `old`.  It returns the part of `mode` that then lets nobody else in. */
 mode_t dsdn_output_copy_access(int fd, int dir, const char *name, const struct stat *old, mode_t mode);
 
-/* dsdn_output_next_warning removes one warning from the set, and returns a sentence to follow the file's name.  NULL: none is left. */
+/* dsdn_output_next_warning removes one warning from the set, and returns a sentence to follow the file's
+ * name.  NULL: none is left. */
 const char *dsdn_output_next_warning(unsigned *warnings);
 
 /* ---- paths that the user typed ---- */

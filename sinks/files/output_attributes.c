@@ -20,9 +20,11 @@ const char *dsdn_output_next_warning(unsigned *warnings)
         {DSDN_OUTPUT_NO_XATTRS, "it could not keep its access control list or extended attributes"},
         {DSDN_OUTPUT_NO_SYMLINK, "symbolic links cannot be made here, so its target is saved as text"},
         {DSDN_OUTPUT_NO_SYNC, "this file system cannot sync, so a power cut could still lose it"},
-        {DSDN_OUTPUT_MADE_PRIVATE, "the content is private, so only its owner has permission to read it now; chmod changes that"},
+        {DSDN_OUTPUT_MADE_PRIVATE,
+         "the content is private, so only its owner has permission to read it now; chmod changes that"},
         {DSDN_OUTPUT_HARD_LINKED, "it had other hard links, and they keep the old content"},
-        {DSDN_OUTPUT_OWNED_BY_ROOT, "it is new, so its owner is root and not the owner of its folder; chown changes that"},
+        {DSDN_OUTPUT_OWNED_BY_ROOT,
+         "it is new, so its owner is root and not the owner of its folder; chown changes that"},
     };
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         if (!(*warnings & texts[i].warning)) continue;
@@ -41,7 +43,9 @@ static unsigned change_mode(int fd, mode_t mode)
     if (fstat(fd, &st) != 0) return DSDN_OUTPUT_NO_MODE;
     if (S_ISDIR(st.st_mode)) mode |= st.st_mode & (S_ISGID | S_ISVTX);
     if ((st.st_mode & ALLPERMS) == mode) return 0;
-    return fchmod(fd, mode) == 0 && fstat(fd, &st) == 0 && (st.st_mode & ALLPERMS) == mode ? 0 : DSDN_OUTPUT_NO_MODE;
+    return fchmod(fd, mode) == 0 && fstat(fd, &st) == 0 && (st.st_mode & ALLPERMS) == mode
+               ? 0
+               : DSDN_OUTPUT_NO_MODE;
 }
 
 static unsigned change_time(int fd, const struct dsdn_output_attributes *attributes)
@@ -50,7 +54,8 @@ static unsigned change_time(int fd, const struct dsdn_output_attributes *attribu
     enum { RESOLUTION_S = 2 }; /* of FAT */
     struct stat st;
     if (!attributes->has_time) return 0;
-    bool is_set = futimens(fd, times) == 0 && fstat(fd, &st) == 0 && llabs(st.st_mtime - attributes->time.tv_sec) <= RESOLUTION_S;
+    bool is_set = futimens(fd, times) == 0 && fstat(fd, &st) == 0 &&
+                  llabs(st.st_mtime - attributes->time.tv_sec) <= RESOLUTION_S;
     return is_set ? 0 : DSDN_OUTPUT_NO_TIME;
 }
 
@@ -68,7 +73,8 @@ void dsdn_output_set_link_attributes(struct dsdn_output *out)
 {
     const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, out->attributes.time};
     struct stat old;
-    if (dsdn_output_stat(out, &old) && fchownat(out->dir, out->temporary, old.st_uid, old.st_gid, AT_SYMLINK_NOFOLLOW) != 0 &&
+    if (dsdn_output_stat(out, &old) &&
+        fchownat(out->dir, out->temporary, old.st_uid, old.st_gid, AT_SYMLINK_NOFOLLOW) != 0 &&
         old.st_uid != geteuid())
         out->warnings |= DSDN_OUTPUT_NO_OWNER;
     if (out->attributes.has_time && utimensat(out->dir, out->temporary, times, AT_SYMLINK_NOFOLLOW) != 0)
@@ -81,7 +87,8 @@ static mode_t wanted_mode(const struct dsdn_output *out, const struct stat *old)
     return (old ? old->st_mode : DEFFILEMODE) & (out->is_private ? S_IRWXU : ACCESSPERMS);
 }
 
-/* A replacement is closed to others until it has the old file's group.  Setting extended attributes needs write permission. */
+/* A replacement is closed to others until it has the old file's group.  Setting extended attributes needs
+ * write permission. */
 mode_t dsdn_output_creation_mode(const struct dsdn_output *out, const struct stat *old)
 {
     return (wanted_mode(out, old) & (old ? S_IRWXU : ACCESSPERMS)) | S_IRUSR | S_IWUSR;
@@ -113,13 +120,15 @@ static bool copy_xattr(int from, int to, const char *name)
 {
     uint8_t value[XATTR_SIZE_MAX];
     ssize_t len = fgetxattr(from, name, value, sizeof value);
-    return len < 0 ? errno == ENODATA || errno == ENOTSUP || errno == ENOSYS : fsetxattr(to, name, value, (size_t)len, 0) == 0;
+    return len < 0 ? errno == ENODATA || errno == ENOTSUP || errno == ENOSYS
+                   : fsetxattr(to, name, value, (size_t)len, 0) == 0;
 }
 
 /* Like setuid, privileges and signatures were given to the old content. */
 static bool belongs_to_content(const char *name)
 {
-    return strcmp(name, "security.capability") == 0 || strcmp(name, "security.ima") == 0 || strcmp(name, "security.evm") == 0;
+    return strcmp(name, "security.capability") == 0 || strcmp(name, "security.ima") == 0 ||
+           strcmp(name, "security.evm") == 0;
 }
 
 static bool copy_xattrs_except_acl(int from, int to)
@@ -129,13 +138,14 @@ static bool copy_xattrs_except_acl(int from, int to)
     ssize_t len = flistxattr(from, names, XATTR_LIST_MAX);
     bool copied = len >= 0 || dsdn_is_refusal(errno);
     for (ssize_t at = 0; at < len; at += (ssize_t)strlen(names + at) + 1)
-        if (strcmp(names + at, ACL) != 0 && !belongs_to_content(names + at)) copied &= copy_xattr(from, to, names + at);
+        if (strcmp(names + at, ACL) != 0 && !belongs_to_content(names + at))
+            copied &= copy_xattr(from, to, names + at);
     free(names);
     return copied;
 }
 
-/* Without the old group and access control list, the old mode would let other people in, so only the owner keeps access.  A given
- * mode keeps what it allows to everybody. */
+/* Without the old group and access control list, the old mode would let other people in, so only the owner
+ * keeps access.  A given mode keeps what it allows to everybody. */
 static mode_t mode_without_group(const struct dsdn_output *out, mode_t mode)
 {
     return mode & (out->attributes.has_mode ? S_IRWXU | (mode & S_IRWXO) << 3 | S_IRWXO : S_IRWXU);

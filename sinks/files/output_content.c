@@ -10,7 +10,8 @@ static bool is_zero(const uint8_t *bytes, size_t len)
     return !bytes[0] && memcmp(bytes, bytes + 1, len - 1) == 0;
 }
 
-/* The length of the leading blocks that are all zero, or that are all not.  The first and the last block may be partial. */
+/* The length of the leading blocks that are all zero, or that are all not.  The first and the last block may
+ * be partial. */
 static size_t run_length(const uint8_t *bytes, size_t len, uint64_t offset, bool of_zeros)
 {
     size_t at = 0;
@@ -23,14 +24,18 @@ static size_t run_length(const uint8_t *bytes, size_t len, uint64_t offset, bool
     return at;
 }
 
-static int write_at(const struct dsdn_output *out, const void *bytes, size_t len, uint64_t offset, struct dsdn_error *error)
+static int write_at(const struct dsdn_output *out, const void *bytes, size_t len, uint64_t offset,
+                    struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     int rc = dsdn_io_write_at(out->io, out->fd, bytes, len, offset, NULL, &why);
-    return rc ? dsdn_fail(error, rc, "writing %.250s%s: %s", out->path, out->is_elsewhere ? " to TMPDIR" : "", why.message) : DSDN_OK;
+    return rc ? dsdn_fail(error, rc, "writing %.250s%s: %s", out->path, out->is_elsewhere ? " to TMPDIR" : "",
+                          why.message)
+              : DSDN_OK;
 }
 
-int dsdn_output_append(struct dsdn_output *out, struct dsdn_view bytes, uint64_t offset, struct dsdn_error *error)
+int dsdn_output_append(struct dsdn_output *out, struct dsdn_view bytes, uint64_t offset,
+                       struct dsdn_error *error)
 {
     const char *name = strcmp(out->path, "/dev/stdout") == 0 ? "standard output" : out->path;
     if (out->is_stream) return dsdn_descriptor_write(out->fd, bytes, name, out->waiter, error);
@@ -51,16 +56,20 @@ int dsdn_output_end_content(struct dsdn_output *out, struct dsdn_error *error)
     return out->hole_end ? write_at(out, "", 1, out->hole_end - 1, error) : DSDN_OK;
 }
 
-static int overwrite(struct dsdn_output *out, struct dsdn_view bytes, uint64_t offset, struct dsdn_error *error)
+static int overwrite(struct dsdn_output *out, struct dsdn_view bytes, uint64_t offset,
+                     struct dsdn_error *error)
 {
     const int punch = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
-    if (is_zero(bytes.bytes, bytes.len) && fallocate(out->fd, punch, (off_t)offset, (off_t)bytes.len) == 0) return DSDN_OK;
+    if (is_zero(bytes.bytes, bytes.len) && fallocate(out->fd, punch, (off_t)offset, (off_t)bytes.len) == 0)
+        return DSDN_OK;
     return write_at(out, bytes.bytes, bytes.len, offset, error);
 }
 
-typedef int write_fn(struct dsdn_output *out, struct dsdn_view bytes, uint64_t offset, struct dsdn_error *error);
+typedef int write_fn(struct dsdn_output *out, struct dsdn_view bytes, uint64_t offset,
+                     struct dsdn_error *error);
 
-static int copy_range(struct dsdn_output *out, int from, uint64_t start, uint64_t end, write_fn *put, struct dsdn_error *error)
+static int copy_range(struct dsdn_output *out, int from, uint64_t start, uint64_t end, write_fn *put,
+                      struct dsdn_error *error)
 {
     uint8_t piece[PIECE];
     int rc = DSDN_OK;
@@ -91,5 +100,6 @@ int dsdn_output_note_damage(int rc, struct dsdn_error *error)
 {
     if (!rc || !error) return rc;
     const struct dsdn_error why = *error;
-    return dsdn_fail(error, rc, "the file was being overwritten in place, and is now incomplete: %s", why.message);
+    return dsdn_fail(error, rc, "the file was being overwritten in place, and is now incomplete: %s",
+                     why.message);
 }

@@ -1,4 +1,5 @@
-/* output_typed.c: the functions of output.h for a path that the user typed, which may name standard output. */
+/* output_typed.c: the functions of output.h for a path that the user typed, which may name standard output.
+ */
 #include "sinks/files/output_private.h"
 
 #include <errno.h>
@@ -11,8 +12,8 @@ bool dsdn_output_is_stdout(const char *path)
 {
     struct stat named, standard;
     return !path || strcmp(path, "-") == 0 ||
-           (stat(path, &named) == 0 && fstat(STDOUT_FILENO, &standard) == 0 && named.st_dev == standard.st_dev &&
-            named.st_ino == standard.st_ino);
+           (stat(path, &named) == 0 && fstat(STDOUT_FILENO, &standard) == 0 &&
+            named.st_dev == standard.st_dev && named.st_ino == standard.st_ino);
 }
 
 int dsdn_output_flush_stdout(struct dsdn_error *error)
@@ -23,7 +24,8 @@ int dsdn_output_flush_stdout(struct dsdn_error *error)
 
 int dsdn_output_save(const char *path, struct dsdn_view bytes, unsigned *warnings, struct dsdn_error *error)
 {
-    if (!dsdn_output_is_stdout(path)) return dsdn_output_whole(path, DSDN_OUTPUT_TYPED, bytes, warnings, error);
+    if (!dsdn_output_is_stdout(path))
+        return dsdn_output_whole(path, DSDN_OUTPUT_TYPED, bytes, warnings, error);
     if (bytes.len && fwrite(bytes.bytes, 1, bytes.len, stdout) != bytes.len)
         return dsdn_fail_errno(error, errno, "writing standard output");
     return dsdn_output_flush_stdout(error);

@@ -24,7 +24,8 @@ static size_t count_digits(struct dsdn_view text, size_t from)
 static bool is_guarded_key(const uint8_t digits[KEY_DIGITS])
 {
     uint8_t secret[KEY_DIGITS / 2];
-    bool found = dsdn_hex_decode((const char *)digits, sizeof secret, secret) && dsdn_key_guard_has_secret(secret);
+    bool found =
+        dsdn_hex_decode((const char *)digits, sizeof secret, secret) && dsdn_key_guard_has_secret(secret);
     explicit_bzero(secret, sizeof secret);
     return found;
 }
@@ -46,7 +47,8 @@ bool dsdn_secret_in_text(struct dsdn_view text)
 static bool looks_like_key_file(const char *path, mode_t mode, struct dsdn_view text)
 {
     const char *name = strrchr(path, '/') ? strrchr(path, '/') + 1 : path;
-    bool is_named_so = strcmp(name, "key") == 0 || fnmatch("*.key", name, 0) == 0 || fnmatch("key.????????????????", name, 0) == 0;
+    bool is_named_so = strcmp(name, "key") == 0 || fnmatch("*.key", name, 0) == 0 ||
+                       fnmatch("key.????????????????", name, 0) == 0;
     bool is_key = is_named_so && text.len == KEY_DIGITS + 1 && count_digits(text, 0) == KEY_DIGITS;
     bool has_s3_keys = strcmp(name, "access.keys") == 0;
     return (is_key || has_s3_keys) && !(mode & (S_IRWXG | S_IRWXO));
@@ -59,12 +61,15 @@ bool dsdn_secret_in_file(int fd, const char *name)
     if (fstat(fd, &st) != 0 || !dsdn_secret_fits((uint64_t)st.st_size)) return false;
     ssize_t len = pread(fd, bytes, sizeof bytes, 0);
     const struct dsdn_view text = {bytes, len > 0 ? (size_t)len : 0};
-    bool found = dsdn_key_guard_has_file(&st) || looks_like_key_file(name, st.st_mode, text) || dsdn_secret_in_text(text);
+    bool found = dsdn_key_guard_has_file(&st) || looks_like_key_file(name, st.st_mode, text) ||
+                 dsdn_secret_in_text(text);
     explicit_bzero(bytes, text.len);
     return found;
 }
 
 int dsdn_secret_refuse(const char *name, struct dsdn_error *error)
 {
-    return dsdn_fail(error, DSDN_E_USAGE, "%.200s holds a secret key or a share of one, and is not published; " DSDN_KEY_GUARD_OVERRIDE, name);
+    return dsdn_fail(
+        error, DSDN_E_USAGE,
+        "%.200s holds a secret key or a share of one, and is not published; " DSDN_KEY_GUARD_OVERRIDE, name);
 }
