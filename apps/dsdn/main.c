@@ -166,7 +166,7 @@ static const struct cli_option options[] = {
     {"encrypt", 0, CLI_FLAG, NULL, AT(encrypt), 0, 0, UPLOADS, NULL, NULL, "encrypt the data, which is the default", NULL},
     {"public", 0, CLI_FLAG, NULL, AT(is_public), 0, 0, DEPLOY, NULL, NULL, "publish it: anyone can read its files, and that cannot be undone", NULL},
     {"name", 0, CLI_TEXT, "NAME", AT(name), 0, 0, DEPLOY, NULL, NULL, "name of the deployment and its bucket (default: that of the folder)", NULL},
-    {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, DEPLOY, NULL, NULL, "replace another project, and publish what looks like sources or secrets", NULL},
+    {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, DEPLOY, NULL, NULL, "replace another project, or publish what looks broken, unbuilt or secret", NULL},
     {"rollback", 0, CLI_FLAG, NULL, AT(rollback), 0, 0, DEPLOY, NULL, NULL, "restore the deployment before the current one", NULL},
     {"at", 0, CLI_TEXT, "WHEN", AT(at), 0, 0, DEPLOY, NULL, NULL, "restore the deployment of a time, of the batch seq:N, or of a snapshot", NULL},
     {"gateway", 0, CLI_TEXT, "URL", AT(ingress), 0, 0, DEPLOY | STATUS | LOGS, "DSDN_GATEWAY_URL", NULL,

@@ -152,7 +152,6 @@ int deploy_project(struct dsdn *client, const char *dir, const struct deploy_opt
         origin_mark(&p, d);
         rc = upload(client, &o, &p, &old, d, error);
     }
-    if (!rc) project_check_links(&p, d->url);
     project_close(&p);
     if (rc || d->spec.site) return rc;
     rc = deploy_first_run(client, &o, d, run, error);

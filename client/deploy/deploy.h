@@ -34,7 +34,7 @@ struct deploy_options {
     uint32_t space;
     uint32_t days;  /* of rent that is kept paid; default 30 */
     bool is_public; /* as `visibility: public` in dsdn.yaml */
-    bool force;     /* replaces another project, and publishes what looks like sources or secrets */
+    bool force;     /* replaces another project, and publishes what looks broken, unbuilt or secret */
 
     void *self;
     /* Asked if neither is_public nor dsdn.yaml decides, unless the deployment exists and is private.  NULL: no. */

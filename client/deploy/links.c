@@ -1,5 +1,5 @@
 /* links.c: finds what the pages of a site refer to, and visitors would not get at its address. */
-#include "client/deploy/project.h"
+#include "client/deploy/private.h"
 
 #include "client/deploy/layout.h"
 #include "sinks/gateway/site_path.h"
@@ -13,6 +13,7 @@ enum fault { OTHER_HOST, BASE_PATH, MISSING_ASSET, MISSING_PAGE, FAULTS, NO_FAUL
 
 struct checking {
     struct project *project;
+    struct store *store; /* NULL: the site is the project's; otherwise the deployed one */
     const char *host; /* of the site, up to a slash */
     bool has_base_url; /* its generator writes links with a host */
     struct {
@@ -20,6 +21,7 @@ struct checking {
         const char *page;
         char url[HTML_VALUE_CAP];
     } faults[FAULTS]; /* with the first of each kind */
+    size_t broken_cnt; /* scripts and style sheets that cannot load */
 };
 
 /* ---- URLs ---- */
@@ -72,18 +74,23 @@ static void resolve(const char *base, const char *url, char path[PATH_CAP])
 
 /* ---- one reference ---- */
 
-static bool is_served(const struct project *p, const char *path)
+static bool has_key(const struct checking *c, const char *key)
+{
+    return c->store ? store_has(c->store, key) : project_file(c->project, key) != NULL;
+}
+
+static bool is_served(const struct checking *c, const char *path)
 {
     char key[SITE_KEY_CAP];
     for (enum site_candidate candidate = SITE_THE_FILE; candidate < SITE_APP_PAGE; candidate++)
-        if (site_path_key(path, candidate, key) && project_file(p, key)) return true;
+        if (site_path_key(path, candidate, key) && has_key(c, key)) return true;
     return false;
 }
 
-static bool is_served_without_base(const struct project *p, const char *path)
+static bool is_served_without_base(const struct checking *c, const char *path)
 {
     for (int depth = 0; depth < BASE_DEPTH_MAX && (path = strchr(path, '/')) && *++path; depth++)
-        if (is_served(p, path)) return true;
+        if (is_served(c, path)) return true;
     return false;
 }
 
@@ -98,10 +105,10 @@ static enum fault judge(const struct checking *c, const char *base, const char *
     if (!strcspn(local, "?#") || local[strcspn(local, ":/?#")] == ':' || strcspn(local, "&{") < strcspn(local, "?#")) return NO_FAULT;
     resolve(base, local, path);
     if (host && strncasecmp(host, c->host, host_len + 1) != 0)
-        return (is_asset || c->has_base_url) && *path && (is_served(p, path) || is_served_without_base(p, path)) ? OTHER_HOST : NO_FAULT;
-    if (is_served(p, path) || (p->intent.type == INTENT_WEB_APP && strncmp(path, "api/", 4) == 0)) return NO_FAULT;
+        return (is_asset || c->has_base_url) && *path && (is_served(c, path) || is_served_without_base(c, path)) ? OTHER_HOST : NO_FAULT;
+    if (is_served(c, path) || (p->intent.type == INTENT_WEB_APP && strncmp(path, "api/", 4) == 0)) return NO_FAULT;
     if (!is_asset && project_file(p, SITE_APP_KEY) && site_path_is_route(path, "text/html", NULL)) return NO_FAULT;
-    return *local == '/' && is_served_without_base(p, path) ? BASE_PATH : is_asset ? MISSING_ASSET : MISSING_PAGE;
+    return *local == '/' && is_served_without_base(c, path) ? BASE_PATH : is_asset ? MISSING_ASSET : MISSING_PAGE;
 }
 
 /* ---- pages ---- */
@@ -122,19 +129,45 @@ static void note(struct checking *c, enum fault fault, const char *page, const c
     memcpy(c->faults[fault].url, url, strlen(url) + 1);
 }
 
-static void check_page(struct checking *c, const struct artifact_file *page)
+/* Any other host may be the site's own domain. */
+static bool is_placeholder(const char *host)
 {
-    char *text = project_read_page(c->project, page), base[PATH_CAP], url[HTML_VALUE_CAP];
+    static const char *const names[] = {"example.org", "example.com", "localhost", "127.0.0.1", NULL};
+    char name[HTML_VALUE_CAP];
+    (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(host, ":/"), host);
+    return layout_is_one_of(name, names);
+}
+
+static void check_tag(struct checking *c, const char *page, const char *base, const struct html_tag *tag)
+{
+    const char *attribute = url_attribute(tag);
+    bool is_code = html_is(tag, "script") || html_is(tag, "link");
+    char url[HTML_VALUE_CAP];
+    if (!attribute || (c->store && !is_code)) return;
+    enum fault fault = judge(c, base, html_attribute(tag, attribute, url), !html_is(tag, "a"));
+    const char *host = host_of(url);
+    note(c, fault, page, url);
+    c->broken_cnt += is_code && fault != NO_FAULT && (!host || fault != OTHER_HOST || is_placeholder(host));
+}
+
+static void check_text(struct checking *c, const char *page, const char *text)
+{
+    char base[PATH_CAP], url[HTML_VALUE_CAP];
     struct html_tag tag;
-    (void)snprintf(base, sizeof base, "%s", page->key);
+    (void)snprintf(base, sizeof base, "%s", page);
     for (const char *at = text; at && html_next_tag(&at, &tag);) {
-        const char *attribute = url_attribute(&tag);
-        if (attribute) note(c, judge(c, base, html_attribute(&tag, attribute, url), !html_is(&tag, "a")), page->key, url);
+        check_tag(c, page, base, &tag);
         if (!html_is(&tag, "base")) continue;
         const char *host = host_of(html_attribute(&tag, "href", url));
-        if (host && strncasecmp(host, c->host, strcspn(host, "/")) != 0) note(c, OTHER_HOST, page->key, url);
-        resolve(host ? "" : page->key, host ? strchrnul(host, '/') : url, base);
+        if (host && strncasecmp(host, c->host, strcspn(host, "/")) != 0) note(c, OTHER_HOST, page, url);
+        resolve(host ? "" : page, host ? strchrnul(host, '/') : url, base);
     }
+}
+
+static void check_page(struct checking *c, const struct artifact_file *page)
+{
+    char *text = project_read_page(c->project, page);
+    check_text(c, page->key, text);
     free(text);
 }
 
@@ -151,20 +184,36 @@ static void report(const struct checking *c)
             agent_warn(client, TR(client, "warning: %s refers to %s (%zu in all): %s"), c->faults[i].page, c->faults[i].url, c->faults[i].cnt, reasons[i]);
 }
 
-void project_check_links(struct project *p, const char *url)
+/* A site that has long lacked a script can still be updated. */
+static bool deployed_home_is_better(const struct checking *c, struct store *s, size_t broken_cnt)
+{
+    struct checking deployed = {.project = c->project, .store = s, .host = c->host};
+    uint8_t *text;
+    size_t len;
+    if (store_read(s, s->bucket, "index.html", HTML_PAGE_MAX, &text, &len, &(struct dsdn_error){0}) == DSDN_E_NOT_FOUND) return false;
+    check_text(&deployed, "index.html", (const char *)text);
+    free(text);
+    return deployed.broken_cnt < broken_cnt;
+}
+
+int links_check(struct store *s, struct project *p, const struct replaced *old, struct dsdn_error *error)
 {
     const struct artifact_file *index = project_file(p, "index.html");
-    const char *host = host_of(url);
+    const char *host = host_of(old->deployment.url);
     char root[PATH_MAX];
     uint64_t bytes = 0;
     (void)layout_project_root(p->dir, root);
     struct checking c = {.project = p, .host = host ? host : "", .has_base_url = layout_is_hugo(root)};
-    if (!index) return;
+    if (!index) return DSDN_OK;
     check_page(&c, index);
+    size_t broken_at_home = c.broken_cnt;
     for (const struct artifact_file *file = p->files; file < p->files + p->file_cnt && bytes < READ_MAX; file++) {
         if (!project_is_page(file->key) || file->source == index->source) continue;
         check_page(&c, file);
         bytes += file->source->size;
     }
     report(&c);
+    if (!broken_at_home || !old->exists || p->force || !deployed_home_is_better(&c, s, broken_at_home)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "a script or style sheet of the new index.html would not load, so %s stays as it is; "
+                     "fix that, or replace it anyway with --force", old->deployment.name);
 }

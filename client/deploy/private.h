@@ -22,6 +22,9 @@ struct replaced {
  * the counts and the time in *deployment.  EXISTS: the bucket has another project. */
 int publish_changes(struct store *s, struct project *p, struct replaced *old, struct deployment *deployment, struct dsdn_error *error);
 
+/* links.c: warns of references that visitors could not follow.  USAGE: the home page would lose a script or a style sheet. */
+int links_check(struct store *s, struct project *p, const struct replaced *old, struct dsdn_error *error);
+
 /* run.c: deploy_first_run runs the program that has just been deployed, and stores the result.  No store is open. */
 int deploy_first_run(struct dsdn *client, const struct deploy_options *options, struct deployment *deployment, struct deploy_run *run,
                      struct dsdn_error *error);

@@ -63,8 +63,6 @@ char *project_read_page(struct project *p, const struct artifact_file *file);
 int project_find_pages(struct project *p, bool *found, struct dsdn_error *error);
 /* home_page.c: sets `title`.  *app_page: the page to add for the routes of a single-page app, or NULL. */
 int project_examine_home(struct project *p, const struct source **app_page, struct dsdn_error *error);
-/* links.c: warns of references that do not work at `url`, which is "" for a private site. */
-void project_check_links(struct project *p, const char *url);
 /* secrets.c: fails if a file must not be published. */
 int project_refuse_secret(struct project *p, const struct source *source, struct dsdn_error *error);
 

@@ -8,8 +8,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { KEEP_MS = 7 * 24 * 3600 * 1000 /* how long a replaced deployment can be restored */ };
-
 struct publishing {
     struct store *store;
     struct project *project;
@@ -90,7 +88,7 @@ static int limit_copies(const struct dsdn *client, struct intent_spec *spec, str
 
 static int prepare_bucket(struct store *s, const struct deployment *d, struct dsdn_error *error)
 {
-    struct bucket_settings settings = {.copies = d->spec.copies, .keep_ms = KEEP_MS};
+    struct bucket_settings settings = {.copies = d->spec.copies, .keep_ms = BUCKET_KEEP_PUBLIC_MS};
     const struct space_need need = {d->sent_bytes + DEPLOY_RECORD_MAX, d->sent_files + s->change_cnt + 1, settings.copies};
     memcpy(settings.name, d->name, sizeof settings.name);
     int rc = client_cipher(NULL, !d->spec.encrypted, &settings.enc, error);
@@ -112,6 +110,7 @@ static int publish(struct publishing *u, struct deployment *d, struct dsdn_error
     if (!rc) rc = limit_copies(s->client, &d->spec, error);
     if (!rc && s->bucket) rc = compare(u, error);
     if (!rc && current) rc = check_origin(u, d, error);
+    if (!rc) rc = links_check(s, u->project, u->old, error);
     if (rc) return rc;
     /* The number of copies applies only to what is written afterwards. */
     if (current && current->spec.copies < d->spec.copies) memset(u->unchanged, 0, p->file_cnt * sizeof *u->unchanged);

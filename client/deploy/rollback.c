@@ -5,6 +5,13 @@
 
 #include <stdlib.h>
 
+/* History reaches back to deleted buckets of the same name, which may have been private, or another project's. */
+static int read_past_record(struct store *s, struct bucket *past, struct deployment *d, struct dsdn_error *error)
+{
+    const struct bucket_settings *then = bucket_settings(past), *now = bucket_settings(s->bucket);
+    return then->created_ms == now->created_ms && then->enc == now->enc ? store_record(s, past, d, error) : DSDN_E_NOT_FOUND;
+}
+
 /* The newest kept commit with an older deployment.  A rollback restores the time too, so the next one goes further back. */
 static int find_previous(struct store *s, uint64_t time_ms, struct bucket **past, struct deployment *d, struct dsdn_error *error)
 {
@@ -12,7 +19,7 @@ static int find_previous(struct store *s, uint64_t time_ms, struct bucket **past
     int rc = client_bucket_history(s->space, s->bucket, &history, error);
     for (size_t i = history.commit_cnt; i-- && !rc && !*past;) {
         CLIENT_SPACE_AWAIT(rc, s->space, error, space_visit(s->space->space, bucket_id(s->bucket), history.commits[i].root, past, error));
-        if (!rc) rc = store_record(s, *past, d, error);
+        if (!rc) rc = read_past_record(s, *past, d, error);
         if (!rc && d->time_ms < time_ms) break;
         if (*past) bucket_release(*past);
         *past = NULL;
@@ -29,7 +36,7 @@ static int find_at(struct store *s, const char *at, struct bucket **past, struct
     int rc = client_moment_parse(at, &moment, error);
     if (!rc) CLIENT_SPACE_AWAIT(rc, s->space, error, space_visit(s->space->space, bucket_id(s->bucket), NULL, past, error));
     if (!rc) rc = client_bucket_rewind(s->space, &moment, past, error);
-    if (!rc && (rc = store_record(s, *past, d, error)) == DSDN_E_NOT_FOUND) return dsdn_fail(error, rc, "%s was not deployed then", s->options->name);
+    if (!rc && (rc = read_past_record(s, *past, d, error)) == DSDN_E_NOT_FOUND) return dsdn_fail(error, rc, "%s was not deployed then", s->options->name);
     return rc;
 }
 

@@ -1,7 +1,8 @@
-/* secrets.c: the keys and passwords of other tools.  Only files with their usual names are read, so a page may show a key. */
+/* secrets.c: keys and passwords.  Those of other tools are sought only under their usual names, so a page may show a key. */
 #include "client/deploy/project.h"
 
 #include "client/deploy/layout.h"
+#include "sinks/files/secrets.h"
 
 #include <fnmatch.h>
 #include <unistd.h>
@@ -46,12 +47,24 @@ static int find_mark(struct project *p, const struct source *source, const char 
     return rc;
 }
 
+static int refuse_own_key(struct project *p, const struct source *source, struct dsdn_error *error)
+{
+    if (!dsdn_secret_fits(source->size)) return DSDN_OK;
+    int fd, rc = sources_open(&p->sources, source, &fd, error);
+    if (rc) return rc;
+    bool found = dsdn_secret_in_file(fd, source->real);
+    close(fd);
+    return found ? dsdn_secret_refuse(source->name, error) : DSDN_OK;
+}
+
 int project_refuse_secret(struct project *p, const struct source *source, struct dsdn_error *error)
 {
+    int rc = refuse_own_key(p, source, error);
+    if (rc) return rc;
     for (const struct secret *s = secrets; s < secrets + sizeof secrets / sizeof *secrets; s++) {
         if (fnmatch(s->name, layout_last_part(source->name), 0) && fnmatch(s->name, layout_last_part(source->real), 0)) continue;
         bool found = false;
-        int rc = find_mark(p, source, s->mark, &found, error);
+        rc = find_mark(p, source, s->mark, &found, error);
         if (rc) return rc;
         if (!found) continue;
         if (!s->is_certain) return project_object(p, source->name, "it seems to hold keys or passwords; list it in " SOURCES_IGNORE_FILE, error);

@@ -154,6 +154,16 @@ int store_read(struct store *s, struct bucket *bucket, const char *key, size_t m
     return rc;
 }
 
+bool store_has(struct store *s, const char *key)
+{
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct bucket_entry *entry = NULL;
+    int rc;
+    CLIENT_SPACE_AWAIT(rc, s->space, &error, bucket_get(s->bucket, bucket_key_of(key), &entry, &error));
+    if (!rc) free(entry);
+    return rc != DSDN_E_NOT_FOUND;
+}
+
 int store_next(struct store *s, struct bucket_cursor *cursor, struct bucket_entry **entry, struct dsdn_error *error)
 {
     int rc;

@@ -38,6 +38,8 @@ int store_site_url(const char *gateway, const uint8_t site[32], char url[DEPLOY_
 
 /* *bytes is for free(), has a zero byte after its end, and is NULL after a failure.  NOT_FOUND, TOO_LARGE. */
 int store_read(struct store *s, struct bucket *bucket, const char *key, size_t max, uint8_t **bytes, size_t *len, struct dsdn_error *error);
+/* False only if the selected bucket is known to lack the key. */
+bool store_has(struct store *s, const char *key);
 /* store_next gives a cursor's next entry that is not internal, for free(), or NULL at the end. */
 int store_next(struct store *s, struct bucket_cursor *cursor, struct bucket_entry **entry, struct dsdn_error *error);
 

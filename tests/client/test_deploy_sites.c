@@ -7,6 +7,8 @@
 
 #include "client/deploy/store.h"
 
+#include <sodium.h>
+
 /* For the scripts below: `f PATH [TEXT]` writes a file, which by default holds its path.  `build SCRIPT` sets what npm runs. */
 #define FUNCTIONS                                                                      \
     "f() { mkdir -p \"$(dirname \"$1\")\"; printf %b \"${2-$1}\" >\"$1\"; }\n"         \
@@ -115,6 +117,51 @@ static void references_that_visitors_would_miss_are_named(void **state)
         put("p/blog/index.html", cases[i][0]);
         expect("", 0, cases[i][1], cases[i][0]);
     }
+    assert_int_equal(stop(state), 0);
+}
+
+static void a_broken_home_page_does_not_replace_a_working_one(void **state)
+{
+#define WORKING "<script src=/analytics.js></script><script src=/app.js></script>"
+    static const char *const breaks[] = {"f index.html '" WORKING "<link rel=stylesheet href=/shop/a.css>'",
+                                         "f index.html '" WORKING "<link rel=stylesheet href=https://example.org/a.css>'",
+                                         "f index.html '" WORKING "'; rm app.js"};
+    make_project("f index.html '" WORKING "'; f app.js; f a.css");
+    for (int i = 0; i < 2; i++) expect("", 0, "analytics.js", "one script has always been missing");
+    for (size_t i = 0; i < COUNT(breaks); i++) {
+        assert_int_equal(shell(breaks[i]), 0);
+        expect("", DSDN_E_USAGE, "--force", breaks[i]);
+        expect_stored("index.html", WORKING);
+        expect_stored("app.js", "app.js");
+    }
+    w.options.force = true;
+    expect("", 0, "(2 in all)", "forced");
+    expect_stored("app.js", NULL);
+    assert_int_equal(stop(state), 0);
+}
+
+#define ANY(list) (list)[randombytes_uniform(COUNT(list))]
+
+/* The random numbers are those of DSDN_ENTROPY. */
+static void every_spelling_of_a_reference_is_resolved(void **state)
+{
+    static const char *const around[] = {"", "a < b", "<!-- <img src=x> -->", "<STYLE><img src=x></style>", "<p a='>' b>", "<br/>"};
+    static const char *const starts[] = {"/", "../", "./../", "../../../", "x/%2e%2E/../"}, *const detours[] = {"", "./", "y/../"};
+    static const char *const quotes[] = {"", "'", "\""}, *const spaces[] = {"", " ", "\r\n\t"}, *const ends[] = {"", "?a=/..&b", "#/x"};
+    char said[32];
+    unsigned missing = 0;
+    make_project("f index.html; f img/a.png; f blog/index.html");
+    FILE *page = fopen("p/blog/index.html", "w");
+    for (int i = 0; i < 2000; i++) {
+        const char *quote = ANY(quotes);
+        bool exists = randombytes_uniform(2);
+        missing += !exists;
+        (void)fprintf(page, "%s<img src%s=%s%s%s%simg/%s%s.png%s%s%s>", ANY(around), ANY(spaces), ANY(spaces), quote, ANY(starts), ANY(detours),
+                      ANY(detours), exists ? "%61" : "%6", ANY(ends), quote, ANY(spaces));
+    }
+    assert_int_equal(fclose(page), 0);
+    (void)snprintf(said, sizeof said, "(%u in all)", missing);
+    expect("", 0, said, said);
     assert_int_equal(stop(state), 0);
 }
 
@@ -231,7 +278,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(the_output_is_what_the_build_writes),
                                        cmocka_unit_test(references_that_visitors_would_miss_are_named),
-                                       cmocka_unit_test(only_an_app_gets_a_page_for_its_routes),
+                                       cmocka_unit_test(a_broken_home_page_does_not_replace_a_working_one),
+cmocka_unit_test(every_spelling_of_a_reference_is_resolved),
+cmocka_unit_test(only_an_app_gets_a_page_for_its_routes),
                                        cmocka_unit_test(another_project_does_not_take_the_name),
                                        cmocka_unit_test(a_record_without_an_origin_is_judged_by_content),
                                        cmocka_unit_test(a_checkout_is_known_by_its_remote),

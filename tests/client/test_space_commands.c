@@ -25,7 +25,7 @@ static void a_deployment_sends_only_what_differs(void **state)
     RIG_OK(deploy("one"));
     assert_true(w.d.files == 3 && w.d.bytes == 6 && w.d.sent_files == 3 && w.d.time_ms == 5000 && !*w.d.url);
     assert_true(w.paid.bytes == 6 + DEPLOY_RECORD_MAX && w.paid.files == 4 && w.paid.copies == 3);
-    assert_true(bucket_settings(published())->enc && bucket_settings(published())->keep_ms == 604800000);
+    assert_true(bucket_settings(published())->enc && bucket_settings(published())->keep_ms == 2592000000);
     RIG_OK(deploy("one"));
     assert_true(w.payments == 1 && w.d.time_ms == 5000 && !w.d.sent_files);
     RIG_OK(deploy("two"));

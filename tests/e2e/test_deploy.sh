@@ -131,6 +131,15 @@ gets 304 "${shop}app.js" --compressed -H "If-None-Match: $(header ETag)"
 ends 0 dsdn deploy zoo/dist --public --force --quiet
 says "may have been another project" err
 
+# ---- neither a key in a note nor the private past of a name is published ----
+echo "my key: $(<dev/user/key)" >zoo/dist/notes.txt
+refuses 1 "notes.txt holds a secret key" dsdn deploy zoo/dist --public --force
+ends 0 dsdn deploy zoo/dist --name launch
+ends 0 dsdn bucket delete launch --force
+rm zoo/dist/notes.txt
+ends 0 dsdn deploy zoo/dist --name launch --public
+refuses 2 "no earlier deployment" dsdn deploy --rollback launch
+
 programs() {
     # ---- a web app, at the gateway and in `dsdn open` ----
     mkdir -p app/public
