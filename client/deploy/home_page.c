@@ -1,4 +1,5 @@
-/* home_page.c: what index.html tells about a site: whether it is built, and whether it is a single-page app. */
+/* home_page.c: what index.html tells about a site: whether it is built, and whether it is a single-page app.
+ */
 #include "client/deploy/project.h"
 
 #include "client/deploy/layout.h"
@@ -13,31 +14,37 @@ struct home_page {
 
 static void read_script(struct home_page *home, const struct html_tag *tag)
 {
-    static const char *const compiled[] = {".ts", ".tsx", ".jsx", ".vue", ".svelte", NULL}, *const native[] = {"", "module", "text/javascript", NULL};
+    static const char *const compiled[] = {".ts", ".tsx", ".jsx", ".vue", ".svelte", NULL},
+                             *const native[] = {"", "module", "text/javascript", NULL};
     char type[HTML_VALUE_CAP], source[HTML_VALUE_CAP];
     if (!layout_is_one_of(html_attribute(tag, "type", type), native)) return;
     home->has_script = true;
     home->has_module |= strcmp(type, "module") == 0;
-    home->is_source |= !strstr(html_attribute(tag, "src", source), "//") && layout_is_one_of(layout_extension(source), compiled);
+    home->is_source |= !strstr(html_attribute(tag, "src", source), "//") &&
+                       layout_is_one_of(layout_extension(source), compiled);
 }
 
 static struct home_page read_home_page(const char *text)
 {
     static const char *const mounts[] = {"root", "app", "q-app", NULL};
-    struct home_page home = {.is_source = strncmp(text, "---\n", 4) == 0 || strncmp(text, "---\r\n", 5) == 0 /* front matter */};
+    struct home_page home = {.is_source = strncmp(text, "---\n", 4) == 0 ||
+                                          strncmp(text, "---\r\n", 5) == 0 /* front matter */};
     char value[HTML_VALUE_CAP];
     for (struct html_tag tag; html_next_tag(&text, &tag);) {
-        bool is_mount = html_is(&tag, "app-root") || layout_is_one_of(html_attribute(&tag, "id", value), mounts);
+        bool is_mount =
+            html_is(&tag, "app-root") || layout_is_one_of(html_attribute(&tag, "id", value), mounts);
         home.has_mount |= is_mount;
         home.has_empty_mount |= is_mount && html_is_empty(&tag);
-        home.has_generator |= html_is(&tag, "meta") && strcmp(html_attribute(&tag, "name", value), "generator") == 0;
+        home.has_generator |=
+            html_is(&tag, "meta") && strcmp(html_attribute(&tag, "name", value), "generator") == 0;
         home.is_source |= strstr(html_attribute(&tag, "href", value), "%PUBLIC_URL%") || strstr(value, "<%=");
         if (html_is(&tag, "script")) read_script(&home, &tag);
     }
     return home;
 }
 
-/* Of the rules in Netlify's _redirects, only the one that rewrites every path to a page can be followed.  Returns that page. */
+/* Of the rules in Netlify's _redirects, only the one that rewrites every path to a page can be followed.
+ * Returns that page. */
 static const struct artifact_file *read_redirects(struct project *p)
 {
     const struct artifact_file *page = NULL;
@@ -47,11 +54,17 @@ static const struct artifact_file *read_redirects(struct project *p)
         char *words, *from = strtok_r(strsep(&rest, "\n"), " \t\r", &words);
         if (!from || *from == '#') continue;
         const char *to = strtok_r(NULL, " \t\r", &words), *status = strtok_r(NULL, " \t\r", &words);
-        bool rewrites_all = !page && to && status && strcmp(from, "/*") == 0 && *to == '/' && strcmp(status, "200") == 0;
+        bool rewrites_all =
+            !page && to && status && strcmp(from, "/*") == 0 && *to == '/' && strcmp(status, "200") == 0;
         if (rewrites_all) page = project_file(p, to[1] ? to + 1 : "index.html");
         if (!unsupported && !(rewrites_all && page)) unsupported = number;
     }
-    if (unsupported) agent_warn(p->client, TR(p->client, "warning: line %zu of _redirects has no effect; only `/* /index.html 200` is supported"), unsupported);
+    if (unsupported)
+        agent_warn(
+            p->client,
+            TR(p->client,
+               "warning: line %zu of _redirects has no effect; only `/* /index.html 200` is supported"),
+            unsupported);
     free(text);
     return page;
 }
@@ -67,7 +80,8 @@ static bool is_app(struct project *p, const struct home_page *home, const char *
     }
     size_t pages = 0;
     for (size_t i = 0; i < p->file_cnt; i++) pages += project_is_page(p->files[i].key);
-    return home->has_script && (home->has_empty_mount || (pages == 1 && !home->has_generator && (home->has_mount || home->has_module)));
+    return home->has_script && (home->has_empty_mount || (pages == 1 && !home->has_generator &&
+                                                          (home->has_mount || home->has_module)));
 }
 
 int project_examine_home(struct project *p, const struct source **app_page, struct dsdn_error *error)
@@ -79,8 +93,13 @@ int project_examine_home(struct project *p, const struct source **app_page, stru
     if (text && !app && is_app(p, &home, text)) app = index;
     free(text);
     *app_page = app && !project_file(p, SITE_APP_KEY) ? app->source : NULL;
-    if (home.is_source) return project_object(p, index->source->name, "it is the source of a page; build the project and deploy its output", error);
+    if (home.is_source)
+        return project_object(p, index->source->name,
+                              "it is the source of a page; build the project and deploy its output", error);
     if (home.has_empty_mount && !home.has_script)
-        agent_warn(p->client, TR(p->client, "warning: %s looks like the template of an app: it has no script that fills it"), index->source->name);
+        agent_warn(
+            p->client,
+            TR(p->client, "warning: %s looks like the template of an app: it has no script that fills it"),
+            index->source->name);
     return DSDN_OK;
 }

@@ -1,4 +1,5 @@
-/* html.h: reads the start tags of a page in one pass.  Character references are not decoded.  Pure functions. */
+/* html.h: reads the start tags of a page in one pass.  Character references are not decoded.  Pure functions.
+ */
 #ifndef DSDN_CLIENT_DEPLOY_HTML_H
 #define DSDN_CLIENT_DEPLOY_HTML_H
 
@@ -13,7 +14,8 @@ struct html_tag {
     const char *content; /* what follows the tag */
 };
 
-/* html_next_tag advances *at, in a text that ends with a zero byte.  It skips comments and the content of scripts.  False: the end. */
+/* html_next_tag advances *at, in a text that ends with a zero byte.  It skips comments and the content of
+ * scripts.  False: the end. */
 bool html_next_tag(const char **at, struct html_tag *tag);
 bool html_is(const struct html_tag *tag, const char *name);
 /* Whether an end tag follows, after nothing but white space. */

@@ -6,7 +6,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { WALK_MAX = 20000 /* entries of one folder */, CHECKOUT_S = 1 /* files that were copied together may differ by this much */ };
+enum {
+    WALK_MAX = 20000 /* entries of one folder */,
+    CHECKOUT_S = 1 /* files that were copied together may differ by this much */
+};
 
 const char *const layout_outputs[] = {"dist", "build", "out", "public", "_site", NULL};
 
@@ -36,8 +39,11 @@ bool layout_has(const char *dir, const char *name)
 
 bool layout_is_hugo(const char *dir)
 {
-    if (layout_has(dir, "hugo.toml") || layout_has(dir, "hugo.yaml") || layout_has(dir, "hugo.json") || layout_has(dir, "config/_default")) return true;
-    return (layout_has(dir, "config.toml") || layout_has(dir, "config.yaml")) && layout_has(dir, "content") && !layout_has(dir, "templates");
+    if (layout_has(dir, "hugo.toml") || layout_has(dir, "hugo.yaml") || layout_has(dir, "hugo.json") ||
+        layout_has(dir, "config/_default"))
+        return true;
+    return (layout_has(dir, "config.toml") || layout_has(dir, "config.yaml")) && layout_has(dir, "content") &&
+           !layout_has(dir, "templates");
 }
 
 static bool has_index(const char *dir, const char *folder)
@@ -69,7 +75,9 @@ static time_t newest_time(const char *dir, const char *name)
 {
     char path[AGENT_PATH_LEN];
     time_t newest = 0;
-    FTS *walk = client_path(dir, name, path, NULL) ? NULL : fts_open((char *[]){path, NULL}, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL);
+    FTS *walk = client_path(dir, name, path, NULL)
+                    ? NULL
+                    : fts_open((char *[]){path, NULL}, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL);
     if (!walk) return 0;
     FTSENT *entry;
     for (int i = 0; i < WALK_MAX && (entry = fts_read(walk)); i++) {
@@ -84,19 +92,24 @@ static time_t newest_time(const char *dir, const char *name)
 
 void layout_warn_if_stale(const struct dsdn *client, const char *pages)
 {
-    static const char *const sources[] = {"src", "app", "pages", "components", "content", "layouts", "themes", "assets", "static",
-                                          "_posts", "index.html", "hugo.toml", "hugo.yaml", "config.toml", NULL};
+    static const char *const sources[] = {"src",        "app",       "pages",     "components",  "content",
+                                          "layouts",    "themes",    "assets",    "static",      "_posts",
+                                          "index.html", "hugo.toml", "hugo.yaml", "config.toml", NULL};
     char root[PATH_MAX];
     const char *folder = layout_project_root(pages, root);
     if (!folder) return;
     time_t built = newest_time(root, folder) + CHECKOUT_S;
     for (const char *const *other = layout_outputs; *other; other++)
         if (strcmp(*other, folder) != 0 && has_index(root, *other) && newest_time(root, *other) > built)
-            agent_warn(client, TR(client, "warning: %s/ is deployed, but %s/ beside it is newer"), folder, *other);
+            agent_warn(client, TR(client, "warning: %s/ is deployed, but %s/ beside it is newer"), folder,
+                       *other);
     bool is_generated = strcmp(folder, "public") != 0 || layout_is_hugo(root) || layout_has(root, "content");
     for (const char *const *source = sources; *source && is_generated; source++) {
         if (newest_time(root, *source) <= built) continue;
-        agent_warn(client, TR(client, "warning: %s/ is older than its source %s; build the site again, and deploy it"), folder, *source);
+        agent_warn(
+            client,
+            TR(client, "warning: %s/ is older than its source %s; build the site again, and deploy it"),
+            folder, *source);
         return;
     }
 }

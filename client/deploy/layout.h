@@ -19,11 +19,12 @@ bool layout_has(const char *dir, const char *name);
 bool layout_is_hugo(const char *dir);
 /* layout_find_output gives the first usual output folder of `dir` that has index.html, or NULL. */
 const char *layout_find_output(const char *dir);
-/* layout_project_root writes the real path of `dir`, without its last part if that is a usual output folder.  It returns that part,
- * which lies in `root` too, or NULL. */
+/* layout_project_root writes the real path of `dir`, without its last part if that is a usual output folder.
+ * It returns that part, which lies in `root` too, or NULL. */
 const char *layout_project_root(const char *dir, char root[PATH_MAX]);
 
-/* layout_warn_if_stale warns if the project that `pages` was built from has newer sources, or newer output in another folder. */
+/* layout_warn_if_stale warns if the project that `pages` was built from has newer sources, or newer output in
+ * another folder. */
 void layout_warn_if_stale(const struct dsdn *client, const char *pages);
 
 #endif

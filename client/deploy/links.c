@@ -7,20 +7,24 @@
 #include <stdlib.h>
 #include <strings.h>
 
-enum { READ_MAX = 64 << 20 /* bytes of all pages */, BASE_DEPTH_MAX = 3, PATH_CAP = FOLDER_KEY_CAP + HTML_VALUE_CAP };
+enum {
+    READ_MAX = 64 << 20 /* bytes of all pages */,
+    BASE_DEPTH_MAX = 3,
+    PATH_CAP = FOLDER_KEY_CAP + HTML_VALUE_CAP
+};
 
 enum fault { OTHER_HOST, BASE_PATH, MISSING_ASSET, MISSING_PAGE, FAULTS, NO_FAULT = FAULTS };
 
 struct checking {
     struct project *project;
     struct store *store; /* NULL: the site is the project's; otherwise the deployed one */
-    const char *host; /* of the site, up to a slash */
-    bool has_base_url; /* its generator writes links with a host */
+    const char *host;    /* of the site, up to a slash */
+    bool has_base_url;   /* its generator writes links with a host */
     struct {
         size_t cnt;
         const char *page;
         char url[HTML_VALUE_CAP];
-    } faults[FAULTS]; /* with the first of each kind */
+    } faults[FAULTS];  /* with the first of each kind */
     size_t broken_cnt; /* scripts and style sheets that cannot load */
 };
 
@@ -102,13 +106,22 @@ static enum fault judge(const struct checking *c, const char *base, const char *
     const char *local = host ? host + host_len : url;
     char path[PATH_CAP];
     /* Nothing is known about other schemes, character references and the placeholders of templates. */
-    if (!strcspn(local, "?#") || local[strcspn(local, ":/?#")] == ':' || strcspn(local, "&{") < strcspn(local, "?#")) return NO_FAULT;
+    if (!strcspn(local, "?#") || local[strcspn(local, ":/?#")] == ':' ||
+        strcspn(local, "&{") < strcspn(local, "?#"))
+        return NO_FAULT;
     resolve(base, local, path);
     if (host && strncasecmp(host, c->host, host_len + 1) != 0)
-        return (is_asset || c->has_base_url) && *path && (is_served(c, path) || is_served_without_base(c, path)) ? OTHER_HOST : NO_FAULT;
-    if (is_served(c, path) || (p->intent.type == INTENT_WEB_APP && strncmp(path, "api/", 4) == 0)) return NO_FAULT;
-    if (!is_asset && project_file(p, SITE_APP_KEY) && site_path_is_route(path, "text/html", NULL)) return NO_FAULT;
-    return *local == '/' && is_served_without_base(c, path) ? BASE_PATH : is_asset ? MISSING_ASSET : MISSING_PAGE;
+        return (is_asset || c->has_base_url) && *path &&
+                       (is_served(c, path) || is_served_without_base(c, path))
+                   ? OTHER_HOST
+                   : NO_FAULT;
+    if (is_served(c, path) || (p->intent.type == INTENT_WEB_APP && strncmp(path, "api/", 4) == 0))
+        return NO_FAULT;
+    if (!is_asset && project_file(p, SITE_APP_KEY) && site_path_is_route(path, "text/html", NULL))
+        return NO_FAULT;
+    return *local == '/' && is_served_without_base(c, path) ? BASE_PATH
+           : is_asset                                       ? MISSING_ASSET
+                                                            : MISSING_PAGE;
 }
 
 /* ---- pages ---- */
@@ -116,10 +129,14 @@ static enum fault judge(const struct checking *c, const char *base, const char *
 /* The attribute that has the URL of a tag; NULL: the tag is not checked. */
 static const char *url_attribute(const struct html_tag *tag)
 {
-    static const char *const loaded[] = {"stylesheet", "preload stylesheet", "modulepreload", "preload", NULL};
+    static const char *const loaded[] = {"stylesheet", "preload stylesheet", "modulepreload", "preload",
+                                         NULL};
     char relation[HTML_VALUE_CAP];
     if (html_is(tag, "script") || html_is(tag, "img")) return "src";
-    return html_is(tag, "a") || (html_is(tag, "link") && layout_is_one_of(html_attribute(tag, "rel", relation), loaded)) ? "href" : NULL;
+    return html_is(tag, "a") ||
+                   (html_is(tag, "link") && layout_is_one_of(html_attribute(tag, "rel", relation), loaded))
+               ? "href"
+               : NULL;
 }
 
 static void note(struct checking *c, enum fault fault, const char *page, const char url[HTML_VALUE_CAP])
@@ -175,13 +192,18 @@ static void report(const struct checking *c)
 {
     const struct dsdn *client = c->project->client;
     const char *const reasons[FAULTS] = {
-        [OTHER_HOST] = TR(client, "the site was built for another address; unless that leads here, build it with the base URL / (`hugo --baseURL /`)"),
-        [BASE_PATH] = TR(client, "visitors get 404, because the site was built for a base path; build it for / (base, basePath, baseURL or homepage)"),
+        [OTHER_HOST] = TR(
+            client,
+            "the site was built for another address; unless that leads here, build it with the base URL / (`hugo --baseURL /`)"),
+        [BASE_PATH] = TR(
+            client,
+            "visitors get 404, because the site was built for a base path; build it for / (base, basePath, baseURL or homepage)"),
         [MISSING_ASSET] = TR(client, "visitors get 404, because that file is not deployed"),
         [MISSING_PAGE] = TR(client, "visitors get 404, because that page is not deployed")};
     for (int i = 0; i < FAULTS; i++)
         if (c->faults[i].cnt)
-            agent_warn(client, TR(client, "warning: %s refers to %s (%zu in all): %s"), c->faults[i].page, c->faults[i].url, c->faults[i].cnt, reasons[i]);
+            agent_warn(client, TR(client, "warning: %s refers to %s (%zu in all): %s"), c->faults[i].page,
+                       c->faults[i].url, c->faults[i].cnt, reasons[i]);
 }
 
 /* A site that has long lacked a script can still be updated. */
@@ -190,7 +212,9 @@ static bool deployed_home_is_better(const struct checking *c, struct store *s, s
     struct checking deployed = {.project = c->project, .store = s, .host = c->host};
     uint8_t *text;
     size_t len;
-    if (store_read(s, s->bucket, "index.html", HTML_PAGE_MAX, &text, &len, &(struct dsdn_error){0}) == DSDN_E_NOT_FOUND) return false;
+    if (store_read(s, s->bucket, "index.html", HTML_PAGE_MAX, &text, &len, &(struct dsdn_error){0}) ==
+        DSDN_E_NOT_FOUND)
+        return false;
     check_text(&deployed, "index.html", (const char *)text);
     free(text);
     return deployed.broken_cnt < broken_cnt;
@@ -207,13 +231,17 @@ int links_check(struct store *s, struct project *p, const struct replaced *old, 
     if (!index) return DSDN_OK;
     check_page(&c, index);
     size_t broken_at_home = c.broken_cnt;
-    for (const struct artifact_file *file = p->files; file < p->files + p->file_cnt && bytes < READ_MAX; file++) {
+    for (const struct artifact_file *file = p->files; file < p->files + p->file_cnt && bytes < READ_MAX;
+         file++) {
         if (!project_is_page(file->key) || file->source == index->source) continue;
         check_page(&c, file);
         bytes += file->source->size;
     }
     report(&c);
-    if (!broken_at_home || !old->exists || p->force || !deployed_home_is_better(&c, s, broken_at_home)) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_USAGE, "a script or style sheet of the new index.html would not load, so %s stays as it is; "
-                     "fix that, or replace it anyway with --force", old->deployment.name);
+    if (!broken_at_home || !old->exists || p->force || !deployed_home_is_better(&c, s, broken_at_home))
+        return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE,
+                     "a script or style sheet of the new index.html would not load, so %s stays as it is; "
+                     "fix that, or replace it anyway with --force",
+                     old->deployment.name);
 }

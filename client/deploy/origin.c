@@ -12,13 +12,16 @@
 /* Many projects have a folder with such a name. */
 static bool is_generic(const char *name)
 {
-    static const char *const names[] = {"app", "apps", "browser", "client", "docs", "frontend", "htdocs", "html", "output", ".output", "packages",
-                                        "public_html", "site", "src", "static", "ui", "web", "website", "www", ".vitepress", NULL};
+    static const char *const names[] = {
+        "app",    "apps",   "browser", "client",   "docs",        "frontend",   "htdocs",
+        "html",   "output", ".output", "packages", "public_html", "site",       "src",
+        "static", "ui",     "web",     "website",  "www",         ".vitepress", NULL};
     return layout_is_one_of(name, names) || layout_is_one_of(name, layout_outputs);
 }
 
 /* The hash is keyed, because anyone can read the record of a public deployment. */
-static void set_mark(const struct dsdn *client, const char *text, const char *more, uint8_t mark[DEPLOY_MARK_LEN])
+static void set_mark(const struct dsdn *client, const char *text, const char *more,
+                     uint8_t mark[DEPLOY_MARK_LEN])
 {
     static const char purpose[] = "dsdn deployment origin";
     crypto_generichash_state hash;
@@ -41,7 +44,8 @@ static bool go_up(char *path)
 static void cut_suffix(char *text, const char *suffix)
 {
     size_t len = strlen(text);
-    if (len >= strlen(suffix) && strcmp(text + len - strlen(suffix), suffix) == 0) text[len - strlen(suffix)] = 0;
+    if (len >= strlen(suffix) && strcmp(text + len - strlen(suffix), suffix) == 0)
+        text[len - strlen(suffix)] = 0;
 }
 
 /* git@host:a/b.git and https://token@host/a/b both become host/a/b. */
@@ -69,10 +73,14 @@ static void mark_repository(const struct dsdn *client, const char *root, struct 
     while (!layout_has(top, ".git"))
         if (!go_up(top)) return;
     dsdn_text_init(&url, PATH_MAX, 0);
-    const struct tool git = {.arguments = (const char *[]){"git", "config", "--local", "remote.origin.url", NULL},
-                             .package = "git", .output = &url, .silent = true};
+    const struct tool git = {.arguments =
+                                 (const char *[]){"git", "config", "--local", "remote.origin.url", NULL},
+                             .package = "git",
+                             .output = &url,
+                             .silent = true};
     const char *remote = !tool_run(client, top, &git, NULL) && url.len ? normalize_remote(url.bytes) : top;
-    set_mark(client, remote, root + strlen(top), d->origin[*remote == '/' ? DEPLOY_MARK_CLONE : DEPLOY_MARK_REMOTE]);
+    set_mark(client, remote, root + strlen(top),
+             d->origin[*remote == '/' ? DEPLOY_MARK_CLONE : DEPLOY_MARK_REMOTE]);
     dsdn_text_free(&url);
 }
 
@@ -102,8 +110,9 @@ static enum match match_marks(const uint8_t *a, const uint8_t *b)
 
 static bool is_title_of_template(const char *title)
 {
-    static const char *const titles[] = {"Astro", "Astro Basics", "Create Next App", "Document", "Home", "Index", "My New Hugo Site",
-                                         "React App", "Vite App", "vite-project", NULL};
+    static const char *const titles[] = {
+        "Astro",     "Astro Basics", "Create Next App", "Document", "Home", "Index", "My New Hugo Site",
+        "React App", "Vite App",     "vite-project",    NULL};
     return layout_is_one_of(title, titles) || is_generic(title) || strncmp(title, "Vite + ", 7) == 0;
 }
 
@@ -112,7 +121,9 @@ static enum match match_titles(struct store *s, const struct project *p)
     char title[HTML_VALUE_CAP];
     uint8_t *page;
     size_t len;
-    if (!*p->title || store_read(s, s->bucket, "index.html", HTML_PAGE_MAX, &page, &len, &(struct dsdn_error){0})) return UNKNOWN;
+    if (!*p->title ||
+        store_read(s, s->bucket, "index.html", HTML_PAGE_MAX, &page, &len, &(struct dsdn_error){0}))
+        return UNKNOWN;
     html_title((const char *)page, title);
     free(page);
     if (*title && strcmp(title, p->title) != 0) return DIFFERENT;
@@ -123,22 +134,27 @@ static enum match match_titles(struct store *s, const struct project *p)
 static enum match match_content(struct store *s, const struct project *p, const struct overlap *o)
 {
     enum match titles = match_titles(s, p);
-    if (titles == EQUAL || (o->same_pages && 2 * o->same_pages >= o->pages + (titles == DIFFERENT))) return EQUAL;
+    if (titles == EQUAL || (o->same_pages && 2 * o->same_pages >= o->pages + (titles == DIFFERENT)))
+        return EQUAL;
     if (titles == DIFFERENT || (o->removed_pages && 2 * o->removed_pages >= o->pages)) return DIFFERENT;
     return UNKNOWN;
 }
 
-enum origin_verdict origin_judge(struct store *s, const struct project *p, const struct deployment *current, const struct deployment *d,
-                                 const struct overlap *overlap)
+enum origin_verdict origin_judge(struct store *s, const struct project *p, const struct deployment *current,
+                                 const struct deployment *d, const struct overlap *overlap)
 {
     enum match marks[DEPLOY_MARKS];
     for (int i = 0; i < DEPLOY_MARKS; i++) marks[i] = match_marks(current->origin[i], d->origin[i]);
-    bool same_place = marks[DEPLOY_MARK_PATH] == EQUAL, same_repository = marks[DEPLOY_MARK_REMOTE] == EQUAL || marks[DEPLOY_MARK_CLONE] == EQUAL;
+    bool same_place = marks[DEPLOY_MARK_PATH] == EQUAL,
+         same_repository = marks[DEPLOY_MARK_REMOTE] == EQUAL || marks[DEPLOY_MARK_CLONE] == EQUAL;
     bool renamed = marks[DEPLOY_MARK_REMOTE] == DIFFERENT || marks[DEPLOY_MARK_PACKAGE] == DIFFERENT;
-    if (overlap->same_files == overlap->files || (same_place && (same_repository || !renamed))) return ORIGIN_SAME;
+    if (overlap->same_files == overlap->files || (same_place && (same_repository || !renamed)))
+        return ORIGIN_SAME;
 
     enum match content = current->spec.site == d->spec.site ? match_content(s, p, overlap) : DIFFERENT;
-    if (same_repository) return content == DIFFERENT || renamed ? ORIGIN_UNSURE : ORIGIN_SAME; /* both may be clones of a template */
+    if (same_repository)
+        return content == DIFFERENT || renamed ? ORIGIN_UNSURE
+                                               : ORIGIN_SAME; /* both may be clones of a template */
     if (renamed) return same_place && content == EQUAL ? ORIGIN_UNSURE : ORIGIN_OTHER;
     if (marks[DEPLOY_MARK_FOLDER] == DIFFERENT) return content == EQUAL ? ORIGIN_UNSURE : ORIGIN_OTHER;
     if (content != DIFFERENT) return content == EQUAL ? ORIGIN_SAME : ORIGIN_UNSURE;

@@ -1,4 +1,5 @@
-/* origin.h: tells a new version of a project from another project that gets the same name (docs/reference/deploy.md). */
+/* origin.h: tells a new version of a project from another project that gets the same name
+ * (docs/reference/deploy.md). */
 #ifndef DSDN_CLIENT_DEPLOY_ORIGIN_H
 #define DSDN_CLIENT_DEPLOY_ORIGIN_H
 
@@ -16,7 +17,7 @@ enum origin_verdict { ORIGIN_SAME, ORIGIN_UNSURE, ORIGIN_OTHER };
 /* origin_mark sets d->origin. */
 void origin_mark(const struct project *p, struct deployment *d);
 /* origin_judge may read the home page of the selected bucket. */
-enum origin_verdict origin_judge(struct store *s, const struct project *p, const struct deployment *current, const struct deployment *d,
-                                 const struct overlap *overlap);
+enum origin_verdict origin_judge(struct store *s, const struct project *p, const struct deployment *current,
+                                 const struct deployment *d, const struct overlap *overlap);
 
 #endif

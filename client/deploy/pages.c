@@ -1,4 +1,5 @@
-/* pages.c: builds a site, and finds the folder of its pages.  A build's configuration is a program, so what counts is what it writes. */
+/* pages.c: builds a site, and finds the folder of its pages.  A build's configuration is a program, so what
+ * counts is what it writes. */
 #include "client/deploy/project.h"
 
 #include "client/deploy/layout.h"
@@ -31,7 +32,9 @@ static struct stat status_of(const struct project *p, const struct source *file)
 {
     char path[AGENT_PATH_LEN];
     struct stat st;
-    return file->real && !client_path(p->dir, file->real, path, NULL) && stat(path, &st) == 0 ? st : (struct stat){.st_size = 0};
+    return file->real && !client_path(p->dir, file->real, path, NULL) && stat(path, &st) == 0
+               ? st
+               : (struct stat){.st_size = 0};
 }
 
 static int run_build(struct build *b, struct dsdn_error *error)
@@ -39,9 +42,13 @@ static int run_build(struct build *b, struct dsdn_error *error)
     struct project *p = b->project;
     if (!(b->changed = calloc(p->sources.cnt + 1, sizeof *b->changed))) return folder_no_memory(error);
     for (size_t i = 0; i < p->sources.cnt; i++) b->changed[i] = status_of(p, &p->sources.files[i]).st_ctim;
-    int rc = tool_run(p->client, p->dir, &(struct tool){.arguments = (const char *[]){"npm", "run", "build", NULL}, .package = "the package npm"}, error);
+    int rc = tool_run(p->client, p->dir,
+                      &(struct tool){.arguments = (const char *[]){"npm", "run", "build", NULL},
+                                     .package = "the package npm"},
+                      error);
     if (rc == DSDN_E_USAGE && !layout_has(p->dir, "node_modules"))
-        return dsdn_fail(error, rc, "the build failed in `npm run build`; if it needs packages, run `npm install` first");
+        return dsdn_fail(
+            error, rc, "the build failed in `npm run build`; if it needs packages, run `npm install` first");
     if (rc) return rc;
     b->before = p->sources;
     return sources_scan(&p->sources, p->client, p->dir, error);
@@ -70,18 +77,23 @@ static bool wrote_below(const struct build *b, const char *prefix)
 /* Builds also write reports, caches and the templates of servers. */
 static bool may_be_output(const char *folder)
 {
-    static const char *const never[] = {"node_modules", "src", "server", "coverage", "report", "reports", "playwright-report", "stats", "tmp", NULL};
+    static const char *const never[] = {
+        "node_modules",      "src",   "server", "coverage", "report", "reports",
+        "playwright-report", "stats", "tmp",    NULL};
     static const char *const hidden[] = {".output", ".vitepress", ".vuepress", NULL};
     char parts[FOLDER_KEY_CAP], *rest = parts;
     (void)snprintf(parts, sizeof parts, "%s", folder);
     for (int depth = 1; *rest; depth++) {
         const char *part = strsep(&rest, "/");
-        if (depth > OUTPUT_DEPTH_MAX || layout_is_one_of(part, never) || (*part == '.' && !layout_is_one_of(part, hidden))) return false;
+        if (depth > OUTPUT_DEPTH_MAX || layout_is_one_of(part, never) ||
+            (*part == '.' && !layout_is_one_of(part, hidden)))
+            return false;
     }
     return true;
 }
 
-/* Whether the folder is only a part of a site: a folder above it, other than the project's, has an index too. */
+/* Whether the folder is only a part of a site: a folder above it, other than the project's, has an index too.
+ */
 static bool is_section(const struct build *b, const char *folder)
 {
     char name[FOLDER_KEY_CAP + sizeof INDEX];
@@ -100,10 +112,13 @@ static bool examine(const struct build *b, const struct source *index, struct ou
     if (!index->real || !len || len >= sizeof o->folder || strcmp(name, INDEX) != 0) return false;
     *o = (struct output){.modified = status_of(b->project, index).st_mtime};
     memcpy(o->folder, index->name, len - 1);
-    while (layout_outputs[o->preference] && strcmp(layout_outputs[o->preference], o->folder) != 0) o->preference++;
+    while (layout_outputs[o->preference] && strcmp(layout_outputs[o->preference], o->folder) != 0)
+        o->preference++;
     o->folder[len - 1] = '/';
     if (!layout_outputs[o->preference])
-        o->evidence = may_be_output(o->folder) && !is_section(b, o->folder) && was_written(b, index) ? INDEX_ELSEWHERE : NO_EVIDENCE;
+        o->evidence = may_be_output(o->folder) && !is_section(b, o->folder) && was_written(b, index)
+                          ? INDEX_ELSEWHERE
+                          : NO_EVIDENCE;
     else if (wrote_below(b, o->folder))
         o->evidence = was_written(b, index) ? INDEX_WRITTEN : FILES_WRITTEN;
     else
@@ -114,7 +129,8 @@ static bool examine(const struct build *b, const struct source *index, struct ou
 static bool is_better(const struct output *a, const struct output *b)
 {
     if (a->evidence != b->evidence) return a->evidence > b->evidence;
-    return a->evidence == UNTOUCHED && a->modified != b->modified ? a->modified > b->modified : a->preference < b->preference;
+    return a->evidence == UNTOUCHED && a->modified != b->modified ? a->modified > b->modified
+                                                                  : a->preference < b->preference;
 }
 
 static void rank_outputs(const struct build *b, struct output *best, struct output *second)
@@ -139,7 +155,9 @@ static bool is_incomplete(const struct build *b, const char *folder)
     for (size_t i = 0; i < cnt; i++) {
         const char *name = files[i].name;
         if (strncmp(name, folder, strlen(folder)) == 0 || strstr(name, "/server/")) continue;
-        if ((project_is_page(name) || strcmp(layout_extension(name), ".css") == 0) && was_written(b, &files[i])) return true;
+        if ((project_is_page(name) || strcmp(layout_extension(name), ".css") == 0) &&
+            was_written(b, &files[i]))
+            return true;
     }
     return false;
 }
@@ -154,25 +172,41 @@ static const char *find_server(const struct build *b)
 
 static int choose_output(const struct build *b, struct dsdn_error *error)
 {
-    static const char next_server[] = "Next.js has built a server, which DSDN cannot run; set `output: 'export'` in next.config.js";
+    static const char next_server[] =
+        "Next.js has built a server, which DSDN cannot run; set `output: 'export'` in next.config.js";
     struct project *p = b->project;
     struct output best = {.evidence = NO_EVIDENCE}, second = best;
     const char *server = find_server(b);
     rank_outputs(b, &best, &second);
     memcpy(p->pages, best.folder, sizeof p->pages);
     if (best.evidence <= UNTOUCHED && wrote_below(b, ".next/"))
-        return best.evidence ? project_object(p, ".next/", next_server, error) : dsdn_fail(error, DSDN_E_USAGE, "%s", next_server);
-    if (server) agent_warn(p->client, TR(p->client, "warning: the build has written a server to %s, which DSDN does not run; visitors get only static files"), server);
+        return best.evidence ? project_object(p, ".next/", next_server, error)
+                             : dsdn_fail(error, DSDN_E_USAGE, "%s", next_server);
+    if (server)
+        agent_warn(
+            p->client,
+            TR(p->client,
+               "warning: the build has written a server to %s, which DSDN does not run; visitors get only static files"),
+            server);
     if (!best.evidence || is_incomplete(b, best.folder))
-        return dsdn_fail(error, DSDN_E_USAGE, "`npm run build` has left no index.html in a folder of the project, such as dist/; "
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "`npm run build` has left no index.html in a folder of the project, such as dist/; "
                          "if its output is elsewhere or in " SOURCES_IGNORE_FILE ", deploy that folder");
     if (best.evidence == INDEX_ELSEWHERE && second.evidence == INDEX_ELSEWHERE)
-        return dsdn_fail(error, DSDN_E_USAGE, "`npm run build` has written pages to both %.100s and %.100s; deploy the folder that you mean, with --name",
-                         best.folder, second.folder);
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "`npm run build` has written pages to both %.100s and %.100s; deploy the folder that you mean, with --name",
+            best.folder, second.folder);
     if (best.evidence <= UNTOUCHED)
-        agent_warn(p->client, TR(p->client, "warning: `npm run build` has not written to %s, so the pages there may be stale"), best.folder);
-    else if (best.evidence == INDEX_ELSEWHERE ? second.evidence != NO_EVIDENCE : second.evidence >= INDEX_ELSEWHERE && best.evidence == FILES_WRITTEN)
-        agent_warn(p->client, TR(p->client, "warning: %s is deployed, but %s has an index.html too"), best.folder, second.folder);
+        agent_warn(
+            p->client,
+            TR(p->client, "warning: `npm run build` has not written to %s, so the pages there may be stale"),
+            best.folder);
+    else if (best.evidence == INDEX_ELSEWHERE
+                 ? second.evidence != NO_EVIDENCE
+                 : second.evidence >= INDEX_ELSEWHERE && best.evidence == FILES_WRITTEN)
+        agent_warn(p->client, TR(p->client, "warning: %s is deployed, but %s has an index.html too"),
+                   best.folder, second.folder);
     else
         agent_info(p->client, TR(p->client, "the pages are in %s"), best.folder);
     return DSDN_OK;
@@ -193,16 +227,21 @@ static int build_pages(struct project *p, struct dsdn_error *error)
 /* Source code is not published just because a page lies beside it. */
 static int find_ready_pages(struct project *p, bool *found, struct dsdn_error *error)
 {
-    bool is_static = p->intent.type == INTENT_STATIC, at_top = sources_find(&p->sources, INDEX), in_public = sources_find(&p->sources, "public/" INDEX);
+    bool is_static = p->intent.type == INTENT_STATIC, at_top = sources_find(&p->sources, INDEX),
+         in_public = sources_find(&p->sources, "public/" INDEX);
     const char *output = layout_find_output(p->dir);
     char path[AGENT_PATH_LEN];
     *found = at_top || in_public;
-    if (!*found) return is_static ? dsdn_fail(error, DSDN_E_USAGE, "a site needs index.html or public/index.html") : DSDN_OK;
+    if (!*found)
+        return is_static ? dsdn_fail(error, DSDN_E_USAGE, "a site needs index.html or public/index.html")
+                         : DSDN_OK;
     if (!in_public && !is_static && p->language != PROJECT_WASM)
-        return dsdn_fail(error, DSDN_E_USAGE, "move the pages into public/, so that the source code is not deployed with them");
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "move the pages into public/, so that the source code is not deployed with them");
     if (in_public) memcpy(p->pages, "public/", sizeof "public/");
     if (at_top && output)
-        agent_warn(p->client, TR(p->client, "warning: %s is deployed, but %s has an index.html too"), in_public ? p->pages : p->dir, in_public ? p->dir : output);
+        agent_warn(p->client, TR(p->client, "warning: %s is deployed, but %s has an index.html too"),
+                   in_public ? p->pages : p->dir, in_public ? p->dir : output);
     if (!client_path(p->dir, p->pages, path, NULL)) layout_warn_if_stale(p->client, path);
     return DSDN_OK;
 }

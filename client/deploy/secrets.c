@@ -1,4 +1,5 @@
-/* secrets.c: keys and passwords.  Those of other tools are sought only under their usual names, so a page may show a key. */
+/* secrets.c: keys and passwords.  Those of other tools are sought only under their usual names, so a page may
+ * show a key. */
 #include "client/deploy/project.h"
 
 #include "client/deploy/layout.h"
@@ -32,7 +33,8 @@ static const struct secret {
                {"credentials", "aws_secret_access_key", false},
                {"wp-config.php*", "DB_PASSWORD", false}};
 
-static int find_mark(struct project *p, const struct source *source, const char *mark, bool *found, struct dsdn_error *error)
+static int find_mark(struct project *p, const struct source *source, const char *mark, bool *found,
+                     struct dsdn_error *error)
 {
     uint8_t piece[SCAN_BYTES];
     int fd, rc = sources_open(&p->sources, source, &fd, error);
@@ -62,13 +64,21 @@ int project_refuse_secret(struct project *p, const struct source *source, struct
     int rc = refuse_own_key(p, source, error);
     if (rc) return rc;
     for (const struct secret *s = secrets; s < secrets + sizeof secrets / sizeof *secrets; s++) {
-        if (fnmatch(s->name, layout_last_part(source->name), 0) && fnmatch(s->name, layout_last_part(source->real), 0)) continue;
+        if (fnmatch(s->name, layout_last_part(source->name), 0) &&
+            fnmatch(s->name, layout_last_part(source->real), 0))
+            continue;
         bool found = false;
         rc = find_mark(p, source, s->mark, &found, error);
         if (rc) return rc;
         if (!found) continue;
-        if (!s->is_certain) return project_object(p, source->name, "it seems to hold keys or passwords; list it in " SOURCES_IGNORE_FILE, error);
-        return dsdn_fail(error, DSDN_E_USAGE, "%.200s has a private key; move it out of the project, or list it in " SOURCES_IGNORE_FILE, source->name);
+        if (!s->is_certain)
+            return project_object(p, source->name,
+                                  "it seems to hold keys or passwords; list it in " SOURCES_IGNORE_FILE,
+                                  error);
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "%.200s has a private key; move it out of the project, or list it in " SOURCES_IGNORE_FILE,
+            source->name);
     }
     return DSDN_OK;
 }

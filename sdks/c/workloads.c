@@ -117,6 +117,7 @@ static struct deploy_options options_for_deploy(struct dsdn_sdk_call *call, cons
     return (struct deploy_options){.name = name,
                                    .gateway = call->sdk->gateway,
                                    .space = call->sdk->space,
+                                   .force = call->options.force,
                                    .days = (uint32_t)call->options.days,
                                    .is_public = call->options.is_public,
                                    .self = call,

@@ -90,6 +90,7 @@ type DeployOptions struct {
 	Name   string `json:"name,omitempty"`
 	Public bool   `json:"public,omitempty"`
 	Days   int    `json:"days,omitempty"`
+	Force  bool   `json:"force,omitempty"`
 }
 
 // RunOptions are the options of Run.

@@ -33,7 +33,8 @@ void gzip_file_release(struct gzip_file *file)
 
 static void shrink(struct gzip_cache *cache, size_t memory)
 {
-    for (struct gzip_file *file = TAILQ_FIRST(&cache->by_use), *next; file && cache->memory > memory; file = next) {
+    for (struct gzip_file *file = TAILQ_FIRST(&cache->by_use), *next; file && cache->memory > memory;
+         file = next) {
         next = TAILQ_NEXT(file, by_use);
         TAILQ_REMOVE(&cache->by_use, file, by_use);
         LIST_REMOVE(file, by_key);
@@ -48,7 +49,8 @@ void gzip_cache_free(struct gzip_cache *cache)
     free(cache);
 }
 
-bool gzip_cache_key(const struct gzip_cache *cache, const struct bucket_id *bucket, const struct bucket_entry *entry, uint8_t key[32])
+bool gzip_cache_key(const struct gzip_cache *cache, const struct bucket_id *bucket,
+                    const struct bucket_entry *entry, uint8_t key[32])
 {
     size_t len, prefix = sizeof cache->seed + sizeof *bucket;
     uint8_t *bytes = bucket_entry_len(entry, &len, NULL) ? NULL : malloc(prefix + len);
@@ -65,7 +67,8 @@ bool gzip_cache_admit(struct gzip_cache *cache, uint64_t size, uint64_t now_ms)
 {
     if (cache->second != now_ms / 1000) cache->admitted = 0;
     cache->second = now_ms / 1000;
-    if (sizeof(struct gzip_file) + size > cache->memory_max || cache->admitted + size > GZIP_BYTES_PER_SECOND) return false;
+    if (sizeof(struct gzip_file) + size > cache->memory_max || cache->admitted + size > GZIP_BYTES_PER_SECOND)
+        return false;
     cache->admitted += size;
     return true;
 }

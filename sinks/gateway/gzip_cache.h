@@ -23,7 +23,8 @@ struct gzip_cache *gzip_cache_new(size_t memory_max, uint64_t seed);
 void gzip_cache_free(struct gzip_cache *cache);
 
 /* The key covers the bucket and the whole entry, because an owner can claim any MD5.  False: no memory. */
-bool gzip_cache_key(const struct gzip_cache *cache, const struct bucket_id *bucket, const struct bucket_entry *entry, uint8_t key[32]);
+bool gzip_cache_key(const struct gzip_cache *cache, const struct bucket_id *bucket,
+                    const struct bucket_entry *entry, uint8_t key[32]);
 /* gzip_cache_admit counts a file against GZIP_BYTES_PER_SECOND.  False: it must be sent as it is. */
 bool gzip_cache_admit(struct gzip_cache *cache, uint64_t size, uint64_t now_ms);
 

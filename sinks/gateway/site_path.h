@@ -22,7 +22,8 @@ enum site_candidate {
 bool site_path_is_folder(const char *path);
 /* False: the path has no such candidate. */
 bool site_path_key(const char *path, enum site_candidate candidate, char key[SITE_KEY_CAP]);
-/* Whether a request is for a page, and not for an asset or data.  Its headers Accept and Sec-Fetch-Dest may be NULL. */
+/* Whether a request is for a page, and not for an asset or data.  Its headers Accept and Sec-Fetch-Dest may
+ * be NULL. */
 bool site_path_is_route(const char *path, const char *accept, const char *destination);
 
 #endif

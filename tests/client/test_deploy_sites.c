@@ -9,11 +9,12 @@
 
 #include <sodium.h>
 
-/* For the scripts below: `f PATH [TEXT]` writes a file, which by default holds its path.  `build SCRIPT` sets what npm runs. */
-#define FUNCTIONS                                                                      \
-    "f() { mkdir -p \"$(dirname \"$1\")\"; printf %b \"${2-$1}\" >\"$1\"; }\n"         \
-    "old() { f \"$@\"; touch -t 200101010000 \"$1\"; }\n"                              \
-    "build() { f package.json '{\"scripts\":{\"build\":\"x\"}}'; f build.sh \"$1\"; }\n" \
+/* For the scripts below: `f PATH [TEXT]` writes a file, which by default holds its path.  `build SCRIPT` sets
+ * what npm runs. */
+#define FUNCTIONS                                                                                            \
+    "f() { mkdir -p \"$(dirname \"$1\")\"; printf %b \"${2-$1}\" >\"$1\"; }\n"                               \
+    "old() { f \"$@\"; touch -t 200101010000 \"$1\"; }\n"                                                    \
+    "build() { f package.json '{\"scripts\":{\"build\":\"x\"}}'; f build.sh \"$1\"; }\n"                     \
     "repo() { git init -q \"$1\"; git -C \"$1\" remote add origin \"$2\"; }\n"
 
 static char warnings[4096];
@@ -21,13 +22,15 @@ static char warnings[4096];
 static void note_warning(void *self, enum dsdn_notice_level level, const char *text)
 {
     (void)self;
-    if (level == DSDN_NOTICE_WARNING) (void)snprintf(warnings + strlen(warnings), sizeof warnings - strlen(warnings), "%s\n", text);
+    if (level == DSDN_NOTICE_WARNING)
+        (void)snprintf(warnings + strlen(warnings), sizeof warnings - strlen(warnings), "%s\n", text);
 }
 
 static int shell(const char *script)
 {
     char command[2048];
-    (void)snprintf(command, sizeof command, "set -e; unset GIT_DIR; %s mkdir -p p; cd p; %s", FUNCTIONS, script);
+    (void)snprintf(command, sizeof command, "set -e; unset GIT_DIR; %s mkdir -p p; cd p; %s", FUNCTIONS,
+                   script);
     return system(command); /* NOLINT(cert-env33-c): the scripts are constants */
 }
 
@@ -67,10 +70,12 @@ static void the_output_is_what_the_build_writes(void **state)
     } cases[] = {
         {"f dist/index.html; f public/index.html; build 'f out/index.html'", "", "out/index.html", NULL},
         {"f dist/index.html; build 'old build/index.html'", "", "build/index.html", NULL},
-        {"f index.html; build 'f www/index.html; f www/a/index.html; f coverage/index.html'", "", "www/index.html", NULL},
+        {"f index.html; build 'f www/index.html; f www/a/index.html; f coverage/index.html'", "",
+         "www/index.html", NULL},
         {"f dist/index.html; build 'f www/index.html'", "", "www/index.html", "dist/ has an index.html too"},
         {"build 'f docs/.vitepress/dist/index.html'", "", "docs/.vitepress/dist/index.html", NULL},
-        {"build 'f build/client/index.html; f build/server/a.css'", "", "build/client/index.html", "written a server"},
+        {"build 'f build/client/index.html; f build/server/a.css'", "", "build/client/index.html",
+         "written a server"},
         {"f dist/index.html; f public/index.html; build 'f public/bundle.js'", "", "public/index.html", NULL},
         {"old dist/index.html; f out/index.html; build :", "", "out/index.html", "has not written to out/"},
         {"build 'f shop/index.html; f admin/index.html'", "", NULL, "both admin/ and shop/"},
@@ -86,7 +91,8 @@ static void the_output_is_what_the_build_writes(void **state)
         {"f index.html; f public/index.html", "", "public/index.html", "has an index.html too"},
         {"f _site/index.html", "", NULL, "its folder _site has pages"},
         {"f hugo.toml; f go.mod", "", NULL, "run `hugo"},
-        {"old hugo.toml; f go.mod; old public/index.html; f content/a.md", "", "public/index.html", "older than its source content"},
+        {"old hugo.toml; f go.mod; old public/index.html; f content/a.md", "", "public/index.html",
+         "older than its source content"},
         {"f index.html; f prod.env A=1", "", NULL, "prod.env: it seems to hold keys"},
         {"f index.html; f a.json '{\"private_key\": \"-----BEGIN'", "", NULL, "--force"}};
     for (size_t i = 0; i < COUNT(cases); i++) {
@@ -102,9 +108,12 @@ static void the_output_is_what_the_build_writes(void **state)
 static void references_that_visitors_would_miss_are_named(void **state)
 {
     static const char *const cases[][2] = {
-        {"<script src='../js/a%20b.js?v=1'></script><a href=/team><a href=./../team/#x><a href=/blog><a href=..><a href=#top>", NULL},
-        {"<!-- <img src=x> --><script>'<img src=x>'</script><p title='<img src=x>'><img data-src=x><img src=\"x", NULL},
-        {"<a href=mailto:a@b><img src=data:,x><a href=https://other.invalid/><script src=//other.invalid/lib.js></script>", NULL},
+        {"<script src='../js/a%20b.js?v=1'></script><a href=/team><a href=./../team/#x><a href=/blog><a href=..><a href=#top>",
+         NULL},
+        {"<!-- <img src=x> --><script>'<img src=x>'</script><p title='<img src=x>'><img data-src=x><img src=\"x",
+         NULL},
+        {"<a href=mailto:a@b><img src=data:,x><a href=https://other.invalid/><script src=//other.invalid/lib.js></script>",
+         NULL},
         {"<base href=/js/><script src='a b.js'></script>", NULL},
         {"<base href=/shop/><script src='js/a b.js'></script>", "404"},
         {"<SCRIPT defer SRC = \"/shop/js/a%20b.js\"></SCRIPT>", "built for a base path"},
@@ -124,7 +133,8 @@ static void a_broken_home_page_does_not_replace_a_working_one(void **state)
 {
 #define WORKING "<script src=/analytics.js></script><script src=/app.js></script>"
     static const char *const breaks[] = {"f index.html '" WORKING "<link rel=stylesheet href=/shop/a.css>'",
-                                         "f index.html '" WORKING "<link rel=stylesheet href=https://example.org/a.css>'",
+                                         "f index.html '" WORKING
+                                         "<link rel=stylesheet href=https://example.org/a.css>'",
                                          "f index.html '" WORKING "'; rm app.js"};
     make_project("f index.html '" WORKING "'; f app.js; f a.css");
     for (int i = 0; i < 2; i++) expect("", 0, "analytics.js", "one script has always been missing");
@@ -145,9 +155,12 @@ static void a_broken_home_page_does_not_replace_a_working_one(void **state)
 /* The random numbers are those of DSDN_ENTROPY. */
 static void every_spelling_of_a_reference_is_resolved(void **state)
 {
-    static const char *const around[] = {"", "a < b", "<!-- <img src=x> -->", "<STYLE><img src=x></style>", "<p a='>' b>", "<br/>"};
-    static const char *const starts[] = {"/", "../", "./../", "../../../", "x/%2e%2E/../"}, *const detours[] = {"", "./", "y/../"};
-    static const char *const quotes[] = {"", "'", "\""}, *const spaces[] = {"", " ", "\r\n\t"}, *const ends[] = {"", "?a=/..&b", "#/x"};
+    static const char *const around[] = {
+        "", "a < b", "<!-- <img src=x> -->", "<STYLE><img src=x></style>", "<p a='>' b>", "<br/>"};
+    static const char *const starts[] = {"/", "../", "./../", "../../../", "x/%2e%2E/../"},
+                             *const detours[] = {"", "./", "y/../"};
+    static const char *const quotes[] = {"", "'", "\""}, *const spaces[] = {"", " ", "\r\n\t"},
+                             *const ends[] = {"", "?a=/..&b", "#/x"};
     char said[32];
     unsigned missing = 0;
     make_project("f index.html; f img/a.png; f blog/index.html");
@@ -156,8 +169,9 @@ static void every_spelling_of_a_reference_is_resolved(void **state)
         const char *quote = ANY(quotes);
         bool exists = randombytes_uniform(2);
         missing += !exists;
-        (void)fprintf(page, "%s<img src%s=%s%s%s%simg/%s%s.png%s%s%s>", ANY(around), ANY(spaces), ANY(spaces), quote, ANY(starts), ANY(detours),
-                      ANY(detours), exists ? "%61" : "%6", ANY(ends), quote, ANY(spaces));
+        (void)fprintf(page, "%s<img src%s=%s%s%s%simg/%s%s.png%s%s%s>", ANY(around), ANY(spaces), ANY(spaces),
+                      quote, ANY(starts), ANY(detours), ANY(detours), exists ? "%61" : "%6", ANY(ends), quote,
+                      ANY(spaces));
     }
     assert_int_equal(fclose(page), 0);
     (void)snprintf(said, sizeof said, "(%u in all)", missing);
@@ -168,14 +182,15 @@ static void every_spelling_of_a_reference_is_resolved(void **state)
 static void only_an_app_gets_a_page_for_its_routes(void **state)
 {
 #define APP "<div id=root></div><script></script>"
-    static const char *const cases[][3] = {{"f index.html '" APP "'", APP},
-                                           {"f index.html '" APP "'; cp index.html 404.html", APP},
-                                           {"f index.html '" APP "'; f 404.html", NULL},
-                                           {"f index.html '" APP "'; f 200.html", "200.html"},
-                                           {"f index.html '<h1>Hi</h1><script></script>'", NULL},
-                                           {"f index.html '<meta name=generator><script type=module></script>'", NULL},
-                                           {"f index.html; f a.html; f _redirects '# app\\r\\n/*\\t/a.html 200\\r\\n'", "a.html"},
-                                           {"f index.html; f _redirects '/a /b 301\\n/* / 200'", "index.html", "line 1 of _redirects"}};
+    static const char *const cases[][3] = {
+        {"f index.html '" APP "'", APP},
+        {"f index.html '" APP "'; cp index.html 404.html", APP},
+        {"f index.html '" APP "'; f 404.html", NULL},
+        {"f index.html '" APP "'; f 200.html", "200.html"},
+        {"f index.html '<h1>Hi</h1><script></script>'", NULL},
+        {"f index.html '<meta name=generator><script type=module></script>'", NULL},
+        {"f index.html; f a.html; f _redirects '# app\\r\\n/*\\t/a.html 200\\r\\n'", "a.html"},
+        {"f index.html; f _redirects '/a /b 301\\n/* / 200'", "index.html", "line 1 of _redirects"}};
     for (size_t i = 0; i < COUNT(cases); i++) {
         make_project(cases[i][0]);
         expect("", 0, cases[i][2], cases[i][0]);
@@ -228,24 +243,28 @@ static void try_clash(const struct clash *c, const char *preparation, bool has_o
 
 static void another_project_does_not_take_the_name(void **state)
 {
-    static const struct clash cases[] = {{"rm shop/dist/*; f shop/dist/index.html '<title>New</title>'", "shop/dist", REPLACED},
-                                         {"mv shop moved", "moved/dist", REPLACED},
-                                         {"mkdir ci; cp -r shop ci; f ci/shop/dist/index.html", "ci/shop/dist", REPLACED},
-                                         {"cp -r shop copy; f copy/dist/index.html", "copy/dist", WARNED},
-                                         {"f ci/shop/dist/index.html; f ci/shop/dist/cart.html", "ci/shop/dist", WARNED},
-                                         {"f zoo/dist/index.html; f zoo/dist/cart.html", "zoo/dist", REFUSED},
-                                         {"cp -r shop zoo; f zoo/dist/index.html '<title>Zoo</title>'", "zoo/dist", REFUSED},
-                                         {"f b/shop/dist/index.html '<title>Zoo</title>'", "b/shop/dist", REFUSED},
-                                         {"f shop/package.json '{\"name\":\"zoo\"}'; f shop/dist/index.html '<title>Zoo</title>'", "shop/dist", REFUSED}};
+    static const struct clash cases[] = {
+        {"rm shop/dist/*; f shop/dist/index.html '<title>New</title>'", "shop/dist", REPLACED},
+        {"mv shop moved", "moved/dist", REPLACED},
+        {"mkdir ci; cp -r shop ci; f ci/shop/dist/index.html", "ci/shop/dist", REPLACED},
+        {"cp -r shop copy; f copy/dist/index.html", "copy/dist", WARNED},
+        {"f ci/shop/dist/index.html; f ci/shop/dist/cart.html", "ci/shop/dist", WARNED},
+        {"f zoo/dist/index.html; f zoo/dist/cart.html", "zoo/dist", REFUSED},
+        {"cp -r shop zoo; f zoo/dist/index.html '<title>Zoo</title>'", "zoo/dist", REFUSED},
+        {"f b/shop/dist/index.html '<title>Zoo</title>'", "b/shop/dist", REFUSED},
+        {"f shop/package.json '{\"name\":\"zoo\"}'; f shop/dist/index.html '<title>Zoo</title>'", "shop/dist",
+         REFUSED}};
     (void)state;
-    for (size_t i = 0; i < COUNT(cases); i++) try_clash(&cases[i], "f shop/package.json '{\"name\":\"shop\"}'", true);
+    for (size_t i = 0; i < COUNT(cases); i++)
+        try_clash(&cases[i], "f shop/package.json '{\"name\":\"shop\"}'", true);
 }
 
 static void a_record_without_an_origin_is_judged_by_content(void **state)
 {
-    static const struct clash cases[] = {{"f shop/dist/index.html", "shop/dist", REPLACED},
-                                         {"f shop/dist/index.html; f shop/dist/cart.html", "shop/dist", WARNED},
-                                         {"f zoo/dist/index.html", "zoo/dist", REFUSED}};
+    static const struct clash cases[] = {
+        {"f shop/dist/index.html", "shop/dist", REPLACED},
+        {"f shop/dist/index.html; f shop/dist/cart.html", "shop/dist", WARNED},
+        {"f zoo/dist/index.html", "zoo/dist", REFUSED}};
     (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) try_clash(&cases[i], ":", false);
 }
@@ -253,12 +272,15 @@ static void a_record_without_an_origin_is_judged_by_content(void **state)
 static void a_checkout_is_known_by_its_remote(void **state)
 {
     static const struct clash cases[] = {
-        {"repo ci https://token@Git.invalid/me/shop/; f ci/dist/index.html; f ci/dist/cart.html", "ci/dist", REPLACED},
-        {"repo b/shop git@git.invalid:you/shop.git; f b/shop/dist/index.html '<title>Shop</title>2'", "b/shop/dist", REFUSED},
+        {"repo ci https://token@Git.invalid/me/shop/; f ci/dist/index.html; f ci/dist/cart.html", "ci/dist",
+         REPLACED},
+        {"repo b/shop git@git.invalid:you/shop.git; f b/shop/dist/index.html '<title>Shop</title>2'",
+         "b/shop/dist", REFUSED},
         {"f shop/docs/dist/index.html '<title>Shop</title>2'", "shop/docs/dist", REFUSED}};
     (void)state;
     if (access("/usr/bin/git", X_OK) != 0) skip();
-    for (size_t i = 0; i < COUNT(cases); i++) try_clash(&cases[i], "repo shop git@git.invalid:me/shop.git", true);
+    for (size_t i = 0; i < COUNT(cases); i++)
+        try_clash(&cases[i], "repo shop git@git.invalid:me/shop.git", true);
 }
 
 static void the_loss_of_added_files_is_named(void **state)
@@ -279,11 +301,12 @@ int main(void)
     const struct CMUnitTest tests[] = {cmocka_unit_test(the_output_is_what_the_build_writes),
                                        cmocka_unit_test(references_that_visitors_would_miss_are_named),
                                        cmocka_unit_test(a_broken_home_page_does_not_replace_a_working_one),
-cmocka_unit_test(every_spelling_of_a_reference_is_resolved),
-cmocka_unit_test(only_an_app_gets_a_page_for_its_routes),
+                                       cmocka_unit_test(every_spelling_of_a_reference_is_resolved),
+                                       cmocka_unit_test(only_an_app_gets_a_page_for_its_routes),
                                        cmocka_unit_test(another_project_does_not_take_the_name),
                                        cmocka_unit_test(a_record_without_an_origin_is_judged_by_content),
                                        cmocka_unit_test(a_checkout_is_known_by_its_remote),
                                        cmocka_unit_test(the_loss_of_added_files_is_named)};
-    return setenv("PATH", "../bin:/usr/bin:/bin", 1) || dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
+    return setenv("PATH", "../bin:/usr/bin:/bin", 1) || dsdn_sign_self_test(NULL) ||
+           cmocka_run_group_tests(tests, NULL, NULL);
 }

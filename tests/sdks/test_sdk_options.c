@@ -193,7 +193,7 @@ static void test_each_operation_takes_the_options_of_the_manual(void **state)
                 "days max_fee "},
         {"wait", " workload check "},
         {"cancel", " workload "},
-        {"deploy", " path name public days "},
+        {"deploy", " path name public days force "},
         {"status", " workload file deployment "}};
     char name[16], word[20];
     int used;

@@ -131,7 +131,7 @@ operations! {
         processes: u32, memory: u32, copies: u32, days: u32, max_fee: u64, seed: &str, time: u64
     }
     Wait { check: bool }
-    Deploy { name: &str, public: bool, days: u32 }
+    Deploy { name: &str, public: bool, days: u32, force: bool }
 }
 
 impl<T> Request<'_, op::Connect, T> {
