@@ -60,6 +60,46 @@ static int judge_local(const struct folder_plan *plan, struct folder_item *local
     return rc;
 }
 
+static int compare_md5(const void *a, const void *b)
+{
+    return memcmp(a, b, FOLDER_MD5_LEN);
+}
+
+static bool is_discarded(const struct folder_item *local)
+{
+    return local->todo && local->file.size && !local->set_aside;
+}
+
+/* md5s: of the bucket's files, sorted.  A file that was only renamed is among them. */
+static bool is_last_copy(const struct folder_plan *plan, const struct folder_item *local, const uint8_t *md5s)
+{
+    return is_discarded(local) && !bsearch(local->record->md5, md5s, plan->from->cnt, FOLDER_MD5_LEN, compare_md5);
+}
+
+/* If the bucket has lost most of the files, by mistake or to a stolen key, the folder may be all that is left. */
+static int keep_last_copies(const struct folder_plan *plan, struct dsdn_error *error)
+{
+    enum { MANY = 10 };
+    const struct folder_items *local = plan->to;
+    uint64_t files = 0, discarded = 0, last = 0;
+    for (size_t i = 0; i < local->cnt; i++) {
+        files += local->items[i].file.size != 0;
+        discarded += is_discarded(&local->items[i]);
+    }
+    if (discarded < MANY) return DSDN_OK;
+    uint8_t *md5s = calloc(plan->from->cnt, FOLDER_MD5_LEN);
+    if (!md5s) return folder_no_memory(error);
+    for (size_t i = 0; i < plan->from->cnt; i++) memcpy(md5s + i * FOLDER_MD5_LEN, plan->from->items[i].content.md5, FOLDER_MD5_LEN);
+    qsort(md5s, plan->from->cnt, FOLDER_MD5_LEN, compare_md5);
+    for (size_t i = 0; i < local->cnt; i++) last += is_last_copy(plan, &local->items[i], md5s);
+    if (last >= MANY && last > files / 2) {
+        folder_warn(plan->f, "--delete", "the bucket no longer has %" PRIu64 " of the %" PRIu64 " local files, so they go to " FOLDER_ASIDE "/; --force deletes them", last, files);
+        for (size_t i = 0; i < local->cnt; i++) local->items[i].set_aside |= is_last_copy(plan, &local->items[i], md5s);
+    }
+    free(md5s);
+    return DSDN_OK;
+}
+
 /* ---- uploads ---- */
 
 /* Programs that named no machine kept no state either.  In the folder's own bucket, it probably stored the file. */
@@ -165,5 +205,5 @@ int folder_plan_conflicts(struct folder_plan *plan, struct dsdn_error *error)
         if (item->todo && !item->twin) rc = judge_addition(plan, item, error);
     }
     if (!rc && plan->history_only) warn_of_history(plan);
-    return rc;
+    return rc || plan->uploads || !plan->f->options.deletes ? rc : keep_last_copies(plan, error);
 }

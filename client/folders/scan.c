@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#define HOLDS_COPIES "it holds the conflict copies of downloads; take what you need, and remove it"
+
 struct scan {
     struct folders *f;
     struct folder_tree *tree;
@@ -77,7 +79,7 @@ static int add_open_folder(struct scan *s, int fd, const struct stat *st, struct
 static int add_folder(struct scan *s, int parent, const char *leaf, const struct stat *st, struct dsdn_error *error)
 {
     if (folder_tree_is_home(s->tree, st)) return leave_out(s, "it is the home of this program and has your key", error);
-    if (strcmp(leaf, FOLDER_ASIDE) == 0) return leave_out(s, "it holds the conflict copies of downloads; take what you need, and remove it", error);
+    if (strcmp(leaf, FOLDER_ASIDE) == 0) return leave_out(s, HOLDS_COPIES, error);
     if (s->source && !s->f->options.deletes && !folder_items_have_prefix(s->source, s->name)) return pass_over(s, error);
     int fd = openat(parent, leaf, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0 && errno == ENOENT) return DSDN_OK;
@@ -142,6 +144,7 @@ int folder_scan(struct folders *f, struct folder_tree *tree, const char *prefix,
     tree->skip = strlen(s.name);
     int rc = folder_tree_enter(tree, s.name, false, &leaf, error);
     if (rc || folder_excluded(f, s.name)) return rc;
+    if (strcmp(s.name, FOLDER_ASIDE "/") == 0) return leave_out(&s, HOLDS_COPIES, error); /* a shell's .* names it */
     if (fstat(tree->fd, &st) != 0) return unreadable(&s, errno, error);
     int fd = tree->fd;
     tree->fd = -1;

@@ -320,6 +320,27 @@ static void a_stand_in_for_the_source_deletes_nothing(void **unused)
     PUSH("a", "U:stray X:f X:g X:h ");
 }
 
+static void the_last_copies_of_most_files_are_kept(void **unused)
+{
+    (void)unused;
+    put_many(10);
+    assert_int_equal(rename("in", "a/old"), 0);
+    assert_true(!run("a", true) && !run("b", false));
+    RIG_OK(move("dsdn://test/old", "dsdn://test/new"));
+    assert_null(strstr(sync_folder("a", false), "W:"));
+    erase("a/new");
+    RIG_OK(run("a", true));
+    assert_non_null(strstr(sync_folder("b", false), "W:--delete "));
+    assert_int_equal(count_entries(only_match("b/" FOLDER_ASIDE "/*/old")), 10);
+
+    struct folder_place place;
+    const struct folder_source all[] = {{"b/" FOLDER_ASIDE, FOLDER_ASIDE, -1}, {"b", "b", -1}};
+    t.bucket.settings.enc = DSDN_FILE_PLAIN;
+    RIG_OK(begin("dsdn://site", FOLDER_NEW, &place));
+    RIG_OK(end(&place, folder_send(&t.f, all, 2, &place, &t.bucket, &rig.error)));
+    assert_string_equal(list("dsdn://site", true), "b/ b/f b/g ");
+}
+
 /* ---- sources ---- */
 
 static void grow(void)
@@ -433,6 +454,7 @@ int main(void)
         TEST(an_old_file_does_not_come_back_beside_a_new_folder),
         TEST(excluded_files_keep_their_folder_on_both_sides),
         TEST(a_stand_in_for_the_source_deletes_nothing),
+        TEST(the_last_copies_of_most_files_are_kept),
         TEST(a_growing_file_is_stored_unless_it_is_rewritten),
         TEST(a_file_may_vanish_but_not_the_whole_source),
         TEST(odd_names_come_back),
