@@ -1,6 +1,7 @@
 #include "audit/cosignature.h"
 
 #include "log/hash.h"
+#include "log/lines.h"
 #include "log/text/number.h"
 #include "log/text/plural.h"
 #include "log/typed.h"
@@ -44,37 +45,18 @@ size_t cosignature_format(const struct cosignature *c, char line[COSIGNATURE_LIN
 /* ---- reading ---- */
 
 struct lines {
-    const char *at, *end;
-    unsigned number, cnt;
+    struct dsdn_lines text;
+    unsigned cnt;
     char words[WORDS_MAX][WORD_MAX]; /* a longer word is read as "?", which is never valid */
 };
 
-static bool blank(char c)
-{
-    return c == ' ' || c == '\t' || c == '\r';
-}
-
-/* Splits the next line that has any words before its comment. */
 static bool next_line(struct lines *l)
 {
-    for (l->cnt = 0; !l->cnt && l->at < l->end;) {
-        const char *p = l->at, *stop = memchr(p, '\n', (size_t)(l->end - p));
-        l->at = stop ? stop + 1 : l->end;
-        if (!stop) stop = l->end;
-        l->number++;
-        if (stop - p >= 3 && memcmp(p, "\xef\xbb\xbf", 3) == 0) p += 3; /* files may have been concatenated */
-        while (l->cnt < WORDS_MAX) {
-            while (p < stop && blank(*p)) p++;
-            if (p == stop || *p == '#') break;
-            const char *word = p;
-            while (p < stop && !blank(*p)) p++;
-            size_t len = (size_t)(p - word);
-            if (len >= WORD_MAX || memchr(word, 0, len)) word = "?", len = 1;
-            memcpy(l->words[l->cnt], word, len);
-            l->words[l->cnt++][len] = 0;
-        }
-    }
-    return l->cnt > 0;
+    struct dsdn_line line, word;
+    if (!dsdn_lines_next_entry(&l->text, &line)) return false;
+    for (l->cnt = 0; l->cnt < WORDS_MAX && dsdn_line_next_word(&line, &word); l->cnt++)
+        if (!dsdn_line_copy(word, l->words[l->cnt], WORD_MAX)) memcpy(l->words[l->cnt], "?", 2);
+    return true;
 }
 
 static bool read_hex(const char *word, uint8_t *out, size_t len)
@@ -117,10 +99,10 @@ static const char *policy_line(struct cosigners *c, const struct lines *l)
 
 int cosigners_parse_policy(struct cosigners *c, const char *text, size_t len, struct dsdn_error *error)
 {
-    struct lines l = {.at = text, .end = text + len};
+    struct lines l = {.text = dsdn_lines_of(text, len)};
     while (next_line(&l)) {
         const char *wrong = policy_line(c, &l);
-        if (wrong) return dsdn_fail(error, DSDN_E_USAGE, "line %u: %s", l.number, wrong);
+        if (wrong) return dsdn_fail(error, DSDN_E_USAGE, "line %u: %s", l.text.number, wrong);
     }
     if (!c->threshold || !c->assurance)
         return dsdn_fail(error, DSDN_E_USAGE, "the line `%s` is missing", c->threshold ? "assurance LEVEL" : "threshold K");
@@ -143,14 +125,14 @@ static bool offered_line(struct cosignature *s, const struct lines *l)
 int cosigners_parse_offered(struct cosigners *c, const char *text, size_t len, struct dsdn_error *error)
 {
     enum { HEX_DIGITS = 3 * 64 + 128 }; /* no valid line is shorter */
-    struct lines l = {.at = text, .end = text + len};
+    struct lines l = {.text = dsdn_lines_of(text, len)};
     c->offered = calloc(len / HEX_DIGITS + 1, sizeof *c->offered);
     if (!c->offered) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for cosignatures");
     while (next_line(&l)) {
         struct cosignature s;
         if (!offered_line(&s, &l))
             return dsdn_fail(error, DSDN_E_MALFORMED,
-                             "line %u: expected `" MAGIC " GENESIS SEQUENCE ROOT ASSURANCE KEY SIGNATURE`", l.number);
+                             "line %u: expected `" MAGIC " GENESIS SEQUENCE ROOT ASSURANCE KEY SIGNATURE`", l.text.number);
         if (key_index(c, s.key) < c->key_cnt) c->offered[c->offered_cnt++] = s;
     }
     return DSDN_OK;

@@ -2,6 +2,7 @@
 
 #include "client/local.h"
 #include "log/io.h"
+#include "log/lines.h"
 #include "log/typed.h"
 #include "roles/matrix/proof.h"
 
@@ -268,14 +269,13 @@ static int read_rows(const struct reader *r, struct dsdn_view text)
 {
     uint8_t row[SIDE_MAX], separator = ' ';
     uint32_t cnt;
-    for (size_t at = 0, number = 1, len; at < text.len; at += len + 1, number++) {
-        const uint8_t *begin = text.bytes + at, *end = memchr(begin, '\n', text.len - at);
-        len = end ? (size_t)(end - begin) : text.len - at;
-        struct line l = {begin, begin + len, number};
+    struct dsdn_lines lines = dsdn_lines_of((const char *)text.bytes, text.len);
+    for (struct dsdn_line line; dsdn_lines_next(&lines, &line);) {
+        struct line l = {(const uint8_t *)line.at, (const uint8_t *)line.at + line.len, lines.number};
         cut_comment(&l);
         if (!r->m->rows) separator = separator_of(l);
         int rc = read_row(r, l, separator, row, &cnt);
-        if (rc || (cnt && (rc = add_row(r, number, row, cnt)))) return rc;
+        if (rc || (cnt && (rc = add_row(r, l.number, row, cnt)))) return rc;
     }
     return r->m->rows ? DSDN_OK : MALFORMED(r, "%s", "the matrix has no entries");
 }

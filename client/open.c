@@ -3,6 +3,7 @@
 
 #include "adapters/primary.h"
 #include "log/key_file.h"
+#include "net/env_file.h"
 #include "services/host/keep_log.h"
 
 #include <stdlib.h>
@@ -73,41 +74,23 @@ int client_follower_options(const struct dsdn_options *o, struct follower_option
 
 /* ---- options ---- */
 
-/* Finds a line NAME="VALUE" or NAME=VALUE. */
-static const char *find_setting(const char *text, const char *name, size_t *len)
-{
-    size_t name_len = strlen(name);
-    for (const char *line = text; *line; line += strcspn(line, "\n"), line += *line == '\n') {
-        if (strncmp(line, name, name_len) != 0 || line[name_len] != '=') continue;
-        const char *value = line + name_len + 1 + (line[name_len + 1] == '"');
-        *len = strcspn(value, "\"\r\n");
-        return *len ? value : NULL;
-    }
-    return NULL;
-}
-
 /* *text is NULL if the home has no settings. */
 static int read_settings(const char *home, char **text, struct dsdn_error *error)
 {
     char path[AGENT_PATH_LEN];
     struct dsdn_error why = DSDN_ERROR_INIT;
-    uint8_t *bytes = NULL;
-    size_t len = 0;
     int rc = client_path(home, "network", path, &why);
-    if (!rc) rc = dsdn_io_read_file(&dsdn_io_system, path, SETTINGS_MAX, &bytes, &len, &why);
-    if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : client_fail(error, &why);
-    *text = strndup(len ? (const char *)bytes : "", len);
-    free(bytes);
-    return *text ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the settings");
+    if (!rc) rc = dsdn_lines_read(path, SETTINGS_MAX, text, &why);
+    return !rc || rc == DSDN_E_NOT_FOUND ? DSDN_OK : client_fail(error, &why);
 }
 
 int client_setting(const char *home, const char *name, char **value, struct dsdn_error *error)
 {
     char *settings = NULL;
-    size_t len = 0;
+    struct dsdn_line setting;
     int rc = read_settings(home, &settings, error);
-    const char *found = settings ? find_setting(settings, name, &len) : NULL;
-    *value = found ? strndup(found, len) : NULL;
+    bool found = settings && env_text_find(settings, name, &setting);
+    *value = found ? strndup(setting.at, setting.len) : NULL;
     if (found && !*value) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the settings");
     free(settings);
     return rc;
@@ -130,11 +113,10 @@ static int copy_strings(struct dsdn *a, const char *settings, struct dsdn_error 
                                 {&o->fallback, "DSDN_FALLBACK"},
                                 {&o->trusted_header, "DSDN_TRUSTED_HEADER"}};
     for (int i = 0; i < AGENT_STRINGS; i++) {
-        size_t len = SIZE_MAX;
-        const char *value = *members[i].value;
-        if (!value && settings && members[i].setting) value = find_setting(settings, members[i].setting, &len);
-        if (!value) continue;
-        *members[i].value = a->strings[i] = strndup(value, len);
+        const char *given = *members[i].value;
+        struct dsdn_line value = {given, given ? strlen(given) : 0};
+        if (!given && !(settings && members[i].setting && env_text_find(settings, members[i].setting, &value))) continue;
+        *members[i].value = a->strings[i] = strndup(value.at, value.len);
         if (!a->strings[i]) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the options");
     }
     return DSDN_OK;

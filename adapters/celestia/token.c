@@ -1,5 +1,6 @@
 #include "adapters/celestia/token.h"
 
+#include "log/lines.h"
 #include "log/typed.h"
 
 #include <sodium.h>
@@ -44,25 +45,19 @@ static const char *copied(const char *text, size_t len)
  * its one line that is a token, if that is a whole JWT.  A token that was wrapped has several such lines. */
 static void find_token_line(const char **text, size_t *len)
 {
-    const char *end = *text + *len, *found = NULL;
-    size_t found_len = 0;
-    for (const char *at = *text, *next; at < end; at = next + 1) {
-        next = memchr(at, '\n', (size_t)(end - at));
-        if (!next) next = end;
-        const char *line = at;
-        size_t line_len = (size_t)(next - at), good = 0, dots = 0;
-        dsdn_typed_value(&line, &line_len);
-        for (; good < line_len && token_character(line[good]); good++) dots += line[good] == '.';
-        if (line_len && good == line_len) {
-            if (found || dots != 2) return;
-            found = line;
-            found_len = line_len;
-        }
-        if (next == end) break;
+    struct dsdn_lines lines = dsdn_lines_of(*text, *len);
+    struct dsdn_line found = {NULL, 0};
+    for (struct dsdn_line line; dsdn_lines_next(&lines, &line);) {
+        size_t good = 0, dots = 0;
+        dsdn_typed_value(&line.at, &line.len);
+        for (; good < line.len && token_character(line.at[good]); good++) dots += line.at[good] == '.';
+        if (!line.len || good < line.len) continue;
+        if (found.at || dots != 2) return;
+        found = line;
     }
-    if (!found) return;
-    *text = found;
-    *len = found_len;
+    if (!found.at) return;
+    *text = found.at;
+    *len = found.len;
 }
 
 /* Takes a token out of what surrounds it.  The text itself goes into no message. */

@@ -240,22 +240,32 @@ static int take_values(struct parse *p, const struct env_file *file, bool enviro
 }
 
 /* The Celestia client reads these from the environment itself, so a file has to pass them on. */
+static const char *const client_variables[] = {"DA_AUTH_TOKEN", "DA_TIMEOUT_MS", "DA_RETRY_COUNT", "DA_RETRY_DELAY_MS", NULL};
+
 static int export_client_variables(const struct env_file *file, struct dsdn_error *error)
 {
-    static const char *const names[] = {"DA_AUTH_TOKEN", "DA_TIMEOUT_MS", "DA_RETRY_COUNT", "DA_RETRY_DELAY_MS"};
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        const char *value = env_file_value(file, names[i]), *present = getenv(names[i]);
-        if (value && !(present && *present) && setenv(names[i], value, 1) != 0)
-            return dsdn_fail_errno(error, errno, "setting %s", names[i]);
+    for (const char *const *name = client_variables; *name; name++) {
+        const char *value = env_file_value(file, *name), *present = getenv(*name);
+        if (value && !(present && *present) && setenv(*name, value, 1) != 0) return dsdn_fail_errno(error, errno, "setting %s", *name);
     }
     return DSDN_OK;
+}
+
+static bool reads_variable(const void *cli, const char *variable)
+{
+    for (const struct cli_option *o = ((const struct cli *)cli)->options; o->name; o++)
+        if (o->variable && strcmp(o->variable, variable) == 0) return true;
+    for (const char *const *name = client_variables; *name; name++)
+        if (strcmp(*name, variable) == 0) return true;
+    return false;
 }
 
 static int take_environment(struct parse *p)
 {
     struct env_file *file = NULL;
     int rc = take_values(p, NULL, true);
-    if (!rc && (p->env_file || (p->cli->finds_env_file && option_find(p, "env-file", 8)))) rc = env_file_load(p->env_file, &file, p->error);
+    if (!rc && (p->env_file || (p->cli->finds_env_file && option_find(p, "env-file", 8))))
+        rc = env_file_load_own(p->env_file, &(struct env_names){reads_variable, p->cli}, &file, p->error);
     if (!rc) rc = take_values(p, file, false);
     if (!rc) rc = export_client_variables(file, p->error);
     /* Only now it is known where the settings are. */

@@ -2,6 +2,7 @@
 
 #include "log/external_key.h"
 #include "log/key_file.h"
+#include "log/lines.h"
 #include "phantom/crypto/schnorr.h"
 
 #include <errno.h>
@@ -122,12 +123,14 @@ int phantom_home_write_line(const char *dir, const char *name, const char *line,
 
 bool phantom_home_read_line(const char *dir, const char *name, char *line, size_t cap)
 {
-    char path[PATH_MAX];
-    FILE *file = fopen(phantom_home_path(dir, name, path), "re");
-    if (!file) return false;
-    bool found = fgets(line, (int)cap, file) != NULL;
-    (void)fclose(file);
-    if (found) line[strcspn(line, "\r\n")] = 0;
+    enum { TEXT_MAX = 64 << 10 };
+    char path[PATH_MAX], *text;
+    if (dsdn_lines_read(phantom_home_path(dir, name, path), TEXT_MAX, &text, NULL)) return false;
+    struct dsdn_lines lines = dsdn_lines_of(text, strlen(text));
+    struct dsdn_line first = {text, 0};
+    bool found = dsdn_lines_next_entry(&lines, &first) || lines.number;
+    if (found) (void)snprintf(line, cap, "%.*s", (int)first.len, first.at);
+    free(text);
     return found;
 }
 

@@ -1,5 +1,6 @@
 #include "services/gateway/denied.h"
 
+#include "log/lines.h"
 #include "services/gateway/list_file.h"
 #include "sinks/gateway/label.h"
 
@@ -11,19 +12,15 @@ static int by_name(const void *a, const void *b)
                   ((const struct dsdn_gateway_denied *)b)->name, 32);
 }
 
-/* One line: nothing, a comment, or a name.  False: something else. */
-static bool read_line(char *line, struct dsdn_gateway_denied *out, uint32_t *cnt)
+static bool read_line(struct dsdn_line line, struct dsdn_gateway_denied *out)
 {
-    char *rest = NULL, *name = strtok_r(line, " \t", &rest), *word = strtok_r(NULL, " \t", &rest);
-    if (!name || *name == '#') return true;
-    if (!site_key_parse(name, strlen(name), out->name)) return false;
-    out->law = word && strcmp(word, "law") == 0;
-    ++*cnt;
-    if (!out->law) return !word || *word == '#';
-    /* A remark may follow `law`, but a second name would silently stay unblocked. */
+    struct dsdn_line word;
     uint8_t second[32];
-    word = strtok_r(NULL, " \t", &rest);
-    return !word || !site_key_parse(word, strlen(word), second);
+    if (!dsdn_line_next_word(&line, &word) || !site_key_parse(word.at, word.len, out->name)) return false;
+    if (!dsdn_line_next_word(&line, &word)) return true;
+    out->law = dsdn_line_is(word, "law");
+    /* A remark may follow `law`, but a second name would silently stay unblocked. */
+    return out->law && !(dsdn_line_next_word(&line, &word) && site_key_parse(word.at, word.len, second));
 }
 
 /* A lookup in the sorted list finds any one of equal names, and `law` on one line must hold for all of them. */
@@ -39,20 +36,16 @@ static void merge_repeats(struct denied *d)
     d->cnt = cnt;
 }
 
-static int read_lines(char *text, const char *path, struct denied *out, struct dsdn_error *error)
+static int read_lines(const char *text, const char *path, struct denied *out, struct dsdn_error *error)
 {
-    uint32_t lines = 1, at = 0;
-    for (const char *p = text; *p; p++) lines += *p == '\n';
-    out->list = calloc(lines, sizeof *out->list);
+    struct dsdn_lines lines = dsdn_lines_of(text, strlen(text));
+    out->list = calloc(dsdn_lines_count_entries(lines) + 1, sizeof *out->list);
     if (!out->list) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %s", path);
-    for (char *line = text, *end; line; line = end ? end + 1 : NULL) {
-        end = strchr(line, '\n');
-        if (end) *end = 0;
-        at++;
-        if (!read_line(line, &out->list[out->cnt], &out->cnt))
+    for (struct dsdn_line line; dsdn_lines_next_entry(&lines, &line);) {
+        if (!read_line(line, &out->list[out->cnt++]))
             return dsdn_fail(error, DSDN_E_USAGE,
                              "%s, line %u, is not a file hash of 64 hex digits or a site's label, optionally followed by the word law", path,
-                             at);
+                             lines.number);
     }
     qsort(out->list, out->cnt, sizeof *out->list, by_name);
     merge_repeats(out);

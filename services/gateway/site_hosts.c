@@ -1,5 +1,6 @@
 #include "services/gateway/site_hosts.h"
 
+#include "log/lines.h"
 #include "sinks/gateway/label.h"
 
 #include <stdlib.h>
@@ -9,26 +10,27 @@ static int compare_names(const void *a, const void *b)
     return strcmp(((const struct site_host *)a)->name, ((const struct site_host *)b)->name);
 }
 
-static bool read_line(char *line, struct site_hosts *hosts)
+static bool read_line(struct dsdn_line line, struct site_hosts *hosts)
 {
-    char *rest = NULL, host[SITE_HOST_CAP];
-    char *name = strtok_r(line, " \t\r", &rest);
-    if (!name || *name == '#') return true;
-    const char *key = strtok_r(NULL, " \t\r", &rest), *more = strtok_r(NULL, " \t\r", &rest);
+    char host[SITE_HOST_CAP];
+    struct dsdn_line typed, key;
+    if (!dsdn_line_next_word(&line, &typed) || !dsdn_line_next_word(&line, &key) || line.len) return false;
+    char *name = hosts->text + (typed.at - hosts->text);
+    name[typed.len] = 0;
+    if (strchr(name, ':') || !site_host_parse(name, host)) return false;
     struct site_host *h = &hosts->list[hosts->cnt++];
-    if (!key || (more && *more != '#') || strchr(name, ':') || !site_host_parse(name, host)) return false;
     h->name = memcpy(name, host, strlen(host) + 1);
-    return site_key_parse(key, strlen(key), h->key);
+    return site_key_parse(key.at, key.len, h->key);
 }
 
 static int read_lines(struct site_hosts *hosts, const char *path, struct dsdn_error *error)
 {
-    size_t lines = 1, number = 1;
-    for (const char *c = hosts->text; *c; c++) lines += *c == '\n';
-    if (!(hosts->list = calloc(lines, sizeof *hosts->list))) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %s", path);
-    for (char *rest = hosts->text; rest; number++)
-        if (!read_line(strsep(&rest, "\n"), hosts))
-            return dsdn_fail(error, DSDN_E_USAGE, "%s, line %zu, is not a host name without a port, followed by the label or hash of a site", path, number);
+    struct dsdn_lines lines = dsdn_lines_of(hosts->text, strlen(hosts->text));
+    hosts->list = calloc(dsdn_lines_count_entries(lines) + 1, sizeof *hosts->list);
+    if (!hosts->list) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %s", path);
+    for (struct dsdn_line line; dsdn_lines_next_entry(&lines, &line);)
+        if (!read_line(line, hosts))
+            return dsdn_fail(error, DSDN_E_USAGE, "%s, line %u, is not a host name without a port, followed by the label or hash of a site", path, lines.number);
     qsort(hosts->list, hosts->cnt, sizeof *hosts->list, compare_names);
     for (size_t i = 1; i < hosts->cnt; i++)
         if (!compare_names(&hosts->list[i - 1], &hosts->list[i])) return dsdn_fail(error, DSDN_E_USAGE, "%s lists %s twice", path, hosts->list[i].name);

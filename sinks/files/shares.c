@@ -1,6 +1,7 @@
 #include "sinks/files/shares.h"
 
 #include "log/hash.h"
+#include "log/lines.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -125,10 +126,12 @@ void dsdn_share_write(const uint8_t share[DSDN_SHARE_LEN], char out[DSDN_SHARE_T
 
 int dsdn_share_read(const char *text, size_t len, uint8_t share[DSDN_SHARE_LEN], struct dsdn_error *error)
 {
-    while (len && strchr(" \t\r\n", text[len - 1])) len--;
-    while (len && strchr(" \t\r\n", *text)) text++, len--;
-    if (len != DSDN_SHARE_TEXT || memcmp(text, prefix, sizeof prefix - 1) != 0 ||
-        !dsdn_hex_decode(text + sizeof prefix - 1, DSDN_SHARE_LEN, share))
+    static const char joined_prefix[] = "dsdnshare";
+    char code[sizeof joined_prefix + 2 * (size_t)DSDN_SHARE_LEN];
+    bool valid = dsdn_lines_join_code(text, len, code, sizeof code) && strlen(code) == sizeof code - 1 &&
+                 memcmp(code, joined_prefix, sizeof joined_prefix - 1) == 0 && dsdn_hex_decode(code + sizeof joined_prefix - 1, DSDN_SHARE_LEN, share);
+    sodium_memzero(code, sizeof code);
+    if (!valid)
         return dsdn_fail(error, DSDN_E_MALFORMED, "a share is %s and %u hex digits", prefix,
                          2 * DSDN_SHARE_LEN);
     return share_check(share, "the share", error);
