@@ -41,7 +41,7 @@ target_link_libraries(dsdn-miner PRIVATE phantom_node dsdn_cli)
 # dsdn-signer links neither the node nor its client.
 file(GLOB wallet_sources CONFIGURE_DEPENDS apps/wallet/*.c)
 add_library(phantom_keyring STATIC apps/keyring/keys.c apps/keyring/drafts.c)
-target_link_libraries(phantom_keyring PUBLIC phantom_wallet dsdn_cli)
+target_link_libraries(phantom_keyring PUBLIC phantom_wallet dsdn_cli PRIVATE dsdn_sinks)
 add_executable(dsdn-wallet ${wallet_sources})
 target_link_libraries(dsdn-wallet PRIVATE phantom_keyring phantom_node)
 add_executable(dsdn-signer apps/signer/main.c)

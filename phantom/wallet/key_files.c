@@ -148,6 +148,15 @@ int phantom_keys_create(const char *dir, const struct phantom_keys *keys, struct
     return rc;
 }
 
+void phantom_keys_remove(const char *dir)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/watch.json", dir);
+    unlink(path);
+    snprintf(path, sizeof path, "%s/secret", dir);
+    unlink(path);
+}
+
 int phantom_keys_import(struct phantom_keys *keys, const char *path, struct dsdn_error *error)
 {
     uint8_t *text;

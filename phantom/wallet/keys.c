@@ -1,7 +1,7 @@
 /* keys.c: the seed and the derivation of keys; key_files.c stores them. */
 #include "phantom/wallet/keys.h"
 
-#include "log/typed.h"
+#include "log/lines.h"
 #include "phantom/crypto/curve.h"
 #include "phantom/wallet/bech32m.h"
 
@@ -29,12 +29,14 @@ int phantom_seed_parse(uint8_t seed[32], const char *text, size_t len, struct ds
 {
     struct phantom_bech32m code;
     struct dsdn_error cause;
-    dsdn_typed_value(&text, &len);
+    char joined[2 * PHANTOM_SEED_TEXT_CAP];
     int rc = 0;
-    if (phantom_bech32m_decode(&code, text, len, 90, &cause))
+    bool fits = dsdn_lines_join_code(text, len, joined, sizeof joined);
+    if (fits && phantom_bech32m_decode(&code, joined, strlen(joined), 90, &cause))
         rc = dsdn_fail(error, DSDN_E_USAGE, "invalid seed: %s", cause.message);
-    else if (strcmp(code.prefix, "pcseed") != 0 || phantom_bech32m_bytes(&code, 1, seed, 32) != 32 || code.groups[0])
+    else if (!fits || strcmp(code.prefix, "pcseed") != 0 || phantom_bech32m_bytes(&code, 1, seed, 32) != 32 || code.groups[0])
         rc = dsdn_fail(error, DSDN_E_USAGE, "invalid seed: a seed starts with pcseed1q and has 66 characters");
+    sodium_memzero(joined, sizeof joined);
     sodium_memzero(&code, sizeof code);
     return rc;
 }

@@ -74,6 +74,8 @@ int phantom_keys_import(struct phantom_keys *keys, const char *path, struct dsdn
  * the secrets protected only by the file's mode. */
 int phantom_keys_create(const char *dir, const struct phantom_keys *keys, struct dsdn_view passphrase,
                         struct dsdn_error *error);
+/* phantom_keys_remove undoes that, for keys that were never used. */
+void phantom_keys_remove(const char *dir);
 
 /* phantom_keys_open reads watch.json, and phantom_keys_unlock adds the secrets of `roles`: USAGE if one is
  * absent, for a wrong passphrase, and for a file that others can read. */

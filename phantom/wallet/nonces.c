@@ -110,6 +110,7 @@ int phantom_nonce_take(const struct dsdn_io *io, const char *dir, const struct p
     if (rc) sodium_memzero(secret_nonce, sizeof *secret_nonce);
     if (rc != DSDN_E_NOT_FOUND && rc != DSDN_E_TRUNCATED) return rc;
     return dsdn_fail(error, DSDN_E_NOT_FOUND,
-                     "this signer's nonce in the draft was already used, or was lost in a restart; "
+                     "this signer's nonce in the draft was already used, or was lost in a restart or logout "
+                     "(`loginctl enable-linger` keeps it over a logout); "
                      "run `dsdn-wallet draft reset` and let everyone sign again");
 }

@@ -667,6 +667,67 @@ static void test_the_directory_has_a_name_of_at_most_3000_bytes(void **state)
     }
 }
 
+static void interrupt_a_payment(void)
+{
+    give(PHANTOM_CHAIN_RECEIVE, 0, 10 * PC, 0);
+    node->statuses = "pppppppp";
+    run(2, "may still be applied", "pay %s 1 --timeout 1", payee(0));
+    node->statuses = "";
+}
+
+static void test_an_applied_payment_that_the_node_has_forgotten_is_found_in_the_log(void **state)
+{
+    static char hex[2 * PHANTOM_TX_MAX + 1], log[sizeof hex + 200];
+    uint8_t payload[PHANTOM_TX_MAX];
+    uint32_t len = 0;
+    (void)state;
+    interrupt_a_payment();
+    run(0, "interrupted transaction", "balance");
+    assert_false(keyring_load_draft(&node->applied, "wallet/pending.json", NULL) || phantom_draft_finish(&node->applied, payload, &len, NULL));
+    dsdn_hex_encode(payload, len, hex);
+    snprintf(log, sizeof log, "{\"events\":[{\"index\":\"7\",\"type\":\"UtxoTxSubmitted\",\"payload\":\"%s\"}],\"next\":\"1\",\"sequence\":\"1\"}", hex);
+    node->fixed = (struct mock_response){"/0/transactions", log, 0, 0};
+    node->statuses = "rr";
+    run(0, "The draft is applied", "draft finish wallet/pending.json");
+    run(5, "no new one was made", "pay %s 1", payee(0));
+}
+
+static void test_an_interrupted_payment_waits_for_its_network(void **state)
+{
+    (void)state;
+    interrupt_a_payment();
+    node->network = 2;
+    run(0, "spendable", "balance --rescan");
+    run(2, "of another network is kept", "pay %s 99", payee(0));
+    node->network = 1;
+    run(0, "spendable", "balance --rescan");
+    run(5, "no new one was made", "pay %s 1", payee(0));
+    assert_int_equal(paid(0), PC);
+}
+
+static void test_a_draft_without_its_change_is_not_signed(void **state)
+{
+    (void)state;
+    give(PHANTOM_CHAIN_RECEIVE, 0, 10 * PC, 0);
+    run(0, "", "draft create d.json %s 1", payee(0));
+    assert_int_equal(keyring_load_draft(&node->applied, "d.json", NULL), 0);
+    node->applied.output_cnt = 1;
+    assert_int_equal(keyring_save_draft(&node->applied, "d.json", NULL), 0);
+    run(1, "the fee is 9 PC", "draft sign d.json --yes");
+    run(0, "is complete", "draft sign d.json --yes --max-fee 9");
+    assert_null(strstr(err, "--max-fee"));
+}
+
+static void test_paying_all_names_what_stays(void **state)
+{
+    (void)state;
+    for (uint32_t i = 0; i < PHANTOM_TX_ITEMS_MAX + 2; i++) give(PHANTOM_CHAIN_RECEIVE, 0, PC, 0);
+    give(PHANTOM_CHAIN_RECEIVE, 0, 5 * PC, NODE_INDEX + 1);
+    node->fixed = (struct mock_response){"/ledger", "{\"rows\":[{\"shards_open\":5}]}", 0, 0};
+    run(0, "2 PC stay in coins that do not fit", "pay %s all", payee(0));
+    assert_true(strstr(err, "5 PC stay, because they are not mature") && strstr(err, "2 of the 5 shards"));
+}
+
 int __wrap_main(void);
 int __wrap_main(void)
 {
@@ -675,6 +736,10 @@ int __wrap_main(void)
         TEST(test_the_fee_is_at_most_a_hundredth_of_a_coin_unless_more_is_allowed),
         TEST(test_a_request_fixes_the_amount_and_needs_a_safe_endpoint),
         TEST(test_a_payment_with_an_unknown_outcome_is_finished_before_any_other),
+        TEST(test_an_applied_payment_that_the_node_has_forgotten_is_found_in_the_log),
+        TEST(test_an_interrupted_payment_waits_for_its_network),
+        TEST(test_a_draft_without_its_change_is_not_signed),
+        TEST(test_paying_all_names_what_stays),
         TEST(test_coins_move_between_shards_only_when_no_shard_has_enough),
         TEST(test_an_interrupted_move_between_shards_is_not_reported_as_the_payment),
         TEST(test_a_shard_with_too_little_to_move_does_not_stop_a_payment),

@@ -32,7 +32,8 @@ received() { # CONDITION
 
 start_devnet --seats 1 --shards 2 --set maturity=5,unbonding_anchors=20
 export DSDN_PHANTOM_NODE=$url
-echo 'correct horse' >passphrase
+printf 'caf\xc3\xa9 horse\n' >passphrase
+printf 'cafe\xcc\x81 horse \r\n' >retyped
 wallet alice init
 wallet bob init --seed-file bob.seed
 wallet carol init
@@ -45,6 +46,9 @@ says 'keys in a?[2J?b.' out
 says 'seed is in c?]0;d?.' out
 refuses 2 'already holds keys' dsdn-wallet init --wallet bob --seed-file other.seed
 [ ! -e other.seed ] || fail "a seed without a wallet was left behind"
+! dsdn-wallet init --wallet unseen >/dev/full 2>err && [ ! -e unseen/secret ] || fail "keys were kept although their seed was lost"
+dsdn-wallet init --wallet unseen >/dev/null 2>err || fail "init: $(<err)"
+says 'seed went to /dev/null' err
 
 await_committees
 succeeds dsdn-miner --node "$url" --address "$(address alice)" --count 4
@@ -66,19 +70,24 @@ key=$(dsdn-signer key --wallet one)
 ends 0 dsdn-wallet address --wallet watcher --policy "thresh(1,thresh(2,$key,after(3)),after(9000))"
 says "Anybody who knows it" err
 ends 0 dsdn-wallet address --wallet watcher --policy "thresh(2,thresh(1,after(3),after(4)),$key)"
-[ ! -s err ] || fail "a policy that needs a signature: $(<err)"
+says "Keep the text of this policy" err
+[ "$(wc -l <err)" = 1 ] || fail "a policy that needs a signature: $(<err)"
 wallet watcher address --policy "musig($(dsdn-signer key --wallet one), $(dsdn-signer key --wallet two --index 7))"
 shared=$(text address out)
 online alice pay "$shared" 30
 online watcher draft create musig.json "$to" 12 --from "$shared"
 refuses 1 'use --yes' dsdn-signer sign --wallet one musig.json
 says "Pays       12 PC to $to" err
-sign one musig.json
+refuses 1 'above --max-fee' dsdn-signer sign --wallet one --yes musig.json --max-fee 0.00001
+refuses 1 'is a pipe' dsdn-signer sign --wallet one --yes <(cat musig.json)
+chmod 600 musig.json && ln -s musig.json link.json
+sign one link.json
+[ -L link.json ] && [ "$(stat -c %a musig.json)" = 600 ] || fail "signing replaced the link, or made the draft readable"
 cp -a one backup
 as_from_windows <musig.json >again.json
 refuses 1 'is encrypted' dsdn-signer sign --wallet two --yes musig.json
 sign two musig.json --passphrase-file passphrase
-sign two again.json --passphrase-file passphrase
+sign two again.json --passphrase-file retyped
 refuses 6 "next to sign (round 2 of 2): $key" dsdn-wallet draft finish musig.json
 cp musig.json half.json
 sign one musig.json
@@ -107,8 +116,9 @@ holds '.payjoin and .shard == 1'
 payjoin=$(text id out) after_payjoin=$(last_batch 1)
 received ".payjoin and .id == \"$payjoin\" and .amount == \"700000000\""
 
-as_from_windows <bob.seed >typed.seed
+sed 's/..../& /g; s/^p/P/' bob.seed | fold -w 40 | as_from_windows >typed.seed
 wallet restored restore --seed-file typed.seed
+says 'does not restore shared coins' err
 online restored balance
 holds "[.coins[] | select(.shard == 1) | [.id, .chain, .value]] == [[\"$payjoin\", \"silent\", \"999998570\"]] and .spendable == \"2199998570\""
 online restored pay "$(address alice)" 20 # neither shard has enough
@@ -143,6 +153,12 @@ wallet alice draft sign original.json --yes
 post 2 && holds '.errorCode == "version-unsupported"'
 post 1 && holds '(.inputs | length) == 2 and .paths == null'
 received ".payjoin == false and .id == \"$(jq -r .id original.json)\""
+
+# ---- a payment whose result was not printed is not made twice
+receive carol 1 --timeout "$patience"
+! dsdn-wallet pay --wallet alice @request --timeout "$patience" >/dev/full 2>err || fail "the result was lost, with status 0"
+received .payjoin
+refuses 5 'no new one was made' dsdn-wallet pay --wallet alice @request --timeout "$patience"
 
 # ---- a smaller amount does not pay a request
 receive carol 0.5 --timeout "$patience"
@@ -191,6 +207,22 @@ online watcher balance --at-least 100
 holds '.bonded == "0"'
 after_unbond=$(last_batch 0)
 check_json
+
+# ---- each history adds up to its wallet's coins
+for name in alice watcher restored; do
+    online "$name" balance
+    coins=$(jq -c '[([.spendable, .immature, .payouts | tonumber] | add), (.shared | tonumber)]' out)
+    wallet "$name" history
+    holds "[([.history[].amount | tonumber] | add), ([.history[].shared | tonumber] | add)] == $coins"
+    cp out "$name.history"
+done
+holds "any(.history[]; .id == \"$payjoin\" and .kind == \"received\" and .amount == \"699998570\")"
+cp alice.history out
+holds '[.history[].kind] | unique == ["mined", "moved", "paid", "received"]'
+ends 0 dsdn-wallet history --wallet watcher
+says "-12.000024 PC shared (including a fee of 0.000024) to $to" out
+says 'bonded    -100.' out
+says 'other     +100 PC' out
 
 await reaches 0 certified $((after_unbond + 1)) && await reaches 1 certified $((after_payjoin + 1)) || fail "no certificates"
 verify_network

@@ -2,10 +2,15 @@
 #include "phantom/apps/keyring/keyring.h"
 
 #include "log/typed.h"
+#include "phantom/wallet/request.h"
 
+#include <limits.h>
 #include <stdlib.h>
 #include <strings.h>
+#include <sys/stat.h>
 #include <unistd.h>
+
+#define SIGNED_FEE_MAX PHANTOM_COIN /* without --max-fee */
 
 int keyring_load_draft(struct phantom_draft *draft, const char *path, struct dsdn_error *error)
 {
@@ -19,13 +24,33 @@ int keyring_load_draft(struct phantom_draft *draft, const char *path, struct dsd
     return rc;
 }
 
+int keyring_load_for_change(struct phantom_draft *draft, const char *path, struct dsdn_error *error)
+{
+    char real[PATH_MAX];
+    if (access(path, F_OK) == 0 && !realpath(path, real))
+        return dsdn_fail(error, DSDN_E_USAGE, "%s is a pipe, and the result is written back to the draft; save it in a file first", path);
+    return keyring_load_draft(draft, path, error);
+}
+
+/* Follows links, and makes the file no more readable than it was: a draft may hold a preimage. */
+static int write_draft_file(const char *path, const struct dsdn_text *text, struct dsdn_error *error)
+{
+    char real[PATH_MAX];
+    struct stat st;
+    if (!realpath(path, real) || stat(real, &st) != 0) return dsdn_io_write_file(&dsdn_io_system, path, text->bytes, text->len, error);
+    mode_t mask = umask(~st.st_mode & 077);
+    int rc = dsdn_io_write_file(&dsdn_io_system, real, text->bytes, text->len, error);
+    umask(mask);
+    return rc;
+}
+
 int keyring_save_draft(const struct phantom_draft *draft, const char *path, struct dsdn_error *error)
 {
     struct dsdn_text text;
     dsdn_text_init(&text, PHANTOM_DRAFT_MAX, 2);
     phantom_draft_write(draft, &text);
     int rc = dsdn_text_status(&text, error);
-    if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, path, text.bytes, text.len, error);
+    if (!rc) rc = write_draft_file(path, &text, error);
     dsdn_text_free(&text);
     return rc;
 }
@@ -67,6 +92,24 @@ int keyring_show(const struct keyring_options *o, const char *path, struct dsdn_
     return rc;
 }
 
+bool keyring_read_max_fee(void *options, const char *text)
+{
+    struct keyring_options *o = options;
+    o->max_fee_given = true;
+    return phantom_amount_parse(&o->max_fee, text, NULL) == 0;
+}
+
+/* Whatever the outputs leave over is the fee, so a draft without its change gives that away. */
+static int check_fee(const struct keyring_options *o, const struct phantom_draft *draft, struct dsdn_error *error)
+{
+    uint64_t fee = phantom_draft_fee(draft), limit = o->max_fee_given ? o->max_fee : SIGNED_FEE_MAX;
+    if (fee > limit)
+        return dsdn_fail(error, DSDN_E_USAGE, "nothing was signed: the fee is %s PC, which is above --max-fee (%s PC)", phantom_amount(fee).text,
+                         phantom_amount(limit).text);
+    if (fee > KEYRING_USUAL_FEE_MAX && !o->max_fee_given) fprintf(stderr, "Warning: a fee of %s PC is unusually high.\n", phantom_amount(fee).text);
+    return 0;
+}
+
 static int confirm(const struct keyring_options *o, const struct phantom_draft *draft, const struct phantom_keys *keys,
                    struct dsdn_error *error)
 {
@@ -76,6 +119,7 @@ static int confirm(const struct keyring_options *o, const struct phantom_draft *
     int rc = dsdn_text_status(&text, error);
     if (!rc) fputs(text.bytes, stderr);
     dsdn_text_free(&text);
+    if (!rc) rc = check_fee(o, draft, error);
     if (rc || o->yes) return rc;
     if (!isatty(STDIN_FILENO))
         return dsdn_fail(error, DSDN_E_USAGE, "nothing was signed: there is no terminal to ask on; use --yes");
@@ -103,7 +147,7 @@ int keyring_sign(const struct keyring_options *o, const char *path, struct dsdn_
     struct phantom_signer signer = {&keys, &dsdn_io_system, o->dir};
     uint32_t added = 0;
     int rc = phantom_keys_open(&keys, o->dir, error);
-    if (!rc) rc = keyring_load_draft(&draft, path, error);
+    if (!rc) rc = keyring_load_for_change(&draft, path, error);
     if (!rc && o->preimage_file) rc = add_preimage(&draft, o->preimage_file, error);
     if (!rc) rc = confirm(o, &draft, &keys, error);
     if (!rc) rc = keyring_unlock(o, &keys, o->roles ? o->roles : 1u << PHANTOM_ROLE_WALLET, error);

@@ -5,12 +5,15 @@
 #include "apps/cli/cli.h"
 #include "phantom/wallet/draft.h"
 
+#define KEYRING_USUAL_FEE_MAX (PHANTOM_COIN / 100)
+
 /* The options of both programs start with this. */
 struct keyring_options {
     const char *dir, *passphrase_file, *seed_file, *preimage_file;
     unsigned roles; /* 0 unless --role was given */
     uint32_t index;
-    bool json, yes;
+    uint64_t max_fee;
+    bool json, yes, max_fee_given;
 };
 
 #define KEYRING_AT(field) offsetof(struct keyring_options, field)
@@ -35,6 +38,7 @@ struct keyring_options {
     "wrong network, 4 malformed data, 5 interrupted, 6 the draft is not fully signed."
 
 bool keyring_read_role(void *options, const char *name);
+bool keyring_read_max_fee(void *options, const char *text);
 
 /* keyring_prepare is the `prepare` function of both programs. */
 int keyring_prepare(void *options, const struct cli_command *command, struct cli_arguments *arguments,
@@ -54,6 +58,8 @@ int keyring_create(const struct keyring_options *o, const struct phantom_keys *k
 int keyring_unlock(const struct keyring_options *o, struct phantom_keys *keys, unsigned roles, struct dsdn_error *error);
 
 int keyring_load_draft(struct phantom_draft *draft, const char *path, struct dsdn_error *error);
+/* keyring_load_for_change refuses a pipe, in which the changed draft would be lost. */
+int keyring_load_for_change(struct phantom_draft *draft, const char *path, struct dsdn_error *error);
 int keyring_save_draft(const struct phantom_draft *draft, const char *path, struct dsdn_error *error);
 
 /* keyring_report_draft prints whether a draft is complete, after its description if `keys` is not NULL. */

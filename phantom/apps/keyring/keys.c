@@ -3,12 +3,16 @@
 
 #include "log/json_value.h"
 #include "log/key_file.h"
+#include "log/lines.h"
 #include "log/typed.h"
+#include "sinks/files/unicode.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define SECRET_TEXT_MAX 4096u
@@ -113,9 +117,31 @@ static int read_passphrase(const struct keyring_options *o, struct secret_text *
     if (!o->passphrase_file) return 0;
     int rc = dsdn_typed_read(&dsdn_io_system, o->passphrase_file, SECRET_TEXT_MAX, &file->bytes, &file->len, error);
     if (rc) return *file = (struct secret_text){0}, rc;
-    passphrase->bytes = file->bytes;
-    while (passphrase->len < file->len && file->bytes[passphrase->len] != '\n') passphrase->len++;
+    struct dsdn_lines lines = dsdn_lines_of((const char *)file->bytes, file->len);
+    struct dsdn_line first;
+    if (dsdn_lines_next(&lines, &first)) *passphrase = (struct dsdn_view){file->bytes, first.len};
     return passphrase->len ? 0 : dsdn_fail(error, DSDN_E_USAGE, "the first line of %s is empty", o->passphrase_file);
+}
+
+/* Keyboards spell accents in two ways, and white space is easily added, as by `echo WORDS > FILE` on Windows. */
+static bool unlock_respelled(const struct keyring_options *o, struct phantom_keys *keys, unsigned roles, struct dsdn_line typed)
+{
+    char trimmed[SECRET_TEXT_MAX], spaced[SECRET_TEXT_MAX + 1];
+    if (!typed.len || !dsdn_line_copy(dsdn_line_trim(typed), trimmed, sizeof trimmed) || !*trimmed) return false;
+    snprintf(spaced, sizeof spaced, "%s ", trimmed);
+    char *composed = dsdn_name_form(trimmed, DSDN_NAME_NFC), *decomposed = dsdn_name_form(trimmed, DSDN_NAME_NFD);
+    char *const spellings[] = {composed, decomposed, spaced};
+    bool unlocked = false;
+    for (size_t i = 0; i < sizeof spellings / sizeof *spellings; i++) {
+        if (!spellings[i]) continue;
+        const struct dsdn_view passphrase = {(const uint8_t *)spellings[i], strlen(spellings[i])};
+        if (!unlocked && !dsdn_line_is(typed, spellings[i])) unlocked = !phantom_keys_unlock(keys, o->dir, roles, passphrase, NULL);
+        sodium_memzero(spellings[i], passphrase.len);
+    }
+    sodium_memzero(trimmed, sizeof trimmed);
+    free(composed);
+    free(decomposed);
+    return unlocked;
 }
 
 int keyring_unlock(const struct keyring_options *o, struct phantom_keys *keys, unsigned roles, struct dsdn_error *error)
@@ -124,6 +150,7 @@ int keyring_unlock(const struct keyring_options *o, struct phantom_keys *keys, u
     struct dsdn_view passphrase;
     int rc = read_passphrase(o, &file, &passphrase, error);
     if (!rc) rc = phantom_keys_unlock(keys, o->dir, roles, passphrase, error);
+    if (rc == DSDN_E_USAGE && unlock_respelled(o, keys, roles, (struct dsdn_line){(const char *)passphrase.bytes, passphrase.len})) rc = 0;
     secret_free(&file);
     return rc;
 }
@@ -152,6 +179,25 @@ static int write_seed(const char *path, const char *seed, struct dsdn_error *err
     return rc;
 }
 
+static bool output_is_discarded(void)
+{
+    struct stat output, null;
+    return fstat(STDOUT_FILENO, &output) == 0 && stat("/dev/null", &null) == 0 && S_ISCHR(output.st_mode) && output.st_rdev == null.st_rdev;
+}
+
+/* This is the only copy of the seed, so keys whose seed cannot be shown are not kept. */
+static int show_seed(const struct keyring_options *o, const char *seed, struct dsdn_error *error)
+{
+    struct dsdn_error cause;
+    if (output_is_discarded())
+        keyring_notice("Warning: the seed went to /dev/null, so only a copy of ", o->dir, " can restore these keys. --seed-file keeps the seed.");
+    (void)signal(SIGPIPE, SIG_IGN);
+    int rc = report_keys(o, seed, &cause);
+    if (!rc) return 0;
+    phantom_keys_remove(o->dir);
+    return dsdn_fail(error, rc, "no keys were created, because their seed could not be shown: %s", cause.message);
+}
+
 int keyring_create(const struct keyring_options *o, const struct phantom_keys *keys, const char *seed,
                    struct dsdn_error *error)
 {
@@ -165,7 +211,8 @@ int keyring_create(const struct keyring_options *o, const struct phantom_keys *k
         if (rc && saves_seed) unlink(o->seed_file); /* it would pass for the seed of the keys that are there */
     }
     secret_free(&file);
-    return rc ? rc : report_keys(o, seed, error);
+    if (rc) return rc;
+    return seed && !saves_seed ? show_seed(o, seed, error) : report_keys(o, seed, error);
 }
 
 int keyring_init(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
@@ -198,6 +245,7 @@ int keyring_restore(void *options, const struct cli_arguments *arguments, struct
     rc = phantom_seed_parse(seed, (const char *)text.bytes, text.len, error);
     if (!rc) rc = phantom_keys_from_seed(&keys, seed, o->roles ? o->roles : PHANTOM_ALL_ROLES, error);
     if (!rc) rc = keyring_create(o, &keys, NULL, error);
+    if (!rc) fputs("A seed does not restore shared coins. Add each of their policies again with `dsdn-wallet address --policy`.\n", stderr);
     secret_free(&text);
     sodium_memzero(seed, sizeof seed);
     phantom_keys_wipe(&keys);

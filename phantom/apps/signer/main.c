@@ -5,6 +5,7 @@ enum { INIT = 1, RESTORE = 2, EXPORT = 4, KEY = 8, SHOW = 16, SIGN = 32 };
 
 static const struct cli_option rows[] = {
     {"wallet", 'w', CLI_TEXT, "DIR", KEYRING_AT(dir), 0, 0, CLI_ALL, NULL, "DIR", "directory of the keys (./signer)", NULL},
+    {"max-fee", 0, CLI_READ, "AMOUNT", 0, 0, 0, SIGN, NULL, NULL, "highest fee that is signed, in PC (1)", keyring_read_max_fee},
     KEYRING_OPTIONS(INIT | RESTORE | SIGN, INIT | RESTORE, RESTORE | SIGN, SIGN, KEY),
     {.name = NULL}};
 

@@ -15,6 +15,8 @@ static int shared_address(struct wallet *w, struct phantom_address *address, str
     if (rc) return rc;
     if (phantom_policy_is_open(&policy))
         fputs("Warning: this policy can hold without a signature or a preimage. Anybody who knows it can then spend the coins.\n", stderr);
+    if (!phantom_book_find(&w->book, policy.lock))
+        fputs("Keep the text of this policy with your seed. The seed alone can neither find nor spend its coins.\n", stderr);
     *address = (struct phantom_address){.shard = (uint8_t)w->o->shard, .kind = policy.kind};
     memcpy(address->lock, policy.lock, 32);
     return phantom_book_add_policy(&w->book, &policy, error);
@@ -125,7 +127,9 @@ int wallet_balance(struct wallet *w, const struct cli_arguments *arguments, stru
     (void)arguments;
     if (w->o->rescan) memset(w->book.scanned, 0, sizeof w->book.scanned);
     int rc = wallet_sync(w, error);
+    if (!rc) wallet_warn_of_record(w);
     wallet_release(w);
+    if (!rc) wallet_warn_of_unseen_shards(w);
     if (!rc) rc = wallet_await(w, has_at_least, &w->o->at_least, "the spendable balance did not reach --at-least", error);
     if (!rc) rc = wallet_seats(w, &seats, &seat_cnt, error);
     if (!rc) {

@@ -25,7 +25,7 @@ static int sign(const struct wallet_options *o, const struct cli_arguments *argu
 static int combine(const struct wallet_options *o, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct phantom_draft draft, other;
-    int rc = keyring_load_draft(&draft, arguments->items[1], error);
+    int rc = keyring_load_for_change(&draft, arguments->items[1], error);
     for (uint32_t i = 2; !rc && i < arguments->cnt; i++) {
         rc = keyring_load_draft(&other, arguments->items[i], error);
         if (!rc) rc = phantom_draft_combine(&draft, &other, error);
@@ -38,7 +38,7 @@ static int combine(const struct wallet_options *o, const struct cli_arguments *a
 static int reset(const struct wallet_options *o, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct phantom_draft draft;
-    int rc = keyring_load_draft(&draft, arguments->items[1], error);
+    int rc = keyring_load_for_change(&draft, arguments->items[1], error);
     if (rc) return rc;
     memset(draft.members, 0, sizeof draft.members);
     rc = keyring_save_draft(&draft, arguments->items[1], error);

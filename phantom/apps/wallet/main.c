@@ -13,16 +13,12 @@ enum {
     DRAFT = 1 << 8,
     BOND = 1 << 9,
     UNBOND = 1 << 10,
+    HISTORY = 1 << 11,
     SIGNING = PAY | RECEIVE | DRAFT | BOND | UNBOND,
-    ONLINE = SIGNING | BALANCE
+    ONLINE = SIGNING | BALANCE | HISTORY
 };
 
 #define AT(field) offsetof(struct wallet_options, field)
-
-static bool read_max_fee(void *options, const char *text)
-{
-    return phantom_amount_parse(&((struct wallet_options *)options)->max_fee, text, NULL) == 0;
-}
 
 static bool read_at_least(void *options, const char *text)
 {
@@ -43,7 +39,8 @@ static const struct cli_option rows[] = {
     {"from", 0, CLI_TEXT, "SOURCE", AT(from), 0, 0, PAY | DRAFT, NULL, "wallet payout",
      "coins to spend: wallet, payout or, in a draft, a shared address (wallet)", NULL},
     {"no-payjoin", 0, CLI_FLAG, NULL, AT(no_payjoin), 0, 0, PAY, NULL, NULL, "ignore the request's PayJoin endpoint", NULL},
-    {"max-fee", 0, CLI_READ, "AMOUNT", 0, 0, 0, PAY | RECEIVE | DRAFT | BOND, NULL, NULL, "highest fee of a transaction, in PC (0.01)", read_max_fee},
+    {"max-fee", 0, CLI_READ, "AMOUNT", 0, 0, 0, PAY | RECEIVE | DRAFT | BOND, NULL, NULL,
+     "highest fee of a transaction, in PC (0.01; draft sign: 1)", keyring_read_max_fee},
     {"listen", 'l', CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, RECEIVE, NULL, NULL, "serve a PayJoin endpoint until the payment arrives", NULL},
     {"public-url", 0, CLI_TEXT, "URL", AT(public_url), 0, 0, RECEIVE, NULL, NULL, "the URL at which senders reach the endpoint's path /payjoin", NULL},
     {"tls-cert", 0, CLI_TEXT, "FILE", AT(tls_cert), 0, 0, RECEIVE, NULL, "FILE", "serve HTTPS with this certificate chain (PEM)", NULL},
@@ -54,7 +51,7 @@ static const struct cli_option rows[] = {
      "number of the operator key; a committee has at most one seat of each (0)", NULL},
     {"to", 0, CLI_TEXT, "ADDRESS", AT(to), 0, 0, UNBOND, NULL, NULL, "address that receives the bond (one of this wallet)", NULL},
     {"draft", 0, CLI_TEXT, "FILE", AT(draft), 0, 0, PAY | BOND | UNBOND, NULL, "FILE", "write an unsigned draft instead of sending", NULL},
-    {"timeout", 0, CLI_SMALL, "SECONDS", AT(timeout_s), 1, 86400, ONLINE, NULL, NULL,
+    {"timeout", 0, CLI_SMALL, "SECONDS", AT(timeout_s), 1, 86400, SIGNING | BALANCE, NULL, NULL,
      "longest wait for an outcome or for coins; receive: for the sender to finish (120)", NULL},
     KEYRING_OPTIONS(INIT | RESTORE | SIGNING, INIT | RESTORE, RESTORE | DRAFT, DRAFT, KEY),
     CLI_CA_FILE(ONLINE),
@@ -64,7 +61,8 @@ static const struct cli_scope scopes[] = {
     {INIT, "--seed-file --passphrase-file", NULL, "--watch"},
     {PAY | BOND | UNBOND, "--passphrase-file", NULL, "--draft"},
     {RECEIVE, "--public-url --tls-cert --tls-key --passphrase-file --max-fee --timeout", "--listen", NULL},
-    {DRAFT, "--from --max-fee", "create", NULL},
+    {DRAFT, "--from", "create", NULL},
+    {DRAFT, "--max-fee", "create sign", NULL},
     {DRAFT, "--role --yes --preimage-file --passphrase-file", "sign", NULL},
     {DRAFT, "--output", "finish", NULL},
     {.options = NULL}};
@@ -87,6 +85,7 @@ static int command_init(void *options, const struct cli_arguments *arguments, st
     }
 COMMAND(address)
 COMMAND(balance)
+COMMAND(history)
 COMMAND(pay)
 COMMAND(receive)
 COMMAND(bond)
@@ -101,6 +100,8 @@ static const struct cli_command commands[] = {
      "Prints a new address.\n\nA policy is a KEY, musig(KEY,...), thresh(M,POLICY,...), preimage(HASH), after(INDEX) or\nnext(ADDRESS,AMOUNT).",
      command_address},
     {"balance", BALANCE, 0, 0, "balance [--at-least AMOUNT] [options]", "Prints the wallet's coins and bonds.", command_balance},
+    {"history", HISTORY, 0, 0, "history [options]", "Prints what the wallet has paid, received, mined and bonded.\n\nIt reads the node's whole log.",
+     command_history},
     {"pay", PAY, 1, 2, "pay ADDRESS AMOUNT|all [options]\npay REQUEST|@FILE [options]",
      "Pays, and waits until the payment is final.\n\nAMOUNT is in PC; `all` is as much as one transaction can spend. A request with an endpoint is paid\n"
      "by PayJoin. For that, and for a silent address, coins are first moved to the receiver's shard.",
@@ -133,6 +134,6 @@ int main(int argc, char **argv)
                                    .scopes = scopes,
                                    .prepare = keyring_prepare};
     static struct wallet_options options = {
-        .keyring.dir = "wallet", .node = "http://127.0.0.1:45840", .max_fee = PHANTOM_COIN / 100, .timeout_s = 120};
+        .keyring = {.dir = "wallet", .max_fee = KEYRING_USUAL_FEE_MAX}, .node = "http://127.0.0.1:45840", .timeout_s = 120};
     return cli_main(&cli, argc, argv, &options);
 }

@@ -156,6 +156,7 @@ static int send_moves(struct wallet *w, struct moves *moves, struct dsdn_error *
                 draft->shard, moved->address.shard);
         int rc = wallet_send(w, draft, error);
         if (rc) return rc;
+        wallet_forget_record(w);
     }
     return wallet_await(w, has_arrived, moves,
                         "nothing was paid yet: your coins did not arrive in the receiver's shard", error);
@@ -203,6 +204,17 @@ static void say_what_stays(const struct wallet *w, const struct payment *p, cons
     if (rest)
         fprintf(stderr, "One transaction spends from one shard, so %s PC stay in other shards. Run the command again to pay them.\n",
                 phantom_amount(rest).text);
+    uint64_t immature = 0, unused = 0;
+    for (size_t i = 0; i < w->coin_cnt; i++) {
+        const struct wallet_coin *coin = &w->coins[i];
+        if (!wallet_source_has(&p->source, coin)) continue;
+        if (!wallet_is_mature(w, coin))
+            immature += coin->coin.value;
+        else if (coin->shard == draft->shard && !phantom_draft_spends(draft, &coin->coin))
+            unused += coin->coin.value;
+    }
+    if (unused) fprintf(stderr, "%s PC stay in coins that do not fit into this transaction or are not worth their fee.\n", phantom_amount(unused).text);
+    if (immature) fprintf(stderr, "%s PC stay, because they are not mature yet.\n", phantom_amount(immature).text);
 }
 
 int wallet_pay(struct wallet *w, const struct cli_arguments *arguments, struct dsdn_error *error)
@@ -216,6 +228,7 @@ int wallet_pay(struct wallet *w, const struct cli_arguments *arguments, struct d
     if (!rc) rc = fund(w, &p, &draft, error);
     if (rc) return rc;
     if (p.sweep) say_what_stays(w, &p, &draft);
+    if (p.sweep) wallet_warn_of_unseen_shards(w);
     if (w->o->draft) return wallet_write_draft(w, &draft, w->o->draft, error);
 
     struct wallet_result result = {.verb = "Paid", .amount = p.sweep ? draft.outputs[0].value : p.request.amount,

@@ -89,7 +89,6 @@ int wallet_payjoin(struct wallet *w, struct phantom_draft *draft, const char *en
         keyring_notice("PayJoin failed (", cause.message, "). Sending the original payment.");
         return wallet_submit_recorded(w, draft, error);
     }
-    wallet_forget_record(w);
     *draft = proposal;
     *joined = true;
     return 0;

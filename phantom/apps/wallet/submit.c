@@ -1,26 +1,34 @@
 /* submit.c: sending transactions, and the record of one whose outcome is unknown (DIR/pending.json). */
-#include "phantom/apps/wallet/wallet.h"
+#include "phantom/apps/wallet/events.h"
 
 #include "log/typed.h"
 #include "net/clock.h"
 
+#include <errno.h>
 #include <limits.h>
 #include <unistd.h>
 
+/* A node remembers outcomes only for a while.  After that, it rejects an applied transaction like any other whose inputs are spent. */
+static int resolve_conflict(struct wallet *w, const struct phantom_draft *draft, bool may_be_joined, struct dsdn_error *error)
+{
+    enum wallet_found found;
+    struct dsdn_error cause;
+    if (wallet_find_in_log(w, draft, &found, &cause))
+        return dsdn_fail(error, DSDN_E_AGAIN, "the transaction may already be applied (%s); run the command again to find out", cause.message);
+    if (found == WALLET_FOUND_SAME || (found == WALLET_FOUND_JOINED && may_be_joined)) return 0;
+    return dsdn_fail(error, DSDN_E_USAGE,
+                     "the transaction was rejected (CONFLICT): an input is already spent; check the balance and `history` before you pay again");
+}
+
 static int rejection(const struct wallet *w, struct dsdn_error *error)
 {
-    const char *outcome = phantom_client_text(&w->node, "outcome");
     char why[200];
-    snprintf(why, sizeof why, "%s (%s)", phantom_client_text(&w->node, "message"), outcome);
+    snprintf(why, sizeof why, "%s (%s)", phantom_client_text(&w->node, "message"), phantom_client_text(&w->node, "outcome"));
     why[dsdn_shown(why, strlen(why))] = 0;
-    if (strcmp(outcome, "CONFLICT") == 0)
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "the transaction was rejected (CONFLICT): an input is already spent, possibly by this transaction or "
-                         "its PayJoin version; check the balance before you pay again");
     return dsdn_fail(error, DSDN_E_USAGE, "the transaction was rejected: %s", why);
 }
 
-int wallet_submit(struct wallet *w, const struct phantom_draft *draft, struct dsdn_error *error)
+static int submit(struct wallet *w, const struct phantom_draft *draft, bool may_be_joined, struct dsdn_error *error)
 {
     uint8_t payload[PHANTOM_TX_MAX];
     uint32_t len;
@@ -35,7 +43,10 @@ int wallet_submit(struct wallet *w, const struct phantom_draft *draft, struct ds
         rc = phantom_client_call(&w->node, path, (struct dsdn_view){payload, len}, &cause);
         const char *status = phantom_client_text(&w->node, "status"), *code = phantom_client_text(&w->node, "code");
         if (!rc && strcmp(status, "applied") == 0) return 0;
-        if (!rc && strcmp(status, "rejected") == 0) return rejection(w, error);
+        if (!rc && strcmp(status, "rejected") == 0) {
+            bool conflicts = strcmp(phantom_client_text(&w->node, "outcome"), "CONFLICT") == 0;
+            return conflicts ? resolve_conflict(w, draft, may_be_joined, error) : rejection(w, error);
+        }
         if (rc && (strcmp(code, "INVALID") == 0 || strcmp(code, "MALFORMED") == 0))
             return dsdn_fail(error, DSDN_E_USAGE, "%s", cause.message);
         if ((rc && rc != DSDN_E_AGAIN) || clock_ticks() >= deadline) break;
@@ -44,6 +55,11 @@ int wallet_submit(struct wallet *w, const struct phantom_draft *draft, struct ds
     }
     return dsdn_fail(error, DSDN_E_AGAIN, "the transaction may still be applied (%s); run the command again to find out",
                      rc ? cause.message : "it had no outcome within --timeout");
+}
+
+int wallet_submit(struct wallet *w, const struct phantom_draft *draft, struct dsdn_error *error)
+{
+    return submit(w, draft, false, error);
 }
 
 static const char *record_path(const struct wallet *w, char path[PATH_MAX])
@@ -65,10 +81,18 @@ void wallet_forget_record(const struct wallet *w)
     unlink(record_path(w, path));
 }
 
+void wallet_warn_of_record(const struct wallet *w)
+{
+    char path[PATH_MAX];
+    if (access(record_path(w, path), F_OK) == 0)
+        keyring_notice("Warning: an interrupted transaction may still be applied. The next spending command finishes it; `draft show ", path,
+                       "` describes it.");
+}
+
 int wallet_submit_recorded(struct wallet *w, const struct phantom_draft *draft, struct dsdn_error *error)
 {
     int rc = wallet_submit(w, draft, error);
-    if (rc != DSDN_E_AGAIN) wallet_forget_record(w);
+    if (rc && rc != DSDN_E_AGAIN) wallet_forget_record(w);
     return rc;
 }
 
@@ -84,18 +108,41 @@ static bool is_move(const struct wallet *w, const struct phantom_draft *draft)
     return leaves_shard;
 }
 
+static const char *parked_path(const struct wallet *w, const uint8_t genesis[32], char path[PATH_MAX])
+{
+    char hex[65];
+    dsdn_hex_encode(genesis, 32, hex);
+    snprintf(path, PATH_MAX, "%s/pending-%.16s.json", w->o->keyring.dir, hex);
+    return path;
+}
+
+/* The record of another network is set aside until the wallet returns there.  NOT_FOUND: this network has none. */
+static int load_record(const struct wallet *w, struct phantom_draft *draft, struct dsdn_error *error)
+{
+    char path[PATH_MAX], parked[PATH_MAX];
+    int rc = keyring_load_draft(draft, record_path(w, path), error);
+    if (!rc && w->shards[draft->shard].followed && !dsdn_equal32(draft->genesis, w->shards[draft->shard].genesis)) {
+        if (rename(path, parked_path(w, draft->genesis, parked)) != 0) return dsdn_fail_errno(error, errno, "cannot rename %s", path);
+        keyring_notice("An interrupted transaction of another network is kept in ", parked, " until the wallet returns there.");
+        rc = DSDN_E_NOT_FOUND;
+    }
+    for (uint32_t shard = 0; rc == DSDN_E_NOT_FOUND && shard < PHANTOM_SHARDS_MAX; shard++)
+        if (w->shards[shard].followed && rename(parked_path(w, w->shards[shard].genesis, parked), path) == 0) rc = keyring_load_draft(draft, path, error);
+    return rc;
+}
+
 int wallet_settle(struct wallet *w, struct dsdn_error *error)
 {
     struct phantom_draft draft;
     struct dsdn_text text;
-    char path[PATH_MAX];
-    int rc = keyring_load_draft(&draft, record_path(w, path), error);
+    int rc = load_record(w, &draft, error);
     if (rc) return rc == DSDN_E_NOT_FOUND ? 0 : rc;
     dsdn_text_init(&text, PHANTOM_DRAFT_MAX, 0);
     phantom_draft_show(&draft, &w->keys, &text);
     fprintf(stderr, "An earlier command was interrupted. Finishing its transaction instead:\n%s", text.bytes ? text.bytes : "");
     dsdn_text_free(&text);
-    rc = wallet_submit_recorded(w, &draft, error);
+    rc = submit(w, &draft, true, error);
+    if (rc != DSDN_E_AGAIN) wallet_forget_record(w);
     if (rc) return rc;
     if (is_move(w, &draft))
         return dsdn_fail(error, DSDN_E_INTERRUPTED,
@@ -147,5 +194,9 @@ int wallet_report(const struct wallet *w, const struct phantom_draft *draft, str
 {
     result.shard = draft->shard;
     phantom_draft_id(draft, result.id);
-    return wallet_print_result(w, &result, error);
+    struct dsdn_error cause;
+    int rc = wallet_print_result(w, &result, &cause);
+    if (rc) return dsdn_fail(error, rc, "the transaction is applied; %s", cause.message);
+    if (w->lock >= 0) wallet_forget_record(w);
+    return 0;
 }

@@ -1,23 +1,22 @@
 /* sync.c: what the wallet reads from a node.  A node that lies can hide coins or invent them, but a transaction
  * repeats what it spends, so it cannot make the wallet lose any. */
-#include "phantom/apps/wallet/wallet.h"
+#include "phantom/apps/wallet/events.h"
 
 #include "net/clock.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 
 #define LOCKS_PER_REQUEST 200u
 #define GET               json_object_get
 
-static struct phantom_fields fetch(struct wallet *w, const char *path, struct dsdn_error *error)
+struct phantom_fields wallet_fetch(struct wallet *w, const char *path, struct dsdn_error *error)
 {
     return (struct phantom_fields){"unexpected response of the node", error, phantom_client_get(&w->node, path, error)};
 }
 
 static int read_status(struct wallet *w, struct dsdn_error *error)
 {
-    struct phantom_fields f = fetch(w, "/status", error);
+    struct phantom_fields f = wallet_fetch(w, "/status", error);
     uint8_t network[32];
     phantom_field_hex(&f, w->node.response.root, "network", network, 32);
     const json_t *shards = phantom_field_list(&f, w->node.response.root, "shards", PHANTOM_SHARDS_MAX);
@@ -51,7 +50,7 @@ int wallet_check_network(struct wallet *w, const struct phantom_draft *draft, st
 
 static int read_profile(struct wallet *w, struct dsdn_error *error)
 {
-    struct phantom_fields f = fetch(w, "/shards/0/tables/profile", error);
+    struct phantom_fields f = wallet_fetch(w, "/shards/0/tables/profile", error);
     const json_t *row = json_array_get(GET(w->node.response.root, "rows"), 0);
     w->rates.fee_per_byte = phantom_field_decimal(&f, row, "fee_per_byte", PHANTOM_COIN);
     w->rates.output_least = phantom_field_decimal(&f, row, "output_least", PHANTOM_COIN);
@@ -59,17 +58,19 @@ static int read_profile(struct wallet *w, struct dsdn_error *error)
     return f.rc;
 }
 
-static void scan_event(struct wallet *w, struct phantom_fields *f, const json_t *event)
+void wallet_warn_of_unseen_shards(struct wallet *w)
 {
-    uint8_t payload[PHANTOM_TX_MAX];
-    const char *name = phantom_field_string(f, event, "type");
-    uint16_t type = strcmp(name, "UtxoTxSubmitted") == 0 ? PHANTOM_TYPE_utxo_tx_submitted
-                    : strcmp(name, "BondLocked") == 0    ? PHANTOM_TYPE_bond_locked
-                                                         : 0;
-    if (!type) return;
-    size_t len = json_string_length(GET(event, "payload")) / 2;
-    phantom_field_hex(f, event, "payload", payload, len < sizeof payload ? len : sizeof payload);
-    if (!f->rc) f->rc = phantom_book_scan(&w->book, type, (struct dsdn_view){payload, len}, f->error);
+    struct dsdn_error ignored = DSDN_ERROR_INIT;
+    struct phantom_fields f = wallet_fetch(w, "/shards/0/tables/ledger", &ignored);
+    uint32_t open = phantom_field_number(&f, json_array_get(GET(w->node.response.root, "rows"), 0), "shards_open", PHANTOM_SHARDS_MAX);
+    uint32_t unseen = 0;
+    for (uint32_t shard = 0; shard < open; shard++) unseen += !w->shards[shard].followed;
+    if (unseen) fprintf(stderr, "Warning: this node does not follow %u of the %u shards, so any coins there are omitted.\n", unseen, open);
+}
+
+static int scan_event(void *book, const struct wallet_event *event, struct dsdn_error *error)
+{
+    return event->type == PHANTOM_TYPE_mint_submitted ? 0 : phantom_book_scan(book, event->type, event->payload, error);
 }
 
 static int scan_shard(struct wallet *w, uint32_t shard, struct dsdn_error *error)
@@ -82,18 +83,7 @@ static int scan_shard(struct wallet *w, uint32_t shard, struct dsdn_error *error
         w->unscanned |= UINT64_C(1) << shard;
         return 0;
     }
-    for (;;) {
-        char path[96];
-        snprintf(path, sizeof path, "/shards/%u/transactions?since=%" PRIu64, shard, *scanned);
-        struct phantom_fields f = fetch(w, path, error);
-        const json_t *root = w->node.response.root, *events = phantom_field_list(&f, root, "events", SIZE_MAX);
-        for (size_t i = 0; !f.rc && i < json_array_size(events); i++) scan_event(w, &f, json_array_get(events, i));
-        uint64_t next = phantom_field_decimal(&f, root, "next", UINT64_MAX);
-        uint64_t end = phantom_field_decimal(&f, root, "sequence", UINT64_MAX);
-        if (f.rc || next <= *scanned) return f.rc;
-        *scanned = next;
-        if (next >= end) return 0;
-    }
+    return wallet_read_events(w, shard, scanned, scan_event, &w->book, error);
 }
 
 /* Asks for the outputs with `cnt` locks, which lie `stride` bytes apart. */
@@ -106,7 +96,7 @@ static const json_t *fetch_outputs(struct wallet *w, struct phantom_fields *f, u
         *end = i ? ',' : '=';
         dsdn_hex_encode(locks + i * stride, 32, end + 1);
     }
-    *f = fetch(w, path, error);
+    *f = wallet_fetch(w, path, error);
     w->shards[shard].index = phantom_field_decimal(f, w->node.response.root, "index", UINT64_MAX);
     return phantom_field_list(f, w->node.response.root, "outputs", SIZE_MAX);
 }
@@ -118,10 +108,16 @@ static struct wallet_coin read_coin(struct phantom_fields *f, const json_t *row,
     return coin;
 }
 
+const struct phantom_book_entry *wallet_owner(const struct wallet *w, uint8_t kind, const uint8_t lock[32])
+{
+    const struct phantom_book_entry *entry = phantom_book_find(&w->book, lock);
+    return entry && entry->kind == kind && entry->path.chain != PHANTOM_CHAIN_BOND ? entry : NULL;
+}
+
 int wallet_add_coin(struct wallet *w, struct wallet_coin coin, struct dsdn_error *error)
 {
-    const struct phantom_book_entry *entry = phantom_book_find(&w->book, coin.coin.lock);
-    if (!entry || entry->kind != coin.coin.kind || entry->path.chain == PHANTOM_CHAIN_BOND) return 0;
+    const struct phantom_book_entry *entry = wallet_owner(w, coin.coin.kind, coin.coin.lock);
+    if (!entry) return 0;
     if (w->coin_cnt == w->coin_cap) {
         struct wallet_coin *grown = realloc(w->coins, (2 * w->coin_cap + 64) * sizeof *grown);
         if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the wallet's coins");
@@ -223,7 +219,7 @@ static void read_seat(struct phantom_fields *f, const json_t *row, struct wallet
 
 int wallet_seats(struct wallet *w, struct wallet_seat **seats, size_t *seat_cnt, struct dsdn_error *error)
 {
-    struct phantom_fields f = fetch(w, "/seats", error);
+    struct phantom_fields f = wallet_fetch(w, "/seats", error);
     const json_t *rows = phantom_field_list(&f, w->node.response.root, "rows", SIZE_MAX);
     *seat_cnt = 0;
     *seats = calloc(json_array_size(rows) + 1, sizeof **seats);

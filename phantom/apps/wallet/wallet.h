@@ -13,7 +13,7 @@ struct wallet_options {
     struct keyring_options keyring;
     const char *node, *watch, *policy, *from, *to, *draft, *output, *address;
     const char *listen, *public_url, *tls_cert, *tls_key;
-    uint64_t max_fee, at_least;
+    uint64_t at_least;
     uint32_t shard, operator_index, timeout_s;
     bool silent, rescan, no_payjoin;
 };
@@ -85,8 +85,15 @@ int wallet_sign(struct wallet *w, struct phantom_draft *draft, struct dsdn_error
 
 /* ---- sync.c ---- */
 
+/* wallet_fetch puts the response in w->node, and a failure in the result. */
+struct phantom_fields wallet_fetch(struct wallet *w, const char *path, struct dsdn_error *error);
+
 /* wallet_sync scans new transactions, fetches the wallet's coins and saves the book. */
 int wallet_sync(struct wallet *w, struct dsdn_error *error);
+void wallet_warn_of_unseen_shards(struct wallet *w);
+
+/* wallet_owner is NULL unless an output with this lock counts as the wallet's coin. */
+const struct phantom_book_entry *wallet_owner(const struct wallet *w, uint8_t kind, const uint8_t lock[32]);
 
 /* wallet_add_coin appends a coin to w->coins and sets its chain.  It ignores one that the wallet cannot
  * spend. */
@@ -111,11 +118,12 @@ int wallet_seats(struct wallet *w, struct wallet_seat **seats, size_t *seat_cnt,
  * is unknown. */
 int wallet_submit(struct wallet *w, const struct phantom_draft *draft, struct dsdn_error *error);
 
-/* A signed transaction is recorded from before it leaves until its outcome is known.  wallet_settle, which every
+/* A signed transaction is recorded from before it leaves until the user was told its outcome.  wallet_settle, which every
  * spending command calls first, finishes one that was interrupted and then fails, so that nobody pays twice. */
 int wallet_record(const struct wallet *w, const struct phantom_draft *draft, struct dsdn_error *error);
 int wallet_submit_recorded(struct wallet *w, const struct phantom_draft *draft, struct dsdn_error *error);
 void wallet_forget_record(const struct wallet *w);
+void wallet_warn_of_record(const struct wallet *w);
 int wallet_settle(struct wallet *w, struct dsdn_error *error);
 
 /* wallet_send signs, records and submits. */
@@ -133,7 +141,7 @@ struct wallet_result {
 };
 int wallet_print_result(const struct wallet *w, const struct wallet_result *result, struct dsdn_error *error);
 
-/* wallet_report is the same, and takes the shard and id from a draft. */
+/* wallet_report is the same, and takes the shard and id from a draft.  It then forgets the record of a locked wallet. */
 int wallet_report(const struct wallet *w, const struct phantom_draft *draft, struct wallet_result result,
                   struct dsdn_error *error);
 
@@ -141,6 +149,7 @@ int wallet_report(const struct wallet *w, const struct phantom_draft *draft, str
 
 int wallet_address(struct wallet *w, const struct cli_arguments *arguments, struct dsdn_error *error);
 int wallet_balance(struct wallet *w, const struct cli_arguments *arguments, struct dsdn_error *error);
+int wallet_history(struct wallet *w, const struct cli_arguments *arguments, struct dsdn_error *error);
 int wallet_pay(struct wallet *w, const struct cli_arguments *arguments, struct dsdn_error *error);
 int wallet_receive(struct wallet *w, const struct cli_arguments *arguments, struct dsdn_error *error);
 int wallet_bond(struct wallet *w, const struct cli_arguments *arguments, struct dsdn_error *error);
