@@ -1,0 +1,59 @@
+/* exclusions.h: decides which names of a tree are left out, by --exclude and .dsdnignore (docs/reference/patterns.md).
+ *
+ *     exclusions_open(&options, &x, error);
+ *     if (!exclusions_match(x, "docs/notes.txt")) ...      for each name, on both sides of a copy
+ *     exclusions_check(x, error);                           before anything is changed
+ *
+ * Names may come in any order.  The folders that a name shares with the one before it are not tested again. */
+#ifndef DSDN_SINKS_PATTERNS_EXCLUSIONS_H
+#define DSDN_SINKS_PATTERNS_EXCLUSIONS_H
+
+#include "log/error.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#define EXCLUSIONS_FILE ".dsdnignore"
+
+/* A local folder or file, which need not exist. */
+struct exclusion_root {
+    const char *path;
+    const char *name; /* its name in the tree; "": it is the tree, and the only root */
+};
+
+enum exclusion_files {
+    EXCLUSION_FILES_NONE,
+    /* Those in and below a root that has one itself.  So the backup of a folder of projects has what their deployments omit. */
+    EXCLUSION_FILES_OWN,
+    /* Those in, below and above the roots.  The files themselves are left out too. */
+    EXCLUSION_FILES_ALL,
+};
+
+/* The patterns and the roots' strings outlive the exclusions. */
+struct exclusion_options {
+    const char *const *patterns, *const *built_in; /* only the former are the user's, and are checked */
+    size_t pattern_cnt, built_in_cnt;
+    const struct exclusion_root *roots;
+    size_t root_cnt;
+    const char *address; /* of the tree in a bucket, with a final slash; may be NULL */
+    enum exclusion_files files;
+    bool publishes, deletes; /* what may happen to a name that is not excluded */
+    bool force;              /* a doubtful pattern causes only a warning */
+    void (*warn)(void *self, const char *subject, const char *text); /* may be NULL */
+    void *self;
+};
+
+struct exclusions;
+
+/* *out is NULL after a failure. */
+int exclusions_open(const struct exclusion_options *options, struct exclusions **out, struct dsdn_error *error);
+void exclusions_close(struct exclusions *x);
+
+/* A folder's name ends with a slash.  Once a .dsdnignore cannot be read, everything is excluded, and exclusions_check fails. */
+bool exclusions_match(struct exclusions *x, const char *name);
+/* exclusions_first_ignored is the first name that a .dsdnignore left out, or NULL. */
+const char *exclusions_first_ignored(const struct exclusions *x);
+/* USAGE: a pattern seems to have missed what it was written for. */
+int exclusions_check(const struct exclusions *x, struct dsdn_error *error);
+
+#endif
