@@ -45,7 +45,7 @@ size_t cosignature_format(const struct cosignature *c, char line[COSIGNATURE_LIN
 /* ---- reading ---- */
 
 struct lines {
-    struct dsdn_lines text;
+    struct dsdn_line_reader text;
     unsigned cnt;
     char words[WORDS_MAX][WORD_MAX]; /* a longer word is read as "?", which is never valid */
 };

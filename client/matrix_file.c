@@ -269,7 +269,7 @@ static int read_rows(const struct reader *r, struct dsdn_view text)
 {
     uint8_t row[SIDE_MAX], separator = ' ';
     uint32_t cnt;
-    struct dsdn_lines lines = dsdn_lines_of((const char *)text.bytes, text.len);
+    struct dsdn_line_reader lines = dsdn_lines_of((const char *)text.bytes, text.len);
     for (struct dsdn_line line; dsdn_lines_next(&lines, &line);) {
         struct line l = {(const uint8_t *)line.at, (const uint8_t *)line.at + line.len, lines.number};
         cut_comment(&l);

@@ -1,6 +1,6 @@
 /* lines.h: reads files of lines that people write, such as lists, settings and patterns.
  *
- *     struct dsdn_lines lines = dsdn_lines_of(text, strlen(text));
+ *     struct dsdn_line_reader lines = dsdn_lines_of(text, strlen(text));
  *     for (struct dsdn_line line, word; dsdn_lines_next_entry(&lines, &line);)
  *         while (dsdn_line_next_word(&line, &word)) ...
  *
@@ -20,7 +20,7 @@ struct dsdn_line {
     size_t len;
 };
 
-struct dsdn_lines {
+struct dsdn_line_reader {
     struct dsdn_line rest;
     unsigned number; /* of the line that was returned last, from 1 */
 };
@@ -31,12 +31,12 @@ int dsdn_lines_read(const char *path, size_t max, char **text, struct dsdn_error
 /* dsdn_lines_decode does the same for bytes in memory. */
 int dsdn_lines_decode(const uint8_t *bytes, size_t len, char **text, struct dsdn_error *error);
 
-struct dsdn_lines dsdn_lines_of(const char *text, size_t len);
+struct dsdn_line_reader dsdn_lines_of(const char *text, size_t len);
 /* dsdn_lines_next returns every line as it is, without its line end. */
-bool dsdn_lines_next(struct dsdn_lines *lines, struct dsdn_line *line);
+bool dsdn_lines_next(struct dsdn_line_reader *lines, struct dsdn_line *line);
 /* dsdn_lines_next_entry returns the dsdn_line_content of the next line that has any. */
-bool dsdn_lines_next_entry(struct dsdn_lines *lines, struct dsdn_line *line);
-size_t dsdn_lines_count_entries(struct dsdn_lines lines);
+bool dsdn_lines_next_entry(struct dsdn_line_reader *lines, struct dsdn_line *line);
+size_t dsdn_lines_count_entries(struct dsdn_line_reader lines);
 
 struct dsdn_line dsdn_line_trim(struct dsdn_line line);
 /* dsdn_line_content removes the comment, and trims the rest. */

@@ -66,7 +66,7 @@ static bool parse_line(struct dsdn_line line, struct dsdn_line *name, struct dsd
 
 bool env_text_find(const char *text, const char *wanted, struct dsdn_line *found)
 {
-    struct dsdn_lines lines = dsdn_lines_of(text, strlen(text));
+    struct dsdn_line_reader lines = dsdn_lines_of(text, strlen(text));
     *found = (struct dsdn_line){NULL, 0};
     for (struct dsdn_line line, name, value; dsdn_lines_next(&lines, &line);)
         if (parse_line(line, &name, &value) && dsdn_line_is(name, wanted)) *found = value;
@@ -88,9 +88,9 @@ static bool mentions_own_name(struct dsdn_line text, const struct env_names *own
 }
 
 /* Skips the further lines of a quoted value, if it is properly closed. */
-static void skip_continuation(struct dsdn_lines *lines, struct dsdn_line value)
+static void skip_continuation(struct dsdn_line_reader *lines, struct dsdn_line value)
 {
-    struct dsdn_lines ahead = *lines;
+    struct dsdn_line_reader ahead = *lines;
     struct dsdn_line line = rest_from(value, value.at + 1);
     do {
         for (size_t i = 0; i < line.len; i += line.at[i] == '\\' ? 2 : 1) {
@@ -102,7 +102,7 @@ static void skip_continuation(struct dsdn_lines *lines, struct dsdn_line value)
 }
 
 /* own: NULL if every line counts. */
-static bool next_own_line(struct dsdn_lines *lines, const struct env_names *own, struct dsdn_line *line)
+static bool next_own_line(struct dsdn_line_reader *lines, const struct env_names *own, struct dsdn_line *line)
 {
     for (struct dsdn_line name, value; dsdn_lines_next(lines, line);) {
         if (!dsdn_line_content(*line).len) continue;
@@ -120,7 +120,7 @@ static bool has_own_line(uint8_t *bytes, size_t len, const struct env_names *own
     struct dsdn_line line;
     for (size_t i = 0; i < len; i++)
         if (bytes[i]) bytes[kept_len++] = bytes[i];
-    struct dsdn_lines lines = dsdn_lines_of((const char *)bytes, kept_len);
+    struct dsdn_line_reader lines = dsdn_lines_of((const char *)bytes, kept_len);
     return next_own_line(&lines, own, &line);
 }
 
@@ -128,7 +128,7 @@ static bool has_own_line(uint8_t *bytes, size_t len, const struct env_names *own
 
 static int parse(struct env_file *file, const struct env_names *own, struct dsdn_error *error)
 {
-    struct dsdn_lines lines = dsdn_lines_of(file->text, strlen(file->text));
+    struct dsdn_line_reader lines = dsdn_lines_of(file->text, strlen(file->text));
     for (struct dsdn_line line, name, value; next_own_line(&lines, own, &line); file->cnt++) {
         if (file->cnt == NAMES_MAX)
             return dsdn_fail(error, DSDN_E_MALFORMED, "line %u: an environment file may set at most %d names", lines.number, NAMES_MAX);

@@ -45,7 +45,7 @@ static const char *copied(const char *text, size_t len)
  * its one line that is a token, if that is a whole JWT.  A token that was wrapped has several such lines. */
 static void find_token_line(const char **text, size_t *len)
 {
-    struct dsdn_lines lines = dsdn_lines_of(*text, *len);
+    struct dsdn_line_reader lines = dsdn_lines_of(*text, *len);
     struct dsdn_line found = {NULL, 0};
     for (struct dsdn_line line; dsdn_lines_next(&lines, &line);) {
         size_t good = 0, dots = 0;

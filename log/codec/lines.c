@@ -19,7 +19,7 @@ static bool has_ascii_after_utf16(const uint8_t *bytes, size_t len)
 
 static int refuse_zero_bytes(const char *text, size_t len, struct dsdn_error *error)
 {
-    struct dsdn_lines lines = dsdn_lines_of(text, len);
+    struct dsdn_line_reader lines = dsdn_lines_of(text, len);
     for (struct dsdn_line line; dsdn_lines_next(&lines, &line);) {
         const char *zero = memchr(line.at, 0, line.len);
         if (zero)
@@ -65,12 +65,12 @@ static struct dsdn_line after(struct dsdn_line line, size_t skipped)
     return skipped ? (struct dsdn_line){line.at + skipped, line.len - skipped} : line;
 }
 
-struct dsdn_lines dsdn_lines_of(const char *text, size_t len)
+struct dsdn_line_reader dsdn_lines_of(const char *text, size_t len)
 {
-    return (struct dsdn_lines){.rest = {text, len}};
+    return (struct dsdn_line_reader){.rest = {text, len}};
 }
 
-bool dsdn_lines_next(struct dsdn_lines *lines, struct dsdn_line *line)
+bool dsdn_lines_next(struct dsdn_line_reader *lines, struct dsdn_line *line)
 {
     if (!lines->rest.len) return false;
     const char *end = memchr(lines->rest.at, '\n', lines->rest.len);
@@ -80,7 +80,7 @@ bool dsdn_lines_next(struct dsdn_lines *lines, struct dsdn_line *line)
     return true;
 }
 
-bool dsdn_lines_next_entry(struct dsdn_lines *lines, struct dsdn_line *line)
+bool dsdn_lines_next_entry(struct dsdn_line_reader *lines, struct dsdn_line *line)
 {
     while (dsdn_lines_next(lines, line)) {
         *line = dsdn_line_content(*line);
@@ -89,7 +89,7 @@ bool dsdn_lines_next_entry(struct dsdn_lines *lines, struct dsdn_line *line)
     return false;
 }
 
-size_t dsdn_lines_count_entries(struct dsdn_lines lines)
+size_t dsdn_lines_count_entries(struct dsdn_line_reader lines)
 {
     size_t cnt = 0;
     for (struct dsdn_line line; dsdn_lines_next_entry(&lines, &line);) cnt++;
@@ -167,7 +167,7 @@ bool dsdn_lines_join_code(const char *text, size_t len, char *out, size_t cap)
     size_t out_len = 0;
     bool fits = true;
     dsdn_typed_value(&text, &len);
-    struct dsdn_lines lines = dsdn_lines_of(text, len);
+    struct dsdn_line_reader lines = dsdn_lines_of(text, len);
     for (struct dsdn_line line, group; fits && dsdn_lines_next_entry(&lines, &line);)
         while (fits && dsdn_line_next_word(&line, &group)) fits = append_group(group, out, cap, &out_len);
     out[out_len] = 0;

@@ -126,7 +126,7 @@ bool phantom_home_read_line(const char *dir, const char *name, char *line, size_
     enum { TEXT_MAX = 64 << 10 };
     char path[PATH_MAX], *text;
     if (dsdn_lines_read(phantom_home_path(dir, name, path), TEXT_MAX, &text, NULL)) return false;
-    struct dsdn_lines lines = dsdn_lines_of(text, strlen(text));
+    struct dsdn_line_reader lines = dsdn_lines_of(text, strlen(text));
     struct dsdn_line first = {text, 0};
     bool found = dsdn_lines_next_entry(&lines, &first) || lines.number;
     if (found) (void)snprintf(line, cap, "%.*s", (int)first.len, first.at);

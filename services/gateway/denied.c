@@ -38,7 +38,7 @@ static void merge_repeats(struct denied *d)
 
 static int read_lines(const char *text, const char *path, struct denied *out, struct dsdn_error *error)
 {
-    struct dsdn_lines lines = dsdn_lines_of(text, strlen(text));
+    struct dsdn_line_reader lines = dsdn_lines_of(text, strlen(text));
     out->list = calloc(dsdn_lines_count_entries(lines) + 1, sizeof *out->list);
     if (!out->list) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %s", path);
     for (struct dsdn_line line; dsdn_lines_next_entry(&lines, &line);) {

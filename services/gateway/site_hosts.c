@@ -25,7 +25,7 @@ static bool read_line(struct dsdn_line line, struct site_hosts *hosts)
 
 static int read_lines(struct site_hosts *hosts, const char *path, struct dsdn_error *error)
 {
-    struct dsdn_lines lines = dsdn_lines_of(hosts->text, strlen(hosts->text));
+    struct dsdn_line_reader lines = dsdn_lines_of(hosts->text, strlen(hosts->text));
     hosts->list = calloc(dsdn_lines_count_entries(lines) + 1, sizeof *hosts->list);
     if (!hosts->list) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %s", path);
     for (struct dsdn_line line; dsdn_lines_next_entry(&lines, &line);)

@@ -59,7 +59,7 @@ int rules_read(struct rules *rules, const char *folder, bool in_site, struct dsd
     if (dsdn_io_special(path)) return dsdn_fail(error, DSDN_E_USAGE, "%.200s is not a regular file", path);
     int rc = dsdn_lines_read(path, RULES_FILE_MAX, &rules->text, error);
     if (rc) return rc;
-    struct dsdn_lines lines = dsdn_lines_of(rules->text, strlen(rules->text));
+    struct dsdn_line_reader lines = dsdn_lines_of(rules->text, strlen(rules->text));
     for (struct dsdn_line line; !rc && dsdn_lines_next(&lines, &line);) {
         struct dsdn_line content = dsdn_line_content(line);
         if (!content.len) continue;

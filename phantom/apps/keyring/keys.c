@@ -117,7 +117,7 @@ static int read_passphrase(const struct keyring_options *o, struct secret_text *
     if (!o->passphrase_file) return 0;
     int rc = dsdn_typed_read(&dsdn_io_system, o->passphrase_file, SECRET_TEXT_MAX, &file->bytes, &file->len, error);
     if (rc) return *file = (struct secret_text){0}, rc;
-    struct dsdn_lines lines = dsdn_lines_of((const char *)file->bytes, file->len);
+    struct dsdn_line_reader lines = dsdn_lines_of((const char *)file->bytes, file->len);
     struct dsdn_line first;
     if (dsdn_lines_next(&lines, &first)) *passphrase = (struct dsdn_view){file->bytes, first.len};
     return passphrase->len ? 0 : dsdn_fail(error, DSDN_E_USAGE, "the first line of %s is empty", o->passphrase_file);
