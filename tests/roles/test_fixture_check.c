@@ -56,9 +56,9 @@ static void check_notices_another_text(void **state)
     (void)state;
     assert_int_equal(record_and_check(&directory, BEGIN "batch\n", &error), 0);
     assert_int_equal(dsdn_io_read_file(&dsdn_io_system, path.text, DSDN_FIXTURE_MAX, &text, &len, &error), 0);
-    char *copy = calloc(1, len + 1);
+    char *copy = calloc(4, len + 1);
     assert_non_null(copy);
-    /* Each line changed, then the last byte cut. */
+    /* Each line changed, then the last line cut short. */
     for (size_t i = 0; i <= len; i++) {
         memcpy(copy, text, len);
         copy[len] = 0;
@@ -66,7 +66,7 @@ static void check_notices_another_text(void **state)
         if (i < len)
             copy[i - (i && text[i - 1] != '\n')] = '~';
         else
-            copy[len - 1] = 0;
+            copy[len - 2] = 0;
         spew(path.text, (const uint8_t *)copy, strlen(copy));
         dsdn_text_init(&report, DSDN_FIXTURE_MAX, 0);
         assert_int_equal(dsdn_fixture_check(&dsdn_catalogue, directory.text, &report, &result, &error),
@@ -74,6 +74,11 @@ static void check_notices_another_text(void **state)
         assert_memory_equal(report.bytes, "--- expect.txt\n+++ straight\n@@ line ", 36);
         dsdn_text_free(&report);
     }
+    /* Trailing spaces, blank lines and a missing last line end are no difference. */
+    char *end = copy;
+    for (size_t i = 0; i + 1 < len; i++) end = text[i] == '\n' ? stpcpy(end, " \n\n") : mempcpy(end, text + i, 1);
+    spew(path.text, (const uint8_t *)copy, (size_t)(end - copy));
+    assert_int_equal(dsdn_fixture_check(&dsdn_catalogue, directory.text, NULL, &result, &error), 0);
     free(copy);
     free(text);
     scratch_remove(&directory);

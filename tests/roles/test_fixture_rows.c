@@ -330,7 +330,7 @@ static void a_report_names_the_section_of_the_first_difference(void **state)
 {
     static const char *const cases[][3] = {
         {"a\n", "b\n", "1 @@ genesis\n-a\n+b\n"},
-        {"batch 1 -\na", "batch 1 -\na\n", "2 @@ batch 1\n-a\n+a\n"},
+        {"batch 1 - \n\na", "batch 1 -\nb\n", "3 @@ batch 1\n-a\n+b\n"},
         {"refused x\na\nb\nc\nd\n", "refused x\n", "2 @@ refused x\n-a\n-b\n-c\n"},
         {"end x\ny\n", "end x\ny\nz\n", "3 @@ end x\n+z\n"},
         {"table x\n\033\n", "table x\n", "2 @@ table x\n-?\n"},

@@ -3,11 +3,11 @@
 
 #include "log/typed.h"
 #include "phantom/wallet/request.h"
+#include "sinks/files/output.h"
 
 #include <limits.h>
 #include <stdlib.h>
 #include <strings.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define SIGNED_FEE_MAX PHANTOM_COIN /* without --max-fee */
@@ -32,25 +32,13 @@ int keyring_load_for_change(struct phantom_draft *draft, const char *path, struc
     return keyring_load_draft(draft, path, error);
 }
 
-/* Follows links, and makes the file no more readable than it was: a draft may hold a preimage. */
-static int write_draft_file(const char *path, const struct dsdn_text *text, struct dsdn_error *error)
-{
-    char real[PATH_MAX];
-    struct stat st;
-    if (!realpath(path, real) || stat(real, &st) != 0) return dsdn_io_write_file(&dsdn_io_system, path, text->bytes, text->len, error);
-    mode_t mask = umask(~st.st_mode & 077);
-    int rc = dsdn_io_write_file(&dsdn_io_system, real, text->bytes, text->len, error);
-    umask(mask);
-    return rc;
-}
-
 int keyring_save_draft(const struct phantom_draft *draft, const char *path, struct dsdn_error *error)
 {
     struct dsdn_text text;
     dsdn_text_init(&text, PHANTOM_DRAFT_MAX, 2);
     phantom_draft_write(draft, &text);
     int rc = dsdn_text_status(&text, error);
-    if (!rc) rc = write_draft_file(path, &text, error);
+    if (!rc) rc = dsdn_output_replace(path, text.bytes, text.len, error);
     dsdn_text_free(&text);
     return rc;
 }

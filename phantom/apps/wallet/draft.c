@@ -1,6 +1,8 @@
 /* draft.c: the command `draft` and its actions. */
 #include "phantom/apps/wallet/wallet.h"
 
+#include "sinks/files/output.h"
+
 #include <unistd.h>
 
 static int create(const struct wallet_options *o, const struct cli_arguments *arguments, struct dsdn_error *error)
@@ -51,7 +53,7 @@ static int write_payload(const struct wallet_options *o, const struct phantom_dr
     uint32_t len;
     if (access(o->output, F_OK) == 0) return dsdn_fail(error, DSDN_E_EXISTS, "%s already exists; choose another name for --output", o->output);
     int rc = phantom_draft_finish(draft, payload, &len, error);
-    if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, o->output, payload, len, error);
+    if (!rc) rc = dsdn_output_replace(o->output, payload, len, error);
     return rc ? rc : keyring_print_line(&o->keyring, "output", o->output, error);
 }
 
