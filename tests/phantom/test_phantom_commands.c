@@ -431,6 +431,7 @@ static void test_shared_coins_are_spent_only_by_a_draft_and_their_change_stays_s
     write_text("preimage", hex);
     run(1, "cannot be --silent", "address --policy @policy --silent");
     run(0, "Anybody who knows it", "address --policy after(1)");
+    run(0, "Keep the text of this policy", "address --policy @policy --shard 1");
     run(0, "", "address --policy @policy --shard 1");
     assert_string_equal(err, "");
     give_to_printed(shared);

@@ -218,7 +218,7 @@ for name in alice watcher restored; do
 done
 holds "any(.history[]; .id == \"$payjoin\" and .kind == \"received\" and .amount == \"699998570\")"
 cp alice.history out
-holds '[.history[].kind] | unique == ["mined", "moved", "paid", "received"]'
+holds '[.history[].kind] | unique == ["arrived", "mined", "moved", "paid", "received"]'
 ends 0 dsdn-wallet history --wallet watcher
 says "-12.000024 PC shared (including a fee of 0.000024) to $to" out
 says 'bonded    -100.' out

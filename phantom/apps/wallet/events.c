@@ -7,6 +7,7 @@ static uint16_t type_of(const char *name)
 {
     if (strcmp(name, "UtxoTxSubmitted") == 0) return PHANTOM_TYPE_utxo_tx_submitted;
     if (strcmp(name, "BondLocked") == 0) return PHANTOM_TYPE_bond_locked;
+    if (strcmp(name, "OutputsImported") == 0) return PHANTOM_TYPE_outputs_imported;
     return strcmp(name, "MintSubmitted") == 0 ? PHANTOM_TYPE_mint_submitted : 0;
 }
 

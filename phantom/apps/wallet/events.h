@@ -1,4 +1,4 @@
-/* events.h: the payments, bonds and mints in the log of a shard. */
+/* events.h: the payments, bonds, mints and imports in the log of a shard. */
 #ifndef PHANTOM_APPS_WALLET_EVENTS_H
 #define PHANTOM_APPS_WALLET_EVENTS_H
 

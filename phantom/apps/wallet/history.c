@@ -1,18 +1,19 @@
 /* history.c: the command `history`.  It is derived from the node's log, so a restored wallet has it too.
  *
- * Only payments and bonds state the values of their outputs.  Every other coin, such as a mint or a returned bond, is known from
+ * Only payments, bonds and imports state the values of their outputs.  Every other coin, such as a mint or a returned bond, is known from
  * being unspent or from the input that spent it.  So the entries add up to the wallet's coins. */
 #include "phantom/apps/wallet/events.h"
 
 #include "phantom/rules/ledger/mint.h"
+#include "phantom/rules/shards/route.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 
 #define NO_ANCHOR UINT64_MAX
 
-enum kind { PAID, RECEIVED, MOVED, BONDED, MINED, PAYOUT, OTHER };
-static const char *const kind_names[] = {"paid", "received", "moved", "bonded", "mined", "payout", "other"};
+enum kind { PAID, RECEIVED, MOVED, ARRIVED, BONDED, MINED, PAYOUT, OTHER };
+static const char *const kind_names[] = {"paid", "received", "moved", "arrived", "bonded", "mined", "payout", "other"};
 
 struct entry {
     uint8_t id[32], shard;
@@ -78,6 +79,24 @@ static int add_mint(struct history *h, const struct wallet_event *event, struct 
     return add(h, entry, error);
 }
 
+static int add_imports(struct history *h, const struct wallet_event *event, struct dsdn_error *error)
+{
+    struct phantom_ev_outputs_imported import;
+    int rc = 0;
+    if (!phantom_decode_outputs_imported(event->payload.bytes, event->payload.bytes + event->payload.len, 1, &import))
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the node sent a malformed import");
+    for (uint64_t number = import.first; import.outputs.count && !rc; number++) {
+        const struct phantom_rec_output output = phantom_next_output(&import.outputs);
+        const struct phantom_book_entry *owner = wallet_owner(h->w, output.kind, output.lock);
+        if (!owner) continue;
+        struct entry entry = {.shard = event->shard, .kind = ARRIVED, .anchor = event->anchor};
+        phantom_import_id(h->w->shards[event->shard].genesis, import.source, number, entry.id);
+        add_units(change_of(&entry, owner->path.chain), output.value);
+        rc = add(h, entry, error);
+    }
+    return rc;
+}
+
 static int count_inputs(struct history *h, struct dsdn_list inputs, struct entry *entry, uint32_t *own_cnt, struct dsdn_error *error)
 {
     int rc = 0;
@@ -95,7 +114,7 @@ static int count_inputs(struct history *h, struct dsdn_list inputs, struct entry
     return rc;
 }
 
-/* Returns the number of outputs that go to others. */
+/* Returns the number of outputs that go to others.  One for another shard counts when it arrives there. */
 static uint32_t count_outputs(const struct history *h, struct dsdn_list outputs, struct entry *entry)
 {
     uint32_t foreign_cnt = 0;
@@ -104,7 +123,7 @@ static uint32_t count_outputs(const struct history *h, struct dsdn_list outputs,
         const struct phantom_book_entry *owner = wallet_owner(h->w, output.kind, output.lock);
         entry->fee -= output.value;
         if (owner) {
-            add_units(change_of(entry, owner->path.chain), output.value);
+            if (output.shard == entry->shard) add_units(change_of(entry, owner->path.chain), output.value);
             continue;
         }
         entry->payee = (struct phantom_address){.shard = output.shard, .kind = output.kind};
@@ -122,10 +141,11 @@ static int add_event(void *self, const struct wallet_event *event, struct dsdn_e
     uint64_t bonded;
     uint32_t own_inputs = 0;
     if (event->type == PHANTOM_TYPE_mint_submitted) return add_mint(h, event, error);
+    if (event->type == PHANTOM_TYPE_outputs_imported) return add_imports(h, event, error);
     if (!wallet_event_spend(event, &spend, &bonded)) return dsdn_fail(error, DSDN_E_MALFORMED, "the node sent a malformed transaction");
     int rc = count_inputs(h, spend.inputs, &entry, &own_inputs, error);
     uint32_t foreign_outputs = count_outputs(h, spend.outputs, &entry);
-    if (rc || (!own_inputs && foreign_outputs == spend.outputs.count)) return rc;
+    if (rc || (!own_inputs && !entry.own && !entry.shared)) return rc;
     int64_t total = entry.own;
     add_units(&total, (uint64_t)entry.shared);
     entry.kind = total > 0 ? RECEIVED : bonded ? BONDED : foreign_outputs ? PAID : MOVED;

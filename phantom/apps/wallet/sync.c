@@ -70,7 +70,8 @@ void wallet_warn_of_unseen_shards(struct wallet *w)
 
 static int scan_event(void *book, const struct wallet_event *event, struct dsdn_error *error)
 {
-    return event->type == PHANTOM_TYPE_mint_submitted ? 0 : phantom_book_scan(book, event->type, event->payload, error);
+    bool spends = event->type == PHANTOM_TYPE_utxo_tx_submitted || event->type == PHANTOM_TYPE_bond_locked;
+    return spends ? phantom_book_scan(book, event->type, event->payload, error) : 0;
 }
 
 static int scan_shard(struct wallet *w, uint32_t shard, struct dsdn_error *error)

@@ -136,20 +136,26 @@ dsdn_outcome phantom_import_judge(const struct dsdn_state *s, const struct phant
     return outcome;
 }
 
+/* The source does not choose the outpoints, so it cannot make them collide with others. */
+void phantom_import_id(const uint8_t genesis[32], uint8_t source, uint64_t number, uint8_t id[32])
+{
+    uint8_t name[32 + 1 + 8];
+    memcpy(name, genesis, 32);
+    name[32] = source;
+    dsdn_store64(name + 33, number);
+    phantom_blake3_tagged("phantom/import/1", name, sizeof name, id);
+}
+
 dsdn_outcome phantom_reduce_outputs_imported(struct dsdn_context *c, const struct phantom_ev_outputs_imported *e)
 {
     struct dsdn_state *s = c->state;
     dsdn_outcome outcome = phantom_import_judge(s, e);
     if (outcome) return outcome;
-    /* The source does not choose the outpoints, so it cannot make them collide with others. */
-    uint8_t name[32 + 1 + 8], id[32];
-    memcpy(name, c->genesis, 32);
-    name[32] = e->source;
+    uint8_t id[32];
     uint64_t sum = 0, number = e->first;
     for (struct dsdn_list outputs = e->outputs; outputs.count; number++) {
         struct phantom_rec_output output = phantom_next_output(&outputs);
-        dsdn_store64(name + 33, number);
-        phantom_blake3_tagged("phantom/import/1", name, sizeof name, id);
+        phantom_import_id(c->genesis, e->source, number, id);
         phantom_output_make(s, id, 0, &output, 0);
         sum += output.value;
     }

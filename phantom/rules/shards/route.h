@@ -22,6 +22,8 @@ void phantom_route_record(struct dsdn_state *hub, uint32_t source, const struct 
 void phantom_route_confirm(struct dsdn_state *s, uint32_t peer, const struct phantom_rec_traffic *traffic);
 
 dsdn_outcome phantom_import_judge(const struct dsdn_state *s, const struct phantom_ev_outputs_imported *e);
+/* The id that an output with this number on the route gets in the destination, whose genesis is given. */
+void phantom_import_id(const uint8_t genesis[32], uint8_t source, uint64_t number, uint8_t id[32]);
 /* Writes the next OutputsImported for `destination` and returns its length.  Returns 0 if nothing is to be imported, or if the
  * state of the source is behind. */
 uint32_t phantom_import_put(const struct dsdn_state *source, const struct dsdn_state *destination, uint8_t out[PHANTOM_IMPORT_MAX]);
