@@ -1,6 +1,7 @@
 /* files.c: `upload`, `put`, `get`, `list` and `delete`. */
 #include "apps/dsdn/places.h"
 
+#include "apps/dsdn/excludes.h"
 #include "client/files.h"
 #include "client/key_backup.h"
 #include "client/local.h"
@@ -161,11 +162,16 @@ int command_upload(void *options, const struct cli_arguments *arguments, struct 
     bool to_bucket = folder_is_address(last);
     uint32_t cnt = arguments->cnt - to_bucket;
     int rc = check_sources(o, paths, cnt, to_bucket, error);
+    if (!rc) rc = excludes_check_expansion(o, paths, cnt, error);
     if (rc || to_bucket) return rc ? rc : upload_to_bucket(o, paths, cnt, last, error);
     if (cnt > FEW_FILES && !o->quiet)
         fprintf(stderr, "%s\n", spoken("these are stored one by one; with dsdn://BUCKET as the last argument, all go at once and cost less"));
-    for (uint32_t i = 0; i < cnt && !rc; i++)
+    for (uint32_t i = 0; i < cnt && !rc; i++) {
+        bool excluded = false;
+        if (cnt > 1) rc = excludes_match_argument(o, paths[i], &excluded, error);
+        if (rc || excluded) continue;
         rc = is_folder(paths[i]) ? upload_to_bucket(o, paths + i, 1, NULL, error) : upload(o, paths[i], false, error);
+    }
     return rc;
 }
 

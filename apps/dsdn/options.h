@@ -54,7 +54,7 @@ struct options {
     const char *reference, *website, *description;
     uint64_t egress_gib;
     bool encrypt, rollback, yes, csv, measure, follow;
-    bool json, dry_run, deletes, check, checksum, recursive;
+    bool json, dry_run, deletes, check, checksum, no_ignore, recursive;
     bool is_public, force, quiet, withdraw, all, long_form, local, no_wait, datacenter;
 };
 

@@ -112,6 +112,7 @@ int visit_open_as(struct visit *v, const struct options *o, struct client_space_
                                   .options = {.dry_run = o->dry_run,
                                               .deletes = o->deletes,
                                               .checksum = o->checksum,
+                                              .no_ignore = o->no_ignore,
                                               .replaces = o->force,
                                               .force = o->force,
                                               .type = o->type,

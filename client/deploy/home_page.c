@@ -3,6 +3,7 @@
 #include "client/deploy/project.h"
 
 #include "client/deploy/layout.h"
+#include "log/lines.h"
 #include "sinks/gateway/site_path.h"
 
 #include <stdlib.h>
@@ -49,15 +50,15 @@ static const struct artifact_file *read_redirects(struct project *p)
 {
     const struct artifact_file *page = NULL;
     char *text = project_read_page(p, project_file(p, "_redirects"));
-    size_t number = 1, unsupported = 0;
-    for (char *rest = text; rest; number++) {
-        char *words, *from = strtok_r(strsep(&rest, "\n"), " \t\r", &words);
-        if (!from || *from == '#') continue;
-        const char *to = strtok_r(NULL, " \t\r", &words), *status = strtok_r(NULL, " \t\r", &words);
-        bool rewrites_all =
-            !page && to && status && strcmp(from, "/*") == 0 && *to == '/' && strcmp(status, "200") == 0;
-        if (rewrites_all) page = project_file(p, to[1] ? to + 1 : "index.html");
-        if (!unsupported && !(rewrites_all && page)) unsupported = number;
+    struct dsdn_line_reader lines = dsdn_lines_of(text, text ? strlen(text) : 0);
+    size_t unsupported = 0;
+    for (struct dsdn_line line, from, to, status; dsdn_lines_next_entry(&lines, &line);) {
+        char path[FOLDER_KEY_CAP];
+        bool rewrites_all = !page && dsdn_line_next_word(&line, &from) && dsdn_line_next_word(&line, &to) &&
+                            dsdn_line_next_word(&line, &status) && dsdn_line_is(from, "/*") &&
+                            dsdn_line_is(status, "200") && dsdn_line_copy(to, path, sizeof path) && *path == '/';
+        if (rewrites_all) page = project_file(p, path[1] ? path + 1 : "index.html");
+        if (!unsupported && !(rewrites_all && page)) unsupported = lines.number;
     }
     if (unsupported)
         agent_warn(

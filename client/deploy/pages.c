@@ -191,7 +191,7 @@ static int choose_output(const struct build *b, struct dsdn_error *error)
     if (!best.evidence || is_incomplete(b, best.folder))
         return dsdn_fail(error, DSDN_E_USAGE,
                          "`npm run build` has left no index.html in a folder of the project, such as dist/; "
-                         "if its output is elsewhere or in " SOURCES_IGNORE_FILE ", deploy that folder");
+                         "if its output is elsewhere or in " EXCLUSIONS_FILE ", deploy that folder");
     if (best.evidence == INDEX_ELSEWHERE && second.evidence == INDEX_ELSEWHERE)
         return dsdn_fail(
             error, DSDN_E_USAGE,

@@ -272,6 +272,8 @@ int project_build(struct project *p, struct dsdn_error *error)
 {
     bool is_site = intent_compile(p->intent).site, has_pages = false;
     int rc = is_site ? project_find_pages(p, &has_pages, error) : DSDN_OK;
+    bool only_warns = p->force || p->intent.visibility != INTENT_PUBLIC;
+    if (!rc) rc = exclusions_check(p->sources.exclusions, only_warns, error);
     if (!rc && !(p->files = calloc(p->sources.cnt + ADDED_FILES, sizeof *p->files))) return folder_no_memory(error);
     if (!rc && has_pages) rc = add_pages(p, error);
     if (!rc && !is_site) rc = add_input(p, error);

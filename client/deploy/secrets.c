@@ -73,11 +73,11 @@ int project_refuse_secret(struct project *p, const struct source *source, struct
         if (!found) continue;
         if (!s->is_certain)
             return project_object(p, source->name,
-                                  "it seems to hold keys or passwords; list it in " SOURCES_IGNORE_FILE,
+                                  "it seems to hold keys or passwords; list it in " EXCLUSIONS_FILE,
                                   error);
         return dsdn_fail(
             error, DSDN_E_USAGE,
-            "%.200s has a private key; move it out of the project, or list it in " SOURCES_IGNORE_FILE,
+            "%.200s has a private key; move it out of the project, or list it in " EXCLUSIONS_FILE,
             source->name);
     }
     return DSDN_OK;

@@ -9,56 +9,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { IGNORE_BYTES_MAX = 64 << 10, PATTERNS_MAX = 1024, FILES_MAX = 1 << 20, KEY_FILE_MAX = 256 };
+enum { FILES_MAX = 1 << 20, KEY_FILE_MAX = 256 };
 
 struct scanning {
     const struct dsdn *client;
-    const char *patterns[PATTERNS_MAX];
-    uint32_t pattern_cnt;
-    char *text; /* that they point into */
     struct dsdn_error failure;
 };
-
-/* ---- .dsdnignore ---- */
-
-/* Rewrites the forms of ** that the patterns of client/folders/ can express.  NULL: it has another. */
-static const char *without_double_stars(char *pattern)
-{
-    size_t len = strlen(pattern);
-    if (len > 3 && strcmp(pattern + len - 3, "/**") == 0) pattern[--len] = 0;
-    if (len > 3 && strncmp(pattern, "**/", 3) == 0 && strcspn(pattern + 3, "/") + 4 >= len) pattern += 3;
-    return strstr(pattern, "**") ? NULL : pattern;
-}
-
-static int add_pattern(struct scanning *c, char *line, size_t number, struct dsdn_error *error)
-{
-    size_t len = strlen(line += strspn(line, " \t"));
-    while (len && strchr(" \t", line[len - 1])) line[--len] = 0;
-    if (!len || *line == '#') return DSDN_OK;
-    if (*line == '!') return dsdn_fail(error, DSDN_E_USAGE, "line %zu: exceptions with ! are not supported", number);
-    if (c->pattern_cnt == PATTERNS_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "line %zu: there are too many patterns", number);
-    if (!(c->patterns[c->pattern_cnt++] = without_double_stars(line)))
-        return dsdn_fail(error, DSDN_E_USAGE, "line %zu: ** is supported only as **/NAME and PATH/**", number);
-    return DSDN_OK;
-}
-
-static int read_patterns(struct scanning *c, const char *dir, struct dsdn_error *error)
-{
-    char path[AGENT_PATH_LEN];
-    struct stat st;
-    uint8_t *bytes;
-    size_t len, number = 1;
-    int rc = client_path(dir, SOURCES_IGNORE_FILE, path, error);
-    if (rc || lstat(path, &st) != 0) return rc;
-    if (dsdn_io_special(path)) return dsdn_fail(error, DSDN_E_USAGE, "%.200s is not a regular file", path);
-    if ((rc = dsdn_typed_read(&dsdn_io_system, path, IGNORE_BYTES_MAX, &bytes, &len, error))) return rc;
-    c->text = strndup(len ? (char *)bytes : "", len);
-    free(bytes);
-    if (!c->text) return folder_no_memory(error);
-    for (char *rest = c->text; rest && !rc; number++) rc = add_pattern(c, strsep(&rest, "\n"), number, error);
-    if (rc) dsdn_error_at(error, path, DSDN_NO_OFFSET);
-    return rc;
-}
 
 /* ---- the walk ---- */
 
@@ -74,7 +30,7 @@ static void on_event(void *self, const struct folder_event *e)
     if (e->action == FOLDER_WARNING)
         agent_warn(c->client, TR(c->client, "warning: %s: %s"), e->name, e->detail);
     else if (!c->failure.code)
-        dsdn_fail(&c->failure, DSDN_E_USAGE, "%.150s cannot be deployed: %.120s; fix that, or list it in " SOURCES_IGNORE_FILE, e->name, e->detail);
+        dsdn_fail(&c->failure, DSDN_E_USAGE, "%.150s cannot be deployed: %.120s; fix that, or list it in " EXCLUSIONS_FILE, e->name, e->detail);
 }
 
 static bool has_file(const char *dir, const char *name)
@@ -83,16 +39,37 @@ static bool has_file(const char *dir, const char *name)
     return !client_path(dir, name, path, NULL) && access(path, F_OK) == 0;
 }
 
+static void on_doubt(void *self, const char *subject, const char *text)
+{
+    const struct dsdn *client = self;
+    agent_warn(client, TR(client, "warning: %s: %s"), subject, text);
+}
+
+static int open_exclusions(struct sources *s, const struct dsdn *client, const char *dir,
+                           struct dsdn_error *error)
+{
+    const char *built_in[4] = {".git", ".env*"};
+    struct exclusion_options options = {.built_in = built_in,
+                                        .built_in_cnt = 2,
+                                        .roots = &(struct exclusion_root){dir, ""},
+                                        .root_cnt = 1,
+                                        .files = EXCLUSION_FILES_ALL,
+                                        .publishes = true,
+                                        .warn = on_doubt,
+                                        .self = (void *)client};
+    if (has_file(dir, "Cargo.toml")) built_in[options.built_in_cnt++] = "/target/";
+    if (has_file(dir, "package.json")) built_in[options.built_in_cnt++] = "/node_modules/";
+    return exclusions_open(&options, &s->exclusions, error);
+}
+
 static int walk(struct sources *s, const struct dsdn *client, const char *dir, struct dsdn_error *error)
 {
-    struct scanning c = {.client = client, .patterns = {".git", ".env*", SOURCES_IGNORE_FILE}, .pattern_cnt = 3};
-    if (has_file(dir, "Cargo.toml")) c.patterns[c.pattern_cnt++] = "/target/";
-    if (has_file(dir, "package.json")) c.patterns[c.pattern_cnt++] = "/node_modules/";
-    int rc = read_patterns(&c, dir, error);
-    struct folders f = {.host = {.self = &c, .turn = on_turn, .event = on_event}, .options = {.excludes = c.patterns, .exclude_cnt = c.pattern_cnt}};
+    struct scanning c = {.client = client};
+    int rc = open_exclusions(s, client, dir, error);
+    struct folders f = {.host = {.self = &c, .turn = on_turn, .event = on_event}, .exclusions = s->exclusions};
     if (!rc) rc = folder_scan(&f, &s->tree, "", NULL, &s->items, error);
+    if (!rc) rc = exclusions_failure(s->exclusions, error);
     folder_items_sort(&s->items);
-    free(c.text);
     return rc || !c.failure.code ? rc : client_fail(error, &c.failure);
 }
 
@@ -130,7 +107,7 @@ static bool is_key(struct sources *s, const struct dsdn *client, const struct fo
 
 static int add(struct sources *s, const char *name, const char *rest, const struct folder_file *real, struct dsdn_error *error)
 {
-    if (s->cnt == FILES_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "the project has more than %d files; list some in " SOURCES_IGNORE_FILE, FILES_MAX);
+    if (s->cnt == FILES_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "the project has more than %d files; list some in " EXCLUSIONS_FILE, FILES_MAX);
     if (s->cnt == s->cap) {
         struct source *files = reallocarray(s->files, 2 * s->cap + 64, sizeof *files);
         if (!files) return folder_no_memory(error);
@@ -140,7 +117,10 @@ static int add(struct sources *s, const char *name, const char *rest, const stru
     struct source *file = &s->files[s->cnt];
     *file = (struct source){.real = real ? real->name : NULL, .size = real ? real->size : 0};
     if (asprintf(&file->name, "%s%s", name, rest) < 0) return folder_no_memory(error);
-    s->cnt++;
+    if (*rest && exclusions_match(s->exclusions, file->name)) /* its name through a link */
+        free(file->name);
+    else
+        s->cnt++;
     return DSDN_OK;
 }
 
@@ -178,7 +158,7 @@ int sources_scan(struct sources *s, const struct dsdn *client, const char *dir, 
     for (size_t i = 0; i < s->items.cnt && !rc; i++) {
         const struct folder_file *file = &s->items.items[i].file;
         if (is_key(s, client, file))
-            rc = dsdn_fail(error, DSDN_E_USAGE, "%.200s is a secret key of DSDN; move it out of the project, or list it in " SOURCES_IGNORE_FILE, file->name);
+            rc = dsdn_fail(error, DSDN_E_USAGE, "%.200s is a secret key of DSDN; move it out of the project, or list it in " EXCLUSIONS_FILE, file->name);
         else if (S_ISREG(file->mode))
             rc = add(s, file->name, "", file, error);
         else if (S_ISLNK(file->mode))
@@ -192,6 +172,7 @@ void sources_free(struct sources *s)
 {
     for (size_t i = 0; i < s->cnt; i++) free(s->files[i].name);
     free(s->files);
+    exclusions_close(s->exclusions);
     folder_items_free(&s->items);
     if (s->tree.path) folder_tree_close(&s->tree);
     *s = (struct sources){.files = NULL};

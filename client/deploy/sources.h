@@ -7,8 +7,7 @@
 
 #include "client/agent.h"
 #include "client/folders/private.h"
-
-#define SOURCES_IGNORE_FILE ".dsdnignore"
+#include "sinks/patterns/exclusions.h"
 
 struct source {
     char *name;
@@ -21,6 +20,7 @@ struct sources {
     size_t cnt, cap;
     struct folder_items items;
     struct folder_tree tree;
+    struct exclusions *exclusions; /* to be checked once the build has made all files */
 };
 
 /* sources_scan fails with USAGE if the list would have a secret key, or a file that cannot be stored.  `dir` outlives the list, which is

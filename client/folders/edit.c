@@ -33,7 +33,10 @@ int folder_remove(struct folders *f, const struct folder_place *place, struct ds
     struct folder_items list = {.cnt = 0};
     int rc = folder_check_exists(place, error);
     if (!rc) rc = folder_check_writable(f, place, error);
+    if (!rc) rc = folder_exclusions_open(f, (struct folder_scope){.place = place, .deletes = true}, error);
     if (!rc) rc = folder_index(f, place, true, &list, error);
+    if (!rc) rc = folder_exclusions_check(f, error);
+    folder_exclusions_close(f);
     if (!rc) rc = delete_keys(f, place, &list, error);
     folder_items_free(&list);
     return rc;

@@ -59,9 +59,8 @@ struct folder_options {
     bool path_is_typed; /* the path of folder_get comes from the user, so it may be a link, a pipe or a device */
     bool force;    /* a plain mirror: no conflict copies, and no check for an empty stream or an unmounted source */
     const char *type; /* of uploads; NULL: by the file's name */
-    /* Shell patterns.  One with a slash in front or inside matches from the top, any other at every level; a slash at the end matches
-     * only folders. */
-    const char *const *excludes;
+    bool no_ignore;              /* no .dsdnignore is read */
+    const char *const *excludes; /* docs/reference/patterns.md */
     uint32_t exclude_cnt;
 };
 
@@ -74,6 +73,7 @@ struct folders {
     struct folder_options options;
 
     struct folder_totals totals;
+    struct exclusions *exclusions; /* of the running operation (exclude.h) */
     uint64_t done, total; /* bytes */
     uint64_t work;        /* since the last turn */
     uint64_t first_move;  /* the serial of the first move; 0: none */

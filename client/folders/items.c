@@ -1,9 +1,6 @@
-/* items.c: lists of files, and the patterns that keep files out of them. */
+/* items.c: lists of files. */
 #include "client/folders/private.h"
 
-#include "sinks/files/unicode.h"
-
-#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -78,42 +75,4 @@ bool folder_items_have_prefix(const struct folder_items *list, const char *prefi
 {
     const struct folder_item *item = folder_items_from(list, prefix);
     return item && strncmp(item->file.name, prefix, strlen(prefix)) == 0;
-}
-
-/* Tries the name and each of the folders that it is in. */
-static bool matches(const char *typed, const char *name)
-{
-    char pattern[FOLDER_KEY_CAP], path[FOLDER_KEY_CAP];
-    (void)snprintf(pattern, sizeof pattern, "%s", typed + (strncmp(typed, "./", 2) == 0));
-    size_t len = strlen(pattern);
-    bool only_folders = len && pattern[len - 1] == '/';
-    if (only_folders) pattern[len - 1] = 0;
-    bool anchored = strchr(pattern, '/') != NULL;
-    for (size_t at = 0; name[at];) {
-        size_t end = at + strcspn(name + at, "/"), from = anchored ? 0 : at;
-        (void)snprintf(path, sizeof path, "%.*s", (int)(end - from), name + from);
-        if ((name[end] || !only_folders) && fnmatch(pattern + (*pattern == '/'), path, FNM_PATHNAME) == 0) return true;
-        at = end + (name[end] == '/');
-    }
-    return false;
-}
-
-/* A keyboard and a file system may spell an accent differently. */
-static bool matches_composed(const char *typed, const char *name)
-{
-    const char *p = typed;
-    while (*p && (uint8_t)*p < 0x80) p++;
-    if (!*p) return false;
-    char *pattern = dsdn_name_form(typed, DSDN_NAME_NFC), *composed = dsdn_name_form(name, DSDN_NAME_NFC);
-    bool found = pattern && composed && matches(pattern, composed);
-    free(pattern);
-    free(composed);
-    return found;
-}
-
-bool folder_excluded(const struct folders *f, const char *name)
-{
-    for (uint32_t i = 0; i < f->options.exclude_cnt; i++)
-        if (matches(f->options.excludes[i], name) || matches_composed(f->options.excludes[i], name)) return true;
-    return false;
 }

@@ -3,6 +3,7 @@
 #define DSDN_CLIENT_FOLDERS_PRIVATE_H
 
 #include "client/folders/attributes.h"
+#include "client/folders/exclude.h"
 #include "client/folders/folders.h"
 #include "sinks/files/output.h"
 
@@ -112,8 +113,6 @@ struct folder_item *folder_items_find(const struct folder_items *list, const cha
 /* folder_items_covering: the list has the name, or a folder that it is in, with or without the slash. */
 bool folder_items_covering(const struct folder_items *list, const char *name);
 bool folder_items_have_prefix(const struct folder_items *list, const char *prefix);
-/* name: below the place, as on both sides of a copy. */
-bool folder_excluded(const struct folders *f, const char *name);
 
 /* ---- scan.c ---- */
 

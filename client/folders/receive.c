@@ -426,10 +426,14 @@ int folder_receive(struct folders *f, const struct folder_place *place, const ch
     struct receiving r = {.f = f, .place = place, .lock = -1, .volume = -1};
     folder_tree_init(&r.tree, f, path);
     folder_plan_init(&r.plan, f, place, &r.remote, &r.local);
+    const struct folder_source local = {path, "", -1};
+    const struct folder_scope scope = {&local, 1, place, .deletes = f->options.deletes};
     int rc = folder_check_exists(place, error);
+    if (!rc) rc = folder_exclusions_open(f, scope, error);
     if (!rc) rc = folder_index(f, place, false, &r.remote, error);
     if (!rc) rc = folder_screen(f, &r.remote, error);
     if (!rc) rc = open_folder(&r, error);
+    if (!rc) rc = folder_exclusions_check(f, error);
     if (!rc) rc = plan(&r, error);
     if (!rc && f->options.deletes) rc = delete_obstacles(&r, error);
     folder_tree_close(&r.tree); /* an unlocked folder gets its mode back before that is changed */
@@ -442,6 +446,7 @@ int folder_receive(struct folders *f, const struct folder_place *place, const ch
     if (r.lock >= 0) close(r.lock);
     if (r.volume >= 0) close(r.volume);
     folder_tree_close(&r.tree);
+    folder_exclusions_close(f);
     folder_plan_free(&r.plan);
     free((void *)r.order);
     return rc;

@@ -57,10 +57,12 @@ static void load_state(struct sending *s, const struct folder_source *sources, u
     s->plan.made_bucket = folder_check_bucket(s->f, s->place, &own, sources->path, &ignored) == DSDN_OK;
 }
 
-static int plan(struct sending *s, const struct folder_source *sources, uint32_t cnt, struct dsdn_error *error)
+static int plan(struct sending *s, const struct folder_source *sources, uint32_t cnt, bool publishes,
+                struct dsdn_error *error)
 {
+    const struct folder_scope scope = {sources, cnt, s->place, publishes, s->f->options.deletes};
     bool only_files = true;
-    int rc = DSDN_OK;
+    int rc = folder_exclusions_open(s->f, scope, error);
     for (uint32_t i = 0; i < cnt && !rc; i++) {
         for (uint32_t j = 0; j < i; j++)
             if (strcmp(sources[i].name, sources[j].name) == 0)
@@ -70,6 +72,7 @@ static int plan(struct sending *s, const struct folder_source *sources, uint32_t
     }
     folder_items_sort(&s->local);
     if (!rc) rc = index_destination(s, only_files, error);
+    if (!rc) rc = folder_exclusions_check(s->f, error);
     if (!rc && !only_files) load_state(s, sources, cnt);
     s->plan.uploads = true;
     s->plan.only_files = only_files;
@@ -178,9 +181,10 @@ int folder_send(struct folders *f, const struct folder_source *sources, uint32_t
         rc = folder_no_memory(error);
     else if (cnt == 1 && send_is_stream(sources))
         rc = send_stream(&s, sources, want, error);
-    else if (!(rc = plan(&s, sources, cnt, error)))
+    else if (!(rc = plan(&s, sources, cnt, want->settings.enc == DSDN_FILE_PLAIN, error)))
         rc = send_planned(&s, want, origin, error);
     for (uint32_t i = 0; s.trees && i < cnt; i++) folder_tree_close(&s.trees[i]);
+    folder_exclusions_close(f);
     folder_plan_free(&s.plan);
     free(s.trees);
     free(s.piece);

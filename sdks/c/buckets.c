@@ -71,6 +71,7 @@ static int visit_open(struct visit *v, struct dsdn_sdk_call *call, struct dsdn *
                                   .options = {.dry_run = o->dry_run,
                                               .deletes = o->deletes,
                                               .checksum = o->checksum,
+                                              .no_ignore = o->no_ignore,
                                               .replaces = o->replace || o->operation == SDK_SYNC,
                                               .force = o->force,
                                               .type = o->type,

@@ -66,6 +66,7 @@ static const struct option {
     {"force", FLAG, AT(force), PUT | SYNC | DEPLOY, 0, 0, 0},
     {"checksum", FLAG, AT(checksum), SYNC, 0, 0, 0},
     {"dry_run", FLAG, AT(dry_run), SYNC, 0, 0, 0},
+    {"no_ignore", FLAG, AT(no_ignore), SYNC, 0, 0, 0},
     {"exclude", STRINGS, AT(exclude), SYNC, 0, 0, 0},
 
     {"program", TEXT, AT(program), RUN, RUN, 0, 0},

@@ -83,6 +83,7 @@ type SyncOptions struct {
 	DryRun   bool     `json:"dry_run,omitempty"`
 	Exclude  []string `json:"exclude,omitempty"`
 	Force    bool     `json:"force,omitempty"` // keep no conflict copies
+	NoIgnore bool     `json:"no_ignore,omitempty"`
 }
 
 // DeployOptions are the options of Deploy.

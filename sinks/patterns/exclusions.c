@@ -300,12 +300,18 @@ const char *exclusions_first_ignored(const struct exclusions *x)
     return *x->first_ignored ? x->first_ignored : NULL;
 }
 
-int exclusions_check(const struct exclusions *x, struct dsdn_error *error)
+int exclusions_failure(const struct exclusions *x, struct dsdn_error *error)
+{
+    if (x->failure.code && error) *error = x->failure;
+    return x->failure.code;
+}
+
+int exclusions_check(const struct exclusions *x, bool force, struct dsdn_error *error)
 {
     const struct exclusion_options *o = &x->options;
-    if (x->failure.code && error) *error = x->failure;
-    int rc = x->failure.code ? x->failure.code : rules_check(&x->typed, o, error);
-    for (const struct ignore_file *file = x->files; file && !rc; file = file->next) rc = rules_check(&file->rules, o, error);
+    int rc = exclusions_failure(x, error);
+    if (!rc) rc = rules_check(&x->typed, o, force, error);
+    for (const struct ignore_file *file = x->files; file && !rc; file = file->next) rc = rules_check(&file->rules, o, force, error);
     if (!rc && *x->unread_file && o->warn)
         o->warn(o->self, x->unread_file, "not applied to this private copy; to apply it, create " EXCLUSIONS_FILE " in the top folder, even an empty one");
     return rc;

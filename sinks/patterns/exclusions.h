@@ -2,7 +2,7 @@
  *
  *     exclusions_open(&options, &x, error);
  *     if (!exclusions_match(x, "docs/notes.txt")) ...      for each name, on both sides of a copy
- *     exclusions_check(x, error);                           before anything is changed
+ *     exclusions_check(x, false, error);                    before anything is changed
  *
  * Names may come in any order.  The folders that a name shares with the one before it are not tested again. */
 #ifndef DSDN_SINKS_PATTERNS_EXCLUSIONS_H
@@ -29,7 +29,7 @@ enum exclusion_files {
     EXCLUSION_FILES_ALL,
 };
 
-/* The patterns and the roots' strings outlive the exclusions. */
+/* The strings of the patterns and roots outlive the exclusions. */
 struct exclusion_options {
     const char *const *patterns, *const *built_in; /* only the former are the user's, and are checked */
     size_t pattern_cnt, built_in_cnt;
@@ -38,7 +38,6 @@ struct exclusion_options {
     const char *address; /* of the tree in a bucket, with a final slash; may be NULL */
     enum exclusion_files files;
     bool publishes, deletes; /* what may happen to a name that is not excluded */
-    bool force;              /* a doubtful pattern causes only a warning */
     void (*warn)(void *self, const char *subject, const char *text); /* may be NULL */
     void *self;
 };
@@ -53,7 +52,9 @@ void exclusions_close(struct exclusions *x);
 bool exclusions_match(struct exclusions *x, const char *name);
 /* exclusions_first_ignored is the first name that a .dsdnignore left out, or NULL. */
 const char *exclusions_first_ignored(const struct exclusions *x);
-/* USAGE: a pattern seems to have missed what it was written for. */
-int exclusions_check(const struct exclusions *x, struct dsdn_error *error);
+/* exclusions_failure reports a .dsdnignore that could not be read. */
+int exclusions_failure(const struct exclusions *x, struct dsdn_error *error);
+/* exclusions_check does so too, and fails with USAGE if a pattern seems to have missed what it was written for.  With `force`, that is a warning. */
+int exclusions_check(const struct exclusions *x, bool force, struct dsdn_error *error);
 
 #endif

@@ -164,13 +164,13 @@ static enum doubt doubt_exclusion(const struct rules *rules, const struct rule *
     return DOUBT_WARNS;
 }
 
-int rules_check(const struct rules *rules, const struct exclusion_options *o, struct dsdn_error *error)
+int rules_check(const struct rules *rules, const struct exclusion_options *o, bool force, struct dsdn_error *error)
 {
     for (size_t i = 0; i < rules->cnt; i++) {
         const struct rule *rule = &rules->items[i];
         char where[MESSAGE_CAP], why[MESSAGE_CAP];
         enum doubt doubt = rule->kind == RULE_EXCLUDES ? doubt_exclusion(rules, rule, o, why) : doubt_exception(rule, why);
-        if (doubt == DOUBT_STOPS && !o->force)
+        if (doubt == DOUBT_STOPS && !force)
             return dsdn_fail(error, DSDN_E_USAGE, "%s %s; correct or remove the pattern, or use --force", describe(rules, rule, where), why);
         if (doubt && o->warn) o->warn(o->self, describe(rules, rule, where), why);
     }

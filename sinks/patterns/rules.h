@@ -44,6 +44,6 @@ void rules_apply(struct rules *rules, struct glob_path path, bool *excluded);
 /* rules_note_kept looks for near misses of a path that nothing excludes. */
 void rules_note_kept(struct rules *rules, struct glob_path path);
 /* rules_check warns about doubtful rules, or fails with USAGE. */
-int rules_check(const struct rules *rules, const struct exclusion_options *options, struct dsdn_error *error);
+int rules_check(const struct rules *rules, const struct exclusion_options *options, bool force, struct dsdn_error *error);
 
 #endif

@@ -159,7 +159,7 @@ static void first_source_counts(void **state)
     assert_int_equal(read_line("some-tool serve --env-file .env"), 0);
     assert_string_equal(read_as.url, "from # file");
     assert_int_equal(read_line("some-tool serve --env-file none"), DSDN_E_NOT_FOUND);
-    spew_private(".env.mainnet", "A=1\nSECRET sesame\n");
+    spew_private(".env.mainnet", "A=1\nTEST_URL sesame\n");
     assert_int_equal(read_line("some-tool serve"), DSDN_E_MALFORMED);
     assert_non_null(strstr(error.message, "line 2"));
     assert_null(strstr(error.message, "sesame"));

@@ -152,6 +152,7 @@ static const struct field fields[] = {
     PLAIN("recursive -r", recursive),
     PLAIN("delete", deletes),
     PLAIN("checksum", checksum),
+    PLAIN("no-ignore", no_ignore),
     PLAIN("exclude", excludes),
     PLAIN("dry-run -n", dry_run),
     PLAIN("withdraw", withdraw),

@@ -229,21 +229,6 @@ static void refused_commands_change_nothing(void **state)
     close(lock);
 }
 
-static void patterns(void **state)
-{
-    static const struct {
-        const char *pattern, *excluded, *kept;
-    } cases[] = {{"a", "x/a/y", "x/ab"},    {"/a", "a/y", "x/a"},      {"./a", "a", "x/a"},
-                 {"a/", "x/a/", "x/a"},     {"a/b", "a/b/c", "x/a/b"}, {"a/*.c", "a/b.c", "a/b/c.c"},
-                 {"*.c", "a/.b.c", "a.c.h"}};
-    (void)state;
-    for (size_t i = 0; i < COUNT(cases); i++) {
-        const struct folders f = {.options = {.excludes = &cases[i].pattern, .exclude_cnt = 1}};
-        if (!folder_excluded(&f, cases[i].excluded) || folder_excluded(&f, cases[i].kept))
-            fail_msg("%s", cases[i].pattern);
-    }
-}
-
 static void lengths_of_addresses_and_names(void **state)
 {
     static const struct {
@@ -584,7 +569,6 @@ int main(void)
         TEST(a_removal_takes_only_what_it_names),
         TEST(only_a_whole_bucket_is_shared),
         TEST(refused_commands_change_nothing),
-        cmocka_unit_test(patterns),
         cmocka_unit_test(lengths_of_addresses_and_names),
         cmocka_unit_test(the_rate_is_that_of_the_last_seconds),
         TEST(measuring_counts_what_an_upload_stores),

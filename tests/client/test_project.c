@@ -234,11 +234,9 @@ static void what_is_left_out(void **state)
     put(".dsdnignore", "\xef\xbb\xbf*.tmp \r\n# index.html\r\n\r\ndrafts/**\r\n**/me\r\n/notes");
     assert_int_equal(look(true), 0);
     assert_string_equal(keys, ".well-known/x a b/$(c).js index.html lib/notes");
-    put(".dsdnignore", "*.tmp\n!x.tmp\n");
-    assert_int_equal(look(true), DSDN_E_USAGE);
-    assert_says(error.message, "line 2");
-    put(".dsdnignore", "**/deep/me\n");
-    assert_int_equal(look(true), DSDN_E_USAGE);
+    put(".dsdnignore", "*.tmp\n!x.tmp\n**/deep/me\n{notes,drafts,a b}\n");
+    assert_int_equal(look(true), 0);
+    assert_string_equal(keys, ".well-known/x index.html x.tmp");
 }
 
 static void links_stay_inside(void **state)
@@ -502,9 +500,9 @@ static void unusable_settings_and_names_stop_the_deployment(void **state)
                  {".dsdnignore", NULL, 0, DSDN_E_USAGE},
                  {".dsdnignore", "\t#**", 1, 0},
                  {".dsdnignore", "**/a/", 1, 0},
-                 {".dsdnignore", "**/a/b", 1, DSDN_E_USAGE},
-                 {".dsdnignore", "a\n", 1021, 0},
-                 {".dsdnignore", "a\n", 1022, DSDN_E_TOO_LARGE},
+                 {".dsdnignore", "**/a/b", 1, 0},
+                 {".dsdnignore", "a\n", 1024, 0},
+                 {".dsdnignore", "a\n", 1025, DSDN_E_TOO_LARGE},
                  {"package.json", "{", 1, DSDN_E_MALFORMED},
                  {"caf\xe9", "", 0, DSDN_E_USAGE}};
     static char text[65538];
@@ -651,7 +649,7 @@ static void a_project_must_be_a_readable_folder(void **state)
     assert_int_equal(symlink("../outside", "index.html"), 0);
     assert_int_equal(look(false), DSDN_E_USAGE);
     put("public/index.html", "");
-    put(SOURCES_IGNORE_FILE, "");
+    put(EXCLUSIONS_FILE, "");
     assert_int_equal(look(false), 0);
     for (int i = 0; i < 2; i++, project_close(&p))
         assert_int_equal(project_open(&p, &client, i ? "none" : "public/index.html", &error),
@@ -659,13 +657,13 @@ static void a_project_must_be_a_readable_folder(void **state)
     for (int i = 0; i < 1024; i++) {
         char name[16];
         (void)snprintf(name, sizeof name, "%d", i);
-        assert_int_equal(link(SOURCES_IGNORE_FILE, name), 0);
+        assert_int_equal(link(EXCLUSIONS_FILE, name), 0);
     }
     assert_int_equal(look(false), 0);
     client.options.cancelled = is_cancelled;
     assert_int_equal(look(false), DSDN_E_INTERRUPTED);
     client.options.cancelled = NULL;
-    assert_int_equal(truncate(SOURCES_IGNORE_FILE, (64 << 10) + 1), 0);
+    assert_int_equal(truncate(EXCLUSIONS_FILE, (64 << 10) + 1), 0);
     assert_int_equal(look(false), DSDN_E_TOO_LARGE);
 }
 

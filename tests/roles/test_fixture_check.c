@@ -58,8 +58,8 @@ static void check_notices_another_text(void **state)
     assert_int_equal(dsdn_io_read_file(&dsdn_io_system, path.text, DSDN_FIXTURE_MAX, &text, &len, &error), 0);
     char *copy = calloc(4, len + 1);
     assert_non_null(copy);
-    /* Each line changed, then the last line cut short. */
-    for (size_t i = 0; i <= len; i++) {
+    /* Each line after the opening comment changed, then the last line cut short. */
+    for (size_t i = (size_t)((uint8_t *)memchr(text, '\n', len) - text) + 1; i <= len; i++) {
         memcpy(copy, text, len);
         copy[len] = 0;
         if (i < len && text[i] != '\n') continue;
@@ -290,7 +290,7 @@ static void a_difference_is_shown_with_its_line_and_section(void **unused)
     static const char *const cases[][3] = {
         {"a\n", "a\nb\n", "@@ line 2 @@ genesis\n+b\n"},
         {"refused 1\nb\n", "refused 1\n", "@@ line 2 @@ refused 1\n-b\n"},
-        {"a\n", "a", "@@ line 1 @@ genesis\n-a\n+a\n"},
+        {"# c\na\n", "b", "@@ line 2 @@ genesis\n-a\n+b\n"},
         {ZONE "}\n", ZONE ",\"node_cnt\":1}\n", "  node_cnt: (not set) -> 1\n"},
         {ZONE ",\"node_cnt\":1}\n", ZONE "}\n", "  node_cnt: 1 -> (not set)\n"}};
     struct dsdn_error error = DSDN_ERROR_INIT;

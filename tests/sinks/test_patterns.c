@@ -52,7 +52,7 @@ static int reopen(const char *pattern)
 static void expect(const char *pattern, const char *excluded, const char *kept)
 {
     assert_int_equal(reopen(pattern), 0);
-    if (!exclusions_match(x, excluded) || exclusions_match(x, kept) || exclusions_check(x, &error))
+    if (!exclusions_match(x, excluded) || exclusions_match(x, kept) || exclusions_check(x, false, &error))
         fail_msg("%s should exclude %s and keep %s", pattern ? pattern : "the file", excluded, kept);
 }
 
@@ -92,7 +92,7 @@ static void a_name_that_exists_is_taken_as_written(void **state)
     assert_int_equal(mkdir("site/site", 0700), 0);
     spew_private("site/site/a", "");
     expect("site/a", "a", "b");
-    assert_true(exclusions_match(x, "site/a") && !exclusions_check(x, &error) && strstr(warning, "also leaves out a"));
+    assert_true(exclusions_match(x, "site/a") && !exclusions_check(x, false, &error) && strstr(warning, "also leaves out a"));
     options.publishes = false;
     expect("site/a", "site/a", "a");
 }
@@ -109,9 +109,8 @@ static void a_near_miss_stops_only_what_cannot_be_undone(void **state)
         for (int mode = 0; mode < 4; mode++) {
             options.publishes = mode == 0 || mode == 2;
             options.deletes = mode == 1;
-            options.force = mode == 2;
             assert_int_equal(reopen(cases[i][0]), 0);
-            if (exclusions_match(x, cases[i][1]) || exclusions_check(x, &error) != (mode < 2 ? DSDN_E_USAGE : 0) ||
+            if (exclusions_match(x, cases[i][1]) || exclusions_check(x, mode == 2, &error) != (mode < 2 ? DSDN_E_USAGE : 0) ||
                 !strstr(mode < 2 ? error.message : warning, "resembles"))
                 fail_msg("%s in mode %d", cases[i][0], mode);
         }
@@ -123,7 +122,7 @@ static void a_precaution_that_matches_nothing_only_warns(void **state)
                                            {"My Notes", "notes/a"}, {"*.log", "log"}, {".git", ".gitignore"}, {"build/", "build"}};
     (void)state;
     for (size_t i = 0; i < COUNT(cases); i++)
-        if (reopen(cases[i][0]) || exclusions_match(x, cases[i][1]) || exclusions_check(x, &error) || !strstr(warning, "matches nothing"))
+        if (reopen(cases[i][0]) || exclusions_match(x, cases[i][1]) || exclusions_check(x, false, &error) || !strstr(warning, "matches nothing"))
             fail_msg("%s", cases[i][0]);
 }
 
@@ -138,7 +137,7 @@ static void files_apply_above_and_below(void **state)
     expect("x.log", "sub/x.log", "sub/y.log");
     options.files = EXCLUSION_FILES_OWN;
     expect("z", "z", "sub/b");
-    assert_true(!exclusions_match(x, "sub/.dsdnignore") && !exclusions_check(x, &error) && strstr(warning, "not applied"));
+    assert_true(!exclusions_match(x, "sub/.dsdnignore") && !exclusions_check(x, false, &error) && strstr(warning, "not applied"));
     spew_private("site/.dsdnignore", "");
     expect(NULL, "sub/b", "x.log");
     options.roots = (struct exclusion_root[]){{"site/sub/", "sub"}, {"link", "link"}};
@@ -164,7 +163,7 @@ static void a_file_that_cannot_be_read_whole_stops_everything(void **state)
     for (size_t i = 0; i < COUNT(cases); i++) {
         spew("site/sub/.dsdnignore", (const uint8_t *)cases[i].bytes, cases[i].len);
         assert_true(!reopen(NULL) && exclusions_match(x, "sub/z"));
-        assert_int_equal(exclusions_check(x, &error), DSDN_E_MALFORMED);
+        assert_int_equal(exclusions_check(x, false, &error), DSDN_E_MALFORMED);
         assert_true(strstr(error.file, "sub/.dsdnignore") && strstr(error.message, "as UTF-8"));
     }
 }

@@ -3,10 +3,10 @@
 #include "log/io.h"
 #include "sinks/exec/workload.h"
 #include "sinks/files/output.h"
+#include "sinks/patterns/exclusions.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <fnmatch.h>
 #include <fts.h>
 #include <libgen.h>
 #include <limits.h>
@@ -68,12 +68,39 @@ int dsdn_wasi_folder_add(struct dsdn_wasi_files *files, const char *folder, cons
 }
 
 /* A key file of DSDN has 64 hex digits and a line end. */
-static bool is_usual_secret(const FTSENT *e)
+static bool is_key_file(const FTSENT *e)
 {
-    static const char *const patterns[] = {".git", ".hg", ".svn", ".env", ".env.*", ".ssh", ".gnupg", ".aws", ".netrc", ".npmrc", ".dsdn", ".dsdn-dev"};
-    for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++)
-        if (fnmatch(patterns[i], e->fts_name, 0) == 0) return true;
-    return e->fts_info == FTS_F && e->fts_statp->st_size == 65 && (strcmp(e->fts_name, "key") == 0 || fnmatch("*.key", e->fts_name, 0) == 0);
+    const char *dot = strrchr(e->fts_name, '.');
+    return e->fts_info == FTS_F && e->fts_statp->st_size == 65 && strcmp(dot ? dot + 1 : e->fts_name, "key") == 0;
+}
+
+/* name: that of the entry before, to be replaced with this one's. */
+static int refuse_private_entry(struct exclusions *exclusions, FTSENT *e, char name[PATH_MAX],
+                                struct dsdn_error *error)
+{
+    size_t at = (size_t)e->fts_parent->fts_number;
+    snprintf(name + at, PATH_MAX - at, "%s%s", e->fts_name, e->fts_info == FTS_D ? "/" : "");
+    e->fts_number = (long)strlen(name);
+    if (strcmp(e->fts_name, EXCLUSIONS_FILE) == 0) return DSDN_OK;
+    if (!is_key_file(e) && !exclusions_match(exclusions, name)) return DSDN_OK;
+    int rc = exclusions_failure(exclusions, error);
+    if (rc) return rc;
+    return dsdn_fail(error, DSDN_E_USAGE,
+                     "the files of a workload are public, and %.200s %s; name a folder without it, or use --local",
+                     e->fts_path,
+                     exclusions_first_ignored(exclusions) ? "is listed in " EXCLUSIONS_FILE : "may hold secrets");
+}
+
+static int open_exclusions(const char *folder, struct exclusions **exclusions, struct dsdn_error *error)
+{
+    static const char *const usual_secrets[] = {".git",   ".hg",  ".svn",   ".env",   ".env.*", ".ssh",
+                                                ".gnupg", ".aws", ".netrc", ".npmrc", ".dsdn",  ".dsdn-dev"};
+    const struct exclusion_options options = {.built_in = usual_secrets,
+                                              .built_in_cnt = sizeof usual_secrets / sizeof *usual_secrets,
+                                              .roots = &(struct exclusion_root){folder, ""},
+                                              .root_cnt = 1,
+                                              .files = EXCLUSION_FILES_ALL};
+    return exclusions_open(&options, exclusions, error);
 }
 
 int dsdn_wasi_folder_may_publish(const char *folder, const char *private_file, struct dsdn_error *error)
@@ -82,12 +109,13 @@ int dsdn_wasi_folder_may_publish(const char *folder, const char *private_file, s
     if (contains(folder, private_file))
         return dsdn_fail(error, DSDN_E_USAGE, "the files of a workload are public, and %.120s contains the secret key %.150s", folder, private_file);
     FTS *tree = open_tree(folder);
-    int rc = DSDN_OK;
+    char name[PATH_MAX];
+    struct exclusions *exclusions;
+    int rc = open_exclusions(folder, &exclusions, error);
     size_t left = 2 * ((size_t)DSDN_WASI_ENTRIES_MAX + 1); /* a directory comes twice; a folder with more cannot be packed */
     for (FTSENT *e; tree && !rc && left-- && (e = fts_read(tree));)
-        if (e->fts_level && is_usual_secret(e))
-            rc = dsdn_fail(error, DSDN_E_USAGE, "the files of a workload are public, and %.200s may hold secrets; name a folder without it, or use --local",
-                           e->fts_path);
+        if (e->fts_level && e->fts_info != FTS_DP) rc = refuse_private_entry(exclusions, e, name, error);
+    exclusions_close(exclusions);
     if (tree) fts_close(tree);
     return rc;
 }
