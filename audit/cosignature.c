@@ -132,7 +132,8 @@ int cosigners_parse_offered(struct cosigners *c, const char *text, size_t len, s
         struct cosignature s;
         if (!offered_line(&s, &l))
             return dsdn_fail(error, DSDN_E_MALFORMED,
-                             "line %u: expected `" MAGIC " GENESIS SEQUENCE ROOT ASSURANCE KEY SIGNATURE`", l.text.number);
+                             "line %u: expected `" MAGIC " GENESIS SEQUENCE ROOT ASSURANCE KEY SIGNATURE`",
+                             l.text.number);
         if (key_index(c, s.key) < c->key_cnt) c->offered[c->offered_cnt++] = s;
     }
     return DSDN_OK;

@@ -115,7 +115,9 @@ static int copy_strings(struct dsdn *a, const char *settings, struct dsdn_error 
     for (int i = 0; i < AGENT_STRINGS; i++) {
         const char *given = *members[i].value;
         struct dsdn_line value = {given, given ? strlen(given) : 0};
-        if (!given && !(settings && members[i].setting && env_text_find(settings, members[i].setting, &value))) continue;
+        if (!given &&
+            !(settings && members[i].setting && env_text_find(settings, members[i].setting, &value)))
+            continue;
         *members[i].value = a->strings[i] = strndup(value.at, value.len);
         if (!a->strings[i]) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the options");
     }

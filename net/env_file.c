@@ -47,13 +47,16 @@ static bool split(struct dsdn_line line, struct dsdn_line *name, struct dsdn_lin
     *name = dsdn_line_trim((struct dsdn_line){line.at, equals ? (size_t)(equals - line.at) : line.len});
     *value = dsdn_line_trim(rest_from(line, equals ? equals + 1 : line.at + line.len));
     struct dsdn_line rest = *name, first;
-    if (dsdn_line_next_word(&rest, &first) && rest.len && dsdn_line_is(first, "export")) *name = dsdn_line_trim(rest);
+    if (dsdn_line_next_word(&rest, &first) && rest.len && dsdn_line_is(first, "export"))
+        *name = dsdn_line_trim(rest);
     return equals != NULL;
 }
 
 static bool parse_line(struct dsdn_line line, struct dsdn_line *name, struct dsdn_line *value)
 {
-    if (!split(line, name, value) || !name->len || name_len(*name) < name->len || isdigit((unsigned char)*name->at)) return false;
+    if (!split(line, name, value) || !name->len || name_len(*name) < name->len ||
+        isdigit((unsigned char)*name->at))
+        return false;
     if (!is_quoted(*value)) {
         *value = dsdn_line_content(*value);
         return true;
@@ -81,7 +84,9 @@ static bool mentions_own_name(struct dsdn_line text, const struct env_names *own
     char name[NAME_CAP];
     while (text.len) {
         size_t len = name_len(text);
-        if (len && dsdn_line_copy((struct dsdn_line){text.at, len}, name, sizeof name) && own->has(own->self, name)) return true;
+        if (len && dsdn_line_copy((struct dsdn_line){text.at, len}, name, sizeof name) &&
+            own->has(own->self, name))
+            return true;
         text = rest_from(text, text.at + (len ? len : 1));
     }
     return false;
@@ -131,9 +136,11 @@ static int parse(struct env_file *file, const struct env_names *own, struct dsdn
     struct dsdn_line_reader lines = dsdn_lines_of(file->text, strlen(file->text));
     for (struct dsdn_line line, name, value; next_own_line(&lines, own, &line); file->cnt++) {
         if (file->cnt == NAMES_MAX)
-            return dsdn_fail(error, DSDN_E_MALFORMED, "line %u: an environment file may set at most %d names", lines.number, NAMES_MAX);
+            return dsdn_fail(error, DSDN_E_MALFORMED, "line %u: an environment file may set at most %d names",
+                             lines.number, NAMES_MAX);
         if (!parse_line(line, &name, &value))
-            return dsdn_fail(error, DSDN_E_MALFORMED, "line %u of an environment file is not NAME=value", lines.number);
+            return dsdn_fail(error, DSDN_E_MALFORMED, "line %u of an environment file is not NAME=value",
+                             lines.number);
         file->text[value.at + value.len - file->text] = 0;
         file->lines[file->cnt].name = name;
         file->lines[file->cnt].value = value;
@@ -141,7 +148,8 @@ static int parse(struct env_file *file, const struct env_names *own, struct dsdn
     return DSDN_OK;
 }
 
-static int read_file(struct env_file *file, const char *path, const struct env_names *own, struct dsdn_error *error)
+static int read_file(struct env_file *file, const char *path, const struct env_names *own,
+                     struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     uint8_t *bytes;
@@ -167,7 +175,8 @@ static const char *find_usual(void)
     return NULL;
 }
 
-int env_file_load_own(const char *path, const struct env_names *own, struct env_file **out, struct dsdn_error *error)
+int env_file_load_own(const char *path, const struct env_names *own, struct env_file **out,
+                      struct dsdn_error *error)
 {
     const char *found = path ? NULL : find_usual();
     *out = NULL;

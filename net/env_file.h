@@ -18,9 +18,10 @@ struct env_names {
     const void *self;
 };
 
-/* env_file_load_own is the same, but a file that is found, or is called .env, is shared with other programs.  Their lines are skipped,
- * whatever their syntax. */
-int env_file_load_own(const char *path, const struct env_names *own, struct env_file **file, struct dsdn_error *error);
+/* env_file_load_own is the same, but a file that is found, or is called .env, is shared with other programs.
+ * Their lines are skipped, whatever their syntax. */
+int env_file_load_own(const char *path, const struct env_names *own, struct env_file **file,
+                      struct dsdn_error *error);
 
 /* env_file_free ends that earlier, and with it all of its values.  `file` may be NULL. */
 void env_file_free(struct env_file *file);
@@ -31,8 +32,8 @@ const char *env_file_found(const struct env_file *file);
 /* The value of a name, NULL without one; `file` may be NULL. */
 const char *env_file_value(const struct env_file *file, const char *name);
 
-/* env_text_find looks a name up in the text of such a file, and skips malformed lines.  False: it is unset or empty.  Unlike the
- * functions above, it is thread-safe. */
+/* env_text_find looks a name up in the text of such a file, and skips malformed lines.  False: it is unset or
+ * empty.  Unlike the functions above, it is thread-safe. */
 bool env_text_find(const char *text, const char *wanted, struct dsdn_line *found);
 
 #endif

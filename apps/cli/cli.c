@@ -240,13 +240,15 @@ static int take_values(struct parse *p, const struct env_file *file, bool enviro
 }
 
 /* The Celestia client reads these from the environment itself, so a file has to pass them on. */
-static const char *const client_variables[] = {"DA_AUTH_TOKEN", "DA_TIMEOUT_MS", "DA_RETRY_COUNT", "DA_RETRY_DELAY_MS", NULL};
+static const char *const client_variables[] = {"DA_AUTH_TOKEN", "DA_TIMEOUT_MS", "DA_RETRY_COUNT",
+                                               "DA_RETRY_DELAY_MS", NULL};
 
 static int export_client_variables(const struct env_file *file, struct dsdn_error *error)
 {
     for (const char *const *name = client_variables; *name; name++) {
         const char *value = env_file_value(file, *name), *present = getenv(*name);
-        if (value && !(present && *present) && setenv(*name, value, 1) != 0) return dsdn_fail_errno(error, errno, "setting %s", *name);
+        if (value && !(present && *present) && setenv(*name, value, 1) != 0)
+            return dsdn_fail_errno(error, errno, "setting %s", *name);
     }
     return DSDN_OK;
 }

@@ -105,19 +105,20 @@ int visit_open_as(struct visit *v, const struct options *o, struct client_space_
     if (!rc && o->at) rc = client_moment_parse(o->at, &v->moment, error);
     if (!rc) rc = client_space_open(v->session.client, &how, &v->space, error);
     if (rc) return rc;
-    v->folders = (struct folders){.space = v->space->space,
-                                  .key = &v->space->key,
-                                  .home = v->session.home,
-                                  .host = {v, on_wait, on_turn, on_fund, on_flush, on_event, on_progress, o->at ? on_rewind : NULL},
-                                  .options = {.dry_run = o->dry_run,
-                                              .deletes = o->deletes,
-                                              .checksum = o->checksum,
-                                              .no_ignore = o->no_ignore,
-                                              .replaces = o->force,
-                                              .force = o->force,
-                                              .type = o->type,
-                                              .excludes = o->excludes.items,
-                                              .exclude_cnt = o->excludes.cnt}};
+    v->folders = (struct folders){
+        .space = v->space->space,
+        .key = &v->space->key,
+        .home = v->session.home,
+        .host = {v, on_wait, on_turn, on_fund, on_flush, on_event, on_progress, o->at ? on_rewind : NULL},
+        .options = {.dry_run = o->dry_run,
+                    .deletes = o->deletes,
+                    .checksum = o->checksum,
+                    .no_ignore = o->no_ignore,
+                    .replaces = o->force,
+                    .force = o->force,
+                    .type = o->type,
+                    .excludes = o->excludes.items,
+                    .exclude_cnt = o->excludes.cnt}};
     return DSDN_OK;
 }
 

@@ -113,7 +113,9 @@ static int read_module(struct project *p, struct dsdn_error *error)
 {
     const struct source *file = p->intent.type == INTENT_WEB_APP ? sources_find(&p->sources, "handler.wasm") : NULL;
     size_t cnt = file ? 1 : project_top_files(p, ".wasm", NULL);
-    if (cnt != 1) return dsdn_fail(error, DSDN_E_USAGE, "the project has %zu .wasm files; list all but one in " EXCLUSIONS_FILE, cnt);
+    if (cnt != 1)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "the project has %zu .wasm files; list all but one in " EXCLUSIONS_FILE, cnt);
     if (!file) (void)project_top_files(p, ".wasm", &file);
     p->module_file = file->name;
     p->program_len = (size_t)file->size;

@@ -56,7 +56,8 @@ static const struct artifact_file *read_redirects(struct project *p)
         char path[FOLDER_KEY_CAP];
         bool rewrites_all = !page && dsdn_line_next_word(&line, &from) && dsdn_line_next_word(&line, &to) &&
                             dsdn_line_next_word(&line, &status) && dsdn_line_is(from, "/*") &&
-                            dsdn_line_is(status, "200") && dsdn_line_copy(to, path, sizeof path) && *path == '/';
+                            dsdn_line_is(status, "200") && dsdn_line_copy(to, path, sizeof path) &&
+                            *path == '/';
         if (rewrites_all) page = project_file(p, path[1] ? path + 1 : "index.html");
         if (!unsupported && !(rewrites_all && page)) unsupported = lines.number;
     }

@@ -30,7 +30,9 @@ static void on_event(void *self, const struct folder_event *e)
     if (e->action == FOLDER_WARNING)
         agent_warn(c->client, TR(c->client, "warning: %s: %s"), e->name, e->detail);
     else if (!c->failure.code)
-        dsdn_fail(&c->failure, DSDN_E_USAGE, "%.150s cannot be deployed: %.120s; fix that, or list it in " EXCLUSIONS_FILE, e->name, e->detail);
+        dsdn_fail(&c->failure, DSDN_E_USAGE,
+                  "%.150s cannot be deployed: %.120s; fix that, or list it in " EXCLUSIONS_FILE, e->name,
+                  e->detail);
 }
 
 static bool has_file(const char *dir, const char *name)
@@ -66,7 +68,8 @@ static int walk(struct sources *s, const struct dsdn *client, const char *dir, s
 {
     struct scanning c = {.client = client};
     int rc = open_exclusions(s, client, dir, error);
-    struct folders f = {.host = {.self = &c, .turn = on_turn, .event = on_event}, .exclusions = s->exclusions};
+    struct folders f = {.host = {.self = &c, .turn = on_turn, .event = on_event},
+                        .exclusions = s->exclusions};
     if (!rc) rc = folder_scan(&f, &s->tree, "", NULL, &s->items, error);
     if (!rc) rc = exclusions_failure(s->exclusions, error);
     folder_items_sort(&s->items);
@@ -107,7 +110,9 @@ static bool is_key(struct sources *s, const struct dsdn *client, const struct fo
 
 static int add(struct sources *s, const char *name, const char *rest, const struct folder_file *real, struct dsdn_error *error)
 {
-    if (s->cnt == FILES_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "the project has more than %d files; list some in " EXCLUSIONS_FILE, FILES_MAX);
+    if (s->cnt == FILES_MAX)
+        return dsdn_fail(error, DSDN_E_TOO_LARGE,
+                         "the project has more than %d files; list some in " EXCLUSIONS_FILE, FILES_MAX);
     if (s->cnt == s->cap) {
         struct source *files = reallocarray(s->files, 2 * s->cap + 64, sizeof *files);
         if (!files) return folder_no_memory(error);
@@ -158,7 +163,10 @@ int sources_scan(struct sources *s, const struct dsdn *client, const char *dir, 
     for (size_t i = 0; i < s->items.cnt && !rc; i++) {
         const struct folder_file *file = &s->items.items[i].file;
         if (is_key(s, client, file))
-            rc = dsdn_fail(error, DSDN_E_USAGE, "%.200s is a secret key of DSDN; move it out of the project, or list it in " EXCLUSIONS_FILE, file->name);
+            rc = dsdn_fail(
+                error, DSDN_E_USAGE,
+                "%.200s is a secret key of DSDN; move it out of the project, or list it in " EXCLUSIONS_FILE,
+                file->name);
         else if (S_ISREG(file->mode))
             rc = add(s, file->name, "", file, error);
         else if (S_ISLNK(file->mode))

@@ -10,13 +10,15 @@ static void warn(void *folders, const char *subject, const char *text)
     folder_report(folders, FOLDER_WARNING, subject, text, 0);
 }
 
-/* A download gets the same files as an upload to that bucket, so that it does not delete what the upload left out. */
+/* A download gets the same files as an upload to that bucket, so that it does not delete what the upload left
+ * out. */
 static enum exclusion_files files_for(const struct folders *f, struct folder_scope scope)
 {
     struct stat st;
     bool is_one_file = scope.local_cnt == 1 && stat(scope.local->path, &st) == 0 && !S_ISDIR(st.st_mode);
     if (f->options.no_ignore || is_one_file) return EXCLUSION_FILES_NONE;
-    bool is_own_site = scope.place && scope.place->bucket && !scope.place->foreign && folder_is_public(scope.place);
+    bool is_own_site =
+        scope.place && scope.place->bucket && !scope.place->foreign && folder_is_public(scope.place);
     return scope.publishes || is_own_site ? EXCLUSION_FILES_ALL : EXCLUSION_FILES_OWN;
 }
 
@@ -25,10 +27,12 @@ int folder_exclusions_open(struct folders *f, struct folder_scope scope, struct 
     char address[sizeof FOLDER_SCHEME + BUCKET_NAME_MAX + FOLDER_KEY_CAP + 1] = "";
     struct exclusion_root *roots = calloc(scope.local_cnt + 1, sizeof *roots);
     if (!roots) return folder_no_memory(error);
-    for (uint32_t i = 0; i < scope.local_cnt; i++) roots[i] = (struct exclusion_root){scope.local[i].path, scope.local[i].name};
+    for (uint32_t i = 0; i < scope.local_cnt; i++)
+        roots[i] = (struct exclusion_root){scope.local[i].path, scope.local[i].name};
     if (scope.place) {
         const char *key = scope.place->key, *slash = strrchr(key, '/');
-        (void)snprintf(address, sizeof address, FOLDER_SCHEME "%s/%.*s", scope.place->name, slash ? (int)(slash + 1 - key) : 0, key);
+        (void)snprintf(address, sizeof address, FOLDER_SCHEME "%s/%.*s", scope.place->name,
+                       slash ? (int)(slash + 1 - key) : 0, key);
     }
     const struct exclusion_options options = {.patterns = f->options.excludes,
                                               .pattern_cnt = f->options.exclude_cnt,
@@ -54,7 +58,8 @@ int folder_exclusions_check(struct folders *f, struct dsdn_error *error)
 {
     const char *ignored = exclusions_first_ignored(f->exclusions);
     int rc = exclusions_check(f->exclusions, f->options.force, error);
-    if (!rc && ignored) warn(f, ignored, "left out, like all that " EXCLUSIONS_FILE " lists; --no-ignore includes it");
+    if (!rc && ignored)
+        warn(f, ignored, "left out, like all that " EXCLUSIONS_FILE " lists; --no-ignore includes it");
     return rc;
 }
 

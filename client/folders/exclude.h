@@ -1,5 +1,5 @@
-/* exclude.h: applies --exclude and .dsdnignore to one operation on folders.  Open the exclusions before listing either side, and
- * check them before changing anything.  Closing is due after a failure too. */
+/* exclude.h: applies --exclude and .dsdnignore to one operation on folders.  Open the exclusions before
+ * listing either side, and check them before changing anything.  Closing is due after a failure too. */
 #ifndef DSDN_CLIENT_FOLDERS_EXCLUDE_H
 #define DSDN_CLIENT_FOLDERS_EXCLUDE_H
 

@@ -59,7 +59,7 @@ struct folder_options {
     bool path_is_typed; /* the path of folder_get comes from the user, so it may be a link, a pipe or a device */
     bool force;    /* a plain mirror: no conflict copies, and no check for an empty stream or an unmounted source */
     const char *type; /* of uploads; NULL: by the file's name */
-    bool no_ignore;              /* no .dsdnignore is read */
+    bool no_ignore;   /* no .dsdnignore is read */
     const char *const *excludes; /* docs/reference/patterns.md */
     uint32_t exclude_cnt;
 };

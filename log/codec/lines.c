@@ -23,8 +23,10 @@ static int refuse_zero_bytes(const char *text, size_t len, struct dsdn_error *er
     for (struct dsdn_line line; dsdn_lines_next(&lines, &line);) {
         const char *zero = memchr(line.at, 0, line.len);
         if (zero)
-            return dsdn_fail(error, DSDN_E_MALFORMED, "line %u has a zero byte at offset %td, as when UTF-16 is appended; save the text as UTF-8",
-                             lines.number, zero - text);
+            return dsdn_fail(
+                error, DSDN_E_MALFORMED,
+                "line %u has a zero byte at offset %td, as when UTF-16 is appended; save the text as UTF-8",
+                lines.number, zero - text);
     }
     return DSDN_OK;
 }
@@ -38,9 +40,11 @@ int dsdn_lines_decode(const uint8_t *bytes, size_t len, char **text, struct dsdn
     if (len) memcpy(plain, bytes, len);
     int rc = dsdn_typed_plain(&plain, &plain_len, error);
     if (!rc && has_ascii_after_utf16(bytes, len))
-        rc = dsdn_fail(error, DSDN_E_MALFORMED, "the text begins as UTF-16 and ends in another encoding; save it as UTF-8");
+        rc = dsdn_fail(error, DSDN_E_MALFORMED,
+                       "the text begins as UTF-16 and ends in another encoding; save it as UTF-8");
     if (!rc) rc = refuse_zero_bytes((const char *)plain, plain_len, error);
-    if (!rc && !(*text = strndup((const char *)plain, plain_len))) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a text of %zu bytes", len);
+    if (!rc && !(*text = strndup((const char *)plain, plain_len)))
+        rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a text of %zu bytes", len);
     free(plain);
     return rc;
 }
@@ -109,7 +113,8 @@ static size_t space_len(struct dsdn_line line, enum side side)
     if (c < 0x80) return c == ' ' || c == '\t' || c == '\n' || c == '\r';
     for (size_t i = 0; i < sizeof wide / sizeof *wide; i++) {
         size_t len = strlen(wide[i]);
-        if (len <= line.len && memcmp(side == FRONT ? line.at : line.at + line.len - len, wide[i], len) == 0) return len;
+        if (len <= line.len && memcmp(side == FRONT ? line.at : line.at + line.len - len, wide[i], len) == 0)
+            return len;
     }
     return 0;
 }
@@ -124,7 +129,9 @@ struct dsdn_line dsdn_line_trim(struct dsdn_line line)
 struct dsdn_line dsdn_line_content(struct dsdn_line line)
 {
     struct dsdn_line content = {line.at, 0};
-    while (content.len < line.len && (line.at[content.len] != '#' || (content.len && !space_len(content, BACK)))) content.len++;
+    while (content.len < line.len &&
+           (line.at[content.len] != '#' || (content.len && !space_len(content, BACK))))
+        content.len++;
     return dsdn_line_trim(content);
 }
 

@@ -34,7 +34,8 @@ int phantom_seed_parse(uint8_t seed[32], const char *text, size_t len, struct ds
     bool fits = dsdn_lines_join_code(text, len, joined, sizeof joined);
     if (fits && phantom_bech32m_decode(&code, joined, strlen(joined), 90, &cause))
         rc = dsdn_fail(error, DSDN_E_USAGE, "invalid seed: %s", cause.message);
-    else if (!fits || strcmp(code.prefix, "pcseed") != 0 || phantom_bech32m_bytes(&code, 1, seed, 32) != 32 || code.groups[0])
+    else if (!fits || strcmp(code.prefix, "pcseed") != 0 || phantom_bech32m_bytes(&code, 1, seed, 32) != 32 ||
+             code.groups[0])
         rc = dsdn_fail(error, DSDN_E_USAGE, "invalid seed: a seed starts with pcseed1q and has 66 characters");
     sodium_memzero(joined, sizeof joined);
     sodium_memzero(&code, sizeof code);

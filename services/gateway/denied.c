@@ -44,8 +44,9 @@ static int read_lines(const char *text, const char *path, struct denied *out, st
     for (struct dsdn_line line; dsdn_lines_next_entry(&lines, &line);) {
         if (!read_line(line, &out->list[out->cnt++]))
             return dsdn_fail(error, DSDN_E_USAGE,
-                             "%s, line %u, is not a file hash of 64 hex digits or a site's label, optionally followed by the word law", path,
-                             lines.number);
+                             "%s, line %u, is not a file hash of 64 hex digits or a site's label, optionally "
+                             "followed by the word law",
+                             path, lines.number);
     }
     qsort(out->list, out->cnt, sizeof *out->list, by_name);
     merge_repeats(out);

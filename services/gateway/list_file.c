@@ -16,5 +16,6 @@ int list_file_read(const char *path, const struct stat *known, struct stat *now,
         return DSDN_OK;
     struct dsdn_error why = DSDN_ERROR_INIT;
     int rc = dsdn_lines_read(path, FILE_MAX, text, &why);
-    return rc ? dsdn_fail(error, rc == DSDN_E_MALFORMED ? DSDN_E_USAGE : rc, "%s: %s", path, why.message) : DSDN_OK;
+    return rc ? dsdn_fail(error, rc == DSDN_E_MALFORMED ? DSDN_E_USAGE : rc, "%s: %s", path, why.message)
+              : DSDN_OK;
 }

@@ -30,7 +30,10 @@ static int read_lines(struct site_hosts *hosts, const char *path, struct dsdn_er
     if (!hosts->list) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %s", path);
     for (struct dsdn_line line; dsdn_lines_next_entry(&lines, &line);)
         if (!read_line(line, hosts))
-            return dsdn_fail(error, DSDN_E_USAGE, "%s, line %u, is not a host name without a port, followed by the label or hash of a site", path, lines.number);
+            return dsdn_fail(
+                error, DSDN_E_USAGE,
+                "%s, line %u, is not a host name without a port, followed by the label or hash of a site",
+                path, lines.number);
     qsort(hosts->list, hosts->cnt, sizeof *hosts->list, compare_names);
     for (size_t i = 1; i < hosts->cnt; i++)
         if (!compare_names(&hosts->list[i - 1], &hosts->list[i])) return dsdn_fail(error, DSDN_E_USAGE, "%s lists %s twice", path, hosts->list[i].name);

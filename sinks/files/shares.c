@@ -129,7 +129,8 @@ int dsdn_share_read(const char *text, size_t len, uint8_t share[DSDN_SHARE_LEN],
     static const char joined_prefix[] = "dsdnshare";
     char code[sizeof joined_prefix + 2 * (size_t)DSDN_SHARE_LEN];
     bool valid = dsdn_lines_join_code(text, len, code, sizeof code) && strlen(code) == sizeof code - 1 &&
-                 memcmp(code, joined_prefix, sizeof joined_prefix - 1) == 0 && dsdn_hex_decode(code + sizeof joined_prefix - 1, DSDN_SHARE_LEN, share);
+                 memcmp(code, joined_prefix, sizeof joined_prefix - 1) == 0 &&
+                 dsdn_hex_decode(code + sizeof joined_prefix - 1, DSDN_SHARE_LEN, share);
     sodium_memzero(code, sizeof code);
     if (!valid)
         return dsdn_fail(error, DSDN_E_MALFORMED, "a share is %s and %u hex digits", prefix,

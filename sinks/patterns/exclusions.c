@@ -1,4 +1,5 @@
-/* exclusions.c: keeps the absolute path of the latest name as a stack, with the .dsdnignore of each folder on it. */
+/* exclusions.c: keeps the absolute path of the latest name as a stack, with the .dsdnignore of each folder on
+ * it. */
 #include "sinks/patterns/exclusions.h"
 
 #include "sinks/patterns/paths.h"
@@ -52,7 +53,8 @@ static int no_memory(struct dsdn_error *error)
 
 static bool push(struct exclusions *x, const char *name, size_t len)
 {
-    if (x->depth == DEPTH_MAX || !glob_name_init(&x->names[x->depth], name, len)) return !no_memory(&x->failure);
+    if (x->depth == DEPTH_MAX || !glob_name_init(&x->names[x->depth], name, len))
+        return !no_memory(&x->failure);
     x->levels[++x->depth] = (struct level){.rules = NULL};
     return true;
 }
@@ -67,12 +69,15 @@ static struct glob_path path_from(const struct exclusions *x, size_t depth, bool
     return (struct glob_path){x->names + depth, x->depth - depth, is_folder};
 }
 
-/* The path of an entry of the folder at `depth`.  False: it is too long, or a bucket's key leads out of the tree. */
+/* The path of an entry of the folder at `depth`.  False: it is too long, or a bucket's key leads out of the
+ * tree. */
 static bool local_path(const struct exclusions *x, size_t depth, const char *entry, char path[PATH_MAX])
 {
     size_t len = 0;
-    for (size_t i = 0; i < depth && len < PATH_MAX; i++) len += (size_t)snprintf(path + len, PATH_MAX - len, "/%s", x->names[i].text);
-    return len < PATH_MAX && len + (size_t)snprintf(path + len, PATH_MAX - len, "/%s", entry) < PATH_MAX && !strstr(path, "/../");
+    for (size_t i = 0; i < depth && len < PATH_MAX; i++)
+        len += (size_t)snprintf(path + len, PATH_MAX - len, "/%s", x->names[i].text);
+    return len < PATH_MAX && len + (size_t)snprintf(path + len, PATH_MAX - len, "/%s", entry) < PATH_MAX &&
+           !strstr(path, "/../");
 }
 
 static bool has_entry(const struct exclusions *x, size_t depth, const char *entry, struct stat *st)
@@ -94,7 +99,8 @@ static int load(struct exclusions *x, size_t depth, struct dsdn_error *error)
     char folder[PATH_MAX];
     struct stat st;
     if (!local_path(x, depth, "", folder)) return DSDN_OK;
-    struct ignore_file **known = (struct ignore_file **)tfind(&(struct ignore_file){.folder = folder}, &x->files_by_folder, compare_folders);
+    struct ignore_file **known = (struct ignore_file **)tfind(&(struct ignore_file){.folder = folder},
+                                                              &x->files_by_folder, compare_folders);
     if (known) x->levels[depth].rules = &(*known)->rules;
     if (known || !has_entry(x, depth, EXCLUSIONS_FILE, &st)) return DSDN_OK;
     struct ignore_file *file = malloc(sizeof *file);
@@ -110,7 +116,8 @@ static void enter_folder(struct exclusions *x, bool is_root)
 {
     struct level *level = &x->levels[x->depth];
     bool inherits = x->depth > x->top_depth && level[-1].reads_below;
-    if (!x->options.files || (!is_root && !inherits) || x->failure.code || load(x, x->depth, &x->failure)) return;
+    if (!x->options.files || (!is_root && !inherits) || x->failure.code || load(x, x->depth, &x->failure))
+        return;
     level->reads_below = inherits || level->rules || x->options.files == EXCLUSION_FILES_ALL;
 }
 
@@ -119,16 +126,19 @@ static void drop_rules_for_everything(struct exclusions *x, size_t depth)
 {
     static const char any_name[] = "\x01";
     struct rules *rules = x->levels[depth].rules;
-    if (!rules || rules->has_exceptions || x->options.root_cnt > 1 || !push(x, any_name, strlen(any_name))) return;
+    if (!rules || rules->has_exceptions || x->options.root_cnt > 1 || !push(x, any_name, strlen(any_name)))
+        return;
     rules_drop_matching(rules, path_from(x, depth, false));
     pop_to(x, x->top_depth);
 }
 
-/* The search ends at the top of a Git repository, and at a folder in which anyone could have put a file, such as /tmp. */
+/* The search ends at the top of a Git repository, and at a folder in which anyone could have put a file, such
+ * as /tmp. */
 static void load_above(struct exclusions *x)
 {
     struct stat st;
-    for (size_t depth = x->top_depth; depth && !x->failure.code && !has_entry(x, depth, ".git", &st); depth--) {
+    for (size_t depth = x->top_depth; depth && !x->failure.code && !has_entry(x, depth, ".git", &st);
+         depth--) {
         if (has_entry(x, depth - 1, "", &st) && st.st_mode & S_ISVTX) return;
         if (!load(x, depth - 1, &x->failure)) drop_rules_for_everything(x, depth - 1);
     }
@@ -148,7 +158,8 @@ static void set_top(struct exclusions *x, const char *top)
     pop_to(x, 0);
     x->levels[0] = (struct level){.rules = NULL};
     x->top = top;
-    for (const char *at = top ? top + 1 : ""; *at && push(x, at, strcspn(at, "/"));) at += strcspn(at, "/") + 1;
+    for (const char *at = top ? top + 1 : ""; *at && push(x, at, strcspn(at, "/"));)
+        at += strcspn(at, "/") + 1;
     x->top_depth = x->depth;
     if (!top) return;
     if (x->options.files == EXCLUSION_FILES_ALL) load_above(x);
@@ -168,7 +179,8 @@ static int find_top(const struct exclusion_root *root, char top[PATH_MAX], struc
     char path[PATH_MAX];
     size_t len = strlen(root->path);
     while (len && root->path[len - 1] == '/') len--;
-    if (snprintf(path, sizeof path, "%s%.*s%s", *root->path == '/' ? "/" : "./", (int)len, root->path, *root->name ? "" : "/") >= PATH_MAX ||
+    if (snprintf(path, sizeof path, "%s%.*s%s", *root->path == '/' ? "/" : "./", (int)len, root->path,
+                 *root->name ? "" : "/") >= PATH_MAX ||
         !pattern_path_resolve(".", path, top))
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "the path %.200s is too long", root->path);
     len = strlen(top);
@@ -199,14 +211,18 @@ static int prepare(struct exclusions *x, const struct exclusion_options *o, stru
         if (!rc) rc = add_top(x, top, error);
     }
     if (!rc && o->address) rc = add_top(x, o->address, error);
-    const struct pattern_context context = {.tops = (const char *const *)x->tops, .top_cnt = x->top_cnt, .cautious = o->publishes || o->deletes};
+    const struct pattern_context context = {
+        .tops = (const char *const *)x->tops, .top_cnt = x->top_cnt, .cautious = o->publishes || o->deletes};
     if (!rc) rc = rules_add_options(&x->typed, o->patterns, o->pattern_cnt, &context, error);
-    if (!rc) rc = rules_add_options(&x->built_in, o->built_in, o->built_in_cnt, &(struct pattern_context){.top_cnt = 0}, error);
+    if (!rc)
+        rc = rules_add_options(&x->built_in, o->built_in, o->built_in_cnt,
+                               &(struct pattern_context){.top_cnt = 0}, error);
     if (!rc && o->root_cnt) set_top(x, x->tops[0]);
     return rc;
 }
 
-int exclusions_open(const struct exclusion_options *options, struct exclusions **out, struct dsdn_error *error)
+int exclusions_open(const struct exclusion_options *options, struct exclusions **out,
+                    struct dsdn_error *error)
 {
     struct exclusions *x = calloc(1, sizeof *x);
     int rc = x ? prepare(x, options, error) : no_memory(error);
@@ -235,16 +251,20 @@ void exclusions_close(struct exclusions *x)
 
 /* ---- matching ---- */
 
-/* Decides about the last name on the stack.  A deeper file overrides a higher one, and none overrides an option. */
+/* Decides about the last name on the stack.  A deeper file overrides a higher one, and none overrides an
+ * option. */
 static bool decide(struct exclusions *x, const char *name, bool is_folder)
 {
     bool by_option = false, by_file = false;
-    if (x->options.files == EXCLUSION_FILES_ALL && strcmp(x->names[x->depth - 1].text, EXCLUSIONS_FILE) == 0) by_option = true;
+    if (x->options.files == EXCLUSION_FILES_ALL && strcmp(x->names[x->depth - 1].text, EXCLUSIONS_FILE) == 0)
+        by_option = true;
     rules_apply(&x->typed, path_from(x, x->top_depth, is_folder), &by_option);
     rules_apply(&x->built_in, path_from(x, x->top_depth, is_folder), &by_option);
     for (size_t depth = 0; depth < x->depth; depth++)
-        if (x->levels[depth].rules) rules_apply(x->levels[depth].rules, path_from(x, depth, is_folder), &by_file);
-    if (by_file && !by_option && !*x->first_ignored) (void)snprintf(x->first_ignored, sizeof x->first_ignored, "%s", name);
+        if (x->levels[depth].rules)
+            rules_apply(x->levels[depth].rules, path_from(x, depth, is_folder), &by_file);
+    if (by_file && !by_option && !*x->first_ignored)
+        (void)snprintf(x->first_ignored, sizeof x->first_ignored, "%s", name);
     if (by_option || by_file) return true;
     rules_note_kept(&x->typed, path_from(x, x->top_depth, is_folder));
     for (size_t depth = 0; (x->options.publishes || x->options.deletes) && depth < x->depth; depth++)
@@ -268,7 +288,8 @@ static const char *pop_to_shared(struct exclusions *x, const char *name)
 static bool walk(struct exclusions *x, const char *name)
 {
     const char *rest = pop_to_shared(x, name);
-    if (rest == name && has_named_roots(x)) set_top(x, top_of_name(x, (struct dsdn_line){name, strcspn(name, "/")}));
+    if (rest == name && has_named_roots(x))
+        set_top(x, top_of_name(x, (struct dsdn_line){name, strcspn(name, "/")}));
     while (*rest && !x->levels[x->depth].excluded) {
         size_t len = strcspn(rest, "/");
         if (x->failure.code || !push(x, rest, len)) return true;
@@ -286,11 +307,12 @@ static bool walk(struct exclusions *x, const char *name)
 
 bool exclusions_match(struct exclusions *x, const char *name)
 {
-    bool has_rules = x->typed.cnt || x->built_in.cnt || has_named_roots(x) || x->levels[x->top_depth].reads_below;
+    bool has_rules =
+        x->typed.cnt || x->built_in.cnt || has_named_roots(x) || x->levels[x->top_depth].reads_below;
     if (x->failure.code || (has_rules && walk(x, name))) return true;
     const char *last = strrchr(name, '/');
-    if (last && strcmp(last + 1, EXCLUSIONS_FILE) == 0 && x->options.files && x->top && !x->levels[x->depth].reads_below &&
-        pattern_path_exists(x->top, name))
+    if (last && strcmp(last + 1, EXCLUSIONS_FILE) == 0 && x->options.files && x->top &&
+        !x->levels[x->depth].reads_below && pattern_path_exists(x->top, name))
         (void)snprintf(x->unread_file, sizeof x->unread_file, "%s", name);
     return false;
 }
@@ -311,8 +333,11 @@ int exclusions_check(const struct exclusions *x, bool force, struct dsdn_error *
     const struct exclusion_options *o = &x->options;
     int rc = exclusions_failure(x, error);
     if (!rc) rc = rules_check(&x->typed, o, force, error);
-    for (const struct ignore_file *file = x->files; file && !rc; file = file->next) rc = rules_check(&file->rules, o, force, error);
+    for (const struct ignore_file *file = x->files; file && !rc; file = file->next)
+        rc = rules_check(&file->rules, o, force, error);
     if (!rc && *x->unread_file && o->warn)
-        o->warn(o->self, x->unread_file, "not applied to this private copy; to apply it, create " EXCLUSIONS_FILE " in the top folder, even an empty one");
+        o->warn(o->self, x->unread_file,
+                "not applied to this private copy; to apply it, create " EXCLUSIONS_FILE
+                " in the top folder, even an empty one");
     return rc;
 }

@@ -1,10 +1,12 @@
-/* exclusions.h: decides which names of a tree are left out, by --exclude and .dsdnignore (docs/reference/patterns.md).
+/* exclusions.h: decides which names of a tree are left out, by --exclude and .dsdnignore
+ * (docs/reference/patterns.md).
  *
  *     exclusions_open(&options, &x, error);
  *     if (!exclusions_match(x, "docs/notes.txt")) ...      for each name, on both sides of a copy
  *     exclusions_check(x, false, error);                    before anything is changed
  *
- * Names may come in any order.  The folders that a name shares with the one before it are not tested again. */
+ * Names may come in any order.  The folders that a name shares with the one before it are not tested again.
+ */
 #ifndef DSDN_SINKS_PATTERNS_EXCLUSIONS_H
 #define DSDN_SINKS_PATTERNS_EXCLUSIONS_H
 
@@ -23,7 +25,8 @@ struct exclusion_root {
 
 enum exclusion_files {
     EXCLUSION_FILES_NONE,
-    /* Those in and below a root that has one itself.  So the backup of a folder of projects has what their deployments omit. */
+    /* Those in and below a root that has one itself.  So the backup of a folder of projects has what their
+       deployments omit. */
     EXCLUSION_FILES_OWN,
     /* Those in, below and above the roots.  The files themselves are left out too. */
     EXCLUSION_FILES_ALL,
@@ -45,16 +48,19 @@ struct exclusion_options {
 struct exclusions;
 
 /* *out is NULL after a failure. */
-int exclusions_open(const struct exclusion_options *options, struct exclusions **out, struct dsdn_error *error);
+int exclusions_open(const struct exclusion_options *options, struct exclusions **out,
+                    struct dsdn_error *error);
 void exclusions_close(struct exclusions *x);
 
-/* A folder's name ends with a slash.  Once a .dsdnignore cannot be read, everything is excluded, and exclusions_check fails. */
+/* A folder's name ends with a slash.  Once a .dsdnignore cannot be read, everything is excluded, and
+ * exclusions_check fails. */
 bool exclusions_match(struct exclusions *x, const char *name);
 /* exclusions_first_ignored is the first name that a .dsdnignore left out, or NULL. */
 const char *exclusions_first_ignored(const struct exclusions *x);
 /* exclusions_failure reports a .dsdnignore that could not be read. */
 int exclusions_failure(const struct exclusions *x, struct dsdn_error *error);
-/* exclusions_check does so too, and fails with USAGE if a pattern seems to have missed what it was written for.  With `force`, that is a warning. */
+/* exclusions_check does so too, and fails with USAGE if a pattern seems to have missed what it was written
+ * for.  With `force`, that is a warning. */
 int exclusions_check(const struct exclusions *x, bool force, struct dsdn_error *error);
 
 #endif

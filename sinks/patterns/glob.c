@@ -148,7 +148,8 @@ static bool matches_in(locale_t locale, const char *pattern, const char *name)
 static bool matches_text(const struct component *c, const char *name, size_t len)
 {
     if (len < c->head_len || len < c->tail_len) return false;
-    if (c->tail_len && memcmp(name + len - c->tail_len, c->text + c->len - c->tail_len, c->tail_len) != 0) return false;
+    if (c->tail_len && memcmp(name + len - c->tail_len, c->text + c->len - c->tail_len, c->tail_len) != 0)
+        return false;
     if (c->head_len == c->len) return len == c->len;
     if (memcmp(name, c->text, c->head_len) != 0) return false;
     locale_t bytes = newlocale(LC_ALL_MASK, "C", NULL);
@@ -160,10 +161,12 @@ static bool matches_text(const struct component *c, const char *name, size_t len
 static bool matches_name(const struct glob *g, const struct component *c, const struct glob_name *name)
 {
     if (g->ignores_case) return matches_text(c, name->folded, name->folded_len);
-    return matches_text(c, name->text, name->len) || (name->composed && matches_text(c, name->composed, strlen(name->composed)));
+    return matches_text(c, name->text, name->len) ||
+           (name->composed && matches_text(c, name->composed, strlen(name->composed)));
 }
 
-/* After a mismatch only the latest ** takes one more name, because it can absorb whatever an earlier one could. */
+/* After a mismatch only the latest ** takes one more name, because it can absorb whatever an earlier one
+ * could. */
 static bool matches_from_top(const struct glob *g, struct glob_path path)
 {
     size_t component = 0, name = 0, retry_component = 0, retry_name = 0;
@@ -187,5 +190,6 @@ static bool matches_from_top(const struct glob *g, struct glob_path path)
 bool glob_matches(const struct glob *g, struct glob_path path)
 {
     if (g->only_folders && !path.is_folder) return false;
-    return matches_name(g, &g->components[g->cnt - 1], &path.names[path.cnt - 1]) && (!g->anchored || matches_from_top(g, path));
+    return matches_name(g, &g->components[g->cnt - 1], &path.names[path.cnt - 1]) &&
+           (!g->anchored || matches_from_top(g, path));
 }

@@ -1,7 +1,8 @@
 /* glob.h: matches a path against one glob, by the rules of .gitignore.
  *
- * fnmatch(3) matches each component, and a component of two or more stars stands for any number of them.  The time is at most the
- * product of the two lengths.  The result does not depend on the locale: ? and classes match a byte or a UTF-8 character. */
+ * fnmatch(3) matches each component, and a component of two or more stars stands for any number of them.  The
+ * time is at most the product of the two lengths.  The result does not depend on the locale: ? and classes
+ * match a byte or a UTF-8 character. */
 #ifndef DSDN_SINKS_PATTERNS_GLOB_H
 #define DSDN_SINKS_PATTERNS_GLOB_H
 

@@ -13,18 +13,22 @@ enum { OPTION_TYPO_LEN_MIN = 5, FILE_TYPO_LEN_MIN = 10 };
 static bool add(struct pattern *pattern, const char *prefix, const char *text, size_t len, const char *suffix)
 {
     char glob[PATH_MAX];
-    if (snprintf(glob, sizeof glob, "%s%.*s%s", prefix, (int)len, text, suffix) >= PATH_MAX || !glob[strspn(glob, "*?./")]) return true;
+    if (snprintf(glob, sizeof glob, "%s%.*s%s", prefix, (int)len, text, suffix) >= PATH_MAX ||
+        !glob[strspn(glob, "*?./")])
+        return true;
     return pattern_add(pattern, glob, PATTERN_NEAR);
 }
 
-/* A list with other separators than commas, or a comment in another style.  Plain words, as in "My Notes", are rather one name. */
+/* A list with other separators than commas, or a comment in another style.  Plain words, as in "My Notes",
+ * are rather one name. */
 static bool add_words(struct pattern *pattern, const char *text)
 {
     static const char separators[] = " \t;|#()\"'";
     bool added = true, is_list = strpbrk(text, separators) != NULL, is_phrase = !strpbrk(text, "\t;|#\"");
     for (const char *at = text; added && is_list && *at; at += strspn(at, separators)) {
         size_t len = strcspn(at, separators);
-        if (len && (!is_phrase || strcspn(at, "*./_") < len)) added = add(pattern, "", at, len - (at[len - 1] == '/'), "");
+        if (len && (!is_phrase || strcspn(at, "*./_") < len))
+            added = add(pattern, "", at, len - (at[len - 1] == '/'), "");
         at += len;
     }
     return added;
@@ -38,7 +42,8 @@ static bool add_group(struct pattern *pattern, const char *text)
     const char *end = group + strcspn(group, "})"), *after = *end ? end + 1 : end;
     char rest[PATH_MAX];
     bool is_range = *group == '[' || strstr(group, "..");
-    (void)snprintf(rest, sizeof rest, "%.*s%s", is_range ? 1 : (int)strcspn(group + 1, ",|}"), is_range ? "*" : group + 1, after);
+    (void)snprintf(rest, sizeof rest, "%.*s%s", is_range ? 1 : (int)strcspn(group + 1, ",|}"),
+                   is_range ? "*" : group + 1, after);
     return add(pattern, "", text, (size_t)(group - text), rest);
 }
 
@@ -54,13 +59,15 @@ static bool add_regular_expression(struct pattern *pattern, const char *text)
     return add(pattern, from_start ? "" : "*", glob, len, to_end ? "" : "*");
 }
 
-/* If one file of the working directory matches an unquoted *.EXT, the shell puts its name in place of the pattern. */
+/* If one file of the working directory matches an unquoted *.EXT, the shell puts its name in place of the
+ * pattern. */
 static bool may_be_expanded(const char *name, const char *extension)
 {
     char wildcard[PATH_MAX + 1];
     glob_t found;
     (void)snprintf(wildcard, sizeof wildcard, "*%s", extension);
-    bool is_only_match = glob(wildcard, GLOB_NOSORT, NULL, &found) == 0 && found.gl_pathc == 1 && strcmp(found.gl_pathv[0], name) == 0;
+    bool is_only_match = glob(wildcard, GLOB_NOSORT, NULL, &found) == 0 && found.gl_pathc == 1 &&
+                         strcmp(found.gl_pathv[0], name) == 0;
     globfree(&found);
     return is_only_match;
 }
@@ -83,8 +90,8 @@ bool pattern_add_near(struct pattern *pattern, const char *glob, bool in_file)
     pattern->typo_len_min = in_file ? FILE_TYPO_LEN_MIN : OPTION_TYPO_LEN_MIN;
     if (bracket && strchr(bracket, ']')) return true; /* a class is exact about case */
     bool is_file_with_slash = extension && extension > glob && glob[len - 1] == '/';
-    if (!add(pattern, "", glob, len - is_file_with_slash, "") || !add_words(pattern, glob) || !add_group(pattern, glob) ||
-        !add_regular_expression(pattern, glob))
+    if (!add(pattern, "", glob, len - is_file_with_slash, "") || !add_words(pattern, glob) ||
+        !add_group(pattern, glob) || !add_regular_expression(pattern, glob))
         return false;
     if (len > 3 && strncmp(glob + 1, ":/", 2) == 0) { /* a path on a drive of Windows */
         const char *name = memrchr(glob, '/', len - 1);
@@ -92,7 +99,8 @@ bool pattern_add_near(struct pattern *pattern, const char *glob, bool in_file)
     }
     if (memchr(glob, '/', len - 1)) return in_file || add_other_depths(pattern, glob, len);
     if (!extension || strpbrk(glob, "*?")) return true;
-    return (extension > glob && (in_file || !may_be_expanded(glob, extension))) || add(pattern, "*", extension, strlen(extension), "");
+    return (extension > glob && (in_file || !may_be_expanded(glob, extension))) ||
+           add(pattern, "*", extension, strlen(extension), "");
 }
 
 /* One letter is missing, added or wrong, or two are swapped.  Names that differ in a digit are a series. */
@@ -128,7 +136,9 @@ bool pattern_is_near(const struct pattern *pattern, struct glob_path path)
 {
     for (size_t i = 0; i < pattern->cnt; i++) {
         const struct pattern_glob *g = &pattern->globs[i];
-        if (g->reading == PATTERN_NEAR && (glob_matches(g->glob, path) || (!pattern->names_a_file && has_one_typo(pattern, g->text, path)))) return true;
+        if (g->reading == PATTERN_NEAR &&
+            (glob_matches(g->glob, path) || (!pattern->names_a_file && has_one_typo(pattern, g->text, path))))
+            return true;
     }
     return false;
 }

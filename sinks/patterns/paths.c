@@ -32,7 +32,8 @@ static bool join(const char *from, const char *path, char out[PATH_MAX])
     static const char *const homes[] = {"~/", "$HOME/", "${HOME}/"};
     const char *home = getenv("HOME");
     for (size_t i = 0; home && i < sizeof homes / sizeof *homes; i++)
-        if (strncmp(path, homes[i], strlen(homes[i])) == 0) return snprintf(out, PATH_MAX, "%s/%s", home, path + strlen(homes[i])) < PATH_MAX;
+        if (strncmp(path, homes[i], strlen(homes[i])) == 0)
+            return snprintf(out, PATH_MAX, "%s/%s", home, path + strlen(homes[i])) < PATH_MAX;
     return snprintf(out, PATH_MAX, "%s/%s", *path == '/' ? "" : from, path) < PATH_MAX;
 }
 

@@ -25,7 +25,9 @@ typedef void step_fn(struct parser *p, const char *text);
 bool pattern_add(struct pattern *pattern, const char *glob, enum pattern_reading reading)
 {
     for (size_t i = 0; i < pattern->cnt; i++)
-        if ((pattern->globs[i].reading == PATTERN_NEAR) == (reading == PATTERN_NEAR) && strcmp(pattern->globs[i].text, glob) == 0) return true;
+        if ((pattern->globs[i].reading == PATTERN_NEAR) == (reading == PATTERN_NEAR) &&
+            strcmp(pattern->globs[i].text, glob) == 0)
+            return true;
     struct pattern_glob *globs = reallocarray(pattern->globs, pattern->cnt + 1, sizeof *globs);
     if (!globs) return false;
     pattern->globs = globs;
@@ -39,7 +41,8 @@ static void add_unicode_forms(struct parser *p, const char *text, enum pattern_r
     if (!p->rc && p->pattern->cnt >= PATTERN_GLOBS_MAX) p->rc = DSDN_E_TOO_LARGE;
     if (p->rc) return;
     char *composed = dsdn_name_form(text, DSDN_NAME_NFC);
-    if (!pattern_add(p->pattern, text, reading) || (composed && !pattern_add(p->pattern, composed, reading))) p->rc = DSDN_E_NO_MEMORY;
+    if (!pattern_add(p->pattern, text, reading) || (composed && !pattern_add(p->pattern, composed, reading)))
+        p->rc = DSDN_E_NO_MEMORY;
     free(composed);
 }
 
@@ -51,10 +54,12 @@ static bool exists_at_top(const struct parser *p, const char *name)
 }
 
 /* Hands on the text with `with` in place of the part from `start` to `end`. */
-static void expand(struct parser *p, const char *text, const char *start, const char *end, struct dsdn_line with, step_fn *next)
+static void expand(struct parser *p, const char *text, const char *start, const char *end,
+                   struct dsdn_line with, step_fn *next)
 {
     char *expanded;
-    if (!p->rc && (++p->expansions > PATTERN_GLOBS_MAX || p->depth == EXPANSION_DEPTH_MAX)) p->rc = DSDN_E_TOO_LARGE;
+    if (!p->rc && (++p->expansions > PATTERN_GLOBS_MAX || p->depth == EXPANSION_DEPTH_MAX))
+        p->rc = DSDN_E_TOO_LARGE;
     if (p->rc) return;
     if (asprintf(&expanded, "%.*s%.*s%s", (int)(start - text), text, (int)with.len, with.at, end) < 0) {
         p->rc = DSDN_E_NO_MEMORY;
@@ -114,7 +119,8 @@ static bool leads_from_top(const struct parser *p, const char *text)
     char plain[PATH_MAX];
     size_t len = strcspn(text, "*?[");
     while (text[len] && len && text[len] != '/') len--;
-    return len && !strstr(text, "../") && dsdn_line_copy((struct dsdn_line){text, len}, plain, sizeof plain) && exists_at_top(p, plain);
+    return len && !strstr(text, "../") &&
+           dsdn_line_copy((struct dsdn_line){text, len}, plain, sizeof plain) && exists_at_top(p, plain);
 }
 
 static void add_near(struct parser *p, const char *glob)
@@ -122,7 +128,8 @@ static void add_near(struct parser *p, const char *glob)
     if (!p->rc && !pattern_add(p->pattern, glob, PATTERN_NEAR)) p->rc = DSDN_E_NO_MEMORY;
 }
 
-/* A site generator copies public/ or static/ into its output folder.  Any other path may have been meant from there. */
+/* A site generator copies public/ or static/ into its output folder.  Any other path may have been meant from
+ * there. */
 static void read_in_output_folders(struct parser *p, const char *path)
 {
     static const char *const outputs[] = {"dist", "build", "out", "public", "_site", ".output/public"};
@@ -132,12 +139,15 @@ static void read_in_output_folders(struct parser *p, const char *path)
     for (size_t i = 0; i < sizeof outputs / sizeof *outputs; i++) {
         char copy[PATH_MAX];
         const char *rest = asset ? asset : path;
-        if (!exists_at_top(p, outputs[i]) || snprintf(copy, sizeof copy, "%s/%s", outputs[i], rest + (*rest == '/')) >= PATH_MAX) continue;
+        if (!exists_at_top(p, outputs[i]) ||
+            snprintf(copy, sizeof copy, "%s/%s", outputs[i], rest + (*rest == '/')) >= PATH_MAX)
+            continue;
         (asset ? read_brackets : add_near)(p, copy);
     }
 }
 
-/* A path that passes through a folder with the top's name was probably written for another checkout or machine. */
+/* A path that passes through a folder with the top's name was probably written for another checkout or
+ * machine. */
 static void read_foreign_path(struct parser *p, const char *path, const char *top)
 {
     for (const char *at = path; *top == '/' && *at && (at = strchr(at + 1, '/'));) {
@@ -170,7 +180,8 @@ static void read_backslashes(struct parser *p, const char *text)
 {
     char path[PATH_MAX];
     read_path(p, text);
-    if (!strchr(text, '\\') || (text[0] == '\\' && strchr("*?[\\", text[1])) || exists_at_top(p, text)) return;
+    if (!strchr(text, '\\') || (text[0] == '\\' && strchr("*?[\\", text[1])) || exists_at_top(p, text))
+        return;
     (void)snprintf(path, sizeof path, "%s", text);
     for (char *c = path; *c; c++)
         if (*c == '\\' && c[1] != ' ') *c = '/';
@@ -198,7 +209,8 @@ static struct dsdn_line unquoted(const char *start, const char *end)
 
 static void read_braces(struct parser *p, const char *text)
 {
-    const char *open = find_outside_braces(text, "{"), *close = *open ? find_outside_braces(open + 1, "}") : open;
+    const char *open = find_outside_braces(text, "{"),
+               *close = *open ? find_outside_braces(open + 1, "}") : open;
     bool is_list = *close && *find_outside_braces(open + 1, ",}") == ',';
     if (!is_list) read_backslashes(p, text);
     for (const char *at = open, *end; is_list && at < close; at = end) {
@@ -237,33 +249,42 @@ static void read_list(struct parser *p, const char *text)
 static void add_exact(struct parser *p, struct dsdn_line line)
 {
     char text[PATTERN_LEN_MAX + 1];
-    if (dsdn_line_copy(line, text, sizeof text)) add_unicode_forms(p, text + (strncmp(text, "./", 2) == 0), PATTERN_EXACT);
+    if (dsdn_line_copy(line, text, sizeof text))
+        add_unicode_forms(p, text + (strncmp(text, "./", 2) == 0), PATTERN_EXACT);
 }
 
-/* Removes a comment, and the "- " of rsync's rules and YAML's lists.  The # of "take #2.wav" begins no comment. */
+/* Removes a comment, and the "- " of rsync's rules and YAML's lists.  The # of "take #2.wav" begins no
+ * comment. */
 static struct dsdn_line without_decoration(struct dsdn_line line)
 {
     struct dsdn_line content = dsdn_line_content(line);
-    struct dsdn_line comment = dsdn_line_trim((struct dsdn_line){content.at + content.len, line.len - content.len});
+    struct dsdn_line comment =
+        dsdn_line_trim((struct dsdn_line){content.at + content.len, line.len - content.len});
     if (!content.len || (comment.len > 1 && comment.at[1] >= '0' && comment.at[1] <= '9')) content = line;
-    return content.len > 2 && memcmp(content.at, "- ", 2) == 0 ? (struct dsdn_line){content.at + 2, content.len - 2} : content;
+    return content.len > 2 && memcmp(content.at, "- ", 2) == 0
+               ? (struct dsdn_line){content.at + 2, content.len - 2}
+               : content;
 }
 
-int pattern_parse(struct pattern *pattern, struct dsdn_line text, const struct pattern_context *context, struct dsdn_error *error)
+int pattern_parse(struct pattern *pattern, struct dsdn_line text, const struct pattern_context *context,
+                  struct dsdn_error *error)
 {
     struct parser p = {.pattern = pattern, .context = context};
     struct dsdn_line trimmed = dsdn_line_trim(text);
     char copy[PATTERN_LEN_MAX + 1];
     *pattern = (struct pattern){.cnt = 0};
-    if (!dsdn_line_copy(text, copy, sizeof copy)) return dsdn_fail(error, DSDN_E_TOO_LARGE, "a pattern can have at most %d bytes", PATTERN_LEN_MAX);
+    if (!dsdn_line_copy(text, copy, sizeof copy))
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "a pattern can have at most %d bytes", PATTERN_LEN_MAX);
     add_exact(&p, text);
     add_exact(&p, trimmed);
-    bool ends_in_escaped_space = trimmed.len && trimmed.at[trimmed.len - 1] == '\\' && trimmed.at + trimmed.len < text.at + text.len;
+    bool ends_in_escaped_space =
+        trimmed.len && trimmed.at[trimmed.len - 1] == '\\' && trimmed.at + trimmed.len < text.at + text.len;
     if (ends_in_escaped_space || exists_at_top(&p, copy))
         read_path(&p, copy);
     else if (dsdn_line_copy(without_decoration(trimmed), copy, sizeof copy))
         read_list(&p, copy);
-    if (p.rc == DSDN_E_TOO_LARGE) return dsdn_fail(error, p.rc, "the pattern has too many alternatives; write it as several patterns");
+    if (p.rc == DSDN_E_TOO_LARGE)
+        return dsdn_fail(error, p.rc, "the pattern has too many alternatives; write it as several patterns");
     return p.rc ? dsdn_fail(error, p.rc, "out of memory for a pattern") : DSDN_OK;
 }
 
@@ -279,6 +300,7 @@ void pattern_free(struct pattern *pattern)
 unsigned pattern_match(const struct pattern *pattern, struct glob_path path)
 {
     for (size_t i = 0; i < pattern->cnt; i++) /* the exact ones come first */
-        if (pattern->globs[i].reading != PATTERN_NEAR && glob_matches(pattern->globs[i].glob, path)) return pattern->globs[i].reading;
+        if (pattern->globs[i].reading != PATTERN_NEAR && glob_matches(pattern->globs[i].glob, path))
+            return pattern->globs[i].reading;
     return 0;
 }

@@ -1,6 +1,7 @@
 /* pattern.h: the one parser of exclusion patterns (docs/reference/patterns.md).
  *
- * People write patterns as git, rsync, their shell or Windows taught them, so one text becomes several globs. */
+ * People write patterns as git, rsync, their shell or Windows taught them, so one text becomes several globs.
+ */
 #ifndef DSDN_SINKS_PATTERNS_PATTERN_H
 #define DSDN_SINKS_PATTERNS_PATTERN_H
 
@@ -39,7 +40,8 @@ struct pattern_context {
 };
 
 /* TOO_LARGE, NO_MEMORY.  pattern_free is due after a failure too. */
-int pattern_parse(struct pattern *pattern, struct dsdn_line text, const struct pattern_context *context, struct dsdn_error *error);
+int pattern_parse(struct pattern *pattern, struct dsdn_line text, const struct pattern_context *context,
+                  struct dsdn_error *error);
 void pattern_free(struct pattern *pattern);
 
 /* pattern_match returns PATTERN_EXACT, PATTERN_REWRITTEN or 0. */

@@ -13,48 +13,59 @@ enum { SHOWN_MAX = 70, MESSAGE_CAP = 320 };
 static const char *describe(const struct rules *rules, const struct rule *rule, char out[MESSAGE_CAP])
 {
     int len = rule->text.len < SHOWN_MAX ? (int)rule->text.len : SHOWN_MAX;
-    size_t path_len = rules->path ? strlen(rules->path) : 0, cut = path_len > SHOWN_MAX ? path_len - SHOWN_MAX : 0;
+    size_t path_len = rules->path ? strlen(rules->path) : 0,
+           cut = path_len > SHOWN_MAX ? path_len - SHOWN_MAX : 0;
     if (rules->path)
-        (void)snprintf(out, MESSAGE_CAP, "%s%s, line %u, '%.*s'", cut ? "..." : "", rules->path + cut, rule->line, len, rule->text.at);
+        (void)snprintf(out, MESSAGE_CAP, "%s%s, line %u, '%.*s'", cut ? "..." : "", rules->path + cut,
+                       rule->line, len, rule->text.at);
     else
         (void)snprintf(out, MESSAGE_CAP, "--exclude '%.*s'", len, rule->text.at);
     out[dsdn_shown(out, strlen(out))] = 0;
     return out;
 }
 
-static int add(struct rules *rules, struct rule rule, struct pattern_context context, struct dsdn_error *error)
+static int add(struct rules *rules, struct rule rule, struct pattern_context context,
+               struct dsdn_error *error)
 {
     char where[MESSAGE_CAP];
     struct dsdn_error why = DSDN_ERROR_INIT;
     if ((rules->path && rules->cnt == RULES_MAX) || rules->glob_cnt > RULES_GLOBS_MAX)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "%s: there are too many patterns", describe(rules, &rule, where));
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "%s: there are too many patterns",
+                         describe(rules, &rule, where));
     struct rule *items = reallocarray(rules->items, rules->cnt + 1, sizeof *items);
     if (!items) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a pattern");
     rules->items = items;
     context.is_exception = rule.kind != RULE_EXCLUDES;
-    int rc = pattern_parse(&rule.pattern, (struct dsdn_line){rule.text.at + context.is_exception, rule.text.len - context.is_exception}, &context, &why);
+    int rc = pattern_parse(
+        &rule.pattern,
+        (struct dsdn_line){rule.text.at + context.is_exception, rule.text.len - context.is_exception},
+        &context, &why);
     items[rules->cnt++] = rule;
     rules->has_exceptions |= context.is_exception;
     if (rules->path) rules->glob_cnt += rule.pattern.cnt;
     return rc ? dsdn_fail(error, rc, "%s: %s", describe(rules, &rule, where), why.message) : DSDN_OK;
 }
 
-int rules_add_options(struct rules *rules, const char *const *patterns, size_t cnt, const struct pattern_context *context, struct dsdn_error *error)
+int rules_add_options(struct rules *rules, const char *const *patterns, size_t cnt,
+                      const struct pattern_context *context, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
     for (size_t i = 0; i < cnt && !rc; i++) {
         const struct dsdn_line text = {patterns[i], strlen(patterns[i])};
         rc = add(rules, (struct rule){.text = text}, *context, error);
-        if (!rc && *text.at == '!') rc = add(rules, (struct rule){.text = text, .kind = RULE_MISPLACED_EXCEPTION}, *context, error);
+        if (!rc && *text.at == '!')
+            rc = add(rules, (struct rule){.text = text, .kind = RULE_MISPLACED_EXCEPTION}, *context, error);
     }
     return rc;
 }
 
 int rules_read(struct rules *rules, const char *folder, bool in_site, struct dsdn_error *error)
 {
-    const struct pattern_context context = {.tops = &folder, .top_cnt = 1, .in_file = true, .in_site = in_site};
+    const struct pattern_context context = {
+        .tops = &folder, .top_cnt = 1, .in_file = true, .in_site = in_site};
     char *path;
-    if (asprintf(&path, "%s" EXCLUSIONS_FILE, folder) < 0) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a path");
+    if (asprintf(&path, "%s" EXCLUSIONS_FILE, folder) < 0)
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a path");
     rules->path = path;
     if (dsdn_io_special(path)) return dsdn_fail(error, DSDN_E_USAGE, "%.200s is not a regular file", path);
     int rc = dsdn_lines_read(path, RULES_FILE_MAX, &rules->text, error);
@@ -65,7 +76,10 @@ int rules_read(struct rules *rules, const char *folder, bool in_site, struct dsd
         if (!content.len) continue;
         bool includes = *content.at == '!';
         if (includes) line = (struct dsdn_line){content.at, line.len - (size_t)(content.at - line.at)};
-        rc = add(rules, (struct rule){.text = line, .line = lines.number, .kind = includes ? RULE_INCLUDES : RULE_EXCLUDES}, context, error);
+        rc = add(rules,
+                 (struct rule){
+                     .text = line, .line = lines.number, .kind = includes ? RULE_INCLUDES : RULE_EXCLUDES},
+                 context, error);
     }
     return rc;
 }
@@ -84,7 +98,8 @@ static void keep_first_example(char example[RULES_EXAMPLE_CAP], struct glob_path
 {
     if (*example) return;
     for (size_t i = 0, len = 0; i < path.cnt && len < RULES_EXAMPLE_CAP; i++)
-        len += (size_t)snprintf(example + len, RULES_EXAMPLE_CAP - len, "%s%s", i ? "/" : "", path.names[i].text);
+        len += (size_t)snprintf(example + len, RULES_EXAMPLE_CAP - len, "%s%s", i ? "/" : "",
+                                path.names[i].text);
     example[dsdn_shown(example, strlen(example))] = 0;
 }
 
@@ -137,25 +152,33 @@ enum doubt { DOUBT_NONE, DOUBT_WARNS, DOUBT_STOPS };
 static enum doubt doubt_exception(const struct rule *rule, char why[MESSAGE_CAP])
 {
     if (rule->kind == RULE_INCLUDES) {
-        (void)snprintf(why, MESSAGE_CAP, "has no effect, because a folder above it is left out; exclude FOLDER/* instead of FOLDER");
+        (void)snprintf(
+            why, MESSAGE_CAP,
+            "has no effect, because a folder above it is left out; exclude FOLDER/* instead of FOLDER");
         return !rule->matched && rule->pattern.names_a_file ? DOUBT_WARNS : DOUBT_NONE;
     }
     if (rule[-1].matched) return DOUBT_NONE; /* a name does begin with ! */
-    (void)snprintf(why, MESSAGE_CAP, "does not bring back %s, because exceptions work only in " EXCLUSIONS_FILE, *rule->missed ? rule->missed : "any file");
+    (void)snprintf(why, MESSAGE_CAP,
+                   "does not bring back %s, because exceptions work only in " EXCLUSIONS_FILE,
+                   *rule->missed ? rule->missed : "any file");
     return *rule->missed ? DOUBT_STOPS : DOUBT_WARNS;
 }
 
-static enum doubt doubt_exclusion(const struct rules *rules, const struct rule *rule, const struct exclusion_options *o, char why[MESSAGE_CAP])
+static enum doubt doubt_exclusion(const struct rules *rules, const struct rule *rule,
+                                  const struct exclusion_options *o, char why[MESSAGE_CAP])
 {
     bool has_effect = rule->matched || rule->pattern.names_a_file, is_risky = o->publishes || o->deletes;
     if (*rule->missed && !has_effect) {
         (void)snprintf(why, MESSAGE_CAP, "matches nothing, but resembles %s%s", rule->missed,
-                       o->publishes ? ", which would be published" : o->deletes ? ", which is not protected from deletion" : "");
+                       o->publishes ? ", which would be published"
+                       : o->deletes ? ", which is not protected from deletion"
+                                    : "");
         return is_risky ? DOUBT_STOPS : DOUBT_WARNS;
     }
     if (*rule->missed && is_risky)
         (void)snprintf(why, MESSAGE_CAP, "does not match the similar %s", rule->missed);
-    else if (rule->matched == (PATTERN_EXACT | PATTERN_REWRITTEN) && !memmem(rule->text.at, rule->text.len, "**", 2))
+    else if (rule->matched == (PATTERN_EXACT | PATTERN_REWRITTEN) &&
+             !memmem(rule->text.at, rule->text.len, "**", 2))
         (void)snprintf(why, MESSAGE_CAP, "also leaves out %s", rule->rewritten);
     else if (!has_effect && is_risky && !rules->path)
         (void)snprintf(why, MESSAGE_CAP, "matches nothing");
@@ -164,14 +187,17 @@ static enum doubt doubt_exclusion(const struct rules *rules, const struct rule *
     return DOUBT_WARNS;
 }
 
-int rules_check(const struct rules *rules, const struct exclusion_options *o, bool force, struct dsdn_error *error)
+int rules_check(const struct rules *rules, const struct exclusion_options *o, bool force,
+                struct dsdn_error *error)
 {
     for (size_t i = 0; i < rules->cnt; i++) {
         const struct rule *rule = &rules->items[i];
         char where[MESSAGE_CAP], why[MESSAGE_CAP];
-        enum doubt doubt = rule->kind == RULE_EXCLUDES ? doubt_exclusion(rules, rule, o, why) : doubt_exception(rule, why);
+        enum doubt doubt =
+            rule->kind == RULE_EXCLUDES ? doubt_exclusion(rules, rule, o, why) : doubt_exception(rule, why);
         if (doubt == DOUBT_STOPS && !force)
-            return dsdn_fail(error, DSDN_E_USAGE, "%s %s; correct or remove the pattern, or use --force", describe(rules, rule, where), why);
+            return dsdn_fail(error, DSDN_E_USAGE, "%s %s; correct or remove the pattern, or use --force",
+                             describe(rules, rule, where), why);
         if (doubt && o->warn) o->warn(o->self, describe(rules, rule, where), why);
     }
     return DSDN_OK;

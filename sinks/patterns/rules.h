@@ -10,7 +10,8 @@ enum { RULES_MAX = 1024, RULES_FILE_MAX = 64 << 10, RULES_GLOBS_MAX = 16 << 10, 
 enum rule_kind {
     RULE_EXCLUDES,
     RULE_INCLUDES,
-    RULE_MISPLACED_EXCEPTION, /* what follows the ! of an option; the rule before it has the whole text as a name */
+    RULE_MISPLACED_EXCEPTION, /* what follows the ! of an option; the rule before it has the whole text as a
+                                 name */
 };
 
 struct rule {
@@ -18,8 +19,8 @@ struct rule {
     enum rule_kind kind;
     struct dsdn_line text;
     unsigned line;
-    unsigned matched;                  /* of enum pattern_reading */
-    char missed[RULES_EXAMPLE_CAP];    /* a path that was probably meant, and on which the rule had no effect */
+    unsigned matched;               /* of enum pattern_reading */
+    char missed[RULES_EXAMPLE_CAP]; /* a path that was probably meant, and on which the rule had no effect */
     char rewritten[RULES_EXAMPLE_CAP]; /* a path that only a rewritten form matched */
 };
 
@@ -32,7 +33,8 @@ struct rules {
 };
 
 /* The patterns outlive the rules. */
-int rules_add_options(struct rules *rules, const char *const *patterns, size_t cnt, const struct pattern_context *context, struct dsdn_error *error);
+int rules_add_options(struct rules *rules, const char *const *patterns, size_t cnt,
+                      const struct pattern_context *context, struct dsdn_error *error);
 /* folder: absolute, with a final slash. */
 int rules_read(struct rules *rules, const char *folder, bool in_site, struct dsdn_error *error);
 void rules_free(struct rules *rules);
@@ -44,6 +46,7 @@ void rules_apply(struct rules *rules, struct glob_path path, bool *excluded);
 /* rules_note_kept looks for near misses of a path that nothing excludes. */
 void rules_note_kept(struct rules *rules, struct glob_path path);
 /* rules_check warns about doubtful rules, or fails with USAGE. */
-int rules_check(const struct rules *rules, const struct exclusion_options *options, bool force, struct dsdn_error *error);
+int rules_check(const struct rules *rules, const struct exclusion_options *options, bool force,
+                struct dsdn_error *error);
 
 #endif

@@ -115,15 +115,23 @@ static void the_lines_of_other_programs_are_skipped(void **state)
     char many[4 * 300 + 4], *end = many;
     for (int i = 0; i < 300; i++) end = stpcpy(end, "B=1\n");
     strcpy(end, "A=1");
-    const char *const cases[][2] = {{"A=1\nPEM=\"x\nA=2\ny\"", "1"}, {"J=\"{\\\"\"\nA=1", "1"}, {"FLAG\nb.c=d\nA=1", "1"},
-                                    {"B='open\nA='1'", "1"},         {many, "1"},               {"B=caf\xe9", "unset"},
-                                    {"B=caf\xe9\nA=1", "refused"},   {"set A=1", "refused"},    {"A='1", "refused"}};
+    const char *const cases[][2] = {{"A=1\nPEM=\"x\nA=2\ny\"", "1"},
+                                    {"J=\"{\\\"\"\nA=1", "1"},
+                                    {"FLAG\nb.c=d\nA=1", "1"},
+                                    {"B='open\nA='1'", "1"},
+                                    {many, "1"},
+                                    {"B=caf\xe9", "unset"},
+                                    {"B=caf\xe9\nA=1", "refused"},
+                                    {"set A=1", "refused"},
+                                    {"A='1", "refused"}};
     (void)state;
     (void)remove(".env.mainnet");
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct env_file *file;
         spew_private(".env", cases[i][0]);
-        const char *value = env_file_load_own(NULL, &(struct env_names){is_a, NULL}, &file, NULL) ? "refused" : env_file_value(file, "A");
+        const char *value = env_file_load_own(NULL, &(struct env_names){is_a, NULL}, &file, NULL)
+                                ? "refused"
+                                : env_file_value(file, "A");
         assert_string_equal(value ? value : "unset", cases[i][1]);
         env_file_free(file);
     }

@@ -684,9 +684,13 @@ static void test_an_applied_payment_that_the_node_has_forgotten_is_found_in_the_
     (void)state;
     interrupt_a_payment();
     run(0, "interrupted transaction", "balance");
-    assert_false(keyring_load_draft(&node->applied, "wallet/pending.json", NULL) || phantom_draft_finish(&node->applied, payload, &len, NULL));
+    assert_false(keyring_load_draft(&node->applied, "wallet/pending.json", NULL) ||
+                 phantom_draft_finish(&node->applied, payload, &len, NULL));
     dsdn_hex_encode(payload, len, hex);
-    snprintf(log, sizeof log, "{\"events\":[{\"index\":\"7\",\"type\":\"UtxoTxSubmitted\",\"payload\":\"%s\"}],\"next\":\"1\",\"sequence\":\"1\"}", hex);
+    snprintf(log, sizeof log,
+             "{\"events\":[{\"index\":\"7\",\"type\":\"UtxoTxSubmitted\",\"payload\":\"%s\"}],\"next\":\"1\","
+             "\"sequence\":\"1\"}",
+             hex);
     node->fixed = (struct mock_response){"/0/transactions", log, 0, 0};
     node->statuses = "rr";
     run(0, "The draft is applied", "draft finish wallet/pending.json");

@@ -360,7 +360,11 @@ static void shares(void **state)
     assert_int_equal(dsdn_share_read(text, strlen(text), some, &error), 0);
     assert_memory_equal(some, all, DSDN_SHARE_LEN);
     char typed[3 * DSDN_SHARE_TEXT], *end = stpcpy(typed, "# from paper\n");
-    for (size_t i = 0; text[i]; i++) end += sprintf(end, "%c%s", text[i] >= 'a' ? text[i] - 'a' + 'A' : text[i], i % 4 ? "" : i % 32 ? " " : "\r\n");
+    for (size_t i = 0; text[i]; i++)
+        end += sprintf(end, "%c%s", text[i] >= 'a' ? text[i] - 'a' + 'A' : text[i],
+                       i % 4    ? ""
+                       : i % 32 ? " "
+                                : "\r\n");
     assert_int_equal(dsdn_share_read(typed, strlen(typed), some, &error), 0);
     assert_memory_equal(some, all, DSDN_SHARE_LEN);
     text[40] = text[40] == '0' ? '1' : '0';

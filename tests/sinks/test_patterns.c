@@ -23,10 +23,14 @@ static int set_up(void **state)
     static const struct exclusion_root root = {"site", ""};
     (void)state;
     dir = scratch_make();
-    options = (struct exclusion_options){
-        .roots = &root, .root_cnt = 1, .address = "dsdn://web/2024/", .files = EXCLUSION_FILES_ALL, .publishes = true, .warn = on_warning};
-    return chdir(dir.text) || mkdir(".git", 0700) || mkdir("site", 0700) || mkdir("site/sub", 0700) || symlink("site", "link") ||
-           setenv("HOME", dir.text, 1);
+    options = (struct exclusion_options){.roots = &root,
+                                         .root_cnt = 1,
+                                         .address = "dsdn://web/2024/",
+                                         .files = EXCLUSION_FILES_ALL,
+                                         .publishes = true,
+                                         .warn = on_warning};
+    return chdir(dir.text) || mkdir(".git", 0700) || mkdir("site", 0700) || mkdir("site/sub", 0700) ||
+           symlink("site", "link") || setenv("HOME", dir.text, 1);
 }
 
 static int tear_down(void **state)
@@ -59,21 +63,48 @@ static void expect(const char *pattern, const char *excluded, const char *kept)
 static void each_form_works_as_an_option_and_in_a_file(void **state)
 {
     const struct path absolute = sub(&dir, "link/sub/*.key");
-    const char *const cases[][3] = {
-        {"a", "x/a/y", "x/ab"},            {"/a", "a/y", "x/a"},                  {"./a", "a", "x/a"},
-        {"a/", "x/a/", "x/a"},             {"a/b", "a/b/c", "x/a/b"},             {"a/*.c", "a/b.c", "a/b/c.c"},
-        {"*.c", "a/.b.c", "a.c.h"},        {"**/d/**", "d/x", "d"},               {"**/d/**", "a/b/d/e/x", "a/dd/x"},
-        {"a/**/b", "a/b", "x/a/b"},        {"a/**.pdf", "a/b/c/d.pdf", "d.pdf"},  {"a//./b/../c", "a/c", "a/b"},
-        {"site/p/", "p/x", "sub/p/x"},     {"./site/p", "p", "q"},                {"/site/p", "p", "q"},
-        {"site/*.c", "a.c", "sub/a.c"},    {"~/site/p", "p", "q"},                {"$HOME/site/p", "p", "q"},
-        {absolute.text, "sub/a.key", "a.key"}, {"*.{a,{b,c}x}", "f.cx", "f.c"},   {"*.a, *.b", "f.b", "f.c"},
-        {"'a','b'", "b", "c"},             {"\"*.a,*.b\"", "f.a", "f.c"},         {"[,a]x", ",x", "x"},
-        {"d\\n.txt", "d/n.txt", "n.txt"},  {".\\d\\*.txt", "d/n.txt", "d/n.c"},   {"d\\", "x/d/y", "e"},
-        {"\\*", "*", "a"},                 {"\\#a", "#a", "a"},                   {"a\\ ", "a ", "a/b"},
-        {"a.csv  # no, b", "a.csv", "b"},  {"take #2", "take #2", "take"},        {"\u201Cmy file\u201D", "my file", "my"},
-        {" a\r", "a", "b"},                {"- *.log", "a.log", "a"},             {"p/[id].js", "p/[id].js", "p/x.js"},
-        {"[[:digit:]]*", "1a", "a1"},      {"caf\u00E9", "cafe\u0301", "cafe"},   {"cafe\u0301", "caf\u00E9", "cafe"},
-        {"caf?", "cafe\u0301", "caf"},     {"[\u00E4\u00F6]l", "\u00F6l", "\u00FCl"}, {"*.c", "\xff.c", "\xff.h"}};
+    const char *const cases[][3] = {{"a", "x/a/y", "x/ab"},
+                                    {"/a", "a/y", "x/a"},
+                                    {"./a", "a", "x/a"},
+                                    {"a/", "x/a/", "x/a"},
+                                    {"a/b", "a/b/c", "x/a/b"},
+                                    {"a/*.c", "a/b.c", "a/b/c.c"},
+                                    {"*.c", "a/.b.c", "a.c.h"},
+                                    {"**/d/**", "d/x", "d"},
+                                    {"**/d/**", "a/b/d/e/x", "a/dd/x"},
+                                    {"a/**/b", "a/b", "x/a/b"},
+                                    {"a/**.pdf", "a/b/c/d.pdf", "d.pdf"},
+                                    {"a//./b/../c", "a/c", "a/b"},
+                                    {"site/p/", "p/x", "sub/p/x"},
+                                    {"./site/p", "p", "q"},
+                                    {"/site/p", "p", "q"},
+                                    {"site/*.c", "a.c", "sub/a.c"},
+                                    {"~/site/p", "p", "q"},
+                                    {"$HOME/site/p", "p", "q"},
+                                    {absolute.text, "sub/a.key", "a.key"},
+                                    {"*.{a,{b,c}x}", "f.cx", "f.c"},
+                                    {"*.a, *.b", "f.b", "f.c"},
+                                    {"'a','b'", "b", "c"},
+                                    {"\"*.a,*.b\"", "f.a", "f.c"},
+                                    {"[,a]x", ",x", "x"},
+                                    {"d\\n.txt", "d/n.txt", "n.txt"},
+                                    {".\\d\\*.txt", "d/n.txt", "d/n.c"},
+                                    {"d\\", "x/d/y", "e"},
+                                    {"\\*", "*", "a"},
+                                    {"\\#a", "#a", "a"},
+                                    {"a\\ ", "a ", "a/b"},
+                                    {"a.csv  # no, b", "a.csv", "b"},
+                                    {"take #2", "take #2", "take"},
+                                    {"\u201Cmy file\u201D", "my file", "my"},
+                                    {" a\r", "a", "b"},
+                                    {"- *.log", "a.log", "a"},
+                                    {"p/[id].js", "p/[id].js", "p/x.js"},
+                                    {"[[:digit:]]*", "1a", "a1"},
+                                    {"caf\u00E9", "cafe\u0301", "cafe"},
+                                    {"cafe\u0301", "caf\u00E9", "cafe"},
+                                    {"caf?", "cafe\u0301", "caf"},
+                                    {"[\u00E4\u00F6]l", "\u00F6l", "\u00FCl"},
+                                    {"*.c", "\xff.c", "\xff.h"}};
     (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) expect(cases[i][0], cases[i][1], cases[i][2]);
     expect("dsdn://web/2024/p", "p", "q");
@@ -92,25 +123,41 @@ static void a_name_that_exists_is_taken_as_written(void **state)
     assert_int_equal(mkdir("site/site", 0700), 0);
     spew_private("site/site/a", "");
     expect("site/a", "a", "b");
-    assert_true(exclusions_match(x, "site/a") && !exclusions_check(x, false, &error) && strstr(warning, "also leaves out a"));
+    assert_true(exclusions_match(x, "site/a") && !exclusions_check(x, false, &error) &&
+                strstr(warning, "also leaves out a"));
     options.publishes = false;
     expect("site/a", "site/a", "a");
 }
 
 static void a_near_miss_stops_only_what_cannot_be_undone(void **state)
 {
-    static const char *const cases[][2] = {
-        {"*.jpg", "a/B.JPG"},   {"d/private", "x/d/private/a"}, {"*/.git/*", ".git/HEAD"}, {"d/*.pdf", "d/e/f.pdf"}, {".bak", "a.bak"},
-        {"\\.bak$", "a.bak"},   {".*\\.bak", "a.bak"},          {"*.a *.b", "f.b"},        {"*.a|*.b", "f.b"},       {"draft", "drafts/a"},
-        {"d/secert", "d/secret"}, {"log{1..3}", "log2"},        {"*.{a,b", "f.a"},         {"key[12", "key1"},       {"C:\\x\\pay.csv", "pay.csv"},
-        {"a.csv// no", "a.csv"}, {"/elsewhere/site/p/", "p/a"}, {"pay.csv/", "pay.csv"},   {"*.(a|b)", "f.a"}};
+    static const char *const cases[][2] = {{"*.jpg", "a/B.JPG"},
+                                           {"d/private", "x/d/private/a"},
+                                           {"*/.git/*", ".git/HEAD"},
+                                           {"d/*.pdf", "d/e/f.pdf"},
+                                           {".bak", "a.bak"},
+                                           {"\\.bak$", "a.bak"},
+                                           {".*\\.bak", "a.bak"},
+                                           {"*.a *.b", "f.b"},
+                                           {"*.a|*.b", "f.b"},
+                                           {"draft", "drafts/a"},
+                                           {"d/secert", "d/secret"},
+                                           {"log{1..3}", "log2"},
+                                           {"*.{a,b", "f.a"},
+                                           {"key[12", "key1"},
+                                           {"C:\\x\\pay.csv", "pay.csv"},
+                                           {"a.csv// no", "a.csv"},
+                                           {"/elsewhere/site/p/", "p/a"},
+                                           {"pay.csv/", "pay.csv"},
+                                           {"*.(a|b)", "f.a"}};
     (void)state;
     for (size_t i = 0; i < COUNT(cases); i++)
         for (int mode = 0; mode < 4; mode++) {
             options.publishes = mode == 0 || mode == 2;
             options.deletes = mode == 1;
             assert_int_equal(reopen(cases[i][0]), 0);
-            if (exclusions_match(x, cases[i][1]) || exclusions_check(x, mode == 2, &error) != (mode < 2 ? DSDN_E_USAGE : 0) ||
+            if (exclusions_match(x, cases[i][1]) ||
+                exclusions_check(x, mode == 2, &error) != (mode < 2 ? DSDN_E_USAGE : 0) ||
                 !strstr(mode < 2 ? error.message : warning, "resembles"))
                 fail_msg("%s in mode %d", cases[i][0], mode);
         }
@@ -118,11 +165,14 @@ static void a_near_miss_stops_only_what_cannot_be_undone(void **state)
 
 static void a_precaution_that_matches_nothing_only_warns(void **state)
 {
-    static const char *const cases[][2] = {{".DS_Store", "a"}, {"/build", "src/build/a"}, {"page1.html", "page2.html"}, {".*", "a.b"},
-                                           {"My Notes", "notes/a"}, {"*.log", "log"}, {".git", ".gitignore"}, {"build/", "build"}};
+    static const char *const cases[][2] = {{".DS_Store", "a"},           {"/build", "src/build/a"},
+                                           {"page1.html", "page2.html"}, {".*", "a.b"},
+                                           {"My Notes", "notes/a"},      {"*.log", "log"},
+                                           {".git", ".gitignore"},       {"build/", "build"}};
     (void)state;
     for (size_t i = 0; i < COUNT(cases); i++)
-        if (reopen(cases[i][0]) || exclusions_match(x, cases[i][1]) || exclusions_check(x, false, &error) || !strstr(warning, "matches nothing"))
+        if (reopen(cases[i][0]) || exclusions_match(x, cases[i][1]) || exclusions_check(x, false, &error) ||
+            !strstr(warning, "matches nothing"))
             fail_msg("%s", cases[i][0]);
 }
 
@@ -137,7 +187,8 @@ static void files_apply_above_and_below(void **state)
     expect("x.log", "sub/x.log", "sub/y.log");
     options.files = EXCLUSION_FILES_OWN;
     expect("z", "z", "sub/b");
-    assert_true(!exclusions_match(x, "sub/.dsdnignore") && !exclusions_check(x, false, &error) && strstr(warning, "not applied"));
+    assert_true(!exclusions_match(x, "sub/.dsdnignore") && !exclusions_check(x, false, &error) &&
+                strstr(warning, "not applied"));
     spew_private("site/.dsdnignore", "");
     expect(NULL, "sub/b", "x.log");
     options.roots = (struct exclusion_root[]){{"site/sub/", "sub"}, {"link", "link"}};
@@ -156,9 +207,17 @@ static void a_file_that_cannot_be_read_whole_stops_everything(void **state)
     static const struct {
         const char *bytes;
         size_t len;
-    } cases[] = {{"ab\nc\0\r\0\n\0", 9}, {"\xff\xfe" "a\0\n\0late.md\n", 14}, {"caf\xe9\n", 5}};
+    } cases[] = {{"ab\nc\0\r\0\n\0", 9},
+                 {"\xff\xfe"
+                  "a\0\n\0late.md\n",
+                  14},
+                 {"caf\xe9\n", 5}};
     (void)state;
-    spew("site/sub/.dsdnignore", (const uint8_t *)"\xff\xfe" "a\0\r\0\n\0\xff\xfe" "b\0", 12);
+    spew("site/sub/.dsdnignore",
+         (const uint8_t *)"\xff\xfe"
+                          "a\0\r\0\n\0\xff\xfe"
+                          "b\0",
+         12);
     expect(NULL, "sub/b", "sub/c");
     for (size_t i = 0; i < COUNT(cases); i++) {
         spew("site/sub/.dsdnignore", (const uint8_t *)cases[i].bytes, cases[i].len);
@@ -181,8 +240,10 @@ static void hard_patterns_end(void **state)
 {
     char pattern[4000], name[1000];
     (void)state;
-    assert_false(reopen(repeated(pattern, "*a", 60, "*b*")) || exclusions_match(x, repeated(name, "a", 250, "")));
-    assert_false(reopen(repeated(pattern, "**/a/", 60, "b/**")) || exclusions_match(x, repeated(name, "a/", 250, "a")));
+    assert_false(reopen(repeated(pattern, "*a", 60, "*b*")) ||
+                 exclusions_match(x, repeated(name, "a", 250, "")));
+    assert_false(reopen(repeated(pattern, "**/a/", 60, "b/**")) ||
+                 exclusions_match(x, repeated(name, "a/", 250, "a")));
     assert_int_equal(reopen(repeated(pattern, "{a,b}", 60, "")), DSDN_E_TOO_LARGE);
     assert_int_equal(reopen(repeated(pattern, "a**", 60, "/b")), DSDN_E_TOO_LARGE);
     assert_int_equal(reopen(repeated(pattern, "a", 2049, "")), DSDN_E_TOO_LARGE);
@@ -196,7 +257,8 @@ static void draw(char *out, const char *const *parts, size_t cnt)
 /* Earlier releases gave patterns to fnmatch. */
 static void what_fnmatch_matches_stays_excluded(void **state)
 {
-    static const char *const parts[] = {"a", "/", "b", ",", "!", " ", "\u00E9", "[", "]", "{", "}", "#", "\\", "'", "*", "*", "**", "?", "[^/]", "[!a]"};
+    static const char *const parts[] = {"a", "/", "b",  ",", "!", " ", "\u00E9", "[", "]",    "{",
+                                        "}", "#", "\\", "'", "*", "*", "**",     "?", "[^/]", "[!a]"};
     unsigned seed = getenv("DSDN_SEED") ? (unsigned)atoi(getenv("DSDN_SEED")) : 1, matched = 0;
     (void)state;
     print_message("seed %u\n", seed);
@@ -209,7 +271,9 @@ static void what_fnmatch_matches_stays_excluded(void **state)
         for (int i = 0; i < 60; i++) {
             draw(name, parts, i % 2 ? 3 : 14);
             if (!i) strcpy(name, pattern);
-            if (*name == '/' || name[strlen(name) - 1] == '/' || fnmatch(pattern + (*pattern == '/'), name, FNM_PATHNAME) != 0) continue;
+            if (*name == '/' || name[strlen(name) - 1] == '/' ||
+                fnmatch(pattern + (*pattern == '/'), name, FNM_PATHNAME) != 0)
+                continue;
             if (!exclusions_match(x, name)) fail_msg("<%s> no longer excludes <%s>", pattern, name);
             matched++;
         }

@@ -28,7 +28,9 @@ int keyring_load_for_change(struct phantom_draft *draft, const char *path, struc
 {
     char real[PATH_MAX];
     if (access(path, F_OK) == 0 && !realpath(path, real))
-        return dsdn_fail(error, DSDN_E_USAGE, "%s is a pipe, and the result is written back to the draft; save it in a file first", path);
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "%s is a pipe, and the result is written back to the draft; save it in a file first",
+                         path);
     return keyring_load_draft(draft, path, error);
 }
 
@@ -88,13 +90,16 @@ bool keyring_read_max_fee(void *options, const char *text)
 }
 
 /* Whatever the outputs leave over is the fee, so a draft without its change gives that away. */
-static int check_fee(const struct keyring_options *o, const struct phantom_draft *draft, struct dsdn_error *error)
+static int check_fee(const struct keyring_options *o, const struct phantom_draft *draft,
+                     struct dsdn_error *error)
 {
     uint64_t fee = phantom_draft_fee(draft), limit = o->max_fee_given ? o->max_fee : SIGNED_FEE_MAX;
     if (fee > limit)
-        return dsdn_fail(error, DSDN_E_USAGE, "nothing was signed: the fee is %s PC, which is above --max-fee (%s PC)", phantom_amount(fee).text,
-                         phantom_amount(limit).text);
-    if (fee > KEYRING_USUAL_FEE_MAX && !o->max_fee_given) fprintf(stderr, "Warning: a fee of %s PC is unusually high.\n", phantom_amount(fee).text);
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "nothing was signed: the fee is %s PC, which is above --max-fee (%s PC)",
+                         phantom_amount(fee).text, phantom_amount(limit).text);
+    if (fee > KEYRING_USUAL_FEE_MAX && !o->max_fee_given)
+        fprintf(stderr, "Warning: a fee of %s PC is unusually high.\n", phantom_amount(fee).text);
     return 0;
 }
 

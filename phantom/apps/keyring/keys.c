@@ -123,19 +123,24 @@ static int read_passphrase(const struct keyring_options *o, struct secret_text *
     return passphrase->len ? 0 : dsdn_fail(error, DSDN_E_USAGE, "the first line of %s is empty", o->passphrase_file);
 }
 
-/* Keyboards spell accents in two ways, and white space is easily added, as by `echo WORDS > FILE` on Windows. */
-static bool unlock_respelled(const struct keyring_options *o, struct phantom_keys *keys, unsigned roles, struct dsdn_line typed)
+/* Keyboards spell accents in two ways, and white space is easily added, as by `echo WORDS > FILE` on Windows.
+ */
+static bool unlock_respelled(const struct keyring_options *o, struct phantom_keys *keys, unsigned roles,
+                             struct dsdn_line typed)
 {
     char trimmed[SECRET_TEXT_MAX], spaced[SECRET_TEXT_MAX + 1];
-    if (!typed.len || !dsdn_line_copy(dsdn_line_trim(typed), trimmed, sizeof trimmed) || !*trimmed) return false;
+    if (!typed.len || !dsdn_line_copy(dsdn_line_trim(typed), trimmed, sizeof trimmed) || !*trimmed)
+        return false;
     snprintf(spaced, sizeof spaced, "%s ", trimmed);
-    char *composed = dsdn_name_form(trimmed, DSDN_NAME_NFC), *decomposed = dsdn_name_form(trimmed, DSDN_NAME_NFD);
+    char *composed = dsdn_name_form(trimmed, DSDN_NAME_NFC),
+         *decomposed = dsdn_name_form(trimmed, DSDN_NAME_NFD);
     char *const spellings[] = {composed, decomposed, spaced};
     bool unlocked = false;
     for (size_t i = 0; i < sizeof spellings / sizeof *spellings; i++) {
         if (!spellings[i]) continue;
         const struct dsdn_view passphrase = {(const uint8_t *)spellings[i], strlen(spellings[i])};
-        if (!unlocked && !dsdn_line_is(typed, spellings[i])) unlocked = !phantom_keys_unlock(keys, o->dir, roles, passphrase, NULL);
+        if (!unlocked && !dsdn_line_is(typed, spellings[i]))
+            unlocked = !phantom_keys_unlock(keys, o->dir, roles, passphrase, NULL);
         sodium_memzero(spellings[i], passphrase.len);
     }
     sodium_memzero(trimmed, sizeof trimmed);
@@ -150,7 +155,9 @@ int keyring_unlock(const struct keyring_options *o, struct phantom_keys *keys, u
     struct dsdn_view passphrase;
     int rc = read_passphrase(o, &file, &passphrase, error);
     if (!rc) rc = phantom_keys_unlock(keys, o->dir, roles, passphrase, error);
-    if (rc == DSDN_E_USAGE && unlock_respelled(o, keys, roles, (struct dsdn_line){(const char *)passphrase.bytes, passphrase.len})) rc = 0;
+    if (rc == DSDN_E_USAGE &&
+        unlock_respelled(o, keys, roles, (struct dsdn_line){(const char *)passphrase.bytes, passphrase.len}))
+        rc = 0;
     secret_free(&file);
     return rc;
 }
@@ -182,7 +189,8 @@ static int write_seed(const char *path, const char *seed, struct dsdn_error *err
 static bool output_is_discarded(void)
 {
     struct stat output, null;
-    return fstat(STDOUT_FILENO, &output) == 0 && stat("/dev/null", &null) == 0 && S_ISCHR(output.st_mode) && output.st_rdev == null.st_rdev;
+    return fstat(STDOUT_FILENO, &output) == 0 && stat("/dev/null", &null) == 0 && S_ISCHR(output.st_mode) &&
+           output.st_rdev == null.st_rdev;
 }
 
 /* This is the only copy of the seed, so keys whose seed cannot be shown are not kept. */
@@ -190,12 +198,14 @@ static int show_seed(const struct keyring_options *o, const char *seed, struct d
 {
     struct dsdn_error cause;
     if (output_is_discarded())
-        keyring_notice("Warning: the seed went to /dev/null, so only a copy of ", o->dir, " can restore these keys. --seed-file keeps the seed.");
+        keyring_notice("Warning: the seed went to /dev/null, so only a copy of ", o->dir,
+                       " can restore these keys. --seed-file keeps the seed.");
     (void)signal(SIGPIPE, SIG_IGN);
     int rc = report_keys(o, seed, &cause);
     if (!rc) return 0;
     phantom_keys_remove(o->dir);
-    return dsdn_fail(error, rc, "no keys were created, because their seed could not be shown: %s", cause.message);
+    return dsdn_fail(error, rc, "no keys were created, because their seed could not be shown: %s",
+                     cause.message);
 }
 
 int keyring_create(const struct keyring_options *o, const struct phantom_keys *keys, const char *seed,
@@ -245,7 +255,10 @@ int keyring_restore(void *options, const struct cli_arguments *arguments, struct
     rc = phantom_seed_parse(seed, (const char *)text.bytes, text.len, error);
     if (!rc) rc = phantom_keys_from_seed(&keys, seed, o->roles ? o->roles : PHANTOM_ALL_ROLES, error);
     if (!rc) rc = keyring_create(o, &keys, NULL, error);
-    if (!rc) fputs("A seed does not restore shared coins. Add each of their policies again with `dsdn-wallet address --policy`.\n", stderr);
+    if (!rc)
+        fputs("A seed does not restore shared coins. Add each of their policies again with `dsdn-wallet "
+              "address --policy`.\n",
+              stderr);
     secret_free(&text);
     sodium_memzero(seed, sizeof seed);
     phantom_keys_wipe(&keys);

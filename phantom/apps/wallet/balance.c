@@ -16,7 +16,9 @@ static int shared_address(struct wallet *w, struct phantom_address *address, str
     if (phantom_policy_is_open(&policy))
         fputs("Warning: this policy can hold without a signature or a preimage. Anybody who knows it can then spend the coins.\n", stderr);
     if (!phantom_book_find(&w->book, policy.lock))
-        fputs("Keep the text of this policy with your seed. The seed alone can neither find nor spend its coins.\n", stderr);
+        fputs("Keep the text of this policy with your seed. The seed alone can neither find nor spend its "
+              "coins.\n",
+              stderr);
     *address = (struct phantom_address){.shard = (uint8_t)w->o->shard, .kind = policy.kind};
     memcpy(address->lock, policy.lock, 32);
     return phantom_book_add_policy(&w->book, &policy, error);

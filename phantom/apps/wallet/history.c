@@ -1,7 +1,8 @@
 /* history.c: the command `history`.  It is derived from the node's log, so a restored wallet has it too.
  *
- * Only payments, bonds and imports state the values of their outputs.  Every other coin, such as a mint or a returned bond, is known from
- * being unspent or from the input that spent it.  So the entries add up to the wallet's coins. */
+ * Only payments, bonds and imports state the values of their outputs.  Every other coin, such as a mint or a
+ * returned bond, is known from being unspent or from the input that spent it.  So the entries add up to the
+ * wallet's coins. */
 #include "phantom/apps/wallet/events.h"
 
 #include "phantom/rules/ledger/mint.h"
@@ -13,7 +14,8 @@
 #define NO_ANCHOR UINT64_MAX
 
 enum kind { PAID, RECEIVED, MOVED, ARRIVED, BONDED, MINED, PAYOUT, OTHER };
-static const char *const kind_names[] = {"paid", "received", "moved", "arrived", "bonded", "mined", "payout", "other"};
+static const char *const kind_names[] = {"paid",   "received", "moved",  "arrived",
+                                         "bonded", "mined",    "payout", "other"};
 
 struct entry {
     uint8_t id[32], shard;
@@ -61,8 +63,11 @@ static int64_t *change_of(struct entry *entry, enum phantom_chain chain)
 
 static int add_coin(struct history *h, const struct wallet_coin *coin, struct dsdn_error *error)
 {
-    struct entry entry = {.shard = coin->shard, .kind = coin->chain == PHANTOM_CHAIN_PAYOUT ? PAYOUT : OTHER, .anchor = NO_ANCHOR,
-                          .is_coin = true, .index = coin->coin.index};
+    struct entry entry = {.shard = coin->shard,
+                          .kind = coin->chain == PHANTOM_CHAIN_PAYOUT ? PAYOUT : OTHER,
+                          .anchor = NO_ANCHOR,
+                          .is_coin = true,
+                          .index = coin->coin.index};
     memcpy(entry.id, coin->coin.id, 32);
     add_units(change_of(&entry, coin->chain), coin->coin.value);
     return add(h, entry, error);
@@ -72,7 +77,8 @@ static int add_mint(struct history *h, const struct wallet_event *event, struct 
 {
     struct phantom_ev_mint_submitted mint;
     struct entry entry = {.shard = event->shard, .kind = MINED, .anchor = event->anchor};
-    if (!phantom_decode_mint_submitted(event->payload.bytes, event->payload.bytes + event->payload.len, 1, &mint))
+    if (!phantom_decode_mint_submitted(event->payload.bytes, event->payload.bytes + event->payload.len, 1,
+                                       &mint))
         return dsdn_fail(error, DSDN_E_MALFORMED, "the node sent a malformed mint");
     if (!wallet_owner(h->w, mint.kind, mint.lock)) return 0;
     phantom_mint_id(&mint, h->w->book.network, entry.id);
@@ -83,7 +89,8 @@ static int add_imports(struct history *h, const struct wallet_event *event, stru
 {
     struct phantom_ev_outputs_imported import;
     int rc = 0;
-    if (!phantom_decode_outputs_imported(event->payload.bytes, event->payload.bytes + event->payload.len, 1, &import))
+    if (!phantom_decode_outputs_imported(event->payload.bytes, event->payload.bytes + event->payload.len, 1,
+                                         &import))
         return dsdn_fail(error, DSDN_E_MALFORMED, "the node sent a malformed import");
     for (uint64_t number = import.first; import.outputs.count && !rc; number++) {
         const struct phantom_rec_output output = phantom_next_output(&import.outputs);
@@ -97,7 +104,8 @@ static int add_imports(struct history *h, const struct wallet_event *event, stru
     return rc;
 }
 
-static int count_inputs(struct history *h, struct dsdn_list inputs, struct entry *entry, uint32_t *own_cnt, struct dsdn_error *error)
+static int count_inputs(struct history *h, struct dsdn_list inputs, struct entry *entry, uint32_t *own_cnt,
+                        struct dsdn_error *error)
 {
     int rc = 0;
     while (inputs.count && !rc) {
@@ -105,7 +113,9 @@ static int count_inputs(struct history *h, struct dsdn_list inputs, struct entry
         const struct phantom_book_entry *owner = wallet_owner(h->w, input.kind, input.lock);
         entry->fee += input.value;
         if (!owner) continue;
-        struct wallet_coin coin = {.coin = {.index = input.index, .value = input.value}, .shard = entry->shard, .chain = owner->path.chain};
+        struct wallet_coin coin = {.coin = {.index = input.index, .value = input.value},
+                                   .shard = entry->shard,
+                                   .chain = owner->path.chain};
         memcpy(coin.coin.id, input.id, 32);
         add_units(change_of(entry, coin.chain), -input.value);
         ++*own_cnt;
@@ -142,7 +152,8 @@ static int add_event(void *self, const struct wallet_event *event, struct dsdn_e
     uint32_t own_inputs = 0;
     if (event->type == PHANTOM_TYPE_mint_submitted) return add_mint(h, event, error);
     if (event->type == PHANTOM_TYPE_outputs_imported) return add_imports(h, event, error);
-    if (!wallet_event_spend(event, &spend, &bonded)) return dsdn_fail(error, DSDN_E_MALFORMED, "the node sent a malformed transaction");
+    if (!wallet_event_spend(event, &spend, &bonded))
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the node sent a malformed transaction");
     int rc = count_inputs(h, spend.inputs, &entry, &own_inputs, error);
     uint32_t foreign_outputs = count_outputs(h, spend.outputs, &entry);
     if (rc || (!own_inputs && !entry.own && !entry.shared)) return rc;
@@ -150,7 +161,8 @@ static int add_event(void *self, const struct wallet_event *event, struct dsdn_e
     add_units(&total, (uint64_t)entry.shared);
     entry.kind = total > 0 ? RECEIVED : bonded ? BONDED : foreign_outputs ? PAID : MOVED;
     entry.has_payee = entry.kind == PAID && foreign_outputs == 1;
-    entry.fee = own_inputs == spend.inputs.count ? entry.fee - bonded : 0; /* the log does not say how a PayJoin's fee was split */
+    entry.fee = own_inputs == spend.inputs.count ? entry.fee - bonded
+                                                 : 0; /* the log does not say how a PayJoin's fee was split */
     phantom_spend_id(&spend, h->w->shards[event->shard].genesis, entry.id);
     return add(h, entry, error);
 }
@@ -161,7 +173,11 @@ static int collect(struct history *h, struct dsdn_error *error)
     int rc = 0;
     for (uint32_t shard = 0; !rc && shard < PHANTOM_SHARDS_MAX; shard++) {
         uint64_t since = w->shards[shard].first;
-        if (since) fprintf(stderr, "Warning: the history omits the early log of shard %u, which this node lacks. Use a node without --light.\n", shard);
+        if (since)
+            fprintf(stderr,
+                    "Warning: the history omits the early log of shard %u, which this node lacks. Use a node "
+                    "without --light.\n",
+                    shard);
         if (w->shards[shard].followed) rc = wallet_read_events(w, shard, &since, add_event, h, error);
     }
     for (size_t i = 0; !rc && i < w->coin_cnt; i++) rc = add_coin(h, &w->coins[i], error);
@@ -180,13 +196,17 @@ static int by_id(const void *first, const void *second)
 {
     const struct entry *a = first, *b = second;
     int order = memcmp(a->id, b->id, 32);
-    return order ? order : a->is_coin != b->is_coin ? compare(a->is_coin, b->is_coin) : compare(a->index, b->index);
+    return order                      ? order
+           : a->is_coin != b->is_coin ? compare(a->is_coin, b->is_coin)
+                                      : compare(a->index, b->index);
 }
 
 static int by_place(const void *first, const void *second)
 {
     const struct entry *a = first, *b = second;
-    return a->shard != b->shard ? compare(a->shard, b->shard) : a->anchor != b->anchor ? compare(a->anchor, b->anchor) : compare(a->serial, b->serial);
+    return a->shard != b->shard     ? compare(a->shard, b->shard)
+           : a->anchor != b->anchor ? compare(a->anchor, b->anchor)
+                                    : compare(a->serial, b->serial);
 }
 
 static void merge(struct history *h)
@@ -244,12 +264,15 @@ static void write_json(const struct history *h, struct dsdn_text *t)
 
 static void write_change(struct dsdn_text *t, int64_t units, const char *suffix)
 {
-    if (units) dsdn_text_format(t, " %c%s PC%s", units < 0 ? '-' : '+', phantom_amount(units < 0 ? -(uint64_t)units : (uint64_t)units).text, suffix);
+    if (units)
+        dsdn_text_format(t, " %c%s PC%s", units < 0 ? '-' : '+',
+                         phantom_amount(units < 0 ? -(uint64_t)units : (uint64_t)units).text, suffix);
 }
 
 static void write_text(const struct history *h, struct dsdn_text *t)
 {
-    dsdn_text_format(t, "%s\n", h->cnt ? "SHARD   ANCHOR  TRANSACTION       KIND      AMOUNT" : "No transactions.");
+    dsdn_text_format(t, "%s\n",
+                     h->cnt ? "SHARD   ANCHOR  TRANSACTION       KIND      AMOUNT" : "No transactions.");
     for (size_t i = 0; i < h->cnt; i++) {
         const struct entry *e = &h->entries[i];
         char id[65], anchor[24] = "-", payee[PHANTOM_ADDRESS_CAP];

@@ -213,8 +213,12 @@ static void say_what_stays(const struct wallet *w, const struct payment *p, cons
         else if (coin->shard == draft->shard && !phantom_draft_spends(draft, &coin->coin))
             unused += coin->coin.value;
     }
-    if (unused) fprintf(stderr, "%s PC stay in coins that do not fit into this transaction or are not worth their fee.\n", phantom_amount(unused).text);
-    if (immature) fprintf(stderr, "%s PC stay, because they are not mature yet.\n", phantom_amount(immature).text);
+    if (unused)
+        fprintf(stderr,
+                "%s PC stay in coins that do not fit into this transaction or are not worth their fee.\n",
+                phantom_amount(unused).text);
+    if (immature)
+        fprintf(stderr, "%s PC stay, because they are not mature yet.\n", phantom_amount(immature).text);
 }
 
 int wallet_pay(struct wallet *w, const struct cli_arguments *arguments, struct dsdn_error *error)

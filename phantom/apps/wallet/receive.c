@@ -42,8 +42,9 @@ static const struct phantom_coin *contribution(const struct receiver *receiver)
     for (size_t i = 0; i < w->coin_cnt; i++) {
         const struct wallet_coin *coin = &w->coins[i];
         uint64_t fee = w->rates.fee_per_byte * (PHANTOM_KEY_INPUT_LEN + coin->coin.datum.len);
-        if (coin->shard == receiver->request.address.shard && wallet_source_has(&own, coin) && wallet_is_mature(w, coin) &&
-            coin->coin.value > fee && fee <= w->o->keyring.max_fee && (!best || coin->coin.value < best->value))
+        if (coin->shard == receiver->request.address.shard && wallet_source_has(&own, coin) &&
+            wallet_is_mature(w, coin) && coin->coin.value > fee && fee <= w->o->keyring.max_fee &&
+            (!best || coin->coin.value < best->value))
             best = &coin->coin;
     }
     return best;

@@ -8,27 +8,34 @@
 #include <limits.h>
 #include <unistd.h>
 
-/* A node remembers outcomes only for a while.  After that, it rejects an applied transaction like any other whose inputs are spent. */
-static int resolve_conflict(struct wallet *w, const struct phantom_draft *draft, bool may_be_joined, struct dsdn_error *error)
+/* A node remembers outcomes only for a while.  After that, it rejects an applied transaction like any other
+ * whose inputs are spent. */
+static int resolve_conflict(struct wallet *w, const struct phantom_draft *draft, bool may_be_joined,
+                            struct dsdn_error *error)
 {
     enum wallet_found found;
     struct dsdn_error cause;
     if (wallet_find_in_log(w, draft, &found, &cause))
-        return dsdn_fail(error, DSDN_E_AGAIN, "the transaction may already be applied (%s); run the command again to find out", cause.message);
+        return dsdn_fail(error, DSDN_E_AGAIN,
+                         "the transaction may already be applied (%s); run the command again to find out",
+                         cause.message);
     if (found == WALLET_FOUND_SAME || (found == WALLET_FOUND_JOINED && may_be_joined)) return 0;
     return dsdn_fail(error, DSDN_E_USAGE,
-                     "the transaction was rejected (CONFLICT): an input is already spent; check the balance and `history` before you pay again");
+                     "the transaction was rejected (CONFLICT): an input is already spent; check the balance "
+                     "and `history` before you pay again");
 }
 
 static int rejection(const struct wallet *w, struct dsdn_error *error)
 {
     char why[200];
-    snprintf(why, sizeof why, "%s (%s)", phantom_client_text(&w->node, "message"), phantom_client_text(&w->node, "outcome"));
+    snprintf(why, sizeof why, "%s (%s)", phantom_client_text(&w->node, "message"),
+             phantom_client_text(&w->node, "outcome"));
     why[dsdn_shown(why, strlen(why))] = 0;
     return dsdn_fail(error, DSDN_E_USAGE, "the transaction was rejected: %s", why);
 }
 
-static int submit(struct wallet *w, const struct phantom_draft *draft, bool may_be_joined, struct dsdn_error *error)
+static int submit(struct wallet *w, const struct phantom_draft *draft, bool may_be_joined,
+                  struct dsdn_error *error)
 {
     uint8_t payload[PHANTOM_TX_MAX];
     uint32_t len;
@@ -85,8 +92,9 @@ void wallet_warn_of_record(const struct wallet *w)
 {
     char path[PATH_MAX];
     if (access(record_path(w, path), F_OK) == 0)
-        keyring_notice("Warning: an interrupted transaction may still be applied. The next spending command finishes it; `draft show ", path,
-                       "` describes it.");
+        keyring_notice("Warning: an interrupted transaction may still be applied. The next spending command "
+                       "finishes it; `draft show ",
+                       path, "` describes it.");
 }
 
 int wallet_submit_recorded(struct wallet *w, const struct phantom_draft *draft, struct dsdn_error *error)
@@ -116,18 +124,23 @@ static const char *parked_path(const struct wallet *w, const uint8_t genesis[32]
     return path;
 }
 
-/* The record of another network is set aside until the wallet returns there.  NOT_FOUND: this network has none. */
+/* The record of another network is set aside until the wallet returns there.  NOT_FOUND: this network has
+ * none. */
 static int load_record(const struct wallet *w, struct phantom_draft *draft, struct dsdn_error *error)
 {
     char path[PATH_MAX], parked[PATH_MAX];
     int rc = keyring_load_draft(draft, record_path(w, path), error);
-    if (!rc && w->shards[draft->shard].followed && !dsdn_equal32(draft->genesis, w->shards[draft->shard].genesis)) {
-        if (rename(path, parked_path(w, draft->genesis, parked)) != 0) return dsdn_fail_errno(error, errno, "cannot rename %s", path);
-        keyring_notice("An interrupted transaction of another network is kept in ", parked, " until the wallet returns there.");
+    if (!rc && w->shards[draft->shard].followed &&
+        !dsdn_equal32(draft->genesis, w->shards[draft->shard].genesis)) {
+        if (rename(path, parked_path(w, draft->genesis, parked)) != 0)
+            return dsdn_fail_errno(error, errno, "cannot rename %s", path);
+        keyring_notice("An interrupted transaction of another network is kept in ", parked,
+                       " until the wallet returns there.");
         rc = DSDN_E_NOT_FOUND;
     }
     for (uint32_t shard = 0; rc == DSDN_E_NOT_FOUND && shard < PHANTOM_SHARDS_MAX; shard++)
-        if (w->shards[shard].followed && rename(parked_path(w, w->shards[shard].genesis, parked), path) == 0) rc = keyring_load_draft(draft, path, error);
+        if (w->shards[shard].followed && rename(parked_path(w, w->shards[shard].genesis, parked), path) == 0)
+            rc = keyring_load_draft(draft, path, error);
     return rc;
 }
 

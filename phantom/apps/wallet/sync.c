@@ -62,10 +62,14 @@ void wallet_warn_of_unseen_shards(struct wallet *w)
 {
     struct dsdn_error ignored = DSDN_ERROR_INIT;
     struct phantom_fields f = wallet_fetch(w, "/shards/0/tables/ledger", &ignored);
-    uint32_t open = phantom_field_number(&f, json_array_get(GET(w->node.response.root, "rows"), 0), "shards_open", PHANTOM_SHARDS_MAX);
+    uint32_t open = phantom_field_number(&f, json_array_get(GET(w->node.response.root, "rows"), 0),
+                                         "shards_open", PHANTOM_SHARDS_MAX);
     uint32_t unseen = 0;
     for (uint32_t shard = 0; shard < open; shard++) unseen += !w->shards[shard].followed;
-    if (unseen) fprintf(stderr, "Warning: this node does not follow %u of the %u shards, so any coins there are omitted.\n", unseen, open);
+    if (unseen)
+        fprintf(stderr,
+                "Warning: this node does not follow %u of the %u shards, so any coins there are omitted.\n",
+                unseen, open);
 }
 
 static int scan_event(void *book, const struct wallet_event *event, struct dsdn_error *error)

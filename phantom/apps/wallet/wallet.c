@@ -120,7 +120,8 @@ int wallet_fund(struct wallet *w, struct phantom_draft *draft, const struct wall
     if (rc) return dsdn_fail(error, rc, "%s", cause.message);
     if (phantom_draft_fee(draft) > w->o->keyring.max_fee)
         return dsdn_fail(error, DSDN_E_USAGE, "the fee would be %s PC, which is above --max-fee (%s PC)",
-                         phantom_amount(phantom_draft_fee(draft)).text, phantom_amount(w->o->keyring.max_fee).text);
+                         phantom_amount(phantom_draft_fee(draft)).text,
+                         phantom_amount(w->o->keyring.max_fee).text);
     phantom_book_annotate(&w->book, draft);
     return wallet_save(w, error);
 }

@@ -118,8 +118,9 @@ int wallet_seats(struct wallet *w, struct wallet_seat **seats, size_t *seat_cnt,
  * is unknown. */
 int wallet_submit(struct wallet *w, const struct phantom_draft *draft, struct dsdn_error *error);
 
-/* A signed transaction is recorded from before it leaves until the user was told its outcome.  wallet_settle, which every
- * spending command calls first, finishes one that was interrupted and then fails, so that nobody pays twice. */
+/* A signed transaction is recorded from before it leaves until the user was told its outcome.  wallet_settle,
+ * which every spending command calls first, finishes one that was interrupted and then fails, so that nobody
+ * pays twice. */
 int wallet_record(const struct wallet *w, const struct phantom_draft *draft, struct dsdn_error *error);
 int wallet_submit_recorded(struct wallet *w, const struct phantom_draft *draft, struct dsdn_error *error);
 void wallet_forget_record(const struct wallet *w);
@@ -141,7 +142,8 @@ struct wallet_result {
 };
 int wallet_print_result(const struct wallet *w, const struct wallet_result *result, struct dsdn_error *error);
 
-/* wallet_report is the same, and takes the shard and id from a draft.  It then forgets the record of a locked wallet. */
+/* wallet_report is the same, and takes the shard and id from a draft.  It then forgets the record of a locked
+ * wallet. */
 int wallet_report(const struct wallet *w, const struct phantom_draft *draft, struct wallet_result result,
                   struct dsdn_error *error);
 

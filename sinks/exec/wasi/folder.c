@@ -71,7 +71,8 @@ int dsdn_wasi_folder_add(struct dsdn_wasi_files *files, const char *folder, cons
 static bool is_key_file(const FTSENT *e)
 {
     const char *dot = strrchr(e->fts_name, '.');
-    return e->fts_info == FTS_F && e->fts_statp->st_size == 65 && strcmp(dot ? dot + 1 : e->fts_name, "key") == 0;
+    return e->fts_info == FTS_F && e->fts_statp->st_size == 65 &&
+           strcmp(dot ? dot + 1 : e->fts_name, "key") == 0;
 }
 
 /* name: that of the entry before, to be replaced with this one's. */
@@ -85,10 +86,11 @@ static int refuse_private_entry(struct exclusions *exclusions, FTSENT *e, char n
     if (!is_key_file(e) && !exclusions_match(exclusions, name)) return DSDN_OK;
     int rc = exclusions_failure(exclusions, error);
     if (rc) return rc;
-    return dsdn_fail(error, DSDN_E_USAGE,
-                     "the files of a workload are public, and %.200s %s; name a folder without it, or use --local",
-                     e->fts_path,
-                     exclusions_first_ignored(exclusions) ? "is listed in " EXCLUSIONS_FILE : "may hold secrets");
+    return dsdn_fail(
+        error, DSDN_E_USAGE,
+        "the files of a workload are public, and %.200s %s; name a folder without it, or use --local",
+        e->fts_path,
+        exclusions_first_ignored(exclusions) ? "is listed in " EXCLUSIONS_FILE : "may hold secrets");
 }
 
 static int open_exclusions(const char *folder, struct exclusions **exclusions, struct dsdn_error *error)
