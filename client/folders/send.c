@@ -57,6 +57,18 @@ static void load_state(struct sending *s, const struct folder_source *sources, u
     s->plan.made_bucket = folder_check_bucket(s->f, s->place, &own, sources->path, &ignored) == DSDN_OK;
 }
 
+/* An exclusion does not withdraw what an earlier upload has published. */
+static void warn_of_published(const struct sending *s)
+{
+    const struct folder_items *excluded = &s->plan.to_unlisted;
+    for (size_t i = 0; i < excluded->cnt; i++) {
+        const struct folder_file *file = &excluded->items[i].file;
+        if (S_ISDIR(file->mode) || !folder_items_covering(&s->plan.from_unlisted, file->name)) continue;
+        folder_warn(s->f, file->name, "excluded, but already public; `dsdn rm` removes such files");
+        return;
+    }
+}
+
 static int plan(struct sending *s, const struct folder_source *sources, uint32_t cnt, bool publishes,
                 struct dsdn_error *error)
 {
@@ -77,6 +89,7 @@ static int plan(struct sending *s, const struct folder_source *sources, uint32_t
     s->plan.uploads = true;
     s->plan.only_files = only_files;
     if (!rc) rc = folder_plan_make(&s->plan, error);
+    if (!rc && publishes) warn_of_published(s);
     /* `remote` shows neither what is above the place, nor the folders beside named files. */
     if (!rc)
         rc = only_files ? folder_warn_of_clashes(s->f, s->place, &s->local, NULL, error)

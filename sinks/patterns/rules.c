@@ -161,7 +161,7 @@ static enum doubt doubt_exception(const struct rule *rule, char why[MESSAGE_CAP]
     (void)snprintf(why, MESSAGE_CAP,
                    "does not bring back %s, because exceptions work only in " EXCLUSIONS_FILE,
                    *rule->missed ? rule->missed : "any file");
-    return *rule->missed ? DOUBT_STOPS : DOUBT_WARNS;
+    return DOUBT_WARNS;
 }
 
 static enum doubt doubt_exclusion(const struct rules *rules, const struct rule *rule,

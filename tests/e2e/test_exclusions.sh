@@ -31,12 +31,14 @@ printf 'KEY="a\nb"\nVERBOSE\n' >.env # of another program
 make_files site/{index.html,a.old,b.old,notes/n,x/y/notes/n,x/y/c.old,staff/list}
 refuses 1 'resembles staff' dsdn sync site dsdn://site --public --exclude Staff/
 refuses 1 'in quotes' dsdn upload site --exclude site/*.old dsdn://site --public
-refuses 1 'work only in .dsdnignore' dsdn sync site dsdn://site --public --exclude '*.old' --exclude '!a.old'
 ! dsdn ls dsdn://site >out 2>err || fail "a refused command has created the bucket"
 ends 0 dsdn sync site dsdn://site --public --exclude Staff/ --force --dry-run
 ends 0 dsdn sync site/ dsdn://site --public --quiet --exclude={'**/notes/**','**/*.old',site/staff/,Thumbs.db}
 says "'Thumbs.db': matches nothing" err
 holds site index.html
+ends 0 dsdn sync site dsdn://site --public --dry-run --exclude '*.html' --exclude '!index.html'
+says 'does not bring back index.html' err
+says 'index.html: excluded, but already public' err
 ends 0 dsdn upload site/x site/a.old --exclude '*.old' --dry-run
 says 'site/a.old: left out' err
 
