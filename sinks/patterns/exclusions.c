@@ -109,7 +109,12 @@ static int load(struct exclusions *x, size_t depth, struct dsdn_error *error)
     x->files = file;
     if (!file->folder || !tsearch(file, &x->files_by_folder, compare_folders)) return no_memory(error);
     x->levels[depth].rules = &file->rules;
-    return rules_read(&file->rules, folder, x->options.files == EXCLUSION_FILES_ALL, error);
+    const struct pattern_context context = {.tops = (const char *[]){folder},
+                                            .top_cnt = 1,
+                                            .in_file = true,
+                                            .in_site = x->options.files == EXCLUSION_FILES_ALL,
+                                            .is_nested = depth > x->top_depth};
+    return rules_read(&file->rules, &context, error);
 }
 
 static void enter_folder(struct exclusions *x, bool is_root)

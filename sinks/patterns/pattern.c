@@ -156,6 +156,14 @@ static void read_foreign_path(struct parser *p, const char *path, const char *to
     }
 }
 
+/* The path began with the name of the top folder.  That may be chance, as with "data/" and a star in a
+ * folder called data, so it never excludes everything. */
+static void read_below_top(struct parser *p, const char *rest)
+{
+    if (!rest[1 + strspn(rest + 1, "*")] || strcmp(rest, "/**/*") == 0) return;
+    read_brackets(p, rest);
+}
+
 static void read_path(struct parser *p, const char *text)
 {
     const struct pattern_context *c = p->context;
@@ -169,8 +177,8 @@ static void read_path(struct parser *p, const char *text)
     for (size_t i = 0; i < c->top_cnt; i++) {
         size_t len = strlen(c->tops[i]);
         const char *rest = pattern_path_after_top(clean, c->tops[i]);
-        if (resolved && strncmp(absolute, c->tops[i], len) == 0) read_brackets(p, absolute + len - 1);
-        if (rest && !leads_from_top(p, clean)) read_brackets(p, rest);
+        if (resolved && strncmp(absolute, c->tops[i], len) == 0) read_below_top(p, absolute + len - 1);
+        if (rest && !leads_from_top(p, clean)) (c->is_nested ? add_near : read_below_top)(p, rest);
         read_foreign_path(p, clean, c->tops[i]);
     }
 }

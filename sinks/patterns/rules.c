@@ -59,12 +59,10 @@ int rules_add_options(struct rules *rules, const char *const *patterns, size_t c
     return rc;
 }
 
-int rules_read(struct rules *rules, const char *folder, bool in_site, struct dsdn_error *error)
+int rules_read(struct rules *rules, const struct pattern_context *context, struct dsdn_error *error)
 {
-    const struct pattern_context context = {
-        .tops = &folder, .top_cnt = 1, .in_file = true, .in_site = in_site};
     char *path;
-    if (asprintf(&path, "%s" EXCLUSIONS_FILE, folder) < 0)
+    if (asprintf(&path, "%s" EXCLUSIONS_FILE, context->tops[0]) < 0)
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a path");
     rules->path = path;
     if (dsdn_io_special(path)) return dsdn_fail(error, DSDN_E_USAGE, "%.200s is not a regular file", path);
@@ -79,7 +77,7 @@ int rules_read(struct rules *rules, const char *folder, bool in_site, struct dsd
         rc = add(rules,
                  (struct rule){
                      .text = line, .line = lines.number, .kind = includes ? RULE_INCLUDES : RULE_EXCLUDES},
-                 context, error);
+                 *context, error);
     }
     return rc;
 }

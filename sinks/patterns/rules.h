@@ -35,8 +35,8 @@ struct rules {
 /* The patterns outlive the rules. */
 int rules_add_options(struct rules *rules, const char *const *patterns, size_t cnt,
                       const struct pattern_context *context, struct dsdn_error *error);
-/* folder: absolute, with a final slash. */
-int rules_read(struct rules *rules, const char *folder, bool in_site, struct dsdn_error *error);
+/* rules_read reads the file in context->tops[0]. */
+int rules_read(struct rules *rules, const struct pattern_context *context, struct dsdn_error *error);
 void rules_free(struct rules *rules);
 
 /* rules_drop_matching disables the rules that match a path. */

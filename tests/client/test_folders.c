@@ -224,7 +224,7 @@ static void deleting_is_careful(void **state)
     t.options.dry_run = false;
     assert_int_equal(down("dsdn://test/missing", "out"), DSDN_E_NOT_FOUND);
     RIG_OK(down("dsdn://test", "out"));
-    assert_string_equal(t.events, "X:b D:b/c D:b/cache/d X:old/gone X:old/ ");
+    assert_string_equal(t.events, "W:--exclude '/cache/' X:b D:b/c D:b/cache/d X:old/gone X:old/ ");
     assert_string_equal(content("out/mixed/x.tmp"), "x");
     t.options.deletes = false;
     RIG_OK(up("void", "dsdn://void"));

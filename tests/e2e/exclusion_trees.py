@@ -59,7 +59,7 @@ def compare_with_git(rng, root, files):
     git += ["-c", "core.quotePath=false", "-c", "core.excludesFile=/dev/null"]
     expected = files - lines(*git, "check-ignore", "--stdin", text="\n".join(files), statuses=(0, 1))
     difference = uploaded(root) ^ expected
-    assert not difference, (rules, difference)
+    assert not difference, (root, difference, rules)
     return len(expected)
 
 

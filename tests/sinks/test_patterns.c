@@ -168,7 +168,8 @@ static void a_precaution_that_matches_nothing_only_warns(void **state)
     static const char *const cases[][2] = {{".DS_Store", "a"},           {"/build", "src/build/a"},
                                            {"page1.html", "page2.html"}, {".*", "a.b"},
                                            {"My Notes", "notes/a"},      {"*.log", "log"},
-                                           {".git", ".gitignore"},       {"build/", "build"}};
+                                           {".git", ".gitignore"},       {"build/", "build"},
+        {"site/*", "a"}};
     (void)state;
     for (size_t i = 0; i < COUNT(cases); i++)
         if (reopen(cases[i][0]) || exclusions_match(x, cases[i][1]) || exclusions_check(x, false, &error) ||
