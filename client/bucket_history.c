@@ -136,6 +136,27 @@ int client_bucket_survey(struct client_space *s, struct bucket *bucket, struct b
     return rc;
 }
 
+static void note_copyless(void *self, const struct remote_pack *pack)
+{
+    *(bool *)self |= !pack->deleted && !pack->live;
+}
+
+/* A pack without copies may be the rest of an interrupted upload.  Only then is the index read. */
+int client_bucket_check_copies(struct client_space *s, struct bucket *bucket, struct dsdn_error *error)
+{
+    const struct bucket_remote *remote = remote_calls(s->remote);
+    const char *name = bucket_settings(bucket)->name;
+    struct bucket_usage usage = {.lost = 0};
+    bool has_copyless = false;
+    remote->packs(remote->self, bucket_id(bucket), note_copyless, &has_copyless);
+    int rc = has_copyless ? client_bucket_survey(s, bucket, &usage, error) : DSDN_OK;
+    if (rc || !usage.lost) return rc;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "no live node has %" PRIu64
+                     " of the packs of bucket %s; `dsdn bucket verify %s --read-data` names the files",
+                     usage.lost, name, name);
+}
+
 static int open_commit(struct client_space *s, const struct bucket_past *commit, struct bucket **bucket, struct dsdn_error *error)
 {
     struct bucket *past;

@@ -25,6 +25,23 @@ int client_commit_batch(struct client_space *s, const struct bucket_past *commit
 /* The caller frees *history, which starts zeroed, whatever the result. */
 int client_bucket_history(struct client_space *s, struct bucket *bucket, struct bucket_history *history, struct dsdn_error *error);
 int client_bucket_survey(struct client_space *s, struct bucket *bucket, struct bucket_usage *usage, struct dsdn_error *error);
+/* client_bucket_check_copies fails with INCOMPLETE if the log shows no live copy of a pack that the head
+ * needs. */
+int client_bucket_check_copies(struct client_space *s, struct bucket *bucket, struct dsdn_error *error);
+
+/* ---- bucket_undelete.c; the space is open for writing, and with_deleted ---- */
+
+struct undeletion {
+    uint64_t restored, skipped; /* files; those are skipped whose key the bucket has */
+    uint64_t generation;        /* of the commit that they are from */
+};
+
+/* client_bucket_undelete creates the bucket again if it is deleted, and adds the entries of an earlier state
+ * that it lacks.  With moment NULL, that is the last state with files before the bucket's deletion. */
+int client_bucket_undelete(struct client_space *s, struct bucket *bucket, const struct client_moment *moment,
+                           struct undeletion *result, struct dsdn_error *error);
+int client_bucket_has_files(struct client_space *s, struct bucket *bucket, bool *has_files,
+                            struct dsdn_error *error);
 
 /* ---- space_upkeep.c; the space is open for writing ---- */
 

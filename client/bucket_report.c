@@ -31,22 +31,35 @@ void client_bucket_line(const struct report *r, const struct bucket *bucket)
 
 /* ---- status ---- */
 
-static void put_spool(struct dsdn_text *t, const struct space_status *status)
+static void put_spool(struct dsdn_text *t, const struct space_status *status,
+                      const struct writers_backlog *others)
 {
-    dsdn_text_member_u64(t, "unpublished", status->unpublished_cnt);
-    dsdn_text_member_u64(t, "unpublished_age_ms", status->unpublished_age_ms);
-    dsdn_text_member_u64(t, "unstored_bytes", status->packs.unstored_bytes);
+    uint64_t age_ms = status->unpublished_age_ms > others->unpublished_age_ms ? status->unpublished_age_ms
+                                                                              : others->unpublished_age_ms;
+    dsdn_text_member_u64(t, "unpublished", status->unpublished_cnt + others->unpublished_cnt);
+    dsdn_text_member_u64(t, "unpublished_age_ms", age_ms);
+    dsdn_text_member_u64(t, "unstored_bytes", status->packs.unstored_bytes + others->unstored_bytes);
+    if (others->unknown) client_describe_bool(t, "writer_unreachable", true);
 }
 
-static void print_spool(const struct report *r, const struct space_status *status)
+static void print_spool(const struct report *r, const struct space_status *status,
+                        const struct writers_backlog *others)
 {
     char age[REPORT_DURATION_LEN];
-    if (!status->unpublished_cnt)
-        report_line(r, "%s", TR(r, "unpublished: nothing"));
-    else
+    if (status->unpublished_cnt)
         report_line(r, TR(r, "unpublished: %s and %llu bytes are only on this machine, the oldest for %s"),
                     TR_COUNTED(r, status->unpublished_cnt, "change", "changes"), (unsigned long long)status->packs.unstored_bytes,
                     report_duration(r->words, status->unpublished_age_ms, age));
+    if (others->unpublished_cnt)
+        report_line(r,
+                    TR(r, "unpublished: %s and %llu bytes are only in a writer's spool, the oldest for %s"),
+                    TR_COUNTED(r, others->unpublished_cnt, "change", "changes"),
+                    (unsigned long long)others->unstored_bytes,
+                    report_duration(r->words, others->unpublished_age_ms, age));
+    if (others->unknown)
+        report_line(r, "%s", TR(r, "unpublished: not known, because a writer cannot be asked"));
+    else if (!status->unpublished_cnt && !others->unpublished_cnt)
+        report_line(r, "%s", TR(r, "unpublished: nothing"));
 }
 
 struct census {
@@ -115,12 +128,12 @@ static void print_bucket(const struct report *r, const struct bucket *bucket, co
         report_line(r, TR(r, "content:     %llu bytes in %s"), (unsigned long long)c->usage.object_bytes, TR_COUNTED(r, c->usage.objects, "file", "files"));
     }
     if (c->short_cnt)
-        report_line(r, TR(r, "incomplete:  %s with too few copies, %llu of them with none"), TR_COUNTED(r, c->short_cnt, "pack", "packs"),
-                    (unsigned long long)c->empty_cnt);
-    print_spool(r, status);
+        report_line(r, TR(r, "incomplete:  %s with too few copies, %llu of them with none"),
+                    TR_COUNTED(r, c->short_cnt, "pack", "packs"), (unsigned long long)c->empty_cnt);
 }
 
-int client_bucket_report(struct client_space *s, struct bucket *bucket, FILE *out, struct dsdn_text *json, struct dsdn_error *error)
+int client_bucket_report(struct client_space *s, struct bucket *bucket, const struct writers_backlog *others,
+                         FILE *out, struct dsdn_text *json, struct dsdn_error *error)
 {
     struct census c = {.remote = remote_calls(s->remote)};
     struct space_status status;
@@ -131,7 +144,9 @@ int client_bucket_report(struct client_space *s, struct bucket *bucket, FILE *ou
     c.surveyed = !rc;
     space_status(s->space, bucket, &status);
     c.remote->packs(c.remote->self, bucket_id(bucket), count_pack, &c);
-    print_bucket(&(struct report){.out = out, .words = s->client->words}, bucket, &status, &c);
+    const struct report r = {.out = out, .words = s->client->words};
+    print_bucket(&r, bucket, &status, &c);
+    print_spool(&r, &status, others);
     client_describe_bucket(json, bucket);
     dsdn_text_member_u64(json, "generation", status.generation);
     client_describe_time(json, "committed_ms", status.moved_ms);
@@ -141,7 +156,7 @@ int client_bucket_report(struct client_space *s, struct bucket *bucket, FILE *ou
     dsdn_text_member_u64(json, "packs_without_copies", c.empty_cnt);
     dsdn_text_member_decimal(json, "rent_per_day", c.rent_per_day);
     if (c.surveyed) put_usage(json, &c.usage);
-    put_spool(json, &status);
+    put_spool(json, &status, others);
     return DSDN_OK;
 }
 
@@ -166,7 +181,8 @@ static void print_space(const struct report *r, const struct client_space *s, ui
                     (unsigned long long)(money->balance / money->commit_fees));
 }
 
-int client_space_report(struct client_space *s, FILE *out, struct dsdn_text *json, struct dsdn_error *error)
+int client_space_report(struct client_space *s, const struct writers_backlog *others, FILE *out,
+                        struct dsdn_text *json, struct dsdn_error *error)
 {
     const struct report r = {.out = out, .words = s->client->words};
     struct remote_status money;
@@ -179,7 +195,7 @@ int client_space_report(struct client_space *s, FILE *out, struct dsdn_text *jso
     remote_status(s->remote, &money);
     space_status(s->space, NULL, &status);
     print_space(&r, s, buckets, &money);
-    print_spool(&r, &status);
+    print_spool(&r, &status, others);
     dsdn_text_member_u64(json, "space", s->options.number);
     dsdn_text_member_hex(json, "key", s->key.public_key, 32);
     dsdn_text_member_u64(json, "buckets", buckets);
@@ -187,6 +203,6 @@ int client_space_report(struct client_space *s, FILE *out, struct dsdn_text *jso
     dsdn_text_member_u64(json, "paid_bytes", money.paid_bytes);
     client_describe_time(json, "deletion_ms", money.deletion_ms);
     dsdn_text_member_decimal(json, "commit_fees", money.commit_fees);
-    put_spool(json, &status);
+    put_spool(json, &status, others);
     return DSDN_OK;
 }

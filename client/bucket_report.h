@@ -2,7 +2,7 @@
 #ifndef DSDN_CLIENT_BUCKET_REPORT_H
 #define DSDN_CLIENT_BUCKET_REPORT_H
 
-#include "client/space.h"
+#include "client/space_writers.h"
 
 enum { BUCKET_ADDRESS_CAP = 7 + 64 + 1 + 64 + 1 };
 
@@ -14,7 +14,9 @@ const char *client_bucket_cipher(const struct bucket_settings *settings);
 
 /* client_bucket_line prints a bucket's line in a list. */
 void client_bucket_line(const struct report *r, const struct bucket *bucket);
-int client_bucket_report(struct client_space *s, struct bucket *bucket, FILE *out, struct dsdn_text *json, struct dsdn_error *error);
-int client_space_report(struct client_space *s, FILE *out, struct dsdn_text *json, struct dsdn_error *error);
+int client_bucket_report(struct client_space *s, struct bucket *bucket, const struct writers_backlog *others,
+                         FILE *out, struct dsdn_text *json, struct dsdn_error *error);
+int client_space_report(struct client_space *s, const struct writers_backlog *others, FILE *out,
+                        struct dsdn_text *json, struct dsdn_error *error);
 
 #endif

@@ -74,6 +74,7 @@ static int choose_dir(struct client_space *s, struct dsdn_error *error)
     int len = snprintf(name, sizeof name, "buckets/%s%s%u", key, *key ? "-" : "", s->options.number);
     int rc = client_path(a->options.home, name, s->dir, error);
     if (rc) return rc;
+    memcpy(s->own_dir, s->dir, sizeof s->dir);
     if (!s->options.writes) {
         if (*s->gateway && !client_path(s->gateway, "buckets", parent, NULL) && access(parent, F_OK) == 0) memcpy(s->dir, parent, sizeof parent);
         if (access(s->dir, F_OK) != 0) s->dir[0] = 0;
@@ -134,6 +135,17 @@ static int open_space(struct client_space *s, struct dsdn_error *error)
     return space_open(&options, &s->space, error);
 }
 
+/* An old copy of the log may show what the network has since replaced or deleted. */
+static int await_current_log(struct client_space *s, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    while (!rc && !is_live(&s->client->follower)) {
+        dsdn_fail(error, DSDN_E_AGAIN, "the newest state of the log is not available");
+        rc = client_space_wait(s, error);
+    }
+    return rc;
+}
+
 int client_space_open(struct dsdn *a, const struct client_space_options *options, struct client_space **space, struct dsdn_error *error)
 {
     struct client_space *s = calloc(1, sizeof *s);
@@ -156,6 +168,7 @@ int client_space_open(struct dsdn *a, const struct client_space_options *options
     if (!rc && options->writes) rc = client_spaces_check_number(a, options->number, error);
     if (!rc) rc = open_space(s, error);
     if (!rc) rc = client_space_turn(s, error);
+    if (!rc && options->nodes_only) rc = await_current_log(s, error);
     if (!rc && options->writes) rc = client_space_flush_gateway(s, error);
     if (rc)
         client_space_close(s);
@@ -164,11 +177,28 @@ int client_space_open(struct dsdn *a, const struct client_space_options *options
     return rc;
 }
 
+/* A command that reads shows the spool on top of what the network has. */
+static void warn_of_spool(const struct client_space *s)
+{
+    const struct dsdn *a = s->client;
+    struct space_status status;
+    space_status(s->space, NULL, &status);
+    if (!status.shown_cnt) return;
+    agent_warn(
+        a,
+        status.shown_headless
+            ? TR(a, "warning: a bucket with %s exists only on this machine, not on the network; run `dsdn "
+                    "bucket flush`")
+            : TR(a, "warning: the network lacks %s that only this machine has; run `dsdn bucket flush`"),
+        TR_COUNTED(a, status.shown_cnt, "change", "changes"));
+}
+
 void client_space_close(struct client_space *s)
 {
     if (!s) return;
     struct dsdn *a = s->client;
     client_space_rent_end(s);
+    if (s->space && !s->options.writes) warn_of_spool(s);
     if (s->jobs) workers_free(s->jobs);
     if (s->space) space_close(s->space);
     remote_close(s->remote);
@@ -261,12 +291,20 @@ int client_space_wait(struct client_space *s, struct dsdn_error *error)
 int client_space_flush(struct client_space *s, struct dsdn_error *error)
 {
     uint64_t serial = space_serial(s->space);
-    int rc;
+    struct space_status status;
+    int rc = await_current_log(s, error);
+    if (rc) return rc;
     while ((rc = space_reached(s->space, NULL, serial, BUCKET_LOG, error))) {
         struct dsdn_error why = DSDN_ERROR_INIT;
         if (rc == DSDN_E_INCOMPLETE && (rc = client_space_fund(s, &(struct space_need){0}, &why))) return client_fail(error, &why);
         if (rc && rc != DSDN_E_AGAIN) return rc;
         if ((rc = client_space_wait(s, error))) return rc;
     }
+    space_status(s->space, NULL, &status);
+    if (status.dropped)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "%llu of the files were not stored, because the network had deleted their data; "
+                         "upload them again",
+                         (unsigned long long)status.dropped);
     return client_space_await_gateway(s, error);
 }

@@ -110,6 +110,8 @@ int client_bucket_settings(const char *name, bool is_public, const char *cipher,
 
 /* client_spaces_each reports the spaces of the client's key that the log knows.  Within a call. */
 void client_spaces_each(const struct dsdn *a, void (*each)(void *self, uint32_t number, const uint8_t key[32]), void *self);
+/* client_spaces_has_buckets: the log has a head of that space, which may be of a deleted bucket. */
+bool client_spaces_has_buckets(const struct dsdn *a, const uint8_t key[32]);
 /* client_spaces_check_number fails with USAGE if that search would miss the space, which must then get neither data nor tokens. */
 int client_spaces_check_number(const struct dsdn *a, uint32_t number, struct dsdn_error *error);
 

@@ -1,7 +1,8 @@
-/* space_gateway.c: keeps a writing command and the gateway of its home in step. */
+/* space_gateway.c: keeps a writing command and a gateway in step. */
 #include "client/space.h"
 
-#include "services/host/control/space_requests.h"
+#include "client/gateways.h"
+#include "services/host/control/space_http.h"
 
 #include <inttypes.h>
 #include <unistd.h>
@@ -16,11 +17,20 @@ static uint64_t own_sequence(const struct client_space *s)
     return log.sequence;
 }
 
-/* NOT_FOUND: no gateway of this space runs. */
+int client_space_ask_at(const struct client_space *s, const char *where, const char *request,
+                        struct space_reply *reply, struct dsdn_error *error)
+{
+    int rc = gateways_is_url(where) ? space_http_ask(where, &s->key, request, reply, error)
+                                    : space_requests_ask(where, request, reply, error);
+    return !rc && !dsdn_equal32(reply->key, s->key.public_key)
+               ? dsdn_fail(error, DSDN_E_NOT_FOUND, "%.200s serves another space", where)
+               : rc;
+}
+
+/* NOT_FOUND: the home's gateway does not run. */
 static int ask(const struct client_space *s, const char *request, struct space_reply *reply, struct dsdn_error *error)
 {
-    int rc = *s->gateway ? space_requests_ask(s->gateway, request, reply, error) : DSDN_E_NOT_FOUND;
-    return !rc && !dsdn_equal32(reply->key, s->key.public_key) ? DSDN_E_NOT_FOUND : rc;
+    return *s->gateway ? client_space_ask_at(s, s->gateway, request, reply, error) : DSDN_E_NOT_FOUND;
 }
 
 static int pause_for(struct client_space *s, const char *what, struct dsdn_error *error)
@@ -33,15 +43,14 @@ static int pause_for(struct client_space *s, const char *what, struct dsdn_error
     return rc;
 }
 
-int client_space_flush_gateway(struct client_space *s, struct dsdn_error *error)
+int client_space_flush_at(struct client_space *s, const char *where, struct dsdn_error *error)
 {
     struct space_reply reply = {.flushed = false};
     char request[32] = "flush";
     uint64_t answered_ms = clock_ticks();
     for (uint64_t unstored = 0; !reply.flushed; unstored = reply.unstored_bytes) {
         struct dsdn_error why = DSDN_ERROR_INIT;
-        int rc = ask(s, request, &reply, &why);
-        if (rc == DSDN_E_NOT_FOUND) return DSDN_OK;
+        int rc = client_space_ask_at(s, where, request, &reply, &why);
         if (rc && (rc != DSDN_E_AGAIN || clock_ticks() - answered_ms > s->client->timeout_ms)) return client_fail(error, &why);
         if (!rc) answered_ms = clock_ticks();
         if (reply.failed) return dsdn_fail(error, DSDN_E_IO, "the S3 gateway cannot publish its writes: %s", reply.waits);
@@ -58,6 +67,12 @@ int client_space_flush_gateway(struct client_space *s, struct dsdn_error *error)
         if (rc) return rc;
     }
     return DSDN_OK;
+}
+
+int client_space_flush_gateway(struct client_space *s, struct dsdn_error *error)
+{
+    int rc = *s->gateway ? client_space_flush_at(s, s->gateway, error) : DSDN_OK;
+    return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
 }
 
 int client_space_await_gateway(struct client_space *s, struct dsdn_error *error)
@@ -100,28 +115,41 @@ static void ignore_bucket(void *self, struct bucket *bucket)
     (void)bucket;
 }
 
-int client_space_gateway_backlog(struct client_space *s, uint64_t *changes, struct dsdn_error *error)
+int client_space_read_spool(struct client_space *s, const char *dir, const char *name,
+                            struct space_status *status, struct dsdn_error *error)
 {
-    char dir[AGENT_PATH_LEN];
-    struct space_reply reply;
-    struct space_status status;
     struct space *theirs;
-    *changes = 0;
-    if (!*s->gateway || ask(s, "space", &reply, NULL) != DSDN_E_NOT_FOUND) return DSDN_OK;
-    int rc = client_path(s->gateway, "buckets", dir, error);
-    if (rc || access(dir, F_OK) != 0) return rc;
+    struct bucket *bucket = NULL;
+    int rc;
+    *status = (struct space_status){.commits = 0};
+    if (access(dir, F_OK) != 0) return DSDN_OK;
     const struct space_options options = {.io = &dsdn_io_system,
                                           .remote = remote_calls(s->remote),
                                           .genesis = s->client->follower.genesis.hash,
                                           .key = &s->key,
                                           .dir = dir,
-                                          .read_only = true};
+                                          .read_only = true,
+                                          .with_deleted = true};
     if ((rc = space_open(&options, &theirs, error))) return rc;
     /* A listing reads the heads, which tell what of the journal is published. */
     do (void)space_step(theirs, clock_ticks(), clock_time());
     while ((rc = space_list(theirs, ignore_bucket, NULL, error)) == DSDN_E_AGAIN && !(rc = client_space_wait(s, error)));
-    space_status(theirs, NULL, &status);
-    *changes = status.unpublished_cnt;
+    if (!name || space_find(theirs, name, &bucket, NULL) != DSDN_E_NOT_FOUND)
+        space_status(theirs, bucket, status);
+    bucket_release(bucket);
     space_close(theirs);
     return rc == DSDN_E_INCOMPLETE ? DSDN_OK : rc; /* the writes to a bucket that cannot be read count as unpublished */
+}
+
+int client_space_gateway_backlog(struct client_space *s, uint64_t *changes, struct dsdn_error *error)
+{
+    char dir[AGENT_PATH_LEN];
+    struct space_reply reply;
+    struct space_status status = {.commits = 0};
+    *changes = 0;
+    if (!*s->gateway || ask(s, "space", &reply, NULL) != DSDN_E_NOT_FOUND) return DSDN_OK;
+    int rc = client_path(s->gateway, "buckets", dir, error);
+    if (!rc) rc = client_space_read_spool(s, dir, NULL, &status, error);
+    *changes = status.unpublished_cnt;
+    return rc;
 }

@@ -21,6 +21,17 @@ void client_spaces_each(const struct dsdn *a, void (*each)(void *self, uint32_t 
     dsdn_sign_wipe(&key);
 }
 
+bool client_spaces_has_buckets(const struct dsdn *a, const uint8_t key[32])
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    const struct dsdn_table *objects = &s->tables[dsdn_TABLE_object];
+    for (uint32_t row = 0; row < objects->row_end; row++)
+        if (dsdn_table_live(objects, row) && dsdn_equal32(dsdn_object_at(s, row)->owner, key) &&
+            bucket_is_head(dsdn_object_at(s, row)->root))
+            return true;
+    return false;
+}
+
 static void note_number(void *self, uint32_t number, const uint8_t key[32])
 {
     (void)key;

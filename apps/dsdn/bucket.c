@@ -2,10 +2,12 @@
 #include "apps/dsdn/places.h"
 
 #include "client/quote.h"
+#include "net/http.h"
+#include "sinks/files/format.h"
 #include "views/address.h"
 #include "views/tokens.h"
 
-#include <stdlib.h>
+enum { SNAPSHOT_NAMES_CAP = 200 };
 
 struct call {
     const struct options *options;
@@ -51,6 +53,27 @@ static int configure(struct call *c, unsigned which, struct dsdn_error *error)
     return rc ? rc : client_space_flush(c->space, error);
 }
 
+/* lenient: a writer that cannot be asked is only a warning. */
+static int flush_writers(struct call *c, bool lenient, struct dsdn_error *error)
+{
+    const struct writers_query query = {*c->settings.name ? c->settings.name : NULL, c->options->s3.endpoint,
+                                        true, lenient};
+    return client_space_ask_writers(c->space, &query, NULL, error);
+}
+
+/* The new bucket has inherited a longer retention than --keep. */
+static int settle_keep(struct call *c, struct dsdn_error *error)
+{
+    char keep[REPORT_DURATION_LEN];
+    if (c->options->force) return configure(c, BUCKET_SET_KEEP, error);
+    agent_warn(c->session.client,
+               spoken("warning: the history is kept for %s, as for the deleted bucket of this name; `dsdn "
+                      "bucket set %s --keep %s --force` shortens both"),
+               report_duration(spoken, bucket_settings(c->bucket)->keep_ms, keep), c->settings.name,
+               c->options->keep);
+    return DSDN_OK;
+}
+
 static int create(struct call *c, struct dsdn_error *error)
 {
     struct client_space *s = c->space;
@@ -61,13 +84,37 @@ static int create(struct call *c, struct dsdn_error *error)
     CLIENT_SPACE_AWAIT(rc, s, error, space_create(s->space, &c->settings, NULL, NULL, error));
     if (!rc) rc = client_space_flush(s, error);
     if (!rc) CLIENT_SPACE_AWAIT(rc, s, error, space_find(s->space, c->settings.name, &c->bucket, error));
+    if (!rc && bucket_settings(c->bucket)->keep_ms > c->settings.keep_ms) rc = settle_keep(c, error);
     if (!rc) printf("dsdn://%s\n", c->settings.name);
     return rc;
 }
 
+/* --keep 0 asks for no history in so many words.  Any other time may be a slip, such as 6m for six months. */
+static int check_shorter_keep(struct call *c, struct dsdn_error *error)
+{
+    struct bucket_history h = {0};
+    char keep[REPORT_DURATION_LEN];
+    uint64_t keep_ms = c->settings.keep_ms, expiring = 0;
+    if (c->options->force || keep_ms >= bucket_settings(c->bucket)->keep_ms) return DSDN_OK;
+    int rc = client_bucket_history(c->space, c->bucket, &h, error);
+    for (size_t i = 1; i < h.commit_cnt; i++)
+        expiring += h.commits[i].time_ms + keep_ms <= agent_now(c->session.client);
+    bucket_history_free(&h);
+    if (rc || !expiring) return rc;
+    if (keep_ms)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "a history of %s would drop %s of bucket %s for good; --force does that",
+                         report_duration(NULL, keep_ms, keep),
+                         COUNTED(expiring, "earlier state", "earlier states"), c->settings.name);
+    agent_warn(c->session.client, spoken("warning: this drops %s from the history for good"),
+               SPOKEN_COUNTED(expiring, "commit", "commits"));
+    return DSDN_OK;
+}
+
 static int set(struct call *c, struct dsdn_error *error)
 {
-    int rc = configure(c, settings_given(c->options), error);
+    int rc = check_shorter_keep(c, error);
+    if (!rc) rc = configure(c, settings_given(c->options), error);
     if (!rc && settings_given(c->options) != BUCKET_SET_KEEP)
         agent_info(c->session.client, "%s", spoken("what is already stored keeps its cipher and its number of copies"));
     return rc;
@@ -100,7 +147,8 @@ static int remove_reader(struct call *c, struct dsdn_error *error)
 static int take_over(struct call *c, struct dsdn_error *error)
 {
     c->settings.writer = c->space->writer;
-    return configure(c, BUCKET_SET_WRITER, error);
+    int rc = flush_writers(c, true, error);
+    return rc ? rc : configure(c, BUCKET_SET_WRITER, error);
 }
 
 static int release(struct call *c, struct dsdn_error *error)
@@ -109,41 +157,89 @@ static int release(struct call *c, struct dsdn_error *error)
     if (!memcmp(writer->id, c->settings.writer.id, sizeof writer->id)) return client_space_flush(c->space, error);
     if (memcmp(writer->id, c->space->writer.id, sizeof writer->id) != 0 && !c->options->force)
         return dsdn_fail(error, DSDN_E_LOCKED, "the gateway on %s writes to bucket %s; release it there, or use --force", writer->name, c->settings.name);
-    return configure(c, BUCKET_SET_WRITER, error);
+    int rc = flush_writers(c, true, error);
+    return rc ? rc : configure(c, BUCKET_SET_WRITER, error);
 }
 
-static int check_empty(struct call *c, struct dsdn_error *error)
+/* Writes "a, b, +3", or "" if there are none. */
+static int name_snapshots(struct call *c, char names[SNAPSHOT_NAMES_CAP], struct dsdn_error *error)
 {
-    struct bucket_cursor *cursor = bucket_cursor_new(c->bucket);
-    struct bucket_entry *entry = NULL;
-    int rc;
-    if (!cursor) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a listing");
-    CLIENT_SPACE_AWAIT(rc, c->space, error, bucket_cursor_next(cursor, &entry, error));
-    bool has_files = !rc && entry->key.bytes[0] != BUCKET_INTERNAL;
-    if (!rc) free(entry);
-    bucket_cursor_free(cursor);
-    if (has_files) return dsdn_fail(error, DSDN_E_USAGE, "bucket %s is not empty; --force deletes it with all its files", c->settings.name);
-    return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
+    enum { ROOM_FOR_COUNT = 32 };
+    struct bucket_history h = {0};
+    size_t len = 0, named = 0;
+    int rc = client_bucket_history(c->space, c->bucket, &h, error);
+    *names = 0;
+    for (; named < h.snapshot_cnt &&
+           len + strlen(h.snapshots[named].name) + ROOM_FOR_COUNT < SNAPSHOT_NAMES_CAP;
+         named++)
+        len += (size_t)snprintf(names + len, SNAPSHOT_NAMES_CAP - len, "%s%s", named ? ", " : "",
+                                h.snapshots[named].name);
+    if (named < h.snapshot_cnt)
+        (void)snprintf(names + len, SNAPSHOT_NAMES_CAP - len, ", +%zu", h.snapshot_cnt - named);
+    bucket_history_free(&h);
+    return rc;
 }
 
+static int check_empty(struct call *c, const char *snapshots, struct dsdn_error *error)
+{
+    bool has_files = false;
+    int rc = client_bucket_has_files(c->space, c->bucket, &has_files, error);
+    if (rc || (!has_files && !*snapshots)) return rc;
+    if (!*snapshots)
+        return dsdn_fail(error, DSDN_E_USAGE, "bucket %s is not empty; --force deletes it with all its files",
+                         c->settings.name);
+    return dsdn_fail(error, DSDN_E_USAGE,
+                     "bucket %s %shas snapshots (%s); --force deletes it, and its snapshots for good",
+                     c->settings.name, has_files ? "is not empty and " : "", snapshots);
+}
+
+static void tell_what_stays(const struct call *c, const char *snapshots)
+{
+    const struct bucket_settings *b = bucket_settings(c->bucket);
+    const struct dsdn *a = c->session.client;
+    char keep[REPORT_DURATION_LEN];
+    if (*snapshots) agent_warn(a, spoken("warning: its snapshots were deleted too: %s"), snapshots);
+    if (!b->keep_ms) {
+        agent_info(a,
+                   spoken("its data is stored and paid for until a compaction a day from now, or `dsdn "
+                          "bucket purge %s`"),
+                   b->name);
+        return;
+    }
+    agent_info(a,
+               spoken("its history is kept and paid for %s; `dsdn bucket undelete %s` restores it, and `dsdn "
+                      "bucket purge %s` removes it"),
+               report_duration(spoken, b->keep_ms, keep), b->name, b->name);
+    if (b->enc == DSDN_FILE_PLAIN)
+        agent_warn(
+            a, "%s",
+            spoken("warning: anyone can read the history of a public bucket until it expires or is purged"));
+}
+
+/* With --force, a bucket whose index cannot be read is deleted too. */
 static int delete(struct call *c, struct dsdn_error *error)
 {
-    int rc = c->options->force ? DSDN_OK : check_empty(c, error);
-    if (rc || (rc = configure(c, BUCKET_SET_DELETED, error))) return rc;
-    agent_info(c->session.client, spoken("its data is stored and paid for until a compaction a day from now, or `dsdn bucket purge %s`"), c->settings.name);
-    return DSDN_OK;
+    char snapshots[SNAPSHOT_NAMES_CAP];
+    int rc = name_snapshots(c, snapshots, error);
+    if (c->options->force && rc != DSDN_E_INTERRUPTED)
+        rc = DSDN_OK;
+    else if (!rc)
+        rc = check_empty(c, snapshots, error);
+    if (!rc) rc = configure(c, BUCKET_SET_DELETED, error);
+    if (!rc) tell_what_stays(c, snapshots);
+    return rc;
 }
 
-/* A gateway that runs has flushed when the space was opened.  One that does not may have left writes in its spool. */
+/* The bucket is looked up last, because until then only a gateway may have it. */
 static int flush(struct call *c, struct dsdn_error *error)
 {
-    uint64_t left = 0;
     int rc = client_space_flush(c->space, error);
     if (!rc) rc = client_space_renew(c->space, error);
-    if (!rc) rc = client_space_gateway_backlog(c->space, &left, error);
-    if (rc || !left) return rc;
-    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the S3 gateway is not running, and its spool has %s; start dsdn-s3, and run this again",
-                     COUNTED(left, "unpublished change", "unpublished changes"));
+    if (!rc) rc = flush_writers(c, c->options->force, error);
+    if (!rc && *c->settings.name)
+        CLIENT_SPACE_AWAIT(rc, c->space, error,
+                           space_find(c->space->space, c->settings.name, &c->bucket, error));
+    return rc;
 }
 
 /* ---- tokens and reports ---- */
@@ -175,23 +271,50 @@ static int withdraw(struct call *c, struct dsdn_error *error)
 
 static void list_bucket(void *self, struct bucket *bucket)
 {
-    client_bucket_line(self, bucket);
+    (void)self;
+    client_bucket_line(&(struct report){.out = stdout, .words = spoken}, bucket);
     client_describe_bucket(answer_item("buckets"), bucket);
+}
+
+static void list_if_deleted(void *self, struct bucket *bucket)
+{
+    const struct call *c = self;
+    const struct bucket_settings *b = bucket_settings(bucket);
+    struct space_status head;
+    char dates[2][32];
+    if (!b->deleted) return;
+    space_status(c->space->space, bucket, &head);
+    uint64_t deleted_ms = head.unpublished_cnt ? agent_now(c->session.client) : head.moved_ms,
+             until_ms = deleted_ms + b->keep_ms;
+    say_line(spoken("%-24s  deleted %s  kept until %s"), b->name,
+             format_date((time_t)(deleted_ms / 1000), dates[0]),
+             format_date((time_t)(until_ms / 1000), dates[1]));
+    struct dsdn_text *t = answer_item("buckets");
+    client_describe_bucket(t, bucket);
+    client_describe_time(t, "deleted_ms", deleted_ms);
+    client_describe_time(t, "kept_until_ms", until_ms);
 }
 
 static int list(struct call *c, struct dsdn_error *error)
 {
-    struct report report = {.out = stdout, .words = spoken};
     int rc;
     answer_list("buckets");
-    CLIENT_SPACE_AWAIT(rc, c->space, error, space_list(c->space->space, list_bucket, &report, error));
+    CLIENT_SPACE_AWAIT(
+        rc, c->space, error,
+        space_list(c->space->space, c->options->deleted ? list_if_deleted : list_bucket, c, error));
     return rc;
 }
 
 static int status(struct call *c, struct dsdn_error *error)
 {
+    const struct writers_query query = {
+        .bucket = c->bucket ? c->settings.name : NULL, .endpoint = c->options->s3.endpoint, .lenient = true};
+    struct writers_backlog others;
+    int rc = client_space_ask_writers(c->space, &query, &others, error);
+    if (rc) return rc;
     struct dsdn_text *json = answer_details();
-    return c->bucket ? client_bucket_report(c->space, c->bucket, stdout, json, error) : client_space_report(c->space, stdout, json, error);
+    return c->bucket ? client_bucket_report(c->space, c->bucket, &others, stdout, json, error)
+                     : client_space_report(c->space, &others, stdout, json, error);
 }
 
 /* ---- the command ---- */
@@ -232,6 +355,9 @@ static int read_arguments(struct call *c, const struct action *action, const str
         return dsdn_fail(error, DSDN_E_USAGE, "usage: dsdn bucket %s%s", action->name, action->arguments);
     if (action->run == set && c->options->is_public)
         return dsdn_fail(error, DSDN_E_USAGE, "whether a bucket is public cannot be changed; copy its files to a new one");
+    if (c->options->s3.endpoint &&
+        (!strstr(c->options->s3.endpoint, "://") || dsdn_http_check(c->options->s3.endpoint, NULL)))
+        return dsdn_fail(error, DSDN_E_USAGE, "--endpoint must be http://HOST[:PORT] or https://HOST[:PORT]");
     if (!cnt) return DSDN_OK;
     if (action->takes == TOKENS || action->takes == TOKENS_OR_ALL) {
         if (cli_tokens(first, &c->units) || (action->takes == TOKENS_OR_ALL && !strcmp(first, "all"))) return DSDN_OK;
@@ -252,11 +378,14 @@ int command_bucket(void *options, const struct cli_arguments *arguments, struct 
     if (!action->name) return dsdn_fail(error, DSDN_E_USAGE, "unknown subcommand `bucket %.40s`; see `dsdn help bucket`", arguments->items[0]);
     int rc = read_arguments(&c, action, arguments, error);
     if (rc) return rc;
-    const struct client_space_options how = {.number = c.options->space, .writes = action->writes, .days = (uint32_t)c.options->days};
+    const struct client_space_options how = {.number = c.options->space,
+                                             .writes = action->writes,
+                                             .days = (uint32_t)c.options->days,
+                                             .with_deleted = c.options->deleted};
     rc = session_open(&c.session, c.options, error);
     if (!rc) rc = client_space_open(c.session.client, &how, &c.space, error);
     bool even_if_lost = action->run == delete && c.options->force;
-    if (!rc && *c.settings.name && action->run != create)
+    if (!rc && *c.settings.name && action->run != create && action->run != flush)
         CLIENT_SPACE_AWAIT(rc, c.space, error, (even_if_lost ? space_give_up : space_find)(c.space->space, c.settings.name, &c.bucket, error));
     if (!rc) rc = action->run(&c, error);
     if (!rc && action->run != status) dsdn_text_member_u64(answer_details(), "space", c.options->space);

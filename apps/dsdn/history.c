@@ -1,7 +1,8 @@
-/* history.c: `bucket history`, `snapshot`, `verify`, `compact` and `purge`. */
+/* history.c: `bucket history`, `undelete`, `snapshot`, `verify`, `compact` and `purge`. */
 #include "apps/dsdn/places.h"
 
 #include "client/bucket_history.h"
+#include "client/folders/verify.h"
 #include "views/events.h"
 
 #include <inttypes.h>
@@ -9,6 +10,7 @@
 struct call {
     struct visit visit;
     const char *snapshot;
+    const char *address, *folder; /* of the files that `verify` reads, and compares with; each may be NULL */
     char name[BUCKET_NAME_MAX + 1];
 };
 
@@ -42,6 +44,29 @@ static int history(struct call *c, struct dsdn_error *error)
     return rc;
 }
 
+static int undelete(struct call *c, struct dsdn_error *error)
+{
+    struct visit *v = &c->visit;
+    struct undeletion done;
+    bool has_moment = v->session.options->at != NULL;
+    int rc = client_bucket_undelete(v->space, v->place.bucket, has_moment ? &v->moment : NULL, &done, error);
+    if (rc) return rc;
+    say_line(spoken("restored:    %s from commit %llu"), SPOKEN_COUNTED(done.restored, "file", "files"),
+             (unsigned long long)done.generation);
+    if (done.skipped)
+        say_line(spoken("left:        %s that the bucket has already"),
+                 SPOKEN_COUNTED(done.skipped, "file", "files"));
+    if (!has_moment)
+        agent_warn(
+            v->session.client,
+            spoken("files that were deleted before that commit need --at; see `dsdn bucket history %s`"),
+            c->name);
+    dsdn_text_member_u64(answer_details(), "generation", done.generation);
+    dsdn_text_member_u64(answer_details(), "restored", done.restored);
+    dsdn_text_member_u64(answer_details(), "skipped", done.skipped);
+    return DSDN_OK;
+}
+
 /* ---- snapshots ---- */
 
 static int list_snapshots(struct call *c, struct dsdn_error *error)
@@ -68,7 +93,9 @@ static int change_snapshot(struct call *c, int (*change)(struct bucket *, const 
 
 static int create_snapshot(struct call *c, struct dsdn_error *error)
 {
-    return change_snapshot(c, bucket_snapshot_create, error);
+    const struct writers_query query = {.bucket = c->name, .flushes = true, .lenient = true};
+    int rc = client_space_ask_writers(c->visit.space, &query, NULL, error);
+    return rc ? rc : change_snapshot(c, bucket_snapshot_create, error);
 }
 
 static int delete_snapshot(struct call *c, struct dsdn_error *error)
@@ -96,6 +123,31 @@ static void print_usage(const struct bucket_usage *u)
     dsdn_text_member_u64(t, "packs_short_of_copies", u->weak);
 }
 
+/* It reads a commit, and thereby leaves out the writes in the spool. */
+static int verify_files(struct call *c, struct dsdn_error *error)
+{
+    struct visit *v = &c->visit;
+    struct folder_proof proof = {0};
+    if (!v->session.options->at)
+        v->moment = (struct client_moment){.kind = MOMENT_TIME, .number = UINT64_MAX};
+    v->folders.host.rewind = visit_rewind;
+    folder_release(&v->place);
+    int rc = folder_resolve(&v->folders, c->address, c->folder ? FOLDER_PREFIX : 0, &v->place, error);
+    if (!rc) rc = folder_check_exists(&v->place, error);
+    if (!rc) rc = folder_verify(&v->folders, &v->place, c->folder, &proof, error);
+    if (rc) return rc;
+    session_clear_line(&v->session);
+    say_line(spoken("read:        %llu bytes in %s from the nodes"), (unsigned long long)proof.bytes,
+             SPOKEN_COUNTED(proof.files, "file", "files"));
+    dsdn_text_member_u64(answer_details(), "files_read", proof.files);
+    dsdn_text_member_u64(answer_details(), "bytes_read", proof.bytes);
+    dsdn_text_member_u64(answer_details(), "files_failed", v->folders.totals.failed);
+    if (!v->folders.totals.failed) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "%" PRIu64 " of the files cannot be restored%s, as reported above",
+                     v->folders.totals.failed, c->folder ? " as the folder has them" : "");
+}
+
 static int verify(struct call *c, struct dsdn_error *error)
 {
     struct bucket_usage u;
@@ -103,8 +155,14 @@ static int verify(struct call *c, struct dsdn_error *error)
     if (rc) return rc;
     if (!u.commits) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the bucket is not in the log yet; run `dsdn bucket flush`");
     print_usage(&u);
+    if (c->address)
+        rc = verify_files(c, error);
+    else
+        agent_info(c->visit.session.client, "%s",
+                   spoken("the files were not read; --read-data reads them from the nodes"));
     if (u.missing)
         return dsdn_fail(error, DSDN_E_TRUNCATED, "the log lacks %" PRIu64 " of the packs that the bucket needs, such as %016" PRIx64, u.missing, u.first_missing);
+    if (rc) return rc;
     if (u.weak) return dsdn_fail(error, DSDN_E_INCOMPLETE, "%" PRIu64 " of the packs have too few live copies, such as %016" PRIx64, u.weak, u.first_weak);
     return DSDN_OK;
 }
@@ -156,10 +214,11 @@ static int purge(struct call *c, struct dsdn_error *error)
 
 static const struct action {
     const char *name, *verb; /* verb NULL: none */
-    enum { READS, NAMES_SNAPSHOT, MAY_BE_DELETED } kind;
+    enum { READS, WRITES, NAMES_SNAPSHOT, MAY_BE_DELETED } kind;
     int (*run)(struct call *c, struct dsdn_error *error);
 } actions[] = {{"history", NULL, READS, history},
                {"verify", NULL, READS, verify},
+               {"undelete", NULL, WRITES, undelete},
                {"compact", NULL, MAY_BE_DELETED, compact},
                {"purge", NULL, MAY_BE_DELETED, purge},
                {"snapshot", "list", READS, list_snapshots},
@@ -176,15 +235,32 @@ bool is_history_action(const char *name)
 
 static bool matches(const struct action *a, const struct cli_arguments *arguments)
 {
-    if (strcmp(a->name, arguments->items[0]) != 0 || arguments->cnt != 2u + (a->verb != NULL) + (a->kind == NAMES_SNAPSHOT)) return false;
+    bool has_folder = a->run == verify && arguments->cnt == 3;
+    if (strcmp(a->name, arguments->items[0]) != 0 ||
+        arguments->cnt != 2u + has_folder + (a->verb != NULL) + (a->kind == NAMES_SNAPSHOT))
+        return false;
     return !a->verb || strcmp(a->verb, arguments->items[1]) == 0;
+}
+
+/* Actions apply --at themselves. */
+static int open_head(struct call *c, const struct action *a, const struct options *o, const char *address,
+                     struct dsdn_error *error)
+{
+    const struct client_space_options how = {.writes = a->kind != READS,
+                                             .nodes_only = a->run == verify,
+                                             .with_deleted = a->run == history || a->run == undelete};
+    int rc = visit_open_as(&c->visit, o, how, error);
+    c->visit.folders.host.rewind = NULL;
+    return rc ? rc
+              : folder_resolve(&c->visit.folders, address, a->kind == MAY_BE_DELETED ? FOLDER_NEW : 0,
+                               &c->visit.place, error);
 }
 
 int command_bucket_history(const struct options *o, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct call c = {.snapshot = NULL};
     struct folder_address parsed;
-    char address[2 * BUCKET_ADDRESS_CAP];
+    char address[BUCKET_ADDRESS_CAP + FOLDER_KEY_CAP];
     const struct action *a = actions;
     while (a->name && !matches(a, arguments)) a++;
     if (!a->name && strcmp(arguments->items[0], "snapshot") != 0) return dsdn_fail(error, DSDN_E_USAGE, "usage: dsdn bucket %s NAME", arguments->items[0]);
@@ -194,11 +270,13 @@ int command_bucket_history(const struct options *o, const struct cli_arguments *
     (void)snprintf(address, sizeof address, "%s%s", folder_is_address(bucket) ? "" : FOLDER_SCHEME, bucket);
     int rc = folder_address_parse(address, &parsed, error);
     if (rc) return rc;
-    if (*parsed.key || (a->kind != READS && !*parsed.name)) return dsdn_fail(error, DSDN_E_USAGE, "`bucket %s` needs the name of a whole bucket", a->name);
+    if (a->run == verify && arguments->cnt == 3) c.folder = arguments->items[2];
+    if (a->run == verify && (c.folder || o->read_data || o->at || o->excludes.cnt)) c.address = address;
+    if ((*parsed.key && !c.address) || (a->kind != READS && !*parsed.name))
+        return dsdn_fail(error, DSDN_E_USAGE, "`bucket %s` needs the name of a whole bucket", a->name);
     if (a->kind == NAMES_SNAPSHOT && (rc = bucket_snapshot_name_check(c.snapshot = arguments->items[3], error))) return rc;
     memcpy(c.name, parsed.name, sizeof c.name);
-    rc = visit_open(&c.visit, o, a->kind != READS, error);
-    if (!rc) rc = folder_resolve(&c.visit.folders, address, a->kind == MAY_BE_DELETED ? FOLDER_NEW : 0, &c.visit.place, error);
+    rc = open_head(&c, a, o, address, error);
     if (!rc) client_describe_name(answer_details(), "name", c.visit.place.name);
     if (!rc && c.snapshot) client_describe_name(answer_details(), "snapshot", c.snapshot);
     return visit_close(&c.visit, rc ? rc : a->run(&c, error));

@@ -43,7 +43,7 @@ int list_address(const struct options *o, const char *address, struct dsdn_error
 
 struct buckets {
     const struct options *options;
-    size_t cnt;
+    size_t cnt, deleted_cnt;
 };
 
 static void print_bucket(void *self, struct bucket *bucket)
@@ -53,6 +53,8 @@ static void print_bucket(void *self, struct bucket *bucket)
     char hex[65], buffer[32];
     const char *date = format_date((time_t)(settings->created_ms / 1000), buffer);
     uint8_t id[32];
+    b->deleted_cnt += settings->deleted;
+    if (settings->deleted) return;
     dsdn_object_key(bucket_id(bucket)->owner, bucket_id(bucket)->head, id);
     dsdn_hex_encode(id, 32, hex);
     b->cnt++;
@@ -62,13 +64,28 @@ static void print_bucket(void *self, struct bucket *bucket)
     printf(FOLDER_SCHEME "%s\n", settings->name);
 }
 
+/* After a recovery, nothing else tells the user that there are more spaces. */
+static void point_to_space(void *self, uint32_t number, const uint8_t key[32])
+{
+    const struct session *s = self;
+    if (number == s->options->space || !client_spaces_has_buckets(s->client, key)) return;
+    agent_warn(s->client, spoken("this key also has buckets in space %u; `dsdn ls --space %u` shows them"),
+               number, number);
+}
+
 int list_buckets(struct session *s, size_t *cnt, struct dsdn_error *error)
 {
     struct buckets b = {.options = s->options};
     struct client_space *space;
-    int rc = client_space_open(s->client, &(struct client_space_options){.number = s->options->space}, &space, error);
+    int rc = client_space_open(
+        s->client, &(struct client_space_options){.number = s->options->space, .with_deleted = true}, &space,
+        error);
     if (!rc) CLIENT_SPACE_AWAIT(rc, space, error, space_list(space->space, print_bucket, &b, error));
     client_space_close(space);
+    if (b.deleted_cnt)
+        agent_info(s->client, "%s",
+                   spoken("`dsdn bucket list --deleted` shows deleted buckets that can be restored"));
+    if (!rc) client_spaces_each(s->client, point_to_space, s);
     *cnt = b.cnt;
     return rc;
 }

@@ -146,7 +146,10 @@ static const struct cli_option options[] = {
      "how long earlier states of a bucket are kept, such as 0, 30m or 7d (30d; 24h on a development network)", NULL},
     {"public", 0, CLI_FLAG, NULL, AT(is_public), 0, 0, BUCKET, NULL, NULL, "do not encrypt: anyone can read the bucket", NULL},
     {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, BUCKET, NULL, NULL,
-     "delete a bucket that has files; release one that another machine writes to", NULL},
+     "delete files and snapshots; shorten the history; release or flush without the bucket's writer", NULL},
+    {"endpoint", 0, CLI_TEXT, "URL", AT(s3.endpoint), 0, 0, BUCKET, NULL, NULL, "also ask the S3 gateway at this URL, now and from now on", NULL},
+    {"deleted", 0, CLI_FLAG, NULL, AT(deleted), 0, 0, BUCKET, NULL, NULL, "list the deleted buckets that can still be restored", NULL},
+    {"read-data", 0, CLI_FLAG, NULL, AT(read_data), 0, 0, BUCKET, NULL, NULL, "read every file from the nodes", NULL},
     {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650, BUCKET, NULL, NULL, "keep the rent of the space paid for this long (30)", NULL},
     {"check", 0, CLI_FLAG, NULL, AT(check), 0, 0, LINK, NULL, NULL, "also load the result as a node would, and print its program hash", NULL},
     {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, LINK, NULL, "FILE", "file for the linked module; - is standard output", NULL},
@@ -256,16 +259,16 @@ static const struct cli_option options[] = {
     {"long", 'l', CLI_FLAG, NULL, AT(long_form), 0, 0, LIST, NULL, NULL, "also show dates, and states or modes", NULL},
     {"recursive", 'r', CLI_FLAG, NULL, AT(recursive), 0, 0, LIST | DELETE, NULL, NULL, "all files of a folder and its subfolders", NULL},
     {"delete", 0, CLI_FLAG, NULL, AT(deletes), 0, 0, SYNC, NULL, NULL, "delete what the source does not have", NULL},
-    {"at", 0, CLI_TEXT, "WHEN", AT(at), 0, 0, GET | LIST | SYNC, NULL, NULL,
+    {"at", 0, CLI_TEXT, "WHEN", AT(at), 0, 0, GET | LIST | SYNC | BUCKET, NULL, NULL,
      "read a bucket as it was at a time, after the batch seq:N, or in a snapshot", NULL},
     {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, SYNC | UPLOAD, NULL, NULL,
      "keep no conflict copies; replace and delete newer versions too, and accept an empty stream or an unmounted source", NULL},
     {"checksum", 0, CLI_FLAG, NULL, AT(checksum), 0, 0, SYNC, NULL, NULL, "compare files by their MD5, not by their time", NULL},
     {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, DELETE, NULL, NULL,
      "delete even if an --exclude seems to have missed its files", NULL},
-    {"no-ignore", 0, CLI_FLAG, NULL, AT(no_ignore), 0, 0, UPLOAD | SYNC | GET | ESTIMATE, NULL, NULL,
+    {"no-ignore", 0, CLI_FLAG, NULL, AT(no_ignore), 0, 0, BUCKET | UPLOAD | SYNC | GET | ESTIMATE, NULL, NULL,
      "include the files that .dsdnignore lists", NULL},
-    {"exclude", 0, CLI_LIST, "PATTERN", AT(excludes), 0, 0, UPLOAD | SYNC | GET | DELETE, NULL, NULL,
+    {"exclude", 0, CLI_LIST, "PATTERN", AT(excludes), 0, 0, BUCKET | UPLOAD | SYNC | GET | DELETE, NULL, NULL,
      "leave out a folder's files that match, such as '*.tmp' or .git/; repeatable", NULL},
     {"dry-run", 'n', CLI_FLAG, NULL, AT(dry_run), 0, 0, CHANGES_FILES | ASKS, NULL, NULL, "print what would be done, and change nothing", NULL},
     {"all", 0, CLI_FLAG, NULL, AT(all), 0, 0, LIST | DELETE, NULL, NULL,
@@ -440,14 +443,16 @@ static const struct cli_command commands[] = {
      command_share},
     {"bucket", BUCKET, 1, 4,
      "bucket create NAME [--copies N] [--cipher NAME | --public] [--keep TIME]\n"
-     "bucket list\nbucket status [NAME]\nbucket flush\nbucket set NAME [--copies N] [--cipher NAME] [--keep TIME]\n"
+     "bucket list [--deleted]\nbucket status [NAME]\nbucket flush [NAME] [--endpoint URL]\nbucket set NAME [--copies N] [--cipher NAME] [--keep TIME]\n"
      "bucket share|unshare NAME KEY\nbucket take-over|release|delete NAME [--force]\nbucket fund TOKENS\nbucket withdraw TOKENS|all\n"
-     "bucket history|verify|compact|purge NAME\nbucket snapshot create|delete NAME SNAPSHOT\nbucket snapshot list NAME",
-     "Manages buckets, which hold folders and S3 objects.  `flush` returns when all writes of this home and of its S3 gateway are in\n"
+     "bucket undelete NAME [--at WHEN]\nbucket verify NAME[/PREFIX] [--read-data | FOLDER] [--at WHEN]\n"
+     "bucket history|compact|purge NAME\nbucket snapshot create|delete NAME SNAPSHOT\nbucket snapshot list NAME",
+     "Manages buckets, which hold folders and S3 objects.  `flush` returns when all writes of this home and of the S3 gateways are in\n"
      "the log.  `share` lets the owner of a public key read a bucket, at the address that it prints.  `take-over` makes this machine\n"
      "the only writer of a bucket, and `release` lets any machine with the key write.\n"
      "`history` lists the commits that `--at` can read, `snapshot` keeps one, and `verify` checks them all.  `compact` frees packs where\n"
      "that saves money.  `purge` drops the history, and removes deleted data from the nodes unless a snapshot needs its pack.\n"
+     "With --read-data or a FOLDER to compare with, `verify` reads every file from the nodes.  `undelete` restores a deleted bucket.\n"
      "Buckets belong to a space, which has its own balance and rent.  Commands move the tokens that it needs; `fund` gives it more,\n"
      "for a gateway, and `withdraw` takes them back.",
      command_bucket},
@@ -616,7 +621,11 @@ static const struct cli_scope scopes[] = {
     {INIT, "--join --genesis --genesis-hash --da --coordinator --fallback --token-file --trusted-header --trusted-state --force", NULL, "--template"},
     {PEERS, "--role --class", "list", NULL},
     {BUCKET, "--copies --cipher --keep --public", "create set", NULL},
-    {BUCKET, "--force", "delete release", NULL},
+    {BUCKET, "--force", "create set flush delete release", NULL},
+    {BUCKET, "--endpoint", "flush status take-over release", NULL},
+    {BUCKET, "--deleted", "list", NULL},
+    {BUCKET, "--at", "undelete verify", NULL},
+    {BUCKET, "--read-data --exclude --no-ignore", "verify", NULL},
     {BUCKET, "--days --gas-price", NULL, "list status history verify"},
     {BUCKET, "--days", NULL, "fund"},
     {S3, "--bucket --prefix --read-only", "key", NULL},

@@ -52,7 +52,10 @@ static int on_fund(void *self, uint64_t bytes, uint64_t files, uint8_t copies, s
 
 static int on_flush(void *self, struct dsdn_error *error)
 {
-    return client_space_flush(((struct visit *)self)->space, error);
+    struct visit *v = self;
+    int rc = client_space_flush(v->space, error);
+    if (rc || !v->folders.totals.unchanged || !v->place.bucket) return rc;
+    return client_bucket_check_copies(v->space, v->place.bucket, error);
 }
 
 static void on_event(void *self, const struct folder_event *e)
@@ -84,7 +87,7 @@ static void on_progress(void *self, uint64_t done, uint64_t total)
     agent_progress(v->session.client, &(struct dsdn_progress){.done = done, .total = total, .text = text});
 }
 
-static int on_rewind(void *self, struct bucket **bucket, struct dsdn_error *error)
+int visit_rewind(void *self, struct bucket **bucket, struct dsdn_error *error)
 {
     struct visit *v = self;
     return client_bucket_rewind(v->space, &v->moment, bucket, error);
@@ -109,7 +112,7 @@ int visit_open_as(struct visit *v, const struct options *o, struct client_space_
         .space = v->space->space,
         .key = &v->space->key,
         .home = v->session.home,
-        .host = {v, on_wait, on_turn, on_fund, on_flush, on_event, on_progress, o->at ? on_rewind : NULL},
+        .host = {v, on_wait, on_turn, on_fund, on_flush, on_event, on_progress, o->at ? visit_rewind : NULL},
         .options = {.dry_run = o->dry_run,
                     .deletes = o->deletes,
                     .checksum = o->checksum,

@@ -22,6 +22,8 @@ int visit_open(struct visit *v, const struct options *o, bool writes, struct dsd
 /* The number and the days of `how` are taken from the options. */
 int visit_open_as(struct visit *v, const struct options *o, struct client_space_options how, struct dsdn_error *error);
 int visit_close(struct visit *v, int rc);
+/* The `rewind` of the visit's folder_host, which --at sets. */
+int visit_rewind(void *self, struct bucket **bucket, struct dsdn_error *error);
 /* visit_finish waits for the log if the command writes, prints the summary, and fails if a file did.  `names`: also print the bucket. */
 int visit_finish(struct visit *v, bool names, struct dsdn_error *error);
 

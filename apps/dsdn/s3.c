@@ -1,6 +1,7 @@
 /* s3.c: `dsdn s3`: the data directory and the access keys of the S3 gateway. */
 #include "apps/dsdn/session.h"
 
+#include "client/gateways.h"
 #include "client/space_rent.h"
 #include "log/external_key.h"
 #include "log/key_file.h"
@@ -9,7 +10,9 @@
 #include "services/host/s3_directory.h"
 #include "sinks/s3/sigv4.h"
 
+#include <limits.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 enum { FUND_TIMEOUT_S = 90, EXPIRES_S = 3600, URL_CAP = 512, TEXT_MAX = 65536 };
 #define REGION "us-east-1"
@@ -101,10 +104,25 @@ static int prepare(const struct command *c, char space_hex[65], struct dsdn_erro
     return DSDN_OK;
 }
 
+/* `bucket flush` has to find the gateway before the log names it.  A server that has only the data directory
+ * has no home. */
+static int record_gateway(const struct command *c, struct dsdn_error *error)
+{
+    char dir[PATH_MAX];
+    struct dsdn_sign_key space;
+    if (access(c->home, W_OK) != 0 || !realpath(c->dir, dir)) return DSDN_OK;
+    int rc = s3_directory_load_space_key(c->dir, &space, error);
+    if (!rc) rc = gateways_record(c->home, space.public_key, dir, error);
+    if (!rc && c->o->s3.endpoint) rc = gateways_record(c->home, space.public_key, c->endpoint, error);
+    dsdn_sign_wipe(&space);
+    return rc;
+}
+
 static int init(const struct command *c, struct dsdn_error *error)
 {
     char space[65];
     int rc = prepare(c, space, error);
+    if (!rc) rc = record_gateway(c, error);
     if (!rc) puts(space);
     if (!rc) dsdn_text_member_string(answer_details(), "space_key", space);
     if (!rc) client_describe_name(answer_details(), "data", c->dir);
@@ -161,6 +179,7 @@ static int add_key(const struct command *c, struct dsdn_error *error)
     if (!rc) rc = s3_keys_add(&trial, &key, error); /* a key that is not valid is refused before anything is written or paid */
     s3_keys_free(&trial);
     if (!rc && !s3_directory_is_ready(c->dir)) rc = prepare(c, space, error);
+    if (!rc) rc = record_gateway(c, error);
     if (!rc) rc = s3_directory_change_keys(c->dir, &key, NULL, error);
     if (rc) return rc;
     dsdn_text_init(&t, TEXT_MAX, 0);

@@ -5,6 +5,7 @@
 #include "client/deploy/store.h"
 #include "client/folders/folders.h"
 #include "client/space_rent.h"
+#include "client/space_writers.h"
 #include "roles/storage/chunk.h"
 
 #include <errno.h>
@@ -40,7 +41,10 @@ static int on_fund(void *self, uint64_t bytes, uint64_t files, uint8_t copies, s
 
 static int on_flush(void *self, struct dsdn_error *error)
 {
-    return client_space_flush(((struct visit *)self)->space, error);
+    struct visit *v = self;
+    int rc = client_space_flush(v->space, error);
+    if (rc || !v->folders.totals.unchanged || !v->place.bucket) return rc;
+    return client_bucket_check_copies(v->space, v->place.bucket, error);
 }
 
 static void on_event(void *self, const struct folder_event *e)
@@ -226,6 +230,8 @@ int sdk_flush(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error
     int rc = visit_open(&v, call, client, true, error);
     if (!rc) rc = folder_finish(&v.folders, error);
     if (!rc) rc = client_space_renew(v.space, error);
+    const struct writers_query query = {.flushes = true, .lenient = call->options.force};
+    if (!rc) rc = client_space_ask_writers(v.space, &query, NULL, error);
     dsdn_text_member_u64(&call->json, "conflicts", v.folders.totals.conflicts);
     return visit_close(&v, rc);
 }

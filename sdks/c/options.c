@@ -63,7 +63,7 @@ static const struct option {
     {"source", TEXT, AT(source), SYNC, SYNC, 0, 0},
     {"destination", TEXT, AT(destination), SYNC, SYNC, 0, 0},
     {"delete", FLAG, AT(deletes), SYNC, 0, 0, 0},
-    {"force", FLAG, AT(force), PUT | SYNC | DEPLOY, 0, 0, 0},
+    {"force", FLAG, AT(force), FLUSH | PUT | SYNC | DEPLOY, 0, 0, 0},
     {"checksum", FLAG, AT(checksum), SYNC, 0, 0, 0},
     {"dry_run", FLAG, AT(dry_run), SYNC, 0, 0, 0},
     {"no_ignore", FLAG, AT(no_ignore), SYNC, 0, 0, 0},

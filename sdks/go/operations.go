@@ -113,6 +113,12 @@ func (c *Client) Flush(ctx context.Context) (conflicts int, err error) {
 	return result.Conflicts, err
 }
 
+// ForceFlush is like Flush, but only warns of an S3 gateway that cannot be asked.
+func (c *Client) ForceFlush(ctx context.Context) (conflicts int, err error) {
+	result, err := call[Summary](ctx, c, request{operation: "flush", arguments: fields{"force": true}})
+	return result.Conflicts, err
+}
+
 // Deploy builds and deploys the project in a folder.
 func (c *Client) Deploy(ctx context.Context, path string, options *DeployOptions) (result Deployment, err error) {
 	outputs := map[string]*[]byte{"output": &result.Output, "log": &result.Log}

@@ -38,7 +38,7 @@ export interface Client extends AsyncDisposable {
   /** Copies what differs between a folder and an address such as `dsdn://photos/2026`. */
   sync(source: string, destination: string, options?: SyncOptions): Promise<Summary>;
   /** Publishes the writes that were made with `flush: false`, and returns how many lost to another writer. */
-  flush(options?: CallOptions): Promise<number>;
+  flush(options?: CallOptions & {force?: boolean}): Promise<number>;
 
   /** Submits the program at this path.  Program, input and arguments are public. */
   run(program: string, options?: RunOptions): Promise<Workload>;

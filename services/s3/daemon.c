@@ -86,7 +86,11 @@ static int take_over(struct s3_daemon *d, struct dsdn_error *error)
     if ((rc = space_find(d->space, f.settings.name, &bucket, error))) return rc;
     rc = bucket_configure(bucket, BUCKET_SET_WRITER, &f.settings, &serial, error);
     if (!rc) (void)space_reached(d->space, bucket, serial, BUCKET_LOG, NULL); /* commit at once: the former writer stops when it reads this */
-    if (!rc) dsdn_line(&d->host.lines, DSDN_INFO, "s3", "taking over the bucket %s from %s", f.settings.name, former.name);
+    if (!rc)
+        dsdn_line(&d->host.lines, DSDN_WARN, "s3",
+                  "taking over the bucket %s from %s; writes that only its spool has are missing until it "
+                  "runs again",
+                  f.settings.name, former.name);
     bucket_release(bucket);
     return rc;
 }
@@ -184,7 +188,8 @@ static bool on_draining(void *self)
     bool has_requests = s3_api_stats(d->api).active && waited_ms < REQUESTS_GRACE_MS;
     bool may_arrive = rc == DSDN_E_AGAIN && !is_stalled_for(d, GIVE_UP_MS);
     if ((has_requests || may_arrive) && waited_ms < d->options->flush_timeout_s * 1000) return true;
-    if (rc && s.unpublished_cnt) note_what_is_left(d, why.message);
+    if (rc && rc != DSDN_E_EXISTS && (s.unpublished_cnt || s.packs.unstored_bytes))
+        note_what_is_left(d, why.message);
     return false;
 }
 

@@ -3,6 +3,7 @@
 
 #include "net/expendable.h"
 #include "net/link/ip.h"
+#include "services/host/control/space_http.h"
 #include "services/s3/registry.h"
 #include "sinks/buckets/names.h"
 
@@ -119,10 +120,29 @@ static bool pass_on(struct s3_daemon *d, struct dsdn_request *r)
     return false;
 }
 
+/* False: the request is not from a command of the space's owner. */
+static bool answer_owner(struct s3_daemon *d, struct dsdn_request *r)
+{
+    const char *authorization = dsdn_request_header(r, "Authorization");
+    struct dsdn_text body;
+    if (!authorization || strncmp(authorization, SPACE_HTTP_SCHEME, strlen(SPACE_HTTP_SCHEME)) != 0)
+        return false;
+    const struct space_http_gateway gateway = {s3_daemon_serves(d) ? d->space : NULL, &d->key, &d->writer,
+                                               d->sequence, clock_time()};
+    dsdn_text_init(&body, SPACE_HTTP_REPLY_MAX, 0);
+    if (space_http_answer(&gateway, authorization + strlen(SPACE_HTTP_SCHEME), &body))
+        dsdn_answer_text(r, 200, "text/plain", &body);
+    else
+        dsdn_answer_error(r, 403, "SIGNATURE",
+                          "the request is not signed with the key of this gateway's space");
+    return true;
+}
+
 static bool on_begin(void *self, struct dsdn_request *r)
 {
     dsdn_request_expendable(r, true);
-    return (is_for_registry(self, r) || !s3_daemon_monitor(self, r)) && pass_on(self, r);
+    return (is_for_registry(self, r) || !(s3_daemon_monitor(self, r) || answer_owner(self, r))) &&
+           pass_on(self, r);
 }
 
 static size_t on_take(void *self, struct dsdn_request *r, const uint8_t *bytes, size_t len)

@@ -1,5 +1,5 @@
 /* link: --wrap=client_space_open --wrap=client_space_close --wrap=client_space_fund
-   --wrap=client_space_flush --wrap=client_space_renew --wrap=client_space_gateway_backlog --wrap=space_find
+   --wrap=client_space_flush --wrap=client_space_renew --wrap=client_space_ask_writers --wrap=space_find
    --wrap=space_give_up --wrap=space_visit --wrap=space_create --wrap=space_reached --wrap=bucket_settings
    --wrap=bucket_id --wrap=bucket_release --wrap=bucket_writable --wrap=bucket_configure
    --wrap=bucket_snapshot_create --wrap=client_bucket_history --wrap=client_commit_batch
@@ -77,11 +77,11 @@ INSTEAD(int, client_space_renew, (struct client_space * s, ERROR))
     return result_of("RENEW", why);
 }
 
-INSTEAD(int, client_space_gateway_backlog, (struct client_space * s, uint64_t *changes, ERROR))
+INSTEAD(int, client_space_ask_writers,
+        (struct client_space * s, const struct writers_query *query, struct writers_backlog *backlog, ERROR))
 {
-    (void)s, (void)why;
-    *changes = scripted("BACKLOG");
-    return DSDN_OK;
+    (void)s, (void)backlog;
+    return query->lenient ? DSDN_OK : result_of("WRITERS", why);
 }
 
 INSTEAD(int, space_find, (struct space * s, const char *name, struct bucket **found, ERROR))
@@ -171,6 +171,7 @@ INSTEAD(int, client_bucket_history,
     h->snapshots = calloc(h->snapshot_cnt = 1, sizeof *h->snapshots);
     h->commits[1] = (struct bucket_past){.generation = 2, .time_ms = 3000, .root = {0xcc}};
     h->snapshots[0] = (struct bucket_snapshot){.name = "kept", .commit = h->commits[1]};
+    if (scripted("NO_SNAPSHOT")) h->snapshot_cnt = 0;
     return scripted_result(why);
 }
 
@@ -244,7 +245,9 @@ static void a_change_is_checked_paid_and_flushed(void **unused)
         {"WRITER=2 bucket release abc", 2, "the gateway on host"},
         {"WRITER=2 bucket release abc --force", 0, "writer=0|!gave up"},
         {"bucket delete abc --force", 0, "gave up abc|changed deleted|!funded"},
-        {"BACKLOG=1 bucket flush", 6, "flushed|1 unpublished change"},
+        {"WRITERS=INCOMPLETE bucket flush", 6, "flushed|WRITERS fails"},
+        {"WRITERS=INCOMPLETE bucket flush --force", 0, "flushed"},
+        {"bucket flush --endpoint host:1", 1, "--endpoint must be"},
         {"RENEW=IO bucket flush abc", 2, "RENEW fails"},
         {"bucket snapshot create abc s --json", 0,
          "funded 5\ncreated s\nflushed|\"name\":\"abc\",\"snapshot\":\"s\""},
@@ -330,17 +333,20 @@ INSTEAD(int, client_space_withdraw, (struct client_space * s, uint64_t *units, E
     return scripted_result(why);
 }
 
-INSTEAD(int, client_space_report, (struct client_space * s, FILE *out, struct dsdn_text *json, ERROR))
+INSTEAD(int, client_space_report,
+        (struct client_space * s, const struct writers_backlog *others, FILE *out, struct dsdn_text *json,
+         ERROR))
 {
-    (void)s, (void)out, (void)json;
+    (void)s, (void)others, (void)out, (void)json;
     TRACE("%s", "of the space");
     return scripted_result(why);
 }
 
 INSTEAD(int, client_bucket_report,
-        (struct client_space * s, struct bucket *b, FILE *out, struct dsdn_text *json, ERROR))
+        (struct client_space * s, struct bucket *b, const struct writers_backlog *others, FILE *out,
+         struct dsdn_text *json, ERROR))
 {
-    (void)s, (void)b, (void)out, (void)json;
+    (void)s, (void)b, (void)others, (void)out, (void)json;
     TRACE("%s", "of the bucket");
     return scripted_result(why);
 }
@@ -356,8 +362,9 @@ static void buckets_are_listed_funded_and_deleted_when_empty(void **unused)
 {
     static const struct command_line lines[] = {
         {"bucket delete abc", 1, "is not empty|!changed"},
-        {"INTERNAL=1 bucket delete abc", 0, "changed deleted|bucket purge abc"},
-        {"NEXT=NOT_FOUND bucket delete abc", 0, "changed deleted"},
+        {"INTERNAL=1 bucket delete abc", 1, "has snapshots (kept); --force|!changed"},
+        {"NO_SNAPSHOT=1 INTERNAL=1 bucket delete abc", 0, "changed deleted|bucket purge abc"},
+        {"NO_SNAPSHOT=1 NEXT=NOT_FOUND bucket delete abc", 0, "changed deleted"},
         {"NEXT=IO bucket delete abc", 2, "!changed"},
         {"FAILS=IO bucket delete abc --force", 2, "!purge"},
         {"bucket flush --json", 0, "\"details\":{\"space\":0}"},

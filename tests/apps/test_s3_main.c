@@ -61,7 +61,7 @@ static const struct command_line lines[] = {
     {"", 0,
      "ack=auto "
      "aes=1|.listen=127.0.0.1:45875|.copies=3|.spool_mib=8192|.cache_mib=1024|.commit_every_s=60|.flush_"
-     "timeout_s=60|.defaults.keep_ms=86400000|.host.data=./.dsdn/s3"},
+     "timeout_s=60|.defaults.keep_ms=18446744073709551615|.host.data=./.dsdn/s3"},
     {"FAILS=INCOMPLETE DSDN_HOME=h", 6, ".host.data=h/s3"},
     {"DSDN_HOME=", 0, ".host.data=./.dsdn/s3"},
     {"--ack log --cipher xchacha --keep 0", 0, "ack=log|xchacha=1|.defaults.keep_ms=0"},

@@ -470,8 +470,8 @@ static struct printed p;
 static int describe(struct bucket_settings *bucket)
 {
     FILE *out = printed_open(&p)->out;
-    int rc = bucket ? client_bucket_report(space, (struct bucket *)bucket, out, &p.json, no_error())
-                    : client_space_report(space, out, &p.json, no_error());
+    int rc = bucket ? client_bucket_report(space, (struct bucket *)bucket, &(struct writers_backlog){0}, out, &p.json, no_error())
+                    : client_space_report(space, &(struct writers_backlog){0}, out, &p.json, no_error());
     for (char *c; (c = strchr(p.json.bytes, '"'));) *c = '\'';
     return printed_close(&p, rc);
 }

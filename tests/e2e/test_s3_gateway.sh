@@ -161,7 +161,9 @@ launch second env DSDN_S3_DATA=moved dsdn-s3 --listen 127.0.0.1:0 --poll 40 --ta
 says "a 200 means that the write is in the network's log" second.err
 s3 200 health/fifth -T small -D headers
 says "x-dsdn-durability: log" headers
+ends 0 dsdn bucket flush --endpoint "$url"
 stops second 0
+refuses 6 "writes to bucket health and cannot be asked" dsdn bucket flush
 
 wait "${pid[funding]}" || fail "s3 init: $(cat funding.err)"
 says "to space 1" funding.err

@@ -188,7 +188,7 @@ static void test_each_operation_takes_the_options_of_the_manual(void **state)
         {"list", " bucket prefix recursive "},
         {"remove", " bucket key recursive flush name all "},
         {"sync", " source destination delete checksum dry_run no_ignore exclude public cipher copies days "},
-        {"flush", ""},
+        {"flush", " force "},
         {"run", " program input_path args env dirs seed time nodes steps seconds processes memory copies "
                 "days max_fee "},
         {"wait", " workload check "},

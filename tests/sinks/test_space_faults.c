@@ -535,9 +535,53 @@ static void test_writes_are_late_a_quarter_of_an_hour_after_they_were_due(void *
     assert_int_equal(status_of(s).trouble.code, DSDN_E_IO);
 }
 
+static void test_a_new_reader_gets_no_run_with_a_deleted_entry(void **state)
+{
+    struct side *s = side_start(0);
+    struct bucket_settings shared = {.reader_cnt = 1};
+    struct dsdn_sign_key reader;
+    struct dsdn_view value;
+    char key[16];
+    int rc;
+    (void)state;
+    for (int i = 0; i < 200; i++) {
+        snprintf(key, sizeof key, "%d", i);
+        rig_put(s->bucket, key, "text");
+    }
+    side_flush(s);
+    rig_delete(s->bucket, "7");
+    dsdn_sign_key_from_seed(&reader, (const uint8_t[32]){9});
+    memcpy(shared.readers[0], reader.public_key, 32);
+    RIG_OK(bucket_configure(s->bucket, BUCKET_ADD_READERS, &shared, NULL, &rig.error));
+    side_flush(s);
+    const struct run_source source = bucket_source(s->bucket);
+    RIG_AWAIT(rc, run_find(&source, s->bucket->commit.runs, 1, bucket_key_of("7"), &value, &rig.error));
+    assert_int_equal(rc, DSDN_E_NOT_FOUND);
+    rig_expect(s->bucket, "8", "text");
+}
+
+static void test_a_write_whose_pack_is_gone_counts_as_dropped(void **state)
+{
+    struct side *s = side_start(0);
+    const struct bucket_extent gone = {.size = 5, .span_cnt = 1, .spans = &(struct bucket_span){4711, 0, 5}};
+    const struct bucket_entry entry = {
+        .key = bucket_key_of("a"), .kind = BUCKET_OBJECT, .size = 5, .extent_cnt = 1, .extents = &gone};
+    struct space_status status;
+    (void)state;
+    RIG_OK(bucket_write(s->bucket, &(struct bucket_change){.entry = &entry}, 1, 0, NULL, &rig.error));
+    rig_put(s->bucket, "b", "text");
+    space_status(s->space, NULL, &status);
+    assert_true(status.shown_cnt && status.shown_headless);
+    side_flush(s);
+    space_status(s->space, NULL, &status);
+    assert_true(status.dropped == 1 && !status.shown_cnt);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        RIG_TEST(test_a_new_reader_gets_no_run_with_a_deleted_entry),
+        RIG_TEST(test_a_write_whose_pack_is_gone_counts_as_dropped),
         RIG_TEST(test_upkeep_spares_a_commit_that_is_withheld_for_days),
         RIG_TEST(test_a_head_does_not_move_to_an_index_that_the_nodes_have_lost),
         RIG_TEST(test_a_head_that_returns_without_its_packs_gets_them_again),

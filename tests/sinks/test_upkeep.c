@@ -381,6 +381,80 @@ static void test_a_deleted_bucket_keeps_only_its_last_commit(void **state)
     assert_false(s->writer->changes[0].keep_container);
 }
 
+static void delete_bucket(struct side *s)
+{
+    RIG_OK(bucket_configure(s->bucket, BUCKET_SET_DELETED, bucket_settings(s->bucket), NULL, &rig.error));
+}
+
+static void test_the_history_outlives_the_bucket_and_its_name(void **state)
+{
+    struct side *s = side_start(0);
+    struct bucket_settings again = {.name = "test", .copies = 3};
+    uint64_t bytes;
+    (void)state;
+    set_keep(s, 7 * DAY);
+    for (unsigned round = 0; round < 4; round++) {
+        bool in_one_commit = round & 1;
+        again.enc = round == 1 || round == 2 ? DSDN_FILE_XCHACHA : DSDN_FILE_PLAIN;
+        put_bytes(s->bucket, "large", "x", 100000);
+        commit(s, "key", "precious");
+        uint64_t before = rig.net->time_ms;
+        pass(MINUTE);
+        rig_delete(s->bucket, "key");
+        side_flush(s);
+        delete_bucket(s);
+        if (!in_one_commit) {
+            side_flush(s);
+            pass(2 * DAY);
+            (void)upkeep(s, UPKEEP_COMPACT);
+        }
+        RIG_OK(space_create(s->space, &again, NULL, NULL, &rig.error));
+        side_flush(s);
+        pass(4 * DAY);
+        (void)upkeep(s, UPKEEP_COMPACT);
+        expect_at(before, NULL, "key", "precious");
+        assert_int_equal(verify(stranger()->bucket).objects, 0);
+
+        pass(3 * DAY);
+        (void)upkeep(s, UPKEEP_COMPACT);
+        assert_int_not_equal(failure_at(before), DSDN_OK);
+        (void)fake_pack_cnt(rig.net, NULL, &bytes);
+        assert_true(bytes < 100000);
+    }
+}
+
+static void test_a_deletion_keeps_the_history_until_a_purge(void **state)
+{
+    struct side *s = side_start(0);
+    uint64_t bytes;
+    (void)state;
+    put_bytes(s->bucket, "large", "x", 100000);
+    side_flush(s);
+    commit(s, "large", "replaced");
+    s = side_start(1);
+    delete_bucket(s);
+    side_flush(s);
+    assert_int_equal(verify(s->bucket).commits, 3);
+    (void)upkeep(s, UPKEEP_PURGE);
+    assert_true(bucket_settings(s->bucket)->deleted);
+    assert_int_equal(fake_pack_cnt(rig.net, NULL, &bytes), 1);
+    assert_true(bytes < 1000);
+}
+
+static void test_the_default_history_depends_on_the_network(void **state)
+{
+    (void)state;
+    for (int is_public = 0; is_public < 2; is_public++) {
+        const struct bucket_settings settings = {.name = "new", .copies = 3, .keep_ms = BUCKET_KEEP_DEFAULT};
+        struct side *s = &rig.sides[is_public];
+        s->options.public_network = is_public;
+        RIG_OK(side_try_start(s));
+        RIG_OK(space_create(s->space, &settings, &s->bucket, NULL, &rig.error));
+        assert_int_equal(bucket_settings(s->bucket)->keep_ms / DAY, is_public ? 30 : 1);
+        side_stop(s);
+    }
+}
+
 /* ---- rewriting ---- */
 
 static void test_compaction_keeps_copies_shared_and_yields_to_writes(void **state)
@@ -616,6 +690,9 @@ int main(void)
         RIG_TEST(test_packs_of_transfers_and_of_other_writers_stay),
         RIG_TEST(test_uploads_expire_after_seven_days),
         RIG_TEST(test_a_deleted_bucket_keeps_only_its_last_commit),
+        RIG_TEST(test_the_history_outlives_the_bucket_and_its_name),
+        RIG_TEST(test_a_deletion_keeps_the_history_until_a_purge),
+        RIG_TEST(test_the_default_history_depends_on_the_network),
         RIG_TEST(test_compaction_keeps_copies_shared_and_yields_to_writes),
         RIG_TEST(test_a_purge_leaves_no_old_byte),
         RIG_TEST(test_a_survey_takes_bounded_steps_and_reads_the_index_twice),

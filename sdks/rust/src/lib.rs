@@ -123,6 +123,11 @@ impl Client {
         Request::new(self, "flush", |_, mut json, _| parse(json["conflicts"].take()))
     }
 
+    /// Like `flush`, but only warns of an S3 gateway that cannot be asked.
+    pub fn force_flush<'a>(&self) -> Request<'a, op::Plain, u64> {
+        self.flush().set("force", true)
+    }
+
     /// Submits the program at this path. Program, input and arguments are public.
     pub fn run<'a>(&self, program: impl AsRef<Path>) -> Request<'a, op::Run, Workload> {
         Request::new(self, "run", |client, mut json, _| Ok(Workload { id: parse(json["id"].take())?, client }))

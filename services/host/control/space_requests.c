@@ -116,21 +116,31 @@ static int read_reply(const json_t *root, const char *dir, struct space_reply *r
     for (size_t i = 0; i < sizeof figures / sizeof *figures; i++)
         *(uint64_t *)(void *)((char *)&reply->upkeep + figures[i].offset) = number_of(upkeep, figures[i].key);
     (void)snprintf(reply->waits, sizeof reply->waits, "%s", waits ? waits : "");
+    const char *writer = json_string_value(json_object_get(root, "writer"));
+    if (writer && strlen(writer) == 2 * sizeof reply->writer)
+        (void)dsdn_hex_decode(writer, sizeof reply->writer, reply->writer);
     if (key && strlen(key) == 64 && dsdn_hex_decode(key, 32, reply->key)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_MALFORMED, "the daemon in %s is not an S3 gateway", dir);
 }
 
-int space_requests_ask(const char *dir, const char *request, struct space_reply *reply, struct dsdn_error *error)
+int space_requests_read(const struct dsdn_text *text, const char *where, struct space_reply *reply,
+                        struct dsdn_error *error)
 {
     struct dsdn_json_document document = {NULL, NULL};
+    int rc = control_read_reply(text, &document, error);
+    if (rc) return rc;
+    rc = read_reply(document.root, where, reply, error);
+    dsdn_json_unload(&document);
+    return rc;
+}
+
+int space_requests_ask(const char *dir, const char *request, struct space_reply *reply,
+                       struct dsdn_error *error)
+{
     struct dsdn_text text;
     dsdn_text_init(&text, 1 << 16, 0);
     int rc = control_ask(dir, request, &text, error);
-    if (!rc) rc = control_read_reply(&text, &document, error);
-    if (!rc) {
-        rc = read_reply(document.root, dir, reply, error);
-        dsdn_json_unload(&document);
-    }
+    if (!rc) rc = space_requests_read(&text, dir, reply, error);
     dsdn_text_free(&text);
     return rc;
 }

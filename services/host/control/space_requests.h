@@ -22,6 +22,7 @@ extern const char *const space_requests_modes[UPKEEP_SWEEP + 1];
 
 struct space_reply {
     uint8_t key[32];
+    uint8_t writer[16]; /* the gateway's id; only over HTTP (space_http.h) */
     uint64_t sequence, serial;
     bool flushed, lacks_funds, failed; /* of `flush`; with none of them it is still under way */
     uint64_t unpublished_cnt, unpublished_age_ms, unstored_bytes;
@@ -34,5 +35,8 @@ struct space_reply {
 
 /* space_requests_ask sends one to the gateway in `dir`.  NOT_FOUND: none runs there. */
 int space_requests_ask(const char *dir, const char *request, struct space_reply *reply, struct dsdn_error *error);
+/* space_requests_read parses a reply.  `where` names its sender in messages. */
+int space_requests_read(const struct dsdn_text *text, const char *where, struct space_reply *reply,
+                        struct dsdn_error *error);
 
 #endif

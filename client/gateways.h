@@ -1,0 +1,30 @@
+/* gateways.h: the places at which a home looks for the S3 gateways of a space: data directories and URLs.
+ *
+ * Each line of HOME/gateways has the public key of a space, a blank, and a URL or an absolute path. */
+#ifndef DSDN_CLIENT_GATEWAYS_H
+#define DSDN_CLIENT_GATEWAYS_H
+
+#include "log/base.h"
+#include "log/error.h"
+
+#define GATEWAYS_FILE "gateways"
+
+struct gateways {
+    char **places;
+    size_t cnt;
+};
+
+static inline bool gateways_is_url(const char *place)
+{
+    return strstr(place, "://") != NULL;
+}
+
+/* gateways_add ignores NULL, "" and a place that the list has. */
+int gateways_add(struct gateways *list, const char *place, struct dsdn_error *error);
+/* gateways_load adds the places that the home has recorded. */
+int gateways_load(struct gateways *list, const char *home, const uint8_t space[32], struct dsdn_error *error);
+void gateways_free(struct gateways *list);
+
+int gateways_record(const char *home, const uint8_t space[32], const char *place, struct dsdn_error *error);
+
+#endif
