@@ -32,10 +32,19 @@ static const char *fault_of(const struct folder_items *list, size_t at)
     return folder_path_fault(file->name);
 }
 
+static bool is_ascii(const char *name)
+{
+    while (*name && (uint8_t)*name < 0x80) name++;
+    return !*name;
+}
+
 char *folder_folded_name(const char *name)
 {
-    char *folded = dsdn_name_form(name, DSDN_NAME_FOLDED);
-    return folded || folder_is_utf8(name) ? folded : strdup(name);
+    if (!is_ascii(name) && folder_is_utf8(name)) return dsdn_name_form(name, DSDN_NAME_FOLDED);
+    char *folded = strdup(name);
+    for (char *p = folded; p && *p; p++)
+        if (*p >= 'A' && *p <= 'Z') *p += 'a' - 'A';
+    return folded;
 }
 
 struct folded {
