@@ -9,7 +9,8 @@
 
 enum { PIECE = 1 << 16 };
 
-static int hash_range(struct folders *f, int fd, uint64_t offset, uint64_t len, EVP_MD_CTX *md5, struct dsdn_error *error)
+static int hash_range(struct folders *f, int fd, uint64_t offset, uint64_t len, EVP_MD_CTX *md5,
+                      struct dsdn_error *error)
 {
     uint8_t piece[PIECE];
     int rc = DSDN_OK;
@@ -23,10 +24,12 @@ static int hash_range(struct folders *f, int fd, uint64_t offset, uint64_t len, 
 }
 
 /* A multipart upload has the MD5 of its parts' MD5s. */
-static int hash_like(struct folders *f, int fd, const struct bucket_entry *entry, uint8_t hash[FOLDER_MD5_LEN], struct dsdn_error *error)
+static int hash_like(struct folders *f, int fd, const struct bucket_entry *entry,
+                     uint8_t hash[FOLDER_MD5_LEN], struct dsdn_error *error)
 {
     EVP_MD_CTX *whole = EVP_MD_CTX_new(), *part = EVP_MD_CTX_new();
-    bool works = whole && part && EVP_DigestInit_ex(whole, EVP_md5(), NULL) && EVP_DigestInit_ex(part, EVP_md5(), NULL);
+    bool works = whole && part && EVP_DigestInit_ex(whole, EVP_md5(), NULL) &&
+                 EVP_DigestInit_ex(part, EVP_md5(), NULL);
     uint64_t offset = 0;
     int rc = DSDN_OK;
     for (uint32_t i = 0; i < entry->extent_cnt && works && !rc; i++) {
@@ -34,7 +37,8 @@ static int hash_like(struct folders *f, int fd, const struct bucket_entry *entry
         rc = hash_range(f, fd, offset, e->size, entry->parts ? part : whole, error);
         offset += e->size;
         if (entry->parts && (i + 1 == entry->extent_cnt || e[1].part != e->part))
-            works = EVP_DigestFinal_ex(part, hash, NULL) && EVP_DigestUpdate(whole, hash, FOLDER_MD5_LEN) && EVP_DigestInit_ex(part, EVP_md5(), NULL);
+            works = EVP_DigestFinal_ex(part, hash, NULL) && EVP_DigestUpdate(whole, hash, FOLDER_MD5_LEN) &&
+                    EVP_DigestInit_ex(part, EVP_md5(), NULL);
     }
     works = works && EVP_DigestFinal_ex(whole, hash, NULL);
     EVP_MD_CTX_free(whole);
@@ -49,7 +53,9 @@ static int hash_link(const struct folder_item *link, uint8_t hash[FOLDER_MD5_LEN
     int rc = folder_tree_enter(link->tree, link->file.name, false, &leaf, error);
     if (rc) return rc;
     ssize_t len = readlinkat(link->tree->fd, leaf, target, sizeof target);
-    return len >= 0 && EVP_Digest(target, (size_t)len, hash, NULL, EVP_md5(), NULL) ? DSDN_OK : dsdn_fail(error, DSDN_E_IO, "reading the link failed");
+    return len >= 0 && EVP_Digest(target, (size_t)len, hash, NULL, EVP_md5(), NULL)
+               ? DSDN_OK
+               : dsdn_fail(error, DSDN_E_IO, "reading the link failed");
 }
 
 static int hash_local(struct folders *f, const struct folder_item *local, const struct bucket_entry *entry,
@@ -60,12 +66,14 @@ static int hash_local(struct folders *f, const struct folder_item *local, const 
     if (S_ISLNK(local->file.mode)) return hash_link(local, hash, error);
     int rc = folder_tree_open(local->tree, local->file.name, &fd, &st, error);
     if (rc) return rc;
-    rc = (uint64_t)st.st_size == entry->size ? hash_like(f, fd, entry, hash, error) : dsdn_fail(error, DSDN_E_IO, "its size has changed");
+    rc = (uint64_t)st.st_size == entry->size ? hash_like(f, fd, entry, hash, error)
+                                             : dsdn_fail(error, DSDN_E_IO, "its size has changed");
     close(fd);
     return rc;
 }
 
-int folder_same_content(const struct folder_plan *plan, const struct folder_item *local, bool *same, struct dsdn_error *error)
+int folder_same_content(const struct folder_plan *plan, const struct folder_item *local, bool *same,
+                        struct dsdn_error *error)
 {
     const struct folder_file *a = &local->file, *b = &local->twin->file;
     struct bucket_entry *entry;
@@ -88,7 +96,8 @@ int folder_hash_item(struct folders *f, struct folder_item *local, struct dsdn_e
     return f->stopped ? rc : DSDN_OK;
 }
 
-int folder_begins_with(struct folders *f, int fd, const struct bucket_entry *entry, bool *same, struct dsdn_error *error)
+int folder_begins_with(struct folders *f, int fd, const struct bucket_entry *entry, bool *same,
+                       struct dsdn_error *error)
 {
     uint8_t hash[FOLDER_MD5_LEN];
     int rc = hash_like(f, fd, entry, hash, error);

@@ -22,10 +22,16 @@ static bool has_synced_content(const struct folder_item *item)
     return was_synced(item) && memcmp(item->record->md5, item->content.md5, FOLDER_MD5_LEN) == 0;
 }
 
-/* Whether a local file is as the last sync left it.  One that is about to be destroyed is always read. */
-static int is_untouched(const struct folder_plan *plan, struct folder_item *local, bool *untouched, struct dsdn_error *error)
+static bool has_synced_stamp(const struct folder_item *local)
 {
-    *untouched = was_synced(local) && dsdn_load64(local->record->stamp) == folder_stamp(&local->file);
+    return was_synced(local) && dsdn_load64(local->record->stamp) == folder_stamp(&local->file);
+}
+
+/* Whether a local file is as the last sync left it.  One that is about to be destroyed is always read. */
+static int is_untouched(const struct folder_plan *plan, struct folder_item *local, bool *untouched,
+                        struct dsdn_error *error)
+{
+    *untouched = has_synced_stamp(local);
     if (!was_synced(local) || local->record->flags & FOLDER_RECORD_MULTIPART) return DSDN_OK;
     if (*untouched && plan->uploads && !plan->f->options.checksum) return DSDN_OK;
     int rc = folder_hash_item(plan->f, local, error);
@@ -36,7 +42,8 @@ static int is_untouched(const struct folder_plan *plan, struct folder_item *loca
 /* ---- downloads ---- */
 
 /* Another machine has displaced this version, and its author has not been told yet. */
-static int lost_conflict(const struct folder_plan *plan, const struct folder_item *local, bool *lost, struct dsdn_error *error)
+static int lost_conflict(const struct folder_plan *plan, const struct folder_item *local, bool *lost,
+                         struct dsdn_error *error)
 {
     struct bucket_entry *entry = NULL;
     char key[FOLDER_KEY_CAP];
@@ -45,7 +52,7 @@ static int lost_conflict(const struct folder_plan *plan, const struct folder_ite
     FOLDER_AWAIT(rc, plan->f, error, bucket_get(plan->place->bucket, bucket_key_of(key), &entry, error));
     *lost = !rc;
     free(entry);
-    return plan->f->stopped ? rc : DSDN_OK;
+    return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
 }
 
 static int judge_local(const struct folder_plan *plan, struct folder_item *local, struct dsdn_error *error)
@@ -73,10 +80,12 @@ static bool is_discarded(const struct folder_item *local)
 /* md5s: of the bucket's files, sorted.  A file that was only renamed is among them. */
 static bool is_last_copy(const struct folder_plan *plan, const struct folder_item *local, const uint8_t *md5s)
 {
-    return is_discarded(local) && !bsearch(local->record->md5, md5s, plan->from->cnt, FOLDER_MD5_LEN, compare_md5);
+    return is_discarded(local) &&
+           !bsearch(local->record->md5, md5s, plan->from->cnt, FOLDER_MD5_LEN, compare_md5);
 }
 
-/* If the bucket has lost most of the files, by mistake or to a stolen key, the folder may be all that is left. */
+/* If the bucket has lost most of the files, by mistake or to a stolen key, the folder may be all that is
+ * left. */
 static int keep_last_copies(const struct folder_plan *plan, struct dsdn_error *error)
 {
     enum { MANY = 10 };
@@ -89,12 +98,17 @@ static int keep_last_copies(const struct folder_plan *plan, struct dsdn_error *e
     if (discarded < MANY) return DSDN_OK;
     uint8_t *md5s = calloc(plan->from->cnt, FOLDER_MD5_LEN);
     if (!md5s) return folder_no_memory(error);
-    for (size_t i = 0; i < plan->from->cnt; i++) memcpy(md5s + i * FOLDER_MD5_LEN, plan->from->items[i].content.md5, FOLDER_MD5_LEN);
+    for (size_t i = 0; i < plan->from->cnt; i++)
+        memcpy(md5s + i * FOLDER_MD5_LEN, plan->from->items[i].content.md5, FOLDER_MD5_LEN);
     qsort(md5s, plan->from->cnt, FOLDER_MD5_LEN, compare_md5);
     for (size_t i = 0; i < local->cnt; i++) last += is_last_copy(plan, &local->items[i], md5s);
     if (last >= MANY && last > files / 2) {
-        folder_warn(plan->f, "--delete", "the bucket no longer has %" PRIu64 " of the %" PRIu64 " local files, so they go to " FOLDER_ASIDE "/; --force deletes them", last, files);
-        for (size_t i = 0; i < local->cnt; i++) local->items[i].set_aside |= is_last_copy(plan, &local->items[i], md5s);
+        folder_warn(plan->f, "--delete",
+                    "the bucket no longer has %" PRIu64 " of the %" PRIu64
+                    " local files, so they go to " FOLDER_ASIDE "/; --force deletes them",
+                    last, files);
+        for (size_t i = 0; i < local->cnt; i++)
+            local->items[i].set_aside |= is_last_copy(plan, &local->items[i], md5s);
     }
     free(md5s);
     return DSDN_OK;
@@ -102,16 +116,20 @@ static int keep_last_copies(const struct folder_plan *plan, struct dsdn_error *e
 
 /* ---- uploads ---- */
 
-/* Programs that named no machine kept no state either.  In the folder's own bucket, it probably stored the file. */
+/* Programs that named no machine kept no state either.  In the folder's own bucket, it probably stored the
+ * file. */
 static bool predates_state(const struct folder_plan *plan, const struct folder_item *remote)
 {
-    return !plan->state.complete && plan->made_bucket && remote->writer == FOLDER_WRITER_UNNAMED && remote->file.has_mode;
+    return !plan->state.complete && plan->made_bucket && remote->writer == FOLDER_WRITER_UNNAMED &&
+           remote->file.has_mode;
 }
 
-/* Copies would pile up if each night's backup is made in a new folder, and would keep withdrawn files published. */
+/* Copies would pile up if each night's backup is made in a new folder, and would keep withdrawn files
+ * published. */
 static bool history_suffices(const struct folder_plan *plan, const struct folder_item *remote)
 {
-    return !plan->state.complete && (remote->writer == FOLDER_WRITER_HERE || predates_state(plan, remote) || folder_is_public(plan->place));
+    return !plan->state.complete && (remote->writer == FOLDER_WRITER_HERE || predates_state(plan, remote) ||
+                                     folder_is_public(plan->place));
 }
 
 static void displace(struct folder_plan *plan, struct folder_item *remote, bool needs_copy)
@@ -125,7 +143,9 @@ static void skip_stale(const struct folder_plan *plan, struct folder_item *local
 {
     local->todo = FOLDER_TODO_NOTHING;
     local->stale = true;
-    folder_warn(plan->f, local->file.name, "not uploaded, because the bucket has a newer version; sync the other way to get it, or use --force to replace it");
+    folder_warn(plan->f, local->file.name,
+                "not uploaded, because the bucket has a newer version; sync the other way to get it, or use "
+                "--force to replace it");
 }
 
 static int judge_replacement(struct folder_plan *plan, struct folder_item *local, struct dsdn_error *error)
@@ -138,7 +158,8 @@ static int judge_replacement(struct folder_plan *plan, struct folder_item *local
     if (!rc && !same && !known) rc = is_untouched(plan, local, &untouched, error);
     if (rc || same) return rc;
     if (plan->only_files)
-        folder_warn(plan->f, local->tree->path, "replaces a newer file, which stays only in the bucket's history");
+        folder_warn(plan->f, local->tree->path,
+                    "replaces a newer file, which stays only in the bucket's history");
     else if (known) /* an old copy was put in its place, perhaps with the whole folder */
         displace(plan, remote, !folder_is_public(plan->place));
     else if (untouched)
@@ -158,18 +179,23 @@ static void judge_deletion(struct folder_plan *plan, struct folder_item *remote)
         return;
     }
     remote->todo = FOLDER_TODO_NOTHING;
-    folder_warn(plan->f, remote->file.name, "not deleted, because another writer has added or changed it; sync the other way to get it, or use --force to delete it");
+    folder_warn(plan->f, remote->file.name,
+                "not deleted, because another writer has added or changed it; sync the other way to get it, "
+                "or use --force to delete it");
 }
 
 static int judge_remote(struct folder_plan *plan, struct folder_item *remote, struct dsdn_error *error)
 {
     const struct folder_record *record = remote->record;
     if (!*remote->file.name && !plan->only_files) return DSDN_OK; /* the entry of the folder itself */
-    bool accepted = record && record->flags & FOLDER_RECORD_ACCEPTS && dsdn_load64(record->accepted) == folder_stamp(&remote->file);
+    bool accepted = record && record->flags & FOLDER_RECORD_ACCEPTS &&
+                    dsdn_load64(record->accepted) == folder_stamp(&remote->file);
     if (accepted || (!remote->twin && !remote->todo && predates_state(plan, remote)))
         folder_state_synced(&plan->state, remote, &remote->content, 0);
     if (remote->todo) judge_deletion(plan, remote);
-    return remote->twin && remote->twin->todo == FOLDER_TODO_COPY ? judge_replacement(plan, remote->twin, error) : DSDN_OK;
+    return remote->twin && remote->twin->todo == FOLDER_TODO_COPY
+               ? judge_replacement(plan, remote->twin, error)
+               : DSDN_OK;
 }
 
 /* Another machine may have turned the file into a folder, or its folder into a file. */
@@ -185,9 +211,37 @@ static int judge_addition(const struct folder_plan *plan, struct folder_item *lo
 static void warn_of_history(const struct folder_plan *plan)
 {
     enum { HOUR_MS = 3600 * 1000 };
-    folder_warn(plan->f, plan->place->name,
-                "%" PRIu64 " of the replaced or deleted files may be newer, or from another folder; the bucket's history "
-                "keeps them for %" PRIu64 " hours", plan->history_only, bucket_settings(plan->place->bucket)->keep_ms / HOUR_MS);
+    folder_warn(
+        plan->f, plan->place->name,
+        "%" PRIu64
+        " of the replaced or deleted files may be newer, or from another folder; the bucket's history "
+        "keeps them for %" PRIu64 " hours",
+        plan->history_only, bucket_settings(plan->place->bucket)->keep_ms / HOUR_MS);
+}
+
+/* ---- the whole ---- */
+
+static bool is_displaced(const struct folder_item *item)
+{
+    return item->todo || (item->twin && item->twin->todo == FOLDER_TODO_COPY);
+}
+
+void folder_warn_of_discards(const struct folder_plan *plan)
+{
+    const char *example = NULL;
+    uint64_t cnt = 0;
+    for (size_t i = plan->to->cnt; *plan->state.path && i--;) {
+        const struct folder_item *item = &plan->to->items[i];
+        if (!is_displaced(item) || !item->file.size) continue;
+        if (plan->uploads ? has_synced_content(item) : has_synced_stamp(item)) continue;
+        example = item->file.name;
+        cnt++;
+    }
+    if (!cnt) return;
+    folder_warn(plan->f, "--force",
+                "%" PRIu64
+                " of the files that it replaces or deletes, such as %s, may have unsynced changes; %s",
+                cnt, example, plan->uploads ? "only the bucket's history keeps them" : "no copies are kept");
 }
 
 int folder_plan_conflicts(struct folder_plan *plan, struct dsdn_error *error)
@@ -197,7 +251,7 @@ int folder_plan_conflicts(struct folder_plan *plan, struct dsdn_error *error)
         struct folder_item *item = &plan->to->items[i];
         if (plan->uploads)
             rc = judge_remote(plan, item, error);
-        else if (item->todo || (item->twin && item->twin->todo == FOLDER_TODO_COPY))
+        else if (is_displaced(item))
             rc = judge_local(plan, item, error);
     }
     for (size_t i = 0; plan->uploads && i < plan->from->cnt && !rc; i++) {

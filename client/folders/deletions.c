@@ -30,7 +30,8 @@ static struct census count_files(struct folder_items list)
     return census;
 }
 
-static bool is_unmounted(const struct folder_plan *plan, const struct folder_record *record, bool root_is_mount)
+static bool is_unmounted(const struct folder_plan *plan, const struct folder_record *record,
+                         bool root_is_mount)
 {
     if (!(record->flags & FOLDER_RECORD_MOUNT)) return false;
     const struct folder_item *folder = folder_items_find(plan->from, record->name);
@@ -39,7 +40,9 @@ static bool is_unmounted(const struct folder_plan *plan, const struct folder_rec
     return stored.alone > stored.shared;
 }
 
-#define UNMOUNTED "a file system was mounted here at an earlier sync; mount it, or use --force to delete its files from the bucket"
+#define UNMOUNTED                                                                                            \
+    "a file system was mounted here at an earlier sync; mount it, or use --force to delete its files from "  \
+    "the bucket"
 
 static int check_mounts(struct folder_plan *plan, bool root_is_mount, struct dsdn_error *error)
 {
@@ -81,8 +84,10 @@ static int check_identity(struct folder_plan *plan, uint64_t identity, struct ds
     }
     if (!o->deletes) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE,
-                     "%.120s has none of the %" PRIu64 " stored files, so --delete would remove them all; nothing was "
-                     "changed. If it is the right folder and is mounted, use --force", plan->root->path, stored.alone);
+                     "%.120s has none of the %" PRIu64
+                     " stored files, so --delete would remove them all; nothing was "
+                     "changed. If it is the right folder and is mounted, use --force",
+                     plan->root->path, stored.alone);
 }
 
 static int check_root(struct folder_plan *plan, struct dsdn_error *error)
@@ -98,12 +103,15 @@ static int check_root(struct folder_plan *plan, struct dsdn_error *error)
 static int mark_missing(const struct folder_plan *plan, struct dsdn_error *error)
 {
     bool has_files = false;
-    for (size_t i = 0; i < plan->from->cnt && !has_files; i++) has_files = !S_ISDIR(plan->from->items[i].file.mode);
+    for (size_t i = 0; i < plan->from->cnt && !has_files; i++)
+        has_files = !S_ISDIR(plan->from->items[i].file.mode);
     if (!has_files)
-        return dsdn_fail(error, DSDN_E_USAGE, "the source has no files, so --delete would remove everything; nothing was changed");
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "the source has no files, so --delete would remove everything; nothing was changed");
     for (size_t i = 0; i < plan->to->cnt; i++) {
         struct folder_item *item = &plan->to->items[i];
-        if (!item->twin && !(S_ISDIR(item->file.mode) && folder_items_have_prefix(plan->from, item->file.name)))
+        if (!item->twin &&
+            !(S_ISDIR(item->file.mode) && folder_items_have_prefix(plan->from, item->file.name)))
             item->todo = FOLDER_TODO_DELETE;
     }
     return DSDN_OK;
@@ -177,12 +185,16 @@ int folder_hold_deletions(struct folder_plan *plan, struct dsdn_error *error)
             held++;
         }
         if (item->todo && S_ISDIR(item->file.mode) &&
-            (strncmp(next_kept, name, strlen(name)) == 0 || folder_items_have_prefix(&plan->to_unlisted, name)))
+            (strncmp(next_kept, name, strlen(name)) == 0 ||
+             folder_items_have_prefix(&plan->to_unlisted, name)))
             item->todo = FOLDER_TODO_NOTHING;
         if (!item->todo && !item->deleted) next_kept = name;
     }
     if (held)
-        folder_warn(plan->f, "--delete", "%" PRIu64 " not deleted, such as %s, which may be among the files that could not be copied", held, example);
+        folder_warn(plan->f, "--delete",
+                    "%" PRIu64
+                    " not deleted, such as %s, which may be among the files that could not be copied",
+                    held, example);
     folder_items_free(&failures.names);
     folder_items_free(&failures.likenesses);
     return rc;

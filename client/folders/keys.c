@@ -48,7 +48,8 @@ bool folder_unescape(const char *key, char name[FOLDER_KEY_CAP])
     size_t len = 0;
     for (const char *p = key; *p; len++) {
         uint8_t byte = 0;
-        bool escaped = strncmp(p, MARK, MARK_LEN) == 0 && p[MARK_LEN] && dsdn_hex_decode(p + MARK_LEN, 1, &byte);
+        bool escaped =
+            strncmp(p, MARK, MARK_LEN) == 0 && p[MARK_LEN] && dsdn_hex_decode(p + MARK_LEN, 1, &byte);
         name[len] = (char)(escaped ? byte : (uint8_t)*p);
         p += escaped ? ESCAPE_LEN : 1;
     }
@@ -56,7 +57,8 @@ bool folder_unescape(const char *key, char name[FOLDER_KEY_CAP])
     return folder_escape(name, again, sizeof again) && strcmp(again, key) == 0;
 }
 
-int folder_key(const struct folder_place *place, const char *name, char key[FOLDER_KEY_CAP], struct dsdn_error *error)
+int folder_key(const struct folder_place *place, const char *name, char key[FOLDER_KEY_CAP],
+               struct dsdn_error *error)
 {
     size_t len = strlen(place->key);
     (void)folder_escape(name, mempcpy(key, place->key, len), FOLDER_KEY_CAP - len);
@@ -66,13 +68,14 @@ int folder_key(const struct folder_place *place, const char *name, char key[FOLD
 
 /* ---- conflict copies ---- */
 
-void folder_conflict_key(const struct folder_place *place, const char *name, const uint8_t md5[FOLDER_MD5_LEN], uint64_t size,
-                         char key[FOLDER_KEY_CAP])
+void folder_conflict_key(const struct folder_place *place, const char *name,
+                         const uint8_t md5[FOLDER_MD5_LEN], uint64_t size, char key[FOLDER_KEY_CAP])
 {
     char own[FOLDER_KEY_CAP], id[CONFLICT_ID_DIGITS + 1];
     (void)folder_key(place, name, own, NULL);
     dsdn_hex_encode(md5, CONFLICT_ID_DIGITS / 2, id);
-    size_t len = (size_t)snprintf(key, FOLDER_KEY_CAP, BUCKET_CONFLICTS "%s-%" PRIu64 "/%.*s", id, size, BUCKET_KEY_MAX, own);
+    size_t len = (size_t)snprintf(key, FOLDER_KEY_CAP, BUCKET_CONFLICTS "%s-%" PRIu64 "/%.*s", id, size,
+                                  BUCKET_KEY_MAX, own);
     while (len > BUCKET_KEY_MAX || key[len - 1] == '/' || !folder_is_utf8(key)) key[--len] = 0;
 }
 

@@ -3,6 +3,8 @@
 
 #include <stdio.h>
 
+enum { COMPARISON_WORK = FOLDER_ITEM_WORK / 16 }; /* it reads nothing */
+
 void folder_plan_init(struct folder_plan *plan, struct folders *f, const struct folder_place *place,
                       struct folder_items *from, struct folder_items *to)
 {
@@ -66,11 +68,15 @@ static void refuse_shared_keys(struct folder_plan *plan, const struct folder_ite
     for (size_t i = 0; list->has_raw_names && i < list->cnt; i++) {
         struct folder_item *raw = &list->items[i];
         char key[FOLDER_KEY_CAP];
-        if ((raw->tree && raw->twin) || S_ISDIR(raw->file.mode) || !folder_escape(raw->file.name, key, sizeof key)) continue;
-        struct folder_item *spelled = folder_items_find(plan->from, key), *stored = raw->tree ? folder_items_find(plan->to, key) : raw;
+        if ((raw->tree && raw->twin) || S_ISDIR(raw->file.mode) ||
+            !folder_escape(raw->file.name, key, sizeof key))
+            continue;
+        struct folder_item *spelled = folder_items_find(plan->from, key),
+                           *stored = raw->tree ? folder_items_find(plan->to, key) : raw;
         struct folder_item *refused = !raw->tree ? spelled : spelled || stored ? raw : NULL;
         if (!refused) continue;
-        folder_report(plan->f, FOLDER_FAILED, refused->file.name, "another file has its key, because a name is not UTF-8; rename one of them", 0);
+        folder_report(plan->f, FOLDER_FAILED, refused->file.name,
+                      "another file has its key, because a name is not UTF-8; rename one of them", 0);
         refused->failed = true;
         if (stored) stored->todo = FOLDER_TODO_NOTHING;
     }
@@ -101,7 +107,8 @@ bool folder_plan_clashes_at(const struct folder_plan *plan, const struct folder_
     size_t len = strlen(name);
     if (S_ISDIR(item->file.mode)) return clashes(plan, name, len - 1);
     /* This saves a search for most files that both sides have. */
-    if (next && (next == plan->to->items + plan->to->cnt || strncmp(next->file.name, name, len) != 0)) return false;
+    if (next && (next == plan->to->items + plan->to->cnt || strncmp(next->file.name, name, len) != 0))
+        return false;
     return clashes(plan, name, len);
 }
 
@@ -128,23 +135,31 @@ static bool needs_checksum(const struct folder_plan *plan, const struct folder_i
 {
     const struct folder_record *record = remote->record;
     if (S_ISDIR(remote->file.mode)) return false;
-    return plan->f->options.checksum ||
-           (record && record->flags & FOLDER_RECORD_SYNCED && memcmp(record->md5, remote->content.md5, FOLDER_MD5_LEN) != 0);
+    return plan->f->options.checksum || (record && record->flags & FOLDER_RECORD_SYNCED &&
+                                         memcmp(record->md5, remote->content.md5, FOLDER_MD5_LEN) != 0);
 }
 
 static int compare(struct folder_plan *plan, struct folder_item *from, struct dsdn_error *error)
 {
     struct folders *f = plan->f;
     struct folder_item *local = plan->uploads ? from : from->twin, *remote = local->twin;
+    if (!f->options.force && !f->options.type && folder_state_explains(local, remote) &&
+        !needs_checksum(plan, remote)) {
+        f->totals.unchanged++;
+        return DSDN_OK;
+    }
     const struct folder_file *a = &from->file, *b = &from->twin->file;
     bool same_time = S_ISDIR(a->mode) || folder_time_same(a->time, b->time);
     bool same = (a->mode & S_IFMT) == (b->mode & S_IFMT) && (S_ISDIR(a->mode) || a->size == b->size);
     int rc = DSDN_OK;
-    if (!f->options.checksum || S_ISLNK(a->mode)) same &= same_time; /* a link with another time is made anew */
+    if (!f->options.checksum || S_ISLNK(a->mode))
+        same &= same_time; /* a link with another time is made anew */
     if (same && needs_checksum(plan, remote)) rc = folder_same_content(plan, local, &same, error);
     if (same) folder_state_synced(&plan->state, local, &remote->content, folder_stamp(&local->file));
     if (plan->uploads && f->options.type && S_ISREG(a->mode)) same = false; /* the type is not compared */
-    from->todo = !same ? FOLDER_TODO_COPY : same_time && same_mode(a, b) ? FOLDER_TODO_NOTHING : FOLDER_TODO_UPDATE;
+    from->todo = !same                          ? FOLDER_TODO_COPY
+                 : same_time && same_mode(a, b) ? FOLDER_TODO_NOTHING
+                                                : FOLDER_TODO_UPDATE;
     f->totals.unchanged += from->todo == FOLDER_TODO_NOTHING && !S_ISDIR(a->mode);
     return rc;
 }
@@ -168,8 +183,10 @@ int folder_plan_make(struct folder_plan *plan, struct dsdn_error *error)
             rc = compare(plan, item, error);
         else if (!item->implied && !item->failed)
             item->todo = FOLDER_TODO_COPY;
-        if (!rc) rc = folder_work(plan->f, FOLDER_ITEM_WORK, error);
+        if (!rc)
+            rc = folder_work(plan->f, plan->f->options.checksum ? FOLDER_ITEM_WORK : COMPARISON_WORK, error);
     }
     if (!rc) rc = folder_hold_deletions(plan, error);
+    if (!rc && plan->f->options.force) folder_warn_of_discards(plan);
     return rc || plan->f->options.force ? rc : folder_plan_conflicts(plan, error);
 }

@@ -36,23 +36,27 @@ bool folder_plan_clashes(const struct folder_plan *plan, const char *name);
 /* ---- deletions.c ---- */
 
 int folder_plan_deletions(struct folder_plan *plan, struct dsdn_error *error);
-/* folder_hold_deletions cancels the deletion of what a failed item of the source may contain, or may be under a
- * new name, and of the folders that will not be empty. */
+/* folder_hold_deletions cancels the deletion of what a failed item of the source may contain, or may be under
+ * a new name, and of the folders that will not be empty. */
 int folder_hold_deletions(struct folder_plan *plan, struct dsdn_error *error);
 
 /* ---- conflicts.c ---- */
 
 /* folder_plan_conflicts changes the plan of a mirror so that it loses no version. */
 int folder_plan_conflicts(struct folder_plan *plan, struct dsdn_error *error);
+/* folder_warn_of_discards takes its place with --force, which may have been given for another reason. */
+void folder_warn_of_discards(const struct folder_plan *plan);
 
 /* ---- checksum.c.  A file that cannot be read counts as different; these fail only if the host does ---- */
 
 /* folder_same_content compares a local file with the entry of its name. */
-int folder_same_content(const struct folder_plan *plan, const struct folder_item *local, bool *same, struct dsdn_error *error);
+int folder_same_content(const struct folder_plan *plan, const struct folder_item *local, bool *same,
+                        struct dsdn_error *error);
 /* folder_hash_item sets the `content` of a local file, or zeroes it. */
 int folder_hash_item(struct folders *f, struct folder_item *local, struct dsdn_error *error);
 /* folder_begins_with: the first bytes of the open file are the entry's content. */
-int folder_begins_with(struct folders *f, int fd, const struct bucket_entry *entry, bool *same, struct dsdn_error *error);
+int folder_begins_with(struct folders *f, int fd, const struct bucket_entry *entry, bool *same,
+                       struct dsdn_error *error);
 
 /* ---- aside.c ---- */
 
@@ -62,7 +66,9 @@ struct folder_aside {
 };
 
 /* folder_set_aside is called just before a local file is replaced or deleted, with its tree in the file's
- * directory.  It moves the file into FOLDER_ASIDE if the plan says so, or if it has changed since the scan. */
-int folder_set_aside(struct folders *f, struct folder_aside *aside, struct folder_item *local, struct dsdn_error *error);
+ * directory.  It moves the file into FOLDER_ASIDE if the plan says so, or if it has changed since the scan.
+ */
+int folder_set_aside(struct folders *f, struct folder_aside *aside, struct folder_item *local,
+                     struct dsdn_error *error);
 
 #endif

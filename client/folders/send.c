@@ -46,15 +46,17 @@ static int index_destination(struct sending *s, bool only_files, struct dsdn_err
     return rc;
 }
 
-static void load_state(struct sending *s, const struct folder_source *sources, uint32_t cnt)
+static int load_state(struct sending *s, const struct folder_source *sources, uint32_t cnt,
+                      struct dsdn_error *error)
 {
-    struct dsdn_error ignored = DSDN_ERROR_INIT;
     s->conditional = !s->f->options.force;
     s->plan.root = cnt == 1 ? s->trees : NULL;
     folder_state_load(s->f, s->place, sources, cnt, &s->plan.state);
-    if (s->plan.state.complete || cnt > 1 || !s->remote.cnt) return;
+    if (s->plan.state.complete || cnt > 1 || !s->remote.cnt) return DSDN_OK;
     const struct folder_bucket own = {.settings = *bucket_settings(s->place->bucket), .exclusive = true};
-    s->plan.made_bucket = folder_check_bucket(s->f, s->place, &own, sources->path, &ignored) == DSDN_OK;
+    int rc = folder_check_bucket(s->f, s->place, &own, sources->path, error);
+    s->plan.made_bucket = !rc;
+    return rc == DSDN_E_EXISTS ? DSDN_OK : rc;
 }
 
 /* An exclusion does not withdraw what an earlier upload has published. */
@@ -85,7 +87,7 @@ static int plan(struct sending *s, const struct folder_source *sources, uint32_t
     folder_items_sort(&s->local);
     if (!rc) rc = index_destination(s, only_files, error);
     if (!rc) rc = folder_exclusions_check(s->f, error);
-    if (!rc && !only_files) load_state(s, sources, cnt);
+    if (!rc && !only_files) rc = load_state(s, sources, cnt, error);
     s->plan.uploads = true;
     s->plan.only_files = only_files;
     if (!rc) rc = folder_plan_make(&s->plan, error);

@@ -21,10 +21,14 @@ struct sending {
 /* ---- send_entry.c: writes to the bucket ---- */
 
 int send_begin(struct sending *s, uint64_t size, struct bucket_upload **upload, struct dsdn_error *error);
-int send_feed(struct sending *s, struct bucket_upload *upload, const uint8_t *piece, size_t len, struct dsdn_error *error);
-int send_finish(struct sending *s, struct bucket_upload *upload, struct bucket_entry *entry, struct dsdn_error *error);
-/* send_entry gives uploaded content the item's name and attributes.  A dry run needs only its size and MD5. */
-int send_entry(struct sending *s, struct folder_item *item, struct bucket_entry entry, struct dsdn_error *error);
+int send_feed(struct sending *s, struct bucket_upload *upload, const uint8_t *piece, size_t len,
+              struct dsdn_error *error);
+int send_finish(struct sending *s, struct bucket_upload *upload, struct bucket_entry *entry,
+                struct dsdn_error *error);
+/* send_entry gives uploaded content the item's name and attributes.  A dry run needs only its size and MD5.
+ */
+int send_entry(struct sending *s, struct folder_item *item, struct bucket_entry entry,
+               struct dsdn_error *error);
 /* send_bytes does all of the above. */
 int send_bytes(struct sending *s, struct folder_item *item, struct dsdn_view bytes, struct dsdn_error *error);
 /* send_update changes only time and mode. */
@@ -40,7 +44,8 @@ int send_item(struct sending *s, struct folder_item *item, struct dsdn_error *er
 
 /* send_is_stream: only reading the source to its end tells what it holds. */
 bool send_is_stream(const struct folder_source *source);
-int send_stream(struct sending *s, const struct folder_source *source, const struct folder_bucket *want, struct dsdn_error *error);
+int send_stream(struct sending *s, const struct folder_source *source, const struct folder_bucket *want,
+                struct dsdn_error *error);
 /* send_check_name warns if a name clashes with a file or a folder in the bucket. */
 int send_check_name(struct sending *s, const char *name, struct dsdn_error *error);
 

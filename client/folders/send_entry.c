@@ -1,5 +1,5 @@
-/* send_entry.c: writes the entries of an upload.  Each file is one transaction of the spool, together with the
- * conflict copy of what it replaces, so an interrupted run keeps those that are done. */
+/* send_entry.c: writes the entries of an upload.  Each file is one transaction of the spool, together with
+ * the conflict copy of what it replaces, so an interrupted run keeps those that are done. */
 #include "client/folders/send.h"
 
 #include "sinks/gateway/http.h"
@@ -24,7 +24,8 @@ int send_begin(struct sending *s, uint64_t size, struct bucket_upload **upload, 
     return fatal(s, rc);
 }
 
-int send_feed(struct sending *s, struct bucket_upload *upload, const uint8_t *piece, size_t len, struct dsdn_error *error)
+int send_feed(struct sending *s, struct bucket_upload *upload, const uint8_t *piece, size_t len,
+              struct dsdn_error *error)
 {
     int rc;
     bucket_upload_feed(upload, (struct dsdn_view){piece, len});
@@ -33,7 +34,8 @@ int send_feed(struct sending *s, struct bucket_upload *upload, const uint8_t *pi
     return fatal(s, rc ? rc : folder_work(s->f, len, error));
 }
 
-int send_finish(struct sending *s, struct bucket_upload *upload, struct bucket_entry *entry, struct dsdn_error *error)
+int send_finish(struct sending *s, struct bucket_upload *upload, struct bucket_entry *entry,
+                struct dsdn_error *error)
 {
     int rc;
     FOLDER_AWAIT(rc, s->f, error, bucket_upload_finish(upload, entry, error));
@@ -46,7 +48,8 @@ int send_bytes(struct sending *s, struct folder_item *item, struct dsdn_view byt
     struct bucket_entry entry;
     int rc = send_begin(s, bytes.len, &upload, error);
     for (size_t at = 0; at < bytes.len && !rc; at += BUCKET_FEED_MAX)
-        rc = send_feed(s, upload, bytes.bytes + at, bytes.len - at < BUCKET_FEED_MAX ? bytes.len - at : BUCKET_FEED_MAX, error);
+        rc = send_feed(s, upload, bytes.bytes + at,
+                       bytes.len - at < BUCKET_FEED_MAX ? bytes.len - at : BUCKET_FEED_MAX, error);
     if (!rc) rc = send_finish(s, upload, &entry, error);
     if (!rc) rc = send_entry(s, item, entry, error);
     if (upload) bucket_upload_free(upload);
@@ -76,7 +79,8 @@ static void begin_attributes(struct attributes *a, const struct folder_file *fil
     add(a, FOLDER_MODE, a->mode);
 }
 
-static void describe(const struct folders *f, const struct folder_file *file, const char *key, struct attributes *a)
+static void describe(const struct folders *f, const struct folder_file *file, const char *key,
+                     struct attributes *a)
 {
     const char *type = f->options.type ? f->options.type : dsdn_http_type_of_name(key);
     begin_attributes(a, file);
@@ -90,23 +94,29 @@ static void describe(const struct folders *f, const struct folder_file *file, co
 
 /* ---- transactions ---- */
 
-static int transact(struct sending *s, const struct bucket_change *changes, uint32_t cnt, unsigned flags, struct dsdn_error *error)
+static int transact(struct sending *s, const struct bucket_change *changes, uint32_t cnt, unsigned flags,
+                    struct dsdn_error *error)
 {
     int rc = DSDN_OK;
-    if (!s->f->options.dry_run) FOLDER_AWAIT(rc, s->f, error, bucket_write(s->place->bucket, changes, cnt, flags, NULL, error));
+    if (!s->f->options.dry_run)
+        FOLDER_AWAIT(rc, s->f, error, bucket_write(s->place->bucket, changes, cnt, flags, NULL, error));
     return fatal(s, rc);
 }
 
 static void warn_of_copy(const struct sending *s, const char *name, const char *whose, const char *key)
 {
-    folder_warn(s->f, name, "conflict: %s %s kept as " FOLDER_SCHEME "%s/%s; --force mirrors the folder without copies", whose,
-                s->f->options.dry_run ? "would be" : "is", s->place->name, key);
+    folder_warn(s->f, name,
+                "conflict: %s %s kept as " FOLDER_SCHEME "%s/%s; --force mirrors the folder without copies",
+                whose, s->f->options.dry_run ? "would be" : "is", s->place->name, key);
 }
 
 /* old: what the plan saw under the key, or NULL.  It does not see conflict copies. */
-static int replace(struct sending *s, const struct bucket_entry *entry, const struct folder_item *old, struct dsdn_error *error)
+static int replace(struct sending *s, const struct bucket_entry *entry, const struct folder_item *old,
+                   struct dsdn_error *error)
 {
-    struct bucket_change changes[2] = {{.entry = entry, .conditional = s->conditional && (old || !folder_is_conflict_key((const char *)entry->key.bytes))}};
+    struct bucket_change changes[2] = {
+        {.entry = entry,
+         .conditional = s->conditional && (old || !folder_is_conflict_key((const char *)entry->key.bytes))}};
     struct bucket_entry *copy = NULL;
     char key[FOLDER_KEY_CAP];
     if (old) changes[0].expected = (struct bucket_version){.origin = old->origin, .serial = old->serial};
@@ -122,7 +132,8 @@ static int replace(struct sending *s, const struct bucket_entry *entry, const st
     return rc;
 }
 
-int send_entry(struct sending *s, struct folder_item *item, struct bucket_entry entry, struct dsdn_error *error)
+int send_entry(struct sending *s, struct folder_item *item, struct bucket_entry entry,
+               struct dsdn_error *error)
 {
     const struct folder_item *old = item->set_aside ? NULL : item->twin;
     struct attributes attributes;
@@ -135,9 +146,12 @@ int send_entry(struct sending *s, struct folder_item *item, struct bucket_entry 
     entry.attributes = attributes.items;
     entry.attribute_cnt = attributes.cnt;
     if ((rc = replace(s, &entry, old, error))) return rc;
-    if (item->set_aside) warn_of_copy(s, item->file.name, "the bucket's version is newer and stays, and the local one", key);
+    if (item->set_aside)
+        warn_of_copy(s, item->file.name, "the bucket's version is newer and stays, and the local one", key);
     if (old && old->file.size && !entry.size && !old->set_aside)
-        folder_warn(s->f, key, "it is now empty; the %" PRIu64 " bytes that it had stay only in the bucket's history", old->file.size);
+        folder_warn(s->f, key,
+                    "it is now empty; the %" PRIu64 " bytes that it had stay only in the bucket's history",
+                    old->file.size);
     folder_report(s->f, FOLDER_UPLOAD, key, NULL, entry.size);
     item->content = folder_content_of(&entry);
     if (item->tree) folder_state_synced(&s->plan.state, item, &item->content, folder_stamp(&item->file));
@@ -145,12 +159,14 @@ int send_entry(struct sending *s, struct folder_item *item, struct bucket_entry 
 }
 
 /* It is dropped if another writer changes the key first. */
-static int write_update(struct sending *s, const struct folder_file *file, struct bucket_entry entry, struct dsdn_error *error)
+static int write_update(struct sending *s, const struct folder_file *file, struct bucket_entry entry,
+                        struct dsdn_error *error)
 {
     struct attributes attributes;
     begin_attributes(&attributes, file);
     for (uint32_t i = 0; i < entry.attribute_cnt; i++)
-        if (strcmp(entry.attributes[i].name, FOLDER_MTIME) != 0 && strcmp(entry.attributes[i].name, FOLDER_MODE) != 0)
+        if (strcmp(entry.attributes[i].name, FOLDER_MTIME) != 0 &&
+            strcmp(entry.attributes[i].name, FOLDER_MODE) != 0)
             add(&attributes, entry.attributes[i].name, entry.attributes[i].value);
     entry.time_ms = 0;
     entry.attributes = attributes.items;
@@ -165,7 +181,8 @@ int send_update(struct sending *s, const struct folder_item *item, struct dsdn_e
     struct bucket_entry *entry;
     int rc = folder_entry(s->f, s->place, item->file.name, &entry, error);
     if (rc) return rc;
-    if (memcmp(entry->md5, item->twin->content.md5, FOLDER_MD5_LEN) != 0) /* our time must not vouch for other content */
+    if (memcmp(entry->md5, item->twin->content.md5, FOLDER_MD5_LEN) !=
+        0) /* our time must not vouch for other content */
         rc = dsdn_fail(error, DSDN_E_EXISTS, "another writer has just changed it");
     else
         rc = write_update(s, &item->file, *entry, error);
@@ -177,7 +194,9 @@ int send_deletion(struct sending *s, const struct folder_item *remote, struct ds
 {
     char key[FOLDER_KEY_CAP];
     int rc = folder_key(s->place, remote->file.name, key, error);
-    if (!rc) rc = replace(s, &(struct bucket_entry){.key = bucket_key_of(key), .kind = BUCKET_DELETED}, remote, error);
+    if (!rc)
+        rc = replace(s, &(struct bucket_entry){.key = bucket_key_of(key), .kind = BUCKET_DELETED}, remote,
+                     error);
     if (rc) return rc;
     folder_report(s->f, FOLDER_DELETE, key, NULL, remote->file.size);
     folder_state_forget(&s->plan.state, remote->record);

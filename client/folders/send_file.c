@@ -22,25 +22,33 @@ static int watch(struct reading *r, struct dsdn_error *error)
     struct stat now;
     if (fstat(r->fd, &now) != 0) return dsdn_fail_errno(error, errno, "reading it");
     r->grew = now.st_size > r->opened.st_size;
-    r->changed |= now.st_size != r->opened.st_size || memcmp(&now.st_mtim, &r->opened.st_mtim, sizeof now.st_mtim) != 0 ||
+    r->changed |= now.st_size != r->opened.st_size ||
+                  memcmp(&now.st_mtim, &r->opened.st_mtim, sizeof now.st_mtim) != 0 ||
                   memcmp(&now.st_ctim, &r->opened.st_ctim, sizeof now.st_ctim) != 0;
-    return now.st_size < r->opened.st_size || (r->changed && !r->grew && !r->is_last_attempt) ? DSDN_E_AGAIN : DSDN_OK;
+    return now.st_size < r->opened.st_size || (r->changed && !r->grew && !r->is_last_attempt) ? DSDN_E_AGAIN
+                                                                                              : DSDN_OK;
 }
 
 /* The files of /proc and /sys do not have the size that they report, and some never end. */
-static int send_unsized(struct sending *s, struct folder_item *item, struct reading *r, struct dsdn_error *error)
+static int send_unsized(struct sending *s, struct folder_item *item, struct reading *r,
+                        struct dsdn_error *error)
 {
     size_t len = 0;
     for (ssize_t n = 1; n && len < BUCKET_FEED_MAX; len += (size_t)n)
-        if ((n = TEMP_FAILURE_RETRY(read(r->fd, s->piece + len, BUCKET_FEED_MAX - len))) < 0) return dsdn_fail_errno(error, errno, "reading it");
+        if ((n = TEMP_FAILURE_RETRY(read(r->fd, s->piece + len, BUCKET_FEED_MAX - len))) < 0)
+            return dsdn_fail_errno(error, errno, "reading it");
     int rc = watch(r, error);
     if (rc || r->changed) return rc ? rc : DSDN_E_AGAIN;
-    if (len == BUCKET_FEED_MAX) return dsdn_fail(error, DSDN_E_IO, "it does not have the size that it reports; upload it through standard input");
+    if (len == BUCKET_FEED_MAX)
+        return dsdn_fail(error, DSDN_E_IO,
+                         "it does not have the size that it reports; upload it through standard input");
     return send_bytes(s, item, (struct dsdn_view){s->piece, len}, error);
 }
 
-/* Stores as many bytes as the file had when it was opened.  If it changes, a second reading must confirm them. */
-static int send_sized(struct sending *s, struct folder_item *item, struct reading *r, struct dsdn_error *error)
+/* Stores as many bytes as the file had when it was opened.  If it changes, a second reading must confirm
+ * them. */
+static int send_sized(struct sending *s, struct folder_item *item, struct reading *r,
+                      struct dsdn_error *error)
 {
     struct bucket_upload *upload = NULL;
     struct bucket_entry entry;
@@ -51,25 +59,29 @@ static int send_sized(struct sending *s, struct folder_item *item, struct readin
         size_t len = size - at < BUCKET_FEED_MAX ? (size_t)(size - at) : BUCKET_FEED_MAX;
         int failed = dsdn_io_read_at(&dsdn_io_system, r->fd, s->piece, len, at, "it", error);
         rc = watch(r, error);
-        if (!rc) rc = !failed ? send_feed(s, upload, s->piece, len, error) : r->changed ? DSDN_E_AGAIN : failed;
+        if (!rc)
+            rc = !failed ? send_feed(s, upload, s->piece, len, error) : r->changed ? DSDN_E_AGAIN : failed;
     }
     if (!rc) rc = send_finish(s, upload, &entry, error);
     if (!rc && r->changed) rc = folder_begins_with(s->f, r->fd, &entry, &confirmed, error);
     if (!rc) rc = confirmed ? send_entry(s, item, entry, error) : DSDN_E_AGAIN;
     if (!rc && r->grew)
-        folder_warn(s->f, *item->file.name ? item->file.name : item->tree->path, "it is still growing; its first %" PRIu64 " bytes are stored", size);
+        folder_warn(s->f, *item->file.name ? item->file.name : item->tree->path,
+                    "it is still growing; its first %" PRIu64 " bytes are stored", size);
     if (upload) bucket_upload_free(upload);
     return rc;
 }
 
-static int check_not_secret(const struct sending *s, const struct folder_item *item, int fd, struct dsdn_error *error)
+static int check_not_secret(const struct sending *s, const struct folder_item *item, int fd,
+                            struct dsdn_error *error)
 {
     const char *name = item->tree->is_file ? item->tree->path : item->file.name;
     return s->is_public && dsdn_secret_in_file(fd, name) ? dsdn_secret_refuse("it", error) : DSDN_OK;
 }
 
 /* AGAIN: it changed meanwhile. */
-static int try_file(struct sending *s, struct folder_item *item, bool is_last_attempt, struct dsdn_error *error)
+static int try_file(struct sending *s, struct folder_item *item, bool is_last_attempt,
+                    struct dsdn_error *error)
 {
     struct reading r = {.is_last_attempt = is_last_attempt};
     int rc = folder_tree_open(item->tree, item->file.name, &r.fd, &r.opened, error);
@@ -99,8 +111,10 @@ static int send_other(struct sending *s, struct folder_item *item, struct dsdn_e
 {
     const char *leaf;
     ssize_t len = 0;
-    int rc = S_ISLNK(item->file.mode) ? folder_tree_enter(item->tree, item->file.name, false, &leaf, error) : DSDN_OK;
-    if (!rc && S_ISLNK(item->file.mode) && (len = readlinkat(item->tree->fd, leaf, (char *)s->piece, PATH_MAX)) < 0)
+    int rc = S_ISLNK(item->file.mode) ? folder_tree_enter(item->tree, item->file.name, false, &leaf, error)
+                                      : DSDN_OK;
+    if (!rc && S_ISLNK(item->file.mode) &&
+        (len = readlinkat(item->tree->fd, leaf, (char *)s->piece, PATH_MAX)) < 0)
         rc = dsdn_fail_errno(error, errno, "reading the link");
     return rc ? rc : send_bytes(s, item, (struct dsdn_view){s->piece, (size_t)len}, error);
 }
@@ -110,7 +124,9 @@ static int rehearse(struct sending *s, struct folder_item *item, struct dsdn_err
 {
     struct bucket_entry entry = {.size = item->file.size};
     struct stat st;
-    int fd = -1, rc = S_ISREG(item->file.mode) ? folder_tree_open(item->tree, item->file.name, &fd, &st, error) : DSDN_OK;
+    int fd = -1, rc = S_ISREG(item->file.mode)
+                          ? folder_tree_open(item->tree, item->file.name, &fd, &st, error)
+                          : DSDN_OK;
     if (fd >= 0) rc = check_not_secret(s, item, fd, error);
     if (fd >= 0) close(fd);
     if (!rc && item->set_aside) rc = folder_hash_item(s->f, item, error);
@@ -120,7 +136,9 @@ static int rehearse(struct sending *s, struct folder_item *item, struct dsdn_err
 
 static int copy(struct sending *s, struct folder_item *item, struct dsdn_error *error)
 {
-    int rc = s->f->options.dry_run ? rehearse(s, item, error) : S_ISREG(item->file.mode) ? send_file(s, item, error) : send_other(s, item, error);
+    int rc = s->f->options.dry_run      ? rehearse(s, item, error)
+             : S_ISREG(item->file.mode) ? send_file(s, item, error)
+                                        : send_other(s, item, error);
     if (rc != DSDN_E_NOT_FOUND || s->f->stopped || item->tree->is_file) return rc;
     folder_warn(s->f, item->file.name, "left out, because it has vanished");
     item->failed = s->vanished = true;

@@ -24,7 +24,8 @@ enum {
 int send_check_name(struct sending *s, const char *name, struct dsdn_error *error)
 {
     struct folder_item item = {.file.name = name};
-    return folder_warn_of_clashes(s->f, s->place, &(struct folder_items){.items = &item, .cnt = 1}, NULL, error);
+    return folder_warn_of_clashes(s->f, s->place, &(struct folder_items){.items = &item, .cnt = 1}, NULL,
+                                  error);
 }
 
 static int check_key(struct sending *s, const char *name, char key[FOLDER_KEY_CAP], struct dsdn_error *error)
@@ -44,7 +45,8 @@ static int stored_size(struct sending *s, const char *name, uint64_t *size, stru
     return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
 }
 
-static int check_not_secret(const struct folder_bucket *want, struct dsdn_view content, struct dsdn_error *error)
+static int check_not_secret(const struct folder_bucket *want, struct dsdn_view content,
+                            struct dsdn_error *error)
 {
     bool is_public = want->settings.enc == DSDN_FILE_PLAIN;
     return is_public && dsdn_secret_in_text(content) ? dsdn_secret_refuse("the input", error) : DSDN_OK;
@@ -94,22 +96,28 @@ static bool has_ended(int fd)
     struct statfs fs;
     int waiting = 0;
     if (fstatfs(fd, &fs) == 0 && fs.f_type == PROC_SUPER_MAGIC) return false;
-    return poll(&(struct pollfd){fd, POLLIN, 0}, 1, PEEK_MS) > 0 && (ioctl(fd, FIONREAD, &waiting) != 0 || !waiting);
+    return poll(&(struct pollfd){fd, POLLIN, 0}, 1, PEEK_MS) > 0 &&
+           (ioctl(fd, FIONREAD, &waiting) != 0 || !waiting);
 }
 
 /* A producer that fails often writes nothing. */
-static int check_empty(struct sending *s, const struct input *in, const char *name, const char *key, struct dsdn_error *error)
+static int check_empty(struct sending *s, const struct input *in, const char *name, const char *key,
+                       struct dsdn_error *error)
 {
     uint64_t size;
     if (s->f->options.force) return DSDN_OK;
     int rc = stored_size(s, name, &size, error);
     if (!rc && !size) folder_warn(s->f, key, "%s is empty, so the file has no bytes", in->shown);
     if (rc || !size) return rc;
-    return dsdn_fail(error, DSDN_E_EXISTS, "%.100s is empty, and would replace the %" PRIu64 " bytes of \"%.150s\"; use --force to do that", in->shown, size, key);
+    return dsdn_fail(error, DSDN_E_EXISTS,
+                     "%.100s is empty, and would replace the %" PRIu64
+                     " bytes of \"%.150s\"; use --force to do that",
+                     in->shown, size, key);
 }
 
 /* The first piece has been read. */
-static int store(struct sending *s, struct input *in, const char *name, const struct folder_bucket *want, struct dsdn_error *error)
+static int store(struct sending *s, struct input *in, const char *name, const struct folder_bucket *want,
+                 struct dsdn_error *error)
 {
     struct folders *f = s->f;
     struct bucket_upload *upload = NULL;
@@ -133,12 +141,15 @@ static int store(struct sending *s, struct input *in, const char *name, const st
     return rc;
 }
 
-int send_stream(struct sending *s, const struct folder_source *source, const struct folder_bucket *want, struct dsdn_error *error)
+int send_stream(struct sending *s, const struct folder_source *source, const struct folder_bucket *want,
+                struct dsdn_error *error)
 {
     struct folders *f = s->f;
-    struct input in = {source->fd, source->path ? source->path : "standard input", {f->host.turn, f->host.self}, 0};
+    struct input in = {
+        source->fd, source->path ? source->path : "standard input", {f->host.turn, f->host.self}, 0};
     char key[FOLDER_KEY_CAP];
-    bool dry_run = f->options.dry_run, opens = source->path && !dry_run; /* opening a FIFO starts its producer */
+    bool dry_run = f->options.dry_run,
+         opens = source->path && !dry_run; /* opening a FIFO starts its producer */
     int rc = check_key(s, source->name, key, error);
     if (source->path) in.fd = dsdn_descriptor_named(source->path);
     if (!rc && opens) rc = dsdn_descriptor_open(source->path, O_RDONLY, in.waiter, &in.fd, error);
@@ -154,11 +165,12 @@ int send_stream(struct sending *s, const struct folder_source *source, const str
 
 /* ---- bytes in memory ---- */
 
-int folder_send_bytes(struct folders *f, struct dsdn_view bytes, const char *name, struct folder_place *place, const struct folder_bucket *want,
-                      struct dsdn_error *error)
+int folder_send_bytes(struct folders *f, struct dsdn_view bytes, const char *name, struct folder_place *place,
+                      const struct folder_bucket *want, struct dsdn_error *error)
 {
     struct sending s = {.f = f, .place = place};
-    struct folder_item old = {.file.name = name}, item = {.file = {.name = name, .mode = S_IFREG}, .twin = &old};
+    struct folder_item old = {.file.name = name},
+                       item = {.file = {.name = name, .mode = S_IFREG}, .twin = &old};
     char key[FOLDER_KEY_CAP];
     int rc = folder_check_bucket(f, place, want, NULL, error);
     if (!rc) rc = check_key(&s, name, key, error);

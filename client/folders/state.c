@@ -20,15 +20,29 @@
 enum { CREATED_AT = 8, ROOT_AT = 16, COMPLETE_AT = 24, HEADER_LEN = 25, CRC_LEN = 4 };
 enum { ID_LEN = 16, UNUSED_SECONDS = 400 * 24 * 3600 };
 
+static uint64_t mix(uint64_t hash, uint64_t part)
+{
+    hash = (hash ^ part) * 0x9e3779b97f4a7c15u;
+    return hash ^ hash >> 32;
+}
+
 uint64_t folder_stamp(const struct folder_file *file)
 {
-    const uint64_t parts[] = {file->mode & S_IFMT, file->size, (uint64_t)file->time.tv_sec, (uint64_t)file->time.tv_nsec};
-    uint64_t hash = 0;
-    for (size_t i = 0; !S_ISDIR(file->mode) && i < sizeof parts / sizeof *parts; i++) {
-        hash = (hash ^ parts[i]) * 0x9e3779b97f4a7c15u;
-        hash ^= hash >> 32;
-    }
-    return hash | 1;
+    if (S_ISDIR(file->mode)) return 1;
+    uint64_t hash = mix(mix(0, file->mode & S_IFMT), file->size);
+    return mix(mix(hash, (uint64_t)file->time.tv_sec), (uint64_t)file->time.tv_nsec) | 1;
+}
+
+static uint64_t difference_of(const struct folder_file *local, const struct folder_file *remote)
+{
+    return mix(mix(mix(folder_stamp(local), local->mode), folder_stamp(remote)), remote->mode);
+}
+
+bool folder_state_explains(const struct folder_item *local, const struct folder_item *remote)
+{
+    const struct folder_record *record = local->record;
+    return record && record->flags & FOLDER_RECORD_ALTERED &&
+           dsdn_load64(record->difference) == difference_of(&local->file, &remote->file);
 }
 
 /* ---- records ---- */
@@ -58,7 +72,8 @@ static int compare_records(const void *a, const void *b)
 
 static void sort(struct folder_state *state)
 {
-    if (state->unsorted) qsort((void *)state->records, state->cnt, sizeof(struct folder_record *), compare_records);
+    if (state->unsorted)
+        qsort((void *)state->records, state->cnt, sizeof(struct folder_record *), compare_records);
     state->unsorted = false;
 }
 
@@ -90,15 +105,29 @@ static void set_flags(struct folder_state *state, struct folder_record *record, 
     record->flags = (uint8_t)flags;
 }
 
-void folder_state_synced(struct folder_state *state, struct folder_item *item, const struct folder_content *content,
-                         uint64_t stamp)
+void folder_state_synced(struct folder_state *state, struct folder_item *item,
+                         const struct folder_content *content, uint64_t stamp)
 {
     struct folder_record *record = record_of(state, item);
     if (!record) return;
-    state->changed |= dsdn_load64(record->stamp) != stamp || memcmp(record->md5, content->md5, FOLDER_MD5_LEN) != 0;
+    state->changed |=
+        dsdn_load64(record->stamp) != stamp || memcmp(record->md5, content->md5, FOLDER_MD5_LEN) != 0;
     memcpy(record->md5, content->md5, FOLDER_MD5_LEN);
     dsdn_store64(record->stamp, stamp);
-    set_flags(state, record, (record->flags & FOLDER_RECORD_MOUNT) | FOLDER_RECORD_SYNCED | (content->multipart ? FOLDER_RECORD_MULTIPART : 0u));
+    set_flags(state, record,
+              (record->flags & FOLDER_RECORD_MOUNT) | FOLDER_RECORD_SYNCED |
+                  (content->multipart ? FOLDER_RECORD_MULTIPART : 0u));
+}
+
+void folder_state_downloaded(struct folder_state *state, struct folder_item *remote,
+                             const struct folder_file *written)
+{
+    folder_state_synced(state, remote, &remote->content, folder_stamp(written));
+    if (!remote->record || (folder_stamp(written) == folder_stamp(&remote->file) &&
+                            (!remote->file.has_mode || written->mode == remote->file.mode)))
+        return;
+    dsdn_store64(remote->record->difference, difference_of(written, &remote->file));
+    set_flags(state, remote->record, remote->record->flags | FOLDER_RECORD_ALTERED);
 }
 
 void folder_state_accept(struct folder_state *state, struct folder_item *item)
@@ -106,7 +135,7 @@ void folder_state_accept(struct folder_state *state, struct folder_item *item)
     struct folder_record *record = record_of(state, item);
     if (!record) return;
     dsdn_store64(record->accepted, folder_stamp(&item->file));
-    record->flags |= FOLDER_RECORD_ACCEPTS;
+    set_flags(state, record, (record->flags & ~(unsigned)FOLDER_RECORD_ALTERED) | FOLDER_RECORD_ACCEPTS);
     state->changed = true;
 }
 
@@ -145,11 +174,14 @@ void folder_state_free(struct folder_state *state)
 /* False, and "": there is no home. */
 static bool path_of(const struct folders *f, const char *name, char path[PATH_MAX])
 {
-    if (!f->home || access(f->home, F_OK) != 0 || snprintf(path, PATH_MAX, "%s/sync%s%s", f->home, *name ? "/" : "", name) >= PATH_MAX) *path = 0;
+    if (!f->home || access(f->home, F_OK) != 0 ||
+        snprintf(path, PATH_MAX, "%s/sync%s%s", f->home, *name ? "/" : "", name) >= PATH_MAX)
+        *path = 0;
     return *path;
 }
 
-static int write_file(const struct folders *f, const char *path, const void *bytes, size_t len, struct dsdn_error *error)
+static int write_file(const struct folders *f, const char *path, const void *bytes, size_t len,
+                      struct dsdn_error *error)
 {
     char dir[PATH_MAX];
     (void)path_of(f, "", dir);
@@ -165,13 +197,15 @@ static void remove_unused(const struct folders *f)
     DIR *dir = path_of(f, "", path) ? opendir(path) : NULL;
     if (!dir) return;
     for (const struct dirent *d; (d = readdir(dir));)
-        if (strspn(d->d_name, "0123456789abcdef") == 2 * (size_t)ID_LEN && fstatat(dirfd(dir), d->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+        if (strspn(d->d_name, "0123456789abcdef") == 2 * (size_t)ID_LEN &&
+            fstatat(dirfd(dir), d->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
             st.st_mtime < time(NULL) - UNUSED_SECONDS)
             (void)unlinkat(dirfd(dir), d->d_name, 0);
     closedir(dir);
 }
 
-/* The host name tells the copies of a home apart, and the key keeps spaces from being linked to each other. */
+/* The host name tells the copies of a home apart, and the key keeps spaces from being linked to each other.
+ */
 void folder_machine_load(struct folders *f)
 {
     struct {
@@ -185,7 +219,9 @@ void folder_machine_load(struct folders *f)
     bool found = !dsdn_io_read_file(&dsdn_io_system, path, ID_LEN, &bytes, &len, NULL) && len == ID_LEN;
     if (found) memcpy(seed.random, bytes, ID_LEN);
     free(bytes);
-    if (!found && (f->options.dry_run || getrandom(seed.random, ID_LEN, 0) != ID_LEN || write_file(f, path, seed.random, ID_LEN, NULL))) return;
+    if (!found && (f->options.dry_run || getrandom(seed.random, ID_LEN, 0) != ID_LEN ||
+                   write_file(f, path, seed.random, ID_LEN, NULL)))
+        return;
     memcpy(seed.owner, f->key->public_key, 32);
     (void)gethostname(seed.host, HOST_NAME_MAX);
     dsdn_sha256(&seed, sizeof seed, hash);
@@ -194,8 +230,8 @@ void folder_machine_load(struct folders *f)
 
 /* ---- loading ---- */
 
-static bool choose_path(const struct folders *f, const struct folder_place *place, const struct folder_source *sources,
-                        uint32_t cnt, char path[PATH_MAX])
+static bool choose_path(const struct folders *f, const struct folder_place *place,
+                        const struct folder_source *sources, uint32_t cnt, char path[PATH_MAX])
 {
     char whole[PATH_MAX], name[2 * ID_LEN + 1];
     struct dsdn_sha256 sha;
@@ -227,15 +263,18 @@ static bool parse(struct folder_state *state)
     return true;
 }
 
-void folder_state_load(struct folders *f, const struct folder_place *place, const struct folder_source *sources,
-                       uint32_t cnt, struct folder_state *state)
+void folder_state_load(struct folders *f, const struct folder_place *place,
+                       const struct folder_source *sources, uint32_t cnt, struct folder_state *state)
 {
     if (!choose_path(f, place, sources, cnt, state->path) || !place->bucket) return;
-    int rc = dsdn_io_read_file(&dsdn_io_system, state->path, PTRDIFF_MAX, &state->file, &state->file_len, NULL);
+    int rc =
+        dsdn_io_read_file(&dsdn_io_system, state->path, PTRDIFF_MAX, &state->file, &state->file_len, NULL);
     if (rc) state->file_len = 0;
     if (rc == DSDN_E_NOT_FOUND) return;
     bool usable = !rc && parse(state);
-    if (!usable) folder_report(f, FOLDER_WARNING, state->path, "the record of the last sync cannot be read, so this counts as the first", 0);
+    if (!usable)
+        folder_report(f, FOLDER_WARNING, state->path,
+                      "the record of the last sync cannot be read, so this counts as the first", 0);
     if (!usable || dsdn_load64(state->file + CREATED_AT) != bucket_settings(place->bucket)->created_ms) {
         state->cnt = 0;
         return;
@@ -251,7 +290,8 @@ void folder_state_load(struct folders *f, const struct folder_place *place, cons
 static uint8_t *encode(const struct folder_state *state, uint64_t created_ms, size_t *len)
 {
     *len = HEADER_LEN + CRC_LEN;
-    for (size_t i = 0; i < state->cnt; i++) *len += state->records[i]->flags ? record_len(state->records[i]->name) : 0;
+    for (size_t i = 0; i < state->cnt; i++)
+        *len += state->records[i]->flags ? record_len(state->records[i]->name) : 0;
     uint8_t *file = malloc(*len);
     if (!file) return NULL;
     dsdn_store64(mempcpy(file, MAGIC, CREATED_AT), created_ms);
@@ -269,7 +309,8 @@ static void warn_unsaved(struct folders *f, const char *path, const char *why)
     folder_warn(f, path, "this sync was not recorded, so the next one may keep needless copies: %s", why);
 }
 
-static bool save_as(struct folders *f, const struct folder_place *place, struct folder_state *state, const char *suffix)
+static bool save_as(struct folders *f, const struct folder_place *place, struct folder_state *state,
+                    const char *suffix)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     char path[PATH_MAX + sizeof STAGED];

@@ -16,13 +16,17 @@ enum folder_record_flag {
     FOLDER_RECORD_MULTIPART = 2, /* md5 cannot be computed from the file alone */
     FOLDER_RECORD_ACCEPTS = 4,   /* accepted is set */
     FOLDER_RECORD_MOUNT = 8,     /* a file system was mounted on this folder */
+    FOLDER_RECORD_ALTERED = 16,  /* the file system did not take the attributes; difference is set */
 };
 
 /* One without flags is not saved. */
 struct folder_record {
     uint8_t md5[FOLDER_MD5_LEN]; /* of the content that both sides had */
     uint8_t stamp[8];            /* of the local file then; 0: the local file is meant to replace it */
-    uint8_t accepted[8];         /* the stamp of another version in the bucket that the folder may replace */
+    union {
+        uint8_t accepted[8];   /* the stamp of another version in the bucket that the folder may replace */
+        uint8_t difference[8]; /* a hash of the attributes on both sides */
+    };
     uint8_t flags;
     char name[];
 };
@@ -47,15 +51,21 @@ uint64_t folder_stamp(const struct folder_file *file);
 void folder_machine_load(struct folders *f);
 
 /* A state that cannot be read, or that is of an earlier bucket of the same name, is loaded as empty. */
-void folder_state_load(struct folders *f, const struct folder_place *place, const struct folder_source *sources,
-                       uint32_t cnt, struct folder_state *state);
+void folder_state_load(struct folders *f, const struct folder_place *place,
+                       const struct folder_source *sources, uint32_t cnt, struct folder_state *state);
 void folder_state_free(struct folder_state *state);
 /* folder_state_attach sets `record` in the items that have one. */
 void folder_state_attach(struct folder_state *state, struct folder_items *list);
 
+/* folder_state_explains: the attributes of the two differ just as the last download left them. */
+bool folder_state_explains(const struct folder_item *local, const struct folder_item *remote);
+
 /* These change the record of an item and its twin.  Without memory for a new one they do nothing. */
-void folder_state_synced(struct folder_state *state, struct folder_item *item, const struct folder_content *content,
-                         uint64_t stamp);
+void folder_state_synced(struct folder_state *state, struct folder_item *item,
+                         const struct folder_content *content, uint64_t stamp);
+/* written: the file as the file system has made it. */
+void folder_state_downloaded(struct folder_state *state, struct folder_item *remote,
+                             const struct folder_file *written);
 void folder_state_accept(struct folder_state *state, struct folder_item *item);
 void folder_state_mounted(struct folder_state *state, struct folder_item *item);
 /* record may be NULL. */

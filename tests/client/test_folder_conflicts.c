@@ -1,4 +1,4 @@
-/* link: dsdn_folders --wrap=syncfs */
+/* link: dsdn_folders --wrap=syncfs --wrap=futimens */
 /* Two machines sync the folders a and b with one bucket, and no version is lost. */
 #include "tests/support/fail_call.h"
 #include "tests/support/folders_rig.h"
@@ -8,6 +8,14 @@
 INSTEAD(int, syncfs, (int fd)) /* it would wait for the writes of other tests */
 {
     return fd < 0 ? __real_syncfs(fd) : 0;
+}
+
+static bool refuses_times;
+
+INSTEAD(int, futimens, (int fd, const struct timespec times[2]))
+{
+    errno = EPERM;
+    return refuses_times ? -1 : __real_futimens(fd, times);
 }
 
 static void use_machine(const char *folder)
@@ -33,7 +41,8 @@ static const char *sync_folder(const char *folder, bool uploads)
     t.options.dry_run = false;
     assert_int_equal(run(folder, uploads), rc);
     assert_int_equal(strlen(t.events), strlen(predicted));
-    for (const char *event = strtok(predicted, " "); event; event = strtok(NULL, " ")) assert_non_null(strstr(t.events, event));
+    for (const char *event = strtok(predicted, " "); event; event = strtok(NULL, " "))
+        assert_non_null(strstr(t.events, event));
     assert_int_equal(rc, strstr(t.events, "F:") ? DSDN_E_INCOMPLETE : DSDN_OK);
     return t.events;
 }
@@ -113,7 +122,9 @@ static void an_old_copy_does_not_replace_a_newer_one_whatever_its_time(void **un
     }
     assert_string_equal(STORED("f"), "later");
     t.options.force = true;
-    PUSH("a", "U:f ");
+    PUSH("a", "W:--force U:f ");
+    put("a/g", "edited");
+    PULL("a", "W:--force D:g ");
     assert_string_equal(list("dsdn://test", true), "f g ");
 }
 
@@ -249,7 +260,8 @@ static void the_state_of_a_deleted_bucket_does_not_count(void **unused)
     (void)unused;
     use_machine("a");
     RIG_OK(begin("dsdn://test", 0, &place));
-    RIG_OK(end(&place, bucket_configure(place.bucket, BUCKET_SET_DELETED, bucket_settings(place.bucket), NULL, &rig.error)));
+    RIG_OK(end(&place, bucket_configure(place.bucket, BUCKET_SET_DELETED, bucket_settings(place.bucket), NULL,
+                                        &rig.error)));
     put("again/f", "unrelated");
     PUSH("again", "U:f ");
     PULL("b", "W:f D:f W:g X:g ");
@@ -341,6 +353,22 @@ static void the_last_copies_of_most_files_are_kept(void **unused)
     assert_string_equal(list("dsdn://site", true), "b/ b/f b/g ");
 }
 
+static void a_refused_time_is_not_a_change(void **unused)
+{
+    (void)unused;
+    refuses_times = true;
+    RIG_OK(run("bare", false));
+    refuses_times = false;
+    assert_int_not_equal(status_of("bare/f").st_mtime, 1000);
+    PULL("bare", "");
+    PUSH("bare", "");
+    put("bare/f", "edited");
+    PUSH("bare", "U:f ");
+    edit("a/g", "OTHER", 2000);
+    PUSH("a", "W:f U:g ");
+    PULL("bare", "D:g ");
+}
+
 /* ---- sources ---- */
 
 static void grow(void)
@@ -403,7 +431,12 @@ static void a_file_may_vanish_but_not_the_whole_source(void **unused)
 
 static void odd_names_come_back(void **unused)
 {
-    static const char *const names[] = {"caf\xe9/x", "caf\xc3\xa9", "caf\xea\xb0\x80", MARK "e9", MARK "e9\xff", BUCKET_CONFLICTS "mine",
+    static const char *const names[] = {"caf\xe9/x",
+                                        "caf\xc3\xa9",
+                                        "caf\xea\xb0\x80",
+                                        MARK "e9",
+                                        MARK "e9\xff",
+                                        BUCKET_CONFLICTS "mine",
                                         BUCKET_CONFLICTS "0123456789abcdef-1/x"};
     char path[64];
     (void)unused;
@@ -428,7 +461,8 @@ static void odd_names_come_back(void **unused)
 
 static void only_what_was_escaped_is_unescaped(void **unused)
 {
-    static const char *const keys[] = {"plain", MARK, MARK "e", MARK "E9", MARK "2f" MARK "ff", MARK "ff" MARK "00", MARK "c3" MARK "a9"};
+    static const char *const keys[] = {
+        "plain", MARK, MARK "e", MARK "E9", MARK "2f" MARK "ff", MARK "ff" MARK "00", MARK "c3" MARK "a9"};
     char name[FOLDER_KEY_CAP];
     (void)unused;
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) assert_false(folder_unescape(keys[i], name));
@@ -455,6 +489,7 @@ int main(void)
         TEST(excluded_files_keep_their_folder_on_both_sides),
         TEST(a_stand_in_for_the_source_deletes_nothing),
         TEST(the_last_copies_of_most_files_are_kept),
+        TEST(a_refused_time_is_not_a_change),
         TEST(a_growing_file_is_stored_unless_it_is_rewritten),
         TEST(a_file_may_vanish_but_not_the_whole_source),
         TEST(odd_names_come_back),
