@@ -187,8 +187,7 @@ static void warn_of_spool(const struct client_space *s)
     agent_warn(
         a,
         status.shown_headless
-            ? TR(a, "warning: a bucket with %s exists only on this machine, not on the network; run `dsdn "
-                    "bucket flush`")
+            ? TR(a, "warning: a bucket with %s exists only on this machine, not on the network; run `dsdn bucket flush`")
             : TR(a, "warning: the network lacks %s that only this machine has; run `dsdn bucket flush`"),
         TR_COUNTED(a, status.shown_cnt, "change", "changes"));
 }

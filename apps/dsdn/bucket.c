@@ -67,8 +67,7 @@ static int settle_keep(struct call *c, struct dsdn_error *error)
     char keep[REPORT_DURATION_LEN];
     if (c->options->force) return configure(c, BUCKET_SET_KEEP, error);
     agent_warn(c->session.client,
-               spoken("warning: the history is kept for %s, as for the deleted bucket of this name; `dsdn "
-                      "bucket set %s --keep %s --force` shortens both"),
+               spoken("warning: the history is kept for %s, as for the deleted bucket of this name; `dsdn bucket set %s --keep %s --force` shortens both"),
                report_duration(spoken, bucket_settings(c->bucket)->keep_ms, keep), c->settings.name,
                c->options->keep);
     return DSDN_OK;
@@ -201,14 +200,12 @@ static void tell_what_stays(const struct call *c, const char *snapshots)
     if (*snapshots) agent_warn(a, spoken("warning: its snapshots were deleted too: %s"), snapshots);
     if (!b->keep_ms) {
         agent_info(a,
-                   spoken("its data is stored and paid for until a compaction a day from now, or `dsdn "
-                          "bucket purge %s`"),
+                   spoken("its data is stored and paid for until a compaction a day from now, or `dsdn bucket purge %s`"),
                    b->name);
         return;
     }
     agent_info(a,
-               spoken("its history is kept and paid for %s; `dsdn bucket undelete %s` restores it, and `dsdn "
-                      "bucket purge %s` removes it"),
+               spoken("its history is kept and paid for %s; `dsdn bucket undelete %s` restores it, and `dsdn bucket purge %s` removes it"),
                report_duration(spoken, b->keep_ms, keep), b->name, b->name);
     if (b->enc == DSDN_FILE_PLAIN)
         agent_warn(
