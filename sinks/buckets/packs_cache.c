@@ -9,6 +9,7 @@ enum {
     BYTES_PER_FILE = 64 << 10, /* of cache_max: this limits the number of small files */
     FILES_MIN = 256,
     TOUCH_MS = 60000,
+    COMPARE_MS = 600000,
 };
 
 /* Writes fetched leaves to the cache. */
@@ -133,6 +134,38 @@ static int check(struct packs *p, struct pack_piece *piece, const char *path, st
     return DSDN_OK;
 }
 
+static int hash_file(struct packs *p, const struct pack_piece *piece, const char *path, uint8_t root[32],
+                     struct dsdn_error *error)
+{
+    uint8_t hashes[DSDN_LEAVES_MAX][32], *leaf = malloc(DSDN_LEAF_BYTES);
+    uint32_t cnt = 0;
+    int rc = leaf ? DSDN_OK : pack_no_memory(error);
+    for (uint32_t at = 0; !rc && at < piece->len && cnt < DSDN_LEAVES_MAX; at += DSDN_LEAF_BYTES) {
+        uint32_t len = piece->len - at < DSDN_LEAF_BYTES ? piece->len - at : DSDN_LEAF_BYTES;
+        rc = dsdn_io_read_at(p->options.io, piece->fd, leaf, len, at, path, error);
+        if (!rc) dsdn_leaf_hash(leaf, len, hashes[cnt++]);
+    }
+    if (!rc) dsdn_leaves_root(hashes[0], cnt, root);
+    free(leaf);
+    return rc;
+}
+
+/* A file from the spool has no checksum, and neither public reads nor compaction would notice damage. */
+static int compare_with_log(struct packs *p, struct pack_piece *piece, const char *path,
+                            struct dsdn_error *error)
+{
+    struct remote_pack row;
+    uint8_t root[32];
+    if (!p->options.remote->pack(p->options.remote->self, &piece->pack->bucket, piece->pack->id, &row))
+        return DSDN_OK;
+    int rc = hash_file(p, piece, path, root, error);
+    if (rc) return rc;
+    if (!dsdn_equal32(root, row.leaf_root))
+        return dsdn_fail_at(error, DSDN_E_CHECKSUM, path, DSDN_NO_OFFSET, "the cached file is damaged");
+    piece->compare_ms = p->now_ms + COMPARE_MS;
+    return DSDN_OK;
+}
+
 int pack_piece_read(struct packs *p, struct pack_piece *piece, uint32_t offset, uint32_t len, uint8_t *out, struct dsdn_error *error)
 {
     if (piece->evictable) {
@@ -148,6 +181,8 @@ int pack_piece_read(struct packs *p, struct pack_piece *piece, uint32_t offset, 
     char path[PATH_MAX];
     int rc = pack_piece_open(p, piece, 0, path, error);
     if (!rc && piece->unchecked) rc = check(p, piece, path, error);
+    if (!rc && piece->file == PACK_SETTLED && p->now_ms >= piece->compare_ms)
+        rc = compare_with_log(p, piece, path, error);
     if (!rc) rc = dsdn_io_read_at(p->options.io, piece->fd, out, len, offset - piece->offset, path, error);
     if (!rc && piece->evictable && p->writes && p->now_ms >= piece->touch_ms) {
         futimens(piece->fd, NULL);

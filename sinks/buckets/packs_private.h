@@ -47,6 +47,7 @@ struct pack_piece {
     TAILQ_ENTRY(pack_piece) on_disk;
     bool evictable; /* it is in packs.disk */
     bool unchecked;
+    uint64_t compare_ms; /* PACK_SETTLED: when a read next compares the file with the log */
     uint32_t crc;
     int fd;
     uint64_t fd_used, touch_ms; /* touch_ms: when a read next updates the time of the file */
