@@ -1,9 +1,18 @@
 #include "adapters/p2p/faucet_exchange.h"
 
-enum { AT_UNITS = 32, AT_TIME = 40, AT_WORK = 48, REQUEST_LEN = 56, REQUEST_MAX = 256, STATUS_LEN = 2, RESPONSE_MS = 10000 };
+enum {
+    AT_UNITS = 32,
+    AT_TIME = 40,
+    AT_WORK = 48,
+    REQUEST_LEN = 56,
+    REQUEST_MAX = 256,
+    STATUS_LEN = 2,
+    RESPONSE_MS = 10000
+};
 
-static const struct swarm_kind kinds[] = {{KIND_FAUCET, LANE_CONTROL, REQUEST_MAX, STATUS_LEN + FAUCET_JSON_MAX, false},
-                                          {0, LANE_CONTROL, 0, 0, false}};
+static const struct swarm_kind kinds[] = {
+    {KIND_FAUCET, LANE_CONTROL, REQUEST_MAX, STATUS_LEN + FAUCET_JSON_MAX, false},
+    {0, LANE_CONTROL, 0, 0, false}};
 
 /* ---- the coordinator ---- */
 
@@ -17,7 +26,8 @@ static void on_request(void *self, struct swarm_peer *peer, const struct swarm_m
         swarm_respond(peer, m->kind, m->request, SWARM_REFUSED, (struct dsdn_view){NULL, 0});
         return;
     }
-    struct faucet_request request = {.units = dsdn_load64(m->body.bytes + AT_UNITS), .has_proof = m->body.len >= REQUEST_LEN};
+    struct faucet_request request = {.units = dsdn_load64(m->body.bytes + AT_UNITS),
+                                     .has_proof = m->body.len >= REQUEST_LEN};
     memcpy(request.address, m->body.bytes, sizeof request.address);
     if (request.has_proof) {
         request.time_ms = dsdn_load64(m->body.bytes + AT_TIME);
@@ -29,7 +39,8 @@ static void on_request(void *self, struct swarm_peer *peer, const struct swarm_m
     swarm_respond(peer, m->kind, m->request, SWARM_OK, (struct dsdn_view){body, STATUS_LEN + response.len});
 }
 
-const struct swarm_protocol faucet_server_protocol = {.kinds = kinds, .short_links = true, .message = on_request};
+const struct swarm_protocol faucet_server_protocol = {
+    .kinds = kinds, .short_links = true, .message = on_request};
 
 /* ---- the client ---- */
 
@@ -41,14 +52,18 @@ static void send_request(struct faucet_call *call, struct swarm_peer *peer)
     dsdn_store64(body + AT_UNITS, request->units);
     dsdn_store64(body + AT_TIME, request->time_ms);
     dsdn_store64(body + AT_WORK, request->work);
-    call->done = !swarm_request(peer, KIND_FAUCET, (struct dsdn_view){body, request->has_proof ? REQUEST_LEN : AT_TIME}, RESPONSE_MS, 0);
+    call->done =
+        !swarm_request(peer, KIND_FAUCET,
+                       (struct dsdn_view){body, request->has_proof ? REQUEST_LEN : AT_TIME}, RESPONSE_MS, 0);
 }
 
-void faucet_call_start(struct faucet_call *call, struct swarm *s, const uint8_t key[32], const struct ip_port *address,
-                       const struct faucet_request *request)
+void faucet_call_start(struct faucet_call *call, struct swarm *s, const uint8_t key[32],
+                       const struct ip_port *address, const struct faucet_request *request)
 {
     struct swarm_peer *peer = swarm_find(s, key);
-    *call = (struct faucet_call){.request = *request, .link = peer ? peer->id : swarm_dial_short(s, address, key), .status = SWARM_CLOSED};
+    *call = (struct faucet_call){.request = *request,
+                                 .link = peer ? peer->id : swarm_dial_short(s, address, key),
+                                 .status = SWARM_CLOSED};
     call->done = !call->link;
     if (peer) send_request(call, peer);
 }
@@ -85,5 +100,9 @@ static void on_response(void *self, struct swarm_peer *peer, const struct swarm_
     if (peer->is_short && r->status != SWARM_CLOSED) swarm_disconnect(peer, BYE_PEX_COMPLETED, "");
 }
 
-const struct swarm_protocol faucet_client_protocol = {
-    .kinds = kinds, .short_links = true, .up = on_up, .message = on_unexpected, .response = on_response, .ended = on_ended};
+const struct swarm_protocol faucet_client_protocol = {.kinds = kinds,
+                                                      .short_links = true,
+                                                      .up = on_up,
+                                                      .message = on_unexpected,
+                                                      .response = on_response,
+                                                      .ended = on_ended};

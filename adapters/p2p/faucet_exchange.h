@@ -1,4 +1,5 @@
-/* faucet_exchange.h: requests to a coordinator's faucet over a peer link (docs/formats/peers.md).  Both ends, without I/O. */
+/* faucet_exchange.h: requests to a coordinator's faucet over a peer link (docs/formats/peers.md).  Both ends,
+ * without I/O. */
 #ifndef DSDN_ADAPTERS_P2P_FAUCET_EXCHANGE_H
 #define DSDN_ADAPTERS_P2P_FAUCET_EXCHANGE_H
 
@@ -40,7 +41,7 @@ struct faucet_call {
 extern const struct swarm_protocol faucet_client_protocol;
 
 /* faucet_call_start uses the link to that key if there is one, and otherwise dials the address. */
-void faucet_call_start(struct faucet_call *call, struct swarm *s, const uint8_t key[32], const struct ip_port *address,
-                       const struct faucet_request *request);
+void faucet_call_start(struct faucet_call *call, struct swarm *s, const uint8_t key[32],
+                       const struct ip_port *address, const struct faucet_request *request);
 
 #endif

@@ -67,7 +67,7 @@ int bucket_writer_load(const char *dir, struct bucket_writer *writer, struct dsd
     if (rc || (rc = dsdn_io_read_file(&dsdn_io_system, path, LINE_CAP, &bytes, &len, error))) return rc;
     bool valid = bucket_writer_parse((const char *)bytes, len, writer);
     free(bytes);
-    return valid ? DSDN_OK : dsdn_fail(error, DSDN_E_MALFORMED, "%s must hold 32 hex digits, a space and a name", path);
+    return valid ? DSDN_OK : dsdn_fail(error, DSDN_E_MALFORMED, "%s must hold 32 hex digits, a space and a name; if it is damaged, remove it and take the buckets over", path);
 }
 
 int bucket_writer_save(const char *dir, const struct bucket_writer *writer, struct dsdn_error *error)

@@ -2,6 +2,7 @@
 #include "services/host/host.h"
 
 #include "log/ssh_agent.h"
+#include "log/remedy.h"
 #include "net/service.h"
 #include "roles/dsdn.h"
 #include "services/host/control/control.h"
@@ -417,6 +418,8 @@ int host_run(const struct service *service, struct host *h, const struct host_op
     if (opened) rc = service->open(h, error);
     if (!rc) rc = run_loop(h, error);
     if (h->follower.follow && h->follower.options.replaced) rc = log_damage_mark(options->data, rc, error);
+    if (rc == DSDN_E_IO && error && options->data && strncmp(error->file, options->data, strlen(options->data)) == 0)
+        error_add_remedy(error, "check the disk and the permissions of --data");
     h->reopen = h->reopen && !rc && !h->loop.stopped;
     if (!h->reopen) dsdn_service_tell("STOPPING=1");
     if (h->second_server) dsdn_server_free(h->second_server);

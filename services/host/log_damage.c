@@ -1,6 +1,7 @@
 #include "services/host/log_damage.h"
 
 #include "log/io.h"
+#include "log/remedy.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -27,15 +28,11 @@ static bool concerns_log(const char *dir, const struct dsdn_error *why)
     return strncmp(why->file, log, len) == 0 && (!why->file[len] || why->file[len] == '/');
 }
 
-static bool means_damaged_bytes(int code)
-{
-    return dsdn_error_exit(code) == dsdn_error_exit(DSDN_E_CHECKSUM);
-}
-
 bool log_damage_prevents_opening(const char *dir, const struct dsdn_error *why)
 {
-    bool lacks_part = why->code == DSDN_E_NOT_FOUND || why->code == DSDN_E_CHAIN || why->code == DSDN_E_INCOMPLETE;
-    return (lacks_part || means_damaged_bytes(why->code)) && concerns_log(dir, why);
+    bool lacks_part =
+        why->code == DSDN_E_NOT_FOUND || why->code == DSDN_E_CHAIN || why->code == DSDN_E_INCOMPLETE;
+    return (lacks_part || error_is_damage(why->code)) && concerns_log(dir, why);
 }
 
 static int rename_log(const char *dir, char aside[PATH_CAP], struct dsdn_error *error)
@@ -43,17 +40,21 @@ static int rename_log(const char *dir, char aside[PATH_CAP], struct dsdn_error *
     char log[PATH_CAP];
     for (int number = 1; number <= KEPT_MAX; number++) {
         (void)snprintf(aside, PATH_CAP, "%s/" LOG_DAMAGE_PREFIX "%d", dir, number);
-        if (rename(path_of(dir, "log", log), aside) == 0) return dsdn_io_sync_dir(&dsdn_io_system, dir, error);
-        if (errno != ENOTEMPTY && errno != EEXIST) return dsdn_fail_errno(error, errno, "the log cannot be renamed");
+        if (rename(path_of(dir, "log", log), aside) == 0)
+            return dsdn_io_sync_dir(&dsdn_io_system, dir, error);
+        if (errno != ENOTEMPTY && errno != EEXIST)
+            return dsdn_fail_errno(error, errno, "the log cannot be renamed");
     }
     return dsdn_fail(error, DSDN_E_EXISTS, "%d damaged copies are kept already", KEPT_MAX);
 }
 
-int log_damage_set_aside(const char *dir, const struct dsdn_error *why, char notice[LOG_DAMAGE_NOTICE_CAP], struct dsdn_error *error)
+int log_damage_set_aside(const char *dir, const struct dsdn_error *why, char notice[LOG_DAMAGE_NOTICE_CAP],
+                         struct dsdn_error *error)
 {
     char lock[PATH_CAP], aside[PATH_CAP];
     struct dsdn_error failure = DSDN_ERROR_INIT;
-    int fd, rc = dsdn_io_open(&dsdn_io_system, path_of(dir, "log/lock", lock), O_RDWR | O_CREAT, 0644, &fd, &failure);
+    int fd, rc = dsdn_io_open(&dsdn_io_system, path_of(dir, "log/lock", lock), O_RDWR | O_CREAT, 0644, &fd,
+                              &failure);
     if (!rc) {
         rc = dsdn_io_lock(&dsdn_io_system, fd, lock, &failure);
         if (!rc) rc = rename_log(dir, aside, &failure);
@@ -61,10 +62,13 @@ int log_damage_set_aside(const char *dir, const struct dsdn_error *why, char not
     }
     if (rc == DSDN_E_LOCKED) return dsdn_fail_at(error, rc, lock, DSDN_NO_OFFSET, "%s", failure.message);
     if (rc)
-        return dsdn_fail_at(error, why->code, why->file, why->offset, "%.90s, and %.70s; check the disk, and move the contents of %.140s/log away to have it read again",
+        return dsdn_fail_at(error, why->code, why->file, why->offset,
+                            "%.90s, and %.70s; check the disk, and move the contents of %.140s/log away to "
+                            "have it read again",
                             why->message, failure.message, dir);
     (void)snprintf(notice, LOG_DAMAGE_NOTICE_CAP,
-                   "the copy of the log is damaged (%s: %s), and is read from the network again; the old copy is now %.400s: "
+                   "the copy of the log is damaged (%s: %s), and is read from the network again; the old "
+                   "copy is now %.400s: "
                    "check the disk, and delete that folder unless you need its history",
                    why->file, why->message, aside);
     return DSDN_OK;
@@ -73,17 +77,21 @@ int log_damage_set_aside(const char *dir, const struct dsdn_error *why, char not
 int log_damage_mark(const char *dir, int rc, struct dsdn_error *error)
 {
     char mark[PATH_CAP];
-    if (!error || !means_damaged_bytes(rc) || !concerns_log(dir, error)) return rc;
+    if (!error || !error_is_damage(rc) || !concerns_log(dir, error)) return rc;
     const struct dsdn_error why = *error;
     if (dsdn_io_write_file(&dsdn_io_system, path_of(dir, MARK, mark), "", 0, NULL))
-        return dsdn_fail_at(error, rc, why.file, why.offset, "%.120s; move %.200s/log away to have it read again", why.message, dir);
-    return dsdn_fail_at(error, DSDN_E_IO, why.file, why.offset,
-                        "the copy of the log is damaged: %.200s; start this program again, and it replaces the copy", why.message);
+        return dsdn_fail_at(error, rc, why.file, why.offset,
+                            "%.120s; move %.200s/log away to have it read again", why.message, dir);
+    return dsdn_fail_at(
+        error, DSDN_E_IO, why.file, why.offset,
+        "the copy of the log is damaged: %.200s; start this program again, and it replaces the copy",
+        why.message);
 }
 
 int log_damage_check_mark(const char *dir, struct dsdn_error *error)
 {
     char path[PATH_CAP];
     if (access(path_of(dir, MARK, path), F_OK) != 0) return DSDN_OK;
-    return dsdn_fail_at(error, DSDN_E_CHECKSUM, path_of(dir, "log", path), DSDN_NO_OFFSET, "an earlier run could not read a batch");
+    return dsdn_fail_at(error, DSDN_E_CHECKSUM, path_of(dir, "log", path), DSDN_NO_OFFSET,
+                        "an earlier run could not read a batch");
 }

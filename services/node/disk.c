@@ -1,4 +1,5 @@
-/* disk.c: whether the node can store chunks.  If not, it tells the operator why, and declines assignments until it can. */
+/* disk.c: whether the node can store chunks.  If not, it tells the operator why, and declines assignments
+ * until it can. */
 #include "services/node/private.h"
 
 #include <dirent.h>
@@ -16,7 +17,8 @@ enum {
     TEXT_CAP = 768,
 };
 
-static const char failure_advice[] = "check that the disk is mounted and healthy, and that the node's user can read and write all of chunks/ in --data";
+static const char failure_advice[] = "check that the disk is mounted and healthy, and that the node's user "
+                                     "can read and write all of chunks/ in --data";
 
 struct disk_check {
     struct work_item item;
@@ -40,16 +42,20 @@ static int check_mount(const struct node_options *o, struct dsdn_error *error)
     struct statvfs about;
     int rc = node_path(o, "chunks/store.id", path, error);
     if (!rc) rc = dsdn_io_read_file(&dsdn_io_system, path, STORE_ID_MAX, &id, &len, error);
-    if (rc == DSDN_E_NOT_FOUND) return dsdn_fail(error, DSDN_E_IO, "the chunk store is missing: %s does not exist", path);
+    if (rc == DSDN_E_NOT_FOUND)
+        return dsdn_fail(error, DSDN_E_IO, "the chunk store is missing: %s does not exist", path);
     if (rc) return rc;
     free(id);
-    if (statvfs(path, &about) != 0) return dsdn_fail_errno(error, errno, "querying the file system of %s", path);
-    return about.f_flag & ST_RDONLY ? dsdn_fail(error, DSDN_E_IO, "the file system of %s is read-only", path) : DSDN_OK;
+    if (statvfs(path, &about) != 0)
+        return dsdn_fail_errno(error, errno, "querying the file system of %s", path);
+    return about.f_flag & ST_RDONLY ? dsdn_fail(error, DSDN_E_IO, "the file system of %s is read-only", path)
+                                    : DSDN_OK;
 }
 
 static int check_folder(const char *path, struct dsdn_error *error)
 {
-    return access(path, R_OK | W_OK | X_OK) == 0 ? DSDN_OK : dsdn_fail_errno(error, errno, "cannot write to %s", path);
+    return access(path, R_OK | W_OK | X_OK) == 0 ? DSDN_OK
+                                                 : dsdn_fail_errno(error, errno, "cannot write to %s", path);
 }
 
 static int check_subfolders(const char *path, struct dsdn_error *error)
@@ -60,7 +66,8 @@ static int check_subfolders(const char *path, struct dsdn_error *error)
     for (const struct dirent *entry; !rc && (entry = readdir(dir));) {
         char below[PATH_MAX];
         if (entry->d_type != DT_DIR || *entry->d_name == '.') continue;
-        if (snprintf(below, sizeof below, "%s/%s", path, entry->d_name) < PATH_MAX) rc = check_folder(below, error);
+        if (snprintf(below, sizeof below, "%s/%s", path, entry->d_name) < PATH_MAX)
+            rc = check_folder(below, error);
     }
     closedir(dir);
     return rc;
@@ -96,13 +103,16 @@ static void check_room(struct disk_check *c)
     const char *data = c->program->options->host.data;
     struct dsdn_chunks_usage u;
     if (dsdn_chunks_usage(c->program->store, &u, &c->error)) return;
-    uint64_t yielding = u.staged_bytes + (u.trash_bytes > u.pinned_bytes ? u.trash_bytes - u.pinned_bytes : 0);
+    uint64_t yielding =
+        u.staged_bytes + (u.trash_bytes > u.pinned_bytes ? u.trash_bytes - u.pinned_bytes : 0);
     c->has_room = u.room_bytes + yielding >= DSDN_CHUNK_MAX;
     if (u.inodes_short)
         dsdn_fail(&c->shortage, DSDN_E_NO_SPACE, "too few free inodes for new chunks in %s/chunks", data);
     else if (u.disk.free_bytes + yielding < u.floor_bytes + DSDN_CHUNK_MAX)
-        dsdn_fail(&c->shortage, DSDN_E_NO_SPACE, "not enough space for new chunks in %s/chunks: %llu MiB are free, and %llu are needed", data,
-                  (unsigned long long)(u.disk.free_bytes >> 20), (unsigned long long)((u.floor_bytes + DSDN_CHUNK_MAX) >> 20));
+        dsdn_fail(&c->shortage, DSDN_E_NO_SPACE,
+                  "not enough space for new chunks in %s/chunks: %llu MiB are free, and %llu are needed",
+                  data, (unsigned long long)(u.disk.free_bytes >> 20),
+                  (unsigned long long)((u.floor_bytes + DSDN_CHUNK_MAX) >> 20));
 }
 
 static void check_run(struct work_item *item)
@@ -120,7 +130,8 @@ static bool find_refusal(const struct node_service *p, struct dsdn_error *why)
 {
     struct dsdn_node_trouble t;
     for (uint32_t at = 0; dsdn_node_trouble(p->node, &at, &t);)
-        if (t.code == DSDN_E_NO_SPACE) return dsdn_fail(why, t.code, "not enough space for a chunk: %s", t.why) != 0;
+        if (t.code == DSDN_E_NO_SPACE)
+            return dsdn_fail(why, t.code, "not enough space for a chunk: %s", t.why) != 0;
     return false;
 }
 
@@ -131,7 +142,8 @@ static void report(struct node_service *p, const struct dsdn_error *why, const c
     dsdn_trouble_on(&p->host.lines, &p->upkeep.disk, "store", text, advice);
 }
 
-static void report_most_serious(struct node_service *p, const struct disk_check *c, const struct dsdn_error *refusal)
+static void report_most_serious(struct node_service *p, const struct disk_check *c,
+                                const struct dsdn_error *refusal)
 {
     if (c->error.code)
         report(p, &c->error, failure_advice);
@@ -140,7 +152,8 @@ static void report_most_serious(struct node_service *p, const struct disk_check 
     else if (p->upkeep.failed.code)
         report(p, &p->upkeep.failed, "check the disk");
     else if (refusal->code)
-        report(p, refusal, "free some disk space or raise --quota; `dsdn-node errors --retry` retries at once");
+        report(p, refusal,
+               "free some disk space or raise --quota; `dsdn-node errors --retry` retries at once");
     else if (c->shortage.code)
         report(p, &c->shortage, "free some disk space; until then new chunks go to other nodes");
     else
@@ -154,7 +167,8 @@ static void check_done(struct work_item *item)
     struct disk *d = &p->disk;
     struct dsdn_error refusal = DSDN_ERROR_INIT;
     bool declined = d->declines, refused = find_refusal(p, &refusal);
-    bool recovered = c->failure.code && !c->error.code && !c->still_unreadable && clock_ticks() - d->failure_ms >= FAILURE_MS;
+    bool recovered = c->failure.code && !c->error.code && !c->still_unreadable &&
+                     clock_ticks() - d->failure_ms >= FAILURE_MS;
     if (recovered) d->failure.code = DSDN_OK;
     d->checking = false;
     d->full = c->shortage.code || (!c->has_room && (d->full || refused));
@@ -171,7 +185,8 @@ void disk_step(struct node_service *p)
     if (d->checking || now < d->check_ms) return;
     struct disk_check *c = malloc(sizeof *c);
     if (!c) return;
-    *c = (struct disk_check){.item = {.run = check_run, .done = check_done}, .program = p, .failure = d->failure};
+    *c = (struct disk_check){
+        .item = {.run = check_run, .done = check_done}, .program = p, .failure = d->failure};
     d->check_ms = now + CHECK_MS;
     d->checking = true;
     workers_add(p->host.jobs, WORK_SCRUB, &c->item);

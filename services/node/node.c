@@ -1,6 +1,7 @@
 #include "services/node/private.h"
 
 #include "log/key_file.h"
+#include "log/remedy.h"
 #include "roles/dsdn.h"
 #include "services/host/offer.h"
 #include "sinks/exec/program.h"
@@ -166,6 +167,8 @@ static int open_store(struct node_service *p, struct dsdn_error *error)
         size_t len = strlen(error->message);
         snprintf(error->message + len, sizeof error->message - len, ": repeat `dsdn-node init`, which keeps the key");
     }
+    if (error_is_damage(rc))
+        error_add_remedy(error, "if this is the node's own disk, remove that file and repeat `dsdn-node init`, which keeps the key and the chunks");
     struct dsdn_chunks_usage usage;
     if (!rc && report.index_rebuilt && !dsdn_chunks_usage(p->store, &usage, NULL) && usage.stored_cnt)
         dsdn_line(&p->host.lines, DSDN_WARN, "store", "the index was rebuilt: %s", report.index_reason);

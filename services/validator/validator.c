@@ -2,6 +2,7 @@
 
 #include "log/key_file.h"
 #include "log/private_dir.h"
+#include "log/remedy.h"
 #include "net/service.h"
 #include "roles/committee/queries.h"
 #include "roles/dsdn.h"
@@ -148,6 +149,8 @@ static int open_signer(struct validator *p, struct dsdn_error *error)
     struct dsdn_signer_options signer = {
         .io = &dsdn_io_system, .path = path, .genesis = p->genesis, .key = &p->key, .witness = true};
     int rc = dsdn_signer_open(&signer, &p->signer, &report, error);
+    if (error_is_damage(rc))
+        error_add_remedy(error, "it is unknown what this key has signed, so start with a new key and an empty --data");
     if (!rc && report.cut)
         dsdn_line(&p->host.lines, DSDN_WARN, "validator", "discarded %llu bytes of a batch that was not signed before a crash",
                   (unsigned long long)report.cut);
@@ -165,6 +168,8 @@ static int open_witness(struct validator *p, struct dsdn_error *error)
     rc = dsdn_private_dir_make(p->options->host.data, error);
     snprintf(path, sizeof path, "%.4000s/certificates", p->options->host.data);
     if (!rc) rc = dsdn_shelf_open(&dsdn_io_system, path, genesis.hash, &p->shelf, error);
+    if (error_is_damage(rc))
+        error_add_remedy(error, "move this file away, and keep it: during an outage it may have the only certificates");
     memcpy(p->genesis, genesis.hash, 32);
     dsdn_genesis_free(&genesis);
     if (!rc) rc = open_signer(p, error);

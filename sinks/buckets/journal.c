@@ -1,5 +1,6 @@
 #include "sinks/buckets/private.h"
 
+#include "log/remedy.h"
 #include "sinks/publish/journal.h"
 
 #include <stdio.h>
@@ -106,6 +107,8 @@ int journal_open(struct space *s, struct dsdn_error *error)
     if (snprintf(path, sizeof path, "%s/journal", o->dir) >= (int)sizeof path) return dsdn_fail(error, DSDN_E_USAGE, "the path of the spool is too long");
     const struct dsdn_journal_options file = {o->io, path, DSDN_JOURNAL_BUCKETS, o->genesis, TRANSACTION_MAX, read_record, s};
     int rc = o->read_only ? dsdn_journal_read(&file, &cut, error) : dsdn_journal_open(&file, &j->file, &created, &cut, error);
+    if (error_is_damage(rc))
+        error_add_remedy(error, "to go on without the writes that were not committed, move the folder of this file away");
     j->durable = s->serial;
     return o->read_only && rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
 }

@@ -42,6 +42,16 @@ refuses 4 "follow/log away" dsdn ls
 rm -r $log.damaged-*
 heals_after true
 
+# ---- the cache of a bucket; public files have no tag that would reveal the damage
+mkdir site
+head -c 300000 /dev/urandom >site/data
+ends 0 dsdn sync site dsdn://site --public
+is_cached() { dsdn bucket flush >out 2>&1 && pack=$(find dev/user -path '*/cache/*' -size +200k | grep .); }
+await is_cached || fail "the pack is not in the cache: $(cat out)"
+flip "$pack" 150000
+ends 0 dsdn get dsdn://site/data -o data
+cmp -s data site/data || fail "the damaged cache was served"
+
 # ---- daemons; the coordinator's log may be the only one
 succeeds "$run" stop
 cp dev/coordinator/log/$segment backup
@@ -52,6 +62,17 @@ succeeds "$run" start
 for name in node-2 gateway validator-1; do says "$name/log.damaged-1" "dev/$name.log"; done
 becomes_ready node-2
 becomes_ready validator-1
+
+# ---- the identity of a chunk store is replaced only by hand
+succeeds "$run" kill 2
+flip dev/node-2/chunks/store.id 50
+refuses 1 "remove that file and repeat" "$run" again 2
+rm dev/node-2/chunks/store.id
+find dev/node-2/chunks/objects -type f >chunks
+ends 0 dsdn-node init --data dev/node-2 --genesis dev/genesis.json --zone room-b --address "127.0.0.1:$(<dev/node-2.port)" --capacity 10
+succeeds xargs -a chunks stat
+succeeds "$run" again 2
+becomes_ready node-2
 
 # ---- node 2, which is alone in its zone, cannot write; permissions would not stop root
 mv dev/node-2/chunks/staging staging

@@ -2,6 +2,7 @@
 
 #include "log/private_dir.h"
 #include "log/text/number.h"
+#include "log/remedy.h"
 #include "net/clock.h"
 #include "services/host/p2p/genesis.h"
 #include "services/host/p2p/lan_search.h"
@@ -337,7 +338,7 @@ static int pin_genesis(struct peering *g, const struct dsdn_genesis *genesis, st
 /* Peers have the genesis too, and the settings have its hash. */
 static bool can_replace_genesis(const struct peering *g, int load_error)
 {
-    return dsdn_error_exit(load_error) == dsdn_error_exit(DSDN_E_MALFORMED) && strcmp(g->genesis_file, g->own_genesis) == 0 && !g->is_first &&
+    return error_is_damage(load_error) && strcmp(g->genesis_file, g->own_genesis) == 0 && !g->is_first &&
            !dsdn_zero32(g->config.genesis) && (g->dialed.static_peers.cnt || g->dialed.dns_seeds.cnt);
 }
 
