@@ -6,6 +6,7 @@
 
 #include "client/folders/address.h"
 #include "client/key_backup.h"
+#include "client/rent.h"
 
 #include <errno.h>
 #include <openssl/crypto.h>
@@ -60,6 +61,16 @@ static bool stores_data(const struct sdk_options *o)
     return o->operation == SDK_UPLOAD || o->operation == SDK_PUT || o->operation == SDK_DEPLOY;
 }
 
+/* A handle may stay open for months, so the warnings about rent are repeated. */
+static void add_reminders(struct dsdn_sdk *sdk, const struct dsdn_sdk_call *call, int rc)
+{
+    enum { RENT_WARNING_MS = 60 * 60 * 1000 };
+    if (!rc && stores_data(&call->options)) client_key_backup_remind(sdk->client);
+    if (!sdk->client->connected || clock_ticks() < sdk->rent_warning_ms) return;
+    sdk->rent_warning_ms = clock_ticks() + RENT_WARNING_MS;
+    client_rent_warn(sdk->client);
+}
+
 static void run_call(struct dsdn_sdk *sdk, struct dsdn_sdk_call *call)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
@@ -71,7 +82,7 @@ static void run_call(struct dsdn_sdk *sdk, struct dsdn_sdk_call *call)
         rc = operations[operation](call, sdk->client, &error);
     else
         rc = dsdn_fail(&error, DSDN_E_USAGE, "%s", sdk->client ? "the handle is already connected" : "the handle is not connected");
-    if (!rc && stores_data(&call->options)) client_key_backup_remind(sdk->client);
+    if (rc != SDK_LATER && sdk->client) add_reminders(sdk, call, rc);
     pthread_mutex_lock(&sdk->lock);
     sdk->current = NULL;
     call->parked = rc == SDK_LATER;

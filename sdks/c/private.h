@@ -29,6 +29,7 @@ struct dsdn_sdk {
     /* Only the thread uses these. */
     struct dsdn *client; /* NULL until `connect` has succeeded */
     uint32_t space;
+    uint64_t rent_warning_ms; /* when the rent is checked next */
     char *gateway; /* NULL: the default */
 };
 

@@ -24,10 +24,8 @@
 enum {
     DSDN_OUTPUT_REPLACE = 1, /* an existing regular file may be replaced; otherwise EXISTS */
     DSDN_OUTPUT_FOLLOW = 2,  /* ... also through a symbolic link of this user or of root */
-    DSDN_OUTPUT_STREAMS =
-        4, /* a pipe, a device or an inherited descriptor is written to directly; a disk needs REPLACE */
-    DSDN_OUTPUT_TYPED =
-        DSDN_OUTPUT_FOLLOW | DSDN_OUTPUT_STREAMS /* both are only for paths that the user typed */
+    DSDN_OUTPUT_STREAMS = 4, /* pipes, devices and inherited descriptors are written; a disk needs REPLACE */
+    DSDN_OUTPUT_TYPED = DSDN_OUTPUT_FOLLOW | DSDN_OUTPUT_STREAMS /* only for paths that the user typed */
 };
 
 enum dsdn_output_warning {
@@ -86,8 +84,7 @@ int dsdn_output_commit(struct dsdn_output *out, struct dsdn_error *error);
 /* dsdn_output_close discards whatever was not committed.  A zeroed output is fine. */
 void dsdn_output_close(struct dsdn_output *out);
 
-/* dsdn_output_replace does all of the above for a whole file.  It follows a link, and replaces what is there.
- */
+/* dsdn_output_replace does all of the above for a whole file.  It uses REPLACE and FOLLOW. */
 int dsdn_output_replace(const char *path, const void *bytes, size_t len, struct dsdn_error *error);
 
 /* ---- many files with one sync ----
@@ -101,8 +98,7 @@ void dsdn_output_prepare_at(struct dsdn_output *out, int dir, const char *name, 
 /* dsdn_output_link makes the temporary file a symbolic link.  It takes the place of open, append and
  * set_aside. */
 int dsdn_output_link(struct dsdn_output *out, const char *target, bool is_private, struct dsdn_error *error);
-/* dsdn_output_set_aside completes and closes the temporary file, which dsdn_output_close then leaves alone.
- */
+/* dsdn_output_set_aside completes and closes the temporary file, and leaves it on the disk. */
 int dsdn_output_set_aside(struct dsdn_output *out, struct dsdn_error *error);
 /* An output that is_elsewhere stays open instead.  dsdn_output_take_over moves its file, if it has one, to
  * the newly prepared output. */

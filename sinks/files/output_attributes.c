@@ -48,9 +48,10 @@ static unsigned change_mode(int fd, mode_t mode)
                : DSDN_OUTPUT_NO_MODE;
 }
 
+/* File systems on libfuse 2 ignore the call unless it sets both times. */
 static unsigned change_time(int fd, const struct dsdn_output_attributes *attributes)
 {
-    const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, attributes->time};
+    const struct timespec times[2] = {{.tv_nsec = UTIME_NOW}, attributes->time};
     enum { RESOLUTION_S = 2 }; /* of FAT */
     struct stat st;
     if (!attributes->has_time) return 0;
@@ -71,7 +72,7 @@ void dsdn_output_set_time(struct dsdn_output *out)
 
 void dsdn_output_set_link_attributes(struct dsdn_output *out)
 {
-    const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, out->attributes.time};
+    const struct timespec times[2] = {{.tv_nsec = UTIME_NOW}, out->attributes.time};
     struct stat old;
     if (dsdn_output_stat(out, &old) &&
         fchownat(out->dir, out->temporary, old.st_uid, old.st_gid, AT_SYMLINK_NOFOLLOW) != 0 &&
