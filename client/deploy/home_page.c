@@ -4,6 +4,7 @@
 
 #include "client/deploy/layout.h"
 #include "log/lines.h"
+#include "log/lines.h"
 #include "sinks/gateway/site_path.h"
 
 #include <stdlib.h>
@@ -46,20 +47,27 @@ static struct home_page read_home_page(const char *text)
 
 /* Of the rules in Netlify's _redirects, only the one that rewrites every path to a page can be followed.
  * Returns that page. */
+static const struct artifact_file *page_of_rule(const struct project *p, struct dsdn_line rule)
+{
+    struct dsdn_line from, to, status;
+    char path[SITE_KEY_CAP];
+    if (!dsdn_line_next_word(&rule, &from) || !dsdn_line_is(from, "/*")) return NULL;
+    if (!dsdn_line_next_word(&rule, &to) || !dsdn_line_copy(to, path, sizeof path) || *path != '/')
+        return NULL;
+    if (!dsdn_line_next_word(&rule, &status) || !dsdn_line_is(status, "200")) return NULL;
+    return project_file(p, path[1] ? path + 1 : "index.html");
+}
+
 static const struct artifact_file *read_redirects(struct project *p)
 {
     const struct artifact_file *page = NULL;
     char *text = project_read_page(p, project_file(p, "_redirects"));
-    struct dsdn_line_reader lines = dsdn_lines_of(text, text ? strlen(text) : 0);
     size_t unsupported = 0;
-    for (struct dsdn_line line, from, to, status; dsdn_lines_next_entry(&lines, &line);) {
-        char path[FOLDER_KEY_CAP];
-        bool rewrites_all = !page && dsdn_line_next_word(&line, &from) && dsdn_line_next_word(&line, &to) &&
-                            dsdn_line_next_word(&line, &status) && dsdn_line_is(from, "/*") &&
-                            dsdn_line_is(status, "200") && dsdn_line_copy(to, path, sizeof path) &&
-                            *path == '/';
-        if (rewrites_all) page = project_file(p, path[1] ? path + 1 : "index.html");
-        if (!unsupported && !(rewrites_all && page)) unsupported = lines.number;
+    if (!text) return NULL;
+    struct dsdn_line_reader lines = dsdn_lines_of(text, strlen(text));
+    for (struct dsdn_line rule; dsdn_lines_next_entry(&lines, &rule);) {
+        if (!page && (page = page_of_rule(p, rule))) continue;
+        if (!unsupported) unsupported = lines.number;
     }
     if (unsupported)
         agent_warn(
