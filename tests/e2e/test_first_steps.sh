@@ -21,6 +21,16 @@ make_genesis() { # NAME
         --da "celestia:$da?namespace=$(printf '%038d' 0)6473646e2d6669727374" --protocol 3.0.0 --parameter ring_wait_ms=0
 }
 
+# A WASI program as linkers lay it out by default, and with --stack-first.
+for data in 1024 70000; do
+    wat2wasm - -o layout.wasm <<END
+(module (memory (export "memory") 2) (global (mut i32) (i32.const 65536)) (data (i32.const $data) "x")
+  (func (export "_start") (global.set 0 (i32.sub (global.get 0) (i32.const 16)))))
+END
+    ends 0 dsdn run layout.wasm --here
+    [ "$(grep -c "above its static data" err)" = $((data < 65536)) ] || fail "data at $data: $(cat err)"
+done
+
 start devnet dsdn-devnet --listen 127.0.0.1:0 --chain-id celestia --blocks every=100 --first-blocks 3 --token-file token
 wait_line devnet.out
 da=$(text url devnet.out)

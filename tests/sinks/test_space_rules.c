@@ -297,6 +297,7 @@ static void a_bucket_has_at_most_63_valid_readers(void **state)
     RIG_OK(configure(s, BUCKET_ADD_READERS, all));
     RIG_OK(configure(s, BUCKET_ADD_READERS, all)); /* they do not count twice */
     expect_refusal(configure(s, BUCKET_ADD_READERS, one), DSDN_E_TOO_LARGE, "at most 63 readers");
+    RIG_OK(configure(s, BUCKET_REMOVE_READERS, one)); /* the limit does not apply to a removal */
     all.reader_cnt = BUCKET_READERS_MAX + 1;
     expect_refusal(configure(s, BUCKET_REMOVE_READERS, all), DSDN_E_TOO_LARGE, "at most 63 readers");
     all.reader_cnt = 1;

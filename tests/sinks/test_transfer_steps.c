@@ -439,6 +439,19 @@ static void a_piece_is_read_from_the_best_pieces_after_it(void **state)
     }
 }
 
+static void any_two_pieces_may_lack_a_holder(void **state)
+{
+    (void)state;
+    for (int wanted = 0; wanted < PIECES; wanted++)
+        for (int distance = 1; distance < PIECES; distance++) {
+            begin(1000);
+            w.stripe.row = (uint8_t)wanted;
+            w.stripe.piece[(wanted + distance) % PIECES].node_cnt = 0;
+            fetch_piece(0, 0, 0);
+            expect_bytes(0, 1000);
+        }
+}
+
 static void ranges_are_decoded_across_windows_and_leaves(void **state)
 {
     (void)state;
@@ -727,6 +740,7 @@ int main(void)
         cmocka_unit_test(the_errors_of_the_store_reach_the_client),
         cmocka_unit_test(the_server_admits_bytes_up_to_each_limit),
         cmocka_unit_test(a_piece_is_read_from_the_best_pieces_after_it),
+        cmocka_unit_test(any_two_pieces_may_lack_a_holder),
         cmocka_unit_test(ranges_are_decoded_across_windows_and_leaves),
         cmocka_unit_test(too_few_pieces_are_reported_after_two_attempts_at_each),
         cmocka_unit_test(a_stripe_that_decodes_to_other_bytes_is_inconsistent),

@@ -467,6 +467,8 @@ static void an_edited_entry_is_refused(void **state)
                  {"\"11\"", "11", DSDN_E_MALFORMED, "\"stake\" must be"},
                  {"\"11\"", "\"0\"", DSDN_E_MALFORMED, "\"stake\" must be"},
                  {"\"22\"", "\"18446744073709551615\"", DSDN_E_MALFORMED, "\"balance\" must be"},
+                 {"\"22\"", "22", DSDN_E_MALFORMED, "\"balance\" must be"},
+                 {"\"team\"", "7", DSDN_E_MALFORMED, "\"pool\" must be"},
                  {"\"33\"", "\"-1\"", DSDN_E_MALFORMED, "\"vest_s\" must be"},
                  {"\"44\"", "null", DSDN_E_MALFORMED, "\"cliff_s\" must be"},
                  {"Berlin", "Ber\\nlin", DSDN_E_MALFORMED, "\"name\" must be"},
