@@ -39,6 +39,9 @@ fail() {
     [ -z "${DSDN_FAIL_FAST:-}" ] || exit 1
 }
 
+# A misspelled check would otherwise pass.
+command_not_found_handle() { fail "$1: command not found" >&2; return 127; }
+
 skip_part() { echo "[  SKIPPED ] $1 ($2)"; }
 skip() {
     skip_part "${0##*/}" "$1"
