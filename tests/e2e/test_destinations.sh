@@ -18,7 +18,6 @@ has() { # FORMAT VALUE FILE
     [ "$(stat -c "$1" "$3")" = "$2" ] || fail "$3 has $1 = $(stat -c "$1" "$3"), not $2"
 }
 warns_once() { [ "$(grep -c "$1" err)" = 1 ] || fail "not one warning about \"$1\": $(<err)"; }
-is_silent() { [ ! -s err ] || fail "$1 warns: $(<err)"; }
 outdated() { # FOLDER: a copy of the tree with older content
     cp -a tree "$1"
     echo old | tee "$1/a" >"$1/sub/b"
@@ -106,9 +105,9 @@ dsdn get sparse -o - 2>err | true
 if can_run "mounts" namespaces; then
     mounted() { unshare --map-root-user --mount bash -ec "$1" >out 2>err || fail "$1: $(<err)"; }
     outdated container
-    for command in "get a -o container/a" "get dsdn://tree -o container"; do
+    for command in "get a -o container/a --force" "sync dsdn://tree container"; do
         seq 90000 >host
-        mounted "mount --bind host container/a; dsdn $command --force"
+        mounted "mount --bind host container/a; dsdn $command"
         same tree/a host
     done
     mkdir small
@@ -141,11 +140,11 @@ if [ "$(id -u)" = 0 ] && chown -R 4321:4321 locked; then
     chown -R 4321 home
     chmod 755 "$work"
     user=(setpriv --reuid 4321 --regid 4321 --clear-groups env DSDN_HOME="$work/home" home/dsdn)
-    for command in "get a -o etc/a" "get dsdn://tree/a -o etc/a" "get dsdn://tree -o etc"; do
+    for command in "get a -o etc/a --force" "get dsdn://tree/a -o etc/a --force" "sync dsdn://tree etc"; do
         rm -rf etc && outdated etc
         chown -R 4321 etc/a etc/sub
         # shellcheck disable=SC2086
-        ends 0 "${user[@]}" $command --force -q
+        ends 0 "${user[@]}" $command -q
         same tree/a etc/a
         has %u:%g 4321:0 etc/a
     done
@@ -161,7 +160,7 @@ else
 fi
 chmod -R a-w locked
 ends 0 "${user[@]}" sync dsdn://tree locked --delete --force -q
-is_silent "a restore over read-only files"
+! grep -v "no copies are kept" err || fail "a restore over read-only files warns"
 same tree locked
 has %a 555 locked
 has %a 550 locked/sub
