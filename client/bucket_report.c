@@ -177,7 +177,8 @@ static void print_space(const struct report *r, const struct client_space *s, ui
     report_line(r, TR(r, "paid for:    %llu bytes"), (unsigned long long)money->paid_bytes);
     if (money->deletion_ms != UINT64_MAX) report_line(r, TR(r, "lasts until: %s"), report_date(r->words, money->deletion_ms, date));
     if (money->commit_fees)
-        report_line(r, TR(r, "fees:        at most %s tokens for a commit; the balance pays for %llu"), cli_tokens_text(money->commit_fees, tokens),
+        report_line(r, TR(r, "fees:        about %s tokens for a small commit; the balance pays for %llu"),
+                    cli_tokens_text(money->commit_fees, tokens),
                     (unsigned long long)(money->balance / money->commit_fees));
 }
 

@@ -196,7 +196,9 @@ struct dsdn_put_options client_job_upload_options(const struct job *j, int part)
                                      .read = read_memory,
                                      .self = (void *)p,
                                      .size = p->bytes.len,
-                                     .name = slash ? slash + 1 : p->path ? p->path : p->name,
+                                     .name = slash     ? slash + 1
+                                             : p->path ? p->path
+                                                       : p->name,
                                      .is_public = true,
                                      .copies = j->options.copies,
                                      .days = j->options.days};
@@ -322,7 +324,8 @@ static uint64_t gas_fees(const struct dsdn *a, uint64_t transactions)
     return client_fee_bound(a, dsdn_EVENT_workload_submitted, PAYLOAD_LEN, transactions);
 }
 
-static int bill_files(const struct job *j, const struct dsdn *a, struct job_bill *bill, struct dsdn_error *error)
+static int bill_files(const struct job *j, const struct dsdn *a, struct job_bill *bill,
+                      struct dsdn_error *error)
 {
     struct dsdn_put_options put = {.path = NULL};
     struct quote all = {0};
@@ -343,9 +346,11 @@ static int bill_files(const struct job *j, const struct dsdn *a, struct job_bill
     }
     if (!put.copies) return DSDN_OK; /* there are no files */
     client_quote_money(a, &put, NULL, &all);
-    /* That has the fees of one object and of one payment of rent.  Files that are stored already may still need rent. */
+    /* That has the fees of one object and of one payment of rent.  Files that are stored already may still
+     * need rent. */
     if (files)
-        all.fee = all.fee - row_fee(a) + objects * row_fee(a) + gas_fees(a, files - 1 + (objects ? objects - 1 : 0));
+        all.fee = all.fee - row_fee(a) + objects * row_fee(a) +
+                  gas_fees(a, files - 1 + (objects ? objects - 1 : 0));
     else
         all.fee = gas_fees(a, all.pay && !a->as_work_account);
     bill->funding = client_work_quote(a, &all, put.copies, objects);
@@ -358,9 +363,12 @@ int client_job_bill(const struct job *j, struct dsdn *a, struct job_bill *bill, 
     const struct dsdn_state *s = follower_state(&a->follower);
     uint64_t least = dsdn_work_worth(s, &j->asks), most = most_of_one(s, &j->asks) * j->asks.replicas;
     struct work_visit visit;
-    *bill = (struct job_bill){.least = least, .most = most > least ? most : least, .spendable = dsdn_chain_spendable(s, a->key.public_key, agent_now(a))};
+    *bill = (struct job_bill){.least = least,
+                              .most = most > least ? most : least,
+                              .spendable = dsdn_chain_spendable(s, a->key.public_key, agent_now(a))};
     int rc = client_work_enter(a, j->options.days, &visit, error);
     if (!rc) rc = bill_files(j, a, bill, error);
-    bill->files = bill->funding.total + row_fee(a) + gas_fees(a, 1); /* with the workload's own row and event */
+    bill->files =
+        bill->funding.total + row_fee(a) + gas_fees(a, 1); /* with the workload's own row and event */
     return client_work_leave(a, &visit, rc);
 }

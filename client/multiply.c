@@ -64,7 +64,8 @@ static void add_object(struct raw_upload *u, struct factor *f)
 
 static int open_multiplication(struct multiplication *m, const struct multiply_options *o, struct dsdn_error *error)
 {
-    *m = (struct multiplication){.options = o, .terms = o->terms, .factors = calloc(o->path_cnt, sizeof *m->factors)};
+    *m = (struct multiplication){
+        .options = o, .terms = o->terms, .factors = calloc(o->path_cnt, sizeof *m->factors)};
     m->upload.objects = calloc(o->path_cnt, sizeof *m->upload.objects);
     m->upload.put = (struct dsdn_put_options){.is_public = true, .copies = o->copies, .days = o->days};
     int rc = m->factors && m->upload.objects ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u matrices", o->path_cnt);

@@ -167,17 +167,21 @@ static uint64_t gas_fees(const struct dsdn *a, const struct quote *q, uint32_t o
 }
 
 /* Adds what keeps the lease's date with `bytes` more, if that may be paid unasked. */
-static void keep_date(const struct dsdn *a, uint64_t bytes, struct quote *q)
+static void keep_date(const struct dsdn *a, uint64_t bytes, uint32_t days, struct quote *q)
 {
     const struct dsdn_rent_view view = client_rent_view(a, a->key.public_key);
     q->keeper = client_rent_keeper(a, view.owner);
     uint64_t extra = dsdn_capped_sub(rent_keeper_needed(&q->keeper, &view, bytes), q->pay);
     uint64_t fee = dsdn_capped_add(q->fee, client_fee_bound(a, dsdn_EVENT_rent_paid, PAYLOAD_LEN, !q->pay));
-    q->keeps = extra && rent_keeper_allows(&q->keeper, &view, extra, dsdn_capped_sub(q->spendable, dsdn_capped_add(q->pay, fee)));
+    q->keeps = extra && rent_keeper_allows(&q->keeper, &view, extra,
+                                           dsdn_capped_sub(q->spendable, dsdn_capped_add(q->pay, fee)));
     if (q->keeps) {
         q->pay += extra;
         q->fee = fee;
     }
+    q->keeper.given_up = extra && !q->keeps;
+    q->forgone = q->keeper.given_up ? dsdn_capped_add(q->pay, extra) : 0;
+    rent_keeper_ask(&q->keeper, &view, days);
     q->after_ms = dsdn_rent_paid_until(&view, bytes, q->pay);
 }
 
@@ -190,7 +194,10 @@ void client_quote_money(const struct dsdn *a, const struct dsdn_put_options *put
     uint32_t objects = row == DSDN_NO_ROW, chunks = undeclared_chunks(s, row, q->chunks);
     uint64_t copies = put->copies, bytes = q->paid * copies, there = kept(s, row), now_ms = agent_now(a);
     /* What runs out within rent_grace_ms takes nothing new, and an upload may last a while. */
-    uint64_t seconds = (uint64_t)(put->days ? put->days : a->as_work_account ? WORK_ACCOUNT_DAYS : RENT_WRITE_DAYS) * DAY_S;
+    uint64_t seconds = (uint64_t)(put->days            ? put->days
+                                  : a->as_work_account ? WORK_ACCOUNT_DAYS
+                                                       : RENT_WRITE_DAYS) *
+                       DAY_S;
     uint64_t least = (uint64_t)DSDN_SETTING(s, rent_grace_ms) / 1000 + DAY_S;
     if (seconds < least && !dsdn_rent_deposits(s)) seconds = least; /* a deposit comes on top of the days */
     q->rented = dsdn_rent_known(s) && dsdn_storage_price(s) > 0;
@@ -205,7 +212,7 @@ void client_quote_money(const struct dsdn *a, const struct dsdn_put_options *put
     q->fee = dsdn_capped_add(q->fee, gas_fees(a, q, objects, chunks));
     q->fee = dsdn_capped_add(q->fee, dsdn_capped_mul(dsdn_proof_fee(s), chunks * copies));
     q->spendable = dsdn_chain_spendable(s, owner, now_ms);
-    if (!a->as_work_account) keep_date(a, dsdn_capped_sub(bytes, there), q);
+    if (!a->as_work_account) keep_date(a, dsdn_capped_sub(bytes, there), put->days, q);
 }
 
 static uint64_t free_bytes(const struct dsdn_state *s, uint64_t now_ms, uint32_t *nodes)

@@ -14,11 +14,13 @@ struct quote {
     bool rented;        /* storage has a price here; otherwise cost and pay are 0 */
     uint64_t days;      /* --days, or what the network asks for at least */
     uint64_t cost;      /* of all copies for so long */
-    uint64_t pay;       /* what our lease lacks until everything of ours lasts so long, this file too, and keeps its date */
+    uint64_t pay; /* what our lease lacks until everything of ours lasts so long, this file too, and keeps its
+                     date */
     uint64_t fee;       /* for rows and first proofs, and the most for gas */
     uint64_t spendable; /* what we have */
     struct rent_keeper keeper;
     bool keeps;        /* `pay` is higher than the days need */
+    uint64_t forgone;  /* what would keep the date, if that is given up */
     uint64_t after_ms; /* the end of the paid time after the upload */
 };
 

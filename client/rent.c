@@ -36,15 +36,18 @@ struct rent_keeper client_rent_keeper(const struct dsdn *a, const uint8_t owner[
 }
 
 /* The home's gateway, if it has one, gets a copy of the record of a space. */
-void client_rent_record(const struct dsdn *a, const uint8_t owner[32], const struct rent_keeper *keeper, uint64_t days, uint64_t paying)
+void client_rent_record(const struct dsdn *a, const uint8_t owner[32], const struct rent_keeper *keeper,
+                        uint64_t days, uint64_t paying)
 {
     const struct dsdn_rent_view view = client_rent_view(a, owner);
     char gateway[AGENT_PATH_LEN];
     rent_keeper_save(keeper, a->options.home, &view, days, paying);
-    if (!dsdn_equal32(owner, a->key.public_key) && !client_path(a->options.home, "s3", gateway, NULL)) rent_keeper_save(keeper, gateway, &view, days, paying);
+    if (!dsdn_equal32(owner, a->key.public_key) && !client_path(a->options.home, "s3", gateway, NULL))
+        rent_keeper_save(keeper, gateway, &view, days, paying);
 }
 
-void client_rent_tell_move(const struct dsdn *a, const uint8_t owner[32], const struct rent_keeper *keeper, uint64_t after_ms)
+void client_rent_tell_move(const struct dsdn *a, const uint8_t owner[32], const struct rent_keeper *keeper,
+                           uint64_t after_ms)
 {
     const struct dsdn_rent_view view = client_rent_view(a, owner);
     char before[REPORT_DATE_LEN], after[REPORT_DATE_LEN];
@@ -53,10 +56,28 @@ void client_rent_tell_move(const struct dsdn *a, const uint8_t owner[32], const 
     report_date(a->words, dsdn_rent_deletion(&view, keeper->before_ms), before);
     report_date(a->words, dsdn_rent_deletion(&view, after_ms), after);
     if (move == RENT_SURPLUS_USED)
-        agent_info(a, TR(a, "this uses spare rent, so the lease ends earlier: on %s instead of %s"), after, before);
+        agent_info(a, TR(a, "this uses spare rent, so the lease ends earlier: on %s instead of %s"), after,
+                   before);
     else
-        agent_warn(a, TR(a, "warning: with this, all data of the lease is deleted earlier: on %s instead of %s.  `dsdn rent renew --days N` extends it"),
+        agent_warn(a,
+                   TR(a, "warning: with this, all data of the lease is deleted earlier: on %s instead of %s.  `dsdn rent renew --days N` extends it"),
                    after, before);
+}
+
+int client_rent_check_move(const struct dsdn *a, const struct rent_keeper *keeper, uint64_t after_ms,
+                           uint64_t price, struct dsdn_error *error)
+{
+    const struct dsdn_rent_view view = client_rent_view(a, a->key.public_key);
+    char before[REPORT_DATE_LEN], after[REPORT_DATE_LEN], tokens[CLI_TOKENS_LEN];
+    if (!keeper->given_up || dsdn_capped_add(after_ms, DSDN_DAY_MS) >= keeper->asked_ms) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "all data of the lease would be deleted earlier: on %s instead of %s.  Add --days %llu "
+                     "to keep the date for "
+                     "about %s tokens, or --days %d to give it up",
+                     report_date(NULL, dsdn_rent_deletion(&view, after_ms), after),
+                     report_date(NULL, dsdn_rent_deletion(&view, keeper->until_ms), before),
+                     (keeper->until_ms - view.now_ms) / DSDN_DAY_MS, cli_tokens_text(price, tokens),
+                     RENT_WRITE_DAYS);
 }
 
 /* ---- paying ---- */
@@ -86,11 +107,13 @@ int client_rent_ahead(struct dsdn *a, const struct quote *q, bool confirm, struc
                          cli_tokens_text(all, tokens), COUNTED(q->days, "day", "days"), cli_tokens_text(q->spendable, there),
                          cli_tokens_text(all - q->spendable, lacks), key);
     }
+    if (client_rent_check_move(a, &q->keeper, q->after_ms, q->forgone, error)) return DSDN_E_INCOMPLETE;
     cli_tokens_text(q->cost, tokens);
     const struct dsdn_rent_view view = client_rent_view(a, a->key.public_key);
     if (q->keeps)
-        agent_info(a, TR(a, "%s tokens for %s; paying %s now, so that all your files still last until %s"), tokens, TR_COUNTED(a, q->days, "day", "days"),
-                   cli_tokens_text(q->pay, there), report_date(a->words, dsdn_rent_deletion(&view, q->after_ms), date));
+        agent_info(a, TR(a, "%s tokens for %s; paying %s now, so that all your files still last until %s"),
+                   tokens, TR_COUNTED(a, q->days, "day", "days"), cli_tokens_text(q->pay, there),
+                   report_date(a->words, dsdn_rent_deletion(&view, q->after_ms), date));
     else if (confirm && q->pay)
         agent_info(a, TR(a, "%s tokens for %s; paying %s now, so that all your files last that long"), tokens, TR_COUNTED(a, q->days, "day", "days"),
                    cli_tokens_text(q->pay, there));
@@ -133,10 +156,10 @@ static int pay_amount(struct dsdn *a, const uint8_t owner[32], uint64_t units, s
 }
 
 /* Pays as much of what is needed as the account and the limit allow: every day that it buys may save the files. */
-static int pay_towards(struct dsdn *a, const uint8_t owner[32], uint64_t needed, uint64_t days, uint64_t limit, uint64_t *paid,
-                       struct dsdn_error *error)
+static int pay_towards(struct dsdn *a, const uint8_t owner[32], uint64_t needed, uint64_t days,
+                       uint64_t limit, uint64_t *paid, struct dsdn_error *error)
 {
-    const struct rent_keeper keeper = client_rent_keeper(a, owner);
+    struct rent_keeper keeper = client_rent_keeper(a, owner);
     char tokens[CLI_TOKENS_LEN], key[65];
     uint64_t units = needed;
     /* One more fee stays in the account, so that the owner can still delete a file or withdraw rent. */
@@ -147,6 +170,8 @@ static int pay_towards(struct dsdn *a, const uint8_t owner[32], uint64_t needed,
     int rc = agent_confirm(a, &(struct dsdn_price){units ? units + fee : 0, spendable(a), days}, error);
     if (!rc && units) rc = pay(a, owner, units, error);
     if (rc) return rc;
+    const struct dsdn_rent_view view = client_rent_view(a, owner);
+    if (days > RENEW_DAYS) rent_keeper_ask(&keeper, &view, days); /* no default is as high */
     client_rent_record(a, owner, &keeper, days, 0);
     if (paid) *paid = units;
     if (units == needed) return DSDN_OK;
@@ -156,7 +181,8 @@ static int pay_towards(struct dsdn *a, const uint8_t owner[32], uint64_t needed,
                      limited ? "" : key);
 }
 
-static int renew(struct dsdn *a, const uint8_t owner[32], uint64_t days, uint64_t limit, uint64_t *paid, struct dsdn_error *error)
+static int renew(struct dsdn *a, const uint8_t owner[32], uint64_t days, uint64_t limit, uint64_t *paid,
+                 struct dsdn_error *error)
 {
     if (dsdn_equal32(owner, a->key.public_key)) (void)client_work_settle(a);
     const struct dsdn_rent_view view = client_rent_view(a, owner);
@@ -167,8 +193,10 @@ static int renew(struct dsdn *a, const uint8_t owner[32], uint64_t days, uint64_
 uint64_t client_rent_top_up(const struct dsdn *a, const uint8_t owner[32], uint32_t days)
 {
     const struct dsdn_rent_view view = client_rent_view(a, owner);
-    uint64_t wanted_ms = (days ? days : RENT_WRITE_DAYS) * DSDN_DAY_MS, due_ms = wanted_ms - (days ? DSDN_DAY_MS : wanted_ms) / 4;
-    if (!dsdn_rent_needed(&view, 0, due_ms / 1000) || dsdn_rent_outlook(&view).arrears_ms == UINT64_MAX) return 0;
+    uint64_t wanted_ms = (days ? days : RENT_WRITE_DAYS) * DSDN_DAY_MS,
+             due_ms = wanted_ms - (days ? DSDN_DAY_MS : wanted_ms) / 4;
+    if (!dsdn_rent_needed(&view, 0, due_ms / 1000) || dsdn_rent_outlook(&view).arrears_ms == UINT64_MAX)
+        return 0;
     return dsdn_rent_needed(&view, 0, wanted_ms / 1000);
 }
 
@@ -183,8 +211,10 @@ int client_rent_keep_alive(struct dsdn *a, const uint8_t owner[32], uint32_t day
     if (a->stopped || !a->connected) return client_fail(error, &why);
     const struct dsdn_rent_outlook outlook = client_rent_outlook(a, owner);
     if (outlook.arrears_ms < agent_now(a) + URGENT_DAYS * DSDN_DAY_MS && client_rent_top_up(a, owner, days))
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the data is stored only until %s, since the rent was not renewed: %s; or lower --days",
-                         report_date(NULL, outlook.deletion_ms, date), why.message);
+        return dsdn_fail(
+            error, DSDN_E_INCOMPLETE,
+            "the data is stored only until %s, since the rent was not renewed: %s; or lower --days",
+            report_date(NULL, outlook.deletion_ms, date), why.message);
     agent_warn(a, TR(a, "warning: the rent was not renewed in full: %s"), why.message);
     return DSDN_OK;
 }

@@ -18,14 +18,20 @@ struct dsdn_rent_outlook client_rent_outlook(const struct dsdn *a, const uint8_t
 
 /* These apply services/host/rent_keeper.h to our key, or to a space of ours. */
 struct rent_keeper client_rent_keeper(const struct dsdn *a, const uint8_t owner[32]);
-void client_rent_record(const struct dsdn *a, const uint8_t owner[32], const struct rent_keeper *keeper, uint64_t days, uint64_t paying);
-void client_rent_tell_move(const struct dsdn *a, const uint8_t owner[32], const struct rent_keeper *keeper, uint64_t after_ms);
+void client_rent_record(const struct dsdn *a, const uint8_t owner[32], const struct rent_keeper *keeper,
+                        uint64_t days, uint64_t paying);
+void client_rent_tell_move(const struct dsdn *a, const uint8_t owner[32], const struct rent_keeper *keeper,
+                           uint64_t after_ms);
+/* client_rent_check_move fails with INCOMPLETE if a write gives up a date that the user has named.  `price`
+ * would keep it. */
+int client_rent_check_move(const struct dsdn *a, const struct rent_keeper *keeper, uint64_t after_ms,
+                           uint64_t price, struct dsdn_error *error);
 
-/* client_rent_top_up is the rent that a write pays even if it has nothing new to store: for `days`, or with 0 for the default once a
- * quarter of that is used. */
+/* client_rent_top_up is the rent that a write pays even if it has nothing new to store: for `days`, or with 0
+ * for the default once a quarter of that is used. */
 uint64_t client_rent_top_up(const struct dsdn *a, const uint8_t owner[32], uint32_t days);
-/* client_rent_keep_alive pays that, as far as the account reaches; the caller has the lock of writers.  A shortfall is a warning, or
- * INCOMPLETE if the paid time ends within a week. */
+/* client_rent_keep_alive pays that, as far as the account reaches; the caller has the lock of writers.  A
+ * shortfall is a warning, or INCOMPLETE if the paid time ends within a week. */
 int client_rent_keep_alive(struct dsdn *a, const uint8_t owner[32], uint32_t days, struct dsdn_error *error);
 
 /* client_rent_is_due: dsdn_renew_rent would pay something. */

@@ -10,11 +10,14 @@ static void warn_of_space(void *self, uint32_t number, const uint8_t key[32])
     const struct dsdn_rent_outlook outlook = client_rent_outlook(a, key);
     char date[REPORT_DATE_LEN];
     if (outlook.lost_cnt && client_rent_loss_pending(a, key))
-        agent_warn(a, TR(a, "warning: the rent of space %u ran out on %s, and its buckets were deleted.  `dsdn rent dismiss` ends this notice"),
+        agent_warn(a,
+                   TR(a, "warning: the rent of space %u ran out on %s, and its buckets were deleted.  `dsdn rent dismiss` ends this notice"),
                    number, report_date(a->words, outlook.lost_ms, date));
     if (!outlook.warn) return;
-    agent_warn(a, TR(a, "warning: the buckets of space %u will be deleted on %s unless rent is paid: `dsdn rent renew`"), number,
-               report_date(a->words, outlook.deletion_ms, date));
+    agent_warn(
+        a,
+        TR(a, "warning: the buckets of space %u will be deleted on %s unless rent is paid: `dsdn rent renew`"),
+        number, report_date(a->words, outlook.deletion_ms, date));
 }
 
 void client_rent_warn(struct dsdn *a)
@@ -22,12 +25,15 @@ void client_rent_warn(struct dsdn *a)
     const struct dsdn_rent_outlook outlook = client_rent_outlook(a, dsdn_public_key(a));
     char date[REPORT_DATE_LEN], tokens[CLI_TOKENS_LEN];
     if (client_rent_loss_pending(a, dsdn_public_key(a)))
-        agent_warn(a, TR(a, "warning: the rent ran out on %s; files deleted: %u.  `dsdn list --long` shows them, `dsdn rent dismiss` ends this notice"),
+        agent_warn(a,
+                   TR(a, "warning: the rent ran out on %s; files deleted: %u.  `dsdn list --long` shows them, `dsdn rent dismiss` ends this notice"),
                    report_date(a->words, outlook.lost_ms, date), outlook.lost_cnt);
     if (outlook.debt)
-        agent_warn(a, TR(a, "warning: the rent is in arrears by %s tokens"), cli_tokens_text(outlook.debt, tokens));
+        agent_warn(a, TR(a, "warning: the rent is in arrears by %s tokens"),
+                   cli_tokens_text(outlook.debt, tokens));
     if (outlook.warn)
-        agent_warn(a, TR(a, "warning: all files will be deleted on %s unless rent is paid: `dsdn rent renew`"),
+        agent_warn(a,
+                   TR(a, "warning: all files will be deleted on %s unless rent is paid: `dsdn rent renew`"),
                    report_date(a->words, outlook.deletion_ms, date));
     client_spaces_each(a, warn_of_space, a);
 }

@@ -42,8 +42,8 @@ int client_job_confirm(const struct dsdn *a, uint64_t fee, const struct job_bill
     char all[CLI_TOKENS_LEN], run[CLI_TOKENS_LEN], there[CLI_TOKENS_LEN], lacks[CLI_TOKENS_LEN], key[65];
     uint64_t needed = fee < UINT64_MAX - bill->files ? fee + bill->files : UINT64_MAX;
     if (needed <= bill->spendable) {
-        agent_info(a, TR(a, "at most %s tokens for the run, and about %s to store its files"), cli_tokens_text(fee, run),
-                   cli_tokens_text(bill->files + bill->funding.prepaid, all));
+        agent_info(a, TR(a, "at most %s tokens for the run, and about %s to store its files"),
+                   cli_tokens_text(fee, run), cli_tokens_text(bill->files + bill->funding.prepaid, all));
         return agent_confirm(a, &(struct dsdn_price){needed, bill->spendable, bill->days}, error);
     }
     dsdn_hex_encode(a->key.public_key, 32, key);
@@ -84,8 +84,10 @@ static int upload(struct running *r, struct dsdn *a, struct dsdn_error *error)
     for (int i = 0; i < JOB_PARTS && !rc; i++) {
         const struct dsdn_put_options put = client_job_upload_options(&r->job, i);
         if (r->job.parts[i].bytes.len) rc = client_upload_for_workload(a, &put, r->objects[i], error);
-        const char *const given[JOB_PARTS] = {r->job.options.program, r->job.options.input, r->job.options.store};
-        if (rc && rc != DSDN_E_INTERRUPTED) dsdn_error_at(error, given[i] ? given[i] : put.name, DSDN_NO_OFFSET);
+        const char *const given[JOB_PARTS] = {r->job.options.program, r->job.options.input,
+                                              r->job.options.store};
+        if (rc && rc != DSDN_E_INTERRUPTED)
+            dsdn_error_at(error, given[i] ? given[i] : put.name, DSDN_NO_OFFSET);
     }
     return client_work_leave(a, &visit, rc);
 }
@@ -156,14 +158,44 @@ static int submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsd
     return rc;
 }
 
-/* One call that writes, so that no other command of this home uses up the funds or deletes a file in between. */
+static int store(struct running *r, struct dsdn *a, struct dsdn_error *error)
+{
+    int rc = client_work_fund(a, &r->bill.funding, error);
+    return rc ? rc : upload(r, a, error);
+}
+
+/* Another machine with this key may have cleaned up a file that an earlier workload had left, and that this
+ * one uses too. */
+static bool has_lost_a_file(const struct running *r, const struct dsdn *a)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    for (int i = 0; i < JOB_PARTS; i++) {
+        uint32_t row =
+            dsdn_zero32(r->objects[i]) ? DSDN_NO_ROW : dsdn_query_object(s, r->owner, r->objects[i]);
+        if (row != DSDN_NO_ROW && dsdn_object_gone(s, dsdn_object_at(s, row))) return true;
+    }
+    return false;
+}
+
+/* A file keeps its key when it is stored again, so this also serves a workload that is submitted already. */
+static int restore_files(struct running *r, struct dsdn *a, struct dsdn_error *error)
+{
+    if (!has_lost_a_file(r, a)) return DSDN_OK;
+    int rc = client_job_bill(&r->job, a, &r->bill, error);
+    return rc ? rc : store(r, a, error);
+}
+
+/* One call that writes, so that no other command of this home uses up the funds or deletes a file in between.
+ */
 static int store_and_submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsdn_error *error)
 {
     r->job.options.copies = client_work_copies(a, r->job.options.copies);
     int rc = check_money(r, a, error);
-    if (!rc) rc = client_work_fund(a, &r->bill.funding, error);
-    if (!rc) rc = upload(r, a, error);
-    if (!rc) rc = submit(r, a, key, error);
+    if (rc || (rc = store(r, a, error)) || (rc = restore_files(r, a, error))) return rc;
+    rc = submit(r, a, key, error);
+    if (rc && a->sent.rejected_cnt && has_lost_a_file(r, a) && !(rc = restore_files(r, a, error)))
+        rc = submit(r, a, key, error);
+    if (!rc) rc = restore_files(r, a, error);
     if (!rc) client_work_tidy(a);
     return rc;
 }

@@ -51,8 +51,11 @@ static bool is_too_dear(const struct client_space *s, const struct remote_quote 
 {
     const struct dsdn *a = s->client;
     const struct dsdn_rent_view view = client_rent_view(a, s->key.public_key);
-    uint64_t extra = rent_to_keep(s, quote), balance = balance_of(a, a->key.public_key) + balance_of(a, s->key.public_key);
-    return extra && !rent_keeper_allows(&s->keeper, &view, extra, dsdn_capped_sub(balance, dsdn_capped_add(quote->rent, quote->fees + quote->spare)));
+    uint64_t extra = rent_to_keep(s, quote),
+             balance = balance_of(a, a->key.public_key) + balance_of(a, s->key.public_key);
+    return extra && !rent_keeper_allows(
+                        &s->keeper, &view, extra,
+                        dsdn_capped_sub(balance, dsdn_capped_add(quote->rent, quote->fees + quote->spare)));
 }
 
 /* What the space lacks for so many bytes. */
@@ -60,7 +63,9 @@ static uint64_t shortfall(const struct client_space *s, uint64_t bytes, uint8_t 
 {
     *quote = remote_quote(s->remote, bytes, copies);
     uint64_t extra = is_too_dear(s, quote) ? 0 : rent_to_keep(s, quote);
-    if (extra) quote->days = (dsdn_capped_sub(s->keeper.until_ms, agent_now(s->client)) + DSDN_DAY_MS / 2) / DSDN_DAY_MS;
+    if (extra)
+        quote->days =
+            (dsdn_capped_sub(s->keeper.until_ms, agent_now(s->client)) + DSDN_DAY_MS / 2) / DSDN_DAY_MS;
     quote->rent += extra;
     return dsdn_capped_sub(dsdn_capped_add(quote->rent, quote->fees), balance_of(s->client, s->key.public_key));
 }
@@ -100,7 +105,7 @@ int client_space_quote(const struct client_space *s, uint64_t bytes, uint64_t fi
     q->pay = quote.rent;
     q->keeper = s->keeper;
     q->after_ms = dsdn_rent_paid_until(&view, q->paid * put->copies, q->pay);
-    q->fee = dsdn_capped_add(quote.fees, lacks ? fees_of_transfer(s, lacks) : 0);
+    q->fee = dsdn_capped_add(quote.fees - quote.reserve, lacks ? fees_of_transfer(s, lacks) : 0);
     q->spendable = balance_of(s->client, s->client->key.public_key);
     return DSDN_OK;
 }
@@ -129,6 +134,21 @@ static int fund(struct client_space *s, uint64_t bytes, uint64_t ahead, uint8_t 
                TR_COUNTED(a, quote.days, "day", "days"));
     int rc = agent_confirm(a, &(struct dsdn_price){all, balance, quote.days}, error);
     return rc ? rc : client_transfer(a, s->key.public_key, units, NULL, error);
+}
+
+/* Only a write that `adds` data can be refused. */
+static int decide_date(struct client_space *s, uint64_t bytes, uint8_t copies, bool adds,
+                       struct dsdn_error *error)
+{
+    const struct remote_quote quote = remote_quote(s->remote, bytes, copies);
+    const struct dsdn_rent_view view = client_rent_view(s->client, s->key.public_key);
+    uint64_t price = quote.rent + rent_to_keep(s, &quote);
+    s->keeper.given_up |= is_too_dear(s, &quote);
+    rent_keeper_ask(&s->keeper, &view, s->options.days);
+    client_rent_record(s->client, view.owner, &s->keeper, s->options.days, 0);
+    return adds ? client_rent_check_move(s->client, &s->keeper,
+                                         dsdn_rent_paid_until(&view, quote.bytes, quote.rent), price, error)
+                : DSDN_OK;
 }
 
 /* ---- transfers ---- */
@@ -166,9 +186,7 @@ int client_space_fund_ahead(struct client_space *s, const struct space_need *nee
     space_status(s->space, NULL, &status);
     uint64_t bytes = dsdn_capped_add(need->bytes, need->bytes / CIPHER_SHARE + status.packs.unstored_bytes);
     bytes = dsdn_capped_add(bytes, dsdn_capped_mul(dsdn_capped_add(need->files, status.unpublished_cnt), ENTRY_BYTES));
-    quote = remote_quote(s->remote, bytes, copies);
-    s->keeper.given_up |= is_too_dear(s, &quote);
-    client_rent_record(s->client, s->key.public_key, &s->keeper, s->options.days, 0);
+    if ((rc = decide_date(s, bytes, copies, s->options.writes && need->bytes, error))) return rc;
     if (!shortfall(s, bytes, copies, &quote)) return DSDN_OK;
     if ((rc = begin_transfer(s, error))) return end_transfer(s, rc, error);
     do rc = fund(s, bytes, ahead, copies, error);

@@ -327,8 +327,7 @@ static int check_price(const struct sending *s, const uint8_t *object, struct ds
         return DSDN_OK;
     return dsdn_fail(
         error, DSDN_E_INCOMPLETE, "%s",
-        TR(s->agent,
-           "the network takes no new files until its validators report a token price again (STALE_PRICE)"));
+        TR(s->agent, "the network takes no new files until its validators report a token price again (STALE_PRICE)"));
 }
 
 /* Versions are ordered by their declaration, so a superseded object has to be declared again to become current.  A public one keeps
@@ -362,8 +361,10 @@ static int compare_versions(struct sending *s, const struct dsdn_upload_status *
     if (rc || superseded) return rc ? rc : declare_again(s, status->object, status->resumed, error);
     const struct dsdn_state *state = follower_state(&s->agent->follower);
     uint32_t row = dsdn_query_object(state, s->agent->key.public_key, status->object);
-    s->known = o->is_public ? dsdn_object_replicated(state, row) && (s->for_workload || dsdn_object_at(state, row)->rf == s->put.copies)
-                       : read && row == DSDN_NO_ROW && !status->resumed && dsdn_equal32(status->hash, s->current_hash);
+    s->known = o->is_public ? dsdn_object_replicated(state, row) &&
+                                  (s->for_workload || dsdn_object_at(state, row)->rf == s->put.copies)
+                            : read && row == DSDN_NO_ROW && !status->resumed &&
+                                  dsdn_equal32(status->hash, s->current_hash);
     return DSDN_OK;
 }
 
@@ -504,13 +505,14 @@ static bool moved_on(const struct dsdn_upload_status *a, const struct dsdn_uploa
            a->stored != b->stored || a->live != b->live || a->changed != b->changed || a->away != b->away || a->full != b->full;
 }
 
-/* A workload needs one copy of its files: it does not wait for a node that is away or missing.  The journal stays. */
+/* A workload needs one copy of its files: it does not wait for a node that is away or missing.  The journal
+ * stays. */
 static bool serves(const struct sending *s)
 {
     struct dsdn_upload_status status;
     status_of(s, &status);
-    return s->for_workload && status.phase == DSDN_UPLOAD_WAITING && status.declared == status.chunks && status.live &&
-           (status.silent || (status.planned < status.rf && status.live >= status.planned));
+    return s->for_workload && status.phase == DSDN_UPLOAD_WAITING && status.declared == status.chunks &&
+           status.live && (status.silent || (status.planned < status.rf && status.live >= status.planned));
 }
 
 static int run(struct sending *s, struct dsdn_error *error)
@@ -564,7 +566,8 @@ static int store(struct sending *s, struct dsdn_error *error)
     if (!rc) rc = run(s, error);
     if (!rc && serves(s)) show(s, true);
     if (!rc) rc = remember(s, journal, error);
-    if (!rc && s->known && !s->paid && !a->as_work_account) rc = client_rent_keep_alive(a, a->key.public_key, 0, error);
+    if (!rc && s->known && !s->paid && !a->as_work_account)
+        rc = client_rent_keep_alive(a, a->key.public_key, 0, error);
     if (!rc && !s->for_workload) rc = client_spare_copies(a, s->noted, s->upload, &s->census, s->known, error);
     free(s->census.census.nodes);
     agent_close_transfers(a);

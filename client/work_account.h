@@ -1,5 +1,6 @@
-/* work_account.h: the account that stores the files of workloads (docs/reference/workloads.md#files).  Its key is derived from the
- * user's, so it has a lease of its own, and nothing else is ever stored under it.  Call these within a call.  Amounts are base units. */
+/* work_account.h: the account that stores the files of workloads (docs/reference/workloads.md#files).  Its
+ * key is derived from the user's, so it has a lease of its own, and nothing else is ever stored under it.
+ * Call these within a call.  Amounts are base units. */
 #ifndef DSDN_CLIENT_WORK_ACCOUNT_H
 #define DSDN_CLIENT_WORK_ACCOUNT_H
 
@@ -8,12 +9,15 @@
 #define WORK_ACCOUNT_DIR "workloads" /* in the home, for its journals and its cache of names */
 enum { WORK_ACCOUNT_DAYS = 7 };
 
-/* client_work_account writes its public key.  False: there is none, because the user's key is in an external signer. */
+/* client_work_account writes its public key.  False: there is none, because the user's key is in an external
+ * signer. */
 bool client_work_account(const struct dsdn *a, uint8_t key[32]);
+/* client_work_holdings is its balance and its unused rent. */
+uint64_t client_work_holdings(const struct dsdn *a);
 
-/* Between these two the client has the key and the directory of the account; no transaction may be under way.  If the user asked for
- * `days` of rent, or there is no account, the files are the user's own and nothing changes.  Leaving is due after a failure too, and
- * returns rc. */
+/* Between these two the client has the key and the directory of the account; no transaction may be under way.
+ * If the user asked for `days` of rent, or there is no account, the files are the user's own and nothing
+ * changes.  Leaving is due after a failure too, and returns rc. */
 struct work_visit {
     struct dsdn_sign_key user;
     const char *home;
@@ -28,7 +32,8 @@ struct work_funding {
     uint64_t prepaid;      /* what they cost beyond that, and earlier payments cover */
 };
 /* client_work_quote, during a visit, turns the quote of so many new objects into what the user pays. */
-struct work_funding client_work_quote(const struct dsdn *a, const struct quote *q, uint32_t copies, uint64_t objects);
+struct work_funding client_work_quote(const struct dsdn *a, const struct quote *q, uint32_t copies,
+                                      uint64_t objects);
 /* client_work_fund pays it, outside a visit. */
 int client_work_fund(struct dsdn *a, const struct work_funding *funding, struct dsdn_error *error);
 
@@ -39,7 +44,8 @@ uint32_t client_work_copies(const struct dsdn *a, uint32_t copies);
 
 /* client_work_tidy deletes the files whose results are final, except those used within the last hour. */
 void client_work_tidy(struct dsdn *a);
-/* client_work_settle deletes all of them, and returns to the user what the account no longer needs.  False: it was never used. */
+/* client_work_settle deletes all of them, and returns to the user what the account no longer needs.  False:
+ * it was never used. */
 bool client_work_settle(struct dsdn *a);
 
 #endif

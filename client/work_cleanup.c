@@ -34,16 +34,20 @@ struct cleanup {
 
 /* ---- deleting ---- */
 
-/* The log has no time for a failure or a cancellation.  The row's end gives that of the submission, or a later one. */
+/* The log has no time for a failure or a cancellation.  The row's end gives that of the submission, or a
+ * later one. */
 static uint64_t last_activity(const struct dsdn_state *s, const struct dsdn_row_workload *w)
 {
     return w->done_ms ? w->done_ms : dsdn_capped_sub(w->end_ms, dsdn_whole(DSDN_SETTING(s, claim_ms)));
 }
 
-static bool needs_files(const struct cleanup *c, const struct dsdn_state *s, const struct dsdn_row_workload *w)
+static bool needs_files(const struct cleanup *c, const struct dsdn_state *s,
+                        const struct dsdn_row_workload *w)
 {
     if (w->state == DSDN_WORK_QUEUED || w->state == DSDN_WORK_ASSIGNED) return true;
-    if (dsdn_work_until(s, w->workload) || dsdn_game_about(s, w->workload) || dsdn_task_dispute_find(s, w->workload) != DSDN_NO_ROW) return true;
+    if (dsdn_work_until(s, w->workload) || dsdn_game_about(s, w->workload) ||
+        dsdn_task_dispute_find(s, w->workload) != DSDN_NO_ROW)
+        return true;
     bool is_product = w->kind == DSDN_WORK_MATRIX && w->state == DSDN_WORK_DONE;
     return agent_now(c->client) < last_activity(s, w) + (is_product ? PRODUCT_MS : c->idle_ms);
 }
@@ -60,7 +64,8 @@ static void mark_uses(const struct cleanup *c, const struct dsdn_state *s, uint8
         for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
             uint32_t object = dsdn_object_find(s, files[i]);
             if (object == DSDN_NO_ROW || uses[object] == NEEDED) continue;
-            if (needed || dsdn_object_at(s, object)->declared_ms <= last_activity(s, w)) uses[object] = needed ? NEEDED : FINISHED;
+            if (needed || dsdn_object_at(s, object)->declared_ms <= last_activity(s, w))
+                uses[object] = needed ? NEEDED : FINISHED;
         }
     }
 }
@@ -73,15 +78,20 @@ static int delete_some(struct cleanup *c, uint32_t *cnt, struct dsdn_error *erro
     const struct dsdn_table *objects = &s->tables[dsdn_TABLE_object];
     struct dsdn_ev_delete_requested deletions[AGENT_EVENTS_MAX];
     struct agent_event events[AGENT_EVENTS_MAX];
-    uint64_t unclaimed_ms = MIN(UNCLAIMED_MS, dsdn_whole(DSDN_SETTING(s, claim_ms))); /* after which the log has forgotten the workload */
+    uint64_t unclaimed_ms =
+        MIN(UNCLAIMED_MS,
+            dsdn_whole(DSDN_SETTING(s, claim_ms))); /* after which the log has forgotten the workload */
     uint8_t *uses = calloc((size_t)objects->row_end + 1, 1);
     *cnt = 0;
     if (!uses) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u objects", objects->row_end);
     mark_uses(c, s, uses);
     for (uint32_t row = 0; row < objects->row_end && *cnt < AGENT_EVENTS_MAX; row++) {
         const struct dsdn_row_object *o = dsdn_object_at(s, row);
-        if (!dsdn_table_live(objects, row) || !dsdn_equal32(o->owner, a->key.public_key) || dsdn_object_gone(s, o)) continue;
-        if (uses[row] == NEEDED || (uses[row] == UNCLAIMED && agent_now(a) < o->declared_ms + unclaimed_ms)) continue;
+        if (!dsdn_table_live(objects, row) || !dsdn_equal32(o->owner, a->key.public_key) ||
+            dsdn_object_gone(s, o))
+            continue;
+        if (uses[row] == NEEDED || (uses[row] == UNCLAIMED && agent_now(a) < o->declared_ms + unclaimed_ms))
+            continue;
         deletions[*cnt] = (struct dsdn_ev_delete_requested){.target = o->root};
         events[*cnt] = (struct agent_event){dsdn_EVENT_delete_requested, &deletions[*cnt]};
         ++*cnt;
@@ -94,7 +104,8 @@ static int delete_some(struct cleanup *c, uint32_t *cnt, struct dsdn_error *erro
 
 /* ---- refunding ---- */
 
-/* Deleted files keep their deposit until the nodes have removed them, so the gas for one more refund stays behind. */
+/* Deleted files keep their deposit until the nodes have removed them, so the gas for one more refund stays
+ * behind. */
 static int refund(struct cleanup *c, struct dsdn_error *error)
 {
     struct dsdn *a = c->client;
@@ -103,14 +114,20 @@ static int refund(struct cleanup *c, struct dsdn_error *error)
     struct dsdn_lease_now lease;
     (void)dsdn_rent_lease(view.state, view.owner, view.now_ms + TRANSIT_MS, &lease);
     bool has_files = dsdn_rent_outlook(&view).arrears_ms != UINT64_MAX;
-    uint64_t reserved = has_files ? dsdn_rent_forecast(&view, MAX(lease.bytes, lease.declared), (WORK_ACCOUNT_DAYS + 1) * DSDN_DAY_MS / 1000) : 0;
-    uint64_t rent = dsdn_capped_sub(lease.spare, reserved), balance = dsdn_chain_spendable(view.state, view.owner, view.now_ms);
-    uint64_t gas = payer_fee(&payer, 2 * payer_event_gas(dsdn_EVENT_transfer, PAYLOAD_LEN)), fees = payer_transfer_fees(&payer, c->user, balance + rent);
+    uint64_t reserved = has_files ? dsdn_rent_forecast(&view, MAX(lease.bytes, lease.declared),
+                                                       (WORK_ACCOUNT_DAYS + 1) * DSDN_DAY_MS / 1000)
+                                  : 0;
+    uint64_t rent = dsdn_capped_sub(lease.spare, reserved),
+             balance = dsdn_chain_spendable(view.state, view.owner, view.now_ms);
+    uint64_t gas = payer_fee(&payer, 2 * payer_event_gas(dsdn_EVENT_transfer, PAYLOAD_LEN)),
+             fees = payer_transfer_fees(&payer, c->user, balance + rent);
     uint64_t staying = has_files ? balance : lease.left - rent > gas ? gas : 0;
     uint64_t units = dsdn_capped_sub(balance + rent, staying + gas + fees);
     if (!units || balance < gas) return DSDN_OK;
-    const struct agent_event events[] = {{dsdn_EVENT_rent_withdrawn, &(struct dsdn_ev_rent_withdrawn){{0, rent}}},
-                                         {dsdn_EVENT_transfer, &(struct dsdn_ev_transfer){.to = c->user, .amount = {0, units}, .max_fee = {0, fees}}}};
+    const struct agent_event events[] = {
+        {dsdn_EVENT_rent_withdrawn, &(struct dsdn_ev_rent_withdrawn){{0, rent}}},
+        {dsdn_EVENT_transfer,
+         &(struct dsdn_ev_transfer){.to = c->user, .amount = {0, units}, .max_fee = {0, fees}}}};
     int rc = rent ? agent_do_all(a, events, 2, error) : agent_do_all(a, events + 1, 1, error);
     if (!rc) c->refunded = units;
     return rc;
@@ -121,7 +138,9 @@ static int refund(struct cleanup *c, struct dsdn_error *error)
 static bool was_used(const struct dsdn *a)
 {
     uint8_t account[32];
-    return client_work_account(a, account) && (agent_next(a, account) > 1 || dsdn_lease_find(follower_state(&a->follower), account) != DSDN_NO_ROW);
+    return client_work_account(a, account) &&
+           (agent_next(a, account) > 1 ||
+            dsdn_lease_find(follower_state(&a->follower), account) != DSDN_NO_ROW);
 }
 
 static void clean_up(struct dsdn *a, uint64_t idle_ms, bool refunds)
@@ -134,9 +153,14 @@ static void clean_up(struct dsdn *a, uint64_t idle_ms, bool refunds)
     int rc = client_work_enter(a, 0, &visit, &why);
     for (uint32_t cnt = AGENT_EVENTS_MAX; !rc && cnt == AGENT_EVENTS_MAX;) rc = delete_some(&c, &cnt, &why);
     if (!rc && refunds) rc = refund(&c, &why);
-    if (client_work_leave(a, &visit, rc)) agent_warn(a, TR(a, "warning: the files of finished workloads were not cleaned up: %s"), why.message);
-    if (c.deleted) agent_info(a, TR(a, "deleted %s of workloads whose results are final"), TR_COUNTED(a, c.deleted, "file", "files"));
-    if (c.refunded) agent_info(a, TR(a, "%s unused tokens came back from the files of workloads"), cli_tokens_text(c.refunded, tokens));
+    if (client_work_leave(a, &visit, rc))
+        agent_warn(a, TR(a, "warning: the files of finished workloads were not cleaned up: %s"), why.message);
+    if (c.deleted)
+        agent_info(a, TR(a, "deleted %s of workloads whose results are final"),
+                   TR_COUNTED(a, c.deleted, "file", "files"));
+    if (c.refunded)
+        agent_info(a, TR(a, "%s unused tokens came back from the files of workloads"),
+                   cli_tokens_text(c.refunded, tokens));
 }
 
 void client_work_tidy(struct dsdn *a)

@@ -101,7 +101,9 @@ static int find_names(const struct dsdn *a, struct file_names *n, struct dsdn_er
     char dir[AGENT_PATH_LEN];
     memcpy(n->owner, n->workload->submitter, 32);
     int rc = client_files_each(a->options.home, take_name, n, error);
-    if (rc || !client_work_account(a, n->owner) || (rc = client_path(a->options.home, WORK_ACCOUNT_DIR, dir, error))) return rc;
+    if (rc || !client_work_account(a, n->owner) ||
+        (rc = client_path(a->options.home, WORK_ACCOUNT_DIR, dir, error)))
+        return rc;
     return client_files_each(dir, take_name, n, error);
 }
 

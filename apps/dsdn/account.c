@@ -3,6 +3,7 @@
 
 #include "client/space.h"
 #include "client/local.h"
+#include "client/work_account.h"
 #include "log/typed.h"
 #include "roles/chain/queries.h"
 #include "views/tokens.h"
@@ -25,6 +26,17 @@ static void tell_space_balance(void *self, uint32_t number, const uint8_t key[32
     dsdn_text_member_decimal(t, "balance", units);
 }
 
+static void tell_work_balance(const struct dsdn *a)
+{
+    char tokens[CLI_TOKENS_LEN];
+    uint64_t units = client_work_holdings(a);
+    if (!units) return;
+    fflush(stdout);
+    agent_info(a, spoken("%s tokens are set aside for the files of workloads"),
+               cli_tokens_text(units, tokens));
+    dsdn_text_member_decimal(answer_details(), "workload_files", units);
+}
+
 int command_balance(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct session s;
@@ -36,6 +48,7 @@ int command_balance(void *options, const struct cli_arguments *arguments, struct
     if (!s.options->long_form && !isatty(STDOUT_FILENO)) r.out = NULL;
     if (!r.out) puts(cli_tokens_text(dsdn_chain_spendable(r.state, r.user, r.now_ms), tokens));
     report_balance(&r);
+    if (dsdn_equal32(s.owner, dsdn_public_key(s.client))) tell_work_balance(s.client);
     answer_list("spaces");
     if (dsdn_equal32(s.owner, dsdn_public_key(s.client))) client_spaces_each(s.client, tell_space_balance, s.client);
     return session_close(&s, rc);

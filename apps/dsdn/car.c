@@ -30,7 +30,11 @@ int command_car(void *options, const struct cli_arguments *arguments, struct dsd
     if (!rc && !job.path && isatty(STDOUT_FILENO)) rc = dsdn_fail(error, DSDN_E_USAGE, "standard output is a terminal; name a file with -o");
     if (rc || (imports && (rc = options_for_bucket(o, address.name, &settings, error)))) return rc;
     rc = session_open(&session, o, error);
-    if (!rc) rc = client_space_open(session.client, &(struct client_space_options){.number = o->space, .writes = imports}, &space, error);
+    if (!rc)
+        rc = client_space_open(
+            session.client,
+            &(struct client_space_options){.number = o->space, .writes = imports, .days = (uint32_t)o->days},
+            &space, error);
     if (!rc) rc = imports ? client_car_import(space, &job, &settings, error) : client_car_export(space, &job, error);
     if (!rc) client_describe_name(answer_details(), "address", job.address);
     if (!rc) client_describe_name(answer_details(), "file", job.path);

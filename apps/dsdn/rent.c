@@ -132,9 +132,11 @@ static void print_work_rent(const struct session *s)
     char tokens[CLI_TOKENS_LEN];
     uint8_t key[32];
     uint64_t balance;
-    if (!dsdn_equal32(s->owner, dsdn_public_key(s->client)) || !client_work_account(s->client, key) || dsdn_lease_find(session_state(s), key) == DSDN_NO_ROW)
+    if (!dsdn_equal32(s->owner, dsdn_public_key(s->client)) || !client_work_account(s->client, key) ||
+        dsdn_lease_find(session_state(s), key) == DSDN_NO_ROW)
         return;
-    if (dsdn_get_rent(s->client, key, &rent, NULL) || dsdn_get_balance(s->client, key, &balance, NULL)) return;
+    if (dsdn_get_rent(s->client, key, &rent, NULL) || dsdn_get_balance(s->client, key, &balance, NULL))
+        return;
     say_line(spoken("workloads    %s tokens are set aside for %llu bytes; `dsdn rent renew` frees them once the results are final"),
              cli_tokens_text(balance + rent.unused, tokens), (unsigned long long)rent.bytes);
     struct dsdn_text *t = answer_details();

@@ -92,18 +92,23 @@ static uint64_t target_of(const struct line *line, uint64_t price, uint16_t inde
 
 uint64_t dsdn_tariff_storage_target(const struct dsdn_state *s, int64_t usd_storage)
 {
-    const struct line line = {
-        .usd = usd_storage, .least = DSDN_SETTING(s, tariff_storage_min), .most = DSDN_SETTING(s, tariff_storage_max), .parts = COPIES};
+    const struct line line = {.usd = usd_storage,
+                              .least = DSDN_SETTING(s, tariff_storage_min),
+                              .most = DSDN_SETTING(s, tariff_storage_max),
+                              .parts = COPIES};
     uint16_t index = dsdn_tariff_of(s)->cost_index;
     uint64_t price;
-    return dsdn_token_price(s, &price) == DSDN_PRICE_NONE ? 0 : target_of(&line, price, index ? index : BASE_BPS);
+    return dsdn_token_price(s, &price) == DSDN_PRICE_NONE ? 0
+                                                          : target_of(&line, price, index ? index : BASE_BPS);
 }
 
 static void step_line(const struct line *line, uint64_t price, uint16_t index, bool live)
 {
     uint64_t target = target_of(line, price, index);
     *line->shadow = dsdn_tariff_toward(*line->shadow ? *line->shadow : dsdn_whole(line->fixed), target);
-    if (live) *line->live = line->fixed > 0 ? dsdn_tariff_toward(dsdn_price_in_force(line->fixed, *line->live), target) : 0;
+    if (live)
+        *line->live =
+            line->fixed > 0 ? dsdn_tariff_toward(dsdn_price_in_force(line->fixed, *line->live), target) : 0;
 }
 
 /* A lease that runs out loses its files, so an owner gets a whole grace period for each rise of the rent. */

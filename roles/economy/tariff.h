@@ -4,8 +4,8 @@
 
 #include "roles/tables.h"
 
-/* dsdn_tariff_storage_target is the storage price that a value of usd_storage leads to, at the last reported token price and costs.
- * 0: there is no token price. */
+/* dsdn_tariff_storage_target is the storage price that a value of usd_storage leads to, at the last reported
+ * token price and costs. 0: there is no token price. */
 uint64_t dsdn_tariff_storage_target(const struct dsdn_state *s, int64_t usd_storage);
 
 /* dsdn_tariff_toward is a price after one step. */

@@ -24,14 +24,16 @@ struct remote_options {
     uint64_t gas_price;                /* 0: the network's minimum */
     uint32_t days;                     /* the lease is kept paid for this long; 0: 30 */
     struct rent_keeper *keeper;        /* of a command, which decides whether the date is kept; may be NULL */
-    const char *rent_dir;              /* of a service's record (rent_keeper.h), with which the remote decides that; may be NULL */
+    const char *
+        rent_dir; /* of a service's record (rent_keeper.h), with which the remote decides that; may be NULL */
 };
 
 struct remote;
 
 int remote_open(const struct remote_options *options, struct remote **remote, struct dsdn_error *error);
-/* For a service that has no transfer client, after host_open_log.  It takes the follower, the coordinators and the phase from the host,
- * and reads only key, gas_price, days and rent_dir of the options.  The remote has its own connections, which wake the host's loop. */
+/* For a service that has no transfer client, after host_open_log.  It takes the follower, the coordinators
+ * and the phase from the host, and reads only key, gas_price, days and rent_dir of the options.  The remote
+ * has its own connections, which wake the host's loop. */
 int remote_open_on_host(struct host *host, const struct remote_options *options, struct remote **remote, struct dsdn_error *error);
 /* After space_close.  Accepts NULL. */
 void remote_close(struct remote *remote);
@@ -52,8 +54,9 @@ struct remote_status {
     uint64_t paid_bytes;  /* that rent is charged for, over all copies */
     uint64_t lease_ms;    /* when the prepaid rent runs out; UINT64_MAX: never */
     uint64_t deletion_ms; /* when everything is deleted if nobody pays; likewise */
-    uint64_t funded_ms;   /* when the balance no longer pays for the rent, and for fees at the recent rate; likewise */
-    uint64_t commit_fees; /* the most for a commit with three copies */
+    uint64_t funded_ms;   /* when the balance no longer pays for the rent, and for fees at the recent rate;
+                             likewise */
+    uint64_t commit_fees; /* of a commit of one pack with three copies */
     uint64_t transactions, fetched_bytes, pushed_bytes; /* since the start; transactions that were applied */
     struct dsdn_error trouble;                          /* why the lease cannot be renewed; code 0: it can */
 };
@@ -68,6 +71,7 @@ bool remote_is_renewing(const struct remote *remote);
 struct remote_quote {
     uint64_t rent;  /* that the lease lacks for all its data and the new bytes */
     uint64_t fees;  /* the most for the packs and their commits */
+    uint64_t reserve; /* the part of `fees` that stays in the balance */
     uint64_t spare; /* the fees of some more commits */
     uint64_t days;
     uint64_t bytes; /* that rent is charged for, over all copies */

@@ -32,10 +32,11 @@ struct remote {
     uint64_t renew_ms;     /* when the lease is checked next */
     struct dsdn_error trouble;
 
-    struct remote_payment payment;   /* of the last transaction */
-    uint64_t fees, fees_since_ms;    /* of recent writes */
-    uint64_t kept, kept_balance;     /* what a service has spent on keeping the date since its balance last rose, and that balance now */
-    uint64_t told_ms;                /* the date that a service compares with, so that small moves add up */
+    struct remote_payment payment; /* of the last transaction */
+    uint64_t fees, fees_since_ms;  /* of recent writes */
+    uint64_t kept, kept_balance; /* what a service has spent on keeping the date since its balance last rose,
+                                    and that balance now */
+    uint64_t told_ms;            /* the date that a service compares with, so that small moves add up */
 
     /* After remote_open_on_host. */
     struct host *host;
@@ -87,7 +88,8 @@ void remote_rent_open(struct remote *r);
 void remote_cost_pack(const struct remote *r, uint32_t size, uint8_t copies, struct remote_cost *cost);
 void remote_cost_object(const struct remote *r, struct remote_cost *cost);
 /* remote_rent_due sets what this transaction pays.  INCOMPLETE: the balance is too low for it. */
-int remote_rent_due(struct remote *r, const struct remote_cost *cost, struct remote_payment *payment, struct dsdn_error *error);
+int remote_rent_due(struct remote *r, const struct remote_cost *cost, struct remote_payment *payment,
+                    struct dsdn_error *error);
 /* remote_rent_paid counts r->payment, whose transaction was applied. */
 void remote_rent_paid(struct remote *r);
 /* remote_rent_renewal sets *units to what a renewal pays now.  INCOMPLETE: that is less than the lease needs. */

@@ -125,7 +125,8 @@ static int fail_short(const struct remote *r, const char *purpose, uint64_t need
 }
 
 /* What keeping the date adds to `rent`.  A date within the days that are kept paid needs nothing. */
-static uint64_t rent_to_keep(const struct remote *r, const struct rent_keeper *keeper, uint64_t bytes, uint64_t rent)
+static uint64_t rent_to_keep(const struct remote *r, const struct rent_keeper *keeper, uint64_t bytes,
+                             uint64_t rent)
 {
     const struct dsdn_rent_view view = view_of(r);
     if (!keeper || keeper->until_ms <= view.now_ms + (paid_seconds(r) + DAY_S) * 1000) return 0;
@@ -142,12 +143,15 @@ static void log_move(struct remote *r, struct rent_keeper keeper, uint64_t after
     enum rent_move move = rent_keeper_judge(&keeper, &view, after_ms);
     r->told_ms = move == RENT_KEPT ? keeper.before_ms : after_ms;
     if (move == RENT_KEPT) return;
-    dsdn_line(r->lines, move == RENT_SHORTENED ? DSDN_WARN : DSDN_INFO, "rent",
-              "new data makes the lease end earlier: on %s instead of %s; `dsdn rent renew --days N` extends it",
-              report_date(NULL, dsdn_rent_deletion(&view, after_ms), dates[0]), report_date(NULL, dsdn_rent_deletion(&view, keeper.before_ms), dates[1]));
+    dsdn_line(
+        r->lines, move == RENT_SHORTENED ? DSDN_WARN : DSDN_INFO, "rent",
+        "new data makes the lease end earlier: on %s instead of %s; `dsdn rent renew --days N` extends it",
+        report_date(NULL, dsdn_rent_deletion(&view, after_ms), dates[0]),
+        report_date(NULL, dsdn_rent_deletion(&view, keeper.before_ms), dates[1]));
 }
 
-/* For a service, all that it writes between two deposits counts as one write.  `spare` is the balance after rent and fees. */
+/* For a service, all that it writes between two deposits counts as one write.  `spare` is the balance after
+ * rent and fees. */
 static uint64_t keep_as_service(struct remote *r, uint64_t bytes, uint64_t rent, uint64_t spare)
 {
     const struct dsdn_rent_view view = view_of(r);
@@ -163,26 +167,32 @@ static uint64_t keep_as_service(struct remote *r, uint64_t bytes, uint64_t rent,
     return extra;
 }
 
-int remote_rent_due(struct remote *r, const struct remote_cost *cost, struct remote_payment *payment, struct dsdn_error *error)
+int remote_rent_due(struct remote *r, const struct remote_cost *cost, struct remote_payment *payment,
+                    struct dsdn_error *error)
 {
     struct dsdn_lease_now lease;
     uint64_t balance = remote_balance(r), least = least_rent(r, cost, TRANSIT_S), wanted = cost->declares ? full_rent(r, cost->bytes) : 0;
     if (wanted < least) wanted = least_rent(r, cost, DAY_S);
     uint64_t fees = cost->fees + row_fees(remote_state(r), cost->declares && !read_lease(r, &lease));
-    uint64_t fees_with_rent = fees + payer_fee(&r->payer, cost->gas + payer_event_gas(dsdn_EVENT_rent_paid, PAYLOAD_LEN));
+    uint64_t fees_with_rent =
+        fees + payer_fee(&r->payer, cost->gas + payer_event_gas(dsdn_EVENT_rent_paid, PAYLOAD_LEN));
     fees = wanted ? fees_with_rent : fees + payer_fee(&r->payer, cost->gas);
     if (dsdn_capped_add(fees, least) > balance) return fail_short(r, "for rent and fees", dsdn_capped_add(fees, least), error);
-    uint64_t most = MAX(least, dsdn_capped_sub(balance, fees_with_rent + KEPT_COMMITS * commit_fees(r, USUAL_COPIES)));
+    uint64_t most =
+        MAX(least, dsdn_capped_sub(balance, fees_with_rent + KEPT_COMMITS * commit_fees(r, USUAL_COPIES)));
     uint64_t rent = MIN(wanted, most);
-    uint64_t kept = r->options.rent_dir ? keep_as_service(r, cost->bytes, rent, most - rent)
-                                        : MIN(rent_to_keep(r, r->options.keeper, cost->bytes, rent), most - rent);
-    *payment = (struct remote_payment){.rent = rent + kept, .fees = kept ? fees_with_rent : fees, .kept = kept};
+    uint64_t kept = r->options.rent_dir
+                        ? keep_as_service(r, cost->bytes, rent, most - rent)
+                        : MIN(rent_to_keep(r, r->options.keeper, cost->bytes, rent), most - rent);
+    *payment =
+        (struct remote_payment){.rent = rent + kept, .fees = kept ? fees_with_rent : fees, .kept = kept};
     return DSDN_OK;
 }
 
 static uint64_t fees_per_day(const struct remote *r, uint64_t now_ms)
 {
-    return dsdn_mul_div(r->fees, DSDN_DAY_MS, MAX(dsdn_capped_sub(now_ms, r->fees_since_ms), FEE_SPAN_MIN_MS));
+    return dsdn_mul_div(r->fees, DSDN_DAY_MS,
+                        MAX(dsdn_capped_sub(now_ms, r->fees_since_ms), FEE_SPAN_MIN_MS));
 }
 
 /* Fees that are older than a day fade out. */
@@ -198,7 +208,8 @@ void remote_rent_paid(struct remote *r)
     r->fees += r->payment.fees;
     *(r->options.keeper ? &r->options.keeper->spent : &r->kept) += r->payment.kept;
     if (r->lines && r->payment.kept)
-        dsdn_line(r->lines, DSDN_INFO, "rent", "paid %s more tokens to keep the date of the lease", cli_tokens_text(r->payment.kept, tokens));
+        dsdn_line(r->lines, DSDN_INFO, "rent", "paid %s more tokens to keep the date of the lease",
+                  cli_tokens_text(r->payment.kept, tokens));
 }
 
 int remote_rent_renewal(const struct remote *r, uint64_t *units, struct dsdn_error *error)
@@ -222,7 +233,9 @@ uint64_t remote_rent_surplus(const struct remote *r)
     if (!read_lease(r, &lease)) return 0;
     uint64_t seconds = paid_seconds(r) + TRANSIT_S + (uint64_t)DSDN_SETTING(s, rent_grace_ms) / 1000 - grace_seconds(s);
     const struct dsdn_rent_view view = view_of(r);
-    uint64_t surplus = dsdn_capped_sub(lease.left, dsdn_rent_forecast(&view, lease.bytes > lease.declared ? lease.bytes : lease.declared, seconds));
+    uint64_t surplus = dsdn_capped_sub(
+        lease.left,
+        dsdn_rent_forecast(&view, lease.bytes > lease.declared ? lease.bytes : lease.declared, seconds));
     return surplus < lease.spare ? surplus : lease.spare;
 }
 
@@ -243,8 +256,10 @@ struct remote_quote remote_quote(const struct remote *r, uint64_t bytes, uint8_t
 {
     const struct remote_cost cost = cost_of_write(r, bytes, copies);
     uint64_t least = least_rent(r, &cost, 2 * DAY_S), full = full_rent(r, cost.bytes);
+    uint64_t reserve = KEPT_COMMITS * commit_fees(r, copies > USUAL_COPIES ? copies : USUAL_COPIES);
     return (struct remote_quote){.rent = least > full ? least : full,
-                                 .fees = dsdn_capped_add(cost.fees, KEPT_COMMITS * commit_fees(r, copies > USUAL_COPIES ? copies : USUAL_COPIES)),
+                                 .fees = dsdn_capped_add(cost.fees, reserve),
+                                 .reserve = reserve,
                                  .spare = SPARE_COMMITS * commit_fees(r, copies),
                                  .days = paid_seconds(r) / DAY_S,
                                  .bytes = cost.bytes};
@@ -281,16 +296,18 @@ void remote_status(const struct remote *r, struct remote_status *status)
                                      .lease_ms = UINT64_MAX,
                                      .deletion_ms = UINT64_MAX,
                                      .funded_ms = UINT64_MAX,
-                                     .commit_fees = commit_fees(r, USUAL_COPIES),
+                                     .commit_fees = pack_fees(r, USUAL_COPIES) +
+                                                    row_fees(remote_state(r), 1) + gas_fee(r, 1),
                                      .transactions = r->transactions,
                                      .fetched_bytes = r->fetched_bytes,
                                      .pushed_bytes = r->pushed_bytes,
                                      .trouble = r->trouble};
     const struct dsdn_rent_view view = view_of(r);
     if (!dsdn_rent_foresee(&view, &lease) || !lease.bytes || lease.over) return;
-    const struct dsdn_rent_budget budget = {.units = status->balance,
-                                            .write_fees = fees_per_day(r, view.now_ms),
-                                            .renewal_fees = dsdn_mul_div(gas_fee(r, 1), (uint64_t)RENEWALS * DAY_S, paid_seconds(r))};
+    const struct dsdn_rent_budget budget = {
+        .units = status->balance,
+        .write_fees = fees_per_day(r, view.now_ms),
+        .renewal_fees = dsdn_mul_div(gas_fee(r, 1), (uint64_t)RENEWALS * DAY_S, paid_seconds(r))};
     status->paid_bytes = lease.bytes;
     status->lease_ms = lease.arrears_ms;
     status->deletion_ms = lease.deletion_ms;

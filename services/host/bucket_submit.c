@@ -147,8 +147,8 @@ static int put_event(struct dsdn_batch_builder *b, const struct event *e, struct
 }
 
 /* The rent comes first, because the declarations need it. */
-static int sign(const struct remote *r, const struct transaction *t, uint64_t valid_until, struct dsdn_batch_builder *b,
-                struct dsdn_view *bundle, struct dsdn_error *error)
+static int sign(const struct remote *r, const struct transaction *t, uint64_t valid_until,
+                struct dsdn_batch_builder *b, struct dsdn_view *bundle, struct dsdn_error *error)
 {
     const struct dsdn_sign_key *key = r->options.key;
     struct dsdn_header header = {.sequence = 0};

@@ -35,29 +35,38 @@ uint32_t s3_daemon_figures(const void *self, struct figure *out)
     space_status(d->space, NULL, &s);
     remote_status(d->remote, &funds);
     const struct figure all[] = {
-        {"s3", "serving", "1 if requests are answered, which they also are while the log cannot be read", false, s3_daemon_serves(d)},
+        {"s3", "serving", "1 if requests are answered, which they also are while the log cannot be read",
+         false, s3_daemon_serves(d)},
         {"s3", "unpublished_changes", "changes that only the spool has", false, s.unpublished_cnt},
         {"s3", "unpublished_bytes", "bytes that nodes do not store yet", false, s.packs.unstored_bytes},
-        {"s3", "unpublished_age_seconds", "age of the oldest change that only the spool has", false, s.unpublished_age_ms / 1000},
-        {"s3", "spool_bytes", "bytes in the spool, including those that nodes store already", false, s.packs.spool_bytes},
+        {"s3", "unpublished_age_seconds", "age of the oldest change that only the spool has", false,
+         s.unpublished_age_ms / 1000},
+        {"s3", "spool_bytes", "bytes in the spool, including those that nodes store already", false,
+         s.packs.spool_bytes},
         {"s3", "spool_limit_bytes", "the limit of --spool", false, d->options->spool_mib << 20},
         {"s3", "cache_bytes", "bytes in the cache on disk", false, s.packs.cache_bytes},
         {"s3", "commits", "commits that reached the log", true, s.commits},
         {"s3", "conflicts", "writes that lost against another writer", true, s.conflicts},
         {"s3", "transactions", "transactions submitted", true, funds.transactions},
         {"s3", "active_requests", "requests in progress", false, api.active},
-        {"s3", "waiting_requests", "requests that wait for the disk, for nodes or for the log", false, api.waiting},
+        {"s3", "waiting_requests", "requests that wait for the disk, for nodes or for the log", false,
+         api.waiting},
         {"s3", "slowed_requests", "requests answered with SlowDown", true, api.slowed},
         {"s3", "received_bytes", "bytes of objects from clients", true, api.received_bytes},
         {"s3", "sent_bytes", "bytes of objects to clients", true, api.sent_bytes},
         {"s3", "pushed_bytes", "bytes sent to nodes", true, funds.pushed_bytes},
         {"s3", "fetched_bytes", "bytes read from nodes", true, funds.fetched_bytes},
         {"s3", "access_keys", "access keys in force", false, d->keys.cnt},
-        {"s3", "access_keys_stale", "1 if the file of access keys cannot be read, so that the previous keys stay in force", false, d->keys_file.trouble.on},
+        {"s3", "access_keys_stale",
+         "1 if the file of access keys cannot be read, so that the previous keys stay in force", false,
+         d->keys_file.trouble.on},
         {"s3", "balance_units", "spendable balance of the space, in base units", false, funds.balance},
         {"s3", "paid_bytes", "bytes that rent is charged for, over all copies", false, funds.paid_bytes},
-        {"s3", "lease_days", "days until the prepaid rent runs out; at most 36500", false, days_until(funds.lease_ms)},
-        {"s3", "funded_days", "days for which the balance pays the rent, and fees at the recent rate; at most 36500", false, days_until(funds.funded_ms)}};
+        {"s3", "lease_days", "days until the prepaid rent runs out; at most 36500", false,
+         days_until(funds.lease_ms)},
+        {"s3", "funded_days",
+         "days for which the balance pays the rent, and fees at the recent rate; at most 36500", false,
+         days_until(funds.funded_ms)}};
     memcpy(out, all, sizeof all);
     return sizeof all / sizeof *all + s3_sts_figures(d, out + sizeof all / sizeof *all);
 }

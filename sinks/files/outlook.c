@@ -15,8 +15,8 @@ enum { SECONDS_MAX = 1 << 30 /* 34 years: keeps products within 128 bits */, WAR
 /* A walk through the increases of the storage price, in the order of time. */
 struct prices {
     const struct dsdn_rent_view *view;
-    uint64_t seconds; /* from now, over which they are summed */
-    uint64_t price;   /* the highest so far */
+    uint64_t seconds;         /* from now, over which they are summed */
+    uint64_t price;           /* the highest so far */
     int64_t fixed, usd, mode; /* storage_price, usd_storage and tariff_mode */
     uint64_t step_ms;         /* the tariff cannot raise the price earlier */
     dsdn_u128 sum;            /* of each increase times the seconds for which it applies */
@@ -25,7 +25,8 @@ struct prices {
 static void raise_price(struct prices *p, uint64_t price, uint64_t time_ms)
 {
     if (price <= p->price) return;
-    p->sum += (dsdn_u128)(price - p->price) * dsdn_capped_sub(p->seconds, dsdn_capped_sub(time_ms, p->view->now_ms) / 1000);
+    p->sum += (dsdn_u128)(price - p->price) *
+              dsdn_capped_sub(p->seconds, dsdn_capped_sub(time_ms, p->view->now_ms) / 1000);
     p->price = price;
 }
 
@@ -43,8 +44,10 @@ static void follow_tariff(struct prices *p, uint64_t until_ms)
 static uint64_t next_tariff_step(const struct dsdn_rent_view *view)
 {
     const struct dsdn_state *s = view->state;
-    uint64_t day_ms = dsdn_economy_of(s)->start_ms + dsdn_whole(DSDN_SETTING(s, day_ms)) * (dsdn_economy_of(s)->day + 1);
-    uint64_t rose_ms = dsdn_tariff_of(s)->storage_rose_ms, allowed_ms = rose_ms ? rose_ms + dsdn_whole(DSDN_SETTING(s, rent_grace_ms)) : 0;
+    uint64_t day_ms =
+        dsdn_economy_of(s)->start_ms + dsdn_whole(DSDN_SETTING(s, day_ms)) * (dsdn_economy_of(s)->day + 1);
+    uint64_t rose_ms = dsdn_tariff_of(s)->storage_rose_ms,
+             allowed_ms = rose_ms ? rose_ms + dsdn_whole(DSDN_SETTING(s, rent_grace_ms)) : 0;
     return MAX(MAX(view->now_ms, day_ms), allowed_ms);
 }
 
@@ -57,12 +60,15 @@ static void follow_change(struct prices *p, const struct dsdn_sys_row_pending_pa
 {
     const struct dsdn_state *s = p->view->state;
     uint64_t blocks = dsdn_capped_sub(dsdn_load64_be(change->effective), dsdn_head(s)->origin_height);
-    uint64_t start_ms = dsdn_capped_add(dsdn_head(s)->origin_time, dsdn_capped_mul(blocks, p->view->block_ms));
+    uint64_t start_ms =
+        dsdn_capped_add(dsdn_head(s)->origin_time, dsdn_capped_mul(blocks, p->view->block_ms));
     follow_tariff(p, start_ms);
     if (changes(change, "storage_price")) p->fixed = change->value;
     if (changes(change, "usd_storage")) p->usd = change->value;
     if (changes(change, "tariff_mode")) p->mode = change->value;
-    raise_price(p, dsdn_price_in_force(p->fixed, p->mode == DSDN_TARIFF_LIVE ? dsdn_tariff_of(s)->live_storage : 0), start_ms);
+    raise_price(
+        p, dsdn_price_in_force(p->fixed, p->mode == DSDN_TARIFF_LIVE ? dsdn_tariff_of(s)->live_storage : 0),
+        start_ms);
 }
 
 /* What the coming increases add to the rent of `bytes` over so many seconds. */
@@ -78,21 +84,25 @@ static uint64_t surcharge(const struct dsdn_rent_view *view, uint64_t bytes, uin
                        .step_ms = next_tariff_step(view)};
     struct dsdn_walk by_height;
     dsdn_walk_begin(&by_height, &s->tables[dsdn_sys_TABLE_pending_param], 0, NULL, 0);
-    for (uint32_t row; (row = dsdn_walk_next(&by_height)) != DSDN_NO_ROW;) follow_change(&p, dsdn_sys_pending_param_at(s, row));
+    for (uint32_t row; (row = dsdn_walk_next(&by_height)) != DSDN_NO_ROW;)
+        follow_change(&p, dsdn_sys_pending_param_at(s, row));
     follow_tariff(&p, view->now_ms + p.seconds * 1000);
     return dsdn_rent_units(p.sum * bytes, true);
 }
 
 uint64_t dsdn_rent_forecast(const struct dsdn_rent_view *view, uint64_t bytes, uint64_t seconds)
 {
-    return dsdn_capped_add(dsdn_rent_cost(view->state, bytes, seconds), dsdn_rent_known(view->state) ? surcharge(view, bytes, seconds) : 0);
+    return dsdn_capped_add(dsdn_rent_cost(view->state, bytes, seconds),
+                           dsdn_rent_known(view->state) ? surcharge(view, bytes, seconds) : 0);
 }
 
 /* ---- amounts and dates ---- */
 
-static uint64_t committed(const struct dsdn_rent_view *view, const struct dsdn_lease_now *lease, uint64_t bytes)
+static uint64_t committed(const struct dsdn_rent_view *view, const struct dsdn_lease_now *lease,
+                          uint64_t bytes)
 {
-    return dsdn_lease_committed(view->state, &(struct dsdn_row_lease){.bytes = lease->bytes, .declared = lease->declared}, bytes);
+    return dsdn_lease_committed(
+        view->state, &(struct dsdn_row_lease){.bytes = lease->bytes, .declared = lease->declared}, bytes);
 }
 
 /* For how long a lease keeps back a deposit. */
@@ -119,13 +129,16 @@ static uint64_t fees_over(uint64_t per_day, uint64_t seconds)
 }
 
 /* `prepaid_s` need no renewal. */
-static uint64_t funded_seconds(const struct dsdn_rent_view *view, uint64_t bytes, const struct dsdn_rent_budget *budget, uint64_t prepaid_s)
+static uint64_t funded_seconds(const struct dsdn_rent_view *view, uint64_t bytes,
+                               const struct dsdn_rent_budget *budget, uint64_t prepaid_s)
 {
     uint64_t covered = 0, uncovered = SECONDS_MAX + 1;
     while (covered + 1 < uncovered) {
         uint64_t middle = (covered + uncovered) / 2;
-        uint64_t fees = dsdn_capped_add(fees_over(budget->write_fees, middle), fees_over(budget->renewal_fees, dsdn_capped_sub(middle, prepaid_s)));
-        *(dsdn_capped_add(dsdn_rent_needed(view, bytes, middle), fees) > budget->units ? &uncovered : &covered) = middle;
+        uint64_t fees = dsdn_capped_add(fees_over(budget->write_fees, middle),
+                                        fees_over(budget->renewal_fees, dsdn_capped_sub(middle, prepaid_s)));
+        *(dsdn_capped_add(dsdn_rent_needed(view, bytes, middle), fees) > budget->units ? &uncovered
+                                                                                       : &covered) = middle;
     }
     return covered;
 }
@@ -141,15 +154,18 @@ uint64_t dsdn_rent_paid_until(const struct dsdn_rent_view *view, uint64_t bytes,
     struct dsdn_lease_now lease;
     if (!dsdn_rent_known(view->state)) return UINT64_MAX;
     (void)dsdn_rent_lease(view->state, view->owner, view->now_ms, &lease);
-    uint64_t longest = dsdn_rent_forecast(view, committed(view, &lease, bytes), SECONDS_MAX), funds = dsdn_capped_add(lease.left, units);
+    uint64_t longest = dsdn_rent_forecast(view, committed(view, &lease, bytes), SECONDS_MAX),
+             funds = dsdn_capped_add(lease.left, units);
     if (!longest) return UINT64_MAX;
-    if (funds < longest) return time_after(view, funded_seconds(view, bytes, &(struct dsdn_rent_budget){.units = units}, 0));
+    if (funds < longest)
+        return time_after(view, funded_seconds(view, bytes, &(struct dsdn_rent_budget){.units = units}, 0));
     return time_after(view, dsdn_mul_div(funds, SECONDS_MAX, longest) - deposit_seconds(view->state));
 }
 
 uint64_t dsdn_rent_funded_until(const struct dsdn_rent_view *view, const struct dsdn_rent_budget *budget)
 {
-    uint64_t seconds = funded_seconds(view, 0, budget, dsdn_capped_sub(dsdn_rent_paid_until(view, 0, 0), view->now_ms) / 1000);
+    uint64_t seconds = funded_seconds(view, 0, budget,
+                                      dsdn_capped_sub(dsdn_rent_paid_until(view, 0, 0), view->now_ms) / 1000);
     return seconds < SECONDS_MAX ? time_after(view, seconds) : dsdn_rent_paid_until(view, 0, budget->units);
 }
 

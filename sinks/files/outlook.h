@@ -1,7 +1,9 @@
-/* outlook.h: how long an owner's rent lasts, and when to warn about it.  No I/O.  Amounts are base units, times are milliseconds.
+/* outlook.h: how long an owner's rent lasts, and when to warn about it.  No I/O.  Amounts are base units,
+ * times are milliseconds.
  *
- * A scheduled price takes effect at a height of the DA layer, so its time is an estimate.  The live tariff is taken to
- * step towards what the last reported token price implies.  Increases are counted and decreases are not, which errs on the side of an earlier date. */
+ * A scheduled price takes effect at a height of the DA layer, so its time is an estimate.  The live tariff is
+ * taken to step towards what the last reported token price implies.  Increases are counted and decreases are
+ * not, which errs on the side of an earlier date. */
 #ifndef DSDN_SINKS_FILES_OUTLOOK_H
 #define DSDN_SINKS_FILES_OUTLOOK_H
 
@@ -32,8 +34,8 @@ bool dsdn_rent_foresee(const struct dsdn_rent_view *view, struct dsdn_lease_now 
 /* dsdn_rent_forecast is dsdn_rent_cost with the coming prices. */
 uint64_t dsdn_rent_forecast(const struct dsdn_rent_view *view, uint64_t bytes, uint64_t seconds);
 
-/* dsdn_rent_paid_until: when arrears begin with all that is declared, `bytes` more and `units` more; UINT64_MAX: never.
- * dsdn_rent_deletion adds the grace period. */
+/* dsdn_rent_paid_until: when arrears begin with all that is declared, `bytes` more and `units` more;
+ * UINT64_MAX: never. dsdn_rent_deletion adds the grace period. */
 uint64_t dsdn_rent_paid_until(const struct dsdn_rent_view *view, uint64_t bytes, uint64_t units);
 uint64_t dsdn_rent_deletion(const struct dsdn_rent_view *view, uint64_t paid_until_ms);
 

@@ -123,8 +123,8 @@ static int look(struct dsdn_upload *u, uint32_t index, struct dsdn_upload_seen *
     if (seen->conflict)
         return dsdn_fail(error, DSDN_E_EXISTS, "different content is already declared as chunk %u of this object", index);
     if (seen->object && seen->rf && seen->rf != u->r.rf)
-        return dsdn_fail(error, DSDN_E_EXISTS, "%.200s: the file is already stored with --copies %u, not %u", u->r.file.name,
-                         seen->rf, u->r.rf);
+        return dsdn_fail(error, DSDN_E_EXISTS, "%.200s: the file is already stored with --copies %u, not %u",
+                         u->r.file.name, seen->rf, u->r.rf);
     if (seen->deleted && u->object)
         return dsdn_fail(error, DSDN_E_NOT_FOUND, "the file was deleted while it was uploaded");
     if (seen->deleted && u->r.file.enc)

@@ -221,7 +221,8 @@ static void a_resumed_upload_is_quoted_only_the_chunks_that_are_not_declared(voi
     chain_set(&chain, "gas_price_min", GAS_PRICE);
     assert_int_equal(quote_of(30, file.id).fee, 0);
     client_quote_money(rig.client, &put, file.id, &two);
-    assert_int_equal(two.fee, (2 + COPIES) * ROW_FEE + client_fee_bound(rig.client, dsdn_EVENT_rent_paid, 120, 1) +
+    assert_int_equal(two.fee, (2 + COPIES) * ROW_FEE +
+                                  client_fee_bound(rig.client, dsdn_EVENT_rent_paid, 120, 1) +
                                   client_fee_bound(rig.client, dsdn_EVENT_chunk_declared, 120, 1) +
                                   COPIES * dsdn_proof_fee(rig_state()));
     chain_set(&chain, "gas_price_min", 0);
@@ -478,7 +479,9 @@ static void a_date_that_costs_a_fortune_is_given_up_with_a_warning(void **unused
         client_quote_money(rig.client, &put, NULL, &q);
         succeeds(pay_ahead(q, true));
         assert_has(rig.notices, date);
-        assert_has(rig.notices, cases[i].keeps ? "still last until" : "warning: with this, all data of the lease is deleted earlier");
+        assert_has(rig.notices, cases[i].keeps
+                                    ? "still last until"
+                                    : "warning: with this, all data of the lease is deleted earlier");
         assert_true(cases[i].keeps || q.pay <= cases[i].chunks * 37 * DAY_S * COPIES);
     }
 }
@@ -500,7 +503,8 @@ static void a_write_without_changes_renews_or_fails_near_the_end(void **unused)
     assert_int_equal(paid_days(), 30);
     succeeds(keep_alive(32));
     assert_int_equal(paid_days(), 32);
-    rig_event(BOB, dsdn_EVENT_rent_paid, &(struct dsdn_ev_rent_paid){rig_key(CAROL), {0, chain_balance(&chain, BOB) - ROW_FEE}});
+    rig_event(BOB, dsdn_EVENT_rent_paid,
+              &(struct dsdn_ev_rent_paid){rig_key(CAROL), {0, chain_balance(&chain, BOB) - ROW_FEE}});
     rig_pass(24 * DAY_MS);
     succeeds(keep_alive(0));
     assert_has(rig.notices, "not renewed in full");
@@ -508,7 +512,8 @@ static void a_write_without_changes_renews_or_fails_near_the_end(void **unused)
     fails(INCOMPLETE, "stored only until", keep_alive(0));
 }
 
-/* A day passes, with a report of the token price.  Withdrawing a unit applies the new price to the lease, as any upload would. */
+/* A day passes, with a report of the token price.  Withdrawing a unit applies the new price to the lease, as
+ * any upload would. */
 static void pass_tariff_day(uint64_t token_price)
 {
     rig_pass(DAY_MS);
@@ -525,7 +530,9 @@ static void the_date_foresees_what_the_live_tariff_charges(void **unused)
     chain.unchecked = true;
     chain_set(&chain, "tariff_mode", DSDN_TARIFF_LIVE);
     for (uint32_t table = 0; table < 2; table++)
-        assert_int_equal(dsdn_table_reserve(&rig_state()->tables[table ? dsdn_TABLE_tariff : dsdn_TABLE_economy], 1, NULL), 0);
+        assert_int_equal(
+            dsdn_table_reserve(&rig_state()->tables[table ? dsdn_TABLE_tariff : dsdn_TABLE_economy], 1, NULL),
+            0);
     dsdn_economy_open(&(struct dsdn_context){.state = rig_state()});
     dsdn_state_settle(rig_state());
     chain_set(&chain, "tariff_storage_max", 4 * PRICE);

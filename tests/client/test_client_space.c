@@ -531,7 +531,8 @@ static void reports_have_each_figure_in_its_place(void **unused)
     t.remote = (struct remote_status){.balance = 2, .paid_bytes = 3, .deletion_ms = 4};
     succeeds(describe(NULL));
     assert_has(p.json.bytes, hex_of(space->key.public_key, 64));
-    assert_has(p.json.bytes, "'buckets':1,'balance':'2','paid_bytes':3,'deletion_ms':4,'commit_fees':'0','unpublished':0");
+    assert_has(p.json.bytes,
+               "'buckets':1,'balance':'2','paid_bytes':3,'deletion_ms':4,'commit_fees':'0','unpublished':0");
     assert_has(p.text, "3 bytes\nlasts until:");
     assert_has(p.text, " 0.00000002 tokens");
     assert_has(p.text, hex_of(space->key.public_key, 64));

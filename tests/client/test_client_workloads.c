@@ -215,7 +215,8 @@ static void the_default_fee_covers_the_limits_on_each_node(void **unused)
     const uint64_t one = 20 * 3 * 1000000 + 20 * 100 + 5000;
     assert_in_range(bill_of(PROGRAM(linux_program, .seconds = 20, .processes = 3, .memory_mb = 100)).most, 2 * one, 2 * (one + 100 + 2));
 
-    /* A small file has two chunks.  The rows are the workload, the account and its lease, and for each file the object and five for each chunk. */
+    /* A small file has two chunks.  The rows are the workload, the account and its lease, and for each file
+     * the object and five for each chunk. */
     const uint64_t program = bill_of(PROGRAM(succeeding, PLAIN)).files, both = bill_of(PROGRAM(succeeding, .input_bytes = "a", .input_len = 1)).files;
     assert_int_equal(2 * program - both, 3 * ROW_FEE);
 }
@@ -238,7 +239,8 @@ static void assert_object(const uint8_t object[32], uint32_t size)
 {
     struct file f;
     file_make(&f, FILE_OWNER, size);
-    assert_int_equal(dsdn_object_find(rig_state(), object), dsdn_query_object(rig_state(), rig_key(FILE_OWNER), f.id));
+    assert_int_equal(dsdn_object_find(rig_state(), object),
+                     dsdn_query_object(rig_state(), rig_key(FILE_OWNER), f.id));
 }
 
 static void the_log_gets_the_files_and_limits_of_the_workload(void **unused)
@@ -420,12 +422,30 @@ static void files_are_deleted_once_no_workload_needs_them(void **unused)
     assert_true(!is_stored(second.input) && is_stored(second.module));
     assign();
     renew();
-    commit((struct dsdn_ev_execution_committed){.output_hash = key, .state_root_after = key, .instructions = 3});
+    commit(
+        (struct dsdn_ev_execution_committed){.output_hash = key, .state_root_after = key, .instructions = 3});
     renew();
     assert_true(is_stored(second.module)); /* the result can be disputed */
     rig_pass(DAY_MS);
     renew();
     assert_true(!is_stored(second.module) && is_stored(own.module) && is_stored(own.input));
+}
+
+static void another_machine_deletes_the_program(void)
+{
+    struct file f;
+    file_make(&f, FILE_OWNER, sizeof succeeding - 1);
+    rig_event(FILE_OWNER, dsdn_EVENT_delete_requested, &(struct dsdn_ev_delete_requested){.target = f.id});
+}
+
+static void a_file_that_is_cleaned_up_during_a_submission_is_stored_again(void **unused)
+{
+    (void)unused;
+    rent_workers(&chain);
+    fund_work_account();
+    rig.meanwhile = another_machine_deletes_the_program;
+    succeeds(run(PROGRAM(succeeding, PLAIN)));
+    assert_true(nodes.upload_cnt == 2 && is_stored(workload()->module));
 }
 
 static void a_result_is_checked_against_the_log(void **unused)
@@ -571,6 +591,7 @@ int main(void)
         TEST(nothing_is_uploaded_before_the_price_is_accepted),
         TEST(the_log_gets_the_files_and_limits_of_the_workload),
         TEST(files_are_deleted_once_no_workload_needs_them),
+        TEST(a_file_that_is_cleaned_up_during_a_submission_is_stored_again),
         TEST(a_run_that_is_repeated_on_its_way_is_the_same_workload),
         TEST(an_auction_has_one_node_and_time_for_bids),
         TEST(a_pending_run_does_not_stand_in_for_one_with_other_pricing),

@@ -195,8 +195,9 @@ file_has "does not respond" err || dsdn why "$(dsdn key network/node-2/key)" | g
 "$run" again 2
 ends 0 dsdn result "$(cat away)" --patience "$patience"
 says "3 words, 3 in all"
+objects=$(rows object | wc -l)
 ends 0 dsdn run words.wasm --input less --patience "$patience"
-[ "$(dsdn list | grep -c less)" = 1 ] || fail "stored twice: $(dsdn list)"
+[ "$(rows object | wc -l)" = "$objects" ] || fail "stored twice: $(rows object)"
 
 ends 0 dsdn run words.wasm --input <(echo from a pipe too) --patience "$patience"
 says "4 words, 4 in all"

@@ -66,6 +66,21 @@ says "came back" cleaned
 [[ $(rent .balance) -gt $before && $(file_cnt) = 3 ]] || fail "after cleaning up: $(dsdn rent) $(dsdn list)"
 ends 0 dsdn run echo.wasm --input input
 
+# ---- a date that was asked for, and that is too expensive to keep ----
+ends 0 dsdn transfer "$(dsdn key poor.key)" 1
+poor() { dsdn "$@" --key poor.key; }
+mkdir notes && cp letter notes/
+ends 0 poor upload letter --days 3650
+ends 0 poor sync notes dsdn://notes --days 3650
+cp film notes/
+for write in "upload film" "sync notes dsdn://notes"; do
+    read -ra words <<<"$write"
+    ends 6 poor "${words[@]}"
+    says "or --days 30 to give it up" err
+    ends 0 poor "${words[@]}" --days 30 --quiet
+    says "warning: with this, all data of the lease is deleted earlier" err
+done
+
 # ---- buckets ----
 space='.spaces[0]'
 mkdir album site

@@ -113,7 +113,8 @@ static void declared_bytes_count_until_the_lease_is_over(void **unused)
         assert_true(!remote_rent_renewal(r, &units, NULL) && units == cases[i].renewal);
         assert_int_equal(remote_rent_surplus(r), cases[i].surplus);
         remote_status(r, &status);
-        assert_true(status.paid_bytes == cases[i].paid_bytes && (status.lease_ms == UINT64_MAX) == !status.paid_bytes);
+        assert_true(status.paid_bytes == cases[i].paid_bytes &&
+                    (status.lease_ms == UINT64_MAX) == !status.paid_bytes);
     }
 }
 
