@@ -1,4 +1,5 @@
-/* screen.c: compares a request with what its operation handles (route.c), so that no part of it is dropped silently. */
+/* screen.c: compares a request with what its operation handles (route.c), so that no part of it is dropped
+ * silently. */
 #include "services/s3/call.h"
 
 #include <inttypes.h>
@@ -8,11 +9,13 @@
 enum { NAME_SHOWN_MAX = 64, ELEMENT_PATH_CAP = 96 };
 
 /* Headers that ask for something.  The others belong to HTTP, browsers and proxies. */
-static const char significant_headers[] = "x-amz-* if if-* range content-range digest content-digest repr-digest x-http-method-override "
-                                          "x-minio-* x-rgw-* x-oss-* x-goog-if-* cf-copy-* x-delete-*";
+static const char significant_headers[] =
+    "x-amz-* if if-* range content-range digest content-digest repr-digest x-http-method-override "
+    "x-minio-* x-rgw-* x-oss-* x-goog-if-* cf-copy-* x-delete-*";
 /* A read changes nothing, so it is refused only for what would make its answer misleading. */
-static const char refused_in_reads[] = "if-match x-minio-extract x-amz-server-side-encryption-* x-amz-copy-source-server-side-encryption-* "
-                                       "x-amz-object-lock-* x-amz-write-offset-bytes";
+static const char refused_in_reads[] =
+    "if-match x-minio-extract x-amz-server-side-encryption-* x-amz-copy-source-server-side-encryption-* "
+    "x-amz-object-lock-* x-amz-write-offset-bytes";
 static const char version_2_params[] = "AWSAccessKeyId Expires Signature content-md5 content-type";
 
 static bool has_name(const char *list, const char *name, int (*compare)(const char *, const char *, size_t))
@@ -20,7 +23,8 @@ static bool has_name(const char *list, const char *name, int (*compare)(const ch
     size_t name_len = strlen(name), len;
     for (const char *at = list; at && *(at += strspn(at, " ,")); at += len) {
         len = strcspn(at, " ,");
-        if (at[len - 1] == '*' ? !compare(at, name, len - 1) : len == name_len && !compare(at, name, len)) return true;
+        if (at[len - 1] == '*' ? !compare(at, name, len - 1) : len == name_len && !compare(at, name, len))
+            return true;
     }
     return false;
 }
@@ -54,13 +58,15 @@ int call_ignore(struct call *c, const char *name)
 int call_decline(struct call *c, enum s3_code code, const char *name, const char *why)
 {
     if (name_tolerated(c->task.tasks->options.tolerated, name)) return call_ignore(c, name);
-    return CALL_REFUSE(c, code, "%s To have %.*s ignored, start dsdn-s3 with --tolerate %.*s.", why, NAME_SHOWN_MAX, name, NAME_SHOWN_MAX, name);
+    return CALL_REFUSE(c, code, "%s To have %.*s ignored, start dsdn-s3 with --tolerate %.*s.", why,
+                       NAME_SHOWN_MAX, name, NAME_SHOWN_MAX, name);
 }
 
 static int decline_unhandled(struct call *c, const char *kind, const char *name)
 {
     char why[sizeof c->failure.message / 2];
-    snprintf(why, sizeof why, "%s with the %s \"%.*s\" is not implemented.", c->operation->name, kind, NAME_SHOWN_MAX, name);
+    snprintf(why, sizeof why, "%s with the %s \"%.*s\" is not implemented.", c->operation->name, kind,
+             NAME_SHOWN_MAX, name);
     return call_decline(c, S3_NOT_IMPLEMENTED, name, why);
 }
 
@@ -69,23 +75,27 @@ static int decline_unhandled(struct call *c, const char *kind, const char *name)
 static bool handles_param(const struct call *c, const char *name)
 {
     const struct operation *op = c->operation;
-    if (name_listed(op->subresource, name) || name_listed(op->params, name) || !strcmp(name, "x-id")) return true;
+    if (name_listed(op->subresource, name) || name_listed(op->params, name) || !strcmp(name, "x-id"))
+        return true;
     if (!strncasecmp(name, "x-amz-", strlen("x-amz-"))) return true; /* it counts as a header */
     return s3_param(c->request, "AWSAccessKeyId") && name_listed(version_2_params, name);
 }
 
-/* A parameter without a value is taken for a subresource, which selects another operation.  It can never be tolerated. */
+/* A parameter without a value is taken for a subresource, which selects another operation.  It can never be
+ * tolerated. */
 int call_check_params(struct call *c)
 {
     const struct s3_request *r = c->request;
     for (const struct dsdn_pair *p = r->params; p < r->params + r->param_cnt; p++) {
         if (handles_param(c, p->name)) continue;
         if (!call_reads(c) || !*p->value || has_name(refused_in_reads, p->name, strncasecmp))
-            return CALL_REFUSE(c, S3_NOT_IMPLEMENTED, "%s with the parameter \"%.*s\" is not implemented.", r->method, NAME_SHOWN_MAX, p->name);
+            return CALL_REFUSE(c, S3_NOT_IMPLEMENTED, "%s with the parameter \"%.*s\" is not implemented.",
+                               r->method, NAME_SHOWN_MAX, p->name);
         call_ignore(c, p->name);
     }
     const char *version = s3_param(r, "versionId");
-    if (version && strcmp(version, "null") != 0) return CALL_REFUSE(c, S3_INVALID_ARGUMENT, "Buckets have no versions: the only version ID is null.");
+    if (version && strcmp(version, "null") != 0)
+        return CALL_REFUSE(c, S3_INVALID_ARGUMENT, "Buckets have no versions: the only version ID is null.");
     return DSDN_OK;
 }
 
@@ -99,8 +109,10 @@ static const struct {
 } fixed_values[] = {
     {"x-amz-bucket-namespace", "global", S3_NOT_IMPLEMENTED, "The only bucket namespace is global."},
     {"x-amz-bucket-object-lock-enabled", "false", S3_NOT_IMPLEMENTED, "Object lock is not implemented."},
-    {"x-amz-meta-snowball-auto-extract", "false", S3_NOT_IMPLEMENTED, "The gateway does not extract archives. Upload each file."},
-    {"x-amz-server-side-encryption", "AES256", S3_NOT_IMPLEMENTED, "Encryption with a key management service is not implemented."},
+    {"x-amz-meta-snowball-auto-extract", "false", S3_NOT_IMPLEMENTED,
+     "The gateway does not extract archives. Upload each file."},
+    {"x-amz-server-side-encryption", "AES256", S3_NOT_IMPLEMENTED,
+     "Encryption with a key management service is not implemented."},
     {"x-amz-storage-class", "STANDARD", S3_INVALID_STORAGE_CLASS, "The only storage class is STANDARD."},
 };
 
@@ -125,13 +137,18 @@ static int check_value(struct call *c, const char *name, const char *value)
     for (size_t i = 0; i < sizeof fixed_values / sizeof *fixed_values; i++)
         if (!strcmp(name, fixed_values[i].name) && strcasecmp(value, fixed_values[i].value) != 0)
             return call_decline(c, fixed_values[i].code, name, fixed_values[i].why);
-    if (name_listed("x-amz-expected-bucket-owner x-amz-source-expected-bucket-owner", name) && strcmp(value, c->task.tasks->options.owner) != 0)
-        return call_decline(c, S3_ACCESS_DENIED, name, "The bucket has another owner. ListBuckets shows the owner's ID.");
+    if (name_listed("x-amz-expected-bucket-owner x-amz-source-expected-bucket-owner", name) &&
+        strcmp(value, c->task.tasks->options.owner) != 0)
+        return call_decline(c, S3_ACCESS_DENIED, name,
+                            "The bucket has another owner. ListBuckets shows the owner's ID.");
     if (!strcmp(name, "content-range") && !is_whole_payload(c->request, value))
-        return call_decline(c, S3_NOT_IMPLEMENTED, name, "A range of an object cannot be written. Upload the whole object.");
-    if (!name_listed("x-amz-meta-*", name) && strstr(name, "modified-since") && !s3_date_parse(value, &seconds))
+        return call_decline(c, S3_NOT_IMPLEMENTED, name,
+                            "A range of an object cannot be written. Upload the whole object.");
+    if (!name_listed("x-amz-meta-*", name) && strstr(name, "modified-since") &&
+        !s3_date_parse(value, &seconds))
         return call_reads(c) ? call_ignore(c, name)
-                             : call_decline(c, S3_INVALID_ARGUMENT, name, "A date must have the form Sun, 06 Nov 1994 08:49:37 GMT.");
+                             : call_decline(c, S3_INVALID_ARGUMENT, name,
+                                            "A date must have the form Sun, 06 Nov 1994 08:49:37 GMT.");
     return DSDN_OK;
 }
 
@@ -139,20 +156,25 @@ static int check_value(struct call *c, const char *name, const char *value)
 static bool is_carried_over(const struct call *c, const char *name)
 {
     const struct operation *op = c->operation;
-    if (name_listed("x-amz-request-id x-amz-tagging-count x-amz-mp-parts-count x-amz-missing-meta", name)) return true;
+    if (name_listed("x-amz-request-id x-amz-tagging-count x-amz-mp-parts-count x-amz-missing-meta", name))
+        return true;
     if (name_listed("x-amz-metadata-directive x-amz-tagging-directive", name))
         return op->start == op_create_upload || s3_param(c->request, "uploadId");
-    return name_listed("x-amz-meta-* x-amz-tagging", name) && (!strcmp(op->method, "DELETE") || op->start == op_delete_objects);
+    return name_listed("x-amz-meta-* x-amz-tagging", name) &&
+           (!strcmp(op->method, "DELETE") || op->start == op_delete_objects);
 }
 
 static int check_header(struct call *c, const char *name, const char *value)
 {
     if (!*value || !name_listed(significant_headers, name)) return DSDN_OK;
-    if (name_listed(s3_common_headers, name) || name_listed(c->operation->headers, name)) return check_value(c, name, value);
+    if (name_listed(s3_common_headers, name) || name_listed(c->operation->headers, name))
+        return check_value(c, name, value);
     if (name_listed("x-amz-grant-*", name))
-        return call_decline(c, S3_ACL_NOT_SUPPORTED, name, "Grants are not supported. Give others an access key or a presigned URL.");
+        return call_decline(c, S3_ACL_NOT_SUPPORTED, name,
+                            "Grants are not supported. Give others an access key or a presigned URL.");
     if (is_carried_over(c, name)) return call_ignore(c, name);
-    return call_reads(c) && !name_listed(refused_in_reads, name) ? call_ignore(c, name) : decline_unhandled(c, "header", name);
+    return call_reads(c) && !name_listed(refused_in_reads, name) ? call_ignore(c, name)
+                                                                 : decline_unhandled(c, "header", name);
 }
 
 int call_check_headers(struct call *c)
@@ -160,16 +182,19 @@ int call_check_headers(struct call *c)
     const struct s3_request *r = c->request;
     for (size_t i = 0; i < r->field_cnt; i++)
         if (check_header(c, r->fields[i].name, r->fields[i].value)) return TASK_REFUSED;
-    if (c->operation->copies && payload_size(r)) return call_decline(c, S3_INVALID_REQUEST, "content-length", "A copy cannot have a body.");
+    if (c->operation->copies && payload_size(r))
+        return call_decline(c, S3_INVALID_REQUEST, "content-length", "A copy cannot have a body.");
     return DSDN_OK;
 }
 
 /* ---- XML elements ---- */
 
-static bool handles_element(const struct call *c, const struct s3_xml *parent, const struct s3_xml *x, const char *suffix)
+static bool handles_element(const struct call *c, const struct s3_xml *parent, const struct s3_xml *x,
+                            const char *suffix)
 {
     char path[ELEMENT_PATH_CAP];
-    int len = snprintf(path, sizeof path, "%s/%s%s", parent == c->document ? "" : parent->name, x->name, suffix);
+    int len =
+        snprintf(path, sizeof path, "%s/%s%s", parent == c->document ? "" : parent->name, x->name, suffix);
     return len < (int)sizeof path && name_listed(c->operation->elements, path);
 }
 
@@ -180,9 +205,11 @@ int call_check_elements(struct call *c, const struct s3_xml *parent)
     for (const struct s3_xml *x = parent->child; x && !rc; x = x->next) {
         bool single = handles_element(c, parent, x, "");
         if (!single && !handles_element(c, parent, x, "+"))
-            rc = call_decline(c, S3_MALFORMED_XML, x->name, "The XML has an element that is not supported in its place.");
+            rc = call_decline(c, S3_MALFORMED_XML, x->name,
+                              "The XML has an element that is not supported in its place.");
         else if (single && s3_xml_next(x))
-            rc = call_decline(c, S3_MALFORMED_XML, x->name, "The XML repeats an element that may occur only once.");
+            rc = call_decline(c, S3_MALFORMED_XML, x->name,
+                              "The XML repeats an element that may occur only once.");
         else
             rc = call_check_elements(c, x);
     }

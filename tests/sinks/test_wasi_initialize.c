@@ -5,8 +5,9 @@
 #include "tests/support/wat.h"
 
 /* Each function appends its digit to the result. */
-#define COUNTER \
-    "(global $g (mut i32) (i32.const 0)) (func $add (param i32) (global.set $g (i32.add (i32.mul (global.get $g) (i32.const 10)) (local.get 0))))"
+#define COUNTER                                                                                              \
+    "(global $g (mut i32) (i32.const 0)) (func $add (param i32) (global.set $g (i32.add (i32.mul "           \
+    "(global.get $g) (i32.const 10)) (local.get 0))))"
 #define DIGIT(n)   "(call $add (i32.const " #n "))"
 #define START      "(func $start " DIGIT(1) ") (start $start)"
 #define CTORS      "(func $ctors (export \"__wasm_call_ctors\") " DIGIT(2) ")"
@@ -38,7 +39,9 @@ static void each_runs_once_and_in_order(void **unused)
         {RUN("") CTORS, 4, 24},
         {START CTORS INIT(DIGIT(3)) RUN(""), 14, 1234},
         {CTORS INIT("(call $ctors)") RUN(""), 4, 24},
-        {"(memory 1) (data $d \"a\") (table 1 funcref) (elem (i32.const 0) $init)" INIT(DIGIT(3) "(data.drop $d)") RUN(""), 4, 34},
+        {"(memory 1) (data $d \"a\") (table 1 funcref) (elem (i32.const 0) $init)" INIT(
+             DIGIT(3) "(data.drop $d)") RUN(""),
+         4, 34},
         {INIT(DIGIT(3)) "(start $init)" RUN(""), 34, 34},
         {INIT(DIGIT(3)) "(func $set_up (call $init))" RUN("(call $set_up)"), 34, 34},
         {CTORS INIT("(call $ctors)") RUN("(call $ctors)"), 24, 24},
@@ -67,7 +70,9 @@ static void one_that_cannot_be_called_is_refused(void **unused)
     uint8_t *bytes;
     size_t len;
     (void)unused;
-    assert_int_equal(dsdn_wasm_initialize(wat(COUNTER INIT("(param i32)" DIGIT(3)) RUN("")), &bytes, &len, &error), DSDN_E_FORMAT);
+    assert_int_equal(
+        dsdn_wasm_initialize(wat(COUNTER INIT("(param i32)" DIGIT(3)) RUN("")), &bytes, &len, &error),
+        DSDN_E_FORMAT);
     assert_non_null(strstr(error.message, "_initialize"));
     assert_null(bytes);
 }
@@ -77,7 +82,8 @@ static void an_invalid_module_is_left_to_the_loader(void **unused)
     uint8_t *bytes;
     size_t len;
     (void)unused;
-    assert_int_equal(dsdn_wasm_initialize(wat(COUNTER INIT("(call 99)") RUN("")), &bytes, &len, NULL), DSDN_OK);
+    assert_int_equal(dsdn_wasm_initialize(wat(COUNTER INIT("(call 99)") RUN("")), &bytes, &len, NULL),
+                     DSDN_OK);
     assert_null(bytes);
 }
 

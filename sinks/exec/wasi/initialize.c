@@ -36,7 +36,8 @@ static uint32_t callee_at(const struct wasm_module *m, uint32_t function, uint32
 static uint32_t first_callee(const struct wasm_module *m, uint32_t function)
 {
     uint32_t callee = WASM_NONE;
-    for (uint32_t i = 0; callee == WASM_NONE && i < cell_count(m, function); i++) callee = callee_at(m, function, i);
+    for (uint32_t i = 0; callee == WASM_NONE && i < cell_count(m, function); i++)
+        callee = callee_at(m, function, i);
     return callee;
 }
 
@@ -61,10 +62,12 @@ static void reach(struct startup *s, uint32_t root)
 static bool is_inlined(const struct wasm_module *m, uint32_t function, uint32_t entry)
 {
     uint32_t callee = first_callee(m, function);
-    return cell_count(m, function) == EMPTY_BODY_CELLS + 1 && callee != WASM_NONE && callee == first_callee(m, entry);
+    return cell_count(m, function) == EMPTY_BODY_CELLS + 1 && callee != WASM_NONE &&
+           callee == first_callee(m, entry);
 }
 
-/* A program that calls an initializer itself is left to do so: a second call would repeat its constructors, or trap. */
+/* A program that calls an initializer itself is left to do so: a second call would repeat its constructors,
+ * or trap. */
 static int find_uncalled(struct startup *s, struct dsdn_error *error)
 {
     const struct wasm_module *m = &s->m;
@@ -75,11 +78,14 @@ static int find_uncalled(struct startup *s, struct dsdn_error *error)
     reach(s, entry);
     for (size_t i = 0; i < INITIALIZER_CNT; i++) {
         uint32_t function = wasm_exported_function(m, initializers[i]);
-        if (function == WASM_NONE || s->reached[function] || cell_count(m, function) <= EMPTY_BODY_CELLS || is_inlined(m, function, entry)) continue;
+        if (function == WASM_NONE || s->reached[function] || cell_count(m, function) <= EMPTY_BODY_CELLS ||
+            is_inlined(m, function, entry))
+            continue;
         const struct wasm_type *type = &m->types.at[m->functions.at[function].type];
         s->name = initializers[i];
         if (type->params || type->results)
-            return dsdn_fail(error, DSDN_E_FORMAT, "the exported function %s must have no parameters and no results", s->name);
+            return dsdn_fail(error, DSDN_E_FORMAT,
+                             "the exported function %s must have no parameters and no results", s->name);
         s->uncalled[s->uncalled_cnt++] = function;
         reach(s, function);
     }
@@ -133,7 +139,8 @@ static void put_body(struct link_writer *w, const struct startup *s)
     link_end_part(w, start);
 }
 
-static void put_section(struct link_writer *w, const struct startup *s, uint8_t id, struct link_cursor content)
+static void put_section(struct link_writer *w, const struct startup *s, uint8_t id,
+                        struct link_cursor content)
 {
     LINK_PUT(w, id);
     size_t start = w->len;

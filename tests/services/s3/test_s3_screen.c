@@ -14,14 +14,17 @@
 #define CREATION(fields) "<CreateBucketConfiguration>" fields "</CreateBucketConfiguration>"
 #define ENCRYPT          "\nx-amz-server-side-encryption:AES256"
 #define ENCRYPTED        "x-amz-server-side-encryption: AES256"
-#define HELLO_PART(more) \
-    "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>5d41402abc4b2a76b9719d911017c592</ETag>" more "</Part></CompleteMultipartUpload>"
-#define HELLO_SHA512 "m3HSJL1i83hdltRq0+o9czGb+8KJDKra4t/3JRlnPKcjI8PZm6XBHXx6zG4UuMXaDEZjR1wuXDre9G9zvN7AQw=="
+#define HELLO_PART(more)                                                                                     \
+    "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>5d41402abc4b2a76b9719d911017c592</"      \
+    "ETag>" more "</Part></CompleteMultipartUpload>"
+#define HELLO_SHA512                                                                                         \
+    "m3HSJL1i83hdltRq0+o9czGb+8KJDKra4t/3JRlnPKcjI8PZm6XBHXx6zG4UuMXaDEZjR1wuXDre9G9zvN7AQw=="
 
 static int setup(void **state)
 {
     gw_setup(state);
-    RIG_OK(space_create(gw.options.space, &(struct bucket_settings){.name = "public", .copies = 3}, NULL, NULL, &rig.error));
+    RIG_OK(space_create(gw.options.space, &(struct bucket_settings){.name = "public", .copies = 3}, NULL,
+                        NULL, &rig.error));
     ASK(200, "", "PUT /test");
     SEND(200, "", "original", "PUT /test/k");
     return 0;
@@ -52,7 +55,8 @@ static void the_manual_has_the_table(void **state)
         put_cell(&table, op->elements);
         dsdn_text_format(&table, "\n");
     }
-    RIG_OK(dsdn_io_read_file(&dsdn_io_system, DSDN_SOURCE_DIR "/docs/reference/s3-requests.md", 1 << 20, &page, &len, &rig.error));
+    RIG_OK(dsdn_io_read_file(&dsdn_io_system, DSDN_SOURCE_DIR "/docs/reference/s3-requests.md", 1 << 20,
+                             &page, &len, &rig.error));
     if (len < table.len || memcmp(page + len - table.len, table.bytes, table.len) != 0) {
         fputs(table.bytes, stdout);
         fail_msg("docs/reference/s3-requests.md must end with the rows above");
@@ -64,13 +68,15 @@ static void the_manual_has_the_table(void **state)
 static void every_operation_checks_its_headers(void **state)
 {
     static const char *const paths[] = {[ON_SERVICE] = "/", [ON_BUCKET] = "/test", [ON_OBJECT] = "/test/k"};
-    static const char *const unknown[] = {"x-amz-future", "x-minio-force-delete", "if-schedule-tag-match", "x-amz-mfa"};
+    static const char *const unknown[] = {"x-amz-future", "x-minio-force-delete", "if-schedule-tag-match",
+                                          "x-amz-mfa"};
     (void)state;
     for (const struct operation *op = s3_operations; op->name; op++) {
         char line[128], request[256];
         const char *source = op->copies ? "\nx-amz-copy-source:test/k" : "";
         bool reads = !strcmp(op->method, "GET") || !strcmp(op->method, "HEAD");
-        snprintf(line, sizeof line, "%s %s?%s", op->method, paths[op->target], op->subresource ? op->subresource : "");
+        snprintf(line, sizeof line, "%s %s?%s", op->method, paths[op->target],
+                 op->subresource ? op->subresource : "");
         ASK(403, "", "%s%s\nx-amz-expected-bucket-owner:4567", line, source);
         ASK(403, "", "%s&X-Amz-Expected-Bucket-Owner=4567%s", line, source);
         for (size_t i = 0; i < COUNT(unknown); i++) {
@@ -79,7 +85,9 @@ static void every_operation_checks_its_headers(void **state)
             assert_true(gw_has(reads ? "x-dsdn-ignored: " : "--tolerate ") && gw_has(unknown[i]));
         }
     }
-    ASK(200, "original", "GET /test/k\nx-amz-expected-bucket-owner:0123\nx-amz-request-payer:requester\nx-forwarded-proto:https");
+    ASK(200, "original",
+        "GET "
+        "/test/k\nx-amz-expected-bucket-owner:0123\nx-amz-request-payer:requester\nx-forwarded-proto:https");
     assert_false(gw_has("x-dsdn-ignored"));
 }
 
@@ -99,7 +107,8 @@ static void a_refused_write_changes_nothing(void **state)
         {501, "PUT /test/k\nx-amz-meta-snowball-auto-extract:true", "new"},
         {501, "PUT /test/k\nx-amz-if-match-size:1", "new"},
         {501, "PUT /test/k?x-amz-write-offset-bytes=8", "new"},
-        {400, "PUT /test/k\ncontent-encoding:aws-chunked\nx-amz-decoded-content-length:3", "3\r\nnew\r\n0\r\n\r\n"},
+        {400, "PUT /test/k\ncontent-encoding:aws-chunked\nx-amz-decoded-content-length:3",
+         "3\r\nnew\r\n0\r\n\r\n"},
         {400, "PUT /test/k\nx-amz-checksum-sha512:" HELLO_SHA512, "new"},
         {400, "PUT /test/k\nx-amz-copy-source:test/other", "new"},
         {403, "PUT /test/k\nx-amz-copy-source:test/other\nx-amz-source-expected-bucket-owner:4567", ""},
@@ -115,7 +124,8 @@ static void a_refused_write_changes_nothing(void **state)
     };
     (void)state;
     SEND(200, "", "other", "PUT /test/other");
-    for (size_t i = 0; i < COUNT(cases); i++) SEND(cases[i].status, "<Error>", cases[i].body, "%s", cases[i].request);
+    for (size_t i = 0; i < COUNT(cases); i++)
+        SEND(cases[i].status, "<Error>", cases[i].body, "%s", cases[i].request);
     ASK(200, "original", "GET /test/k");
     assert_false(gw_has("x-amz-tagging-count"));
     ASK(501, "", "GET /test/k\nx-minio-extract:true");
@@ -126,13 +136,17 @@ static void a_refused_write_changes_nothing(void **state)
 static void what_holds_is_obeyed(void **state)
 {
     (void)state;
-    SEND(200, "durability: log", "new", "PUT /test/k?x-amz-meta-a=1\nif-unmodified-since:" FUTURE "\ncontent-range:bytes 0-2/3" ENCRYPT);
+    SEND(200, "durability: log", "new",
+         "PUT /test/k?x-amz-meta-a=1\nif-unmodified-since:" FUTURE "\ncontent-range:bytes 0-2/3" ENCRYPT);
     ASK(200, ENCRYPTED, "HEAD /test/k");
-    ASK(200, "x-dsdn-ignored: x-amz-meta-a", "PUT /test/copy\nx-amz-copy-source:test/k\nx-amz-website-redirect-location:/to\nx-amz-meta-a:2");
+    ASK(200, "x-dsdn-ignored: x-amz-meta-a",
+        "PUT /test/copy\nx-amz-copy-source:test/k\nx-amz-website-redirect-location:/to\nx-amz-meta-a:2");
     ASK(200, "x-amz-website-redirect-location: /to", "GET /test/copy");
     assert_true(gw_has("x-amz-meta-a: 1") && !gw_has(ENCRYPTED));
-    ASK(200, "x-dsdn-ignored: x-amz-tagging-count", "PUT /test/copy\nx-amz-copy-source:test/k\nx-amz-tagging-count:1");
-    ASK(200, "x-dsdn-ignored: x-amz-metadata-directive", "POST /test/copy?uploads\nx-amz-metadata-directive:COPY");
+    ASK(200, "x-dsdn-ignored: x-amz-tagging-count",
+        "PUT /test/copy\nx-amz-copy-source:test/k\nx-amz-tagging-count:1");
+    ASK(200, "x-dsdn-ignored: x-amz-metadata-directive",
+        "POST /test/copy?uploads\nx-amz-metadata-directive:COPY");
     ASK(204, "x-dsdn-ignored: x-amz-meta-a", "DELETE /test/copy\nx-amz-meta-a:1");
     ASK(412, "", "GET /test/k?attributes\nx-amz-object-attributes:ETag\nif-match:other");
     ASK(204, "", "DELETE /test/k\nif-unmodified-since:" FUTURE);
@@ -150,12 +164,16 @@ static void an_upload_in_parts_keeps_what_its_start_asked_for(void **state)
     SEND(400, "x-amz-meta-a", "hello", "PUT /test/big?uploadId=%s&partNumber=1\nx-amz-meta-a:2", id);
     SEND(200, ENCRYPTED, "hello", "PUT /test/big?uploadId=%s&partNumber=1\nx-amz-meta-a:1", id);
     ASK(200, HELLO_SHA512, "GET /test/big?uploadId=%s", id);
-    SEND(400, "InvalidPart", HELLO_PART("<ChecksumCRC32>AAAAAA==</ChecksumCRC32>"), "POST /test/big?uploadId=%s", id);
+    SEND(400, "InvalidPart", HELLO_PART("<ChecksumCRC32>AAAAAA==</ChecksumCRC32>"),
+         "POST /test/big?uploadId=%s", id);
     SEND(400, "InvalidPart", HELLO_PART("<Size>6</Size>"), "POST /test/big?uploadId=%s", id);
     SEND(400, "x-amz-tagging", HELLO_PART(""), "POST /test/big?uploadId=%s\nx-amz-tagging:a=b", id);
-    SEND(200, ENCRYPTED, HELLO_PART("<Size>5</Size><ChecksumSHA512>" HELLO_SHA512 "</ChecksumSHA512>"), "POST /test/big?uploadId=%s", id);
+    SEND(200, ENCRYPTED, HELLO_PART("<Size>5</Size><ChecksumSHA512>" HELLO_SHA512 "</ChecksumSHA512>"),
+         "POST /test/big?uploadId=%s", id);
     ASK(200, ENCRYPTED, "GET /test/big\nx-amz-checksum-mode:ENABLED");
-    assert_true(gw_has("sha512: BZKhBYT/q/llOfPXgNd2goxn2hq1sWnp6K7YOKrsye021J/xQjxV8BngUMZsYyT1NYi+iIlP703P/bdLmOKyAA==-1"));
+    assert_true(
+        gw_has("sha512: "
+               "BZKhBYT/q/llOfPXgNd2goxn2hq1sWnp6K7YOKrsye021J/xQjxV8BngUMZsYyT1NYi+iIlP703P/bdLmOKyAA==-1"));
 
     start_upload("big", "", id);
     ASK(200, id, "GET /test?uploads");
@@ -169,11 +187,17 @@ static int put_presigned(const char *query, const char *headers, const char *str
     struct dsdn_text text;
     uint8_t mac[20];
     char signature[29];
-    HMAC(EVP_sha1(), GW_OWNER, strlen(GW_OWNER), (const uint8_t *)string_to_sign, strlen(string_to_sign), mac, NULL);
+    HMAC(EVP_sha1(), GW_OWNER, strlen(GW_OWNER), (const uint8_t *)string_to_sign, strlen(string_to_sign), mac,
+         NULL);
     dsdn_text_init(&text, 4096, 0);
-    dsdn_text_format(&text, "PUT /test/k?%s&AWSAccessKeyId=" GW_OWNER "&Expires=9999999999&Signature=", query);
-    s3_url_encode(&text, sodium_bin2base64(signature, sizeof signature, mac, sizeof mac, sodium_base64_VARIANT_ORIGINAL), 28, false);
-    dsdn_text_format(&text, " HTTP/1.1\r\nHost: s3.test\r\nConnection: close\r\nContent-Length: 3\r\n%s\r\nnew", headers);
+    dsdn_text_format(&text,
+                     "PUT /test/k?%s&AWSAccessKeyId=" GW_OWNER "&Expires=9999999999&Signature=", query);
+    s3_url_encode(
+        &text,
+        sodium_bin2base64(signature, sizeof signature, mac, sizeof mac, sodium_base64_VARIANT_ORIGINAL), 28,
+        false);
+    dsdn_text_format(
+        &text, " HTTP/1.1\r\nHost: s3.test\r\nConnection: close\r\nContent-Length: 3\r\n%s\r\nnew", headers);
     int fd = gw_connect();
     gw_send(fd, bucket_key_of(text.bytes));
     dsdn_text_free(&text);
@@ -182,13 +206,19 @@ static int put_presigned(const char *query, const char *headers, const char *str
 
 static void a_url_of_version_2_uploads_only_as_signed(void **state)
 {
-    static const char text[] = "PUT\n\na/b\n9999999999\nx-amz-meta-a:1\nx-amz-meta-b:2\n/test/k", type[] = "Content-Type: a/b\r\n";
-    static const char *const altered[] = {"x-amz-meta-a=1", "x-amz-meta-a=1%0Ax-amz-meta-b:2", "x-amz-meta-a=1&x-amz-meta-b=2&tagging",
-                                          "x-amz-meta-a=1&x-amz-meta-b=2&x-amz-copy-source=test/k", "x-amz-meta-a=1&x-amz-meta-b=2&content-type=c/d"};
+    static const char text[] = "PUT\n\na/b\n9999999999\nx-amz-meta-a:1\nx-amz-meta-b:2\n/test/k",
+                      type[] = "Content-Type: a/b\r\n";
+    static const char *const altered[] = {"x-amz-meta-a=1", "x-amz-meta-a=1%0Ax-amz-meta-b:2",
+                                          "x-amz-meta-a=1&x-amz-meta-b=2&tagging",
+                                          "x-amz-meta-a=1&x-amz-meta-b=2&x-amz-copy-source=test/k",
+                                          "x-amz-meta-a=1&x-amz-meta-b=2&content-type=c/d"};
     (void)state;
     for (size_t i = 0; i < COUNT(altered); i++) assert_int_equal(put_presigned(altered[i], type, text), 403);
-    assert_int_equal(put_presigned("x-amz-meta-a=1&x-amz-meta-b=2", "Content-Type: a/b\r\nx-amz-tagging: a=b\r\n", text), 403);
-    assert_int_equal(put_presigned("x-amz-future=1", "", "PUT\n\n\n9999999999\nx-amz-future:1\n/test/k"), 501);
+    assert_int_equal(
+        put_presigned("x-amz-meta-a=1&x-amz-meta-b=2", "Content-Type: a/b\r\nx-amz-tagging: a=b\r\n", text),
+        403);
+    assert_int_equal(put_presigned("x-amz-future=1", "", "PUT\n\n\n9999999999\nx-amz-future:1\n/test/k"),
+                     501);
     ASK(200, "original", "GET /test/k");
     assert_int_equal(put_presigned("x-amz-meta-b=2&content-type=a%2Fb&x-amz-meta-a=1", type, text), 200);
     ASK(200, "x-amz-meta-b: 2", "GET /test/k");
@@ -199,11 +229,13 @@ static void a_url_of_version_2_uploads_only_as_signed(void **state)
 
 static void a_public_bucket_takes_nothing_private(void **state)
 {
-    static const char *const writes[] = {"PUT /public", "PUT /public?acl", "PUT /public/k", "PUT /public/k?acl", "POST /public/k?uploads",
-                                         "PUT /public/k\nx-amz-copy-source:test/k"};
+    static const char *const writes[] = {
+        "PUT /public",       "PUT /public?acl",        "PUT /public/k",
+        "PUT /public/k?acl", "POST /public/k?uploads", "PUT /public/k\nx-amz-copy-source:test/k"};
     char acl[1024];
     (void)state;
-    for (size_t i = 0; i < COUNT(writes); i++) ASK(400, "--s3-acl public-read", "%s\nx-amz-acl:private", writes[i]);
+    for (size_t i = 0; i < COUNT(writes); i++)
+        ASK(400, "--s3-acl public-read", "%s\nx-amz-acl:private", writes[i]);
     ASK(400, "is public", "PUT /public/k?x-amz-acl=bucket-owner-full-control");
     ASK(404, "", "GET /public/k");
     for (size_t i = 0; i < COUNT(writes); i++) ASK(200, "", "%s\nx-amz-acl:public-read", writes[i]);
@@ -222,16 +254,19 @@ static void a_public_bucket_takes_nothing_private(void **state)
 
 static void a_new_bucket_keeps_its_settings(void **state)
 {
-    static const char creation[] = CREATION("<LocationConstraint>north</LocationConstraint><Tags>" TAG("a") "</Tags>");
+    static const char creation[] =
+        CREATION("<LocationConstraint>north</LocationConstraint><Tags>" TAG("a") "</Tags>");
     (void)state;
     SEND(400, "Bucket", CREATION("<Bucket><Type>Directory</Type></Bucket>"), "PUT /new");
     SEND(400, "InvalidTag", CREATION("<Tags>" TAG("a") TAG("b") "</Tags>"), "PUT /new");
     ASK(400, "", "PUT /new\nx-amz-object-ownership:Nobody");
     ASK(501, "", "PUT /new\nx-amz-bucket-namespace:account-regional");
     ASK(404, "", "HEAD /new");
-    for (int i = 0; i < 2; i++) SEND(200, "", creation, "PUT /new\nx-amz-object-ownership:BucketOwnerEnforced");
+    for (int i = 0; i < 2; i++)
+        SEND(200, "", creation, "PUT /new\nx-amz-object-ownership:BucketOwnerEnforced");
     SEND(409, "other tags", CREATION("<Tags>" TAG("b") "</Tags>"), "PUT /new");
-    SEND(200, "ignored: LocationConstraint", CREATION("<LocationConstraint>south</LocationConstraint>"), "PUT /new");
+    SEND(200, "ignored: LocationConstraint", CREATION("<LocationConstraint>south</LocationConstraint>"),
+         "PUT /new");
     side_flush(&rig.sides[0]);
     gw_stop();
     gw_start();
