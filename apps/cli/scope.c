@@ -18,12 +18,22 @@ static bool option_listed(const char *words, const struct cli_option *option)
     return listed(words, word);
 }
 
+/* Returns whether the words have the first argument, the first two as FIRST+SECOND, or the first one's SCHEME://. */
+static bool arguments_listed(const char *words, const struct cli_arguments *arguments)
+{
+    const char *first = arguments->items[0], *slashes = strstr(first, "://");
+    char pair[64] = "", scheme[64] = "";
+    if (arguments->cnt > 1) snprintf(pair, sizeof pair, "%s+%s", first, arguments->items[1]);
+    if (slashes) snprintf(scheme, sizeof scheme, "%.*s://", (int)(slashes - first), first);
+    return listed(words, first) || listed(words, pair) || listed(words, scheme);
+}
+
 /* Returns whether one of the words is the first argument or an option that is set.  A name in capitals stands for any argument. */
 static bool any_present(const struct cli_usage *u, const char *words)
 {
     for (const struct cli_option *o = u->cli->options; o->name; o++)
         if (u->set[o - u->cli->options] && option_listed(words, o)) return true;
-    return u->arguments->cnt && ((*words >= 'A' && *words <= 'Z') || listed(words, u->arguments->items[0]));
+    return u->arguments->cnt && ((*words >= 'A' && *words <= 'Z') || arguments_listed(words, u->arguments));
 }
 
 static void warn(const struct cli_usage *u, const struct cli_option *option, const char *relation,
@@ -34,7 +44,7 @@ static void warn(const struct cli_usage *u, const struct cli_option *option, con
         if (*words == ' ')
             fputs("` or `", out);
         else
-            fputc(*words, out);
+            fputc(*words == '+' ? ' ' : *words, out);
     fputs("`\n", out);
 }
 

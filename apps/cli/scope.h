@@ -1,5 +1,6 @@
 /* scope.h: options that a command accepts and that only some of its forms use.  Giving one where it has no
- * effect draws a warning, not an error, because scripts written for earlier releases must keep working. */
+ * effect draws a warning, not an error, because scripts written for earlier releases must keep working.
+ * A word of a cli_scope can also be two arguments, as in key+add, or the scheme of the first, as in dsdn://. */
 #ifndef DSDN_APPS_CLI_SCOPE_H
 #define DSDN_APPS_CLI_SCOPE_H
 

@@ -159,6 +159,18 @@ static bool is_meant_to_run(const struct options *o)
     return o->measure || o->work_input || o->store || o->steps || o->seconds || o->processes || o->memory_mb || o->nodes;
 }
 
+static void tell_unused_run_options(const struct options *o)
+{
+    const struct {
+        const char *name;
+        bool given;
+    } uses[] = {{"--input", o->work_input},    {"--store", o->store},           {"--steps", o->steps},    {"--seconds", o->seconds},
+                {"--processes", o->processes}, {"--memory", o->memory_mb},      {"--nodes", o->nodes},    {"--dir", o->wasi.folders.cnt},
+                {"--data", o->wasi.data},      {"--env", o->wasi.variable_cnt}, {"--seed", o->wasi.seed}, {"--time", o->wasi.start_s},
+                {"--reserve", o->reserve_mb}};
+    for (size_t i = 0; i < sizeof uses / sizeof *uses; i++) say_unused(uses[i].name, uses[i].given, spoken("programs"));
+}
+
 /* For a program, also what a run may cost, or why `dsdn run` would refuse it. */
 static int tell_run(const struct session *s, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
@@ -166,7 +178,10 @@ static int tell_run(const struct session *s, const struct cli_arguments *argumen
     const struct dsdn_run_options run = options_for_run(s->options, arguments);
     struct job j;
     bool module;
-    if (!is_runnable(run.program, &module)) return DSDN_OK;
+    if (!is_runnable(run.program, &module)) {
+        tell_unused_run_options(s->options);
+        return DSDN_OK;
+    }
     int rc = client_job_load(&j, &a->options, &run, false, error);
     bool refused = rc == DSDN_E_FORMAT || rc == DSDN_E_MALFORMED || rc == DSDN_E_TOO_LARGE;
     bool file = refused && !module && !is_meant_to_run(s->options);

@@ -151,6 +151,7 @@ static int check_sources(const struct options *o, const char *const *paths, uint
                 return dsdn_fail(error, DSDN_E_USAGE, "%.100s and %.100s would get the same name; upload their folder to keep the paths", paths[j], paths[i]);
         has_folder |= folder;
     }
+    say_unused("--space", !has_folder && o->space && !getenv("DSDN_SPACE"), spoken("folders and buckets"));
     return has_folder || !o->excludes.cnt ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "--exclude is for folders and buckets");
 }
 

@@ -45,3 +45,10 @@ void say_line(const char *format, ...)
     va_end(args);
     putchar('\n');
 }
+
+void say_unused(const char *option, bool given, const char *whom)
+{
+    if (!given) return;
+    fprintf(stderr, spoken("%s has no effect: it applies only to %s"), option, whom);
+    fputc('\n', stderr);
+}

@@ -24,4 +24,7 @@ bool language_is_indonesian(void);
 /* say_line prints to standard output what printf would, and ends the line. */
 void say_line(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
+/* say_unused warns that an option, if it is given, applies only to `whom`.  It is for what a cli_scope cannot tell from the command line. */
+void say_unused(const char *option, bool given, const char *whom);
+
 #endif

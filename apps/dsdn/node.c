@@ -217,6 +217,8 @@ int command_claim(void *options, const struct cli_arguments *arguments, struct d
     struct session s;
     uint8_t receipt[32];
     bool hex = what && strlen(what) == 64 && dsdn_hex_decode(what, 32, receipt);
+    say_unused("--output", what && !hex && o->output, "`claim RECEIPT`");
+    say_unused("--author", what && !hex && o->author, "`claim RECEIPT`");
     int rc = session_begin(&s, o, hex && !o->output ? AGENT_WRITES : AGENT_READS, error);
     if (!rc && !what) report_claims(session_report(&s));
     if (!rc && what) rc = hex ? claim_receipt(&s, receipt, error) : claim_file(&s, what, error);

@@ -295,6 +295,7 @@ int command_logs(void *options, const struct cli_arguments *arguments, struct ds
     int rc = session_begin(&s, options, AGENT_READS, error);
     if (!rc && (rc = deploy_find_workload(s.client, s.options->space, arguments->items[0], workload, error)) == DSDN_E_NOT_FOUND)
         return print_deployment_log(&s, arguments->items[0], ((const struct options *)options)->follow, error);
+    if (!rc) say_unused("--follow", s.options->follow, spoken("web apps"));
     if (!rc) rc = dsdn_get_result(s.client, workload, false, &result, error);
     if (!rc) note_workload(&s, workload);
     if (!rc) client_describe_bytes(answer_details(), "log", result->log, result->log_len);

@@ -273,6 +273,8 @@ END
 dsdn deploy reactor --json >out 2>err
 detail_is ".program == \"$(dsdn link reactor/reactor.wasm -o initialized.wasm --check)\""
 ends 17 dsdn exec reactor
+ends 0 dsdn estimate draft/index.html --steps 5
+says "--steps has no effect" err
 
 # ---- the key alone ----
 ends 0 dsdn status --json

@@ -84,6 +84,24 @@ refuses 2 "--da has no effect with \`--log\`" dsdn-mirror --to "host=$work" --lo
 stop coordinator
 refuses 1 "--withdraw has no effect without \`NODE\`" env -u DSDN_COORDINATOR_URL dsdn stake --withdraw
 refuses 1 "--output has no effect without \`RECEIPT\`" env -u DSDN_COORDINATOR_URL dsdn claim -o draft
+echo text >single.txt
+without_network() { env -u DSDN_COORDINATOR_URL dsdn "$@" >out 2>err </dev/null; }
+while read -r option command; do
+    # shellcheck disable=SC2086 # several words
+    without_network $command "$option" 1
+    says "$option has no effect" err
+done <<END
+--space get name
+--space rm name
+--space upload single.txt
+--prefix s3 key remove ana
+--gas-price rent
+--output claim bundle
+END
+without_network get dsdn://photos/a --space 1
+! grep -q "no effect" err || fail "a warning about the space of a bucket: $(cat err)"
+without_network s3 key add ana --prefix a
+! grep -q "no effect" err || fail "a warning about the prefix of a new key: $(cat err)"
 refuses 1 "--from needs a daemon" env -u DSDN_COORDINATOR_URL dsdn watch --home home --from 1
 refuses 1 "must be followed by a number" dsdn stake abcdef01 --withdraw
 ! grep -q "no effect" err || fail "a warning about an option that is used: $(cat err)"
