@@ -41,16 +41,16 @@ static int is_untouched(const struct folder_plan *plan, struct folder_item *loca
 
 /* ---- downloads ---- */
 
-/* Another machine has displaced this version, and its author has not been told yet. */
-static int lost_conflict(const struct folder_plan *plan, const struct folder_item *local, bool *lost,
-                         struct dsdn_error *error)
+/* If this version has lost a conflict in the bucket, its author must be told. */
+static int keep_if_displaced(const struct folder_plan *plan, struct folder_item *local,
+                             struct dsdn_error *error)
 {
     struct bucket_entry *entry = NULL;
     char key[FOLDER_KEY_CAP];
     int rc;
     folder_conflict_key(plan->place, local->file.name, local->record->md5, local->file.size, key);
     FOLDER_AWAIT(rc, plan->f, error, bucket_get(plan->place->bucket, bucket_key_of(key), &entry, error));
-    *lost = !rc;
+    local->set_aside = !rc;
     free(entry);
     return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
 }
@@ -61,7 +61,7 @@ static int judge_local(const struct folder_plan *plan, struct folder_item *local
     if (!local->file.size) return DSDN_OK;
     int rc = is_untouched(plan, local, &untouched, error);
     if (!rc && untouched && local->twin && has_synced_content(local->twin)) return DSDN_OK;
-    if (!rc && untouched) return lost_conflict(plan, local, &local->set_aside, error);
+    if (!rc && untouched) return keep_if_displaced(plan, local, error);
     if (!rc && local->twin) rc = folder_same_content(plan, local, &same, error);
     local->set_aside = !same;
     return rc;

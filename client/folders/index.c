@@ -33,11 +33,11 @@ struct folder_content folder_content_of(const struct bucket_entry *entry)
 struct folder_item folder_item_of_entry(const struct folders *f, struct folder_file file, const struct bucket_entry *entry)
 {
     const char *machine = bucket_entry_attribute(entry, FOLDER_MACHINE);
-    struct folder_item item = {.file = file,
-                               .first = first_span(entry),
-                               .origin = entry->version.origin,
-                               .serial = entry->version.serial,
-                               .content = folder_content_of(entry)};
+    struct folder_item item = {.file = file, .first = first_span(entry), .content = folder_content_of(entry)};
+    if (f->sending) {
+        item.origin = entry->version.origin;
+        item.serial = entry->version.serial;
+    }
     if (machine) item.writer = strcmp(machine, f->machine) == 0 ? FOLDER_WRITER_HERE : FOLDER_WRITER_ELSEWHERE;
     return item;
 }

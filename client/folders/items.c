@@ -3,6 +3,20 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+/* One call is cheaper than a fault for each page.  If it fails, the faults do the work. */
+static void prefault(const struct folder_items *list)
+{
+    enum { STEP = 2048 };
+    if (list->cnt % STEP || list->cnt + STEP > list->cap) return;
+#ifdef MADV_POPULATE_WRITE
+    char *next = (char *)(list->items + list->cnt);
+    (void)madvise(next - (uintptr_t)next % (uintptr_t)getpagesize(), STEP * sizeof *list->items,
+                  MADV_POPULATE_WRITE);
+#endif
+}
 
 int folder_items_add(struct folder_items *list, struct folder_item item, struct dsdn_error *error)
 {
@@ -14,6 +28,7 @@ int folder_items_add(struct folder_items *list, struct folder_item item, struct 
         list->cap = cap;
     }
     if (!(item.file.name = strdup(item.file.name))) return folder_no_memory(error);
+    prefault(list);
     list->items[list->cnt++] = item;
     return DSDN_OK;
 }

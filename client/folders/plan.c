@@ -177,15 +177,18 @@ int folder_plan_make(struct folder_plan *plan, struct dsdn_error *error)
         refuse_shared_keys(plan, plan->from);
         refuse_shared_keys(plan, plan->to);
     }
+    size_t settled = 0;
     for (size_t i = 0; i < plan->from->cnt && !rc; i++) {
         struct folder_item *item = &plan->from->items[i];
         if (item->twin)
             rc = compare(plan, item, error);
         else if (!item->implied && !item->failed)
             item->todo = FOLDER_TODO_COPY;
+        settled += item->twin && !item->todo;
         if (!rc)
             rc = folder_work(plan->f, plan->f->options.checksum ? FOLDER_ITEM_WORK : COMPARISON_WORK, error);
     }
+    if (settled == plan->to->cnt) return rc; /* the destination can lose nothing */
     if (!rc) rc = folder_hold_deletions(plan, error);
     if (!rc && plan->f->options.force) folder_warn_of_discards(plan);
     return rc || plan->f->options.force ? rc : folder_plan_conflicts(plan, error);

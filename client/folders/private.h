@@ -76,23 +76,28 @@ struct folder_content {
     bool multipart;
 };
 
+/* Its size counts for much of the time that an unchanged folder takes. */
 struct folder_item {
     struct folder_file file;      /* owns its name, which is the local one and may not be UTF-8 */
     struct folder_tree *tree;     /* NULL: it is in a bucket */
     struct folder_item *twin;     /* of the same name on the other side, or NULL */
     struct folder_record *record; /* state.h; may be NULL */
-    struct bucket_span first;     /* where the bytes of its entry begin */
-    uint64_t origin, serial;      /* the version of its entry */
-    enum folder_writer writer;
-    enum folder_todo todo;
+    union {
+        struct bucket_span first; /* where the bytes of its entry begin */
+        struct {
+            uint64_t origin, serial; /* instead, in an upload: the version of its entry */
+        };
+    };
+    uint8_t writer;                /* enum folder_writer */
+    uint8_t todo;                  /* enum folder_todo */
     struct folder_content content; /* of a local file: only once it has been read */
-    bool implied;   /* a local folder with files and a usual mode, which needs no entry */
-    bool is_mount;  /* a local folder on another file system than its parent */
-    bool replaces;  /* the destination has this name */
-    bool set_aside; /* this version becomes a conflict copy */
-    bool stale;     /* it is not uploaded, because the bucket has a later version */
-    bool deleted;
-    bool failed;    /* it could not be read or copied */
+    bool implied : 1;   /* a local folder with files and a usual mode, which needs no entry */
+    bool is_mount : 1;  /* a local folder on another file system than its parent */
+    bool replaces : 1;  /* the destination has this name */
+    bool set_aside : 1; /* this version becomes a conflict copy */
+    bool stale : 1;     /* it is not uploaded, because the bucket has a later version */
+    bool deleted : 1;
+    bool failed : 1;    /* it could not be read or copied */
 };
 
 struct folder_items {

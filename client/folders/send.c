@@ -165,15 +165,15 @@ static int send_planned(struct sending *s, const struct folder_bucket *want, con
         if (s->local.items[i].todo == FOLDER_TODO_COPY && !f->options.dry_run) f->total += s->local.items[i].file.size;
     }
     int rc = f->options.dry_run ? DSDN_OK : folder_prepare_bucket(f, s->place, want, origin, f->total, changes, error);
-    if (!rc) record_intentions(s);
-    for (size_t i = 0; i < s->local.cnt && !rc; i++) {
+    if (!rc && changes) record_intentions(s);
+    for (size_t i = 0; changes && i < s->local.cnt && !rc; i++) {
         struct folder_item *item = &s->local.items[i];
         if (last && last != item->tree) folder_tree_close(last);
         last = item->tree;
         if (item->todo) rc = send_item(s, item, error);
     }
     if (f->total) f->total = f->done;
-    if (rc || (rc = send_deletions(s, error))) return rc;
+    if (rc || (changes && (rc = send_deletions(s, error)))) return rc;
     warn_of_clashes(s);
     folder_state_complete(&s->plan.state);
     folder_state_stage(f, s->place, &s->plan.state);

@@ -113,8 +113,10 @@ shown 2 dsdn keys --key none <<<'dsdn: error NOT_FOUND: there is no key in none;
 
 # ---- buckets ----
 mkdir folder && echo a >folder/a && echo b >folder/$'caf\xe9'
+echo c >folder/$'caf\xef\xbf\xbde9' # takes the key of the other
 answers 0 '.name == "notes" and .copies == 3 and .space == 0' dsdn bucket create notes --json
-answers 6 '.buckets[0].copied == 1 and [.actions[] | select(.action == "failed").name_base64] == ["Y2Fm6Q=="]' dsdn sync folder dsdn://notes --json
+answers 6 '.buckets[0].copied == 2 and [.actions[] | select(.action == "failed").name_base64] == ["Y2Fm6Q=="]' dsdn sync folder dsdn://notes --json
+ends 0 dsdn rm dsdn://notes/$'caf\xef\xbf\xbde9'
 answers 0 '.actions[0].to == "b" and .buckets[0].moved == 1 and ($a.audit.transactions | length > 0)' dsdn mv dsdn://notes/a dsdn://notes/b --json --level 3
 answers 0 '.entries | length == 1 and .[0].key == "b" and .[0].size == 2' dsdn ls dsdn://notes --json
 answers 0 '.objects == 1 and (.rent_per_day | units)' dsdn bucket status notes --json

@@ -6,6 +6,7 @@ set -u
 . "$(dirname "$0")/cli.sh"
 bin=$(realpath "$1")
 run=$(realpath "$(dirname "$0")/../../scripts/dev-run.sh")
+model=$(realpath "$(dirname "$0")/sync_model.py")
 work=$(in_memory)
 export LC_ALL=C DSDN_BLOCK_MS=100 DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
 trap '"$run" stop; rm -rf "$work"' EXIT
@@ -90,4 +91,7 @@ says "file piped.txt" entries
 says "bucket site" entries
 ends 0 dsdn rm "$short"
 prints "" dsdn list
+
+# ---- two machines at random; test_sync_model.sh plays for longer ----
+python3 -u "$model" 20 1 >steps 2>&1 || fail "$(<steps)"
 exit $failed
