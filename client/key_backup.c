@@ -14,8 +14,7 @@ void client_key_backup_advise(const struct dsdn_options *client)
     char in_home[AGENT_PATH_LEN];
     if (client_path(client->home, "key", in_home, NULL)) return;
     client_notice(client, DSDN_NOTICE_WARNING,
-                  TR(&language, "your key %s needs a backup, because files and tokens are lost with it: run "
-                                "`dsdn keys share -o FILE`, and keep the shares in different places"),
+                  TR(&language, "your key %s needs a backup, because files and tokens are lost with it: run `dsdn keys share -o FILE`, and keep the shares in different places"),
                   client->key_file ? client->key_file : in_home);
 }
 
