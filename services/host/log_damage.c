@@ -35,6 +35,17 @@ bool log_damage_prevents_opening(const char *dir, const struct dsdn_error *why)
     return (lacks_part || error_is_damage(why->code)) && concerns_log(dir, why);
 }
 
+/* The files of a log begin with "DSDN", three letters, and the digit of their format, which is 1 so far. */
+static bool has_newer_format(const char *path)
+{
+    char magic[8];
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) return false;
+    bool has_magic = read(fd, magic, sizeof magic) == sizeof magic && memcmp(magic, "DSDN", 4) == 0;
+    close(fd);
+    return has_magic && magic[7] > '1' && magic[7] <= '9';
+}
+
 static int rename_log(const char *dir, char aside[PATH_CAP], struct dsdn_error *error)
 {
     char log[PATH_CAP];
@@ -53,6 +64,9 @@ int log_damage_set_aside(const char *dir, const struct dsdn_error *why, char not
 {
     char lock[PATH_CAP], aside[PATH_CAP];
     struct dsdn_error failure = DSDN_ERROR_INIT;
+    if (has_newer_format(why->file))
+        return dsdn_fail_at(error, DSDN_E_FORMAT, why->file, 0,
+                            "the log has a newer format; use a newer release, or move %.200s/log away", dir);
     int fd, rc = dsdn_io_open(&dsdn_io_system, path_of(dir, "log/lock", lock), O_RDWR | O_CREAT, 0644, &fd,
                               &failure);
     if (!rc) {

@@ -67,8 +67,8 @@ if can_run "the page" browser; then
         [ ! -e usr/share/dsdn/verifier ] || fail "the playground does not find the verifier"
         skip_part "the verifier" "the verifier for browsers was not built"
     fi
-    ends 0 curl -f --noproxy '*' "${site}api/count" --data "one two three"
 fi
+ends 0 curl -f --noproxy '*' "${site}api/count" --data "one two three"
 ends 0 dsdn dev logs app
 says "counted 3 words"
 dsdn dev logs app --follow >followed 2>&1 &

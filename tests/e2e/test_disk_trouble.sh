@@ -42,6 +42,23 @@ refuses 4 "follow/log away" dsdn ls
 rm -r $log.damaged-*
 heals_after true
 
+# ---- other reasons for which a log does not open
+rm -r $log.damaged-*
+set_format() { printf %s "$1" | dd of=$log/$segment bs=1 seek=7 conv=notrunc status=none; }
+set_format 2
+refuses 4 "has a newer format" dsdn ls
+set_format 1
+sed -i.true 's/"dev"/"other"/' dev/user/genesis.json
+refuses 3 "another network" dsdn ls
+mv dev/user/genesis.json{.true,}
+unprivileged=()
+[ $UID != 0 ] || unprivileged=(setpriv --bounding-set=-all --inh-caps=-all)
+chmod 0 $log/$segment
+refuses 2 "Permission denied" "${unprivileged[@]}" dsdn balance
+chmod 600 $log/$segment
+for limit in {5..16}; do prlimit --nofile=$limit dsdn ls --timeout 1 >out 2>&1; done
+reads_file && [ ! -e $log.damaged-1 ] || fail "a healthy log was replaced: $(cat err)"
+
 # ---- the cache of a bucket; public files have no tag that would reveal the damage
 mkdir site
 head -c 300000 /dev/urandom >site/data
