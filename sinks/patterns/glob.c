@@ -145,17 +145,30 @@ static bool matches_in(locale_t locale, const char *pattern, const char *name)
     return matches;
 }
 
-static bool matches_text(const struct component *c, const char *name, size_t len)
+static bool matches_wildcards(const struct component *c, const char *name)
 {
-    if (len < c->head_len || len < c->tail_len) return false;
-    if (c->tail_len && memcmp(name + len - c->tail_len, c->text + c->len - c->tail_len, c->tail_len) != 0)
-        return false;
-    if (c->head_len == c->len) return len == c->len;
-    if (memcmp(name, c->text, c->head_len) != 0) return false;
     locale_t bytes = newlocale(LC_ALL_MASK, "C", NULL);
     bool matches = matches_in(bytes, c->text, name);
     if (bytes) freelocale(bytes);
     return matches || (strpbrk(c->text, "?[") && !is_ascii(name) && matches_in(utf8_locale(), c->text, name));
+}
+
+/* Most names differ at once, which a call of memcmp would take longer to find. */
+static bool same_bytes(const char *a, const char *b, size_t len)
+{
+    while (len && a[len - 1] == b[len - 1]) len--;
+    return !len;
+}
+
+static inline bool matches_text(const struct component *c, const char *name, size_t len)
+{
+    size_t plain_len = c->head_len + c->tail_len;
+    if (c->head_len == c->len) return len == c->len && same_bytes(name, c->text, len);
+    if (len < plain_len || !same_bytes(name, c->text, c->head_len) ||
+        !same_bytes(name + len - c->tail_len, c->text + c->len - c->tail_len, c->tail_len))
+        return false;
+    bool has_only_a_star = plain_len + 1 == c->len && c->text[c->head_len] == '*';
+    return has_only_a_star || matches_wildcards(c, name);
 }
 
 static bool matches_name(const struct glob *g, const struct component *c, const struct glob_name *name)

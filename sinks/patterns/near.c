@@ -106,19 +106,20 @@ bool pattern_add_near(struct pattern *pattern, const char *glob, bool in_file)
 /* One letter is missing, added or wrong, or two are swapped.  Names that differ in a digit are a series. */
 static bool is_typo(const char *a, size_t a_len, const char *b, size_t b_len)
 {
+    if (a_len > b_len + 1 || b_len > a_len + 1) return false;
     for (; a_len && b_len && *a == *b; a_len--, b_len--) a++, b++;
     for (; a_len && b_len && a[a_len - 1] == b[b_len - 1]; b_len--) a_len--;
-    if ((a_len && strchr("0123456789*?", *a)) || (b_len && strchr("0123456789", *b))) return false;
+    if ((a_len && strchr("0123456789", *a)) || (b_len && strchr("0123456789", *b))) return false;
     if (a_len == 2 && b_len == 2) return a[0] == b[1] && a[1] == b[0];
     return a_len <= 1 && b_len <= 1 && a_len + b_len > 0;
 }
 
 /* Compares the glob's components, as plain text, with the last ones of the path. */
-static bool has_one_typo(const struct pattern *pattern, const char *glob, struct glob_path path)
+static bool has_one_typo(const struct pattern *pattern, const struct pattern_glob *g, struct glob_path path)
 {
-    size_t end = strlen(glob), typos = 0;
+    const char *glob = g->text;
+    size_t end = g->plain_len, typos = 0;
     if (end < pattern->typo_len_min) return false;
-    end -= glob[end - 1] == '/';
     while (end && path.cnt) {
         const struct glob_name *name = &path.names[--path.cnt];
         const char *slash = memrchr(glob, '/', end), *start = slash ? slash + 1 : glob;
@@ -137,7 +138,7 @@ bool pattern_is_near(const struct pattern *pattern, struct glob_path path)
     for (size_t i = 0; i < pattern->cnt; i++) {
         const struct pattern_glob *g = &pattern->globs[i];
         if (g->reading == PATTERN_NEAR &&
-            (glob_matches(g->glob, path) || (!pattern->names_a_file && has_one_typo(pattern, g->text, path))))
+            (glob_matches(g->glob, path) || (!pattern->names_a_file && has_one_typo(pattern, g, path))))
             return true;
     }
     return false;

@@ -32,7 +32,9 @@ bool pattern_add(struct pattern *pattern, const char *glob, enum pattern_reading
     if (!globs) return false;
     pattern->globs = globs;
     struct pattern_glob *added = &globs[pattern->cnt++];
-    *added = (struct pattern_glob){glob_new(glob, reading == PATTERN_NEAR), strdup(glob), reading};
+    size_t len = strpbrk(glob, "*?") ? 0 : strlen(glob);
+    if (len && glob[len - 1] == '/') len--;
+    *added = (struct pattern_glob){glob_new(glob, reading == PATTERN_NEAR), strdup(glob), reading, len};
     return added->glob && added->text;
 }
 

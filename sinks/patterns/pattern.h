@@ -20,6 +20,7 @@ struct pattern_glob {
     struct glob *glob;
     char *text;
     enum pattern_reading reading;
+    size_t plain_len; /* of the text without a final slash; 0 if it has a wildcard */
 };
 
 struct pattern {
