@@ -73,6 +73,7 @@ int excludes_match_argument(const struct options *o, const char *path, bool *exc
     (void)snprintf(name, sizeof name, "%.*s%s", (int)(path + len - start), start, is_folder ? "/" : "");
     const struct exclusion_options options = {.patterns = o->excludes.items,
                                               .pattern_cnt = o->excludes.cnt,
+                                              .pattern_file = o->exclude_from,
                                               .roots = &(struct exclusion_root){path, name},
                                               .root_cnt = 1};
     int rc = exclusions_open(&options, &exclusions, error);

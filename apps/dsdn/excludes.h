@@ -4,6 +4,11 @@
 
 #include "apps/dsdn/session.h"
 
+static inline bool excludes_given(const struct options *o)
+{
+    return o->excludes.cnt || o->exclude_from;
+}
+
 /* The shell turns `--exclude *.bak` into `--exclude a.bak b.bak`, so that b.bak would be uploaded.  This
  * stops a public upload that looks like that, and warns about a private one. */
 int excludes_check_expansion(const struct options *o, const char *const *paths, uint32_t cnt,

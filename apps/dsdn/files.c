@@ -10,6 +10,7 @@
 #include "log/typed.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/output.h"
+#include "sinks/patterns/exclusions.h"
 #include "views/address.h"
 #include "views/output.h"
 
@@ -152,7 +153,7 @@ static int check_sources(const struct options *o, const char *const *paths, uint
         has_folder |= folder;
     }
     say_unused("--space", !has_folder && o->space && !getenv("DSDN_SPACE"), spoken("folders and buckets"));
-    return has_folder || !o->excludes.cnt ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "--exclude is for folders and buckets");
+    return has_folder || !excludes_given(o) ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "--exclude is for folders and buckets");
 }
 
 int command_upload(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
@@ -163,6 +164,8 @@ int command_upload(void *options, const struct cli_arguments *arguments, struct 
     bool to_bucket = folder_is_address(last);
     uint32_t cnt = arguments->cnt - to_bucket;
     int rc = check_sources(o, paths, cnt, to_bucket, error);
+    /* Each argument reads the patterns again, also from a pipe. */
+    if (!rc) rc = dsdn_typed_keep(&((struct options *)options)->exclude_from, EXCLUSIONS_FILE_MAX, error);
     if (!rc) rc = excludes_check_expansion(o, paths, cnt, error);
     if (rc || to_bucket) return rc ? rc : upload_to_bucket(o, paths, cnt, last, error);
     if (cnt > FEW_FILES && !o->quiet)
@@ -245,7 +248,7 @@ static int get(struct session *s, const char *file, struct dsdn_error *error)
 static int get_file(const struct options *o, const char *file, struct dsdn_error *error)
 {
     struct session s;
-    if (o->excludes.cnt) return dsdn_fail(error, DSDN_E_USAGE, "--exclude is for folders in buckets");
+    if (excludes_given(o)) return dsdn_fail(error, DSDN_E_USAGE, "--exclude is for folders in buckets");
     if (o->at) return dsdn_fail(error, DSDN_E_USAGE, "--at is for buckets");
     int rc = session_begin(&s, o, AGENT_READS, error);
     return session_close(&s, rc ? rc : get(&s, file, error));
@@ -425,7 +428,7 @@ int command_delete(void *options, const struct cli_arguments *arguments, struct 
     struct session s;
     const struct dsdn_delete_options what = {sizeof what, arguments->items[0], o->all, print_ambiguous, print_deleted, &s};
     if (folder_is_address(what.file)) return delete_from_bucket(o, what.file, error);
-    if (o->recursive || o->excludes.cnt) return dsdn_fail(error, DSDN_E_USAGE, "-r and --exclude need an address, such as dsdn://photos/2024/");
+    if (o->recursive || excludes_given(o)) return dsdn_fail(error, DSDN_E_USAGE, "-r and --exclude need an address, such as dsdn://photos/2024/");
     o->input = what.file;
     int rc = session_open(&s, o, error);
     return session_close(&s, rc ? rc : client_delete_file(s.client, &what, o->dry_run, error));

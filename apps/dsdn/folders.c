@@ -1,6 +1,7 @@
 /* folders.c: `sync`, `mv` and `share`, and `upload`, `get` and `delete` for buckets. */
 #include "apps/dsdn/places.h"
 
+#include "apps/dsdn/excludes.h"
 #include "log/typed.h"
 #include "views/address.h"
 
@@ -116,7 +117,7 @@ static int get_key(struct visit *v, const char *name, struct dsdn_error *error)
     const struct options *o = v->session.options;
     char buffer[PATH_MAX], file[2 * PATH_MAX];
     const char *path;
-    if (o->excludes.cnt) return dsdn_fail(error, DSDN_E_USAGE, "this is one file; --exclude is for folders");
+    if (excludes_given(o)) return dsdn_fail(error, DSDN_E_USAGE, "this is one file; --exclude is for folders");
     int rc = choose_output(o, name, buffer, &path, error);
     if (rc) return rc;
     bool to_stdout = strcmp(path, "-") == 0;

@@ -1,6 +1,7 @@
 /* history.c: `bucket history`, `undelete`, `snapshot`, `verify`, `compact` and `purge`. */
 #include "apps/dsdn/places.h"
 
+#include "apps/dsdn/excludes.h"
 #include "client/bucket_history.h"
 #include "client/folders/verify.h"
 #include "views/events.h"
@@ -271,7 +272,7 @@ int command_bucket_history(const struct options *o, const struct cli_arguments *
     int rc = folder_address_parse(address, &parsed, error);
     if (rc) return rc;
     if (a->run == verify && arguments->cnt == 3) c.folder = arguments->items[2];
-    if (a->run == verify && (c.folder || o->read_data || o->at || o->excludes.cnt)) c.address = address;
+    if (a->run == verify && (c.folder || o->read_data || o->at || excludes_given(o))) c.address = address;
     if ((*parsed.key && !c.address) || (a->kind != READS && !*parsed.name))
         return dsdn_fail(error, DSDN_E_USAGE, "`bucket %s` needs the name of a whole bucket", a->name);
     if (a->kind == NAMES_SNAPSHOT && (rc = bucket_snapshot_name_check(c.snapshot = arguments->items[3], error))) return rc;

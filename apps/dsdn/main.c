@@ -88,6 +88,14 @@
     (UPLOADS | RESULTS | MULTIPLY | LOGS | GET | LIST | STATUS | VERIFY | DELETE | SEND | ESTIMATE | WHY | STAKE | NODE | RENT | REWARDS |    \
      ACCUSE | CLAIM | RECEIPT | CANCEL | NONCE | BALANCE | ASKS | INVOICE | HOLDINGS | WATCH | SPACE_WRITES | SHARE | OPEN | EXEC | FAUCET | MANIFEST | BLOCKED | CERTIFY)
 
+static bool read_exclude(void *options, const char *text)
+{
+    struct options *o = options;
+    if (o->excludes.cnt == EXCLUDES_MAX) return false;
+    o->excludes.items[o->excludes.cnt++] = text;
+    return true;
+}
+
 static bool read_protocol(void *options, const char *text)
 {
     return dsdn_typed_protocol(text, &((struct options *)options)->protocol);
@@ -266,10 +274,12 @@ static const struct cli_option options[] = {
     {"checksum", 0, CLI_FLAG, NULL, AT(checksum), 0, 0, SYNC, NULL, NULL, "compare files by their MD5, not by their time", NULL},
     {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, DELETE, NULL, NULL,
      "delete even if an --exclude seems to have missed its files", NULL},
-    {"no-ignore", 0, CLI_FLAG, NULL, AT(no_ignore), 0, 0, BUCKET | UPLOAD | SYNC | GET | ESTIMATE, NULL, NULL,
+    {"no-ignore", 0, CLI_FLAG, NULL, AT(no_ignore), 0, 0, BUCKET | UPLOAD | SYNC | GET, NULL, NULL,
      "include the files that .dsdnignore lists", NULL},
-    {"exclude", 0, CLI_LIST, "PATTERN", AT(excludes), 0, 0, BUCKET | UPLOAD | SYNC | GET | DELETE, NULL, NULL,
-     "leave out a folder's files that match, such as '*.tmp' or .git/; repeatable", NULL},
+    {"exclude", 0, CLI_READ, "PATTERN", 0, 0, 0, BUCKET | UPLOAD | SYNC | GET | DELETE, NULL, NULL,
+     "leave out a folder's files that match, such as '*.tmp' or .git/; up to 256 times", read_exclude},
+    {"exclude-from", 0, CLI_TEXT, "FILE", AT(exclude_from), 0, 1, BUCKET | UPLOAD | SYNC | GET | DELETE, NULL, "FILE",
+     "leave out what this file lists, in the form of .gitignore", NULL},
     {"dry-run", 'n', CLI_FLAG, NULL, AT(dry_run), 0, 0, CHANGES_FILES | ASKS, NULL, NULL, "print what would be done, and change nothing", NULL},
     {"all", 0, CLI_FLAG, NULL, AT(all), 0, 0, LIST | DELETE, NULL, NULL,
      "list: also objects without a name, and with --long expired files; delete: every version of the name", NULL},
@@ -625,7 +635,7 @@ static const struct cli_scope scopes[] = {
     {BUCKET, "--endpoint", "flush status take-over release", NULL},
     {BUCKET, "--deleted", "list", NULL},
     {BUCKET, "--at", "undelete verify", NULL},
-    {BUCKET, "--read-data --exclude --no-ignore", "verify", NULL},
+    {BUCKET, "--read-data --exclude --exclude-from --no-ignore", "verify", NULL},
     {BUCKET, "--days --gas-price", NULL, "list status history verify"},
     {BUCKET, "--days", NULL, "fund"},
     {S3, "--bucket --prefix --read-only", "key+add", NULL},

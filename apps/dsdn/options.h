@@ -5,6 +5,8 @@
 #include "apps/cli/cli.h"
 #include "apps/dsdn/answer.h"
 
+enum { EXCLUDES_MAX = 256 };
+
 struct options {
     const char *home; /* NULL: .dsdn in the user's home directory */
     const char *genesis, *da, *coordinator, *token_file, *key, *author, *output, *name, *type,
@@ -14,7 +16,12 @@ struct options {
     const char *template_name;
     const char *month, *server_cost, *bandwidth_cost;
     const char *erasure;  /* K+M; NULL: copies */
-    struct cli_list with, readers, excludes;
+    struct cli_list with, readers;
+    struct {
+        const char *items[EXCLUDES_MAX];
+        uint32_t cnt;
+    } excludes;
+    const char *exclude_from;
     const char *genesis_hash, *trusted_header, *trusted_state;
     const char *public_da; /* what a coordinator advertised: used when there is no `da`, and never sent a token */
     uint64_t nonce, valid_until, protocol, copies, offset, len, timeout_s, gas_price, shares, needed, capacity_gb, days;

@@ -117,6 +117,7 @@ int visit_open_as(struct visit *v, const struct options *o, struct client_space_
                     .deletes = o->deletes,
                     .checksum = o->checksum,
                     .no_ignore = o->no_ignore,
+                    .exclude_from = o->exclude_from,
                     .replaces = o->force,
                     .force = o->force,
                     .type = o->type,

@@ -55,7 +55,7 @@ static int open_exclusions(struct sources *s, const struct dsdn *client, const c
                                         .built_in_cnt = 2,
                                         .roots = &(struct exclusion_root){dir, ""},
                                         .root_cnt = 1,
-                                        .files = EXCLUSION_FILES_ALL,
+                                        .finds_files = true,
                                         .publishes = true,
                                         .warn = on_doubt,
                                         .self = (void *)client};

@@ -1,6 +1,7 @@
 #include "client/folders/private.h"
 
 #include "sinks/patterns/exclusions.h"
+#include "sinks/patterns/paths.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,14 +13,24 @@ static void warn(void *folders, const char *subject, const char *text)
 
 /* A download gets the same files as an upload to that bucket, so that it does not delete what the upload left
  * out. */
-static enum exclusion_files files_for(const struct folders *f, struct folder_scope scope)
+static bool finds_files(const struct folders *f, struct folder_scope scope)
 {
     struct stat st;
     bool is_one_file = scope.local_cnt == 1 && stat(scope.local->path, &st) == 0 && !S_ISDIR(st.st_mode);
-    if (f->options.no_ignore || is_one_file) return EXCLUSION_FILES_NONE;
+    if (f->options.no_ignore || is_one_file) return false;
     bool is_own_site =
         scope.place && scope.place->bucket && !scope.place->foreign && folder_is_public(scope.place);
-    return scope.publishes || is_own_site ? EXCLUSION_FILES_ALL : EXCLUSION_FILES_OWN;
+    return scope.publishes || is_own_site;
+}
+
+/* A .dsdnignore keeps files off the web, and a backup needs just those. */
+static void warn_of_unread_file(struct folders *f, struct folder_scope scope)
+{
+    for (uint32_t i = 0; i < scope.local_cnt && !f->options.no_ignore && !f->options.exclude_from; i++) {
+        if (!pattern_path_exists(scope.local[i].path, EXCLUSIONS_FILE)) continue;
+        warn(f, EXCLUSIONS_FILE, "not applied, because nothing is published; --exclude-from applies it");
+        return;
+    }
 }
 
 int folder_exclusions_open(struct folders *f, struct folder_scope scope, struct dsdn_error *error)
@@ -39,12 +50,14 @@ int folder_exclusions_open(struct folders *f, struct folder_scope scope, struct 
                                               .roots = roots,
                                               .root_cnt = scope.local_cnt,
                                               .address = scope.place ? address : NULL,
-                                              .files = files_for(f, scope),
+                                              .pattern_file = f->options.exclude_from,
+                                              .finds_files = finds_files(f, scope),
                                               .publishes = scope.publishes,
                                               .deletes = scope.deletes,
                                               .warn = warn,
                                               .self = f};
     int rc = exclusions_open(&options, &f->exclusions, error);
+    if (!rc && scope.place && !options.finds_files) warn_of_unread_file(f, scope);
     free(roots);
     return rc;
 }

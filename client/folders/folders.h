@@ -60,6 +60,7 @@ struct folder_options {
     bool force;    /* a plain mirror: no conflict copies, and no check for an empty stream or an unmounted source */
     const char *type; /* of uploads; NULL: by the file's name */
     bool no_ignore;   /* no .dsdnignore is read */
+    const char *exclude_from;    /* a file of patterns, or NULL */
     const char *const *excludes; /* docs/reference/patterns.md */
     uint32_t exclude_cnt;
 };

@@ -7,11 +7,7 @@ int folder_measure(struct folders *f, const char *path, uint64_t *bytes, uint64_
     struct folder_items list = {.items = NULL};
     struct folder_tree tree;
     folder_tree_init(&tree, f, path);
-    const struct folder_source local = {path, "", -1};
-    int rc = folder_exclusions_open(f, (struct folder_scope){.local = &local, .local_cnt = 1}, error);
-    if (!rc) rc = folder_scan(f, &tree, "", NULL, &list, error);
-    if (!rc) rc = folder_exclusions_check(f, error);
-    folder_exclusions_close(f);
+    int rc = folder_scan(f, &tree, "", NULL, &list, error);
     *bytes = *entries = 0;
     for (size_t i = 0; i < list.cnt; i++) {
         *bytes += list.items[i].file.size;

@@ -76,6 +76,7 @@ static int visit_open(struct visit *v, struct dsdn_sdk_call *call, struct dsdn *
                                               .deletes = o->deletes,
                                               .checksum = o->checksum,
                                               .no_ignore = o->no_ignore,
+                                              .exclude_from = o->exclude_from,
                                               .replaces = o->replace || o->operation == SDK_SYNC,
                                               .force = o->force,
                                               .type = o->type,

@@ -67,6 +67,7 @@ static const struct option {
     {"checksum", FLAG, AT(checksum), SYNC, 0, 0, 0},
     {"dry_run", FLAG, AT(dry_run), SYNC, 0, 0, 0},
     {"no_ignore", FLAG, AT(no_ignore), SYNC, 0, 0, 0},
+    {"exclude_from", TEXT, AT(exclude_from), SYNC, 0, 0, 0},
     {"exclude", STRINGS, AT(exclude), SYNC, 0, 0, 0},
 
     {"program", TEXT, AT(program), RUN, RUN, 0, 0},

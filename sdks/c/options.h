@@ -44,6 +44,7 @@ struct sdk_options {
     const char *name, *path, *owner, *type, *cipher, *erasure;
     const char *bucket, *key, *prefix, *source, *destination;
     const char *program, *input_path, *seed, *workload, *file, *deployment;
+    const char *exclude_from;
     struct sdk_strings readers, exclude, args, env /* NAME=VALUE */, dirs;
     uint64_t space, timeout, gas_price, copies, days, offset, length;
     uint64_t nodes, steps, seconds, processes, memory, max_fee, time;

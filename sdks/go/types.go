@@ -84,6 +84,8 @@ type SyncOptions struct {
 	Exclude  []string `json:"exclude,omitempty"`
 	Force    bool     `json:"force,omitempty"` // keep no conflict copies
 	NoIgnore bool     `json:"no_ignore,omitempty"`
+
+	ExcludeFrom string `json:"exclude_from,omitempty"` // a file of patterns
 }
 
 // DeployOptions are the options of Deploy.

@@ -2,6 +2,7 @@
  * it. */
 #include "sinks/patterns/exclusions.h"
 
+#include "log/io.h"
 #include "sinks/patterns/paths.h"
 #include "sinks/patterns/rules.h"
 
@@ -23,12 +24,11 @@ struct ignore_file {
 struct level {
     struct rules *rules; /* of this folder's file, or NULL */
     bool excluded;
-    bool reads_below; /* the files of its subfolders apply */
 };
 
 struct exclusions {
     struct exclusion_options options;
-    struct rules typed, built_in;
+    struct rules typed, listed, built_in;
     struct ignore_file *files;
     void *files_by_folder; /* for tsearch */
     const char **root_names;
@@ -40,7 +40,7 @@ struct exclusions {
     struct glob_name names[DEPTH_MAX];
     struct level levels[DEPTH_MAX + 1]; /* levels[i] is the folder of the first i names */
 
-    char first_ignored[RULES_EXAMPLE_CAP], unread_file[RULES_EXAMPLE_CAP];
+    char first_ignored[RULES_EXAMPLE_CAP];
     struct dsdn_error failure;
 };
 
@@ -96,34 +96,28 @@ static int compare_folders(const void *a, const void *b)
 /* Each file is read once, so that both sides of a copy get the same rules. */
 static int load(struct exclusions *x, size_t depth, struct dsdn_error *error)
 {
-    char folder[PATH_MAX];
+    char folder[PATH_MAX], path[PATH_MAX];
     struct stat st;
-    if (!local_path(x, depth, "", folder)) return DSDN_OK;
+    if (!local_path(x, depth, "", folder) || !local_path(x, depth, EXCLUSIONS_FILE, path)) return DSDN_OK;
     struct ignore_file **known = (struct ignore_file **)tfind(&(struct ignore_file){.folder = folder},
                                                               &x->files_by_folder, compare_folders);
     if (known) x->levels[depth].rules = &(*known)->rules;
-    if (known || !has_entry(x, depth, EXCLUSIONS_FILE, &st)) return DSDN_OK;
+    if (known || lstat(path, &st) != 0) return DSDN_OK;
     struct ignore_file *file = malloc(sizeof *file);
     if (!file) return no_memory(error);
     *file = (struct ignore_file){.folder = strdup(folder), .next = x->files};
     x->files = file;
     if (!file->folder || !tsearch(file, &x->files_by_folder, compare_folders)) return no_memory(error);
     x->levels[depth].rules = &file->rules;
-    const struct pattern_context context = {.tops = (const char *[]){folder},
-                                            .top_cnt = 1,
-                                            .in_file = true,
-                                            .in_site = x->options.files == EXCLUSION_FILES_ALL,
-                                            .is_nested = depth > x->top_depth};
-    return rules_read(&file->rules, &context, error);
+    const struct pattern_context context = {
+        .tops = (const char *[]){folder}, .top_cnt = 1, .in_file = true, .is_nested = depth > x->top_depth};
+    if (dsdn_io_special(path)) return dsdn_fail(error, DSDN_E_USAGE, "%.200s is not a regular file", path);
+    return rules_read(&file->rules, path, &context, error);
 }
 
-static void enter_folder(struct exclusions *x, bool is_root)
+static void enter_folder(struct exclusions *x)
 {
-    struct level *level = &x->levels[x->depth];
-    bool inherits = x->depth > x->top_depth && level[-1].reads_below;
-    if (!x->options.files || (!is_root && !inherits) || x->failure.code || load(x, x->depth, &x->failure))
-        return;
-    level->reads_below = inherits || level->rules || x->options.files == EXCLUSION_FILES_ALL;
+    if (x->options.finds_files && x->top && !x->failure.code) load(x, x->depth, &x->failure);
 }
 
 /* A folder that the user names is wanted, even if a file above it excludes all of its content. */
@@ -167,8 +161,8 @@ static void set_top(struct exclusions *x, const char *top)
         at += strcspn(at, "/") + 1;
     x->top_depth = x->depth;
     if (!top) return;
-    if (x->options.files == EXCLUSION_FILES_ALL) load_above(x);
-    enter_folder(x, x->options.files == EXCLUSION_FILES_ALL || !has_named_roots(x));
+    if (x->options.finds_files) load_above(x);
+    enter_folder(x);
 }
 
 static const char *top_of_name(const struct exclusions *x, struct dsdn_line name)
@@ -222,6 +216,7 @@ static int prepare(struct exclusions *x, const struct exclusion_options *o, stru
     if (!rc)
         rc = rules_add_options(&x->built_in, o->built_in, o->built_in_cnt,
                                &(struct pattern_context){.top_cnt = 0}, error);
+    if (!rc && o->pattern_file) rc = rules_read(&x->listed, o->pattern_file, &context, error);
     if (!rc && o->root_cnt) set_top(x, x->tops[0]);
     return rc;
 }
@@ -247,6 +242,7 @@ void exclusions_close(struct exclusions *x)
     }
     pop_to(x, 0);
     rules_free(&x->typed);
+    rules_free(&x->listed);
     rules_free(&x->built_in);
     for (size_t i = 0; i < x->top_cnt; i++) free(x->tops[i]);
     free((void *)x->tops);
@@ -261,8 +257,8 @@ void exclusions_close(struct exclusions *x)
 static bool decide(struct exclusions *x, const char *name, bool is_folder)
 {
     bool by_option = false, by_file = false;
-    if (x->options.files == EXCLUSION_FILES_ALL && strcmp(x->names[x->depth - 1].text, EXCLUSIONS_FILE) == 0)
-        by_option = true;
+    rules_apply(&x->listed, path_from(x, x->top_depth, is_folder), &by_option);
+    if (x->options.finds_files && strcmp(x->names[x->depth - 1].text, EXCLUSIONS_FILE) == 0) by_option = true;
     rules_apply(&x->typed, path_from(x, x->top_depth, is_folder), &by_option);
     rules_apply(&x->built_in, path_from(x, x->top_depth, is_folder), &by_option);
     for (size_t depth = 0; depth < x->depth; depth++)
@@ -271,6 +267,7 @@ static bool decide(struct exclusions *x, const char *name, bool is_folder)
     if (by_file && !by_option && !*x->first_ignored)
         (void)snprintf(x->first_ignored, sizeof x->first_ignored, "%s", name);
     if (by_option || by_file) return true;
+    rules_note_kept(&x->listed, path_from(x, x->top_depth, is_folder));
     rules_note_kept(&x->typed, path_from(x, x->top_depth, is_folder));
     for (size_t depth = 0; (x->options.publishes || x->options.deletes) && depth < x->depth; depth++)
         if (x->levels[depth].rules) rules_note_kept(x->levels[depth].rules, path_from(x, depth, is_folder));
@@ -304,7 +301,7 @@ static bool walk(struct exclusions *x, const char *name)
             return excluded;
         }
         x->levels[x->depth].excluded = excluded;
-        if (!excluded) enter_folder(x, rest == name && x->top && has_named_roots(x));
+        if (!excluded) enter_folder(x);
         rest += len + 1;
     }
     return x->levels[x->depth].excluded;
@@ -312,14 +309,8 @@ static bool walk(struct exclusions *x, const char *name)
 
 bool exclusions_match(struct exclusions *x, const char *name)
 {
-    bool has_rules =
-        x->typed.cnt || x->built_in.cnt || has_named_roots(x) || x->levels[x->top_depth].reads_below;
-    if (x->failure.code || (has_rules && walk(x, name))) return true;
-    const char *last = strrchr(name, '/');
-    if (last && strcmp(last + 1, EXCLUSIONS_FILE) == 0 && x->options.files && x->top &&
-        !x->levels[x->depth].reads_below && pattern_path_exists(x->top, name))
-        (void)snprintf(x->unread_file, sizeof x->unread_file, "%s", name);
-    return false;
+    bool has_rules = x->typed.cnt || x->listed.cnt || x->built_in.cnt || x->options.finds_files;
+    return x->failure.code || (has_rules && walk(x, name));
 }
 
 const char *exclusions_first_ignored(const struct exclusions *x)
@@ -340,9 +331,5 @@ int exclusions_check(const struct exclusions *x, bool force, struct dsdn_error *
     if (!rc) rc = rules_check(&x->typed, o, force, error);
     for (const struct ignore_file *file = x->files; file && !rc; file = file->next)
         rc = rules_check(&file->rules, o, force, error);
-    if (!rc && *x->unread_file && o->warn)
-        o->warn(o->self, x->unread_file,
-                "not applied to this private copy; to apply it, create " EXCLUSIONS_FILE
-                " in the top folder, even an empty one");
-    return rc;
+    return rc ? rc : rules_check(&x->listed, o, force, error);
 }

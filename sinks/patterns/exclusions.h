@@ -16,20 +16,12 @@
 #include <stddef.h>
 
 #define EXCLUSIONS_FILE ".dsdnignore"
+enum { EXCLUSIONS_FILE_MAX = 64 << 10 };
 
 /* A local folder or file, which need not exist. */
 struct exclusion_root {
     const char *path;
     const char *name; /* its name in the tree; "": it is the tree, and the only root */
-};
-
-enum exclusion_files {
-    EXCLUSION_FILES_NONE,
-    /* Those in and below a root that has one itself.  So the backup of a folder of projects has what their
-       deployments omit. */
-    EXCLUSION_FILES_OWN,
-    /* Those in, below and above the roots.  The files themselves are left out too. */
-    EXCLUSION_FILES_ALL,
 };
 
 /* The strings of the patterns and roots outlive the exclusions. */
@@ -39,7 +31,8 @@ struct exclusion_options {
     const struct exclusion_root *roots;
     size_t root_cnt;
     const char *address; /* of the tree in a bucket, with a final slash; may be NULL */
-    enum exclusion_files files;
+    const char *pattern_file; /* its lines apply from the top of the tree; may be NULL */
+    bool finds_files; /* each .dsdnignore in, below and above the roots applies, and is left out itself */
     bool publishes, deletes; /* what may happen to a name that is not excluded */
     void (*warn)(void *self, const char *subject, const char *text); /* may be NULL */
     void *self;

@@ -173,7 +173,7 @@ static void read_path(struct parser *p, const char *text)
     (void)snprintf(clean, sizeof clean, "%s", text);
     pattern_path_clean(clean);
     read_brackets(p, clean);
-    if (c->in_site) read_in_output_folders(p, clean);
+    if (c->in_file) read_in_output_folders(p, clean);
     if (!has_inner_slash(text) || (!c->cautious && leads_from_top(p, clean))) return;
     bool resolved = pattern_path_resolve(c->in_file ? c->tops[0] : ".", text, absolute);
     for (size_t i = 0; i < c->top_cnt; i++) {

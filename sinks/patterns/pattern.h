@@ -34,8 +34,7 @@ struct pattern_context {
     /* The absolute paths and the address that stand for the top of the tree.  Each ends with a slash. */
     const char *const *tops;
     size_t top_cnt;
-    bool in_file;      /* it is a line of a file in tops[0], not an option */
-    bool in_site;      /* and that folder may be the project of a web site */
+    bool in_file;      /* it is a line of the .dsdnignore in tops[0] */
     bool is_nested;    /* and below the one that the user named, so its own name is not special */
     bool is_exception; /* it followed a !, so a doubt is resolved by matching less */
     bool cautious;     /* a path that names two files matches both */

@@ -59,19 +59,21 @@ int rules_add_options(struct rules *rules, const char *const *patterns, size_t c
     return rc;
 }
 
-int rules_read(struct rules *rules, const struct pattern_context *context, struct dsdn_error *error)
+int rules_read(struct rules *rules, const char *path, const struct pattern_context *context,
+               struct dsdn_error *error)
 {
-    char *path;
-    if (asprintf(&path, "%s" EXCLUSIONS_FILE, context->tops[0]) < 0)
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a path");
-    rules->path = path;
-    if (dsdn_io_special(path)) return dsdn_fail(error, DSDN_E_USAGE, "%.200s is not a regular file", path);
-    int rc = dsdn_lines_read(path, RULES_FILE_MAX, &rules->text, error);
+    if (!(rules->path = strdup(path))) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a path");
+    int rc = dsdn_lines_read(path, EXCLUSIONS_FILE_MAX, &rules->text, error);
     if (rc) return rc;
     struct dsdn_line_reader lines = dsdn_lines_of(rules->text, strlen(rules->text));
     for (struct dsdn_line line; !rc && dsdn_lines_next(&lines, &line);) {
         struct dsdn_line content = dsdn_line_content(line);
         if (!content.len) continue;
+        if (!context->in_file && strncmp(content.at, "+ ", 2) == 0)
+            return dsdn_fail(
+                error, DSDN_E_USAGE,
+                "%.200s, line %u: write an exception as !NAME, after the lines that it overrides", path,
+                lines.number);
         bool includes = *content.at == '!';
         if (includes) line = (struct dsdn_line){content.at, line.len - (size_t)(content.at - line.at)};
         rc = add(rules,
@@ -157,7 +159,7 @@ static enum doubt doubt_exception(const struct rule *rule, char why[MESSAGE_CAP]
     }
     if (rule[-1].matched) return DOUBT_NONE; /* a name does begin with ! */
     (void)snprintf(why, MESSAGE_CAP,
-                   "does not bring back %s, because exceptions work only in " EXCLUSIONS_FILE,
+                   "does not bring back %s, because exceptions work only in a file (--exclude-from)",
                    *rule->missed ? rule->missed : "any file");
     return DOUBT_WARNS;
 }

@@ -5,7 +5,7 @@
 #include "sinks/patterns/exclusions.h"
 #include "sinks/patterns/pattern.h"
 
-enum { RULES_MAX = 1024, RULES_FILE_MAX = 64 << 10, RULES_GLOBS_MAX = 16 << 10, RULES_EXAMPLE_CAP = 100 };
+enum { RULES_MAX = 1024, RULES_GLOBS_MAX = 16 << 10, RULES_EXAMPLE_CAP = 100 };
 
 enum rule_kind {
     RULE_EXCLUDES,
@@ -35,8 +35,8 @@ struct rules {
 /* The patterns outlive the rules. */
 int rules_add_options(struct rules *rules, const char *const *patterns, size_t cnt,
                       const struct pattern_context *context, struct dsdn_error *error);
-/* rules_read reads the file in context->tops[0]. */
-int rules_read(struct rules *rules, const struct pattern_context *context, struct dsdn_error *error);
+int rules_read(struct rules *rules, const char *path, const struct pattern_context *context,
+               struct dsdn_error *error);
 void rules_free(struct rules *rules);
 
 /* rules_drop_matching disables the rules that match a path. */

@@ -58,7 +58,7 @@ def compare_with_git(rng, root, files):
     git = ["git", "-C", root, "--git-dir=../repository/.git", "--work-tree=."]
     git += ["-c", "core.quotePath=false", "-c", "core.excludesFile=/dev/null"]
     expected = files - lines(*git, "check-ignore", "--stdin", text="\n".join(files), statuses=(0, 1))
-    difference = uploaded(root) ^ expected
+    difference = uploaded(root, "--public", "--force") ^ expected
     assert not difference, (root, difference, rules)
     return len(expected)
 

@@ -39,7 +39,7 @@ holds site index.html
 ends 0 dsdn sync site dsdn://site --public --dry-run --exclude '*.html' --exclude '!index.html'
 says 'does not bring back index.html' err
 says 'index.html: excluded, but already public' err
-ends 0 dsdn upload site/x site/a.old --exclude '*.old' --dry-run
+ends 0 dsdn upload site/x site/a.old --exclude-from <(echo '*.old') --dry-run
 says 'site/a.old: left out' err
 
 # ---- deleting
@@ -47,11 +47,16 @@ ends 0 dsdn sync site dsdn://backup/site
 make_files site/local/work
 printf 'local/\r\nstaff\\list # personal\r\n' >site/.dsdnignore
 rm site/staff/list
-ends 0 dsdn sync site dsdn://backup/site --delete
-says '--no-ignore' err
-ends 0 dsdn sync dsdn://backup/site site --delete --force
-[ -e site/local/work ] || fail "a download has deleted an ignored file"
-ends 0 dsdn sync site dsdn://backup/site --no-ignore --dry-run
+ends 0 dsdn sync site dsdn://backup/site --dry-run --exclude=unused{1..256}
+says local/work
+says 'not applied' err
+refuses 1 'up to 256' dsdn sync site dsdn://backup/site --exclude=unused{0..256}
+ends 0 dsdn sync site dsdn://backup/site --delete --exclude-from site/.dsdnignore
+ends 0 dsdn sync dsdn://backup/site site --delete --force --exclude-from <(cat site/.dsdnignore)
+[ -e site/local/work ] || fail "a download has deleted an excluded file"
+ends 0 dsdn sync site dsdn://site --public --dry-run
+says 'local/: left out' err
+ends 0 dsdn sync site dsdn://site --public --no-ignore --dry-run
 says local/work
 refuses 1 'not protected' dsdn rm -r dsdn://backup/site/ --exclude '*.HTML'
 ends 0 dsdn rm -r dsdn://backup/site/ --exclude '*.HTML' --force --dry-run

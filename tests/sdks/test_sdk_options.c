@@ -187,7 +187,7 @@ static void test_each_operation_takes_the_options_of_the_manual(void **state)
         {"get", " bucket key path replace offset length "},
         {"list", " bucket prefix recursive "},
         {"remove", " bucket key recursive flush name all "},
-        {"sync", " source destination delete checksum dry_run no_ignore exclude public cipher copies days force "},
+        {"sync", " source destination delete checksum dry_run no_ignore exclude_from exclude public cipher copies days force "},
         {"flush", " force "},
         {"run", " program input_path args env dirs seed time nodes steps seconds processes memory copies "
                 "days max_fee "},

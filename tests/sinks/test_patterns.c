@@ -26,7 +26,7 @@ static int set_up(void **state)
     options = (struct exclusion_options){.roots = &root,
                                          .root_cnt = 1,
                                          .address = "dsdn://web/2024/",
-                                         .files = EXCLUSION_FILES_ALL,
+                                         .finds_files = true,
                                          .publishes = true,
                                          .warn = on_warning};
     return chdir(dir.text) || mkdir(".git", 0700) || mkdir("site", 0700) || mkdir("site/sub", 0700) ||
@@ -186,12 +186,16 @@ static void files_apply_above_and_below(void **state)
     expect(NULL, "x.log", "sub/x.log");
     expect(NULL, "sub/.dsdnignore", "b");
     expect("x.log", "sub/x.log", "sub/y.log");
-    options.files = EXCLUSION_FILES_OWN;
-    expect("z", "z", "sub/b");
-    assert_true(!exclusions_match(x, "sub/.dsdnignore") && !exclusions_check(x, false, &error) &&
-                strstr(warning, "not applied"));
-    spew_private("site/.dsdnignore", "");
-    expect(NULL, "sub/b", "x.log");
+    options.finds_files = false;
+    options.pattern_file = "list";
+    spew_private("list", "*.c\n!keep.c\nsite/z\n");
+    expect(NULL, "z", "sub/b");
+    expect(NULL, "sub/a.c", "keep.c");
+    expect("keep.c", "keep.c", "x.log");
+    spew_private("list", "+ keep.c\n- *\n");
+    assert_int_equal(reopen(NULL), DSDN_E_USAGE);
+    options.pattern_file = NULL;
+    options.finds_files = true;
     options.roots = (struct exclusion_root[]){{"site/sub/", "sub"}, {"link", "link"}};
     options.root_cnt = 2;
     expect(NULL, "link/sub/b", "other/b");
@@ -199,7 +203,6 @@ static void files_apply_above_and_below(void **state)
     assert_int_equal(mkdir("dist", 0700), 0);
     options.roots = &(struct exclusion_root){"dist", ""};
     options.root_cnt = 1;
-    options.files = EXCLUSION_FILES_ALL;
     expect(NULL, "pay.csv", "a");
 }
 

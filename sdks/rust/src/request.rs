@@ -125,7 +125,7 @@ operations! {
     Get { offset: u64, length: u64, replace: bool }
     List { bucket: &str, prefix: &str, recursive: bool }
     Remove { recursive: bool, flush: bool }
-    Sync { public: bool, cipher: &str, copies: u32, days: u32, delete: bool, checksum: bool, dry_run: bool, exclude: &[&str], no_ignore: bool, force: bool }
+    Sync { public: bool, cipher: &str, copies: u32, days: u32, delete: bool, checksum: bool, dry_run: bool, exclude: &[&str], exclude_from: &str, no_ignore: bool, force: bool }
     Run {
         input_path: impl AsRef<Path> + Serialize, args: &[&str], env: &BTreeMap<&str, &str>, dirs: &[&Path], nodes: u32, steps: u64, seconds: u32,
         processes: u32, memory: u32, copies: u32, days: u32, max_fee: u64, seed: &str, time: u64

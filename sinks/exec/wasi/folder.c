@@ -101,7 +101,7 @@ static int open_exclusions(const char *folder, struct exclusions **exclusions, s
                                               .built_in_cnt = sizeof usual_secrets / sizeof *usual_secrets,
                                               .roots = &(struct exclusion_root){folder, ""},
                                               .root_cnt = 1,
-                                              .files = EXCLUSION_FILES_ALL};
+                                              .finds_files = true};
     return exclusions_open(&options, exclusions, error);
 }
 
