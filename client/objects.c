@@ -2,6 +2,7 @@
 #include "client/names.h"
 
 #include "client/files.h"
+#include "client/work_account.h"
 #include "roles/dsdn.h"
 #include "roles/storage/queries.h"
 
@@ -109,23 +110,43 @@ static int delete_by_name(struct names *n, const struct dsdn_delete_options *o, 
     return rc;
 }
 
+static int delete_own(struct dsdn *a, const struct dsdn_delete_options *o, bool dry_run,
+                      struct dsdn_error *error)
+{
+    struct names n;
+    uint8_t object[32];
+    int rc = client_names_open(&n, a, a->key.public_key, error);
+    if (!rc && !client_names_is_object(&n, o->file, object))
+        rc = delete_by_name(&n, o, dry_run, error);
+    else if (!rc)
+        rc = o->all_versions ? fail_one_object(error) : delete_object(a, o, dry_run, object, error);
+    client_names_close(&n);
+    return rc;
+}
+
+/* NOT_FOUND leaves *error as it is. */
+static int delete_of_workload(struct dsdn *a, const struct dsdn_delete_options *o, bool dry_run,
+                              struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct work_visit visit;
+    uint8_t account[32];
+    if (!client_work_account(a, account) || agent_next(a, account) == 1) return DSDN_E_NOT_FOUND;
+    int rc = client_work_enter(a, 0, &visit, &why);
+    if (!rc) rc = delete_own(a, o, dry_run, &why);
+    if (error && rc != DSDN_E_NOT_FOUND) *error = why;
+    return client_work_leave(a, &visit, rc);
+}
+
 int client_delete_file(struct dsdn *client, const struct dsdn_delete_options *options, bool dry_run, struct dsdn_error *error)
 {
     struct dsdn_delete_options o;
-    struct names n;
-    uint8_t object[32];
     int rc = client_copy_in(&o, sizeof o, options, error);
     if (rc) return rc;
     if (!o.file) return dsdn_fail(error, DSDN_E_USAGE, "no file name or object ID was given");
     if ((rc = agent_begin(client, dry_run ? AGENT_READS : AGENT_WRITES, error))) return rc;
-    rc = client_names_open(&n, client, client->key.public_key, error);
-    if (!rc && !client_names_is_object(&n, o.file, object))
-        rc = delete_by_name(&n, &o, dry_run, error);
-    else if (!rc && o.all_versions)
-        rc = fail_one_object(error);
-    else if (!rc)
-        rc = delete_object(client, &o, dry_run, object, error);
-    client_names_close(&n);
+    rc = delete_own(client, &o, dry_run, error);
+    if (rc == DSDN_E_NOT_FOUND) rc = delete_of_workload(client, &o, dry_run, error);
     return agent_end(client, rc);
 }
 

@@ -56,6 +56,7 @@ int client_work_enter(struct dsdn *a, uint32_t days, struct work_visit *visit, s
 int client_work_leave(struct dsdn *a, struct work_visit *visit, int rc)
 {
     if (a->as_work_account) {
+        agent_close_transfers(a);
         tracker_clear(&a->tracker);
         a->key = visit->user;
         a->options.home = visit->home;
