@@ -124,7 +124,7 @@ mv network/node-1/away network/node-1/chunks
 await tells '"ready":true' || fail "/ready does not say that it is: $(ready)"
 
 # A killed coordinator holds up nobody for longer than it is away: what was not handed over is handed over again.
-dsdn rent pay 1 -q >out 2>err || fail "rent: $(cat err)" # who paid enough uploads without it
+dsdn rent pay 20000 -q >out 2>err || fail "rent: $(cat err)" # rent for over ten years is spare, so the upload pays none
 await whole || fail "a repair does not end: $(cat out err)" # none can without the coordinator
 "$run" kill coordinator
 head -c 70000 /dev/urandom >late
