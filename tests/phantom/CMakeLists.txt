@@ -30,6 +30,7 @@ target_link_options(test_phantom_download PRIVATE
                     LINKER:--wrap=clock_ticks,--wrap=uv_get_total_memory,--wrap=uv_get_constrained_memory
                     LINKER:--wrap=checkpoint_start,--wrap=dsdn_io_sync,--wrap=phantom_replica_scan)
 target_sources(test_phantom_client PRIVATE
+               ${PROJECT_SOURCE_DIR}/phantom/apps/wallet/events.c
                ${PROJECT_SOURCE_DIR}/phantom/apps/wallet/sync.c ${PROJECT_SOURCE_DIR}/phantom/apps/wallet/wallet.c)
 target_link_options(test_phantom_client PRIVATE
                     LINKER:--wrap=dsdn_http_start,--wrap=dsdn_http_done,--wrap=dsdn_http_end_call
