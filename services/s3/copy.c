@@ -94,7 +94,8 @@ static int keep_headers(struct call *c)
     int rc = redirect ? call_take_headers(c) : DSDN_OK; /* for its limit on the size */
     attributes_copy(&c->attributes, c->original);
     if (redirect && *redirect) attributes_set(&c->attributes, REDIRECT, redirect);
-    report_overruled(c, "x-amz-meta-*");
+    report_overruled(c, "x-amz-meta-* cache-control content-disposition content-encoding content-language "
+                        "content-type expires");
     return rc;
 }
 

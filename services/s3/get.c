@@ -41,6 +41,7 @@ static int select_range(struct call *c)
     if (!range_applies(c)) return DSDN_OK;
     enum dsdn_http_range range = dsdn_http_range(s3_header(c->request, "range"), c->entry->size, &c->offset, &c->len);
     c->partial = range == DSDN_RANGE_PART;
+    if (range == DSDN_RANGE_WHOLE && s3_header(c->request, "range")) return call_ignore(c, "range");
     if (range != DSDN_RANGE_BEHIND) return DSDN_OK;
     snprintf(text, sizeof text, "bytes */%" PRIu64, c->entry->size);
     call_header(c, "Content-Range", text);

@@ -147,6 +147,9 @@ static void what_holds_is_obeyed(void **state)
         "PUT /test/copy\nx-amz-copy-source:test/k\nx-amz-tagging-count:1");
     ASK(200, "x-dsdn-ignored: x-amz-metadata-directive",
         "POST /test/copy?uploads\nx-amz-metadata-directive:COPY");
+    ASK(200, "x-dsdn-ignored: cache-control",
+        "PUT /test/other\nx-amz-copy-source:test/copy\ncache-control:a");
+    ASK(200, "x-dsdn-ignored: range", "GET /test/other\nrange:bytes=0-0,2-3");
     ASK(204, "x-dsdn-ignored: x-amz-meta-a", "DELETE /test/copy\nx-amz-meta-a:1");
     ASK(412, "", "GET /test/k?attributes\nx-amz-object-attributes:ETag\nif-match:other");
     ASK(204, "", "DELETE /test/k\nif-unmodified-since:" FUTURE);
