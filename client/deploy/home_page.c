@@ -4,7 +4,6 @@
 
 #include "client/deploy/layout.h"
 #include "log/lines.h"
-#include "log/lines.h"
 #include "sinks/gateway/site_path.h"
 
 #include <stdlib.h>
@@ -12,6 +11,7 @@
 struct home_page {
     bool is_source, has_script, has_module, has_generator;
     bool has_mount, has_empty_mount; /* the element that a framework fills */
+    char entry[HTML_VALUE_CAP];      /* the URL of its last local module */
 };
 
 static void read_script(struct home_page *home, const struct html_tag *tag)
@@ -24,6 +24,8 @@ static void read_script(struct home_page *home, const struct html_tag *tag)
     home->has_module |= strcmp(type, "module") == 0;
     home->is_source |= !strstr(html_attribute(tag, "src", source), "//") &&
                        layout_is_one_of(layout_extension(source), compiled);
+    if (strcmp(type, "module") == 0 && *source && !strstr(source, "//"))
+        memcpy(home->entry, source, strlen(source) + 1);
 }
 
 static struct home_page read_home_page(const char *text)
@@ -43,6 +45,35 @@ static struct home_page read_home_page(const char *text)
         if (html_is(&tag, "script")) read_script(&home, &tag);
     }
     return home;
+}
+
+/* A browser cannot import a package by its name, or a style sheet as if it were a script. */
+static bool import_needs_bundler(const char *statement)
+{
+    static const char *const bundled[] = {".css", ".scss", ".svg", ".jsx", ".vue", ".svelte", NULL};
+    char name[HTML_VALUE_CAP];
+    const char *quote = strpbrk(statement, "'\"");
+    if (!quote || strchr(quote, '{') /* import attributes */) return false;
+    (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(quote + 1, "'\""), quote + 1);
+    if (strchr(name, ':') || strstr(name, "//")) return false;
+    return !strchr("./", *name) || layout_is_one_of(layout_extension(name), bundled);
+}
+
+/* Only the imports at the top are read, since later lines may be in strings or comments. */
+static bool module_needs_bundler(struct project *p, const char *url)
+{
+    char statement[HTML_VALUE_CAP], *text = project_read_page(p, project_file(p, url + strspn(url, "./")));
+    bool found = false;
+    if (!text) return false;
+    struct dsdn_line_reader lines = dsdn_lines_of(text, strlen(text));
+    for (struct dsdn_line line; !found && dsdn_lines_next_entry(&lines, &line);) {
+        if (!dsdn_line_copy(line, statement, sizeof statement)) break;
+        if (strncmp(statement, "//", 2) == 0) continue;
+        if (strncmp(statement, "import ", strlen("import ")) != 0) break;
+        found = import_needs_bundler(statement);
+    }
+    free(text);
+    return found;
 }
 
 /* Of the rules in Netlify's _redirects, only the one that rewrites every path to a page can be followed.
@@ -99,11 +130,12 @@ int project_examine_home(struct project *p, const struct source **app_page, stru
     const struct artifact_file *index = project_file(p, "index.html"), *app = read_redirects(p);
     char *text = project_read_page(p, index);
     const struct home_page home = read_home_page(text ? text : "");
+    bool has_import_map = text && strstr(text, "importmap");
     if (text) html_title(text, p->title);
     if (text && !app && is_app(p, &home, text)) app = index;
     free(text);
     *app_page = app && !project_file(p, SITE_APP_KEY) ? app->source : NULL;
-    if (home.is_source)
+    if (home.is_source || (!has_import_map && module_needs_bundler(p, home.entry)))
         return project_object(p, index->source->name,
                               "it is the source of a page; build the project and deploy its output", error);
     if (home.has_empty_mount && !home.has_script)

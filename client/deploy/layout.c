@@ -52,11 +52,21 @@ static bool has_index(const char *dir, const char *folder)
     return !client_path(dir, folder, path, NULL) && layout_has(path, "index.html");
 }
 
+static const char *first_with_index(const char *dir, const char *const *folders)
+{
+    while (*folders && !has_index(dir, *folders)) folders++;
+    return *folders;
+}
+
 const char *layout_find_output(const char *dir)
 {
-    const char *const *name = layout_outputs;
-    while (*name && !has_index(dir, *name)) name++;
-    return *name;
+    return first_with_index(dir, layout_outputs);
+}
+
+const char *layout_find_manual(const char *dir)
+{
+    static const char *const folders[] = {"site", "book", "_build/html", "build/html", "html", "docs", NULL};
+    return first_with_index(dir, folders);
 }
 
 const char *layout_project_root(const char *dir, char root[PATH_MAX])

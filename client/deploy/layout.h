@@ -19,6 +19,8 @@ bool layout_has(const char *dir, const char *name);
 bool layout_is_hugo(const char *dir);
 /* layout_find_output gives the first usual output folder of `dir` that has index.html, or NULL. */
 const char *layout_find_output(const char *dir);
+/* layout_find_manual does the same for the folders of MkDocs, Sphinx and similar tools. */
+const char *layout_find_manual(const char *dir);
 /* layout_project_root writes the real path of `dir`, without its last part if that is a usual output folder.
  * It returns that part, which lies in `root` too, or NULL. */
 const char *layout_project_root(const char *dir, char root[PATH_MAX]);

@@ -111,8 +111,9 @@ static enum match match_marks(const uint8_t *a, const uint8_t *b)
 static bool is_title_of_template(const char *title)
 {
     static const char *const titles[] = {
-        "Astro",     "Astro Basics", "Create Next App", "Document", "Home", "Index", "My New Hugo Site",
-        "React App", "Vite App",     "vite-project",    NULL};
+        "Astro",   "Astro Basics",     "Create Next App", "Document", "Home",
+        "Index",   "My New Hugo Site", "React App",       "Vite App", "vite-project",
+        "My Docs", "My Site",          "Untitled",        "Welcome",  NULL};
     return layout_is_one_of(title, titles) || is_generic(title) || strncmp(title, "Vite + ", 7) == 0;
 }
 
@@ -134,9 +135,12 @@ static enum match match_titles(struct store *s, const struct project *p)
 static enum match match_content(struct store *s, const struct project *p, const struct overlap *o)
 {
     enum match titles = match_titles(s, p);
+    bool loses_pages = o->removed_pages && 2 * o->removed_pages >= o->pages;
+    /* The sites of one owner often have the same title. */
+    if (titles == EQUAL && loses_pages && !o->same_pages) return UNKNOWN;
     if (titles == EQUAL || (o->same_pages && 2 * o->same_pages >= o->pages + (titles == DIFFERENT)))
         return EQUAL;
-    if (titles == DIFFERENT || (o->removed_pages && 2 * o->removed_pages >= o->pages)) return DIFFERENT;
+    if (titles == DIFFERENT || loses_pages) return DIFFERENT;
     return UNKNOWN;
 }
 

@@ -188,6 +188,11 @@ static int choose_output(const struct build *b, struct dsdn_error *error)
             TR(p->client,
                "warning: the build has written a server to %s, which DSDN does not run; visitors get only static files"),
             server);
+    if (!best.evidence && sources_find(&p->sources, INDEX))
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "`npm run build` has left no index.html in a folder of the project, such as dist/; "
+                         "if it builds only styles or scripts, put them and the pages into public/; "
+                         "if its output is elsewhere or in " EXCLUSIONS_FILE ", deploy that folder");
     if (!best.evidence || is_incomplete(b, best.folder))
         return dsdn_fail(error, DSDN_E_USAGE,
                          "`npm run build` has left no index.html in a folder of the project, such as dist/; "

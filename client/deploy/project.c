@@ -103,6 +103,7 @@ static enum intent_type find_type(const struct project *p)
 static int not_a_project(const char *dir, struct dsdn_error *error)
 {
     const char *output = layout_find_output(dir);
+    if (!output) output = layout_find_manual(dir);
     if (output) return dsdn_fail(error, DSDN_E_USAGE, "%.150s is not a project, but its folder %s has pages; deploy that folder", dir, output);
     if (layout_is_hugo(dir)) return dsdn_fail(error, DSDN_E_USAGE, "%.150s is a Hugo site without public/index.html; run `hugo --baseURL /` there first", dir);
     return dsdn_fail(error, DSDN_E_USAGE,
@@ -224,6 +225,7 @@ static int add_pages(struct project *p, struct dsdn_error *error)
             rc = add_file(p, "", name, &files[i], error);
     }
     if (!rc) rc = project_examine_home(p, &app_page, error);
+    if (!rc && p->intent.visibility == INTENT_PUBLIC) rc = project_check_working_files(p, error);
     if (rc || !app_page) return rc;
     agent_info(p->client, TR(p->client, "a single-page app: %s also answers for its routes"), app_page->name);
     return add_file(p, "", SITE_APP_KEY, app_page, error);

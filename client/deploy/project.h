@@ -65,6 +65,8 @@ int project_find_pages(struct project *p, bool *found, struct dsdn_error *error)
 int project_examine_home(struct project *p, const struct source **app_page, struct dsdn_error *error);
 /* secrets.c: fails if a file must not be published. */
 int project_refuse_secret(struct project *p, const struct source *source, struct dsdn_error *error);
+/* working_files.c: refuses, or warns about, files among the pages that seem not to be for visitors. */
+int project_check_working_files(const struct project *p, struct dsdn_error *error);
 
 /* compile.c: sets program and program_len. */
 int project_compile(struct project *p, struct dsdn_error *error);

@@ -316,7 +316,7 @@ INSTEAD(int, deploy_serve,
 static void deployments_are_reported(void **unused)
 {
     static const struct command_line lines[] = {
-        {"deploy site", 0, "Deployed!|http://site.invalid/|!It is private"},
+        {"deploy site", 0, "Deployed!|http://site.invalid/|needs dsdn-ingress|!It is private"},
         {"deploy private", 0, "`dsdn open private`"},
         {"deploy job", 0, "answer|!note|!It is private"},
         {"deploy site --json", 0,

@@ -63,6 +63,8 @@ static void expect_stored(const char *key, const char *text)
     RIG_OK(store_close(&s, 0));
 }
 
+#define MODULE "<script type=module src=/src/a.js></script>"
+
 static void the_output_is_what_the_build_writes(void **state)
 {
     static const struct {
@@ -93,6 +95,21 @@ static void the_output_is_what_the_build_writes(void **state)
         {"f hugo.toml; f go.mod", "", NULL, "run `hugo"},
         {"old hugo.toml; f go.mod; old public/index.html; f content/a.md", "", "public/index.html",
          "older than its source content"},
+        {"f site/index.html", "", NULL, "its folder site has pages"},
+        {"f index.html; build 'f dist/a.css'", "", NULL, "pages into public/"},
+        {"f index.html '" MODULE "'; f src/a.js '// a\\nimport {a} from \"vue\"'", "", NULL,
+         "source of a page"},
+        {"f index.html '" MODULE "'; f src/a.js 'import \"./a.css\"'", "", NULL, "source of a page"},
+        {"f index.html '" MODULE "'; f src/a.js 'import \"./b.js\"\\n/*\\nimport \"vue\"*/'", "", MODULE,
+         NULL},
+        {"f index.html '<script type=importmap></script>" MODULE "'; f src/a.js 'import \"vue\"'", "",
+         "<script type=importmap></script>" MODULE, NULL},
+        {"f index.html; f db/a.sql; f .gitignore db/", "", NULL, "db/a.sql: Git ignores it"},
+        {"f index.html; f a.sql; f b.txt; f b.css; f .gitignore 'b.*'", "", "index.html",
+         "private: a.sql, b.txt (2 in all)"},
+        {"f .gitignore dist; build 'f dist/index.html; f dist/a.txt'", "", "dist/index.html", NULL},
+        {"f index.html; f secrets.yml 'a: b'", "", NULL, "it seems to hold keys"},
+        {"f index.html; f tls.key.old 'PRIVATE KEY-----'", "", NULL, "it seems to hold keys"},
         {"f index.html; f prod.env A=1", "", NULL, "prod.env: it seems to hold keys"},
         {"f index.html; f a.json '{\"private_key\": \"-----BEGIN'", "", NULL, "--force"}};
     for (size_t i = 0; i < COUNT(cases); i++) {
@@ -250,6 +267,7 @@ static void another_project_does_not_take_the_name(void **state)
         {"cp -r shop copy; f copy/dist/index.html", "copy/dist", WARNED},
         {"f ci/shop/dist/index.html; f ci/shop/dist/cart.html", "ci/shop/dist", WARNED},
         {"f zoo/dist/index.html; f zoo/dist/cart.html", "zoo/dist", REFUSED},
+        {"f jobs/dist/index.html '<title>Shop</title>Jobs'", "jobs/dist", REFUSED},
         {"cp -r shop zoo; f zoo/dist/index.html '<title>Zoo</title>'", "zoo/dist", REFUSED},
         {"f b/shop/dist/index.html '<title>Zoo</title>'", "b/shop/dist", REFUSED},
         {"f shop/package.json '{\"name\":\"zoo\"}'; f shop/dist/index.html '<title>Zoo</title>'", "shop/dist",
