@@ -132,6 +132,14 @@ static bool history_suffices(const struct folder_plan *plan, const struct folder
                                      folder_is_public(plan->place));
 }
 
+/* An earlier release or backup is put back.  If newer files stayed, the bucket would mix the two. */
+static bool rolls_back(const struct folder_plan *plan, const struct folder_item *remote)
+{
+    bool is_ours = remote->writer == FOLDER_WRITER_HERE;
+    if (!folder_is_public(plan->place)) return is_ours && plan->f->options.deletes;
+    return (is_ours || !plan->state.complete) && bucket_settings(plan->place->bucket)->keep_ms;
+}
+
 static void displace(struct folder_plan *plan, struct folder_item *remote, bool needs_copy)
 {
     if (!remote->file.size) return;
@@ -160,12 +168,12 @@ static int judge_replacement(struct folder_plan *plan, struct folder_item *local
     if (plan->only_files)
         folder_warn(plan->f, local->tree->path,
                     "replaces a newer file, which stays only in the bucket's history");
-    else if (known) /* an old copy was put in its place, perhaps with the whole folder */
+    else if (known || ((untouched || older) && rolls_back(plan, remote))) /* an old copy takes its place */
         displace(plan, remote, !folder_is_public(plan->place));
     else if (untouched)
         skip_stale(plan, local);
     else if (older)
-        local->set_aside = true;
+        plan->is_behind = local->set_aside = true;
     else
         displace(plan, remote, !history_suffices(plan, remote));
     return DSDN_OK;
@@ -173,8 +181,8 @@ static int judge_replacement(struct folder_plan *plan, struct folder_item *local
 
 static void judge_deletion(struct folder_plan *plan, struct folder_item *remote)
 {
-    if (has_synced_content(remote)) return;
-    if (!plan->state.complete || remote->writer == FOLDER_WRITER_HERE) {
+    if (!*remote->file.name || has_synced_content(remote)) return;
+    if ((!plan->state.complete && !plan->is_behind) || remote->writer == FOLDER_WRITER_HERE) {
         displace(plan, remote, !history_suffices(plan, remote) && !folder_is_public(plan->place));
         return;
     }
@@ -192,7 +200,6 @@ static int judge_remote(struct folder_plan *plan, struct folder_item *remote, st
                     dsdn_load64(record->accepted) == folder_stamp(&remote->file);
     if (accepted || (!remote->twin && !remote->todo && predates_state(plan, remote)))
         folder_state_synced(&plan->state, remote, &remote->content, 0);
-    if (remote->todo) judge_deletion(plan, remote);
     return remote->twin && remote->twin->todo == FOLDER_TODO_COPY
                ? judge_replacement(plan, remote->twin, error)
                : DSDN_OK;
@@ -254,6 +261,8 @@ int folder_plan_conflicts(struct folder_plan *plan, struct dsdn_error *error)
         else if (is_displaced(item))
             rc = judge_local(plan, item, error);
     }
+    for (size_t i = 0; plan->uploads && i < plan->to->cnt && !rc; i++)
+        if (plan->to->items[i].todo) judge_deletion(plan, &plan->to->items[i]);
     for (size_t i = 0; plan->uploads && i < plan->from->cnt && !rc; i++) {
         struct folder_item *item = &plan->from->items[i];
         if (item->todo && !item->twin) rc = judge_addition(plan, item, error);

@@ -16,6 +16,7 @@ struct folder_plan {
 
     struct folder_items from_unlisted, to_unlisted;
     uint64_t history_only; /* unknown versions that are replaced or deleted without a copy */
+    bool is_behind;        /* a local file has lost to a newer one in the bucket */
 };
 
 /* ---- plan.c ---- */

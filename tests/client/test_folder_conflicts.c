@@ -245,6 +245,10 @@ static void without_a_state_all_that_differs_is_kept(void **unused)
     (void)sync_folder("a", true);
     assert_string_equal(STORED("f"), "later");
     assert_string_equal(KEPT("f"), "first");
+    assert_string_equal(STORED("new"), "added"); /* the folder is evidently out of date */
+    erase("home-a");
+    edit("a/f", "later", 2000);
+    PUSH("a", "W:new X:new ");
     assert_string_equal(KEPT("new"), "added");
 
     const char *state = only_match("home-b/sync/[0-9a-f]*");
@@ -369,6 +373,28 @@ static void a_refused_time_is_not_a_change(void **unused)
     PULL("bare", "D:g ");
 }
 
+static void an_earlier_release_replaces_the_whole_of_a_later_one(void **unused)
+{
+    (void)unused;
+    edit("next/f", "second", 2000);
+    put("next/h", "needed by the second");
+    PUSH("next", "W:test U:f U:h X:g ");
+    PUSH("a", "W:f U:f U:g W:h X:h ");
+    assert_string_equal(STORED("f"), "first");
+    assert_string_equal(KEPT("f"), "second");
+
+    t.bucket.settings.enc = DSDN_FILE_PLAIN;
+    t.bucket.settings.keep_ms = 3600000;
+    RIG_OK(up("a", "dsdn://site"));
+    for (int fresh_home = 0; fresh_home < 2; fresh_home++) {
+        RIG_OK(up("next", "dsdn://site"));
+        assert_string_equal(t.events, "W:site U:f U:h X:g ");
+        if (fresh_home) erase("home-a/sync");
+        RIG_OK(up("a", "dsdn://site"));
+        assert_string_equal(t.events, "W:site U:f U:g X:h ");
+    }
+}
+
 /* ---- sources ---- */
 
 static void grow(void)
@@ -490,6 +516,7 @@ int main(void)
         TEST(a_stand_in_for_the_source_deletes_nothing),
         TEST(the_last_copies_of_most_files_are_kept),
         TEST(a_refused_time_is_not_a_change),
+        TEST(an_earlier_release_replaces_the_whole_of_a_later_one),
         TEST(a_growing_file_is_stored_unless_it_is_rewritten),
         TEST(a_file_may_vanish_but_not_the_whole_source),
         TEST(odd_names_come_back),
