@@ -33,7 +33,8 @@ static int is_untouched(const struct folder_plan *plan, struct folder_item *loca
 {
     *untouched = has_synced_stamp(local);
     if (!was_synced(local) || local->record->flags & FOLDER_RECORD_MULTIPART) return DSDN_OK;
-    if (*untouched && plan->uploads && !plan->f->options.checksum) return DSDN_OK;
+    if (*untouched && plan->uploads && !plan->f->options.checksum && !folder_state_doubts(local))
+        return DSDN_OK;
     int rc = folder_hash_item(plan->f, local, error);
     *untouched = has_synced_content(local);
     return rc;

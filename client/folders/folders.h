@@ -118,6 +118,7 @@ struct folder_file {
     struct timespec time;
     uint32_t mode; /* type and permissions, as in st_mode */
     bool has_mode; /* otherwise the permissions are 0 */
+    uint32_t ctime_hash : 24; /* of a local file, and never 0 there */
 };
 
 /* folder_list reports a key, or a folder's keys in their order.  Unless `recursive`, each subfolder is reported once, without an entry. */

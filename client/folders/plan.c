@@ -130,11 +130,12 @@ static bool same_mode(const struct folder_file *a, const struct folder_file *b)
     return !a->has_mode || !b->has_mode || !((a->mode ^ b->mode) & compared);
 }
 
-/* Size and time prove nothing if the bucket is known to have got other content. */
+/* Size and time prove nothing if the bucket is known to have got other content, or the file may have. */
 static bool needs_checksum(const struct folder_plan *plan, const struct folder_item *remote)
 {
     const struct folder_record *record = remote->record;
     if (S_ISDIR(remote->file.mode)) return false;
+    if (plan->uploads && (plan->only_files || folder_state_doubts(remote->twin))) return true;
     return plan->f->options.checksum || (record && record->flags & FOLDER_RECORD_SYNCED &&
                                          memcmp(record->md5, remote->content.md5, FOLDER_MD5_LEN) != 0);
 }
@@ -156,6 +157,8 @@ static int compare(struct folder_plan *plan, struct folder_item *from, struct ds
         same &= same_time; /* a link with another time is made anew */
     if (same && needs_checksum(plan, remote)) rc = folder_same_content(plan, local, &same, error);
     if (same) folder_state_synced(&plan->state, local, &remote->content, folder_stamp(&local->file));
+    if (same && (plan->uploads || !folder_state_doubts(local)))
+        folder_state_trust(&plan->state, local->record, &local->file);
     if (plan->uploads && f->options.type && S_ISREG(a->mode)) same = false; /* the type is not compared */
     from->todo = !same                          ? FOLDER_TODO_COPY
                  : same_time && same_mode(a, b) ? FOLDER_TODO_NOTHING

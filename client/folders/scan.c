@@ -22,7 +22,10 @@ struct scan {
 
 struct folder_file folder_file_of_stat(const char *name, const struct stat *st)
 {
+    enum { PRIME_24_BITS = 16777213 };
+    uint64_t ctime_ns = (uint64_t)st->st_ctim.tv_sec * 1000000000 + (uint64_t)st->st_ctim.tv_nsec;
     return (struct folder_file){.name = name,
+                                .ctime_hash = (ctime_ns % PRIME_24_BITS + 1) & 0xffffff,
                                 .size = S_ISDIR(st->st_mode) ? 0 : (uint64_t)st->st_size,
                                 .time = st->st_mtim,
                                 .mode = st->st_mode & (S_IFMT | 0777),

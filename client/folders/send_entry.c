@@ -155,6 +155,7 @@ int send_entry(struct sending *s, struct folder_item *item, struct bucket_entry 
     folder_report(s->f, FOLDER_UPLOAD, key, NULL, entry.size);
     item->content = folder_content_of(&entry);
     if (item->tree) folder_state_synced(&s->plan.state, item, &item->content, folder_stamp(&item->file));
+    folder_state_trust(&s->plan.state, item->record, &item->file);
     return DSDN_OK;
 }
 

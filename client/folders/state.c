@@ -13,7 +13,7 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-#define MAGIC        "DSDNSYN1"
+#define MAGIC        "DSDNSYN2"
 #define STAGED       ".next"
 #define MACHINE_FILE "machine"
 
@@ -43,6 +43,17 @@ bool folder_state_explains(const struct folder_item *local, const struct folder_
     const struct folder_record *record = local->record;
     return record && record->flags & FOLDER_RECORD_ALTERED &&
            dsdn_load64(record->difference) == difference_of(&local->file, &remote->file);
+}
+
+/* Encrypted volumes and tag editors preserve a file's time, and reproducible builds give all files one in
+ * 1970, 1980 or 1985. */
+bool folder_state_doubts(const struct folder_item *local)
+{
+    enum { YEAR_1986 = 504921600 };
+    const struct folder_record *record = local->record;
+    uint32_t known = record ? dsdn_load32(record->ctime_hash) : 0;
+    if (!known) return local->file.time.tv_sec < YEAR_1986;
+    return known != local->file.ctime_hash && !(record->flags & FOLDER_RECORD_ALTERED);
 }
 
 /* ---- records ---- */
@@ -119,10 +130,19 @@ void folder_state_synced(struct folder_state *state, struct folder_item *item,
                   (content->multipart ? FOLDER_RECORD_MULTIPART : 0u));
 }
 
+void folder_state_trust(struct folder_state *state, struct folder_record *record,
+                        const struct folder_file *local)
+{
+    if (!record || S_ISDIR(local->mode)) return;
+    state->changed |= dsdn_load32(record->ctime_hash) != local->ctime_hash;
+    dsdn_store32(record->ctime_hash, local->ctime_hash);
+}
+
 void folder_state_downloaded(struct folder_state *state, struct folder_item *remote,
                              const struct folder_file *written)
 {
     folder_state_synced(state, remote, &remote->content, folder_stamp(written));
+    folder_state_trust(state, remote->record, written);
     if (!remote->record || (folder_stamp(written) == folder_stamp(&remote->file) &&
                             (!remote->file.has_mode || written->mode == remote->file.mode)))
         return;

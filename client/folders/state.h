@@ -5,7 +5,7 @@
  *
  * The file is HOME/sync/HASH, and is replaced atomically.  Integers are little-endian:
  *
- *     "DSDNSYN1", the bucket's creation time u64, root u64, complete u8, records by name, CRC32C u32 */
+ *     "DSDNSYN2", the bucket's creation time u64, root u64, complete u8, records by name, CRC32C u32 */
 #ifndef DSDN_CLIENT_FOLDERS_STATE_H
 #define DSDN_CLIENT_FOLDERS_STATE_H
 
@@ -27,6 +27,7 @@ struct folder_record {
         uint8_t accepted[8];   /* the stamp of another version in the bucket that the folder may replace */
         uint8_t difference[8]; /* a hash of the attributes on both sides */
     };
+    uint8_t ctime_hash[4]; /* of the local file when it had that content; 0: unknown */
     uint8_t flags;
     char name[];
 };
@@ -59,10 +60,15 @@ void folder_state_attach(struct folder_state *state, struct folder_items *list);
 
 /* folder_state_explains: the attributes of the two differ just as the last download left them. */
 bool folder_state_explains(const struct folder_item *local, const struct folder_item *remote);
+/* folder_state_doubts: the file may have been rewritten even if its size and time are the same. */
+bool folder_state_doubts(const struct folder_item *local);
 
 /* These change the record of an item and its twin.  Without memory for a new one they do nothing. */
 void folder_state_synced(struct folder_state *state, struct folder_item *item,
                          const struct folder_content *content, uint64_t stamp);
+/* folder_state_trust follows it if the local file has that content now.  record may be NULL. */
+void folder_state_trust(struct folder_state *state, struct folder_record *record,
+                        const struct folder_file *local);
 /* written: the file as the file system has made it. */
 void folder_state_downloaded(struct folder_state *state, struct folder_item *remote,
                              const struct folder_file *written);

@@ -56,6 +56,13 @@ static void edit(const char *path, const char *text, time_t seconds)
     set_time(path, seconds, 0);
 }
 
+static void edit_keeping_time(const char *path, const char *text)
+{
+    const struct stat old = status_of(path);
+    do edit(path, text, old.st_mtime);
+    while (status_of(path).st_ctim.tv_nsec == old.st_ctim.tv_nsec && status_of(path).st_ctime == old.st_ctime);
+}
+
 static void erase(const char *name)
 {
     const struct path work = sub(&rig.dir, "work"), path = sub(&work, name);
@@ -395,6 +402,28 @@ static void an_earlier_release_replaces_the_whole_of_a_later_one(void **unused)
     }
 }
 
+static void an_edit_that_keeps_size_and_time_is_uploaded(void **unused)
+{
+    (void)unused;
+    edit("a/f", "one", 1700000000);
+    PUSH("a", "U:f ");
+    edit_keeping_time("a/f", "one");
+    PUSH("a", "");
+    edit_keeping_time("a/f", "two");
+    PULL("a", "");
+    PUSH("a", "U:f ");
+    PULL("b", "D:f ");
+    edit_keeping_time("b/f", "six");
+    PUSH("b", "U:f ");
+    edit_keeping_time("a/f", "ten");
+    PUSH("a", "W:f U:f ");
+    assert_string_equal(KEPT("f"), "six");
+
+    t.options.deletes = false;
+    edit("rebuilt/g", "OTHER", 1001);
+    PUSH("rebuilt", "W:test U:g ");
+}
+
 /* ---- sources ---- */
 
 static void grow(void)
@@ -517,6 +546,7 @@ int main(void)
         TEST(the_last_copies_of_most_files_are_kept),
         TEST(a_refused_time_is_not_a_change),
         TEST(an_earlier_release_replaces_the_whole_of_a_later_one),
+        TEST(an_edit_that_keeps_size_and_time_is_uploaded),
         TEST(a_growing_file_is_stored_unless_it_is_rewritten),
         TEST(a_file_may_vanish_but_not_the_whole_source),
         TEST(odd_names_come_back),
