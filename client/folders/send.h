@@ -5,6 +5,8 @@
 #include "client/folders/plan.h"
 #include "sinks/buckets/stream.h"
 
+enum { SEND_STUB_SIZE = 4096 }; /* a dump that has failed after its header is smaller */
+
 struct sending {
     struct folders *f;
     struct folder_place *place;

@@ -110,6 +110,15 @@ static void warn_of_copy(const struct sending *s, const char *name, const char *
                 whose, s->f->options.dry_run ? "would be" : "is", s->place->name, key);
 }
 
+static void warn_if_emptied(const struct sending *s, const char *key, uint64_t old_size, uint64_t size)
+{
+    enum { SHRINK_FACTOR = 100 };
+    if (size >= SEND_STUB_SIZE || old_size <= size * SHRINK_FACTOR || (size && old_size < SEND_STUB_SIZE))
+        return;
+    folder_warn(s->f, key, "it is now %s; the %" PRIu64 " bytes that it had stay only in the bucket's history",
+                size ? "almost empty" : "empty", old_size);
+}
+
 /* old: what the plan saw under the key, or NULL.  It does not see conflict copies. */
 static int replace(struct sending *s, const struct bucket_entry *entry, const struct folder_item *old,
                    struct dsdn_error *error)
@@ -148,10 +157,7 @@ int send_entry(struct sending *s, struct folder_item *item, struct bucket_entry 
     if ((rc = replace(s, &entry, old, error))) return rc;
     if (item->set_aside)
         warn_of_copy(s, item->file.name, "the bucket's version is newer and stays, and the local one", key);
-    if (old && old->file.size && !entry.size && !old->set_aside)
-        folder_warn(s->f, key,
-                    "it is now empty; the %" PRIu64 " bytes that it had stay only in the bucket's history",
-                    old->file.size);
+    if (old && !old->set_aside) warn_if_emptied(s, key, old->file.size, entry.size);
     folder_report(s->f, FOLDER_UPLOAD, key, NULL, entry.size);
     item->content = folder_content_of(&entry);
     if (item->tree) folder_state_synced(&s->plan.state, item, &item->content, folder_stamp(&item->file));

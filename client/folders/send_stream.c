@@ -100,6 +100,33 @@ static bool has_ended(int fd)
            (ioctl(fd, FIONREAD, &waiting) != 0 || !waiting);
 }
 
+#define BYTES(text) {(const uint8_t *)(text), sizeof(text) - 1}
+
+/* Whether this is nothing, or what a compressor or tar makes of nothing. */
+static bool has_no_content(const uint8_t *bytes, size_t len)
+{
+    enum { TAR_RECORD = 10240, WRAPPER_MAX = 128 };
+    static const struct {
+        struct dsdn_view head, tail;
+        size_t max_len;
+    } forms[] = {
+        {BYTES("\x1f\x8b"), BYTES("\0\0\0\0\0\0\0\0"), 23},                    /* gzip */
+        {BYTES("\x1f\x8b"), BYTES("\x9a\xde\x1d\x27\0\x28\0\0"), WRAPPER_MAX}, /* tar and gzip */
+        {BYTES("BZh"), BYTES("\0\0\0\0"), 14},                                 /* bzip2 */
+        {BYTES("\3757zXZ"), BYTES("YZ"), 32},                                  /* xz */
+        {BYTES("\x28\xb5\x2f\xfd"), BYTES("\x99\xe9\xd8\x51"), 13},            /* zstd */
+        {BYTES("\x04\x22\x4d\x18"), BYTES("\x05\x5d\xcc\x02"), 15},            /* lz4 */
+    };
+    for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
+        const struct dsdn_view head = forms[i].head, tail = forms[i].tail;
+        if (len >= head.len + tail.len && len <= forms[i].max_len &&
+            memcmp(bytes, head.bytes, head.len) == 0 &&
+            memcmp(bytes + len - tail.len, tail.bytes, tail.len) == 0)
+            return true;
+    }
+    return !len || (len == TAR_RECORD && !*bytes && memcmp(bytes, bytes + 1, len - 1) == 0);
+}
+
 /* A producer that fails often writes nothing. */
 static int check_empty(struct sending *s, const struct input *in, const char *name, const char *key,
                        struct dsdn_error *error)
@@ -107,12 +134,16 @@ static int check_empty(struct sending *s, const struct input *in, const char *na
     uint64_t size;
     if (s->f->options.force) return DSDN_OK;
     int rc = stored_size(s, name, &size, error);
-    if (!rc && !size) folder_warn(s->f, key, "%s is empty, so the file has no bytes", in->shown);
-    if (rc || !size) return rc;
+    if (rc) return rc;
+    if (size <= in->len) {
+        folder_warn(s->f, key, "%s is %s", in->shown,
+                    in->len ? "an empty archive" : "empty, so the file has no bytes");
+        return DSDN_OK;
+    }
     return dsdn_fail(error, DSDN_E_EXISTS,
-                     "%.100s is empty, and would replace the %" PRIu64
+                     "%.100s is %s, and would replace the %" PRIu64
                      " bytes of \"%.150s\"; use --force to do that",
-                     in->shown, size, key);
+                     in->shown, in->len ? "an empty archive" : "empty", size, key);
 }
 
 /* The first piece has been read. */
@@ -136,7 +167,10 @@ static int store(struct sending *s, struct input *in, const char *name, const st
         if (!rc) rc = read_piece(s, in, error);
     }
     if (!rc) rc = send_finish(s, upload, &entry, error);
-    if (!rc) rc = send_entry(s, &(struct folder_item){.file = {.name = name, .mode = S_IFREG}}, entry, error);
+    struct folder_item old = {.file.name = name},
+                       item = {.file = {.name = name, .mode = S_IFREG}, .twin = &old};
+    if (!rc && entry.size < SEND_STUB_SIZE) rc = stored_size(s, name, &old.file.size, error);
+    if (!rc) rc = send_entry(s, &item, entry, error);
     if (upload) bucket_upload_free(upload);
     return rc;
 }
@@ -155,7 +189,8 @@ int send_stream(struct sending *s, const struct folder_source *source, const str
     if (!rc && opens) rc = dsdn_descriptor_open(source->path, O_RDONLY, in.waiter, &in.fd, error);
     if (rc) return rc;
     if (!dry_run) rc = read_piece(s, &in, error);
-    if (!rc && (dry_run ? has_ended(in.fd) : !in.len)) rc = check_empty(s, &in, source->name, key, error);
+    if (!rc && (dry_run ? has_ended(in.fd) : has_no_content(s->piece, in.len)))
+        rc = check_empty(s, &in, source->name, key, error);
     if (!rc && dry_run) folder_report(f, FOLDER_UPLOAD, key, NULL, 0);
     if (!rc) rc = check_not_secret(want, (struct dsdn_view){s->piece, in.len}, error);
     if (!rc && !dry_run) rc = store(s, &in, source->name, want, error);

@@ -46,6 +46,16 @@ holds kernel "$(</proc/version)"
 ends 0 dsdn upload /proc/version table dsdn://backup/
 holds version "$(</proc/version)"
 
+# ---- a producer that fails in front of a compressor, or after its header ----
+ends 0 dsdn upload <(seq 9999) dsdn://backup/db
+for packer in gzip bzip2 xz zstd lz4 'tar -cT -' 'tar -czT -'; do
+    command -v "${packer%% *}" >/dev/null || continue
+    refuses 2 "an empty archive" sh -c "false | $packer | dsdn upload - dsdn://backup/db"
+done
+holds db "$(seq 9999)"
+ends 0 dsdn upload -q <(echo header | gzip) dsdn://backup/db
+says "almost empty" err
+
 # ---- an earlier state becomes the current one ----
 mkdir docs
 echo good >docs/a
