@@ -1,6 +1,8 @@
 /* plan.c: compares the two sides of a copy. */
 #include "client/folders/plan.h"
 
+#include "sinks/patterns/exclusions.h"
+
 #include <stdio.h>
 
 enum { COMPARISON_WORK = FOLDER_ITEM_WORK / 16 }; /* it reads nothing */
@@ -23,6 +25,20 @@ void folder_plan_free(struct folder_plan *plan)
 }
 
 /* ---- names ---- */
+
+int folder_plan_check_exclusions(const struct folder_plan *plan, struct dsdn_error *error)
+{
+    bool has_misses = exclusions_narrow(plan->f->exclusions);
+    for (size_t i = 0; has_misses && i < plan->to->cnt; i++) {
+        const struct folder_file *file = &plan->to->items[i].file;
+        const struct folder_item *source = folder_items_find(plan->from, file->name);
+        bool is_safe = S_ISDIR(file->mode)
+                           ? folder_items_have_prefix(plan->from, file->name)
+                           : source && (plan->uploads || folder_stamp(&source->file) == folder_stamp(file));
+        if (!is_safe) (void)folder_excluded(plan->f, file->name);
+    }
+    return folder_exclusions_check(plan->f, error);
+}
 
 static void find_twins(const struct folder_items *from, const struct folder_items *to)
 {

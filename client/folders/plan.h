@@ -26,6 +26,8 @@ void folder_plan_init(struct folder_plan *plan, struct folders *f, const struct 
                       struct folder_items *from, struct folder_items *to);
 /* It frees both lists too. */
 void folder_plan_free(struct folder_plan *plan);
+/* folder_plan_check_exclusions is folder_exclusions_check for the filled lists. */
+int folder_plan_check_exclusions(const struct folder_plan *plan, struct dsdn_error *error);
 /* folder_plan_make sets `todo`, `twin` and `set_aside` on both sides.  USAGE: it would delete because the
  * source is empty or not mounted. */
 int folder_plan_make(struct folder_plan *plan, struct dsdn_error *error);

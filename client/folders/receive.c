@@ -443,7 +443,7 @@ int folder_receive(struct folders *f, const struct folder_place *place, const ch
     if (!rc) rc = folder_index(f, place, false, &r.remote, error);
     if (!rc) rc = folder_screen(f, &r.remote, error);
     if (!rc) rc = open_folder(&r, error);
-    if (!rc) rc = folder_exclusions_check(f, error);
+    if (!rc) rc = folder_plan_check_exclusions(&r.plan, error);
     if (!rc) rc = plan(&r, error);
     if (!rc && f->options.deletes) rc = delete_obstacles(&r, error);
     folder_tree_close(&r.tree); /* an unlocked folder gets its mode back before that is changed */

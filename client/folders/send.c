@@ -86,9 +86,9 @@ static int plan(struct sending *s, const struct folder_source *sources, uint32_t
     }
     folder_items_sort(&s->local);
     if (!rc) rc = index_destination(s, only_files, error);
-    if (!rc) rc = folder_exclusions_check(s->f, error);
-    if (!rc && !only_files) rc = load_state(s, sources, cnt, error);
     s->plan.uploads = true;
+    if (!rc) rc = folder_plan_check_exclusions(&s->plan, error);
+    if (!rc && !only_files) rc = load_state(s, sources, cnt, error);
     s->plan.only_files = only_files;
     if (!rc) rc = folder_plan_make(&s->plan, error);
     if (!rc && publishes) warn_of_published(s);

@@ -34,6 +34,7 @@ struct exclusions {
     const char **root_names;
     char **tops; /* the folder at the top of the tree for each root, and then the address */
     size_t top_cnt;
+    size_t shared_depth; /* of the deepest folder that holds all roots */
 
     const char *top; /* the one that the stack begins with */
     size_t top_depth, depth;
@@ -150,6 +151,33 @@ static bool has_named_roots(const struct exclusions *x)
     return x->options.root_cnt && *x->root_names[0];
 }
 
+static size_t shared_depth(const struct exclusions *x)
+{
+    size_t depth = 0;
+    for (size_t at = 1; x->tops[0][at]; at++) {
+        for (size_t i = 1; i < x->options.root_cnt; i++)
+            if (x->tops[i][at] != x->tops[0][at]) return depth;
+        depth += x->tops[0][at] == '/';
+    }
+    return depth;
+}
+
+/* A shell's wildcard, or find, also names the files inside an excluded folder.  This tests the folder at
+ * `depth`, which holds only some of the roots. */
+static bool excludes_parent(struct exclusions *x, size_t depth)
+{
+    const struct glob_path path = {x->names + x->shared_depth, depth - x->shared_depth, true};
+    bool by_option = false, by_file = false;
+    rules_apply(&x->listed, path, &by_option);
+    rules_apply(&x->typed, path, &by_option);
+    for (size_t i = 0; i < depth; i++)
+        if (x->levels[i].rules)
+            rules_apply(x->levels[i].rules, (struct glob_path){x->names + i, depth - i, true}, &by_file);
+    if (by_file && !by_option && !*x->first_ignored)
+        (void)snprintf(x->first_ignored, sizeof x->first_ignored, "%s/", x->names[depth - 1].text);
+    return by_option || by_file;
+}
+
 /* top: NULL for names that have no local folder. */
 static void set_top(struct exclusions *x, const char *top)
 {
@@ -162,6 +190,8 @@ static void set_top(struct exclusions *x, const char *top)
     x->top_depth = x->depth;
     if (!top) return;
     if (x->options.finds_files) load_above(x);
+    for (size_t depth = x->top_depth; x->options.publishes && depth > x->shared_depth; depth--)
+        x->levels[x->top_depth].excluded |= excludes_parent(x, depth);
     enter_folder(x);
 }
 
@@ -217,8 +247,10 @@ static int prepare(struct exclusions *x, const struct exclusion_options *o, stru
         rc = rules_add_options(&x->built_in, o->built_in, o->built_in_cnt,
                                &(struct pattern_context){.top_cnt = 0}, error);
     if (!rc && o->pattern_file) rc = rules_read(&x->listed, o->pattern_file, &context, error);
-    if (!rc && o->root_cnt) set_top(x, x->tops[0]);
-    return rc;
+    if (rc || !o->root_cnt) return rc;
+    x->shared_depth = shared_depth(x);
+    set_top(x, x->tops[0]);
+    return DSDN_OK;
 }
 
 int exclusions_open(const struct exclusion_options *options, struct exclusions **out,
@@ -322,6 +354,17 @@ int exclusions_failure(const struct exclusions *x, struct dsdn_error *error)
 {
     if (x->failure.code && error) *error = x->failure;
     return x->failure.code;
+}
+
+bool exclusions_narrow(struct exclusions *x)
+{
+    if (x->options.publishes || !x->options.deletes) return false;
+    bool any = rules_excuse_misses(&x->typed);
+    any |= rules_excuse_misses(&x->listed);
+    for (struct ignore_file *file = x->files; file; file = file->next)
+        any |= rules_excuse_misses(&file->rules);
+    pop_to(x, x->top_depth);
+    return any;
 }
 
 int exclusions_check(const struct exclusions *x, bool force, struct dsdn_error *error)

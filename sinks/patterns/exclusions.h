@@ -52,6 +52,9 @@ bool exclusions_match(struct exclusions *x, const char *name);
 const char *exclusions_first_ignored(const struct exclusions *x);
 /* exclusions_failure reports a .dsdnignore that could not be read. */
 int exclusions_failure(const struct exclusions *x, struct dsdn_error *error);
+/* If exclusions_narrow returns true, match the names that would be destroyed once more.  Only a pattern that
+ * misses one of those then fails the check. */
+bool exclusions_narrow(struct exclusions *x);
 /* exclusions_check does so too, and fails with USAGE if a pattern seems to have missed what it was written
  * for.  With `force`, that is a warning. */
 int exclusions_check(const struct exclusions *x, bool force, struct dsdn_error *error);

@@ -139,10 +139,23 @@ void rules_note_kept(struct rules *rules, struct glob_path path)
 {
     for (size_t i = 0; i < rules->cnt; i++) {
         struct rule *rule = &rules->items[i];
-        if (rule->kind != RULE_EXCLUDES || *rule->missed || !pattern_is_near(&rule->pattern, path)) continue;
+        if (rule->kind != RULE_EXCLUDES || (*rule->missed && !rule->miss_is_harmless)) continue;
+        if (!pattern_is_near(&rule->pattern, path)) continue;
         if (is_named_by_a_rule(rules, path)) return; /* an exception keeps it on purpose */
+        rule->miss_is_harmless = false;
+        *rule->missed = 0;
         keep_first_example(rule->missed, path);
     }
+}
+
+bool rules_excuse_misses(struct rules *rules)
+{
+    bool any = false;
+    for (size_t i = 0; i < rules->cnt; i++) {
+        rules->items[i].miss_is_harmless = true;
+        any |= *rules->items[i].missed != 0;
+    }
+    return any;
 }
 
 /* ---- checking ---- */
@@ -173,7 +186,7 @@ static enum doubt doubt_exclusion(const struct rules *rules, const struct rule *
                        o->publishes ? ", which would be published"
                        : o->deletes ? ", which is not protected from deletion"
                                     : "");
-        return is_risky ? DOUBT_STOPS : DOUBT_WARNS;
+        return is_risky && !rule->miss_is_harmless ? DOUBT_STOPS : DOUBT_WARNS;
     }
     if (*rule->missed && is_risky)
         (void)snprintf(why, MESSAGE_CAP, "does not match the similar %s", rule->missed);

@@ -21,6 +21,7 @@ struct rule {
     unsigned line;
     unsigned matched;               /* of enum pattern_reading */
     char missed[RULES_EXAMPLE_CAP]; /* a path that was probably meant, and on which the rule had no effect */
+    bool miss_is_harmless;          /* no such path would be destroyed */
     char rewritten[RULES_EXAMPLE_CAP]; /* a path that only a rewritten form matched */
 };
 
@@ -45,6 +46,8 @@ void rules_drop_matching(struct rules *rules, struct glob_path path);
 void rules_apply(struct rules *rules, struct glob_path path, bool *excluded);
 /* rules_note_kept looks for near misses of a path that nothing excludes. */
 void rules_note_kept(struct rules *rules, struct glob_path path);
+/* rules_excuse_misses makes near misses harmless until they are noted again.  False: there are none. */
+bool rules_excuse_misses(struct rules *rules);
 /* rules_check warns about doubtful rules, or fails with USAGE. */
 int rules_check(const struct rules *rules, const struct exclusion_options *options, bool force,
                 struct dsdn_error *error);

@@ -42,8 +42,24 @@ says 'index.html: excluded, but already public' err
 ends 0 dsdn upload site/x site/a.old --exclude-from <(echo '*.old') --dry-run
 says 'site/a.old: left out' err
 
+make_files glob/{open/a,closed/b,closed/c}
+ends 0 dsdn upload glob/*/* dsdn://glob/ --public --exclude closed/
+echo closed/ >glob/.dsdnignore
+ends 0 dsdn upload glob/*/* dsdn://glob/ --public
+says 'closed/: left out' err
+holds glob a
+ends 0 dsdn upload glob/closed/* dsdn://glob/ --public --dry-run
+says 'upload b'
+
 # ---- deleting
 ends 0 dsdn sync site dsdn://backup/site
+ends 0 dsdn sync site dsdn://backup/site --delete --exclude Staff/
+says 'resembles staff' err
+ends 0 dsdn sync dsdn://backup/site site --delete --exclude Staff/
+mv site/staff/{list,moved}
+refuses 1 'not protected' dsdn sync site dsdn://backup/site --delete --exclude Staff/
+refuses 1 'not protected' dsdn sync dsdn://backup/site site --delete --exclude Staff/
+mv site/staff/{moved,list}
 make_files site/local/work
 printf 'local/\r\nstaff\\list # personal\r\n' >site/.dsdnignore
 rm site/staff/list
