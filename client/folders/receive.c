@@ -70,7 +70,7 @@ static int give_name(struct receiving *r, size_t at, bool is_last, struct dsdn_e
     return folder_name_part(r->f, r->place, &r->order[at]->file, &out, error);
 }
 
-/* It looks under the temporary name, where nobody can have edited the file. */
+/* Size and time are taken under the temporary name, where nobody can have edited the file. */
 static struct folder_file as_written(const struct receiving *r, const struct folder_item *item,
                                      const char *part)
 {
@@ -96,9 +96,10 @@ static int end_batch(struct receiving *r, size_t end, struct dsdn_error *error)
         if (!item->todo) continue;
         part_name(r->named, part);
         int failed = folder_tree_enter(&r->tree, item->file.name, false, &leaf, &why);
-        const struct folder_file written = as_written(r, item, part);
+        struct folder_file written = as_written(r, item, part);
         if (!failed && (rc || (failed = give_name(r, r->named, r->named + 1 == end, &why)))) (void)unlinkat(r->tree.fd, part, 0);
         item->failed = rc || failed;
+        if (!item->failed) written.ctime_hash = as_written(r, item, leaf).ctime_hash; /* naming changes it */
         if (!item->failed) folder_state_downloaded(&r->plan.state, item, &written);
         if (!rc) folder_report(r->f, failed ? FOLDER_FAILED : FOLDER_DOWNLOAD, item->file.name, failed ? why.message : NULL, item->file.size);
     }

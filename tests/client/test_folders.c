@@ -132,10 +132,10 @@ static void checksums_decide(void **state)
     (void)state;
     put("in/a", "one");
     put("in/b", "two");
-    set_time("in/a", 1000, 0);
+    set_time("in/a", 1700000000, 0);
     RIG_OK(up("in", "dsdn://test"));
     put("in/a", "ONE");
-    set_time("in/a", 1000, 0);
+    set_time("in/a", 1700000000, 0);
     RIG_OK(up("in", "dsdn://test"));
     assert_string_equal(t.events, "");
     set_time("in/b", 2000, 0);
