@@ -5,10 +5,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/magic.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
 enum { PIECE = 1 << 16 };
@@ -31,19 +29,9 @@ void client_warn_of_output(const struct dsdn *client, const char *path, unsigned
 
 /* ---- streams ---- */
 
-static bool is_generated(const char *path)
-{
-    struct statfs volume;
-    if (statfs(path, &volume) != 0) return false;
-    uint32_t type = (uint32_t)volume.f_type;
-    return type == PROC_SUPER_MAGIC || type == SYSFS_MAGIC || type == CGROUP_SUPER_MAGIC ||
-           type == CGROUP2_SUPER_MAGIC || type == DEBUGFS_MAGIC || type == TRACEFS_MAGIC ||
-           type == SECURITYFS_MAGIC;
-}
-
 bool client_is_stream(const char *path)
 {
-    return dsdn_descriptor_named(path) >= 0 || dsdn_io_special(path) || is_generated(path);
+    return dsdn_descriptor_named(path) >= 0 || dsdn_io_special(path) || dsdn_is_kernel_file(path);
 }
 
 const char *client_input_path(const char *path)

@@ -61,12 +61,6 @@ struct input {
     size_t len; /* of the piece that was read last */
 };
 
-static bool is_in_proc(const char *path)
-{
-    struct statfs fs;
-    return statfs(path, &fs) == 0 && fs.f_type == PROC_SUPER_MAGIC;
-}
-
 /* A whole file that is redirected to /dev/stdin stays a file, with its time and mode. */
 bool send_is_stream(const struct folder_source *source)
 {
@@ -75,7 +69,8 @@ bool send_is_stream(const struct folder_source *source)
     int inherited = dsdn_descriptor_named(source->path);
     if (stat(source->path, &st) != 0 || S_ISDIR(st.st_mode)) return false;
     if (!S_ISREG(st.st_mode)) return inherited >= 0 || S_ISFIFO(st.st_mode);
-    return is_in_proc(source->path) || (inherited >= 0 && (!st.st_size || lseek(inherited, 0, SEEK_CUR) > 0));
+    return dsdn_is_kernel_file(source->path) ||
+           (inherited >= 0 && (!st.st_size || lseek(inherited, 0, SEEK_CUR) > 0));
 }
 
 /* Fills the piece, unless the stream ends. */

@@ -3,10 +3,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/magic.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 enum { IDLE_MS = 100 };
@@ -112,4 +114,14 @@ int dsdn_descriptor_scratch(const char *directory)
 bool dsdn_is_refusal(int number)
 {
     return number == EPERM || number == EACCES || number == EINVAL || number == ENOTSUP || number == ENOSYS;
+}
+
+bool dsdn_is_kernel_file(const char *path)
+{
+    struct statfs volume;
+    if (statfs(path, &volume) != 0) return false;
+    uint32_t type = (uint32_t)volume.f_type;
+    return type == PROC_SUPER_MAGIC || type == SYSFS_MAGIC || type == CGROUP_SUPER_MAGIC ||
+           type == CGROUP2_SUPER_MAGIC || type == DEBUGFS_MAGIC || type == TRACEFS_MAGIC ||
+           type == SECURITYFS_MAGIC;
 }

@@ -16,8 +16,7 @@ struct dsdn_waiter {
 int dsdn_descriptor_named(const char *path);
 
 /* dsdn_descriptor_open opens a path with O_RDONLY or O_WRONLY.  An inherited descriptor is duplicated, which
- * keeps its offset and
- * `>>`.  *fd may be non-blocking, and is -1 after a failure. */
+ * keeps its offset and `>>`.  *fd may be non-blocking, and is -1 after a failure. */
 int dsdn_descriptor_open(const char *path, int access_mode, struct dsdn_waiter waiter, int *fd,
                          struct dsdn_error *error);
 
@@ -37,5 +36,8 @@ int dsdn_descriptor_scratch(const char *directory);
 /* dsdn_is_refusal: this errno means that the file system does not offer or permit a call, not that it failed.
  */
 bool dsdn_is_refusal(int number);
+
+/* dsdn_is_kernel_file: the file is in /proc, /sys or the like, where its size says nothing about its content. */
+bool dsdn_is_kernel_file(const char *path);
 
 #endif

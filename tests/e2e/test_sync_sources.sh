@@ -43,6 +43,10 @@ ends 0 dsdn upload -q empty dsdn://backup/db
 says "now empty" err
 ends 0 dsdn upload /proc/version dsdn://backup/kernel
 holds kernel "$(</proc/version)"
+if can_run "a file of /sys" /sys/devices/system/cpu/possible; then
+    ends 0 dsdn upload /sys/devices/system/cpu/possible dsdn://backup/kernel
+    holds kernel "$(</sys/devices/system/cpu/possible)"
+fi
 ends 0 dsdn upload /proc/version table dsdn://backup/
 holds version "$(</proc/version)"
 
