@@ -17,7 +17,7 @@ static bool has_place(const struct gateways *list, const char *place)
     return false;
 }
 
-int gateways_add(struct gateways *list, const char *place, struct dsdn_error *error)
+int client_gateways_add(struct gateways *list, const char *place, struct dsdn_error *error)
 {
     if (!place || !*place || has_place(list, place)) return DSDN_OK;
     char **places = (char **)realloc((void *)list->places, (list->cnt + 1) * sizeof *places);
@@ -28,14 +28,14 @@ int gateways_add(struct gateways *list, const char *place, struct dsdn_error *er
     return DSDN_OK;
 }
 
-void gateways_free(struct gateways *list)
+void client_gateways_free(struct gateways *list)
 {
     while (list->cnt) free(list->places[--list->cnt]);
     free((void *)list->places);
     list->places = NULL;
 }
 
-int gateways_load(struct gateways *list, const char *home, const uint8_t space[32], struct dsdn_error *error)
+int client_gateways_load(struct gateways *list, const char *home, const uint8_t space[32], struct dsdn_error *error)
 {
     char path[AGENT_PATH_LEN], place[AGENT_PATH_LEN], key[KEY_DIGITS + 1], *text;
     int rc = client_path(home, GATEWAYS_FILE, path, error);
@@ -45,20 +45,20 @@ int gateways_load(struct gateways *list, const char *home, const uint8_t space[3
     for (struct dsdn_line line, word; !rc && dsdn_lines_next(&lines, &line);)
         if (dsdn_line_next_word(&line, &word) && dsdn_line_is(word, key) &&
             dsdn_line_copy(dsdn_line_trim(line), place, sizeof place))
-            rc = gateways_add(list, place, error);
+            rc = client_gateways_add(list, place, error);
     free(text);
     return rc;
 }
 
-int gateways_record(const char *home, const uint8_t space[32], const char *place, struct dsdn_error *error)
+int client_gateways_record(const char *home, const uint8_t space[32], const char *place, struct dsdn_error *error)
 {
     char path[AGENT_PATH_LEN], key[KEY_DIGITS + 1];
     struct gateways known = {.cnt = 0};
     if (!dsdn_utf8_valid((const uint8_t *)place, strlen(place)) || strpbrk(place, "\r\n"))
         return DSDN_OK; /* it would spoil the file */
-    int rc = gateways_load(&known, home, space, error);
+    int rc = client_gateways_load(&known, home, space, error);
     bool is_known = has_place(&known, place);
-    gateways_free(&known);
+    client_gateways_free(&known);
     if (rc || is_known || (rc = client_path(home, GATEWAYS_FILE, path, error))) return rc;
     dsdn_hex_encode(space, 32, key);
     int fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600);

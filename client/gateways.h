@@ -14,17 +14,17 @@ struct gateways {
     size_t cnt;
 };
 
-static inline bool gateways_is_url(const char *place)
+static inline bool client_gateways_is_url(const char *place)
 {
     return strstr(place, "://") != NULL;
 }
 
-/* gateways_add ignores NULL, "" and a place that the list has. */
-int gateways_add(struct gateways *list, const char *place, struct dsdn_error *error);
-/* gateways_load adds the places that the home has recorded. */
-int gateways_load(struct gateways *list, const char *home, const uint8_t space[32], struct dsdn_error *error);
-void gateways_free(struct gateways *list);
+/* client_gateways_add ignores NULL, "" and a place that the list has. */
+int client_gateways_add(struct gateways *list, const char *place, struct dsdn_error *error);
+/* client_gateways_load adds the places that the home has recorded. */
+int client_gateways_load(struct gateways *list, const char *home, const uint8_t space[32], struct dsdn_error *error);
+void client_gateways_free(struct gateways *list);
 
-int gateways_record(const char *home, const uint8_t space[32], const char *place, struct dsdn_error *error);
+int client_gateways_record(const char *home, const uint8_t space[32], const char *place, struct dsdn_error *error);
 
 #endif

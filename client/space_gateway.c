@@ -20,7 +20,7 @@ static uint64_t own_sequence(const struct client_space *s)
 int client_space_ask_at(const struct client_space *s, const char *where, const char *request,
                         struct space_reply *reply, struct dsdn_error *error)
 {
-    int rc = gateways_is_url(where) ? space_http_ask(where, &s->key, request, reply, error)
+    int rc = client_gateways_is_url(where) ? space_http_ask(where, &s->key, request, reply, error)
                                     : space_requests_ask(where, request, reply, error);
     return !rc && !dsdn_equal32(reply->key, s->key.public_key)
                ? dsdn_fail(error, DSDN_E_NOT_FOUND, "%.200s serves another space", where)

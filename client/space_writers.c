@@ -72,7 +72,7 @@ static int ask_gateway(struct inquiry *q, const char *place, struct dsdn_error *
     while (rc == DSDN_E_AGAIN && q->query->flushes && !(rc = client_space_wait(s, error)));
     if (rc) return rc;
     memcpy(writer.id, reply.writer, sizeof writer.id);
-    if (!gateways_is_url(place) && (rc = bucket_writer_load(place, &writer, error))) return rc;
+    if (!client_gateways_is_url(place) && (rc = bucket_writer_load(place, &writer, error))) return rc;
     if (has_answered(q, &writer)) return DSDN_OK;
     if (q->answered_cnt < WRITERS_MAX) q->answered[q->answered_cnt++] = writer;
     if (strcmp(place, s->gateway) != 0)
@@ -91,7 +91,7 @@ static int ask_url(struct inquiry *q, const char *url, struct dsdn_error *error)
     bool required = q->query->endpoint && strcmp(url, q->query->endpoint) == 0;
     if (!rc)
         return required
-                   ? gateways_record(q->space->client->options.home, q->space->key.public_key, url, error)
+                   ? client_gateways_record(q->space->client->options.home, q->space->key.public_key, url, error)
                    : DSDN_OK;
     if (rc != DSDN_E_NOT_FOUND) return client_fail(error, &why);
     if (!q->silence.code) q->silence = why;
@@ -200,14 +200,14 @@ static int find_places(const struct inquiry *q, struct gateways *list, struct ds
     static const char *const urls[] = {"DSDN_S3_ENDPOINT", "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"};
     const struct client_space *s = q->space;
     const char *data = getenv("DSDN_S3_DATA");
-    int rc = gateways_add(list, s->gateway, error);
-    if (!rc) rc = gateways_add(list, q->query->endpoint, error);
+    int rc = client_gateways_add(list, s->gateway, error);
+    if (!rc) rc = client_gateways_add(list, q->query->endpoint, error);
     for (size_t i = 0; !rc && i < sizeof urls / sizeof *urls; i++) {
         const char *url = getenv(urls[i]);
-        if (url && gateways_is_url(url)) rc = gateways_add(list, url, error);
+        if (url && client_gateways_is_url(url)) rc = client_gateways_add(list, url, error);
     }
-    if (!rc && data && has_file(data, S3_FILE_SPACE_KEY)) rc = gateways_add(list, data, error);
-    return rc ? rc : gateways_load(list, s->client->options.home, s->key.public_key, error);
+    if (!rc && data && has_file(data, S3_FILE_SPACE_KEY)) rc = client_gateways_add(list, data, error);
+    return rc ? rc : client_gateways_load(list, s->client->options.home, s->key.public_key, error);
 }
 
 static int read_home(struct inquiry *q, struct dsdn_error *error)
@@ -229,7 +229,7 @@ static int inquire(struct inquiry *q, const struct gateways *list, struct dsdn_e
 {
     int rc = read_home(q, error);
     for (size_t i = 0; !rc && i < list->cnt; i++)
-        rc = (gateways_is_url(list->places[i]) ? ask_url : ask_directory)(q, list->places[i], error);
+        rc = (client_gateways_is_url(list->places[i]) ? ask_url : ask_directory)(q, list->places[i], error);
     if (!rc) rc = list_buckets(q, error);
     if (!rc && (find_unconfirmed(q) || q->moved || q->unused))
         rc = ask_url(q, "http://" S3_DEFAULT_LISTEN, error);
@@ -247,7 +247,7 @@ int client_space_ask_writers(struct client_space *s, const struct writers_query 
     struct dsdn_error why = DSDN_ERROR_INIT;
     int rc = find_places(&q, &list, &why);
     if (!rc) rc = inquire(&q, &list, &why);
-    gateways_free(&list);
+    client_gateways_free(&list);
     free((void *)q.buckets);
     q.backlog.unknown = rc != DSDN_OK;
     if (backlog) *backlog = q.backlog;

@@ -112,8 +112,8 @@ static int record_gateway(const struct command *c, struct dsdn_error *error)
     struct dsdn_sign_key space;
     if (access(c->home, W_OK) != 0 || !realpath(c->dir, dir)) return DSDN_OK;
     int rc = s3_directory_load_space_key(c->dir, &space, error);
-    if (!rc) rc = gateways_record(c->home, space.public_key, dir, error);
-    if (!rc && c->o->s3.endpoint) rc = gateways_record(c->home, space.public_key, c->endpoint, error);
+    if (!rc) rc = client_gateways_record(c->home, space.public_key, dir, error);
+    if (!rc && c->o->s3.endpoint) rc = client_gateways_record(c->home, space.public_key, c->endpoint, error);
     dsdn_sign_wipe(&space);
     return rc;
 }
