@@ -561,12 +561,12 @@ static void twenty_unknown_spaces_end_the_search(void **unused)
     fails(USAGE, "below 60", client_spaces_check_number(rig.client, 60, no_error()));
 }
 
-static void a_new_bucket_is_private_with_three_copies_and_a_day_of_history(void **unused)
+static void a_new_bucket_is_private_with_three_copies_and_the_default_history(void **unused)
 {
     struct bucket_settings s;
     (void)unused;
     succeeds(client_bucket_settings("photos", false, NULL, 0, &s, no_error()));
-    assert_true(s.enc == DSDN_FILE_XCHACHA && s.copies == 3 && s.keep_ms == DAY_MS && !strcmp(s.name, "photos"));
+    assert_true(s.enc == DSDN_FILE_XCHACHA && s.copies == 3 && s.keep_ms == BUCKET_KEEP_DEFAULT && !strcmp(s.name, "photos"));
     succeeds(client_bucket_settings("photos", true, NULL, 5, &s, no_error()));
     assert_true(s.enc == DSDN_FILE_PLAIN && s.copies == 5);
     fails(USAGE, "--cipher", client_bucket_settings("photos", true, "aes", 0, &s, no_error()));
@@ -751,7 +751,7 @@ int main(void)
         TEST(an_unreadable_cache_is_reported_and_kept),
         TEST(the_cache_of_names_survives_damage),
         TEST(twenty_unknown_spaces_end_the_search),
-        TEST(a_new_bucket_is_private_with_three_copies_and_a_day_of_history),
+        TEST(a_new_bucket_is_private_with_three_copies_and_the_default_history),
         TEST(a_manifest_has_sorted_hashes_and_at_most_one_host),
         TEST(a_manifest_is_submitted_only_if_it_has_changed),
         TEST(a_registration_fails_if_another_operator_comes_first),

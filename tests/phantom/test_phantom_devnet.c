@@ -139,11 +139,11 @@ static void bonded_nodes_join_the_first_and_one_that_exits_ends_all(void **state
                                "stop 0; stop 2; wait 0; wait 2; ");
     assert_string_equal(line_of(0, "arguments"),
                         "run d --http h:1 --peers 127.0.0.1:0 --witness-ms 100 --checkpoint-every 9 "
-                        "--log-format json --quiet --keep-vertices ");
+                        "--log-format json --quiet --keep-vertices");
     assert_string_equal(
         line_of(2, "arguments"),
         "run d/nodes/2 --http 127.0.0.1:0 --peers 127.0.0.1:0 --witness-ms 100 "
-        "--checkpoint-every 9 --log-format json --quiet --keep-vertices --light --join :100 ");
+        "--checkpoint-every 9 --log-format json --quiet --keep-vertices --light --join :100");
     assert_int_equal(run(false, 0, 0), DSDN_E_IO);
     assert_string_equal(error.message, "the first node has stopped");
     assert_string_equal(line_of(2, "log"), "outputoutput");
@@ -174,7 +174,7 @@ static void a_killed_node_is_started_again_until_a_signal_stops_all(void **state
                         "await 0 3; http://127.0.0.1:100; stop 0; stop 1; stop 3; wait 0; wait 1; wait 3; ");
     assert_non_null(
         strstr(line_of(2, "arguments"),
-               "-ms 20 --checkpoint-every 9 --log-format text --keep-vertices --light --join :100,:101 "));
+               "-ms 20 --checkpoint-every 9 --log-format text --keep-vertices --light --join :100,:101"));
     assert_true(signal(SIGHUP, SIG_DFL) == SIG_IGN);
     unlink("d/url");
     assert_int_equal(run(true, 0, 0), DSDN_OK);
