@@ -169,6 +169,7 @@ static void test_npy_headers_are_checked(void **state)
                  {1, HEADER("|i1", "False", "(1, 2)"), 118, 3, "the file has 3"},
                  {1, HEADER("|i1", "None", "(1, 2)"), 118, 2, "no fortran_order"},
                  {1, HEADER("<i16", "False", "(1, 2)"), 118, 2, "at most 64 bits"},
+                 {1, HEADER("<i9", "False", "(1, 2)"), 118, 18, "at most 64 bits"},
                  {1, HEADER("|i1", "False", "None"), 118, 2, "no shape"},
                  {1, HEADER("|i1", "False", "(1, 2, x)"), 118, 2, "not a list of numbers"},
                  {1, HEADER("|i1", "False", "(1, 2, 1)"), 118, 2, "this array has 3"},

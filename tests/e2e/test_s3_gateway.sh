@@ -162,6 +162,7 @@ says "a 200 means that the write is in the network's log" second.err
 s3 200 health/fifth -T small -D headers
 says "x-dsdn-durability: log" headers
 ends 0 dsdn bucket flush --endpoint "$url"
+answers 403 "$url/" -H "Authorization: DSDN-SPACE $(printf '%064d %048d' 0 0) flush"
 stops second 0
 refuses 6 "writes to bucket health and cannot be asked" dsdn bucket flush
 

@@ -92,6 +92,15 @@ says "bucket site" entries
 ends 0 dsdn rm "$short"
 prints "" dsdn list
 
+# ---- a deleted bucket comes back, and the nodes prove it ----
+mkdir ledger && echo credit >ledger/page
+ends 0 dsdn sync ledger dsdn://ledger
+ends 0 dsdn bucket delete ledger --force
+ends 0 dsdn bucket undelete ledger
+ends 0 dsdn bucket verify ledger ledger
+echo debits >ledger/page
+refuses 6 "the network has other content" dsdn bucket verify ledger ledger
+
 # ---- two machines at random; test_sync_model.sh plays for longer ----
 python3 -u "$model" 20 1 >steps 2>&1 || fail "$(<steps)"
 exit $failed

@@ -216,6 +216,7 @@ static void weights_1_2_and_4_share_540_tokens(void **unused)
     for (int i = 0; i < NODES; i++) assert_int_equal(chain_balance(&chain, matrix_operator(NODE_0 + i)), shares[i]);
     assert_int_equal(chain_supply(&chain)->issued - issued, 540 * TOKEN - 1);
     assert_int_equal(dsdn_mining_at(s, 0)->weight, 0);
+    assert_int_equal(s->tables[dsdn_TABLE_mining].live_cnt, 1);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
