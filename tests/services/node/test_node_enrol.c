@@ -234,7 +234,7 @@ static void expect_row(const struct dsdn_row_node *row, const char *address, con
     assert_true(row->address_len == strlen(address) && row->label_len == strlen(label));
     assert_memory_equal(row->address, address, row->address_len);
     assert_memory_equal(row->label, label, row->label_len);
-    assert_string_equal(dsdn_zone_at(chain_state(&chain), row->zone)->name, zone);
+    assert_string_equal((const char *)dsdn_zone_at(chain_state(&chain), row->zone)->name, zone);
     assert_int_equal(row->capacity_gb, capacity_gb);
 }
 
