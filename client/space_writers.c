@@ -199,11 +199,11 @@ static int find_places(const struct inquiry *q, struct gateways *list, struct ds
 {
     static const char *const urls[] = {"DSDN_S3_ENDPOINT", "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"};
     const struct client_space *s = q->space;
-    const char *data = getenv("DSDN_S3_DATA");
+    const char *data = q->query->variable("DSDN_S3_DATA");
     int rc = client_gateways_add(list, s->gateway, error);
     if (!rc) rc = client_gateways_add(list, q->query->endpoint, error);
     for (size_t i = 0; !rc && i < sizeof urls / sizeof *urls; i++) {
-        const char *url = getenv(urls[i]);
+        const char *url = q->query->variable(urls[i]);
         if (url && client_gateways_is_url(url)) rc = client_gateways_add(list, url, error);
     }
     if (!rc && data && has_file(data, S3_FILE_SPACE_KEY)) rc = client_gateways_add(list, data, error);

@@ -14,6 +14,7 @@ struct writers_query {
     const char *endpoint; /* NULL, or a URL that must answer.  The home then records it */
     bool flushes; /* the gateways commit their writes.  The space is open for writing, and has been flushed */
     bool lenient; /* a missing confirmation is only a warning */
+    char *(*variable)(const char *name); /* reads the environment, which the library leaves to its caller */
 };
 
 /* What a command that reads does not see in its own space. */

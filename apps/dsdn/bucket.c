@@ -7,6 +7,8 @@
 #include "views/address.h"
 #include "views/tokens.h"
 
+#include <stdlib.h>
+
 enum { SNAPSHOT_NAMES_CAP = 200 };
 
 struct call {
@@ -57,7 +59,7 @@ static int configure(struct call *c, unsigned which, struct dsdn_error *error)
 static int flush_writers(struct call *c, bool lenient, struct dsdn_error *error)
 {
     const struct writers_query query = {*c->settings.name ? c->settings.name : NULL, c->options->s3.endpoint,
-                                        true, lenient};
+                                        true, lenient, .variable = getenv};
     return client_space_ask_writers(c->space, &query, NULL, error);
 }
 
@@ -305,7 +307,7 @@ static int list(struct call *c, struct dsdn_error *error)
 static int status(struct call *c, struct dsdn_error *error)
 {
     const struct writers_query query = {
-        .bucket = c->bucket ? c->settings.name : NULL, .endpoint = c->options->s3.endpoint, .lenient = true};
+        .bucket = c->bucket ? c->settings.name : NULL, .endpoint = c->options->s3.endpoint, .lenient = true, .variable = getenv};
     struct writers_backlog others;
     int rc = client_space_ask_writers(c->space, &query, &others, error);
     if (rc) return rc;

@@ -7,6 +7,7 @@
 #include "views/events.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 struct call {
     struct visit visit;
@@ -94,7 +95,7 @@ static int change_snapshot(struct call *c, int (*change)(struct bucket *, const 
 
 static int create_snapshot(struct call *c, struct dsdn_error *error)
 {
-    const struct writers_query query = {.bucket = c->name, .flushes = true, .lenient = true};
+    const struct writers_query query = {.bucket = c->name, .flushes = true, .lenient = true, .variable = getenv};
     int rc = client_space_ask_writers(c->visit.space, &query, NULL, error);
     return rc ? rc : change_snapshot(c, bucket_snapshot_create, error);
 }

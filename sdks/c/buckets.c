@@ -231,7 +231,7 @@ int sdk_flush(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error
     int rc = visit_open(&v, call, client, true, error);
     if (!rc) rc = folder_finish(&v.folders, error);
     if (!rc) rc = client_space_renew(v.space, error);
-    const struct writers_query query = {.flushes = true, .lenient = call->options.force};
+    const struct writers_query query = {.flushes = true, .lenient = call->options.force, .variable = getenv};
     if (!rc) rc = client_space_ask_writers(v.space, &query, NULL, error);
     dsdn_text_member_u64(&call->json, "conflicts", v.folders.totals.conflicts);
     return visit_close(&v, rc);
