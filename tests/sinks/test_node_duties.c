@@ -482,7 +482,8 @@ static void a_subsidy_claim_has_its_figures(void **state)
 static void a_heartbeat_names_the_latest_batch(void **state)
 {
     struct dsdn_ev_node_heartbeat e;
-    view.root = ID(3);
+    static const uint8_t root[32] = {3};
+    view.root = root;
     for (uint64_t nonce = 1; nonce <= 2; nonce++, view.now_ms += 1000) {
         look();
         head->sequence = 10 - nonce; /* the second one follows a rollback */

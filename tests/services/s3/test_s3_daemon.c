@@ -43,7 +43,7 @@ static void clear_text_stays_on_loopback(void **state)
 static void a_page_with_another_name_is_no_admin(void **state)
 {
     static struct s3_daemon d;
-    struct s3_daemon_options o = {.listen = "127.0.0.1:9000"};
+    static struct s3_daemon_options o = {.listen = "127.0.0.1:9000"};
     (void)state;
     d.options = &o;
     for (size_t i = 0; i < sizeof addresses / sizeof *addresses; i++) {
