@@ -43,7 +43,7 @@ class Run:
             print(f"\n---- {name}: {status} ----", *output.splitlines()[-200:], sep="\n")
             return
         skips: dict[str, str] = {}
-        for found in re.finditer(r"^\[  SKIPPED \] (?!\d+ test)(.+?)(?:(?: \(|: )(.*?)\)?)?$", output, re.MULTILINE):
+        for found in re.finditer(r"^\[  SKIPPED \] (?!(?:\w+: )?\d+ test)(.+?)(?:(?: \(|: )(.*?)\)?)?$", output, re.MULTILINE):
             said = output[: found.start()].rpartition("[ RUN ")[2]
             skips.setdefault(found[1], found[2] or (NO_VECTORS if NO_VECTORS in said else "not possible on this machine"))
         for reason in skips.values() or ["no reason given"] * (status == "Skipped"):

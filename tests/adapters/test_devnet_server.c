@@ -236,7 +236,7 @@ static void ahead_of_answers(void **state)
     assert_int_equal(connect(fd, (struct sockaddr *)&address, sizeof address), 0);
     assert_int_equal(send(fd, all, strlen(all), MSG_NOSIGNAL), strlen(all));
     size_t len = 0;
-    for (ssize_t n; (n = recv(fd, got + len, sizeof got - 1 - len, 0)) > 0;) len += (size_t)n;
+    for (ssize_t n; (n = TEMP_FAILURE_RETRY(recv(fd, got + len, sizeof got - 1 - len, 0))) > 0;) len += (size_t)n;
     got[len] = 0;
     close(fd);
     int answers = 0;
@@ -269,7 +269,7 @@ struct socket_client {
 static bool read_exactly(int fd, void *out, size_t len)
 {
     for (size_t at = 0; at < len;) {
-        ssize_t n = recv(fd, (char *)out + at, len - at, 0);
+        ssize_t n = TEMP_FAILURE_RETRY(recv(fd, (char *)out + at, len - at, 0));
         if (n <= 0) return false;
         at += (size_t)n;
     }

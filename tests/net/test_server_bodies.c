@@ -3,13 +3,27 @@
 
 #include "net/private.h"
 
+/* libmicrohttpd 1.0.1 refuses them itself (docs/dependencies.md). */
+static void chunk_extensions_are_ignored(void **state)
+{
+    (void)state;
+    if (strcmp(MHD_get_version(), "1.0.1") == 0) skip();
+    struct program p = start(0);
+    int fd = dial(p);
+    say_text(fd, "POST /echo HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n"
+                 "3\r\nabc\r\n10;more=less\r\n0123456789abcdef\r\n0\r\nTrailer: x\r\n\r\n");
+    expect(fd, 200, "abc0123456789abcdef");
+    close(fd);
+    stop(p);
+}
+
 static void bodies(void **state)
 {
     (void)state;
     struct program p = start(0);
     int fd = dial(p);
     say_text(fd, "POST /echo HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n"
-                 "3\r\nabc\r\n10;more=less\r\n0123456789abcdef\r\n0\r\nTrailer: x\r\n\r\n");
+                 "3\r\nabc\r\n10\r\n0123456789abcdef\r\n0\r\nTrailer: x\r\n\r\n");
     expect(fd, 200, "abc0123456789abcdef");
     say_text(fd, "POST /echo HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 5\r\n\r\n");
     assert_int_equal(hear(fd, false).status, 100);
@@ -208,6 +222,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(bodies),
+        cmocka_unit_test(chunk_extensions_are_ignored),
         cmocka_unit_test(bodies_together),
         cmocka_unit_test(pieces),
         cmocka_unit_test(a_decision_precedes_the_body),

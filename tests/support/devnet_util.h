@@ -241,7 +241,7 @@ static inline struct devnet_reply devnet_post_body(const struct devnet *d, const
     size_t got = 0;
     for (ssize_t n = 1; sent && n > 0; got += n > 0 ? (size_t)n : 0) {
         if (cap - got < 32768) text = realloc(text, cap *= 2);
-        n = recv(fd, text + got, cap - got - 1, 0);
+        n = TEMP_FAILURE_RETRY(recv(fd, text + got, cap - got - 1, 0));
     }
     if (fd >= 0) close(fd);
     text[got] = 0;

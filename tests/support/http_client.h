@@ -38,7 +38,7 @@ struct reply {
 static inline bool take(int fd, char *out, size_t len)
 {
     for (size_t at = 0; at < len;) {
-        ssize_t got = recv(fd, out + at, len - at, 0);
+        ssize_t got = TEMP_FAILURE_RETRY(recv(fd, out + at, len - at, 0));
         if (got <= 0) return false;
         at += (size_t)got;
     }
@@ -106,7 +106,7 @@ static inline void expect_at(int line, int fd, int status, const char *body)
 static inline void expect_end(int fd)
 {
     char byte;
-    assert_true(recv(fd, &byte, 1, 0) <= 0);
+    assert_true(TEMP_FAILURE_RETRY(recv(fd, &byte, 1, 0)) <= 0);
     close(fd);
 }
 
