@@ -81,7 +81,7 @@ set_target_properties(dsdn_build PROPERTIES EXPORT_NAME headers)
 install(TARGETS dsdn_build dsdn_log dsdn_statemachine dsdn_roles EXPORT dsdn ARCHIVE COMPONENT development
         INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/dsdn)
 install(EXPORT dsdn NAMESPACE dsdn:: FILE dsdn-targets.cmake DESTINATION ${cmake_dir} COMPONENT development)
-write_basic_package_version_file(dsdn-config-version.cmake COMPATIBILITY SameMinorVersion)
+write_basic_package_version_file(dsdn-config-version.cmake COMPATIBILITY SameMajorVersion) # a release keeps what earlier ones installed
 install(FILES dsdn-config.cmake dsdn-stories.cmake stories.c ${CMAKE_CURRENT_BINARY_DIR}/dsdn-config-version.cmake DESTINATION ${cmake_dir}
         COMPONENT development)
 

@@ -6,6 +6,9 @@
 #include <errno.h>
 #include <stdlib.h>
 
+/* An earlier release whose tasks make the same checks, so that its results still count. */
+#define EQUIVALENT_PROGRAM "dsdn-replay 0.1.0"
+
 #define TAG "dsdn/shard-result/1"
 
 #define NUMBERS(X) X(first) X(next) X(events) X(bytes) X(signatures) X(attestations)
@@ -165,7 +168,7 @@ int result_read(const struct plan *plan, uint32_t task, struct result *r, struct
     if (!dsdn_equal32(r->plan, plan->id)) return dsdn_fail(error, DSDN_E_UNVERIFIED, "the result is of another plan");
     if (r->task != task || r->range.first != plan->tasks[task].first || r->end != plan->tasks[task].end)
         return dsdn_fail(error, DSDN_E_UNVERIFIED, "the result is of another task");
-    if (strcmp(r->program, SHARD_PROGRAM) != 0)
+    if (strcmp(r->program, SHARD_PROGRAM) != 0 && strcmp(r->program, EQUIVALENT_PROGRAM) != 0)
         return dsdn_fail(error, DSDN_E_UNVERIFIED, "the result was not written by " SHARD_PROGRAM);
     return DSDN_OK;
 }
