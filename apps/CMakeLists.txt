@@ -5,7 +5,12 @@ endif()
 # The command line, which is the same for all programs.
 file(GLOB cli_sources CONFIGURE_DEPENDS cli/*.c)
 add_library(dsdn_cli STATIC ${cli_sources})
-target_link_libraries(dsdn_cli PUBLIC dsdn_build dsdn_views dsdn_adapters dsdn_log)
+target_link_libraries(dsdn_cli PUBLIC dsdn_build dsdn_views dsdn_sinks dsdn_adapters dsdn_log)
+
+# The governance commands of dsdn-validator.
+file(GLOB govern_sources CONFIGURE_DEPENDS validator/govern/*.c)
+add_library(dsdn_govern STATIC ${govern_sources})
+target_link_libraries(dsdn_govern PUBLIC dsdn_wallet dsdn_cli)
 
 # program(NAME FOLDER LIBRARY...): a folder has main, options and terminal output; the libraries do the work.
 function(program name folder)
@@ -23,18 +28,6 @@ program(dsdn-node node dsdn_service_node)
 program(dsdn-replay replay dsdn_audit)
 program(dsdn-s3 s3 dsdn_service_s3)
 program(dsdn-validator validator dsdn_govern dsdn_service_validator)
-
-# The templates of `dsdn init`.
-set(examples ${PROJECT_SOURCE_DIR}/examples)
-file(GLOB_RECURSE template_files CONFIGURE_DEPENDS RELATIVE ${examples} ${examples}/web-app/* ${examples}/ai-inference/*
-     ${examples}/data-pipeline/* ${examples}/storage-only/*)
-list(FILTER template_files INCLUDE REGEX "(\\.(c|h|go|mod|py|html|csv|md|txt|yaml)|/input)$")
-list(JOIN template_files , names)
-list(TRANSFORM template_files PREPEND ${examples}/)
-add_custom_command(OUTPUT template_files.c DEPENDS ${template_files} ${PROJECT_SOURCE_DIR}/cmake/templates.cmake
-                   COMMAND ${CMAKE_COMMAND} -DEXAMPLES=${examples} -DFILES=${names} -DTO=template_files.c
-                           -P ${PROJECT_SOURCE_DIR}/cmake/templates.cmake)
-target_sources(dsdn PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/template_files.c)
 
 # The user's program has two more names.
 foreach(name dsdn-agent storage-cli)

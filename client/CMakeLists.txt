@@ -17,11 +17,6 @@ file(GLOB folder_sources CONFIGURE_DEPENDS folders/*.c)
 add_library(dsdn_folders STATIC ${folder_sources})
 target_link_libraries(dsdn_folders PUBLIC dsdn_build dsdn_sinks PRIVATE OpenSSL::Crypto)
 
-# The governance commands of dsdn-validator.
-file(GLOB govern_sources CONFIGURE_DEPENDS govern/*.c)
-add_library(dsdn_govern STATIC ${govern_sources})
-target_link_libraries(dsdn_govern PUBLIC dsdn_client)
-
 # The wallet of `dsdn`.
 file(GLOB wallet_sources CONFIGURE_DEPENDS wallet/*.c)
 add_library(dsdn_wallet STATIC ${wallet_sources})
@@ -32,6 +27,18 @@ pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 file(GLOB deploy_sources CONFIGURE_DEPENDS deploy/*.c)
 add_library(dsdn_deploy STATIC ${deploy_sources})
 target_link_libraries(dsdn_deploy PUBLIC dsdn_client dsdn_folders dsdn_handler PRIVATE PkgConfig::YAML OpenSSL::Crypto)
+
+# The templates of `dsdn init`.
+set(examples ${PROJECT_SOURCE_DIR}/examples)
+file(GLOB_RECURSE template_files CONFIGURE_DEPENDS RELATIVE ${examples} ${examples}/web-app/* ${examples}/ai-inference/*
+     ${examples}/data-pipeline/* ${examples}/storage-only/*)
+list(FILTER template_files INCLUDE REGEX "(\\.(c|h|go|mod|py|html|csv|md|txt|yaml)|/input)$")
+list(JOIN template_files , names)
+list(TRANSFORM template_files PREPEND ${examples}/)
+add_custom_command(OUTPUT template_files.c DEPENDS ${template_files} ${PROJECT_SOURCE_DIR}/cmake/templates.cmake
+                   COMMAND ${CMAKE_COMMAND} -DEXAMPLES=${examples} -DFILES=${names} -DTO=template_files.c
+                           -P ${PROJECT_SOURCE_DIR}/cmake/templates.cmake)
+target_sources(dsdn_deploy PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/template_files.c)
 
 # libdsdn-client.so has what the exported functions need.  The linker takes it from the static libraries.
 set(exports ${CMAKE_CURRENT_SOURCE_DIR}/shared/exports.map)

@@ -6,8 +6,8 @@
 #include "log/json_value.h"
 #include "log/sign.h"
 #include "log/suggest.h"
+#include "log/text/env_file.h"
 #include "log/text/number.h"
-#include "net/env_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

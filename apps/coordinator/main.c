@@ -1,12 +1,12 @@
 /* main.c: dsdn-coordinator: the commands that run a coordinator or set up a network, and their output. */
 #include "apps/cli/daemon.h"
+#include "apps/cli/stream.h"
 #include "apps/coordinator/commands.h"
 #include "roles/dsdn.h"
 #include "services/coordinator/ceremony.h"
 #include "services/coordinator/serving.h"
 #include "services/host/service.h"
 #include "sinks/committee/accuse.h"
-#include "sinks/files/stream.h"
 #include "statemachine/engine.h"
 #include "views/output.h"
 

@@ -1,9 +1,9 @@
 /* manage.c: the commands that send requests to a running coordinator (services/coordinator/api.h). */
 #include "apps/coordinator/commands.h"
+#include "apps/coordinator/request.h"
 #include "log/key_file.h"
 #include "log/typed.h"
 #include "net/clock.h"
-#include "services/coordinator/request.h"
 #include "services/coordinator/words.h"
 #include "sinks/publish/registration.h"
 

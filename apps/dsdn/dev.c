@@ -4,8 +4,8 @@
 
 #include "client/dev/dev.h"
 #include "client/playground/playground.h"
+#include "log/text/env_file.h"
 #include "log/typed.h"
-#include "net/env_file.h"
 
 #include <errno.h>
 #include <stdlib.h>

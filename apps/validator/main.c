@@ -1,6 +1,6 @@
 /* main.c: dsdn-validator: its commands and options. */
 #include "apps/cli/daemon.h"
-#include "client/govern/govern.h"
+#include "apps/validator/govern/govern.h"
 #include "log/typed.h"
 #include "services/validator/validator.h"
 

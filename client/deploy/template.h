@@ -1,4 +1,4 @@
-/* template.h: `dsdn init --template`.  The templates are folders of examples/, which the build compiles into the program. */
+/* template.h: `dsdn init --template`.  The templates are folders of examples/, which the build compiles into this library. */
 #ifndef DSDN_CLIENT_DEPLOY_TEMPLATE_H
 #define DSDN_CLIENT_DEPLOY_TEMPLATE_H
 

@@ -10,7 +10,7 @@
 #include "apps/coordinator/commands.h"
 #include "net/clock.h"
 #include "services/coordinator/ceremony.h"
-#include "services/coordinator/request.h"
+#include "apps/coordinator/request.h"
 #include "services/coordinator/serving.h"
 #include "log/key_file.h"
 #include "services/coordinator/words.h"

@@ -5,7 +5,7 @@
 /* The command line of dsdn-validator (docs/man/dsdn-validator.1). */
 #include "tests/support/daemon_fields.h"
 
-#include "client/govern/govern.h"
+#include "apps/validator/govern/govern.h"
 #include "services/validator/validator.h"
 
 #define OPTIONS struct options

@@ -678,9 +678,6 @@ static void a_link_among_the_pages_does_not_reveal_a_hidden_file(void **unused)
     assert_string_equal(keys, "index.html");
 }
 
-const struct template_file template_files[] = {
-    {"web-app/dsdn.yaml", "type: web_app"}, {"web-app/main.c", ""}, {NULL, NULL}};
-
 static int note_file(char *path, const char *text, struct dsdn_error *why)
 {
     (void)text, (void)why;

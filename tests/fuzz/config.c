@@ -2,7 +2,7 @@
  * The input is also read as an environment file. */
 #include "tests/fuzz/directory.h"
 
-#include "net/env_file.h"
+#include "log/text/env_file.h"
 #include "services/host/p2p/config.h"
 
 /* A value is part of one line, and a refusal does not quote the file, which may hold secrets. */

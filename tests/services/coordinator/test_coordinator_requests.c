@@ -7,8 +7,8 @@
 #include "tests/services/stubs.h"
 
 #include "net/http.h"
-#include "services/coordinator/request.h"
-#include "sinks/files/stream.h"
+#include "apps/coordinator/request.h"
+#include "apps/cli/stream.h"
 
 static struct response response;
 static struct dsdn_error error;

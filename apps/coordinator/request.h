@@ -1,6 +1,6 @@
 /* request.h: requests to a running coordinator. */
-#ifndef DSDN_SERVICES_COORDINATOR_REQUEST_H
-#define DSDN_SERVICES_COORDINATOR_REQUEST_H
+#ifndef DSDN_APPS_COORDINATOR_REQUEST_H
+#define DSDN_APPS_COORDINATOR_REQUEST_H
 
 #include "log/json.h"
 #include "log/json_value.h"

@@ -1,5 +1,5 @@
 /* action.c: turns the words of a command, such as `parameter row_fee 120`, into a governed event. */
-#include "client/govern/private.h"
+#include "apps/validator/govern/private.h"
 
 #include "client/manifest.h"
 #include "log/typed.h"

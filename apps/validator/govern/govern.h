@@ -2,8 +2,8 @@
  *
  * They are clients: they keep their own copy of the log, so they work beside a running validator or on another machine.  A command
  * that signs first prints what it will do and cost on standard error.  Results go to standard output. */
-#ifndef DSDN_CLIENT_GOVERN_GOVERN_H
-#define DSDN_CLIENT_GOVERN_GOVERN_H
+#ifndef DSDN_APPS_VALIDATOR_GOVERN_GOVERN_H
+#define DSDN_APPS_VALIDATOR_GOVERN_GOVERN_H
 
 #include "log/error.h"
 #include "services/host/options.h"

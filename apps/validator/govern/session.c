@@ -1,5 +1,5 @@
 /* session.c: opens the client, and signs and submits one event. */
-#include "client/govern/private.h"
+#include "apps/validator/govern/private.h"
 
 #include "client/fee.h"
 #include "log/key_file.h"

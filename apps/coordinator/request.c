@@ -1,9 +1,9 @@
-#include "services/coordinator/request.h"
+#include "apps/coordinator/request.h"
 
+#include "apps/cli/stream.h"
 #include "log/typed.h"
 #include "net/clock.h"
 #include "net/http.h"
-#include "sinks/files/stream.h"
 
 #include <errno.h>
 

@@ -1,5 +1,5 @@
 /* commands.c: the commands that sign: propose, vote, decide, execute and veto. */
-#include "client/govern/private.h"
+#include "apps/validator/govern/private.h"
 
 #include "log/typed.h"
 #include "roles/amount.h"

@@ -1,4 +1,4 @@
-#include "net/env_file.h"
+#include "log/text/env_file.h"
 
 #include "log/io.h"
 

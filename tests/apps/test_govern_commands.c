@@ -10,8 +10,8 @@
  * ERIN. */
 #include "tests/support/client_rig.h"
 
-#include "client/govern/govern.h"
-#include "client/govern/private.h"
+#include "apps/validator/govern/govern.h"
+#include "apps/validator/govern/private.h"
 #include "client/manifest.h"
 #include "roles/governance/queries.h"
 #include "services/host/host.h"

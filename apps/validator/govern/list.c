@@ -1,5 +1,5 @@
 /* list.c: prints proposals. */
-#include "client/govern/private.h"
+#include "apps/validator/govern/private.h"
 
 #include "log/typed.h"
 #include "roles/amount.h"

@@ -1,9 +1,9 @@
 /* private.h: what the governance commands share. */
-#ifndef DSDN_CLIENT_GOVERN_PRIVATE_H
-#define DSDN_CLIENT_GOVERN_PRIVATE_H
+#ifndef DSDN_APPS_VALIDATOR_GOVERN_PRIVATE_H
+#define DSDN_APPS_VALIDATOR_GOVERN_PRIVATE_H
 
+#include "apps/validator/govern/govern.h"
 #include "client/agent.h"
-#include "client/govern/govern.h"
 #include "statemachine/clock.h"
 #include "views/amounts.h"
 #include "views/proposals.h"

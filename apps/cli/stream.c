@@ -1,4 +1,4 @@
-#include "sinks/files/stream.h"
+#include "apps/cli/stream.h"
 
 #include <errno.h>
 #include <unistd.h>

@@ -1,6 +1,6 @@
 /* stream.h: a command's output as a stdio stream.  A file gets its name only when it is complete and synced. */
-#ifndef DSDN_SINKS_FILES_STREAM_H
-#define DSDN_SINKS_FILES_STREAM_H
+#ifndef DSDN_APPS_CLI_STREAM_H
+#define DSDN_APPS_CLI_STREAM_H
 
 #include "sinks/files/output.h"
 

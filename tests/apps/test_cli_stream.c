@@ -1,7 +1,7 @@
-/* link: --wrap=dup */
+/* link: dsdn_cli --wrap=dup */
 /* A command's output as a stream: a file is replaced only by complete output, and a failed write is reported.
  */
-#include "sinks/files/stream.h"
+#include "apps/cli/stream.h"
 #include "tests/support/scratch.h"
 #include "tests/support/fail_call.h"
 
