@@ -35,6 +35,7 @@ uint32_t node_figures(const void *self, struct figure *out)
     const struct figure all[] = {
         {"chunks", "held", "chunks with a live replica on this node", false, node.held},
         {"chunks", "wanted", "chunks to fetch or to prove", false, node.wanted},
+        {"chunks", "missing", "replicas whose file or proof is being restored", false, node.missing},
         {"chunks", "fetching", "chunks being fetched", false, node.fetching},
         {"chunks", "leaving", "chunks to remove", false, node.leaving},
         {"chunks", "troubles", "chunks with an error", false, node.troubles},
@@ -51,7 +52,7 @@ uint32_t node_figures(const void *self, struct figure *out)
         {"disk", "free_bytes", "free bytes on the file system", false, disk.disk.free_bytes},
         {"scrub", "read", "chunks scrubbed", true, u->read_cnt},
         {"scrub", "read_bytes", "bytes scrubbed", true, u->read_bytes},
-        {"scrub", "lost", "chunks found corrupt or missing", true, u->lost_cnt},
+        {"scrub", "lost", "chunks found corrupt or missing, by scrubbing or otherwise", true, u->lost_cnt + node.vanished},
         {"scrub", "orphans", "unassigned chunks removed", true, u->orphan_cnt},
         {"scrub", "all", "1 during a full scrub", false, u->all},
         {"served", "requests", "chunk requests received", true, serve.requests},

@@ -93,6 +93,15 @@ static void judge_row(struct health *h, const struct node_service *p)
                        p->lacks.message);
 }
 
+static void judge_files(struct health *h, const struct dsdn_node_counts *node)
+{
+    if (!node->checked)
+        health_because(h, "CHECKING", "wait", "the stored files are being compared with the log");
+    else if (node->missing)
+        health_because(h, "RESTORING", "wait, and replace no other disk meanwhile; `dsdn-node errors` lists what fails",
+                       "replicas that lack their file or their proof: %u", node->missing);
+}
+
 void node_health(void *self, struct health *h, bool reading)
 {
     const struct node_service *p = self;
@@ -111,4 +120,5 @@ void node_health(void *self, struct health *h, bool reading)
     if (blocked && !h->code)
         health_because(h, "CANNOT_SUBMIT", blocked->advice ? blocked->advice : "check the Celestia node and its token",
                        "proofs cannot be submitted: %s", blocked->message);
+    if (!h->code) judge_files(h, &node);
 }

@@ -63,15 +63,15 @@ static void tell_pin(struct node_service *p)
 
 enum { SPARE_SHARE = 10 }; /* spare copies may take a tenth of the capacity */
 
-/* The node's capacity in the log is a promise; --quota may be less.  Spare copies come on top of that promise. */
+/* The node's capacity in the log is a promise; --quota may be less.  Spare copies and the reserve file come on top of it. */
 static void set_quota(struct node_service *p)
 {
     const struct dsdn_state *s = host_state(&p->host);
     uint32_t row = dsdn_node_find(s, p->key.public_key);
     uint64_t quota = p->options->quota_gb << 30;
     uint64_t capacity = row == DSDN_NO_ROW ? 0 : (uint64_t)dsdn_node_at(s, row)->capacity_gb << 30;
-    dsdn_chunks_set_share(p->store, capacity / SPARE_SHARE, !quota ? UINT64_MAX : quota > capacity ? quota - capacity : 0);
-    if (capacity && (!quota || capacity < quota)) quota = capacity;
+    dsdn_chunks_set_share(p->store, capacity / SPARE_SHARE, !quota ? UINT64_MAX : quota > capacity ? quota - capacity - DSDN_CHUNKS_RESERVE_BYTES : 0);
+    if (capacity && (!quota || capacity < quota)) quota = capacity + DSDN_CHUNKS_RESERVE_BYTES;
     dsdn_chunks_set_quota(p->store, quota);
 }
 
@@ -136,7 +136,11 @@ static void take_loss(struct work_item *item)
     struct loss *loss = (struct loss *)item;
     struct node_service *p = loss->program;
     dsdn_line(&p->host.lines, DSDN_WARN, "store", "a local chunk was lost and will be fetched again: %s", loss->why);
-    if (p->node) dsdn_node_lost(p->node, loss->content);
+    p->upkeep.lost_cnt++;
+    if (p->node) {
+        dsdn_node_lost(p->node, loss->content);
+        dsdn_node_recheck(p->node);
+    }
     free(loss);
 }
 
@@ -159,6 +163,7 @@ static int open_store(struct node_service *p, struct dsdn_error *error)
                                         .genesis = p->host.follower.genesis.hash,
                                         .quota_bytes = p->options->quota_gb << 30,
                                         .keeps_trash = true,
+                                        .overdraws = true,
                                         .lost = on_lost,
                                         .self = p};
     int rc = node_path(p->options, "chunks", dir, error);

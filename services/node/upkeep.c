@@ -118,7 +118,6 @@ static void step_done(struct work_item *item)
     dsdn_door_tidy_end(s->program->door);
     u->read_cnt += s->scrubbed.cnt;
     u->read_bytes += s->scrubbed.bytes;
-    u->lost_cnt += s->scrubbed.lost_cnt;
     u->failed = s->failed;
     bool skipped = s->failed.code == DSDN_E_AGAIN, complete = !s->failed.code || skipped;
     if (u->all && !u->sweep && complete && !s->scrubbed.cnt && !s->scrubbed.lost_cnt &&

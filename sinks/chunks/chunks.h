@@ -62,6 +62,7 @@ struct dsdn_chunks_options {
     uint64_t floor_bytes; /* free space that stays free; 0: the larger of 2 % and 1 GiB.  2 % of inodes too */
     uint64_t reserve_bytes; /* size of the reserve file; 0: DSDN_CHUNKS_RESERVE_BYTES */
     bool keeps_trash;       /* trash outlasts its time while there is room, until dsdn_chunks_empty_trash removes it */
+    bool overdraws;         /* see dsdn_chunks_claim */
 
     /* Called when a stored chunk was found damaged (its file is in bad/ by then) or gone: the node reports
      * itself missing and fetches it anew.  `why` names file and reason and lives until it returns.  Runs in
@@ -126,6 +127,12 @@ int dsdn_chunks_reserve(struct dsdn_chunks *store, const uint8_t chunk[32], uint
 int dsdn_chunks_expect(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t size,
                        const uint8_t leaf_root[32], uint64_t time_ms, enum dsdn_chunk_place *place,
                        struct dsdn_error *error);
+
+/* dsdn_chunks_claim is dsdn_chunks_reserve for a chunk that the log has assigned, which cannot be revoked.  With
+ * options.overdraws it may use three quarters of the floor, and evicts trash if that is not enough.  Its only quota is then
+ * options.quota_bytes, without the reserve file: the log keeps to the capacity, but frees space before files can go. */
+int dsdn_chunks_claim(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t size, const uint8_t leaf_root[32],
+                      uint64_t time_ms, enum dsdn_chunk_place *place, struct dsdn_error *error);
 
 /* dsdn_chunks_give_leaves gives the hashes of all leaves, cnt times 32 bytes, before the first put.  PROOF
  * when they do not fold to the leaf root: whoever sent them is wrong.  Not needed for a chunk of one leaf,
@@ -209,6 +216,10 @@ struct dsdn_chunks_usage {
 /* dsdn_chunks_usage tells who takes the space; it reads counters and asks the file system, never the files.
  */
 int dsdn_chunks_usage(struct dsdn_chunks *store, struct dsdn_chunks_usage *usage, struct dsdn_error *error);
+
+/* dsdn_chunks_reconcile forgets the stored chunks whose files are gone, without calling options.lost.  If a directory cannot
+ * be listed, it does the others and fails. */
+int dsdn_chunks_reconcile(struct dsdn_chunks *store, struct dsdn_error *error);
 
 /* dsdn_chunks_set_quota changes options.quota_bytes, as when the log declares another capacity.  Less than
  * what is stored removes nothing; it only ends the taking in. */

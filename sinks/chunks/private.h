@@ -58,7 +58,8 @@ struct dsdn_chunks {
     uint8_t id[32];
     int lock_fd;
     uint64_t floor_bytes, reserve_size; /* floor 0: by the size of the disk */
-    bool keeps_trash;
+    bool keeps_trash, overdraws;
+    uint64_t limit_bytes; /* the quota that it was opened with */
     struct kept *kept;
 
     pthread_mutex_t names;
@@ -194,5 +195,9 @@ int dsdn_chunks_judge(struct dsdn_chunks *s, const char *path, const uint8_t chu
  * CHECKSUM: the file is damaged, and `lost` has been told. */
 int dsdn_chunks_row(struct dsdn_chunks *s, const uint8_t chunk[32], struct kept_row *row,
                     struct dsdn_error *error);
+
+/* IO unless the directory still has this store's identity. */
+int dsdn_chunks_still_mounted(struct dsdn_chunks *s, struct dsdn_error *error);
+int dsdn_chunks_make_folders(struct dsdn_chunks *s, bool is_new, struct dsdn_error *error);
 
 #endif

@@ -69,7 +69,7 @@ int dsdn_chunks_judge(struct dsdn_chunks *s, const char *path, const uint8_t chu
 }
 
 /* A disk that is gone makes every file look gone.  The identity is read before anybody is told. */
-static int still_mounted(struct dsdn_chunks *s, struct dsdn_error *error)
+int dsdn_chunks_still_mounted(struct dsdn_chunks *s, struct dsdn_error *error)
 {
     struct name path = dsdn_chunks_sub(s, "store.id");
     uint8_t *bytes = NULL;
@@ -101,7 +101,7 @@ static int lose(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t leaf, u
         rc = DSDN_OK;
     }
     if (!rc) rc = dsdn_chunks_judge(s, from.text, chunk, &row, leaf, bytes, &why);
-    if (rc != DSDN_E_CHECKSUM || still_mounted(s, &why)) {
+    if (rc != DSDN_E_CHECKSUM || dsdn_chunks_still_mounted(s, &why)) {
         pthread_mutex_unlock(&s->names);
         if (rc && rc != DSDN_E_NOT_FOUND && error) *error = why;
         return rc == DSDN_E_CHECKSUM ? DSDN_E_IO : rc;

@@ -239,21 +239,32 @@ static int same(uint32_t size, const uint8_t *leaf_root, uint32_t other_size, co
                      size);
 }
 
-static int fits(struct dsdn_chunks *s, uint32_t size, struct dsdn_error *error)
+enum demand { EXPECTED, RESERVED, CLAIMED };
+enum { FLOOR_KEPT = 4 /* a claim leaves a quarter of the floor free */ };
+
+static bool overdraft_covers(const struct dsdn_chunks *s, uint32_t size, const struct dsdn_chunks_usage *u)
+{
+    uint64_t used = u->stored_bytes + u->staged_bytes + u->trash_bytes + u->bad_bytes;
+    return !u->inodes_short && (!s->limit_bytes || used + size <= s->limit_bytes) &&
+           u->disk.free_bytes >= u->floor_bytes / FLOOR_KEPT + s->promised_bytes + size;
+}
+
+static int fits(struct dsdn_chunks *s, uint32_t size, enum demand demand, struct dsdn_error *error)
 {
     struct dsdn_chunks_usage usage;
     int rc = dsdn_chunks_count(s, &usage, error);
     if (rc || size <= usage.room_bytes) return rc;
     s->wanted_bytes = size;
-    return no_room(s, size, &usage, error);
+    return demand == CLAIMED && overdraft_covers(s, size, &usage) ? DSDN_OK : no_room(s, size, &usage, error);
 }
 
-static int reserve(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t size, bool sparse,
+static int reserve(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t size, enum demand demand,
                    const uint8_t leaf_root[32], uint64_t time_ms, enum dsdn_chunk_place *place,
                    struct dsdn_error *error)
 {
     struct kept_row row;
     uint8_t root[32];
+    bool sparse = demand == EXPECTED;
     *place = DSDN_CHUNK_ABSENT;
     if (!size || size > DSDN_CHUNK_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "a chunk must be 1 to %u bytes, not %u", DSDN_CHUNK_MAX, size);
@@ -266,7 +277,7 @@ static int reserve(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t size
     bool wider = stage && stage->sparse && !sparse;
     if (stage) {
         rc = same(size, leaf_root, stage->size, stage->leaf_root, error);
-        if (!rc && wider) rc = fits(s, size - stage->room, error);
+        if (!rc && wider) rc = fits(s, size - stage->room, demand, error);
         if (!rc && wider) widen(s, stage);
         if (!rc) { /* while its map is written */
             stage->busy = true;
@@ -274,7 +285,7 @@ static int reserve(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t size
             stage->since_ms = time_ms;
         }
     } else if ((rc = dsdn_kept_get(s->kept, KEPT_STORED, chunk, &row, NULL)) == DSDN_E_NOT_FOUND) {
-        rc = fits(s, sparse ? 1 : size, error);
+        rc = fits(s, sparse ? 1 : size, demand, error);
         if (!rc && !(stage = fresh = dsdn_stage_add(s, chunk, size, sparse, leaf_root, time_ms)))
             rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a staged chunk");
     } else {
@@ -312,14 +323,22 @@ int dsdn_chunks_reserve(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t
                         const uint8_t leaf_root[32], uint64_t time_ms, enum dsdn_chunk_place *place,
                         struct dsdn_error *error)
 {
-    return reserve(s, chunk, size, false, leaf_root, time_ms, place, error);
+    return reserve(s, chunk, size, RESERVED, leaf_root, time_ms, place, error);
+}
+
+int dsdn_chunks_claim(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t size, const uint8_t leaf_root[32],
+                      uint64_t time_ms, enum dsdn_chunk_place *place, struct dsdn_error *error)
+{
+    int rc = reserve(s, chunk, size, s->overdraws ? CLAIMED : RESERVED, leaf_root, time_ms, place, error);
+    if (rc != DSDN_E_NO_SPACE || !s->overdraws || dsdn_chunks_expire(s, time_ms, NULL, NULL)) return rc;
+    return reserve(s, chunk, size, CLAIMED, leaf_root, time_ms, place, error);
 }
 
 int dsdn_chunks_expect(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t size,
                        const uint8_t leaf_root[32], uint64_t time_ms, enum dsdn_chunk_place *place,
                        struct dsdn_error *error)
 {
-    return reserve(s, chunk, size, true, leaf_root, time_ms, place, error);
+    return reserve(s, chunk, size, EXPECTED, leaf_root, time_ms, place, error);
 }
 
 /* ---- leaves ---- */
@@ -453,7 +472,7 @@ int dsdn_chunks_put(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t lea
     if (!rc && !stage->leaves_known)
         rc = dsdn_fail(error, DSDN_E_USAGE, "the leaf hashes must be sent before the leaves");
     bool news = !rc && !bit(stage->there, leaf);
-    if (news && stage->sparse && (rc = fits(s, (uint32_t)len, error))) news = false;
+    if (news && stage->sparse && (rc = fits(s, (uint32_t)len, EXPECTED, error))) news = false;
     if (news) stage->refs++;
     bool turn = news && turn_take(s, stage, leaf, &whole);
     pthread_mutex_unlock(&s->lock);

@@ -210,7 +210,7 @@ static int mark(struct dsdn_chunks *s, const char *name, struct dsdn_error *erro
 }
 
 /* Makes the folders that are not there: all of a new store, and those that somebody or something took away. */
-static int make_folders(struct dsdn_chunks *s, bool is_new, struct dsdn_error *error)
+int dsdn_chunks_make_folders(struct dsdn_chunks *s, bool is_new, struct dsdn_error *error)
 {
     static const char *const subs[] = {"objects", "staging", "trash", "bad"};
     bool made = false;
@@ -242,7 +242,7 @@ int dsdn_chunks_create(const char *dir, const struct dsdn_chunks_options *option
         return dsdn_fail_at(error, DSDN_E_EXISTS, dir, DSDN_NO_OFFSET, "a chunk store already exists here");
     if (s.io->mkdir(s.io->self, dir, 0755) < 0 && errno != EEXIST)
         return dsdn_fail_errno(error, errno, "cannot create %s", dir);
-    int rc = make_folders(&s, true, error);
+    int rc = dsdn_chunks_make_folders(&s, true, error);
     if (!rc) rc = mark(&s, "closed", error);
     if (!rc) rc = dsdn_io_sync_dir(s.io, dsdn_chunks_sub(&s, "objects").text, error);
     if (!rc) rc = dsdn_io_sync_parent(s.io, dir, error);
@@ -365,7 +365,7 @@ static int start(struct dsdn_chunks *s, const struct dsdn_chunks_options *option
     int rc = identify(s, options, error);
     if (!rc) rc = dsdn_io_open(s->io, lock.text, O_RDWR | O_CREAT, 0600, &s->lock_fd, error);
     if (!rc) rc = dsdn_io_lock(s->io, s->lock_fd, lock.text, error);
-    if (!rc) rc = make_folders(s, false, error);
+    if (!rc) rc = dsdn_chunks_make_folders(s, false, error);
     if (rc) return rc;
     memcpy(report->store, s->id, 32);
     /* The mark of a clean end goes first: whatever happens from here on, the next open knows. */
@@ -394,7 +394,8 @@ int dsdn_chunks_open(const char *dir, const struct dsdn_chunks_options *options,
     s->disk = options->disk ? options->disk : &system_disk;
     s->lost = options->lost;
     s->self = options->self;
-    s->quota_bytes = options->quota_bytes;
+    s->quota_bytes = s->limit_bytes = options->quota_bytes;
+    s->overdraws = options->overdraws;
     s->floor_bytes = options->floor_bytes;
     s->keeps_trash = options->keeps_trash;
     s->reserve_size = options->reserve_bytes ? options->reserve_bytes : DSDN_CHUNKS_RESERVE_BYTES;

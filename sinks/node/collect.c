@@ -30,12 +30,12 @@ static bool healthy(const struct dsdn_node *n, const struct dsdn_node_view *v)
 }
 
 /* A replica that is proved again before the receipt keeps its rent.  So after an outage the node waits until it has been back in
- * service for a while, but for no more than a period. */
-static bool recovering(const struct dsdn_state *s, const struct dsdn_row_pot *pot, uint64_t time_ms)
+ * service for a while and has proved all that it can, but for no more than a period. */
+static bool recovering(const struct dsdn_node *n, const struct dsdn_state *s, const struct dsdn_row_pot *pot, uint64_t time_ms)
 {
     const struct dsdn_row_node *node = dsdn_node_at(s, dsdn_node_find(s, pot->node));
     return pot->lost && time_ms < dsdn_time_after(pot->due_ms, DSDN_SETTING(s, collect_ms)) &&
-           (node->status != DSDN_NODE_ACTIVE || time_ms < dsdn_time_after(node->status_ms, DSDN_SETTING(s, leave_ms)));
+           (n->unproved || node->status != DSDN_NODE_ACTIVE || time_ms < dsdn_time_after(node->status_ms, DSDN_SETTING(s, leave_ms)));
 }
 
 static bool scheduled(const struct dsdn_node *n, const struct dsdn_row_pot *pot, uint64_t time_ms)
@@ -61,7 +61,7 @@ uint32_t node_collect_events(const struct dsdn_node *n, const struct dsdn_node_v
     if (dsdn_collect_refusal(s, me, time_ms)) return 0;
     const struct dsdn_row_pot *pot = dsdn_pot_at(s, dsdn_pot_find(s, me));
     bool requested = pot->collected_ms < n->pay.asked_ms || pot->collected_ms < n->retirement.since_ms || n->subsidy.needs_receipt;
-    if ((!requested && (!scheduled(n, pot, time_ms) || recovering(s, pot, time_ms))) || !healthy(n, v)) return 0;
+    if ((!requested && (!scheduled(n, pot, time_ms) || recovering(n, s, pot, time_ms))) || !healthy(n, v)) return 0;
     struct dsdn_collection due = dsdn_collection_of(s, me, time_ms);
     uint64_t cost = n->options.direct ? DIRECT_FEES * (uint64_t)DSDN_SETTING(s, direct_fee) : 1;
     if (!due.reward || due.reward < cost || (!requested && !worthwhile(n, s, pot, due.reward))) return 0;

@@ -170,12 +170,14 @@ static int door_offer(void *self, const uint8_t peer[32], const uint8_t chunk[32
     (void)peer;
     if (v->refusal) return v->refusal;
     int rc = spare ? dsdn_chunks_pin(v->chunks, offer->content, offer->size, NULL) : DSDN_OK;
-    if (!rc) rc = (given || spare ? dsdn_chunks_reserve : dsdn_chunks_expect)(v->chunks, offer->content, offer->size, root, v->time_ms, &place, &v->error);
+    if (!rc)
+        rc = (given ? dsdn_chunks_claim : spare ? dsdn_chunks_reserve : dsdn_chunks_expect)(
+            v->chunks, offer->content, offer->size, root, v->time_ms, &place, &v->error);
     if (rc == DSDN_E_NO_SPACE && spare) return spare_refusal(v->chunks);
     if (rc == DSDN_E_NO_SPACE && given) (void)snprintf(v->full, sizeof v->full, "%.255s", v->error.message);
     /* The log vouches for this one, and for none that was offered before with other leaves. */
     if (rc == DSDN_E_USAGE && given && !dsdn_chunks_abandon(v->chunks, offer->content, &v->error))
-        rc = dsdn_chunks_reserve(v->chunks, offer->content, offer->size, root, v->time_ms, &place, &v->error);
+        rc = dsdn_chunks_claim(v->chunks, offer->content, offer->size, root, v->time_ms, &place, &v->error);
     if (!rc && place == DSDN_CHUNK_STAGED)
         rc = dsdn_chunks_give_leaves(v->chunks, offer->content, offer->hashes, dsdn_leaves(offer->size), &v->error);
     return rc ? rc : door_have(v, chunk, have);

@@ -12,7 +12,8 @@
 #include <stdlib.h>
 
 enum {
-    CHECK_MAX = 256,  /* contents that one job looks for */
+    LOSSES_MAX = DSDN_NODE_TASKS / 4, /* files that are restored at a time, so that assignments find room */
+    TRIES_IN_VAIN = 3,                /* to fetch a chunk without a live replica; then it counts as lost for good */
     RETURNS_MAX = 128 /* proofs under way for replicas that were rebuilt elsewhere: the log and answers to challenges come first */
 };
 
@@ -23,6 +24,11 @@ struct look {
     uint64_t applied;
     uint32_t old;  /* next of the tasks before */
     uint32_t held; /* live, and nothing is to do */
+    uint32_t missing, unproved; /* as in the node */
+    uint32_t postponed;         /* lost files without a task */
+    uint32_t restoring;         /* see LOSSES_MAX */
+    uint32_t replica_cnt;
+    struct dsdn_node_job *check; /* NULL: none is due */
     uint32_t returns; /* see RETURNS_MAX */
     bool anew;     /* batches were taken back since */
     bool failed;   /* no memory */
@@ -120,31 +126,9 @@ static struct task *old_of(struct look *l, const uint8_t chunk[32])
     return NULL;
 }
 
-static int by_bytes(const void *a, const void *b)
+static void add_to_check(const struct look *l, const uint8_t content[32])
 {
-    return memcmp(a, b, 32);
-}
-
-static bool is_lost(const struct dsdn_node *n, const uint8_t content[32])
-{
-    return n->lost_cnt && bsearch(content, n->lost, n->lost_cnt, 32, by_bytes);
-}
-
-/* Not while there is enough to do: what is found has to fit. */
-static bool checks(const struct look *l)
-{
-    return !l->n->checking && l->v->now_ms >= l->n->check_ms && l->n->before_cnt < DSDN_NODE_TASKS / 2;
-}
-
-/* A live or protected replica: once in a round its file is looked for. */
-static void check(struct look *l, const uint8_t chunk[32], const uint8_t content[32])
-{
-    struct dsdn_node *n = l->n;
-    if (!checks(l) || memcmp(chunk, n->checked, 32) <= 0) return;
-    if (!n->check) n->check = node_job(WORK_CHECK, NULL, n->log_ms, 32 * CHECK_MAX);
-    if (!n->check || n->check->len == CHECK_MAX) return;
-    memcpy(n->check->bytes + 32 * n->check->len++, content, 32);
-    memcpy(n->checked, chunk, 32);
+    if (l->check && l->check->len < l->replica_cnt) memcpy(l->check->bytes + 32 * (size_t)l->check->len++, content, 32);
 }
 
 /* What a duty asks for; false: nothing, as far as is known. */
@@ -165,7 +149,8 @@ static bool aim_of(struct look *l, const struct dsdn_duty *d, const struct task 
         t->confirms = !d->leaves;
         t->hope = t->hope || dsdn_follow_departed(s, d->chunk, &(uint32_t){0}, 1);
         const struct dsdn_row_replica *r = dsdn_replica_at(s, d->replica);
-        t->hope |= r->state == DSDN_REPLICA_ASSIGNED && dsdn_chunk_lost(s, d->chunk);
+        t->assigned = r->state == DSDN_REPLICA_ASSIGNED;
+        t->hope |= t->assigned && dsdn_chunk_lost(s, d->chunk);
         t->unasked = r->state == DSDN_REPLICA_SUSPECT && !r->deadline_ms;
         t->pressing = r->state == DSDN_REPLICA_SUSPECT && r->deadline_ms &&
                       r->deadline_ms <= dsdn_time_after(dsdn_clock_latest(s), DSDN_SETTING(s, abandon_ms));
@@ -186,13 +171,13 @@ static bool aim_of(struct look *l, const struct dsdn_duty *d, const struct task 
     bool leaving = live && d->reason == DSDN_DUTY_REASON_MOVING;
     /* A protected replica is no use without its file.  The log has it as suspect already, so there is nothing to report. */
     bool kept = d->reason == DSDN_DUTY_REASON_NODE_INACTIVE && !live && t->live && dsdn_replica_protected(s, d->chunk, d->node);
-    if (d->duty != DSDN_DUTY_HOLD || (d->reason != DSDN_DUTY_REASON_LIVE && !leaving && !kept)) return false;
-    check(l, t->chunk, t->content);
+    if (d->duty != DSDN_DUTY_HOLD || (!live && !kept)) return false;
     bool known = old && (old->aim == AIM_REPORT || old->aim == AIM_RESTORE) && old->step != STEP_OVER;
     t->aim = kept ? AIM_RESTORE : known ? old->aim : AIM_REPORT;
-    bool lost = is_lost(l->n, t->content);
+    bool lost = node_lost_file(l->n, t->content);
+    if (!known && !lost) add_to_check(l, t->content);
     t->have = lost ? HAVE_NO : HAVE_UNKNOWN;
-    if (kept) return known || lost;
+    if (d->reason == DSDN_DUTY_REASON_NODE_INACTIVE) return known || lost;
     if (node_retire_releases(l->n, s, d->chunk) || known || lost) return true;
     /* Its successor is on its way, and the row will go without a word from this node. */
     t->aim = AIM_LEAVE;
@@ -211,6 +196,7 @@ static void go_on(struct look *l, const struct task *old, struct task *t)
     t->rebuilds = now.rebuilds;
     t->pressing = now.pressing;
     t->unasked = now.unasked;
+    t->assigned = now.assigned;
     t->due = now.due;
     t->confirms = now.confirms;
     t->reason = now.reason;
@@ -239,6 +225,41 @@ static bool is_return(const struct dsdn_state *s, const struct dsdn_duty *d)
     return d->duty == DSDN_DUTY_PROVE && d->reason == DSDN_DUTY_REASON_SUSPECT && dsdn_state_v3(s) && !dsdn_chunk_short(s, d->chunk);
 }
 
+/* Whether a replica that has no task yet gets one in this look. */
+static bool has_room_for(struct look *l, const struct task *t)
+{
+    struct dsdn_node *n = l->n;
+    if (t->have == HAVE_NO && l->restoring++ >= LOSSES_MAX) {
+        node_lost_file(n, t->content)->waits = true;
+        l->postponed++;
+        return false;
+    }
+    if (t->have == HAVE_NO) return true;
+    if (t->aim == AIM_PROVE && t->due.bytes && !t->assigned) return true; /* who was asked has to answer in time */
+    /* What only waits for its owner to bring it leaves room for the others: strangers may have declared it. */
+    return n->task_cnt < (t->aim == AIM_PROVE && !t->hope ? DSDN_NODE_TASKS / 2 : DSDN_NODE_TASKS);
+}
+
+/* The node has had the file, and it is gone or not committed again. */
+static bool lacks_file(const struct task *t)
+{
+    return t->aim <= AIM_RESTORE && !t->assigned && t->have != HAVE_UNKNOWN;
+}
+
+static bool is_hopeless(const struct task *t)
+{
+    return t->have == HAVE_NO && !t->live && !t->rebuilds && (!t->hope || t->tries >= TRIES_IN_VAIN);
+}
+
+static void count_shortfall(struct look *l, const struct dsdn_duty *d, const struct task *t)
+{
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(l->v->state, d->chunk);
+    bool suspect = t->aim == AIM_PROVE && d->reason == DSDN_DUTY_REASON_SUSPECT;
+    if (suspect && is_hopeless(t)) return;
+    l->unproved += suspect && !t->code;
+    l->missing += lacks_file(t) || (suspect && k->live_cnt < dsdn_object_at(l->v->state, k->object)->rf);
+}
+
 static void take(struct look *l, const struct dsdn_duty *d)
 {
     struct dsdn_node *n = l->n;
@@ -257,16 +278,14 @@ static void take(struct look *l, const struct dsdn_duty *d)
     t.rebuilds = t.aim <= AIM_RESTORE && dsdn_piece_rebuildable(l->v->state, d->chunk) &&
                  !dsdn_rebuild_failed_at(l->v->state, d->chunk, d->node);
     t.hope |= t.rebuilds;
-    bool first = dsdn_replica_at(l->v->state, d->replica)->state == DSDN_REPLICA_ASSIGNED;
-    bool new = !old && (t.aim != AIM_PROVE || !t.due.bytes || first); /* who was asked has to answer in time */
-    /* What only waits for its owner to bring it leaves room for the others: strangers may have declared it. */
-    uint32_t most = t.aim == AIM_PROVE && !t.hope ? DSDN_NODE_TASKS / 2 : DSDN_NODE_TASKS;
-    if (new && n->task_cnt >= most) return;
-    if (is_return(l->v->state, d) && !(old && old->code) && l->returns++ >= RETURNS_MAX && !old) return;
+    bool has_room = old || has_room_for(l, &t);
+    if (is_return(l->v->state, d) && !(old && old->code) && l->returns++ >= RETURNS_MAX && !old) has_room = false;
     if (old)
         go_on(l, old, &t);
     else
         t.since = l->applied;
+    count_shortfall(l, d, &t);
+    if (!has_room) return;
     struct task *place = append(l);
     if (place)
         *place = t;
@@ -392,26 +411,31 @@ int dsdn_node_look(struct dsdn_node *n, const struct dsdn_node_view *v, struct d
     n->tasks = tasks;
     n->task_cap = cap;
     n->task_cnt = 0;
-    if (n->lost_cnt) qsort(n->lost, n->lost_cnt, 32, by_bytes);
+    for (uint32_t i = 0; i < n->before_cnt; i++) l.restoring += lacks_file(&n->before[i]) && !is_hopeless(&n->before[i]);
+    l.replica_cnt = me == DSDN_NO_ROW ? 0 : dsdn_node_at(s, me)->replica_cnt;
+    l.check = node_inventory_begin(n, l.replica_cnt, v->now_ms);
     struct dsdn_follower f;
     struct dsdn_duty d;
     if (me != DSDN_NO_ROW)
         for (dsdn_follow(&f, s, me); dsdn_follow_next(&f, &d);) take(&l, &d);
     old_of(&l, NULL);
     find_shared(&l, me);
-    n->lost_cnt = 0;
+    node_inventory_end(n, l.check, v->now_ms);
     n->stale = false;
-    n->check_more = n->check && n->check->len == CHECK_MAX;
-    if (checks(&l) && !(n->check && n->check->len == CHECK_MAX)) {
-        memset(n->checked, 0, 32); /* the end of a round */
-        n->check_ms = v->now_ms + n->options.check_ms;
-    }
     for (uint32_t i = 0; i < n->task_cnt && heard; i++)
         if (n->tasks[i].step == STEP_SAID) refused(n, &n->tasks[i], v->now_ms);
     n->counts.held = l.held;
+    n->counts.missing = l.missing;
+    n->counts.wanted = l.postponed; /* dsdn_node_counts adds the tasks */
+    n->unproved = l.unproved;
     n->at = 0;
     n->news = true;
     return l.failed ? dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for all duties of the node") : DSDN_OK;
+}
+
+static int by_bytes(const void *a, const void *b)
+{
+    return memcmp(a, b, 32);
 }
 
 uint8_t *dsdn_node_contents(const struct dsdn_state *s, const uint8_t node[32], uint32_t *cnt)

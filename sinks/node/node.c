@@ -10,7 +10,6 @@ enum {
     JOBS_MAX = 16,      /* that are out at the same time, leaves aside */
     AFFORD_MS = 1000,   /* between two looks at a task that the node cannot afford */
     READY_MAX = 512,    /* proofs that wait for a bundle: 3 KB each */
-    LOST_MAX = 4096,    /* what is more is found by the next round */
     BROUGHT_MS = 120000 /* whoever brings a chunk comes again sooner */
 };
 
@@ -132,22 +131,6 @@ bool dsdn_node_stale(const struct dsdn_node *n)
     return n->stale;
 }
 
-void dsdn_node_lost(struct dsdn_node *n, const uint8_t content[32])
-{
-    n->stale = true;
-    if (n->lost_cnt == n->lost_cap) {
-        uint32_t cap = n->lost_cap ? 2 * n->lost_cap : 16;
-        uint8_t(*lost)[32] = n->lost_cap < LOST_MAX ? realloc(n->lost, cap * sizeof *lost) : NULL;
-        if (!lost) {
-            n->check_ms = 0; /* the next round finds it */
-            return;
-        }
-        n->lost = lost;
-        n->lost_cap = cap;
-    }
-    memcpy(n->lost[n->lost_cnt++], content, 32);
-}
-
 void dsdn_node_stored(struct dsdn_node *n, const uint8_t chunk[32])
 {
     struct task *t = node_task(n, chunk);
@@ -220,6 +203,8 @@ static bool move(struct dsdn_node *n, struct task *t, const struct dsdn_node_vie
         if (t->next_ms < n->pass_due) n->pass_due = t->next_ms;
         return false;
     }
+    if (t->aim == AIM_REPORT && t->have == HAVE_YES && !node_affords(n, t, v->state))
+        t->aim = AIM_RESTORE; /* the file is back before its loss could be reported */
     if (!node_affords(n, t, v->state)) {
         if (v->now_ms + AFFORD_MS < n->pass_due) n->pass_due = v->now_ms + AFFORD_MS;
         return false;
@@ -241,7 +226,12 @@ static bool comes(const struct dsdn_node *n, const uint8_t content[32])
     return false;
 }
 
-/* The chunk with the fewest live copies goes first. */
+/* Assignments expire, so they do not wait for the refilling of a disk.  Then the chunk with the fewest live copies goes first. */
+static bool is_more_urgent(const struct task *t, const struct task *other)
+{
+    return t->assigned != other->assigned ? t->assigned : t->live < other->live;
+}
+
 static bool fetch_begin(struct dsdn_node *n, const struct dsdn_node_view *v, struct dsdn_node_out *out)
 {
     struct slot *slot = NULL;
@@ -256,7 +246,7 @@ static bool fetch_begin(struct dsdn_node *n, const struct dsdn_node_view *v, str
     for (uint32_t i = 0; i < n->task_cnt; i++) {
         struct task *t = &n->tasks[i];
         if ((t->step == STEP_REST || t->aim == AIM_REPORT) && node_lacks(t) && t->hope &&
-            t->next_ms <= v->now_ms && (!best || t->live < best->live) && !comes(n, t->content))
+            t->next_ms <= v->now_ms && (!best || is_more_urgent(t, best)) && !comes(n, t->content))
             best = t;
     }
     if (!best || !work(n, best, WORK_RESERVE, out)) return false;
@@ -308,13 +298,6 @@ uint64_t dsdn_node_due(const struct dsdn_node *n)
 
 /* ---- what came of work ---- */
 
-static void checked(struct dsdn_node *n, const struct dsdn_node_job *job)
-{
-    n->checking = false;
-    n->stale |= n->check_more || n->pay.asked_ms; /* a collection may be waiting for the check */
-    for (uint32_t i = 0; i < job->len; i++) dsdn_node_lost(n, job->bytes + 32 * (size_t)i);
-}
-
 /* Not there, or not whole: it has to be fetched.  What the log has as live is missing now. */
 static void absent(struct dsdn_node *n, struct task *t, const struct dsdn_node_job *job, uint64_t now_ms)
 {
@@ -339,6 +322,7 @@ static void proved(struct dsdn_node *n, struct task *t, struct dsdn_node_job *jo
         if (t->have == HAVE_YES) n->counts.fetched++;
         t->have = HAVE_UNKNOWN;
         t->step = STEP_OVER;
+        n->stale |= t->aim == AIM_RESTORE; /* it is no longer missing, and no batch will show that */
         if (t->aim == AIM_RESTORE) return;
         t->proof = job;
         node_ready(n, t, now_ms);
@@ -363,7 +347,7 @@ void dsdn_node_done(struct dsdn_node *n, struct dsdn_node_job *job, uint64_t now
     n->news = true;
     if ((job->code == DSDN_E_IO || job->code == DSDN_E_NO_SPACE) && n->options.failed) n->options.failed(n->options.self, &job->error);
     if (job->work == WORK_CHECK) {
-        checked(n, job);
+        node_inventory_done(n, job);
     } else if (job->work == WORK_CLAIM) {
         if (node_pay_shown(n, job, now_ms)) return;
     } else if (job->work == WORK_LEAF || job->work == WORK_DECODED) {

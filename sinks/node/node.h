@@ -134,6 +134,8 @@ bool dsdn_node_owes_beat(const struct dsdn_node *n, const struct dsdn_node_view 
 
 /* dsdn_node_lost: the store found this content damaged or gone (`lost` of its options). */
 void dsdn_node_lost(struct dsdn_node *n, const uint8_t content[32]);
+/* dsdn_node_recheck: more files may be gone, so all are looked for soon. */
+void dsdn_node_recheck(struct dsdn_node *n);
 /* dsdn_node_stored: somebody brought this chunk (key of its row), and it is stored. */
 void dsdn_node_stored(struct dsdn_node *n, const uint8_t chunk[32]);
 /* dsdn_node_full: somebody would bring this chunk, which the log gives to the node, and there is no room.  A trouble until it is
@@ -296,6 +298,9 @@ struct dsdn_node_counts {
     uint32_t leaving;  /* to drop */
     uint32_t troubles;
     uint32_t held; /* live in the log, and nothing is to do about them */
+    bool checked;      /* the files of all replicas were looked for */
+    uint32_t missing;  /* replicas that can be restored, and lack their file, or their proof while the chunk is short of copies */
+    uint64_t vanished; /* files that such checks did not find, since the start */
     uint64_t fetched, fetched_bytes, proofs, reports, bundles; /* since the start */
     uint64_t collected, claimed;                               /* events, likewise */
     uint32_t computing; /* workloads that run now */

@@ -46,6 +46,7 @@ struct task {
     bool elsewhere; /* ... and one has it: to the trash */
     bool pressing;  /* a last replica that must be proved within abandon_ms: its proof goes before all others */
     bool unasked;   /* a suspect replica whose proof has no deadline */
+    bool assigned;  /* an upload or a repair waits for it */
     bool uploaded;  /* its owner stored it while a job was out */
     uint8_t reason; /* enum removal */
     struct dsdn_possession due;
@@ -91,6 +92,7 @@ struct dsdn_node_job {
     uint8_t path[DSDN_TREE_PATH][32], block[DSDN_TREE_BLOCK]; /* PROVE */
     uint32_t path_cnt, block_len;
     const struct slot *slot; /* LEAF, DECODED */
+    bool lists;              /* CHECK: the directories too, and not only the index */
     const uint8_t *put;      /* LEAF: its bytes */
     uint32_t leaf, len;      /* LEAF: bytes; CHECK: contents, and then those that are not there */
     uint8_t bytes[];
@@ -280,6 +282,11 @@ struct challenges {
     uint64_t valid_until, made_ms, said_ms;
 };
 
+struct lost_file {
+    uint8_t content[32];
+    bool waits; /* this look has no room for its task */
+};
+
 struct dsdn_node {
     struct dsdn_stripe_sources stripe; /* of the latest FETCH */
     struct dsdn_node_options options;
@@ -296,14 +303,14 @@ struct dsdn_node {
     uint64_t log_ms;    /* time of the newest batch */
     uint64_t rollbacks; /* seen */
 
-    uint8_t (*lost)[32]; /* contents, to be looked for among the live replicas */
-    uint32_t lost_cnt, lost_cap;
-    struct dsdn_node_job *check; /* being filled, or to go out */
+    struct lost_file *lost; /* to be looked for among the live replicas; the first lost_sorted are in order */
+    uint32_t lost_cnt, lost_cap, lost_sorted;
+    struct dsdn_node_job *check; /* to go out */
     bool checking;
-    bool check_more; /* the round goes on with the next look */
+    bool listed; /* the next check can rely on the store's index */
     bool stale;
-    uint8_t checked[32]; /* replicas up to this chunk were checked */
-    uint64_t check_ms;   /* when the next round begins */
+    uint64_t check_ms, recheck_ms; /* when the next check is due, and how soon a loss can cause it */
+    uint32_t unproved;             /* suspect replicas that it is about to prove, by the newest look */
 
     struct dsdn_batch_builder *builder;
     uint8_t *bundle; /* the one under way; NULL: none */
@@ -426,6 +433,13 @@ uint32_t node_errand_count(const struct dsdn_node *n, enum purpose purpose);
 void node_errand_forget(struct errand *e); /* frees what it holds */
 /* node_mark: a number for something that no other node can foresee, the same after a restart. */
 uint64_t node_mark(const struct dsdn_node *n, const uint8_t what[32], uint64_t number);
+
+/* inventory.c.  A look calls _begin and _end around its replicas, and adds their contents to the job, if one is due.  In between,
+ * node_lost_file returns the entry of a file that is known to be gone, or NULL. */
+struct dsdn_node_job *node_inventory_begin(struct dsdn_node *n, uint32_t replica_cnt, uint64_t now_ms);
+void node_inventory_end(struct dsdn_node *n, struct dsdn_node_job *check, uint64_t now_ms);
+void node_inventory_done(struct dsdn_node *n, const struct dsdn_node_job *check);
+struct lost_file *node_lost_file(const struct dsdn_node *n, const uint8_t content[32]);
 
 /* The number of RewardCollected events that the node should send now (collect.c). */
 uint32_t node_collect_events(const struct dsdn_node *n, const struct dsdn_node_view *v);

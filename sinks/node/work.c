@@ -94,12 +94,10 @@ static int prove(struct dsdn_chunks *store, struct dsdn_node_job *job)
 static int reserve(struct dsdn_chunks *store, struct dsdn_node_job *job)
 {
     enum dsdn_chunk_place place;
-    int rc = dsdn_chunks_reserve(store, job->content, job->size, job->leaf_root, job->time_ms, &place,
-                                 &job->error);
+    int rc = dsdn_chunks_claim(store, job->content, job->size, job->leaf_root, job->time_ms, &place, &job->error);
     /* Somebody offered these bytes with leaves of his own invention, before the log had the chunk. */
     if (rc == DSDN_E_USAGE && !dsdn_chunks_abandon(store, job->content, NULL))
-        rc = dsdn_chunks_reserve(store, job->content, job->size, job->leaf_root, job->time_ms, &place,
-                                 &job->error);
+        rc = dsdn_chunks_claim(store, job->content, job->size, job->leaf_root, job->time_ms, &place, &job->error);
     return rc ? rc : dsdn_chunks_have(store, job->content, &job->have, &job->error);
 }
 
@@ -146,6 +144,7 @@ static int put_decoded(struct dsdn_chunks *store, struct dsdn_node_job *job)
 static void check(struct dsdn_chunks *store, struct dsdn_node_job *job)
 {
     uint32_t gone = 0;
+    if (job->lists) job->code = dsdn_chunks_reconcile(store, &job->error);
     for (uint32_t i = 0; i < job->len; i++) {
         struct dsdn_chunk_have have;
         const uint8_t *content = job->bytes + 32 * (size_t)i;

@@ -202,13 +202,13 @@ static struct task *task_after_loss(void)
     return new_task();
 }
 
-static void an_inactive_node_restores_only_protected_suspects(void **state)
+static void an_inactive_node_reports_live_losses_and_restores_protected_suspects(void **state)
 {
     struct dsdn_row_replica *r = give(1, DSDN_REPLICA_SUSPECT, 2);
     set_duty(0, DUTY(HOLD, NODE_INACTIVE));
     t.is_protected = t.rebuildable = true;
     UNLESS(task_after_loss() != NULL, t.is_protected, false);
-    UNLESS(task_after_loss() != NULL, r->state, DSDN_REPLICA_LIVE);
+    UNLESS(task_after_loss()->aim == AIM_RESTORE, r->state, DSDN_REPLICA_LIVE);
     assert_true(task_after_loss()->rebuilds);
     set_duty(0, DUTY(HOLD, LIVE));
     assert_int_equal(task()->aim, AIM_RESTORE);
@@ -613,7 +613,7 @@ int main(void)
         TEST(a_file_that_outlasts_its_row_is_removed_later),
         TEST(a_rollback_postpones_a_removal_once),
         TEST(a_moving_replica_leaves_once_it_has_a_successor),
-        TEST(an_inactive_node_restores_only_protected_suspects),
+        TEST(an_inactive_node_reports_live_losses_and_restores_protected_suspects),
         TEST(a_deletion_spares_a_file_that_another_chunk_needs),
         TEST(wanted_contents_are_those_of_replicas_and_of_short_chunks),
         TEST(a_trouble_has_its_tries_its_time_and_its_cause),

@@ -1,6 +1,6 @@
 /* link: --wrap=dsdn_offer_owned --wrap=dsdn_placement_of --wrap=dsdn_spare_candidate
    --wrap=dsdn_isolation_allowed --wrap=dsdn_chunks_drop --wrap=dsdn_chunks_expect
-   --wrap=dsdn_chunks_reserve --wrap=dsdn_chunks_pin --wrap=dsdn_chunks_usage */
+   --wrap=dsdn_chunks_reserve --wrap=dsdn_chunks_claim --wrap=dsdn_chunks_pin --wrap=dsdn_chunks_usage */
 /* What becomes of uploads that come before their assignment, and who may hold a leaf back.  There is no
  * store. */
 #include "tests/support/placement_world.h"
@@ -40,6 +40,8 @@ ANSWER(int, dsdn_chunks_drop, note(how == DSDN_DROP_PURGE ? 'P' : 'T', id, ms), 
 ANSWER(int, dsdn_chunks_expect, note('E', id, ms), struct dsdn_chunks *c, const uint8_t id[32], uint32_t size,
        const uint8_t root[32], uint64_t ms, enum dsdn_chunk_place *place, ERROR)
 ANSWER(int, dsdn_chunks_reserve, note('R', id, ms), struct dsdn_chunks *c, const uint8_t id[32],
+       uint32_t size, const uint8_t root[32], uint64_t ms, enum dsdn_chunk_place *place, ERROR)
+ANSWER(int, dsdn_chunks_claim, note('R', id, ms), struct dsdn_chunks *c, const uint8_t id[32],
        uint32_t size, const uint8_t root[32], uint64_t ms, enum dsdn_chunk_place *place, ERROR)
 ANSWER(int, dsdn_chunks_pin, DSDN_OK, struct dsdn_chunks *c, const uint8_t id[32], uint32_t size, ERROR)
 ANSWER(int, dsdn_chunks_usage, (*usage = t.usage, t.usage_code), struct dsdn_chunks *c,

@@ -206,14 +206,12 @@ static void every_file_is_looked_for_each_hour(void **unused)
         world_replica(&s, world_chunk(&s, ID(1), id, 1), ME, DSDN_REPLICA_LIVE);
     }
     for (int round = 0; round < 2; round++, view.now_ms++) {
-        for (int last = 0; last < 2; last++) {
-            look();
-            struct dsdn_node_job *check = job(WORK_CHECK, 0);
-            assert_int_equal(check->len, last ? 44 : 256);
-            check->len = 0;
-            finish(check, DSDN_OK);
-            assert_int_equal(dsdn_node_stale(node), !last);
-        }
+        look();
+        struct dsdn_node_job *check = job(WORK_CHECK, 0);
+        assert_true(check->len == 300 && check->lists == !round);
+        check->len = 0;
+        finish(check, DSDN_OK);
+        assert_false(dsdn_node_stale(node));
         view.now_ms += HOUR_MS - 1;
         look();
         expect_nothing();
@@ -251,17 +249,53 @@ static void a_lost_file_is_fetched_even_if_its_report_is_rejected(void **unused)
     assert_true(counted().held == 1 && counted().fetched == 1);
 }
 
-static void more_than_4096_losses_start_a_new_search(void **unused)
+static void losses_beyond_4096_wait_and_are_counted(void **unused)
+{
+    enum { FILES = 4200 };
+    (void)unused;
+    for (uint32_t i = 1; i <= FILES; i++) {
+        const uint8_t id[32] = {(uint8_t)i, (uint8_t)(i >> 8)};
+        world_replica(&s, world_chunk(&s, id, id, 1), ME, DSDN_REPLICA_LIVE);
+    }
+    look();
+    assert_false(counted().checked);
+    finish(job(WORK_CHECK, 0), DSDN_OK);
+    assert_true(counted().checked && counted().missing == FILES && counted().vanished == FILES);
+    for (int again = 0; again < 2; again++) {
+        look(); /* no other node has the files, so the first tasks do not hold the others up */
+        assert_int_equal(node->task_cnt, again ? FILES : 4096);
+        assert_true(counted().missing == FILES && counted().wanted == FILES && !counted().held);
+    }
+}
+
+static void a_loss_or_a_failed_check_has_the_directories_listed_soon(void **unused)
 {
     (void)unused;
     give(1, DSDN_REPLICA_LIVE, 0);
     find_lost(false);
-    for (int more = 0; more < 2; more++) {
-        expect_nothing();
-        for (int i = 0; i < 4096 + more; i++) dsdn_node_lost(node, ID(9));
+    dsdn_node_recheck(node);
+    for (int fails = 1; fails >= 0; fails--) {
         look();
+        expect_nothing();
+        view.now_ms += 5000;
+        look();
+        struct dsdn_node_job *check = job(WORK_CHECK, 0);
+        assert_true(check->lists);
+        check->len = 0;
+        finish(check, fails ? DSDN_E_IO : DSDN_OK);
+        assert_int_equal(counted().checked, !fails);
     }
-    finish(job(WORK_CHECK, 0), DSDN_OK);
+}
+
+static void a_suspect_replica_counts_unless_no_node_has_its_file(void **unused)
+{
+    (void)unused;
+    give(1, DSDN_REPLICA_SUSPECT, 0);
+    look();
+    assert_true(counted().missing == 1 && node->unproved == 1);
+    finish(job(WORK_PROVE, 1), DSDN_E_NOT_FOUND);
+    look();
+    assert_true(!counted().missing && !node->unproved);
 }
 
 static void a_file_that_is_bad_after_its_fetch_is_fetched_again_after_a_pause(void **unused)
@@ -652,7 +686,9 @@ int main(void)
         TEST(a_file_is_purged_once_its_deletion_is_settled),
         TEST(every_file_is_looked_for_each_hour),
         TEST(a_lost_file_is_fetched_even_if_its_report_is_rejected),
-        TEST(more_than_4096_losses_start_a_new_search),
+        TEST(losses_beyond_4096_wait_and_are_counted),
+        TEST(a_loss_or_a_failed_check_has_the_directories_listed_soon),
+        TEST(a_suspect_replica_counts_unless_no_node_has_its_file),
         TEST(a_file_that_is_bad_after_its_fetch_is_fetched_again_after_a_pause),
         TEST(a_refused_upload_is_a_trouble_until_there_is_a_source),
         TEST(one_content_is_fetched_once_and_only_from_live_holders),

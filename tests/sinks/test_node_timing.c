@@ -170,6 +170,7 @@ static void a_node_collects_only_while_it_is_healthy(void **state)
     UNLESS(!collects(), me->status_ms, TIME - 100);
     me->status_ms--;
     UNLESS(collects(), me->status, DSDN_NODE_QUARANTINED);
+    UNLESS(collects(), n->unproved, 1);
     pot->lost = 0, pot->collected_ms = pot->due_ms = TIME;
     UNLESS(collects(), pot->due_ms, TIME + 1);
 }

@@ -25,7 +25,7 @@ static struct dsdn_node_bids bids;
 
 STUB(const struct dsdn_state *, follower_state, (const struct follower *f), chain_state(&chain))
 STUB_VOID(dsdn_node_counts, (const struct dsdn_node *n, struct dsdn_node_counts *counts),
-          memset(counts, 0, sizeof *counts))
+          *counts = (struct dsdn_node_counts){.checked = true})
 STUB(struct dsdn_node_unpaid, dsdn_node_unpaid, (const struct dsdn_node *n), unpaid)
 STUB(struct dsdn_node_bids, dsdn_node_bids, (const struct dsdn_node *n), bids)
 STUB_VOID(dsdn_serve_counts, (const struct dsdn_serve *s, struct dsdn_serve_counts *counts),

@@ -20,7 +20,7 @@ INSTEAD(const struct dsdn_state *, follower_state, (const struct follower *f))
 INSTEAD(void, dsdn_node_counts, (const struct dsdn_node *n, struct dsdn_node_counts *counts))
 {
     (void)n;
-    *counts = (struct dsdn_node_counts){.twice = runs_twice};
+    *counts = (struct dsdn_node_counts){.twice = runs_twice, .checked = true};
 }
 
 INSTEAD(const char *, compute_full, (const struct node_service *p))

@@ -624,8 +624,11 @@ static void the_quota_is_the_smaller_of_the_option_and_the_capacity(void **state
     static const struct {
         bool registered;
         uint64_t option_gb, quota, share, beyond_quota;
-    } cases[] = {{true, 0, 100 * GIB, 10 * GIB, UINT64_MAX}, {true, 60, 60 * GIB, 10 * GIB, 0}, {true, 104, 100 * GIB, 10 * GIB, 4 * GIB},
-                 {false, 0, 0, 0, UINT64_MAX},               {false, 60, 60 * GIB, 0, 60 * GIB}};
+    } cases[] = {{true, 0, 100 * GIB + DSDN_CHUNKS_RESERVE_BYTES, 10 * GIB, UINT64_MAX},
+                 {true, 60, 60 * GIB, 10 * GIB, 0},
+                 {true, 104, 100 * GIB + DSDN_CHUNKS_RESERVE_BYTES, 10 * GIB, 4 * GIB - DSDN_CHUNKS_RESERVE_BYTES},
+                 {false, 0, 0, 0, UINT64_MAX},
+                 {false, 60, 60 * GIB, 0, 60 * GIB - DSDN_CHUNKS_RESERVE_BYTES}};
     (void)state;
     start();
     for (size_t i = 0; i < COUNT(cases); i++) {
@@ -925,7 +928,7 @@ static void a_lost_chunk_is_logged_and_reaches_the_decisions(void **state)
     assert_string_equal(t.heard, "");
     node.host.jobs = (void *)&t;
     t.store.lost(t.store.self, content, "bad leaf");
-    assert_true(!strcmp(t.heard, "lost 5") && logged("fetched again: bad leaf"));
+    assert_true(!strcmp(t.heard, "lost 5") && logged("fetched again: bad leaf") && node.upkeep.lost_cnt == 1);
 }
 
 static void options_reach_the_host(void **state)
