@@ -2,7 +2,7 @@
  *
  * The light client verifies finality and the data, but passes on no proofs, so it is trusted.  This adapter checks that
  * it serves the right application, that the headers form one chain, and that no block whose header lists the
- * application passes for an empty one. */
+ * application passes for an empty one.  Headers that the light client does not serve come from a full node. */
 #ifndef DSDN_ADAPTERS_AVAIL_H
 #define DSDN_ADAPTERS_AVAIL_H
 
@@ -23,7 +23,7 @@ static inline bool dsdn_avail_genesis(const struct dsdn_genesis *genesis)
     return id.len >= strlen(DSDN_AVAIL_PREFIX) && memcmp(id.bytes, DSDN_AVAIL_PREFIX, strlen(DSDN_AVAIL_PREFIX)) == 0;
 }
 
-/* As dsdn_primary_open.  Heights have no proofs, nothing is stored, and there is no token. */
+/* As dsdn_primary_open.  Heights have no proofs, nothing is stored, and a token is neither read nor sent. */
 int dsdn_avail_open(const struct dsdn_primary_options *options, struct dsdn_da **da, struct dsdn_error *error);
 
 #endif

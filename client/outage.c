@@ -1,5 +1,6 @@
 #include "client/outage.h"
 
+#include "adapters/avail.h"
 #include "client/agent.h"
 #include "statemachine/system.h"
 
@@ -31,6 +32,15 @@ static uint64_t log_age(const struct follower *f)
     dsdn_follow_status(f->follow, &log);
     uint64_t block = age_of(log.newest.time_ms), batch = batch_age(f);
     return block < batch ? block : batch;
+}
+
+/* Avail's head has no time. */
+static uint64_t head_age(const struct follower *f)
+{
+    struct dsdn_follow_status log;
+    if (!dsdn_avail_genesis(&f->genesis)) return age_of(dsdn_da_head(f->da).time_ms);
+    dsdn_follow_status(f->follow, &log);
+    return age_of(log.newest.time_ms);
 }
 
 void client_outage_open(struct dsdn *a)
@@ -104,7 +114,7 @@ void client_outage_report(struct dsdn *a)
     const struct follower *f = &a->follower;
     char age[REPORT_DURATION_LEN];
     bool reported = a->outage.reported;
-    a->outage.reported = f->why.code || age_of(dsdn_da_head(f->da).time_ms) >= STOPPED_MS;
+    a->outage.reported = f->why.code || head_age(f) >= STOPPED_MS;
     if (reported || !a->outage.reported) return;
     if (fallback_current(&f->fallback))
         agent_info(a, "%s", TR(a, "the DA layer is unavailable; following its fallback layers"));

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 static const char *const route_names[AVAIL_ROUTE_CNT] = {"/v2/status", "/v2/blocks/N", "/v2/blocks/N/header",
-                                                         "/v2/blocks/N/data", "/v2/submit"};
+                                                         "/v2/blocks/N/data", "/v2/submit", "full_node"};
 
 int avail_client_init(struct avail_client *c, const char *url, uint32_t timeout_ms, struct dsdn_error *error)
 {
@@ -29,7 +29,7 @@ static int start(const struct avail_client *c, struct dsdn_http *http, enum avai
                        route == AVAIL_DATA ? "?fields=data" : "");
     else
         (void)snprintf(url, sizeof url, "%s%s", c->url, name);
-    request.url = url;
+    if (!request.url) request.url = url;
     request.answer_max = route == AVAIL_DATA ? DSDN_HTTP_BODY_MAX : 2u << 20;
     avail_end(http, call);
     call->route = route;
@@ -49,6 +49,13 @@ int avail_submit(const struct avail_client *c, struct dsdn_http *http, struct ds
                  call, error);
 }
 
+int avail_rpc(const struct avail_client *c, struct dsdn_http *http, const char *url, const char *body, struct avail_call *call,
+              struct dsdn_error *error)
+{
+    struct dsdn_http_request request = {.url = url, .body = {(const uint8_t *)body, strlen(body)}, .timeout_ms = c->timeout_ms};
+    return start(c, http, AVAIL_RPC, 0, request, call, error);
+}
+
 bool avail_done(struct avail_client *c, const struct avail_call *call, struct dsdn_http_answer *answer)
 {
     if (!call->open || !dsdn_http_done(call->open, answer)) return false;
@@ -65,12 +72,17 @@ void avail_end(struct dsdn_http *http, struct avail_call *call)
     call->open = NULL;
 }
 
+int avail_failure(const struct dsdn_http_answer *answer, struct dsdn_error *error)
+{
+    if (answer->end == DSDN_HTTP_ANSWERED) return dsdn_fail(error, DSDN_E_AGAIN, "HTTP status %ld", answer->status);
+    return dsdn_fail(error, DSDN_E_AGAIN, "%s%s", dsdn_http_end_text(answer->end),
+                     answer->end == DSDN_HTTP_TLS ? dsdn_http_tls_advice(answer) : "");
+}
+
 int avail_describe(const struct avail_client *c, const struct avail_call *call, const struct dsdn_http_answer *answer,
                    struct dsdn_error *error)
 {
-    const char *route = route_names[call->route];
-    if (answer->end == DSDN_HTTP_ANSWERED)
-        return dsdn_fail(error, DSDN_E_AGAIN, "%.200s: %s: HTTP status %ld", c->name, route, answer->status);
-    return dsdn_fail(error, DSDN_E_AGAIN, "%.200s: %s: %s%s", c->name, route, dsdn_http_end_text(answer->end),
-                     answer->end == DSDN_HTTP_TLS ? dsdn_http_tls_advice(answer) : "");
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = avail_failure(answer, &why);
+    return dsdn_fail(error, rc, "%.200s: %s: %s", c->name, route_names[call->route], why.message);
 }

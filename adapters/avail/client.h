@@ -1,11 +1,11 @@
-/* client.h: requests to one Avail light client, and their counters. */
+/* client.h: requests to one Avail light client and its full node, and their counters. */
 #ifndef DSDN_ADAPTERS_AVAIL_CLIENT_H
 #define DSDN_ADAPTERS_AVAIL_CLIENT_H
 
 #include "adapters/primary.h"
 #include "net/http.h"
 
-enum avail_route { AVAIL_STATUS, AVAIL_BLOCK, AVAIL_HEADER, AVAIL_DATA, AVAIL_SUBMIT, AVAIL_ROUTE_CNT };
+enum avail_route { AVAIL_STATUS, AVAIL_BLOCK, AVAIL_HEADER, AVAIL_DATA, AVAIL_SUBMIT, AVAIL_RPC, AVAIL_ROUTE_CNT };
 
 struct avail_client {
     char url[DSDN_PRIMARY_URL_MAX + 1];
@@ -28,12 +28,15 @@ int avail_get(const struct avail_client *c, struct dsdn_http *http, enum avail_r
               struct avail_call *call, struct dsdn_error *error);
 int avail_submit(const struct avail_client *c, struct dsdn_http *http, struct dsdn_view body, uint32_t timeout_ms,
                  struct avail_call *call, struct dsdn_error *error);
+int avail_rpc(const struct avail_client *c, struct dsdn_http *http, const char *url, const char *body, struct avail_call *call,
+              struct dsdn_error *error);
 
 /* True when the open request has ended; it is then counted, and the caller must end it after using the answer. */
 bool avail_done(struct avail_client *c, const struct avail_call *call, struct dsdn_http_answer *answer);
 void avail_end(struct dsdn_http *http, struct avail_call *call);
 
-/* Describes an answer that is not 200.  Returns AGAIN. */
+/* Describe an answer that is not 200, without and with the light client and the route.  They return AGAIN. */
+int avail_failure(const struct dsdn_http_answer *answer, struct dsdn_error *error);
 int avail_describe(const struct avail_client *c, const struct avail_call *call, const struct dsdn_http_answer *answer,
                    struct dsdn_error *error);
 

@@ -24,6 +24,14 @@ static bool list_next(struct dsdn_view list, size_t *at, struct dsdn_view *item)
     return true;
 }
 
+bool avail_list_has(struct dsdn_view list, struct dsdn_view item)
+{
+    struct dsdn_view other;
+    for (size_t at = 0; list_next(list, &at, &other);)
+        if (other.len == item.len && memcmp(other.bytes, item.bytes, item.len) == 0) return true;
+    return false;
+}
+
 int avail_part_next(const uint8_t ns[DSDN_NAMESPACE_LEN], const struct dsdn_buffer *list, size_t *offset, uint64_t block,
                     struct dsdn_buffer *part, struct dsdn_error *error)
 {

@@ -22,6 +22,7 @@
 #define AVAIL_SPAN        128u /* blocks: the earlier parts are at most so far below the last one */
 
 int avail_list_add(struct dsdn_buffer *list, struct dsdn_view item, struct dsdn_error *error);
+bool avail_list_has(struct dsdn_view list, struct dsdn_view item);
 
 /* Replaces *part by the part of `list` that begins at *offset, and moves *offset to its end.  Unless *offset is 0, *part
  * must hold the previous part, and `block` is where that was included. */

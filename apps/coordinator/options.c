@@ -176,7 +176,7 @@ static const struct cli_option options[] = {
      "directory for the log, the pool and the signing record (serve: ~/.dsdn/coordinator; with --mock-da, a temporary one)",
      NULL},
     {"da", 0, CLI_READ, "celestia:URL?namespace=HEX", 0, 0, 0, SERVE | RUN | INIT | SAMPLE, NULL, NULL,
-     "the Celestia node (or avail:URL), and the log's namespace as 58 hex digits; with a genesis, the URL alone is enough",
+     "the Celestia node (or avail:URL, experimental), and the log's namespace as 58 hex digits; with a genesis, the URL alone is enough",
      read_da},
     CLI_CA_FILE(SERVE | RUN | INIT | MANAGE),
     {"token-file", 0, CLI_TEXT, "FILE", AT(run.host.token_file), 0, 0, SERVE | RUN | INIT | SAMPLE, "DA_TOKEN_FILE", "FILE",
@@ -215,7 +215,7 @@ static const struct cli_option options[] = {
     /* Without the variable, which a shared env file may set for the nodes alone. */
     {"fallback", 0, CLI_TEXT, "LAYERS", AT(run.host.fallback), 0, 0, SERVE, NULL, NULL, FALLBACK_HELP, NULL},
     {"warning-latency-ms", 0, CLI_NUMBER, "MS", AT(run.warning_ms), 1, 86400000, RUN | SERVE, "WARNING_LATENCY_MS", NULL,
-     "time without a new block after which Celestia's status is a warning (30000; devnet: 5000)", NULL},
+     "time without a new block after which Celestia's status is a warning (30000; devnet: 5000; Avail: 90000)", NULL},
     {"fallback-trigger-secs", 0, CLI_NUMBER, "S", AT(run.fallback_s), 1, 86400, RUN | SERVE, "FALLBACK_TRIGGER_SECS", NULL,
      "time without a new block after which the fallback layers take over (300; devnet: 30)", NULL},
     {"emergency-trigger-secs", 0, CLI_NUMBER, "S", AT(run.emergency_s), 1, 864000, RUN | SERVE, "EMERGENCY_TRIGGER_SECS",

@@ -36,7 +36,7 @@ const struct cli_command replay_commands[] = {
      "  an archive, a log directory, a fixture directory, or - for an archive on standard input\n"
      "  a daemon's data directory, a home such as ~/.dsdn, or ~/.dsdn-dev\n"
      "  celestia:URL[?namespace=HEX]           a Celestia node; every height is proven complete\n"
-     "  avail:URL                              an Avail light client, which is trusted\n"
+     "  avail:URL                              an Avail light client, which is trusted (experimental)\n"
      "  quorum:HOST:PORT,... or emergency:URL  the network's validators or emergency store\n"
      "  dag:DIR                                a Phantom shard's log directory; its batches are derived again from the vertices\n"
      "Network sources other than a ticket or a URL of days require --genesis.  If an archive has Celestia proofs, --verify checks them offline.",

@@ -54,6 +54,19 @@ static int await_head(const struct genesis_options *o, struct dsdn_da *da, struc
     return dsdn_da_head(da).height ? DSDN_OK : DSDN_E_AGAIN;
 }
 
+/* A layer lowers its head when it finds that the block cannot be read yet. */
+static int read_head(struct dsdn_da *da, struct dsdn_da_height *height, struct dsdn_error *error)
+{
+    enum dsdn_da_answer answer;
+    for (;;) {
+        uint64_t tried = dsdn_da_head(da).height;
+        int rc = dsdn_da_seek(da, tried, NULL, error);
+        if (!rc) rc = dsdn_da_next(da, WAIT_MS, height, &answer, error);
+        uint64_t head = dsdn_da_head(da).height;
+        if (rc != DSDN_E_AGAIN || !head || head >= tried) return rc;
+    }
+}
+
 static int take_chain_id(const struct genesis_options *o, struct genesis_primary *p, struct dsdn_error *error)
 {
     const char *id = o->chain_id ? o->chain_id : dsdn_primary_chain_id(p->da);
@@ -78,15 +91,13 @@ int genesis_open_primary(const struct genesis_options *o, struct genesis_primary
                                            .timeout_ms = o->timeout_ms,
                                            .without_retries = true};
     struct dsdn_da_height height;
-    enum dsdn_da_answer answer;
     memcpy(options.ns, o->ns, DSDN_NAMESPACE_LEN);
     int rc = dsdn_primary_open(&options, &p->da, error);
     if (rc) return rc;
     if (p->da->token_readable) notify(o, false, "other users can read the token in %s; run chmod 600 on it", o->token_file);
     if (p->da->token_exposed) notify(o, true, "warning: " DSDN_DA_TOKEN_EXPOSED, p->da->name);
     rc = await_head(o, p->da, &height, error);
-    if (!rc) rc = dsdn_da_seek(p->da, dsdn_da_head(p->da).height, NULL, error);
-    if (!rc) rc = dsdn_da_next(p->da, WAIT_MS, &height, &answer, error);
+    if (!rc) rc = read_head(p->da, &height, error);
     if (!rc) rc = take_chain_id(o, p, error);
     if (rc) {
         dsdn_da_close(p->da);

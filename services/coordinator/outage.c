@@ -1,5 +1,6 @@
 #include "services/coordinator/outage.h"
 
+#include "adapters/avail.h"
 #include "log/text/plural.h"
 #include "services/coordinator/coordinator.h"
 
@@ -29,6 +30,7 @@ static struct dsdn_monitor_options patience(const struct coordinator *c)
                                      .fallback_ms = 1000 * c->options->fallback_s,
                                      .emergency_ms = 1000 * c->options->emergency_s,
                                      .look_ms = c->options->look_ms};
+    if (!m.warning_ms && dsdn_avail_genesis(&c->genesis)) m.warning_ms = 90000; /* a block takes 20 s */
     if (c->genesis.event.chain_profile != DSDN_PROFILE_DEVNET) return m;
     if (!m.warning_ms) m.warning_ms = 5000;
     if (!m.fallback_ms) m.fallback_ms = 30000;

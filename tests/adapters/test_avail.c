@@ -73,6 +73,7 @@ static int reset(void **state)
 {
     (void)state;
     set("reset", 0);
+    unsetenv("DA_AVAIL_RPC_URL");
     deadline_ms = clock_ticks() + TIMEOUT_MS;
     return 0;
 }
@@ -197,11 +198,100 @@ static void failed_posts_say_whether_they_may_land(void **state)
     dsdn_da_close(da);
 }
 
+static void only_a_restart_helps_after_a_failed_post(void **state)
+{
+    struct dsdn_da *da = open_layer(state);
+    set("broke", 1);
+    post(da, &TEXT("blob"), 1);
+    set("broke", 0);
+    assert_non_null(strstr(post(da, &TEXT("blob"), 1).meaning.advice, "restart"));
+    set("down", 1), set("down", 0);
+    assert_int_equal(post(da, &TEXT("blob"), 1).meaning.outcome, DSDN_OUTCOME_INCLUDED);
+    dsdn_da_close(da);
+}
+
+static void parts_survive_replaced_blocks(void **state)
+{
+    struct dsdn_da *da = open_layer(state);
+    struct dsdn_da_height h = {.height = 0};
+    set("replaced", 2);
+    assert_int_equal(post(da, &(struct dsdn_view){big, sizeof big}, 1).height, 8);
+    set("live_from", 8);
+    assert_int_equal(read_height(da, 8, &h), DSDN_DA_PRESENT);
+    assert_memory_equal(h.blobs[0].bytes, big, sizeof big);
+    dsdn_da_close(da);
+}
+
+static void synced_blocks_read_like_live_ones(void **state)
+{
+    struct dsdn_da *da = open_with((struct dsdn_primary_options){.from = 1, .token_file = "/no/such/token"});
+    struct dsdn_da_height live = {.height = 0}, synced = live;
+    struct dsdn_da_counter counter;
+    (void)state;
+    for (int i = 0; i < 2; i++) post(da, &TEXT("blob"), 1);
+    for (uint64_t block = 1; block <= 5; block++) {
+        enum dsdn_da_answer expected = block < 4 ? DSDN_DA_ABSENT : DSDN_DA_PRESENT;
+        assert_int_equal(read_height(da, block, &live), expected);
+        set("live_from", block + 1);
+        assert_int_equal(read_height(da, block, &synced), expected);
+        assert_int_equal(synced.time_ms, live.time_ms);
+        assert_memory_equal(synced.hash, live.hash, 32);
+    }
+    assert_true(dsdn_da_counter(da, 5, &counter) && counter.calls == 2 + 2 * 5);
+    dsdn_da_close(da);
+}
+
+static void no_doubtful_synced_block_is_delivered(void **state)
+{
+    static const struct {
+        const char *fault;
+        uint64_t value;
+        enum dsdn_da_answer answer;
+        const char *message;
+    } rows[] = {{"node_down", 1, DSDN_DA_UNAVAILABLE, "set DA_AVAIL_RPC_URL"},
+                {"node_behind", 1, DSDN_DA_UNAVAILABLE, "newest finalized block is 3"},
+                {"node_hides", 4, DSDN_DA_MALFORMED, "does not match its hash"},
+                {"skipped", 4, DSDN_DA_UNAVAILABLE, "the light client has none"}};
+    struct dsdn_da *da = open_layer(state);
+    struct dsdn_da_height h;
+    post(da, &TEXT("blob"), 1);
+    set("live_from", 5);
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        set(rows[i].fault, rows[i].value);
+        assert_int_equal(read_height(da, 4, &h), rows[i].answer);
+        assert_non_null(strstr(error.message, rows[i].message));
+        set(rows[i].fault, 0);
+    }
+    assert_int_equal(read_height(da, 4, &h), DSDN_DA_PRESENT);
+    assert_int_equal(dsdn_da_seek(da, 4, &(struct dsdn_origin){.height = 3}, NULL), 0);
+    assert_int_equal(read_height(da, 4, &h), DSDN_DA_BAD_HEADER);
+    dsdn_da_close(da);
+}
+
+static void the_environment_can_name_another_full_node(void **state)
+{
+    char other[100];
+    struct dsdn_da_height h;
+    snprintf(other, sizeof other, "%s/secret", url);
+    setenv("DA_AVAIL_RPC_URL", other, 1);
+    set("live_from", 3);
+    struct dsdn_da *da = open_layer(state), *untuned = open_with((struct dsdn_primary_options){.from = 1, .without_tuning = true});
+    assert_int_equal(read_height(da, 1, &h), DSDN_DA_UNAVAILABLE);
+    assert_true(strstr(error.message, "HTTP status 404") && !strstr(error.message, "secret"));
+    assert_int_equal(read_height(untuned, 1, &h), DSDN_DA_ABSENT);
+    dsdn_da_close(da);
+    dsdn_da_close(untuned);
+    setenv("DA_AVAIL_RPC_URL", "no URL", 1);
+    assert_int_equal(dsdn_primary_open(&(struct dsdn_primary_options){.url = url, .chain_id = "avail-42", .from = 1}, &da, NULL),
+                     DSDN_E_USAGE);
+    unsetenv("DA_AVAIL_RPC_URL");
+}
+
 static void options_are_checked(void **state)
 {
     const struct dsdn_primary_options wrong[] = {{.url = url, .chain_id = "avail-"},    {.url = url, .chain_id = "avail-042"},
                                                  {.url = url, .chain_id = "avail-4x"},  {.url = url, .chain_id = "avail-4294967296"},
-                                                 {.url = NULL, .chain_id = "avail-42"}, {.url = url, .chain_id = "avail-42", .token_file = "t"}};
+                                                 {.url = NULL, .chain_id = "avail-42"}};
     (void)state;
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
         struct dsdn_primary_options options = wrong[i];
@@ -273,6 +363,11 @@ int main(void)
                                        cmocka_unit_test_setup(large_submission_arrives_with_its_last_part, reset),
                                        cmocka_unit_test_setup(no_doubtful_block_is_delivered, reset),
                                        cmocka_unit_test_setup(failed_posts_say_whether_they_may_land, reset),
+                                       cmocka_unit_test_setup(only_a_restart_helps_after_a_failed_post, reset),
+                                       cmocka_unit_test_setup(parts_survive_replaced_blocks, reset),
+                                       cmocka_unit_test_setup(synced_blocks_read_like_live_ones, reset),
+                                       cmocka_unit_test_setup(no_doubtful_synced_block_is_delivered, reset),
+                                       cmocka_unit_test_setup(the_environment_can_name_another_full_node, reset),
                                        cmocka_unit_test(options_are_checked),
                                        cmocka_unit_test(reference_forms_are_read),
                                        cmocka_unit_test(invalid_parts_are_ignored)};

@@ -190,6 +190,56 @@ static void the_status_of_a_refused_block_says_whether_waiting_helps(void **stat
     }
 }
 
+static void the_head_is_the_newest_block_that_can_be_read(void **state)
+{
+    (void)state;
+    serve("/v2/status", 200, "{'app_id':42,'blocks':{'latest':15,'available':{'last':9}}}");
+    assert_true(dsdn_da_head(da).height == 9 && answer == DSDN_DA_FUTURE && !http_calls);
+    now_ms += 1000;
+    serve_status(11);
+    serve_header_as(10, 10, 10, 9, 42);
+    serve("/v2/blocks/10/data?fields=data", 400, "");
+    serve("/v2/blocks/10", 200, "{'status':'verifying-data'}");
+    assert_int_equal(dsdn_da_head(da).height, 9);
+    now_ms += 1000;
+    serve("/v2/status", 200, "{'app_id':42,'blocks':{'latest':16,'available':{'last':9}}}"); /* it is stuck */
+    serve("/v2/blocks/10/header", 404, "");
+    serve("/v2/blocks/10", 404, "");
+    assert_true(dsdn_da_head(da).height == 16 && dsdn_da_health(da).cannot_read);
+    now_ms += 1000;
+    serve_status(16);
+    assert_int_equal(serve_header(10), 0);
+    assert_int_equal(dsdn_da_head(da).height, 16);
+}
+
+static void a_block_that_was_just_processed_needs_no_full_node(void **state)
+{
+    (void)state;
+    serve_status(10);
+    serve("/v2/blocks/10/header", 404, "");
+    serve("/v2/blocks/10", 200, "{'status':'incomplete'}");
+    assert_int_equal(serve_header(10), 0);
+}
+
+static void the_full_node_is_that_of_the_light_client(void **state)
+{
+    (void)state;
+    reopen_with((struct dsdn_primary_options){.without_tuning = true});
+    serve_status(20);
+    serve("/v2/blocks/10/header", 404, "");
+    serve("/v2/blocks/10", 200, "{'status':'finished'}");
+    assert_contains(error.message, "the light client names none");
+    now_ms += 1000;
+    serve("/v2/status", 200, "{'app_id':42,'blocks':{'latest':20},'network':'wss://node.example/ws/2.2.0-ab/39'}");
+    serve("/v2/blocks/10/header", 404, "");
+    serve("/v2/blocks/10", 200, "{'status':'finished'}");
+    struct dsdn_http_call *call = http_next();
+    assert_string_equal(call->url, "https://node.example/ws");
+    http_reply(call, 200, "{'error':{'message':'too many requests'}}");
+    assert_int_equal(read_next(), DSDN_E_AGAIN);
+    assert_contains(error.message, "too many requests");
+}
+
 static void a_header_must_fit_the_trusted_one(void **state)
 {
     static const struct {
@@ -300,6 +350,52 @@ static bool has_ended(struct dsdn_da_result *result)
     return post->ops->result(post, result);
 }
 
+static char first_part[300]; /* the data of a block that has it */
+
+static void include_first_part_in_block_7(struct dsdn_http_call *call)
+{
+    struct dsdn_da_result result;
+    (void)snprintf(first_part, sizeof first_part, "{'data_transactions':[%.*s]}", (int)call->request.body.len,
+                   (const char *)call->request.body.bytes);
+    http_reply(call, 200, "{'block_number':7}");
+    assert_false(has_ended(&result));
+}
+
+/* Returns whether the submission has ended. */
+static bool serve_search(unsigned block, long status, const char *body, struct dsdn_da_result *result)
+{
+    char url[80];
+    (void)snprintf(url, sizeof url, URL "/v2/blocks/%u/data?fields=data", block);
+    assert_false(has_ended(result));
+    struct dsdn_http_call *call = http_next();
+    assert_string_equal(call->url, url);
+    http_reply(call, status, body);
+    return has_ended(result);
+}
+
+static void a_part_that_is_not_finalized_ends_the_submission(void **state)
+{
+    static const unsigned searched[] = {7, 4, 5, 6, 8, 9, 10, 11, 12, 13, 14, 15};
+    struct dsdn_da_result result;
+    (void)state;
+    include_first_part_in_block_7(send_blob(AVAIL_PAYLOAD_MAX));
+    for (size_t i = 0; i < COUNT(searched); i++)
+        assert_int_equal(serve_search(searched[i], 200, "{'data_transactions':[]}", &result), i + 1 == COUNT(searched));
+    assert_true(result.meaning.outcome == DSDN_OUTCOME_LATER && !http_calls);
+    assert_contains(result.meaning.advice, "restart");
+
+    include_first_part_in_block_7(send_blob(AVAIL_PAYLOAD_MAX));
+    now_ms += 299999;
+    assert_false(serve_search(7, 404, "", &result));
+    assert_true(!has_ended(&result) && !http_calls);
+    now_ms += 1000;
+    assert_true(serve_search(7, 404, "", &result) && result.meaning.outcome == DSDN_OUTCOME_LATER);
+
+    include_first_part_in_block_7(send_blob(AVAIL_PAYLOAD_MAX));
+    post->ops->cancel(post);
+    assert_true(!has_ended(&result) && !http_calls);
+}
+
 static void a_submission_ends_with_the_block_of_its_last_part(void **state)
 {
     struct dsdn_da_result result;
@@ -307,8 +403,8 @@ static void a_submission_ends_with_the_block_of_its_last_part(void **state)
     struct dsdn_http_call *call = send_blob(AVAIL_PAYLOAD_MAX);
     assert_string_equal(call->url, URL "/v2/submit");
     assert_true(call->request.once && !call->request.get && call->request.timeout_ms == 180000);
-    http_reply(call, 200, "{'block_number':7}");
-    assert_false(has_ended(&result));
+    include_first_part_in_block_7(call);
+    assert_false(serve_search(7, 200, first_part, &result));
     http_reply(http_next(), 200, "{'block_number':9}");
     assert_true(has_ended(&result) && result.meaning.outcome == DSDN_OUTCOME_INCLUDED && result.height == 9);
     assert_false(has_ended(&result));
@@ -523,9 +619,9 @@ static void a_status_is_compared_in_full(void **state)
     static const char *const texts[] = {"{'status':'unavailable'}", "{'status':'unavailabl'}",
                                         "{'status':'unavailablx'}"};
     for (size_t i = 0; i < COUNT(texts); i++) {
-        bool unavailable = false;
-        (void)avail_read_block(JSON(texts[i]), &unavailable, NULL);
-        assert_int_equal(unavailable, i == 0);
+        enum avail_block_state block = AVAIL_BLOCK_PENDING;
+        (void)avail_read_block(JSON(texts[i]), &block, NULL);
+        assert_int_equal(block, i ? AVAIL_BLOCK_PENDING : AVAIL_BLOCK_UNAVAILABLE);
     }
 }
 
@@ -602,6 +698,10 @@ int main(void)
         TEST(a_wait_lasts_as_long_as_allowed_unless_a_request_fails),
         TEST(a_failure_is_reported_until_the_next_success),
         TEST(the_status_of_a_refused_block_says_whether_waiting_helps),
+        TEST(the_head_is_the_newest_block_that_can_be_read),
+        TEST(a_block_that_was_just_processed_needs_no_full_node),
+        TEST(the_full_node_is_that_of_the_light_client),
+        TEST(a_part_that_is_not_finalized_ends_the_submission),
         TEST(a_header_must_fit_the_trusted_one),
         TEST(the_pin_is_compared_once_before_anything_is_delivered),
         TEST(a_new_trusted_header_replaces_what_was_read),

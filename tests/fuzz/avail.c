@@ -27,11 +27,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct avail_status status;
     struct avail_header header;
     uint64_t block;
-    bool unavailable;
+    enum avail_block_state state;
     if (!avail_read_status(body, &status, NULL)) CHECK(status.latest <= UINT32_MAX);
     if (!avail_read_header(body, 42, &header, NULL)) CHECK(header.time_ms && header.time_ms % AVAIL_SLOT_MS == 0);
     if (!avail_read_submitted(body, &block, NULL)) CHECK(block);
-    (void)avail_read_block(body, &unavailable, NULL);
+    (void)avail_read_block(body, &state, NULL);
+    (void)avail_read_rpc_hash(body, header.hash, NULL);
+    if (!avail_read_rpc_header(body, 42, &header, NULL)) CHECK(header.time_ms && header.number <= UINT32_MAX);
     if (!avail_read_data(body, &list, NULL)) assemble((struct dsdn_view){list.bytes, list.len});
     assemble(body);
     dsdn_buffer_free(&list);
