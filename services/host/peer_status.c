@@ -204,8 +204,11 @@ static void put_reach(const struct p2p *p, struct dsdn_text *t)
     put(t, "dsdn_reach_dial_backs_total", "ports of peers that it checked", s->dial_backs);
     put(t, "dsdn_relay_reservations", "nodes for which it relays", s->reservation_cnt);
     put(t, "dsdn_relay_circuits", "circuits that are open or opening", c->open);
-    put(t, "dsdn_relay_circuits_total", "circuits joined", c->joined);
-    put(t, "dsdn_relay_refused_total", "circuits refused, or ended for foreign traffic", c->refused);
+    /* It has no type: as a counter it would belong to the family of the gauge above. */
+    dsdn_text_format(t, "# HELP dsdn_relay_circuits_total circuits joined\ndsdn_relay_circuits_total %llu\n", (unsigned long long)c->joined);
+    put(t, "dsdn_relay_circuits_refused_total", "circuits refused, or ended for foreign traffic", c->refused);
+    if (p->options.role != ROLE_VALIDATOR) /* where this name counts transactions */
+        put(t, "dsdn_relay_refused_total", "another name for dsdn_relay_circuits_refused_total", c->refused);
     put(t, "dsdn_relay_bytes_total", "bytes relayed, in both directions", c->bytes);
 }
 
