@@ -197,22 +197,38 @@ static uint64_t relay_rank(const struct reach *r, const struct swarm_peer *p)
     return (uint64_t)(reach_link_of(p)->failures < FAILURES_MAX) << 36 | role << 34 | (uint64_t)new_group << 33 | ((UINT64_C(1) << 32) - p->rtt_ms);
 }
 
+/* Our port is open, but not to callers who have only IPv4. */
+static bool lacks_ipv4(const struct reach *r)
+{
+    struct ip_port own;
+    return r->verdict == VERDICT_DIRECT && r->status.address.port && !ip_is_v4(&r->status.address) && r->options.ipv4_of &&
+           !r->options.ipv4_of(r->options.self, swarm_options(r->swarm)->key, ip_scope(&r->status.address), &own);
+}
+
+/* The address at which those who cannot reach us would reach this peer.  False: it has none. */
+static bool address_for_callers(const struct reach *r, const struct swarm_peer *p, struct ip_port *address)
+{
+    *address = p->address;
+    return !lacks_ipv4(r) || r->options.ipv4_of(r->options.self, p->key, ip_scope(&p->address), address);
+}
+
 /* Returns whether a request for a new reservation is open. */
 static bool keep_reservations(struct reach *r, bool wanted)
 {
     uint64_t now_ms = swarm_now(r->swarm);
     enum ip_scope scope = widest_scope(r);
     struct swarm_peer *best = NULL;
+    struct ip_port address = {.port = 0};
     uint32_t asking = 0;
     r->status.relay_cnt = 0;
     memset(r->status.relays, 0, sizeof r->status.relays);
     for (struct swarm_peer *p = NULL; (p = swarm_next(r->swarm, p));) {
         struct reach_link *link = reach_link_of(p);
-        if (link->is_relay && (!wanted || r->status.relay_cnt == PEER_RECORD_RELAYS)) give_up(p);
+        if (link->is_relay && (!wanted || r->status.relay_cnt == PEER_RECORD_RELAYS || !address_for_callers(r, p, &address))) give_up(p);
         asking += link->is_reserving && !link->is_relay;
         if (!link->is_relay) continue;
         memcpy(r->status.relays[r->status.relay_cnt].key, p->key, 32);
-        r->status.relays[r->status.relay_cnt++].address = p->address;
+        r->status.relays[r->status.relay_cnt++].address = address;
         if (!link->is_reserving && now_ms >= link->ask_ms) reserve(r, p);
         test_relay(r, p);
     }
@@ -220,6 +236,7 @@ static bool keep_reservations(struct reach *r, bool wanted)
     for (struct swarm_peer *p = NULL; (p = swarm_next(r->swarm, p));) {
         const struct reach_link *link = reach_link_of(p);
         if (!p->outbound || !is_distant(p, scope) || link->is_relay || link->is_reserving || now_ms < link->ask_ms) continue;
+        if (!address_for_callers(r, p, &address)) continue;
         if (!best || relay_rank(r, p) > relay_rank(r, best)) best = p;
     }
     if (best) reserve(r, best);
@@ -260,7 +277,8 @@ static void on_tick(void *self)
     struct reach *r = self;
     uint64_t now_ms = swarm_now(r->swarm);
     if (!r->check.open && now_ms >= r->check_ms) start_check(r);
-    bool wanted = r->verdict == VERDICT_CLOSED && reach_is_registered(r, swarm_options(r->swarm)->key);
+    bool is_closed = r->verdict == VERDICT_CLOSED;
+    bool wanted = (is_closed || lacks_ipv4(r)) && reach_is_registered(r, swarm_options(r->swarm)->key);
     bool asking = keep_reservations(r, wanted);
     r->status.state = state_of(r, asking);
     if (r->status.state != REACH_UNREACHABLE)
@@ -270,7 +288,7 @@ static void on_tick(void *self)
     (void)reach_serve_count(r);
     if (!wanted || r->status.relay_cnt == PEER_RECORD_RELAYS) {
         r->lacking_ms = now_ms;
-    } else if (now_ms - r->lacking_ms >= (r->status.relay_cnt ? CHECK_MS : LACKING_MS)) {
+    } else if (now_ms - r->lacking_ms >= (r->status.relay_cnt || !is_closed ? CHECK_MS : LACKING_MS)) {
         r->lacking_ms = now_ms;
         if (r->options.lacks_relay) r->options.lacks_relay(r->options.self);
     }

@@ -34,7 +34,7 @@ struct reach_status {
     uint64_t checked_ms;       /* Unix time; 0: never */
     const char *why;           /* UNREACHABLE: why there is no relay; static text */
     uint32_t relay_cnt;
-    struct peer_relay relays[PEER_RECORD_RELAYS]; /* where we have a reservation */
+    struct peer_relay relays[PEER_RECORD_RELAYS]; /* where we have a reservation; with an open port, they are for IPv4 callers */
     uint32_t reservation_cnt;                     /* that others have here */
     uint64_t checks, dial_backs;                  /* our own, and those made for others */
 };
@@ -46,6 +46,8 @@ struct reach_options {
     bool tests_relays; /* the transport takes a probe of our own key at a relay's address as a call through that relay */
     /* Whether the log has this node, ours too, so that it may hold reservations. */
     bool (*is_registered)(void *self, const uint8_t key[32]);
+    /* The IPv4 address, of at least this scope, in the record of a peer or in ours.  False: there is none. */
+    bool (*ipv4_of)(void *self, const uint8_t key[32], enum ip_scope scope, struct ip_port *address);
     /* The state, the address or the relays have changed. */
     void (*changed)(void *self, const struct reach_status *status);
     /* A caller waits at one of our relays: connect to it with the token. */

@@ -200,9 +200,19 @@ static bool takes_over_link(struct discovery *d, struct source *s)
     return false;
 }
 
+/* A ticket names one key in both address families.  They take turns, because a second link would replace the first. */
+static bool other_family_is_dialled(const struct discovery *d, const struct source *s)
+{
+    if (!s->name.numeric || dsdn_zero32(s->name.key)) return false;
+    for (const struct dial *dial = d->dials; dial; dial = dial->next)
+        if (dsdn_equal32(dial->key, s->name.key) && ip_is_v4(&dial->address) != ip_is_v4(&s->name.address) && dial_is_fresh(d, dial)) return true;
+    return false;
+}
+
 static void dial_static(struct discovery *d, struct source *s)
 {
     if (swarm_now(d->swarm) < s->due_ms || s->resolving || swarm_find(d->swarm, s->key) || dials_of(d, s, true)) return;
+    if (other_family_is_dialled(d, s)) return;
     if (s->next == s->address_cnt && !dials_of(d, s, false)) look_up(d, s);
     if (s->resolving || s->next == s->address_cnt || takes_over_link(d, s)) return;
     struct dial *dial = dials_start(d, &s->addresses[s->next], dsdn_zero32(s->name.key) ? NULL : s->name.key, PURPOSE_STATIC);

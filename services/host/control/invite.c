@@ -9,8 +9,15 @@
 #include <net/if.h>
 #include <stdio.h>
 
+enum family { FAMILY_V4 = 1, FAMILY_V6 = 2, FAMILY_ANY = FAMILY_V4 | FAMILY_V6 };
+
+static enum family family_of(const struct ip_port *a)
+{
+    return ip_is_v4(a) ? FAMILY_V4 : FAMILY_V6;
+}
+
 /* The address of the widest scope that an interface has; IPv4 if there is a choice. */
-static struct ip_port interface_address(void)
+static struct ip_port interface_address(enum family family)
 {
     struct ip_port best = {.port = 0};
     struct ifaddrs *all;
@@ -18,6 +25,7 @@ static struct ip_port interface_address(void)
     for (const struct ifaddrs *i = all; i; i = i->ifa_next) {
         if (!i->ifa_addr || !(i->ifa_flags & IFF_UP) || (i->ifa_addr->sa_family != AF_INET && i->ifa_addr->sa_family != AF_INET6)) continue;
         struct ip_port a = ip_from_socket(i->ifa_addr);
+        if (!(family_of(&a) & family)) continue;
         if (2 * ip_scope(&a) + ip_is_v4(&a) > 2 * ip_scope(&best) + ip_is_v4(&best)) best = a;
     }
     freeifaddrs(all);
@@ -37,7 +45,7 @@ bool peers_own_address(const struct host *h, char out[TICKET_ADDRESS_CAP])
     }
     if (!given) address = record && record->address_cnt ? record->addresses[0] : listener_address(p->listener);
     if (ip_scope(&address) == IP_INVALID) {
-        address = interface_address();
+        address = interface_address(FAMILY_ANY);
         address.port = host_peer_port(h);
     }
     (void)ip_format(&address, out);
@@ -75,6 +83,68 @@ static void add_other_peers(const struct p2p *p, struct ticket *ticket)
         }
 }
 
+/* ---- the other address family ---- */
+
+struct wanted_address {
+    enum family family;
+    enum ip_scope least;
+};
+
+/* False: the ticket has both families, or a name that may have both, or is only for this machine. */
+static bool lacks_family(const struct ticket *ticket, struct wanted_address *wanted)
+{
+    struct ip_port first, other;
+    if (!ip_parse(ticket->peers[0].address, P2P_PORT, &first) || ip_scope(&first) == IP_LOOPBACK) return false;
+    *wanted = (struct wanted_address){ip_is_v4(&first) ? FAMILY_V6 : FAMILY_V4, ip_scope(&first)};
+    for (uint32_t i = 1; i < ticket->peer_cnt; i++)
+        if (ip_parse(ticket->peers[i].address, P2P_PORT, &other) && family_of(&other) == wanted->family) return false;
+    return true;
+}
+
+/* In a full ticket it replaces the last peer. */
+static bool add_if_wanted(struct ticket *ticket, struct wanted_address wanted, const uint8_t key[32], const struct ip_port *address)
+{
+    if (family_of(address) != wanted.family || ip_scope(address) < wanted.least) return false;
+    if (ticket->peer_cnt < TICKET_PEERS) ticket->peer_cnt++;
+    struct ticket_peer *last = &ticket->peers[ticket->peer_cnt - 1];
+    memcpy(last->key, key, 32);
+    (void)ip_format(address, last->address);
+    return true;
+}
+
+static bool add_from_record(struct ticket *ticket, struct wanted_address wanted, const struct peer_record *record)
+{
+    for (uint32_t i = 0; record && i < record->address_cnt; i++)
+        if (add_if_wanted(ticket, wanted, record->key, &record->addresses[i])) return true;
+    return false;
+}
+
+static bool add_own(const struct host *h, struct ticket *ticket, struct wanted_address wanted)
+{
+    const struct p2p *p = h->p2p;
+    if (!p->listener || p->options.address) return false;
+    const struct ip_port bound = listener_address(p->listener);
+    if (ip_scope(&bound) != IP_INVALID || ip_is_v4(&bound)) return false; /* only * listens on both */
+    struct ip_port address = interface_address(wanted.family);
+    address.port = host_peer_port(h);
+    return add_from_record(ticket, wanted, discovery_record(p->discovery)) || add_if_wanted(ticket, wanted, p->options.key->public_key, &address);
+}
+
+/* A host with only one family needs one address of it: ours, or else that of a peer that we have reached. */
+static void add_other_family(const struct host *h, struct ticket *ticket)
+{
+    const struct p2p *p = h->p2p;
+    struct wanted_address wanted;
+    struct peer_record record;
+    if (!lacks_family(ticket, &wanted) || add_own(h, ticket, wanted)) return;
+    for (const struct swarm_peer *peer = NULL; (peer = swarm_next(p->swarm, peer));) {
+        const struct book_entry *e = was_reached(p, peer) ? book_find(discovery_book(p->discovery), peer->key) : NULL;
+        if (e && book_record(e, &record) && add_from_record(ticket, wanted, &record)) return;
+    }
+}
+
+/* ---- the ticket ---- */
+
 /* A header that descends from an expired one is only the word of peers, and a ticket would pass it off as trusted. */
 static void add_trust(const struct host *h, struct ticket *ticket)
 {
@@ -104,6 +174,7 @@ int peers_write_invitation(const struct host *h, struct dsdn_text *t, struct dsd
     add_other_peers(h->p2p, &ticket);
     if (!ticket.peer_cnt)
         return dsdn_fail(error, DSDN_E_USAGE, "this %s knows no address to put into a ticket: restart it with --address HOST", h->service->name);
+    add_other_family(h, &ticket);
     add_trust(h, &ticket);
     int rc = ticket_format(&ticket, text, error);
     if (rc) return rc;

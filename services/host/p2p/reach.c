@@ -28,6 +28,21 @@ static bool is_registered(void *self, const uint8_t key[32])
     return n->status != DSDN_NODE_BANNED && n->status != DSDN_NODE_PENDING && !dsdn_gate_node_stake(s, n);
 }
 
+static bool ipv4_of(void *self, const uint8_t key[32], enum ip_scope scope, struct ip_port *address)
+{
+    const struct p2p *p = self;
+    struct peer_record record = *discovery_record(p->discovery);
+    if (!dsdn_equal32(key, p->options.key->public_key)) {
+        const struct book_entry *e = book_find(discovery_book(p->discovery), key);
+        if (!e || !book_record(e, &record)) return false;
+    }
+    for (uint32_t i = 0; i < record.address_cnt; i++) {
+        *address = record.addresses[i];
+        if (ip_is_v4(address) && ip_scope(address) >= scope) return true;
+    }
+    return false;
+}
+
 const char *p2p_reach_text(const struct p2p *p, char out[REACH_TEXT_CAP])
 {
     const struct reach_status *s = reach_status(p->reach);
@@ -38,6 +53,8 @@ const char *p2p_reach_text(const struct p2p *p, char out[REACH_TEXT_CAP])
         (void)snprintf(out, REACH_TEXT_CAP, "%s: no peer on another host has dialled back yet", name);
     else if (s->state == REACH_UNREACHABLE)
         (void)snprintf(out, REACH_TEXT_CAP, "%s: %u of %u peers could connect to %s, and %s", name, s->reached, s->asked, own, s->why);
+    else if (s->relay_cnt && s->state == REACH_DIRECT)
+        (void)snprintf(out, REACH_TEXT_CAP, "%s at %s, and for IPv4 through %s", name, own, ip_format(&s->relays[0].address, first));
     else if (s->relay_cnt)
         (void)snprintf(out, REACH_TEXT_CAP, "%s through %s%s%s; peers cannot connect to %s", s->state == REACH_PUNCHED ? "punched, and relayed" : name,
                        ip_format(&s->relays[0].address, first), s->relay_cnt > 1 ? " and " : "",
@@ -127,6 +144,7 @@ static int open_reach(struct p2p *p, struct dsdn_error *error)
                                         .refuses_reservations = is_off,
                                         .tests_relays = !p->options.ways || p->options.ways >> WAY_RELAY & 1,
                                         .is_registered = is_registered,
+                                        .ipv4_of = ipv4_of,
                                         .changed = on_changed,
                                         .called = on_called,
                                         .lacks_relay = on_lacks_relay,
