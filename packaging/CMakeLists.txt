@@ -44,6 +44,8 @@ if(DSDN_PROGRAMS)
   add_custom_target(completions ALL DEPENDS ${completions})
   install(DIRECTORY ${root}/docs/man/ DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT programs ${not_installed})
   install(DIRECTORY systemd/ DESTINATION lib/systemd/system COMPONENT programs)
+  install(FILES systemd/dsdn-node.service DESTINATION lib/systemd/system RENAME dsdn-node@.service COMPONENT programs)
+  install(DIRECTORY drop-ins DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
   # Alarms and a dashboard; the script that starts programs from one env file, and that file.
   install(DIRECTORY monitoring DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs PATTERN *.test.yml EXCLUDE)
   # What a machine needs before it runs Linux programs; the operator activates it.

@@ -25,7 +25,11 @@ bin=${DSDN_BIN:-$(dirname "$self")/../build/release/bin}
 
 umask 077
 wrong=()
-say() { wrong+=("$*"); }
+declare -A said=()
+say() { # once, though several roles may have the same fault
+    [ -n "${said[$*]:-}" ] || wrong+=("$*")
+    said[$*]=1
+}
 
 # ---- the file ----
 
@@ -33,8 +37,8 @@ say() { wrong+=("$*"); }
 read_file() {
     local line name value number=0
     if [ ! -r "$file" ]; then
-        say "$file cannot be read: copy .env.mainnet.example"
-        return
+        echo "$file cannot be read: copy .env.mainnet.example, or use systemctl if the programs run as services" >&2
+        exit 1
     fi
     while IFS= read -r line || [ -n "$line" ]; do
         number=$((number + 1))
@@ -164,9 +168,11 @@ data_of() { # data_of ROLE: the variable with its data directory
     esac
 }
 
-node_joins() {
-    [ -n "${DSDN_JOIN:-}${DSDN_NODE_PEERS:-}" ] || [ "${DSDN_NODE_MODE:-}" = bootstrap ] || [ -e "${DSDN_NODE_DATA:-}/dsdn.toml" ]
+joins() { # joins ROLE: it gets the genesis from peers
+    [ -n "${DSDN_JOIN:-}" ] || [ "$1:${DSDN_NODE_MODE:-}" = node:bootstrap ] || [ -e "$(data "$1")/dsdn.toml" ]
 }
+
+node_joins() { joins node || [ -n "${DSDN_NODE_PEERS:-}" ]; }
 
 # A node writes its HTTP address to its data directory.  A bootstrap node serves HTTP on its one port.
 node_url() {
@@ -183,16 +189,22 @@ node_url() {
 check() { # check ROLE...: ends the script when anything is wrong
     local name role text
     for name in $(printf '%s\n' "${!given[@]}" | sort); do [ -z "${!name+x}" ] || [ -z "${kind[$name]:-}" ] || check_value "$name"; done
-    needs DA_RPC_URL DSDN_GENESIS
-    [ -n "${given[DA_TOKEN_FILE]:-}${given[DA_AUTH_TOKEN]:-}" ] || say "DA_TOKEN_FILE is missing"
     [ ! -r "${DSDN_GENESIS:-}" ] || check_genesis
     [ -z "${DA_AUTH_TOKEN:-}" ] || check_secret "DA_AUTH_TOKEN stands in a file" "$file"
     case ${USE_MOCK_DA:-} in 1 | true | yes) say "USE_MOCK_DA is for local development only" ;; esac
     [ $# -gt 0 ] || say "no role has a data directory: COORDINATOR_DATA, DSDN_NODE_DATA or DSDN_INGRESS_DATA"
     for role; do
         needs "$(data_of "$role")"
+        joins "$role" || needs DSDN_GENESIS
+        if [ "$role" = coordinator ] || ! joins "$role"; then
+            needs DA_RPC_URL
+            [ -n "${given[DA_AUTH_TOKEN]:-}" ] || needs DA_TOKEN_FILE
+        fi
         case $role in
-        coordinator) needs DA_NAMESPACE COORDINATOR_KEY ;;
+        coordinator)
+            needs COORDINATOR_KEY
+            joins coordinator || needs DA_NAMESPACE
+            ;;
         node)
             node_joins || needs DSDN_NODE_LISTEN
             node_joins || [ -z "${DSDN_NODE_DATA:-}" ] || [ -e "$DSDN_NODE_DATA/key" ] || say "DSDN_NODE_DATA: $DSDN_NODE_DATA has no node yet: dsdn-node init"
@@ -208,7 +220,7 @@ check() { # check ROLE...: ends the script when anything is wrong
 # ---- processes ----
 
 # In its data directory a role has run.lock, which whoever runs it holds until he ends, run.pid and run.log.
-data() { local name; name=$(data_of "$1"); echo "${!name}"; }
+data() { local name; name=$(data_of "$1"); echo "${!name:-}"; }
 running() { [ -e "$(data "$1")/run.lock" ] && ! flock -n "$(data "$1")/run.lock" true; }
 
 run() { # run ROLE: becomes the program
@@ -221,7 +233,8 @@ run() { # run ROLE: becomes the program
     case ${LOG_LEVEL:-info} in error) level=(--quiet) ;; debug) level=(--verbose) ;; esac
     if [ "$1" = coordinator ]; then exec dsdn-coordinator serve --env-file "$file" "${level[@]}"; fi
     unset DSDN_ENV_FILE # the file's variables are exported already
-    export DSDN_DA=$DA_RPC_URL DSDN_TOKEN_FILE=${DA_TOKEN_FILE:-}
+    [ -z "${DA_RPC_URL:-}" ] || export DSDN_DA=$DA_RPC_URL
+    export DSDN_TOKEN_FILE=${DA_TOKEN_FILE:-}
     [ -n "$DSDN_TOKEN_FILE" ] || unset DSDN_TOKEN_FILE
     case ${LOG_JSON:-} in 1 | true | yes) level+=(--log-format json) ;; esac
     if [ "$1" = node ]; then exec dsdn-node run "${level[@]}"; fi
@@ -294,6 +307,12 @@ if [ $# = 0 ]; then
     for role in coordinator node gateway; do [ -z "${given[$(data_of $role)]:-}" ] || roles+=("$role"); done
 fi
 for role in "${roles[@]}"; do data_of "$role" >/dev/null; done
+if [[ $command = @(status|logs|stop) ]]; then
+    [ ${#roles[@]} != 0 ] || check
+    for role in "${roles[@]}"; do
+        [ -n "$(data "$role")" ] || { echo "$file: $(data_of "$role") is missing" >&2; exit 1; }
+    done
+fi
 case $command in
 check)
     check "${roles[@]}"

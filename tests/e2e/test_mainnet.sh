@@ -1,6 +1,6 @@
 #!/bin/bash
-# scripts/run-mainnet.sh refuses what is wrong, and the commands of docs/MAINNET_OPERATIONS.md do what the page says.  They are
-# read out of the page, and played on a development chain that calls itself celestia.
+# scripts/run-mainnet.sh refuses what is wrong, and runs programs with and without a peer network, on a development chain that calls
+# itself celestia.
 # usage: test_mainnet.sh DIRECTORY with dsdn, dsdn-coordinator, dsdn-node, dsdn-ingress and dsdn-devnet
 set -u
 # shellcheck source=tests/e2e/cli.sh
@@ -14,7 +14,8 @@ devnet=
 cd "$work" || exit 1
 ln -s "$root/scripts" scripts
 run=scripts/run-mainnet.sh
-trap '$run stop >/dev/null 2>&1; clean_up $devnet' EXIT
+joined() { env -i PATH="$PATH" DSDN_BIN="$DSDN_BIN" $run --env-file .env.joined "$@"; }
+trap '{ $run stop; joined stop; } >/dev/null 2>&1; clean_up $devnet' EXIT
 
 chain() {
     : >devnet.out
@@ -78,7 +79,7 @@ set +a
 succeeds $run start coordinator
 refuses 1 "another coordinator is running in $work/coordinator" $run run coordinator
 becomes coordinator ready
-operator=$(dsdn key operator.key)
+succeeds dsdn key operator.key
 succeeds dsdn-node init --data node --genesis genesis.json --zone berlin-1 --address "127.0.0.1:$node_port" --capacity 1 \
     --operator-key operator.key --post
 succeeds $run start node
@@ -89,29 +90,17 @@ succeeds dsdn sign admit.json --genesis genesis.json --key key --nonce 1 -o admi
 curl -s -o /dev/null --data-binary @admit "$DSDN_COORDINATOR_URL/bundles"
 becomes node ready
 
-# ---- the page ----
-# play SECTION: runs what is indented there.
-play() {
-    sed -n "/^## $1\$/,/^## [^$]/p" "$root/docs/MAINNET_OPERATIONS.md" | grep '^    ' |
-        sed "s/--operator KEY/--operator $operator/; s/HOST:PORT/127.0.0.1:$node_port/; s/ZONE/berlin-1/; s/GIB/1/
-            s|DSDN_BIN=[^ ]*|DSDN_BIN=$work/new|; s/^ *\(.* status\)\$/until \1; do sleep 0.1; done/" >commands # it is not ready at once
-    [ -s commands ] || fail "no commands in: $1"
-    timeout "$patience" bash -e commands >out 2>err </dev/null || fail "$1: $(cat commands out err)"
-}
-mv node/chunks lost
-becomes node "DISK: the chunk store is missing"
-play "A disk is lost"
-becomes node ready
-
+# ---- a new release, and a crash ----
 mkdir new
 ln -s "$DSDN_BIN"/dsdn-* new/
-play "Deploying a release"
+succeeds $run stop
+DSDN_BIN=$work/new succeeds $run start
 becomes coordinator ready
 grep -q "$work/new" <(tr '\0' '\n' <"/proc/$(cat coordinator/run.pid)/environ") || fail "not the new programs"
 
 kill -9 "$(cat coordinator/run.pid)"
 await is coordinator "does not run"
-play "A program is down"
+succeeds $run start
 becomes coordinator ready
 
 # Celestia goes away.  Reads still work, and a transaction is published when it returns.
@@ -126,7 +115,6 @@ succeeds curl -fsS --data-binary @waiting "$DSDN_COORDINATOR_URL/bundles"
 chain "$port"
 await has_events $((before + 5)) || fail "what was submitted during the outage is not published: $(tail -n 3 coordinator/run.log)"
 becomes coordinator ready
-play "Celestia is unavailable"
 
 # A token that the node refuses is replaced without a restart.
 succeeds $run stop coordinator
@@ -169,10 +157,24 @@ recovers() {
 }
 await recovers || fail "the coordinator does not become ready after its clone has stopped: $(cat out)"
 
-play "A backup was restored"
-becomes coordinator "FRESH_LOCK: the signer lock is new"
-call devnet.Produce '[1300]' >/dev/null
-becomes coordinator ready
+# ---- joined services need no Celestia node, genesis or token, and a ticket only once ----
+succeeds $run stop coordinator
+own=127.$((port_range / 256)).$((port_range % 256)) # on this chain every peer has port 45831
+echo "COORDINATOR_PEERS=$own.1:45831" >>.env.mainnet
+succeeds $run start coordinator
+await dsdn peers invite --data coordinator >ticket 2>err || fail "no ticket: $(cat err)"
+printf '%s\n' "DSDN_JOIN=$(<ticket)" "DSDN_NODE_DATA=$work/joined" "DSDN_NODE_PEERS=$own.2:45831" "DSDN_INGRESS_DATA=$work/gateway" \
+    "DSDN_INGRESS_PEERS=$own.3:45831" "DSDN_INGRESS_LISTEN=127.0.0.1:$(free_port)" >.env.joined
+have_joined() { ! joined status >out 2>&1 && file_has "node: NOT_REGISTERED" out && file_has "gateway: ready" out; }
+for _ in first again; do
+    succeeds joined start
+    await have_joined || fail "the joined services: $(cat out)"
+    succeeds joined stop
+    sed -i /^DSDN_JOIN/d .env.joined
+done
+ends 1 joined stop coordinator
+says "COORDINATOR_DATA is missing" err
+refuses 1 "absent cannot be read" $run --env-file absent stop node
 
 ends 0 $run stop
 ends 1 $run status

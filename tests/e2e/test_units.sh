@@ -18,6 +18,7 @@ for unit in "$units"/*.service; do
     said=$(systemd-analyze verify --man=no "$work/$name.service" 2>&1) && [ -z "$said" ] || { echo "FAIL: $name: $said"; failed=1; }
     systemd-analyze security --offline=yes --threshold=20 "$work/$name.service" >"$work/out" 2>&1 ||
         { echo "FAIL: $name: $(tail -1 "$work/out")"; failed=1; }
+    ! grep -q '^LoadCredential=token:' "$unit" || grep -q '^SetCredential=token:' "$unit" || fail "$name requires a token"
     for option in $(grep -o ' --[a-z-]*' "$unit" | sort -u); do
         { "$bin/$program" --help; "$bin/$program" "$command" --help 2>/dev/null; } | grep -q -- "^  .*$option " || { echo "FAIL: $name has no $option"; failed=1; }
     done
