@@ -100,13 +100,21 @@ void disk_count_write(void)
     thread_wait(NULL, sim.now_ms);
 }
 
-/* Before a write of len bytes, or with len 0 a truncation, at `offset`.  False: the disk is full. */
+bool disk_is_read_only(void)
+{
+    if (!current || !current->machine->read_only) return false;
+    errno = EROFS;
+    return true;
+}
+
+/* Before a write of len bytes, or with len 0 a truncation, at `offset`.  False: the disk is full or read-only. */
 static bool before_change(int fd, off_t offset, size_t len)
 {
     struct machine *m = current ? current->machine : NULL;
     struct stat st;
     disk_count_write();
-    if (!m || (!m->track_writes && !m->disk_full) || fstat(fd, &st) || !S_ISREG(st.st_mode)) return true;
+    if (!m || (!m->track_writes && !m->disk_full && !m->read_only) || fstat(fd, &st) || !S_ISREG(st.st_mode)) return true;
+    if (disk_is_read_only()) return false;
     if (m->disk_full && offset + (off_t)len > st.st_size) {
         errno = ENOSPC;
         return false;
@@ -213,6 +221,7 @@ WRAP(int, sync_file_range, (int fd, off_t offset, off_t len, unsigned flags))
 WRAP(int, fallocate, (int fd, int mode, off_t offset, off_t len))
 {
     (void)fd, (void)mode, (void)offset, (void)len;
+    if (disk_is_read_only()) return -1;
     if (!current || !current->machine->disk_full) return 0;
     errno = ENOSPC;
     return -1;
@@ -230,6 +239,7 @@ static int report_space(int rc, struct statvfs *disk)
     disk->f_blocks = disk->f_files = DISK_BYTES / 4096;
     disk->f_bfree = disk->f_bavail = current->machine->disk_full ? 0 : disk->f_blocks / 2;
     disk->f_ffree = disk->f_favail = disk->f_files / 2;
+    if (current->machine->read_only) disk->f_flag |= ST_RDONLY;
     return 0;
 }
 
@@ -264,6 +274,7 @@ WRAP(int, open, (const char *path, int flags, ...))
     va_start(args, flags);
     mode_t mode = mode_of(flags, args);
     va_end(args);
+    if ((flags & O_ACCMODE) != O_RDONLY && disk_is_read_only()) return -1;
     names_before_open(path, flags);
     return own(REAL(open)(path, flags, mode));
 }
@@ -274,6 +285,7 @@ WRAP(int, openat, (int dir, const char *path, int flags, ...))
     va_start(args, flags);
     mode_t mode = mode_of(flags, args);
     va_end(args);
+    if ((flags & O_ACCMODE) != O_RDONLY && disk_is_read_only()) return -1;
     return own(REAL(openat)(dir, path, flags, mode));
 }
 
@@ -303,6 +315,7 @@ static void release_stream(void *stream)
 
 WRAP(FILE *, fopen, (const char *path, const char *mode))
 {
+    if (strpbrk(mode, "wa+") && disk_is_read_only()) return NULL;
     FILE *stream = REAL(fopen)(path, mode);
     resource_add(stream, release_stream);
     return stream;

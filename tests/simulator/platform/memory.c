@@ -2,6 +2,7 @@
  * released when it is killed. */
 #include "tests/simulator/platform/private.h"
 
+#include <errno.h>
 #include <lmdb.h>
 #include <stdarg.h>
 #include <sys/mman.h>
@@ -264,6 +265,7 @@ WRAP(void, mdb_env_close, (MDB_env *env))
 
 WRAP(int, mdb_txn_begin, (MDB_env *env, MDB_txn *parent, unsigned flags, MDB_txn **txn))
 {
+    if (!(flags & MDB_RDONLY) && disk_is_read_only()) return EROFS;
     int rc = REAL(mdb_txn_begin)(env, parent, flags, txn);
     if (!rc) resource_add(*txn, release_txn);
     return rc;

@@ -77,6 +77,7 @@ static int after(bool recorded, int rc)
 WRAP(int, rename, (const char *from, const char *to))
 {
     disk_count_write();
+    if (disk_is_read_only()) return -1;
     bool recorded = record(to, from);
     return after(recorded, REAL(rename)(from, to));
 }
@@ -84,8 +85,18 @@ WRAP(int, rename, (const char *from, const char *to))
 WRAP(int, unlink, (const char *path))
 {
     disk_count_write();
+    if (disk_is_read_only()) return -1;
     bool recorded = record(path, "");
     return after(recorded, REAL(unlink)(path));
+}
+
+WRAP(int, mkdir, (const char *path, mode_t mode))
+{
+    if (disk_is_read_only() && access(path, F_OK) != 0) {
+        errno = EROFS;
+        return -1;
+    }
+    return REAL(mkdir)(path, mode);
 }
 
 void names_synced(int fd)

@@ -199,6 +199,15 @@ struct daemon *node_add(void)
     return d;
 }
 
+void node_empty_disk(struct daemon *d)
+{
+    sim_note("%s gets an empty disk", d->machine->name);
+    daemon_kill(d);
+    disk_forget_writes(d->machine);
+    machine_remove(d->machine, "data/chunks");
+    SIM_CHECK(!process_run(d->machine, init_node, d, NULL), "cannot create the store of %s", d->machine->name);
+}
+
 /* ---- the genesis ---- */
 
 static void on_notice(void *user, enum dsdn_notice_level level, const char *text)

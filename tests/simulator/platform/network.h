@@ -134,6 +134,8 @@ struct daemon *node_new(void);
 struct daemon *node_with_key(const struct dsdn_sign_key *key);
 /* node_new, and action_register by the operator. */
 struct daemon *node_add(void);
+/* Kills a node and gives it an empty chunk store, as after the replacement of that disk.  It is not started. */
+void node_empty_disk(struct daemon *d);
 
 /* ---- HTTP ---- */
 

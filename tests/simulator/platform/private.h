@@ -126,6 +126,8 @@ enum { WRITEBACK_MS = 30000 /* after which a change is durable without a sync */
 
 /* Implements machine->writes_left. */
 void disk_count_write(void);
+/* Implements machine->read_only; sets errno if it returns true. */
+bool disk_is_read_only(void);
 void disk_close_all(const struct process *p);
 void disk_lose_writes(struct machine *m);
 void disk_forget_writes(struct machine *m);

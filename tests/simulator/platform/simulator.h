@@ -100,6 +100,8 @@ struct machine {
     uint32_t celestia_lag; /* its Celestia node is this many blocks behind */
     uint32_t block_read_ms; /* time to download one block; for slow catching up */
     bool disk_full;         /* writes that extend a file fail */
+    bool read_only;         /* every change to a file or directory fails with EROFS */
+    bool quota_full;        /* its chunk store has no room within its quota, from the node's next look at the log on */
     uint32_t writes_left;   /* above 0: the process freezes before that many-th write or sync, and sets `stopped` */
     bool stopped;
     bool track_names;       /* machine_lose_power also undoes unsynced creations, renames and removals of files */
