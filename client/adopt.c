@@ -5,6 +5,7 @@
 #include "client/fee.h"
 #include "log/typed.h"
 #include "roles/amount.h"
+#include "roles/chain/price.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/registry/queries.h"
@@ -147,7 +148,7 @@ static uint64_t fees_of_one(const struct dsdn *a)
     const struct dsdn_state *s = follower_state(&a->follower);
     uint64_t gas = dsdn_capped_add(client_fee_bound(a, dsdn_EVENT_stake_deposited, STAKE_LEN_MAX, 1),
                                    client_fee_bound(a, dsdn_EVENT_node_registered, ADOPTION_MESSAGE_MAX, 1));
-    return dsdn_capped_add(gas, dsdn_stake_judged(s) && dsdn_rows_priced(s) ? dsdn_capped_mul(ROWS_MAX, (uint64_t)DSDN_SETTING(s, row_fee)) : 0);
+    return dsdn_capped_add(gas, dsdn_row_price(s, ROWS_MAX));
 }
 
 int client_adopt_plan(struct dsdn *a, const struct adopt_changes *changes, struct adopt_node *nodes, uint32_t cnt, struct dsdn_price *price,

@@ -5,6 +5,7 @@
 #include "client/upload.h"
 
 #include "roles/attestation/queries.h"
+#include "roles/chain/price.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/economy/queries.h"
@@ -312,12 +313,6 @@ static uint64_t most_of_one(const struct dsdn_state *s, const struct dsdn_row_wo
     return most + dsdn_network_price(s) / (1024 / (DSDN_PROGRAM_OUTPUT_MAX >> 20)) + 1;
 }
 
-static uint64_t row_fee(const struct dsdn *a)
-{
-    const struct dsdn_state *s = follower_state(&a->follower);
-    return dsdn_rows_priced(s) ? (uint64_t)DSDN_SETTING(s, row_fee) : 0;
-}
-
 static uint64_t gas_fees(const struct dsdn *a, uint64_t transactions)
 {
     enum { PAYLOAD_LEN = 512 }; /* no event of a run is as long */
@@ -327,6 +322,7 @@ static uint64_t gas_fees(const struct dsdn *a, uint64_t transactions)
 static int bill_files(const struct job *j, const struct dsdn *a, struct job_bill *bill,
                       struct dsdn_error *error)
 {
+    const struct dsdn_state *s = follower_state(&a->follower);
     struct dsdn_put_options put = {.path = NULL};
     struct quote all = {0};
     uint64_t files = 0, objects = 0; /* to upload, and to declare */
@@ -349,7 +345,7 @@ static int bill_files(const struct job *j, const struct dsdn *a, struct job_bill
     /* That has the fees of one object and of one payment of rent.  Files that are stored already may still
      * need rent. */
     if (files)
-        all.fee = all.fee - row_fee(a) + objects * row_fee(a) +
+        all.fee = all.fee - dsdn_row_price(s, 1) + dsdn_row_price(s, objects) +
                   gas_fees(a, files - 1 + (objects ? objects - 1 : 0));
     else
         all.fee = gas_fees(a, all.pay && !a->as_work_account);
@@ -368,7 +364,7 @@ int client_job_bill(const struct job *j, struct dsdn *a, struct job_bill *bill, 
                               .spendable = dsdn_chain_spendable(s, a->key.public_key, agent_now(a))};
     int rc = client_work_enter(a, j->options.days, &visit, error);
     if (!rc) rc = bill_files(j, a, bill, error);
-    bill->files =
-        bill->funding.total + row_fee(a) + gas_fees(a, 1); /* with the workload's own row and event */
+    bill->files = bill->funding.total + dsdn_row_price(s, 1) +
+                  gas_fees(a, 1); /* with the workload's own row and event */
     return client_work_leave(a, &visit, rc);
 }

@@ -4,6 +4,7 @@
 #include "client/fee.h"
 #include "client/work_account.h"
 #include "roles/amount.h"
+#include "roles/chain/price.h"
 #include "roles/chain/queries.h"
 #include "roles/economy/queries.h"
 #include "roles/events.h"
@@ -208,7 +209,7 @@ void client_quote_money(const struct dsdn *a, const struct dsdn_put_options *put
     /* For rows that stay: the object's, those of each chunk, its place and its copies, and a new lease. */
     uint64_t rows = objects + chunks * (2 + copies) +
                     ((q->pay || dsdn_rent_deposits(s)) && !dsdn_rent_lease(s, owner, now_ms, &lease));
-    q->fee = dsdn_rows_priced(s) ? rows * (uint64_t)DSDN_SETTING(s, row_fee) : 0;
+    q->fee = dsdn_row_price(s, rows);
     q->fee = dsdn_capped_add(q->fee, gas_fees(a, q, objects, chunks));
     q->fee = dsdn_capped_add(q->fee, dsdn_capped_mul(dsdn_proof_fee(s), chunks * copies));
     q->spendable = dsdn_chain_spendable(s, owner, now_ms);

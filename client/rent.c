@@ -3,6 +3,7 @@
 #include "client/fee.h"
 #include "client/space.h"
 #include "client/work_account.h"
+#include "roles/chain/price.h"
 #include "views/tokens.h"
 
 #include "roles/amount.h"
@@ -140,8 +141,8 @@ static uint64_t payment_fee(const struct dsdn *a, const uint8_t owner[32])
     const struct dsdn_state *s = follower_state(&a->follower);
     struct dsdn_lease_now lease;
     uint64_t gas = client_fee_of(a, dsdn_EVENT_rent_paid, &(struct dsdn_ev_rent_paid){owner, {0, 0}});
-    bool adds_row = dsdn_rows_priced(s) && !dsdn_rent_lease(s, owner, agent_now(a), &lease);
-    return dsdn_capped_add(gas, adds_row ? (uint64_t)DSDN_SETTING(s, row_fee) : 0);
+    bool adds_row = !dsdn_rent_lease(s, owner, agent_now(a), &lease);
+    return dsdn_capped_add(gas, dsdn_row_price(s, adds_row));
 }
 
 static int pay_amount(struct dsdn *a, const uint8_t owner[32], uint64_t units, struct dsdn_error *error)

@@ -5,6 +5,7 @@
 #include "log/external_key.h"
 #include "log/private_dir.h"
 #include "roles/amount.h"
+#include "roles/chain/price.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/storage/queries.h"
@@ -82,9 +83,9 @@ static struct work_funding quote_account(const struct dsdn *a, const struct quot
     struct work_funding f = {.rent = dsdn_rent_needed(&view, bytes, seconds + DAY_S / 2)
                                          ? dsdn_rent_needed(&view, bytes, seconds + DAY_S)
                                          : 0};
-    if (f.rent && dsdn_rows_priced(view.state) && dsdn_lease_find(view.state, view.owner) == DSDN_NO_ROW)
-        lease_fee = (uint64_t)DSDN_SETTING(
-            view.state, row_fee); /* it is in the quote, but whoever pays the rent is charged */
+    /* It is in the quote, but whoever pays the rent is charged. */
+    if (f.rent && dsdn_lease_find(view.state, view.owner) == DSDN_NO_ROW)
+        lease_fee = dsdn_row_price(view.state, 1);
     f.tokens = dsdn_capped_sub(q->fee + cleanup, q->spendable + lease_fee);
     f.total =
         f.rent + lease_fee + f.tokens + (f.tokens ? payer_transfer_fees(&payer, view.owner, f.tokens) : 0) +

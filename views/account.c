@@ -108,51 +108,100 @@ int account_payouts(const struct dsdn_state *s, const uint8_t account[32], struc
     return DSDN_OK;
 }
 
-static uint64_t prepaid_slots(const struct dsdn_state *s, const uint8_t account[32])
+/* ---- an account's part of each column of roles/chain/escrow.def ---- */
+
+struct holder {
+    const struct dsdn_state *s;
+    const uint8_t *account;
+    uint64_t now_ms;
+};
+
+static void add_lease_funds(struct account_totals *sum, const struct holder *h)
 {
-    struct dsdn_walk w;
-    uint64_t held = 0;
-    dsdn_quotes_of_owner(&w, s, account);
-    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) held += dsdn_quote_at(s, row)->escrow;
-    dsdn_contracts_of_buyer(&w, s, account);
-    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) held += dsdn_contract_at(s, row)->escrow;
-    return held;
+    struct dsdn_lease_now lease;
+    if (dsdn_rent_lease(h->s, h->account, h->now_ms, &lease)) sum->rent += lease.left;
 }
 
-static void add_workloads(struct account_totals *sum, const struct dsdn_state *s, const uint8_t account[32])
+/* A reward has left its payer, and belongs to the operator only once it is paid. */
+#define add_pot_funds(sum, h)      (void)0
+#define add_receipt_reward(sum, h) (void)0
+
+static void add_workload_escrow(struct account_totals *sum, const struct holder *h)
 {
     struct dsdn_walk w;
-    dsdn_work_of_submitter(&w, s, account);
+    dsdn_work_of_submitter(&w, h->s, h->account);
+    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;)
+        sum->workload_fees += dsdn_workload_at(h->s, row)->escrow;
+}
+
+static void add_game_bond(struct account_totals *sum, const struct holder *h)
+{
+    struct dsdn_walk w;
+    dsdn_games_of_challenger(&w, h->s, h->account);
+    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;)
+        sum->bonds += dsdn_game_at(h->s, row)->bond;
+}
+
+static void add_quote_escrow(struct account_totals *sum, const struct holder *h)
+{
+    struct dsdn_walk w;
+    dsdn_quotes_of_owner(&w, h->s, h->account);
+    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;)
+        sum->slots += dsdn_quote_at(h->s, row)->escrow;
+}
+
+static void add_contract_escrow(struct account_totals *sum, const struct holder *h)
+{
+    struct dsdn_walk w;
+    dsdn_contracts_of_buyer(&w, h->s, h->account);
+    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;)
+        sum->slots += dsdn_contract_at(h->s, row)->escrow;
+}
+
+static void add_task_dispute_bond(struct account_totals *sum, const struct holder *h)
+{
+    struct dsdn_walk w;
+    dsdn_work_of_submitter(&w, h->s, h->account);
     for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) {
-        const struct dsdn_row_workload *work = dsdn_workload_at(s, row);
-        uint32_t dispute = dsdn_task_dispute_find(s, work->workload);
-        sum->workload_fees += work->escrow;
-        if (dispute != DSDN_NO_ROW) sum->bonds += dsdn_task_dispute_at(s, dispute)->bond;
+        uint32_t dispute = dsdn_task_dispute_find(h->s, dsdn_workload_at(h->s, row)->workload);
+        if (dispute != DSDN_NO_ROW) sum->bonds += dsdn_task_dispute_at(h->s, dispute)->bond;
     }
 }
 
-/* Auctions and proposals have no index by account, but only a node bids, and few proposals are kept. */
-static uint64_t other_bonds(const struct dsdn_state *s, const uint8_t account[32])
+/* Auctions have no index by account, but only a node bids. */
+static void add_auction_bond(struct account_totals *sum, const struct holder *h)
 {
-    const struct dsdn_table *auctions = &s->tables[dsdn_TABLE_auction], *proposals = &s->tables[dsdn_TABLE_proposal];
-    struct dsdn_walk w;
-    uint64_t held = 0;
-    bool is_node = dsdn_node_find(s, account) != DSDN_NO_ROW;
-    dsdn_games_of_challenger(&w, s, account);
-    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) held += dsdn_game_at(s, row)->bond;
-    for (uint32_t row = 0; is_node && row < auctions->row_end; row++)
-        if (dsdn_table_live(auctions, row) && dsdn_equal32(dsdn_auction_at(s, row)->bidder, account)) held += dsdn_auction_at(s, row)->bond;
-    for (uint32_t row = 0; row < proposals->row_end; row++)
-        if (dsdn_table_live(proposals, row) && dsdn_equal32(dsdn_proposal_at(s, row)->proposer, account)) held += dsdn_proposal_at(s, row)->deposit;
-    return held;
+    const struct dsdn_table *auctions = &h->s->tables[dsdn_TABLE_auction];
+    if (dsdn_node_find(h->s, h->account) == DSDN_NO_ROW) return;
+    for (uint32_t row = 0; row < auctions->row_end; row++)
+        if (dsdn_table_live(auctions, row) && dsdn_equal32(dsdn_auction_at(h->s, row)->bidder, h->account))
+            sum->bonds += dsdn_auction_at(h->s, row)->bond;
 }
+
+/* Few proposals are kept. */
+static void add_proposal_deposit(struct account_totals *sum, const struct holder *h)
+{
+    const struct dsdn_table *proposals = &h->s->tables[dsdn_TABLE_proposal];
+    for (uint32_t row = 0; row < proposals->row_end; row++)
+        if (dsdn_table_live(proposals, row) &&
+            dsdn_equal32(dsdn_proposal_at(h->s, row)->proposer, h->account))
+            sum->bonds += dsdn_proposal_at(h->s, row)->deposit;
+}
+
+/* A new column does not compile until it has its function. */
+static void add_escrow(struct account_totals *sum, const struct holder *h)
+{
+#define ESCROW(table, column, purpose) add_##table##_##column(sum, h);
+#include "roles/chain/escrow.def"
+}
+
+/* ---- totals and validators ---- */
 
 struct account_totals account_totals(const struct dsdn_state *s, const uint8_t account[32], uint64_t now_ms)
 {
     struct dsdn_walk stakes;
     struct account_delegation delegations[DSDN_DELEGATIONS_MAX];
     struct payout_list payouts = {.items = NULL};
-    struct dsdn_lease_now lease;
     uint64_t balance = dsdn_chain_balance(s, account);
     struct account_totals sum = {.spendable = dsdn_chain_spendable(s, account, now_ms)};
     sum.vesting = balance - sum.spendable;
@@ -161,10 +210,7 @@ struct account_totals account_totals(const struct dsdn_state *s, const uint8_t a
     for (uint32_t i = account_delegations(s, account, delegations); i--;) sum.delegated += delegations[i].value + delegations[i].row->pending;
     each_payout(s, account, collect, &payouts);
     sum.unbonding = payouts.sum;
-    sum.rent = dsdn_rent_lease(s, account, now_ms, &lease) ? lease.left : 0;
-    sum.slots = prepaid_slots(s, account);
-    sum.bonds = other_bonds(s, account);
-    add_workloads(&sum, s, account);
+    add_escrow(&sum, &(struct holder){s, account, now_ms});
     sum.total = balance + sum.staked + sum.delegated + sum.unbonding + sum.rent + sum.slots + sum.workload_fees + sum.bonds;
     return sum;
 }

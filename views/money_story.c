@@ -1,3 +1,4 @@
+#include "roles/receipts/queries.h"
 #include "statemachine/clock.h"
 #include "views/money_story.h"
 
@@ -7,7 +8,6 @@
 #include "roles/disputes/queries.h"
 #include "roles/dsdn.h"
 #include "roles/game/queries.h"
-#include "roles/market/queries.h"
 #include "roles/receipts/pot.h"
 #include "roles/receipts/rewards.h"
 #include "roles/reducers.h"
@@ -332,13 +332,6 @@ static void tell_drawn(struct money_story *m, const struct dsdn_state *s, uint32
         tell(m, DRAWN_NOTHING, dsdn_receipt_at(s, row)->signed_ms);
 }
 
-struct dsdn_reward_split money_split(uint64_t reward, bool market)
-{
-    if (!market) return dsdn_reward_split(reward);
-    struct dsdn_market_split split = dsdn_market_split(reward);
-    return (struct dsdn_reward_split){.node = split.node, .validators = split.validators};
-}
-
 void money_story_receipt(struct money_story *m, const struct dsdn_state *s, uint32_t row,
                          const struct dsdn_row_receipt *before)
 {
@@ -361,7 +354,7 @@ void money_story_receipt(struct money_story *m, const struct dsdn_state *s, uint
     if (r->state == DSDN_RECEIPT_CLAIMED && was->state != DSDN_RECEIPT_CLAIMED)
         tell(m, CLAIMED, 0, date(&w, dsdn_clock_wall(s, r->due_ms)));
     if (r->paid_ms && !was->paid_ms) {
-        struct dsdn_reward_split split = money_split(r->paid, r->market);
+        struct dsdn_reward_split split = dsdn_receipt_split(r->paid, r->market);
         bool shared = dsdn_state_v3(s) && DSDN_SETTING(s, publisher_reward_bps);
         enum step step = r->market ? PAID_ON_MARKET : shared ? PAID_WITH_SEQUENCER : PAID;
         tell(m, step, r->paid_ms, units(&w, 0, r->paid), units(&w, 1, split.node), key(&w, 0, r->payee),

@@ -24,9 +24,6 @@ struct money_story {
     uint32_t cnt;
 };
 
-/* money_split divides a receipt's reward.  For an auction or a contract (`market`), the treasury gets nothing and the rest is burnt. */
-struct dsdn_reward_split money_split(uint64_t reward, bool market);
-
 /* money_story_receipt adds what a receipt (a row) went through since it was `before`; NULL: all of it. */
 void money_story_receipt(struct money_story *m, const struct dsdn_state *s, uint32_t row,
                          const struct dsdn_row_receipt *before);

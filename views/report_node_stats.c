@@ -4,7 +4,6 @@
 #include "roles/dsdn.h"
 #include "roles/receipts/queries.h"
 #include "roles/reducers.h"
-#include "views/money_story.h"
 
 /* ---- counting ---- */
 
@@ -36,7 +35,8 @@ static void add_receipt(struct node_stats *stats, const struct dsdn_state *s, co
     uint32_t row = dsdn_receipt_find(s, key);
     const struct dsdn_row_receipt *r = row == DSDN_NO_ROW ? NULL : dsdn_receipt_at(s, row);
     if (r && r->state == DSDN_RECEIPT_PAID && is_counted(stats, r->node, r->payee))
-        add(stats, r->kind == DSDN_RECEIPT_STORAGE ? NODE_STORAGE : NODE_COMPUTE, money_split(r->paid, r->market).node, usd_rate_of(s, time_ms));
+        add(stats, r->kind == DSDN_RECEIPT_STORAGE ? NODE_STORAGE : NODE_COMPUTE,
+            dsdn_receipt_split(r->paid, r->market).node, usd_rate_of(s, time_ms));
 }
 
 static void add_subsidy(struct node_stats *stats, const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms)

@@ -2,8 +2,10 @@
 #include "client/wallet/plan.h"
 
 #include "roles/chain/ledger.h"
+#include "roles/chain/price.h"
 #include "roles/chain/queries.h"
 #include "roles/delegation/shares.h"
+#include "roles/delegation/terms.h"
 #include "roles/dsdn.h"
 #include "roles/duty/queries.h"
 #include "roles/gas/queries.h"
@@ -14,7 +16,7 @@
 #include "views/account.h"
 #include "views/reasons.h"
 
-enum { COMMISSION_STEP_BPS = 100, OFFER_LEN = 16 };
+enum { OFFER_LEN = 16 };
 
 /* What all steps of planning share. */
 struct job {
@@ -37,11 +39,6 @@ int wallet_refuse(dsdn_outcome outcome, struct dsdn_error *error)
 }
 
 /* ---- fees and the balance ---- */
-
-static uint64_t row_fees(const struct job *j, uint64_t rows)
-{
-    return dsdn_head(j->s)->version >= DSDN_PROTOCOL(2, 0, 0) ? rows * SETTING(j, row_fee) : 0;
-}
 
 static uint64_t gas_fee(const struct wallet_account *a, const struct wallet_plan *plan)
 {
@@ -112,11 +109,7 @@ static uint64_t after(const struct job *j, uint64_t period_ms)
 
 static uint64_t transfer_fees(const struct job *j, uint64_t units)
 {
-    uint8_t link[64];
-    memcpy(link, j->account->key, 32);
-    memcpy(link + 32, j->p->target, 32);
-    bool new_link = units >= SETTING(j, affinity_transfer_min) && dsdn_transfer_link_find(j->s, link) == DSDN_NO_ROW;
-    return SETTING(j, transfer_fee) + row_fees(j, (uint64_t)new_link + (dsdn_account_find(j->s, j->p->target) == DSDN_NO_ROW));
+    return dsdn_transfer_price(j->s, j->account->key, j->p->target, units);
 }
 
 /* The most that can be sent.  Just above affinity_transfer_min the fee of the link may leave less than that. */
@@ -138,7 +131,8 @@ static int plan_payment(const struct job *j)
     if ((rc = take_amount(j, all ? all : 1))) return rc;
     e.amount.units = p->amount;
     e.max_fee.units = p->fee = transfer_fees(j, p->amount);
-    p->relates = p->amount >= SETTING(j, affinity_transfer_min) && !dsdn_chain_affinity(j->s, j->account->key, p->target);
+    p->relates =
+        dsdn_transfer_links(j->s, p->amount) && !dsdn_chain_affinity(j->s, j->account->key, p->target);
     return finish(j, dsdn_EVENT_transfer, &e, p->amount);
 }
 
@@ -159,7 +153,7 @@ static int plan_delegation(const struct job *j)
     if (rc) return rc;
     dsdn_outcome refusal = dsdn_delegation_refusal(j->s, j->account->key, p->target, p->amount, &rows);
     if (refusal == DSDN_UNMET(DELEGATION_TOO_SMALL)) return REFUSE(j, "a delegation must be at least %s", TOKENS(SETTING(j, delegation_min)));
-    p->fee = row_fees(j, rows);
+    p->fee = dsdn_row_price(j->s, rows);
     p->due_ms = after(j, SETTING(j, validator_epoch_ms));
     rc = finish(j, dsdn_EVENT_delegated, &(struct dsdn_ev_delegated){.validator = p->target, .amount = {0, p->amount}}, p->amount);
     if (rc || !refusal) return rc;
@@ -225,7 +219,7 @@ static int plan_stake(const struct job *j)
     int rc = take_amount(j, 0);
     if (rc) return rc;
     if (stake && (stake->amount | stake->unbonding) && stake->role != role) return wallet_refuse(DSDN_UNMET(STAKE_ROLE), j->error);
-    p->fee = row_fees(j, !stake);
+    p->fee = dsdn_row_price(j->s, !stake);
     rc = finish(j, dsdn_EVENT_stake_deposited, &(struct dsdn_ev_stake_deposited){.staker = key, .beneficiary = p->target, .role = role, .amount = {0, p->amount}},
                 p->amount);
     if (rc || role != DSDN_NODE_ROLE_VALIDATOR) return rc;
@@ -243,7 +237,7 @@ static int plan_unstake(const struct job *j)
     int rc = take_amount(j, stake->amount);
     if (rc) return rc;
     if (p->amount > stake->amount) return REFUSE(j, "STAKE_TOO_LOW: the stake is only %s", TOKENS(stake->amount));
-    if (stake->role == DSDN_NODE_ROLE_VALIDATOR && dsdn_validator_jailed(j->s, p->target)) p->penalty = dsdn_bps_of(p->amount, SETTING(j, slash_jailed_bps));
+    p->penalty = dsdn_withdrawal_penalty(j->s, stake, p->amount);
     p->unbonding = p->amount - p->penalty;
     p->due_ms = after(j, SETTING(j, unbonding_ms));
     if (p->due_ms < dsdn_clock_wall(j->s, stake->answers_ms)) p->due_ms = dsdn_clock_wall(j->s, stake->answers_ms);
@@ -265,7 +259,7 @@ static int plan_unjail(const struct job *j)
 static int check_validator(const struct job *j)
 {
     const uint8_t *key = j->account->key;
-    j->p->fee = row_fees(j, !dsdn_delegation_pool_of(j->s, key));
+    j->p->fee = dsdn_row_price(j->s, !dsdn_delegation_pool_of(j->s, key));
     if (dsdn_validator_closed(j->s, key)) return wallet_refuse(DSDN_UNMET(VALIDATOR_CLOSED), j->error);
     if (dsdn_sys_validator_find(j->s, key) != DSDN_NO_ROW) return DSDN_OK;
     return REFUSE(j, "this key is not a validator; give the validator's key with --key, or become one with `dsdn validator stake`");
@@ -276,15 +270,16 @@ static int plan_commission(const struct job *j)
     const struct dsdn_row_delegation_pool *pool = account_validator(j->s, j->account->key).pool;
     char most[AMOUNT_TEXT_LEN];
     uint16_t wanted = j->p->commission = (uint16_t)j->order->number;
-    bool needs_notice = wanted > pool->commission && pool->delegators;
+    dsdn_outcome refusal = dsdn_commission_refusal(pool, wanted);
     int rc = check_validator(j);
     if (rc) return rc;
-    if (wanted == (pool->next_commission_due ? pool->next_commission : pool->commission)) return REFUSE(j, "that commission is set or announced already");
-    if (needs_notice && pool->next_commission_due) return wallet_refuse(DSDN_UNMET(COMMISSION_PENDING), j->error);
-    if (needs_notice && wanted - pool->commission > COMMISSION_STEP_BPS)
-        return REFUSE(j, "a validator with delegators can raise its commission by 1 %% at a time, so to at most %s",
-                      percent_text((uint64_t)pool->commission + COMMISSION_STEP_BPS, most));
-    if (needs_notice) j->p->due_ms = after(j, SETTING(j, commission_notice_ms));
+    if (refusal == DSDN_RESULT(NO_EFFECT)) return REFUSE(j, "that commission is set or announced already");
+    if (refusal == DSDN_UNMET(COMMISSION_STEP))
+        return REFUSE(
+            j, "a validator with delegators can raise its commission by 1 %% at a time, so to at most %s",
+            percent_text((uint64_t)pool->commission + DSDN_COMMISSION_STEP_BPS, most));
+    if (refusal) return wallet_refuse(refusal, j->error);
+    if (dsdn_commission_needs_notice(pool, wanted)) j->p->due_ms = after(j, SETTING(j, commission_notice_ms));
     return finish(j, dsdn_EVENT_commission_changed, &(struct dsdn_ev_commission_changed){.commission = wanted}, 0);
 }
 
@@ -332,7 +327,7 @@ static int plan_vote(const struct job *j)
     const struct dsdn_row_community_vote *cast = row == DSDN_NO_ROW ? NULL : dsdn_community_vote_at(j->s, row);
     p->vote = j->order->vote;
     p->weight = cast ? cast->weight : dsdn_community_weight(j->s, j->account->key, proposal);
-    p->fee = row_fees(j, !cast);
+    p->fee = dsdn_row_price(j->s, !cast);
     return finish(j, dsdn_EVENT_community_vote_cast, &e, 0);
 }
 

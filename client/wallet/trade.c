@@ -5,6 +5,7 @@
 #include "client/workloads.h"
 #include "log/text/number.h"
 #include "roles/book/book.h"
+#include "roles/chain/price.h"
 #include "roles/dsdn.h"
 #include "roles/market/queries.h"
 #include "roles/work/queries.h"
@@ -30,11 +31,6 @@ struct planning {
 static const struct dsdn_state *state_of(const struct planning *p)
 {
     return follower_state(&p->a->follower);
-}
-
-static uint64_t row_fees(const struct planning *p, uint64_t rows)
-{
-    return rows * dsdn_whole(DSDN_SETTING(state_of(p), row_fee));
 }
 
 /* The wallet explains a lack of tokens better than the log's code does. */
@@ -132,7 +128,7 @@ static int plan_order(struct planning *p)
     uint64_t slot = t->price * t->hours, waiting = t->expiry_ms ? slot * (t->slots - t->matched_slots) : 0;
     v->amount = slot * t->slots;
     v->returned = v->amount - t->matched_value - waiting;
-    v->fee = row_fees(p, t->slots);
+    v->fee = dsdn_row_price(state_of(p), t->slots);
     const struct dsdn_ev_order_posted e = {
         .id = id, .programs = t->programs, .tier = t->tier, .slots = t->slots, .hours = t->hours, .price = {0, t->price}, .expiry = t->expiry_ms, .node = node};
     return finish(p, dsdn_order_refusal(state_of(p), p->a->key.public_key, &e, agent_now(p->a)), dsdn_EVENT_order_posted, &e);
@@ -231,7 +227,7 @@ static int plan_model(struct planning *p)
     memcpy(terms, dsdn_object_at(state_of(p), row)->object, 32);
     if ((rc = check_program(p, terms))) return rc;
     v->name = (struct dsdn_view){(const uint8_t *)r->name, strlen(r->name)};
-    v->fee = row_fees(p, 1);
+    v->fee = dsdn_row_price(state_of(p), 1);
     dsdn_store64(terms + 32, p->typed.value);
     terms[40] = p->typed.unit == AMOUNT_USD;
     memcpy(terms + 41, v->name.bytes, v->name.len);

@@ -1,14 +1,14 @@
 /* effects.h: what rows cost (docs/formats/reducers.md, "Price"), money that is promised, and slashes.
  *
- * Promised is what stands in one of these columns: lease.funds, pot.funds, workload.escrow, receipt.reward, game.bond,
- * auction.bond, task_dispute.bond, proposal.deposit, supply.shared.  Their sum is supply.held, so moving units from one to another needs nothing more; the functions here move them in and out. */
+ * A promise is supply.shared or a column of escrow.def.  Their sum is supply.held, so moving units from one
+ * to another needs nothing more; the functions here move them in and out. */
 #ifndef DSDN_ROLES_CHAIN_EFFECTS_H
 #define DSDN_ROLES_CHAIN_EFFECTS_H
 
 #include "roles/reducers.h"
 
-/* dsdn_price_of: what the author of this event pays for `rows` rows that stay, in base units: rows * row_fee, at most
- * 2^64 - 1.  0 under version 1, at feature level 0, and for what the authority says. */
+/* dsdn_price_of: what the author of this event pays for `rows` permanent rows: dsdn_row_price (price.h), or
+ * 0 for the sequencer's own events. */
 uint64_t dsdn_price_of(const struct dsdn_context *c, uint32_t rows);
 
 /* dsdn_price has the author pay it: OK, or BALANCE_TOO_LOW when he cannot spend as much; then nothing moved.  It is the

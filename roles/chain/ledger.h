@@ -41,7 +41,7 @@ static inline struct dsdn_purse dsdn_purse_treasury(void)
     return (struct dsdn_purse){DSDN_POT_TREASURY, NULL, NULL};
 }
 
-/* `promised` is one of the columns that roles/chain/effects.h names. */
+/* `promised` is supply.shared or a column of escrow.def. */
 static inline struct dsdn_purse dsdn_purse_held(uint64_t *promised)
 {
     return (struct dsdn_purse){DSDN_POT_HELD, promised, NULL};

@@ -2,17 +2,24 @@
 #include "roles/chain/effects.h"
 
 #include "roles/chain/ledger.h"
+#include "roles/chain/price.h"
 #include "roles/chain/queries.h"
+#include "roles/rules.h"
 
 bool dsdn_rows_priced(const struct dsdn_state *s)
 {
     return dsdn_head(s)->feature_level >= 1 && DSDN_SETTING(s, row_fee) > 0;
 }
 
+uint64_t dsdn_row_price(const struct dsdn_state *s, uint64_t rows)
+{
+    if (!dsdn_state_rule(s, rows_cost_a_fee) || !dsdn_rows_priced(s)) return 0;
+    return dsdn_capped_mul(dsdn_whole(DSDN_SETTING(s, row_fee)), rows);
+}
+
 uint64_t dsdn_price_of(const struct dsdn_context *c, uint32_t rows)
 {
-    if (!dsdn_v2(c) || dsdn_from_authority(c) || dsdn_head(c->state)->feature_level < 1) return 0;
-    return dsdn_capped_mul(dsdn_whole(DSDN_SETTING(c->state, row_fee)), rows);
+    return dsdn_from_authority(c) ? 0 : dsdn_row_price(c->state, rows);
 }
 
 dsdn_outcome dsdn_price(struct dsdn_context *c, uint32_t rows)

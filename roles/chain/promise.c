@@ -1,5 +1,6 @@
 /* promise.c: money that is promised and not paid yet: the pot `held`. */
 #include "roles/chain/effects.h"
+#include "roles/chain/escrow.h"
 #include "roles/chain/ledger.h"
 #include "roles/chain/queries.h"
 #include "roles/gas/effects.h"
@@ -57,36 +58,24 @@ uint64_t dsdn_units_reward(struct dsdn_context *c, uint64_t *promise, const uint
     return split.node;
 }
 
-static bool add(uint64_t *sum, uint64_t units)
-{
-    return !__builtin_add_overflow(*sum, units, sum);
-}
+#define ESCROW(table, column, purpose)                                                                       \
+    static uint64_t table##_##column(const struct dsdn_state *s, uint32_t row)                               \
+    {                                                                                                        \
+        return dsdn_table_live(&s->tables[dsdn_TABLE_##table], row) ? dsdn_##table##_at(s, row)->column : 0; \
+    }
+#include "roles/chain/escrow.def"
+
+const struct dsdn_escrow dsdn_escrows[DSDN_ESCROW_CNT] = {
+#define ESCROW(table, column, purpose) {dsdn_TABLE_##table, DSDN_FOR_##purpose, table##_##column},
+#include "roles/chain/escrow.def"
+};
 
 bool dsdn_units_promised(const struct dsdn_state *s, uint64_t *sum)
 {
-    const struct dsdn_table *leases = &s->tables[dsdn_TABLE_lease], *receipts = &s->tables[dsdn_TABLE_receipt],
-                            *workloads = &s->tables[dsdn_TABLE_workload], *games = &s->tables[dsdn_TABLE_game];
     uint32_t supply = dsdn_supply_find(s, "\0");
     *sum = supply == DSDN_NO_ROW ? 0 : dsdn_supply_at(s, supply)->shared;
-    for (uint32_t i = 0; i < leases->row_end; i++)
-        if (dsdn_table_live(leases, i) && !add(sum, dsdn_lease_at(s, i)->funds)) return false;
-    for (uint32_t i = 0; i < s->tables[dsdn_TABLE_pot].row_end; i++)
-        if (dsdn_table_live(&s->tables[dsdn_TABLE_pot], i) && !add(sum, dsdn_pot_at(s, i)->funds)) return false;
-    for (uint32_t i = 0; i < receipts->row_end; i++)
-        if (dsdn_table_live(receipts, i) && !add(sum, dsdn_receipt_at(s, i)->reward)) return false;
-    for (uint32_t i = 0; i < workloads->row_end; i++)
-        if (dsdn_table_live(workloads, i) && !add(sum, dsdn_workload_at(s, i)->escrow)) return false;
-    for (uint32_t i = 0; i < games->row_end; i++)
-        if (dsdn_table_live(games, i) && !add(sum, dsdn_game_at(s, i)->bond)) return false;
-    for (uint32_t i = 0; i < s->tables[dsdn_TABLE_proposal].row_end; i++)
-        if (dsdn_table_live(&s->tables[dsdn_TABLE_proposal], i) && !add(sum, dsdn_proposal_at(s, i)->deposit)) return false;
-    for (uint32_t i = 0; i < s->tables[dsdn_TABLE_quote].row_end; i++)
-        if (dsdn_table_live(&s->tables[dsdn_TABLE_quote], i) && !add(sum, dsdn_quote_at(s, i)->escrow)) return false;
-    for (uint32_t i = 0; i < s->tables[dsdn_TABLE_contract].row_end; i++)
-        if (dsdn_table_live(&s->tables[dsdn_TABLE_contract], i) && !add(sum, dsdn_contract_at(s, i)->escrow)) return false;
-    for (uint32_t i = 0; i < s->tables[dsdn_TABLE_auction].row_end; i++)
-        if (dsdn_table_live(&s->tables[dsdn_TABLE_auction], i) && !add(sum, dsdn_auction_at(s, i)->bond)) return false;
-    for (uint32_t i = 0; i < s->tables[dsdn_TABLE_task_dispute].row_end; i++)
-        if (dsdn_table_live(&s->tables[dsdn_TABLE_task_dispute], i) && !add(sum, dsdn_task_dispute_at(s, i)->bond)) return false;
+    for (const struct dsdn_escrow *e = dsdn_escrows; e < dsdn_escrows + DSDN_ESCROW_CNT; e++)
+        for (uint32_t row = 0; row < s->tables[e->table].row_end; row++)
+            if (__builtin_add_overflow(*sum, e->held(s, row), sum)) return false;
     return true;
 }

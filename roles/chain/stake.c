@@ -1,6 +1,7 @@
 /* stake.c: stake behind nodes and validators: deposits, withdrawals, unbonding. */
 #include "roles/chain/effects.h"
 #include "roles/chain/ledger.h"
+#include "roles/chain/price.h"
 #include "roles/chain/queries.h"
 #include "roles/committee/queries.h"
 #include "roles/duty/queries.h"
@@ -158,12 +159,22 @@ static bool suspends_again(const struct dsdn_context *c, const struct dsdn_row_s
            stake->amount - units < dsdn_stake_minimum(c->state, n->role, n->node_class);
 }
 
+static bool is_jailed(const struct dsdn_state *s, const struct dsdn_row_stake *stake)
+{
+    return stake->role == DSDN_NODE_ROLE_VALIDATOR && dsdn_validator_jailed(s, stake->beneficiary);
+}
+
+uint64_t dsdn_withdrawal_penalty(const struct dsdn_state *s, const struct dsdn_row_stake *stake,
+                                 uint64_t units)
+{
+    return is_jailed(s, stake) ? dsdn_bps_of(units, dsdn_whole(DSDN_SETTING(s, slash_jailed_bps))) : 0;
+}
+
 /* Takes the penalty for withdrawing units of a validator's stake in jail, and returns it. */
 static uint64_t take_jail_penalty(struct dsdn_state *s, uint32_t row, uint64_t units)
 {
-    const struct dsdn_row_stake *stake = dsdn_stake_at(s, row);
-    if (stake->role != DSDN_NODE_ROLE_VALIDATOR || !dsdn_validator_jailed(s, stake->beneficiary)) return 0;
-    uint64_t penalty = dsdn_bps_of(units, dsdn_whole(DSDN_SETTING(s, slash_jailed_bps)));
+    uint64_t penalty = dsdn_withdrawal_penalty(s, dsdn_stake_at(s, row), units);
+    if (!penalty) return 0;
     dsdn_units_move(s, dsdn_purse_stake(s, row), dsdn_purse_treasury(), penalty);
     dsdn_penalty_burn(s, penalty);
     return penalty;

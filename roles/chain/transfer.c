@@ -1,6 +1,7 @@
 /* transfer.c: tokens move from account to account. */
 #include "roles/chain/effects.h"
 #include "roles/chain/ledger.h"
+#include "roles/chain/price.h"
 #include "roles/chain/queries.h"
 
 uint64_t dsdn_account_locked(const struct dsdn_row_account *a, uint64_t now_ms)
@@ -51,26 +52,39 @@ static void link_wallets(struct dsdn_context *c, const uint8_t from[32], const u
                       DSDN_DEADLINE_transfer_link_end, key, sizeof key);
 }
 
-static bool links(const struct dsdn_state *s, uint64_t units)
+bool dsdn_transfer_links(const struct dsdn_state *s, uint64_t units)
 {
     return units >= dsdn_whole(DSDN_SETTING(s, affinity_transfer_min));
 }
 
-/* The rows that a transfer makes: an account, a link. */
-static uint32_t rows_made(const struct dsdn_context *c, const struct dsdn_ev_transfer *e)
+/* A transfer can create two rows: the recipient's account, and the link. */
+static uint64_t price_with(const struct dsdn_state *s, bool new_account, bool new_link)
+{
+    return dsdn_capped_add(dsdn_whole(DSDN_SETTING(s, transfer_fee)),
+                           dsdn_row_price(s, (uint64_t)new_account + new_link));
+}
+
+static bool creates_link(const struct dsdn_state *s, const uint8_t from[32], const uint8_t to[32],
+                         uint64_t units)
 {
     uint8_t key[64];
-    memcpy(key, c->author, 32);
-    memcpy(key + 32, e->to, 32);
-    return (uint32_t)(dsdn_account_find_hashed(c->state, e->to, c->hash[0]) == DSDN_NO_ROW) +
-           (links(c->state, e->amount.units) && dsdn_transfer_link_find(c->state, key) == DSDN_NO_ROW);
+    memcpy(key, from, 32);
+    memcpy(key + 32, to, 32);
+    return dsdn_transfer_links(s, units) && dsdn_transfer_link_find(s, key) == DSDN_NO_ROW;
+}
+
+uint64_t dsdn_transfer_price(const struct dsdn_state *s, const uint8_t from[32], const uint8_t to[32],
+                             uint64_t units)
+{
+    return price_with(s, dsdn_account_find(s, to) == DSDN_NO_ROW, creates_link(s, from, to, units));
 }
 
 dsdn_outcome dsdn_reduce_transfer(struct dsdn_context *c, const struct dsdn_ev_transfer *e)
 {
     struct dsdn_state *s = c->state;
-    uint64_t fee = dsdn_whole(DSDN_SETTING(s, transfer_fee)), units = e->amount.units, total;
-    if (dsdn_v2(c)) fee = dsdn_capped_add(fee, dsdn_price_of(c, rows_made(c, e)));
+    uint32_t to = dsdn_account_find_hashed(s, e->to, c->hash[0]);
+    uint64_t units = e->amount.units, total;
+    uint64_t fee = price_with(s, to == DSDN_NO_ROW, creates_link(s, c->author, e->to, units));
     if (e->amount.asset || e->max_fee.asset) return DSDN_UNMET(ASSET_UNKNOWN);
     if (!units) return DSDN_UNMET(AMOUNT_ZERO);
     if (dsdn_equal32(e->to, c->author)) return DSDN_UNMET(TRANSFER_SELF);
@@ -78,12 +92,11 @@ dsdn_outcome dsdn_reduce_transfer(struct dsdn_context *c, const struct dsdn_ev_t
     if (__builtin_add_overflow(units, fee, &total) || total > dsdn_chain_spendable(s, c->author, c->time_ms))
         return DSDN_UNMET(BALANCE_TOO_LOW);
 
-    uint32_t to = dsdn_account_find_hashed(s, e->to, c->hash[0]);
     if (to == DSDN_NO_ROW) to = dsdn_account_insert_hashed(s, e->to, c->hash[0]);
     uint32_t from = dsdn_account_find(s, c->author);
     dsdn_units_move(s, dsdn_purse_account(s, from), dsdn_purse_account(s, to), units);
     dsdn_units_move(s, dsdn_purse_account(s, from), dsdn_purse_treasury(), fee);
-    if (links(s, units)) link_wallets(c, c->author, e->to);
+    if (dsdn_transfer_links(s, units)) link_wallets(c, c->author, e->to);
     return DSDN_RESULT(OK);
 }
 

@@ -1,10 +1,9 @@
 /* terms.c: what a validator tells its delegators: its commission, name, website and description. */
 #include "roles/chain/effects.h"
 #include "roles/delegation/shares.h"
+#include "roles/delegation/terms.h"
 #include "roles/duty/queries.h"
 #include "statemachine/clock.h"
-
-enum { COMMISSION_STEP_BPS = 100 };
 
 static const struct dsdn_row_delegation_pool no_pool;
 
@@ -26,20 +25,31 @@ static void set_commission(struct dsdn_context *c, struct dsdn_row_delegation_po
     pool->next_commission_due = 0;
 }
 
+bool dsdn_commission_needs_notice(const struct dsdn_row_delegation_pool *pool, uint16_t commission)
+{
+    return commission > pool->commission && pool->delegators;
+}
+
+dsdn_outcome dsdn_commission_refusal(const struct dsdn_row_delegation_pool *pool, uint16_t commission)
+{
+    if (commission == (pool->next_commission_due ? pool->next_commission : pool->commission))
+        return DSDN_RESULT(NO_EFFECT);
+    if (!dsdn_commission_needs_notice(pool, commission)) return DSDN_RESULT(OK);
+    if (pool->next_commission_due) return DSDN_UNMET(COMMISSION_PENDING);
+    if (commission - pool->commission > DSDN_COMMISSION_STEP_BPS) return DSDN_UNMET(COMMISSION_STEP);
+    return DSDN_RESULT(OK);
+}
+
 dsdn_outcome dsdn_reduce_commission_changed(struct dsdn_context *c, const struct dsdn_ev_commission_changed *e)
 {
     const struct dsdn_row_delegation_pool *known;
     dsdn_outcome outcome = pool_of_author(c, &known);
-    if (outcome) return outcome;
-    bool needs_notice = e->commission > known->commission && known->delegators;
-    if (e->commission == (known->next_commission_due ? known->next_commission : known->commission)) return DSDN_RESULT(NO_EFFECT);
-    if (needs_notice && known->next_commission_due) return DSDN_UNMET(COMMISSION_PENDING);
-    if (needs_notice && e->commission - known->commission > COMMISSION_STEP_BPS) return DSDN_UNMET(COMMISSION_STEP);
-    outcome = dsdn_price(c, known == &no_pool);
+    if (!outcome) outcome = dsdn_commission_refusal(known, e->commission);
+    if (!outcome) outcome = dsdn_price(c, known == &no_pool);
     if (outcome) return outcome;
 
     struct dsdn_row_delegation_pool *pool = dsdn_pool_write(c->state, c->author);
-    if (needs_notice) {
+    if (dsdn_commission_needs_notice(pool, e->commission)) {
         pool->next_commission = e->commission;
         pool->next_commission_due = dsdn_time_after(dsdn_clock(c), DSDN_SETTING(c->state, commission_notice_ms));
         dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, pool->next_commission_due, DSDN_DEADLINE_commission_rise, c->author, 32);

@@ -5,6 +5,7 @@
 #include "roles/economy/effects.h"
 #include "roles/game/queries.h"
 #include "roles/market/effects.h"
+#include "roles/market/queries.h"
 #include "roles/matrix/queries.h"
 #include "roles/receipts/receipts.h"
 #include "roles/registry/queries.h"
@@ -52,6 +53,13 @@ static uint32_t earning_row(struct dsdn_state *s, const uint8_t node[32])
 {
     uint32_t row = dsdn_earning_find(s, node);
     return row == DSDN_NO_ROW ? dsdn_earning_insert(s, node) : row;
+}
+
+struct dsdn_reward_split dsdn_receipt_split(uint64_t reward, bool market)
+{
+    if (!market) return dsdn_reward_split(reward);
+    struct dsdn_market_split split = dsdn_market_split(reward);
+    return (struct dsdn_reward_split){.node = split.node, .validators = split.validators};
 }
 
 static void pay(struct dsdn_context *c, uint32_t receipt)

@@ -2,6 +2,7 @@
 #ifndef DSDN_ROLES_RECEIPTS_QUERIES_H
 #define DSDN_ROLES_RECEIPTS_QUERIES_H
 
+#include "roles/chain/queries.h"
 #include "roles/receipts/pot.h"
 #include "roles/tables.h"
 #include "statemachine/catalogue.h"
@@ -41,6 +42,10 @@ struct dsdn_claim_due dsdn_claim_due(const struct dsdn_state *s, uint32_t receip
 void dsdn_receipts_by_state(struct dsdn_walk *w, const struct dsdn_state *s, uint8_t state);
 void dsdn_receipts_by_node(struct dsdn_walk *w, const struct dsdn_state *s, const uint8_t node[32]);
 void dsdn_receipts_from(struct dsdn_walk *w, const struct dsdn_state *s, const uint8_t node[32], uint8_t state);
+
+/* dsdn_receipt_split divides a receipt's reward.  For an auction or a contract (`market`), the treasury gets
+ * nothing and the rest is burnt. */
+struct dsdn_reward_split dsdn_receipt_split(uint64_t reward, bool market);
 
 /* dsdn_earned: what a node was paid, in base units; 0 when it never was. */
 uint64_t dsdn_earned(const struct dsdn_state *s, const uint8_t node[32]);

@@ -1,13 +1,14 @@
 #include "roles/registry/absence.h"
 
 #include "roles/amount.h"
+#include "roles/rules.h"
 #include "statemachine/clock.h"
 
 enum { ABSENCES_MAX = 10 };
 
 void dsdn_absence_note(struct dsdn_context *c, uint32_t node)
 {
-    if (!dsdn_v3(c) || !dsdn_node_at(c->state, node)->replica_cnt) return;
+    if (!dsdn_rule(c, absences_are_counted) || !dsdn_node_at(c->state, node)->replica_cnt) return;
     struct dsdn_row_node *n = dsdn_node_edit(c->state, node);
     int64_t each_ms = DSDN_SETTING(c->state, unbonding_ms);
     uint64_t forgiven_ms = dsdn_time_after(n->forgiven_ms > c->time_ms ? n->forgiven_ms : c->time_ms, each_ms);

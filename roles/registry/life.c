@@ -6,6 +6,7 @@
  * first is due a millisecond later: at the same moment the outcome would depend on how events are cut into batches. */
 #include "roles/economy/effects.h"
 #include "roles/registry/queries.h"
+#include "roles/rules.h"
 #include "roles/storage/effects.h"
 #include "roles/registry/absence.h"
 #include "roles/registry/effects.h"
@@ -52,9 +53,10 @@ void dsdn_node_ring(struct dsdn_state *s, uint32_t row)
 static void let_go(struct dsdn_context *c, const struct dsdn_row_node *n, uint8_t before)
 {
     uint8_t subject[40];
-    if (n->status == DSDN_NODE_CLOSED || (!dsdn_v2(c) && before == DSDN_NODE_ACTIVE)) {
+    if (n->status == DSDN_NODE_CLOSED ||
+        (!dsdn_rule(c, inactive_node_has_time_to_return) && before == DSDN_NODE_ACTIVE)) {
         deadline_set(c, dsdn_time_after(c->time_ms, 1), DSDN_DEADLINE_replica_sweep, n);
-    } else if (dsdn_v2(c) && n->status != DSDN_NODE_ACTIVE) {
+    } else if (dsdn_rule(c, inactive_node_has_time_to_return) && n->status != DSDN_NODE_ACTIVE) {
         memcpy(subject, n->id, 32);
         dsdn_store64_be(subject + 32, c->time_ms);
         dsdn_deadline_set(c, DSDN_CLOCK_TIME, dsdn_time_after(c->time_ms, DSDN_SETTING(c->state, leave_ms)),
@@ -70,7 +72,7 @@ void dsdn_node_move(struct dsdn_context *c, uint32_t row, uint8_t status, uint8_
     n->cause = cause;
     n->status_ms = c->time_ms;
     n->heard_outage_ms = dsdn_head(c->state)->outage_ms;
-    if (dsdn_v3(c))
+    if (dsdn_rule(c, replicas_outlast_service))
         dsdn_tenure_move(c, row);
     else if (n->replica_cnt)
         let_go(c, n, before);
@@ -103,7 +105,7 @@ void dsdn_node_fault(struct dsdn_context *c, uint32_t row)
     n->fault3_ms = n->fault2_ms;
     n->fault2_ms = n->fault1_ms;
     n->fault1_ms = c->time_ms;
-    if (dsdn_v4(c)) dsdn_service_fault(c->state, n->id);
+    if (dsdn_rule(c, service_is_recorded)) dsdn_service_fault(c->state, n->id);
     dsdn_node_cooldown_clear(c, n);
     n->cooldown_until = dsdn_time_after(c->time_ms, DSDN_SETTING(c->state, slash_cooldown_ms));
     if (n->status != DSDN_NODE_CLOSED) deadline_set(c, n->cooldown_until, DSDN_DEADLINE_cooldown_end, n);
@@ -162,7 +164,7 @@ void dsdn_fire_replica_sweep(struct dsdn_context *c, const uint8_t subject[72])
     if (at.node == DSDN_NO_ROW) return;
     const struct dsdn_row_node *node = dsdn_node_at(s, at.node);
     if (node->status == DSDN_NODE_ACTIVE) return; /* it came back at once */
-    if (dsdn_v3(c)) {
+    if (dsdn_rule(c, replicas_outlast_service)) {
         dsdn_tenure_sweep(c, at.node, subject + 32);
         return;
     }
@@ -192,7 +194,7 @@ void dsdn_fire_leave_end(struct dsdn_context *c, const uint8_t subject[72])
     if (n->status == DSDN_NODE_ACTIVE || n->status == DSDN_NODE_CLOSED) return;
     if (n->status_ms != dsdn_load64_be(subject + 32)) return; /* its status changed since: another deadline counts */
     dsdn_absence_note(c, row);
-    if (dsdn_v3(c)) dsdn_tenure_watch(c, n);
+    if (dsdn_rule(c, replicas_outlast_service)) dsdn_tenure_watch(c, n);
     memcpy(from_first, subject, 32);
     dsdn_fire_replica_sweep(c, from_first);
 }

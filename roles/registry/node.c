@@ -8,6 +8,7 @@
 #include "roles/chain/queries.h"
 #include "roles/registry/effects.h"
 #include "roles/registry/tenure.h"
+#include "roles/rules.h"
 
 enum { ZONES_MAX = 1024 };
 
@@ -34,7 +35,8 @@ static bool zone_known(const struct dsdn_state *s, struct dsdn_view name)
 /* Is there such a zone, or room for one more?  Under version 2 there always is: a new one has its price. */
 static bool zone_fits(const struct dsdn_context *c, struct dsdn_view name)
 {
-    return dsdn_v2(c) || c->state->tables[dsdn_TABLE_zone].live_cnt < ZONES_MAX || zone_known(c->state, name);
+    return !dsdn_rule(c, zones_are_limited) || c->state->tables[dsdn_TABLE_zone].live_cnt < ZONES_MAX ||
+           zone_known(c->state, name);
 }
 
 /* The node joins a zone, made if need be, with its capacity and its place on the ring, if it has one. */
@@ -92,7 +94,7 @@ static void registration_write(struct dsdn_context *c, struct dsdn_row_node *n,
     n->fault1_ms = old.fault1_ms;
     n->fault2_ms = old.fault2_ms;
     n->fault3_ms = old.fault3_ms;
-    if (dsdn_v3(c)) dsdn_tenure_inherit(n, &old);
+    if (dsdn_rule(c, replicas_outlast_service)) dsdn_tenure_inherit(n, &old);
     n->capacity_gb = e->capacity_gb;
     zone_enter(c->state, n, e->zone);
     n->status = DSDN_NODE_PENDING;
@@ -114,7 +116,8 @@ static void registration_write(struct dsdn_context *c, struct dsdn_row_node *n,
  * first, or a fault could be left to an empty wallet; under version 1 the node is Quarantined. */
 static bool changes_hands(const struct dsdn_context *c, const struct dsdn_row_node *n, const uint8_t operator[32])
 {
-    return dsdn_v2(c) && n->role == DSDN_NODE_ROLE_STORAGE && !dsdn_equal32(n->operator, operator);
+    return dsdn_rule(c, new_operator_stakes_first) && n->role == DSDN_NODE_ROLE_STORAGE &&
+           !dsdn_equal32(n->operator, operator);
 }
 
 dsdn_outcome dsdn_reduce_node_registered(struct dsdn_context *c, const struct dsdn_ev_node_registered *e)
@@ -132,7 +135,8 @@ dsdn_outcome dsdn_reduce_node_registered(struct dsdn_context *c, const struct ds
         const struct dsdn_row_node *known = dsdn_node_at(s, row);
         if (known->status != DSDN_NODE_CLOSED)
             return same_registration(s, known, e) ? DSDN_RESULT(NO_EFFECT) : DSDN_RESULT(CONFLICT);
-        if (dsdn_v2(c) && dsdn_stake_judged(s) && e->role != known->role) return DSDN_UNMET(NODE_ROLE);
+        if (dsdn_rule(c, returning_node_keeps_role) && dsdn_stake_judged(s) && e->role != known->role)
+            return DSDN_UNMET(NODE_ROLE);
         if ((gate = dsdn_gate_return(known, c->time_ms))) return gate;
     }
     if ((gate = dsdn_gate_papers(e->tls_not_after, e->binding_expiry, c->time_ms))) return gate;
@@ -241,14 +245,17 @@ dsdn_outcome dsdn_reduce_node_heartbeat(struct dsdn_context *c, const struct dsd
     uint32_t row = dsdn_node_find_hashed(s, e->node_id, c->hash[0]);
     dsdn_outcome there = present(s, row);
     /* A ban must not silence a node, because silence ends the protection of its replicas. */
-    if (there == DSDN_UNMET(NODE_BANNED) && dsdn_v3(c) && dsdn_node_at(s, row)->replica_cnt) there = DSDN_RESULT(OK);
+    if (there == DSDN_UNMET(NODE_BANNED) && dsdn_rule(c, banned_holder_sends_heartbeats) &&
+        dsdn_node_at(s, row)->replica_cnt)
+        there = DSDN_RESULT(OK);
     if (there) return there;
     uint64_t last = dsdn_node_at(s, row)->last_seen_ms;
     if (last && c->time_ms - last < (uint64_t)DSDN_SETTING(s, heartbeat_min_interval_ms) &&
         !dsdn_book_awaits_heartbeat(s, e->node_id, dsdn_clock(c)))
         return DSDN_RESULT(LIMIT);
 
-    if (dsdn_v5(c)) dsdn_book_heartbeat(c, e->node_id); /* it reads the previous heard_outage_ms */
+    if (dsdn_rule(c, heartbeats_serve_contracts))
+        dsdn_book_heartbeat(c, e->node_id); /* it reads the previous heard_outage_ms */
     struct dsdn_row_node *n = dsdn_node_edit(s, row);
     n->last_seen_ms = c->time_ms;
     n->heard_outage_ms = dsdn_head(s)->outage_ms;
@@ -260,7 +267,7 @@ dsdn_outcome dsdn_reduce_node_heartbeat(struct dsdn_context *c, const struct dsd
     struct dsdn_sys_row_heartbeat *h = dsdn_sys_heartbeat_edit(s, beat);
     h->applied_seq = e->applied_seq;
     memcpy(h->applied_root, e->applied_root, 32);
-    if (dsdn_v4(c)) dsdn_service_heartbeat(s, row);
+    if (dsdn_rule(c, service_is_recorded)) dsdn_service_heartbeat(s, row);
     return DSDN_RESULT(OK);
 }
 

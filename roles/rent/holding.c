@@ -2,6 +2,7 @@
 #include "roles/receipts/effects.h"
 #include "roles/rent/effects.h"
 #include "roles/rent/rent.h"
+#include "roles/rules.h"
 
 static const uint8_t *owner_of(const struct dsdn_state *s, uint32_t chunk)
 {
@@ -52,8 +53,8 @@ void dsdn_holding_begin(struct dsdn_context *c, const struct dsdn_replica_rows *
     holding->bytes = dsdn_capped_add(holding->bytes, size);
     if (holding->end_ms) dsdn_holding_edit_indexed(s, held)->end_ms = 0;
     dsdn_replica_edit(s, rows->replica)->earns = 1;
-    if (dsdn_v3(c)) dsdn_lease_wake(c, row);
-    if (dsdn_v3(c)) dsdn_pot_begin(c, rows, size);
+    if (dsdn_rule(c, lease_is_reviewed_when_due)) dsdn_lease_wake(c, row);
+    if (dsdn_rule(c, rent_is_pooled)) dsdn_pot_begin(c, rows, size);
 }
 
 /* What the node earned by a replica, at the present price, since it was last proven or, if that was later, collected. */
@@ -81,7 +82,7 @@ void dsdn_holding_end(struct dsdn_context *c, const struct dsdn_replica_rows *ro
     uint64_t size = paid_size(s, rows->chunk);
     dsdn_lease_settle(s, lease, c->time_ms);
     dsdn_holding_settle(holding, lease);
-    if (dsdn_v3(c)) {
+    if (dsdn_rule(c, rent_is_pooled)) {
         dsdn_pot_end(c, rows, size, lost);
     } else if (lost) {
         dsdn_u128 back = unproven(c, lease, holding, replica->since_ms, size);

@@ -5,12 +5,13 @@
 #include "roles/rent/effects.h"
 #include "roles/rent/queries.h"
 #include "roles/rent/rent.h"
+#include "roles/rules.h"
 
 /* ---- paying ---- */
 
 void dsdn_lease_wake(struct dsdn_context *c, uint32_t row)
 {
-    if (dsdn_v3(c)) {
+    if (dsdn_rule(c, lease_is_reviewed_when_due)) {
         dsdn_lease_schedule(c, row);
         return;
     }
@@ -33,7 +34,7 @@ dsdn_outcome dsdn_reduce_rent_paid(struct dsdn_context *c, const struct dsdn_ev_
     if (row == DSDN_NO_ROW) row = dsdn_lease_insert_hashed(s, e->owner, c->hash[0]);
     struct dsdn_row_lease *lease = dsdn_lease_edit(s, row);
     dsdn_lease_settle(s, lease, c->time_ms);
-    if (!dsdn_v3(c)) lease->over = 0;
+    if (dsdn_rule(c, payment_restarts_lease)) lease->over = 0;
     dsdn_lease_settle(s, lease, c->time_ms); /* from now on it has a price */
     dsdn_units_hold(s, c->author, &lease->funds, e->amount.units);
     dsdn_lease_wake(c, row);
@@ -56,7 +57,7 @@ dsdn_outcome dsdn_reduce_rent_withdrawn(struct dsdn_context *c, const struct dsd
     *lease = now;
     if (dsdn_account_find(s, c->author) == DSDN_NO_ROW) dsdn_account_insert(s, c->author); /* others paid for him */
     dsdn_units_free(s, &lease->funds, c->author, e->amount.units);
-    if (dsdn_v3(c)) dsdn_lease_schedule(c, row);
+    if (dsdn_rule(c, lease_is_reviewed_when_due)) dsdn_lease_schedule(c, row);
     return DSDN_RESULT(OK);
 }
 
@@ -124,7 +125,7 @@ dsdn_outcome dsdn_reduce_rent_collected(struct dsdn_context *c, const struct dsd
     struct dsdn_state *s = c->state;
     struct collected now;
     struct dsdn_receipt_place place;
-    if (dsdn_v3(c)) return DSDN_UNMET(RENT_POOLED);
+    if (dsdn_rule(c, rent_is_pooled)) return DSDN_UNMET(RENT_POOLED);
     dsdn_receipt_place(c, e->owner, c->author, &place);
     dsdn_outcome outcome = collect(s, e->owner, c->author, c->time_ms, &now);
     if (outcome) return outcome;
@@ -160,7 +161,7 @@ void dsdn_lease_expire_holdings(struct dsdn_context *c, struct dsdn_row_lease *l
     for (uint32_t row; cnt < ENDS && (row = dsdn_walk_next(&w)) != DSDN_NO_ROW; rows[cnt++] = row)
         if (dsdn_holding_at(s, row)->end_ms > c->time_ms) break;
     for (uint32_t i = 0; i < cnt; i++) {
-        if (dsdn_v3(c)) {
+        if (dsdn_rule(c, rent_is_pooled)) {
             dsdn_holding_expire(c, lease, rows[i]);
             continue;
         }

@@ -14,6 +14,7 @@
 #include "roles/registry/effects.h"
 #include "roles/registry/queries.h"
 #include "roles/rent/effects.h"
+#include "roles/rules.h"
 #include "roles/storage/chunk.h"
 #include "roles/storage/copies.h"
 #include "roles/storage/placement.h"
@@ -64,14 +65,16 @@ static void deadline_of(struct dsdn_context *c, const struct dsdn_row_replica *r
     uint16_t kind = asked                              ? DSDN_DEADLINE_answer_end
                     : r->state == DSDN_REPLICA_SUSPECT ? DSDN_DEADLINE_abandon_end
                                                        : DSDN_DEADLINE_assignment_end;
-    dsdn_deadline_make(c, asked || dsdn_v3(c) ? DSDN_CLOCK_OBJECTION : DSDN_CLOCK_TIME, r->deadline_ms, kind, r,
+    bool extended = asked || dsdn_rule(c, outage_extends_replica_deadlines);
+    dsdn_deadline_make(c, extended ? DSDN_CLOCK_OBJECTION : DSDN_CLOCK_TIME, r->deadline_ms, kind, r,
                        dsdn_KEY_LEN_replica, out);
 }
 
 /* Counts a replica in (1) or out (-1) of its node's liable_cnt: those that are live, or suspect with a deadline. */
 static void liable_add(struct dsdn_context *c, uint32_t node, int by)
 {
-    if (dsdn_v3(c) && node != DSDN_NO_ROW) dsdn_node_edit(c->state, node)->liable_cnt += (uint32_t)by;
+    if (dsdn_rule(c, replicas_outlast_service) && node != DSDN_NO_ROW)
+        dsdn_node_edit(c->state, node)->liable_cnt += (uint32_t)by;
 }
 
 static void deadline_end(struct dsdn_context *c, struct dsdn_row_replica *r)
@@ -110,7 +113,8 @@ static void replica_live(struct dsdn_context *c, const struct dsdn_replica_rows 
     struct dsdn_row_replica *r = dsdn_replica_edit(c->state, rows->replica);
     uint64_t start_ms = r->earns_ms, lost_ms = r->since_ms;
     if (r->state == DSDN_REPLICA_SUSPECT) {
-        if (dsdn_v3(c) && dsdn_copies_replaced(c->state, rows)) dsdn_replica_mark(c->state, rows, DSDN_LEAVING_REPLACED);
+        if (dsdn_rule(c, log_manages_copies) && dsdn_copies_replaced(c->state, rows))
+            dsdn_replica_mark(c->state, rows, DSDN_LEAVING_REPLACED);
         suspect_remove(k, rows->node);
         holder_add(k, rows->node);
     }
@@ -119,7 +123,7 @@ static void replica_live(struct dsdn_context *c, const struct dsdn_replica_rows 
     liable_add(c, rows->node, 1);
     k->open_ms = 0;
     replica_move(c, r, DSDN_REPLICA_LIVE);
-    if (dsdn_v3(c)) {
+    if (dsdn_rule(c, log_manages_copies)) {
         if (!r->seniority && !r->leaving) r->seniority = c->ordinal;
         dsdn_copies_trim(c, rows->chunk);
         if (dsdn_query_replica(c->state, rows->chunk, rows->node) == DSDN_NO_ROW) return; /* it was the surplus one */
@@ -162,7 +166,9 @@ void dsdn_replica_close(struct dsdn_context *c, const struct dsdn_replica_rows *
         holder_remove(k, rows->node);
     node_release(s, rows->node, k->size);
     dsdn_replica_erase(s, rows->replica);
-    if (dsdn_v2(c) && !dsdn_chunk_held(k) && dsdn_chunk_to_go(s, rows->chunk)) dsdn_chunk_go(s, rows->chunk);
+    if (dsdn_rule(c, deleted_chunk_ends_with_last_replica) && !dsdn_chunk_held(k) &&
+        dsdn_chunk_to_go(s, rows->chunk))
+        dsdn_chunk_go(s, rows->chunk);
 }
 
 /* A live replica is suspect.  From version 2 on that draws anew what proves it: nobody could prepare for it. */
@@ -170,7 +176,7 @@ static void replica_suspect(struct dsdn_context *c, const struct dsdn_replica_ro
 {
     struct dsdn_row_chunk *k = dsdn_chunk_edit(c->state, rows->chunk);
     struct dsdn_row_replica *r = dsdn_replica_edit(c->state, rows->replica);
-    uint64_t start_ms = dsdn_v3(c) ? dsdn_pot_weight_start(c->state, rows->replica) : 0;
+    uint64_t start_ms = dsdn_rule(c, rent_is_pooled) ? dsdn_pot_weight_start(c->state, rows->replica) : 0;
     dsdn_rent_end(c, rows, true);
     r->earns_ms = start_ms;
     /* Otherwise it could wait as a suspect for a more senior one to go, and then displace that one's successor. */
@@ -181,9 +187,9 @@ static void replica_suspect(struct dsdn_context *c, const struct dsdn_replica_ro
     k->live_cnt--;
     liable_add(c, rows->node, -1);
     deadline_end(c, r);
-    if (dsdn_v2(c)) memcpy(r->origin_hash, c->origin.hash, 32);
+    if (dsdn_rule(c, suspect_returns_by_proof)) memcpy(r->origin_hash, c->origin.hash, 32);
     replica_move(c, r, DSDN_REPLICA_SUSPECT);
-    if (dsdn_v3(c)) dsdn_copies_lost(c, rows);
+    if (dsdn_rule(c, log_manages_copies)) dsdn_copies_lost(c, rows);
 }
 
 void dsdn_replica_set_aside(struct dsdn_context *c, const struct dsdn_replica_rows *rows)
@@ -196,7 +202,7 @@ void dsdn_replica_lose(struct dsdn_context *c, const struct dsdn_replica_rows *r
 {
     if (dsdn_chunk_at(c->state, rows->chunk)->suspects_cnt < DSDN_SUSPECT_MAX)
         replica_suspect(c, rows);
-    else if (dsdn_v3(c)) {
+    else if (dsdn_rule(c, lost_replica_waits_for_room)) {
         dsdn_rent_end(c, rows, true);
         dsdn_replica_deadline(c, rows->replica, 0);
         dsdn_replica_mark(c->state, rows, DSDN_LEAVING_LOST);
@@ -228,8 +234,9 @@ static dsdn_outcome assign(struct dsdn_context *c, const struct plan *plan)
     const struct dsdn_row_chunk *known = dsdn_chunk_at(s, plan->chunk);
     struct dsdn_deadline end; /* looked for now, needed at the end */
     uint64_t due = dsdn_capped_sub(plan->deadline_ms, c->time_ms - dsdn_clock(c)); /* events give batch time */
-    dsdn_deadline_make(c, dsdn_v3(c) ? DSDN_CLOCK_OBJECTION : DSDN_CLOCK_TIME, due, DSDN_DEADLINE_assignment_end, plan->key,
-                       dsdn_KEY_LEN_replica, &end);
+    bool extended = dsdn_rule(c, outage_extends_replica_deadlines);
+    dsdn_deadline_make(c, extended ? DSDN_CLOCK_OBJECTION : DSDN_CLOCK_TIME, due,
+                       DSDN_DEADLINE_assignment_end, plan->key, dsdn_KEY_LEN_replica, &end);
     uint32_t row = dsdn_replica_find_hashed(s, plan->key, plan->hash);
     if (row != DSDN_NO_ROW) {
         const struct dsdn_row_replica *r = dsdn_replica_at(s, row);
@@ -242,7 +249,7 @@ static dsdn_outcome assign(struct dsdn_context *c, const struct plan *plan)
     dsdn_outcome can = dsdn_gate_store(node, known->size, c->time_ms);
     if (can) return can;
     if (!dsdn_placement_want(s, plan->chunk)) return DSDN_UNMET(REPLICAS_ENOUGH);
-    if (dsdn_v3(c)) {
+    if (dsdn_rule(c, placement_spreads_operators)) {
         if ((can = dsdn_spread_check(s, c->time_ms, plan->chunk, plan->node))) return can;
     } else if (!dsdn_placement_has(c, plan->chunk, plan->node))
         return zone_taken(s, known, node->zone) ? DSDN_UNMET(ZONE_TAKEN) : DSDN_UNMET(NOT_PLANNED);
@@ -251,7 +258,7 @@ static dsdn_outcome assign(struct dsdn_context *c, const struct plan *plan)
     replica_move(c, r, DSDN_REPLICA_ASSIGNED);
     r->heal_from = plan->from;
     r->deadline_ms = due;
-    r->shows_bytes = dsdn_v3(c);
+    r->shows_bytes = dsdn_rule(c, proof_shows_bytes);
     r->assigned_ordinal = c->ordinal;
     memcpy(r->origin_hash, c->origin.hash, 32);
     struct dsdn_row_chunk *k = dsdn_chunk_edit(s, plan->chunk);
@@ -338,7 +345,7 @@ void dsdn_fire_assignment_end(struct dsdn_context *c, const uint8_t subject[72])
     if (!find_due(c->state, subject, DSDN_REPLICA_ASSIGNED, &f)) return;
     bool stays = !dsdn_chunk_to_go(c->state, f.chunk);
     dsdn_replica_close(c, &f);
-    if (dsdn_v2(c) && stays) chunk_lapse(c, f.chunk);
+    if (dsdn_rule(c, expired_assignment_moves_chunk) && stays) chunk_lapse(c, f.chunk);
 }
 
 void dsdn_fire_answer_end(struct dsdn_context *c, const uint8_t subject[72])
@@ -378,7 +385,7 @@ dsdn_outcome dsdn_reduce_replica_added(struct dsdn_context *c, const struct dsdn
     bool live = r->state == DSDN_REPLICA_LIVE, suspect = r->state == DSDN_REPLICA_SUSPECT;
     if (!dsdn_equal32(k->leaf_root, e->leaf_root)) return DSDN_RESULT(CONFLICT);
     if (live && !r->deadline_ms) return DSDN_RESULT(NO_EFFECT); /* nobody asked */
-    if (suspect && !dsdn_v2(c)) return DSDN_UNMET(REPLICA_STATE);
+    if (suspect && !dsdn_rule(c, suspect_returns_by_proof)) return DSDN_UNMET(REPLICA_STATE);
     bool any_status = live || (suspect && dsdn_reserve_backs(s, dsdn_node_at(s, f.node)));
     if (!any_status && dsdn_node_at(s, f.node)->status != DSDN_NODE_ACTIVE) return DSDN_UNMET(NODE_STATUS);
     if (dsdn_chunk_to_go(s, f.chunk)) return DSDN_UNMET(DELETE_REQUESTED);
@@ -389,7 +396,8 @@ dsdn_outcome dsdn_reduce_replica_added(struct dsdn_context *c, const struct dsdn
     if (shown) return shown;
     if (suspect && k->holders_cnt == DSDN_HOLDER_MAX) {
         struct dsdn_replica_rows displaced;
-        if (!dsdn_v3(c) || !dsdn_copies_displaced(s, &f, &displaced)) return DSDN_RESULT(LIMIT);
+        if (!dsdn_rule(c, log_manages_copies) || !dsdn_copies_displaced(s, &f, &displaced))
+            return DSDN_RESULT(LIMIT);
         dsdn_replica_close(c, &displaced);
     }
 
@@ -399,7 +407,7 @@ dsdn_outcome dsdn_reduce_replica_added(struct dsdn_context *c, const struct dsdn
     replica->deadline_ms = 0;
     if (live) {
         replica->since_ms = c->time_ms; /* it was live all the time */
-        if (dsdn_v3(c)) dsdn_draw_proven(c, &f);
+        if (dsdn_rule(c, rent_is_pooled)) dsdn_draw_proven(c, &f);
         if (replica->leaving) dsdn_replica_mark(s, &f, DSDN_LEAVING_REPLACED);
         dsdn_rent_begin(c, &f);
     } else
@@ -429,7 +437,10 @@ static dsdn_outcome removal_rule(const struct dsdn_state *s, const struct dsdn_r
 /* Whoever pays for a replica may end it, where the node itself should have. */
 static bool pays(const struct dsdn_context *c, const struct dsdn_ev_replica_removed *e)
 {
-    if (!dsdn_v3(c) && (!dsdn_rent_known(c->state) || !dsdn_v2(c) || e->reason > DSDN_REMOVED_SURPLUS)) return false;
+    bool allowed = dsdn_rule(c, owner_removes_for_any_reason) ||
+                   (dsdn_rule(c, owner_removes_needless_replicas) && dsdn_rent_known(c->state) &&
+                    e->reason <= DSDN_REMOVED_SURPLUS);
+    if (!allowed) return false;
     uint32_t chunk = dsdn_chunk_find_hashed(c->state, e->chunk, c->hash[0]);
     return chunk != DSDN_NO_ROW &&
            dsdn_equal32(c->author, dsdn_object_at(c->state, dsdn_chunk_at(c->state, chunk)->object)->owner);
@@ -441,7 +452,7 @@ dsdn_outcome dsdn_reduce_replica_removed(struct dsdn_context *c, const struct ds
     struct dsdn_replica_rows f;
     dsdn_outcome known = find(c, e->chunk, e->node, &f);
     if (known) return known;
-    if (dsdn_v3(c)) return dsdn_copies_remove(c, &f, e->reason);
+    if (dsdn_rule(c, log_manages_copies)) return dsdn_copies_remove(c, &f, e->reason);
     dsdn_outcome rule = removal_rule(c->state, &f, e->reason);
     if (rule) return rule;
     dsdn_replica_close(c, &f);
@@ -498,11 +509,11 @@ static dsdn_outcome ask(struct dsdn_context *c, const struct dsdn_replica_rows *
     if (known->deadline_ms) return DSDN_RESULT(NO_EFFECT);
     if (dsdn_time_after(known->since_ms, DSDN_SETTING(s, proof_rest_ms)) > c->time_ms) return DSDN_RESULT(LIMIT);
     uint64_t busy_until = dsdn_challenge_slot(s, dsdn_node_at(s, f->node), dsdn_clock(c));
-    if (dsdn_v3(c) && !busy_until) return DSDN_RESULT(LIMIT);
+    if (dsdn_rule(c, challenges_are_rate_limited) && !busy_until) return DSDN_RESULT(LIMIT);
     dsdn_outcome paid = dsdn_price(c, PRICE);
     if (paid) return paid;
 
-    if (dsdn_v3(c)) dsdn_node_edit(s, f->node)->asked_until = busy_until;
+    if (dsdn_rule(c, challenges_are_rate_limited)) dsdn_node_edit(s, f->node)->asked_until = busy_until;
     dsdn_replica_challenge(c, f, c->origin.hash);
     return DSDN_RESULT(OK);
 }
@@ -522,7 +533,7 @@ static dsdn_outcome missing_asked(struct dsdn_context *c, const struct dsdn_ev_r
     if (dsdn_chunk_to_go(s, f.chunk)) return DSDN_UNMET(DELETE_REQUESTED);
     if (!itself) return ask(c, &f);
     if (dsdn_chunk_at(s, f.chunk)->suspects_cnt == DSDN_SUSPECT_MAX) {
-        if (!dsdn_v3(c)) return DSDN_RESULT(LIMIT);
+        if (!dsdn_rule(c, lost_replica_waits_for_room)) return DSDN_RESULT(LIMIT);
         if (dsdn_replica_at(s, f.replica)->leaving == DSDN_LEAVING_LOST) return DSDN_RESULT(NO_EFFECT);
     }
     dsdn_outcome paid = dsdn_quota_use(c, dsdn_node_at(s, f.node));
@@ -535,7 +546,7 @@ static dsdn_outcome missing_asked(struct dsdn_context *c, const struct dsdn_ev_r
 dsdn_outcome dsdn_reduce_replica_missing_reported(struct dsdn_context *c,
                                                   const struct dsdn_ev_replica_missing_reported *e)
 {
-    return dsdn_v2(c) ? missing_asked(c, e) : missing_believed(c, e);
+    return dsdn_rule(c, missing_replica_is_challenged) ? missing_asked(c, e) : missing_believed(c, e);
 }
 
 /* The authority, which looked for itself, confirms an assigned or suspect replica.  A node cannot take this way around its
@@ -549,8 +560,9 @@ dsdn_outcome dsdn_reduce_replica_healed(struct dsdn_context *c, const struct dsd
     if (known) return known;
     uint8_t state = dsdn_replica_at(s, f.replica)->state;
     if (state == DSDN_REPLICA_LIVE) return DSDN_RESULT(NO_EFFECT);
-    if (dsdn_v3(c)) return DSDN_UNMET(PROOF_NEEDED);
-    if ((state == DSDN_REPLICA_ASSIGNED || dsdn_v2(c)) && !dsdn_from_authority(c)) return DSDN_UNMET(PROOF_NEEDED);
+    if (!dsdn_rule(c, healing_needs_no_proof)) return DSDN_UNMET(PROOF_NEEDED);
+    if ((state == DSDN_REPLICA_ASSIGNED || dsdn_rule(c, suspect_returns_by_proof)) && !dsdn_from_authority(c))
+        return DSDN_UNMET(PROOF_NEEDED);
     if (dsdn_node_at(s, f.node)->status != DSDN_NODE_ACTIVE) return DSDN_UNMET(NODE_STATUS);
     if (dsdn_chunk_to_go(s, f.chunk)) return DSDN_UNMET(DELETE_REQUESTED);
     if (state != DSDN_REPLICA_ASSIGNED && dsdn_chunk_at(s, f.chunk)->holders_cnt == DSDN_HOLDER_MAX)

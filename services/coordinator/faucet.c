@@ -4,6 +4,7 @@
 #include "net/service.h"
 #include "log/text/paths.h"
 #include "roles/amount.h"
+#include "roles/chain/price.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "services/host/faucet_work.h"
@@ -50,7 +51,7 @@ static uint64_t fees_max(const struct coordinator *c)
 {
     const struct dsdn_state *s = host_state(&c->host);
     const struct payer payer = payer_of(c);
-    uint64_t rows = dsdn_rows_priced(s) ? ROWS_MAX * dsdn_whole(DSDN_SETTING(s, row_fee)) : 0;
+    uint64_t rows = dsdn_row_price(s, ROWS_MAX);
     return payer_fee(&payer, payer_event_gas(dsdn_EVENT_faucet_dispensed, PAYLOAD_MAX)) + dsdn_whole(DSDN_SETTING(s, transfer_fee)) + rows;
 }
 

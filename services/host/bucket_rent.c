@@ -2,6 +2,7 @@
 #include "services/host/bucket_remote_private.h"
 
 #include "roles/amount.h"
+#include "roles/chain/price.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/gas/queries.h"
@@ -29,23 +30,19 @@ enum {
 
 /* ---- fees ---- */
 
-static uint64_t row_fees(const struct dsdn_state *s, uint64_t rows)
-{
-    return dsdn_rows_priced(s) ? dsdn_capped_mul(rows, (uint64_t)DSDN_SETTING(s, row_fee)) : 0;
-}
-
 void remote_cost_pack(const struct remote *r, uint32_t size, uint8_t copies, struct remote_cost *cost)
 {
     const struct dsdn_state *s = remote_state(r);
     cost->declares = true;
     cost->bytes += dsdn_rent_size(size, 1) * copies;
-    cost->fees += row_fees(s, 2u + copies) + dsdn_proof_fee(s) * copies; /* the chunk, its slot and its replicas */
+    cost->fees += dsdn_row_price(s, 2u + copies) +
+                  dsdn_proof_fee(s) * copies; /* the chunk, its slot and its replicas */
 }
 
 void remote_cost_object(const struct remote *r, struct remote_cost *cost)
 {
     cost->declares = true;
-    cost->fees += row_fees(remote_state(r), 1);
+    cost->fees += dsdn_row_price(remote_state(r), 1);
 }
 
 /* The most for a transaction of so many events. */
@@ -65,7 +62,7 @@ static uint64_t pack_fees(const struct remote *r, uint8_t copies)
 /* Its packs, their container, the head, and the lease if that is new. */
 static uint64_t commit_fees(const struct remote *r, uint8_t copies)
 {
-    return COMMIT_PACKS * pack_fees(r, copies) + row_fees(remote_state(r), 3) + gas_fee(r, 4);
+    return COMMIT_PACKS * pack_fees(r, copies) + dsdn_row_price(remote_state(r), 3) + gas_fee(r, 4);
 }
 
 uint64_t remote_balance(const struct remote *r)
@@ -173,7 +170,7 @@ int remote_rent_due(struct remote *r, const struct remote_cost *cost, struct rem
     struct dsdn_lease_now lease;
     uint64_t balance = remote_balance(r), least = least_rent(r, cost, TRANSIT_S), wanted = cost->declares ? full_rent(r, cost->bytes) : 0;
     if (wanted < least) wanted = least_rent(r, cost, DAY_S);
-    uint64_t fees = cost->fees + row_fees(remote_state(r), cost->declares && !read_lease(r, &lease));
+    uint64_t fees = cost->fees + dsdn_row_price(remote_state(r), cost->declares && !read_lease(r, &lease));
     uint64_t fees_with_rent =
         fees + payer_fee(&r->payer, cost->gas + payer_event_gas(dsdn_EVENT_rent_paid, PAYLOAD_LEN));
     fees = wanted ? fees_with_rent : fees + payer_fee(&r->payer, cost->gas);
@@ -297,7 +294,7 @@ void remote_status(const struct remote *r, struct remote_status *status)
                                      .deletion_ms = UINT64_MAX,
                                      .funded_ms = UINT64_MAX,
                                      .commit_fees = pack_fees(r, USUAL_COPIES) +
-                                                    row_fees(remote_state(r), 1) + gas_fee(r, 1),
+                                                    dsdn_row_price(remote_state(r), 1) + gas_fee(r, 1),
                                      .transactions = r->transactions,
                                      .fetched_bytes = r->fetched_bytes,
                                      .pushed_bytes = r->pushed_bytes,

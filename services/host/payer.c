@@ -2,6 +2,7 @@
 
 #include "net/clock.h"
 #include "roles/amount.h"
+#include "roles/chain/price.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/gas/queries.h"
@@ -47,16 +48,9 @@ uint64_t payer_fee(const struct payer *p, uint64_t gas)
     return dsdn_capped_mul(DSDN_GAS_BUNDLE + DSDN_GAS_BYTE * DSDN_BUNDLE_LEN + offer_gas() + gas, price_of(p));
 }
 
-/* The rows are the recipient's account, and the link between the two. */
 uint64_t payer_transfer_fees(const struct payer *p, const uint8_t to[32], uint64_t units)
 {
-    const struct dsdn_state *s = follower_state(p->follower);
-    uint8_t link[64];
-    memcpy(link, p->key->public_key, 32);
-    memcpy(link + 32, to, 32);
-    uint64_t rows = dsdn_account_find(s, to) == DSDN_NO_ROW;
-    rows += units >= (uint64_t)DSDN_SETTING(s, affinity_transfer_min) && dsdn_transfer_link_find(s, link) == DSDN_NO_ROW;
-    return (uint64_t)DSDN_SETTING(s, transfer_fee) + (dsdn_rows_priced(s) ? rows * (uint64_t)DSDN_SETTING(s, row_fee) : 0);
+    return dsdn_transfer_price(follower_state(p->follower), p->key->public_key, to, units);
 }
 
 /* *wanted: the bundle needs an offer, whose limit is *gas. */

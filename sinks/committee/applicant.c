@@ -2,6 +2,7 @@
 
 #include "log/hash.h"
 #include "roles/authority/receipts.h"
+#include "roles/chain/price.h"
 #include "roles/chain/queries.h"
 #include "roles/committee/queries.h"
 #include "roles/committee/rotation.h"
@@ -193,7 +194,7 @@ static bool registered(const struct dsdn_applicant *c, const struct dsdn_state *
 /* What a row of a node and one of a zone cost beyond what the account has. */
 static uint64_t lacks(const struct dsdn_applicant *c, const struct dsdn_state *s, uint64_t time_ms)
 {
-    uint64_t price = dsdn_rows_priced(s) ? 2 * (uint64_t)DSDN_SETTING(s, row_fee) : 0,
+    uint64_t price = dsdn_row_price(s, 2),
              has = price ? dsdn_chain_spendable(s, c->options.key->public_key, time_ms) : 0;
     return price > has ? price - has : 0;
 }

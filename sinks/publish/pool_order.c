@@ -2,6 +2,7 @@
 #include "sinks/publish/pool_private.h"
 
 #include "roles/amount.h"
+#include "roles/chain/price.h"
 #include "roles/chain/queries.h"
 
 enum {
@@ -119,7 +120,7 @@ static void pick(struct filling *f, struct pool_entry *entry, uint64_t fee)
 {
     struct pool_turn *turn = &entry->author->filled;
     uint64_t gas = entry->terms.weight.gas;
-    uint64_t rows = dsdn_capped_mul(dsdn_whole(DSDN_SETTING(f->s, row_fee)), (uint64_t)ROWS_PER_EVENT * entry->events);
+    uint64_t rows = dsdn_row_price(f->s, (uint64_t)ROWS_PER_EVENT * entry->events);
     uint64_t proofs = dsdn_capped_mul(dsdn_proof_fee(f->s), entry->proofs);
     pool_entries_pick(&f->pool->entries, entry);
     turn->events += entry->events;

@@ -6,7 +6,6 @@
 #include "roles/receipts/queries.h"
 #include "roles/rent/queries.h"
 #include "roles/rent/rent.h"
-#include "views/money_story.h"
 
 #include <stdlib.h>
 
@@ -49,7 +48,7 @@ static void add(struct earner *e, const struct dsdn_reward_split *paid)
 
 static void take(struct earner *e, uint64_t units, bool market, enum money_stage stage)
 {
-    struct dsdn_reward_split split = money_split(units, market);
+    struct dsdn_reward_split split = dsdn_receipt_split(units, market);
     e->stage[stage].units += units;
     e->stage[stage].cnt++;
     if (stage == MONEY_PAID) add(e, &split);

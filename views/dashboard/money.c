@@ -12,9 +12,9 @@ void money_init(struct money *m)
 
 void money_free(struct money *m)
 {
-    struct dsdn_pages *const pages[] = {&m->receipts, &m->keys, &m->receipt_of, &m->funds, &m->pots, &m->deposits};
+    struct dsdn_pages *const pages[] = {&m->receipts, &m->keys, &m->receipt_of};
     for (size_t i = 0; i < sizeof pages / sizeof *pages; i++) dsdn_pages_free(pages[i]);
-    for (size_t i = 0; i < MONEY_WORK_TABLES; i++) dsdn_pages_free(&m->work[i]);
+    for (size_t i = 0; i < DSDN_ESCROW_CNT; i++) dsdn_pages_free(&m->held[i]);
     spans_free(&m->leases);
 }
 
@@ -81,10 +81,7 @@ static int look_at_receipt(struct money *m, const struct computing *c, const str
     bool live = dsdn_table_live(&s->tables[dsdn_TABLE_receipt], row);
     if (r &&
         (!live || !dsdn_equal32(money_key(m, *of - 1), now->receipt))) { /* its row may be another's now */
-        if (!r->at[MONEY_PAID]) {
-            m->now.receipts -= r->units;
-            went_back(r, s, batch);
-        }
+        if (!r->at[MONEY_PAID]) went_back(r, s, batch);
         *of = 0;
     }
     if (!live) return DSDN_OK;
@@ -92,7 +89,6 @@ static int look_at_receipt(struct money *m, const struct computing *c, const str
         int rc = add_receipt(m, c, s, now, error);
         if (rc) return rc;
         *of = m->receipt_cnt;
-        m->now.receipts += now->reward + now->paid;
     }
     r = (struct money_receipt *)m->receipts.start + *of - 1;
     r->end_s = (uint32_t)(now->end_ms / 1000); /* a dispute or a draw postpones it */
@@ -100,19 +96,17 @@ static int look_at_receipt(struct money *m, const struct computing *c, const str
         r->deducted = r->units - (now->reward + now->paid);
         r->deducted_at = batch;
         r->units -= r->deducted;
-        m->now.receipts -= r->deducted;
     }
     const bool got[] = {[MONEY_OPEN] = true,
                         [MONEY_SIGNED] = now->signed_ms > 0,
                         [MONEY_CLAIMED] = now->state >= DSDN_RECEIPT_CLAIMED,
                         [MONEY_PAID] = now->state == DSDN_RECEIPT_PAID};
-    if (got[MONEY_PAID] && !r->at[MONEY_PAID]) m->now.receipts -= r->units;
     for (int stage = 0; stage < MONEY_BACK; stage++)
         if (got[stage] && !r->at[stage]) r->at[stage] = batch;
     return DSDN_OK;
 }
 
-/* ---- what else is promised ---- */
+/* ---- leases and escrow ---- */
 
 /* The amount of a row is another one now: so is the sum. */
 static int change(struct dsdn_pages *amounts, uint32_t row, uint64_t units, uint64_t *sum,
@@ -138,32 +132,29 @@ static int look_at_lease(struct money *m, const struct dsdn_state *s, uint32_t r
                                        .price = l->price,
                                        .since_s = l->since_s,
                                        .grace_end_ms = dsdn_clock_wall(s, l->arrears_end_ms)};
-    int rc = change(&m->funds, row, l->funds, &m->now.leases, error);
-    return rc ? rc : spans_set(&m->leases, point, &record.span, error);
+    return spans_set(&m->leases, point, &record.span, error);
 }
 
-static uint64_t held_for_work(const struct dsdn_state *s, uint32_t table, uint32_t row)
+static uint64_t *sum_for(struct money_supply *supply, enum dsdn_escrow_purpose purpose)
 {
-    if (!dsdn_table_live(&s->tables[table], row)) return 0;
-    switch (table) {
-    case dsdn_TABLE_workload: return dsdn_workload_at(s, row)->escrow;
-    case dsdn_TABLE_game: return dsdn_game_at(s, row)->bond;
-    case dsdn_TABLE_quote: return dsdn_quote_at(s, row)->escrow;
-    case dsdn_TABLE_contract: return dsdn_contract_at(s, row)->escrow;
-    case dsdn_TABLE_auction: return dsdn_auction_at(s, row)->bond;
-    default: return dsdn_task_dispute_at(s, row)->bond;
+    switch (purpose) {
+    case DSDN_FOR_RENT: return &supply->leases;
+    case DSDN_FOR_REWARDS: return &supply->receipts;
+    case DSDN_FOR_WORK: return &supply->workloads;
+    case DSDN_FOR_GOVERNANCE: break;
     }
+    return &supply->deposits;
 }
 
-static int look_at_work(struct money *m, const struct dsdn_state *s, struct dsdn_error *error)
+static int look_at_escrow(struct money *m, const struct dsdn_state *s, struct dsdn_error *error)
 {
-    static const uint32_t tables[MONEY_WORK_TABLES] = {dsdn_TABLE_workload, dsdn_TABLE_game,    dsdn_TABLE_quote,
-                                                       dsdn_TABLE_contract, dsdn_TABLE_auction, dsdn_TABLE_task_dispute};
     int rc = DSDN_OK;
-    for (size_t k = 0; k < MONEY_WORK_TABLES; k++) {
-        const struct dsdn_table *t = &s->tables[tables[k]];
+    for (size_t k = 0; k < DSDN_ESCROW_CNT; k++) {
+        const struct dsdn_escrow *e = &dsdn_escrows[k];
+        const struct dsdn_table *t = &s->tables[e->table];
+        uint64_t *sum = sum_for(&m->now, e->purpose);
         for (uint32_t i = 0; !rc && i < t->dirty_cnt; i++)
-            rc = change(&m->work[k], t->dirty_rows[i], held_for_work(s, tables[k], t->dirty_rows[i]), &m->now.workloads, error);
+            rc = change(&m->held[k], t->dirty_rows[i], e->held(s, t->dirty_rows[i]), sum, error);
     }
     return rc;
 }
@@ -192,16 +183,7 @@ int money_batch(struct money *m, const struct computing *c, const struct dsdn_st
         rc = look_at_lease(m, s, leases->dirty_rows[i], point, error);
     for (uint32_t i = 0; !rc && i < receipts->dirty_cnt; i++)
         rc = look_at_receipt(m, c, s, receipts->dirty_rows[i], batch, error);
-    if (!rc) rc = look_at_work(m, s, error);
-    for (uint32_t i = 0; !rc && i < s->tables[dsdn_TABLE_pot].dirty_cnt; i++) {
-        uint32_t row = s->tables[dsdn_TABLE_pot].dirty_rows[i];
-        rc = change(&m->pots, row, dsdn_pot_at(s, row)->funds, &m->now.receipts, error);
-    }
-    const struct dsdn_table *proposals = &s->tables[dsdn_TABLE_proposal];
-    for (uint32_t i = 0; !rc && i < proposals->dirty_cnt; i++) {
-        uint32_t row = proposals->dirty_rows[i];
-        rc = change(&m->deposits, row, dsdn_table_live(proposals, row) ? dsdn_proposal_at(s, row)->deposit : 0, &m->now.deposits, error);
-    }
+    if (!rc) rc = look_at_escrow(m, s, error);
     look_at_supply(m, s);
     return rc;
 }

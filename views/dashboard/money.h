@@ -7,6 +7,7 @@
 #ifndef DSDN_VIEWS_DASHBOARD_MONEY_H
 #define DSDN_VIEWS_DASHBOARD_MONEY_H
 
+#include "roles/chain/escrow.h"
 #include "views/dashboard/computing.h"
 
 enum money_stage { MONEY_OPEN, MONEY_SIGNED, MONEY_CLAIMED, MONEY_PAID, MONEY_BACK, MONEY_STAGES };
@@ -51,12 +52,10 @@ struct money_supply {
                       contracts are with the workloads, and the nodes' pots with the receipts */
 };
 
-enum { MONEY_WORK_TABLES = 6 }; /* tables whose rows hold tokens for workloads */
-
 struct money {
     struct spans leases;
-    struct dsdn_pages receipts, keys, receipt_of, funds, pots, deposits,
-        work[MONEY_WORK_TABLES]; /* keys: 32 bytes for each receipt; the others by row */
+    struct dsdn_pages receipts, keys;                    /* by receipt; a key has 32 bytes */
+    struct dsdn_pages receipt_of, held[DSDN_ESCROW_CNT]; /* by row */
     uint32_t receipt_cnt;
     struct money_supply now;
 };

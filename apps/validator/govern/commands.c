@@ -3,6 +3,7 @@
 
 #include "log/typed.h"
 #include "roles/amount.h"
+#include "roles/chain/price.h"
 #include "roles/chain/queries.h"
 #include "roles/codes.h"
 
@@ -170,7 +171,9 @@ static int vote(struct govern *g, const char *const *words, uint32_t cnt, struct
     if (rc) return rc;
     tell_proposal(g, p);
     govern_tell("Your vote", "%s%s", vote_name(choice), community ? ", as advice that decides nothing" : "");
-    if (community) govern_tell("Fee", "%s for your first vote on this proposal", govern_amount(g, dsdn_whole(DSDN_SETTING(s, row_fee)), amount));
+    if (community)
+        govern_tell("Fee", "%s for your first vote on this proposal",
+                    govern_amount(g, dsdn_row_price(s, 1), amount));
     return submit_and_show(g, event, false, number, error);
 }
 
