@@ -1,118 +1,212 @@
+/* head_socket.c: header.Subscribe over a WebSocket.  libcurl makes the connection, so it has the TLS and
+ * proxy settings of every other request; wslay does the framing.
+ *
+ * A message only says that there may be a new head.  Its content is neither kept nor trusted, and after any
+ * failure the reader goes on polling. */
 #include "adapters/celestia/reader_private.h"
 
+#include "net/http.h"
+#include "net/link/upgrade.h"
+
 #include <curl/curl.h>
-#include <libwebsockets.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <wslay/wslay.h>
 
-#define RECONNECT_MS 5000u
-
-/* header.Subscribe over a WebSocket.  A message says that there may be a new head, nothing more: what is in
- * it is not read, so it needs no trust and no bound but that of the library's buffer. */
-struct head_socket {
-    struct lws_context *context;
-    const struct dsdn_endpoint *endpoint;
-    struct lws *connection;
-    char host[DSDN_ENDPOINT_URL_MAX + 1], path[DSDN_ENDPOINT_URL_MAX + 1];
-    char address[DSDN_ENDPOINT_URL_MAX + 1]; /* the host without the brackets of an IPv6 address */
-    int port;
-    bool encrypted, subscribed, heard;
-    uint64_t retry_ms;
+enum {
+    RECONNECT_MS = 5000,
+    OPENING_MS = 20000,     /* for connecting and the HTTP exchange together */
+    READ_PER_RUN = 1 << 20, /* so that an endless message cannot hold up the caller */
+    UNSENT_PONGS_MAX = 64,
+    REQUEST_CAP = DSDN_ENDPOINT_URL_MAX + DSDN_TOKEN_HEADER_MAX + UPGRADE_TEXT_CAP
 };
 
-static int subscribe(struct head_socket *s, struct lws *connection)
+enum phase { CLOSED, CONNECTING, REQUESTING, AWAITING_RESPONSE, OPEN };
+
+struct connection {
+    enum phase phase;
+    CURL *easy;
+    wslay_event_context_ptr frames;
+    uint64_t open_by_ms;
+    char key[UPGRADE_KEY_CAP], request[REQUEST_CAP];
+    uint8_t response[UPGRADE_HEAD_MAX];
+    size_t request_sent, response_len, read_in_run;
+    bool heard;
+};
+
+struct head_socket {
+    const struct dsdn_endpoint *endpoint;
+    CURLM *multi;
+    uint64_t retry_ms;
+    struct connection connection;
+};
+
+/* ---- frames ---- */
+
+static ssize_t no_progress(wslay_event_context_ptr frames, CURLcode code)
 {
-    static const char text[] = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"header.Subscribe\",\"params\":[]}";
-    unsigned char buffer[LWS_PRE + sizeof text];
-    memcpy(buffer + LWS_PRE, text, sizeof text);
-    s->subscribed = true;
-    return lws_write(connection, buffer + LWS_PRE, sizeof text - 1, LWS_WRITE_TEXT) < 0 ? -1 : 0;
+    wslay_event_set_error(frames, code == CURLE_AGAIN ? WSLAY_ERR_WOULDBLOCK : WSLAY_ERR_CALLBACK_FAILURE);
+    return -1;
 }
 
-static int add_token(const struct head_socket *s, unsigned char **at, size_t room, struct lws *connection)
+static ssize_t receive_bytes(wslay_event_context_ptr frames, uint8_t *bytes, size_t cap, int flags, void *self)
 {
-    static const char name[] = "authorization:", prefix[] = "Authorization: ";
-    char line[DSDN_TOKEN_HEADER_MAX];
-    if (!dsdn_token_header(s->endpoint->token, line)) return 0;
-    const char *value = line + sizeof prefix - 1;
-    int rc = lws_add_http_header_by_name(connection, (const unsigned char *)name,
-                                         (const unsigned char *)value, (int)strlen(value), at, *at + room);
-    sodium_memzero(line, sizeof line);
-    return rc ? -1 : 0;
+    struct connection *c = self;
+    size_t len = 0;
+    (void)flags;
+    CURLcode code = c->read_in_run < READ_PER_RUN ? curl_easy_recv(c->easy, bytes, cap, &len) : CURLE_AGAIN;
+    c->read_in_run += len;
+    return code || !len ? no_progress(frames, code) : (ssize_t)len;
 }
 
-static int callback(struct lws *connection, enum lws_callback_reasons reason, void *user, void *in,
-                    size_t len)
+static ssize_t send_bytes(wslay_event_context_ptr frames, const uint8_t *bytes, size_t len, int flags, void *self)
 {
-    struct lws_context *context = lws_get_context(connection);
-    struct head_socket *s = context ? lws_context_user(context) : NULL;
-    (void)user;
-    if (!s) return 0;
-    switch (reason) {
-    case LWS_CALLBACK_CLIENT_APPEND_HANDSHAKE_HEADER: return add_token(s, in, len, connection);
-    case LWS_CALLBACK_CLIENT_ESTABLISHED: lws_callback_on_writable(connection); break;
-    case LWS_CALLBACK_CLIENT_WRITEABLE: return s->subscribed ? 0 : subscribe(s, connection);
-    case LWS_CALLBACK_CLIENT_RECEIVE: s->heard = true; break;
-    case LWS_CALLBACK_CLIENT_CONNECTION_ERROR:
-    case LWS_CALLBACK_CLIENT_CLOSED:
-        if (connection == s->connection) s->connection = NULL;
-        break;
-    default: break;
-    }
+    const struct connection *c = self;
+    size_t sent = 0;
+    (void)flags;
+    CURLcode code = curl_easy_send(c->easy, bytes, len, &sent);
+    return code ? no_progress(frames, code) : (ssize_t)sent;
+}
+
+static int make_mask(wslay_event_context_ptr frames, uint8_t *mask, size_t len, void *self)
+{
+    (void)frames, (void)self;
+    randombytes_buf(mask, len);
     return 0;
 }
 
-static const struct lws_protocols protocols[] = {
-    {.name = "dsdn", .callback = callback, .rx_buffer_size = 4096}, {.name = NULL}};
-
-/* One part of the URL; "" and false when it does not fit. */
-static bool url_part(CURLU *url, CURLUPart part, unsigned flags, char *out, size_t cap)
+static void on_message(wslay_event_context_ptr frames, const struct wslay_event_on_msg_recv_arg *message, void *self)
 {
-    char *text = NULL;
-    bool ok = curl_url_get(url, part, &text, flags) == CURLUE_OK && strlen(text) < cap;
-    snprintf(out, cap, "%s", ok ? text : "");
-    curl_free(text);
-    return ok;
+    struct connection *c = self;
+    (void)frames;
+    if (!wslay_is_ctrl_frame(message->opcode)) c->heard = true;
 }
 
-static bool take_url(struct head_socket *s, const char *text)
+static bool subscribe(struct connection *c)
 {
-    char scheme[16], port[16];
-    CURLU *url = curl_url();
-    bool ok = url && curl_url_set(url, CURLUPART_URL, text, 0) == CURLUE_OK &&
-              url_part(url, CURLUPART_SCHEME, 0, scheme, sizeof scheme) &&
-              url_part(url, CURLUPART_HOST, 0, s->host, sizeof s->host) &&
-              url_part(url, CURLUPART_PORT, CURLU_DEFAULT_PORT, port, sizeof port) &&
-              url_part(url, CURLUPART_PATH, 0, s->path, sizeof s->path);
-    if (ok) {
-        const char *address = s->host + (s->host[0] == '[');
-        snprintf(s->address, sizeof s->address, "%.*s", (int)strcspn(address, "]"), address);
-        s->port = (int)strtol(port, NULL, 10);
-        s->encrypted = strcmp(scheme, "https") == 0;
+    static const char text[] = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"header.Subscribe\",\"params\":[]}";
+    const struct wslay_event_msg message = {WSLAY_TEXT_FRAME, (const uint8_t *)text, sizeof text - 1};
+    const struct wslay_event_callbacks callbacks = {.recv_callback = receive_bytes,
+                                                    .send_callback = send_bytes,
+                                                    .genmask_callback = make_mask,
+                                                    .on_msg_recv_callback = on_message};
+    wslay_event_context_ptr frames;
+    if (wslay_event_context_client_init(&frames, &callbacks, c)) return false;
+    wslay_event_config_set_no_buffering(frames, 1);
+    c->frames = frames;
+    c->phase = OPEN;
+    return wslay_event_queue_msg(frames, &message) == 0;
+}
+
+/* ---- the phases; each returns false if the connection has failed ---- */
+
+static bool start_connecting(struct head_socket *s, uint64_t now_ms)
+{
+    struct connection *c = &s->connection;
+    s->retry_ms = now_ms + RECONNECT_MS;
+    c->open_by_ms = now_ms + OPENING_MS;
+    c->phase = CONNECTING;
+    c->easy = curl_easy_init();
+    return c->easy && dsdn_http_configure(c->easy, s->endpoint->url) &&
+           !curl_easy_setopt(c->easy, CURLOPT_CONNECT_ONLY, 1L) &&
+           !curl_easy_setopt(c->easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) &&
+           !curl_easy_setopt(c->easy, CURLOPT_NOSIGNAL, 1L) &&
+           !curl_easy_setopt(c->easy, CURLOPT_TCP_KEEPALIVE, 1L) && !curl_multi_add_handle(s->multi, c->easy);
+}
+
+/* The endpoint has checked that its URL is a scheme, a host with or without a port, and a path. */
+static void write_request(struct connection *c, const struct dsdn_endpoint *endpoint)
+{
+    char token[DSDN_TOKEN_HEADER_MAX];
+    const bool has_token = dsdn_token_header(endpoint->token, token);
+    const char *host = endpoint->url + strcspn(endpoint->url, "/");
+    host += strspn(host, "/");
+    const char *path = host + strcspn(host, "/");
+    upgrade_make_key(c->key);
+    (void)snprintf(c->request, sizeof c->request,
+                   "GET %s HTTP/1.1\r\nHost: %.*s\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
+                   "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: %s\r\n%s%s\r\n",
+                   *path ? path : "/", (int)(path - host), host, c->key, has_token ? token : "",
+                   has_token ? "\r\n" : "");
+    sodium_memzero(token, sizeof token);
+    c->phase = REQUESTING;
+}
+
+static bool await_connection(struct head_socket *s)
+{
+    int count;
+    if (curl_multi_perform(s->multi, &count)) return false;
+    const CURLMsg *end = curl_multi_info_read(s->multi, &count);
+    if (end && end->data.result != CURLE_OK) return false;
+    if (end) write_request(&s->connection, s->endpoint);
+    return true;
+}
+
+static bool send_request(struct connection *c)
+{
+    const char *rest = c->request + c->request_sent;
+    size_t sent = 0;
+    CURLcode code = curl_easy_send(c->easy, rest, strlen(rest), &sent);
+    if (code) return code == CURLE_AGAIN;
+    c->request_sent += sent;
+    if (c->request[c->request_sent]) return true;
+    sodium_memzero(c->request, sizeof c->request);
+    c->phase = AWAITING_RESPONSE;
+    return true;
+}
+
+/* One byte at a time, so that the frames behind the response stay for wslay. */
+static bool read_response(struct connection *c)
+{
+    while (c->response_len < sizeof c->response) {
+        size_t len = 0;
+        CURLcode code = curl_easy_recv(c->easy, c->response + c->response_len, 1, &len);
+        if (code || !len) return code == CURLE_AGAIN;
+        if (++c->response_len >= 4 && memcmp(c->response + c->response_len - 4, "\r\n\r\n", 4) == 0)
+            return !upgrade_refusal((struct dsdn_view){c->response, c->response_len}, c->key) && subscribe(c);
     }
-    curl_url_cleanup(url);
-    return ok;
+    return false;
 }
 
-int head_socket_new(const struct dsdn_endpoint *endpoint, struct head_socket **socket,
-                    struct dsdn_error *error)
+static bool exchange_frames(struct connection *c)
 {
-    *socket = NULL;
+    c->read_in_run = 0;
+    return !wslay_event_recv(c->frames) && !wslay_event_send(c->frames) && wslay_event_want_read(c->frames) &&
+           wslay_event_get_queued_msg_count(c->frames) <= UNSENT_PONGS_MAX;
+}
+
+static bool advance(struct head_socket *s, uint64_t now_ms)
+{
+    struct connection *c = &s->connection;
+    if (c->phase == CLOSED && !start_connecting(s, now_ms)) return false;
+    if (c->phase == CONNECTING && !await_connection(s)) return false;
+    if (c->phase == REQUESTING && !send_request(c)) return false;
+    if (c->phase == AWAITING_RESPONSE && !read_response(c)) return false;
+    return c->phase == OPEN ? exchange_frames(c) : now_ms < c->open_by_ms;
+}
+
+static void disconnect(struct head_socket *s)
+{
+    struct connection *c = &s->connection;
+    if (c->frames) wslay_event_context_free(c->frames);
+    if (c->easy) (void)curl_multi_remove_handle(s->multi, c->easy);
+    curl_easy_cleanup(c->easy);
+    sodium_memzero(c, sizeof *c);
+}
+
+/* ---- the interface ---- */
+
+int head_socket_new(const struct dsdn_endpoint *endpoint, struct head_socket **socket, struct dsdn_error *error)
+{
     struct head_socket *s = calloc(1, sizeof *s);
-    if (!s) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a WebSocket");
-    s->endpoint = endpoint;
-    struct lws_context_creation_info info = {.port = CONTEXT_PORT_NO_LISTEN,
-                                             .protocols = protocols,
-                                             .gid = (__typeof__(info.gid))-1, /* int before 4.3 */
-                                             .uid = (__typeof__(info.uid))-1,
-                                             .user = s,
-                                             .options = LWS_SERVER_OPTION_DO_SSL_GLOBAL_INIT};
-    lws_set_log_level(0, NULL);
-    if (!take_url(s, endpoint->url) || !(s->context = lws_create_context(&info))) {
+    *socket = NULL;
+    if (s) s->multi = curl_multi_init();
+    if (!s || !s->multi) {
         free(s);
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a WebSocket");
     }
+    s->endpoint = endpoint;
     *socket = s;
     return DSDN_OK;
 }
@@ -120,34 +214,16 @@ int head_socket_new(const struct dsdn_endpoint *endpoint, struct head_socket **s
 void head_socket_free(struct head_socket *socket)
 {
     if (!socket) return;
-    lws_context_destroy(socket->context);
+    disconnect(socket);
+    (void)curl_multi_cleanup(socket->multi);
     free(socket);
-}
-
-static void connect_socket(struct head_socket *s)
-{
-    struct lws_client_connect_info info = {.context = s->context,
-                                           .address = s->address,
-                                           .port = s->port,
-                                           .path = s->path,
-                                           .host = s->host,
-                                           .origin = s->host,
-                                           .ssl_connection = s->encrypted ? LCCSCF_USE_SSL : 0,
-                                           .ietf_version_or_minus_one = -1,
-                                           .local_protocol_name = protocols[0].name,
-                                           .pwsi = &s->connection};
-    s->subscribed = false;
-    if (!lws_client_connect_via_info(&info)) s->connection = NULL;
 }
 
 bool head_socket_run(struct head_socket *s, uint64_t now_ms)
 {
-    if (!s->connection && now_ms >= s->retry_ms) {
-        s->retry_ms = now_ms + RECONNECT_MS;
-        connect_socket(s);
-    }
-    (void)lws_service(s->context, -1);
-    bool heard = s->heard;
-    s->heard = false;
+    if (s->connection.phase == CLOSED && now_ms < s->retry_ms) return false;
+    s->connection.heard = false;
+    const bool alive = advance(s, now_ms), heard = s->connection.heard;
+    if (!alive) disconnect(s);
     return heard;
 }

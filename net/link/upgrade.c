@@ -133,19 +133,24 @@ bool upgrade_answer(struct dsdn_view head, unsigned protocols, struct upgrade_re
 
 /* ---- the client ---- */
 
-void upgrade_ask(const struct ip_port *to, char key[UPGRADE_KEY_CAP], char request[UPGRADE_TEXT_CAP])
+void upgrade_make_key(char key[UPGRADE_KEY_CAP])
 {
     uint8_t nonce[16];
-    char host[IP_TEXT_CAP];
     randombytes_buf(nonce, sizeof nonce);
     (void)sodium_bin2base64(key, UPGRADE_KEY_CAP, nonce, sizeof nonce, sodium_base64_VARIANT_ORIGINAL);
+}
+
+void upgrade_ask(const struct ip_port *to, char key[UPGRADE_KEY_CAP], char request[UPGRADE_TEXT_CAP])
+{
+    char host[IP_TEXT_CAP];
+    upgrade_make_key(key);
     (void)snprintf(request, UPGRADE_TEXT_CAP,
                    "GET /p2p HTTP/1.1\r\nHost: %s\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
                    "Sec-WebSocket-Key: %s\r\nSec-WebSocket-Protocol: %s\r\n\r\n",
                    ip_format(to, host), key, names[UPGRADE_TLS]);
 }
 
-const char *upgrade_check(struct dsdn_view head, const char *key)
+const char *upgrade_refusal(struct dsdn_view head, const char *key)
 {
     char accept[32];
     if (head.len > UPGRADE_HEAD_MAX) return "its HTTP response is too long";
@@ -156,5 +161,12 @@ const char *upgrade_check(struct dsdn_view head, const char *key)
     accept_value(key, accept);
     if (value.len != strlen(accept) || memcmp(value.bytes, accept, value.len) != 0 || !has_token(head, "Upgrade", "websocket"))
         return "its answer to the WebSocket request is wrong";
+    return NULL;
+}
+
+const char *upgrade_check(struct dsdn_view head, const char *key)
+{
+    const char *refusal = upgrade_refusal(head, key);
+    if (refusal) return refusal;
     return has_token(head, "Sec-WebSocket-Protocol", names[UPGRADE_TLS]) ? NULL : "it is a WebSocket server for another protocol";
 }

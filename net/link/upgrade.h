@@ -27,4 +27,8 @@ void upgrade_ask(const struct ip_port *to, char key[UPGRADE_KEY_CAP], char reque
 /* upgrade_check reads the head of the response.  It returns NULL, or why no WebSocket has opened. */
 const char *upgrade_check(struct dsdn_view head, const char *key);
 
+/* For a client that writes its own request.  upgrade_refusal is upgrade_check without the subprotocol. */
+void upgrade_make_key(char key[UPGRADE_KEY_CAP]);
+const char *upgrade_refusal(struct dsdn_view head, const char *key);
+
 #endif
