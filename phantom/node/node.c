@@ -1,6 +1,7 @@
 #include "phantom/node/node.h"
 
 #include "net/clock.h"
+#include "net/port_taken.h"
 #include "net/service.h"
 #include "phantom/node/offer.h"
 #include "phantom/node/routes.h"
@@ -235,6 +236,8 @@ static int open_server(struct phantom_node *n, void (*announce)(const char *url)
     struct dsdn_server_options options = {.loop = &n->loop.uv, .routes = phantom_routes(&n->openapi), .self = n};
     char line[PHANTOM_HOST_CAP + 16], path[PATH_MAX];
     int rc = page_server("--http", o->http, &options, &n->server, error);
+    if (rc && strstr(o->http, PORT_OF_BOTH_NODES))
+        advise_if_port_taken(error, "the storage node, dsdn-node, has the same default port");
     (void)snprintf(line, sizeof line, "%d", (int)getpid());
     /* The URL that a killed node has left must not be read together with the new process id. */
     (void)unlink(phantom_home_path(o->dir, "url", path));

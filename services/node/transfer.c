@@ -1,6 +1,7 @@
 /* transfer.c: sockets for chunks, in both directions, and what the node wants done about them. */
 #include "services/node/private.h"
 
+#include "net/port_taken.h"
 #include "roles/dsdn.h"
 
 #include <stdlib.h>
@@ -249,6 +250,9 @@ int node_transfer_open(struct node_service *p, struct dsdn_error *error)
     if (!p->serve || !p->exchange.client)
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for transfers");
     rc = host_listen_rpc(&p->host, &p->key, p->options->listen, (struct dsdn_carry_options){.idle_ms = 0}, &p->carrier, &p->port, error);
+    if (rc) advise_if_port_taken(error, "use --listen to choose another address");
+    if (rc && p->options->listen && strstr(p->options->listen, PORT_OF_BOTH_NODES))
+        advise_if_port_taken(error, "Phantom's dsdn-dag-node has the same default port");
     p->exchange.carrier = p->carrier;
     return rc;
 }

@@ -110,6 +110,14 @@ answers 200 "${stranger[@]}" -d '' https://192.0.2.1:8443/scrub
 succeeds dsdn-node errors --retry --data node
 stop node
 
+# ---- the default port of both kinds of node ----
+unjoined=(--genesis coordinator/genesis.json --da http://127.0.0.1:1)
+start holder dsdn-devnet --listen 127.0.0.1:45840
+succeeds dsdn-node init --data alone --genesis coordinator/genesis.json --operator "$(dsdn key operator.key)" --zone a --capacity 1 --address 127.0.0.1:45840
+refuses 2 "--listen to choose another address; Phantom's dsdn-dag-node has the same" dsdn-node run --data alone "${unjoined[@]}"
+[ ! -x "$1/dsdn-dag-node" ] || refuses 2 "--http to choose another address; the storage node" dsdn-dag-node devnet chain
+stop holder
+
 # A key ceremony listens while it waits for the other members.
 members=()
 for m in 1 2 3; do members+=(--member "$(dsdn key "$m.key")@192.0.2.$m:4600$m"); done

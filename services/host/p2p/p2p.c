@@ -1,6 +1,7 @@
 #include "services/host/p2p/p2p.h"
 
 #include "net/clock.h"
+#include "net/port_taken.h"
 #include "services/host/p2p/guests.h"
 #include "services/host/p2p/pipes.h"
 
@@ -120,10 +121,7 @@ static int open_listener(struct p2p *p, struct dsdn_error *error)
     const struct listener_options options = {
         .loop = &p->loop, .address = p->options.listen, .identity = p->identity, .is_known = p2p_is_known, .self = p};
     int rc = listener_open(&options, &p->listener, error);
-    if (rc == DSDN_E_IO && error && strstr(error->message, strerrordesc_np(EADDRINUSE))) {
-        size_t len = strlen(error->message);
-        (void)snprintf(error->message + len, sizeof error->message - len, "; each service on a machine needs its own port, which --peers sets");
-    }
+    if (rc == DSDN_E_IO) advise_if_port_taken(error, "each service on a machine needs its own port, which --peers sets");
     if (!rc) listener_handle(p->listener, CONNECTION_PEER, pipes_accept, p);
     return rc;
 }
