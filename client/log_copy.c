@@ -1,5 +1,6 @@
 #include "client/log_copy.h"
 
+#include "log/store/remove_tree.h"
 #include "net/clock.h"
 #include "services/host/height_cache.h"
 #include "services/host/log_damage.h"
@@ -8,7 +9,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
@@ -152,17 +152,6 @@ static bool copy_tree(struct level parent, const char *from, const char *old, co
     return copied;
 }
 
-static int remove_entry(const char *path, const struct stat *st, int flag, struct FTW *walk)
-{
-    (void)st, (void)flag, (void)walk;
-    return remove(path);
-}
-
-static void remove_tree(const char *path)
-{
-    (void)nftw(path, remove_entry, DEPTH_MAX + 1, FTW_DEPTH | FTW_PHYS);
-}
-
 /* A release that does not know follow.lock shows only by the lock of the log directory. */
 static bool is_open(const char *dir)
 {
@@ -180,15 +169,15 @@ static void duplicate(const struct log_copy *c, int source, bool (*cancelled)(vo
     dir_of(c, source, from);
     (void)snprintf(fresh, sizeof fresh, "%s.new", c->dir);
     (void)snprintf(old, sizeof old, "%s.old", c->dir);
-    remove_tree(fresh);
-    remove_tree(old);
+    (void)dsdn_remove_tree(fresh, NULL);
+    (void)dsdn_remove_tree(old, NULL);
     bool copied = share_lock(c, byte_of(source, QUEUE), cancelled, self) && share_lock(c, byte_of(source, CHANGING), cancelled, self) &&
                   copy_tree((struct level){AT_FDCWD, AT_FDCWD, AT_FDCWD}, from, c->dir, fresh, 0);
     unlock(c, byte_of(source, CHANGING));
     unlock(c, byte_of(source, QUEUE));
     if (copied && (rename(c->dir, old) == 0 || errno == ENOENT)) (void)rename(fresh, c->dir);
-    remove_tree(fresh);
-    remove_tree(old);
+    (void)dsdn_remove_tree(fresh, NULL);
+    (void)dsdn_remove_tree(old, NULL);
 }
 
 /* ---- choosing ---- */

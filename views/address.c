@@ -1,32 +1,22 @@
 #include "views/address.h"
 
+#include "log/text/bech32.h"
 #include "log/typed.h"
 
 #include <strings.h>
 
-#define PREFIX "dsdn1"
+#define NAME   "dsdn"
+#define PREFIX NAME "1"
 
-enum { PREFIX_LEN = sizeof PREFIX - 1, KEY_GROUPS = 52, GROUPS = KEY_GROUPS + 6, BECH32M = 0x2bc830a3, PHRASE_WORDS = 12 };
+enum { PREFIX_LEN = sizeof PREFIX - 1, KEY_GROUPS = 52, GROUPS = KEY_GROUPS + 6, PHRASE_WORDS = 12 };
 
-static const char alphabet[] = "qpzry9x8gf2tvdw0s3jn54khce6mua7l";
-
-static uint32_t checksum_step(uint32_t sum, unsigned group)
-{
-    static const uint32_t generator[5] = {0x3b6a57b2, 0x26508e6d, 0x1ea119fa, 0x3d4233dd, 0x2a1462b3};
-    uint32_t next = (sum & 0x1ffffff) << 5 ^ group;
-    for (int i = 0; i < 5; i++)
-        if (sum >> (25 + i) & 1) next ^= generator[i];
-    return next;
-}
+static const char alphabet[] = BECH32_ALPHABET;
 
 /* `groups` have five bits each. */
 static uint32_t checksum(const uint8_t groups[GROUPS])
 {
-    uint32_t sum = 1;
-    for (int i = 0; i < PREFIX_LEN - 1; i++) sum = checksum_step(sum, (unsigned)PREFIX[i] >> 5);
-    sum = checksum_step(sum, 0);
-    for (int i = 0; i < PREFIX_LEN - 1; i++) sum = checksum_step(sum, (unsigned)PREFIX[i] & 31);
-    for (int i = 0; i < GROUPS; i++) sum = checksum_step(sum, groups[i]);
+    uint32_t sum = bech32_begin(NAME);
+    for (int i = 0; i < GROUPS; i++) sum = bech32_add(sum, groups[i]);
     return sum;
 }
 
@@ -34,7 +24,7 @@ const char *address_text(const uint8_t key[32], char out[ADDRESS_TEXT_LEN])
 {
     uint8_t groups[GROUPS] = {0};
     for (int bit = 0; bit < 256; bit++) groups[bit / 5] |= (uint8_t)((key[bit / 8] >> (7 - bit % 8) & 1) << (4 - bit % 5));
-    uint32_t sum = checksum(groups) ^ BECH32M;
+    uint32_t sum = checksum(groups) ^ BECH32M_VALID;
     for (int i = KEY_GROUPS; i < GROUPS; i++) groups[i] = sum >> 5 * (GROUPS - 1 - i) & 31;
     memcpy(out, PREFIX, PREFIX_LEN);
     for (int i = 0; i < GROUPS; i++) out[PREFIX_LEN + i] = alphabet[groups[i]];
@@ -53,7 +43,7 @@ static int parse_checksummed(const char *what, const char *text, size_t len, uin
         if (!at) return dsdn_fail(error, DSDN_E_USAGE, "%s has a character at position %d that no address has; copy it again", what, PREFIX_LEN + i + 1);
         groups[i] = (uint8_t)(at - alphabet);
     }
-    if (checksum(groups) != BECH32M || groups[KEY_GROUPS - 1] & 15)
+    if (checksum(groups) != BECH32M_VALID || groups[KEY_GROUPS - 1] & 15)
         return dsdn_fail(error, DSDN_E_USAGE, "%s has a typing error: its checksum is wrong; copy it again", what);
     memset(key, 0, 32);
     for (int bit = 0; bit < 256; bit++) key[bit / 8] |= (uint8_t)((groups[bit / 5] >> (4 - bit % 5) & 1) << (7 - bit % 8));

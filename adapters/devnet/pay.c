@@ -2,6 +2,7 @@
 
 #include "adapters/celestia/protobuf.h"
 #include "log/hash.h"
+#include "log/text/bech32.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,35 +19,22 @@ void dsdn_devnet_account_make(const uint8_t seed[32], struct dsdn_devnet_account
 
 /* ---- bech32 ------------------------------------------------------------------------------------ */
 
-static uint32_t polymod(uint32_t sum, uint32_t value)
-{
-    static const uint32_t generator[5] = {0x3b6a57b2, 0x26508e6d, 0x1ea119fa, 0x3d4233dd, 0x2a1462b3};
-    uint32_t top = sum >> 25;
-    sum = (sum & 0x1ffffff) << 5 ^ value;
-    for (uint32_t i = 0; i < 5; i++)
-        if (top >> i & 1) sum ^= generator[i];
-    return sum;
-}
-
 void dsdn_devnet_bech32(const char *hrp, const uint8_t bytes[20], char out[DSDN_DEVNET_ADDRESS_MAX])
 {
-    static const char alphabet[] = "qpzry9x8gf2tvdw0s3jn54khce6mua7l";
-    uint32_t sum = 1, bits = 0, held = 0;
-    char *at = out;
-    for (const char *c = hrp; *c; c++) sum = polymod(sum, (uint32_t)*c >> 5);
-    sum = polymod(sum, 0);
-    for (const char *c = hrp; *c; c++) sum = polymod(sum, (uint32_t)*c & 31), *at++ = *c;
+    static const char alphabet[] = BECH32_ALPHABET;
+    uint32_t sum = bech32_begin(hrp), bits = 0, held = 0;
+    char *at = stpcpy(out, hrp);
     *at++ = '1';
     for (uint32_t i = 0; i < 20; i++) { /* 160 bits are 32 groups of five: nothing is left over */
         held = held << 8 | bytes[i];
         for (bits += 8; bits >= 5; bits -= 5) {
             uint32_t value = held >> (bits - 5) & 31;
-            sum = polymod(sum, value);
+            sum = bech32_add(sum, value);
             *at++ = alphabet[value];
         }
     }
-    for (uint32_t i = 0; i < 6; i++) sum = polymod(sum, 0);
-    sum ^= 1;
+    for (uint32_t i = 0; i < 6; i++) sum = bech32_add(sum, 0);
+    sum ^= BECH32_VALID;
     for (uint32_t i = 0; i < 6; i++) *at++ = alphabet[sum >> 5 * (5 - i) & 31];
     *at = '\0';
 }

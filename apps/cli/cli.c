@@ -6,6 +6,7 @@
 #include "log/json_value.h"
 #include "log/sign.h"
 #include "log/suggest.h"
+#include "log/text/duration.h"
 #include "log/text/env_file.h"
 #include "log/text/number.h"
 
@@ -111,14 +112,7 @@ bool cli_number(const char *text, uint64_t *number)
 
 bool cli_duration(const char *text, uint64_t *ms)
 {
-    static const char units[] = "smhd";
-    static const uint64_t unit_ms[] = {1000, 60000, 3600000, 86400000};
-    char digits[12] = "";
-    uint64_t count;
-    size_t len = strspn(text, "0123456789");
-    const char *unit = !strcmp(text, "0") ? units : text[len] && !text[len + 1] ? strchr(units, text[len]) : NULL;
-    if (len < sizeof digits) memcpy(digits, text, len);
-    return unit && *digits && cli_number(digits, &count) && (*ms = count * unit_ms[unit - units]) <= CLI_DAYS_MAX * unit_ms[3];
+    return !strstr(text, "ms") && text_duration(text, strlen(text), ms) && *ms <= CLI_DAYS_MAX * UINT64_C(86400000);
 }
 
 static bool read_truth(const char *text, bool *truth)

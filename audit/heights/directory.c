@@ -1,8 +1,9 @@
 /* directory.c: the directories in which logs are derived. */
 #include "audit/celestia.h"
 
+#include "log/store/remove_tree.h"
+
 #include <errno.h>
-#include <ftw.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -22,15 +23,9 @@ int temporary_directory(char *path, size_t cap, struct dsdn_error *error)
     return rc;
 }
 
-static int remove_one(const char *path, const struct stat *st, int flag, struct FTW *walk)
-{
-    (void)st, (void)walk;
-    return flag == FTW_DP ? rmdir(path) : unlink(path);
-}
-
 void temporary_remove(const char *path)
 {
-    if (path[0]) nftw(path, remove_one, 16, FTW_DEPTH | FTW_PHYS);
+    (void)dsdn_remove_tree(path, NULL);
 }
 
 int log_directory(struct input *in, const char *state, struct dsdn_error *error)

@@ -1,8 +1,9 @@
 #include "client/deploy/tool.h"
 
+#include "log/store/remove_tree.h"
+
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <poll.h>
 #include <signal.h>
 #include <spawn.h>
@@ -130,14 +131,7 @@ int scratch_make(char path[AGENT_PATH_LEN], struct dsdn_error *error)
     return rc;
 }
 
-static int remove_one(const char *path, const struct stat *st, int kind, struct FTW *place)
-{
-    (void)st, (void)kind, (void)place;
-    (void)remove(path);
-    return 0;
-}
-
 void scratch_remove(const char *path)
 {
-    if (*path) (void)nftw(path, remove_one, 16, FTW_DEPTH | FTW_PHYS);
+    (void)dsdn_remove_tree(path, NULL);
 }

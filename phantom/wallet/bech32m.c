@@ -2,10 +2,11 @@
  * table by their value. */
 #include "phantom/wallet/bech32m.h"
 
-#define CHECKSUM_LEN      6u
-#define CHECKSUM_CONSTANT 0x2bc830a3u
+#include "log/text/bech32.h"
 
-static const char alphabet[] = "qpzry9x8gf2tvdw0s3jn54khce6mua7l";
+#define CHECKSUM_LEN 6u
+
+static const char alphabet[] = BECH32_ALPHABET;
 
 /* All ones if a equals b, for values below 256. */
 static unsigned same(unsigned a, unsigned b)
@@ -26,23 +27,6 @@ static int group_of(unsigned character)
     unsigned place = 0;
     for (unsigned i = 0; i < 32; i++) place |= same((unsigned)alphabet[i], character) & (i + 1);
     return (int)place - 1;
-}
-
-static uint32_t absorb(uint32_t sum, unsigned group)
-{
-    static const uint32_t generator[] = {0x3b6a57b2, 0x26508e6d, 0x1ea119fa, 0x3d4233dd, 0x2a1462b3};
-    uint32_t next = (sum & 0x1ffffff) << 5 ^ group;
-    for (unsigned i = 0; i < 5; i++) next ^= (0u - (sum >> (25 + i) & 1)) & generator[i];
-    return next;
-}
-
-static uint32_t absorb_prefix(const char *prefix)
-{
-    uint32_t sum = 1;
-    for (const char *p = prefix; *p; p++) sum = absorb(sum, (unsigned)*p >> 5);
-    sum = absorb(sum, 0);
-    for (const char *p = prefix; *p; p++) sum = absorb(sum, (unsigned)*p & 31);
-    return sum;
 }
 
 static unsigned lower(char character)
@@ -72,7 +56,7 @@ int phantom_bech32m_decode(struct phantom_bech32m *code, const char *text, size_
 
     for (size_t i = 0; i < prefix_len; i++) code->prefix[i] = (char)lower(text[i]);
     code->prefix[prefix_len] = 0;
-    uint32_t sum = absorb_prefix(code->prefix);
+    uint32_t sum = bech32_begin(code->prefix);
     code->group_cnt = 0;
     for (size_t i = prefix_len + 1; i < len; i++) {
         int group = group_of(lower(text[i]));
@@ -81,9 +65,9 @@ int phantom_bech32m_decode(struct phantom_bech32m *code, const char *text, size_
                              "character %zu is not allowed (Bech32m uses digits and letters except 1, b, i and o)",
                              i + 1);
         code->groups[code->group_cnt++] = (uint8_t)group;
-        sum = absorb(sum, (unsigned)group);
+        sum = bech32_add(sum, (unsigned)group);
     }
-    if (sum != CHECKSUM_CONSTANT)
+    if (sum != BECH32M_VALID)
         return dsdn_fail(error, DSDN_E_CHECKSUM, "the checksum does not match; a character is wrong or missing");
     code->group_cnt -= CHECKSUM_LEN;
     return 0;
@@ -106,14 +90,14 @@ int phantom_bech32m_bytes(const struct phantom_bech32m *code, size_t first, uint
 
 static char *put(char *text, uint32_t *sum, unsigned group)
 {
-    *sum = absorb(*sum, group & 31);
+    *sum = bech32_add(*sum, group & 31);
     *text = character_of(group & 31);
     return text + 1;
 }
 
 void phantom_bech32m_encode(char *text, const char *prefix, uint8_t version, const uint8_t *bytes, size_t len)
 {
-    uint32_t sum = absorb_prefix(prefix);
+    uint32_t sum = bech32_begin(prefix);
     while (*prefix) *text++ = *prefix++;
     *text++ = '1';
     text = put(text, &sum, version);
@@ -123,8 +107,8 @@ void phantom_bech32m_encode(char *text, const char *prefix, uint8_t version, con
         for (bit_cnt += 8; bit_cnt >= 5; bit_cnt -= 5) text = put(text, &sum, bits >> (bit_cnt - 5));
     }
     if (bit_cnt) text = put(text, &sum, bits << (5 - bit_cnt));
-    for (unsigned i = 0; i < CHECKSUM_LEN; i++) sum = absorb(sum, 0);
-    sum ^= CHECKSUM_CONSTANT;
+    for (unsigned i = 0; i < CHECKSUM_LEN; i++) sum = bech32_add(sum, 0);
+    sum ^= BECH32M_VALID;
     for (unsigned i = CHECKSUM_LEN; i--;) *text++ = character_of(sum >> 5 * i & 31);
     *text = 0;
 }

@@ -1,12 +1,12 @@
 #include "services/coordinator/serving.h"
 
 #include "log/private_dir.h"
+#include "log/store/remove_tree.h"
 #include "services/coordinator/mock.h"
 #include "services/host/p2p/peering.h"
 #include "services/host/service.h"
 
 #include <errno.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -43,12 +43,6 @@ static int open_data(struct serving *s, struct dsdn_error *error)
     if (!o->host.genesis) o->host.genesis = s->genesis;
     if (!o->key) o->key = s->key;
     return temporary ? DSDN_OK : make_dirs(s->data, error);
-}
-
-static int remove_one(const char *path, const struct stat *st, int flag, struct FTW *walk)
-{
-    (void)st, (void)walk;
-    return flag == FTW_DP ? rmdir(path) : unlink(path);
 }
 
 static int start_mock(struct serving *s, struct dsdn_error *error)
@@ -101,5 +95,5 @@ int serving_open(struct serving *s, const struct coordinator_options *options, c
 void serving_close(struct serving *s)
 {
     mock_primary_stop(s->primary);
-    if (s->temporary) (void)nftw(s->data, remove_one, 16, FTW_DEPTH | FTW_PHYS);
+    if (s->temporary) (void)dsdn_remove_tree(s->data, NULL);
 }

@@ -4,26 +4,15 @@
  * if DIR is missing or empty, and otherwise a leftover that the next switch removes. */
 #include "statemachine/follow/follow_internal.h"
 
+#include "log/store/remove_tree.h"
+
 #include <dirent.h>
 #include <errno.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { SIBLING_PATH = FOLLOW_PATH + 64, WALK_FILES = 8 };
-
-static int remove_entry(const char *path, const struct stat *status, int kind, struct FTW *walk)
-{
-    (void)status, (void)walk;
-    return kind == FTW_DP ? rmdir(path) : unlink(path);
-}
-
-static int remove_tree(const char *path, struct dsdn_error *error)
-{
-    if (nftw(path, remove_entry, WALK_FILES, FTW_DEPTH | FTW_PHYS) == 0 || errno == ENOENT) return DSDN_OK;
-    return dsdn_fail_errno(error, errno, "cannot remove %.200s", path);
-}
+enum { SIBLING_PATH = FOLLOW_PATH + 64 };
 
 /* Removes every DIR.before-SEQUENCE that is older than `kept`, which is one of them.  A failure only costs disk space. */
 static void remove_older(const char *kept)
@@ -38,7 +27,7 @@ static void remove_older(const char *kept)
         if (strlen(e->d_name) != len || strncmp(e->d_name, name, prefix) != 0) continue;
         if (strspn(e->d_name + prefix, "0123456789") != len - prefix || strcmp(e->d_name, name) >= 0) continue;
         snprintf(path, sizeof path, "%s/%s", parent, e->d_name);
-        (void)remove_tree(path, NULL);
+        (void)dsdn_remove_tree(path, NULL);
     }
     closedir(dir);
 }
@@ -79,7 +68,7 @@ static int build(const struct dsdn_follow *f, const char *dir, const char *check
     options.trusted = checkpoint;
     options.trusted_root = root;
     options.advance = false;
-    int rc = remove_tree(dir, error);
+    int rc = dsdn_remove_tree(dir, error);
     if (!rc) rc = dsdn_follow_init(fresh, &options, NULL, error);
     if (!rc) rc = dsdn_follow_sync(fresh, error);
     if (!rc) {
@@ -134,7 +123,7 @@ int dsdn_follow_switch_restored(struct dsdn_follow *f, const char *checkpoint, c
                        (unsigned long long)(b.first - 1));
     if (rc) {
         dsdn_engine_free(b.engine);
-        (void)remove_tree(fresh, NULL);
+        (void)dsdn_remove_tree(fresh, NULL);
         return rc;
     }
     snprintf(kept, sizeof kept, "%s.before-%012llu", f->dir, (unsigned long long)b.first);
@@ -147,7 +136,7 @@ int dsdn_follow_switch_restored(struct dsdn_follow *f, const char *checkpoint, c
         f->fatal = failure;
         if (error) *error = failure;
     } else if (log.next_sequence == log.first_sequence) {
-        (void)remove_tree(kept, NULL);
+        (void)dsdn_remove_tree(kept, NULL);
     } else {
         remove_older(kept);
     }

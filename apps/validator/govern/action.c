@@ -2,6 +2,7 @@
 #include "apps/validator/govern/private.h"
 
 #include "client/manifest.h"
+#include "log/text/duration.h"
 #include "log/typed.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
@@ -32,16 +33,8 @@ struct request {
 
 bool govern_duration(const char *text, uint64_t *ms)
 {
-    static const struct {
-        const char *suffix;
-        uint64_t ms;
-    } units[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}, {"d", 86400000}};
-    size_t digits = strspn(text, "0123456789");
-    *ms = 0;
-    if (strcmp(text, "0") == 0) return true;
-    for (size_t i = 0; digits && digits < 19 && i < sizeof units / sizeof *units; i++)
-        if (strcmp(text + digits, units[i].suffix) == 0) return !__builtin_mul_overflow(strtoull(text, NULL, 10), units[i].ms, ms);
-    return false;
+    enum { DIGITS_MAX = 18 };
+    return strspn(text, "0123456789") <= DIGITS_MAX && text_duration(text, strlen(text), ms);
 }
 
 int govern_encode(uint32_t event, const void *fields, uint8_t *out, size_t cap, struct dsdn_proposed *encoded, struct dsdn_error *error)

@@ -1,6 +1,7 @@
 #include "sinks/exec/wasi/folder.h"
 
 #include "log/io.h"
+#include "log/store/remove_tree.h"
 #include "sinks/exec/workload.h"
 #include "sinks/files/output.h"
 #include "sinks/patterns/exclusions.h"
@@ -210,14 +211,6 @@ static int lock(const struct swap *s, enum lock_kind kind, void (*waiting)(const
     return rc;
 }
 
-static void remove_tree(const char *folder)
-{
-    FTS *tree = open_tree(folder);
-    for (FTSENT *e; tree && (e = fts_read(tree));)
-        (void)(e->fts_info == FTS_D ? chmod(e->fts_path, S_IRWXU) : remove(e->fts_path));
-    if (tree) fts_close(tree);
-}
-
 /* Undoes the work of a process that was killed.  Between the two renames of `exchange`, "old" is the only copy of the folder. */
 static int recover(struct swap *s, const char *staging, struct dsdn_error *error)
 {
@@ -227,7 +220,7 @@ static int recover(struct swap *s, const char *staging, struct dsdn_error *error
     snprintf(old, sizeof old, "%s/old", staging);
     if (!s->exists && !(s->exists = rename(old, s->target) == 0) && errno != ENOENT)
         return dsdn_fail_errno(error, errno, "restoring %.150s from %.150s", s->target, old);
-    remove_tree(staging);
+    (void)dsdn_remove_tree(staging, NULL);
     return DSDN_OK;
 }
 
@@ -250,7 +243,7 @@ static void swap_end(struct swap *s)
 {
     if (s->old_fd >= 0) close(s->old_fd);
     if (s->new_fd >= 0) close(s->new_fd);
-    if (s->staging[0]) remove_tree(s->staging);
+    if (s->staging[0]) (void)dsdn_remove_tree(s->staging, NULL);
     if (s->lock >= 0) close(s->lock);
 }
 
