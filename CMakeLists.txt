@@ -15,6 +15,10 @@ option(DSDN_QUIC "build QUIC and hole punching, if ngtcp2 0.12 or 1.x is install
 option(DSDN_PHANTOM "build Phantom, if libsecp256k1 and RandomX are installed" ON)
 option(DSDN_COVERAGE "instrument for gcov" OFF)
 option(DSDN_PROGRAMS "build the programs, and what only they need" ${PROJECT_IS_TOP_LEVEL})
+option(DSDN_REPLAY_ONLY "of the programs, build only a dsdn-replay that needs few libraries" OFF)
+if(DSDN_REPLAY_ONLY)
+  set(DSDN_PROGRAMS OFF)
+endif()
 option(DSDN_TESTS "build the tests, which need the programs" ${DSDN_PROGRAMS})
 
 find_package(PkgConfig REQUIRED)
@@ -70,7 +74,7 @@ if(DSDN_COVERAGE)
   add_link_options(--coverage)
 endif()
 
-if(DSDN_PROGRAMS) # for wabt's type checker and toml++, and nothing else
+if(DSDN_PROGRAMS OR DSDN_REPLAY_ONLY) # for wabt's type checker and toml++, and nothing else
   enable_language(CXX)
   set(CMAKE_CXX_STANDARD 17)
   set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -87,7 +91,9 @@ endfunction()
 
 # One library a folder; these lines are the architecture (docs/explanation/architecture.md): a wrong arrow does not link.
 set(folders log statemachine roles)
-if(DSDN_PROGRAMS)
+if(DSDN_REPLAY_ONLY)
+  list(APPEND folders sinks apps/replay/small)
+elseif(DSDN_PROGRAMS)
   list(APPEND folders net adapters sinks views services client sdks/c sdks/node verifier audit apps)
   if(DSDN_PHANTOM)
     pkg_check_modules(SECP256K1 IMPORTED_TARGET libsecp256k1>=0.2.0)

@@ -14,7 +14,7 @@
 #include "views/output.h"
 #include "audit/verdict.h"
 
-#include "services/host/quorum_set.h"
+#include "sinks/audit/quorum_set.h"
 #include "log/hash.h"
 #include "log/typed.h"
 #include "log/archive.h"

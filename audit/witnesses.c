@@ -15,11 +15,6 @@ enum {
     BUSY_MAX = 300 /* times in a row */
 };
 
-bool witnesses_named(const char *name)
-{
-    return strncmp(name, "quorum:", 7) == 0 || strncmp(name, "emergency:", 10) == 0;
-}
-
 struct member {
     enum { ASKED, DONE, LEFT_OUT } state; /* LEFT_OUT: why says why */
     bool heard, busy;

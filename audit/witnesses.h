@@ -6,7 +6,10 @@
 #include "audit/source.h"
 
 /* witnesses_named: does a SOURCE mean a fallback layer: quorum:HOST:PORT,... or emergency:URL? */
-bool witnesses_named(const char *name);
+static inline bool witnesses_named(const char *name)
+{
+    return strncmp(name, "quorum:", 7) == 0 || strncmp(name, "emergency:", 10) == 0;
+}
 
 /* witnesses_open reads all batches that a member has into a temporary log directory, which becomes the source.  One member
  * after the other is asked; the next goes on where one ends.  Needs --genesis. */

@@ -6,9 +6,9 @@ set(root ${PROJECT_SOURCE_DIR})
 set(doc ${CMAKE_INSTALL_DATAROOTDIR}/doc)
 
 if(DSDN_PROGRAMS)
-  set(programs dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-mirror dsdn-validator dsdn-replay dsdn-coordinator dsdn-devnet)
+  set(programs dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-validator dsdn-replay dsdn-coordinator dsdn-devnet)
   set(not_installed "")
-  foreach(program dsdn-dag-node dsdn-miner dsdn-wallet dsdn-signer) # Phantom is optional
+  foreach(program dsdn-mirror dsdn-dag-node dsdn-miner dsdn-wallet dsdn-signer) # these are optional
     if(TARGET ${program})
       list(APPEND programs ${program})
     else()
@@ -112,6 +112,10 @@ if(DSDN_PROGRAMS)
   install(FILES ${CMAKE_CURRENT_BINARY_DIR}/dsdn-sdk.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT development)
 endif()
 
+if(DSDN_PROGRAMS AND NOT TARGET dsdn-mirror)
+  message(STATUS "Left out: the Debian packages, which must contain dsdn-mirror")
+  return()
+endif()
 set(CPACK_GENERATOR DEB)
 # Packages must not depend on the time or the umask (docs/how-to/reproduce-a-build.md).
 configure_file(reproducible.cmake.in reproducible.cmake @ONLY)

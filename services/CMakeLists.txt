@@ -5,7 +5,11 @@ endif()
 pkg_check_modules(TOML REQUIRED IMPORTED_TARGET tomlplusplus>=3.3)
 
 # The host, and one library for each daemon that runs on it (docs/explanation/architecture.md).
-foreach(service host coordinator node validator gateway mirror s3)
+set(services host coordinator node validator gateway s3)
+if(TARGET dsdn_mirror)
+  list(APPEND services mirror)
+endif()
+foreach(service ${services})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${service}/*.c ${service}/*.cc)
   add_library(dsdn_service_${service} STATIC ${sources})
   if(NOT service STREQUAL "host")
@@ -20,7 +24,9 @@ dsdn_embed(dsdn_service_host host/openapi_docs.js openapi_docs_js)
 target_link_libraries(dsdn_service_node PUBLIC dsdn_exec)
 target_link_libraries(dsdn_service_validator PUBLIC dsdn_exec)
 target_link_libraries(dsdn_service_gateway PUBLIC dsdn_handler)
-target_link_libraries(dsdn_service_mirror PUBLIC dsdn_mirror dsdn_nats)
+if(TARGET dsdn_mirror)
+  target_link_libraries(dsdn_service_mirror PUBLIC dsdn_mirror dsdn_nats)
+endif()
 target_link_libraries(dsdn_service_s3 PRIVATE OpenSSL::Crypto)
 
 # The child process for mDNS and port mapping.  Nothing else links these libraries, and it links no other of ours.

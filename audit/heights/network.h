@@ -6,6 +6,8 @@
 
 /* A ticket, or the name of an installed network file. */
 bool peers_named(const char *name);
+/* The height of the trusted header that it names; 0: none. */
+uint64_t peers_header_height(const char *name);
 
 /* As celestia_open, for a ticket. */
 int peers_open(struct input *in, const struct audit_options *options, struct dsdn_error *error);

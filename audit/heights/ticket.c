@@ -27,6 +27,14 @@ bool peers_named(const char *name)
     return named;
 }
 
+uint64_t peers_header_height(const char *name)
+{
+    struct config network = {.role = NULL};
+    const uint64_t height = networks_read_join(name, &network, NULL) ? 0 : network.header.height;
+    config_free(&network);
+    return height;
+}
+
 /* ---- the source ---- */
 
 /* A trusted header below the follower's state says nothing about what is read now. */

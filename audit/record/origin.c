@@ -1,12 +1,12 @@
 #include "audit/record/origin.h"
 
+#include "adapters/primary.h"
 #include "audit/celestia.h"
 #include "audit/heights/days.h"
 #include "audit/heights/network.h"
 #include "audit/heights/proof_source.h"
 #include "audit/ignored.h"
 #include "log/archive.h"
-#include "services/host/p2p/networks.h"
 
 #include <inttypes.h>
 
@@ -74,14 +74,6 @@ static int open_stored(struct origin *o, const char *name, const struct dsdn_ori
 
 /* ---- any source ---- */
 
-static bool has_higher_header(const char *ticket, uint64_t height)
-{
-    struct config network = {.role = NULL};
-    const bool higher = !networks_read_join(ticket, &network, NULL) && network.header.height > height;
-    config_free(&network);
-    return higher;
-}
-
 static void trust(struct origin *o, const char *name, const struct dsdn_origin *known)
 {
     const char *given = o->options.trusted_header;
@@ -89,7 +81,7 @@ static void trust(struct origin *o, const char *name, const struct dsdn_origin *
     uint8_t hash[32];
     char hex[65];
     if (given && (!dsdn_primary_read_pin(given, &height, hash) || height > known->height)) return;
-    if (!given && peers_named(name) && has_higher_header(name, known->height)) return;
+    if (!given && peers_named(name) && peers_header_height(name) > known->height) return;
     dsdn_hex_encode(known->hash, 32, hex);
     (void)snprintf(o->trusted_header, sizeof o->trusted_header, "%" PRIu64 ":%s", known->height, hex);
     o->options.trusted_header = o->trusted_header;

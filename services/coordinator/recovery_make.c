@@ -4,7 +4,7 @@
 #include "services/coordinator/coordinator.h"
 
 #include "adapters/primary_proof.h"
-#include "services/host/quorum_set.h"
+#include "sinks/audit/quorum_set.h"
 
 #include <stdatomic.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
  * Archive, batches and certificates are real; the heights are taken for proven (test_celestia_audit). */
 #include "tests/support/follow_util.h"
 
-#include "services/host/quorum_set.h"
+#include "sinks/audit/quorum_set.h"
 #include "audit/celestia.h"
 #include "audit/audit.h"
 #include "audit/heights/proof_source.h"

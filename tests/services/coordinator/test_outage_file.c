@@ -7,7 +7,7 @@
 #include "roles/dsdn.h"
 #include "roles/fixture/fixture.h"
 #include "services/coordinator/coordinator.h"
-#include "services/host/quorum_set.h"
+#include "sinks/audit/quorum_set.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/scratch.h"
 

@@ -1,9 +1,9 @@
 /* link: --wrap=clock_ticks --wrap=clock_time */
-/* Which declarations lead from a genesis without a quorum to its first set (services/host/quorum_set.h).  BOB
+/* Which declarations lead from a genesis without a quorum to its first set (sinks/audit/quorum_set.h).  BOB
  * is the only founder. */
 #include "tests/support/chain_util.h"
 
-#include "services/host/quorum_set.h"
+#include "sinks/audit/quorum_set.h"
 #include "tests/services/stubs.h"
 
 static struct chain chain;

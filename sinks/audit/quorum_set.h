@@ -1,8 +1,8 @@
 /* quorum_set.h: whose certificates count, without the state of a log: the genesis names the first set, and
  * each later one is declared by an event that enough members of the set before signed
  * (docs/formats/reducers.md, QuorumValidatorSetDeclared). So genesis and declarations are enough. */
-#ifndef DSDN_SERVICES_HOST_QUORUM_SET_H
-#define DSDN_SERVICES_HOST_QUORUM_SET_H
+#ifndef DSDN_SINKS_AUDIT_QUORUM_SET_H
+#define DSDN_SINKS_AUDIT_QUORUM_SET_H
 
 #include "log/batch.h"
 #include "log/genesis.h"

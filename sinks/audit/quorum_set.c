@@ -1,4 +1,4 @@
-#include "services/host/quorum_set.h"
+#include "sinks/audit/quorum_set.h"
 
 #include "roles/events.h"
 #include "statemachine/catalogue.h"
