@@ -1,7 +1,7 @@
 #!/bin/bash
 # A coordinator, three nodes, a gateway, a client and a late auditor on Avail, where blocks are finalized and served late, are replaced,
 # and are missed by the light client.
-# usage: test_avail_history.sh BIN [BLOCK_MS]; 20000 is Avail's own pace, and takes about 40 minutes
+# usage: test_avail_history.sh BIN [BLOCK_MS]; 20000 is Avail's own pace
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
