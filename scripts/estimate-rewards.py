@@ -61,7 +61,7 @@ def estimate_node(arguments: argparse.Namespace, prices: dict[str, int]) -> None
 
 
 def issuance(source: str, parameters: dict[str, int], now_ms: int, power: Fraction) -> Fraction:
-    """What all validators are issued in 30 days at today's rate (docs/formats/v4-money.md)."""
+    """What all validators are issued in 30 days at today's rate (docs/rules/economy.md)."""
     if not parameters.get("duty_ms") or not parameters["issue_model"]:
         return Fraction(0)
     economy = next(iter(list(rows(source, "economy"))), {"windows": 0, "rewards_minted": 0})

@@ -3,7 +3,7 @@
 #   - every relative link in a Markdown file leads to a file, and its anchor to a heading;
 #   - every repository path that a page mentions exists;
 #   - every docs/ path that is mentioned outside the manual exists;
-#   - every page is linked from docs/README.md;
+#   - every page is linked from docs/README.md, or from the index of the rules;
 #   - no page or help text claims compliance-grade evidence.
 # The translations in docs/id/ have the links of their originals; `scripts/site check` checks that.
 #
@@ -45,7 +45,7 @@ links() {
         } }'
 }
 while read -r page line link target; do
-    [ "$page" != docs/README.md ] || linked[${target%%#*}]=1
+    [[ $page != docs/README.md && $page:$target != docs/rules/README.md:docs/rules/* ]] || linked[${target%%#*}]=1
     if [ ! -e "${target%%#*}" ]; then
         fail "$page:$line: the link $link leads to no file"
     elif [[ $target == *.md#* && -z ${anchors[$target]:-} ]]; then

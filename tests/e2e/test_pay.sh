@@ -1,7 +1,7 @@
 #!/bin/bash
 # Storage and computing that are paid for, on the network that scripts/dev-run.sh starts: a committee of three signs the receipts, any
 # two of them; who stores pays ahead, nodes earn though they and a member are killed, and every balance is the one that comes out by
-# hand from docs/formats/paid-work.md and v3-receipts.md.
+# hand from docs/rules/rent.md and docs/rules/receipts.md.
 # usage: test_pay.sh DIRECTORY with dsdn, dsdn-node, dsdn-coordinator, dsdn-devnet, dsdn-ingress and dsdn-replay
 set -u
 # shellcheck source=tests/e2e/cli.sh

@@ -154,7 +154,7 @@ done
 all_files_read_back
 
 # ---- new nodes take over replicas, and the old ones are dropped only then ----
-# A new node may come after all holders on the placement ring (docs/formats/v3-durability.md) and rightly get nothing.
+# A new node may come after all holders on the placement ring (docs/rules/registry.md) and rightly get nothing.
 displaces() { # displaces NODE HOLDER...: for some chunk, the ring has this node before one of the holders
     python3 - "$@" <<'END'
 import hashlib, json, struct, sys
