@@ -14,6 +14,7 @@
 #include "phantom/rules/profile.h"
 #endif
 
+#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -75,6 +76,42 @@ static const char *author_class(uint8_t author)
     }
 }
 
+/* The list that declares each event of roles/.  Its folder names the event's page in docs/rules/. */
+static const struct {
+    uint16_t type;
+    const char *file;
+} declarations[] = {
+#define EVENT(type, version, id, title, family, author, author_doc, since, doc) {(type), __FILE__},
+#define DSDN_EVENTS_DEF "roles/events.def"
+#include "log/each_event.h"
+#undef DSDN_EVENTS_DEF
+};
+
+static void rules_page(const struct dsdn_catalogue *c, uint16_t type)
+{
+    if (c != catalogue_default()) {
+        fputs(c->name, stdout);
+        return;
+    }
+    size_t i = 0;
+    while (declarations[i].type != type) i++;
+    const char *file = declarations[i].file, *end = strrchr(file, '/'), *folder = end;
+    while (folder > file && folder[-1] != '/') folder--;
+    if (strcmp(folder, "log/events.def") == 0)
+        fputs("system", stdout);
+    else
+        printf("%.*s", (int)(end - folder), folder);
+}
+
+static void rules_link(const struct dsdn_catalogue *c, const struct dsdn_event_desc *e)
+{
+    fputs("\n[Checks and effects](../rules/", stdout);
+    rules_page(c, e->type);
+    fputs(".md#", stdout);
+    for (const char *s = e->name; *s; s++) putchar(tolower((unsigned char)*s));
+    puts(").");
+}
+
 static void event(const struct dsdn_event_desc *e)
 {
     printf("\n### %s\n\n", e->name);
@@ -115,7 +152,7 @@ static void records(const struct dsdn_event_table *t)
 static void print_events(void)
 {
     title("Events", "Every event of every catalogue. docs/formats/wire.md specifies how each kind of field is encoded.\n"
-                    "docs/formats/reducers.md specifies the effects of the events of the dsdn catalogue.");
+                    "The [rules](../rules/README.md) specify what each event checks and changes.");
     for (size_t c = 0; catalogues[c].catalogue; c++) {
         const struct dsdn_event_table *t = catalogues[c].catalogue->events;
         printf("\n## Catalogue %s\n\n| type | event | version | family | author |\n| --- | --- | --- | --- | "
@@ -127,7 +164,10 @@ static void print_events(void)
             text(e->author_doc);
             puts(" |");
         }
-        for (uint32_t i = 0; i < t->event_cnt; i++) event(&t->events[i]);
+        for (uint32_t i = 0; i < t->event_cnt; i++) {
+            event(&t->events[i]);
+            rules_link(catalogues[c].catalogue, &t->events[i]);
+        }
         records(t);
     }
 }
