@@ -19,6 +19,7 @@ enum {
     ROWS_MAX = 3, /* that a node adds: its stake, itself and its zone */
     STAKE_LEN_MAX = 128,
     FAILURES_CAP = 300,
+    MARGIN_PARTS = 5, /* the margin of a stake is a fifth of the minimum */
 };
 
 /* ---- asking a node ---- */
@@ -137,10 +138,37 @@ static int plan_node(struct dsdn *a, const struct adopt_changes *changes, struct
     if (changes->label) (void)snprintf(t->label, sizeof t->label, "%s", changes->label);
     if (changes->capacity_gb) t->capacity_gb = (uint32_t)changes->capacity_gb;
     warn_of_address(a, n);
-    const struct dsdn_state *s = follower_state(&a->follower);
-    uint64_t needed = dsdn_stake_judged(s) ? dsdn_stake_minimum(s, DSDN_NODE_ROLE_STORAGE, t->datacenter) : 0;
-    n->stake = dsdn_capped_sub(needed, dsdn_stake_of(s, n->code.node, a->key.public_key, DSDN_NODE_ROLE_STORAGE));
+    n->stake = client_stake_need(a, n->code.node, t->datacenter).missing;
     return DSDN_OK;
+}
+
+struct stake_need client_stake_need(const struct dsdn *a, const uint8_t node[32], uint8_t node_class)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    uint64_t least = dsdn_stake_judged(s) ? dsdn_stake_minimum(s, DSDN_NODE_ROLE_STORAGE, node_class) : 0;
+    uint64_t missing = dsdn_capped_sub(least, dsdn_stake_of(s, node, a->key.public_key, DSDN_NODE_ROLE_STORAGE));
+    return (struct stake_need){missing, missing ? least / MARGIN_PARTS : 0};
+}
+
+bool client_stake_affords(const struct dsdn *a, uint64_t margin, uint64_t spare)
+{
+    if (margin <= spare) return true;
+    agent_warn(a, "%s", TR(a, "warning: the balance covers only the minimum stake, so one slash stops a node until `dsdn stake` adds to it"));
+    return false;
+}
+
+static uint64_t margin_of(const struct dsdn *a, const struct adopt_node *n)
+{
+    return n->registered ? 0 : client_stake_need(a, n->code.node, n->terms.datacenter).margin;
+}
+
+static void add_margins(const struct dsdn *a, struct adopt_node *nodes, uint32_t cnt, struct dsdn_price *price)
+{
+    uint64_t total = 0;
+    for (uint32_t i = 0; i < cnt; i++) total = dsdn_capped_add(total, margin_of(a, &nodes[i]));
+    if (!client_stake_affords(a, total, price->balance - price->amount)) return;
+    for (uint32_t i = 0; i < cnt; i++) nodes[i].stake += margin_of(a, &nodes[i]);
+    price->amount += total;
 }
 
 static uint64_t fees_of_one(const struct dsdn *a)
@@ -169,7 +197,10 @@ int client_adopt_plan(struct dsdn *a, const struct adopt_changes *changes, struc
         price->amount = dsdn_capped_add(price->amount, dsdn_capped_add(nodes[i].stake, fees_of_one(a)));
     }
     price->balance = dsdn_chain_spendable(follower_state(&a->follower), a->key.public_key, agent_now(a));
-    if (price->amount <= price->balance) return DSDN_OK;
+    if (price->amount <= price->balance) {
+        add_margins(a, nodes, cnt, price);
+        return DSDN_OK;
+    }
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "stake and fees take up to %s tokens, but the account can spend %s; nothing was done",
                      cli_tokens_text(price->amount, amount), cli_tokens_text(price->balance, balance));
 }

@@ -31,6 +31,14 @@ int client_stake(struct dsdn *a, const uint8_t node[32], uint64_t units, bool wi
 
 #define ADOPT_VALID_MS ((uint64_t)365 * 24 * 3600 * 1000) /* the least for which certificate and binding must be valid */
 
+/* What the user's stake on a node lacks of the minimum, and what is added so that a slash does not take it below that. */
+struct stake_need {
+    uint64_t missing, margin;
+};
+struct stake_need client_stake_need(const struct dsdn *a, const uint8_t node[32], uint8_t node_class);
+/* client_stake_affords warns if the spare tokens do not cover the margin. */
+bool client_stake_affords(const struct dsdn *a, uint64_t margin, uint64_t spare);
+
 /* The caller sets `code`, and zeroes the rest. */
 struct adopt_node {
     struct adoption_code code;

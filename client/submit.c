@@ -1,9 +1,12 @@
 /* submit.c: signs transactions, submits them and waits for their outcome. */
 #include "client/agent.h"
 
+#include "client/events.h"
 #include "client/fee.h"
 #include "roles/dsdn.h"
 #include "statemachine/clock.h"
+
+#include <stdlib.h>
 
 enum { SILENCE_MS = 30000 }; /* five blocks; after this the user is told what the command waits for */
 
@@ -175,21 +178,50 @@ static int begin_submission(struct dsdn *a, enum agent_use use, struct dsdn_subm
     return agent_begin(a, use, error);
 }
 
+static void on_unsafe(void *self, const char *text)
+{
+    agent_warn((struct dsdn *)self, "%s", text);
+}
+
+struct safety client_safety(struct dsdn *a, bool unsafe)
+{
+    return (struct safety){&a->follower.genesis.event, follower_state(&a->follower), unsafe, on_unsafe, a};
+}
+
+static bool unsafe_by_variable(void)
+{
+    const char *value = getenv(SAFETY_VARIABLE);
+    return value && (strcmp(value, "1") == 0 || strcmp(value, "true") == 0);
+}
+
+int client_submit_events(struct dsdn *a, struct dsdn_view json, struct send_options options,
+                         struct dsdn_submitted *submitted, struct dsdn_error *error)
+{
+    int rc = begin_submission(a, AGENT_WRITES, submitted, error);
+    if (rc) return rc;
+    const struct safety safety = client_safety(a, options.unsafe);
+    struct dsdn_draft draft = {.catalogue = &dsdn_catalogue, .nonce = agent_nonce(a)};
+    memcpy(draft.genesis, a->follower.genesis.hash, 32);
+    memcpy(draft.author, a->key.public_key, 32);
+    rc = dsdn_draft_read(&draft, dsdn_head(safety.state)->version, json.bytes, json.len, error);
+    if (!rc) rc = safety_check_draft(&safety, &draft, error);
+    if (!rc) rc = options.direct ? client_send_direct(a, &draft, error) : agent_send(a, &draft, error);
+    dsdn_draft_free(&draft);
+    return end_submission(a, rc, submitted);
+}
+
 int dsdn_submit_events(struct dsdn *client, const char *json, size_t len, struct dsdn_submitted *submitted, struct dsdn_error *error)
 {
-    int rc = begin_submission(client, AGENT_WRITES, submitted, error);
-    if (rc) return rc;
-    struct dsdn_draft draft = {.catalogue = &dsdn_catalogue, .nonce = agent_nonce(client)};
-    memcpy(draft.genesis, client->follower.genesis.hash, 32);
-    memcpy(draft.author, client->key.public_key, 32);
-    rc = dsdn_draft_read(&draft, dsdn_head(follower_state(&client->follower))->version, json, len, error);
-    if (!rc) rc = agent_send(client, &draft, error);
-    dsdn_draft_free(&draft);
-    return end_submission(client, rc, submitted);
+    const struct send_options options = {.unsafe = unsafe_by_variable()};
+    return client_submit_events(client, (struct dsdn_view){(const uint8_t *)json, len}, options, submitted, error);
 }
 
 int dsdn_submit_signed(struct dsdn *client, const void *bytes, size_t len, struct dsdn_submitted *submitted, struct dsdn_error *error)
 {
+    const struct dsdn_view bundle = {bytes, len};
     int rc = begin_submission(client, AGENT_READS, submitted, error); /* it has its nonce, so it needs no lock */
-    return rc ? rc : end_submission(client, agent_send_signed(client, (struct dsdn_view){bytes, len}, error), submitted);
+    if (rc) return rc;
+    const struct safety safety = client_safety(client, unsafe_by_variable());
+    rc = safety_check_bundle(&safety, bundle, error);
+    return end_submission(client, rc ? rc : agent_send_signed(client, bundle, error), submitted);
 }

@@ -60,6 +60,9 @@ struct preview {
 /* report_preview prints it, unless r->out is NULL, and adds the same facts to r->json. */
 void report_preview(const struct report *r, const struct preview *p);
 
+/* report_cost prints only its fee and balances, for a command that describes its own request. */
+void report_cost(const struct report *r, const struct preview *p);
+
 /* report_note states a consequence, as a line of text and as an item of the JSON array `notes`.  Scripts test its code. */
 void report_note(const struct report *r, const char *code, const char *format, ...) __attribute__((format(printf, 3, 4)));
 

@@ -218,14 +218,20 @@ static void note_history(const struct report *r, const struct preview *p)
         report_note(r, "other_pending", TR(r, "Transaction %.16s is still pending.  The balance above does not include it."), HEX(p->pending));
 }
 
+void report_cost(const struct report *r, const struct preview *p)
+{
+    const struct usd_rate rate = usd_rate_of(r->state, r->now_ms);
+    report_field(r, TR(r, "fee"), "%s", p->fee + p->gas ? AMOUNT(r, p->fee + p->gas) : TR(r, "none"));
+    report_amount(r, TR(r, "balance now"), rate, p->before);
+    report_amount(r, TR(r, "afterwards"), rate, p->after);
+}
+
 void report_preview(const struct report *r, const struct preview *p)
 {
     const struct usd_rate rate = usd_rate_of(r->state, r->now_ms);
     bool locks = p->kind == PREVIEW_DELEGATE || p->kind == PREVIEW_STAKE || p->kind == PREVIEW_NODE_STAKE;
     print_request(r, p);
-    report_field(r, TR(r, "fee"), "%s", p->fee + p->gas ? AMOUNT(r, p->fee + p->gas) : TR(r, "none"));
-    report_amount(r, TR(r, "balance now"), rate, p->before);
-    report_amount(r, TR(r, "afterwards"), rate, p->after);
+    report_cost(r, p);
     report_rate(r, rate);
     dsdn_text_member_decimal(r->json, "amount", p->amount);
     dsdn_text_member_decimal(r->json, "fee", p->fee + p->gas);

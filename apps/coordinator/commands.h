@@ -42,6 +42,8 @@ typedef int command_fn(void *options, const struct cli_arguments *arguments, str
 command_fn command_run, command_serve, command_init, command_sample, command_ceremony, command_faults;
 /* genesis.c */
 command_fn command_profile, command_genesis;
+/* rotate.c */
+command_fn command_rotate_key;
 /* estimate.c */
 command_fn command_estimate;
 /* manage.c */

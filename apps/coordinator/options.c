@@ -22,7 +22,8 @@ enum {
     CEREMONY = 4096,
     FAULTS = 8192,
     PROFILE = 16384,
-    GENESIS = 32768
+    GENESIS = 32768,
+    ROTATE = 65536
 };
 #define MEMBER (RUN | SERVE | CEREMONY)
 #define MANAGE (NODE | OBJECT | REPLICA | SCHEDULE | HEALTH | READY | FALLBACK)
@@ -172,7 +173,7 @@ static const struct cli_option options[] = {
     {"key", 0, CLI_TEXT, "FILE", AT(run.key), 0, 0, SERVE | RUN | INIT | CEREMONY, "COORDINATOR_KEY", "FILE",
      "the sequencer's secret key: 64 hex digits, readable only by its owner (serve: key in --data, created if missing)",
      NULL},
-    {"data", 0, CLI_TEXT, "DIR", AT(run.host.data), 0, 0, SERVE | RUN, "COORDINATOR_DATA", "DIR",
+    {"data", 0, CLI_TEXT, "DIR", AT(run.host.data), 0, 0, SERVE | RUN | ROTATE, "COORDINATOR_DATA", "DIR",
      "directory for the log, the pool and the signing record (serve: ~/.dsdn/coordinator; with --mock-da, a temporary one)",
      NULL},
     {"da", 0, CLI_READ, "celestia:URL?namespace=HEX", 0, 0, 0, SERVE | RUN | INIT | SAMPLE, NULL, NULL,
@@ -286,6 +287,8 @@ static const struct cli_option options[] = {
     {"stake", 0, CLI_READ, "TOKENS", 0, 0, 0, GENESIS, NULL, NULL, "the validator's stake (that of the profile)", read_stake},
     {"balance", 0, CLI_TEXT, "TOKENS", AT(balance), 0, 0, GENESIS, NULL, NULL, "a balance, as in `init --account` (none)", NULL},
     {"key", 0, CLI_TEXT, "FILE", AT(key), 0, 0, GENESIS, NULL, "FILE", "the secret key of the validator or account", NULL},
+    {"unsafe", 0, CLI_FLAG, NULL, AT(network.unsafe), 0, 0, INIT | GENESIS, "DSDN_UNSAFE", NULL,
+     "accept a parameter value that can break a public network", NULL},
     {"parameter", 0, CLI_READ, "NAME=VALUE", 0, 0, 0, INIT, NULL, NULL,
      "an initial parameter value (docs/reference/parameters.md); may be repeated",
      read_parameter},
@@ -416,6 +419,10 @@ static const struct cli_command commands[] = {
      "ceremony --key FILE --member KEY@HOST:PORT --member ... [--threshold N] --share FILE --output COMMITTEE",
      "Generates a committee's group key (distributed key generation). Every member runs this on its own machine.",
      command_ceremony},
+    {"rotate-key", ROTATE, 1, 1, "rotate-key KEY_FILE --data DIR",
+     "Has the coordinator that runs in --data hand the log over to a new key, which `dsdn key KEY_FILE` creates.\n"
+     "Run it again if it is interrupted.",
+     command_rotate_key},
     {"faults", FAULTS, 1, 16, "faults --genesis FILE JOURNAL...",
      "Lists members of the first committee whose invalid signatures or conflicting batches are recorded in the\n"
      "given journals.",
@@ -478,7 +485,7 @@ static const char *missing(const struct settings *s, uint64_t command)
                  {INIT, o->key || o->committee, "--key"},
                  {CEREMONY, s->members.members.cnt, "--member"},
                  {CEREMONY, o->share, "--share"},
-                 {RUN, o->host.data, "--data"},
+                 {RUN | ROTATE, o->host.data, "--data"},
                  {RUN | INIT | publishes, o->host.da, "--da"},
                  {INIT, s->network.chain_id || !s->da_is_avail, "--chain-id"},
                  {SAMPLE, s->sample.events, "--events"},
@@ -519,6 +526,7 @@ static const struct cli_scope scopes[] = {
     {INIT, "--key", NULL, "--committee"},
     {GENESIS, "--key --name --stake --balance", "sign", NULL},
     {GENESIS, "--output", NULL, "verify"},
+    {GENESIS, "--unsafe", "assemble", NULL},
     {NODE, "--id --zone --addr --capacity-gb --key", "register", NULL},
     {OBJECT, "--size --key", "register", NULL},
     {OBJECT, "--rf", "placement", NULL},

@@ -1,8 +1,9 @@
 /* account.c: `balance`, `nonce` and `send`. */
 #include "apps/dsdn/session.h"
 
-#include "client/space.h"
+#include "client/events.h"
 #include "client/local.h"
+#include "client/space.h"
 #include "client/work_account.h"
 #include "log/typed.h"
 #include "roles/chain/queries.h"
@@ -75,7 +76,7 @@ int command_send(void *options, const struct cli_arguments *arguments, struct ds
     int rc = session_begin(&s, options, AGENT_WRITES, error);
     if (!rc) rc = client_read_input(&s.client->options, client_input_path(path), DSDN_DRAFT_TEXT_MAX, &text, &len, error);
     if (!rc) rc = dsdn_typed_plain(&text, &len, error);
-    if (!rc) rc = dsdn_submit_events(s.client, (const char *)text, len, &sent, error);
+    if (!rc) rc = client_submit_events(s.client, (struct dsdn_view){text, len}, (struct send_options){s.options->unsafe, s.options->direct}, &sent, error);
     if (rc && text && !sent.event_cnt) dsdn_error_at(error, path, DSDN_NO_OFFSET);
     bool is_soft = !rc && s.client->soft.promise.held;
     if (!rc) printf("%s: %s, nonce %llu\n", is_soft ? "sent" : "in the log", COUNTED(sent.event_cnt, "event", "events"), (unsigned long long)sent.nonce);

@@ -287,7 +287,7 @@ static const struct cli_option options[] = {
      "withdraw the stake; it is paid out after the unbonding period", NULL},
     {"measure", 0, CLI_FLAG, NULL, AT(measure), 0, 0, ESTIMATE, NULL, NULL, "run a Linux program here, several times, and propose its limits", NULL},
     {"follow", 'f', CLI_FLAG, NULL, AT(follow), 0, 0, LOGS | DEV, NULL, NULL, "keep printing the new lines of a web app's handler", NULL},
-    {"dry-run", 'n', CLI_FLAG, NULL, AT(dry_run), 0, 0, NODE, NULL, NULL, "node adopt: print the terms and the stake, and sign nothing", NULL},
+    {"dry-run", 'n', CLI_FLAG, NULL, AT(dry_run), 0, 0, NODE, NULL, NULL, "node adopt, node rebind: print the terms and the stake, and sign nothing", NULL},
     {"yes", 'y', CLI_FLAG, NULL, AT(yes), 0, 0, ASKS | NODE, NULL, NULL, "sign without asking", NULL},
     {"reference", 0, CLI_TEXT, "TEXT", AT(reference), 0, 0, TRANSFER, NULL, NULL,
      "such as an invoice number: this home pays each reference only once; its SHA-256 is published", NULL},
@@ -305,6 +305,11 @@ static const struct cli_option options[] = {
      "public key that will sign the transaction (claim: the node's operator)", NULL},
     {"with", 0, CLI_LIST, "FILE", AT(with), 0, 0, SIGN, NULL, "FILE",
      "secret key of another signer that the events need; repeatable", NULL},
+    {"unsafe", 0, CLI_FLAG, NULL, AT(unsafe), 0, 0, DRAFT | APPROVE | SIGN | SEND, "DSDN_UNSAFE", NULL,
+     "accept a parameter value that can break a public network", NULL},
+    {"direct", 0, CLI_FLAG, NULL, AT(direct), 0, 0, SEND, NULL, NULL,
+     "post it to Celestia through --da, so that the sequencer cannot leave it out", NULL},
+    {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, NODE, NULL, "FILE", "node rebind: write a draft for the node to approve", NULL},
     {"nonce", 0, CLI_NUMBER, "N", AT(nonce), 1, UINT64_MAX, DRAFT | SIGN, NULL, NULL,
      "the transaction's nonce; an author can use each only once (1)", NULL},
     {"valid-until", 0, CLI_NUMBER, "MS", AT(valid_until), 0, UINT64_MAX, DRAFT | SIGN, NULL, NULL,
@@ -504,11 +509,13 @@ static const struct cli_command commands[] = {
      "node adopt CODE... [--addr HOST:PORT] [--zone NAME] [--capacity-gb GB] [--yes | --dry-run]\n"
      "node register --zone NAME --addr HOST:PORT [--capacity-gb GB] [--datacenter] [--node-key FILE]\n"
      "node update [NODE] [--addr HOST:PORT] [--zone NAME] [--capacity-gb GB]\n"
+     "node rebind --node-key FILE [--yes | --dry-run]\nnode rebind NODE -o DRAFT\n"
      "node retire [NODE] [--force | --no-wait]\n"
      "node stats [NODE] [--month YYYY-MM] [--server-cost USD] [--bandwidth-cost USD]",
      "Registers a storage node with you as its operator, changes its registration, or retires it.  `retire` moves the node's\n"
      "replicas to other nodes, deregisters it, and prints when it may be switched off.  Run it again to resume; `update --zone`\n"
      "cancels it.  NODE is the node's ID or a prefix of it; --node-key also selects a node.\n"
+     "`rebind` makes your key the operator of a registered node, and stakes for it; the node keeps its data.\n"
      "`adopt` takes the code that `dsdn-node --join` prints, connects to that node, stakes for it and registers it.\n"
      "`stats` shows what your nodes were paid in a month, in USD and tokens, and your profit after the costs that you give.",
      command_node},

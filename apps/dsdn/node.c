@@ -15,7 +15,7 @@
 
 /* ---- node ---- */
 
-enum subcommand { REGISTER = 1, UPDATE = 2, RETIRE = 4, ADOPT = 8, STATS = 16 };
+enum subcommand { REGISTER = 1, UPDATE = 2, RETIRE = 4, ADOPT = 8, STATS = 16, REBIND = 32 };
 enum { CAPACITY_GB = 100, ZONE_MAX = 32, ADDRESS_MAX = 64, LABEL_MAX = 64, BUNDLE_MAX = 1 << 20 };
 
 static int check(const struct options *o, const char *what, const char *name, enum subcommand command,
@@ -30,15 +30,16 @@ static int check(const struct options *o, const char *what, const char *name, en
                 {"--capacity-gb", o->capacity_gb != 0, REGISTER | UPDATE | ADOPT},
                 {"--datacenter", o->datacenter, REGISTER},
                 {"--id", o->id != NULL, REGISTER | ADOPT},
-                {"--node-key", o->node_key != NULL, REGISTER | UPDATE | RETIRE},
+                {"--node-key", o->node_key != NULL, REGISTER | UPDATE | RETIRE | REBIND},
                 {"--force", o->force, RETIRE | ADOPT},
-                {"--yes", o->yes, ADOPT},
-                {"--dry-run", o->dry_run, ADOPT},
+                {"--yes", o->yes, ADOPT | REBIND},
+                {"--dry-run", o->dry_run, ADOPT | REBIND},
+                {"--output", o->output != NULL, REBIND},
                 {"--no-wait", o->no_wait, RETIRE},
                 {"--month", o->month != NULL, STATS},
                 {"--server-cost", o->server_cost != NULL, STATS},
                 {"--bandwidth-cost", o->bandwidth_cost != NULL, STATS},
-                {"NODE argument", name != NULL, UPDATE | RETIRE | ADOPT | STATS}};
+                {"NODE argument", name != NULL, UPDATE | RETIRE | ADOPT | STATS | REBIND}};
     for (size_t i = 0; i < sizeof uses / sizeof *uses; i++)
         if (uses[i].given && !(uses[i].commands & command))
             return dsdn_fail(error, DSDN_E_USAGE, "`node %s` takes no %s", what, uses[i].name);
@@ -141,12 +142,14 @@ int command_node(void *options, const struct cli_arguments *arguments, struct ds
     const char *what = arguments->items[0], *name = arguments->cnt > 1 ? arguments->items[1] : NULL;
     enum subcommand command = strcmp(what, "update") == 0 ? UPDATE : strcmp(what, "retire") == 0 ? RETIRE : strcmp(what, "adopt") == 0 ? ADOPT : REGISTER;
     if (strcmp(what, "stats") == 0) command = STATS;
+    if (strcmp(what, "rebind") == 0) command = REBIND;
     if (command == REGISTER && strcmp(what, "register") != 0)
         return dsdn_fail(error, DSDN_E_USAGE, "unknown subcommand `node %.40s`; see `dsdn help node`", what);
     int rc = check(options, what, name, command, error);
     if (rc) return rc;
     if (command == ADOPT) return adopt_nodes(options, arguments->items + 1, arguments->cnt - 1, error);
     if (arguments->cnt > 2) return dsdn_fail(error, DSDN_E_USAGE, "`node %s` takes only one NODE", what);
+    if (command == REBIND) return rebind_node(options, name, error);
     if (command == STATS) return node_stats(options, name, error);
     struct session s;
     rc = session_open(&s, options, error);

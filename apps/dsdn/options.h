@@ -54,6 +54,7 @@ struct options {
     } market;
     bool deleted, read_data;
     bool refute;
+    bool unsafe, direct;
     const char *at;
     const char *wait; /* "soft" or "applied"; NULL: the latter */
     const char *ingress; /* URL; NULL: a gateway on this machine */
@@ -86,6 +87,9 @@ int write_draft(const struct options *o, const struct dsdn_draft *d, struct dsdn
 /* adopt.c: `node adopt`, with at most ADOPT_CODES_MAX codes. */
 enum { ADOPT_CODES_MAX = 16 };
 int adopt_nodes(const struct options *o, const char *const *codes, uint32_t cnt, struct dsdn_error *error);
+
+/* rebind.c: `node rebind`; `name` may be NULL. */
+int rebind_node(const struct options *o, const char *name, struct dsdn_error *error);
 
 /* dev.c: dev_take_prefix points the environment at the development network if the command line begins with `dev deploy`.  It then
  * returns true, and the line continues at argv + 1.  dev_choose_home is for commands that need a network: it reports a failure of

@@ -7,9 +7,11 @@
 #include "roles/dsdn.h"
 #include "sinks/files/output.h"
 #include "sinks/publish/draft.h"
+#include "sinks/safety/safety.h"
 #include "views/address.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -43,22 +45,39 @@ static int read_key(const char *path, struct dsdn_sign_key *key, struct dsdn_err
     return dsdn_key_file_load(path, key, error);
 }
 
+static void warn(void *self, const char *text)
+{
+    (void)self;
+    answer_warning(text);
+    (void)fprintf(stderr, "%s\n", text);
+}
+
+/* A draft has only the hash of its genesis.  Without --genesis, that of the home may be the one. */
+static int check_safety(const struct options *o, const struct dsdn_genesis *given, const struct dsdn_draft *d,
+                        struct dsdn_error *error)
+{
+    struct dsdn_genesis of_home;
+    char path[PATH_MAX];
+    bool has_home = !given && options_home(o, "genesis.json", path, sizeof path) &&
+                    !dsdn_genesis_load(&of_home, &dsdn_io_system, path, NULL);
+    const struct dsdn_genesis *g = has_home ? &of_home : given;
+    const struct safety check = {g && dsdn_equal32(g->hash, d->genesis) ? &g->event : NULL, .unsafe = o->unsafe, .warn = warn};
+    int rc = safety_check_draft(&check, d, error);
+    if (has_home) dsdn_genesis_free(&of_home);
+    return rc;
+}
+
 /* What is to be signed: a draft, or events for which the options say the rest. */
-static int read_draft(const struct options *o, const uint8_t *author, struct dsdn_draft *d,
-                      struct dsdn_error *error)
+static int read_events(const struct options *o, const struct dsdn_genesis *genesis, const uint8_t *author,
+                       struct dsdn_draft *d, struct dsdn_error *error)
 {
     char *text;
     size_t len = 0;
     uint64_t version = DSDN_PROTOCOL(1, 0, 0);
     *d = (struct dsdn_draft){.catalogue = &dsdn_catalogue, .nonce = o->nonce, .valid_until = o->valid_until};
-    if (o->genesis) {
-        struct dsdn_genesis genesis;
-        int rc = dsdn_genesis_load(&genesis, &dsdn_io_system, o->genesis, error);
-        if (rc) return rc;
-        const struct dsdn_ev_genesis_declared *g = &genesis.event;
-        version = DSDN_PROTOCOL(g->version_major, g->version_minor, g->version_patch);
-        memcpy(d->genesis, genesis.hash, 32);
-        dsdn_genesis_free(&genesis);
+    if (genesis) {
+        version = dsdn_genesis_version(&genesis->event);
+        memcpy(d->genesis, genesis->hash, 32);
     }
     if (o->protocol) version = o->protocol;
     if (author) memcpy(d->author, author, 32);
@@ -69,6 +88,18 @@ static int read_draft(const struct options *o, const uint8_t *author, struct dsd
     free(text);
     if (!rc && dsdn_zero32(d->genesis))
         rc = dsdn_fail(error, DSDN_E_USAGE, "%s contains events, not a draft, so --genesis is needed", o->input);
+    return rc ? rc : check_safety(o, genesis, d, error);
+}
+
+static int read_draft(const struct options *o, const uint8_t *author, struct dsdn_draft *d,
+                      struct dsdn_error *error)
+{
+    struct dsdn_genesis genesis;
+    if (!o->genesis) return read_events(o, NULL, author, d, error);
+    int rc = dsdn_genesis_load(&genesis, &dsdn_io_system, o->genesis, error);
+    if (rc) return rc;
+    rc = read_events(o, &genesis, author, d, error);
+    dsdn_genesis_free(&genesis);
     return rc;
 }
 

@@ -1,34 +1,25 @@
 /* wallet.c: the wallet's commands.  The work is in client/wallet, and the text in views. */
 #include "apps/dsdn/session.h"
 
+#include "apps/cli/confirm.h"
 #include "client/space.h"
 #include "client/wallet/wallet.h"
 #include "views/tokens.h"
 #include "views/wallet.h"
 
 #include <stdlib.h>
-#include <unistd.h>
 
 /* ---- commands that sign ---- */
 
-static bool can_ask(void)
-{
-    return isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
-}
-
 static int ask(struct dsdn_error *error)
 {
-    char answer[16];
-    if (!can_ask()) return dsdn_fail(error, DSDN_E_USAGE, "nothing was signed: there is no terminal to ask on.  Add --yes to sign, or --dry-run");
-    (void)fputs(spoken("Sign and send? [y/N] "), stderr);
-    if (fgets(answer, sizeof answer, stdin) && (*answer == 'y' || *answer == 'Y')) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_INTERRUPTED, "nothing was signed");
+    return cli_confirm(&(struct report){.words = spoken}, error);
 }
 
 struct wallet_dialogue session_dialogue(struct session *s, bool older)
 {
     const struct options *o = s->options;
-    struct wallet_dialogue d = {session_account(s), .dry_run = o->dry_run, .confirm = o->yes || (older && !can_ask()) ? NULL : ask};
+    struct wallet_dialogue d = {session_account(s), .dry_run = o->dry_run, .confirm = o->yes || (older && !cli_can_ask()) ? NULL : ask};
     d.preview = o->dry_run && !o->json ? stdout : o->quiet && !d.confirm ? NULL : stderr;
     return d;
 }

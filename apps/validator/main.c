@@ -87,6 +87,8 @@ static const struct cli_option rows[] = {
     {"json", 0, CLI_FLAG, NULL, GOV(json), 0, 0, GOVERNS, NULL, NULL, "print the result as one line of JSON", NULL},
     {"yes", 'y', CLI_FLAG, NULL, GOV(yes), 0, 0, SIGNS, NULL, NULL, "sign without asking; required without a terminal", NULL},
     {"dry-run", 0, CLI_FLAG, NULL, GOV(dry_run), 0, 0, SIGNS, NULL, NULL, "show the effect and the cost, and sign nothing", NULL},
+    {"unsafe", 0, CLI_FLAG, NULL, GOV(unsafe), 0, 0, SIGNS & ~VETO, "DSDN_UNSAFE", NULL, "accept a parameter value that can break a public network", NULL},
+    {"direct", 0, CLI_FLAG, NULL, GOV(direct), 0, 0, SIGNS, NULL, NULL, "post it to Celestia through --da, so that the sequencer cannot leave it out", NULL},
     {"title", 0, CLI_TEXT, "TEXT", GOV(title), 0, 0, PROPOSE | DECIDE, NULL, NULL,
      "title of the proposal, purpose of a grant or reason for a pause; at most 128 bytes", NULL},
     {"description", 0, CLI_TEXT, "TEXT", GOV(description), 0, 0, PROPOSE, NULL, NULL, "reasons for the proposal; at most 8 KiB", NULL},

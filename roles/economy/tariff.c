@@ -102,6 +102,33 @@ uint64_t dsdn_tariff_storage_target(const struct dsdn_state *s, int64_t usd_stor
                                                           : target_of(&line, price, index ? index : BASE_BPS);
 }
 
+bool dsdn_tariff_targets(const struct dsdn_state *s, const int64_t *values,
+                         struct dsdn_tariff_target targets[DSDN_TARIFF_PRICES])
+{
+    static const struct {
+        uint32_t fixed, usd, least, most, parts;
+    } prices[DSDN_TARIFF_PRICES] = {
+        {DSDN_PARAMETER_storage_price, DSDN_PARAMETER_usd_storage, DSDN_PARAMETER_tariff_storage_min,
+         DSDN_PARAMETER_tariff_storage_max, COPIES},
+        {DSDN_PARAMETER_cycle_price, DSDN_PARAMETER_usd_compute, DSDN_PARAMETER_tariff_compute_min,
+         DSDN_PARAMETER_tariff_compute_max, GIGACYCLES_PER_MINUTE},
+        {DSDN_PARAMETER_network_price, DSDN_PARAMETER_usd_network, DSDN_PARAMETER_tariff_network_min,
+         DSDN_PARAMETER_tariff_network_max, 1},
+    };
+    uint64_t price = 0;
+    uint16_t index = s ? dsdn_tariff_of(s)->cost_index : 0;
+    if (!s || dsdn_token_price(s, &price) == DSDN_PRICE_EMERGENCY || !price)
+        price = dsdn_whole(values[DSDN_PARAMETER_price_emergency]);
+    for (size_t i = 0; price && i < DSDN_TARIFF_PRICES; i++) {
+        const struct line line = {.usd = values[prices[i].usd],
+                                  .least = values[prices[i].least],
+                                  .most = values[prices[i].most],
+                                  .parts = prices[i].parts};
+        targets[i] = (struct dsdn_tariff_target){prices[i].fixed, target_of(&line, price, index ? index : BASE_BPS)};
+    }
+    return price != 0;
+}
+
 static void step_line(const struct line *line, uint64_t price, uint16_t index, bool live)
 {
     uint64_t target = target_of(line, price, index);

@@ -9,6 +9,7 @@
 #include "services/coordinator/days.h"
 #include "services/coordinator/drills.h"
 #include "services/coordinator/faucet.h"
+#include "services/coordinator/handoff.h"
 #include "services/coordinator/intake.h"
 #include "services/coordinator/joining.h"
 #include "services/coordinator/markers.h"
@@ -50,6 +51,7 @@ struct coordinator {
     struct days days;
     struct drills drills;
     struct rival rival;
+    struct handoff handoff;
     struct joining joining;
     struct prober prober;
     struct faucet faucet;

@@ -5,6 +5,7 @@
 #include "roles/dsdn.h"
 #include "services/coordinator/entries.h"
 #include "services/coordinator/roster.h"
+#include "sinks/safety/safety.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -206,6 +207,17 @@ static int check_keys(const struct accounts *a, bool has_profile, struct dsdn_er
     return rc;
 }
 
+static void warn_of_value(void *self, const char *text)
+{
+    const struct genesis_options *o = *(const struct genesis_options **)self;
+    if (o->notice) o->notice(o->self, true, text);
+}
+
+int genesis_check_safety(const struct genesis_options *o, const struct dsdn_ev_genesis_declared *g, struct dsdn_error *error)
+{
+    return safety_check_genesis(&(struct safety){g, .unsafe = o->unsafe, .warn = warn_of_value, .self = (void *)&o}, error);
+}
+
 static int encode(const struct genesis_options *o, const struct profile *profile, const struct dsdn_origin *start,
                   struct lists *d, struct dsdn_genesis *genesis, struct dsdn_error *error)
 {
@@ -240,6 +252,7 @@ static int encode(const struct genesis_options *o, const struct profile *profile
     else
         put_validators(&g, d->validators);
     int rc = check_keys(&o->accounts, profile != NULL, error);
+    if (!rc) rc = genesis_check_safety(o, &g, error);
     return rc ? rc : accounts_declare(&o->accounts, profile, !o->draft, &g, genesis, error);
 }
 

@@ -44,6 +44,7 @@ struct genesis_options {
     struct genesis_keys founders; /* none: the sequencer or the members, except on a devnet */
     struct genesis_keys validators, emergency;
     uint64_t quorum_threshold; /* percent */
+    bool unsafe;               /* only warn of unsafe parameter values */
 
     /* Receives progress and warnings; `important` ones should be shown even with --quiet.  May be NULL. */
     void (*notice)(void *self, bool important, const char *text);
@@ -64,6 +65,9 @@ struct genesis_primary {
 
 /* Connects to the options' node and reads its newest header, on the node's word: whoever makes a network decides where it begins. */
 int genesis_open_primary(const struct genesis_options *options, struct genesis_primary *primary, struct dsdn_error *error);
+
+/* Refuses unsafe parameter values (sinks/safety/safety.h). */
+int genesis_check_safety(const struct genesis_options *options, const struct dsdn_ev_genesis_declared *g, struct dsdn_error *error);
 
 int genesis_create(const struct genesis_options *options, struct genesis_created *created, struct dsdn_error *error);
 

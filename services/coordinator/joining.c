@@ -39,7 +39,7 @@ bool joining_say(void *self, const struct dsdn_state *s, uint16_t *event, const 
 {
     struct coordinator *c = self;
     struct joining *j = &c->joining;
-    if (markers_say(&c->markers, s, event, fields)) return true;
+    if (markers_say(&c->markers, s, event, fields) || handoff_say(c, s, event, fields)) return true;
     if (!dsdn_declare_due(c->follow, s, NULL, &j->due)) return false;
     j->event = (struct dsdn_ev_checkpoint_declared){.sequence = j->due.sequence, .root = j->due.root};
     *event = dsdn_EVENT_checkpoint_declared;

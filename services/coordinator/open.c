@@ -210,6 +210,7 @@ int coordinator_open(struct coordinator *c, struct dsdn_error *error)
     c->drills.rules.every_ms = 1000 * o->drill_s;
     int rc = load_key(o->key, &c->key, error);
     if (!rc) rc = committee_load(o, &c->key, &c->committee, error);
+    if (!rc) rc = handoff_open(c, error);
     if (!rc) rc = faucet_open(c, error);
     if (!rc) rc = host_find_network(&c->host, PEERING_COORDINATOR, error);
     if (!rc) rc = dsdn_genesis_load(&c->genesis, &dsdn_io_system, host_genesis(&c->host), error);

@@ -1,18 +1,21 @@
 #include "services/coordinator/receipts.h"
 
-#include "services/coordinator/api.h"
 #include "roles/authority/receipts.h"
+#include "roles/committee/queries.h"
 #include "roles/receipts/suspicion.h"
+#include "services/coordinator/api.h"
 #include "sinks/committee/optimistic.h"
 
 bool receipts_sign(void *signer, struct dsdn_ev_receipt_signed *e)
 {
-    static const uint8_t nobody;
+    static const uint8_t first_seat = 1;
     struct coordinator *c = signer;
     uint8_t digest[32];
     if (c->committee) return committee_sign(c->committee, e);
-    e->signers = (struct dsdn_view){&nobody, 0}; /* there are no seats */
-    if (!dsdn_equal32(e->group, c->key.public_key) || dsdn_receipt_digest(e, c->genesis.hash, digest, NULL)) return false;
+    if (!dsdn_equal32(e->group, c->key.public_key)) return false;
+    bool seated = dsdn_committee_seated(host_state(&c->host), e->epoch, c->key.public_key); /* only a rotated key is */
+    e->signers = (struct dsdn_view){&first_seat, seated};
+    if (dsdn_receipt_digest(e, c->genesis.hash, digest, NULL)) return false;
     dsdn_sign(&c->key, digest, c->receipt_signature);
     e->signature = c->receipt_signature;
     return true;

@@ -96,8 +96,10 @@ static int on_duties(void *self, struct dsdn_error *error)
 static int on_tick(void *self, struct dsdn_error *error)
 {
     struct coordinator *c = self;
+    int rc = handoff_turn(c, error);
+    if (rc || c->host.reopen) return rc;
     joining_turn(c);
-    int rc = outage_turn(c, error);
+    rc = outage_turn(c, error);
     absence_turn(c);
     recovery_turn(c);
     if (!rc) rc = markers_turn(c, error);
@@ -145,7 +147,8 @@ static const struct service service = {.name = "coordinator",
                                        .io = on_io,
                                        .health = on_health};
 
-/* The pool, the publisher and the committee all depend on the log, so everything is opened again after a switch to a checkpoint. */
+/* The pool, the publisher and the committee all depend on the log, so everything is opened again after a switch to a checkpoint,
+ * and to another key. */
 int coordinator_run(const struct coordinator_options *o, struct dsdn_error *error)
 {
     struct coordinator *c = calloc(1, sizeof *c);
@@ -154,7 +157,9 @@ int coordinator_run(const struct coordinator_options *o, struct dsdn_error *erro
     do {
         struct dsdn_origin header = c->joining.header;
         uint64_t generation = c->host.generation;
+        struct handoff handoff = c->handoff;
         memset(c, 0, sizeof *c);
+        c->handoff = handoff;
         c->options = o;
         c->joining.header = header;
         c->host.generation = generation;

@@ -111,7 +111,7 @@ static void set_rejected(struct tracker_result *r)
               why.advice ? why.advice : "");
 }
 
-static void take_outcomes(struct tracker_result *r, const dsdn_outcome *outcomes, uint32_t cnt)
+void tracker_take_outcomes(struct tracker_result *r, const dsdn_outcome *outcomes, uint32_t cnt)
 {
     for (uint32_t i = 0; i < cnt; i++)
         if (outcomes[i] != DSDN_OUTCOME_OK && !r->rejected_cnt++) r->outcome = outcomes[i];
@@ -130,7 +130,7 @@ void tracker_applied(struct tracker *t, const struct dsdn_prepared *batch)
             uint8_t hash[32];
             if (b->bundle.nonce != s->bundle.nonce || !dsdn_equal32(b->bundle.author, s->bundle.author)) continue;
             hash_of(&b->bundle, hash);
-            if (dsdn_equal32(hash, s->result.hash)) take_outcomes(&s->result, batch->outcomes + b->first_op + s->offers, b->op_cnt - s->offers);
+            if (dsdn_equal32(hash, s->result.hash)) tracker_take_outcomes(&s->result, batch->outcomes + b->first_op + s->offers, b->op_cnt - s->offers);
         }
     report_ended(t);
 }

@@ -43,6 +43,9 @@ int tracker_submit(struct tracker *t, struct dsdn_view bundle, uint64_t deadline
 
 void tracker_applied(struct tracker *t, const struct dsdn_prepared *batch);
 
+/* tracker_take_outcomes ends a result with the outcomes of its events. */
+void tracker_take_outcomes(struct tracker_result *r, const dsdn_outcome *outcomes, uint32_t cnt);
+
 /* tracker_turn: `state` includes every batch that tracker_applied has seen, and no other since the oldest submission. */
 int tracker_turn(struct tracker *t, const struct dsdn_state *state, uint64_t now_ms, struct dsdn_error *error);
 

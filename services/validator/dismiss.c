@@ -6,23 +6,9 @@
 #include "roles/committee/queries.h"
 #include "roles/events.h"
 #include "services/host/agreement.h"
-#include "statemachine/direct.h"
+#include "services/host/direct.h"
 
 enum { PATIENCE_MS = 120000, WAIT_MS = 100 };
-
-static int post_direct(struct validator *p, const struct dsdn_buffer *bundle, uint64_t *height, struct dsdn_error *error)
-{
-    struct dsdn_buffer blob = {NULL, 0, 0};
-    int rc = dsdn_buffer_add(&blob, (const uint8_t *)"DSDD", 4, error);
-    if (!rc) rc = dsdn_buffer_add(&blob, p->host.follower.genesis.hash, 32, error);
-    if (!rc) rc = dsdn_buffer_add(&blob, bundle->bytes, bundle->len, error);
-    if (!rc) {
-        blob.bytes[DSDN_DIRECT_PREFIX] = DSDN_BUNDLE_DIRECT; /* the signature does not cover the kind */
-        rc = validator_post(p, (struct dsdn_view){blob.bytes, blob.len}, height, error);
-    }
-    dsdn_buffer_free(&blob);
-    return rc;
-}
 
 static int await_inclusion(struct validator *p, const uint8_t heir[32], uint64_t height, struct dsdn_error *error)
 {
@@ -50,9 +36,10 @@ static int dismiss(struct validator *p, const uint8_t heir[32], uint64_t *height
     if (dsdn_equal32(dsdn_head(s)->authority, heir)) return DSDN_OK;
     if (!dsdn_sequencer_overdue(s, dsdn_head(s)->time_ms))
         return dsdn_fail(error, DSDN_E_AUTHORITY,
-                         "the sequencer cannot be dismissed: that needs protocol 3.0.0, and an overdue epoch or a resigned seat");
+                         "the sequencer cannot be dismissed: that needs protocol 3.0.0, and an overdue epoch or a resigned seat. "
+                         "An epoch ends only while the parameter rotation is 1; see docs/how-to/rotate-keys.md");
     int rc = validator_gather(p, &a, dsdn_EVENT_sequencer_dismissed, &e, error);
-    if (!rc) rc = post_direct(p, &a.petition.bundle, height, error);
+    if (!rc) rc = direct_post_bundle(&p->host.follower, (struct dsdn_view){a.petition.bundle.bytes, a.petition.bundle.len}, height, error);
     agreement_end(&a, &p->host.follower.fallback);
     return rc ? rc : await_inclusion(p, heir, *height, error);
 }

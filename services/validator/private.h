@@ -80,9 +80,6 @@ uint32_t validator_audit_figures(const struct validator *p, struct figure *out);
 struct agreement;
 int validator_gather(struct validator *p, struct agreement *a, uint32_t event, void *fields, struct dsdn_error *error);
 
-/* takeover.c: posts what the quorum has signed to the DA layer, and returns the height that includes it. */
-int validator_post(struct validator *p, struct dsdn_view blob, uint64_t *height, struct dsdn_error *error);
-
 /* agreed.c: whether the operator approved exactly these members; and which sequencer, if any.  self: the options. */
 bool members_agreed(void *self, const struct dsdn_list *members);
 bool heir_agreed(void *self, uint8_t key[32]);

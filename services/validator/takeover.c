@@ -5,6 +5,7 @@
 
 #include "adapters/submit.h"
 #include "log/typed.h"
+#include "services/host/direct.h"
 #include "sinks/fallback/takeover.h"
 
 #include <stdio.h>
@@ -58,30 +59,12 @@ static int succeeded(const struct validator *p, const uint8_t authority[32], uin
                      (unsigned long long)sequence);
 }
 
-int validator_post(struct validator *p, struct dsdn_view blob, uint64_t *height, struct dsdn_error *error)
-{
-    struct dsdn_submitter_options options = {.window = 0};
-    struct dsdn_submitter *submitter = NULL;
-    int rc = dsdn_submitter_new(p->host.follower.da, &options, &submitter, error);
-    if (!rc) rc = dsdn_submitter_post(submitter, &blob, 1, error);
-    for (uint64_t begun = clock_ticks(); !rc && !dsdn_submitter_state(submitter)->returned;) {
-        rc = dsdn_submitter_run(submitter, dsdn_da_head(p->host.follower.da).height, WAIT_MS, error);
-        const struct dsdn_submitter_trouble *trouble = dsdn_submitter_trouble(submitter);
-        if (!rc && clock_ticks() - begun > 3 * PATIENCE_MS)
-            rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the quorum has signed, but Celestia does not accept the blob: %s",
-                           trouble->cnt ? trouble->error.message : "no answer");
-    }
-    if (!rc) *height = dsdn_submitter_state(submitter)->returned;
-    dsdn_submitter_free(submitter);
-    return rc;
-}
-
 static int post(struct validator *p, uint64_t sequence, uint64_t *height, struct dsdn_error *error)
 {
     struct dsdn_buffer blob = {NULL, 0, 0};
     int rc = dsdn_follow_sync(p->host.follower.follow, error);
     if (!rc) rc = dsdn_shelf_blob(p->shelf, dsdn_follow_store(p->host.follower.follow), sequence, &blob, error);
-    if (!rc) rc = validator_post(p, (struct dsdn_view){blob.bytes, blob.len}, height, error);
+    if (!rc) rc = direct_post(&p->host.follower, (struct dsdn_view){blob.bytes, blob.len}, height, error);
     dsdn_buffer_free(&blob);
     return rc;
 }

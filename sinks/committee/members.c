@@ -25,7 +25,8 @@ bool dsdn_members_of(const struct dsdn_state *s, uint64_t epoch, struct dsdn_mem
         memcpy(member->key, seat->coordinator_id, 32);
         memcpy(member->share, seat->share_public, 32);
     }
-    return m->cnt != 0;
+    bool single_key = m->cnt == 1 && dsdn_equal32(m->list[0].key, m->group_key); /* a rotated sequencer key */
+    return m->cnt && !single_key;
 }
 
 bool dsdn_members_read(const struct dsdn_state *s, const uint8_t group_key[32], struct dsdn_members *m)

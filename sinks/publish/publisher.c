@@ -322,8 +322,8 @@ int publisher_make(struct dsdn_publisher *p, const struct dsdn_publisher_view *v
     if (o->authority && !p->selection.backlog) rc = dsdn_authority_look(o->authority, s, time_ms, &own, error);
     if (rc) return rc;
     dsdn_pool_stats(o->pool, &pool);
-    /* With its first batch a committee takes over: that alone is worth one. */
-    if (o->group && !dsdn_equal32(o->key->public_key, head->authority)) own++;
+    /* With its first batch the next key takes over: that alone is worth one. */
+    if (!dsdn_equal32(o->key->public_key, head->authority)) own++;
     if (!pool.waiting && !p->selection.cnt && !own)
         p->waiting_ms = UINT64_MAX;
     else if (p->waiting_ms == UINT64_MAX) /* members take turns: what follows from the log waits since its last batch */

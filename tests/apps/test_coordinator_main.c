@@ -259,6 +259,7 @@ static const struct field fields[] = {
     PARSED("stake"),
     PLAIN("balance", balance),
     PLAIN("key", key),
+    PLAIN("unsafe DSDN_UNSAFE", network.unsafe),
     PARSED("parameter"),
     PARSED("founder"),
     PARSED("validator"),

@@ -174,6 +174,8 @@ static const struct field fields[] = {
     PLAIN("author", author),
     PLAIN("with", with),
     RANGE("nonce", nonce, 1, UINT64_MAX),
+    PLAIN("unsafe DSDN_UNSAFE", unsafe),
+    PLAIN("direct", direct),
     RANGE("valid-until", valid_until, 0, UINT64_MAX),
     PARSED("protocol"),
     PLAIN("data -d", data),

@@ -8,7 +8,7 @@
    --wrap=report_unbonding --wrap=report_delegations --wrap=report_validators --wrap=wallet_find_validator
    --wrap=report_validator --wrap=wallet_statement --wrap=report_statement --wrap=statement_write_csv
    --wrap=wallet_show --wrap=report_claims --wrap=client_claim --wrap=client_claim_draft
-   --wrap=client_claim_signed --wrap=dsdn_submit_events --wrap=client_names_find
+   --wrap=client_claim_signed --wrap=client_submit_events --wrap=client_names_find
    --wrap=client_names_resolve --wrap=client_workloads_find --wrap=client_workloads_report
    --wrap=dsdn_cancel_workload --wrap=report_placement --wrap=client_rent_outlook
    --wrap=client_rent_loss_pending
@@ -19,20 +19,20 @@
  * (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
-#include "client/operator.h"
-#include "client/names.h"
-#include "client/rent.h"
-#include "client/workloads.h"
-#include "client/wallet/history.h"
-#include "client/wallet/wallet.h"
-#include "views/market/market.h"
-#include "views/statement.h"
-#include "views/wallet.h"
 #include "client/certify.h"
-#include "client/signed_report.h"
 #include "client/committee.h"
 #include "client/deploy/deploy.h"
+#include "client/events.h"
+#include "client/names.h"
+#include "client/operator.h"
+#include "client/rent.h"
 #include "client/result.h"
+#include "client/signed_report.h"
+#include "client/wallet/history.h"
+#include "client/wallet/wallet.h"
+#include "client/workloads.h"
+#include "views/market/market.h"
+#include "views/statement.h"
 #include "views/wallet.h"
 
 INSTEAD(int, report_market_list, (const struct report *r, enum market_list list, const uint8_t *id, ERROR))
@@ -191,11 +191,12 @@ INSTEAD(int, client_claim_signed,
     return scripted_result(why);
 }
 
-INSTEAD(int, dsdn_submit_events,
-        (struct dsdn * a, const char *text, size_t len, struct dsdn_submitted *sent, ERROR))
+INSTEAD(int, client_submit_events,
+        (struct dsdn * a, struct dsdn_view json, struct send_options how, struct dsdn_submitted *sent, ERROR))
 {
+    (void)how;
     a->soft.promise.held = scripted("PROMISED");
-    TRACE("(%.*s)", (int)len, text);
+    TRACE("(%.*s)", (int)json.len, (const char *)json.bytes);
     sent->event_cnt = scripted("EVENTS");
     sent->nonce = 5;
     return scripted_result(why);

@@ -90,6 +90,8 @@ static const struct field fields[] = {
     PLAIN("json", govern.json),
     PLAIN("yes -y", govern.yes),
     PLAIN("dry-run", govern.dry_run),
+    PLAIN("unsafe DSDN_UNSAFE", govern.unsafe),
+    PLAIN("direct", govern.direct),
     PLAIN("title", govern.title),
     PLAIN("description", govern.description),
     PLAIN("description-file", govern.description_file),

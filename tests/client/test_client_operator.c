@@ -9,15 +9,16 @@
 #include "tests/support/client_rig.h"
 
 #include "adapters/p2p/discovery.h"
+#include "client/fee.h"
 #include "client/operator.h"
+#include "client/rebind.h"
 #include "roles/chain/queries.h"
 #include "roles/duties/retire.h"
 #include "roles/registry/queries.h"
-#include "client/fee.h"
 
 #define PUBLIC "203.0.113.7:1" /* nothing is dialled here */
 
-enum { FIRST = 10 /* the person of the first new node */, STAKE = 500, ROW_FEE = 10000 };
+enum { FIRST = 10 /* the person of the first new node */, STAKE = 500, MARGIN = 100, ROW_FEE = 10000 };
 
 static struct {
     struct adopt_node nodes[2];
@@ -172,7 +173,8 @@ static void a_plan_refuses_what_the_log_would(void **unused)
     fails(INCOMPLETE, "nothing was done", PLAN(1, .zone = NULL));
     chain_set(&chain, "gate_pilot", 1);
     fails(AUTHORITY, "admits only", PLAN(1, .zone = NULL));
-    assert_string_equal(rig.notices, "");
+    assert_string_equal(rig.notices, "[warning] warning: the balance covers only the minimum stake, so one slash stops a node "
+                                     "until `dsdn stake` adds to it\n");
 }
 
 static void the_operators_terms_replace_the_nodes(void **unused)
@@ -192,7 +194,7 @@ static void one_transaction_stakes_what_is_missing_and_registers_all(void **unus
     (void)unused;
     succeeds(client_stake(rig.client, rig_key(FIRST), STAKE, false, no_error()));
     succeeds(PLAN(2, .zone = NULL));
-    assert_int_equal(t.price.amount, STAKE + 6 * ROW_FEE);
+    assert_int_equal(t.price.amount, STAKE + MARGIN + 6 * ROW_FEE);
     t.cheats = true;
     fails(SIGNATURE, "signed another", client_adopt(rig.client, t.nodes, 2, no_error()));
     t.cheats = false;
@@ -200,7 +202,7 @@ static void one_transaction_stakes_what_is_missing_and_registers_all(void **unus
     assert_true(rig.submitted_cnt == 2 && t.nodes[0].registered && t.nodes[1].registered);
     for (int i = 0; i < 2; i++)
         assert_int_equal(dsdn_stake_of(rig_state(), rig_key(FIRST + i), rig_key(BOB), DSDN_NODE_ROLE_STORAGE),
-                         STAKE);
+                         i ? STAKE + MARGIN : STAKE);
     for (unsigned i = 0; i < 5; i++) {
         *rig.notices = 0;
         succeeds(PLAN(2, .zone = i == 1 ? "z" : NULL, .address = i == 2 ? PUBLIC : NULL,
@@ -316,13 +318,38 @@ static void a_datacenter_needs_the_stake_of_its_class(void **unused)
     succeeds(client_stake(rig.client, rig_key(FIRST), STAKE, false, no_error()));
     t.datacenter = true;
     succeeds(PLAN(1, .zone = NULL));
-    assert_int_equal(t.nodes[0].stake, 7);
+    assert_int_equal(t.nodes[0].stake, 7 + 101);
     chain_node(&chain, rig_key(FIRST), 1, 0, DSDN_NODE_CLOSED);
     fails(USAGE, "a stake of 0.00000507", client_node_register(rig.client, &r, &active, no_error()));
     dsdn_sys_head_edit(rig_state(), 0)->feature_level = 0;
     t.nodes[0] = t.nodes[1];
     succeeds(PLAN(1, .zone = NULL));
     assert_int_equal(t.price.amount, 0);
+}
+
+static void a_new_operator_stakes_and_takes_over_in_one_transaction(void **unused)
+{
+    struct rebinding change;
+    (void)unused;
+    fails(NOT_FOUND, "no node", client_rebind_plan(rig.client, rig_key(FIRST), &change, no_error()));
+    succeeds(PLAN(1, .zone = NULL));
+    succeeds(client_adopt(rig.client, t.nodes, 1, no_error()));
+    rig_become(ALICE);
+    succeeds(agent_begin(rig.client, AGENT_WRITES, no_error()));
+    chain_set(&chain, "gate_pilot", 1);
+    fails(AUTHORITY, "listed", client_rebind_plan(rig.client, rig_key(FIRST), &change, no_error()));
+    chain_set(&chain, "gate_pilot", 0);
+    succeeds(client_rebind_plan(rig.client, rig_key(FIRST), &change, no_error()));
+    assert_memory_equal(change.former, rig_key(BOB), 32);
+    succeeds(client_rebind(rig.client, &change, &chain.keys[FIRST], no_error()));
+    dsdn_draft_free(&change.draft);
+
+    const struct dsdn_state *s = rig_state();
+    assert_int_equal(dsdn_node_at(s, dsdn_node_find(s, rig_key(FIRST)))->status, DSDN_NODE_ACTIVE);
+    assert_int_equal(dsdn_stake_of(s, rig_key(FIRST), rig_key(ALICE), DSDN_NODE_ROLE_STORAGE), STAKE + MARGIN);
+    assert_int_equal(dsdn_chain_spendable(s, rig_key(ALICE), chain.time_ms), change.preview.after);
+    succeeds(client_rebind_plan(rig.client, rig_key(FIRST), &change, no_error()));
+    assert_int_equal(change.draft.event_cnt, 0);
 }
 
 static void a_prefix_must_name_one_node(void **unused)
@@ -396,7 +423,7 @@ static void a_plan_has_the_gas_of_both_events(void **unused)
     const uint64_t gas = client_fee_bound(rig.client, dsdn_EVENT_stake_deposited, 128, 1) +
                          client_fee_bound(rig.client, dsdn_EVENT_node_registered, ADOPTION_MESSAGE_MAX, 1);
     succeeds(PLAN(1, .zone = NULL));
-    assert_true(gas && t.price.amount == STAKE + 3 * ROW_FEE + gas && t.price.balance == 1000 * TOKEN);
+    assert_true(gas && t.price.amount == STAKE + MARGIN + 3 * ROW_FEE + gas && t.price.balance == 1000 * TOKEN);
 }
 
 static void force_is_not_advised_for_last_copies(void **unused)
@@ -445,6 +472,7 @@ int main(void)
         TEST(a_retirement_times_out_only_if_nothing_moves_or_has_a_deadline),
         TEST(a_node_that_has_left_may_still_be_needed),
         TEST(a_datacenter_needs_the_stake_of_its_class),
+        TEST(a_new_operator_stakes_and_takes_over_in_one_transaction),
         TEST(a_prefix_must_name_one_node),
         TEST(a_conviction_counts_whoever_has_brought_it),
         TEST(a_plan_has_the_gas_of_both_events),

@@ -20,7 +20,7 @@ url=$(text url light) ns=$(printf '%038d' 0)6473646e2d617661696c
 fault() { fetch -f "$url/test/$1/$2" >/dev/null || fail "no fault $1"; }
 create=(dsdn-coordinator init --network test --key key --da "avail:$url?namespace=$ns" -o genesis.json --validator "$(dsdn key a.key)")
 refuses 6 "start the light client with --app-id 7" "${create[@]}" --chain-id avail-7
-succeeds "${create[@]}" --chain-id avail-42 --parameter origin_lag_max=2000
+succeeds "${create[@]}" --chain-id avail-42 --parameter origin_lag_max=2000 --unsafe
 
 port=$(free_port) http=$(free_port)
 dsdn-validator --genesis genesis.json --da "$url" --key a.key --data a --poll 200 --listen "127.0.0.1:$port" --http 127.0.0.1:0 \

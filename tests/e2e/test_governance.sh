@@ -132,7 +132,7 @@ await parameter_is vote_ms $vote_ms && await parameter_is duty_ms 3000 || fail "
 carry v1 v1 parameter batch_gas 50000000
 advice=$number
 says "advice to the founders" plan
-says "Deposit    1000 NUSA" plan
+says "deposit       1000 NUSA" plan
 printf 'first line\r\n\033[2Jsecond line\n' >description
 succeeds gov v2 propose text --title $'a \033]0;title\a' --description-file description
 unwanted=$((advice + 1))

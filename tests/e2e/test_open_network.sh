@@ -80,7 +80,7 @@ for step in "${steps[@]}"; do
         ;;
     *"node adopt"*)
         for n in 1 2 3; do says "zone net-11-$((n + 1)), address $("$lab" address node$n):45831" out; done
-        [ "$(grep -c 'stake 500.00000000 tokens' out) $(grep -c 'is registered and active' out)" = "3 3" ] || fail "adopt printed: $(<out)"
+        [ "$(grep -c 'stake 600.00000000 tokens' out) $(grep -c 'is registered and active' out)" = "3 3" ] || fail "adopt printed: $(<out)"
         ;;
     esac
     must
@@ -135,6 +135,7 @@ says "its code was used by $second" err
 start coordinator dsdn-coordinator --genesis genesis.json --key key --data data --da "$DA" --token-file token.write --listen 127.0.0.1:26700
 ends 0 "${by_url[@]}" node adopt "$code" --addr "$address" --zone attic --capacity-gb 7
 says "zone attic, address $address, capacity 7 GiB, stake 500.00000000 tokens" out
+says "covers only the minimum stake" err
 says 'is registered and active' out
 until_says "7 GiB; registered at $address" node4.log
 
@@ -158,4 +159,15 @@ until_says 'relays serve only registered nodes' attic.log
 ends 0 on desk dsdn node adopt "$(code_of attic)"
 says "address $("$lab" address box):45831" out
 until_says 'reach: relayed through' attic.log
+must
+
+# ---- a new sequencer key is also a new identity among the peers ----
+
+ends 0 on coordinator dsdn key new.key
+ends 0 on coordinator timeout "$patience" dsdn-coordinator rotate-key new.key --data data
+head -c 1000 /dev/urandom >laptop/later.txt
+ends 0 on laptop timeout "$patience" dsdn upload later.txt
+await on coordinator dsdn peers invite --data data >ticket 2>err || fail "invite: $(<err)"
+ends 0 on laptop dsdn init --home newcomer --join "$(<ticket)"
+ends 0 on laptop timeout "$patience" dsdn transfer "$second" 1 --home newcomer --key .dsdn/key
 must

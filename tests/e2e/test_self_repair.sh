@@ -54,7 +54,7 @@ if [ "$members" != 1 ]; then
 fi
 succeeds dsdn-coordinator init --network repair --protocol 3.0.0 --chain-id celestia --da "$da" --token-file token.read --feature-level 2 \
     "${authority[@]}" --account "$(dsdn key user/key)=100000" --account "$(dsdn key operator/key)=100000" \
-    ${DSDN_LEAVE_MS:+--parameter "leave_ms=$DSDN_LEAVE_MS"} -o genesis.json
+    ${DSDN_LEAVE_MS:+--unsafe --parameter "leave_ms=$DSDN_LEAVE_MS"} -o genesis.json
 for m in $(seq "$members"); do
     [ "$members" = 1 ] || authority=(--key "member-$m.key" --share "member-$m.share" --committee "committee-$m.json")
     launch "coordinator-$m" dsdn-coordinator --genesis genesis.json "${authority[@]}" --data "coordinator-$m" --da "$da" \

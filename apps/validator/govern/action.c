@@ -85,16 +85,17 @@ static int choose_height(const struct request *r, uint64_t notice, uint64_t *hei
             return dsdn_fail(error, DSDN_E_USAGE, "epoch %" PRIu64 " has begun; the current one is %" PRIu64, o->epoch, now / epoch_ms);
         if (!height_at(r, time_ms, height))
             return dsdn_fail(error, DSDN_E_USAGE, "this log has no DA blocks from which to estimate a height; use --height");
-        govern_tell("Height", "%" PRIu64 ", expected at %s if blocks keep their average pace", *height, report_date(NULL, time_ms, date));
+        govern_tell("height", "%" PRIu64 ", expected at %s if blocks keep their average pace", *height, report_date(NULL, time_ms, date));
     } else if (!o->height && r->by_founders) {
         uint64_t soon = 0;
         (void)height_at(r, now + FOUNDERS_LEAD_MS, &soon);
+        if (o->direct) notice += dsdn_whole(DSDN_SETTING(r->s, origin_lag_max)); /* by which the sequencer can delay it */
         if (o->output) return dsdn_fail(error, DSDN_E_USAGE, "a draft needs --height, --epoch or --delay, late enough to collect its signatures");
         *height = dsdn_capped_add(soon > latest + FOUNDERS_LEAD_LEAST ? soon : latest + FOUNDERS_LEAD_LEAST, notice);
     }
     if (*height && *height <= latest)
         return dsdn_fail(error, DSDN_E_USAGE, "height %" PRIu64 " has passed; the log is at %" PRIu64, *height, latest);
-    if (!r->by_founders && notice) govern_tell("Notice", "it takes effect at least %" PRIu64 " heights after it is executed", notice);
+    if (!r->by_founders && notice) govern_tell("notice", "it takes effect at least %" PRIu64 " heights after it is executed", notice);
     return DSDN_OK;
 }
 
@@ -355,10 +356,10 @@ int govern_action(const struct govern *g, const char *const *words, uint32_t cnt
 static void warn_of_upgrade(const struct dsdn_state *s, uint64_t version)
 {
     if (dsdn_catalogue_version(&dsdn_catalogue, version, NULL))
-        govern_tell("Warning", "this program does not know that version; like every program that does not, it will stop when it activates");
+        govern_tell("warning", "this program does not know that version; like every program that does not, it will stop when it activates");
     if (dsdn_governance_mode(s) == DSDN_MODE_BOOTSTRAP) return;
-    if (!DSDN_SETTING(s, duty_ms)) govern_tell("Warning", "validators do not report on this network, so nothing checks that they know that version");
-    else if (!dsdn_version_known(s, version)) govern_tell("Warning", "it cannot be executed until two thirds of the power run a program that knows that version");
+    if (!DSDN_SETTING(s, duty_ms)) govern_tell("warning", "validators do not report on this network, so nothing checks that they know that version");
+    else if (!dsdn_version_known(s, version)) govern_tell("warning", "it cannot be executed until two thirds of the power run a program that knows that version");
 }
 
 void govern_warn(const struct govern *g, struct dsdn_proposed event)
@@ -374,12 +375,12 @@ void govern_warn(const struct govern *g, struct dsdn_proposed event)
         warn_of_upgrade(s, DSDN_PROTOCOL(upgrade.major, upgrade.minor, upgrade.patch));
     if (index == dsdn_EVENT_treasury_spent && dsdn_decode_treasury_spent(begin, end, event.version, &grant)) {
         if (grant.amount.units > dsdn_grant_limit(s, now))
-            govern_tell("Warning", "the treasury can pay at most %s now", govern_amount(g, dsdn_grant_limit(s, now), amount));
+            govern_tell("warning", "the treasury can pay at most %s now", govern_amount(g, dsdn_grant_limit(s, now), amount));
         if (grant.vest_len_s && dsdn_chain_locked(s, grant.to, now))
-            govern_tell("Warning", "it cannot be executed while the recipient has other tokens that vest");
+            govern_tell("warning", "it cannot be executed while the recipient has other tokens that vest");
     }
     if (index != dsdn_EVENT_governance_mode_changed) return;
-    govern_tell("Warning", "the mode can never move back, and proposals of the current mode can no longer be executed");
+    govern_tell("warning", "the mode can never move back, and proposals of the current mode can no longer be executed");
     if (!dsdn_head(s)->quorum_pct)
-        govern_tell("Warning", "the network has no quorum set; the founders keep the right to declare the first one, which can replace the sequencer");
+        govern_tell("warning", "the network has no quorum set; the founders keep the right to declare the first one, which can replace the sequencer");
 }

@@ -23,7 +23,7 @@ static int run(step *work, const struct govern_options *o, const char *const *wo
 static void tell_action(const struct govern *g, struct dsdn_proposed event)
 {
     char summary[ACTION_TEXT_LEN];
-    govern_tell("Action", "%s", action_text(event, summary));
+    govern_tell("action", "%s", action_text(event, summary));
     govern_warn(g, event);
 }
 
@@ -32,7 +32,7 @@ static void tell_proposal(const struct govern *g, const struct dsdn_row_proposal
     char title[TITLE_MAX + 1];
     memcpy(title, p->title, p->title_len);
     title[dsdn_shown(title, p->title_len)] = 0;
-    govern_tell("Proposal", "%" PRIu64 ": %s", dsdn_load64_be(p->number), title);
+    govern_tell("proposal", "%" PRIu64 ": %s", dsdn_load64_be(p->number), title);
     tell_action(g, dsdn_proposal_action(p));
 }
 
@@ -76,13 +76,13 @@ static void tell_terms(const struct govern *g, struct dsdn_proposed event)
     char vote[REPORT_DURATION_LEN], lock[REPORT_DURATION_LEN], amount[AMOUNT_TEXT_LEN];
     bool urgent = dsdn_action_urgent(event);
     report_duration(NULL, dsdn_whole(DSDN_SETTING(s, vote_ms)), vote);
-    if (urgent) govern_tell("Vote", "urgent: it passes as soon as over two thirds of the power vote yes, within %s", vote);
-    else govern_tell("Vote", "%s, then a time lock of %s", vote, report_duration(NULL, dsdn_action_lock_ms(s, event), lock));
+    if (urgent) govern_tell("vote", "urgent: it passes as soon as over two thirds of the power vote yes, within %s", vote);
+    else govern_tell("vote", "%s, then a time lock of %s", vote, report_duration(NULL, dsdn_action_lock_ms(s, event), lock));
     if (event.type)
-        govern_tell("Execution", "%s", mode == DSDN_MODE_BOOTSTRAP          ? "none: in bootstrap mode a vote is advice to the founders"
+        govern_tell("execution", "%s", mode == DSDN_MODE_BOOTSTRAP          ? "none: in bootstrap mode a vote is advice to the founders"
                                        : mode == DSDN_MODE_TRANSITION && !urgent ? "by the founders, if they agree"
                                                                                  : "by the running validators");
-    govern_tell("Deposit", "%s; it is lost if the vote misses the quorum or the proposal is vetoed, and is otherwise returned",
+    govern_tell("deposit", "%s; it is lost if the vote misses the quorum or the proposal is vetoed, and is otherwise returned",
                 govern_amount(g, dsdn_whole(DSDN_SETTING(s, proposal_deposit)), amount));
 }
 
@@ -120,6 +120,7 @@ static int submit_proposal(struct govern *g, struct dsdn_proposed action, struct
     if (rc) return rc;
     tell_action(g, action);
     tell_terms(g, action);
+    g->spent = dsdn_whole(DSDN_SETTING(s, proposal_deposit));
     rc = govern_submit(g, event, false, &applied, error);
     return rc || !applied ? rc : govern_show(g, newest_own(g), error);
 }
@@ -170,9 +171,9 @@ static int vote(struct govern *g, const char *const *words, uint32_t cnt, struct
                        : govern_encode(dsdn_EVENT_vote_cast, &e, payload, sizeof payload, &event, error);
     if (rc) return rc;
     tell_proposal(g, p);
-    govern_tell("Your vote", "%s%s", vote_name(choice), community ? ", as advice that decides nothing" : "");
+    govern_tell("your vote", "%s%s", vote_name(choice), community ? ", as advice that decides nothing" : "");
     if (community)
-        govern_tell("Fee", "%s for your first vote on this proposal",
+        govern_tell("row fee", "%s for your first vote on this proposal",
                     govern_amount(g, dsdn_row_price(s, 1), amount));
     return submit_and_show(g, event, false, number, error);
 }
@@ -228,7 +229,7 @@ static int decide(struct govern *g, const char *const *words, uint32_t cnt, stru
     if (rc) return rc;
     tell_action(g, action.event);
     bool simulated = is_simulation(g, action.event);
-    if (simulated) govern_tell("Effect", "none: in bootstrap mode blocks are simulated; each target that is added costs row_fee");
+    if (simulated) govern_tell("effect", "none: in bootstrap mode blocks are simulated; each target that is added costs row_fee");
     bool by_founders = !simulated || dsdn_sys_validator_find(s, g->client->key.public_key) == DSDN_NO_ROW || g->options->with.cnt || g->options->output;
     rc = govern_submit(g, action.event, by_founders, &applied, error);
     return rc || !applied ? rc : print_decision(g, action.event, error);
@@ -283,7 +284,7 @@ static int veto(struct govern *g, const char *const *words, uint32_t cnt, struct
     if (!rc) rc = govern_encode(dsdn_EVENT_proposal_vetoed, &e, payload, sizeof payload, &event, error);
     if (rc) return rc;
     tell_proposal(g, p);
-    govern_tell("Veto", "it closes the proposal for good, and %s of its proposer's deposit goes to the treasury", govern_amount(g, p->deposit, amount));
+    govern_tell("veto", "it closes the proposal for good, and %s of its proposer's deposit goes to the treasury", govern_amount(g, p->deposit, amount));
     return submit_and_show(g, event, true, e.proposal, error);
 }
 

@@ -20,6 +20,8 @@ struct govern_options {
     const struct host_options *network; /* with a genesis; otherwise the network is that of the home */
     const char *home, *key;
     bool json, yes, dry_run;
+    bool unsafe; /* only warn of unsafe parameter values */
+    bool direct; /* submit by forced inclusion */
 
     const char *title, *description, *description_file;
     uint64_t height, epoch, delay_ms; /* when a parameter change or an upgrade takes effect */

@@ -7,6 +7,7 @@
 #include "statemachine/clock.h"
 #include "views/amounts.h"
 #include "views/proposals.h"
+#include "views/wallet.h"
 
 #include <inttypes.h>
 
@@ -15,6 +16,7 @@ enum { ACTION_MAX = 255, TITLE_MAX = 128, DESCRIPTION_MAX = 8192 };
 struct govern {
     const struct govern_options *options;
     struct dsdn *client;
+    uint64_t spent; /* what the event takes from the balance, without gas */
     char home[AGENT_PATH_LEN];
 };
 
@@ -38,10 +40,10 @@ bool govern_number(const char *text, uint64_t *number);
 int govern_refused(dsdn_outcome outcome, struct dsdn_error *error);
 
 /* govern_tell prints one line of what a command is about to do. */
-void govern_tell(const char *label, const char *format, ...) __attribute__((format(printf, 2, 3)));
+#define govern_tell(label, ...) report_field(&(struct report){.out = stderr}, label, __VA_ARGS__)
 const char *govern_amount(const struct govern *g, uint64_t units, char out[AMOUNT_TEXT_LEN]);
 
-/* govern_submit tells the gas fee, asks for confirmation, and waits until the event has been applied.  `by_founders` adds the approvals
+/* govern_submit checks its safety, shows its cost, asks for confirmation, and waits until the event has been applied.  `by_founders` adds the approvals
  * that the options name to a payload that has none.  *applied stays false after a dry run, or if a draft was written instead. */
 int govern_submit(struct govern *g, struct dsdn_proposed event, bool by_founders, bool *applied, struct dsdn_error *error);
 

@@ -1,20 +1,23 @@
 /* session.c: opens the client, and signs and submits one event. */
 #include "apps/validator/govern/private.h"
 
+#include "apps/cli/confirm.h"
+#include "client/events.h"
 #include "client/fee.h"
 #include "log/key_file.h"
 #include "log/private_dir.h"
 #include "log/typed.h"
+#include "roles/amount.h"
+#include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/gas/queries.h"
 #include "sinks/files/output.h"
 #include "views/address.h"
+#include "views/preview.h"
 #include "views/reasons.h"
 
 #include <errno.h>
-#include <stdarg.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 enum { APPROVAL_LEN = 32 + 64, ATTEMPTS = 4, NONCE_LEAD = 8 };
 
@@ -102,16 +105,6 @@ int govern_refused(dsdn_outcome outcome, struct dsdn_error *error)
     return dsdn_fail(error, DSDN_E_AUTHORITY, "the log would reject this, so nothing was signed: %s: %s", why.code, why.meaning);
 }
 
-void govern_tell(const char *label, const char *format, ...)
-{
-    va_list args;
-    va_start(args, format);
-    (void)fprintf(stderr, "%-10s ", label);
-    (void)vfprintf(stderr, format, args);
-    (void)fputc('\n', stderr);
-    va_end(args);
-}
-
 const char *govern_amount(const struct govern *g, uint64_t units, char out[AMOUNT_TEXT_LEN])
 {
     struct usd_rate rate = usd_rate_of(govern_state(g), agent_now(g->client));
@@ -193,26 +186,20 @@ static int add_approvals(struct dsdn_proposed event, const struct founders *f, s
 
 /* ---- submitting ---- */
 
-static void tell_gas(const struct govern *g, const struct dsdn_draft_event *e)
+static void tell_cost(const struct govern *g, const struct report *r, const struct dsdn_draft_event *e)
 {
-    const struct dsdn *a = g->client;
-    char amount[AMOUNT_TEXT_LEN];
-    uint64_t fee = client_fee_bound(a, e->event, e->len, 1);
+    struct preview p = {.gas = client_fee_bound(g->client, e->event, e->len, 1)};
     bool is_duty = dsdn_catalogue.reducers[e->event].duty != DSDN_GAS_DUTY_NONE;
-    if (!fee) govern_tell("Gas", "none");
-    else if (is_duty && dsdn_gas_exempt(govern_state(g), a->key.public_key, agent_now(a), 0)) govern_tell("Gas", "none: the key's free allowance covers it");
-    else govern_tell("Gas", "at most %s", govern_amount(g, fee, amount));
-}
-
-static int confirm(const struct govern *g, struct dsdn_error *error)
-{
-    char answer[16];
-    if (g->options->yes) return DSDN_OK;
-    if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO))
-        return dsdn_fail(error, DSDN_E_USAGE, "nothing was signed: there is no terminal to ask on.  Add --yes to sign, or --dry-run");
-    (void)fputs("Sign and submit? [y/N] ", stderr);
-    if (fgets(answer, sizeof answer, stdin) && (answer[0] == 'y' || answer[0] == 'Y')) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_INTERRUPTED, "declined; nothing was signed");
+    if (g->options->direct) {
+        govern_tell("route", "forced inclusion, for Celestia's fee and at most direct_fee");
+        p = (struct preview){.fee = dsdn_whole(DSDN_SETTING(r->state, direct_fee))};
+    } else if (p.gas && is_duty && dsdn_gas_exempt(r->state, r->user, r->now_ms, 0)) {
+        govern_tell("gas", "the key's free allowance covers it");
+        p.gas = 0;
+    }
+    p.before = dsdn_chain_spendable(r->state, r->user, r->now_ms);
+    p.after = dsdn_capped_sub(p.before, g->spent + p.fee + p.gas);
+    report_cost(r, &p);
 }
 
 static void approve(struct govern *g, struct dsdn_draft *draft, const struct founders *f, uint64_t lead)
@@ -229,7 +216,7 @@ static int write_draft(const struct govern *g, const struct dsdn_draft *draft, s
     int rc = dsdn_text_status(&t, error);
     if (!rc) rc = dsdn_output_write_file(g->options->output, (const uint8_t *)t.bytes, t.len, error);
     dsdn_text_free(&t);
-    if (!rc) govern_tell("Next", "each --approver runs `dsdn approve`, and then you run `dsdn sign` and post the result to a coordinator");
+    if (!rc) govern_tell("next", "each --approver runs `dsdn approve`, and then you run `dsdn send%s`", g->options->direct ? " --direct" : "");
     return rc;
 }
 
@@ -237,6 +224,10 @@ static int write_draft(const struct govern *g, const struct dsdn_draft *draft, s
  * nonces that it will use next, although a coordinator then waits two seconds for the gap to be filled. */
 static int send_draft(struct govern *g, struct dsdn_draft *draft, const struct founders *f, struct dsdn_error *error)
 {
+    if (g->options->direct) {
+        approve(g, draft, f, NONCE_LEAD);
+        return client_send_direct(g->client, draft, error);
+    }
     for (int attempt = 1;; attempt++) {
         struct dsdn_error why = DSDN_ERROR_INIT;
         approve(g, draft, f, attempt == 1 ? 0 : NONCE_LEAD);
@@ -258,14 +249,17 @@ int govern_submit(struct govern *g, struct dsdn_proposed event, bool by_founders
         return dsdn_fail(error, DSDN_E_USAGE, "this needs no founders; leave out --with, --approver and -o");
     int rc = by_founders ? read_founders(g, &f, error) : DSDN_OK;
     if (!rc) rc = add_approvals(event, &f, &e, error);
-    if (!rc) tell_gas(g, &e);
+    const struct safety safety = client_safety(g->client, o->unsafe);
+    const struct report report = {stderr, govern_state(g), agent_now(g->client), .user = draft.author};
+    if (!rc) rc = safety_check_draft(&safety, &draft, error);
+    if (!rc) tell_cost(g, &report, &e);
     if (!rc && o->dry_run) {
         (void)fputs("This is a dry run; nothing was signed.\n", stderr);
     } else if (!rc && o->output) {
         approve(g, &draft, &f, 0);
         rc = write_draft(g, &draft, error);
     } else if (!rc) {
-        rc = confirm(g, error);
+        rc = o->yes ? DSDN_OK : cli_confirm(&report, error);
         if (!rc) rc = send_draft(g, &draft, &f, error);
         *applied = !rc;
     }

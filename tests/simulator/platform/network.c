@@ -340,6 +340,7 @@ void network_create(uint64_t seed, struct network_plan plan)
                                       .level = plan.version == 1 ? 1 : 2,
                                       .da = CELESTIA_URL,
                                       .chain_id = "celestia",
+                                      .unsafe = true, /* scenarios shorten periods */
                                       .ns = network.ns,
                                       .key = network.coordinator->key_file,
                                       .stake = plan.staked ? 50000 * TOKEN : 0,

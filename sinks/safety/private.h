@@ -1,0 +1,48 @@
+/* private.h: what the files of this folder share. */
+#ifndef DSDN_SINKS_SAFETY_PRIVATE_H
+#define DSDN_SINKS_SAFETY_PRIVATE_H
+
+#include "roles/governance/queries.h"
+#include "sinks/safety/safety.h"
+
+#define PARAM(name) DSDN_PARAMETER_##name
+
+enum { SAFETY_BLOCK_MS = 2600 }; /* of Celestia */
+
+/* All parameters at one height, and what else the limits depend on. */
+struct configuration {
+    int64_t values[DSDN_PARAMETER_CNT];
+    uint64_t protocol;
+};
+
+/* ---- limits.c ---- */
+
+/* limits_check fails if `after` misses a limit by more than `before` does.  before NULL: at all. */
+int limits_check(const struct configuration *before, const struct configuration *after,
+                 struct dsdn_error *error);
+
+/* limits_improved: `after` is closer to a limit that `before` misses. */
+bool limits_improved(const struct configuration *before, const struct configuration *after);
+
+/* limits_check_tariff checks the configuration with which the tariff goes live.  `s` may be NULL. */
+int limits_check_tariff(const struct configuration *c, const struct dsdn_state *s, struct dsdn_error *error);
+
+/* ---- changes.c ---- */
+
+struct change {
+    uint32_t parameter;
+    int64_t old_value, value;
+    uint64_t height;
+    uint64_t vote_ms; /* how long its vote and time lock take at least */
+};
+
+void safety_configuration(const struct safety *check, struct configuration *c);
+
+/* changes_check judges the changes of one transaction together.  INCOMPLETE: that needs the log. */
+int changes_check(const struct safety *check, const struct change *changes, uint32_t cnt,
+                  struct dsdn_error *error);
+
+/* False: the event changes no listed parameter. */
+bool change_read(struct dsdn_proposed event, struct change *change);
+
+#endif
