@@ -2,6 +2,7 @@
  * say: the node's word is enough to tell why a replay would not come far. */
 #include "audit/doctor.h"
 
+#include "adapters/celestia/account.h"
 #include "adapters/celestia/base64.h"
 #include "adapters/celestia/chain.h"
 #include "adapters/celestia/cost.h"
@@ -25,10 +26,6 @@
 #define DAY_S         86400
 #define READ_MS       30000u /* for the data of one height */
 #define NEXT_HEIGHTS  16u
-
-/* An idle coordinator posts an empty batch every minute. */
-#define IDLE_BATCH_BYTES   289u
-#define IDLE_BATCHES_A_DAY 1440u
 
 /* ---- rows ------------------------------------------------------------------------------------ */
 
@@ -139,7 +136,7 @@ static void check_account(struct doctor *d)
     enum doctor_status bad = d->may_write ? DOCTOR_WARNING : DOCTOR_NOTE;
     const struct dsdn_rpc_end *end = ask(d, &d->endpoint, DSDN_CELESTIA_BALANCE, "[]", &call);
     if (present(end) && dsdn_json_read_balance(end->result, &balance, NULL) == 0) {
-        uint64_t day = dsdn_celestia_estimate(IDLE_BATCH_BYTES, IDLE_BATCHES_A_DAY, 1, DSDN_PRICE_MIN);
+        uint64_t day = dsdn_spending_daily(&(struct dsdn_spending){.spent_utia = 0});
         doctor_say(d, "account", balance.amount < day ? bad : DOCTOR_NOTE,
             "%llu.%06llu TIA: pays for %llu.%llu days of an idle log at the lowest gas price%s",
             (unsigned long long)(balance.amount / DSDN_UTIA_PER_TIA),

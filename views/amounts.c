@@ -182,3 +182,13 @@ const char *percent_text(uint64_t bps, char out[AMOUNT_TEXT_LEN])
     (void)snprintf(out, AMOUNT_TEXT_LEN, "%.24s %%", decimal_text(bps, 2, 0, digits));
     return out;
 }
+
+const char *size_text(uint64_t size, char out[AMOUNT_TEXT_LEN])
+{
+    static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB"};
+    char digits[AMOUNT_TEXT_LEN];
+    unsigned step = 0;
+    while (step < 4 && size >> 10 * (step + 1)) step++;
+    (void)snprintf(out, AMOUNT_TEXT_LEN, "%.24s %s", decimal_text((dsdn_u128)size * 10 >> 10 * step, 1, 0, digits), units[step]);
+    return out;
+}

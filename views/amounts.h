@@ -47,5 +47,6 @@ const char *usd_text(dsdn_u128 nano_usd, char out[AMOUNT_TEXT_LEN]);
  * are marked with an asterisk, which report_rate explains. */
 const char *amount_text(struct usd_rate rate, uint64_t units, char out[AMOUNT_TEXT_LEN]);
 const char *percent_text(uint64_t bps, char out[AMOUNT_TEXT_LEN]); /* "7.25 %" */
+const char *size_text(uint64_t size, char out[AMOUNT_TEXT_LEN]);   /* "1.5 GiB" */
 
 #endif

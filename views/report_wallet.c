@@ -235,16 +235,6 @@ static void print_cost(const struct report *r, const char *label, struct usd_rat
                 decimal_text(rounded, TOKEN_PLACES, 0, tokens));
 }
 
-static const char *size_text(uint64_t size, char out[AMOUNT_TEXT_LEN])
-{
-    static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB"};
-    char digits[AMOUNT_TEXT_LEN];
-    unsigned step = 0;
-    while (step < 4 && size >> 10 * (step + 1)) step++;
-    (void)snprintf(out, AMOUNT_TEXT_LEN, "%.24s %s", decimal_text((dsdn_u128)size * 10 >> 10 * step, 1, 0, digits), units[step]);
-    return out;
-}
-
 void report_monthly_costs(const struct report *r, struct usd_rate rate, uint64_t size, uint64_t storage, uint64_t egress_gib)
 {
     uint64_t bandwidth = dsdn_capped_mul(egress_gib, dsdn_network_price(r->state)), total = dsdn_capped_add(storage, bandwidth);

@@ -67,6 +67,7 @@
 #define FAUCET   (1ull << 43)
 #define MULTIPLY (1ull << 44)
 #define MARKET   (1ull << 45)
+#define NETWORK  (1ull << 48)
 #define RECEIPT  (1ull << 49)
 #define SIGNS    (1ull << 50)
 #define OWN_KEY  (1ull << 51)
@@ -86,7 +87,7 @@
 #define PAYS_GAS (MANIFEST | UPLOADS | SUBMITS | EXEC | DELETE | SEND | ESTIMATE | STAKE | NODE | RENT | ACCUSE | CLAIM | CANCEL | ASKS | SPACE_WRITES | SHARE)
 #define ONLINE                                                                                                                    \
     (UPLOADS | RESULTS | MULTIPLY | LOGS | GET | LIST | STATUS | VERIFY | DELETE | SEND | ESTIMATE | WHY | STAKE | NODE | RENT | REWARDS |    \
-     ACCUSE | CLAIM | RECEIPT | CANCEL | NONCE | BALANCE | ASKS | INVOICE | HOLDINGS | WATCH | SPACE_WRITES | SHARE | OPEN | EXEC | FAUCET | MANIFEST | BLOCKED | CERTIFY)
+     ACCUSE | CLAIM | RECEIPT | CANCEL | NONCE | BALANCE | ASKS | INVOICE | HOLDINGS | WATCH | SPACE_WRITES | SHARE | OPEN | EXEC | FAUCET | MANIFEST | BLOCKED | CERTIFY | NETWORK)
 
 static bool read_exclude(void *options, const char *text)
 {
@@ -320,6 +321,8 @@ static const struct cli_option options[] = {
      "output file (get: the file's own name; keys share: FILE-1, FILE-2, ...; others: standard output)", NULL},
     {"data", 'd', CLI_TEXT, "DIR", AT(data), 0, 0, PEERS | WATCH, NULL, "DIR",
      "a daemon's data directory (default: the usual ones, unless --home is set; then the home)", NULL},
+    {"data", 'd', CLI_TEXT, "DIR", AT(data), 0, 0, NETWORK, NULL, "DIR",
+     "use the network of the daemon in this directory (default: the usual ones, if the home has no network)", NULL},
     {"data", 'd', CLI_TEXT, "DIR", AT(data), 0, 0, S3, "DSDN_S3_DATA", "DIR", "the data directory of dsdn-s3 (s3 in --home)", NULL},
     {"bucket", 0, CLI_LIST, "NAME", AT(s3.buckets), 0, 0, S3, NULL, NULL, "limit the access key to this bucket; repeatable (default: all)", NULL},
     {"prefix", 0, CLI_TEXT, "PREFIX", AT(s3.prefix), 0, 0, S3, NULL, NULL, "limit the access key to objects whose names begin with this", NULL},
@@ -567,6 +570,10 @@ static const struct cli_command commands[] = {
      "gateway uses changes at once.  `presign` prints a URL that needs no credentials.  `init`, which `key add` runs if needed, writes\n"
      "the gateway's data directory and funds its space.  That directory can move to another machine; your own key is not in it.",
      command_s3},
+    {"network", NETWORK, 1, 2, "network status [NODE]",
+     "Shows the health, fill, version and last contact of each node.  It also shows coordinators and validators, the repairs that\n"
+     "remain, free capacity, and how long the Celestia account lasts.  The exit status is 6 unless all is known to be well.",
+     command_network},
     {"peers", PEERS, 1, 2,
      "peers list [--role ROLE] [--class CLASS]\npeers stats|roles|invite|check|dump|reset\npeers add [KEY@]HOST[:PORT]\n"
      "peers add-seed NAME[:PORT]\npeers why [KEY|IP]\npeers find KEY\npeers services [NAME]\npeers holders HASH",
@@ -728,7 +735,7 @@ int main(int argc, char **argv)
                  "5 interrupted, 6 incomplete.",
         .headings = (const char *const[]){"upload", "Files and folders", "run", "Workloads and deployments", "status", "Stored data and buckets",
                                           "balance", "Wallet and validators", "manifest", "Blocklist", "node", "Nodes, rent and receipts",
-                                          "keys", "Keys and S3", "peers", "Network", "dev", "Development", "key", "Offline signing", NULL},
+                                          "keys", "Keys and S3", "network", "Network", "dev", "Development", "key", "Offline signing", NULL},
         .commands = commands,
         .scopes = scopes,
         .finds_env_file = true,
@@ -738,7 +745,7 @@ int main(int argc, char **argv)
         .prepare = prepare,
         .trusts_found = trusts_found,
     };
-    static struct options o = {.nonce = 1, .len = UINT64_MAX, .timeout_s = 600, .shares = 3, .needed = 2, .level = ANSWER_NO_LEVEL};
+    static struct options o = {.nonce = 1, .len = UINT64_MAX, .timeout_s = USUAL_TIMEOUT_S, .shares = 3, .needed = 2, .level = ANSWER_NO_LEVEL};
     struct dsdn_error error = DSDN_ERROR_INIT;
     dsdn_memory_tune();
     dsdn_sign_on_failure(end_unsigned);

@@ -5,7 +5,7 @@
 #include "apps/cli/cli.h"
 #include "apps/dsdn/answer.h"
 
-enum { EXCLUDES_MAX = 256 };
+enum { EXCLUDES_MAX = 256, USUAL_TIMEOUT_S = 600 };
 
 struct options {
     const char *home; /* NULL: .dsdn in the user's home directory */
@@ -13,6 +13,7 @@ struct options {
         *owner, *input, *zone, *address, *id, *node_key, *work_input, *store, *store_after, *fee, *metrics;
     const char *fallback; /* layers as in adapters/fallback/layer.h; NULL: those that the coordinator reports */
     const char *join;     /* a ticket, the name of a network, or a peer */
+    const char *ticket;   /* not an option: the session's home joins with it */
     const char *template_name;
     const char *month, *server_cost, *bandwidth_cost;
     const char *erasure;  /* K+M; NULL: copies */
@@ -123,6 +124,7 @@ command_fn command_market;                                                      
 command_fn command_dev;                                                               /* dev.c */
 command_fn command_deploy, command_open, command_exec;                                /* deploy.c */
 command_fn command_peers;                                                             /* peers.c */
+command_fn command_network;                                                           /* network.c */
 command_fn command_s3;                                                                /* s3.c */
 command_fn command_watch;                                                             /* watch.c */
 command_fn command_node, command_rewards, command_claim, command_accuse;              /* node.c */

@@ -84,6 +84,7 @@ int session_options(struct session *s, const struct options *o, struct dsdn_opti
                                  .key_file = o->key,
                                  .coordinator = o->coordinator,
                                  .da = o->da,
+                                 .join = o->ticket,
                                  .token_file = o->token_file,
                                  .public_da = o->public_da,
                                  .fallback = o->fallback,

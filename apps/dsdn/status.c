@@ -4,6 +4,7 @@
 #include "client/folders/address.h"
 #include "client/names.h"
 #include "client/operator.h"
+#include "client/survey.h"
 #include "client/workloads.h"
 #include "roles/dsdn.h"
 
@@ -131,6 +132,19 @@ int command_verify(void *options, const struct cli_arguments *arguments, struct 
     return session_close(&s, rc ? rc : verify(&s, arguments->items[0], error));
 }
 
+/* The log has a node as active for minutes after it has stopped working. */
+static int print_health(struct session *s, const uint8_t id[32], struct dsdn_error *error)
+{
+    struct network_view view;
+    uint32_t row = dsdn_node_find(session_state(s), id);
+    const struct dsdn_row_node *n = row == DSDN_NO_ROW ? NULL : dsdn_node_at(session_state(s), row);
+    if (!n || n->role != DSDN_NODE_ROLE_STORAGE || n->status == DSDN_NODE_CLOSED) return DSDN_OK;
+    int rc = client_survey(s->client, id, &view, error);
+    if (!rc) report_member_health(session_report(s), view.members);
+    network_view_close(&view);
+    return rc;
+}
+
 static int why(struct session *s, const char *what, const char *node, struct dsdn_error *error)
 {
     uint8_t id[32];
@@ -142,6 +156,7 @@ static int why(struct session *s, const char *what, const char *node, struct dsd
     bool is_node = client_node_is_abbreviated(what) && !client_node_expand(session_state(s), NULL, what, id, NULL);
     rc = is_node ? DSDN_OK : client_workloads_receipt(s->client, what, id, error);
     if (rc && (rc != DSDN_E_NOT_FOUND || strlen(what) != 64 || !dsdn_hex_decode(what, 32, id))) return rc;
+    if ((rc = print_health(s, id, error))) return rc;
     if (report_money(session_report(s), id)) {
         const struct dsdn_state *state = session_state(s);
         answer_subject(dsdn_receipt_find(state, id) != DSDN_NO_ROW ? "receipt" : dsdn_node_find(state, id) != DSDN_NO_ROW ? "node" : "lease", id);

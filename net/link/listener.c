@@ -4,6 +4,7 @@
 #include "net/link/circuit.h"
 #include "net/link/private.h"
 #include "net/link/quic/endpoint.h"
+#include "net/link/readiness.h"
 #include "net/link/websocket.h"
 #include "net/rate.h"
 #include "net/rpc/resolve.h"
@@ -70,6 +71,7 @@ struct listener {
         void *self;
         struct ip_port at;
     } http;
+    const char *const *reason_code; /* NULL: readiness is not reported */
     struct {
         void (*take)(void *self, int fd, const struct ip_port *from);
         void *self;
@@ -153,13 +155,25 @@ static void forbid(int fd)
     (void)close(fd);
 }
 
-static void serve_http(struct listener *l, int fd, const struct ip_port *from)
+static void serve_http(struct pending *p)
 {
+    struct listener *l = p->listener;
+    int fd = p->stream.fd;
     struct ip_port to = local_address(fd);
-    if (is_unspecified(&l->http.at) || memcmp(to.ip, l->http.at.ip, sizeof to.ip) == 0)
-        l->http.take(l->http.self, fd, from);
-    else
+    bool handled = l->http.take && (is_unspecified(&l->http.at) || memcmp(to.ip, l->http.at.ip, sizeof to.ip) == 0);
+    enum readiness_result check = handled || !l->reason_code ? READINESS_OTHER_REQUEST : readiness_answer(fd, *l->reason_code);
+    p->undecided = check == READINESS_INCOMPLETE;
+    if (p->undecided) {
+        (void)uv_poll_stop(&p->poll);
+    } else if (check == READINESS_ANSWERED || !l->http.take) {
+        drop(p);
+    } else if (handled) {
+        forget(p);
+        l->http.take(l->http.self, fd, &p->stream.remote.address);
+    } else {
+        forget(p);
         forbid(fd);
+    }
 }
 
 /* ---- TLS ---- */
@@ -273,9 +287,8 @@ static void read_request_line(struct pending *p)
         (void)uv_poll_stop(&p->poll);
     } else if (matches && websocket_server(&p->stream, protocols)) {
         upgrade(p);
-    } else if (!matches && l->http.take) {
-        forget(p);
-        serve_http(l, p->stream.fd, &p->stream.remote.address);
+    } else if (!matches) {
+        serve_http(p);
     } else {
         drop(p);
     }
@@ -580,6 +593,11 @@ void listener_handle_guests(struct listener *l, void (*take)(void *self, struct 
 {
     l->guests.take = take;
     l->guests.self = self;
+}
+
+void listener_report_readiness(struct listener *l, const char *const *code)
+{
+    l->reason_code = code;
 }
 
 bool listener_serves_http_to_others(const struct listener *l)

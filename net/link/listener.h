@@ -63,6 +63,9 @@ int listener_add_quic(struct listener *l, struct dsdn_error *error);
  * of `at` are given to `take`, or all if that is unspecified.  Any other is answered with 403. */
 void listener_handle_http(struct listener *l, const struct ip_port *at, void (*take)(void *self, int fd, const struct ip_port *from),
                           void *self);
+/* listener_report_readiness answers GET /ready on those others, and on all if nobody handles HTTP.  *code is read at each request
+ * (readiness.h). */
+void listener_report_readiness(struct listener *l, const char *const *code);
 /* True if `at` is not a loopback address. */
 bool listener_serves_http_to_others(const struct listener *l);
 

@@ -2,6 +2,7 @@
 #ifndef DSDN_SERVICES_COORDINATOR_COORDINATOR_H
 #define DSDN_SERVICES_COORDINATOR_COORDINATOR_H
 
+#include "adapters/celestia/account.h"
 #include "adapters/submit.h"
 #include "roles/authority/authority.h"
 #include "services/coordinator/backfill.h"
@@ -55,6 +56,7 @@ struct coordinator {
     struct joining joining;
     struct prober prober;
     struct faucet faucet;
+    struct dsdn_celestia_account account;
     char follow_dir[4096], pool_path[4096], signer_path[4096], scratch_path[4096], submit_path[4096];
     uint64_t evidence;   /* proofs of the sequencer's misbehaviour since the start */
     uint64_t self_dealing; /* suspected receipts since the start */

@@ -1,6 +1,7 @@
 /* metrics.c: GET /metrics. */
 #include "services/coordinator/absence.h"
 #include "services/coordinator/node_health.h"
+#include "services/coordinator/outlook.h"
 
 enum kind { GAUGE, COUNTER };
 
@@ -114,6 +115,7 @@ void coordinator_metrics(const struct coordinator *c, struct dsdn_text *t)
     put_fallback(c, t);
     put_node(c, t);
     node_health_metrics(c, t);
+    outlook_metrics(c, t);
     committee_metrics(c->committee, t);
     put(t, GAUGE, "http_connections", "open HTTP connections", http.connections);
     put(t, COUNTER, "http_requests", "HTTP requests served", http.requests);

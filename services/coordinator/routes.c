@@ -43,6 +43,8 @@ static const struct page pages[] = {
      .schema = "{" SUBMITTED "}", .failure = "{code:string? message:string? " SUBMITTED "}"},
     {{GET("/status", serve_status), ALWAYS}, "getStatus", "Details of the log, the pool, the publisher and the Celestia node",
      PAGE_JSON("Ready&{network:string genesis:hex version:string uptime_ms:integer log:object pool:object publisher:object}")},
+    {{GET("/vitals", vitals_route), ALWAYS}, "getVitals", "What the coordinator contributes to the view of the network",
+     PAGE_JSON("{service:string genesis:hex version:string protocol:integer ready:boolean}")},
     {{GET("/peers", serve_peers), ALWAYS},
      "getPeers", "URLs of the committee members and addresses of the fallback layers, for clients to fail over to",
      PAGE_JSON("{genesis:hex coordinators:[string] quorum:[string] emergency:string|null}")},

@@ -1,6 +1,7 @@
 /* service.c: the coordinator as a service of the host. */
 #include "services/coordinator/absence.h"
 #include "services/coordinator/api.h"
+#include "services/coordinator/outlook.h"
 #include "services/coordinator/receipts.h"
 
 #include <stdlib.h>
@@ -45,6 +46,7 @@ static void on_close(void *self)
     api_close(c);
     intake_close(&c->file);
     days_close(&c->days);
+    dsdn_celestia_account_close(&c->account);
     loop_watch_end(&c->host.loop);
     coordinator_close(c);
 }
@@ -107,6 +109,7 @@ static int on_tick(void *self, struct dsdn_error *error)
     prober_turn(c);
     if (!rc) rc = publish_turn(c, error);
     days_turn(c);
+    outlook_turn(c);
     return rc || !c->api ? rc : trail_turn(c->api->trail, error);
 }
 
@@ -145,6 +148,7 @@ static const struct service service = {.name = "coordinator",
                                        .duties = on_duties,
                                        .tick = on_tick,
                                        .io = on_io,
+                                       .vitals = outlook_vitals,
                                        .health = on_health};
 
 /* The pool, the publisher and the committee all depend on the log, so everything is opened again after a switch to a checkpoint,

@@ -131,6 +131,7 @@ int host_open_p2p(struct host *h, const struct p2p_options *options, struct dsdn
 {
     int rc = p2p_open(options, &h->lines, &h->p2p, error);
     if (!rc && h->p2p->soft) feed_follow_soft(h->feed, h->p2p->soft);
+    if (!rc) rc = vitals_serve_peers(h, error);
     return rc ? rc : p2p_watch(h->p2p, &h->loop.uv, error);
 }
 
@@ -398,6 +399,7 @@ void host_end(struct host *h)
     identity_free(h->identity);
     h->identity = NULL;
     peering_free(&h->peering);
+    dsdn_text_free(&h->vitals.document);
 }
 
 void host_stop(struct host *h)

@@ -26,6 +26,7 @@
 #include "services/host/p2p/peering.h"
 #include "services/host/pages.h"
 #include "services/host/post.h"
+#include "services/host/vitals.h"
 
 struct request;
 
@@ -91,6 +92,8 @@ struct service {
     uint32_t (*figures)(const void *self, struct figure *out);
     /* Writes metrics that have labels or fractions, as OpenMetrics text. */
     void (*metrics)(const void *self, struct dsdn_text *t);
+    /* Adds members to the vitals, which anybody may read.  Called only while there is a state. */
+    void (*vitals)(const void *self, struct dsdn_text *t);
 };
 
 enum { HOST_SERVICE_FIGURES = 56, HOST_FIGURES = HOST_SERVICE_FIGURES + 8 };
@@ -133,6 +136,7 @@ struct host {
     struct connectivity connectivity;
     struct health health;
     struct full full;
+    struct vitals vitals;
 
     struct dsdn_follow_status log; /* as of the last tick; a service that opens no log fills it in */
     struct batch_pace pace;

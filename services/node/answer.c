@@ -88,6 +88,16 @@ uint32_t node_figures(const void *self, struct figure *out)
     return sizeof all / sizeof *all;
 }
 
+void node_vitals(const void *self, struct dsdn_text *t)
+{
+    const struct node_service *p = self;
+    struct dsdn_node_counts node;
+    struct dsdn_chunks_usage disk;
+    dsdn_node_counts(p->node, &node);
+    put(t, "wanted", node.wanted);
+    if (!dsdn_chunks_usage(p->store, &disk, NULL)) put(t, "room_bytes", disk.room_bytes + disk.trash_bytes); /* the trash gives way */
+}
+
 static void on_status(void *self, struct dsdn_request *r)
 {
     const struct node_service *p = self;

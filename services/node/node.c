@@ -315,6 +315,7 @@ int node_run(const struct node_options *options, struct dsdn_error *error)
                                            .duties = on_duties,
                                            .tick = on_tick,
                                            .io = node_transfer_step,
+                                           .vitals = node_vitals,
                                            .health = node_health,
                                            .figures = node_figures};
     if (options->mode ? strcmp(options->mode, "bootstrap") == 0 : peering_is_bootstrap(options->host.data)) return bootstrap_run(options, error);

@@ -170,6 +170,7 @@ void node_health(void *self, struct health *h, bool reading);
 
 /* answer.c: HTTP. */
 uint32_t node_figures(const void *self, struct figure *out);
+void node_vitals(const void *self, struct dsdn_text *t);
 int node_listen(struct node_service *p, struct dsdn_error *error);
 
 #endif

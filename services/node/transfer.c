@@ -25,8 +25,9 @@ static void request_done(struct work_item *item)
     dsdn_carry_reply(p->carrier, r->in.slot, r->len);
 }
 
-static void request_take(struct node_service *p, const struct dsdn_carry_in *in)
+static void request_take(struct node_service *p, struct dsdn_carry_in *in)
 {
+    if (vitals_take_request(&p->host, p->carrier, in)) return;
     struct request *r = &p->requests[in->slot];
     *r = (struct request){.item = {.run = request_run, .done = request_done},
                           .program = p,

@@ -67,6 +67,7 @@ static int on_io(void *self, struct dsdn_error *error)
             dsdn_carry_release(p->carrier, &in);
             continue;
         }
+        if (vitals_take_request(&p->host, p->carrier, &in)) continue;
         rc = validator_answer(p, in.from, in.bytes, error);
         dsdn_carry_release(p->carrier, &in);
         if (rc)

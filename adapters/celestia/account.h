@@ -1,0 +1,33 @@
+/* account.h: watches the balance of a Celestia node's account, and estimates how long it lasts. */
+#ifndef DSDN_ADAPTERS_CELESTIA_ACCOUNT_H
+#define DSDN_ADAPTERS_CELESTIA_ACCOUNT_H
+
+#include "adapters/celestia/rpc.h"
+
+/* Spending is measured by the balance, so it includes other users of the account and the real gas price.  Zeroed at first. */
+struct dsdn_spending {
+    uint64_t balance_utia, read_ms; /* the latest reading; read_ms 0: none */
+    uint64_t spent_utia, during_ms; /* over about the last day */
+};
+
+void dsdn_spending_note(struct dsdn_spending *s, uint64_t balance_utia, uint64_t now_ms);
+/* Whether the latest reading is recent. */
+bool dsdn_spending_known(const struct dsdn_spending *s, uint64_t now_ms);
+/* dsdn_spending_daily is in utia, and at least what an idle log costs at the lowest gas price. */
+uint64_t dsdn_spending_daily(const struct dsdn_spending *s);
+uint64_t dsdn_spending_runway_s(const struct dsdn_spending *s);
+
+/* Zeroed at first. */
+struct dsdn_celestia_account {
+    struct dsdn_spending spending;
+    struct dsdn_endpoint endpoint;
+    struct dsdn_rpc *rpc; /* NULL: the endpoint is not open */
+    struct dsdn_rpc_call *call;
+    uint64_t due_ms;
+};
+
+/* dsdn_celestia_account_turn never waits.  While requests fail, the balance is unknown. */
+void dsdn_celestia_account_turn(struct dsdn_celestia_account *a, const struct dsdn_endpoint_options *node, uint64_t now_ms);
+void dsdn_celestia_account_close(struct dsdn_celestia_account *a);
+
+#endif

@@ -1,0 +1,10 @@
+/* readiness.h: GET /ready for uptime monitors, on a port that serves them no other HTTP. */
+#ifndef DSDN_NET_LINK_READINESS_H
+#define DSDN_NET_LINK_READINESS_H
+
+enum readiness_result { READINESS_OTHER_REQUEST, READINESS_INCOMPLETE, READINESS_ANSWERED };
+
+/* readiness_answer reads nothing from the socket unless it answers, and never closes it.  code: the reason code; NULL: ready. */
+enum readiness_result readiness_answer(int fd, const char *code);
+
+#endif

@@ -1,0 +1,112 @@
+#include "services/coordinator/outlook.h"
+
+#include "adapters/avail.h"
+#include "adapters/fallback/layer.h"
+#include "views/network.h"
+
+enum { CONTACTS_MAX = 1200, VALIDATORS_LISTED = 100 }; /* together they fit into VITALS_MAX */
+
+static bool posts_to_celestia(const struct coordinator *c)
+{
+    char chain[64] = "";
+    const struct dsdn_view id = c->genesis.event.da_chain_id;
+    if (id.len) memcpy(chain, id.bytes, id.len < sizeof chain ? id.len : sizeof chain - 1);
+    return c->host.follower.options.url && !dsdn_avail_chain(chain);
+}
+
+void outlook_turn(struct coordinator *c)
+{
+    const struct follower_options *o = &c->host.follower.options;
+    const struct dsdn_endpoint_options node = {.url = o->url, .token_file = o->token_file, .without_token = o->without_token};
+    if (posts_to_celestia(c)) dsdn_celestia_account_turn(&c->account, &node, clock_ticks());
+}
+
+/* ---- metrics ---- */
+
+static void put_gauge(struct dsdn_text *t, const char *name, const char *help, uint64_t value)
+{
+    dsdn_text_format(t, "# TYPE dsdn_%s gauge\n# HELP dsdn_%s %s\ndsdn_%s %llu\n", name, name, help, name, (unsigned long long)value);
+}
+
+static void put_capacity(const struct coordinator *c, struct dsdn_text *t)
+{
+    const struct dsdn_state *s = host_state(&c->host);
+    const struct dsdn_table *nodes = &s->tables[dsdn_TABLE_node];
+    uint64_t capacity = 0, available = 0;
+    for (uint32_t row = 0; row < nodes->row_end; row++) {
+        if (!dsdn_table_live(nodes, row)) continue;
+        const struct dsdn_row_node *n = dsdn_node_at(s, row);
+        const struct dsdn_node_health *h = dsdn_liveness_find(&c->prober.liveness, n->id);
+        capacity += network_node_capacity(n);
+        if (!h || (!dsdn_node_unreachable(h) && !h->declined_ticks)) available += network_node_free(n);
+    }
+    put_gauge(t, "network_capacity_bytes", "registered capacity of the active storage nodes", capacity);
+    put_gauge(t, "network_free_bytes", "unassigned capacity of the nodes that accept chunks", available);
+}
+
+void outlook_metrics(const struct coordinator *c, struct dsdn_text *t)
+{
+    const struct dsdn_spending *spending = &c->account.spending;
+    if (c->host.has_state) put_capacity(c, t);
+    if (!dsdn_spending_known(spending, clock_ticks())) return;
+    put_gauge(t, "celestia_balance_utia", "balance of the Celestia node's account", spending->balance_utia);
+    put_gauge(t, "celestia_runway_seconds", "time for which that balance lasts at the recent rate of spending", dsdn_spending_runway_s(spending));
+}
+
+/* ---- vitals ---- */
+
+static void write_account(const struct dsdn_spending *spending, struct dsdn_text *t)
+{
+    dsdn_text_key(t, "account");
+    dsdn_text_open(t, '{');
+    if (dsdn_spending_known(spending, clock_ticks())) {
+        dsdn_text_member_u64(t, "balance_utia", spending->balance_utia);
+        dsdn_text_member_u64(t, "daily_utia", dsdn_spending_daily(spending));
+        dsdn_text_member_u64(t, "runway_s", dsdn_spending_runway_s(spending));
+    }
+    dsdn_text_close(t, '}');
+}
+
+static void write_validators(const struct coordinator *c, struct dsdn_text *t)
+{
+    const struct dsdn_da *quorum = c->host.follower.router.layers[DSDN_DA_QUORUM];
+    uint32_t cnt = quorum ? layer_members(dsdn_fallback_members(quorum)) : 0;
+    char name[NETWORK_NAME_LEN];
+    dsdn_text_key(t, "validators");
+    dsdn_text_open(t, '{');
+    for (uint32_t i = 0; i < cnt && i < VALIDATORS_LISTED; i++) {
+        const struct dsdn_certify_member *m = dsdn_fallback_member(quorum, i);
+        if (!m->known) continue;
+        dsdn_text_key(t, network_name(m->key, name));
+        dsdn_text_open(t, '{');
+        dsdn_text_member_string(t, "address", layer_member(dsdn_fallback_members(quorum), i));
+        dsdn_text_member_u64(t, "contact_s", (clock_ticks() - m->heard_ms) / 1000);
+        dsdn_text_close(t, '}');
+    }
+    dsdn_text_close(t, '}');
+}
+
+static void write_contacts(const struct dsdn_liveness *l, bool silent, uint32_t *room, struct dsdn_text *t)
+{
+    char name[NETWORK_NAME_LEN];
+    for (uint32_t i = 0; i < l->cnt && *room; i++) {
+        const struct dsdn_node_health *h = &l->nodes[i];
+        if (!h->watched || !h->contact_ticks || silent != (h->misses != 0)) continue;
+        dsdn_text_member_u64(t, network_name(h->id, name), (l->now.ticks_ms - h->contact_ticks) / 1000);
+        --*room;
+    }
+}
+
+void outlook_vitals(const void *self, struct dsdn_text *t)
+{
+    const struct coordinator *c = self;
+    uint32_t room = CONTACTS_MAX;
+    dsdn_text_member_hex(t, "key", (c->committee ? committee_member_key(c->committee) : &c->key)->public_key, 32);
+    if (posts_to_celestia(c)) write_account(&c->account.spending, t);
+    write_validators(c, t);
+    dsdn_text_key(t, "contacts_s");
+    dsdn_text_open(t, '{');
+    write_contacts(&c->prober.liveness, true, &room, t);
+    write_contacts(&c->prober.liveness, false, &room, t);
+    dsdn_text_close(t, '}');
+}
