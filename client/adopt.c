@@ -9,6 +9,7 @@
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/registry/queries.h"
+#include "views/network_node.h"
 #include "views/tokens.h"
 
 #include <stdlib.h>
@@ -102,6 +103,9 @@ static void warn_of_address(const struct dsdn *a, const struct adopt_node *n)
     struct ip_port ip;
     if (strcmp(n->code.addresses[0], n->terms.address) != 0)
         agent_warn(a, TR(a, "warning: node %s was reached at %s, so its address %s is untested"), n->name, n->code.addresses[0], n->terms.address);
+    if (network_node_at(follower_state(&a->follower), n->terms.address))
+        agent_warn(a, TR(a, "warning: another node is registered at %s; if its disk is not mounted or its key was not restored, correct that instead"),
+                   n->terms.address);
     if (ip_parse(n->terms.address, 0, &ip) && ip_scope(&ip) != IP_PUBLIC)
         agent_warn(a, TR(a, "warning: %s is a private address, which only machines in the same network can reach; --addr sets another"),
                    n->terms.address);

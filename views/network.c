@@ -11,16 +11,6 @@
 
 enum { NEVER_ADMITTED = 1 }; /* column node.unplaced */
 
-uint64_t network_node_capacity(const struct dsdn_row_node *n)
-{
-    return n->role == DSDN_NODE_ROLE_STORAGE && n->status == DSDN_NODE_ACTIVE ? (uint64_t)n->capacity_gb << 30 : 0;
-}
-
-uint64_t network_node_free(const struct dsdn_row_node *n)
-{
-    return n->on_ring ? dsdn_capped_sub(network_node_capacity(n), n->used_bytes) : 0;
-}
-
 const char *network_name(const uint8_t key[32], char out[NETWORK_NAME_LEN])
 {
     dsdn_hex_encode(key, NETWORK_NAME_LEN / 2, out);

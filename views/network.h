@@ -7,7 +7,7 @@
 #ifndef DSDN_VIEWS_NETWORK_H
 #define DSDN_VIEWS_NETWORK_H
 
-#include "roles/tables.h"
+#include "views/network_node.h"
 #include "views/report.h"
 
 #define NETWORK_UNKNOWN UINT64_MAX /* any figure below */
@@ -52,10 +52,6 @@ struct network_view {
 };
 
 /* ---- network.c ---- */
-
-/* What a node adds to the network's capacity, and to its free capacity, according to the log. */
-uint64_t network_node_capacity(const struct dsdn_row_node *n);
-uint64_t network_node_free(const struct dsdn_row_node *n);
 
 /* network_name writes the first 16 digits of a key, and returns `out`. */
 const char *network_name(const uint8_t key[32], char out[NETWORK_NAME_LEN]);

@@ -1,18 +1,23 @@
 /* main.c: dsdn-node: its commands and options. */
 #include "apps/cli/daemon.h"
+#include "log/typed.h"
+#include "net/clock.h"
 #include "services/host/p2p/peering.h"
-#include "services/node/node.h"
+#include "services/node/procedures.h"
 #include "sinks/files/output.h"
 #include "sinks/node/node.h"
+#include "views/amounts.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { INIT = 1, RUN = 2, ERRORS = 4, SCRUB = 8, COLLECT = 16, COMPUTE = 32, STATUS = 64 };
+enum { INIT = 1, RUN = 2, ERRORS = 4, SCRUB = 8, COLLECT = 16, COMPUTE = 32, STATUS = 64, REPLACE = 128, SHED = 256 };
+enum { NO_PERCENT = 101, PROGRESS_MS = 5000 };
 
 struct options {
     struct node_options node;
     bool retry, now;
+    uint64_t percent;
 };
 
 #define AT(field) offsetof(struct options, node.field)
@@ -20,11 +25,11 @@ struct options {
 static const struct cli_option rows[] = {
     {"data", 'd', CLI_TEXT, "DIR", AT(host.data), 0, 0, CLI_ALL, "DSDN_NODE_DATA", "DIR",
      "directory for the node's key, log and chunks (./node)", NULL},
-    {"genesis", 'g', CLI_TEXT, "FILE", AT(host.genesis), 0, 0, INIT | RUN, "DSDN_GENESIS", "FILE",
+    {"genesis", 'g', CLI_TEXT, "FILE", AT(host.genesis), 0, 0, INIT | RUN | REPLACE, "DSDN_GENESIS", "FILE",
      "the network's genesis file; init also accepts a coordinator's URL, and keeps a copy", NULL},
     {"genesis-hash", 0, CLI_TEXT, "HASH", AT(genesis_hash), 0, 0, INIT, NULL, NULL, "refuse a genesis with a different hash", NULL},
     CLI_CA_FILE(INIT | RUN),
-    CLI_ENV_FILE(INIT | RUN | ERRORS | SCRUB | COLLECT | STATUS),
+    CLI_ENV_FILE(INIT | RUN | ERRORS | SCRUB | COLLECT | STATUS | REPLACE | SHED),
     DAEMON_PEER_OPTIONS(RUN, "DSDN_NODE"),
     {"mode", 0, CLI_TEXT, "ROLE", AT(mode), 0, 0, RUN, "DSDN_NODE_MODE", "storage-compute bootstrap",
      "storage-compute, or bootstrap: only introduce peers to each other (storage-compute)", NULL},
@@ -102,6 +107,10 @@ static const struct cli_option rows[] = {
     {"retry", 0, CLI_FLAG, NULL, offsetof(struct options, retry), 0, 0, ERRORS, NULL, NULL, "retry all of them now", NULL},
     {"now", 0, CLI_FLAG, NULL, offsetof(struct options, now), 0, 0, SCRUB, NULL, NULL,
      "scrub all chunks now, as fast as the disk allows", NULL},
+    {"to", 0, CLI_NUMBER, "PERCENT", offsetof(struct options, percent), 0, 100, SHED, NULL, NULL,
+     "share of the registered capacity that may stay in use; 100 stops shedding", NULL},
+    {"now", 0, CLI_FLAG, NULL, offsetof(struct options, now), 0, 0, SHED, NULL, NULL,
+     "do not wait for a receipt; moved replicas forfeit their rent since the last one", NULL},
     {.name = NULL}};
 
 static int command_init(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
@@ -181,6 +190,56 @@ static int command_collect(void *options, const struct cli_arguments *arguments,
     return print_response(options, "/collect", error);
 }
 
+static int command_replace_disk(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    struct new_store store;
+    char size[AMOUNT_TEXT_LEN];
+    (void)arguments;
+    int rc = node_replace_disk(options, &store, error);
+    if (rc) return rc;
+    printf("%s chunk store in %s, on a disk with %s free\nstart the node, then run `dsdn-node wait`\n",
+           store.created ? "created an empty" : "kept the existing", store.path, size_text(store.free_bytes, size));
+    return DSDN_OK;
+}
+
+struct progress_printer {
+    bool counts_bytes;
+    uint64_t due_ms;
+    char last[1024];
+};
+
+static void print_progress(void *self, uint64_t remaining, const char *message)
+{
+    struct progress_printer *p = self;
+    char line[sizeof p->last], size[AMOUNT_TEXT_LEN];
+    if (remaining == UINT64_MAX)
+        (void)snprintf(line, sizeof line, "%.900s", message);
+    else
+        (void)snprintf(line, sizeof line, "%.40s left; %.900s", p->counts_bytes ? size_text(remaining, size) : COUNTED(remaining, "replica", "replicas"), message);
+    line[dsdn_shown(line, strlen(line))] = 0;
+    if (clock_ticks() < p->due_ms || strcmp(line, p->last) == 0) return;
+    if (remaining != UINT64_MAX) p->due_ms = clock_ticks() + PROGRESS_MS;
+    fprintf(stderr, "%s\n", (const char *)memcpy(p->last, line, sizeof line));
+}
+
+static int command_wait(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    (void)arguments;
+    int rc = node_await_restoration(options, print_progress, &(struct progress_printer){.counts_bytes = false}, error);
+    if (!rc) puts("resolved: the node is ready, and has 0 replicas left to restore");
+    return rc;
+}
+
+static int command_shed(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const struct options *o = options;
+    (void)arguments;
+    if (o->percent == NO_PERCENT) return dsdn_fail(error, DSDN_E_USAGE, "shed needs --to PERCENT");
+    int rc = node_shed(&o->node, (uint32_t)o->percent, o->now, print_progress, &(struct progress_printer){.counts_bytes = true}, error);
+    if (!rc) printf("resolved: the node uses at most %u%% of its capacity\n", (unsigned)o->percent);
+    return rc;
+}
+
 static int command_compute(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     uint64_t range[3];
@@ -217,6 +276,18 @@ static const struct cli_command commands[] = {
     {"collect", COLLECT, 0, 0, "collect", "Makes the running node collect its rent now, at most one receipt ahead of schedule. It then proves and\n"
      "claims the reward.",
      command_collect},
+    {"replace-disk", REPLACE, 0, 0, "replace-disk",
+     "Creates an empty chunk store on the new disk of a stopped node. The node keeps its key, registration and stake,\n"
+     "and fetches its chunks again when it runs.",
+     command_replace_disk},
+    {"wait", STATUS, 0, 0, "wait",
+     "Waits until the running node is ready and has all its replicas, and counts those that are left. The exit status\n"
+     "is 6 if some have no other copy.",
+     command_wait},
+    {"shed", SHED, 0, 0, "shed --to PERCENT [--now]",
+     "Moves replicas from the running node to emptier ones. Each stays until its successor is proved. The node goes\n"
+     "on if this command is interrupted, but not after a restart.",
+     command_shed},
     {"compute", COMPUTE, 1, 4, "compute FOLDER [LO HI PART]",
      "Runs one workload from its folder in the data directory; `run` starts this command with resource limits.\n"
      "With LO, HI and PART it computes the intermediate states that a dispute asks for.",
@@ -246,7 +317,8 @@ int main(int argc, char **argv)
                                         .post_budget = NODE_POST_BUDGET,
                                         .collect_s = UINT64_MAX,
                                         .compute_mb = 512,
-                                        .nonce = 1}};
+                                        .nonce = 1},
+                               .percent = NO_PERCENT};
     if (argc < 2) return cli_overview(&cli, stderr), dsdn_error_exit(DSDN_E_USAGE);
     return cli_main(&cli, argc, argv, &o);
 }

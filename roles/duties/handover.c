@@ -30,8 +30,7 @@ bool dsdn_handover_timely(const struct dsdn_state *s, uint32_t node)
            (time_ms < dsdn_time_after(pot->collected_ms, window_ms) || time_ms > dsdn_time_after(pot->due_ms, window_ms));
 }
 
-/* Nothing else is happening to the chunk. */
-static bool at_rest(const struct dsdn_state *s, uint32_t chunk, uint32_t holder)
+bool dsdn_handover_at_rest(const struct dsdn_state *s, uint32_t chunk, uint32_t holder)
 {
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
     uint32_t replica = dsdn_query_replica(s, chunk, holder);
@@ -58,21 +57,21 @@ static bool movable(const struct dsdn_state *s, uint32_t chunk, uint32_t holder)
     return dsdn_copies_staying(s, chunk) == dsdn_chunk_at(s, chunk)->live_cnt && dsdn_seniority_doubled(s, chunk, holder);
 }
 
-static bool emptier(const struct dsdn_row_node *a, const struct dsdn_row_node *b)
+bool dsdn_handover_emptier(const struct dsdn_row_node *a, const struct dsdn_row_node *b)
 {
     return a->capacity_gb && b->capacity_gb && a->used_bytes / a->capacity_gb < b->used_bytes / b->capacity_gb;
 }
 
 uint32_t dsdn_handover_target(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder)
 {
-    if (dsdn_head(s)->version < DSDN_PROTOCOL(2, 0, 0) || !at_rest(s, chunk, holder)) return DSDN_NO_ROW;
+    if (dsdn_head(s)->version < DSDN_PROTOCOL(2, 0, 0) || !dsdn_handover_at_rest(s, chunk, holder)) return DSDN_NO_ROW;
     bool v3 = dsdn_state_v3(s);
     if (v3 && !movable(s, chunk, holder)) return DSDN_NO_ROW;
     uint32_t target = v3 ? dsdn_spread_successor(s, time_ms, chunk, holder) : dsdn_placement_instead(s, time_ms, chunk, holder);
     if (target == DSDN_NO_ROW) return DSDN_NO_ROW;
     const struct dsdn_row_node *from = dsdn_node_at(s, holder);
     const struct dsdn_row_node *to = dsdn_node_at(s, target);
-    if (to->status_ms + dsdn_handover_period(s) > time_ms || !emptier(to, from)) return DSDN_NO_ROW;
+    if (to->status_ms + dsdn_handover_period(s) > time_ms || !dsdn_handover_emptier(to, from)) return DSDN_NO_ROW;
     if (v3) return target;
     if (concentrates(s, dsdn_chunk_at(s, chunk), from, to)) return DSDN_NO_ROW;
     return dsdn_follow_displaced(s, chunk, target) == holder ? target : DSDN_NO_ROW;

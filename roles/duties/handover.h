@@ -25,6 +25,11 @@ uint64_t dsdn_handover_period(const struct dsdn_state *s);
  * its receipt, or does not collect any. */
 bool dsdn_handover_timely(const struct dsdn_state *s, uint32_t node);
 
+/* dsdn_handover_at_rest: the holder's replica is live, and nothing else is happening to the chunk. */
+bool dsdn_handover_at_rest(const struct dsdn_state *s, uint32_t chunk, uint32_t holder);
+/* dsdn_handover_emptier: a uses less of its capacity than b. */
+bool dsdn_handover_emptier(const struct dsdn_row_node *a, const struct dsdn_row_node *b);
+
 /* dsdn_handover_target returns the node that should take over the holder's replica of a chunk, or DSDN_NO_ROW.
  * All three are rows. */
 uint32_t dsdn_handover_target(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder);

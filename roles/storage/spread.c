@@ -230,19 +230,27 @@ bool dsdn_spread_crowded(const struct dsdn_state *s, uint64_t time_ms, uint32_t 
     return now && choose(&q) && operator_count(dsdn_spread_rank(s, q.parity, q.group, others, out.node[0])) < now;
 }
 
-uint32_t dsdn_spread_successor(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder)
+uint32_t dsdn_spread_replacement(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder)
 {
     struct search q;
-    struct dsdn_placement next, ideal;
+    struct dsdn_placement next;
     begin(&q, s, time_ms, chunk, &next);
     leave_out(&q, holder);
     uint32_t others = q.group_cnt, now = dsdn_spread_rank(s, q.parity, q.group, others, holder);
     if (!choose(&q) || dsdn_spread_rank(s, q.parity, q.group, others, next.node[0]) > now) return DSDN_NO_ROW;
+    return next.node[0];
+}
 
+uint32_t dsdn_spread_successor(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder)
+{
+    struct search q;
+    struct dsdn_placement ideal;
+    uint32_t next = dsdn_spread_replacement(s, time_ms, chunk, holder);
+    if (next == DSDN_NO_ROW) return DSDN_NO_ROW;
     begin(&q, s, time_ms, chunk, &ideal);
     q.anew = true;
     for (uint32_t i = 0; i < q.chunk->holders_cnt; i++) leave_out(&q, q.chunk->holders[i]);
     plan(&q, dsdn_object_at(s, q.chunk->object)->rf);
-    bool newer = dsdn_node_at(s, next.node[0])->registered_ms > dsdn_node_at(s, holder)->registered_ms;
-    return among(ideal.node, ideal.cnt, next.node[0]) && (newer || !among(ideal.node, ideal.cnt, holder)) ? next.node[0] : DSDN_NO_ROW;
+    bool newer = dsdn_node_at(s, next)->registered_ms > dsdn_node_at(s, holder)->registered_ms;
+    return among(ideal.node, ideal.cnt, next) && (newer || !among(ideal.node, ideal.cnt, holder)) ? next : DSDN_NO_ROW;
 }

@@ -43,6 +43,9 @@ dsdn_outcome dsdn_spread_check(const struct dsdn_state *s, uint64_t time_ms, uin
  * of the node that would replace it.  False while the chunk has a leaving replica, and for an operator's most senior one. */
 bool dsdn_spread_crowded(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder);
 
+/* dsdn_spread_replacement returns the node that would replace `holder`, or DSDN_NO_ROW if there is none or it has a worse rank. */
+uint32_t dsdn_spread_replacement(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder);
+
 /* dsdn_spread_successor returns the node that would replace `holder`, if a chunk that was placed now would go to that node, and
  * either not to `holder` or `holder` is the older node; otherwise DSDN_NO_ROW.  So no replica moves back. */
 uint32_t dsdn_spread_successor(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder);

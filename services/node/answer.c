@@ -55,6 +55,7 @@ uint32_t node_figures(const void *self, struct figure *out)
         {"scrub", "lost", "chunks found corrupt or missing, by scrubbing or otherwise", true, u->lost_cnt + node.vanished},
         {"scrub", "orphans", "unassigned chunks removed", true, u->orphan_cnt},
         {"scrub", "all", "1 during a full scrub", false, u->all},
+        {"shed", "remaining_bytes", "bytes that `dsdn-node shed` has yet to move", false, shed_remaining(p)},
         {"served", "requests", "chunk requests received", true, serve.requests},
         {"served", "refused", "chunk requests refused", true, serve.refused},
         {"served", "busy", "chunk requests answered with BUSY", true, serve.busy},
@@ -166,6 +167,7 @@ static void on_collect(void *self, struct dsdn_request *r)
 #define ADMIN(where, handler) {.method = "POST", .path = (where), .answer = (handler), .any_phase = true, .admin = true}
 #define STATUS PAGE_JSON("Ready&{node:hex genesis:hex log:object host:object chunks:object disk:object scrub:object served:object}")
 #define ERRORS PAGE_JSON("[{chunk:hex code:string message:string tries:integer next_try_ms:integer}]")
+#define PROGRESS PAGE_JSON("{state:string message:string remaining:integer?}")
 static const struct page pages[] = {
     HOST_PAGES,
     {ROUTE("*", "/status", on_status), "getStatus", "Readiness and counters", STATUS},
@@ -173,6 +175,11 @@ static const struct page pages[] = {
     {ADMIN("/errors/retry", on_retry), "retryErrors", "Tries those chunks again now", ERRORS},
     {ADMIN("/scrub", on_scrub), "scrub", "Starts to verify every stored chunk", STATUS},
     {ADMIN("/collect", on_collect), "collect", "Starts to collect the node's rewards", STATUS},
+    {{.method = "POST", .path = "/restoration", .answer = node_route_restoration, .params = {{"node", DSDN_PARAM_ID}}, .any_phase = true, .admin = true},
+     "checkRestoration", "Counts the replicas that the node has yet to restore", PROGRESS},
+    {{.method = "POST", .path = "/shed", .answer = node_route_shed, .any_phase = true, .admin = true,
+      .params = {{"node", DSDN_PARAM_ID}, {"to", DSDN_PARAM_U64}, {"now", DSDN_PARAM_U64}}},
+     "shed", "Starts to move replicas away until the fill is `to` percent; without `to`, reports the progress", PROGRESS},
     {.id = NULL}};
 
 int node_listen(struct node_service *p, struct dsdn_error *error)

@@ -7,6 +7,7 @@
 #include "roles/dsdn.h"
 #include "services/host/p2p/reach.h"
 #include "services/host/tracker.h"
+#include "views/network_node.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -15,6 +16,9 @@
 #include <unistd.h>
 
 enum { STEP_MS = 250, AGAIN_MS = 5000, SIGNED_MS = 600000, CAPACITY_MAX_GB = 1 << 24, QUEUED_MAX = 1 << 16 };
+
+static const char predecessor_advice[] = "another node has this address: stop this one, and mount that node's disk or restore its key. "
+                                         "Adopt this one only if it is meant to be a new node";
 
 /* ---- the first start ---- */
 
@@ -41,9 +45,12 @@ static int make_key_and_store(struct node_service *p, struct dsdn_error *error)
     return rc;
 }
 
-static int half_of_the_disk(const char *dir, uint32_t *capacity_gb, struct dsdn_error *error)
+/* The store may have a disk of its own. */
+static int half_of_the_disk(const struct node_service *p, uint32_t *capacity_gb, struct dsdn_error *error)
 {
     struct statvfs disk;
+    char store[4096];
+    const char *dir = exists(p, "chunks") && !node_path(p->options, "chunks", store, NULL) ? store : p->options->host.data;
     if (statvfs(dir, &disk) != 0) return dsdn_fail_errno(error, errno, "reading the free space of %s", dir);
     uint64_t half_gb = (uint64_t)disk.f_bavail * disk.f_frsize >> 31;
     *capacity_gb = half_gb < 1 ? 1 : half_gb > CAPACITY_MAX_GB ? CAPACITY_MAX_GB : (uint32_t)half_gb;
@@ -59,7 +66,7 @@ int enrol_prepare(struct node_service *p, struct dsdn_error *error)
     if (!p->host.peering.joined) return DSDN_OK;
     if (!config_set(&c->zone, o->zone) || !config_set(&c->label, o->label)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     if (o->capacity_gb) c->capacity_gb = (uint32_t)o->capacity_gb;
-    int rc = c->capacity_gb ? DSDN_OK : half_of_the_disk(o->host.data, &c->capacity_gb, error);
+    int rc = c->capacity_gb ? DSDN_OK : half_of_the_disk(p, &c->capacity_gb, error);
     p->enrol.capacity_gb = o->quota_gb && o->quota_gb < c->capacity_gb ? o->quota_gb : c->capacity_gb;
     return rc ? rc : make_key_and_store(p, error);
 }
@@ -200,6 +207,7 @@ const char *enrol_advice(const struct node_service *p)
     if (!p->host.p2p || (exists(p, "registration") && !p->enrol.queued && !p->adoption.adoptee.open))
         return "run `dsdn node register`, or sign and submit the draft from `dsdn-node init`";
     if (p->enrol.queued) return "wait: it is submitting the registration from `dsdn-node init --post`";
+    if (p->enrol.predecessor.on) return predecessor_advice;
     if (p->adoption.adoptee.open) return "run `dsdn node adopt` with the code in the node's file adoption.code";
     if (!*p->enrol.address) return "wait until a peer reports this node's address, or restart it with --address";
     return is_own_operator(p) ? "wait: it registers itself, because this is a development network"
@@ -272,6 +280,21 @@ static void warn_of_changes(const struct node_service *p, const struct dsdn_row_
 }
 
 /* ---- waiting for an operator, and afterwards ---- */
+
+/* A data directory whose disk is not mounted looks like a first start. */
+static void warn_of_predecessor(struct node_service *p, bool is_registered)
+{
+    const struct dsdn_row_node *other = is_registered ? NULL : network_node_at(host_state(&p->host), p->enrol.address);
+    char id[9], message[320];
+    if (!other) {
+        dsdn_trouble_off(&p->host.lines, &p->enrol.predecessor, "node");
+        return;
+    }
+    dsdn_hex_encode(other->id, 4, id);
+    (void)snprintf(message, sizeof message, "%.120s has a new key, but node %s is registered at this address, %.64s", p->options->host.data, id,
+                   p->enrol.address);
+    dsdn_trouble_on(&p->host.lines, &p->enrol.predecessor, "node", message, predecessor_advice);
+}
 
 /* True: there is a new code, because it is the first or the address has changed. */
 static bool offer_code(struct node_service *p, uint64_t now)
@@ -347,6 +370,7 @@ void enrol_step(struct node_service *p)
         report_node(p, row);
         if (row) warn_of_changes(p, row);
     }
+    warn_of_predecessor(p, row != NULL);
     if (!row && is_own_operator(p)) register_itself(p, now);
     if (row && row->status != DSDN_NODE_CLOSED) warn_of_move(p, row);
     if (!row || !was_unregistered) return;

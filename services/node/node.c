@@ -83,6 +83,7 @@ static int on_duties(void *self, struct dsdn_error *error)
     struct dsdn_node_view view = node_view(p);
     struct dsdn_roots roots;
     enrol_step(p);
+    shed_step(p);
     dsdn_follow_status(p->host.follower.follow, &log);
     bool changed = dsdn_node_stale(p->node) || log.next != p->looked.next ||
                    log.settled != p->looked.settled || p->host.generation != p->looked.generation;
@@ -170,10 +171,10 @@ static int open_store(struct node_service *p, struct dsdn_error *error)
     if (!rc) rc = dsdn_chunks_open(dir, &store, &p->store, &report, error);
     if (rc == DSDN_E_NOT_FOUND && error) {
         size_t len = strlen(error->message);
-        snprintf(error->message + len, sizeof error->message - len, ": repeat `dsdn-node init`, which keeps the key");
+        snprintf(error->message + len, sizeof error->message - len, ": run `dsdn-node replace-disk`, or repeat `dsdn-node init`, which keeps the key");
     }
     if (error_is_damage(rc))
-        error_add_remedy(error, "if this is the node's own disk, remove that file and repeat `dsdn-node init`, which keeps the key and the chunks");
+        error_add_remedy(error, "if this is the node's own disk, remove that file and run `dsdn-node replace-disk`, which keeps the key and the chunks");
     struct dsdn_chunks_usage usage;
     if (!rc && report.index_rebuilt && !dsdn_chunks_usage(p->store, &usage, NULL) && usage.stored_cnt)
         dsdn_line(&p->host.lines, DSDN_WARN, "store", "the index was rebuilt: %s", report.index_reason);
@@ -276,6 +277,7 @@ static void on_close(void *self)
 {
     struct node_service *p = self;
     dsdn_server_free(p->local);
+    shed_close(p);
     node_transfer_close(p);
     dsdn_node_free(p->node);
     dsdn_chunks_close(p->store);

@@ -10,6 +10,7 @@
 #include "services/node/enrol.h"
 #include "services/node/node.h"
 #include "services/node/probed.h"
+#include "services/node/shed.h"
 #include "services/host/relays.h"
 #include "sinks/exec/matrix/matrix.h"
 #include "sinks/node/door.h"
@@ -101,6 +102,7 @@ struct node_service {
 
     struct upkeep upkeep;
     struct disk disk;
+    struct shed *shed; /* NULL: it was never asked to */
     struct computer *computer;
     enum dsdn_kernel kernel;
     struct dsdn_error lacks; /* what this machine has not that Linux programs need; code 0: nothing, or nobody asked */
@@ -167,6 +169,10 @@ void bid_write_status(const struct node_service *p, struct dsdn_text *t);
 
 /* health.c */
 void node_health(void *self, struct health *h, bool reading);
+
+/* progress.c */
+void node_route_restoration(void *self, struct dsdn_request *r);
+void node_route_shed(void *self, struct dsdn_request *r);
 
 /* answer.c: HTTP. */
 uint32_t node_figures(const void *self, struct figure *out);

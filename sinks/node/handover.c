@@ -43,7 +43,7 @@ static uint32_t candidate(struct handover *h, const struct dsdn_state *s, uint32
 }
 
 /* Moves use no part of the quota that the node would need to report half of its replicas lost. */
-static bool quota_to_spare(const struct dsdn_state *s, uint32_t me)
+bool dsdn_node_may_release(const struct dsdn_state *s, uint32_t me)
 {
     const struct dsdn_row_node *node = dsdn_node_at(s, me);
     return dsdn_quota_left(s, node, dsdn_head(s)->time_ms) > node->replica_cnt / 2 && dsdn_gas_to_spare(s, node->id);
@@ -59,7 +59,7 @@ void node_handover_look(struct dsdn_node *n, const struct dsdn_node_view *v)
     if (n->options.direct) return; /* each report would cost it a fee */
     if (me == DSDN_NO_ROW || n->bundle || time_ms < h->next_ms) return;
     h->releases = dsdn_state_v3(s);
-    if (h->releases ? !dsdn_handover_timely(s, me) || !quota_to_spare(s, me) : collecting(n, s)) return;
+    if (h->releases ? !dsdn_handover_timely(s, me) || !dsdn_node_may_release(s, me) : collecting(n, s)) return;
     h->next_ms = time_ms + dsdn_handover_period(s);
     if (h->releases) {
         h->asked_ms = 0;
@@ -76,15 +76,32 @@ void node_handover_look(struct dsdn_node *n, const struct dsdn_node_view *v)
     h->asked_ms = time_ms;
 }
 
+bool dsdn_node_release(struct dsdn_node *n, const uint8_t chunk[32])
+{
+    struct handover *h = &n->handover;
+    if (h->requested_cnt == DSDN_NODE_RELEASES) return false;
+    memcpy(h->requested[h->requested_cnt++], chunk, 32);
+    n->news = true;
+    return true;
+}
+
+bool dsdn_node_releasing(const struct dsdn_node *n)
+{
+    return n->handover.requested_cnt || n->bundle;
+}
+
 uint32_t node_handover_put(struct dsdn_node *n, struct saying *s)
 {
     struct handover *h = &n->handover;
-    if (!h->due) return 0;
-    h->due = false;
     const uint8_t *me = n->options.key->public_key;
+    uint32_t requested = h->requested_cnt;
+    for (uint32_t i = 0; i < requested; i++) node_put(s, dsdn_EVENT_replica_released, &(struct dsdn_ev_replica_released){h->requested[i], me});
+    h->requested_cnt = 0;
+    if (!h->due) return requested;
+    h->due = false;
     if (h->releases)
         node_put(s, dsdn_EVENT_replica_released, &(struct dsdn_ev_replica_released){h->cursor, me});
     else
         node_put(s, dsdn_EVENT_replica_missing_reported, &(struct dsdn_ev_replica_missing_reported){h->cursor, me, DSDN_HANDOVER_MARK});
-    return 1;
+    return requested + 1;
 }

@@ -5,6 +5,7 @@
 #include "log/batch.h"
 #include "roles/economy/queries.h"
 #include "sinks/node/node.h"
+#include "sinks/node/release.h"
 
 /* What is to come of a replica. */
 enum aim {
@@ -272,6 +273,8 @@ struct handover {
     bool due;           /* that chunk is to be handed over */
     uint8_t owner[32];  /* its owner, whose rent is due ... */
     uint64_t asked_ms;  /* ... if it was collected before this time of the log; 0: the chunk does not wait for that */
+    uint8_t requested[DSDN_NODE_RELEASES][32]; /* release.h */
+    uint32_t requested_cnt;
 };
 
 /* The transaction with this node's challenges (challenge.c). */

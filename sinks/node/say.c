@@ -286,7 +286,7 @@ static uint64_t gathered(const struct dsdn_node *n)
 {
     uint64_t first = node_pay_since(n), computed = node_compute_since(n);
     if (computed < first) first = computed;
-    if (n->handover.due || n->subsidy.due || node_certificate_presses(n)) return 0;
+    if (n->handover.due || n->handover.requested_cnt || n->subsidy.due || node_certificate_presses(n)) return 0;
     if (node_offer_presses(n) || n->bidding.cnt) return 0;
     bool more = false;
     if (n->beats.due || n->evidence.there || n->retirement.not_after || n->ready >= EVENTS_MAX) return 0;

@@ -9,6 +9,7 @@
 struct options {
     struct node_options node;
     bool retry, now;
+    uint64_t percent;
 };
 
 REPLACED(node_run, const struct node_options)
@@ -93,6 +94,7 @@ static const struct field fields[] = {
     PLAIN("post", node.post),
     PLAIN("retry", retry),
     PLAIN("now", now),
+    PLAIN("to", percent),
     DERIVED(node.host.tls_only),
 };
 
@@ -126,6 +128,10 @@ static const struct command_line lines[] = {
     {"errors", 0, "(/errors)"},
     {"errors --retry", 0, "(/errors/retry)"},
     {"scrub", 0, "(/status)"},
+    {"shed", 1, "needs --to PERCENT"},
+    {"shed --to 101", 1, "--to"},
+    {"replace-disk --data nowhere", 2, "restore the node's key"},
+    {"wait --data nowhere", 2, "check --data"},
     {"scrub --now", 0, "(/scrub)"},
     {"collect", 0, "(/collect)"},
     {"retry", 1, "`dsdn-node errors --retry`"},

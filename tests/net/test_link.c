@@ -309,6 +309,36 @@ static int say_from(uint32_t host, const void *bytes, size_t len)
     return fd;
 }
 
+static void readiness_is_public_and_nothing_else(void **state)
+{
+    static const struct {
+        const char *code, *request, *status, *body;
+    } cases[] = {{NULL, "GET /ready HTTP/1.1\r\nHost: a\r\n\r\n", "200", "{\"ready\":true,\"reason\":null}\n"},
+                 {"DISK", "GET /ready?1 HTTP/1.0\n\n", "503", "{\"ready\":false,\"reason\":{\"code\":\"DISK\"}}\n"},
+                 {"DISK", "HEAD /ready HTTP/1.1\r\n\r\n", "503", ""},
+                 {NULL, "GET /ready/../status HTTP/1.1\r\n\r\n", "403", "HTTP is not served at this address.\n"}};
+    static const char *code;
+    enum { FIRST_PART = 8 };
+    struct ip_port other;
+    (void)state;
+    listen_on("*:0", false);
+    assert_true(ip_parse("127.0.0.2", 0, &other));
+    listener_handle_http(listener, &other, take_http, NULL);
+    listener_report_readiness(listener, &code);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char text[400] = "";
+        int fds[2] = {say_from(1, cases[i].request, FIRST_PART), say_from(1, "?", 1)};
+        UNTIL(is_closed(fds[1]));
+        code = cases[i].code;
+        assert_true(write(fds[0], cases[i].request + FIRST_PART, strlen(cases[i].request) - FIRST_PART) > 0);
+        UNTIL(is_closed(fds[0]));
+        assert_true(read(fds[0], text, sizeof text - 1) > 0);
+        assert_memory_equal(text + strlen("HTTP/1.1 "), cases[i].status, 3);
+        assert_string_equal(strstr(text, "\r\n\r\n") + 4, cases[i].body);
+        close_all(fds, 2);
+    }
+}
+
 static void the_first_byte_decides(void **state)
 {
     (void)state;
@@ -727,6 +757,7 @@ int main(void)
         cmocka_unit_test_teardown(flawed_clients_are_refused, close_listener),
         cmocka_unit_test_teardown(key_updates_are_limited, close_listener),
         cmocka_unit_test_teardown(the_first_byte_decides, close_listener),
+        cmocka_unit_test_teardown(readiness_is_public_and_nothing_else, close_listener),
         cmocka_unit_test_teardown(silence_is_limited_by_address_and_time, close_listener),
         cmocka_unit_test_teardown(pending_connections_are_limited, close_listener),
         cmocka_unit_test_teardown(handshakes_wait_for_their_turn, close_listener),

@@ -1,6 +1,7 @@
 /* celestia.c: the DA interface (adapters/da.h) over the simulated chain, in place of the Celestia client. */
 #include "tests/simulator/platform/chain.h"
 
+#include "adapters/celestia/account.h"
 #include "adapters/celestia/cost.h"
 #include "adapters/primary_proof.h"
 #include "adapters/submit.h"
@@ -403,6 +404,12 @@ int dsdn_primary_open(const struct dsdn_primary_options *o, struct dsdn_da **da,
     resource_add(r, reader_release);
     *da = &r->base;
     return o->from ? da_seek(*da, o->from, o->pin.height > o->trusted.height ? &o->pin : &o->trusted, error) : DSDN_OK;
+}
+
+/* This chain has no accounts, so the balance stays unknown. */
+WRAP(void, dsdn_celestia_account_turn, (struct dsdn_celestia_account * a, const struct dsdn_endpoint_options *node, uint64_t now_ms))
+{
+    (void)a, (void)node, (void)now_ms;
 }
 
 WRAP(int, dsdn_primary_prove,

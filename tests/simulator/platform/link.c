@@ -46,7 +46,7 @@ static bool breaks(const struct call *c)
 static struct machine *machine_at(const struct call *c)
 {
     size_t len = strcspn(c->address, ":/");
-    if (strncmp(c->address, "127.0.0.1:", len + 1) == 0) return c->from;
+    if (strncmp(c->address, "127.0.0.1:", len + 1) == 0 || strncmp(c->address, "0.0.0.0:", len + 1) == 0) return c->from;
     for (uint32_t i = 0; i < sim.machine_cnt; i++)
         if (!sim.machines[i]->ip[len < 15 ? len : 15] && strncmp(sim.machines[i]->ip, c->address, len) == 0) return sim.machines[i];
     return NULL;
