@@ -2,7 +2,7 @@
  * say: the node's word is enough to tell why a replay would not come far. */
 #include "audit/doctor.h"
 
-#include "adapters/celestia/account.h"
+#include "adapters/account.h"
 #include "adapters/celestia/base64.h"
 #include "adapters/celestia/chain.h"
 #include "adapters/celestia/cost.h"

@@ -2,7 +2,7 @@
 #ifndef DSDN_SERVICES_COORDINATOR_COORDINATOR_H
 #define DSDN_SERVICES_COORDINATOR_COORDINATOR_H
 
-#include "adapters/celestia/account.h"
+#include "adapters/account.h"
 #include "adapters/submit.h"
 #include "roles/authority/authority.h"
 #include "services/coordinator/backfill.h"

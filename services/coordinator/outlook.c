@@ -17,7 +17,7 @@ static bool posts_to_celestia(const struct coordinator *c)
 void outlook_turn(struct coordinator *c)
 {
     const struct follower_options *o = &c->host.follower.options;
-    const struct dsdn_endpoint_options node = {.url = o->url, .token_file = o->token_file, .without_token = o->without_token};
+    const struct dsdn_primary_options node = {.url = o->url, .token_file = o->token_file, .without_token = o->without_token};
     if (posts_to_celestia(c)) dsdn_celestia_account_turn(&c->account, &node, clock_ticks());
 }
 
@@ -76,7 +76,7 @@ static void write_validators(const struct coordinator *c, struct dsdn_text *t)
     dsdn_text_open(t, '{');
     for (uint32_t i = 0; i < cnt && i < VALIDATORS_LISTED; i++) {
         const struct dsdn_certify_member *m = dsdn_fallback_member(quorum, i);
-        if (!m->known) continue;
+        if (!m->heard_ms) continue;
         dsdn_text_key(t, network_name(m->key, name));
         dsdn_text_open(t, '{');
         dsdn_text_member_string(t, "address", layer_member(dsdn_fallback_members(quorum), i));

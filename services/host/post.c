@@ -253,8 +253,10 @@ int post_ask(const char *url, char **text, struct dsdn_error *error)
     struct dsdn_http_answer a;
     struct dsdn_http_request r = {
         .url = url, .body = {(const uint8_t *)"", 0}, .answer_max = 16 << 20, .timeout_ms = CALL_MS};
+    char without_query[COORDINATOR_URL_CAP];
     *text = NULL;
-    int rc = dsdn_http_check(url, error);
+    (void)snprintf(without_query, sizeof without_query, "%.*s", (int)strcspn(url, "?"), url);
+    int rc = dsdn_http_check(without_query, error);
     if (!rc) rc = dsdn_http_new(1, &http, error);
     if (rc) return rc;
     rc = dsdn_http_start(http, &r, &call, error);

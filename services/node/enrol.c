@@ -17,7 +17,7 @@
 
 enum { STEP_MS = 250, AGAIN_MS = 5000, SIGNED_MS = 600000, CAPACITY_MAX_GB = 1 << 24, QUEUED_MAX = 1 << 16 };
 
-static const char predecessor_advice[] = "another node has this address: stop this one, and mount that node's disk or restore its key. "
+static const char predecessor_advice[] = "stop this node, and mount the disk or restore the key of the one that is registered at its address. "
                                          "Adopt this one only if it is meant to be a new node";
 
 /* ---- the first start ---- */
@@ -207,7 +207,7 @@ const char *enrol_advice(const struct node_service *p)
     if (!p->host.p2p || (exists(p, "registration") && !p->enrol.queued && !p->adoption.adoptee.open))
         return "run `dsdn node register`, or sign and submit the draft from `dsdn-node init`";
     if (p->enrol.queued) return "wait: it is submitting the registration from `dsdn-node init --post`";
-    if (p->enrol.predecessor.on) return predecessor_advice;
+    if (p->enrol.has_predecessor) return predecessor_advice;
     if (p->adoption.adoptee.open) return "run `dsdn node adopt` with the code in the node's file adoption.code";
     if (!*p->enrol.address) return "wait until a peer reports this node's address, or restart it with --address";
     return is_own_operator(p) ? "wait: it registers itself, because this is a development network"
@@ -281,19 +281,17 @@ static void warn_of_changes(const struct node_service *p, const struct dsdn_row_
 
 /* ---- waiting for an operator, and afterwards ---- */
 
-/* A data directory whose disk is not mounted looks like a first start. */
+/* A data directory whose disk is not mounted looks like a first start.  This is an error line, so that --quiet shows it. */
 static void warn_of_predecessor(struct node_service *p, bool is_registered)
 {
     const struct dsdn_row_node *other = is_registered ? NULL : network_node_at(host_state(&p->host), p->enrol.address);
-    char id[9], message[320];
-    if (!other) {
-        dsdn_trouble_off(&p->host.lines, &p->enrol.predecessor, "node");
-        return;
+    char id[9];
+    if (other && !p->enrol.has_predecessor) {
+        dsdn_hex_encode(other->id, 4, id);
+        dsdn_line(&p->host.lines, DSDN_ERROR_LINE, "node", "%s has a new key, but node %s is registered at its address, %s. To do: %s",
+                  p->options->host.data, id, p->enrol.address, predecessor_advice);
     }
-    dsdn_hex_encode(other->id, 4, id);
-    (void)snprintf(message, sizeof message, "%.120s has a new key, but node %s is registered at this address, %.64s", p->options->host.data, id,
-                   p->enrol.address);
-    dsdn_trouble_on(&p->host.lines, &p->enrol.predecessor, "node", message, predecessor_advice);
+    p->enrol.has_predecessor = other != NULL;
 }
 
 /* True: there is a new code, because it is the first or the address has changed. */

@@ -22,7 +22,8 @@ struct enrol {
     struct dsdn_buffer bundle; /* its own registration on a development network, which is repeated until the log has it ... */
     uint64_t nonce, signed_ms; /* ... and made again when one of these is out of date */
     char offered[TICKET_ADDRESS_CAP + 8]; /* `address` when the adoption code was made */
-    struct dsdn_trouble trouble, moved, predecessor;
+    struct dsdn_trouble trouble, moved;
+    bool has_predecessor; /* it is not registered, but another node is, at its address */
 };
 
 /* enrol_prepare makes the key and the store if they are due, and adds the node's options to the settings. */

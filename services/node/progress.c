@@ -69,7 +69,7 @@ void node_route_restoration(void *self, struct dsdn_request *r)
     if (!begin_answer(p, r, &t)) return;
     if (h->code) {
         dsdn_node_counts(p->node, &counts);
-        dsdn_text_member_u64(&t, "remaining", counts.wanted);
+        if (counts.checked) dsdn_text_member_u64(&t, "remaining", counts.missing);
         (void)snprintf(text, sizeof text, "%s: %s (%s)", h->code, WITHOUT_PATHS(h->message), h->advice ? h->advice : "wait");
         put_state(&t, "running", strcmp(h->code, "RESTORING") != 0 ? text : counts.troubles ? "`dsdn-node errors` lists those that fail" : "fetching and proving");
     } else {

@@ -1,5 +1,5 @@
 /* How long a Celestia account lasts. */
-#include "adapters/celestia/account.h"
+#include "adapters/account.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

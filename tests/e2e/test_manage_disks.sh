@@ -75,7 +75,7 @@ ends 0 at laptop dsdn node adopt "$(code_in node1/node)" "$(code_in node2/node)"
 await outside_says '/ready?t=1' '{"ready":true,"reason":null}200' || fail "no 200 from outside"
 ends 0 at laptop curl --fail --head "http://${ip[co]}:45831/ready"
 
-for name in coded copied folder/{a,b}; do head -c 600000 /dev/urandom >laptop/$name; done
+for name in coded copied folder/{a,b}; do head -c 1200000 /dev/urandom >laptop/$name; done
 ends 0 at laptop dsdn upload coded --erasure 2+1
 ends 0 at laptop dsdn upload copied
 ends 0 at laptop dsdn upload folder/

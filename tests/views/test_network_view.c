@@ -21,7 +21,7 @@ static void answer(struct network_member *m, const char *members)
 /* Reports on a coordinator, the node N, which is silent if it has no answer, and one that was never admitted. */
 static int verdict(const char *coordinator, const char *node, uint8_t status)
 {
-    rig_node('N', 'O');
+    if (dsdn_node_find(rig.s, KEY_OF('N')) == DSDN_NO_ROW) rig_node('N', 'O');
     PUT(node, .id = ID('N'), .role = DSDN_NODE_ROLE_STORAGE, .status = status, .on_ring = 1, .capacity_gb = 4, .used_bytes = GIB,
         .last_seen_ms = T(-600), TEXT(label, "a\033b"));
     PUT(node, .id = ID('P'), .role = DSDN_NODE_ROLE_STORAGE, .status = DSDN_NODE_PENDING, .capacity_gb = 9);

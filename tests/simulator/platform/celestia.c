@@ -1,7 +1,7 @@
 /* celestia.c: the DA interface (adapters/da.h) over the simulated chain, in place of the Celestia client. */
 #include "tests/simulator/platform/chain.h"
 
-#include "adapters/celestia/account.h"
+#include "adapters/account.h"
 #include "adapters/celestia/cost.h"
 #include "adapters/primary_proof.h"
 #include "adapters/submit.h"
@@ -407,7 +407,7 @@ int dsdn_primary_open(const struct dsdn_primary_options *o, struct dsdn_da **da,
 }
 
 /* This chain has no accounts, so the balance stays unknown. */
-WRAP(void, dsdn_celestia_account_turn, (struct dsdn_celestia_account * a, const struct dsdn_endpoint_options *node, uint64_t now_ms))
+WRAP(void, dsdn_celestia_account_turn, (struct dsdn_celestia_account * a, const struct dsdn_primary_options *node, uint64_t now_ms))
 {
     (void)a, (void)node, (void)now_ms;
 }

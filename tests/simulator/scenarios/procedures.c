@@ -6,7 +6,7 @@
 #include "roles/storage/copies.h"
 #include "services/node/procedures.h"
 
-enum { SEEN_MAX = 16 };
+enum { SEEN_MAX = 16, CODED_BYTES = 1100000 /* a smaller file is copied into each piece */ };
 
 static const struct dsdn_state *state(void)
 {
@@ -25,7 +25,7 @@ static void start_with_files(uint64_t seed, struct network_plan plan)
     network_create(seed, plan);
     network_start();
     for (uint32_t i = 0; i < sizeof files / sizeof *files; i++) {
-        files[i] = (struct test_file){.name = {(char)('a' + i)}, .seed = seed + i, .size = 9000, .data = i % 2 * 2, .parity = i % 2};
+        files[i] = (struct test_file){.name = {(char)('a' + i)}, .seed = seed + i, .size = i == 1 ? CODED_BYTES : 9000, .data = i % 2 * 2, .parity = i % 2};
         USER_DOES(network.users[0], action_put, &files[i]);
     }
 }
@@ -71,14 +71,14 @@ SCENARIO(procedures_view, 1)
     USER_DOES(network.users[0], action_view, NULL);
     SIM_CHECK(seen_node(network.nodes[0])->health == HEALTH_SILENT && seen_node(network.nodes[0])->contact_s < 60, "the node is not silent");
     SIM_CHECK(seen.health[MEMBER_VALIDATOR][HEALTH_SILENT] == 1, "the validator is not silent");
-    SIM_CHECK(seen.at_risk && !seen.unavailable && seen_node(network.nodes[1])->only_copies >= 2, "the stripes have no margin left");
+    SIM_CHECK(seen.at_risk && !seen.unavailable && seen_node(network.nodes[1])->only_copies == 1, "the stripes have no margin left");
 
     daemon_kill(network.nodes[0]);
     daemon_kill(network.nodes[1]);
     daemon_kill(network.coordinator);
     sim_run(6 * MINUTE);
     USER_DOES(network.users[0], action_view, NULL);
-    SIM_CHECK(!seen.is_current && seen.unavailable >= 4 && seen_node(network.nodes[2])->answered && !seen.members[0].answered, "wrong view of an outage");
+    SIM_CHECK(!seen.is_current && seen.unavailable == 2 && seen_node(network.nodes[2])->answered && !seen.members[0].answered, "wrong view of an outage");
     network_end();
 }
 

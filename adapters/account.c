@@ -1,7 +1,10 @@
-#include "adapters/celestia/account.h"
+#include "adapters/account.h"
 
 #include "adapters/celestia/cost.h"
 #include "adapters/celestia/json_objects.h"
+#include "adapters/celestia/rpc.h"
+
+#include <stdlib.h>
 
 enum {
     POLL_MS = 15000,
@@ -54,11 +57,13 @@ uint64_t dsdn_spending_runway_s(const struct dsdn_spending *s)
 
 /* ---- requests ---- */
 
-static bool open_endpoint(struct dsdn_celestia_account *a, const struct dsdn_endpoint_options *node)
+static bool open_endpoint(struct dsdn_celestia_account *a, const struct dsdn_primary_options *node)
 {
-    if (dsdn_endpoint_open(&a->endpoint, node, NULL)) return false;
+    const struct dsdn_endpoint_options options = {.url = node->url, .token_file = node->token_file, .without_token = node->without_token};
+    if (!a->endpoint) a->endpoint = malloc(sizeof *a->endpoint);
+    if (!a->endpoint || dsdn_endpoint_open(a->endpoint, &options, NULL)) return false;
     if (!dsdn_rpc_new(&(struct dsdn_rpc_options){.connections = 1, .seed = 1}, &a->rpc, NULL)) return true;
-    dsdn_endpoint_close(&a->endpoint);
+    dsdn_endpoint_close(a->endpoint);
     a->rpc = NULL;
     return false;
 }
@@ -66,10 +71,10 @@ static bool open_endpoint(struct dsdn_celestia_account *a, const struct dsdn_end
 static void ask(struct dsdn_celestia_account *a)
 {
     const struct dsdn_view no_parameters = {(const uint8_t *)"[]", 2};
-    if (dsdn_rpc_start(a->rpc, &a->endpoint, DSDN_CELESTIA_BALANCE, no_parameters, 0, 0, &a->call, NULL)) a->call = NULL;
+    if (dsdn_rpc_start(a->rpc, a->endpoint, DSDN_CELESTIA_BALANCE, no_parameters, 0, 0, &a->call, NULL)) a->call = NULL;
 }
 
-void dsdn_celestia_account_turn(struct dsdn_celestia_account *a, const struct dsdn_endpoint_options *node, uint64_t now_ms)
+void dsdn_celestia_account_turn(struct dsdn_celestia_account *a, const struct dsdn_primary_options *node, uint64_t now_ms)
 {
     struct dsdn_balance balance;
     if (!a->call && now_ms >= a->due_ms) {
@@ -86,10 +91,11 @@ void dsdn_celestia_account_turn(struct dsdn_celestia_account *a, const struct ds
 
 void dsdn_celestia_account_close(struct dsdn_celestia_account *a)
 {
-    if (!a->rpc) return;
-    dsdn_rpc_end_call(a->rpc, a->call);
-    dsdn_rpc_free(a->rpc);
-    dsdn_endpoint_close(&a->endpoint);
-    a->rpc = NULL;
-    a->call = NULL;
+    if (a->rpc) {
+        dsdn_rpc_end_call(a->rpc, a->call);
+        dsdn_rpc_free(a->rpc);
+        dsdn_endpoint_close(a->endpoint);
+    }
+    free(a->endpoint);
+    *a = (struct dsdn_celestia_account){.rpc = NULL};
 }

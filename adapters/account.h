@@ -1,8 +1,8 @@
 /* account.h: watches the balance of a Celestia node's account, and estimates how long it lasts. */
-#ifndef DSDN_ADAPTERS_CELESTIA_ACCOUNT_H
-#define DSDN_ADAPTERS_CELESTIA_ACCOUNT_H
+#ifndef DSDN_ADAPTERS_ACCOUNT_H
+#define DSDN_ADAPTERS_ACCOUNT_H
 
-#include "adapters/celestia/rpc.h"
+#include "adapters/primary.h"
 
 /* Spending is measured by the balance, so it includes other users of the account and the real gas price.  Zeroed at first. */
 struct dsdn_spending {
@@ -20,14 +20,14 @@ uint64_t dsdn_spending_runway_s(const struct dsdn_spending *s);
 /* Zeroed at first. */
 struct dsdn_celestia_account {
     struct dsdn_spending spending;
-    struct dsdn_endpoint endpoint;
+    struct dsdn_endpoint *endpoint;
     struct dsdn_rpc *rpc; /* NULL: the endpoint is not open */
     struct dsdn_rpc_call *call;
     uint64_t due_ms;
 };
 
-/* dsdn_celestia_account_turn never waits.  While requests fail, the balance is unknown. */
-void dsdn_celestia_account_turn(struct dsdn_celestia_account *a, const struct dsdn_endpoint_options *node, uint64_t now_ms);
+/* dsdn_celestia_account_turn never waits, and uses only the URL and the token of `node`.  While requests fail, the balance is unknown. */
+void dsdn_celestia_account_turn(struct dsdn_celestia_account *a, const struct dsdn_primary_options *node, uint64_t now_ms);
 void dsdn_celestia_account_close(struct dsdn_celestia_account *a);
 
 #endif
