@@ -94,7 +94,7 @@ static const struct field fields[] = {
     PLAIN("post", node.post),
     PLAIN("retry", retry),
     PLAIN("now", now),
-    PLAIN("to", percent),
+    RANGE("to", percent, 0, 100),
     DERIVED(node.host.tls_only),
 };
 

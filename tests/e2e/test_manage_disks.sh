@@ -123,8 +123,11 @@ follow "Move a node" node1 '2,$'
 ends 6 at newhost dsdn-node shed --to 0 --now
 says 'no more replicas can move' err
 follow "Add a second disk" newhost
-ends 0 at laptop dsdn node update "$(text node second.log)" --capacity-gb 100000 # so that it stays the emptier one
-view_shows '.free_bytes > 0 and (.nodes | length) == 4'
+for n in second node2 node3; do # so that every successor is emptier
+    ends 0 at laptop dsdn node update "$(text node $n.log)" --capacity-gb 1000
+done
+same_log() { (($(at newhost dsdn-node status | jq .log.next) >= $1)); }
+await same_log "$(metric co log_next)" || fail "the node does not follow the log"
 PERCENT=0
 follow "Shed data" newhost
 view_shows 'node("node1").used_bytes == 0 and .repairs == 0'

@@ -697,7 +697,7 @@ static void routes_that_need_no_state_are_served_while_the_log_is_read(void **un
         if (r->answer == faucet_pay || r->answer == faucet_challenge) assert_true(r->any_origin);
         if (r->any_phase && r->answer != serve_dashboard) called("%s", r->path);
     }
-    assert_calls("/status /peers /health /ready /metrics /events /node/{id}/health /nonce/{id} "
+    assert_calls("/status /vitals /peers /health /ready /metrics /events /node/{id}/health /nonce/{id} "
                  "/faucet/{address} /faucet/{address} /genesis /network /checkpoints/{sequence} "
                  "/checkpoints/{sequence}/declarations /snapshots /da/post /da/metrics /da/routing "
                  "/fallback/status /fallback/proof /system/info /event/{id} /openapi.json /docs /docs.js");

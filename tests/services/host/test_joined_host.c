@@ -4,7 +4,7 @@
    --wrap=checkpoints_open --wrap=checkpoints_applied --wrap=dsdn_pages_use_files --wrap=host_check_health
    --wrap=loop_turn --wrap=workers_add --wrap=workers_done --wrap=dsdn_agent_on_wait
    --wrap=dsdn_sign_on_failure --wrap=dsdn_lines_init --wrap=loop_catch --wrap=dsdn_service_starting
-   --wrap=_Exit */
+   --wrap=_Exit --wrap=vitals_serve_peers */
 /* The host of a daemon that has peers, a control socket, or no log. */
 #include "tests/services/stubs.h"
 
@@ -32,6 +32,7 @@ STUB(int, p2p_open, (const struct p2p_options *o, const struct dsdn_lines *lines
      *p = &p2p, call_fails("p2p", why))
 STEP(p2p_watch, struct p2p *p, uv_loop_t *loop)
 STUB_VOID(p2p_close, (struct p2p * p), (void)p)
+STUB(int, vitals_serve_peers, (struct host * host, ERROR), 0)
 STUB(bool, p2p_turn, (struct p2p * p, uint32_t ms), called("peers"), !t.peer_turns++)
 STUB(struct ip_port, listener_address, (const struct listener *l), (struct ip_port){.port = 7})
 STEP_VOID(feed_follow_soft, struct feed *f, struct soft *soft)

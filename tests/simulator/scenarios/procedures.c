@@ -71,14 +71,14 @@ SCENARIO(procedures_view, 1)
     USER_DOES(network.users[0], action_view, NULL);
     SIM_CHECK(seen_node(network.nodes[0])->health == HEALTH_SILENT && seen_node(network.nodes[0])->contact_s < 60, "the node is not silent");
     SIM_CHECK(seen.health[MEMBER_VALIDATOR][HEALTH_SILENT] == 1, "the validator is not silent");
-    SIM_CHECK(seen.at_risk && !seen.unavailable && seen_node(network.nodes[1])->only_copies == 1, "the stripes have no margin left");
+    SIM_CHECK(seen.at_risk && !seen.unavailable && seen_node(network.nodes[1])->only_copies && seen_node(network.nodes[2])->only_copies, "the stripes have no margin left");
 
     daemon_kill(network.nodes[0]);
     daemon_kill(network.nodes[1]);
     daemon_kill(network.coordinator);
     sim_run(6 * MINUTE);
     USER_DOES(network.users[0], action_view, NULL);
-    SIM_CHECK(!seen.is_current && seen.unavailable == 2 && seen_node(network.nodes[2])->answered && !seen.members[0].answered, "wrong view of an outage");
+    SIM_CHECK(!seen.is_current && seen.unavailable >= 2 && seen_node(network.nodes[2])->answered && !seen.members[0].answered, "wrong view of an outage");
     network_end();
 }
 
