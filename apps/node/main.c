@@ -72,7 +72,7 @@ static const struct cli_option rows[] = {
     {"bid-linux", 0, CLI_FLAG, NULL, AT(bid_programs), 0, 0, RUN, "DSDN_NODE_BID_LINUX", NULL,
      "also bid for Linux programs, whose results validators can vote against", NULL},
     {"offer-price", 0, CLI_TEXT, "NUSA", AT(offer_price), 0, 0, RUN, "DSDN_NODE_OFFER_PRICE", NULL,
-     "sell slots in the order book, at this price for a slot and an hour (docs/how-to/sell-slots.md)", NULL},
+     "sell slots in the order book, at this price for a slot and an hour (docs/how-to/sell-compute.md)", NULL},
     {"offer-slots", 0, CLI_NUMBER, "N", AT(offer_slots), 1, DSDN_NODE_COMPUTES_MAX, RUN, "DSDN_NODE_OFFER_SLOTS", NULL, "the most slots to sell (all)", NULL},
     {"offer-hours", 0, CLI_NUMBER, "N", AT(offer_hours), 1, 720, RUN, "DSDN_NODE_OFFER_HOURS", NULL, "longest contract: 1, 24, 168 or 720 (24)", NULL},
     {"offer-tier", 0, CLI_TEXT, "TIER", AT(offer_tier), 0, 0, RUN, "DSDN_NODE_OFFER_TIER", "bronze silver gold",

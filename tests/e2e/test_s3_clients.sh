@@ -1,5 +1,5 @@
 #!/bin/bash
-# Follows the pages of docs/how-to/s3/ for the clients that scripts/packages installs.  scripts/s3-clients has the full checks.
+# Follows the pages of docs/how-to/use-an-s3-client.md for the clients that scripts/packages installs.  scripts/s3-clients has the full checks.
 # usage: test_s3_clients.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/cli.sh
