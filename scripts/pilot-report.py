@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Verifies a log, and judges from it whether a network has met the targets of its pilot phase.
 
-The exit status is 0 if it has, 6 if not yet, and otherwise that of dsdn-replay. See docs/how-to/evaluate-a-pilot.md.
+The exit status is 0 if it has, 6 if not yet, and otherwise that of dsdn-replay. See docs/how-to/run-a-pilot.md.
 """
 
 from __future__ import annotations
@@ -21,7 +21,6 @@ from replay_json import objects, rows  # noqa: E402
 GB = 10**9
 WORKLOAD_TAG = b"dsdn/workload/2"
 
-
 @dataclass
 class Usage:
     stored_bytes: int = 0
@@ -30,10 +29,8 @@ class Usage:
     cycles: int = 0
     compute_ms: int = 0
 
-
 def total(usages: list[Usage]) -> Usage:
     return Usage(*map(sum, zip(*map(astuple, usages))))
-
 
 def count_storage(accounts: dict[str, Usage], source: str, options: list[str]) -> None:
     """Counts each chunk that has a live replica once, and no parity pieces."""
@@ -44,7 +41,6 @@ def count_storage(accounts: dict[str, Usage], source: str, options: list[str]) -
             owner, encrypted = owners[chunk["object"]]
             accounts[owner].stored_bytes += chunk["size"]
             accounts[owner].encrypted_bytes += chunk["size"] if encrypted else 0
-
 
 def count_compute(accounts: dict[str, Usage], source: str, options: list[str]) -> None:
     """Reads events, because the state forgets old workloads. One that several nodes ran counts once."""
@@ -60,7 +56,6 @@ def count_compute(accounts: dict[str, Usage], source: str, options: list[str]) -
             usage.workloads += 1
             usage.cycles += int(payload["cycles"])
             usage.compute_ms += int(payload["period_end"]) - int(payload["period_start"])
-
 
 def judge(arguments: argparse.Namespace) -> dict[str, Any]:
     options = ["--genesis", arguments.genesis] if arguments.genesis else []
@@ -82,7 +77,6 @@ def judge(arguments: argparse.Namespace) -> dict[str, Any]:
         "met": len(active) >= arguments.pilots and (len(large) >= arguments.pilots or minutes >= arguments.minutes),
     }
 
-
 def show(report: dict[str, Any], arguments: argparse.Namespace) -> None:
     print("batches {first_seq} to {last_seq} verified, assurance {assurance}, root {root}\n".format(**report["log"]))
     print(f"{'user':16} {'stored GB':>12} {'encrypted GB':>12} {'workloads':>10} {'minutes':>10} {'cycles':>18}")
@@ -94,13 +88,11 @@ def show(report: dict[str, Any], arguments: argparse.Namespace) -> None:
     print(f"or their compute minutes: {report['compute_minutes']:.1f} of {arguments.minutes:g}")
     print("the targets are met" if report["met"] else "the targets are not met")
 
-
 def pilot(text: str) -> tuple[str, list[str]]:
     name, _, keys = text.partition("=")
     if not name or not re.fullmatch(r"[0-9a-f]{64}(,[0-9a-f]{64})*", keys.lower()):
         raise argparse.ArgumentTypeError("expected NAME=KEY,... with public keys of 64 hex digits")
     return name, keys.lower().split(",")
-
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
@@ -122,7 +114,6 @@ def main() -> int:
     else:
         show(report, arguments)
     return 0 if report["met"] else 6
-
 
 if __name__ == "__main__":
     sys.exit(main())

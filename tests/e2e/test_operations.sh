@@ -71,7 +71,7 @@ says "reachable failed"
 
 # ---- the node guide, from `init` to a node that is ready, in under 30 minutes ----
 began=$SECONDS port=$(free_port) http=127.0.0.1:$(free_port)
-block run-a-node "Create, register and start the node" sh |
+block run-a-node "Without a ticket" sh |
     sed "s|https://coordinator.example.org|$DSDN_COORDINATOR_URL|; s/\(node1.example.org\|0.0.0.0\):45840/127.0.0.1:$port/
          s/ #.*//; s/KEY/$operator/; s|NODE|\$(dsdn key node/key)|; s/^dsdn-node run/exec & --http $http/
          s|--da URL --token-file token.read --coordinator URL|--da $DSDN_DA --coordinator $DSDN_COORDINATOR_URL|" >guide
