@@ -1,5 +1,6 @@
 /* Accounts: arithmetic at its limits, vesting to the millisecond, transfers and fees, links and affinity,
  * genesis. */
+#include "roles/chain/price.h"
 #include "tests/support/chain_util.h"
 #include "tests/support/random.h"
 
@@ -159,6 +160,32 @@ static bool linked(struct chain *c, int from, int to)
 static uint32_t deadlines(struct chain *c)
 {
     return chain_state(c)->tables[dsdn_sys_TABLE_deadline].live_cnt;
+}
+
+/* Under every version, what a wallet is quoted is what the log takes. */
+static void the_quoted_price_is_charged(void **unused)
+{
+    (void)unused;
+    static const struct {
+        uint32_t recipient;
+        uint64_t units, rows;
+    } transfers[] = {{1, 49, 1}, {1, 49, 0}, {1, 50, 1}, {1, 50, 0}, {2, 50, 2}};
+    for (uint8_t version = 1; version <= dsdn_catalogue.version >> 32; version++) {
+        struct chain c;
+        uint8_t to[32];
+        chain_open(
+            &c, &(struct chain_options){.version = version,
+                                        .parameters = {{"affinity_transfer_min", 50}, {"transfer_fee", 7}}});
+        for (size_t i = 0; i < sizeof transfers / sizeof *transfers; i++) {
+            made_key(transfers[i].recipient, to);
+            uint64_t before = chain_balance(&c, ALICE), units = transfers[i].units;
+            uint64_t price = dsdn_transfer_price(chain_state(&c), key_bytes(&c, ALICE), to, units);
+            assert_int_equal(price, 7 + (version == 1 ? 0 : transfers[i].rows * 10000));
+            gives(OK, chain_transfer(&c, ALICE, to, units));
+            assert_int_equal(before - chain_balance(&c, ALICE), units + price);
+        }
+        chain_close(&c);
+    }
 }
 
 static void large_transfers_link(void **unused)
@@ -404,11 +431,17 @@ static void unsound_supply_is_seen(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(shares_are_exact),           cmocka_unit_test(sums_stop_at_their_limits),
-        cmocka_unit_test(vesting_to_the_millisecond), cmocka_unit_test(locked_units_do_not_move),
-        cmocka_unit_test(transfers_check_in_order),   cmocka_unit_test(large_transfers_link),
-        cmocka_unit_test(affinity_is_proven),         cmocka_unit_test(genesis_makes_the_ledger),
-        cmocka_unit_test(level_0_has_no_ledger),      cmocka_unit_test(unsound_supply_is_seen),
+        cmocka_unit_test(shares_are_exact),
+        cmocka_unit_test(sums_stop_at_their_limits),
+        cmocka_unit_test(vesting_to_the_millisecond),
+        cmocka_unit_test(locked_units_do_not_move),
+        cmocka_unit_test(transfers_check_in_order),
+        cmocka_unit_test(large_transfers_link),
+        cmocka_unit_test(affinity_is_proven),
+        cmocka_unit_test(genesis_makes_the_ledger),
+        cmocka_unit_test(level_0_has_no_ledger),
+        cmocka_unit_test(unsound_supply_is_seen),
+        cmocka_unit_test(the_quoted_price_is_charged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
