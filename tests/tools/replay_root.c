@@ -1,10 +1,11 @@
-/* replay_root.c: the engine alone, for scripts/determinism, which builds it with other compilers and options.  It prints the root,
- * the transcript and the outcome counts of a log, with the JSON keys of dsdn-replay.
+/* replay_root.c: the engine alone, for scripts/determinism, which builds it with other compilers and options.
+ * It prints the root, the transcript and the outcome counts of a log, with the JSON keys of dsdn-replay.
  *
- *   replay_root replay ARCHIVE [SEQ...]       also writes the checkpoint ARCHIVE.SEQ after each of these batches
- *   replay_root verify ARCHIVE THREADS        also checks hashes and signatures
- *   replay_root generate ARCHIVE SEED EVENTS  the generator makes each batch of the log again, byte for byte
- *   replay_root back-ends                     only names the code in use for SHA-256 and for Ed25519 */
+ *   replay_root replay ARCHIVE [SEQ...]       also writes the checkpoint ARCHIVE.SEQ after each of these
+ * batches replay_root verify ARCHIVE THREADS        also checks hashes and signatures replay_root generate
+ * ARCHIVE SEED EVENTS  the generator makes each batch of the log again, byte for byte replay_root back-ends
+ * only names the code in use for SHA-256 and for Ed25519 replay_root protocol                      only names
+ * the newest protocol, which `generate` uses */
 #include "log/archive.h"
 #include "log/cpu.h"
 #include "log/hash.h"
@@ -106,6 +107,11 @@ int main(int argc, char **argv)
         printf("%s %s\n", dsdn_hash_backend_name(), dsdn_sign_backend_name());
         return 0;
     }
+    if (argc == 2 && strcmp(argv[1], "protocol") == 0) {
+        uint64_t newest = dsdn_catalogue.version;
+        printf("%u.%u.%u\n", (uint16_t)(newest >> 32), (uint16_t)(newest >> 16), (uint16_t)newest);
+        return 0;
+    }
     bool verify = argc == 4 && strcmp(argv[1], "verify") == 0, generate = argc == 5 && strcmp(argv[1], "generate") == 0;
     if (!verify && !generate && (argc < 3 || strcmp(argv[1], "replay") != 0)) return 1;
     l.path = argv[2];
@@ -119,6 +125,7 @@ int main(int argc, char **argv)
                                                     .events = strtoull(argv[4], NULL, 10),
                                                     .signed_percent = DSDN_GENERATE_SIGNED_DEFAULT,
                                                     .families = DSDN_GENERATE_ALL,
+                                                    .protocol = dsdn_catalogue.version,
                                                     .emit = compare,
                                                     .root = root_now,
                                                     .self = &l};
