@@ -54,7 +54,6 @@ static void market_begin(person buyer, uint32_t power_bps, const char *parameter
 {
     struct stage_plan plan = power_bps ? stage_share(POWER, power_bps, NULL) : (struct stage_plan){.stakes = {0, POWER}};
     plan.parameters = parameters;
-    plan.market = true;
     stage_begin(plan);
     add_worker(MY_NODE);
     add_worker(OTHER_NODE);

@@ -27,7 +27,7 @@ static void cut_off(uint32_t victims, bool cut)
 static struct run partition(uint64_t seed, uint32_t victims)
 {
     struct run run = {.length_ms = 6 * HOUR + 10 * MINUTE};
-    network_create(seed, (struct network_plan){.version = 4, .profile = "mainnet", .reporters = REPORTERS});
+    network_create(seed, (struct network_plan){.profile = "mainnet", .reporters = REPORTERS});
     network_start();
     sim_set_idle(30 * SECOND);
     observe_until(&run, 25 * MINUTE);

@@ -101,20 +101,21 @@ static void make_genesis(const struct stage_plan *plan)
     add_validators(&accounts, OTHER + VALIDATOR, OTHER_VALIDATORS, plan->stakes[SIDE_OTHERS]);
     add_balance(&accounts, PLAYER + WALLET, 40 * MILLION);
     add_balance(&accounts, OTHER + WALLET, ACCOUNTS_REST);
-    const struct dsdn_ev_genesis_declared base = {.network_id = {(const uint8_t *)"stage", 5},
-                                                  .da_chain_id = {(const uint8_t *)"celestia", 8},
-                                                  .da_namespace = ns,
-                                                  .da_start = DA_START,
-                                                  .da_start_hash = start,
-                                                  .version_major = plan->market ? 5 : 4,
-                                                  .chain_profile = (uint8_t)profile->chain_profile,
-                                                  .feature_level = 2,
-                                                  .genesis_time = SIM_EPOCH_MS,
-                                                  .params = parameters_list(&parameters, profile, stage.protocol, false),
-                                                  .founder_keys = {stage.sequencer.public_key, 1, 32},
-                                                  .founder_m = 1,
-                                                  .coordinator = stage.sequencer.public_key,
-                                                  .tss_transcript = zero};
+    const struct dsdn_ev_genesis_declared base = {
+        .network_id = {(const uint8_t *)"stage", 5},
+        .da_chain_id = {(const uint8_t *)"celestia", 8},
+        .da_namespace = ns,
+        .da_start = DA_START,
+        .da_start_hash = start,
+        .version_major = (uint16_t)newest_version(),
+        .chain_profile = (uint8_t)profile->chain_profile,
+        .feature_level = 2,
+        .genesis_time = SIM_EPOCH_MS,
+        .params = parameters_list(&parameters, profile, stage.protocol, false),
+        .founder_keys = {stage.sequencer.public_key, 1, 32},
+        .founder_m = 1,
+        .coordinator = stage.sequencer.public_key,
+        .tss_transcript = zero};
     MUST(accounts_declare(&accounts, profile, true, &base, &stage.genesis, &error));
     accounts_free(&accounts);
 }
@@ -125,7 +126,7 @@ void stage_begin(struct stage_plan plan)
     stage.sequencer = sign_key_of((plan.player_sequences ? PLAYER : OTHER) + SEQUENCER);
     stage.now_ms = SIM_EPOCH_MS;
     stage.height = DA_START + 1;
-    stage.protocol = plan.market ? DSDN_PROTOCOL(5, 0, 0) : PROFILE_PROTOCOL;
+    stage.protocol = DSDN_PROTOCOL(newest_version(), 0, 0);
     make_genesis(&plan);
     MUST(dsdn_engine_new(&dsdn_catalogue, &(struct dsdn_engine_options){.hash_seed = sim.seed}, &stage.engine, &error));
     MUST(dsdn_engine_genesis(stage.engine, stage.genesis.bytes, stage.genesis.len, &error));

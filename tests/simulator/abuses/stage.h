@@ -27,7 +27,6 @@ struct stage_plan {
     uint32_t validators;    /* of the player; the others have OTHER_VALIDATORS */
     uint64_t stakes[SIDES]; /* shared equally by the validators of a side */
     bool player_sequences;  /* the sequencer's key is PLAYER + SEQUENCER */
-    bool market;            /* protocol 5.0.0, which has the compute market */
     const char *parameters; /* "name=value name=value" */
 };
 

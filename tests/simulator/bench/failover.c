@@ -61,7 +61,7 @@ static double verify_from_celestia(void)
 
 static bool measure(uint64_t seed, uint32_t committee, bool *fault, const char *name)
 {
-    world_begin(&(struct plan){.seed = seed, .nodes = 3, .committee = committee, .version = 3, .mainnet = 1}, NULL);
+    world_begin(&(struct plan){.seed = seed, .nodes = 3, .committee = committee, .mainnet = 1}, NULL);
     world_run(2 * MINUTE + sim_random(MINUTE));
     sim_set_idle(100);
 

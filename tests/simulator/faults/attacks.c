@@ -296,23 +296,30 @@ bool attack_hand_off(struct attempt *a)
     return false;
 }
 
-/* The founder schedules protocol version 2, which half of the validators do not know yet. */
-bool attack_upgrade(struct attempt *a)
+static void outdate_validators(void)
 {
-    static const uint8_t migration[32] = {1};
-    const struct dsdn_ev_upgrade_scheduled e = {.major = 2, .height = celestia.height + 15, .migration = migration};
-    if (celestia.halted) return false;
     for (uint32_t i = 0; i < network.daemon_cnt; i++) {
         struct daemon *d = network.daemons[i];
         if (d->kind != DAEMON_VALIDATOR || !daemon_running(d) || sim_chance(50)) continue;
         subject_of(d->machine)->outdated = true;
         world_kill(d, 0);
     }
-    dsdn_batch_builder_reset(builder);
-    uint64_t nonce = 40 + (uint64_t)(a - world->attempts); /* above those that the coordinator uses itself */
-    forge_transaction(&network.coordinator->key, DSDN_BUNDLE_DIRECT, nonce, dsdn_EVENT_upgrade_scheduled, &e);
-    forge_post_direct();
-    return true;
+}
+
+/* The founder schedules the newest protocol, which half of the validators do not know yet.  It tries again
+ * if the transaction comes too late for its height. */
+bool attack_upgrade(struct attempt *a)
+{
+    enum { NOTICE = 15 }; /* blocks */
+    const struct dsdn_sys_row_head *head = dsdn_head(observer_state());
+    if (head->version == dsdn_catalogue.version) return true;
+    world->upgrades = true;
+    if (!a->stage) outdate_validators();
+    a->stage = 1;
+    if (celestia.halted || head->origin_height < a->height) return false;
+    a->height = celestia.height + NOTICE;
+    network_schedule_upgrade(observer_state(), dsdn_catalogue.version, a->height);
+    return false;
 }
 
 static bool challenge(struct attempt *a)

@@ -57,7 +57,7 @@ SCENARIO(fault_cases, 1)
 /* Without faults, batches reach Celestia as fast as they are made. */
 SCENARIO(steady_traffic, 1)
 {
-    world_begin(&(struct plan){.seed = seed, .version = 2}, NULL);
+    world_begin(&(struct plan){.seed = seed}, NULL);
     world_run(15 * MINUTE);
     world->quiet = true;
     world_run(4 * CELESTIA_BLOCK_MS);

@@ -2,6 +2,7 @@
 #include "tests/simulator/faults/world.h"
 
 #include "tests/simulator/platform/private.h"
+#include "tests/simulator/platform/sickness.h"
 
 enum { WRITES_MAX = 40, CLOCK_MAX_MS = 600000 };
 
@@ -146,6 +147,60 @@ static void clock_jump(const struct planned *p, bool on)
     victim(p)->machine->clock_offset_ms = !on ? 0 : p->who & 32 ? ms : -ms;
 }
 
+/* ---- sick hosts ---- */
+
+static struct daemon *patient(const struct planned *p)
+{
+    return network.nodes[p->who % network.node_cnt];
+}
+
+static void disk_full(const struct planned *p, bool on)
+{
+    node_set_sick(patient(p), SICK_DISK_FULL, on);
+}
+
+static void capacity_full(const struct planned *p, bool on)
+{
+    node_set_sick(patient(p), SICK_CAPACITY_FULL, on);
+}
+
+static void read_only(const struct planned *p, bool on)
+{
+    node_set_sick(patient(p), SICK_READ_ONLY, on);
+}
+
+static void behind(const struct planned *p, bool on)
+{
+    node_set_sick(patient(p), SICK_BEHIND, on);
+}
+
+static void clock_fast(const struct planned *p, bool on)
+{
+    node_set_sick(patient(p), SICK_CLOCK_FAST, on);
+}
+
+static void clock_slow(const struct planned *p, bool on)
+{
+    node_set_sick(patient(p), SICK_CLOCK_SLOW, on);
+}
+
+/* Always the same node, because no file survives the loss of all its disks. */
+static bool emptied(struct attempt *a)
+{
+    struct daemon *d = network.nodes[0];
+    (void)a;
+    if (d->machine->disk_full || d->machine->read_only) return false;
+    world_kill(d, 0);
+    node_empty_disk(d);
+    return true;
+}
+
+/* Of any daemon. */
+static void no_space(const struct planned *p, bool on)
+{
+    victim(p)->machine->disk_full = on;
+}
+
 /* ---- disks and keys ---- */
 
 static const struct planned *planned_of(const struct attempt *a)
@@ -262,8 +317,10 @@ enum {
     SINGLE = 8,     /* only with a single sequencer */
     COMMITTEE = 16, /* only with a committee */
     SHORT = 32,     /* only with short windows */
-    VERSION_1 = 64,
+    OLDER = 64,     /* only under an older protocol */
     NODES = 128,
+    HARMLESS = 256, /* uploads must not wait for it */
+    SICK = NODES | HARMLESS,
     FORGERY = MISUSE | SINGLE
 };
 
@@ -290,6 +347,14 @@ static const struct fault {
     {"no_quorum", 1, 0, no_quorum, NULL},
     {"lies", 1, 0, lies, NULL},
     {"clock", 1, 0, clock_jump, NULL},
+    {"disk_full", 1, SICK, disk_full, NULL},
+    {"capacity_full", 1, SICK, capacity_full, NULL},
+    {"read_only", 1, SICK, read_only, NULL},
+    {"behind", 1, SICK, behind, NULL},
+    {"clock_fast", 1, SICK, clock_fast, NULL},
+    {"clock_slow", 1, SICK, clock_slow, NULL},
+    {"emptied", 1, SICK, NULL, emptied},
+    {"no_space", 2, 0, no_space, NULL},
     {"key_lost", 1, SINGLE, key_lost, NULL},
     {"standby", 1, SINGLE, standby, NULL},
     {"wiped", 2, COMMITTEE, wiped, NULL},
@@ -307,7 +372,8 @@ static const struct fault {
     {"two_certificates", 1, FORGERY, NULL, attack_two_certificates},
     {"hand_off", 1, FORGERY | SHORT, NULL, attack_hand_off},
     {"signed_twice", 1, SINGLE, NULL, attack_signed_twice},
-    {"upgrade", 8, SINGLE | VERSION_1, NULL, attack_upgrade},
+    {"upgrade", 0, SINGLE | OLDER, NULL, attack_upgrade}, /* plan_make places these two */
+    {"timed_upload", 0, NODES | HARMLESS, NULL, traffic_timed_upload},
     {"challenge", 1, SINGLE | SHORT | NODES, NULL, attack_challenge},
     {"checkpoint", 1, 0, NULL, attack_checkpoint},
     {"overflow", 0, FORGERY, NULL, attack_overflow}, /* these two are expensive; the cases have them */
@@ -326,7 +392,8 @@ const char *fault_name(uint32_t kind)
 
 static uint32_t unfit(const struct plan *p)
 {
-    return (p->committee ? SINGLE : COMMITTEE) | (p->version == 1 ? 0 : VERSION_1) | (p->nodes ? 0 : NODES);
+    return (p->committee ? SINGLE : COMMITTEE) | (protocol_of(p->version) == protocol_of(0) ? OLDER : 0) |
+           (p->nodes ? 0 : NODES);
 }
 
 uint32_t fault_weight(uint32_t kind, const struct plan *p, bool honest)
@@ -342,11 +409,13 @@ void faults_step(void)
         const struct fault *f = &faults[p->kind];
         struct attempt *a = &world->attempts[i];
         if (a->ended || sim.now_ms < world->begun_ms + p->from_ms || (world->quiet && !a->batch.len && !a->stage)) continue;
-        SIM_CHECK(!(f->flags & unfit(&world->plan) & ~(uint32_t)NODES), "the fault %s does not fit this network", f->name);
+        if (f->flags & NODES && !network.node_cnt) continue; /* shrinking has removed them */
+        SIM_CHECK(!(f->flags & unfit(&world->plan)), "the fault %s does not fit this network", f->name);
         if (!a->begun) sim_note("fault %s %u begins", f->name, p->who);
         if (!a->begun && f->turn) f->turn(p, true);
         a->begun = true;
         world->celestia_troubled |= f->flags & CELESTIA;
+        world->disturbed |= !(f->flags & HARMLESS);
         a->ended = f->turn ? sim.now_ms >= world->begun_ms + p->to_ms : f->attempt(a);
         if (a->ended) sim_note("fault %s ends", f->name);
         if (a->ended && f->turn) f->turn(p, false);
@@ -364,6 +433,7 @@ void faults_mend(void)
         m->writes_left = m->block_read_ms = 0;
         m->celestia_cut = false; /* after a takeover, a fault ends for another victim than it began for */
         m->clock_offset_ms = 0;
+        m->disk_full = false;
         for (uint32_t k = 0; k < i; k++) machine_cut(m, network.daemons[k]->machine, false);
         if (daemon_running(d) && !m->stopped) process_freeze(d->process, false);
     }

@@ -14,7 +14,7 @@ void forge_event(uint32_t event, const void *fields)
 {
     static uint8_t payload[PAYLOAD_CAP];
     const struct dsdn_event_desc *desc = &dsdn_event_table.events[event];
-    uint8_t version = world->plan.version == 1 ? 1 : desc->version;
+    uint8_t version = dsdn_event_newest(desc, protocol_of(world->plan.version));
     uint32_t len;
     MUST(dsdn_event_encode(desc, version, fields, payload, sizeof payload, &len, &failure));
     MUST(dsdn_batch_builder_event(builder, desc->type, version, payload, len, &failure));

@@ -62,6 +62,12 @@ static void on_settled(struct subject *s, uint64_t end)
     }
 }
 
+/* A checkpoint that cannot be written raises an alarm too. */
+static bool is_disk_alarm(const struct subject *s, const struct dsdn_follow_event *e)
+{
+    return s->disk_failed && (e->error.code == DSDN_E_NO_SPACE || e->error.code == DSDN_E_IO);
+}
+
 void invariants_event(struct subject *s, struct dsdn_follow *follow, const struct dsdn_follow_event *e)
 {
     switch (e->kind) {
@@ -75,6 +81,7 @@ void invariants_event(struct subject *s, struct dsdn_follow *follow, const struc
         return;
     case DSDN_FOLLOW_EVIDENCE:
     case DSDN_FOLLOW_ALARM:
+        if (is_disk_alarm(s, e)) return;
         SIM_CHECK(world->misused, "%s accuses an honest key: %s", name_of(s), e->error.message);
         world->occurred |= 1u << (e->kind == DSDN_FOLLOW_ALARM ? OCCURS_alarm : OCCURS_evidence);
         return;
@@ -99,11 +106,11 @@ WRAP(int, dsdn_follow_sync, (struct dsdn_follow *follow, struct dsdn_error *erro
 
 static const struct dsdn_catalogue *release_of(const struct subject *s, const struct dsdn_catalogue *newest)
 {
-    static const uint64_t versions[] = {DSDN_PROTOCOL(1, 0, 0), 0};
+    static uint64_t versions[2];
     static struct dsdn_catalogue old;
     if (!s || !s->outdated) return newest;
     old = *newest;
-    old.version = versions[0];
+    old.version = versions[0] = protocol_of(world->plan.version);
     old.versions = versions;
     return &old;
 }

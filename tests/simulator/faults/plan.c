@@ -6,6 +6,10 @@
 #include <inttypes.h>
 
 enum { FIRST_MS = 20000, MAINNET_SCALE = 6 /* its outage timeouts are this much longer */ };
+enum {
+    UPLOAD_MS = 40000,         /* longer than an upload takes */
+    SICKNESS_NOTICE_MS = 30000 /* the network must pass over a node that has been sick for this long */
+};
 
 const char *occurrence_name(enum occurrence o)
 {
@@ -39,30 +43,70 @@ static uint32_t any_kind(uint64_t *random, const struct plan *p, bool honest)
     return kind;
 }
 
+static void add_fault(struct plan *p, uint32_t kind, uint64_t from_ms, uint64_t to_ms, uint32_t who)
+{
+    p->faults[p->fault_cnt++] = (struct planned){kind, from_ms, to_ms, who};
+}
+
+/* Of ten plans, seven run the newest protocol and one an older one.  Two upgrade to the newest: one from its
+ * predecessor, and one from any version.  Returns true for those. */
+static bool choose_version(struct plan *p, uint64_t *random)
+{
+    enum { FROM_PREVIOUS = 4, FROM_ANY = 7, OLDER = 9 };
+    uint64_t turn = (p->seed + p->seed / 10) % 10; /* so that each gets odd and even seeds */
+    if (turn == FROM_PREVIOUS) p->version = newest_version() - 1;
+    if (turn == FROM_ANY || turn == OLDER) p->version = 1 + below(random, newest_version() - 1);
+    return turn == FROM_PREVIOUS || turn == FROM_ANY;
+}
+
+/* A fourth node falls sick, and an upload is timed before any other fault begins.  The sickness lasts into
+ * those.  Returns when they may begin. */
+static uint64_t add_sick_node(struct plan *p, uint64_t *random)
+{
+    static const char *const kinds[] = {"disk_full",  "capacity_full", "read_only", "behind",
+                                        "clock_fast", "clock_slow",    "emptied"};
+    uint32_t kind = fault_named(kinds[below(random, sizeof kinds / sizeof *kinds)]);
+    uint64_t upload_ms = UPLOAD_MS + SICKNESS_NOTICE_MS, end_ms = upload_ms + 2 * UPLOAD_MS;
+    p->nodes++;
+    add_fault(p, kind, UPLOAD_MS, end_ms + below(random, 3 * MINUTE), 0);
+    add_fault(p, fault_named("timed_upload"), upload_ms, upload_ms, 0);
+    p->expected |= 1u << OCCURS_timed_upload;
+    return end_ms;
+}
+
 /* Most plans have an outage, and the other faults cluster around it.  Nobody misuses a key in a plan with an odd seed, which
  * allows stricter checks. */
 void plan_make(struct plan *p, uint64_t seed)
 {
     uint64_t random = random_mix(seed);
-    *p = (struct plan){.seed = seed, .version = seed % 10 == 4 ? 1 : 2, .mainnet = seed % 3 == 0, .committee = seed % 8 == 5 ? 3 : 0};
-    p->nodes = p->version == 2 ? 3 : 0;
-    p->fault_cnt = 6 + below(&random, 5);
+    *p = (struct plan){.seed = seed, .mainnet = seed % 3 == 0};
+    bool upgrades = choose_version(p, &random);
+    p->committee = seed % 8 == 5 && !upgrades && p->version != 1 ? 3 : 0;
+    p->nodes = p->version == 1 ? 0 : 3;
     uint64_t scale = p->mainnet ? MAINNET_SCALE : 1;
     uint64_t from = FIRST_MS + below(&random, 40 * SECOND), away = (MINUTE + below(&random, 200 * SECOND)) * scale;
-    for (uint32_t i = 0; i < p->fault_cnt; i++) {
+    if (!p->version && below(&random, 2)) from += add_sick_node(p, &random);
+    if (below(&random, 8))
+        add_fault(p, fault_named(below(&random, 3) ? "outage" : "cut"), from, from + away, 0);
+    for (uint32_t left = 5 + below(&random, 5); left; left--) {
         uint64_t at = from - 10 * SECOND + below(&random, away + MINUTE * scale);
+        uint64_t lasts = (5 * SECOND + below(&random, MINUTE)) * scale;
         uint32_t kind = any_kind(&random, p, seed % 2);
-        p->faults[i] = (struct planned){kind, at, at + (5 * SECOND + below(&random, MINUTE)) * scale, below(&random, 1 << 30)};
+        add_fault(p, kind, at, at + lasts, below(&random, 1 << 30));
     }
-    if (below(&random, 8)) p->faults[0] = (struct planned){fault_named(below(&random, 3) ? "outage" : "cut"), from, from + away, 0};
+    if (!upgrades) return;
+    uint64_t at = below(&random, from + away);
+    add_fault(p, fault_named("upgrade"), at, at, 0);
+    p->expected |= 1u << OCCURS_upgraded;
 }
 
 /* ---- as text ---- */
 
 void plan_write(const struct plan *p, FILE *to)
 {
-    (void)fprintf(to, "seed %" PRIu64 "\nnodes %u\ncommittee %u\nversion %u\nmainnet %u\n", p->seed, p->nodes, p->committee, p->version,
-                  p->mainnet);
+    (void)fprintf(to, "seed %" PRIu64 "\nnodes %u\ncommittee %u\nmainnet %u\n", p->seed, p->nodes,
+                  p->committee, p->mainnet);
+    if (p->version) (void)fprintf(to, "version %u\n", p->version);
     for (const struct planned *f = p->faults; f < p->faults + p->fault_cnt; f++)
         (void)fprintf(to, "fault %s %" PRIu64 " %" PRIu64 " %u\n", fault_name(f->kind), f->from_ms, f->to_ms, f->who);
     for (enum occurrence o = 0; o < OCCURRENCES; o++)
@@ -76,7 +120,7 @@ static bool read_line(struct plan *p, const char *line)
     if (line[0] == '#' || line[0] == '\n' || sscanf(line, "seed %" SCNu64, &p->seed) == 1) return true;
     if (sscanf(line, "nodes %u", &p->nodes) == 1) return p->nodes <= PLAN_NODES;
     if (sscanf(line, "committee %u", &p->committee) == 1) return p->committee <= PLAN_COMMITTEE;
-    if (sscanf(line, "version %u", &p->version) == 1) return p->version == 1 || p->version == 2;
+    if (sscanf(line, "version %u", &p->version) == 1) return p->version <= newest_version();
     if (sscanf(line, "mainnet %u", &p->mainnet) == 1) return p->mainnet <= 1;
     if (sscanf(line, "expect %31s", name) == 1) {
         enum occurrence o = 0;
@@ -96,7 +140,7 @@ void plan_read(struct plan *p, const char *path)
     char text[256];
     FILE *file = path ? fopen(path, "r") : NULL;
     SIM_CHECK(file, "cannot read the plan %s", path ? path : "in SIM_PLAN");
-    *p = (struct plan){.version = 2};
+    *p = (struct plan){.seed = 0};
     for (uint32_t line = 1; fgets(text, sizeof text, file); line++) SIM_CHECK(read_line(p, text), "%s:%u: invalid line", path, line);
     (void)fclose(file);
 }

@@ -1,12 +1,12 @@
 /* plan.h: a fault plan, which determines a run.  It is generated from a seed or read from a file:
  *
  *     seed 17                       for everything that is left to chance
- *     nodes 3                       storage nodes; three validators, an emergency store and a gateway always run
- *     committee 3                   coordinators that share the sequencer's key; 0: a single sequencer
- *     version 2                     major protocol version of the genesis; version 1 has no nodes
- *     mainnet 1                     0: short windows and timeouts, so that batches become final during the faults
- *     fault outage 34000 98000 3    from 34 s to 98 s; the last number selects the victim or the severity
- *     expect rollback               the run fails unless this occurs (OCCURRENCE_LIST)
+ *     nodes 3                       storage nodes; three validators, an emergency store and a gateway always
+ * run committee 3                   coordinators that share the sequencer's key; 0: a single sequencer
+ *     version 2                     major protocol version of the genesis, by default the newest; version 1
+ * has no nodes mainnet 1                     0: short windows and timeouts, so that batches become final
+ * during the faults fault outage 34000 98000 3    from 34 s to 98 s; the last number selects the victim or
+ * the severity expect rollback               the run fails unless this occurs (OCCURRENCE_LIST)
  *
  * Lines that start with # are comments. */
 #ifndef DSDN_TESTS_SIMULATOR_FAULTS_PLAN_H
@@ -18,17 +18,21 @@
 
 enum { PLAN_FAULTS = 16, PLAN_NODES = 6, PLAN_COMMITTEE = 4 };
 
-#define OCCURRENCE_LIST(X)                                                        \
-    X(rollback)       /* a daemon rolled back */                                  \
-    X(evidence)       /* a daemon found proof of misbehaviour */                  \
-    X(alarm)          /* a daemon saw two certificates for one sequence number */ \
-    X(quorum)         /* a batch was applied on the quorum's certificate */       \
-    X(emergency)      /* a batch was applied on the emergency store's */          \
-    X(takeover)       /* a new sequencer took over */                             \
-    X(forged_applied) /* a daemon applied a forged batch */                       \
-    X(torn_step)      /* a process died between two writes */                     \
-    X(lie)            /* a validator sent a false response */                     \
-    X(upgrade)        /* a daemon stopped for a newer release */                  \
+#define OCCURRENCE_LIST(X)                                                                                   \
+    X(rollback)       /* a daemon rolled back */                                                             \
+    X(evidence)       /* a daemon found proof of misbehaviour */                                             \
+    X(alarm)          /* a daemon saw two certificates for one sequence number */                            \
+    X(quorum)         /* a batch was applied on the quorum's certificate */                                  \
+    X(emergency)      /* a batch was applied on the emergency store's */                                     \
+    X(takeover)       /* a new sequencer took over */                                                        \
+    X(forged_applied) /* a daemon applied a forged batch */                                                  \
+    X(torn_step)      /* a process died between two writes */                                                \
+    X(lie)            /* a validator sent a false response */                                                \
+    X(upgrade)        /* a daemon stopped for a newer release */                                             \
+    X(upgraded)       /* the log moved to the newest protocol */                                             \
+    X(reports)        /* a window of validators' reports counted */                                          \
+    X(bucket)         /* a key of a bucket was written and read back */                                      \
+    X(timed_upload)   /* an upload was timed while a node was sick */                                        \
     X(all_faults)     /* every fault of the plan found its opportunity */
 
 enum occurrence {
@@ -47,7 +51,8 @@ struct planned {
 
 struct plan {
     uint64_t seed;
-    uint32_t nodes, committee, version, mainnet;
+    uint32_t nodes, committee, mainnet;
+    uint32_t version;  /* 0: the newest */
     uint32_t expected; /* one bit for each occurrence */
     uint32_t fault_cnt;
     struct planned faults[PLAN_FAULTS];

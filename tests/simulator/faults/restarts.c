@@ -30,7 +30,7 @@ static bool outage_is_open(void)
 /* No batch is final yet, so each restart passes through the outage again. */
 SCENARIO(restart_after_outage, 1)
 {
-    world_begin(&(struct plan){.seed = seed, .version = 2, .mainnet = 1, .expected = 1u << OCCURS_quorum}, NULL);
+    world_begin(&(struct plan){.seed = seed, .mainnet = 1, .expected = 1u << OCCURS_quorum}, NULL);
     world_run(2 * MINUTE);
     world->celestia_troubled = celestia.down = true;
     WORLD_AWAIT(outage_is_open(), 10 * MINUTE);
@@ -51,7 +51,8 @@ SCENARIO(restart_after_outage, 1)
 /* Celestia responds, but the newest batches are only on the fallback layers. */
 SCENARIO(restart_during_halt, 1)
 {
-    world_begin(&(struct plan){.seed = seed, .version = 2, .nodes = 1, .mainnet = 1, .expected = 1u << OCCURS_quorum}, NULL);
+    world_begin(&(struct plan){.seed = seed, .nodes = 1, .mainnet = 1, .expected = 1u << OCCURS_quorum},
+                NULL);
     world->celestia_troubled = celestia.halted = true;
     world_run(8 * MINUTE);
     for (uint32_t i = 0; i < network.daemon_cnt; i++) {
@@ -71,7 +72,7 @@ SCENARIO(restart_during_halt, 1)
  * until it has been certified. */
 SCENARIO(restart_without_cache, 1)
 {
-    world_begin(&(struct plan){.seed = seed, .version = 2, .committee = 3}, NULL);
+    world_begin(&(struct plan){.seed = seed, .committee = 3}, NULL);
     world_run(MINUTE);
     sim_copy("coordinator/data/heights", "heights");
     traffic_post_direct();
@@ -93,7 +94,7 @@ SCENARIO(restart_without_cache, 1)
 /* Catching up takes longer than Celestia may be silent. */
 SCENARIO(long_catch_up, 1)
 {
-    world_begin(&(struct plan){.seed = seed, .version = 2, .mainnet = 1}, NULL);
+    world_begin(&(struct plan){.seed = seed, .mainnet = 1}, NULL);
     world_run(MINUTE);
     world->quiet = true;
     world_kill(network.coordinator, 7 * HOUR);
@@ -107,7 +108,7 @@ SCENARIO(long_catch_up, 1)
 /* Its signer lock is new, so its publisher does not look at the key for two hours. */
 SCENARIO(standby_coordinator, 1)
 {
-    world_begin(&(struct plan){.seed = seed, .version = 2, .mainnet = 1}, NULL);
+    world_begin(&(struct plan){.seed = seed, .mainnet = 1}, NULL);
     world_enter(world->successor);
     WORLD_AWAIT(has_state(world->successor), MINUTE);
     traffic_submit(USER_STRAY, world->successor);
@@ -118,7 +119,7 @@ SCENARIO(standby_coordinator, 1)
 /* The committee needs the member that has lost its signer lock, and asks it while it is still catching up. */
 SCENARIO(member_loses_lock, 1)
 {
-    world_begin(&(struct plan){.seed = seed, .version = 2, .committee = 3}, NULL);
+    world_begin(&(struct plan){.seed = seed, .committee = 3}, NULL);
     world_run(MINUTE);
     world_leave(network.members[1]);
     world_kill(network.members[2], 10 * MINUTE);
@@ -168,7 +169,8 @@ static void replace_draw(const uint8_t origin_hash[32])
     dsdn_buffer_free(&buffer);
 }
 
-/* The receipt is the same after the rollback, but another block of the file has to be proved. */
+/* The receipt is the same after the rollback, but another block of the file has to be proved.  Only in
+ * protocol 2 does the claim carry that proof. */
 SCENARIO(claim_after_rollback, 1)
 {
     struct test_file file = {.name = "rented", .seed = seed, .size = 2000000};

@@ -89,12 +89,60 @@ static bool uploading(void)
     return world->upload_cnt && process_status(world->uploads[world->upload_cnt - 1].process)->running;
 }
 
-static void upload(void)
+static int put(struct dsdn *client, void *upload, struct dsdn_error *error)
+{
+    struct upload *u = upload;
+    int rc = action_put(client, &u->file, error);
+    u->took_ms = sim.now_ms - u->begun_ms;
+    return rc;
+}
+
+static void upload(bool in_bucket)
 {
     struct upload *u = &world->uploads[world->upload_cnt++];
-    u->file = (struct test_file){.seed = world->upload_cnt, .size = sim_between(20000, 60000), .copies = COPIES};
+    u->file = (struct test_file){.seed = world->upload_cnt,
+                                 .size = sim_between(20000, 60000),
+                                 .copies = COPIES,
+                                 .in_bucket = in_bucket};
     (void)snprintf(u->file.name, sizeof u->file.name, "file-%u", world->upload_cnt);
-    u->process = user_start(network.users[USER_FILES], action_put, &u->file);
+    u->begun_ms = sim.now_ms;
+    u->process = user_start(network.users[USER_FILES], put, u);
+}
+
+static bool can_upload(void)
+{
+    return world->plan.nodes >= COPIES && world->upload_cnt < UPLOADS_MAX && !uploading();
+}
+
+/* The first upload shows the usual time.  The others wait for the faults, and most go to a bucket. */
+static void upload_at_random(void)
+{
+    if (!can_upload()) return;
+    if (!world->upload_cnt)
+        upload(false);
+    else if (world->disturbed && sim_chance(5))
+        upload(dsdn_state_v3(observer_state()) && sim_chance(60));
+}
+
+bool traffic_timed_upload(struct attempt *a)
+{
+    if (world->disturbed) return true;
+    if (!a->stage) {
+        if (!world->upload_cnt || !can_upload()) return false;
+        upload(false);
+        a->stage++;
+    }
+    const struct upload *u = &world->uploads[world->upload_cnt - 1];
+    uint64_t usual_ms = world->uploads[0].took_ms,
+             took_ms = uploading() ? sim.now_ms - u->begun_ms : u->took_ms;
+    SIM_CHECK(took_ms <= 2 * usual_ms || took_ms <= usual_ms + 10 * SECOND,
+              "a sick node holds up an upload, which usually takes %llu ms", (unsigned long long)usual_ms);
+    if (uploading()) return false;
+    SIM_CHECK(!process_status(u->process)->rc, "an upload fails because a node is sick");
+    sim_note("the upload took %llu ms, and the first one %llu", (unsigned long long)took_ms,
+             (unsigned long long)usual_ms);
+    OCCURRED(timed_upload);
+    return true;
 }
 
 /* A rollback may undo an upload that was reported as done, if a key was misused. */
@@ -157,7 +205,7 @@ void traffic_step(void)
 {
     if (world->quiet || sim.now_ms < next_ms) return;
     next_ms = sim.now_ms + sim_between(SECOND / 2, world->plan.mainnet ? 50 * SECOND : 9 * SECOND);
-    if (world->plan.nodes >= COPIES && world->upload_cnt < UPLOADS_MAX && !uploading() && (!world->upload_cnt || sim_chance(5))) upload();
+    upload_at_random();
     if (world->successor && world->successor != world->sequencer && daemon_running(world->successor))
         traffic_submit(USER_STRAY, world->successor);
     if (direct_height != celestia.height && sim_chance(DIRECT_PERCENT)) {
@@ -185,8 +233,23 @@ const char *traffic_owed(const struct dsdn_state *s)
     }
     if (uploading()) return "an upload neither succeeds nor fails";
     for (const struct upload *u = world->uploads; u < world->uploads + world->upload_cnt; u++)
-        if (!world->misused && is_promised(u) && !is_replicated(s, u)) return "a file lacks replicas";
+        if (!world->misused && is_promised(u) && !u->file.in_bucket && !is_replicated(s, u))
+            return "a file lacks replicas";
     return NULL;
+}
+
+/* The copies that the log shows must also be on the disks. */
+static void check_file(struct upload *u)
+{
+    struct user *owner = network.users[USER_FILES];
+    if (!u->file.in_bucket && !is_replicated(observer_state(), u)) return;
+    USER_DOES(owner, action_get, &u->file);
+    if (u->file.in_bucket)
+        OCCURRED(bucket);
+    else
+        for (uint64_t begun_ms = sim.now_ms; user_run(owner, action_verify, &u->file, NULL);
+             world_run(MINUTE))
+            SIM_CHECK(sim.now_ms - begun_ms < 10 * MINUTE, "a node lacks its copy of %s", u->file.name);
 }
 
 void traffic_check(void)
@@ -197,5 +260,5 @@ void traffic_check(void)
                   (unsigned long long)(units / AMOUNT));
     }
     for (struct upload *u = world->uploads; u < world->uploads + world->upload_cnt; u++)
-        if (is_promised(u) && is_replicated(observer_state(), u)) USER_DOES(network.users[USER_FILES], action_get, &u->file);
+        if (is_promised(u)) check_file(u);
 }

@@ -1,12 +1,17 @@
 /* world.c: sets up the network of a plan, restarts its daemons, and checks that it recovers. */
 #include "tests/simulator/faults/world.h"
 
+#include "roles/chain/queries.h"
+#include "roles/committee/queries.h"
+#include "roles/duty/queries.h"
+#include "services/coordinator/profiles.h"
 #include "tests/simulator/platform/private.h"
 
 #define SHORT_WINDOWS "fork_window=6 origin_lag_max=20 authority_timeout_ms=120000 handoff_ms=60000"
 #define SHORT_PROOFS  "answer_ms=180000 proof_rest_ms=0"
+#define SHORT_DUTIES  "duty_ms=120000"
 
-enum { STEP_MS = 500, CALM_MS = 30000 };
+enum { STEP_MS = 500, CALM_MS = 30000, RESTART_MS = 10000 };
 
 struct world *world;
 struct dsdn_error failure;
@@ -65,15 +70,21 @@ static void supervise(struct daemon *d)
         if (s->loses_power) machine_lose_power(d->machine);
         world_kill(d, s->down_ms);
     }
+    bool disk_fails = d->machine->disk_full || d->machine->read_only;
+    s->disk_failed |= disk_fails;
     if (s->absent || daemon_running(d)) return;
     const struct process_status *status = d->process ? process_status(d->process) : NULL;
     if (status && status->rc == DSDN_E_UPGRADE_REQUIRED && s->outdated) {
         OCCURRED(upgrade);
         s->outdated = false;
     } else {
-        SIM_CHECK(!status || status->killed, "%s exited: %s", d->machine->name, status->error.message);
+        SIM_CHECK(!status || status->killed || s->disk_failed, "%s exited: %s", d->machine->name,
+                  status->error.message);
     }
-    if (sim.now_ms >= s->start_ms) daemon_start(d);
+    if (sim.now_ms < s->start_ms) return;
+    s->disk_failed = disk_fails;
+    if (disk_fails) s->start_ms = sim.now_ms + RESTART_MS;
+    daemon_start(d);
 }
 
 static void step(uint64_t ms)
@@ -134,9 +145,13 @@ static void list_coordinators(void)
 void world_begin(const struct plan *plan, const char *parameters)
 {
     char all[300];
-    (void)snprintf(all, sizeof all, "%s %s %s", plan->mainnet ? "" : SHORT_WINDOWS, plan->mainnet || plan->version == 1 ? "" : SHORT_PROOFS,
-                   parameters ? parameters : "");
+    bool has_profile = protocol_of(plan->version) >= PROFILE_PROTOCOL;
+    (void)snprintf(all, sizeof all, "%s %s %s %s", plan->mainnet ? "" : SHORT_WINDOWS,
+                   plan->mainnet || plan->version == 1 ? "" : SHORT_PROOFS,
+                   plan->mainnet || !has_profile ? "" : SHORT_DUTIES, parameters ? parameters : "");
     network_create(plan->seed, (struct network_plan){.validators = MEMBERS,
+                                                     .staked_quorum = has_profile,
+                                                     .profile = has_profile ? "mainnet" : NULL,
                                                      .emergency = true,
                                                      .users = USER_CNT,
                                                      .nodes = plan->nodes,
@@ -167,7 +182,7 @@ void world_begin(const struct plan *plan, const char *parameters)
         configure(d); /* it starts when time next passes */
         USER_DOES(network.operator, action_register, d);
     }
-    WORLD_AWAIT(observer_log().next, 5 * MINUTE);
+    WORLD_AWAIT(observer_log().next && network_is_placed(), 5 * MINUTE);
     world->quiet = false;
     world->junk = 1;
     world->begun_ms = sim.now_ms;
@@ -191,6 +206,8 @@ static const char *unrest(uint64_t awaited)
     }
     if (!dsdn_equal32(dsdn_head(observer_state())->authority, world->sequencer->key.public_key) && !world->plan.committee)
         return "the successor has not taken over";
+    if (world->upgrades && dsdn_head(observer_state())->version != protocol_of(0))
+        return "the upgrade does not happen";
     if (observed.next <= awaited) return "no new batch is published";
     if (!world->plan.mainnet && observed.settled < awaited) return "batches do not become final";
     return traffic_owed(observer_state());
@@ -220,11 +237,27 @@ static uint64_t check_roots(void)
     return dsdn_load64(root);
 }
 
+/* No fault lasts long enough to cost an honest validator its seat or any stake. */
+static void check_ledger(void)
+{
+    const struct dsdn_state *s = observer_state();
+    SIM_CHECK(dsdn_supply_sound(s), "the supply does not add up");
+    for (uint32_t i = 0; network.plan.staked_quorum && i < MEMBERS; i++) {
+        const uint8_t *key = network.validators[i]->key.public_key;
+        const struct dsdn_row_standing *standing = dsdn_standing_of(s, key);
+        bool unharmed = dsdn_validator_active(s, key) &&
+                        dsdn_stake_of(s, key, key, DSDN_NODE_ROLE_VALIDATOR) >= QUORUM_STAKE;
+        SIM_CHECK(unharmed || world->misused, "the honest validator %u was punished", i);
+        if (standing && standing->reported) OCCURRED(reports);
+    }
+}
+
 static void check_expected(void)
 {
     bool all = true;
     for (uint32_t i = 0; i < world->plan.fault_cnt; i++) all = all && world->attempts[i].ended;
     if (all) OCCURRED(all_faults);
+    if (world->upgrades) OCCURRED(upgraded);
     for (enum occurrence o = 0; o < OCCURRENCES; o++) {
         if (world->occurred >> o & 1) sim_note("occurred: %s", occurrence_name(o));
         SIM_CHECK(!(world->plan.expected & ~world->occurred & 1u << o), "the plan expects %s, which did not occur", occurrence_name(o));
@@ -245,6 +278,7 @@ uint64_t world_end(void)
     await_recovery(observer_log().next);
     traffic_check();
     uint64_t result = check_roots();
+    check_ledger();
     check_expected();
     observer_close();
     dsdn_batch_builder_free(builder);

@@ -9,7 +9,7 @@
 #include "tests/simulator/faults/plan.h"
 #include "tests/simulator/scenario.h"
 
-enum { MEMBERS = 3, BATCHES_MAX = 8192, TRANSFERS_MAX = 4096, UPLOADS_MAX = 3, SUBJECTS_MAX = 48 };
+enum { MEMBERS = 3, BATCHES_MAX = 8192, TRANSFERS_MAX = 4096, UPLOADS_MAX = 4, SUBJECTS_MAX = 48 };
 
 /* The users of network.users, by what they do. */
 enum { USER_POOL = 0, POOL_USERS = 3, USER_DIRECT = POOL_USERS, USER_STRAY, USER_FILES, USER_FORGER, USER_CNT };
@@ -25,7 +25,8 @@ struct subject {
     bool loses_power;
 
     bool lies;     /* one bit of each response is flipped */
-    bool outdated; /* its release knows only protocol version 1 */
+    bool outdated; /* its release knows only the protocol of the genesis */
+    bool disk_failed; /* while its newest process ran, which may therefore exit */
     bool restored; /* it runs from a backup */
 
     /* What it has done over all its restarts. */
@@ -71,6 +72,8 @@ struct world {
 
     bool misused;           /* a key has signed what its honest owner would not */
     bool celestia_troubled; /* a fault has affected somebody's access to Celestia */
+    bool disturbed;         /* a fault has begun that may delay uploads; a sick node must not */
+    bool upgrades;          /* the log has to reach the newest protocol */
     uint32_t junk;          /* blobs of strangers in each block, at most */
     bool quiet;             /* users submit nothing more */
 
@@ -81,6 +84,7 @@ struct world {
     struct upload {
         struct test_file file;
         struct process *process;
+        uint64_t begun_ms, took_ms;
     } uploads[UPLOADS_MAX];
     uint32_t upload_cnt;
     uint64_t nonces[USER_CNT];
@@ -178,6 +182,8 @@ void traffic_step(void);
 void traffic_submit(uint32_t user, struct daemon *to);
 /* Posts a transfer to Celestia. */
 void traffic_post_direct(void);
+/* Uploads a file, which may take twice as long as the first one did, or ten seconds more. */
+attack traffic_timed_upload;
 /* What the network still owes its users in this state; NULL: nothing. */
 const char *traffic_owed(const struct dsdn_state *s);
 /* Checks each transfer and reads each file. */

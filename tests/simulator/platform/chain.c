@@ -33,7 +33,7 @@ static struct block *add_block(uint64_t time_ms)
     return &blocks[celestia.height];
 }
 
-/* A batch that is empty or holds only heartbeats gives no follower anything to do. */
+/* A batch that is empty or holds only heartbeats and reports gives no follower anything to do. */
 static bool is_routine(const struct dsdn_da_blob *blob)
 {
     struct dsdn_batch batch;
@@ -44,7 +44,10 @@ static bool is_routine(const struct dsdn_da_blob *blob)
         if (dsdn_bundle_next(batch.body, &at, end, &bundle, NULL) || bundle.event_count != 1) return false;
         const uint8_t *event = bundle.events;
         if (dsdn_frame_next(batch.body, &event, at, &frame, NULL)) return false;
-        if (frame.type != dsdn_catalogue.events->events[dsdn_EVENT_node_heartbeat].type) return false;
+        const struct dsdn_event_desc *events = dsdn_catalogue.events->events;
+        if (frame.type != events[dsdn_EVENT_node_heartbeat].type &&
+            frame.type != events[dsdn_EVENT_validator_reported].type)
+            return false;
     }
     return true;
 }

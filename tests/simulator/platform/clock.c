@@ -31,11 +31,14 @@ WRAP(int, usleep, (useconds_t us))
     return 0;
 }
 
+int REAL(poll)(struct pollfd *fds, nfds_t cnt, int timeout_ms);
+
 static int count_ready(struct pollfd *fds, nfds_t cnt)
 {
     int ready = 0;
     for (nfds_t i = 0; i < cnt; i++) {
-        bool readable = carrier_is_fd(fds[i].fd) ? carrier_readable(fds[i].fd) : fds[i].fd >= 0; /* files are always ready */
+        bool readable =
+            carrier_is_fd(fds[i].fd) ? carrier_readable(fds[i].fd) : REAL(poll)(&fds[i], 1, 0) > 0;
         fds[i].revents = readable ? POLLIN : 0;
         ready += readable;
     }

@@ -8,6 +8,7 @@
 #include <ftw.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/eventfd.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -287,6 +288,17 @@ WRAP(int, openat, (int dir, const char *path, int flags, ...))
     va_end(args);
     if ((flags & O_ACCMODE) != O_RDONLY && disk_is_read_only()) return -1;
     return own(REAL(openat)(dir, path, flags, mode));
+}
+
+WRAP(int, eventfd, (unsigned count, int flags))
+{
+    return own(REAL(eventfd)(count, flags));
+}
+
+WRAP(int, eventfd_write, (int fd, eventfd_t value))
+{
+    if (current) process_notify(current);
+    return REAL(eventfd_write)(fd, value);
 }
 
 static void disown(int fd)

@@ -243,6 +243,13 @@ static struct user *user_new(struct machine *m, struct genesis_options *genesis)
     return u;
 }
 
+static void add_stake(struct genesis_options *genesis, const struct daemon *d, uint64_t units)
+{
+    char text[96];
+    (void)snprintf(text, sizeof text, "%s=%llu", d->id, (unsigned long long)(units / TOKEN));
+    SIM_CHECK(accounts_add_validator(&genesis->accounts, text), "too many validators");
+}
+
 static void add_validators(struct genesis_options *genesis)
 {
     char name[24], *at = network.fallback;
@@ -250,6 +257,7 @@ static void add_validators(struct genesis_options *genesis)
         (void)snprintf(name, sizeof name, "validator-%u", i);
         const struct daemon *d = network.validators[i] = daemon_new(DAEMON_VALIDATOR, name);
         memcpy(genesis->validators.keys[genesis->validators.cnt++], d->key.public_key, 32);
+        if (network.plan.staked_quorum) add_stake(genesis, d, QUORUM_STAKE);
         at += sprintf(at, "%s%s", i ? "," : "quorum:", d->address);
     }
     if (!network.plan.emergency) return;
@@ -264,8 +272,7 @@ static void add_reporters(struct genesis_options *genesis)
     for (uint32_t i = 0; i < network.plan.reporters; i++) {
         (void)snprintf(text, sizeof text, "reporter-%u", i);
         const struct daemon *d = network.reporters[i] = daemon_new(DAEMON_VALIDATOR, text);
-        (void)snprintf(text, sizeof text, "%s=50000", d->id);
-        SIM_CHECK(accounts_add_validator(&genesis->accounts, text), "too many validators");
+        add_stake(genesis, d, 50000 * TOKEN);
     }
 }
 
@@ -336,7 +343,7 @@ void network_create(uint64_t seed, struct network_plan plan)
     struct genesis_options genesis = {.output = GENESIS_FILE,
                                       .network = "simulated",
                                       .profile = plan.profile,
-                                      .protocol = DSDN_PROTOCOL(plan.version ? plan.version : 3, 0, 0),
+                                      .protocol = protocol_of(plan.version),
                                       .level = plan.version == 1 ? 1 : 2,
                                       .da = CELESTIA_URL,
                                       .chain_id = "celestia",
@@ -358,8 +365,7 @@ void network_create(uint64_t seed, struct network_plan plan)
 
 /* ---- the whole network ---- */
 
-/* No node is waiting for its ring positions. */
-static bool all_placed(void)
+bool network_is_placed(void)
 {
     const struct dsdn_state *s = daemon_state(network.coordinator);
     for (uint32_t row = 0; row < s->tables[dsdn_TABLE_node].row_end; row++)
@@ -374,7 +380,7 @@ void network_start(void)
     SIM_AWAIT(daemon_live(network.coordinator), MINUTE);
     while (network.node_cnt < network.plan.nodes) node_add();
     for (uint32_t i = 0; i < network.daemon_cnt; i++) SIM_AWAIT(daemon_live(network.daemons[i]), MINUTE);
-    SIM_AWAIT(all_placed(), 5 * MINUTE);
+    SIM_AWAIT(network_is_placed(), 5 * MINUTE);
 }
 
 /* A running daemon that is not live, or has applied fewer batches than another. */

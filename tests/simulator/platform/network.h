@@ -12,6 +12,7 @@
 
 #define TOKEN        UINT64_C(100000000)
 #define NODE_STAKE   (600 * TOKEN) /* the minimum is 500 */
+#define QUORUM_STAKE (60000 * TOKEN) /* the minimum is 50,000 */
 #define GENESIS_FILE "genesis.json"
 
 enum { VALIDATORS_MAX = 8, COMMITTEE_MAX = 8, USERS_MAX = 32, NODES_MAX = 160, DAEMONS_MAX = 200 };
@@ -48,6 +49,7 @@ struct user {
 
 struct network_plan {
     uint32_t validators; /* members of the quorum */
+    bool staked_quorum;  /* each of them has QUORUM_STAKE, and so reports under a profile */
     uint32_t reporters;  /* further validators, which have 50,000 tokens staked and none to spend, and are in no set */
     bool emergency;      /* one more validator is the emergency store */
     uint32_t users;      /* each has a million tokens */
@@ -57,7 +59,7 @@ struct network_plan {
     uint32_t committee;     /* coordinators that share the sequencer's key; 0: a single sequencer */
     uint32_t version;       /* major protocol version; 0: the newest */
     uint32_t keep_log_days; /* of nodes and the gateway; 0: the default */
-    const char *profile;    /* of the genesis; needs version 4.  The operator gets the tokens that are left */
+    const char *profile; /* of the genesis; from version 4 on.  The operator gets the tokens that are left */
     const char *parameters; /* "name=value name=value"; NULL: those of mainnet */
 };
 
@@ -84,6 +86,16 @@ void network_end(void);
 /* Runs until all running daemons have applied the same batch, checks that their state roots are equal, and returns the
  * number of batches.  `root` may be NULL. */
 uint64_t network_check_roots(uint8_t root[32]);
+
+/* No node is waiting for its ring positions. */
+bool network_is_placed(void);
+
+/* The major version of the newest protocol. */
+uint32_t newest_version(void);
+/* The protocol that a plan's `version` stands for. */
+uint64_t protocol_of(uint32_t version);
+/* The only founder, a single sequencer, schedules a protocol by forced inclusion.  `s` gives its nonce. */
+void network_schedule_upgrade(const struct dsdn_state *s, uint64_t protocol, uint64_t height);
 
 /* ---- daemons ---- */
 
@@ -116,14 +128,18 @@ struct test_file {
     char name[32];
     uint64_t seed, size;
     bool is_public;
+    bool in_bucket;        /* it is a key of the user's private bucket, and not a single file */
     uint32_t copies, days; /* 0: the default */
     uint32_t data, parity; /* an erasure code; 0: none */
     uint8_t object[32];    /* set by action_put */
 };
+int test_file_read(void *file, uint64_t offset, void *bytes, size_t len);
 bool test_file_matches(const struct test_file *f, uint64_t offset, const uint8_t *bytes, size_t len);
 
 /* The argument is a struct test_file.  action_get fails the run if it receives other bytes. */
 user_action action_put, action_get, action_delete;
+/* Fails unless every holder of a single file proves its copy. */
+user_action action_verify;
 /* The argument is the struct daemon of a node.  action_register also deposits the stake; action_update submits its present
  * address and zone. */
 user_action action_register, action_update, action_retire;

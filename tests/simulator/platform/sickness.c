@@ -10,6 +10,14 @@ const char *sickness_name(enum sickness sickness)
     return names[sickness];
 }
 
+/* Without Celestia alone, it would follow the log through the validators. */
+static void cut_from_log(struct machine *m, bool cut)
+{
+    m->celestia_cut = cut;
+    for (uint32_t i = 0; i < network.daemon_cnt; i++)
+        if (network.daemons[i]->kind == DAEMON_VALIDATOR) machine_cut(m, network.daemons[i]->machine, cut);
+}
+
 void node_set_sick(struct daemon *d, enum sickness sickness, bool sick)
 {
     struct machine *m = d->machine;
@@ -18,7 +26,7 @@ void node_set_sick(struct daemon *d, enum sickness sickness, bool sick)
     case SICK_DISK_FULL: m->disk_full = sick; break;
     case SICK_CAPACITY_FULL: m->quota_full = sick; break;
     case SICK_READ_ONLY: m->read_only = sick; break;
-    case SICK_BEHIND: m->celestia_cut = sick; break;
+    case SICK_BEHIND: cut_from_log(m, sick); break;
     case SICK_CLOCK_FAST: m->clock_offset_ms = sick ? (int64_t)(3 * HOUR) : 0; break;
     default: m->clock_offset_ms = sick ? -(int64_t)(10 * MINUTE) : 0;
     }

@@ -8,7 +8,7 @@ enum sickness {
     SICK_DISK_FULL,
     SICK_CAPACITY_FULL, /* its chunk store is at its quota, although the log sees room */
     SICK_READ_ONLY,
-    SICK_BEHIND,     /* it receives no blocks */
+    SICK_BEHIND,     /* it receives no batches, from Celestia or from validators */
     SICK_CLOCK_FAST, /* by three hours */
     SICK_CLOCK_SLOW, /* by ten minutes */
     SICKNESSES

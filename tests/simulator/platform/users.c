@@ -3,6 +3,7 @@
 
 #include "client/operator.h"
 #include "net/http.h"
+#include "tests/simulator/platform/buckets.h"
 #include "tests/simulator/platform/private.h"
 
 #include <stdio.h>
@@ -57,7 +58,7 @@ bool test_file_matches(const struct test_file *f, uint64_t offset, const uint8_t
     return offset + len <= f->size;
 }
 
-static int read_content(void *file, uint64_t offset, void *bytes, size_t len)
+int test_file_read(void *file, uint64_t offset, void *bytes, size_t len)
 {
     for (size_t i = 0; i < len; i++) ((uint8_t *)bytes)[i] = byte_at(file, offset + i);
     return DSDN_OK;
@@ -66,8 +67,9 @@ static int read_content(void *file, uint64_t offset, void *bytes, size_t len)
 int action_put(struct dsdn *client, void *argument, struct dsdn_error *error)
 {
     struct test_file *f = argument;
+    if (f->in_bucket) return test_bucket_put(client, f, error);
     const struct dsdn_put_options put = {.struct_size = sizeof put,
-                                         .read = read_content,
+                                         .read = test_file_read,
                                          .self = f,
                                          .size = f->size,
                                          .name = f->name,
@@ -95,6 +97,7 @@ static int compare_content(void *download, const void *bytes, size_t len)
 int action_get(struct dsdn *client, void *argument, struct dsdn_error *error)
 {
     struct download d = {.file = argument};
+    if (d.file->in_bucket) return test_bucket_get(client, d.file, error);
     const struct dsdn_get_options get = {.struct_size = sizeof get, .file = d.file->name, .write = compare_content, .self = &d};
     int rc = dsdn_get_file(client, &get, NULL, error);
     SIM_CHECK(rc || d.received == d.file->size, "%s came back too short", d.file->name);
@@ -104,8 +107,18 @@ int action_get(struct dsdn *client, void *argument, struct dsdn_error *error)
 int action_delete(struct dsdn *client, void *argument, struct dsdn_error *error)
 {
     const struct test_file *f = argument;
+    if (f->in_bucket) return test_bucket_delete(client, f, error);
     const struct dsdn_delete_options delete = {.struct_size = sizeof delete, .file = f->name, .all_versions = true};
     return dsdn_delete_file(client, &delete, error);
+}
+
+int action_verify(struct dsdn *client, void *argument, struct dsdn_error *error)
+{
+    const struct test_file *f = argument;
+    const struct dsdn_status_options options = {
+        .struct_size = sizeof options, .file = f->name, .verify = true};
+    struct dsdn_file_status status = {.struct_size = sizeof status};
+    return dsdn_get_status(client, &options, &status, error);
 }
 
 /* ---- nodes ---- */

@@ -34,7 +34,9 @@ static int get_all(struct dsdn *client, void *unused, struct dsdn_error *error)
 /* With so few chunks, holders refuse many holds because of the pause between two.  A longer leave_ms makes up for that. */
 static void begin(uint64_t seed, uint32_t committee)
 {
-    network_create(seed, (struct network_plan){.nodes = 4, .users = 1, .committee = committee, .version = 3, .parameters = "leave_ms=3600000"});
+    network_create(seed,
+                   (struct network_plan){
+                       .nodes = 4, .users = 1, .committee = committee, .parameters = "leave_ms=3600000"});
     network_start();
     USER_DOES(network.users[0], put_all, NULL);
     sim_set_idle(10 * SECOND);
@@ -105,7 +107,7 @@ SCENARIO(isolation_by_a_committee, 1)
 /* All holders are probed at the same tick and have the same two leaves, so their trials often overlap. */
 SCENARIO(isolation_trials_overlap, 1)
 {
-    network_create(seed, (struct network_plan){.nodes = 3, .users = 1, .version = 3});
+    network_create(seed, (struct network_plan){.nodes = 3, .users = 1});
     network_start();
     for (uint32_t i = 0; i < 2; i++) {
         struct test_file file = {.name = {(char)('a' + i)}, .seed = i, .size = 2000};
@@ -132,7 +134,7 @@ SCENARIO(isolation_of_pieces, 1)
 {
     struct test_file file = {.name = "coded", .seed = seed, .size = 30000, .data = 2, .parity = 2};
     struct test_file other = {.name = "also coded", .seed = seed + 1, .size = 30000, .data = 2, .parity = 2};
-    network_create(seed, (struct network_plan){.nodes = 4, .users = 1, .version = 3});
+    network_create(seed, (struct network_plan){.nodes = 4, .users = 1});
     network_start();
     USER_DOES(network.users[0], action_put, &file);
     USER_DOES(network.users[0], action_put, &other);

@@ -54,7 +54,7 @@ static void run_until(uint64_t end_ms)
 
 static void play(uint64_t seed, uint64_t span_ms, const char *parameters)
 {
-    network_create(seed, (struct network_plan){.version = 3, .users = OWNERS + OPERATORS, .parameters = parameters});
+    network_create(seed, (struct network_plan){.users = OWNERS + OPERATORS, .parameters = parameters});
     for (uint32_t i = 0; i < sim.machine_cnt; i++) sim.machines[i]->track_writes = false;
     network_start();
     operators_begin(span_ms);

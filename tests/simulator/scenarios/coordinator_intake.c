@@ -288,7 +288,7 @@ SCENARIO(faucet_pays_once_for_a_proof, 1)
 {
     const struct dsdn_sign_key payee = stranger(1);
     char target[200];
-    create_faucet(seed, 4, 0, 600);
+    create_faucet(seed, 0, 0, 600);
     start();
     GET(503, "/faucet/%s", address_of(1));
     HAS("{'code':'FAUCET_BUSY','message':'~not open yet'}");
@@ -323,7 +323,7 @@ SCENARIO(faucet_pays_once_for_a_proof, 1)
 SCENARIO(faucet_challenge_lasts_an_hour, 1)
 {
     char target[200];
-    create_faucet(seed, 4, 0, 0);
+    create_faucet(seed, 0, 0, 0);
     start();
     await_open();
     GET(200, "/faucet/%s", address_of(1));
@@ -345,7 +345,7 @@ static void add_payment(uint64_t nonce, uint8_t number, uint64_t units)
 
 SCENARIO(faucet_counts_what_is_pending, 1)
 {
-    create_faucet(seed, 4, 1000000 * TOKEN, 0);
+    create_faucet(seed, 0, 1000000 * TOKEN, 0);
     start();
     await_open();
     uint64_t all = balance(faucet_key());
@@ -393,7 +393,7 @@ static void restart_and_expect_terms(uint64_t limit, uint64_t cooldown_s)
 
 SCENARIO(faucet_opens_with_its_terms, 1)
 {
-    create_faucet(seed, 4, 0, 0);
+    create_faucet(seed, 0, 0, 0);
     struct daemon *c = network.coordinator;
     restart_and_expect_terms(5, 60);
     restart_and_expect_terms(6, 60);

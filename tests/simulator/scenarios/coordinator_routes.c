@@ -343,8 +343,10 @@ SCENARIO(routes_follow_a_write, 1)
     SIM_CHECK(write_shows(&bad, "{'state':'rejected','finality':'settled'}"), "%s", desk.response.body);
 
     GET(200, "/system/info?author=%s", desk_hex(u->key.public_key));
-    HAS("{'summary':{'network':'simulated','mock_da':false},'details':{'genesis':'%s','protocol':'3.0.0','authority':'%s','events':%llu,'nonce':2}}",
-        desk_hex(network.genesis), network.coordinator->id, ULL(head()->event_count));
+    HAS("{'summary':{'network':'simulated','mock_da':false},'details':{'genesis':'%s','protocol':'%u.%u.%u','"
+        "authority':'%s','events':%llu,'nonce':2}}",
+        desk_hex(network.genesis), newest_version(), (uint16_t)(protocol_of(0) >> 16),
+        (uint16_t)protocol_of(0), network.coordinator->id, ULL(head()->event_count));
     GET(200, "/system/info?author=%s", network.coordinator->id);
     HAS("{'details':{'nonce':0}}");
     GET(200, "/nonce/%s", desk_hex(u->key.public_key));

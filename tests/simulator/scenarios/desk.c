@@ -177,7 +177,7 @@ struct genesis_options desk_genesis(void)
 {
     return (struct genesis_options){.output = GENESIS_FILE,
                                     .network = "simulated",
-                                    .protocol = DSDN_PROTOCOL(5, 0, 0),
+                                    .protocol = protocol_of(0),
                                     .level = GENESIS_LEVEL_DEFAULT,
                                     .da = CELESTIA_URL,
                                     .chain_id = GENESIS_DEVNET_CHAIN,

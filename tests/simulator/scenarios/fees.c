@@ -68,7 +68,7 @@ static void spend_everything(struct user *u)
 
 static void run_fees(uint64_t seed, uint32_t committee)
 {
-    network_create(seed, (struct network_plan){.nodes = 3, .users = 1, .version = 3, .committee = committee});
+    network_create(seed, (struct network_plan){.nodes = 3, .users = 1, .committee = committee});
     network_start();
     upload_within_quote(network.users[0]);
     spend_everything(network.users[0]);

@@ -95,7 +95,7 @@ SCENARIO(moves_leaving, 2)
 {
     struct test_file single = {.name = "single", .seed = seed, .size = 5000, .copies = 1};
     struct test_file pair = {.name = "pair", .seed = seed + 1, .size = 300000, .copies = 2};
-    network_create(seed, (struct network_plan){.version = 3, .nodes = 4, .users = 1});
+    network_create(seed, (struct network_plan){.nodes = 4, .users = 1});
     network_start();
     USER_DOES(network.users[0], action_put, &single);
     USER_DOES(network.users[0], action_put, &pair);
@@ -120,8 +120,10 @@ SCENARIO(moves_leaving, 2)
 SCENARIO(moves_last_copy, 1)
 {
     struct test_file single = {.name = "single", .seed = seed, .size = 5000, .copies = 1};
-    network_create(seed, (struct network_plan){.version = 3, .nodes = 3, .users = 1,
-                                               .parameters = "answer_ms=120000 proof_rest_ms=60000 abandon_ms=1200000"});
+    network_create(
+        seed, (struct network_plan){.nodes = 3,
+                                    .users = 1,
+                                    .parameters = "answer_ms=120000 proof_rest_ms=60000 abandon_ms=1200000"});
     network_start();
     USER_DOES(network.users[0], action_put, &single);
     struct daemon *d = holder_of(&single);
@@ -173,7 +175,7 @@ static bool rebuilt_without(const struct daemon *d)
 SCENARIO(moves_displaced, 1)
 {
     struct test_file file = {.name = "file", .seed = seed, .size = 30000, .copies = 2};
-    network_create(seed, (struct network_plan){.version = 3, .nodes = 2, .users = 1, .parameters = "retire_ms=43200000"});
+    network_create(seed, (struct network_plan){.nodes = 2, .users = 1, .parameters = "retire_ms=43200000"});
     network_start();
     USER_DOES(network.users[0], action_put, &file);
     struct daemon *honest[2] = {network.nodes[0], network.nodes[1]}, *accomplices[2] = {node_add(), node_add()};
@@ -229,7 +231,7 @@ SCENARIO(moves_former_holders, 1)
 {
     struct test_file kept = {.name = "kept", .seed = seed, .size = 300000, .copies = 2, .is_public = true};
     struct test_file deleted = {.name = "deleted", .seed = seed + 1, .size = 100000, .copies = 2};
-    network_create(seed, (struct network_plan){.version = 3, .nodes = 2, .users = 1, .gateway = true});
+    network_create(seed, (struct network_plan){.nodes = 2, .users = 1, .gateway = true});
     network_start();
     USER_DOES(network.users[0], action_put, &kept);
     USER_DOES(network.users[0], action_put, &deleted);
@@ -279,7 +281,7 @@ SCENARIO(moves_former_holders, 1)
 SCENARIO(moves_same_content, 1)
 {
     struct test_file file = {.name = "file", .seed = seed, .size = 5000, .copies = 1, .is_public = true}, same = file;
-    network_create(seed, (struct network_plan){.version = 3, .nodes = 1, .users = 2});
+    network_create(seed, (struct network_plan){.nodes = 1, .users = 2});
     network_start();
     USER_DOES(network.users[0], action_put, &file);
     struct daemon *former = network.nodes[0];
@@ -384,7 +386,7 @@ static void await_first_post(const struct daemon *node)
 
 SCENARIO(moves_censored, 1)
 {
-    network_create(seed, (struct network_plan){.version = 3, .nodes = 1, .users = 1, .parameters = "abandon_ms=3600000"});
+    network_create(seed, (struct network_plan){.nodes = 1, .users = 1, .parameters = "abandon_ms=3600000"});
     network_start();
     censor_only_holder(seed, await_first_post);
 }
@@ -429,7 +431,8 @@ static void await_relay(const struct daemon *node)
 
 SCENARIO(moves_relayed, 1)
 {
-    network_create(seed, (struct network_plan){.version = 3, .nodes = 1, .users = 1, .validators = 2, .parameters = "abandon_ms=3600000"});
+    network_create(seed, (struct network_plan){
+                             .nodes = 1, .users = 1, .validators = 2, .parameters = "abandon_ms=3600000"});
     network_start();
     withheld = relayed = 0;
     celestia.on_post = post_without_funds;
@@ -462,7 +465,8 @@ static void count_posts(struct machine *from, const struct dsdn_view *blobs, uin
 /* The node has funds, and may spend one unit a day. */
 SCENARIO(moves_over_budget, 1)
 {
-    network_create(seed, (struct network_plan){.version = 3, .nodes = 1, .users = 1, .validators = 1, .parameters = "abandon_ms=3600000"});
+    network_create(seed, (struct network_plan){
+                             .nodes = 1, .users = 1, .validators = 1, .parameters = "abandon_ms=3600000"});
     network_start();
     network.nodes[0]->options.node.post_budget = 1;
     own_posts = relayed = 0;
@@ -473,7 +477,7 @@ SCENARIO(moves_over_budget, 1)
 SCENARIO(moves_second_operator, 1)
 {
     struct test_file pair = {.name = "pair", .seed = seed, .size = 5000, .copies = 2};
-    network_create(seed, (struct network_plan){.version = 3, .nodes = 2, .users = 2});
+    network_create(seed, (struct network_plan){.nodes = 2, .users = 2});
     network_start();
     USER_DOES(network.users[0], action_put, &pair);
     SIM_CHECK(operators_of(&pair) == 1, "the status counts another operator");
@@ -490,7 +494,7 @@ SCENARIO(moves_second_operator, 1)
 SCENARIO(moves_rebalancing, 1)
 {
     struct test_file files[12];
-    network_create(seed, (struct network_plan){.version = 3, .nodes = 2, .users = 1});
+    network_create(seed, (struct network_plan){.nodes = 2, .users = 1});
     network_start();
     for (uint32_t i = 0; i < 12; i++) {
         files[i] = (struct test_file){.seed = seed + i, .size = 1000, .copies = i < 9 ? 2 : 1};

@@ -22,8 +22,9 @@ static uint64_t paid(const struct daemon *node)
 SCENARIO(rent_is_paid, 1)
 {
     struct test_file file = {.name = "rented", .seed = seed, .size = 2000000};
-    network_create(seed, (struct network_plan){
-                             .nodes = 3, .users = 1, .version = 3, .parameters = "collect_ms=300000 storage_price=10000000000"});
+    network_create(seed, (struct network_plan){.nodes = 3,
+                                               .users = 1,
+                                               .parameters = "collect_ms=300000 storage_price=10000000000"});
     network_start();
     USER_DOES(network.users[0], action_put, &file);
     struct daemon *absent = network.nodes[0];

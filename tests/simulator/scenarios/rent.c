@@ -47,8 +47,12 @@ static struct dsdn_rent_info fall_into_arrears(struct user *user)
 SCENARIO(rent_arrears, 1)
 {
     struct test_file file = {.name = "letter", .seed = seed, .size = 70000, .days = 1};
-    network_create(seed, (struct network_plan){.nodes = COPIES, .users = 1, .version = 3,
-                                               .parameters = "fork_window=20 rent_grace_ms=600000 ring_wait_ms=0 storage_price=10000000000"});
+    network_create(
+        seed,
+        (struct network_plan){
+            .nodes = COPIES,
+            .users = 1,
+            .parameters = "fork_window=20 rent_grace_ms=600000 ring_wait_ms=0 storage_price=10000000000"});
     network_start();
     struct user *user = network.users[0];
     USER_DOES(user, action_put, &file);

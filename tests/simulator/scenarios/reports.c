@@ -100,7 +100,10 @@ static int outside_run(void *argument, struct dsdn_error *error)
 
 static void create(uint64_t seed, uint32_t quorum, const char *parameters)
 {
-    network_create(seed, (struct network_plan){.version = 4, .profile = "mainnet", .reporters = REPORTERS, .validators = quorum, .parameters = parameters});
+    network_create(seed, (struct network_plan){.profile = "mainnet",
+                                               .reporters = REPORTERS,
+                                               .validators = quorum,
+                                               .parameters = parameters});
     memset(&outside, 0, sizeof outside);
     outside.machine = machine_new("outside");
     outside.machine->on_response = withhold;

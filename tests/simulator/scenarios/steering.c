@@ -51,7 +51,7 @@ static uint32_t warnings(void)
 static void begin_steering(uint64_t seed, uint32_t accomplices, uint32_t honest)
 {
     accomplice_cnt = accomplices;
-    network_create(seed, (struct network_plan){.version = 3, .nodes = accomplices + honest, .users = 1});
+    network_create(seed, (struct network_plan){.nodes = accomplices + honest, .users = 1});
     network_start();
     for (uint32_t i = accomplices; i < network.node_cnt; i++) machine_cut(network.coordinator->machine, network.nodes[i]->machine, true);
     for (uint32_t i = accomplices; i < network.node_cnt; i++) SIM_AWAIT(node_of(i)->status == DSDN_NODE_QUARANTINED, HOUR);
@@ -163,7 +163,7 @@ SCENARIO(steering_honest, 1)
     struct test_file copied = {.name = "copied", .seed = seed, .size = 300000}, coded = {.name = "coded", .size = 1100000, .data = 3, .parity = 2};
     struct test_file later = {.name = "later", .size = 300000, .data = 3, .parity = 2};
     accomplice_cnt = 0;
-    network_create(seed, (struct network_plan){.version = 3, .nodes = 7, .users = 1});
+    network_create(seed, (struct network_plan){.nodes = 7, .users = 1});
     network_start();
     USER_DOES(network.users[0], action_put, &copied);
     USER_DOES(network.users[0], action_put, &coded);

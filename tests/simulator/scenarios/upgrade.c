@@ -12,33 +12,6 @@ static const struct dsdn_state *state(void)
     return daemon_state(network.coordinator);
 }
 
-/* The coordinator is the only founder.  Its transaction uses forced inclusion. */
-static void schedule_version_3(uint64_t height)
-{
-    static const uint8_t migration[32];
-    const struct dsdn_event_desc *desc = &dsdn_event_table.events[dsdn_EVENT_upgrade_scheduled];
-    const struct dsdn_ev_upgrade_scheduled e = {.major = 3, .height = height, .migration = migration};
-    const struct dsdn_sign_key *key = &network.coordinator->key;
-    struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
-    struct dsdn_header header = {.sequence = 0};
-    struct dsdn_buffer blob = {NULL, 0, 0};
-    struct dsdn_view batch;
-    uint8_t payload[128];
-    uint32_t len;
-    int rc = dsdn_event_encode(desc, 1, &e, payload, sizeof payload, &len, NULL);
-    if (!rc) rc = dsdn_batch_builder_begin(builder, DSDN_BUNDLE_DIRECT, key->public_key, 40, 0, NULL);
-    if (!rc) rc = dsdn_batch_builder_event(builder, desc->type, 1, payload, len, NULL);
-    if (!rc) rc = dsdn_batch_builder_end(builder, network.genesis, key, NULL);
-    if (!rc) rc = dsdn_batch_builder_finish(builder, &header, NULL, &batch, NULL);
-    if (!rc) rc = dsdn_buffer_add(&blob, (const uint8_t *)"DSDD", 4, NULL);
-    if (!rc) rc = dsdn_buffer_add(&blob, network.genesis, 32, NULL);
-    if (!rc) rc = dsdn_buffer_add(&blob, batch.bytes + DSDN_BATCH_FIXED_LEN, batch.len - DSDN_BATCH_FIXED_LEN, NULL);
-    SIM_CHECK(!rc, "cannot make the transaction");
-    celestia_post(network.ns, (struct dsdn_view){blob.bytes, blob.len});
-    dsdn_buffer_free(&blob);
-    dsdn_batch_builder_free(builder);
-}
-
 static uint64_t receipts_paid(void)
 {
     const struct dsdn_table *t = &state()->tables[dsdn_TABLE_earning];
@@ -91,7 +64,7 @@ SCENARIO(upgrade_from_version_2, 1)
         SIM_CHECK(sim.now_ms - begun_ms < DAY, "no node collects its rent");
     for (uint32_t i = 0; i < network.node_cnt; i++) daemon_kill(network.nodes[i]);
     sim_set_idle(SECOND);
-    schedule_version_3(celestia.height + 10);
+    network_schedule_upgrade(state(), protocol_of(3), celestia.height + 10);
     SIM_AWAIT(dsdn_state_v3(state()), 5 * MINUTE);
     SIM_CHECK(receipts_unclaimed(), "no receipt is open at the activation");
     uint64_t paid = receipts_paid() + receipts_unclaimed();
@@ -119,7 +92,7 @@ SCENARIO(upgrade_from_version_1, 1)
     struct test_file file = {.name = "file", .seed = seed, .size = 300000};
     network_create(seed, (struct network_plan){.version = 1, .nodes = 4, .users = 1});
     network_start();
-    schedule_version_3(celestia.height + 10);
+    network_schedule_upgrade(state(), protocol_of(3), celestia.height + 10);
     SIM_AWAIT(dsdn_state_v3(state()), 5 * MINUTE);
     pass(HOUR);
     USER_DOES(network.users[0], action_put, &file);
@@ -151,7 +124,8 @@ static int dismiss(void *machine, struct dsdn_error *error)
 SCENARIO(dismissal, 2)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
-    network_create(seed, (struct network_plan){.version = 3, .committee = 3, .validators = 3, .parameters = "origin_lag_max=20"});
+    network_create(seed,
+                   (struct network_plan){.committee = 3, .validators = 3, .parameters = "origin_lag_max=20"});
     heir = daemon_new(DAEMON_COORDINATOR, "heir");
     struct machine *desk = machine_new("desk");
     network_start();

@@ -67,7 +67,8 @@ static bool has_audit_file(const struct daemon *v)
 SCENARIO(validator_keeps_an_audit_log, 1)
 {
     static const char *const modes[] = {"auto", "off", "file"};
-    network_create(seed, (struct network_plan){.version = 4, .profile = "mainnet", .reporters = 3, .parameters = "fork_window=2"});
+    network_create(
+        seed, (struct network_plan){.profile = "mainnet", .reporters = 3, .parameters = "fork_window=2"});
     struct daemon **v = network.reporters;
     for (int i = 0; i < 3; i++) SIM_CHECK(validator_read_audit(&v[i]->options.validator, modes[i]), "%s is no mode", modes[i]);
     SIM_CHECK(!validator_read_audit(&v[0]->options.validator, "on"), "any word is a mode");
@@ -83,7 +84,7 @@ SCENARIO(validator_keeps_an_audit_log, 1)
     SIM_CHECK(has_audit_file(v[0]) && !has_audit_file(v[1]) && !audit_figure(v[1], "next"), "the modes are confused");
     network_end();
 
-    network_create(seed, (struct network_plan){.version = 4, .validators = 1}); /* nobody reports here */
+    network_create(seed, (struct network_plan){.validators = 1}); /* nobody reports here */
     network_start();
     sim_run(2 * MINUTE);
     SIM_CHECK(!has_audit_file(network.validators[0]), "the audit log is on");

@@ -3,7 +3,9 @@
 #include "tests/simulator/year/year.h"
 
 #include "roles/chain/queries.h"
+#include "roles/duty/queries.h"
 #include "roles/registry/queries.h"
+#include "tests/simulator/platform/sickness.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,6 +21,7 @@ struct incident {
     uint64_t begin_ms, end_ms;
     bool begun, ended;
     struct daemon *daemon;
+    enum sickness sickness;
     /* What the operator still has to do. */
     user_action *action;
     struct process *command;
@@ -93,6 +96,11 @@ static bool validator_goes_down(struct incident *i)
     return choose(i, network.validators[sim_random(network.plan.validators)]) && take_down(i->daemon);
 }
 
+static bool validator_goes_away(struct incident *i)
+{
+    return validator_goes_down(i) && (absent[i->daemon->machine->index] = true);
+}
+
 static bool coordinator_goes_down(struct incident *i)
 {
     return choose(i, network.coordinator) && take_down(i->daemon);
@@ -116,6 +124,20 @@ static bool node_is_isolated(struct incident *i)
 static void reconnect(struct incident *i)
 {
     i->daemon->machine->isolated = i->daemon->machine->celestia_cut = false;
+}
+
+static bool node_falls_sick(struct incident *i)
+{
+    if (!choose_node(i)) return false;
+    i->sickness = (enum sickness)sim_random(SICKNESSES);
+    node_set_sick(i->daemon, i->sickness, true);
+    return true;
+}
+
+static void cure(struct incident *i)
+{
+    node_set_sick(i->daemon, i->sickness, false);
+    if (!daemon_running(i->daemon)) restart(i);
 }
 
 /* ---- nodes that come and go ---- */
@@ -146,6 +168,14 @@ static bool node_dies(struct incident *i)
 {
     if (!node_goes_away(i)) return false;
     discard(i->daemon);
+    return true;
+}
+
+static bool node_loses_disk(struct incident *i)
+{
+    if (sim.now_ms - last_loss_ms < LOSS_SPACING_MS || !choose_node(i)) return false;
+    last_loss_ms = sim.now_ms;
+    node_empty_disk(i->daemon);
     return true;
 }
 
@@ -203,9 +233,11 @@ static const struct kind kinds[] = {
     {"a node changes its address", 20, MINUTE, 2 * HOUR, false, node_moves, NULL},
     {"a node restarts", 100, SECOND, 3 * HOUR, false, node_goes_down, restart},
     {"a node is cut off", 20, MINUTE, 3 * HOUR, false, node_is_isolated, reconnect},
+    {"a node is sick", 30, 5 * MINUTE, 3 * HOUR, false, node_falls_sick, cure},
+    {"a node gets an empty disk", 6, MINUTE, HOUR, false, node_loses_disk, restart},
     {"a node is away beyond pruning", 4, 8 * DAY, 30 * DAY, false, node_goes_away, restart},
     {"a validator restarts", 20, SECOND, 6 * HOUR, false, validator_goes_down, restart},
-    {"a validator is away beyond pruning", 1, 8 * DAY, 12 * DAY, false, validator_goes_down, restart},
+    {"a validator is away beyond pruning", 1, 8 * DAY, 12 * DAY, false, validator_goes_away, restart},
     {"the gateway restarts", 10, SECOND, HOUR, false, gateway_goes_down, restart},
     {"the coordinator restarts", 30, SECOND, HOUR, true, coordinator_goes_down, restart},
     {"the coordinator loses Celestia", 6, 5 * MINUTE, 3 * HOUR, true, coordinator_loses_celestia, reconnect},
@@ -275,7 +307,8 @@ static void check_running(void)
 {
     for (uint32_t i = 0; i < network.daemon_cnt; i++) {
         const struct daemon *d = network.daemons[i];
-        SIM_CHECK(daemon_running(d) || !process_status(d->process)->rc, "%s has exited", d->machine->name);
+        SIM_CHECK(daemon_running(d) || !process_status(d->process)->rc || d->machine->read_only,
+                  "%s has exited", d->machine->name);
     }
 }
 
@@ -328,10 +361,25 @@ static void check_node(const struct dsdn_state *s, const struct daemon *d)
         SIM_CHECK(n->status == DSDN_NODE_ACTIVE, "%s runs, but has status %u", name, n->status);
 }
 
+/* Only a long absence leads to jail, and the validator then returns by itself. */
+static void check_validator(const struct dsdn_state *s, const struct daemon *d)
+{
+    const char *name = d->machine->name;
+    const struct dsdn_row_standing *standing = dsdn_standing_of(s, d->key.public_key);
+    SIM_CHECK(standing && standing->reported, "%s has never reported", name);
+    SIM_CHECK(standing->jailings == absent[d->machine->index], "%s was jailed %u times", name,
+              (unsigned)standing->jailings);
+    SIM_CHECK(!dsdn_validator_jailed(s, d->key.public_key), "%s is still in jail", name);
+    printf("%6llu  reports of %s, %llu missed\n", (unsigned long long)standing->reported, name,
+           (unsigned long long)standing->missed);
+}
+
 void incidents_end(void)
 {
     const struct dsdn_state *s = daemon_state(network.coordinator);
     for (uint32_t i = 0; i < network.node_cnt; i++) check_node(s, network.nodes[i]);
+    for (uint32_t i = 0; i < network.plan.validators; i++) check_validator(s, network.validators[i]);
+    SIM_CHECK(dsdn_supply_sound(s), "the supply does not add up");
     for (const struct kind *k = kinds; k < kinds + KIND_CNT; k++) {
         uint32_t cnt = 0;
         for (uint32_t i = 0; i < incident_cnt; i++) cnt += incidents[i].kind == k;

@@ -2,6 +2,8 @@
  * with what was uploaded.  A call may fail only during an outage; the user then tries again later. */
 #include "tests/simulator/year/year.h"
 
+#include "tests/simulator/platform/buckets.h"
+
 #include <stdio.h>
 
 enum { FILES_MAX = 24, REGULARS = 5, SMALL_BYTES = 40000 };
@@ -19,6 +21,7 @@ struct visitor {
     enum habit habit;
     struct test_file files[FILES_MAX];
     enum file_state states[FILES_MAX];
+    bool has_bucket, has_lease; /* each has its own rent */
     struct process *visit;
     uint64_t due_ms, begun_ms, last_ms;
     uint64_t absence_ms; /* after this visit */
@@ -27,7 +30,7 @@ struct visitor {
 static struct visitor visitors[YEAR_USERS];
 static uint64_t span, gateway_due_ms;
 static struct {
-    uint64_t uploads, reads, deletions, gateway_reads, returns, retries, files_made;
+    uint64_t uploads, reads, bucket_reads, deletions, gateway_reads, returns, retries, files_made;
 } counts;
 
 /* ---- one visit ---- */
@@ -41,9 +44,12 @@ static void plan_upload(struct visitor *v, uint32_t slot)
 {
     struct test_file *f = &v->files[slot];
     *f = (struct test_file){.seed = sim_random(UINT64_MAX), .is_public = sim_chance(40)};
+    f->in_bucket = v->habit != HABIT_ONCE && !f->is_public && sim_chance(50);
     f->size = sim_between(1, v->habit == HABIT_REGULAR && sim_chance(10) ? 6000000 : SMALL_BYTES);
     (void)snprintf(f->name, sizeof f->name, "file-%llu", (unsigned long long)counts.files_made++);
     v->states[slot] = FILE_UPLOADING;
+    v->has_bucket |= f->in_bucket;
+    v->has_lease |= !f->in_bucket;
 }
 
 /* Large files do not stay long, because every probe of a node that holds one hashes 256 KiB. */
@@ -65,8 +71,8 @@ static int tend_file(struct dsdn *client, struct visitor *v, uint32_t slot, stru
     struct test_file *f = &v->files[slot];
     enum file_state *state = &v->states[slot];
     int rc = DSDN_OK;
+    f->days = days_to_pay(v);
     if (*state == FILE_UPLOADING) {
-        f->days = days_to_pay(v);
         if (!(rc = action_put(client, f, error))) *state = FILE_STORED;
         counts.uploads += !rc;
     } else if (*state == FILE_DELETING) {
@@ -77,6 +83,7 @@ static int tend_file(struct dsdn *client, struct visitor *v, uint32_t slot, stru
     } else if (*state == FILE_STORED && (v->habit != HABIT_REGULAR || sim.now_ms >= span || sim_chance(25))) {
         rc = action_get(client, f, error);
         counts.reads += !rc;
+        counts.bucket_reads += !rc && f->in_bucket;
     }
     return rc;
 }
@@ -86,7 +93,9 @@ static int visit(struct dsdn *client, void *visitor, struct dsdn_error *error)
     struct visitor *v = visitor;
     int rc = DSDN_OK;
     for (uint32_t slot = 0; slot < FILES_MAX && !rc; slot++) rc = tend_file(client, v, slot, error);
-    return rc || v->habit == HABIT_ONCE ? rc : dsdn_renew_rent(client, NULL, days_to_pay(v), 0, NULL, error);
+    if (rc || v->habit == HABIT_ONCE) return rc;
+    if (v->has_bucket) rc = test_bucket_renew(client, days_to_pay(v), error);
+    return rc || !v->has_lease ? rc : dsdn_renew_rent(client, NULL, days_to_pay(v), 0, NULL, error);
 }
 
 /* ---- the schedule ---- */
@@ -174,13 +183,11 @@ bool visits_open(void)
 
 static int check_replicas(struct dsdn *client, void *visitor, struct dsdn_error *error)
 {
-    const struct visitor *v = visitor;
+    struct visitor *v = visitor;
     int rc = DSDN_OK;
-    for (uint32_t slot = 0; slot < FILES_MAX && !rc; slot++) {
-        struct dsdn_status_options options = {.struct_size = sizeof options, .file = v->files[slot].name, .verify = true};
-        struct dsdn_file_status status = {.struct_size = sizeof status};
-        if (v->states[slot] == FILE_STORED) rc = dsdn_get_status(client, &options, &status, error);
-    }
+    for (uint32_t slot = 0; slot < FILES_MAX && !rc; slot++)
+        if (v->states[slot] == FILE_STORED && !v->files[slot].in_bucket)
+            rc = action_verify(client, &v->files[slot], error);
     return rc;
 }
 
@@ -206,9 +213,12 @@ void visits_end(void)
         USER_DOES(v->user, visit, v);
         USER_DOES(v->user, check_replicas, v);
     }
-    SIM_CHECK(counts.returns && counts.deletions && counts.gateway_reads, "the users did too little");
-    printf("%6llu  uploads, %llu deletions, %llu reads, %llu reads through the gateway\n"
+    SIM_CHECK(counts.returns && counts.deletions && counts.gateway_reads && counts.bucket_reads,
+              "the users did too little");
+    printf("%6llu  uploads, %llu deletions, %llu reads (%llu from buckets), %llu reads through the gateway\n"
            "%6llu  returns after more than seven days, %llu visits repeated because of an outage\n",
-           (unsigned long long)counts.uploads, (unsigned long long)counts.deletions, (unsigned long long)counts.reads,
-           (unsigned long long)counts.gateway_reads, (unsigned long long)counts.returns, (unsigned long long)counts.retries);
+           (unsigned long long)counts.uploads, (unsigned long long)counts.deletions,
+           (unsigned long long)counts.reads, (unsigned long long)counts.bucket_reads,
+           (unsigned long long)counts.gateway_reads, (unsigned long long)counts.returns,
+           (unsigned long long)counts.retries);
 }

@@ -35,7 +35,7 @@ static void on_line(struct machine *m, const char *line)
 {
     char kind[KIND_CAP];
     uint32_t i = 0;
-    SIM_CHECK(strncmp(line, "error", 5) != 0, "%s logged an error", m->name);
+    SIM_CHECK(strncmp(line, "error", 5) != 0 || m->disk_full || m->read_only, "%s logged an error", m->name);
     if (strncmp(line, "warn", 4) != 0) return;
     kind_of(line, kind);
     while (i < kind_cnt && strcmp(kinds[i].text, kind) != 0) i++;

@@ -4,6 +4,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+/* Validators report less often than on mainnet, because their timers are late too. */
+#define LONG_DUTIES "duty_ms=14400000"
+/* The network starts with the previous protocol, and upgrades when every user has stored files. */
+#define UPGRADE_MS (36 * HOUR)
+
 /* How late the timers of idle daemons are.  After an incident they are punctual enough for failure detection to keep its
  * real pace.  Otherwise empty batches and probes are ten to twenty times rarer than in reality, which makes the run fast. */
 static void set_lateness(void)
@@ -23,17 +28,29 @@ static void step(void)
     sim_run(sim_between(MINUTE, 3 * MINUTE));
     incidents_step();
     watch_step();
+    SIM_CHECK(sim.now_ms < UPGRADE_MS + DAY ||
+                  dsdn_head(daemon_state(network.nodes[0]))->version == protocol_of(0),
+              "the network has not upgraded");
 }
 
 static void live(uint64_t seed, uint64_t span_ms, uint32_t keep_log_days)
 {
     uint8_t root[32];
     char hex[65];
-    network_create(seed, (struct network_plan){.validators = 3, .nodes = YEAR_NODES, .users = YEAR_USERS, .gateway = true,
+    network_create(seed, (struct network_plan){.version = newest_version() - 1,
+                                               .profile = "mainnet",
+                                               .parameters = LONG_DUTIES,
+                                               .validators = 4,
+                                               .staked_quorum = true,
+                                               .nodes = YEAR_NODES,
+                                               .users = YEAR_USERS,
+                                               .gateway = true,
                                                .keep_log_days = keep_log_days});
     for (uint32_t i = 0; i < sim.machine_cnt; i++) sim.machines[i]->clock_offset_ms = (int64_t)sim_random(2000) - 1000;
     watch_begin();
     network_start();
+    network_schedule_upgrade(daemon_state(network.coordinator), protocol_of(0),
+                             UPGRADE_MS / CELESTIA_BLOCK_MS);
     celestia.late_percent = 2;
     celestia.lost_percent = celestia.unanswered_percent = 1;
     incidents_begin(span_ms);

@@ -1,0 +1,121 @@
+#include "tests/simulator/platform/buckets.h"
+
+#include "client/folders/folders.h"
+#include "client/space.h"
+#include "tests/simulator/platform/private.h"
+
+#include <stdio.h>
+
+struct command {
+    struct client_space *space;
+    struct folders folders;
+    struct folder_place place;
+};
+
+static int on_wait(void *space, struct dsdn_error *error)
+{
+    return client_space_wait(space, error);
+}
+
+static int on_turn(void *space, struct dsdn_error *error)
+{
+    return client_space_turn(space, error);
+}
+
+static int on_fund(void *space, uint64_t bytes, uint64_t files, uint8_t copies, struct dsdn_error *error)
+{
+    return client_space_fund(space, &(struct space_need){bytes, files, copies}, error);
+}
+
+static int on_flush(void *space, struct dsdn_error *error)
+{
+    return client_space_flush(space, error);
+}
+
+static void on_event(void *space, const struct folder_event *e)
+{
+    (void)space;
+    if (e->detail) sim_note("%s: %s", e->name, e->detail);
+}
+
+static void on_progress(void *space, uint64_t done, uint64_t total)
+{
+    (void)done, (void)total;
+    client_space_progress(space);
+}
+
+static int begin(struct command *c, struct dsdn *client, const struct test_file *f, bool writes,
+                 struct dsdn_error *error)
+{
+    const struct client_space_options options = {.writes = writes, .nodes_only = !writes, .days = f->days};
+    char address[64];
+    *c = (struct command){.space = NULL};
+    int rc = client_space_open(client, &options, &c->space, error);
+    if (rc) return rc;
+    c->folders = (struct folders){
+        .space = c->space->space,
+        .key = &c->space->key,
+        .home = current->machine->name,
+        .host = {c->space, on_wait, on_turn, on_fund, on_flush, on_event, on_progress, NULL}};
+    (void)snprintf(address, sizeof address, FOLDER_SCHEME "files/%s", f->name);
+    return folder_resolve(&c->folders, address, writes ? FOLDER_NEW : 0, &c->place, error);
+}
+
+static int end(struct command *c, int rc, struct dsdn_error *error)
+{
+    if (!rc && c->space->options.writes) rc = folder_finish(&c->folders, error);
+    if (!rc) rc = folder_check_complete(&c->folders, error);
+    folder_release(&c->place);
+    client_space_close(c->space);
+    return rc;
+}
+
+int test_bucket_put(struct dsdn *client, const struct test_file *f, struct dsdn_error *error)
+{
+    struct command c;
+    struct folder_bucket bucket = {.which = 0};
+    uint8_t *bytes = malloc(f->size + 1);
+    SIM_CHECK(bytes, "out of memory");
+    test_file_read((void *)f, 0, bytes, f->size);
+    int rc = begin(&c, client, f, true, error);
+    if (!rc)
+        rc = client_bucket_settings(c.place.name, false, NULL, (uint8_t)f->copies, &bucket.settings, error);
+    if (!rc)
+        rc = folder_send_bytes(&c.folders, (struct dsdn_view){bytes, f->size}, "", &c.place, &bucket, error);
+    free(bytes);
+    return end(&c, rc, error);
+}
+
+int test_bucket_get(struct dsdn *client, const struct test_file *f, struct dsdn_error *error)
+{
+    struct command c;
+    uint8_t *bytes = NULL;
+    size_t len = 0;
+    int rc = begin(&c, client, f, false, error);
+    if (!rc) rc = folder_check_exists(&c.place, error);
+    if (!rc) rc = folder_get_bytes(&c.folders, &c.place, 0, UINT64_MAX, &bytes, &len, error);
+    SIM_CHECK(rc || (len == f->size && test_file_matches(f, 0, bytes, len)), "%s came back with other bytes",
+              f->name);
+    free(bytes);
+    return end(&c, rc, error);
+}
+
+int test_bucket_delete(struct dsdn *client, const struct test_file *f, struct dsdn_error *error)
+{
+    struct command c;
+    int rc = begin(&c, client, f, true, error);
+    if (!rc) rc = folder_check_exists(&c.place, error);
+    if (!rc) rc = folder_remove(&c.folders, &c.place, error);
+    return end(&c, rc, error);
+}
+
+int test_bucket_renew(struct dsdn *client, uint32_t days, struct dsdn_error *error)
+{
+    struct client_space *space;
+    int rc = client_space_open(client, &(struct client_space_options){.writes = true, .days = days}, &space,
+                               error);
+    if (!rc) rc = client_space_fund(space, &(struct space_need){.bytes = 0}, error);
+    if (!rc) rc = client_space_renew(space, error);
+    client_space_close(space);
+    return rc;
+}
