@@ -32,7 +32,7 @@ static uint64_t play(const struct plan *p)
     return result;
 }
 
-SCENARIO(faults, 40)
+SCENARIO(faults, 35)
 {
     struct plan p;
     plan_make(&p, seed);

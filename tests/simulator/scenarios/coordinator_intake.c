@@ -415,7 +415,7 @@ SCENARIO(faucet_opens_with_its_terms, 1)
     HAS("{'code':'NO_FAUCET'}");
     network_end();
 
-    create_faucet(seed, 3, 0, 0);
+    create_faucet(seed, 3, 0, 0); /* the last protocol without faucets */
     start();
     sim_run(MINUTE);
     LOGGED(network.coordinator, "older than 4.0.0", 1);
