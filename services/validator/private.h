@@ -9,6 +9,7 @@
 #include "services/validator/disputes.h"
 #include "services/validator/prices.h"
 #include "services/validator/relay.h"
+#include "services/validator/stall.h"
 #include "services/validator/validator.h"
 #include "sinks/audit/mirror.h"
 #include "sinks/fallback/witness.h"
@@ -38,6 +39,7 @@ struct validator {
     struct validator_audit_log audit;
     uint64_t duties_next, duties_ms; /* the next batch and the time at the last turn of the outbox */
     struct prices prices;
+    struct stall stall;
     struct disputes disputes;
     struct {
         uint64_t priced_window, wait_until_ms; /* the window for which the sources were asked, and how long its report waits */

@@ -53,6 +53,7 @@ static void on_health(void *self, struct health *h, bool reading)
     else if (reading && !validator_jail_health(p, h) && is_left_out(p))
         health_because(h, "NO_MEMBER", "check --key; or stake on this key, or add it to the set with `dsdn-validator declare`",
                        "this key is not a member of the quorum set or the emergency set, and not a staked validator");
+    if (reading && !h->code) stall_health(&p->stall, &p->host, h);
 }
 
 /* Frames of others.  Each is answered at once: a signature costs a sync of the disk. */
@@ -105,6 +106,7 @@ static int on_duties(void *self, struct dsdn_error *error)
     dsdn_witness_current(p->witness);
     validator_do_duties(p, now);
     post_relayed(p, now);
+    stall_turn(&p->stall, &p->host, p->key.public_key, now);
     return DSDN_OK;
 }
 
@@ -236,6 +238,7 @@ static void on_cancel(void *self)
 static void on_close(void *self)
 {
     struct validator *p = self;
+    stall_close(&p->stall, &p->host);
     disputes_close(p);
     loop_watch_end(&p->host.loop);
     dsdn_carry_free(p->carrier);
@@ -251,7 +254,7 @@ static void on_close(void *self)
 }
 
 static const struct service service = {.name = "validator",
-                                       .ready_help = "1 when the log has been read and the key is a member of a set, or staked and not in jail",
+                                       .ready_help = "1 when the log has been read and advances, and the key is a member of a set, or staked and not in jail",
                                        .disk_code = "DISK_FULL",
                                        .disk_advice = "free some disk space; until then this validator neither signs nor reports, and can be jailed",
                                        .attests = true,
