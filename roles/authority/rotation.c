@@ -7,6 +7,7 @@
 enum { STATE_PENDING = 0, STATE_HANDOFF = 2, METHOD_ROTATION = 2, MEMBER_LEN = 98 };
 /* Without a new header by then the primary stands still: the call lapses, and comes again with its deadline. */
 enum { CALL_MS = 60000 };
+enum { TOLERANT_SEATS = 4 }; /* the smallest drawn committee that signs without one member */
 
 static bool say(struct dsdn_rotation *out, int event, const void *fields)
 {
@@ -57,6 +58,22 @@ static bool say_formed(const struct dsdn_state *s, const struct dsdn_row_ceremon
     return say(out, dsdn_EVENT_committee_formed, &e);
 }
 
+/* A committee of three stops with any one member.  While there is a fourth candidate, such a result is left to expire and the draw
+ * is repeated: always if that candidate registered too late, and for a limited time if it was drawn and did not take part. */
+static bool awaits_fourth_member(const struct dsdn_state *s, const struct dsdn_row_ceremony *ceremony, uint64_t time_ms)
+{
+    struct dsdn_drawn candidates[DSDN_DEALERS_MOST];
+    struct dsdn_dealers members;
+    dsdn_committee_dealers(s, &members);
+    if (members.cnt >= TOLERANT_SEATS || DSDN_SETTING(s, committee_seats) < TOLERANT_SEATS ||
+        dsdn_committee_draw(s, ceremony->seed, time_ms, candidates) < TOLERANT_SEATS)
+        return false;
+    static const uint8_t fourth_place[2] = {0, TOLERANT_SEATS - 1};
+    int64_t epoch_ms = DSDN_SETTING(s, committee_epoch_ms), overdue_ms = DSDN_SETTING(s, authority_timeout_ms);
+    return dsdn_dealer_find(s, fourth_place) == DSDN_NO_ROW ||
+           time_ms < dsdn_time_after(dsdn_committee_epoch_end(s), (epoch_ms < overdue_ms ? epoch_ms : overdue_ms) / 2);
+}
+
 static bool lapsed(const struct dsdn_state *s, const struct dsdn_row_ceremony *ceremony, uint64_t time_ms)
 {
     if (!ceremony || ceremony->state != DSDN_CEREMONY_CALLED) return false;
@@ -81,7 +98,7 @@ bool dsdn_rotation_plan(const struct dsdn_state *s, uint64_t time_ms, struct dsd
     if (ceremony && ceremony->epoch == epoch + 1 && ceremony->state != DSDN_CEREMONY_CALLED)
         return ceremony->state == DSDN_CEREMONY_DONE &&
                !(next && dsdn_equal32(next->group_public, ceremony->group_public)) &&
-               say_formed(s, ceremony, time_ms, out);
+               !awaits_fourth_member(s, ceremony, time_ms) && say_formed(s, ceremony, time_ms, out);
     struct dsdn_ev_dkg_started e = {.epoch = epoch + 1};
     return time_ms >= dsdn_committee_epoch_end(s) && !lapsed(s, ceremony, time_ms) &&
            say(out, dsdn_EVENT_dkg_started, &e);
