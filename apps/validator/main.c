@@ -206,9 +206,10 @@ static const struct cli_command commands[] = {
     {"vote", VOTE, 2, 2, "vote NUMBER yes|no|abstain|veto [--community]",
      "Casts or changes a vote. In Full mode, over a third of the power can still veto during the time lock.", command_vote},
     {"proposals", PROPOSALS, 0, 1, "proposals [NUMBER] [--json]", "Lists the proposals, or shows one with its description and ballots.", command_proposals},
-    {"decide", DECIDE, 1, 8, "decide KIND ARGUMENT... [--with FILE ...] [--approver KEY ... -o FILE]",
+    {"decide", DECIDE, 1, 8, "decide KIND ARGUMENT... [--with FILE ...] [--approver KEY ... -o FILE]\ndecide quorum KEY...",
      "Submits an event as the founders, without a vote. It takes the kinds of `propose`. That is possible in Bootstrap mode, and\n"
-     "for urgent events in Transition mode. In Bootstrap mode one validator can simulate `block` and `unblock`.",
+     "for urgent events in Transition mode. In Bootstrap mode one validator can simulate `block` and `unblock`.\n"
+     "`quorum` names the first quorum set of a network that has none, in any mode.",
      command_decide},
     {"execute", EXECUTE, 1, 1, "execute NUMBER [--with FILE ...] [--approver KEY ... -o FILE]",
      "Submits the event of a proposal whose time lock has ended. Before Full mode that needs the founders; in Full mode running\n"

@@ -18,6 +18,8 @@ enum {
     FOUNDERS_LEAD_MS = 60000, /* for the founders' event to reach the log before its height */
     FOUNDERS_LEAD_LEAST = 10, /* heights */
     EVENT_FILE_MAX = 1 << 16,
+    QUORUM_PERCENT = 67,
+    QUORUM_MEMBERS_MAX = 7, /* keys that fit into ACTION_MAX */
     GPU_ENTRIES_MAX = 7 /* hashes that fit into ACTION_MAX */
 };
 
@@ -277,6 +279,26 @@ static int make_gpu_removal(const struct request *r, struct dsdn_error *error)
     return make_gpu_event(r, false, error);
 }
 
+static int make_quorum(const struct request *r, struct dsdn_error *error)
+{
+    uint8_t members[QUORUM_MEMBERS_MAX][32], key[32];
+    uint32_t cnt = 0;
+    if (!r->by_founders || dsdn_head(r->s)->quorum_pct)
+        return dsdn_fail(error, DSDN_E_USAGE, "only the first quorum set is decided, by the founders; its members choose the next with `agree` and `declare`");
+    for (uint32_t i = 0; i < r->word_cnt; i++) {
+        int rc = address_parse("a member", r->words[i], key, error);
+        if (rc) return rc;
+        if (dsdn_sys_validator_find(r->s, key) == DSDN_NO_ROW)
+            govern_tell("warning", "%.70s is not a validator; check it, because only the members can change the set again", r->words[i]);
+        cnt = client_set_add(members, cnt, key);
+    }
+    if (cnt < r->word_cnt) return dsdn_fail(error, DSDN_E_USAGE, "a member is named twice");
+    if (dsdn_quorum_needed(cnt, QUORUM_PERCENT) == cnt) govern_tell("warning", "every member must sign, so one lost key disables this set for good");
+    const struct dsdn_ev_quorum_validator_set_declared e = {
+        .set_id = dsdn_head(r->s)->quorum_set + 1, .members = {(const uint8_t *)members, cnt, 32 * cnt}, .threshold_pct = QUORUM_PERCENT};
+    return encode(r, dsdn_EVENT_quorum_validator_set_declared, &e, error);
+}
+
 static int make_text(const struct request *r, struct dsdn_error *error)
 {
     r->action->event = (struct dsdn_proposed){.payload = {r->action->payload, 0}};
@@ -321,6 +343,7 @@ static const struct kind {
     {"unblock", " TARGET...", DSDN_BLOCK_ENTRIES_PROPOSED, TARGETS, make_unblock},
     {"list-gpu", " DRIVER|PCI[=DURATION]...", GPU_ENTRIES_MAX, TARGETS, make_gpu_listing},
     {"unlist-gpu", " DRIVER|PCI...", GPU_ENTRIES_MAX, TARGETS, make_gpu_removal},
+    {"quorum", " KEY...", QUORUM_MEMBERS_MAX, TARGETS, make_quorum},
     {"text", "", 0, 0, make_text},
     {"event", " FILE", 1, 0, read_event},
 };
@@ -349,7 +372,7 @@ int govern_action(const struct govern *g, const char *const *words, uint32_t cnt
     }
     return dsdn_fail(error, DSDN_E_USAGE,
                      "unknown kind \"%.40s\"; choose parameter, upgrade, cancel-upgrade, treasury, subsidy, mode, pause, block, unblock, "
-                     "list-gpu, unlist-gpu, text or event",
+                     "list-gpu, unlist-gpu, quorum, text or event",
                      words[0]);
 }
 

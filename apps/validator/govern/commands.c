@@ -218,13 +218,14 @@ static int decide(struct govern *g, const char *const *words, uint32_t cnt, stru
     bool applied = false;
     int rc = govern_action(g, words, cnt, true, &action, error);
     if (rc) return rc;
-    if (mode == DSDN_MODE_FULL || (mode == DSDN_MODE_TRANSITION && !dsdn_action_urgent(action.event)))
+    bool is_governed = action.event.type != dsdn_event_table.events[dsdn_EVENT_quorum_validator_set_declared].type;
+    if (is_governed && (mode == DSDN_MODE_FULL || (mode == DSDN_MODE_TRANSITION && !dsdn_action_urgent(action.event))))
         return dsdn_fail(error, DSDN_E_AUTHORITY, "PROPOSAL_NEEDED: in %s mode the founders cannot decide this alone; a validator must propose it",
                          governance_mode_name(mode));
     if (dsdn_event_table.events[dsdn_event_find(&dsdn_event_table, action.event.type)].since > dsdn_head(s)->version)
         return dsdn_fail(error, DSDN_E_USAGE, "the network's protocol version does not have this event");
     /* The checks of a parameter change differ before 3.0.0. */
-    dsdn_outcome outcome = dsdn_action_refusal(s, action.event, dsdn_height_latest(s));
+    dsdn_outcome outcome = is_governed ? dsdn_action_refusal(s, action.event, dsdn_height_latest(s)) : DSDN_OUTCOME_OK;
     if (dsdn_state_v3(s) || outcome == DSDN_PRECONDITION(DSDN_CODE_PROPOSAL_ACTION)) rc = govern_refused(outcome, error);
     if (rc) return rc;
     tell_action(g, action.event);
