@@ -151,6 +151,27 @@ int committee_open(struct coordinator *c, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+static const char *port_of(const char *address)
+{
+    const char *colon = strrchr(address, ':');
+    return colon ? colon + 1 : "";
+}
+
+int committee_add_peers(struct coordinator *c, struct dsdn_error *error)
+{
+    const struct committee *m = c->committee;
+    struct peering *peering = &c->host.peering;
+    char key[65], peer[sizeof key + ROSTER_ADDRESS];
+    if (!m || !peering->joined || strcmp(port_of(peering->listen), port_of(m->address)) != 0) return DSDN_OK;
+    for (uint32_t i = 0; i < m->roster.members.cnt; i++) {
+        if (dsdn_equal32(m->roster.members.list[i].key, m->key.public_key)) continue;
+        dsdn_hex_encode(m->roster.members.list[i].key, 32, key);
+        (void)snprintf(peer, sizeof peer, "%s@%s", key, m->roster.addresses[i]);
+        if (!config_list_add(&peering->dialed.static_peers, peer)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    }
+    return DSDN_OK;
+}
+
 int committee_listen(struct coordinator *c, struct dsdn_error *error)
 {
     struct committee *m = c->committee;

@@ -39,6 +39,8 @@ int committee_load(const struct coordinator_options *o, struct dsdn_sign_key *gr
  * hears the others. */
 int committee_open(struct coordinator *c, struct dsdn_error *error);
 int committee_listen(struct coordinator *c, struct dsdn_error *error);
+/* A member whose seat is at its peer port expects the same of the others in --committee, and makes them its static peers. */
+int committee_add_peers(struct coordinator *c, struct dsdn_error *error);
 void committee_close(struct committee *m);
 
 /* committee_turn hears the others, and has signed what is due; to be called whenever the loop goes round. */

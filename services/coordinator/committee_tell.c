@@ -136,4 +136,9 @@ void committee_metrics(const struct committee *m, struct dsdn_text *t)
         dsdn_text_format(t, "# TYPE dsdn_%s %s\n# HELP dsdn_%s %s\ndsdn_%s%s %llu\n", all[i].name,
                          all[i].kind, all[i].name, all[i].help, all[i].name, all[i].suffix,
                          (unsigned long long)all[i].value);
+    if (!committee_forwards(m)) return;
+    dsdn_text_format(t, "# TYPE dsdn_members_spare gauge\n"
+                        "# HELP dsdn_members_spare reachable members beyond those that must sign; at 0, one more loss stops the log\n"
+                        "dsdn_members_spare %d\n",
+                     (int)committee_present(m, &members) - members.threshold);
 }

@@ -216,6 +216,7 @@ int coordinator_open(struct coordinator *c, struct dsdn_error *error)
     if (!rc) rc = dsdn_genesis_load(&c->genesis, &dsdn_io_system, host_genesis(&c->host), error);
     if (!rc) rc = check_genesis(c, error);
     if (!rc) rc = make_paths(c, o->host.data, error);
+    if (!rc) rc = committee_add_peers(c, error);
     if (!rc) rc = host_join(&c->host, c->committee ? committee_member_key(c->committee) : &c->key, error);
     if (!rc) rc = joining_open(c, error);
     if (!rc) rc = open_log(c, error);

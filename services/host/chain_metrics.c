@@ -3,6 +3,7 @@
 
 #include "log/typed.h"
 #include "roles/amount.h"
+#include "roles/committee/queries.h"
 #include "roles/delegation/queries.h"
 #include "roles/duty/queries.h"
 #include "roles/economy/queries.h"
@@ -107,6 +108,18 @@ static uint64_t active_cnt(const struct dsdn_state *s)
     return cnt;
 }
 
+static uint64_t quorum_cnt(const struct dsdn_state *s, bool only_inactive)
+{
+    struct dsdn_walk walk;
+    uint8_t set[4];
+    uint64_t cnt = 0;
+    dsdn_store32_be(set, dsdn_head(s)->quorum_set);
+    dsdn_walk_begin(&walk, &s->tables[dsdn_sys_TABLE_quorum_member], 0, set, sizeof set);
+    for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;)
+        cnt += !only_inactive || !dsdn_validator_active(s, dsdn_sys_quorum_member_at(s, row)->member);
+    return cnt;
+}
+
 static void put_totals(const struct dsdn_state *s, const struct batch_pace *pace, struct dsdn_text *t)
 {
     uint32_t row = dsdn_supply_find(s, "\0");
@@ -126,6 +139,8 @@ static void put_totals(const struct dsdn_state *s, const struct batch_pace *pace
         {"epoch", "number of the validator epoch", epoch_ms ? dsdn_head(s)->time_ms / epoch_ms : 0, false},
         {"epoch_seconds", "length of a validator epoch", epoch_ms / 1000, false},
         {"validator_count", "active validators", active_cnt(s), false},
+        {"quorum_set_members", "members of the quorum set; at 0, nobody can replace a lost sequencer", quorum_cnt(s, false), false},
+        {"quorum_set_inactive", "members of the quorum set that are not active validators", quorum_cnt(s, true), false},
         {"total_supply", "base units in existence", supply.issued, false},
         {"total_minted", "base units minted since the genesis", supply.minted, false},
         {"total_burned", "base units burnt", supply.burned, false},

@@ -21,12 +21,21 @@ static uint32_t count_registered(const struct host *h, uint32_t quorum_size)
     return cnt - (h->p2p->options.role != ROLE_NONE);
 }
 
+/* A validator that runs a coordinator with the same key is one peer, which counts as a coordinator and stands in for both. */
+static uint8_t required_roles(const struct p2p *p)
+{
+    uint32_t roles = discovery_required(p->discovery);
+    for (const struct swarm_peer *peer = NULL; (peer = swarm_next(p->swarm, peer));)
+        if (peer->role == ROLE_COORDINATOR) roles &= ~(peer->standing.roles & 1u << ROLE_VALIDATOR);
+    return (uint8_t)roles;
+}
+
 static void detect(struct host *h, const struct peer_census *links, uint64_t now_ms)
 {
     struct p2p *p = h->p2p;
     struct partition_view v = {.role = p->options.role,
                                .has_state = h->has_state,
-                               .required = (uint8_t)discovery_required(p->discovery),
+                               .required = required_roles(p),
                                .height = h->log.complete,
                                .has_coordinator_url = h->post.coordinators.configured_cnt && !h->post.away_ms,
                                .has_celestia = h->follower.options.url && !follower_away(&h->follower)};

@@ -59,14 +59,16 @@ static bool has_peer(const struct ticket *ticket, const uint8_t key[32])
     return false;
 }
 
-/* A link that went through a relay keeps the address at which the peer did not answer. */
+/* A link that went through a relay keeps the address at which the peer did not answer.  A coordinator has an open port, whoever
+ * dialled; without those that dialled in, the ticket of the first member of a committee would name only itself. */
 static bool was_reached(const struct p2p *p, const struct swarm_peer *peer)
 {
     const struct connection_remote *remote = pipes_remote(p->pipes, peer);
-    return peer->outbound && !(remote && remote->way == WAY_RELAY);
+    bool listens = peer->outbound || (peer->standing.role == ROLE_COORDINATOR && peer->hello.port);
+    return listens && !(remote && remote->way == WAY_RELAY);
 }
 
-/* Only addresses that we have dialled are known to work.  Registered peers come first, because they stay. */
+/* Registered peers come first, because they stay. */
 static void add_other_peers(const struct p2p *p, struct ticket *ticket)
 {
     struct ip_port own;
@@ -79,7 +81,9 @@ static void add_other_peers(const struct p2p *p, struct ticket *ticket)
             if (!strangers && peer->standing.role == ROLE_NONE) continue;
             struct ticket_peer *added = &ticket->peers[ticket->peer_cnt++];
             memcpy(added->key, peer->key, 32);
-            (void)ip_format(&peer->address, added->address);
+            struct ip_port address = peer->address;
+            if (!peer->outbound) address.port = peer->hello.port;
+            (void)ip_format(&address, added->address);
         }
 }
 
