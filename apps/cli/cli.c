@@ -412,6 +412,19 @@ static int finish(struct parse *p)
     return DSDN_OK;
 }
 
+/* The command of a line that names none: the first one, or cli.implied if the line has an option that only that one takes. */
+static const struct cli_command *unnamed_command(const struct cli *cli, int argc, char **argv)
+{
+    const struct parse plain = {.cli = cli, .command = cli->commands};
+    const struct parse implied = {.cli = cli, .command = cli->implied ? command_find(cli, cli->implied) : NULL};
+    for (int at = 1; implied.command && at < argc && argv[at][0] == '-' && argv[at][1]; at += 1 + wants_word(&plain, argv[at])) {
+        const char *name = argv[at] + 2;
+        size_t len = strcspn(name, "=");
+        if (argv[at][1] == '-' && !option_find(&plain, name, len) && option_find(&implied, name, len)) return implied.command;
+    }
+    return plain.command;
+}
+
 int cli_parse(const struct cli *cli, int argc, char **argv, void *options, const struct cli_command **command,
               struct cli_arguments *arguments, bool *helped, struct dsdn_error *error)
 {
@@ -425,7 +438,7 @@ int cli_parse(const struct cli *cli, int argc, char **argv, void *options, const
     int skip = found ? 2 : 1;
     if (!found && argc > 1 && *argv[1] != '-' && (*first->name || !first->most))
         return unknown_command(cli, argv[1], error);
-    if (!found && !*first->name) found = first;
+    if (!found && !*first->name) found = unnamed_command(cli, argc, argv);
     if (found) p.command = found;
     int rc = take_all(&p, argc - skip, argv + skip);
     *command = found;

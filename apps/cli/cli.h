@@ -108,6 +108,8 @@ struct cli {
     /* Checks what was read, and makes ready what the commands share, before one runs; may be NULL. */
     int (*prepare)(void *options, const struct cli_command *command, struct cli_arguments *arguments,
                    struct dsdn_error *error);
+    /* A command that may be left out when one of its own options is given.  NULL: none. */
+    const char *implied;
     /* Without --env-file, read .env.mainnet or else .env of the working directory. */
     bool finds_env_file;
     /* Whether a file that was found in the working directory, and may be somebody else's, may set a variable.  NULL: it may set all. */

@@ -39,6 +39,7 @@ extern const struct cli coordinator_cli;
 typedef int command_fn(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 
 /* main.c */
+struct genesis_options *network_options(struct settings *s); /* s->network, completed from the other settings */
 command_fn command_run, command_serve, command_init, command_sample, command_ceremony, command_faults;
 /* genesis.c */
 command_fn command_profile, command_genesis;

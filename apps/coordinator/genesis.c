@@ -31,9 +31,9 @@ int command_genesis(void *options, const struct cli_arguments *arguments, struct
     if (strcmp(verb, "sign") == 0 && arguments->cnt == 2 && s->key && output)
         rc = entries_sign(&entry, &text, error);
     else if (strcmp(verb, "assemble") == 0 && output)
-        rc = entries_assemble(items[1], items + 2, arguments->cnt - 2, output, &text, error);
+        rc = entries_assemble(items[1], items + 2, arguments->cnt - 2, output, network_options(options), &text, error);
     else if (strcmp(verb, "verify") == 0 && arguments->cnt > 2)
-        rc = entries_verify(items[2], items + 3, arguments->cnt - 3, items[1], &text, error);
+        rc = entries_verify(items[2], items + 3, arguments->cnt - 3, items[1], network_options(options), &text, error);
     else
         rc = dsdn_fail(error, DSDN_E_USAGE, "usage: genesis sign DRAFT --key FILE -o ENTRY, genesis assemble DRAFT ENTRY... -o GENESIS, "
                                             "or genesis verify GENESIS DRAFT ENTRY...");

@@ -28,14 +28,10 @@ static int run(const struct coordinator_options *o, struct dsdn_error *error)
     return rc;
 }
 
-int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int run_once(struct coordinator_options o, struct dsdn_error *error)
 {
-    struct settings *s = options;
     struct dsdn_text status;
-    (void)arguments;
-    if (!s->once) return run(&s->run, error);
     dsdn_text_init(&status, 1 << 20, 0);
-    struct coordinator_options o = s->run;
     o.once = &status;
     int rc = run(&o, error);
     dsdn_text_line(&status);
@@ -46,13 +42,20 @@ int command_run(void *options, const struct cli_arguments *arguments, struct dsd
     return rc;
 }
 
+int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const struct settings *s = options;
+    (void)arguments;
+    return s->once ? run_once(s->run, error) : run(&s->run, error);
+}
+
 static void print_notice(void *self, bool important, const char *text)
 {
     const struct settings *s = self;
     if (important || !s->run.host.quiet) (void)fprintf(stderr, "dsdn-coordinator: %s\n", text);
 }
 
-static struct genesis_options *network_of(struct settings *s)
+struct genesis_options *network_options(struct settings *s)
 {
     struct genesis_options *g = &s->network;
     g->output = s->output;
@@ -112,8 +115,8 @@ int command_serve(void *options, const struct cli_arguments *arguments, struct d
     if (!s->network.chain_id) name_chain(&s->network, s->da_network);
     int rc = s->da_token ? hide_token(s->da_token, error) : DSDN_OK;
     if (!rc && s->da_namespace) rc = dsdn_namespace_parse(s->da_namespace, s->ns, error);
-    if (!rc) rc = serving_open(&serving, o, network_of(s), error);
-    if (!rc) rc = run(&serving.options, error);
+    if (!rc) rc = serving_open(&serving, o, network_options(s), error);
+    if (!rc) rc = s->once ? run_once(serving.options, error) : run(&serving.options, error);
     serving_close(&serving);
     return rc;
 }
@@ -126,7 +129,7 @@ int command_init(void *options, const struct cli_arguments *arguments, struct ds
     struct genesis_created created;
     char hash[65];
     (void)arguments;
-    int rc = genesis_create(network_of(s), &created, error);
+    int rc = genesis_create(network_options(s), &created, error);
     if (rc) return rc;
     if (!s->network.chain_id && !s->run.host.quiet)
         (void)fprintf(stderr, "dsdn-coordinator: the node is on chain %s\n", created.chain_id);
@@ -142,7 +145,7 @@ int command_sample(void *options, const struct cli_arguments *arguments, struct 
     struct dsdn_genesis genesis;
     struct stream out;
     (void)arguments;
-    if (s->sample.shape) return sample_publish(&s->sample, network_of(s), error);
+    if (s->sample.shape) return sample_publish(&s->sample, network_options(s), error);
     int rc = dsdn_genesis_load(&genesis, &dsdn_io_system, s->run.host.genesis, error);
     if (rc) return rc;
     rc = stream_open(&out, s->output, error);

@@ -190,9 +190,9 @@ static const struct cli_option options[] = {
      "the server is behind a reverse proxy: take the client's address from the end of X-Forwarded-For", NULL},
     DAEMON_HTTPS_OPTIONS(SERVE | RUN),
     DAEMON_ADMIN_FROM(SERVE),
-    {"bundles", 0, CLI_TEXT, "FILE|-", AT(run.bundles), 0, 0, RUN, NULL, "FILE",
+    {"bundles", 0, CLI_TEXT, "FILE|-", AT(run.bundles), 0, 0, SERVE | RUN, NULL, "FILE",
      "publish the transactions (bundles) in this file, or on standard input", NULL},
-    {"once", 0, CLI_FLAG, NULL, AT(once), 0, 0, RUN, NULL, NULL,
+    {"once", 0, CLI_FLAG, NULL, AT(once), 0, 0, SERVE | RUN, NULL, NULL,
      "with --bundles: print the status and exit when all of them are in the log", NULL},
     {"batch-events", 0, CLI_SMALL, "N", AT(run.batch_events), 1, 1000000, SERVE | RUN, NULL, NULL,
      "maximum number of submitted events in one batch (10000)", NULL},
@@ -278,6 +278,8 @@ static const struct cli_option options[] = {
     {"profile", 0, CLI_TEXT, "NAME", AT(network.profile), 0, 0, INIT, NULL, PROFILE_NAMES,
      "the network's economic parameters and token pools; `profile` lists the names (none)", NULL},
     {"draft", 0, CLI_FLAG, NULL, AT(network.draft), 0, 0, INIT, NULL, NULL, "write the draft of a genesis ceremony instead", NULL},
+    {"no-recovery", 0, CLI_FLAG, NULL, AT(network.no_recovery), 0, 0, INIT | GENESIS, NULL, NULL,
+     "accept that one lost key can end the network: add and require no quorum set, further founders or rotation", NULL},
     {"account", 0, CLI_READ, "KEY=TOKENS", 0, 0, 0, INIT, NULL, NULL,
      "an initial balance, or `rest` of a pool, optionally with ,pool=NAME ,vest=SECONDS ,cliff=SECONDS; may be repeated", read_account},
     {"faucet", 0, CLI_READ, "KEY[=TOKENS]", 0, 0, 0, INIT, NULL, NULL, "the faucet's balance (all that is left)", read_faucet},
@@ -293,9 +295,9 @@ static const struct cli_option options[] = {
      "an initial parameter value (docs/reference/parameters.md); may be repeated",
      read_parameter},
     {"stake", 0, CLI_READ, "TOKENS", 0, 0, 0, INIT, NULL, NULL,
-     "with --committee: each member's initial stake as a validator, at level 1 or 2 (0)", read_stake},
+     "with --committee: each member's initial stake as a validator, at level 1 or 2 (that of a public profile, or 0)", read_stake},
     {"founder", 0, CLI_READ, "KEY", 0, 0, 0, INIT, NULL, NULL,
-     "public key of a founder, 64 hex digits; repeat for each founder. A majority of them decides (the sequencer's key; none on a devnet)",
+     "public key of a founder, 64 hex digits; repeat for each founder. A majority of them decides (a public profile's validators, or the sequencer; none on a devnet)",
      read_founder},
     {"validator", 0, CLI_READ, "KEY", 0, 0, 0, INIT, NULL, NULL,
      "public key of a member of the quorum, which certifies batches while Celestia is unavailable; repeat for each member",
@@ -378,7 +380,8 @@ static const struct cli_option options[] = {
 
 static const struct cli_command commands[] = {
     {"", RUN, 0, 0, "--genesis FILE --key FILE --data DIR --da celestia:URL?namespace=HEX [options]",
-     "Follows a network's log on Celestia, and publishes submitted transactions in batches.",
+     "Follows a network's log on Celestia, and publishes submitted transactions in batches.\n"
+     "With a further option of `serve`, such as --env-file, it is the same as `serve`.",
      command_run},
     {"serve", SERVE, 0, 0,
      "serve --genesis FILE --key FILE --data DIR --da URL [options]\nserve --mock-da\nserve --da-rpc-url URL --da-namespace HEX [--da-auth-token TOKEN] [options]",
@@ -491,7 +494,7 @@ static const char *missing(const struct settings *s, uint64_t command)
                  {SAMPLE, s->sample.events, "--events"},
                  {INIT | SAMPLE | CEREMONY, s->output, "-o"},
                  {INIT | publishes, o->ns, "a namespace in --da (celestia:URL?namespace=HEX)"},
-                 {RUN, !s->once || o->bundles, "--bundles, with --once,"}};
+                 {RUN | SERVE, !s->once || o->bundles, "--bundles, with --once,"}};
     for (size_t i = 0; i < sizeof needs / sizeof *needs; i++)
         if (needs[i].commands & command && !needs[i].said) return needs[i].name;
     return NULL;
@@ -525,6 +528,7 @@ static const struct cli_scope scopes[] = {
     {INIT, "--stake", "--committee", NULL},
     {INIT, "--key", NULL, "--committee"},
     {GENESIS, "--key --name --stake --balance", "sign", NULL},
+    {GENESIS, "--no-recovery", "assemble", NULL},
     {GENESIS, "--output", NULL, "verify"},
     {GENESIS, "--unsafe", "assemble", NULL},
     {NODE, "--id --zone --addr --capacity-gb --key", "register", NULL},
@@ -542,6 +546,7 @@ const struct cli coordinator_cli = {
     .commands = commands,
     .options = options,
     .scopes = scopes,
+    .implied = "serve",
     .finds_env_file = true,
     .alike = RUN | INIT | SAMPLE | ESTIMATE,
     .prepare = prepare,

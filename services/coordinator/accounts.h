@@ -29,6 +29,7 @@ struct accounts {
     struct genesis_account *balances;
     struct genesis_validator *validators;
     uint32_t balance_cnt, validator_cnt;
+    bool equips_members; /* on a public profile, committee members get the usual stake and a balance if they have none */
 };
 
 void accounts_free(struct accounts *a);

@@ -8,6 +8,8 @@
 /* Bytes of an `allocation`, and of a `validator_entry` without its name (log/events.def). */
 enum { BALANCE_LEN = 66, VALIDATOR_LEN = 42 };
 
+#define MEMBER_BALANCE UINT64_C(10000000000) /* 100 tokens */
+
 struct allocation {
     struct accounts all; /* those of the base, then the added ones */
     const struct profile *profile;
@@ -71,7 +73,7 @@ static int add_validator(struct allocation *a, struct genesis_validator v)
 {
     uint64_t least = parameter(a, DSDN_PARAMETER_stake_min_validator);
     struct genesis_validator *same = NULL;
-    if (!v.units) v.units = a->profile && a->profile->stake > least ? a->profile->stake : least;
+    if (!v.units) v.units = profile_stake(a->profile, a->base);
     if (v.units < least)
         return REFUSE(a, "%.120s: a stake of %s tokens is below the minimum of %s (stake_min_validator)", v.source, tokens(v.units).text,
                       tokens(least).text);
@@ -143,6 +145,35 @@ static int take_base_balances(struct allocation *a)
         memcpy(b.key, r.account, 32);
         memcpy(b.pool, pool, strlen(pool));
         rc = add_balance(a, b);
+    }
+    return rc;
+}
+
+/* ---- the first committee ---- */
+
+static int fund_member(struct allocation *a, const uint8_t key[32])
+{
+    struct genesis_account b = {.units = MEMBER_BALANCE, .source = "the committee"};
+    bool has_rest = false;
+    for (uint32_t i = 0; i < a->all.balance_cnt; i++) {
+        const struct genesis_account *other = &a->all.balances[i];
+        if (dsdn_equal32(other->key, key)) return DSDN_OK;
+        has_rest |= other->units == ACCOUNTS_REST && pool_of(a->profile, other) == 0;
+    }
+    memcpy(b.key, key, 32);
+    return has_rest ? add_balance(a, b) : DSDN_OK;
+}
+
+/* To be drawn again, a member needs a stake, and tokens to register its coordinator. */
+static int equip_members(struct allocation *a)
+{
+    const struct dsdn_list *seats = &a->base->committee;
+    int rc = DSDN_OK;
+    for (uint32_t i = 0; !rc && i < a->all.validator_cnt; i++) {
+        struct genesis_validator *v = &a->all.validators[i];
+        if (!memmem(seats->items, seats->len, v->key, sizeof v->key)) continue;
+        if (!v->units) v->units = profile_stake(a->profile, a->base);
+        rc = fund_member(a, v->key);
     }
     return rc;
 }
@@ -254,6 +285,7 @@ int accounts_declare(const struct accounts *added, const struct profile *profile
     if (!rc) rc = take_base_balances(&a);
     for (uint32_t i = 0; !rc && i < added->validator_cnt; i++) rc = add_validator(&a, added->validators[i]);
     for (uint32_t i = 0; !rc && i < added->balance_cnt; i++) rc = add_balance(&a, added->balances[i]);
+    if (!rc && complete && added->equips_members && profile_is_public(profile) && base->committee.count) rc = equip_members(&a);
     if (!rc && (profile || added->validator_cnt)) rc = check_validator_count(&a);
     if (!rc && profile) rc = apply_profile(&a, complete);
     if (!rc) rc = encode(&a, genesis);

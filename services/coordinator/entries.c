@@ -4,6 +4,7 @@
 #include "log/key_file.h"
 #include "log/typed.h"
 #include "services/coordinator/parameters.h"
+#include "services/coordinator/resilience.h"
 #include "sinks/files/output.h"
 
 #include <stdlib.h>
@@ -42,11 +43,10 @@ static void write_draft(const struct genesis_draft *d, struct dsdn_text *out)
 static int entry_of(const struct entry_options *o, const struct genesis_draft *d, struct genesis_entry *e, struct dsdn_error *error)
 {
     const char *first_pool = d->profile->pools[0].name;
-    uint64_t least = (uint64_t)dsdn_genesis_parameter(&d->genesis.event, DSDN_PARAMETER_stake_min_validator);
     *e = (struct genesis_entry){.has_stake = o->stake || o->name, .has_balance = o->balance != NULL};
     memcpy(e->draft, d->hash, 32);
     memcpy(e->balance.pool, first_pool, strlen(first_pool));
-    e->validator.units = o->stake ? o->stake : d->profile->stake > least ? d->profile->stake : least;
+    e->validator.units = o->stake ? o->stake : profile_stake(d->profile, &d->genesis.event);
     if (!e->has_stake && !e->has_balance)
         return dsdn_fail(error, DSDN_E_USAGE, "an entry needs --name or --stake, to become a validator, or --balance");
     if (o->name && !accounts_read_name(o->name, &e->validator))
@@ -147,37 +147,63 @@ static int collect_files(const struct genesis_draft *d, const char *const *paths
     return rc;
 }
 
-static int assemble(const char *path, const char *const *entries, uint32_t cnt, struct dsdn_genesis *genesis, struct dsdn_text *out,
-                    struct dsdn_error *error)
-{
+/* Initialize it with zeros, and close it after a failure too. */
+struct assembly {
     struct genesis_draft draft;
-    struct accounts accounts = {.balances = NULL};
-    int rc = genesis_draft_load(&draft, path, error);
-    if (rc) return rc;
-    rc = collect_files(&draft, entries, cnt, &accounts, error);
-    if (!rc) rc = accounts_declare(&accounts, draft.profile, true, &draft.genesis.event, genesis, error);
-    if (!rc) {
-        dsdn_text_open(out, '{');
-        dsdn_text_member_hex(out, "genesis", genesis->hash, 32);
-        write_draft(&draft, out);
-        dsdn_text_member_u64(out, "entries", cnt);
-        dsdn_text_member_u64(out, "validators", genesis->event.validators.count);
-        dsdn_text_member_u64(out, "accounts", genesis->event.allocations.count);
-        dsdn_text_close(out, '}');
-    }
-    accounts_free(&accounts);
-    dsdn_genesis_free(&draft.genesis);
-    return rc;
+    struct accounts accounts;
+    struct dsdn_genesis genesis;
+};
+
+static int assembly_open(struct assembly *a, const char *draft, const char *const *entries, uint32_t cnt, struct dsdn_error *error)
+{
+    int rc = genesis_draft_load(&a->draft, draft, error);
+    return rc ? rc : collect_files(&a->draft, entries, cnt, &a->accounts, error);
 }
 
-int entries_assemble(const char *draft, const char *const *entries, uint32_t cnt, const char *output, struct dsdn_text *out,
-                     struct dsdn_error *error)
+static void assembly_close(struct assembly *a)
 {
-    struct dsdn_genesis genesis;
-    int rc = assemble(draft, entries, cnt, &genesis, out, error);
+    accounts_free(&a->accounts);
+    dsdn_genesis_free(&a->draft.genesis);
+    dsdn_genesis_free(&a->genesis);
+}
+
+static int assemble(struct assembly *a, bool no_recovery, struct dsdn_error *error)
+{
+    struct dsdn_genesis made;
+    a->accounts.equips_members = !no_recovery;
+    int rc = accounts_declare(&a->accounts, a->draft.profile, true, &a->draft.genesis.event, &made, error);
     if (rc) return rc;
-    rc = genesis_save(output, &genesis, NULL, error);
-    dsdn_genesis_free(&genesis);
+    dsdn_genesis_free(&a->genesis);
+    a->genesis = made;
+    return resilience_complete(&a->genesis, no_recovery, error);
+}
+
+static void report(const struct assembly *a, uint32_t entry_cnt, const struct genesis_options *o, struct dsdn_text *out)
+{
+    const struct dsdn_ev_genesis_declared *g = &a->genesis.event;
+    dsdn_text_open(out, '{');
+    dsdn_text_member_hex(out, "genesis", a->genesis.hash, 32);
+    write_draft(&a->draft, out);
+    dsdn_text_member_u64(out, "quorum_members", g->quorum_members.count);
+    dsdn_text_member_u64(out, "founders", g->founder_keys.count);
+    dsdn_text_member_u64(out, "entries", entry_cnt);
+    dsdn_text_member_u64(out, "validators", g->validators.count);
+    dsdn_text_member_u64(out, "accounts", g->allocations.count);
+    dsdn_text_close(out, '}');
+    resilience_warn(g, o);
+}
+
+int entries_assemble(const char *draft, const char *const *entries, uint32_t cnt, const char *output, const struct genesis_options *o,
+                     struct dsdn_text *out, struct dsdn_error *error)
+{
+    struct assembly a = {.draft.profile = NULL};
+    int rc = assembly_open(&a, draft, entries, cnt, error);
+    if (!rc) rc = assemble(&a, o->no_recovery, error);
+    if (!rc && !o->no_recovery) rc = resilience_check(&a.genesis.event, a.draft.profile, error);
+    if (!rc) rc = genesis_check_safety(o, &a.genesis.event, error);
+    if (!rc) rc = genesis_save(output, &a.genesis, NULL, error);
+    if (!rc) report(&a, cnt, o, out);
+    assembly_close(&a);
     return rc;
 }
 
@@ -206,20 +232,22 @@ static int explain_difference(const struct dsdn_genesis *found, const struct dsd
     return rc;
 }
 
-int entries_verify(const char *draft, const char *const *entries, uint32_t cnt, const char *genesis, struct dsdn_text *out,
-                   struct dsdn_error *error)
+int entries_verify(const char *draft, const char *const *entries, uint32_t cnt, const char *genesis, const struct genesis_options *o,
+                   struct dsdn_text *out, struct dsdn_error *error)
 {
-    struct dsdn_genesis found, expected;
+    struct assembly a = {.draft.profile = NULL};
+    struct dsdn_genesis found;
     int rc = dsdn_genesis_load(&found, &dsdn_io_system, genesis, error);
     if (rc) return rc;
-    rc = assemble(draft, entries, cnt, &expected, out, error);
-    if (!rc) {
-        if (!dsdn_equal32(found.hash, expected.hash)) {
-            rc = explain_difference(&found, &expected, error);
-            dsdn_error_at(error, genesis, DSDN_NO_OFFSET);
-        }
-        dsdn_genesis_free(&expected);
+    rc = assembly_open(&a, draft, entries, cnt, error);
+    bool is_without_recovery = !rc && !assemble(&a, true, NULL) && dsdn_equal32(found.hash, a.genesis.hash);
+    if (!rc && !is_without_recovery) rc = assemble(&a, false, error);
+    if (!rc && !dsdn_equal32(found.hash, a.genesis.hash)) {
+        rc = explain_difference(&found, &a.genesis, error);
+        dsdn_error_at(error, genesis, DSDN_NO_OFFSET);
     }
+    if (!rc) report(&a, cnt, o, out);
+    assembly_close(&a);
     dsdn_genesis_free(&found);
     return rc;
 }

@@ -1,4 +1,4 @@
-/* entries.h: the genesis ceremony (docs/how-to/hold-a-genesis-ceremony.md).
+/* entries.h: the genesis ceremony (docs/how-to/open-a-public-network.md).
  *
  * A *draft* is a genesis whose pools are not used up yet, with the name of its profile.  Each participant signs an *entry* for
  * the draft, which asks for a stake, a balance, or both.  The genesis is a function of the draft and the set of entries, so
@@ -7,7 +7,7 @@
 #define DSDN_SERVICES_COORDINATOR_ENTRIES_H
 
 #include "log/sign.h"
-#include "services/coordinator/accounts.h"
+#include "services/coordinator/genesis.h"
 
 enum { ENTRY_FILE_MAX = 4096 }; /* bytes */
 
@@ -52,10 +52,11 @@ struct entry_options {
 
 int entries_sign(const struct entry_options *options, struct dsdn_text *out, struct dsdn_error *error);
 
-/* entries_assemble writes the genesis of a draft and its entries.  entries_verify checks that a genesis is exactly that. */
-int entries_assemble(const char *draft, const char *const *entries, uint32_t cnt, const char *output, struct dsdn_text *out,
-                     struct dsdn_error *error);
-int entries_verify(const char *draft, const char *const *entries, uint32_t cnt, const char *genesis, struct dsdn_text *out,
-                   struct dsdn_error *error);
+/* entries_assemble writes the genesis of a draft and its entries.  entries_verify checks that a genesis is exactly that, with or
+ * without --no-recovery.  Of the options, they use no_recovery and notice. */
+int entries_assemble(const char *draft, const char *const *entries, uint32_t cnt, const char *output, const struct genesis_options *o,
+                     struct dsdn_text *out, struct dsdn_error *error);
+int entries_verify(const char *draft, const char *const *entries, uint32_t cnt, const char *genesis, const struct genesis_options *o,
+                   struct dsdn_text *out, struct dsdn_error *error);
 
 #endif

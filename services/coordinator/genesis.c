@@ -4,6 +4,7 @@
 #include "log/key_file.h"
 #include "roles/dsdn.h"
 #include "services/coordinator/entries.h"
+#include "services/coordinator/resilience.h"
 #include "services/coordinator/roster.h"
 #include "sinks/safety/safety.h"
 
@@ -173,19 +174,19 @@ struct lists {
     uint8_t seats[DSDN_FROST_MEMBERS_MAX * MEMBER_LEN], validators[DSDN_FROST_MEMBERS_MAX * VALIDATOR_LEN];
 };
 
-static struct dsdn_list sorted_list(struct genesis_keys *k)
+struct dsdn_list genesis_keys_sorted(struct genesis_keys *k)
 {
     qsort(k->keys, k->cnt, 32, compare_keys);
     return (struct dsdn_list){k->keys[0], k->cnt, 32 * k->cnt};
 }
 
-/* Except on a devnet, somebody has to decide which nodes take part. */
+/* Except on a devnet, somebody has to decide which nodes take part.  A public profile leaves the choice to resilience_complete. */
 static void choose_founders(const struct genesis_options *o, bool devnet, struct lists *d)
 {
     struct genesis_keys *f = &d->founders;
     *f = o->founders;
     if (f->cnt || devnet) return;
-    if (!o->committee) memcpy(f->keys[f->cnt++], d->sequencer, 32);
+    if (!o->committee && (!o->profile || o->no_recovery)) memcpy(f->keys[f->cnt++], d->sequencer, 32);
     for (; o->committee && f->cnt < d->roster.members.cnt && f->cnt < GENESIS_KEYS_MAX; f->cnt++)
         memcpy(f->keys[f->cnt], d->roster.members.list[f->cnt].key, 32);
 }
@@ -241,12 +242,13 @@ static int encode(const struct genesis_options *o, const struct profile *profile
     };
     bool devnet = g.chain_profile == DSDN_PROFILE_DEVNET;
     d->parameters = o->parameters;
+    if (o->no_recovery && !d->parameters.chosen[DSDN_PARAMETER_rotation]) (void)parameters_add(&d->parameters, "rotation=0");
     g.params = parameters_list(&d->parameters, profile, o->protocol, devnet);
     choose_founders(o, devnet, d);
-    g.founder_keys = sorted_list(&d->founders);
+    g.founder_keys = genesis_keys_sorted(&d->founders);
     g.founder_m = (uint8_t)(d->founders.cnt ? d->founders.cnt / 2 + 1 : 0);
     d->quorum = o->validators;
-    g.quorum_members = sorted_list(&d->quorum);
+    g.quorum_members = genesis_keys_sorted(&d->quorum);
     if (o->committee)
         put_committee(&d->roster, o->stake, &g, d->seats, d->validators);
     else
@@ -289,6 +291,7 @@ int genesis_create(const struct genesis_options *o, struct genesis_created *crea
     struct genesis_primary primary = {.da = NULL};
     struct genesis_options on_chain = *o;
     on_chain.chain_id = primary.chain_id;
+    on_chain.accounts.equips_members = !o->no_recovery;
     const struct profile *profile = NULL;
     struct dsdn_genesis genesis;
     struct genesis_draft draft;
@@ -305,7 +308,10 @@ int genesis_create(const struct genesis_options *o, struct genesis_created *crea
     if (!rc) rc = encode(&on_chain, profile, &primary.newest, d, &genesis, error);
     free(d);
     if (rc) return rc;
-    rc = genesis_save(o->output, &genesis, o->draft ? profile : NULL, error);
+    if (!o->draft) rc = resilience_complete(&genesis, o->no_recovery, error);
+    if (!rc && !o->draft && !o->no_recovery) rc = resilience_check(&genesis.event, profile, error);
+    if (!rc) rc = genesis_save(o->output, &genesis, o->draft ? profile : NULL, error);
+    if (!rc && !o->draft) resilience_warn(&genesis.event, o);
     if (o->draft) genesis_draft_init(&draft, profile, &genesis);
     memcpy(created->hash, o->draft ? draft.hash : genesis.hash, 32);
     created->da_start = primary.newest.height;

@@ -19,6 +19,9 @@ struct genesis_keys {
     uint32_t cnt;
 };
 
+/* genesis_keys_sorted sorts the keys, and returns them as the list of an event. */
+struct dsdn_list genesis_keys_sorted(struct genesis_keys *k);
+
 struct genesis_options {
     const char *output;  /* file, which must not exist; "-": standard output */
     const char *network; /* its name */
@@ -27,6 +30,7 @@ struct genesis_options {
     const char *profile; /* its name; NULL: none */
     bool draft;          /* write the draft of a genesis ceremony (entries.h) */
     bool faucet;         /* one of the accounts was given as a faucet */
+    bool no_recovery;    /* neither add nor require a quorum set, several founders and rotation (resilience.h) */
 
     /* The network starts at the newest block of this Celestia node. */
     const char *da, *token_file;
@@ -41,7 +45,7 @@ struct genesis_options {
 
     struct accounts accounts;
     struct parameters parameters;
-    struct genesis_keys founders; /* none: the sequencer or the members, except on a devnet */
+    struct genesis_keys founders; /* none: the members, the validators or the sequencer, except on a devnet */
     struct genesis_keys validators, emergency;
     uint64_t quorum_threshold; /* percent */
     bool unsafe;               /* only warn of unsafe parameter values */

@@ -16,7 +16,7 @@ static const struct profile_setting mainnet[] = {
     SET(duty_ms, 900000), SET(uptime_min_bps, 7500),
     SET(slash_first_bps, 50), SET(slash_second_bps, 100), SET(slash_third_bps, 500),
     SET(worker_score_min, 70), SET(worker_vram_mb_min, 16384),
-    SET(governance_start, 1), SET(tariff_mode, 1), END};
+    SET(governance_start, 1), SET(tariff_mode, 1), SET(rotation, 1), END};
 
 static const struct profile_setting pilot[] = {SET(subsidy_pool, 0), SET(tariff_mode, 0), SET(gate_pilot, 1), END};
 
@@ -25,7 +25,7 @@ static const struct profile_setting computechain[] = {
     SET(issue_model, 1), SET(reward_years, 0), SET(miner_bps, 3000),
     SET(duty_ms, 900000), SET(uptime_min_bps, 7500),
     SET(slash_first_bps, 500), SET(slash_second_bps, 1000), SET(slash_third_bps, 10000), SET(slash_burn_bps, 10000),
-    SET(governance_start, 3), SET(fee_model, 1),
+    SET(governance_start, 3), SET(fee_model, 1), SET(rotation, 1),
     SET(batch_bundles, 500), SET(batch_gas, 50000000), SET(batch_interval_ms, 5000), END};
 
 static const struct profile_setting testnet[] = {
@@ -36,20 +36,20 @@ static const struct profile_setting testnet[] = {
 
 /* The other times are those of the column `devnet` in log/parameters.def. */
 static const struct profile_setting devnet[] = {
-    SET(worker_score_min, 0), SET(worker_vram_mb_min, 0),
+    SET(worker_score_min, 0), SET(worker_vram_mb_min, 0), SET(rotation, 0),
     SET(duty_ms, 5000), SET(day_ms, 60000), SET(validator_epoch_ms, 10000), SET(vote_ms, 20000), END};
 
 enum { MAINNET, PILOT, COMPUTECHAIN, TESTNET, DEVNET, PROFILE_CNT };
 
 static const struct profile profiles[PROFILE_CNT] = {
     [MAINNET] = {"mainnet", "A public network: rewards by a yearly rate, a subsidy for storage nodes, and the tariff in shadow mode",
-                 NULL, mainnet, DSDN_PROFILE_MAINNET, {{"genesis", MILLIONS(400), 0}}, TOKENS(50000), false},
+                 NULL, mainnet, DSDN_PROFILE_MAINNET, {{"genesis", MILLIONS(400), 0}}, TOKENS(55000), false},
     [PILOT] = {"pilot", "Like mainnet, with fixed prices, no subsidy, and only listed operators",
-               &profiles[MAINNET], pilot, DSDN_PROFILE_MAINNET, {{"genesis", MILLIONS(400), 0}}, TOKENS(50000), false},
+               &profiles[MAINNET], pilot, DSDN_PROFILE_MAINNET, {{"genesis", MILLIONS(400), 0}}, TOKENS(55000), false},
     [COMPUTECHAIN] = {"computechain", "Governed by validators from the start: fixed rewards, burnt slashes, and a batch every 5 seconds",
                       NULL, computechain, DSDN_PROFILE_MAINNET,
                       {{"foundation", MILLIONS(200), 0}, {"team", MILLIONS(200), YEARS(4)}, {"supporters", MILLIONS(100), YEARS(2)}},
-                      TOKENS(50000), false},
+                      TOKENS(55000), false},
     [TESTNET] = {"testnet", "Like mainnet, with a faucet and higher slashes",
                  &profiles[MAINNET], testnet, DSDN_PROFILE_TESTNET, {{"genesis", MILLIONS(400), 0}}, TOKENS(1000000), true},
     [DEVNET] = {"devnet", "Like testnet, with times of seconds and without gas",
@@ -73,6 +73,17 @@ bool profile_setting(const struct profile *profile, uint32_t parameter, int64_t 
                 return true;
             }
     return false;
+}
+
+bool profile_is_public(const struct profile *profile)
+{
+    return profile && profile->chain_profile != DSDN_PROFILE_DEVNET;
+}
+
+uint64_t profile_stake(const struct profile *profile, const struct dsdn_ev_genesis_declared *g)
+{
+    uint64_t least = (uint64_t)dsdn_genesis_parameter(g, DSDN_PARAMETER_stake_min_validator), with_margin = least + least / 10;
+    return profile && profile->stake > with_margin ? profile->stake : with_margin;
 }
 
 static void write_pools(const struct profile *p, struct dsdn_text *out)

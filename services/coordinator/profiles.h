@@ -38,6 +38,11 @@ int profile_find(const char *name, const struct profile **profile, struct dsdn_e
 /* profile_setting returns false if the profile, which may be NULL, does not set this parameter. */
 bool profile_setting(const struct profile *profile, uint32_t parameter, int64_t *value);
 
+/* Both take NULL for a network without a profile.  profile_stake is the stake of a validator that names none: at least a tenth
+ * above the minimum, so that one slash does not remove it. */
+bool profile_is_public(const struct profile *profile);
+uint64_t profile_stake(const struct profile *profile, const struct dsdn_ev_genesis_declared *g);
+
 /* profile_write writes one profile as a JSON object, with every parameter that its genesis declares.  If name is NULL, it
  * writes the names and summaries of all. */
 int profile_write(const char *name, struct dsdn_text *out, struct dsdn_error *error);

@@ -60,6 +60,11 @@ static int start_mock(struct serving *s, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+static void log_notice(void *lines, bool important, const char *text)
+{
+    dsdn_line(lines, important ? DSDN_WARN : DSDN_INFO, "genesis", "%s", text);
+}
+
 static int create_network(const struct serving *s, struct genesis_options network, struct dsdn_error *error)
 {
     const struct coordinator_options *o = &s->options;
@@ -73,6 +78,8 @@ static int create_network(const struct serving *s, struct genesis_options networ
     network.da = o->host.da;
     network.ns = o->ns;
     int rc = service_lines(&lines, o->host.log_format, o->host.quiet, false, error);
+    network.notice = log_notice;
+    network.self = &lines;
     if (!rc) rc = genesis_create(&network, &created, error);
     if (!rc && !s->temporary)
         dsdn_line(&lines, DSDN_INFO, "coordinator",

@@ -180,16 +180,17 @@ INSTEAD(int, words_sign,
 
 INSTEAD(int, entries_assemble,
         (const char *draft, const char *const *entries, uint32_t cnt, const char *output,
-         struct dsdn_text *out, ERROR))
+         const struct genesis_options *o, struct dsdn_text *out, ERROR))
 {
-    dsdn_text_format(out, "assemble %s %s %u %s", draft, *entries, cnt, output);
+    dsdn_text_format(out, "assemble %s %s %u %s%s", draft, *entries, cnt, output, o->no_recovery ? " alone" : "");
     return scripted_result(why);
 }
 
 INSTEAD(int, entries_verify,
         (const char *draft, const char *const *entries, uint32_t cnt, const char *genesis,
-         struct dsdn_text *out, ERROR))
+         const struct genesis_options *o, struct dsdn_text *out, ERROR))
 {
+    assert_non_null(o->notice);
     dsdn_text_format(out, "verify %s %s %u %s", draft, *entries, cnt, genesis);
     return scripted_result(why);
 }
@@ -252,6 +253,7 @@ static const struct field fields[] = {
     RANGE("feature-level", network.level, 0, 2),
     PLAIN("profile", network.profile),
     PLAIN("draft", network.draft),
+    PLAIN("no-recovery", network.no_recovery),
     PARSED("account"),
     PARSED("faucet"),
     PARSED("staked"),
@@ -323,6 +325,7 @@ static const struct command_line lines[] = {
     {"FAILS=IO " RUN " --log-format json", 2,
      "\"level\":\"error\"|scripted failure|!dsdn-coordinator: error"},
     {RUN " --log-format xml", 1, "--log-format"},
+    {RUN " --env-file /dev/null --port 7", 0, ".port=7"},
     {RUN " --once", 1, "--bundles, with --once, is needed"},
     {RUN " --listen h{63}:65535 --gas-price 999.000000001 --faucet-limit 2 --drill 1", 0,
      ".run.listen=h{63}:65535|.run.gas_price_nano=999000000001|.run.faucet_limit=200000000|without "

@@ -80,7 +80,7 @@ write_genesis() { # VALIDATORS INIT_OPTION...
     if [ -z "$profile" ]; then
         options+=(--feature-level 2 --account "${key[reserve]}=100000000")
     else
-        options+=(--profile "$profile" --account "${key[reserve]}=rest")
+        options+=(--profile "$profile" --no-recovery --account "${key[reserve]}=rest")
     fi
     if [ "$profile" = computechain ]; then
         add_key team supporters

@@ -4,6 +4,7 @@
 #include "log/key_file.h"
 #include "services/coordinator/entries.h"
 #include "services/coordinator/parameters.h"
+#include "services/coordinator/resilience.h"
 #include "tests/support/scratch.h"
 
 #define MILLION (1000000 * TOKEN)
@@ -209,7 +210,7 @@ static void without_a_profile_balances_keep_their_order(void **state)
     accepted(declare(NULL, "2=5,vest=100,cliff=100 1=0.25 +3,Berlin"));
     expect_balance(0, 0x22, 5 * TOKEN, 0, 100, 100);
     expect_balance(1, 0x11, TOKEN / 4, 0, 0, 0);
-    expect_validator(0, 0x33, 50000 * TOKEN, "Berlin");
+    expect_validator(0, 0x33, 55000 * TOKEN, "Berlin");
     accepted(declare(NULL, "1=1,vest=3153600000"));
     refused(declare(NULL, "1=1,vest=3153600001"), DSDN_E_USAGE, "longer than 100 years");
     refused(declare(NULL, "1=1,vest=100,cliff=101"), DSDN_E_USAGE, "the cliff is longer");
@@ -221,9 +222,9 @@ static void without_a_profile_balances_keep_their_order(void **state)
 static void every_pool_is_used_up_exactly(void **state)
 {
     (void)state;
-    accepted(declare("mainnet", "1=399950000 +2"));
-    refused(declare("mainnet", "1=399950000.00000001 +2"), DSDN_E_USAGE, "has 400000000 tokens, and they exceed it by 0.00000001");
-    refused(declare("mainnet", "1=399949999.5 +2"), DSDN_E_USAGE, ": 0.5 of the 400000000 tokens of the pool genesis are left");
+    accepted(declare("mainnet", "1=399945000 +2"));
+    refused(declare("mainnet", "1=399945000.00000001 +2"), DSDN_E_USAGE, "has 400000000 tokens, and they exceed it by 0.00000001");
+    refused(declare("mainnet", "1=399944999.5 +2"), DSDN_E_USAGE, ": 0.5 of the 400000000 tokens of the pool genesis are left");
     refused(declare("mainnet", "1=184467440737 2=400000000.09551616"), DSDN_E_USAGE, "exceed it"); /* the sum wraps around */
     refused(declare("mainnet", "1=400000000 2=rest"), DSDN_E_USAGE, "nothing is left of the pool genesis");
     refused(declare("mainnet", "1=rest 2=rest"), DSDN_E_USAGE, "two accounts take the rest");
@@ -240,11 +241,11 @@ static void pools_impose_vesting_and_stakes_come_from_the_first(void **state)
     uint8_t hash[32];
     (void)state;
     accepted(declare("computechain", "4=rest,pool=supporters,vest=63072001 +6=60000,b 3=rest,pool=team 2=1,pool=team,cliff=9 1=rest +5,a"));
-    expect_balance(0, 0x11, 200 * MILLION - 110000 * TOKEN, 1, 0, 0);
+    expect_balance(0, 0x11, 200 * MILLION - 115000 * TOKEN, 1, 0, 0);
     expect_balance(1, 0x22, TOKEN, 2, 4 * YEAR_S, 9);
     expect_balance(2, 0x33, 200 * MILLION - TOKEN, 2, 4 * YEAR_S, 0);
     expect_balance(3, 0x44, 100 * MILLION, 3, 2 * YEAR_S + 1, 0);
-    expect_validator(0, 0x55, 50000 * TOKEN, "a");
+    expect_validator(0, 0x55, 55000 * TOKEN, "a");
     expect_validator(1, 0x66, 60000 * TOKEN, "b");
     memcpy(hash, genesis.hash, 32);
     accepted(declare("computechain", "+5,a 1=rest 2=1,pool=team,cliff=9 3=rest,pool=team +6=60000,b 4=rest,pool=supporters,vest=63072001"));
@@ -264,7 +265,7 @@ static void validators_are_distinct_and_have_enough_stake(void **state)
     refused(draft("testnet", "+1,a +2,b +3,a"), DSDN_E_USAGE, "two validators have the name \"a\"");
     assert_true(parameters_add(&parameters, "max_validators=2") && parameters_add(&parameters, "stake_min_validator=200000000000000"));
     accepted(draft("testnet", "+1 +2"));
-    expect_validator(1, 0x22, 2 * MILLION, "");
+    expect_validator(1, 0x22, 2200000 * TOKEN, "");
     refused(draft("testnet", "+1 +2 +3"), DSDN_E_USAGE, "there are 3 validators with stake, but max_validators is 2");
     refused(declare(NULL, "+1 +2 +3"), DSDN_E_USAGE, "max_validators is 2");
 }
@@ -347,6 +348,7 @@ static void profiles_have_the_documented_parameters(void **state)
                 ROW(validator_epoch_ms, UNSET, UNSET, UNSET, 3600000, 10000),
                 ROW(vote_ms, UNSET, UNSET, UNSET, 86400000, 20000),
                 ROW(day_ms, UNSET, UNSET, UNSET, UNSET, 60000),
+                ROW(rotation, 1, 1, 1, 1, 0),
                 ROW(burn_phase, ALL(UNSET))};
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++)
@@ -368,7 +370,7 @@ static void only_profiles_for_testing_have_a_faucet(void **state)
         p = profile(profile_names[i]);
         assert_int_equal(p->chain_profile, chains[i]);
         assert_int_equal(p->faucet, chains[i] != DSDN_PROFILE_MAINNET);
-        assert_int_equal(p->stake, p->faucet ? MILLION : 50000 * TOKEN);
+        assert_int_equal(p->stake, p->faucet ? MILLION : 55000 * TOKEN);
         assert_int_equal(p->pools[0].units, p->pools[1].name ? 200 * MILLION : 400 * MILLION);
     }
     refused(profile_find("main", &p, &why), DSDN_E_USAGE, "mainnet pilot computechain testnet devnet");
@@ -399,7 +401,7 @@ static void a_profile_is_printed_with_all_that_its_genesis_declares(void **state
     (void)state;
     accepted(summarized(profile_write("computechain", &t, &why), &t));
     summary_has("{\"name\":\"team\",\"units\":\"20000000000000000\",\"vest_s\":\"126144000\"}");
-    summary_has("\"stake\":\"5000000000000\",\"faucet\":false,");
+    summary_has("\"stake\":\"5500000000000\",\"faucet\":false,");
     summary_has("\"miner_bps\":\"3000\"");
     summary_has("\"leave_ms\":\"1200000\"");
     assert_null(strstr(summary, "\"burn_phase\""));
@@ -524,8 +526,8 @@ static int sign(uint8_t person, const char *output, struct entry_options o)
     return rc;
 }
 
-typedef int command(const char *draft, const char *const *entries, uint32_t cnt, const char *genesis, struct dsdn_text *out,
-                    struct dsdn_error *error);
+typedef int command(const char *draft, const char *const *entries, uint32_t cnt, const char *genesis, const struct genesis_options *o,
+                    struct dsdn_text *out, struct dsdn_error *error);
 
 /* Each letter is the file of an entry. */
 static int run(command *assemble_or_verify, const char *letters)
@@ -534,7 +536,7 @@ static int run(command *assemble_or_verify, const char *letters)
     struct dsdn_text t = new_text();
     uint32_t cnt = 0;
     for (; letters[cnt]; cnt++) paths[cnt] = in_dir((char[]){letters[cnt], 0});
-    int rc = summarized(assemble_or_verify(in_dir("draft"), paths, cnt, in_dir("genesis"), &t, &why), &t);
+    int rc = summarized(assemble_or_verify(in_dir("draft"), paths, cnt, in_dir("genesis"), &(struct genesis_options){.no_recovery = true}, &t, &why), &t);
     dsdn_text_free(&t);
     return rc;
 }
@@ -590,7 +592,7 @@ static void an_entry_is_checked_before_it_is_saved(void **state)
     refused(sign(ALICE, "a", (struct entry_options){.balance = "many"}), DSDN_E_USAGE, "--balance must be");
     refused(sign(ALICE, "a", (struct entry_options){.stake = 50000 * TOKEN - 1}), DSDN_E_USAGE, "below the minimum");
     refused(sign(ALICE, "a", (struct entry_options){.name = "taken"}), DSDN_E_USAGE, "two validators have the name");
-    refused(sign(ALICE, "a", (struct entry_options){.balance = "399950001"}), DSDN_E_USAGE, "exceed it by 1");
+    refused(sign(ALICE, "a", (struct entry_options){.balance = "399945001"}), DSDN_E_USAGE, "exceed it by 1");
     assert_int_equal(scratch_count(dir.text), 1);
     accepted(sign(ALICE, "a", (struct entry_options){.balance = "rest"}));
     summary_has("\"profile\":\"mainnet\"");
@@ -616,11 +618,11 @@ static void the_genesis_is_a_function_of_the_draft_and_its_entries(void **state)
     refused(run(entries_assemble, "ab"), DSDN_E_EXISTS, "never overwritten");
 
     accepted(run(entries_verify, "ba"));
-    refused(run(entries_verify, "Ab"), DSDN_E_WRONG_GENESIS, "\"39995000000000000\" instead of \"units\": \"39994000000000000\"");
+    refused(run(entries_verify, "Ab"), DSDN_E_WRONG_GENESIS, "\"39994500000000000\" instead of \"units\": \"39994000000000000\"");
     dsdn_genesis_free(&genesis);
     accepted(dsdn_genesis_load(&genesis, &dsdn_io_system, in_dir("genesis"), &why));
-    expect_validator(0, alice.public_key[31], 50000 * TOKEN, "alice");
-    expect_balance(0, bob.public_key[31], 400 * MILLION - 50000 * TOKEN, 1, 10, 5);
+    expect_validator(0, alice.public_key[31], 55000 * TOKEN, "alice");
+    expect_balance(0, bob.public_key[31], 400 * MILLION - 55000 * TOKEN, 1, 10, 5);
 }
 
 static void an_edited_allocation_of_a_draft_is_refused(void **state)
@@ -675,11 +677,39 @@ static void an_entry_has_the_stake_of_the_profile_by_default(void **state)
     expect_validator(0, key_of(ALICE).public_key[31], MILLION, "alice");
 }
 
+static int check_recovery(const char *words, bool no_recovery)
+{
+    accepted(declare("mainnet", words));
+    accepted(resilience_complete(&genesis, no_recovery, &why));
+    return resilience_check(&genesis.event, profile("mainnet"), &why);
+}
+
+static void validators_become_the_quorum_set_and_the_founders(void **state)
+{
+    const struct dsdn_ev_genesis_declared *g = &genesis.event;
+    (void)state;
+    refused(check_recovery("1=rest +2 +3 +4", false), DSDN_E_USAGE, "--no-recovery");
+    refused(check_recovery("1=rest +2 +3 +4 +5", true), DSDN_E_USAGE, "at least four validators");
+    assert_true(!g->quorum_members.count && g->founder_m == 1 && dsdn_equal32(g->founder_keys.items, g->coordinator));
+    accepted(check_recovery("1=rest +2 +3 +4 +5", false));
+    assert_true(g->quorum_members.count == 4 && g->founder_keys.count == 4 && g->founder_m == 3);
+    accepted(check_recovery("1=rest +2=50000 +3 +4 +5 +6 +7 +8 +9", false));
+    assert_true(g->quorum_members.count == 8 && g->founder_keys.count == 7 && g->founder_keys.items[0] == 0x33);
+
+    struct dsdn_ev_genesis_declared named = *g;
+    named.founder_keys.count = 2;
+    refused(resilience_check(&named, profile("testnet"), &why), DSDN_E_USAGE, "three founders");
+    named.quorum_threshold_pct = 100;
+    refused(resilience_check(&named, profile("testnet"), &why), DSDN_E_USAGE, "--quorum-threshold");
+    accepted(resilience_check(&named, NULL, &why));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
     const struct CMUnitTest tests[] = {TEST(a_balance_has_tokens_and_terms),
                                        TEST(a_name_is_short_and_printable),
+                                       TEST(validators_become_the_quorum_set_and_the_founders),
                                        TEST(options_begin_with_a_key),
                                        TEST(a_genesis_has_limited_room),
                                        TEST(without_a_profile_balances_keep_their_order),

@@ -344,6 +344,7 @@ void network_create(uint64_t seed, struct network_plan plan)
                                       .network = "simulated",
                                       .profile = plan.profile,
                                       .protocol = protocol_of(plan.version),
+                                      .no_recovery = !plan.recovery,
                                       .level = plan.version == 1 ? 1 : 2,
                                       .da = CELESTIA_URL,
                                       .chain_id = "celestia",

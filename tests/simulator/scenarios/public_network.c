@@ -1,0 +1,185 @@
+/* public_network.c: the network of docs/how-to/open-a-public-network.md loses hosts.  All parameters are mainnet's. */
+#include "tests/simulator/scenarios/desk.h"
+
+#include "client/agent.h"
+#include "roles/dsdn.h"
+#include "roles/events.h"
+#include "roles/tables.h"
+
+enum { HOSTS = 4 };
+
+static struct daemon *validators[HOSTS + 1]; /* each with the key of network.members[i] */
+static struct daemon *survivor;
+
+static void add_validator(uint32_t host)
+{
+    struct daemon *v = validators[host] = daemon_new(DAEMON_VALIDATOR, desk_format("validator-%u", host));
+    v->options.validator.key = network.members[host]->key_file;
+    v->options.host.coordinator = network.members[host]->url;
+}
+
+static void open_network(uint64_t seed, uint32_t nodes)
+{
+    network_create(seed, (struct network_plan){.version = 5, .profile = "mainnet", .recovery = true, .committee = HOSTS, .users = 2, .nodes = nodes});
+    for (uint32_t i = 0; i < HOSTS; i++) add_validator(i);
+    network_start();
+}
+
+static void lose_host(uint32_t host)
+{
+    machine_lose_power(network.members[host]->machine);
+    machine_lose_power(validators[host]->machine);
+}
+
+static void restart_host(uint32_t host)
+{
+    daemon_start(network.members[host]);
+    daemon_start(validators[host]);
+}
+
+static uint64_t metric(struct daemon *d, const char *name)
+{
+    desk_open(d);
+    GET(200, "/metrics");
+    return desk_metric(name);
+}
+
+static uint64_t epoch(void)
+{
+    return dsdn_head(daemon_state(survivor))->authority_epoch;
+}
+
+static int action_pay(struct dsdn *client, void *unused, struct dsdn_error *error)
+{
+    uint64_t fee;
+    (void)unused;
+    return dsdn_transfer_tokens(client, network.operator->key.public_key, sim.now_ms, &fee, error);
+}
+
+static void pay_and_upload(void)
+{
+    struct test_file file = {.seed = sim.now_ms, .size = 5000};
+    (void)snprintf(file.name, sizeof file.name, "file-%llu", ULL(sim.now_ms));
+    for (int upload = 0; upload < 2; upload++) {
+        uint64_t begun_ms = sim.now_ms;
+        USER_DOES(network.users[0], upload ? action_put : action_pay, &file);
+        SIM_CHECK(sim.now_ms - begun_ms < MINUTE, "%s took %llu ms", upload ? "an upload" : "a payment", ULL(sim.now_ms - begun_ms));
+    }
+    USER_DOES(network.users[0], action_get, &file);
+}
+
+SCENARIO(public_network_loses_any_host, 1)
+{
+    open_network(seed, 3);
+    pay_and_upload();
+    for (uint32_t lost = 0; lost < HOSTS; lost++) {
+        survivor = network.members[(lost + 1) % HOSTS];
+        SIM_CHECK(metric(survivor, "members_spare") == 1, "a member is missing");
+        lose_host(lost);
+        pay_and_upload();
+        SIM_CHECK(metric(survivor, "members_spare") == 0, "the loss is not noticed");
+        METRIC("quorum_set_members", HOSTS);
+        METRIC("quorum_set_inactive", 0);
+        restart_host(lost);
+        sim_run(20 * SECOND);
+    }
+
+    lose_host(0);
+    lose_host(1);
+    sim_run(90 * SECOND);
+    desk_open(validators[2]);
+    GET(503, "/ready");
+    HAS("{'reason':{'code':'LOG_STALLED'}}");
+    restart_host(0);
+    sim_run(70 * SECOND);
+    GET(200, "/ready");
+    network_end();
+}
+
+SCENARIO(validator_tells_an_idle_log_from_a_stalled_one, 1)
+{
+    network_create(seed, (struct network_plan){.validators = 2});
+    network.coordinator->options.coordinator.idle_ms = 5 * MINUTE;
+    network.validators[1]->options.host.coordinator = NULL;
+    network_start();
+    desk_open(network.validators[0]);
+    for (int minutes = 0; minutes < 7; minutes++) {
+        sim_run(MINUTE);
+        GET(200, "/ready");
+    }
+    daemon_kill(network.coordinator);
+    sim_run(90 * SECOND);
+    GET(503, "/ready");
+    HAS("{'reason':{'code':'LOG_STALLED','message':'~no coordinator is ready'}}");
+    sim_run(10 * MINUTE);
+    desk_open(network.validators[1]);
+    GET(503, "/ready");
+    HAS("{'reason':{'code':'LOG_STALLED','message':'~even an idle sequencer'}}");
+    network_end();
+}
+
+static int action_stake(struct dsdn *client, void *unused, struct dsdn_error *error)
+{
+    const uint8_t *key = network.users[1]->key.public_key;
+    const struct dsdn_ev_stake_deposited e = {.staker = key, .beneficiary = key, .role = DSDN_NODE_ROLE_VALIDATOR, .amount.units = 55000 * TOKEN};
+    (void)unused;
+    int rc = agent_begin(client, AGENT_WRITES, error);
+    return rc ? rc : agent_end(client, agent_do(client, dsdn_EVENT_stake_deposited, &e, error));
+}
+
+/* The second user becomes a validator. */
+static void add_host(void)
+{
+    struct daemon *c = network.members[HOSTS] = daemon_new(DAEMON_COORDINATOR, "newcomer");
+    (void)snprintf(c->key_file, sizeof c->key_file, "%s/key", network.users[1]->machine->name);
+    c->options.coordinator.seat = c->address;
+    c->options.host.coordinator = network.users[1]->options.coordinator = survivor->url;
+    add_validator(HOSTS);
+    restart_host(HOSTS);
+    USER_DOES(network.users[1], action_stake, NULL);
+}
+
+static void work_until_next_epoch(void)
+{
+    for (uint64_t first = epoch(), begun_ms = sim.now_ms; epoch() == first; pay_and_upload()) {
+        SIM_CHECK(sim.now_ms - begun_ms < 8 * HOUR, "epoch %llu does not end", ULL(first));
+        sim_run(20 * MINUTE);
+    }
+}
+
+SCENARIO(public_network_replaces_a_host, 1)
+{
+    uint32_t lost = (uint32_t)(seed - 1) % HOSTS;
+    open_network(seed, 3);
+    survivor = network.members[(lost + 1) % HOSTS];
+    work_until_next_epoch();
+    SIM_CHECK(sim.now_ms < 70 * MINUTE && metric(survivor, "members_seats") == HOSTS, "the first drawn committee is late or too small");
+
+    lose_host(lost);
+    pay_and_upload();
+    work_until_next_epoch();
+    SIM_CHECK(metric(survivor, "quorum_set_inactive") == 1, "the lost validator is not jailed, or others are");
+    METRIC("members_seats", HOSTS - 1);
+
+    add_host();
+    work_until_next_epoch();
+    SIM_CHECK(metric(survivor, "members_spare") == 1, "the new validator has no seat");
+    lose_host((lost + 2) % HOSTS);
+    pay_and_upload();
+    network_end();
+}
+
+/* A committee of the other three would stop with any one of them. */
+SCENARIO(public_network_waits_for_a_fourth_member, 1)
+{
+    open_network(seed, 0);
+    survivor = network.members[0];
+    SIM_AWAIT(epoch() == 1, HOUR);
+    sim_run(6 * HOUR - 5 * MINUTE);
+    lose_host(1);
+    sim_run(HOUR);
+    restart_host(1);
+    SIM_AWAIT(epoch() == 2, HOUR);
+    SIM_CHECK(metric(survivor, "members_seats") == HOSTS, "the committee has shrunk");
+    network_end();
+}
