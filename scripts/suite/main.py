@@ -22,7 +22,7 @@ STEPS = ("lint", "release", "sanitized", "tsan", "fuzz", "determinism")
 # and then takes a fault on each page; up to 6 MiB, memset is faster.  It would also record 30 frames for each allocation.
 ASAN_OPTIONS = "ASAN_OPTIONS=clear_shadow_mmap_threshold=786432:malloc_context_size=6:" + os.environ.get("ASAN_OPTIONS", "")
 SANITIZED = ("env", f"DSDN_STEP={SHORT_SHARE}", "DSDN_CRASH_CYCLES=12", ASAN_OPTIONS)
-FUZZ = ("env", ASAN_OPTIONS, "DSDN_BIN=build/sanitized/bin", "scripts/fuzz", "--fixed")
+FUZZ = ("env", ASAN_OPTIONS, "DSDN_BIN=build/sanitized/bin", "tests/fuzz/run", "--fixed")
 LINT_PACKAGES = {".py": "python", ".js": "node", ".mjs": "node", ".cjs": "node", ".ts": "node", ".go": "go", ".rs": "rust"}
 
 

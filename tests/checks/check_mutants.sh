@@ -1,5 +1,5 @@
 #!/bin/bash
-# The text of every entry in tests/mutants occurs exactly once in its file, so that scripts/mutants can plant it.
+# The text of every entry in tests/mutants occurs exactly once in its file, so that tests/tools/mutants can plant it.
 #
 #   check_mutants.sh SOURCE_DIR
 set -euo pipefail

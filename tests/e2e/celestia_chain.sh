@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# celestia_chain.sh: a private Celestia chain for scripts/celestia-test, which sources it after cli.sh.
+# celestia_chain.sh: a private Celestia chain for tests/e2e/celestia-test, which sources it after cli.sh.
 # It runs in the current directory, in a network namespace of its own, so the ports are fixed.
 # $celestia is the directory with celestia-appd and celestia.
 #

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2034
-# reports.sh: what test_reports.sh, scripts/validator-scenarios and scripts/unattended-network share.  It sources economy.sh.
+# reports.sh: what test_reports.sh, tests/e2e/validator-scenarios and tests/e2e/unattended-network share.  It sources economy.sh.
 e2e=$(realpath "$(dirname "${BASH_SOURCE[0]}")")
 # shellcheck source=tests/e2e/economy.sh
 . "$e2e/economy.sh" "$1"

@@ -33,7 +33,7 @@ if grep -qw sha_ni /proc/cpuinfo; then
 fi
 
 if [ "$(uname -m)" = x86_64 ] && can_run "the ARM back ends" aarch64-linux-gnu-gcc qemu-aarch64; then # elsewhere the unit tests run these back ends
-    "$root/scripts/emulated" >said 2>&1 || fail "scripts/emulated: $(cat said)"
+    "$root/tests/emulated/run" >said 2>&1 || fail "tests/emulated/run: $(cat said)"
     for backend in "SHA-256 armv8" "Ed25519 neon"; do file_has "passes: $backend" said || fail "$backend did not pass"; done
 fi
 exit $failed

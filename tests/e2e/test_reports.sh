@@ -1,6 +1,6 @@
 #!/bin/bash
 # Running validators report, read price sources and export the chain's metrics; one that is killed is jailed and buys itself out.
-# What depends on timing is in tests/simulator/scenarios/reports.c and scripts/validator-scenarios.
+# What depends on timing is in tests/simulator/scenarios/reports.c and tests/e2e/validator-scenarios.
 # usage: test_reports.sh DIRECTORY with the programs
 set -u
 monitoring=$(realpath "$(dirname "$0")/../../packaging/monitoring")

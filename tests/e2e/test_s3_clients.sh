@@ -1,9 +1,9 @@
 #!/bin/bash
-# Follows the pages of docs/how-to/use-an-s3-client.md for the clients that scripts/packages installs.  scripts/s3-clients has the full checks.
+# Follows the pages of docs/how-to/use-an-s3-client.md for the clients that scripts/packages installs.  tests/s3/run-clients has the full checks.
 # usage: test_s3_clients.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
 needs node rclone restic s3cmd
 [ ! -w /dev/shm ] || export TMPDIR=/dev/shm
-DSDN_BIN=$1 DSDN_PORTS=$port_range "$(dirname "$0")/../../scripts/s3-clients" --quick javascript rclone restic s3cmd
+DSDN_BIN=$1 DSDN_PORTS=$port_range "$(dirname "$0")/../../tests/s3/run-clients" --quick javascript rclone restic s3cmd

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Each SDK is installed outside the source tree and runs the same tour on one network: an encrypted upload, a workload with progress,
 # a cancelled call, and an error in both languages.  The Node, Go and Rust packages then run their tests of every operation.
-# usage: test_sdks.sh DIRECTORY with the programs [LANGUAGE...]      DSDN_SDK_GIT=1 installs from a git URL (scripts/sdks)
+# usage: test_sdks.sh DIRECTORY with the programs [LANGUAGE...]      DSDN_SDK_GIT=1 installs from a git URL (tests/sdks/run)
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"

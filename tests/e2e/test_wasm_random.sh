@@ -1,7 +1,7 @@
 #!/bin/bash
 # Random valid modules of binaryen: both loops and the reference machine agree wherever they stop, and V8 returns the same.
 # DSDN_MODULES=10000 DSDN_SEED=1 for a campaign; the modules with the one that is run differently stay where the last line says.
-# Prints hashes of all states, which are the same on every machine (scripts/aarch64).
+# Prints hashes of all states, which are the same on every machine (tests/emulated/aarch64).
 set -euo pipefail
 # shellcheck source=tests/e2e/harness.sh
 . "$(dirname "$0")/harness.sh"

@@ -1,4 +1,4 @@
-/* Checks the ARM back ends of SHA-256 and Ed25519.  It needs only the C library, so that scripts/emulated can build it without
+/* Checks the ARM back ends of SHA-256 and Ed25519.  It needs only the C library, so that tests/emulated/run can build it without
  * the other libraries for aarch64.
  *
  * Standard input has valid signatures, made by another implementation: 32 bytes of key, 64 of signature and 32 of message each. */

@@ -1,4 +1,4 @@
-# One libFuzzer program for every decoder of outside bytes, fuzz-NAME from NAME.c; scripts/fuzz runs them on tests/corpus/NAME.
+# One libFuzzer program for every decoder of outside bytes, fuzz-NAME from NAME.c; tests/fuzz/run runs them on tests/corpus/NAME.
 # fuzz-seeds writes the first corpora.
 add_compile_options(-fsanitize=fuzzer-no-link)
 # The fuzzers see which edges an input takes in the libraries.  Tracing comparisons as well costs a call for each of them, which every

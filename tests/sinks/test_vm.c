@@ -465,7 +465,7 @@ static void apparmor(void **state)
 
 /* ---- cgroups ---- */
 
-/* DSDN_CGROUP names a cgroup (version 2) without processes, in which this test may make others; scripts/cgroups has one. */
+/* DSDN_CGROUP names a cgroup (version 2) without processes, in which this test may make others; tests/vm/cgroups has one. */
 static struct path given;
 
 static struct dsdn_vm_options in_group(const char *input)

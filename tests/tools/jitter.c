@@ -1,4 +1,4 @@
-/* jitter.c: what LD_PRELOAD puts before every program of a test (scripts/jitter).  A thread is held up now
+/* jitter.c: what LD_PRELOAD puts before every program of a test (tests/e2e/jitter).  A thread is held up now
  * and then where it waits, sends, syncs or reads the clock, as on a machine that has other work: so what runs side by side
  * happens in other orders.
  *

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# scripts/s3-clients runs this file, the commands of a client's page, and the client's file in this folder, as one script.  The working
+# tests/s3/run-clients runs this file, the commands of a client's page, and the client's file in this folder, as one script.  The working
 # directory has photos/.  The first command that fails ends the script.
 set -Eeo pipefail
 trap 'echo "failed: $BASH_COMMAND" >&2' ERR

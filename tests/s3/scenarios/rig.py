@@ -1,4 +1,4 @@
-"""What the scenarios of scripts/s3-scenarios share: a network from scripts/dev-run.sh, gateways, and a small S3 client."""
+"""What the scenarios of tests/s3/run-scenarios share: a network from scripts/dev-run.sh, gateways, and a small S3 client."""
 import hashlib
 import hmac
 import http.client
