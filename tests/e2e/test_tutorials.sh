@@ -1,5 +1,5 @@
 #!/bin/bash
-# Follows every page of docs/tutorial/ as a reader would.  The ```sh blocks of a page run in one shell, in a folder that looks like a
+# Follows the README and every page of docs/tutorial/ as a reader would.  The ```sh blocks of a page run in one shell, in a folder that looks like a
 # built source tree, and every command must succeed.  Each line of a ```text block must occur in the output of the block before it.
 # Usage: test_tutorials.sh BIN [PAGE...]
 set -u
@@ -9,7 +9,7 @@ root=$(realpath "$(dirname "$0")/../..")
 export DSDN_BIN DSDN_DEV DSDN_PORTS=$port_range DSDN_BLOCK_MS=100
 DSDN_BIN=$(realpath "$1")
 pages=("${@:2}")
-[ $# -gt 1 ] || pages=("$root"/docs/tutorial/*.md)
+[ $# -gt 1 ] || pages=("$root/README.md" "$root"/docs/tutorial/*.md)
 work=$(in_memory)
 DSDN_DEV=$work/dev
 trap '"$root/scripts/dev-run.sh" stop; clean_up' EXIT
@@ -20,7 +20,7 @@ extract() {
         kind == "" && /^```/ { kind = substr($0, 4) "."; if (kind == "sh.") { n++; print "{" }; next }
         /^```$/ { if (kind == "sh.") print "} >" dir "/out." n " 2>&1"; kind = ""; next }
         kind == "sh." { print }
-        kind == "text." && NF { print > (dir "/expected." n) }' "$1"
+        kind == "text." && NF && $0 != "..." { print > (dir "/expected." n) }' "$1"
 }
 
 for page in "${pages[@]}"; do
@@ -32,7 +32,8 @@ for page in "${pages[@]}"; do
     dir=$work/$name
     mkdir -p "$dir/tree/build/release" "$dir/home" "$dir/tmp"
     ln -s "$DSDN_BIN" "$dir/tree/build/release/bin"
-    ln -s "$root/scripts" "$root/docs" "$dir/tree/"
+    ln -s release "$dir/tree/build/quick"
+    ln -s "$root/README.md" "$root/scripts" "$root/docs" "$dir/tree/"
     cp -r "$root/replay-fixtures" "$dir/tree/"
     extract "$page" "$dir" >"$dir/commands"
     [ -s "$dir/commands" ] || fail "$name has no commands"
