@@ -6,8 +6,6 @@
 #include "roles/dsdn.h"
 #include "statemachine/clock.h"
 
-#include <stdlib.h>
-
 enum { SILENCE_MS = 30000 }; /* five blocks; after this the user is told what the command waits for */
 
 static void on_ended(void *self, const struct tracker_result *result)
@@ -188,10 +186,9 @@ struct safety client_safety(struct dsdn *a, bool unsafe)
     return (struct safety){&a->follower.genesis.event, follower_state(&a->follower), unsafe, on_unsafe, a};
 }
 
-static bool unsafe_by_variable(void)
+static bool unsafe_by_variable(const struct dsdn *a)
 {
-    const char *value = getenv(SAFETY_VARIABLE);
-    return value && (strcmp(value, "1") == 0 || strcmp(value, "true") == 0);
+    return a->options.use_environment && safety_variable_is_set();
 }
 
 int client_submit_events(struct dsdn *a, struct dsdn_view json, struct send_options options,
@@ -212,7 +209,7 @@ int client_submit_events(struct dsdn *a, struct dsdn_view json, struct send_opti
 
 int dsdn_submit_events(struct dsdn *client, const char *json, size_t len, struct dsdn_submitted *submitted, struct dsdn_error *error)
 {
-    const struct send_options options = {.unsafe = unsafe_by_variable()};
+    const struct send_options options = {.unsafe = unsafe_by_variable(client)};
     return client_submit_events(client, (struct dsdn_view){(const uint8_t *)json, len}, options, submitted, error);
 }
 
@@ -221,7 +218,7 @@ int dsdn_submit_signed(struct dsdn *client, const void *bytes, size_t len, struc
     const struct dsdn_view bundle = {bytes, len};
     int rc = begin_submission(client, AGENT_READS, submitted, error); /* it has its nonce, so it needs no lock */
     if (rc) return rc;
-    const struct safety safety = client_safety(client, unsafe_by_variable());
+    const struct safety safety = client_safety(client, unsafe_by_variable(client));
     rc = safety_check_bundle(&safety, bundle, error);
     return end_submission(client, rc ? rc : agent_send_signed(client, bundle, error), submitted);
 }

@@ -182,6 +182,7 @@ economy_options() { # for the genesis, one word on each line
 
 genesis() { # genesis OPTION...: the network, with its first accounts
     local parameter k economy=()
+    local -x DSDN_UNSAFE=1 # a development network, whatever its chain ID
     rm -f "$dev/faucet.key"
     [ -z "$validators" ] || mapfile -t economy < <(economy_options)
     # The log knows a workload for claim_ms: as long as its node keeps the result.

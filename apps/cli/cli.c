@@ -9,6 +9,7 @@
 #include "log/text/duration.h"
 #include "log/text/env_file.h"
 #include "log/text/number.h"
+#include "log/text/truth.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -115,12 +116,6 @@ bool cli_duration(const char *text, uint64_t *ms)
     return !strstr(text, "ms") && text_duration(text, strlen(text), ms) && *ms <= CLI_DAYS_MAX * UINT64_C(86400000);
 }
 
-static bool read_truth(const char *text, bool *truth)
-{
-    *truth = strcmp(text, "1") == 0 || strcasecmp(text, "true") == 0 || strcasecmp(text, "yes") == 0;
-    return *truth || strcmp(text, "0") == 0 || strcasecmp(text, "false") == 0 || strcasecmp(text, "no") == 0;
-}
-
 /* `by` is how the user said it: "option --seed", or the name of a variable. */
 static int option_set(struct parse *p, const struct cli_option *o, const char *by, const char *value)
 {
@@ -133,7 +128,7 @@ static int option_set(struct parse *p, const struct cli_option *o, const char *b
     case CLI_FLAG:
         if (!value)
             *(bool *)field = true;
-        else if (!read_truth(value, (bool *)field))
+        else if (!text_truth(value, (bool *)field))
             return dsdn_fail(p->error, DSDN_E_USAGE, "%s expects true or false, not \"%.40s\"", by, value);
         return DSDN_OK;
     case CLI_TEXT: memcpy(field, &value, sizeof value); return DSDN_OK;

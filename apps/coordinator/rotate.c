@@ -6,9 +6,12 @@
 #include "services/coordinator/handoff.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#define JOURNAL "signer.journal" /* which a running coordinator has locked */
 
 enum { POLL_MS = 100, PATIENCE_MS = 600000 };
 
@@ -27,6 +30,16 @@ static int enter(const char *data, struct dsdn_error *error)
     return dsdn_fail_errno(error, errno, "acting as the owner of %.300s", data);
 }
 
+static bool is_running(void)
+{
+    int fd = open(JOURNAL, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) return false;
+    bool locked = dsdn_io_lock(&dsdn_io_system, fd, JOURNAL, NULL) == DSDN_E_LOCKED;
+    close(fd);
+    return locked;
+}
+
+/* The lock is not tried during a rotation, in which the coordinator has to take it again. */
 static int request(const struct dsdn_sign_key *key, struct dsdn_error *error)
 {
     char path[PATH_MAX], hex[65];
@@ -36,6 +49,8 @@ static int request(const struct dsdn_sign_key *key, struct dsdn_error *error)
         dsdn_hex_encode(earlier, 32, hex);
         return dsdn_fail(error, DSDN_E_EXISTS, "the rotation to %s has not finished yet", hex);
     }
+    if (!is_running())
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "no coordinator runs in --data; start it with the present key first");
     handoff_key_path(".", key->public_key, path);
     int rc = access(path, F_OK) == 0 ? DSDN_OK : dsdn_key_file_write(path, key, error);
     (void)unlink(HANDOFF_ANSWER);
@@ -99,7 +114,7 @@ int command_rotate_key(void *options, const struct cli_arguments *arguments, str
     enum handoff_answer answer = HANDOFF_PENDING;
     struct dsdn_sign_key key;
     char journal[PATH_MAX];
-    handoff_path(data, "signer.journal", journal);
+    handoff_path(data, JOURNAL, journal);
     if (access(journal, F_OK) != 0)
         return dsdn_fail_errno(error, errno, "--data must be a coordinator's data directory: %.250s", journal);
     int rc = dsdn_key_file_load(file, &key, error);

@@ -12,6 +12,7 @@
 
 enum {
     LOOK_MS = 500,
+    RETRY_MS = 30000,
     LEAD_MS = 3000, /* the start of a hand-off must not be before the batch that announces it */
     METHOD_DECISION = 1,
 };
@@ -183,23 +184,27 @@ static int answer(const char *data, uint8_t verdict, struct dsdn_error *error)
     return rc ? rc : dsdn_io_sync_parent(&dsdn_io_system, path, error);
 }
 
-int handoff_turn(struct coordinator *c, struct dsdn_error *error)
+void handoff_turn(struct coordinator *c)
 {
     struct handoff *h = &c->handoff;
+    struct dsdn_error why = DSDN_ERROR_INIT;
     uint8_t requested[32];
-    if (!c->host.has_state || clock_ticks() < h->next_look_ms) return DSDN_OK;
+    if (!c->host.has_state || clock_ticks() < h->next_look_ms) return;
     h->next_look_ms = clock_ticks() + LOOK_MS;
     const struct dsdn_state *s = host_state(&c->host);
     const uint8_t *due = c->committee ? c->key.public_key : due_key(c, dsdn_head(s));
     if (!dsdn_equal32(due, c->key.public_key)) {
         memcpy(h->chosen, due, 32);
         c->host.reopen = true;
-        return DSDN_OK;
+        return;
     }
     memset(h->successor, 0, 32);
-    if (!handoff_requested(c->options->host.data, requested)) return DSDN_OK;
+    if (!handoff_requested(c->options->host.data, requested)) return;
     enum handoff_answer verdict = judge(c, s, requested);
-    if (verdict != HANDOFF_PENDING) return answer(c->options->host.data, (uint8_t)verdict, error);
-    memcpy(h->successor, requested, 32);
-    return DSDN_OK;
+    if (verdict == HANDOFF_PENDING) {
+        memcpy(h->successor, requested, 32);
+    } else if (answer(c->options->host.data, (uint8_t)verdict, &why)) {
+        dsdn_line(c->lines, DSDN_WARN, "coordinator", "cannot answer rotate-key: %s", why.message);
+        h->next_look_ms += RETRY_MS;
+    }
 }

@@ -56,7 +56,7 @@ int handoff_open(struct coordinator *c, struct dsdn_error *error);
 
 /* handoff_turn answers a request.  It has the coordinator reopened when the log names another of its keys,
  * because the key is also its identity among peers. */
-int handoff_turn(struct coordinator *c, struct dsdn_error *error);
+void handoff_turn(struct coordinator *c);
 
 /* handoff_say is the sequencer's next event after state `s`; false: none. */
 bool handoff_say(struct coordinator *c, const struct dsdn_state *s, uint16_t *event, const void **fields);

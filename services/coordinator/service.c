@@ -98,10 +98,10 @@ static int on_duties(void *self, struct dsdn_error *error)
 static int on_tick(void *self, struct dsdn_error *error)
 {
     struct coordinator *c = self;
-    int rc = handoff_turn(c, error);
-    if (rc || c->host.reopen) return rc;
+    handoff_turn(c);
+    if (c->host.reopen) return DSDN_OK;
     joining_turn(c);
-    rc = outage_turn(c, error);
+    int rc = outage_turn(c, error);
     absence_turn(c);
     recovery_turn(c);
     if (!rc) rc = markers_turn(c, error);

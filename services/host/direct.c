@@ -2,7 +2,7 @@
 
 #include "adapters/submit.h"
 #include "net/clock.h"
-#include "statemachine/direct.h"
+#include "sinks/publish/direct_blob.h"
 
 enum { PATIENCE_MS = 180000, WAIT_MS = 100 };
 
@@ -27,13 +27,8 @@ int direct_post(const struct follower *f, struct dsdn_view blob, uint64_t *heigh
 int direct_post_bundle(const struct follower *f, struct dsdn_view bundle, uint64_t *height, struct dsdn_error *error)
 {
     struct dsdn_buffer blob = {NULL, 0, 0};
-    int rc = dsdn_buffer_add(&blob, (const uint8_t *)"DSDD", 4, error);
-    if (!rc) rc = dsdn_buffer_add(&blob, f->genesis.hash, 32, error);
-    if (!rc) rc = dsdn_buffer_add(&blob, bundle.bytes, bundle.len, error);
-    if (!rc) {
-        blob.bytes[DSDN_DIRECT_PREFIX] = DSDN_BUNDLE_DIRECT; /* the signature does not cover the kind */
-        rc = direct_post(f, (struct dsdn_view){blob.bytes, blob.len}, height, error);
-    }
+    int rc = dsdn_direct_blob(&blob, f->genesis.hash, bundle, error);
+    if (!rc) rc = direct_post(f, (struct dsdn_view){blob.bytes, blob.len}, height, error);
     dsdn_buffer_free(&blob);
     return rc;
 }

@@ -1,9 +1,10 @@
 #include "services/host/post.h"
 
+#include "log/batch.h"
 #include "net/backoff.h"
 #include "net/clock.h"
-#include "log/batch.h"
 #include "services/host/follower.h"
+#include "sinks/publish/direct_blob.h"
 #include "statemachine/direct.h"
 
 #include <stdio.h>
@@ -76,28 +77,22 @@ static bool charge(struct post *p, uint64_t now_ms)
 /* The same bundle, as a blob of its author (log/batch.h). */
 static void say_direct(struct post *p, uint64_t now_ms)
 {
-    static const char magic[4] = {'D', 'S', 'D', 'D'};
+    struct dsdn_buffer blob = {NULL, 0, 0};
     struct dsdn_error why = DSDN_ERROR_INIT;
-    size_t len = sizeof magic + 32 + p->len;
     if (!p->forced_ms) p->forced_ms = now_ms;
     if (p->landed) return; /* once is enough, and costs a fee */
     if (p->options.read_only) {
         dsdn_trouble_on(p->options.lines, &p->primary, "posting", "there is no Celestia node to post a transaction through", "set --da");
         return;
     }
-    uint8_t *blob = dsdn_submitter_free_to_post(p->submitter) && charge(p, now_ms) ? malloc(len) : NULL;
-    if (!blob) return;
-    memcpy(blob, magic, sizeof magic);
-    memcpy(blob + 4, p->options.genesis, 32);
-    memcpy(blob + 36, p->bundle, p->len);
-    blob[36] = DSDN_BUNDLE_DIRECT;
-    struct dsdn_view view = {blob, len};
-    if (dsdn_submitter_post(p->submitter, &view, 1, &why)) {
+    if (!dsdn_submitter_free_to_post(p->submitter) || !charge(p, now_ms)) return;
+    if (dsdn_direct_blob(&blob, p->options.genesis, (struct dsdn_view){p->bundle, p->len}, &why) ||
+        dsdn_submitter_post(p->submitter, &(struct dsdn_view){blob.bytes, blob.len}, 1, &why)) {
         dsdn_trouble_on(p->options.lines, &p->primary, "posting", why.message, NULL);
     } else {
         p->direct++;
     }
-    free(blob);
+    dsdn_buffer_free(&blob);
 }
 
 static struct coordinators *coordinators_of(struct post *p)

@@ -3,6 +3,7 @@
 #include "log/hash.h"
 #include "roles/dsdn.h"
 #include "roles/system/queries.h"
+#include "sinks/publish/direct_blob.h"
 #include "statemachine/direct.h"
 #include "statemachine/gas.h"
 
@@ -108,11 +109,8 @@ static int make_blob(const struct relay *r, const struct dsdn_state *s, struct d
                      struct dsdn_error *why)
 {
     struct dsdn_direct_queue q = {.cnt = 0};
-    int rc = dsdn_buffer_add(blob, (const uint8_t *)"DSDD", 4, why);
-    if (!rc) rc = dsdn_buffer_add(blob, r->genesis, 32, why);
-    if (!rc) rc = dsdn_buffer_add(blob, bundle.bytes, bundle.len, why);
+    int rc = dsdn_direct_blob(blob, r->genesis, bundle, why);
     if (rc) return rc;
-    blob->bytes[DSDN_DIRECT_PREFIX] = DSDN_BUNDLE_DIRECT;
     rc = dsdn_direct_queue_add(&q, &dsdn_catalogue, r->genesis, 1, 0, blob->bytes, blob->len, false, NULL, why);
     if (!rc && q.entries->since > dsdn_head(s)->version)
         rc = dsdn_fail(why, DSDN_E_TYPE_DISABLED, "the transaction needs a later protocol version");

@@ -6,13 +6,14 @@
 #include "roles/chain/queries.h"
 #include "roles/committee/queries.h"
 #include "roles/committee/rotation.h"
+#include "roles/disputes/queries.h"
 #include "roles/dsdn.h"
 #include "roles/duties/dealer.h"
 #include "roles/receipts/queries.h"
 #include "roles/rent/queries.h"
 #include "roles/tables.h"
+#include "sinks/publish/direct_blob.h"
 #include "sinks/publish/registration.h"
-#include "roles/disputes/queries.h"
 #include "statemachine/clock.h"
 
 #include <stdlib.h>
@@ -106,11 +107,9 @@ static int put_blob(struct dsdn_applicant *c, struct dsdn_error *error)
     struct dsdn_view batch;
     int rc = dsdn_batch_builder_end(c->builder, c->options.genesis, c->options.key, error);
     if (!rc) rc = dsdn_batch_builder_finish(c->builder, &header, NULL, &batch, error);
-    if (!rc) rc = dsdn_buffer_add(&c->blob, (const uint8_t *)"DSDD", 4, error);
-    if (!rc) rc = dsdn_buffer_add(&c->blob, c->options.genesis, 32, error);
-    return rc ? rc
-              : dsdn_buffer_add(&c->blob, batch.bytes + DSDN_BATCH_FIXED_LEN,
-                                batch.len - DSDN_BATCH_FIXED_LEN, error);
+    if (rc) return rc;
+    const struct dsdn_view bundle = {batch.bytes + DSDN_BATCH_FIXED_LEN, batch.len - DSDN_BATCH_FIXED_LEN};
+    return dsdn_direct_blob(&c->blob, c->options.genesis, bundle, error);
 }
 
 static uint64_t next_nonce(const struct dsdn_applicant *c, const struct dsdn_state *s)

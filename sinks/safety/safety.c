@@ -2,6 +2,7 @@
 #include "sinks/safety/private.h"
 
 #include "log/source.h"
+#include "log/text/truth.h"
 #include "roles/amount.h"
 #include "roles/economy/queries.h"
 #include "roles/events.h"
@@ -10,22 +11,31 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static bool is_exempt(const struct dsdn_ev_genesis_declared *g)
+#define SAFETY_VARIABLE "DSDN_UNSAFE"
+
+bool safety_variable_is_set(void)
 {
-    return g && (g->chain_profile == DSDN_PROFILE_DEVNET || !g->da_chain_id.len);
+    const char *value = getenv(SAFETY_VARIABLE);
+    bool set = false;
+    return value && text_truth(value, &set) && set;
 }
 
-/* A public profile on dsdn-devnet's own chain. */
-static bool is_rehearsal(const struct dsdn_ev_genesis_declared *g)
+static bool chain_begins_with(const struct dsdn_ev_genesis_declared *g, const char *prefix)
 {
-    static const char chain[] = "devnet-1";
-    return g->da_chain_id.len == strlen(chain) && memcmp(g->da_chain_id.bytes, chain, strlen(chain)) == 0;
+    return g->da_chain_id.len >= strlen(prefix) && memcmp(g->da_chain_id.bytes, prefix, strlen(prefix)) == 0;
+}
+
+/* A public profile is checked on any chain, so that a rehearsal fails as the real network would. */
+static bool is_exempt(const struct dsdn_ev_genesis_declared *g)
+{
+    if (!g || chain_begins_with(g, "celestia") || chain_begins_with(g, "mocha-")) return false;
+    return g->chain_profile == DSDN_PROFILE_DEVNET || !g->da_chain_id.len;
 }
 
 static int conclude(const struct safety *check, int rc, const struct dsdn_error *why, struct dsdn_error *error)
 {
     char text[sizeof why->message + 32];
-    bool is_public = check->genesis && !is_rehearsal(check->genesis);
+    bool is_public = check->genesis && check->genesis->chain_profile != DSDN_PROFILE_DEVNET;
     if (!rc) return DSDN_OK;
     if (rc == DSDN_E_NO_MEMORY) return dsdn_fail(error, rc, "%s", why->message);
     if (rc == DSDN_E_USAGE && is_public && !check->unsafe)

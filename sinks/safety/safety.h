@@ -6,7 +6,8 @@
 #include "log/genesis.h"
 #include "sinks/publish/draft.h"
 
-#define SAFETY_VARIABLE "DSDN_UNSAFE"
+/* Whether the environment has DSDN_UNSAFE=1. */
+bool safety_variable_is_set(void);
 
 struct safety {
     const struct dsdn_ev_genesis_declared *genesis; /* NULL: the network is unknown, so it only warns */

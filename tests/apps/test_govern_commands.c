@@ -974,6 +974,7 @@ static void the_library_checks_events_and_signed_transactions(void **unused)
     fails(USAGE, "DSDN_UNSAFE=1", dsdn_submit_events(rig.client, json, strlen(json), NULL, no_error()));
     fails(USAGE, "DSDN_UNSAFE=1", dsdn_submit_signed(rig.client, bundle.bytes, bundle.len, NULL, no_error()));
     setenv("DSDN_UNSAFE", "1", 1);
+    rig.client->options.use_environment = true;
     succeeds(dsdn_submit_signed(rig.client, bundle.bytes, bundle.len, NULL, no_error()));
     unsetenv("DSDN_UNSAFE");
     assert_has(rig.notices, "warning: origin_lag_max 1");

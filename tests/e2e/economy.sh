@@ -20,6 +20,7 @@ declare -A pid=() key=() port=()
 trap 'clean_up "${pid[@]}"' EXIT
 cd "$work" || exit 1
 export HOME=$work
+export DSDN_UNSAFE=1 # tests shorten the periods of public profiles too
 
 # ---- settings; change them before start_network ----
 profile=devnet                                    # empty: none, as a network of an older --protocol needs

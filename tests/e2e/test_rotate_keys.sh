@@ -34,11 +34,12 @@ succeeds as user transfer "${key[poor]}" 1
 row_is head ".authority == \"${key[second]}\"" || fail "the second key is not the sequencer"
 
 # The command is killed before the coordinator has seen it, and the coordinator in the middle of the hand-off.
-stop coordinator KILL
+kill -STOP "${pid[coordinator]}"
 dsdn-coordinator rotate-key third.key --data coordinator 2>rotate.log &
 pid[rotate]=$!
 until_says waiting rotate.log
 stop rotate KILL
+stop coordinator KILL
 ! rotate poor 2>err || fail "two rotations run at once"
 says "has not finished" err
 start_coordinator
@@ -48,6 +49,8 @@ start_coordinator
 succeeds rotate third
 
 stop coordinator
+ends 2 rotate poor
+says "no coordinator runs" err
 rm coordinator/sequencer-*.key
 mv coordinator.key founder.key && cp third.key coordinator.key
 start_coordinator

@@ -19,6 +19,8 @@ refuses 1 "no token price" "${init[@]}" --profile mainnet --draft --parameter ta
 ends 0 "${init[@]}" --profile mainnet --draft --parameter fork_window=3 --unsafe -o draft
 says "warning: fork_window 3 is unsafe" err
 succeeds dsdn-coordinator genesis sign draft --key v1.key --name one --balance rest -o entry
+refuses 1 "fork_window 3 is unsafe" dsdn-coordinator genesis assemble draft entry --no-recovery -o assembled.json
+succeeds dsdn-coordinator genesis assemble draft entry --no-recovery --unsafe -o assembled.json
 
 succeeds "${init[@]}" --feature-level 2 --account "${key[coordinator]}=10" -o genesis.json
 start_coordinator
