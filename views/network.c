@@ -211,7 +211,7 @@ static void judge_totals(const struct network_view *v, struct dsdn_text *t)
         unknown |= m->has_account && m->runway_s == NETWORK_UNKNOWN;
     }
     if (v->repairs) dsdn_text_format(t, "; %s repair", COUNTED(v->repairs, "chunk needs", "chunks need"));
-    if (!v->free_bytes) dsdn_text_format(t, "; no node can take new chunks");
+    if (!v->free_bytes) dsdn_text_format(t, "; no node %s take new chunks", v->health[MEMBER_NODE][HEALTH_UNKNOWN] ? "is known to" : "can");
     if (low || unknown) dsdn_text_format(t, "; a Celestia balance %s", low ? "lasts less than a week" : "is unknown");
 }
 

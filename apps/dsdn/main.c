@@ -745,7 +745,7 @@ int main(int argc, char **argv)
         .prepare = prepare,
         .trusts_found = trusts_found,
     };
-    static struct options o = {.nonce = 1, .len = UINT64_MAX, .timeout_s = USUAL_TIMEOUT_S, .shares = 3, .needed = 2, .level = ANSWER_NO_LEVEL};
+    static struct options o = {.nonce = 1, .len = UINT64_MAX, .timeout_s = 600, .shares = 3, .needed = 2, .level = ANSWER_NO_LEVEL};
     struct dsdn_error error = DSDN_ERROR_INIT;
     dsdn_memory_tune();
     dsdn_sign_on_failure(end_unsigned);

@@ -10,8 +10,6 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-enum { LOG_TIMEOUT_S = 30 }; /* without progress; the usual limit suits uploads */
-
 /* The limit decides how many nodes are asked at once. */
 static void raise_file_limit(void)
 {
@@ -72,11 +70,10 @@ static bool home_has_network(const struct options *o)
 
 int command_network(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
-    struct options o = *(struct options *)options;
+    const struct options *o = options;
     if (strcmp(arguments->items[0], "status") != 0) return dsdn_fail(error, DSDN_E_USAGE, "use `network status [NODE]`");
     const char *node = arguments->cnt > 1 ? arguments->items[1] : NULL;
-    const char *dir = o.data || !home_has_network(&o) ? options_daemon_dir(&o) : NULL;
-    if (o.timeout_s == USUAL_TIMEOUT_S) o.timeout_s = LOG_TIMEOUT_S;
+    const char *dir = o->data || !home_has_network(o) ? options_daemon_dir(o) : NULL;
     raise_file_limit();
-    return dir ? run_beside_daemon(o, dir, node, error) : run_in_home(&o, node, error);
+    return dir ? run_beside_daemon(*o, dir, node, error) : run_in_home(o, node, error);
 }

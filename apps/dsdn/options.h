@@ -5,7 +5,7 @@
 #include "apps/cli/cli.h"
 #include "apps/dsdn/answer.h"
 
-enum { EXCLUDES_MAX = 256, USUAL_TIMEOUT_S = 600 };
+enum { EXCLUDES_MAX = 256 };
 
 struct options {
     const char *home; /* NULL: .dsdn in the user's home directory */

@@ -286,7 +286,7 @@ static const struct cli_command commands[] = {
      command_wait},
     {"shed", SHED, 0, 0, "shed --to PERCENT [--now]",
      "Moves replicas from the running node to emptier ones. Each stays until its successor is proved. The node goes\n"
-     "on if this command is interrupted, but not after a restart.",
+     "on if this command is interrupted, and after a restart.",
      command_shed},
     {"compute", COMPUTE, 1, 4, "compute FOLDER [LO HI PART]",
      "Runs one workload from its folder in the data directory; `run` starts this command with resource limits.\n"

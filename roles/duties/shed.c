@@ -36,13 +36,24 @@ static bool add_others(const struct dsdn_state *s, uint32_t chunk, uint32_t hold
 bool dsdn_shed_plan(const struct dsdn_state *s, uint32_t chunk, uint32_t holder, struct dsdn_shed_plan *plan)
 {
     struct dsdn_stripe stripe;
+    *plan = (struct dsdn_shed_plan){.at_rest = false};
     if (!dsdn_handover_at_rest(s, chunk, holder)) return false;
     if (!dsdn_stripe_of(s, chunk, &stripe)) stripe = (struct dsdn_stripe){.n = 1, .piece = {chunk}};
-    plan->other_cnt = 0;
     for (uint32_t i = 0; i < stripe.n; i++)
         if (stripe.piece[i] == DSDN_NO_ROW || !add_others(s, stripe.piece[i], holder, plan)) return false;
+    plan->at_rest = true;
     plan->successor = dsdn_spread_replacement(s, dsdn_head(s)->time_ms, chunk, holder);
     return plan->successor != DSDN_NO_ROW && dsdn_handover_emptier(dsdn_node_at(s, plan->successor), dsdn_node_at(s, holder));
+}
+
+bool dsdn_shed_awaits_node(const struct dsdn_state *s)
+{
+    const struct dsdn_table *nodes = &s->tables[dsdn_TABLE_node];
+    for (uint32_t row = 0; row < nodes->row_end; row++) {
+        const struct dsdn_row_node *n = dsdn_table_live(nodes, row) ? dsdn_node_at(s, row) : NULL;
+        if (n && n->role == DSDN_NODE_ROLE_STORAGE && n->status == DSDN_NODE_ACTIVE && n->unplaced) return true;
+    }
+    return false;
 }
 
 enum dsdn_shed_stage dsdn_shed_stage(const struct dsdn_state *s, const uint8_t key[32], uint32_t holder, const uint8_t successor[32])

@@ -63,7 +63,7 @@ void node_health_answer(struct coordinator *c, const uint8_t id[32], struct dsdn
 
 /* ---- metrics ---- */
 
-static void put_gauge(struct dsdn_text *t, const char *name, const char *help, uint64_t value)
+void metrics_gauge(struct dsdn_text *t, const char *name, const char *help, uint64_t value)
 {
     dsdn_text_format(t, "# TYPE dsdn_%s gauge\n# HELP dsdn_%s %s\ndsdn_%s %llu\n", name, name, help, name,
                      (unsigned long long)value);
@@ -80,13 +80,13 @@ void node_health_metrics(const struct coordinator *c, struct dsdn_text *t)
     const struct dsdn_liveness *l = &c->prober.liveness;
     const struct dsdn_liveness_totals *n = &l->totals;
     if (!c->prober.enabled) return;
-    put_gauge(t, "storage_nodes_reachable", "storage nodes that answer probes", n->reachable);
-    put_gauge(t, "storage_nodes_unreachable", "storage nodes that do not answer probes", n->unreachable);
-    put_gauge(t, "replicas_available", "live replicas that are not known to be unreachable or bad", n->available);
-    put_gauge(t, "replicas_unavailable", "replicas that are live in the log, but unreachable or bad", n->unavailable);
-    put_gauge(t, "chunks_degraded", "stored chunks with fewer available replicas than wanted", n->degraded);
-    put_gauge(t, "chunks_unavailable", "stored chunks without an available replica, unless they can be decoded", n->lost);
-    put_gauge(t, "repair_mass_failure", "1 while too many nodes fail for probes alone to start a repair",
+    metrics_gauge(t, "storage_nodes_reachable", "storage nodes that answer probes", n->reachable);
+    metrics_gauge(t, "storage_nodes_unreachable", "storage nodes that do not answer probes", n->unreachable);
+    metrics_gauge(t, "replicas_available", "live replicas that are not known to be unreachable or bad", n->available);
+    metrics_gauge(t, "replicas_unavailable", "replicas that are live in the log, but unreachable or bad", n->unavailable);
+    metrics_gauge(t, "chunks_degraded", "stored chunks with fewer available replicas than wanted", n->degraded);
+    metrics_gauge(t, "chunks_unavailable", "stored chunks without an available replica, unless they can be decoded", n->lost);
+    metrics_gauge(t, "repair_mass_failure", "1 while too many nodes fail for probes alone to start a repair",
               suspended(l));
     dsdn_text_format(t, "# TYPE dsdn_probes counter\n# HELP dsdn_probes probes of storage nodes, by result\n");
     for (size_t i = 0; i < sizeof results / sizeof *results; i++)

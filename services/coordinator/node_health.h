@@ -14,4 +14,7 @@ void node_health_metrics(const struct coordinator *c, struct dsdn_text *t);
 /* Writes one JSON value: totals and a list of nodes, the failing ones first; null when it does not probe. */
 void node_health_list(const struct coordinator *c, struct dsdn_text *t);
 
+/* Writes one gauge, whose name gets the prefix "dsdn_". */
+void metrics_gauge(struct dsdn_text *t, const char *name, const char *help, uint64_t value);
+
 #endif

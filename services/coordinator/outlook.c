@@ -2,6 +2,7 @@
 
 #include "adapters/avail.h"
 #include "adapters/fallback/layer.h"
+#include "services/coordinator/node_health.h"
 #include "views/network.h"
 
 enum { CONTACTS_MAX = 1200, VALIDATORS_LISTED = 100 }; /* together they fit into VITALS_MAX */
@@ -23,11 +24,6 @@ void outlook_turn(struct coordinator *c)
 
 /* ---- metrics ---- */
 
-static void put_gauge(struct dsdn_text *t, const char *name, const char *help, uint64_t value)
-{
-    dsdn_text_format(t, "# TYPE dsdn_%s gauge\n# HELP dsdn_%s %s\ndsdn_%s %llu\n", name, name, help, name, (unsigned long long)value);
-}
-
 static void put_capacity(const struct coordinator *c, struct dsdn_text *t)
 {
     const struct dsdn_state *s = host_state(&c->host);
@@ -40,8 +36,8 @@ static void put_capacity(const struct coordinator *c, struct dsdn_text *t)
         capacity += network_node_capacity(n);
         if (!h || (!dsdn_node_unreachable(h) && !h->declined_ticks)) available += network_node_free(n);
     }
-    put_gauge(t, "network_capacity_bytes", "registered capacity of the active storage nodes", capacity);
-    put_gauge(t, "network_free_bytes", "unassigned capacity of the nodes that accept chunks", available);
+    metrics_gauge(t, "network_capacity_bytes", "registered capacity of the active storage nodes", capacity);
+    metrics_gauge(t, "network_free_bytes", "unassigned capacity of the nodes that accept chunks", available);
 }
 
 void outlook_metrics(const struct coordinator *c, struct dsdn_text *t)
@@ -49,8 +45,8 @@ void outlook_metrics(const struct coordinator *c, struct dsdn_text *t)
     const struct dsdn_spending *spending = &c->account.spending;
     if (c->host.has_state) put_capacity(c, t);
     if (!dsdn_spending_known(spending, clock_ticks())) return;
-    put_gauge(t, "celestia_balance_utia", "balance of the Celestia node's account", spending->balance_utia);
-    put_gauge(t, "celestia_runway_seconds", "time for which that balance lasts at the recent rate of spending", dsdn_spending_runway_s(spending));
+    metrics_gauge(t, "celestia_balance_utia", "balance of the Celestia node's account", spending->balance_utia);
+    metrics_gauge(t, "celestia_runway_seconds", "time for which that balance lasts at the recent rate of spending", dsdn_spending_runway_s(spending));
 }
 
 /* ---- vitals ---- */

@@ -265,6 +265,7 @@ static int on_open(void *self, struct dsdn_error *error)
         rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a node");
     if (!rc) rc = node_transfer_open(p, error);
     if (!rc) rc = node_listen(p, error);
+    if (!rc) rc = shed_open(p, error);
     if (!rc) rc = adoption_open(p, error);
     if (!rc) rc = write_address(p, error);
     if (rc) return rc;

@@ -8,14 +8,20 @@
 #include "sinks/node/release.h"
 #include "sinks/transfer/check.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/random.h>
+#include <unistd.h>
+
+#define TARGET_FILE "shed" /* the percentage, and " now" once the run waits for no receipt */
 
 enum {
     MOVES_FIRST = 2,
     MOVES_MAX = 32,
     MOVED_PER_MOVE = 8, /* one more may be under way for so many that went as planned */
     EXAMINED = 64,      /* replicas in one step */
+    PAUSE_MS = 5000,       /* after a pass that has moved nothing */
+    PATIENCE_MS = 900000,  /* with such passes, while their cause may end by itself */
     CONTACTS = 256,
     CONTACT_MS = 60000 /* for which a check of another node counts */
 };
@@ -40,6 +46,8 @@ struct shed {
     uint32_t percent;
     uint64_t remaining;
     uint64_t moved, moved_before; /* replicas; the same when the present pass over them began */
+    uint64_t moved_ms, pass_ms;   /* when the latest one arrived; when the next pass may begin */
+    bool postponed;               /* this pass has skipped a replica that may be able to move later */
     uint8_t cursor[32];           /* the chunk that was examined last */
     struct move moves[MOVES_MAX];
     uint32_t move_cnt;
@@ -57,8 +65,34 @@ static void end_check(struct shed *d)
     d->checked = NULL;
 }
 
+static int save_target(const struct node_service *p, uint32_t percent, enum phase phase, struct dsdn_error *error)
+{
+    char path[4096], text[24];
+    int len = snprintf(text, sizeof text, "%u%s\n", percent, phase == MOVING ? " now" : "");
+    int rc = node_path(p->options, TARGET_FILE, path, error);
+    return rc ? rc : dsdn_io_write_file(&dsdn_io_system, path, text, (size_t)len, error);
+}
+
+static void forget_target(const struct node_service *p)
+{
+    char path[4096];
+    if (!node_path(p->options, TARGET_FILE, path, NULL) && unlink(path) == 0) (void)dsdn_io_sync_parent(&dsdn_io_system, path, NULL);
+}
+
+/* A full disk must not prevent shedding. */
+static void enter(struct node_service *p, enum phase phase)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    p->shed->phase = phase;
+    p->shed->moved_ms = clock_ticks();
+    if (!save_target(p, p->shed->percent, phase, &why)) return;
+    forget_target(p);
+    dsdn_line(&p->host.lines, DSDN_WARN, "shed", "shedding will not resume after a restart: %s", why.message);
+}
+
 static void finish(struct node_service *p, enum phase phase, const char *message)
 {
+    forget_target(p);
     p->shed->phase = phase;
     p->shed->message = message;
     end_check(p->shed);
@@ -136,6 +170,7 @@ static void follow_moves(struct node_service *p, uint32_t me)
             finish(p, FAILED, "a replica went to another node than planned, and its file is kept; check `dsdn network status` before you go on");
         }
         d->moved += stage == DSDN_SHED_GONE;
+        if (stage == DSDN_SHED_GONE) d->moved_ms = clock_ticks();
         *m = d->moves[--d->move_cnt];
     }
 }
@@ -153,8 +188,12 @@ static bool examine(struct node_service *p, uint32_t me, uint32_t chunk)
     const struct dsdn_state *s = host_state(&p->host);
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
     struct dsdn_shed_plan plan;
-    if (!dsdn_shed_plan(s, chunk, me, &plan)) return true;
+    if (!dsdn_shed_plan(s, chunk, me, &plan)) {
+        p->shed->postponed |= !plan.at_rest;
+        return true;
+    }
     enum answer answer = answer_of_all(p, &plan);
+    p->shed->postponed |= answer == SILENT || answer == DECLINES;
     if (answer != ACCEPTS) return answer != UNKNOWN;
     if (!dsdn_node_release(p->node, k->chunk)) return false;
     struct move *m = &p->shed->moves[p->shed->move_cnt++];
@@ -167,9 +206,13 @@ static bool examine(struct node_service *p, uint32_t me, uint32_t chunk)
 static void end_pass(struct node_service *p)
 {
     struct shed *d = p->shed;
-    if (d->moved == d->moved_before)
+    bool in_vain = d->moved == d->moved_before;
+    if (in_vain && (d->postponed || dsdn_shed_awaits_node(host_state(&p->host))) && clock_ticks() - d->moved_ms < PATIENCE_MS)
+        d->pass_ms = clock_ticks() + PAUSE_MS;
+    else if (in_vain)
         finish(p, FAILED, "no more replicas can move: each needs an emptier node that keeps operators and zones as well spread, and all its holders in service");
     d->moved_before = d->moved;
+    d->postponed = false;
     memset(d->cursor, 0, 32);
 }
 
@@ -191,6 +234,7 @@ static const char *obstacle(const struct node_service *p, uint32_t me)
     const struct dsdn_state *s = host_state(&p->host);
     if (p->shed->phase == COLLECTING) return "waiting for the next receipt, because a replica that moves forfeits its rent since the last one; --now does not wait";
     if (dsdn_pot_pending(s, p->key.public_key)) return "waiting until the node's receipt is proved";
+    if (clock_ticks() < p->shed->pass_ms) return "waiting for other nodes or for repairs; see `dsdn network status`";
     return dsdn_node_may_release(s, me) ? NULL : "waiting for the node's quota of free releases";
 }
 
@@ -216,7 +260,7 @@ void shed_step(struct node_service *p)
     follow_moves(p, me);
     if (!is_running(d)) return;
     poll_check(d);
-    if (d->phase == COLLECTING && dsdn_handover_timely(s, me)) d->phase = MOVING;
+    if (d->phase == COLLECTING && dsdn_handover_timely(s, me)) enter(p, MOVING);
     d->remaining = excess(dsdn_node_at(s, me), d->percent);
     d->message = obstacle(p, me);
     if (!d->remaining)
@@ -238,7 +282,7 @@ int shed_start(struct node_service *p, uint32_t percent, bool at_once, struct ds
     d->percent = percent;
     d->remaining = excess(dsdn_node_at(s, me), percent);
     bool forfeits = d->remaining && !dsdn_handover_timely(s, me) && dsdn_collection_of(s, p->key.public_key, dsdn_head(s)->time_ms).reward;
-    d->phase = forfeits && !at_once && d->phase != MOVING ? COLLECTING : MOVING;
+    enter(p, forfeits && !at_once && d->phase != MOVING ? COLLECTING : MOVING);
     d->message = obstacle(p, me);
     if (d->phase == COLLECTING) dsdn_node_collect(p->node);
     end_check(d);
@@ -246,6 +290,29 @@ int shed_start(struct node_service *p, uint32_t percent, bool at_once, struct ds
     if (d->move_cnt) return DSDN_OK;
     d->moved = d->moved_before = 0;
     memset(d->cursor, 0, 32);
+    return DSDN_OK;
+}
+
+int shed_open(struct node_service *p, struct dsdn_error *error)
+{
+    char path[4096], text[24] = "", *rest;
+    uint8_t *bytes;
+    size_t len;
+    if (node_path(p->options, TARGET_FILE, path, NULL) || access(path, F_OK) != 0) return DSDN_OK;
+    if (!dsdn_io_read_file(&dsdn_io_system, path, sizeof text - 1, &bytes, &len, NULL)) {
+        if (len) memcpy(text, bytes, len);
+        free(bytes);
+    }
+    unsigned long percent = strtoul(text, &rest, 10);
+    bool moving = strcmp(rest, " now\n") == 0;
+    if (rest == text || percent > 100 || (!moving && strcmp(rest, "\n") != 0)) {
+        dsdn_line(&p->host.lines, DSDN_WARN, "shed", "%s cannot be read; repeat `dsdn-node shed`", path);
+        return DSDN_OK;
+    }
+    if (!(p->shed = calloc(1, sizeof *p->shed))) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    *p->shed = (struct shed){.phase = moving ? MOVING : COLLECTING, .message = "reading the log", .percent = (uint32_t)percent, .moved_ms = clock_ticks()};
+    if (!moving) dsdn_node_collect(p->node);
+    dsdn_line(&p->host.lines, DSDN_INFO, "shed", "resuming, down to %lu%% of the capacity", percent);
     return DSDN_OK;
 }
 
@@ -265,5 +332,5 @@ void shed_write(const struct node_service *p, struct dsdn_text *t)
     const struct shed *d = p->shed;
     dsdn_text_member_string(t, "state", is_running(d) ? "running" : d && d->phase == DONE ? "done" : "failed");
     dsdn_text_member_u64(t, "remaining", d ? d->remaining : 0);
-    dsdn_text_member_string(t, "message", !d ? "the node has not been asked to shed since it started" : d->message ? d->message : "moving replicas");
+    dsdn_text_member_string(t, "message", !d ? "the node is not shedding" : d->message ? d->message : "moving replicas");
 }

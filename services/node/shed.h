@@ -1,7 +1,7 @@
 /* shed.h: moves replicas to emptier nodes until this one is down to a given fill (docs/how-to/manage-disks.md).
  *
  * A released replica stays until its successor is proved, but loses its protection, and the sequencer could steer the successor.  So
- * only a few are released at a time, and the first one that goes to an unexpected node ends the run.  A restart ends it too. */
+ * only a few are released at a time, and the first one that goes to an unexpected node ends the run. */
 #ifndef DSDN_SERVICES_NODE_SHED_H
 #define DSDN_SERVICES_NODE_SHED_H
 
@@ -9,6 +9,8 @@
 
 struct node_service;
 
+/* shed_open resumes a run that a restart has interrupted. */
+int shed_open(struct node_service *p, struct dsdn_error *error);
 /* shed_start replaces the target of a run that is under way.  at_once: it does not wait for a receipt.  The node has a state. */
 int shed_start(struct node_service *p, uint32_t percent, bool at_once, struct dsdn_error *error);
 /* shed_step is one of the duties. */

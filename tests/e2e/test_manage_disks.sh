@@ -133,7 +133,7 @@ follow "Shed data" newhost
 view_shows 'node("node1").used_bytes == 0 and .repairs == 0'
 files_are_whole
 
-# ---- a node behind a router, one that hangs, and no coordinator ----
+# ---- a node behind a router, one that hangs, and neither coordinator nor Celestia ----
 
 "$lab" home box randomises && "$lab" behind box attic desk && ln -s laptop desk || fail "cannot add the router"
 launch attic attic dsdn-node --join "$TICKET" --label attic --capacity 1
@@ -143,10 +143,10 @@ view_shows 'node("attic").health == "ready"'
 passed "behind a router"
 
 kill -STOP "${pids[node2]}"
-stop co
+stop co da
 view_shows '(.coordinators[0] | .health == "silent" and .runway_s == null) and node("node2").health == "silent" and node("node3").version != null'
+view_shows 'node("node3").health == "not_ready"'
 ends 6 at node3 dsdn network status
 says 'coordinators  0 of 1 ready' out
-cat out
 stop node2
 passed "without the coordinator"

@@ -3,6 +3,7 @@
 
 #include "client/operator.h"
 #include "client/survey.h"
+#include "roles/duties/handover.h"
 #include "roles/storage/copies.h"
 #include "services/node/procedures.h"
 
@@ -172,11 +173,36 @@ SCENARIO(procedures_shed, 1)
     machine_cut(full->machine, network.nodes[1]->machine, false);
 
     SIM_AWAIT(!leaving(), 10 * MINUTE);
-    struct process *command = process_start(full->machine, run_shed, full);
-    SIM_AWAIT((leaving(), !process_status(command)->running), 30 * MINUTE);
-    SIM_CHECK(!process_status(command)->rc && !row_of(full)->replica_cnt, "%u replicas are left", row_of(full)->replica_cnt);
+    (void)process_start(full->machine, run_shed, full);
+    SIM_AWAIT(leaving(), 10 * MINUTE);
+    machine_lose_power(full->machine);
+    daemon_start(full);
+    SIM_AWAIT(!leaving() && !row_of(full)->replica_cnt, 30 * MINUTE);
+    SIM_CHECK(!process_run(full->machine, run_shed, full, NULL), "an empty node is not resolved");
     daemon_kill(full);
     daemon_kill(network.nodes[1]);
+    read_files();
+    network_end();
+}
+
+/* The node is paid before anything moves, and stops when its successors die and others take their places. */
+SCENARIO(procedures_shed_diverted, 1)
+{
+    start_with_files(seed, (struct network_plan){.version = 5, .nodes = 3, .users = 1, .parameters = "collect_ms=14400000"});
+    struct daemon *full = network.nodes[0];
+    USER_DOES(network.operator, action_shrink, full);
+    SIM_AWAIT(!dsdn_handover_timely(state(), dsdn_node_find(state(), full->key.public_key)), 2 * HOUR);
+    uint64_t asked_ms = dsdn_head(state())->time_ms;
+    struct daemon *planned = node_add();
+    sim_run(20 * SECOND);
+    const struct process_status *command = process_status(process_start(full->machine, run_shed, full));
+    SIM_AWAIT(leaving() >= 2, HOUR);
+    SIM_CHECK(dsdn_pot_at(state(), dsdn_pot_find(state(), full->key.public_key))->collected_ms >= asked_ms, "it forfeits its rent");
+
+    daemon_kill(planned);
+    (void)node_add();
+    SIM_AWAIT(!command->running, HOUR);
+    SIM_CHECK(command->rc == DSDN_E_INCOMPLETE && strstr(command->error.message, "another node than planned"), "%s", command->error.message);
     read_files();
     network_end();
 }
