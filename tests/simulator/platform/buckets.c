@@ -40,8 +40,7 @@ static void on_event(void *space, const struct folder_event *e)
 
 static void on_progress(void *space, uint64_t done, uint64_t total)
 {
-    (void)done, (void)total;
-    client_space_progress(space);
+    (void)space, (void)done, (void)total;
 }
 
 static int begin(struct command *c, struct dsdn *client, const struct test_file *f, bool writes,

@@ -51,5 +51,5 @@ static void rotate(uint64_t seed, uint32_t version)
 SCENARIO(certificate_rotation, 1)
 {
     rotate(seed, 0);
-    rotate(seed, 2); /* there an expired certificate must not prevent retirement */
+    rotate(seed, 2); /* there a node retires by letting its certificate expire */
 }
