@@ -118,17 +118,19 @@ static void declared_bytes_count_until_the_lease_is_over(void **unused)
     }
 }
 
-static void rows_are_free_without_tokens(void **unused)
+static void rows_are_free_without_tokens_or_under_protocol_1(void **unused)
 {
     chain_set(&chain, "row_fee", 5);
     chain_set(&chain, "transfer_fee", 0);
     r->payer.key = &chain.keys[BOB];
-    for (uint8_t level = 0; level < 2; level++) {
+    for (uint8_t i = 0; i < 4; i++) {
+        uint8_t level = i % 2, version = 1 + i / 2, price = level && version == 2 ? 5 : 0;
         struct remote_cost cost = {0};
         dsdn_sys_head_edit(chain_state(&chain), 0)->feature_level = level;
+        dsdn_sys_head_edit(chain_state(&chain), 0)->version = DSDN_PROTOCOL(version, 0, 0);
         remote_cost_object(r, &cost);
-        assert_int_equal(cost.fees, 5 * level);
-        assert_int_equal(payer_transfer_fees(&r->payer, key_bytes(&chain, DAVE), 0), 5 * level);
+        assert_int_equal(cost.fees, price);
+        assert_int_equal(payer_transfer_fees(&r->payer, key_bytes(&chain, DAVE), 0), price);
     }
 }
 
@@ -172,7 +174,7 @@ int main(void)
         TEST(only_a_remote_with_a_key_submits),
         TEST(the_settled_time_is_that_of_the_newest_final_batch_on_disk),
         TEST(declared_bytes_count_until_the_lease_is_over),
-        TEST(rows_are_free_without_tokens),
+        TEST(rows_are_free_without_tokens_or_under_protocol_1),
         TEST(transfers_have_fresh_secrets_and_the_routes_of_the_host),
         TEST(the_block_time_is_the_average_since_the_genesis),
     };
