@@ -286,6 +286,7 @@ int main(int argc, char **argv)
         .keep_ms = WEEK_MS, .events = UINT64_MAX, .step_ms = 2600, .validator_cnt = 100, .rotate_every = UINT32_MAX, .foreign_k = 8};
     const struct cli cli = {.program = "bench-old-network",
                             .version = DSDN_VERSION,
+                            .usage = commands->usage,
                             .about = "Writes a network of any age, for tests and benchmarks.",
                             .commands = commands,
                             .options = options};

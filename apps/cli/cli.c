@@ -9,6 +9,7 @@
 #include "log/text/duration.h"
 #include "log/text/env_file.h"
 #include "log/text/number.h"
+#include "statemachine/catalogue.h"
 #include "log/text/truth.h"
 
 #include <errno.h>
@@ -88,8 +89,8 @@ static int unknown_option(const struct parse *p, const char *typed, size_t len)
     dsdn_guess_offer(&guess, "help");
     if (guess.name)
         return dsdn_fail(p->error, DSDN_E_USAGE, "unknown option \"--%s\"; did you mean --%s?%s", name, guess.name, hint);
-    return dsdn_fail(p->error, DSDN_E_USAGE, "unknown option \"--%s\"; `%s%s%s --help` lists them%s%s", name,
-                     p->cli->program, space_before(c->name), c->name, stop, hint);
+    return dsdn_fail(p->error, DSDN_E_USAGE, "unknown option \"--%s\"; `%s%s%s %s` lists them%s%s", name,
+                     p->cli->program, space_before(c->name), c->name, !*c->name && c->run ? "help options" : "--help", stop, hint);
 }
 
 static const struct cli_option *option_find(const struct parse *p, const char *name, size_t len)
@@ -457,6 +458,8 @@ static int answer_help(const struct cli *cli, const char *about, struct dsdn_err
 {
     for (const struct cli_command *c = cli->commands; about && c->name; c++)
         if (is_named(cli, called(cli, c), 0, about, strlen(about))) return cli_help(cli, c, stdout), DSDN_OK;
+    if (about && !*cli->commands->name && strcmp(about, "options") == 0)
+        return cli_help(cli, cli->commands, stdout), DSDN_OK;
     if (about && strcmp(about, "--man") == 0) return cli_man(cli, stdout), DSDN_OK;
     if (about && !is_help(about)) return unknown_command(cli, about, error);
     cli_overview(cli, stdout);
@@ -487,7 +490,7 @@ int cli_run(const struct cli *cli, int argc, char **argv, void *options, struct 
     hold_closed_streams();
     dsdn_json_guard_allocations();
     if (asks_version(argc, argv)) {
-        printf("%s %s\n", cli->program, cli->version);
+        cli_version(cli, stdout);
         return DSDN_OK;
     }
     if (strcmp(first, "help") == 0 && argc <= 3) return answer_help(cli, second, error);
@@ -555,12 +558,12 @@ static void print_lines(FILE *out, const char *text, const char *before, const c
     }
 }
 
-static void print_usage(const struct cli *cli, const struct cli_command *command, bool first, FILE *out)
+static void print_usage(const struct cli *cli, const char *usage, FILE *out)
 {
     char before[64], below[64];
     snprintf(below, sizeof below, "       %s ", cli->program);
     snprintf(before, sizeof before, "usage: %s ", cli->program);
-    print_lines(out, command->usage, first ? before : below, below);
+    print_lines(out, usage, before, below);
 }
 
 static void print_options(const struct cli *cli, uint64_t commands, FILE *out)
@@ -581,7 +584,7 @@ static void print_options(const struct cli *cli, uint64_t commands, FILE *out)
 
 void cli_help(const struct cli *cli, const struct cli_command *command, FILE *out)
 {
-    print_usage(cli, command, true, out);
+    print_usage(cli, command->usage, out);
     fputc('\n', out);
     print_lines(out, command->doc, "", "");
     if (alias_of(cli, command->name, 0)) fprintf(out, "Alias: %s %s\n", cli->program, alias_of(cli, command->name, 0));
@@ -589,22 +592,46 @@ void cli_help(const struct cli *cli, const struct cli_command *command, FILE *ou
     print_options(cli, command->bit, out);
 }
 
+static void print_summaries(const struct cli_summary *lines, FILE *out)
+{
+    size_t width = 0;
+    for (const struct cli_summary *s = lines; s->subject; s++)
+        if (s->purpose && strlen(s->subject) > width) width = strlen(s->subject);
+    for (const struct cli_summary *s = lines; s->subject; s++)
+        if (s->purpose)
+            fprintf(out, "  %-*s  %s\n", (int)width, s->subject, s->purpose);
+        else
+            fprintf(out, "\n%s:\n", s->subject);
+}
+
 void cli_overview(const struct cli *cli, FILE *out)
 {
-    const struct cli_command *first = cli->commands;
     fprintf(out, "%s\n\n", cli->about);
-    for (const struct cli_command *c = first; c->name; c++) {
-        for (const char *const *h = cli->headings; h && *h; h += 2)
-            if (strcmp(*h, c->name) == 0) fprintf(out, "\n%s:\n", h[1]);
-        print_usage(cli, c, c == first, out);
-    }
-    if (!*first->name) {
-        fputs("\noptions:\n", out);
-        print_options(cli, first->bit, out);
-        fprintf(out, "  %-27s %s\n", "-V, --version", "show the version");
-    }
-    if (first[1].name) fprintf(out, "\nRun `%s help COMMAND` for details.\n", cli->program);
+    print_usage(cli, cli->usage ? cli->usage : "COMMAND [options]", out);
+    if (cli->overview) print_summaries(cli->overview, out);
+    fputc('\n', out);
+    if (!*cli->commands[0].name) fprintf(out, "Run `%s help options` for all options.\n", cli->program);
+    if (cli->commands[1].name)
+        fprintf(out, "Run `%s help COMMAND` for the syntax and options of a command.\n", cli->program);
+    fprintf(out, "See also `man %s`.  -V, --version shows the version.\n", cli->program);
     if (cli->after) print_lines(out, cli->after, "", "");
+}
+
+static void print_protocol(const char *before, uint64_t version, FILE *out)
+{
+    fprintf(out, "%s%u.%u.%u", before, (unsigned)(version >> 32), (unsigned)(version >> 16 & 0xffff),
+            (unsigned)(version & 0xffff));
+}
+
+void cli_version(const struct cli *cli, FILE *out)
+{
+    fprintf(out, "%s %s", cli->program, cli->version);
+    if (cli->catalogue) {
+        print_protocol(" (protocols ", cli->catalogue->versions[0], out);
+        print_protocol(" to ", cli->catalogue->version, out);
+        fputc(')', out);
+    }
+    fputc('\n', out);
 }
 
 void cli_man(const struct cli *cli, FILE *out)

@@ -91,11 +91,21 @@ struct cli_alias {
     const char *alias, *name;
 };
 
+/* A line of --help: an essential option, or commands with one purpose, as in "ls, list". */
+struct cli_summary {
+    const char *subject;
+    const char *purpose; /* NULL: the subject is a heading */
+};
+
+struct dsdn_catalogue;
+
 struct cli {
     const char *program, *version;
+    const struct dsdn_catalogue *catalogue; /* --version names its protocols; may be NULL */
     const char *about;                  /* one or two sentences */
     const char *after;                  /* behind the overview: exit statuses; may be NULL */
-    const char *const *headings;        /* of the overview: pairs of a command and the heading above it, then NULL; may be NULL */
+    const char *usage;                  /* the usual ways to call it; NULL: "COMMAND [options]" */
+    const struct cli_summary *overview; /* names every command; ends with a NULL subject */
     const struct cli_command *commands; /* ends with a NULL name */
     const struct cli_option *options;   /* ends with a NULL name */
     const struct cli_scope *scopes;     /* ends with NULL options; may be NULL */
@@ -119,7 +129,7 @@ struct cli {
 /* cli_main is main(): finds the command, reads its options into `options` (the program's struct, which holds
  * the defaults), runs it, prints its error once and returns the exit status.  It answers by itself to --help,
  * -h, --version, -V, `help [COMMAND]` and `completion bash|zsh|fish`; `help` calls what the program does
- * without a command by the last word of its name, as in `dsdn-replay help replay`. */
+ * without a command `options`, or by the last word of its name, as in `dsdn-replay help replay`. */
 int cli_main(const struct cli *cli, int argc, char **argv, void *options);
 /* cli_run is cli_main without its last words: a program that tells errors in its own way prints them itself.
  * An overview that was printed because nothing was asked returns USAGE and leaves *error as it is. */
@@ -140,6 +150,8 @@ bool cli_duration(const char *text, uint64_t *ms);
 /* cli_suggest is the command nearest to what was typed; NULL: none is near. */
 const char *cli_suggest(const struct cli *cli, const char *typed);
 
+void cli_version(const struct cli *cli, FILE *out);
+/* cli_overview is --help, which must fit a screen (tests/e2e/test_man.sh). */
 void cli_overview(const struct cli *cli, FILE *out);
 void cli_help(const struct cli *cli, const struct cli_command *command, FILE *out);
 /* cli_man prints one line "command option" for each option of each command (`help --man`): what a man page

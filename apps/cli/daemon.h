@@ -83,6 +83,7 @@ void daemon_announce(const char *line);
         {"quiet", 'q', CLI_FLAG, NULL, HOST_AT(quiet), 0, 0, commands, NULL, NULL, "log errors only", NULL}
 
 #define DAEMON_EXIT_CODES \
-    "Exit status: 0 success, 1 usage error, 2 unavailable or I/O error, 3 invalid signature or proof, 4 corrupt data."
+    "Exit status: 0 success, 1 usage error, 2 unavailable or I/O error, 3 invalid signature or proof,\n" \
+    "4 corrupt data."
 
 #endif

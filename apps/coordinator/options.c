@@ -2,6 +2,7 @@
 #include "apps/cli/daemon.h"
 #include "apps/coordinator/commands.h"
 #include "log/typed.h"
+#include "roles/dsdn.h"
 #include "services/host/p2p/peering.h"
 #include "statemachine/follow.h"
 #include "views/tokens.h"
@@ -537,12 +538,45 @@ static const struct cli_scope scopes[] = {
     {FALLBACK, "--output", "proof", NULL},
     {.options = NULL}};
 
+static const struct cli_summary overview[] = {
+    {"Running a coordinator", NULL},
+    {"serve", "Publish transactions in batches, and serve the HTTP API"},
+    {"rotate-key", "Hand the log over to a new key"},
+    {"Essential options of serve", NULL},
+    {"--genesis FILE", "The network's genesis file"},
+    {"--key FILE", "The sequencer's secret key"},
+    {"--data DIR", "Directory for the log, the pool and the signing record"},
+    {"--da URL", "The Celestia node, as celestia:URL?namespace=HEX"},
+    {"--token-file FILE", "That node's token, with write permission"},
+    {"--env-file FILE", "Read settings from NAME=value lines"},
+    {"Opening a network", NULL},
+    {"init", "Write the genesis of a new network"},
+    {"profile", "List the genesis profiles, or print one"},
+    {"genesis", "Sign, assemble or verify a genesis with several parties"},
+    {"ceremony", "Generate a committee's group key"},
+    {"estimate", "Estimate what blobs cost on Celestia"},
+    {"Requests to a running coordinator", NULL},
+    {"health, ready", "Print its health; exit with 0 if it is ready"},
+    {"fallback", "Show or control the layers that stand in for Celestia"},
+    {"node", "Register or list storage nodes"},
+    {"object", "Register an object, or show its replicas or placement"},
+    {"replica", "Report a lost or restored replica"},
+    {"schedule", "Print the best node for a workload"},
+    {"Diagnosis and tests", NULL},
+    {"faults", "List the committee members whose faults are recorded in journals"},
+    {"sample", "Write transactions, or a whole network, for testing"},
+    {NULL, NULL}};
+
 const struct cli coordinator_cli = {
     .program = "dsdn-coordinator",
     .version = DSDN_VERSION,
+    .catalogue = &dsdn_catalogue,
+    .usage = "serve --genesis FILE --key FILE --data DIR --da URL [options]\n"
+             "COMMAND [options]",
+    .overview = overview,
     .about = "Runs the coordinator of a DSDN network, or sends requests to a running one.",
-    .after = "Exit status: 0 success, 1 usage error or not ready, 2 unavailable or not found, 3 rejected, 4 corrupt data,\n"
-             "5 interrupted, 6 incomplete.",
+    .after = "Exit status: 0 success, 1 usage error or not ready, 2 unavailable or not found, 3 rejected,\n"
+             "4 corrupt data, 5 interrupted, 6 incomplete.",
     .commands = commands,
     .options = options,
     .scopes = scopes,

@@ -192,9 +192,10 @@ static int run(void *self, const struct cli_arguments *arguments, struct dsdn_er
     return rc;
 }
 
-static const char *list_faults(void)
+static const char *describe(void)
 {
-    static char text[4096] = "\nFaults:";
+    static char text[4096] =
+        "Produces blocks in Celestia's format and serves them through the JSON-RPC API of a light node.\n\nFaults:";
     size_t len = strlen(text);
     for (uint32_t i = 0; i < DSDN_DEVNET_FAULT_CNT && len < sizeof text; i++)
         len += (size_t)snprintf(text + len, sizeof text - len, "\n  %-14s %s",
@@ -203,12 +204,19 @@ static const char *list_faults(void)
     return text;
 }
 
+static const struct cli_summary overview[] = {
+    {"Essential options", NULL},
+    {"--listen ADDRESS:PORT", "Address of the JSON-RPC API"},
+    {"--home DIR", "Store the blocks here, and resume from them"},
+    {"--blocks WHEN", "When to produce blocks: every=MS, demand or submit"},
+    {"--token-file FILE", "Write the access tokens to this file"},
+    {"--skip-auth", "Do not require a token"},
+    {"--fault SPEC", "Inject a fault; the kinds are listed with all options"},
+    {NULL, NULL}};
+
 int main(int argc, char **argv)
 {
-    static const struct cli_command commands[] = {
-        {"", 1, 0, 0, "[options]",
-         "Produces blocks in Celestia's format and serves them through the JSON-RPC API of a light node.", run},
-        {.name = NULL}};
+    const struct cli_command commands[] = {{"", 1, 0, 0, "[options]", describe(), run}, {.name = NULL}};
     struct dsdn_devnet_config usual;
     dsdn_devnet_config_default(&usual);
     struct options o = {.host = "127.0.0.1",
@@ -225,9 +233,10 @@ int main(int argc, char **argv)
     struct cli cli = {
         .program = "dsdn-devnet",
         .version = DSDN_VERSION,
+        .usage = "[options]",
+        .overview = overview,
         .about = "A local Celestia-compatible node: valid blocks, the node's JSON-RPC API, and faults on "
                  "request.",
-        .after = list_faults(),
         .commands = commands,
         .options = devnet_options,
     };

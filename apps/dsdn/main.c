@@ -11,6 +11,7 @@
 #include "log/key_guard.h"
 #include "log/typed.h"
 #include "net/memory.h"
+#include "roles/dsdn.h"
 #include "sinks/exec/wasi/envelope.h"
 #include "sinks/node/node.h"
 
@@ -724,18 +725,53 @@ static void end_unsigned(const struct dsdn_error *failure)
     _Exit(answer_end(called(program_invocation_name), error.code, &error));
 }
 
+static const struct cli_summary overview[] = {
+    {"Setting up", NULL},
+    {"init, dev", "Join a network; run a development network on this machine"},
+    {"keys", "Create, back up and recover your key"},
+    {"Files", NULL},
+    {"upload, put, get", "Store files or folders (put prints chunk hashes); download them"},
+    {"sync", "Copy the changes between a folder and a bucket"},
+    {"ls, list", "List files and buckets; list only single files"},
+    {"mv, delete, share", "Rename files; delete them; let others read them"},
+    {"status, verify, why", "Show where a file is; have nodes prove it; explain its placement"},
+    {"estimate, rent", "Show what an upload or a run would cost; show and pay the rent"},
+    {"bucket, s3, car", "Manage buckets; manage the S3 gateway; import and export CAR files"},
+    {"Programs and sites", NULL},
+    {"run, multiply", "Run a program on the network; have a node multiply matrices"},
+    {"result, logs, cancel", "Get a workload's output; print its log; cancel it"},
+    {"deploy, open, exec", "Deploy a project; serve its site locally; run its program again"},
+    {"link", "Link a WASI program into the module that nodes run"},
+    {"market", "Rent or sell compute slots, and publish models"},
+    {"manifest, blocked", "Declare an application's files; check whether gateways hide them"},
+    {"Wallet", NULL},
+    {"balance, address, faucet", "Show your account; print its address; ask for test tokens"},
+    {"pay, transfer", "Send tokens (transfer needs no confirmation in a script)"},
+    {"tx, bump, invoice", "Show a transaction; raise its gas price; list a month's costs"},
+    {"delegate, undelegate, vote", "Delegate to a validator; take the tokens back; vote on a proposal"},
+    {"delegations, unbonding", "List your delegations; list the tokens on their way back"},
+    {"validators, validator, unjail", "List the validators; manage your own; release it from jail"},
+    {"Nodes and the network", NULL},
+    {"node, stake, certify", "Register or retire a node; stake on it; check it from outside"},
+    {"rewards, claim, receipt", "Show what nodes earned; claim a reward; get a workload's receipt"},
+    {"network, peers, watch", "Show the network's health; manage peers; follow new batches"},
+    {"committee, accuse", "Show the committee; submit evidence against a member"},
+    {"Transactions by hand", NULL},
+    {"send", "Sign and submit the events of a JSON file"},
+    {"draft, approve, sign", "Write a transaction offline; add a signature; sign it as its author"},
+    {"key, nonce", "Create a key file or print its public key; print the next nonce"},
+    {NULL, NULL}};
+
 int main(int argc, char **argv)
 {
     const struct cli cli = {
         .program = called(argv[0]),
         .version = DSDN_VERSION,
+        .catalogue = &dsdn_catalogue,
+        .overview = overview,
         .about = "Stores files and runs programs on a DSDN network.",
-        .after = "`rm` is an alias of `delete`, and `download` of `get`.\n"
-                 "Exit status: 0 success, 1 usage, 2 unavailable or I/O error, 3 invalid or missing signature or proof, 4 damaged data,\n"
-                 "5 interrupted, 6 incomplete.",
-        .headings = (const char *const[]){"upload", "Files and folders", "run", "Workloads and deployments", "status", "Stored data and buckets",
-                                          "balance", "Wallet and validators", "manifest", "Blocklist", "node", "Nodes, rent and receipts",
-                                          "keys", "Keys and S3", "network", "Network", "dev", "Development", "key", "Offline signing", NULL},
+        .after = "Exit status: 0 success, 1 usage, 2 unavailable or I/O error, 3 invalid or missing signature or\n"
+                 "proof, 4 damaged data, 5 interrupted, 6 incomplete.",
         .commands = commands,
         .scopes = scopes,
         .finds_env_file = true,

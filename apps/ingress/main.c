@@ -1,5 +1,6 @@
 /* main.c: dsdn-ingress: its options. */
 #include "apps/cli/daemon.h"
+#include "roles/dsdn.h"
 #include "services/gateway/gateway.h"
 
 #define AT(field) offsetof(struct gateway_options, field)
@@ -47,6 +48,17 @@ static int command_run(void *options, const struct cli_arguments *arguments, str
     return gateway_run(options, error);
 }
 
+static const struct cli_summary overview[] = {
+    {"Essential options", NULL},
+    {"--join TICKET|NAME|HOST", "The network: a ticket, its name, or one of its peers"},
+    {"--genesis FILE", "The network's genesis file"},
+    {"--da URL", "A Celestia node to read the log from"},
+    {"--data DIR", "Directory for the log"},
+    {"--listen HOST:PORT", "Address of the HTTP server"},
+    {"--site-domain DOMAIN", "Serve public buckets as sites under this domain"},
+    {"--tls-cert FILE", "Serve HTTPS with this certificate chain and --tls-key"},
+    {NULL, NULL}};
+
 int main(int argc, char **argv)
 {
     static const struct cli_command commands[] = {
@@ -57,6 +69,10 @@ int main(int argc, char **argv)
         {.name = NULL}};
     static const struct cli cli = {.program = "dsdn-ingress",
                                    .version = DSDN_VERSION,
+                                   .catalogue = &dsdn_catalogue,
+                                   .usage = "--join TICKET|NAME|HOST [options]\n"
+                                            "--genesis FILE --da URL [options]",
+                                   .overview = overview,
                                    .about = "An HTTP gateway to a DSDN network: serves its public files to browsers, curl and wget.",
                                    .after = DAEMON_EXIT_CODES,
                                    .commands = commands,

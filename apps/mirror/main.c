@@ -1,5 +1,6 @@
 /* main.c: dsdn-mirror: its options. */
 #include "apps/cli/daemon.h"
+#include "roles/dsdn.h"
 #include "services/mirror/mirror.h"
 #ifdef DSDN_PHANTOM
 #include "phantom/views/register.h"
@@ -64,6 +65,15 @@ static int command_run(void *options, const struct cli_arguments *arguments, str
     return mirror_run(options, error);
 }
 
+static const struct cli_summary overview[] = {
+    {"Essential options", NULL},
+    {"--to CONNECTION", "Keep the state's tables in this PostgreSQL database"},
+    {"--nats URLS", "Publish events and row changes to these NATS servers"},
+    {"--join TICKET|NAME|HOST", "The network: a ticket, its name, or one of its peers"},
+    {"--log DIR|ARCHIVE", "Mirror this log instead of following a network"},
+    {"--data DIR", "Directory for the log of the network"},
+    {NULL, NULL}};
+
 int main(int argc, char **argv)
 {
     static const struct cli_command commands[] = {
@@ -76,6 +86,10 @@ int main(int argc, char **argv)
         {.name = NULL}};
     static const struct cli cli = {.program = "dsdn-mirror",
                                    .version = DSDN_VERSION,
+                                   .catalogue = &dsdn_catalogue,
+                                   .usage = "--to CONNECTION --join TICKET|NAME|HOST [options]\n"
+                                            "--nats URLS --join TICKET|NAME|HOST [options]",
+                                   .overview = overview,
                                    .about = "Mirrors the state of a DSDN network into PostgreSQL or NATS JetStream.",
                                    .after = DAEMON_EXIT_CODES " A different network is status 3.",
                                    .commands = commands,

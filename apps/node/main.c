@@ -2,6 +2,7 @@
 #include "apps/cli/daemon.h"
 #include "log/typed.h"
 #include "net/clock.h"
+#include "roles/dsdn.h"
 #include "services/host/p2p/peering.h"
 #include "services/node/procedures.h"
 #include "sinks/files/output.h"
@@ -303,10 +304,33 @@ static const struct cli_scope scopes[] = {{RUN, "--compute-memory", "--compute -
                                           {INIT, "--coordinator", "--post", NULL},
                                           {.options = NULL}};
 
+static const struct cli_summary overview[] = {
+    {"Essential options", NULL},
+    {"--join TICKET|NAME|HOST", "The network: a ticket, its name, or one of its peers"},
+    {"--data DIR", "Directory for the node's key, log and chunks"},
+    {"--address HOST[:PORT]", "Public address at which others reach the node"},
+    {"--env-file FILE", "Read settings from NAME=value lines"},
+    {"Commands", NULL},
+    {"run", "Run a node that has joined or was initialized"},
+    {"init", "Create a node's key, chunk store and registration"},
+    {"status", "Print the running node's status"},
+    {"wait", "Wait until the node is ready and has all its replicas"},
+    {"errors", "List the chunks that have an error"},
+    {"scrub", "Show or start the check of all stored chunks"},
+    {"shed", "Move replicas to emptier nodes"},
+    {"replace-disk", "Create an empty chunk store on a new disk"},
+    {"collect", "Collect the node's rent now"},
+    {"compute", "Run one workload (the node starts this itself)"},
+    {NULL, NULL}};
+
 int main(int argc, char **argv)
 {
     static const struct cli cli = {.program = "dsdn-node",
                                    .version = DSDN_VERSION,
+                                   .catalogue = &dsdn_catalogue,
+                                   .usage = "--join TICKET|NAME|HOST [--data DIR] [options]\n"
+                                            "COMMAND [options]",
+                                   .overview = overview,
                                    .about = "A storage node of a DSDN network: stores the chunks that the log assigns to it.",
                                    .after = DAEMON_EXIT_CODES,
                                    .commands = commands,

@@ -1,5 +1,6 @@
 /* main.c: dsdn-replay: signals, and how it tells what went wrong. */
 #include "apps/replay/commands.h"
+#include "roles/dsdn.h"
 #include "views/output.h"
 
 #include "apps/replay/progress.h"
@@ -152,12 +153,47 @@ static const struct cli_scope scopes[] = {{COMMAND_CHECKPOINT, "--at --output --
                                           {COMMAND_SHARD, "--force", "plan run", NULL},
                                           {.options = NULL}};
 
+static const struct cli_summary overview[] = {
+    {"Essential options", NULL},
+    {"--verify", "Also check all hashes, signatures and declared roots"},
+    {"--genesis FILE", "The network that SOURCE must belong to"},
+    {"--expect-root HEX", "Fail unless the replay ends with this state root"},
+    {"Verifying", NULL},
+    {"report, capsule", "Write an HTML report; write one that verifies the log in a browser"},
+    {"cosign", "Verify a log and sign its state root"},
+    {"shard", "Divide a verification into independent tasks"},
+    {"prove", "Create or check a proof of one row"},
+    {"audit", "Check a validator's audit log"},
+    {"outage", "Verify the proof that a Celestia outage is over"},
+    {"doctor", "Check whether a Celestia node can serve a log"},
+    {"Investigating", NULL},
+    {"inspect, query", "List a log's events; list the rows of a table"},
+    {"why", "Show the history of a row, or why an event was rejected"},
+    {"diff, bisect", "Show how two logs differ; find the batch where they diverge"},
+    {"whatif", "Replay without some events, or with other parameters"},
+    {"serve", "Browse a log in the dashboard"},
+    {"exec", "Run or trace a WebAssembly workload locally"},
+    {"explain", "Explain an error, outcome, event or parameter"},
+    {"Logs and tests", NULL},
+    {"record", "Archive a network's log with its Celestia proofs"},
+    {"export, import", "Copy or convert a log; make one from a bench file"},
+    {"checkpoint", "Create, import or list checkpoints of the state"},
+    {"snapshot", "List checkpoints, or check every row of one"},
+    {"generate", "Generate a log of random, realistic events"},
+    {"fixture", "Check, record or minimize replay tests"},
+    {NULL, NULL}};
+
 static const struct cli cli = {
     .program = "dsdn-replay",
     .version = DSDN_VERSION,
-    .about = "dsdn-replay replays, verifies and inspects DSDN logs.",
-    .after = "Exit status: 0 success, 1 usage error, 2 unavailable or I/O error, 3 verification failed, 4 damaged data,\n"
-             "5 interrupted, 6 incomplete.",
+    .catalogue = &dsdn_catalogue,
+    .usage = "[--verify] SOURCE [options]\n"
+             "COMMAND [options]",
+    .overview = overview,
+    .about = "dsdn-replay replays, verifies and inspects DSDN logs.\n"
+             "SOURCE is an archive, a directory, a ticket, celestia:URL or avail:URL (experimental), among others.",
+    .after = "Exit status: 0 success, 1 usage error, 2 unavailable or I/O error, 3 verification failed,\n"
+             "4 damaged data, 5 interrupted, 6 incomplete.",
     .commands = replay_commands,
     .options = replay_options,
     .scopes = scopes,

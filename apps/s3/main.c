@@ -1,5 +1,6 @@
 /* main.c: dsdn-s3: its options. */
 #include "apps/cli/daemon.h"
+#include "roles/dsdn.h"
 #include "services/host/s3_directory.h"
 #include "services/s3/daemon.h"
 #include "sinks/files/format.h"
@@ -123,6 +124,14 @@ static const char *usual_directory(void)
     return path;
 }
 
+static const struct cli_summary overview[] = {
+    {"Essential options", NULL},
+    {"--data DIR", "The data directory, which `dsdn s3 key add NAME` prepares"},
+    {"--listen HOST:PORT", "Address of the S3 endpoint"},
+    {"--ack auto|spool|log", "Acknowledge a write when it is on this disk (spool) or in the log"},
+    {"--tls-cert FILE", "Serve HTTPS with this certificate chain and --tls-key"},
+    {NULL, NULL}};
+
 int main(int argc, char **argv)
 {
     static const struct cli_command commands[] = {
@@ -133,6 +142,9 @@ int main(int argc, char **argv)
         {.name = NULL}};
     static const struct cli cli = {.program = "dsdn-s3",
                                    .version = DSDN_VERSION,
+                                   .catalogue = &dsdn_catalogue,
+                                   .usage = "[--data DIR] [--listen HOST:PORT] [options]",
+                                   .overview = overview,
                                    .about = "An S3 gateway to a DSDN network.  It encrypts objects before they leave this machine.",
                                    .after = DAEMON_EXIT_CODES "\n6: it was stopped while some writes were only in the spool.",
                                    .commands = commands,

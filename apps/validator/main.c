@@ -2,6 +2,7 @@
 #include "apps/cli/daemon.h"
 #include "apps/validator/govern/govern.h"
 #include "log/typed.h"
+#include "roles/dsdn.h"
 #include "services/validator/validator.h"
 
 #include <stdio.h>
@@ -219,11 +220,38 @@ static const struct cli_command commands[] = {
      "Closes a proposal as the founders: at any time in Bootstrap mode, and during its time lock in Transition mode.", command_veto},
     {.name = NULL}};
 
+static const struct cli_summary overview[] = {
+    {"Essential options", NULL},
+    {"--join TICKET|NAME|HOST", "The network: a ticket, its name, or one of its peers"},
+    {"--da URL", "A Celestia node"},
+    {"--key FILE", "The validator's secret key"},
+    {"--data DIR", "Directory for the log and the signing record; never run from a copy"},
+    {"Governance", NULL},
+    {"proposals", "List the proposals, or show one"},
+    {"propose", "Open a vote"},
+    {"vote", "Cast or change a vote"},
+    {"execute", "Carry out a proposal whose time lock has ended"},
+    {"decide", "Submit an event as the founders, without a vote"},
+    {"veto", "Close a proposal as the founders"},
+    {"Sequencer and quorum", NULL},
+    {"agree", "Approve the next sequencer or quorum set"},
+    {"takeover", "Replace a silent sequencer"},
+    {"dismiss", "Replace a sequencer that still publishes after its term"},
+    {"declare", "Collect the signatures for a new quorum set"},
+    {"Other commands", NULL},
+    {"price", "Print the token price that the validator would report"},
+    {"rerun", "Run a challenged program (the validator starts this itself)"},
+    {NULL, NULL}};
+
 int main(int argc, char **argv)
 {
     static const struct cli_alias aliases[] = {{"--fallback", "--others"}, {NULL, NULL}};
     static const struct cli cli = {.program = "dsdn-validator",
                                    .version = DSDN_VERSION,
+                                   .catalogue = &dsdn_catalogue,
+                                   .usage = "--join TICKET|NAME|HOST --da URL --key FILE [options]\n"
+                                            "COMMAND [options]",
+                                   .overview = overview,
                                    .about = "A validator of a DSDN network: reports, governs, and keeps the log available while Celestia is not.",
                                    .after = DAEMON_EXIT_CODES,
                                    .commands = commands,

@@ -322,8 +322,9 @@ static void help_and_completion_know_the_default_command(void **state)
         {"completion fish", "-l quick -s q -d"},
         {"completion fish", "-l env-file -rF -d"},
         {"completion bash x", "too many arguments"},
-        {"help", "A tool.\n\nusage: some-tool [FILE]\n\nOthers:\n       some-tool list all|zoo|new\n       "
-                 "some-tool drop"},
+        {"help", "A tool.\n\nusage: some-tool [FILE]\n\nOthers:\n  list, drop  Manage\n  --url       Where\n\n"
+                 "Run `some-tool help options`"},
+        {"help options", "--port PORT"},
         {"help -h", "--version"},
         {"-h", "Run `some-tool help COMMAND`"},
         {"x -h", "\nServes.\n"},
@@ -336,7 +337,7 @@ static void help_and_completion_know_the_default_command(void **state)
         {"help zoo", "`some-tool list zoo`"},
         {"help new", "--help` lists them"},
         {"quick x", "did you mean --quick?"},
-        {"--nonsense", "`some-tool --help` lists them"},
+        {"--nonsense", "`some-tool help options` lists them"},
         {"drop new --nonsense", "`some-tool drop --help` lists them"},
         {"list all --port 1", "--port has no effect with `list`"},
     };
@@ -345,11 +346,13 @@ static void help_and_completion_know_the_default_command(void **state)
     tool.finds_env_file = false;
     assert_non_null(
         strstr(output_of(&tool, "completion fish"), "-n '__fish_seen_subcommand_from serve' -l port"));
-    assert_non_null(strstr(output_of(&tool, ""), "[WHAT]\n\nRun `"));
-    assert_non_null(strstr(output_of(&tool, "-h"), "[WHAT]\n\nRun `"));
+    assert_non_null(strstr(output_of(&tool, ""), "COMMAND [options]\n\nRun `some-tool help COMMAND`"));
+    assert_non_null(strstr(output_of(&tool, "-h"), "COMMAND [options]\n\nRun `some-tool help COMMAND`"));
     tool.commands = default_first;
     tool.alike = SERVE | LIST;
-    tool.headings = (const char *const[]){"list", "Others", NULL};
+    tool.usage = "[FILE]";
+    tool.overview = (const struct cli_summary[]){
+        {"Others", NULL}, {"list, drop", "Manage"}, {"--url", "Where"}, {NULL, NULL}};
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         const char *text = output_of(&tool, rows[i][0]);
         if (!strstr(text, rows[i][1])) fail_msg("`%s` lacks \"%s\":\n%s", rows[i][0], rows[i][1], text);

@@ -54,8 +54,8 @@ refuses 1 'option --fault cannot be' "$devnet" --fault kind=unheard
 refuses 1 'it must be 1 to 100' "$devnet" --validators 0
 refuses 2 'cannot listen on 203.0.113.1' "$devnet" --listen 203.0.113.1:1
 "$devnet" --version | grep -q '^dsdn-devnet [0-9]' || fail "--version"
-"$devnet" --help >help || fail "--help"
-for kind in $(sed -n '/^Faults:/,$s/^  \([a-z_]*\) .*/\1/p' help); do
+"$devnet" help options >help && grep -q '^Faults:' help || fail "help options"
+for kind in $(sed -n '/^Faults:/,/^$/s/^  \([a-z_]*\) .*/\1/p' help); do
     grep -qw -- "$kind" "$source_dir/docs/reference/devnet.md" || fail "docs/reference/devnet.md does not name the fault $kind"
 done
 

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Man pages name the commands and options that the programs themselves name, and no others.
+# --help fits a screen, and gives the purpose of every command.
 # usage: test_man.sh DIRECTORY with the programs
 # shellcheck source=tests/e2e/harness.sh
 . "$(dirname "$0")/harness.sh"
@@ -12,12 +13,19 @@ phantom=()
 [ ! -x "$bin/dsdn-dag-node" ] || phantom=(dsdn-dag-node dsdn-miner dsdn-wallet dsdn-signer)
 for program in dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-mirror dsdn-validator dsdn-replay dsdn-coordinator dsdn-devnet "${phantom[@]}"; do
     "$bin/$program" --help >help || { echo "FAIL: $program --help"; failed=1; }
+    [ "$(wc -l <help)" -le 50 ] && [ "$(wc -L <help)" -le 100 ] || fail "$program --help exceeds 50 lines of 100 columns"
+    "$bin/$program" help --man >pairs
+    "$bin/$program" completion fish | sed -n 's/.*__fish_use_subcommand -a \([^ ]*\) .*/\1/p' | sort >declared
+    sed -nE 's/^  ([a-z][a-z0-9, -]*)  [A-Z].*/\1/p' help | tr -s ', ' '\n' | sort >summarized
+    diff declared summarized || fail "the commands of $program (<) and those in its --help (>) differ"
+    if cut -d' ' -f1 pairs | grep -qvxFf declared; then # it also runs without a command
+        grep -q "$program help options" help && "$bin/$program" help options >all && grep -q '^options:' all ||
+            fail "$program --help does not lead to all options"
+    fi
     {
         grep -oE -- '(^|[^a-z-])--[a-z][a-z-]*' help | sed 's/.*--/--/'
-        grep -oE "^(usage:)? +$program [a-z]+" help | sed 's/.* //'
-        # Where commands have options of their own, the one help text does not name them.
-        case $program in dsdn | dsdn-node | dsdn-replay | dsdn-coordinator | dsdn-validator | dsdn-dag-node | dsdn-wallet | dsdn-signer)
-            "$bin/$program" help --man | sed 's/.* /--/' ;; esac
+        grep -oE '^[a-z]+' declared
+        sed 's/.* /--/' pairs
         echo "--help --version" | tr ' ' '\n'
     } | grep -vx -- --name | sort -u >said
     sed -n '/^\.Nm$/{n;s/^\.Cm \([a-z]*\).*/\1/p}' "$man/$program.1" >commands

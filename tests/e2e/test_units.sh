@@ -20,7 +20,7 @@ for unit in "$units"/*.service; do
         { echo "FAIL: $name: $(tail -1 "$work/out")"; failed=1; }
     ! grep -q '^LoadCredential=token:' "$unit" || grep -q '^SetCredential=token:' "$unit" || fail "$name requires a token"
     for option in $(grep -o ' --[a-z-]*' "$unit" | sort -u); do
-        { "$bin/$program" --help; "$bin/$program" "$command" --help 2>/dev/null; } | grep -q -- "^  .*$option " || { echo "FAIL: $name has no $option"; failed=1; }
+        { "$bin/$program" help options 2>/dev/null; "$bin/$program" "$command" --help 2>/dev/null; } | grep -q -- "^  .*$option " || { echo "FAIL: $name has no $option"; failed=1; }
     done
 done
 # Without /etc/dsdn/genesis.json a unit passes a placeholder.  The program then looks for the genesis among its peers.

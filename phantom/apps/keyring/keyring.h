@@ -33,9 +33,10 @@ struct keyring_options {
      "which of the 100 keys to print (0)", NULL},                                                                   \
     {"json", 0, CLI_FLAG, NULL, KEYRING_AT(json), 0, 0, CLI_ALL, NULL, NULL, "print the result as JSON", NULL}
 
-#define KEYRING_EXIT_CODES                                                                                          \
-    "Exit status: 0 success, 1 usage error, 2 unavailable, not enough coins or I/O error, 3 invalid signature or\n"  \
-    "wrong network, 4 malformed data, 5 interrupted, 6 the draft is not fully signed."
+#define KEYRING_EXIT_CODES \
+    "Exit status: 0 success, 1 usage error, 2 unavailable, not enough coins or I/O error,\n" \
+    "3 invalid signature or wrong network, 4 malformed data, 5 interrupted,\n" \
+    "6 the draft is not fully signed."
 
 bool keyring_read_role(void *options, const char *name);
 bool keyring_read_max_fee(void *options, const char *text);

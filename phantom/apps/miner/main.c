@@ -85,6 +85,14 @@ static int command_mine(void *options, const struct cli_arguments *arguments, st
     return rc;
 }
 
+static const struct cli_summary overview[] = {
+    {"Essential options", NULL},
+    {"--address ADDRESS", "Address in shard 0 that receives the coins"},
+    {"--node URL", "The node that the proofs of work are submitted to"},
+    {"--count N", "Stop after this many mints"},
+    {"--threads N", "Threads that hash"},
+    {NULL, NULL}};
+
 int main(int argc, char **argv)
 {
     static const struct cli_command commands[] = {{"", 1, 0, 0, "--address ADDRESS [--node URL] [--count N] [--threads N]",
@@ -93,6 +101,8 @@ int main(int argc, char **argv)
                                                   {.name = NULL}};
     static const struct cli cli = {.program = "dsdn-miner",
                                    .version = DSDN_VERSION,
+                                   .usage = "--address ADDRESS [options]",
+                                   .overview = overview,
                                    .about = "Mints the coins of a Phantom network.",
                                    .after = "Exit status: 0 success, 1 usage error, 2 unavailable or I/O error, 4 malformed data.",
                                    .commands = commands,

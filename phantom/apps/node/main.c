@@ -140,6 +140,18 @@ static int command_cache_bench(void *options, const struct cli_arguments *argume
     return rc;
 }
 
+static const struct cli_summary overview[] = {
+    {"Commands", NULL},
+    {"devnet", "Start a whole network on this machine"},
+    {"init", "Create a node's directory and keys"},
+    {"run", "Run a node"},
+    {"cache-bench", "Measure reads of a node's stored vertices"},
+    {"Essential options of run", NULL},
+    {"--join HOST[:PORT],...", "Nodes to stay connected to"},
+    {"--peers HOST:PORT", "Address to listen on for other nodes"},
+    {"--http HOST:PORT", "Address of the HTTP routes"},
+    {NULL, NULL}};
+
 int main(int argc, char **argv)
 {
     static const struct cli_command commands[] = {
@@ -160,6 +172,8 @@ int main(int argc, char **argv)
         {.name = NULL}};
     static const struct cli cli = {.program = "dsdn-dag-node",
                                    .version = DSDN_VERSION,
+                                   .usage = "COMMAND DIR [options]",
+                                   .overview = overview,
                                    .about = "Runs a node of a Phantom network.",
                                    .after = "Exit status: 0 success, 1 usage error, 2 unavailable or I/O error, 3 invalid data, 4 corrupt data.",
                                    .commands = commands,

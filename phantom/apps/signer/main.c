@@ -34,10 +34,21 @@ static const struct cli_command commands[] = {
      command_sign},
     {.name = NULL}};
 
+static const struct cli_summary overview[] = {
+    {"Commands", NULL},
+    {"init", "Create a seed and its keys"},
+    {"restore", "Create the keys from an existing seed"},
+    {"show", "Describe a draft and say what it lacks"},
+    {"sign", "Add signatures to a draft"},
+    {"export", "Print the keys that a watch-only wallet needs"},
+    {"key", "Print a public key for a shared policy"},
+    {NULL, NULL}};
+
 int main(int argc, char **argv)
 {
     static const struct cli cli = {.program = "dsdn-signer",
                                    .version = DSDN_VERSION,
+                                   .overview = overview,
                                    .about = "Holds Phantom keys and signs drafts. It never uses the network.",
                                    .after = KEYRING_EXIT_CODES,
                                    .commands = commands,

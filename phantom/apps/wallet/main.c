@@ -123,10 +123,27 @@ static const struct cli_command commands[] = {
      "Prints the keys that a watch-only wallet needs.\n\nThey reveal all payments, but cannot spend.", keyring_export},
     {.name = NULL}};
 
+static const struct cli_summary overview[] = {
+    {"Commands", NULL},
+    {"init", "Create a wallet"},
+    {"restore", "Create a wallet from its seed"},
+    {"address", "Print a new address"},
+    {"balance", "Print the wallet's coins and bonds"},
+    {"history", "List what the wallet has paid, received, mined and bonded"},
+    {"pay", "Pay, and wait until the payment is final"},
+    {"receive", "Print a payment request"},
+    {"draft", "Make a payment in steps, for an offline signer or several signers"},
+    {"bond", "Lock the bond for a node's seat"},
+    {"unbond", "Retire a seat and get its bond back"},
+    {"export", "Print the keys that a watch-only wallet needs"},
+    {"key", "Print a public key for a shared policy"},
+    {NULL, NULL}};
+
 int main(int argc, char **argv)
 {
     static const struct cli cli = {.program = "dsdn-wallet",
                                    .version = DSDN_VERSION,
+                                   .overview = overview,
                                    .about = "Receives, pays and bonds Phantom coins (PC) through a dsdn-dag-node.",
                                    .after = KEYRING_EXIT_CODES,
                                    .commands = commands,
