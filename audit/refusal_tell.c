@@ -109,6 +109,7 @@ struct told {
     struct member column;
     struct event_place since;
     bool event;
+    enum rule rule;
 };
 
 static void told_json(const struct refusal *r, struct dsdn_text *t, const struct told *is)
@@ -156,7 +157,7 @@ static void tell_by(const struct refusal *r, struct dsdn_text *t, const struct e
     for (uint32_t i = 0; i < r->fact_cnt; i++) {
         const struct fact *f = &r->facts[i];
         struct described d = {.columns = r->descs[f->table]->columns()};
-        struct told is = {.fact = f};
+        struct told is = {.fact = f, .rule = rule};
         bool first = true;
         const char *at = f->present ? member_first(f->row.bytes) : NULL;
         while (at && member_next(&at, f->row.bytes + f->row.len, &d, &is.column)) {
@@ -223,7 +224,7 @@ static bool nonce_verdict(const struct refusal *r, char *out, size_t cap)
 static void put_verdict(const struct refusal *r, const struct event_place *found, const struct told *one,
                         char *out, size_t cap)
 {
-    char outcome[96], why[256] = "no single value in the state caused it";
+    char outcome[96], why[256] = "no single value in the state was identified as the cause";
     put_outcome(r, outcome, sizeof outcome);
     if (r->outcome == DSDN_OUTCOME_OK) {
         snprintf(out, cap, "applied: this event was not rejected");
@@ -236,6 +237,8 @@ static void put_verdict(const struct refusal *r, const struct event_place *found
     } else if (found)
         snprintf(why, sizeof why, "it would have been applied without event %llu.%u.%u",
                  (unsigned long long)found->sequence, found->bundle, found->event);
+    else if (one->fact && one->rule == BY_SAYING && DSDN_OUTCOME_CODE(r->outcome))
+        snprintf(why, sizeof why, "%.255s", r->meaning); /* the column only shares its name with a field */
     else if (one->fact) {
         struct dsdn_text value;
         dsdn_text_init(&value, TEXT_BYTES, 0);

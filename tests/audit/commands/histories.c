@@ -149,6 +149,9 @@ static void a_rejection_is_explained_by_the_state_that_the_event_met(void **stat
         /* Other rows have columns with words of these codes. */
         {"v4-jail", "0.1.0", "REPORT_WINDOW: no single value"},
         {"v5-book", "9.0.0", "CONTRACT_ENDED: no single value"},
+        /* A row has a column with the name of one of the event's fields. */
+        {"stake-role", "3.0.1", "STAKE_OWNER: a validator can only be staked by itself\n"},
+        {"replica-removal", "1.1.6", "NODE_NOT_CLOSED: the node has not been deregistered\n"},
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
