@@ -45,6 +45,11 @@ static int begin(const struct dsdn *a, struct running *r, struct probe *p, uint6
                                          .pin = pin_of(follower_state(&a->follower), p->node),
                                          .dialer = p2p_dialer(a->peers.p2p),
                                          .chunk = {.chunk = no_chunk, .leaf_root = no_chunk, .nodes = p->node, .node_cnt = 1}};
+    if (p->sample) {
+        options.chunk.chunk = p->sample->chunk;
+        options.chunk.leaf_root = p->sample->leaf_root;
+        options.chunk.size = p->sample->size;
+    }
     r->probe = p;
     return dsdn_check_begin(&r->check, &options, now_ms, error);
 }
@@ -61,6 +66,8 @@ static const char *cause_of(const struct running *r)
 
 static void end(struct running *r)
 {
+    r->probe->declines = r->check.declines;
+    r->probe->lacks_sample = r->probe->sample && r->check.reached && r->check.absent;
     if (r->check.reached)
         r->probe->result = PROBE_REACHABLE;
     else if (r->check.over)

@@ -3,12 +3,16 @@
 #define DSDN_CLIENT_PROBE_H
 
 #include "client/agent.h"
+#include "roles/authority/decline.h"
 
 enum probe_result { PROBE_UNKNOWN, PROBE_REACHABLE, PROBE_UNREACHABLE };
 
 struct probe {
     uint8_t node[32]; /* set by the caller */
+    const struct dsdn_row_chunk *sample; /* likewise: a chunk of which the node is asked for one block; may be NULL */
     enum probe_result result;
+    bool lacks_sample;
+    enum dsdn_decline declines;
     char why[200];            /* of UNREACHABLE; safe to print */
     uint64_t last_contact_ms; /* Unix time, set by client_probe_last_contacts; 0: unknown */
 };

@@ -45,31 +45,48 @@ static int by_id(const void *a, const void *b)
     return memcmp(((const struct probe *)a)->node, ((const struct probe *)b)->node, 32);
 }
 
-static bool is_unreachable(const struct asking *a, uint32_t node)
+static const struct probe *probe_of(const struct asking *a, uint32_t node)
 {
     struct probe key;
     memcpy(key.node, dsdn_node_at(follower_state(&a->agent->follower), node)->id, 32);
-    const struct probe *found = a->holder_cnt ? bsearch(&key, a->holders, a->holder_cnt, sizeof key, by_id) : NULL;
-    return found && found->result == PROBE_UNREACHABLE;
+    return a->holder_cnt ? bsearch(&key, a->holders, a->holder_cnt, sizeof key, by_id) : NULL;
+}
+
+static bool is_unreachable(const struct asking *a, uint32_t node)
+{
+    const struct probe *p = probe_of(a, node);
+    return p && p->result == PROBE_UNREACHABLE;
+}
+
+/* A node with an empty disk responds, and may need hours to report all that it has lost. */
+static uint8_t observed_state(const struct asking *a, uint32_t chunk, uint32_t node)
+{
+    const struct dsdn_state *s = follower_state(&a->agent->follower);
+    const struct probe *p = probe_of(a, node);
+    return p && p->lacks_sample && p->sample == dsdn_chunk_at(s, chunk) ? DSDN_REPLICA_SUSPECT : replica_state(s, chunk, node);
 }
 
 static int list_holders(struct asking *a, struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->agent->follower);
     uint32_t nodes = s->tables[dsdn_TABLE_node].row_end, cnt = 0;
-    bool *holds = calloc(nodes + (size_t)1, sizeof *holds);
+    uint32_t *holds = calloc(nodes + (size_t)1, sizeof *holds); /* by node: the row of its last chunk, plus one */
     for (uint32_t i = 0; holds && i < chunks_of(dsdn_object_at(s, a->row)); i++) {
         uint32_t k = dsdn_query_chunk(s, a->row, i);
         for (uint8_t h = 0; k != DSDN_NO_ROW && h < dsdn_chunk_at(s, k)->holders_cnt; h++) {
             uint32_t node = dsdn_chunk_at(s, k)->holders[h];
-            if (holds[node] || replica_state(s, k, node) != DSDN_REPLICA_LIVE) continue;
-            holds[node] = true;
-            cnt++;
+            if (replica_state(s, k, node) != DSDN_REPLICA_LIVE) continue;
+            cnt += !holds[node];
+            holds[node] = k + 1;
         }
     }
     a->holders = holds ? calloc(cnt + (size_t)1, sizeof *a->holders) : NULL;
-    for (uint32_t node = 0; a->holders && node < nodes; node++)
-        if (holds[node]) memcpy(a->holders[a->holder_cnt++].node, dsdn_node_at(s, node)->id, 32);
+    for (uint32_t node = 0; a->holders && node < nodes; node++) {
+        if (!holds[node]) continue;
+        struct probe *p = &a->holders[a->holder_cnt++];
+        memcpy(p->node, dsdn_node_at(s, node)->id, 32);
+        if (!a->options.verify && !dsdn_chunk_to_go(s, holds[node] - 1)) p->sample = dsdn_chunk_at(s, holds[node] - 1);
+    }
     free(holds);
     if (!a->holders) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the list of holders");
     qsort(a->holders, a->holder_cnt, sizeof *a->holders, by_id);
@@ -87,20 +104,29 @@ static void report_unreachable(const struct dsdn *a, const struct probe *p)
     agent_warn(a, TR(a, "node %s is unreachable: %s%s"), id, p->why, contact);
 }
 
+static void report_loss(const struct dsdn *a, const struct probe *p)
+{
+    char id[17];
+    dsdn_hex_encode(p->node, 8, id);
+    agent_warn(a, TR(a, "node %s responds, but has lost chunk %u"), id, p->sample->index);
+}
+
 static int probe_holders(struct asking *a, struct dsdn_error *error)
 {
     int rc = list_holders(a, error);
     if (!rc) rc = client_probe_nodes(a->agent, a->holders, a->holder_cnt, 0, error);
     if (rc) return rc;
     client_probe_last_contacts(a->agent, a->holders, a->holder_cnt);
-    for (uint32_t i = 0; i < a->holder_cnt; i++)
+    for (uint32_t i = 0; i < a->holder_cnt; i++) {
         if (a->holders[i].result == PROBE_UNREACHABLE) report_unreachable(a->agent, &a->holders[i]);
+        if (a->holders[i].lacks_sample) report_loss(a->agent, &a->holders[i]);
+    }
     return DSDN_OK;
 }
 
 /* ---- status ---- */
 
-/* A copy counts if it is live in the log and its node responds. */
+/* A copy counts if it is live in the log and its node responds, and does not deny having it. */
 struct copies {
     uint32_t least, zones; /* copies of the chunk that has the fewest; the same for zones */
     uint32_t operators;    /* likewise */
@@ -131,7 +157,7 @@ static uint32_t count_replicas(const struct asking *a, uint32_t k, struct copies
     uint32_t nodes[DSDN_REPLICAS_MAX], live = 0, reachable = 0;
     uint32_t cnt = k == DSDN_NO_ROW ? 0 : dsdn_query_replicas(s, k, nodes);
     for (uint32_t i = 0; i < cnt; i++) {
-        uint8_t state = replica_state(s, k, nodes[i]);
+        uint8_t state = observed_state(a, k, nodes[i]);
         c->assigned |= state == DSDN_REPLICA_ASSIGNED;
         live += state == DSDN_REPLICA_LIVE;
         if (state != DSDN_REPLICA_LIVE || is_unreachable(a, nodes[i])) continue;
@@ -204,7 +230,7 @@ static void report_chunk(const struct asking *a, uint32_t k)
         const struct dsdn_row_node *n = dsdn_node_at(s, rows[i]);
         char zone[REPORT_NAME_LEN];
         struct dsdn_copy copy = {.chunk = dsdn_chunk_at(s, k)->index,
-                                 .state = is_unreachable(a, rows[i]) ? DSDN_COPY_UNREACHABLE : states[replica_state(s, k, rows[i])],
+                                 .state = is_unreachable(a, rows[i]) ? DSDN_COPY_UNREACHABLE : states[observed_state(a, k, rows[i])],
                                  .zone = report_name(dsdn_zone_at(s, n->zone)->name, 32, zone)};
         memcpy(copy.node, n->id, 32);
         a->options.each(a->options.self, &copy);

@@ -4,10 +4,10 @@
 #include "client/get.h"
 #include "client/local.h"
 #include "client/names.h"
-#include "client/probe.h"
 #include "client/rent.h"
 #include "client/spare.h"
 #include "client/upload_checks.h"
+#include "client/upload_obstacle.h"
 
 #include "log/hash.h"
 #include "log/typed.h"
@@ -27,7 +27,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { LOOK_MS = 10000 /* when so long nothing moved, who is to blame is looked for, again and again */ };
+enum {
+    LOOK_MS = 10000, /* when so long nothing moved, who is to blame is looked for, again and again */
+    YIELD_MS = 250,  /* a command that waits for the home's lock tries twice in this time */
+    LINE_CAP = 320
+};
 
 struct sending {
     struct dsdn *agent;
@@ -49,29 +53,25 @@ struct sending {
     bool paid;
     uint8_t credited[32]; /* the declared object whose fees the quote left out; zeros: none */
     int stage; /* that was reported last */
-    uint8_t refuses[8]; /* a node that is waited for and takes no connections: how its id begins */
+    char told[LINE_CAP]; /* the last milestone */
+    struct upload_obstacle obstacle;
+    bool stalled; /* nothing has moved since that was looked for */
     struct away_list declining; /* the nodes that responded, but could not store a chunk */
 };
 
 static void status_of(const struct sending *s, struct dsdn_upload_status *status)
 {
     dsdn_upload_status(s->upload, status);
-    status->silent |= status->awaits && memcmp(status->node, s->refuses, sizeof s->refuses) == 0;
+    if (s->stalled && (s->obstacle.silent || s->obstacle.declines)) memcpy(status->node, s->obstacle.node, sizeof status->node);
+    status->silent |= status->awaits && s->obstacle.silent && memcmp(status->node, s->obstacle.node, sizeof status->node) == 0;
     if (away_listed(&s->declining, dsdn_load64(status->node))) status->silent = status->away = false;
 }
 
-/* Nobody has sent anything to the node that is waited for: is it there at all? */
-static void look_for_node(struct sending *s)
+static void progress_line(const struct sending *s, const struct dsdn_upload_status *status, char text[LINE_CAP])
 {
-    struct dsdn_upload_status status;
-    const struct dsdn_state *state = follower_state(&s->agent->follower);
-    const struct dsdn_table *t = &state->tables[dsdn_TABLE_node];
-    dsdn_upload_status(s->upload, &status);
-    memset(s->refuses, 0, sizeof s->refuses);
-    for (uint32_t row = 0; status.awaits && !status.silent && row < t->row_end; row++) {
-        if (!dsdn_table_live(t, row) || memcmp(dsdn_node_at(state, row)->id, status.node, sizeof status.node) != 0) continue;
-        if (client_probe_refuses(s->agent, dsdn_node_at(state, row)->id)) memcpy(s->refuses, status.node, sizeof s->refuses);
-    }
+    dsdn_upload_say(status, s->agent->words, text, LINE_CAP);
+    size_t len = strlen(text);
+    if (s->stalled) (void)snprintf(text + len, LINE_CAP - len, "%s", s->obstacle.remark);
 }
 
 /* ---- the file ---- */
@@ -177,15 +177,16 @@ static void on_out(void *self, const struct dsdn_client_out *out)
 static void show(struct sending *s, bool end)
 {
     struct dsdn_upload_status status;
-    char text[256];
+    char text[LINE_CAP];
     status_of(s, &status);
-    dsdn_upload_say(&status, s->agent->words, text, sizeof text);
+    progress_line(s, &status, text);
     bool copies = status.phase == DSDN_UPLOAD_WAITING && status.declared == status.chunks;
     int what = status.away ? -2 : status.full ? -3 : 4 * (int)status.phase + 2 * copies + status.silent;
     if (what >= 0 && copies && status.planned < status.rf) what += 256 * (1 + (int)status.live);
     uint64_t done = status.phase == DSDN_UPLOAD_READING ? 0 : status.sent < status.chunks ? status.size / status.chunks * status.sent : status.size;
     bool is_held_up = what < 0 || status.silent || (copies && status.planned < status.rf);
-    bool is_milestone = what != s->stage && (!s->for_workload || is_held_up);
+    bool is_milestone = (what != s->stage || (s->stalled && strcmp(text, s->told) != 0)) && (!s->for_workload || is_held_up);
+    if (is_milestone) strcpy(s->told, text);
     agent_progress(s->agent, &(struct dsdn_progress){done, status.size, text, is_milestone, end && !s->for_workload});
     s->stage = what;
 }
@@ -515,6 +516,17 @@ static bool serves(const struct sending *s)
            status.live && (status.silent || (status.planned < status.rf && status.live >= status.planned));
 }
 
+/* The command that would add the missing space or node may be waiting for the home's lock.  The upload pauses while another
+ * command has it, and has no transaction under way.
+ * A caller that holds the lock for more than this upload keeps it. */
+static int let_others_write(struct dsdn *a, const struct dsdn_upload_status *status, struct dsdn_error *error)
+{
+    if (a->depth > 1 || !status->asked || status->declared < status->chunks) return DSDN_OK;
+    agent_unlock_home(a);
+    clock_sleep(YIELD_MS);
+    return agent_lock_home(a, true, error);
+}
+
 static int run(struct sending *s, struct dsdn_error *error)
 {
     enum dsdn_upload_next next = DSDN_UPLOAD_WORK;
@@ -533,16 +545,21 @@ static int run(struct sending *s, struct dsdn_error *error)
         if (!rc) rc = pay_ahead(s, error);
         if (moved_on(&was, &now)) {
             was = now;
+            s->stalled = false;
             moved = looked = clock_ticks();
             show(s, next == DSDN_UPLOAD_DONE);
         } else if (!rc && clock_ticks() - looked > LOOK_MS) {
-            look_for_node(s);
-            looked = clock_ticks();
+            s->obstacle = client_upload_obstacle(s->agent, &now);
+            s->stalled = true;
             show(s, false);
+            uint64_t paused = clock_ticks();
+            rc = let_others_write(s->agent, &now, error);
+            looked = clock_ticks();
+            if (looked - paused > LOOK_MS) moved = looked;
         } else if (!rc && clock_ticks() - moved > s->agent->timeout_ms) {
-            char text[256];
+            char text[LINE_CAP];
             status_of(s, &now);
-            dsdn_upload_say(&now, s->agent->words, text, sizeof text);
+            progress_line(s, &now, text);
             rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "%s; run the command again to resume", text);
         }
     }

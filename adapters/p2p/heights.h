@@ -84,6 +84,9 @@ struct heights_status {
 };
 
 void heights_status(const struct heights *h, struct heights_status *out);
+/* The newest block whose signatures a reader of peers has verified, for judging the local clock: also one that it cannot use
+ * because of that clock.  Zeros while it is catching up. */
+struct dsdn_da_head heights_tip(const struct heights *h);
 /* The newest height that a peer claims to have; 0: none. */
 uint64_t heights_claimed_by(const struct swarm_peer *peer);
 

@@ -141,6 +141,7 @@ struct peer_reader {
     uint64_t responses;
     struct dsdn_error refusal; /* the last false response since there was progress */
     enum dsdn_da_answer refusal_answer;
+    struct dsdn_da_head early; /* a block that was refused only because its time is ahead of our clock */
     struct dsdn_error stuck; /* a local failure */
     struct dsdn_da_counter counters[REQUEST_KINDS];
 

@@ -167,6 +167,14 @@ struct dsdn_da_head peer_reader_head(const struct peer_reader *r)
     return (struct dsdn_da_head){r->top, verified || r->current ? dsdn_celestia_time_ms(r->light.time) : 0};
 }
 
+struct dsdn_da_head heights_tip(const struct heights *h)
+{
+    const struct peer_reader *r = h->reader;
+    if (r && r->early.height > (uint64_t)r->light.height) return r->early;
+    if (!r || !r->light.height || (!r->current && highest_claim(r) > r->top)) return (struct dsdn_da_head){0, 0};
+    return (struct dsdn_da_head){(uint64_t)r->light.height, dsdn_celestia_time_ms(r->light.time)};
+}
+
 /* ---- why there is no height ---- */
 
 struct census {

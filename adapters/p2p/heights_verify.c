@@ -143,6 +143,16 @@ static bool check_step(struct peer_reader *r, uint64_t peer, struct dsdn_view st
     return false;
 }
 
+/* The signatures are checked at the block's own time, or any peer could make our clock look slow. */
+static void note_if_early(struct peer_reader *r, struct dsdn_view step, const struct dsdn_header_link *link)
+{
+    struct dsdn_light_trusted light = r->light;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (link->height <= r->early.height || link->time_ms <= swarm_time(r->heights->swarm)) return;
+    if (dsdn_step_upward(step, link->time_ms + 1, r->keys, &light, &why) == DSDN_LIGHT_VERIFIED)
+        r->early = (struct dsdn_da_head){link->height, link->time_ms};
+}
+
 /* Verifies a step from the last one. */
 static bool climb(struct peer_reader *r, uint64_t peer, struct dsdn_view step, const struct dsdn_header_link *link)
 {
@@ -167,6 +177,7 @@ static bool climb(struct peer_reader *r, uint64_t peer, struct dsdn_view step, c
     } else { /* too few known validators, or a time that is ahead of our clock: neither proves that it is false */
         dsdn_fail(&r->refusal, why.code == DSDN_E_INCOMPLETE ? why.code : DSDN_E_PROOF, "%.400s", why.message);
         r->refusal_answer = DSDN_DA_BAD_HEADER;
+        note_if_early(r, step, link);
     }
     return false;
 }

@@ -449,8 +449,12 @@ static void assign_work(struct dsdn_authority *a, const struct dsdn_state *s, ui
 {
     struct dsdn_ev_workload_failed failed;
     struct dsdn_ev_workload_assigned assigned;
-    while (a->said_cnt < most && dsdn_dispatch_next(&a->dispatch, s, time_ms, a->options.assignment_ms, &assigned))
-        say(a, dsdn_EVENT_workload_assigned, &assigned);
+    while (a->said_cnt < most && dsdn_dispatch_next(&a->dispatch, s, time_ms, a->options.assignment_ms, &assigned)) {
+        if (a->options.liveness && dsdn_repair_withholds(a->options.liveness, s, assigned.workload, assigned.node))
+            dsdn_dispatch_undo(&a->dispatch, s, assigned.node);
+        else
+            say(a, dsdn_EVENT_workload_assigned, &assigned);
+    }
     for (uint32_t row = 0; a->said_cnt < most && dsdn_dispatch_orphan(s, time_ms, &row, &failed);)
         say(a, dsdn_EVENT_workload_failed, &failed);
 }

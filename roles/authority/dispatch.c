@@ -143,6 +143,11 @@ bool dsdn_dispatch_next(struct dsdn_dispatch *d, const struct dsdn_state *s, uin
     return false;
 }
 
+void dsdn_dispatch_undo(struct dsdn_dispatch *d, const struct dsdn_state *s, const uint8_t node[32])
+{
+    d->given[dsdn_worker_find(s, node)]--;
+}
+
 /* Being given up costs the winner of an auction its bond, and five seconds of downtime can cause a quarantine. */
 static bool winner_may_return(const struct dsdn_row_workload *w, const struct dsdn_row_node *n, uint64_t time_ms)
 {

@@ -40,4 +40,7 @@ bool dsdn_dispatch_next(struct dsdn_dispatch *d, const struct dsdn_state *s, uin
 bool dsdn_dispatch_orphan(const struct dsdn_state *s, uint64_t time_ms, uint32_t *row,
                           struct dsdn_ev_workload_failed *e);
 
+/* dsdn_dispatch_undo: the last assignment, to this node and outside a contract, is not made.  Later plans must not count it. */
+void dsdn_dispatch_undo(struct dsdn_dispatch *d, const struct dsdn_state *s, const uint8_t node[32]);
+
 #endif

@@ -169,6 +169,8 @@ static void survey_node(struct dsdn_liveness *l, const struct dsdn_state *s, con
     tally(l, h, 1);
     l->totals.unreachable += dsdn_node_unreachable(h);
     l->totals.reachable += !dsdn_node_unreachable(h) && h->contact_ticks;
+    l->totals.declining += !dsdn_node_unreachable(h) && h->declined_ticks;
+    l->lagging += !dsdn_node_unreachable(h) && dsdn_decline_concerns_log(h->decline);
     l->totals.unknown += !dsdn_node_unreachable(h) && !h->contact_ticks;
 }
 
@@ -308,7 +310,7 @@ int dsdn_liveness_step(struct dsdn_liveness *l, const struct dsdn_state *s, stru
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to watch %u nodes", rows);
     }
     l->totals = (struct dsdn_liveness_totals){.reachable = 0};
-    l->up = l->down = l->pending = l->stalled = l->declining = 0;
+    l->up = l->down = l->pending = l->stalled = l->declining = l->lagging = 0;
     for (uint32_t i = 0; i < l->cnt; i++) l->nodes[i].watched = false;
     for (uint32_t row = 0; row < rows; row++) {
         if (!worth_watching(s, row)) continue;
@@ -427,6 +429,13 @@ static void note_return(const struct dsdn_liveness *l, struct dsdn_node_health *
     if (h->forgiven_ms > latest_ms) h->forgiven_ms = latest_ms;
 }
 
+/* A node that is out of service for declining is released within seconds of its recovery. */
+static uint64_t probe_interval(const struct dsdn_liveness *l, const struct dsdn_node_health *h)
+{
+    uint64_t usual_ms = l->grace_ms / PROBES_PER_GRACE;
+    return h->declined_ticks && !h->misses && usual_ms > RECENT_MS ? RECENT_MS : usual_ms;
+}
+
 void dsdn_liveness_done(struct dsdn_liveness *l, const struct dsdn_probe *probe, enum dsdn_probe_result result)
 {
     struct dsdn_node_health *h = lookup(l, probe->node);
@@ -446,7 +455,8 @@ void dsdn_liveness_done(struct dsdn_liveness *l, const struct dsdn_probe *probe,
     if (reached) {
         h->contact_ticks = l->now.ticks_ms;
         h->contact_unix_ms = l->now.unix_ms;
-        if (probe->declines != (h->declined_ticks != 0)) h->declined_ticks = probe->declines ? l->now.ticks_ms : 0;
+        if (!probe->declines || !h->declined_ticks) h->declined_ticks = probe->declines ? l->now.ticks_ms : 0;
+        h->decline = probe->declines;
     }
     if (!reached || h->stalled || dsdn_node_bad_replicas(h) == DSDN_LIVENESS_DOUBTS) {
         note_strike(l, h);
@@ -461,6 +471,6 @@ void dsdn_liveness_done(struct dsdn_liveness *l, const struct dsdn_probe *probe,
     h->probes++;
     h->probed_ticks = l->now.ticks_ms;
     h->probed_log_ms = l->now.log_ms;
-    if (!soon) h->due_ticks = l->now.ticks_ms + l->grace_ms / PROBES_PER_GRACE;
+    if (!soon) h->due_ticks = l->now.ticks_ms + probe_interval(l, h);
     tally(l, h, 1);
 }

@@ -21,6 +21,7 @@
 #ifndef DSDN_ROLES_AUTHORITY_LIVENESS_H
 #define DSDN_ROLES_AUTHORITY_LIVENESS_H
 
+#include "roles/authority/decline.h"
 #include "roles/authority/isolation.h"
 
 #define DSDN_LIVENESS_STRIKES 3u /* failures in a row that confirm a failure of a node or of a replica */
@@ -44,7 +45,7 @@ struct dsdn_probe {
     char address[65];
     uint8_t chunk[32], leaf_root[32];
     uint32_t size; /* of the chunk; 0: the node has no replica to check */
-    bool declines; /* set by the caller with the result: the node says that it cannot store new chunks */
+    enum dsdn_decline declines; /* set by the caller with the result */
 };
 
 /* A live replica that failed its last spot check. */
@@ -69,6 +70,7 @@ struct dsdn_node_health {
     bool watched, active, holds; /* it is probed; it is Active; it has replicas, not counting those that were rebuilt while it is out of service */
     bool probing, wanted;        /* a probe is running; somebody waits for a recent result */
     bool blocks;                 /* an upload or a repair waits because the plan names this node */
+    bool receiving;              /* it declines, and has an assignment from before */
     bool slow;                   /* its last probe missed it, or took more than three seconds */
     enum dsdn_probe_lane lane;   /* of the running probe */
     uint32_t probes;             /* that have a result */
@@ -78,6 +80,7 @@ struct dsdn_node_health {
     uint64_t contact_ticks, contact_unix_ms; /* of the last probe that reached it; 0: none */
     uint64_t failed_ticks, failed_log_ms;    /* of the first of `strikes` */
     uint64_t declined_ticks;                 /* since when it says that it cannot store new chunks; 0: it does not */
+    enum dsdn_decline decline;               /* why */
     uint64_t failing_ms;                     /* network time over which the strikes were observed */
     uint8_t sample[32];                      /* a random replica; it does not change while the node misses or is stalled */
     uint32_t seen;                           /* weight of the replicas that the running survey has met */
@@ -99,6 +102,7 @@ struct dsdn_liveness_totals {
     uint32_t reachable, unreachable, unknown; /* watched nodes */
     uint64_t available, unavailable;          /* live replicas */
     uint64_t degraded, lost; /* stored chunks with fewer available replicas than wanted; of those, with none */
+    uint32_t declining;      /* reachable nodes, of any status */
 };
 
 /* Zeroed before the first use, except for the first two members. */
@@ -114,6 +118,7 @@ struct dsdn_liveness {
     uint32_t stalled;           /* nodes of any status that answer, have replicas and are stalled */
     uint32_t up, down, pending; /* Active nodes: healthy; failing and holding replicas; not probed yet */
     uint32_t declining;         /* of those that are up */
+    uint32_t lagging;           /* reachable nodes of any status that decline because of the log */
     uint64_t distrusted_ms;     /* network time at which too many of them last failed */
     struct dsdn_liveness_totals totals;
     uint64_t results[DSDN_PROBE_SKIPPED + 1];

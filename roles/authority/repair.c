@@ -5,10 +5,12 @@
 #include "roles/registry/queries.h"
 #include "roles/storage/copies.h"
 #include "roles/storage/queries.h"
+#include "roles/work/queries.h"
 #include "statemachine/clock.h"
 
 enum {
     BLOCKED_MS = 5000,   /* an assignment waits this long for a failing node: a quick restart fits in */
+    RECEIVING_MS = 30000, /* a full node has this long for its earlier assignments: in quarantine it cannot prove them */
     RECHECK_MS = 1000,   /* an older probe is repeated while an assignment waits for its batch, because none can be revoked */
     HOLDOFF_SHARE = 15,  /* of the grace period: an early quarantine does not follow a release sooner */
     SETTLE_SHARE = 5,    /* of the grace period: so long after a mass failure probes still decide nothing */
@@ -49,13 +51,19 @@ static bool healthy(const struct dsdn_node_health *h)
     return h && h->probes && !h->strikes;
 }
 
+/* If most nodes have trouble with the log, it has a common cause, such as an outage of Celestia. */
+static bool is_passed_over(const struct dsdn_liveness *l, const struct dsdn_node_health *h)
+{
+    return !h->strikes && h->declined_ticks && (!dsdn_decline_concerns_log(h->decline) || 2 * l->lagging <= l->totals.reachable + l->totals.unknown);
+}
+
 enum dsdn_target dsdn_repair_target(struct dsdn_liveness *l, const struct dsdn_row_node *n)
 {
     struct dsdn_node_health *h = dsdn_liveness_find(l, n->id);
     if (!h) return DSDN_TARGET_WAIT;
     bool recent = dsdn_liveness_recent(l, h);
-    if (!h->strikes && h->declined_ticks) return DSDN_TARGET_AVOID;
     h->wanted |= !h->strikes && l->now.ticks_ms - h->probed_ticks > RECHECK_MS;
+    if (is_passed_over(l, h)) return DSDN_TARGET_AVOID;
     if (!h->strikes) return recent ? DSDN_TARGET_GOOD : DSDN_TARGET_WAIT;
     if (!dsdn_liveness_distrusts(l) || (l->up && !h->holds)) return DSDN_TARGET_AVOID;
     return l->pending ? DSDN_TARGET_WAIT : DSDN_TARGET_GOOD; /* users may reach what the coordinator cannot */
@@ -75,8 +83,21 @@ void dsdn_repair_blocked(struct dsdn_liveness *l, const struct dsdn_state *s, ui
 
 void dsdn_repair_assigned(struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t chunk, uint32_t node)
 {
-    const struct dsdn_node_health *h = l->declining ? dsdn_liveness_find(l, dsdn_node_at(s, node)->id) : NULL;
-    if (h && h->declined_ticks) dsdn_repair_blocked(l, s, chunk, node, 0);
+    struct dsdn_node_health *h = l->declining ? dsdn_liveness_find(l, dsdn_node_at(s, node)->id) : NULL;
+    if (!h || !h->declined_ticks) return;
+    h->receiving = true;
+    if (h->decline == DSDN_DECLINE_DISK) dsdn_repair_blocked(l, s, chunk, node, 0);
+}
+
+/* A contract names its node, which answers for the delay. */
+bool dsdn_repair_withholds(struct dsdn_liveness *l, const struct dsdn_state *s, const uint8_t workload[32], const uint8_t node[32])
+{
+    struct dsdn_node_health *h = dsdn_liveness_find(l, node);
+    if (!h || dsdn_workload_at(s, dsdn_workload_find(s, workload))->pricing == DSDN_PRICING_CONTRACT) return false;
+    bool recent = dsdn_liveness_recent(l, h);
+    if (!dsdn_decline_concerns_log(h->decline) || !is_passed_over(l, h)) return !recent && !h->slow;
+    h->blocks |= s->tables[dsdn_TABLE_worker].live_cnt > 1;
+    return true;
 }
 
 uint32_t dsdn_repair_source(const struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t chunk)
@@ -225,18 +246,22 @@ static bool quarantine_due(struct planning *p, struct dsdn_node_health *h, const
     return p->considered++ < CHANGES_MAX && others_confirm(l, h);
 }
 
-/* The node has said so itself, so the coordinator's own network cannot be the cause. */
+/* The node has said so itself, so the coordinator's own network cannot be the cause.  A member of a committee must decide
+ * within its turn, so it waits only where the node asks for that. */
 static bool declines_in_the_way(const struct planning *p, struct dsdn_node_health *h, const struct dsdn_row_node *n)
 {
     if (!h->blocks || !h->declined_ticks || h->strikes || !dsdn_liveness_recent(p->liveness, h)) return false;
-    return h->probed_ticks - h->declined_ticks >= BLOCKED_MS && p->time_ms >= n->status_ms + BLOCKED_MS;
+    uint64_t patience_ms = h->decline == DSDN_DECLINE_BRIEFLY ? BLOCKED_MS : 0;
+    if (h->decline == DSDN_DECLINE_FULL && h->receiving) patience_ms = RECEIVING_MS;
+    return h->probed_ticks - h->declined_ticks >= patience_ms && p->time_ms > n->status_ms;
 }
 
 /* A full disk must not cost a node its replicas, or their repair would fill the next disks. */
 static bool stays_out_for_declining(const struct planning *p, const struct dsdn_node_health *h, const struct dsdn_row_node *n)
 {
     uint64_t half_ms = (uint64_t)DSDN_SETTING(p->state, leave_ms) / 2;
-    return h->declined_ticks && (!h->holds || h->assigned || p->time_ms < n->status_ms + (half_ms > BLOCKED_MS ? half_ms : BLOCKED_MS));
+    bool holds_up = h->assigned && h->decline == DSDN_DECLINE_DISK; /* only the sweep ends an assignment early */
+    return h->declined_ticks && (!h->holds || holds_up || p->time_ms < n->status_ms + (half_ms > BLOCKED_MS ? half_ms : BLOCKED_MS));
 }
 
 static bool release_due(const struct planning *p, struct dsdn_node_health *h, const struct dsdn_row_node *n)
@@ -269,6 +294,7 @@ void dsdn_repair_plan(struct dsdn_liveness *l, const struct dsdn_state *s, uint6
         if (!h->misses) question_doubts(&p, h, dsdn_state_v3(s) && unswept(&p, n));
         if (!h->strikes && n->status == DSDN_NODE_ACTIVE) question_idle(&p, h);
         if (unswept(&p, n)) question_departed(&p, h);
+        h->receiving = false;
         h->blocks = false; /* another member may make the assignment; if not, the next plan finds it waiting again */
     }
 }

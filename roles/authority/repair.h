@@ -44,6 +44,10 @@ void dsdn_repair_blocked(struct dsdn_liveness *l, const struct dsdn_state *s, ui
 /* dsdn_repair_assigned does the same for a replica that is assigned already, if its node cannot store it. */
 void dsdn_repair_assigned(struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t chunk, uint32_t node);
 
+/* dsdn_repair_withholds is true while a workload must not be assigned to the node that its plan names: that is being probed, or
+ * cannot take part in the log.  In the second case it is quarantined, if there is another worker. */
+bool dsdn_repair_withholds(struct dsdn_liveness *l, const struct dsdn_state *s, const uint8_t workload[32], const uint8_t node[32]);
+
 /* dsdn_repair_source returns a healthy node that is out of service and has a suspect replica of the chunk, or
  * DSDN_NO_ROW.  Such a node cannot make the replica live again, but others can fetch it from there. */
 uint32_t dsdn_repair_source(const struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t chunk);

@@ -82,6 +82,7 @@ void node_health_metrics(const struct coordinator *c, struct dsdn_text *t)
     if (!c->prober.enabled) return;
     metrics_gauge(t, "storage_nodes_reachable", "storage nodes that answer probes", n->reachable);
     metrics_gauge(t, "storage_nodes_unreachable", "storage nodes that do not answer probes", n->unreachable);
+    metrics_gauge(t, "storage_nodes_declining", "storage nodes that answer probes, but ask for no new chunks", n->declining);
     metrics_gauge(t, "replicas_available", "live replicas that are not known to be unreachable or bad", n->available);
     metrics_gauge(t, "replicas_unavailable", "replicas that are live in the log, but unreachable or bad", n->unavailable);
     metrics_gauge(t, "chunks_degraded", "stored chunks with fewer available replicas than wanted", n->degraded);

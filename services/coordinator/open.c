@@ -174,6 +174,8 @@ static int open_log(struct coordinator *c, struct dsdn_error *error)
     options.header = c->joining.header;
     options.fallback = NULL; /* outage_open opens the layers, once the directory is locked */
     options.keep_direct = options.routes = true;
+    /* A single sequencer may have the only copy of the log, so its operator decides. */
+    if (!c->options->seat) options.replaced = NULL;
     options.subscribe = c->options->subscribe;
     options.timeout_ms = c->options->timeout_ms;
     int rc = follower_open(f, &options, error);

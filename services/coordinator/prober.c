@@ -59,7 +59,7 @@ static void log_change(const struct coordinator *c, const struct probe_slot *slo
     else if (dsdn_node_unreachable(before) && !dsdn_node_unreachable(after))
         dsdn_line(c->lines, DSDN_INFO, "repair", "node %s is reachable again", node);
     if (after->declined_ticks && !before->declined_ticks)
-        dsdn_line(c->lines, DSDN_WARN, "repair", "node %s cannot store new chunks, and gets none", node);
+        dsdn_line(c->lines, DSDN_WARN, "repair", "node %s cannot store new chunks, and gets none: %s", node, dsdn_decline_text(after->decline));
     else if (before->declined_ticks && !after->declined_ticks)
         dsdn_line(c->lines, DSDN_INFO, "repair", "node %s can store chunks again", node);
     if (after->stalled && after->strikes == 1)

@@ -1,5 +1,5 @@
-/* full.h: a disk without room.  What was read of the log stays readable, and the log goes on once there is
- * room. */
+/* full.h: a disk that is full or has become read-only.  What was read of the log stays readable, and the log goes on once
+ * it can be written. */
 #ifndef DSDN_SERVICES_HOST_FULL_H
 #define DSDN_SERVICES_HOST_FULL_H
 
@@ -7,14 +7,18 @@
 
 struct full {
     const char *advice; /* static; set by the owner */
-    bool on;
-    uint64_t again_ms;
+    bool bears_read_only; /* set by the owner; otherwise such a disk ends the program */
+    bool on, read_only;
+    const char *dir;
+    uint64_t since_ms, failed_ms; /* of the first failure, and of the last ... */
+    uint64_t free_bytes;          /* ... and what was free then */
     uint32_t vain; /* attempts in a row that failed although there was room */
     uint64_t refusals; /* dsdn_pages_refusals at the last failure */
     struct dsdn_trouble trouble;
 };
 
-/* full_rests: it was full a moment ago; nothing that writes is to be tried yet. */
+/* full_rests: nothing that writes is to be tried yet.  An attempt downloads blocks again, so the pause grows from a second to
+ * a minute, unless the disk changes. */
 bool full_rests(const struct full *f);
 
 /* full_bear judges rc, with its error `why`, of what wrote below `dir`.  Returns OK instead of NO_SPACE, and
@@ -22,5 +26,7 @@ bool full_rests(const struct full *f);
  * the disk took and lost need a new process. */
 int full_bear(struct full *f, const struct dsdn_lines *lines, const char *dir, int rc,
               const struct dsdn_error *why);
+
+const char *full_advice(const struct full *f);
 
 #endif

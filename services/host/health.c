@@ -5,6 +5,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 enum {
     SILENT_MS = 10000,    /* a node that does not answer for so long, and ... */
@@ -15,6 +16,10 @@ enum {
     STILL_UNKNOWN_MS = 90000, /* when no two blocks were seen yet */
     PASSING_MS = 3000,        /* what is over sooner is not told: a lock after a restart */
     CLOCK_SECONDS = 60,       /* that clocks may differ */
+    CLOCK_UNFIT_SECONDS = 300, /* half of the difference at which beacons and transactions are refused */
+    PACE_MS = 10000,          /* over which the pace of blocks is measured */
+    EARLY_SECONDS = 10,       /* a block that is further ahead of the clock is refused */
+    EARLY_MS = 20000,         /* a clock that is a little slow lets each block pass in the end, and refuses the next within this time */
     BEHIND_MAX = 16           /* heights that may be missing while it counts as caught up */
 };
 
@@ -37,22 +42,57 @@ static void look_at_node(struct health *h, const struct health_view *v)
     h->head_ms = v->now_ms;
 }
 
+static const char clock_advice[] = "synchronize the system clock, unless the chain's time is wrong";
+
+static void measure_pace(struct health *h, uint64_t block_ms, uint64_t now_ms)
+{
+    uint64_t ours_ms = now_ms - h->pace.now_ms, theirs_ms = block_ms - h->pace.block_ms;
+    if (h->pace.now_ms && ours_ms < PACE_MS) return;
+    h->pace.live |= h->pace.now_ms && theirs_ms > ours_ms / 2 && theirs_ms < 2 * ours_ms;
+    h->pace.now_ms = now_ms;
+    h->pace.block_ms = block_ms;
+}
+
+static void report_clock(struct health *h, const struct health_view *v, int64_t ahead_s)
+{
+    char text[200];
+    h->clock_ahead_s = ahead_s;
+    h->clock_seen_ms = v->now_ms;
+    snprintf(text, sizeof text, "the local clock is %lld s %s the newest block's timestamp", llabs(ahead_s), ahead_s < 0 ? "behind" : "ahead of");
+    dsdn_trouble_on(v->lines, &h->clock, "clock", text, clock_advice);
+}
+
 /* A block that was made just now has the time of now.  Batches are safe: they take their time from blocks
  * where the clock is too far off (batcher.h); what bundles say about their end is judged by the clock. */
 static void look_at_clock(struct health *h, const struct health_view *v)
 {
-    struct dsdn_da_head head = dsdn_da_head(v->da);
-    int64_t ahead = (int64_t)(v->time_ms - head.time_ms) / 1000;
-    char text[200];
-    if (!head.time_ms || head.height == h->clock_head || !h->interval_ms) return;
-    bool before = h->clock_off; /* one block may be the last before the primary stood still */
+    struct dsdn_da_head head = v->da->from_peers ? v->peers_tip : dsdn_da_head(v->da);
+    int64_t ahead_s = (int64_t)(v->time_ms - head.time_ms) / 1000;
+    bool is_new = head.height != h->clock_head && h->clock_head;
+    if (!head.time_ms) return;
     h->clock_head = head.height;
-    h->clock_off = ahead > CLOCK_SECONDS || ahead < -CLOCK_SECONDS;
-    if (!h->clock_off) dsdn_trouble_off(v->lines, &h->clock, "clock");
-    if (!h->clock_off || !before) return;
-    snprintf(text, sizeof text, "the local clock is %lld s %s the newest block's timestamp",
-             (long long)(ahead < 0 ? -ahead : ahead), ahead < 0 ? "behind" : "ahead of");
-    dsdn_trouble_on(v->lines, &h->clock, "clock", text, "synchronize the system clock, unless the chain's time is wrong");
+    if (ahead_s < -EARLY_SECONDS && (v->da->from_peers || v->reading->on)) {
+        if (is_new || !h->early_ms) report_clock(h, v, ahead_s);
+        h->early_ms = v->now_ms;
+    }
+    if (h->early_ms && v->now_ms - h->early_ms < EARLY_MS) return;
+    h->early_ms = 0;
+    if (llabs(ahead_s) <= CLOCK_SECONDS) {
+        h->clock_off = false;
+        memset(&h->pace, 0, sizeof h->pace);
+        dsdn_trouble_off(v->lines, &h->clock, "clock");
+    } else if (is_new) {
+        if (h->clock_off) report_clock(h, v, ahead_s); /* one block may be the last before the primary stood still */
+        h->clock_off = true;
+        measure_pace(h, head.time_ms, v->now_ms);
+    }
+}
+
+void health_judge_clock(struct health *h, const struct health_view *v, bool connected)
+{
+    bool is_off = h->clock.on && h->pace.live && v->now_ms - h->clock_seen_ms < STILL_UNKNOWN_MS;
+    h->clock_unfit = h->early_ms || (is_off && (!connected || llabs(h->clock_ahead_s) > CLOCK_UNFIT_SECONDS));
+    if (h->clock_unfit) health_because(h, "CLOCK", clock_advice, "%s", h->clock.message);
 }
 
 void health_because(struct health *h, const char *code, const char *advice, const char *format, ...)
@@ -137,7 +177,7 @@ bool health_reads(struct health *h, const struct health_view *v)
  * see it. */
 static bool is_news(const char *code)
 {
-    static const char *const others[] = {"CATCHING_UP", "READING", "POSTING", "DISK", "DATABASE", "KEY_IN_USE"};
+    static const char *const others[] = {"CATCHING_UP", "READING", "POSTING", "DISK", "DATABASE", "KEY_IN_USE", "CLOCK", "CHECKING"};
     for (size_t i = 0; code && i < sizeof others / sizeof *others; i++)
         if (strcmp(code, others[i]) == 0) return false;
     return code != NULL;

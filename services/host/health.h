@@ -30,6 +30,14 @@ struct health {
     struct dsdn_trouble clock; /* differs from that of the blocks */
     uint64_t clock_head;       /* whose time was compared ... */
     bool clock_off;            /* ... and was another than ours */
+    int64_t clock_ahead_s;     /* by so much */
+    uint64_t clock_seen_ms;    /* when that was */
+    struct {
+        uint64_t now_ms, block_ms; /* an earlier block with such a time; 0: none */
+        bool live;                 /* the blocks' times advance like real time, so they are neither old nor simulated */
+    } pace;
+    uint64_t early_ms; /* when a block was last refused as being from the future; 0: the clock is not slow */
+    bool clock_unfit;  /* the reason is CLOCK */
 };
 
 /* What the program knows, at the moment of the call. */
@@ -42,6 +50,7 @@ struct health_view {
     uint64_t read;          /* height up to which the log is read */
     bool caught_up;         /* it has been at the head once, and is not reading up to it now */
     uint64_t now_ms, time_ms; /* monotonic; of the world */
+    struct dsdn_da_head peers_tip; /* heights_tip, if blocks come from peers */
 };
 
 /* Warns when the node's token travels unencrypted.  The first health_begin does this for a daemon. */
@@ -51,6 +60,8 @@ void health_begin(struct health *h, const struct health_view *v);
 bool health_reads(struct health *h, const struct health_view *v);
 void health_because(struct health *h, const char *code, const char *advice, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
+/* Comes last, because a wrong clock is the cause of other reasons.  connected: blocks are read, and peers are heard. */
+void health_judge_clock(struct health *h, const struct health_view *v, bool connected);
 void health_end(struct health *h, const struct health_view *v);
 
 /* health_figures writes the same for Prometheus: dsdn_ready, whose help text is `ready`, and why not. */

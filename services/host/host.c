@@ -118,6 +118,7 @@ struct follower_options host_follower_options(struct host *h)
                                         .height = on_height,
                                         .waits = on_waits,
                                         .trimmed = on_trimmed,
+                                        .replaced = on_replaced,
                                         .applied = h->service->applied || h->p2p ? on_applied : NULL,
                                         .changes = h->service->changes,
                                         .kept = &h->checkpoints,
@@ -158,7 +159,6 @@ int host_open_log(struct host *h, struct dsdn_shelf *shelf, struct dsdn_error *e
     if (!host_genesis(h)) return dsdn_fail(error, DSDN_E_USAGE, "--genesis is missing: the network's genesis file");
     struct follower_options follower = host_follower_options(h);
     follower.shelf = shelf;
-    follower.replaced = on_replaced;
     follower.retention.oldest_needed = h->service->oldest_needed;
     follower.retention.oldest_unread = h->service->oldest_unread;
     follower.retention.self = h;

@@ -1,5 +1,6 @@
 /* status.c: health and metrics of a daemon: the host's part, joined with the service's. */
 #include "services/host/host.h"
+#include "adapters/p2p/heights.h"
 #include "roles/committee/queries.h"
 
 void host_check_health(struct host *h)
@@ -18,15 +19,17 @@ void host_check_health(struct host *h)
                             .caught_up = h->has_state,
                             .now_ms = clock_ticks(),
                             .time_ms = clock_time()};
+    if (follows && v.da->from_peers) v.peers_tip = heights_tip(h->p2p->heights);
     health_begin(&h->health, &v);
     if (!h->follower.follow) h->health.head = v.read;
     if (h->calling) h->health.answered_ms = h->health.head_ms = v.now_ms; /* Celestia is not silent: it is not being asked */
     if (h->full.on) {
-        health_because(&h->health, s->disk_code ? s->disk_code : "DISK", h->full.advice, "%s", h->full.trouble.message);
+        health_because(&h->health, s->disk_code ? s->disk_code : "DISK", full_advice(&h->full), "%s", h->full.trouble.message);
     } else {
         bool reading = !follows || health_reads(&h->health, &v);
         if (s->health) s->health(h, &h->health, reading);
         host_connectivity_health(h);
+        health_judge_clock(&h->health, &v, reading && !host_is_partitioned(h));
         if (!h->health.code && h->follower.damage.code)
             health_because(&h->health, "LOG_DAMAGED", "check the disk, and restart", "%s (file %s)", h->follower.damage.message, h->follower.damage.file);
     }

@@ -27,7 +27,7 @@ struct disk_check {
     /* The results. */
     struct dsdn_error error;    /* why nothing can be stored */
     struct dsdn_error shortage; /* the file system is full */
-    bool has_room;              /* for the largest chunk, also within the quota */
+    bool quota_reached;         /* --quota has no room for the largest chunk */
     bool still_unreadable;      /* the file of `failure` */
 };
 
@@ -105,7 +105,8 @@ static void check_room(struct disk_check *c)
     if (dsdn_chunks_usage(c->program->store, &u, &c->error)) return;
     uint64_t yielding =
         u.staged_bytes + (u.trash_bytes > u.pinned_bytes ? u.trash_bytes - u.pinned_bytes : 0);
-    c->has_room = u.room_bytes + yielding >= DSDN_CHUNK_MAX;
+    uint64_t quota = c->program->options->quota_gb << 30, used = u.stored_bytes + u.staged_bytes + u.trash_bytes;
+    c->quota_reached = quota && used - yielding + DSDN_CHUNK_MAX > quota;
     if (u.inodes_short)
         dsdn_fail(&c->shortage, DSDN_E_NO_SPACE, "too few free inodes for new chunks in %s/chunks", data);
     else if (u.disk.free_bytes + yielding < u.floor_bytes + DSDN_CHUNK_MAX)
@@ -155,9 +156,19 @@ static void report_most_serious(struct node_service *p, const struct disk_check 
         report(p, refusal,
                "free some disk space or raise --quota; `dsdn-node errors --retry` retries at once");
     else if (c->shortage.code)
-        report(p, &c->shortage, "free some disk space; until then new chunks go to other nodes");
+        report(p, &c->shortage,
+               "free some disk space, or register less with `dsdn node update NODE --capacity GIB`; until then new chunks go to other nodes");
     else
         dsdn_trouble_off(&p->host.lines, &p->upkeep.disk, "store");
+}
+
+/* Otherwise placement leaves the node out by itself, and being full is no trouble. */
+static bool has_capacity_left(const struct node_service *p)
+{
+    const struct dsdn_state *s = host_state(&p->host);
+    uint32_t row = dsdn_node_find(s, p->key.public_key);
+    if (row == DSDN_NO_ROW) return false;
+    return dsdn_node_at(s, row)->used_bytes + DSDN_CHUNK_MAX <= (uint64_t)dsdn_node_at(s, row)->capacity_gb << 30;
 }
 
 static void check_done(struct work_item *item)
@@ -166,14 +177,18 @@ static void check_done(struct work_item *item)
     struct node_service *p = c->program;
     struct disk *d = &p->disk;
     struct dsdn_error refusal = DSDN_ERROR_INIT;
-    bool declined = d->declines, refused = find_refusal(p, &refusal);
+    bool was_cramped = d->cramped, refused = find_refusal(p, &refusal);
     bool recovered = c->failure.code && !c->error.code && !c->still_unreadable &&
                      clock_ticks() - d->failure_ms >= FAILURE_MS;
     if (recovered) d->failure.code = DSDN_OK;
     d->checking = false;
-    d->full = c->shortage.code || (!c->has_room && (d->full || refused));
-    d->declines = c->error.code || d->full;
-    if (declined && !d->declines) dsdn_node_retry(p->node);
+    d->full = c->shortage.code || c->error.code == DSDN_E_NO_SPACE;
+    d->over_quota = c->quota_reached && has_capacity_left(p);
+    d->cramped = c->error.code || d->full || c->quota_reached;
+    d->declines = DSDN_DECLINE_NONE;
+    if (c->error.code) d->declines = DSDN_DECLINE_DISK;
+    if (d->full || d->over_quota || (refused && !c->error.code)) d->declines = DSDN_DECLINE_FULL;
+    if (was_cramped && !d->cramped) dsdn_node_retry(p->node);
     report_most_serious(p, c, &refusal);
     free(c);
 }
@@ -197,9 +212,7 @@ void disk_note_failure(void *self, const struct dsdn_error *why)
 {
     struct node_service *p = self;
     if (!p->upkeep.disk.on) p->disk.check_ms = 0;
-    if (why->code == DSDN_E_NO_SPACE) {
-        p->disk.full = true;
-    } else {
+    if (why->code != DSDN_E_NO_SPACE) {
         p->disk.failure = *why;
         p->disk.failure_ms = clock_ticks();
     }

@@ -9,6 +9,12 @@
 #include "roles/registry/absence.h"
 #include "roles/registry/queries.h"
 
+enum {
+    RELEASE_MS = 60000, /* a quarantine for declining ends within this time of the recovery */
+    BRIEFLY_MS = 5000,
+    FALLBACK_SILENT_MS = 10000
+};
+
 static void lacks_stake(struct health *h, const struct dsdn_state *s, const struct dsdn_row_node *n)
 {
     char there[CLI_TOKENS_LEN], needed[CLI_TOKENS_LEN], lacks[CLI_TOKENS_LEN];
@@ -58,6 +64,12 @@ static void report_absences(struct health *h, const struct dsdn_state *s, const 
                    dsdn_absences(s, n));
 }
 
+/* The log has one reason for nodes that decline and for those that do not answer. */
+static bool awaits_release(const struct node_service *p, const struct dsdn_row_node *n)
+{
+    return dsdn_repair_quarantined(n) && p->probed.verdict != PROBED_NO && p->declined_ms && clock_ticks() - p->declined_ms < RELEASE_MS;
+}
+
 /* What the log says about this node. */
 static void judge_row(struct health *h, const struct node_service *p)
 {
@@ -76,6 +88,8 @@ static void judge_row(struct health *h, const struct node_service *p)
         report_absences(h, s, dsdn_node_at(s, row));
     else if (has_no_route(p, dsdn_node_at(s, row)))
         report_no_route(h, p);
+    else if (awaits_release(p, dsdn_node_at(s, row)))
+        health_because(h, "NOT_ACTIVE", "wait", "this node is Quarantined until the coordinator sees that it takes chunks again");
     else if (unreachable(p, dsdn_node_at(s, row)))
         report_unreachable(h, p, dsdn_node_at(s, row));
     else if (status == DSDN_NODE_CLOSED)
@@ -102,21 +116,56 @@ static void judge_files(struct health *h, const struct dsdn_node_counts *node)
                        "replicas that lack their file or their proof: %u", node->missing);
 }
 
+static const struct dsdn_trouble *submission_trouble(const struct node_service *p)
+{
+    return p->relays.blocked.on ? &p->relays.blocked : post_blocked(&p->host.post, clock_ticks());
+}
+
+/* Nothing here follows from the node's status in the log, or a quarantine would keep itself going. */
+enum dsdn_decline node_declines(const struct node_service *p)
+{
+    const struct host *host = &p->host;
+    if (host->full.on) return host->full.read_only ? DSDN_DECLINE_DISK : DSDN_DECLINE_FULL;
+    if (host->health.clock_unfit) return DSDN_DECLINE_CLOCK;
+    if (!p->follows) return p->followed_ms && clock_ticks() - p->followed_ms > BRIEFLY_MS ? DSDN_DECLINE_BEHIND : DSDN_DECLINE_BRIEFLY;
+    if (submission_trouble(p) || host_is_partitioned(host)) return DSDN_DECLINE_SUBMIT;
+    return p->runs_twice ? DSDN_DECLINE_TWICE : p->disk.declines;
+}
+
+/* The host stays live until its requests to silent validators time out, so their responses are counted here. */
+static bool follows_fallback(struct node_service *p)
+{
+    const struct follower *f = &p->host.follower;
+    uint64_t responses = 0, now = clock_ticks();
+    for (enum dsdn_da_kind kind = DSDN_DA_QUORUM; kind <= DSDN_DA_EMERGENCY; kind++)
+        if (f->router.layers[kind]) responses += dsdn_da_health(f->router.layers[kind]).responses;
+    if (responses != p->fallback_responses) p->fallback_ms = now;
+    p->fallback_responses = responses;
+    bool heard = f->fallback.peers_current || (responses && now - p->fallback_ms < FALLBACK_SILENT_MS);
+    return heard && p->host.phase == HOST_LIVE && p->host.has_state && follower_away(f);
+}
+
 void node_health(void *self, struct health *h, bool reading)
 {
-    const struct node_service *p = self;
+    struct node_service *p = self;
     struct dsdn_node_counts node;
+    p->follows = follows_fallback(p) || (reading && p->host.phase != HOST_STALLED);
+    if (p->follows || !p->followed_ms) p->followed_ms = clock_ticks();
     if (!reading) return;
     dsdn_node_counts(p->node, &node);
+    p->runs_twice = node.twice;
+    const struct dsdn_trouble *blocked = submission_trouble(p);
     if (p->upkeep.disk.on)
         health_because(h, "DISK", p->upkeep.disk.advice, "%s", p->upkeep.disk.message);
     else if (node.twice)
         health_because(h, "RUNS_TWICE",
                        "stop the process with the older disk, then restart the other; a second node needs its own key, in a new data directory",
                        "another process is running with this node's key, and the two report different disks");
-    else if (!p->relays.blocked.on) /* that puts the stake at risk, and a censor can also have caused the status */
+    else if (p->disk.over_quota)
+        health_because(h, "FULL", "raise --quota, or register less: dsdn node update NODE --capacity GIB",
+                       "the quota of %llu GiB is reached before the registered capacity", (unsigned long long)p->options->quota_gb);
+    else if (!p->relays.blocked.on && !(blocked && p->declined_ms)) /* these put the stake at risk, and can have caused the status */
         judge_row(h, p);
-    const struct dsdn_trouble *blocked = p->relays.blocked.on ? &p->relays.blocked : post_blocked(&p->host.post, clock_ticks());
     if (blocked && !h->code)
         health_because(h, "CANNOT_SUBMIT", blocked->advice ? blocked->advice : "check the Celestia node and its token",
                        "proofs cannot be submitted: %s", blocked->message);

@@ -61,6 +61,18 @@ static void tell_pin(struct node_service *p)
     p->told_unpinned = !pinned;
 }
 
+static void tell_unrecoverable(struct node_service *p)
+{
+    struct dsdn_node_counts counts;
+    char text[128];
+    dsdn_node_counts(p->node, &counts);
+    (void)snprintf(text, sizeof text, "lost chunks that no other node can supply: %u", counts.unrecoverable);
+    if (counts.unrecoverable)
+        dsdn_trouble_on(&p->host.lines, &p->unrecoverable, "store", text, "bring back the nodes that are away, and keep the old disk: it may have the last copies");
+    else
+        dsdn_trouble_off(&p->host.lines, &p->unrecoverable, "store");
+}
+
 enum { SPARE_SHARE = 10 }; /* spare copies may take a tenth of the capacity */
 
 /* The node's capacity in the log is a promise; --quota may be less.  Spare copies and the reserve file come on top of it. */
@@ -105,6 +117,7 @@ static int on_duties(void *self, struct dsdn_error *error)
     offer_tell(p);
     bid_tell(p);
     tell_pin(p);
+    tell_unrecoverable(p);
     p->looked.ms = clock_ticks();
     p->looked.took_ms = p->looked.ms - view.now_ms;
     return DSDN_OK;
@@ -118,7 +131,7 @@ static int on_tick(void *self, struct dsdn_error *error)
     relays_step(&p->relays, &p->host, clock_ticks());
     upkeep_step(p);
     /* Removing deleted chunks is how a full disk gets space again, and that needs a current state but not a saved one. */
-    bool unsaved = p->host.full.on && p->host.has_state && !follower_behind(&p->host.follower);
+    bool unsaved = p->host.full.on && !p->host.full.read_only && p->host.has_state && !follower_behind(&p->host.follower);
     return unsaved ? on_duties(p, error) : DSDN_OK;
 }
 
@@ -229,6 +242,7 @@ static int on_open(void *self, struct dsdn_error *error)
 {
     struct node_service *p = self;
     char id[65];
+    p->host.full.bears_read_only = true;
     int rc = host_find_network(&p->host, PEERING_NODE, error);
     if (!rc) rc = enrol_prepare(p, error);
     if (!rc) rc = load_key(p->options, &p->key, error);

@@ -60,8 +60,10 @@ struct disk {
     bool checking;
     struct dsdn_error failure; /* of the latest read or write that failed; code 0: a check has passed since */
     uint64_t failure_ms;
-    bool full;     /* it has refused a chunk, or would, and has had no room for the largest one since */
-    bool declines; /* it asks the coordinator not to assign it chunks */
+    bool full;       /* the file system has no room for the largest chunk */
+    bool over_quota; /* nor has --quota, although the registered capacity has */
+    bool cramped;    /* one of these, or it cannot write: failed tasks are retried when this ends */
+    enum dsdn_decline declines;
 };
 
 struct node_service {
@@ -72,7 +74,7 @@ struct node_service {
     char da[600], genesis[4096];
 
     struct dsdn_sign_key key;
-    struct dsdn_trouble unpaid, unwatched;
+    struct dsdn_trouble unpaid, unwatched, unrecoverable;
     struct {
         uint32_t month;
         dsdn_outcome outcome;
@@ -103,6 +105,11 @@ struct node_service {
     struct upkeep upkeep;
     struct disk disk;
     struct shed *shed; /* NULL: it was never asked to */
+    bool follows;         /* it keeps up with the log, as of the last health check */
+    bool runs_twice;      /* likewise */
+    uint64_t followed_ms; /* when it last kept up, or started */
+    uint64_t fallback_responses, fallback_ms; /* of the fallback layers so far, and when the last one came */
+    uint64_t declined_ms; /* when it last told a probe that it takes no chunks; 0: never */
     struct computer *computer;
     enum dsdn_kernel kernel;
     struct dsdn_error lacks; /* what this machine has not that Linux programs need; code 0: nothing, or nobody asked */
@@ -169,6 +176,7 @@ void bid_write_status(const struct node_service *p, struct dsdn_text *t);
 
 /* health.c */
 void node_health(void *self, struct health *h, bool reading);
+enum dsdn_decline node_declines(const struct node_service *p);
 
 /* progress.c */
 void node_route_restoration(void *self, struct dsdn_request *r);

@@ -34,7 +34,8 @@ static void request_take(struct node_service *p, struct dsdn_carry_in *in)
                           .in = *in,
                           .room = dsdn_carry_room(p->carrier, in->slot)};
     bool waits = dsdn_serve_take(p->serve, in->bytes.bytes, in->bytes.len, in->from, clock_ticks(), &r->job);
-    r->job.declines = p->disk.declines || p->host.full.on;
+    r->job.declines = node_declines(p);
+    if (r->job.declines) p->declined_ms = clock_ticks();
     if (r->room && waits) {
         dsdn_door_enter(p->door, host_state(&p->host), r->job.peer.id, &r->job.ask, &r->visit);
         dsdn_holdback_judge(&p->holdback, host_state(&p->host), p->key.public_key, &r->visit, clock_ticks(), &r->job);

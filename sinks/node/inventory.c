@@ -57,7 +57,7 @@ static void keep_waiting_files(struct dsdn_node *n)
 
 void dsdn_node_recheck(struct dsdn_node *n)
 {
-    n->listed = false;
+    n->listed = n->counts.checked = false;
     if (n->check_ms > n->recheck_ms) n->check_ms = n->recheck_ms;
 }
 
@@ -93,7 +93,7 @@ void node_inventory_done(struct dsdn_node *n, const struct dsdn_node_job *check)
 {
     n->checking = false;
     n->stale |= n->pay.asked_ms != 0; /* a collection may be waiting for the check */
-    n->counts.checked = !check->code;
+    n->counts.checked = n->listed;
     n->counts.missing += check->len; /* until the next look counts them */
     n->counts.vanished += check->len;
     for (uint32_t i = 0; i < check->len; i++) dsdn_node_lost(n, check->bytes + 32 * (size_t)i);

@@ -13,7 +13,7 @@
 
 enum {
     LOSSES_MAX = DSDN_NODE_TASKS / 4, /* files that are restored at a time, so that assignments find room */
-    TRIES_IN_VAIN = 3,                /* to fetch a chunk without a live replica; then it counts as lost for good */
+    TRIES_IN_VAIN = 28,               /* a day of asking the suspect holders of a chunk; then it counts as unrecoverable */
     RETURNS_MAX = 128 /* proofs under way for replicas that were rebuilt elsewhere: the log and answers to challenges come first */
 };
 
@@ -24,7 +24,7 @@ struct look {
     uint64_t applied;
     uint32_t old;  /* next of the tasks before */
     uint32_t held; /* live, and nothing is to do */
-    uint32_t missing, unproved; /* as in the node */
+    uint32_t missing, unrecoverable, unproved; /* as in the node */
     uint32_t postponed;         /* lost files without a task */
     uint32_t restoring;         /* see LOSSES_MAX */
     uint32_t replica_cnt;
@@ -255,7 +255,10 @@ static void count_shortfall(struct look *l, const struct dsdn_duty *d, const str
 {
     const struct dsdn_row_chunk *k = dsdn_chunk_at(l->v->state, d->chunk);
     bool suspect = t->aim == AIM_PROVE && d->reason == DSDN_DUTY_REASON_SUSPECT;
-    if (suspect && is_hopeless(t)) return;
+    if (suspect && is_hopeless(t)) {
+        l->unrecoverable++;
+        return;
+    }
     l->unproved += suspect && !t->code;
     l->missing += lacks_file(t) || (suspect && k->live_cnt < dsdn_object_at(l->v->state, k->object)->rf);
 }
@@ -411,7 +414,7 @@ int dsdn_node_look(struct dsdn_node *n, const struct dsdn_node_view *v, struct d
     n->tasks = tasks;
     n->task_cap = cap;
     n->task_cnt = 0;
-    for (uint32_t i = 0; i < n->before_cnt; i++) l.restoring += lacks_file(&n->before[i]) && !is_hopeless(&n->before[i]);
+    for (uint32_t i = 0; i < n->before_cnt; i++) l.restoring += lacks_file(&n->before[i]) && n->before[i].hope && !n->before[i].code;
     l.replica_cnt = me == DSDN_NO_ROW ? 0 : dsdn_node_at(s, me)->replica_cnt;
     l.check = node_inventory_begin(n, l.replica_cnt, v->now_ms);
     struct dsdn_follower f;
@@ -427,6 +430,7 @@ int dsdn_node_look(struct dsdn_node *n, const struct dsdn_node_view *v, struct d
     n->counts.held = l.held;
     n->counts.missing = l.missing;
     n->counts.wanted = l.postponed; /* dsdn_node_counts adds the tasks */
+    n->counts.unrecoverable = l.unrecoverable;
     n->unproved = l.unproved;
     n->at = 0;
     n->news = true;

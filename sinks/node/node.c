@@ -271,6 +271,7 @@ static bool check_out(struct dsdn_node *n, struct dsdn_node_out *out)
 
 bool dsdn_node_next(struct dsdn_node *n, const struct dsdn_node_view *v, struct dsdn_node_out *out)
 {
+    n->stale |= !n->listed && n->check_ms && v->now_ms >= n->check_ms; /* only a look begins a check */
     if (node_slot_stop(n, out) || node_slot_begin(n, v, out) || check_out(n, out) || node_pay_next(n, v, out) ||
         node_compute_next(n, v, out))
         return true;

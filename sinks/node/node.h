@@ -298,9 +298,6 @@ struct dsdn_node_counts {
     uint32_t leaving;  /* to drop */
     uint32_t troubles;
     uint32_t held; /* live in the log, and nothing is to do about them */
-    bool checked;      /* the files of all replicas were looked for */
-    uint32_t missing;  /* replicas that can be restored, and lack their file, or their proof while the chunk is short of copies */
-    uint64_t vanished; /* files that such checks did not find, since the start */
     uint64_t fetched, fetched_bytes, proofs, reports, bundles; /* since the start */
     uint64_t collected, claimed;                               /* events, likewise */
     uint32_t computing; /* workloads that run now */
@@ -311,6 +308,10 @@ struct dsdn_node_counts {
     bool left_out;      /* the sequencer does not include this node's bundles */
     bool poor;          /* there is too little for the bond of a challenge: nothing is watched */
     bool twice;         /* another program with this node's key runs, too: a copy of its folder */
+    bool checked;      /* the files of all replicas were looked for */
+    uint32_t missing;  /* replicas that can be restored, and lack their file, or their proof while the chunk is short of copies */
+    uint32_t unrecoverable; /* replicas whose file no known node has */
+    uint64_t vanished; /* files that such checks did not find, since the start */
 };
 void dsdn_node_counts(const struct dsdn_node *n, struct dsdn_node_counts *counts);
 

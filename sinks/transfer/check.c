@@ -56,11 +56,20 @@ static void step(struct dsdn_check *c, uint64_t now_ms)
     }
 }
 
+static enum dsdn_decline decline_of(uint32_t wait_ms)
+{
+    uint32_t cause = wait_ms - DSDN_DECLINE_BASE_MS;
+    if (!wait_ms) return DSDN_DECLINE_NONE;
+    return cause && cause < DSDN_DECLINES ? (enum dsdn_decline)cause : DSDN_DECLINE_DISK;
+}
+
 static void take_answer(struct dsdn_check *c, const struct dsdn_carry_in *in, uint64_t now_ms)
 {
     struct dsdn_reply reply;
-    if (!dsdn_reply_decode(in->bytes.bytes, in->bytes.len, &reply, NULL) && reply.kind == DSDN_ASK_HELLO && reply.status == DSDN_STATUS_OK)
-        c->declines = reply.wait_ms != 0;
+    if (!dsdn_reply_decode(in->bytes.bytes, in->bytes.len, &reply, NULL)) {
+        if (reply.kind == DSDN_ASK_HELLO && reply.status == DSDN_STATUS_OK) c->declines = decline_of(reply.wait_ms);
+        c->absent = reply.status == DSDN_STATUS_ABSENT;
+    }
     dsdn_client_answer(c->client, in->tag, in->bytes.bytes, in->bytes.len, now_ms);
 }
 

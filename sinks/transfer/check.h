@@ -3,6 +3,7 @@
 #ifndef DSDN_SINKS_TRANSFER_CHECK_H
 #define DSDN_SINKS_TRANSFER_CHECK_H
 
+#include "roles/authority/decline.h"
 #include "sinks/transfer/client.h"
 #include "sinks/transfer/pin.h"
 
@@ -25,7 +26,8 @@ struct dsdn_check {
     bool over;
     bool reached; /* the node has proved its identity */
     bool passed;
-    bool declines; /* it says that it cannot store new chunks */
+    bool absent; /* it says that it does not have the chunk */
+    enum dsdn_decline declines;
     struct dsdn_error error; /* why it did not pass */
 };
 

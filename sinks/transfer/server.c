@@ -7,7 +7,6 @@
 
 enum {
     BUSY_MS = 50,
-    DECLINE_MS = 2000, /* in an answer to HELLO: when the node may store chunks again */
     GREETS = 1000,    /* a second, HELLO and PROVE: each costs three operations on curves, some 0.1 ms */
     CHALLENGES = 200, /* a second: 150 bytes have a leaf read and hashed, and nobody has to take it */
     SMALL = 1024,     /* what a request without a leaf counts for */
@@ -262,7 +261,8 @@ uint32_t dsdn_serve_run(const struct dsdn_serve *s, const struct dsdn_job *job, 
     w.reply.kind = job->ask.kind;
     w.reply.status = status;
     w.reply.wait_ms = status == DSDN_STATUS_BUSY ? s->busy_ms : 0;
-    if (status == DSDN_STATUS_OK && job->ask.kind == DSDN_ASK_HELLO && job->declines) w.reply.wait_ms = DECLINE_MS;
+    if (status == DSDN_STATUS_OK && job->ask.kind == DSDN_ASK_HELLO && job->declines)
+        w.reply.wait_ms = (uint16_t)(DSDN_DECLINE_BASE_MS + (unsigned)job->declines);
     if (job->ask.kind != DSDN_ASK_HELLO) memcpy(w.reply.session, job->ask.session, 16);
     w.reply.sequence = job->ask.sequence;
     uint32_t len = dsdn_reply_encode(&w.reply, out);

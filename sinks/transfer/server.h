@@ -12,6 +12,7 @@
 #ifndef DSDN_SINKS_TRANSFER_SERVER_H
 #define DSDN_SINKS_TRANSFER_SERVER_H
 
+#include "roles/authority/decline.h"
 #include "sinks/transfer/session.h"
 
 #define DSDN_SERVE_BYTES      (64u << 20) /* in flight, of all peers */
@@ -69,7 +70,7 @@ struct dsdn_job {
     enum dsdn_status status;       /* not OK: refused, and run only writes that */
     bool sealed;
     bool held;     /* HOLD: the caller has carried it out; otherwise it is refused */
-    bool declines; /* HELLO: the answer says that the node cannot store new chunks */
+    enum dsdn_decline declines; /* HELLO: the answer says that the node cannot store new chunks */
     uint32_t cost; /* bytes that it counts for; 0: not admitted */
     struct dsdn_reply hello;
     uint8_t room[96]; /* what an answer to HELLO points to */

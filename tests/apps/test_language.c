@@ -93,6 +93,7 @@ static void all_translated(void **state)
         assert_true(found > 10);
     }
     assert_true(all_known(DSDN_SOURCE_DIR "/views/report_placement.c", "] = \"") > 10);
+    assert_true(all_known(DSDN_SOURCE_DIR "/roles/authority/decline.c", "] = \"") > 5);
     assert_true(all_known(DSDN_SOURCE_DIR "/sinks/files/upload_say.c", "in(\"") > 10);
 }
 

@@ -98,6 +98,25 @@ says "node-2/chunks/staging" dev/node-2.log
 until_says "cannot store new chunks" dev/coordinator.log
 echo more >second
 ends 0 timeout "$patience" dsdn upload second
+
+# ---- an upload that needs this node names the cause, and lets other commands write
+echo all >third
+nodes=$(find dev/node-*/chunks -name store.id | wc -l)
+dsdn upload third --copies "$nodes" >waiting 2>&1 &
+upload=$!
+until_says "takes no chunks: it cannot write to its disk" waiting
+ends 0 timeout "$patience" dsdn transfer "$(dsdn key other)" 1
 mv staging dev/node-2/chunks/staging
+becomes_ready node-2
+wait $upload || fail "the upload did not finish: $(cat waiting)"
+
+# ---- files vanish under a running node: users are told, the loss is counted, and all come back
+find dev/node-2/chunks/objects -type f -newer third >chunks
+xargs -a chunks rm -f
+dsdn status third >out 2>&1
+file_has "$nodes of $nodes copies" out && ! xargs -a chunks stat >err 2>&1 && fail "a lost copy is counted: $(cat out)"
+is_refilled() { xargs -a chunks stat >out 2>&1; }
+await is_refilled || fail "the files were not fetched again"
+fetch "http://127.0.0.1:$(number http dev/node-2.out)/metrics" | grep -q '^dsdn_scrub_lost_total [1-9]' || fail "the loss is not counted"
 becomes_ready node-2
 exit $failed

@@ -24,6 +24,7 @@ struct host {
     bool stalled;           /* it answers probes, but does not follow the log */
     bool refuses;           /* it proves replicas in the log and serves none */
     bool full;              /* it says that it cannot store new chunks */
+    bool behind;            /* it says that it does not follow the log */
     uint8_t cursor[32];
 };
 
@@ -97,7 +98,7 @@ static inline enum dsdn_probe_result answer_probe(int member, struct dsdn_probe 
     int node = 0;
     while (!dsdn_equal32(id_of(node), probe->node)) node++;
     const struct host *h = &net.hosts[node];
-    probe->declines = h->full;
+    probe->declines = h->full ? DSDN_DECLINE_FULL : h->behind ? DSDN_DECLINE_BEHIND : DSDN_DECLINE_NONE;
     if (h->off || h->hidden[member]) return DSDN_PROBE_UNREACHABLE;
     return probe->size && (h->refuses || h->lost[chunk_number(probe->chunk)]) ? DSDN_PROBE_BAD_REPLICA
                                                                                : DSDN_PROBE_PASSED;

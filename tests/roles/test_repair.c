@@ -549,6 +549,31 @@ static void a_full_node_is_passed_over_and_keeps_its_replicas(void **unused)
     assert_int_equal(node_row(net.w, 0)->status, DSDN_NODE_ACTIVE);
 }
 
+static void a_repair_avoids_a_node_that_is_behind(void **unused)
+{
+    (void)unused;
+    network_with((struct world_options){.version = 3}, 5, 3, 2);
+    uint32_t held = live_on(0);
+    net.hosts[0].behind = net.hosts[1].off = true;
+    run(70 * MINUTE);
+    expect_whole();
+    net.hosts[0].behind = false;
+    run(10 * SECOND);
+    assert_true(live_on(0) == held && node_row(net.w, 0)->status == DSDN_NODE_ACTIVE);
+}
+
+static void no_node_is_passed_over_if_most_are_behind(void **unused)
+{
+    (void)unused;
+    network(4, 3, 1);
+    for (int node = 0; node < 3; node++) net.hosts[node].behind = true;
+    run(MINUTE);
+    declare_chunks(1);
+    run(15 * SECOND);
+    expect_whole();
+    assert_int_equal(net.quarantines, 0);
+}
+
 static void full_nodes_stay_active_if_none_can_replace_them(void **unused)
 {
     (void)unused;
@@ -626,6 +651,8 @@ int main(void)
         TEST(repeated_partitions_are_not_held_against_the_nodes),
         TEST(silent_nodes_do_not_hold_up_uploads),
         TEST(a_full_node_is_passed_over_and_keeps_its_replicas),
+        TEST(a_repair_avoids_a_node_that_is_behind),
+        TEST(no_node_is_passed_over_if_most_are_behind),
         TEST(full_nodes_stay_active_if_none_can_replace_them),
         TEST(small_chunks_do_not_hide_a_large_one),
         TEST(a_node_without_stake_or_replicas_is_not_probed),

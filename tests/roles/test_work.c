@@ -2,6 +2,7 @@
 #include "tests/support/rent_util.h"
 
 #include "roles/authority/authority.h"
+#include "roles/authority/repair.h"
 #include "roles/work/queries.h"
 
 static struct chain chain;
@@ -456,6 +457,42 @@ static void the_authority_sees_to_it(void **unused)
     chain_close(&chain);
 }
 
+/* The node `sick` has a wrong clock. */
+static void probe_and_speak(struct dsdn_authority *a, struct dsdn_liveness *l, const uint8_t sick[32])
+{
+    struct dsdn_probe probe;
+    chain_at(&chain, chain.time_ms + 1);
+    const struct dsdn_liveness_clock now = {l->now.ticks_ms + 60000, chain.time_ms, 0};
+    assert_int_equal(dsdn_liveness_step(l, chain_state(&chain), now, NULL), 0);
+    while (dsdn_liveness_next(l, chain_state(&chain), &probe)) {
+        probe.declines = dsdn_equal32(probe.node, sick) ? DSDN_DECLINE_CLOCK : DSDN_DECLINE_NONE;
+        dsdn_liveness_done(l, &probe, DSDN_PROBE_PASSED);
+    }
+    authority_speaks(a);
+}
+
+static void a_workload_passes_over_a_node_that_cannot_work(void **unused)
+{
+    (void)unused;
+    uint8_t planned[32] = {0};
+    for (int sick = 0; sick < 2; sick++) {
+        struct dsdn_liveness l = {.random = 1};
+        struct dsdn_authority *a = dsdn_authority_new(&(struct dsdn_authority_options){.liveness = &l});
+        open_work();
+        authority_speaks(a);
+        struct dsdn_ev_workload_submitted e = order();
+        gives(OK, chain_event(&chain, CAROL, dsdn_EVENT_workload_submitted, &e));
+        probe_and_speak(a, &l, planned);
+        assert_int_equal(work()->state, sick ? DSDN_WORK_QUEUED : DSDN_WORK_ASSIGNED);
+        probe_and_speak(a, &l, planned);
+        assert_true(work()->state == DSDN_WORK_ASSIGNED && !work()->tries && !dsdn_equal32(work()->node, planned));
+        memcpy(planned, work()->node, 32);
+        dsdn_authority_free(a);
+        dsdn_liveness_free(&l);
+        chain_close(&chain);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -469,6 +506,7 @@ int main(void)
         cmocka_unit_test(what_a_node_may_have_used),
         cmocka_unit_test(a_receipt_tells_what_happened),
         cmocka_unit_test(the_authority_sees_to_it),
+        cmocka_unit_test(a_workload_passes_over_a_node_that_cannot_work),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -204,6 +204,36 @@ static void a_refusal_names_the_limit_that_was_reached(void **state)
     }
 }
 
+static int claim_small(void)
+{
+    return dsdn_chunks_claim(w.s, small.id, SMALL, small.root, NOW, &place, NULL);
+}
+
+static void a_claim_may_pass_the_capacity_and_most_of_the_floor(void **state)
+{
+    (void)state;
+    w.options.overdraws = true;
+    world_reopen(&w);
+    dsdn_chunks_set_quota(w.s, 1);
+    w.space.free_bytes = w.options.floor_bytes / 4 + SMALL - 1;
+    assert_int_equal(claim_small(), DSDN_E_NO_SPACE);
+    w.space.free_bytes++;
+    assert_int_equal(stage(w.s, &small, NOW, NULL), DSDN_E_NO_SPACE);
+    assert_int_equal(claim_small(), DSDN_OK);
+}
+
+static void a_claim_keeps_to_the_quota_of_the_options_and_evicts_trash(void **state)
+{
+    (void)state;
+    must(store(w.s, &big, NOW, test_error()));
+    w.options.overdraws = true;
+    w.options.quota_bytes = BIG + SMALL - 1;
+    world_reopen(&w);
+    assert_int_equal(claim_small(), DSDN_E_NO_SPACE);
+    must(dsdn_chunks_drop(w.s, big.id, DSDN_DROP_TRASH, NOW, test_error()));
+    assert_true(claim_small() == DSDN_OK && !usage().trash_cnt);
+}
+
 static void a_chunk_of_the_largest_size_is_staged_and_resumed(void **state)
 {
     (void)state;
@@ -238,6 +268,8 @@ int main(void)
         TEST(a_file_system_need_not_support_preallocation),
         TEST(kept_trash_leaves_at_most_8_gib_of_spare_room),
         TEST(a_refusal_names_the_limit_that_was_reached),
+        TEST(a_claim_may_pass_the_capacity_and_most_of_the_floor),
+        TEST(a_claim_keeps_to_the_quota_of_the_options_and_evicts_trash),
         TEST(a_chunk_of_the_largest_size_is_staged_and_resumed),
         TEST(a_leaf_that_is_uploaded_again_counts_once),
     };

@@ -210,6 +210,7 @@ static void an_inactive_node_reports_live_losses_and_restores_protected_suspects
     UNLESS(task_after_loss() != NULL, t.is_protected, false);
     UNLESS(task_after_loss()->aim == AIM_RESTORE, r->state, DSDN_REPLICA_LIVE);
     assert_true(task_after_loss()->rebuilds);
+    r->state = DSDN_REPLICA_LIVE;
     set_duty(0, DUTY(HOLD, LIVE));
     assert_int_equal(task()->aim, AIM_RESTORE);
 }

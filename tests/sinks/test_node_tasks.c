@@ -295,7 +295,7 @@ static void a_suspect_replica_counts_unless_no_node_has_its_file(void **unused)
     assert_true(counted().missing == 1 && node->unproved == 1);
     finish(job(WORK_PROVE, 1), DSDN_E_NOT_FOUND);
     look();
-    assert_true(!counted().missing && !node->unproved);
+    assert_true(!counted().missing && !node->unproved && counted().unrecoverable == 1);
 }
 
 static void a_file_that_is_bad_after_its_fetch_is_fetched_again_after_a_pause(void **unused)

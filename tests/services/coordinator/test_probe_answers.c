@@ -145,7 +145,7 @@ static void failing_nodes_are_listed_first(void **state)
     nodes[1].watched = false;
     nodes[2].stalled = true;
     nodes[3].misses = DSDN_LIVENESS_STRIKES;
-    c.prober.liveness.totals = (struct dsdn_liveness_totals){1, 2, 3, 4, 5, 6, 7};
+    c.prober.liveness.totals = (struct dsdn_liveness_totals){1, 2, 3, 4, 5, 6, 7, 8};
     render(node_health_list);
     says("\"reachable\":1,\"unreachable\":2,\"unknown\":3,\"replicas_unavailable\":5,\"chunks_degraded\":6,\"chunks_unavailable\":7,");
     assert_true(says("\"id\":\"03") < says("\"id\":\"04") && says("\"id\":\"04") < says("\"id\":\"01"));
@@ -168,7 +168,7 @@ static void each_metric_has_its_own_counter(void **state)
     struct dsdn_liveness *l = &c.prober.liveness;
     char line[80];
     (void)state;
-    l->totals = (struct dsdn_liveness_totals){1, 2, 3, 4, 5, 6, 7};
+    l->totals = (struct dsdn_liveness_totals){1, 2, 3, 4, 5, 6, 7, 8};
     l->results[DSDN_PROBE_BAD_REPLICA] = 8, l->results[DSDN_PROBE_SKIPPED] = 9;
     c.prober.isolated_passed = 10, c.prober.isolated_failed = 11;
     l->up = 0; /* a network without nodes has no mass failure */

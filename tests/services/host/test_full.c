@@ -1,6 +1,7 @@
 /* link: --wrap=dsdn_pages_refusals */
 /* A full disk is borne, and one that loses what it took is not. */
 #include "services/host/full.h"
+#include "net/clock.h"
 #include "tests/support/fail_call.h"
 #include "statemachine/state_dir.h"
 
@@ -42,6 +43,21 @@ static void room_in_vain(void **state)
     assert_int_equal(borne, 5);
 }
 
+static void attempts_become_rare_until_space_is_freed(void **state)
+{
+    (void)state;
+    struct full f = {.on = true, .dir = "/nowhere"};
+    f.since_ms = f.failed_ms = clock_ticks() - 2000;
+    assert_false(full_rests(&f));
+    f.since_ms -= 3600000;
+    assert_true(full_rests(&f));
+    f.dir = DSDN_SOURCE_DIR;
+    assert_false(full_rests(&f));
+    f.dir = "/nowhere";
+    f.failed_ms -= 60000;
+    assert_false(full_rests(&f));
+}
+
 static uint64_t refusals;
 
 INSTEAD(uint64_t, dsdn_pages_refusals, (void))
@@ -66,6 +82,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(no_room),
+        cmocka_unit_test(attempts_become_rare_until_space_is_freed),
         cmocka_unit_test(room_in_vain),
         cmocka_unit_test(a_full_state_directory_or_a_success_restarts_the_count),
     };

@@ -234,6 +234,35 @@ static void a_wrong_clock_takes_two_blocks_and_a_minute(void **unused)
     assert_has(said, "the local clock is 62 s behind");
 }
 
+/* Three blocks arrive from peers, ten seconds apart. */
+static bool unfit_after_blocks(int64_t ahead_s, uint64_t block_ms, bool connected)
+{
+    struct dsdn_da peers = *view.da;
+    struct health_view v = view;
+    peers.from_peers = true;
+    v.da = &peers;
+    v.peers_tip = (struct dsdn_da_head){1, UINT64_C(1800000000000)};
+    v.time_ms = v.peers_tip.time_ms + (uint64_t)(1000 * ahead_s);
+    health = (struct health){.code = NULL};
+    for (; v.peers_tip.height <= 3; v.peers_tip.height++) {
+        v.peers_tip.time_ms += block_ms;
+        v.now_ms += 10000;
+        v.time_ms += 10000;
+        health_begin(&health, &v);
+        health_judge_clock(&health, &v, connected);
+    }
+    return health.code && strcmp(health.code, "CLOCK") == 0 && health.clock.on;
+}
+
+static void a_clock_that_stops_the_work_is_the_reason(void **unused)
+{
+    (void)unused;
+    assert_true(unfit_after_blocks(301, 10000, true) && !unfit_after_blocks(300, 10000, true));
+    assert_true(unfit_after_blocks(61, 10000, false) && !unfit_after_blocks(60, 10000, false));
+    assert_true(unfit_after_blocks(-11, 10000, true) && !unfit_after_blocks(-10, 10000, true));
+    assert_false(unfit_after_blocks(7200, 600000, false)); /* the peers are catching up */
+}
+
 /* ---- reporting ---- */
 
 static void unready_for(const char *code, uint64_t ms)
@@ -456,6 +485,7 @@ int main(void)
         TEST(a_chain_stands_still_after_ten_usual_intervals),
         TEST(the_usual_interval_moves_by_an_eighth),
         TEST(only_peers_can_withdraw_a_head),
+        TEST(a_clock_that_stops_the_work_is_the_reason),
         TEST(a_wrong_clock_takes_two_blocks_and_a_minute),
         TEST(a_reason_is_logged_once_after_three_seconds),
         TEST(reasons_that_others_log_are_not_logged_again),

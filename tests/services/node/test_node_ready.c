@@ -74,6 +74,27 @@ static void expect(const char *code, const char *text)
     if (!strstr(h.message, text)) fail_msg("no \"%s\" in: %s", text, h.message);
 }
 
+static void a_node_declines_for_its_own_troubles_but_not_for_its_status(void **state)
+{
+    (void)state;
+    assert_int_equal(node_declines(&node), DSDN_DECLINE_BRIEFLY);
+    node.followed_ms = clock_ticks() - 5001;
+    assert_int_equal(node_declines(&node), DSDN_DECLINE_BEHIND);
+    set_status(DSDN_NODE_QUARANTINED, DSDN_REASON_UNREACHABLE);
+    node.declined_ms = clock_ticks();
+    expect("NOT_ACTIVE", "takes chunks again");
+    assert_int_equal(node_declines(&node), DSDN_DECLINE_NONE);
+    posting.on = true;
+    expect("CANNOT_SUBMIT", "");
+    assert_int_equal(node_declines(&node), DSDN_DECLINE_SUBMIT);
+    posting.on = false;
+    runs_twice = true;
+    expect("RUNS_TWICE", "");
+    assert_int_equal(node_declines(&node), DSDN_DECLINE_TWICE);
+    node.host.connectivity.partition.state = PARTITION_CUT_OFF;
+    assert_int_equal(node_declines(&node), DSDN_DECLINE_SUBMIT);
+}
+
 static void each_status_has_its_reason(void **state)
 {
     (void)state;
@@ -129,7 +150,8 @@ static void the_most_serious_reason_is_given(void **state)
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {TEST(each_status_has_its_reason), TEST(the_last_probe_decides_about_reach),
+    const struct CMUnitTest tests[] = {TEST(a_node_declines_for_its_own_troubles_but_not_for_its_status),
+        TEST(each_status_has_its_reason), TEST(the_last_probe_decides_about_reach),
                                        TEST(the_most_serious_reason_is_given)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

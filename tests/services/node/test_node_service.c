@@ -744,14 +744,15 @@ static void each_metric_has_its_own_value(void **state)
         "scrub_read_bytes", "scrub_lost",       "scrub_orphans",    "bids_open",         "bids_leading",    "bids_bonds",
         "bids_placed",      "pay_refused",      "compute_most",     "said_accepted",     "said_direct",     "said_relayed",
         "disk_stored_cnt",  "disk_stored_bytes", "disk_staged_bytes", "disk_trash_bytes", "disk_bad_bytes", "disk_room_bytes",
-        "disk_free_bytes"};
+        "disk_free_bytes",  "chunks_missing"};
     struct figure figures[HOST_SERVICE_FIGURES];
     size_t found = 0;
     (void)state;
     t.options.computes = 27;
     start();
-    t.counts = (struct dsdn_node_counts){1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, .playing = 17};
-    node.upkeep = (struct upkeep){.read_cnt = 18, .read_bytes = 19, .lost_cnt = 20, .orphan_cnt = 21};
+    t.counts = (struct dsdn_node_counts){1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, .playing = 17, .missing = 38, .vanished = 1};
+    node.host.has_state = node.follows = true;
+    node.upkeep = (struct upkeep){.read_cnt = 18, .read_bytes = 19, .lost_cnt = 19, .orphan_cnt = 21};
     t.bids = (struct dsdn_node_bids){.open = 22, .leading = 23, .bonds = 24, .placed = 25};
     t.unpaid.receipts = 26;
     node.host.post.posted = 27, node.host.aside.posted = 1;
