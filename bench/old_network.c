@@ -280,7 +280,7 @@ static const struct cli_option options[] = {
 int main(int argc, char **argv)
 {
     static const struct cli_command commands[] = {
-        {"", 1, 1, 1, "[options] DIR", "Creates DIR with genesis.json, key and data for a coordinator, and devnet for dsdn-devnet --home.", run},
+        {"", 1, 1, 1, "[options] DIR", "Creates DIR with genesis.json, key and data for a coordinator, and devnet for dsdn-devnet --home.", .run = run},
         {.name = NULL}};
     struct options o = {
         .keep_ms = WEEK_MS, .events = UINT64_MAX, .step_ms = 2600, .validator_cnt = 100, .rotate_every = UINT32_MAX, .foreign_k = 8};

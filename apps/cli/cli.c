@@ -18,8 +18,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define OPTIONS_MAX 256u /* of one program */
-
 struct parse {
     const struct cli *cli;
     const struct cli_command *command;
@@ -27,7 +25,8 @@ struct parse {
     struct cli_arguments *arguments;
     const char *env_file;
     bool helped;
-    bool given[OPTIONS_MAX]; /* by option, in the order of the table */
+    struct cli_rows rows;     /* the options that are accepted; all of them until there is a command */
+    bool given[CLI_ROWS_MAX]; /* for each of these */
     struct dsdn_error *error;
 };
 
@@ -57,10 +56,20 @@ static const char *space_before(const char *name)
     return *name ? " " : "";
 }
 
-static bool takes(const struct parse *p, const struct cli_option *o)
+static void choose_command(struct parse *p, const struct cli_command *command)
 {
-    uint64_t command = p->command->bit, alike = p->cli->alike;
-    return o->commands & (command & alike ? command | alike : command);
+    struct cli_command widened = *command;
+    if (widened.bit & p->cli->alike) widened.bit |= p->cli->alike;
+    p->command = command;
+    p->rows = cli_rows_of(p->cli, &widened);
+}
+
+static void *field_of(const struct parse *p, const struct cli_option *o)
+{
+    if (o->offset < CLI_OWN_BASE) return (uint8_t *)p->options + o->offset;
+    const struct cli_command *owner = p->cli->commands; /* the line may name none */
+    while (!cli_takes(p->cli, owner, o)) owner++;
+    return (uint8_t *)owner->own + (o->offset - CLI_OWN_BASE);
 }
 
 /* ---- one option ---- */
@@ -79,8 +88,9 @@ static int unknown_option(const struct parse *p, const char *typed, size_t len)
     if (typed[1] != '-') return dsdn_fail(p->error, DSDN_E_USAGE, "unknown option \"%.40s\"%s%s", typed, stop, hint);
     snprintf(name, sizeof name, "%.*s", len < 63 ? (int)len : 63, typed + 2);
     struct dsdn_guess guess = dsdn_guess_for(name);
-    for (const struct cli_option *o = p->cli->options; o->name; o++) {
-        if (o->commands & c->bit)
+    const struct cli_rows all = cli_rows_all(p->cli);
+    CLI_EACH(o, all) {
+        if (!c->run || cli_takes(p->cli, c, o))
             dsdn_guess_offer(&guess, o->name);
         else if (is_named(p->cli, o->name, 2, name, strlen(name)))
             return dsdn_fail(p->error, DSDN_E_USAGE, "--%s is not an option of `%s%s%s`%s%s", name, p->cli->program,
@@ -95,15 +105,15 @@ static int unknown_option(const struct parse *p, const char *typed, size_t len)
 
 static const struct cli_option *option_find(const struct parse *p, const char *name, size_t len)
 {
-    for (const struct cli_option *o = p->cli->options; o->name; o++)
-        if (takes(p, o) && is_named(p->cli, o->name, 2, name, len)) return o;
+    CLI_EACH(o, p->rows)
+        if (is_named(p->cli, o->name, 2, name, len)) return o;
     return NULL;
 }
 
 static const struct cli_option *letter_find(const struct parse *p, char letter)
 {
-    for (const struct cli_option *o = p->cli->options; o->name; o++)
-        if (takes(p, o) && o->letter == letter) return o;
+    CLI_EACH(o, p->rows)
+        if (o->letter == letter) return o;
     return NULL;
 }
 
@@ -120,7 +130,7 @@ bool cli_duration(const char *text, uint64_t *ms)
 /* `by` is how the user said it: "option --seed", or the name of a variable. */
 static int option_set(struct parse *p, const struct cli_option *o, const char *by, const char *value)
 {
-    uint8_t *field = (uint8_t *)p->options + o->offset;
+    uint8_t *field = field_of(p, o);
     struct cli_list *list = (struct cli_list *)(void *)field;
     uint64_t number;
     if (o->kind != CLI_FLAG && !*value)
@@ -169,8 +179,8 @@ static bool flags_take(struct parse *p, const char *letters)
         if (!letter_find(p, *c) || letter_find(p, *c)->kind != CLI_FLAG) return false;
     for (const char *c = letters; *c; c++) {
         const struct cli_option *o = letter_find(p, *c);
-        p->given[o - p->cli->options] = true;
-        *((bool *)p->options + o->offset) = true;
+        p->given[cli_row_index(&p->rows, o)] = true;
+        *(bool *)field_of(p, o) = true;
     }
     return true;
 }
@@ -200,9 +210,9 @@ static int option_take(struct parse *p, int argc, char **argv, int *i)
                              o->argument);
         value = argv[++*i];
     }
-    if (o->kind == CLI_TEXT && o->most == 1 && p->given[o - p->cli->options])
+    if (o->kind == CLI_TEXT && o->most == 1 && p->given[cli_row_index(&p->rows, o)])
         return dsdn_fail(p->error, DSDN_E_USAGE, "%s can be given only once: --%s %s (%s)", by, o->name, o->argument, o->doc);
-    p->given[o - p->cli->options] = true;
+    p->given[cli_row_index(&p->rows, o)] = true;
     return option_set(p, o, by, value);
 }
 
@@ -212,9 +222,9 @@ static int option_take(struct parse *p, int argc, char **argv, int *i)
 static int take_values(struct parse *p, const struct env_file *file, bool environment)
 {
     int rc = DSDN_OK;
-    for (const struct cli_option *o = p->cli->options; o->name && !rc; o++) {
-        bool *given = &p->given[o - p->cli->options];
-        if (!o->variable || *given || !(o->commands & p->command->bit)) continue;
+    CLI_EACH(o, p->rows) {
+        bool *given = &p->given[cli_row_index(&p->rows, o)];
+        if (rc || !o->variable || *given || !cli_takes(p->cli, p->command, o)) continue;
         const char *value = environment ? getenv(o->variable) : env_file_value(file, o->variable);
         const char *found = env_file_found(file);
         if (!value || !*value) continue;
@@ -243,9 +253,9 @@ static int export_client_variables(const struct env_file *file, struct dsdn_erro
     return DSDN_OK;
 }
 
-static bool reads_variable(const void *cli, const char *variable)
+static bool reads_variable(const void *rows, const char *variable)
 {
-    for (const struct cli_option *o = ((const struct cli *)cli)->options; o->name; o++)
+    CLI_EACH(o, *(const struct cli_rows *)rows)
         if (o->variable && strcmp(o->variable, variable) == 0) return true;
     for (const char *const *name = client_variables; *name; name++)
         if (strcmp(*name, variable) == 0) return true;
@@ -254,10 +264,11 @@ static bool reads_variable(const void *cli, const char *variable)
 
 static int take_environment(struct parse *p)
 {
+    const struct cli_rows all = cli_rows_all(p->cli);
     struct env_file *file = NULL;
     int rc = take_values(p, NULL, true);
     if (!rc && (p->env_file || (p->cli->finds_env_file && option_find(p, "env-file", 8))))
-        rc = env_file_load_own(p->env_file, &(struct env_names){reads_variable, p->cli}, &file, p->error);
+        rc = env_file_load_own(p->env_file, &(struct env_names){reads_variable, &all}, &file, p->error);
     if (!rc) rc = take_values(p, file, false);
     if (!rc) rc = export_client_variables(file, p->error);
     /* Only now it is known where the settings are. */
@@ -279,8 +290,9 @@ const char *cli_suggest(const struct cli *cli, const char *typed)
 /* Whether the word, with dashes, is an option of what the program does without a command. */
 static bool lacks_dashes(const struct cli *cli, const char *typed)
 {
-    for (const struct cli_option *o = cli->options; o->name && !*cli->commands[0].name; o++)
-        if (o->commands & cli->commands[0].bit && strcmp(o->name, typed) == 0) return true;
+    const struct cli_rows rows = cli_rows_of(cli, cli->commands);
+    CLI_EACH(o, rows)
+        if (!*cli->commands->name && strcmp(o->name, typed) == 0) return true;
     return false;
 }
 
@@ -316,12 +328,16 @@ static const struct cli_command *parent_of(const struct cli *cli, const char *ty
 /* The only command that has the flag --TYPED, or NULL. */
 static const struct cli_command *command_with_flag(const struct cli *cli, const char *typed)
 {
-    for (const struct cli_option *o = cli->options; o->name; o++) {
-        if (o->argument || strcmp(o->name, typed) != 0) continue;
-        for (const struct cli_command *c = cli->commands; c->name; c++)
-            if (*c->name && c->bit == o->commands) return c;
+    const struct cli_command *found = NULL;
+    for (const struct cli_command *c = cli->commands; c->name; c++) {
+        const struct cli_rows rows = cli_rows_of(cli, c);
+        CLI_EACH(o, rows) {
+            if (o->argument || strcmp(o->name, typed) != 0) continue;
+            if (found || !*c->name) return NULL;
+            found = c;
+        }
     }
-    return NULL;
+    return found;
 }
 
 static int unknown_command(const struct cli *cli, const char *typed, struct dsdn_error *error)
@@ -398,21 +414,23 @@ static void command_first(const struct parse *p, int argc, char **argv)
 /* Completes the options from the environment, and warns about those that will have no effect. */
 static int finish(struct parse *p)
 {
-    bool typed[OPTIONS_MAX];
+    bool typed[CLI_ROWS_MAX];
     memcpy(typed, p->given, sizeof typed);
     int rc = take_environment(p);
     if (rc) return rc;
-    for (const struct cli_option *o = p->cli->options; o->name; o++)
-        if (o->kind == CLI_FLAG && !*((const bool *)p->options + o->offset)) p->given[o - p->cli->options] = false;
-    cli_warn_unused(&(struct cli_usage){p->cli, p->command, p->arguments, typed, p->given}, stderr);
+    CLI_EACH(o, p->rows)
+        if (o->kind == CLI_FLAG && !*(const bool *)field_of(p, o)) p->given[cli_row_index(&p->rows, o)] = false;
+    cli_warn_unused(&(struct cli_usage){p->cli, p->command, p->arguments, &p->rows, typed, p->given}, stderr);
     return DSDN_OK;
 }
 
 /* The command of a line that names none: the first one, or cli.implied if the line has an option that only that one takes. */
 static const struct cli_command *unnamed_command(const struct cli *cli, int argc, char **argv)
 {
-    const struct parse plain = {.cli = cli, .command = cli->commands};
-    const struct parse implied = {.cli = cli, .command = cli->implied ? command_find(cli, cli->implied) : NULL};
+    struct parse plain = {.cli = cli}, implied = {.cli = cli};
+    const struct cli_command *other = cli->implied ? command_find(cli, cli->implied) : NULL;
+    choose_command(&plain, cli->commands);
+    if (other) choose_command(&implied, other);
     for (int at = 1; implied.command && at < argc && argv[at][0] == '-' && argv[at][1]; at += 1 + wants_word(&plain, argv[at])) {
         const char *name = argv[at] + 2;
         size_t len = strcspn(name, "=");
@@ -424,18 +442,19 @@ static const struct cli_command *unnamed_command(const struct cli *cli, int argc
 int cli_parse(const struct cli *cli, int argc, char **argv, void *options, const struct cli_command **command,
               struct cli_arguments *arguments, bool *helped, struct dsdn_error *error)
 {
-    static const struct cli_command none = {.name = "", .bit = CLI_ALL, .usage = "COMMAND"};
+    static const struct cli_command none = {.name = "", .usage = "COMMAND"};
     const struct cli_command *first = &cli->commands[0];
     struct parse p = {
         .cli = cli, .command = &none, .options = options, .arguments = arguments, .error = error};
     *arguments = (struct cli_arguments){.cnt = 0};
+    p.rows = cli_rows_all(cli);
     command_first(&p, argc, argv);
     const struct cli_command *found = argc > 1 ? command_find(cli, argv[1]) : NULL;
     int skip = found ? 2 : 1;
     if (!found && argc > 1 && *argv[1] != '-' && (*first->name || !first->most))
         return unknown_command(cli, argv[1], error);
     if (!found && !*first->name) found = unnamed_command(cli, argc, argv);
-    if (found) p.command = found;
+    if (found) choose_command(&p, found);
     int rc = take_all(&p, argc - skip, argv + skip);
     *command = found;
     *helped = p.helped;
@@ -566,11 +585,11 @@ static void print_usage(const struct cli *cli, const char *usage, FILE *out)
     print_lines(out, usage, before, below);
 }
 
-static void print_options(const struct cli *cli, uint64_t commands, FILE *out)
+static void print_options(const struct cli *cli, const struct cli_command *command, FILE *out)
 {
-    for (const struct cli_option *o = cli->options; o->name; o++) {
+    const struct cli_rows rows = cli_rows_of(cli, command);
+    CLI_EACH(o, rows) {
         char left[64];
-        if (!(o->commands & commands)) continue;
         int len = o->letter ? snprintf(left, sizeof left, "-%c, --%s", o->letter, o->name)
                             : snprintf(left, sizeof left, "    --%s", o->name);
         if (o->argument) snprintf(left + len, sizeof left - (size_t)len, " %s", o->argument);
@@ -589,7 +608,7 @@ void cli_help(const struct cli *cli, const struct cli_command *command, FILE *ou
     print_lines(out, command->doc, "", "");
     if (alias_of(cli, command->name, 0)) fprintf(out, "Alias: %s %s\n", cli->program, alias_of(cli, command->name, 0));
     fputs("\noptions:\n", out);
-    print_options(cli, command->bit, out);
+    print_options(cli, command, out);
 }
 
 static void print_summaries(const struct cli_summary *lines, FILE *out)
@@ -636,10 +655,12 @@ void cli_version(const struct cli *cli, FILE *out)
 
 void cli_man(const struct cli *cli, FILE *out)
 {
-    for (const struct cli_command *c = cli->commands; c->name; c++)
-        for (const struct cli_option *o = cli->options; o->name; o++) {
+    for (const struct cli_command *c = cli->commands; c->name; c++) {
+        const struct cli_rows rows = cli_rows_of(cli, c);
+        CLI_EACH(o, rows) {
             const char *alias = alias_of(cli, o->name, 2);
-            if (o->commands & c->bit) fprintf(out, "%s %s\n", called(cli, c), o->name);
-            if (o->commands & c->bit && alias) fprintf(out, "%s %s\n", called(cli, c), alias);
+            fprintf(out, "%s %s\n", called(cli, c), o->name);
+            if (alias) fprintf(out, "%s %s\n", called(cli, c), alias);
         }
+    }
 }

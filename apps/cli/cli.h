@@ -1,6 +1,6 @@
-/* cli.h: the command line of every program of this project.  A program has one table of commands and one of
- * options; parsing, --help, `help COMMAND`, completion for shells, suggestions for mistyped names and the
- * check of the man pages all read these two.
+/* cli.h: the command line of every program of this project.  A program has a table of commands.  Either each
+ * command points to its lists of options, or one table of options names the commands by bits.  Parsing, help,
+ * completion for shells, suggestions for mistyped names and the check of the man pages all read these.
  *
  * A value comes from the first of: the option, its variable of the environment, the same variable in the
  * environment file, in the program's settings, the default that the program put there.  The environment file
@@ -10,12 +10,14 @@
 
 #include "log/error.h"
 
+#include <stddef.h>
 #include <stdio.h>
 
 #define CLI_ARGUMENTS_MAX 1024u  /* positional arguments */
 #define CLI_ARGUMENT_MAX  65536u /* bytes of one argument */
 #define CLI_LIST_MAX      8u     /* times an option that may be repeated */
 #define CLI_DAYS_MAX      36500u /* of a duration */
+#define CLI_LISTS_MAX     24u    /* lists of options of one command */
 #define CLI_ALL           UINT64_MAX
 
 enum cli_kind {
@@ -38,15 +40,19 @@ struct cli_option {
     char letter;      /* 0: none */
     enum cli_kind kind;
     const char *argument; /* what help calls the value; NULL of a flag */
-    size_t offset;        /* of the field in the program's options */
+    size_t offset;        /* of the field in the program's options, or CLI_OWN */
     uint64_t least, most;
-    uint64_t commands;    /* bits of those that take it */
+    uint64_t commands;    /* bits of those that take it; unused in a command's list */
     const char *variable; /* of the environment; NULL: none */
     /* What a shell may complete: words separated by spaces, "FILE" or "DIR".  NULL: nothing. */
     const char *words;
     const char *doc;
     bool (*read)(void *options, const char *value);
 };
+
+/* The offset of an option whose field is in the struct that its command names as `own`. */
+#define CLI_OWN_BASE        (SIZE_MAX / 2 + 1)
+#define CLI_OWN(own, field) (CLI_OWN_BASE + offsetof(__typeof__(own), field))
 
 /* The option --ca-file, for the table of every program that makes HTTPS requests.  It sets SSL_CERT_FILE, which
  * each of the program's connections reads. */
@@ -70,17 +76,20 @@ struct cli_arguments {
 
 struct cli_command {
     const char *name; /* "": what the program does without a command; the first one */
-    uint64_t bit;
+    uint64_t bit;     /* 0: it takes all of the program's table, and its lists */
     uint32_t least, most; /* positional arguments */
     const char *usage;    /* lines separated by \n, without the program's name */
     const char *doc;      /* paragraphs of plain text */
     int (*run)(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
+    const struct cli_option *options[CLI_LISTS_MAX]; /* each list ends with a NULL name */
+    const struct cli_scope *scopes;                  /* instead of the program's; may be NULL */
+    void *own;                                       /* holds the defaults and values of CLI_OWN options */
 };
 
 /* Options that only some forms of a command use (scope.h).  Each string is a list of words separated by spaces:
  * options with their dashes, or values of the command's first argument. */
 struct cli_scope {
-    uint64_t commands;
+    uint64_t commands; /* unused in a command's scopes */
     const char *options;
     const char *only_with; /* they take effect if one of these is present; NULL: always */
     const char *not_with;  /* they take none if one of these is present; may be NULL */

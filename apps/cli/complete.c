@@ -1,5 +1,5 @@
 /* complete.c: what makes shells complete a program, from its own tables. */
-#include "apps/cli/cli.h"
+#include "apps/cli/rows.h"
 
 #include <string.h>
 
@@ -26,10 +26,13 @@ static bool is_path(const char *words)
     return strcmp(words, "FILE") == 0 || strcmp(words, "DIR") == 0;
 }
 
-static void put_options(const struct cli *cli, uint64_t commands, FILE *out)
+/* `command` NULL: only --help. */
+static void put_options(const struct cli *cli, const struct cli_command *command, FILE *out)
 {
-    for (const struct cli_option *o = cli->options; o->name; o++)
-        if (o->commands & commands) fprintf(out, "--%s ", o->name);
+    if (command) {
+        const struct cli_rows rows = cli_rows_of(cli, command);
+        CLI_EACH(o, rows) fprintf(out, "--%s ", o->name);
+    }
     fputs("--help", out);
 }
 
@@ -49,20 +52,21 @@ static void bash(const struct cli *cli, FILE *out)
     fprintf(out,
             "%s() {\n    local word=${COMP_WORDS[COMP_CWORD]} options words\n    case ${COMP_WORDS[1]} in\n",
             name);
-    uint64_t rest = 0;
+    const struct cli_command *rest = NULL;
     for (const struct cli_command *c = cli->commands; c->name; c++) {
         if (!*c->name) {
-            rest = c->bit;
+            rest = c;
             continue;
         }
         fprintf(out, "    %s) options='", c->name);
-        put_options(cli, c->bit, out);
+        put_options(cli, c, out);
         fputs("' ;;\n", out);
     }
     fputs("    *) options='", out);
     put_options(cli, rest, out);
     fputs("' ;;\n    esac\n    case ${COMP_WORDS[COMP_CWORD-1]} in\n", out);
-    for (const struct cli_option *o = cli->options; o->name; o++) {
+    const struct cli_rows all = cli_rows_all(cli);
+    CLI_EACH(o, all) {
         if (!o->argument) continue;
         fprintf(out, o->letter ? "    --%s | -%c) " : "    --%s) ", o->name, o->letter);
         fprintf(out, "words='%s' ;;\n", o->words && !is_path(o->words) ? o->words : "");
@@ -78,14 +82,14 @@ static void bash(const struct cli *cli, FILE *out)
 
 /* The condition for an option: behind one of its commands or, when it needs none, not behind one of the
  * others. */
-static void fish_commands(const struct cli *cli, uint64_t commands, FILE *out)
+static void fish_commands(const struct cli *cli, const struct cli_option *option, FILE *out)
 {
     const struct cli_command *first = cli->commands;
-    bool bare = !*first->name && commands & first->bit;
+    bool bare = !*first->name && cli_takes(cli, first, option);
     const char *before = bare ? " -n 'not __fish_seen_subcommand_from" : " -n '__fish_seen_subcommand_from",
                *end = "";
     for (const struct cli_command *c = first; c->name; c++) {
-        if (!*c->name || !(c->bit & commands) != bare) continue;
+        if (!*c->name || cli_takes(cli, c, option) == bare) continue;
         fprintf(out, "%s %s", before, c->name);
         before = "";
         end = "'";
@@ -101,9 +105,10 @@ static void fish(const struct cli *cli, FILE *out)
         put_quoted(out, c->doc, first_sentence(c->doc));
         fputc('\n', out);
     }
-    for (const struct cli_option *o = cli->options; o->name; o++) {
+    const struct cli_rows all = cli_rows_all(cli);
+    CLI_EACH(o, all) {
         fprintf(out, "complete -c %s", cli->program);
-        fish_commands(cli, o->commands, out);
+        fish_commands(cli, o, out);
         fprintf(out, " -l %s", o->name);
         if (o->letter) fprintf(out, " -s %c", o->letter);
         if (o->argument) fputs(o->words && is_path(o->words) ? " -rF" : " -x", out);

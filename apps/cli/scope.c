@@ -31,8 +31,8 @@ static bool arguments_listed(const char *words, const struct cli_arguments *argu
 /* Returns whether one of the words is the first argument or an option that is set.  A name in capitals stands for any argument. */
 static bool any_present(const struct cli_usage *u, const char *words)
 {
-    for (const struct cli_option *o = u->cli->options; o->name; o++)
-        if (u->set[o - u->cli->options] && option_listed(words, o)) return true;
+    for (size_t i = 0; i < u->rows->cnt; i++)
+        if (u->set[i] && option_listed(words, u->rows->items[i])) return true;
     return u->arguments->cnt && ((*words >= 'A' && *words <= 'Z') || arguments_listed(words, u->arguments));
 }
 
@@ -51,12 +51,12 @@ static void warn(const struct cli_usage *u, const struct cli_option *option, con
 static void check(const struct cli_usage *u, const struct cli_option *option, FILE *out)
 {
     const struct cli_command *command = u->command;
-    if (!(option->commands & command->bit)) {
+    if (!cli_takes(u->cli, command, option)) {
         warn(u, option, "with", *command->name ? command->name : u->cli->program, out);
         return;
     }
-    for (const struct cli_scope *s = u->cli->scopes; s && s->options; s++) {
-        if (!(s->commands & command->bit) || !option_listed(s->options, option)) continue;
+    for (const struct cli_scope *s = command->scopes ? command->scopes : u->cli->scopes; s && s->options; s++) {
+        if (!(command->scopes || s->commands & command->bit) || !option_listed(s->options, option)) continue;
         if (s->only_with && !any_present(u, s->only_with))
             warn(u, option, "without", s->only_with, out);
         else if (s->not_with && any_present(u, s->not_with))
@@ -69,6 +69,6 @@ static void check(const struct cli_usage *u, const struct cli_option *option, FI
 
 void cli_warn_unused(const struct cli_usage *usage, FILE *out)
 {
-    for (const struct cli_option *o = usage->cli->options; o->name; o++)
-        if (usage->typed[o - usage->cli->options]) check(usage, o, out);
+    for (size_t i = 0; i < usage->rows->cnt; i++)
+        if (usage->typed[i]) check(usage, usage->rows->items[i], out);
 }

@@ -4,13 +4,14 @@
 #ifndef DSDN_APPS_CLI_SCOPE_H
 #define DSDN_APPS_CLI_SCOPE_H
 
-#include "apps/cli/cli.h"
+#include "apps/cli/rows.h"
 
-/* What the parser found.  Both arrays are indexed like the table of options. */
+/* What the parser found.  Both arrays are indexed like the rows. */
 struct cli_usage {
     const struct cli *cli;
     const struct cli_command *command;
     const struct cli_arguments *arguments;
+    const struct cli_rows *rows;
     const bool *typed; /* on the command line; variables are often shared between programs, so they draw none */
     const bool *set;   /* from any source; for a flag: it is true */
 };

@@ -216,7 +216,7 @@ static const struct cli_summary overview[] = {
 
 int main(int argc, char **argv)
 {
-    const struct cli_command commands[] = {{"", 1, 0, 0, "[options]", describe(), run}, {.name = NULL}};
+    const struct cli_command commands[] = {{"", 1, 0, 0, "[options]", describe(), .run = run}, {.name = NULL}};
     struct dsdn_devnet_config usual;
     dsdn_devnet_config_default(&usual);
     struct options o = {.host = "127.0.0.1",

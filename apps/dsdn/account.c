@@ -13,6 +13,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+/* Options that only this file reads. */
+static struct {
+    bool direct;
+} own;
+
 static void tell_space_balance(void *self, uint32_t number, const uint8_t key[32])
 {
     struct dsdn *a = self;
@@ -38,7 +43,7 @@ static void tell_work_balance(const struct dsdn *a)
     dsdn_text_member_decimal(answer_details(), "workload_files", units);
 }
 
-int command_balance(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_balance(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct session s;
     char tokens[CLI_TOKENS_LEN];
@@ -55,7 +60,7 @@ int command_balance(void *options, const struct cli_arguments *arguments, struct
     return session_close(&s, rc);
 }
 
-int command_nonce(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_nonce(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct session s;
     (void)arguments;
@@ -66,7 +71,7 @@ int command_nonce(void *options, const struct cli_arguments *arguments, struct d
     return session_close(&s, rc);
 }
 
-int command_send(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_send(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const char *path = arguments->items[0];
     struct dsdn_submitted sent = {.struct_size = sizeof sent};
@@ -76,7 +81,7 @@ int command_send(void *options, const struct cli_arguments *arguments, struct ds
     int rc = session_begin(&s, options, AGENT_WRITES, error);
     if (!rc) rc = client_read_input(&s.client->options, client_input_path(path), DSDN_DRAFT_TEXT_MAX, &text, &len, error);
     if (!rc) rc = dsdn_typed_plain(&text, &len, error);
-    if (!rc) rc = client_submit_events(s.client, (struct dsdn_view){text, len}, (struct send_options){s.options->unsafe, s.options->direct}, &sent, error);
+    if (!rc) rc = client_submit_events(s.client, (struct dsdn_view){text, len}, (struct send_options){s.options->unsafe, own.direct}, &sent, error);
     if (rc && text && !sent.event_cnt) dsdn_error_at(error, path, DSDN_NO_OFFSET);
     bool is_soft = !rc && s.client->soft.promise.held;
     if (!rc) printf("%s: %s, nonce %llu\n", is_soft ? "sent" : "in the log", COUNTED(sent.event_cnt, "event", "events"), (unsigned long long)sent.nonce);
@@ -86,3 +91,43 @@ int command_send(void *options, const struct cli_arguments *arguments, struct ds
     free(text);
     return session_close(&s, rc);
 }
+
+/* ---- the command line ---- */
+
+static const struct cli_option balance_options[] = {
+    {"long", 'l', CLI_FLAG, NULL, AT(long_form), .doc = "show all of the account, as on a terminal"},
+    {.name = NULL}};
+
+static const struct cli_option send_options[] = {
+    {"direct", 0, CLI_FLAG, NULL, CLI_OWN(own, direct),
+     .doc = "post it to Celestia through --da, so that the sequencer cannot leave it out"},
+    {.name = NULL}};
+
+const struct cli_command balance_command = {
+    .name = "balance",
+    .usage = "balance [--owner ADDRESS] [--long]",
+    .doc = "Shows the account in tokens and USD.  Without a terminal or --long, it prints only how many tokens can be spent.  The balances\n"
+           "of your spaces follow on standard error.",
+    .options = {balance_options, owner_option, NETWORK_OPTIONS},
+    .run = command_balance,
+};
+
+const struct cli_command send_command = {
+    .name = "send",
+    .least = 1,
+    .most = 1,
+    .usage = "send EVENTS",
+    .doc = "Signs events with your key, submits them and waits for the outcome.  EVENTS is a JSON file with one event or an array of\n"
+           "events (docs/reference/events.md).",
+    .options = {send_options, unsafe_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .own = &own,
+    .run = command_send,
+};
+
+const struct cli_command nonce_command = {
+    .name = "nonce",
+    .usage = "nonce [--owner KEY]",
+    .doc = "Prints a key's next unused nonce, for --nonce of `draft`, `sign` and `dsdn-node init`.",
+    .options = {owner_option, NETWORK_OPTIONS},
+    .run = command_nonce,
+};

@@ -52,20 +52,21 @@ static void print_status(const struct dsdn_state *s, const uint8_t node[32])
         say_line(spoken("%s is registered, but not active; `dsdn stake` and its /ready show why"), id);
 }
 
-int adopt_nodes(const struct options *o, const char *const *codes, uint32_t cnt, struct dsdn_error *error)
+int adopt_nodes(const struct options *o, const struct adopt_changes *changes, const char *const *codes, uint32_t cnt,
+                struct dsdn_error *error)
 {
     struct adopt_node nodes[ADOPT_CODES_MAX] = {{.stake = 0}};
     struct dsdn_price price;
     struct session s;
     if (!cnt) return dsdn_fail(error, DSDN_E_USAGE, "`node adopt` needs the code that `dsdn-node --join` prints");
-    if (cnt > 1 && o->address) return dsdn_fail(error, DSDN_E_USAGE, "--addr is the address of one node, so give only one code");
+    if (cnt > 1 && changes->address) return dsdn_fail(error, DSDN_E_USAGE, "--addr is the address of one node, so give only one code");
     for (uint32_t i = 0; i < cnt; i++) {
         struct dsdn_error why = DSDN_ERROR_INIT;
         if (!adoption_code_parse(codes[i], &nodes[i].code, &why)) continue;
         return cnt > 1 ? dsdn_fail(error, why.code, "code %u: %s", i + 1, why.message) : client_fail(error, &why);
     }
     int rc = session_begin(&s, o, o->dry_run ? AGENT_READS : AGENT_WRITES, error);
-    if (!rc) rc = client_adopt_plan(s.client, &(struct adopt_changes){o->zone, o->address, o->id, o->capacity_gb}, nodes, cnt, &price, error);
+    if (!rc) rc = client_adopt_plan(s.client, changes, nodes, cnt, &price, error);
     if (rc) return session_close(&s, rc);
     print_plan(nodes, cnt, &price);
     client_describe_bool(answer_details(), "dry_run", o->dry_run);

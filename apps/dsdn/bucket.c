@@ -9,6 +9,12 @@
 
 #include <stdlib.h>
 
+/* Options that only this file reads. */
+static struct {
+    const char *keep, *endpoint;
+    bool deleted;
+} own;
+
 enum { SNAPSHOT_NAMES_CAP = 200 };
 
 struct call {
@@ -32,12 +38,12 @@ static int read_keep(const char *text, uint64_t *ms, struct dsdn_error *error)
 int options_for_bucket(const struct options *o, const char *name, struct bucket_settings *settings, struct dsdn_error *error)
 {
     int rc = client_bucket_settings(name, o->is_public, o->cipher, (uint8_t)o->copies, settings, error);
-    return !rc && o->keep ? read_keep(o->keep, &settings->keep_ms, error) : rc;
+    return !rc && own.keep ? read_keep(own.keep, &settings->keep_ms, error) : rc;
 }
 
 static unsigned settings_given(const struct options *o)
 {
-    return (o->copies ? BUCKET_SET_COPIES : 0u) | (o->cipher ? BUCKET_SET_ENC : 0u) | (o->keep ? BUCKET_SET_KEEP : 0u);
+    return (o->copies ? BUCKET_SET_COPIES : 0u) | (o->cipher ? BUCKET_SET_ENC : 0u) | (own.keep ? BUCKET_SET_KEEP : 0u);
 }
 
 /* ---- changes ---- */
@@ -58,7 +64,7 @@ static int configure(struct call *c, unsigned which, struct dsdn_error *error)
 /* lenient: a writer that cannot be asked is only a warning. */
 static int flush_writers(struct call *c, bool lenient, struct dsdn_error *error)
 {
-    const struct writers_query query = {*c->settings.name ? c->settings.name : NULL, c->options->s3.endpoint,
+    const struct writers_query query = {*c->settings.name ? c->settings.name : NULL, own.endpoint,
                                         true, lenient, .variable = getenv};
     return client_space_ask_writers(c->space, &query, NULL, error);
 }
@@ -71,7 +77,7 @@ static int settle_keep(struct call *c, struct dsdn_error *error)
     agent_warn(c->session.client,
                spoken("warning: the history is kept for %s, as for the deleted bucket of this name; `dsdn bucket set %s --keep %s --force` shortens both"),
                report_duration(spoken, bucket_settings(c->bucket)->keep_ms, keep), c->settings.name,
-               c->options->keep);
+               own.keep);
     return DSDN_OK;
 }
 
@@ -300,14 +306,14 @@ static int list(struct call *c, struct dsdn_error *error)
     answer_list("buckets");
     CLIENT_SPACE_AWAIT(
         rc, c->space, error,
-        space_list(c->space->space, c->options->deleted ? list_if_deleted : list_bucket, c, error));
+        space_list(c->space->space, own.deleted ? list_if_deleted : list_bucket, c, error));
     return rc;
 }
 
 static int status(struct call *c, struct dsdn_error *error)
 {
     const struct writers_query query = {
-        .bucket = c->bucket ? c->settings.name : NULL, .endpoint = c->options->s3.endpoint, .lenient = true, .variable = getenv};
+        .bucket = c->bucket ? c->settings.name : NULL, .endpoint = own.endpoint, .lenient = true, .variable = getenv};
     struct writers_backlog others;
     int rc = client_space_ask_writers(c->space, &query, &others, error);
     if (rc) return rc;
@@ -354,8 +360,8 @@ static int read_arguments(struct call *c, const struct action *action, const str
         return dsdn_fail(error, DSDN_E_USAGE, "usage: dsdn bucket %s%s", action->name, action->arguments);
     if (action->run == set && c->options->is_public)
         return dsdn_fail(error, DSDN_E_USAGE, "whether a bucket is public cannot be changed; copy its files to a new one");
-    if (c->options->s3.endpoint &&
-        (!strstr(c->options->s3.endpoint, "://") || dsdn_http_check(c->options->s3.endpoint, NULL)))
+    if (own.endpoint &&
+        (!strstr(own.endpoint, "://") || dsdn_http_check(own.endpoint, NULL)))
         return dsdn_fail(error, DSDN_E_USAGE, "--endpoint must be http://HOST[:PORT] or https://HOST[:PORT]");
     if (!cnt) return DSDN_OK;
     if (action->takes == TOKENS || action->takes == TOKENS_OR_ALL) {
@@ -368,7 +374,7 @@ static int read_arguments(struct call *c, const struct action *action, const str
     return address_parse("the reader", key, c->settings.readers[0], error);
 }
 
-int command_bucket(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_bucket(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct call c = {.options = options};
     const struct action *action = actions;
@@ -380,7 +386,7 @@ int command_bucket(void *options, const struct cli_arguments *arguments, struct 
     const struct client_space_options how = {.number = c.options->space,
                                              .writes = action->writes,
                                              .days = (uint32_t)c.options->days,
-                                             .with_deleted = c.options->deleted};
+                                             .with_deleted = own.deleted};
     rc = session_open(&c.session, c.options, error);
     if (!rc) rc = client_space_open(c.session.client, &how, &c.space, error);
     bool even_if_lost = action->run == delete && c.options->force;
@@ -394,3 +400,64 @@ int command_bucket(void *options, const struct cli_arguments *arguments, struct 
     client_space_close(c.space);
     return session_close(&c.session, rc);
 }
+
+/* ---- the command line ---- */
+
+static const struct cli_option bucket_options[] = {
+    {"keep", 0, CLI_TEXT, "TIME", CLI_OWN(own, keep),
+     .doc = "how long earlier states of a bucket are kept, such as 0, 30m or 7d (30d; 24h on a development network)"},
+    {"public", 0, CLI_FLAG, NULL, AT(is_public), .doc = "do not encrypt: anyone can read the bucket"},
+    {"force", 0, CLI_FLAG, NULL, AT(force),
+     .doc = "delete files and snapshots; shorten the history; release or flush without the bucket's writer"},
+    {"endpoint", 0, CLI_TEXT, "URL", CLI_OWN(own, endpoint),
+     .doc = "also ask the S3 gateway at this URL, now and from now on"},
+    {"deleted", 0, CLI_FLAG, NULL, CLI_OWN(own, deleted),
+     .doc = "list the deleted buckets that can still be restored"},
+    {"read-data", 0, CLI_FLAG, NULL, AT(read_data), .doc = "read every file from the nodes"},
+    {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650,
+     .doc = "keep the rent of the space paid for this long (30)"},
+    {.name = NULL}};
+
+static const struct cli_scope bucket_scopes[] = {
+    {.options = "--copies --cipher --keep --public", .only_with = "create set"},
+    {.options = "--force", .only_with = "create set flush delete release"},
+    {.options = "--endpoint", .only_with = "flush status take-over release"},
+    {.options = "--deleted", .only_with = "list"},
+    {.options = "--at", .only_with = "undelete verify"},
+    {.options = "--read-data --exclude --exclude-from --no-ignore", .only_with = "verify"},
+    {.options = "--days --gas-price", .not_with = "list status history verify"},
+    {.options = "--days", .not_with = "fund"},
+    {.options = NULL}};
+
+const struct cli_command bucket_command = {
+    .name = "bucket",
+    .least = 1,
+    .most = 4,
+    .usage = "bucket create NAME [--copies N] [--cipher NAME | --public] [--keep TIME]\n"
+             "bucket list [--deleted]\n"
+             "bucket status [NAME]\n"
+             "bucket flush [NAME] [--endpoint URL]\n"
+             "bucket set NAME [--copies N] [--cipher NAME] [--keep TIME]\n"
+             "bucket share|unshare NAME KEY\n"
+             "bucket take-over|release|delete NAME [--force]\n"
+             "bucket fund TOKENS\n"
+             "bucket withdraw TOKENS|all\n"
+             "bucket undelete NAME [--at WHEN]\n"
+             "bucket verify NAME[/PREFIX] [--read-data | FOLDER] [--at WHEN]\n"
+             "bucket history|compact|purge NAME\n"
+             "bucket snapshot create|delete NAME SNAPSHOT\n"
+             "bucket snapshot list NAME",
+    .doc = "Manages buckets, which hold folders and S3 objects.  `flush` returns when all writes of this home and of the S3 gateways are in\n"
+           "the log.  `share` lets the owner of a public key read a bucket, at the address that it prints.  `take-over` makes this machine\n"
+           "the only writer of a bucket, and `release` lets any machine with the key write.\n"
+           "`history` lists the commits that `--at` can read, `snapshot` keeps one, and `verify` checks them all.  `compact` frees packs where\n"
+           "that saves money.  `purge` drops the history, and removes deleted data from the nodes unless a snapshot needs its pack.\n"
+           "With --read-data or a FOLDER to compare with, `verify` reads every file from the nodes.  `undelete` restores a deleted bucket.\n"
+           "Buckets belong to a space, which has its own balance and rent.  Commands move the tokens that it needs; `fund` gives it more,\n"
+           "for a gateway, and `withdraw` takes them back.",
+    .options = {bucket_options, no_ignore_option, cipher_option, at_option, exclude_options, copies_option,
+                space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .scopes = bucket_scopes,
+    .own = &own,
+    .run = command_bucket,
+};

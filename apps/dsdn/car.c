@@ -13,7 +13,7 @@ static void print_root(const char *cid)
     dsdn_text_member_string(answer_item("roots"), "cid", cid);
 }
 
-int command_car(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_car(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
     bool imports = !strcmp(arguments->items[0], "import");
@@ -43,3 +43,30 @@ int command_car(void *options, const struct cli_arguments *arguments, struct dsd
     client_space_close(space);
     return session_close(&session, rc);
 }
+
+/* ---- the command line ---- */
+
+static const struct cli_option car_options[] = {
+    {"output", 'o', CLI_TEXT, "FILE", AT(output), .words = "FILE",
+     .doc = "file to export to (default: standard output)"},
+    {"public", 0, CLI_FLAG, NULL, AT(is_public), .doc = "import into a public bucket, which anyone can read"},
+    {"force", 0, CLI_FLAG, NULL, AT(force), .doc = "replace an earlier import, or an existing file"},
+    {.name = NULL}};
+
+static const struct cli_scope car_scopes[] = {
+    {.options = "--output", .only_with = "export"},
+    {.options = "--gas-price --public --days", .only_with = "import"},
+    {.options = NULL}};
+
+const struct cli_command car_command = {
+    .name = "car",
+    .least = 2,
+    .most = 3,
+    .usage = "car import FILE|- dsdn://BUCKET[/PREFIX] [--force]\n"
+             "car export dsdn://BUCKET[/PREFIX] [-o FILE] [--force]",
+    .doc = "Stores the blocks of a CAR file (IPFS) in a bucket, each under its CID, and prints the roots.  `export` writes the same CARv1\n"
+           "again, byte for byte.  Both check every block.  A missing bucket is created as a private one.",
+    .options = {car_options, days_option, space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .scopes = car_scopes,
+    .run = command_car,
+};

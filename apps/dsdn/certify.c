@@ -103,7 +103,7 @@ static int verify(const char *path, const char *checker, struct dsdn_error *erro
     return rc;
 }
 
-int command_certify(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_certify(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const char *first = arguments->items[0];
     bool verifies = strcmp(first, "verify") == 0;
@@ -118,3 +118,17 @@ int command_certify(void *options, const struct cli_arguments *arguments, struct
     if (!rc && abbreviated) rc = client_node_expand(session_state(&s), NULL, first, node, error);
     return session_close(&s, rc ? rc : certify(&s, node, error));
 }
+
+/* ---- the command line ---- */
+
+const struct cli_command certify_command = {
+    .name = "certify",
+    .least = 1,
+    .most = 3,
+    .usage = "certify NODE\n"
+             "certify verify FILE KEY",
+    .doc = "Checks any storage node from outside: stake, readiness, compute, address, TLS and stored data.  Prints a report that is\n"
+           "signed with your key.  `verify` checks offline that the public key KEY signed a report, and that the node passed.",
+    .options = {NETWORK_OPTIONS},
+    .run = command_certify,
+};

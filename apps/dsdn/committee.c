@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-int command_committee(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_committee(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct session s;
     (void)arguments;
@@ -43,7 +43,7 @@ static int verify_receipt(struct session *s, const char *path, struct dsdn_error
     return rc;
 }
 
-int command_receipt(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_receipt(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct session s;
     bool verifies = strcmp(arguments->items[0], "verify") == 0;
@@ -52,3 +52,30 @@ int command_receipt(void *options, const struct cli_arguments *arguments, struct
     if (!rc) rc = verifies ? verify_receipt(&s, arguments->items[1], error) : fetch_receipt(&s, arguments->items[0], error);
     return session_close(&s, rc);
 }
+
+/* ---- the command line ---- */
+
+static const struct cli_scope receipt_scopes[] = {
+    {.options = "--output", .not_with = "verify"},
+    {.options = NULL}};
+
+const struct cli_command receipt_command = {
+    .name = "receipt",
+    .least = 1,
+    .most = 2,
+    .usage = "receipt WORKLOAD [-o FILE]\n"
+             "receipt verify FILE",
+    .doc = "Gets a workload's receipt with one coordinator's signature, without waiting for the committee.  `verify` checks such a receipt\n"
+           "against the log, and says whether it has been upgraded to a threshold signature, challenged or paid.",
+    .options = {output_option, NETWORK_OPTIONS},
+    .scopes = receipt_scopes,
+    .run = command_receipt,
+};
+
+const struct cli_command committee_command = {
+    .name = "committee",
+    .usage = "committee",
+    .doc = "Shows the sequencer's epoch, and the stake and status of each committee member.",
+    .options = {NETWORK_OPTIONS},
+    .run = command_committee,
+};

@@ -8,6 +8,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+/* Options that only this file reads. */
+static struct {
+    bool rollback;
+    uint32_t port;
+} own;
+
 static struct deploy_options options_for_deploy(struct session *s, const char *name)
 {
     const struct options *o = s->options;
@@ -143,7 +149,7 @@ static int print_run(struct session *s, const struct deploy_run *run, bool with_
     return print_bytes((struct dsdn_view){run->output, run->output_len}, stdout, error);
 }
 
-int command_exec(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_exec(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
     struct deploy_run run = {.output = NULL};
@@ -197,13 +203,13 @@ static void print_deployed(struct session *s, const struct deployment *d, bool r
 static int deploy(struct session *s, const char *argument, struct dsdn_error *error)
 {
     const struct options *o = s->options;
-    struct deploy_options options = options_for_deploy(s, o->rollback ? argument : o->name);
+    struct deploy_options options = options_for_deploy(s, own.rollback ? argument : o->name);
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct deploy_run run = {.output = NULL};
     struct deployment d;
     options.stage = on_stage;
     options.may_publish = isatty(STDIN_FILENO) && isatty(STDERR_FILENO) ? may_publish : NULL;
-    int rc = o->rollback ? deploy_rollback(s->client, &options, o->at, &d, error) : deploy_project(s->client, argument ? argument : ".", &options, &d, &run, error);
+    int rc = own.rollback ? deploy_rollback(s->client, &options, o->at, &d, error) : deploy_project(s->client, argument ? argument : ".", &options, &d, &run, error);
     if (!rc || run.ended) {
         deploy_describe(&d, answer_details());
         dsdn_text_member_u64(answer_details(), "sent_files", d.sent_files);
@@ -211,18 +217,18 @@ static int deploy(struct session *s, const char *argument, struct dsdn_error *er
         answer_subject("object", d.id);
     }
     if (!rc) client_key_backup_remind(s->client);
-    if (!rc) print_deployed(s, &d, o->rollback);
+    if (!rc) print_deployed(s, &d, own.rollback);
     if (run.ended && print_run(s, &run, run.failure.code != 0, &why) && !rc) rc = client_fail(error, &why);
     deploy_run_free(&run);
     return rc;
 }
 
-int command_deploy(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_deploy(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
     struct session s;
-    if (o->rollback && !arguments->cnt) return dsdn_fail(error, DSDN_E_USAGE, "--rollback needs the name of a deployment; `dsdn status` lists them");
-    if (o->at && !o->rollback) return dsdn_fail(error, DSDN_E_USAGE, "--at is for --rollback");
+    if (own.rollback && !arguments->cnt) return dsdn_fail(error, DSDN_E_USAGE, "--rollback needs the name of a deployment; `dsdn status` lists them");
+    if (o->at && !own.rollback) return dsdn_fail(error, DSDN_E_USAGE, "--at is for --rollback");
     int rc = session_open(&s, o, error);
     return session_close(&s, rc ? rc : deploy(&s, arguments->cnt ? arguments->items[0] : NULL, error));
 }
@@ -237,11 +243,76 @@ static void on_ready(void *self, const char *url)
     answer_send();
 }
 
-int command_open(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_open(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
     struct session s;
     int rc = session_open(&s, o, error);
     const struct deploy_options deploy = options_for_deploy(&s, arguments->items[0]);
-    return session_close(&s, rc ? rc : deploy_serve(s.client, &deploy, (uint16_t)o->port, on_ready, error));
+    return session_close(&s, rc ? rc : deploy_serve(s.client, &deploy, (uint16_t)own.port, on_ready, error));
 }
+
+/* ---- the command line ---- */
+
+static const struct cli_option deploy_options[] = {
+    {"public", 0, CLI_FLAG, NULL, AT(is_public),
+     .doc = "publish it: anyone can read its files, and that cannot be undone"},
+    {"name", 0, CLI_TEXT, "NAME", AT(name),
+     .doc = "name of the deployment and its bucket (default: that of the folder)"},
+    {"force", 0, CLI_FLAG, NULL, AT(force),
+     .doc = "replace another project, or publish what looks broken, unbuilt or secret"},
+    {"rollback", 0, CLI_FLAG, NULL, CLI_OWN(own, rollback),
+     .doc = "restore the deployment before the current one"},
+    {"at", 0, CLI_TEXT, "WHEN", AT(at),
+     .doc = "restore the deployment of a time, of the batch seq:N, or of a snapshot"},
+    {.name = NULL}};
+
+static const struct cli_option open_options[] = {
+    {"port", 0, CLI_SMALL, "N", CLI_OWN(own, port), 1, 65535,
+     .doc = "port on the loopback interface (default: a free one)"},
+    {.name = NULL}};
+
+static const struct cli_option exec_options[] = {
+    {"input", 0, CLI_TEXT, "FILE", AT(work_input), .words = "FILE",
+     .doc = "the program's standard input (default: the deployed one)"},
+    {.name = NULL}};
+
+static const struct cli_scope deploy_scopes[] = {
+    {.options = "--public --name --force", .not_with = "--rollback"},
+    {.options = NULL}};
+
+const struct cli_command deploy_command = {
+    .name = "deploy",
+    .most = 1,
+    .usage = "deploy [FOLDER] [--public] [--name NAME]\n"
+             "deploy --rollback NAME [--at WHEN]",
+    .doc = "Builds a project and deploys it: a static site, a web app, or a program, which then runs once.  The type is detected, or read from\n"
+           "dsdn.yaml.  Only changed files are sent, and one commit replaces the old deployment.  It is private unless --public, dsdn.yaml or\n"
+           "your answer says otherwise.  Nodes see what they compute, so a private program runs on this machine.",
+    .options = {deploy_options, gateway_option, days_option, space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .scopes = deploy_scopes,
+    .own = &own,
+    .run = command_deploy,
+};
+
+const struct cli_command open_command = {
+    .name = "open",
+    .least = 1,
+    .most = 1,
+    .usage = "open DEPLOYMENT [--port N]",
+    .doc = "Serves a deployed site and its handler on this machine, at a secret address that it prints, until it is interrupted.",
+    .options = {open_options, space_option, NETWORK_OPTIONS},
+    .own = &own,
+    .run = command_open,
+};
+
+const struct cli_command exec_command = {
+    .name = "exec",
+    .least = 1,
+    .most = CLI_ARGUMENTS_MAX,
+    .usage = "exec DEPLOYMENT [--input FILE] [-- ARGUMENT...]",
+    .doc = "Runs a deployed program again with these arguments, and exits with its exit code.  A public batch or ai program runs on nodes,\n"
+           "which makes the arguments and the input public.  Any other runs on this machine.",
+    .options = {exec_options, days_option, space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .run = command_exec,
+};

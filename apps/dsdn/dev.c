@@ -174,7 +174,7 @@ static int logs(struct options *o, const char *name, struct dsdn_error *error)
     o->home = getenv("DSDN_HOME");
     o->ingress = dev_url(&network, "gateway");
     arguments.items[0] = name;
-    return command_logs(o, &arguments, error);
+    return logs_command.run(o, &arguments, error);
 }
 
 /* ---- shell ---- */
@@ -217,7 +217,7 @@ static int playground(const char *data, const char *port_text, struct dsdn_error
     return playground_serve(&options, error);
 }
 
-int command_dev(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_dev(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const char *verb = arguments->items[0];
     uint32_t extra = arguments->cnt - 1;
@@ -235,3 +235,20 @@ int command_dev(void *options, const struct cli_arguments *arguments, struct dsd
     if (strcmp(verb, "deploy") == 0) return dsdn_fail(error, DSDN_E_USAGE, "options must come after `dev deploy`");
     return dsdn_fail(error, DSDN_E_USAGE, "expected dev start, status, stop, clean, deploy [FOLDER], logs [NAME] or shell [-- COMMAND]");
 }
+
+/* ---- the command line ---- */
+
+const struct cli_command dev_command = {
+    .name = "dev",
+    .least = 1,
+    .most = CLI_ARGUMENTS_MAX,
+    .usage = "dev start|status|stop|clean\n"
+             "dev deploy [FOLDER]\n"
+             "dev logs [NAME]\n"
+             "dev shell [-- COMMAND...]",
+    .doc = "Runs a whole network on this machine, with a playground and a user who has test tokens.  Its data is in ~/.dsdn-dev (DSDN_DEV)\n"
+           "until `clean`.  Other commands use it if no other network has been joined.  `dev deploy`, which takes the options of `deploy`,\n"
+           "and `dev shell` always do.  `dev logs` prints the log of one of its processes, deployments or workloads.",
+    .options = {follow_option},
+    .run = command_dev,
+};

@@ -10,6 +10,12 @@
 #include "views/tokens.h"
 #include "views/wallet.h"
 
+/* Options that only this file reads. */
+static struct {
+    bool measure;
+    uint64_t egress_gib;
+} own;
+
 static void print_money(const struct quote *q, uint64_t copies)
 {
     char rent[CLI_TOKENS_LEN], pay[CLI_TOKENS_LEN], fee[CLI_TOKENS_LEN], there[CLI_TOKENS_LEN];
@@ -156,7 +162,7 @@ static int tell_bill(struct dsdn *a, const struct job *j, struct dsdn_error *err
 /* A binary or a tar archive may be meant only for storing, unless an option of `run` says otherwise. */
 static bool is_meant_to_run(const struct options *o)
 {
-    return o->measure || o->work_input || o->store || o->steps || o->seconds || o->processes || o->memory_mb || o->nodes;
+    return own.measure || o->work_input || o->store || o->steps || o->seconds || o->processes || o->memory_mb || o->nodes;
 }
 
 static void tell_unused_run_options(const struct options *o)
@@ -189,7 +195,7 @@ static int tell_run(const struct session *s, const struct cli_arguments *argumen
     if (file && computes) say_line(spoken("cannot run   %s"), error->message);
     if (file && computes) client_describe_name(answer_details(), "cannot_run", error->message);
     if (!rc && computes && j.asks.kind == DSDN_WORK_WASM) rc = tell_steps(&j, error);
-    if (!rc && s->options->measure && j.asks.kind == DSDN_WORK_VM) rc = tell_limits(&j, error);
+    if (!rc && own.measure && j.asks.kind == DSDN_WORK_VM) rc = tell_limits(&j, error);
     if (!rc && computes) rc = tell_bill(a, &j, error);
     client_job_close(&j);
     return file ? DSDN_OK : rc;
@@ -200,10 +206,10 @@ static void tell_month(struct session *s, const struct quote *q, uint64_t copies
     const struct report *r = session_report(s);
     const struct dsdn_rent_view view = client_rent_view(s->client, s->owner);
     uint64_t rent = q->rented ? dsdn_rent_forecast(&view, q->paid * copies, UINT64_C(30) * 86400) : 0;
-    report_monthly_costs(r, usd_rate_of(r->state, r->now_ms), q->size, rent, s->options->egress_gib);
+    report_monthly_costs(r, usd_rate_of(r->state, r->now_ms), q->size, rent, own.egress_gib);
 }
 
-int command_estimate(void *options, const struct cli_arguments *typed, struct dsdn_error *error)
+static int command_estimate(void *options, const struct cli_arguments *typed, struct dsdn_error *error)
 {
     const struct cli_arguments named = {{((struct options *)options)->input}, 1}, *arguments = named.items[0] ? &named : typed;
     struct visit v = {.space = NULL};
@@ -213,7 +219,7 @@ int command_estimate(void *options, const struct cli_arguments *typed, struct ds
     uint64_t bytes = 0, files = 0;
     bool module;
     if (!named.items[0] == !typed->cnt) return dsdn_fail(error, DSDN_E_USAGE, "name one file, as an argument or with --file; see `dsdn help estimate`");
-    if (((struct options *)options)->measure && !is_runnable(arguments->items[0], &module))
+    if (own.measure && !is_runnable(arguments->items[0], &module))
         return dsdn_fail(error, DSDN_E_USAGE, "--measure needs a program, and %.200s is not one", arguments->items[0]);
     if (arguments->cnt > 1 && !is_runnable(arguments->items[0], &module))
         return dsdn_fail(error, DSDN_E_USAGE, "too many arguments: %.200s is not a program", arguments->items[0]);
@@ -226,3 +232,34 @@ int command_estimate(void *options, const struct cli_arguments *typed, struct ds
     if (!rc) rc = tell_upload(v.session.client, &q, &put, error);
     return visit_close(&v, rc ? rc : tell_run(&v.session, arguments, error));
 }
+
+/* ---- the command line ---- */
+
+static const struct cli_option estimate_options[] = {
+    {"measure", 0, CLI_FLAG, NULL, CLI_OWN(own, measure),
+     .doc = "run a Linux program here, several times, and propose its limits"},
+    {"file", 0, CLI_TEXT, "FILE", AT(input), .words = "FILE", .doc = "the same as the argument FILE"},
+    {"egress", 0, CLI_NUMBER, "GIB", CLI_OWN(own, egress_gib), 1, 1 << 30,
+     .doc = "add the cost of what your programs send in a month"},
+    {.name = NULL}};
+
+static const struct cli_scope estimate_scopes[] = {
+    {.options = "--reader", .not_with = "--public"},
+    {.options = "--copies", .not_with = "--erasure"},
+    {.options = NULL}};
+
+const struct cli_command estimate_command = {
+    .name = "estimate",
+    .most = CLI_ARGUMENTS_MAX,
+    .usage = "estimate FILE [--copies N | --erasure K+M] [--public]\n"
+             "estimate FOLDER [--copies N] [--public]\n"
+             "estimate PROGRAM [--input FILE] [-- ARGUMENT...]",
+    .doc = "Shows the size and cost of an upload, and whether the nodes have enough free space, without uploading.  For a program it\n"
+           "also shows the maximum cost of `dsdn run`; a WebAssembly module is run locally to measure its steps, memory and I/O.",
+    .options = {estimate_options, program_options, single_file_options, data_folder_option, reserve_option,
+                public_option, cipher_option, copies_option, days_option, space_option, gas_price_option,
+                NETWORK_OPTIONS},
+    .scopes = estimate_scopes,
+    .own = &own,
+    .run = command_estimate,
+};

@@ -7,7 +7,7 @@
 #include "views/amounts.h"
 #include "views/tokens.h"
 
-int command_faucet(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_faucet(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct session s;
     struct faucet_payment paid;
@@ -35,3 +35,14 @@ int command_faucet(void *options, const struct cli_arguments *arguments, struct 
     answer_subject("account", to);
     return session_close(&s, rc);
 }
+
+/* ---- the command line ---- */
+
+const struct cli_command faucet_command = {
+    .name = "faucet",
+    .most = 2,
+    .usage = "faucet [ADDRESS] [TOKENS]",
+    .doc = "Asks a test network's faucet for tokens: by default for your own account, and as many as it gives.",
+    .options = {NETWORK_OPTIONS},
+    .run = command_faucet,
+};

@@ -156,7 +156,7 @@ static int check_sources(const struct options *o, const char *const *paths, uint
     return has_folder || !excludes_given(o) ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "--exclude is for folders and buckets");
 }
 
-int command_upload(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_upload(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     enum { FEW_FILES = 4 };
     const struct options *o = options;
@@ -179,7 +179,7 @@ int command_upload(void *options, const struct cli_arguments *arguments, struct 
     return rc;
 }
 
-int command_put(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_put(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     return upload(options, arguments->items[0], true, error);
 }
@@ -268,7 +268,7 @@ static int get_address(const struct options *o, const char *text, struct dsdn_er
     return get_file(&linked, object, error);
 }
 
-int command_get(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_get(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const char *what = arguments->items[0];
     int rc = folder_is_address(what) ? get_address(options, what, error) : get_file(options, what, error);
@@ -388,12 +388,12 @@ static int list(void *options, const struct cli_arguments *arguments, bool with_
     return session_close(&s, rc);
 }
 
-int command_list(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_list(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     return list(options, arguments, false, error);
 }
 
-int command_ls(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_ls(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     return list(options, arguments, true, error);
 }
@@ -422,7 +422,7 @@ static void print_deleted(void *self, const uint8_t object[32])
         puts(spoken("deleted; the nodes will remove its data"));
 }
 
-int command_delete(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_delete(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct options *o = options;
     struct session s;
@@ -433,3 +433,120 @@ int command_delete(void *options, const struct cli_arguments *arguments, struct 
     int rc = session_open(&s, o, error);
     return session_close(&s, rc ? rc : client_delete_file(s.client, &what, o->dry_run, error));
 }
+
+/* ---- the command line ---- */
+
+static const struct cli_option get_options[] = {
+    {"from", 0, CLI_NUMBER, "BYTE", AT(offset), 0, UINT64_MAX - 1, .doc = "start at this offset (0)"},
+    {"bytes", 0, CLI_NUMBER, "N", AT(len), 1, UINT64_MAX - 1, .doc = "download only this many bytes"},
+    {"force", 0, CLI_FLAG, NULL, AT(force), .doc = "overwrite existing files"},
+    {"output", 'o', CLI_TEXT, "FILE", AT(output), .words = "FILE",
+     .doc = "output file (default: the file's own name)"},
+    {.name = NULL}};
+
+static const struct cli_option delete_options[] = {
+    {"force", 0, CLI_FLAG, NULL, AT(force),
+     .doc = "delete even if an --exclude seems to have missed its files"},
+    {"all", 0, CLI_FLAG, NULL, AT(all), .doc = "every version of the name"},
+    {.name = NULL}};
+
+static const struct cli_option encrypt_option[] = {
+    {"encrypt", 0, CLI_FLAG, NULL, AT(encrypt), .doc = "encrypt the data, which is the default"},
+    {.name = NULL}};
+
+static const struct cli_option listing_options[] = {
+    {"long", 'l', CLI_FLAG, NULL, AT(long_form), .doc = "also show dates, and states or modes"},
+    {"all", 0, CLI_FLAG, NULL, AT(all), .doc = "also objects without a name, and with --long expired files"},
+    {.name = NULL}};
+
+static const struct cli_option recursive_option[] = {
+    {"recursive", 'r', CLI_FLAG, NULL, AT(recursive), .doc = "all files of a folder and its subfolders"},
+    {.name = NULL}};
+
+static const struct cli_scope upload_scopes[] = {
+    {.options = "--reader", .not_with = "--public"},
+    {.options = "--copies", .not_with = "--erasure"},
+    {.options = NULL}};
+
+static const struct cli_scope get_scopes[] = {
+    {.options = "--space", .only_with = "dsdn://"},
+    {.options = NULL}};
+
+const struct cli_command upload_command = {
+    .name = "upload",
+    .least = 1,
+    .most = CLI_ARGUMENTS_MAX,
+    .usage = "upload FILE... [--copies N | --erasure K+M] [--public]\n"
+             "upload FOLDER [--name BUCKET] [--public]\n"
+             "upload - --name NAME\n"
+             "upload FILE|FOLDER|-... dsdn://BUCKET[/KEY]",
+    .doc = "Encrypts a file and stores it on nodes of different operators and zones.  Keep the original until this exits with status 0,\n"
+           "which means that the log records every copy, and longer if it warns.  To resume an interrupted upload, run the command again.\n"
+           "A folder goes into a bucket of the same name.  With an address, everything goes there in one commit.  - is standard input.",
+    .options = {encrypt_option, overwrite_option, single_file_options, public_option, no_ignore_option,
+                cipher_option, exclude_options, copies_option, days_option, dry_run_option, space_option,
+                PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .scopes = upload_scopes,
+    .run = command_upload,
+};
+
+const struct cli_command put_command = {
+    .name = "put",
+    .least = 1,
+    .most = 1,
+    .usage = "put FILE [--copies N | --erasure K+M] [--public]",
+    .doc = "Like `upload`, but prints the SHA-256 of each stored chunk.",
+    .options = {encrypt_option, single_file_options, public_option, cipher_option, copies_option,
+                days_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .scopes = upload_scopes,
+    .run = command_put,
+};
+
+const struct cli_command get_command = {
+    .name = "get",
+    .least = 1,
+    .most = 1,
+    .usage = "get OBJECT [-o FILE]\n"
+             "get dsdn://BUCKET[/KEY] [-o FILE|FOLDER]",
+    .doc = "Downloads a file and verifies every byte.  OBJECT is the ID that `upload` printed, or a file name, which selects the newest\n"
+           "complete version, whichever machine uploaded it.  Seven digits of an ID are enough.  An address gives a file or a folder of a bucket.",
+    .options = {get_options, no_ignore_option, at_option, exclude_options, owner_option, dry_run_option,
+                space_option, NETWORK_OPTIONS},
+    .scopes = get_scopes,
+    .run = command_get,
+};
+
+const struct cli_command ls_command = {
+    .name = "ls",
+    .most = 1,
+    .usage = "ls [--long] [--all]\n"
+             "ls dsdn://BUCKET[/PREFIX] [--long] [--recursive]",
+    .doc = "Lists your files as `list` does, and then your buckets.  With an address it lists the size and name of each file there, and\n"
+           "with --long its mode, size, time and name.",
+    .options = {listing_options, recursive_option, at_option, space_option, NETWORK_OPTIONS},
+    .run = command_ls,
+};
+
+const struct cli_command list_command = {
+    .name = "list",
+    .most = 1,
+    .usage = "list [--long] [--all]",
+    .doc = "Lists every version of your files, oldest first: object ID, size and name.  --long adds the date and state before the name.\n"
+           "The state is current, old, unfinished, expired, other (not a file) or unknown.",
+    .options = {listing_options, recursive_option, at_option, space_option, NETWORK_OPTIONS},
+    .run = command_list,
+};
+
+const struct cli_command delete_command = {
+    .name = "delete",
+    .least = 1,
+    .most = 1,
+    .usage = "delete OBJECT [--all]\n"
+             "delete dsdn://BUCKET/KEY [--recursive]",
+    .doc = "Deletes a file from all nodes.  A name that has several versions needs --all.  With an address it removes a file from a bucket,\n"
+           "or with --recursive a folder; the bytes stay in the bucket's history.",
+    .options = {delete_options, recursive_option, exclude_options, dry_run_option, space_option,
+                PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .scopes = get_scopes,
+    .run = command_delete,
+};

@@ -90,7 +90,7 @@ int upload_to_bucket(const struct options *o, const char *const *paths, uint32_t
     return upload(o, paths, cnt, address, true, error);
 }
 
-int command_sync(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_sync(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
     const char *from = arguments->items[0], *to = arguments->items[1];
@@ -172,7 +172,7 @@ int delete_from_bucket(const struct options *o, const char *address, struct dsdn
     return visit_close(&v, rc ? rc : visit_finish(&v, false, error));
 }
 
-int command_move(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_move(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct folder_place to = {.bucket = NULL};
     struct visit v;
@@ -186,7 +186,7 @@ int command_move(void *options, const struct cli_arguments *arguments, struct ds
     return visit_close(&v, rc ? rc : visit_finish(&v, false, error));
 }
 
-int command_share(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_share(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const char *what = arguments->items[0], *typed = arguments->cnt > 1 ? arguments->items[1] : NULL;
     char address[BUCKET_ADDRESS_CAP], link[BUCKET_ADDRESS_CAP + FOLDER_KEY_CAP];
@@ -212,3 +212,56 @@ int command_share(void *options, const struct cli_arguments *arguments, struct d
     client_describe_bool(answer_details(), "public", folder_is_public(&v.place));
     return visit_close(&v, DSDN_OK);
 }
+
+/* ---- the command line ---- */
+
+static const struct cli_option mv_options[] = {
+    {"force", 0, CLI_FLAG, NULL, AT(force), .doc = "overwrite existing files"},
+    {.name = NULL}};
+
+static const struct cli_option sync_options[] = {
+    {"delete", 0, CLI_FLAG, NULL, AT(deletes), .doc = "delete what the source does not have"},
+    {"checksum", 0, CLI_FLAG, NULL, AT(checksum), .doc = "compare files by their MD5, not by their time"},
+    {.name = NULL}};
+
+static const struct cli_scope share_scopes[] = {
+    {.options = "--space", .only_with = "dsdn://"},
+    {.options = NULL}};
+
+const struct cli_command sync_command = {
+    .name = "sync",
+    .least = 2,
+    .most = 2,
+    .usage = "sync FOLDER dsdn://BUCKET[/PREFIX] [--delete] [--dry-run]\n"
+             "sync dsdn://BUCKET[/PREFIX] FOLDER [--delete] [--dry-run]",
+    .doc = "Copies the files that are new or differ in size or time, with their times and modes.  A missing bucket is created.  After an\n"
+           "upload, status 0 means that the log records every copy.  Run it again to resume.  Both versions of a conflict are kept, and a\n"
+           "warning says where.",
+    .options = {sync_options, overwrite_option, public_option, no_ignore_option, cipher_option, at_option,
+                exclude_options, copies_option, days_option, dry_run_option, space_option, PAYMENT_OPTIONS,
+                NETWORK_OPTIONS},
+    .run = command_sync,
+};
+
+const struct cli_command mv_command = {
+    .name = "mv",
+    .least = 2,
+    .most = 2,
+    .usage = "mv dsdn://BUCKET/FROM dsdn://BUCKET/TO [--force]",
+    .doc = "Renames a file or a folder within a bucket, without transferring its bytes.",
+    .options = {mv_options, dry_run_option, space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .run = command_move,
+};
+
+const struct cli_command share_command = {
+    .name = "share",
+    .least = 1,
+    .most = 2,
+    .usage = "share dsdn://BUCKET [KEY]\n"
+             "share OBJECT",
+    .doc = "Prints a link for `ls`, `get` and `sync`.  With KEY, it first lets the owner of that public key read the whole bucket.  A public\n"
+           "bucket or file needs no KEY.",
+    .options = {space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .scopes = share_scopes,
+    .run = command_share,
+};

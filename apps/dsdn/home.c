@@ -14,6 +14,11 @@
 #include <string.h>
 #include <unistd.h>
 
+/* Options that only this file reads. */
+static struct {
+    const char *join, *template_name, *genesis_hash;
+} own;
+
 enum { PATH_LEN = 4096, DISCOVERY_POLL_MS = 100 };
 #define LOCAL_DA "http://127.0.0.1:26658" /* where a Celestia light node listens by default */
 
@@ -149,11 +154,11 @@ static int get_genesis(struct init *i, struct dsdn_error *error)
 {
     const struct options *o = &i->o;
     char url[COORDINATOR_URL_CAP + 16];
-    if (o->genesis) return offer_genesis(o->genesis, o->genesis_hash, &i->genesis_text, &i->genesis, error);
+    if (o->genesis) return offer_genesis(o->genesis, own.genesis_hash, &i->genesis_text, &i->genesis, error);
     int rc = DSDN_E_IO;
     for (uint32_t at = 0; rc == DSDN_E_IO && at < i->coordinators.cnt; at++) {
         snprintf(url, sizeof url, "%s/genesis", i->coordinators.urls[at]);
-        rc = offer_genesis(url, o->genesis_hash, &i->genesis_text, &i->genesis, error);
+        rc = offer_genesis(url, own.genesis_hash, &i->genesis_text, &i->genesis, error);
     }
     return rc;
 }
@@ -210,7 +215,7 @@ static void print_key(const struct options *o, const char *hex, const uint8_t ge
 
 static bool is_genesis_unverified(const struct options *o)
 {
-    return !o->genesis_hash && (!o->genesis || offer_is_url(o->genesis));
+    return !own.genesis_hash && (!o->genesis || offer_is_url(o->genesis));
 }
 
 static void tell_trust(const struct init *i)
@@ -302,15 +307,15 @@ static int join(struct init *i, const char *settings, struct dsdn_error *error)
     char hex[65];
     int rc = check_join(i, error);
     if (!rc) rc = session_options(&session, o, &client, error);
-    client.join = o->join;
+    client.join = own.join;
     client.genesis_file = o->genesis;
     if (!rc) rc = client_peers_resolve(&i->peers, &client, error);
-    if (!rc && o->genesis_hash) rc = pin_genesis(o->genesis_hash, g->config.genesis, error);
+    if (!rc && own.genesis_hash) rc = pin_genesis(own.genesis_hash, g->config.genesis, error);
     if (!rc) rc = client_peers_find_genesis(&i->peers, &client, error);
     if (!rc && o->genesis) rc = client_peers_find_genesis(&i->peers, &(struct dsdn_options){.genesis_file = NULL}, error); /* the home's is the same */
     if (!rc) rc = start_log(o, g->genesis_file, &i->peers, error);
     if (!rc) rc = make_key(o, hex, error);
-    g->is_first |= !rc && o->join;
+    g->is_first |= !rc && own.join;
     if (!rc) rc = peering_save(g, 0, error);
     if (!rc) rc = write_settings(o, settings, error);
     if (!rc) tell_network(g);
@@ -338,20 +343,20 @@ static int create_project(const char *name, const char *dir, struct dsdn_error *
     return DSDN_OK;
 }
 
-int command_init(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_init(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     static struct init i;
     struct options *o = &i.o;
     char dir[PATH_LEN], settings[PATH_LEN];
     *o = *(const struct options *)options;
-    if (o->template_name) return create_project(o->template_name, arguments->cnt ? arguments->items[0] : o->template_name, error);
+    if (own.template_name) return create_project(own.template_name, arguments->cnt ? arguments->items[0] : own.template_name, error);
     if (arguments->cnt) o->coordinator = arguments->items[0];
     if (!options_home(o, "", dir, sizeof dir) || !options_home(o, "network", settings, sizeof settings)) return too_long(error);
-    if (!o->coordinator && !o->join && !peering_has_settings(dir))
+    if (!o->coordinator && !own.join && !peering_has_settings(dir))
         return dsdn_fail(error, DSDN_E_USAGE, "init needs the URL of a coordinator: dsdn init https://HOST; or a ticket: dsdn init --join TICKET");
     if (!o->force && access(settings, F_OK) == 0)
         return dsdn_fail(error, DSDN_E_EXISTS, "%s is already set up for a network; --force changes its settings and keeps the key", dir);
-    if (o->join || !o->coordinator) return join(&i, settings, error);
+    if (own.join || !o->coordinator) return join(&i, settings, error);
     int rc = check_urls(&i, arguments->cnt > 0, error);
     if (!rc) rc = make_token_path_absolute(&i, error);
     if (!rc) rc = get_genesis(&i, error);
@@ -362,3 +367,42 @@ int command_init(void *options, const struct cli_arguments *arguments, struct ds
     dsdn_buffer_free(&i.genesis_text);
     return rc;
 }
+
+/* ---- the command line ---- */
+
+static const struct cli_option init_options[] = {
+    {"genesis", 0, CLI_TEXT, "FILE|URL", AT(genesis), .words = "FILE",
+     .doc = "the network's genesis (default: from the coordinator)"},
+    {"join", 0, CLI_TEXT, "TICKET|NAME|HOST", CLI_OWN(own, join), .variable = "DSDN_JOIN",
+     .doc = "join a peer network: a ticket, a network's name, a peer as HOST[:PORT], or lan"},
+    {"template", 0, CLI_TEXT, "NAME", CLI_OWN(own, template_name), .words = TEMPLATE_NAMES,
+     .doc = "create a project instead: web-app, ai-inference, data-pipeline or storage-only"},
+    {"genesis-hash", 0, CLI_TEXT, "HASH", CLI_OWN(own, genesis_hash),
+     .doc = "refuse a genesis with a different hash"},
+    {"trusted-header", 0, CLI_TEXT, "HEIGHT:HASH", AT(trusted_header),
+     .doc = "a trusted Celestia header from the last seven days; it is saved"},
+    {"force", 0, CLI_FLAG, NULL, AT(force), .doc = "overwrite existing settings"},
+    {.name = NULL}};
+
+static const struct cli_scope init_scopes[] = {
+    {.options = "--join --genesis --genesis-hash --da --coordinator --fallback --token-file --trusted-header --trusted-state --force",
+     .not_with = "--template"},
+    {.options = NULL}};
+
+const struct cli_command init_command = {
+    .name = "init",
+    .most = 1,
+    .usage = "init --join TICKET|NAME|HOST\n"
+             "init URL [--genesis-hash HASH] [--da URL]\n"
+             "init --genesis FILE|URL --da URL --coordinator URL\n"
+             "init --template NAME [FOLDER]",
+    .doc = "Joins a network, creates a key and prints its public key.  With --join, peers supply the log and take transactions.\n"
+           "Otherwise it joins the network of the coordinator at URL.  Compare the genesis hash that it shows with the one that the\n"
+           "network's operators publish.  Without --join and --da, Celestia is read from the public endpoint that the coordinator names,\n"
+           "or else from a light node on this machine.\n"
+           "With --template it only creates a project for `dsdn deploy`, in FOLDER or in a folder with the template's name.",
+    .options = {init_options, endpoint_options},
+    .scopes = init_scopes,
+    .own = &own,
+    .run = command_init,
+};

@@ -14,6 +14,11 @@
 #include <string.h>
 #include <unistd.h>
 
+/* Options that only this file reads. */
+static struct {
+    uint64_t shares, needed;
+} own = {.shares = 3, .needed = 2};
+
 enum { PATH_LEN = 4096, SHARES_MAX = 255, TEXT_MAX = 4096 };
 
 static int key_path(const struct options *o, char path[PATH_LEN], struct dsdn_error *error)
@@ -111,8 +116,8 @@ static int share(const struct options *o, const char *path, const char *const *f
     if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "share needs -o FILE: the shares are written to FILE-1, FILE-2, ...");
     int rc = show(o, path, files, cnt, key, error);
     if (!rc) rc = dsdn_key_require_seed(key, "be split into shares", error);
-    if (!rc) rc = dsdn_shares_make(key->secret, (uint32_t)o->needed, (uint32_t)o->shares, shares, error);
-    while (!rc && done < o->shares) {
+    if (!rc) rc = dsdn_shares_make(key->secret, (uint32_t)own.needed, (uint32_t)own.shares, shares, error);
+    while (!rc && done < own.shares) {
         rc = write_share(o, done, shares + (size_t)done * DSDN_SHARE_LEN, error);
         done += !rc;
     }
@@ -124,7 +129,7 @@ static int share(const struct options *o, const char *path, const char *const *f
         char written[PATH_LEN];
         if (share_path(o, i, written)) client_describe_name(answer_item("shares"), "file", written);
     }
-    if (!rc) dsdn_text_member_u64(answer_details(), "needed", o->needed);
+    if (!rc) dsdn_text_member_u64(answer_details(), "needed", own.needed);
     explicit_bzero(shares, sizeof shares);
     return rc;
 }
@@ -173,7 +178,7 @@ static void note_backup(const struct options *o, const struct dsdn_sign_key *key
     if (options_home(o, "", home, sizeof home)) (void)client_key_backup_note(home, key->public_key);
 }
 
-int command_keys(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_keys(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const char *name = arguments->cnt ? arguments->items[0] : "show";
     uint32_t files = arguments->cnt ? arguments->cnt - 1 : 0, i = 0;
@@ -193,7 +198,7 @@ int command_keys(void *options, const struct cli_arguments *arguments, struct ds
     return rc;
 }
 
-int command_address(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_address(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     char path[PATH_LEN], address[ADDRESS_TEXT_LEN], hex[65];
     struct dsdn_sign_key key;
@@ -207,3 +212,46 @@ int command_address(void *options, const struct cli_arguments *arguments, struct
     dsdn_sign_wipe(&key);
     return DSDN_OK;
 }
+
+/* ---- the command line ---- */
+
+static const struct cli_option keys_options[] = {
+    {"shares", 0, CLI_NUMBER, "N", CLI_OWN(own, shares), 2, 255,
+     .doc = "number of shares to split the key into (3)"},
+    {"needed", 0, CLI_NUMBER, "N", CLI_OWN(own, needed), 2, 255,
+     .doc = "number of shares that recover it (2); fewer reveal nothing"},
+    {"output", 'o', CLI_TEXT, "FILE", AT(output), .words = "FILE",
+     .doc = "share: write the shares to FILE-1, FILE-2, ..."},
+    {.name = NULL}};
+
+static const struct cli_scope keys_scopes[] = {
+    {.options = "--shares --needed --output", .only_with = "share"},
+    {.options = NULL}};
+
+const struct cli_command address_command = {
+    .name = "address",
+    .most = 1,
+    .usage = "address [KEY|ADDRESS]",
+    .doc = "Prints your address: the public key with a checksum.  With an argument it checks that, and prints both forms.",
+    .options = {key_option},
+    .run = command_address,
+};
+
+const struct cli_command keys_command = {
+    .name = "keys",
+    .most = 256,
+    .usage = "keys\n"
+             "keys make\n"
+             "keys import FILE\n"
+             "keys link SOCKET [KEY]\n"
+             "keys share -o FILE [--shares N] [--needed N]\n"
+             "keys recover FILE...",
+    .doc = "Manages the key that decrypts your files; without it they are lost.  Without arguments it prints the public key.  `make`\n"
+           "creates a key and `import` copies one.  `share` splits the key into shares, one file each, and `recover` rebuilds it from\n"
+           "enough of them.  `link` writes a key file that refers to a key in an SSH agent or its HSM; such a key only signs.\n"
+           "An existing key is never overwritten.",
+    .options = {keys_options, key_option},
+    .scopes = keys_scopes,
+    .own = &own,
+    .run = command_keys,
+};

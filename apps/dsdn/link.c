@@ -11,6 +11,11 @@
 
 #include <stdlib.h>
 
+/* Options that only this file reads. */
+static struct {
+    bool check;
+} own;
+
 static int link_file(const char *path, uint32_t reserve_bytes, struct dsdn_wasi_linked *linked, struct dsdn_error *error)
 {
     uint8_t *bytes;
@@ -47,7 +52,7 @@ static void report(const struct options *o, const struct dsdn_wasi_linked *linke
         fprintf(stderr, "%s\n", spoken("warning: the module is larger than 4 MiB, so a network needs protocol 3.0.0 to run it"));
 }
 
-int command_link(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_link(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
     const char *path = arguments->items[0];
@@ -55,7 +60,7 @@ int command_link(void *options, const struct cli_arguments *arguments, struct ds
     struct dsdn_wasm_program *program = NULL;
     if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "name the file to write with -o FILE");
     int rc = link_file(path, (uint32_t)o->reserve_mb << 20, &linked, error);
-    if (!rc && o->check) rc = dsdn_wasm_load(linked.module, linked.len, &program, error);
+    if (!rc && own.check) rc = dsdn_wasm_load(linked.module, linked.len, &program, error);
     if (rc) dsdn_error_at(error, path, DSDN_NO_OFFSET);
     if (!rc) rc = answer_output("module", o->output, linked.module, linked.len, error);
     if (!rc) report(o, &linked, program);
@@ -63,3 +68,24 @@ int command_link(void *options, const struct cli_arguments *arguments, struct ds
     dsdn_wasi_linked_free(&linked);
     return rc;
 }
+
+/* ---- the command line ---- */
+
+static const struct cli_option link_options[] = {
+    {"check", 0, CLI_FLAG, NULL, CLI_OWN(own, check),
+     .doc = "also load the result as a node would, and print its program hash"},
+    {"output", 'o', CLI_TEXT, "FILE", AT(output), .words = "FILE",
+     .doc = "file for the linked module; - is standard output"},
+    {.name = NULL}};
+
+const struct cli_command link_command = {
+    .name = "link",
+    .least = 1,
+    .most = 1,
+    .usage = "link PROGRAM -o FILE [--reserve MIB] [--check]",
+    .doc = "Links a WASI preview 1 program into the module that nodes run.  `run` does this itself; use `link` to check a program, or\n"
+           "to keep the exact module.  It needs no network.",
+    .options = {link_options, reserve_option},
+    .own = &own,
+    .run = command_link,
+};

@@ -3,7 +3,7 @@
 
 #include "client/manifest.h"
 
-int command_manifest(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_manifest(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct session s;
     struct client_manifest m;
@@ -20,7 +20,7 @@ int command_manifest(void *options, const struct cli_arguments *arguments, struc
     return session_close(&s, rc);
 }
 
-int command_blocked(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_blocked(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct session s;
     struct client_target target;
@@ -30,3 +30,25 @@ int command_blocked(void *options, const struct cli_arguments *arguments, struct
             say_line("%-10s %s", client_block_report(session_state(&s), *text, &target, answer_item("targets")), *text);
     return session_close(&s, rc);
 }
+
+/* ---- the command line ---- */
+
+const struct cli_command manifest_command = {
+    .name = "manifest",
+    .least = 2,
+    .most = 66,
+    .usage = "manifest NAME HASH... [HOST]",
+    .doc = "Declares an application's files, sites and host name, unless one is blocked.",
+    .options = {PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .run = command_manifest,
+};
+
+const struct cli_command blocked_command = {
+    .name = "blocked",
+    .least = 1,
+    .most = 64,
+    .usage = "blocked HASH|HOST...",
+    .doc = "Says whether gateways hide these targets.  This is not compliance-grade evidence.",
+    .options = {NETWORK_OPTIONS},
+    .run = command_blocked,
+};

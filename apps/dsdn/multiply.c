@@ -35,7 +35,7 @@ static int multiply_remotely(const struct session *s, const struct multiply_opti
     return rc;
 }
 
-int command_multiply(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_multiply(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
     struct multiply_options m = {arguments->items, arguments->cnt, {.auction = o->market.auction, .contract = o->market.contract},
@@ -54,3 +54,27 @@ int command_multiply(void *options, const struct cli_arguments *arguments, struc
     dsdn_free_result(result);
     return rc;
 }
+
+/* ---- the command line ---- */
+
+static const struct cli_scope multiply_scopes[] = {
+    {.options = "--fee --no-wait --copies --days --auction --contract --refute --gas-price",
+     .not_with = "--local"},
+    {.options = "--output --refute", .not_with = "--no-wait"},
+    {.options = NULL}};
+
+const struct cli_command multiply_command = {
+    .name = "multiply",
+    .least = 2,
+    .most = CLI_ARGUMENTS_MAX,
+    .usage = "multiply A B [-o FILE] [--auction | --contract ID] [--fee TOKENS] [--refute]\n"
+             "multiply A B... --no-wait\n"
+             "multiply A B --local",
+    .doc = "Has a node multiply two matrices, and checks the product.  A and B are NumPy .npy files, or text with a row on each line.  They\n"
+           "have up to 4096 rows and columns of whole numbers from -128 to 127, and become public.  The product is text, or what the name\n"
+           "of FILE says: .npy or .csv.  With --no-wait it submits A times each B, and prints the workload IDs.",
+    .options = {workload_options, refute_option, copies_option, output_option, days_option, PAYMENT_OPTIONS,
+                NETWORK_OPTIONS},
+    .scopes = multiply_scopes,
+    .run = command_multiply,
+};

@@ -68,7 +68,7 @@ static bool home_has_network(const struct options *o)
     return options_home(o, "genesis.json", path, sizeof path) && access(path, F_OK) == 0;
 }
 
-int command_network(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_network(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
     if (strcmp(arguments->items[0], "status") != 0) return dsdn_fail(error, DSDN_E_USAGE, "use `network status [NODE]`");
@@ -77,3 +77,21 @@ int command_network(void *options, const struct cli_arguments *arguments, struct
     raise_file_limit();
     return dir ? run_beside_daemon(*o, dir, node, error) : run_in_home(o, node, error);
 }
+
+/* ---- the command line ---- */
+
+static const struct cli_option network_options[] = {
+    {"data", 'd', CLI_TEXT, "DIR", AT(data), .words = "DIR",
+     .doc = "use the network of the daemon in this directory (default: the usual ones, if the home has no network)"},
+    {.name = NULL}};
+
+const struct cli_command network_command = {
+    .name = "network",
+    .least = 1,
+    .most = 2,
+    .usage = "network status [NODE]",
+    .doc = "Shows the health, fill, version and last contact of each node.  It also shows coordinators and validators, the repairs that\n"
+           "remain, free capacity, and how long the Celestia account lasts.  The exit status is 6 unless all is known to be well.",
+    .options = {network_options, NETWORK_OPTIONS},
+    .run = command_network,
+};

@@ -13,6 +13,13 @@
 
 #include <stdlib.h>
 
+/* Options that only this file reads. */
+static struct {
+    const char *zone, *address, *id, *month, *server_cost, *bandwidth_cost, *node_key;
+    uint64_t capacity_gb;
+    bool datacenter;
+} own;
+
 /* ---- node ---- */
 
 enum subcommand { REGISTER = 1, UPDATE = 2, RETIRE = 4, ADOPT = 8, STATS = 16, REBIND = 32 };
@@ -25,50 +32,49 @@ static int check(const struct options *o, const char *what, const char *name, en
         const char *name;
         bool given;
         unsigned commands;
-    } uses[] = {{"--zone", o->zone != NULL, REGISTER | UPDATE | ADOPT},
-                {"--addr", o->address != NULL, REGISTER | UPDATE | ADOPT},
-                {"--capacity-gb", o->capacity_gb != 0, REGISTER | UPDATE | ADOPT},
-                {"--datacenter", o->datacenter, REGISTER},
-                {"--id", o->id != NULL, REGISTER | ADOPT},
-                {"--node-key", o->node_key != NULL, REGISTER | UPDATE | RETIRE | REBIND},
+    } uses[] = {{"--zone", own.zone != NULL, REGISTER | UPDATE | ADOPT},
+                {"--addr", own.address != NULL, REGISTER | UPDATE | ADOPT},
+                {"--capacity-gb", own.capacity_gb != 0, REGISTER | UPDATE | ADOPT},
+                {"--datacenter", own.datacenter, REGISTER},
+                {"--id", own.id != NULL, REGISTER | ADOPT},
+                {"--node-key", own.node_key != NULL, REGISTER | UPDATE | RETIRE | REBIND},
                 {"--force", o->force, RETIRE | ADOPT},
                 {"--yes", o->yes, ADOPT | REBIND},
                 {"--dry-run", o->dry_run, ADOPT | REBIND},
                 {"--output", o->output != NULL, REBIND},
                 {"--no-wait", o->no_wait, RETIRE},
-                {"--month", o->month != NULL, STATS},
-                {"--server-cost", o->server_cost != NULL, STATS},
-                {"--bandwidth-cost", o->bandwidth_cost != NULL, STATS},
+                {"--month", own.month != NULL, STATS},
+                {"--server-cost", own.server_cost != NULL, STATS},
+                {"--bandwidth-cost", own.bandwidth_cost != NULL, STATS},
                 {"NODE argument", name != NULL, UPDATE | RETIRE | ADOPT | STATS | REBIND}};
     for (size_t i = 0; i < sizeof uses / sizeof *uses; i++)
         if (uses[i].given && !(uses[i].commands & command))
             return dsdn_fail(error, DSDN_E_USAGE, "`node %s` takes no %s", what, uses[i].name);
-    if (name && o->node_key) return dsdn_fail(error, DSDN_E_USAGE, "give either NODE or --node-key, not both");
+    if (name && own.node_key) return dsdn_fail(error, DSDN_E_USAGE, "give either NODE or --node-key, not both");
     if (o->force && o->no_wait) return dsdn_fail(error, DSDN_E_USAGE, "give either --force or --no-wait, not both");
-    if (command == REGISTER && (!o->zone || !o->address))
+    if (command == REGISTER && (!own.zone || !own.address))
         return dsdn_fail(error, DSDN_E_USAGE, "`node register` needs --zone and --addr");
-    if (command == UPDATE && !o->zone && !o->address && !o->capacity_gb)
+    if (command == UPDATE && !own.zone && !own.address && !own.capacity_gb)
         return dsdn_fail(error, DSDN_E_USAGE, "`node update` needs --addr, --zone or --capacity-gb");
-    if (o->zone && strcmp(o->zone, DSDN_ZONE_RETIRING) == 0)
-        return dsdn_fail(error, DSDN_E_USAGE, "the zone \"%s\" is reserved for `dsdn node retire`", o->zone);
-    if (command != REGISTER && o->zone && (!*o->zone || strlen(o->zone) > ZONE_MAX))
+    if (own.zone && strcmp(own.zone, DSDN_ZONE_RETIRING) == 0)
+        return dsdn_fail(error, DSDN_E_USAGE, "the zone \"%s\" is reserved for `dsdn node retire`", own.zone);
+    if (command != REGISTER && own.zone && (!*own.zone || strlen(own.zone) > ZONE_MAX))
         return dsdn_fail(error, DSDN_E_USAGE, "a zone name must have 1 to %d bytes", ZONE_MAX);
-    if (command != REGISTER && o->address && (strlen(o->address) > ADDRESS_MAX || !dsdn_registration_address(o->address)))
+    if (command != REGISTER && own.address && (strlen(own.address) > ADDRESS_MAX || !dsdn_registration_address(own.address)))
         return dsdn_fail(error, DSDN_E_USAGE, "an address must be HOST:PORT and have at most %d bytes, not \"%.80s\"", ADDRESS_MAX,
-                         o->address);
-    if (command == ADOPT && o->id && strlen(o->id) > LABEL_MAX) return dsdn_fail(error, DSDN_E_USAGE, "--id is limited to %d bytes", LABEL_MAX);
+                         own.address);
+    if (command == ADOPT && own.id && strlen(own.id) > LABEL_MAX) return dsdn_fail(error, DSDN_E_USAGE, "--id is limited to %d bytes", LABEL_MAX);
     return DSDN_OK;
 }
 
 static int register_node(struct session *s, const struct dsdn_sign_key *node, const char *id, struct dsdn_error *error)
 {
-    const struct options *o = s->options;
     const struct dsdn_registration r = {.node = node,
-                                        .zone = o->zone,
-                                        .address = o->address,
-                                        .label = o->id,
-                                        .capacity_gb = o->capacity_gb ? o->capacity_gb : CAPACITY_GB,
-                                        .datacenter = o->datacenter};
+                                        .zone = own.zone,
+                                        .address = own.address,
+                                        .label = own.id,
+                                        .capacity_gb = own.capacity_gb ? own.capacity_gb : CAPACITY_GB,
+                                        .datacenter = own.datacenter};
     bool active = false;
     int rc = agent_begin(s->client, AGENT_WRITES, error);
     if (!rc) rc = client_node_register(s->client, &r, &active, error);
@@ -80,12 +86,11 @@ static int register_node(struct session *s, const struct dsdn_sign_key *node, co
 
 static int update_node(struct session *s, const char *name, struct dsdn_error *error)
 {
-    const struct options *o = s->options;
     char id[65], zone[REPORT_NAME_LEN], address[REPORT_NAME_LEN];
     uint32_t row = DSDN_NO_ROW;
     int rc = agent_begin(s->client, AGENT_WRITES, error);
     if (!rc) rc = client_node_find(s->client, name, &row, error);
-    if (!rc) rc = client_node_update(s->client, row, o->zone, o->address, o->capacity_gb, error);
+    if (!rc) rc = client_node_update(s->client, row, own.zone, own.address, own.capacity_gb, error);
     if (!rc) rc = client_node_find(s->client, name, &row, error);
     if (rc) return rc;
     const struct dsdn_row_node *n = dsdn_node_at(session_state(s), row);
@@ -120,7 +125,7 @@ static int change_node(struct session *s, enum subcommand command, const char *n
 {
     struct dsdn_sign_key node = s->client->key;
     char id[65];
-    int rc = s->options->node_key ? dsdn_key_file_load(s->options->node_key, &node, error) : DSDN_OK;
+    int rc = own.node_key ? dsdn_key_file_load(own.node_key, &node, error) : DSDN_OK;
     dsdn_hex_encode(node.public_key, 32, id);
     if (!rc && command == REGISTER) rc = register_node(s, &node, id, error);
     if (!rc && command == UPDATE) rc = update_node(s, name ? name : id, error);
@@ -132,12 +137,12 @@ static int change_node(struct session *s, enum subcommand command, const char *n
 static int node_stats(const struct options *o, const char *name, struct dsdn_error *error)
 {
     struct session s;
-    const struct node_stats_request request = {name, o->month, o->server_cost, o->bandwidth_cost};
+    const struct node_stats_request request = {name, own.month, own.server_cost, own.bandwidth_cost};
     int rc = session_begin(&s, o, AGENT_READS, error);
     return session_close(&s, rc ? rc : wallet_node_stats(s.client, &request, session_report(&s), error));
 }
 
-int command_node(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_node(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const char *what = arguments->items[0], *name = arguments->cnt > 1 ? arguments->items[1] : NULL;
     enum subcommand command = strcmp(what, "update") == 0 ? UPDATE : strcmp(what, "retire") == 0 ? RETIRE : strcmp(what, "adopt") == 0 ? ADOPT : REGISTER;
@@ -147,9 +152,10 @@ int command_node(void *options, const struct cli_arguments *arguments, struct ds
         return dsdn_fail(error, DSDN_E_USAGE, "unknown subcommand `node %.40s`; see `dsdn help node`", what);
     int rc = check(options, what, name, command, error);
     if (rc) return rc;
-    if (command == ADOPT) return adopt_nodes(options, arguments->items + 1, arguments->cnt - 1, error);
+    const struct adopt_changes changes = {own.zone, own.address, own.id, own.capacity_gb};
+    if (command == ADOPT) return adopt_nodes(options, &changes, arguments->items + 1, arguments->cnt - 1, error);
     if (arguments->cnt > 2) return dsdn_fail(error, DSDN_E_USAGE, "`node %s` takes only one NODE", what);
-    if (command == REBIND) return rebind_node(options, name, error);
+    if (command == REBIND) return rebind_node(options, name, own.node_key, error);
     if (command == STATS) return node_stats(options, name, error);
     struct session s;
     rc = session_open(&s, options, error);
@@ -158,7 +164,7 @@ int command_node(void *options, const struct cli_arguments *arguments, struct ds
 
 /* ---- rewards ---- */
 
-int command_rewards(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_rewards(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct session s;
     const char *prefix = arguments->cnt ? arguments->items[0] : NULL;
@@ -213,7 +219,7 @@ static int claim_file(struct session *s, const char *path, struct dsdn_error *er
     return rc;
 }
 
-int command_claim(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_claim(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
     const char *what = arguments->cnt ? arguments->items[0] : NULL;
@@ -242,7 +248,7 @@ static void print_convicted(void *self, const struct dsdn_accusation *accusation
     dsdn_text_member_decimal(t, "slashed", slashed);
 }
 
-int command_accuse(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_accuse(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct session s;
     bool any = false;
@@ -252,3 +258,97 @@ int command_accuse(void *options, const struct cli_arguments *arguments, struct 
     if (!rc && !any) agent_warn(s.client, "the journals prove no new misbehavior");
     return session_close(&s, rc);
 }
+
+/* ---- the command line ---- */
+
+static const struct cli_option node_options[] = {
+    {"zone", 0, CLI_TEXT, "NAME", CLI_OWN(own, zone),
+     .doc = "the node's failure domain, such as a room, a city or a provider"},
+    {"addr", 0, CLI_TEXT, "HOST:PORT", CLI_OWN(own, address), .doc = "the node's public address"},
+    {"capacity-gb", 0, CLI_NUMBER, "GB", CLI_OWN(own, capacity_gb), 1, 1 << 24,
+     .doc = "storage that the node offers (register: 100)"},
+    {"datacenter", 0, CLI_FLAG, NULL, CLI_OWN(own, datacenter),
+     .doc = "register as a DataCenter node, which needs more stake and gets heavy workloads first"},
+    {"id", 0, CLI_TEXT, "NAME", CLI_OWN(own, id), .doc = "the node's display name (default: its zone)"},
+    {"month", 0, CLI_TEXT, "YYYY-MM", CLI_OWN(own, month),
+     .doc = "the month for `stats`, in UTC (default: this month)"},
+    {"server-cost", 0, CLI_TEXT, "USD", CLI_OWN(own, server_cost),
+     .doc = "what your servers cost in that month, such as 100usd"},
+    {"bandwidth-cost", 0, CLI_TEXT, "USD", CLI_OWN(own, bandwidth_cost),
+     .doc = "what their traffic cost in that month"},
+    {"node-key", 0, CLI_TEXT, "FILE", CLI_OWN(own, node_key), .words = "FILE",
+     .doc = "the node's secret key, from `dsdn-node init` (default: your own key)"},
+    {"no-wait", 0, CLI_FLAG, NULL, AT(no_wait), .doc = "retire: only start the retirement"},
+    {"force", 0, CLI_FLAG, NULL, AT(force),
+     .doc = "adopt: like --yes; retire: wait only for last copies and workloads"},
+    {"dry-run", 'n', CLI_FLAG, NULL, AT(dry_run),
+     .doc = "node adopt, node rebind: print the terms and the stake, and sign nothing"},
+    {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "sign without asking"},
+    {"output", 'o', CLI_TEXT, "FILE", AT(output), .words = "FILE",
+     .doc = "node rebind: write a draft for the node to approve"},
+    {.name = NULL}};
+
+static const struct cli_option claim_options[] = {
+    {"author", 0, CLI_TEXT, "KEY", AT(author),
+     .doc = "public key that will sign the transaction (default: the node's operator)"},
+    {.name = NULL}};
+
+static const struct cli_scope claim_scopes[] = {
+    {.options = "--output --author", .only_with = "RECEIPT"},
+    {.options = NULL}};
+
+const struct cli_command node_command = {
+    .name = "node",
+    .least = 1,
+    .most = 1 + ADOPT_CODES_MAX,
+    .usage = "node adopt CODE... [--addr HOST:PORT] [--zone NAME] [--capacity-gb GB] [--yes | --dry-run]\n"
+             "node register --zone NAME --addr HOST:PORT [--capacity-gb GB] [--datacenter] [--node-key FILE]\n"
+             "node update [NODE] [--addr HOST:PORT] [--zone NAME] [--capacity-gb GB]\n"
+             "node rebind --node-key FILE [--yes | --dry-run]\n"
+             "node rebind NODE -o DRAFT\n"
+             "node retire [NODE] [--force | --no-wait]\n"
+             "node stats [NODE] [--month YYYY-MM] [--server-cost USD] [--bandwidth-cost USD]",
+    .doc = "Registers a storage node with you as its operator, changes its registration, or retires it.  `retire` moves the node's\n"
+           "replicas to other nodes, deregisters it, and prints when it may be switched off.  Run it again to resume; `update --zone`\n"
+           "cancels it.  NODE is the node's ID or a prefix of it; --node-key also selects a node.\n"
+           "`rebind` makes your key the operator of a registered node, and stakes for it; the node keeps its data.\n"
+           "`adopt` takes the code that `dsdn-node --join` prints, connects to that node, stakes for it and registers it.\n"
+           "`stats` shows what your nodes were paid in a month, in USD and tokens, and your profit after the costs that you give.",
+    .options = {node_options, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .own = &own,
+    .run = command_node,
+};
+
+const struct cli_command rewards_command = {
+    .name = "rewards",
+    .most = 1,
+    .usage = "rewards [NODE]",
+    .doc = "Shows what your nodes have earned, what is pending, and why a reward is not paid.  If you operate no node, it shows all\n"
+           "nodes.  With NODE, a prefix of its ID, it lists each reward with its receipt.",
+    .options = {NETWORK_OPTIONS},
+    .run = command_rewards,
+};
+
+const struct cli_command accuse_command = {
+    .name = "accuse",
+    .least = 1,
+    .most = 16,
+    .usage = "accuse JOURNAL...",
+    .doc = "Submits evidence of committee misbehavior from one or more members.journal files.  The offenders' stake is slashed.",
+    .options = {PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .run = command_accuse,
+};
+
+const struct cli_command claim_command = {
+    .name = "claim",
+    .most = 1,
+    .usage = "claim\n"
+             "claim RECEIPT [--key FILE]\n"
+             "claim RECEIPT -o DRAFT\n"
+             "claim BUNDLE",
+    .doc = "Claims the reward of a receipt; nodes normally do this themselves.  Without arguments it lists claimable receipts.  For an\n"
+           "offline key, write a DRAFT with -o, sign it with `dsdn sign`, and submit the resulting BUNDLE.",
+    .options = {claim_options, output_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .scopes = claim_scopes,
+    .run = command_claim,
+};

@@ -7,40 +7,30 @@
 
 enum { EXCLUDES_MAX = 256 };
 
+/* The options that several files read.  The others are in the struct `own` of their file. */
 struct options {
     const char *home; /* NULL: .dsdn in the user's home directory */
-    const char *genesis, *da, *coordinator, *token_file, *key, *author, *output, *name, *type,
-        *owner, *input, *zone, *address, *id, *node_key, *work_input, *store, *store_after, *fee, *metrics;
+    const char *genesis, *da, *coordinator, *token_file, *key, *author, *output, *name, *type, *owner,
+        *input, *work_input, *store, *store_after, *fee;
     const char *fallback; /* layers as in adapters/fallback/layer.h; NULL: those that the coordinator reports */
-    const char *join;     /* a ticket, the name of a network, or a peer */
     const char *ticket;   /* not an option: the session's home joins with it */
-    const char *template_name;
-    const char *month, *server_cost, *bandwidth_cost;
     const char *erasure;  /* K+M; NULL: copies */
-    struct cli_list with, readers;
+    struct cli_list readers;
     struct {
         const char *items[EXCLUDES_MAX];
         uint32_t cnt;
     } excludes;
     const char *exclude_from;
-    const char *genesis_hash, *trusted_header, *trusted_state;
+    const char *trusted_header, *trusted_state;
     const char *public_da; /* what a coordinator advertised: used when there is no `da`, and never sent a token */
-    uint64_t nonce, valid_until, protocol, copies, offset, len, timeout_s, gas_price, shares, needed, capacity_gb, days;
+    uint64_t copies, offset, len, timeout_s, gas_price, days;
     uint64_t min_days; /* 0: not given, as for days and copies */
     uint64_t steps, nodes, seconds, processes, memory_mb; /* 0: not given */
     const char *data;                                     /* of a daemon; NULL: see options_daemon_dir */
-    const char *role, *node_class;
     uint64_t reserve_mb;
-    uint64_t count; /* 0: no limit */
     uint32_t space;
     uint32_t level; /* ANSWER_NO_LEVEL: not given */
-    const char *cipher, *keep;
-    struct {
-        struct cli_list buckets;
-        const char *prefix, *endpoint, *access_key;
-        uint32_t expires_s; /* 0: not given */
-        bool read_only, no_fund, put;
-    } s3;
+    const char *cipher;
     struct {
         const char *variables[256];
         uint32_t variable_cnt;
@@ -49,23 +39,33 @@ struct options {
         uint64_t start_s;
     } wasi;
     struct {
-        const char *contract, *model, *price, *royalty, *tier, *node;
-        uint64_t hours, expires_s; /* 0: not given */
-        bool auction, programs;
+        const char *contract;
+        bool auction;
     } market;
-    bool deleted, read_data;
+    bool read_data;
     bool refute;
-    bool unsafe, direct;
+    bool unsafe;
     const char *at;
     const char *wait; /* "soft" or "applied"; NULL: the latter */
     const char *ingress; /* URL; NULL: a gateway on this machine */
-    uint32_t port;
-    const char *reference, *website, *description;
-    uint64_t egress_gib;
-    bool encrypt, rollback, yes, csv, measure, follow;
-    bool json, dry_run, deletes, check, checksum, no_ignore, recursive;
-    bool is_public, force, quiet, withdraw, all, long_form, local, no_wait, datacenter;
+    bool encrypt, yes, follow;
+    bool json, dry_run, deletes, checksum, no_ignore, recursive;
+    bool is_public, force, quiet, all, long_form, local, no_wait;
 };
+
+#define AT(field) offsetof(struct options, field)
+
+/* options.c.  Every command takes common_options. */
+extern const struct cli_option common_options[], key_option[], endpoint_options[], online_options[],
+    gas_price_option[], wait_option[], space_option[], dry_run_option[], yes_option[], owner_option[],
+    days_option[], output_option[], copies_option[], exclude_options[], at_option[], cipher_option[],
+    unsafe_option[], no_ignore_option[], public_option[], reserve_option[], data_folder_option[],
+    gateway_option[], min_days_option[], single_file_options[], daemon_data_option[], follow_option[],
+    overwrite_option[], refute_option[], workload_options[], program_options[];
+
+/* For a command that reads the log, and for one that also submits transactions. */
+#define NETWORK_OPTIONS key_option, online_options, endpoint_options
+#define PAYMENT_OPTIONS wait_option, gas_price_option
 
 /* options_home writes the path of a file in the home of this program; "" is the directory.  False: too long.
  */
@@ -87,10 +87,12 @@ int write_draft(const struct options *o, const struct dsdn_draft *d, struct dsdn
 
 /* adopt.c: `node adopt`, with at most ADOPT_CODES_MAX codes. */
 enum { ADOPT_CODES_MAX = 16 };
-int adopt_nodes(const struct options *o, const char *const *codes, uint32_t cnt, struct dsdn_error *error);
+struct adopt_changes;
+int adopt_nodes(const struct options *o, const struct adopt_changes *changes, const char *const *codes, uint32_t cnt,
+                struct dsdn_error *error);
 
-/* rebind.c: `node rebind`; `name` may be NULL. */
-int rebind_node(const struct options *o, const char *name, struct dsdn_error *error);
+/* rebind.c: `node rebind`; `name` and `node_key` may be NULL. */
+int rebind_node(const struct options *o, const char *name, const char *node_key, struct dsdn_error *error);
 
 /* dev.c: dev_take_prefix points the environment at the development network if the command line begins with `dev deploy`.  It then
  * returns true, and the line continues at argv + 1.  dev_choose_home is for commands that need a network: it reports a failure of
@@ -98,35 +100,8 @@ int rebind_node(const struct options *o, const char *name, struct dsdn_error *er
 bool dev_take_prefix(int argc, char **argv);
 int dev_choose_home(struct options *o, struct dsdn_error *error);
 
-typedef int command_fn(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-command_fn command_init;                                                              /* home.c */
-command_fn command_keys, command_address;                                             /* keys.c */
-command_fn command_key, command_draft, command_approve, command_sign;                 /* say.c */
-command_fn command_upload, command_put, command_get, command_list, command_delete;    /* files.c */
-command_fn command_ls;                                                                /* files.c */
-command_fn command_sync, command_move, command_share;                                 /* folders.c */
-command_fn command_status, command_verify, command_why;                               /* status.c */
-command_fn command_estimate;                                                          /* estimate.c */
-command_fn command_bucket;                                                            /* bucket.c */
-command_fn command_link;                                                              /* link.c */
-command_fn command_car;                                                               /* car.c */
-command_fn command_committee, command_receipt;                                        /* committee.c */
-command_fn command_certify;                                                           /* certify.c */
-command_fn command_rent;                                                              /* rent.c */
-command_fn command_balance, command_nonce, command_send;                              /* account.c */
-command_fn command_pay, command_transfer, command_delegate, command_undelegate, command_vote, command_validator, command_unjail, command_bump,
-    command_stake, command_validators, command_delegations, command_unbonding, command_tx, command_invoice; /* wallet.c */
-command_fn command_faucet;                                                            /* faucet.c */
-command_fn command_manifest, command_blocked;                                         /* manifest.c */
-command_fn command_run, command_result, command_logs, command_cancel;                 /* run.c */
-command_fn command_multiply;                                                          /* multiply.c */
-command_fn command_market;                                                            /* market.c */
-command_fn command_dev;                                                               /* dev.c */
-command_fn command_deploy, command_open, command_exec;                                /* deploy.c */
-command_fn command_peers;                                                             /* peers.c */
-command_fn command_network;                                                           /* network.c */
-command_fn command_s3;                                                                /* s3.c */
-command_fn command_watch;                                                             /* watch.c */
-command_fn command_node, command_rewards, command_claim, command_accuse;              /* node.c */
+#define COMMAND(name) extern const struct cli_command name##_command;
+#include "apps/dsdn/commands.def"
+#undef COMMAND
 
 #endif

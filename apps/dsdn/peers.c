@@ -10,6 +10,11 @@
 
 #include <time.h>
 
+/* Options that only this file reads. */
+static struct {
+    const char *role, *node_class;
+} own;
+
 static const char *const role_titles[ROLE_CNT] = {"None", "StorageCompute", "Validator", "Coordinator", "Bootstrap"};
 
 static const json_t *member(const json_t *object, const char *key)
@@ -281,7 +286,7 @@ static int print_reply(const struct action *action, const struct dsdn_text *repl
     return DSDN_OK;
 }
 
-int command_peers(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_peers(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
     const struct action *action = NULL;
@@ -296,7 +301,7 @@ int command_peers(void *options, const struct cli_arguments *arguments, struct d
     if (arguments->cnt > 1 && !action->takes_argument) return dsdn_fail(error, DSDN_E_USAGE, "`peers %s` takes no argument", action->name);
     bool checks = action->print == print_check;
     if (action->print == print_list)
-        (void)snprintf(request, sizeof request, "list %.100s %.100s", o->role ? o->role : "any", o->node_class ? o->node_class : "any");
+        (void)snprintf(request, sizeof request, "list %.100s %.100s", own.role ? own.role : "any", own.node_class ? own.node_class : "any");
     else
         (void)snprintf(request, sizeof request, "%s %.1000s", checks ? "sources" : action->name, arguments->cnt > 1 ? arguments->items[1] : "");
     dsdn_text_init(&reply, CHANNEL_REPLY_MAX, 0);
@@ -306,3 +311,39 @@ int command_peers(void *options, const struct cli_arguments *arguments, struct d
     dsdn_text_free(&reply);
     return !rc && failed ? dsdn_fail(error, DSDN_E_IO, "checks that failed: %u", failed) : rc;
 }
+
+/* ---- the command line ---- */
+
+static const struct cli_option peers_options[] = {
+    {"role", 0, CLI_TEXT, "ROLE", CLI_OWN(own, role),
+     .words = "storage-compute validator coordinator bootstrap none",
+     .doc = "list only peers of this role: storage-compute, validator, coordinator, bootstrap or none"},
+    {"class", 0, CLI_TEXT, "CLASS", CLI_OWN(own, node_class), .words = "reguler datacenter",
+     .doc = "list only nodes of this class: reguler or datacenter"},
+    {.name = NULL}};
+
+static const struct cli_scope peers_scopes[] = {
+    {.options = "--role --class", .only_with = "list"},
+    {.options = NULL}};
+
+const struct cli_command peers_command = {
+    .name = "peers",
+    .least = 1,
+    .most = 2,
+    .usage = "peers list [--role ROLE] [--class CLASS]\n"
+             "peers stats|roles|invite|check|dump|reset\n"
+             "peers add [KEY@]HOST[:PORT]\n"
+             "peers add-seed NAME[:PORT]\n"
+             "peers why [KEY|IP]\n"
+             "peers find KEY\n"
+             "peers services [NAME]\n"
+             "peers holders HASH",
+    .doc = "Shows and changes the peers of a daemon, or of the home.  `invite` prints a ticket for --join.  `check` connects to each seed\n"
+           "and static peer, and says how the daemon is reached.  `why` shows why links and attempts ended.  `dump` prints the address book as\n"
+           "JSON, and `reset` empties it.  Where no daemon runs, the files peers.dat and peers.toml are used.  `find` looks up the addresses\n"
+           "and relays of a key in the DHT, and `services` who offers a service.  `holders` lists the nodes that store a public file.",
+    .options = {peers_options, daemon_data_option},
+    .scopes = peers_scopes,
+    .own = &own,
+    .run = command_peers,
+};

@@ -53,18 +53,18 @@ static int carry_out(struct session *s, struct rebinding *plan, const struct dsd
     return rc;
 }
 
-int rebind_node(const struct options *o, const char *name, struct dsdn_error *error)
+int rebind_node(const struct options *o, const char *name, const char *node_key, struct dsdn_error *error)
 {
     struct dsdn_sign_key node;
     struct rebinding plan = {.draft.event_cnt = 0};
     struct session s;
-    if (o->node_key ? o->output != NULL : !name || !(o->output || o->dry_run))
+    if (node_key ? o->output != NULL : !name || !(o->output || o->dry_run))
         return dsdn_fail(error, DSDN_E_USAGE,
                          "the node must agree: give either --node-key FILE, or NODE and -o DRAFT for `dsdn approve` on its machine");
     int rc = session_begin(&s, o, o->dry_run ? AGENT_READS : AGENT_WRITES, error);
     if (!rc)
         rc = name ? client_node_expand(session_state(&s), NULL, name, node.public_key, error)
-                  : dsdn_key_file_load(o->node_key, &node, error);
+                  : dsdn_key_file_load(node_key, &node, error);
     if (!rc) rc = client_rebind_plan(s.client, node.public_key, &plan, error);
     if (!rc) rc = carry_out(&s, &plan, name ? NULL : &node, error);
     if (!rc) session_note_node(&s, node.public_key, answer_details());

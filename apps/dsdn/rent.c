@@ -7,6 +7,11 @@
 #include "views/account.h"
 #include "views/tokens.h"
 
+/* Options that only this file reads. */
+static struct {
+    const char *metrics;
+} own;
+
 /* ---- notices ---- */
 
 void print_rent_warnings(const struct session *s)
@@ -218,7 +223,7 @@ static int run_action(const struct session *s, const struct action *action, uint
     return rc;
 }
 
-int command_rent(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_rent(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
     const struct action *action = NULL;
@@ -227,7 +232,7 @@ int command_rent(void *options, const struct cli_arguments *arguments, struct ds
     int rc = arguments->cnt ? read_action(o, arguments, &action, &units, error) : DSDN_OK;
     bool renews = action == &actions[RENEW];
     if (!rc && o->days && !renews) rc = dsdn_fail(error, DSDN_E_USAGE, "--days is for `rent renew`");
-    if (!rc && o->metrics) rc = answer_needs_file(o->metrics, error);
+    if (!rc && own.metrics) rc = answer_needs_file(own.metrics, error);
     if (rc) return rc;
     rc = session_begin(&s, o, action && action != &actions[DISMISS] ? AGENT_WRITES : AGENT_READS, error);
     if (!rc) rc = dsdn_get_rent(s.client, s.owner, NULL, error); /* fails if storage is free */
@@ -235,7 +240,36 @@ int command_rent(void *options, const struct cli_arguments *arguments, struct ds
     if (rc) return session_close(&s, rc);
     if (action) rc = run_action(&s, action, units, error);
     if (!rc && !(renews && o->quiet && !o->json)) rc = print_rent(&s, error);
-    int unwritten = o->metrics ? client_rent_write_metrics(s.client, s.owner, o->metrics, rc ? NULL : error) : DSDN_OK;
+    int unwritten = own.metrics ? client_rent_write_metrics(s.client, s.owner, own.metrics, rc ? NULL : error) : DSDN_OK;
     if (!rc) rc = unwritten ? unwritten : check_min_days(&s, true, error);
     return session_close(&s, rc);
 }
+
+/* ---- the command line ---- */
+
+static const struct cli_option rent_options[] = {
+    {"metrics", 0, CLI_TEXT, "FILE", CLI_OWN(own, metrics), .words = "FILE",
+     .doc = "write the deletion date to this file, for Prometheus"},
+    {.name = NULL}};
+
+static const struct cli_scope rent_scopes[] = {
+    {.options = "--gas-price", .only_with = "pay renew withdraw"},
+    {.options = NULL}};
+
+const struct cli_command rent_command = {
+    .name = "rent",
+    .most = 2,
+    .usage = "rent\n"
+             "rent pay TOKENS [--owner KEY]\n"
+             "rent renew [LIMIT] [--days N] [--owner KEY]\n"
+             "rent withdraw TOKENS|all\n"
+             "rent dismiss",
+    .doc = "Shows how long the rent for your files lasts.  After that and a grace period all files are deleted, even if the account has tokens.\n"
+           "`renew` pays any arrears and tops it up to --days once a quarter of them is used, paying at most LIMIT tokens; run it daily from a timer.\n"
+           "It also renews the rent of your buckets, and deletes the files of workloads whose results are final.\n"
+           "`withdraw` returns unused rent to the account.  `dismiss` turns off the notice that files were deleted.",
+    .options = {rent_options, min_days_option, days_option, owner_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .scopes = rent_scopes,
+    .own = &own,
+    .run = command_rent,
+};

@@ -17,6 +17,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+/* Options that only this file reads. */
+static struct {
+    const char *model;
+} own;
+
 /* ---- input ---- */
 
 static bool names_stdin(const char *path)
@@ -204,7 +209,7 @@ static int run_remotely(const struct session *s, const struct dsdn_run_options *
 {
     uint8_t workload[32];
     char hex[65];
-    const struct work_terms terms = {.auction = s->options->market.auction, .contract = s->options->market.contract, .model = s->options->market.model};
+    const struct work_terms terms = {.auction = s->options->market.auction, .contract = s->options->market.contract, .model = own.model};
     int rc = client_run_on_terms(s->client, run, &terms, workload, error);
     dsdn_hex_encode(workload, 32, hex);
     if (rc ? !dsdn_zero32(workload) : s->options->no_wait) note_workload(s, workload);
@@ -231,7 +236,7 @@ static int blame_program(const struct options *o, const struct dsdn_run_options 
 
 struct dsdn_run_options options_for_run(const struct options *o, const struct cli_arguments *arguments)
 {
-    bool named = !o->market.model; /* the first argument is the program */
+    bool named = !own.model; /* the first argument is the program */
     return (struct dsdn_run_options){.struct_size = sizeof(struct dsdn_run_options),
                                      .program = named ? arguments->items[0] : NULL,
                                      .input = o->work_input,
@@ -262,10 +267,10 @@ int check_run_options(const struct options *o, uint64_t *fee, struct dsdn_error 
     return check_outputs(o, error);
 }
 
-int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
-    if (o->market.model ? o->local : !arguments->cnt) return dsdn_fail(error, DSDN_E_USAGE, "`run` needs a PROGRAM, or --model without --local; see `dsdn help run`");
+    if (own.model ? o->local : !arguments->cnt) return dsdn_fail(error, DSDN_E_USAGE, "`run` needs a PROGRAM, or --model without --local; see `dsdn help run`");
     struct dsdn_run_options run = options_for_run(o, arguments);
     struct session s;
     int rc = check_run_options(o, &run.max_fee, error);
@@ -276,7 +281,7 @@ int command_run(void *options, const struct cli_arguments *arguments, struct dsd
     return session_close(&s, rc ? blame_program(o, &run, rc, error) : run_remotely(&s, &run, error));
 }
 
-int command_result(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_result(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct session s;
     uint8_t workload[32];
@@ -287,7 +292,7 @@ int command_result(void *options, const struct cli_arguments *arguments, struct 
     return session_close(&s, rc ? rc : fetch_result(&s, workload, error));
 }
 
-int command_logs(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_logs(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct dsdn_result *result = NULL;
     struct session s;
@@ -304,7 +309,7 @@ int command_logs(void *options, const struct cli_arguments *arguments, struct ds
     return session_close(&s, rc);
 }
 
-int command_cancel(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_cancel(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct session s;
     uint8_t workload[32];
@@ -314,3 +319,73 @@ int command_cancel(void *options, const struct cli_arguments *arguments, struct 
     if (!rc) session_note_workload(&s, workload);
     return session_close(&s, rc ? rc : client_workloads_report(s.client, session_report(&s), workload, error));
 }
+
+/* ---- the command line ---- */
+
+static const struct cli_option run_options[] = {
+    {"force", 0, CLI_FLAG, NULL, AT(force),
+     .doc = "let the output replace the program, or the input of a failed run"},
+    {"model", 0, CLI_TEXT, "ID", CLI_OWN(own, model),
+     .doc = "run this published model instead of a PROGRAM, and pay its royalty"},
+    {.name = NULL}};
+
+static const struct cli_option store_after_option[] = {
+    {"store-after", 0, CLI_TEXT, "FILE", AT(store_after), .words = "FILE",
+     .doc = "WebAssembly: write the final store to this file"},
+    {.name = NULL}};
+
+static const struct cli_scope run_scopes[] = {
+    {.options = "--fee --nodes --no-wait --copies --days --auction --contract --gas-price",
+     .not_with = "--local"},
+    {.options = "--output --store-after", .not_with = "--no-wait"},
+    {.options = NULL}};
+
+const struct cli_command run_command = {
+    .name = "run",
+    .most = CLI_ARGUMENTS_MAX,
+    .usage = "run PROGRAM [--input FILE] [--store FILE] [--steps N] [--fee TOKENS] [-o FILE]\n"
+             "run PROGRAM [--input FILE] [--dir DIR] [--data DIR] [--env NAME=VALUE] [-- ARGUMENT...]\n"
+             "run PROGRAM --local\n"
+             "run PROGRAM --auction | --contract ID\n"
+             "run --model ID [--auction] [--input FILE] [-- ARGUMENT...]",
+    .doc = "Runs a program on the network, waits, and writes its output.  PROGRAM is a WebAssembly module, a static Linux binary, or a\n"
+           "tar archive with a program /main.  A WASI program (wasm32-wasip1) gets --input as its standard input, and nothing of this\n"
+           "machine that you do not name.  The program, input, store, folders, arguments and variables are public: they are uploaded\n"
+           "unencrypted, so that others can check the result.  The workload ID is printed to standard error.",
+    .options = {run_options, program_options, store_after_option, workload_options, data_folder_option,
+                reserve_option, copies_option, output_option, days_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .scopes = run_scopes,
+    .own = &own,
+    .run = command_run,
+};
+
+const struct cli_command result_command = {
+    .name = "result",
+    .least = 1,
+    .most = 1,
+    .usage = "result WORKLOAD [-o FILE] [--store-after FILE] [--data DIR] [--refute]",
+    .doc = "Waits for a workload, downloads its output and verifies it against the log.  WORKLOAD is its ID, or a unique prefix of one\n"
+           "of yours.  A matrix product is also checked against its factors; if it is wrong, nothing is written and the status is 3.",
+    .options = {store_after_option, refute_option, data_folder_option, output_option, NETWORK_OPTIONS},
+    .run = command_result,
+};
+
+const struct cli_command cancel_command = {
+    .name = "cancel",
+    .least = 1,
+    .most = 1,
+    .usage = "cancel WORKLOAD",
+    .doc = "Cancels a workload that is still waiting for a node, and refunds its fee.",
+    .options = {PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .run = command_cancel,
+};
+
+const struct cli_command logs_command = {
+    .name = "logs",
+    .least = 1,
+    .most = 1,
+    .usage = "logs WORKLOAD|DEPLOYMENT [--follow]",
+    .doc = "Prints the log output of a workload or of a deployment's run.  For a web app it asks the gateway for the handler's latest lines.",
+    .options = {follow_option, gateway_option, space_option, NETWORK_OPTIONS},
+    .run = command_logs,
+};

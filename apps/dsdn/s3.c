@@ -14,6 +14,14 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+/* Options that only this file reads. */
+static struct {
+    const char *endpoint, *prefix, *access_key;
+    struct cli_list buckets;
+    bool read_only, no_fund, put;
+    uint32_t expires_s;
+} own;
+
 enum { FUND_TIMEOUT_S = 90, EXPIRES_S = 3600, URL_CAP = 512, TEXT_MAX = 65536 };
 #define REGION "us-east-1"
 
@@ -95,7 +103,7 @@ static int prepare(const struct command *c, char space_hex[65], struct dsdn_erro
     if (!rc) dsdn_hex_encode(space.public_key, 32, space_hex);
     dsdn_sign_wipe(&space);
     if (rc) return rc;
-    if (is_new && !o->s3.no_fund) fund(c);
+    if (is_new && !own.no_fund) fund(c);
     if (o->data)
         tell(c, spoken("start the gateway with `dsdn-s3 --data %s`"), c->dir);
     else
@@ -113,7 +121,7 @@ static int record_gateway(const struct command *c, struct dsdn_error *error)
     if (access(c->home, W_OK) != 0 || !realpath(c->dir, dir)) return DSDN_OK;
     int rc = s3_directory_load_space_key(c->dir, &space, error);
     if (!rc) rc = client_gateways_record(c->home, space.public_key, dir, error);
-    if (!rc && c->o->s3.endpoint) rc = client_gateways_record(c->home, space.public_key, c->endpoint, error);
+    if (!rc && own.endpoint) rc = client_gateways_record(c->home, space.public_key, c->endpoint, error);
     dsdn_sign_wipe(&space);
     return rc;
 }
@@ -131,15 +139,15 @@ static int init(const struct command *c, struct dsdn_error *error)
 
 /* ---- access keys ---- */
 
-static int read_scope(const struct options *o, struct s3_scope *scope, struct dsdn_error *error)
+static int read_scope(struct s3_scope *scope, struct dsdn_error *error)
 {
-    *scope = (struct s3_scope){.buckets = "*", .write = !o->s3.read_only};
-    for (size_t i = 0, len = 0; i < o->s3.buckets.cnt; i++) {
-        int rc = bucket_name_check(o->s3.buckets.items[i], error);
+    *scope = (struct s3_scope){.buckets = "*", .write = !own.read_only};
+    for (size_t i = 0, len = 0; i < own.buckets.cnt; i++) {
+        int rc = bucket_name_check(own.buckets.items[i], error);
         if (rc) return rc;
-        len += (size_t)snprintf(scope->buckets + len, sizeof scope->buckets - len, "%s%s", i ? "," : "", o->s3.buckets.items[i]);
+        len += (size_t)snprintf(scope->buckets + len, sizeof scope->buckets - len, "%s%s", i ? "," : "", own.buckets.items[i]);
     }
-    if (o->s3.prefix && snprintf(scope->prefix, sizeof scope->prefix, "%s", o->s3.prefix) > S3_KEY_MAX)
+    if (own.prefix && snprintf(scope->prefix, sizeof scope->prefix, "%s", own.prefix) > S3_KEY_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "--prefix is longer than %d bytes", S3_KEY_MAX);
     return DSDN_OK;
 }
@@ -155,7 +163,7 @@ static void write_key(struct dsdn_text *t, const struct s3_key *key)
 
 static void write_settings(const struct command *c, const struct s3_key *key, struct dsdn_text *t)
 {
-    const char *bucket = c->o->s3.buckets.cnt ? c->o->s3.buckets.items[0] : "BUCKET";
+    const char *bucket = own.buckets.cnt ? own.buckets.items[0] : "BUCKET";
     dsdn_text_format(t, "# %s\n", spoken("for aws, restic and the SDKs"));
     dsdn_text_format(t, "export AWS_ACCESS_KEY_ID=%s\nexport AWS_SECRET_ACCESS_KEY=%s\n", key->id, key->secret);
     dsdn_text_format(t, "export AWS_ENDPOINT_URL='%s'\nexport AWS_REGION=" REGION "\nexport AWS_DEFAULT_REGION=" REGION "\n", c->endpoint);
@@ -175,7 +183,7 @@ static int add_key(const struct command *c, struct dsdn_error *error)
     if (snprintf(key.name, sizeof key.name, "%s", c->argument) >= (int)sizeof key.name)
         return dsdn_fail(error, DSDN_E_USAGE, "the name of an access key has at most %zu bytes", sizeof key.name - 1);
     s3_key_generate(&key);
-    int rc = read_scope(c->o, &key.scope, error);
+    int rc = read_scope(&key.scope, error);
     if (!rc) rc = s3_keys_add(&trial, &key, error); /* a key that is not valid is refused before anything is written or paid */
     s3_keys_free(&trial);
     if (!rc && !s3_directory_is_ready(c->dir)) rc = prepare(c, space, error);
@@ -215,14 +223,14 @@ static int remove_key(const struct command *c, struct dsdn_error *error)
 
 /* ---- presign ---- */
 
-static int choose_key(const struct options *o, const struct s3_keys *keys, const char *bucket, const char *object, const struct s3_key **chosen,
+static int choose_key(const struct s3_keys *keys, const char *bucket, const char *object, const struct s3_key **chosen,
                       struct dsdn_error *error)
 {
-    const char *name = o->s3.access_key, *verb = o->s3.put ? "write" : "read";
+    const char *name = own.access_key, *verb = own.put ? "write" : "read";
     for (size_t i = 0; i < keys->cnt; i++) {
         *chosen = &keys->keys[i];
         if (name && strcmp(name, keys->keys[i].name) != 0 && strcmp(name, keys->keys[i].id) != 0) continue;
-        if (s3_scope_allows(&keys->keys[i].scope, o->s3.put ? S3_MAY_WRITE : S3_MAY_READ, bucket, object)) return DSDN_OK;
+        if (s3_scope_allows(&keys->keys[i].scope, own.put ? S3_MAY_WRITE : S3_MAY_READ, bucket, object)) return DSDN_OK;
     }
     if (name) return dsdn_fail(error, DSDN_E_USAGE, "no access key named %.130s may %s this object; see `dsdn s3 key list`", name, verb);
     return dsdn_fail(error, DSDN_E_USAGE, "no access key may %s this object; create one with `dsdn s3 key add NAME`", verb);
@@ -242,13 +250,13 @@ static int presign(const struct command *c, struct dsdn_error *error)
     (void)snprintf(path, sizeof path, "/%s", name);
     int rc = bucket_name_check(bucket, error);
     if (!rc) rc = s3_directory_load_keys(c->dir, &keys, error);
-    if (!rc) rc = choose_key(c->o, &keys, bucket, slash + 1, &key, error);
+    if (!rc) rc = choose_key(&keys, bucket, slash + 1, &key, error);
     if (!rc) {
         dsdn_text_init(&t, TEXT_MAX, 0);
         dsdn_text_format(&t, "%s", c->endpoint);
-        s3_presign(&t, key, c->o->s3.put ? "PUT" : "GET", c->host, path, clock_time() / 1000, c->o->s3.expires_s ? c->o->s3.expires_s : EXPIRES_S);
+        s3_presign(&t, key, own.put ? "PUT" : "GET", c->host, path, clock_time() / 1000, own.expires_s ? own.expires_s : EXPIRES_S);
         if (!t.failed) dsdn_text_member_string(answer_details(), "url", t.bytes);
-        dsdn_text_member_string(answer_details(), "method", c->o->s3.put ? "PUT" : "GET");
+        dsdn_text_member_string(answer_details(), "method", own.put ? "PUT" : "GET");
         dsdn_text_put(&t, "\n", 1);
         rc = print_text(&t, error);
     }
@@ -261,7 +269,7 @@ static int presign(const struct command *c, struct dsdn_error *error)
 /* Clients leave the scheme's usual port out of the Host header, which is signed. */
 static int read_endpoint(struct command *c, struct dsdn_error *error)
 {
-    const char *url = c->o->s3.endpoint ? c->o->s3.endpoint : "http://" S3_DEFAULT_LISTEN;
+    const char *url = own.endpoint ? own.endpoint : "http://" S3_DEFAULT_LISTEN;
     size_t scheme = !strncmp(url, "https://", 8) ? 8 : !strncmp(url, "http://", 7) ? 7 : 0;
     size_t len = scheme + strspn(url + scheme, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:[]");
     if (!scheme || len >= sizeof c->endpoint || url[len + (url[len] == '/')] || dsdn_http_check(url, NULL))
@@ -273,7 +281,7 @@ static int read_endpoint(struct command *c, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-int command_s3(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_s3(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     static const struct {
         const char *first, *second;
@@ -295,3 +303,49 @@ int command_s3(void *options, const struct cli_arguments *arguments, struct dsdn
             return actions[i].run(&c, error);
     return rc ? rc : dsdn_fail(error, DSDN_E_USAGE, "s3 takes `key add NAME`, `key list`, `key remove NAME`, `presign BUCKET/KEY` or `init`");
 }
+
+/* ---- the command line ---- */
+
+static const struct cli_option s3_options[] = {
+    {"data", 'd', CLI_TEXT, "DIR", AT(data), .variable = "DSDN_S3_DATA", .words = "DIR",
+     .doc = "the data directory of dsdn-s3 (s3 in --home)"},
+    {"bucket", 0, CLI_LIST, "NAME", CLI_OWN(own, buckets),
+     .doc = "limit the access key to this bucket; repeatable (default: all)"},
+    {"prefix", 0, CLI_TEXT, "PREFIX", CLI_OWN(own, prefix),
+     .doc = "limit the access key to objects whose names begin with this"},
+    {"read-only", 0, CLI_FLAG, NULL, CLI_OWN(own, read_only), .doc = "the access key cannot write or delete"},
+    {"no-fund", 0, CLI_FLAG, NULL, CLI_OWN(own, no_fund),
+     .doc = "transfer no tokens to the space of a new data directory"},
+    {"endpoint", 0, CLI_TEXT, "URL", CLI_OWN(own, endpoint), .variable = "DSDN_S3_ENDPOINT",
+     .doc = "the URL at which clients reach the gateway (http://127.0.0.1:45875)"},
+    {"access-key", 0, CLI_TEXT, "NAME", CLI_OWN(own, access_key),
+     .doc = "the access key that signs the URL (default: the first one that allows it)"},
+    {"expires", 0, CLI_SMALL, "SECONDS", CLI_OWN(own, expires_s), 1, 604800,
+     .doc = "how long the URL is valid (3600)"},
+    {"put", 0, CLI_FLAG, NULL, CLI_OWN(own, put), .doc = "the URL is for an upload instead of a download"},
+    {.name = NULL}};
+
+static const struct cli_scope s3_scopes[] = {
+    {.options = "--bucket --prefix --read-only", .only_with = "key+add"},
+    {.options = "--access-key --expires --put", .only_with = "presign"},
+    {.options = "--endpoint", .not_with = "init key+list key+remove"},
+    {.options = "--no-fund --space", .not_with = "presign key+list key+remove"},
+    {.options = NULL}};
+
+const struct cli_command s3_command = {
+    .name = "s3",
+    .least = 1,
+    .most = 3,
+    .usage = "s3 key add NAME [--bucket NAME]... [--prefix PREFIX] [--read-only]\n"
+             "s3 key list\n"
+             "s3 key remove NAME\n"
+             "s3 presign BUCKET/KEY [--put] [--expires SECONDS] [--access-key NAME]\n"
+             "s3 init [--data DIR]",
+    .doc = "Manages the S3 gateway, dsdn-s3.  `key add` creates an access key and prints the settings for aws, rclone and restic; a running\n"
+           "gateway uses changes at once.  `presign` prints a URL that needs no credentials.  `init`, which `key add` runs if needed, writes\n"
+           "the gateway's data directory and funds its space.  That directory can move to another machine; your own key is not in it.",
+    .options = {s3_options, space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .scopes = s3_scopes,
+    .own = &own,
+    .run = command_s3,
+};

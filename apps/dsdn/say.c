@@ -15,6 +15,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Options that only this file reads. */
+static struct {
+    struct cli_list with;
+    uint64_t nonce, valid_until, protocol;
+} own = {.nonce = 1};
+
 /* Whatever the path names, a pipe too, to its end. */
 static int read_all(const char *path, size_t most, char **text, size_t *len, struct dsdn_error *error)
 {
@@ -74,12 +80,12 @@ static int read_events(const struct options *o, const struct dsdn_genesis *genes
     char *text;
     size_t len = 0;
     uint64_t version = DSDN_PROTOCOL(1, 0, 0);
-    *d = (struct dsdn_draft){.catalogue = &dsdn_catalogue, .nonce = o->nonce, .valid_until = o->valid_until};
+    *d = (struct dsdn_draft){.catalogue = &dsdn_catalogue, .nonce = own.nonce, .valid_until = own.valid_until};
     if (genesis) {
         version = dsdn_genesis_version(&genesis->event);
         memcpy(d->genesis, genesis->hash, 32);
     }
-    if (o->protocol) version = o->protocol;
+    if (own.protocol) version = own.protocol;
     if (author) memcpy(d->author, author, 32);
     int rc = read_all(o->input, DSDN_DRAFT_TEXT_MAX, &text, &len, error);
     if (rc) return rc;
@@ -157,8 +163,8 @@ static int say_sign(const struct options *o, struct dsdn_draft *d, struct dsdn_e
     struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
     rc = builder ? read_draft(o, key.public_key, d, error)
                  : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
-    for (uint32_t i = 0; i < o->with.cnt && !rc; i++) {
-        if ((rc = read_key(o->with.items[i], &other, error))) break;
+    for (uint32_t i = 0; i < own.with.cnt && !rc; i++) {
+        if ((rc = read_key(own.with.items[i], &other, error))) break;
         dsdn_draft_approve(d, &other);
         dsdn_sign_wipe(&other);
     }
@@ -198,22 +204,100 @@ static int say(struct options *o, const struct cli_arguments *arguments, say_fn 
     return rc;
 }
 
-int command_key(void *o, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_key(void *o, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     return say(o, arguments, say_key, error);
 }
 
-int command_draft(void *o, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_draft(void *o, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     return say(o, arguments, say_draft, error);
 }
 
-int command_approve(void *o, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_approve(void *o, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     return say(o, arguments, say_approve, error);
 }
 
-int command_sign(void *o, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_sign(void *o, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     return say(o, arguments, say_sign, error);
 }
+
+/* ---- the command line ---- */
+
+static bool read_protocol(void *options, const char *text)
+{
+    (void)options;
+    return dsdn_typed_protocol(text, &own.protocol);
+}
+
+static const struct cli_option draft_options[] = {
+    {"author", 0, CLI_TEXT, "KEY", AT(author), .doc = "public key that will sign the transaction"},
+    {.name = NULL}};
+
+static const struct cli_option sign_options[] = {
+    {"with", 0, CLI_LIST, "FILE", CLI_OWN(own, with), .words = "FILE",
+     .doc = "secret key of another signer that the events need; repeatable"},
+    {.name = NULL}};
+
+static const struct cli_option transaction_options[] = {
+    {"genesis", 0, CLI_TEXT, "FILE", AT(genesis), .words = "FILE", .doc = "the network's genesis file"},
+    {"nonce", 0, CLI_NUMBER, "N", CLI_OWN(own, nonce), 1, UINT64_MAX,
+     .doc = "the transaction's nonce; an author can use each only once (1)"},
+    {"valid-until", 0, CLI_NUMBER, "MS", CLI_OWN(own, valid_until), 0, UINT64_MAX,
+     .doc = "expiry of the transaction, in milliseconds since 1970 (0: never)"},
+    {.name = NULL}};
+
+static const struct cli_option signing_key_option[] = {
+    {"key", 0, CLI_TEXT, "FILE", AT(key), .words = "FILE", .doc = "secret key file"},
+    {.name = NULL}};
+
+static const struct cli_option protocol_option[] = {
+    {"protocol", 0, CLI_READ, "X.Y.Z", .read = read_protocol,
+     .doc = "encode events for this protocol version (default: that of the genesis)"},
+    {.name = NULL}};
+
+const struct cli_command key_command = {
+    .name = "key",
+    .least = 1,
+    .most = 1,
+    .usage = "key FILE",
+    .doc = "Prints the public key of a secret key file, and creates the file if it does not exist.",
+    .options = {output_option},
+    .run = command_key,
+};
+
+const struct cli_command draft_command = {
+    .name = "draft",
+    .least = 1,
+    .most = 1,
+    .usage = "draft EVENTS --genesis FILE --author KEY [--nonce N] [--valid-until MS] [-o DRAFT]",
+    .doc = "Writes an unsigned transaction, so that several parties can add their signatures.",
+    .options = {draft_options, transaction_options, protocol_option, unsafe_option, output_option},
+    .own = &own,
+    .run = command_draft,
+};
+
+const struct cli_command approve_command = {
+    .name = "approve",
+    .least = 1,
+    .most = 1,
+    .usage = "approve DRAFT --key FILE [-o DRAFT]",
+    .doc = "Adds a signature to the events that need it.",
+    .options = {signing_key_option, protocol_option, unsafe_option, output_option},
+    .run = command_approve,
+};
+
+const struct cli_command sign_command = {
+    .name = "sign",
+    .least = 1,
+    .most = 1,
+    .usage = "sign DRAFT --key FILE [-o BUNDLE]\n"
+             "sign EVENTS --key FILE --genesis FILE [--nonce N] [--with FILE]... [-o BUNDLE]",
+    .doc = "Signs a transaction (a bundle), or reports whose signature is missing.  POST the result to the coordinator's /bundles.",
+    .options = {sign_options, transaction_options, signing_key_option, protocol_option, unsafe_option,
+                output_option},
+    .own = &own,
+    .run = command_sign,
+};

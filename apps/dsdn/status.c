@@ -89,7 +89,7 @@ static int find_either(const struct session *s, const char *name, uint8_t id[32]
                      name);
 }
 
-int command_status(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_status(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const char *name = arguments->cnt ? arguments->items[0] : NULL;
     struct session s;
@@ -125,7 +125,7 @@ static int verify(const struct session *s, const char *name, struct dsdn_error *
     return rc ? rc : check_min_days(s, false, error);
 }
 
-int command_verify(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_verify(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct session s;
     int rc = session_begin(&s, options, AGENT_READS, error);
@@ -166,9 +166,45 @@ static int why(struct session *s, const char *what, const char *node, struct dsd
                      "no object, workload, receipt, node or owner has this ID; for an expired receipt, use `dsdn-replay why --table receipt`");
 }
 
-int command_why(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_why(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct session s;
     int rc = session_begin(&s, options, AGENT_READS, error);
     return session_close(&s, rc ? rc : why(&s, arguments->items[0], arguments->cnt > 1 ? arguments->items[1] : NULL, error));
 }
+
+/* ---- the command line ---- */
+
+const struct cli_command status_command = {
+    .name = "status",
+    .most = 1,
+    .usage = "status OBJECT\n"
+             "status [WORKLOAD|DEPLOYMENT]",
+    .doc = "Shows the copies, zones, operators and nodes of a file, counting only nodes that respond now, or the state of a workload.\n"
+           "Without an argument it lists your deployments and workloads.",
+    .options = {min_days_option, gateway_option, owner_option, space_option, NETWORK_OPTIONS},
+    .run = command_status,
+};
+
+const struct cli_command verify_command = {
+    .name = "verify",
+    .least = 1,
+    .most = 1,
+    .usage = "verify OBJECT",
+    .doc = "Challenges each node to prove that it still stores the file.",
+    .options = {min_days_option, owner_option, NETWORK_OPTIONS},
+    .run = command_verify,
+};
+
+const struct cli_command why_command = {
+    .name = "why",
+    .least = 1,
+    .most = 2,
+    .usage = "why OBJECT [NODE]\n"
+             "why WORKLOAD|RECEIPT|NODE|OWNER",
+    .doc = "Explains why each node stores, fetches or drops its copy of a file, and which node gets a missing copy.  With NODE, a prefix\n"
+           "of its ID, it also prints the command that shows the underlying events with proofs.\n"
+           "For a workload or a receipt it shows the work, the signatures and the payment; for a node, its earnings; for an owner, the rent.",
+    .options = {owner_option, NETWORK_OPTIONS},
+    .run = command_why,
+};

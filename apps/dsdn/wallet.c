@@ -9,6 +9,12 @@
 
 #include <stdlib.h>
 
+/* Options that only this file reads. */
+static struct {
+    bool withdraw, csv;
+    const char *reference, *website, *description;
+} own;
+
 /* ---- commands that sign ---- */
 
 static int ask(struct dsdn_error *error)
@@ -48,11 +54,11 @@ static int send_order(const struct options *o, struct wallet_request request, bo
 }
 
 #define SIGNING_COMMAND(name, what, older)                                                                                  \
-    int command_##name(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)                      \
+    static int command_##name(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)               \
     {                                                                                                                       \
         const struct options *o = options;                                                                                  \
         const char *first = arguments->cnt ? arguments->items[0] : NULL, *second = arguments->cnt > 1 ? arguments->items[1] : NULL; \
-        return send_order(o, (struct wallet_request){what, first, second, .reference = o->reference}, older, error);        \
+        return send_order(o, (struct wallet_request){what, first, second, .reference = own.reference}, older, error);       \
     }
 SIGNING_COMMAND(pay, PREVIEW_PAY, false)
 SIGNING_COMMAND(transfer, PREVIEW_PAY, true)
@@ -62,13 +68,13 @@ SIGNING_COMMAND(vote, PREVIEW_VOTE, false)
 SIGNING_COMMAND(unjail, PREVIEW_UNJAIL, false)
 SIGNING_COMMAND(bump, PREVIEW_BUMP, false)
 
-int command_validator(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_validator(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     static const char *const words[] = {"describe", "stake", "unstake", "commission"};
     static const enum preview_kind kinds[] = {PREVIEW_DESCRIBE, PREVIEW_STAKE, PREVIEW_UNSTAKE, PREVIEW_COMMISSION};
     const struct options *o = options;
     if (arguments->cnt == 1 && strcmp(arguments->items[0], words[0]) == 0)
-        return send_order(o, (struct wallet_request){kinds[0], .name = o->name, .website = o->website, .description = o->description}, false, error);
+        return send_order(o, (struct wallet_request){kinds[0], .name = o->name, .website = own.website, .description = own.description}, false, error);
     for (size_t i = 1; arguments->cnt == 2 && i < sizeof words / sizeof *words; i++)
         if (strcmp(arguments->items[0], words[i]) == 0) return send_order(o, (struct wallet_request){kinds[i], .value = arguments->items[1]}, false, error);
     return dsdn_fail(error, DSDN_E_USAGE, "`validator` takes stake AMOUNT, unstake AMOUNT, commission PERCENT or describe; `dsdn validators` lists them");
@@ -83,10 +89,10 @@ static int begin_query(struct session *s, const struct options *o, const char *v
     return rc ? rc : wallet_needs(session_state(s), v4, error);
 }
 
-int command_stake(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_stake(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
-    enum preview_kind kind = o->withdraw ? PREVIEW_NODE_UNSTAKE : PREVIEW_NODE_STAKE;
+    enum preview_kind kind = own.withdraw ? PREVIEW_NODE_UNSTAKE : PREVIEW_NODE_STAKE;
     struct session s;
     if (arguments->cnt == 1) return dsdn_fail(error, DSDN_E_USAGE, "stake NODE must be followed by a number of tokens");
     if (arguments->cnt) return send_order(o, (struct wallet_request){kind, arguments->items[0], .value = arguments->items[1]}, true, error);
@@ -94,7 +100,7 @@ int command_stake(void *options, const struct cli_arguments *arguments, struct d
     return session_close(&s, rc ? rc : report_stakes(session_report(&s), error));
 }
 
-int command_validators(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_validators(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct session s;
     uint8_t key[32];
@@ -124,19 +130,19 @@ static int tell_month(const struct options *o, enum statement_type type, const c
     const struct report r = session_account(&s);
     memcpy(m.owner, r.user, 32);
     rc = wallet_statement(&log, &m, error);
-    if (!rc && o->csv) rc = statement_write_csv(&m, stdout, error);
-    if (!rc && (!o->csv || o->json)) report_statement(&r, &m);
+    if (!rc && own.csv) rc = statement_write_csv(&m, stdout, error);
+    if (!rc && (!own.csv || o->json)) report_statement(&r, &m);
     if (!rc && type == STATEMENT_INVOICE && dsdn_equal32(s.owner, dsdn_public_key(s.client))) client_spaces_each(s.client, name_space_invoice, s.client);
     free(m.lines);
     return session_close(&s, rc);
 }
 
-int command_invoice(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_invoice(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     return tell_month(options, STATEMENT_INVOICE, arguments->cnt ? arguments->items[0] : NULL, error);
 }
 
-int command_delegations(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_delegations(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct session s;
     if (arguments->cnt && strcmp(arguments->items[0], "history") != 0)
@@ -147,7 +153,7 @@ int command_delegations(void *options, const struct cli_arguments *arguments, st
     return session_close(&s, rc);
 }
 
-int command_unbonding(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_unbonding(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct session s;
     (void)arguments;
@@ -155,7 +161,7 @@ int command_unbonding(void *options, const struct cli_arguments *arguments, stru
     return session_close(&s, rc ? rc : report_unbonding((struct report[]){session_account(&s)}, error));
 }
 
-int command_tx(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_tx(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct session s;
     char id[65];
@@ -164,3 +170,192 @@ int command_tx(void *options, const struct cli_arguments *arguments, struct dsdn
     rc = session_begin(&s, options, AGENT_READS, error);
     return session_close(&s, rc ? rc : wallet_show(s.client, id, session_report(&s), error));
 }
+
+/* ---- the command line ---- */
+
+static const struct cli_option stake_options[] = {
+    {"withdraw", 0, CLI_FLAG, NULL, CLI_OWN(own, withdraw),
+     .doc = "withdraw the stake; it is paid out after the unbonding period"},
+    {.name = NULL}};
+
+static const struct cli_option validator_options[] = {
+    {"name", 0, CLI_TEXT, "NAME", AT(name), .doc = "the validator's name, up to 64 bytes; - removes it"},
+    {"website", 0, CLI_TEXT, "URL", CLI_OWN(own, website), .doc = "its website, up to 128 bytes"},
+    {"description", 0, CLI_TEXT, "TEXT", CLI_OWN(own, description),
+     .doc = "its description, up to 255 bytes"},
+    {.name = NULL}};
+
+static const struct cli_option reference_option[] = {
+    {"reference", 0, CLI_TEXT, "TEXT", CLI_OWN(own, reference),
+     .doc = "such as an invoice number: this home pays each reference only once; its SHA-256 is published"},
+    {.name = NULL}};
+
+static const struct cli_option csv_option[] = {
+    {"csv", 0, CLI_FLAG, NULL, CLI_OWN(own, csv), .doc = "print the lines as CSV"},
+    {.name = NULL}};
+
+static const struct cli_scope delegations_scopes[] = {
+    {.options = "--csv", .only_with = "history"},
+    {.options = "--csv", .not_with = "--json"},
+    {.options = NULL}};
+
+static const struct cli_scope validator_scopes[] = {
+    {.options = "--name --website --description", .only_with = "describe"},
+    {.options = NULL}};
+
+static const struct cli_scope invoice_scopes[] = {
+    {.options = "--csv", .not_with = "--json"},
+    {.options = NULL}};
+
+static const struct cli_scope stake_scopes[] = {
+    {.options = "--withdraw --yes --dry-run --gas-price --wait", .only_with = "NODE"},
+    {.options = NULL}};
+
+const struct cli_command pay_command = {
+    .name = "pay",
+    .least = 2,
+    .most = 2,
+    .usage = "pay ADDRESS AMOUNT [--reference TEXT] [--yes | --dry-run]",
+    .doc = "Sends tokens, which cannot be undone.  AMOUNT is tokens (2.5), USD (5usd) or `all`.  Like all commands that move tokens, it shows\n"
+           "the consequences and asks; without a terminal it needs --yes.  After a timeout, run it again: it does not pay twice.",
+    .options = {reference_option, yes_option, dry_run_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .own = &own,
+    .run = command_pay,
+};
+
+const struct cli_command transfer_command = {
+    .name = "transfer",
+    .least = 2,
+    .most = 2,
+    .usage = "transfer ADDRESS AMOUNT",
+    .doc = "Like `pay`, but needs no --yes without a terminal.",
+    .options = {reference_option, yes_option, dry_run_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .own = &own,
+    .run = command_transfer,
+};
+
+const struct cli_command validators_command = {
+    .name = "validators",
+    .most = 1,
+    .usage = "validators [VALIDATOR]",
+    .doc = "Lists the validators, or shows one.  VALIDATOR is an address, a name, or the first six or more digits of a key.",
+    .options = {NETWORK_OPTIONS},
+    .run = command_validators,
+};
+
+const struct cli_command delegate_command = {
+    .name = "delegate",
+    .least = 2,
+    .most = 2,
+    .usage = "delegate VALIDATOR AMOUNT",
+    .doc = "Delegates tokens to a validator.  They share its rewards and slashes.",
+    .options = {yes_option, dry_run_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .run = command_delegate,
+};
+
+const struct cli_command undelegate_command = {
+    .name = "undelegate",
+    .least = 2,
+    .most = 2,
+    .usage = "undelegate VALIDATOR AMOUNT|all",
+    .doc = "Takes delegated tokens back, after the unbonding period.",
+    .options = {yes_option, dry_run_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .run = command_undelegate,
+};
+
+const struct cli_command delegations_command = {
+    .name = "delegations",
+    .most = 2,
+    .usage = "delegations [--owner ADDRESS]\n"
+             "delegations history [YYYY-MM] [--csv]",
+    .doc = "Lists your delegations with their rewards.  `history` lists a month's rewards and losses by validator epoch.",
+    .options = {csv_option, owner_option, NETWORK_OPTIONS},
+    .scopes = delegations_scopes,
+    .own = &own,
+    .run = command_delegations,
+};
+
+const struct cli_command unbonding_command = {
+    .name = "unbonding",
+    .usage = "unbonding [--owner ADDRESS]",
+    .doc = "Lists the tokens that are on their way back, with their dates.",
+    .options = {owner_option, NETWORK_OPTIONS},
+    .run = command_unbonding,
+};
+
+const struct cli_command vote_command = {
+    .name = "vote",
+    .least = 2,
+    .most = 2,
+    .usage = "vote PROPOSAL yes|no|abstain",
+    .doc = "Casts a delegator's advisory vote on a proposal.",
+    .options = {yes_option, dry_run_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .run = command_vote,
+};
+
+const struct cli_command validator_command = {
+    .name = "validator",
+    .least = 1,
+    .most = 2,
+    .usage = "validator stake AMOUNT\n"
+             "validator unstake AMOUNT|all\n"
+             "validator commission PERCENT\n"
+             "validator describe [--name NAME] [--website URL] [--description TEXT]",
+    .doc = "Changes the own stake, the commission or the public description of the validator whose key is --key.",
+    .options = {validator_options, yes_option, dry_run_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .scopes = validator_scopes,
+    .own = &own,
+    .run = command_validator,
+};
+
+const struct cli_command unjail_command = {
+    .name = "unjail",
+    .usage = "unjail",
+    .doc = "Releases the validator whose key is --key from jail, for a fee until its time is over.",
+    .options = {yes_option, dry_run_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .run = command_unjail,
+};
+
+const struct cli_command tx_command = {
+    .name = "tx",
+    .least = 1,
+    .most = 1,
+    .usage = "tx ID",
+    .doc = "Shows a transaction, its status and its fee.  Eight digits of the ID are enough.",
+    .options = {NETWORK_OPTIONS},
+    .run = command_tx,
+};
+
+const struct cli_command bump_command = {
+    .name = "bump",
+    .least = 1,
+    .most = 1,
+    .usage = "bump ID [--gas-price UNITS]",
+    .doc = "Replaces a pending transaction of this wallet with one that offers a tenth more for gas.  At most one is applied.",
+    .options = {yes_option, dry_run_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .run = command_bump,
+};
+
+const struct cli_command invoice_command = {
+    .name = "invoice",
+    .most = 1,
+    .usage = "invoice [YYYY-MM] [--owner ADDRESS] [--csv]",
+    .doc = "Lists what a month's storage, workloads and fees cost, at the token prices of that time.  It depends only on the log.",
+    .options = {csv_option, owner_option, NETWORK_OPTIONS},
+    .scopes = invoice_scopes,
+    .own = &own,
+    .run = command_invoice,
+};
+
+const struct cli_command stake_command = {
+    .name = "stake",
+    .most = 2,
+    .usage = "stake\n"
+             "stake NODE TOKENS [--withdraw] [--yes | --dry-run]",
+    .doc = "Stakes tokens on a node, or withdraws them.  The stake is slashed if the node misbehaves or loses the last copy of a chunk.\n"
+           "For a node that you operate, the first 8 digits of its ID are enough.  Without arguments it shows your balance and stakes.",
+    .options = {stake_options, yes_option, dry_run_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .scopes = stake_scopes,
+    .own = &own,
+    .run = command_stake,
+};

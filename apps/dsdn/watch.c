@@ -12,6 +12,11 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+/* Options that only this file reads. */
+static struct {
+    uint64_t count;
+} own;
+
 static bool has_file(const char *dir, const char *name)
 {
     char path[AGENT_PATH_LEN];
@@ -85,7 +90,7 @@ static bool on_message(void *self, const json_t *message)
     else
         print_line(message);
     if (fputc('\n', out) == EOF || fflush(out) != 0) p->failure = errno;
-    return !p->failure && ++p->printed != p->options->count;
+    return !p->failure && ++p->printed != own.count;
 }
 
 static void on_notice(void *self, const char *text)
@@ -139,7 +144,7 @@ static int watch_log(struct printer *p, struct dsdn_error *error)
     return rc;
 }
 
-int command_watch(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int command_watch(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct printer p = {.options = options};
     const struct control_watcher watcher = {p.options->offset, on_message, on_notice, &p};
@@ -149,3 +154,21 @@ int command_watch(void *options, const struct cli_arguments *arguments, struct d
     if (!rc && !dir) rc = watch_log(&p, error);
     return !rc && p.failure ? dsdn_fail_errno(error, p.failure, "writing to standard output") : rc;
 }
+
+/* ---- the command line ---- */
+
+static const struct cli_option watch_options[] = {
+    {"from", 0, CLI_NUMBER, "NUMBER", AT(offset), 1, INT64_MAX,
+     .doc = "start at this message of a daemon's feed (default: the next new one)"},
+    {"count", 0, CLI_NUMBER, "N", CLI_OWN(own, count), 1, INT64_MAX, .doc = "exit after this many messages"},
+    {.name = NULL}};
+
+const struct cli_command watch_command = {
+    .name = "watch",
+    .usage = "watch [--data DIR] [--from NUMBER] [--count N] [--json]",
+    .doc = "Prints a daemon's feed: batches that are soft, withdrawn, applied, rolled back and settled, its number of peers, and\n"
+           "partitions.  Without a daemon it follows the log itself.",
+    .options = {watch_options, daemon_data_option, NETWORK_OPTIONS},
+    .own = &own,
+    .run = command_watch,
+};

@@ -65,7 +65,7 @@ int main(int argc, char **argv)
         {"", 1, 0, 0, "--join TICKET|NAME|HOST [--listen HOST:PORT] [--zone NAME] [options]\n--genesis FILE --da URL [--listen HOST:PORT] [--zone NAME] [options]",
          "Follows a network's log and serves its public files at /object/HASH, and its public buckets as sites.\n"
          "It needs no coordinator. Prints one line of JSON once it is listening.",
-         command_run},
+         .run = command_run},
         {.name = NULL}};
     static const struct cli cli = {.program = "dsdn-ingress",
                                    .version = DSDN_VERSION,

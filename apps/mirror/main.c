@@ -82,7 +82,7 @@ int main(int argc, char **argv)
          "Keeps the state's tables, and every batch that led to them, in PostgreSQL. Readers always see the state as of\n"
          "a single batch. With --nats, publishes each event and row change once to NATS JetStream.\n"
          "Prints one line of JSON once it is listening.",
-         command_run},
+         .run = command_run},
         {.name = NULL}};
     static const struct cli cli = {.program = "dsdn-mirror",
                                    .version = DSDN_VERSION,

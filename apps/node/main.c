@@ -256,43 +256,43 @@ static const struct cli_command commands[] = {
     {"", RUN, 0, 0, "--join TICKET|NAME|HOST [--data DIR] [options]\n--mode bootstrap --listen HOST:PORT --network NAME",
      "Joins a network and runs the node. The first start creates the key and the chunk store, and writes dsdn.toml;\n"
      "after that `dsdn-node run` is enough. On a development network without tokens the node registers itself.",
-     command_join},
+     .run = command_join},
     {"init", INIT, 0, 0, "init --genesis FILE --zone NAME --address HOST:PORT --capacity GIB [--operator KEY]",
      "Creates the node's key, an empty chunk store, and the registration that its operator signs.\n"
      "With --operator it writes a draft for `dsdn sign`; with --operator-key, the signed transaction.\n"
      "On a development network the node can be its own operator, and --post is enough.\n"
      "A node that has joined needs neither --genesis nor --coordinator.",
-     command_init},
+     .run = command_init},
     {"run", RUN, 0, 0, "run [--da URL] [--coordinator URL] [--listen HOST:PORT] [--http HOST:PORT]",
      "Follows the log, and fetches, serves, proves and removes the chunks that it assigns to this node.\n"
      "Prints one line of JSON once it is listening.",
-     command_run},
-    {"status", STATUS, 0, 0, "status", "Prints the running node's status as JSON: whether it is ready, its chunks, disk, peers and pay.", command_status},
+     .run = command_run},
+    {"status", STATUS, 0, 0, "status", "Prints the running node's status as JSON: whether it is ready, its chunks, disk, peers and pay.", .run = command_status},
     {"errors", ERRORS, 0, 0, "errors [--retry]",
-     "Lists the running node's chunks that have an error, with the cause and the time of the next attempt.", command_errors},
+     "Lists the running node's chunks that have an error, with the cause and the time of the next attempt.", .run = command_errors},
     {"scrub", SCRUB, 0, 0, "scrub [--now]",
      "Shows the running node's scrub progress. Every chunk is checked once in 30 days; --now checks all of them\n"
      "at once, and removes those that are not assigned to this node.",
-     command_scrub},
+     .run = command_scrub},
     {"collect", COLLECT, 0, 0, "collect", "Makes the running node collect its rent now, at most one receipt ahead of schedule. It then proves and\n"
      "claims the reward.",
-     command_collect},
+     .run = command_collect},
     {"replace-disk", REPLACE, 0, 0, "replace-disk",
      "Creates an empty chunk store on the new disk of a stopped node. The node keeps its key, registration and stake,\n"
      "and fetches its chunks again when it runs.",
-     command_replace_disk},
+     .run = command_replace_disk},
     {"wait", STATUS, 0, 0, "wait",
      "Waits until the running node is ready and has all its replicas, and counts those that are left. The exit status\n"
      "is 6 if some have no other copy.",
-     command_wait},
+     .run = command_wait},
     {"shed", SHED, 0, 0, "shed --to PERCENT [--now]",
      "Moves replicas from the running node to emptier ones. Each stays until its successor is proved. The node goes\n"
      "on if this command is interrupted, and after a restart.",
-     command_shed},
+     .run = command_shed},
     {"compute", COMPUTE, 1, 4, "compute FOLDER [LO HI PART]",
      "Runs one workload from its folder in the data directory; `run` starts this command with resource limits.\n"
      "With LO, HI and PART it computes the intermediate states that a dispute asks for.",
-     command_compute},
+     .run = command_compute},
     {.name = NULL}};
 
 static const struct cli_scope scopes[] = {{RUN, "--compute-memory", "--compute --watch", NULL},

@@ -40,43 +40,43 @@ const struct cli_command replay_commands[] = {
      "  quorum:HOST:PORT,... or emergency:URL  the network's validators or emergency store\n"
      "  dag:DIR                                a Phantom shard's log directory; its batches are derived again from the vertices\n"
      "Network sources other than a ticket or a URL of days require --genesis.  If an archive has Celestia proofs, --verify checks them offline.",
-     command_audit},
+     .run = command_audit},
     {"report", COMMAND_REPORT, 1, 1, "report SOURCE -o FILE.html [options]",
      "Verifies a log and writes a self-contained HTML report: verdict, findings, timeline, finality,\n"
      "rejected events and growth.  --json writes the report's data instead.  Exits like --verify.",
-     command_audit},
+     .run = command_audit},
     {"capsule", COMMAND_CAPSULE, 1, 1, "capsule SOURCE -o FILE.html [--to seq:N] [options]",
      "Writes one HTML file with the report, the log and a verifier.  Opened in a browser, it verifies the log\n"
      "offline and compares the result with the report.  Exits like --verify.",
-     command_audit},
+     .run = command_audit},
     {"cosign", COMMAND_COSIGN, 1, 1, "cosign SOURCE --key FILE -o FILE [--to seq:N] [options]",
      "Verifies a log from its genesis and, only if that succeeds, signs the genesis hash, the last sequence\n"
      "number, the state root and the assurance.  Others require such signatures with --cosigners.",
-     command_audit},
+     .run = command_audit},
     {"audit", COMMAND_AUDIT, 1, 2,
      "audit FILE SOURCE [--validator KEY] [--to seq:N] [--json]\n"
      "audit SOURCE [--type TYPE,...] [--from seq:N] [--to seq:N]",
      "Checks a validator's audit log against the records that a log yields, and against their mirror in the log.\n"
      "Names the first record that is missing, altered, added or cut off, and then exits with status 3.\n"
      "Without FILE, prints the records as JSON lines.  It checks no signatures; use --verify for that.",
-     command_audit},
+     .run = command_audit},
     {"serve", COMMAND_SERVE, 1, 1, "serve SOURCE [--listen HOST:PORT] [options]",
      "Serves the dashboard, which shows a log as of any batch, until interrupted.\n"
      "New batches in a log directory appear as they are written.",
-     command_serve},
+     .run = command_serve},
     {"generate", COMMAND_GENERATE, 0, 0, "generate --seed N --events N -o ARCHIVE|DIR/ [options]",
      "Generates a log of random, realistic events.  The same arguments produce the same bytes.\n"
      "For measurements, use --shape: it has the protocol, fees, signatures and batch sizes of a real network.",
-     command_audit},
+     .run = command_audit},
     {"import", COMMAND_IMPORT, 1, 1, "import BENCHFILE -o ARCHIVE|DIR/ [options]",
      "Converts a neutral bench file to a log.  `export` restores the file byte for byte.",
-     command_audit},
+     .run = command_audit},
     {"export", COMMAND_EXPORT, 1, 1, "export SOURCE -o ARCHIVE|DIR/|FILE.bin [--from seq:N] [--to seq:N]",
      "Copies a log, or a range of it, to an archive or a log directory.  Checks the hash chain, but not\n"
      "signatures.  A log imported from a bench file can also be exported to FILE.bin.\n"
      "An archive is written in format 2 unless --archive-format says otherwise, so this also converts it.\n"
      "Use --resume to continue an interrupted export to an archive.",
-     command_audit},
+     .run = command_audit},
     {"record", COMMAND_RECORD, 1, 1,
      "record celestia:URL[?namespace=HEX] --genesis FILE -o ARCHIVE [options]\n"
      "record TICKET|DATA|DAYS|ARCHIVE -o ARCHIVE [options]",
@@ -84,7 +84,7 @@ const struct cli_command replay_commands[] = {
      "verified after Celestia has pruned it.  The source is a Celestia node, a ticket, a data directory,\n"
      "a folder or URL of days, or another recording.  If ARCHIVE exists, the new heights are added to it;\n"
      "ARCHIVE.state.*, or --state DIR, makes that fast.  --resume continues an interrupted first recording.",
-     command_audit},
+     .run = command_audit},
     {"shard", COMMAND_SHARD, 2, 3,
      "shard plan SOURCE --shards N -o DIR [--checkpoints DIR] [options]\n"
      "shard run DIR TASK [--expect-plan HEX [--worker-key FILE]] [options]\n"
@@ -93,16 +93,16 @@ const struct cli_command replay_commands[] = {
      "  plan   divides an archive, a log directory or celestia:URL, and writes job descriptions to DIR\n"
      "  run    does or continues one task, numbered from 0; running it again is harmless\n"
      "  merge  reports like --verify, or names the tasks to repeat.  It trusts the workers",
-     command_audit},
+     .run = command_audit},
     {"doctor", COMMAND_DOCTOR, 1, 1,
      "doctor celestia:URL[?namespace=HEX] --genesis FILE [--state DIR] [options]",
      "Checks whether a Celestia node can serve a log: connectivity, token permissions, chain, namespace,\n"
      "sync state, retention, clocks, latency and free disk space.",
-     command_audit},
+     .run = command_audit},
     {"outage", COMMAND_OUTAGE, 1, 1, "outage FILE --genesis GENESIS --trusted-header HEIGHT:HASH [--json]",
      "Verifies the proof that a Celestia outage is over (from `dsdn-coordinator fallback proof`): every\n"
      "batch certified during the outage is now on Celestia, byte for byte, and none is pending.",
-     command_audit},
+     .run = command_audit},
     {"exec", COMMAND_EXEC, 2, CLI_ARGUMENTS_MAX,
      "exec run|trace MODULE [--input FILE] [--store FILE] [--steps N] [-- ARGUMENT...]\n"
      "exec step MODULE N [options] [-- ARGUMENT...]\n"
@@ -112,13 +112,13 @@ const struct cli_command replay_commands[] = {
      "  trace  prints the intermediate state hashes\n"
      "  step   prints the state after N steps and checks the proof of the next step\n"
      "  diff   finds the first step at which two modules, or one module with two inputs, differ",
-     command_audit},
+     .run = command_audit},
     {"inspect", COMMAND_INSPECT, 1, 1,
      "inspect SOURCE [--where EXPR] [--format table|json|ndjson|csv|sqlite] [-o FILE] [options]",
      "Replays a log and lists its events with position, time, type, author, outcome and payload.\n"
      "EXPR compares seq, index, bundle, event, place, time, type, family, author, outcome, code or\n"
      "payload.FIELD using == != < <= > >= =~, combined with && || ! and parentheses.",
-     command_audit},
+     .run = command_audit},
     {"query", COMMAND_QUERY, 1, 1,
      "query SOURCE --table T [--key K] [--at seq:N] [--format table|json|ndjson|csv|sqlite] [-o FILE]\n"
      "query SOURCE --view NAME [--key K] [--at seq:N] [--format table|json|ndjson|csv|sqlite] [-o FILE]",
@@ -134,30 +134,30 @@ const struct cli_command replay_commands[] = {
      "  nodes                        the same for all nodes\n"
      "  gate [--key NODE]            admission and eligibility of nodes, with the reason\n"
      "  parameters                   the value of every parameter in force",
-     command_audit},
+     .run = command_audit},
     {"why", COMMAND_WHY, 1, 1,
      "why SOURCE --table T --key K [--at seq:N] [--format story|ndjson|json] [-o FILE] [--batches DIR]\n"
      "why SOURCE --event BATCH.BUNDLE.EVENT [--format story|ndjson|json] [-o FILE]",
      "Shows the history of a row: every event, nonce, deadline and scheduled change that modified it, with\n"
      "the new value and a proof of inclusion.  --batches also saves those batches.\n"
      "--event explains why an event was rejected: the value that blocked it, and the event that set it.",
-     command_audit},
+     .run = command_audit},
     {"diff", COMMAND_DIFF, 2, 2, "diff A[@seq:N] B[@seq:N] [--to seq:N] [--json]",
      "Replays two sources and reports the first batch whose bytes, outcomes or row changes differ, with the\n"
      "differing rows.  If one source ends earlier, compares the final rows.  @seq:N ends a source after\n"
      "batch N.  Exits with status 3 if the sources differ.",
-     command_audit},
+     .run = command_audit},
     {"bisect", COMMAND_BISECT, 2, 2, "bisect A[@engine=PATH] B[@engine=PATH] [--to seq:N] [--json]",
      "Finds the first batch at which two logs diverge, by binary search over batch hashes.  With @engine,\n"
      "compares the state roots of the dsdn-replay program at PATH instead.  Exits with status 3 if they\n"
      "diverge; use `diff` for details.",
-     command_audit},
+     .run = command_audit},
     {"whatif", COMMAND_WHATIF, 1, 1,
      "whatif SOURCE [--without PLACE...] [--set NAME=VALUE...] [--to seq:N] [--json]",
      "Replays a log as it is, and again without some events or with other parameters, and reports which\n"
      "outcomes and which final rows change.  PLACE is BATCH, BATCH.BUNDLE or BATCH.BUNDLE.EVENT, as\n"
      "`inspect` shows it.",
-     command_audit},
+     .run = command_audit},
     {"checkpoint", COMMAND_CHECKPOINT, 2, 3,
      "checkpoint create SOURCE [--at seq:N] -o FILE\n"
      "checkpoint import FILE DIR [--expect-root HEX]\n"
@@ -166,25 +166,25 @@ const struct cli_command replay_commands[] = {
      "Creates and inspects checkpoints, which contain the state after one batch.  `import` checks one and\n"
      "adds it to a log directory; without --expect-root or --cosigners it remains unverified (exit status 6).\n"
      "DIR is a log directory or a daemon's data directory.",
-     command_audit},
+     .run = command_audit},
     {"snapshot", COMMAND_SNAPSHOT, 2, 2, "snapshot list DIR [--json]\nsnapshot info FILE [--json]",
      "Lists the checkpoints of a log directory, or describes one.  Unlike `checkpoint info`, this checks every\n"
      "row against the checksums and the root, and exits with status 4 if the file is invalid.",
-     command_audit},
+     .run = command_audit},
     {"prove", COMMAND_PROVE, 0, 1,
      "prove SOURCE --table T --key K [--at seq:N] -o FILE\n"
      "prove --check FILE --root HEX",
      "Creates or checks a proof that a row is, or is not, in the state with a given root.  K is the key\n"
      "columns in declared order, joined by `/`, with ids in hex and strings percent-encoded.",
-     command_audit},
+     .run = command_audit},
     {"fixture", COMMAND_FIXTURE, 2, CLI_ARGUMENTS_MAX,
      "fixture check DIR...\nfixture record DIR...\nfixture bless DIR...\nfixture minimize DIR...",
      "Runs replay tests: folders with a story.txt.  `check` plays every story in DIR and its subfolders and compares\n"
      "the result with expect.txt.  `record` creates expect.txt, and `bless` replaces it after an intended change.\n"
      "`minimize` prints the smallest story that fails in the same way.",
-     command_fixture},
+     .run = command_fixture},
     {"explain", COMMAND_EXPLAIN, 0, 1, "explain [NAME]",
      "Explains an error, outcome, code, event or parameter.  Without a name, lists the errors, outcomes\n"
      "and codes.",
-     command_explain},
+     .run = command_explain},
     {.name = NULL}};

@@ -138,7 +138,7 @@ int main(int argc, char **argv)
         {"", 1, 0, 0, "[--data DIR] [--listen HOST:PORT] [--ack auto|spool|log] [options]",
          "Serves the buckets of one space to S3 clients.  `dsdn s3 key add NAME` prepares its data directory, which has the network's\n"
          "settings.  Prints one line of JSON once it is listening.",
-         command_run},
+         .run = command_run},
         {.name = NULL}};
     static const struct cli cli = {.program = "dsdn-s3",
                                    .version = DSDN_VERSION,

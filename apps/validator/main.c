@@ -176,26 +176,26 @@ static const struct cli_command commands[] = {
     {"", RUN, 0, 0, "--genesis FILE --da URL --key FILE [--listen HOST:PORT] [--http HOST:PORT]\n--join TICKET|NAME|HOST --da URL --key FILE",
      "Follows a network's log. With a staked key it reports in each window; as a member of the quorum or as the emergency\n"
      "store it certifies batches while Celestia is unavailable. Prints one line of JSON once it is listening.",
-     command_run},
+     .run = command_run},
     {"price", PRICE, 0, 0, "price --price-source SOURCE [--price-source SOURCE ...]",
-     "Asks the price sources once, and prints as JSON what the validator would report. Fails if a source gives no price.", command_price},
-    {"rerun", RERUN, 1, 1, "rerun DIR", "Runs a challenged Linux program in the sandbox. The running validator starts this command.", command_rerun},
+     "Asks the price sources once, and prints as JSON what the validator would report. Fails if a source gives no price.", .run = command_price},
+    {"rerun", RERUN, 1, 1, "rerun DIR", "Runs a challenged Linux program in the sandbox. The running validator starts this command.", .run = command_rerun},
     {"takeover", TAKEOVER, 0, 0, "takeover --genesis FILE --da URL --others quorum:HOST:PORT,... --authority KEY",
      "Replaces a sequencer that has been silent for authority_timeout_ms. The members whose operators approved the new\n"
      "key certify the failover batch, which is then posted to Celestia.",
-     command_takeover},
+     .run = command_takeover},
     {"dismiss", TAKEOVER, 0, 0, "dismiss --genesis FILE --da URL --others quorum:HOST:PORT,... --authority KEY",
      "Replaces a sequencer that still publishes although its epoch is overdue or one of its seats has been resigned.\n"
      "The members whose operators approved the new key sign a transaction, which is then posted to Celestia.",
-     command_dismiss},
+     .run = command_dismiss},
     {"agree", AGREE, 0, 0, "agree --data DIR [--member KEY --member KEY ...] [--authority KEY]",
      "Approves the members of the next quorum set, or the next sequencer, for the validator that runs in --data.\n"
      "An earlier approval that is not repeated is withdrawn.",
-     command_agree},
+     .run = command_agree},
     {"declare", DECLARE, 0, 0, "declare --genesis FILE --da URL --others quorum:HOST:PORT,... --member KEY --member KEY ... -o FILE",
      "Collects the current members' signatures for a quorum set that their operators approved, and writes the\n"
      "transaction. Submit it to a coordinator within minutes, before it expires.",
-     command_declare},
+     .run = command_declare},
     {"propose", PROPOSE, 1, 8,
      "propose parameter NAME VALUE\npropose upgrade VERSION --height N|--epoch N|--delay DURATION\npropose cancel-upgrade VERSION\n"
      "propose treasury ADDRESS AMOUNT --title TEXT [--vest DURATION [--cliff DURATION]]\npropose subsidy PERCENT LAST_MONTH\n"
@@ -203,21 +203,21 @@ static const struct cli_command commands[] = {
      "propose list-gpu|unlist-gpu DRIVER|PCI[=DURATION]...\npropose text --title TEXT\npropose event FILE",
      "Opens a vote, for a deposit. It first shows the action, the time lock and the cost. The network is that of --genesis, --da\n"
      "and --coordinator, or else the one that `dsdn init` set up.",
-     command_propose},
+     .run = command_propose},
     {"vote", VOTE, 2, 2, "vote NUMBER yes|no|abstain|veto [--community]",
-     "Casts or changes a vote. In Full mode, over a third of the power can still veto during the time lock.", command_vote},
-    {"proposals", PROPOSALS, 0, 1, "proposals [NUMBER] [--json]", "Lists the proposals, or shows one with its description and ballots.", command_proposals},
+     "Casts or changes a vote. In Full mode, over a third of the power can still veto during the time lock.", .run = command_vote},
+    {"proposals", PROPOSALS, 0, 1, "proposals [NUMBER] [--json]", "Lists the proposals, or shows one with its description and ballots.", .run = command_proposals},
     {"decide", DECIDE, 1, 8, "decide KIND ARGUMENT... [--with FILE ...] [--approver KEY ... -o FILE]\ndecide quorum KEY...",
      "Submits an event as the founders, without a vote. It takes the kinds of `propose`. That is possible in Bootstrap mode, and\n"
      "for urgent events in Transition mode. In Bootstrap mode one validator can simulate `block` and `unblock`.\n"
      "`quorum` names the first quorum set of a network that has none, in any mode.",
-     command_decide},
+     .run = command_decide},
     {"execute", EXECUTE, 1, 1, "execute NUMBER [--with FILE ...] [--approver KEY ... -o FILE]",
      "Submits the event of a proposal whose time lock has ended. Before Full mode that needs the founders; in Full mode running\n"
      "validators do it by themselves.",
-     command_execute},
+     .run = command_execute},
     {"veto", VETO, 1, 2, "veto NUMBER [REASON] [--with FILE ...] [--approver KEY ... -o FILE]",
-     "Closes a proposal as the founders: at any time in Bootstrap mode, and during its time lock in Transition mode.", command_veto},
+     "Closes a proposal as the founders: at any time in Bootstrap mode, and during its time lock in Transition mode.", .run = command_veto},
     {.name = NULL}};
 
 static const struct cli_summary overview[] = {

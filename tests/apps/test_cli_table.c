@@ -44,8 +44,8 @@ static const struct cli_option options[] = {
     {.name = NULL}};
 #undef AT
 static const struct cli_command commands[] = {
-    {"serve", SERVE, 0, 0, "serve [options]", "Serves.  Until it is told to stop.", run_serve},
-    {"list", LIST, 1, 2, "list WHAT [WHAT]\nlist new|served [WHAT]", "Lists.", run_serve},
+    {"serve", SERVE, 0, 0, "serve [options]", "Serves.  Until it is told to stop.", .run = run_serve},
+    {"list", LIST, 1, 2, "list WHAT [WHAT]\nlist new|served [WHAT]", "Lists.", .run = run_serve},
     {.name = NULL}};
 static const struct cli_alias aliases[] = {{"ls", "list"}, {"--fast", "--quick"}, {"--number", "--port"}, {NULL, NULL}};
 static struct cli cli = {
@@ -264,7 +264,7 @@ static int run_print(void *self, const struct cli_arguments *given, struct dsdn_
 
 static void output_that_was_lost_before_the_end_is_an_error(void **state)
 {
-    const struct cli_command printing[] = {{"", SERVE, 0, 0, "", "", run_print}, {.name = NULL}};
+    const struct cli_command printing[] = {{"", SERVE, 0, 0, "", "", .run = run_print}, {.name = NULL}};
     const struct cli printer = {.program = "printer", .commands = printing, .options = options};
     char name[] = "printer", *argv[] = {name, NULL};
     int status;
@@ -279,9 +279,9 @@ static void output_that_was_lost_before_the_end_is_an_error(void **state)
 }
 
 static const struct cli_command default_first[] = {
-    {"", SERVE, 0, 1, "[FILE]", "Serves.", run_serve},
-    {"list", LIST, 1, 1, "list all|zoo|new", "Lists.  Slowly.", run_serve},
-    {"drop", 4, 1, 1, "drop new", "Drops.", run_serve},
+    {"", SERVE, 0, 1, "[FILE]", "Serves.", .run = run_serve},
+    {"list", LIST, 1, 1, "list all|zoo|new", "Lists.  Slowly.", .run = run_serve},
+    {"drop", 4, 1, 1, "drop new", "Drops.", .run = run_serve},
     {.name = NULL}};
 
 /* Returns what the line prints to both streams.  The text lasts until the next call. */

@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "apps/cli/cli.h"
+#include "apps/cli/rows.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/scratch.h"
 
@@ -70,6 +70,7 @@ struct field {
     _Generic(MEMBER_OF(f), bool: CLI_FLAG, const char *: CLI_TEXT, struct cli_list: CLI_LIST, uint64_t: CLI_NUMBER, default: CLI_SMALL)
 /* clang-format off */
 #define RANGE(option, f, least, most) {option, #f, offsetof(OPTIONS, f), sizeof MEMBER_OF(f), KIND_OF(f), least, most}
+#define OWN(option, kind, least, most) {option, NULL, CLI_OWN_BASE, 0, kind, least, most}
 #define PARSED(text) {.option = (text), .kind = CLI_READ}
 /* clang-format on */
 #define PLAIN(option, f) RANGE(option, f, 0, 0)
@@ -90,24 +91,36 @@ static inline bool describes(const struct field *f, const struct cli_option *o)
     (void)snprintf(text, sizeof text, "%s%s%s%s", o->name, o->letter ? letter : "", o->variable ? " " : "",
                    o->variable ? o->variable : "");
     return f->option && !strcmp(f->option, text) && f->kind == (o->kind == CLI_ENV ? CLI_READ : o->kind) &&
-           f->offset == o->offset && f->least == o->least && f->most == o->most;
+           f->offset == (o->offset < CLI_OWN_BASE ? o->offset : CLI_OWN_BASE) && f->least == o->least &&
+           f->most == o->most;
+}
+
+static inline void compare_within(const struct cli *cli, const struct cli_command *command)
+{
+    const struct cli_rows rows = cli_rows_of(cli, command);
+    CLI_EACH(o, rows) {
+        bool is_own = o->offset >= CLI_OWN_BASE;
+        if (is_own && !command->own) TRACE("mismatch: %s has no place for --%s", command->name, o->name);
+        CLI_EACH(other, rows)
+            if (other != o && (!strcmp(other->name, o->name) || (o->letter && other->letter == o->letter) ||
+                               (is_own && other->offset == o->offset)))
+                TRACE("mismatch: --%s hides --%s", other->name, o->name);
+    }
 }
 
 static inline void compare_options(const struct cli *cli)
 {
-    for (const struct cli_option *o = cli->options; o->name; o++) {
+    const struct cli_rows all = cli_rows_all(cli);
+    for (const struct cli_command *c = cli->commands; c->name; c++) compare_within(cli, c);
+    CLI_EACH(o, all) {
         const struct field *f = program.fields;
         while (f < program.fields_end && !describes(f, o)) f++;
         if (f == program.fields_end) TRACE("mismatch: the test has no such --%s", o->name);
-        for (const struct cli_option *other = cli->options; other < o; other++)
-            if (other->commands & o->commands &&
-                (!strcmp(other->name, o->name) || (o->letter && other->letter == o->letter)))
-                TRACE("mismatch: --%s hides --%s", other->name, o->name);
     }
     for (const struct field *f = program.fields; f < program.fields_end; f++) {
-        const struct cli_option *o = cli->options;
-        while (o->name && !describes(f, o)) o++;
-        if (f->option && !o->name) TRACE("mismatch: the program has no such --%s", f->option);
+        bool found = !f->option;
+        CLI_EACH(o, all) found |= describes(f, o);
+        if (!found) TRACE("mismatch: the program has no such --%s", f->option);
     }
     TRACE("%s", "compared");
 }

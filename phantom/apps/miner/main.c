@@ -97,7 +97,7 @@ int main(int argc, char **argv)
 {
     static const struct cli_command commands[] = {{"", 1, 0, 0, "--address ADDRESS [--node URL] [--count N] [--threads N]",
                                                    "Searches for proofs of work, submits them to a node, and prints one line for each mint.",
-                                                   command_mine},
+                                                   .run = command_mine},
                                                   {.name = NULL}};
     static const struct cli cli = {.program = "dsdn-miner",
                                    .version = DSDN_VERSION,

@@ -159,16 +159,16 @@ int main(int argc, char **argv)
          "Starts a network on this machine.\n\n"
          "It has short times, and one process for each seat. Prints the URL of the first node once all committees are complete.\n"
          "DIR is that node's directory; with the same options, the network continues from it.",
-         command_devnet},
+         .run = command_devnet},
         {"init", INIT, 1, 1, "init DIR --genesis FILE\ninit DIR [--set NAME=NUMBER,...] [--note TEXT] [--pay-to ADDRESS]",
          "Creates a node's directory and keys.\n\nWithout --genesis it also creates a network, in which this node has the first seat.",
-         command_init},
+         .run = command_init},
         {"run", RUN, 1, 1, "run DIR [--join HOST[:PORT],...] [options]",
          "Runs a node.\n\nIt follows the shards, and serves in every committee for which its key is drawn. Prints its URL once it listens.",
-         command_run},
+         .run = command_run},
         {"cache-bench", BENCH, 1, 1, "cache-bench DIR [options]",
          "Measures reads of a node's stored vertices.\n\nPrints hit rates, and the counters and histograms that /metrics also has.",
-         command_cache_bench},
+         .run = command_cache_bench},
         {.name = NULL}};
     static const struct cli cli = {.program = "dsdn-dag-node",
                                    .version = DSDN_VERSION,

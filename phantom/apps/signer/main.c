@@ -20,18 +20,18 @@ static int command_sign(void *options, const struct cli_arguments *arguments, st
 }
 
 static const struct cli_command commands[] = {
-    {"init", INIT, 0, 0, "init [options]", "Creates a seed and the keys of all three roles.", keyring_init},
+    {"init", INIT, 0, 0, "init [options]", "Creates a seed and the keys of all three roles.", .run = keyring_init},
     {"restore", RESTORE, 0, 0, "restore [--seed-file FILE] [--role ROLE]... [options]",
-     "Creates the keys from a seed.\n\nWith --role, only the secrets of those roles are stored.", keyring_restore},
+     "Creates the keys from a seed.\n\nWith --role, only the secrets of those roles are stored.", .run = keyring_restore},
     {"export", EXPORT, 0, 0, "export [options]",
      "Prints the keys that a watch-only wallet needs.\n\nGive them to `dsdn-wallet init --watch`. They reveal all payments, but cannot spend.",
-     keyring_export},
-    {"key", KEY, 0, 0, "key [--index N] [options]", "Prints a public key for a policy that several people share.", keyring_key},
-    {"show", SHOW, 1, 1, "show DRAFT [options]", "Describes a draft and says what it lacks.", command_show},
+     .run = keyring_export},
+    {"key", KEY, 0, 0, "key [--index N] [options]", "Prints a public key for a policy that several people share.", .run = keyring_key},
+    {"show", SHOW, 1, 1, "show DRAFT [options]", "Describes a draft and says what it lacks.", .run = command_show},
     {"sign", SIGN, 1, 1, "sign DRAFT [--role ROLE]... [options]",
      "Describes a draft, asks, and adds signatures to the file.\n\nOnly the keys of the given roles are used. A member of a MuSig2 group "
      "signs twice,\nunless all others have signed once before it.",
-     command_sign},
+     .run = command_sign},
     {.name = NULL}};
 
 static const struct cli_summary overview[] = {

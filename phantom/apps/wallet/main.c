@@ -93,34 +93,34 @@ COMMAND(unbond)
 
 static const struct cli_command commands[] = {
     {"init", INIT, 0, 0, "init [options]\ninit --watch FILE [options]",
-     "Creates a wallet.\n\nIt prints the seed from which `restore` creates the same keys again.", command_init},
+     "Creates a wallet.\n\nIt prints the seed from which `restore` creates the same keys again.", .run = command_init},
     {"restore", RESTORE, 0, 0, "restore [--seed-file FILE] [--role ROLE]... [options]",
-     "Creates a wallet from its seed.\n\nThe next `balance` finds its coins. Shared addresses need `address --policy` again.", keyring_restore},
+     "Creates a wallet from its seed.\n\nThe next `balance` finds its coins. Shared addresses need `address --policy` again.", .run = keyring_restore},
     {"address", ADDRESS, 0, 0, "address [--shard N] [--silent | --policy POLICY] [options]",
      "Prints a new address.\n\nA policy is a KEY, musig(KEY,...), thresh(M,POLICY,...), preimage(HASH), after(INDEX) or\nnext(ADDRESS,AMOUNT).",
-     command_address},
-    {"balance", BALANCE, 0, 0, "balance [--at-least AMOUNT] [options]", "Prints the wallet's coins and bonds.", command_balance},
+     .run = command_address},
+    {"balance", BALANCE, 0, 0, "balance [--at-least AMOUNT] [options]", "Prints the wallet's coins and bonds.", .run = command_balance},
     {"history", HISTORY, 0, 0, "history [options]", "Prints what the wallet has paid, received, mined and bonded.\n\nIt reads the node's whole log.",
-     command_history},
+     .run = command_history},
     {"pay", PAY, 1, 2, "pay ADDRESS AMOUNT|all [options]\npay REQUEST|@FILE [options]",
      "Pays, and waits until the payment is final.\n\nAMOUNT is in PC; `all` is as much as one transaction can spend. A request with an endpoint is paid\n"
      "by PayJoin. For that, and for a silent address, coins are first moved to the receiver's shard.",
-     command_pay},
+     .run = command_pay},
     {"receive", RECEIVE, 1, 1, "receive AMOUNT [--silent] [--listen HOST:PORT] [options]",
-     "Prints a payment request.\n\nWith --listen it then waits for the payment, and adds a coin to it if the sender uses PayJoin.", command_receive},
+     "Prints a payment request.\n\nWith --listen it then waits for the payment, and adds a coin to it if the sender uses PayJoin.", .run = command_receive},
     {"draft", DRAFT, 1, CLI_ARGUMENTS_MAX,
      "draft create FILE ADDRESS|REQUEST [AMOUNT|all] [options]\ndraft show|sign|reset|finish FILE [options]\ndraft combine FILE OTHER... [options]",
      "Makes a payment in steps, for an offline signer or several signers.\n\n"
      "`combine` adds the signatures of other copies to FILE. `reset` removes all MuSig2 nonces and partial\n"
      "signatures, so that the rounds can start again. `finish` submits a complete draft.",
-     wallet_draft},
+     .run = wallet_draft},
     {"bond", BOND, 1, 1, "bond NODE_DIR [options]",
-     "Locks the bond for a node's seat.\n\nIt spends coins of shard 0, immature ones first. For a slashed seat it adds what the bond lacks.", command_bond},
+     "Locks the bond for a node's seat.\n\nIt spends coins of shard 0, immature ones first. For a slashed seat it adds what the bond lacks.", .run = command_bond},
     {"unbond", UNBOND, 1, 1, "unbond SEAT_KEY [options]",
-     "Retires a seat.\n\nIts bond is paid back after the unbonding time. Keep the node running until its last committee ends.", command_unbond},
-    {"key", KEY, 0, 0, "key [--index N] [options]", "Prints a public key for a policy that several people share.", keyring_key},
+     "Retires a seat.\n\nIts bond is paid back after the unbonding time. Keep the node running until its last committee ends.", .run = command_unbond},
+    {"key", KEY, 0, 0, "key [--index N] [options]", "Prints a public key for a policy that several people share.", .run = keyring_key},
     {"export", EXPORT, 0, 0, "export [options]",
-     "Prints the keys that a watch-only wallet needs.\n\nThey reveal all payments, but cannot spend.", keyring_export},
+     "Prints the keys that a watch-only wallet needs.\n\nThey reveal all payments, but cannot spend.", .run = keyring_export},
     {.name = NULL}};
 
 static const struct cli_summary overview[] = {

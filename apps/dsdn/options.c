@@ -1,0 +1,234 @@
+/* options.c: the options that commands of several files share. */
+#include "apps/dsdn/options.h"
+
+#include "apps/dsdn/language.h"
+#include "sinks/exec/wasi/envelope.h"
+#include "sinks/node/node.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+bool options_home(const struct options *o, const char *name, char *out, size_t cap)
+{
+    const char *user = getenv("HOME"), *slash = *name ? "/" : "";
+    int len = o->home ? snprintf(out, cap, "%s%s%s", o->home, slash, name)
+                      : snprintf(out, cap, "%s/.dsdn%s%s", user ? user : ".", slash, name);
+    return len >= 0 && (size_t)len < cap;
+}
+
+static bool read_exclude(void *options, const char *text)
+{
+    struct options *o = options;
+    if (o->excludes.cnt == EXCLUDES_MAX) return false;
+    o->excludes.items[o->excludes.cnt++] = text;
+    return true;
+}
+
+static bool read_language(void *options, const char *text)
+{
+    (void)options;
+    return language_choose(text);
+}
+
+static bool read_variable(void *options, const char *text)
+{
+    struct options *o = options;
+    if (o->wasi.variable_cnt == sizeof o->wasi.variables / sizeof *o->wasi.variables) return false;
+    o->wasi.variables[o->wasi.variable_cnt++] = text;
+    return text[0] != '=' && strchr(text, '=');
+}
+
+const struct cli_option common_options[] = {
+    {"home", 0, CLI_TEXT, "DIR", AT(home), .variable = "DSDN_HOME", .words = "DIR",
+     .doc = "directory for the key, the network settings and the local log (~/.dsdn)"},
+    {"json", 0, CLI_FLAG, NULL, AT(json), .doc = "print one JSON object with summary, details and audit"},
+    {"level", 0, CLI_SMALL, "N", AT(level), 0, 3, .words = "0 1 2 3",
+     .doc = "detail: 0 the outcome, 1 time and technical cause, 2 hashes and log position, 3 audit trail (--json: 2)"},
+    {"language", 0, CLI_READ, "en|id", .variable = "DSDN_LANGUAGE", .words = "en id", .read = read_language,
+     .doc = "English or Indonesian (default: from the locale)"},
+    CLI_ENV_FILE(0),
+    {.name = NULL}};
+
+const struct cli_option key_option[] = {
+    {"key", 0, CLI_TEXT, "FILE", AT(key), .words = "FILE",
+     .doc = "secret key file: 64 hex digits, readable only by its owner (default: the key in --home)"},
+    {.name = NULL}};
+
+const struct cli_option endpoint_options[] = {
+    {"trusted-state", 0, CLI_TEXT, "ROOT:FILE", AT(trusted_state),
+     .doc = "a checkpoint to start from, and the root that it must have"},
+    {"da", 0, CLI_TEXT, "URL", AT(da), .variable = "DSDN_DA", .doc = "the Celestia node to read from"},
+    {"coordinator", 0, CLI_TEXT, "URLS", AT(coordinator), .variable = "DSDN_COORDINATOR_URL",
+     .doc = "coordinators to submit to, separated by commas; tried in turn"},
+    {"fallback", 0, CLI_TEXT, "LAYERS", AT(fallback), .variable = "DSDN_FALLBACK",
+     .doc = "DA layers to follow while Celestia is unavailable: quorum:HOST:PORT,... emergency:URL (default: from the coordinator)"},
+    {"token-file", 0, CLI_TEXT, "FILE", AT(token_file), .variable = "DSDN_TOKEN_FILE", .words = "FILE",
+     .doc = "the Celestia node's auth token (default: DA_AUTH_TOKEN)"},
+    CLI_CA_FILE(0),
+    {.name = NULL}};
+
+const struct cli_option online_options[] = {
+    {"public-da", 0, CLI_TEXT, "URL", AT(public_da), .variable = "DSDN_PUBLIC_DA",
+     .doc = "a Celestia endpoint that is never sent a token; used when there is no --da"},
+    {"trusted-header", 0, CLI_TEXT, "HEIGHT:HASH", AT(trusted_header), .variable = "DSDN_TRUSTED_HEADER",
+     .doc = "a trusted Celestia header from the last seven days"},
+    {"timeout", 0, CLI_NUMBER, "SECONDS", AT(timeout_s), 1, 31536000,
+     .doc = "fail after this long without progress (600)"},
+    {"quiet", 'q', CLI_FLAG, NULL, AT(quiet), .doc = "print no progress, only errors and warnings"},
+    {.name = NULL}};
+
+const struct cli_option gas_price_option[] = {
+    {"gas-price", 0, CLI_NUMBER, "UNITS", AT(gas_price), 1, 1000000000,
+     .doc = "base units to offer per gas; a higher price is served first (default: the network's minimum)"},
+    {.name = NULL}};
+
+const struct cli_option wait_option[] = {
+    {"wait", 0, CLI_TEXT, "soft|applied", AT(wait), .words = "soft applied",
+     .doc = "soft: `send` and wallet commands return when the sequencer promises the transaction, without its outcome (applied)"},
+    {.name = NULL}};
+
+const struct cli_option space_option[] = {
+    {"space", 0, CLI_SMALL, "N", AT(space), 0, 65535, .variable = "DSDN_SPACE",
+     .doc = "the space that has the buckets; each has its own key, balance and rent (0)"},
+    {.name = NULL}};
+
+const struct cli_option dry_run_option[] = {
+    {"dry-run", 'n', CLI_FLAG, NULL, AT(dry_run), .doc = "print what would be done, and change nothing"},
+    {.name = NULL}};
+
+const struct cli_option yes_option[] = {
+    {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "sign without asking"},
+    {.name = NULL}};
+
+const struct cli_option owner_option[] = {
+    {"owner", 0, CLI_TEXT, "KEY", AT(owner),
+     .doc = "use this owner's files, rent, account or nonce (default: your own)"},
+    {.name = NULL}};
+
+const struct cli_option days_option[] = {
+    {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650,
+     .doc = "prepay rent so that all your files last this long (30; rent renew: 60); a workload's files then count as yours"},
+    {.name = NULL}};
+
+const struct cli_option output_option[] = {
+    {"output", 'o', CLI_TEXT, "FILE", AT(output), .words = "FILE",
+     .doc = "output file (default: standard output)"},
+    {.name = NULL}};
+
+const struct cli_option copies_option[] = {
+    {"copies", 0, CLI_NUMBER, "N", AT(copies), 1, 16, .doc = "number of nodes that store the data (3)"},
+    {.name = NULL}};
+
+const struct cli_option exclude_options[] = {
+    {"exclude", 0, CLI_READ, "PATTERN", .read = read_exclude,
+     .doc = "leave out a folder's files that match, such as '*.tmp' or .git/; up to 256 times"},
+    {"exclude-from", 0, CLI_TEXT, "FILE", AT(exclude_from), 0, 1, .words = "FILE",
+     .doc = "leave out what this file lists, in the form of .gitignore"},
+    {.name = NULL}};
+
+const struct cli_option at_option[] = {
+    {"at", 0, CLI_TEXT, "WHEN", AT(at),
+     .doc = "read a bucket as it was at a time, after the batch seq:N, or in a snapshot"},
+    {.name = NULL}};
+
+const struct cli_option cipher_option[] = {
+    {"cipher", 0, CLI_TEXT, "NAME", AT(cipher), .words = "xchacha20-poly1305 aes-256-gcm",
+     .doc = "xchacha20-poly1305 (the default) or aes-256-gcm"},
+    {.name = NULL}};
+
+const struct cli_option unsafe_option[] = {
+    {"unsafe", 0, CLI_FLAG, NULL, AT(unsafe), .variable = "DSDN_UNSAFE",
+     .doc = "accept a parameter value that can break a public network"},
+    {.name = NULL}};
+
+const struct cli_option no_ignore_option[] = {
+    {"no-ignore", 0, CLI_FLAG, NULL, AT(no_ignore), .doc = "include the files that .dsdnignore lists"},
+    {.name = NULL}};
+
+const struct cli_option public_option[] = {
+    {"public", 0, CLI_FLAG, NULL, AT(is_public), .doc = "do not encrypt: anyone can read the data"},
+    {.name = NULL}};
+
+const struct cli_option reserve_option[] = {
+    {"reserve", 0, CLI_NUMBER, "MIB", AT(reserve_mb), 1, 63,
+     .doc = "WASI: the part of the 64 MiB of memory that holds /tmp and the names of files (4)"},
+    {.name = NULL}};
+
+const struct cli_option data_folder_option[] = {
+    {"data", 0, CLI_TEXT, "DIR", AT(wasi.data), .words = "DIR",
+     .doc = "WASI: the folder that is /data; its content is replaced with what the program leaves there"},
+    {.name = NULL}};
+
+const struct cli_option gateway_option[] = {
+    {"gateway", 0, CLI_TEXT, "URL", AT(ingress), .variable = "DSDN_GATEWAY_URL",
+     .doc = "the gateway, by the domain of its sites (http://localhost:45850)"},
+    {.name = NULL}};
+
+const struct cli_option min_days_option[] = {
+    {"min-days", 0, CLI_NUMBER, "N", AT(min_days), 1, 3650,
+     .doc = "exit with status 6 if the rent lasts for fewer days, or has run out"},
+    {.name = NULL}};
+
+const struct cli_option single_file_options[] = {
+    {"erasure", 0, CLI_TEXT, "K+M", AT(erasure),
+     .doc = "store K data and M parity pieces instead of copies, on K+M nodes (at most 16), of which any M may fail; for example 8+4"},
+    {"name", 0, CLI_TEXT, "NAME", AT(name),
+     .doc = "name of the file, or of a folder's bucket (default: its own name)"},
+    {"type", 0, CLI_TEXT, "TYPE", AT(type), .doc = "media type, such as image/png"},
+    {"reader", 0, CLI_LIST, "KEY", AT(readers),
+     .doc = "public key of another user who may read the file; repeatable"},
+    {.name = NULL}};
+
+const struct cli_option daemon_data_option[] = {
+    {"data", 'd', CLI_TEXT, "DIR", AT(data), .words = "DIR",
+     .doc = "a daemon's data directory (default: the usual ones, unless --home is set; then the home)"},
+    {.name = NULL}};
+
+const struct cli_option follow_option[] = {
+    {"follow", 'f', CLI_FLAG, NULL, AT(follow), .doc = "keep printing the new lines of a web app's handler"},
+    {.name = NULL}};
+
+const struct cli_option overwrite_option[] = {
+    {"force", 0, CLI_FLAG, NULL, AT(force),
+     .doc = "keep no conflict copies; replace and delete newer versions too, and accept an empty stream or an unmounted source"},
+    {.name = NULL}};
+
+const struct cli_option refute_option[] = {
+    {"refute", 0, CLI_FLAG, NULL, AT(refute), .doc = "if a matrix product is wrong, prove that to the log"},
+    {.name = NULL}};
+
+const struct cli_option workload_options[] = {
+    {"fee", 0, CLI_TEXT, "TOKENS", AT(fee),
+     .doc = "maximum fee; the unused part is refunded (default: the cost of running up to the limits)"},
+    {"auction", 0, CLI_FLAG, NULL, AT(market.auction),
+     .doc = "let nodes bid for it; --fee is the highest price"},
+    {"contract", 0, CLI_TEXT, "ID", AT(market.contract),
+     .doc = "run it without a fee in the slots of this contract"},
+    {"local", 0, CLI_FLAG, NULL, AT(local), .doc = "run on this machine, with the same result"},
+    {"no-wait", 0, CLI_FLAG, NULL, AT(no_wait),
+     .doc = "print the workload ID once it is in the log, and exit"},
+    {.name = NULL}};
+
+const struct cli_option program_options[] = {
+    {"input", 0, CLI_TEXT, "FILE", AT(work_input), .words = "FILE",
+     .doc = "the program's input; - is standard input (default: empty)"},
+    {"store", 0, CLI_TEXT, "FILE", AT(store), .words = "FILE",
+     .doc = "WebAssembly: state that the program may read and change (default: empty)"},
+    {"dir", 0, CLI_LIST, "DIR[::/PATH]", AT(wasi.folders), .words = "DIR",
+     .doc = "WASI: give the program the files of this folder, read-only in /in, or as a temporary copy in another PATH; repeatable"},
+    {"env", 0, CLI_READ, "NAME=VALUE", .read = read_variable,
+     .doc = "an environment variable for a WASI program; repeatable up to 256 times"},
+    {"seed", 0, CLI_TEXT, "TEXT", AT(wasi.seed),
+     .doc = "WASI: the seed of the random bytes, which anyone can predict"},
+    {"time", 0, CLI_NUMBER, "SECONDS", AT(wasi.start_s), 1, DSDN_WASI_START_S_MAX,
+     .doc = "WASI: where the clock starts, in seconds since 1970 (default: 2026-01-01)"},
+    {"steps", 0, CLI_NUMBER, "N", AT(steps), 1, 1ull << 35,
+     .doc = "WebAssembly: instruction limit (10000000000)"},
+    {"seconds", 0, CLI_NUMBER, "N", AT(seconds), 1, 1800, .doc = "Linux program: time limit (60)"},
+    {"processes", 0, CLI_NUMBER, "N", AT(processes), 1, DSDN_NODE_PROCESSES_MAX,
+     .doc = "Linux program: limit on concurrent processes and threads (1)"},
+    {"memory", 0, CLI_NUMBER, "MIB", AT(memory_mb), 8, 1 << 20,
+     .doc = "Linux program: memory limit for all processes (256)"},
+    {"nodes", 0, CLI_NUMBER, "N", AT(nodes), 1, 3,
+     .doc = "number of nodes that run it and must agree; each is paid (1; Linux program: 2)"},
+    {.name = NULL}};
