@@ -10,7 +10,8 @@ fi
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
 work=$(in_memory)
-trap clean_up EXIT # the processes end with the lab
+declare -A pids
+trap 'kill -9 ${pids[*]} 2>/dev/null; clean_up' EXIT # other processes end with the lab
 cd "$work" || exit 1
 patience=300
 hosts=(celestia coordinator v{1..5} node{1..3} laptop stranger)
@@ -21,7 +22,6 @@ for n in 1 2 3 4; do "$lab" name "h$n.lab" "v$n" && export "H$n=h$n.lab"; done
 eval "$(grep '^QUORUM=' "$root/docs/how-to/open-a-public-network.md")"
 CELESTIA=http://$("$lab" address celestia):26658 NS=$(printf '%038d' 0)6473646e2d64656d6f31
 DA="celestia:$CELESTIA?namespace=$NS"
-declare -A pids
 
 on() { # HOST COMMAND...
     env -C "$work/$1" HOME="$work/$1" NAME="$1" "$lab" on "$@"
