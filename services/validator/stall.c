@@ -60,7 +60,7 @@ void stall_turn(struct stall *s, struct host *h, const uint8_t validator[32], ui
         stall_close(s, h);
         *s = (struct stall){.sequence = h->log.next};
     }
-    if (silence_ms(h) < QUIET_MS) return;
+    if (!h->has_state || silence_ms(h) < QUIET_MS) return;
     if (s->call && dsdn_http_done(s->call, &answer)) {
         take_status(s, &answer);
         s->coordinator += s->found_none;
