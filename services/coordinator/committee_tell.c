@@ -41,9 +41,11 @@ void committee_health(const struct committee *m, struct health *h)
     }
     uint32_t cnt = committee_present(m, &members),
              needed = dsdn_stand_needed(&members, dsdn_head(state_of(m))->sequence);
+    const char *advice = dsdn_head(state_of(m))->sequence
+                             ? "start the missing members, or check the network between the members"
+                             : "start the missing members. If one is lost, repeat `ceremony` and `init` in new directories: the log is still empty";
     if (cnt < needed)
-        health_because(h, "MEMBERS_AWAY", "start the missing members, or check the network between the members",
-                       "%u of %u members are reachable, and the %s batch needs %u", cnt, members.cnt,
+        health_because(h, "MEMBERS_AWAY", advice, "%u of %u members are reachable, and the %s batch needs %u", cnt, members.cnt,
                        needed > members.threshold ? "first" : "next", needed);
 }
 

@@ -65,11 +65,6 @@ int resilience_complete(struct dsdn_genesis *genesis, bool no_recovery, struct d
     return DSDN_OK;
 }
 
-static bool is_on_devnet(const struct dsdn_ev_genesis_declared *g)
-{
-    return g->da_chain_id.len == strlen(GENESIS_DEVNET_CHAIN) && memcmp(g->da_chain_id.bytes, GENESIS_DEVNET_CHAIN, g->da_chain_id.len) == 0;
-}
-
 static bool quorum_needs_all(const struct dsdn_ev_genesis_declared *g)
 {
     return g->quorum_members.count && dsdn_quorum_needed(g->quorum_members.count, g->quorum_threshold_pct) >= g->quorum_members.count;
@@ -82,7 +77,7 @@ static bool has_few_founders(const struct dsdn_ev_genesis_declared *g)
 
 int resilience_check(const struct dsdn_ev_genesis_declared *g, const struct profile *profile, struct dsdn_error *error)
 {
-    if (!profile_is_public(profile) || is_on_devnet(g)) return DSDN_OK;
+    if (!profile_is_public(profile)) return DSDN_OK;
     const char *need = g->quorum_members.count < MEMBERS_MIN ? "a quorum set of at least four validators, which can replace a lost sequencer"
                        : quorum_needs_all(g)                 ? "a --quorum-threshold that the set reaches without one of its members"
                        : has_few_founders(g)                 ? "at least three founders; without --founder, the validators are the founders"

@@ -10,6 +10,7 @@
 enum {
     QUIET_MS = 30000,    /* without a batch, before anything is asked */
     PATIENCE_MS = 45000, /* for a batch, once work is known to wait */
+    USUAL_IDLE_MS = 60000, /* the default of a coordinator's --idle */
     ASK_MS = 5000,
     STATUS_MAX = 1 << 20
 };
@@ -18,6 +19,12 @@ enum {
 static uint64_t silence_ms(const struct host *h)
 {
     return dsdn_capped_sub(h->log.newest.time_ms, dsdn_head(host_state(h))->time_ms);
+}
+
+/* From protocol 3 on, even an idle sequencer publishes twice in each step of the clock. */
+static uint64_t step_ms(const struct host *h)
+{
+    return dsdn_state_v3(host_state(h)) ? (uint64_t)DSDN_SETTING(host_state(h), clock_step_ms) : UINT64_MAX;
 }
 
 void stall_close(struct stall *s, struct host *h)
@@ -58,7 +65,8 @@ void stall_turn(struct stall *s, struct host *h, const uint8_t validator[32], ui
     struct dsdn_http_answer answer;
     if (s->sequence != h->log.next) {
         stall_close(s, h);
-        *s = (struct stall){.sequence = h->log.next};
+        *s = (struct stall){.idle_ms = s->idle_ms, .sequence = h->log.next};
+        if (h->pace.interval_ms > s->idle_ms && h->pace.interval_ms <= step_ms(h)) s->idle_ms = h->pace.interval_ms;
     }
     if (!h->has_state || silence_ms(h) < QUIET_MS) return;
     if (s->call && dsdn_http_done(s->call, &answer)) {
@@ -75,17 +83,17 @@ void stall_turn(struct stall *s, struct host *h, const uint8_t validator[32], ui
     s->work = waiting_work(s, h, validator);
 }
 
-/* From protocol 3 on, even an idle sequencer publishes twice in each step of the clock. */
-static bool idle_batch_is_overdue(const struct host *h)
+/* A validator that has only peers cannot ask, and goes by the pauses that it has seen. */
+static bool idle_batch_is_overdue(const struct stall *s, const struct host *h)
 {
-    const struct dsdn_state *state = host_state(h);
-    return dsdn_state_v3(state) && silence_ms(h) > (uint64_t)DSDN_SETTING(state, clock_step_ms) + PATIENCE_MS;
+    uint64_t usual_ms = (s->idle_ms > USUAL_IDLE_MS ? s->idle_ms : USUAL_IDLE_MS) + PATIENCE_MS;
+    return dsdn_capped_sub(silence_ms(h), PATIENCE_MS) > (h->post.coordinators.cnt ? step_ms(h) : usual_ms);
 }
 
 void stall_health(const struct stall *s, const struct host *h, struct health *health)
 {
     bool work_waits = s->work && s->sequence == h->log.next && h->log.newest.time_ms >= s->work_ms + PATIENCE_MS;
-    if (!work_waits && !idle_batch_is_overdue(h)) return;
+    if (!work_waits && !idle_batch_is_overdue(s, h)) return;
     health_because(health, "LOG_STALLED", "run `dsdn-coordinator ready` beside each coordinator, and start those that are down",
                    "the log has stopped before batch %llu although the DA layer works, and %s", (unsigned long long)h->log.next,
                    work_waits ? s->work : "even an idle sequencer would have published");

@@ -7,6 +7,7 @@
 #include "services/host/host.h"
 
 struct stall {
+    uint64_t idle_ms;            /* the longest pause so far that an idle sequencer may make */
     uint64_t sequence;           /* of the missing batch; the rest is reset when it arrives */
     const char *work;            /* what waits for it; NULL: nothing is known to */
     uint64_t work_ms;            /* when that was first seen */

@@ -16,7 +16,8 @@ succeeds dsdn-coordinator profile
 for name in $(jq -r 'keys[]' log); do
     pools=(--account "${key[alice]}=rest")
     [ "$name" != computechain ] || pools+=(--account "${key[bob]}=rest,pool=team" --account "${key[carol]}=rest,pool=supporters,cliff=60")
-    succeeds "${init[@]}" --profile "$name" --staked "${key[bob]},Bob" "${pools[@]}" -o "$name.json"
+    [ "$name" = devnet ] || refuses 1 "at least four validators" "${init[@]}" --profile "$name" --staked "${key[bob]}" "${pools[@]}" -o no
+    succeeds "${init[@]}" --profile "$name" --no-recovery --staked "${key[bob]},Bob" "${pools[@]}" -o "$name.json"
     dsdn-coordinator profile "$name" >"$name.profile"
     jq -e --slurpfile p "$name.profile" '.payload | (.params | from_entries) as $declared | .feature_level == 2
         and .validators[0].stake.units == $p[0].stake and ($p[0].parameters + $declared == $p[0].parameters)
@@ -76,6 +77,7 @@ rejects() { # STATUS TEXT ENTRY...
     refuses "$1" "$2" dsdn-coordinator genesis assemble draft entries/1 entries/rest "${@:3}" -o no
 }
 entry() { rm -f bad && succeeds sign "$@" -o bad; }
+rejects 1 "pass --no-recovery" entries/3 entries/4
 rejects 1 "entries/1 and entries/1 are entries of the same key" entries/1
 entry other --key bob.key --name Bob && rejects 3 "was signed for the draft" bad
 entry draft --key bob.key --name "Validator 1" && rejects 1 "two validators have the name" bad

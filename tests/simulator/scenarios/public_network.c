@@ -20,7 +20,7 @@ static void add_validator(uint32_t host)
 
 static void open_network(uint64_t seed, uint32_t nodes)
 {
-    network_create(seed, (struct network_plan){.version = 5, .profile = "mainnet", .recovery = true, .committee = HOSTS, .users = 2, .nodes = nodes});
+    network_create(seed, (struct network_plan){.profile = "mainnet", .recovery = true, .committee = HOSTS, .users = 2, .nodes = nodes});
     for (uint32_t i = 0; i < HOSTS; i++) add_validator(i);
     network_start();
 }
@@ -103,15 +103,21 @@ SCENARIO(validator_tells_an_idle_log_from_a_stalled_one, 1)
     network.validators[1]->options.host.coordinator = NULL;
     network_start();
     desk_open(network.validators[0]);
-    for (int minutes = 0; minutes < 7; minutes++) {
+    for (int minutes = 0; minutes < 11; minutes++) {
         sim_run(MINUTE);
         GET(200, "/ready");
     }
+    desk_open(network.validators[1]);
+    for (int minutes = 0; minutes < 5; minutes++) { /* it has seen the pause between two batches by now */
+        sim_run(MINUTE);
+        GET(200, "/ready");
+    }
+    desk_open(network.validators[0]);
     daemon_kill(network.coordinator);
     sim_run(90 * SECOND);
     GET(503, "/ready");
     HAS("{'reason':{'code':'LOG_STALLED','message':'~no coordinator is ready'}}");
-    sim_run(10 * MINUTE);
+    sim_run(5 * MINUTE);
     desk_open(network.validators[1]);
     GET(503, "/ready");
     HAS("{'reason':{'code':'LOG_STALLED','message':'~even an idle sequencer'}}");
