@@ -83,7 +83,7 @@ becomes_ready validator-1
 # ---- the identity of a chunk store is replaced only by hand
 succeeds "$run" kill 2
 flip dev/node-2/chunks/store.id 50
-refuses 1 "remove that file and repeat" "$run" again 2
+refuses 1 "remove that file and run" "$run" again 2
 rm dev/node-2/chunks/store.id
 find dev/node-2/chunks/objects -type f >chunks
 ends 0 dsdn-node init --data dev/node-2 --genesis dev/genesis.json --zone room-b --address "127.0.0.1:$(<dev/node-2.port)" --capacity 10

@@ -89,6 +89,20 @@ int dsdn_chunks_expect(struct dsdn_chunks *store, const uint8_t chunk[32], uint3
     return dsdn_chunks_reserve(store, chunk, size, leaf_root, time_ms, place, e);
 }
 
+int dsdn_chunks_claim(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t size,
+                      const uint8_t leaf_root[32], uint64_t time_ms, enum dsdn_chunk_place *place,
+                      struct dsdn_error *e)
+{
+    return dsdn_chunks_reserve(store, chunk, size, leaf_root, time_ms, place, e);
+}
+
+/* This store has no index that could differ from its files. */
+int dsdn_chunks_reconcile(struct dsdn_chunks *store, struct dsdn_error *e)
+{
+    (void)store, (void)e;
+    return 0;
+}
+
 int dsdn_chunks_usage(struct dsdn_chunks *store, struct dsdn_chunks_usage *usage, struct dsdn_error *e)
 {
     (void)e;
