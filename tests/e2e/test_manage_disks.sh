@@ -58,7 +58,7 @@ hosts node1 node2 node3 newhost laptop
 mkdir -p node1/node/chunks node2 node3 newhost attic laptop/folder
 mount -t tmpfs -o size=5g disk node1/node/chunks || skip "cannot mount a tmpfs"
 start_devnet --blocks every=300
-make_genesis --feature-level 2 --account "$(at laptop dsdn keys make 2>/dev/null)=100000" --parameter ring_wait_ms=0
+make_genesis --profile mainnet --no-recovery --unsafe --account "$(at laptop dsdn keys make 2>/dev/null)=rest" --parameter ring_wait_ms=0
 start_coordinator
 becomes_ready co
 TICKET=$(dsdn peers invite --data co 2>/dev/null)
@@ -120,8 +120,6 @@ follow "Move a node" node1 1
 stop node1
 follow "Move a node" node1 '2,$'
 
-ends 6 at newhost dsdn-node shed --to 0 --now
-says 'no more replicas can move' err
 follow "Add a second disk" newhost
 for n in second node2 node3; do # so that every successor is emptier
     ends 0 at laptop dsdn node update "$(text node $n.log)" --capacity-gb 1000

@@ -20,6 +20,8 @@ follow open-a-public-network "Hold a genesis ceremony"
 follow open-a-public-network "Start the network"
 follow open-a-network "Add the nodes"
 pay_and_upload with-all
+await on laptop dsdn network status >view 2>&1 || give_up "the view has problems: $(<view)"
+says "validators    4 of 4 ready" view
 
 until_it_leads() { # HOST
     until_shows "$1" 45831/metrics '^dsdn_members_spare 1$'
@@ -38,6 +40,8 @@ done
 until_it_leads v1
 destroy v1
 pay_and_upload without-v1
+views_the_loss() { on laptop dsdn network status >view 2>&1; (($(grep -c " 3 of 4 ready" view) == 2)); }
+await views_the_loss || fail "the view hides the lost host: $(<view)"
 run_step "dsdn init --join $TICKET >&2 && dsdn keys" stranger
 run_step "dsdn transfer $(<stranger.out) 10" laptop
 run_step "dsdn upload genesis.json" stranger

@@ -313,11 +313,12 @@ static int write_genesis(struct peering *g, const struct dsdn_genesis *genesis, 
     return rc;
 }
 
+/* A host runs one storage node for each disk, and the log has their ports. */
 static int check_port(const struct peering *g, bool is_mainnet, struct dsdn_error *error)
 {
     const struct config *c = &g->config;
     is_mainnet |= c->network_id && strcmp(c->network_id, "mainnet") == 0;
-    if (!is_mainnet || !*g->listen || c->port == P2P_PORT) return DSDN_OK;
+    if (!is_mainnet || !*g->listen || c->port == P2P_PORT || g->program == PEERING_NODE) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE, "on mainnet the peer port must be %d, not %u", P2P_PORT, c->port);
 }
 

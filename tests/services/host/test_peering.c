@@ -489,11 +489,14 @@ static void a_given_genesis_names_the_network_and_fixes_the_port_of_mainnet(void
     put("given.json", text.bytes);
     dsdn_text_free(&text);
     dsdn_genesis_free(&genesis);
-    assert_int_equal(resolve(PEERING_NODE, (struct peering_options){.listen = "127.0.0.1:5"}), 0);
+    assert_int_equal(resolve(PEERING_VALIDATOR, (struct peering_options){.listen = "127.0.0.1:5"}), 0);
     assert_int_equal(peering_genesis(&g, g.own_genesis, NULL, &error), DSDN_E_USAGE);
     expect_words("no peer to fetch it from");
     assert_int_equal(peering_genesis(&g, file.text, NULL, &error), DSDN_E_USAGE);
     expect_words("on mainnet the peer port");
+    g.program = PEERING_NODE;
+    assert_int_equal(peering_genesis(&g, file.text, NULL, &error), 0);
+    g.program = PEERING_VALIDATOR;
     *g.listen = 0;
     assert_true(!peering_genesis(&g, file.text, NULL, &error) && !access(g.own_genesis, F_OK));
     assert_string_equal(g.config.network_id, "main");
