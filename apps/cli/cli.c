@@ -632,7 +632,7 @@ void cli_overview(const struct cli *cli, FILE *out)
     if (!*cli->commands[0].name) fprintf(out, "Run `%s help options` for all options.\n", cli->program);
     if (cli->commands[1].name)
         fprintf(out, "Run `%s help COMMAND` for the syntax and options of a command.\n", cli->program);
-    fprintf(out, "See also `man %s`.  -V, --version shows the version.\n", cli->program);
+    fprintf(out, "-h, --help shows this text; -V, --version shows the version.  See also `man %s`.\n", cli->program);
     if (cli->after) print_lines(out, cli->after, "", "");
 }
 
