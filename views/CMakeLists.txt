@@ -10,6 +10,6 @@ target_link_libraries(dsdn_views PUBLIC dsdn_build dsdn_roles dsdn_statemachine 
 dsdn_embed(dsdn_views report_page.html page_html)
 dsdn_embed(dsdn_views dashboard/dashboard.html dashboard_html)
 dsdn_embed(dsdn_views dashboard/style.css dashboard_css)
-foreach(script script parts behind files money computing log explorer widgets charts chain accounts validators storage economy governance market sequencer)
+foreach(script script routes timeline parts widgets events behind charts overview log chain storage nodes computing market economy receipts accounts validators governance)
   dsdn_embed(dsdn_views dashboard/${script}.js dashboard_${script}_js)
 endforeach()

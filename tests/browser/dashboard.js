@@ -1,6 +1,6 @@
 // Opens a dashboard as people do, and fails on the first thing that is wrong:
 //
-//     node dashboard.js URL explorer|market|files|money|computing|log|phantom|docs [URL PAGE]...
+//     node dashboard.js URL overview|storage|nodes|computing|market|log|phantom|addresses|unindexed|empty|docs [URL PAGE]...
 //
 // `tabs` in place of a page opens many at once; it registers a node, so URL is that of `dsdn-coordinator serve --mock-da`.
 // CHROMIUM names the browser (default: chromium on PATH), and PICTURES a folder for screenshots.  It says what it saw, one line a check.
@@ -23,10 +23,19 @@ const open = (profile) => puppeteer.launch({
     ...(process.getuid() === 0 ? ['--no-sandbox'] : [])]});
 
 const text = (page, id) => page.$eval('#' + id, (node) => node.textContent);
-const pages = {explorer: {end: '', figures: '#view .tiles', cnt: 6}, files: {end: '#storage', figures: '#figures', cnt: 5}, money: {end: '#money', figures: '#money-figures', cnt: 5},
-  computing: {end: '#computing', figures: '#computing-figures', cnt: 5}, log: {end: '#log', figures: '#log-figures', cnt: 3},
-  market: {end: '#/market', figures: '#view .tiles', cnt: 6}, phantom: {end: '#state', figures: '#state-figures', cnt: 5}};
-const settled = (page, {figures, cnt}) => page.waitForFunction((id, n) => document.querySelectorAll(id + ' dd').length === n, {}, figures, cnt);
+/** The address of each page, and how many figures it begins with. */
+const pages = {overview: {end: '', cnt: 6}, storage: {end: '#/storage', cnt: 4}, nodes: {end: '#/nodes', cnt: 5}, computing: {end: '#/computing', cnt: 5},
+  market: {end: '#/computing?show=market', cnt: 5}, log: {end: '#/log', cnt: 3}, phantom: {end: '#state', cnt: 5}};
+const figures = '#view .figures:first-child';
+const settled = (page, {cnt}) => page.waitForFunction((id, n) => document.querySelectorAll(id + ' dd').length === n, {}, figures, cnt);
+const titled = (page, title) => page.waitForFunction((start) => document.title.startsWith(start), {}, title);
+/** In one step, like focus(). */
+const click = (page, selector) => page.evaluate((one) => document.querySelector(one).click(), selector);
+const go = async (page, hash) => {
+  await page.evaluate((to) => { document.title = ''; location.hash = to; }, hash);
+  await page.waitForFunction(() => document.title);
+  return (await page.title()).split(',')[0];
+};
 
 /** Colours, names, order, roles: whatever axe-core knows to be wrong, and nothing wider than the window. */
 const accessible = async (page) => {
@@ -68,57 +77,63 @@ const keyboard = async (page, name) => {
   await shows(/, the latest$/);
   console.log('ok the slider by keys');
 
-  assert.equal((await page.$$(pages[name].figures + ' button')).length, pages[name].cnt);
+  assert.equal((await page.$$(figures + ' button')).length, pages[name].cnt);
   for (let i = 0; i < pages[name].cnt; i++) {
-    await focus(page, pages[name].figures + ' button', i);
+    await focus(page, figures + ' button', i);
     await page.keyboard.press('Enter');
     await page.waitForSelector('#behind[open] #events li');
     assert.notEqual(await text(page, 'command'), '');
     await shut(page);
-    await page.waitForFunction((id) => document.activeElement?.closest(id), {}, pages[name].figures); // or the focus is lost
+    await page.waitForFunction((id) => document.activeElement?.closest(id), {}, figures); // or the focus is lost
   }
   console.log(`ok every figure about ${name} leads to its events`);
 };
 
 /** From a node to its receipts, and from one of them to the events of its life. */
 const payments = async (page) => {
-  await focus(page, '#earned button');
-  await page.keyboard.press('Enter');
-  await page.waitForSelector('#rows li button');
-  await page.focus('#rows li button');
-  await page.keyboard.press('Enter');
+  await click(page, '#earnings tbody a');
+  await titled(page, 'Node ');
+  await click(page, '#receipts button');
   await page.waitForFunction(() => /^Receipt /.test(document.getElementById('behind-title').textContent) && document.querySelector('#events li'));
   assert.match(await text(page, 'command'), /why LOG --table receipt --key [0-9a-f]{64}/);
   const events = await page.$$eval('#events strong', (all) => all.map((one) => one.textContent));
   assert.ok(events.includes('ReceiptSigned') || events.includes('RentCollected') || events.includes('UsageProofSubmitted'), events.join());
   await shut(page);
-  await page.type('#find', 'nobody has this name');
-  await page.waitForFunction(() => !document.querySelector('#earned table'));
+  await go(page, '#/nodes');
+  await page.type('#find-node', 'nobody has this name');
+  await page.waitForFunction(() => !document.querySelector('#earnings table'));
   console.log('ok from a node to its receipts and their events');
 };
 
-/** From a figure to its workloads, and from one of them to the events of its life. */
+/** From a status to its workloads, and from one of them to the events of its life. */
 const workloads = async (page) => {
   const events = () => page.$$eval('#events strong', (all) => all.map((one) => one.textContent));
-  await focus(page, '#computing-figures button', 3);
-  await page.keyboard.press('Enter');
-  await page.waitForSelector('#rows li button');
-  await page.focus('#rows li button');
-  await page.keyboard.press('Enter');
+  const only = async (word, start) => {
+    await page.$eval('#find-work', (input) => input.select());
+    await page.type('#find-work', word);
+    await page.waitForFunction((first) => {
+      const cells = [...document.querySelectorAll('#workloads tbody td:nth-child(2)')];
+      return cells.length && cells.every((one) => one.textContent.startsWith(first));
+    }, {}, start);
+  };
+  await only('failed', 'Failed');
+  await only('final', 'Done');
+  await click(page, '#workloads tbody a');
+  await titled(page, 'Workload ');
+  assert.match(await text(page, 'view'), /Completed workload.*Submitted workload \w+ for at most [\d,.]+ NUSA/);
+  await click(page, '.facts button');
   await page.waitForFunction(() => /^Workload /.test(document.getElementById('behind-title').textContent) && document.querySelector('#events li'));
   assert.match(await text(page, 'command'), /why LOG --table workload --key [0-9a-f]{64}/);
   for (const type of ['WorkloadSubmitted', 'WorkloadAssigned', 'ExecutionCommitted']) assert.ok((await events()).includes(type), `no ${type} in ${await events()}`);
   await shut(page);
-  await page.type('#find-work', 'failed');
-  await page.waitForFunction(() => [...document.querySelectorAll('#workloads tbody td:nth-child(2)')].every((one) => /^failed/.test(one.textContent)));
-  console.log('ok from a figure to its workloads and their events');
+  console.log('ok from a status to its workloads and their events');
 };
 
 /** The table browser of a log that has no other page, with 30 nodes and one rejected event far back. */
 const tables = async (page) => {
-  const keys = () => page.$$eval('#table-rows tbody td:first-child', (all) => all.map((one) => one.title));
-  const shows = (cnt) => page.waitForFunction((n) => document.querySelectorAll('#table-rows tbody tr').length === n, {}, cnt);
-  const press = (name) => page.$$eval('#table-rows button', (all, title) => all.find((one) => one.textContent === title).click(), name);
+  const keys = () => page.$$eval('#rows tbody td:first-child', (all) => all.map((one) => one.title));
+  const shows = (cnt) => page.waitForFunction((n) => document.querySelectorAll('#rows tbody tr').length === n, {}, cnt);
+  const press = (name) => page.$$eval('#rows button', (all, title) => all.find((one) => one.textContent === title).click(), name);
   assert.deepEqual(await page.$$eval('nav a', (all) => all.filter((one) => one.checkVisibility()).map((one) => one.textContent)), ['Log']);
   await shows(25);
   const first = await keys();
@@ -131,13 +146,13 @@ const tables = async (page) => {
   await shows(1);
   assert.deepEqual(await keys(), [first[3]]);
   await page.select('#table', 'system.head');
-  await page.waitForFunction(() => document.getElementById('table-rows-title').textContent === 'system.head' && document.querySelector('#table-rows td'));
+  await page.waitForFunction(() => document.querySelector('#rows h2').textContent === 'system.head' && document.querySelector('#rows td'));
   console.log('ok the table browser');
 
-  await focus(page, '#log-figures button', 2);
+  await focus(page, figures + ' button', 2);
   await page.keyboard.press('Enter');
   await page.waitForSelector('#behind[open] #events li');
-  assert.match(await text(page, 'events'), /^StakeUpdatedRejected/);
+  assert.match(await text(page, 'events'), /Rejected: .*StakeUpdated/);
   await shut(page);
   console.log('ok a search continues until it finds an event');
 
@@ -163,9 +178,9 @@ const phantom = async (page) => {
 };
 
 /** On a phone, from the search box through the pages of the fixture v4-users-text, whose texts have markup and bidi controls. */
-const explorer = async (page) => {
+const overview = async (page) => {
   const shows = async (title) => {
-    await page.waitForFunction((start) => document.title.startsWith(start), {}, title);
+    await titled(page, title);
     assert.doesNotMatch(await page.evaluate(() => document.title + document.body.textContent), /[\u202a-\u202e\u2066-\u2069]/);
     assert.equal(await page.$('#view img, #view script, #view a:not([href^="#"])'), null);
     assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= window.innerWidth), title + ' is wider than the window');
@@ -175,11 +190,12 @@ const explorer = async (page) => {
     await page.keyboard.press('/');
     await page.keyboard.type(words + '\n');
   };
-  const follow = (to) => page.$eval(`a[href^="#/${to}"]`, (link) => link.click());
-  assert.deepEqual(await page.$$eval('.chart', (all) => all.map((chart) => ['h3', 'figcaption small', '.y span', '.x span', '.legend li'].every(
+  const follow = (to) => click(page, `a[href^="#/${to}"]`);
+  assert.deepEqual(await page.$$eval('.chart', (all) => all.map((chart) => ['h2', 'figcaption small', '.y span', '.x span', '.legend li'].every(
     (part) => chart.querySelector(part).textContent))), [true, true, true]);
   await search('onerror');
   assert.match(await shows('Validator <img'), /<img src=x onerror=alert\(1\)>\ufffdevil.*javascript:alert\(1\)/);
+  assert.match(await text(page, 'view'), /profile with the name “<img src=x/);
   await accessible(page);
   await follow('transaction/');
   assert.match(await shows('Transaction '), /Applied/);
@@ -187,17 +203,17 @@ const explorer = async (page) => {
   assert.ok((await shows('Account ')).includes(page.url().split('/').pop())); // the page and the server write the same address
   await search('<script>');
   assert.match(await shows('Proposal 1'), /<script>alert\(1\)<\/script>.*100 %/);
-  await follow('proposals');
-  await shows('Governance');
   await follow('economy');
   assert.match(await shows('Economy'), /\$0\.05/);
-  await follow('committee');
-  assert.match(await shows('Committee'), /Sequencer.*[0-9a-f]{64}/);
-  await follow('fallback');
-  assert.match(await shows('DA layers'), /No fallback layer has been activated/);
+  await accessible(page);
+  await follow('validators');
+  assert.match(await shows('Validators'), /Governance.*<script>.*Sequencer key.*[0-9a-f]{64}/);
+  await accessible(page);
+  await follow('log');
+  assert.match(await shows('Log'), /No fallback layer has been activated/);
   await search('nothing at all');
   assert.match(await shows('Search'), /Nothing was found/);
-  console.log('ok the explorer finds a validator and a proposal, and their texts stay text');
+  console.log('ok a search finds a validator and a proposal, and their texts stay text');
 };
 
 /** The fixture v5-auction ends with two workers and a model. */
@@ -206,8 +222,71 @@ const market = async (page) => {
   assert.deepEqual([await rows('Workers'), await rows('Models')], [2, 1]);
   await page.$eval('section[aria-label="Models"] a[href^="#/market/"]', (link) => link.click());
   await page.waitForSelector('section[aria-label="History"]');
-  assert.match(await text(page, 'view'), /ModelPublished/);
+  assert.match(await text(page, 'view'), /Published the model “.*” with a royalty of [\d,.]+ NUSA/);
   console.log('ok the market lists workers and models, and a model leads to its events');
+};
+
+/** Every released address: the title of the page that it opens, and the card that it leads to. */
+const released = [['#/', 'Overview'], ['#/?period=3600000', 'Overview'], ['#/batches', 'Log', 'Batches'], ['#/transactions', 'Log', 'Transactions'],
+  ['#/accounts', 'Economy', 'Accounts'], ['#/validators', 'Validators'], ['#/nodes', 'Nodes'], ['#/files', 'Storage', 'Files'], ['#/economy', 'Economy'],
+  ['#/committee', 'Validators', 'Committee'], ['#/fallback', 'Log', 'DA layers'], ['#/market', 'Computing', 'Market'], ['#/proposals', 'Validators', 'Governance'],
+  ['#storage', 'Storage'], ['#money', 'Economy'], ['#computing', 'Computing'], ['#log', 'Log'], ['#files', 'Storage', 'Under-replicated files'],
+  ['#healing', 'Storage', 'Repairs in progress'], ['#health', 'Nodes'], ['#room', 'Nodes', 'Zones'], ['#refused', 'Log', 'Latest rejected events'],
+  ['#earned', 'Nodes', 'Earnings'], ['#unpaid', 'Nodes', 'Unpaid rewards by cause'], ['#leases', 'Storage', 'Rent'], ['#supply', 'Economy', 'Where the tokens are'],
+  ['#workloads', 'Computing', 'Workloads'], ['#workers', 'Computing', 'Work by node'], ['#games', 'Computing', 'Disputes'], ['#undone', 'Computing', 'Failures by cause'],
+  ['#table-rows', 'Log', 'coordinator.node'], ['#/batch/1', 'Batch 1'], ['#/transaction/1.0', 'Transaction 1.0'], ['#/search/nothing', 'Search'],
+  ['#/nodes?cursor=1', 'Nodes', 'Nodes'], ['#/batches?cursor=3', 'Log', 'Batches']];
+
+/** On the fixture v5-auction, which has eight batches. */
+const addresses = async (page, url) => {
+  const batches = () => page.evaluate(() => [...document.querySelectorAll('#batches tbody th')].map((one) => one.textContent.trim()).join(''));
+  await page.goto(url + 'dashboard#money', {waitUntil: 'domcontentloaded'});
+  await titled(page, 'Economy');
+  for (const [hash, title, card] of released) {
+    assert.equal(await go(page, hash), title, hash);
+    if (card) assert.equal(await page.evaluate(() => document.activeElement.querySelector('h2').textContent), card, hash);
+  }
+  assert.equal(await batches(), '210');
+  await go(page, '#/log');
+  assert.equal(await batches(), '765432');
+  await go(page, await page.$eval('#batches .pager a', (link) => link.hash));
+  assert.equal(await batches(), '76543210');
+  for (const [tab, kind] of [['storage', 'File'], ['nodes', 'Node'], ['computing', 'Workload'], ['economy', 'Account'], ['validators', 'Validator']]) {
+    await go(page, '#/' + tab);
+    assert.ok((await go(page, await page.$eval(`a[href^="#/${kind.toLowerCase()}/"]`, (link) => link.hash))).startsWith(kind + ' '), kind);
+  }
+  console.log(`ok ${released.length} released addresses, and the page of each thing`);
+};
+
+/** The same fixture, on a server that could not create its index. */
+const unindexed = async (page, url) => {
+  await page.goto(url, {waitUntil: 'domcontentloaded'});
+  await titled(page, 'Overview');
+  assert.match(await text(page, 'notice'), /not available.*index/);
+  for (const title of ['Storage', 'Computing', 'Economy', 'Validators', 'Log', 'Nodes']) assert.equal(await go(page, '#/' + title.toLowerCase()), title);
+  await click(page, '#nodes tbody a');
+  await titled(page, 'Node ');
+  await click(page, '.facts a[href^="#/account/"]');
+  await titled(page, 'Not available');
+  await click(page, '[aria-label="History"] button');
+  await page.waitForSelector('#events li');
+  assert.match(await text(page, 'events'), /Registered node/);
+  console.log('ok every tab and a history without the index');
+};
+
+/** A new coordinator.  It writes a batch after an idle minute, so its response before that is held fixed here. */
+const empty = async (page, url) => {
+  let waiting = true;
+  await page.setRequestInterception(true);
+  page.on('request', (request) => (waiting && request.url().endsWith('/catalogue') ?
+    request.respond({status: 503, body: JSON.stringify({code: 'AGAIN', message: 'no batch of the log has been read yet'})}) : request.continue()));
+  await page.goto(url, {waitUntil: 'domcontentloaded'});
+  await page.waitForSelector('::-p-text(Waiting for the log)');
+  waiting = false;
+  await fetch(url + 'register', {method: 'POST', body: JSON.stringify({id: 'first', zone: 'first', addr: '127.0.0.1:1'})});
+  await titled(page, 'Overview');
+  for (const title of ['Storage', 'Nodes', 'Computing', 'Economy', 'Validators', 'Log']) assert.equal(await go(page, '#/' + title.toLowerCase()), title);
+  console.log('ok the page waits for the first batch');
 };
 
 /** The page /docs of `dsdn-coordinator serve --mock-da` sends a request, and its examples print the same when they are run. */
@@ -238,8 +317,8 @@ const tabs = async (browser, first, url) => {
   const show = async (tab) => {
     tab.setDefaultTimeout(patience);
     const listens = tab.waitForResponse((answer) => answer.url().endsWith('/live'));
-    await Promise.all([listens, tab.goto(url + pages.files.end, {waitUntil: 'domcontentloaded'})]);
-    await settled(tab, pages.files);
+    await Promise.all([listens, tab.goto(url + pages.storage.end, {waitUntil: 'domcontentloaded'})]);
+    await settled(tab, pages.storage);
     await tab.waitForSelector('#course rect');
   };
   await show(first);
@@ -262,21 +341,22 @@ const visit = async (browser, url, name) => {
   const page = await browser.newPage(), wrong = [];
   page.setDefaultTimeout(patience);
   page.on('pageerror', (error) => wrong.push(error.message));
-  page.on('console', (said) => { if (said.type() === 'error') wrong.push(said.text()); });
+  const tour = {docs, addresses, unindexed, empty}[name], expected = (said) => (tour === unindexed || tour === empty) && said.text().includes('status of 503');
+  page.on('console', (said) => { if (said.type() === 'error' && !expected(said)) wrong.push(said.text()); });
   page.on('request', (request) => { if (!request.url().startsWith(new URL(url).origin) && !/^(data|file):/.test(request.url())) wrong.push('asks ' + request.url()); });
   if (name === 'tabs') {
     await tabs(browser, page, url);
-  } else if (name === 'docs') {
-    await docs(page, url);
-  } else if (name === 'explorer' || name === 'market') {
+  } else if (tour) {
+    await tour(page, url);
+  } else if (name === 'overview' || name === 'market') {
     await looks(page, url, name, 'light', 360);
-    await {explorer, market}[name](page);
+    await {overview, market}[name](page);
   } else {
     await looks(page, url, name, 'light', 360);
     await looks(page, url, name, 'dark', 1920);
     await keyboard(page, name);
   }
-  if (name === 'money') await payments(page);
+  if (name === 'nodes') await payments(page);
   if (name === 'computing') await workloads(page);
   if (name === 'log') await tables(page);
   if (name === 'phantom') await phantom(page);

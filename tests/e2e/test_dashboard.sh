@@ -76,6 +76,9 @@ jq -e '.state | .supply.adds_up and .paid_work and (.leases.list | length) > 0 a
 node=$(jq -r '.state.nodes.list[0].node.id' out)
 get 200 "/money?at=299&find=${node:0:12}"
 jq -e --arg node "$node" '[.state.nodes.list[].node.id] == [$node] and .state.all.earned != .state.nodes.earned' out >/dev/null || fail "not that node alone: $(head -c 900 out)"
+mv out found
+get 200 "/money?at=299&find=%3D$node"
+[ "$(jq -c .state.nodes out)" = "$(jq -c .state.nodes found)" ] || fail "not found by its whole key: $(head -c 900 out)"
 get 200 "/receipts?at=299&key=$node"
 receipt=$(jq -r '[.receipts[] | select(.stage == "paid")][0].receipt' out)
 get 200 "/payments?at=299&key=$receipt"
@@ -155,6 +158,7 @@ refuses 1 '--listen must be HOST:PORT' "$bin/dsdn-replay" serve log.dsdn --liste
 serve dsdn-coordinator serve --mock-da --port 0
 say() { "$bin/dsdn-coordinator" --coordinator-url "$url" "$@" >out 2>&1 || fail "$*: $(cat out)"; }
 get 503 /state # its log has no batch yet, and is read from here on
+says '"code":"AGAIN"' out
 curl -sN -m "$patience" "$url/dashboard/live" >feed &
 feed=$!
 until_says : feed # who joins later hears nothing of what was before
@@ -179,9 +183,13 @@ if can_run "the page" browser; then
     coordinator=$url
     serve dsdn-replay serve "$tests/../replay-fixtures/v5-auction" --listen 127.0.0.1:0
     market=$url
+    TMPDIR=$work/missing serve dsdn-replay serve "$tests/../replay-fixtures/v5-auction" --listen 127.0.0.1:0
+    unindexed=$url
+    serve dsdn-coordinator serve --mock-da --port 0
+    empty=$url
     serve dsdn-replay serve "$tests/../replay-fixtures/v4-users-text" --listen 127.0.0.1:0
-    succeeds node "$tests/browser/dashboard.js" "$url/" explorer "$paid/" money "$paid/" computing "$neutral/" log "$coordinator/" files \
-        "$market/" market "$coordinator/" docs "$coordinator/" tabs
+    succeeds node "$tests/browser/dashboard.js" "$url/" overview "$paid/" nodes "$paid/" computing "$neutral/" log "$coordinator/" storage \
+        "$market/" market "$market/" addresses "$unindexed/" unindexed "$empty/" empty "$coordinator/" docs "$coordinator/" tabs
 fi
 kill $feed 2>/dev/null
 for server in "${servers[@]}"; do kill "$server" && wait "$server" || fail "a server ended with $?: $(tail -3 servers.log)"; done

@@ -122,6 +122,7 @@ serves market '.head.market and .figures.recent_inferences == 1'
 serves "workers?id=${key[node]}" '.list[0].results >= 1 and .list[0].open_slots == 3'
 serves "search?q=echo" ".results == [{kind: \"market\", id: \"$model\", name: \"<b>echo</b>\"}]"
 serves "history?id=$model" '[.history.list[].type] == ["WorkloadSubmitted", "ModelPublished"]'
+serves "history?id=$model" '[.history.list[1].summary[].text] | add | startswith("Published the model \u201c<b>echo</b>\u201d with a royalty of ")'
 fetch "$gateway/metrics" >out
 says "dsdn_market_models 1"
 

@@ -192,6 +192,18 @@ static void files_have_their_type_and_a_strict_policy(void **unused)
     assert_int_equal(get(".js", NULL, NULL), 404);
 }
 
+static void released_scripts_keep_their_paths(void **unused)
+{
+    static const char *const paths[] = {"script.js", "parts.js", "behind.js", "files.js", "money.js", "computing.js", "log.js", "explorer.js", "widgets.js",
+                                        "charts.js", "chain.js", "accounts.js", "validators.js", "storage.js", "economy.js", "governance.js", "market.js",
+                                        "sequencer.js"};
+    (void)unused;
+    for (size_t i = 0; i < COUNT_OF(paths); i++) {
+        assert_int_equal(get(paths[i], NULL, NULL), 200);
+        text_has(seen.headers, "text/javascript");
+    }
+}
+
 static void parameters_are_read_strictly(void **unused)
 {
     const struct {
@@ -399,6 +411,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(the_host_must_be_an_address_or_localhost),
         TEST(files_have_their_type_and_a_strict_policy),
+        TEST(released_scripts_keep_their_paths),
         TEST(parameters_are_read_strictly),
         TEST(pages_come_with_what_the_program_knows),
         TEST(at_most_64_requests_wait_even_if_their_clients_left),

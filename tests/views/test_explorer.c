@@ -14,6 +14,7 @@
 #include "tests/support/scratch.h"
 #include "views/account.h"
 #include "views/address.h"
+#include "views/amounts.h"
 #include "views/explorer/explorer.h"
 #include "views/market/market.h"
 
@@ -676,6 +677,53 @@ static void test_cost_of_a_transaction(void **unused)
     close_fixture();
 }
 
+static const char *sentence_of(const json_t *event)
+{
+    static char out[1024];
+    size_t i, len = 0;
+    const json_t *part;
+    json_array_foreach(json_object_get(event, "summary"), i, part) len += (size_t)snprintf(out + len, sizeof out - len, "%s", text_of(part, "text"));
+    return out;
+}
+
+/* Returns the oldest event of a history whose sentence begins with the text. */
+static const json_t *told(const char *key, const char *text)
+{
+    const json_t *history = ask_all("history", key, "history");
+    for (size_t i = json_array_size(history); i--;)
+        if (strncmp(sentence_of(json_array_get(history, i)), text, strlen(text)) == 0) return json_array_get(history, i);
+    fail_msg("no \"%s\" in the history of %s", text, key);
+    return NULL;
+}
+
+static void test_history_tells_a_transfer_from_both_sides(void **unused)
+{
+    (void)unused;
+    play("v3-gas-offers");
+    const json_t *transfer = json_array_get(ask_all("transaction", "0.0", NULL), 1);
+    const char *from = text_of(transfer, "author"), *to = text_of(json_object_get(transfer, "payload"), "to");
+    const json_t *sent = told(from, "Sent 0.00000001 NUSA to dsdn1"), *received = told(to, "Received 0.00000001 NUSA from dsdn1");
+    assert_string_equal(text_of(json_array_get(json_object_get(sent, "summary"), 1), "id"), to);
+    assert_string_equal(text_of(json_array_get(json_object_get(received, "summary"), 1), "id"), from);
+    assert_int_equal(number_of(sent, "balance_change"), -1);
+    assert_int_equal(number_of(received, "balance_change"), 1);
+    assert_int_equal(number_of(told(to, "Tried to send "), "balance_change"), 0);
+    close_fixture();
+}
+
+static void test_history_of_an_operator_has_the_rewards_of_its_node(void **unused)
+{
+    (void)unused;
+    open_fixture("v3-gas-reward");
+    const struct dsdn_table *receipts = &state()->tables[dsdn_TABLE_receipt];
+    while (!receipts->live_cnt || !dsdn_receipt_at(state(), 0)->paid) assert_true(next_batch());
+    const struct dsdn_row_receipt *receipt = dsdn_receipt_at(state(), 0);
+    char text[160], tokens[AMOUNT_TEXT_LEN];
+    snprintf(text, sizeof text, "Claimed a reward of %s NUSA", decimal_text(receipt->paid, 8, 0, tokens));
+    assert_in_range(number_of(told(hex(receipt->payee), text), "balance_change"), receipt->paid / 2, receipt->paid);
+    close_fixture();
+}
+
 static void test_economy_and_a_file(void **unused)
 {
     (void)unused;
@@ -747,6 +795,8 @@ int main(void)
                                        cmocka_unit_test(test_history_has_the_uses_of_a_program),
                                        cmocka_unit_test(test_trimmed_log_shows_only_its_own_rewards),
                                        cmocka_unit_test(test_trimmed_log_finds_earlier_workloads),
+                                       cmocka_unit_test(test_history_tells_a_transfer_from_both_sides),
+                                       cmocka_unit_test(test_history_of_an_operator_has_the_rewards_of_its_node),
                                        cmocka_unit_test(test_cost_of_a_transaction), cmocka_unit_test(test_economy_and_a_file),
                                        cmocka_unit_test(test_charts_cover_the_period_asked_for), cmocka_unit_test(test_search_of_nodes)};
     return cmocka_run_group_tests(tests, NULL, NULL);

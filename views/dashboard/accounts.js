@@ -1,19 +1,24 @@
 // @ts-check
-// accounts.js: the explorer's list of accounts, and one account.
-import {count, exact, some, span, tokens} from './parts.js';
-import {amount, both, card, facts, foreign, grid, heading, history, idLink, link, namedLink, note, pager, percent, share, signed, tiles, when, whole,
-  worth} from './widgets.js';
+// accounts.js: the list of accounts, and the page of one account.
+import {workloadsOf} from './computing.js';
+import {marketOf} from './market.js';
+import {historyCard} from './events.js';
+import {count, exact, size, some, span, tokens} from './parts.js';
+import {earningsCard, receiptsCard} from './receipts.js';
+import {lasts} from './storage.js';
 import {status} from './validators.js';
-/** @typedef {import('./widgets.js').Page} Page */
+import {amount, amountIfAny, both, card, facts, foreign, grid, heading, idLink, link, listCard, namedLink, note, pager, percent, share, signed, tiles, when, whole,
+  worth} from './widgets.js';
+/**
+ * @typedef {import('./widgets.js').Page} Page
+ * @typedef {import('./widgets.js').Visit} Visit
+ */
 
-/** @type {Page} */
-export const accounts = async (visit) => {
-  const data = await visit.get('accounts', {cursor: visit.query.get('cursor')});
-  const rows = data.list.map((/** @type {any} */ a) => [count(a.rank), both(link('account', a.address, whole(a.address)), a.account.name ? note(foreign(a.account.name)) : null),
-    amount(a.balance), a.vesting === '0' ? '–' : amount(a.vesting), share(BigInt(a.balance) + BigInt(a.vesting), data.issued)]);
-  return {title: 'Accounts', parts: [heading('Accounts'), card('Largest first', `${some(data.count, 'account')}. Staked and delegated tokens are not counted here.`,
-    grid(['Rank', 'Address', '#Spendable', '#Vesting', '#Share of supply'], rows, 'No account holds tokens.'), pager(visit, data.next))]};
-};
+/** @param {Visit} visit @param {any} data */
+export const accountsCard = (visit, data) => listCard(visit, {id: 'accounts', title: 'Accounts',
+  remark: `${some(data.count, 'account')}, largest first. Staked and delegated tokens are not counted here.`, heads: ['Rank', 'Address', '#Spendable', '#Vesting', '#Share of supply'],
+  rows: data.list.map((/** @type {any} */ a) => [count(a.rank), both(link('account', a.address, whole(a.address)), a.account.name ? note(foreign(a.account.name)) : null),
+    amount(a.balance), amountIfAny(a.vesting), share(BigInt(a.balance) + BigInt(a.vesting), data.issued)]), empty: 'No account holds tokens.', next: data.next});
 
 /** @param {any} row of the table account */
 const vesting = (row) => {
@@ -35,7 +40,7 @@ const stakes = (list) => card('Stake', null, grid(['On', 'Role', '#Staked', '#Un
 const unbonding = (list) => card('Unbonding', 'These tokens can be slashed until they are paid. An outage postpones the payment.',
   grid(['From', 'Kind', '#Amount', '#Due (UTC)'], list.map((u) => [idLink('search', u.from), u.kind, exact(u.amount), when(u.due_ms)]), ''));
 
-/** @param {import('./widgets.js').Visit} visit @param {any} data */
+/** @param {Visit} visit @param {any} data */
 const rewards = (visit, data) => card('Rewards by epoch', 'The change in value of the delegations, without deposits and withdrawals.' +
   (data.complete ? '' : ' Only 32 of the validators that this account has used are counted.'),
 grid(['Epoch began (UTC)', 'Validators', '#Value at its end', '#Reward'], data.list.map((/** @type {{epoch_ms: number, reward: string, validators: any[]}} */ epoch) =>
@@ -48,16 +53,20 @@ export const account = async (visit) => {
   const [a, earned] = await Promise.all([visit.get('account', {id: visit.id, cursor: visit.query.get('cursor')}),
     visit.get('delegator_rewards', {id: visit.id, cursor: visit.query.get('epochs')})]);
   const {id, name} = a.account;
+  const [m, receipts, workloads, market] = await Promise.all([visit.state('money', {find: '=' + id}), receiptsCard(visit, id), workloadsOf(visit, id),
+    marketOf(visit, a.head, id)]);
+  const [lease] = m.leases.list;
   /** @param {string} title @param {string} units @returns {[string, Element, string]} */
   const tile = (title, units) => [title, amount(units), worth(units, a.head)];
   return {title: 'Account ' + a.address.slice(0, 15), parts: [heading('Account', name ? foreign(name) : null),
     tiles([tile('Total', a.total), tile('Spendable', a.balance), tile('Vesting', a.vesting), tile('Staked', a.staked), tile('Delegated', a.delegated),
       tile('Unbonding', a.unbonding_total)]),
     card('Details', null, facts([['Address', whole(a.address)], ['Key', whole(id)], ['Spendable', exact(a.balance)], a.rent === '0' ? null : ['Prepaid rent', tokens(a.rent)],
+      lease && ['Rent lasts', lasts(lease, m), note('for ' + size(lease.bytes))],
       a.prepaid_slots === '0' ? null : ['Prepaid slots', tokens(a.prepaid_slots)],
       a.workload_fees === '0' ? null : ['Workload fees', tokens(a.workload_fees)], a.bonds === '0' ? null : ['Bonds', tokens(a.bonds)],
       a.row && a.row.vest_total !== '0' ? ['Vesting schedule', vesting(a.row)] : null,
       a.is_validator ? ['Validator', idLink('validator', id)] : null, a.is_node ? ['Node', idLink('node', id)] : null])),
     a.delegations.length ? delegations(a.delegations) : null, a.stakes.length ? stakes(a.stakes) : null, a.unbonding.length ? unbonding(a.unbonding) : null,
-    earned.list.length ? rewards(visit, earned) : null, history(visit, a.history)]};
+    historyCard(visit, a.history), earned.list.length ? rewards(visit, earned) : null, m.nodes.count ? earningsCard(visit, m) : null, receipts, workloads, ...market]};
 };

@@ -44,10 +44,17 @@ void member_time(struct dsdn_text *t, const char *key, uint64_t ms)
         dsdn_text_null(t);
 }
 
+/* "=KEY" matches only that key, and no node that has taken it as its name. */
+static bool is_exact(const char *find)
+{
+    return *find == '=' && strlen(find + 1) == 64;
+}
+
 bool wanted_key(const uint8_t key[32], const char *find)
 {
     char text[65];
     dsdn_hex_encode(key, 32, text);
+    find += is_exact(find);
     return strncasecmp(text, find, strlen(find)) == 0;
 }
 
@@ -58,7 +65,7 @@ bool wanted_node(const struct dsdn_row_node *n, const char *find)
     if (!*find || wanted_key(n->id, find) || wanted_key(n->operator, find)) return true;
     memcpy(label, n->label, len);
     label[len] = 0;
-    return strcasestr(label, find) != NULL;
+    return !is_exact(find) && strcasestr(label, find) != NULL;
 }
 
 uint64_t time_of_batch(const struct history *h, uint32_t batch)

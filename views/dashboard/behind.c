@@ -2,6 +2,7 @@
 #include "views/dashboard/answer.h"
 
 #include "roles/dsdn.h"
+#include "views/summary.h"
 
 #include <stdlib.h>
 
@@ -39,6 +40,7 @@ void behind_refused(struct reader *r, const struct point *p, struct dsdn_text *t
         dsdn_text_open(t, '{');
         event_place_json(t, &e);
         dsdn_text_member_string(t, "meaning", event_meaning(catalogue, one->outcome));
+        summary_write(t, &e, &(struct summary_context){.state = s});
         dsdn_text_key(t, "node");
         node_json(t, s, catalogue_has(catalogue, CATALOGUE_STORAGE) ? node_of(s, &e) : DSDN_NO_ROW);
         dsdn_text_close(t, '}');
@@ -93,6 +95,7 @@ static int look_at_batch(struct search *f, uint64_t sequence, struct dsdn_error 
         dsdn_text_open(t, '{');
         rc = event_json(t, &e, error);
         dsdn_text_member_string(t, "meaning", event_meaning(f->catalogue, f->r->looked.outcomes[op]));
+        summary_write(t, &e, &(struct summary_context){.state = dsdn_engine_state(f->r->engine), .subject = f->keys[0]});
         dsdn_text_close(t, '}');
     }
     return rc;

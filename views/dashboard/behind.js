@@ -1,14 +1,13 @@
 // @ts-check
 // behind.js: the events behind a figure, in a sheet beside the page.
-import {called, count, find, focusKept, make, mark, plain, time} from './parts.js';
+import {described, fields} from './events.js';
+import {count, find, focusKept, make, plain, time} from './parts.js';
+import {card, facts, whole} from './widgets.js';
 /**
- * @typedef {import('./parts.js').Node} Node
  * @typedef {import('./parts.js').Child} Child
- * @typedef {{seq: string, bundle: number, event: number, time_ms: string, type: string | null, author: string, outcome: string,
- *   code: string | null, meaning: string, node?: Node | null, payload?: Record<string, unknown>}} Event
- * events: the question that finds them; rows: the question for what is listed above them, and how.
- * @typedef {{title: string, note: string, key?: string, where?: string, events?: 'payments' | 'works', command: string,
- *   rows?: {question: string, list: (data: any) => Element[]}}} Behind
+ * @typedef {import('./events.js').Event} Event
+ * events: the route that finds them
+ * @typedef {{title: string, note: string, key?: string, where?: string, events?: 'payments' | 'works', command: string}} Behind
  */
 
 const sheet = find('behind', HTMLDialogElement), further = find('further', HTMLButtonElement), list = find('events', HTMLOListElement);
@@ -25,12 +24,8 @@ let searched = 0, opened = 0; // opened: counts the times that the sheet got new
 const entry = (e) => {
   const place = make('small', {}, time(Number(e.time_ms)) + ' · batch ' + e.seq);
   if (!e.type) return make('li', {}, make('strong', {}, 'A deadline passed'), make('small', {}, 'Deadlines change the state without an event.'), place);
-  const fields = Object.entries(e.payload || {}).filter(([, value]) => value !== null && value !== '' && typeof value !== 'object')
-    .map(([name, value]) => [name, /(deadline|observed|expiry|until|after|_ms)$/.test(name) && Number(value) > 1e12 ? time(Number(value)) : String(value).slice(0, 200)]);
-  return make('li', {}, make('strong', {}, e.type), e.outcome === 'OK' ? null : make('p', {class: 'no'}, 'Rejected, ' + (e.code || e.outcome) + ': ' + e.meaning),
-    make('small', {}, time(Number(e.time_ms)) + ` · ${e.seq}.${e.bundle}.${e.event}`),
-    make('dl', {}, make('dt', {}, 'author'), make('dd', {class: 'hash'}, e.author),
-      ...fields.flatMap(([name, value]) => [make('dt', {}, name), make('dd', {class: 'hash'}, value)])));
+  return make('li', {}, described(e), make('details', {}, make('summary', {}, make('strong', {}, e.type), ` · ${time(Number(e.time_ms))} · ${e.seq}.${e.bundle}.${e.event}`),
+    facts([['author', whole(e.author)]]), fields(e)));
 };
 
 /** Fetches JSON for the sheet.  Returns null if the sheet has been closed or shows something else by then.
@@ -62,14 +57,6 @@ const load = async (at) => {
   if (!list.childElementCount) list.append(make('li', {class: 'empty'}, 'No matching events.'));
 };
 
-/** The rows that a figure counts, which are listed above the events. */
-const loadRows = async () => {
-  const {rows} = behind, place = find('rows', HTMLOListElement);
-  place.replaceChildren();
-  const response = rows && await request(`${rows.question}&at=${shown}`);
-  if (response) place.append(...(response.ok ? rows.list(response.data) : [make('li', {class: 'no'}, response.data.message)]));
-};
-
 let refocus = () => {};
 
 /** @param {Behind} what */
@@ -86,13 +73,12 @@ export const open = (what) => {
     sheet.showModal();
   }
   sheet.scrollTop = 0;
-  void loadRows();
   void load(shown);
 };
 
 /** A figure that leads to its events. @param {Child} text @param {Behind} what @param {string} [kind] */
 export const leads = (text, what, kind) => {
-  const button = make('button', {type: 'button', class: 'link ' + (kind || '')}, text);
+  const button = make('button', {type: 'button', class: 'link ' + (kind || ''), 'data-command': what.command}, text); // so that an outdated button differs
   button.addEventListener('click', () => open(what));
   return button;
 };
@@ -102,12 +88,12 @@ export const why = (table, key) => `dsdn-replay why LOG --table ${table} --key $
 export const inspect = (where) => `dsdn-replay inspect LOG --to seq:${shown} --where '${where.replaceAll("'", "'\\''")}'`;
 /** @param {string} title @param {string} where @returns {Behind} */
 export const all = (title, where) => ({title, note: 'Latest first.', where, command: inspect(where)});
-/** @param {Node} n @returns {Behind} */
-export const node = (n) => ({title: called(n), note: 'Events about this node, latest first.', key: n.id, command: why('node', n.id)});
-/** @param {Node | null} n */
-export const nodeLink = (n) => (n ? make('span', {}, leads(called(n), node(n)), ' ', mark(n)) : 'a node');
+/** Stands in for a history if the server has no index. @param {string} key */
+export const unindexedHistory = (key) => card('History', null,
+  leads('Search the log', {title: 'History', note: 'Events that name this key, latest first.', key, command: ''}));
+
 find('close', HTMLButtonElement).addEventListener('click', () => sheet.close());
-sheet.addEventListener('click', (e) => { if (e.target === sheet) sheet.close(); });
+sheet.addEventListener('click', (e) => { if (e.target === sheet || (e.target instanceof Element && e.target.closest('a'))) sheet.close(); });
 // The page may have been drawn anew meanwhile: its browser does not find the button any more.
 sheet.addEventListener('close', () => refocus());
 further.addEventListener('click', () => void load(Math.max(0, searched - 1)));

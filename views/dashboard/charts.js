@@ -63,7 +63,7 @@ const render = (chart, {points}) => {
   });
   plot.addEventListener('pointerleave', () => { cursor.removeAttribute('d'); point(points.length - 1); });
   point(points.length - 1);
-  return make('figure', {class: 'card chart'}, make('figcaption', {}, make('h3', {}, chart.title), make('small', {}, chart.unit.name)),
+  return make('figure', {class: 'card chart'}, make('figcaption', {}, make('h2', {}, chart.title), make('small', {}, chart.unit.name)),
     make('div', {class: 'plot'}, make('div', {class: 'y', 'aria-hidden': 'true'}, ...Array.from({length: ticks + 1}, (_, i) => make('span', {}, chart.unit.tick(step * BigInt(i))))),
       plot, make('div', {class: 'x', 'aria-hidden': 'true'}, ...[first, (first + last) / 2, last].map((ms) => make('span', {}, timeTick(ms, last - first)))),
       make('div', {class: 'x-title', 'aria-hidden': 'true'}, 'Time (UTC)')), legend);
@@ -85,8 +85,9 @@ const periods = [['1 hour', 3600000], ['1 day', 86400000], ['30 days', 30 * 8640
 /** The named charts, below a choice of the period.  There is no chart of a price that was never reported.
  * @param {import('./widgets.js').Visit} visit @param {string[]} names */
 export const chartsOf = async (visit, names) => {
-  /** @type {Series} */
-  const series = await visit.get('charts', {q: visit.query.get('period')});
+  /** @type {Series | null} */
+  const series = await visit.latest('charts', {q: visit.query.get('period')});
+  if (!series) return [];
   const choices = periods.map(([name, ms]) => make('a', {href: (location.hash.split('?')[0] || '#/') + (ms ? '?period=' + ms : ''),
     'aria-current': String(visit.query.get('period') === (ms && String(ms)))}, name));
   const shown = names.filter((name) => series.points.length && (name !== 'price' || series.points.some((point) => point.price !== '0')));

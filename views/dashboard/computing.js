@@ -1,10 +1,15 @@
 // @ts-check
-// computing.js: the page about workloads: how far each is, who computes for whom, what came of it, and which results are challenged.
-import {inspect, leads, why} from './behind.js';
-import {brief, called, count, figure, find, make, mark, section, size, some, span, table, time, tokens, until} from './parts.js';
+// computing.js: the Computing tab, with workloads, disputes and the market; and the page of one workload.
+import {all, leads, why} from './behind.js';
+import {historyCard} from './events.js';
+import {marketCards} from './market.js';
+import {capital, count, exact, make, size, some, span, time, tokens, until} from './parts.js';
+import {accountLink, amount, amountIfAny, anchor, beside, both, card, facts, filter, grid, heading, idLink, link, listCard, nodeLink, note, tiles, when,
+  whole} from './widgets.js';
 /**
  * @typedef {import('./parts.js').Node} Node
- * @typedef {import('./behind.js').Behind} Behind
+ * @typedef {import('./widgets.js').Page} Page
+ * @typedef {import('./widgets.js').Visit} Visit
  * @typedef {{state: string, how: string | null, count: number, fee: string, cost: string}} Total
  * @typedef {{workload: string, submitter: string | null, kind: string, state: string, how: string | null, submitted_ms: number, since_ms: number, until_ms: number | null,
  *   nodes: Node[], wanted: number, tries: number, fee: string, cost: string, steps_max: number, steps: number, output_bytes: number, games: number}} Workload
@@ -14,6 +19,8 @@ import {brief, called, count, figure, find, make, mark, section, size, some, spa
  * @typedef {import('./parts.js').Place & {paid_work: boolean, states: Total[], workloads: {count: number, list: Workload[]}, nodes: {count: number, list: Worker[]},
  *   games: {count: number, going_on: number, upheld: number, refuted: number, moot: number, list: Game[]}}} Computing
  */
+
+const wanted = filter('find-work', 'Find workloads', 'status, node, address or key prefix');
 
 /** What became of a workload, by the words of its state. @type {Record<string, string>} */
 const words = {queued: 'queued', assigned: 'running', open: 'done, open to dispute', final: 'done', missed: 'failed: no node completed it',
@@ -25,109 +32,99 @@ const total = (c, which) => /** @type {Total} */ (c.states.find((one) => name(on
 
 /** What it has cost, or may still cost. @param {Workload} w */
 const price = (w) => (w.cost !== '0' ? tokens(w.cost) : ['queued', 'assigned', 'open'].includes(name(w)) ? '≤ ' + tokens(w.fee) : '–');
-/** @param {Workload} w */
-const entry = (w) => make('li', {class: w.state === 'failed' ? 'no' : ''}, make('span', {class: 'amount'}, price(w)),
-  make('span', {}, make('strong', {}, words[name(w)]), ' ', workloadLink(w.workload), make('small', {}, (w.nodes.length ? 'by ' + w.nodes.map(called).join(', ') + ' · ' : '') + time(w.since_ms))));
-/** The workloads for which a word holds: a state, or how a key begins. @param {string} word @returns {Behind['rows']} */
-const rows = (word) => ({question: 'computing?find=' + word, list: ({state}) => [...state.workloads.list.map(entry),
-  ...(state.workloads.count > state.workloads.list.length ? [make('li', {class: 'soft'}, `and ${some(state.workloads.count - state.workloads.list.length, 'older one')}`)] : [])]});
-/** @param {string} title @param {string} word @param {string} where @returns {Behind} */
-const inState = (title, word, where) => ({title, note: 'The latest workloads with this status and their actual or maximum cost, then the related events.', where, rows: rows(word), command: inspect(where)});
-/** @param {string} key */
-const workloadLink = (key) => leads(brief(key), {title: 'Workload ' + key.slice(0, 10), note: 'Events about this workload, its disputes and its receipts, latest first.', events: 'works', key,
-  command: why('workload', key)});
-/** @param {string} title @param {string} key @param {string} tableName @returns {Behind} */
-const party = (title, key, tableName) => ({title, note: 'The latest workloads and their events.', events: 'works', key, rows: rows(key), command: why(tableName, key)});
-/** @param {Node} n */
-const nodeLink = (n) => make('div', {}, leads(called(n), party(called(n), n.id, 'node')), ' ', mark(n));
 /** @param {string | null} key */
-const accountLink = (key) => (key ? leads(brief(key), party('Account ' + key.slice(0, 10), key, 'account')) : 'unknown');
-
-/** As until(), within a sentence. @param {number | null} ms @param {Computing} c */
-const left = (ms, c) => make('span', {title: time(ms || 0)}, until(ms, c)?.textContent);
+const party = (key) => (key ? accountLink(key, true) : 'unknown');
 
 /** Of other kinds than WebAssembly steps are nanoseconds.
  * @param {Workload} w @param {number} steps */
-const took = (w, steps) => (w.kind === 'WebAssembly' ? count(steps) : `${count(Math.round(steps / 1e6))} ms`);
+const took = (w, steps) => (w.kind === 'WebAssembly' ? count(steps) : `${count(Math.ceil(steps / 1e6))} ms`);
 
 /** @param {Workload} w @param {Computing} c */
 const stateOf = (w, c) => {
   const ago = span(Math.max(0, c.time_ms - w.since_ms)) + ' ago', again = w.tries && w.state !== 'failed' ? make('small', {class: 'no'}, `${some(w.tries, 'failed attempt')}`) : null;
-  return make('td', {class: w.state === 'failed' ? 'no' : ''}, w.games ? 'done, disputed' : words[name(w)],
-    make('small', {}, make('span', {title: time(w.since_ms)}, ago), ...(w.until_ms ? [w.how === 'open' ? ', final ' : ', due ', left(w.until_ms, c)] : [])), again);
+  return make('span', {class: w.state === 'failed' ? 'no' : ''}, w.games ? 'Done, disputed' : capital(words[name(w)]),
+    make('small', {}, make('span', {title: time(w.since_ms)}, ago), ...(w.until_ms ? [w.how === 'open' ? ', final ' : ', due ', until(w.until_ms, c)] : [])), again);
 };
 
-/** @param {Computing} c */
-const workloads = (c) => {
-  const all = c.workloads, lines = all.list.map((w) => make('tr', {},
-    make('th', {scope: 'row'}, workloadLink(w.workload), make('small', {}, w.kind + ' for ', accountLink(w.submitter))),
-    stateOf(w, c),
-    make('td', {class: 'wide'}, ...(w.nodes.length ? w.nodes.map(nodeLink) : [w.state === 'queued' ? 'no node yet' : 'no node'])),
-    make('td', {class: 'number', 'data-name': 'steps'}, w.steps ? took(w, w.steps) : null, w.steps ? make('small', {}, size(w.output_bytes) + ' output') : w.steps_max ? make('small', {}, `at most ${took(w, w.steps_max)}`) : null),
-    make('td', {class: 'number', 'data-name': 'cost'}, w.cost === '0' ? null : tokens(w.cost), w.fee === '0' ? null : make('small', {}, `at most ${tokens(w.fee)}`))));
-  section('workloads', 'Workloads', all.count > lines.length ? `The ${lines.length} most recently changed of ${count(all.count)}` : some(all.count, 'workload'),
-    lines.length ? table(['Workload', 'Status', 'Node', '#Steps', '#Tokens'], lines, 'Workloads') : make('p', {class: 'empty'}, 'No matching workloads.'));
+/** @param {Workload} w */
+const effort = (w) => (w.steps ? both(took(w, w.steps), note(size(w.output_bytes) + ' output')) : w.steps_max ? '≤ ' + took(w, w.steps_max) : '–');
+/** @param {Workload} w */
+const runners = (w) => (w.nodes.length ? both(...w.nodes.flatMap((n, i) => [i ? ', ' : '', nodeLink(n)])) : '–');
+
+/** @param {Visit} visit @param {Computing} c */
+const workloadsCard = (visit, c) => listCard(visit, {id: 'workloads', title: 'Workloads', total: c.workloads.count,
+  remark: some(c.workloads.count, 'workload') + ', the most recently changed first.',
+  heads: ['Workload', 'Status', 'Submitter', 'Node', '#Steps', '#Cost'],
+  rows: c.workloads.list.map((w) => [both(idLink('workload', w.workload), note(w.kind)), stateOf(w, c), party(w.submitter), runners(w), effort(w), price(w)]),
+  empty: 'No matching workloads.'});
+
+/** Null if the node or account has no workloads. @param {Visit} visit @param {string} key */
+export const workloadsOf = async (visit, key) => {
+  const c = await visit.state('computing', {find: '=' + key});
+  return c.workloads.count ? workloadsCard(visit, c) : null;
 };
 
-/** @param {string} title @param {number} n @param {string} [kind] */
-const cell = (title, n, kind) => make('td', {class: 'number ' + (kind || ''), 'data-name': title}, n ? count(n) : null);
-
-/** @param {Computing} c */
-const workers = (c) => {
-  const lines = c.nodes.list.map((one) => make('tr', {}, make('th', {scope: 'row'}, nodeLink(one.node), make('small', {}, one.node.zone)),
-    cell('running', one.assigned), cell('done', one.done), cell('missed', one.missed, 'no'), cell('proven wrong', one.refuted, 'no'),
-    make('td', {class: 'number', 'data-name': 'cost'}, one.units === '0' ? null : tokens(one.units))));
-  section('workers', 'Compute nodes', c.nodes.count > lines.length ? `${lines.length} of ${count(c.nodes.count)}, by wrong results and then by work done` : some(c.nodes.count, 'node'),
-    lines.length ? table(['Node', '#Running', '#Done', '#Missed', '#Proven wrong', '#Tokens'], lines, 'Compute nodes') : make('p', {class: 'empty'}, 'No matching node has run a workload.'));
-};
+/** @param {Visit} visit @param {Computing} c */
+const workCard = (visit, c) => listCard(visit, {id: 'work', title: 'Work by node', total: c.nodes.count,
+  remark: some(c.nodes.count, 'node') + ', by wrong results and then by work done.',
+  heads: ['Node', '#Running', '#Done', '#Missed', '#Proven wrong', '#Billed'],
+  rows: c.nodes.list.map((one) => [nodeLink(one.node), ...[one.assigned, one.done, one.missed, one.refuted].map((n) => (n ? count(n) : '–')), amountIfAny(one.units)]),
+  empty: 'No matching node has run a workload.'});
 
 /** @param {Game} g @param {Computing} c */
 const turn = (g, c) => {
   const ends = {upheld: 'result upheld', refuted: 'result refuted', moot: 'settled by another dispute'};
-  if (g.end) return make('td', {class: g.end === 'refuted' ? 'no' : ''}, ends[/** @type {'upheld' | 'refuted' | 'moot'} */ (g.end)], make('small', {}, time(g.since_ms)));
-  return make('td', {}, g.turn === 'node' ? 'the node’s turn' : 'the challenger’s turn', make('small', {}, 'ends ', left(g.until_ms, c), `; ${some(g.steps, 'step')} in dispute`));
+  if (g.end) return make('span', {class: g.end === 'refuted' ? 'no' : ''}, ends[/** @type {'upheld' | 'refuted' | 'moot'} */ (g.end)], make('small', {}, time(g.since_ms)));
+  return make('span', {}, g.turn === 'node' ? 'the node’s turn' : 'the challenger’s turn', make('small', {}, 'ends ', until(g.until_ms, c), `; ${some(g.steps, 'step')} in dispute`));
 };
 
-/** @param {Computing} c */
-const games = (c) => {
-  const g = c.games, lines = g.list.map((one) => make('tr', {}, make('th', {scope: 'row'}, workloadLink(one.workload), make('small', {}, 'by ' + called(one.node))),
-    turn(one, c), make('td', {class: 'wide', 'data-name': 'challenged by'}, accountLink(one.challenger), make('small', {}, `bond of ${tokens(one.bond)}`))));
-  section('games', 'Disputes', g.count ? `${count(g.going_on)} open; ${some(g.upheld, 'result')} upheld, ${count(g.refuted)} refuted` : 'Disputes are settled by re-executing the disputed instruction',
-    lines.length ? table(['Workload', 'Status', 'Challenger'], lines, 'Disputes') : make('p', {class: 'empty'}, 'No matching disputes.'));
-};
+/** @param {Visit} visit @param {Computing} c */
+const disputesCard = (visit, c) => listCard(visit, {id: 'disputes', title: 'Disputes',
+  remark: `On the network, ${count(c.games.going_on)} open; ${some(c.games.upheld, 'result')} upheld, ${count(c.games.refuted)} refuted.`,
+  heads: ['Workload', 'Status', 'Challenger'],
+  rows: c.games.list.map((g) => [both(idLink('workload', g.workload), note('by ', nodeLink(g.node))), turn(g, c), both(party(g.challenger), note(`bond of ${tokens(g.bond)}`))]),
+  empty: 'No matching disputes.'});
 
 const undoneEvents = {missed: 'type == WorkloadFailed', differed: 'type == ExecutionCommitted || type == RedundantResultPosted',
   refuted: 'family == game', expired: 'type == WorkloadSubmitted', cancelled: 'type == WorkloadCancelled'};
 /** @param {Computing} c */
-const undone = (c) => {
-  const lines = Object.entries(undoneEvents).map(([which, where]) => ({which, where, sum: total(c, which)})).filter(({sum}) => sum.count).map(({which, where, sum}) => {
-    const title = words[which].replace('failed: ', '').replace(/^./, (first) => first.toUpperCase());
-    return make('tr', {}, make('th', {scope: 'row'}, title), make('td', {class: 'number'}, leads(count(sum.count), inState(title, which, where))), make('td', {class: 'number'}, tokens(sum.fee)));
-  });
-  section('undone', 'Failures by cause', 'Failed workloads are refunded. Each attempt at a Linux program costs a third of its maximum price',
-    lines.length ? table(['Cause', '#Workloads', '#Tokens'], lines, 'Failures by cause') : make('p', {class: 'empty'}, 'No workloads have failed.'));
-};
+const failuresCard = (c) => anchor('failures', card('Failures by cause', 'Failed workloads are refunded. Each attempt at a Linux program costs a third of its maximum price.',
+  grid(['Cause', '#Workloads', '#Maximum cost'], Object.entries(undoneEvents).filter(([which]) => total(c, which).count).map(([which, where]) => {
+    const title = capital(words[which].replace('failed: ', ''));
+    return [title, leads(count(total(c, which).count), all(title, where)), amount(total(c, which).fee)];
+  }), 'No workloads have failed.')));
 
 /** @param {Computing} c */
 const figures = (c) => {
   const queued = total(c, 'queued'), assigned = total(c, 'assigned'), open = total(c, 'open'), final = total(c, 'final'), cancelled = total(c, 'cancelled').count;
   const failed = total(c, 'missed').count + total(c, 'differed').count + total(c, 'refuted').count + total(c, 'expired').count;
-  find('computing-figures', HTMLElement).replaceChildren(
-    figure('Queued', leads(count(queued.count), inState('Queued', 'queued', 'type == WorkloadSubmitted')), queued.count ? `for at most ${tokens(queued.fee)}` : 'none waiting'),
-    figure('Running', leads(count(assigned.count), inState('Running', 'assigned', 'type == WorkloadAssigned')), assigned.count ? `for at most ${tokens(assigned.fee)}` : 'none running'),
-    figure('Open to dispute', leads(count(open.count), inState('Open to dispute', 'open', 'type == ExecutionCommitted || family == game')), c.games.going_on ? some(c.games.going_on, 'open dispute') : 'no open disputes'),
-    figure('Final', leads(count(final.count), inState('Final', 'final', 'type == ExecutionCommitted || type == UsageProofSubmitted')), `for ${tokens(final.cost)}`),
-    figure('Failed', leads(count(failed), inState('Failed', 'failed', 'type == WorkloadFailed || family == game'), failed ? 'bad' : ''), `${count(cancelled)} cancelled`));
+  return tiles([['Queued', leads(count(queued.count), all('Submissions', 'type == WorkloadSubmitted')), queued.count ? `for at most ${tokens(queued.fee)}` : 'none waiting'],
+    ['Running', leads(count(assigned.count), all('Assignments', 'type == WorkloadAssigned')), assigned.count ? `for at most ${tokens(assigned.fee)}` : 'none running'],
+    ['Open to dispute', leads(count(open.count), all('Results and disputes', 'type == ExecutionCommitted || family == game')), some(c.games.going_on, 'open dispute')],
+    ['Final', leads(count(final.count), all('Results and bills', 'type == ExecutionCommitted || type == UsageProofSubmitted')), `for ${tokens(final.cost)}`],
+    ['Failed', leads(count(failed), all('Failures and disputes', 'type == WorkloadFailed || family == game'), failed ? 'bad' : ''), `${count(cancelled)} cancelled`]]);
 };
 
-/** @param {Computing} c */
-export const showComputing = (c) => {
-  const line = find('verdict', HTMLElement), g = c.games.going_on;
-  line.className = g || !c.paid_work ? '' : 'good';
-  line.textContent = !c.paid_work ? 'This network does not run workloads' : g ? `${some(g, 'result')} ${g === 1 ? 'is' : 'are'} disputed` : 'No results are disputed';
-  figures(c);
-  workloads(c);
-  workers(c);
-  games(c);
-  undone(c);
+/** @param {Computing} c @returns {import('./widgets.js').Verdict} */
+export const computingVerdict = (c) => {
+  if (!c.paid_work) return ['This network does not run workloads', ''];
+  return c.games.going_on ? [some(c.games.going_on, 'result is', 'results are') + ' disputed', 'no'] : ['No results are disputed', 'good'];
+};
+
+/** @type {Page} */
+export const computing = async (visit) => {
+  const [c, market] = await Promise.all([visit.state('computing', {find: wanted.text()}), marketCards(visit)]);
+  return {title: 'Computing', verdict: computingVerdict(c),
+    parts: [figures(c), wanted.bar, workloadsCard(visit, c), workCard(visit, c), beside(disputesCard(visit, c), failuresCard(c)), ...market]};
+};
+
+/** The row of a workload expires some time after it ends; the rest remains. @type {Page} */
+export const workload = async (visit) => {
+  const {id, workload: row, history} = await visit.get('workload', {id: visit.id, cursor: visit.query.get('cursor')});
+  const c = await visit.state('computing', {find: '=' + id}), [w] = c.workloads.list, title = 'Workload ' + id.slice(0, 12);
+  return {title, parts: [heading('Workload'), card('Details', null, facts([['ID', whole(id)], w && ['Status', stateOf(w, c)], w && ['Kind', w.kind],
+    w && ['Submitter', party(w.submitter)], w && ['Node', runners(w)], w && ['Steps', effort(w)], w && ['Cost', price(w)],
+    row && ['Program', link('file', row.module, whole(row.module))], row && ['In escrow', exact(row.escrow)], row && ['Deadline (UTC)', when(row.deadline)],
+    ['Proof', leads('All events, with disputes and receipts', {title, note: 'Latest first.', events: 'works', key: id, command: why('workload', id)})]])),
+  c.games.list.length ? disputesCard(visit, c) : null, historyCard(visit, history)]};
 };

@@ -10,8 +10,10 @@
 enum { WAITING_MAX = 64, ANSWER_MAX = 8 << 20 };
 
 /* The build embeds the files beside this one. */
-#define SCRIPTS(X) X(script) X(parts) X(behind) X(files) X(money) X(computing) X(log) \
-    X(explorer) X(widgets) X(charts) X(chain) X(accounts) X(validators) X(storage) X(economy) X(governance) X(market) X(sequencer)
+#define SCRIPTS(X) X(script) X(routes) X(timeline) X(parts) X(widgets) X(events) X(behind) X(charts) X(overview) X(log) X(chain) \
+    X(storage) X(nodes) X(computing) X(market) X(economy) X(receipts) X(accounts) X(validators) X(governance)
+/* Released paths, and the scripts that took over their contents. */
+#define MOVED_SCRIPTS(X) X(explorer, routes) X(files, storage) X(money, economy) X(sequencer, validators)
 #define DECLARE(name) extern const char dashboard_##name##_js[];
 SCRIPTS(DECLARE)
 extern const char dashboard_html[], dashboard_css[];
@@ -254,12 +256,14 @@ static bool answer_view(struct dsdn_request *r, const char *part)
 
 static bool answer_part(struct dashboard *d, struct dsdn_request *r, const char *part)
 {
-#define SCRIPT(name) {#name ".js", "text/javascript; charset=utf-8", dashboard_##name##_js, 0},
+#define SCRIPT_AT(path, name) {#path ".js", "text/javascript; charset=utf-8", dashboard_##name##_js, 0},
+#define SCRIPT(name)          SCRIPT_AT(name, name)
     static const struct {
         const char *part, *type, *text; /* text NULL: a question */
         enum question_kind kind;
     } parts[] = {{"style.css", "text/css; charset=utf-8", dashboard_css, 0},
                  SCRIPTS(SCRIPT)
+                 MOVED_SCRIPTS(SCRIPT_AT)
                  {"catalogue", NULL, NULL, QUESTION_CATALOGUE},
                  {"tables", NULL, NULL, QUESTION_TABLES},
                  {"rows", NULL, NULL, QUESTION_ROWS},
@@ -272,6 +276,7 @@ static bool answer_part(struct dashboard *d, struct dsdn_request *r, const char 
                  {"computing", NULL, NULL, QUESTION_COMPUTING},
                  {"works", NULL, NULL, QUESTION_WORKS}};
 #undef SCRIPT
+#undef SCRIPT_AT
     size_t i = 0, cnt = sizeof parts / sizeof *parts;
     while (i < cnt && strcmp(parts[i].part, part) != 0) i++;
     if (i == cnt) return answer_view(r, part);

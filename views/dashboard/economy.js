@@ -1,8 +1,11 @@
 // @ts-check
-// economy.js: the explorer's page about the supply, the price, the tariff and the subsidy.
+// economy.js: the Economy tab: the supply, the price, the tariff and the largest accounts.
+import {accountsCard} from './accounts.js';
+import {leads} from './behind.js';
 import {chartsOf} from './charts.js';
-import {count, exact, some, tokens} from './parts.js';
-import {amount, beside, both, card, facts, grid, heading, namedLink, nanoUsd, note, pager, percent, share, tiles, usd, when, worth} from './widgets.js';
+import {exact, make, tokens} from './parts.js';
+import {amount, anchor, beside, both, card, facts, grid, listPage, meter, nanoUsd, note, percent, share, tiles, usd, when, worth} from './widgets.js';
+/** @typedef {import('./receipts.js').Money} Money */
 
 /** @type {Record<string, string>} */
 const modes = {fixed: 'Fixed: the charged prices are parameters.', shadow: 'Shadow mode: the USD tariff is computed, but the fixed prices are charged.',
@@ -17,30 +20,40 @@ const tariffCard = (tariff) => {
       row('Computing', tariff.compute, 'per processor minute', 'per billion cycles'), row('Traffic', tariff.network, 'per GiB', 'per GiB')], ''));
 };
 
-/** @param {Record<string, string>} supply */
-const supplyCard = (supply) => card('Where the tokens are', null, grid(['Place', '#Amount', '#Share'], [['Accounts', 'balances'], ['Staked', 'staked'], ['Delegated', 'delegated'],
-  ['Unbonding stake', 'unbonding'], ['In escrow', 'held'], ['Treasury', 'treasury']].map(([name, key]) => [name, amount(supply[key]), share(supply[key], supply.issued)]), ''));
+const pots = /** @type {[keyof Money['supply'], string][]} */ ([['balances', 'In accounts'], ['staked', 'Staked'], ['unbonding', 'Unbonding'], ['leases', 'Prepaid rent'],
+  ['workloads', 'Reserved for workloads'], ['receipts', 'Owed on receipts'], ['validators', 'Due to validators'], ['treasury', 'Treasury'],
+  ['delegated', 'Delegated'], ['deposits', 'Proposal deposits']]);
 
-/** @param {{size: string, minted: string}} pool */
-const pool = ({size, minted}) => (size === '0' ? 'none' : `${tokens(minted)} of ${tokens(size)} minted`);
+/** @param {Money} m */
+const supplyCard = ({supply: s}) => {
+  const held = pots.map(([key, title], i) => ({title, units: String(s[key]), colour: 'pot' + i})).filter(({units}) => units !== '0');
+  return anchor('supply', card('Where the tokens are', '1 NUSA is 100,000,000 base units.', meter(held.map(({units, colour}) => [units, colour]), s.issued),
+    grid(['Place', '#Amount', '#Share'], held.map(({title, units, colour}) => [both(make('i', {class: 'pot ' + colour}), title), amount(units), share(units, s.issued)]),
+      'No tokens have been issued.')));
+};
 
-/** @param {import('./widgets.js').Visit} visit @param {any} data */
-const subsidyCard = (visit, data) => card('Subsidy for storage nodes', `Month ${count(data.subsidy.month)}, ${some(data.subsidy.month_windows, 'window')} so far.` +
-  (data.subsidy.ended ? ' The subsidy has ended, because nodes earn enough.' : ''),
-grid(['Node', '#Month', '#Windows alive', '#Capacity in use', '#Earned', '#Faults', '#Claimed', '#Paid'], data.list.map((/** @type {any} */ {node, service: s}) =>
-  [namedLink('node', node), count(s.month), count(s.windows), share(s.stored, s.offered), amount(s.earned), count(s.faults), amount(s.claim), amount(s.paid)]),
-'No node has been counted yet.'), pager(visit, data.next));
+/** @param {{size: string, minted: string}} p */
+const pool = (p) => (p.size === '0' ? 'none' : `${tokens(p.minted)} of ${tokens(p.size)} minted`);
+
+/** @param {Money} m @param {any} e null for an earlier batch */
+const issuanceCard = (m, e) => card('Issuance and fees', null, facts([['Issued by the genesis', amount(m.supply.genesis)],
+  Number(e?.supply_cap) ? ['Supply cap', amount(e.supply_cap)] : null, e && ['Validator rewards', pool(e.reward_pool)], e && ['Subsidy', pool(e.subsidy_pool)],
+  ['Shares of nodes’ pay', `${tokens(m.all.validators)} to validators`, note(`${tokens(m.all.treasury)} to the treasury and the sequencer`)],
+  e && ['Lowest gas price', e.gas_price === '0' ? 'gas is free' : tokens(e.gas_price) + ' per gas'], e && ['Gas fees so far', exact(e.gas_fees)]]));
+
+/** @param {Money} m @param {any} e null for an earlier batch */
+const figures = ({supply: s, sequence}, e) => tiles([
+  ['Supply', leads(tokens(s.issued), {title: 'Token supply', note: 'The events that move tokens, latest first.', where: 'family == chain || family == receipt',
+    command: 'dsdn-replay query LOG --table supply --at seq:' + sequence}, s.adds_up ? '' : 'bad'), e && worth(s.issued, e.head)],
+  ['Minted', amount(s.minted), 'since the genesis'], ['Burnt', amount(s.burned), 'since the genesis'],
+  e && ['Price of 1 NUSA', e.head.price ? usd(nanoUsd(e.head)) : 'none', e.head.price ? both(e.head.price.source + ', ', when(e.tariff.price_ms)) : 'validators report no price']]);
+
+/** @param {Money} m @returns {import('./widgets.js').Verdict} */
+export const economyVerdict = (m) => (m.supply.adds_up ? ['Every token is accounted for', 'good'] : ['The token totals do not match the supply', 'bad']);
 
 /** @type {import('./widgets.js').Page} */
 export const economy = async (visit) => {
-  const [e, charts, subsidy] = await Promise.all([visit.get('economy'), chartsOf(visit, ['supply', 'treasury', 'price']), visit.get('subsidy', {cursor: visit.query.get('cursor')})]);
-  const {head} = e, supply = {issued: '0', balances: '0', staked: '0', unbonding: '0', treasury: '0', held: '0', delegated: '0', minted: '0', burned: '0', ...e.supply};
-  return {title: 'Economy', parts: [heading('Economy'), tiles([
-    ['Supply', amount(supply.issued), e.supply_cap === '0' ? worth(supply.issued, head) : 'at most ' + tokens(e.supply_cap)], ['Minted', amount(supply.minted), 'since the genesis'],
-    ['Burnt', amount(supply.burned), 'since the genesis'], ['Treasury', amount(supply.treasury), worth(supply.treasury, head)],
-    ['Price of 1 NUSA', head.price ? usd(nanoUsd(head)) : 'none', head.price ? both(head.price.source + ', ', when(e.tariff.price_ms)) : 'validators report no price']]),
-  ...charts, beside(supplyCard(supply), tariffCard(e.tariff)),
-  card('Issuance and fees', '1 NUSA is 100,000,000 base units.', facts([['Validator rewards', pool(e.reward_pool)], ['Subsidy', pool(e.subsidy_pool)],
-    ['Lowest gas price', e.gas_price === '0' ? 'gas is free' : tokens(e.gas_price) + ' per gas'], ['Gas fees so far', exact(e.gas_fees)]])),
-  e.subsidy_pool.size === '0' ? null : subsidyCard(visit, subsidy)]};
+  const [m, e, charts, accounts] = await Promise.all([visit.state('money'), visit.latest('economy'), chartsOf(visit, ['supply', 'treasury', 'price']), listPage(visit, 'accounts')]);
+  return {title: 'Economy', verdict: economyVerdict(m),
+    parts: [figures(m, e), beside(supplyCard(m), issuanceCard(m, e)), ...charts, accounts && accountsCard(visit, accounts), e && tariffCard(e.tariff)]};
 };

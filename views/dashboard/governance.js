@@ -1,7 +1,8 @@
 // @ts-check
-// governance.js: the explorer's list of proposals, and one proposal.  They can only be read here.
-import {count, draw, exact, make, span} from './parts.js';
-import {amount, badge, beside, both, card, facts, foreign, grid, heading, history, link, namedLink, note, pager, percent, share, tiles, transactionLink,
+// governance.js: the list of proposals, and the page of one proposal.  They can only be read here.
+import {historyCard} from './events.js';
+import {count, exact, make, span} from './parts.js';
+import {amount, badge, beside, both, card, facts, foreign, grid, heading, link, listCard, meter, namedLink, note, percent, share, transactionLink,
   when} from './widgets.js';
 /**
  * @typedef {import('./widgets.js').Page} Page
@@ -14,15 +15,7 @@ const statuses = {voting: ['Voting', 'warn'], locked: ['Passed, in time lock', '
 const choices = [['yes', 'Yes', 'pot1'], ['no', 'No', 'pot3'], ['abstain', 'Abstain', 'pot7'], ['veto', 'Veto', 'pot5']];
 
 /** The whole bar is the power that can vote. @param {Votes} votes */
-const tally = (votes) => {
-  let x = 0;
-  const parts = choices.map(([key, , colour]) => {
-    const width = BigInt(votes.total) ? Number(BigInt(votes[key]) * 1000n / BigInt(votes.total)) : 0;
-    x += width;
-    return draw('rect', {x: x - width, width, height: 1, class: colour});
-  });
-  return draw('svg', {class: 'tally', viewBox: '0 0 1000 1', preserveAspectRatio: 'none', 'aria-hidden': 'true'}, draw('rect', {width: 1000, height: 1, class: 'silent'}), ...parts);
-};
+const tally = (votes) => meter(choices.map(([key, , colour]) => [votes[key], colour]), votes.total);
 /** @param {Votes} votes */
 const cast = (votes) => choices.reduce((sum, [key]) => sum + BigInt(votes[key]), 0n);
 
@@ -33,18 +26,16 @@ const nextDate = (p) => {
   return both(when(ms), note(name));
 };
 
-/** @type {Page} */
-export const proposals = async (visit) => {
-  const {rules, list, next} = await visit.get('proposals', {cursor: visit.query.get('cursor')});
+/** @param {import('./widgets.js').Visit} visit @param {any} data */
+export const proposalsCard = (visit, {rules, list, next}) => {
   const rows = list.map((/** @type {any} */ p) => [link('proposal', p.number, count(p.number)), both(link('proposal', p.number, foreign(p.title || 'Untitled')), note(foreign(p.summary))),
     namedLink('validator', p.validator), badge(...statuses[p.status]),
-    both(tally(p.votes), note(`${share(p.votes.yes, p.votes.total)} yes, ${share(cast(p.votes), p.votes.total)} voted`)), nextDate(p)]);
-  return {title: 'Governance', parts: [heading('Governance'), tiles([
-    ['Mode', rules.mode === 'full' ? 'Full' : 'Transition', rules.mode === 'full' ? 'validators decide' : 'validators and founders must agree'],
-    ['Quorum', percent(rules.quorum_bps), 'of the power'], ['Approval', percent(rules.approval_bps), 'of the votes for and against'], ['Vote', span(rules.vote_ms)],
-    ['Time lock', span(rules.lock_ms), 'longer for some changes']]),
-  card('Proposals', 'Latest first. Validators propose and vote with dsdn-validator.',
-    grid(['Number', 'Proposal', 'Proposer', 'Status', 'Tally', '#Date (UTC)'], rows, 'Nothing has been proposed yet.'), pager(visit, next))]};
+    both(`${share(p.votes.yes, p.votes.total)} yes, ${share(cast(p.votes), p.votes.total)} voted`, tally(p.votes)), nextDate(p)]);
+  const remark = (rules.mode === 'full' ? 'Full mode: validators decide.' : 'Transition mode: validators and founders must agree.') +
+    ` A vote lasts ${span(rules.vote_ms)} and needs a quorum of ${percent(rules.quorum_bps)} and ${percent(rules.approval_bps)} approval.` +
+    ` The time lock is ${span(rules.lock_ms)}, and longer for some changes.`;
+  return listCard(visit, {id: 'proposals', title: 'Governance', remark, heads: ['Number', 'Proposal', 'Proposer', 'Status', 'Tally', '#Date (UTC)'], rows,
+    empty: 'Nothing has been proposed yet. Validators propose and vote with dsdn-validator.', next});
 };
 
 /** @type {Page} */
@@ -64,5 +55,5 @@ export const proposal = async (visit) => {
     card('Timeline', 'Times are in UTC. An outage postpones those in the future.', facts([['Proposer', namedLink('validator', p.validator)],
       ['Submitted', when(p.created_ms), ...(submission ? [' in ', transactionLink(submission.transaction, submission.seq, submission.bundle)] : [])],
       ['End of the vote', when(p.vote_end_ms)], ['End of the time lock', when(p.lock_end_ms)], ['Closed', when(p.closed_ms)], ['Deposit held', exact(p.deposit)]]))),
-    history(visit, p.history)]};
+    historyCard(visit, p.history)]};
 };

@@ -1,16 +1,19 @@
 // @ts-check
-// market.js: the explorer's page of the compute market.  With an ID it shows only the entries that have that key or party.
-import {count, make, some, span} from './parts.js';
-import {accountLink, amount, badge, both, card, foreign, grid, heading, history, idLink, link, namedLink, note, pager, percent, tiles, when, whole,
+// market.js: the compute market: its part of the Computing tab, and the page of the entries that have one key or party.
+import {historyCard} from './events.js';
+import {capital, count, make, some, span} from './parts.js';
+import {accountLink, amount, anchor, badge, both, cardLink, foreign, heading, idLink, listCard, namedLink, note, percent, tiles, when, whole,
   worth} from './widgets.js';
+/**
+ * @typedef {import('./widgets.js').Page} Page
+ * @typedef {import('./widgets.js').Visit} Visit
+ */
 
 /** @type {Record<string, string>} */
 const moods = {open: 'warn', awarded: 'warn', delivered: 'good', disputed: 'bad', running: 'good', fulfilled: 'good', breached: 'bad', active: 'good', banned: 'bad'};
 /** @type {Record<string, string>} */
 const kinds = {wasm: 'WebAssembly', linux: 'Linux', gpu: 'GPU', matrix: 'Matrix product'};
 
-/** @param {string} word */
-const capital = (word) => word[0].toUpperCase() + word.slice(1);
 /** @param {string} word */
 const state = (word) => badge(capital(word), moods[word]);
 /** @param {{tier: string, linux: boolean}} x */
@@ -45,21 +48,31 @@ const lists = [
       count(m.inferences), amount(m.earned)]}];
 
 /** @param {any} data */
-const figures = ({figures: f, head}) => [tiles([
+const figures = ({figures: f, head}) => tiles([
   ['Workers', count(f.workers), `${count(f.attested_workers)} with a valid benchmark`],
   ['Slots on offer', count(f.offered_slots), f.orders ? `${count(f.ordered_slots)} wanted by ${some(f.orders, 'order')}` : 'no order is waiting'],
   ['Running contracts', count(f.contracts_running), `${count(f.contracts_fulfilled)} fulfilled, ${count(f.contracts_breached)} breached`],
   ['Auctions awarded', count(f.auctions_awarded), `of ${count(f.auctions)}` + (f.auctions_awarded ? `; ${percent(f.dispute_bps)} disputed` : '')],
-  ['Customers', count(f.customers), `${count(f.repeat_customers)} bought more than once`], ['Volume', amount(f.volume), worth(f.volume, head)]]),
-make('p', {class: 'soft'}, `Contracts, auctions, customers and volume cover what is running or ended within ${span(f.period_ms)}.`)];
+  ['Customers', count(f.customers), `${count(f.repeat_customers)} bought more than once`], ['Volume', amount(f.volume), worth(f.volume, head)]]);
 
-/** @type {import('./widgets.js').Page} */
-export const market = async (visit) => {
-  const id = visit.id || null;
-  const [first, ...pages] = await Promise.all([id ? visit.get('history', {id, cursor: visit.query.get('cursor')}) : visit.get('market'),
-    ...lists.map(({route}) => visit.get(route, {id, cursor: visit.query.get(route)}))]);
-  const cards = lists.map((list, i) => (id && !pages[i].list.length && pages[i].next === null ? null :
-    card(list.title, list.remark, grid(list.heads, pages[i].list.map(list.row), list.empty), pager(visit, pages[i].next, list.route))));
-  if (!id) return {title: 'Market', parts: [heading('Market'), ...figures(first), ...cards]};
-  return {title: 'Market ' + id.slice(0, 12), parts: [heading(link('market', undefined, 'Market')), make('p', {}, whole(id)), ...cards, history(visit, first.history)]};
+/** With an ID, lists without a match are left out. @param {Visit} visit @param {string | null} id */
+const listCards = (visit, id) => Promise.all(lists.map(async (one) => {
+  const {list, next} = await visit.get(one.route, {id, cursor: visit.query.get(one.route)});
+  return id && !list.length && next === null ? null : listCard(visit, {...one, id: one.route, rows: list.map(one.row), next});
+}));
+
+/** The entries of a node or an account. @param {Visit} visit @param {import('./widgets.js').Head} head @param {string} key */
+export const marketOf = (visit, head, key) => (head.market ? listCards(visit, key) : []);
+
+/** @param {Visit} visit */
+export const marketCards = async (visit) => {
+  if (!(await visit.latest('head'))?.head.market) return [];
+  const [data, cards] = await Promise.all([visit.latest('market'), listCards(visit, null)]);
+  return [anchor('market', heading('Market', data && note(`The figures cover what is running or ended within ${span(data.figures.period_ms)}.`))), data && figures(data), ...cards];
+};
+
+/** @type {Page} */
+export const marketEntry = async (visit) => {
+  const {id} = visit, [events, cards] = await Promise.all([visit.get('history', {id, cursor: visit.query.get('cursor')}), listCards(visit, id)]);
+  return {title: 'Market ' + id.slice(0, 12), parts: [heading(cardLink('computing', 'market', 'Market')), make('p', {}, whole(id)), ...cards, historyCard(visit, events.history)]};
 };

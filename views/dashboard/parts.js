@@ -1,5 +1,5 @@
 // @ts-check
-// parts.js: what the pages are made of: elements, numbers as text, tables.
+// parts.js: elements, requests, and numbers as text.  A catalogue's own page gets these exports and those of behind.js.
 /**
  * The data, as docs/reference/dashboard.md describes it.
  * @typedef {{id: string, label: string, zone: string}} Node
@@ -34,20 +34,26 @@ export const draw = (name, attributes, ...children) => fill(document.createEleme
 
 /** The server's refusal of a request. */
 export class Refusal extends Error {
-  /** @param {string} message @param {number} status */
-  constructor(message, status) {
+  /** @param {string} message @param {number} status @param {string} [code] */
+  constructor(message, status, code) {
     super(message);
     this.status = status;
+    this.code = code;
   }
 }
 /** Fetches JSON, or throws a Refusal. @param {string} path */
 export const request = async (path) => {
   const silent = () => { throw new Refusal('The server is not responding', 504); };
   const answer = await fetch(path).catch(silent), data = await answer.json().catch(silent);
-  if (!answer.ok) throw new Refusal(data.message, answer.status);
+  if (!answer.ok) throw new Refusal(data.message, answer.status, data.code);
   return data;
 };
 
+/** Has the page drawn again, as typing into the control would. @param {Element} control */
+export const changed = (control) => control.dispatchEvent(new Event('input', {bubbles: true}));
+
+/** @param {string} text */
+export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 /** @param {number} n */
 export const count = (n) => n.toLocaleString('en');
 /** @param {number} n @param {string} one @param {string} [many] */
@@ -85,31 +91,28 @@ export const span = (ms) => {
 /** How far off a time is, seen from the batch that is shown. @param {number | null} ms @param {Place} state */
 export const until = (ms, state) => (ms === null ? null : make('time', {datetime: ms < 8e15 ? new Date(ms).toISOString() : '', title: time(ms)},
   ms > state.time_ms ? 'in ' + span(ms - state.time_ms) : 'overdue'));
-/** @param {string} hash */
-export const brief = (hash) => make('span', {class: 'hash', title: hash}, hash.slice(0, 10));
-/** @param {Node | null} node */
-export const called = (node) => (node ? plain(node.label) || 'node' : 'a node');
-// Two nodes may have one label, by chance or on purpose.
-/** @param {Node} node */
-export const mark = (node) => make('span', {class: 'hash id'}, node.id.slice(0, 6));
+/** The first digits of an ID, which the search box and the commands accept too. @param {string} hash */
+export const brief = (hash) => make('span', {class: 'hash', title: hash}, hash.slice(0, 12));
 
 /** @param {string[]} heads @param {HTMLElement[]} rows @param {string} caption */
-export const table = (heads, rows, caption) => make('table', {class: 'stack', 'aria-label': caption},
+export const table = (heads, rows, caption) => make('table', {'aria-label': caption},
   make('thead', {}, make('tr', {}, ...heads.map((head) => make('th', {scope: 'col', class: head.startsWith('#') ? 'number' : ''}, head.replace('#', ''))))),
   make('tbody', {}, ...rows));
 /** @param {string} id @param {string} title @param {string} note @param {Child[]} parts */
 export const section = (id, title, note, ...parts) => find(id, HTMLElement).replaceChildren(make('h2', {id: id + '-title'}, title), make('p', {class: 'soft'}, note),
   ...parts.filter((part) => part instanceof Element));
 
-/** @param {string} name @param {Element} value @param {string} note */
-export const figure = (name, value, note) => make('div', {}, make('dt', {}, name), make('dd', {}, value, make('small', {}, note)));
+/** @param {string} name @param {Child} value @param {Child} [note] */
+export const figure = (name, value, note) => make('div', {}, make('dt', {}, name), make('dd', {}, make('strong', {}, value), note ? make('small', {}, note) : null));
 
-/** Where the keyboard is now; to be called once that may have been drawn anew: the same button has the focus again, or what stands in its place. */
+/** Notes where the focus is.  After the page is drawn again, the returned function gives it to the same control, or to the one in its place. */
 export const focusKept = () => {
-  const from = document.activeElement, text = from ? from.textContent : null, home = from && from.closest('section, dl');
-  const buttons = () => (home ? [...home.querySelectorAll('button')] : []), place = buttons().findIndex((one) => one === from);
+  const view = find('view', HTMLElement), from = document.activeElement, part = [...view.children].findIndex((one) => one.contains(from));
+  const controls = () => /** @type {HTMLElement[]} */ ([...view.children[part]?.querySelectorAll('a, button, .scroll') || []]);
+  const place = controls().findIndex((one) => one === from);
   return () => {
-    if (place < 0 || !home || home.contains(document.activeElement)) return;
-    (buttons().find((one) => one.textContent === text) || buttons()[place])?.focus();
+    if (place < 0 || from?.isConnected) return;
+    const now = controls(), same = [now[place], ...now].find((one) => one?.textContent === from?.textContent);
+    (same || now[place])?.focus({preventScroll: true});
   };
 };

@@ -1,190 +1,233 @@
 // @ts-check
-// script.js: which page is shown, of which batch: the slider, and what is new.
+// script.js: shows the page that the address names, and keeps it up to date.
 import * as behind from './behind.js';
-import {showComputing} from './computing.js';
-import {explore, section, showHead} from './explorer.js';
-import {showFiles} from './files.js';
-import {chooseRows, showLog} from './log.js';
-import {showMoney} from './money.js';
 import * as parts from './parts.js';
-import {count, draw, find, focusKept, plain, Refusal, request, setTimeUnit, some, time, timeWithZone} from './parts.js';
+import {capital, count, find, focusKept, make, plain, Refusal, request, setTimeUnit, timeWithZone} from './parts.js';
+import {canonical, details, parse, tabs} from './routes.js';
+import * as timeline from './timeline.js';
+import {heading, href, keyOf} from './widgets.js';
+/**
+ * @typedef {import('./routes.js').Tab} Tab
+ * @typedef {import('./widgets.js').Visit} Visit
+ * @typedef {import('./widgets.js').Contents} Contents
+ * What the requests for one page have found out.
+ * @typedef {{place?: import('./parts.js').Place, head?: import('./widgets.js').Head, notice?: string}} Seen
+ */
 
-const slider = find('at', HTMLInputElement);
-const course = /** @type {Element} */ (document.getElementById('course'));
+const view = find('view', HTMLElement), box = find('query', HTMLInputElement), navigation = find('tabs', HTMLElement);
 
-let following = true, asking = false, again = false;
+// ---- the catalogue ----
 
-/** The page that a catalogue brings along, once it is loaded.
- * @type {{title: string, show: (root: HTMLElement, state: any, kit: typeof parts & typeof behind) => void} | undefined} */
-let view;
-
-/** The pages that have the slider, by the ids of their elements.  The end of the address names one of them, or something in it. */
-const pages = {
-  storage: {question: 'state', title: 'Storage', first: '#files', show: showFiles},
-  money: {question: 'money', title: 'Money', first: '#earned', show: showMoney},
-  computing: {question: 'computing', title: 'Computing', first: '#workloads', show: showComputing},
-  state: {question: 'rows', title: '', first: '#state', show: (/** @type {any} */ state) => view?.show(find('state', HTMLElement), state, {...parts, ...behind})},
-  log: {question: 'tables', title: 'Log', first: '#table-rows', show: showLog},
-};
-/** The pages that the log's catalogue has; empty until the server has named them. @type {(keyof typeof pages)[]} */
+/** Empty until the server has read a batch. @type {Tab[]} */
 let offered = [];
 let hasExplorer = false;
-/** @returns {keyof typeof pages | undefined} undefined for a page of the explorer */
-const page = () => {
-  const named = document.getElementById(location.hash.slice(1));
-  return offered.find((name) => named?.closest('#' + name)) || (hasExplorer ? undefined : offered[0]);
+
+/** The tab that a catalogue brings along.  Its module draws into an element that is already in the document.
+ * @param {string} name @returns {Promise<Tab>} */
+const ownTab = async (name) => {
+  const {title, show} = await import(`./${name}.js`), root = make('div', {id: 'state'});
+  return {name: 'state', title, needs: 'state', timeline: 'events', page: async (visit) => {
+    const state = await visit.state('rows');
+    return {title, parts: [root], finish: () => show(root, state, {...parts, ...behind})};
+  }};
 };
 
-/** @type {{first: number, spans: {last: number, lacking: number, events: number, refused: number}[]}} */
-let spansRead = {first: 0, spans: []};
-
-/** The chart above the slider: chunks that lack replicas on the Storage page, events on the others, and rejected events below. */
-const drawCourse = () => {
-  const {first, spans} = spansRead, key = page() === 'storage' ? 'lacking' : 'events';
-  const last = spans.length ? spans[spans.length - 1].last : first, width = Math.max(1, last + 1 - first);
-  const most = Math.max(0, ...spans.map((one) => one[key])), worst = Math.max(0, ...spans.map((one) => one.refused));
-  const each = spans.length && spans[0].last > first ? some(spans[0].last + 1 - first, 'batch', 'batches') : 'batch';
-  const range = (/** @type {number} */ top) => (top ? `(0 to ${count(top)})` : '(none)');
-  let from = first;
-  find('course-upper', HTMLElement).textContent = key === 'lacking' ? `Under-replicated chunks ${range(most)}` : `Events per ${each} ${range(most)}`;
-  find('course-lower', HTMLElement).textContent = `Rejected events ${range(worst)}`;
-  find('course-range', HTMLElement).textContent = `Batches ${count(first)} to ${count(last)}`;
-  course.setAttribute('viewBox', `0 0 ${width} 100`);
-  course.replaceChildren(...spans.flatMap((one) => {
-    const at = {x: from - first, width: one.last + 1 - from}, tall = 75 * one[key] / (most || 1), no = one.refused ? 5 + 15 * one.refused / worst : 0;
-    from = one.last + 1;
-    return [draw('rect', {...at, y: 75 - tall, height: tall, class: 'lacking'}), draw('rect', {...at, y: 100 - no, height: no, class: 'refused'})];
-  }));
-};
-
-/** @param {import('./parts.js').Place} state */
-const showPlace = (state) => {
-  behind.setShown(state.sequence);
-  slider.min = String(state.first);
-  slider.max = String(state.newest);
-  if (following) slider.value = String(state.newest);
-  slider.setAttribute('aria-valuetext', `batch ${count(state.sequence)}, ${time(state.time_ms)}`);
-  find('when', HTMLOutputElement).textContent = `${timeWithZone(state.time_ms)} · batch ${count(state.sequence)}` +
-    (state.sequence === state.newest ? ', the latest' : `; the latest is ${count(state.newest)}`);
-  find('now', HTMLButtonElement).setAttribute('aria-pressed', String(following));
-};
-
-/** @param {keyof typeof pages} name @param {{network: string, state: any, live: import('./parts.js').Live}} data */
-const show = (name, {network, state, live}) => {
-  const line = find('verdict', HTMLElement), trouble = state.trouble || (following ? live.trouble : null);
-  find('network', HTMLElement).textContent = plain(network);
-  document.title = `${pages[name].title}, ${plain(network)}, DSDN Explorer`;
-  showPlace(state);
-  pages[name].show(state, following ? live : {...live, nodes: null}, () => void ask()); // probes are about the present
-  if (!trouble) return;
-  line.className = 'bad';
-  line.textContent = plain(trouble);
-};
-
-const askCatalogue = async () => {
-  const catalogue = await request('dashboard/catalogue');
-  if (catalogue.view) view = await import(`./${catalogue.view}.js`);
-  find('to-state', HTMLAnchorElement).textContent = pages.state.title = view?.title || '';
-  offered = catalogue.pages;
+const loadCatalogue = async () => {
+  const catalogue = await request('dashboard/catalogue'), own = catalogue.view ? [await ownTab(catalogue.view)] : [];
   hasExplorer = Boolean(catalogue.explorer);
+  offered = [...own, ...tabs].filter(({needs}) => (needs === 'explorer' ? hasExplorer : catalogue.pages.includes(needs)));
   setTimeUnit(catalogue.time_unit);
-  turn();
+  navigation.replaceChildren(...offered.map((tab) => make('a', {href: href(tab.name)}, tab.title)));
+  find('search', HTMLElement).hidden = !hasExplorer;
 };
 
-/** @param {keyof typeof pages} name */
-const askPage = async (name) => {
-  const query = new URLSearchParams(following ? {} : {at: slider.value}), search = find(name, HTMLElement).querySelector('input');
-  if (search?.value) query.set('find', search.value.trim());
-  if (name === 'log') chooseRows(query);
-  const data = await request(`dashboard/${pages[name].question}?${query}`), refocus = focusKept();
-  if (name === page()) show(name, data);
-  refocus();
+// ---- requests ----
+
+/** @param {string} path @param {Record<string, string | null>} members */
+const requestWith = (path, members) => request(`${path}?${new URLSearchParams(Object.entries(members).flatMap(([key, value]) => (value ? [[key, value]] : [])))}`);
+/** @param {unknown} error @returns {error is Refusal} */
+const lacksIndex = (error) => error instanceof Refusal && error.code === 'IO';
+
+/** @param {string | null} at the selected batch; null for the latest @param {Seen} seen @returns {Pick<Visit, 'get' | 'latest' | 'state'>} */
+const sources = (at, seen) => {
+  /** @type {Visit['get']} */
+  const get = async (route, members = {}) => {
+    const data = await requestWith('explorer/' + route, members);
+    seen.head = data.head;
+    behind.setShown(data.head.sequence);
+    return data;
+  };
+  /** @type {Visit['latest']} */
+  const latest = async (route, members) => {
+    if (hasExplorer && at) seen.notice = 'This is an earlier batch. Lists that exist only for the latest batch are hidden.';
+    return !hasExplorer || at ? null : get(route, members).catch((error) => {
+      if (!lacksIndex(error)) throw error;
+      seen.notice = `Search, charts and some lists are not available: ${error.message}.`;
+      return null;
+    });
+  };
+  /** @type {Visit['state']} */
+  const state = async (route, members) => {
+    const data = await requestWith('dashboard/' + route, {...members, at});
+    seen.place = data.state;
+    behind.setShown(data.state.sequence);
+    return data.state;
+  };
+  return {get, latest, state};
 };
 
-// One request at a time.  Changes that happen meanwhile lead to one more.
-const ask = async () => {
-  if (asking) { again = true; return; }
-  asking = true;
+// ---- drawing ----
+
+/** @param {string} title @param {string} why @param {(Element | null)[]} more @returns {Contents} */
+const problem = (title, why, ...more) => ({title, parts: [heading(title), make('p', {class: 'card'}, capital(why) + '.'), ...more]});
+
+/** Throws if the server cannot answer now. @param {import('./widgets.js').Page | undefined} page @param {Visit} visit */
+const contentsOf = async (page, visit) => {
   try {
-    if (!offered.length) await askCatalogue();
-    const name = page();
-    await (name ? askPage(name) : explore());
+    return page ? await page(visit) : problem('Not found', 'there is no such page');
   } catch (error) {
-    find('verdict', HTMLElement).textContent = error instanceof Refusal ? plain(error.message) : 'The page could not be drawn';
-    setTimeout(ask, error instanceof Refusal && error.status !== 504 ? 500 : 5000);
-    if (!(error instanceof Refusal)) reportError(error);
+    if (!(error instanceof Refusal) || (error.status >= 500 && error.code !== 'IO')) throw error;
+    await visit.latest('head');
+    const key = keyOf(visit.id);
+    return error.status < 500 ? problem('Not found', error.message) : problem('Not available', error.message, key ? behind.unindexedHistory(key) : null);
   }
-  asking = false;
-  if (again) { again = false; void ask(); }
 };
 
-const turn = () => {
-  if (!offered.length) return;
-  const current = page();
-  for (const name of /** @type {(keyof typeof pages)[]} */ (Object.keys(pages))) {
-    find('to-' + name, HTMLAnchorElement).hidden = !offered.includes(name);
-    find(name, HTMLElement).hidden = name !== current;
+/** Replaces only the parts that changed, and none in which text is selected, so that a live page can be read and copied from.
+ * @param {Element[]} elements @param {boolean} forced */
+const update = (elements, forced) => {
+  const selection = getSelection(), old = [...view.children];
+  if (old.length !== elements.length) { view.replaceChildren(...elements); return; }
+  elements.forEach((part, i) => {
+    const inUse = (selection && !selection.isCollapsed && selection.containsNode(old[i], true)) || old[i].querySelector('.plot:hover');
+    if ((inUse && !forced) || old[i].isEqualNode(part)) return;
+    const left = old[i].querySelector('.scroll')?.scrollLeft;
+    old[i].replaceWith(part);
+    if (left) part.querySelector('.scroll')?.scrollTo(left, 0);
+  });
+};
+
+/** The address and the selected batch of what the view shows. @type {{hash: string, at: string | null} | undefined} */
+let shown;
+
+/** @param {Contents} contents @param {string} hash @param {string | null} at */
+const showContents = (contents, hash, at) => {
+  const elements = contents.parts.map((part) => part || make('div', {hidden: ''})), refocus = focusKept(), before = shown;
+  const samePage = before?.hash.split('?')[0] === hash.split('?')[0];
+  shown = {hash, at};
+  if (samePage) update(elements, before?.hash !== hash || before.at !== at);
+  else view.replaceChildren(...elements);
+  contents.finish?.();
+  if (samePage) refocus();
+  if (before?.hash === hash) return;
+  const card = document.getElementById(parse(hash).query.get('show') || 'none');
+  if (card) card.scrollIntoView();
+  else if (!samePage) scrollTo(0, 0);
+  if (before && (card || !samePage)) (card || view).focus({preventScroll: true});
+};
+
+/** @param {import('./widgets.js').Verdict} verdict */
+const showVerdict = ([text, mood]) => {
+  const line = find('verdict', HTMLElement);
+  line.className = mood;
+  line.ariaLive = mood ? 'polite' : 'off'; // a screen reader should not announce every batch
+  if (line.textContent !== plain(text)) line.textContent = plain(text);
+};
+
+/** @param {Seen} seen @param {import('./parts.js').Live} live */
+const asOf = (seen, live) => {
+  const batch = seen.place || seen.head;
+  return batch ? `As of batch ${count(batch.sequence)}, ${timeWithZone(batch.time_ms)}` + (live.soft ? `; ${count(live.soft)} more soft` : '') : '';
+};
+
+const showPage = async () => {
+  const hash = canonical(location.hash), {name, id, query} = parse(hash);
+  const tab = offered.find((one) => one.name === name) || (hasExplorer ? undefined : offered[0]);
+  const [page, section] = tab ? [tab.page, tab.name] : details.get(name) || [], at = tab?.timeline ? timeline.selected() : null;
+  const status = await request(['', 'storage', 'nodes'].includes(section ?? 'none') ? 'dashboard/health' : 'dashboard/status');
+  const live = at ? {...status.live, nodes: null, trouble: null, soft: null} : status.live; // those are about the present
+  /** @type {Seen} */
+  const seen = {};
+  const [contents] = await Promise.all([contentsOf(page, {id, query, live, ...sources(at, seen)}), tab?.timeline && timeline.load()]);
+  if (hash !== location.hash) return;
+  document.title = plain(`${contents.title}, ${status.network}, DSDN`);
+  find('network', HTMLElement).textContent = plain(status.network);
+  find('notice', HTMLElement).textContent = plain(seen.notice || '');
+  offered.forEach((one, i) => { navigation.children[i].ariaCurrent = one.name === section ? 'page' : 'false'; });
+  timeline.show(tab?.timeline, seen.place);
+  showVerdict(contents.verdict || [asOf(seen, live), '']);
+  showContents(contents, hash, at);
+  const trouble = seen.place?.trouble || live.trouble;
+  if (trouble) showVerdict([trouble, 'bad']);
+};
+
+// ---- when to draw ----
+
+const LIVE_MS = 1000, RETRY_MS = 5000, IDLE_MS = 15000;
+let busy = false, again = false, timer = 0;
+
+/** @param {number} ms */
+const refreshIn = (ms) => {
+  timer ||= window.setTimeout(() => {
+    timer = 0;
+    if (!document.hidden) void refresh();
+  }, ms);
+};
+
+/** One page is requested at a time.  Changes that happen meanwhile lead to one more request. */
+const refresh = async () => {
+  if (busy) { again = true; return; }
+  busy = true;
+  try {
+    if (!offered.length) await loadCatalogue();
+    await showPage();
+  } catch (error) {
+    const refused = error instanceof Refusal, waits = refused && error.code === 'AGAIN';
+    showVerdict([refused ? capital(error.message) : 'The page could not be drawn', waits ? '' : 'bad']);
+    if (waits && shown?.hash !== location.hash) {
+      shown = undefined;
+      view.replaceChildren(make('p', {class: 'card'}, 'Waiting for the log. This page updates by itself.'));
+    }
+    refreshIn(waits ? LIVE_MS : RETRY_MS);
+    if (!refused) reportError(error);
   }
-  for (const entry of document.querySelectorAll('header nav a'))
-    entry.setAttribute('aria-current', entry.getAttribute('href') === (current ? '#' + current : section()) ? 'page' : 'false');
-  find('explorer-pages', HTMLElement).hidden = find('search', HTMLElement).hidden = !hasExplorer;
-  find('verdict', HTMLElement).ariaLive = 'polite';
-  find('view', HTMLElement).hidden = Boolean(current);
-  find('time', HTMLElement).hidden = !current;
-  void askCourse();
+  busy = false;
+  if (again) { again = false; void refresh(); }
 };
 
-/** @param {number} sequence */
-const go = (sequence) => {
-  slider.value = String(sequence);
-  following = Number(slider.value) === Number(slider.max);
-  void ask();
-};
-const askCourse = async () => {
-  if (!page()) return;
-  const answer = await fetch('dashboard/course');
-  if (!answer.ok) return;
-  spansRead = await answer.json();
-  drawCourse();
-  const head = hasExplorer && await fetch('explorer/head');
-  if (head && head.ok) showHead((await head.json()).head);
+const navigate = () => {
+  if (canonical(location.hash) !== location.hash) history.replaceState(null, '', canonical(location.hash));
+  if (find('time', HTMLElement).hidden && parse(location.hash).query.has('show')) timeline.follow(); // an earlier batch may not have that card
+  void refresh();
 };
 
-slider.addEventListener('input', () => go(Number(slider.value)));
-for (const search of document.querySelectorAll('.search input, .search select')) search.addEventListener('input', () => void ask());
-window.addEventListener('hashchange', () => { turn(); void ask(); });
-find('skip', HTMLAnchorElement).addEventListener('click', (e) => { // the address names the page, so it must not change
-  const name = page();
-  e.preventDefault();
-  find(name ? pages[name].first.slice(1) : 'view', HTMLElement).focus();
-});
-find('back', HTMLButtonElement).addEventListener('click', () => go(Number(slider.value) - 1));
-find('on', HTMLButtonElement).addEventListener('click', () => go(Number(slider.value) + 1));
-find('now', HTMLButtonElement).addEventListener('click', () => go(Number(slider.max)));
-
-let due = 0; // while much comes in, the page is drawn once a second
-const told = () => {
-  if (due) return;
-  due = window.setTimeout(() => {
-    due = 0;
-    void askCourse();
-    if (following || !page()) void ask();
-    else slider.max = String(Math.max(Number(slider.max), Number(slider.value)));
-  }, 1000);
-};
-
-// A browser has six connections to a server for all its tabs, and this one would take one for good: so only while it is seen.
+// A browser has six connections to a server for all its tabs, so a hidden tab gives up its feed.
 /** @type {EventSource | undefined} */
 let feed;
 const listen = () => {
   feed?.close();
   if (document.hidden) return;
   feed = new EventSource('dashboard/live');
-  feed.addEventListener('batch', told);
-  feed.addEventListener('soft', told);
-  feed.addEventListener('open', told); // what came before it was there
+  for (const event of ['open', 'batch', 'soft']) feed.addEventListener(event, () => refreshIn(LIVE_MS));
 };
+
+window.addEventListener('hashchange', navigate);
 document.addEventListener('visibilitychange', listen);
+find('content', HTMLElement).addEventListener('input', () => void refresh()); // the slider and the filters
+find('skip', HTMLAnchorElement).addEventListener('click', (e) => { // the address names the page, so it must not change
+  e.preventDefault();
+  view.focus();
+});
+find('search', HTMLFormElement).addEventListener('submit', (e) => {
+  e.preventDefault();
+  if (box.value.trim()) location.hash = href('search', box.value.trim());
+});
+document.addEventListener('keydown', (e) => {
+  if (e.key !== '/' || e.ctrlKey || e.metaKey || e.target instanceof HTMLInputElement || e.target instanceof HTMLSelectElement) return;
+  e.preventDefault();
+  box.focus();
+  box.select();
+});
+setInterval(() => refreshIn(0), IDLE_MS);
 listen();
-setInterval(() => { if ((following || !page()) && !document.hidden) void ask(); }, 15000);
-void ask();
+navigate();

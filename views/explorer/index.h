@@ -27,7 +27,7 @@ enum index_set {
     INDEX_WORKLOAD,    /* key of a workload: the ordinal of its submission, or 0 if that precedes the log */
 };
 
-enum index_series { SERIES_BATCH, SERIES_COST, SERIES_POOL, SERIES_DELEGATION };
+enum index_series { SERIES_BATCH, SERIES_COST, SERIES_POOL, SERIES_DELEGATION, SERIES_MOVEMENT };
 
 struct index;
 

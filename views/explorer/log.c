@@ -2,7 +2,7 @@
 #include "views/explorer/private.h"
 
 #include "statemachine/gas.h"
-#include "views/event.h"
+#include "views/summary.h"
 
 /* A page ends early once it has read READ_BUDGET bytes of the log or written TEXT_BUDGET bytes.  Lists leave out long payloads. */
 enum { READ_BUDGET = 8 << 20, TEXT_BUDGET = 1 << 20, LISTED_PAYLOAD_MAX = 2048 };
@@ -13,6 +13,7 @@ struct loaded {
     struct batch_record record;
     uint64_t sequence;
     uint64_t bytes_read; /* by all loads into this struct */
+    const uint8_t *subject; /* whose history is being written, or NULL */
 };
 
 static int load_batch(struct reply *r, struct loaded *b, uint64_t sequence)
@@ -72,6 +73,9 @@ static int put_event_members(struct reply *r, const struct loaded *b, uint32_t o
         rc = event_json(r->t, &event, r->error);
     dsdn_text_member_string(r->t, "meaning", event_meaning(catalogue, b->p->outcomes[op]));
     if (!listed) dsdn_text_member_string(r->t, "description", event.desc->doc);
+    struct movement moved = movement_of(r->e, event.ordinal);
+    summary_write(r->t, &event, &(struct summary_context){r->s, b->subject, moved.reward});
+    if (b->subject) put_signed(r->t, "balance_change", dsdn_equal32(b->subject, event.seen.author) ? moved.author : moved.payee);
     return rc;
 }
 
@@ -98,7 +102,7 @@ int put_history(struct reply *r, const uint8_t id[32])
 {
     uint64_t ordinals[PAGE_ITEMS + 1];
     uint32_t cnt = index_values(r->e->index, INDEX_EVENTS, id, cursor_or(r, UINT64_MAX), ordinals, PAGE_ITEMS + 1), i = 0;
-    struct loaded b = {0};
+    struct loaded b = {.subject = id};
     int rc = DSDN_OK;
     open_member(r->t, "history", '{');
     open_member(r->t, "list", '[');

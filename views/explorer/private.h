@@ -28,6 +28,12 @@ struct cost_record {
     int64_t balance_change; /* of the author, by the events */
 };
 
+/* The record of SERIES_MOVEMENT, at an event's ordinal.  It is omitted if all members are 0. */
+struct movement {
+    int64_t author, payee; /* changes of their balances.  An event with a payee is in no third key's history. */
+    uint64_t reward;       /* of a claimed receipt */
+};
+
 struct explorer {
     struct explorer_options options;
     struct dsdn_engine *engine;
@@ -52,6 +58,10 @@ struct explorer {
         uint8_t key[64];
         int64_t gain;
     } leaver;
+    struct watched { /* before the next event */
+        uint8_t payee[32];
+        uint64_t author_balance, payee_balance, reward;
+    } watched;
 };
 
 /* ---- record.c ---- */
@@ -72,6 +82,13 @@ void rewards_begin(struct explorer *e);
 void rewards_before(struct explorer *e, const struct dsdn_op *op);
 void rewards_after(struct explorer *e);
 void rewards_batch(struct explorer *e);
+
+/* ---- movements.c ---- */
+
+/* movement_before and movement_after enclose one event. */
+void movement_before(struct explorer *e, const struct dsdn_op *op, const uint8_t author[32]);
+void movement_after(struct explorer *e, const uint8_t author[32], uint64_t ordinal);
+struct movement movement_of(struct explorer *e, uint64_t ordinal);
 
 /* ---- answers ---- */
 

@@ -163,8 +163,12 @@ static void on_step(void *self, const struct dsdn_state *s, const struct dsdn_st
         const struct dsdn_op *op = &e->batch->ops[step->number];
         bool offer = op->event == dsdn_EVENT_fee_offered && b->op_cnt > 1; /* it would double the length of a history */
         if (!offer) record_event(e, op, b->bundle.author, e->last.first_event + step->number);
+        movement_after(e, b->bundle.author, e->last.first_event + step->number);
     }
-    if (next < b->first_op + b->op_cnt) note_chunk(e, &e->batch->ops[next]);
+    if (next < b->first_op + b->op_cnt) {
+        note_chunk(e, &e->batch->ops[next]);
+        movement_before(e, &e->batch->ops[next], b->bundle.author);
+    }
     if (b->bundle.kind == DSDN_BUNDLE_AUTHORITY) return;
     if (step->kind == DSDN_STEP_NONCE) {
         e->gas_fee = e->fees - fees_before;

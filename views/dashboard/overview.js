@@ -1,0 +1,55 @@
+// @ts-check
+// overview.js: the front page, and the results of a search.
+import {chartsOf} from './charts.js';
+import {computingVerdict} from './computing.js';
+import {economyVerdict} from './economy.js';
+import {summary} from './events.js';
+import {logVerdict} from './log.js';
+import {nodesVerdict} from './nodes.js';
+import {brief, capital, count, make, size, some, tokens} from './parts.js';
+import {storageVerdict} from './storage.js';
+import {batchLink, beside, both, card, cardLink, facts, foreign, grid, heading, href, link, nanoUsd, tiles, transactionLink, usd,
+  whole} from './widgets.js';
+/**
+ * @typedef {import('./widgets.js').Page} Page
+ * @typedef {import('./widgets.js').Visit} Visit
+ */
+
+const ACTIVITY_ROWS = 5;
+
+/** @param {any} totals @param {import('./storage.js').State} s */
+const figures = (totals, s) => tiles([
+  ['Stored data', link('storage', undefined, size(totals.stored)), 'in ' + some(s.files.count, 'file')],
+  ['Active nodes', link('nodes', undefined, count(totals.nodes_active)), `of ${count(totals.nodes)} registered`],
+  ['Token supply', link('economy', undefined, tokens(totals.issued)), totals.head.price ? `1 NUSA is ${usd(nanoUsd(totals.head))}` : some(totals.accounts, 'account')],
+  ['Active validators', link('validators', undefined, count(totals.validators.active)), `of ${count(totals.validators.count)} with stake`],
+  ['Transactions', link('log', undefined, count(totals.transactions)), totals.first ? `since batch ${count(totals.first)}` : some(totals.events, 'event')],
+  ['Latest batch', batchLink(totals.head.sequence), 'protocol ' + totals.protocol]]);
+
+/** @param {Record<string, import('./widgets.js').Verdict>} verdicts by tab */
+const statusCard = (verdicts) => card('Status', null, facts(Object.entries(verdicts).map(([tab, [text, mood]]) =>
+  [capital(tab), link(tab, undefined, make('span', {class: mood}, text))])));
+
+/** @param {import('./chain.js').Transaction[]} list */
+const activityCard = (list) => card('Latest activity', null, make('ul', {class: 'activity'}, ...list.slice(0, ACTIVITY_ROWS).map((t) =>
+  make('li', {}, summary(t.event), transactionLink(t.id, t.sequence, t.bundle)))), make('p', {class: 'pager'}, cardLink('log', 'transactions', 'All transactions')));
+
+/** @type {Page} */
+export const overview = async (visit) => {
+  const [totals, charts, recent, s, m, c] = await Promise.all([visit.latest('overview'), chartsOf(visit, ['events', 'stored', 'nodes']), visit.latest('transactions'),
+    visit.state('state'), visit.state('money'), visit.state('computing')]);
+  const verdicts = {storage: storageVerdict(s, visit.live.nodes), nodes: nodesVerdict(s, visit.live.nodes), computing: computingVerdict(c), economy: economyVerdict(m),
+    log: logVerdict(s)};
+  return {title: 'Overview', parts: [totals && figures(totals, s), beside(statusCard(verdicts), recent && activityCard(recent.list)), ...charts]};
+};
+
+/** The only result is opened at once.  A validator or a node also has an account, which its page links to. @type {Page} */
+export const search = async (visit) => {
+  /** @type {{kind: string, id: string, hash?: string, name: string}[]} */
+  const found = (await visit.get('search', {q: visit.id})).results;
+  if (found.length && found.every((one) => one.id === found[0].id && (one === found[0] || one.id.length === 64))) location.replace(href(found[0].kind, found[0].id));
+  const rows = found.map((one) => [capital(one.kind), link(one.kind, one.id, one.id.length === 64 ? whole(one.hash || one.id) : one.id),
+    one.name ? foreign(one.name) : one.kind === 'batch' && one.hash ? brief(one.hash) : '–']);
+  return {title: 'Search', parts: [heading('Search'), card('Results', both('For “', foreign(visit.id), '”; at most ten of each kind.'),
+    grid(['Kind', 'ID', 'Name'], rows, 'Nothing was found. Enter a batch or proposal number, a name, or at least four digits of an address, hash or ID.'))]};
+};
