@@ -1,4 +1,4 @@
-/* explorer.c: the explorer's routes on a public gateway (docs/reference/explorer.md).
+/* explorer.c: the explorer's routes on a public gateway (docs/reference/dashboard.md).
  *
  * Routes that need only the state are answered on the loop.  The others need a second replay of the log and an index, which a
  * stranger's request must not be able to start, so the operator enables them with --explorer. */

@@ -1,4 +1,4 @@
-/* The explorer's queries, pages and figures (docs/reference/explorer.md), from rows that the test writes. */
+/* The explorer's queries, pages and figures (docs/reference/dashboard.md), from rows that the test writes. */
 #include "tests/support/view_files.h"
 #include "tests/support/scratch.h"
 

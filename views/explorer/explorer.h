@@ -1,4 +1,4 @@
-/* explorer.h: the JSON routes of the explorer (docs/reference/explorer.md), and the index behind them.
+/* explorer.h: the JSON routes of the explorer (docs/reference/dashboard.md), and the index behind them.
  *
  * Whoever replays a log of the default catalogue passes each batch through explorer_apply instead of dsdn_engine_apply.  After a
  * rollback it frees the explorer along with the engine, and starts again.  One thread at a time may use an explorer. */

@@ -1,4 +1,4 @@
-/* market.h: the compute market as JSON, for `dsdn market`, the explorer's routes and its Market page (docs/reference/explorer.md).
+/* market.h: the compute market as JSON, for `dsdn market`, the explorer's routes and the Computing tab (docs/reference/dashboard.md).
  * The tables that the commands print are made from the same JSON. */
 #ifndef DSDN_VIEWS_MARKET_MARKET_H
 #define DSDN_VIEWS_MARKET_MARKET_H
