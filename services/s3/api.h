@@ -64,6 +64,7 @@ struct s3_api_stats {
     uint64_t received_bytes, sent_bytes; /* of objects */
     uint64_t slowed;                     /* answers with SlowDown */
     uint32_t active, waiting;            /* requests now, and those of them that wait for the space */
+    uint64_t unfunded;                   /* writes refused because the space cannot pay */
 };
 struct s3_api_stats s3_api_stats(const struct s3_api *api);
 /* s3_api_operations calls `each` for every operation, with its name ("PutObject") and how often it was requested. */

@@ -53,6 +53,7 @@ static void fail(struct task *t, int code)
     unsigned status = s3_code_status(c->failure.code);
     if (code != TASK_REFUSED && status >= 500 && o->failed) o->failed(o->self, t->name, t->error.message);
     t->tasks->stats.slowed += c->failure.code == S3_SLOW_DOWN;
+    t->tasks->stats.unfunded += c->failure.code == S3_ACCOUNT_PROBLEM;
     dsdn_text_clear(&c->out);
     s3_failure_xml(&c->out, &c->failure, c->request ? c->request->raw_path : NULL, c->id);
     task_answer(t, status, S3_XML_TYPE, c->out.bytes, c->out.failed ? 0 : c->out.len);

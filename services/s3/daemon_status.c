@@ -52,6 +52,7 @@ uint32_t s3_daemon_figures(const void *self, struct figure *out)
         {"s3", "waiting_requests", "requests that wait for the disk, for nodes or for the log", false,
          api.waiting},
         {"s3", "slowed_requests", "requests answered with SlowDown", true, api.slowed},
+        {"s3", "unfunded_requests", "writes refused because the space cannot pay", true, api.unfunded},
         {"s3", "received_bytes", "bytes of objects from clients", true, api.received_bytes},
         {"s3", "sent_bytes", "bytes of objects to clients", true, api.sent_bytes},
         {"s3", "pushed_bytes", "bytes sent to nodes", true, funds.pushed_bytes},

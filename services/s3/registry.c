@@ -350,6 +350,7 @@ static void fail(struct task *t, int code)
                    "%s%.340s", t->written ? "the write is not confirmed, but may still take effect: " : "", WITHOUT_PATHS(t->error.message));
     if (code != TASK_REFUSED && !denied && o->failed) o->failed(o->self, t->name, t->error.message);
     t->tasks->stats.slowed += code == DSDN_E_AGAIN;
+    t->tasks->stats.unfunded += denied && code == DSDN_E_INCOMPLETE;
     t->status = c->refusal.status;
     answer_error(t->request, c->refusal.status, c->refusal.code, c->refusal.message);
 }
