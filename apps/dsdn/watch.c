@@ -29,8 +29,8 @@ const char *options_daemon_dir(const struct options *o)
     if (o->data || o->home) return o->data;
     const char *const usual[] = {getenv("DSDN_NODE_DATA"), ".", "node", "validator", "ingress", "mirror",
                                  options_home(o, "coordinator", coordinator, sizeof coordinator) ? coordinator : NULL,
-                                 "/var/lib/dsdn-node", "/var/lib/dsdn-validator", "/var/lib/dsdn-ingress", "/var/lib/dsdn-mirror",
-                                 "/var/lib/dsdn-coordinator"};
+                                 "/var/lib/dsdn-node", "/var/lib/dsdn-coordinator", "/var/lib/dsdn-ingress", "/var/lib/dsdn-mirror",
+                                 "/var/lib/dsdn-validator"};
     const char *const marks[] = {CONTROL_SOCKET, PEERS_FILE};
     for (size_t m = 0; m < sizeof marks / sizeof *marks; m++)
         for (size_t i = 0; i < sizeof usual / sizeof *usual; i++) {
