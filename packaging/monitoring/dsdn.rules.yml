@@ -1,4 +1,4 @@
-# Alerts for coordinators, storage nodes and gateways.  `runbook` is the section of docs/MAINNET_OPERATIONS.md that says what to
+# Alerts for every service.  `runbook` is the section of docs/MAINNET_OPERATIONS.md that says what to
 # do.  `page`: needs immediate action; `ticket`: can wait until the next day.
 groups:
   - name: dsdn
@@ -8,31 +8,66 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations: {summary: "{{ $labels.role }} {{ $labels.instance }} does not respond", runbook: a-program-is-down}
+      - alert: DsdnRestarting
+        expr: changes(up{job="dsdn"}[15m]) > 8
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.role }} {{ $labels.instance }} keeps stopping and starting", runbook: a-program-is-down}
+      # The rules for single reasons start anew whenever the reason changes.  An hour is longer than the wait of FRESH_LOCK.
+      - alert: DsdnNotReady
+        expr: dsdn_ready == 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.role }} {{ $labels.instance }} has not been ready for an hour", runbook: a-program-is-down}
       - alert: DsdnPrimaryAway
         expr: dsdn_unready{reason=~"NODE_SILENT|READING"} == 1
         for: 2m
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} cannot read Celestia ({{ $labels.reason }})", runbook: celestia-is-unavailable}
       - alert: DsdnChainStands
-        expr: dsdn_unready{reason=~"NODE_BEHIND|NO_NEW_BLOCKS"} == 1
+        expr: dsdn_unready{reason="NO_NEW_BLOCKS"} == 1
         for: 5m
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} sees no new blocks ({{ $labels.reason }})", runbook: the-chain-was-reset}
+        annotations: {summary: "{{ $labels.instance }} sees no new blocks", runbook: celestia-is-unavailable}
+      - alert: DsdnChainReset
+        expr: dsdn_unready{reason="NODE_BEHIND"} == 1
+        for: 5m
+        labels: {severity: page}
+        annotations: {summary: "the Celestia node of {{ $labels.instance }} has fewer blocks than before", runbook: the-chain-was-reset}
       - alert: DsdnPostingFails
         expr: dsdn_unready{reason="POSTING"} == 1
         for: 2m
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} cannot post batches", runbook: batches-are-refused}
+      - alert: DsdnCelestiaFundsLow
+        expr: dsdn_celestia_runway_seconds < 7 * 86400 or dsdn_celestia_balance_utia == 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations: {summary: "the Celestia account of {{ $labels.instance }} lasts less than a week", runbook: batches-are-refused}
       - alert: DsdnNoAuthority
-        expr: dsdn_unready{reason=~"NO_AUTHORITY|HALTED"} == 1
+        expr: dsdn_unready{reason="NO_AUTHORITY"} == 1
         for: 1m
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} may not publish ({{ $labels.reason }})", runbook: deploying-a-release}
+        annotations: {summary: "{{ $labels.instance }} does not have the sequencer's key", runbook: a-key-is-used-twice-or-stolen}
+      - alert: DsdnUpgradeRequired
+        expr: dsdn_unready{reason="HALTED"} == 1
+        for: 1m
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }} needs a newer release", runbook: deploying-a-release}
       - alert: DsdnMembersAway
         expr: dsdn_unready{reason=~"MEMBERS_AWAY|NO_SEAT"} == 1
         for: 2m
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} reaches too few committee members to sign a batch ({{ $labels.reason }})", runbook: committee-members-are-unavailable}
+      - alert: DsdnNoSpareMember
+        expr: dsdn_members_spare == 0 and dsdn_members_present < dsdn_members_seats
+        for: 10m
+        labels: {severity: page}
+        annotations: {summary: "the log stops if {{ $labels.instance }} loses one more committee member", runbook: committee-members-are-unavailable}
+      - alert: DsdnLogStalled
+        expr: dsdn_unready{reason="LOG_STALLED"} == 1
+        for: 2m
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }} sees new blocks, but no new batch", runbook: committee-members-are-unavailable}
       - alert: DsdnWaitsForItsLock
         expr: dsdn_unready{reason=~"LOCKED|FRESH_LOCK"} == 1
         for: 90m
@@ -43,15 +78,30 @@ groups:
         for: 1m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} failed its failover test", runbook: fallback-is-at-risk}
+      - alert: DsdnQuorumSetOutdated
+        expr: dsdn_quorum_set_inactive > 0 and dsdn_validator_count > 0
+        for: 2h
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $value }} members of the quorum set are not active validators", runbook: fallback-is-at-risk}
+      - alert: DsdnValidatorCannotSign
+        expr: dsdn_unready{reason=~"NO_MEMBER|JAILED|OLD_DATA"} == 1
+        for: 10m
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }} does not act as a validator ({{ $labels.reason }})", runbook: a-validator-does-not-sign}
       - alert: DsdnBehind
         expr: (dsdn_log_head - dsdn_log_height > 100) or (dsdn_head_height - dsdn_log_height > 100)
         for: 15m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} is {{ $value }} heights behind", runbook: a-program-is-behind}
-      - alert: DsdnClock
-        expr: dsdn_clock_differs == 1
-        for: 2m
+      - alert: DsdnStartIsSlow
+        expr: dsdn_unready{reason=~"CATCHING_UP|CHECKING"} == 1
+        for: 30m
         labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} is still reading the log or checking its files ({{ $labels.reason }})", runbook: a-program-is-behind}
+      - alert: DsdnClock
+        expr: dsdn_clock_differs == 1 or max without (reason) (dsdn_unready{reason="CLOCK"}) == 1
+        for: 2m
+        labels: {severity: page}
         annotations: {summary: "the clock of {{ $labels.instance }} is wrong", runbook: the-clock-is-wrong}
       - alert: DsdnKeyUsedTwice
         expr: increase(dsdn_log_evidence_total[15m]) > 0 or max without (reason) (dsdn_unready{reason="KEY_IN_USE"}) == 1
@@ -70,11 +120,37 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} has an almost full transaction pool", runbook: batches-are-refused}
+      # Only a node has dsdn_chunks_held.  At other services, DISK always means a full disk.
       - alert: DsdnDisk
-        expr: dsdn_unready{reason="DISK"} == 1
+        expr: dsdn_unready{reason="DISK"} == 1 and on (instance) (dsdn_chunks_held unless dsdn_disk_full == 1)
         for: 1m
         labels: {severity: page}
-        annotations: {summary: "the disk of {{ $labels.instance }} is missing, failing or full", runbook: a-disk-is-lost}
+        annotations: {summary: "the disk of {{ $labels.instance }} is missing, failing or read-only", runbook: a-disk-is-lost}
+      - alert: DsdnDiskFull
+        expr: dsdn_unready{reason=~"DISK|DISK_FULL"} == 1 unless on (instance) (dsdn_chunks_held unless dsdn_disk_full == 1)
+        for: 1m
+        labels: {severity: page}
+        annotations: {summary: "the disk of {{ $labels.instance }} is full", runbook: a-disk-is-full}
+      - alert: DsdnQuotaReached
+        expr: dsdn_unready{reason="FULL"} == 1
+        for: 15m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} has reached a quota below its registered capacity", runbook: a-disk-is-full}
+      - alert: DsdnNetworkFillsUp
+        expr: max(dsdn_network_free_bytes / dsdn_network_capacity_bytes) < 0.15
+        for: 30m
+        labels: {severity: ticket}
+        annotations: {summary: "only {{ $value | humanizePercentage }} of the network's capacity is free", runbook: a-disk-is-full}
+      - alert: DsdnRestoring
+        expr: dsdn_unready{reason="RESTORING"} == 1
+        for: 30m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} still lacks some of its replicas", runbook: a-disk-is-lost}
+      - alert: DsdnLogDamaged
+        expr: dsdn_unready{reason="LOG_DAMAGED"} == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} has a damaged copy of the log", runbook: data-is-damaged}
       - alert: DsdnDiskFillsUp
         expr: dsdn_disk_room_bytes <= 0.1 * (dsdn_disk_room_bytes + dsdn_disk_stored_bytes)
         for: 15m
@@ -83,7 +159,7 @@ groups:
       - alert: DsdnChunksLost
         expr: increase(dsdn_scrub_lost_total[1h]) > 0
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} found corrupt or missing chunks", runbook: a-disk-is-lost}
+        annotations: {summary: "{{ $labels.instance }} found corrupt or missing chunks", runbook: data-is-damaged}
       - alert: DsdnNodeRunsTwice
         expr: dsdn_unready{reason="RUNS_TWICE"} == 1
         for: 1m
@@ -93,10 +169,10 @@ groups:
         expr: dsdn_unready{reason="CANNOT_SUBMIT"} == 1
         for: 3m
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} cannot submit its proofs", runbook: committee-members-are-unavailable}
+        annotations: {summary: "{{ $labels.instance }} cannot submit its proofs", runbook: the-network-is-partitioned}
       - alert: DsdnSequencerOverdue
         expr: dsdn_sequencer_overdue == 1
-        for: 30m
+        for: 90m # the first committee is overdue until its first hand-off
         labels: {severity: ticket}
         annotations: {summary: "the sequencer has outstayed its epoch, or lacks stake behind a seat", runbook: the-sequencer-is-overdue}
       - alert: DsdnNotActive
@@ -104,6 +180,21 @@ groups:
         for: 15m
         labels: {severity: ticket}
         annotations: {summary: "the network does not use {{ $labels.instance }} ({{ $labels.reason }})", runbook: a-node-is-not-active}
+      - alert: DsdnUnreachable
+        expr: dsdn_unready{reason="UNREACHABLE"} == 1
+        for: 3m
+        labels: {severity: page}
+        annotations: {summary: "the network cannot connect to {{ $labels.instance }}", runbook: a-node-is-unreachable}
+      - alert: DsdnNoSandbox
+        expr: dsdn_unready{reason="ISOLATION"} == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} cannot isolate Linux programs", runbook: the-sandbox-is-unavailable}
+      - alert: DsdnMirrorFails
+        expr: dsdn_unready{reason=~"DATABASE|NATS"} == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} cannot write to its target ({{ $labels.reason }})", runbook: a-mirror-cannot-write}
       - alert: DsdnReplicasUnavailable
         expr: dsdn_replicas_unavailable > 0
         for: 10m
@@ -120,7 +211,7 @@ groups:
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} reaches no replica of some chunks, or too few nodes", runbook: replicas-are-unavailable}
       - alert: DsdnPartitioned
-        expr: dsdn_unready{reason="PARTITIONED"} == 1
+        expr: dsdn_unready{reason=~"PARTITIONED|WAITING_FOR_PEERS"} == 1
         for: 2m
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} is cut off from the sequencer", runbook: the-network-is-partitioned}
@@ -137,4 +228,4 @@ groups:
       - alert: DsdnGatewayBreaksOff
         expr: increase(dsdn_files_broken_total[15m]) > 10
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} aborts downloads because nodes stop responding", runbook: a-gateway-is-overloaded}
+        annotations: {summary: "{{ $labels.instance }} aborts downloads because nodes stop responding", runbook: replicas-are-unavailable}

@@ -5,6 +5,20 @@ tests:
   - name: trouble
     interval: 1m
     input_series:
+      - {series: 'up{job="dsdn", instance="loop"}', values: "1x95 0 1 0 1 0 1 0 1 0 1x20"}
+      - {series: 'dsdn_ready{instance="any reason"}', values: "0x120"}
+      - {series: 'dsdn_chunks_held{instance="disk"}', values: "5x120"}
+      - {series: 'dsdn_disk_full{instance="disk"}', values: "0x120"}
+      - {series: 'dsdn_unready{instance="full node", reason="DISK"}', values: "1x120"}
+      - {series: 'dsdn_chunks_held{instance="full node"}', values: "5x120"}
+      - {series: 'dsdn_disk_full{instance="full node"}', values: "1x120"}
+      - {series: 'dsdn_unready{instance="full gateway", reason="DISK"}', values: "1x120"}
+      - {series: 'dsdn_celestia_runway_seconds{instance="poor"}', values: "500000x120"}
+      - {series: 'dsdn_network_free_bytes{instance="a"}', values: "1e14x120"}
+      - {series: 'dsdn_network_capacity_bytes{instance="a"}', values: "1e15x120"}
+      - {series: 'dsdn_members_spare{instance="three of four"}', values: "0x120"}
+      - {series: 'dsdn_members_present{instance="three of four"}', values: "3x120"}
+      - {series: 'dsdn_members_seats{instance="three of four"}', values: "4x120"}
       - {series: 'up{job="dsdn", instance="down"}', values: "0x120"}
       - {series: 'dsdn_unready{instance="silent", reason="NODE_SILENT"}', values: "1x120"}
       - {series: 'dsdn_unready{instance="island", reason="PARTITIONED"}', values: "1x120"}
@@ -46,11 +60,18 @@ tests:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 110m
         exp_samples:
+          - {labels: '{alertname="DsdnRestarting", instance="loop"}', value: 1}
+          - {labels: '{alertname="DsdnNotReady", instance="any reason"}', value: 1}
+          - {labels: '{alertname="DsdnDiskFull", instance="full node"}', value: 1}
+          - {labels: '{alertname="DsdnDiskFull", instance="full gateway"}', value: 1}
+          - {labels: '{alertname="DsdnCelestiaFundsLow", instance="poor"}', value: 1}
+          - {labels: '{alertname="DsdnNetworkFillsUp"}', value: 1}
+          - {labels: '{alertname="DsdnNoSpareMember", instance="three of four"}', value: 1}
           - {labels: '{alertname="DsdnDown", instance="down"}', value: 1}
           - {labels: '{alertname="DsdnPrimaryAway", instance="silent"}', value: 1}
-          - {labels: '{alertname="DsdnChainStands", instance="anew"}', value: 1}
+          - {labels: '{alertname="DsdnChainReset", instance="anew"}', value: 1}
           - {labels: '{alertname="DsdnPostingFails", instance="poor"}', value: 1}
-          - {labels: '{alertname="DsdnNoAuthority", instance="old"}', value: 1}
+          - {labels: '{alertname="DsdnUpgradeRequired", instance="old"}', value: 1}
           - {labels: '{alertname="DsdnMembersAway", instance="alone"}', value: 1}
           - {labels: '{alertname="DsdnWaitsForItsLock", instance="waits"}', value: 1}
           - {labels: '{alertname="DsdnDisk", instance="disk"}', value: 1}
@@ -80,6 +101,10 @@ tests:
     interval: 1m
     input_series:
       - {series: 'up{job="dsdn", instance="a"}', values: "1x20 0 1x99"}
+      - {series: 'dsdn_ready{instance="a"}', values: "0x52 1x67"}
+      - {series: 'dsdn_celestia_runway_seconds{instance="a"}', values: "700000x120"}
+      - {series: 'dsdn_network_free_bytes{instance="a"}', values: "2e14x120"}
+      - {series: 'dsdn_network_capacity_bytes{instance="a"}', values: "1e15x120"}
       - {series: 'dsdn_unready{instance="a", reason="CATCHING_UP"}', values: "1x5 stale"}
       - {series: 'dsdn_unready{instance="a", reason="NODE_SILENT"}', values: "_x30 1 stale"}
       - {series: 'dsdn_log_head{instance="a"}', values: "1000+20x120"}

@@ -6,12 +6,12 @@ groups:
       - alert: DsdnRentRunsOut
         expr: dsdn_rent_deletion_timestamp_seconds - time() < 14 * 86400
         labels: {severity: page}
-        annotations: {summary: "all files of {{ $labels.owner }} are deleted within 14 days unless rent is paid"}
+        annotations: {summary: "all files of {{ $labels.owner }} are deleted within 14 days unless rent is paid", runbook: "how-to/pay-rent.md#pay-and-check"}
       - alert: DsdnRentInArrears
         expr: dsdn_rent_debt_units > 0
         labels: {severity: page}
-        annotations: {summary: "the rent of {{ $labels.owner }} is in arrears, and the grace period is running"}
+        annotations: {summary: "the rent of {{ $labels.owner }} is in arrears, and the grace period is running", runbook: "how-to/pay-rent.md#if-you-are-in-arrears"}
       - alert: DsdnFilesExpired
         expr: dsdn_rent_expired_files > 0
         labels: {severity: page}
-        annotations: {summary: "files of {{ $labels.owner }} were deleted because the rent ran out"}
+        annotations: {summary: "files of {{ $labels.owner }} were deleted because the rent ran out", runbook: "how-to/pay-rent.md#renew-automatically"}

@@ -110,6 +110,12 @@ check_openapi() {
     python3 "$openapi_checker" "$2" "${recordings[@]}" || fail "the $1 differs from its /openapi.json"
 }
 
+# check_metrics NAME FILE: promtool parses the page, and no series is there twice.  Status 3 is only advice about names, which are released.
+check_metrics() {
+    promtool check metrics <"$2" >log 2>&1 || [ $? = 3 ] || fail "the metrics of the $1: $(cat log)"
+    ! sed '/^#/d; s/ [^ ]*$//' "$2" | sort | uniq -d | grep . || fail "the $1 has these series twice"
+}
+
 # call METHOD PARAMS: the answer of the devnet at $url to its admin.
 call() {
     curl -s -m "$patience" -H "Authorization: Bearer $(cat token.admin)" \
