@@ -1,4 +1,4 @@
-/* accuse.c: members of a committee who broke its rules are shown to the log (docs/formats/disputes.md). */
+/* accuse.c: members of a committee who broke its rules are shown to the log (docs/rules/disputes.md). */
 #include "client/operator.h"
 
 #include "roles/committee/queries.h"

@@ -1,4 +1,4 @@
-/* chunk_tree.h: the tree over the bytes of a chunk (docs/formats/reducers.md, "Tree"): what proves that
+/* chunk_tree.h: the tree over the bytes of a chunk (docs/rules/storage.md, "Tree"): what proves that
  * somebody has them, and lets each leaf be checked when it arrives.
  *
  *     chunk   |-------- leaf 0 --------|-------- leaf 1 --------|--- leaf 2 ---|

@@ -70,7 +70,7 @@
     X(52, TRANSCRIPT, 3, "the outcome transcript differs",                                                         \
       "At least one event had a different outcome, so the difference is in execution, not only in hashing.")       \
     X(53, DIRECT, 3, "a batch does not start with the required forced-inclusion transactions",                     \
-      "The message names the first missing or unexpected one (docs/formats/state.md, Direct bundles). The batch "  \
+      "The message names the first missing or unexpected one (docs/rules/README.md, Direct bundles). The batch "  \
       "is invalid; a valid batch can still use its sequence number.")                                              \
     X(60, INTERRUPTED, 5, "interrupted", "Progress was saved. Run the printed command to resume.")                 \
     X(70, INCOMPLETE, 6, "no errors were found, but something could not be checked",                               \

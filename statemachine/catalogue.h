@@ -162,7 +162,7 @@ struct dsdn_migration {
     void (*run)(struct dsdn_context *c);
 };
 
-/* How a catalogue charges for gas, from protocol 3.0.0 on (docs/formats/v3-gas.md). */
+/* How a catalogue charges for gas, from protocol 3.0.0 on (docs/rules/gas.md). */
 struct dsdn_fees {
     /* Adds to rows[], by table of the state, how many rows fees may insert in a batch of this size. */
     void (*rows)(const struct dsdn_state *s, uint32_t bundles, uint32_t events, uint32_t *rows);
@@ -199,7 +199,7 @@ struct dsdn_catalogue {
     int (*genesis)(struct dsdn_context *c, const struct dsdn_ev_genesis_declared *genesis,
                    struct dsdn_error *error);
     void (*genesis_rows)(const struct dsdn_ev_genesis_declared *genesis, uint32_t *rows);
-    /* Direct bundles (docs/formats/state.md).  Authors who are `registered` pay nothing for them (NULL: all are); others
+    /* Direct bundles (docs/rules/README.md).  Authors who are `registered` pay nothing for them (NULL: all are); others
      * a fee, which must be `spendable` at the batch's time (NULL: nobody has any) and is taken by `charge`: at most what
      * is spendable. */
     bool (*registered)(const struct dsdn_state *s, const uint8_t author[32]);

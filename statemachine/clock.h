@@ -1,4 +1,4 @@
-/* clock.h: the fair clock, which measures the time in which the log accepted transactions (docs/formats/state.md).
+/* clock.h: the fair clock, which measures the time in which the log accepted transactions (docs/rules/README.md).
  *
  * A reading is batch time less head.outage_ms, and readings never decrease.  From protocol 3.0.0 on, one batch advances the clock
  * by no more than clock_step_ms, and the clock stops one step after the DA layer's latest block.  So an outage of the DA layer or

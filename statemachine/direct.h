@@ -1,5 +1,5 @@
 /* direct.h: direct bundles: what users post to the primary themselves, and which of it a batch must begin
- * with (protocol.md, section 7; docs/formats/state.md, "Direct bundles").
+ * with (protocol.md, section 7; docs/rules/README.md, "Direct bundles").
  *
  * A batch begins with exactly the eligible direct bundles after the previous da_cursor, up to the end of its
  * da_origin.height or to the last that fits direct_budget.  So the authority cannot leave one out: the batch

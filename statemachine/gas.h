@@ -1,4 +1,4 @@
-/* gas.h: the weight of a bundle, which is known before any reducer runs (docs/formats/v3-gas.md). */
+/* gas.h: the weight of a bundle, which is known before any reducer runs (docs/rules/gas.md). */
 #ifndef DSDN_STATEMACHINE_GAS_H
 #define DSDN_STATEMACHINE_GAS_H
 

@@ -1,4 +1,4 @@
-/* attestation.c: what workers say about their GPUs, the governed list, and the score (docs/formats/v5-attestation.md). */
+/* attestation.c: what workers say about their GPUs, the governed list, and the score (docs/rules/attestation.md). */
 #include "roles/amount.h"
 #include "roles/attestation/effects.h"
 #include "roles/attestation/queries.h"

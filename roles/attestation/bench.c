@@ -1,4 +1,4 @@
-/* bench.c: the steps of a benchmark: challenge, result, draw and opening (docs/formats/v5-attestation.md). */
+/* bench.c: the steps of a benchmark: challenge, result, draw and opening (docs/rules/attestation.md). */
 #include "roles/attestation/bench.h"
 
 #include "log/hash.h"

@@ -1,4 +1,4 @@
-/* bench.h: the matrices of a benchmark and the opening of its product (docs/formats/v5-attestation.md).  Nothing here reads the
+/* bench.h: the matrices of a benchmark and the opening of its product (docs/rules/attestation.md).  Nothing here reads the
  * state or allocates.  The layout is that of roles/matrix/proof.h, and `side` is 1 to 4,096. */
 #ifndef DSDN_ROLES_ATTESTATION_BENCH_H
 #define DSDN_ROLES_ATTESTATION_BENCH_H

@@ -1,4 +1,4 @@
-/* miner.c: miners' weights and their part of the issuance (docs/formats/v5-attestation.md).
+/* miner.c: miners' weights and their part of the issuance (docs/rules/attestation.md).
  *
  * A window adds to one index, whatever the number of miners.  A miner is paid the growth of the index when its weight is set. */
 #include "roles/amount.h"

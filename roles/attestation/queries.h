@@ -1,4 +1,4 @@
-/* queries.h: attestation scores, benchmarks that are due, and miners' weights (docs/formats/v5-attestation.md).  Times are batch
+/* queries.h: attestation scores, benchmarks that are due, and miners' weights (docs/rules/attestation.md).  Times are batch
  * times. */
 #ifndef DSDN_ROLES_ATTESTATION_QUERIES_H
 #define DSDN_ROLES_ATTESTATION_QUERIES_H

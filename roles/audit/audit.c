@@ -1,5 +1,5 @@
 /* audit.c: the mirror of write-once audit logs: a chain of hashes for each author, sealed in segments
- * (docs/formats/reducers.md, "Audit"). */
+ * (docs/rules/audit.md, "Audit"). */
 #include "log/hash.h"
 #include "roles/reducers.h"
 #include "roles/committee/queries.h"

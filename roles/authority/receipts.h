@@ -1,4 +1,4 @@
-/* receipts.h: what the authority signs about receipts (docs/formats/paid-work.md, "Receipts").
+/* receipts.h: what the authority signs about receipts (docs/rules/receipts.md, "Receipts").
  *
  * The state knows what a receipt owes, so nobody who signs decides an amount: he says that he has looked.  dsdn_receipt_look is
  * that look, the same for an authority with one key and for each member of a committee. */

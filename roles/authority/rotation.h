@@ -1,4 +1,4 @@
-/* rotation.h: what the authority says so that one committee follows another (docs/formats/epochs.md): one
+/* rotation.h: what the authority says so that one committee follows another (docs/rules/committee.md): one
  * event at a time, each as soon as reducers accept it.  Nothing is chosen here; who says nothing leaves it to
  * the next leader. */
 #ifndef DSDN_ROLES_AUTHORITY_ROTATION_H

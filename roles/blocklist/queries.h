@@ -1,4 +1,4 @@
-/* queries.h: manifests and the blocklist (docs/formats/v5-blocklist.md).
+/* queries.h: manifests and the blocklist (docs/rules/blocklist.md).
  *
  * A target is a 32-byte hash or a host name.  The log holds only its entry, which is a hash of the target. */
 #ifndef DSDN_ROLES_BLOCKLIST_QUERIES_H

@@ -1,4 +1,4 @@
-/* contract.c: a contract from the match to its last payment (docs/formats/v5-book.md, "Contracts"). */
+/* contract.c: a contract from the match to its last payment (docs/rules/book.md, "Contracts"). */
 #include "log/hash.h"
 #include "roles/book/book.h"
 #include "roles/book/effects.h"

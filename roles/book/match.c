@@ -1,4 +1,4 @@
-/* match.c: finds the rows of the book that a new offer or order meets (docs/formats/v5-book.md, "Matching").
+/* match.c: finds the rows of the book that a new offer or order meets (docs/rules/book.md, "Matching").
  *
  * The index has a shelf for each side, class, tier and term.  Every row on the shelves that a quote looks at suits it in all but the
  * price, so nobody can hide the book behind rows that cannot be filled. */

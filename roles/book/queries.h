@@ -1,4 +1,4 @@
-/* queries.h: reading the order book and its contracts (docs/formats/v5-book.md).  A `reading` is of the fair clock.  Pointers to rows
+/* queries.h: reading the order book and its contracts (docs/rules/book.md).  A `reading` is of the fair clock.  Pointers to rows
  * are valid until the next event. */
 #ifndef DSDN_ROLES_BOOK_QUERIES_H
 #define DSDN_ROLES_BOOK_QUERIES_H

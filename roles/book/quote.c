@@ -1,4 +1,4 @@
-/* quote.c: posting, cancelling and expiry of offers and orders (docs/formats/v5-book.md, "The book"). */
+/* quote.c: posting, cancelling and expiry of offers and orders (docs/rules/book.md, "The book"). */
 #include "log/hash.h"
 #include "roles/book/book.h"
 #include "roles/chain/effects.h"

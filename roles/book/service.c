@@ -1,4 +1,4 @@
-/* service.c: service levels: which windows of a contract were served, and what that earns (docs/formats/v5-book.md, "Service levels").
+/* service.c: service levels: which windows of a contract were served, and what that earns (docs/rules/book.md, "Service levels").
  *
  * A window has no timer.  A contract counts its good windows as they happen, and all others have failed. */
 #include "roles/book/book.h"

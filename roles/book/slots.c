@@ -1,4 +1,4 @@
-/* slots.c: the workloads that run in the slots of a contract (docs/formats/v5-book.md, "Workloads"). */
+/* slots.c: the workloads that run in the slots of a contract (docs/rules/book.md, "Workloads"). */
 #include "roles/attestation/queries.h"
 #include "roles/book/book.h"
 #include "roles/book/effects.h"

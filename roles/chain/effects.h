@@ -1,4 +1,4 @@
-/* effects.h: what rows cost (docs/formats/reducers.md, "Price"), money that is promised, and slashes.
+/* effects.h: what rows cost (docs/rules/README.md, "Price"), money that is promised, and slashes.
  *
  * A promise is supply.shared or a column of escrow.def.  Their sum is supply.held, so moving units from one
  * to another needs nothing more; the functions here move them in and out. */

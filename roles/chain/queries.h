@@ -1,6 +1,6 @@
 /* queries.h: reading the ledger: balances, stake, validators, affinity.  Every function takes the state as it
  * is between two events, changes nothing and allocates nothing.  Amounts are base units of asset 0 (1 token =
- * 10^8), times are milliseconds on the batch-time axis, keys 32 bytes.  Rules: docs/formats/reducers.md,
+ * 10^8), times are milliseconds on the batch-time axis, keys 32 bytes.  Rules: docs/rules/chain.md,
  * "Accounts and stake". */
 #ifndef DSDN_ROLES_CHAIN_QUERIES_H
 #define DSDN_ROLES_CHAIN_QUERIES_H

@@ -1,4 +1,4 @@
-/* reserve.c: the part of an operator's stake that pays for a lost last replica (docs/formats/v3-durability.md, "The reserve").
+/* reserve.c: the part of an operator's stake that pays for a lost last replica (docs/rules/chain.md, "The reserve").
  *
  * From protocol 3.0.0 on, every live replica is backed by its node's reserve.  The reserve is not paid out while the node can
  * still be slashed for a replica, and a node whose reserve has been paid out cannot make a replica live again. */

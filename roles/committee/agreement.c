@@ -1,4 +1,4 @@
-/* agreement.c: whether enough members of the present quorum set agree (docs/formats/reducers.md, "Founders").
+/* agreement.c: whether enough members of the present quorum set agree (docs/rules/README.md, "Founders").
  */
 #include "roles/reducers.h"
 #include "roles/committee/queries.h"

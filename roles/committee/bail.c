@@ -1,5 +1,5 @@
 /* bail.c: seats whose members can be brought to account, and the stake that answers for them
- * (docs/formats/disputes.md, "Who answers"). */
+ * (docs/rules/disputes.md, "Who answers"). */
 #include "roles/committee/committee.h"
 #include "roles/committee/queries.h"
 #include "statemachine/clock.h"

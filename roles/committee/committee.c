@@ -1,5 +1,5 @@
 /* committee.c: the committee of the next epoch, the hand-off to it, and the end of the one before
- * (docs/formats/reducers.md, "System").  That the first batch of the next epoch ends the right of the old key
+ * (docs/rules/committee.md, "System").  That the first batch of the next epoch ends the right of the old key
  * is the engine's: it is a rule about batches.
  *
  * A committee is formed by decision (method 1), or, with parameter rotation, after a key ceremony (method 2,

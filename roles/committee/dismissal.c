@@ -1,4 +1,4 @@
-/* dismissal.c: the quorum replaces a sequencer that still publishes but should have gone (docs/formats/v3-chain.md).
+/* dismissal.c: the quorum replaces a sequencer that still publishes but should have gone (docs/rules/committee.md).
  *
  * A failover batch cannot do that: it needs a final parent, and a live sequencer keeps extending the log.  This event arrives by
  * forced inclusion instead.  The sequencer must either include it, or fall silent and be replaced by a failover. */

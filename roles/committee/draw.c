@@ -1,4 +1,4 @@
-/* draw.c: who is drawn for the next committee (docs/formats/epochs.md, "Who is next").
+/* draw.c: who is drawn for the next committee (docs/rules/committee.md, "Who is next").
  *
  * Each candidate runs a race of its own: a delay drawn for it, divided by its stake, and whoever arrives
  * first is first.  With exponentially distributed delays, -log of a uniform number, each place falls to those

@@ -1,4 +1,4 @@
-/* rotation.h: how one committee follows another (docs/formats/epochs.md): the next members are drawn by
+/* rotation.h: how one committee follows another (docs/rules/committee.md): the next members are drawn by
  * stake, and make their key in a ceremony (log/dkg.h) whose words stand in the log.  There is one ceremony at
  * a time.
  *

@@ -1,4 +1,4 @@
-/* words.c: what members say in a key ceremony (docs/formats/epochs.md).  What somebody signed and what is
+/* words.c: what members say in a key ceremony (docs/rules/committee.md).  What somebody signed and what is
  * wrong puts him out, so nobody has others check a second one. */
 #include "roles/committee/rotation.h"
 

@@ -1,4 +1,4 @@
-/* delegation.c: tokens enter a validator's pool and leave it again (docs/formats/v4-delegation.md). */
+/* delegation.c: tokens enter a validator's pool and leave it again (docs/rules/delegation.md). */
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/delegation/shares.h"

@@ -1,4 +1,4 @@
-/* queries.h: the value of delegations (docs/formats/v4-delegation.md). */
+/* queries.h: the value of delegations (docs/rules/delegation.md). */
 #ifndef DSDN_ROLES_DELEGATION_QUERIES_H
 #define DSDN_ROLES_DELEGATION_QUERIES_H
 

@@ -1,4 +1,4 @@
-/* disputes.c: who on a committee broke its rules (docs/formats/disputes.md).
+/* disputes.c: who on a committee broke its rules (docs/rules/disputes.md).
  *
  * A member is judged by what its own key signed, and by nothing that others say of it. */
 #include "log/hash.h"

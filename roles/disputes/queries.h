@@ -1,5 +1,5 @@
 /* queries.h: what evidence about a member of a committee would come to: a pure function of the state
- * (docs/formats/disputes.md). */
+ * (docs/rules/disputes.md). */
 #ifndef DSDN_ROLES_DISPUTES_QUERIES_H
 #define DSDN_ROLES_DISPUTES_QUERIES_H
 

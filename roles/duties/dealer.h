@@ -1,4 +1,4 @@
-/* dealer.h: what a member of the next committee has to publish now, by the log (docs/formats/epochs.md), and
+/* dealer.h: what a member of the next committee has to publish now, by the log (docs/rules/committee.md), and
  * at the end its share of the group's key.
  *
  * Everything follows from the state, the member's key and 32 secret random bytes that it keeps for the

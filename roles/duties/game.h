@@ -1,4 +1,4 @@
-/* game.h: what the two sides of a game about a result have to post now, by the log (docs/formats/games.md).
+/* game.h: what the two sides of a game about a result have to post now, by the log (docs/rules/game.md).
  *
  * Both run the workload themselves, and know its states.  A node that computed it looks at the games of its
  * own key (dsdn_games_of_node), who doubts a result at his (dsdn_games_of_challenger), after every batch that

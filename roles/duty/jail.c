@@ -1,4 +1,4 @@
-/* jail.c: missed windows, jail, release, and keys that are closed for good (docs/formats/v4-reports.md). */
+/* jail.c: missed windows, jail, release, and keys that are closed for good (docs/rules/duty.md). */
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/duty/duty.h"

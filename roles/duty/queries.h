@@ -1,4 +1,4 @@
-/* queries.h: validator reports and jail (docs/formats/v4-reports.md). */
+/* queries.h: validator reports and jail (docs/rules/duty.md). */
 #ifndef DSDN_ROLES_DUTY_QUERIES_H
 #define DSDN_ROLES_DUTY_QUERIES_H
 

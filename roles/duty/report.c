@@ -1,4 +1,4 @@
-/* report.c: a validator's report, and the window for which it counts (docs/formats/v4-reports.md).
+/* report.c: a validator's report, and the window for which it counts (docs/rules/duty.md).
  *
  * The sequencer decides how fast the fair clock runs and how far the DA origin lags behind it.  So a report is refused only when
  * the log has provably passed its window.  A validator that posts one to the DA layer in every duty_ms cannot be made to miss. */

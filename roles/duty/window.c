@@ -1,4 +1,4 @@
-/* window.c: the end of a reporting window: pay, liveness and prices (docs/formats/v4-reports.md). */
+/* window.c: the end of a reporting window: pay, liveness and prices (docs/rules/duty.md). */
 #include "roles/attestation/effects.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"

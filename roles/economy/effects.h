@@ -1,4 +1,4 @@
-/* effects.h: what other features do to issuance, prices and the subsidy (docs/formats/v4-money.md). */
+/* effects.h: what other features do to issuance, prices and the subsidy (docs/rules/economy.md). */
 #ifndef DSDN_ROLES_ECONOMY_EFFECTS_H
 #define DSDN_ROLES_ECONOMY_EFFECTS_H
 

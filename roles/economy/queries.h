@@ -1,4 +1,4 @@
-/* queries.h: the token price, the prices that are charged, and the subsidy (docs/formats/v4-money.md). */
+/* queries.h: the token price, the prices that are charged, and the subsidy (docs/rules/economy.md). */
 #ifndef DSDN_ROLES_ECONOMY_QUERIES_H
 #define DSDN_ROLES_ECONOMY_QUERIES_H
 

@@ -1,4 +1,4 @@
-/* fallback.c: activations of a fallback and the reconciliation behind them (docs/formats/reducers.md,
+/* fallback.c: activations of a fallback and the reconciliation behind them (docs/rules/fallback.md,
  * "Fallback"). Recorded facts: nothing else follows from them. */
 #include "roles/reducers.h"
 #include "roles/committee/queries.h"

@@ -1,5 +1,5 @@
 /* game.c: who doubts a result challenges it, and the two sides narrow it down to one step
- * (docs/formats/games.md).
+ * (docs/rules/game.md).
  *
  * The state holds only the two ends of what is argued about and the hash of the newest list: whoever says
  * something about a list brings it along.  Nothing here looks at a run; only the judge carries out a step. */

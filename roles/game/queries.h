@@ -1,4 +1,4 @@
-/* queries.h: results that somebody doubts: pure functions of the state.  Rules: docs/formats/games.md.  What
+/* queries.h: results that somebody doubts: pure functions of the state.  Rules: docs/rules/game.md.  What
  * a party has to say: roles/duties/game.h. */
 #ifndef DSDN_ROLES_GAME_QUERIES_H
 #define DSDN_ROLES_GAME_QUERIES_H

@@ -1,4 +1,4 @@
-/* queries.h: what a bundle pays for gas, and who is exempt (docs/formats/v3-gas.md).  Nothing here changes the state. */
+/* queries.h: what a bundle pays for gas, and who is exempt (docs/rules/gas.md).  Nothing here changes the state. */
 #ifndef DSDN_ROLES_GAS_QUERIES_H
 #define DSDN_ROLES_GAS_QUERIES_H
 

@@ -1,4 +1,4 @@
-/* queries.h: the governance mode and proposals (docs/formats/v4-governance.md). */
+/* queries.h: the governance mode and proposals (docs/rules/governance.md). */
 #ifndef DSDN_ROLES_GOVERNANCE_QUERIES_H
 #define DSDN_ROLES_GOVERNANCE_QUERIES_H
 
@@ -80,7 +80,7 @@ static inline struct dsdn_proposed dsdn_proposal_action(const struct dsdn_row_pr
 }
 
 /* dsdn_action_refusal returns OK, or why the event could not be proposed or executed at this height.  It does not make every
- * check of the event's reducer: see docs/formats/v4-governance.md. */
+ * check of the event's reducer: see docs/rules/governance.md. */
 dsdn_outcome dsdn_action_refusal(const struct dsdn_state *s, struct dsdn_proposed action, uint64_t height);
 
 bool dsdn_action_urgent(struct dsdn_proposed action);

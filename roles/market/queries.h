@@ -1,5 +1,5 @@
 /* queries.h: auctions, reputation, models and disputes by vote, as pure functions of the state.  Amounts are base units, time_ms is
- * batch time, and a reading is one of the fair clock.  Rules: docs/formats/v5-market.md. */
+ * batch time, and a reading is one of the fair clock.  Rules: docs/rules/market.md. */
 #ifndef DSDN_ROLES_MARKET_QUERIES_H
 #define DSDN_ROLES_MARKET_QUERIES_H
 

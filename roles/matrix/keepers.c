@@ -1,4 +1,4 @@
-/* keepers.c: a matrix result is paid only after others hold its bytes (docs/formats/v5-matrix.md).
+/* keepers.c: a matrix result is paid only after others hold its bytes (docs/rules/matrix.md).
  *
  * Nobody can refute a root whose bytes the worker withholds.  So workers of other operators are drawn to copy the result.  They are
  * drawn after the commitment, so that a worker cannot choose to cheat only when its accomplices are drawn. */

@@ -1,4 +1,4 @@
-/* proof.h: the bytes of a matrix product and of the proofs about it (docs/formats/v5-matrix.md).  Nothing here reads the state or
+/* proof.h: the bytes of a matrix product and of the proofs about it (docs/formats/matrix.md).  Nothing here reads the state or
  * allocates.
  *
  * A has m rows of k entries, and the transpose of B has n rows of k entries.  Their entries are int8, and all values are valid.

@@ -1,4 +1,4 @@
-/* queries.h: matrix workloads and the keepers of their results (docs/formats/v5-matrix.md). */
+/* queries.h: matrix workloads and the keepers of their results (docs/rules/matrix.md). */
 #ifndef DSDN_ROLES_MATRIX_QUERIES_H
 #define DSDN_ROLES_MATRIX_QUERIES_H
 

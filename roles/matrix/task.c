@@ -1,4 +1,4 @@
-/* task.c: the submission of a matrix product, and the refutation of its result (docs/formats/v5-matrix.md). */
+/* task.c: the submission of a matrix product, and the refutation of its result (docs/rules/matrix.md). */
 #include "roles/amount.h"
 #include "roles/chain/effects.h"
 #include "roles/matrix/effects.h"

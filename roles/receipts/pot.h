@@ -1,4 +1,4 @@
-/* pot.h: pay for storage under protocol 3.0.0.  Pure functions of the state; rules: docs/formats/v3-receipts.md.
+/* pot.h: pay for storage under protocol 3.0.0.  Pure functions of the state; rules: docs/rules/receipts.md.
  *
  * A node gathers the rent of all its holdings into its pot and gets one receipt for it per period.  Once the committee has
  * signed it, up to 7 of the node's replicas are drawn and challenged.  Amounts are base units and times are batch times. */

@@ -1,4 +1,4 @@
-/* queries.h: receipts: pure functions of the state.  Rules: docs/formats/paid-work.md, "Receipts". */
+/* queries.h: receipts: pure functions of the state.  Rules: docs/rules/receipts.md, "Receipts". */
 #ifndef DSDN_ROLES_RECEIPTS_QUERIES_H
 #define DSDN_ROLES_RECEIPTS_QUERIES_H
 

@@ -1,4 +1,4 @@
-/* receipt.c: from the reward that is put aside to the committee's signature (docs/formats/paid-work.md, "Receipts").
+/* receipt.c: from the reward that is put aside to the committee's signature (docs/rules/receipts.md, "Receipts").
  *
  * The state knows everything that a receipt says, so the committee decides nothing about amounts: it says that it has looked. */
 #include "log/hash.h"

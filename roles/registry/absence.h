@@ -1,5 +1,5 @@
 /* absence.h: the record of how often a node has left and come back, which makes others prove and copy its replicas
- * (docs/formats/v3-gas.md).  An absence is a time out of service with replicas that lasts for leave_ms. */
+ * (docs/rules/registry.md).  An absence is a time out of service with replicas that lasts for leave_ms. */
 #ifndef DSDN_ROLES_REGISTRY_ABSENCE_H
 #define DSDN_ROLES_REGISTRY_ABSENCE_H
 

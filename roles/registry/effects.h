@@ -19,7 +19,7 @@ void dsdn_node_move(struct dsdn_context *c, uint32_t row, uint8_t status, uint8_
  * bytes, capacity, zone. */
 void dsdn_node_ring(struct dsdn_state *s, uint32_t row);
 
-/* dsdn_node_judge applies stake and cooldown to a node's status: docs/formats/reducers.md, "judge".  Needs room for
+/* dsdn_node_judge applies stake and cooldown to a node's status: docs/rules/registry.md, "judge".  Needs room for
  * 1 deadline.  `row` may be DSDN_NO_ROW: nothing happens. */
 void dsdn_node_judge(struct dsdn_context *c, uint32_t row);
 

@@ -1,4 +1,4 @@
-/* life.c: the life of a node (docs/formats/reducers.md, section Nodes): what every change of status brings with
+/* life.c: the life of a node (docs/rules/registry.md, section Nodes): what every change of status brings with
  * it, stake and cooldown, proven faults, and letting go of the replicas of a node that is not Active any more.
  *
  * One event may not touch a million rows, so deadlines let go of them, 32 at a time.  A batch with more due deadlines

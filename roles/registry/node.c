@@ -1,4 +1,4 @@
-/* node.c: the node registry (docs/formats/reducers.md, section Nodes).  Whether a node may come in is gate.c's to say, what its status brings with it life.c's.  At
+/* node.c: the node registry (docs/rules/registry.md, section Nodes).  Whether a node may come in is gate.c's to say, what its status brings with it life.c's.  At
  * feature level 0 nothing is staked, so a registered node is Pending until NodeStatusSet lets it in. */
 #include "roles/economy/effects.h"
 #include "roles/registry/queries.h"

@@ -1,5 +1,5 @@
 /* queries.h: who is admitted: the one home of the rules of admission, for reducers, configuration, handshakes
- * and queries (docs/formats/reducers.md, section Nodes).
+ * and queries (docs/rules/registry.md, section Nodes).
  *
  * Nothing here changes the state.  A reason is an outcome as a reducer gives it: OK (0), NOT_AUTHORISED, or a
  * precondition code.  Admission is the least a node needs; an admitted node is as little trusted as any.

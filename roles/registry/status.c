@@ -1,4 +1,4 @@
-/* status.c: the life cycle of a node as decided by the authority or the founders (docs/formats/reducers.md):
+/* status.c: the life cycle of a node as decided by the authority or the founders (docs/rules/registry.md):
  *
  *     from \ to      Pending  Active  Quarantined  Banned
  *     Pending           =       yes       yes        yes

@@ -1,4 +1,4 @@
-/* tenure.h: how a node joins the ring and leaves it from protocol 3.0.0 on (docs/formats/v3-durability.md).
+/* tenure.h: how a node joins the ring and leaves it from protocol 3.0.0 on (docs/rules/registry.md).
  * For the reducers of the registry. */
 #ifndef DSDN_ROLES_REGISTRY_TENURE_H
 #define DSDN_ROLES_REGISTRY_TENURE_H

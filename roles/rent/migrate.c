@@ -1,4 +1,4 @@
-/* migrate.c: converts leases for protocol 3.0.0 (docs/formats/v3-rent.md, "Migration").
+/* migrate.c: converts leases for protocol 3.0.0 (docs/rules/earlier.md, "Migration").
  *
  * Each step gives the same rows in whatever order it visits them. */
 #include "roles/rent/effects.h"

@@ -1,5 +1,5 @@
 /* queries.h: leases and what nodes earn by them: pure functions of the state and a time (ms, on the batch-time axis).  Amounts
- * are base units.  Rules: docs/formats/paid-work.md, "Rent". */
+ * are base units.  Rules: docs/rules/rent.md, "Rent". */
 #ifndef DSDN_ROLES_RENT_QUERIES_H
 #define DSDN_ROLES_RENT_QUERIES_H
 
@@ -12,7 +12,7 @@ static inline bool dsdn_rent_known(const struct dsdn_state *s)
     return dsdn_head(s)->feature_level >= 2;
 }
 
-/* dsdn_rent_deposits: the network has rent, and leases have a deposit and arrears (docs/formats/v3-rent.md). */
+/* dsdn_rent_deposits: the network has rent, and leases have a deposit and arrears (docs/rules/rent.md). */
 static inline bool dsdn_rent_deposits(const struct dsdn_state *s)
 {
     return dsdn_rent_known(s) && dsdn_state_v3(s);

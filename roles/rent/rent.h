@@ -1,4 +1,4 @@
-/* rent.h: arithmetic of leases and holdings (docs/formats/paid-work.md, "Rent").
+/* rent.h: arithmetic of leases and holdings (docs/rules/rent.md, "Rent").
  *
  * Rent runs by the second, by the byte and for each copy, so amounts are kept in units of 1 / DSDN_RENT_Q base units, 128 bits
  * in two columns.  Lease and holding are brought up to date when somebody looks; how often that is changes nothing. */

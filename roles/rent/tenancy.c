@@ -1,4 +1,4 @@
-/* tenancy.c: the life of a lease from protocol 3.0.0 on: declared bytes, arrears and the end (docs/formats/v3-rent.md).
+/* tenancy.c: the life of a lease from protocol 3.0.0 on: declared bytes, arrears and the end (docs/rules/rent.md).
  *
  * A lease keeps back the rent of rent_grace_ms as a deposit.  It is in arrears while its funds do not cover both the rent
  * so far and that deposit, so the deposit pays the nodes during the grace period. */

@@ -1,4 +1,4 @@
-/* chunk.c: chunks of objects: declared once for each place (docs/formats/reducers.md, "Objects and chunks"). */
+/* chunk.c: chunks of objects: declared once for each place (docs/rules/storage.md, "Objects and chunks"). */
 #include "roles/storage/chunk.h"
 
 #include "log/hash.h"

@@ -1,5 +1,5 @@
 /* chunk.h: what objects and chunks are called from protocol version 2 on, and how a chunk goes
- * (docs/formats/reducers.md, "Objects and chunks").
+ * (docs/rules/storage.md, "Objects and chunks").
  *
  * A key is made from everything that an owner says of his own place and bytes, so nobody occupies another's. */
 #ifndef DSDN_ROLES_STORAGE_CHUNK_H

@@ -1,4 +1,4 @@
-/* copies.h: how many replicas a chunk keeps from protocol 3.0.0 on (docs/formats/v3-durability.md).
+/* copies.h: how many replicas a chunk keeps from protocol 3.0.0 on (docs/rules/storage.md).
  *
  * A *leaving* replica is live and readable, but does not count towards the replication factor, so the chunk is repaired.
  * A replica is removed at the moment when its successor is proved.  A chunk therefore never has more than rf live replicas,

@@ -10,7 +10,7 @@ struct dsdn_replica_rows {
 };
 
 /* dsdn_replica_close erases a replica in any state and every trace of it in its chunk and node: *close* in
- * docs/formats/reducers.md.  From version 2 on the chunk's row may go with it. */
+ * docs/rules/storage.md.  From version 2 on the chunk's row may go with it. */
 void dsdn_replica_close(struct dsdn_context *c, const struct dsdn_replica_rows *rows);
 
 /* dsdn_replica_lose makes a live replica suspect, or closes it when its chunk has DSDN_SUSPECT_MAX suspects.

@@ -1,4 +1,4 @@
-/* migrate.c: nodes and replicas at the activation of protocol 3.0.0 (docs/formats/v3-durability.md).  Each row is converted
+/* migrate.c: nodes and replicas at the activation of protocol 3.0.0 (docs/rules/earlier.md).  Each row is converted
  * independently of the others of its table, so the order does not matter. */
 #include "roles/registry/effects.h"
 #include "roles/rent/effects.h"

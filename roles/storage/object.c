@@ -1,4 +1,4 @@
-/* object.c: objects, and the deletion of objects and chunks (docs/formats/reducers.md, "Objects and chunks"). */
+/* object.c: objects, and the deletion of objects and chunks (docs/rules/storage.md, "Objects and chunks"). */
 #include "roles/chain/effects.h"
 #include "roles/economy/queries.h"
 #include "roles/rent/effects.h"

@@ -1,5 +1,5 @@
 /* placement.h: which nodes are to hold a chunk, and who copies it to whom: pure functions of the state and
- * a time (the rules: docs/formats/reducers.md, "Ring", "Plan", "Source").
+ * a time (the rules: docs/rules/storage.md, "Ring", "Plan", "Source").
  *
  * A plan begins at the chunk's place on the ring of storage nodes (statemachine/ring.h) and takes the
  * first free node of each zone it meets; where a walk of 1024 places is not enough it asks the zones by

@@ -1,4 +1,4 @@
-/* replica.c: replicas: assigned -> live -> suspect -> live or removed (docs/formats/reducers.md, section
+/* replica.c: replicas: assigned -> live -> suspect -> live or removed (docs/rules/storage.md, section
  * Replicas).
  *
  * The authority proposes, the state disposes: an assignment is one of the nodes that placement.c plans now, a

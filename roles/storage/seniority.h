@@ -1,4 +1,4 @@
-/* seniority.h: which replicas of a chunk nobody can take from their nodes (docs/formats/v3-durability.md).
+/* seniority.h: which replicas of a chunk nobody can take from their nodes (docs/rules/storage.md).
  *
  * The log cannot tell a repair from a sequencer that quarantines honest holders to move a chunk to nodes of its own.  So the
  * replicas that were proved first are *protected*: they can become suspect and be replaced, but their rows stay, and they take

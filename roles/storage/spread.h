@@ -1,4 +1,4 @@
-/* spread.h: placement from protocol 3.0.0 on, which spreads a chunk over operators and zones (docs/formats/v3-durability.md).
+/* spread.h: placement from protocol 3.0.0 on, which spreads a chunk over operators and zones (docs/rules/storage.md).
  *
  * The *group* of a chunk is the list of nodes whose replicas it should stay away from.  A candidate's *rank* says how many
  * entries of the group are that node, belong to its operator, and are in its zone, compared in this order.  The plan takes

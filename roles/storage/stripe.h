@@ -1,4 +1,4 @@
-/* stripe.h: erasure-coded chunks (docs/formats/v3-erasure.md).
+/* stripe.h: erasure-coded chunks (docs/rules/storage.md).
  *
  * A piece is a chunk of an object with rf 1.  A stripe is n pieces of one size in neighbouring slots, any k of which determine
  * the others.  Stripes exist from protocol 3.0.0 on.  Chunks and nodes are row numbers. */

@@ -1,4 +1,4 @@
-/* author.h: who may speak, who answers for it, and whose direct bundles cost nothing (docs/formats/state.md, "Direct
+/* author.h: who may speak, who answers for it, and whose direct bundles cost nothing (docs/rules/README.md, "Direct
  * bundles"). */
 #ifndef DSDN_ROLES_SYSTEM_AUTHOR_H
 #define DSDN_ROLES_SYSTEM_AUTHOR_H
@@ -10,7 +10,7 @@
 /* dsdn_system_registered: is the author known to the state as somebody who has a part in the network: a node
  * that has not left, a validator or candidate, a founder, a member of the quorum set or the emergency set, a
  * seat of a committee, who was drawn for the next one, or the key that signs batches or is about to?  All others, owners of objects and
- * operators of nodes among them, pay direct_fee from their account (docs/formats/state.md, "Direct bundles").
+ * operators of nodes among them, pay direct_fee from their account (docs/rules/README.md, "Direct bundles").
  */
 bool dsdn_system_registered(const struct dsdn_state *s, const uint8_t author[32]);
 

@@ -1,4 +1,4 @@
-/* bounds.h: parameters of protocol 4.0.0 that limit each other (docs/formats/v4-governance.md, "Parameters"). */
+/* bounds.h: parameters of protocol 4.0.0 that limit each other (docs/rules/system.md, "Parameters"). */
 #ifndef DSDN_ROLES_SYSTEM_BOUNDS_H
 #define DSDN_ROLES_SYSTEM_BOUNDS_H
 

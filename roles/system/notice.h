@@ -1,4 +1,4 @@
-/* notice.h: from protocol 3.0.0 on, prices rise only with notice and in bounded steps (docs/formats/v3-rent.md, "Parameters"). */
+/* notice.h: from protocol 3.0.0 on, prices rise only with notice and in bounded steps (docs/rules/system.md, "Parameters"). */
 #ifndef DSDN_ROLES_SYSTEM_NOTICE_H
 #define DSDN_ROLES_SYSTEM_NOTICE_H
 

@@ -1,4 +1,4 @@
-/* crew.c: the redundant executors of one attempt, from the assignment to their sealed results (docs/formats/v3-compute.md). */
+/* crew.c: the redundant executors of one attempt, from the assignment to their sealed results (docs/rules/work.md). */
 #include "roles/chain/effects.h"
 #include "roles/registry/queries.h"
 #include "roles/work/work.h"

@@ -1,4 +1,4 @@
-/* draw.c: selects the nodes of a redundant workload (docs/formats/v3-compute.md).
+/* draw.c: selects the nodes of a redundant workload (docs/rules/work.md).
  *
  * Every eligible worker gets a ticket, which is a hash of the workload's key and of the node's key and salt.  The lowest tickets
  * win.  Nothing in a ticket is the sequencer's choice, so a submitter knows the order before anybody else learns the key, and can

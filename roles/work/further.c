@@ -1,4 +1,4 @@
-/* further.c: several nodes compute one workload (docs/formats/games.md, "Several nodes").
+/* further.c: several nodes compute one workload (docs/rules/work.md, "Several nodes").
  *
  * A further node says its result before the first one does, and sealed: nobody can copy what he has not
  * computed. */

@@ -1,4 +1,4 @@
-/* migrate.c: converts the workloads that are open when protocol 3.0.0 is activated (docs/formats/v3-compute.md). */
+/* migrate.c: converts the workloads that are open when protocol 3.0.0 is activated (docs/rules/earlier.md). */
 #include "roles/work/effects.h"
 #include "roles/work/work.h"
 

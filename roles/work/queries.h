@@ -1,4 +1,4 @@
-/* queries.h: workloads: pure functions of the state and a time (ms, on the batch-time axis).  Rules: docs/formats/paid-work.md,
+/* queries.h: workloads: pure functions of the state and a time (ms, on the batch-time axis).  Rules: docs/rules/work.md,
  * "Work". */
 #ifndef DSDN_ROLES_WORK_QUERIES_H
 #define DSDN_ROLES_WORK_QUERIES_H
@@ -43,7 +43,7 @@ uint32_t dsdn_work_planned(const struct dsdn_state *s, uint32_t workload, uint64
 uint32_t dsdn_work_plan(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms, const uint16_t *given);
 
 /* dsdn_work_drawn: are the nodes of this workload selected by a draw?  True of redundant workloads from protocol 3.0.0 on
- * (docs/formats/v3-compute.md). */
+ * (docs/rules/work.md). */
 static inline bool dsdn_work_drawn(const struct dsdn_state *s, const struct dsdn_row_workload *w)
 {
     return w->replicas > 1 && dsdn_state_v3(s);
@@ -85,7 +85,7 @@ static inline const uint8_t *dsdn_work_seat_operator(const struct dsdn_row_workl
 }
 
 /* dsdn_work_further writes the nodes (rows) that are to compute an assigned workload (a row) too, because its submitter asked for
- * several, and returns how many (docs/formats/games.md, "Several nodes").  Each posts dsdn_work_seal of what it found. */
+ * several, and returns how many (docs/rules/work.md, "Several nodes").  Each posts dsdn_work_seal of what it found. */
 uint32_t dsdn_work_further(const struct dsdn_state *s, uint32_t workload, uint64_t time_ms, uint32_t nodes[2]);
 /* dsdn_work_could_further: a node (a row) of whom this is false is none of them.  It looks at no other one. */
 bool dsdn_work_could_further(const struct dsdn_state *s, uint32_t workload, uint32_t node, uint64_t time_ms);

@@ -1,4 +1,4 @@
-/* score.h: the scheduler's weighted score and the downgrade of workers (docs/formats/v5-scheduler.md). */
+/* score.h: the scheduler's weighted score and the downgrade of workers (docs/rules/work.md). */
 #ifndef DSDN_ROLES_WORK_SCORE_H
 #define DSDN_ROLES_WORK_SCORE_H
 

@@ -1,4 +1,4 @@
-/* worker.c: nodes that compute: what they take, and how much they have (docs/formats/paid-work.md,
+/* worker.c: nodes that compute: what they take, and how much they have (docs/rules/work.md,
  * "Workers").
  *
  * They have a ring of their own, so that a few of them are found among many that only store. */

@@ -1,4 +1,4 @@
-/* workload.c: from the order to the node that has it (docs/formats/paid-work.md, "Work"). */
+/* workload.c: from the order to the node that has it (docs/rules/work.md, "Work"). */
 #include "roles/book/effects.h"
 #include "roles/book/queries.h"
 #include "roles/chain/effects.h"

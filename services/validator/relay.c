@@ -14,7 +14,7 @@ enum {
     VALID_MAX_MS = 4 * 3600000, /* a node's transactions are valid for 160 minutes at most */
     NONCE_WINDOW = 64,          /* how far below and above the highest nonce the log accepts one */
     NONCE_REACH = 65536,
-    FREE_STEPS = 32,            /* units of the free allowance that can be saved up (docs/formats/state.md) */
+    FREE_STEPS = 32,            /* units of the free allowance that can be saved up (docs/rules/README.md) */
     BYTES_MAX = 64 << 20        /* of the queue; beyond it only single units are taken */
 };
 

@@ -1,6 +1,6 @@
 /* quorum_set.h: whose certificates count, without the state of a log: the genesis names the first set, and
  * each later one is declared by an event that enough members of the set before signed
- * (docs/formats/reducers.md, QuorumValidatorSetDeclared). So genesis and declarations are enough. */
+ * (docs/rules/audit.md, QuorumValidatorSetDeclared). So genesis and declarations are enough. */
 #ifndef DSDN_SINKS_AUDIT_QUORUM_SET_H
 #define DSDN_SINKS_AUDIT_QUORUM_SET_H
 

@@ -1,5 +1,5 @@
 /* accuse.h: what journals of members (record.h) prove against other members, as evidence for the log
- * (docs/formats/disputes.md).  Journals of several members prove more: who signs twice does it for two
+ * (docs/rules/disputes.md).  Journals of several members prove more: who signs twice does it for two
  * leaders.
  *
  * Nobody is accused of what he did not say: what is not under his own key is passed over, whoever wrote it

@@ -1,4 +1,4 @@
-/* applicant.h: a coordinator that can be drawn for the next committee (docs/formats/epochs.md): what it has
+/* applicant.h: a coordinator that can be drawn for the next committee (docs/rules/committee.md): what it has
  * to tell the log, and how it comes to its share of the next key.
  *
  * All of it follows from the state and from secrets that are durable before the first word that is made of

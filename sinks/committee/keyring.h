@@ -1,4 +1,4 @@
-/* keyring.h: the secrets that a coordinator has of key ceremonies in the log (docs/formats/epochs.md): the
+/* keyring.h: the secrets that a coordinator has of key ceremonies in the log (docs/rules/committee.md): the
  * random bytes from which it makes all that it says in one, and its shares of the keys that came of them.
  *
  * A journal (sinks/publish/journal.h, kind 5), each record durable before anything is said that follows from

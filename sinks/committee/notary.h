@@ -1,4 +1,4 @@
-/* notary.h: how a committee signs receipts (docs/formats/paid-work.md).
+/* notary.h: how a committee signs receipts (docs/rules/receipts.md).
  *
  * The state knows what a receipt owes, so each member signs what its own state says
  * (roles/authority/receipts.h), and nothing else.  Nothing has to be durable before: to sign a receipt twice

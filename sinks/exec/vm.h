@@ -10,7 +10,7 @@
  * them end when the first one does, at the deadline, at dsdn_vm_stop, and when the program or the thread that started it dies.
  *
  * A machine that lacks a part of this refuses, and says which.  Another processor may come to another result, and the clock can be
- * seen: so there is no judge for these results, and only other nodes can confirm one (docs/formats/games.md, Several nodes). */
+ * seen: so there is no judge for these results, and only other nodes can confirm one (docs/rules/work.md, Several nodes). */
 #ifndef DSDN_SINKS_EXEC_VM_H
 #define DSDN_SINKS_EXEC_VM_H
 

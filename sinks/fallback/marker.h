@@ -1,4 +1,4 @@
-/* marker.h: what the log is told of an outage (docs/formats/reducers.md, "Fallback"): that a fallback layer
+/* marker.h: what the log is told of an outage (docs/rules/fallback.md, "Fallback"): that a fallback layer
  * is at work, that the primary gets what it lacks, that it has it, and that the outage is over.  Recorded
  * facts: nothing depends on them, and nothing waits for them.
  *

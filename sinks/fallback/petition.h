@@ -1,5 +1,5 @@
 /* petition.h: a bundle with one event that several members of a quorum set have to sign before the log takes
- * it (docs/formats/reducers.md, "Quorum agrees"): all but one inside the event, as its `approvals`, and then
+ * it (docs/rules/README.md, "Quorum agrees"): all but one inside the event, as its `approvals`, and then
  * the last one, its author, the bundle.
  *
  * Whoever wants it begins it, hands its bytes to the members (message.h, APPROVE), and gives back what they

@@ -1,4 +1,4 @@
-/* attest.c: the node describes its GPU, answers benchmarks and renews its mining weight (docs/formats/v5-attestation.md).
+/* attest.c: the node describes its GPU, answers benchmarks and renews its mining weight (docs/rules/attestation.md).
  *
  * A benchmark is two errands.  The first is named by the seed and yields the root of the product.  The second is named by the draw
  * and yields the opening.  The state says which is due, so nothing has to survive a restart. */

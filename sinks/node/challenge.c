@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 enum {
-    NONCE_WINDOW = 64,      /* a nonce this far below the highest is stale (docs/formats/state.md) */
+    NONCE_WINDOW = 64,      /* a nonce this far below the highest is stale (docs/rules/README.md) */
     VALID_MS = 160 * 60000, /* longer than the sequencer can delay forced inclusion */
     /* While a challenge is pending, the node makes one transaction in this time.  Otherwise the sequencer could give it so much to
      * submit that the challenge's nonce becomes stale within the two hours for which it can delay forced inclusion. */

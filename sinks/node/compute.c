@@ -31,7 +31,7 @@ static uint64_t at_most(uint64_t used, uint64_t most)
 }
 
 /* Of WebAssembly everybody can compute it again: whole seconds of 10^9 steps, with the memory that was asked
- * for. Of a Linux program it is what was measured, as far as the log believes it (docs/formats/paid-work.md).
+ * for. Of a Linux program it is what was measured, as far as the log believes it (docs/rules/work.md).
  */
 static struct dsdn_ev_usage_proof_submitted usage(const struct dsdn_row_workload *w,
                                                   const struct dsdn_row_execution *x,

@@ -1,5 +1,5 @@
 /* further.c: workloads that several nodes compute, because their submitter asked for it
- * (docs/formats/games.md, "Several nodes"): this node is one of the others, and says its result first, and
+ * (docs/rules/work.md, "Several nodes"): this node is one of the others, and says its result first, and
  * sealed. */
 #include "sinks/node/private.h"
 

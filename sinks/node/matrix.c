@@ -1,4 +1,4 @@
-/* matrix.c: matrix results of other nodes (docs/formats/v5-matrix.md).  The node copies those that it was drawn to keep, checks
+/* matrix.c: matrix results of other nodes (docs/rules/matrix.md).  The node copies those that it was drawn to keep, checks
  * them and a sample of the others, and refutes a wrong one. */
 #include "sinks/node/private.h"
 

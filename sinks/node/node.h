@@ -27,7 +27,7 @@
  *     workload      run, if the node computes; ExecutionCommitted, then UsageProofSubmitted.  Otherwise WorkloadFailed, so that
  *                   another node gets it
  *
- *     challenged    its results are defended, and those of others watched (docs/formats/games.md)
+ *     challenged    its results are defended, and those of others watched (docs/rules/game.md)
  *
  * A file stays as long as another replica of the node has the same content.  What rests in the trash when its
  * owner deletes it is purged there.

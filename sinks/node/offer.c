@@ -1,4 +1,4 @@
-/* offer.c: the node offers slots in the order book, and collects what its contracts have earned (docs/formats/v5-book.md).
+/* offer.c: the node offers slots in the order book, and collects what its contracts have earned (docs/rules/book.md).
  *
  * It keeps one offer for the slots that are not sold, and replaces it when the terms differ or it has expired.  Offers that the operator
  * made with `dsdn market offer` stay as long as the node takes workloads.  All of that follows from the state, so nothing is kept

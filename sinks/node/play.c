@@ -1,4 +1,4 @@
-/* play.c: games about results (docs/formats/games.md): this node defends its own, runs a sample of those of
+/* play.c: games about results (docs/rules/game.md): this node defends its own, runs a sample of those of
  * others again, and challenges what is false.  Whoever says something in a game has to know states of the
  * run: the caller gets them (DSDN_NODE_REPLAY). */
 #include "sinks/node/private.h"

@@ -13,7 +13,7 @@ enum {
     VALID_MS = 600000,  /* what is not in the log by then is said in another bundle */
     DOUBLINGS = 4,      /* of that time, so that a sequencer cannot outwait forced inclusion by publishing rarely */
     TASK_GAS = 34000,   /* at most, of the event of one task */
-    FREE_STEPS = 32,    /* of 16 KiB that can be saved up for free direct bundles (docs/formats/state.md) */
+    FREE_STEPS = 32,    /* of 16 KiB that can be saved up for free direct bundles (docs/rules/README.md) */
     STEP_EVENTS = 8     /* that fit into one step */
 };
 

@@ -1,4 +1,4 @@
-/* subsidy.c: the node claims its monthly subsidy (docs/formats/v4-money.md).
+/* subsidy.c: the node claims its monthly subsidy (docs/rules/economy.md).
  *
  * The state says whether a claim is due and what its figures are, so nothing is kept across a restart. */
 #include "sinks/node/private.h"

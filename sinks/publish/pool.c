@@ -114,7 +114,7 @@ void dsdn_pool_close(struct dsdn_pool *pool)
 
 /* ---- taking in ---- */
 
-/* Where a nonce stands after a state, valid_until aside (docs/formats/state.md, A bundle). */
+/* Where a nonce stands after a state, valid_until aside (docs/rules/README.md, A bundle). */
 enum dsdn_pool_answer pool_judge_nonce(const struct dsdn_state *s, const uint8_t author[32], uint64_t nonce)
 {
     uint32_t row = dsdn_sys_nonce_find(s, author);

@@ -250,7 +250,7 @@ static void offer_again(struct dsdn_client *c, const struct request *r, const ch
 }
 
 /* A signed wrong leaf is worth the node's stake: chunk, leaf, its hash, the signature, and the path of the
- * right one (docs/formats/reducers.md, SlashEvidenceSubmitted, kind 2). */
+ * right one (docs/rules/chain.md, SlashEvidenceSubmitted, kind 2). */
 static void accuse(struct dsdn_client *c, const struct request *r, const struct dsdn_reply *a)
 {
     const struct transfer *t = r->transfer;

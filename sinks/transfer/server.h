@@ -47,7 +47,7 @@ struct dsdn_transfer_store {
 };
 
 /* dsdn_offer_owned: `chunk` is the key that a chunk of `peer`'s own object will have in the log, made of just
- * what the offer says (docs/formats/reducers.md, "Objects and chunks"). */
+ * what the offer says (docs/rules/storage.md, "Objects and chunks"). */
 bool dsdn_offer_owned(const uint8_t peer[32], const uint8_t chunk[32], const struct dsdn_offer *offer,
                       const uint8_t leaf_root[32]);
 

@@ -15,7 +15,7 @@ enum {
     PAUSES = 64,
     NONCE_WINDOW = 64,
     URGENT_TRIES = 2, /* so few that the sequencer cannot use them to push the nonce of a waiting copy out of that window */
-    FREE_STEPS = 32, /* of 16 KiB that can be saved up for free forced inclusion (docs/formats/state.md) */
+    FREE_STEPS = 32, /* of 16 KiB that can be saved up for free forced inclusion (docs/rules/README.md) */
     EVENTS_BYTES = 16384 - DSDN_DIRECT_PREFIX - DSDN_BUNDLE_LEN,
     FRAME_BYTES = 5 /* at most, for the type, version and length of such an event */
 };

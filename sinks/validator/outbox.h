@@ -15,7 +15,7 @@
  *
  * A sequencer that holds the log's time back could include a report too early, and so use up its nonce without effect.  An urgent
  * duty is therefore forced as a copy that the sequencer cannot touch: it has a nonce of its own, and offers no gas, which is valid
- * only in forced inclusion (docs/formats/v3-gas.md). */
+ * only in forced inclusion (docs/rules/gas.md). */
 #ifndef DSDN_SINKS_VALIDATOR_OUTBOX_H
 #define DSDN_SINKS_VALIDATOR_OUTBOX_H
 

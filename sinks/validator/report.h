@@ -1,4 +1,4 @@
-/* report.h: when a validator reports and when it leaves jail (docs/formats/v4-reports.md).  No I/O and no clock. */
+/* report.h: when a validator reports and when it leaves jail (docs/rules/duty.md).  No I/O and no clock. */
 #ifndef DSDN_SINKS_VALIDATOR_REPORT_H
 #define DSDN_SINKS_VALIDATOR_REPORT_H
 

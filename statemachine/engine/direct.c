@@ -82,7 +82,7 @@ void dsdn_direct_queue_cut(struct dsdn_direct_queue *q, uint64_t height)
 }
 
 /* Every event must be one that this program knows, in canonical form: what is not could not stand in a valid
- * batch (docs/formats/state.md, Direct bundles).  *since: the version that enables them all. */
+ * batch (docs/rules/README.md, Direct bundles).  *since: the version that enables them all. */
 static int read_events(const struct dsdn_catalogue *c, const struct dsdn_bundle *b, uint64_t *since,
                        struct dsdn_error *error)
 {

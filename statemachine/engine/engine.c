@@ -360,7 +360,7 @@ static void count_outcomes(struct run *r, const uint8_t *entries)
         count_outcome(r->context.state, DSDN_OUTCOME(entries[8], dsdn_load16(entries + 9)), 1);
 }
 
-/* The first batch of the next epoch ends the hand-off (docs/formats/reducers.md). */
+/* The first batch of the next epoch ends the hand-off (docs/rules/committee.md). */
 static void change_epoch(struct dsdn_engine *e, const struct dsdn_header *h)
 {
     struct dsdn_state *s = &e->state;

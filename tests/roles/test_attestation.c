@@ -1,4 +1,4 @@
-/* Benchmarks, scores and miners (docs/formats/v5-attestation.md).  The fixture v5-attestation covers the governed list. */
+/* Benchmarks, scores and miners (docs/rules/attestation.md).  The fixture v5-attestation covers the governed list. */
 #include "tests/support/matrix_util.h"
 
 #include "roles/attestation/effects.h"

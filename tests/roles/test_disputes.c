@@ -1,4 +1,4 @@
-/* Disputes about members of committees (docs/formats/disputes.md): every check in its order, who pays, and
+/* Disputes about members of committees (docs/rules/disputes.md): every check in its order, who pays, and
  * that the stake is there when a member is judged. */
 #include "tests/support/rent_util.h"
 

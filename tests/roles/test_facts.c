@@ -322,7 +322,7 @@ static void fallbacks_of_no_state_can_be_closed(void **state)
     assert_int_equal(dsdn_fallback_at(w->s, dsdn_fallback_find(w->s, id))->state, 0);
 }
 
-/* The chain hash of docs/formats/reducers.md, by OpenSSL alone. */
+/* The chain hash of docs/rules/audit.md, by OpenSSL alone. */
 static void audit_hash(const struct dsdn_ev_audit_record_posted *e, uint8_t out[32])
 {
     struct evp h = evp_tagged("dsdn/audit/1");

@@ -459,7 +459,7 @@ static void lists_in_short_are_lists(void **state)
     dsdn_story_close(&s);
 }
 
-/* Evidence is what a verifier of docs/formats/reducers.md takes. */
+/* Evidence is what a verifier of docs/rules/storage.md takes. */
 static void evidence_is_signed(void **state)
 {
     struct dsdn_story s;

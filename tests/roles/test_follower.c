@@ -196,7 +196,7 @@ static void test_zone_returns(void **state)
 
 /* ---- surplus ---- */
 
-/* How far the chunk's walk goes to a node: from the text of docs/formats/reducers.md, "Ring", by OpenSSL. */
+/* How far the chunk's walk goes to a node: from the text of docs/rules/registry.md, "Ring", by OpenSSL. */
 static uint64_t far(const uint8_t chunk[32], const uint8_t id[32])
 {
     uint64_t place = 0, best = UINT64_MAX;

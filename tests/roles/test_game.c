@@ -1,4 +1,4 @@
-/* Games about results (docs/formats/games.md): real runs of a small program by hand, liars of every kind, and
+/* Games about results (docs/rules/game.md): real runs of a small program by hand, liars of every kind, and
  * the real judge.  Both sides say what roles/duties/game.h tells them; the books are added up after every
  * event. */
 #include "tests/support/game_util.h"

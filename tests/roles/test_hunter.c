@@ -1,4 +1,4 @@
-/* A challenger who computes nothing and challenges the results of every node that goes offline (docs/formats/v3-compute.md).
+/* A challenger who computes nothing and challenges the results of every node that goes offline (docs/rules/game.md).
  * The nodes are honest and answer by roles/duties/game.h when they are there.  Gas is free here, which favours the hunter. */
 #include "tests/support/dispute_util.h"
 

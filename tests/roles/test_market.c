@@ -1,4 +1,4 @@
-/* Auctions, reputation, models and disputes by vote (docs/formats/v5-market.md).  The supply is checked after every step. */
+/* Auctions, reputation, models and disputes by vote (docs/rules/market.md).  The supply is checked after every step. */
 #include "tests/support/rent_util.h"
 
 #include "roles/market/effects.h"

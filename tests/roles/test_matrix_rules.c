@@ -1,4 +1,4 @@
-/* Matrix workloads: submission, keepers and refutation (docs/formats/v5-matrix.md). */
+/* Matrix workloads: submission, keepers and refutation (docs/rules/matrix.md). */
 #include "tests/support/matrix_util.h"
 
 #include "roles/book/queries.h"

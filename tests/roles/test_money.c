@@ -1,4 +1,4 @@
-/* Issuance, burn and the tariff, with the worked examples of docs/formats/v4-money.md.  Real reports drive the windows. */
+/* Issuance, burn and the tariff, with the worked examples of docs/rules/economy.md.  Real reports drive the windows. */
 #include "tests/support/money_util.h"
 
 #include "roles/chain/effects.h"

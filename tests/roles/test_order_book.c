@@ -1,4 +1,4 @@
-/* The order book, contracts and service levels (docs/formats/v5-book.md).  The supply is checked after every step. */
+/* The order book, contracts and service levels (docs/rules/book.md).  The supply is checked after every step. */
 #include "tests/support/rent_util.h"
 
 #include "roles/book/book.h"

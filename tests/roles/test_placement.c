@@ -1,4 +1,4 @@
-/* Placement and healing: against a model that is docs/formats/reducers.md, "Ring", "Plan" and "Source",
+/* Placement and healing: against a model that is docs/rules/storage.md, "Ring", "Plan" and "Source",
  * word by word; and what a network expects of them: distinct zones, few moves, an even load, the same plan
  * everywhere. */
 #include "tests/support/placement_world.h"

@@ -1,4 +1,4 @@
-/* Receipts: what the committee signs, what nodes claim, and where the money goes (docs/formats/paid-work.md). */
+/* Receipts: what the committee signs, what nodes claim, and where the money goes (docs/rules/receipts.md). */
 #include "tests/support/rent_util.h"
 
 #include "roles/receipts/rewards.h"

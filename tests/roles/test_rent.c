@@ -1,4 +1,4 @@
-/* Rent: leases, what nodes earn by them, and what happens when they are used up (docs/formats/paid-work.md). */
+/* Rent: leases, what nodes earn by them, and what happens when they are used up (docs/rules/rent.md). */
 #include "tests/support/rent_util.h"
 
 static struct chain chain;

@@ -1,4 +1,4 @@
-/* How one committee follows another (docs/formats/epochs.md): the draw, every check of a key ceremony in its
+/* How one committee follows another (docs/rules/committee.md): the draw, every check of a key ceremony in its
  * order, whole ceremonies with real keys through the engine, and that each lie ends with the right culprit.
  *
  * DSDN_SEEDS  how many seeds draw (20,000)

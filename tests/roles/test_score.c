@@ -1,4 +1,4 @@
-/* The scheduler's score, its candidates and the downgrade (docs/formats/v5-scheduler.md). */
+/* The scheduler's score, its candidates and the downgrade (docs/rules/work.md). */
 #include "tests/support/rent_util.h"
 
 #include "roles/work/queries.h"

@@ -1,4 +1,4 @@
-/* Workloads: from the order to the receipt (docs/formats/paid-work.md, "Work"). */
+/* Workloads: from the order to the receipt (docs/rules/work.md, "Work"). */
 #include "tests/support/rent_util.h"
 
 #include "roles/authority/authority.h"

@@ -1,4 +1,4 @@
-/* Redundant execution and disputes under protocol 3.0.0 (docs/formats/v3-compute.md). */
+/* Redundant execution and disputes under protocol 3.0.0 (docs/rules/work.md). */
 #include "tests/support/dispute_util.h"
 
 static struct run truth, other;

@@ -1,5 +1,5 @@
 /* link: --wrap=dsdn_dispute_proves */
-/* Which evidence is put together from a member's journal (docs/formats/disputes.md).  Here all of it
+/* Which evidence is put together from a member's journal (docs/rules/disputes.md).  Here all of it
  * convicts; test_disputes has the real judge. */
 #include "tests/support/placement_world.h"
 #include "tests/support/scratch.h"

@@ -1,4 +1,4 @@
-/* Which node gets a workload, and for how long (docs/formats/paid-work.md, "Workers";
+/* Which node gets a workload, and for how long (docs/rules/work.md, "Workers";
  * roles/authority/dispatch.h). */
 #include "tests/support/rent_util.h"
 

@@ -1,5 +1,5 @@
 /* member_words.h: what a member of a committee sends when it signs, made from docs/formats/committee.md and
- * disputes.md alone.  Static functions only; links nothing but log/. */
+ * docs/formats/committee.md alone.  Static functions only; links nothing but log/. */
 #ifndef DSDN_TESTS_MEMBER_WORDS_H
 #define DSDN_TESTS_MEMBER_WORDS_H
 

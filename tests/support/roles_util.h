@@ -222,7 +222,7 @@ static inline uint32_t deadlines(struct world *w)
     return state(w)->tables[dsdn_sys_TABLE_deadline].live_cnt;
 }
 
-/* The books: what nodes and zones count is what replicas, chunks and nodes say (docs/formats/reducers.md). */
+/* The books: what nodes and zones count is what replicas, chunks and nodes say (docs/rules/storage.md). */
 static inline void check_books(struct world *w)
 {
     static struct {

@@ -1,4 +1,4 @@
-/* attestation.c: v5-attestation.md: attestation, benchmarks and miners. */
+/* attestation.c: docs/rules/attestation.md: attestation, benchmarks and miners. */
 #include "tests/twin/rules_v5.h"
 
 enum { IDLE, ISSUED, DRAWING, DRAWN }; /* attestation.stage */

@@ -1,4 +1,4 @@
-/* blocklist.c: v5-blocklist.md: manifests and blocked targets. */
+/* blocklist.c: docs/rules/blocklist.md: manifests and blocked targets. */
 #include "tests/twin/rules_v5.h"
 
 static const char letters[] = "abcdefghijklmnopqrstuvwxyz0123456789-_.";

@@ -1,4 +1,4 @@
-/* book.c: v5-book.md: offers, orders, contracts and service levels. */
+/* book.c: docs/rules/book.md: offers, orders, contracts and service levels. */
 #include "tests/twin/rules_v5.h"
 
 enum { OFFER, ORDER };

@@ -1,4 +1,4 @@
-/* ceremony.c: how one committee follows another: docs/formats/epochs.md. */
+/* ceremony.c: how one committee follows another: docs/rules/committee.md. */
 #include "tests/twin/rules_v3.h"
 
 #include "log/dkg.h"

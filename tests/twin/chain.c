@@ -1,4 +1,4 @@
-/* chain.c: reducers.md, "Accounts and stake". */
+/* chain.c: docs/rules/chain.md, "Accounts and stake". */
 #include "tests/twin/rules_v4.h"
 
 #include <stdlib.h>

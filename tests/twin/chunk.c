@@ -1,4 +1,4 @@
-/* chunk.c: reducers.md, "Objects and chunks", possession, and all that follows from the rows of replicas. */
+/* chunk.c: docs/rules/storage.md, "Objects and chunks", possession, and all that follows from the rows of replicas. */
 #include "tests/twin/rules_v5.h"
 
 static const uint8_t nobody[32];

@@ -1,4 +1,4 @@
-/* committee.c: authority, committees, hand-off, fallback: reducers.md, "System" and "Fallback". */
+/* committee.c: authority, committees, hand-off, fallback: docs/rules/committee.md, "System" and "Fallback". */
 #include "tests/twin/rules_v4.h"
 
 static const uint8_t nobody[32];

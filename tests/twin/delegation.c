@@ -1,4 +1,4 @@
-/* delegation.c: v4-delegation.md.  The shares, pending units and delegators of a pool are counted anew after every step. */
+/* delegation.c: docs/rules/delegation.md.  The shares, pending units and delegators of a pool are counted anew after every step. */
 #include "tests/twin/rules_v4.h"
 
 enum { DELEGATIONS = 10, UNDELEGATIONS = 16, COMMISSION_STEP_BPS = 100 };

@@ -1,4 +1,4 @@
-/* dispute.c: members of committees who break its rules: docs/formats/disputes.md. */
+/* dispute.c: members of committees who break its rules: docs/rules/disputes.md. */
 #include "tests/twin/rules_v4.h"
 
 #include "log/batch.h"

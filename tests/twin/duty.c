@@ -1,4 +1,4 @@
-/* duty.c: v4-reports.md: reports, windows and jail. */
+/* duty.c: docs/rules/duty.md: reports, windows and jail. */
 #include "tests/twin/rules_v4.h"
 
 enum { CANDIDATE, SERVING, BARRED }; /* validator.status */

@@ -1,4 +1,4 @@
-/* game.c: games.md: results that somebody doubts, and workloads that several nodes compute. */
+/* game.c: docs/rules/game.md: results that somebody doubts, and workloads that several nodes compute. */
 #include "tests/twin/rules_v5.h"
 
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* governed.c: v4-governance.md: the modes, and who authorises a governed event. */
+/* governed.c: docs/rules/governance.md: the modes, and who authorises a governed event. */
 #include "tests/twin/rules_v4.h"
 
 enum { PAUSE_MOST_MS = 604800000 };

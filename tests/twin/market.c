@@ -1,4 +1,4 @@
-/* market.c: v5-market.md: auctions, reputation, models and disputes by vote. */
+/* market.c: docs/rules/market.md: auctions, reputation, models and disputes by vote. */
 #include "tests/twin/rules_v5.h"
 
 enum { BIDDING, AWARDED }; /* auction.stage */

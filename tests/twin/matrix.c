@@ -1,4 +1,4 @@
-/* matrix.c: v5-matrix.md: matrix products, their keepers and their refutation. */
+/* matrix.c: docs/rules/matrix.md: matrix products, their keepers and their refutation. */
 #include "tests/twin/rules_v5.h"
 
 #include <stdlib.h>

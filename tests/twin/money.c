@@ -1,4 +1,4 @@
-/* money.c: v4-money.md: supply, issuance, days, the treasury and faucets. */
+/* money.c: docs/rules/economy.md: supply, issuance, days, the treasury and faucets. */
 #include "tests/twin/rules_v5.h"
 
 enum { MONTH_DAYS = 30, YEAR_DAYS = 365 };

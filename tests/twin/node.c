@@ -1,4 +1,4 @@
-/* node.c: reducers.md, "Nodes". */
+/* node.c: docs/rules/registry.md, "Nodes". */
 #include "tests/twin/rules_v5.h"
 
 static const uint8_t nobody[32];

@@ -1,4 +1,4 @@
-/* place.c: reducers.md, "Replicas": the ring, plans and sources. */
+/* place.c: docs/rules/storage.md, "Replicas": the ring, plans and sources. */
 #include "tests/twin/rules_v3.h"
 
 #include <stdlib.h>

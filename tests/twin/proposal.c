@@ -1,4 +1,4 @@
-/* proposal.c: v4-governance.md, "Proposals".  The sums of a proposal are counted anew from its ballots after every vote. */
+/* proposal.c: docs/rules/governance.md, "Proposals".  The sums of a proposal are counted anew from its ballots after every vote. */
 #include "tests/twin/rules_v4.h"
 
 #include "log/kind.h"

@@ -1,4 +1,4 @@
-/* receipt.c: paid-work.md, "Receipts" and "The validators' part": from what is owed to what is paid. */
+/* receipt.c: docs/rules/receipts.md, "Receipts" and "The validators' part": from what is owed to what is paid. */
 #include "tests/twin/rules_v5.h"
 
 static const uint8_t nobody[32];

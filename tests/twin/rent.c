@@ -1,4 +1,4 @@
-/* rent.c: paid-work.md, "Rent": what owners pay for their data, and nodes earn by it. */
+/* rent.c: docs/rules/rent.md, "Rent": what owners pay for their data, and nodes earn by it. */
 #include "tests/twin/rules_v4.h"
 
 enum { CHUNK_LEAST = 262144 };

@@ -1,4 +1,4 @@
-/* replica.c: reducers.md, "Replicas": their life, and the sweep of a node that is not Active. */
+/* replica.c: docs/rules/storage.md, "Replicas": their life, and the sweep of a node that is not Active. */
 #include "tests/twin/rules_v3.h"
 
 static const uint8_t nobody[32];

@@ -274,7 +274,7 @@ bool heal_source(struct twin *t, const uint8_t chunk[32], uint8_t node[32]);
 typedef bool suits(struct twin *t, const struct fact *node, const struct fact *purpose);
 const struct fact *first_worker(struct twin *t, uint64_t place, suits *will_do, const struct fact *purpose);
 
-/* ---- paid work: docs/formats/paid-work.md ---- */
+/* ---- paid work: docs/rules/README.md ---- */
 
 /* Feature level 2 under version 2.  Without it there is none of its rows, and nobody pays or earns. */
 bool work_is_paid(struct twin *t);
@@ -309,7 +309,7 @@ void validators_share(struct twin *t);
 /* It is not paid, and its payer has the money again. */
 void receipt_refuted(struct twin *t, struct fact *receipt);
 
-/* ---- games about results, and several nodes: docs/formats/games.md ---- */
+/* ---- games about results, and several nodes: docs/rules/game.md ---- */
 
 bool game_about(struct twin *t, const uint8_t *workload);
 bool game_against(struct twin *t, const uint8_t *node, const uint8_t *operator);
@@ -328,7 +328,7 @@ void sealed(const uint8_t *node, const uint8_t *workload, const struct fact *exe
 enum consent consent_to(const struct fact *workload, const struct fact *execution);
 bool has_same_result(const struct fact *workload, const struct fact *execution, bool third);
 
-/* ---- committees: docs/formats/epochs.md and disputes.md ---- */
+/* ---- committees: docs/rules/committee.md and docs/rules/disputes.md ---- */
 
 /* CommitteeFormed says what the key ceremony made: OK, or why not. */
 verdict committee_is_made(struct twin *t);

@@ -1,4 +1,4 @@
-/* score.c: v5-scheduler.md: the score of a worker, and downgrades. */
+/* score.c: docs/rules/work.md: the score of a worker, and downgrades. */
 #include "tests/twin/rules_v5.h"
 
 static const uint64_t one = 1ull << 32;

@@ -1,4 +1,4 @@
-/* subsidy.c: v4-money.md, "Subsidy". */
+/* subsidy.c: docs/rules/economy.md, "Subsidy". */
 #include "tests/twin/rules_v5.h"
 
 enum { FULL_MIB = 512000, CLAIM_DAYS = 7 };

@@ -1,4 +1,4 @@
-/* system.c: genesis, who agrees, parameters, checkpoints, upgrades: reducers.md, "Founders" and "System". */
+/* system.c: genesis, who agrees, parameters, checkpoints, upgrades: docs/rules/system.md, "Founders" and "System". */
 #include "tests/twin/rules_v4.h"
 
 #include "log/genesis.h"

@@ -1,4 +1,4 @@
-/* tariff.c: v4-money.md, "Token price and tariff". */
+/* tariff.c: docs/rules/economy.md, "Token price and tariff". */
 #include "tests/twin/rules_v4.h"
 
 static const struct line {

@@ -1,4 +1,4 @@
-/* twin.c: what happens to a batch around its events: docs/formats/state.md, "Applying a batch". */
+/* twin.c: what happens to a batch around its events: docs/rules/README.md, "Applying a batch". */
 #include "tests/twin/rules_v5.h"
 
 #include "roles/events.h"

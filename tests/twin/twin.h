@@ -1,4 +1,4 @@
-/* twin.h: the naive twin: a second reading of docs/formats/reducers.md, paid-work.md and state.md, slow and
+/* twin.h: the naive twin: a second reading of docs/rules/README.md, docs/rules/README.md and state.md, slow and
  * obvious.
  *
  * It shares with the engine what log/ offers: the descriptors of events, hashes and signatures.  Neither

@@ -1,4 +1,4 @@
-/* work.c: paid-work.md, "Work": what is to be computed, by whom, and what it used. */
+/* work.c: docs/rules/work.md, "Work": what is to be computed, by whom, and what it used. */
 #include "tests/twin/rules_v5.h"
 
 static const uint8_t nobody[32];

@@ -415,7 +415,7 @@ static void expect_rewards(const char *delegator, const char *expected)
     assert_string_equal(text, expected);
 }
 
-/* The example of docs/formats/v4-delegation.md: a reward, a full exit and a slash of 10 %. */
+/* The example of docs/rules/delegation.md: a reward, a full exit and a slash of 10 %. */
 static void test_rewards_by_epoch(void **unused)
 {
     (void)unused;

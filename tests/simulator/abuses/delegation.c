@@ -1,4 +1,4 @@
-/* delegation.c: abuses of delegation (docs/formats/v4-delegation.md). */
+/* delegation.c: abuses of delegation (docs/rules/delegation.md). */
 #include "tests/simulator/abuses/stage.h"
 
 #include "roles/delegation/queries.h"

@@ -1,4 +1,4 @@
-/* governance.c: abuses of proposals and votes (docs/formats/v4-governance.md). */
+/* governance.c: abuses of proposals and votes (docs/rules/governance.md). */
 #include "tests/simulator/abuses/stage.h"
 
 #include "roles/governance/queries.h"

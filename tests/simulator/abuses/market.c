@@ -1,4 +1,4 @@
-/* market.c: abuses of auctions, contracts, disputes, matrix products and benchmarks (docs/formats/v5-market.md). */
+/* market.c: abuses of auctions, contracts, disputes, matrix products and benchmarks (docs/rules/market.md). */
 #include "tests/simulator/abuses/stage.h"
 
 #include "log/chunk_tree.h"

@@ -1,4 +1,4 @@
-/* money.c: abuses of the burn, the subsidy, faucets and gas (docs/formats/v4-money.md and v3-gas.md). */
+/* money.c: abuses of the burn, the subsidy, faucets and gas (docs/rules/economy.md and docs/rules/gas.md). */
 #include "tests/simulator/abuses/stage.h"
 
 static const person MY_NODE = PLAYER + NODE, OTHER_NODE = OTHER + NODE;

@@ -1,4 +1,4 @@
-/* prices.c: abuses of the token price and the cost index (docs/formats/v4-money.md). */
+/* prices.c: abuses of the token price and the cost index (docs/rules/economy.md). */
 #include "tests/simulator/abuses/stage.h"
 
 /* Storage starts at its target for HONEST_PRICE and an idle network. */

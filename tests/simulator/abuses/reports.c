@@ -1,4 +1,4 @@
-/* reports.c: abuses of reports and jail, and the double signature (docs/formats/v4-reports.md). */
+/* reports.c: abuses of reports and jail, and the double signature (docs/rules/duty.md). */
 #include "tests/simulator/abuses/stage.h"
 
 enum { RIVAL = OTHER + VALIDATOR };
