@@ -61,6 +61,9 @@ struct dsdn_authority {
     uint32_t spread_cursor;
     uint8_t looked_at[32]; /* batch hash */
     uint64_t looked_ms;
+    struct {
+        uint64_t sequence, since_ms; /* the batch that was last due, and since when */
+    } awaited;
 };
 
 struct dsdn_authority *dsdn_authority_new(const struct dsdn_authority_options *options)
@@ -552,6 +555,25 @@ int dsdn_authority_look(struct dsdn_authority *a, const struct dsdn_state *s, ui
     a->looked_ms = time_ms;
     *events = event_cnt(a);
     return DSDN_OK;
+}
+
+static bool lacks_probe(const struct dsdn_liveness *l)
+{
+    for (uint32_t i = 0; l && i < l->cnt; i++) {
+        struct dsdn_node_health *h = &l->nodes[i];
+        if (h->watched && h->wanted && !h->slow && !dsdn_liveness_recent(l, h)) return true;
+    }
+    return false;
+}
+
+bool dsdn_authority_awaits_probes(struct dsdn_authority *a, uint64_t sequence, uint64_t now_ms)
+{
+    enum { PATIENCE_MS = 1000 };
+    if (!a->awaited.since_ms || a->awaited.sequence != sequence) {
+        a->awaited.sequence = sequence;
+        a->awaited.since_ms = now_ms;
+    }
+    return now_ms - a->awaited.since_ms < PATIENCE_MS && lacks_probe(a->options.liveness);
 }
 
 void dsdn_authority_anew(struct dsdn_authority *a)

@@ -341,6 +341,8 @@ int publisher_make(struct dsdn_publisher *p, const struct dsdn_publisher_view *v
                                        .interval_ms = (uint64_t)DSDN_SETTING(s, batch_interval_ms)};
     enum dsdn_batch_reason reason = dsdn_batcher_due(&o->limits, &facts);
     if (reason == DSDN_BATCH_NOT_DUE) return DSDN_OK;
+    bool takes_turns = o->group && o->authority && !view->once && !p->selection.backlog;
+    if (takes_turns && dsdn_authority_awaits_probes(o->authority, head->sequence, view->now_ms)) return DSDN_OK;
     if (!all_kept(&p->selection)) {
         p->state = DSDN_PUBLISHER_NEEDS_DIRECT;
         return DSDN_OK;

@@ -96,6 +96,31 @@ SCENARIO(public_network_loses_any_host, 1)
     network_end();
 }
 
+static int action_keep_paying(struct dsdn *client, void *done, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    while (!rc && !*(const bool *)done) rc = action_pay(client, NULL, error);
+    return rc;
+}
+
+/* A member's turn begins with transactions that are due, and its last probes of the nodes are too old to assign a chunk. */
+SCENARIO(busy_committee_places_chunks, 1)
+{
+    enum { PAYERS = 4, UPLOADS = 3 };
+    struct process *payers[PAYERS];
+    bool done = false;
+    network_create(seed, (struct network_plan){.committee = 7, .users = PAYERS + 1, .nodes = 4});
+    network_start();
+    for (uint32_t i = 0; i < PAYERS; i++) {
+        payers[i] = user_start(network.users[i + 1], action_keep_paying, &done);
+        sim_run(4 * SECOND);
+    }
+    for (int i = 0; i < UPLOADS; i++) pay_and_upload();
+    done = true;
+    for (uint32_t i = 0; i < PAYERS; i++) SIM_AWAIT(!process_status(payers[i])->running, MINUTE);
+    network_end();
+}
+
 SCENARIO(validator_tells_an_idle_log_from_a_stalled_one, 1)
 {
     network_create(seed, (struct network_plan){.validators = 2});
