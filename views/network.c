@@ -3,13 +3,12 @@
 #include "roles/amount.h"
 #include "roles/duties/former.h"
 #include "roles/duties/retire.h"
+#include "roles/registry/tenure.h"
 #include "roles/storage/copies.h"
 #include "roles/storage/queries.h"
 #include "roles/storage/stripe.h"
 
 #include <stdlib.h>
-
-enum { NEVER_ADMITTED = 1 }; /* column node.unplaced */
 
 const char *network_name(const uint8_t key[32], char out[NETWORK_NAME_LEN])
 {
@@ -57,7 +56,7 @@ static void add_validators(struct network_view *v, const struct dsdn_state *s)
 /* Anybody can register a node and never run it. */
 static bool is_expected(const struct dsdn_row_node *n)
 {
-    return n->replica_cnt || n->status == DSDN_NODE_ACTIVE || (n->status == DSDN_NODE_QUARANTINED && n->unplaced != NEVER_ADMITTED);
+    return n->replica_cnt || n->status == DSDN_NODE_ACTIVE || (n->status == DSDN_NODE_QUARANTINED && n->unplaced != DSDN_UNPLACED_NEW);
 }
 
 static void add_node(struct network_view *v, const struct dsdn_state *s, uint32_t row, uint64_t now_ms)
@@ -68,6 +67,7 @@ static void add_node(struct network_view *v, const struct dsdn_state *s, uint32_
     m->expected = !v->is_whole || is_expected(n);
     if (!m->expected) network_member_set(m, HEALTH_UNKNOWN, "it is not in service, and was not asked");
     m->status = n->status == DSDN_NODE_ACTIVE && dsdn_retiring(s, row) ? "retiring" : report_node_status(n);
+    m->is_new = n->status == DSDN_NODE_ACTIVE && n->unplaced == DSDN_UNPLACED_WAITING;
     m->capacity_bytes = (uint64_t)n->capacity_gb << 30;
     m->used_bytes = n->used_bytes;
     if (n->last_seen_ms) m->contact_s = dsdn_capped_sub(now_ms, n->last_seen_ms) / 1000;
@@ -205,13 +205,15 @@ int network_view_total(struct network_view *v, const struct dsdn_state *s, struc
 
 static void judge_totals(const struct network_view *v, struct dsdn_text *t)
 {
-    bool low = false, unknown = false;
+    bool low = false, unknown = false, has_new = false;
     for (const struct network_member *m = v->members; m < v->members + v->cnt; m++) {
+        has_new |= m->is_new;
         low |= m->runway_s < NETWORK_RUNWAY_LOW_S;
         unknown |= m->has_account && m->runway_s == NETWORK_UNKNOWN;
     }
     if (v->repairs) dsdn_text_format(t, "; %s repair", COUNTED(v->repairs, "chunk needs", "chunks need"));
     if (!v->free_bytes) dsdn_text_format(t, "; no node %s take new chunks", v->health[MEMBER_NODE][HEALTH_UNKNOWN] ? "is known to" : "can");
+    if (!v->free_bytes && has_new) dsdn_text_format(t, " yet: new nodes get chunks shortly after their registration");
     if (low || unknown) dsdn_text_format(t, "; a Celestia balance %s", low ? "lasts less than a week" : "is unknown");
 }
 

@@ -111,6 +111,7 @@ static void print_member(FILE *out, const struct network_member *m)
     fprintf(out, ROW, network_role_name(m->role), network_name(m->key, name), health_words[m->health], m->status ? m->status : "-", fill_text(m, fill),
             *m->version ? m->version : "unknown", contact_text(m, contact), *m->address ? m->address : "-", *m->label ? "  " : "", m->label);
     if (m->health != HEALTH_READY) fprintf(out, "    %s%s%s\n", m->code, *m->code ? ": " : "", m->message);
+    if (m->is_new) fputs("    it is new, and gets no chunks yet\n", out);
     if (m->room_bytes < dsdn_capped_sub(m->capacity_bytes, m->used_bytes) / 2) fprintf(out, "    it has room for only %s\n", size_text(m->room_bytes, size));
     if (m->wanted && m->wanted != NETWORK_UNKNOWN) fprintf(out, "    it has %s to fetch or to prove\n", COUNTED(m->wanted, "chunk", "chunks"));
     if (m->only_copies) fprintf(out, "    it has the only copy of %s\n", COUNTED(m->only_copies, "chunk", "chunks"));

@@ -41,10 +41,10 @@ static int start_fetch(struct remote *r, const struct remote_fetch *fetch, dsdn_
     const struct dsdn_state *s = remote_state(r);
     uint8_t nodes[DSDN_CLIENT_HOLDERS][32];
     uint32_t row = remote_chunk_row(s, &fetch->bucket, fetch->pack);
-    if (row == DSDN_NO_ROW || dsdn_chunk_to_go(s, row)) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the log has no pack %" PRIx64, fetch->pack);
+    if (row == DSDN_NO_ROW || dsdn_chunk_to_go(s, row)) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the log has no pack %016" PRIx64, fetch->pack);
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
     uint64_t offset = (uint64_t)fetch->first * DSDN_LEAF_BYTES, len = (uint64_t)fetch->leaf_cnt * DSDN_LEAF_BYTES;
-    if (!len || offset >= k->size) return dsdn_fail(error, DSDN_E_IO, "pack %" PRIx64 " has no leaf %u", fetch->pack, fetch->first);
+    if (!len || offset >= k->size) return dsdn_fail(error, DSDN_E_IO, "pack %016" PRIx64 " has no leaf %u", fetch->pack, fetch->first);
     const struct dsdn_fetch wanted = {.chunk = k->chunk,
                                       .leaf_root = k->leaf_root,
                                       .size = k->size,
@@ -52,7 +52,7 @@ static int start_fetch(struct remote *r, const struct remote_fetch *fetch, dsdn_
                                       .len = (uint32_t)(len < k->size - offset ? len : k->size - offset),
                                       .nodes = nodes[0],
                                       .node_cnt = dsdn_find_holders(s, row, r->options.zone, nodes)};
-    if (!wanted.node_cnt) return dsdn_fail(error, DSDN_E_IO, "no node has pack %" PRIx64, fetch->pack);
+    if (!wanted.node_cnt) return dsdn_fail(error, DSDN_E_IO, "no node has pack %016" PRIx64, fetch->pack);
     if (!dsdn_client_fetch(r->options.transfers, &wanted, clock_ticks(), id, error)) return DSDN_OK;
     return error->code = DSDN_E_IO;
 }
@@ -100,7 +100,7 @@ static void take_fetched(struct remote *r, struct fetching *f, const struct dsdn
         r->fetched_bytes += out->bytes.len;
     }
     if (out->what != DSDN_CLIENT_DONE) return;
-    fetch->code = out->code ? dsdn_fail(&fetch->error, DSDN_E_IO, "cannot read pack %" PRIx64 ": %s", fetch->pack, out->error->message) : DSDN_OK;
+    fetch->code = out->code ? dsdn_fail(&fetch->error, DSDN_E_IO, "cannot read pack %016" PRIx64 ": %s", fetch->pack, out->error->message) : DSDN_OK;
     r->ended = true;
     release_fetch(r, f);
 }
@@ -156,7 +156,7 @@ static int advance_push(struct remote *r, struct pushing *p, uint64_t now_ms, st
     uint32_t container = dsdn_query_object(s, wanted->bucket.owner, name);
     if (container == DSDN_NO_ROW || !dsdn_seen_chunk(s, container, (uint32_t)(wanted->pack % BUCKET_SLOTS), &chunk, key) ||
         chunk.size != wanted->bytes.len)
-        return dsdn_fail(error, DSDN_E_IO, "pack %" PRIx64 " is not declared in the log", wanted->pack);
+        return dsdn_fail(error, DSDN_E_IO, "pack %016" PRIx64 " is not declared in the log", wanted->pack);
     const struct dsdn_row_object *o = dsdn_object_at(s, container);
     dsdn_seen_upload(s, dsdn_head(s)->time_ms, wanted->bucket.owner, name, o->rf, &chunk, &seen);
     if (seen.live && !seen.assigned) return DSDN_OK;
@@ -167,7 +167,7 @@ static int advance_push(struct remote *r, struct pushing *p, uint64_t now_ms, st
     try_nodes(r, p, &seen, &push, now_ms);
     if (p->running) return DSDN_E_AGAIN;
     if (!seen.node_cnt) dsdn_fail(&p->why, DSDN_E_IO, "no node can take it now");
-    if (p->round + 1 == ROUNDS) return dsdn_fail(error, DSDN_E_IO, "cannot store pack %" PRIx64 ": %s", wanted->pack, p->why.message);
+    if (p->round + 1 == ROUNDS) return dsdn_fail(error, DSDN_E_IO, "cannot store pack %016" PRIx64 ": %s", wanted->pack, p->why.message);
     p->again_ms = now_ms + ((uint64_t)PAUSE_MS << p->round++);
     p->attempt_cnt = 0;
     return DSDN_E_AGAIN;

@@ -18,7 +18,7 @@ enum {
 };
 
 static const char failure_advice[] = "check that the disk is mounted and healthy, and that the node's user "
-                                     "can read and write all of chunks/ in --data";
+                                     "can read and write all of chunks/ in --data; for a new disk, stop the node and run `dsdn-node replace-disk`";
 
 struct disk_check {
     struct work_item item;
@@ -157,7 +157,7 @@ static void report_most_serious(struct node_service *p, const struct disk_check 
                "free some disk space or raise --quota; `dsdn-node errors --retry` retries at once");
     else if (c->shortage.code)
         report(p, &c->shortage,
-               "free some disk space, or register less with `dsdn node update NODE --capacity GIB`; until then new chunks go to other nodes");
+               "free some disk space, or register less with `dsdn node update NODE --capacity-gb N`; until then new chunks go to other nodes");
     else
         dsdn_trouble_off(&p->host.lines, &p->upkeep.disk, "store");
 }

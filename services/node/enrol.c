@@ -17,7 +17,7 @@
 
 enum { STEP_MS = 250, AGAIN_MS = 5000, SIGNED_MS = 600000, CAPACITY_MAX_GB = 1 << 24, QUEUED_MAX = 1 << 16 };
 
-static const char predecessor_advice[] = "stop this node, and mount the disk or restore the key of the one that is registered at its address. "
+static const char predecessor_advice[] = "stop this node, delete what it has created, and mount the disk or restore the key of the one that is registered at its address. "
                                          "Adopt this one only if it is meant to be a new node";
 
 /* ---- the first start ---- */

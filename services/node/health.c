@@ -34,7 +34,8 @@ static bool unreachable(const struct node_service *p, const struct dsdn_row_node
 static void report_unreachable(struct health *h, const struct node_service *p, const struct dsdn_row_node *n)
 {
     health_because(h, "UNREACHABLE",
-                   "open or forward the port, or register the right address: dsdn node update NODE --addr HOST:PORT",
+                   "after an outage, wait a minute; otherwise open or forward the port, or register the right address: "
+                   "dsdn node update NODE --addr HOST:PORT",
                    "the coordinator cannot reach this node at %.*s (it listens on port %u): %s", (int)n->address_len,
                    (const char *)n->address, p->port,
                    p->probed.verdict == PROBED_NO ? p->probed.reason : "it is quarantined until it passes a probe");
@@ -162,7 +163,7 @@ void node_health(void *self, struct health *h, bool reading)
                        "stop the process with the older disk, then restart the other; a second node needs its own key, in a new data directory",
                        "another process is running with this node's key, and the two report different disks");
     else if (p->disk.over_quota)
-        health_because(h, "FULL", "raise --quota, or register less: dsdn node update NODE --capacity GIB",
+        health_because(h, "FULL", "raise --quota, or register less: dsdn node update NODE --capacity-gb N",
                        "the quota of %llu GiB is reached before the registered capacity", (unsigned long long)p->options->quota_gb);
     else if (!p->relays.blocked.on && !(blocked && p->declined_ms)) /* these put the stake at risk, and can have caused the status */
         judge_row(h, p);

@@ -1,6 +1,7 @@
 /* The view of a network: what members' answers mean, and when everything counts as well. */
 #include "tests/support/view_rig.h"
 
+#include "roles/registry/tenure.h"
 #include "views/network.h"
 
 #define GIB          (UINT64_C(1) << 30)
@@ -73,8 +74,23 @@ static void success_needs_evidence(void **unused)
     mentions("NOT_ACTIVE");
 }
 
+static void a_new_node_explains_the_lack_of_capacity(void **unused)
+{
+    (void)unused;
+    rig_node('N', 'O');
+    PUT(node, .id = ID('N'), .role = DSDN_NODE_ROLE_STORAGE, .status = DSDN_NODE_ACTIVE, .unplaced = DSDN_UNPLACED_WAITING, .capacity_gb = 4);
+    succeeds(network_view_open(&view, rig.s, NULL, T(0), NULL));
+    answer(network_view_find(&view, MEMBER_NODE, KEY_OF('N')), READY);
+    succeeds(network_view_total(&view, rig.s, NULL));
+    report_network(report(), &view);
+    fails(DSDN_E_INCOMPLETE, network_view_judge(&view, &rig.error), "no node can take new chunks yet: new nodes");
+    mentions("it is new, and gets no chunks yet");
+    network_view_close(&view);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {VIEW_TEST(a_healthy_network_is_summed_up), VIEW_TEST(success_needs_evidence)};
+    const struct CMUnitTest tests[] = {VIEW_TEST(a_healthy_network_is_summed_up), VIEW_TEST(success_needs_evidence),
+                                       VIEW_TEST(a_new_node_explains_the_lack_of_capacity)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -492,7 +492,7 @@ static void a_fetch_asks_for_its_leaves_and_puts_them_in_place(void **unused)
     assert_true(remote_turn(remote, ticks_ms) && status_now().fetched_bytes == 5);
     assert_false(end_transfer(1, 0) || end_transfer(0, 0));
     assert_true(end_transfer(2, DSDN_E_AGAIN) && first.code == DSDN_E_IO);
-    assert_string_equal(first.error.message, "cannot read pack 1: the node's reason");
+    assert_string_equal(first.error.message, "cannot read pack 0000000000000001: the node's reason");
     (void)remote_turn(remote, ticks_ms);
 
     calls->cancel_fetch(calls->self, &first);
@@ -517,9 +517,9 @@ static void only_a_pack_that_the_log_lacks_is_not_found(void **unused)
     write_changes(pack_of(2, DSDN_LEAF_BYTES, 1), deletion_of(1));
     assert_int_equal(begin_fetch(&fetch, 1, 0, 1), DSDN_E_NOT_FOUND);
     assert_int_equal(begin_fetch(&fetch, 2, 0, 1), DSDN_E_IO);
-    assert_string_equal(fetch.error.message, "no node has pack 2");
+    assert_string_equal(fetch.error.message, "no node has pack 0000000000000002");
     assert_int_equal(begin_fetch(&fetch, 2, 1, 1), DSDN_E_IO);
-    assert_string_equal(fetch.error.message, "pack 2 has no leaf 1");
+    assert_string_equal(fetch.error.message, "pack 0000000000000002 has no leaf 1");
 }
 
 static void a_small_pack_goes_to_all_nodes_and_one_is_enough(void **unused)
@@ -579,7 +579,7 @@ static void a_push_has_seven_rounds_with_doubling_pauses(void **unused)
         assert_true(!remote_turn(remote, ticks_ms += pause_ms) && transfer_cnt == before + 1);
     }
     assert_true(end_transfer(7, DSDN_E_PROOF) && remote_turn(remote, ticks_ms) && push.code == DSDN_E_IO);
-    assert_string_equal(push.error.message, "cannot store pack 2: the node's reason");
+    assert_string_equal(push.error.message, "cannot store pack 0000000000000002: the node's reason");
 }
 
 int main(void)

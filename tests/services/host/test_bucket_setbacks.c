@@ -96,7 +96,7 @@ static void a_push_without_nodes_says_so(void **unused)
     assert_int_equal(transfer_cnt, 0);
     for (int round = 1; round < 7; round++) (void)remote_turn(remote, ticks_ms += 8000);
     no_nodes = false;
-    assert_string_equal(push.error.message, "cannot store pack 1: no node can take it now");
+    assert_string_equal(push.error.message, "cannot store pack 0000000000000001: no node can take it now");
 }
 
 int main(void)
