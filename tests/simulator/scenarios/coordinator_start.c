@@ -112,6 +112,8 @@ static void options_must_fit_the_profile(void)
     SIM_CHECK(init(o)->feature_level == 2, "a profile has another feature level");
     o = profiled;
     o.profile = "mainnet";
+    refuse_init(o, "needs a quorum set");
+    o.no_recovery = true;
     SIM_CHECK(init(o)->chain_profile == DSDN_PROFILE_MAINNET, "the chain overrides the profile");
     accounts_free(&profiled.accounts);
 }
