@@ -11,7 +11,7 @@
 
 enum {
     LOOK_SHARE = 10, /* looking at the state takes at most a tenth of the time */
-    SELLER_LOOK_MS = 1000, /* while a contract waits for a heartbeat */
+    URGENT_LOOK_MS = 1000, /* while a contract waits for a heartbeat, or readiness for a check of the files */
     LOOK_MS = 30000  /* and is done so often though nothing changed */
 };
 
@@ -100,7 +100,8 @@ static int on_duties(void *self, struct dsdn_error *error)
     bool changed = dsdn_node_stale(p->node) || log.next != p->looked.next ||
                    log.settled != p->looked.settled || p->host.generation != p->looked.generation;
     uint64_t since = view.now_ms - p->looked.ms;
-    changed = changed || (since >= SELLER_LOOK_MS && dsdn_node_owes_beat(p->node, &view));
+    bool checking = p->host.health.code && strcmp(p->host.health.code, "CHECKING") == 0;
+    changed = changed || (since >= URGENT_LOOK_MS && (checking || dsdn_node_owes_beat(p->node, &view)));
     if (since < LOOK_SHARE * p->looked.took_ms || (!changed && since < LOOK_MS)) return DSDN_OK;
     if (dsdn_node_beats(p->node, &view)) {
         int rc = dsdn_engine_root(dsdn_follow_engine(p->host.follower.follow), 2, &roots, error);

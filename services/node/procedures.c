@@ -81,7 +81,7 @@ static int follow(const struct node_options *o, const char *route, const char *s
 
 int node_await_restoration(const struct node_options *o, node_progress *progress, void *self, struct dsdn_error *error)
 {
-    return follow(o, "/restoration", "", progress, self, error);
+    return follow(o, "/restoration", "&check=1", progress, self, error);
 }
 
 int node_shed(const struct node_options *o, uint32_t percent, bool at_once, node_progress *progress, void *self, struct dsdn_error *error)

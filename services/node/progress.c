@@ -10,7 +10,7 @@
 #include <stdio.h>
 
 enum { ANSWER_MAX = 4096 };
-enum { PARAM_NODE, PARAM_TO, PARAM_NOW };
+enum { PARAM_NODE, PARAM_TO, PARAM_NOW, PARAM_CHECK = PARAM_TO };
 
 /* False: the request is for another node, and has been answered. */
 static bool begin_answer(const struct node_service *p, struct dsdn_request *r, struct dsdn_text *t)
@@ -59,19 +59,29 @@ static void put_verdict(const struct node_service *p, struct dsdn_text *t)
         put_state(t, lost ? "failed" : "done", lost ? text : "the node has all its replicas");
 }
 
+/* The disk may have been replaced or emptied under the running node, so earlier checks are no evidence. */
+static void check_again(struct node_service *p)
+{
+    p->disk.check_ms = 0;
+    dsdn_node_recheck(p->node);
+}
+
 void node_route_restoration(void *self, struct dsdn_request *r)
 {
-    const struct node_service *p = self;
+    struct node_service *p = self;
     const struct health *h = &p->host.health;
     struct dsdn_node_counts counts;
     struct dsdn_text t;
     char text[1024];
     if (!begin_answer(p, r, &t)) return;
+    if (r->values[PARAM_CHECK].number) check_again(p);
+    dsdn_node_counts(p->node, &counts);
     if (h->code) {
-        dsdn_node_counts(p->node, &counts);
         if (counts.checked) dsdn_text_member_u64(&t, "remaining", counts.missing);
         (void)snprintf(text, sizeof text, "%s: %s (%s)", h->code, WITHOUT_PATHS(h->message), h->advice ? h->advice : "wait");
         put_state(&t, "running", strcmp(h->code, "RESTORING") != 0 ? text : counts.troubles ? "`dsdn-node errors` lists those that fail" : "fetching and proving");
+    } else if (!counts.checked || counts.missing) { /* the health check has not seen that yet */
+        put_state(&t, "running", "comparing the stored files with the log");
     } else {
         put_verdict(p, &t);
     }

@@ -87,6 +87,18 @@ await at node2 dsdn network status >out 2>err || fail "without a home: $(cat out
 (($(metric co celestia_runway_seconds) > 0 && $(metric co network_capacity_bytes) == 4 << 30)) || fail "wrong metrics"
 (($(metric co network_free_bytes) < 4 << 30)) || fail "the files use no capacity"
 
+ln -s ../co newhost/data
+await at newhost dsdn network status >out 2>err || fail "beside the coordinator's directory: $(cat out err)"
+rm newhost/data
+
+# ---- a disk that is emptied under a running node ----
+
+mapfile -t erased < <(find node2/node/chunks/objects -type f -print -delete)
+((${#erased[@]})) || fail "the node had no files"
+ends 0 at node2 timeout $((4 * patience)) dsdn-node wait
+ends 0 ls "${erased[@]}"
+passed "an emptied disk"
+
 # ---- every disk in turn ----
 
 ends 2 at node1 dsdn-node replace-disk
@@ -121,8 +133,8 @@ stop node1
 follow "Move a node" node1 '2,$'
 
 follow "Add a second disk" newhost
-for n in second node2 node3; do # so that every successor is emptier
-    ends 0 at laptop dsdn node update "$(text node $n.log)" --capacity-gb 1000
+for n in second node2 node3; do # so that every successor is emptier, even than a node with one manifest left
+    ends 0 at laptop dsdn node update "$(text node $n.log)" --capacity-gb 1000000
 done
 same_log() { (($(at newhost dsdn-node status | jq .log.next) >= $1)); }
 await same_log "$(metric co log_next)" || fail "the node does not follow the log"
