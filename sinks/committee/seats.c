@@ -12,6 +12,7 @@ enum {
     /* The first share and those of a keyring: a log that is behind does not tell which of them count. */
     CHAIRS = 1 + DSDN_KEYRING_SHARES,
     PERIOD = 8,    /* slots of a committee's turn during a hand-off */
+    LATE_SHARE = 5, /* no batch is begun in this last part of a slot */
     AGAIN_MS = 250 /* after a turn without a signature */
 };
 
@@ -257,6 +258,8 @@ int dsdn_seats_work(struct dsdn_seats *s, struct dsdn_view proposal, uint64_t ti
     }
     int rc = dsdn_notary_begin(s->notary, here.leads ? here.members : NULL, time_ms, now_ms, error);
     if (rc || !here.leads || s->session || !proposal.len || now_ms < s->again_ms) return rc;
+    /* If the turn ends after members have given their shares, they wait six turns for a batch that nobody posts. */
+    if (here.turn.ends_ms < time_ms + s->options.slot_ms / LATE_SHARE) return DSDN_OK;
     rc = dsdn_batch_decode(proposal.bytes, proposal.len, &batch, error);
     if (rc ||
         batch.header.sequence != dsdn_head(state_of(s))->sequence || /* the log went on since it was made */
