@@ -74,7 +74,6 @@ event_a_validator_does_not_sign() {
     resolved v5.validator
     fetch "http://${instance[v5.validator]}/metrics" >page
     check_metrics "joined validator" page
-    destroy v5
 }
 
 # test_s3_gateway.sh and test_names.sh do the same for the rules about S3 and rent.
