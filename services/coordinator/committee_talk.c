@@ -226,7 +226,8 @@ void committee_tell(struct committee *m, uint64_t now)
     struct dsdn_members present = {.cnt = 0}, next;
     uint64_t epoch = dsdn_head(s)->authority_epoch;
     bool committee = dsdn_members_of(s, epoch, &present);
-    if (committee && dsdn_members_by_key(&present, m->key.public_key) == DSDN_NO_MEMBER) gather(m, now);
+    bool is_ready = !m->c->host.health.code; /* otherwise it may miss its turns for longer than the pool keeps a transaction */
+    if (committee && (!is_ready || dsdn_members_by_key(&present, m->key.public_key) == DSDN_NO_MEMBER)) gather(m, now);
     peers_ask(m, now);
     if (!m->bundles.len && now - m->beat_ms < BEAT_MS) return;
     size_t len = next_bundles(m);
