@@ -568,7 +568,7 @@ static bool lacks_probe(const struct dsdn_liveness *l)
 
 bool dsdn_authority_awaits_probes(struct dsdn_authority *a, uint64_t sequence, uint64_t now_ms)
 {
-    enum { PATIENCE_MS = 1000 };
+    enum { PATIENCE_MS = 2000 }; /* a probe takes about five round trips */
     if (!a->awaited.since_ms || a->awaited.sequence != sequence) {
         a->awaited.sequence = sequence;
         a->awaited.since_ms = now_ms;

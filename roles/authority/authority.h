@@ -66,7 +66,7 @@ int dsdn_authority_look(struct dsdn_authority *a, const struct dsdn_state *s, ui
 /* dsdn_authority_anew has the next look look again: what `sign` was asked for is there. */
 void dsdn_authority_anew(struct dsdn_authority *a);
 
-/* dsdn_authority_awaits_probes: a batch that is due should wait, for a second at most, because the last look has asked for probes.
+/* dsdn_authority_awaits_probes: a batch that is due should wait, for two seconds at most, because the last look has asked for probes.
  * A committee member looks only in its turn, so with transactions waiting, every turn would end before its probes do. */
 bool dsdn_authority_awaits_probes(struct dsdn_authority *a, uint64_t sequence, uint64_t now_ms);
 
