@@ -205,7 +205,8 @@ while sleep 0.1; do call devnet.Produce '[1]'; done >/dev/null &
 producer=$!
 run
 until_says 's behind the newest block' log
-becomes 503 'set the clock'
+becomes 503 '"code":"CLOCK"'
+becomes 503 'synchronize the system clock'
 finish TERM 0
 kill $producer
 wait $producer 2>/dev/null
