@@ -60,7 +60,7 @@ const shows = (page, id, text) => page.waitForFunction((id, text) => document.ge
 
 const fill = async (page, form, values) => {
   for (const [id, value] of Object.entries(values)) await page.$eval(`#${id}`, (node, value) => void (node.value = value), value);
-  await page.click(`#${form} button`);
+  await page.$eval(`#${form} button`, (button) => button.click()); // reports move the button, so a mouse could miss it
 };
 
 const checkTrust = async (page) => {
