@@ -49,6 +49,16 @@ static void a_healthy_network_is_summed_up(void **unused)
     writes("{'nodes':[{'health':'ready','version':'1.2','last_contact_s':0,'room_bytes':null},{'health':'unknown'}],'repairs':0}");
 }
 
+static void pending_repairs_are_no_success(void **unused)
+{
+    struct network_member coordinator = {.runway_s = NETWORK_RUNWAY_LOW_S};
+    struct network_view totals = {.members = &coordinator, .cnt = 1, .is_whole = true, .is_current = true, .free_bytes = 1};
+    (void)unused;
+    assert_int_equal(network_view_judge(&totals, NULL), DSDN_OK);
+    totals.repairs = 1;
+    assert_int_equal(network_view_judge(&totals, NULL), DSDN_E_INCOMPLETE);
+}
+
 static void success_needs_evidence(void **unused)
 {
     static const struct {
@@ -90,7 +100,8 @@ static void a_new_node_explains_the_lack_of_capacity(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {VIEW_TEST(a_healthy_network_is_summed_up), VIEW_TEST(success_needs_evidence),
+    const struct CMUnitTest tests[] = {VIEW_TEST(a_healthy_network_is_summed_up), VIEW_TEST(pending_repairs_are_no_success),
+                                       VIEW_TEST(success_needs_evidence),
                                        VIEW_TEST(a_new_node_explains_the_lack_of_capacity)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,6 +8,7 @@
 
 #include "log/random_event.h"
 #include "roles/dsdn.h"
+#include "roles/events.h"
 #include "roles/neutral/neutral.h"
 #include "statemachine/engine.h"
 #include "views/summary.h"
@@ -71,9 +72,25 @@ static void other_catalogues_use_their_descriptions(void **unused)
     check_catalogue(&neutral_catalogue);
 }
 
+static void amounts_have_groups_of_three_digits(void **unused)
+{
+    static const uint8_t key[32] = {1};
+    const struct dsdn_ev_transfer transfer = {.to = key, .amount = {.units = 123456750000000}};
+    struct shown e = {.catalogue = &dsdn_catalogue, .desc = &dsdn_event_table.events[dsdn_EVENT_transfer]};
+    struct dsdn_engine *engine;
+    uint8_t payload[256];
+    (void)unused;
+    e.seen = (struct dsdn_filter_event){.event = dsdn_EVENT_transfer, .version = 1, .payload = payload, .author = key};
+    assert_int_equal(dsdn_event_encode(e.desc, 1, &transfer, payload, sizeof payload, &e.seen.len, NULL), 0);
+    assert_int_equal(dsdn_engine_new(&dsdn_catalogue, NULL, &engine, NULL), 0);
+    assert_string_equal(sentence(&e, dsdn_engine_state(engine)), "Sent 1,234,567.5 NUSA to _");
+    dsdn_engine_free(engine);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(every_event_of_the_network_has_its_own_sentence),
+                                       cmocka_unit_test(amounts_have_groups_of_three_digits),
                                        cmocka_unit_test(other_catalogues_use_their_descriptions)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

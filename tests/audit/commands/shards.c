@@ -524,6 +524,15 @@ static void a_log_that_has_shrunk_is_not_valid(void **state)
     }
 }
 
+static void a_result_of_the_previous_release_counts(void **state)
+{
+    (void)state;
+    plan_by_checkpoints("log");
+    run_tasks(3);
+    edit("p/1.result", RESULT_TAG, "{'program':'dsdn-replay 0.1.0'}");
+    succeeds(audit_shard, MERGING(.quiet = true));
+}
+
 static void a_result_that_does_not_fit_is_repeated(void **state)
 {
     static const char *const rows[][2] = {
@@ -778,6 +787,7 @@ int test_shards(void)
         cmocka_unit_test(the_sequencer_is_not_blamed_for_a_batch_that_no_task_checked),
         cmocka_unit_test(a_log_that_has_grown_is_verified_as_planned),
         cmocka_unit_test(a_log_that_has_shrunk_is_not_valid),
+        cmocka_unit_test(a_result_of_the_previous_release_counts),
         cmocka_unit_test(a_result_that_does_not_fit_is_repeated),
         cmocka_unit_test(the_last_task_is_doubted_like_the_others),
         cmocka_unit_test(a_long_list_of_tasks_is_cut_short),

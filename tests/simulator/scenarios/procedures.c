@@ -6,6 +6,7 @@
 #include "roles/duties/handover.h"
 #include "roles/storage/copies.h"
 #include "services/node/procedures.h"
+#include "tests/simulator/platform/sickness.h"
 
 enum { SEEN_MAX = 16, CODED_BYTES = 1100000 /* a smaller file is copied into each piece */ };
 
@@ -61,7 +62,7 @@ static const struct network_member *seen_node(const struct daemon *d)
 
 SCENARIO(procedures_view, 1)
 {
-    start_with_files(seed, (struct network_plan){.version = 5, .nodes = 3, .users = 1, .validators = 4});
+    start_with_files(seed, (struct network_plan){.nodes = 3, .users = 1, .validators = 4});
     USER_DOES(network.users[0], action_view, NULL);
     SIM_CHECK(seen.is_current && seen.health[MEMBER_NODE][HEALTH_READY] == 3 && seen.health[MEMBER_VALIDATOR][HEALTH_READY] == 4 &&
                   seen.health[MEMBER_COORDINATOR][HEALTH_READY] == 1, "not all are ready");
@@ -80,6 +81,19 @@ SCENARIO(procedures_view, 1)
     sim_run(6 * MINUTE);
     USER_DOES(network.users[0], action_view, NULL);
     SIM_CHECK(!seen.is_current && seen.unavailable >= 2 && seen_node(network.nodes[2])->answered && !seen.members[0].answered, "wrong view of an outage");
+    network_end();
+}
+
+SCENARIO(view_shows_a_sick_node, 1)
+{
+    network_create(seed, (struct network_plan){.nodes = 3, .users = 1});
+    network_start();
+    node_set_sick(network.nodes[0], SICK_DISK_FULL, true);
+    SIM_AWAIT(daemon_host(network.nodes[0])->health.code, 3 * MINUTE);
+    USER_DOES(network.users[0], action_view, NULL);
+    const struct network_member *sick = seen_node(network.nodes[0]);
+    SIM_CHECK(sick->health == HEALTH_NOT_READY && strcmp(sick->code, "DISK") == 0, "the full disk is not shown");
+    node_set_sick(network.nodes[0], SICK_DISK_FULL, false);
     network_end();
 }
 
@@ -117,7 +131,7 @@ static int replace_disk(struct daemon *d, bool is_quarantined)
 SCENARIO(procedures_replace, 2)
 {
     struct test_file single = {.name = "single", .seed = seed, .size = 100, .copies = 1};
-    start_with_files(seed, (struct network_plan){.version = 5, .nodes = 3 + seed % 2, .users = 1});
+    start_with_files(seed, (struct network_plan){.nodes = 3 + seed % 2, .users = 1});
     most_left = 0;
     for (uint32_t i = 0; i < network.node_cnt; i++) SIM_CHECK(!replace_disk(network.nodes[i], (seed + 1) >> i & 1), "node %u is not resolved", i);
     SIM_CHECK(most_left, "nothing was counted");
@@ -161,7 +175,7 @@ static uint32_t leaving(void)
 
 SCENARIO(procedures_shed, 1)
 {
-    start_with_files(seed, (struct network_plan){.version = 5, .nodes = 3, .users = 1});
+    start_with_files(seed, (struct network_plan){.nodes = 3, .users = 1});
     struct daemon *full = network.nodes[0];
     USER_DOES(network.operator, action_shrink, full);
     SIM_CHECK(process_run(full->machine, run_shed, full, NULL) == DSDN_E_INCOMPLETE && !leaving(), "it shed without a successor");
@@ -185,10 +199,21 @@ SCENARIO(procedures_shed, 1)
     network_end();
 }
 
+SCENARIO(shedding_spares_a_fuller_node, 1)
+{
+    start_with_files(seed, (struct network_plan){.nodes = 3, .users = 1});
+    struct daemon *large = network.nodes[0], *small = node_add();
+    SIM_AWAIT(dsdn_node_find(state(), small->key.public_key) != DSDN_NO_ROW && row_of(small)->on_ring, 2 * HOUR);
+    USER_DOES(network.operator, action_shrink, small);
+    sim_run(MINUTE);
+    SIM_CHECK(process_run(large->machine, run_shed, large, NULL) == DSDN_E_INCOMPLETE && row_of(large)->replica_cnt, "it filled a smaller node");
+    network_end();
+}
+
 /* The node is paid before anything moves, and stops when its successors die and others take their places. */
 SCENARIO(procedures_shed_diverted, 1)
 {
-    start_with_files(seed, (struct network_plan){.version = 5, .nodes = 3, .users = 1, .parameters = "collect_ms=14400000"});
+    start_with_files(seed, (struct network_plan){.nodes = 3, .users = 1, .parameters = "collect_ms=14400000"});
     struct daemon *full = network.nodes[0];
     USER_DOES(network.operator, action_shrink, full);
     SIM_AWAIT(!dsdn_handover_timely(state(), dsdn_node_find(state(), full->key.public_key)), 2 * HOUR);

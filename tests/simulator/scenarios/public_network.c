@@ -106,7 +106,7 @@ static int action_keep_paying(struct dsdn *client, void *done, struct dsdn_error
 /* A member's turn begins with transactions that are due, and its last probes of the nodes are too old to assign a chunk. */
 SCENARIO(busy_committee_places_chunks, 1)
 {
-    enum { PAYERS = 4, UPLOADS = 3 };
+    enum { PAYERS = 4, UPLOADS = 6 };
     struct process *payers[PAYERS];
     bool done = false;
     network_create(seed, (struct network_plan){.committee = 7, .users = PAYERS + 1, .nodes = 4});
@@ -115,9 +115,27 @@ SCENARIO(busy_committee_places_chunks, 1)
         payers[i] = user_start(network.users[i + 1], action_keep_paying, &done);
         sim_run(4 * SECOND);
     }
-    for (int i = 0; i < UPLOADS; i++) pay_and_upload();
+    for (int i = 0; i < UPLOADS; i++) {
+        uint64_t begun_ms = sim.now_ms;
+        USER_DOES(network.users[0], action_put, (&(struct test_file){.name = "file", .seed = begun_ms, .size = 5000}));
+        SIM_CHECK(sim.now_ms - begun_ms < 33 * SECOND, "an upload took %llu ms", ULL(sim.now_ms - begun_ms));
+    }
     done = true;
     for (uint32_t i = 0; i < PAYERS; i++) SIM_AWAIT(!process_status(payers[i])->running, MINUTE);
+    network_end();
+}
+
+/* Some of the payments become due just before a turn ends. */
+SCENARIO(committee_does_not_pause_between_turns, 1)
+{
+    network_create(seed, (struct network_plan){.committee = HOSTS, .users = 1});
+    network_start();
+    for (int i = 0; i < 100; i++) {
+        sim_run(sim_between(1, 5 * SECOND));
+        uint64_t begun_ms = sim.now_ms;
+        USER_DOES(network.users[0], action_pay, NULL);
+        SIM_CHECK(sim.now_ms - begun_ms < 15 * SECOND, "payment %d took %llu ms", i, ULL(sim.now_ms - begun_ms));
+    }
     network_end();
 }
 

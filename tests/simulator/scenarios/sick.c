@@ -54,6 +54,7 @@ static void try_each_sickness(uint64_t seed, uint32_t committee)
         SIM_AWAIT(reports(node, "ready") && row_of(node)->on_ring, 2 * MINUTE);
         SIM_CHECK(!row_of(node)->absent_ms, "the node's replicas were given up");
     }
+    SIM_CHECK(machine_logged(network.coordinator->machine, "its clock is wrong"), "the coordinator does not learn of a wrong clock");
     SIM_CHECK(slowest_ms <= 2 * slowest_usual_ms, "an upload took %llu ms", (unsigned long long)slowest_ms);
     network_end();
 }
