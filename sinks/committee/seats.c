@@ -273,7 +273,7 @@ int dsdn_seats_work(struct dsdn_seats *s, struct dsdn_view proposal, uint64_t ti
         .look = true,
         .height = batch.header.origin.height,
         .lag_max = (uint64_t)DSDN_SETTING(state_of(s), origin_lag_max),
-        .until_ms = now_ms + (here.turn.ends_ms > time_ms ? here.turn.ends_ms - time_ms : 0)};
+        .until_ms = now_ms + (here.turn.ends_ms - time_ms)};
     dsdn_batch_message(batch.bytes, work.digest);
     s->session_next = work.sequence;
     return dsdn_lead_begin(s->lead, here.members, &work, now_ms, &s->session, error);

@@ -191,7 +191,7 @@ static void a_second_share_of_one_group_is_ignored(void **state)
     assert_null(dsdn_seats_view(seats).members);
 }
 
-static void a_rollback_replaces_the_session_and_a_late_one_has_no_time(void **state)
+static void a_rollback_replaces_the_session_and_none_begins_late_in_a_turn(void **state)
 {
     (void)state;
     struct dsdn_lead_end ended;
@@ -201,8 +201,11 @@ static void a_rollback_replaces_the_session_and_a_late_one_has_no_time(void **st
     assert_true(leads_at(400) && starts_session(EPOCH, 1, 100));
     head->sequence = 0;
     need(dsdn_seats_work(seats, batch_of(EPOCH, 0), SLOT_MS + 1, 100, &error));
-    assert_true(dsdn_seats_ended(seats, 100, &ended, &receipts));
-    assert_true(ended.work.sequence == 0 && ended.work.until_ms == 100);
+    need(dsdn_seats_work(seats, batch_of(EPOCH, 0), SLOT_MS - SLOT_MS / 5 + 1, 100, &error));
+    assert_false(dsdn_seats_ended(seats, 100 + SLOT_MS, &ended, &receipts));
+    need(dsdn_seats_work(seats, batch_of(EPOCH, 0), SLOT_MS - SLOT_MS / 5, 100, &error));
+    assert_true(dsdn_seats_ended(seats, 100 + SLOT_MS, &ended, &receipts));
+    assert_true(ended.work.sequence == 0 && ended.work.until_ms == 100 + SLOT_MS / 5);
 }
 
 static void count_bytes(void *self, struct dsdn_view bundles)
@@ -275,7 +278,7 @@ int main(void)
         TEST(one_current_proposal_is_signed_at_a_time_until_the_turn_ends),
         TEST(an_expired_batch_no_longer_decides_the_committee),
         TEST(a_second_share_of_one_group_is_ignored),
-        TEST(a_rollback_replaces_the_session_and_a_late_one_has_no_time),
+        TEST(a_rollback_replaces_the_session_and_none_begins_late_in_a_turn),
         TEST(the_first_sequencer_may_pass_on_transactions_without_a_seat),
         TEST(a_session_names_the_view_the_origin_and_the_digest_of_its_batch),
     };
