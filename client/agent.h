@@ -58,6 +58,8 @@ struct dsdn {
     void (*applied)(void *self, const struct dsdn_prepared *batch); /* may be NULL */
     void *self;
     struct tracker tracker;
+    struct read_payer *reads;   /* pays for `transfers` (downloads.h); may be NULL */
+    uint64_t marked_date_ms;    /* the deletion date before the call spent anything (funds.h); 0: not noted */
     bool as_work_account;       /* `key` and the home are those of work_account.h */
     uint64_t nonce;             /* the highest that was handed out */
     struct tracker_result sent; /* of the transaction that was submitted last */

@@ -75,7 +75,12 @@ struct dsdn_options {
     /* Joins a peer network: a ticket, the name of a network, or a peer as HOST[:PORT].  The client then needs no genesis, coordinator
      * or Celestia node.  The first call that uses the network saves it in HOME/dsdn.toml, as `dsdn init --join` does. */
     const char *join;
+
+    /* The most that this home pays nodes for downloads in a calendar month; default 250 tokens.  Beyond it, or with
+     * DSDN_READ_BUDGET_NONE, downloads continue at the nodes' free rate. */
+    uint64_t read_budget;
 };
+#define DSDN_READ_BUDGET_NONE 1u
 
 /* dsdn_open copies the options and loads the key.  It does not use the network.  *client is NULL after a failure. */
 int dsdn_open(const struct dsdn_options *options, struct dsdn **client, struct dsdn_error *error);
@@ -243,6 +248,20 @@ int dsdn_pay_rent(struct dsdn *client, const uint8_t *owner, uint64_t amount, st
 int dsdn_renew_rent(struct dsdn *client, const uint8_t *owner, uint32_t days, uint64_t limit, uint64_t *paid, struct dsdn_error *error);
 /* amount 0: all that can be withdrawn. */
 int dsdn_withdraw_rent(struct dsdn *client, uint64_t amount, struct dsdn_error *error);
+
+/* All that the client's key owns, with its spaces and the files of its workloads. */
+struct dsdn_funds {
+    size_t struct_size;
+    uint64_t total;        /* the balances and the unused rent */
+    uint64_t deletion_ms;  /* when the first lease ends, after all renewals; UINT64_MAX: never */
+    uint64_t fees_per_day; /* recent fees, which that date allows for */
+    bool renews;           /* every lease that has data renews itself */
+};
+int dsdn_get_funds(struct dsdn *client, struct dsdn_funds *funds, struct dsdn_error *error);
+
+/* From protocol 6.0.0 on, the first write makes the rent of the key and its spaces renew from its account.  dsdn_set_renewal turns
+ * that off or on again, for every home of the key.  USAGE: the network is older. */
+int dsdn_set_renewal(struct dsdn *client, bool on, struct dsdn_error *error);
 
 /* ---- workloads ---- */
 
