@@ -40,6 +40,9 @@ struct dsdn {
     struct follower follower;
     struct log_copy copy; /* the follower's directory */
     struct outage outage;
+    /* Called if a row cannot be fetched, for a program that ends there.  NULL: the call fails when it next waits, submits or ends. */
+    void (*row_lost)(void *self, const struct dsdn_error *why);
+    bool told_trust;                /* the user knows whose signatures are trusted */
     bool connected;                 /* the follower is open, and has caught up */
     uint64_t followed_ms;           /* when the log was last read */
     uint64_t writes_seen;           /* the counter in the lock file, as of the follower's state */
@@ -96,6 +99,8 @@ int client_follower_options(const struct dsdn_options *o, struct follower_option
 /* agent_begin starts a call: it follows the log to its end, or during an outage as far as it can (outage.h).  If it succeeds,
  * agent_end is due, which returns rc.  Calls nest, except one that writes inside one that only reads. */
 int agent_begin(struct dsdn *a, enum agent_use use, struct dsdn_error *error);
+/* agent_begin_light is for a call that can work on a partial state (statemachine/partial.h), without the log. */
+int agent_begin_light(struct dsdn *a, enum agent_use use, struct dsdn_error *error);
 int agent_end(struct dsdn *a, int rc);
 void agent_disconnect(struct dsdn *a);
 

@@ -79,6 +79,10 @@ struct dsdn_options {
     /* The most that this home pays nodes for downloads in a calendar month; default 250 tokens.  Beyond it, or with
      * DSDN_READ_BUDGET_NONE, downloads continue at the nodes' free rate. */
     uint64_t read_budget;
+
+    /* Verify the whole log and keep the whole state.  By default a client that has joined a peer network and has no `da` fetches only
+     * the rows that it needs, and trusts the validators' signatures on their root (docs/explanation/light-clients.md). */
+    bool full;
 };
 #define DSDN_READ_BUDGET_NONE 1u
 

@@ -114,6 +114,8 @@ struct dsdn_table {
     uint32_t row_end, live_cnt, row_cap, free_cnt, row_size;
     bool track;     /* mark rows that change: somebody will ask for a root, a fingerprint or the changes */
     bool indexed;   /* has ordered indexes or a ring */
+    bool partial;   /* it may lack rows that exist (partial.h) */
+    bool recorded;  /* old values of its rows are kept (history.h) */
 
     const struct dsdn_table_desc *desc;
     struct dsdn_state *state;
@@ -149,6 +151,9 @@ static inline uint8_t *dsdn_row_at(const struct dsdn_table *t, uint32_t row, uin
     return t->rows + (size_t)row * row_size;
 }
 
+/* Slow path of dsdn_table_find: asks the source of a partial table. */
+__attribute__((cold)) uint32_t dsdn_table_fetch(const struct dsdn_table *t, const uint8_t *key);
+
 /* dsdn_table_find returns the row with this key, or DSDN_NO_ROW.  key_len and row_size are the table's
  * (constants at every typed call, so the comparison is inlined); hash is dsdn_key_hash of the key. */
 static inline uint32_t dsdn_table_find(const struct dsdn_table *t, const uint8_t *key, uint32_t key_len,
@@ -157,7 +162,7 @@ static inline uint32_t dsdn_table_find(const struct dsdn_table *t, const uint8_t
     uint32_t tag = (uint32_t)hash;
     for (uint64_t i = tag & t->slot_mask;; i = (i + 1) & t->slot_mask) {
         uint64_t slot = t->slots[i];
-        if (!slot) return DSDN_NO_ROW;
+        if (!slot) return t->partial ? dsdn_table_fetch(t, key) : DSDN_NO_ROW;
         if ((uint32_t)(slot >> 32) != tag) continue;
         const uint8_t *row = dsdn_row_at(t, (uint32_t)slot - 1, row_size);
         if (key_len == 32 ? dsdn_equal32(row, key) : memcmp(row, key, key_len) == 0)

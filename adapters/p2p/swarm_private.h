@@ -7,7 +7,7 @@
 #include "log/source.h"
 
 enum {
-    PROTOCOLS_MAX = 16,
+    PROTOCOLS_MAX = 24,
     CONGESTED_BYTES = 512 << 10,
     QUEUE_MAX = 2 << 20,        /* what responses can add to a congested link before it is closed */
     UNFINISHED_MAX = 32 << 20,  /* of messages that nobody asked for, on all links */

@@ -22,6 +22,7 @@ struct options {
     } excludes;
     const char *exclude_from;
     const char *trusted_header, *trusted_state;
+    bool full;
     const char *public_da; /* what a coordinator advertised: used when there is no `da`, and never sent a token */
     uint64_t copies, offset, len, timeout_s, gas_price, days;
     uint64_t min_days; /* 0: not given, as for days and copies */

@@ -460,6 +460,11 @@ bool follower_read(struct follower *f, uint64_t sequence, struct dsdn_buffer *bu
     return !rc;
 }
 
+void follower_status(const struct follower *f, struct dsdn_follow_status *status)
+{
+    dsdn_follow_status(f->follow, status);
+}
+
 const struct dsdn_state *follower_state(const struct follower *f)
 {
     return dsdn_engine_state(dsdn_follow_engine(f->follow));

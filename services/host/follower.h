@@ -19,6 +19,7 @@
 #include <signal.h>
 
 struct checkpoints;
+struct light;
 struct p2p;
 
 struct follower_options {
@@ -74,6 +75,7 @@ struct follower {
     struct dsdn_router router;
     struct dsdn_da *da; /* the router's primary; the same object until follower_close */
     struct dsdn_follow *follow;
+    struct light *light; /* not NULL: rows are read by proof (light.h), and there is no `da`, `follow` or `fallback` */
     struct dsdn_follow_report report; /* of opening the log */
     bool unsynced;
     bool lent; /* a job is using the log, so it is not read for peers */
@@ -117,6 +119,9 @@ int follower_catch_up(struct follower *f, uint32_t patience_ms, struct dsdn_erro
 
 /* follower_read is dsdn_store_read for callers that can do without the batch.  Damage is marked, and kept in f->damage. */
 bool follower_read(struct follower *f, uint64_t sequence, struct dsdn_buffer *buffer, struct dsdn_record *record);
+
+/* follower_status is dsdn_follow_status, also for a follower that reads rows by proof. */
+void follower_status(const struct follower *f, struct dsdn_follow_status *status);
 
 /* The applied state, until the next turn. */
 const struct dsdn_state *follower_state(const struct follower *f);

@@ -163,6 +163,8 @@ int host_open_p2p(struct host *host, const struct p2p_options *options, struct d
 
 /* host_open_log opens the log in options->data.  shelf: where certificates of the fallback layers are kept, or NULL. */
 int host_open_log(struct host *host, struct dsdn_shelf *shelf, struct dsdn_error *error);
+/* host_open_light is for a service that can work on a partial state (light.h).  It opens the log if that is not possible. */
+int host_open_light(struct host *h, struct dsdn_error *error);
 /* host_follower_options is for a service that calls follower_open itself instead, and does not use `post`. */
 struct follower_options host_follower_options(struct host *host);
 

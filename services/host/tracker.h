@@ -26,6 +26,7 @@ struct tracker_result {
     struct dsdn_error error; /* why it was not applied; safe to print */
 };
 
+struct follower;
 struct tracked;
 
 /* The owner sets the first four members and leaves the rest zero. */
@@ -35,6 +36,7 @@ struct tracker {
     void (*waits)(void *self, const char *why);                     /* after each response; NULL: a coordinator is available */
     void *self;
     struct tracked *pending; /* oldest first */
+    const struct follower *follower; /* set by an owner whose follower may read rows by proof */
 };
 
 /* tracker_submit copies the bundle and starts to send it.  *result becomes PENDING, with its hash.  AGAIN: too many are

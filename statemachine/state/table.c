@@ -2,6 +2,7 @@
 
 #include "statemachine/group.h"
 #include "statemachine/ordered.h"
+#include "statemachine/partial.h"
 #include "statemachine/state/ring_internal.h"
 #include "statemachine/state/memory_files.h"
 #include "statemachine/state/sparse.h"
@@ -231,6 +232,7 @@ void dsdn_walk_seek(struct dsdn_walk *w, const struct dsdn_table *t, uint32_t in
 {
     uint8_t start[2 * DSDN_KEY_MAX] = {0};
     bool folds = t->index_form[index] & INDEX_FOLDS;
+    dsdn_table_need_range(t, index, prefix, prefix_len);
     w->table = t;
     w->index = index;
     w->prefix_len = prefix_len;
@@ -296,6 +298,12 @@ void dsdn_walk_fetch(const struct dsdn_walk *w, uint32_t cnt)
 }
 
 /* ---- rows ---- */
+
+uint32_t dsdn_table_fetch(const struct dsdn_table *t, const uint8_t *key)
+{
+    struct dsdn_partial *p = (struct dsdn_partial *)t->state;
+    return p->find(p, t->number, key);
+}
 
 static int grow(struct dsdn_table *t, int which, size_t want, bool sparse, struct dsdn_error *error)
 {

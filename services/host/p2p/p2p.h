@@ -92,9 +92,12 @@ struct p2p {
     struct routing *routing; /* adapters/p2p/routing.h */
     struct guests *guests;   /* adapters/p2p/guests.h; NULL: it does not listen */
     struct soft *soft;       /* adapters/p2p/soft.h */
+    struct p2p_rows *rows;
+    struct light *light; /* in place of `follower` (services/host/light.h) */
 
     uv_timer_t timer;
     uv_poll_t *watcher; /* on the owner's loop */
+    bool turning;       /* a protocol is at work, so p2p_turn must not be called */
     uint64_t ticked_ms;
     struct rate ban_lines, withholding_lines;
     struct p2p_known known[P2P_KNOWN];
