@@ -70,6 +70,7 @@ struct audit_options {
     uint64_t archive_format; /* 0: the newest */
     struct audit_wasi wasi;
     const char *types, *validator; /* --type, --validator */
+    bool no_cache;
 };
 
 /* ---- for the files of the library ---- */

@@ -64,6 +64,7 @@ int client_follower_options(const struct dsdn_options *o, struct follower_option
     follower->url = o->da ? o->da : o->public_da;
     follower->token_file = o->da ? o->token_file : NULL;
     follower->trusted = o->trusted_state;
+    follower->short_lived = true;
     /* public_da comes from a coordinator, which must not be able to choose who gets the token. */
     follower->without_token = !o->da || (!o->token_file && !o->use_environment);
     follower->without_tuning = !o->use_environment;

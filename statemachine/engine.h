@@ -88,6 +88,9 @@ void dsdn_engine_observe(struct dsdn_engine *e, dsdn_observer *step, void *self)
 int dsdn_engine_changes(const struct dsdn_engine *e, const struct dsdn_old_value **rows, uint32_t *cnt,
                         struct dsdn_error *error);
 
+/* dsdn_engine_forget_changes empties that list.  An observer that calls it gets the changes of each step.  Not with options.fingerprint. */
+void dsdn_engine_forget_changes(struct dsdn_engine *e);
+
 /* The row-change hash of the newest batch: H("dsdn/changes/1", for every changed row in order of (table id,
  * key hash): table id u16 || key hash || old value hash || new value hash; absent = zero bytes).  Needs
  * options.fingerprint. NO_MEMORY when there was none for it: the batch is applied all the same, its hash is

@@ -89,6 +89,9 @@ struct dsdn_follow_options {
     enum dsdn_follow_scratch scratch;
     bool fingerprint; /* `applied` calls dsdn_engine_fingerprint */
     bool event_ids;   /* `applied` reads p->event_id_sum */
+    /* The directory is opened for every command.  Opening then checks the follower's own checkpoints by their checksums only, and
+     * writes a new one after a long replay. */
+    bool short_lived;
     struct dsdn_workers *workers; /* shared with the caller, and outliving the follower; NULL: it has `jobs` of its own */
 };
 

@@ -48,6 +48,9 @@ struct dsdn_cell {
  * order. Returns how many; a failure of the text sticks to it. */
 uint32_t dsdn_row_cells(struct dsdn_text *text, const struct dsdn_state *s, uint32_t table, uint32_t row,
                         struct dsdn_cell cells[DSDN_CELLS_MAX]);
+/* dsdn_value_cells does the same for a key and a value that passes dsdn_value_check. */
+uint32_t dsdn_value_cells(struct dsdn_text *text, const struct dsdn_table_desc *const *tables, uint32_t table, const uint8_t *key,
+                          const uint8_t *value, size_t len, struct dsdn_cell cells[DSDN_CELLS_MAX]);
 
 /* dsdn_key_text writes key text (outside the rules for commas). */
 void dsdn_key_text(struct dsdn_text *text, const struct dsdn_table_desc *desc, const uint8_t *key);

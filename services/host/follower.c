@@ -39,6 +39,7 @@ static int open_log(struct follower *f, const char *dir, struct dsdn_error *erro
                                          .advance = true,
                                          .attested = true,
                                          .attests = f->options.attests,
+                                         .short_lived = f->options.short_lived,
                                          .applied = f->options.applied,
                                          .changes = f->options.changes,
                                          .self = f->options.self};

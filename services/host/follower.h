@@ -47,6 +47,7 @@ struct follower_options {
     bool subscribe;            /* adapters/primary.h, as is the next */
     uint32_t timeout_ms;
     bool attests; /* this program declares roots (statemachine/follow.h) */
+    bool short_lived; /* as in statemachine/follow.h */
     uint32_t poll_ms; /* 0: 1,000 */
     const char *fallback; /* layers to read from while the primary is away (layer.h); NULL: those of `coordinators` */
     struct dsdn_shelf *shelf; /* for their certificates; NULL: they are not kept */

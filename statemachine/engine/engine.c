@@ -484,6 +484,11 @@ int dsdn_engine_changes(const struct dsdn_engine *e, const struct dsdn_old_value
     return DSDN_OK;
 }
 
+void dsdn_engine_forget_changes(struct dsdn_engine *e)
+{
+    dsdn_changes_forget(&e->state);
+}
+
 int dsdn_engine_fingerprint(const struct dsdn_engine *e, uint8_t out[32], struct dsdn_error *error)
 {
     if (!e->fingerprint_known)

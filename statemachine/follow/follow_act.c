@@ -221,7 +221,8 @@ static int apply(struct dsdn_follow *f, const struct dsdn_action *a, struct dsdn
     }
     struct dsdn_error failed = DSDN_ERROR_INIT;
     f->grown_bytes += a->bytes.len;
-    bool due = checkpoint_due(f, a->sequence + 1);
+    bool repeated = known && f->options.short_lived; /* an earlier command has been here */
+    bool due = !repeated && checkpoint_due(f, a->sequence + 1);
     if (due && dsdn_follow_checkpoint(f, &failed)) {
         dsdn_error_in(&failed, a->sequence); /* it costs time later, not the log: told, and gone on without */
         tell(f, DSDN_FOLLOW_ALARM, a->sequence)->error = failed;

@@ -160,7 +160,7 @@ void dsdn_follow_checkpoint_forget(struct dsdn_follow *f, size_t at);
 void dsdn_follow_checkpoint_path(const struct dsdn_follow *f, char out[FOLLOW_PATH + 64], uint64_t next);
 /* Record in the index that the checkpoint which the log starts from is verified. */
 void dsdn_follow_vouch_first(struct dsdn_follow *f);
-/* Make an engine from one checkpoint, with every check. */
+/* Make an engine from one checkpoint. */
 int dsdn_follow_restore(struct dsdn_follow *f, const struct follow_checkpoint *c, struct dsdn_engine **engine,
                         struct dsdn_error *error);
 /* Write DIR/follow if the settled point moved. */

@@ -271,7 +271,10 @@ int dsdn_follow_restore(struct dsdn_follow *f, const struct follow_checkpoint *c
                         struct dsdn_engine **engine, struct dsdn_error *error)
 {
     struct dsdn_engine_options options = dsdn_follow_engine_options(f);
-    struct dsdn_checkpoint_options restore = {.engine = &options, .verify = true, .threads = f->options.jobs};
+    /* The checkpoint that a log starts from came from elsewhere, and dsdn_follow_vouch_first relies on its full check. */
+    bool by_checksum = f->options.short_lived && c->next != f->first && !dsdn_zero32(c->root);
+    struct dsdn_checkpoint_options restore = {
+        .engine = &options, .expect_root = by_checksum ? c->root : NULL, .verify = !by_checksum, .threads = f->options.jobs};
     struct dsdn_checkpoint_info info;
     char path[FOLLOW_PATH + 64];
     dsdn_follow_checkpoint_path(f, path, c->next);
@@ -469,6 +472,15 @@ static int load_state(struct dsdn_follow *f, struct dsdn_follow_report *report, 
     return dsdn_follow_state_at(f, f->root.next, &f->engine, report, error);
 }
 
+/* Every later command would repeat the replay that opening has just done.  A failure costs only that time. */
+static void shorten_next_opening(struct dsdn_follow *f)
+{
+    enum { REPLAY_BYTES_MIN = 256 << 10, STATE_SHARE = 8 }; /* replaying this share of the state's size takes nearly as long as a restore */
+    if (f->grown_bytes < REPLAY_BYTES_MIN || f->grown_bytes < dsdn_checkpoint_least_bytes(f->engine) / STATE_SHARE) return;
+    dsdn_follow_checkpoints_cut(f, f->root.next - 1); /* one that is there did not restore */
+    (void)dsdn_follow_checkpoint(f, NULL);
+}
+
 static int start(struct dsdn_follow *f, struct dsdn_follow_report *report, struct dsdn_error *error)
 {
     int rc = f->options.advance ? dsdn_follow_switch_finish(f, error) : DSDN_OK;
@@ -493,6 +505,7 @@ static int start(struct dsdn_follow *f, struct dsdn_follow_report *report, struc
         return dsdn_fail_at(error, DSDN_E_CHAIN, f->dir, DSDN_NO_OFFSET,
                             "the log does not match the recorded final state after %llu batches",
                             (unsigned long long)f->root.next);
+    if (f->options.short_lived) shorten_next_opening(f);
     begin_reading(f);
     if (unrecorded) f->start = f->want;
     rc = dsdn_follow_era_room(f, error);

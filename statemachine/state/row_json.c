@@ -346,11 +346,17 @@ uint32_t dsdn_row_cells(struct dsdn_text *text, const struct dsdn_state *s, uint
     const struct dsdn_table_desc *descs[DSDN_STATE_TABLES_MAX];
     const uint8_t *key = dsdn_row_at(t, row, t->desc->row_size);
     uint8_t value[DSDN_VALUE_MAX];
-    uint32_t cnt = 0;
     for (uint32_t i = 0; i < s->table_cnt; i++) descs[i] = s->tables[i].desc;
-    const uint8_t *p = value, *end = value + t->desc->encode(s, key, value, NULL);
+    return dsdn_value_cells(text, descs, table, key, value, t->desc->encode(s, key, value, NULL), cells);
+}
+
+uint32_t dsdn_value_cells(struct dsdn_text *text, const struct dsdn_table_desc *const *tables, uint32_t table, const uint8_t *key,
+                          const uint8_t *value, size_t len, struct dsdn_cell cells[DSDN_CELLS_MAX])
+{
+    const uint8_t *p = value, *end = value + len;
+    uint32_t cnt = 0;
     dsdn_text_clear(text);
-    for (const struct dsdn_column *c = t->desc->columns(); c->name && cnt < DSDN_CELLS_MAX; c++) {
+    for (const struct dsdn_column *c = tables[table]->columns(); c->name && cnt < DSDN_CELLS_MAX; c++) {
         struct dsdn_cell *cell = &cells[cnt++];
         *cell = (struct dsdn_cell){.at = text->len};
         if (c->key) {
@@ -358,8 +364,8 @@ uint32_t dsdn_row_cells(struct dsdn_text *text, const struct dsdn_state *s, uint
             key += c->max;
         } else {
             bool there = !c->added || p < end;
-            cell_of(text, descs, c, there ? p : unset, cell);
-            if (there) p += column_len(descs, c, p, end);
+            cell_of(text, tables, c, there ? p : unset, cell);
+            if (there) p += column_len(tables, c, p, end);
         }
         cell->len = text->len - cell->at;
     }
