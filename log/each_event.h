@@ -45,7 +45,7 @@
 #ifndef END_EVENT
 #define END_EVENT(id)
 #endif
-#include DSDN_EVENTS_DEF
+#include "log/lists/include_events.h"
 #undef RECORD
 #undef END_RECORD
 #undef FAMILY

@@ -82,7 +82,10 @@
     X(72, UNVERIFIED, 6, "a checkpoint or header could not be linked to a trusted root",                           \
       "For a checkpoint, pass --expect-root with a root that you trust. If the header is older than the "          \
       "trusting period, pass a newer one with --trusted-header HEIGHT:HASH, or use --state from a run within "     \
-      "the last week.")
+      "the last week.")                                                                                            \
+    X(73, CATALOGUE, 6, "the log's catalogue is missing, or its module cannot be used",                            \
+      "Pass the module with --catalogue FILE.so. It must have been built with the headers of this release (see "   \
+      "docs/reference/catalogues.md).")
 
 enum dsdn_error_code {
     DSDN_OK = 0,

@@ -63,7 +63,7 @@ endif()
 
 # Public headers.  Of the rooms of roles/ these are the lists that make its structs, what reads the network's state, and the
 # catalogue of the example.
-file(GLOB headers RELATIVE ${root} CONFIGURE_DEPENDS ${root}/log/*.h ${root}/log/*.def ${root}/statemachine/*.h
+file(GLOB headers RELATIVE ${root} CONFIGURE_DEPENDS ${root}/log/*.h ${root}/log/*.def ${root}/log/lists/*.h ${root}/statemachine/*.h
      ${root}/statemachine/*.def ${root}/roles/*.h ${root}/roles/*.def ${root}/roles/*/*.def ${root}/roles/*/queries.h
      ${root}/roles/storage/placement.h ${root}/roles/duties/duties.h ${root}/roles/neutral/neutral.h
      ${root}/roles/receipts/pot.h ${root}/roles/matrix/proof.h ${root}/roles/fixture/fixture.h)

@@ -99,7 +99,8 @@ struct dsdn_op {
     uint8_t touches;                    /* how many keys the event touches: */
     uint8_t table[DSDN_EVENT_KEYS_MAX]; /* table number of each, */
     uint8_t embedded;                   /* enum dsdn_embedded_verdict (dsdn_prepare_embedded) */
-    uint64_t hash[DSDN_EVENT_KEYS_MAX]; /* and its hash */
+    bool left_out;                      /* for what-if questions: it is not reduced, and is NOT_AUTHORISED */
+    uint64_t hash[DSDN_EVENT_KEYS_MAX]; /* the hash of each key */
     const uint8_t *author;              /* of its bundle, 32 bytes */
     const struct dsdn_hint *hint;       /* NULL: none (dsdn_prepare_hints) */
 };
@@ -227,6 +228,9 @@ struct dsdn_catalogue {
      * fill p->hints[i] and point p->ops[i].hint at it.  The events are canonical, but their signatures may be unchecked.
      * A reducer must come to the same outcome and the same rows with and without a hint.  NULL: no hints. */
     void (*hint)(struct dsdn_prepared *const *batches, uint32_t cnt);
+    /* It comes from a module, and the sequencer may run another build of that.  An event that it cannot decode therefore stops
+     * the replay with UPGRADE_REQUIRED, instead of making the batch invalid. */
+    bool loaded;
 };
 
 /* dsdn_catalogue_version: UPGRADE_REQUIRED when this program does not know a protocol version.  Versions are known by

@@ -5,11 +5,19 @@
  * PREFIX_reducers[]`.  An event without a reducer does not link. */
 
 #include "statemachine/catalogue.h"
+#include "statemachine/system.h"
 
 /* Lets the compiler drop the check of a text where `prepare` has made it. */
 __attribute__((pure)) bool dsdn_text_valid(const uint8_t *bytes, size_t len); /* NOLINT(readability-redundant-declaration) */
 
 #define DSDN_EV(kind, name) DSDN_PASTE(DSDN_EVENTS_PREFIX, kind, name)
+
+/* The system's table `deadline` is known whatever DSDN_TABLE_NUMBER makes of names: only for it does the first argument below
+ * expand to two. */
+#define DSDN_SYSTEM_TABLE_deadline        0, dsdn_sys_TABLE_deadline
+#define DSDN_SECOND_(first, second, ...)  second
+#define DSDN_SECOND(...)                  DSDN_SECOND_(__VA_ARGS__)
+#define DSDN_INSERTED_TABLE(table)        DSDN_SECOND(DSDN_SYSTEM_TABLE_##table, DSDN_TABLE_NUMBER(table), 0)
 
 /* Strict decoding, key hashes and rows to reserve; then decoding and reducing.  The compiler drops what is
  * not used of the first. */
@@ -29,7 +37,7 @@ __attribute__((pure)) bool dsdn_text_valid(const uint8_t *bytes, size_t len); /*
         op->table[n] = (uint8_t)DSDN_TABLE_NUMBER(table_name);                                               \
         op->hash[n++] = dsdn_key_hash_pair(key, e.field, e.other);
 #define EACH(list)           e.list.count
-#define INSERTS(table, rows) reserve[DSDN_TABLE_NUMBER(table)] += (rows);
+#define INSERTS(table, rows) reserve[DSDN_INSERTED_TABLE(table)] += (rows);
 #define END_EVENT(id)                                                                                        \
         op->touches = (uint8_t)n;                                                                            \
         return true;                                                                                         \

@@ -4,6 +4,9 @@
 #include "roles/fixture/fixture.h"
 #include "roles/neutral/bench_file.h"
 #include "roles/neutral/neutral.h"
+#include "statemachine/catalogue_name.h"
+
+#include <ctype.h>
 
 enum { CATALOGUES_MAX = 8 };
 enum { PROOF_TABLE_AT = 8 }; /* docs/formats/proof.md */
@@ -26,9 +29,25 @@ static bool starts_with(struct dsdn_view text, const char *prefix)
     return !len || (text.len >= len && memcmp(text.bytes, prefix, len) == 0);
 }
 
+/* False: the genesis names no catalogue.  The name is safe to print. */
+static bool name_in(struct dsdn_view profile, char name[DSDN_CATALOGUE_NAME_MAX + 2])
+{
+    size_t len = 0;
+    if (!starts_with(profile, DSDN_CATALOGUE_PREFIX)) return false;
+    for (size_t at = strlen(DSDN_CATALOGUE_PREFIX); at < profile.len && len <= DSDN_CATALOGUE_NAME_MAX; at++) {
+        uint8_t c = profile.bytes[at];
+        if (c == '\n') break;
+        name[len++] = (char)(isascii(c) && isgraph(c) ? c : '?');
+    }
+    name[len] = 0;
+    return true;
+}
+
 static bool matches(const struct catalogue_entry *entry, const struct dsdn_ev_genesis_declared *genesis)
 {
     const char *id = entry->network_id;
+    char name[DSDN_CATALOGUE_NAME_MAX + 2];
+    if (name_in(genesis->profile, name)) return strcmp(name, entry->catalogue->name) == 0;
     return starts_with(genesis->profile, entry->profile) &&
            (!id || (genesis->network_id.len == strlen(id) && starts_with(genesis->network_id, id)));
 }
@@ -44,6 +63,21 @@ const struct catalogue_entry *catalogue_choose(const struct catalogue_entry *lis
 const struct dsdn_catalogue *catalogue_of_genesis(const struct dsdn_genesis *genesis)
 {
     return catalogue_choose(catalogues, genesis)->catalogue;
+}
+
+int catalogue_check(const struct dsdn_genesis *genesis, struct dsdn_error *error)
+{
+    const struct catalogue_entry *chosen = catalogue_choose(catalogues, genesis), *loaded = catalogues;
+    char name[DSDN_CATALOGUE_NAME_MAX + 2];
+    while (loaded->catalogue && !loaded->module) loaded++;
+    bool missing = name_in(genesis->event.profile, name) && strcmp(name, chosen->catalogue->name) != 0;
+    if (loaded->module && !chosen->module)
+        return dsdn_fail(error, missing ? DSDN_E_CATALOGUE : DSDN_E_USAGE, "this log uses the catalogue %s, but --catalogue %s has %s",
+                         missing ? name : chosen->catalogue->name, loaded->module->path, loaded->catalogue->name);
+    if (missing)
+        return dsdn_fail(error, DSDN_E_CATALOGUE,
+                         "this log uses the catalogue %s, which is not built in; pass its module with --catalogue FILE.so", name);
+    return DSDN_OK;
 }
 
 const struct dsdn_catalogue *catalogue_of_proof(const uint8_t *proof, size_t len)
@@ -93,4 +127,9 @@ const char *catalogue_time_unit(const struct dsdn_catalogue *catalogue)
 const struct catalogue_view *catalogue_view(const struct dsdn_catalogue *catalogue)
 {
     return entry_of(catalogue)->view;
+}
+
+const struct catalogue_module *catalogue_module(const struct dsdn_catalogue *catalogue)
+{
+    return entry_of(catalogue)->module;
 }

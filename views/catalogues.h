@@ -22,6 +22,12 @@ struct catalogue_view {
     bool (*wants)(const struct dsdn_table_desc *table, const void *row, uint32_t quorum_set);
 };
 
+/* The file that a catalogue was loaded from (catalogue_load.h). */
+struct catalogue_module {
+    const char *path;
+    uint8_t hash[32]; /* SHA-256 of the file */
+};
+
 struct catalogue_entry {
     const struct dsdn_catalogue *catalogue;
     const char *profile;    /* the first bytes of the genesis field `profile`; "" matches every genesis */
@@ -29,6 +35,7 @@ struct catalogue_entry {
     const char *time_unit;  /* what a batch's time_ms counts, such as "anchor"; NULL: Unix milliseconds */
     unsigned pages;         /* bits of enum catalogue_page */
     const struct catalogue_view *view; /* NULL: none */
+    const struct catalogue_module *module; /* NULL: it is linked in */
 };
 
 /* Ends with a NULL catalogue.  The first row is the default, for a genesis that matches no other row. */
@@ -41,6 +48,9 @@ const struct dsdn_catalogue *catalogue_default(void);
 
 /* Returns the catalogue of the log that starts with this genesis.  Never NULL. */
 const struct dsdn_catalogue *catalogue_of_genesis(const struct dsdn_genesis *genesis);
+/* CATALOGUE: the genesis names a catalogue that is not in the list, so catalogue_of_genesis would return the wrong one.
+ * USAGE: modules were loaded, and none is for this log. */
+int catalogue_check(const struct dsdn_genesis *genesis, struct dsdn_error *error);
 /* The same choice among the rows of any list. */
 const struct catalogue_entry *catalogue_choose(const struct catalogue_entry *list,
                                                const struct dsdn_genesis *genesis);
@@ -56,5 +66,6 @@ const struct dsdn_catalogue *catalogue_of_story(const char *directory);
 bool catalogue_has(const struct dsdn_catalogue *catalogue, enum catalogue_page page);
 const char *catalogue_time_unit(const struct dsdn_catalogue *catalogue);
 const struct catalogue_view *catalogue_view(const struct dsdn_catalogue *catalogue);
+const struct catalogue_module *catalogue_module(const struct dsdn_catalogue *catalogue);
 
 #endif

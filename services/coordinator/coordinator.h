@@ -56,6 +56,8 @@ struct coordinator {
     struct joining joining;
     struct prober prober;
     struct faucet faucet;
+    const struct dsdn_catalogue *catalogue;
+    struct ledger *ledger; /* NULL: the catalogue is the storage network's (ledger.h) */
     struct dsdn_celestia_account account;
     char follow_dir[4096], pool_path[4096], signer_path[4096], scratch_path[4096], submit_path[4096];
     uint64_t evidence;   /* proofs of the sequencer's misbehaviour since the start */
