@@ -129,43 +129,46 @@ const uint8_t *run_computed_root(const struct run *run, uint64_t sequence)
     return sequence + 1 == run->session.begin && run->session.checkpoint[0] ? run->session.root : NULL;
 }
 
-/* The roots that the rows [attestation_rows, end) declare, against those that were computed. */
-static int compare_attestations(struct run *run, struct dsdn_error *error)
+static int compare_declared(struct run *run, const struct declared *declared, struct dsdn_error *error)
 {
-    const struct dsdn_state *state = dsdn_engine_state(run->session.engine);
-    const struct dsdn_table *t = &state->tables[dsdn_sys_TABLE_attestation];
-    while (run->attestation_rows < t->row_end) {
-        uint32_t row = run->attestation_rows++;
-        if (!dsdn_table_live(t, row)) continue;
-        const struct dsdn_sys_row_attestation *a = dsdn_sys_attestation_at(state, row);
-        uint64_t sequence = dsdn_load64_be(a->sequence);
-        if (run->hooks.earlier && sequence < run->session.begin) {
-            struct declared declared = {.sequence = sequence};
-            memcpy(declared.signer, a->signer, 32);
-            memcpy(declared.root, a->root, 32);
-            int rc = run->hooks.earlier(run->hooks.self, &declared, error);
-            if (rc) return rc;
-            continue;
-        }
-        const uint8_t *computed = run_computed_root(run, sequence);
-        if (sequence < run->session.begin && !computed) continue; /* about a part that this run did not see */
-        if (!computed) {
-            run_gap(run, sequence, sequence,
-                    "a declared root was not computed, because attest_every changed");
-            continue;
-        }
-        run->attestations++;
-        if (dsdn_equal32(computed, a->root)) {
-            vouch(run, a->signer);
-            continue;
-        }
-        char signer[65];
-        dsdn_hex_encode(a->signer, 32, signer);
-        dsdn_fail(error, DSDN_E_ROOT, "the state root after batch %llu differs from the one that %s declared",
-                  (unsigned long long)sequence, dsdn_zero32(a->signer) ? "the sequencer" : signer);
-        return dsdn_error_in(error, sequence), DSDN_E_ROOT;
+    uint64_t sequence = declared->sequence;
+    if (run->hooks.earlier && sequence < run->session.begin) return run->hooks.earlier(run->hooks.self, declared, error);
+    const uint8_t *computed = run_computed_root(run, sequence);
+    if (!computed) {
+        if (sequence >= run->session.begin)
+            run_gap(run, sequence, sequence, "a declared root was not computed, because attest_every changed");
+        return DSDN_OK;
     }
-    return DSDN_OK;
+    run->attestations++;
+    if (dsdn_equal32(computed, declared->root)) {
+        vouch(run, declared->signer);
+        return DSDN_OK;
+    }
+    char signer[65];
+    dsdn_hex_encode(declared->signer, 32, signer);
+    dsdn_fail(error, DSDN_E_ROOT, "the state root after batch %llu differs from the one that %s declared",
+              (unsigned long long)sequence, dsdn_zero32(declared->signer) ? "the sequencer" : signer);
+    return dsdn_error_in(error, sequence), DSDN_E_ROOT;
+}
+
+/* Goes by the batch's events, because the state does not keep every declared root. */
+static int compare_attestations(struct run *run, const struct dsdn_prepared *p, struct dsdn_error *error)
+{
+    const struct dsdn_event_desc *events = dsdn_engine_catalogue(run->session.engine)->events->events;
+    const struct dsdn_event_desc *wanted = &dsdn_event_table.events[dsdn_EVENT_checkpoint_declared];
+    int rc = DSDN_OK;
+    for (uint32_t i = 0; !rc && i < p->op_cnt; i++) {
+        const struct dsdn_op *op = &p->ops[i];
+        struct dsdn_ev_checkpoint_declared e;
+        if (p->outcomes[i] != DSDN_OUTCOME_OK || events[op->event].type != wanted->type || strcmp(events[op->event].name, wanted->name) != 0 ||
+            !dsdn_decode_checkpoint_declared(op->payload, op->payload + op->len, op->version, &e))
+            continue;
+        struct declared declared = {.sequence = e.sequence};
+        memcpy(declared.signer, op->author, 32);
+        memcpy(declared.root, e.root, 32);
+        rc = compare_declared(run, &declared, error);
+    }
+    return rc;
 }
 
 /* Validators report the newest root that could be declared, or sequence 0 before there is one.  Other roots were not computed. */
@@ -217,8 +220,7 @@ static int attest(struct run *run, uint64_t sequence, struct dsdn_error *error)
         if (!rc && run->options->keep_checkpoints) rc = keep_checkpoint(run, sequence, error);
         if (rc) return rc;
     }
-    if (state->tables[dsdn_sys_TABLE_attestation].row_end == run->attestation_rows) return DSDN_OK;
-    return compare_attestations(run, error);
+    return DSDN_OK;
 }
 
 /* ---- a span ---------------------------------------------------------------------------------- */
@@ -261,6 +263,7 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
     }
     if (!rc && run->hooks.applied) rc = run->hooks.applied(run->hooks.self, record, error);
     if (!rc && run->attesting) rc = attest(run, record->sequence, error);
+    if (!rc && run->attesting) rc = compare_attestations(run, p, error);
     if (!rc && run->attesting) rc = compare_reports(run, p, error);
     /* --from names a place without a state: batches before it are replayed and checked, and not counted. */
     if (!run->in_span && record->sequence + 1 == run->from.number) run_enter_span(run);
@@ -366,10 +369,6 @@ int run_span(struct run *run, struct dsdn_error *error)
     int rc = begin(run, error);
     if (rc) return rc;
     run->started = true;
-    /* What the state declares already was compared where it was computed: before a checkpoint by nobody here,
-     * before an interruption by the run that was interrupted. */
-    run->attestation_rows =
-        dsdn_engine_state(run->session.engine)->tables[dsdn_sys_TABLE_attestation].row_end;
     if (run->attesting) rc = dsdn_engine_track(run->session.engine, error);
     struct dsdn_replay_options options = {
         .jobs = run->conditions.jobs,

@@ -109,7 +109,6 @@ struct run {
     struct tallies before;   /* outcomes before the span */
     struct rooted *rooted;   /* roots on the way: of --root-every and for attestations */
     size_t rooted_cnt, rooted_cap;
-    uint32_t attestation_rows;  /* rows of the attestation table that were looked at */
     uint64_t told;              /* --follow: run->next when people were told last */
     bool in_span;               /* the batches that come now are of the span */
     uint64_t events_seen;       /* with those before the span: for the bar */

@@ -13,7 +13,7 @@ enum { UNDO_MAX = 4096 }; /* batches that a rollback may take back */
 struct mark {
     uint64_t events, bytes, signatures, attestations;
     size_t rooted_cnt, held_len;
-    uint32_t attestation_rows, gap_cnt;
+    uint32_t gap_cnt;
     uint8_t event_id_sum[32], fingerprint[32];
 };
 
@@ -36,7 +36,6 @@ static void mark(struct watch *w)
                        .attestations = run->attestations,
                        .rooted_cnt = run->rooted_cnt,
                        .held_len = run->held.len,
-                       .attestation_rows = run->attestation_rows,
                        .gap_cnt = run->gap_cnt};
     memcpy(m->event_id_sum, run->event_id_sum, 32);
     memcpy(m->fingerprint, run->fingerprint, 32);
@@ -58,7 +57,6 @@ static bool go_back(struct watch *w, uint64_t next)
     run->attestations = m->attestations;
     run->rooted_cnt = m->rooted_cnt;
     run->held.len = m->held_len;
-    run->attestation_rows = m->attestation_rows;
     run->gap_cnt = m->gap_cnt;
     memcpy(run->event_id_sum, m->event_id_sum, 32);
     memcpy(run->fingerprint, m->fingerprint, 32);
@@ -95,7 +93,6 @@ static void opened(struct watcher *watcher, struct dsdn_engine *engine)
     run->session.engine = engine; /* lent for this call */
     run_enter_span(run);
     run->session.engine = NULL;
-    run->attestation_rows = state->tables[dsdn_sys_TABLE_attestation].row_end;
 }
 
 static void applied(struct watcher *watcher, struct dsdn_engine *engine, const struct dsdn_prepared *batch)

@@ -48,7 +48,7 @@ static bool offers(const struct dsdn_row_worker *worker, const struct dsdn_row_n
 static bool is_staked(const struct dsdn_state *s, const struct dsdn_row_node *n)
 {
     if (!dsdn_gate_node_stake(s, n)) return true;
-    return n->cooldown_until && dsdn_stake_of(s, n->id, n->operator, n->role) >= dsdn_stake_minimum(s, n->role, n->node_class) / 2;
+    return (n->cooldown_until || n->fault1_ms) && dsdn_stake_of(s, n->id, n->operator, n->role) >= dsdn_stake_minimum(s, n->role, n->node_class) / 2;
 }
 
 /* A new node waits for its salt.  Where no stake is required, anybody can register nodes, so they count only after that. */

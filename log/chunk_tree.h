@@ -18,6 +18,9 @@
 #define DSDN_LEAVES_MAX (DSDN_CHUNK_MAX / DSDN_LEAF_BYTES)
 #define DSDN_TREE_PATH  17u /* hashes of the longest path of a chunk: a block and 16 siblings */
 
+/* The largest chunk from protocol 6.0.0 on: the most whole leaves whose size fits 32 bits. */
+#define DSDN_CHUNK_LARGE_MAX 0xFFFC0000u
+
 /* dsdn_leaf_hash: of one leaf, 1 to DSDN_LEAF_BYTES bytes.  All leaves of a chunk but the last have full
  * length. */
 void dsdn_leaf_hash(const uint8_t *bytes, size_t len, uint8_t hash[32]);

@@ -9,6 +9,7 @@
 #include "roles/receipts/effects.h"
 #include "roles/reducers.h"
 #include "roles/rent/effects.h"
+#include "roles/storage/deposit.h"
 #include "roles/storage/effects.h"
 #include "roles/storage/hints.h"
 #include "roles/system/author.h"
@@ -33,9 +34,12 @@ enum {
 #define DSDN_EVENTS_PREFIX dsdn
 #include "statemachine/declare_reducers.h"
 
+/* Apart from further deadlines, only the end of a lock inserts a row. */
+#define HOLDING_OF(number) {(uint8_t)DSDN_TABLE_NUMBER(holding), (number) == DSDN_DEADLINE_retention_end}
+
 static const struct dsdn_deadline_kind deadlines[] = {
 #define DEADLINE(number, name, rows, doc)                                                                    \
-    {(number), #name, doc, dsdn_fire_##name, {{(uint8_t)DSDN_TABLE_NUMBER(deadline), (rows)}, {0, 0}}},
+    {(number), #name, doc, dsdn_fire_##name, {{(uint8_t)DSDN_TABLE_NUMBER(deadline), (rows)}, HOLDING_OF(number)}},
 #define DSDN_LIST deadlines.def
 #include "roles/modules.def"
 #undef DEADLINE
@@ -72,7 +76,7 @@ static const uint16_t form_1[] = {0x0101, 0x0102, 0x0201, 0x0202, 0x0203, 0x0204
                                   0x0802, 0x0803, 0x0804, 0x0805, 0x0806, 0x0807, 0x0C01, 0};
 
 static const uint64_t versions[] = {DSDN_PROTOCOL(1, 0, 0), DSDN_PROTOCOL(2, 0, 0), DSDN_PROTOCOL(3, 0, 0),
-                                    DSDN_PROTOCOL(4, 0, 0), DSDN_PROTOCOL(5, 0, 0), 0};
+                                    DSDN_PROTOCOL(4, 0, 0), DSDN_PROTOCOL(5, 0, 0), DSDN_PROTOCOL(6, 0, 0), 0};
 
 static const struct dsdn_migration migrations[] = {
     {DSDN_PROTOCOL(3, 0, 0), dsdn_rent_migration_rows, dsdn_rent_migrate}, /* first: it decides which objects are gone */
@@ -80,6 +84,7 @@ static const struct dsdn_migration migrations[] = {
     {DSDN_PROTOCOL(3, 0, 0), dsdn_pots_rows, dsdn_pots_migrate},
     {DSDN_PROTOCOL(3, 0, 0), dsdn_storage_migrate_rows, dsdn_storage_migrate}, /* after those of rent and receipts */
     {DSDN_PROTOCOL(3, 0, 0), dsdn_work_migrate_rows, dsdn_work_migrate},
+    {DSDN_PROTOCOL(6, 0, 0), dsdn_row_counts_rows, dsdn_row_counts_migrate},
     {0, NULL, NULL},
 };
 
@@ -89,6 +94,7 @@ static void batch_rows(const struct dsdn_state *s, uint32_t bundles, uint32_t ev
     dsdn_gas_rows(s, bundles, events, rows);
     dsdn_window_rows(s, rows);
     dsdn_book_rows(s, events, rows);
+    dsdn_lock_limit_rows(s, events, rows);
 }
 
 static void events_ahead(const struct dsdn_state *s, const struct dsdn_op *ops, uint32_t cnt)
@@ -108,7 +114,7 @@ const struct dsdn_catalogue dsdn_catalogue = {
     .form_1 = form_1,
     .deadlines = deadlines,
     .codes = codes,
-    .version = DSDN_PROTOCOL(5, 0, 0),
+    .version = DSDN_PROTOCOL(6, 0, 0),
     .versions = versions,
     .level = level_of,
     .genesis = dsdn_chain_genesis,

@@ -21,6 +21,14 @@
 #define DSDN_RULE_SINCE(major, name)  DSDN_RULE(name, >=, major)
 #define DSDN_RULE_BEFORE(major, name) DSDN_RULE(name, <, major)
 
+/* ---- system ---- */
+
+DSDN_RULE_SINCE(6, declared_roots_expire)
+
+/* ---- duty ---- */
+
+DSDN_RULE_SINCE(6, void_windows_add_up)
+
 /* ---- chain ---- */
 
 DSDN_RULE_SINCE(2, rows_cost_a_fee)
@@ -36,12 +44,15 @@ DSDN_RULE_SINCE(3, replicas_outlast_service) /* a node answers for them until th
 DSDN_RULE_SINCE(3, banned_holder_sends_heartbeats)
 DSDN_RULE_SINCE(4, service_is_recorded) /* for the subsidy */
 DSDN_RULE_SINCE(5, heartbeats_serve_contracts)
+DSDN_RULE_SINCE(6, compute_fault_spares_storage)
 
 /* ---- rent ---- */
 
 DSDN_RULE_BEFORE(3, payment_restarts_lease)
 DSDN_RULE_SINCE(3, lease_is_reviewed_when_due) /* instead of every rent_look_ms */
 DSDN_RULE_SINCE(3, rent_is_pooled)             /* a node collects from all owners through its pot */
+DSDN_RULE_SINCE(6, leases_have_payers)
+DSDN_RULE_SINCE(6, objects_can_be_locked)
 
 /* ---- storage ---- */
 
@@ -58,6 +69,10 @@ DSDN_RULE_SINCE(3, placement_spreads_operators)
 DSDN_RULE_SINCE(3, proof_shows_bytes)
 DSDN_RULE_SINCE(3, challenges_are_rate_limited)
 DSDN_RULE_BEFORE(3, healing_needs_no_proof)
+DSDN_RULE_SINCE(6, chunks_are_large)
+DSDN_RULE_SINCE(6, assignments_can_be_withdrawn)
+DSDN_RULE_SINCE(6, rows_are_erasable)
+DSDN_RULE_SINCE(6, blocked_content_may_be_dropped)
 
 #undef DSDN_RULE
 #undef DSDN_RULE_SINCE

@@ -28,6 +28,12 @@ static inline bool dsdn_state_v5(const struct dsdn_state *s)
     return dsdn_head(s)->version >= DSDN_PROTOCOL(5, 0, 0);
 }
 
+/* dsdn_state_v6: the same for protocol 6.0.0. */
+static inline bool dsdn_state_v6(const struct dsdn_state *s)
+{
+    return dsdn_head(s)->version >= DSDN_PROTOCOL(6, 0, 0);
+}
+
 /* dsdn_clock_at is the reading at time_ms, which is not before the latest batch, unless there is another outage. */
 static inline uint64_t dsdn_clock_at(const struct dsdn_state *s, uint64_t time_ms)
 {

@@ -122,6 +122,12 @@ static void add_lease_funds(struct account_totals *sum, const struct holder *h)
     if (dsdn_rent_lease(h->s, h->account, h->now_ms, &lease)) sum->rent += lease.left;
 }
 
+static void add_lease_deposits(struct account_totals *sum, const struct holder *h)
+{
+    uint32_t row = dsdn_lease_find(h->s, h->account);
+    if (row != DSDN_NO_ROW) sum->bonds += dsdn_lease_at(h->s, row)->deposits;
+}
+
 /* A reward has left its payer, and belongs to the operator only once it is paid. */
 #define add_pot_funds(sum, h)      (void)0
 #define add_receipt_reward(sum, h) (void)0

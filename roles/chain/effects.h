@@ -56,6 +56,9 @@ void dsdn_units_confiscate(struct dsdn_state *s, uint64_t *delegated, uint64_t u
  * The node is at fault if he still operates it.  Needs room for 3 deadlines. */
 uint64_t dsdn_operator_slash(struct dsdn_context *c, const uint8_t node[32], const uint8_t operator[32], uint64_t bps);
 
+/* The same for a fault in a workload. */
+uint64_t dsdn_worker_slash(struct dsdn_context *c, const uint8_t node[32], const uint8_t operator[32], uint64_t bps);
+
 /* dsdn_operator_charge is dsdn_operator_slash without recording a fault.  Needs room for 1 deadline. */
 uint64_t dsdn_operator_charge(struct dsdn_context *c, const uint8_t node[32], const uint8_t operator[32], uint64_t bps);
 

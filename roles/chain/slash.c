@@ -300,12 +300,23 @@ uint64_t dsdn_operator_charge(struct dsdn_context *c, const uint8_t node[32], co
     return taken;
 }
 
-uint64_t dsdn_operator_slash(struct dsdn_context *c, const uint8_t node[32], const uint8_t operator[32], uint64_t bps)
+static uint64_t slash_operator(struct dsdn_context *c, const uint8_t node[32], const uint8_t operator[32], uint64_t bps,
+                               void (*fault)(struct dsdn_context *, uint32_t))
 {
     uint64_t taken = dsdn_operator_charge(c, node, operator, bps);
     uint32_t row = dsdn_node_find(c->state, node);
-    if (row != DSDN_NO_ROW && dsdn_equal32(dsdn_node_at(c->state, row)->operator, operator)) dsdn_node_fault(c, row);
+    if (row != DSDN_NO_ROW && dsdn_equal32(dsdn_node_at(c->state, row)->operator, operator)) fault(c, row);
     return taken;
+}
+
+uint64_t dsdn_operator_slash(struct dsdn_context *c, const uint8_t node[32], const uint8_t operator[32], uint64_t bps)
+{
+    return slash_operator(c, node, operator, bps, dsdn_node_fault);
+}
+
+uint64_t dsdn_worker_slash(struct dsdn_context *c, const uint8_t node[32], const uint8_t operator[32], uint64_t bps)
+{
+    return slash_operator(c, node, operator, bps, dsdn_node_compute_fault);
 }
 
 /* What slash_stake would take. */

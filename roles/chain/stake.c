@@ -192,7 +192,7 @@ dsdn_outcome dsdn_reduce_stake_withdraw_requested(struct dsdn_context *c,
     if (e->amount.units > stake->amount) return DSDN_UNMET(STAKE_TOO_LOW);
     uint32_t node = dsdn_node_find_hashed(s, e->beneficiary, c->hash[0]);
     if (node != DSDN_NO_ROW && dsdn_equal32(c->author, dsdn_node_owner(dsdn_node_at(s, node))) &&
-        dsdn_node_at(s, node)->cooldown_until > c->time_ms)
+        (dsdn_node_at(s, node)->cooldown_until > c->time_ms || dsdn_node_at(s, node)->barred_until))
         return DSDN_UNMET(NODE_COOLDOWN);
     uint8_t key[dsdn_KEY_LEN_unbonding];
     entry_key(c, stake, key);

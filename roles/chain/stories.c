@@ -116,7 +116,7 @@ static bool tend_stake(struct generator *g, struct node *n, bool withdraw)
     uint64_t least = stake_least(g, n), little = 1 + below(g, 1000000);
     if (stake->amount < least)
         return put_deposit(g, operator, id, DSDN_NODE_ROLE_STORAGE, 2 * least - stake->amount);
-    if (!withdraw || row->cooldown_until > g->time_ms || stake->unbonding_cnt >= 15 ||
+    if (!withdraw || row->cooldown_until > g->time_ms || row->barred_until || stake->unbonding_cnt >= 15 ||
         stake->amount - least < little)
         return put_deposit(g, operator, id, DSDN_NODE_ROLE_STORAGE, little);
     bool must_stay = dsdn_state_v3(world(g)) && row->replica_cnt && stake->unbonding_cnt;

@@ -28,6 +28,9 @@ void dsdn_window_open(struct dsdn_context *c, struct dsdn_row_duty_window *windo
  * 1 standing and 2 deadlines. */
 void dsdn_validator_judge(struct dsdn_context *c, const uint8_t validator[32], bool missed);
 
+/* Jails a validator without a slash or an offence, and lets it return at once.  Needs room for 1 standing and 1 deadline. */
+void dsdn_validator_suspend(struct dsdn_context *c, const uint8_t validator[32]);
+
 enum dsdn_figure { DSDN_FIGURE_PRICE, DSDN_FIGURE_ELECTRICITY, DSDN_FIGURE_STORAGE, DSDN_FIGURE_BANDWIDTH, DSDN_FIGURES };
 
 /* What one validator reported in a window. */

@@ -48,6 +48,15 @@ static void jail(struct dsdn_context *c, struct dsdn_row_standing *standing)
     if (standing->offences == LAST_OFFENCE) dsdn_validator_close(c, standing->validator);
 }
 
+void dsdn_validator_suspend(struct dsdn_context *c, const uint8_t validator[32])
+{
+    struct dsdn_row_standing *standing = dsdn_standing_write(c->state, validator);
+    standing->jailings++;
+    standing->misses = 0;
+    standing->jailed_until = dsdn_clock(c);
+    set_status(c, validator, DSDN_VALIDATOR_JAILED);
+}
+
 void dsdn_validator_judge(struct dsdn_context *c, const uint8_t validator[32], bool missed)
 {
     struct dsdn_row_standing *standing = dsdn_standing_write(c->state, validator);

@@ -4,6 +4,7 @@
 #include "roles/chain/queries.h"
 #include "roles/delegation/effects.h"
 #include "roles/duty/duty.h"
+#include "roles/rules.h"
 
 /* The active validators at the end of a window. */
 struct roll {
@@ -84,6 +85,27 @@ static void count_window(struct dsdn_context *c, const struct roll *roll, uint64
     dsdn_economy_window(c, &observed);
 }
 
+/* Without this, no window would ever count again once half of the power is gone. */
+static void suspend_absent(struct dsdn_context *c, const struct roll *roll, uint64_t absence_ms)
+{
+    for (uint32_t i = 0; i < roll->cnt; i++) {
+        const struct dsdn_sys_row_validator *v = roll->validator[i];
+        const struct dsdn_row_standing *last = dsdn_standing_of(c->state, v->id);
+        bool silent = !roll->reported[i] && dsdn_capped_add(last ? last->window_end : 0, absence_ms) <= dsdn_clock(c);
+        if (silent && dsdn_capped_add(v->since_ms, absence_ms) <= c->time_ms) dsdn_validator_suspend(c, v->id);
+    }
+}
+
+static void void_window(struct dsdn_context *c, const struct roll *roll, struct dsdn_row_duty_window *window)
+{
+    uint64_t absence_ms = dsdn_whole(DSDN_SETTING(c->state, validator_absence_ms));
+    window->voided++;
+    if (!dsdn_rule(c, void_windows_add_up) || !DSDN_SETTING(c->state, duty_ms) || !roll->reporting_power) return;
+    window->void_ms = dsdn_capped_add(window->void_ms, dsdn_capped_sub(window->open_end, window->open_start));
+    /* Without a DA layer the sequencer could make any validator look absent. */
+    if (absence_ms && window->void_ms >= absence_ms && c->has_primary) suspend_absent(c, roll, absence_ms);
+}
+
 void dsdn_fire_window_end(struct dsdn_context *c, const uint8_t subject[72])
 {
     (void)subject;
@@ -95,9 +117,10 @@ void dsdn_fire_window_end(struct dsdn_context *c, const uint8_t subject[72])
     call_roll(s, window->open_end, &roll);
     if (DSDN_SETTING(s, duty_ms) && roll.reporting_power > roll.all_power / 2) {
         window->counted++;
+        window->void_ms = 0;
         count_window(c, &roll, window->open_start, window->open_end);
     } else {
-        window->voided++;
+        void_window(c, &roll, window);
     }
     window->closed_end = window->open_end;
     window->open_start = window->open_end = 0;

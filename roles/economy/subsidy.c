@@ -96,6 +96,14 @@ static dsdn_outcome eligibility(const struct dsdn_state *s, const struct dsdn_ro
     return service->proven_month < economy->last_month ? DSDN_UNMET(SUBSIDY_UNPROVEN) : DSDN_RESULT(OK);
 }
 
+/* An operator who pays for junk on its own node loses 30 % of the rent, so a lower cap makes that a loss. */
+static uint64_t capped(const struct dsdn_state *s, const struct dsdn_row_node *node, const struct dsdn_subsidy_claim *claim)
+{
+    uint64_t cap_bps = dsdn_whole(DSDN_SETTING(s, subsidy_cap_bps));
+    if (!cap_bps || dsdn_operator_allowed(s, node->operator)) return claim->units;
+    return dsdn_smaller(claim->units, dsdn_bps_of(claim->earned, cap_bps));
+}
+
 dsdn_outcome dsdn_subsidy_claim(const struct dsdn_state *s, const uint8_t id[32], uint64_t time_ms, struct dsdn_subsidy_claim *claim)
 {
     const struct dsdn_row_economy *economy = dsdn_economy_of(s);
@@ -113,6 +121,7 @@ dsdn_outcome dsdn_subsidy_claim(const struct dsdn_state *s, const uint8_t id[32]
         .units = dsdn_part_of(dsdn_capped_sub(target, service.last_earned), economy->percent, 100),
     };
     if (node == DSDN_NO_ROW) return DSDN_UNMET(NODE_UNKNOWN);
+    claim->units = capped(s, dsdn_node_at(s, node), claim);
     if (dsdn_clock_at(s, time_ms) >= economy->claims_end) return DSDN_UNMET(SUBSIDY_CLOSED);
     if (service.claim_month == economy->last_month) return DSDN_RESULT(NO_EFFECT);
     return eligibility(s, dsdn_node_at(s, node), &service);

@@ -116,7 +116,7 @@ static void defender_loses(struct dsdn_context *c, uint32_t row)
     const struct dsdn_row_game *g = dsdn_game_at(c->state, row);
     uint64_t costs = costs_of(c, g);
     uint64_t taken =
-        dsdn_operator_slash(c, g->node, g->operator, dsdn_whole(DSDN_SETTING(c->state, slash_fraud_bps)));
+        dsdn_worker_slash(c, g->node, g->operator, dsdn_whole(DSDN_SETTING(c->state, slash_fraud_bps)));
     dsdn_units_award(c->state, g->challenger, costs < taken ? costs : taken);
     dsdn_work_lost(c, g->workload, g->seat);
     defence_ends(c, row);
@@ -131,7 +131,7 @@ static void slash_for_silence(struct dsdn_context *c, const struct dsdn_row_game
     uint32_t node = dsdn_node_find(s, g->node);
     if (!dsdn_worker_silenced(c, g->node, assigned_ms)) return;
     if (node == DSDN_NO_ROW || dsdn_node_at(s, node)->fault1_ms < assigned_ms) {
-        dsdn_operator_slash(c, g->node, g->operator, bps);
+        dsdn_worker_slash(c, g->node, g->operator, bps);
         return;
     }
     dsdn_operator_charge(c, g->node, g->operator, dsdn_capped_sub(bps, dsdn_whole(DSDN_SETTING(s, slash_liveness_bps))));

@@ -133,6 +133,7 @@ static bool needs_long_lock(const struct decoded *d)
     case DSDN_PARAMETER_proposal_threshold:
     case DSDN_PARAMETER_stake_min_validator:
     case DSDN_PARAMETER_unbonding_ms:
+    case DSDN_PARAMETER_validator_absence_ms:
     case DSDN_PARAMETER_validator_epoch_ms:
     case DSDN_PARAMETER_vote_approval_bps:
     case DSDN_PARAMETER_vote_ms:

@@ -61,6 +61,7 @@ static dsdn_outcome bidder_refusal(const struct dsdn_state *s, const struct dsdn
     uint32_t row = dsdn_node_find(s, node), worker = dsdn_worker_find(s, node);
     if (row == DSDN_NO_ROW) return DSDN_UNMET(NODE_UNKNOWN);
     const struct dsdn_row_node *n = dsdn_node_at(s, row);
+    if (n->barred_until) return DSDN_UNMET(NODE_COOLDOWN);
     if (!dsdn_market_admits(s, n->operator)) return DSDN_UNMET(MARKET_UNLISTED);
     if (dsdn_chain_affinity(s, n->operator, w->submitter)) return DSDN_UNMET(SELF_DEALING);
     if (worker == DSDN_NO_ROW || !dsdn_worker_fits(dsdn_worker_at(s, worker), w) || !has_room(s, dsdn_worker_at(s, worker), leads) ||

@@ -147,7 +147,7 @@ void dsdn_fire_task_vote_end(struct dsdn_context *c, const uint8_t subject[72])
     dsdn_task_dispute_erase(s, row);
     erase_votes(s, subject);
     if (refuted) {
-        dsdn_operator_slash(c, w->node, operator, dsdn_whole(DSDN_SETTING(s, slash_vote_bps)));
+        dsdn_worker_slash(c, w->node, operator, dsdn_whole(DSDN_SETTING(s, slash_vote_bps)));
         dsdn_work_refuted(c, subject);
     } else {
         dsdn_work_final(c, subject);

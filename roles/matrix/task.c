@@ -95,7 +95,7 @@ static void reward_refuter(struct dsdn_context *c, uint64_t units)
 static void punish(struct dsdn_context *c, const uint8_t node[32], const uint8_t operator[32])
 {
     struct dsdn_state *s = c->state;
-    reward_refuter(c, dsdn_operator_slash(c, node, operator, dsdn_whole(DSDN_SETTING(s, slash_matrix_bps))) / REFUTER_DIVISOR);
+    reward_refuter(c, dsdn_worker_slash(c, node, operator, dsdn_whole(DSDN_SETTING(s, slash_matrix_bps))) / REFUTER_DIVISOR);
     const struct dsdn_gate_slashing record = dsdn_gate_slashing_status(s, c->time_ms, node);
     if (record.faults == FAULTS_FOR_BAN && !record.banned) dsdn_node_repeated(c, dsdn_node_find(s, node));
 }

@@ -26,6 +26,9 @@ void dsdn_node_judge(struct dsdn_context *c, uint32_t row);
 /* dsdn_node_fault records a proven fault: cooldown, quarantine.  Needs room for 2 deadlines. */
 void dsdn_node_fault(struct dsdn_context *c, uint32_t row);
 
+/* The same for a fault in a workload, which from protocol 6.0.0 on only bars the node from further workloads. */
+void dsdn_node_compute_fault(struct dsdn_context *c, uint32_t row);
+
 /* dsdn_node_repeated bans a node for repeated faults.  Needs room for 2 deadlines. */
 void dsdn_node_repeated(struct dsdn_context *c, uint32_t row);
 

@@ -31,7 +31,7 @@ dsdn_outcome dsdn_gate_papers(uint64_t tls_not_after, uint64_t binding_expiry, u
 dsdn_outcome dsdn_gate_return(const struct dsdn_row_node *node, uint64_t time_ms)
 {
     if (node->banned_until > time_ms) return DSDN_UNMET(NODE_BANNED);
-    if (node->cooldown_until > time_ms) return DSDN_UNMET(NODE_COOLDOWN);
+    if (node->cooldown_until > time_ms || node->barred_until) return DSDN_UNMET(NODE_COOLDOWN);
     if (node->replica_cnt) return DSDN_UNMET(NODE_HOLDS_REPLICAS);
     return DSDN_RESULT(OK);
 }

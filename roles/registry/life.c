@@ -99,13 +99,19 @@ void dsdn_node_judge(struct dsdn_context *c, uint32_t row)
     }
 }
 
-void dsdn_node_fault(struct dsdn_context *c, uint32_t row)
+static struct dsdn_row_node *record_fault(struct dsdn_context *c, uint32_t row)
 {
     struct dsdn_row_node *n = dsdn_node_edit(c->state, row);
     n->fault3_ms = n->fault2_ms;
     n->fault2_ms = n->fault1_ms;
     n->fault1_ms = c->time_ms;
     if (dsdn_rule(c, service_is_recorded)) dsdn_service_fault(c->state, n->id);
+    return n;
+}
+
+void dsdn_node_fault(struct dsdn_context *c, uint32_t row)
+{
+    struct dsdn_row_node *n = record_fault(c, row);
     dsdn_node_cooldown_clear(c, n);
     n->cooldown_until = dsdn_time_after(c->time_ms, DSDN_SETTING(c->state, slash_cooldown_ms));
     if (n->status != DSDN_NODE_CLOSED) deadline_set(c, n->cooldown_until, DSDN_DEADLINE_cooldown_end, n);
@@ -113,6 +119,20 @@ void dsdn_node_fault(struct dsdn_context *c, uint32_t row)
         dsdn_node_move(c, row, DSDN_NODE_QUARANTINED, DSDN_CAUSE_SLASHED);
     else if (n->status == DSDN_NODE_QUARANTINED && n->cause != DSDN_CAUSE_DECISION)
         n->cause = DSDN_CAUSE_SLASHED;
+}
+
+void dsdn_node_compute_fault(struct dsdn_context *c, uint32_t row)
+{
+    if (!dsdn_rule(c, compute_fault_spares_storage)) {
+        dsdn_node_fault(c, row);
+        return;
+    }
+    struct dsdn_row_node *n = record_fault(c, row);
+    if (n->barred_until) dsdn_deadline_clear(c, DSDN_CLOCK_TIME, n->barred_until, DSDN_DEADLINE_bar_end, n->id, 32);
+    n->barred_until = dsdn_time_after(c->time_ms, DSDN_SETTING(c->state, slash_cooldown_ms));
+    deadline_set(c, n->barred_until, DSDN_DEADLINE_bar_end, n);
+    dsdn_worker_ring(c->state, n);
+    dsdn_node_judge(c, row);
 }
 
 void dsdn_node_repeated(struct dsdn_context *c, uint32_t row)
@@ -141,6 +161,14 @@ void dsdn_fire_cooldown_end(struct dsdn_context *c, const uint8_t subject[72])
     uint32_t row = dsdn_node_find(c->state, subject);
     if (row != DSDN_NO_ROW && dsdn_node_at(c->state, row)->cooldown_until <= c->time_ms)
         dsdn_node_judge(c, row);
+}
+
+void dsdn_fire_bar_end(struct dsdn_context *c, const uint8_t subject[72])
+{
+    uint32_t row = dsdn_node_find(c->state, subject);
+    if (row == DSDN_NO_ROW) return;
+    dsdn_node_edit(c->state, row)->barred_until = 0;
+    dsdn_worker_ring(c->state, dsdn_node_at(c->state, row));
 }
 
 enum { SWEEP = 32 };

@@ -251,7 +251,7 @@ void story_leaving(struct generator *g)
     if (retiring) return;
     if (left->open) {
         const struct dsdn_row_node *row = node_row(g, &g->nodes[left->node]);
-        if (row->replica_cnt || row->cooldown_until > g->time_ms) return;
+        if (row->replica_cnt || row->cooldown_until > g->time_ms || row->barred_until) return;
         left->open = false;
         put_registration(g, left->node);
         return;

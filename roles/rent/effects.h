@@ -29,6 +29,9 @@ void dsdn_rent_declare_chunk(struct dsdn_context *c, uint32_t chunk);
 void dsdn_rent_release_object(struct dsdn_state *s, uint32_t object);
 void dsdn_rent_release_chunk(struct dsdn_state *s, uint32_t chunk);
 
+/* Lowers the holdings that a batch reserves to what its locks can need. */
+void dsdn_lock_limit_rows(const struct dsdn_state *s, uint32_t events, uint32_t *rows);
+
 /* The migration to protocol 3.0.0 (migrate.c). */
 void dsdn_rent_migration_rows(const struct dsdn_state *s, uint32_t *rows);
 void dsdn_rent_migrate(struct dsdn_context *c);

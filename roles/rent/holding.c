@@ -4,9 +4,9 @@
 #include "roles/rent/rent.h"
 #include "roles/rules.h"
 
-static const uint8_t *owner_of(const struct dsdn_state *s, uint32_t chunk)
+static const struct dsdn_row_object *object_of(const struct dsdn_state *s, uint32_t chunk)
 {
-    return dsdn_object_at(s, dsdn_chunk_at(s, chunk)->object)->owner;
+    return dsdn_object_at(s, dsdn_chunk_at(s, chunk)->object);
 }
 
 /* Bytes for which the copy of a chunk is paid. */
@@ -33,25 +33,42 @@ static uint32_t holding_make(struct dsdn_context *c, struct dsdn_row_lease *leas
     return row;
 }
 
+uint32_t dsdn_holding_grow(struct dsdn_context *c, struct dsdn_row_lease *lease, const uint8_t node[32], uint64_t bytes)
+{
+    uint32_t held = dsdn_holding_row(c->state, lease->owner, node);
+    if (held == DSDN_NO_ROW) held = holding_make(c, lease, node);
+    struct dsdn_row_holding *holding = dsdn_holding_edit(c->state, held);
+    dsdn_holding_settle(holding, lease);
+    lease->bytes = dsdn_capped_add(lease->bytes, bytes);
+    holding->bytes = dsdn_capped_add(holding->bytes, bytes);
+    if (holding->end_ms) dsdn_holding_edit_indexed(c->state, held)->end_ms = 0;
+    return held;
+}
+
+void dsdn_holding_shrink(struct dsdn_context *c, struct dsdn_row_lease *lease, uint32_t held, uint64_t bytes)
+{
+    struct dsdn_state *s = c->state;
+    struct dsdn_row_holding *holding = dsdn_holding_edit(s, held);
+    dsdn_holding_settle(holding, lease);
+    lease->bytes = dsdn_capped_sub(lease->bytes, bytes);
+    holding->bytes = dsdn_capped_sub(holding->bytes, bytes);
+    if (!holding->bytes)
+        dsdn_holding_edit_indexed(s, held)->end_ms = dsdn_time_after(c->time_ms, DSDN_SETTING(s, claim_ms));
+}
+
 void dsdn_holding_begin(struct dsdn_context *c, const struct dsdn_replica_rows *rows)
 {
     struct dsdn_state *s = c->state;
     if (dsdn_replica_at(s, rows->replica)->earns) return;
     const struct dsdn_row_node *node = dsdn_node_at(s, rows->node);
-    const uint8_t *owner = owner_of(s, rows->chunk);
-    uint32_t row = dsdn_equal32(owner, node->operator) ? DSDN_NO_ROW : dsdn_lease_find(s, owner);
+    const struct dsdn_row_object *object = object_of(s, rows->chunk);
+    uint32_t row = dsdn_equal32(object->owner, node->operator) ? DSDN_NO_ROW : dsdn_object_lease(s, object);
     if (row == DSDN_NO_ROW || !runs(s, dsdn_lease_at(s, row))) return;
 
     struct dsdn_row_lease *lease = dsdn_lease_edit(s, row);
     dsdn_lease_settle(s, lease, c->time_ms);
-    uint32_t held = dsdn_holding_row(s, owner, node->id);
     uint64_t size = paid_size(s, rows->chunk);
-    if (held == DSDN_NO_ROW) held = holding_make(c, lease, node->id);
-    struct dsdn_row_holding *holding = dsdn_holding_edit(s, held);
-    dsdn_holding_settle(holding, lease);
-    lease->bytes = dsdn_capped_add(lease->bytes, size);
-    holding->bytes = dsdn_capped_add(holding->bytes, size);
-    if (holding->end_ms) dsdn_holding_edit_indexed(s, held)->end_ms = 0;
+    dsdn_holding_grow(c, lease, node->id, size);
     dsdn_replica_edit(s, rows->replica)->earns = 1;
     if (dsdn_rule(c, lease_is_reviewed_when_due)) dsdn_lease_wake(c, row);
     if (dsdn_rule(c, rent_is_pooled)) dsdn_pot_begin(c, rows, size);
@@ -73,9 +90,9 @@ void dsdn_holding_end(struct dsdn_context *c, const struct dsdn_replica_rows *ro
     const struct dsdn_row_replica *replica = dsdn_replica_at(s, rows->replica);
     if (!replica->earns) return;
     dsdn_replica_edit(s, rows->replica)->earns = 0;
-    const uint8_t *owner = owner_of(s, rows->chunk);
-    uint32_t row = dsdn_lease_find(s, owner), held = dsdn_holding_row(s, owner, replica->node);
-    if (row == DSDN_NO_ROW || held == DSDN_NO_ROW) return; /* a checkpoint made it up */
+    uint32_t row = dsdn_object_lease(s, object_of(s, rows->chunk));
+    uint32_t held = row == DSDN_NO_ROW ? DSDN_NO_ROW : dsdn_holding_row(s, dsdn_lease_at(s, row)->owner, replica->node);
+    if (held == DSDN_NO_ROW) return; /* a checkpoint made it up */
 
     struct dsdn_row_lease *lease = dsdn_lease_edit(s, row);
     struct dsdn_row_holding *holding = dsdn_holding_edit(s, held);
@@ -90,8 +107,5 @@ void dsdn_holding_end(struct dsdn_context *c, const struct dsdn_replica_rows *ro
         dsdn_lease_take(lease, back);
     }
     if (lost) holding->lost_ms = c->time_ms;
-    lease->bytes = dsdn_capped_sub(lease->bytes, size);
-    holding->bytes = dsdn_capped_sub(holding->bytes, size);
-    if (!holding->bytes)
-        dsdn_holding_edit_indexed(s, held)->end_ms = dsdn_time_after(c->time_ms, DSDN_SETTING(s, claim_ms));
+    dsdn_holding_shrink(c, lease, held, size);
 }

@@ -55,8 +55,9 @@ dsdn_outcome dsdn_reduce_rent_withdrawn(struct dsdn_context *c, const struct dsd
 
     struct dsdn_row_lease *lease = dsdn_lease_edit(s, row);
     *lease = now;
-    if (dsdn_account_find(s, c->author) == DSDN_NO_ROW) dsdn_account_insert(s, c->author); /* others paid for him */
-    dsdn_units_free(s, &lease->funds, c->author, e->amount.units);
+    const uint8_t *payee = dsdn_lease_sponsored(lease) ? lease->payer : c->author;
+    if (dsdn_account_find(s, payee) == DSDN_NO_ROW) dsdn_account_insert(s, payee); /* others paid for him */
+    dsdn_units_free(s, &lease->funds, payee, e->amount.units);
     if (dsdn_rule(c, lease_is_reviewed_when_due)) dsdn_lease_schedule(c, row);
     return DSDN_RESULT(OK);
 }

@@ -11,7 +11,7 @@ uint64_t dsdn_rent_ended(const struct dsdn_state *s, const uint8_t owner[32])
 
 bool dsdn_rent_expired(const struct dsdn_state *s, const struct dsdn_row_object *object)
 {
-    uint32_t row = dsdn_lease_find(s, object->owner);
+    uint32_t row = object->locked_ms ? DSDN_NO_ROW : dsdn_lease_find(s, object->owner);
     if (row == DSDN_NO_ROW) return false;
     const struct dsdn_row_lease *lease = dsdn_lease_at(s, row);
     return dsdn_state_v3(s) ? lease->generation != object->generation : lease->ended_ms > object->declared_ms;
@@ -28,7 +28,7 @@ dsdn_outcome dsdn_rent_covers(const struct dsdn_state *s, const uint8_t owner[32
     return dsdn_lease_left(&lease) > dsdn_lease_kept(s, &lease, bytes) ? DSDN_RESULT(OK) : DSDN_UNMET(RENT_MISSING);
 }
 
-static dsdn_u128 rent_of(const struct dsdn_state *s, uint64_t bytes, uint64_t seconds)
+dsdn_u128 dsdn_rent_of(const struct dsdn_state *s, uint64_t bytes, uint64_t seconds)
 {
     enum { SECONDS_MAX = 1 << 30 }; /* so that nothing passes 128 bits */
     return (dsdn_u128)bytes * dsdn_storage_price(s) * (seconds < SECONDS_MAX ? seconds : SECONDS_MAX);
@@ -36,7 +36,7 @@ static dsdn_u128 rent_of(const struct dsdn_state *s, uint64_t bytes, uint64_t se
 
 uint64_t dsdn_rent_cost(const struct dsdn_state *s, uint64_t bytes, uint64_t seconds)
 {
-    return dsdn_rent_known(s) ? dsdn_rent_units(rent_of(s, bytes, seconds), true) : 0;
+    return dsdn_rent_known(s) ? dsdn_rent_units(dsdn_rent_of(s, bytes, seconds), true) : 0;
 }
 
 uint64_t dsdn_rent_lacks(const struct dsdn_state *s, const uint8_t owner[32], uint64_t bytes, uint64_t seconds, uint64_t time_ms)
@@ -47,7 +47,7 @@ uint64_t dsdn_rent_lacks(const struct dsdn_state *s, const uint8_t owner[32], ui
     if (row != DSDN_NO_ROW) lease = *dsdn_lease_at(s, row);
     dsdn_lease_settle(s, &lease, time_ms);
     if (dsdn_state_v3(s)) seconds = dsdn_capped_add(seconds, dsdn_whole(DSDN_SETTING(s, rent_grace_ms)) / 1000);
-    dsdn_u128 needed = dsdn_rent_used(&lease) + rent_of(s, dsdn_lease_committed(s, &lease, bytes), seconds);
+    dsdn_u128 needed = dsdn_rent_used(&lease) + dsdn_rent_of(s, dsdn_lease_committed(s, &lease, bytes), seconds);
     dsdn_u128 funds = lease.funds * DSDN_RENT_Q;
     return needed > funds ? dsdn_rent_units(needed - funds, true) : 0;
 }

@@ -3,6 +3,7 @@
 #ifndef DSDN_ROLES_RENT_QUERIES_H
 #define DSDN_ROLES_RENT_QUERIES_H
 
+#include "roles/rules.h"
 #include "roles/tables.h"
 #include "statemachine/clock.h"
 
@@ -31,7 +32,7 @@ static inline uint64_t dsdn_rent_size(uint64_t size, uint32_t chunks)
 /* dsdn_rent_ended: when the owner's funds were used up last; what he declared before is to go.  0: never. */
 uint64_t dsdn_rent_ended(const struct dsdn_state *s, const uint8_t owner[32]);
 
-/* dsdn_rent_expired: the object's lease has ended since the object was declared. */
+/* dsdn_rent_expired: the object's lease has ended since the object was declared, and it is not locked. */
 bool dsdn_rent_expired(const struct dsdn_state *s, const struct dsdn_row_object *object);
 
 /* dsdn_rent_covers: may the owner declare `bytes` (dsdn_rent_size) more, each copy counted?  OK, or RENT_MISSING. */
@@ -75,5 +76,59 @@ uint64_t dsdn_rent_gatherable(const struct dsdn_state *s, uint32_t holding, uint
 
 /* dsdn_rent_holdings begins a walk (dsdn_walk_next) through the rows `holding` of a node, by owner. */
 void dsdn_rent_holdings(struct dsdn_walk *w, const struct dsdn_state *s, const uint8_t node[32]);
+
+/* ---- payers (payer.c) ---- */
+
+#define DSDN_PAYER_KEEPS     UINT64_C(100000000)  /* one token, for gas */
+#define DSDN_LIMIT_PERIOD_MS UINT64_C(2592000000) /* 30 days */
+
+/* Can a lease have a payer on this network? */
+static inline bool dsdn_rent_renews(const struct dsdn_state *s)
+{
+    return dsdn_rent_known(s) && dsdn_state_rule(s, leases_have_payers);
+}
+
+/* Does an account other than its owner's pay for the lease?  Only then does its limit apply. */
+static inline bool dsdn_lease_sponsored(const struct dsdn_row_lease *lease)
+{
+    return !dsdn_zero32(lease->payer) && !dsdn_equal32(lease->payer, lease->owner);
+}
+
+/* What renewals and draws can take from an account. */
+uint64_t dsdn_payer_available(const struct dsdn_state *s, const uint8_t payer[32], uint64_t time_ms);
+
+/* What the limit still allows the owner to draw. */
+uint64_t dsdn_lease_drawable(const struct dsdn_row_lease *lease, uint64_t time_ms);
+
+/* Does the limit allow `bytes` (dsdn_rent_size) more, each copy counted?  OK or EXCEEDS_LIMIT. */
+dsdn_outcome dsdn_rent_within_limit(const struct dsdn_state *s, const uint8_t owner[32], uint64_t bytes);
+
+/* ---- retention locks (lock.c) ---- */
+
+#define DSDN_LOCK_REPLICAS_MAX 256u                        /* chunk_count * rf */
+#define DSDN_LOCK_MAX_MS       (3653 * UINT64_C(86400000)) /* ten years */
+
+static inline bool dsdn_locks_known(const struct dsdn_state *s)
+{
+    return dsdn_rent_known(s) && dsdn_state_rule(s, objects_can_be_locked);
+}
+
+/* Is it the lease of a locked object, and not that of an account? */
+static inline bool dsdn_lease_fixed(const struct dsdn_row_lease *lease)
+{
+    return !dsdn_zero32(lease->fixed_for);
+}
+
+/* The key of the fixed lease of the object with this key. */
+void dsdn_lock_lease_key(const uint8_t object[32], uint8_t key[32]);
+
+/* The row of the lease that pays for an object, or DSDN_NO_ROW. */
+uint32_t dsdn_object_lease(const struct dsdn_state *s, const struct dsdn_row_object *o);
+
+/* Why an object (a row, or DSDN_NO_ROW) cannot be locked until then, or OK and what that costs apart from gas. */
+dsdn_outcome dsdn_lock_price(const struct dsdn_state *s, uint32_t object, uint64_t until_ms, uint64_t time_ms, uint64_t *price);
+
+/* That price for an object that is yet to be stored, with `bytes` (dsdn_rent_size) in all copies. */
+uint64_t dsdn_lock_estimate(const struct dsdn_state *s, uint64_t bytes, uint64_t until_ms, uint64_t time_ms);
 
 #endif

@@ -41,17 +41,18 @@ static inline dsdn_u128 dsdn_lease_left(const struct dsdn_row_lease *lease)
     return funds > used ? funds - used : 0;
 }
 
-/* dsdn_lease_reprice gives a settled lease the current storage_price.  From protocol 3.0.0 on settling only lowers the price. */
+/* dsdn_lease_reprice gives a settled lease the current storage_price, unless it is fixed.  From protocol 3.0.0 on settling
+ * only lowers the price. */
 static inline void dsdn_lease_reprice(const struct dsdn_state *s, struct dsdn_row_lease *lease)
 {
-    lease->price = lease->over ? 0 : dsdn_storage_price(s);
+    if (!dsdn_lease_fixed(lease)) lease->price = lease->over ? 0 : dsdn_storage_price(s);
 }
 
 /* dsdn_lease_deposit: the rent of `bytes` for rent_grace_ms at the lease's price. */
 dsdn_u128 dsdn_lease_deposit(const struct dsdn_state *s, const struct dsdn_row_lease *lease, uint64_t bytes);
 
 /* dsdn_lease_debt: what a settled lease lacks to cover the rent so far and the deposit for its live replicas, or, once
- * it is in arrears, for all that are declared; 0 at price 0. */
+ * it is in arrears, for all that are declared; 0 at price 0, and for a fixed lease. */
 dsdn_u128 dsdn_lease_debt(const struct dsdn_state *s, const struct dsdn_row_lease *lease);
 
 /* dsdn_lease_grace_end: the fair clock reading at which the grace period ends if arrears begin at `reading`. */
@@ -99,5 +100,24 @@ void dsdn_lease_wake(struct dsdn_context *c, uint32_t lease);
 /* dsdn_lease_schedule is what dsdn_lease_wake does from protocol 3.0.0 on: it ends arrears that are paid, and makes sure that
  * the lease is reviewed when it falls into arrears.  Call it after the lease's funds, bytes or price have changed. */
 void dsdn_lease_schedule(struct dsdn_context *c, uint32_t lease);
+
+/* Replaces the next review of a lease.  Needs room for 1 deadline. */
+void dsdn_lease_review_at(struct dsdn_context *c, struct dsdn_row_lease *lease, uint64_t due);
+
+/* Makes an owner's lease run, at the current price, and returns its row.  Needs room for 1 deadline, and the lease if it is new. */
+uint32_t dsdn_lease_open(struct dsdn_context *c, const uint8_t owner[32]);
+
+/* The rent of `bytes` for so many seconds at the current price, in units of 1 / DSDN_RENT_Q. */
+dsdn_u128 dsdn_rent_of(const struct dsdn_state *s, uint64_t bytes, uint64_t seconds);
+
+/* Tops up a settled and repriced lease from its payer, if it is behind. */
+void dsdn_lease_renew(struct dsdn_context *c, struct dsdn_row_lease *lease);
+
+/* These change the bytes for which a settled lease pays a node.  The first returns the holding, and needs room for one. */
+uint32_t dsdn_holding_grow(struct dsdn_context *c, struct dsdn_row_lease *lease, const uint8_t node[32], uint64_t bytes);
+void dsdn_holding_shrink(struct dsdn_context *c, struct dsdn_row_lease *lease, uint32_t holding, uint64_t bytes);
+
+/* Erases a lease if it is fixed, its lock has ended and its nodes are paid, and returns whether it did.  Needs room for 1 deadline. */
+bool dsdn_fixed_lease_erase(struct dsdn_context *c, uint32_t lease);
 
 #endif

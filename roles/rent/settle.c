@@ -61,7 +61,7 @@ dsdn_u128 dsdn_lease_deposit(const struct dsdn_state *s, const struct dsdn_row_l
 
 dsdn_u128 dsdn_lease_debt(const struct dsdn_state *s, const struct dsdn_row_lease *lease)
 {
-    if (!lease->price) return 0;
+    if (!lease->price || dsdn_lease_fixed(lease)) return 0;
     /* Otherwise the loss of a replica would end the arrears, and its repair would start a new grace period. */
     uint64_t bytes = lease->arrears_end_ms ? dsdn_lease_committed(s, lease, 0) : lease->bytes;
     return dsdn_rent_less(dsdn_rent_used(lease) + dsdn_lease_deposit(s, lease, bytes), lease->funds * DSDN_RENT_Q);

@@ -9,7 +9,7 @@
 
 /* ---- reviews ---- */
 
-static void review_at(struct dsdn_context *c, struct dsdn_row_lease *lease, uint64_t due)
+void dsdn_lease_review_at(struct dsdn_context *c, struct dsdn_row_lease *lease, uint64_t due)
 {
     if (lease->review_ms) dsdn_deadline_clear(c, DSDN_CLOCK_OBJECTION, lease->review_ms, DSDN_DEADLINE_lease_review, lease->owner, 32);
     lease->review_ms = due;
@@ -35,13 +35,17 @@ void dsdn_lease_schedule(struct dsdn_context *c, uint32_t row)
     struct dsdn_state *s = c->state;
     struct dsdn_row_lease *lease = dsdn_lease_edit(s, row);
     dsdn_lease_settle(s, lease, c->time_ms);
+    if (dsdn_lease_fixed(lease)) {
+        if (!lease->review_ms) dsdn_lease_review_at(c, lease, next_regular_review(c));
+        return;
+    }
     if (!lease->review_ms) dsdn_lease_reprice(s, lease);
     bool behind = dsdn_lease_debt(s, lease) != 0;
     if (!behind) lease->arrears_end_ms = 0;
     if (lease->arrears_end_ms || !(lease->holdings || lease->bytes)) return;
     dsdn_u128 surplus = dsdn_rent_less(dsdn_lease_left(lease), dsdn_lease_deposit(s, lease, lease->bytes));
     uint64_t due = behind ? dsdn_capped_add(dsdn_clock(c), 1) : spent_at(c, lease, surplus, next_regular_review(c));
-    if (!lease->review_ms || due < lease->review_ms) review_at(c, lease, due);
+    if (!lease->review_ms || due < lease->review_ms) dsdn_lease_review_at(c, lease, due);
 }
 
 static void lease_end(const struct dsdn_context *c, struct dsdn_row_lease *lease)
@@ -69,12 +73,14 @@ void dsdn_fire_lease_review(struct dsdn_context *c, const uint8_t subject[72])
     lease->review_ms = 0;
     dsdn_lease_settle(s, lease, c->time_ms);
     dsdn_lease_expire_holdings(c, lease);
+    if (dsdn_fixed_lease_erase(c, row)) return;
     dsdn_lease_reprice(s, lease);
+    dsdn_lease_renew(c, lease);
     if (dsdn_lease_debt(s, lease)) {
         if (!lease->arrears_end_ms) lease->arrears_end_ms = dsdn_lease_grace_end(s, lease, dsdn_clock(c));
         uint64_t due = arrears_review(c, lease);
         if (due) {
-            review_at(c, lease, due);
+            dsdn_lease_review_at(c, lease, due);
             return;
         }
         lease_end(c, lease);
@@ -84,8 +90,7 @@ void dsdn_fire_lease_review(struct dsdn_context *c, const uint8_t subject[72])
 
 /* ---- declared bytes ---- */
 
-/* A declaration was accepted: the lease runs, at the current price. */
-static uint32_t lease_open(struct dsdn_context *c, const uint8_t owner[32])
+uint32_t dsdn_lease_open(struct dsdn_context *c, const uint8_t owner[32])
 {
     struct dsdn_state *s = c->state;
     uint32_t row = dsdn_lease_find(s, owner);
@@ -102,7 +107,7 @@ void dsdn_rent_declare_object(struct dsdn_context *c, uint32_t object)
 {
     if (!dsdn_rent_deposits(c->state)) return;
     struct dsdn_row_object *o = dsdn_object_edit(c->state, object);
-    o->generation = dsdn_lease_at(c->state, lease_open(c, o->owner))->generation;
+    o->generation = dsdn_lease_at(c->state, dsdn_lease_open(c, o->owner))->generation;
     o->declared_bytes = 0;
 }
 
@@ -111,7 +116,7 @@ void dsdn_rent_declare_chunk(struct dsdn_context *c, uint32_t chunk)
     struct dsdn_state *s = c->state;
     if (!dsdn_rent_deposits(s)) return;
     struct dsdn_row_object *o = dsdn_object_edit(s, dsdn_chunk_at(s, chunk)->object);
-    struct dsdn_row_lease *lease = dsdn_lease_edit(s, lease_open(c, o->owner));
+    struct dsdn_row_lease *lease = dsdn_lease_edit(s, dsdn_lease_open(c, o->owner));
     uint64_t bytes = dsdn_rent_declared_size(s, chunk);
     o->declared_bytes = dsdn_capped_add(o->declared_bytes, bytes);
     lease->declared = dsdn_capped_add(lease->declared, bytes);

@@ -2,8 +2,8 @@
 #include "roles/storage/chunk.h"
 
 #include "log/hash.h"
-#include "roles/gas/effects.h"
 #include "roles/rent/effects.h"
+#include "roles/storage/deposit.h"
 #include "roles/storage/hints.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
@@ -73,6 +73,7 @@ void dsdn_chunk_go(struct dsdn_state *s, uint32_t chunk)
     }
     dsdn_request_drop(s, 1, k->chunk);
     dsdn_rebuild_failures_clear(s, chunk);
+    dsdn_chunk_row_ends(s, chunk);
     dsdn_chunk_erase(s, chunk);
 }
 
@@ -94,7 +95,7 @@ static dsdn_outcome shape(const struct dsdn_context *c, const struct dsdn_row_ob
     bool v2 = dsdn_v2(c);
     if (dsdn_object_gone(c->state, o)) return DSDN_UNMET(DELETE_REQUESTED);
     if (e->index >= o->chunk_count) return DSDN_UNMET(CHUNK_INDEX);
-    if (e->size < 1 || e->size > DSDN_CHUNK_MAX || (v2 && dsdn_zero32(e->chunk))) return DSDN_UNMET(CHUNK_SIZE);
+    if (e->size < 1 || e->size > dsdn_chunk_limit(c->state) || (v2 && dsdn_zero32(e->chunk))) return DSDN_UNMET(CHUNK_SIZE);
     if (e->leaf_size < DSDN_BLOCK || e->leaf_size > DSDN_CHUNK_MAX || (e->leaf_size & (e->leaf_size - 1)) ||
         (v2 && c->event_version < 2 && e->leaf_size != DSDN_BLOCK))
         return DSDN_UNMET(LEAF_SIZE);
@@ -181,8 +182,11 @@ static dsdn_outcome declare_place(struct dsdn_context *c, const struct dsdn_ev_c
     else dsdn_chunk_key(o->object, o->life, e, key);
     if (dsdn_chunk_find(s, key) != DSDN_NO_ROW) return DSDN_RESULT(CONFLICT);
     if (dsdn_v3(c) && e->ec.count && (sound = dsdn_stripe_admits(s, object, e, &ec))) return sound;
-    dsdn_outcome paid = dsdn_rent_covers(s, c->author, dsdn_rent_size(e->size, 1) * o->rf, c->time_ms);
-    if (!paid) paid = dsdn_proofs_price(c, o->rf, 2u + o->rf); /* the chunk, its slot, its replicas */
+    uint32_t rows = 2u + o->rf; /* the chunk, its slot, its replicas */
+    uint64_t bytes = dsdn_rent_size(e->size, 1) * o->rf, deposit = dsdn_row_deposit(s, rows);
+    dsdn_outcome paid = dsdn_rent_covers(s, c->author, bytes, c->time_ms);
+    if (!paid) paid = dsdn_rent_within_limit(s, c->author, bytes);
+    if (!paid) paid = dsdn_declaration_charge(c, o->rf, deposit ? 0 : rows, deposit);
     if (paid) return paid;
 
     if (old != DSDN_NO_ROW && !held) dsdn_chunk_go(s, old);
@@ -197,6 +201,7 @@ static dsdn_outcome declare_place(struct dsdn_context *c, const struct dsdn_ev_c
     dsdn_chunk_slot_edit(s, at)->chunk = row;
     dsdn_object_edit(s, object)->declared_cnt++;
     dsdn_rent_declare_chunk(c, row);
+    dsdn_chunk_row_added(s, row, deposit);
     return DSDN_RESULT(OK);
 }
 

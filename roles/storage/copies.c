@@ -193,7 +193,7 @@ dsdn_outcome dsdn_copies_remove(struct dsdn_context *c, const struct dsdn_replic
 {
     const struct dsdn_state *s = c->state;
     const struct dsdn_row_replica *r = dsdn_replica_at(s, rows->replica);
-    const uint8_t *owner = dsdn_object_at(s, dsdn_chunk_at(s, rows->chunk)->object)->owner;
+    const struct dsdn_row_object *o = dsdn_object_at(s, dsdn_chunk_at(s, rows->chunk)->object);
     bool assigned = r->state == DSDN_REPLICA_ASSIGNED, allowed = dsdn_copies_spare(s, rows->chunk, rows->replica);
     switch (reason) {
     case DSDN_REMOVED_DELETED:
@@ -206,7 +206,7 @@ dsdn_outcome dsdn_copies_remove(struct dsdn_context *c, const struct dsdn_replic
     case DSDN_REMOVED_FAILED:
         if (r->state != DSDN_REPLICA_SUSPECT) return DSDN_UNMET(REPLICA_NOT_SUSPECT);
         if (dsdn_from_authority(c)) break;
-        if (r->deadline_ms && !dsdn_equal32(c->author, owner)) return DSDN_UNMET(LAST_REPLICA);
+        if (r->deadline_ms && (o->locked_ms || !dsdn_equal32(c->author, o->owner))) return DSDN_UNMET(LAST_REPLICA);
         allowed = true;
         break;
     default:
@@ -268,6 +268,7 @@ void dsdn_fire_abandon_end(struct dsdn_context *c, const uint8_t subject[72])
     if (r->state != DSDN_REPLICA_SUSPECT) return;
     dsdn_replica_deadline(c, replica, 0);
     if (!unreadable(s, chunk) || !redundant(s, chunk) || already_slashed(dsdn_node_at(s, node), r)) return;
+    if (dsdn_rule(c, blocked_content_may_be_dropped) && dsdn_object_blocked(s, dsdn_object_at(s, dsdn_chunk_at(s, chunk)->object))) return;
     struct dsdn_row_node *n = dsdn_node_edit(s, node);
     /* The sequencer decides on changes of status, so slashes are also retire_ms apart.  The replica stays liable meanwhile. */
     uint64_t wait_ms = n->forfeit_ms ? dsdn_capped_sub(dsdn_time_after(n->forfeit_ms, DSDN_SETTING(s, retire_ms)), c->time_ms) : 0;

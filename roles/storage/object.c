@@ -1,8 +1,9 @@
 /* object.c: objects, and the deletion of objects and chunks (docs/rules/storage.md, "Objects and chunks"). */
-#include "roles/chain/effects.h"
+#include "roles/amount.h"
 #include "roles/economy/queries.h"
 #include "roles/rent/effects.h"
 #include "roles/storage/chunk.h"
+#include "roles/storage/deposit.h"
 #include "roles/storage/hints.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
@@ -59,9 +60,10 @@ static dsdn_outcome declare_own(struct dsdn_context *c, const struct dsdn_ev_obj
     bool again = row != DSDN_NO_ROW;
     if (again && !dsdn_equal32(dsdn_object_at(s, row)->owner, e->owner)) return DSDN_RESULT(CONFLICT);
     dsdn_outcome paid = dsdn_tariff_live(s) && dsdn_rent_known(s) && dsdn_storage_price(s) ? dsdn_tariff_refusal(s, c->time_ms) : DSDN_RESULT(OK);
-    if (!paid) paid = dsdn_rent_covers(s, e->owner, dsdn_rent_size(e->size, e->chunk_count) * e->rf, c->time_ms);
+    if (!paid) paid = dsdn_rent_covers(s, e->owner, dsdn_capped_mul(dsdn_rent_size(e->size, e->chunk_count), e->rf), c->time_ms);
     bool new_lease = dsdn_rent_deposits(s) && dsdn_lease_find(s, e->owner) == DSDN_NO_ROW;
-    if (!paid) paid = dsdn_price(c, 1u + new_lease);
+    uint64_t deposit = dsdn_row_deposit(s, 1);
+    if (!paid) paid = dsdn_declaration_charge(c, 0, (deposit ? 0u : 1u) + new_lease, again ? 0 : deposit);
     if (paid) return paid;
 
     if (!again) row = dsdn_object_insert(s, key);
@@ -73,13 +75,14 @@ static dsdn_outcome declare_own(struct dsdn_context *c, const struct dsdn_ev_obj
         dsdn_request_drop(s, 0, key);
     }
     dsdn_rent_declare_object(c, row);
+    if (!again) dsdn_object_row_added(s, row, deposit);
     return DSDN_RESULT(OK);
 }
 
 dsdn_outcome dsdn_reduce_object_declared(struct dsdn_context *c, const struct dsdn_ev_object_declared *e)
 {
     if (!dsdn_equal32(c->author, e->owner)) return DSDN_RESULT(NOT_AUTHORISED);
-    if ((e->size == 0) != (e->chunk_count == 0) || e->size > (uint64_t)e->chunk_count * DSDN_CHUNK_MAX)
+    if ((e->size == 0) != (e->chunk_count == 0) || e->size > (uint64_t)e->chunk_count * dsdn_chunk_limit(c->state))
         return DSDN_UNMET(OBJECT_SHAPE);
     if (e->rf < 1 || e->rf > DSDN_RF_MAX) return DSDN_UNMET(RF_RANGE);
     return dsdn_v2(c) ? declare_own(c, e) : declare_name(c, e);
@@ -150,5 +153,6 @@ dsdn_outcome dsdn_reduce_delete_requested(struct dsdn_context *c, const struct d
     if (!dsdn_equal32(c->author, dsdn_object_at(s, object)->owner)) return DSDN_RESULT(NOT_AUTHORISED);
     if (dsdn_sys_validator_find(s, c->author) != DSDN_NO_ROW)
         return DSDN_RESULT(NOT_AUTHORISED); /* a validator deletes nothing, not even its own */
+    if (dsdn_object_at(s, object)->locked_ms) return DSDN_UNMET(OBJECT_LOCKED);
     return e->kind == 1 ? delete_chunk(c, e, chunk) : delete_object(c, e, object);
 }

@@ -1,5 +1,6 @@
 #include "roles/storage/queries.h"
 
+#include "roles/blocklist/queries.h"
 #include "roles/storage/chunk.h"
 #include "roles/storage/hints.h"
 
@@ -37,6 +38,24 @@ uint32_t dsdn_query_zone_next(struct dsdn_zone_cursor *q)
 }
 
 /* ---- objects and chunks ---- */
+
+void dsdn_objects_of_owner(struct dsdn_walk *w, const struct dsdn_state *s, const uint8_t owner[32])
+{
+    enum { BY_OWNER = 1 };
+    dsdn_walk_begin(w, &s->tables[dsdn_TABLE_object], BY_OWNER, owner, 32);
+}
+
+void dsdn_chunks_of_object(struct dsdn_walk *w, const struct dsdn_state *s, uint32_t object)
+{
+    uint8_t prefix[4];
+    dsdn_store32_be(prefix, object);
+    dsdn_walk_begin(w, &s->tables[dsdn_TABLE_chunk], INDEX_FIRST, prefix, sizeof prefix);
+}
+
+bool dsdn_object_blocked(const struct dsdn_state *s, const struct dsdn_row_object *o)
+{
+    return dsdn_hash_blocked(s, o->object) || (!dsdn_zero32(o->root) && dsdn_hash_blocked(s, o->root));
+}
 
 static uint32_t find_object(const struct dsdn_state *s, const uint8_t owner[32], const uint8_t object[32], const uint8_t key[32])
 {

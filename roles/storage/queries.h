@@ -4,6 +4,7 @@
 #ifndef DSDN_ROLES_STORAGE_QUERIES_H
 #define DSDN_ROLES_STORAGE_QUERIES_H
 
+#include "log/chunk_tree.h"
 #include "roles/rent/queries.h"
 #include "roles/tables.h"
 
@@ -21,6 +22,20 @@ void dsdn_query_zone(struct dsdn_zone_cursor *q, const struct dsdn_state *s, uin
 uint32_t dsdn_query_zone_next(struct dsdn_zone_cursor *q);
 
 /* ---- objects and chunks ---- */
+
+/* The largest chunk that the network accepts, in bytes. */
+static inline uint32_t dsdn_chunk_limit(const struct dsdn_state *s)
+{
+    return dsdn_state_rule(s, chunks_are_large) ? DSDN_CHUNK_LARGE_MAX : DSDN_CHUNK_MAX;
+}
+
+/* These begin a walk (dsdn_walk_next) through an owner's objects, and through an object's chunks of any life.  Both include
+ * what is deleted.  The first call builds an index, so they are not for reducers. */
+void dsdn_objects_of_owner(struct dsdn_walk *w, const struct dsdn_state *s, const uint8_t owner[32]);
+void dsdn_chunks_of_object(struct dsdn_walk *w, const struct dsdn_state *s, uint32_t object);
+
+/* Is a block in force on the object's key or root? */
+bool dsdn_object_blocked(const struct dsdn_state *s, const struct dsdn_row_object *o);
 
 /* dsdn_query_object finds what `owner` calls `object`: the row with the key H("dsdn/object/2", owner || object), else the
  * one with this name itself (an object of version 1, or named by its key); only his own, else DSDN_NO_ROW. */

@@ -339,13 +339,17 @@ static void chunk_lapse(struct dsdn_context *c, uint32_t chunk)
         k->place = dsdn_chunk_place_next(k);
 }
 
+static void end_assignment(struct dsdn_context *c, const struct dsdn_replica_rows *f)
+{
+    bool stays = !dsdn_chunk_to_go(c->state, f->chunk);
+    dsdn_replica_close(c, f);
+    if (dsdn_rule(c, expired_assignment_moves_chunk) && stays) chunk_lapse(c, f->chunk);
+}
+
 void dsdn_fire_assignment_end(struct dsdn_context *c, const uint8_t subject[72])
 {
     struct dsdn_replica_rows f;
-    if (!find_due(c->state, subject, DSDN_REPLICA_ASSIGNED, &f)) return;
-    bool stays = !dsdn_chunk_to_go(c->state, f.chunk);
-    dsdn_replica_close(c, &f);
-    if (dsdn_rule(c, expired_assignment_moves_chunk) && stays) chunk_lapse(c, f.chunk);
+    if (find_due(c->state, subject, DSDN_REPLICA_ASSIGNED, &f)) end_assignment(c, &f);
 }
 
 void dsdn_fire_answer_end(struct dsdn_context *c, const uint8_t subject[72])
@@ -448,10 +452,18 @@ static bool pays(const struct dsdn_context *c, const struct dsdn_ev_replica_remo
 
 dsdn_outcome dsdn_reduce_replica_removed(struct dsdn_context *c, const struct dsdn_ev_replica_removed *e)
 {
-    if (!dsdn_from_authority(c) && !dsdn_equal32(c->author, e->node) && !pays(c, e)) return DSDN_RESULT(NOT_AUTHORISED);
+    const struct dsdn_state *s = c->state;
+    bool as_owner = !dsdn_from_authority(c) && !dsdn_equal32(c->author, e->node);
+    if (as_owner && !pays(c, e)) return DSDN_RESULT(NOT_AUTHORISED);
     struct dsdn_replica_rows f;
     dsdn_outcome known = find(c, e->chunk, e->node, &f);
     if (known) return known;
+    if (as_owner && dsdn_object_at(s, dsdn_chunk_at(s, f.chunk)->object)->locked_ms) return DSDN_UNMET(OBJECT_LOCKED);
+    if (!as_owner && e->reason == DSDN_REMOVED_FAILED && dsdn_rule(c, assignments_can_be_withdrawn) &&
+        dsdn_replica_at(s, f.replica)->state == DSDN_REPLICA_ASSIGNED) {
+        end_assignment(c, &f);
+        return DSDN_RESULT(OK);
+    }
     if (dsdn_rule(c, log_manages_copies)) return dsdn_copies_remove(c, &f, e->reason);
     dsdn_outcome rule = removal_rule(c->state, &f, e->reason);
     if (rule) return rule;

@@ -74,12 +74,18 @@ static uint8_t zone_count(uint32_t rank)
 
 /* ---- the search ---- */
 
+/* Every node on the ring has room for DSDN_CHUNK_MAX, and a holder's used bytes include the chunk. */
+static bool has_room(const struct dsdn_row_chunk *k, const struct dsdn_row_node *n, uint32_t node)
+{
+    return k->size <= DSDN_CHUNK_MAX || n->used_bytes + k->size <= (uint64_t)n->capacity_gb << 30 || among(k->holders, k->holders_cnt, node);
+}
+
 static bool is_free(const struct search *q, uint32_t node)
 {
     const struct dsdn_row_node *n = dsdn_node_at(q->s, node);
     const struct dsdn_row_chunk *k = q->chunk;
     if (n->tls_not_after <= q->time_ms || n->binding_expiry <= q->time_ms) return false;
-    if (among(q->out->node, q->out->cnt, node)) return false;
+    if (among(q->out->node, q->out->cnt, node) || (k && !has_room(k, n, node))) return false;
     if (among(q->barred, q->barred_cnt, node) && !(q->anew && among(k->holders, k->holders_cnt, node))) return false;
     return !k || (!among(k->suspects, k->suspects_cnt, node) && (q->anew || !among(k->holders, k->holders_cnt, node)));
 }

@@ -2,12 +2,27 @@
  * section 11): no outcome depends on a root that was computed. */
 #include "roles/reducers.h"
 #include "roles/committee/queries.h"
+#include "roles/rules.h"
 
 /* The genesis is applied before batch 0 by the engine; in a batch nobody may author it. */
 dsdn_outcome dsdn_reduce_genesis_declared(struct dsdn_context *c, const struct dsdn_ev_genesis_declared *e)
 {
     (void)c, (void)e;
     return DSDN_RESULT(NOT_AUTHORISED);
+}
+
+/* Erases the author's oldest roots.  The sequencer's stay for decades, because an audit by sample needs one for each interval. */
+static void expire_roots(struct dsdn_context *c)
+{
+    enum { BY_SIGNER = 1, AT_ONCE = 8, VALIDATOR_INTERVALS = 64, SEQUENCER_INTERVALS = 65536 };
+    struct dsdn_state *s = c->state;
+    uint64_t kept = (uint64_t)DSDN_SETTING(s, attest_every) * (dsdn_from_authority(c) ? SEQUENCER_INTERVALS : VALIDATOR_INTERVALS);
+    uint32_t rows[AT_ONCE], cnt = 0;
+    struct dsdn_walk w;
+    dsdn_walk_begin(&w, &s->tables[dsdn_sys_TABLE_attestation], BY_SIGNER, c->author, 32);
+    for (uint32_t row; cnt < AT_ONCE && (row = dsdn_walk_next(&w)) != DSDN_NO_ROW; rows[cnt++] = row)
+        if (dsdn_head(s)->sequence - dsdn_load64_be(dsdn_sys_attestation_at(s, row)->sequence) <= kept) break;
+    while (cnt) dsdn_sys_attestation_erase(s, rows[--cnt]);
 }
 
 dsdn_outcome dsdn_reduce_checkpoint_declared(struct dsdn_context *c,
@@ -25,6 +40,7 @@ dsdn_outcome dsdn_reduce_checkpoint_declared(struct dsdn_context *c,
     if (row != DSDN_NO_ROW)
         return dsdn_equal32(dsdn_sys_attestation_at(s, row)->root, e->root) ? DSDN_RESULT(NO_EFFECT)
                                                                             : DSDN_RESULT(CONFLICT);
+    if (dsdn_rule(c, declared_roots_expire)) expire_roots(c);
     memcpy(dsdn_sys_attestation_edit(s, dsdn_sys_attestation_insert(s, key))->root, e->root, 32);
     return DSDN_RESULT(OK);
 }

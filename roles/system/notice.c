@@ -25,7 +25,7 @@ static const struct guard {
     {"usd_storage", PRICE, 0},            {"tariff_compute_min", BOUND, 0}, {"tariff_compute_max", BOUND, 0},
     {"tariff_network_min", BOUND, 0},     {"tariff_network_max", BOUND, 0}, {"tariff_storage_min", BOUND, 0},
     {"tariff_storage_max", BOUND, 0},     {"tariff_mode", TARIFF, 0},       {"supply_cap", SUPPLY, 0},
-    {"reward_pool", SUPPLY, 0},           {"subsidy_pool", SUPPLY, 0},
+    {"reward_pool", SUPPLY, 0},           {"subsidy_pool", SUPPLY, 0},      {"row_deposit", PRICE, 1000000},
 };
 
 static const struct guard *guard_of(const struct dsdn_parameter_desc *parameter)

@@ -15,7 +15,8 @@ void dsdn_worker_ring(struct dsdn_state *s, const struct dsdn_row_node *node)
     uint32_t row = dsdn_worker_find(s, node->id);
     if (row == DSDN_NO_ROW) return;
     const struct dsdn_row_worker *worker = dsdn_worker_at(s, row);
-    bool on = worker->slots && node->status == DSDN_NODE_ACTIVE && node->role == DSDN_NODE_ROLE_STORAGE && !node->retiring;
+    bool on = worker->slots && node->status == DSDN_NODE_ACTIVE && node->role == DSDN_NODE_ROLE_STORAGE && !node->retiring &&
+              !node->barred_until;
     if (on != (worker->on_ring != 0)) dsdn_worker_edit_indexed(s, row)->on_ring = on;
     if (!on) dsdn_miner_stop(s, node->id);
 }
