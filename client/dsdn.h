@@ -37,6 +37,7 @@ struct dsdn_price {
     uint64_t amount;  /* the most that will be taken from the account, including fees */
     uint64_t balance; /* spendable before the payment */
     uint64_t days;    /* of storage that it pays for */
+    uint64_t lock_ms; /* not 0: the payment locks a file until then, which cannot be undone */
 };
 
 struct dsdn_options {
@@ -121,6 +122,7 @@ struct dsdn_put_options {
      * most 16, and the network needs that many nodes (INCOMPLETE) and protocol 3.0.0 (USAGE).  Leave `copies` zero. */
     size_t erasure_data, erasure_parity;
     const char *cipher; /* "xchacha20-poly1305", the default, or "aes-256-gcm" */
+    uint64_t lock_s;    /* not 0: once the file is stored, it is locked for so many seconds, as by dsdn_lock_file */
 };
 
 /* dsdn_put_file returns once the log records every replica.  Repeating a call that failed resumes the upload; repeating one
@@ -170,6 +172,7 @@ struct dsdn_entry {
     uint64_t size;
     uint64_t declared_ms; /* 0: not in the log yet */
     enum dsdn_entry_state state;
+    uint64_t locked_ms; /* when its retention lock ends; 0: it has none */
 };
 typedef void dsdn_entry_fn(void *self, const struct dsdn_entry *entry);
 
@@ -186,6 +189,24 @@ struct dsdn_delete_options {
     void *self;
 };
 int dsdn_delete_file(struct dsdn *client, const struct dsdn_delete_options *options, struct dsdn_error *error);
+
+struct dsdn_lock_options {
+    size_t struct_size;
+    const char *file;
+    uint64_t seconds;  /* from now; at most ten years */
+    uint64_t max_cost; /* 0: no limit */
+};
+
+struct dsdn_lock_info {
+    size_t struct_size;
+    uint8_t object[32];
+    uint64_t locked_ms; /* when the lock ends */
+    uint64_t cost;      /* the most that was paid; 0: the file was already locked for that long */
+};
+
+/* dsdn_lock_file prepays a file's rent and locks it, or extends its lock.  Until the lock ends, nobody can delete the file or shorten
+ * the lock, not even its owner.  USAGE: the network is older than protocol 6.0.0.  `info` may be NULL. */
+int dsdn_lock_file(struct dsdn *client, const struct dsdn_lock_options *options, struct dsdn_lock_info *info, struct dsdn_error *error);
 
 enum dsdn_copy_state { DSDN_COPY_ASSIGNED, DSDN_COPY_LIVE, DSDN_COPY_SUSPECT, DSDN_COPY_UNREACHABLE };
 
@@ -219,6 +240,7 @@ struct dsdn_file_status {
      * many lost nodes: 8+4 has 5 when it is complete, and 1 when a stripe is down to 8 pieces.  A file of up to 1 MiB has 1 data piece. */
     uint32_t erasure_data, erasure_parity;
     uint32_t operators; /* wallets behind the responding nodes, counted like zones */
+    uint64_t locked_ms; /* when its retention lock ends; 0: it has none */
 };
 
 /* dsdn_get_status fills *status also when it fails with INCOMPLETE (too few copies) or PROOF (a challenge failed). */
