@@ -15,7 +15,7 @@
 #include "log/batch.h"
 #include "roles/generator/generator.h"
 
-#define DSDN_SHAPE_PROTOCOL DSDN_PROTOCOL(5, 0, 0) /* that of `dsdn-coordinator init` */
+#define DSDN_SHAPE_PROTOCOL DSDN_PROTOCOL(5, 0, 0) /* released programs read it too, so their speed can be compared */
 
 /* The DA layer on which the log is published. */
 struct dsdn_shape_primary {
