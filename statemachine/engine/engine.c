@@ -321,11 +321,17 @@ static void run_observed(struct run *r, const struct dsdn_prepared_bundle *b, ds
     }
 }
 
+static void skip_removed_events(struct run *r, size_t bundle)
+{
+    if (r->e->places) r->context.ordinal = dsdn_head(&r->e->state)->event_count + r->e->places[bundle].first_event;
+}
+
 static void run_bundle(struct run *r, const struct dsdn_prepared_bundle *b)
 {
     struct dsdn_context *c = &r->context;
     const struct dsdn_op *ops = r->p->ops + b->first_op;
     prefetch_nonces(r, b);
+    skip_removed_events(r, (size_t)(b - r->p->bundles));
     c->bundle_kind = b->bundle.kind;
     c->bundle_ordinal = c->ordinal;
     c->nonce = b->bundle.nonce;
@@ -465,6 +471,8 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
     dsdn_state_settle(s);
     dsdn_deadlines_drain(e, &r.context, &tick, budget);
     for (; i < p->bundle_cnt; i++) run_bundle(&r, &p->bundles[i]);
+    skip_removed_events(&r, p->bundle_cnt);
+    e->places = NULL;
     count_outcomes(&r, e->transcript + 64);
     write_head(&r);
     dsdn_state_settle(s);

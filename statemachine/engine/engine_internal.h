@@ -3,6 +3,8 @@
 #define DSDN_STATEMACHINE_ENGINE_INTERNAL_H
 
 #include "statemachine/engine.h"
+#include "statemachine/engine/excerpt.h"
+#include "statemachine/partial.h"
 
 /* The most rows that one deadline can add to a table. */
 struct dsdn_deadline_insert {
@@ -12,7 +14,10 @@ struct dsdn_deadline_insert {
 struct dsdn_engine {
     const struct dsdn_catalogue *catalogue;
     struct dsdn_engine_options options;
-    struct dsdn_state state;
+    union {
+        struct dsdn_state state;
+        struct dsdn_partial partial; /* after dsdn_engine_on_miss */
+    };
     const struct dsdn_table_desc *descs[DSDN_STATE_TABLES_MAX];
     uint32_t table_cnt;
     uint8_t form_1[DSDN_STATE_TABLES_MAX]; /* numbers of the tables that form 1 has, in the order of checkpoints */
@@ -34,6 +39,9 @@ struct dsdn_engine {
     bool fingerprint_known;
     dsdn_observer *observer; /* NULL: nobody watches */
     void *observer_self;
+    dsdn_miss_observer *missed;
+    void *missed_self;
+    const struct dsdn_bundle_place *places; /* NULL unless the batch is abridged */
 };
 
 /* dsdn_engine_tell tells the observer, if there is one. */

@@ -9,6 +9,9 @@
 #include "statemachine/state.h"
 #include "statemachine/tree.h"
 
+#include <stdio.h>
+#include <stdlib.h>
+
 static void bit_set(uint64_t *bits, uint32_t i) { bits[i / 64] |= (uint64_t)1 << i % 64; }
 static void bit_clear(uint64_t *bits, uint32_t i) { bits[i / 64] &= ~((uint64_t)1 << i % 64); }
 static bool bit_test(const uint64_t *bits, uint32_t i) { return bits[i / 64] >> i % 64 & 1; }
@@ -504,9 +507,22 @@ void *dsdn_table_edit_indexed(struct dsdn_table *t, uint32_t row)
     return dsdn_row_at(t, row, t->desc->row_size);
 }
 
+/* Half of a batch is applied, and that cannot be undone. */
+__attribute__((cold, noreturn)) static void stop_without_room(const struct dsdn_table *t)
+{
+#ifndef __wasm__ /* the browser verifier has no standard error */
+    (void)fprintf(stderr,
+                  "fatal: no room was reserved for a new row of table %s; an event lacks an INSERTS line for it, or a deadline, "
+                  "migration or genesis declares too few rows\n",
+                  t->desc->name);
+#endif
+    abort();
+}
+
 uint32_t dsdn_table_insert(struct dsdn_table *t, const uint8_t *key, uint64_t hash)
 {
     uint32_t row = t->free_cnt ? t->free_row : t->row_end;
+    if (row >= t->row_cap || t->live_cnt >= t->slot_mask) stop_without_room(t);
     uint8_t *bytes = dsdn_row_at(t, row, t->desc->row_size);
     if (t->free_cnt) {
         t->free_cnt--;

@@ -1,0 +1,166 @@
+#include "statemachine/engine/reducer_check.h"
+
+#include "statemachine/engine/engine_internal.h"
+
+#include <stdio.h>
+
+/* Free rows in every table before each step, so that an undeclared insert is reported instead of stopping the
+ * program. */
+enum { SPARE_ROWS = 32 };
+
+struct check {
+    struct dsdn_engine *e;
+    const struct dsdn_prepared *p;
+    struct dsdn_reducer_fault *fault;
+    uint32_t first;                           /* the current step's first entry in old_values */
+    uint32_t declared[DSDN_STATE_TABLES_MAX]; /* rows that the current step may insert */
+    bool migrates, after_event, no_memory;
+};
+
+bool dsdn_state_differs(const struct dsdn_state *s, const struct dsdn_old_value *old)
+{
+    uint8_t hash[32] = {0};
+    uint32_t row = dsdn_state_row_of(s, old->table, old->key);
+    if (row != DSDN_NO_ROW) dsdn_state_value_hash(s, old->table, row, hash);
+    return !dsdn_equal32(hash, old->value_hash);
+}
+
+/* An insert that takes the place of a row which the same step erased needs no room. */
+static bool needs_room(const struct check *c, const struct dsdn_old_value *old)
+{
+    if (!dsdn_zero32(old->value_hash)) return false;
+    for (const struct dsdn_old_value *before = c->e->state.old_values + c->first; before < old; before++)
+        if (before->table == old->table && before->row == old->row) return false;
+    return true;
+}
+
+static bool is_first_touch(const struct check *c, const struct dsdn_old_value *old)
+{
+    for (const struct dsdn_old_value *before = c->e->state.old_values + c->first; before < old; before++)
+        if (before->table == old->table && memcmp(before->key, old->key, sizeof old->key) == 0) return false;
+    return true;
+}
+
+static void check_inserts(struct check *c, const char *kind, const char *name, const char *declaration)
+{
+    const struct dsdn_state *s = &c->e->state;
+    uint32_t inserted[DSDN_STATE_TABLES_MAX] = {0};
+    for (uint32_t i = c->first; i < s->old_cnt; i++)
+        inserted[s->old_values[i].table] += dsdn_zero32(s->old_values[i].value_hash);
+    for (uint32_t t = 0; t < s->table_cnt && !c->fault->message[0]; t++) {
+        if (inserted[t] <= c->declared[t]) continue;
+        uint32_t needed = 0;
+        for (uint32_t i = c->first; i < s->old_cnt; i++)
+            needed += s->old_values[i].table == t && needs_room(c, &s->old_values[i]);
+        if (needed > c->declared[t])
+            snprintf(c->fault->message, sizeof c->fault->message,
+                     "%s %s inserts %u row%s into table %s, but reserves %u; correct its %s", kind, name,
+                     needed, needed == 1 ? "" : "s", s->tables[t].desc->name, c->declared[t], declaration);
+    }
+}
+
+static void check_unchanged(struct check *c, const char *name, dsdn_outcome outcome)
+{
+    const struct dsdn_state *s = &c->e->state;
+    uint16_t code = DSDN_OUTCOME_CODE(outcome);
+    for (uint32_t i = c->first; i < s->old_cnt && !c->fault->message[0]; i++) {
+        const struct dsdn_old_value *old = &s->old_values[i];
+        if (dsdn_state_differs(s, old) && is_first_touch(c, old))
+            snprintf(c->fault->message, sizeof c->fault->message,
+                     "event %s is rejected with %s, but changes a row of table %s; a reducer must check "
+                     "before it writes",
+                     name,
+                     code ? dsdn_code_name(c->e->catalogue, code)
+                          : dsdn_outcome_name(DSDN_OUTCOME_NUMBER(outcome)),
+                     s->tables[old->table].desc->name);
+    }
+}
+
+static void check_event(struct check *c, const struct dsdn_step *step)
+{
+    struct dsdn_op op = c->p->ops[step->number];
+    const char *name = c->e->catalogue->events->events[op.event].name;
+    if (step->outcome) check_unchanged(c, name, step->outcome);
+    if (c->e->catalogue->reducers[op.event].prepare(&op, &c->e->state.hash_key, c->declared))
+        check_inserts(c, "event", name, "INSERTS lines");
+    if (c->fault->message[0]) c->fault->op = step->number;
+}
+
+static void declare_fees(struct check *c)
+{
+    const struct dsdn_fees *fees = c->e->catalogue->fees;
+    if (fees) fees->rows(&c->e->state, c->p->bundle_cnt, c->p->op_cnt, c->declared);
+}
+
+static void check_deadline(struct check *c, uint32_t kind)
+{
+    if (c->after_event) declare_fees(c); /* the last direct bundle was accounted for within this step */
+    for (const struct dsdn_deadline_kind *k = c->e->catalogue->deadlines; k && k->name; k++) {
+        if (k->kind != kind) continue;
+        for (size_t i = 0; i < sizeof k->insert / sizeof *k->insert; i++)
+            c->declared[k->insert[i].table] += k->insert[i].rows;
+        check_inserts(c, "deadline", k->name, "member `insert`");
+    }
+}
+
+/* Migrations run in the first step, together with schedules and the fees of direct bundles. */
+static void declare_migrations(struct check *c)
+{
+    const struct dsdn_state *s = &c->e->state;
+    struct dsdn_tick tick = dsdn_tick_of(s, &c->p->batch.header);
+    uint64_t before = dsdn_head(s)->version, after = dsdn_version_at(s, &tick);
+    c->migrates = before != after;
+    if (!c->migrates) return;
+    for (const struct dsdn_migration *m = c->e->catalogue->migrations; m && m->to; m++)
+        if (m->rows && before < m->to && m->to <= after) m->rows(s, c->declared);
+    c->declared[dsdn_sys_TABLE_nonce] += c->p->signed_cnt;
+    c->declared[dsdn_sys_TABLE_parameter] += dsdn_schedules_rows(s);
+    declare_fees(c);
+}
+
+static void keep_spare_rows(struct check *c)
+{
+    for (struct dsdn_table *t = c->e->state.tables; t < c->e->state.tables + c->e->table_cnt; t++)
+        if (c->fault->message[0] || t->row_cap - t->live_cnt < SPARE_ROWS)
+            c->no_memory |= dsdn_table_reserve(t, 2 * SPARE_ROWS, NULL) != DSDN_OK;
+}
+
+uint32_t dsdn_engine_end_step(struct dsdn_engine *e, uint32_t first)
+{
+    struct dsdn_state *s = &e->state;
+    for (uint32_t i = first; i < s->old_cnt; i++) {
+        const struct dsdn_old_value *old = &s->old_values[i];
+        s->tables[old->table].touched[old->row / 64] &= ~((uint64_t)1 << old->row % 64);
+    }
+    return s->old_cnt;
+}
+
+static void on_step(void *self, const struct dsdn_state *s, const struct dsdn_step *step)
+{
+    struct check *c = self;
+    if (!c->fault->message[0] && c->first < s->old_cnt) {
+        if (step->kind == DSDN_STEP_EVENT) check_event(c, step);
+        if (step->kind == DSDN_STEP_DEADLINE) check_deadline(c, step->number);
+        if (step->kind == DSDN_STEP_SCHEDULE && c->migrates)
+            check_inserts(c, "a", "migration", "function `rows`");
+    }
+    c->after_event = step->kind == DSDN_STEP_EVENT;
+    c->first = dsdn_engine_end_step(c->e, c->first);
+    memset(c->declared, 0, sizeof c->declared);
+    keep_spare_rows(c);
+}
+
+int dsdn_engine_apply_checked(struct dsdn_engine *e, struct dsdn_prepared *p,
+                              struct dsdn_reducer_fault *fault, struct dsdn_error *error)
+{
+    struct check c = {.e = e, .p = p, .fault = fault};
+    *fault = (struct dsdn_reducer_fault){.op = UINT32_MAX};
+    declare_migrations(&c);
+    keep_spare_rows(&c);
+    dsdn_engine_observe(e, on_step, &c);
+    int rc = dsdn_engine_apply(e, p, error);
+    dsdn_engine_observe(e, NULL, NULL);
+    if (!rc && (c.no_memory || e->state.failed))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for checking the reducers");
+    return rc;
+}
