@@ -4,6 +4,7 @@
 #include "statemachine/ordered.h"
 #include "statemachine/partial.h"
 #include "statemachine/state/ring_internal.h"
+#include "statemachine/state/journal_layout.h"
 #include "statemachine/state/memory_files.h"
 #include "statemachine/state/sparse.h"
 #include "statemachine/state.h"
@@ -314,7 +315,7 @@ static int grow(struct dsdn_table *t, int which, size_t want, bool sparse, struc
     if (which == DSDN_PAGES_ROWS) dsdn_pages_expect(&t->pages[which], true);
     t->rows = t->pages[DSDN_PAGES_ROWS].start;
     t->live = t->pages[DSDN_PAGES_LIVE].start;
-    t->dirty = t->pages[DSDN_PAGES_DIRTY].start;
+    t->dirty = dsdn_table_tracking(t) ? dsdn_table_tracking(t)->dirty : NULL;
     t->dirty_rows = t->pages[DSDN_PAGES_DIRTY_ROWS].start;
     t->unsettled = t->pages[DSDN_PAGES_UNSETTLED].start;
     t->unsettled_bits = t->pages[DSDN_PAGES_UNSETTLED_BITS].start;
@@ -385,7 +386,7 @@ static int grow_rows(struct dsdn_table *t, uint32_t cap, bool sparse, struct dsd
     size_t words = (cap + 63) / 64 * 8;
     int rc = grow(t, DSDN_PAGES_ROWS, (size_t)cap * t->row_size, sparse, error);
     if (!rc) rc = grow(t, DSDN_PAGES_LIVE, words, sparse, error);
-    if (!rc && t->track) rc = grow(t, DSDN_PAGES_DIRTY, words, sparse, error);
+    if (!rc && t->track) rc = grow(t, DSDN_PAGES_DIRTY, sizeof(struct dsdn_tracking) + words, sparse, error);
     if (!rc && t->track) rc = grow(t, DSDN_PAGES_DIRTY_ROWS, (size_t)cap * 4, sparse, error);
     if (!rc && t->state->changes) rc = grow(t, DSDN_PAGES_TOUCHED, words, sparse, error);
     if (!rc && t->indexed) rc = grow_unsettled(t, cap, sparse, error);
@@ -471,6 +472,7 @@ int dsdn_table_init(struct dsdn_table *t, struct dsdn_state *s, uint32_t number,
 
 void dsdn_table_free(struct dsdn_table *t)
 {
+    if (dsdn_table_tracking(t)) free(dsdn_table_tracking(t)->journal);
     for (int i = 0; i < DSDN_TABLE_PAGES; i++) dsdn_pages_free(&t->pages[i]);
     for (uint32_t i = 0; i < DSDN_INDEX_MAX; i++) dsdn_ordered_free(t->index[i]);
     dsdn_ring_free(t->ring);
@@ -493,6 +495,8 @@ static inline void mark(struct dsdn_table *t, uint32_t row, bool existed)
         t->dirty_rows[t->dirty_cnt++] = row;
     }
     if (t->state->changes) remember(t, row, existed);
+    struct dsdn_journal *journal = dsdn_table_tracking(t)->journal;
+    if (journal) journal->rows[journal->written++ % DSDN_JOURNAL_ROWS] = row;
 }
 
 void dsdn_table_mark(struct dsdn_table *t, uint32_t row) { mark(t, row, true); }
