@@ -202,7 +202,7 @@ static const struct cli_option options[] = {
     {"author-rate", 0, CLI_SMALL, "KIB", AT(run.author_rate_kib), 1, 1048576, RUN | SERVE, "DSDN_AUTHOR_RATE", NULL,
      "KiB per second that one account may publish without paying gas, after its first 32 MiB (1)", NULL},
     {"upgrade", 0, CLI_FLAG, NULL, AT(run.upgrade), 0, 0, RUN | SERVE, NULL, NULL,
-     "move a network that has no founders, such as a devnet, to protocol 5.0.0; upgrade all programs first", NULL},
+     "move a network that has no founders, such as a devnet, to protocol 6.0.0; upgrade all programs first", NULL},
     {"delay", 0, CLI_SMALL, "MS", AT(run.delay_ms), 1, 3600000, SERVE | RUN, NULL, NULL,
      "maximum time to wait for more transactions before publishing a batch (1000)", NULL},
     {"idle", 0, CLI_SMALL, "MS", AT(run.idle_ms), 1, 86400000, SERVE | RUN, NULL, NULL,
@@ -272,7 +272,7 @@ static const struct cli_option options[] = {
     /* a network to try */
     {"network", 0, CLI_READ, "NAME", 0, 0, 0, INIT, NULL, NULL, "name of the network, at most 16 bytes",
      read_network},
-    {"protocol", 0, CLI_READ, "X.Y.Z", 0, 0, 0, INIT, NULL, NULL, "protocol version of the network (5.0.0)",
+    {"protocol", 0, CLI_READ, "X.Y.Z", 0, 0, 0, INIT, NULL, NULL, "protocol version of the network (6.0.0)",
      read_protocol},
     {"feature-level", 0, CLI_NUMBER, "N", AT(network.level), 0, 2, INIT, NULL, NULL,
      "0: files only; 1: also accounts and stake; 2: also paid storage and computing (0; with --profile, 2)", NULL},

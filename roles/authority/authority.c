@@ -530,8 +530,8 @@ int dsdn_authority_look(struct dsdn_authority *a, const struct dsdn_state *s, ui
     if (rc) return rc;
     uint16_t event;
     const void *fields;
-    if (a->options.upgrade && !dsdn_state_v5(s) && !s->tables[dsdn_sys_TABLE_upgrade].live_cnt)
-        say(a, dsdn_EVENT_upgrade_adopted, &(struct dsdn_ev_upgrade_adopted){.major = 5});
+    if (a->options.upgrade && !dsdn_state_v6(s) && !s->tables[dsdn_sys_TABLE_upgrade].live_cnt)
+        say(a, dsdn_EVENT_upgrade_adopted, &(struct dsdn_ev_upgrade_adopted){.major = 6});
     if (a->options.also && a->options.also(a->options.self, s, &event, &fields)) say(a, event, fields);
     if (a->options.admit && !head->feature_level) admit_nodes(a, s);
     if (dsdn_rent_known(s)) { /* three quarters of what is said at most: copies that are missing come as well */
