@@ -99,7 +99,7 @@ int client_rent_ahead(struct dsdn *a, const struct quote *q, bool confirm, struc
 {
     char tokens[CLI_TOKENS_LEN], there[CLI_TOKENS_LEN], lacks[CLI_TOKENS_LEN], key[65], date[REPORT_DATE_LEN];
     uint64_t all = q->pay + q->fee;
-    if (!q->rented) return confirm ? agent_confirm(a, &(struct dsdn_price){all, q->spendable, q->days}, error) : DSDN_OK;
+    if (!q->rented) return confirm ? agent_confirm(a, &(struct dsdn_price){all, q->spendable, q->days, 0}, error) : DSDN_OK;
     if (all > q->spendable) {
         dsdn_hex_encode(a->key.public_key, 32, key);
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
@@ -122,7 +122,7 @@ int client_rent_ahead(struct dsdn *a, const struct quote *q, bool confirm, struc
         agent_info(a, TR(a, "%s tokens for %s, already paid"), tokens, TR_COUNTED(a, q->days, "day", "days"));
     client_rent_tell_move(a, view.owner, &q->keeper, q->after_ms);
     uint64_t before = funds(a, a->key.public_key);
-    int rc = confirm ? agent_confirm(a, &(struct dsdn_price){all, q->spendable, q->days}, error) : DSDN_OK;
+    int rc = confirm ? agent_confirm(a, &(struct dsdn_price){all, q->spendable, q->days, 0}, error) : DSDN_OK;
     if (!rc) client_rent_record(a, view.owner, &q->keeper, q->days, q->pay);
     if (rc || !q->pay) return rc;
     rc = pay(a, a->key.public_key, q->pay, error);
@@ -168,7 +168,7 @@ static int pay_towards(struct dsdn *a, const uint8_t owner[32], uint64_t needed,
     if (units > most) units = most;
     bool limited = limit && limit < units;
     if (limited) units = limit;
-    int rc = agent_confirm(a, &(struct dsdn_price){units ? units + fee : 0, spendable(a), days}, error);
+    int rc = agent_confirm(a, &(struct dsdn_price){units ? units + fee : 0, spendable(a), days, 0}, error);
     if (!rc && units) rc = pay(a, owner, units, error);
     if (rc) return rc;
     const struct dsdn_rent_view view = client_rent_view(a, owner);

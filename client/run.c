@@ -44,7 +44,7 @@ int client_job_confirm(const struct dsdn *a, uint64_t fee, const struct job_bill
     if (needed <= bill->spendable) {
         agent_info(a, TR(a, "at most %s tokens for the run, and about %s to store its files"),
                    cli_tokens_text(fee, run), cli_tokens_text(bill->files + bill->funding.prepaid, all));
-        return agent_confirm(a, &(struct dsdn_price){needed, bill->spendable, bill->days}, error);
+        return agent_confirm(a, &(struct dsdn_price){needed, bill->spendable, bill->days, 0}, error);
     }
     dsdn_hex_encode(a->key.public_key, 32, key);
     return dsdn_fail(error, DSDN_E_INCOMPLETE,

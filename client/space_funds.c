@@ -132,7 +132,7 @@ static int fund(struct client_space *s, uint64_t bytes, uint64_t ahead, uint8_t 
     }
     agent_info(a, TR(a, "moving %s tokens to space %u, for fees and the rent of %s"), cli_tokens_text(units, tokens[0]), s->options.number,
                TR_COUNTED(a, quote.days, "day", "days"));
-    int rc = agent_confirm(a, &(struct dsdn_price){all, balance, quote.days}, error);
+    int rc = agent_confirm(a, &(struct dsdn_price){all, balance, quote.days, 0}, error);
     return rc ? rc : client_transfer(a, s->key.public_key, units, NULL, error);
 }
 
