@@ -10,6 +10,7 @@
 #include "log/kind.h"
 #include "statemachine/system.h"
 #include "views/catalogues.h"
+#include "views/column_kinds.h"
 #ifdef DSDN_PHANTOM
 #include "phantom/rules/profile.h"
 #endif
@@ -210,14 +211,7 @@ static struct width column_width(const struct dsdn_catalogue *c, const struct ds
 
 static void column_kind(const struct dsdn_catalogue *c, const struct dsdn_column *column)
 {
-    static const char *const names[] = {
-        [DSDN_COLUMN_u8] = "u8",      [DSDN_COLUMN_u16] = "u16",         [DSDN_COLUMN_u32] = "u32",
-        [DSDN_COLUMN_u64] = "u64",    [DSDN_COLUMN_i64] = "i64",         [DSDN_COLUMN_id] = "id",
-        [DSDN_COLUMN_hash] = "hash",  [DSDN_COLUMN_addr] = "addr",       [DSDN_COLUMN_ns] = "ns",
-        [DSDN_COLUMN_str] = "str",    [DSDN_COLUMN_time] = "time",       [DSDN_COLUMN_height] = "height",
-        [DSDN_COLUMN_ref] = "ref",    [DSDN_COLUMN_opt_ref] = "opt_ref", [DSDN_COLUMN_refs] = "refs",
-        [DSDN_COLUMN_bytes] = "bytes"};
-    const char *name = names[column->kind], *target = table_at(c, column->target)->name;
+    const char *name = column_kind_name(column->kind), *target = table_at(c, column->target)->name;
     switch (column->kind) {
     case DSDN_COLUMN_str:
     case DSDN_COLUMN_bytes: printf("%s(%u)", name, column->max); break;

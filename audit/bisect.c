@@ -4,6 +4,7 @@
  * hashes are enough to find where they part.  A copy can be damaged behind them, so two logs are called equal only when
  * every body has its hash.  What two programs make of them is compared by state roots, which each program is asked for. */
 #include "audit/audit.h"
+#include "audit/checkpoint.h"
 #include "audit/celestia.h"
 #include "views/output.h"
 #include "audit/session.h"
@@ -115,11 +116,12 @@ static int ask(const char *engine, char *const arguments[], struct dsdn_text *an
 
 static int engine_root(struct half *h, uint64_t sequence, uint8_t out[32], struct dsdn_error *error)
 {
-    enum { FIXED = 6, PASSED = 4 };
+    enum { FIXED = 6, PASSED = 5 };
     const struct audit_options *o = h->input.options;
     bool celestia = celestia_named(h->name);
     const char *const passed[PASSED][2] = {{"--genesis", o->genesis},
                                            {"--token-file", o->token_file},
+                                           {"--from", o->from},
                                            {"--trusted-header", celestia ? o->trusted_header : NULL},
                                            {"--trusted-state", celestia ? o->trusted_state : NULL}};
     char to[40];
@@ -338,6 +340,9 @@ static int work(struct bisection *b, struct dsdn_error *error)
     if (rc) return rc;
     if (!dsdn_equal32(h[0].input.genesis.hash, h[1].input.genesis.hash))
         return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the two sources belong to different networks");
+    struct place from;
+    if ((rc = options_place("from", o->from, PLACE_CHECKPOINT, &from, error)) || (rc = checkpoint_place(&h[0].input, &from, error))) return rc;
+    b->first = from.kind ? from.number : 0;
     uint64_t ends[2];
     for (int i = 0; i < 2; i++) {
         const struct dsdn_source *s = h[i].input.source;

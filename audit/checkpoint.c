@@ -1,4 +1,6 @@
 /* checkpoint.c: `checkpoint create | import | list | info`. */
+#include "audit/checkpoint.h"
+
 #include "audit/audit.h"
 #include "audit/cosignature.h"
 #include "audit/ignored.h"
@@ -358,4 +360,16 @@ int audit_snapshot(const struct audit_options *o, struct dsdn_error *error)
     if (strcmp(o->arguments.items[0], "list") == 0) return list(o, error);
     if (strcmp(o->arguments.items[0], "info") == 0) return snapshot_info(o, error);
     return dsdn_fail(error, DSDN_E_USAGE, "snapshot expects list or info, not \"%.40s\"", o->arguments.items[0]);
+}
+
+int checkpoint_place(const struct input *input, struct place *place, struct dsdn_error *error)
+{
+    struct dsdn_checkpoint_info info;
+    if (place->kind != PLACE_CHECKPOINT) return DSDN_OK;
+    int rc = dsdn_checkpoint_info(&dsdn_io_system, place->path, &info, error);
+    if (rc) return rc;
+    if (!dsdn_equal32(info.genesis, input->genesis.hash))
+        return dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, place->path, DSDN_NO_OFFSET, "the checkpoint belongs to another network");
+    *place = (struct place){PLACE_SEQUENCE, info.sequence, NULL};
+    return DSDN_OK;
 }

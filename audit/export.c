@@ -1,5 +1,6 @@
 /* export.c: `export`: a log, or a span of it, copied; or turned back into the bench file it came from. */
 #include "audit/audit.h"
+#include "audit/checkpoint.h"
 #include "audit/heights/proof_source.h"
 #include "audit/log_output.h"
 #include "audit/progress.h"
@@ -334,11 +335,12 @@ int audit_export(const struct audit_options *o, struct dsdn_error *error)
 {
     struct copy c = {.options = o, .end = UINT64_MAX};
     if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "export requires -o ARCHIVE, -o DIR/ or -o FILE.bin");
-    int rc = options_place("from", o->from, PLACE_SEQUENCE | PLACE_GENESIS | PLACE_HEIGHT, &c.from, error);
+    int rc = options_place("from", o->from, PLACE_SEQUENCE | PLACE_GENESIS | PLACE_HEIGHT | PLACE_CHECKPOINT, &c.from, error);
     if (!rc) rc = options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &c.to, error);
     if (!rc) rc = input_open(&c.input, o->arguments.items[0], o, error);
     if (rc) return rc;
-    rc = input_place(&c.input, &c.from, false, error);
+    rc = checkpoint_place(&c.input, &c.from, error);
+    if (!rc) rc = input_place(&c.input, &c.from, false, error);
     if (!rc) rc = input_place(&c.input, &c.to, true, error);
     if (!rc && c.input.kind != INPUT_STREAM) {
         rc = dsdn_source_seek(c.input.source, c.input.source->first, error);

@@ -1,5 +1,6 @@
 /* inspect.c: `inspect`: events with what became of them. */
 #include "audit/audit.h"
+#include "audit/cache/cache.h"
 #include "views/events.h"
 #include "audit/session.h"
 
@@ -37,21 +38,26 @@ static int show(struct listing *l, const struct shown *e, struct dsdn_error *err
     return rc ? rc : ended;
 }
 
-static int applied(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *p,
-                   const struct dsdn_record *record, struct dsdn_error *error)
+static int show_batch(struct listing *l, const struct dsdn_prepared *p, uint64_t ordinal, struct dsdn_error *error)
 {
-    struct listing *l = self;
+    uint64_t sequence = p->batch.header.sequence;
     struct shown e;
-    uint64_t first = dsdn_head(dsdn_engine_state(engine))->event_count - p->op_cnt;
     int rc = DSDN_OK;
     l->seen += p->op_cnt;
-    l->any |= record->sequence >= l->first;
-    progress_at(&l->progress, record->sequence + 1 - l->session.begin, l->seen);
-    for (uint32_t op = 0; !rc && op < p->op_cnt && record->sequence >= l->first; op++) {
-        event_show(&e, l->input.catalogue, p, op, first);
+    l->any |= sequence >= l->first;
+    progress_at(&l->progress, sequence + 1 - l->session.begin, l->seen);
+    for (uint32_t op = 0; !rc && op < p->op_cnt && sequence >= l->first; op++) {
+        event_show(&e, l->input.catalogue, p, op, ordinal);
         rc = show(l, &e, error);
     }
     return rc;
+}
+
+static int applied(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *p,
+                   const struct dsdn_record *record, struct dsdn_error *error)
+{
+    (void)record;
+    return show_batch(self, p, dsdn_head(dsdn_engine_state(engine))->event_count - p->op_cnt, error);
 }
 
 static int compile(struct listing *l, struct dsdn_error *error)
@@ -72,21 +78,45 @@ static int written(void *self, struct dsdn_error *error)
     return records_flush(&l->records, error);
 }
 
-static int list_events(struct listing *l, struct dsdn_error *error)
+static int list_replayed(struct listing *l, uint64_t end, struct dsdn_error *error)
 {
     struct conditions conditions = conditions_make(l->options);
-    uint64_t start = l->from.kind == PLACE_SEQUENCE ? l->from.number : 0;
-    uint64_t end = l->to.kind == PLACE_SEQUENCE ? l->to.number + 1 : UINT64_MAX;
-    int rc = session_begin(&l->session, &l->input, &conditions, &l->from, start, error);
+    int rc = session_begin(&l->session, &l->input, &conditions, &l->from, l->first, error);
     if (rc) return rc;
-    l->first = start;
     struct dsdn_replay_options options = {.jobs = conditions.jobs,
                                           .end = end,
                                           .end_time_ms = l->to.kind == PLACE_TIME ? l->to.number : 0,
                                           .interrupted = l->options->stop,
                                           .applied = applied,
                                           .self = l};
-    rc = session_replay(&l->session, &options, l->options, written, error);
+    return session_replay(&l->session, &options, l->options, written, error);
+}
+
+static int list_cached(struct listing *l, struct cache *cache, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (uint64_t next = l->first > cache_begin(cache) ? l->first : cache_begin(cache); !rc && next < cache_end(cache); next++) {
+        const struct dsdn_prepared *p;
+        uint64_t ordinal;
+        rc = cache_batch(cache, next, &p, &ordinal, error);
+        if (rc || (l->to.kind == PLACE_TIME && l->to.number && p->batch.header.time_ms > l->to.number)) break;
+        rc = show_batch(l, p, ordinal, error);
+    }
+    return rc;
+}
+
+static int list_events(struct listing *l, struct dsdn_error *error)
+{
+    const struct dsdn_source *source = l->input.source;
+    uint64_t end = l->to.kind == PLACE_SEQUENCE ? l->to.number + 1 : UINT64_MAX;
+    l->first = l->from.kind == PLACE_SEQUENCE ? l->from.number : 0;
+    struct cache_need need = {.end = end < source->first + source->count ? end : UINT64_MAX,
+                              .batches = true,
+                              .first = l->first,
+                              .streams = !l->first && !l->options->where};
+    struct cache *cache = l->options->follow ? NULL : cache_open(&l->input, &need);
+    int rc = cache ? list_cached(l, cache, error) : list_replayed(l, end, error);
+    cache_close(cache);
     if (!rc && !l->any && (l->options->from || l->options->to))
         rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the range contains no batches");
     return rc;

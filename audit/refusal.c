@@ -3,6 +3,7 @@
  * Reducers say no by a code.  Which fact they looked at is found by trying: the rows that the event is about
  * are watched from genesis on, and the log is replayed without each of the events that made them what they
  * are, the newest first.  Without which the refused event is applied, that one is in its way. */
+#include "audit/cache/answer.h"
 #include "views/names.h"
 #include "audit/refusal.h"
 #include "views/story.h"
@@ -228,9 +229,12 @@ static int replay(struct refusal *r, const struct event_place *place, const stru
                   dsdn_observer *step, bool all, struct dsdn_error *error)
 {
     struct side *s = &r->side;
-    *s = (struct side){
-        .argument = r->options->arguments.items[0], .without = without, .without_cnt = without != NULL};
-    int rc = side_open(s, r->options, place->sequence + 1, error);
+    struct conditions conditions = conditions_make(r->options);
+    s->without = without;
+    s->without_cnt = without != NULL;
+    s->ended = false;
+    session_end(&s->session);
+    int rc = session_begin(&s->session, &s->input, &conditions, NULL, 0, error);
     if (!rc && place->sequence < s->session.begin)
         return dsdn_fail(error, DSDN_E_NOT_FOUND, "batch %llu is not in the source, which starts at batch %llu",
                          (unsigned long long)place->sequence, (unsigned long long)s->session.begin);
@@ -292,7 +296,6 @@ static int try_without(struct refusal *r, struct event_place *found, bool *any, 
         int tried = replay(r, &r->place, &places[i], NULL, false, &ignored);
         *any = !tried && r->outcome == DSDN_OUTCOME_OK;
         if (*any) *found = places[i];
-        side_close(&r->side);
         if (tried && dsdn_error_exit(tried) != 3) {
             *error = ignored;
             rc = tried;
@@ -338,19 +341,38 @@ static int find_reason(struct refusal *r, struct event_place *found, bool *any, 
         dsdn_catalogue_tables(r->side.input.catalogue, r->descs);
     }
     bool stream = r->side.input.kind == INPUT_STREAM;
-    side_close(&r->side);
     if (rc || r->outcome == DSDN_OUTCOME_OK) return rc;
     if (stream)
         return dsdn_fail(
             error, DSDN_E_USAGE,
             "why --event reads the log several times, so it cannot use a pipe; save the log to a file");
     rc = replay(r, &r->place, NULL, watch, true, error);
-    side_close(&r->side);
     if (!rc) rc = try_without(r, found, any, error);
     if (rc || !*any) return rc;
     dsdn_outcome refused = r->outcome;
     rc = replay(r, found, NULL, describe_maker, false, error);
     r->outcome = refused;
+    return rc;
+}
+
+static int write_reason(struct refusal *r, bool people, struct dsdn_text *text, struct dsdn_error *error)
+{
+    struct answer answer;
+    struct event_place found;
+    bool any = false;
+    r->side.argument = r->options->arguments.items[0];
+    int rc = side_open_input(&r->side, r->options, r->place.sequence + 1, error);
+    if (rc) return rc;
+    if (answer_find(&answer, &r->side.input, r->place.sequence + 1, people))
+        dsdn_text_put(text, answer.text.bytes, answer.text.len);
+    else if (!(rc = find_reason(r, &found, &any, error)))
+        refusal_tell(r, text, any ? &found : NULL, people);
+    if (!rc) rc = dsdn_text_status(text, error);
+    if (!rc) {
+        answer_add(&answer, text->bytes, text->len);
+        answer_save(&answer);
+    }
+    answer_free(&answer);
     side_close(&r->side);
     return rc;
 }
@@ -358,8 +380,7 @@ static int find_reason(struct refusal *r, struct event_place *found, bool *any, 
 int why_refused(const struct audit_options *options, struct dsdn_error *error)
 {
     enum format format;
-    bool people, any = false;
-    struct event_place found;
+    bool people;
     struct output out;
     struct dsdn_text text;
     struct refusal *r = calloc(1, sizeof *r);
@@ -376,11 +397,7 @@ int why_refused(const struct audit_options *options, struct dsdn_error *error)
     if (!rc) rc = event_place_read("event", options->event, &r->place, error);
     if (!rc && r->place.event == UINT32_MAX)
         rc = dsdn_fail(error, DSDN_E_USAGE, "--event requires the position of one event: BATCH.BUNDLE.EVENT");
-    if (!rc) rc = find_reason(r, &found, &any, error);
-    if (!rc) {
-        refusal_tell(r, &text, any ? &found : NULL, people);
-        rc = dsdn_text_status(&text, error);
-    }
+    if (!rc) rc = write_reason(r, people, &text, error);
     if (!rc) rc = output_open(&out, options->out, options->output, options->force, error);
     if (!rc) rc = output_close(&out, output_write(&out, text.bytes, text.len, error), error);
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) dsdn_text_free(texts[i]);

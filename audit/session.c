@@ -85,7 +85,7 @@ static int seek(struct session *s, struct dsdn_error *error)
     if (source->first > s->begin)
         return dsdn_fail_at(
             error, DSDN_E_INCOMPLETE, s->input->name, DSDN_NO_OFFSET,
-            "the source starts at batch %llu; pass a checkpoint of the preceding state with --from",
+            "the source starts at batch %llu; pass a checkpoint of the preceding state with --from checkpoint:FILE",
             (unsigned long long)source->first);
     bool behind = source->count != UINT64_MAX && s->begin >= source->first + source->count;
     if (behind || (s->begin == source->first && s->input->kind == INPUT_STREAM)) {
@@ -97,18 +97,30 @@ static int seek(struct session *s, struct dsdn_error *error)
     return s->exhausted ? DSDN_OK : rc;
 }
 
+static struct dsdn_engine_options engine_options(const struct conditions *conditions)
+{
+    return (struct dsdn_engine_options){.hash_seed = conditions->hash_seed,
+                                        .initial_rows = conditions->initial_rows,
+                                        .fingerprint = conditions->fingerprint,
+                                        .changes = conditions->changes};
+}
+
+const char *session_checkpoint_option(const struct audit_options *options)
+{
+    struct place from;
+    return options->from && !options_place("from", options->from, PLACE_CHECKPOINT, &from, NULL) ? from.path : NULL;
+}
+
 int session_begin(struct session *s, struct input *input, const struct conditions *conditions,
                   const struct place *from, uint64_t latest, struct dsdn_error *error)
 {
-    struct dsdn_engine_options options = {.hash_seed = conditions->hash_seed,
-                                          .initial_rows = conditions->initial_rows,
-                                          .fingerprint = conditions->fingerprint,
-                                          .changes = conditions->changes};
+    struct dsdn_engine_options options = engine_options(conditions);
+    const char *checkpoint = !from ? session_checkpoint_option(input->options) : from->kind == PLACE_CHECKPOINT ? from->path : NULL;
     *s = (struct session){.input = input};
     int rc;
     if (latest < input->source->first) latest = input->source->first; /* genesis does not lead there */
-    if (from && from->kind == PLACE_CHECKPOINT)
-        rc = begin_checkpoint(s, &options, conditions->jobs, from->path, error);
+    if (checkpoint)
+        rc = begin_checkpoint(s, &options, conditions->jobs, checkpoint, error);
     else if ((rc = begin_nearest(s, &options, conditions->jobs, latest)) == DSDN_E_NO_SPACE)
         dsdn_fail(error, rc, "no room for a checkpoint's state in the state directory");
     else if (rc)
@@ -118,6 +130,23 @@ int session_begin(struct session *s, struct input *input, const struct condition
         s->begin = session_next(s);
         rc = seek(s, error);
     }
+    if (rc) session_end(s);
+    return rc;
+}
+
+int session_begin_cached(struct session *s, struct input *input, const struct conditions *conditions, const char *path,
+                         const uint8_t batch_hash[32], struct dsdn_error *error)
+{
+    struct dsdn_engine_options options = engine_options(conditions);
+    struct dsdn_checkpoint_options restore = {.engine = &options, .threads = conditions->jobs > 16 ? 16 : conditions->jobs};
+    struct dsdn_checkpoint_info info;
+    *s = (struct session){.input = input};
+    int rc = dsdn_checkpoint_restore(input->catalogue, &restore, &dsdn_io_system, path, &s->engine, &info, error);
+    if (rc) return rc;
+    s->begin = info.sequence;
+    rc = dsdn_equal32(info.batch_hash, batch_hash)
+             ? seek(s, error)
+             : dsdn_fail_at(error, DSDN_E_CHAIN, path, DSDN_NO_OFFSET, "the checkpoint does not belong to this log");
     if (rc) session_end(s);
     return rc;
 }
@@ -158,6 +187,10 @@ static int forward_applied(void *self, const struct dsdn_engine *e, const struct
 int session_reaches(const struct session *s, uint64_t end, struct dsdn_error *error)
 {
     if (s->begin <= end) return DSDN_OK;
+    if (s->unverified)
+        return dsdn_fail_at(error, DSDN_E_NOT_FOUND, s->checkpoint, DSDN_NO_OFFSET,
+                            "batch %llu is before the checkpoint, which has the state after batch %llu", (unsigned long long)(end - 1),
+                            (unsigned long long)(s->begin - 1));
     return dsdn_fail_at(error, DSDN_E_NOT_FOUND, s->input->name, DSDN_NO_OFFSET,
                         "batch %llu is not in the source, which starts at batch %llu",
                         (unsigned long long)(end - 1), (unsigned long long)s->begin);
@@ -216,8 +249,8 @@ static int no_table(const struct dsdn_table_desc *const *tables, uint32_t cnt, c
 int session_row(const struct session *s, const struct audit_options *options, uint32_t *table,
                 uint8_t key[DSDN_KEY_MAX], struct dsdn_error *error)
 {
-    uint32_t cnt;
-    const struct dsdn_table_desc *const *tables = dsdn_engine_tables(s->engine, &cnt);
+    const struct dsdn_table_desc *tables[DSDN_STATE_TABLES_MAX];
+    uint32_t cnt = dsdn_catalogue_tables(s->input->catalogue, tables);
     int number = dsdn_table_named(tables, cnt, options->table);
     if (number < 0) return no_table(tables, cnt, options->table, error);
     *table = (uint32_t)number;
@@ -230,26 +263,28 @@ const char *session_key_hint(const struct audit_options *options)
     return "; `dsdn` prints the column root, not the key: `query --table object --format ndjson` shows both";
 }
 
+int session_reach(struct session *s, struct input *input, uint64_t end, const char *verb, struct dsdn_error *error)
+{
+    struct progress progress;
+    struct conditions conditions = conditions_make(input->options);
+    uint64_t count = input->source->count;
+    progress_start(&progress, input->options, verb, end != UINT64_MAX ? end : count == UINT64_MAX ? 0 : input->source->first + count);
+    int rc = s->engine ? DSDN_OK : session_begin(s, input, &conditions, NULL, end, error);
+    if (!rc) rc = session_forward(s, conditions.jobs, 0, end, &progress, error);
+    if (rc) session_end(s);
+    progress_hide(&progress);
+    return rc;
+}
+
 int session_open(struct session *s, struct input *input, const struct audit_options *options, const char *verb,
                  struct dsdn_error *error)
 {
     struct place at;
-    struct progress progress = {0};
-    struct conditions conditions = conditions_make(options);
     *input = (struct input){0};
+    *s = (struct session){0};
     int rc = options_place("at", options->at, PLACE_SEQUENCE | PLACE_TIP, &at, error);
-    if (!rc)
-        rc = input_open(input, options->arguments.items[options->arguments.cnt - 1], options, error);
-    if (rc) return rc;
-    uint64_t end = at.kind == PLACE_SEQUENCE ? at.number + 1 : UINT64_MAX, count = input->source->count;
-    uint64_t total = end != UINT64_MAX ? end : count == UINT64_MAX ? 0 : input->source->first + count;
-    progress_start(&progress, options, verb, total);
-    if (!rc) rc = session_begin(s, input, &conditions, NULL, end, error);
-    if (!rc) {
-        rc = session_forward(s, conditions.jobs, 0, end, &progress, error);
-        if (rc) session_end(s);
-    }
-    progress_hide(&progress);
+    if (!rc) rc = input_open(input, options->arguments.items[options->arguments.cnt - 1], options, error);
+    if (!rc) rc = session_reach(s, input, at.kind == PLACE_SEQUENCE ? at.number + 1 : UINT64_MAX, verb, error);
     if (rc) input_close(input);
     return rc;
 }

@@ -33,9 +33,14 @@ struct conditions conditions_make(const struct audit_options *options);
 /* session_begin makes an engine that stands at the start: after the checkpoint `from` names, or at the newest
  * verified checkpoint of a log directory that is not behind `latest`, or at genesis.  latest 0: genesis,
  * whatever there is.  On failure there is nothing to end.  INCOMPLETE when the source begins later than that.
- */
+ * If `from` is NULL, --from checkpoint:FILE applies. */
 int session_begin(struct session *s, struct input *input, const struct conditions *conditions,
                   const struct place *from, uint64_t latest, struct dsdn_error *error);
+/* session_begin_cached starts at a checkpoint that this program wrote after the batch with this hash.  Only checksums are checked. */
+int session_begin_cached(struct session *s, struct input *input, const struct conditions *conditions, const char *path,
+                         const uint8_t batch_hash[32], struct dsdn_error *error);
+/* The FILE of --from checkpoint:FILE, or NULL. */
+const char *session_checkpoint_option(const struct audit_options *options);
 /* session_adopt takes the state that a follower of the input reached from the genesis. */
 int session_adopt(struct session *s, struct input *input, struct dsdn_error *error);
 void session_end(struct session *s);
@@ -56,12 +61,15 @@ int session_forward(struct session *s, unsigned jobs, uint32_t checks, uint64_t 
 int session_replay(struct session *s, const struct dsdn_replay_options *replay, const struct audit_options *options,
                    int (*idle)(void *self, struct dsdn_error *error), struct dsdn_error *error);
 
-/* session_row finds the table that --table names and reads --key, when there is one, into key.  USAGE. */
+/* session_row finds the table that --table names and reads --key, when there is one, into key.  It needs only s->input.  USAGE. */
 int session_row(const struct session *s, const struct audit_options *options, uint32_t *table,
                 uint8_t key[DSDN_KEY_MAX], struct dsdn_error *error);
 
 /* session_key_hint follows the message that no row has --key. */
 const char *session_key_hint(const struct audit_options *options);
+
+/* session_reach begins the session unless it has an engine, and replays up to `end`.  On failure there is nothing to end. */
+int session_reach(struct session *s, struct input *input, uint64_t end, const char *verb, struct dsdn_error *error);
 
 /* session_open is what commands do that need the state at --at: input, session and forward. */
 int session_open(struct session *s, struct input *input, const struct audit_options *options, const char *verb,

@@ -69,14 +69,12 @@ static int leave_out(struct side *s, struct dsdn_error *error)
 
 /* ---- one side -------------------------------------------------------------------------------- */
 
-int side_open(struct side *s, const struct audit_options *o, uint64_t end, struct dsdn_error *error)
+int side_open_input(struct side *s, const struct audit_options *o, uint64_t end, struct dsdn_error *error)
 {
     struct place place = {0};
-    struct conditions conditions = conditions_make(o);
     size_t len = strlen(s->argument);
     const char *at = strrchr(s->argument, '@');
     int rc = DSDN_OK;
-    conditions.fingerprint = true;
     s->end = end;
     if (at && strncmp(at, "@seq:", 5) == 0) {
         rc = options_place("at", at + 1, PLACE_SEQUENCE, &place, error);
@@ -87,7 +85,14 @@ int side_open(struct side *s, const struct audit_options *o, uint64_t end, struc
     if (rc) return rc;
     memcpy(s->name, s->argument, len);
     s->name[len] = 0;
-    rc = input_open(&s->input, s->name, o, error);
+    return input_open(&s->input, s->name, o, error);
+}
+
+int side_open(struct side *s, const struct audit_options *o, uint64_t end, struct dsdn_error *error)
+{
+    struct conditions conditions = conditions_make(o);
+    conditions.fingerprint = true;
+    int rc = side_open_input(s, o, end, error);
     return rc ? rc : session_begin(&s->session, &s->input, &conditions, NULL, 0, error);
 }
 

@@ -41,6 +41,8 @@ struct side {
 /* side_open opens SOURCE or SOURCE@seq:N and stands before its first batch; `end`: stop before this sequence.
  */
 int side_open(struct side *s, const struct audit_options *o, uint64_t end, struct dsdn_error *error);
+/* side_open_input leaves it to the caller to begin the session. */
+int side_open_input(struct side *s, const struct audit_options *o, uint64_t end, struct dsdn_error *error);
 void side_close(struct side *s);
 
 /* side_step applies the next batch; s->ended: there was none.  side_next and side_apply are its halves: read

@@ -257,6 +257,20 @@ int input_check(struct input *in, struct dsdn_error *error)
     return in->kind == INPUT_ARCHIVE ? dsdn_archive_check(in->source, error) : DSDN_OK;
 }
 
+int input_batch_hash(struct input *in, uint64_t sequence, uint8_t hash[32], struct dsdn_error *error)
+{
+    struct dsdn_buffer buffer = {NULL, 0, 0};
+    struct dsdn_record record;
+    struct dsdn_batch batch;
+    int rc = dsdn_source_seek(in->source, sequence, error);
+    if (!rc) rc = dsdn_source_next(in->source, &buffer, &record, error);
+    if (!rc) rc = dsdn_record_check(&record, error);
+    if (!rc) rc = dsdn_batch_decode(record.batch, record.len, &batch, error);
+    if (!rc) memcpy(hash, batch.hash, 32);
+    dsdn_buffer_free(&buffer);
+    return rc;
+}
+
 int input_height(struct input *in, uint64_t height, uint64_t *sequence, struct dsdn_error *error)
 {
     struct dsdn_buffer buffer = {NULL, 0, 0};

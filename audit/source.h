@@ -76,6 +76,9 @@ int input_more(struct input *in, const struct audit_options *options, struct dsd
  * dsdn_archive_check; log/store.h, dsdn_store_verify).  A stream checks itself while it is read. */
 int input_check(struct input *in, struct dsdn_error *error);
 
+/* input_batch_hash reads one batch for its hash.  The source stands anywhere afterwards. */
+int input_batch_hash(struct input *in, uint64_t sequence, uint8_t hash[32], struct dsdn_error *error);
+
 /* input_height finds the first batch whose da_origin is at `height` or above.  NOT_FOUND when there is none;
  * USAGE for a stream.  The source stands anywhere afterwards. */
 int input_height(struct input *in, uint64_t height, uint64_t *sequence, struct dsdn_error *error);

@@ -1,6 +1,8 @@
 /* why.c: `why`: what made a row what it is: every event, deadline and schedule after which it was another,
  * each with what proves that it is in the log. */
 #include "audit/audit.h"
+#include "audit/cache/answer.h"
+#include "audit/cache/cache.h"
 #include "views/events.h"
 #include "views/names.h"
 #include "audit/session.h"
@@ -30,6 +32,11 @@ struct why {
     struct session session;
     struct progress progress;
     struct records records;
+    size_t record_at; /* where the open record starts in their text */
+    struct answer answer; /* the records, each followed by a zero byte */
+    struct cache *cache;
+    uint64_t begin, end; /* the batches in question; `end` may be UINT64_MAX */
+    const struct dsdn_table_desc *tables[DSDN_STATE_TABLES_MAX];
     uint32_t table;
     uint8_t key[DSDN_KEY_MAX];
     uint64_t hash; /* of the key */
@@ -39,10 +46,12 @@ struct why {
     bool present;
 
     struct change *changes; /* of the batch that is being applied */
+    uint64_t sequence;      /* of that batch, when they come from the index */
     size_t change_cnt, change_cap;
     struct dsdn_buffer values;
     bool no_memory; /* a change was lost */
     bool people;    /* a story for people, in place of JSON */
+    bool about_money; /* that story also explains amounts, from the rest of the state */
     struct dsdn_text before; /* the row as the story left it, as JSON; empty: none */
     struct why_money money;
     struct dsdn_text words;
@@ -80,6 +89,16 @@ static bool remember(struct why *w, const struct dsdn_step *step)
     return true;
 }
 
+/* Returns whether the row differs from what it was. */
+static bool take_value(struct why *w, bool present, const uint8_t *value, uint32_t len)
+{
+    if (present == w->present && len == w->value_len && (!present || memcmp(value, w->value, len) == 0)) return false;
+    if (present) memcpy(w->value, value, len);
+    w->value_len = len;
+    w->present = present;
+    return true;
+}
+
 static void stepped(void *self, const struct dsdn_state *s, const struct dsdn_step *step)
 {
     struct why *w = self;
@@ -87,19 +106,31 @@ static void stepped(void *self, const struct dsdn_state *s, const struct dsdn_st
     uint32_t len;
     bool present;
     look(w, s, value, &len, &present);
-    if (present == w->present && len == w->value_len && memcmp(value, w->value, len) == 0) return;
-    memcpy(w->value, value, len);
-    w->value_len = len;
-    w->present = present;
+    if (!take_value(w, present, value, len)) return;
     if (!remember(w, step)) {
         w->no_memory = true;
-    } else if (w->people && catalogue_has(w->input.catalogue, CATALOGUE_MONEY)) {
+    } else if (w->about_money) {
         why_money_step(&w->money, s, w->table, w->key, step, &w->words);
         w->changes[w->change_cnt - 1].words_len = w->words.len - w->changes[w->change_cnt - 1].words;
     }
 }
 
 /* ---- showing a change ------------------------------------------------------------------------ */
+
+static struct dsdn_text *begin_record(struct why *w)
+{
+    struct dsdn_text *t = records_begin(&w->records);
+    w->record_at = t->len;
+    return t;
+}
+
+static int end_record(struct why *w, struct dsdn_error *error)
+{
+    const struct dsdn_text *t = &w->records.text;
+    if (!t->failed) answer_add(&w->answer, t->bytes + w->record_at, t->len - w->record_at);
+    answer_add(&w->answer, "", 1);
+    return records_end(&w->records, error);
+}
 
 static const char *const kind_names[] = {[DSDN_STEP_SCHEDULE] = "schedule", [DSDN_STEP_NONCE] = "nonce",
                                          [DSDN_STEP_EVENT] = "event",       [DSDN_STEP_DEADLINE] = "deadline",
@@ -164,13 +195,11 @@ static void proof_json(struct dsdn_text *t, const struct dsdn_prepared *p, const
 static int row_json(const struct why *w, struct dsdn_text *t, bool present, const uint8_t *value, size_t len,
                     struct dsdn_error *error)
 {
-    uint32_t cnt;
-    const struct dsdn_table_desc *const *tables = dsdn_engine_tables(w->session.engine, &cnt);
     dsdn_text_key(t, "row");
     size_t begin = t->len;
     if (present) {
-        int rc = dsdn_value_json(t, tables, w->table, w->key, value, len, error);
-        if (!rc) names_row(t, begin, tables[w->table]->columns());
+        int rc = dsdn_value_json(t, w->tables, w->table, w->key, value, len, error);
+        if (!rc) names_row(t, begin, w->tables[w->table]->columns());
         return rc;
     }
     dsdn_text_null(t);
@@ -204,16 +233,14 @@ static void tell_what(const struct why *w, struct dsdn_text *t, const struct dsd
 static int tell_row(struct why *w, struct dsdn_text *t, bool present, const uint8_t *value, size_t len,
                     struct dsdn_error *error)
 {
-    uint32_t cnt;
     struct dsdn_text now;
-    const struct dsdn_table_desc *const *tables = dsdn_engine_tables(w->session.engine, &cnt);
     dsdn_text_init(&now, (size_t)8 << 20, 0);
-    int rc = present ? dsdn_value_json(&now, tables, w->table, w->key, value, len, error) : DSDN_OK;
+    int rc = present ? dsdn_value_json(&now, w->tables, w->table, w->key, value, len, error) : DSDN_OK;
     if (!rc) rc = dsdn_text_status(&now, error);
     dsdn_text_put(t, "\n", 1);
     if (!rc && present)
         story_row(t, w->before.len ? w->before.bytes : NULL, w->before.len, now.bytes, now.len,
-                  tables[w->table]->columns());
+                  w->tables[w->table]->columns());
     else if (!rc)
         dsdn_text_format(t, "    the row was deleted\n");
     dsdn_text_free(&w->before);
@@ -229,7 +256,7 @@ static void tell_source(const struct why *w, struct dsdn_text *t, const struct d
     char hex[65];
     uint32_t bundle, index;
     bool event = c && c->kind == DSDN_STEP_EVENT, deadline = c && c->kind == DSDN_STEP_DEADLINE;
-    if (!p || (!event && !deadline) || !catalogue_has(w->input.catalogue, CATALOGUE_MONEY)) return;
+    if (!p || (!event && !deadline) || !w->about_money) return;
     if (c->words_len) dsdn_text_put(t, w->words.bytes + c->words, c->words_len);
     const struct dsdn_op *op = event ? &p->ops[c->number] : NULL;
     if ((deadline || op->event == dsdn_EVENT_claim_submitted) && w->table == dsdn_TABLE_earning) {
@@ -249,17 +276,17 @@ static void tell_source(const struct why *w, struct dsdn_text *t, const struct d
 static int tell(struct why *w, const struct dsdn_prepared *p, const struct change *c, uint64_t first,
                 struct dsdn_error *error)
 {
-    struct dsdn_text *t = records_begin(&w->records);
+    struct dsdn_text *t = begin_record(w);
     if (p)
         tell_what(w, t, p, c, first);
-    else if (w->session.begin)
-        dsdn_text_format(t, "The log starts at batch %llu, and the row already existed:", (unsigned long long)w->session.begin);
+    else if (w->begin)
+        dsdn_text_format(t, "The log starts at batch %llu, and the row already existed:", (unsigned long long)w->begin);
     else
         dsdn_text_format(t, "The genesis created the row:");
     int rc = tell_row(w, t, p ? c->present : true, p ? w->values.bytes + c->at : w->value,
                       p ? c->len : w->value_len, error);
     if (!rc) tell_source(w, t, p, c);
-    int ended = records_end(&w->records, rc ? NULL : error);
+    int ended = end_record(w, rc ? NULL : error);
     return rc ? rc : ended;
 }
 
@@ -269,13 +296,13 @@ static int show(struct why *w, const struct dsdn_prepared *p, const struct chang
                 struct dsdn_error *error)
 {
     if (w->people) return tell(w, p, c, first, error);
-    struct dsdn_text *t = records_begin(&w->records);
+    struct dsdn_text *t = begin_record(w);
     dsdn_text_open(t, '{');
     int rc = what_json(w, t, p, c, first, error);
     if (!rc) rc = row_json(w, t, c->present, w->values.bytes + c->at, c->len, error);
     if (!rc) proof_json(t, p, c);
     dsdn_text_close(t, '}');
-    int ended = records_end(&w->records, rc ? NULL : error);
+    int ended = end_record(w, rc ? NULL : error);
     return rc ? rc : ended;
 }
 
@@ -283,17 +310,17 @@ static int show(struct why *w, const struct dsdn_prepared *p, const struct chang
 static int show_genesis(struct why *w, struct dsdn_error *error)
 {
     if (w->people) return tell(w, NULL, NULL, 0, error);
-    struct dsdn_text *t = records_begin(&w->records);
+    struct dsdn_text *t = begin_record(w);
     dsdn_text_open(t, '{');
     dsdn_text_member_string(t, "change", "genesis");
     int rc = row_json(w, t, true, w->value, w->value_len, error);
     dsdn_text_key(t, "proof");
     dsdn_text_open(t, '{');
     dsdn_text_member_hex(t, "genesis", w->input.genesis.hash, 32);
-    if (w->session.begin) dsdn_text_member_decimal(t, "first_seq", w->session.begin);
+    if (w->begin) dsdn_text_member_decimal(t, "first_seq", w->begin);
     dsdn_text_close(t, '}');
     dsdn_text_close(t, '}');
-    int ended = records_end(&w->records, rc ? NULL : error);
+    int ended = end_record(w, rc ? NULL : error);
     return rc ? rc : ended;
 }
 
@@ -319,19 +346,19 @@ static int keep_batch(const struct why *w, const struct dsdn_prepared *p, struct
 static int tell_refused(struct why *w, const struct dsdn_prepared *p, uint64_t first, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
-    if (!w->people || !catalogue_has(w->input.catalogue, CATALOGUE_MONEY)) return rc;
+    if (!w->about_money) return rc;
     for (uint32_t op = 0; !rc && op < p->op_cnt; op++) {
         struct dsdn_text words;
         struct shown e;
         if (!p->outcomes[op]) continue;
         dsdn_text_init(&words, 4096, 0);
         if (why_money_refused(w->table, w->key, p, op, &words)) {
-            struct dsdn_text *t = records_begin(&w->records);
+            struct dsdn_text *t = begin_record(w);
             event_show(&e, w->input.catalogue, p, op, first);
             story_event(t, &e);
             dsdn_text_put(t, "\n", 1);
             dsdn_text_put(t, words.bytes, words.len);
-            rc = records_end(&w->records, error);
+            rc = end_record(w, error);
         }
         dsdn_text_free(&words);
     }
@@ -343,32 +370,114 @@ static int tell_now(struct why *w, struct dsdn_error *error)
 {
     struct dsdn_text words;
     int rc = DSDN_OK;
-    if (!w->people || !catalogue_has(w->input.catalogue, CATALOGUE_MONEY)) return rc;
+    if (!w->about_money) return rc;
     dsdn_text_init(&words, 16384, 0);
     why_money_now(dsdn_engine_state(w->session.engine), w->table, w->key, &words);
     if (words.len) {
-        struct dsdn_text *t = records_begin(&w->records);
+        struct dsdn_text *t = begin_record(w);
         dsdn_text_format(t, "Now:\n");
         dsdn_text_put(t, words.bytes, words.len);
-        rc = records_end(&w->records, error);
+        rc = end_record(w, error);
     }
     dsdn_text_free(&words);
     return rc;
 }
 
-static int applied(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *p,
-                   const struct dsdn_record *record, struct dsdn_error *error)
+static int show_batch(struct why *w, const struct dsdn_prepared *p, uint64_t first, struct dsdn_error *error)
 {
-    struct why *w = self;
-    uint64_t first = dsdn_head(dsdn_engine_state(engine))->event_count - p->op_cnt;
     int rc = w->no_memory ? dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the changes of one batch") : 0;
     w->seen += p->op_cnt;
-    progress_at(&w->progress, record->sequence + 1, w->seen);
+    progress_at(&w->progress, p->batch.header.sequence + 1, w->seen);
     for (size_t i = 0; !rc && i < w->change_cnt; i++) rc = show(w, p, &w->changes[i], first, error);
     if (!rc && w->change_cnt && w->options->batches) rc = keep_batch(w, p, error);
     if (!rc) rc = tell_refused(w, p, first, error);
     w->change_cnt = w->values.len = 0;
     dsdn_text_clear(&w->words);
+    return rc;
+}
+
+/* ---- from a replay --------------------------------------------------------------------------- */
+
+static int applied(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *p,
+                   const struct dsdn_record *record, struct dsdn_error *error)
+{
+    (void)record;
+    return show_batch(self, p, dsdn_head(dsdn_engine_state(engine))->event_count - p->op_cnt, error);
+}
+
+static void watch(struct why *w)
+{
+    const struct dsdn_state *s = dsdn_engine_state(w->session.engine);
+    w->hash = dsdn_key_hash(&s->hash_key, w->key, s->tables[w->table].desc->key_len);
+    look(w, s, w->value, &w->value_len, &w->present);
+    if (w->about_money) {
+        /* A trimmed log can start with the row, and the first change is told relative to that. */
+        why_money_step(&w->money, s, w->table, w->key, &(struct dsdn_step){.kind = DSDN_STEP_HEAD}, &w->words);
+        dsdn_text_clear(&w->words);
+    }
+    dsdn_engine_observe(w->session.engine, stepped, w);
+}
+
+/* It ignores the log's own checkpoints, because the first event may have made the row. */
+static int show_replayed(struct why *w, struct dsdn_error *error)
+{
+    struct conditions conditions = conditions_make(w->options);
+    struct dsdn_replay_result result;
+    struct dsdn_replay_options options = {
+        .jobs = conditions.jobs, .end = w->end, .interrupted = w->options->stop, .applied = applied, .self = w};
+    int rc = session_begin(&w->session, &w->input, &conditions, NULL, 0, error);
+    if (!rc) rc = session_reaches(&w->session, w->end, error);
+    if (rc) return rc;
+    w->begin = w->session.begin;
+    watch(w);
+    if (w->present) rc = show_genesis(w, error);
+    if (!rc && !w->session.exhausted) rc = dsdn_replay(w->session.engine, w->input.source, &options, &result, error);
+    w->answer.wanted &= session_next(&w->session) == w->answer.label.end; /* a log directory may have grown meanwhile */
+    if (!rc && w->end != UINT64_MAX && session_next(&w->session) < w->end)
+        rc = dsdn_fail_at(error, DSDN_E_NOT_FOUND, w->input.name, DSDN_NO_OFFSET,
+                          "batch %llu is not in the source, which ends before batch %llu",
+                          (unsigned long long)(w->end - 1), (unsigned long long)session_next(&w->session));
+    return rc || !w->records.cnt ? rc : tell_now(w, error);
+}
+
+/* ---- from the cache -------------------------------------------------------------------------- */
+
+static int show_collected(struct why *w, struct dsdn_error *error)
+{
+    const struct dsdn_prepared *p;
+    uint64_t first;
+    if (!w->change_cnt && !w->no_memory) return DSDN_OK;
+    int rc = cache_batch(w->cache, w->sequence, &p, &first, error);
+    return rc ? rc : show_batch(w, p, first, error);
+}
+
+static int collect(void *self, const struct row_version *version, struct dsdn_error *error)
+{
+    struct why *w = self;
+    if (!take_value(w, version->value != NULL, version->value, version->len)) return DSDN_OK;
+    if (version->initial) return show_genesis(w, error);
+    int rc = version->sequence == w->sequence ? DSDN_OK : show_collected(w, error);
+    w->sequence = version->sequence;
+    w->no_memory |= !remember(w, &version->step);
+    return rc;
+}
+
+static int show_indexed(struct why *w, struct dsdn_error *error)
+{
+    w->begin = cache_begin(w->cache);
+    int rc = cache_history(w->cache, collect, w, error);
+    return rc ? rc : show_collected(w, error);
+}
+
+static int show_saved(struct why *w, struct dsdn_error *error)
+{
+    const struct dsdn_buffer *text = &w->answer.text;
+    int rc = DSDN_OK;
+    for (size_t at = 0, len; !rc && at < text->len; at += len + 1) {
+        len = strnlen((const char *)text->bytes + at, text->len - at);
+        dsdn_text_put(records_begin(&w->records), text->bytes + at, len);
+        rc = records_end(&w->records, error);
+    }
     return rc;
 }
 
@@ -387,47 +496,20 @@ int why_format(const struct audit_options *o, enum format *format, bool *people,
     return rc;
 }
 
-/* From genesis on, whatever checkpoints there are: what made the row may be the first event. */
-static int begin(struct why *w, const struct conditions *conditions, struct dsdn_error *error)
+static int show_history(struct why *w, struct dsdn_error *error)
 {
-    const struct audit_options *o = w->options;
-    int rc = input_open(&w->input, o->arguments.items[0], o, error);
-    if (!rc) rc = session_begin(&w->session, &w->input, conditions, NULL, 0, error);
-    if (!rc) rc = session_row(&w->session, o, &w->table, w->key, error);
-    if (rc) return rc;
-    const struct dsdn_state *s = dsdn_engine_state(w->session.engine);
-    w->hash = dsdn_key_hash(&s->hash_key, w->key, s->tables[w->table].desc->key_len);
-    look(w, s, w->value, &w->value_len, &w->present);
-    if (catalogue_has(w->input.catalogue, CATALOGUE_MONEY)) {
-        /* A trimmed log can start with the row, and the first change is told relative to that. */
-        why_money_step(&w->money, s, w->table, w->key, &(struct dsdn_step){.kind = DSDN_STEP_HEAD},
-                       &w->words);
-        dsdn_text_clear(&w->words);
-    }
-    dsdn_engine_observe(w->session.engine, stepped, w);
-    return DSDN_OK;
-}
-
-static int replay(struct why *w, unsigned jobs, uint64_t end, struct dsdn_error *error)
-{
-    struct dsdn_replay_result result;
-    struct dsdn_replay_options options = {
-        .jobs = jobs, .end = end, .interrupted = w->options->stop, .applied = applied, .self = w};
-    int rc = session_reaches(&w->session, end, error);
-    if (!rc && w->present) rc = show_genesis(w, error);
-    if (!rc && !w->session.exhausted)
-        rc = dsdn_replay(w->session.engine, w->input.source, &options, &result, error);
-    if (!rc && end != UINT64_MAX && session_next(&w->session) < end)
-        rc = dsdn_fail_at(error, DSDN_E_NOT_FOUND, w->input.name, DSDN_NO_OFFSET,
-                          "batch %llu is not in the source, which ends before batch %llu",
-                          (unsigned long long)(end - 1), (unsigned long long)session_next(&w->session));
-    if (!rc && !w->records.cnt && w->session.begin)
+    struct cache_need need = {.end = w->end, .table = w->table, .key = w->key, .batches = true};
+    if (!w->options->batches && answer_find(&w->answer, &w->input, w->end, w->people)) return show_saved(w, error);
+    w->cache = w->about_money ? NULL : cache_open(&w->input, &need);
+    int rc = w->cache ? show_indexed(w, error) : show_replayed(w, error);
+    if (!rc && !w->records.cnt && w->begin)
         rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "table %s has had no row with the key %.200s since batch %llu, where the log starts%s",
-                       w->options->table, w->options->key, (unsigned long long)w->session.begin, session_key_hint(w->options));
+                       w->options->table, w->options->key, (unsigned long long)w->begin, session_key_hint(w->options));
     if (!rc && !w->records.cnt)
         rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "table %s never had a row with the key %.200s%s",
                        w->options->table, w->options->key, session_key_hint(w->options));
-    return rc ? rc : tell_now(w, error);
+    if (!rc) answer_save(&w->answer);
+    return rc;
 }
 
 static int explain(struct why *w, struct dsdn_error *error)
@@ -435,18 +517,21 @@ static int explain(struct why *w, struct dsdn_error *error)
     const struct audit_options *o = w->options;
     enum format format;
     struct place at;
-    struct conditions conditions = conditions_make(o);
     int rc = why_format(o, &format, &w->people, error);
     if (!rc) rc = options_place("at", o->at, PLACE_SEQUENCE | PLACE_TIP, &at, error);
-    if (!rc) rc = begin(w, &conditions, error);
+    if (!rc) rc = input_open(&w->input, o->arguments.items[0], o, error);
+    if (!rc) rc = session_row(&w->session, o, &w->table, w->key, error);
     if (rc) return rc;
-    uint64_t end = at.kind == PLACE_SEQUENCE ? at.number + 1 : UINT64_MAX, count = w->input.source->count;
-    progress_start(&w->progress, o, "replaying", end != UINT64_MAX ? end : count == UINT64_MAX ? 0 : count);
+    dsdn_catalogue_tables(w->input.catalogue, w->tables);
+    w->about_money = w->people && catalogue_has(w->input.catalogue, CATALOGUE_MONEY) && why_money_covers(w->table);
+    w->end = at.kind == PLACE_SEQUENCE ? at.number + 1 : UINT64_MAX;
+    uint64_t count = w->input.source->count;
+    progress_start(&w->progress, o, "replaying", w->end != UINT64_MAX ? w->end : count == UINT64_MAX ? 0 : count);
     if (output_is_standard(o->output))
         w->progress.options = o->force_progress ? w->progress.options : NULL; /* lines would mix */
     if (!rc) rc = records_open(&w->records, o->out, o->output, o->force, format, NULL, NULL, 0, error);
     if (rc) return rc;
-    rc = replay(w, conditions.jobs, end, error);
+    rc = show_history(w, error);
     progress_hide(&w->progress);
     return records_close(&w->records, rc, error);
 }
@@ -459,8 +544,11 @@ int audit_why(const struct audit_options *options, struct dsdn_error *error)
     struct why *w = calloc(1, sizeof *w);
     if (!w) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     w->options = options;
+    w->session.input = &w->input;
     dsdn_text_init(&w->words, (size_t)8 << 20, 0);
     int rc = explain(w, error);
+    cache_close(w->cache);
+    answer_free(&w->answer);
     session_end(&w->session);
     input_close(&w->input);
     dsdn_buffer_free(&w->values);

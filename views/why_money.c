@@ -16,6 +16,11 @@ static uint64_t due_of(const struct dsdn_step *step)
     return step->key ? dsdn_load64_be(step->key + 1) : 0;
 }
 
+bool why_money_covers(uint32_t table)
+{
+    return table == dsdn_TABLE_receipt || table == dsdn_TABLE_earning || table == dsdn_TABLE_lease || table == dsdn_TABLE_supply;
+}
+
 void why_money_step(struct why_money *w, const struct dsdn_state *s, uint32_t table, const uint8_t *key,
                     const struct dsdn_step *step, struct dsdn_text *t)
 {

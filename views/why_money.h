@@ -13,6 +13,9 @@ struct why_money {
     struct dsdn_row_lease lease;
 };
 
+/* Whether the functions below write anything for rows of this table. */
+bool why_money_covers(uint32_t table);
+
 /* why_money_step writes what the row of a key went through in a step; each line begins with four spaces. */
 void why_money_step(struct why_money *w, const struct dsdn_state *s, uint32_t table, const uint8_t *key,
                     const struct dsdn_step *step, struct dsdn_text *t);

@@ -184,7 +184,7 @@ const struct cli_command replay_commands[] = {
      "`minimize` prints the smallest story that fails in the same way.",
      .run = command_fixture},
     {"explain", COMMAND_EXPLAIN, 0, 1, "explain [NAME]",
-     "Explains an error, outcome, code, event or parameter.  Without a name, lists the errors, outcomes\n"
-     "and codes.",
+     "Explains an error, outcome, code, event, table or parameter.  Without a name, lists the errors,\n"
+     "outcomes and codes.",
      .run = command_explain},
     {.name = NULL}};

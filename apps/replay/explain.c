@@ -3,7 +3,10 @@
 
 #include "log/genesis.h"
 #include "log/kind.h"
+#include "statemachine/row_json.h"
+#include "statemachine/system.h"
 #include "views/catalogues.h"
+#include "views/column_kinds.h"
 
 #include <strings.h>
 
@@ -46,6 +49,7 @@ static bool explain_code(const char *name)
             if (strcasecmp(code->name, name) != 0) continue;
             printf("%s: code %u of outcome PRECONDITION, catalogue %s\n  %s\n", code->name, code->code,
                    catalogues[c].catalogue->name, code->doc);
+            printf("  To list the events that had it: dsdn-replay inspect LOG --where 'code == %s'\n", code->name);
             any = true;
         }
     return any;
@@ -63,6 +67,33 @@ static bool explain_event(const char *name)
         for (const struct dsdn_field *f = d->fields(); f->name; f++)
             printf("  %-20s %-9s %s\n", f->name, dsdn_kinds[f->kind].name, f->doc);
         any = true;
+    }
+    return any;
+}
+
+static void print_columns(const struct dsdn_table_desc *const *tables, const struct dsdn_table_desc *table)
+{
+    for (const struct dsdn_column *c = table->columns(); c->name; c++) {
+        printf("  %-20s %-9s %s%s", c->name, column_kind_name(c->kind), c->key ? "(key) " : "", c->doc);
+        if (c->kind == DSDN_COLUMN_ref || c->kind == DSDN_COLUMN_opt_ref || c->kind == DSDN_COLUMN_refs)
+            printf(" (see table %s)", tables[c->target]->name);
+        putchar('\n');
+    }
+}
+
+static bool explain_table(const char *name)
+{
+    const struct dsdn_table_desc *tables[DSDN_STATE_TABLES_MAX];
+    bool any = false;
+    for (size_t c = 0; catalogues[c].catalogue; c++) {
+        uint32_t cnt = dsdn_catalogue_tables(catalogues[c].catalogue, tables);
+        for (uint32_t t = c ? DSDN_SYSTEM_TABLES : 0; t < cnt; t++) { /* all catalogues have the system's tables */
+            if (dsdn_table_named(&tables[t], 1, name) < 0) continue;
+            printf("%s: table 0x%04X, role %s, catalogue %s\n  %s\n", tables[t]->name, tables[t]->id, tables[t]->role_name,
+                   catalogues[c].catalogue->name, tables[t]->doc);
+            print_columns(tables, tables[t]);
+            any = true;
+        }
     }
     return any;
 }
@@ -95,7 +126,7 @@ int command_explain(void *self, const struct cli_arguments *arguments, struct ds
 {
     (void)self;
     static bool (*const kinds[])(const char *) = {explain_error, explain_outcome, explain_code, explain_event,
-                                                  explain_parameter};
+                                                  explain_parameter, explain_table};
     char name[128];
     bool any = false;
     if (!arguments->cnt) {

@@ -110,6 +110,18 @@ static void tell_features(void)
     fputs(dsdn_cpu_offered() ? "\n" : " none\n", stderr);
 }
 
+static int keep_checkpoint(struct audit_options *o, struct dsdn_error *error)
+{
+    static char kept[64];
+    if (!o->from || strncmp(o->from, FROM_CHECKPOINT, strlen(FROM_CHECKPOINT)) != 0) return DSDN_OK;
+    const char *typed = o->from + strlen(FROM_CHECKPOINT), *file = typed;
+    int rc = dsdn_typed_keep(&file, UINT64_MAX - 1, error);
+    if (rc || file == typed) return rc;
+    (void)snprintf(kept, sizeof kept, FROM_CHECKPOINT "%s", file);
+    o->from = kept;
+    return DSDN_OK;
+}
+
 /* Files that are read more than once, or in any order, may be pipes. */
 static int prepare(void *self, const struct cli_command *command, struct cli_arguments *arguments,
                    struct dsdn_error *error)
@@ -136,6 +148,8 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     if (!rc) rc = dsdn_pages_use_files(options->state_dir, DSDN_PAGES_FILES_FROM, error);
     if (!rc) rc = dsdn_typed_keep(&o->genesis, DSDN_GENESIS_MAX, error);
     if (!rc) rc = dsdn_typed_keep(&o->token_file, DSDN_GENESIS_MAX, error);
+    if (!rc && command->bit & (COMMAND_WHY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_SERVE | COMMAND_EXPORT))
+        rc = keep_checkpoint(o, error);
     if (!rc && command->bit & (COMMAND_CHECKPOINT | COMMAND_SNAPSHOT) && strcmp(arguments->items[0], "create") != 0)
         rc = dsdn_typed_keep(&arguments->items[1], UINT64_MAX - 1, error);
     else if (!rc && o->output)
@@ -144,7 +158,7 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     return rc || !o->state ? rc : output_check_state(o->state, error);
 }
 
-static const struct cli_scope scopes[] = {{COMMAND_CHECKPOINT, "--at --output --force", "create", NULL},
+static const struct cli_scope scopes[] = {{COMMAND_CHECKPOINT, "--at --from --output --force", "create", NULL},
                                           {COMMAND_SHARD, "--shards --checkpoints --output", "plan", NULL},
                                           {COMMAND_SHARD, "--worker-key", "run", NULL},
                                           {COMMAND_PROVE, "--root --expect-root", "--check", NULL},
@@ -173,7 +187,7 @@ static const struct cli_summary overview[] = {
     {"whatif", "Replay without some events, or with other parameters"},
     {"serve", "Browse a log in the dashboard"},
     {"exec", "Run or trace a WebAssembly workload locally"},
-    {"explain", "Explain an error, outcome, event or parameter"},
+    {"explain", "Explain an error, outcome, event, table or parameter"},
     {"Logs and tests", NULL},
     {"record", "Archive a network's log with its Celestia proofs"},
     {"export, import", "Copy or convert a log; make one from a bench file"},

@@ -27,15 +27,23 @@ static bool read_variable(void *options, const char *text)
     return text[0] != '=' && strchr(text, '=');
 }
 
+static bool read_checkpoint(void *options, const char *text)
+{
+    ((struct options *)options)->audit.from = text;
+    return strncmp(text, FROM_CHECKPOINT, strlen(FROM_CHECKPOINT)) == 0 && text[strlen(FROM_CHECKPOINT)];
+}
+
 const struct cli_option replay_options[] = {
     {"verify", 0, CLI_FLAG, NULL, AT(audit.verify), 0, 0, COMMAND_REPLAY, NULL, NULL,
      "also check all hashes, signatures, declared roots and the container", NULL},
     {"hashes", 0, CLI_FLAG, NULL, AT(audit.hashes), 0, 0, COMMAND_REPLAY, NULL, NULL,
      "also check body hashes and compute event ids, but skip signatures", NULL},
     {"from", 0, CLI_TEXT, "PLACE", AT(audit.from), 0, 0,
-     COMMAND_REPORT | COMMAND_REPLAY | COMMAND_INSPECT | COMMAND_AUDIT, NULL, NULL,
+     COMMAND_REPORT | COMMAND_REPLAY | COMMAND_INSPECT | COMMAND_AUDIT | COMMAND_EXPORT, NULL, NULL,
      "start at genesis, seq:N, height:N or checkpoint:FILE", NULL},
-    {"from", 0, CLI_TEXT, "PLACE", AT(audit.from), 0, 0, COMMAND_EXPORT, NULL, NULL, "start at genesis, seq:N or height:N", NULL},
+    {"from", 0, CLI_READ, "checkpoint:FILE", 0, 0, 0,
+     COMMAND_CHECKPOINT | COMMAND_PROVE | COMMAND_QUERY | COMMAND_WHY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_SERVE,
+     NULL, NULL, "start from this state, which is trusted", read_checkpoint},
     {"to", 0, CLI_TEXT, "PLACE", AT(audit.to), 0, 0,
      COMMAND_REPORT | COMMAND_REPLAY | COMMAND_EXPORT | COMMAND_INSPECT | COMMAND_DIFF | COMMAND_BISECT |
          COMMAND_WHATIF | COMMAND_RECORD | COMMAND_COSIGN | COMMAND_CAPSULE,
@@ -124,10 +132,14 @@ const struct cli_option replay_options[] = {
      NULL},
     {"events-out", 0, CLI_TEXT, "FILE", AT(audit.events_out), 0, 0, COMMAND_REPLAY, NULL, "FILE",
      "write findings, roots and fingerprints to FILE as NDJSON, as they are found", NULL},
-    {"state", 0, CLI_TEXT, "DIR", AT(audit.state), 0, 0, LAYERED & ~(uint64_t)COMMAND_RECORD, NULL, "DIR",
+    {"state", 0, CLI_TEXT, "DIR", AT(audit.state), 0, 0, LAYERED & ~(uint64_t)(COMMAND_RECORD | LISTING), NULL, "DIR",
      "directory for the progress of an interrupted run and the log read from Celestia", NULL},
     {"state", 0, CLI_TEXT, "DIR", AT(audit.state), 0, 0, COMMAND_RECORD, NULL, "DIR",
      "directory for what makes extending the archive fast (default: beside it)", NULL},
+    {"state", 0, CLI_TEXT, "DIR", AT(audit.state), 0, 0, LISTING, NULL, "DIR",
+     "keep an index here (default for large logs: ~/.cache/dsdn), and the log read from Celestia", NULL},
+    {"no-cache", 0, CLI_FLAG, NULL, AT(audit.no_cache), 0, 0, LISTING, "DSDN_NO_CACHE", NULL,
+     "replay the log; neither read nor write an index", NULL},
     {"state-dir", 0, CLI_TEXT, "DIR", AT(state_dir), 0, 0,
      (READING & ~(uint64_t)COMMAND_EXPORT) | COMMAND_COSIGN | COMMAND_SHARD, NULL, "DIR",
      "keep the state in scratch files in DIR, so that it can exceed the memory; saves no progress", NULL},

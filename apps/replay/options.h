@@ -6,6 +6,8 @@
 #include "audit/options.h"
 
 /* Strings belong to argv. */
+#define FROM_CHECKPOINT "checkpoint:"
+
 struct options {
     struct audit_options audit; /* most options are read straight into it */
     uint64_t command;           /* its bit in commands.h */

@@ -1,7 +1,7 @@
 /* saved.c: the directory in which a log from the network is derived. */
 #include "audit/heights/ascent.h"
 
-#include "log/private_dir.h"
+#include "audit/cache/directory.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -17,23 +17,12 @@ static bool is_worth_saving(const struct audit_options *o, const struct dsdn_gen
     return o->verify && !o->state && !o->to && !o->trusted_state && !o->given && !trusts_node && last >= genesis->event.da_start + WORTH_SAVING;
 }
 
-static bool descend_into(char dir[INPUT_DIR_MAX], const char *name)
-{
-    size_t len = strlen(dir);
-    return (size_t)snprintf(dir + len, INPUT_DIR_MAX - len, "/%s", name) < INPUT_DIR_MAX - len && !dsdn_private_dir_make(dir, NULL);
-}
-
-/* $XDG_CACHE_HOME/dsdn/audit-GENESIS-KIND, as in the XDG Base Directory Specification. */
 static bool make_cache_directory(char dir[INPUT_DIR_MAX], const struct dsdn_genesis *genesis, const char *kind)
 {
-    const char *cache = getenv("XDG_CACHE_HOME"), *home = getenv("HOME");
     char hex[17], name[48];
-    bool named = cache && *cache == '/';
-    if (!named && (!home || *home != '/')) return false;
     dsdn_hex_encode(genesis->hash, 8, hex);
     (void)snprintf(name, sizeof name, "audit-%s-%s", hex, kind);
-    if (snprintf(dir, INPUT_DIR_MAX, "%s%s", named ? cache : home, named ? "" : "/.cache") >= (int)INPUT_DIR_MAX) return false;
-    return !dsdn_private_dir_make(dir, NULL) && descend_into(dir, "dsdn") && descend_into(dir, name);
+    return cache_home_make(dir, name);
 }
 
 /* The lock keeps a second audit of the same network out until the input is closed. */

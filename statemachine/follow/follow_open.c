@@ -475,8 +475,9 @@ static int load_state(struct dsdn_follow *f, struct dsdn_follow_report *report, 
 /* Every later command would repeat the replay that opening has just done.  A failure costs only that time. */
 static void shorten_next_opening(struct dsdn_follow *f)
 {
-    enum { REPLAY_BYTES_MIN = 256 << 10, STATE_SHARE = 8 }; /* replaying this share of the state's size takes nearly as long as a restore */
-    if (f->grown_bytes < REPLAY_BYTES_MIN || f->grown_bytes < dsdn_checkpoint_least_bytes(f->engine) / STATE_SHARE) return;
+    enum { SMALL_SHARE = 256, STATE_SHARE = 8 }; /* a shorter replay takes milliseconds, or less than the restore before it */
+    if (f->grown_bytes <= f->options.checkpoint_small / SMALL_SHARE) return;
+    if (f->grown_bytes < dsdn_checkpoint_least_bytes(f->engine) / STATE_SHARE) return;
     dsdn_follow_checkpoints_cut(f, f->root.next - 1); /* one that is there did not restore */
     (void)dsdn_follow_checkpoint(f, NULL);
 }

@@ -160,12 +160,24 @@ int dsdn_follow_prepare(struct dsdn_follow *f, const uint8_t *bytes, size_t len,
     return dsdn_prepare(&f->prepared, f->options.catalogue, dsdn_engine_seed(f->engine), bytes, len, error);
 }
 
+/* Batches that are not final are judged again after every opening. */
+static bool was_verified_before(struct dsdn_follow *f, const struct dsdn_batch *batch)
+{
+    struct dsdn_buffer buffer = {NULL, 0, 0};
+    struct dsdn_record record;
+    bool verified = f->options.short_lived && !dsdn_store_read(f->store, batch->header.sequence, &buffer, &record, NULL) &&
+                    record.flags & DSDN_RECORD_SIGNATURES_CHECKED && record.len == batch->len &&
+                    memcmp(record.batch, batch->bytes, batch->len) == 0;
+    dsdn_buffer_free(&buffer);
+    return verified;
+}
+
 static int verify_bundles(struct dsdn_follow *f, const struct dsdn_batch *batch, struct dsdn_error *error)
 {
     struct dsdn_prepared *p = &f->prepared;
     int rc = dsdn_follow_prepare(f, batch->bytes, batch->len, error);
     if (!rc) rc = dsdn_prepare_hashes(&p, 1, DSDN_CHECK_SIGNATURES | (f->options.event_ids ? DSDN_CHECK_EVENT_IDS : 0), error);
-    if (!rc) rc = dsdn_prepare_signatures(p, false, 0, UINT32_MAX, f->keys, error);
+    if (!rc && !was_verified_before(f, batch)) rc = dsdn_prepare_signatures(p, false, 0, UINT32_MAX, f->keys, error);
     f->verified = !rc;
     return rc;
 }

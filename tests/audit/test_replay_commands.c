@@ -15,6 +15,7 @@ int main(void)
     int failed = test_runs();
     failed += test_copies();
     failed += test_questions();
+    failed += test_cache();
     failed += test_ranges();
     failed += test_programs();
     failed += test_shards();

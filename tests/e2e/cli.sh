@@ -6,6 +6,7 @@
 
 patience=${DSDN_PATIENCE:-120} # seconds for what must come: only a test that fails waits for so long, however busy the machine is
 export DSDN_S3=0               # scripts/dev-run.sh starts no S3 gateway, unless a test asks for one
+export DSDN_NO_CACHE=1         # questions about large logs leave no index in the home directory
 
 # For DSDN_PARAMETERS in tests that kill nodes.  Receipts on a devnet challenge a node every few seconds, and with the default of a minute
 # a slow machine would get the node slashed before it is restarted.

@@ -91,6 +91,35 @@ static void spoil(const char *path, size_t at)
     fclose(file);
 }
 
+static void test_a_client_replays_its_log_only_once(void **state)
+{
+    (void)state;
+    begin(NULL);
+    fol.options.checkpoint_every = 1000;
+    fol.options.checkpoint_small = 1;
+    fol.options.short_lived = true;
+    fol_restart(&fol);
+    int tip = chain_of(GENESIS, 101, 140);
+    fol_read(&fol, 140);
+    for (uint32_t damaged = 0; damaged < 2; damaged++) {
+        char name[64];
+        struct stat st;
+        need(dsdn_follow_sync(fol.f, &error));
+        fol_stop(&fol);
+        fol_start(&fol);
+        uint64_t settled = fol.report.replayed;
+        assert_true(settled > 0 && fol.report.checkpoints_bad == damaged);
+        fol_restart(&fol);
+        assert_true(fol.report.checkpoint == settled && !fol.report.replayed);
+        fol_read(&fol, 140);
+        fol_is_at(&fol, tip);
+        snprintf(name, sizeof name, "checkpoints/%012u.checkpoint", (unsigned)settled - 1);
+        assert_int_equal(stat(sub(&fol.dir, name).text, &st), 0);
+        spoil(sub(&fol.dir, name).text, (size_t)st.st_size - 33); /* the last row */
+    }
+    end();
+}
+
 /* A whole checkpoint, of this network and of as many batches, and yet of others: as from a directory of another time. */
 static void test_checkpoint_of_another_branch(void **state)
 {
@@ -338,6 +367,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_read_error),
         cmocka_unit_test(test_checkpoints_go),
+        cmocka_unit_test(test_a_client_replays_its_log_only_once),
         cmocka_unit_test(test_checkpoint_of_another_branch),
         cmocka_unit_test(test_damage_at_rest),
         cmocka_unit_test(test_large_states),

@@ -56,7 +56,7 @@ static void a_failed_export_leaves_nothing(void **state)
             {ON("from5", .output = outputs[i], .to = "seq:4"), DSDN_E_NOT_FOUND, "is not in the source"},
             {ON("log", .output = outputs[i], .from = "seq:5", .to = "seq:4"), DSDN_E_USAGE, "--from is after --to"},
             {ON("log", .output = outputs[i], .to = "time:9999"), DSDN_E_INCOMPLETE, "nothing to export"},
-            {ON("log", .output = outputs[i], .from = "checkpoint:" AFTER_4), DSDN_E_USAGE, "--from expects"},
+            {ON("log", .output = outputs[i], .from = "tip"), DSDN_E_USAGE, "--from expects"},
             {ON("log", .output = NULL), DSDN_E_USAGE, "requires -o"},
         };
         all_fail(audit_export, rows);

@@ -12,6 +12,7 @@ extern uint64_t ticks_ms, tick_ms;
 int test_runs(void);
 int test_copies(void);
 int test_questions(void);
+int test_cache(void);
 int test_ranges(void);
 int test_programs(void);
 int test_shards(void);

@@ -1,0 +1,227 @@
+/* update.c: writes an index while it replays the batches that the index lacks. */
+#include "audit/cache/private.h"
+
+#include <dirent.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+enum {
+    SEGMENT_BYTES = 32 << 20, /* before compression */
+    PENDING_MAX = 1 << 30, /* a segment ends only after a batch, so a large starting state can exceed that */
+    CHECKPOINTS_KEPT = 3,  /* the older ones serve after a rollback */
+    /* A checkpoint is written when the log has grown by these multiples of the state's size: */
+    GROWTH_AT_END_DIVISOR = 4,
+    GROWTH_ON_THE_WAY = 16,
+    GROWTH_ON_THE_WAY_MIN = 512 << 20
+};
+
+struct update {
+    struct cache *cache;
+    struct session session;
+    struct conditions conditions;
+    struct progress progress;
+    struct blocks_label segment; /* its end is the batch that is being applied */
+    struct dsdn_buffer blocks[ROW_BLOCKS + BATCH_BLOCKS];
+    uint64_t pending; /* bytes in the blocks */
+    uint64_t grown;   /* bytes of batches since the last checkpoint */
+    uint64_t events;
+    struct dsdn_error failure; /* of the observer */
+};
+
+/* ---- files ---- */
+
+/* Deletes the segments from `next` on, and the checkpoints after them. */
+static void remove_from(const struct cache *c, uint64_t next)
+{
+    DIR *dir = opendir(c->directory.path);
+    if (!dir) return;
+    for (const struct dirent *entry; (entry = readdir(dir));) {
+        char *kind;
+        uint64_t number = strtoull(entry->d_name, &kind, 10);
+        if ((number >= next && strstr(kind, ".segment")) || (number > next && strstr(kind, ".checkpoint")))
+            (void)unlinkat(dirfd(dir), entry->d_name, 0);
+    }
+    closedir(dir);
+}
+
+static int write_segment(struct update *u, struct dsdn_error *error)
+{
+    char path[CACHE_PATH_MAX];
+    if (u->segment.end == u->segment.first) return DSDN_OK;
+    uint32_t cnt = batch_block(&u->segment, u->segment.end - 1) + 1;
+    cache_directory_file(&u->cache->directory, u->segment.first, "segment", path);
+    int rc = blocks_write(path, &u->segment, u->blocks, cnt, error);
+    if (!rc) rc = cache_add_segment(u->cache, &u->segment, error);
+    for (uint32_t i = 0; i < cnt; i++) u->blocks[i].len = 0;
+    u->pending = 0;
+    u->segment.first = u->segment.end;
+    return rc;
+}
+
+static int write_checkpoint(struct update *u, struct dsdn_error *error)
+{
+    const struct cache *c = u->cache;
+    struct dsdn_view genesis = {c->input->genesis.bytes, c->input->genesis.len};
+    char path[CACHE_PATH_MAX];
+    cache_directory_file(&c->directory, u->segment.end, "checkpoint", path);
+    int rc = dsdn_checkpoint_write(u->session.engine, genesis, u->conditions.jobs, &dsdn_io_system, path,
+                                   NULL, error);
+    for (size_t i = c->segment_cnt, found = 0; i-- > 0;) {
+        cache_directory_file(&c->directory, c->segments[i].end, "checkpoint", path);
+        if (is_regular(path) && ++found > CHECKPOINTS_KEPT) (void)unlink(path);
+    }
+    u->grown = 0;
+    return rc;
+}
+
+/* ---- recording ---- */
+
+/* Returns room for up to `len` more bytes, or NULL after a failure. */
+static uint8_t *room_in(struct update *u, struct dsdn_buffer *block, size_t len)
+{
+    if (u->pending > PENDING_MAX)
+        dsdn_fail(&u->failure, DSDN_E_NO_MEMORY, "the starting state is too large to index");
+    if (u->failure.code ||
+        (block->len + len > block->cap && dsdn_buffer_reserve(block, 2 * (block->len + len), &u->failure)))
+        return NULL;
+    return block->bytes + block->len;
+}
+
+/* `step` is NULL for the starting state, and `row` is DSDN_NO_ROW for a deleted row. */
+static void add_version(struct update *u, const struct dsdn_table *t, const uint8_t *key, uint32_t row,
+                        const struct dsdn_step *step)
+{
+    const struct dsdn_table_desc *desc = t->desc;
+    struct stored_version v = {u->segment.end, step ? step->number : 0, ROW_DELETED, (uint8_t)t->number,
+                               step ? (uint8_t)step->kind : STEP_INITIAL};
+    struct dsdn_buffer *block = &u->blocks[row_block(t->number, key, desc->key_len)];
+    size_t len = sizeof v + desc->key_len;
+    uint8_t *out = room_in(u, block, len + dsdn_sys_KEY_LEN_deadline + DSDN_VALUE_MAX);
+    if (!out) return;
+    memcpy(out + sizeof v, key, desc->key_len);
+    if (step && step->kind == DSDN_STEP_DEADLINE) {
+        memcpy(out + len, step->key, dsdn_sys_KEY_LEN_deadline);
+        len += dsdn_sys_KEY_LEN_deadline;
+    }
+    if (row != DSDN_NO_ROW) {
+        v.len = (uint16_t)desc->encode(t->state, dsdn_row_at(t, row, desc->row_size), out + len, NULL);
+        len += v.len;
+    }
+    memcpy(out, &v, sizeof v);
+    block->len += len;
+    u->pending += len;
+}
+
+static void add_starting_state(struct update *u)
+{
+    const struct dsdn_state *s = dsdn_engine_state(u->session.engine);
+    for (const struct dsdn_table *t = s->tables; t < s->tables + s->table_cnt; t++)
+        for (uint32_t row = 0; row < t->row_end; row++)
+            if (dsdn_table_live(t, row)) add_version(u, t, dsdn_row_at(t, row, t->row_size), row, NULL);
+}
+
+static void stepped(void *self, const struct dsdn_state *s, const struct dsdn_step *step)
+{
+    struct update *u = self;
+    const struct dsdn_old_value *changes;
+    uint32_t cnt;
+    if (dsdn_engine_changes(u->session.engine, &changes, &cnt, &u->failure)) return;
+    for (uint32_t i = 0; i < cnt; i++) {
+        const struct dsdn_table *t = &s->tables[changes[i].table];
+        const uint8_t *key = changes[i].key;
+        uint32_t row = changes[i].row, key_len = t->desc->key_len;
+        if (!dsdn_table_live(t, row) || memcmp(dsdn_row_at(t, row, t->row_size), key, key_len) != 0)
+            row = dsdn_table_find(t, key, key_len, t->row_size, dsdn_key_hash(&s->hash_key, key, key_len));
+        add_version(u, t, key, row, step);
+    }
+    dsdn_engine_forget_changes(u->session.engine);
+}
+
+static void add_batch(struct update *u, const struct dsdn_prepared *p)
+{
+    struct stored_batch b = {.ordinal =
+                                 dsdn_head(dsdn_engine_state(u->session.engine))->event_count - p->op_cnt,
+                             .body_crc = dsdn_crc32c(0, p->batch.body, p->batch.header.body_len),
+                             .event_cnt = p->op_cnt};
+    struct dsdn_buffer *block = &u->blocks[batch_block(&u->segment, u->segment.end)];
+    size_t len = sizeof b + p->op_cnt * sizeof *p->outcomes;
+    uint8_t *out = room_in(u, block, len);
+    if (!out) return;
+    memcpy(b.hash, p->batch.hash, 32);
+    memcpy(out, &b, sizeof b);
+    if (p->op_cnt) memcpy(out + sizeof b, p->outcomes, len - sizeof b);
+    block->len += len;
+    u->pending += len;
+    if (u->segment.end++ == u->segment.first) memcpy(u->segment.prev, p->batch.header.prev, 32);
+    memcpy(u->segment.hash, p->batch.hash, 32);
+}
+
+static int applied(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *p,
+                   const struct dsdn_record *record, struct dsdn_error *error)
+{
+    struct update *u = self;
+    add_batch(u, p);
+    if (u->failure.code) return dsdn_fail(error, u->failure.code, "%s", u->failure.message);
+    u->grown += record->len;
+    u->events += p->op_cnt;
+    progress_at(&u->progress, u->segment.end - u->session.begin, u->events);
+    if (u->pending < SEGMENT_BYTES && batch_block(&u->segment, u->segment.end) < ROW_BLOCKS + BATCH_BLOCKS)
+        return DSDN_OK;
+    int rc = write_segment(u, error);
+    bool due = u->grown >= GROWTH_ON_THE_WAY_MIN &&
+               u->grown / GROWTH_ON_THE_WAY >= dsdn_checkpoint_least_bytes(engine);
+    return rc || !due ? rc : write_checkpoint(u, error);
+}
+
+/* ---- the replay ---- */
+
+/* Bodies are checked because the index is recognised by batch hashes, which a copy with an altered body has
+ * too. */
+static int replay(struct update *u, struct dsdn_error *error)
+{
+    const struct cache *c = u->cache;
+    struct dsdn_replay_result result;
+    struct dsdn_replay_options options = {.jobs = u->conditions.jobs,
+                                          .checks = DSDN_CHECK_BODY,
+                                          .end = c->need.end,
+                                          .interrupted = c->input->options->stop,
+                                          .applied = applied,
+                                          .self = u};
+    if (u->session.exhausted) return DSDN_OK;
+    dsdn_engine_observe(u->session.engine, stepped, u);
+    progress_start(&u->progress, c->input->options, "indexing", c->need.end - u->session.begin);
+    int rc = dsdn_replay(u->session.engine, c->input->source, &options, &result, error);
+    progress_hide(&u->progress);
+    return rc ? rc : write_segment(u, error);
+}
+
+static int update(struct update *u, struct dsdn_error *error)
+{
+    struct cache *c = u->cache;
+    c->segment_cnt = cache_restore(c, &u->conditions, &u->session);
+    bool anew = !c->segment_cnt;
+    int rc = anew ? session_begin(&u->session, c->input, &u->conditions, NULL, 0, error) : DSDN_OK;
+    if (rc) return rc;
+    u->segment.first = u->segment.end = u->session.begin;
+    remove_from(c, u->session.begin);
+    if (anew) add_starting_state(u);
+    rc = replay(u, error);
+    bool due = anew || u->grown >= dsdn_checkpoint_least_bytes(u->session.engine) / GROWTH_AT_END_DIVISOR;
+    if (!rc && due) rc = write_checkpoint(u, error);
+    if (rc == DSDN_E_NO_SPACE) remove_from(c, u->session.begin); /* the answer may need the room */
+    return rc;
+}
+
+int cache_update(struct cache *c, struct dsdn_error *error)
+{
+    struct update *u = calloc(1, sizeof *u);
+    if (!u) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    u->cache = c;
+    u->conditions = conditions_make(c->input->options);
+    u->conditions.changes = true;
+    int rc = update(u, error);
+    session_end(&u->session);
+    for (size_t i = 0; i < ROW_BLOCKS + BATCH_BLOCKS; i++) dsdn_buffer_free(&u->blocks[i]);
+    free(u);
+    return rc;
+}
