@@ -39,7 +39,9 @@ static int find(const struct dsdn_state *s, const uint8_t receipt[32], uint64_t 
 /* ---- what has to be shown ---- */
 
 struct shown {
-    uint8_t hashes[DSDN_LEAVES_MAX][32], leaf[DSDN_LEAF_BYTES];
+    uint32_t size; /* of the chunk */
+    struct dsdn_section section;
+    uint8_t leaf[DSDN_LEAF_BYTES];
     uint32_t leaf_len;
     bool done;
     int code;
@@ -49,8 +51,9 @@ struct shown {
 static void on_out(void *self, const struct dsdn_client_out *out)
 {
     struct shown *w = self;
-    if (out->what == DSDN_CLIENT_LEAVES && out->bytes.len <= sizeof w->hashes)
-        memcpy(w->hashes, out->bytes.bytes, out->bytes.len);
+    if (out->what == DSDN_CLIENT_LEAVES)
+        dsdn_section_make(&w->section, w->size, out->leaf / DSDN_SECTION_LEAVES, out->bytes.bytes,
+                          out->path.bytes);
     if (out->what == DSDN_CLIENT_LEAF && out->bytes.len <= sizeof w->leaf) {
         memcpy(w->leaf, out->bytes.bytes, out->bytes.len);
         w->leaf_len = (uint32_t)out->bytes.len;
@@ -75,6 +78,7 @@ static int fetch(struct dsdn *a, uint32_t row, const struct dsdn_claim_due *due,
                                .nodes = r->node,
                                .node_cnt = 1};
     dsdn_transfer_id id;
+    w->size = r->size;
     a->out = on_out;
     a->self = w;
     int rc = agent_open_transfers(a, error);
@@ -91,8 +95,8 @@ static int make_event(struct dsdn *a, uint32_t row, struct dsdn_draft *draft, st
     const struct dsdn_event_desc *desc = &dsdn_event_table.events[dsdn_EVENT_claim_submitted];
     struct dsdn_claim_due due = dsdn_claim_due(s, row);
     struct shown *w = calloc(1, sizeof *w);
-    uint8_t receipt[32], path[DSDN_TREE_PATH][32], payload[4096];
-    uint32_t size = dsdn_receipt_at(s, row)->size, len;
+    uint8_t receipt[32], path[DSDN_LARGE_PATH][32], payload[4096];
+    uint32_t len;
     struct dsdn_ev_claim_submitted e = {.receipt = receipt};
     memcpy(receipt, dsdn_receipt_at(s, row)->receipt, 32);
     int rc = w ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a block");
@@ -100,8 +104,7 @@ static int make_event(struct dsdn *a, uint32_t row, struct dsdn_draft *draft, st
         uint32_t at = due.block * DSDN_TREE_BLOCK % DSDN_LEAF_BYTES;
         rc = fetch(a, row, &due, w, error);
         if (!rc) {
-            uint32_t leaves = (size + DSDN_LEAF_BYTES - 1) / DSDN_LEAF_BYTES;
-            uint32_t cnt = dsdn_block_path(w->leaf, w->leaf_len, due.block, w->hashes[0], leaves, path);
+            uint32_t cnt = dsdn_section_block_path(&w->section, w->leaf, w->leaf_len, due.block, path);
             e.proof_path = (struct dsdn_list){path[0], cnt, 32 * cnt};
             e.block = (struct dsdn_view){w->leaf + at, w->leaf_len - at < DSDN_TREE_BLOCK ? w->leaf_len - at
                                                                                           : DSDN_TREE_BLOCK};

@@ -332,7 +332,7 @@ static int judge_offer(struct dsdn_door *g, const struct dsdn_state *s, const ui
     struct dsdn_door_entry e;
     uint8_t root[32];
     uint64_t time_ms = dsdn_head(s)->time_ms;
-    dsdn_leaves_root(offer->hashes, dsdn_leaves(offer->size), root);
+    dsdn_offer_root(offer, root);
     find(g, s, chunk, &e);
     bool spare = offer->index == DSDN_OFFER_SPARE;
     bool wanted = spare ? is_spare(g, s, peer, chunk) : !e.goes && (e.given || awaited(g, s, peer, chunk, offer, root));
@@ -373,9 +373,10 @@ void dsdn_door_free(struct dsdn_door *g)
 void dsdn_door_enter(struct dsdn_door *g, const struct dsdn_state *s, const uint8_t peer[32], const struct dsdn_ask *ask,
                      struct dsdn_door_visit *v)
 {
-    *v = (struct dsdn_door_visit){.store = {v, door_have, door_leaves, door_read, door_offer, door_put, door_commit},
-                                  .chunks = g->options.store,
-                                  .time_ms = dsdn_head(s)->time_ms};
+    *v = (struct dsdn_door_visit){
+        .store = {v, door_have, door_leaves, door_read, door_offer, door_put, door_commit, NULL},
+        .chunks = g->options.store,
+        .time_ms = dsdn_head(s)->time_ms};
     memcpy(v->chunk, ask->chunk, 32);
     if (ask->kind == DSDN_ASK_OFFER) v->refusal = judge_offer(g, s, peer, ask->chunk, &ask->offer);
     if (!v->refusal) v->refusal = describe(g, s, ask->chunk, &v->entry);

@@ -105,6 +105,12 @@ static int results_read(void *self, const uint8_t chunk[32], uint32_t leaf, uint
     return rc;
 }
 
+static int results_section(void *self, const uint8_t chunk[32], uint32_t number, struct dsdn_section *section)
+{
+    const struct dsdn_results *r = self;
+    return r->chunks->section(r->chunks->self, chunk, number, section);
+}
+
 /* Nobody brings results. */
 static int results_offer(void *self, const uint8_t peer[32], const uint8_t chunk[32],
                          const struct dsdn_offer *offer, const uint8_t leaf_root[32], struct dsdn_have *have)
@@ -128,6 +134,8 @@ static int results_commit(void *self, const uint8_t peer[32], const uint8_t chun
 
 void dsdn_results_init(struct dsdn_results *r, const char *dir, const struct dsdn_transfer_store *chunks)
 {
-    *r = (struct dsdn_results){
-        {r, results_have, results_leaves, results_read, results_offer, results_put, results_commit}, dir, chunks};
+    *r = (struct dsdn_results){{r, results_have, results_leaves, results_read, results_offer, results_put,
+                                results_commit, results_section},
+                               dir,
+                               chunks};
 }

@@ -19,6 +19,7 @@ int dsdn_check_begin(struct dsdn_check *c, const struct dsdn_check_options *o, u
     if (!c->wants_block) chunk.size = 1; /* this request only starts the handshake and is never sent */
     int rc = dsdn_carry_new(&(struct dsdn_carry_options){.refusals = true, .requests = 1, .pipes = 1, .dialer = o->dialer}, &c->carrier,
                             error);
+    if (!rc && o->progress) return dsdn_client_have(c->client, &chunk, now_ms, &id, error);
     return rc ? rc : dsdn_client_challenge(c->client, &chunk, o->random + 32, now_ms, &id, error);
 }
 
@@ -51,6 +52,7 @@ static void step(struct dsdn_check *c, uint64_t now_ms)
         } else if (out.what == DSDN_CLIENT_DONE) {
             c->over = true;
             c->passed = !out.code;
+            c->have = *out.have;
             if (out.code) c->error = *out.error;
         }
     }

@@ -15,6 +15,7 @@ struct dsdn_check_options {
     struct pin pin;
     struct dialer *dialer;           /* as in dsdn_carry_options */
     struct dsdn_fetch chunk;         /* as for dsdn_client_challenge; size 0: only authenticate the node */
+    bool progress;                   /* ask how much of the chunk it has, and for no block */
 };
 
 struct dsdn_check {
@@ -27,6 +28,7 @@ struct dsdn_check {
     bool reached; /* the node has proved its identity */
     bool passed;
     bool absent; /* it says that it does not have the chunk */
+    struct dsdn_have have; /* with options.progress, if it passed */
     enum dsdn_decline declines;
     struct dsdn_error error; /* why it did not pass */
 };

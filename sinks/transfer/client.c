@@ -72,8 +72,8 @@ static void transfers_begin(struct dsdn_client *c, struct peer *p)
 }
 
 /* An empty transfer with its holders, in line for the first of them. */
-static int transfer_new(struct dsdn_client *c, const uint8_t *nodes, uint32_t node_cnt, struct transfer **out,
-                        struct dsdn_error *error)
+static int transfer_new(struct dsdn_client *c, const uint8_t *nodes, uint32_t node_cnt, uint32_t section_cnt,
+                        struct transfer **out, struct dsdn_error *error)
 {
     if (c->transfer_cnt + c->waiting_cnt == c->transfer_cap) { /* room for all, so that beginning cannot fail */
         uint32_t cap = c->transfer_cap ? c->transfer_cap * 2 : 8;
@@ -82,7 +82,7 @@ static int transfer_new(struct dsdn_client *c, const uint8_t *nodes, uint32_t no
         c->transfers = transfers;
         c->transfer_cap = cap;
     }
-    struct transfer *t = calloc(1, sizeof *t);
+    struct transfer *t = calloc(1, sizeof *t + section_cnt * sizeof *t->sections);
     for (uint32_t i = 0; t && i < node_cnt; i++) {
         int peer = dsdn_client_peer(c, nodes + (size_t)i * 32);
         if (peer == NO_PEER) {
@@ -94,6 +94,7 @@ static int transfer_new(struct dsdn_client *c, const uint8_t *nodes, uint32_t no
     }
     if (!t) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transfer");
     t->id = ++c->ids;
+    t->section_cnt = section_cnt;
     struct peer *p = &c->peers[t->holders[0].peer];
     if (p->first)
         p->last->next = t;
@@ -121,7 +122,8 @@ int dsdn_client_fetch(struct dsdn_client *c, const struct dsdn_fetch *f, uint64_
 {
     struct transfer *t;
     uint32_t end = f->len ? f->offset + f->len : f->size;
-    if (!f->size || f->size > DSDN_CHUNK_MAX || f->offset >= f->size || end > f->size || end <= f->offset)
+    uint32_t size_max = f->leaf_root || f->stripe ? DSDN_CHUNK_LARGE_MAX : DSDN_CHUNK_MAX;
+    if (!f->size || f->size > size_max || f->offset >= f->size || end > f->size || end <= f->offset)
         return dsdn_fail(error, DSDN_E_USAGE, "bytes %u to %u of a chunk of %u", f->offset, end, f->size);
     if ((!f->node_cnt && !f->stripe) || f->node_cnt > DSDN_CLIENT_HOLDERS)
         return dsdn_fail(error, DSDN_E_USAGE, "a fetch from %u nodes; 1 to %u", f->node_cnt,
@@ -137,9 +139,14 @@ int dsdn_client_fetch_begin(struct dsdn_client *c, const struct dsdn_fetch *f, s
 {
     struct transfer *t;
     uint32_t end = f->len ? f->offset + f->len : f->size;
-    int rc = transfer_new(c, f->nodes, f->node_cnt, &t, error);
+    uint32_t first_section = f->offset / DSDN_CHUNK_MAX;
+    int rc = transfer_new(c, f->nodes, f->node_cnt, dsdn_sections(end) - first_section, &t, error);
     if (rc) return rc;
     t->what = FETCH;
+    t->first_section = first_section;
+    t->next_leaf = f->offset / DSDN_LEAF_BYTES;
+    t->ready = f->ready;
+    t->follows = f->follows;
     t->user = f->user;
     t->rootless = !f->leaf_root;
     memcpy(t->chunk, f->chunk, 32);
@@ -149,14 +156,14 @@ int dsdn_client_fetch_begin(struct dsdn_client *c, const struct dsdn_fetch *f, s
     t->end = end;
     for (uint32_t i = f->offset / DSDN_LEAF_BYTES; i <= (end - 1) / DSDN_LEAF_BYTES; i++) {
         if (f->have && f->have[i / 8] >> (i % 8) & 1) continue;
-        t->item[i] = ITEM_WANTED;
+        *state_of(t, i) = ITEM_WANTED;
         t->status.leaves++;
     }
-    t->item[ITEM_LEAVES] = ITEM_WANTED;
+    for (uint32_t i = 0; i < t->section_cnt; i++) t->sections[i].state = ITEM_WANTED;
     if (dsdn_leaves(t->size) == 1 && !t->rootless) { /* its root is that of the chunk */
-        memcpy(t->hashes[0], t->root, 32);
-        t->item[ITEM_LEAVES] = ITEM_THERE;
-        t->tell_leaves = true;
+        dsdn_section_make(&t->sections[0].tree, t->size, 0, t->root, NULL);
+        t->sections[0].state = ITEM_THERE;
+        t->untold = 1;
         if (!t->status.leaves) dsdn_client_finish(c, t, 0);
     }
     *out = t;
@@ -167,9 +174,10 @@ int dsdn_client_push(struct dsdn_client *c, const struct dsdn_push *p, uint64_t 
                      struct dsdn_error *error)
 {
     struct transfer *t;
-    if (!p->offer.size || p->offer.size > DSDN_CHUNK_MAX)
-        return dsdn_fail(error, DSDN_E_USAGE, "a chunk of %u bytes; 1 to %u", p->offer.size, DSDN_CHUNK_MAX);
-    int rc = transfer_new(c, p->node, 1, &t, error);
+    if (!p->offer.size || p->offer.size > DSDN_CHUNK_LARGE_MAX)
+        return dsdn_fail(error, DSDN_E_USAGE, "a chunk of %u bytes; 1 to %u", p->offer.size,
+                         DSDN_CHUNK_LARGE_MAX);
+    int rc = transfer_new(c, p->node, 1, dsdn_sections(p->offer.size), &t, error);
     if (rc) return rc;
     c->now_ms = now_ms;
     t->what = PUSH;
@@ -183,19 +191,25 @@ int dsdn_client_push(struct dsdn_client *c, const struct dsdn_push *p, uint64_t 
     t->bytes = p->bytes;
     t->others = p->others;
     t->status.leaves = dsdn_leaves(t->size);
-    memcpy(t->hashes, p->offer.hashes, (size_t)t->status.leaves * 32);
-    t->item[ITEM_OFFER] = ITEM_WANTED;
+    t->read = p->read;
+    uint8_t roots[DSDN_SECTIONS_MAX][32];
+    dsdn_section_roots(p->offer.hashes, t->status.leaves, roots);
+    for (uint32_t i = 0; i < t->section_cnt; i++) {
+        dsdn_section_cut(&t->sections[i].tree, t->size, i,
+                         p->offer.hashes + i * sizeof t->sections[i].tree.hashes, roots[0]);
+        t->sections[i].state = ITEM_WANTED;
+    }
     *id = t->id;
     return 0;
 }
 
-int dsdn_client_challenge(struct dsdn_client *c, const struct dsdn_fetch *f, const uint8_t random[32],
-                          uint64_t now_ms, dsdn_transfer_id *id, struct dsdn_error *error)
+static int challenges_begin(struct dsdn_client *c, const struct dsdn_fetch *f, const uint8_t random[32],
+                            uint32_t cnt, uint64_t now_ms, dsdn_transfer_id *id, struct dsdn_error *error)
 {
     struct transfer *t;
-    if (!f->size || f->size > DSDN_CHUNK_MAX || !f->node_cnt)
+    if (!f->size || f->size > DSDN_CHUNK_LARGE_MAX || !f->node_cnt)
         return dsdn_fail(error, DSDN_E_USAGE, "a challenge about %u bytes to %u nodes", f->size, f->node_cnt);
-    int rc = transfer_new(c, f->nodes, 1, &t, error);
+    int rc = transfer_new(c, f->nodes, 1, (cnt - 1) / DSDN_SECTION_LEAVES + 1, &t, error);
     if (rc) return rc;
     c->now_ms = now_ms;
     t->what = CHALLENGE;
@@ -204,7 +218,36 @@ int dsdn_client_challenge(struct dsdn_client *c, const struct dsdn_fetch *f, con
     memcpy(t->root, f->leaf_root, 32);
     memcpy(t->random, random, 32);
     t->size = t->end = f->size;
-    t->item[ITEM_CHALLENGE] = ITEM_WANTED;
+    t->status.leaves = cnt;
+    for (uint32_t i = 0; i < t->section_cnt; i++) t->sections[i].state = ITEM_THERE;
+    for (uint32_t i = 0; i < cnt; i++) *state_of(t, i) = ITEM_WANTED;
+    *id = t->id;
+    return 0;
+}
+
+int dsdn_client_challenge(struct dsdn_client *c, const struct dsdn_fetch *f, const uint8_t random[32],
+                          uint64_t now_ms, dsdn_transfer_id *id, struct dsdn_error *error)
+{
+    return challenges_begin(c, f, random, 1, now_ms, id, error);
+}
+
+int dsdn_client_audit(struct dsdn_client *c, const struct dsdn_fetch *f, const uint8_t random[32],
+                      uint64_t now_ms, dsdn_transfer_id *id, struct dsdn_error *error)
+{
+    return challenges_begin(c, f, random, DSDN_CLIENT_AUDIT, now_ms, id, error);
+}
+
+int dsdn_client_have(struct dsdn_client *c, const struct dsdn_fetch *f, uint64_t now_ms, dsdn_transfer_id *id,
+                     struct dsdn_error *error)
+{
+    struct transfer *t;
+    int rc = transfer_new(c, f->nodes, 1, 0, &t, error);
+    if (rc) return rc;
+    c->now_ms = now_ms;
+    t->what = HAVE;
+    t->user = f->user;
+    memcpy(t->chunk, f->chunk, 32);
+    t->last = ITEM_WANTED;
     *id = t->id;
     return 0;
 }
@@ -213,7 +256,7 @@ int dsdn_client_hold(struct dsdn_client *c, const struct dsdn_hold_request *hold
                      struct dsdn_error *error)
 {
     struct transfer *t;
-    int rc = transfer_new(c, hold->node, 1, &t, error);
+    int rc = transfer_new(c, hold->node, 1, 0, &t, error);
     if (rc) return rc;
     c->now_ms = now_ms;
     t->what = HOLD;
@@ -221,7 +264,7 @@ int dsdn_client_hold(struct dsdn_client *c, const struct dsdn_hold_request *hold
     memcpy(t->chunk, hold->chunk, 32);
     t->held_leaf = hold->leaf;
     t->hold_ms = hold->hold_ms;
-    t->item[ITEM_HOLD] = ITEM_WANTED;
+    t->last = ITEM_WANTED;
     *id = t->id;
     return 0;
 }
@@ -234,7 +277,7 @@ void dsdn_client_stop(struct dsdn_client *c, dsdn_transfer_id id)
         return;
     }
     t->ended = t->stopped = true;
-    t->tell_leaves = false;
+    t->untold = 0;
     if (c->evidence_of == t) c->evidence_len = 0;
 }
 
@@ -376,6 +419,7 @@ static void leaf_out(const struct request *r, struct dsdn_client_out *out)
     uint32_t first = from < t->offset ? t->offset : from, last = end > t->end ? t->end : end;
     out->what = DSDN_CLIENT_LEAF;
     out->leaf = r->item;
+    out->hash = hash_of(t, r->item);
     out->offset = first;
     out->bytes = (struct dsdn_view){r->bytes.bytes + (first - from), last - first};
 }
@@ -400,11 +444,14 @@ static bool hand_out(struct dsdn_client *c, struct dsdn_client_out *out)
     }
     for (uint32_t i = 0; i < c->transfer_cnt; i++) {
         struct transfer *t = c->transfers[i];
-        if (!t->tell_leaves) continue;
-        t->tell_leaves = false;
+        if (!t->untold) continue;
+        const struct dsdn_section *s = &t->sections[__builtin_ctzll(t->untold)].tree;
+        t->untold &= t->untold - 1;
         about(c, out, t);
         out->what = DSDN_CLIENT_LEAVES;
-        out->bytes = (struct dsdn_view){t->hashes[0], (size_t)dsdn_leaves(t->size) * 32};
+        out->leaf = s->number * DSDN_SECTION_LEAVES;
+        out->bytes = (struct dsdn_view){s->hashes[0], (size_t)s->leaf_cnt * 32};
+        out->path = (struct dsdn_view){s->path[0], (size_t)s->path_cnt * 32};
         return true;
     }
     for (uint32_t i = 0; i < c->request_cnt; i++) {
@@ -439,6 +486,7 @@ static bool done(struct dsdn_client *c, struct dsdn_client_out *out)
         out->code = t->code;
         out->declined = t->declined;
         out->error = &t->error;
+        out->have = &t->have;
         out->node = c->peers[t->holders[0].peer].node;
         out->bytes = (struct dsdn_view){t->receipt, t->receipt_len};
         return true;

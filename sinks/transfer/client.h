@@ -1,7 +1,7 @@
 /* client.h: fetches chunks from nodes, brings chunks to nodes, and asks nodes to show that they have them,
  * many at once, as a state machine without sockets, clocks or threads.
  *
- *     begin    dsdn_client_fetch, _push, _challenge, _hold
+ *     begin    dsdn_client_fetch, _push, _challenge, _audit, _have, _hold
  *     input    dsdn_client_answer, dsdn_client_lost, or time that went by
  *     output   dsdn_client_next, until it returns false; then nothing is to do before dsdn_client_due
  *
@@ -15,16 +15,21 @@
  * hedge), for at most 5 % of all requests, and not of one that is slow itself.  A broken fetch goes on with
  * `have`.
  *
- * Pieces.  A fetch with `stripe` reads the piece from its holders if it can, and otherwise decodes the range from k other pieces,
- * 2 MiB at a time.  Their leaves are checked as usual.  The result is checked against the piece's own root only if the whole piece
- * was decoded or a holder gave the leaf hashes.  LEAVES may then come late or not at all.
+ * Large chunks.  Their leaf hashes travel section by section, ahead of the leaves, and all holders serve at
+ * once.  A holder that lacks a leaf still serves the others.  A fetch delivers every leaf that can be had
+ * before it fails with NOT_FOUND.
+ *
+ * Pieces.  A fetch with `stripe` reads the piece from its holders if it can, and otherwise decodes the range
+ * from k other pieces, 2 MiB at a time.  Their leaves are checked as usual.  The result is checked against
+ * the piece's own root only if the whole piece was decoded or a holder gave the leaf hashes.  LEAVES may then
+ * come late or not at all.
  *
  * Push.  An offer tells what the node has already; the missing leaves follow, then the node stores and signs.
  *
  * Window.  4 leaves are under way to one node at first, then 1 to 32 by its round trip; BUSY halves that.
  *
- * Line.  DSDN_CLIENT_BEGUN transfers that name the same node first are under way at a time; the others wait behind them and cost
- * nothing meanwhile.
+ * Line.  DSDN_CLIENT_BEGUN transfers that name the same node first are under way at a time; the others wait
+ * behind them and cost nothing meanwhile.
  *
  * Each wait has a deadline, and dsdn_client_say tells what it is for.  A node that still delivers is waited
  * for, however slow its line; one that is silent while others deliver is given up early.  A transfer ends in
@@ -40,6 +45,7 @@
 #define DSDN_CLIENT_WINDOW_FIRST 4u  /* leaves under way to one node, at first */
 #define DSDN_CLIENT_WINDOW_MAX   32u /* 8 MiB: what a node lets one peer have in flight */
 #define DSDN_CLIENT_BEGUN        32u /* transfers to one node: as many as fill its window, when each is one leaf */
+#define DSDN_CLIENT_AUDIT        460u /* challenges: 99 times in 100 they find a node that lacks 1 % of a chunk */
 
 struct dsdn_client_options {
     const uint8_t *genesis;          /* 32 bytes, copied */
@@ -74,9 +80,14 @@ struct dsdn_fetch {
     uint32_t offset, len;     /* the range, in bytes; len 0: to the end */
     const uint8_t *nodes;     /* holders, 32 bytes each, the best first */
     uint32_t node_cnt;        /* 1 to DSDN_CLIENT_HOLDERS */
-    const uint8_t *have;      /* leaves that are there already, as in struct dsdn_have; NULL: none */
+    const uint8_t *have;      /* leaves that are there already, a bit for each of the chunk; NULL: none */
     void *user;               /* comes back in each output */
     const struct dsdn_stripe_sources *stripe; /* for a piece, which needs no holder of its own; otherwise NULL */
+    /* While this returns false no further leaves are asked for, which bounds what waits for a slow disk.  May
+     * be NULL. */
+    bool (*ready)(void *user);
+    bool follows; /* the holders are still receiving the chunk, so nothing is asked for behind a leaf that all
+                     lack */
 };
 /* USAGE: an argument makes no sense.  NOT_FOUND: a piece has no holder, and too few others have one. */
 int dsdn_client_fetch(struct dsdn_client *client, const struct dsdn_fetch *fetch, uint64_t now_ms,
@@ -90,6 +101,10 @@ struct dsdn_push {
     const uint8_t *bytes;    /* offer.size, the caller's, until the transfer has ended */
     bool others; /* the caller has others to turn to: a node that is silent is given up within seconds, not after several tries */
     void *user;
+    /* In place of `bytes`: points *bytes at a leaf, until the next call of this function or of the client.
+     * AGAIN: not yet, and the next dsdn_client_next asks again.  Any other code ends the push.  It must not
+     * call the client. */
+    int (*read)(void *user, uint32_t leaf, const uint8_t **bytes);
 };
 int dsdn_client_push(struct dsdn_client *client, const struct dsdn_push *push, uint64_t now_ms,
                      dsdn_transfer_id *id, struct dsdn_error *error);
@@ -98,6 +113,14 @@ int dsdn_client_push(struct dsdn_client *client, const struct dsdn_push *push, u
  * reads chunk, leaf_root, size, the first node, and user.  Done with code 0: the node has the bytes. */
 int dsdn_client_challenge(struct dsdn_client *client, const struct dsdn_fetch *ask, const uint8_t random[32],
                           uint64_t now_ms, dsdn_transfer_id *id, struct dsdn_error *error);
+
+/* dsdn_client_audit does the same for DSDN_CLIENT_AUDIT blocks. */
+int dsdn_client_audit(struct dsdn_client *client, const struct dsdn_fetch *ask, const uint8_t random[32],
+                      uint64_t now_ms, dsdn_transfer_id *id, struct dsdn_error *error);
+
+/* dsdn_client_have asks one node what it has; of `ask` it reads chunk, the first node, and user. */
+int dsdn_client_have(struct dsdn_client *client, const struct dsdn_fetch *ask, uint64_t now_ms,
+                     dsdn_transfer_id *id, struct dsdn_error *error);
 
 /* Asks a node to hold back a leaf.  All of it is copied. */
 struct dsdn_hold_request {
@@ -124,10 +147,11 @@ void dsdn_client_lost(struct dsdn_client *client, uint64_t tag, const char *why,
 /* ---- output ---- */
 
 enum dsdn_client_what {
-    DSDN_CLIENT_SEND,     /* tag, node, head, bytes: one message to that node */
-    DSDN_CLIENT_CANCEL,   /* tag: its answer is not wanted any more */
-    DSDN_CLIENT_LEAVES,   /* bytes: the leaf hashes of the chunk, checked; comes before the first LEAF */
-    DSDN_CLIENT_LEAF,     /* leaf, offset, bytes: checked, in any order, each once */
+    DSDN_CLIENT_SEND,   /* tag, node, head, bytes: one message to that node */
+    DSDN_CLIENT_CANCEL, /* tag: its answer is not wanted any more */
+    DSDN_CLIENT_LEAVES, /* bytes: the checked hashes of a section, from `leaf` on; comes before its first LEAF
+                         */
+    DSDN_CLIENT_LEAF,   /* leaf, offset, bytes: checked, in any order, each once */
     DSDN_CLIENT_EVIDENCE, /* node, bytes: it signed a wrong leaf.  Evidence of kind 2 for
                              SlashEvidenceSubmitted */
     DSDN_CLIENT_DONE      /* code, error: the end of the transfer.  bytes: after a push the node's receipt */
@@ -147,6 +171,9 @@ struct dsdn_client_out {
     const struct dsdn_error *error; /* DONE: what, at which nodes */
     bool declined; /* DONE: a node responded that its disk is full or has failed */
     bool decoded; /* LEAF: it was decoded.  DONE: some leaves were; with a code: the stripe is inconsistent */
+    struct dsdn_view path;        /* LEAVES: the siblings of the section; empty for a small chunk */
+    const uint8_t *hash;          /* LEAF: of the whole leaf, 32 bytes */
+    const struct dsdn_have *have; /* DONE: the answer to dsdn_client_have */
 };
 
 /* dsdn_client_next writes the next output; false when there is none now. */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 enum { PAUSE_MS = 100, PAUSE_MOST_MS = 5000, BUSY_MOST_MS = 5000, HANDSHAKE_PAUSE_MS = 500 };
+enum { SECTION_CHECK_MS = 10000 }; /* a node that was restarted reads a large chunk again before it commits */
 
 int dsdn_client_peer(struct dsdn_client *c, const uint8_t node[32])
 {
@@ -70,9 +71,11 @@ void dsdn_client_vain(struct dsdn_client *c, const struct request *r, bool final
 static void holder_busy(struct dsdn_client *c, struct holder *h, const struct request *r)
 {
     if (!h->busy_ms) h->busy_ms = c->now_ms;
-    if (c->now_ms - h->busy_ms < c->busy_ms) return;
+    uint32_t limit_ms = c->busy_ms;
+    if (r->kind == DSDN_ASK_COMMIT) limit_ms += (r->transfer->section_cnt - 1) * SECTION_CHECK_MS;
+    if (c->now_ms - h->busy_ms < limit_ms) return;
     char why[WHY];
-    snprintf(why, sizeof why, "busy for %u ms", c->busy_ms);
+    snprintf(why, sizeof why, "busy for %u ms", limit_ms);
     vain(c, h, r, true, DSDN_E_AGAIN, why);
 }
 

@@ -25,9 +25,13 @@ struct piece_fetch {
     uint8_t holders[DSDN_CLIENT_HOLDERS][32]; /* of the wanted piece, as the caller names them */
     uint32_t holder_cnt;
     uint32_t size, offset, end;
-    uint8_t have[DSDN_LEAVES_MAX / 8]; /* leaves that the caller has */
-    uint8_t hashes[DSDN_LEAVES_MAX][32];
-    bool hashes_known; /* from a holder; otherwise `hashes` collects those of the decoded leaves */
+    bool (*ready)(void *user);
+    uint8_t have[DSDN_LARGE_LEAVES_MAX / 8]; /* leaves that the caller has, or that nobody can give it */
+    uint8_t (
+        *holes)[DSDN_LARGE_LEAVES_MAX / 8]; /* by row: leaves that its holders lack; NULL: none is known */
+    uint32_t lost_cnt;                      /* leaves that too many pieces lack */
+    uint64_t known; /* a bit for each section whose hashes a holder gave; the others collect those of decoded
+                       leaves */
     uint32_t decoded;  /* leaves */
     uint8_t failures[DSDN_STRIPE_MAX];
     dsdn_transfer_id parts[DSDN_STRIPE_MAX]; /* by row; 0: none is running */
@@ -38,7 +42,23 @@ struct piece_fetch {
     uint32_t first;                 /* leaf at which the window begins */
     uint8_t added[WINDOW];          /* inputs, for each leaf of the window */
     uint8_t *window;
+    uint8_t hashes[][32]; /* of the sections of the range */
 };
+
+static uint8_t *leaf_hash(struct piece_fetch *f, uint32_t leaf)
+{
+    return f->hashes[leaf - f->offset / DSDN_CHUNK_MAX * DSDN_SECTION_LEAVES];
+}
+
+static bool hash_known(const struct piece_fetch *f, uint32_t leaf)
+{
+    return f->known >> leaf / DSDN_SECTION_LEAVES & 1;
+}
+
+static bool is_hole(const struct piece_fetch *f, uint32_t row, uint32_t leaf)
+{
+    return f->holes && dsdn_leaf_bit(f->holes[row], leaf);
+}
 
 /* ---- choosing pieces ---- */
 
@@ -52,7 +72,8 @@ static struct dsdn_fetch part_of(const struct piece_fetch *f, uint32_t row)
                                .nodes = wanted ? f->holders[0] : p->nodes[0],
                                .node_cnt = wanted ? f->holder_cnt : p->node_cnt,
                                .have = f->have,
-                               .user = f->user};
+                               .user = f->user,
+                               .ready = f->ready};
 }
 
 /* A node that ignored its last greeting is greeted again in the background, so that no fetch waits to learn that it is back. */
@@ -143,11 +164,20 @@ static uint32_t first_missing(const struct piece_fetch *f)
     return leaf;
 }
 
+/* A window ends before a leaf that one of its inputs is known to lack. */
+static uint32_t window_leaves(const struct piece_fetch *f, const uint8_t *rows)
+{
+    uint32_t cnt = 1;
+    for (; cnt < WINDOW && f->first + cnt < dsdn_leaves(f->end); cnt++)
+        for (uint32_t i = 0; i < f->stripe.k; i++)
+            if (is_hole(f, rows[i], f->first + cnt)) return cnt;
+    return cnt;
+}
+
 static int window_begin(struct dsdn_client *c, struct piece_fetch *f, const uint8_t *rows)
 {
     f->first = first_missing(f);
-    uint32_t left = dsdn_leaves(f->end) - f->first, leaves = left < WINDOW ? left : WINDOW;
-    uint32_t offset = f->first * DSDN_LEAF_BYTES, end = offset + leaves * DSDN_LEAF_BYTES;
+    uint32_t offset = f->first * DSDN_LEAF_BYTES, end = offset + window_leaves(f, rows) * DSDN_LEAF_BYTES;
     if (end > f->size) end = f->size;
     free(f->window);
     f->window = calloc(1, end - offset);
@@ -162,11 +192,44 @@ static int window_begin(struct dsdn_client *c, struct piece_fetch *f, const uint
     return rc;
 }
 
+static bool is_lost(const struct piece_fetch *f, const uint8_t *ranks, uint32_t leaf)
+{
+    uint32_t sources = 0, holes = 0;
+    for (uint32_t row = 0; row < f->stripe.n; row++) {
+        if (ranks[row] == UNUSABLE) continue;
+        if (is_hole(f, row, leaf))
+            holes++;
+        else
+            sources += row == f->stripe.row ? f->stripe.k : 1;
+    }
+    return holes && sources < f->stripe.k;
+}
+
+/* Gives up on the next leaves if too many pieces lack them, since later ones can still be saved.  Returns
+ * first_missing. */
+static uint32_t skip_lost(struct piece_fetch *f, const uint8_t *ranks)
+{
+    uint32_t leaf = first_missing(f);
+    for (; leaf < dsdn_leaves(f->end); leaf++) {
+        if (dsdn_leaf_bit(f->have, leaf)) continue;
+        if (!is_lost(f, ranks, leaf)) break;
+        dsdn_leaf_bit_set(f->have, leaf, true);
+        f->lost_cnt++;
+    }
+    return leaf;
+}
+
 /* Starts the parts for what is still missing. */
 static int proceed(struct dsdn_client *c, struct piece_fetch *f)
 {
     uint8_t ranks[DSDN_STRIPE_MAX] = {0}, rows[DSDN_STRIPE_MAX] = {0};
     for (uint32_t row = 0; row < f->stripe.n; row++) ranks[row] = rank_of(c, f, row);
+    uint32_t leaf = skip_lost(f, ranks);
+    if (leaf == dsdn_leaves(f->end))
+        return dsdn_fail(&f->error, DSDN_E_NOT_FOUND,
+                         "too many pieces of the stripe lack %u of the wanted leaves", f->lost_cnt);
+    for (uint32_t row = 0; row < f->stripe.n; row++)
+        if (is_hole(f, row, leaf)) ranks[row] = UNUSABLE;
     uint32_t k = f->stripe.k, usable = sort_others(f, ranks, rows);
     if (usable >= k && ranks[rows[k - 1]] < ranks[f->stripe.row]) return window_begin(c, f, rows);
     if (ranks[f->stripe.row] != UNUSABLE) return part_begin(c, f, f->stripe.row, f->offset, f->end);
@@ -193,12 +256,15 @@ void dsdn_client_pieces_free(struct piece_fetch **list)
     for (struct piece_fetch *f; (f = *list) != NULL; free(f)) {
         *list = f->next;
         free(f->window);
+        free(f->holes);
     }
 }
 
 int dsdn_client_piece_begin(struct dsdn_client *c, const struct dsdn_fetch *fetch, dsdn_transfer_id *id, struct dsdn_error *error)
 {
-    struct piece_fetch *f = calloc(1, sizeof *f);
+    uint32_t end = fetch->len ? fetch->offset + fetch->len : fetch->size;
+    size_t section_cnt = dsdn_sections(end) - fetch->offset / DSDN_CHUNK_MAX;
+    struct piece_fetch *f = calloc(1, sizeof *f + section_cnt * DSDN_SECTION_LEAVES * sizeof *f->hashes);
     if (!f) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transfer");
     f->id = ++c->ids;
     f->user = fetch->user;
@@ -207,7 +273,8 @@ int dsdn_client_piece_begin(struct dsdn_client *c, const struct dsdn_fetch *fetc
     if (fetch->node_cnt) memcpy(f->holders, fetch->nodes, 32 * (size_t)fetch->node_cnt);
     f->size = fetch->size;
     f->offset = fetch->offset;
-    f->end = fetch->len ? fetch->offset + fetch->len : fetch->size;
+    f->end = end;
+    f->ready = fetch->ready;
     if (fetch->have) memcpy(f->have, fetch->have, (dsdn_leaves(f->size) + 7) / 8);
     f->link = &c->pieces;
     f->next = c->pieces;
@@ -259,10 +326,10 @@ static bool take_other_leaf(struct dsdn_client *c, struct piece_fetch *f, uint32
     dsdn_erasure_add(&f->decoder, f->input[row], out->bytes.bytes, len, &bytes);
     if (++f->added[leaf - f->first] < f->stripe.k) return false;
     dsdn_leaf_hash(bytes, len, hash);
-    if (f->hashes_known && !dsdn_equal32(hash, f->hashes[leaf])) return finish_inconsistent(c, f, out);
-    memcpy(f->hashes[leaf], hash, 32);
+    if (hash_known(f, leaf) && !dsdn_equal32(hash, leaf_hash(f, leaf))) return finish_inconsistent(c, f, out);
+    out->hash = memcpy(leaf_hash(f, leaf), hash, 32);
     if (++f->decoded == dsdn_leaves(f->size)) {
-        dsdn_leaves_root(f->hashes[0], f->decoded, hash);
+        dsdn_sections_root(f->hashes[0], f->decoded, hash);
         if (!dsdn_equal32(hash, f->stripe.piece[f->stripe.row].leaf_root)) return finish_inconsistent(c, f, out);
     }
     f->have[leaf / 8] |= (uint8_t)(1 << leaf % 8);
@@ -275,25 +342,40 @@ static bool take_other_leaf(struct dsdn_client *c, struct piece_fetch *f, uint32
 /* A holder may turn up after some leaves were decoded, and its hashes are then the first check of those. */
 static bool take_hashes(struct dsdn_client *c, struct piece_fetch *f, struct dsdn_client_out *out)
 {
-    if (f->hashes_known) return false;
-    for (size_t leaf = 0; leaf < out->bytes.len / 32; leaf++)
-        if (!dsdn_zero32(f->hashes[leaf]) && !dsdn_equal32(f->hashes[leaf], out->bytes.bytes + 32 * leaf))
+    uint8_t *hashes = leaf_hash(f, out->leaf);
+    if (hash_known(f, out->leaf)) return false;
+    for (size_t at = 0; at < out->bytes.len; at += 32)
+        if (!dsdn_zero32(hashes + at) && !dsdn_equal32(hashes + at, out->bytes.bytes + at))
             return finish_inconsistent(c, f, out);
-    memcpy(f->hashes, out->bytes.bytes, out->bytes.len);
-    f->hashes_known = true;
+    memcpy(hashes, out->bytes.bytes, out->bytes.len);
+    f->known |= (uint64_t)1 << out->leaf / DSDN_SECTION_LEAVES;
     return true;
 }
 
-static bool take_end(struct dsdn_client *c, struct piece_fetch *f, uint32_t row, struct dsdn_client_out *out)
+/* Returns true if the part failed only because its holders lack some leaves. */
+static bool note_holes(struct piece_fetch *f, const struct transfer *part)
 {
-    f->parts[row] = 0;
-    if (out->code) {
-        f->failures[row]++;
+    if (!part->hole_cnt || part->status.there + part->hole_cnt < part->status.leaves) return false;
+    if (!f->holes && !(f->holes = calloc(f->stripe.n, sizeof *f->holes))) return false;
+    for (uint32_t leaf = part->offset / DSDN_LEAF_BYTES; leaf < dsdn_leaves(part->end); leaf++)
+        if (part->sections[section_at(part, leaf)].leaf[leaf % DSDN_SECTION_LEAVES] == ITEM_HOLE)
+            dsdn_leaf_bit_set(f->holes[part->row], leaf, true);
+    return true;
+}
+
+static bool take_end(struct dsdn_client *c, struct piece_fetch *f, const struct transfer *part,
+                     struct dsdn_client_out *out)
+{
+    f->parts[part->row] = 0;
+    /* Decoding a large piece takes hours, so only failures in a row count. */
+    if (!out->code && dsdn_size_is_large(f->size)) f->failures[part->row] = 0;
+    if (out->code && !note_holes(f, part)) {
+        f->failures[part->row]++;
         f->error = *out->error;
         parts_stop(c, f);
     }
     if (parts_running(f)) return false;
-    if (first_missing(f) == dsdn_leaves(f->end)) return finish(c, f, DSDN_OK, out);
+    if (first_missing(f) == dsdn_leaves(f->end) && !f->lost_cnt) return finish(c, f, DSDN_OK, out);
     int rc = proceed(c, f);
     return rc && finish(c, f, rc, out);
 }
@@ -310,7 +392,7 @@ bool dsdn_client_piece_take(struct dsdn_client *c, const struct transfer *part, 
         if (!wanted) return take_other_leaf(c, f, part->row, out);
         f->have[out->leaf / 8] |= (uint8_t)(1 << out->leaf % 8);
         return true;
-    case DSDN_CLIENT_DONE: return take_end(c, f, part->row, out);
+    case DSDN_CLIENT_DONE: return take_end(c, f, part, out);
     default: return true;
     }
 }

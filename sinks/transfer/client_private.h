@@ -8,10 +8,17 @@
 
 #include "sinks/transfer/client.h"
 
-/* What a transfer has to get done: its leaves, and these. */
-enum { ITEM_LEAVES = DSDN_LEAVES_MAX, ITEM_OFFER, ITEM_COMMIT, ITEM_CHALLENGE, ITEM_HOLD, ITEM_CNT };
+/* What a transfer has to get done: its leaves or challenges, a LEAVES or OFFER for each section, and one last
+ * request, which is COMMIT, HOLD or HAVE. */
+enum { ITEM_SECTION = DSDN_LARGE_LEAVES_MAX, ITEM_LAST = ITEM_SECTION + DSDN_SECTIONS_MAX };
 
-enum item_state { ITEM_UNWANTED, ITEM_WANTED, ITEM_ASKED, ITEM_THERE };
+enum item_state {
+    ITEM_UNWANTED,
+    ITEM_WANTED,
+    ITEM_ASKED,
+    ITEM_THERE,
+    ITEM_HOLE /* no holder has this leaf */
+};
 
 enum {
     SAMPLES = 100,
@@ -57,20 +64,32 @@ struct holder {
     uint64_t busy_ms;   /* since when it says only BUSY; 0: it does not */
 };
 
+struct section {
+    struct dsdn_section tree;
+    uint8_t state; /* of its LEAVES or OFFER */
+    uint8_t leaf[DSDN_SECTION_LEAVES];
+    uint16_t lacking[DSDN_SECTION_LEAVES]; /* a bit for each holder that answered ABSENT */
+};
+_Static_assert(DSDN_CLIENT_HOLDERS <= 16, "a bit for each holder");
+
 struct transfer {
     bool declined; /* as in dsdn_client_out */
     dsdn_transfer_id id;
     struct transfer *next; /* behind it in line */
     void *user;
-    enum { FETCH, PUSH, CHALLENGE, HOLD } what;
+    enum { FETCH, PUSH, CHALLENGE, HOLD, HAVE } what;
     uint8_t chunk[32], root[32], random[32], object[32], content[32];
     uint32_t size, offset, end; /* the range is [offset, end) */
     uint32_t life, index;
     uint32_t held_leaf, hold_ms; /* HOLD */
     const uint8_t *bytes; /* PUSH */
-    uint8_t hashes[DSDN_LEAVES_MAX][32];
-    bool tell_leaves; /* hashes are known and the caller was not told */
-    uint8_t item[ITEM_CNT];
+    int (*read)(void *user, uint32_t leaf, const uint8_t **bytes);
+    bool (*ready)(void *user);
+    struct dsdn_have have; /* HAVE */
+    uint64_t untold;       /* a bit for each section whose hashes the caller has yet to get */
+    uint8_t last;          /* state of ITEM_LAST */
+    uint32_t hole_cnt;
+    bool follows;
     uint32_t next_leaf; /* none before it is wanted */
     struct holder holders[DSDN_CLIENT_HOLDERS];
     uint32_t holder_cnt, rounds; /* rounds: offers */
@@ -84,6 +103,8 @@ struct transfer {
     uint32_t receipt_len;
     struct piece_fetch *piece; /* that this is a part of, or NULL ... */
     uint32_t row;              /* ... and which piece of the stripe it reads */
+    uint32_t first_section, section_cnt;
+    struct section sections[]; /* those of the range */
 };
 
 struct request {
@@ -95,7 +116,7 @@ struct request {
     uint8_t kind;
     uint64_t sequence, sent_ms, deadline_ms;
     bool hedged;            /* another holder was asked too */
-    struct dsdn_view bytes; /* LEAF_CAME */
+    struct dsdn_view bytes; /* LEAF_CAME; a PUT, until it is sent */
 };
 
 struct dsdn_client {
@@ -113,7 +134,7 @@ struct dsdn_client {
         hedge_ms; /* how long leaves took; 95 % of them less than hedge_ms */
     uint64_t leaves_asked, leaves_hedged;
     uint8_t frame[DSDN_FRAME_HEAD + DSDN_FRAME_BODY_MAX];
-    uint8_t evidence[132 + DSDN_TREE_PATH * 32];
+    uint8_t evidence[132 + DSDN_LARGE_PATH * 32];
     uint32_t evidence_len, evidence_peer;
     struct transfer *evidence_of;
     const struct transfer *subject; /* of the latest output */
@@ -171,7 +192,25 @@ static inline struct holder *holder_of(const struct request *r)
 }
 static inline bool carries_leaf(const struct request *r)
 {
-    return r->transfer && r->item < DSDN_LEAVES_MAX;
+    return r->kind == DSDN_ASK_GET || r->kind == DSDN_ASK_PUT;
+}
+
+/* The place in t->sections of a leaf or of a section's item. */
+static inline uint32_t section_at(const struct transfer *t, uint32_t item)
+{
+    return (item < ITEM_SECTION ? item / DSDN_SECTION_LEAVES : item - ITEM_SECTION) - t->first_section;
+}
+
+static inline uint8_t *state_of(struct transfer *t, uint32_t item)
+{
+    if (item == ITEM_LAST) return &t->last;
+    struct section *s = &t->sections[section_at(t, item)];
+    return item < ITEM_SECTION ? &s->leaf[item % DSDN_SECTION_LEAVES] : &s->state;
+}
+
+static inline const uint8_t *hash_of(const struct transfer *t, uint32_t leaf)
+{
+    return t->sections[section_at(t, leaf)].tree.hashes[leaf % DSDN_SECTION_LEAVES];
 }
 
 #endif

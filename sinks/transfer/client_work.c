@@ -6,7 +6,10 @@
 
 #include <stdio.h>
 
-enum { ROUNDS = 8 }; /* offers of one chunk */
+enum {
+    ROUNDS = 8,             /* offers of one chunk */
+    CHALLENGES_AT_ONCE = 16 /* of one audit */
+};
 
 /* ---- who is asked ---- */
 
@@ -39,17 +42,31 @@ static bool pays(const struct transfer *t, const struct peer *first, const struc
            (uint64_t)p->round_ms * first->window <= (uint64_t)left * first->round_ms;
 }
 
+static bool lacks(const struct transfer *t, uint32_t holder, uint32_t item)
+{
+    return item < ITEM_SECTION &&
+           t->sections[section_at(t, item)].lacking[item % DSDN_SECTION_LEAVES] >> holder & 1;
+}
+
+static bool all_lack(const struct transfer *t, uint32_t leaf)
+{
+    for (uint32_t i = 0; i < t->holder_cnt; i++)
+        if (!t->holders[i].out && !lacks(t, i, leaf)) return false;
+    return true;
+}
+
 /* The holder to ask for an item now, or NO_PEER.  Of those that failed least the first ones in the caller's
  * order serve, as many as `spread`; who does not even greet in time does not count among them. */
 static int pick(struct dsdn_client *c, struct transfer *t, uint32_t item, bool hedge)
 {
     const struct peer *first = NULL;
-    uint32_t serving = 0, spread = hedge ? DSDN_CLIENT_HOLDERS : c->spread;
+    uint32_t serving = 0, spread = hedge || dsdn_size_is_large(t->size) ? DSDN_CLIENT_HOLDERS : c->spread;
+    bool is_leaf = item < ITEM_SECTION && t->what != CHALLENGE;
     for (uint32_t fails = 0; fails < c->tries; fails++)
         for (uint32_t i = 0; i < t->holder_cnt && serving < spread; i++) {
             const struct holder *h = &t->holders[i];
             struct peer *p = &c->peers[h->peer];
-            if (h->out || h->fails != fails || p->pause_ms > c->now_ms) continue;
+            if (h->out || h->fails != fails || p->pause_ms > c->now_ms || lacks(t, i, item)) continue;
             if (p->session.state != DSDN_SESSION_READY) {
                 bool late = p->session.state != DSDN_SESSION_NONE &&
                             c->now_ms >= p->session.hello_ms + HEDGE_FIRST_MS;
@@ -58,8 +75,7 @@ static int pick(struct dsdn_client *c, struct transfer *t, uint32_t item, bool h
                 continue;
             }
             if (asked(c, t, i, item) || (hedge && slow(c, h->peer))) continue;
-            bool full =
-                (item < DSDN_LEAVES_MAX && p->under_way >= p->window) || p->request_cnt >= REQUESTS_MOST;
+            bool full = (is_leaf && p->under_way >= p->window) || p->request_cnt >= REQUESTS_MOST;
             if (first && !hedge && !pays(t, first, p)) return NO_PEER;
             if (!full) return (int)i;
             if (!first) first = p;
@@ -74,6 +90,7 @@ uint64_t dsdn_client_patience(const struct dsdn_client *c, const struct request 
     const struct peer *p = &c->peers[r->peer];
     if (!t) return r->deadline_ms;
     uint64_t heard = p->heard_ms > r->sent_ms ? p->heard_ms : r->sent_ms, until = heard + c->answer_ms;
+    if (r->kind == DSDN_ASK_COMMIT && dsdn_size_is_large(t->size)) return r->deadline_ms;
     if (r->kind == DSDN_ASK_COMMIT) return t->others && c->commit_ms > 2 * SILENT_MS ? r->sent_ms + 2 * SILENT_MS : r->deadline_ms;
     /* Leaves take long on a slow line of ours, which is no fault of the node's. */
     if (t->others && c->answer_ms > SILENT_MS) until = heard + (p->round_ms / 2 > SILENT_MS ? p->round_ms / 2 : SILENT_MS);
@@ -92,14 +109,31 @@ uint64_t dsdn_client_patience(const struct dsdn_client *c, const struct request 
 
 static uint8_t kind_of(const struct transfer *t, uint32_t item)
 {
-    switch (item) {
-    case ITEM_LEAVES: return DSDN_ASK_LEAVES;
-    case ITEM_OFFER: return DSDN_ASK_OFFER;
-    case ITEM_COMMIT: return DSDN_ASK_COMMIT;
-    case ITEM_CHALLENGE: return DSDN_ASK_CHALLENGE;
-    case ITEM_HOLD: return DSDN_ASK_HOLD;
-    default: return t->what == PUSH ? DSDN_ASK_PUT : DSDN_ASK_GET;
+    switch (t->what) {
+    case FETCH: return item < ITEM_SECTION ? DSDN_ASK_GET : DSDN_ASK_LEAVES;
+    case PUSH:
+        return item < ITEM_SECTION ? DSDN_ASK_PUT : item < ITEM_LAST ? DSDN_ASK_OFFER : DSDN_ASK_COMMIT;
+    case CHALLENGE: return DSDN_ASK_CHALLENGE;
+    case HOLD: return DSDN_ASK_HOLD;
+    default: return DSDN_ASK_HAVE;
     }
+}
+
+/* Finds the bytes of a PUT. */
+static bool load_leaf(struct transfer *t, struct request *r)
+{
+    r->bytes.len = dsdn_leaf_size(t->size, r->item);
+    if (!t->read) {
+        r->bytes.bytes = t->bytes + (size_t)r->item * DSDN_LEAF_BYTES;
+        return true;
+    }
+    int rc = t->read(t->user, r->item, &r->bytes.bytes);
+    if (rc && rc != DSDN_E_AGAIN) {
+        t->ended = true;
+        t->code = dsdn_fail(&t->error, rc, "cannot read leaf %u of the chunk to send: %s", r->item,
+                            dsdn_error_text(rc));
+    }
+    return !rc;
 }
 
 static bool ask(struct dsdn_client *c, struct transfer *t, uint32_t item, bool hedge, struct request *r)
@@ -112,7 +146,8 @@ static bool ask(struct dsdn_client *c, struct transfer *t, uint32_t item, bool h
                           .item = item,
                           .kind = kind_of(t, item),
                           .hedged = hedge};
-    t->item[item] = ITEM_ASKED;
+    if (r->kind == DSDN_ASK_PUT && !load_leaf(t, r)) return false;
+    *state_of(t, item) = ITEM_ASKED;
     return true;
 }
 
@@ -123,7 +158,7 @@ static bool hedge(struct dsdn_client *c, struct transfer *t, struct request *r)
     for (uint32_t i = 0; i < c->request_cnt; i++) {
         struct request *old = &c->requests[i];
         if (old->transfer != t || old->state != UNDER_WAY || old->hedged ||
-            c->now_ms < old->sent_ms + c->hedge_ms ||
+            *state_of(t, old->item) != ITEM_ASKED || c->now_ms < old->sent_ms + c->hedge_ms ||
             (carries_leaf(old) && c->leaves_hedged * 20 > c->leaves_asked))
             continue;
         if (!ask(c, t, old->item, true, r)) continue;
@@ -135,40 +170,90 @@ static bool hedge(struct dsdn_client *c, struct transfer *t, struct request *r)
     return false;
 }
 
+/* Sections are asked for one at a time, in order.  Returns how many are done. */
+static uint32_t sections_done(const struct transfer *t)
+{
+    uint32_t done = 0;
+    while (done < t->section_cnt && t->sections[done].state == ITEM_THERE) done++;
+    return done;
+}
+
+static void finish_if_complete(struct dsdn_client *c, struct transfer *t)
+{
+    if (t->what == PUSH || t->status.there + t->hole_cnt < t->status.leaves ||
+        sections_done(t) < t->section_cnt)
+        return;
+    dsdn_client_finish(c, t, t->hole_cnt ? DSDN_E_NOT_FOUND : 0);
+}
+
+/* Moves t->next_leaf to the first leaf below `end` that is to be asked for; false: there is none. */
+static bool find_leaf(struct dsdn_client *c, struct transfer *t, uint32_t end)
+{
+    for (; t->next_leaf < end; t->next_leaf++) {
+        uint8_t *state = state_of(t, t->next_leaf);
+        if (*state != ITEM_WANTED) continue;
+        if (!all_lack(t, t->next_leaf) && !(t->follows && t->hole_cnt)) return true;
+        *state = ITEM_HOLE;
+        t->hole_cnt++;
+        finish_if_complete(c, t);
+    }
+    return false;
+}
+
+static bool wants_more(const struct transfer *t)
+{
+    if (t->what == CHALLENGE) return t->next_leaf < t->status.there + CHALLENGES_AT_ONCE;
+    return !t->ready || t->ready(t->user);
+}
+
 bool dsdn_client_work(struct dsdn_client *c, struct transfer *t, struct request *r)
 {
     bool holders = false;
     for (uint32_t i = 0; i < t->holder_cnt; i++) holders |= !t->holders[i].out;
     if (!holders) return dsdn_client_finish(c, t, DSDN_E_IO), false;
-    for (uint32_t item = ITEM_LEAVES; item < ITEM_COMMIT; item++) /* leaves only after these */
-        if (t->item[item] == ITEM_WANTED) return ask(c, t, item, false, r);
-    if (t->item[ITEM_CHALLENGE] == ITEM_WANTED) return ask(c, t, ITEM_CHALLENGE, false, r);
-    if (t->what == HOLD) return t->item[ITEM_HOLD] == ITEM_WANTED && ask(c, t, ITEM_HOLD, false, r);
-    if (t->item[ITEM_LEAVES] != ITEM_ASKED && t->item[ITEM_OFFER] != ITEM_ASKED) {
-        while (t->next_leaf < DSDN_LEAVES_MAX && t->item[t->next_leaf] != ITEM_WANTED) t->next_leaf++;
-        if (t->next_leaf < DSDN_LEAVES_MAX && ask(c, t, t->next_leaf, false, r)) return true;
-        if (t->status.there == t->status.leaves && t->item[ITEM_COMMIT] == ITEM_WANTED)
-            return ask(c, t, ITEM_COMMIT, false, r);
-    }
-    return t->what == FETCH && hedge(c, t, r);
+    uint32_t done = sections_done(t), section = t->first_section + done;
+    bool all_done = done == t->section_cnt;
+    if (!all_done && t->sections[done].state == ITEM_WANTED)
+        return ask(c, t, ITEM_SECTION + section, false, r);
+    if (find_leaf(c, t, section * DSDN_SECTION_LEAVES) && wants_more(t) && ask(c, t, t->next_leaf, false, r))
+        return true;
+    if (all_done && t->status.there == t->status.leaves && t->last == ITEM_WANTED)
+        return ask(c, t, ITEM_LAST, false, r);
+    return t->what == FETCH && !t->ended && hedge(c, t, r);
+}
+
+/* An audit keeps its seed secret, so that the node cannot foresee the later blocks. */
+static void challenge_random(const struct request *r, uint8_t random[32])
+{
+    uint8_t text[36];
+    memcpy(text, r->transfer->random, 32);
+    dsdn_store32(text + 32, r->item);
+    if (r->transfer->status.leaves == 1)
+        memcpy(random, text, 32);
+    else
+        dsdn_tagged("dsdn/transfer/audit/1", text, sizeof text, random);
 }
 
 uint32_t dsdn_client_write(struct dsdn_client *c, struct request *r, struct dsdn_view *leaf)
 {
     const struct transfer *t = r->transfer;
     struct dsdn_session *session = &c->peers[r->peer].session;
-    struct dsdn_ask out = {.kind = r->kind, .chunk = t->chunk, .random = t->random, .leaf = t->held_leaf, .hold_ms = t->hold_ms};
-    if (r->item < DSDN_LEAVES_MAX) out.leaf = r->item;
-    if (r->kind == DSDN_ASK_PUT)
-        out.bytes = (struct dsdn_view){t->bytes + (size_t)r->item * DSDN_LEAF_BYTES,
-                                       dsdn_leaf_size(t->size, r->item)};
+    uint8_t random[32];
+    struct dsdn_ask out = {
+        .kind = r->kind, .chunk = t->chunk, .random = random, .leaf = t->held_leaf, .hold_ms = t->hold_ms};
+    if (carries_leaf(r)) out.leaf = r->item;
+    if (r->kind == DSDN_ASK_PUT) out.bytes = r->bytes;
+    if (r->kind == DSDN_ASK_CHALLENGE) challenge_random(r, random);
+    if (r->kind == DSDN_ASK_LEAVES || r->kind == DSDN_ASK_OFFER) out.section = r->item - ITEM_SECTION;
     if (r->kind == DSDN_ASK_OFFER)
         out.offer = (struct dsdn_offer){.object = t->object,
                                         .content = t->content,
                                         .life = t->life,
                                         .index = t->index,
                                         .size = t->size,
-                                        .hashes = t->hashes[0]};
+                                        .hashes = t->sections[out.section].tree.hashes[0],
+                                        .section = out.section,
+                                        .path = t->sections[out.section].tree.path[0]};
     *leaf = out.bytes;
     uint32_t len = dsdn_session_write(session, &out, r->deadline_ms, c->frame);
     r->sequence = out.sequence;
@@ -180,7 +265,7 @@ uint32_t dsdn_client_write(struct dsdn_client *c, struct request *r, struct dsdn
 void dsdn_client_again(struct dsdn_client *c, const struct request *r)
 {
     struct transfer *t = r->transfer;
-    if (!t || t->item[r->item] != ITEM_ASKED) return;
+    if (!t || *state_of(t, r->item) != ITEM_ASKED) return;
     for (uint32_t i = 0; i < c->request_cnt; i++) {
         struct request *other = &c->requests[i];
         if (other != r && other->transfer == t && other->item == r->item && other->state == UNDER_WAY) {
@@ -188,7 +273,7 @@ void dsdn_client_again(struct dsdn_client *c, const struct request *r)
             return;
         }
     }
-    t->item[r->item] = ITEM_WANTED;
+    *state_of(t, r->item) = ITEM_WANTED;
     if (r->item < t->next_leaf) t->next_leaf = r->item;
 }
 
@@ -196,7 +281,8 @@ void dsdn_client_again(struct dsdn_client *c, const struct request *r)
 void dsdn_client_finish(struct dsdn_client *c, struct transfer *t, int code)
 {
     static const char *const lost[] = {"no node returned the chunk", "the chunk could not be sent",
-                                       "the node did not prove that it stores the chunk", "the leaf is not held back"};
+                                       "the node did not prove that it stores the chunk",
+                                       "the leaf is not held back", "the node did not say what it has"};
     char text[sizeof t->error.message];
     size_t at = 0;
     if (t->ended) return;
@@ -215,11 +301,10 @@ void dsdn_client_finish(struct dsdn_client *c, struct transfer *t, int code)
 
 static void there(struct dsdn_client *c, struct transfer *t, uint32_t item)
 {
-    if (t->item[item] == ITEM_THERE) return;
-    if (item < DSDN_LEAVES_MAX) t->status.there++;
-    t->item[item] = ITEM_THERE;
-    if (t->what == FETCH && t->item[ITEM_LEAVES] == ITEM_THERE && t->status.there == t->status.leaves)
-        dsdn_client_finish(c, t, 0);
+    if (*state_of(t, item) == ITEM_THERE) return;
+    if (item < ITEM_SECTION) t->status.there++;
+    *state_of(t, item) = ITEM_THERE;
+    finish_if_complete(c, t);
 }
 
 /* What an offer or a broken commit says is missing is what there is to send. */
@@ -230,23 +315,24 @@ static void offered(struct dsdn_client *c, const struct request *r, const struct
         dsdn_client_vain(c, r, true, DSDN_E_MALFORMED, "it accepted the offer but has no free space");
         return;
     }
-    t->status.there = t->next_leaf = 0;
-    for (uint32_t i = 0; i < t->status.leaves; i++) {
-        bool set = have->there[i / 8] >> (i % 8) & 1;
-        t->item[i] = set ? ITEM_THERE : ITEM_WANTED;
-        t->status.there += set;
+    struct section *s = &t->sections[section_at(t, r->item)];
+    for (uint32_t i = 0; i < s->tree.leaf_cnt; i++) {
+        t->status.there -= s->leaf[i] == ITEM_THERE;
+        s->leaf[i] = dsdn_leaf_bit(have->there, i) ? ITEM_THERE : ITEM_WANTED;
+        t->status.there += s->leaf[i] == ITEM_THERE;
     }
-    t->item[ITEM_OFFER] = ITEM_THERE;
-    t->item[ITEM_COMMIT] = ITEM_WANTED;
+    s->state = ITEM_THERE;
+    t->next_leaf = 0;
+    t->last = ITEM_WANTED;
 }
 
 /* The node knows less than we thought: it is asked, and the rest goes on from there. */
 static void offer_again(struct dsdn_client *c, const struct request *r, const char *why)
 {
     struct transfer *t = r->transfer;
-    if (t->item[ITEM_OFFER] != ITEM_THERE) return;
+    if (t->sections[0].state != ITEM_THERE) return;
     if (++t->rounds >= ROUNDS) dsdn_client_vain(c, r, true, DSDN_E_INCOMPLETE, why);
-    t->item[ITEM_OFFER] = ITEM_WANTED;
+    for (uint32_t i = 0; i < t->section_cnt; i++) t->sections[i].state = ITEM_WANTED;
 }
 
 /* A signed wrong leaf is worth the node's stake: chunk, leaf, its hash, the signature, and the path of the
@@ -254,12 +340,12 @@ static void offer_again(struct dsdn_client *c, const struct request *r, const ch
 static void accuse(struct dsdn_client *c, const struct request *r, const struct dsdn_reply *a)
 {
     const struct transfer *t = r->transfer;
-    uint8_t digest[32], path[DSDN_TREE_PATH][32];
+    uint8_t digest[32], path[DSDN_LARGE_PATH][32];
     dsdn_served_digest(c->genesis, t->chunk, r->item, a->served, digest);
-    if (c->evidence_len || dsdn_equal32(a->served, t->hashes[r->item]) ||
+    if (c->evidence_len || dsdn_equal32(a->served, hash_of(t, r->item)) ||
         !dsdn_verify(NULL, c->peers[r->peer].node, digest, a->signature))
         return;
-    uint32_t steps = dsdn_leaf_path(t->hashes[0], dsdn_leaves(t->size), r->item, path);
+    uint32_t steps = dsdn_section_leaf_path(&t->sections[section_at(t, r->item)].tree, r->item, path);
     memcpy(c->evidence, t->chunk, 32);
     dsdn_store32(c->evidence + 32, r->item);
     memcpy(c->evidence + 36, a->served, 32);
@@ -274,10 +360,10 @@ static bool leaf_came(struct dsdn_client *c, const struct request *r, const stru
 {
     struct transfer *t = r->transfer;
     uint8_t hash[32];
-    if (t->item[r->item] == ITEM_THERE) return false; /* a hedge was faster */
+    if (*state_of(t, r->item) == ITEM_THERE) return false; /* a hedge was faster */
     if (a->bytes.len == dsdn_leaf_size(t->size, r->item)) {
         dsdn_leaf_hash(a->bytes.bytes, a->bytes.len, hash);
-        if (dsdn_equal32(hash, t->hashes[r->item])) {
+        if (dsdn_equal32(hash, hash_of(t, r->item))) {
             dsdn_client_good(c, r);
             there(c, t, r->item);
             return true;
@@ -295,15 +381,16 @@ static bool leaf_came(struct dsdn_client *c, const struct request *r, const stru
 static void leaves_came(struct dsdn_client *c, const struct request *r, const struct dsdn_reply *a)
 {
     struct transfer *t = r->transfer;
-    uint8_t root[32];
-    if (t->item[ITEM_LEAVES] == ITEM_THERE) return;
-    if (a->hashes.count == dsdn_leaves(t->size)) {
-        dsdn_leaves_root(a->hashes.items, a->hashes.count, root);
-        if (t->rootless || dsdn_equal32(root, t->root)) {
-            memcpy(t->hashes, a->hashes.items, a->hashes.len);
-            t->tell_leaves = true;
+    uint32_t number = r->item - ITEM_SECTION, at = section_at(t, r->item);
+    struct section *s = &t->sections[at];
+    if (s->state == ITEM_THERE) return;
+    if (a->hashes.count == dsdn_section_leaves(t->size, number) &&
+        a->path.count == dsdn_section_siblings(t->size, number)) {
+        dsdn_section_make(&s->tree, t->size, number, a->hashes.items, a->path.items);
+        if (t->rootless || dsdn_section_valid(&s->tree, t->size, t->root)) {
+            t->untold |= (uint64_t)1 << at;
             dsdn_client_good(c, r);
-            there(c, t, ITEM_LEAVES);
+            there(c, t, r->item);
             return;
         }
     }
@@ -315,7 +402,9 @@ static bool shows_block(const struct dsdn_client *c, const struct request *r, co
 {
     const struct transfer *t = r->transfer;
     uint32_t blocks = (t->size + DSDN_TREE_BLOCK - 1) / DSDN_TREE_BLOCK;
-    uint32_t block = dsdn_challenge_draw(t->random, t->chunk, c->peers[r->peer].node, t->size);
+    uint8_t random[32];
+    challenge_random(r, random);
+    uint32_t block = dsdn_challenge_draw(random, t->chunk, c->peers[r->peer].node, t->size);
     uint8_t text[1 + DSDN_TREE_BLOCK] = {0}, hash[32];
     memcpy(text + 1, a->bytes.bytes, a->bytes.len);
     dsdn_sha256(text, 1 + a->bytes.len, hash);
@@ -338,6 +427,18 @@ static void committed(struct dsdn_client *c, const struct request *r, const stru
     dsdn_client_finish(c, t, 0);
 }
 
+/* A holder of a large chunk keeps serving its good leaves. */
+static void leaf_absent(struct dsdn_client *c, const struct request *r)
+{
+    struct transfer *t = r->transfer;
+    struct holder *h = holder_of(r);
+    t->sections[section_at(t, r->item)].lacking[r->item % DSDN_SECTION_LEAVES] |= (uint16_t)(1u << r->holder);
+    c->peers[r->peer].heard_ms = c->now_ms;
+    if (h->out) return;
+    h->code = DSDN_E_NOT_FOUND;
+    (void)snprintf(h->why, sizeof h->why, "it lacks leaf %u", r->item);
+}
+
 /* An answer that is a refusal. */
 static void refused(struct dsdn_client *c, const struct request *r, const struct dsdn_reply *a)
 {
@@ -345,6 +446,9 @@ static void refused(struct dsdn_client *c, const struct request *r, const struct
     bool lost = a->status == DSDN_STATUS_ABSENT && r->kind == DSDN_ASK_PUT;
     if (a->status == DSDN_STATUS_BUSY) {
         dsdn_client_busy(c, r, a->wait_ms);
+    } else if (a->status == DSDN_STATUS_ABSENT && r->kind == DSDN_ASK_GET &&
+               dsdn_size_is_large(r->transfer->size)) {
+        leaf_absent(c, r);
     } else if (lost || (r->kind == DSDN_ASK_COMMIT &&
                         (a->status == DSDN_STATUS_INCOMPLETE || a->status == DSDN_STATUS_ABSENT))) {
         offer_again(c, r, "it keeps losing the data that it was sent");
@@ -372,13 +476,18 @@ bool dsdn_client_judge(struct dsdn_client *c, const struct request *r, const str
         there(c, r->transfer, r->item);
         break;
     case DSDN_ASK_COMMIT: committed(c, r, a); break;
+    case DSDN_ASK_HAVE:
+        r->transfer->have = a->have;
+        dsdn_client_finish(c, r->transfer, 0);
+        break;
     case DSDN_ASK_HOLD: dsdn_client_finish(c, r->transfer, 0); break;
     default:
         if (!shows_block(c, r, a)) {
             dsdn_client_vain(c, r, true, DSDN_E_PROOF, "the block that it returned is not the sampled one");
             dsdn_client_again(c, r);
         } else {
-            dsdn_client_finish(c, r->transfer, 0);
+            dsdn_client_good(c, r);
+            there(c, r->transfer, r->item);
         }
     }
     return false;

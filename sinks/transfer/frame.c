@@ -76,6 +76,13 @@ enum dsdn_status dsdn_status_from(int error)
     }
 }
 
+void dsdn_offer_root(const struct dsdn_offer *offer, uint8_t root[32])
+{
+    struct dsdn_section section;
+    dsdn_section_make(&section, offer->size, offer->section, offer->hashes, offer->path);
+    dsdn_section_fold(&section, offer->size, root);
+}
+
 /* ---- writing ---- */
 
 static uint8_t *put(uint8_t *p, const void *bytes, size_t len)
@@ -124,6 +131,7 @@ uint32_t dsdn_ask_encode(const struct dsdn_ask *r, uint8_t *out)
         p = put(p, r->chunk, 32);
     }
     if (r->kind == DSDN_ASK_GET || r->kind == DSDN_ASK_PUT) p = put32(p, r->leaf);
+    if ((r->kind == DSDN_ASK_HAVE || r->kind == DSDN_ASK_LEAVES) && r->section) p = put32(p, r->section);
     if (r->kind == DSDN_ASK_CHALLENGE) p = put(p, r->random, 32);
     if (r->kind == DSDN_ASK_HOLD) p = put32(put32(p, r->leaf), r->hold_ms);
     if (r->kind == DSDN_ASK_OFFER) {
@@ -132,7 +140,9 @@ uint32_t dsdn_ask_encode(const struct dsdn_ask *r, uint8_t *out)
         p = put32(p, r->offer.life);
         p = put32(p, r->offer.index);
         p = put32(p, r->offer.size);
-        p = put(p, r->offer.hashes, (size_t)dsdn_leaves(r->offer.size) * 32);
+        if (dsdn_size_is_large(r->offer.size)) p = put32(p, r->offer.section);
+        p = put(p, r->offer.hashes, (size_t)dsdn_section_leaves(r->offer.size, r->offer.section) * 32);
+        p = put(p, r->offer.path, (size_t)dsdn_section_siblings(r->offer.size, r->offer.section) * 32);
     }
     uint32_t len =
         head_write(out, p, r->kind, r->kind == DSDN_ASK_PUT ? r->bytes.len : 0, r->session, r->sequence);
@@ -151,8 +161,11 @@ static uint8_t *reply_body(const struct dsdn_reply *a, uint8_t *p)
     case DSDN_ASK_OFFER:
         p = put32(p, a->have.place);
         p = put32(p, a->have.size);
-        return put(p, a->have.there, sizeof a->have.there);
-    case DSDN_ASK_LEAVES: return put(p, a->hashes.items, (size_t)a->hashes.count * 32);
+        p = put(p, a->have.there, sizeof a->have.there);
+        return dsdn_size_is_large(a->have.size) ? put32(put32(p, a->have.section), a->have.there_cnt) : p;
+    case DSDN_ASK_LEAVES:
+        if (a->path.count) p = put(put32(p, a->path.count), a->path.items, (size_t)a->path.count * 32);
+        return put(p, a->hashes.items, (size_t)a->hashes.count * 32);
     case DSDN_ASK_GET: p = put(p, a->served, 32); return put(p, a->signature, 64);
     case DSDN_ASK_COMMIT: return put(p, a->signature, 64);
     case DSDN_ASK_CHALLENGE:
@@ -245,10 +258,20 @@ static void offer_take(struct body *b, struct dsdn_offer *offer)
     offer->life = take32(b);
     offer->index = take32(b);
     offer->size = take32(b);
-    struct dsdn_list hashes = take_hashes(b);
-    offer->hashes = hashes.items;
-    if (!offer->size || offer->size > DSDN_CHUNK_MAX || hashes.count != dsdn_leaves(offer->size))
-        b->bad = true;
+    if (dsdn_size_is_large(offer->size)) offer->section = take32(b);
+    uint32_t leaves = dsdn_section_leaves(offer->size, offer->section);
+    offer->hashes = take(b, 32 * (size_t)leaves);
+    offer->path = take(b, 32 * (size_t)dsdn_section_siblings(offer->size, offer->section));
+    if (!leaves || offer->size > DSDN_CHUNK_LARGE_MAX) b->bad = true;
+}
+
+/* Section 0 is not written. */
+static uint32_t section_take(struct body *b)
+{
+    if (!b->left) return 0;
+    uint32_t section = take32(b);
+    if (!section || section >= DSDN_SECTIONS_MAX) b->bad = true;
+    return section;
 }
 
 int dsdn_ask_decode(const uint8_t *bytes, size_t len, struct dsdn_ask *r, struct dsdn_error *error)
@@ -278,7 +301,7 @@ int dsdn_ask_decode(const uint8_t *bytes, size_t len, struct dsdn_ask *r, struct
         r->signature = take(&b, 64);
         break;
     case DSDN_ASK_HAVE:
-    case DSDN_ASK_LEAVES:
+    case DSDN_ASK_LEAVES: r->section = section_take(&b); break;
     case DSDN_ASK_COMMIT: break;
     case DSDN_ASK_GET:
     case DSDN_ASK_PUT: r->leaf = take32(&b); break;
@@ -290,23 +313,28 @@ int dsdn_ask_decode(const uint8_t *bytes, size_t len, struct dsdn_ask *r, struct
         break;
     default: return dsdn_fail(error, DSDN_E_MALFORMED, "a request of unknown kind %u", r->kind);
     }
-    if (b.bad || b.left || r->leaf >= DSDN_LEAVES_MAX || (r->kind == DSDN_ASK_PUT) != (r->bytes.len != 0))
+    if (b.bad || b.left || r->leaf >= DSDN_LARGE_LEAVES_MAX ||
+        (r->kind == DSDN_ASK_PUT) != (r->bytes.len != 0))
         return misshaped(error, r->kind);
     return 0;
 }
 
-/* Bits are set for leaves that the chunk has, and for all of them when it is stored. */
+static uint32_t bits_set(const struct dsdn_have *have, uint32_t leaves)
+{
+    uint32_t cnt = 0;
+    for (uint32_t i = 0; i < leaves; i++) cnt += dsdn_leaf_bit(have->there, i);
+    return cnt;
+}
+
+/* Bits are set only for leaves that the section has, and for all of them when a small chunk is stored. */
 static bool have_valid(const struct dsdn_have *have)
 {
-    uint32_t leaves = dsdn_leaves(have->size), there = 0;
-    if (have->place > DSDN_HAVE_STORED || have->size > DSDN_CHUNK_MAX ||
-        (have->place == DSDN_HAVE_ABSENT) != (have->size == 0))
+    uint32_t leaves = dsdn_section_leaves(have->size, have->section), there = bits_set(have, leaves);
+    if (have->size > DSDN_CHUNK_LARGE_MAX || (have->place == DSDN_HAVE_ABSENT) != (have->size == 0) ||
+        there != bits_set(have, DSDN_SECTION_LEAVES))
         return false;
-    for (uint32_t i = 0; i < DSDN_LEAVES_MAX; i++) {
-        bool set = have->there[i / 8] >> (i % 8) & 1;
-        if (set && i >= leaves) return false;
-        there += set;
-    }
+    if (dsdn_size_is_large(have->size))
+        return leaves && there <= have->there_cnt && have->there_cnt <= dsdn_leaves(have->size);
     return have->place != DSDN_HAVE_STORED || there == leaves;
 }
 
@@ -316,7 +344,21 @@ static void have_take(struct body *b, struct dsdn_have *have)
     have->place = (uint8_t)place;
     have->size = take32(b);
     memcpy(have->there, take(b, sizeof have->there), sizeof have->there);
+    bool large = dsdn_size_is_large(have->size);
+    have->section = large ? take32(b) : 0;
+    have->there_cnt = large ? take32(b) : bits_set(have, DSDN_SECTION_LEAVES);
     if (place > DSDN_HAVE_STORED || !have_valid(have)) b->bad = true;
+}
+
+static void leaves_take(struct body *b, struct dsdn_reply *a)
+{
+    if (b->left % 32) {
+        uint32_t cnt = take32(b);
+        if (!cnt || cnt > DSDN_SECTION_PATH) b->bad = true;
+        a->path = (struct dsdn_list){take(b, 32 * (size_t)cnt), cnt, 32 * cnt};
+    }
+    a->hashes = take_hashes(b);
+    if (!a->hashes.count || a->hashes.count > DSDN_SECTION_LEAVES) b->bad = true;
 }
 
 static void block_take(struct body *b, struct dsdn_reply *a)
@@ -326,7 +368,7 @@ static void block_take(struct body *b, struct dsdn_reply *a)
     a->bytes = (struct dsdn_view){len <= DSDN_TREE_BLOCK ? take(b, len) : NULL, len};
     a->path = take_hashes(b);
     if (!len || len > DSDN_TREE_BLOCK || a->path.count != lengths >> 16 || !a->path.count ||
-        a->path.count > DSDN_TREE_PATH)
+        a->path.count > DSDN_LARGE_PATH)
         b->bad = true;
 }
 
@@ -356,10 +398,7 @@ int dsdn_reply_decode(const uint8_t *bytes, size_t len, struct dsdn_reply *a, st
     case DSDN_ASK_PUT: break;
     case DSDN_ASK_HAVE:
     case DSDN_ASK_OFFER: have_take(&b, &a->have); break;
-    case DSDN_ASK_LEAVES:
-        a->hashes = take_hashes(&b);
-        if (!a->hashes.count || a->hashes.count > DSDN_LEAVES_MAX) b.bad = true;
-        break;
+    case DSDN_ASK_LEAVES: leaves_take(&b, a); break;
     case DSDN_ASK_GET:
         a->served = take(&b, 32);
         a->signature = take(&b, 64);

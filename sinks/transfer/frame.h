@@ -18,14 +18,16 @@
 #ifndef DSDN_SINKS_TRANSFER_FRAME_H
 #define DSDN_SINKS_TRANSFER_FRAME_H
 
-#include "log/chunk_tree.h"
+#include "log/chunk_sections.h"
 #include "log/codec.h"
 #include "log/error.h"
 
 #define DSDN_FRAME_VERSION  1u
 #define DSDN_FRAME_HEAD     72u
-#define DSDN_FRAME_BODY_MAX (DSDN_LEAVES_MAX * 32u + 144u) /* OFFER of the largest chunk */
-#define DSDN_FRAME_MAX      (DSDN_FRAME_HEAD + DSDN_FRAME_BODY_MAX + DSDN_LEAF_BYTES)
+#define DSDN_FRAME_BODY_MAX ((DSDN_SECTION_LEAVES + DSDN_SECTION_PATH) * 32u + 112u) /* OFFER of a section   \
+                                                                                      */
+#define DSDN_FRAME_MAX (DSDN_FRAME_HEAD + 8336u + DSDN_LEAF_BYTES) /* a frame with a leaf has a short body   \
+                                                                    */
 #define DSDN_HOLD_MAX_MS    15000u /* the longest HOLD that a node accepts */
 
 /* kind, name, what it asks for */
@@ -87,8 +89,10 @@ enum dsdn_have_place { DSDN_HAVE_ABSENT, DSDN_HAVE_STAGED, DSDN_HAVE_STORED };
 /* What a node has of a chunk. */
 struct dsdn_have {
     uint8_t place;                      /* enum dsdn_have_place */
-    uint32_t size;                      /* bytes of the whole chunk, 1 to DSDN_CHUNK_MAX; 0 when absent */
-    uint8_t there[DSDN_LEAVES_MAX / 8]; /* leaf i is there: there[i / 8] >> (i % 8) & 1 */
+    uint32_t size; /* bytes of the whole chunk, 1 to DSDN_CHUNK_LARGE_MAX; 0 when absent */
+    uint8_t there[DSDN_LEAVES_MAX / 8]; /* the leaves of `section`, for dsdn_leaf_bit */
+    uint32_t section;
+    uint32_t there_cnt; /* leaves of the whole chunk.  A stored large chunk lacks those that are damaged */
 };
 
 #define DSDN_OFFER_SPARE UINT32_MAX /* as `index`: the owner offers a spare copy, which the node must pin or refuse */
@@ -99,9 +103,14 @@ struct dsdn_offer {
     const uint8_t *object;  /* 32 bytes: what its owner calls the object */
     const uint8_t *content; /* 32 bytes: SHA-256 of the chunk */
     uint32_t life, index;   /* of the object; place in it */
-    uint32_t size;          /* bytes of the chunk, 1 to DSDN_CHUNK_MAX */
-    const uint8_t *hashes;  /* of all leaves, 32 bytes each: dsdn_leaves(size) of them */
+    uint32_t size;          /* bytes of the chunk, 1 to DSDN_CHUNK_LARGE_MAX */
+    const uint8_t *hashes;  /* 32 bytes for each leaf: of the section in a frame, of the chunk in a push */
+    uint32_t section;       /* in a frame ... */
+    const uint8_t *path;    /* ... and its siblings */
 };
+
+/* dsdn_offer_root computes the leaf root that the offer in a frame claims. */
+void dsdn_offer_root(const struct dsdn_offer *offer, uint8_t root[32]);
 
 /* dsdn_leaves: how many leaves a chunk of size bytes has. */
 static inline uint32_t dsdn_leaves(uint32_t size)
@@ -123,7 +132,8 @@ struct dsdn_ask {
     uint64_t deadline_ms;
     const uint8_t *mac;       /* 32 bytes of the frame; set by decode */
     const uint8_t *chunk;     /* 32 bytes: all but HELLO and PROVE */
-    uint32_t leaf;            /* GET, PUT, HOLD: below DSDN_LEAVES_MAX */
+    uint32_t leaf;            /* GET, PUT, HOLD: below DSDN_LARGE_LEAVES_MAX */
+    uint32_t section;         /* HAVE, LEAVES */
     uint32_t hold_ms;         /* HOLD: for how long; 0 ends the hold */
     struct dsdn_offer offer;  /* OFFER */
     const uint8_t *random;    /* CHALLENGE: 32 bytes */
@@ -149,7 +159,8 @@ struct dsdn_reply {
     const uint8_t *signature; /* HELLO; GET, of `served`; COMMIT, the receipt: 64 bytes */
     struct dsdn_view bytes;   /* GET: the leaf; CHALLENGE: the block */
     uint32_t block;           /* CHALLENGE: its number */
-    struct dsdn_list path;    /* CHALLENGE: hash of the block, then the siblings upwards */
+    struct dsdn_list
+        path; /* CHALLENGE: hash of the block, then the siblings upwards.  LEAVES: the section's */
     uint64_t clock_ms;        /* HELLO: the server's clock */
     const uint8_t *ephemeral; /* HELLO: 32 bytes, X25519 key of the server */
 };

@@ -9,8 +9,10 @@ enum {
     BUSY_MS = 50,
     GREETS = 1000,    /* a second, HELLO and PROVE: each costs three operations on curves, some 0.1 ms */
     CHALLENGES = 200, /* a second: 150 bytes have a leaf read and hashed, and nobody has to take it */
-    SMALL = 1024,     /* what a request without a leaf counts for */
-    SCRATCH = DSDN_FRAME_HEAD + DSDN_FRAME_BODY_MAX, /* of an answer: room for a leaf that is not sent */
+    EARNED = 2, /* further challenges for each full leaf that a peer sends, so that it can audit its upload */
+    EARNED_MAX = 2048,
+    SMALL = 1024,                               /* what a request without a leaf counts for */
+    SCRATCH = DSDN_FRAME_MAX - DSDN_LEAF_BYTES, /* of an answer: room for a leaf that is not sent */
     BLOCKS = DSDN_LEAF_BYTES / DSDN_TREE_BLOCK
 };
 
@@ -28,6 +30,7 @@ struct dsdn_serve {
     uint32_t bytes_max, peer_bytes_max, busy_ms;
     struct dsdn_sessions *sessions;
     uint32_t *peer_bytes; /* in flight, by slot */
+    uint16_t *earned;     /* challenges, by slot */
     struct rate greets, challenges;
     struct dsdn_serve_counts counts;
 };
@@ -45,7 +48,8 @@ struct dsdn_serve *dsdn_serve_new(const struct dsdn_serve_options *o)
     s->busy_ms = o->busy_ms ? o->busy_ms : BUSY_MS;
     s->sessions = dsdn_sessions_new(o->genesis, o->key, o->seed, peers);
     s->peer_bytes = calloc(peers, sizeof *s->peer_bytes);
-    if (!s->sessions || !s->peer_bytes) return dsdn_serve_free(s), NULL;
+    s->earned = calloc(peers, sizeof *s->earned);
+    if (!s->sessions || !s->peer_bytes || !s->earned) return dsdn_serve_free(s), NULL;
     return s;
 }
 
@@ -54,6 +58,7 @@ void dsdn_serve_free(struct dsdn_serve *s)
     if (!s) return;
     dsdn_sessions_free(s->sessions);
     free(s->peer_bytes);
+    free(s->earned);
     free(s);
 }
 
@@ -89,6 +94,17 @@ static bool too_often(struct rate *r, uint32_t most, uint64_t from, uint64_t now
     return false;
 }
 
+static bool challenges_too_often(struct dsdn_serve *s, const struct dsdn_job *job, uint64_t from,
+                                 uint64_t now_ms)
+{
+    uint16_t *earned = &s->earned[job->peer.slot];
+    if (job->ask.bytes.len == DSDN_LEAF_BYTES && *earned < EARNED_MAX) *earned += EARNED;
+    if (job->ask.kind != DSDN_ASK_CHALLENGE) return false;
+    if (!*earned) return too_often(&s->challenges, CHALLENGES, from, now_ms);
+    --*earned;
+    return false;
+}
+
 static enum dsdn_status admit(struct dsdn_serve *s, const uint8_t *frame, size_t len, uint64_t from,
                               uint64_t now_ms, struct dsdn_job *job)
 {
@@ -101,8 +117,7 @@ static enum dsdn_status admit(struct dsdn_serve *s, const uint8_t *frame, size_t
     enum dsdn_status status = dsdn_sessions_check(s->sessions, &job->ask, frame, now_ms, &job->peer);
     job->sealed = status == DSDN_STATUS_OK || status == DSDN_STATUS_REPLAYED || status == DSDN_STATUS_LATE;
     if (status != DSDN_STATUS_OK || job->ask.kind == DSDN_ASK_PROVE) return status;
-    if (job->ask.kind == DSDN_ASK_CHALLENGE && too_often(&s->challenges, CHALLENGES, from, now_ms))
-        return DSDN_STATUS_BUSY;
+    if (challenges_too_often(s, job, from, now_ms)) return DSDN_STATUS_BUSY;
     uint32_t cost = cost_of(&job->ask);
     if (s->counts.bytes_in_flight + cost > s->bytes_max ||
         s->peer_bytes[job->peer.slot] + cost > s->peer_bytes_max)
@@ -141,7 +156,8 @@ struct work {
     const struct dsdn_job *job;
     struct dsdn_reply reply;
     uint8_t *out;
-    uint8_t hashes[DSDN_LEAVES_MAX][32], path[DSDN_TREE_PATH][32], served[32], signature[64];
+    struct dsdn_section section;
+    uint8_t path[DSDN_LARGE_PATH][32], served[32], signature[64];
 };
 
 /* A leaf that turned out damaged is one that the node does not have. */
@@ -168,28 +184,39 @@ static int get(struct work *w)
     return 0;
 }
 
-static int leaves(struct work *w, uint32_t *cnt)
+static int read_section(struct work *w, uint32_t number)
 {
-    *cnt = 0;
-    int rc = w->job->store->leaves(w->job->store->self, w->ask->chunk, w->hashes, cnt);
-    return rc ? rc : *cnt ? 0 : DSDN_E_NOT_FOUND;
+    const struct dsdn_transfer_store *store = w->job->store;
+    int rc = store->leaves(store->self, w->ask->chunk, w->section.hashes, &w->section.leaf_cnt);
+    if (rc == DSDN_E_TOO_LARGE && store->section)
+        return store->section(store->self, w->ask->chunk, number, &w->section);
+    return rc ? rc : w->section.leaf_cnt && !number ? 0 : DSDN_E_NOT_FOUND;
+}
+
+static int leaves(struct work *w)
+{
+    const struct dsdn_section *s = &w->section;
+    int rc = read_section(w, w->ask->section);
+    w->reply.hashes = (struct dsdn_list){s->hashes[0], s->leaf_cnt, s->leaf_cnt * 32};
+    w->reply.path = (struct dsdn_list){s->path[0], s->path_cnt, s->path_cnt * 32};
+    return rc;
 }
 
 static int challenge(struct work *w)
 {
     struct dsdn_have have = {.place = DSDN_HAVE_ABSENT};
-    uint32_t cnt, len = 0;
+    uint32_t len = 0;
     int rc = w->job->store->have(w->job->store->self, w->ask->chunk, &have);
     if (rc) return rc;
     if (have.place != DSDN_HAVE_STORED) return DSDN_E_NOT_FOUND;
-    if ((rc = leaves(w, &cnt))) return rc;
     uint32_t block = dsdn_challenge_draw(w->ask->random, w->ask->chunk, w->s->key->public_key, have.size);
+    if ((rc = read_section(w, block / BLOCKS / DSDN_SECTION_LEAVES))) return rc;
     uint8_t *leaf = w->out + SCRATCH;
     if ((rc = read_leaf(w, block / BLOCKS, leaf, &len))) return rc;
     size_t at = (size_t)(block % BLOCKS) * DSDN_TREE_BLOCK;
     w->reply.block = block;
     w->reply.bytes = (struct dsdn_view){leaf + at, len - at < DSDN_TREE_BLOCK ? len - at : DSDN_TREE_BLOCK};
-    uint32_t steps = dsdn_block_path(leaf, len, block, w->hashes[0], cnt, w->path);
+    uint32_t steps = dsdn_section_block_path(&w->section, leaf, len, block, w->path);
     w->reply.path = (struct dsdn_list){w->path[0], steps, steps * 32};
     return 0;
 }
@@ -198,7 +225,8 @@ static int offer(struct work *w)
 {
     uint8_t root[32];
     const struct dsdn_offer *o = &w->ask->offer;
-    dsdn_leaves_root(o->hashes, dsdn_leaves(o->size), root);
+    dsdn_offer_root(o, root);
+    w->reply.have.section = o->section;
     return w->job->store->offer(w->job->store->self, w->job->peer.id, w->ask->chunk, o, root, &w->reply.have);
 }
 
@@ -218,13 +246,10 @@ static int work(struct work *w)
     const struct dsdn_transfer_store *store = w->job->store;
     const struct dsdn_ask *r = w->ask;
     switch (r->kind) {
-    case DSDN_ASK_HAVE: return store->have(store->self, r->chunk, &w->reply.have);
-    case DSDN_ASK_LEAVES: {
-        uint32_t cnt;
-        int rc = leaves(w, &cnt);
-        w->reply.hashes = (struct dsdn_list){w->hashes[0], cnt, cnt * 32};
-        return rc;
-    }
+    case DSDN_ASK_HAVE:
+        w->reply.have.section = r->section;
+        return store->have(store->self, r->chunk, &w->reply.have);
+    case DSDN_ASK_LEAVES: return leaves(w);
     case DSDN_ASK_GET: return get(w);
     case DSDN_ASK_OFFER: return offer(w);
     case DSDN_ASK_PUT:
@@ -236,10 +261,11 @@ static int work(struct work *w)
     }
 }
 
-/* A stored chunk has all its leaves, whether the store says so for each or not. */
+/* A stored small chunk has all its leaves, whether the store says so for each or not. */
 static void have_fill(struct dsdn_have *have)
 {
     if (have->place == DSDN_HAVE_ABSENT) *have = (struct dsdn_have){.place = DSDN_HAVE_ABSENT};
+    if (dsdn_size_is_large(have->size)) return;
     for (uint32_t i = 0; have->place == DSDN_HAVE_STORED && i < dsdn_leaves(have->size); i++)
         have->there[i / 8] = (uint8_t)(have->there[i / 8] | 1 << (i % 8));
 }

@@ -25,15 +25,15 @@
  * `peer` (32 bytes, proven) have it kept until it does.  Pointers are valid during the call only. */
 struct dsdn_transfer_store {
     void *self;
-    /* *have is zeroed before: ABSENT.  Cheap. */
+    /* *have is zeroed before, which is ABSENT, but for the section that is asked for.  Cheap. */
     int (*have)(void *self, const uint8_t chunk[32], struct dsdn_have *have);
-    /* The leaf hashes, to room for DSDN_LEAVES_MAX, and their number. */
+    /* The leaf hashes, to room for DSDN_LEAVES_MAX, and their number.  TOO_LARGE: ask `section`. */
     int (*leaves)(void *self, const uint8_t chunk[32], uint8_t (*hashes)[32], uint32_t *cnt);
     /* One leaf that was checked, of a chunk that is stored or still arriving, to room for DSDN_LEAF_BYTES;
      * with its hash, which the node signs, or with 32 zero bytes to serve it unsigned.  AGAIN: it has not arrived yet. */
     int (*read)(void *self, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes, uint32_t *len,
                 uint8_t hash[32]);
-    /* Reserves room for a chunk, or finds it there.  leaf_root is that of offer->hashes; the function checks
+    /* Reserves room for a chunk, or finds it there.  leaf_root is dsdn_offer_root; the function checks
      * it and size against the log, or, before the log has the chunk, that `chunk` is made of the offer and of
      * `peer` as its owner (dsdn_offer_owned).  *have as in `have`, after reserving. */
     int (*offer)(void *self, const uint8_t peer[32], const uint8_t chunk[32], const struct dsdn_offer *offer,
@@ -42,8 +42,10 @@ struct dsdn_transfer_store {
     int (*put)(void *self, const uint8_t peer[32], const uint8_t chunk[32], uint32_t leaf,
                const uint8_t *bytes, uint32_t len);
     /* 0 only when the whole chunk is on disk, synced; also when it was before.  INCOMPLETE: leaves are
-     * missing. */
+     * missing.  AGAIN: a part of the work is done. */
     int (*commit)(void *self, const uint8_t peer[32], const uint8_t chunk[32]);
+    /* One section of a large chunk.  May be NULL in a store that has none. */
+    int (*section)(void *self, const uint8_t chunk[32], uint32_t number, struct dsdn_section *section);
 };
 
 /* dsdn_offer_owned: `chunk` is the key that a chunk of `peer`'s own object will have in the log, made of just

@@ -431,7 +431,7 @@ static void transfers(void)
                                .ephemeral = bytes,
                                .peer = bytes,
                                .signature = bytes,
-                               .offer = {bytes, bytes, 0, 0, DSDN_LEAF_BYTES + 9, bytes},
+                               .offer = {bytes, bytes, 0, 0, DSDN_LEAF_BYTES + 9, bytes, 0, NULL},
                                .bytes = {bytes, 9}};
         struct dsdn_reply reply = {.kind = kind,
                                    .have = {.place = DSDN_HAVE_STAGED, .size = 99},

@@ -27,8 +27,9 @@ static void the_largest_chunk_can_be_pushed_and_challenged(void **state)
 {
     (void)state;
     static const uint8_t hashes[DSDN_LEAVES_MAX * 32];
-    const struct dsdn_push p = {
-        .chunk = genesis, .node = genesis, .offer = {genesis, genesis, 0, 0, DSDN_CHUNK_MAX, hashes}};
+    const struct dsdn_push p = {.chunk = genesis,
+                                .node = genesis,
+                                .offer = {genesis, genesis, 0, 0, DSDN_CHUNK_MAX, hashes, 0, NULL}};
     begin(100);
     must(dsdn_client_push(w.client, &p, w.now_ms, &w.id, test_error()));
     w.size = DSDN_CHUNK_MAX;

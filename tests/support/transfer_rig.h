@@ -212,7 +212,7 @@ static inline void answer_one(void)
     const struct message m = dequeue();
     struct node *n = m.to;
     const struct dsdn_transfer_store store = {n,           store_have, store_leaves, store_read,
-                                              store_offer, store_put,  store_commit};
+                                              store_offer, store_put,  store_commit, NULL};
     struct dsdn_job job;
     dsdn_serve_take(n->serve, m.bytes, m.len, 0, w.now_ms, &job);
     job.store = &store;
@@ -289,7 +289,7 @@ static inline void push(bool others)
     const struct dsdn_push p = {
         .chunk = w.stripe.piece[0].chunk,
         .node = w.nodes[0].key.public_key,
-        .offer = {(const uint8_t[32]){1}, (const uint8_t[32]){2}, 3, 4, w.size, w.hashes[0][0]},
+        .offer = {(const uint8_t[32]){1}, (const uint8_t[32]){2}, 3, 4, w.size, w.hashes[0][0], 0, NULL},
         .bytes = pieces[0],
         .others = others,
         .user = &w};
