@@ -1,5 +1,6 @@
 #include "client/agent.h"
 
+#include "client/funds.h"
 #include "client/trail.h"
 #include "log/typed.h"
 #include "roles/dsdn.h"
@@ -372,6 +373,7 @@ int agent_end(struct dsdn *a, int rc)
 {
     if (--a->depth) return rc;
     agent_close_transfers(a);
+    client_funds_tell(a);
     tracker_clear(&a->tracker);
     if (!a->connected) agent_disconnect(a);
     agent_unlock_home(a);

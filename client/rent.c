@@ -1,9 +1,12 @@
 #include "client/rent.h"
 
 #include "client/fee.h"
+#include "client/funds.h"
+#include "client/renewal.h"
 #include "client/space.h"
 #include "client/work_account.h"
 #include "roles/chain/price.h"
+#include "sinks/files/renewal.h"
 #include "views/tokens.h"
 
 #include "roles/amount.h"
@@ -26,6 +29,12 @@ enum {
 struct dsdn_rent_view client_rent_view(const struct dsdn *a, const uint8_t owner[32])
 {
     return payer_rent_view(&a->follower, owner);
+}
+
+bool client_rent_renews(const struct dsdn *a, const uint8_t owner[32])
+{
+    const struct dsdn_rent_view view = client_rent_view(a, owner);
+    return dsdn_renewal_of(&view).on;
 }
 
 /* ---- keeping the date ---- */
@@ -90,9 +99,16 @@ static uint64_t funds(const struct dsdn *a, const uint8_t owner[32])
     return l.funds;
 }
 
-static int pay(struct dsdn *a, const uint8_t owner[32], uint64_t units, struct dsdn_error *error)
+/* It also sets missing payers, even with 0 units.  `fees` are yet to be paid from the balance. */
+static int pay(struct dsdn *a, const uint8_t owner[32], uint64_t units, uint64_t fees,
+               struct dsdn_error *error)
 {
-    return agent_do(a, dsdn_EVENT_rent_paid, &(struct dsdn_ev_rent_paid){owner, {0, units}}, error);
+    const struct dsdn_ev_rent_paid paid = {owner, {0, units}};
+    const struct renewal_write write = {.owner =
+                                            units && dsdn_equal32(owner, a->key.public_key) ? &a->key : NULL,
+                                        .payment = {dsdn_EVENT_rent_paid, units ? &paid : NULL},
+                                        .reserved = dsdn_capped_add(units, fees)};
+    return client_renewal_send(a, &write, error);
 }
 
 int client_rent_ahead(struct dsdn *a, const struct quote *q, bool confirm, struct dsdn_error *error)
@@ -124,10 +140,16 @@ int client_rent_ahead(struct dsdn *a, const struct quote *q, bool confirm, struc
     uint64_t before = funds(a, a->key.public_key);
     int rc = confirm ? agent_confirm(a, &(struct dsdn_price){all, q->spendable, q->days, 0}, error) : DSDN_OK;
     if (!rc) client_rent_record(a, view.owner, &q->keeper, q->days, q->pay);
-    if (rc || !q->pay) return rc;
-    rc = pay(a, a->key.public_key, q->pay, error);
+    if (rc) return rc;
+    client_funds_mark(a);
+    client_fees_note(a, q->fee);
+    rc =
+        pay(a, a->key.public_key, q->pay,
+            dsdn_capped_sub(q->fee, client_renewal_fee(a, &(struct renewal_write){.owner = &a->key})), error);
     /* The payment of the same upload, which was stopped, may have come first. */
-    return rc && a->sent.end == TRACKER_OVERTAKEN && funds(a, a->key.public_key) > before ? DSDN_OK : rc;
+    return rc && a->sent.end == TRACKER_OVERTAKEN && (!q->pay || funds(a, a->key.public_key) > before)
+               ? DSDN_OK
+               : rc;
 }
 
 static uint64_t spendable(const struct dsdn *a)
@@ -151,7 +173,10 @@ static int pay_amount(struct dsdn *a, const uint8_t owner[32], uint64_t units, s
     uint64_t most = dsdn_capped_sub(spendable(a), payment_fee(a, owner));
     const struct rent_keeper keeper = client_rent_keeper(a, owner);
     client_rent_record(a, owner, &keeper, 0, 0); /* the next write sees that the funds have grown */
-    if (units <= most) return pay(a, owner, units, error);
+    if (!units)
+        return agent_do(a, dsdn_EVENT_rent_paid, &(struct dsdn_ev_rent_paid){owner, {0, 0}},
+                        error); /* the log says why not */
+    if (units <= most) return pay(a, owner, units, payment_fee(a, owner), error);
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "the account has only %s tokens%s; nothing was paid", cli_tokens_text(most, tokens),
                      payment_fee(a, owner) ? " after the fee" : "");
 }
@@ -169,7 +194,7 @@ static int pay_towards(struct dsdn *a, const uint8_t owner[32], uint64_t needed,
     bool limited = limit && limit < units;
     if (limited) units = limit;
     int rc = agent_confirm(a, &(struct dsdn_price){units ? units + fee : 0, spendable(a), days, 0}, error);
-    if (!rc && units) rc = pay(a, owner, units, error);
+    if (!rc) rc = pay(a, owner, units, 2 * fee, error);
     if (rc) return rc;
     const struct dsdn_rent_view view = client_rent_view(a, owner);
     if (days > RENEW_DAYS) rent_keeper_ask(&keeper, &view, days); /* no default is as high */
@@ -198,6 +223,9 @@ uint64_t client_rent_top_up(const struct dsdn *a, const uint8_t owner[32], uint3
              due_ms = wanted_ms - (days ? DSDN_DAY_MS : wanted_ms) / 4;
     if (!dsdn_rent_needed(&view, 0, due_ms / 1000) || dsdn_rent_outlook(&view).arrears_ms == UINT64_MAX)
         return 0;
+    if (!days && client_rent_renews(a, owner) &&
+        client_rent_outlook(a, owner).arrears_ms > view.now_ms + due_ms)
+        return 0;
     return dsdn_rent_needed(&view, 0, wanted_ms / 1000);
 }
 
@@ -206,7 +234,8 @@ int client_rent_keep_alive(struct dsdn *a, const uint8_t owner[32], uint32_t day
     struct dsdn_error why = DSDN_ERROR_INIT;
     char tokens[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
     uint64_t needed = client_rent_top_up(a, owner, days), paid = 0;
-    int rc = needed ? pay_towards(a, owner, needed, days ? days : RENT_WRITE_DAYS, 0, &paid, &why) : DSDN_OK;
+    int rc = needed ? pay_towards(a, owner, needed, days ? days : RENT_WRITE_DAYS, 0, &paid, &why)
+                    : pay(a, owner, 0, 0, &why);
     if (paid) agent_info(a, TR(a, "renewed the rent with %s tokens"), cli_tokens_text(paid, tokens));
     if (!rc) return DSDN_OK;
     if (a->stopped || !a->connected) return client_fail(error, &why);
@@ -251,12 +280,6 @@ static int withdraw(struct dsdn *a, uint64_t units, struct dsdn_error *error)
 /* ---- expired files ---- */
 
 static const char DISMISSED[] = "rent-dismissed"; /* in the home: the time of the loss that the user has acknowledged */
-
-struct dsdn_rent_outlook client_rent_outlook(const struct dsdn *a, const uint8_t owner[32])
-{
-    const struct dsdn_rent_view view = client_rent_view(a, owner);
-    return dsdn_rent_outlook(&view);
-}
 
 static int dismissed_path(const struct dsdn *a, const uint8_t owner[32], char path[AGENT_PATH_LEN], struct dsdn_error *error)
 {
@@ -331,16 +354,18 @@ int dsdn_get_rent(struct dsdn *client, const uint8_t *owner, struct dsdn_rent_in
     const struct dsdn_rent_outlook outlook = client_rent_outlook(client, agent_owner(client, owner));
     bool known = dsdn_rent_lease(s, agent_owner(client, owner), agent_now(client), &l), used_up = known && l.over;
     if (dsdn_rent_deposits(s) && l.left) used_up = false; /* paid again: it runs from the next upload on */
-    const struct dsdn_rent_info ours = {.price = dsdn_storage_price(s),
-                                        .paid = l.funds,
-                                        .unused = l.left,
-                                        .bytes = l.bytes,
-                                        .deletion_ms = l.bytes && !used_up && l.deletion_ms < outlook.deletion_ms ? l.deletion_ms : outlook.deletion_ms,
-                                        .renew_soon = outlook.warn,
-                                        .used_up = used_up,
-                                        .expired_cnt = outlook.lost_cnt,
-                                        .arrears_ms = outlook.arrears_ms,
-                                        .debt = outlook.debt};
+    bool prepaid = l.bytes && !used_up && !client_rent_renews(client, agent_owner(client, owner));
+    const struct dsdn_rent_info ours = {
+        .price = dsdn_storage_price(s),
+        .paid = l.funds,
+        .unused = l.left,
+        .bytes = l.bytes,
+        .deletion_ms = prepaid && l.deletion_ms < outlook.deletion_ms ? l.deletion_ms : outlook.deletion_ms,
+        .renew_soon = outlook.warn,
+        .used_up = used_up,
+        .expired_cnt = outlook.lost_cnt,
+        .arrears_ms = outlook.arrears_ms,
+        .debt = outlook.debt};
     client_copy_out(info, &ours, sizeof ours);
     return agent_end(client, DSDN_OK);
 }

@@ -14,7 +14,9 @@ int client_rent_ahead(struct dsdn *a, const struct quote *q, bool confirm, struc
 /* client_rent_view: an owner's rent as of now; valid until the agent's next turn. */
 struct dsdn_rent_view client_rent_view(const struct dsdn *a, const uint8_t owner[32]);
 
+/* client_rent_outlook counts on renewals, if client_rent_renews. */
 struct dsdn_rent_outlook client_rent_outlook(const struct dsdn *a, const uint8_t owner[32]);
+bool client_rent_renews(const struct dsdn *a, const uint8_t owner[32]);
 
 /* These apply services/host/rent_keeper.h to our key, or to a space of ours. */
 struct rent_keeper client_rent_keeper(const struct dsdn *a, const uint8_t owner[32]);

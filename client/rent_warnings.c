@@ -1,8 +1,21 @@
 /* rent_warnings.c: warns of leases that are about to end, or have ended. */
 #include "client/rent.h"
 
+#include "client/funds.h"
 #include "client/space.h"
+#include "sinks/files/renewal.h"
 #include "views/tokens.h"
+
+static void warn_of_limit(const struct dsdn *a, uint32_t number, const uint8_t key[32])
+{
+    const struct dsdn_rent_view view = client_rent_view(a, key);
+    char tokens[CLI_TOKENS_LEN];
+    if (dsdn_renewal_limit_percent(&view) < DSDN_LIMIT_WARN_PERCENT) return;
+    agent_warn(a,
+               TR(a, "warning: space %u is near or at its limit of %s tokens in 30 days, where its gateway "
+                     "stops taking data: `dsdn rent limit TOKENS --space %u`"),
+               number, cli_tokens_text(dsdn_renewal_of(&view).limit, tokens), number);
+}
 
 static void warn_of_space(void *self, uint32_t number, const uint8_t key[32])
 {
@@ -13,17 +26,21 @@ static void warn_of_space(void *self, uint32_t number, const uint8_t key[32])
         agent_warn(a,
                    TR(a, "warning: the rent of space %u ran out on %s, and its buckets were deleted.  `dsdn rent dismiss` ends this notice"),
                    number, report_date(a->words, outlook.lost_ms, date));
+    warn_of_limit(a, number, key);
     if (!outlook.warn) return;
-    agent_warn(
-        a,
-        TR(a, "warning: the buckets of space %u will be deleted on %s unless rent is paid: `dsdn rent renew`"),
-        number, report_date(a->words, outlook.deletion_ms, date));
+    agent_warn(a,
+               client_rent_renews(a, key) ? TR(a, "warning: the buckets of space %u will be deleted on %s "
+                                                  "unless your account gets more tokens")
+                                          : TR(a, "warning: the buckets of space %u will be deleted on %s "
+                                                  "unless rent is paid: `dsdn rent renew`"),
+               number, report_date(a->words, outlook.deletion_ms, date));
 }
 
 void client_rent_warn(struct dsdn *a)
 {
     const struct dsdn_rent_outlook outlook = client_rent_outlook(a, dsdn_public_key(a));
     char date[REPORT_DATE_LEN], tokens[CLI_TOKENS_LEN];
+    client_funds_tell(a);
     if (client_rent_loss_pending(a, dsdn_public_key(a)))
         agent_warn(a,
                    TR(a, "warning: the rent ran out on %s; files deleted: %u.  `dsdn list --long` shows them, `dsdn rent dismiss` ends this notice"),
@@ -32,8 +49,11 @@ void client_rent_warn(struct dsdn *a)
         agent_warn(a, TR(a, "warning: the rent is in arrears by %s tokens"),
                    cli_tokens_text(outlook.debt, tokens));
     if (outlook.warn)
-        agent_warn(a,
-                   TR(a, "warning: all files will be deleted on %s unless rent is paid: `dsdn rent renew`"),
-                   report_date(a->words, outlook.deletion_ms, date));
+        agent_warn(
+            a,
+            client_rent_renews(a, dsdn_public_key(a))
+                ? TR(a, "warning: all files will be deleted on %s unless your account gets more tokens")
+                : TR(a, "warning: all files will be deleted on %s unless rent is paid: `dsdn rent renew`"),
+            report_date(a->words, outlook.deletion_ms, date));
     client_spaces_each(a, warn_of_space, a);
 }

@@ -2,6 +2,7 @@
 #include "client/space_quote.h"
 
 #include "client/fee.h"
+#include "client/renewal.h"
 #include "client/rent.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
@@ -77,6 +78,30 @@ static uint64_t fees_of_transfer(const struct client_space *s, uint64_t units)
     return payer_transfer_fees(&payer, e.to, units) + client_fee_of(s->client, dsdn_EVENT_transfer, &e);
 }
 
+/* Where storage is free, a write needs no payer. */
+static struct renewal_write renewal_for(const struct client_space *s, uint64_t bytes)
+{
+    bool rented = dsdn_storage_price(follower_state(&s->client->follower)) > 0;
+    return (struct renewal_write){
+        .owner = rented ? &s->key : NULL, .space = s->options.number, .bytes = bytes};
+}
+
+/* The same transaction sets missing payers, and a limit that allows `bytes` more. */
+static int transfer(struct client_space *s, uint64_t units, uint64_t bytes, struct dsdn_error *error)
+{
+    struct dsdn *a = s->client;
+    const struct payer payer = client_payer(a);
+    const struct dsdn_ev_transfer e = {.to = s->key.public_key,
+                                       .amount = {0, units},
+                                       .max_fee = {0, payer_transfer_fees(&payer, s->key.public_key, units)}};
+    struct renewal_write write = renewal_for(s, bytes);
+    if (!units) return client_renewal_send(a, &write, error);
+    write.payment = (struct agent_event){dsdn_EVENT_transfer, &e};
+    write.reserved = dsdn_capped_add(units, fees_of_transfer(s, units));
+    bool combined = write.reserved <= balance_of(a, a->key.public_key) && client_renewal_is_due(a, &write);
+    return combined ? client_renewal_send(a, &write, error) : client_transfer(a, e.to, units, NULL, error);
+}
+
 static void add_packs(struct quote *q, uint64_t bytes)
 {
     uint64_t rest = bytes % BUCKET_PACK_MAX;
@@ -106,6 +131,8 @@ int client_space_quote(const struct client_space *s, uint64_t bytes, uint64_t fi
     q->keeper = s->keeper;
     q->after_ms = dsdn_rent_paid_until(&view, q->paid * put->copies, q->pay);
     q->fee = dsdn_capped_add(quote.fees - quote.reserve, lacks ? fees_of_transfer(s, lacks) : 0);
+    const struct renewal_write write = renewal_for(s, quote.bytes);
+    q->fee = dsdn_capped_add(q->fee, client_renewal_fee(s->client, &write));
     q->spendable = balance_of(s->client, s->client->key.public_key);
     return DSDN_OK;
 }
@@ -120,7 +147,7 @@ static int fund(struct client_space *s, uint64_t bytes, uint64_t ahead, uint8_t 
     uint64_t lacks = shortfall(s, bytes, copies, &quote), balance = balance_of(a, a->key.public_key);
     uint64_t units = dsdn_capped_add(MAX(wanted, lacks), quote.spare);
     a->sent.end = TRACKER_PENDING;
-    if (!lacks) return DSDN_OK;
+    if (!lacks) return transfer(s, 0, quote.bytes, error);
     if (dsdn_capped_add(units, fees_of_transfer(s, units)) > balance) units = lacks;
     uint64_t all = dsdn_capped_add(units, fees_of_transfer(s, units));
     if (all > balance) {
@@ -132,8 +159,11 @@ static int fund(struct client_space *s, uint64_t bytes, uint64_t ahead, uint8_t 
     }
     agent_info(a, TR(a, "moving %s tokens to space %u, for fees and the rent of %s"), cli_tokens_text(units, tokens[0]), s->options.number,
                TR_COUNTED(a, quote.days, "day", "days"));
-    int rc = agent_confirm(a, &(struct dsdn_price){all, balance, quote.days, 0}, error);
-    return rc ? rc : client_transfer(a, s->key.public_key, units, NULL, error);
+    const struct renewal_write write = renewal_for(s, quote.bytes);
+    int rc = agent_confirm(
+        a, &(struct dsdn_price){MIN(all + client_renewal_fee(a, &write), balance), balance, quote.days, 0},
+        error);
+    return rc ? rc : transfer(s, units, quote.bytes, error);
 }
 
 /* Only a write that `adds` data can be refused. */
@@ -187,7 +217,9 @@ int client_space_fund_ahead(struct client_space *s, const struct space_need *nee
     uint64_t bytes = dsdn_capped_add(need->bytes, need->bytes / CIPHER_SHARE + status.packs.unstored_bytes);
     bytes = dsdn_capped_add(bytes, dsdn_capped_mul(dsdn_capped_add(need->files, status.unpublished_cnt), ENTRY_BYTES));
     if ((rc = decide_date(s, bytes, copies, s->options.writes && need->bytes, error))) return rc;
-    if (!shortfall(s, bytes, copies, &quote)) return DSDN_OK;
+    uint64_t lacks = shortfall(s, bytes, copies, &quote);
+    const struct renewal_write write = renewal_for(s, quote.bytes);
+    if (!lacks && !client_renewal_is_due(s->client, &write)) return DSDN_OK;
     if ((rc = begin_transfer(s, error))) return end_transfer(s, rc, error);
     do rc = fund(s, bytes, ahead, copies, error);
     while (was_overtaken(s, rc, ++tries));
@@ -200,7 +232,7 @@ int client_space_fund_ahead(struct client_space *s, const struct space_need *nee
 int client_space_deposit(struct client_space *s, uint64_t units, struct dsdn_error *error)
 {
     int rc = begin_transfer(s, error);
-    return end_transfer(s, rc ? rc : client_transfer(s->client, s->key.public_key, units, NULL, error), error);
+    return end_transfer(s, rc ? rc : transfer(s, units, 0, error), error);
 }
 
 int client_space_withdraw(struct client_space *s, uint64_t *units, struct dsdn_error *error)

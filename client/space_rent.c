@@ -1,10 +1,13 @@
 #include "client/space_rent.h"
 
+#include "client/funds.h"
+#include "client/renewal.h"
 #include "client/rent.h"
 #include "views/tokens.h"
 
 void client_space_rent_begin(struct client_space *s)
 {
+    if (s->options.writes) client_funds_mark(s->client);
     s->keeper = client_rent_keeper(s->client, s->key.public_key);
 }
 
@@ -13,6 +16,9 @@ void client_space_rent_end(struct client_space *s)
     const struct dsdn *a = s->client;
     char tokens[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
     if (!s->options.writes || !s->space || !a->connected) return;
+    struct remote_status status;
+    remote_status(s->remote, &status);
+    client_fees_note(a, status.paid_fees);
     const struct dsdn_rent_view view = client_rent_view(a, s->key.public_key);
     uint64_t after_ms = dsdn_rent_paid_until(&view, 0, 0);
     rent_keeper_ask(&s->keeper, &view, s->options.days);
@@ -32,6 +38,12 @@ void client_space_tell_fees(const struct client_space *s)
     char tokens[CLI_TOKENS_LEN];
     remote_status(s->remote, &status);
     if (!status.commit_fees) return;
+    if (status.limit) {
+        agent_info(
+            a, TR(a, "a small commit costs about %s tokens in fees, which the space draws from your account"),
+            cli_tokens_text(status.commit_fees, tokens));
+        return;
+    }
     agent_info(a,
                TR(a, "a small commit costs about %s tokens in fees, so the space's balance pays for %llu; `dsdn bucket fund TOKENS` adds to it"),
                cli_tokens_text(status.commit_fees, tokens),
@@ -57,16 +69,28 @@ int client_space_renew(struct client_space *s, struct dsdn_error *error)
     return rc;
 }
 
+static int set_missing_payers(struct dsdn *a, struct dsdn_error *error)
+{
+    const struct renewal_write write = {.owner = NULL};
+    if (!client_renewal_is_due(a, &write)) return DSDN_OK;
+    int rc = agent_lock_home(a, true, error);
+    if (!rc) rc = client_renewal_send(a, &write, error);
+    agent_unlock_home(a);
+    return rc;
+}
+
 int client_space_keep_alive(struct client_space *s, struct dsdn_error *error)
 {
     struct dsdn *a = s->client;
     struct remote_status before, after;
     char tokens[CLI_TOKENS_LEN];
-    if (!s->options.writes || !s->keeper.before_ms ||
+    if (!s->options.writes) return DSDN_OK;
+    int rc = set_missing_payers(a, error);
+    if (rc || !(s->keeper.before_ms || client_rent_renews(a, s->key.public_key)) ||
         !client_rent_top_up(a, s->key.public_key, s->options.days))
-        return DSDN_OK;
+        return rc;
     remote_status(s->remote, &before);
-    int rc = renew_from_balance(s, error);
+    rc = renew_from_balance(s, error);
     if (rc) return rc;
     remote_status(s->remote, &after);
     if (after.balance < before.balance)

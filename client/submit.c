@@ -3,6 +3,7 @@
 
 #include "client/events.h"
 #include "client/fee.h"
+#include "client/funds.h"
 #include "roles/dsdn.h"
 #include "statemachine/clock.h"
 
@@ -48,6 +49,7 @@ uint64_t agent_nonce(struct dsdn *a)
 
 static int track(struct dsdn *a, struct dsdn_view bundle, struct dsdn_error *error)
 {
+    client_funds_mark(a);
     return tracker_submit(&a->tracker, bundle, clock_ticks() + a->timeout_ms, &a->sent, error);
 }
 

@@ -55,6 +55,7 @@ enum step {
     LEASE,
     KEPT,
     LASTS,
+    RENEWS,
     LASTS_SHORT,
     BEHIND,
     ARREARS,
@@ -107,25 +108,30 @@ static const struct {
          "node tidak menyimpan apa pun yang bloknya dapat diundi, jadi tidak ada yang harus ditunjukkan"},
     [CLAIMED] = {"claimed", "the node claimed it; it can be challenged until %s",
                  "node mengklaimnya; sampai %s klaim ini dapat disanggah"},
-    [PAID] = {"paid",
-              "of %s tokens, %s went to the operator %s (70 %%), %s to the validators (20 %%), %s to the treasury "
-              "(10 %% plus the rounding remainder)",
-              "dari %s token, %s untuk operator %s (70 %%), %s untuk validator (20 %%), %s untuk kas (10 %% "
-              "dan sisa pembulatan)"},
-    [PAID_WITH_SEQUENCER] = {"paid",
-                             "of %s tokens, %s went to the operator %s (70 %%), %s to the validators (20 %%), %s to the sequencer "
-                             "and the treasury (10 %% plus the rounding remainder)",
-                             "dari %s token, %s untuk operator %s (70 %%), %s untuk validator (20 %%), %s untuk otoritas dan kas "
-                             "(10 %% dan sisa pembulatan)"},
-    [PAID_ON_MARKET] = {"paid", "of %s tokens, %s went to the operator %s (85 %%), %s to the validators (10 %%), and %s were burnt",
-                        "dari %s token, %s untuk operator %s (85 %%), %s untuk validator (10 %%), dan %s dibakar"},
-    [NEXT_SIGNATURE] = {"next",
-                        "the sequencer must sign it by %s, or it is refunded to the payer",
+    [PAID] =
+        {"paid",
+         "of %s tokens, %s went to the operator %s (70 %%), %s to the validators (20 %%), %s to the treasury "
+         "(10 %% plus the rounding remainder)",
+         "dari %s token, %s untuk operator %s (70 %%), %s untuk validator (20 %%), %s untuk kas (10 %% "
+         "dan sisa pembulatan)"},
+    [PAID_WITH_SEQUENCER] =
+        {"paid",
+         "of %s tokens, %s went to the operator %s (70 %%), %s to the validators (20 %%), %s to the "
+         "sequencer "
+         "and the treasury (10 %% plus the rounding remainder)",
+         "dari %s token, %s untuk operator %s (70 %%), %s untuk validator (20 %%), %s untuk otoritas dan kas "
+         "(10 %% dan sisa pembulatan)"},
+    [PAID_ON_MARKET] =
+        {"paid",
+         "of %s tokens, %s went to the operator %s (85 %%), %s to the validators (10 %%), and %s were burnt",
+         "dari %s token, %s untuk operator %s (85 %%), %s untuk validator (10 %%), dan %s dibakar"},
+    [NEXT_SIGNATURE] = {"next", "the sequencer must sign it by %s, or it is refunded to the payer",
                         "otoritas harus menandatanganinya; jika belum pada %s, uangnya kembali ke pembayar"},
     [NEXT_DRAW] = {"next", "the block for the storage proof is sampled in the next batch",
                    "yang harus ditunjukkan node diundi pada batch berikutnya"},
     [NEXT_CLAIM] =
-        {"next", "the node must claim it by %s; it does so automatically, or its operator can run: dsdn claim %s",
+        {"next",
+         "the node must claim it by %s; it does so automatically, or its operator can run: dsdn claim %s",
          "node harus mengklaimnya sebelum %s: node melakukannya sendiri, atau operatornya: dsdn claim %s"},
     [NEXT_REFUSED] = {"refused", "a claim would be rejected, and on %s it is refunded to the payer",
                       "klaim akan ditolak, dan pada %s uangnya kembali ke pembayar"},
@@ -134,14 +140,17 @@ static const struct {
     [NEXT_NOTHING] = {"next", "nothing: the receipt is deleted on %s, and the payment stands",
                       "tidak ada: kuitansi ini dilupakan pada %s, yang sudah dibayar tetap"},
     [NEXT_GAME] =
-        {"next", "the result is disputed; it is paid when the dispute ends, unless the result is proven wrong",
+        {"next",
+         "the result is disputed; it is paid when the dispute ends, unless the result is proven wrong",
          "ada yang meragukan hasilnya; dibayar setelah itu diputuskan, kecuali hasilnya terbukti salah"},
     [BACK_REFUTED] = {"back", "%s tokens were refunded to %s: the result was proven wrong",
                       "%s token kembali ke %s: hasilnya terbukti salah"},
-    [BACK_UNSIGNED] = {"back", "%s tokens were refunded to %s: the sequencer did not sign the receipt in time",
+    [BACK_UNSIGNED] = {"back",
+                       "%s tokens were refunded to %s: the sequencer did not sign the receipt in time",
                        "%s token kembali ke %s: otoritas tidak menandatangani kuitansi ini tepat waktu"},
-    [BACK_LOST] = {"back", "%s tokens were refunded to %s: the node lost data of that owner before a block was sampled",
-                   "%s token kembali ke %s: node kehilangan sesuatu milik pemilik itu sebelum pengundian"},
+    [BACK_LOST] =
+        {"back", "%s tokens were refunded to %s: the node lost data of that owner before a block was sampled",
+         "%s token kembali ke %s: node kehilangan sesuatu milik pemilik itu sebelum pengundian"},
     [BACK_UNCLAIMED] = {"back", "%s tokens were refunded to %s: they were not claimed in time",
                         "%s token kembali ke %s: tidak ada yang mengklaimnya tepat waktu"},
     [BACK_REFUSED] = {"back", "%s tokens were refunded to %s: any claim would have been rejected",
@@ -150,7 +159,8 @@ static const struct {
                 "%s token dibayarkan kepada operatornya; kuitansi: %s"},
     [UNCOLLECTED] =
         {"uncollected",
-         "%s tokens are earned but not collected; the node collects once an owner owes receipt_min, automatically or "
+         "%s tokens are earned but not collected; the node collects once an owner owes receipt_min, "
+         "automatically or "
          "with dsdn-node collect",
          "%s token diperoleh dan belum ditagih: node menagihnya sendiri, atau segera dengan dsdn-node "
          "collect; utang seorang pemilik harus mencapai parameter receipt_min dahulu"},
@@ -161,30 +171,38 @@ static const struct {
     [UNCHALLENGED] = {"claimed", "%s tokens are claimed and can still be challenged",
                       "%s token sudah diklaim dan masih dapat disanggah"},
     [NOT_PAID] = {"refused", "%s tokens would not be paid now", "%s token tidak akan dibayar sekarang"},
-    [PARTIAL] = {"partial", "more is pending than is shown here; for the full list, run: dsdn rewards",
-                 "yang masih dalam proses lebih banyak daripada yang dijumlahkan di sini; seluruhnya: dsdn rewards"},
+    [PARTIAL] =
+        {"partial", "more is pending than is shown here; for the full list, run: dsdn rewards",
+         "yang masih dalam proses lebih banyak daripada yang dijumlahkan di sini; seluruhnya: dsdn rewards"},
     [LEASE] = {"lease", "%s tokens are paid in, and %s of them are unused",
                "%s token sudah dibayar, dan %s di antaranya belum terpakai"},
-    [KEPT] = {"kept", "nodes are paid for %s bytes, counting every replica and at least 256 KiB per chunk: %s tokens "
-                      "a day",
-              "node dibayar untuk %s byte, tiap salinan dihitung, dan tiap bagian minimal 256 KiB: %s token sehari"},
+    [KEPT] = {"kept",
+              "nodes are paid for %s bytes, counting every replica and at least 256 KiB per chunk: %s tokens "
+              "a day",
+              "node dibayar untuk %s byte, tiap salinan dihitung, dan tiap bagian minimal 256 KiB: %s token "
+              "sehari"},
     [LASTS] = {"lasts", "the rent lasts until %s; then all files are deleted",
                "itu cukup sampai %s; setelah itu semua yang didaftarkan sebelumnya dihapus"},
+    [RENEWS] = {"lasts", "the rent is prepaid until %s, and then renews from its payer's account",
+                "sewa dibayar di muka sampai %s, lalu diperpanjang dari akun pembayarnya"},
     [LASTS_SHORT] =
         {"refused", "the rent lasts until %s, which is too short for new uploads: dsdn rent pay TOKENS",
          "itu hanya cukup sampai %s, terlalu singkat untuk menerima yang baru: dsdn rent pay TOKEN"},
-    [BEHIND] = {"behind",
-                "the rent is overdue, so nodes cannot collect; all files are deleted at the next check, on %s, "
-                "unless it is paid: dsdn rent pay TOKENS",
-                "yang terpakai melebihi yang dibayar, jadi node tidak dapat menagih; pada pemeriksaan "
-                "berikutnya, %s, semuanya dihapus kecuali ada yang membayar: dsdn rent pay TOKEN"},
-    [ARREARS] = {"behind", "the rent is in arrears by %s tokens; all files are deleted on %s unless it is paid: dsdn rent renew",
+    [BEHIND] =
+        {"behind",
+         "the rent is overdue, so nodes cannot collect; all files are deleted at the next check, on %s, "
+         "unless it is paid: dsdn rent pay TOKENS",
+         "yang terpakai melebihi yang dibayar, jadi node tidak dapat menagih; pada pemeriksaan "
+         "berikutnya, %s, semuanya dihapus kecuali ada yang membayar: dsdn rent pay TOKEN"},
+    [ARREARS] = {"behind",
+                 "the rent is in arrears by %s tokens; all files are deleted on %s unless it is paid: dsdn "
+                 "rent renew",
                  "sewa menunggak %s token; semua berkas dihapus pada %s jika tidak dibayar: dsdn rent renew"},
-    [ARREARS_BEGAN] = {"behind", "the rent fell into arrears, and the grace period began", "sewa mulai menunggak, dan masa tenggang dimulai"},
+    [ARREARS_BEGAN] = {"behind", "the rent fell into arrears, and the grace period began",
+                       "sewa mulai menunggak, dan masa tenggang dimulai"},
     [ARREARS_PAID] = {"restored", "the rent is no longer in arrears", "sewa tidak menunggak lagi"},
     [OVER] =
-        {"over",
-         "the rent ran out on %s, so all earlier files are deleted; pay rent and upload them again",
+        {"over", "the rent ran out on %s, so all earlier files are deleted; pay rent and upload them again",
          "sewa habis pada %s, jadi semua yang didaftarkan sebelumnya dihapus; bayarlah, lalu unggah lagi"},
     [WENT_IN] = {"in", "%s tokens were paid into the lease, which now has %s",
                  "%s token masuk ke sewa, yang kini berisi %s"},
@@ -192,34 +210,44 @@ static const struct {
                   "%s token keluar dari sewa, yang kini berisi %s"},
     [USED_UP] = {"over", "the rent ran out: all earlier files are deleted",
                  "semuanya habis terpakai: semua yang didaftarkan sebelumnya dihapus"},
-    [BEGAN_POOLED] = {"began", "node %s earned rent for storing data since %s", "node %s memperoleh upah dari menyimpan data sejak %s"},
+    [BEGAN_POOLED] = {"began", "node %s earned rent for storing data since %s",
+                      "node %s memperoleh upah dari menyimpan data sejak %s"},
     [MADE_POOLED] = {"made", "the node collected its rent from all owners; the receipt is worth %s tokens",
                      "node menagih sewanya dari semua pemilik; kuitansi ini bernilai %s token"},
     [DECIDED] = {"drawn", "its storage challenges are decided; %s tokens remain after any losses and fines",
-                 "tantangan penyimpanannya sudah diputuskan; tersisa %s token setelah kehilangan dan denda, jika ada"},
-    [NEXT_SIGNATURE_POOLED] = {"next", "the sequencer must sign it by %s, or it is added to the node's next receipt",
-                               "otoritas harus menandatanganinya; jika belum pada %s, uangnya masuk ke kuitansi node berikutnya"},
+                 "tantangan penyimpanannya sudah diputuskan; tersisa %s token setelah kehilangan dan denda, "
+                 "jika ada"},
+    [NEXT_SIGNATURE_POOLED] =
+        {"next", "the sequencer must sign it by %s, or it is added to the node's next receipt",
+         "otoritas harus menandatanganinya; jika belum pada %s, uangnya masuk ke kuitansi node berikutnya"},
     [NEXT_DRAWS] = {"next", "the replicas that the node must prove are drawn with the next DA block",
                     "replika yang harus dibuktikan node diundi pada blok DA berikutnya"},
     [NEXT_PROOFS] = {"next", "the node must answer %s of %s storage challenges; it does so automatically",
                      "node harus menjawab %s dari %s tantangan penyimpanan; node melakukannya sendiri"},
     [NEXT_REFUSED_POOLED] = {"refused", "a claim would be rejected, and on %s the receipt expires",
                              "klaim akan ditolak, dan pada %s kuitansi ini kedaluwarsa"},
-    [BACK_TO_POT] = {"back", "it expired: %s tokens are added to the node's next receipt, unless the node is deregistered",
-                     "kuitansi ini kedaluwarsa: %s token masuk ke kuitansi node berikutnya, kecuali node sudah keluar"},
-    [BACK_NOTHING_LEFT] = {"back",
-                           "none of its %s tokens were paid: lost replicas and fines are deducted, and the share of a draw "
-                           "whose chunk was deleted is added to the node's next receipt",
-                           "dari %s token tidak ada yang dibayar: replika yang hilang dan denda dipotong, dan bagian undian "
-                           "yang datanya dihapus masuk ke kuitansi node berikutnya"},
-    [UNCOLLECTED_POOLED] = {"uncollected",
-                            "%s tokens are earned but not collected; the node collects automatically from %s on, or with "
-                            "dsdn-node collect",
-                            "%s token diperoleh dan belum ditagih; node menagihnya sendiri mulai %s, atau dengan dsdn-node collect"},
+    [BACK_TO_POT] =
+        {"back",
+         "it expired: %s tokens are added to the node's next receipt, unless the node is deregistered",
+         "kuitansi ini kedaluwarsa: %s token masuk ke kuitansi node berikutnya, kecuali node sudah keluar"},
+    [BACK_NOTHING_LEFT] =
+        {"back",
+         "none of its %s tokens were paid: lost replicas and fines are deducted, and the share of a draw "
+         "whose chunk was deleted is added to the node's next receipt",
+         "dari %s token tidak ada yang dibayar: replika yang hilang dan denda dipotong, dan bagian undian "
+         "yang datanya dihapus masuk ke kuitansi node berikutnya"},
+    [UNCOLLECTED_POOLED] =
+        {"uncollected",
+         "%s tokens are earned but not collected; the node collects automatically from %s on, or with "
+         "dsdn-node collect",
+         "%s token diperoleh dan belum ditagih; node menagihnya sendiri mulai %s, atau dengan dsdn-node "
+         "collect"},
     [FORFEITED] = {"forfeited", "%s tokens were deducted for lost replicas and fines",
                    "%s token dipotong karena replika yang hilang dan denda"},
-    [FINED] = {"fine", "%s tokens are owed for missed storage challenges, and are deducted from later receipts",
-               "%s token terutang karena tantangan penyimpanan yang terlewat, dan dipotong dari kuitansi berikutnya"},
+    [FINED] = {"fine",
+               "%s tokens are owed for missed storage challenges, and are deducted from later receipts",
+               "%s token terutang karena tantangan penyimpanan yang terlewat, dan dipotong dari kuitansi "
+               "berikutnya"},
     [REFUSED] = {"refused", "it was rejected", "ini tidak dihitung"},
 };
 
@@ -470,6 +498,8 @@ void money_story_lease(struct money_story *m, const struct dsdn_state *s, const 
     if (l.bytes) tell(m, KEPT, 0, number(&w, 0, l.bytes), units(&w, 0, dsdn_rent_cost(s, l.bytes, 86400)));
     if (l.over)
         tell(m, OVER, 0, date(&w, row->ended_ms));
+    else if (l.bytes && !dsdn_zero32(row->payer) && dsdn_payer_available(s, row->payer, time_ms) > l.debt)
+        tell(m, RENEWS, 0, date(&w, l.arrears_ms));
     else if (l.debt)
         tell(m, ARREARS, 0, units(&w, 0, l.debt), date(&w, l.deletion_ms));
     else if (l.bytes && !l.left && !dsdn_rent_deposits(s))

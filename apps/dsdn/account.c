@@ -55,6 +55,7 @@ static int command_balance(void *options, const struct cli_arguments *arguments,
     if (!r.out) puts(cli_tokens_text(dsdn_chain_spendable(r.state, r.user, r.now_ms), tokens));
     report_balance(&r);
     if (dsdn_equal32(s.owner, dsdn_public_key(s.client))) tell_work_balance(s.client);
+    print_funds(&s, true);
     answer_list("spaces");
     if (dsdn_equal32(s.owner, dsdn_public_key(s.client))) client_spaces_each(s.client, tell_space_balance, s.client);
     return session_close(&s, rc);

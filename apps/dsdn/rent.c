@@ -1,9 +1,12 @@
 /* rent.c: the command `rent`, and what other commands print about rent. */
 #include "apps/dsdn/session.h"
 
+#include "client/funds.h"
+#include "client/renewal.h"
 #include "client/rent.h"
 #include "client/space.h"
 #include "client/work_account.h"
+#include "sinks/files/renewal.h"
 #include "views/account.h"
 #include "views/tokens.h"
 
@@ -20,13 +23,64 @@ void print_rent_warnings(const struct session *s)
     client_rent_warn(s->client);
 }
 
+static void tell_funds(const struct session *s, const struct dsdn_funds *funds)
+{
+    char tokens[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
+    agent_info(
+        s->client,
+        funds->renews
+            ? spoken(
+                  "you have %s tokens in all; rent renews from your account, which keeps your data until %s")
+            : spoken("you have %s tokens in all, but data is deleted on %s, because its rent does not renew: "
+                     "`dsdn rent auto on`"),
+        cli_tokens_text(funds->total, tokens), report_date(spoken, funds->deletion_ms, date));
+}
+
+static bool shows_funds(const struct session *s)
+{
+    return dsdn_rent_renews(session_state(s)) && dsdn_equal32(s->owner, dsdn_public_key(s->client));
+}
+
+void print_funds(const struct session *s, bool as_notice)
+{
+    char tokens[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
+    if (!shows_funds(s)) return;
+    const struct dsdn_funds funds = client_funds(s->client);
+    bool ends = funds.deletion_ms != UINT64_MAX;
+    struct dsdn_text *t = answer_details();
+    dsdn_text_key(t, "funds");
+    dsdn_text_open(t, '{');
+    dsdn_text_member_decimal(t, "total", funds.total);
+    dsdn_text_member_decimal(t, "fees_per_day", funds.fees_per_day);
+    client_describe_time(t, "deletion_ms", funds.deletion_ms);
+    client_describe_bool(t, "renews", funds.renews);
+    dsdn_text_close(t, '}');
+    fflush(stdout);
+    if (as_notice && ends) tell_funds(s, &funds);
+    if (as_notice) return;
+    say_line(spoken("balance      %s tokens in all: the account, its spaces and their unused rent"),
+             cli_tokens_text(funds.total, tokens));
+    if (ends) say_line(spoken("kept until   %s"), report_date(spoken, funds.deletion_ms, date));
+    if (funds.fees_per_day)
+        say_line(spoken("fees         %s tokens a day recently, which that date allows for"),
+                 cli_tokens_text(funds.fees_per_day, tokens));
+    say_line("%s", funds.renews ? spoken("renewal      automatic, from the account")
+                                : spoken("renewal      off; `dsdn rent auto on` turns it on"));
+}
+
 void print_deletion_date(const struct session *s, const uint8_t owner[32])
 {
     const struct dsdn_rent_outlook outlook = client_rent_outlook(s->client, owner);
     char date[REPORT_DATE_LEN], paid[REPORT_DATE_LEN];
     if (outlook.deletion_ms == UINT64_MAX || outlook.warn) return; /* the warning has the date */
     report_date(spoken, outlook.deletion_ms, date);
-    if (outlook.arrears_ms < outlook.deletion_ms)
+    if (shows_funds(s)) {
+        const struct dsdn_funds funds = client_funds(s->client);
+        tell_funds(s, &funds);
+    } else if (client_rent_renews(s->client, owner))
+        agent_info(s->client, spoken("rent renews from the payer's account, which lasts until %s at most"),
+                   date);
+    else if (outlook.arrears_ms < outlook.deletion_ms)
         agent_info(s->client,
                    spoken("paid until %s, with a grace period until %s; then all files are deleted.  Renewal is not automatic: run `dsdn rent renew` from a timer"),
                    report_date(spoken, outlook.arrears_ms, paid), date);
@@ -76,9 +130,16 @@ static void print_space_rent(void *self, uint32_t number, const uint8_t key[32])
     if (dsdn_get_rent(a, key, &rent, NULL) || dsdn_get_balance(a, key, &balance, NULL)) return;
     printf(spoken("space %-6u %s tokens available, %s of unused rent"), number, cli_tokens_text(balance, spendable), cli_tokens_text(rent.unused, unused));
     if (rent.bytes && !rent.used_up) printf(spoken("; %llu bytes last until %s"), (unsigned long long)rent.bytes, report_date(spoken, rent.deletion_ms, date));
+    const struct dsdn_rent_view view = client_rent_view(a, key);
+    const struct dsdn_renewal renewal = dsdn_renewal_of(&view);
+    if (renewal.limited)
+        printf(spoken("; %s of its limit of %s drawn"), cli_tokens_text(renewal.drawn, spendable),
+               cli_tokens_text(renewal.limit, unused));
     putchar('\n');
     struct dsdn_text *t = answer_item("spaces");
     dsdn_text_member_u64(t, "space", number);
+    if (renewal.limited) dsdn_text_member_decimal(t, "limit", renewal.limit);
+    if (renewal.limited) dsdn_text_member_decimal(t, "drawn", renewal.drawn);
     dsdn_text_member_decimal(t, "balance", balance);
     client_describe_rent(t, &rent);
 }
@@ -165,6 +226,7 @@ static int print_rent(const struct session *s, struct dsdn_error *error)
     client_describe_rent(answer_details(), &rent);
     answer_list("spaces");
     if (rent.paid) answer_subject("lease", s->owner);
+    print_funds(s, false);
     say_line(spoken("free         %s tokens available to spend"), cli_tokens_text(balance, one));
     say_line(spoken("price        %s tokens per GiB and copy for 30 days"), cli_tokens_text(rent.price, one));
     say_line(spoken("rent         %s tokens are paid, and %s of them are unused"), cli_tokens_text(rent.paid, one), cli_tokens_text(rent.unused, two));
@@ -181,16 +243,18 @@ static int print_rent(const struct session *s, struct dsdn_error *error)
     return visit_spaces(&(struct visit){.session = s}, print_space_rent);
 }
 
-enum { PAY, RENEW, WITHDRAW, DISMISS };
+enum { PAY, RENEW, WITHDRAW, DISMISS, AUTO, LIMIT };
 
 static const struct action {
     const char *name;
-    enum { NO_AMOUNT, AMOUNT, AMOUNT_OR_NONE, AMOUNT_OR_ALL } takes;
+    enum { NO_AMOUNT, AMOUNT, AMOUNT_OR_NONE, AMOUNT_OR_ALL, ON_OR_OFF } takes;
     bool for_others;
 } actions[] = {[PAY] = {"pay", AMOUNT, true},
                [RENEW] = {"renew", AMOUNT_OR_NONE, true},
                [WITHDRAW] = {"withdraw", AMOUNT_OR_ALL, false},
-               [DISMISS] = {"dismiss", NO_AMOUNT, false}};
+               [DISMISS] = {"dismiss", NO_AMOUNT, false},
+               [AUTO] = {"auto", ON_OR_OFF, false},
+               [LIMIT] = {"limit", AMOUNT, false}};
 
 static int read_action(const struct options *o, const struct cli_arguments *arguments, const struct action **action, uint64_t *units,
                        struct dsdn_error *error)
@@ -202,13 +266,19 @@ static int read_action(const struct options *o, const struct cli_arguments *argu
     if (!found) return dsdn_fail(error, DSDN_E_USAGE, "unknown subcommand `rent %.40s`; see `dsdn help rent`", name);
     if (o->owner && !found->for_others) return dsdn_fail(error, DSDN_E_USAGE, "only the owner can run `rent %s`, so it takes no --owner", name);
     if (found->takes == NO_AMOUNT) return tokens ? dsdn_fail(error, DSDN_E_USAGE, "`rent %s` takes no amount", name) : DSDN_OK;
+    if (found->takes == ON_OR_OFF) {
+        *units = tokens && strcmp(tokens, "on") == 0;
+        return *units || (tokens && strcmp(tokens, "off") == 0)
+                   ? DSDN_OK
+                   : dsdn_fail(error, DSDN_E_USAGE, "`rent %s` needs `on` or `off`", name);
+    }
     if (tokens ? cli_tokens(tokens, units) || (found->takes == AMOUNT_OR_ALL && strcmp(tokens, "all") == 0) : found->takes == AMOUNT_OR_NONE)
         return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE, "`rent %s` needs a number of tokens, such as 5 or 0.25%s", name,
                      found->takes == AMOUNT_OR_ALL ? ", or `all`" : "");
 }
 
-/* units: the amount that was given, or 0. */
+/* units: the amount that was given, 1 for `on`, or 0. */
 static int run_action(const struct session *s, const struct action *action, uint64_t units, struct dsdn_error *error)
 {
     char tokens[CLI_TOKENS_LEN];
@@ -216,6 +286,9 @@ static int run_action(const struct session *s, const struct action *action, uint
     if (action == &actions[PAY]) return dsdn_pay_rent(s->client, s->owner, units, error);
     if (action == &actions[WITHDRAW]) return dsdn_withdraw_rent(s->client, units, error);
     if (action == &actions[DISMISS]) return client_rent_dismiss_loss(s->client, error);
+    if (action == &actions[AUTO]) return dsdn_set_renewal(s->client, units != 0, error);
+    if (action == &actions[LIMIT])
+        return client_renewal_set_limit(s->client, (uint32_t)s->options->space, units, error);
     renew_owner(&v, 0, s->owner);
     int rc = visit_spaces(&v, renew_owner);
     dsdn_text_member_decimal(answer_details(), "renewed", v.paid);
@@ -253,22 +326,32 @@ static const struct cli_option rent_options[] = {
     {.name = NULL}};
 
 static const struct cli_scope rent_scopes[] = {
-    {.options = "--gas-price", .only_with = "pay renew withdraw"},
+    {.options = "--gas-price", .only_with = "pay renew withdraw auto limit"},
+    {.options = "--space", .only_with = "limit"},
     {.options = NULL}};
 
 const struct cli_command rent_command = {
     .name = "rent",
     .most = 2,
     .usage = "rent\n"
+             "rent auto on|off\n"
+             "rent limit TOKENS [--space N]\n"
              "rent pay TOKENS [--owner KEY]\n"
              "rent renew [LIMIT] [--days N] [--owner KEY]\n"
              "rent withdraw TOKENS|all\n"
              "rent dismiss",
-    .doc = "Shows how long the rent for your files lasts.  After that and a grace period all files are deleted, even if the account has tokens.\n"
-           "`renew` pays any arrears and tops it up to --days once a quarter of them is used, paying at most LIMIT tokens; run it daily from a timer.\n"
-           "It also renews the rent of your buckets, and deletes the files of workloads whose results are final.\n"
-           "`withdraw` returns unused rent to the account.  `dismiss` turns off the notice that files were deleted.",
-    .options = {rent_options, min_days_option, days_option, owner_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .doc = "Shows your balance, and the date on which your data is deleted.  From protocol 6.0.0 on, rent "
+           "renews from your account unless\n"
+           "`auto` is off, and `limit` caps what a space's gateway can spend in 30 days.  Otherwise run "
+           "`renew` daily from a timer.\n"
+           "`renew` pays any arrears and tops it up to --days once a quarter of them is used, paying at most "
+           "LIMIT tokens.\n"
+           "It also renews the rent of your buckets, and deletes the files of workloads whose results are "
+           "final.\n"
+           "`withdraw` returns unused rent to the account.  `dismiss` turns off the notice that files were "
+           "deleted.",
+    .options = {rent_options, min_days_option, days_option, owner_option, space_option, PAYMENT_OPTIONS,
+                NETWORK_OPTIONS},
     .scopes = rent_scopes,
     .own = &own,
     .run = command_rent,

@@ -1,5 +1,7 @@
-/* bucket_remote.h: sinks/buckets/remote.h on a real network: the state of a follower, transfers to nodes, and transactions through
- * coordinators or peers.  The space pays its rent from its own balance, and renews its lease before it runs short.  One thread. */
+/* bucket_remote.h: sinks/buckets/remote.h on a real network: the state of a follower, transfers to nodes, and
+ * transactions through coordinators or peers.  The space pays its rent from its own balance, and renews its
+ * lease before it runs short.  If the lease has a payer, the space draws from that account and leaves
+ * renewals to the rules.  One thread. */
 #ifndef DSDN_SERVICES_HOST_BUCKET_REMOTE_H
 #define DSDN_SERVICES_HOST_BUCKET_REMOTE_H
 
@@ -57,6 +59,8 @@ struct remote_status {
     uint64_t funded_ms;   /* when the balance no longer pays for the rent, and for fees at the recent rate;
                              likewise */
     uint64_t commit_fees; /* of a commit of one pack with three copies */
+    uint64_t paid_fees;   /* since the start */
+    uint64_t limit, limit_percent; /* of the payer, and how much of it is used; 0: there is none */
     uint64_t transactions, fetched_bytes, pushed_bytes; /* since the start; transactions that were applied */
     struct dsdn_error trouble;                          /* why the lease cannot be renewed; code 0: it can */
 };

@@ -2,6 +2,7 @@
 #ifndef DSDN_SERVICES_HOST_BUCKET_REMOTE_PRIVATE_H
 #define DSDN_SERVICES_HOST_BUCKET_REMOTE_PRIVATE_H
 
+#include "net/lines.h"
 #include "services/host/bucket_remote.h"
 #include "services/host/payer.h"
 #include "services/host/tracker.h"
@@ -10,6 +11,7 @@
 
 struct remote_payment {
     uint64_t rent, fees;
+    uint64_t drawn; /* from the payer, before anything is paid */
     uint64_t kept; /* the part of the rent that keeps the lease's date */
 };
 
@@ -25,7 +27,7 @@ struct remote {
     struct away_list away;
 
     struct tracker tracker;
-    bool renews;              /* the last transaction only pays rent, so the space does not know of it */
+    bool renews; /* the last transaction only pays rent or draws, so the space does not know of it */
     struct dsdn_error result; /* of the space's last one */
     uint64_t submissions_ended;
     char unavailable[256]; /* why no coordinator takes it; "": one does */
@@ -33,6 +35,8 @@ struct remote {
     struct dsdn_error trouble;
 
     struct remote_payment payment; /* of the last transaction */
+    uint64_t paid_fees;
+    struct dsdn_trouble near_limit;
     uint64_t fees, fees_since_ms;  /* of recent writes */
     uint64_t kept, kept_balance; /* what a service has spent on keeping the date since its balance last rose,
                                     and that balance now */
@@ -94,6 +98,9 @@ int remote_rent_due(struct remote *r, const struct remote_cost *cost, struct rem
 void remote_rent_paid(struct remote *r);
 /* remote_rent_renewal sets *units to what a renewal pays now.  INCOMPLETE: that is less than the lease needs. */
 int remote_rent_renewal(const struct remote *r, uint64_t *units, struct dsdn_error *error);
+/* remote_refill is what an idle service draws now, so that it can always pay for gas and reads.  It also
+ * warns of the limit. */
+uint64_t remote_refill(struct remote *r);
 /* The rent that is paid beyond the remote's days, and that the log would give back. */
 uint64_t remote_rent_surplus(const struct remote *r);
 uint64_t remote_balance(const struct remote *r);

@@ -7,8 +7,10 @@
 #include "roles/dsdn.h"
 #include "roles/gas/queries.h"
 #include "roles/rent/queries.h"
+#include "roles/storage/deposit.h"
 #include "net/lines.h"
 #include "sinks/buckets/entry.h"
+#include "sinks/files/renewal.h"
 #include "views/report.h"
 #include "views/tokens.h"
 
@@ -35,14 +37,14 @@ void remote_cost_pack(const struct remote *r, uint32_t size, uint8_t copies, str
     const struct dsdn_state *s = remote_state(r);
     cost->declares = true;
     cost->bytes += dsdn_rent_size(size, 1) * copies;
-    cost->fees += dsdn_row_price(s, 2u + copies) +
+    cost->fees += dsdn_storage_row_price(s, 2u + copies) +
                   dsdn_proof_fee(s) * copies; /* the chunk, its slot and its replicas */
 }
 
 void remote_cost_object(const struct remote *r, struct remote_cost *cost)
 {
     cost->declares = true;
-    cost->fees += dsdn_row_price(remote_state(r), 1);
+    cost->fees += dsdn_storage_row_price(remote_state(r), 1);
 }
 
 /* The most for a transaction of so many events. */
@@ -62,7 +64,8 @@ static uint64_t pack_fees(const struct remote *r, uint8_t copies)
 /* Its packs, their container, the head, and the lease if that is new. */
 static uint64_t commit_fees(const struct remote *r, uint8_t copies)
 {
-    return COMMIT_PACKS * pack_fees(r, copies) + dsdn_row_price(remote_state(r), 3) + gas_fee(r, 4);
+    return COMMIT_PACKS * pack_fees(r, copies) + dsdn_storage_row_price(remote_state(r), 2) +
+           dsdn_row_price(remote_state(r), 1) + gas_fee(r, 4);
 }
 
 uint64_t remote_balance(const struct remote *r)
@@ -107,6 +110,68 @@ static uint64_t least_rent(const struct remote *r, const struct remote_cost *cos
     return cost->declares ? lacks(r, bytes ? bytes : 1, grace_seconds(remote_state(r)) + margin_s) : 0;
 }
 
+/* ---- the payer ---- */
+
+static struct dsdn_renewal renewal_of(const struct remote *r)
+{
+    const struct dsdn_rent_view view = view_of(r);
+    return dsdn_renewal_of(&view);
+}
+
+/* The gas of a draw is due before its tokens arrive. */
+static uint64_t drawable(const struct remote *r)
+{
+    const struct dsdn_rent_view view = view_of(r);
+    return remote_balance(r) >= gas_fee(r, 1) ? dsdn_renewal_drawable(&view) : 0;
+}
+
+/* The payer has enough for the rules to renew the lease. */
+static bool renews_itself(const struct remote *r)
+{
+    const struct dsdn_rent_view view = view_of(r);
+    return !r->options.days && renewal_of(r).on &&
+           lacks(r, 0, paid_seconds(r)) <= dsdn_renewal_available(&view);
+}
+
+/* What is drawn along with spending so much.  A service refills its reserve when half of it is left. */
+static uint64_t draw_for(const struct remote *r, uint64_t spent)
+{
+    uint64_t reserve = SPARE_COMMITS * commit_fees(r, USUAL_COPIES) + 2 * gas_fee(r, 2 * REMOTE_CHANGES_MAX);
+    uint64_t balance = remote_balance(r), low = r->options.rent_dir ? reserve / 2 : 2 * gas_fee(r, 1);
+    return balance >= dsdn_capped_add(spent, low)
+               ? 0
+               : MIN(drawable(r), dsdn_capped_add(spent, reserve) - balance);
+}
+
+static int fail_limit(const struct remote *r, struct dsdn_error *error)
+{
+    char tokens[CLI_TOKENS_LEN];
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "the space has reached its limit of %s tokens in 30 days; its owner can raise that with "
+                     "`dsdn rent limit TOKENS`",
+                     cli_tokens_text(renewal_of(r).limit, tokens));
+}
+
+static bool exceeds_limit(const struct remote *r, uint64_t bytes)
+{
+    const struct dsdn_rent_view view = view_of(r);
+    return bytes && renewal_of(r).limited && dsdn_renewal_monthly_rent(&view, bytes) > renewal_of(r).limit;
+}
+
+uint64_t remote_refill(struct remote *r)
+{
+    const struct dsdn_rent_view view = view_of(r);
+    if (r->lines && dsdn_renewal_limit_percent(&view) >= DSDN_LIMIT_WARN_PERCENT)
+        dsdn_trouble_on(r->lines, &r->near_limit, "rent", "the space has used over 80 % of its monthly limit",
+                        "raise it with `dsdn rent limit TOKENS` before writes are refused");
+    else if (r->lines)
+        dsdn_trouble_off(r->lines, &r->near_limit, "rent");
+    uint64_t units = r->options.rent_dir ? draw_for(r, 0) : 0;
+    return units > gas_fee(r, 1) ? units : 0;
+}
+
+/* ---- payments ---- */
+
 /* A payment includes one more day, so that most transactions need none. */
 static uint64_t full_rent(const struct remote *r, uint64_t bytes)
 {
@@ -116,7 +181,11 @@ static uint64_t full_rent(const struct remote *r, uint64_t bytes)
 static int fail_short(const struct remote *r, const char *purpose, uint64_t needed, struct dsdn_error *error)
 {
     char tokens[CLI_TOKENS_LEN], balance[CLI_TOKENS_LEN], key[65];
-    dsdn_hex_encode(r->options.key->public_key, 32, key);
+    const struct dsdn_rent_view view = view_of(r);
+    const struct dsdn_renewal renewal = renewal_of(r);
+    bool draws = renewal.limited && remote_balance(r) >= gas_fee(r, 1);
+    if (draws && needed <= remote_balance(r) + dsdn_renewal_available(&view)) return fail_limit(r, error);
+    dsdn_hex_encode(draws ? renewal.payer : r->options.key->public_key, 32, key);
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "the space needs %s tokens %s, and has %s; run `dsdn bucket fund TOKENS`, or send tokens to %s",
                      cli_tokens_text(needed, tokens), purpose, cli_tokens_text(remote_balance(r), balance), key);
 }
@@ -168,12 +237,16 @@ int remote_rent_due(struct remote *r, const struct remote_cost *cost, struct rem
                     struct dsdn_error *error)
 {
     struct dsdn_lease_now lease;
-    uint64_t balance = remote_balance(r), least = least_rent(r, cost, TRANSIT_S), wanted = cost->declares ? full_rent(r, cost->bytes) : 0;
+    uint64_t balance = remote_balance(r), least = least_rent(r, cost, TRANSIT_S), wanted = 0;
+    if (exceeds_limit(r, cost->bytes)) return fail_limit(r, error);
+    if (cost->declares && !(r->options.rent_dir && renews_itself(r))) wanted = full_rent(r, cost->bytes);
     if (wanted < least) wanted = least_rent(r, cost, DAY_S);
     uint64_t fees = cost->fees + dsdn_row_price(remote_state(r), cost->declares && !read_lease(r, &lease));
     uint64_t fees_with_rent =
         fees + payer_fee(&r->payer, cost->gas + payer_event_gas(dsdn_EVENT_rent_paid, PAYLOAD_LEN));
     fees = wanted ? fees_with_rent : fees + payer_fee(&r->payer, cost->gas);
+    uint64_t drawn = draw_for(r, dsdn_capped_add(fees, least ? least_rent(r, cost, DAY_S) : 0));
+    if (drawn) balance += drawn - gas_fee(r, 1);
     if (dsdn_capped_add(fees, least) > balance) return fail_short(r, "for rent and fees", dsdn_capped_add(fees, least), error);
     uint64_t most =
         MAX(least, dsdn_capped_sub(balance, fees_with_rent + KEPT_COMMITS * commit_fees(r, USUAL_COPIES)));
@@ -181,8 +254,8 @@ int remote_rent_due(struct remote *r, const struct remote_cost *cost, struct rem
     uint64_t kept = r->options.rent_dir
                         ? keep_as_service(r, cost->bytes, rent, most - rent)
                         : MIN(rent_to_keep(r, r->options.keeper, cost->bytes, rent), most - rent);
-    *payment =
-        (struct remote_payment){.rent = rent + kept, .fees = kept ? fees_with_rent : fees, .kept = kept};
+    *payment = (struct remote_payment){
+        .rent = rent + kept, .fees = kept ? fees_with_rent : fees, .drawn = drawn, .kept = kept};
     return DSDN_OK;
 }
 
@@ -203,6 +276,7 @@ void remote_rent_paid(struct remote *r)
         r->fees_since_ms = now_ms - DSDN_DAY_MS;
     }
     r->fees += r->payment.fees;
+    r->paid_fees += r->payment.fees;
     *(r->options.keeper ? &r->options.keeper->spent : &r->kept) += r->payment.kept;
     if (r->lines && r->payment.kept)
         dsdn_line(r->lines, DSDN_INFO, "rent", "paid %s more tokens to keep the date of the lease",
@@ -215,7 +289,9 @@ int remote_rent_renewal(const struct remote *r, uint64_t *units, struct dsdn_err
     uint64_t seconds = paid_seconds(r), due_s = grace_seconds(remote_state(r)) + DAY_S / 2;
     *units = 0;
     if (due_s < seconds / 4 * 3) due_s = seconds / 4 * 3;
-    if (!read_lease(r, &lease) || lease.over || !(lease.bytes || lease.declared) || !lacks(r, 0, due_s)) return DSDN_OK;
+    if (!read_lease(r, &lease) || lease.over || !(lease.bytes || lease.declared) || !lacks(r, 0, due_s) ||
+        renews_itself(r))
+        return DSDN_OK;
     /* In the last days every token goes into the lease. */
     uint64_t needed = full_rent(r, 0), fee = gas_fee(r, 1), kept = lacks(r, 0, 2 * DAY_S) ? 0 : KEPT_COMMITS * commit_fees(r, USUAL_COPIES);
     uint64_t most = dsdn_capped_sub(remote_balance(r), fee + kept);
@@ -269,8 +345,14 @@ static int afford(void *self, uint64_t bytes, uint8_t copies, struct dsdn_error 
     if (!r->options.key) return dsdn_fail(error, DSDN_E_INCOMPLETE, "there is no key to pay with");
     const struct remote_cost cost = cost_of_write(r, bytes, copies);
     uint64_t least = least_rent(r, &cost, DAY_S), prudent = bytes ? lacks(r, cost.bytes, paid_seconds(r) / 2) : 0;
-    uint64_t needed = dsdn_capped_add(cost.fees, least > prudent ? least : prudent);
-    return needed <= remote_balance(r) ? DSDN_OK : fail_short(r, "for rent and fees", needed, error);
+    const struct dsdn_rent_view view = view_of(r);
+    if (bytes && exceeds_limit(r, dsdn_capped_add(cost.bytes, (uint64_t)BUCKET_PACK_MAX * copies)))
+        return fail_limit(r, error); /* deletions need room too */
+    uint64_t needed = dsdn_capped_add(cost.fees, MAX(least, prudent));
+    if (needed <= remote_balance(r) + dsdn_renewal_available(&view))
+        needed = cost.fees + least; /* the limit does not stop renewals */
+    return needed <= remote_balance(r) + drawable(r) ? DSDN_OK
+                                                     : fail_short(r, "for rent and fees", needed, error);
 }
 
 static void read_prices(void *self, uint32_t size, uint8_t copies, uint64_t *rent_per_day, uint64_t *fees)
@@ -299,7 +381,13 @@ void remote_status(const struct remote *r, struct remote_status *status)
                                      .fetched_bytes = r->fetched_bytes,
                                      .pushed_bytes = r->pushed_bytes,
                                      .trouble = r->trouble};
-    const struct dsdn_rent_view view = view_of(r);
+    const struct dsdn_renewal renewal = renewal_of(r);
+    const struct dsdn_rent_pool pool = {renewal.payer, 1, fees_per_day(r, payer_now(r->options.follower))};
+    struct dsdn_rent_view view = view_of(r);
+    view.pool = &pool;
+    status->paid_fees = r->paid_fees;
+    status->limit = renewal.limited ? renewal.limit : 0;
+    status->limit_percent = dsdn_renewal_limit_percent(&view);
     if (!dsdn_rent_foresee(&view, &lease) || !lease.bytes || lease.over) return;
     const struct dsdn_rent_budget budget = {
         .units = status->balance,
@@ -309,4 +397,5 @@ void remote_status(const struct remote *r, struct remote_status *status)
     status->lease_ms = lease.arrears_ms;
     status->deletion_ms = lease.deletion_ms;
     status->funded_ms = dsdn_rent_funded_until(&view, &budget);
+    if (renewal.on) status->funded_ms = MAX(status->funded_ms, lease.arrears_ms);
 }

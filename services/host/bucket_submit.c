@@ -12,6 +12,7 @@
 #include "roles/dsdn.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/format.h"
+#include "sinks/files/renewal.h"
 #include "views/tokens.h"
 
 #include <stdio.h>
@@ -146,15 +147,18 @@ static int put_event(struct dsdn_batch_builder *b, const struct event *e, struct
     return dsdn_batch_builder_event(b, dsdn_event_table.events[e->event].type, e->version, e->payload, e->len, error);
 }
 
-/* The rent comes first, because the declarations need it. */
+/* The draw and the rent come first, because the declarations need them. */
 static int sign(const struct remote *r, const struct transaction *t, uint64_t valid_until,
                 struct dsdn_batch_builder *b, struct dsdn_view *bundle, struct dsdn_error *error)
 {
     const struct dsdn_sign_key *key = r->options.key;
     struct dsdn_header header = {.sequence = 0};
     struct event payment;
-    uint64_t rent = t->payment.rent;
+    uint64_t rent = t->payment.rent, drawn = t->payment.drawn;
     int rc = dsdn_batch_builder_begin(b, DSDN_BUNDLE_POOL, key->public_key, remote_nonce(r) + 1, valid_until, error);
+    if (!rc && drawn)
+        rc = encode(&payment, dsdn_EVENT_funds_drawn, &(struct dsdn_ev_funds_drawn){{0, drawn}}, error);
+    if (!rc && drawn) rc = put_event(b, &payment, error);
     if (!rc && rent) rc = encode(&payment, dsdn_EVENT_rent_paid, &(struct dsdn_ev_rent_paid){key->public_key, {0, rent}}, error);
     if (!rc && rent) rc = put_event(b, &payment, error);
     for (uint32_t i = 0; !rc && i < t->cnt; i++) rc = put_event(b, &t->events[i], error);
@@ -231,7 +235,12 @@ int remote_withdraw(struct remote *r, const uint8_t to[32], uint64_t *units, str
     if (!most || *units > most) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the space has %s tokens to spare, after fees", cli_tokens_text(most, tokens));
     if (!*units) *units = most;
     if (rent) rc = add(&t, dsdn_EVENT_rent_withdrawn, &(struct dsdn_ev_rent_withdrawn){{0, rent}}, error);
-    if (!rc) rc = add(&t, dsdn_EVENT_transfer, &(struct dsdn_ev_transfer){.to = to, .amount = {0, *units}, .max_fee = {0, fees}}, error);
+    const struct dsdn_rent_view view = payer_rent_view(r->options.follower, r->options.key->public_key);
+    uint64_t sent = dsdn_capped_sub(
+        *units, dsdn_renewal_of(&view).limited ? rent : 0); /* that rent goes to the payer by itself */
+    if (!rc && sent)
+        rc = add(&t, dsdn_EVENT_transfer,
+                 &(struct dsdn_ev_transfer){.to = to, .amount = {0, sent}, .max_fee = {0, fees}}, error);
     return rc ? rc : send_transaction(r, &t, error);
 }
 
@@ -239,7 +248,9 @@ int remote_withdraw(struct remote *r, const uint8_t to[32], uint64_t *units, str
 
 static bool lacks_funds(dsdn_outcome outcome)
 {
-    return outcome == DSDN_PRECONDITION(DSDN_CODE_BALANCE_TOO_LOW) || outcome == DSDN_PRECONDITION(DSDN_CODE_RENT_MISSING);
+    return outcome == DSDN_PRECONDITION(DSDN_CODE_BALANCE_TOO_LOW) ||
+           outcome == DSDN_PRECONDITION(DSDN_CODE_RENT_MISSING) ||
+           outcome == DSDN_PRECONDITION(DSDN_CODE_EXCEEDS_LIMIT);
 }
 
 static void on_ended(void *self, const struct tracker_result *result)
@@ -284,7 +295,10 @@ static void renew(struct remote *r)
     struct transaction t = {.remote = r};
     r->trouble = (struct dsdn_error)DSDN_ERROR_INIT;
     (void)remote_rent_renewal(r, &t.payment.rent, &r->trouble);
-    if (t.payment.rent && !check_may_submit(r, &r->trouble)) (void)send_transaction(r, &t, &r->trouble);
+    t.payment.drawn = remote_refill(r);
+    if (t.payment.rent || r->trouble.code) t.payment.drawn = 0; /* the payer is short itself */
+    if ((t.payment.rent || t.payment.drawn) && !check_may_submit(r, &r->trouble))
+        (void)send_transaction(r, &t, &r->trouble);
 }
 
 void remote_renew(struct remote *r)

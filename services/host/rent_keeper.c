@@ -4,6 +4,7 @@
 #include "log/hash.h"
 #include "roles/amount.h"
 #include "roles/rent/queries.h"
+#include "sinks/files/renewal.h"
 
 #include <fcntl.h>
 #include <limits.h>
@@ -54,6 +55,7 @@ static uint64_t minimum_of_space(const struct dsdn_state *s, const struct dsdn_l
 struct rent_keeper rent_keeper_begin(const char *dir, const struct dsdn_rent_view *view, bool is_space)
 {
     struct dsdn_lease_now lease;
+    if (dsdn_renewal_of(view).on) return (struct rent_keeper){0}; /* the payer's balance decides the date */
     uint64_t until_ms, asked_ms, before_ms = dsdn_rent_paid_until(view, 0, 0);
     if (before_ms == UINT64_MAX || !dsdn_rent_lease(view->state, view->owner, view->now_ms, &lease) ||
         lease.over || (dsdn_rent_deposits(view->state) && !lease.declared))

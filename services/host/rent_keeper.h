@@ -13,7 +13,7 @@
 #include "sinks/files/outlook.h"
 
 struct rent_keeper {
-    uint64_t before_ms; /* the lease's date before the write; 0: nothing was stored */
+    uint64_t before_ms; /* the lease's date before the write; 0: nothing was stored, or it renews itself */
     uint64_t until_ms;  /* the date to keep, which is no later; 0: none */
     uint64_t asked_ms;  /* the date that the user has named with --days, which is no later again */
     uint64_t unused;    /* rent in the lease before the write */

@@ -62,6 +62,7 @@ uint32_t s3_daemon_figures(const void *self, struct figure *out)
          "1 if the file of access keys cannot be read, so that the previous keys stay in force", false,
          d->keys_file.trouble.on},
         {"s3", "balance_units", "spendable balance of the space, in base units", false, funds.balance},
+        {"s3", "limit_used_percent", "draws or rent of 30 days, in percent of the space's limit; 0 without one", false, funds.limit_percent},
         {"s3", "paid_bytes", "bytes that rent is charged for, over all copies", false, funds.paid_bytes},
         {"s3", "lease_days", "days until the prepaid rent runs out; at most 36500", false,
          days_until(funds.lease_ms)},

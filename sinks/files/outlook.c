@@ -3,7 +3,9 @@
 #include "roles/economy/queries.h"
 #include "roles/economy/tariff.h"
 #include "roles/rent/rent.h"
+#include "roles/storage/owned.h"
 #include "roles/storage/queries.h"
+#include "sinks/files/renewal.h"
 
 #include <string.h>
 #include <sys/param.h>
@@ -177,6 +179,13 @@ uint64_t dsdn_rent_deletion(const struct dsdn_rent_view *view, uint64_t paid_unt
 bool dsdn_rent_foresee(const struct dsdn_rent_view *view, struct dsdn_lease_now *lease)
 {
     if (!dsdn_rent_lease(view->state, view->owner, view->now_ms, lease)) return false;
+    uint64_t renewed_ms = view->pool && !lease->over ? dsdn_renewal_until(view, view->pool) : 0;
+    if (renewed_ms) {
+        lease->debt = 0; /* the next review pays it */
+        lease->arrears_ms = renewed_ms;
+        lease->deletion_ms = dsdn_rent_deletion(view, renewed_ms);
+        return true;
+    }
     if (lease->debt || lease->over || !surcharge(view, lease->bytes, SECONDS_MAX)) return true;
     lease->arrears_ms = MIN(lease->arrears_ms, dsdn_rent_paid_until(view, 0, 0));
     lease->deletion_ms = dsdn_rent_deletion(view, lease->arrears_ms);
@@ -186,7 +195,7 @@ bool dsdn_rent_foresee(const struct dsdn_rent_view *view, struct dsdn_lease_now 
 struct dsdn_rent_outlook dsdn_rent_outlook(const struct dsdn_rent_view *view)
 {
     const struct dsdn_state *s = view->state;
-    const struct dsdn_table *objects = &s->tables[dsdn_TABLE_object];
+    const struct dsdn_table *objects = dsdn_objects_with(s, view->owner);
     struct dsdn_rent_outlook outlook = {.deletion_ms = UINT64_MAX, .arrears_ms = UINT64_MAX};
     struct dsdn_lease_now lease;
     uint64_t uploaded_ms = 0;
@@ -195,7 +204,7 @@ struct dsdn_rent_outlook dsdn_rent_outlook(const struct dsdn_rent_view *view)
     for (uint32_t row = 0; row < objects->row_end; row++) {
         if (!dsdn_table_live(objects, row)) continue;
         const struct dsdn_row_object *o = dsdn_object_at(s, row);
-        if (o->deleted || !dsdn_equal32(o->owner, view->owner)) continue;
+        if (o->deleted || o->locked_ms || !dsdn_equal32(o->owner, view->owner)) continue;
         if (dsdn_object_gone(s, o))
             outlook.lost_cnt++;
         else if (o->declared_ms > uploaded_ms)
@@ -209,6 +218,8 @@ struct dsdn_rent_outlook dsdn_rent_outlook(const struct dsdn_rent_view *view)
     uint64_t grace_ms = dsdn_whole(DSDN_SETTING(s, rent_grace_ms)); /* within it the log accepts no new files */
     if (notice_ms > WARN_DAYS_MAX * DSDN_DAY_MS) notice_ms = WARN_DAYS_MAX * DSDN_DAY_MS;
     if (notice_ms < WARN_DAYS_MIN * DSDN_DAY_MS) notice_ms = WARN_DAYS_MIN * DSDN_DAY_MS;
+    if (dsdn_rent_renews(s) && grace_ms >= WARN_DAYS_MAX * DSDN_DAY_MS)
+        notice_ms = grace_ms + WARN_DAYS_MIN * DSDN_DAY_MS;
     outlook.warn = outlook.debt || outlook.deletion_ms < view->now_ms + (notice_ms > grace_ms ? notice_ms : grace_ms);
     return outlook;
 }

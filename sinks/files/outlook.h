@@ -16,6 +16,8 @@ struct dsdn_rent_view {
     const uint8_t *owner;
     uint64_t now_ms;
     uint64_t block_ms; /* average time between heights; 0: scheduled prices count from now on */
+    const struct dsdn_rent_pool
+        *pool; /* with it, dsdn_rent_foresee and dsdn_rent_outlook count renewals (renewal.h) */
 };
 
 struct dsdn_rent_outlook {

@@ -15,6 +15,8 @@ static uint64_t spends(int event, const struct dsdn_frame *f)
     struct dsdn_ev_rent_paid rent;
     switch (event) {
     case dsdn_EVENT_fee_offered:
+    case dsdn_EVENT_payer_set:
+    case dsdn_EVENT_funds_drawn:
     case dsdn_EVENT_object_declared:
     case dsdn_EVENT_chunk_declared:
     case dsdn_EVENT_delete_requested: return 0;

@@ -1,5 +1,6 @@
 #!/bin/bash
-# The date of a lease under writes, renewal without changes, and the files of workloads, with the prices of a public network.
+# The date of a lease under writes, renewal without changes, and the files of workloads, with the prices of a public network
+# and automatic renewal turned off.
 # usage: test_rent.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/cli.sh
@@ -14,7 +15,7 @@ cd "$work" || exit 1
 after_failure() { exit 1; }
 
 prices="storage_price=5000000 row_fee=10000 gas_price_min=8 rent_grace_ms=604800000"
-DSDN_S3=1 DSDN_NODE_COMPUTE=1 DSDN_PARAMETERS="$no_missed_challenges $no_storage_receipts $prices claim_ms=86400000 challenge_ms=1000" \
+DSDN_PROTOCOL=6.0.0 DSDN_S3=1 DSDN_NODE_COMPUTE=1 DSDN_PARAMETERS="$no_missed_challenges $no_storage_receipts $prices claim_ms=86400000 challenge_ms=1000" \
     "$run" start >started 2>err || { cat err; exit 1; }
 
 rent() { dsdn rent --json 2>/dev/null | jq -r ".details | $1"; }
@@ -24,6 +25,8 @@ lasts() { # LEASE LEAST MOST: its paid days
     [[ $days -ge $2 && $days -le $3 ]] || fail "lease \"$1\" lasts for $days days, not $2 to $3 ($(<err))"
 }
 random() { head -c "$1" /dev/urandom >"$2"; }
+
+ends 0 dsdn rent auto off
 
 # ---- single files ----
 echo letter >letter
@@ -69,6 +72,7 @@ ends 0 dsdn run echo.wasm --input input
 # ---- a date that was asked for, and that is too expensive to keep ----
 ends 0 dsdn transfer "$(dsdn key poor.key)" 1
 poor() { dsdn "$@" --key poor.key; }
+ends 0 poor rent auto off
 mkdir notes && cp letter notes/
 ends 0 poor upload letter --days 3650
 ends 0 poor sync notes dsdn://notes --days 3650

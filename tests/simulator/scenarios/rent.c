@@ -26,7 +26,8 @@ static struct dsdn_rent_info rent_of(struct user *user)
 static int withdraw_all(struct dsdn *client, void *unused, struct dsdn_error *error)
 {
     (void)unused;
-    return dsdn_withdraw_rent(client, 0, error);
+    int rc = dsdn_set_renewal(client, false, error); /* USAGE: the network has none */
+    return rc && rc != DSDN_E_USAGE ? rc : dsdn_withdraw_rent(client, 0, error);
 }
 
 static int renew(struct dsdn *client, void *unused, struct dsdn_error *error)

@@ -1,0 +1,123 @@
+#include "client/funds.h"
+
+#include "client/rent.h"
+#include "client/space.h"
+#include "client/work_account.h"
+#include "roles/amount.h"
+#include "roles/chain/queries.h"
+#include "sinks/files/renewal.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+enum {
+    TOLD_DAYS = 36500,  /* a date beyond this may move unannounced */
+    WARNED_DAYS = 3660, /* within this, ... */
+    WARNED_SHARE = 10,  /* ... losing this part of the time is a warning */
+};
+
+/* ---- the leases of the key ---- */
+
+struct leases {
+    const struct dsdn *client;
+    uint8_t *owners;
+    struct dsdn_rent_pool pool;
+};
+
+static void add_lease(void *self, uint32_t space, const uint8_t owner[32])
+{
+    struct leases *l = self;
+    const struct dsdn_rent_view view = client_rent_view(l->client, owner);
+    uint8_t *owners = realloc(l->owners, ((size_t)l->pool.owner_cnt + 1) * 32);
+    (void)space;
+    /* Without memory, no renewal is counted on. */
+    l->pool.fees_per_day =
+        dsdn_capped_add(l->pool.fees_per_day, owners ? dsdn_renewal_drawn_fees(&view) : UINT64_MAX);
+    if (!owners) return;
+    memcpy(owners + (size_t)l->pool.owner_cnt++ * 32, owner, 32);
+    l->pool.owners = l->owners = owners;
+}
+
+/* The spaces of another account cannot be found.  The caller frees `owners`. */
+static struct leases leases_of(const struct dsdn *a, const uint8_t account[32])
+{
+    struct leases l = {.client = a};
+    add_lease(&l, 0, account);
+    if (!dsdn_equal32(account, a->key.public_key)) return l;
+    l.pool.fees_per_day = dsdn_capped_add(l.pool.fees_per_day, client_fees_per_day(a));
+    client_spaces_each(a, add_lease, &l);
+    return l;
+}
+
+struct dsdn_rent_outlook client_rent_outlook(const struct dsdn *a, const uint8_t owner[32])
+{
+    struct dsdn_rent_view view = client_rent_view(a, owner);
+    const struct dsdn_renewal renewal = dsdn_renewal_of(&view);
+    if (!renewal.on) return dsdn_rent_outlook(&view);
+    const struct leases l = leases_of(a, renewal.payer);
+    view.pool = &l.pool;
+    const struct dsdn_rent_outlook outlook = dsdn_rent_outlook(&view);
+    free(l.owners);
+    return outlook;
+}
+
+struct dsdn_funds client_funds(const struct dsdn *a)
+{
+    const struct leases l = leases_of(a, a->key.public_key);
+    struct dsdn_rent_view view = client_rent_view(a, a->key.public_key);
+    struct dsdn_funds funds = {.total = client_work_holdings(a),
+                               .deletion_ms = UINT64_MAX,
+                               .fees_per_day = l.pool.fees_per_day,
+                               .renews = dsdn_rent_renews(view.state) && !dsdn_renewal_of(&view).turned_off};
+    view.pool = &l.pool;
+    for (size_t i = 0; i < l.pool.owner_cnt; i++) {
+        struct dsdn_lease_now lease;
+        view.owner = l.owners + 32 * i;
+        (void)dsdn_rent_foresee(&view, &lease);
+        funds.total += lease.left + dsdn_chain_spendable(view.state, view.owner, view.now_ms);
+        if (lease.over || !(dsdn_rent_deposits(view.state) ? lease.declared : lease.bytes)) continue;
+        funds.deletion_ms = MIN(funds.deletion_ms, lease.deletion_ms);
+        funds.renews &= dsdn_renewal_of(&view).on;
+    }
+    free(l.owners);
+    return funds;
+}
+
+int dsdn_get_funds(struct dsdn *client, struct dsdn_funds *funds, struct dsdn_error *error)
+{
+    int rc = client_check_out(funds, error);
+    if (rc || (rc = agent_begin(client, AGENT_READS, error))) return rc;
+    const struct dsdn_funds ours = client_funds(client);
+    client_copy_out(funds, &ours, sizeof ours);
+    return agent_end(client, DSDN_OK);
+}
+
+/* ---- a date that comes closer ---- */
+
+void client_funds_mark(struct dsdn *a)
+{
+    if (a->marked_date_ms || a->as_work_account || !dsdn_rent_renews(follower_state(&a->follower))) return;
+    const struct dsdn_rent_view view = client_rent_view(a, a->key.public_key);
+    /* Without renewal only writes move the date, and they say so themselves. */
+    a->marked_date_ms = dsdn_renewal_of(&view).turned_off ? UINT64_MAX : client_funds(a).deletion_ms;
+}
+
+void client_funds_tell(struct dsdn *a)
+{
+    char before[REPORT_DATE_LEN], after[REPORT_DATE_LEN];
+    uint64_t before_ms = a->marked_date_ms;
+    a->marked_date_ms = 0;
+    if (!before_ms || before_ms == UINT64_MAX || !a->connected) return;
+    uint64_t after_ms = client_funds(a).deletion_ms;
+    uint64_t lost_ms = dsdn_capped_sub(before_ms, after_ms),
+             left_ms = dsdn_capped_sub(after_ms, agent_now(a));
+    if (lost_ms < DSDN_DAY_MS || left_ms > TOLD_DAYS * DSDN_DAY_MS) return;
+    report_date(a->words, before_ms, before);
+    report_date(a->words, after_ms, after);
+    if (left_ms < WARNED_DAYS * DSDN_DAY_MS && lost_ms > (left_ms + lost_ms) / WARNED_SHARE)
+        agent_warn(a,
+                   TR(a, "warning: your data is now deleted earlier: on %s instead of %s.  See `dsdn rent`"),
+                   after, before);
+    else
+        agent_info(a, TR(a, "your balance now keeps your data until %s instead of %s"), after, before);
+}

@@ -1,0 +1,140 @@
+#include "sinks/files/renewal.h"
+
+#include "roles/amount.h"
+#include "roles/chain/queries.h"
+
+#include <sys/param.h>
+
+enum {
+    DAY_S = 86400,
+    SECONDS_MAX = 1 << 29,   /* 17 years; a later date is extrapolated */
+    DRAWS_SPAN_MIN_DAYS = 7, /* one busy day is not taken for the usual rate */
+    LATE_SHARE = 28,         /* a renewal may be late by this part of a period, and then takes more */
+};
+
+/* ---- payer and limit ---- */
+
+struct dsdn_renewal dsdn_renewal_of(const struct dsdn_rent_view *view)
+{
+    uint32_t row = dsdn_rent_renews(view->state) ? dsdn_lease_find(view->state, view->owner) : DSDN_NO_ROW;
+    if (row == DSDN_NO_ROW) return (struct dsdn_renewal){.on = false};
+    const struct dsdn_row_lease *lease = dsdn_lease_at(view->state, row);
+    if (dsdn_zero32(lease->payer)) return (struct dsdn_renewal){.turned_off = lease->drawn_ms != 0};
+    struct dsdn_renewal r = {.on = true, .limited = dsdn_lease_sponsored(lease), .limit = lease->limit};
+    memcpy(r.payer, lease->payer, 32);
+    r.drawn_for_ms = dsdn_capped_sub(view->now_ms, lease->drawn_ms);
+    r.drawn = r.drawn_for_ms < DSDN_LIMIT_PERIOD_MS ? lease->drawn : 0;
+    return r;
+}
+
+uint64_t dsdn_renewal_available(const struct dsdn_rent_view *view)
+{
+    const struct dsdn_renewal r = dsdn_renewal_of(view);
+    return r.on ? dsdn_payer_available(view->state, r.payer, view->now_ms) : 0;
+}
+
+uint64_t dsdn_renewal_drawable(const struct dsdn_rent_view *view)
+{
+    const struct dsdn_renewal r = dsdn_renewal_of(view);
+    return r.limited ? MIN(dsdn_renewal_available(view), dsdn_capped_sub(r.limit, r.drawn)) : 0;
+}
+
+static struct dsdn_lease_now lease_of(const struct dsdn_rent_view *view)
+{
+    struct dsdn_lease_now lease;
+    (void)dsdn_rent_lease(view->state, view->owner, view->now_ms, &lease);
+    return lease;
+}
+
+uint64_t dsdn_renewal_monthly_rent(const struct dsdn_rent_view *view, uint64_t bytes)
+{
+    return dsdn_rent_cost(view->state, dsdn_capped_add(lease_of(view).declared, bytes),
+                          DSDN_LIMIT_PERIOD_MS / 1000);
+}
+
+uint64_t dsdn_renewal_limit_percent(const struct dsdn_rent_view *view)
+{
+    const struct dsdn_renewal r = dsdn_renewal_of(view);
+    return r.limited
+               ? dsdn_capped_mul(MAX(r.drawn, dsdn_renewal_monthly_rent(view, 0)), 100) / MAX(r.limit, 1)
+               : 0;
+}
+
+uint64_t dsdn_renewal_drawn_fees(const struct dsdn_rent_view *view)
+{
+    const struct dsdn_renewal r = dsdn_renewal_of(view);
+    if (!r.drawn) return 0;
+    const struct dsdn_lease_now lease = lease_of(view);
+    uint64_t rent = dsdn_rent_cost(view->state, lease.declared, r.drawn_for_ms / 1000);
+    uint64_t unspent = lease.left + dsdn_chain_spendable(view->state, view->owner, view->now_ms);
+    return dsdn_mul_div(dsdn_capped_sub(r.drawn, dsdn_capped_add(rent, unspent)), DSDN_DAY_MS,
+                        MAX(r.drawn_for_ms, DRAWS_SPAN_MIN_DAYS * DSDN_DAY_MS));
+}
+
+/* ---- the date ----
+ * A lease takes the rent of a whole review period whenever its paid time is over.  So it lasts for a time if,
+ * at its last renewal before then, the other leases have left enough.  Times are seconds from now. */
+
+static uint64_t period_of(const struct dsdn_state *s)
+{
+    return MAX(dsdn_whole(DSDN_SETTING(s, rent_review_ms)) / 1000, 1);
+}
+
+/* The last renewal up to a time at which the lease needs one.  A price rise shifts the renewals, so then it
+ * may be at that time. */
+static uint64_t last_renewal(const struct dsdn_rent_view *view, uint64_t seconds)
+{
+    const struct dsdn_lease_now lease = lease_of(view);
+    uint64_t first = dsdn_capped_sub(lease.arrears_ms, view->now_ms) / 1000;
+    bool regular = !lease.debt && lease.bytes == lease.declared && first <= seconds &&
+                   dsdn_rent_forecast(view, lease.bytes, SECONDS_MAX) ==
+                       dsdn_rent_cost(view->state, lease.bytes, SECONDS_MAX);
+    return regular ? seconds - (seconds - first) % period_of(view->state) : seconds;
+}
+
+static uint64_t taken_by_others(const struct dsdn_rent_view *view, const struct dsdn_rent_pool *pool,
+                                uint64_t seconds)
+{
+    const struct dsdn_renewal own = dsdn_renewal_of(view);
+    struct dsdn_rent_view other = *view;
+    uint64_t period = period_of(view->state);
+    uint64_t taken = dsdn_capped_mul(pool->fees_per_day, seconds / DAY_S);
+    for (size_t i = 0; i < pool->owner_cnt; i++) {
+        other.owner = pool->owners + 32 * i;
+        const struct dsdn_renewal theirs = dsdn_renewal_of(&other);
+        if (dsdn_equal32(other.owner, view->owner) || !dsdn_equal32(theirs.payer, own.payer) ||
+            !lease_of(&other).declared || !dsdn_rent_needed(&other, 0, seconds))
+            continue;
+        taken = dsdn_capped_add(
+            taken, dsdn_rent_needed(&other, 0, last_renewal(&other, seconds) + period + period / LATE_SHARE));
+    }
+    return taken;
+}
+
+/* What the payer must have now, so that the lease lasts that long. */
+static uint64_t balance_needed(const struct dsdn_rent_view *view, const struct dsdn_rent_pool *pool,
+                               uint64_t seconds)
+{
+    uint64_t own = dsdn_rent_needed(view, 0, seconds);
+    if (!own) return 0;
+    return dsdn_capped_add(
+        own, taken_by_others(view, pool, last_renewal(view, seconds) + period_of(view->state) / LATE_SHARE));
+}
+
+uint64_t dsdn_renewal_until(const struct dsdn_rent_view *view, const struct dsdn_rent_pool *pool)
+{
+    uint64_t available = dsdn_renewal_available(view), covered = 0, uncovered = SECONDS_MAX;
+    if (!dsdn_renewal_of(view).on || balance_needed(view, pool, 0) > available) return 0;
+    if (balance_needed(view, pool, SECONDS_MAX) <= available) {
+        uint64_t own = dsdn_rent_forecast(view, lease_of(view).declared, SECONDS_MAX);
+        uint64_t all = dsdn_capped_add(own, taken_by_others(view, pool, SECONDS_MAX));
+        uint64_t until_ms =
+            dsdn_rent_paid_until(view, 0, all ? dsdn_mul_div(available, own, all) : available);
+        return MAX(until_ms, view->now_ms + SECONDS_MAX * UINT64_C(1000));
+    }
+    while (covered + 1 < uncovered) {
+        uint64_t middle = (covered + uncovered) / 2;
+        *(balance_needed(view, pool, middle) > available ? &uncovered : &covered) = middle;
+    }
+    return (view->now_ms / 1000 + covered) * 1000;
+}

@@ -1,0 +1,42 @@
+/* renewal.h: leases that renew from their payer's account (docs/how-to/pay-rent.md).  No I/O.  Amounts are
+ * base units. */
+#ifndef DSDN_SINKS_FILES_RENEWAL_H
+#define DSDN_SINKS_FILES_RENEWAL_H
+
+#include "sinks/files/outlook.h"
+
+enum { DSDN_LIMIT_WARN_PERCENT = 80 };
+
+struct dsdn_renewal {
+    bool on;         /* the lease has a payer */
+    bool turned_off; /* it has none, because somebody chose so */
+    bool limited;    /* the payer is not the owner, so the members after `payer` apply */
+    uint8_t payer[32];
+    uint64_t limit;
+    uint64_t drawn, drawn_for_ms; /* in the current period of the limit, and its age */
+};
+struct dsdn_renewal dsdn_renewal_of(const struct dsdn_rent_view *view);
+
+/* What the rules would take from the payer's account at most, and what the owner may draw of that now. */
+uint64_t dsdn_renewal_available(const struct dsdn_rent_view *view);
+uint64_t dsdn_renewal_drawable(const struct dsdn_rent_view *view);
+
+/* The rent that is compared with the limit once `bytes` more are declared. */
+uint64_t dsdn_renewal_monthly_rent(const struct dsdn_rent_view *view, uint64_t bytes);
+/* That rent or the draws, whichever is higher, in percent of the limit; 0 without one. */
+uint64_t dsdn_renewal_limit_percent(const struct dsdn_rent_view *view);
+/* What the owner has recently drawn and spent in a day, beyond its rent. */
+uint64_t dsdn_renewal_drawn_fees(const struct dsdn_rent_view *view);
+
+/* What else an account pays for. */
+struct dsdn_rent_pool {
+    const uint8_t *owners; /* 32 bytes each; those whose leases have another payer are ignored */
+    uint32_t owner_cnt;
+    uint64_t fees_per_day;
+};
+
+/* When the lease falls into arrears that its payer cannot pay; UINT64_MAX: never.  0: it has no payer, or is
+ * in such arrears. */
+uint64_t dsdn_renewal_until(const struct dsdn_rent_view *view, const struct dsdn_rent_pool *pool);
+
+#endif

@@ -1,0 +1,175 @@
+/* link: --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep --wrap=dsdn_engine_apply --wrap=follower_open
+ --wrap=follower_close
+ --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status
+ --wrap=dsdn_follow_sync
+ --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
+ --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end
+ */
+/* Automatic renewal and the one date, against what the reducers then do.  A copy of a small file costs one
+ * base unit a second. */
+#include "tests/support/client_rig.h"
+
+#include "client/funds.h"
+#include "client/renewal.h"
+#include "client/rent.h"
+#include "client/space.h"
+#include "sinks/files/renewal.h"
+
+enum { DAY_S = 86400, COPIES = 3, DAILY_RENT = DAY_S * COPIES, SPACE = CAROL };
+
+/* BOB has a file, and his space 0 has three.  Neither lease has a payer. */
+static void open_with_files(uint8_t version)
+{
+    static struct file file;
+    rig_begin();
+    rent_open(&chain, (struct chain_options){.version = version});
+    chain_set(&chain, "clock_step_ms", NEVER_LATE);
+    chain_set(&chain, "liveness_timeout_ms", NEVER_LATE);
+    chain_set(&chain, "storage_price", PRICE);
+    rig_become(BOB);
+    bucket_space_key(&chain.keys[BOB], 0, &chain.keys[SPACE]);
+    rig_transfer(ALICE, rig_key(SPACE), TOKEN);
+    gives(OK, rent_pay(&chain, ALICE, BOB, 20 * DAILY_RENT));
+    gives(OK, rent_pay(&chain, ALICE, SPACE, 3 * 31 * DAILY_RENT));
+    for (uint32_t i = 0; i < 4; i++) file_store(&chain, &file, i ? SPACE : BOB, i + 1, COPIES);
+}
+
+static struct dsdn_funds funds(void)
+{
+    struct dsdn_funds f = {.struct_size = sizeof f};
+    succeeds(dsdn_get_funds(rig.client, &f, no_error()));
+    return f;
+}
+
+static const struct dsdn_row_lease *lease_of(int person)
+{
+    return dsdn_lease_at(rig_state(), dsdn_lease_find(rig_state(), rig_key(person)));
+}
+
+static void leave_for_rent(uint64_t units)
+{
+    rig_transfer(BOB, rig_key(ALICE), chain_balance(&chain, BOB) - 2 * TOKEN - units);
+    rig_transfer(BOB, rig_key(ALICE), chain_balance(&chain, BOB) - TOKEN - units);
+}
+
+static void a_write_sets_every_payer_once(void **unused)
+{
+    (void)unused;
+    open_with_files(6);
+    assert_false(funds().renews);
+    succeeds(dsdn_pay_rent(rig.client, NULL, 1, no_error()));
+    assert_int_equal(rig.submitted_cnt, 1);
+    assert_memory_equal(lease_of(BOB)->payer, rig_key(BOB), 32);
+    assert_memory_equal(lease_of(SPACE)->payer, rig_key(BOB), 32);
+    assert_int_equal(lease_of(SPACE)->limit, 1000 * TOKEN);
+    assert_has(rig.notices, "[warning] the rent of your files now renews");
+    assert_has(rig.notices, "[warning] the rent of space 0 now renews");
+    assert_true(funds().renews);
+    uint64_t all = chain_balance(&chain, BOB) + chain_balance(&chain, SPACE) + lease_of(BOB)->funds +
+                   lease_of(SPACE)->funds;
+    assert_in_range(funds().total, all - DAILY_RENT / 24, all);
+
+    *rig.notices = 0;
+    succeeds(dsdn_pay_rent(rig.client, NULL, 1, no_error()));
+    assert_string_equal(rig.notices, "");
+}
+
+static void renewal_stays_off_until_it_is_turned_on(void **unused)
+{
+    (void)unused;
+    open_with_files(6);
+    succeeds(dsdn_set_renewal(rig.client, true, no_error()));
+    for (int i = 0; i < 2; i++) succeeds(dsdn_set_renewal(rig.client, false, no_error()));
+    assert_has(rig.notices, "[warning] warning: your data is now deleted earlier");
+    succeeds(dsdn_pay_rent(rig.client, NULL, 1, no_error()));
+    assert_true(dsdn_zero32(lease_of(BOB)->payer) && dsdn_zero32(lease_of(SPACE)->payer));
+    assert_in_range(funds().deletion_ms - chain.time_ms, 19 * DAY_MS, 21 * DAY_MS);
+    succeeds(dsdn_set_renewal(rig.client, true, no_error()));
+    assert_true(funds().renews);
+}
+
+static void an_older_network_has_no_renewal(void **unused)
+{
+    (void)unused;
+    open_with_files(5);
+    succeeds(dsdn_pay_rent(rig.client, NULL, 1, no_error()));
+    assert_string_equal(rig.notices, "");
+    fails(USAGE, "from a timer", dsdn_set_renewal(rig.client, true, no_error()));
+}
+
+static void the_first_lease_ends_on_the_date(void **unused)
+{
+    for (uint64_t days = 0; days < 330; days += 47) {
+        if (days) rig_end(unused);
+        open_with_files(6);
+        succeeds(dsdn_set_renewal(rig.client, true, no_error()));
+        leave_for_rent(days * DAILY_RENT);
+        uint64_t date_ms = funds().deletion_ms;
+        while (!lease_of(BOB)->over && !lease_of(SPACE)->over) rig_pass(6 * HOUR_MS);
+        assert_in_range(chain.time_ms, date_ms, date_ms + 4 * DAY_MS);
+    }
+}
+
+static void a_transfer_that_brings_the_date_closer_says_so(void **unused)
+{
+    (void)unused;
+    open_with_files(6);
+    succeeds(dsdn_set_renewal(rig.client, true, no_error()));
+    leave_for_rent(10 * TOKEN);
+    succeeds(dsdn_transfer_tokens(rig.client, rig_key(ALICE), TOKEN / 2, NULL, no_error()));
+    assert_has(rig.notices, "your balance now keeps your data until");
+    assert_lacks(rig.notices, "[warning]");
+    succeeds(dsdn_transfer_tokens(rig.client, rig_key(ALICE), 5 * TOKEN, NULL, no_error()));
+    assert_has(rig.notices, "[warning] warning: your data is now deleted earlier");
+}
+
+static void fees_count_once_they_recur(void **unused)
+{
+    (void)unused;
+    open_with_files(6);
+    succeeds(dsdn_set_renewal(rig.client, true, no_error()));
+    leave_for_rent(100 * TOKEN);
+    client_fees_note(rig.client, 50 * TOKEN);
+    assert_int_equal(funds().fees_per_day, 0);
+    for (int day = 0; day < 3; day++) {
+        rig_pass(DAY_MS);
+        client_fees_note(rig.client, TOKEN);
+    }
+    assert_int_equal(funds().fees_per_day, TOKEN);
+    assert_in_range(funds().deletion_ms - chain.time_ms, 100 * DAY_MS, 135 * DAY_MS);
+    rig_pass(30 * DAY_MS);
+    assert_int_equal(funds().fees_per_day, 0);
+}
+
+static void a_limit_is_warned_of_and_raised_for_own_data(void **unused)
+{
+    enum { MONTHLY_RENT = 3 * 30 * DAILY_RENT };
+    (void)unused;
+    open_with_files(6);
+    succeeds(agent_begin(rig.client, AGENT_WRITES, no_error()));
+    succeeds(client_renewal_set_limit(rig.client, 0, MONTHLY_RENT / 79 * 100, no_error()));
+    client_rent_warn(rig.client);
+    assert_lacks(rig.notices, "its limit");
+    succeeds(client_renewal_set_limit(rig.client, 0, MONTHLY_RENT / 81 * 100, no_error()));
+    client_rent_warn(rig.client);
+    assert_has(rig.notices, "space 0 is near or at its limit");
+    const struct renewal_write write = {.owner = &chain.keys[SPACE], .bytes = lease_of(SPACE)->declared};
+    succeeds(client_renewal_send(rig.client, &write, no_error()));
+    assert_int_equal(lease_of(SPACE)->limit, 4 * MONTHLY_RENT);
+}
+
+#define TEST(name) cmocka_unit_test_teardown(name, rig_end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_write_sets_every_payer_once),
+        TEST(renewal_stays_off_until_it_is_turned_on),
+        TEST(an_older_network_has_no_renewal),
+        TEST(the_first_lease_ends_on_the_date),
+        TEST(a_transfer_that_brings_the_date_closer_says_so),
+        TEST(fees_count_once_they_recur),
+        TEST(a_limit_is_warned_of_and_raised_for_own_data),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

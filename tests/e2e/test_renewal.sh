@@ -1,0 +1,64 @@
+#!/bin/bash
+# Rent that renews itself, with the prices of a public network: payers, the date, and a gateway that draws within its limit.
+# usage: test_renewal.sh DIRECTORY with the programs
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+bin=$(realpath "$1")
+tests=$(realpath "$(dirname "$0")/..")
+run=$tests/../scripts/dev-run.sh
+work=$(in_memory)
+export LC_ALL=C DSDN_BLOCK_MS=100 DSDN_PORTS=$port_range DSDN_BIN=$bin PATH=$bin:$PATH DSDN_DEV=$work/dev DSDN_HOME=$work/dev/user
+trap '"$run" stop; clean_up' EXIT
+cd "$work" || exit 1
+after_failure() { exit 1; }
+
+prices="storage_price=66666666 row_fee=1000000 row_deposit=1000000 gas_price_min=8 rent_grace_ms=2592000000 rent_review_ms=2419200000"
+DSDN_PROTOCOL=6.0.0 DSDN_S3=1 DSDN_PARAMETERS="$no_missed_challenges $no_storage_receipts $prices" "$run" start >started 2>err || { cat err; exit 1; }
+
+holds() { dsdn rent --json "${@:2}" 2>/dev/null | jq -e ".details | $1" >/dev/null; }
+expect() { holds "$@" || fail "not $1: $(dsdn rent "${@:2}" 2>&1)"; }
+mkdir album
+head -c 8M /dev/urandom >album/film
+
+# ---- a new user ----
+user=(--key user.key)
+ends 0 dsdn transfer "$(dsdn key user.key)" 10
+ends 0 dsdn upload album/film "${user[@]}" --quiet
+says "the rent of your files now renews" err
+ends 0 dsdn sync album dsdn://album "${user[@]}"
+says "the rent of space 0 now renews" err
+expect '.funds | .renews and .deletion_ms / 1000 > now + 5 * 365 * 86400' "${user[@]}"
+ends 0 dsdn bucket withdraw all "${user[@]}"
+ends 0 dsdn transfer "$(dsdn key other.key)" 8 "${user[@]}" --quiet
+says "your data is now deleted earlier" err
+ends 0 dsdn rent auto off "${user[@]}"
+ends 0 dsdn bucket create more --space 1 "${user[@]}"
+expect '(.funds.renews | not) and (.spaces | length == 2 and all(.limit == null))' "${user[@]}"
+refuses 1 "needs \`on\` or \`off\`" dsdn rent auto
+
+# ---- a gateway ----
+# shellcheck source=/dev/null
+. dev/s3.env
+put() { # PATH OPTION...
+    curl --fail-with-body -sS --noproxy '*' --aws-sigv4 aws:amz:us-east-1:s3 --user "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" \
+        -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' -X PUT "$AWS_ENDPOINT_URL/$1" "${@:2}" >answer 2>&1
+}
+commits() { put "shop/$1" -T album/film -H 'If-None-Match: *'; } # a conditional write waits for the log
+ends 0 dsdn bucket withdraw all
+ends 0 dsdn bucket fund 0.02
+await put shop || fail "no bucket: $(<answer)"
+commits first || fail "the gateway has not drawn for a commit: $(<answer)"
+await holds '.spaces[0] | (.drawn | tonumber) > 0 and .bytes > 24000000' || fail "nothing was drawn: $(dsdn rent)"
+
+ends 0 dsdn rent limit 0.02
+says "near or at its limit" err
+has_seen_limit() { curl -s --noproxy '*' "$AWS_ENDPOINT_URL/metrics" | grep -q '^dsdn_s3_limit_used_percent [0-9]\{3\}'; }
+await has_seen_limit || fail "the gateway does not report its limit"
+commits second && fail "the gateway has exceeded its limit"
+says "dsdn rent limit" answer
+ends 0 dsdn sync album dsdn://album
+says "raised the limit of space 0" err
+ends 0 dsdn rent limit 100
+await commits second || fail "the gateway still refuses: $(<answer)"
+exit $failed
