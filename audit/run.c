@@ -1,6 +1,7 @@
 /* run.c: replaying a span and checking it. */
 #include "audit/run.h"
 
+#include "audit/fixture/input.h"
 #include "log/hash.h"
 #include "roles/dsdn.h"
 #include "roles/neutral/neutral.h"
@@ -300,7 +301,7 @@ void run_choose_checks(struct run *run, const struct dsdn_catalogue *catalogue)
 {
     const struct audit_options *o = run->options;
     run->conditions.changes = run->picture && catalogue_has(catalogue, CATALOGUE_STORAGE);
-    run->attesting = (o->verify || o->root_every || o->trusted_validators) &&
+    run->attesting = (o->verify || o->root_every || o->trusted_validators) && !input_is_partial(&run->input) &&
                      dsdn_event_named(catalogue->events, "checkpoint_declared") >= 0;
 }
 

@@ -1,5 +1,6 @@
 #include "audit/session.h"
 
+#include "audit/fixture/input.h"
 #include "log/suggest.h"
 #include "log/typed.h"
 #include "statemachine/row_json.h"
@@ -121,6 +122,8 @@ int session_begin(struct session *s, struct input *input, const struct condition
     if (latest < input->source->first) latest = input->source->first; /* genesis does not lead there */
     if (checkpoint)
         rc = begin_checkpoint(s, &options, conditions->jobs, checkpoint, error);
+    else if (input_has_state(input))
+        rc = begin_checkpoint(s, &options, conditions->jobs, DSDN_FILE_IN(input->name, DSDN_EXTRACTED_STATE), error);
     else if ((rc = begin_nearest(s, &options, conditions->jobs, latest)) == DSDN_E_NO_SPACE)
         dsdn_fail(error, rc, "no room for a checkpoint's state in the state directory");
     else if (rc)

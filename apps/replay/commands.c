@@ -178,10 +178,15 @@ const struct cli_command replay_commands[] = {
      "columns in declared order, joined by `/`, with ids in hex and strings percent-encoded.",
      .run = command_audit},
     {"fixture", COMMAND_FIXTURE, 2, CLI_ARGUMENTS_MAX,
-     "fixture check DIR...\nfixture record DIR...\nfixture bless DIR...\nfixture minimize DIR...",
-     "Runs replay tests: folders with a story.txt.  `check` plays every story in DIR and its subfolders and compares\n"
-     "the result with expect.txt.  `record` creates expect.txt, and `bless` replaces it after an intended change.\n"
-     "`minimize` prints the smallest story that fails in the same way.",
+     "fixture check DIR... [--junit FILE]\nfixture record DIR...\nfixture bless DIR...\nfixture coverage DIR...\n"
+     "fixture extract SOURCE --from seq:N --to seq:N [--where EXPR] -o DIR\nfixture minimize DIR... [-o DIR]",
+     "Runs replay tests: folders with a story.txt.\n"
+     "  check     plays every story in DIR and its subfolders, and compares the result with expect.txt\n"
+     "  record    creates expect.txt; `bless` replaces it after an intended change\n"
+     "  coverage  lists the events, outcomes and precondition codes that no story covers\n"
+     "  extract   turns a range of any log into a test\n"
+     "  minimize  shrinks an extracted test in place to what its `expect` lines or chosen events need;\n"
+     "            for any other story, prints the smallest story that fails in the same way",
      .run = command_fixture},
     {"explain", COMMAND_EXPLAIN, 0, 1, "explain [NAME]",
      "Explains an error, outcome, code, event, table or parameter.  Without a name, lists the errors,\n"

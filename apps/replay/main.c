@@ -152,7 +152,7 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
         rc = keep_checkpoint(o, error);
     if (!rc && command->bit & (COMMAND_CHECKPOINT | COMMAND_SNAPSHOT) && strcmp(arguments->items[0], "create") != 0)
         rc = dsdn_typed_keep(&arguments->items[1], UINT64_MAX - 1, error);
-    else if (!rc && o->output)
+    else if (!rc && o->output && command->bit != COMMAND_FIXTURE) /* that creates missing folders */
         rc = output_check(o->output, error);
     o->arguments = list_of(arguments->items, arguments->cnt);
     return rc || !o->state ? rc : output_check_state(o->state, error);
@@ -165,6 +165,10 @@ static const struct cli_scope scopes[] = {{COMMAND_CHECKPOINT, "--at --from --ou
                                           {COMMAND_SHARD, "--workers --json --roles --expect-root --max-errors --require --verbose", "merge", NULL},
                                           {COMMAND_SHARD, "--source --jobs --progress --state-dir", "run merge", NULL},
                                           {COMMAND_SHARD, "--force", "plan run", NULL},
+                                          {COMMAND_FIXTURE, "--from --to --where --jobs --progress --state --state-dir --genesis", "extract", NULL},
+                                          {COMMAND_FIXTURE, "--trusted-header --trusted-state --ca-file --token-file --witness --mirror --timeout", "extract", NULL},
+                                          {COMMAND_FIXTURE, "--output --force", "extract minimize", NULL},
+                                          {COMMAND_FIXTURE, "--junit", "check", NULL},
                                           {.options = NULL}};
 
 static const struct cli_summary overview[] = {
@@ -194,7 +198,7 @@ static const struct cli_summary overview[] = {
     {"checkpoint", "Create, import or list checkpoints of the state"},
     {"snapshot", "List checkpoints, or check every row of one"},
     {"generate", "Generate a log of random, realistic events"},
-    {"fixture", "Check, record or minimize replay tests"},
+    {"fixture", "Check replay tests, or extract one from a log"},
     {NULL, NULL}};
 
 static const struct cli cli = {

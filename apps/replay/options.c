@@ -7,7 +7,7 @@
 #define READING                                                                                              \
     (COMMAND_REPLAY | COMMAND_EXPORT | COMMAND_INSPECT | COMMAND_CHECKPOINT | COMMAND_PROVE |                \
      COMMAND_QUERY | COMMAND_WHY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_REPORT |         \
-     COMMAND_SERVE | COMMAND_AUDIT)
+     COMMAND_SERVE | COMMAND_AUDIT | COMMAND_FIXTURE)
 #define STATEFUL                                                                                             \
     (COMMAND_REPLAY | COMMAND_INSPECT | COMMAND_CHECKPOINT | COMMAND_PROVE | COMMAND_QUERY | COMMAND_WHY |   \
      COMMAND_REPORT | COMMAND_AUDIT)
@@ -39,14 +39,14 @@ const struct cli_option replay_options[] = {
     {"hashes", 0, CLI_FLAG, NULL, AT(audit.hashes), 0, 0, COMMAND_REPLAY, NULL, NULL,
      "also check body hashes and compute event ids, but skip signatures", NULL},
     {"from", 0, CLI_TEXT, "PLACE", AT(audit.from), 0, 0,
-     COMMAND_REPORT | COMMAND_REPLAY | COMMAND_INSPECT | COMMAND_AUDIT | COMMAND_EXPORT, NULL, NULL,
+     COMMAND_REPORT | COMMAND_REPLAY | COMMAND_INSPECT | COMMAND_AUDIT | COMMAND_EXPORT | COMMAND_FIXTURE, NULL, NULL,
      "start at genesis, seq:N, height:N or checkpoint:FILE", NULL},
     {"from", 0, CLI_READ, "checkpoint:FILE", 0, 0, 0,
      COMMAND_CHECKPOINT | COMMAND_PROVE | COMMAND_QUERY | COMMAND_WHY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_SERVE,
      NULL, NULL, "start from this state, which is trusted", read_checkpoint},
     {"to", 0, CLI_TEXT, "PLACE", AT(audit.to), 0, 0,
      COMMAND_REPORT | COMMAND_REPLAY | COMMAND_EXPORT | COMMAND_INSPECT | COMMAND_DIFF | COMMAND_BISECT |
-         COMMAND_WHATIF | COMMAND_RECORD | COMMAND_COSIGN | COMMAND_CAPSULE,
+         COMMAND_WHATIF | COMMAND_RECORD | COMMAND_COSIGN | COMMAND_CAPSULE | COMMAND_FIXTURE,
      NULL, NULL, "stop after seq:N, height:N or time:T (ISO 8601 or ms); record takes only height:N",
      NULL},
     {"to", 0, CLI_TEXT, "height:N", AT(audit.to), 0, 0, COMMAND_SHARD, NULL, NULL,
@@ -118,7 +118,7 @@ const struct cli_option replay_options[] = {
      "with --verify: re-execute the workloads in the range and compare their results", NULL},
     {"objects", 0, CLI_TEXT, "DIR", AT(audit.objects), 0, 0, COMMAND_REPLAY, NULL, "DIR",
      "for --reexecute: directory with the modules, inputs and stores, under any names", NULL},
-    {"jobs", 'j', CLI_NUMBER, "N", AT(audit.jobs), 1, JOBS_MAX, COMMAND_SHARD | STATEFUL | COMMAND_COSIGN | COMMAND_CAPSULE, NULL, NULL,
+    {"jobs", 'j', CLI_NUMBER, "N", AT(audit.jobs), 1, JOBS_MAX, COMMAND_SHARD | STATEFUL | COMMAND_COSIGN | COMMAND_CAPSULE | COMMAND_FIXTURE, NULL, NULL,
      "number of threads (default: one per processor)", NULL},
     {"max-errors", 0, CLI_NUMBER, "N", AT(audit.max_errors), 1, 1000000, COMMAND_SHARD | COMMAND_REPORT | COMMAND_REPLAY, NULL,
      NULL, "stop after N errors (default 1)", NULL},
@@ -178,6 +178,11 @@ const struct cli_option replay_options[] = {
      "WASI: where the clock starts, in seconds since 1970 (default: 2026-01-01)", NULL},
     {"reserve", 0, CLI_NUMBER, "MIB", AT(audit.wasi.reserve_mb), 1, 63, COMMAND_EXEC, NULL, NULL,
      "WASI: the part of the 64 MiB of memory that holds /tmp and the names of files (default 4)", NULL},
+    {"junit", 0, CLI_TEXT, "FILE", AT(junit), 0, 0, COMMAND_FIXTURE, NULL, "FILE", "check: also write the results as JUnit XML", NULL},
+    {"where", 0, CLI_TEXT, "EXPR", AT(audit.where), 0, 0, COMMAND_FIXTURE, NULL, NULL,
+     "extract: the story is about the events that match EXPR, as in `inspect`", NULL},
+    {"output", 'o', CLI_TEXT, "DIR", AT(audit.output), 0, 0, COMMAND_FIXTURE, NULL, "DIR", "extract, minimize: folder for the new fixture", NULL},
+    {"force", 0, CLI_FLAG, NULL, AT(audit.force), 0, 0, COMMAND_FIXTURE, NULL, NULL, "replace a fixture in that folder", NULL},
     {"listen", 0, CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, COMMAND_SERVE, NULL, NULL,
      "address to listen on (default 127.0.0.1:45832); port 0 picks a free port", NULL},
     {"where", 0, CLI_TEXT, "EXPR", AT(audit.where), 0, 0, COMMAND_INSPECT, NULL, NULL,
@@ -235,7 +240,7 @@ const struct cli_option replay_options[] = {
      NULL, NULL, "print one JSON object on standard output", NULL},
     {"json", 0, CLI_FLAG, NULL, AT(audit.json), 0, 0, LISTING, NULL, NULL, "the same as --format json", NULL},
     {"json", 0, CLI_FLAG, NULL, AT(audit.json), 0, 0, COMMAND_PROVE, NULL, NULL, "print JSON, which is also the default", NULL},
-    {"progress", 0, CLI_TEXT, "WHEN", AT(progress), 0, 0, COMMAND_SHARD | LONG, NULL, "auto always never",
+    {"progress", 0, CLI_TEXT, "WHEN", AT(progress), 0, 0, COMMAND_SHARD | LONG | COMMAND_FIXTURE, NULL, "auto always never",
      "show progress: auto (default: a bar on a terminal, otherwise a line every 30 s), always or never", NULL},
     {"verbose", 'v', CLI_FLAG, NULL, AT(audit.verbose), 0, 0, COMMAND_SHARD | COMMAND_REPLAY, NULL, NULL,
      "also print every rejection reason, the root of each role and the other hashes", NULL},

@@ -76,10 +76,25 @@ static void check_unchanged(struct check *c, const char *name, dsdn_outcome outc
     }
 }
 
+/* Fees reserve rows for paying the sequencer, even in an empty batch.  A step that writes all those tables is taken to do that. */
+static void declare_fee_tables(struct check *c)
+{
+    const struct dsdn_state *s = &c->e->state;
+    uint32_t rows[DSDN_STATE_TABLES_MAX] = {0};
+    bool written[DSDN_STATE_TABLES_MAX] = {0};
+    if (!c->e->catalogue->fees || dsdn_head(s)->version < DSDN_PROTOCOL(3, 0, 0)) return;
+    c->e->catalogue->fees->rows(s, 0, 0, rows);
+    for (uint32_t i = c->first; i < s->old_cnt; i++) written[s->old_values[i].table] = true;
+    for (uint32_t t = 0; t < s->table_cnt; t++)
+        if (rows[t] && !written[t]) return;
+    for (uint32_t t = 0; t < s->table_cnt; t++) c->declared[t] += rows[t];
+}
+
 static void check_event(struct check *c, const struct dsdn_step *step)
 {
     struct dsdn_op op = c->p->ops[step->number];
     const char *name = c->e->catalogue->events->events[op.event].name;
+    declare_fee_tables(c);
     if (step->outcome) check_unchanged(c, name, step->outcome);
     if (c->e->catalogue->reducers[op.event].prepare(&op, &c->e->state.hash_key, c->declared))
         check_inserts(c, "event", name, "INSERTS lines");
@@ -94,6 +109,7 @@ static void declare_fees(struct check *c)
 
 static void check_deadline(struct check *c, uint32_t kind)
 {
+    declare_fee_tables(c);
     if (c->after_event) declare_fees(c); /* the last direct bundle was accounted for within this step */
     for (const struct dsdn_deadline_kind *k = c->e->catalogue->deadlines; k && k->name; k++) {
         if (k->kind != kind) continue;

@@ -116,6 +116,7 @@ static const struct field fields[] = {
     PLAIN("seed", audit.wasi.seed),
     RANGE("time", audit.wasi.start_s, 1, 9000000000),
     RANGE("reserve", audit.wasi.reserve_mb, 1, 63),
+    PLAIN("junit", junit),
     PLAIN("listen", listen),
     PLAIN("where", audit.where),
     PLAIN("format", audit.format),
