@@ -89,6 +89,14 @@ function(dsdn_embed target file name)
   target_sources(${target} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/${name}.c)
 endfunction()
 
+# dsdn_loads_catalogues(PROGRAM...) lets the module of --catalogue call the engine in these programs.
+function(dsdn_loads_catalogues)
+  foreach(program ${ARGN})
+    target_link_options(${program} PRIVATE LINKER:--dynamic-list=${PROJECT_SOURCE_DIR}/cmake/module-symbols.list)
+  endforeach()
+endfunction()
+include(packaging/dsdn-catalogue.cmake)
+
 # One library a folder; these lines are the architecture (docs/explanation/architecture.md): a wrong arrow does not link.
 set(folders log statemachine roles)
 if(DSDN_REPLAY_ONLY)

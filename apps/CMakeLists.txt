@@ -25,11 +25,13 @@ program(dsdn-devnet devnet dsdn_adapters)
 program(dsdn-ingress ingress dsdn_service_gateway)
 if(TARGET dsdn_mirror)
   program(dsdn-mirror mirror dsdn_service_mirror)
+  dsdn_loads_catalogues(dsdn-mirror)
 endif()
 program(dsdn-node node dsdn_service_node)
 program(dsdn-replay replay dsdn_audit)
 program(dsdn-s3 s3 dsdn_service_s3)
 program(dsdn-validator validator dsdn_govern dsdn_service_validator)
+dsdn_loads_catalogues(dsdn dsdn-coordinator dsdn-replay)
 
 # The user's program has two more names.
 foreach(name dsdn-agent storage-cli)

@@ -126,6 +126,7 @@ static int check_rows(const struct audit_options *o, struct dsdn_checkpoint_info
     int rc = dsdn_checkpoint_genesis(&dsdn_io_system, path, found, &bytes, error);
     if (rc) return rc;
     rc = dsdn_genesis_decode(&genesis, bytes, found->genesis_len, error);
+    if (!rc) rc = catalogue_check(&genesis, error);
     if (!rc) rc = dsdn_checkpoint_restore(catalogue_of_genesis(&genesis), &restore, &dsdn_io_system, path, &engine, found, error);
     dsdn_engine_free(engine);
     dsdn_genesis_free(&genesis);
@@ -243,6 +244,7 @@ static int import(const struct audit_options *o, struct dsdn_error *error)
     if (rc) return rc;
     struct dsdn_view bytes = dsdn_store_genesis(store);
     rc = dsdn_genesis_decode(&genesis, bytes.bytes, bytes.len, error);
+    if (!rc) rc = catalogue_check(&genesis, error);
     struct dsdn_checkpoint_options restore = {.expect_root = o->expect_root ? expected : NULL,
                                               .verify = true,
                                               .threads = options_jobs(o) > 16 ? 16 : options_jobs(o)};

@@ -43,16 +43,10 @@ static bool named_earlier(const struct side *s, uint32_t place, uint32_t bundle,
     return false;
 }
 
-/* An event that nobody may say is not reduced, whatever it says.  Its place and its number stay. */
-static int leave_out(struct side *s, struct dsdn_error *error)
+/* The events keep their places and their numbers. */
+static void leave_out(struct side *s)
 {
     struct dsdn_prepared *p = &s->prepared;
-    const struct dsdn_event_table *events = s->input.catalogue->events;
-    uint16_t nobodys = 0;
-    while (nobodys < events->event_cnt && events->events[nobodys].author != DSDN_AUTHOR_NONE) nobodys++;
-    if (s->without_cnt && nobodys == events->event_cnt)
-        return dsdn_fail(error, DSDN_E_USAGE, "events of catalogue %s cannot be left out",
-                         s->input.catalogue->name);
     for (uint32_t i = 0; i < s->without_cnt; i++) {
         const struct event_place *w = &s->without[i];
         if (w->sequence != p->batch.header.sequence) continue;
@@ -61,10 +55,9 @@ static int leave_out(struct side *s, struct dsdn_error *error)
                 if (!event_place_has(w, w->sequence, b, e)) continue;
                 s->left_out += !named_earlier(s, i, b, e);
                 s->places_found |= 1u << i;
-                p->ops[p->bundles[b].first_op + e].event = nobodys;
+                p->ops[p->bundles[b].first_op + e].left_out = true;
             }
     }
-    return DSDN_OK;
 }
 
 /* ---- one side -------------------------------------------------------------------------------- */
@@ -120,7 +113,8 @@ int side_next(struct side *s, struct dsdn_error *error)
         rc = dsdn_prepare(&s->prepared, s->input.catalogue, dsdn_engine_seed(s->session.engine),
                           s->record.batch, s->record.len, error);
     if (rc) dsdn_error_at(error, s->record.file, s->record.offset);
-    return rc ? rc : leave_out(s, error);
+    if (!rc) leave_out(s);
+    return rc;
 }
 
 int side_apply(struct side *s, struct dsdn_error *error)

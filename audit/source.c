@@ -223,9 +223,10 @@ int input_open_watched(struct input *in, const char *argument, const struct audi
     *in = (struct input){.options = options, .name = argument, .fd = -1, .watcher = watcher};
     int rc = open_container(in, options, error);
     if (!rc) rc = open_genesis(in, options->genesis, error);
+    if (!rc && !in->catalogue) rc = catalogue_check(&in->genesis, error);
     if (!rc && !in->catalogue) in->catalogue = catalogue_of_genesis(&in->genesis);
     if (!rc) rc = check_known(in, error);
-    bool untouched = in->untouched;
+    bool untouched = in->untouched || rc == DSDN_E_CATALOGUE;
     if (rc) input_close(in);
     in->untouched = untouched;
     return rc;

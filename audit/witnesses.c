@@ -177,6 +177,7 @@ int witnesses_open(struct input *in, const struct audit_options *options, struct
     if (!rc)
         rc = dsdn_store_create(in->dir, &write, (struct dsdn_view){genesis.bytes, genesis.len}, genesis.hash, NULL, error);
     if (!rc) rc = dsdn_store_open(in->dir, &write, &r.store, NULL, error);
+    if (!rc) rc = catalogue_check(&genesis, error);
     if (!rc) rc = dsdn_engine_new(catalogue_of_genesis(&genesis), NULL, &r.engine, error);
     if (!rc) rc = dsdn_engine_genesis(r.engine, genesis.bytes, genesis.len, error);
     if (!rc) rc = read_all(&r, options->quiet, error);

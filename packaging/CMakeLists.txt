@@ -71,20 +71,21 @@ foreach(header ${headers})
   get_filename_component(folder ${header} DIRECTORY)
   install(FILES ${root}/${header} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/dsdn/${folder} COMPONENT development)
 endforeach()
+install(DIRECTORY ${PROJECT_BINARY_DIR}/include/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/dsdn COMPONENT development)
 install(DIRECTORY ${root}/docs/examples DESTINATION ${doc}/dsdn-dev COMPONENT development)
 install(FILES ${root}/LICENSE DESTINATION ${doc}/dsdn-dev RENAME copyright COMPONENT development)
 
 # find_package(dsdn): dsdn::roles, dsdn::statemachine and dsdn::log.
 set(cmake_dir ${CMAKE_INSTALL_LIBDIR}/cmake/dsdn)
-foreach(library log statemachine roles)
+foreach(library module log statemachine roles)
   set_target_properties(dsdn_${library} PROPERTIES EXPORT_NAME ${library})
 endforeach()
 set_target_properties(dsdn_build PROPERTIES EXPORT_NAME headers)
-install(TARGETS dsdn_build dsdn_log dsdn_statemachine dsdn_roles EXPORT dsdn ARCHIVE COMPONENT development
+install(TARGETS dsdn_build dsdn_module dsdn_log dsdn_statemachine dsdn_roles EXPORT dsdn ARCHIVE COMPONENT development
         INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/dsdn)
 install(EXPORT dsdn NAMESPACE dsdn:: FILE dsdn-targets.cmake DESTINATION ${cmake_dir} COMPONENT development)
 write_basic_package_version_file(dsdn-config-version.cmake COMPATIBILITY SameMajorVersion) # a release keeps what earlier ones installed
-install(FILES dsdn-config.cmake dsdn-stories.cmake stories.c ${CMAKE_CURRENT_BINARY_DIR}/dsdn-config-version.cmake DESTINATION ${cmake_dir}
+install(FILES dsdn-config.cmake dsdn-catalogue.cmake dsdn-stories.cmake stories.c ${CMAKE_CURRENT_BINARY_DIR}/dsdn-config-version.cmake DESTINATION ${cmake_dir}
         COMPONENT development)
 
 # pkg-config: paths are relative to dsdn.pc, so that an installation can be moved.

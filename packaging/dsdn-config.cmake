@@ -10,3 +10,4 @@ pkg_check_modules(LMDB REQUIRED QUIET IMPORTED_TARGET lmdb)
 include(${CMAKE_CURRENT_LIST_DIR}/dsdn-targets.cmake)
 include(${CMAKE_CURRENT_LIST_DIR}/dsdn-sdk-targets.cmake OPTIONAL) # it is installed with the programs
 include(${CMAKE_CURRENT_LIST_DIR}/dsdn-stories.cmake)
+include(${CMAKE_CURRENT_LIST_DIR}/dsdn-catalogue.cmake)

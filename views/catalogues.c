@@ -65,11 +65,18 @@ const struct dsdn_catalogue *catalogue_of_genesis(const struct dsdn_genesis *gen
     return catalogue_choose(catalogues, genesis)->catalogue;
 }
 
+/* Returns the row that ends the list if there is none. */
+static const struct catalogue_entry *first_loaded(void)
+{
+    const struct catalogue_entry *entry = catalogues;
+    while (entry->catalogue && !entry->module) entry++;
+    return entry;
+}
+
 int catalogue_check(const struct dsdn_genesis *genesis, struct dsdn_error *error)
 {
-    const struct catalogue_entry *chosen = catalogue_choose(catalogues, genesis), *loaded = catalogues;
+    const struct catalogue_entry *chosen = catalogue_choose(catalogues, genesis), *loaded = first_loaded();
     char name[DSDN_CATALOGUE_NAME_MAX + 2];
-    while (loaded->catalogue && !loaded->module) loaded++;
     bool missing = name_in(genesis->event.profile, name) && strcmp(name, chosen->catalogue->name) != 0;
     if (loaded->module && !chosen->module)
         return dsdn_fail(error, missing ? DSDN_E_CATALOGUE : DSDN_E_USAGE, "this log uses the catalogue %s, but --catalogue %s has %s",
@@ -82,6 +89,7 @@ int catalogue_check(const struct dsdn_genesis *genesis, struct dsdn_error *error
 
 const struct dsdn_catalogue *catalogue_of_proof(const uint8_t *proof, size_t len)
 {
+    if (first_loaded()->module) return first_loaded()->catalogue;
     if (len < PROOF_TABLE_AT + sizeof(uint16_t)) return catalogue_default();
     uint16_t id = dsdn_load16(proof + PROOF_TABLE_AT);
     for (const struct catalogue_entry *entry = catalogues; entry->catalogue; entry++)
@@ -96,7 +104,7 @@ const struct dsdn_catalogue *catalogue_of_story(const char *directory)
     dsdn_fixture_catalogue(directory, name);
     for (const struct catalogue_entry *entry = catalogues; entry->catalogue; entry++)
         if (strcmp(entry->catalogue->name, name) == 0) return entry->catalogue;
-    return catalogue_default();
+    return first_loaded()->module ? first_loaded()->catalogue : catalogue_default();
 }
 
 /* Returns the row that ends the list if there is none. */

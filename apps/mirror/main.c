@@ -1,4 +1,5 @@
 /* main.c: dsdn-mirror: its options. */
+#include "apps/cli/catalogue.h"
 #include "apps/cli/daemon.h"
 #include "roles/dsdn.h"
 #include "services/mirror/mirror.h"
@@ -31,6 +32,7 @@ static const struct cli_option rows[] = {
     {"genesis", 'g', CLI_TEXT, "FILE", AT(host.genesis), 0, 0, CLI_ALL, "DSDN_GENESIS", "FILE", "the network's genesis file", NULL},
     DAEMON_DA_OPTIONS(CLI_ALL),
     DAEMON_PEER_OPTIONS(CLI_ALL, "DSDN_MIRROR"),
+    CLI_CATALOGUE(CLI_ALL),
     CLI_CA_FILE(CLI_ALL),
     CLI_ENV_FILE(CLI_ALL),
     {"fallback", 0, CLI_TEXT, "LAYERS", AT(host.fallback), 0, 0, CLI_ALL, "DSDN_FALLBACK", NULL,
@@ -62,7 +64,8 @@ static int command_run(void *options, const struct cli_arguments *arguments, str
     if (o->nats.urls && !o->to && (o->events || strcmp(o->schema, "dsdn") != 0))
         fputs("dsdn-mirror: warning: --schema and --events have no effect without `--to`; "
               "a stream always has the events, and --stream names it\n", stderr);
-    return mirror_run(options, error);
+    int rc = cli_load_catalogues(1, error);
+    return rc ? rc : mirror_run(options, error);
 }
 
 static const struct cli_summary overview[] = {

@@ -1,4 +1,5 @@
 /* main.c: dsdn-replay: signals, and how it tells what went wrong. */
+#include "apps/cli/catalogue.h"
 #include "apps/replay/commands.h"
 #include "roles/dsdn.h"
 #include "views/output.h"
@@ -145,6 +146,7 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     if (o->verbose && !o->quiet && getenv("DSDN_CPU")) tell_features();
     interrupt_catch();
     int rc = progress_connect(options, error);
+    if (!rc) rc = cli_load_catalogues(command->bit == COMMAND_BISECT ? 2 : 1, error);
     if (!rc) rc = dsdn_pages_use_files(options->state_dir, DSDN_PAGES_FILES_FROM, error);
     if (!rc) rc = dsdn_typed_keep(&o->genesis, DSDN_GENESIS_MAX, error);
     if (!rc) rc = dsdn_typed_keep(&o->token_file, DSDN_GENESIS_MAX, error);
@@ -176,6 +178,7 @@ static const struct cli_summary overview[] = {
     {"--verify", "Also check all hashes, signatures and declared roots"},
     {"--genesis FILE", "The network that SOURCE must belong to"},
     {"--expect-root HEX", "Fail unless the replay ends with this state root"},
+    {"--catalogue FILE.so", "The rules of your own ledger"},
     {"Verifying", NULL},
     {"report, capsule", "Write an HTML report; write one that verifies the log in a browser"},
     {"cosign", "Verify a log and sign its state root"},

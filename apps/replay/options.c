@@ -1,5 +1,6 @@
 #include "apps/replay/options.h"
 
+#include "apps/cli/catalogue.h"
 #include "apps/replay/commands.h"
 #include "log/base.h"
 #include "sinks/exec/wasi/envelope.h"
@@ -74,6 +75,7 @@ const struct cli_option replay_options[] = {
      NULL},
     {"trusted-validators", 0, CLI_TEXT, "KEY,...", AT(audit.trusted_validators), 0, 0, COMMAND_OUTAGE, NULL, NULL,
      "members of the certifying quorum set, if the file does not link it to the genesis", NULL},
+    CLI_CATALOGUE(LAYERED | COMMAND_SHARD | COMMAND_FIXTURE | COMMAND_EXPLAIN | COMMAND_SNAPSHOT),
     CLI_CA_FILE(COMMAND_SHARD | LAYERED),
     {"token-file", 0, CLI_TEXT, "FILE", AT(audit.token_file), 0, 0, COMMAND_SHARD | LAYERED, NULL, "FILE",
      "file with the Celestia node's auth token (default: $DA_AUTH_TOKEN)", NULL},

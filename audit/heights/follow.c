@@ -47,7 +47,8 @@ static int open_follower(struct dsdn_follow_options o, const struct dsdn_genesis
     o.catalogue = catalogue_of_genesis(genesis);
     o.genesis = (struct dsdn_view){genesis->bytes, genesis->len};
     o.jobs = options_jobs(options);
-    int rc = trusted_root(options, trusted, &o, root, error);
+    int rc = catalogue_check(genesis, error);
+    if (!rc) rc = trusted_root(options, trusted, &o, root, error);
     if (rc) return rc;
     if (getrandom(&o.hash_seed, sizeof o.hash_seed, GRND_NONBLOCK) != sizeof o.hash_seed)
         o.hash_seed = clock_ticks();

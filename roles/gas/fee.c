@@ -19,7 +19,7 @@ struct dsdn_fee_terms dsdn_fee_terms(const struct dsdn_reducer *reducers, const 
 {
     struct dsdn_fee_terms terms = {.weight = dsdn_weigh(reducers, bundle, ops)};
     struct dsdn_ev_fee_offered offer;
-    if (ops->event == dsdn_EVENT_fee_offered && dsdn_decode_fee_offered(ops->payload, ops->payload + ops->len, ops->version, &offer)) {
+    if (ops->event == dsdn_EVENT_fee_offered && !ops->left_out && dsdn_decode_fee_offered(ops->payload, ops->payload + ops->len, ops->version, &offer)) {
         terms.offered = true;
         terms.limit = offer.limit;
         terms.price = offer.price;

@@ -159,6 +159,7 @@ int follower_open(struct follower *f, const struct follower_options *options, st
     f->join.p2p = options->p2p;
     f->join.start = options->start;
     int rc = dsdn_genesis_load(&f->genesis, &dsdn_io_system, options->genesis, error);
+    if (!rc) rc = catalogue_check(&f->genesis, error);
     if (rc) return rc;
     if (!f->genesis.event.da_chain_id.len)
         return dsdn_fail(error, DSDN_E_USAGE, "the network of this genesis has no DA layer to follow");

@@ -241,6 +241,7 @@ static int find_catalogue(struct mirror *p, const struct dsdn_catalogue **catalo
     *catalogue = catalogue_default();
     if (p->options->log) {
         int rc = feed_open(&p->feed, p->options->log, NULL, &p->stopped, error);
+        if (!rc) rc = catalogue_check(&p->feed.genesis, error);
         if (!rc) *catalogue = catalogue_of_genesis(&p->feed.genesis);
         if (!rc) memcpy(p->genesis, p->feed.genesis.hash, 32);
         feed_close(&p->feed);

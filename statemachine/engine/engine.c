@@ -256,7 +256,7 @@ static void run_ops(struct run *r, const struct dsdn_prepared_bundle *b, uint32_
         if (i + AHEAD_SLOTS < all) prefetch_slots(s, op + AHEAD_SLOTS);
         if (i + AHEAD_ROWS < all) prefetch_rows(s, op + AHEAD_ROWS);
         if (i >= r->ahead) tell_ahead(r, i);
-        dsdn_outcome outcome = fixed ? fixed : gate[op->event];
+        dsdn_outcome outcome = fixed ? fixed : op->left_out ? DSDN_OUTCOME_NOT_AUTHORISED : gate[op->event];
         if (!outcome) {
             c->event = &events[op->event];
             c->event_version = op->version;

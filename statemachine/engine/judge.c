@@ -148,7 +148,12 @@ static int judge_types(const struct dsdn_engine *e, const struct dsdn_prepared *
     if (rc) return dsdn_error_in(error, sequence), rc;
     uint32_t bundle = p->unknown_bundle, index = p->unknown_index;
     const struct dsdn_op *op = p->unknown_type ? NULL : first_too_early(e, p, version);
-    if (p->unknown_type)
+    if (e->catalogue->loaded && (p->unknown_type || op)) {
+        if (op) dsdn_prepared_position(p, (uint32_t)(op - p->ops), &bundle, &index);
+        rc = refuse(error, sequence, DSDN_E_UPGRADE_REQUIRED,
+                    "this build of the catalogue %s cannot read an event of type 0x%04X here; use the module that the sequencer runs",
+                    e->catalogue->name, op ? e->catalogue->events->events[op->event].type : p->unknown_code);
+    } else if (p->unknown_type)
         rc = refuse(error, sequence, DSDN_E_TYPE_DISABLED,
                     "event type 0x%04x version %u is not known to the protocol", p->unknown_code,
                     p->unknown_version);

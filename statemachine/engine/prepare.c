@@ -103,6 +103,10 @@ static int prepare_bundle(struct dsdn_prepared *p, const struct dsdn_catalogue *
         if (since > p->since) p->since = since;
         p->takeover_cnt += fits && frame.type == TYPE_AUTHORITY_REPLACED;
         if (!c->reducers[event].prepare(op, key, fits ? p->reserve : refused)) {
+            if (c->loaded) {
+                unknown(p, number, i, frame.type, frame.version);
+                continue;
+            }
             dsdn_fail(error, DSDN_E_MALFORMED, "the payload of %s v%u (%u bytes) is not canonical",
                       desc->name, frame.version, frame.len);
             dsdn_error_at(error, NULL, (uint64_t)(frame.payload - p->batch.bytes));

@@ -4,7 +4,7 @@
 #include "log/genesis.h"
 #include "log/hash.h"
 #include "log/sign.h"
-#include "statemachine/system.h"
+#include "statemachine/ledger.h"
 
 #include <stdio.h>
 #include <strings.h>
@@ -51,6 +51,10 @@ static bool knows(const struct dsdn_catalogue *catalogue, uint64_t version)
 int dsdn_catalogue_version(const struct dsdn_catalogue *catalogue, uint64_t version, struct dsdn_error *error)
 {
     if (knows(catalogue, version)) return DSDN_OK;
+    if (dsdn_is_ledger(catalogue))
+        return dsdn_fail(error, DSDN_E_UPGRADE_REQUIRED,
+                         "the ledger has rules %u, but this build of the catalogue %s ends at rules %u; pass a newer module with --catalogue",
+                         DSDN_RULES_NUMBER(version), catalogue->name, DSDN_RULES_NUMBER(catalogue->version));
     const uint64_t newest[] = {catalogue->version, 0};
     char text[256];
     int len = snprintf(text, sizeof text, "protocol version %u.%u.%u is active; this program supports",

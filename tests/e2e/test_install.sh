@@ -69,7 +69,7 @@ grep '"command".*inside/embed\.c' inside/build/compile_commands.json >flags || f
 grep -E -- ' -[DWfm]' flags && fail "flags are forced on others"
 # Public headers stand for themselves, under flags that are stricter than ours.  What the lists are read through does not:
 # it wants to know which list.
-(cd moved/include/dsdn && find . -name '*.h' | sed 's|^\./||' | grep -vE '(declare|each)_[a-z]+\.h$') >headers
+(cd moved/include/dsdn && find . -name '*.h' | sed 's|^\./||' | grep -vE '(declare|each|include)_[a-z]+\.h$') >headers
 [ "$(wc -l <headers)" -gt 40 ] || fail "only $(wc -l <headers) headers"
 sed 's/.*/#include "&"/' headers | while read -r line; do
     echo "$line" | cc -std=c11 -Wall -Wextra -Wpedantic -Wconversion -Werror -fsyntax-only -Imoved/include/dsdn -x c - || exit 1

@@ -21,6 +21,8 @@ target_link_libraries(dsdn_exec PRIVATE dsdn_audit) # for sinks/files and sinks/
 
 add_executable(dsdn-replay ../main.c left_out.c)
 target_link_libraries(dsdn-replay PRIVATE dsdn_audit)
+target_link_libraries(dsdn_audit PRIVATE dsdn_module ${CMAKE_DL_LIBS})
+dsdn_loads_catalogues(dsdn-replay)
 # Tickets are only recognised here.  The rest of that file needs the peer network.
 set_source_files_properties(${PROJECT_SOURCE_DIR}/adapters/p2p/ticket.c PROPERTIES COMPILE_OPTIONS -ffunction-sections)
 target_link_options(dsdn-replay PRIVATE LINKER:--gc-sections)

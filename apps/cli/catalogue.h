@@ -1,0 +1,19 @@
+/* catalogue.h: the option --catalogue. */
+#ifndef DSDN_APPS_CLI_CATALOGUE_H
+#define DSDN_APPS_CLI_CATALOGUE_H
+
+#include "apps/cli/cli.h"
+#include "views/catalogue_load.h"
+
+/* It has no variable: a .env file in somebody else's project must not make a program run its code. */
+bool cli_read_catalogue(void *options, const char *path);
+#define CLI_CATALOGUE(commands)                                                                              \
+    {                                                                                                        \
+        "catalogue", 0, CLI_READ, "FILE.so", 0, 0, 0, (commands), NULL, "FILE",                              \
+            "module with the events and rules of your own ledger; its code is run", cli_read_catalogue       \
+    }
+
+/* Loads the modules that the option named.  USAGE: there are more than `most`. */
+int cli_load_catalogues(uint32_t most, struct dsdn_error *error);
+
+#endif
