@@ -5,7 +5,9 @@
  * every body has its hash.  What two programs make of them is compared by state roots, which each program is asked for. */
 #include "audit/audit.h"
 #include "audit/checkpoint.h"
+#include "audit/bisect_builds.h"
 #include "audit/celestia.h"
+#include "views/catalogue_load.h"
 #include "views/output.h"
 #include "audit/session.h"
 
@@ -116,10 +118,12 @@ static int ask(const char *engine, char *const arguments[], struct dsdn_text *an
 
 static int engine_root(struct half *h, uint64_t sequence, uint8_t out[32], struct dsdn_error *error)
 {
-    enum { FIXED = 6, PASSED = 5 };
+    enum { FIXED = 6, PASSED = 6 };
     const struct audit_options *o = h->input.options;
     bool celestia = celestia_named(h->name);
+    const struct catalogue_module *module = catalogue_module(h->input.catalogue);
     const char *const passed[PASSED][2] = {{"--genesis", o->genesis},
+                                           {"--catalogue", module ? module->path : NULL},
                                            {"--token-file", o->token_file},
                                            {"--from", o->from},
                                            {"--trusted-header", celestia ? o->trusted_header : NULL},
@@ -369,6 +373,7 @@ static int work(struct bisection *b, struct dsdn_error *error)
 
 int audit_bisect(const struct audit_options *options, struct dsdn_error *error)
 {
+    if (catalogue_loaded(1)) return bisect_builds(options, catalogue_loaded(0), catalogue_loaded(1), error);
     struct bisection *b = calloc(1, sizeof *b);
     if (!b) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     b->options = options;

@@ -1,5 +1,7 @@
 #include "audit/verdict.h"
 
+#include "views/catalogues.h"
+
 #include <stdio.h>
 #include <time.h>
 
@@ -29,8 +31,11 @@ void verdict_write(char out[VERDICT_MAX], int rc, const struct dsdn_error *failu
     }
     dsdn_error_format(failure, why, sizeof why);
     const char *same = class == 5 ? "INTERRUPTED: " : "INCOMPLETE: "; /* a code that repeats the verdict */
-    snprintf(out, VERDICT_MAX, "%s: %s", class >= 2 && class <= 6 ? means[class] : "NOT CHECKED",
-             strncmp(why, same, strlen(same)) == 0 ? why + strlen(same) : why);
+    const char *unless = "";
+    for (const struct catalogue_entry *entry = catalogues; entry->catalogue; entry++)
+        if (entry->module && rc == DSDN_E_ROOT) unless = "; check that --catalogue has the sequencer's rules";
+    snprintf(out, VERDICT_MAX, "%s: %.900s%s", class >= 2 && class <= 6 ? means[class] : "NOT CHECKED",
+             strncmp(why, same, strlen(same)) == 0 ? why + strlen(same) : why, unless);
 }
 
 void verdict_line(struct dsdn_text *t, int rc, const struct dsdn_error *failure, const char *good)

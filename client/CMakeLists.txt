@@ -31,8 +31,8 @@ target_link_libraries(dsdn_deploy PUBLIC dsdn_client dsdn_folders dsdn_handler P
 # The templates of `dsdn init`.
 set(examples ${PROJECT_SOURCE_DIR}/examples)
 file(GLOB_RECURSE template_files CONFIGURE_DEPENDS RELATIVE ${examples} ${examples}/web-app/* ${examples}/ai-inference/*
-     ${examples}/data-pipeline/* ${examples}/storage-only/*)
-list(FILTER template_files INCLUDE REGEX "(\\.(c|h|go|mod|py|html|csv|md|txt|yaml)|/input)$")
+     ${examples}/data-pipeline/* ${examples}/storage-only/* ${examples}/ledger/*)
+list(FILTER template_files INCLUDE REGEX "(\\.(c|h|def|go|mod|py|html|csv|md|txt|yaml)|/input)$")
 list(JOIN template_files , names)
 list(TRANSFORM template_files PREPEND ${examples}/)
 add_custom_command(OUTPUT template_files.c DEPENDS ${template_files} ${PROJECT_SOURCE_DIR}/cmake/templates.cmake

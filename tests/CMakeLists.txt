@@ -132,7 +132,7 @@ file(GLOB replay_commands CONFIGURE_DEPENDS audit/commands/*.c)
 target_sources(test_replay_commands PRIVATE ${replay_commands})
 target_link_libraries(test_cli_table PRIVATE dsdn_cli)
 foreach(name coordinator_requests public_output)
-  target_sources(test_${name} PRIVATE ${PROJECT_SOURCE_DIR}/apps/coordinator/request.c)
+  target_sources(test_${name} PRIVATE ${PROJECT_SOURCE_DIR}/apps/cli/request.c)
 endforeach()
 # These contain a whole program, and call its main (support/command_lines.h).
 foreach(name coordinator_main devnet_main dsdn_buckets dsdn_files dsdn_main dsdn_payments dsdn_projects dsdn_reports ingress_main mirror_main node_main replay_main s3_main validator_main)

@@ -116,7 +116,7 @@ int catalogue_load(const char *path, struct dsdn_error *error)
 
     /* A ledger's genesis always names it.  A program that embeds the engine may have written one that names nothing. */
     const char *profile = dsdn_is_ledger(&l->catalogue) ? DSDN_CATALOGUE_PREFIX : "";
-    if (!catalogue_add(&(struct catalogue_entry){.catalogue = &l->catalogue, .profile = profile, .module = &l->module}))
+    if (!catalogue_add(&(struct catalogue_entry){.catalogue = &l->catalogue, .profile = profile, .pages = CATALOGUE_EXPLORER, .module = &l->module}))
         return dsdn_fail(error, DSDN_E_USAGE, "too many catalogues");
     loaded_cnt++;
     return DSDN_OK;

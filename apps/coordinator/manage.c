@@ -1,6 +1,6 @@
 /* manage.c: the commands that send requests to a running coordinator (services/coordinator/api.h). */
 #include "apps/coordinator/commands.h"
-#include "apps/coordinator/request.h"
+#include "apps/cli/request.h"
 #include "log/key_file.h"
 #include "log/typed.h"
 #include "net/clock.h"

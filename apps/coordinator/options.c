@@ -1,4 +1,5 @@
 /* options.c: the commands and options of dsdn-coordinator. */
+#include "apps/cli/catalogue.h"
 #include "apps/cli/daemon.h"
 #include "apps/coordinator/commands.h"
 #include "log/typed.h"
@@ -180,6 +181,7 @@ static const struct cli_option options[] = {
     {"da", 0, CLI_READ, "celestia:URL?namespace=HEX", 0, 0, 0, SERVE | RUN | INIT | SAMPLE, NULL, NULL,
      "the Celestia node (or avail:URL, experimental), and the log's namespace as 58 hex digits; with a genesis, the URL alone is enough",
      read_da},
+    CLI_CATALOGUE(SERVE | RUN | INIT),
     CLI_CA_FILE(SERVE | RUN | INIT | MANAGE),
     {"token-file", 0, CLI_TEXT, "FILE", AT(run.host.token_file), 0, 0, SERVE | RUN | INIT | SAMPLE, "DA_TOKEN_FILE", "FILE",
      "file with the Celestia node's token, which needs write permission; reloaded when it changes (default: DA_AUTH_TOKEN)", NULL},
@@ -202,7 +204,7 @@ static const struct cli_option options[] = {
     {"author-rate", 0, CLI_SMALL, "KIB", AT(run.author_rate_kib), 1, 1048576, RUN | SERVE, "DSDN_AUTHOR_RATE", NULL,
      "KiB per second that one account may publish without paying gas, after its first 32 MiB (1)", NULL},
     {"upgrade", 0, CLI_FLAG, NULL, AT(run.upgrade), 0, 0, RUN | SERVE, NULL, NULL,
-     "move a network that has no founders, such as a devnet, to protocol 6.0.0; upgrade all programs first", NULL},
+     "move a network that has no founders, such as a devnet, to protocol 6.0.0, or a ledger to its newest rules; upgrade all programs first", NULL},
     {"delay", 0, CLI_SMALL, "MS", AT(run.delay_ms), 1, 3600000, SERVE | RUN, NULL, NULL,
      "maximum time to wait for more transactions before publishing a batch (1000)", NULL},
     {"idle", 0, CLI_SMALL, "MS", AT(run.idle_ms), 1, 86400000, SERVE | RUN, NULL, NULL,
@@ -509,6 +511,7 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     (void)arguments;
     if (name) return dsdn_fail(error, DSDN_E_USAGE, "%s is needed; see dsdn-coordinator --help", name);
     int rc = command->bit == SERVE ? check_serve(self, error) : DSDN_OK;
+    if (!rc) rc = cli_load_catalogues(1, error);
     if (!rc) rc = dsdn_typed_keep(&o->host.genesis, DSDN_GENESIS_MAX, error);
     return rc ? rc : dsdn_typed_keep(&o->host.token_file, DSDN_GENESIS_MAX, error); /* each connection reads it */
 }
@@ -526,6 +529,7 @@ static const struct cli_scope scopes[] = {
     {INIT, "--quorum-threshold", "--validator", NULL},
     {SAMPLE, "--da --token-file", "--shape", NULL},
     {SAMPLE, "--genesis --per-bundle", NULL, "--shape"},
+    {INIT, "--protocol --no-recovery", NULL, "--catalogue"},
     {INIT, "--stake", "--committee", NULL},
     {INIT, "--key", NULL, "--committee"},
     {GENESIS, "--key --name --stake --balance", "sign", NULL},

@@ -4,6 +4,7 @@
 #include "log/key_file.h"
 #include "net/clock.h"
 #include "services/coordinator/handoff.h"
+#include "services/coordinator/ledger_history.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -117,6 +118,8 @@ int command_rotate_key(void *options, const struct cli_arguments *arguments, str
     handoff_path(data, JOURNAL, journal);
     if (access(journal, F_OK) != 0)
         return dsdn_fail_errno(error, errno, "--data must be a coordinator's data directory: %.250s", journal);
+    handoff_path(data, LEDGER_HISTORY_FILE, journal);
+    if (access(journal, F_OK) == 0) return dsdn_fail(error, DSDN_E_USAGE, "the sequencer key of a ledger (--catalogue) cannot be rotated");
     int rc = dsdn_key_file_load(file, &key, error);
     if (!rc) rc = enter(data, error);
     if (!rc) rc = request(&key, error);

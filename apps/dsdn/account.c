@@ -1,6 +1,7 @@
 /* account.c: `balance`, `nonce` and `send`. */
 #include "apps/dsdn/session.h"
 
+#include "apps/dsdn/ledger.h"
 #include "client/events.h"
 #include "client/local.h"
 #include "client/space.h"
@@ -79,6 +80,8 @@ static int command_send(void *options, const struct cli_arguments *arguments, st
     struct session s;
     uint8_t *text = NULL;
     size_t len;
+    if (catalogue_loaded(0) && own.direct) return dsdn_fail(error, DSDN_E_USAGE, "--direct is not available with --catalogue");
+    if (catalogue_loaded(0)) return ledger_send(options, path, error);
     int rc = session_begin(&s, options, AGENT_WRITES, error);
     if (!rc) rc = client_read_input(&s.client->options, client_input_path(path), DSDN_DRAFT_TEXT_MAX, &text, &len, error);
     if (!rc) rc = dsdn_typed_plain(&text, &len, error);
@@ -104,6 +107,11 @@ static const struct cli_option send_options[] = {
      .doc = "post it to Celestia through --da, so that the sequencer cannot leave it out"},
     {.name = NULL}};
 
+static const struct cli_scope send_scopes[] = {
+    {.options = "--unsafe --wait --gas-price --da --public-da --token-file --fallback --trusted-header --trusted-state --full",
+     .not_with = "--catalogue"},
+    {.options = NULL}};
+
 const struct cli_command balance_command = {
     .name = "balance",
     .usage = "balance [--owner ADDRESS] [--long]",
@@ -117,10 +125,11 @@ const struct cli_command send_command = {
     .name = "send",
     .least = 1,
     .most = 1,
-    .usage = "send EVENTS",
+    .usage = "send EVENTS\nsend EVENTS --catalogue FILE.so --coordinator URL [--key FILE]",
     .doc = "Signs events with your key, submits them and waits for the outcome.  EVENTS is a JSON file with one event or an array of\n"
-           "events (docs/reference/events.md).",
-    .options = {send_options, unsafe_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+           "events (docs/reference/events.md).  With --catalogue, they are events of your own ledger, and its sequencer reports the outcome.",
+    .options = {send_options, catalogue_option, unsafe_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .scopes = send_scopes,
     .own = &own,
     .run = command_send,
 };

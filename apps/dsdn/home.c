@@ -339,7 +339,11 @@ static int create_project(const char *name, const char *dir, struct dsdn_error *
     dsdn_text_member_string(answer_details(), "template", name);
     client_describe_name(answer_details(), "folder", dir);
     snprintf(shown, sizeof shown, "%s", dir);
-    say_line(spoken("Created the project in %.*s.  Read its README.md, and run `dsdn deploy .` there."), (int)dsdn_shown(shown, strlen(shown)), shown);
+    int len = (int)dsdn_shown(shown, strlen(shown));
+    if (strcmp(name, "ledger") == 0)
+        say_line(spoken("Created the project in %.*s.  Its README.md says how to build it."), len, shown);
+    else
+        say_line(spoken("Created the project in %.*s.  Read its README.md, and run `dsdn deploy .` there."), len, shown);
     return DSDN_OK;
 }
 
@@ -376,7 +380,7 @@ static const struct cli_option init_options[] = {
     {"join", 0, CLI_TEXT, "TICKET|NAME|HOST", CLI_OWN(own, join), .variable = "DSDN_JOIN",
      .doc = "join a peer network: a ticket, a network's name, a peer as HOST[:PORT], or lan"},
     {"template", 0, CLI_TEXT, "NAME", CLI_OWN(own, template_name), .words = TEMPLATE_NAMES,
-     .doc = "create a project instead: web-app, ai-inference, data-pipeline or storage-only"},
+     .doc = "create a project instead: web-app, ai-inference, data-pipeline, storage-only or ledger"},
     {"genesis-hash", 0, CLI_TEXT, "HASH", CLI_OWN(own, genesis_hash),
      .doc = "refuse a genesis with a different hash"},
     {"trusted-header", 0, CLI_TEXT, "HEIGHT:HASH", AT(trusted_header),
@@ -400,7 +404,7 @@ const struct cli_command init_command = {
            "Otherwise it joins the network of the coordinator at URL.  Compare the genesis hash that it shows with the one that the\n"
            "network's operators publish.  Without --join and --da, Celestia is read from the public endpoint that the coordinator names,\n"
            "or else from a light node on this machine.\n"
-           "With --template it only creates a project for `dsdn deploy`, in FOLDER or in a folder with the template's name.",
+           "With --template it only creates a project, in FOLDER or in a folder with the template's name.",
     .options = {init_options, endpoint_options},
     .scopes = init_scopes,
     .own = &own,

@@ -2,6 +2,7 @@
  * to say to a network. */
 #include "apps/dsdn/options.h"
 
+#include "apps/cli/catalogue.h"
 #include "apps/cli/rows.h"
 #include "apps/dsdn/language.h"
 #include "log/external_key.h"
@@ -79,7 +80,8 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     if (!rc && soft && strcmp(o->wait, "soft") != 0) return dsdn_fail(error, DSDN_E_USAGE, "--wait must be soft or applied");
     if (!rc && soft && !is_command(command, &send_command) && !cli_has_list(command, yes_option))
         return dsdn_fail(error, DSDN_E_USAGE, "`%s` needs the outcome of its transactions, and a soft batch has none; leave out --wait", command->name);
-    return !rc && needs_network ? dev_choose_home(o, error) : rc;
+    if (!rc) rc = cli_load_catalogues(1, error);
+    return !rc && needs_network && !catalogue_loaded(0) ? dev_choose_home(o, error) : rc;
 }
 
 /* For a command line that could not be read to its end. */

@@ -1,5 +1,5 @@
 /* say.c: writing events, having them signed, and making the bundle (docs/how-to/submit-events.md). */
-#include "apps/dsdn/options.h"
+#include "apps/dsdn/ledger.h"
 
 #include "log/genesis.h"
 #include "log/key_file.h"
@@ -80,11 +80,13 @@ static int read_events(const struct options *o, const struct dsdn_genesis *genes
     char *text;
     size_t len = 0;
     uint64_t version = DSDN_PROTOCOL(1, 0, 0);
-    *d = (struct dsdn_draft){.catalogue = &dsdn_catalogue, .nonce = own.nonce, .valid_until = own.valid_until};
+    *d = (struct dsdn_draft){.catalogue = catalogue_loaded(0) ? catalogue_loaded(0) : &dsdn_catalogue,
+                             .nonce = own.nonce, .valid_until = own.valid_until};
     if (genesis) {
         version = dsdn_genesis_version(&genesis->event);
         memcpy(d->genesis, genesis->hash, 32);
     }
+    if (d->catalogue->loaded) version = d->catalogue->version;
     if (own.protocol) version = own.protocol;
     if (author) memcpy(d->author, author, 32);
     int rc = read_all(o->input, DSDN_DRAFT_TEXT_MAX, &text, &len, error);
@@ -94,7 +96,7 @@ static int read_events(const struct options *o, const struct dsdn_genesis *genes
     free(text);
     if (!rc && dsdn_zero32(d->genesis))
         rc = dsdn_fail(error, DSDN_E_USAGE, "%s contains events, not a draft, so --genesis is needed", o->input);
-    return rc ? rc : check_safety(o, genesis, d, error);
+    return rc || d->catalogue->loaded ? rc : check_safety(o, genesis, d, error);
 }
 
 static int read_draft(const struct options *o, const uint8_t *author, struct dsdn_draft *d,
@@ -104,7 +106,8 @@ static int read_draft(const struct options *o, const uint8_t *author, struct dsd
     if (!o->genesis) return read_events(o, NULL, author, d, error);
     int rc = dsdn_genesis_load(&genesis, &dsdn_io_system, o->genesis, error);
     if (rc) return rc;
-    rc = read_events(o, &genesis, author, d, error);
+    rc = catalogue_check(&genesis, error);
+    if (!rc) rc = read_events(o, &genesis, author, d, error);
     dsdn_genesis_free(&genesis);
     return rc;
 }
@@ -274,7 +277,7 @@ const struct cli_command draft_command = {
     .most = 1,
     .usage = "draft EVENTS --genesis FILE --author KEY [--nonce N] [--valid-until MS] [-o DRAFT]",
     .doc = "Writes an unsigned transaction, so that several parties can add their signatures.",
-    .options = {draft_options, transaction_options, protocol_option, unsafe_option, output_option},
+    .options = {draft_options, transaction_options, protocol_option, catalogue_option, unsafe_option, output_option},
     .own = &own,
     .run = command_draft,
 };
@@ -285,7 +288,7 @@ const struct cli_command approve_command = {
     .most = 1,
     .usage = "approve DRAFT --key FILE [-o DRAFT]",
     .doc = "Adds a signature to the events that need it.",
-    .options = {signing_key_option, protocol_option, unsafe_option, output_option},
+    .options = {signing_key_option, protocol_option, catalogue_option, unsafe_option, output_option},
     .run = command_approve,
 };
 
@@ -296,7 +299,7 @@ const struct cli_command sign_command = {
     .usage = "sign DRAFT --key FILE [-o BUNDLE]\n"
              "sign EVENTS --key FILE --genesis FILE [--nonce N] [--with FILE]... [-o BUNDLE]",
     .doc = "Signs a transaction (a bundle), or reports whose signature is missing.  POST the result to the coordinator's /bundles.",
-    .options = {sign_options, transaction_options, signing_key_option, protocol_option, unsafe_option,
+    .options = {sign_options, transaction_options, signing_key_option, protocol_option, catalogue_option, unsafe_option,
                 output_option},
     .own = &own,
     .run = command_sign,

@@ -147,10 +147,13 @@ const struct cli_command replay_commands[] = {
      "differing rows.  If one source ends earlier, compares the final rows.  @seq:N ends a source after\n"
      "batch N.  Exits with status 3 if the sources differ.",
      .run = command_audit},
-    {"bisect", COMMAND_BISECT, 2, 2, "bisect A[@engine=PATH] B[@engine=PATH] [--to seq:N] [--json]",
+    {"bisect", COMMAND_BISECT, 1, 2,
+     "bisect A[@engine=PATH] B[@engine=PATH] [--to seq:N] [--json]\n"
+     "bisect SOURCE --catalogue OLD.so --catalogue NEW.so [--to seq:N] [--json]",
      "Finds the first batch at which two logs diverge, by binary search over batch hashes.  With @engine,\n"
      "compares the state roots of the dsdn-replay program at PATH instead.  Exits with status 3 if they\n"
-     "diverge; use `diff` for details.",
+     "diverge; use `diff` for details.  With two builds of a catalogue, names the first event of SOURCE\n"
+     "that gets another outcome or writes other rows.",
      .run = command_audit},
     {"whatif", COMMAND_WHATIF, 1, 1,
      "whatif SOURCE [--without PLACE...] [--set NAME=VALUE...] [--to seq:N] [--json]",

@@ -147,6 +147,8 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     interrupt_catch();
     int rc = progress_connect(options, error);
     if (!rc) rc = cli_load_catalogues(command->bit == COMMAND_BISECT ? 2 : 1, error);
+    if (!rc && command->bit == COMMAND_BISECT && arguments->cnt < 2 && !catalogue_loaded(1))
+        rc = dsdn_fail(error, DSDN_E_USAGE, "too few arguments: bisect needs two sources, or one source and --catalogue twice");
     if (!rc) rc = dsdn_pages_use_files(options->state_dir, DSDN_PAGES_FILES_FROM, error);
     if (!rc) rc = dsdn_typed_keep(&o->genesis, DSDN_GENESIS_MAX, error);
     if (!rc) rc = dsdn_typed_keep(&o->token_file, DSDN_GENESIS_MAX, error);

@@ -7,6 +7,8 @@
 #include "services/coordinator/resilience.h"
 #include "services/coordinator/roster.h"
 #include "sinks/safety/safety.h"
+#include "statemachine/catalogue_name.h"
+#include "views/catalogue_load.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -219,6 +221,23 @@ int genesis_check_safety(const struct genesis_options *o, const struct dsdn_ev_g
     return safety_check_genesis(&(struct safety){g, .unsafe = o->unsafe, .warn = warn_of_value, .self = (void *)&o}, error);
 }
 
+/* A ledger has only a sequencer, and starts at its catalogue's newest rules. */
+static int encode_ledger(const struct genesis_options *o, struct dsdn_ev_genesis_declared *g, struct lists *d, struct dsdn_genesis *genesis,
+                         struct dsdn_error *error)
+{
+    char name[sizeof DSDN_CATALOGUE_PREFIX + DSDN_CATALOGUE_NAME_MAX];
+    bool devnet = g->chain_profile == DSDN_PROFILE_DEVNET;
+    if (o->profile || o->committee || o->founders.cnt || o->validators.cnt || o->emergency.cnt || o->accounts.balance_cnt || o->accounts.validator_cnt)
+        return dsdn_fail(error, DSDN_E_USAGE, "with --catalogue, a genesis has no profile, committee, founders, validators or accounts");
+    (void)snprintf(name, sizeof name, DSDN_CATALOGUE_PREFIX "%s", catalogue_loaded(0)->name);
+    g->profile = (struct dsdn_view){(const uint8_t *)name, strlen(name)};
+    /* Even a short trial should have declared roots. */
+    if (devnet && !d->parameters.chosen[DSDN_PARAMETER_attest_every]) (void)parameters_add(&d->parameters, "attest_every=10");
+    g->params = parameters_list(&d->parameters, NULL, o->protocol, devnet);
+    int rc = genesis_check_safety(o, g, error);
+    return rc ? rc : dsdn_genesis_encode(genesis, g, error);
+}
+
 static int encode(const struct genesis_options *o, const struct profile *profile, const struct dsdn_origin *start,
                   struct lists *d, struct dsdn_genesis *genesis, struct dsdn_error *error)
 {
@@ -244,6 +263,7 @@ static int encode(const struct genesis_options *o, const struct profile *profile
     d->parameters = o->parameters;
     if (o->no_recovery && !d->parameters.chosen[DSDN_PARAMETER_rotation]) (void)parameters_add(&d->parameters, "rotation=0");
     g.params = parameters_list(&d->parameters, profile, o->protocol, devnet);
+    if (catalogue_loaded(0)) return encode_ledger(o, &g, d, genesis, error);
     choose_founders(o, devnet, d);
     g.founder_keys = genesis_keys_sorted(&d->founders);
     g.founder_m = (uint8_t)(d->founders.cnt ? d->founders.cnt / 2 + 1 : 0);
@@ -292,6 +312,8 @@ int genesis_create(const struct genesis_options *o, struct genesis_created *crea
     struct genesis_options on_chain = *o;
     on_chain.chain_id = primary.chain_id;
     on_chain.accounts.equips_members = !o->no_recovery;
+    if (catalogue_loaded(0)) on_chain.protocol = catalogue_loaded(0)->version;
+    bool recovers = !o->draft && !catalogue_loaded(0); /* from the loss of a key */
     const struct profile *profile = NULL;
     struct dsdn_genesis genesis;
     struct genesis_draft draft;
@@ -308,10 +330,12 @@ int genesis_create(const struct genesis_options *o, struct genesis_created *crea
     if (!rc) rc = encode(&on_chain, profile, &primary.newest, d, &genesis, error);
     free(d);
     if (rc) return rc;
-    if (!o->draft) rc = resilience_complete(&genesis, o->no_recovery, error);
-    if (!rc && !o->draft && !o->no_recovery) rc = resilience_check(&genesis.event, profile, error);
+    if (recovers) rc = resilience_complete(&genesis, o->no_recovery, error);
+    if (!rc && recovers && !o->no_recovery) rc = resilience_check(&genesis.event, profile, error);
     if (!rc) rc = genesis_save(o->output, &genesis, o->draft ? profile : NULL, error);
-    if (!rc && !o->draft) resilience_warn(&genesis.event, o);
+    if (!rc && recovers) resilience_warn(&genesis.event, o);
+    if (!rc && catalogue_loaded(0) && genesis.event.chain_profile != DSDN_PROFILE_DEVNET)
+        notify(o, true, "warning: back up %s; a ledger's sequencer key cannot be replaced", o->key);
     if (o->draft) genesis_draft_init(&draft, profile, &genesis);
     memcpy(created->hash, o->draft ? draft.hash : genesis.hash, 32);
     created->da_start = primary.newest.height;

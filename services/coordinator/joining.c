@@ -19,7 +19,6 @@ int joining_open(struct coordinator *c, struct dsdn_error *error)
 {
     const struct coordinator_options *o = c->options;
     struct joining *j = &c->joining;
-    c->host.checkpoints = (struct checkpoints){.data = o->host.data, .genesis = &c->genesis, .lines = c->lines};
     check_idle(c);
     dsdn_text_init(&j->genesis, DSDN_GENESIS_MAX, 2);
     int rc = dsdn_genesis_write(&c->genesis, &j->genesis, error);
@@ -27,7 +26,9 @@ int joining_open(struct coordinator *c, struct dsdn_error *error)
     if (!rc) rc = dsdn_text_status(&j->genesis, error);
     if (!rc && o->public_da) rc = dsdn_http_check(o->public_da, error);
     if (!rc && o->host.coordinator) rc = coordinators_parse(&j->others, o->host.coordinator, error);
-    return rc ? rc : checkpoints_open(&c->host.checkpoints, error);
+    if (rc || c->ledger) return rc;
+    c->host.checkpoints = (struct checkpoints){.data = o->host.data, .genesis = &c->genesis, .lines = c->lines};
+    return checkpoints_open(&c->host.checkpoints, error);
 }
 
 void joining_close(struct coordinator *c)

@@ -26,7 +26,7 @@ static void put_log(const struct coordinator *c, struct dsdn_text *t)
     uint64_t now = clock_ticks();
     dsdn_follow_status(c->follow, &log);
     uint32_t cnt = host_figures(&c->host, common);
-    cnt += host_sequencer_figures(&c->host, common + cnt);
+    if (!c->ledger) cnt += host_sequencer_figures(&c->host, common + cnt);
     page_write_metrics(&c->host.health, c->host.service->ready_help, common, cnt, t);
     put(t, GAUGE, "head_height", "height of the newest known Celestia block", c->host.health.head);
     put(t, GAUGE, "head_age_seconds", "time since that block was first seen",
@@ -112,9 +112,9 @@ void coordinator_metrics(const struct coordinator *c, struct dsdn_text *t)
     put_log(c, t);
     put_pool(c, t);
     put_publisher(c, t);
-    put_fallback(c, t);
+    if (!c->ledger) put_fallback(c, t);
     put_node(c, t);
-    node_health_metrics(c, t);
+    if (!c->ledger) node_health_metrics(c, t);
     outlook_metrics(c, t);
     committee_metrics(c->committee, t);
     put(t, GAUGE, "http_connections", "open HTTP connections", http.connections);

@@ -3,12 +3,13 @@
 
 #include "log/private_dir.h"
 #include "services/coordinator/genesis.h"
+#include "services/coordinator/ledger.h"
 #include "services/coordinator/receipts.h"
 #include "services/host/service.h"
 #include "log/key_file.h"
 #include "net/event_history.h"
 #include "net/service.h"
-#include "roles/dsdn.h"
+#include "views/catalogues.h"
 
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -91,12 +92,30 @@ static int open_event_history(struct coordinator *c, struct dsdn_error *error)
     return c->serve.lines.history ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
 }
 
+/* What the sequencer of the storage network adds to its batches. */
+static int open_authority(struct coordinator *c, struct dsdn_error *error)
+{
+    const struct coordinator_options *o = c->options;
+    int rc = committee_open(c, error);
+    if (rc) return rc;
+    struct dsdn_authority_options authority = {
+        .admit = is_mock(&c->genesis.event), .also = joining_say, .self = c, .sign = receipts_sign, .signer = c};
+    authority.upgrade = o->upgrade;
+    if (o->upgrade && c->genesis.event.founder_m)
+        return dsdn_fail(error, DSDN_E_USAGE, "--upgrade is for a network without founders; this one needs their UpgradeScheduled");
+    rc = prober_open(c, &authority, error);
+    if (rc) return rc;
+    c->authority = dsdn_authority_new(&authority);
+    if (!c->authority) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    return DSDN_OK;
+}
+
 static int open_publisher(struct coordinator *c, struct dsdn_error *error)
 {
     const struct coordinator_options *o = c->options;
     struct dsdn_pool_options pool = {.io = &dsdn_io_system,
                                      .path = c->pool_path,
-                                     .catalogue = &dsdn_catalogue,
+                                     .catalogue = c->catalogue,
                                      .genesis = c->genesis.hash,
                                      .author_rate_kib = o->author_rate_kib,
                                      .ended = intake_ended,
@@ -114,19 +133,10 @@ static int open_publisher(struct coordinator *c, struct dsdn_error *error)
                   (unsigned long long)kept.cut, (unsigned long long)locks.cut);
     dsdn_line(c->lines, DSDN_DEBUG, "publisher", "transactions in the pool: %llu; signed batches that are not final: %llu",
               (unsigned long long)kept.kept, (unsigned long long)locks.locks);
-    rc = committee_open(c, error);
+    rc = c->ledger ? DSDN_OK : open_authority(c, error);
     if (rc) return rc;
-    struct dsdn_authority_options authority = {
-        .admit = is_mock(&c->genesis.event), .also = joining_say, .self = c, .sign = receipts_sign, .signer = c};
-    authority.upgrade = o->upgrade;
-    if (o->upgrade && c->genesis.event.founder_m)
-        return dsdn_fail(error, DSDN_E_USAGE, "--upgrade is for a network without founders; this one needs their UpgradeScheduled");
-    rc = prober_open(c, &authority, error);
-    if (rc) return rc;
-    c->authority = dsdn_authority_new(&authority);
-    if (!c->authority) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     struct dsdn_publisher_options publisher = {
-        .catalogue = &dsdn_catalogue,
+        .catalogue = c->catalogue,
         .genesis = {c->genesis.bytes, c->genesis.len},
         .io = &dsdn_io_system,
         .scratch = c->scratch_path,
@@ -143,7 +153,9 @@ static int open_publisher(struct coordinator *c, struct dsdn_error *error)
         .made = on_made,
         .self = c,
     };
-    return dsdn_publisher_new(&publisher, &c->publisher, error);
+    rc = dsdn_publisher_new(&publisher, &c->publisher, error);
+    if (!rc && c->ledger) dsdn_publisher_set_ledger(c->publisher, &ledger_hooks);
+    return rc;
 }
 
 /* What an earlier process was posting when it ended may have been included, or may yet be. */
@@ -216,8 +228,10 @@ int coordinator_open(struct coordinator *c, struct dsdn_error *error)
     if (!rc) rc = faucet_open(c, error);
     if (!rc) rc = host_find_network(&c->host, PEERING_COORDINATOR, error);
     if (!rc) rc = dsdn_genesis_load(&c->genesis, &dsdn_io_system, host_genesis(&c->host), error);
+    if (!rc) rc = catalogue_check(&c->genesis, error);
     if (!rc) rc = check_genesis(c, error);
     if (!rc) rc = make_paths(c, o->host.data, error);
+    if (!rc && c->catalogue->loaded) rc = ledger_open(c, error);
     if (!rc) rc = committee_add_peers(c, error);
     if (!rc) rc = host_join(&c->host, c->committee ? committee_member_key(c->committee) : &c->key, error);
     if (!rc) rc = joining_open(c, error);
@@ -227,7 +241,7 @@ int coordinator_open(struct coordinator *c, struct dsdn_error *error)
     if (!rc) rc = open_publisher(c, error);
     if (!rc) rc = open_submitter(c, error);
     if (!rc) rc = outage_open(c, error);
-    if (!rc) rc = recovery_open(c, error);
+    if (!rc && !c->ledger) rc = recovery_open(c, error);
     if (!rc) drills_open(c);
     if (!rc) rc = resume_submission(c, error);
     return rc;
@@ -251,6 +265,7 @@ void coordinator_close(struct coordinator *c)
     event_history_close(c->serve.lines.history);
     c->serve.lines.history = NULL;
     follower_close(&c->host.follower); /* its layers point to the genesis */
+    ledger_close(c);
     dsdn_genesis_free(&c->genesis);
     dsdn_sign_wipe(&c->faucet.key);
     dsdn_sign_wipe(&c->key);

@@ -43,7 +43,7 @@ static void put_capacity(const struct coordinator *c, struct dsdn_text *t)
 void outlook_metrics(const struct coordinator *c, struct dsdn_text *t)
 {
     const struct dsdn_spending *spending = &c->account.spending;
-    if (c->host.has_state) put_capacity(c, t);
+    if (c->host.has_state && !c->ledger) put_capacity(c, t);
     if (!dsdn_spending_known(spending, clock_ticks())) return;
     metrics_gauge(t, "celestia_balance_utia", "balance of the Celestia node's account", spending->balance_utia);
     metrics_gauge(t, "celestia_runway_seconds", "time for which that balance lasts at the recent rate of spending", dsdn_spending_runway_s(spending));

@@ -1,5 +1,6 @@
 /* routes.c: every route of the coordinator, with its description for /openapi.json. */
 #include "services/coordinator/api.h"
+#include "services/coordinator/ledger.h"
 #include "services/coordinator/receipts.h"
 
 #define JSON   "application/json"
@@ -191,4 +192,32 @@ const struct dsdn_route *serve_routes(struct openapi *openapi, bool api, bool mo
     for (size_t i = 0; i < cnt; i++)
         if (!mock && needs_signature(&pages[i])) routes[i].admin = false;
     return routes;
+}
+
+/* ---- a user's catalogue ---- */
+
+static const struct page ledger_pages[] = {
+    {{GET("/ledger", ledger_serve)}, "getLedger", "The ledger's catalogue and protocol version, and the SHA-256 of the sequencer's module",
+     PAGE_JSON("{genesis:hex catalogue:string module:hex protocol:string}")},
+    {{GET("/transaction/{id}", ledger_serve_transaction), KEY("id")},
+     "getLedgerTransaction", "The position of a recent transaction, and its first rejected event",
+     PAGE_JSON("{state:string sequence:integer bundle:integer rejected_events:integer event:integer? code:string? message:string?}")}};
+
+static bool serves_any_catalogue(const struct page *page)
+{
+    static void (*const handlers[])(void *, struct dsdn_request *) = {
+        serve_bundles, serve_status, serve_health, serve_ready, serve_metrics, serve_events, serve_nonce, serve_dashboard,
+        joining_genesis, joining_network};
+    for (size_t i = 0; i < sizeof handlers / sizeof *handlers; i++)
+        if (page->route.answer == handlers[i]) return true;
+    return false;
+}
+
+const struct dsdn_route *ledger_routes(struct coordinator *c)
+{
+    size_t cnt = sizeof ledger_pages / sizeof *ledger_pages;
+    memcpy(c->ledger->pages, ledger_pages, sizeof ledger_pages);
+    for (const struct page *page = pages; page->route.method; page++)
+        if (serves_any_catalogue(page)) c->ledger->pages[cnt++] = *page;
+    return openapi_first_routes(&c->serve.openapi, "dsdn-coordinator", c->ledger->pages, cnt, schemas);
 }

@@ -3,6 +3,7 @@
 #include "adapters/p2p/soft.h"
 #include "log/text/paths.h"
 #include "services/coordinator/api.h"
+#include "services/coordinator/ledger.h"
 #include "services/coordinator/node_health.h"
 #include "views/explorer/http.h"
 
@@ -184,7 +185,7 @@ static int open_dashboard(struct coordinator *c, struct dsdn_error *error)
                                         .network = c->genesis.event.network_id,
                                         .log = directory_log(&c->serve.log),
                                         .live = on_live,
-                                        .nodes = on_nodes,
+                                        .nodes = c->ledger ? NULL : on_nodes,
                                         .self = c};
     return dashboard_open(&options, &c->serve.dashboard, error);
 }
@@ -196,7 +197,7 @@ int serve_open(struct coordinator *c, struct dsdn_error *error)
     struct serve *s = &c->serve;
     s->queue.coordinator = c;
     s->lines.behind_max = SERVE_EVENTS_BYTES;
-    const struct dsdn_route *routes = serve_routes(&s->openapi, c->api != NULL, c->api && c->options->api->mock);
+    const struct dsdn_route *routes = c->ledger ? ledger_routes(c) : serve_routes(&s->openapi, c->api != NULL, c->api && c->options->api->mock);
     int rc = open_dashboard(c, error);
     if (!rc) rc = host_listen(&c->host, c->api && c->options->api->has_port ? "--port" : "--listen", c->options->listen, routes, c->options->proxy, error);
     if (rc == DSDN_E_IO && c->api && error) rc = error->code = DSDN_E_USAGE; /* `serve` exits with 1 if its port is in use */

@@ -1,8 +1,10 @@
 /* service.c: the coordinator as a service of the host. */
 #include "services/coordinator/absence.h"
 #include "services/coordinator/api.h"
+#include "services/coordinator/ledger.h"
 #include "services/coordinator/outlook.h"
 #include "services/coordinator/receipts.h"
+#include "views/catalogue_load.h"
 
 #include <stdlib.h>
 
@@ -12,11 +14,12 @@ static int on_open(void *self, struct dsdn_error *error)
 {
     struct coordinator *c = self;
     const struct coordinator_options *o = c->options;
-    int rc = coordinator_open(c, error);
+    int rc = c->catalogue->loaded ? ledger_check_options(o, error) : DSDN_OK;
+    if (!rc) rc = coordinator_open(c, error);
     if (!rc) rc = host_open_jobs(&c->host, THREADS, error);
     if (!rc) rc = committee_listen(c, error);
     if (!rc && o->bundles) rc = intake_open(&c->file, o->bundles, error);
-    if (!rc && o->api) rc = api_open(c, error);
+    if (!rc && o->api && !c->ledger) rc = api_open(c, error);
     if (!rc && !o->listen && (o->host.tls_cert || o->host.tls_key))
         rc = dsdn_fail(error, DSDN_E_USAGE, "--tls-cert and --tls-key need --listen");
     if (!rc && o->listen) rc = serve_open(c, error);
@@ -57,6 +60,7 @@ static void on_height(void *self, const struct dsdn_da_height *height)
 {
     struct coordinator *c = self;
     publish_saw(c, height);
+    if (c->ledger) return;
     drills_saw(c, height);
     recovery_look(c);
 }
@@ -65,6 +69,7 @@ static void on_event(void *self, const struct dsdn_follow_event *e)
 {
     struct coordinator *c = self;
     rival_look(c, e);
+    if (c->ledger && e->kind == DSDN_FOLLOW_HALTED) c->ledger->failure = e->error;
     c->evidence += e->kind == DSDN_FOLLOW_EVIDENCE;
     if (e->kind == DSDN_FOLLOW_SETTLED) dsdn_line(c->lines, DSDN_DEBUG, "log", "settled below %llu", (unsigned long long)e->sequence);
 }
@@ -120,7 +125,7 @@ static int on_io(void *self, struct dsdn_error *error)
     int rc = committee_turn(c, error);
     if (!rc) rc = intake_read(&c->file, c, &more, error);
     c->host.busy = intake_judge(&c->serve.queue) || more;
-    if (rc || !c->options->once || c->file.fd >= 0 || !publish_done(c)) return rc;
+    if (rc || !c->options->once || c->file.fd >= 0 || !publish_done(c) || ledger_upgrades(c)) return rc;
     coordinator_status(c, c->options->once);
     c->finished = true;
     host_stop(&c->host);
@@ -151,10 +156,25 @@ static const struct service service = {.name = "coordinator",
                                        .vitals = outlook_vitals,
                                        .health = on_health};
 
+/* A user's catalogue has none of the storage network's duties. */
+static struct service service_for(const struct dsdn_catalogue *catalogue)
+{
+    struct service s = service;
+    if (!catalogue->loaded) return s;
+    s.any_catalogue = true;
+    s.applied = ledger_applied;
+    s.tick = ledger_tick;
+    s.duties = NULL;
+    s.refuse = NULL;
+    return s;
+}
+
 /* The pool, the publisher and the committee all depend on the log, so everything is opened again after a switch to a checkpoint,
  * and to another key. */
 int coordinator_run(const struct coordinator_options *o, struct dsdn_error *error)
 {
+    const struct dsdn_catalogue *catalogue = catalogue_loaded(0) ? catalogue_loaded(0) : catalogue_default();
+    const struct service chosen = service_for(catalogue);
     struct coordinator *c = calloc(1, sizeof *c);
     int rc;
     if (!c) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
@@ -165,10 +185,11 @@ int coordinator_run(const struct coordinator_options *o, struct dsdn_error *erro
         memset(c, 0, sizeof *c);
         c->handoff = handoff;
         c->options = o;
+        c->catalogue = catalogue;
         c->joining.header = header;
         c->host.generation = generation;
         c->file.fd = -1;
-        rc = host_run(&service, &c->host, &o->host, error);
+        rc = host_run(&chosen, &c->host, &o->host, error);
     } while (c->host.reopen);
     if (!rc && o->once && !c->finished)
         rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; accepted transactions are kept. Run the same command again to resume");

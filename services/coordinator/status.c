@@ -150,8 +150,10 @@ void coordinator_status(const struct coordinator *c, struct dsdn_text *t)
     status_follow(c, t);
     status_pool(c, t);
     status_publisher(c, t);
-    status_fees(c, t);
-    status_fallback(c, t);
+    if (!c->ledger) {
+        status_fees(c, t);
+        status_fallback(c, t);
+    }
     committee_status(coordinator_members(c), t);
     dsdn_text_key(t, "node");
     dsdn_da_write(c->da, t);

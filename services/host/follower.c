@@ -43,6 +43,7 @@ static int open_log(struct follower *f, const char *dir, struct dsdn_error *erro
                                          .applied = f->options.applied,
                                          .changes = f->options.changes,
                                          .self = f->options.self};
+    follow.fingerprint = follow.catalogue->loaded && follow.keep_direct; /* a ledger's sequencer records it */
     if (trusted && !dsdn_follow_read_trusted(trusted, root, &follow.trusted))
         return dsdn_fail(error, DSDN_E_USAGE, "a trusted state must be given as ROOT:FILE (64 hex digits), not \"%.100s\"",
                          trusted);

@@ -166,6 +166,16 @@ static bool author_has_room(const struct dsdn_pool *pool, const uint8_t author[3
     return pays || !rests(pool, a, now_ms) || a->bytes + len <= RESTING_BYTES;
 }
 
+/* An event that fails the catalogue's stateless check would make its whole batch invalid. */
+static enum dsdn_pool_answer check_events(const struct dsdn_pool *pool, const struct dsdn_prepared *p, struct dsdn_error *error)
+{
+    const struct dsdn_catalogue *c = pool->options.catalogue;
+    for (const struct dsdn_op *op = p->ops; c->check && op < p->ops + p->op_cnt; op++)
+        if (c->check(pool->options.genesis, c->events->events[op->event].type, op->version, op->payload, op->len, error))
+            return DSDN_POOL_MALFORMED;
+    return DSDN_POOL_ACCEPTED;
+}
+
 /* Frames, payloads and signature, by the same code that judges batches: the bundle as a batch of its own. id:
  * what its author signed. */
 static enum dsdn_pool_answer judge_content(struct dsdn_pool *pool, const struct dsdn_engine *e,
@@ -190,7 +200,7 @@ static enum dsdn_pool_answer judge_content(struct dsdn_pool *pool, const struct 
     }
     const struct dsdn_bundle *bundle = &p->bundles[0].bundle;
     bool good = dsdn_verify(pool->cache, bundle->author, id, bundle->signature);
-    return good ? DSDN_POOL_ACCEPTED : DSDN_POOL_BAD_SIGNATURE;
+    return good ? check_events(pool, p, error) : DSDN_POOL_BAD_SIGNATURE;
 }
 
 /* `judged` has the bundle's terms and rank.  `old` is the waiting bundle that it replaces, or NULL. */
@@ -321,13 +331,14 @@ bool pool_throttled(const struct dsdn_pool *pool, const struct dsdn_state *s, co
            (!pool_pays(pool, entry) && (rests(pool, entry->author, time_ms) || unheard(s, entry)));
 }
 
-/* Before protocol 3.0.0. */
+/* Before protocol 3.0.0, and for a user's catalogue. */
 static int fill_by_arrival(struct dsdn_pool *pool, const struct dsdn_state *s, uint64_t time_ms, size_t bytes_max,
                            uint32_t events_max, struct dsdn_batch_builder *builder, struct dsdn_pool_filled *filled,
                            struct dsdn_error *error)
 {
     size_t hard = (size_t)DSDN_SETTING(s, batch_max) - DSDN_BATCH_FIXED_LEN;
     struct pool_entry *at = NULL;
+    uint64_t gas = 0;
     int rc = DSDN_OK;
     if (bytes_max > hard) bytes_max = hard;
     for (struct pool_entry *entry; !rc && (entry = pool_entries_turn(&pool->entries, &at));) {
@@ -347,7 +358,8 @@ static int fill_by_arrival(struct dsdn_pool *pool, const struct dsdn_state *s, u
         bool first = !filled->bundles && size + entry->len <= hard;
         bool fits = size + entry->len <= bytes_max && filled->events < events_max &&
                     entry->events <= events_max - filled->events;
-        if (!first && !fits) break;
+        gas += entry->terms.weight.gas;
+        if (!first && !(fits && dsdn_batch_holds(s, filled->bundles + 1, gas))) break;
         rc = dsdn_batch_builder_bundle(builder, entry->bytes, entry->len, error);
         if (rc) break;
         pool_entries_pick(&pool->entries, entry);

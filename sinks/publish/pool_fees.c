@@ -75,6 +75,7 @@ static void rank_all(struct dsdn_pool *pool, const struct dsdn_state *s)
 
 bool pool_priced(struct dsdn_pool *pool, const struct dsdn_state *s)
 {
+    if (pool->options.catalogue->loaded) return false; /* prices are read from the network's tables */
     if (pool->priced || !pool->options.catalogue->fees || !dsdn_state_v3(s)) return pool->priced;
     pool->least = dsdn_gas_price(s);
     rank_all(pool, s);

@@ -50,6 +50,11 @@ int dsdn_publisher_new(const struct dsdn_publisher_options *options, struct dsdn
     return DSDN_OK;
 }
 
+void dsdn_publisher_set_ledger(struct dsdn_publisher *p, const struct dsdn_ledger_hooks *hooks)
+{
+    p->ledger = hooks;
+}
+
 void dsdn_publisher_free(struct dsdn_publisher *p)
 {
     if (!p) return;
@@ -139,7 +144,8 @@ static int copy_state(struct dsdn_publisher *p, const struct dsdn_publisher_view
     const struct dsdn_publisher_options *o = &p->options;
     const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(view->engine));
     uint64_t resumed = p->resumed;
-    struct dsdn_checkpoint_options restore = {.engine = NULL};
+    const struct dsdn_engine_options of_ledger = {.hash_seed = dsdn_engine_seed(view->engine), .fingerprint = true};
+    struct dsdn_checkpoint_options restore = {.engine = p->ledger ? &of_ledger : NULL};
     int rc = dsdn_checkpoint_write(view->engine, o->genesis, 1, o->io, o->scratch, NULL, error);
     if (!rc) rc = dsdn_checkpoint_restore(o->catalogue, &restore, o->io, o->scratch, &p->ahead, NULL, error);
     o->io->unlink(o->io->self, o->scratch);
@@ -229,6 +235,8 @@ void dsdn_publisher_applied(struct dsdn_publisher *p, const struct dsdn_engine *
                 bytes += dsdn_authority_burden(s, batch->ops[op].event);
         if (b->bundle.kind == DSDN_BUNDLE_POOL && bytes)
             dsdn_pool_refused(p->options.pool, e, b->bundle.author, bytes, batch->batch.header.time_ms);
+        if (b->bundle.kind == DSDN_BUNDLE_POOL && p->ledger)
+            dsdn_pool_charge(p->options.pool, b->bundle.author, DSDN_BUNDLE_LEN + b->bundle.events_len, batch->batch.header.time_ms);
         if (b->bundle.kind != DSDN_BUNDLE_POOL || !p->options.authority || paid_gas(p, s, batch, b)) continue;
         size_t volume = dsdn_volume_of(batch, b);
         dsdn_pool_charge(p->options.pool, b->bundle.author, volume, batch->batch.header.time_ms);
@@ -257,6 +265,7 @@ static int sign_and_apply(struct dsdn_publisher *p, const struct dsdn_publisher_
     }
     dsdn_pool_took(p->options.pool, header->sequence + 1);
     rc = dsdn_engine_apply(p->ahead, &p->prepared, error);
+    if (!rc && p->ledger) rc = p->ledger->made(p->options.self, p->ahead, error);
     if (rc) { /* it is signed: the next copy takes it up */
         forget_ahead(p);
         return rc;
@@ -279,7 +288,7 @@ static struct dsdn_origin origin_of(const struct dsdn_publisher *p, const struct
     struct dsdn_origin last = {.height = head->origin_height, .time_ms = head->origin_time};
     memcpy(last.hash, head->origin_hash, 32);
     bool company = !view->certified && !view->once && p->flight_cnt > p->posted_cnt &&
-                   !dsdn_rotation_draws(dsdn_engine_state(p->ahead), view->now_ms);
+                   (p->ledger || !dsdn_rotation_draws(dsdn_engine_state(p->ahead), view->now_ms));
     return company && last.height < view->newest.height && view->newest.height - last.height <= publisher_lag(p->ahead) / 4
                ? last
                : view->newest;
@@ -321,6 +330,7 @@ int publisher_make(struct dsdn_publisher *p, const struct dsdn_publisher_view *v
     uint32_t own = 0; /* events of the authority itself */
     if (o->authority && !p->selection.backlog) rc = dsdn_authority_look(o->authority, s, time_ms, &own, error);
     if (rc) return rc;
+    if (p->ledger && !p->selection.backlog) own = p->ledger->due(o->self, s);
     dsdn_pool_stats(o->pool, &pool);
     /* With its first batch the next key takes over: that alone is worth one. */
     if (!dsdn_equal32(o->key->public_key, head->authority)) own++;
@@ -347,8 +357,12 @@ int publisher_make(struct dsdn_publisher *p, const struct dsdn_publisher_view *v
         p->state = DSDN_PUBLISHER_NEEDS_DIRECT;
         return DSDN_OK;
     }
-    rc = dsdn_batcher_build(&o->limits, o->pool, o->authority, p->ahead, &p->selection, &origin, time_ms, p->builder,
+    struct dsdn_batcher_limits limits = o->limits;
+    size_t others_max = facts.bytes_limit - DSDN_LEDGER_BUNDLE_MAX;
+    if (p->ledger && own && (!limits.bytes_max || limits.bytes_max > others_max)) limits.bytes_max = others_max;
+    rc = dsdn_batcher_build(&limits, o->pool, o->authority, p->ahead, &p->selection, &origin, time_ms, p->builder,
                             &header, &filled, error);
+    if (!rc && p->ledger && own && dsdn_batch_builder_size(p->builder) <= others_max) rc = p->ledger->add(o->self, s, p->builder, error);
     if (rc) return rc;
     header.committee_epoch = epoch;
     if (!filled.bundles && !p->selection.cnt && !own && reason != DSDN_BATCH_IDLE && reason != DSDN_BATCH_BACKLOG) {

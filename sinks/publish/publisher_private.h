@@ -4,7 +4,7 @@
 #define DSDN_SINKS_PUBLISH_PUBLISHER_PRIVATE_H
 
 #include "log/source.h"
-#include "sinks/publish/publisher.h"
+#include "sinks/publish/ledger_hooks.h"
 
 /* A batch that was made and that the follower has not applied. */
 struct flight {
@@ -15,6 +15,7 @@ struct flight {
 
 struct dsdn_publisher {
     struct dsdn_publisher_options options;
+    const struct dsdn_ledger_hooks *ledger; /* NULL: the catalogue is not a user's */
     struct dsdn_engine *ahead; /* the follower's state at base and the batches in flight; NULL: to be made */
     uint64_t base_next;        /* the follower's head as last seen ... */
     uint8_t base_hash[32];

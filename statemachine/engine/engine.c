@@ -3,6 +3,7 @@
 #include "log/hash.h"
 #include "log/sign.h"
 #include "statemachine/state/sparse.h"
+#include "statemachine/step_fingerprint.h"
 
 #include <stdlib.h>
 
@@ -504,4 +505,11 @@ int dsdn_engine_fingerprint(const struct dsdn_engine *e, uint8_t out[32], struct
                          "no memory for the row-change hash of a batch, or none was asked for");
     memcpy(out, e->fingerprint, 32);
     return DSDN_OK;
+}
+
+int dsdn_engine_step_fingerprint(struct dsdn_engine *e, uint8_t out[32], struct dsdn_error *error)
+{
+    bool known = dsdn_fingerprint_batch(&e->state, out);
+    dsdn_changes_forget(&e->state);
+    return known ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the row-change hash of an event");
 }

@@ -10,7 +10,7 @@
 #include "apps/coordinator/commands.h"
 #include "net/clock.h"
 #include "services/coordinator/ceremony.h"
-#include "apps/coordinator/request.h"
+#include "apps/cli/request.h"
 #include "services/coordinator/serving.h"
 #include "log/key_file.h"
 #include "services/coordinator/words.h"
@@ -200,6 +200,7 @@ static const struct field fields[] = {
     PLAIN("key COORDINATOR_KEY", run.key),
     PLAIN("data COORDINATOR_DATA", run.host.data),
     PARSED("da"),
+    PARSED("catalogue"),
     PARSED("ca-file DSDN_CA_FILE"),
     PLAIN("token-file DA_TOKEN_FILE", run.host.token_file),
     PLAIN("chain-id DA_CHAIN_ID", network.chain_id),

@@ -80,6 +80,7 @@ static const struct field fields[] = {
     PLAIN("da DSDN_DA", da),
     PLAIN("coordinator DSDN_COORDINATOR_URL", coordinator),
     PLAIN("fallback DSDN_FALLBACK", fallback),
+    PARSED("catalogue"),
     PARSED("ca-file DSDN_CA_FILE"),
     PLAIN("token-file DSDN_TOKEN_FILE", token_file),
     PLAIN("key", key),

@@ -21,6 +21,7 @@ static const struct field fields[] = {
     PLAIN("genesis -g DSDN_GENESIS", host.genesis),
     DA_FIELDS(host),
     PEER_FIELDS(host, "DSDN_MIRROR"),
+    PARSED("catalogue"),
     PARSED("ca-file DSDN_CA_FILE"),
     PARSED("env-file DSDN_ENV_FILE"),
     PLAIN("fallback DSDN_FALLBACK", host.fallback),

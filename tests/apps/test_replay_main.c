@@ -67,6 +67,7 @@ static const struct field fields[] = {
     PLAIN("trusted-header", audit.trusted_header),
     PLAIN("trusted-state", audit.trusted_state),
     PLAIN("trusted-validators", audit.trusted_validators),
+    PARSED("catalogue"),
     PARSED("ca-file DSDN_CA_FILE"),
     PLAIN("token-file", audit.token_file),
     PLAIN("witness", witness),

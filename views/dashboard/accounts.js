@@ -70,3 +70,9 @@ export const account = async (visit) => {
     a.delegations.length ? delegations(a.delegations) : null, a.stakes.length ? stakes(a.stakes) : null, a.unbonding.length ? unbonding(a.unbonding) : null,
     historyCard(visit, a.history), earned.list.length ? rewards(visit, earned) : null, m.nodes.count ? earningsCard(visit, m) : null, receipts, workloads, ...market]};
 };
+
+/** A key or hash in a user's ledger, with the events that name it. @type {Page} */
+export const keyHistory = async (visit) => {
+  const {history} = await visit.get('history', {id: visit.id, cursor: visit.query.get('cursor')});
+  return {title: 'Key', parts: [heading('Key'), card('Summary', null, facts([['ID', whole(visit.id)]])), historyCard(visit, history)]};
+};

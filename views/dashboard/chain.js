@@ -63,7 +63,7 @@ export const transaction = async (visit) => {
     card('Summary', null, facts([own ? ['ID', whole(t.id)] : null, ['Batch', batchLink(t.sequence)], ['Time', when(t.time_ms), ' UTC'],
       ['Author', accountLink(t.author)], ['Route', routes[t.kind]], own ? ['Nonce', t.nonce] : null,
       t.valid_until_ms ? ['Valid until', when(t.valid_until_ms), ' UTC'] : null, ['Size', `${size(t.bytes)}, ${some(t.event_count, 'event')}`],
-      t.kind === 'pool' ? ['Gas fee', exact(t.gas_fee), note([t.gas_fee === '0' ? '' : worth(t.gas_fee, t.head), count(t.gas) + ' gas'].filter(Boolean).join(' for '))] : null,
-      own ? ['Author’s balance', signed(t.balance_change), note('The change by the events, including their own fees but not the fee for publishing them')] : null,
+      t.kind === 'pool' && !t.head.ledger ? ['Gas fee', exact(t.gas_fee), note([t.gas_fee === '0' ? '' : worth(t.gas_fee, t.head), count(t.gas) + ' gas'].filter(Boolean).join(' for '))] : null,
+      own && !t.head.ledger ? ['Author’s balance', signed(t.balance_change), note('The change by the events, including their own fees but not the fee for publishing them')] : null,
       ['Proof', make('code', {}, `dsdn-replay why LOG --event ${place}.0`)]])), ...events, pager(visit, t.next)]};
 };

@@ -115,7 +115,7 @@ int reader_look(struct reader *r, uint64_t sequence, struct dsdn_error *error)
 
 static int answer_explorer(struct reader *r, struct question *q, struct dsdn_error *error)
 {
-    if (!r->explorer && explorer_cost(&q->explorer) == EXPLORER_STATE)
+    if (!r->explorer && !dsdn_engine_catalogue(r->engine)->loaded && explorer_cost(&q->explorer) == EXPLORER_STATE)
         return explorer_answer_state(dsdn_engine_state(r->engine), &q->explorer, &q->text, error);
     if (!r->explorer) return dsdn_fail(error, DSDN_E_IO, "%s", r->no_explorer.message);
     int rc = explorer_answer(r->explorer, &q->explorer, &q->text, error);

@@ -1,6 +1,6 @@
 // @ts-check
 // routes.js: which page an address names.  Addresses have the form #/PAGE/ID?PARAMETERS, and show=CARD opens a card of the page.
-import {account} from './accounts.js';
+import {account, keyHistory} from './accounts.js';
 import {batch, transaction} from './chain.js';
 import {computing, workload} from './computing.js';
 import {economy} from './economy.js';
@@ -19,18 +19,21 @@ import {validator, validators} from './validators.js';
 
 /** @type {Tab[]} */
 export const tabs = [
-  {name: '', title: 'Overview', page: overview, needs: 'explorer'},
+  {name: '', title: 'Overview', page: overview, needs: 'storage'},
   {name: 'storage', title: 'Storage', page: storage, needs: 'storage', timeline: 'lacking'},
   {name: 'nodes', title: 'Nodes', page: nodes, needs: 'storage', timeline: 'events'},
   {name: 'computing', title: 'Computing', page: computing, needs: 'computing', timeline: 'events'},
   {name: 'economy', title: 'Economy', page: economy, needs: 'money', timeline: 'events'},
-  {name: 'validators', title: 'Validators', page: validators, needs: 'explorer'},
+  {name: 'validators', title: 'Validators', page: validators, needs: 'money'},
   {name: 'log', title: 'Log', page: log, needs: 'log', timeline: 'events'}];
 
 /** The pages that take an ID, each with the tab that it belongs to. @type {Map<string, [Page, string | null]>} */
 export const details = new Map([['search', [search, null]], ['file', [file, 'storage']], ['node', [node, 'nodes']], ['workload', [workload, 'computing']],
   ['market', [marketEntry, 'computing']], ['account', [account, 'economy']], ['validator', [validator, 'validators']], ['proposal', [proposal, 'validators']],
   ['batch', [batch, 'log']], ['transaction', [transaction, 'log']]]);
+
+/** The same for a user's catalogue. @type {Map<string, [Page, string | null]>} */
+export const ledgerDetails = new Map([['search', [search, null]], ['account', [keyHistory, 'log']], ['batch', [batch, 'log']], ['transaction', [transaction, 'log']]]);
 
 /** Released addresses, with the tab and the card that have their contents. */
 const moved = new Map(Object.entries({

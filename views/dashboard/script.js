@@ -3,7 +3,7 @@
 import * as behind from './behind.js';
 import * as parts from './parts.js';
 import {capital, count, find, focusKept, make, plain, Refusal, request, setTimeUnit, timeWithZone} from './parts.js';
-import {canonical, details, parse, tabs} from './routes.js';
+import {canonical, details, ledgerDetails, parse, tabs} from './routes.js';
 import * as timeline from './timeline.js';
 import {heading, href, keyOf} from './widgets.js';
 /**
@@ -20,7 +20,7 @@ const view = find('view', HTMLElement), box = find('query', HTMLInputElement), n
 
 /** Empty until the server has read a batch. @type {Tab[]} */
 let offered = [];
-let hasExplorer = false;
+let hasExplorer = false, isNetwork = false;
 
 /** The tab that a catalogue brings along.  Its module draws into an element that is already in the document.
  * @param {string} name @returns {Promise<Tab>} */
@@ -35,7 +35,8 @@ const ownTab = async (name) => {
 const loadCatalogue = async () => {
   const catalogue = await request('dashboard/catalogue'), own = catalogue.view ? [await ownTab(catalogue.view)] : [];
   hasExplorer = Boolean(catalogue.explorer);
-  offered = [...own, ...tabs].filter(({needs}) => (needs === 'explorer' ? hasExplorer : catalogue.pages.includes(needs)));
+  offered = [...own, ...tabs].filter(({needs}) => catalogue.pages.includes(needs));
+  isNetwork = catalogue.pages.includes('storage');
   setTimeUnit(catalogue.time_unit);
   navigation.replaceChildren(...offered.map((tab) => make('a', {href: href(tab.name)}, tab.title)));
   find('search', HTMLElement).hidden = !hasExplorer;
@@ -60,7 +61,7 @@ const sources = (at, seen) => {
   /** @type {Visit['latest']} */
   const latest = async (route, members) => {
     if (hasExplorer && at) seen.notice = 'This is an earlier batch. Lists that exist only for the latest batch are hidden.';
-    return !hasExplorer || at ? null : get(route, members).catch((error) => {
+    return !hasExplorer || at || (route === 'fallback' && !isNetwork) ? null : get(route, members).catch((error) => {
       if (!lacksIndex(error)) throw error;
       seen.notice = `Search, charts and some lists are not available: ${error.message}.`;
       return null;
@@ -142,8 +143,8 @@ const asOf = (seen, live) => {
 
 const showPage = async () => {
   const hash = canonical(location.hash), {name, id, query} = parse(hash);
-  const tab = offered.find((one) => one.name === name) || (hasExplorer ? undefined : offered[0]);
-  const [page, section] = tab ? [tab.page, tab.name] : details.get(name) || [], at = tab?.timeline ? timeline.selected() : null;
+  const tab = offered.find((one) => one.name === name) || (isNetwork || (hasExplorer && ledgerDetails.has(name)) ? undefined : offered[0]);
+  const [page, section] = tab ? [tab.page, tab.name] : (isNetwork ? details : ledgerDetails).get(name) || [], at = tab?.timeline ? timeline.selected() : null;
   const status = await request(['', 'storage', 'nodes'].includes(section ?? 'none') ? 'dashboard/health' : 'dashboard/status');
   const live = at ? {...status.live, nodes: null, trouble: null, soft: null} : status.live; // those are about the present
   /** @type {Seen} */

@@ -103,17 +103,27 @@ const char *explorer_route_name(const struct explorer_query *query)
     return query->route->name;
 }
 
+static bool needs_only_the_log(route_handler *route)
+{
+    return route == route_head || route == route_search || route == route_batches || route == route_batch ||
+           route == route_transactions || route == route_transaction || route == route_history;
+}
+
 static int answer(struct reply *r)
 {
+    bool network = !r->e || !r->e->log_only;
+    if (!network && !needs_only_the_log(r->query->route->answer))
+        return dsdn_fail(r->error, DSDN_E_USAGE, "this ledger's catalogue has no such page");
     const struct dsdn_sys_row_head *head = dsdn_head(r->s);
     r->id = r->query->id;
     dsdn_text_open(r->t, '{');
     open_member(r->t, "head", '{');
     put_optional(r->t, "sequence", head->sequence > 0, head->sequence - 1);
     dsdn_text_member_u64(r->t, "time_ms", head->time_ms);
-    put_flag(r->t, "governance", governance_shown(r->s));
-    put_flag(r->t, "market", market_exists(r->s));
-    usd_rate_write(r->t, usd_rate_of(r->s, head->time_ms));
+    put_flag(r->t, "governance", network && governance_shown(r->s));
+    put_flag(r->t, "market", network && market_exists(r->s));
+    if (network) usd_rate_write(r->t, usd_rate_of(r->s, head->time_ms));
+    else put_flag(r->t, "ledger", true);
     dsdn_text_close(r->t, '}');
     int rc = r->query->route->answer(r);
     if (rc) return rc;

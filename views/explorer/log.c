@@ -143,7 +143,7 @@ static void put_transaction_members(struct reply *r, const struct loaded *b, con
 /* A list shows one event of each transaction: the first that is not its fee offer. */
 static int put_listed_transaction(struct reply *r, const struct loaded *b, const struct dsdn_prepared_bundle *bundle)
 {
-    bool offer = bundle->op_cnt > 1 && b->p->ops[bundle->first_op].event == dsdn_EVENT_fee_offered;
+    bool offer = !r->e->log_only && bundle->op_cnt > 1 && b->p->ops[bundle->first_op].event == dsdn_EVENT_fee_offered;
     dsdn_text_open(r->t, '{');
     put_transaction_members(r, b, bundle);
     open_member(r->t, "event", '{');

@@ -38,6 +38,7 @@ struct explorer {
     struct explorer_options options;
     struct dsdn_engine *engine;
     const struct dsdn_state *state;
+    bool log_only; /* a user's catalogue has batches, transactions and histories, and none of the network's tables */
     struct index *index;
     uint64_t first;           /* sequence of the first indexed batch */
     struct batch_record last; /* of the newest batch */

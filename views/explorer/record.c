@@ -29,6 +29,7 @@ int explorer_new(const struct explorer_options *options, struct dsdn_engine *eng
     e->options = *options;
     e->engine = engine;
     e->state = dsdn_engine_state(engine);
+    e->log_only = dsdn_engine_catalogue(engine)->loaded;
     e->first = dsdn_head(e->state)->sequence;
     int rc = index_open(options->directory, INDEX_RUN_WRITES, &e->index, error);
     if (rc) {
@@ -36,6 +37,7 @@ int explorer_new(const struct explorer_options *options, struct dsdn_engine *eng
         *explorer = NULL;
         return rc;
     }
+    if (e->log_only) return DSDN_OK;
     record_earlier_workloads(e);
     rewards_begin(e);
     return DSDN_OK;
@@ -101,7 +103,8 @@ static void record_event(struct explorer *e, const struct dsdn_op *op, const uin
     if (dsdn_event_decode(desc, op->version, op->payload, op->len, &event, NULL)) return;
     for (const struct dsdn_field *f = desc->fields(); f->name; f++) {
         if (f->since > op->version) continue;
-        if (f->kind == DSDN_K_id || f->kind == DSDN_K_addr || f->kind == DSDN_K_opt_id) {
+        if (f->kind == DSDN_K_id || f->kind == DSDN_K_addr || f->kind == DSDN_K_opt_id ||
+            (e->log_only && (f->kind == DSDN_K_hash || f->kind == DSDN_K_opt_hash))) {
             const uint8_t *id = dsdn_field_pointer(f, &event);
             if (id && !dsdn_zero32(id) && !dsdn_equal32(id, author)) index_add(e->index, INDEX_EVENTS, id, ordinal);
         } else if (f->kind == DSDN_K_hash || (f->kind == DSDN_K_opt_hash && op->event == dsdn_EVENT_workload_submitted && dsdn_field_pointer(f, &event))) {
@@ -261,8 +264,10 @@ int explorer_apply(struct explorer *e, struct dsdn_prepared *batch, struct dsdn_
     const struct batch_record before = e->last;
     begin_record(e, batch);
     e->batch = batch;
-    e->fees = dsdn_fee_totals(e->state).fees;
-    dsdn_engine_observe(e->engine, on_step, e);
+    if (!e->log_only) {
+        e->fees = dsdn_fee_totals(e->state).fees;
+        dsdn_engine_observe(e->engine, on_step, e);
+    }
     int rc = dsdn_engine_apply(e->engine, batch, error);
     dsdn_engine_observe(e->engine, NULL, NULL);
     if (rc) {
@@ -270,10 +275,14 @@ int explorer_apply(struct explorer *e, struct dsdn_prepared *batch, struct dsdn_
         return rc;
     }
     record_bundles(e);
-    record_new_rows(e);
-    rewards_batch(e);
-    count_tokens(e);
-    rc = count_nodes(e, error);
+    if (e->log_only) {
+        for (uint32_t op = 0; op < batch->op_cnt; op++) record_event(e, &batch->ops[op], batch->ops[op].author, e->last.first_event + op);
+    } else {
+        record_new_rows(e);
+        rewards_batch(e);
+        count_tokens(e);
+        rc = count_nodes(e, error);
+    }
     index_add(e->index, INDEX_BATCH, batch->batch.hash, batch->batch.header.sequence);
     series_put(e->index, &batches, batch->batch.header.sequence, &e->last, sizeof e->last);
     return rc;

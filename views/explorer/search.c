@@ -197,12 +197,24 @@ static void find_indexed(struct search *f, enum index_set set, const char *kind)
 /* A whole ID that nothing else has may be a chunk, which leads to its file, or a key that events name but that holds no tokens. */
 static void find_others(struct search *f)
 {
-    uint32_t chunk = dsdn_chunk_find(f->r->s, f->prefix.bytes);
+    uint32_t chunk = f->r->e->log_only ? DSDN_NO_ROW : dsdn_chunk_find(f->r->s, f->prefix.bytes);
     uint64_t ordinal;
     if (chunk != DSDN_NO_ROW)
         put_file(f, dsdn_chunk_at(f->r->s, chunk)->object);
     else if (f->is_address || index_values(f->r->e->index, INDEX_EVENTS, f->prefix.bytes, UINT64_MAX, &ordinal, 1))
         put_key(f, "account", f->prefix.bytes, NULL, no_name);
+}
+
+static void find_in_tables(struct search *f)
+{
+    if (governance_shown(f->r->s)) find_proposals(f);
+    find_validators(f);
+    find_nodes(f);
+    if (market_exists(f->r->s) && !DSDN_SETTING(f->r->s, market_listed)) {
+        find_in_market(f, dsdn_TABLE_model);
+        find_in_market(f, dsdn_TABLE_contract);
+        find_in_market(f, dsdn_TABLE_quote);
+    }
 }
 
 int route_search(struct reply *r)
@@ -212,16 +224,9 @@ int route_search(struct reply *r)
     if (rc) return rc;
     open_member(r->t, "results", '[');
     find_place(&f);
-    if (governance_shown(r->s)) find_proposals(&f);
-    find_validators(&f);
-    find_nodes(&f);
-    if (market_exists(r->s) && !DSDN_SETTING(r->s, market_listed)) {
-        find_in_market(&f, dsdn_TABLE_model);
-        find_in_market(&f, dsdn_TABLE_contract);
-        find_in_market(&f, dsdn_TABLE_quote);
-    }
+    if (!r->e->log_only) find_in_tables(&f);
     if (f.is_id) {
-        find_indexed(&f, INDEX_ACCOUNT, "account");
+        find_indexed(&f, r->e->log_only ? INDEX_EVENTS : INDEX_ACCOUNT, "account");
         find_indexed(&f, INDEX_TRANSACTION, "transaction");
         find_indexed(&f, INDEX_FILE, "file");
         find_indexed(&f, INDEX_WORKLOAD, "workload");

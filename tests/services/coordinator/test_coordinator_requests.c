@@ -7,7 +7,7 @@
 #include "tests/services/stubs.h"
 
 #include "net/http.h"
-#include "apps/coordinator/request.h"
+#include "apps/cli/request.h"
 #include "apps/cli/stream.h"
 
 static struct response response;

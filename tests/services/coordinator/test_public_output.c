@@ -7,7 +7,7 @@
 #include "tests/support/chain_util.h"
 
 #include "services/coordinator/coordinator.h"
-#include "apps/coordinator/request.h"
+#include "apps/cli/request.h"
 #include "tests/services/stubs.h"
 #include "services/coordinator/committee_private.h"
 

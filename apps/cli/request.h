@@ -1,6 +1,6 @@
 /* request.h: requests to a running coordinator. */
-#ifndef DSDN_APPS_COORDINATOR_REQUEST_H
-#define DSDN_APPS_COORDINATOR_REQUEST_H
+#ifndef DSDN_APPS_CLI_REQUEST_H
+#define DSDN_APPS_CLI_REQUEST_H
 
 #include "log/json.h"
 #include "log/json_value.h"

@@ -1,4 +1,4 @@
-#include "apps/coordinator/request.h"
+#include "apps/cli/request.h"
 
 #include "apps/cli/stream.h"
 #include "log/typed.h"

@@ -1,0 +1,13 @@
+/* ledger.h: the commands of `dsdn` for a user's catalogue. */
+#ifndef DSDN_APPS_DSDN_LEDGER_H
+#define DSDN_APPS_DSDN_LEDGER_H
+
+#include "apps/cli/catalogue.h"
+#include "apps/dsdn/options.h"
+
+extern const struct cli_option catalogue_option[];
+
+/* `send --catalogue`: signs the events of a file, submits them to the sequencer, and reports the outcome on its word. */
+int ledger_send(const struct options *o, const char *path, struct dsdn_error *error);
+
+#endif

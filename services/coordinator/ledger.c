@@ -1,0 +1,151 @@
+#include "services/coordinator/ledger.h"
+
+#include "services/coordinator/outlook.h"
+#include "statemachine/catalogue_name.h"
+#include "statemachine/ledger.h"
+
+#include <stdlib.h>
+
+/* ---- opening ---- */
+
+int ledger_check_options(const struct coordinator_options *o, struct dsdn_error *error)
+{
+    const char *name = o->committee || o->share || o->seat                               ? "a committee"
+                       : o->host.fallback || o->drill_s || (o->api && o->api->fallback) ? "fallback layers"
+                       : o->host.peering.join || o->host.peering.listen || peering_has_settings(o->host.data) ? "a peer network"
+                       : o->faucet_key                                                  ? "a faucet"
+                       : o->host.coordinator                                            ? "other coordinators"
+                                                                                        : NULL;
+    return name ? dsdn_fail(error, DSDN_E_USAGE, "with --catalogue, the coordinator is a single sequencer, and cannot have %s", name) : DSDN_OK;
+}
+
+int ledger_open(struct coordinator *c, struct dsdn_error *error)
+{
+    const struct dsdn_view profile = c->genesis.event.profile;
+    if (profile.len < strlen(DSDN_CATALOGUE_PREFIX) || memcmp(profile.bytes, DSDN_CATALOGUE_PREFIX, strlen(DSDN_CATALOGUE_PREFIX)) != 0)
+        return dsdn_fail(error, DSDN_E_USAGE, "this genesis names no catalogue; create one with `dsdn-coordinator init --catalogue`");
+    if (c->options->upgrade && !dsdn_is_ledger(c->catalogue))
+        return dsdn_fail(error, DSDN_E_USAGE, "--upgrade needs a catalogue that is declared with statemachine/declare_catalogue.h");
+    c->ledger = calloc(1, sizeof *c->ledger);
+    if (!c->ledger) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    return ledger_history_open(&c->ledger->history, c, error);
+}
+
+void ledger_close(struct coordinator *c)
+{
+    if (c->ledger) ledger_history_close(&c->ledger->history);
+    free(c->ledger);
+    c->ledger = NULL;
+}
+
+static bool upgrade_waits(const struct dsdn_state *s)
+{
+    return s->tables[dsdn_sys_TABLE_upgrade].live_cnt != 0;
+}
+
+static bool has_newer_rules(const struct coordinator *c, const struct dsdn_state *s)
+{
+    return dsdn_head(s)->version < c->catalogue->version && !upgrade_waits(s);
+}
+
+static void tell_rules(struct coordinator *c)
+{
+    const struct dsdn_state *s = host_state(&c->host);
+    if (!c->host.has_state || !dsdn_is_ledger(c->catalogue) || c->ledger->told_version == dsdn_head(s)->version) return;
+    bool unused = has_newer_rules(c, s) && !c->options->upgrade;
+    c->ledger->told_version = dsdn_head(s)->version;
+    dsdn_line(c->lines, unused ? DSDN_WARN : DSDN_INFO, "catalogue", "%s has rules %u%s", c->catalogue->name,
+              DSDN_RULES_NUMBER(dsdn_head(s)->version), unused ? "; the module has newer ones, which take effect only with --upgrade" : "");
+}
+
+/* ---- the sequencer's own events ---- */
+
+struct own_event {
+    uint16_t type;
+    uint32_t len;
+    uint8_t payload[sizeof(uint64_t) + 32];
+};
+
+static bool find_event(const struct coordinator *c, const struct dsdn_state *s, struct own_event *e)
+{
+    struct dsdn_declared due;
+    if (c->options->upgrade && has_newer_rules(c, s)) {
+        *e = (struct own_event){.type = DSDN_TYPE_RULES_ADOPTED, .len = sizeof(uint16_t)};
+        dsdn_store16(e->payload, DSDN_RULES_NUMBER(c->catalogue->version));
+        return true;
+    }
+    if (!dsdn_declare_due(c->follow, s, NULL, &due)) return false;
+    *e = (struct own_event){.type = DSDN_TYPE_CHECKPOINT_DECLARED, .len = sizeof e->payload};
+    dsdn_store64(e->payload, due.sequence);
+    memcpy(e->payload + sizeof due.sequence, due.root, 32);
+    return true;
+}
+
+/* Adopted rules need one more batch, before the pool accepts their events. */
+static bool on_due(void *self, const struct dsdn_state *s)
+{
+    const struct coordinator *c = self;
+    struct own_event e;
+    return dsdn_is_ledger(c->catalogue) && (upgrade_waits(s) || find_event(c, s, &e));
+}
+
+static int on_add(void *self, const struct dsdn_state *s, struct dsdn_batch_builder *builder, struct dsdn_error *error)
+{
+    struct own_event e;
+    if (!find_event(self, s, &e)) return DSDN_OK;
+    int rc = dsdn_batch_builder_begin(builder, DSDN_BUNDLE_AUTHORITY, NULL, 0, 0, error);
+    if (!rc) rc = dsdn_batch_builder_event(builder, e.type, 1, e.payload, e.len, error);
+    return rc ? rc : dsdn_batch_builder_end(builder, NULL, NULL, error);
+}
+
+static int on_made(void *self, const struct dsdn_engine *e, struct dsdn_error *error)
+{
+    struct ledger_history *history = &((struct coordinator *)self)->ledger->history;
+    int rc = ledger_history_note(history, e, error);
+    return rc ? rc : ledger_history_sync(history, error);
+}
+
+const struct dsdn_ledger_hooks ledger_hooks = {on_due, on_add, on_made};
+
+/* ---- following the log ---- */
+
+/* In a new data directory, only the roots on Celestia show what the previous module computed. */
+static int check_declared_root(const struct coordinator *c, const struct dsdn_state *s, struct dsdn_error *error)
+{
+    uint8_t key[dsdn_sys_KEY_LEN_attestation] = {0}, root[32];
+    uint64_t sequence;
+    if (!c->follow || !dsdn_follow_attestable(c->follow, &sequence, root)) return DSDN_OK;
+    dsdn_store64_be(key, sequence);
+    uint32_t row = dsdn_sys_attestation_find(s, key);
+    if (row == DSDN_NO_ROW || dsdn_equal32(dsdn_sys_attestation_at(s, row)->root, root)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_CATALOGUE,
+                     "this module does not reach the root that the ledger declared after batch %llu, so it would fork the ledger. "
+                     "Start the previous module in a new data directory", (unsigned long long)sequence);
+}
+
+void ledger_applied(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
+{
+    const struct coordinator *c = self;
+    struct ledger *l = c->ledger;
+    if (l->failure.code || ledger_history_note(&l->history, e, &l->failure) || check_declared_root(c, dsdn_engine_state(e), &l->failure)) return;
+    ledger_keep_results(l, batch);
+}
+
+int ledger_tick(void *self, struct dsdn_error *error)
+{
+    struct coordinator *c = self;
+    if (c->ledger->failure.code) return *error = c->ledger->failure, error->code;
+    int rc = check_declared_root(c, host_state(&c->host), error);
+    if (!rc) rc = ledger_history_sync(&c->ledger->history, error);
+    if (!rc) rc = outage_turn(c, error);
+    if (rc) return rc;
+    tell_rules(c);
+    rival_turn(c);
+    outlook_turn(c);
+    return publish_turn(c, error);
+}
+
+bool ledger_upgrades(const struct coordinator *c)
+{
+    return c->ledger && c->options->upgrade && dsdn_head(host_state(&c->host))->version < c->catalogue->version;
+}

@@ -1,0 +1,56 @@
+/* ledger.h: the coordinator as the single sequencer of a user's catalogue (docs/reference/catalogues.md).  It has the intake, the pool
+ * and the publisher, and nothing that reads a table of the storage network. */
+#ifndef DSDN_SERVICES_COORDINATOR_LEDGER_H
+#define DSDN_SERVICES_COORDINATOR_LEDGER_H
+
+#include "services/coordinator/coordinator.h"
+#include "services/coordinator/ledger_history.h"
+#include "sinks/publish/ledger_hooks.h"
+
+enum { LEDGER_RESULTS = 1 << 16 };
+
+/* What became of a transaction. */
+struct ledger_result {
+    uint8_t id[32];
+    uint64_t sequence;
+    uint32_t bundle, rejected_cnt;
+    uint32_t event; /* the first rejected one, */
+    dsdn_outcome outcome; /* and its outcome */
+};
+
+struct ledger {
+    struct ledger_history history;
+    struct dsdn_error failure; /* found while a batch was applied; it ends the next turn */
+    struct ledger_result results[LEDGER_RESULTS]; /* a ring of the newest */
+    uint64_t result_first, result_end;
+    struct page pages[OPENAPI_ROUTES_MAX];
+    uint64_t told_version; /* in the log output */
+};
+
+/* ---- ledger.c ---- */
+
+extern const struct dsdn_ledger_hooks ledger_hooks;
+
+/* Refuses options that only the storage network has. */
+int ledger_check_options(const struct coordinator_options *o, struct dsdn_error *error);
+/* Sets c->ledger.  It needs the genesis and the paths, and the log must not be open yet. */
+int ledger_open(struct coordinator *c, struct dsdn_error *error);
+void ledger_close(struct coordinator *c);
+/* Whether --upgrade has not taken effect yet. */
+bool ledger_upgrades(const struct coordinator *c);
+
+/* Members of its struct service. */
+void ledger_applied(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *batch);
+int ledger_tick(void *self, struct dsdn_error *error);
+
+/* ---- ledger_routes.c ---- */
+
+void ledger_keep_results(struct ledger *l, const struct dsdn_prepared *batch);
+void ledger_serve(void *self, struct dsdn_request *r);
+void ledger_serve_transaction(void *self, struct dsdn_request *r);
+
+/* ---- routes.c ---- */
+
+const struct dsdn_route *ledger_routes(struct coordinator *c);
+
+#endif

@@ -1,0 +1,21 @@
+/* ledger_hooks.h: what takes the place of dsdn_publisher_options.authority when the catalogue is a user's. */
+#ifndef DSDN_SINKS_PUBLISH_LEDGER_HOOKS_H
+#define DSDN_SINKS_PUBLISH_LEDGER_HOOKS_H
+
+#include "sinks/publish/publisher.h"
+
+#define DSDN_LEDGER_BUNDLE_MAX 256u /* bytes */
+
+struct dsdn_ledger_hooks {
+    /* Whether the sequencer itself needs a batch after this state. */
+    bool (*due)(void *self, const struct dsdn_state *s);
+    /* Adds the sequencer's bundle to that batch, if it has one. */
+    int (*add)(void *self, const struct dsdn_state *s, struct dsdn_batch_builder *builder, struct dsdn_error *error);
+    /* Called when a batch is signed and applied, before it is posted.  The engine has its fingerprint. */
+    int (*made)(void *self, const struct dsdn_engine *e, struct dsdn_error *error);
+};
+
+/* The hooks outlive the publisher, and get dsdn_publisher_options.self. */
+void dsdn_publisher_set_ledger(struct dsdn_publisher *p, const struct dsdn_ledger_hooks *hooks);
+
+#endif
