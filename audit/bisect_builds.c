@@ -1,4 +1,5 @@
-/* bisect_builds.c: halving would miss a difference that later events overwrite, so both builds apply every batch, step by step. */
+/* bisect_builds.c: halving would miss a difference that later events overwrite, so both builds apply every
+ * batch, step by step. */
 #include "audit/bisect_builds.h"
 
 #include "audit/session.h"
@@ -53,7 +54,8 @@ static int keep_row(struct build *b, const struct dsdn_state *s, const struct ds
 {
     const struct dsdn_table *t = &s->tables[old->table];
     uint8_t value[DSDN_VALUE_MAX];
-    uint32_t row = dsdn_table_find(t, old->key, t->desc->key_len, t->row_size, dsdn_key_hash(&s->hash_key, old->key, t->desc->key_len));
+    uint32_t row = dsdn_table_find(t, old->key, t->desc->key_len, t->row_size,
+                                   dsdn_key_hash(&s->hash_key, old->key, t->desc->key_len));
     struct written w = {.table = old->table, .erased = row == DSDN_NO_ROW};
     memcpy(w.key, old->key, sizeof w.key);
     if (!w.erased) w.len = t->desc->encode(s, dsdn_row_at(t, row, t->row_size), value, NULL);
@@ -89,7 +91,8 @@ static int apply(struct build *b, const struct dsdn_record *record)
 {
     struct dsdn_engine *e = b->session.engine;
     b->steps.len = b->rows.len = 0;
-    int rc = dsdn_prepare(&b->batch, b->catalogue, dsdn_engine_seed(e), record->batch, record->len, &b->failure);
+    int rc =
+        dsdn_prepare(&b->batch, b->catalogue, dsdn_engine_seed(e), record->batch, record->len, &b->failure);
     if (!rc) rc = dsdn_engine_judge(e, &b->batch, &dsdn_certificate_verified, &b->failure);
     if (!rc) rc = dsdn_engine_apply(e, &b->batch, &b->failure);
     return rc ? rc : b->failure.code;
@@ -139,17 +142,21 @@ static int compare_log(struct comparison *c, uint64_t last, struct dsdn_error *e
     struct progress progress = {0};
     struct dsdn_record record;
     int rc = DSDN_OK;
-    progress_start(&progress, c->options, "replaying", c->input.source->count == UINT64_MAX ? 0 : c->input.source->count);
+    progress_start(&progress, c->options, "replaying",
+                   c->input.source->count == UINT64_MAX ? 0 : c->input.source->count);
     while (!rc && c->what == SAME && !s->exhausted && session_next(s) <= last) {
         rc = dsdn_source_next(c->input.source, &c->buffer, &record, error);
         if (!rc) rc = dsdn_record_check(&record, error);
         if (!rc) rc = compare_batch(c, &record, error);
-        if (!rc && options_stopped(c->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again");
+        if (!rc && options_stopped(c->options))
+            rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again");
         progress_at(&progress, session_next(s), c->events);
     }
     progress_hide(&progress);
     if (rc && rc != DSDN_E_AGAIN) return rc;
-    return c->what != SAME || session_next(s) > s->begin ? DSDN_OK : dsdn_fail(error, DSDN_E_INCOMPLETE, "the source contains no batches to compare");
+    return c->what != SAME || session_next(s) > s->begin
+               ? DSDN_OK
+               : dsdn_fail(error, DSDN_E_INCOMPLETE, "the source contains no batches to compare");
 }
 
 /* ---- the report ---- */
@@ -164,9 +171,12 @@ static void name_place(const struct comparison *c, char out[PHRASE_CAP])
     const struct step *step = c->a.found;
     unsigned long long sequence = c->sequence;
     uint32_t bundle, event;
-    (void)snprintf(out, PHRASE_CAP, "%sbatch %llu", step && step->kind == DSDN_STEP_SCHEDULE ? "the migration in " : "", sequence);
-    for (const struct dsdn_deadline_kind *d = c->a.catalogue->deadlines; step && step->kind == DSDN_STEP_DEADLINE && d && d->name; d++)
-        if (d->kind == step->number) (void)snprintf(out, PHRASE_CAP, "the deadline %.80s in batch %llu", d->name, sequence);
+    (void)snprintf(out, PHRASE_CAP, "%sbatch %llu",
+                   step && step->kind == DSDN_STEP_SCHEDULE ? "the migration in " : "", sequence);
+    for (const struct dsdn_deadline_kind *d = c->a.catalogue->deadlines;
+         step && step->kind == DSDN_STEP_DEADLINE && d && d->name; d++)
+        if (d->kind == step->number)
+            (void)snprintf(out, PHRASE_CAP, "the deadline %.80s in batch %llu", d->name, sequence);
     if (c->op == UINT32_MAX) return;
     dsdn_prepared_position(&c->a.batch, c->op, &bundle, &event);
     (void)snprintf(out, PHRASE_CAP, "event %llu.%u.%u (%.80s)", sequence, bundle, event, type_name(c));
@@ -177,21 +187,26 @@ static void put_verdict(const struct comparison *c, char *out, size_t cap)
     char place[PHRASE_CAP];
     name_place(c, place);
     if (c->what == SAME)
-        (void)snprintf(out, cap, "equal: the same outcomes and rows for %s, up to %s", COUNTED(c->events, "event", "events"), place);
+        (void)snprintf(out, cap, "equal: the same outcomes and rows for %s, up to %s",
+                       COUNTED(c->events, "event", "events"), place);
     else if (c->what == GENESIS)
         (void)snprintf(out, cap, "different: the states differ before the first batch");
     else
         (void)snprintf(out, cap, "different: %s is the first %s", place,
-                       c->what == UNREADABLE ? "that b cannot read" : c->what == OUTCOME ? "with another outcome" : "that writes other rows");
+                       c->what == UNREADABLE ? "that b cannot read"
+                       : c->what == OUTCOME  ? "with another outcome"
+                                             : "that writes other rows");
 }
 
 static const char *outcome_name(const struct build *b)
 {
     uint16_t code = DSDN_OUTCOME_CODE(b->found->outcome);
-    return code ? dsdn_code_name(b->catalogue, code) : dsdn_outcome_name(DSDN_OUTCOME_NUMBER(b->found->outcome));
+    return code ? dsdn_code_name(b->catalogue, code)
+                : dsdn_outcome_name(DSDN_OUTCOME_NUMBER(b->found->outcome));
 }
 
-static int put_row(struct dsdn_text *t, const struct build *b, const struct written *w, const uint8_t *value, struct dsdn_error *error)
+static int put_row(struct dsdn_text *t, const struct build *b, const struct written *w, const uint8_t *value,
+                   struct dsdn_error *error)
 {
     uint32_t cnt;
     const struct dsdn_table_desc *const *tables = dsdn_engine_tables(b->session.engine, &cnt);
@@ -221,7 +236,8 @@ static int put_rows(struct dsdn_text *t, const struct build *b, bool as_lines, s
     return rc;
 }
 
-static int put_build(struct dsdn_text *t, const char *name, const struct build *b, bool json, struct dsdn_error *error)
+static int put_build(struct dsdn_text *t, const char *name, const struct build *b, bool json,
+                     struct dsdn_error *error)
 {
     const struct catalogue_module *module = catalogue_module(b->catalogue);
     bool has_outcome = b->found && b->found->kind == DSDN_STEP_EVENT;
@@ -279,7 +295,8 @@ static int report(const struct comparison *c, struct dsdn_error *error)
         dsdn_text_format(&t, "verdict: %s", verdict);
     dsdn_text_line(&t);
     if (!rc) rc = dsdn_text_status(&t, error);
-    if (!rc && fwrite(t.bytes, 1, t.len, c->options->out) != t.len) rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
+    if (!rc && fwrite(t.bytes, 1, t.len, c->options->out) != t.len)
+        rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
     dsdn_text_free(&t);
     return rc;
 }
@@ -292,7 +309,8 @@ static int work(struct comparison *c, struct dsdn_error *error)
     if (strcmp(o->arguments.items[0], o->arguments.items[o->arguments.cnt - 1]) != 0)
         return dsdn_fail(error, DSDN_E_USAGE, "two modules are compared on one source");
     if (strcmp(c->a.catalogue->name, c->b.catalogue->name) != 0)
-        return dsdn_fail(error, DSDN_E_CATALOGUE, "the modules have different catalogues, %s and %s", c->a.catalogue->name, c->b.catalogue->name);
+        return dsdn_fail(error, DSDN_E_CATALOGUE, "the modules have different catalogues, %s and %s",
+                         c->a.catalogue->name, c->b.catalogue->name);
     int rc = options_place("to", o->to, PLACE_SEQUENCE, &to, error);
     if (!rc) rc = input_open(&c->input, o->arguments.items[0], o, error);
     if (!rc) rc = begin(c, &c->a, &roots[0], error);
@@ -305,8 +323,8 @@ static int work(struct comparison *c, struct dsdn_error *error)
     return dsdn_error_in(error, c->sequence), rc;
 }
 
-int bisect_builds(const struct audit_options *options, const struct dsdn_catalogue *a, const struct dsdn_catalogue *b,
-                  struct dsdn_error *error)
+int bisect_builds(const struct audit_options *options, const struct dsdn_catalogue *a,
+                  const struct dsdn_catalogue *b, struct dsdn_error *error)
 {
     struct comparison c = {.options = options, .a.catalogue = a, .b.catalogue = b, .op = UINT32_MAX};
     int rc = work(&c, error);

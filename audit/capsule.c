@@ -50,13 +50,14 @@ static int write_page(const struct audit_options *o, struct dsdn_view report, st
     return output_close(&out, rc, error);
 }
 
-static bool is_certified(const struct audit_options *o, const char *path)
+static bool has_other_catalogue(const struct audit_options *o, const char *path)
 {
     struct input input;
     struct dsdn_error ignored = DSDN_ERROR_INIT;
-    bool certified = !input_open(&input, path, o, &ignored) && input.catalogue->certified;
+    int rc = input_open(&input, path, o, &ignored);
+    bool other = rc ? rc == DSDN_E_CATALOGUE : input.catalogue->certified;
     input_close(&input);
-    return certified;
+    return other;
 }
 
 /* Like `report`, it writes a page for a log that fails, too. */
@@ -66,7 +67,8 @@ static int pack(const struct audit_options *o, const char *path, struct dsdn_err
     uint8_t *archive;
     char *report = NULL;
     size_t archive_len, report_len = 0;
-    if (is_certified(o, path)) return dsdn_fail(error, DSDN_E_USAGE, "the browser verifier in a capsule cannot check a Phantom log");
+    if (has_other_catalogue(o, path))
+        return dsdn_fail(error, DSDN_E_USAGE, "the browser verifier in a capsule cannot check a Phantom log, or one that needs --catalogue");
     int rc = dsdn_io_read_file(&dsdn_io_system, path, ARCHIVE_MAX, &archive, &archive_len, error);
     if (rc == DSDN_E_TOO_LARGE)
         return dsdn_fail(error, DSDN_E_USAGE, "a capsule holds an archive of at most 256 MiB; use --to, or hand on the archive and verifier.html");

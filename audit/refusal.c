@@ -5,6 +5,7 @@
  * are, the newest first.  Without which the refused event is applied, that one is in its way. */
 #include "audit/cache/answer.h"
 #include "views/names.h"
+#include "audit/named_rows.h"
 #include "audit/refusal.h"
 #include "views/story.h"
 
@@ -89,6 +90,11 @@ static void add_touched(struct refusal *r, const struct dsdn_state *s, const str
     }
 }
 
+static void add_named(void *self, const struct dsdn_state *s, uint32_t table, uint32_t row)
+{
+    add_fact(self, s, table, row, true);
+}
+
 /* Rows that go by one id which the event names, and those that rows found so far refer to. */
 static void add_related(struct refusal *r, const struct dsdn_state *s)
 {
@@ -148,6 +154,7 @@ static void look(void *self, const struct dsdn_state *s, const struct dsdn_step 
     if (payload)
         read_ids(r, payload + 10, r->event_object.len - (size_t)(payload + 10 - r->event_object.bytes));
     add_touched(r, s, op);
+    if (r->side.input.catalogue->loaded) named_rows(r->side.input.catalogue, s, op, add_named, r);
     add_related(r, s);
 }
 

@@ -30,20 +30,24 @@ const struct dsdn_catalogue *catalogue_loaded(uint32_t number)
     return number < loaded_cnt ? &loaded[number].catalogue : NULL;
 }
 
-/* The dynamic loader would die of SIGBUS in a file that was cut short.  Linkers write the section headers last. */
+/* The dynamic loader would die of SIGBUS in a file that was cut short.  Linkers write the section headers
+ * last. */
 static int check_whole(struct dsdn_view file, struct dsdn_error *error)
 {
     Elf64_Ehdr header;
-    if (file.len < sizeof header || memcmp(file.bytes, ELFMAG, SELFMAG) != 0 || file.bytes[EI_CLASS] != ELFCLASS64)
-        return dsdn_fail(error, DSDN_E_CATALOGUE, "--catalogue needs a module, as dsdn_add_catalogue builds it; this is not a 64-bit shared object");
+    if (file.len < sizeof header || memcmp(file.bytes, ELFMAG, SELFMAG) != 0 ||
+        file.bytes[EI_CLASS] != ELFCLASS64)
+        return dsdn_fail(error, DSDN_E_CATALOGUE,
+                         "--catalogue needs a module, as dsdn_add_catalogue builds it; this is not a 64-bit "
+                         "shared object");
     memcpy(&header, file.bytes, sizeof header);
     if (header.e_shoff > file.len || (size_t)header.e_shnum * header.e_shentsize > file.len - header.e_shoff)
         return dsdn_fail(error, DSDN_E_CATALOGUE, "the module is truncated; copy or build it again");
     return DSDN_OK;
 }
 
-/* A private copy has the bytes that were hashed, whatever is written over the file while the program runs.  Its descriptor stays
- * open, for debuggers, and so that the next module gets another name. */
+/* A private copy has the bytes that were hashed, whatever is written over the file while the program runs.
+ * Its descriptor stays open, for debuggers, and so that the next module gets another name. */
 static void *open_copy(struct dsdn_view file)
 {
     char name[64];
@@ -52,7 +56,8 @@ static void *open_copy(struct dsdn_view file)
     char *process = realpath("/proc/self", NULL);
     (void)snprintf(name, sizeof name, "%s/fd/%d", process ? process : "/proc/self", fd);
     free(process);
-    void *handle = write(fd, file.bytes, file.len) == (ssize_t)file.len ? dlopen(name, RTLD_NOW | RTLD_LOCAL) : NULL;
+    void *handle =
+        write(fd, file.bytes, file.len) == (ssize_t)file.len ? dlopen(name, RTLD_NOW | RTLD_LOCAL) : NULL;
     if (!handle) close(fd);
     return handle;
 }
@@ -73,13 +78,17 @@ static int check_build(const struct dsdn_module *m, struct dsdn_error *error)
 {
     static const struct dsdn_module own = {DSDN_RELEASE, DSDN_RELEASE_HEADERS, DSDN_MODULE_LAYOUT, NULL};
     if (memcmp(m->release, own.release, sizeof own.release) != 0)
-        return dsdn_fail(error, DSDN_E_CATALOGUE, "the module is for release %.32s, and this is release %s; " REBUILD, m->release, own.release);
+        return dsdn_fail(error, DSDN_E_CATALOGUE,
+                         "the module is for release %.32s, and this is release %s; " REBUILD, m->release,
+                         own.release);
     if (memcmp(m->headers, own.headers, sizeof own.headers) != 0)
-        return dsdn_fail(error, DSDN_E_CATALOGUE, "the module is for another build of release %s (headers %.8s, not %.8s); " REBUILD,
+        return dsdn_fail(error, DSDN_E_CATALOGUE,
+                         "the module is for another build of release %s (headers %.8s, not %.8s); " REBUILD,
                          own.release, m->headers, own.headers);
     if (memcmp(m->layout, own.layout, sizeof own.layout) != 0)
         return dsdn_fail(error, DSDN_E_CATALOGUE,
-                         "the module has other struct layouts; " REBUILD ", and without options such as -fshort-enums or -fpack-struct");
+                         "the module has other struct layouts; " REBUILD
+                         ", and without options such as -fshort-enums or -fpack-struct");
     return DSDN_OK;
 }
 
@@ -92,7 +101,8 @@ static int load(struct loaded *l, struct dsdn_view file, struct dsdn_error *erro
     const struct dsdn_module *module = dlsym(handle, "dsdn_module");
     if (!module)
         return dsdn_fail(error, DSDN_E_CATALOGUE,
-                         "the shared object exports no catalogue; use DSDN_DEFINE_CATALOGUE, or the argument CATALOGUE of dsdn_add_catalogue");
+                         "the shared object exports no catalogue; use DSDN_DEFINE_CATALOGUE, or the argument "
+                         "CATALOGUE of dsdn_add_catalogue");
     rc = check_build(module, error);
     if (rc) return rc;
     l->catalogue = *module->catalogue;
@@ -114,9 +124,13 @@ int catalogue_load(const char *path, struct dsdn_error *error)
     free(bytes);
     if (rc) return dsdn_error_at(error, path, DSDN_NO_OFFSET), rc;
 
-    /* A ledger's genesis always names it.  A program that embeds the engine may have written one that names nothing. */
+    /* A ledger's genesis always names it.  A program that embeds the engine may have written one that names
+     * nothing. */
     const char *profile = dsdn_is_ledger(&l->catalogue) ? DSDN_CATALOGUE_PREFIX : "";
-    if (!catalogue_add(&(struct catalogue_entry){.catalogue = &l->catalogue, .profile = profile, .pages = CATALOGUE_EXPLORER, .module = &l->module}))
+    if (!catalogue_add(&(struct catalogue_entry){.catalogue = &l->catalogue,
+                                                 .profile = profile,
+                                                 .pages = CATALOGUE_EXPLORER,
+                                                 .module = &l->module}))
         return dsdn_fail(error, DSDN_E_USAGE, "too many catalogues");
     loaded_cnt++;
     return DSDN_OK;

@@ -1,4 +1,5 @@
-/* catalogue_validate.c: mistakes in a user's declarations that compile, and would later look like a damaged log. */
+/* catalogue_validate.c: mistakes in a user's declarations that compile, and would later look like a damaged
+ * log. */
 #include "views/catalogue_load.h"
 
 #include "statemachine/catalogue_name.h"
@@ -14,20 +15,24 @@ static int check_name(const char *name, struct dsdn_error *error)
     if (!len || name[len] || len > DSDN_CATALOGUE_NAME_MAX)
         return WRONG("a catalogue's name must be 1 to %d letters, digits, _ or -", DSDN_CATALOGUE_NAME_MAX);
     for (const struct catalogue_entry *entry = catalogues; entry->catalogue; entry++)
-        if (!entry->module && strcmp(entry->catalogue->name, name) == 0) return WRONG("the catalogue %s is built in; choose another name", name);
+        if (!entry->module && strcmp(entry->catalogue->name, name) == 0)
+            return WRONG("the catalogue %s is built in; choose another name", name);
     return DSDN_OK;
 }
 
 static int check_events(const struct dsdn_catalogue *c, struct dsdn_error *error)
 {
     const struct dsdn_event_desc *all = c->events->events;
-    if (c->events->event_cnt > DSDN_EVENTS_MAX) return WRONG("a catalogue can have at most %u events", DSDN_EVENTS_MAX);
+    if (c->events->event_cnt > DSDN_EVENTS_MAX)
+        return WRONG("a catalogue can have at most %u events", DSDN_EVENTS_MAX);
     for (const struct dsdn_event_desc *e = all; e < all + c->events->event_cnt; e++) {
         for (const struct dsdn_event_desc *other = all; other < e; other++)
             if (other->type == e->type || strcmp(other->name, e->name) == 0)
-                return WRONG("the events %s (0x%04X) and %s (0x%04X) need different types and names", other->name, other->type, e->name, e->type);
+                return WRONG("the events %s (0x%04X) and %s (0x%04X) need different types and names",
+                             other->name, other->type, e->name, e->type);
         if (dsdn_event_since(e, e->version) > c->version)
-            return WRONG("the event %s needs newer rules than the catalogue has; raise its .version", e->name);
+            return WRONG("the event %s needs newer rules than the catalogue has; raise its .version",
+                         e->name);
     }
     return DSDN_OK;
 }
@@ -36,11 +41,13 @@ static int check_tables(const struct dsdn_catalogue *c, struct dsdn_error *error
 {
     const struct dsdn_table_desc *all[DSDN_STATE_TABLES_MAX];
     uint32_t cnt = dsdn_catalogue_tables(c, all);
-    if (cnt != DSDN_SYSTEM_TABLES + c->table_cnt) return WRONG("a catalogue can have at most %u tables", cnt - DSDN_SYSTEM_TABLES);
+    if (cnt != DSDN_SYSTEM_TABLES + c->table_cnt)
+        return WRONG("a catalogue can have at most %u tables", cnt - DSDN_SYSTEM_TABLES);
     for (uint32_t i = DSDN_SYSTEM_TABLES; i < cnt; i++)
         for (uint32_t k = 0; k < i; k++)
             if (all[k]->id == all[i]->id || strcmp(all[k]->name, all[i]->name) == 0)
-                return WRONG("the tables %s (0x%04X) and %s (0x%04X) need different ids and names", all[k]->name, all[k]->id, all[i]->name, all[i]->id);
+                return WRONG("the tables %s (0x%04X) and %s (0x%04X) need different ids and names",
+                             all[k]->name, all[k]->id, all[i]->name, all[i]->id);
     return DSDN_OK;
 }
 
@@ -53,16 +60,20 @@ static int check_ledger(const struct dsdn_catalogue *c, struct dsdn_error *error
     for (const struct dsdn_event_desc *e = all; e < all + c->events->event_cnt; e++) {
         bool built_in = e->type == DSDN_TYPE_CHECKPOINT_DECLARED || e->type == DSDN_TYPE_RULES_ADOPTED;
         if (!built_in && (e->type >> 8 == FAMILY_SYSTEM || e->type >> 8 == FAMILY_UPGRADE))
-            return WRONG("the type 0x%04X of the event %s is reserved; use one from 0x1E01 to 0x1E3F", e->type, e->name);
+            return WRONG("the type 0x%04X of the event %s is reserved; use one from 0x1E01 to 0x1E3F",
+                         e->type, e->name);
     }
     for (const struct dsdn_table_desc *t = c->tables; t < c->tables + c->table_cnt; t++)
-        if (t->id < FIRST_OWN_TABLE || !t->role) return WRONG("the table %s needs an id from 0x%04X on, and a role id above 0", t->name, FIRST_OWN_TABLE);
+        if (t->id < FIRST_OWN_TABLE || !t->role)
+            return WRONG("the table %s needs an id from 0x%04X on, and a role id above 0", t->name,
+                         FIRST_OWN_TABLE);
     return DSDN_OK;
 }
 
 int catalogue_validate(const struct dsdn_catalogue *c, struct dsdn_error *error)
 {
-    if (!c->name || !c->events || !c->reducers || (c->table_cnt && !c->tables)) return WRONG("a catalogue needs a name, events, reducers and tables");
+    if (!c->name || !c->events || !c->reducers || (c->table_cnt && !c->tables))
+        return WRONG("a catalogue needs a name, events, reducers and tables");
     int rc = check_name(c->name, error);
     if (!rc && dsdn_is_ledger(c)) rc = check_ledger(c, error);
     if (!rc) rc = check_events(c, error);

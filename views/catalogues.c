@@ -6,8 +6,6 @@
 #include "roles/neutral/neutral.h"
 #include "statemachine/catalogue_name.h"
 
-#include <ctype.h>
-
 enum { CATALOGUES_MAX = 8 };
 enum { PROOF_TABLE_AT = 8 }; /* docs/formats/proof.md */
 
@@ -37,7 +35,7 @@ static bool name_in(struct dsdn_view profile, char name[DSDN_CATALOGUE_NAME_MAX 
     for (size_t at = strlen(DSDN_CATALOGUE_PREFIX); at < profile.len && len <= DSDN_CATALOGUE_NAME_MAX; at++) {
         uint8_t c = profile.bytes[at];
         if (c == '\n') break;
-        name[len++] = (char)(isascii(c) && isgraph(c) ? c : '?');
+        name[len++] = (char)(c > ' ' && c <= '~' ? c : '?');
     }
     name[len] = 0;
     return true;

@@ -15,7 +15,9 @@ int cli_load_catalogues(uint32_t most, struct dsdn_error *error)
     uint32_t cnt = paths.cnt;
     int rc = DSDN_OK;
     paths.cnt = 0;
-    if (cnt > most) return dsdn_fail(error, DSDN_E_USAGE, "give --catalogue once; only `dsdn-replay bisect` compares two modules");
+    if (cnt > most)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "give --catalogue once; only `dsdn-replay bisect` compares two modules");
     for (uint32_t i = 0; !rc && i < cnt; i++) rc = catalogue_load(paths.items[i], error);
     return rc;
 }

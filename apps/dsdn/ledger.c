@@ -13,7 +13,13 @@
 #include <unistd.h>
 
 enum { POLL_MS = 100, RESEND_MS = 2000, SILENT_MS = 5000, EXPIRY_SPREAD_MS = 1 << 20, ROUTE_CAP = 128 };
-enum { HTTP_OK = 200, HTTP_ACCEPTED = 202, HTTP_NOT_FOUND = 404, HTTP_TOO_MANY = 429, HTTP_SERVER_ERROR = 500 };
+enum {
+    HTTP_OK = 200,
+    HTTP_ACCEPTED = 202,
+    HTTP_NOT_FOUND = 404,
+    HTTP_TOO_MANY = 429,
+    HTTP_SERVER_ERROR = 500
+};
 
 const struct cli_option catalogue_option[] = {CLI_CATALOGUE(0), {.name = NULL}};
 
@@ -32,7 +38,8 @@ struct sending {
 /* ---- requests ---- */
 
 /* Repeats the request while the sequencer restarts or is busy. */
-static int ask(struct sending *s, const char *route, const char *name, const struct dsdn_text *body, struct dsdn_error *error)
+static int ask(struct sending *s, const char *route, const char *name, const struct dsdn_text *body,
+               struct dsdn_error *error)
 {
     char path[ROUTE_CAP];
     (void)snprintf(path, sizeof path, "%s%s", route, name);
@@ -43,7 +50,8 @@ static int ask(struct sending *s, const char *route, const char *name, const str
         if (rc != DSDN_E_IO) s->silent_end_ms = s->end_ms;
         if (!failed && s->response.status != HTTP_TOO_MANY) return rc;
         s->in_doubt |= failed && body;
-        if (clock_ticks() >= s->end_ms || clock_ticks() >= s->silent_end_ms) return rc ? rc : response_error(&s->response, error);
+        if (clock_ticks() >= s->end_ms || clock_ticks() >= s->silent_end_ms)
+            return rc ? rc : response_error(&s->response, error);
     }
 }
 
@@ -77,11 +85,16 @@ static int check_home(const struct sending *s, struct dsdn_error *error)
 {
     struct dsdn_genesis joined;
     char path[PATH_MAX];
-    if (!options_home(s->options, "genesis.json", path, sizeof path) || dsdn_genesis_load(&joined, &dsdn_io_system, path, NULL)) return DSDN_OK;
-    bool other = joined.event.profile.len && catalogue_of_genesis(&joined) == s->draft.catalogue && !dsdn_equal32(joined.hash, s->draft.genesis);
+    if (!options_home(s->options, "genesis.json", path, sizeof path) ||
+        dsdn_genesis_load(&joined, &dsdn_io_system, path, NULL))
+        return DSDN_OK;
+    bool other = joined.event.profile.len && catalogue_of_genesis(&joined) == s->draft.catalogue &&
+                 !dsdn_equal32(joined.hash, s->draft.genesis);
     dsdn_genesis_free(&joined);
     if (!other) return DSDN_OK;
-    return dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, path, DSDN_NO_OFFSET, "the sequencer has another genesis than this home; check --coordinator, or use another --home");
+    return dsdn_fail_at(
+        error, DSDN_E_WRONG_GENESIS, path, DSDN_NO_OFFSET,
+        "the sequencer has another genesis than this home; check --coordinator, or use another --home");
 }
 
 static int ask_ledger(struct sending *s, struct dsdn_error *error)
@@ -91,26 +104,32 @@ static int ask_ledger(struct sending *s, struct dsdn_error *error)
     const json_t *ledger = s->response.json.root;
     const char *genesis = text_of(ledger, "genesis");
     if (strcmp(text_of(ledger, "catalogue"), s->draft.catalogue->name) != 0)
-        return dsdn_fail(error, DSDN_E_CATALOGUE, "the coordinator at %.200s does not run the catalogue %s", s->options->coordinator, s->draft.catalogue->name);
-    if (dsdn_typed_hex("genesis", genesis, strlen(genesis), s->draft.genesis, 32, NULL) || !dsdn_typed_protocol(text_of(ledger, "protocol"), &s->protocol))
+        return dsdn_fail(error, DSDN_E_CATALOGUE, "the coordinator at %.200s does not run the catalogue %s",
+                         s->options->coordinator, s->draft.catalogue->name);
+    if (dsdn_typed_hex("genesis", genesis, strlen(genesis), s->draft.genesis, 32, NULL) ||
+        !dsdn_typed_protocol(text_of(ledger, "protocol"), &s->protocol))
         return dsdn_fail(error, DSDN_E_MALFORMED, "the coordinator's answer to GET /ledger is malformed");
     return check_home(s, error);
 }
 
-/* A draft brings its own nonce and expiry.  Otherwise a random expiry keeps equal events of two commands apart. */
+/* A draft brings its own nonce and expiry.  Otherwise a random expiry keeps equal events of two commands
+ * apart. */
 static int read_events(struct sending *s, const char *path, struct dsdn_error *error)
 {
     uint8_t *text, genesis[32];
     size_t len;
     memcpy(genesis, s->draft.genesis, 32);
     memcpy(s->draft.author, s->key.public_key, 32);
-    int rc = dsdn_typed_read(&dsdn_io_system, strcmp(path, "-") == 0 ? "/dev/stdin" : path, DSDN_DRAFT_TEXT_MAX, &text, &len, error);
+    int rc = dsdn_typed_read(&dsdn_io_system, strcmp(path, "-") == 0 ? "/dev/stdin" : path,
+                             DSDN_DRAFT_TEXT_MAX, &text, &len, error);
     if (rc) return rc;
-    s->draft.valid_until = clock_time() + 1000 * s->options->timeout_s + randombytes_uniform(EXPIRY_SPREAD_MS);
+    s->draft.valid_until =
+        clock_time() + 1000 * s->options->timeout_s + randombytes_uniform(EXPIRY_SPREAD_MS);
     s->end_ms = s->silent_end_ms = clock_ticks() + 1000 * s->options->timeout_s;
     rc = dsdn_draft_read(&s->draft, s->protocol, text, len, error);
     free(text);
-    if (!rc && !dsdn_equal32(genesis, s->draft.genesis)) rc = dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the draft is for another ledger");
+    if (!rc && !dsdn_equal32(genesis, s->draft.genesis))
+        rc = dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the draft is for another ledger");
     if (rc) dsdn_error_at(error, path, DSDN_NO_OFFSET);
     return rc;
 }
@@ -148,7 +167,8 @@ static int next_nonce(struct sending *s, struct dsdn_error *error)
     return rc;
 }
 
-/* Another command may use the same key at the same time.  But events that may have been accepted are never signed twice. */
+/* Another command may use the same key at the same time.  But events that may have been accepted are never
+ * signed twice. */
 static int submit(struct sending *s, struct dsdn_error *error)
 {
     bool any_nonce = !s->draft.nonce;
@@ -159,8 +179,8 @@ static int submit(struct sending *s, struct dsdn_error *error)
         if (s->in_doubt) return DSDN_OK;
         if (rc || s->response.status == HTTP_ACCEPTED) return rc;
     } while (any_nonce && nonce_is_gone(s) && clock_ticks() < s->end_ms);
-    return dsdn_fail(error, DSDN_E_AUTHORITY, "the sequencer refused the transaction: %.40s: %.250s", text_of(refusal_of(s), "code"),
-                     text_of(refusal_of(s), "message"));
+    return dsdn_fail(error, DSDN_E_AUTHORITY, "the sequencer refused the transaction: %.40s: %.250s",
+                     text_of(refusal_of(s), "code"), text_of(refusal_of(s), "message"));
 }
 
 /* ---- its outcome ---- */
@@ -171,7 +191,8 @@ static bool await_outcome(struct sending *s)
     uint64_t resend_ms = clock_ticks() + RESEND_MS;
     for (bool pending = true;; clock_sleep(POLL_MS)) {
         if (ask(s, "/transaction/", s->id, NULL, NULL)) return false;
-        if (s->response.status == HTTP_OK) return json_is_integer(json_object_get(s->response.json.root, "rejected_events"));
+        if (s->response.status == HTTP_OK)
+            return json_is_integer(json_object_get(s->response.json.root, "rejected_events"));
         if (s->response.status != HTTP_NOT_FOUND || !pending || clock_ticks() >= s->end_ms) return false;
         if (clock_ticks() < resend_ms) continue;
         pending = !ask(s, "/bundles", "", &s->bundle, NULL) && s->response.status == HTTP_ACCEPTED;
@@ -182,21 +203,30 @@ static bool await_outcome(struct sending *s)
 static int report(const struct sending *s, bool known, struct dsdn_error *error)
 {
     const struct dsdn_draft *d = &s->draft;
-    struct dsdn_submitted sent = {.nonce = d->nonce, .event_cnt = d->event_cnt, .rejected_cnt = (uint32_t)number_of(s, "rejected_events")};
-    unsigned long long nonce = d->nonce, sequence = number_of(s, "sequence"), bundle = number_of(s, "bundle"), event = number_of(s, "event");
-    sent.outcome = !known ? DSDN_SUBMITTED_UNKNOWN : sent.rejected_cnt ? DSDN_SUBMITTED_REJECTED : DSDN_SUBMITTED_APPLIED;
+    struct dsdn_submitted sent = {.nonce = d->nonce,
+                                  .event_cnt = d->event_cnt,
+                                  .rejected_cnt = (uint32_t)number_of(s, "rejected_events")};
+    unsigned long long nonce = d->nonce, sequence = number_of(s, "sequence"), bundle = number_of(s, "bundle"),
+                       event = number_of(s, "event");
+    sent.outcome = !known              ? DSDN_SUBMITTED_UNKNOWN
+                   : sent.rejected_cnt ? DSDN_SUBMITTED_REJECTED
+                                       : DSDN_SUBMITTED_APPLIED;
     client_describe_submitted(answer_details(), &sent);
     dsdn_text_member_string(answer_details(), "transaction", s->id);
     if (!known)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "the sequencer has reported no outcome of transaction %s (nonce %llu), which may be in the log or get there later; "
-                         "look with `dsdn-replay inspect` before you send the events again", s->id, nonce);
+                         "the sequencer has reported no outcome of transaction %s (nonce %llu), which may be "
+                         "in the log or get there later; "
+                         "look with `dsdn-replay inspect` before you send the events again",
+                         s->id, nonce);
     dsdn_text_member_decimal(answer_details(), "sequence", sequence);
     if (sent.rejected_cnt)
-        return dsdn_fail(error, DSDN_E_AUTHORITY, "event %llu.%llu.%llu (%s) was rejected: %.60s: %.160s%s", sequence, bundle, event,
-                         event < d->event_cnt ? d->catalogue->events->events[d->events[event].event].name : "?",
-                         text_of(s->response.json.root, "code"), text_of(s->response.json.root, "message"),
-                         sent.rejected_cnt < sent.event_cnt ? "; other events of the transaction were applied" : "");
+        return dsdn_fail(
+            error, DSDN_E_AUTHORITY, "event %llu.%llu.%llu (%s) was rejected: %.60s: %.160s%s", sequence,
+            bundle, event,
+            event < d->event_cnt ? d->catalogue->events->events[d->events[event].event].name : "?",
+            text_of(s->response.json.root, "code"), text_of(s->response.json.root, "message"),
+            sent.rejected_cnt < sent.event_cnt ? "; other events of the transaction were applied" : "");
     printf("in the log: %s, nonce %llu\n", COUNTED(sent.event_cnt, "event", "events"), nonce);
     return DSDN_OK;
 }
@@ -208,22 +238,30 @@ static int load_key(const struct options *o, struct dsdn_sign_key *key, struct d
     if (!options_home(o, "key", path, sizeof path) || access(path, F_OK) != 0)
         return dsdn_fail(error, DSDN_E_USAGE, "--key is missing; `dsdn key FILE` creates one");
     int rc = dsdn_key_file_load(path, key, error);
-    if (!rc && options_home(o, "key.new", path, sizeof path)) (void)unlink(path); /* see client_key_is_unused */
+    if (!rc && options_home(o, "key.new", path, sizeof path))
+        (void)unlink(path); /* see client_key_is_unused */
     return rc;
 }
 
 int ledger_send(const struct options *o, const char *path, struct dsdn_error *error)
 {
-    struct sending s = {.options = o, .draft.catalogue = catalogue_loaded(0), .end_ms = clock_ticks() + 1000 * o->timeout_s, .silent_end_ms = clock_ticks() + SILENT_MS};
-    if (!o->coordinator) return dsdn_fail(error, DSDN_E_USAGE, "--coordinator is missing: the URL of the ledger's sequencer");
+    struct sending s = {.options = o,
+                        .draft.catalogue = catalogue_loaded(0),
+                        .end_ms = clock_ticks() + 1000 * o->timeout_s,
+                        .silent_end_ms = clock_ticks() + SILENT_MS};
+    if (!o->coordinator)
+        return dsdn_fail(error, DSDN_E_USAGE, "--coordinator is missing: the URL of the ledger's sequencer");
     int rc = load_key(o, &s.key, error);
     if (!rc) rc = ask_ledger(&s, error);
     if (!rc) rc = read_events(&s, path, error);
     if (!rc) rc = submit(&s, error);
     dsdn_sign_wipe(&s.key);
     if (!rc) rc = report(&s, await_outcome(&s), error);
-    if (rc) error->message[dsdn_shown(error->message, strlen(error->message))] = 0; /* it may quote the sequencer */
-    else *error = (struct dsdn_error)DSDN_ERROR_INIT; /* of a request that was repeated */
+    if (rc)
+        error->message[dsdn_shown(error->message, strlen(error->message))] =
+            0; /* it may quote the sequencer */
+    else
+        *error = (struct dsdn_error)DSDN_ERROR_INIT; /* of a request that was repeated */
     response_free(&s.response);
     dsdn_text_free(&s.bundle);
     dsdn_draft_free(&s.draft);

@@ -10,22 +10,31 @@
 
 int ledger_check_options(const struct coordinator_options *o, struct dsdn_error *error)
 {
-    const char *name = o->committee || o->share || o->seat                               ? "a committee"
+    const char *name = o->committee || o->share || o->seat                              ? "a committee"
                        : o->host.fallback || o->drill_s || (o->api && o->api->fallback) ? "fallback layers"
-                       : o->host.peering.join || o->host.peering.listen || peering_has_settings(o->host.data) ? "a peer network"
-                       : o->faucet_key                                                  ? "a faucet"
-                       : o->host.coordinator                                            ? "other coordinators"
-                                                                                        : NULL;
-    return name ? dsdn_fail(error, DSDN_E_USAGE, "with --catalogue, the coordinator is a single sequencer, and cannot have %s", name) : DSDN_OK;
+                       : o->host.peering.join || o->host.peering.listen || peering_has_settings(o->host.data)
+                           ? "a peer network"
+                       : o->faucet_key       ? "a faucet"
+                       : o->host.coordinator ? "other coordinators"
+                                             : NULL;
+    return name ? dsdn_fail(error, DSDN_E_USAGE,
+                            "with --catalogue, the coordinator is a single sequencer, and cannot have %s",
+                            name)
+                : DSDN_OK;
 }
 
 int ledger_open(struct coordinator *c, struct dsdn_error *error)
 {
     const struct dsdn_view profile = c->genesis.event.profile;
-    if (profile.len < strlen(DSDN_CATALOGUE_PREFIX) || memcmp(profile.bytes, DSDN_CATALOGUE_PREFIX, strlen(DSDN_CATALOGUE_PREFIX)) != 0)
-        return dsdn_fail(error, DSDN_E_USAGE, "this genesis names no catalogue; create one with `dsdn-coordinator init --catalogue`");
+    if (profile.len < strlen(DSDN_CATALOGUE_PREFIX) ||
+        memcmp(profile.bytes, DSDN_CATALOGUE_PREFIX, strlen(DSDN_CATALOGUE_PREFIX)) != 0)
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "this genesis names no catalogue; create one with `dsdn-coordinator init --catalogue`");
     if (c->options->upgrade && !dsdn_is_ledger(c->catalogue))
-        return dsdn_fail(error, DSDN_E_USAGE, "--upgrade needs a catalogue that is declared with statemachine/declare_catalogue.h");
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "--upgrade needs a catalogue that is declared with statemachine/declare_catalogue.h");
     c->ledger = calloc(1, sizeof *c->ledger);
     if (!c->ledger) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     return ledger_history_open(&c->ledger->history, c, error);
@@ -51,11 +60,14 @@ static bool has_newer_rules(const struct coordinator *c, const struct dsdn_state
 static void tell_rules(struct coordinator *c)
 {
     const struct dsdn_state *s = host_state(&c->host);
-    if (!c->host.has_state || !dsdn_is_ledger(c->catalogue) || c->ledger->told_version == dsdn_head(s)->version) return;
+    if (!c->host.has_state || !dsdn_is_ledger(c->catalogue) ||
+        c->ledger->told_version == dsdn_head(s)->version)
+        return;
     bool unused = has_newer_rules(c, s) && !c->options->upgrade;
     c->ledger->told_version = dsdn_head(s)->version;
     dsdn_line(c->lines, unused ? DSDN_WARN : DSDN_INFO, "catalogue", "%s has rules %u%s", c->catalogue->name,
-              DSDN_RULES_NUMBER(dsdn_head(s)->version), unused ? "; the module has newer ones, which take effect only with --upgrade" : "");
+              DSDN_RULES_NUMBER(dsdn_head(s)->version),
+              unused ? "; the module has newer ones, which take effect only with --upgrade" : "");
 }
 
 /* ---- the sequencer's own events ---- */
@@ -89,7 +101,8 @@ static bool on_due(void *self, const struct dsdn_state *s)
     return dsdn_is_ledger(c->catalogue) && (upgrade_waits(s) || find_event(c, s, &e));
 }
 
-static int on_add(void *self, const struct dsdn_state *s, struct dsdn_batch_builder *builder, struct dsdn_error *error)
+static int on_add(void *self, const struct dsdn_state *s, struct dsdn_batch_builder *builder,
+                  struct dsdn_error *error)
 {
     struct own_event e;
     if (!find_event(self, s, &e)) return DSDN_OK;
@@ -110,7 +123,8 @@ const struct dsdn_ledger_hooks ledger_hooks = {on_due, on_add, on_made};
 /* ---- following the log ---- */
 
 /* In a new data directory, only the roots on Celestia show what the previous module computed. */
-static int check_declared_root(const struct coordinator *c, const struct dsdn_state *s, struct dsdn_error *error)
+static int check_declared_root(const struct coordinator *c, const struct dsdn_state *s,
+                               struct dsdn_error *error)
 {
     uint8_t key[dsdn_sys_KEY_LEN_attestation] = {0}, root[32];
     uint64_t sequence;
@@ -119,15 +133,19 @@ static int check_declared_root(const struct coordinator *c, const struct dsdn_st
     uint32_t row = dsdn_sys_attestation_find(s, key);
     if (row == DSDN_NO_ROW || dsdn_equal32(dsdn_sys_attestation_at(s, row)->root, root)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_CATALOGUE,
-                     "this module does not reach the root that the ledger declared after batch %llu, so it would fork the ledger. "
-                     "Start the previous module in a new data directory", (unsigned long long)sequence);
+                     "this module does not reach the root that the ledger declared after batch %llu, so it "
+                     "would fork the ledger. "
+                     "Start the previous module in a new data directory",
+                     (unsigned long long)sequence);
 }
 
 void ledger_applied(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
 {
     const struct coordinator *c = self;
     struct ledger *l = c->ledger;
-    if (l->failure.code || ledger_history_note(&l->history, e, &l->failure) || check_declared_root(c, dsdn_engine_state(e), &l->failure)) return;
+    if (l->failure.code || ledger_history_note(&l->history, e, &l->failure) ||
+        check_declared_root(c, dsdn_engine_state(e), &l->failure))
+        return;
     ledger_keep_results(l, batch);
 }
 
@@ -147,5 +165,6 @@ int ledger_tick(void *self, struct dsdn_error *error)
 
 bool ledger_upgrades(const struct coordinator *c)
 {
-    return c->ledger && c->options->upgrade && dsdn_head(host_state(&c->host))->version < c->catalogue->version;
+    return c->ledger && c->options->upgrade &&
+           dsdn_head(host_state(&c->host))->version < c->catalogue->version;
 }

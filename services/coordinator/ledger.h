@@ -1,5 +1,5 @@
-/* ledger.h: the coordinator as the single sequencer of a user's catalogue (docs/reference/catalogues.md).  It has the intake, the pool
- * and the publisher, and nothing that reads a table of the storage network. */
+/* ledger.h: the coordinator as the single sequencer of a user's catalogue (docs/reference/catalogues.md).  It
+ * has the intake, the pool and the publisher, and nothing that reads a table of the storage network. */
 #ifndef DSDN_SERVICES_COORDINATOR_LEDGER_H
 #define DSDN_SERVICES_COORDINATOR_LEDGER_H
 
@@ -14,13 +14,13 @@ struct ledger_result {
     uint8_t id[32];
     uint64_t sequence;
     uint32_t bundle, rejected_cnt;
-    uint32_t event; /* the first rejected one, */
+    uint32_t event;       /* the first rejected one, */
     dsdn_outcome outcome; /* and its outcome */
 };
 
 struct ledger {
     struct ledger_history history;
-    struct dsdn_error failure; /* found while a batch was applied; it ends the next turn */
+    struct dsdn_error failure;                    /* found while a batch was applied; it ends the next turn */
     struct ledger_result results[LEDGER_RESULTS]; /* a ring of the newest */
     uint64_t result_first, result_end;
     struct page pages[OPENAPI_ROUTES_MAX];

@@ -1,7 +1,8 @@
 /* ledger_history.h: keeps a sequencer from forking its own ledger when its module changes.
  *
- * DATA/outcomes has records of 32 bytes.  The first is the hash of the module that was last checked.  One for the genesis and one for
- * each batch follow: 12 bytes of its hash, 16 of the genesis state's root or the batch's row-change hash, and a CRC-32C. */
+ * DATA/outcomes has records of 32 bytes.  The first is the hash of the module that was last checked.  One for
+ * the genesis and one for each batch follow: 12 bytes of its hash, 16 of the genesis state's root or the
+ * batch's row-change hash, and a CRC-32C. */
 #ifndef DSDN_SERVICES_COORDINATOR_LEDGER_HISTORY_H
 #define DSDN_SERVICES_COORDINATOR_LEDGER_HISTORY_H
 
@@ -19,8 +20,8 @@ struct ledger_history {
     char path[PATH_MAX];
 };
 
-/* If the module is not the one of the last run, replays the log and the signed batches with it.  CATALOGUE: it changes one of them.
- * Call it before the log is opened, so that a wrong module leaves nothing behind. */
+/* If the module is not the one of the last run, replays the log and the signed batches with it.  CATALOGUE:
+ * it changes one of them. Call it before the log is opened, so that a wrong module leaves nothing behind. */
 int ledger_history_open(struct ledger_history *h, const struct coordinator *c, struct dsdn_error *error);
 void ledger_history_close(struct ledger_history *h);
 

@@ -29,13 +29,16 @@ static void keep_result(struct ledger *l, const struct dsdn_prepared *batch, uin
 
 void ledger_keep_results(struct ledger *l, const struct dsdn_prepared *batch)
 {
-    while (l->result_end > l->result_first && result_at(l, l->result_end - 1)->sequence >= batch->batch.header.sequence)
+    while (l->result_end > l->result_first &&
+           result_at(l, l->result_end - 1)->sequence >= batch->batch.header.sequence)
         l->result_end--; /* rolled back */
     for (uint32_t i = 0; i < batch->bundle_cnt; i++) {
         const struct dsdn_prepared_bundle *b = &batch->bundles[i];
         /* Anybody can post a transaction to Celestia again; that must not hide its first result. */
         dsdn_outcome first = batch->outcomes[b->first_op];
-        bool repeated = b->bundle.kind == DSDN_BUNDLE_DIRECT && (first == DSDN_OUTCOME_DUPLICATE || first == DSDN_OUTCOME_STALE || first == DSDN_OUTCOME_EXPIRED);
+        bool repeated =
+            b->bundle.kind == DSDN_BUNDLE_DIRECT &&
+            (first == DSDN_OUTCOME_DUPLICATE || first == DSDN_OUTCOME_STALE || first == DSDN_OUTCOME_EXPIRED);
         if (b->bundle.kind != DSDN_BUNDLE_AUTHORITY && !repeated) keep_result(l, batch, i);
     }
 }
@@ -74,7 +77,9 @@ void ledger_serve_transaction(void *self, struct dsdn_request *r)
     if (found->rejected_cnt) {
         uint16_t code = DSDN_OUTCOME_CODE(found->outcome);
         dsdn_text_member_u64(&t, "event", found->event);
-        dsdn_text_member_string(&t, "code", code ? dsdn_code_name(c->catalogue, code) : dsdn_outcome_name(DSDN_OUTCOME_NUMBER(found->outcome)));
+        dsdn_text_member_string(&t, "code",
+                                code ? dsdn_code_name(c->catalogue, code)
+                                     : dsdn_outcome_name(DSDN_OUTCOME_NUMBER(found->outcome)));
         dsdn_text_member_string(&t, "message", event_meaning(c->catalogue, found->outcome));
     }
     answer_object(r, &t);
@@ -90,7 +95,8 @@ void ledger_serve(void *self, struct dsdn_request *r)
         dsdn_answer_error(r, 503, "UNAVAILABLE", "the sequencer is adopting new rules");
         return;
     }
-    (void)snprintf(protocol, sizeof protocol, "%u.%u.%u", (uint16_t)(version >> 32), (uint16_t)(version >> 16), (uint16_t)version);
+    (void)snprintf(protocol, sizeof protocol, "%u.%u.%u", (uint16_t)(version >> 32),
+                   (uint16_t)(version >> 16), (uint16_t)version);
     dsdn_text_init(&t, ANSWER_MAX, 0);
     dsdn_text_open(&t, '{');
     dsdn_text_member_hex(&t, "genesis", c->genesis.hash, 32);

@@ -16,6 +16,8 @@ trap '"$root/scripts/dev-run.sh" stop; clean_up' EXIT
 
 # extract PAGE DIR: prints a script whose nth block writes to DIR/out.N, and writes the expected lines to DIR/expected.N.
 extract() {
+    # shellcheck disable=SC2016
+    echo 'trap "kill \$(jobs -pr) 2>/dev/null || true" EXIT'
     awk -v dir="$2" '
         kind == "" && /^```/ { kind = substr($0, 4) "."; if (kind == "sh.") { n++; print "{" }; next }
         /^```$/ { if (kind == "sh.") print "} >" dir "/out." n " 2>&1"; kind = ""; next }
@@ -29,6 +31,7 @@ for page in "${pages[@]}"; do
         echo "[  SKIPPED ] the tutorial of Phantom: it is not built"
         continue
     fi
+    [ "$name" != build-a-ledger ] || [ $# -gt 1 ] || continue # test_ledger.sh runs it with an installation
     dir=$work/$name
     mkdir -p "$dir/tree/build/release" "$dir/home" "$dir/tmp"
     ln -s "$DSDN_BIN" "$dir/tree/build/release/bin"
@@ -36,7 +39,7 @@ for page in "${pages[@]}"; do
     ln -s "$root/README.md" "$root/scripts" "$root/docs" "$dir/tree/"
     cp -r "$root/replay-fixtures" "$dir/tree/"
     extract "$page" "$dir" >"$dir/commands"
-    [ -s "$dir/commands" ] || fail "$name has no commands"
+    grep -qx "{" "$dir/commands" || fail "$name has no commands"
     if (cd "$dir/tree" && HOME=$dir/home TMPDIR=$dir/tmp LANG=C timeout $((4 * patience)) bash -e -o pipefail "$dir/commands" </dev/null); then
         for expected in "$dir"/expected.*; do
             [ -e "$expected" ] || continue

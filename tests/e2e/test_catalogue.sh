@@ -1,0 +1,84 @@
+#!/bin/bash
+# A user's catalogue as a module: which modules are refused, questions about its log, `bisect` with two builds, and a sequencer that
+# restarts with another build.  test_ledger.sh has the long cases.
+# Usage: test_catalogue.sh BIN
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+root=$(realpath "$(dirname "$0")/../..") bin=$(realpath "$1")
+library=$root/tests/e2e/library work=$(in_memory) sequencer=
+export PATH=$bin:$PATH HOME=$work
+trap 'clean_up $sequencer' EXIT
+cd "$work" || exit 1
+
+module() { # NAME [FLAG...]
+    succeeds cc -shared -fPIC "${@:2}" -I"$library" -I"$root" -I"$bin/../include" "$library/library.c" -o "$1.so"
+}
+module v1
+module v2 -DRULES=2
+module outcome -DOTHER_OUTCOME
+module row -DOTHER_ROW
+module fields -DOTHER_FIELDS
+module layout -fshort-enums
+
+ends 0 dsdn-replay export "$library/story" --catalogue v1.so -o log.dsdn
+ends 0 dsdn-replay --verify log.dsdn --catalogue v1.so
+
+# ---- a valid log is never called false
+unchecked() { # TEXT [OPTION...]
+    refuses 6 "$1" dsdn-replay --verify log.dsdn "${@:2}"
+    ! file_has FAILED out || fail "${*:2}: $(grep FAILED out)"
+}
+{ read -r _ _ release && read -r _ _ headers; } < <(tr -d '"' <"$bin/../include/statemachine/release.h")
+LC_ALL=C sed "s/${release//./\\.}/${release//[0-9]/9}/" v1.so >release.so
+LC_ALL=C sed "s/$headers/${headers//?/0}/" v1.so >build.so
+LC_ALL=C sed 's/\x00library\x00/\x00lottery\x00/g' v1.so >lottery.so
+head -c 9000 v1.so >cut.so
+unchecked "uses the catalogue library, which is not built in"
+unchecked "is for release 9" --catalogue release.so
+unchecked "another build" --catalogue build.so
+unchecked "other struct layouts" --catalogue layout.so
+unchecked "lottery.so has lottery" --catalogue lottery.so
+unchecked "truncated" --catalogue cut.so
+unchecked "needs a module" --catalogue "$library/library.c"
+unchecked "cannot read an event of type 0x1F01" --catalogue fields.so
+
+# ---- questions
+ends 0 dsdn-replay why log.dsdn --event 1.0.0 --catalogue v1.so
+says "would have been applied without event 0.0.0"
+ends 0 dsdn-replay whatif log.dsdn --without 0.0.0 --catalogue v1.so
+says "1.0.0 BookLent: OK, not CONFLICT"
+
+bisects() { # MODULE STATUS TEXT
+    ends "$2" dsdn-replay bisect log.dsdn --catalogue v1.so --catalogue "$1.so"
+    says "$3"
+}
+bisects v2 0 "equal: the same outcomes and rows for 3 events"
+bisects outcome 3 "event 1.0.1 (BookLent) is the first with another outcome"
+bisects fields 3 "event 0.0.0 (BookLent) is the first that b cannot read"
+bisects row 3 "event 1.0.1 (BookLent) is the first that writes other rows" # the last states are equal
+says '"fine":1'
+
+# ---- the sequencer
+port=$(free_port)
+serve=(dsdn-coordinator serve --mock-da --data data --port "$port" --delay 1 --poll 20)
+start() {
+    "${serve[@]}" "$@" >started 2>sequencer.log &
+    sequencer=$!
+    until_says listening started
+}
+send() { # STATUS TYPE TITLE
+    echo "{\"type\":\"$2\",\"payload\":{\"title\":\"$3\"}}" >event.json
+    ends "$1" dsdn send event.json --catalogue v2.so --key reader.key --coordinator "http://127.0.0.1:$port" --timeout "$patience"
+}
+ends 0 dsdn key reader.key
+start --catalogue v1.so
+send 0 BookLent Ulysses
+kill -9 $sequencer && wait $sequencer 2>/dev/null
+refuses 6 "which would fork the ledger" "${serve[@]}" --catalogue row.so
+rm started
+start --catalogue v2.so --upgrade
+send 0 LoanRenewed Ulysses
+send 3 BookLent Ulysses
+says "(BookLent) was rejected: CONFLICT" err
+exit $failed
