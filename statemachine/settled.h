@@ -1,4 +1,4 @@
-/* settled.h: the settled point of a log directory, for readers other than its follower. */
+/* settled.h: the settled point of a log directory. */
 #ifndef DSDN_STATEMACHINE_SETTLED_H
 #define DSDN_STATEMACHINE_SETTLED_H
 
@@ -7,5 +7,11 @@
 /* dsdn_settled_read sets *next to the first batch that is not recorded as settled; 0 if there is no record.  CHECKSUM if the
  * record is damaged. */
 int dsdn_settled_read(const char *dir, uint64_t *next, struct dsdn_error *error);
+
+struct dsdn_follow;
+
+/* dsdn_settled_save is for a short-lived follower that has caught up.  It syncs, and writes a checkpoint at the settled point if the
+ * next opening would otherwise replay much.  Errors of dsdn_follow_sync. */
+int dsdn_settled_save(struct dsdn_follow *f, struct dsdn_error *error);
 
 #endif

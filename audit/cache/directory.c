@@ -9,11 +9,12 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#define BYTES_MAX  (UINT64_C(4) << 30)
+#define BYTES_MAX (UINT64_C(4) << 30)
 
 /* Without --state.  A smaller log replays at once, and the index of a larger one could exceed BYTES_MAX. */
 enum { EVENTS_MIN = 50000, EVENTS_MAX = 10000000 };
@@ -86,16 +87,23 @@ static void add_location(struct dsdn_sha256 *name, const struct input *in)
     free(path);
 }
 
+/* Exceeding `ulimit -f` would end the program. */
+static bool has_room(const char *dir)
+{
+    struct statvfs disk;
+    struct rlimit file;
+    return statvfs(dir, &disk) == 0 && (uint64_t)disk.f_bavail * disk.f_frsize >= BYTES_MAX &&
+           getrlimit(RLIMIT_FSIZE, &file) == 0 && file.rlim_cur >= BYTES_MAX;
+}
+
 static bool make_parent(char dir[INPUT_DIR_MAX], const struct input *in)
 {
     const struct audit_options *o = in->options;
-    struct statvfs disk;
     if (o->state)
         return snprintf(dir, INPUT_DIR_MAX, "%s", o->state) < (int)INPUT_DIR_MAX &&
                !dsdn_private_dir_make(dir, NULL) && descend_into(dir, parent_name);
     return in->source->events >= EVENTS_MIN && in->source->events <= EVENTS_MAX &&
-           cache_home_make(dir, parent_name) && statvfs(dir, &disk) == 0 &&
-           (uint64_t)disk.f_bavail * disk.f_frsize >= BYTES_MAX;
+           cache_home_make(dir, parent_name) && has_room(dir);
 }
 
 bool cache_directory_make(struct cache_directory *d, const struct input *in)
@@ -103,12 +111,11 @@ bool cache_directory_make(struct cache_directory *d, const struct input *in)
     struct dsdn_sha256 name;
     uint8_t hash[32];
     char hex[NAME_LEN + 1];
-    if (in->options->no_cache || in->kind == INPUT_STREAM || in->kind == INPUT_FIXTURE || in->source->count == UINT64_MAX ||
-        !make_parent(d->path, in))
+    if (in->options->no_cache || in->kind == INPUT_STREAM || in->kind == INPUT_FIXTURE ||
+        in->source->count == UINT64_MAX || !make_parent(d->path, in))
         return false;
     dsdn_sha256_init(&name);
-    if (!add_program(&name) || !add_start(&name, in, &d->begin))
-        return false;
+    if (!add_program(&name) || !add_start(&name, in, &d->begin)) return false;
     add_catalogue(&name, in->catalogue);
     if (!in->options->state) add_location(&name, in);
     dsdn_sha256_final(&name, hash);

@@ -6,6 +6,7 @@
 #include "log/typed.h"
 #include "net/clock.h"
 #include "statemachine/checkpoint.h"
+#include "statemachine/settled.h"
 
 #include <stdlib.h>
 #include <sys/random.h>
@@ -111,11 +112,19 @@ static enum dsdn_follow_scratch scratch(const struct input *in)
     return in->watcher && !in->options->trusted_state ? DSDN_FOLLOW_SCRATCH_LOG : DSDN_FOLLOW_DURABLE;
 }
 
+/* Each question opens the log in --state again. */
+static bool is_short_lived(const struct input *in)
+{
+    const struct audit_options *o = in->options;
+    return o->state && !o->verify && !o->no_cache && !o->given && !in->watcher && !in->source;
+}
+
 static int open_pass(struct pass *p, struct dsdn_error *error)
 {
     struct input *in = p->in;
     struct watcher *watcher = in->watcher;
     struct dsdn_follow_options o = {.catalogue = catalogue_of_genesis(p->genesis), .dir = in->dir, .scratch = scratch(in), .applied = applied, .self = p};
+    o.short_lived = is_short_lived(in);
     if (watcher) watcher->opening(watcher, &o);
     int rc = open_follower(o, p->genesis, in->options, in->options->trusted_state, &p->feed.follow, error);
     if (!rc && watcher) watcher->opened(watcher, dsdn_follow_engine(p->feed.follow));
@@ -143,6 +152,7 @@ static int follow_to(struct pass *p, uint64_t last, struct dsdn_error *error)
                        feed->first <= last && last != UINT64_MAX ? last + 1 - feed->first : 0);
         rc = p->source->ops->conclude(p->source, feed_run(feed, error), in->da, &p->trusted_end, error);
     }
+    if (!rc && is_short_lived(in)) rc = dsdn_settled_save(feed->follow, error);
     if (in->watcher && (!rc || rc == DSDN_E_INTERRUPTED) && feed->follow) in->followed = dsdn_follow_take_engine(feed->follow);
     dsdn_follow_close(feed->follow);
     feed->progress = NULL;

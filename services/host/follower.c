@@ -11,6 +11,7 @@
 #include "services/host/p2p/proof_gaps.h"
 #include "statemachine/state_dir.h"
 #include "views/catalogues.h"
+#include "statemachine/settled.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -452,7 +453,7 @@ int follower_catch_up(struct follower *f, uint32_t patience_ms, struct dsdn_erro
         if (error) *error = why;
         return why.code ? why.code : rc;
     }
-    return DSDN_OK;
+    return f->options.short_lived && f->follow ? dsdn_settled_save(f->follow, error) : DSDN_OK;
 }
 
 bool follower_read(struct follower *f, uint64_t sequence, struct dsdn_buffer *buffer, struct dsdn_record *record)

@@ -146,14 +146,18 @@ struct dsdn_follow {
     uint64_t rollbacks, refused;
 };
 
+/* follow_reopen.c: writes a checkpoint of the settled state, if it spares the next opening enough bytes of batches. */
+void dsdn_follow_save_settled(struct dsdn_follow *f, uint64_t spared);
+
 /* ---- follow_open.c ---- */
 
 /* Make an engine that stands behind `next` batches of the log, from the newest checkpoint that fits. */
 int dsdn_follow_state_at(struct dsdn_follow *f, uint64_t next, struct dsdn_engine **engine,
                          struct dsdn_follow_report *report, struct dsdn_error *error);
-/* Write a checkpoint of the applied state.  Forget, file and all, those above `next`, or all settled ones but
+/* Write a checkpoint of the applied state, or of an earlier one.  Forget, file and all, those above `next`, or all settled ones but
  * the newest. */
 int dsdn_follow_checkpoint(struct dsdn_follow *f, struct dsdn_error *error);
+int dsdn_follow_checkpoint_of(struct dsdn_follow *f, struct dsdn_engine *engine, struct dsdn_error *error);
 void dsdn_follow_checkpoints_cut(struct dsdn_follow *f, uint64_t next);
 void dsdn_follow_checkpoints_prune(struct dsdn_follow *f);
 void dsdn_follow_checkpoint_forget(struct dsdn_follow *f, size_t at);

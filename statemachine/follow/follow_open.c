@@ -159,7 +159,12 @@ static void checkpoint_vouch(struct dsdn_follow *f, const struct dsdn_checkpoint
 
 int dsdn_follow_checkpoint(struct dsdn_follow *f, struct dsdn_error *error)
 {
-    const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(f->engine));
+    return dsdn_follow_checkpoint_of(f, f->engine, error);
+}
+
+int dsdn_follow_checkpoint_of(struct dsdn_follow *f, struct dsdn_engine *engine, struct dsdn_error *error)
+{
+    const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(engine));
     struct dsdn_view genesis = {f->genesis.bytes, f->genesis.len};
     struct dsdn_checkpoint_info info;
     char path[FOLLOW_PATH + 64];
@@ -171,9 +176,10 @@ int dsdn_follow_checkpoint(struct dsdn_follow *f, struct dsdn_error *error)
                               error);
     if (!rc)
         rc =
-            dsdn_checkpoint_write(f->engine, genesis, f->options.jobs, f->io, path, &info, error);
+            dsdn_checkpoint_write(engine, genesis, f->options.jobs, f->io, path, &info, error);
     if (rc) return rc;
     struct follow_checkpoint *made = &f->checkpoints[f->checkpoint_cnt++];
+    for (; made > f->checkpoints && made[-1].next > head->sequence; made--) *made = made[-1];
     *made = (struct follow_checkpoint){.next = head->sequence};
     memcpy(made->hash, head->batch_hash, 32);
     memcpy(made->root, info.roots.state, 32);
@@ -472,16 +478,6 @@ static int load_state(struct dsdn_follow *f, struct dsdn_follow_report *report, 
     return dsdn_follow_state_at(f, f->root.next, &f->engine, report, error);
 }
 
-/* Every later command would repeat the replay that opening has just done.  A failure costs only that time. */
-static void shorten_next_opening(struct dsdn_follow *f)
-{
-    enum { SMALL_SHARE = 256, STATE_SHARE = 8 }; /* a shorter replay takes milliseconds, or less than the restore before it */
-    if (f->grown_bytes <= f->options.checkpoint_small / SMALL_SHARE) return;
-    if (f->grown_bytes < dsdn_checkpoint_least_bytes(f->engine) / STATE_SHARE) return;
-    dsdn_follow_checkpoints_cut(f, f->root.next - 1); /* one that is there did not restore */
-    (void)dsdn_follow_checkpoint(f, NULL);
-}
-
 static int start(struct dsdn_follow *f, struct dsdn_follow_report *report, struct dsdn_error *error)
 {
     int rc = f->options.advance ? dsdn_follow_switch_finish(f, error) : DSDN_OK;
@@ -506,7 +502,7 @@ static int start(struct dsdn_follow *f, struct dsdn_follow_report *report, struc
         return dsdn_fail_at(error, DSDN_E_CHAIN, f->dir, DSDN_NO_OFFSET,
                             "the log does not match the recorded final state after %llu batches",
                             (unsigned long long)f->root.next);
-    if (f->options.short_lived) shorten_next_opening(f);
+    if (f->options.short_lived) dsdn_follow_save_settled(f, f->grown_bytes);
     begin_reading(f);
     if (unrecorded) f->start = f->want;
     rc = dsdn_follow_era_room(f, error);

@@ -3,6 +3,7 @@
  * allocations. */
 #include "tests/support/follow_one.h"
 
+#include "statemachine/settled.h"
 #include "tests/support/fail_nth.h"
 
 #include <errno.h>
@@ -117,6 +118,14 @@ static void test_a_client_replays_its_log_only_once(void **state)
         assert_int_equal(stat(sub(&fol.dir, name).text, &st), 0);
         spoil(sub(&fol.dir, name).text, (size_t)st.st_size - 33); /* the last row */
     }
+    tip = chain_of(tip, 141, 180);
+    fol_read(&fol, 180);
+    need(dsdn_settled_save(fol.f, &error));
+    fol_is_at(&fol, tip);
+    fol_restart(&fol);
+    assert_true(fol.report.checkpoint > 40 && fol.report.checkpoint < 80 && !fol.report.replayed);
+    fol_read(&fol, 180);
+    fol_is_at(&fol, tip);
     end();
 }
 

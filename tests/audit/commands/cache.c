@@ -8,6 +8,7 @@
 
 #include <glob.h>
 #include <sys/file.h>
+#include <sys/statvfs.h>
 
 #define HEAD .table = "head", .key = "0"
 
@@ -187,6 +188,22 @@ static void the_least_recently_used_index_is_evicted(void **state)
     for (size_t i = 0; i < COUNT(others); i++) assert_int_equal(exists(others[i]), i != 1);
 }
 
+static void only_a_large_log_is_indexed_without_being_asked(void **state)
+{
+    struct statvfs disk;
+    (void)state;
+    assert_false(setenv("XDG_CACHE_HOME", sub(&work, "home").text, 1) || statvfs(".", &disk));
+    assert_int_equal(all_agree("log", NULL), 0);
+    assert_false(exists("home"));
+    if ((uint64_t)disk.f_bavail * disk.f_frsize > UINT64_C(8) << 30) {
+        succeeds(audit_generate, OPTIONS(.seed = 1, .events = 50000, .signatures = 0, .output = "large"));
+        assert_true(agrees(audit_query, ON("large", HEAD, .at = "seq:2")) > 0);
+        assert_int_equal(agrees(audit_query, ON("large", HEAD, .at = "seq:1")) + reports, 0);
+        assert_int_equal(scratch_count("home/dsdn/questions"), 1);
+    }
+    assert_int_equal(unsetenv("XDG_CACHE_HOME"), 0);
+}
+
 static void a_range_is_read_from_its_checkpoint(void **state)
 {
     static const char from[] = "checkpoint:" AFTER_4;
@@ -255,6 +272,7 @@ int test_cache(void)
         cmocka_unit_test(a_question_neither_waits_for_another_nor_disturbs_it),
         cmocka_unit_test(another_build_of_the_catalogue_has_its_own_index),
         cmocka_unit_test(the_least_recently_used_index_is_evicted),
+        cmocka_unit_test(only_a_large_log_is_indexed_without_being_asked),
         cmocka_unit_test(a_range_is_read_from_its_checkpoint),
         cmocka_unit_test(a_row_of_every_table_has_the_same_history),
         cmocka_unit_test(no_temporary_file_is_left),
