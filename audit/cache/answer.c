@@ -8,8 +8,9 @@ enum { SLOTS = 32, ANSWER_MAX = 64 << 20 };
 static void hash_question(const struct input *input, bool people, uint8_t out[32])
 {
     const struct audit_options *o = input->options;
-    const char *const parts[] = {o->arguments.items[0], o->table, o->key, o->event,
-                                 people ? "story" : "json"};
+    /* The command line covers every option.  A caller of the library may have none. */
+    const char *const parts[] = {o->command_line, o->arguments.items[0],    o->table, o->key,
+                                 o->event,        people ? "story" : "json"};
     struct dsdn_sha256 hash;
     dsdn_sha256_init(&hash);
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {

@@ -48,6 +48,13 @@ ends 0 dsdn-replay why log.dsdn --event 1.0.0 --catalogue v1.so
 says "would have been applied without event 0.0.0"
 ends 0 dsdn-replay whatif log.dsdn --without 0.0.0 --catalogue v1.so
 says "1.0.0 BookLent: OK, not CONFLICT"
+for build in v1 outcome v1; do # a module that is built again under the same name gets its own index
+    cp $build.so rules.so
+    dsdn-replay inspect log.dsdn --no-cache --catalogue rules.so >replayed
+    ends 0 env -u DSDN_NO_CACHE dsdn-replay inspect log.dsdn --state index --catalogue rules.so
+    cmp -s replayed out || fail "$build: the index gives other outcomes"
+done
+[ "$(find index -name 0.segment | wc -l)" = 2 ] || fail "two builds do not have two indexes"
 
 bisects() { # MODULE STATUS TEXT
     ends "$2" dsdn-replay bisect log.dsdn --catalogue v1.so --catalogue "$1.so"
