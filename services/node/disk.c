@@ -24,6 +24,7 @@ struct disk_check {
     struct work_item item;
     struct node_service *program;
     struct dsdn_error failure; /* a copy of disk.failure */
+    uint32_t declined_bytes;   /* as in struct dsdn_node_counts */
     /* The results. */
     struct dsdn_error error;    /* why nothing can be stored */
     struct dsdn_error shortage; /* the file system is full */
@@ -114,6 +115,10 @@ static void check_room(struct disk_check *c)
                   "not enough space for new chunks in %s/chunks: %llu MiB are free, and %llu are needed",
                   data, (unsigned long long)(u.disk.free_bytes >> 20),
                   (unsigned long long)((u.floor_bytes + DSDN_CHUNK_MAX) >> 20));
+    else if (u.room_bytes + yielding - u.staged_bytes < c->declined_bytes) /* or it would be assigned again */
+        dsdn_fail(&c->shortage, DSDN_E_NO_SPACE,
+                  "not enough space for a chunk of %u bytes in %s/chunks: the disk and --quota leave %llu",
+                  c->declined_bytes, data, (unsigned long long)u.room_bytes);
 }
 
 static void check_run(struct work_item *item)
@@ -200,8 +205,12 @@ void disk_step(struct node_service *p)
     if (d->checking || now < d->check_ms) return;
     struct disk_check *c = malloc(sizeof *c);
     if (!c) return;
-    *c = (struct disk_check){
-        .item = {.run = check_run, .done = check_done}, .program = p, .failure = d->failure};
+    struct dsdn_node_counts counts;
+    dsdn_node_counts(p->node, &counts);
+    *c = (struct disk_check){.item = {.run = check_run, .done = check_done},
+                             .program = p,
+                             .failure = d->failure,
+                             .declined_bytes = counts.declined_bytes};
     d->check_ms = now + CHECK_MS;
     d->checking = true;
     workers_add(p->host.jobs, WORK_SCRUB, &c->item);

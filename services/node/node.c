@@ -159,15 +159,36 @@ static void take_loss(struct work_item *item)
     free(loss);
 }
 
-static void on_lost(void *self, const uint8_t content[32], const char *why)
+static void take_damage(struct work_item *item)
 {
-    struct node_service *p = self;
+    struct loss *loss = (struct loss *)item;
+    struct node_service *p = loss->program;
+    dsdn_line(&p->host.lines, DSDN_WARN, "store", "a part of a local chunk will be fetched again: %s",
+              loss->why);
+    p->upkeep.lost_cnt++;
+    if (p->node) dsdn_node_lost(p->node, loss->content);
+    free(loss);
+}
+
+static void post_loss(struct node_service *p, void (*take)(struct work_item *), const uint8_t content[32],
+                      const char *why)
+{
     struct loss *loss = p->host.jobs ? malloc(sizeof *loss) : NULL;
     if (!loss) return; /* it is found again when the files are compared with the log */
-    *loss = (struct loss){.item.done = take_loss, .program = p};
+    *loss = (struct loss){.item.done = take, .program = p};
     memcpy(loss->content, content, 32);
     (void)snprintf(loss->why, sizeof loss->why, "%s", why);
     workers_post(p->host.jobs, &loss->item);
+}
+
+static void on_lost(void *self, const uint8_t content[32], const char *why)
+{
+    post_loss(self, take_loss, content, why);
+}
+
+static void on_damaged(void *self, const uint8_t content[32], const char *why)
+{
+    post_loss(self, take_damage, content, why);
 }
 
 static int open_store(struct node_service *p, struct dsdn_error *error)
@@ -180,6 +201,7 @@ static int open_store(struct node_service *p, struct dsdn_error *error)
                                         .keeps_trash = true,
                                         .overdraws = true,
                                         .lost = on_lost,
+                                        .damaged = on_damaged,
                                         .self = p};
     int rc = node_path(p->options, "chunks", dir, error);
     if (!rc) rc = dsdn_chunks_open(dir, &store, &p->store, &report, error);

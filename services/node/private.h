@@ -39,6 +39,8 @@ struct transfer {
     bool used;
     dsdn_transfer_id id;
     uint8_t chunk[32];
+    bool large;
+    struct dsdn_node *node;
 };
 
 /* What is done now and then. */

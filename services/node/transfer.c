@@ -113,7 +113,14 @@ static void fetch_take(void *self, const struct dsdn_client_out *out)
         return;
     }
     if (!t || compute_take(p, out) || !t->used) return;
-    if (out->what == DSDN_CLIENT_LEAVES) {
+    if (out->what == DSDN_CLIENT_LEAVES && t->large) {
+        dsdn_node_section(p->node, t->chunk, out->leaf / DSDN_SECTION_LEAVES, out->bytes.bytes,
+                          out->path.bytes);
+    } else if (out->what == DSDN_CLIENT_LEAF && t->large) {
+        struct dsdn_node_job *job =
+            dsdn_node_large_leaf(p->node, t->chunk, out->leaf, out->bytes, out->hash, out->decoded);
+        if (job) job_add(p, job, out->decoded ? NULL : p->taken);
+    } else if (out->what == DSDN_CLIENT_LEAVES) {
         dsdn_node_leaves(p->node, t->chunk, out->bytes.bytes, (uint32_t)out->bytes.len / 32);
     } else if (out->what == DSDN_CLIENT_LEAF && out->decoded) {
         dsdn_node_decoded_leaf(p->node, t->chunk, out->leaf, out->bytes.bytes, (uint32_t)out->bytes.len);
@@ -137,6 +144,12 @@ static void fetch_take(void *self, const struct dsdn_client_out *out)
     }
 }
 
+static bool fetch_ready(void *user)
+{
+    const struct transfer *t = user;
+    return !t->large || dsdn_node_takes_leaves(t->node, t->chunk);
+}
+
 static void fetch_begin(struct node_service *p, const struct dsdn_node_out *out)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
@@ -145,11 +158,17 @@ static void fetch_begin(struct node_service *p, const struct dsdn_node_out *out)
     struct dsdn_fetch fetch = {.chunk = out->chunk,
                                .leaf_root = out->leaf_root,
                                .size = out->size,
+                               .offset = out->offset,
+                               .len = out->len,
                                .nodes = out->sources[0],
                                .node_cnt = out->source_cnt,
                                .have = out->have,
                                .user = t,
-                               .stripe = out->stripe};
+                               .stripe = out->stripe,
+                               .ready = fetch_ready,
+                               .follows = out->follows};
+    t->large = dsdn_size_is_large(out->size);
+    t->node = p->node;
     memcpy(t->chunk, out->chunk, 32);
     int rc = dsdn_client_fetch(p->exchange.client, &fetch, clock_ticks(), &t->id, &why);
     t->used = !rc;

@@ -120,7 +120,7 @@ static void step_done(struct work_item *item)
     u->read_bytes += s->scrubbed.bytes;
     u->failed = s->failed;
     bool skipped = s->failed.code == DSDN_E_AGAIN, complete = !s->failed.code || skipped;
-    if (u->all && !u->sweep && complete && !s->scrubbed.cnt && !s->scrubbed.lost_cnt &&
+    if (u->all && !u->sweep && complete && !s->scrubbed.cnt && !s->scrubbed.bytes && !s->scrubbed.lost_cnt &&
         s->time_ms == u->all_ms) {
         u->all = false;
         if (skipped)

@@ -9,6 +9,10 @@
  * taken for whole.  Bytes are checked whenever they are read; a chunk that turns out damaged or gone leaves
  * the store, and `lost` is told.  Stored bytes are never rewritten or moved to make room.
  *
+ * Large chunks (log/chunk_sections.h).  A damaged leaf is a hole: the chunk stays stored, `damaged` is told,
+ * and put and commit repair it in place.  A call that would have to read more than a section does a part of
+ * the work, and returns AGAIN.
+ *
  * The store knows no duties, no clock and no threads.  Callers say which chunks the log wants, what time it
  * is (milliseconds of the log's time; it may stand still, and a step back does no harm) and call from worker
  * threads: every function here may wait for the disk.
@@ -23,7 +27,7 @@
 #ifndef DSDN_SINKS_CHUNKS_H
 #define DSDN_SINKS_CHUNKS_H
 
-#include "log/chunk_tree.h"
+#include "log/chunk_sections.h"
 #include "log/error.h"
 #include "log/io.h"
 
@@ -69,6 +73,8 @@ struct dsdn_chunks_options {
      * the thread that found it, with no lock held; it may call the store.  A process that dies before it
      * acted on it finds the same by comparing duties with dsdn_chunks_have.  May be NULL. */
     void (*lost)(void *self, const uint8_t chunk[32], const char *why);
+    /* The same for the first hole in a large chunk. */
+    void (*damaged)(void *self, const uint8_t chunk[32], const char *why);
     void *self;
 };
 
@@ -107,17 +113,18 @@ struct dsdn_chunk_have {
     enum dsdn_chunk_place place;
     uint32_t size;                      /* bytes; 0 when absent */
     uint32_t leaf_cnt;                  /* of the whole chunk */
-    uint32_t there_cnt;                 /* leaves that are there; leaf_cnt when stored */
-    bool leaves_known;                  /* the leaf hashes are there: dsdn_chunks_leaves */
-    uint8_t there[DSDN_LEAVES_MAX / 8]; /* leaf i is there: there[i / 8] >> (i % 8) & 1 */
+    uint32_t there_cnt;                 /* leaves that are there; leaf_cnt when stored, but for holes */
+    bool leaves_known;                  /* the leaf hashes of section 0 are there */
+    uint8_t there[DSDN_LARGE_LEAVES_MAX / 8]; /* for dsdn_leaf_bit */
     uint64_t since_ms;                  /* when it was stored or last reserved */
 };
 
-/* dsdn_chunks_reserve makes room for a chunk of size bytes (1 to DSDN_CHUNK_MAX) whose leaf root the log
- * declares.  *place: STAGED, send leaves now, also when it was staged before (have says which are missing;
- * its life starts anew); STORED, nothing to do, also when it was taken back from the trash.  NO_SPACE when it
- * does not fit the quota or the floor of free bytes or inodes: the message names the limit.  USAGE when it is
- * staged or stored with another size or root.  AGAIN: it was stored a moment ago, and is not any more. */
+/* dsdn_chunks_reserve makes room for a chunk of size bytes (1 to DSDN_CHUNK_LARGE_MAX) whose leaf root the
+ * log declares.  *place: STAGED, send leaves now, also when it was staged before (have says which are
+ * missing; its life starts anew); STORED, nothing to do, also when it was taken back from the trash. NO_SPACE
+ * when it does not fit the quota or the floor of free bytes or inodes: the message names the limit.  USAGE
+ * when it is staged or stored with another size or root.  AGAIN: it was stored a moment ago, and is not any
+ * more. */
 int dsdn_chunks_reserve(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t size,
                         const uint8_t leaf_root[32], uint64_t time_ms, enum dsdn_chunk_place *place,
                         struct dsdn_error *error);
@@ -134,16 +141,22 @@ int dsdn_chunks_expect(struct dsdn_chunks *store, const uint8_t chunk[32], uint3
 int dsdn_chunks_claim(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t size, const uint8_t leaf_root[32],
                       uint64_t time_ms, enum dsdn_chunk_place *place, struct dsdn_error *error);
 
-/* dsdn_chunks_give_leaves gives the hashes of all leaves, cnt times 32 bytes, before the first put.  PROOF
+/* dsdn_chunks_give_leaves gives the hashes of a small chunk, cnt times 32 bytes, before the first put.  PROOF
  * when they do not fold to the leaf root: whoever sent them is wrong.  Not needed for a chunk of one leaf,
  * and giving them again changes nothing.  NOT_FOUND when the chunk is not staged. */
 int dsdn_chunks_give_leaves(struct dsdn_chunks *store, const uint8_t chunk[32], const uint8_t *hashes,
                             uint32_t cnt, struct dsdn_error *error);
 
-/* dsdn_chunks_put writes one leaf, in any order; one that is there already changes nothing.  hash: what the caller has just
- * found its bytes to have, which are not hashed again then; NULL: he does not know.  CHECKSUM when
- * the bytes are not those of the leaf: nothing was written.  USAGE before the leaf hashes, or with a wrong
- * number or length.  NOT_FOUND when the chunk is not staged (it may be stored: have tells). */
+/* dsdn_chunks_give_section does so for one section of any chunk, before the first put into that section. */
+int dsdn_chunks_give_section(struct dsdn_chunks *store, const uint8_t chunk[32],
+                             const struct dsdn_section *section, struct dsdn_error *error);
+
+/* dsdn_chunks_put writes one leaf, in any order; one that is there already changes nothing.  hash: what the
+ * caller has just found its bytes to have, which are not hashed again then; NULL: he does not know.  CHECKSUM
+ * when the bytes are not those of the leaf: nothing was written.  USAGE before the leaf hashes, or with a
+ * wrong number or length.  NOT_FOUND when the chunk is not staged (it may be stored: have tells). With
+ * `hash`, a large chunk takes a leaf before its section, as for a piece that is decoded: the commit checks
+ * it. */
 int dsdn_chunks_put(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t leaf, const uint8_t *bytes,
                     size_t len, const uint8_t *hash, struct dsdn_error *error);
 
@@ -154,6 +167,7 @@ int dsdn_chunks_put(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t
  *    INCOMPLETE  leaves are missing; have says which.  Also after a power loss took some
  *    MALFORMED   all leaves are right and the content hash is not: the log declares a leaf
  *                root that is not this chunk's.  Not staged any more; no holder can help
+ *    AGAIN       a part of a large chunk was checked; repeat the call
  *    NOT_FOUND   not staged, or dropped meanwhile
  *    IO, NO_SPACE, NO_MEMORY
  *                repeat the call: what a failed sync left unknown is checked and written
@@ -170,20 +184,20 @@ int dsdn_chunks_abandon(struct dsdn_chunks *store, const uint8_t chunk[32], stru
 int dsdn_chunks_have(struct dsdn_chunks *store, const uint8_t chunk[32], struct dsdn_chunk_have *have,
                      struct dsdn_error *error);
 
-/* dsdn_chunks_leaves copies the leaf hashes of a stored chunk, or of a staged one that knows them, to hashes
- * (room for DSDN_LEAVES_MAX), and their number.  NOT_FOUND. */
-int dsdn_chunks_leaves(struct dsdn_chunks *store, const uint8_t chunk[32], uint8_t hashes[][32],
-                       uint32_t *cnt, struct dsdn_error *error);
+/* dsdn_chunks_section copies one section of a stored chunk, or of a staged one that knows it, and tells the
+ * chunk's size.  NOT_FOUND. */
+int dsdn_chunks_section(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t number,
+                        struct dsdn_section *section, uint32_t *size, struct dsdn_error *error);
 
 /* dsdn_chunks_read reads one leaf into bytes (room for DSDN_LEAF_BYTES) and checks it.  Works for a staged
  * chunk too, so that a node can pass on what it still receives.  NOT_FOUND: no such chunk, or leaf not there
- * yet. CHECKSUM: the chunk was damaged; it is in bad/ now, and `lost` has been told. */
+ * yet. CHECKSUM: the leaf is a hole, or the chunk is in bad/ now and `lost` has been told. */
 int dsdn_chunks_read(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes,
                      size_t *len, struct dsdn_error *error);
 
 /* The same two for a chunk in the trash, which stays there.  NOT_FOUND also for a damaged one; `lost` is not told. */
-int dsdn_chunks_trash_leaves(struct dsdn_chunks *store, const uint8_t chunk[32], uint8_t hashes[][32], uint32_t *cnt,
-                             uint32_t *size, struct dsdn_error *error);
+int dsdn_chunks_trash_section(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t number,
+                              struct dsdn_section *section, uint32_t *size, struct dsdn_error *error);
 int dsdn_chunks_trash_read(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes, size_t *len,
                            struct dsdn_error *error);
 
@@ -205,6 +219,7 @@ struct dsdn_chunks_usage {
     uint64_t trash_cnt, trash_bytes;
     uint64_t bad_cnt, bad_bytes;
     uint64_t pinned_bytes;  /* of the share for pins; their files are counted above too */
+    uint64_t share_bytes;   /* the whole of that share */
     uint64_t reserve_bytes; /* 0 while the reserve is given up */
     uint64_t quota_bytes, floor_bytes;
     uint64_t room_bytes; /* what reserve would grant now; trash counts as taken until it is expired */
@@ -279,14 +294,14 @@ int dsdn_chunks_empty_trash(struct dsdn_chunks *store, uint64_t time_ms, bool (*
                             void *self, struct dsdn_error *error);
 
 struct dsdn_chunks_scrubbed {
-    uint64_t cnt, bytes; /* chunks read whole, and found right */
+    uint64_t cnt, bytes; /* chunks read to their end, and not lost; bytes also of a part of a large one */
     uint64_t lost_cnt;   /* found damaged or gone; `lost` was told of each */
     uint64_t found_cnt;  /* whole files that the index did not know, after a crash: stored chunks now */
 };
 
 /* dsdn_chunks_scrub reads stored chunks, those first that were not read for the longest time, and checks
  * every byte. It goes on while the budget lasts; what is too small for the next chunk is kept for the next
- * step, up to the size of one chunk.  Chunks checked at time_ms or later are not read again, so a budget of
+ * step, up to the size of a section.  Chunks checked at time_ms or later are not read again, so a budget of
  * UINT64_MAX reads each once. After a crash, or a rebuild of the index, steps also look through the
  * directories, one in each. scrubbed may be NULL. */
 int dsdn_chunks_scrub(struct dsdn_chunks *store, uint64_t time_ms, uint64_t budget_bytes,

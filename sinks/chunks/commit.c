@@ -1,4 +1,4 @@
-#include "sinks/chunks/private.h"
+#include "sinks/chunks/large.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -17,7 +17,7 @@ struct member {
 };
 
 /* A leaf that is not what was put is not there. */
-static void forget_leaf(struct dsdn_chunks *s, struct stage *stage, uint32_t leaf)
+void dsdn_stage_forget(struct dsdn_chunks *s, struct stage *stage, uint32_t leaf)
 {
     pthread_mutex_lock(&s->lock);
     stage->there[leaf / 8] &= (uint8_t) ~(1u << leaf % 8);
@@ -41,12 +41,12 @@ static int read_leaves(struct dsdn_chunks *s, struct stage *stage, int fd, uint3
     for (uint32_t i = first; !rc && i < stage->leaf_cnt; i++) {
         uint32_t len = leaf_len(stage->size, i);
         uint64_t at = (uint64_t)i * DSDN_LEAF_BYTES;
-        bool own = bit(stage->own, i);
+        bool own = dsdn_leaf_bit(stage->own, i);
         rc = dsdn_io_read_at(s->io, fd, bytes, len, at, path.text, error);
         if (!rc && (all || !own)) {
             dsdn_leaf_hash(bytes, len, hash);
             if (!dsdn_equal32(hash, stage->leaves + 32u * i)) {
-                forget_leaf(s, stage, i);
+                dsdn_stage_forget(s, stage, i);
                 wrong++;
             } else if (!own)
                 rc = dsdn_io_write_at(s->io, fd, bytes, len, at, path.text, error);
@@ -65,6 +65,7 @@ static int read_leaves(struct dsdn_chunks *s, struct stage *stage, int fd, uint3
 static int check(struct dsdn_chunks *s, struct member *m)
 {
     struct stage *stage = m->stage;
+    if (dsdn_size_is_large(stage->size)) return dsdn_large_check(s, stage, m->fd, &m->error);
     struct dsdn_sha256 whole = stage->whole, again;
     uint8_t hash[32];
     int rc = read_leaves(s, stage, m->fd, stage->hashed, false, &whole, &m->error);
@@ -84,7 +85,8 @@ static int check(struct dsdn_chunks *s, struct member *m)
     return rc;
 }
 
-/* Take the stages of cnt chunks that nobody else has and that are complete. */
+/* Take the stages of cnt chunks that nobody else has and that are complete.  A large one is checked as far as
+ * it is there. */
 static void claim(struct dsdn_chunks *s, const uint8_t *chunks, struct member *group, uint32_t cnt)
 {
     pthread_mutex_lock(&s->lock);
@@ -95,7 +97,7 @@ static void claim(struct dsdn_chunks *s, const uint8_t *chunks, struct member *g
         m->elsewhere = stage && stage->busy;
         if (!stage)
             m->code = dsdn_fail(&m->error, DSDN_E_NOT_FOUND, "the chunk is not staged");
-        else if (!m->elsewhere && stage->there_cnt < stage->leaf_cnt)
+        else if (!m->elsewhere && stage->there_cnt < stage->leaf_cnt && !dsdn_size_is_large(stage->size))
             m->code = dsdn_fail(&m->error, DSDN_E_INCOMPLETE, "%u of %u leaves are missing",
                                 stage->leaf_cnt - stage->there_cnt, stage->leaf_cnt);
         else if (!m->elsewhere) {
@@ -109,7 +111,7 @@ static void claim(struct dsdn_chunks *s, const uint8_t *chunks, struct member *g
 }
 
 /* After a failed sync the system takes bytes for written that are not: all are checked and written again. */
-static void distrust(struct dsdn_chunks *s, struct stage *stage)
+void dsdn_stage_distrust(struct dsdn_chunks *s, struct stage *stage)
 {
     pthread_mutex_lock(&s->lock);
     memset(stage->own, 0, sizeof stage->own);
@@ -139,7 +141,7 @@ static void write_back(struct dsdn_chunks *s, struct member *group, uint32_t cnt
         struct member *m = &group[i];
         if (m->stage && !m->code) {
             m->code = dsdn_io_sync(s->io, m->fd, dsdn_chunks_staging(s, m->stage->chunk, "").text, &m->error);
-            if (m->code) distrust(s, m->stage);
+            if (m->code) dsdn_stage_distrust(s, m->stage);
         }
         if (m->fd >= 0) s->io->close(s->io->self, m->fd);
     }
@@ -179,6 +181,15 @@ static int name_all(struct dsdn_chunks *s, struct member *group, uint32_t cnt, s
     return rc;
 }
 
+void dsdn_stage_row(const struct stage *stage, struct kept_row *row)
+{
+    *row = (struct kept_row){.size = stage->size, .leaf_cnt = stage->leaf_cnt};
+    if (dsdn_size_is_large(stage->size))
+        row->leaf_cnt = dsdn_section_roots(stage->leaves, stage->leaf_cnt, row->leaves);
+    else
+        memcpy(row->leaves, stage->leaves, 32u * row->leaf_cnt);
+}
+
 /* Tell the index of all, in one transaction.  The reserve is not for those who bring more. */
 static int index_all(struct dsdn_chunks *s, struct member *group, uint32_t cnt, uint64_t time_ms,
                      struct dsdn_error *error)
@@ -198,10 +209,8 @@ static int index_all(struct dsdn_chunks *s, struct member *group, uint32_t cnt, 
             continue;
         }
         struct kept_row *row = &rows[change_cnt];
-        row->size = stage->size;
-        row->leaf_cnt = stage->leaf_cnt;
+        dsdn_stage_row(stage, row);
         row->time_ms = row->stored_ms = time_ms;
-        memcpy(row->leaves, stage->leaves, 32u * row->leaf_cnt);
         changes[change_cnt++] =
             (struct kept_change){.op = KEPT_PUT, .kind = KEPT_STORED, .chunk = stage->chunk, .row = row};
     }
@@ -281,7 +290,7 @@ int dsdn_chunks_commit(struct dsdn_chunks *s, const uint8_t *chunks, uint32_t cn
             struct dsdn_chunk_have have;
             if (m->code == DSDN_E_NOT_FOUND && !dsdn_chunks_have(s, chunk, &have, NULL) &&
                 have.place == DSDN_CHUNK_STORED)
-                m->code = DSDN_OK;
+                m->code = have.there_cnt == have.leaf_cnt ? DSDN_OK : dsdn_holes_commit(s, chunk, &m->error);
             if (code) code[at + i] = m->code;
             if (m->code && !first) {
                 first = m->code;

@@ -1,4 +1,4 @@
-#include "sinks/chunks/private.h"
+#include "sinks/chunks/large.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -8,6 +8,9 @@
 #include <unistd.h>
 
 #define PAGE 256u /* entries that are read from the index at once */
+
+#define CRAMPED_STAGED_MS                                                                                    \
+    ((uint64_t)2 * 3600 * 1000) /* longer than the pause between two attempts to fetch */
 
 static const enum kept_kind resting[] = {KEPT_TRASH, KEPT_BAD};
 
@@ -61,16 +64,17 @@ int dsdn_chunks_purge(struct dsdn_chunks *s, const uint8_t chunk[32], struct dsd
                  ? remove_trashed(s, chunk, error)
                  : remove_file(s, dsdn_chunks_file(s, (enum kept_kind)kind, chunk, 0).text, error);
     }
-    return rc ? rc : dsdn_chunks_change(s, changes, KEPT_KINDS, error);
+    if (!rc) rc = dsdn_chunks_change(s, changes, KEPT_KINDS, error);
+    return rc ? rc : dsdn_tree_file_drop(s, chunk, error);
 }
 
-int dsdn_chunks_make_day(struct dsdn_chunks *s, const struct name *file, struct dsdn_error *error)
+int dsdn_chunks_make_parent(struct dsdn_chunks *s, const struct name *file, struct dsdn_error *error)
 {
-    struct name day = *file;
-    *strrchr(day.text, '/') = 0;
-    if (s->io->mkdir(s->io->self, day.text, 0755) < 0 && errno != EEXIST)
-        return dsdn_fail_errno(error, errno, "cannot create %s", day.text);
-    return dsdn_io_sync_parent(s->io, day.text, error);
+    struct name dir = *file;
+    *strrchr(dir.text, '/') = 0;
+    if (s->io->mkdir(s->io->self, dir.text, 0755) < 0 && errno != EEXIST)
+        return dsdn_fail_errno(error, errno, "cannot create %s", dir.text);
+    return dsdn_io_sync_parent(s->io, dir.text, error);
 }
 
 /* Replaces a damaged row with the one that a rebuild would make.  NOT_FOUND: there is no file, and the row
@@ -82,7 +86,8 @@ static int row_from_size(struct dsdn_chunks *s, const uint8_t chunk[32], struct 
     struct name path = dsdn_chunks_file(s, KEPT_STORED, chunk, 0);
     struct stat file;
     if (stat(path.text, &file) == 0) {
-        *row = (struct kept_row){.size = file.st_size <= DSDN_CHUNK_MAX ? (uint32_t)file.st_size : 0};
+        *row = (struct kept_row){.size = file.st_size <= DSDN_CHUNK_LARGE_MAX ? (uint32_t)file.st_size : 0};
+        dsdn_tree_file_load(s, chunk, row);
         return DSDN_OK;
     }
     if (errno != ENOENT) return dsdn_fail_errno(error, errno, "cannot get the size of %s", path.text);
@@ -102,7 +107,7 @@ int dsdn_chunks_trash(struct dsdn_chunks *s, const uint8_t chunk[32], uint64_t t
     struct name from = dsdn_chunks_file(s, KEPT_STORED, chunk, 0),
                 to = dsdn_chunks_file(s, KEPT_TRASH, chunk, time_ms);
     rc = remove_trashed(s, chunk, error); /* an older copy, whose row is about to be replaced */
-    if (!rc) rc = dsdn_chunks_make_day(s, &to, error);
+    if (!rc) rc = dsdn_chunks_make_parent(s, &to, error);
     row.time_ms = time_ms;
     struct kept_change changes[] = {{.op = KEPT_REMOVE, .kind = KEPT_STORED, .chunk = chunk},
                                     {.op = KEPT_PUT, .kind = KEPT_TRASH, .chunk = chunk, .row = &row}};
@@ -250,6 +255,12 @@ int dsdn_chunks_empty_trash(struct dsdn_chunks *s, uint64_t time_ms, bool (*want
     return rc;
 }
 
+/* A large chunk that was withdrawn must not keep others out for a day.  `lock` is held. */
+static uint64_t life_of(const struct dsdn_chunks *s, const struct stage *stage)
+{
+    return dsdn_size_is_large(stage->size) && s->wanted_bytes ? CRAMPED_STAGED_MS : DSDN_CHUNKS_STAGED_MS;
+}
+
 static int expire_staged(struct dsdn_chunks *s, uint64_t time_ms, struct dsdn_chunks_expired *expired,
                          struct dsdn_error *error)
 {
@@ -260,7 +271,7 @@ static int expire_staged(struct dsdn_chunks *s, uint64_t time_ms, struct dsdn_ch
             pthread_mutex_lock(&s->lock);
             const struct stage *old = s->stages[i];
             while (old && (old->busy || old->refs || old->since_ms > time_ms ||
-                           time_ms - old->since_ms < DSDN_CHUNKS_STAGED_MS))
+                           time_ms - old->since_ms < life_of(s, old)))
                 old = old->next;
             if (old) {
                 memcpy(chunk, old->chunk, 32);
@@ -295,7 +306,7 @@ int dsdn_chunks_expire(struct dsdn_chunks *s, uint64_t time_ms, struct dsdn_chun
     s->wanted_bytes = 0;
     pthread_mutex_unlock(&s->lock);
     if (!rc) dsdn_chunks_fill_reserve(s);
-    return rc;
+    return rc ? rc : dsdn_tree_files_sweep(s, error);
 }
 
 /* ---- walks ---- */

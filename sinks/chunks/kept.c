@@ -16,7 +16,8 @@
 #define MAP_BYTES   ((size_t)1 << 20) /* at first; doubled whenever it is full */
 #define HEAD_LEN    (4u + 32u + 16u * KEPT_KINDS)
 #define ROW_LEN     24u
-#define ROW_MAX     (ROW_LEN + 32u * DSDN_LEAVES_MAX + 4u)
+#define HEALTH_LEN  (12u + DSDN_LARGE_LEAVES_MAX / 8)
+#define ROW_MAX     (ROW_LEN + 32u * DSDN_LEAVES_MAX + HEALTH_LEN + 4u)
 
 enum table { HEAD, FILES, ORDER };
 
@@ -110,6 +111,11 @@ static bool whole(const MDB_val *key, const MDB_val *v)
                                   crc_of(key->mv_data, key->mv_size, v->mv_data, v->mv_size - 4);
 }
 
+static size_t row_len(const struct kept_row *row)
+{
+    return ROW_LEN + 32u * row->leaf_cnt + (dsdn_size_is_large(row->size) ? HEALTH_LEN : 0);
+}
+
 static bool row_decode(const MDB_val *key, const MDB_val *v, struct kept_row *row)
 {
     const uint8_t *p = v->mv_data;
@@ -118,9 +124,14 @@ static bool row_decode(const MDB_val *key, const MDB_val *v, struct kept_row *ro
     row->leaf_cnt = dsdn_load32(p + 4);
     row->time_ms = dsdn_load64(p + 8);
     row->stored_ms = dsdn_load64(p + 16);
-    if (row->leaf_cnt > DSDN_LEAVES_MAX || v->mv_size != ROW_LEN + 32u * row->leaf_cnt + 4) return false;
+    if (row->leaf_cnt > DSDN_LEAVES_MAX || v->mv_size != row_len(row) + 4) return false;
     memcpy(row->leaves, p + ROW_LEN, 32u * row->leaf_cnt);
-    return true;
+    if (!dsdn_size_is_large(row->size)) return true;
+    p += row_len(row) - HEALTH_LEN;
+    row->health.section = dsdn_load32(p);
+    row->health.begun_ms = dsdn_load64(p + 4);
+    memcpy(row->health.holes, p + 12, sizeof row->health.holes);
+    return row->size <= DSDN_CHUNK_LARGE_MAX && (!row->leaf_cnt || row->leaf_cnt == dsdn_sections(row->size));
 }
 
 static int row_put(struct kept *k, MDB_txn *txn, enum kept_kind kind, const uint8_t *chunk,
@@ -133,7 +144,13 @@ static int row_put(struct kept *k, MDB_txn *txn, enum kept_kind kind, const uint
     dsdn_store64(value + 8, row->time_ms);
     dsdn_store64(value + 16, row->stored_ms);
     memcpy(value + ROW_LEN, row->leaves, 32u * row->leaf_cnt);
-    int rc = put(k, txn, &key, value, ROW_LEN + 32u * row->leaf_cnt);
+    if (dsdn_size_is_large(row->size)) {
+        uint8_t *p = value + row_len(row) - HEALTH_LEN;
+        dsdn_store32(p, row->health.section);
+        dsdn_store64(p + 4, row->health.begun_ms);
+        memcpy(p + 12, row->health.holes, sizeof row->health.holes);
+    }
+    int rc = put(k, txn, &key, value, row_len(row));
     return rc ? rc : put(k, txn, &order, none, 0);
 }
 

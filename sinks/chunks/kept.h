@@ -11,17 +11,25 @@
 #ifndef DSDN_SINKS_CHUNKS_KEPT_H
 #define DSDN_SINKS_CHUNKS_KEPT_H
 
-#include "log/chunk_tree.h"
+#include "log/chunk_sections.h"
 #include "log/error.h"
 
 enum kept_kind { KEPT_STORED, KEPT_TRASH, KEPT_BAD, KEPT_KINDS };
 
+/* What only the row of a large chunk has. */
+struct kept_health {
+    uint32_t section;  /* the next one to scrub */
+    uint64_t begun_ms; /* when section 0 was scrubbed */
+    uint8_t holes[DSDN_LARGE_LEAVES_MAX / 8];
+};
+
 struct kept_row {
     uint32_t size;
-    uint32_t leaf_cnt; /* 0: the leaf hashes are not known yet */
+    uint32_t leaf_cnt; /* of `leaves`; 0: they are not known yet */
     uint64_t time_ms;  /* stored: last checked; trash, bad: put there */
     uint64_t stored_ms;
-    uint8_t leaves[DSDN_LEAVES_MAX][32];
+    uint8_t leaves[DSDN_LEAVES_MAX][32]; /* of a large chunk: the roots of its sections */
+    struct kept_health health;
 };
 
 struct kept_entry {

@@ -13,6 +13,7 @@
 
 #include <limits.h>
 #include <pthread.h>
+#include <stdatomic.h>
 
 #define STAGE_BUCKETS 4096u
 #define FANOUT        256u
@@ -29,10 +30,12 @@ struct stage {
     bool sparse;       /* room is taken as leaves come */
     uint32_t room;     /* bytes that it counts for: all, or those that came */
     uint32_t promised; /* of these, not allocated on the disk yet */
-    bool leaves_known; /* from then on `leaves` is constant */
-    uint8_t there[DSDN_LEAVES_MAX / 8];
-    uint8_t own[DSDN_LEAVES_MAX / 8]; /* written by this process: what is in memory is what was put */
+    bool rechecked;    /* a large chunk had the wrong content hash once */
+    bool known[DSDN_SECTIONS_MAX]; /* from then on the section's hashes and path are constant */
+    uint8_t there[DSDN_LARGE_LEAVES_MAX / 8];
+    uint8_t own[DSDN_LARGE_LEAVES_MAX / 8]; /* written by this process: what is in memory is what was put */
     uint8_t *leaves;                  /* leaf_cnt hashes */
+    uint8_t *paths;                   /* DSDN_SECTION_PATH hashes for each section, in the same allocation */
     struct dsdn_sha256 whole;         /* of the first `hashed` leaves ... */
     uint32_t hashed, turns;           /* ... and those up to `turns` are with threads that go on with it, one behind the other */
     uint32_t breaks;                  /* how often one of these failed: none behind it has a turn any more */
@@ -53,6 +56,7 @@ struct dsdn_chunks {
     const struct dsdn_io *io;
     const struct dsdn_chunks_disk *disk;
     void (*lost)(void *self, const uint8_t chunk[32], const char *why);
+    void (*damaged)(void *self, const uint8_t chunk[32], const char *why);
     void *self;
     char dir[PATH_MAX - 128];
     uint8_t id[32];
@@ -61,6 +65,9 @@ struct dsdn_chunks {
     bool keeps_trash, overdraws;
     uint64_t limit_bytes; /* the quota that it was opened with */
     struct kept *kept;
+
+    atomic_bool recovering;    /* a thread has `recovery` */
+    struct recovery *recovery; /* tree_file.c; may be NULL */
 
     pthread_mutex_t names;
     /* Directories of objects/ from this one on may hold files that the index does not know.  Whoever fails
@@ -96,9 +103,9 @@ static inline uint32_t leaf_len(uint32_t size, uint32_t leaf)
     return size - leaf * DSDN_LEAF_BYTES < DSDN_LEAF_BYTES ? size - leaf * DSDN_LEAF_BYTES : DSDN_LEAF_BYTES;
 }
 
-static inline bool bit(const uint8_t *bits, uint32_t i)
+static inline bool stage_knows(const struct stage *stage, uint32_t section)
 {
-    return bits[i / 8] >> (i % 8) & 1;
+    return section < DSDN_SECTIONS_MAX && stage->known[section];
 }
 
 /* ---- store.c ---- */
@@ -142,6 +149,7 @@ void dsdn_stage_quiet(struct dsdn_chunks *s, const struct stage *stage);
 void dsdn_stage_unref(struct dsdn_chunks *s, struct stage *stage);
 /* Ends being busy, and the stage too when `remove` is set. */
 void dsdn_stage_release(struct dsdn_chunks *s, struct stage *stage, bool remove);
+void dsdn_stage_section(const struct stage *stage, uint32_t number, struct dsdn_section *section);
 
 /* Removes the files of a stage.  `lock` is not held. */
 int dsdn_stage_unlink(struct dsdn_chunks *s, const uint8_t chunk[32], struct dsdn_error *error);
@@ -156,13 +164,20 @@ void dsdn_stage_map_head(const struct stage *stage, uint8_t head[MAP_HEAD]);
 /* Writes the whole map, as the stage stands. */
 int dsdn_stage_map_write(struct dsdn_chunks *s, const struct stage *stage, struct dsdn_error *error);
 
+/* ---- commit.c; the stage is busy and quiet, and `lock` is not held ---- */
+
+void dsdn_stage_forget(struct dsdn_chunks *s, struct stage *stage, uint32_t leaf);
+void dsdn_stage_distrust(struct dsdn_chunks *s, struct stage *stage);
+/* The row of a complete stage, without its times. */
+void dsdn_stage_row(const struct stage *stage, struct kept_row *row);
+
 /* ---- drop.c and pins.c; `names` is held ---- */
 
 /* The two ways of dsdn_chunks_drop, for a chunk that is not staged. */
 int dsdn_chunks_purge(struct dsdn_chunks *s, const uint8_t chunk[32], struct dsdn_error *error);
 int dsdn_chunks_trash(struct dsdn_chunks *s, const uint8_t chunk[32], uint64_t time_ms, struct dsdn_error *error);
-/* Creates the directory for a file of the trash, durably, unless it exists. */
-int dsdn_chunks_make_day(struct dsdn_chunks *s, const struct name *file, struct dsdn_error *error);
+/* Creates the directory for a file, durably, unless it exists. */
+int dsdn_chunks_make_parent(struct dsdn_chunks *s, const struct name *file, struct dsdn_error *error);
 
 bool dsdn_chunks_is_pinned(const struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t size);
 int dsdn_chunks_load_pins(struct dsdn_chunks *s, struct dsdn_error *error);
@@ -188,9 +203,17 @@ int dsdn_chunks_look(struct dsdn_chunks *s, uint8_t *bytes, uint64_t *found_cnt,
 #define ALL_LEAVES UINT32_MAX
 /* Reads one leaf (into bytes, room for a leaf), or all, of the file at path and compares them with row.  A
  * row without leaf hashes gets them when the whole is right.  CHECKSUM: damaged, or not there; the message
- * says what. */
+ * says what.  A large chunk is not read: its file only has to exist. */
 int dsdn_chunks_judge(struct dsdn_chunks *s, const char *path, const uint8_t chunk[32], struct kept_row *row,
                       uint32_t leaf, uint8_t *bytes, struct dsdn_error *error);
+/* Reads and hashes a leaf.  CHECKSUM: it cannot be read. */
+int dsdn_chunks_hash_leaf(struct dsdn_chunks *s, const char *path, int fd, uint32_t size, uint32_t leaf,
+                          uint8_t *bytes, uint8_t hash[32], struct dsdn_error *error);
+int dsdn_chunks_lose(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes,
+                     struct dsdn_error *error);
+/* Moves a stored chunk to bad/, releases `names`, tells `lost`, and returns CHECKSUM. */
+int dsdn_chunks_set_aside(struct dsdn_chunks *s, const uint8_t chunk[32], struct kept_row *row,
+                          const struct dsdn_error *why, struct dsdn_error *error);
 /* dsdn_kept_get of a stored chunk; a row that is damaged, or has no leaf hashes yet, is made from the file.
  * CHECKSUM: the file is damaged, and `lost` has been told. */
 int dsdn_chunks_row(struct dsdn_chunks *s, const uint8_t chunk[32], struct kept_row *row,

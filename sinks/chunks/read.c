@@ -1,4 +1,4 @@
-#include "sinks/chunks/private.h"
+#include "sinks/chunks/large.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,8 +13,8 @@ static int damaged(struct dsdn_error *error, const char *path, uint64_t offset, 
     return dsdn_fail_at(error, DSDN_E_CHECKSUM, path, offset, "%s", what);
 }
 
-static int read_leaf(struct dsdn_chunks *s, const char *path, int fd, uint32_t size, uint32_t leaf,
-                     uint8_t *bytes, uint8_t hash[32], struct dsdn_error *error)
+int dsdn_chunks_hash_leaf(struct dsdn_chunks *s, const char *path, int fd, uint32_t size, uint32_t leaf,
+                          uint8_t *bytes, uint8_t hash[32], struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     uint64_t at = (uint64_t)leaf * DSDN_LEAF_BYTES;
@@ -33,7 +33,7 @@ static int learn(struct dsdn_chunks *s, const char *path, int fd, const uint8_t 
     int rc = DSDN_OK;
     dsdn_sha256_init(&whole);
     for (uint32_t i = 0; !rc && i < leaf_count(row->size); i++) {
-        rc = read_leaf(s, path, fd, row->size, i, bytes, row->leaves[i], error);
+        rc = dsdn_chunks_hash_leaf(s, path, fd, row->size, i, bytes, row->leaves[i], error);
         if (!rc) dsdn_sha256_update(&whole, bytes, leaf_len(row->size, i));
     }
     dsdn_sha256_final(&whole, hash);
@@ -51,15 +51,20 @@ int dsdn_chunks_judge(struct dsdn_chunks *s, const char *path, const uint8_t chu
     int fd, rc = dsdn_io_open(s->io, path, O_RDONLY, 0, &fd, error);
     if (rc) return rc == DSDN_E_NOT_FOUND ? damaged(error, path, DSDN_NO_OFFSET, "the file no longer exists") : rc;
     rc = dsdn_io_size(s->io, fd, &size, path, error);
-    if (!rc && (!size || size > DSDN_CHUNK_MAX || (row->size && size != row->size)))
+    if (!rc && !row->leaf_cnt) dsdn_tree_file_load(s, chunk, row);
+    if (!rc && !row->size && size <= DSDN_CHUNK_LARGE_MAX) row->size = (uint32_t)size;
+    if (dsdn_size_is_large(row->size)) {
+        s->io->close(s->io->self, fd);
+        return rc;
+    }
+    if (!rc && (!size || size != row->size))
         rc = damaged(error, path, size, "the file's length does not match the chunk");
-    if (!rc) row->size = (uint32_t)size;
     bool known = row->leaf_cnt;
     if (!rc && !known) rc = learn(s, path, fd, chunk, row, bytes, error);
     uint32_t first = leaf == ALL_LEAVES ? 0 : leaf, end = leaf == ALL_LEAVES ? row->leaf_cnt : leaf + 1;
     if (leaf == ALL_LEAVES && !known) end = 0; /* all have just been read */
     for (uint32_t i = first; !rc && i < end; i++) {
-        rc = read_leaf(s, path, fd, row->size, i, bytes, hash, error);
+        rc = dsdn_chunks_hash_leaf(s, path, fd, row->size, i, bytes, hash, error);
         if (!rc && !dsdn_equal32(hash, row->leaves[i]))
             rc = damaged(error, path, (uint64_t)i * DSDN_LEAF_BYTES,
                          "the leaf does not match its hash");
@@ -86,14 +91,12 @@ int dsdn_chunks_still_mounted(struct dsdn_chunks *s, struct dsdn_error *error)
 /* Somebody found a leaf damaged (or one of all).  Look again, alone: it may have been dropped or replaced
  * meanwhile. 0: it is right now, read again.  NOT_FOUND: dropped.  CHECKSUM: it is lost, and that has been
  * told. */
-static int lose(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes,
-                struct dsdn_error *error)
+int dsdn_chunks_lose(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes,
+                     struct dsdn_error *error)
 {
     struct kept_row row;
     struct dsdn_error why = DSDN_ERROR_INIT;
-    struct name from = dsdn_chunks_file(s, KEPT_STORED, chunk, 0),
-                to = dsdn_chunks_file(s, KEPT_BAD, chunk, 0);
-    uint64_t now_ms = dsdn_chunks_see(s, 0);
+    struct name from = dsdn_chunks_file(s, KEPT_STORED, chunk, 0);
     pthread_mutex_lock(&s->names);
     int rc = dsdn_kept_get(s->kept, KEPT_STORED, chunk, &row, error);
     if (rc == DSDN_E_CHECKSUM) {
@@ -106,20 +109,28 @@ static int lose(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t leaf, u
         if (rc && rc != DSDN_E_NOT_FOUND && error) *error = why;
         return rc == DSDN_E_CHECKSUM ? DSDN_E_IO : rc;
     }
+    return dsdn_chunks_set_aside(s, chunk, &row, &why, error);
+}
+
+int dsdn_chunks_set_aside(struct dsdn_chunks *s, const uint8_t chunk[32], struct kept_row *row,
+                          const struct dsdn_error *why, struct dsdn_error *error)
+{
+    struct name from = dsdn_chunks_file(s, KEPT_STORED, chunk, 0),
+                to = dsdn_chunks_file(s, KEPT_BAD, chunk, 0);
     bool file = access(from.text, F_OK) == 0;
-    row.time_ms = now_ms;
+    row->time_ms = dsdn_chunks_see(s, 0);
     struct kept_change changes[] = {{.op = KEPT_REMOVE, .kind = KEPT_STORED, .chunk = chunk},
-                                    {.op = KEPT_PUT, .kind = KEPT_BAD, .chunk = chunk, .row = &row}};
+                                    {.op = KEPT_PUT, .kind = KEPT_BAD, .chunk = chunk, .row = row}};
     /* The row goes first: between the two the file is one that nobody knows, and such files are looked for.
      */
-    rc = dsdn_chunks_change(s, changes, file ? 2 : 1, error);
+    int rc = dsdn_chunks_change(s, changes, file ? 2 : 1, error);
     if (!rc && file && (rc = dsdn_chunks_move(s, from.text, to.text, error))) s->unseen = 0;
     pthread_mutex_unlock(&s->names);
     if (rc) return rc;
-    char text[sizeof why.message + sizeof why.file + 64];
-    snprintf(text, sizeof text, "%s: %s%s", why.file, why.message, file ? "; moved to bad/" : "");
+    char text[sizeof why->message + sizeof why->file + 64];
+    snprintf(text, sizeof text, "%s: %s%s", why->file, why->message, file ? "; moved to bad/" : "");
     if (s->lost) s->lost(s->self, chunk, text);
-    if (error) *error = why;
+    if (error) *error = *why;
     return DSDN_E_CHECKSUM;
 }
 
@@ -143,34 +154,44 @@ int dsdn_chunks_row(struct dsdn_chunks *s, const uint8_t chunk[32], struct kept_
     int rc = dsdn_kept_get(s->kept, KEPT_STORED, chunk, row, error);
     if ((rc && rc != DSDN_E_CHECKSUM) || (!rc && row->leaf_cnt)) return rc;
     if (rc) *row = (struct kept_row){0};
+    if (dsdn_size_is_large(row->size)) return dsdn_tree_file_recover(s, KEPT_STORED, chunk, error);
     uint8_t *bytes = malloc(DSDN_LEAF_BYTES);
     if (!bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a leaf");
     struct name path = dsdn_chunks_file(s, KEPT_STORED, chunk, 0);
     rc = dsdn_chunks_judge(s, path.text, chunk, row, ALL_LEAVES, bytes, error);
     if (!rc)
         rc = store_row(s, chunk, row, error);
-    else if (rc == DSDN_E_CHECKSUM && !(rc = lose(s, chunk, ALL_LEAVES, bytes, error)))
+    else if (rc == DSDN_E_CHECKSUM && !(rc = dsdn_chunks_lose(s, chunk, ALL_LEAVES, bytes, error)))
         rc = dsdn_fail(error, DSDN_E_AGAIN, "the chunk was replaced while it was read");
     free(bytes);
-    return rc;
+    return rc || row->leaf_cnt ? rc : dsdn_tree_file_recover(s, KEPT_STORED, chunk, error);
 }
 
-int dsdn_chunks_leaves(struct dsdn_chunks *s, const uint8_t chunk[32], uint8_t hashes[][32], uint32_t *cnt,
-                       struct dsdn_error *error)
+static int section_of_row(const struct large *c, uint32_t number, struct dsdn_section *section,
+                          uint32_t *size, struct dsdn_error *error)
+{
+    *size = c->row->size;
+    if (dsdn_size_is_large(*size)) return dsdn_large_section(c, number, section, error);
+    if (number) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the chunk has no section %u", number);
+    dsdn_section_make(section, *size, 0, c->row->leaves[0], NULL);
+    return DSDN_OK;
+}
+
+int dsdn_chunks_section(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t number,
+                        struct dsdn_section *section, uint32_t *size, struct dsdn_error *error)
 {
     struct kept_row row;
     pthread_mutex_lock(&s->lock);
     const struct stage *stage = dsdn_stage_find(s, chunk);
-    *cnt = stage && stage->leaves_known ? stage->leaf_cnt : 0;
-    if (*cnt) memcpy(hashes, stage->leaves, 32u * *cnt);
+    bool known = stage && stage_knows(stage, number);
+    *size = stage ? stage->size : 0;
+    if (known) dsdn_stage_section(stage, number, section);
     pthread_mutex_unlock(&s->lock);
-    if (*cnt) return DSDN_OK;
+    if (known) return DSDN_OK;
     if (stage) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the leaf hashes have not been received yet");
     int rc = dsdn_chunks_row(s, chunk, &row, error);
-    if (rc) return rc;
-    *cnt = row.leaf_cnt;
-    memcpy(hashes, row.leaves, 32u * row.leaf_cnt);
-    return DSDN_OK;
+    return rc ? rc
+              : section_of_row(&(struct large){s, KEPT_STORED, chunk, &row}, number, section, size, error);
 }
 
 /* A leaf of a chunk that is still coming in.  *staged tells whether it is one. */
@@ -181,7 +202,7 @@ static int read_staged(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t 
     pthread_mutex_lock(&s->lock);
     struct stage *stage = dsdn_stage_wait(s, chunk);
     *staged = stage;
-    bool there = stage && leaf < stage->leaf_cnt && bit(stage->there, leaf);
+    bool there = stage && leaf < stage->leaf_cnt && dsdn_leaf_bit(stage->there, leaf);
     if (there) stage->refs++;
     pthread_mutex_unlock(&s->lock);
     if (!there) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the leaf has not been received yet");
@@ -189,7 +210,7 @@ static int read_staged(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t 
     struct name path = dsdn_chunks_staging(s, chunk, "");
     int fd, rc = dsdn_io_open(s->io, path.text, O_RDONLY, 0, &fd, error);
     if (!rc) {
-        rc = read_leaf(s, path.text, fd, stage->size, leaf, bytes, hash, error);
+        rc = dsdn_chunks_hash_leaf(s, path.text, fd, stage->size, leaf, bytes, hash, error);
         s->io->close(s->io->self, fd);
     }
     /* Lost in a power loss: the commit asks for it again. */
@@ -214,12 +235,14 @@ int dsdn_chunks_read(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t le
     for (int i = 0; i < 3; i++) {
         rc = dsdn_chunks_row(s, chunk, &row, error);
         if (rc) return rc;
+        if (dsdn_size_is_large(row.size))
+            return dsdn_large_read(&(struct large){s, KEPT_STORED, chunk, &row}, leaf, bytes, len, error);
         if (leaf >= row.leaf_cnt)
             return dsdn_fail(error, DSDN_E_USAGE, "the chunk has %u leaves, and no leaf %u", row.leaf_cnt,
                              leaf);
         *len = leaf_len(row.size, leaf);
         rc = dsdn_chunks_judge(s, path.text, chunk, &row, leaf, bytes, error);
-        if (rc != DSDN_E_CHECKSUM || (rc = lose(s, chunk, leaf, bytes, error))) return rc;
+        if (rc != DSDN_E_CHECKSUM || (rc = dsdn_chunks_lose(s, chunk, leaf, bytes, error))) return rc;
     }
     return dsdn_fail(error, DSDN_E_AGAIN, "repeated reads of the chunk return different data");
 }
@@ -236,6 +259,9 @@ static int trash_row(struct dsdn_chunks *s, const uint8_t chunk[32], struct kept
 {
     if (dsdn_kept_get(s->kept, KEPT_TRASH, chunk, row, NULL)) return not_in_trash(error);
     if (row->leaf_cnt) return DSDN_OK;
+    if (dsdn_size_is_large(row->size))
+        return dsdn_tree_file_recover(s, KEPT_TRASH, chunk, error) == DSDN_E_AGAIN ? DSDN_E_AGAIN
+                                                                                   : not_in_trash(error);
     uint8_t *bytes = malloc(DSDN_LEAF_BYTES);
     if (!bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a leaf");
     struct kept_change change = {.op = KEPT_PUT, .kind = KEPT_TRASH, .chunk = chunk, .row = row};
@@ -248,16 +274,13 @@ static int trash_row(struct dsdn_chunks *s, const uint8_t chunk[32], struct kept
     return rc ? not_in_trash(error) : DSDN_OK;
 }
 
-int dsdn_chunks_trash_leaves(struct dsdn_chunks *s, const uint8_t chunk[32], uint8_t hashes[][32], uint32_t *cnt,
-                             uint32_t *size, struct dsdn_error *error)
+int dsdn_chunks_trash_section(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t number,
+                              struct dsdn_section *section, uint32_t *size, struct dsdn_error *error)
 {
     struct kept_row row;
     int rc = trash_row(s, chunk, &row, error);
-    if (rc) return rc;
-    *cnt = row.leaf_cnt;
-    *size = row.size;
-    memcpy(hashes, row.leaves, (size_t)32 * row.leaf_cnt);
-    return DSDN_OK;
+    return rc ? rc
+              : section_of_row(&(struct large){s, KEPT_TRASH, chunk, &row}, number, section, size, error);
 }
 
 int dsdn_chunks_trash_read(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes, size_t *len,
@@ -266,6 +289,10 @@ int dsdn_chunks_trash_read(struct dsdn_chunks *s, const uint8_t chunk[32], uint3
     struct kept_row row;
     int rc = trash_row(s, chunk, &row, error);
     if (rc) return rc;
+    if (dsdn_size_is_large(row.size))
+        return dsdn_large_read(&(struct large){s, KEPT_TRASH, chunk, &row}, leaf, bytes, len, NULL)
+                   ? not_in_trash(error)
+                   : DSDN_OK;
     struct name path = dsdn_chunks_file(s, KEPT_TRASH, chunk, row.time_ms);
     if (leaf >= row.leaf_cnt || dsdn_chunks_judge(s, path.text, chunk, &row, leaf, bytes, NULL)) return not_in_trash(error);
     *len = leaf_len(row.size, leaf);
@@ -299,6 +326,27 @@ static bool spend(struct dsdn_chunks *s, uint64_t bytes)
     return enough;
 }
 
+/* Goes on with a large chunk while the budget lasts.  It counts as checked at the time of its first section.
+ */
+static int scrub_sections(const struct large *c, struct kept_change *change, bool *done,
+                          struct dsdn_chunks_scrubbed *scrubbed, struct dsdn_error *error)
+{
+    for (;;) {
+        uint32_t left = c->row->size - c->row->health.section * DSDN_CHUNK_MAX,
+                 len = left < DSDN_CHUNK_MAX ? left : DSDN_CHUNK_MAX;
+        if ((*done = !spend(c->store, len))) return DSDN_OK;
+        int rc = c->row->leaf_cnt ? DSDN_OK : dsdn_chunks_row(c->store, c->chunk, c->row, error);
+        if (!rc) rc = dsdn_large_scrub(c, change->time_ms, error);
+        scrubbed->lost_cnt += rc == DSDN_E_CHECKSUM;
+        if (rc && rc != DSDN_E_AGAIN) return rc == DSDN_E_CHECKSUM || rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
+        scrubbed->bytes += len;
+        if (!rc && !c->row->health.section) break;
+    }
+    scrubbed->cnt++;
+    change->time_ms = c->row->health.begun_ms;
+    return DSDN_OK;
+}
+
 /* Check one of the oldest; *change is what the index learns from it, if anything.  *done: the budget is used
  * up. */
 static int scrub_one(struct dsdn_chunks *s, const struct kept_entry *entry, uint64_t time_ms, uint8_t *bytes,
@@ -316,12 +364,15 @@ static int scrub_one(struct dsdn_chunks *s, const struct kept_entry *entry, uint
         return DSDN_OK;
     }
     if (rc && rc != DSDN_E_CHECKSUM) return rc;
+    if (!rc && dsdn_size_is_large(row.size))
+        return scrub_sections(&(struct large){s, KEPT_STORED, entry->chunk, &row}, change, done, scrubbed,
+                              error);
     if (!rc && (*done = !spend(s, row.size))) return DSDN_OK;
     bool learned = !rc && !row.leaf_cnt;
     struct name path = dsdn_chunks_file(s, KEPT_STORED, entry->chunk, 0);
     if (!rc) { /* otherwise dsdn_chunks_row has set the file aside */
         rc = dsdn_chunks_judge(s, path.text, entry->chunk, &row, ALL_LEAVES, bytes, error);
-        if (rc == DSDN_E_CHECKSUM) rc = lose(s, entry->chunk, ALL_LEAVES, bytes, error);
+        if (rc == DSDN_E_CHECKSUM) rc = dsdn_chunks_lose(s, entry->chunk, ALL_LEAVES, bytes, error);
     }
     if (rc == DSDN_E_CHECKSUM) scrubbed->lost_cnt++;
     if (rc) return rc == DSDN_E_CHECKSUM || rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;

@@ -1,4 +1,4 @@
-#include "sinks/chunks/private.h"
+#include "sinks/chunks/large.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -33,6 +33,18 @@ struct loader {
     struct dsdn_error *error;
 };
 
+static void load_leaves(struct dsdn_chunks *s, struct stage *stage, const uint8_t *map)
+{
+    uint32_t cnt = stage->leaf_cnt;
+    uint8_t root[32];
+    dsdn_leaves_root(map + MAP_HEAD, cnt, root);
+    if (!dsdn_equal32(root, stage->leaf_root)) return;
+    stage->known[0] = true;
+    memcpy(stage->leaves, map + MAP_HEAD, 32u * cnt);
+    for (uint32_t i = 0; i < cnt; i++)
+        if (map[MAP_HEAD + 32 * cnt + i]) dsdn_stage_came(s, stage, i);
+}
+
 /* The map of a chunk that can go on.  Anything wrong with it: no stage, and its files go. */
 static int load_map(void *self, const char *name)
 {
@@ -40,15 +52,16 @@ static int load_map(void *self, const char *name)
     struct dsdn_chunks *s = l->s;
     struct kept_row row;
     struct stat is;
-    uint8_t chunk[32], *map = NULL, head[MAP_HEAD], root[32];
+    uint8_t chunk[32], *map = NULL, head[MAP_HEAD];
     size_t len = 0;
     if (strlen(name) != 68 || !dsdn_chunks_parse(name, ".map", chunk)) return DSDN_OK;
     int rc =
         dsdn_io_read_file(s->io, dsdn_chunks_staging(s, chunk, ".map").text, 1 << 20, &map, &len, l->error);
     if (rc == DSDN_E_NO_MEMORY || rc == DSDN_E_IO) return rc;
     uint32_t size = !rc && len > MAP_HEAD ? dsdn_load32(map + 72) : 0,
-             cnt = size <= DSDN_CHUNK_MAX ? leaf_count(size) : 0;
-    bool good = cnt > 1 && len == MAP_HEAD + 33 * (size_t)cnt &&
+             cnt = size <= DSDN_CHUNK_LARGE_MAX ? leaf_count(size) : 0;
+    bool good = cnt > 1 &&
+                len == (dsdn_size_is_large(size) ? dsdn_large_map_len(size) : MAP_HEAD + 33 * (size_t)cnt) &&
                 stat(dsdn_chunks_staging(s, chunk, "").text, &is) == 0 && is.st_size == (off_t)size &&
                 dsdn_kept_get(s->kept, KEPT_STORED, chunk, &row, NULL) == DSDN_E_NOT_FOUND;
     struct stage *stage =
@@ -57,11 +70,7 @@ static int load_map(void *self, const char *name)
     if (stage) {
         dsdn_stage_map_head(stage, head);
         good = memcmp(head, map, MAP_HEAD) == 0;
-        dsdn_leaves_root(map + MAP_HEAD, cnt, root);
-        stage->leaves_known = dsdn_equal32(root, stage->leaf_root);
-        if (stage->leaves_known) memcpy(stage->leaves, map + MAP_HEAD, 32u * cnt);
-        for (uint32_t i = 0; stage->leaves_known && i < cnt; i++)
-            if (map[MAP_HEAD + 32 * cnt + i]) dsdn_stage_came(s, stage, i);
+        (dsdn_size_is_large(size) ? dsdn_large_map_load : load_leaves)(s, stage, map);
         s->promised_bytes -= stage->promised; /* allocated when it was reserved */
         stage->promised = 0;
         dsdn_stage_release(s, stage, !good);
@@ -127,12 +136,13 @@ static int add_file(void *self, const char *name)
     char sub[160];
     if (strlen(name) != 64 || !dsdn_chunks_parse(name, "", b->chunks[b->cnt])) return DSDN_OK;
     snprintf(sub, sizeof sub, "%s/%s", b->sub, name);
-    if (stat(dsdn_chunks_sub(b->s, sub).text, &is) < 0 || is.st_size < 1 || is.st_size > DSDN_CHUNK_MAX)
+    if (stat(dsdn_chunks_sub(b->s, sub).text, &is) < 0 || is.st_size < 1 || is.st_size > DSDN_CHUNK_LARGE_MAX)
         return DSDN_OK;
     b->rows[b->cnt].size = (uint32_t)is.st_size;
     b->rows[b->cnt].leaf_cnt = 0;
     b->rows[b->cnt].time_ms = b->time_ms;
     b->rows[b->cnt].stored_ms = 0;
+    dsdn_tree_file_load(b->s, b->chunks[b->cnt], &b->rows[b->cnt]);
     return ++b->cnt == BATCH ? flush(b) : DSDN_OK;
 }
 
@@ -208,7 +218,7 @@ static int look_at(struct looker *l, const char *name)
     bool in_trash = !dsdn_kept_get(s->kept, KEPT_TRASH, chunk, &row, NULL);
     if (in_trash) {
         to = dsdn_chunks_file(s, KEPT_TRASH, chunk, row.time_ms);
-        int rc = dsdn_chunks_make_day(s, &to, &why);
+        int rc = dsdn_chunks_make_parent(s, &to, &why);
         if (!rc) rc = dsdn_chunks_move(s, path.text, to.text, &why);
         return rc ? skip(l, &why) : DSDN_OK;
     }

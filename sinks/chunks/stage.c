@@ -1,4 +1,4 @@
-#include "sinks/chunks/private.h"
+#include "sinks/chunks/large.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -44,7 +44,7 @@ struct stage *dsdn_stage_add(struct dsdn_chunks *s, const uint8_t chunk[32], uin
                              const uint8_t leaf_root[32], uint64_t time_ms)
 {
     struct stage *stage = calloc(1, sizeof *stage);
-    uint8_t *leaves = calloc(leaf_count(size), 32);
+    uint8_t *leaves = calloc(leaf_count(size) + dsdn_sections(size) * DSDN_SECTION_PATH, 32);
     if (!stage || !leaves) {
         free(stage);
         free(leaves);
@@ -58,13 +58,14 @@ struct stage *dsdn_stage_add(struct dsdn_chunks *s, const uint8_t chunk[32], uin
                             .sparse = sparse,
                             .room = sparse ? 0 : size,
                             .promised = sparse ? 0 : size,
-                            .leaves = leaves};
+                            .leaves = leaves,
+                            .paths = leaves + 32 * (size_t)leaf_count(size)};
     memcpy(stage->chunk, chunk, 32);
     memcpy(stage->leaf_root, leaf_root, 32);
     dsdn_sha256_init(&stage->whole);
     if (stage->leaf_cnt == 1) { /* the tree of one leaf is its hash */
         memcpy(stage->leaves, leaf_root, 32);
-        stage->leaves_known = true;
+        stage->known[0] = true;
     }
     *bucket(s, chunk) = stage;
     s->staged_cnt++;
@@ -146,12 +147,13 @@ void dsdn_stage_map_head(const struct stage *stage, uint8_t head[MAP_HEAD])
 
 int dsdn_stage_map_write(struct dsdn_chunks *s, const struct stage *stage, struct dsdn_error *error)
 {
+    if (dsdn_size_is_large(stage->size)) return dsdn_large_map_write(s, stage, error);
     uint8_t map[MAP_HEAD + DSDN_LEAVES_MAX * 33];
     struct name path = dsdn_chunks_staging(s, stage->chunk, ".map");
     uint32_t cnt = stage->leaf_cnt;
     dsdn_stage_map_head(stage, map);
     memcpy(map + MAP_HEAD, stage->leaves, 32u * cnt);
-    for (uint32_t i = 0; i < cnt; i++) map[MAP_HEAD + 32 * cnt + i] = bit(stage->there, i);
+    for (uint32_t i = 0; i < cnt; i++) map[MAP_HEAD + 32 * cnt + i] = dsdn_leaf_bit(stage->there, i);
     int fd, rc = dsdn_io_open(s->io, path.text, O_WRONLY | O_CREAT, 0600, &fd, error);
     if (rc) return rc;
     rc = dsdn_io_write_at(s->io, fd, map, MAP_HEAD + 33 * cnt, 0, path.text, error);
@@ -200,7 +202,8 @@ static int no_room(struct dsdn_chunks *s, uint32_t size, const struct dsdn_chunk
                      (unsigned long long)u->floor_bytes);
 }
 
-/* A chunk that rests in the trash is moved back when its bytes are right. */
+/* A chunk that rests in the trash is moved back when its bytes are right.  A large one is left to the scrub.
+ */
 static int take_back(struct dsdn_chunks *s, const uint8_t chunk[32], uint64_t time_ms,
                      struct dsdn_error *error)
 {
@@ -222,6 +225,8 @@ static int take_back(struct dsdn_chunks *s, const uint8_t chunk[32], uint64_t ti
     rc = dsdn_chunks_move(s, from.text, to.text, error);
     if (rc) s->unseen = 0;
     row.time_ms = row.stored_ms = time_ms;
+    if (dsdn_size_is_large(row.size))
+        row.time_ms = time_ms > DSDN_CHUNKS_SCRUB_MS ? time_ms - DSDN_CHUNKS_SCRUB_MS : 0;
     struct kept_change changes[] = {{.op = KEPT_REMOVE, .kind = KEPT_TRASH, .chunk = chunk},
                                     {.op = KEPT_PUT, .kind = KEPT_STORED, .chunk = chunk, .row = &row}};
     if (!rc && (rc = dsdn_kept_change(s->kept, changes, 2, error))) s->unseen = 0;
@@ -266,8 +271,9 @@ static int reserve(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t size
     uint8_t root[32];
     bool sparse = demand == EXPECTED;
     *place = DSDN_CHUNK_ABSENT;
-    if (!size || size > DSDN_CHUNK_MAX)
-        return dsdn_fail(error, DSDN_E_USAGE, "a chunk must be 1 to %u bytes, not %u", DSDN_CHUNK_MAX, size);
+    if (!size || size > DSDN_CHUNK_LARGE_MAX)
+        return dsdn_fail(error, DSDN_E_USAGE, "a chunk must be 1 to %u bytes, not %u", DSDN_CHUNK_LARGE_MAX,
+                         size);
     dsdn_chunks_see(s, time_ms);
     int rc = take_back(s, chunk, time_ms, error);
     if (rc) return rc;
@@ -355,9 +361,9 @@ int dsdn_chunks_give_leaves(struct dsdn_chunks *s, const uint8_t chunk[32], cons
     pthread_mutex_lock(&s->lock);
     struct stage *stage = dsdn_stage_wait(s, chunk);
     int rc = stage ? DSDN_OK : not_staged(error);
-    if (!rc && cnt != stage->leaf_cnt)
+    if (!rc && (cnt != stage->leaf_cnt || cnt > DSDN_LEAVES_MAX))
         rc = dsdn_fail(error, DSDN_E_PROOF, "the chunk has %u leaves, not %u", stage->leaf_cnt, cnt);
-    bool news = !rc && !stage->leaves_known;
+    bool news = !rc && !stage->known[0];
     if (news) stage->busy = true;
     pthread_mutex_unlock(&s->lock);
     if (!news) return rc;
@@ -368,7 +374,7 @@ int dsdn_chunks_give_leaves(struct dsdn_chunks *s, const uint8_t chunk[32], cons
     if (!rc) memcpy(stage->leaves, hashes, 32u * cnt);
     if (!rc) rc = dsdn_stage_map_write(s, stage, error);
     pthread_mutex_lock(&s->lock);
-    stage->leaves_known = !rc;
+    stage->known[0] = !rc;
     dsdn_stage_release(s, stage, false);
     pthread_mutex_unlock(&s->lock);
     return rc;
@@ -392,6 +398,9 @@ static int write_leaf(struct dsdn_chunks *s, const struct stage *stage, uint32_t
     /* Without this byte the leaf is only asked for again after a restart: no reason to fail. */
     struct name map = dsdn_chunks_staging(s, stage->chunk, ".map");
     if (dsdn_io_open(s->io, map.text, O_WRONLY, 0, &fd, NULL)) return DSDN_OK;
+    if (!stage_knows(stage, leaf / DSDN_SECTION_LEAVES))
+        (void)dsdn_io_write_at(s->io, fd, stage->leaves + 32u * leaf, 32, MAP_HEAD + 32u * leaf, map.text,
+                               NULL);
     (void)dsdn_io_write_at(s->io, fd, &(uint8_t){1}, 1, MAP_HEAD + 32u * stage->leaf_cnt + leaf, map.text, NULL);
     s->io->close(s->io->self, fd);
     return DSDN_OK;
@@ -428,7 +437,8 @@ static void catch_up(struct dsdn_chunks *s, struct stage *stage)
 {
     uint8_t *early = NULL;
     struct dsdn_sha256 whole;
-    for (int i = 0; i < CATCH_UP && stage->turns < stage->leaf_cnt && bit(stage->own, stage->turns); i++) {
+    for (int i = 0; i < CATCH_UP && stage->turns < stage->leaf_cnt && dsdn_leaf_bit(stage->own, stage->turns);
+         i++) {
         uint32_t leaf = stage->turns, len = leaf_len(stage->size, leaf);
         if (!turn_take(s, stage, leaf, &whole)) break;
         pthread_mutex_unlock(&s->lock);
@@ -465,14 +475,21 @@ int dsdn_chunks_put(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t lea
     struct dsdn_sha256 whole;
     pthread_mutex_lock(&s->lock);
     struct stage *stage = dsdn_stage_wait(s, chunk);
-    int rc = stage ? DSDN_OK : not_staged(error);
-    if (!rc && (leaf >= stage->leaf_cnt || len != leaf_len(stage->size, leaf)))
+    if (!stage) {
+        pthread_mutex_unlock(&s->lock);
+        return dsdn_holes_put(s, chunk, leaf, bytes, len, error);
+    }
+    int rc = DSDN_OK;
+    bool known = stage_knows(stage, leaf / DSDN_SECTION_LEAVES), large = dsdn_size_is_large(stage->size);
+    if (leaf >= stage->leaf_cnt || len != leaf_len(stage->size, leaf))
         rc = dsdn_fail(error, DSDN_E_USAGE, "leaf %u of %zu bytes does not fit a chunk of %u bytes", leaf, len,
                        stage->size);
-    if (!rc && !stage->leaves_known)
+    if (!rc && !known && !(large && hash))
         rc = dsdn_fail(error, DSDN_E_USAGE, "the leaf hashes must be sent before the leaves");
-    bool news = !rc && !bit(stage->there, leaf);
+    bool news = !rc && !dsdn_leaf_bit(stage->there, leaf);
     if (news && stage->sparse && (rc = fits(s, (uint32_t)len, EXPECTED, error))) news = false;
+    if (news && !known) memcpy(stage->leaves + 32u * leaf, hash, 32);
+    if (news && large && stage->since_ms < s->seen_ms) stage->since_ms = s->seen_ms;
     if (news) stage->refs++;
     bool turn = news && turn_take(s, stage, leaf, &whole);
     pthread_mutex_unlock(&s->lock);
@@ -487,7 +504,7 @@ int dsdn_chunks_put(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t lea
     }
     if (!rc) rc = write_leaf(s, stage, leaf, bytes, len, error);
     pthread_mutex_lock(&s->lock);
-    bool came = !rc && !bit(stage->there, leaf);
+    bool came = !rc && !dsdn_leaf_bit(stage->there, leaf);
     if (came) {
         dsdn_stage_came(s, stage, leaf);
         stage->own[leaf / 8] |= (uint8_t)(1u << leaf % 8);
@@ -527,7 +544,7 @@ int dsdn_chunks_have(struct dsdn_chunks *s, const uint8_t chunk[32], struct dsdn
                                          .size = stage->size,
                                          .leaf_cnt = stage->leaf_cnt,
                                          .there_cnt = stage->there_cnt,
-                                         .leaves_known = stage->leaves_known,
+                                         .leaves_known = stage->known[0],
                                          .since_ms = stage->since_ms};
         memcpy(have->there, stage->there, sizeof have->there);
     }
@@ -544,6 +561,11 @@ int dsdn_chunks_have(struct dsdn_chunks *s, const uint8_t chunk[32], struct dsdn
     have->leaf_cnt = have->there_cnt = leaf_count(row.size);
     have->leaves_known = true; /* or found out when they are asked for */
     have->since_ms = row.stored_ms;
-    for (uint32_t i = 0; i < have->leaf_cnt; i++) have->there[i / 8] |= (uint8_t)(1u << i % 8);
+    memset(have->there, 0xff, have->leaf_cnt / 8);
+    have->there[have->leaf_cnt / 8] = (uint8_t)((1u << have->leaf_cnt % 8) - 1);
+    for (size_t i = 0; dsdn_size_is_large(row.size) && i < sizeof have->there; i++) {
+        have->there_cnt -= (uint32_t)__builtin_popcount(have->there[i] & row.health.holes[i]);
+        have->there[i] &= (uint8_t)~row.health.holes[i];
+    }
     return DSDN_OK;
 }

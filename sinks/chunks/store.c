@@ -122,6 +122,7 @@ int dsdn_chunks_count(struct dsdn_chunks *s, struct dsdn_chunks_usage *u, struct
                                     .bad_cnt = totals[KEPT_BAD].cnt,
                                     .bad_bytes = totals[KEPT_BAD].bytes,
                                     .pinned_bytes = s->pinned_bytes,
+                                    .share_bytes = s->share_bytes,
                                     .reserve_bytes = s->reserve_bytes,
                                     .quota_bytes = s->quota_bytes,
                                     .oldest_check_ms = UINT64_MAX};
@@ -393,6 +394,7 @@ int dsdn_chunks_open(const char *dir, const struct dsdn_chunks_options *options,
     s->io = options->io ? options->io : &dsdn_io_system;
     s->disk = options->disk ? options->disk : &system_disk;
     s->lost = options->lost;
+    s->damaged = options->damaged;
     s->self = options->self;
     s->quota_bytes = s->limit_bytes = options->quota_bytes;
     s->overdraws = options->overdraws;
@@ -433,5 +435,6 @@ void dsdn_chunks_close(struct dsdn_chunks *s)
     pthread_mutex_destroy(&s->lock);
     pthread_mutex_destroy(&s->names);
     free(s->pins);
+    free(s->recovery);
     free(s);
 }

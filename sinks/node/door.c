@@ -89,22 +89,17 @@ static bool serves_trash(const struct dsdn_state *s, const uint8_t peer[32], con
     return !k->live_cnt || (peer && dsdn_equal32(dsdn_object_at(s, k->object)->owner, peer));
 }
 
-/* The store finds a file by its content hash, and anybody can declare that hash with another size or root.  Returns the
- * file's leaf hashes if the file is the declared chunk, and NOT_FOUND if it is not. */
-static int matching_leaves(struct dsdn_door_visit *v, uint8_t (*hashes)[32], uint32_t *cnt)
+/* The store finds a file by its content hash, and anybody can declare that hash with another size or root.
+ * Returns a section if the file is the declared chunk, and NOT_FOUND if it is not. */
+static int matching_section(struct dsdn_door_visit *v, uint32_t number, struct dsdn_section *section)
 {
     const struct dsdn_door_entry *e = &v->entry;
-    struct dsdn_chunk_have file;
-    uint8_t root[32];
-    int rc = dsdn_chunks_have(v->chunks, e->content, &file, &v->error);
-    if (!rc && file.place == DSDN_CHUNK_ABSENT && v->from_trash)
-        rc = dsdn_chunks_trash_leaves(v->chunks, e->content, hashes, cnt, &file.size, &v->error);
-    else if (!rc)
-        rc = file.size == e->size ? dsdn_chunks_leaves(v->chunks, e->content, hashes, cnt, &v->error) : DSDN_E_NOT_FOUND;
-    if (rc) return rc;
-    if (file.size != e->size || *cnt != dsdn_leaves(e->size)) return DSDN_E_NOT_FOUND;
-    dsdn_leaves_root(hashes[0], *cnt, root);
-    return dsdn_equal32(root, e->root) ? DSDN_OK : DSDN_E_NOT_FOUND;
+    uint32_t size;
+    int rc = dsdn_chunks_section(v->chunks, e->content, number, section, &size, &v->error);
+    if (rc == DSDN_E_NOT_FOUND && v->from_trash)
+        rc = dsdn_chunks_trash_section(v->chunks, e->content, number, section, &size, &v->error);
+    if (rc) return rc == DSDN_E_CHECKSUM ? DSDN_E_NOT_FOUND : rc;
+    return size == e->size && dsdn_section_valid(section, size, e->root) ? DSDN_OK : DSDN_E_NOT_FOUND;
 }
 
 /* ---- on a worker ---- */
@@ -114,20 +109,32 @@ static int door_have(void *self, const uint8_t chunk[32], struct dsdn_have *have
     struct dsdn_door_visit *v = self;
     struct dsdn_chunk_have there;
     (void)chunk;
-    if (v->refusal) return DSDN_OK; /* absent */
+    if (v->refusal || have->section >= dsdn_sections(v->entry.size)) return DSDN_OK; /* absent */
     int rc = dsdn_chunks_have(v->chunks, v->entry.content, &there, &v->error);
     if (rc || there.place == DSDN_CHUNK_ABSENT || there.size != v->entry.size) return rc;
     have->place = there.place == DSDN_CHUNK_STORED ? DSDN_HAVE_STORED : DSDN_HAVE_STAGED;
     have->size = there.size;
-    memcpy(have->there, there.there, sizeof have->there);
+    have->there_cnt = there.there_cnt;
+    memcpy(have->there, there.there + have->section * sizeof have->there, sizeof have->there);
     return DSDN_OK;
+}
+
+static int door_section(void *self, const uint8_t chunk[32], uint32_t number, struct dsdn_section *section)
+{
+    struct dsdn_door_visit *v = self;
+    (void)chunk;
+    return v->refusal ? v->refusal : matching_section(v, number, section);
 }
 
 static int door_leaves(void *self, const uint8_t chunk[32], uint8_t (*hashes)[32], uint32_t *cnt)
 {
     struct dsdn_door_visit *v = self;
-    (void)chunk;
-    return v->refusal ? v->refusal : matching_leaves(v, hashes, cnt);
+    struct dsdn_section section;
+    int rc = dsdn_size_is_large(v->entry.size) ? DSDN_E_TOO_LARGE : door_section(v, chunk, 0, &section);
+    if (rc) return rc;
+    *cnt = section.leaf_cnt;
+    memcpy(hashes, section.hashes, 32 * (size_t)*cnt);
+    return DSDN_OK;
 }
 
 /* The hash to sign comes from leaves that fold to the declared root, whatever the disk returns. */
@@ -135,30 +142,33 @@ static int door_read(void *self, const uint8_t chunk[32], uint32_t leaf, uint8_t
                      uint8_t hash[32])
 {
     struct dsdn_door_visit *v = self;
-    uint8_t hashes[DSDN_LEAVES_MAX][32];
+    struct dsdn_section section;
     size_t got;
-    uint32_t cnt;
     int rc = v->refusal;
     (void)chunk;
     if (!rc) rc = dsdn_chunks_read(v->chunks, v->entry.content, leaf, bytes, &got, &v->error);
     if (rc == DSDN_E_NOT_FOUND && v->from_trash) rc = dsdn_chunks_trash_read(v->chunks, v->entry.content, leaf, bytes, &got, &v->error);
-    if (!rc) rc = matching_leaves(v, hashes, &cnt);
+    if (!rc) rc = matching_section(v, leaf / DSDN_SECTION_LEAVES, &section);
     if (rc) return rc;
-    if (leaf >= cnt) return DSDN_E_NOT_FOUND;
+    if (leaf >= dsdn_leaves(v->entry.size)) return DSDN_E_NOT_FOUND;
     memset(hash, 0, 32);
-    if (v->entry.signs) memcpy(hash, hashes[leaf], 32);
+    if (v->entry.signs) memcpy(hash, section.hashes[leaf % DSDN_SECTION_LEAVES], 32);
     *len = (uint32_t)got;
     return DSDN_OK;
 }
 
-/* NO_SPACE makes the owner skip this node without a warning.  Reservations, the trash and the share for spare copies cost little
- * to fill, so they do not count. */
-static int spare_refusal(struct dsdn_chunks *store)
+/* NO_SPACE makes the owner skip this node without a warning.  Reservations, the trash and the share for spare
+ * copies cost little to fill, so they do not count.  A node whose whole share is smaller than a large chunk
+ * counts as full. */
+static int spare_refusal(struct dsdn_chunks *store, uint32_t size)
 {
     struct dsdn_chunks_usage u;
     if (dsdn_chunks_usage(store, &u, NULL)) return DSDN_E_IO;
+    bool large = dsdn_size_is_large(size);
+    if (large && u.share_bytes < size) return DSDN_E_NO_SPACE;
     uint64_t evictable = u.trash_bytes > u.pinned_bytes ? u.trash_bytes - u.pinned_bytes : 0;
-    return u.room_bytes + u.staged_bytes + evictable < DSDN_CHUNK_MAX ? DSDN_E_NO_SPACE : DSDN_E_AUTHORITY;
+    return u.room_bytes + u.staged_bytes + evictable < (large ? size : DSDN_CHUNK_MAX) ? DSDN_E_NO_SPACE
+                                                                                       : DSDN_E_AUTHORITY;
 }
 
 static int door_offer(void *self, const uint8_t peer[32], const uint8_t chunk[32],
@@ -173,13 +183,16 @@ static int door_offer(void *self, const uint8_t peer[32], const uint8_t chunk[32
     if (!rc)
         rc = (given ? dsdn_chunks_claim : spare ? dsdn_chunks_reserve : dsdn_chunks_expect)(
             v->chunks, offer->content, offer->size, root, v->time_ms, &place, &v->error);
-    if (rc == DSDN_E_NO_SPACE && spare) return spare_refusal(v->chunks);
+    if (rc == DSDN_E_NO_SPACE && spare) return spare_refusal(v->chunks, offer->size);
     if (rc == DSDN_E_NO_SPACE && given) (void)snprintf(v->full, sizeof v->full, "%.255s", v->error.message);
     /* The log vouches for this one, and for none that was offered before with other leaves. */
     if (rc == DSDN_E_USAGE && given && !dsdn_chunks_abandon(v->chunks, offer->content, &v->error))
         rc = dsdn_chunks_claim(v->chunks, offer->content, offer->size, root, v->time_ms, &place, &v->error);
-    if (!rc && place == DSDN_CHUNK_STAGED)
-        rc = dsdn_chunks_give_leaves(v->chunks, offer->content, offer->hashes, dsdn_leaves(offer->size), &v->error);
+    if (!rc && (place == DSDN_CHUNK_STAGED || dsdn_size_is_large(offer->size))) {
+        struct dsdn_section section;
+        dsdn_section_make(&section, offer->size, offer->section, offer->hashes, offer->path);
+        rc = dsdn_chunks_give_section(v->chunks, offer->content, &section, &v->error);
+    }
     return rc ? rc : door_have(v, chunk, have);
 }
 
@@ -197,11 +210,11 @@ static int door_put(void *self, const uint8_t peer[32], const uint8_t chunk[32],
 static int door_commit(void *self, const uint8_t peer[32], const uint8_t chunk[32])
 {
     struct dsdn_door_visit *v = self;
-    uint8_t hashes[DSDN_LEAVES_MAX][32];
-    uint32_t cnt;
+    struct dsdn_section section;
     (void)peer, (void)chunk;
     int rc = v->refusal ? v->refusal : dsdn_chunks_commit(v->chunks, v->entry.content, 1, v->time_ms, NULL, &v->error);
-    if (!rc) rc = matching_leaves(v, hashes, &cnt);
+    if (!rc) rc = matching_section(v, 0, &section);
+    v->checking = rc == DSDN_E_AGAIN;
     v->stored = !rc;
     return rc;
 }
@@ -223,7 +236,7 @@ static bool awaited(const struct dsdn_door *g, const struct dsdn_state *s, const
     uint32_t row = dsdn_chunk_find(s, chunk), me = dsdn_node_find(s, g->node);
     uint64_t time_ms = dsdn_head(s)->time_ms;
     struct dsdn_placement plan = {.cnt = 0};
-    if (me == DSDN_NO_ROW) return false;
+    if (me == DSDN_NO_ROW || offer->size > dsdn_chunk_limit(s)) return false;
     if (row != DSDN_NO_ROW) {
         uint32_t want = dsdn_placement_want(s, row);
         if (!dsdn_equal32(dsdn_object_at(s, dsdn_chunk_at(s, row)->object)->owner, peer) || !want)
@@ -270,33 +283,40 @@ static void promises_kept(struct dsdn_door *g, const struct dsdn_state *s)
     }
 }
 
+static bool may_promise(const struct dsdn_door *g, const uint8_t owner[32], uint32_t size)
+{
+    enum { LARGE_GRANTED = 2 };
+    bool large = dsdn_size_is_large(size);
+    uint64_t own_bytes = size;
+    uint32_t own_cnt = 0, alike_cnt = 0;
+    for (const struct promise *p = g->promises; p < g->promises + g->promise_cnt; p++) {
+        if (dsdn_size_is_large(p->size) != large) continue;
+        alike_cnt++;
+        if (!dsdn_equal32(p->owner, owner)) continue;
+        own_bytes += p->size;
+        own_cnt++;
+    }
+    if (g->promise_cnt == DSDN_PROMISES || g->came + size > DSDN_PROMISED_BYTES) return false;
+    if (large)
+        return alike_cnt < DSDN_PROMISES_LARGE &&
+               (own_cnt < LARGE_GRANTED || own_bytes <= DSDN_PROMISED_OWNER);
+    return own_cnt < DSDN_PROMISES_OWNER && own_bytes <= DSDN_PROMISED_OWNER;
+}
+
 /* Keeps a place for a chunk that may come; AGAIN when too much is promised. */
 static int promise(struct dsdn_door *g, const uint8_t peer[32], const uint8_t chunk[32],
                    const struct dsdn_offer *offer, const uint8_t root[32], uint64_t time_ms)
 {
-    uint64_t owners = offer->size;
-    uint32_t places = 0;
-    int rc = DSDN_OK;
-    if (!promise_of(g, chunk)) {
-        for (uint32_t i = 0; i < g->promise_cnt; i++)
-            if (dsdn_equal32(g->promises[i].owner, peer)) {
-                owners += g->promises[i].size;
-                places++;
-            }
-        if (g->promise_cnt == DSDN_PROMISES || places == DSDN_PROMISES_OWNER ||
-            owners > DSDN_PROMISED_OWNER || g->came + offer->size > DSDN_PROMISED_BYTES) {
-            rc = DSDN_E_AGAIN;
-        } else {
-            struct promise *p = &g->promises[g->promise_cnt++];
-            *p = (struct promise){.size = offer->size, .moves = true, .since_ms = time_ms};
-            memcpy(p->chunk, chunk, 32);
-            memcpy(p->content, offer->content, 32);
-            memcpy(p->root, root, 32);
-            memcpy(p->owner, peer, 32);
-            p->signs = dsdn_offer_owned(peer, chunk, offer, root);
-        }
-    }
-    return rc;
+    if (promise_of(g, chunk)) return DSDN_OK;
+    if (!may_promise(g, peer, offer->size)) return DSDN_E_AGAIN;
+    struct promise *p = &g->promises[g->promise_cnt++];
+    *p = (struct promise){.size = offer->size, .moves = true, .since_ms = time_ms};
+    memcpy(p->chunk, chunk, 32);
+    memcpy(p->content, offer->content, 32);
+    memcpy(p->root, root, 32);
+    memcpy(p->owner, peer, 32);
+    p->signs = dsdn_offer_owned(peer, chunk, offer, root);
+    return DSDN_OK;
 }
 
 /* Offers count as what was brought of them, so all together may still bring too much: AGAIN. */
@@ -374,19 +394,20 @@ void dsdn_door_enter(struct dsdn_door *g, const struct dsdn_state *s, const uint
                      struct dsdn_door_visit *v)
 {
     *v = (struct dsdn_door_visit){
-        .store = {v, door_have, door_leaves, door_read, door_offer, door_put, door_commit, NULL},
+        .store = {v, door_have, door_leaves, door_read, door_offer, door_put, door_commit, door_section},
         .chunks = g->options.store,
         .time_ms = dsdn_head(s)->time_ms};
     memcpy(v->chunk, ask->chunk, 32);
     if (ask->kind == DSDN_ASK_OFFER) v->refusal = judge_offer(g, s, peer, ask->chunk, &ask->offer);
     if (!v->refusal) v->refusal = describe(g, s, ask->chunk, &v->entry);
     v->from_trash = !v->refusal && !v->entry.given && serves_trash(s, peer, ask->chunk);
-    if (!v->refusal && ask->kind == DSDN_ASK_PUT) v->refusal = promise_fits(g, ask->chunk, (uint32_t)ask->bytes.len);
+    if (!v->refusal && !v->entry.given && ask->kind == DSDN_ASK_PUT)
+        v->refusal = promise_fits(g, ask->chunk, (uint32_t)ask->bytes.len);
 }
 
 void dsdn_door_leave(struct dsdn_door *g, const struct dsdn_door_visit *v)
 {
-    if (v->received || v->stored) promise_came(g, v->chunk, v->received, v->stored);
+    if (v->received || v->stored || v->checking) promise_came(g, v->chunk, v->received, v->stored);
     if (v->stored && g->options.stored) g->options.stored(g->options.self, v->chunk);
     if ((v->error.code == DSDN_E_IO || v->error.code == DSDN_E_NO_SPACE) && g->options.failed) g->options.failed(g->options.self, &v->error);
     if (*v->full && g->options.full) g->options.full(g->options.self, v->chunk, v->full);

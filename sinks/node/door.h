@@ -3,20 +3,22 @@
  *
  *     the log gives this node the chunk          anybody may bring it: only its true bytes are taken
  *     the log will, by its plan                  its owner may: dsdn_offer_owned, or the row names him
- *     it is stored, and this node a candidate    its owner may: a spare copy, which is pinned (sinks/files/exposure.h)
- *     none of these                              UNWANTED
+ *     it is stored, and this node a candidate    its owner may: a spare copy, which is pinned
+ * (sinks/files/exposure.h) none of these                              UNWANTED
  *
  * What comes before the log has given it is a promise, so that an upload does not wait for blocks.  It takes
  * room as its leaves come: at most 8 GiB in all.  One owner has an eighth of this, counted as he announced
- * it, and an eighth of the places.  It ends when nothing was brought for a minute, and once it is whole after
+ * it, and an eighth of the places; large chunks count apart, and he may always have two.
+ * It ends when nothing was brought for a minute, and once it is whole after
  * a day; what was brought goes with it, unless the log has given the same bytes to the node.
  *
- * A signed leaf is evidence against the node if the log ever has another hash in that place.  So a leaf is served only from
- * a file with the declared size and root, and it is signed only if the node holds or was promised the chunk, the chunk's key
- * fixes its tree (protocol 2.0.0), and the log counts its leaves as transfers do.  Other leaves are served unsigned.
+ * A signed leaf is evidence against the node if the log ever has another hash in that place.  So a leaf is
+ * served only from a file with the declared size and root, and it is signed only if the node holds or was
+ * promised the chunk, the chunk's key fixes its tree (protocol 2.0.0), and the log counts its leaves as
+ * transfers do.  Other leaves are served unsigned.
  *
- * The door belongs to the loop thread and has no locks.  A request is judged there, and the worker that serves it gets a copy
- * of what the state says about its chunk:
+ * The door belongs to the loop thread and has no locks.  A request is judged there, and the worker that
+ * serves it gets a copy of what the state says about its chunk:
  *
  *     loop      dsdn_door_enter     looks the chunk up, and decides about an offer
  *     worker    visit.store         disk and hashes only
@@ -30,6 +32,7 @@
 
 #define DSDN_PROMISES       4096u
 #define DSDN_PROMISES_OWNER (DSDN_PROMISES / 8)
+#define DSDN_PROMISES_LARGE 64u /* their leaf hashes take up to 512 KiB of memory each */
 #define DSDN_PROMISED_BYTES ((uint64_t)8 << 30)
 #define DSDN_PROMISED_OWNER ((uint64_t)1 << 30)
 #define DSDN_PROMISED_MS    ((uint64_t)24 * 3600 * 1000)
@@ -70,6 +73,7 @@ struct dsdn_door_visit {
     /* Written by the worker. */
     uint32_t received; /* bytes */
     bool stored;
+    bool checking;           /* a commit has done a part of its work */
     struct dsdn_error error; /* of the latest call to the store that wrote one */
     char full[256]; /* why there is no space for an assigned chunk; "": there is */
 };

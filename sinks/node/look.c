@@ -193,6 +193,7 @@ static void go_on(struct look *l, const struct task *old, struct task *t)
     *t = *old;
     t->live = now.live;
     t->hope = now.hope;
+    t->follows = now.follows;
     t->rebuilds = now.rebuilds;
     t->pressing = now.pressing;
     t->unasked = now.unasked;
@@ -212,6 +213,8 @@ static void go_on(struct look *l, const struct task *old, struct task *t)
     }
     if (!other) return; /* another block was drawn */
     t->aim = now.aim;
+    t->examined = false;
+    t->report_ms = 0;
     t->since = l->applied;
     /* A chunk whose bytes are coming is fetched on; a job that is out comes back to a task that does not know
      * it. */
@@ -281,6 +284,8 @@ static void take(struct look *l, const struct dsdn_duty *d)
     t.rebuilds = t.aim <= AIM_RESTORE && dsdn_piece_rebuildable(l->v->state, d->chunk) &&
                  !dsdn_rebuild_failed_at(l->v->state, d->chunk, d->node);
     t.hope |= t.rebuilds;
+    t.follows = t.assigned && !t.hope && dsdn_size_is_large(t.size) &&
+                dsdn_chunk_at(l->v->state, d->chunk)->holders_cnt > 1;
     bool has_room = old || has_room_for(l, &t);
     if (is_return(l->v->state, d) && !(old && old->code) && l->returns++ >= RETURNS_MAX && !old) has_room = false;
     if (old)

@@ -2,15 +2,17 @@
 
 #include "net/backoff.h"
 #include "roles/dsdn.h"
+#include "roles/rules.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 enum {
-    JOBS_MAX = 16,      /* that are out at the same time, leaves aside */
-    AFFORD_MS = 1000,   /* between two looks at a task that the node cannot afford */
-    READY_MAX = 512,    /* proofs that wait for a bundle: 3 KB each */
-    BROUGHT_MS = 120000 /* whoever brings a chunk comes again sooner */
+    JOBS_MAX = 16,         /* that are out at the same time, leaves aside */
+    AFFORD_MS = 1000,      /* between two looks at a task that the node cannot afford */
+    READY_MAX = 512,       /* proofs that wait for a bundle: 5 KB each */
+    DECLINED_MS = 3600000, /* see counts.declined_bytes */
+    BROUGHT_MS = 120000    /* whoever brings a chunk comes again sooner */
 };
 
 struct dsdn_node *dsdn_node_new(const struct dsdn_node_options *options)
@@ -40,7 +42,10 @@ void dsdn_node_free(struct dsdn_node *n)
     for (uint32_t i = 0; i < n->task_cnt; i++) free(n->tasks[i].proof);
     for (uint32_t i = 0; i < n->pay.claim_cnt; i++) free(n->pay.claims[i].task.proof);
     free(n->pay.parked);
-    for (uint32_t i = 0; i < n->options.fetches; i++) free(n->slots[i].piece);
+    for (uint32_t i = 0; i < DSDN_NODE_FETCHES_MAX; i++) {
+        free(n->slots[i].piece);
+        free(n->slots[i].sections);
+    }
     node_compute_free(n);
     free(n->tasks);
     free(n->before);
@@ -80,6 +85,7 @@ void node_forget(struct dsdn_node *n, struct task *t)
     if (t->step == STEP_READY) n->ready--;
     free(t->proof);
     t->proof = NULL;
+    t->declines = false;
 }
 
 void node_ready(struct dsdn_node *n, struct task *t, uint64_t now_ms)
@@ -135,6 +141,7 @@ void dsdn_node_stored(struct dsdn_node *n, const uint8_t chunk[32])
 {
     struct task *t = node_task(n, chunk);
     if (t && t->step == STEP_WORK) t->uploaded = true;
+    if (t && t->step == STEP_FETCH && t->follows) t->step = STEP_REST;
     if (!t || t->step != STEP_REST) return;
     t->have = HAVE_UNKNOWN;
     t->next_ms = 0;
@@ -194,11 +201,26 @@ static bool leave(struct dsdn_node *n, struct task *t, const struct dsdn_node_vi
     return false;
 }
 
+/* Another node can take at once what this one has no room for. */
+static bool decline(struct dsdn_node *n, struct task *t, const struct dsdn_node_view *v)
+{
+    if (!t->assigned || !node_lacks(t) || t->code != DSDN_E_NO_SPACE ||
+        !dsdn_state_rule(v->state, assignments_can_be_withdrawn) || !node_has_spare_gas(n, v->state))
+        return false;
+    t->declines = true;
+    node_ready(n, t, v->now_ms);
+    if (t->size > n->counts.declined_bytes) n->counts.declined_bytes = t->size;
+    n->declined_ms = v->now_ms;
+    n->full_ms = 0; /* the other assignments fit, or are declined too */
+    return true;
+}
+
 /* One task that rests; true: *out is to be done. */
 static bool move(struct dsdn_node *n, struct task *t, const struct dsdn_node_view *v,
                  struct dsdn_node_out *out)
 {
-    if (t->step != STEP_REST) return false;
+    if (t->step != STEP_REST || decline(n, t, v)) return false;
+    node_mend(n, t, v->now_ms);
     if (t->next_ms > v->now_ms) {
         if (t->next_ms < n->pass_due) n->pass_due = t->next_ms;
         return false;
@@ -221,7 +243,7 @@ static bool move(struct dsdn_node *n, struct task *t, const struct dsdn_node_vie
 /* The same bytes come in already: a node has one file for all chunks of one content. */
 static bool comes(const struct dsdn_node *n, const uint8_t content[32])
 {
-    for (uint32_t i = 0; i < n->options.fetches; i++)
+    for (uint32_t i = 0; i < DSDN_NODE_FETCHES_MAX; i++)
         if (n->slots[i].used && dsdn_equal32(n->slots[i].content, content)) return true;
     return false;
 }
@@ -229,15 +251,27 @@ static bool comes(const struct dsdn_node *n, const uint8_t content[32])
 /* Assignments expire, so they do not wait for the refilling of a disk.  Then the chunk with the fewest live copies goes first. */
 static bool is_more_urgent(const struct task *t, const struct task *other)
 {
+    if (t->follows != other->follows)
+        return other->follows; /* anybody can declare a chunk and never bring it */
     return t->assigned != other->assigned ? t->assigned : t->live < other->live;
+}
+
+/* Whole large chunks have slots of their own, so that small chunks and single leaves do not wait for hours.
+ */
+static bool is_lengthy(const struct task *t)
+{
+    return dsdn_size_is_large(t->size) && !t->mends;
 }
 
 static bool fetch_begin(struct dsdn_node *n, const struct dsdn_node_view *v, struct dsdn_node_out *out)
 {
     struct slot *slot = NULL;
     struct task *best = NULL;
-    for (uint32_t i = 0; i < n->options.fetches && !slot; i++)
-        if (!n->slots[i].used) slot = &n->slots[i];
+    uint32_t running[2] = {0, 0}; /* by is_lengthy */
+    for (uint32_t i = 0; i < DSDN_NODE_FETCHES_MAX; i++) {
+        running[n->slots[i].lengthy] += n->slots[i].used;
+        if (!slot && !n->slots[i].used) slot = &n->slots[i];
+    }
     if (!slot) return false;
     if (v->now_ms < n->full_ms) {
         if (n->full_ms < n->pass_due) n->pass_due = n->full_ms;
@@ -245,13 +279,16 @@ static bool fetch_begin(struct dsdn_node *n, const struct dsdn_node_view *v, str
     }
     for (uint32_t i = 0; i < n->task_cnt; i++) {
         struct task *t = &n->tasks[i];
-        if ((t->step == STEP_REST || t->aim == AIM_REPORT) && node_lacks(t) && t->hope &&
-            t->next_ms <= v->now_ms && (!best || is_more_urgent(t, best)) && !comes(n, t->content))
+        if ((t->step == STEP_REST || t->aim == AIM_REPORT) && node_lacks(t) && (t->hope || t->follows) &&
+            running[is_lengthy(t)] < n->options.fetches && t->next_ms <= v->now_ms &&
+            (!best || is_more_urgent(t, best)) && !comes(n, t->content))
             best = t;
     }
     if (!best || !work(n, best, WORK_RESERVE, out)) return false;
     memset(slot, 0, sizeof *slot);
     slot->used = true;
+    slot->size = best->size;
+    slot->lengthy = is_lengthy(best);
     slot->hash_cnt = UINT32_MAX; /* room is not reserved yet */
     memcpy(slot->chunk, best->chunk, 32);
     memcpy(slot->content, best->content, 32);
@@ -272,8 +309,9 @@ static bool check_out(struct dsdn_node *n, struct dsdn_node_out *out)
 bool dsdn_node_next(struct dsdn_node *n, const struct dsdn_node_view *v, struct dsdn_node_out *out)
 {
     n->stale |= !n->listed && n->check_ms && v->now_ms >= n->check_ms; /* only a look begins a check */
-    if (node_slot_stop(n, out) || node_slot_begin(n, v, out) || check_out(n, out) || node_pay_next(n, v, out) ||
-        node_compute_next(n, v, out))
+    if (v->now_ms - n->declined_ms >= DECLINED_MS) n->counts.declined_bytes = 0;
+    if (node_slot_stop(n, out) || node_slot_abort(n, v->now_ms, out) || node_slot_begin(n, v, out) ||
+        check_out(n, out) || node_pay_next(n, v, out) || node_compute_next(n, v, out))
         return true;
     while (n->news || v->now_ms >= n->due_ms) {
         if (!n->at) {
@@ -308,6 +346,7 @@ static void absent(struct dsdn_node *n, struct task *t, const struct dsdn_node_j
         return;
     }
     t->have = HAVE_NO;
+    t->mends = job->have.place == DSDN_CHUNK_STORED;
     if (t->aim == AIM_PROVE && t->due.bytes && t->due.leaves) dsdn_node_lost(n, t->content);
     if (first)
         node_rest(n, t);
@@ -318,6 +357,7 @@ static void absent(struct dsdn_node *n, struct task *t, const struct dsdn_node_j
 static void proved(struct dsdn_node *n, struct task *t, struct dsdn_node_job *job, uint64_t now_ms)
 {
     t->refutes = false;
+    if (node_resumes(n, t, job, now_ms)) return;
     switch (job->code) {
     case DSDN_OK:
         if (t->have == HAVE_YES) n->counts.fetched++;
@@ -394,7 +434,7 @@ void dsdn_node_counts(const struct dsdn_node *n, struct dsdn_node_counts *counts
         counts->troubles += t->code != 0;
     }
     for (uint32_t i = 0; i < n->pay.claim_cnt; i++) counts->troubles += n->pay.claims[i].task.code != 0;
-    for (uint32_t i = 0; i < n->options.fetches; i++) counts->fetching += n->slots[i].used;
+    for (uint32_t i = 0; i < DSDN_NODE_FETCHES_MAX; i++) counts->fetching += n->slots[i].used;
 }
 
 bool dsdn_node_trouble(const struct dsdn_node *n, uint32_t *at, struct dsdn_node_trouble *out)

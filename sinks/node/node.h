@@ -15,24 +15,26 @@
  * again.
  *
  *     assigned      the bytes come from a live holder, or its owner brings them; then ReplicaAdded
- *     lost piece    decoded from other pieces of its stripe; PieceRebuildFailed if that does not give the declared bytes
- *     asked         ReplicaAdded with the block that was drawn
- *     damaged, gone ReplicaMissingReported about itself, and fetched meanwhile; then as if it were assigned
- *     surplus       ReplicaRemoved first; once the row is gone for ever the file goes to the trash
- *     deleted       once the request cannot be rolled back the file is purged; then ReplicaRemoved
- *     rent ended    the same, but the file goes to the trash
- *     retiring      rent is collected, then replicas are released a few at a time (roles/duties/retire.h)
- *     earned        RewardCollected, once per period (collect.c); a receipt is claimed as soon as it can be (ClaimSubmitted)
+ *     lost piece    decoded from other pieces of its stripe; PieceRebuildFailed if that does not give the
+ * declared bytes asked         ReplicaAdded with the block that was drawn damaged, gone
+ * ReplicaMissingReported about itself, and fetched meanwhile; then as if it were assigned holes         in a
+ * large chunk: fetched or decoded again, and reported only if that fails for an hour no room       from
+ * protocol 6.0.0 on, ReplicaRemoved declines the assignment surplus       ReplicaRemoved first; once the row
+ * is gone for ever the file goes to the trash deleted       once the request cannot be rolled back the file
+ * is purged; then ReplicaRemoved rent ended    the same, but the file goes to the trash retiring      rent is
+ * collected, then replicas are released a few at a time (roles/duties/retire.h) earned RewardCollected, once
+ * per period (collect.c); a receipt is claimed as soon as it can be (ClaimSubmitted)
  *
- *     workload      run, if the node computes; ExecutionCommitted, then UsageProofSubmitted.  Otherwise WorkloadFailed, so that
- *                   another node gets it
+ *     workload      run, if the node computes; ExecutionCommitted, then UsageProofSubmitted.  Otherwise
+ * WorkloadFailed, so that another node gets it
  *
  *     challenged    its results are defended, and those of others watched (docs/rules/game.md)
  *
  * A file stays as long as another replica of the node has the same content.  What rests in the trash when its
  * owner deletes it is purged there.
  *
- * Pace.  At most `fetches` chunks come in at the same time, those with the fewest live copies first.  What
+ * Pace.  At most `fetches` small chunks and as many large ones come in at the same time,
+ * those with the fewest live copies first.  What
  * fails pauses, from pause_ms on and doubled each time, up to pause_max_ms; it stands in the list of troubles
  * until it succeeds. An event waits up to a second for others that are to come.  One bundle is under way at a
  * time, so that its nonce is the next one of the state.
@@ -174,6 +176,8 @@ struct dsdn_node_out {
     enum dsdn_node_what what;
     const uint8_t *chunk, *leaf_root; /* 32 bytes each */
     uint32_t size;
+    uint32_t offset, len;                   /* as in struct dsdn_fetch ... */
+    bool follows;                           /* ... and so is this */
     const uint8_t *have;                    /* leaves that are there, as in struct dsdn_chunk_have */
     uint8_t sources[DSDN_NODE_SOURCES][32]; /* node ids, the best first */
     uint32_t source_cnt;
@@ -202,12 +206,22 @@ struct dsdn_node_job *dsdn_node_leaf(struct dsdn_node *n, const uint8_t chunk[32
 void dsdn_node_fetched(struct dsdn_node *n, const uint8_t chunk[32], int code, const struct dsdn_error *error,
                        uint64_t now_ms);
 
-/* dsdn_node_decoded_leaf copies a leaf that was decoded.  The store needs all hashes first, so the piece is kept in memory. */
+/* dsdn_node_decoded_leaf copies a leaf that was decoded.  The store needs all hashes first, so a small piece
+ * is kept in memory. */
 void dsdn_node_decoded_leaf(struct dsdn_node *n, const uint8_t chunk[32], uint32_t leaf, const uint8_t *bytes, uint32_t len);
 /* dsdn_node_decoded takes the place of dsdn_node_fetched for a transfer that decoded; code is not 0 if the stripe is inconsistent.
  * Returns the job that checks and writes the leaves, or NULL. */
 struct dsdn_node_job *dsdn_node_decoded(struct dsdn_node *n, const uint8_t chunk[32], int code, const struct dsdn_error *error,
                                         uint64_t now_ms);
+
+/* For a large chunk these take the place of dsdn_node_leaves, _leaf and _decoded_leaf.  A decoded leaf is
+ * copied. */
+void dsdn_node_section(struct dsdn_node *n, const uint8_t chunk[32], uint32_t number, const uint8_t *hashes,
+                       const uint8_t *path);
+struct dsdn_node_job *dsdn_node_large_leaf(struct dsdn_node *n, const uint8_t chunk[32], uint32_t leaf,
+                                           struct dsdn_view bytes, const uint8_t hash[32], bool decoded);
+/* dsdn_node_takes_leaves is false while the disk is behind the fetch. */
+bool dsdn_node_takes_leaves(struct dsdn_node *n, const uint8_t chunk[32]);
 
 /* ---- workloads ---- */
 
@@ -312,6 +326,8 @@ struct dsdn_node_counts {
     uint32_t missing;  /* replicas that can be restored, and lack their file, or their proof while the chunk is short of copies */
     uint32_t unrecoverable; /* replicas whose file no known node has */
     uint64_t vanished; /* files that such checks did not find, since the start */
+    uint32_t
+        declined_bytes; /* the largest assignment for which there was no room; 0 after an hour without one */
 };
 void dsdn_node_counts(const struct dsdn_node *n, struct dsdn_node_counts *counts);
 

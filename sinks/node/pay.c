@@ -246,6 +246,7 @@ bool node_pay_shown(struct dsdn_node *n, struct dsdn_node_job *job, uint64_t now
     struct claim *c = claim_of(n, job->receipt);
     if (!c || c->task.step != STEP_WORK) return false;
     if (!dsdn_equal32(job->chunk, c->task.chunk) || !node_same_proof(&job->due, &c->task.due)) return false;
+    if (node_resumes(n, &c->task, job, now_ms)) return false;
     if (job->code) {
         /* A lost replica is reported, which forfeits its rent, and fetched again. */
         if (job->code == DSDN_E_NOT_FOUND || job->code == DSDN_E_CHECKSUM || job->code == DSDN_E_INCOMPLETE)

@@ -49,6 +49,12 @@ struct task {
     bool unasked;   /* a suspect replica whose proof has no deadline */
     bool assigned;  /* an upload or a repair waits for it */
     bool uploaded;  /* its owner stored it while a job was out */
+    bool declines;  /* there is no room for it: the event is ReplicaRemoved */
+    bool follows;   /* a large chunk that its owner may be uploading to another holder ... */
+    uint32_t idle_rounds; /* ... and fetches in a row that brought nothing */
+    bool mends;           /* a large chunk that is stored, with holes */
+    bool examined;        /* a large chunk whose report was put off once ... */
+    uint64_t report_ms;   /* ... until then; 0: no longer */
     uint8_t reason; /* enum removal */
     struct dsdn_possession due;
     uint64_t since;    /* batches that were applied when it was to go */
@@ -64,19 +70,24 @@ struct task {
 struct slot {
     bool used, ended, stopped;
     uint8_t chunk[32], content[32];
-    uint8_t have[DSDN_LEAVES_MAX / 8];
+    uint32_t size;
+    bool lengthy;  /* it fetches the whole of a large chunk */
+    bool follows;  /* as in struct dsdn_fetch */
+    bool advanced; /* a leaf was written */
+    uint8_t have[DSDN_LARGE_LEAVES_MAX / 8];
+    struct dsdn_section *sections;       /* of a large chunk, or NULL; one with leaves does not change */
     uint8_t hashes[DSDN_LEAVES_MAX][32]; /* does not change while jobs are out */
     uint32_t hash_cnt;
     bool open;     /* room is reserved: FETCH is to be said */
     uint32_t jobs; /* leaves that are being written */
-    uint8_t *piece;                       /* room for the whole chunk, once a leaf was decoded ... */
+    uint8_t *piece;                       /* room for a whole small chunk, once a leaf was decoded ... */
     uint8_t decoded[DSDN_LEAVES_MAX / 8]; /* ... and which leaves are in it */
     bool inconsistent;                    /* they are not the declared ones */
     int code;
     char why[384];
 };
 
-#define DSDN_NODE_EVIDENCE_MAX (132 + DSDN_TREE_PATH * 32)
+#define DSDN_NODE_EVIDENCE_MAX (132 + DSDN_LARGE_PATH * 32)
 
 enum work { WORK_CHECK, WORK_PROVE, WORK_CLAIM, WORK_RESERVE, WORK_LEAF, WORK_DECODED, WORK_PURGE, WORK_TRASH };
 
@@ -89,12 +100,14 @@ struct dsdn_node_job {
     struct dsdn_possession due;
     int code;
     struct dsdn_error error;
-    struct dsdn_chunk_have have;                              /* RESERVE */
-    uint8_t path[DSDN_TREE_PATH][32], block[DSDN_TREE_BLOCK]; /* PROVE */
+    struct dsdn_chunk_have have;                               /* RESERVE, PROVE */
+    uint8_t path[DSDN_LARGE_PATH][32], block[DSDN_TREE_BLOCK]; /* PROVE */
     uint32_t path_cnt, block_len;
     const struct slot *slot; /* LEAF, DECODED */
     bool lists;              /* CHECK: the directories too, and not only the index */
     const uint8_t *put;      /* LEAF: its bytes */
+    uint8_t hash[32];        /* LEAF of a large chunk: their hash ... */
+    const struct dsdn_section *section; /* ... and its section, if a holder gave that */
     uint32_t leaf, len;      /* LEAF: bytes; CHECK: contents, and then those that are not there */
     uint8_t bytes[];
 };
@@ -303,6 +316,7 @@ struct dsdn_node {
     struct slot slots[DSDN_NODE_FETCHES_MAX];
     uint32_t jobs, ready;
     uint64_t full_ms;   /* the disk was full: no fetch before */
+    uint64_t declined_ms; /* when an assignment was last declined */
     uint64_t log_ms;    /* time of the newest batch */
     uint64_t rollbacks; /* seen */
 
@@ -377,6 +391,17 @@ bool node_slot_begin(struct dsdn_node *n, const struct dsdn_node_view *v, struct
 bool node_refute(struct dsdn_node *n, struct task *t, uint64_t now_ms);
 void node_reserved(struct dsdn_node *n, const struct dsdn_node_job *job, uint64_t now_ms);
 void node_leaf_done(struct dsdn_node *n, const struct dsdn_node_job *job, uint64_t now_ms);
+struct dsdn_node_job *node_leaf_job(struct dsdn_node *n, const uint8_t chunk[32], uint32_t leaf,
+                                    struct dsdn_view bytes, bool copies);
+
+/* Large chunks (large.c).  node_resumes: the store did a part of the job, and the task goes on shortly.
+ * node_slot_abort stops a transfer whose leaves cannot be written.  node_mend decides whether a resting task
+ * repairs its replica or reports it. */
+bool node_resumes(struct dsdn_node *n, struct task *t, const struct dsdn_node_job *job, uint64_t now_ms);
+bool node_slot_abort(struct dsdn_node *n, uint64_t now_ms, struct dsdn_node_out *out);
+void node_follow_begin(struct slot *slot, struct dsdn_node_out *out);
+void node_follow_end(struct dsdn_node *n, struct task *t, const struct slot *slot, uint64_t now_ms);
+void node_mend(struct dsdn_node *n, struct task *t, uint64_t now_ms);
 
 /* Pay (pay.c).  node_pay_look compares what is owed with what is being done about it; heard: as node_heard.  _next: there is a
  * proof to be made; _shown: it came back, and is kept (true).  _needs: a proof from this content is still to be made.  _since: when

@@ -9,12 +9,13 @@
 #include <stdlib.h>
 
 enum {
-    EVENTS_MAX = 250,   /* of a bundle; 1.8 KB each at most, so that it can be posted directly */
-    VALID_MS = 600000,  /* what is not in the log by then is said in another bundle */
-    DOUBLINGS = 4,      /* of that time, so that a sequencer cannot outwait forced inclusion by publishing rarely */
-    TASK_GAS = 34000,   /* at most, of the event of one task */
-    FREE_STEPS = 32,    /* of 16 KiB that can be saved up for free direct bundles (docs/rules/README.md) */
-    STEP_EVENTS = 8     /* that fit into one step */
+    EVENTS_MAX = 250,  /* of a bundle; 1.9 KB each at most, so that it can be posted directly */
+    VALID_MS = 600000, /* what is not in the log by then is said in another bundle */
+    DOUBLINGS =
+        4, /* of that time, so that a sequencer cannot outwait forced inclusion by publishing rarely */
+    TASK_GAS = 34000, /* at most, of the event of one task */
+    FREE_STEPS = 32,  /* of 16 KiB that can be saved up for free direct bundles (docs/rules/README.md) */
+    STEP_EVENTS = 8   /* that fit into one step */
 };
 
 static uint64_t highest(const struct dsdn_state *s, const uint8_t author[32])
@@ -159,6 +160,9 @@ static void put_task(struct saying *s, const struct task *t)
         struct dsdn_ev_replica_missing_reported e = {t->chunk, me, dsdn_head(s->v->state)->time_ms};
         node_put(s, dsdn_EVENT_replica_missing_reported, &e);
         s->n->counts.reports++;
+    } else if (t->declines) {
+        node_put(s, dsdn_EVENT_replica_removed,
+                 &(struct dsdn_ev_replica_removed){t->chunk, me, REMOVED_FAILED});
     } else if (t->aim == AIM_PROVE && t->refutes) {
         node_put(s, dsdn_EVENT_piece_rebuild_failed, &(struct dsdn_ev_piece_rebuild_failed){t->chunk, me});
     } else if (t->aim == AIM_PROVE) {

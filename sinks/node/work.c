@@ -21,37 +21,50 @@ static void raise(struct dsdn_node_job *job, uint32_t levels, const uint8_t hash
     job->path_cnt -= levels;
 }
 
-/* Room for one leaf and all hashes. */
+/* Room for one leaf and its section. */
 struct leaf {
-    uint8_t hashes[DSDN_LEAVES_MAX][32], bytes[DSDN_LEAF_BYTES];
+    struct dsdn_section section;
+    uint8_t bytes[DSDN_LEAF_BYTES];
     size_t len;
-    uint32_t cnt;
 };
+
+/* The store finds a file by its content hash, which anybody can declare with another size or root.  The log
+ * would accept a proof under a wrong size, but the file is not served under it (door.c), so the replica would
+ * fail its spot checks. */
+static int check_declaration(struct dsdn_node_job *job, uint32_t size, const struct leaf *l)
+{
+    if (size == job->size && dsdn_section_valid(&l->section, size, job->leaf_root)) return DSDN_OK;
+    return dsdn_fail(&job->error, DSDN_E_MALFORMED,
+                     "its owner declared a size or leaf root that the content does not have");
+}
 
 /* The log counts leaves of leaf_size, or blocks of 1,024 bytes; both are nodes of one tree. */
 static int show(struct dsdn_chunks *store, struct dsdn_node_job *job, struct leaf *l)
 {
     uint32_t unit = job->due.bytes ? DSDN_TREE_BLOCK : job->leaf_size;
-    const uint8_t *hashes = l->hashes[0];
     uint8_t hash[32];
     uint64_t at = (uint64_t)job->due.leaf * unit;
-    uint32_t leaf = (uint32_t)(at / DSDN_LEAF_BYTES);
-    if (at >= job->size || leaf >= l->cnt)
+    uint32_t leaf = (uint32_t)(at / DSDN_LEAF_BYTES), within = leaf % DSDN_SECTION_LEAVES, size;
+    if (at >= job->size || at >= job->have.size)
         return dsdn_fail(&job->error, DSDN_E_MALFORMED,
                          "the log asks for a leaf that the chunk does not have");
+    int rc =
+        dsdn_chunks_section(store, job->content, leaf / DSDN_SECTION_LEAVES, &l->section, &size, &job->error);
+    if (!rc && job->work == WORK_PROVE) rc = check_declaration(job, size, l);
+    if (rc) return rc;
     if (unit >= DSDN_LEAF_BYTES) { /* the hashes say it all; that the bytes are there was checked by `have` */
         uint32_t cnt = unit / DSDN_LEAF_BYTES;
-        if (cnt > l->cnt - leaf) cnt = l->cnt - leaf;
-        job->path_cnt = dsdn_leaf_path(hashes, l->cnt, leaf, job->path);
-        dsdn_leaves_root(l->hashes[leaf], cnt, hash);
+        if (cnt > l->section.leaf_cnt - within) cnt = l->section.leaf_cnt - within;
+        job->path_cnt = dsdn_section_leaf_path(&l->section, leaf, job->path);
+        dsdn_leaves_root(l->section.hashes[within], cnt, hash);
         raise(job, inner(cnt), hash);
         return DSDN_OK;
     }
-    int rc = dsdn_chunks_read(store, job->content, leaf, l->bytes, &l->len, &job->error);
+    rc = dsdn_chunks_read(store, job->content, leaf, l->bytes, &l->len, &job->error);
     if (rc) return rc;
     size_t from = at % DSDN_LEAF_BYTES, len = l->len - from < unit ? l->len - from : unit;
     job->path_cnt =
-        dsdn_block_path(l->bytes, l->len, (uint32_t)(at / DSDN_TREE_BLOCK), hashes, l->cnt, job->path);
+        dsdn_section_block_path(&l->section, l->bytes, l->len, (uint32_t)(at / DSDN_TREE_BLOCK), job->path);
     if (job->due.bytes) {
         memcpy(job->block, l->bytes + from, len);
         job->block_len = (uint32_t)len;
@@ -62,31 +75,22 @@ static int show(struct dsdn_chunks *store, struct dsdn_node_job *job, struct lea
     return DSDN_OK;
 }
 
-/* The store finds a file by its content hash, which anybody can declare with another size or root.  The log would accept
- * a proof under a wrong size, but the file is not served under it (door.c), so the replica would fail its spot checks. */
-static int check_declaration(struct dsdn_node_job *job, uint32_t size, const struct leaf *l)
-{
-    uint8_t root[32];
-    dsdn_leaves_root(l->hashes[0], l->cnt, root);
-    if (size == job->size && dsdn_equal32(root, job->leaf_root)) return DSDN_OK;
-    return dsdn_fail(&job->error, DSDN_E_MALFORMED, "its owner declared a size or leaf root that the content does not have");
-}
-
-/* To have the chunk, whole and on disk, and what the log wants to see of it. */
+/* To have the chunk, whole and on disk, and what the log wants to see of it.  A claim needs only the leaf
+ * that was drawn. */
 static int prove(struct dsdn_chunks *store, struct dsdn_node_job *job)
 {
-    struct dsdn_chunk_have have;
-    int rc = dsdn_chunks_have(store, job->content, &have, &job->error);
+    const struct dsdn_chunk_have *have = &job->have;
+    int rc = dsdn_chunks_have(store, job->content, &job->have, &job->error);
     if (rc) return rc;
-    if (have.place == DSDN_CHUNK_ABSENT || have.there_cnt < have.leaf_cnt) return DSDN_E_NOT_FOUND;
-    if (have.place == DSDN_CHUNK_STAGED)
+    bool partial = have->there_cnt < have->leaf_cnt;
+    if (have->place == DSDN_CHUNK_ABSENT || (partial && !dsdn_size_is_large(have->size)))
+        return DSDN_E_NOT_FOUND;
+    if (have->place == DSDN_CHUNK_STAGED || (partial && job->work == WORK_PROVE))
         rc = dsdn_chunks_commit(store, job->content, 1, job->time_ms, NULL, &job->error);
     if (rc || !job->due.leaves) return rc;
     struct leaf *leaf = malloc(sizeof *leaf);
     if (!leaf) return dsdn_fail(&job->error, DSDN_E_NO_MEMORY, "no memory for a proof");
-    rc = dsdn_chunks_leaves(store, job->content, leaf->hashes, &leaf->cnt, &job->error);
-    if (!rc && job->work == WORK_PROVE) rc = check_declaration(job, have.size, leaf);
-    if (!rc) rc = show(store, job, leaf);
+    rc = show(store, job, leaf);
     free(leaf);
     return rc;
 }
@@ -113,6 +117,15 @@ static int put(struct dsdn_chunks *store, struct dsdn_node_job *job)
     if (rc != DSDN_E_NOT_FOUND) return rc;
     /* Its owner may have brought it meanwhile. */
     return dsdn_chunks_have(store, job->content, &have, NULL) || have.place != DSDN_CHUNK_STORED ? rc : DSDN_OK;
+}
+
+/* PROOF: a decoded leaf is not the declared one. */
+static int put_large(struct dsdn_chunks *store, struct dsdn_node_job *job)
+{
+    int rc =
+        job->section ? dsdn_chunks_give_section(store, job->content, job->section, &job->error) : DSDN_OK;
+    if (!rc) rc = dsdn_chunks_put(store, job->content, job->leaf, job->put, job->len, job->hash, &job->error);
+    return rc == DSDN_E_CHECKSUM && !job->section ? DSDN_E_PROOF : rc;
 }
 
 /* Unless a holder or an earlier attempt gave the leaf hashes, every leaf was decoded.  PROOF: they are not the declared ones. */
@@ -148,7 +161,9 @@ static void check(struct dsdn_chunks *store, struct dsdn_node_job *job)
     for (uint32_t i = 0; i < job->len; i++) {
         struct dsdn_chunk_have have;
         const uint8_t *content = job->bytes + 32 * (size_t)i;
-        if (dsdn_chunks_have(store, content, &have, NULL) || have.place == DSDN_CHUNK_STORED) continue;
+        if (dsdn_chunks_have(store, content, &have, NULL) ||
+            (have.place == DSDN_CHUNK_STORED && have.there_cnt == have.leaf_cnt))
+            continue;
         memmove(job->bytes + 32 * (size_t)gone++, content, 32);
     }
     job->len = gone;
@@ -161,7 +176,9 @@ void dsdn_node_work(struct dsdn_chunks *store, struct dsdn_node_job *job)
     case WORK_PROVE:
     case WORK_CLAIM: job->code = prove(store, job); break;
     case WORK_RESERVE: job->code = reserve(store, job); break;
-    case WORK_LEAF: job->code = put(store, job); break;
+    case WORK_LEAF:
+        job->code = dsdn_size_is_large(job->size) ? put_large(store, job) : put(store, job);
+        break;
     case WORK_DECODED: job->code = put_decoded(store, job); break;
     case WORK_PURGE:
         job->code = dsdn_chunks_drop(store, job->content, DSDN_DROP_PURGE, job->time_ms, &job->error);

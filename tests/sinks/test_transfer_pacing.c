@@ -27,7 +27,7 @@ static void begin(uint32_t leaves)
     c = dsdn_client_new(&(struct dsdn_client_options){.genesis = nodes, .seed = nodes});
     c->now_ms = NOW;
     must(dsdn_client_fetch_begin(c, &fetch, &t, test_error()));
-    t->item[ITEM_LEAVES] = ITEM_THERE;
+    t->sections[0].state = ITEM_THERE;
     for (int i = 0; i < HOLDERS; i++) c->peers[i].session.state = DSDN_SESSION_READY;
 }
 
