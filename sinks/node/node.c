@@ -347,6 +347,7 @@ static void absent(struct dsdn_node *n, struct task *t, const struct dsdn_node_j
     }
     t->have = HAVE_NO;
     t->mends = job->have.place == DSDN_CHUNK_STORED;
+    node_mend(n, t, now_ms);
     if (t->aim == AIM_PROVE && t->due.bytes && t->due.leaves) dsdn_node_lost(n, t->content);
     if (first)
         node_rest(n, t);

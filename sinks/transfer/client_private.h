@@ -192,7 +192,7 @@ static inline struct holder *holder_of(const struct request *r)
 }
 static inline bool carries_leaf(const struct request *r)
 {
-    return r->kind == DSDN_ASK_GET || r->kind == DSDN_ASK_PUT;
+    return r->transfer && r->transfer->what != CHALLENGE && r->item < ITEM_SECTION;
 }
 
 /* The place in t->sections of a leaf or of a section's item. */

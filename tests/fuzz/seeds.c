@@ -451,6 +451,29 @@ static void transfers(void)
     }
 }
 
+/* The last section of a large chunk, which is short enough for the fuzzer. */
+static void transfer_sections(void)
+{
+    static uint8_t bytes[32 * DSDN_SECTION_PATH], frame[DSDN_FRAME_HEAD + DSDN_FRAME_BODY_MAX];
+    static const uint8_t kinds[] = {DSDN_ASK_HAVE, DSDN_ASK_LEAVES, DSDN_ASK_OFFER};
+    const uint32_t last = DSDN_SECTIONS_MAX - 1, size = last * DSDN_CHUNK_MAX + 9;
+    for (size_t i = 0; i < sizeof kinds; i++) {
+        const struct dsdn_ask ask = {.kind = kinds[i],
+                                     .chunk = bytes,
+                                     .section = last,
+                                     .offer = {bytes, bytes, 0, 0, size, bytes, last, bytes}};
+        const struct dsdn_reply reply = {.kind = kinds[i],
+                                         .have = {DSDN_HAVE_STORED, size, {1}, last, 9000},
+                                         .hashes = {bytes, 1, 32},
+                                         .path = {bytes, DSDN_SECTION_PATH, sizeof bytes}};
+        char name[32];
+        (void)snprintf(name, sizeof name, "%s-section", dsdn_frame_kind_name(kinds[i]));
+        seed("transfer", name, (uint8_t[]){0}, 1, frame, dsdn_ask_encode(&ask, frame));
+        (void)snprintf(name, sizeof name, "%s-section-answer", dsdn_frame_kind_name(kinds[i]));
+        seed("transfer", name, (uint8_t[]){1}, 1, frame, dsdn_reply_encode(&reply, frame));
+    }
+}
+
 /* Two members who make a key, complain of each other, and sign; and a proof of each suite. */
 static void groups(void)
 {
@@ -563,5 +586,6 @@ int main(int argc, char **argv)
     filters();
     scripts();
     transfers();
+    transfer_sections();
     return 0;
 }

@@ -13,6 +13,18 @@ static void check_same(const uint8_t *data, const uint8_t *again, uint32_t len)
     CHECK(memcmp(data + HEAD, again + HEAD, len - HEAD) == 0);
 }
 
+/* An offer that decodes is a section of the tree whose root it claims. */
+static void check_offer(const struct dsdn_offer *offer)
+{
+    struct dsdn_section section;
+    uint8_t root[32];
+    dsdn_offer_root(offer, root);
+    dsdn_section_make(&section, offer->size, offer->section, offer->hashes, offer->path);
+    CHECK(dsdn_section_valid(&section, offer->size, root));
+    section.hashes[section.leaf_cnt - 1][0] ^= 1;
+    CHECK(!dsdn_section_valid(&section, offer->size, root));
+}
+
 static int nothing_have(void *self, const uint8_t chunk[32], struct dsdn_have *have)
 {
     (void)self, (void)chunk, (void)have;
@@ -53,6 +65,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         int rc = dsdn_ask_decode(frame, size, &ask, &error);
         CHECK(rc == 0 || error.message[0]);
         if (!rc) check_same(frame, again, dsdn_ask_encode(&ask, again));
+        if (!rc && ask.kind == DSDN_ASK_OFFER) check_offer(&ask.offer);
         dsdn_serve_take(server(), frame, size, 0, 1000, &job);
         uint32_t len = dsdn_serve_run(server(), &job, 1000, out);
         dsdn_serve_done(server(), &job);

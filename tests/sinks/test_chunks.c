@@ -58,7 +58,7 @@ static void test_life(void **state)
     must(dsdn_chunks_commit(w.s, c.id, 1, NOW, NULL, test_error()));
     must(dsdn_chunks_commit(w.s, c.id, 1, NOW, NULL, test_error())); /* again */
     must(read_back(w.s, &c, test_error()));
-    must(dsdn_chunks_leaves(w.s, c.id, leaves, &cnt, test_error()));
+    must(leaves_in(w.s, c.id, leaves, &cnt, NULL, test_error()));
     assert_int_equal(cnt, 3);
     assert_memory_equal(leaves, c.leaves, 96);
     assert_int_equal(dsdn_chunks_read(w.s, c.id, 3, bytes, &len, NULL), DSDN_E_USAGE);
@@ -275,7 +275,7 @@ static void test_damage_outside_the_store_is_never_served(void **state)
     (void)state;
     world_make(&w);
     must(stage(w.s, &c, NOW, test_error()));
-    must(dsdn_chunks_leaves(w.s, c.id, leaves, &cnt, test_error()));
+    must(leaves_in(w.s, c.id, leaves, &cnt, NULL, test_error()));
     assert_int_equal(cnt, 3);
     assert_memory_equal(leaves, c.leaves, 96);
     flip(chunk_path(&w, &c, "staging"), DSDN_LEAF_BYTES);
@@ -285,7 +285,7 @@ static void test_damage_outside_the_store_is_never_served(void **state)
     must(dsdn_chunks_commit(w.s, c.id, 1, NOW, NULL, test_error()));
     flip(chunk_path(&w, &c, "objects"), DSDN_LEAF_BYTES);
     must(dsdn_chunks_drop(w.s, c.id, DSDN_DROP_TRASH, NOW, test_error()));
-    must(dsdn_chunks_trash_leaves(w.s, c.id, leaves, &cnt, &size, test_error()));
+    must(leaves_in(w.s, c.id, leaves, &cnt, &size, test_error()));
     assert_true(cnt == 3 && size == BIG);
     assert_memory_equal(leaves, c.leaves, 96);
     for (uint32_t i = 0; i < 4; i++) assert_int_equal(dsdn_chunks_trash_read(w.s, c.id, i, bytes, &len, NULL), i % 2 ? DSDN_E_NOT_FOUND : DSDN_OK);

@@ -70,11 +70,13 @@ static void uploads_of_the_wrong_shape_are_refused(void **state)
     (void)state;
     uint8_t hashes[DSDN_LEAVES_MAX][32];
     uint32_t cnt;
-    for (uint32_t size = 0; size <= DSDN_CHUNK_MAX + 1; size += DSDN_CHUNK_MAX + 1)
-        assert_int_equal(dsdn_chunks_reserve(w.s, big.id, size, big.root, NOW, &place, NULL), DSDN_E_USAGE);
+    for (uint32_t i = 0; i < 2; i++)
+        assert_int_equal(
+            dsdn_chunks_reserve(w.s, big.id, i * (DSDN_CHUNK_LARGE_MAX + 1), big.root, NOW, &place, NULL),
+            DSDN_E_USAGE);
     must(dsdn_chunks_reserve(w.s, big.id, BIG, big.root, NOW, &place, test_error()));
     assert_int_equal(dsdn_chunks_reserve(w.s, big.id, BIG - 1, big.root, NOW, &place, NULL), DSDN_E_USAGE);
-    assert_int_equal(dsdn_chunks_leaves(w.s, big.id, hashes, &cnt, NULL), DSDN_E_NOT_FOUND);
+    assert_int_equal(leaves_in(w.s, big.id, hashes, &cnt, NULL, NULL), DSDN_E_NOT_FOUND);
     stage_first_leaf(false);
     assert_int_equal(dsdn_chunks_give_leaves(w.s, big.id, big.leaves[0], 4, NULL), DSDN_E_PROOF);
     assert_int_equal(dsdn_chunks_put(w.s, big.id, 2, big.bytes, 778, NULL, NULL), DSDN_E_USAGE);

@@ -304,11 +304,11 @@ static void files_are_served_after_a_rebuild_even_on_a_full_disk(void **state)
     rebuild();
     put_error = ENOSPC;
     must(read_back(w.s, &small, test_error()));
-    must(dsdn_chunks_trash_leaves(w.s, big.id, hashes, &cnt, &size, test_error()));
+    must(leaves_in(w.s, big.id, hashes, &cnt, &size, test_error()));
     put_error = 0;
     assert_true(cnt == 3 && size == BIG && memcmp(hashes, big.leaves, 96) == 0);
     flip(chunk_path(&w, &big, "trash/1"), 0);
-    assert_int_equal(dsdn_chunks_trash_leaves(w.s, big.id, hashes, &cnt, &size, NULL), DSDN_E_NOT_FOUND);
+    assert_int_equal(leaves_in(w.s, big.id, hashes, &cnt, &size, NULL), DSDN_E_NOT_FOUND);
 }
 
 static void a_rebuild_takes_only_files_that_can_be_chunks(void **state)
@@ -332,7 +332,7 @@ static void a_rebuild_takes_only_files_that_can_be_chunks(void **state)
 static void recovery_sets_aside_what_is_not_its_chunk(void **state)
 {
     (void)state;
-    static const off_t sizes[] = {0, 5, DSDN_CHUNK_MAX + 1};
+    static const off_t sizes[] = {0, 5, DSDN_CHUNK_LARGE_MAX + 1};
     struct dsdn_chunks_scrubbed scrubbed;
     for (int i = 0; i < 3; i++) write_zeros(numbered("objects/00", i, "0"), sizes[i]);
     write_zeros(numbered("objects/00", 4, "g"), 1);

@@ -291,7 +291,7 @@ static bool in_trash(const struct chunk *c)
 {
     uint8_t hashes[DSDN_LEAVES_MAX][32];
     uint32_t cnt, size;
-    return !dsdn_chunks_trash_leaves(disk.s, c->id, hashes, &cnt, &size, NULL);
+    return !leaves_in(disk.s, c->id, hashes, &cnt, &size, NULL);
 }
 
 static void a_pinned_file_outlasts_a_full_disk_until_it_is_unused(void **unused)

@@ -790,9 +790,15 @@ static void senseless_fetches_are_refused(void **state)
     static const struct {
         uint32_t size, offset, len, node_cnt;
         int code;
-    } cases[] = {{100, 99, 1, DSDN_CLIENT_HOLDERS, DSDN_OK}, {DSDN_CHUNK_MAX, 0, 0, 1, DSDN_OK},  {DSDN_CHUNK_MAX + 1, 0, 0, 1, DSDN_E_USAGE},
-                 {0, 0, 0, 1, DSDN_E_USAGE},                 {100, 100, 0, 1, DSDN_E_USAGE},      {100, 99, 2, 1, DSDN_E_USAGE},
-                 {100, 2, UINT32_MAX, 1, DSDN_E_USAGE},      {100, 0, 0, 0, DSDN_E_USAGE},        {100, 0, 0, DSDN_CLIENT_HOLDERS + 1, DSDN_E_USAGE}};
+    } cases[] = {{100, 99, 1, DSDN_CLIENT_HOLDERS, DSDN_OK},
+                 {DSDN_CHUNK_MAX, 0, 0, 1, DSDN_OK},
+                 {DSDN_CHUNK_LARGE_MAX + 1, 0, 0, 1, DSDN_E_USAGE},
+                 {0, 0, 0, 1, DSDN_E_USAGE},
+                 {100, 100, 0, 1, DSDN_E_USAGE},
+                 {100, 99, 2, 1, DSDN_E_USAGE},
+                 {100, 2, UINT32_MAX, 1, DSDN_E_USAGE},
+                 {100, 0, 0, 0, DSDN_E_USAGE},
+                 {100, 0, 0, DSDN_CLIENT_HOLDERS + 1, DSDN_E_USAGE}};
     static const uint8_t nodes[DSDN_CLIENT_HOLDERS + 1][32];
     struct world *w = world_new(8, 1024);
     (void)state;

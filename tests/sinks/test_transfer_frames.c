@@ -70,10 +70,10 @@ static void each_field_has_its_limits(void **unused)
                  {128, 0, 0, {0}, false},
                  {139, 0, 0, {0}, false},
                  /* the leaf of GET and HOLD */
-                 {5, 36, 32, {255}, true},
-                 {5, 36, 32, {256}, false},
-                 {10, 40, 32, {255, 9}, true},
-                 {10, 40, 32, {256}, false},
+                 {5, 36, 32, {16383}, true},
+                 {5, 36, 32, {16384}, false},
+                 {10, 40, 32, {16383, 9}, true},
+                 {10, 40, 32, {16384}, false},
                  /* the size in OFFER */
                  {6, 108, 104, {0}, false},
                  {6, 140, 104, {1}, true},
@@ -97,6 +97,24 @@ static void each_field_has_its_limits(void **unused)
                  {132, 0, 0, {0}, false},
                  {132, 8192, 0, {0}, true},
                  {132, 8224, 0, {0}, false},
+                 /* sections */
+                 {3, 36, 32, {0}, false},
+                 {3, 36, 32, {63}, true},
+                 {4, 36, 32, {1}, true},
+                 {4, 36, 32, {64}, false},
+                 {6, 176, 104, {CHUNK + 1, 1}, true},
+                 {6, 144, 104, {CHUNK + 1, 1}, false},
+                 {6, 112, 104, {CHUNK + 1, 2}, false},
+                 {6, 8496, 104, {DSDN_CHUNK_LARGE_MAX}, true},
+                 {6, 8496, 104, {DSDN_CHUNK_LARGE_MAX + 1}, false},
+                 {131, 48, 0, {2, CHUNK + 1}, true},
+                 {131, 48, 0, {1, CHUNK + 1, 1}, false},
+                 {131, 48, 0, {1, CHUNK}, false},
+                 {131, 48, 0, {1, DSDN_CHUNK_LARGE_MAX + 1}, false},
+                 {132, 36, 0, {0}, false},
+                 {132, 36, 0, {1}, false},
+                 {132, 8388, 0, {6}, true},
+                 {132, 8388, 0, {7}, false},
                  /* the lengths of a block and its path */
                  {137, 41, 0, {7, 0x10001}, true},
                  {137, 40, 4, {0x10000}, false},
@@ -106,8 +124,8 @@ static void each_field_has_its_limits(void **unused)
                  {137, 1064, 4, {0x10400}, true},
                  {137, 1065, 4, {0x10401}, false},
                  {137, 40, 4, {0x10401}, false},
-                 {137, 9 + 32 * 17, 4, {0x110001}, true},
-                 {137, 9 + 32 * 18, 4, {0x120001}, false}};
+                 {137, 9 + 32 * 23, 4, {0x170001}, true},
+                 {137, 9 + 32 * 24, 4, {0x180001}, false}};
     (void)unused;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         make(cases[i].kind, cases[i].len, 0);

@@ -593,7 +593,7 @@ static void impossible_transfers_are_refused_and_complete_ones_end(void **state)
     (void)state;
     begin(100);
     for (uint32_t i = 0; i < 3; i++) {
-        const uint32_t size = i == 1 ? DSDN_CHUNK_MAX + 1 : i;
+        const uint32_t size = i == 1 ? DSDN_CHUNK_LARGE_MAX + 1 : i;
         assert_int_equal(dsdn_client_challenge(w.client,
                                                &(struct dsdn_fetch){.size = size, .node_cnt = i < 2}, genesis,
                                                0, &w.id, NULL),

@@ -75,6 +75,18 @@ static inline int read_back(struct dsdn_chunks *s, const struct chunk *c, struct
     return 0;
 }
 
+/* The leaf hashes of a small chunk.  With `trashed_size`, it is looked for in the trash. */
+static inline int leaves_in(struct dsdn_chunks *s, const uint8_t id[32], uint8_t hashes[][32], uint32_t *cnt,
+                            uint32_t *trashed_size, struct dsdn_error *error)
+{
+    struct dsdn_section section = {.leaf_cnt = 0};
+    int rc = trashed_size ? dsdn_chunks_trash_section(s, id, 0, &section, trashed_size, error)
+                          : dsdn_chunks_section(s, id, 0, &section, &(uint32_t){0}, error);
+    *cnt = section.leaf_cnt;
+    memcpy(hashes, section.hashes, 32 * (size_t)*cnt);
+    return rc;
+}
+
 static inline enum dsdn_chunk_place place_of(struct dsdn_chunks *s, const struct chunk *c)
 {
     struct dsdn_chunk_have have;

@@ -150,15 +150,26 @@ int dsdn_chunks_commit(struct dsdn_chunks *store, const uint8_t *chunks, uint32_
     return 0;
 }
 
-int dsdn_chunks_leaves(struct dsdn_chunks *store, const uint8_t chunk[32], uint8_t hashes[][32],
-                       uint32_t *cnt, struct dsdn_error *e)
+int dsdn_chunks_give_section(struct dsdn_chunks *store, const uint8_t chunk[32],
+                             const struct dsdn_section *section, struct dsdn_error *e)
 {
-    struct file *f = file_of(store, chunk);
-    (void)e;
-    if (!f) return DSDN_E_NOT_FOUND;
-    memcpy(hashes[0], f->root, 32); /* of one leaf */
-    *cnt = 1;
+    return dsdn_chunks_give_leaves(store, chunk, section->hashes[0], section->leaf_cnt, e);
+}
+
+static int section_of_file(const struct file *f, bool trash, uint32_t number, struct dsdn_section *section,
+                           uint32_t *size)
+{
+    if (!f || f->trash != trash || number) return DSDN_E_NOT_FOUND;
+    *size = f->size;
+    dsdn_section_make(section, f->size, 0, f->root, NULL); /* of one leaf */
     return 0;
+}
+
+int dsdn_chunks_section(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t number,
+                        struct dsdn_section *section, uint32_t *size, struct dsdn_error *e)
+{
+    (void)e;
+    return section_of_file(file_of(store, chunk), false, number, section, size);
 }
 
 int dsdn_chunks_read(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes,
@@ -177,13 +188,11 @@ int dsdn_chunks_read(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_
     return 0;
 }
 
-int dsdn_chunks_trash_leaves(struct dsdn_chunks *store, const uint8_t chunk[32], uint8_t hashes[][32], uint32_t *cnt,
-                             uint32_t *size, struct dsdn_error *e)
+int dsdn_chunks_trash_section(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t number,
+                              struct dsdn_section *section, uint32_t *size, struct dsdn_error *e)
 {
-    const struct file *f = file_of(store, chunk);
-    if (!f || !f->trash) return DSDN_E_NOT_FOUND;
-    *size = f->size;
-    return dsdn_chunks_leaves(store, chunk, hashes, cnt, e);
+    (void)e;
+    return section_of_file(file_of(store, chunk), true, number, section, size);
 }
 
 int dsdn_chunks_trash_read(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes, size_t *len,
