@@ -2,6 +2,7 @@
 #include "roles/generator/model.h"
 #include "roles/receipts/queries.h"
 #include "roles/rent/queries.h"
+#include "roles/storage/deposit.h"
 #include "statemachine/clock.h"
 
 #define RENT 10000000ull /* base units that owners pay at once: enough for some hours */
@@ -51,6 +52,41 @@ static void collect(struct generator *g, struct node *n)
     }
 }
 
+/* ---- from protocol 6.0.0 on ---- */
+
+static void tell_payer(struct generator *g, struct author *owner, struct author *payer)
+{
+    const uint8_t *key = owner->key.public_key;
+    uint8_t signature[64] = {0};
+    const struct dsdn_ev_payer_set e = {key, {0, YEARS + g->fact_cnt++}, signature};
+    if (owner == payer || dsdn_lease_find(world(g), key) == DSDN_NO_ROW) return;
+    if (!put_sealed(g, payer, dsdn_EVENT_payer_set, &e, "owner_sig", &(struct seal){signature, &owner->key}, 1)) return;
+    if (dsdn_payer_available(world(g), payer->key.public_key, g->time_ms) > 10 * RENT)
+        put(g, owner, dsdn_EVENT_funds_drawn, &(struct dsdn_ev_funds_drawn){{0, 1 + below(g, (uint32_t)RENT)}});
+}
+
+static void tell_lock(struct generator *g, const struct group *group)
+{
+    enum { MINUTE_MS = 60000 };
+    uint8_t key[32];
+    uint64_t until_ms = g->time_ms + (1ull + below(g, 10)) * MINUTE_MS, price;
+    if (!group || dsdn_lock_price(world(g), group->row, until_ms, g->time_ms, &price)) return;
+    memcpy(key, dsdn_object_at(world(g), group->row)->object, 32);
+    if (can_pay(g, &g->owners[group->owner], 2 * price, 0))
+        put(g, &g->owners[group->owner], dsdn_EVENT_object_locked, &(struct dsdn_ev_object_locked){key, until_ms, {0, 2 * price}});
+}
+
+/* Groups keep the row numbers of their objects, so this erases an object of its own. */
+static void tell_erasure(struct generator *g, struct author *owner)
+{
+    uint8_t name[32];
+    content_hash("dsdn/generate/erased/6", g->options.seed, g->fact_cnt++, name);
+    const struct dsdn_ev_object_declared e = {.object = name, .owner = owner->key.public_key, .rf = 1};
+    if (can_pay(g, owner, RENT, 2) && put_rent(g, owner, 0) && put(g, owner, dsdn_EVENT_object_declared, &e) &&
+        put(g, owner, dsdn_EVENT_delete_requested, &(struct dsdn_ev_delete_requested){.target = name}))
+        put(g, owner, dsdn_EVENT_row_erased, &(struct dsdn_ev_row_erased){.key = name});
+}
+
 void story_rent(struct generator *g)
 {
     struct author *owner = &g->owners[below(g, OWNER_CNT)], *payer = &g->owners[below(g, OWNER_CNT)];
@@ -62,6 +98,12 @@ void story_rent(struct generator *g)
                lease.spare > RENT / 10) {
         struct dsdn_ev_rent_withdrawn e = {{0, 1 + below(g, (uint32_t)(RENT / 10))}};
         put(g, owner, dsdn_EVENT_rent_withdrawn, &e);
+    } else if (dice == 2 && dsdn_rent_renews(world(g))) {
+        tell_payer(g, owner, payer);
+    } else if (dice == 3 && dsdn_locks_known(world(g))) {
+        tell_lock(g, any_group(g));
+    } else if (dice == 4 && dsdn_rows_erasable(world(g))) {
+        tell_erasure(g, owner);
     } else
         collect(g, active_node(g));
 }

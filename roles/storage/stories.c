@@ -326,6 +326,7 @@ void story_delete(struct generator *g, struct group *group)
 {
     struct author *owner = &g->owners[group->owner];
     uint8_t id[32];
+    if (dsdn_object_at(world(g), group->row)->locked_ms) return;
     if (speaks(g)) {
         bool chunks = below(g, 2);
         for (uint32_t i = 0; i < (chunks ? group->chunk_cnt : 1); i++) {

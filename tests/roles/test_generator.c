@@ -444,15 +444,16 @@ static void test_no_story_clears_a_failure(void **unused)
     }
 }
 
-static void test_slots_are_traded(void **unused)
+static void test_slots_are_traded_and_objects_locked(void **unused)
 {
     static const int events[] = {dsdn_EVENT_offer_posted, dsdn_EVENT_order_posted,
-                                 dsdn_EVENT_quote_cancelled};
+                                 dsdn_EVENT_quote_cancelled, dsdn_EVENT_payer_set, dsdn_EVENT_funds_drawn,
+                                 dsdn_EVENT_object_locked, dsdn_EVENT_row_erased};
     const struct dsdn_generator_options o = {.seed = 4,
                                              .events = 10000,
                                              .signed_percent = 10,
                                              .events_per_batch = 100,
-                                             .protocol = DSDN_PROTOCOL(5, 0, 0),
+                                             .protocol = DSDN_PROTOCOL(6, 0, 0),
                                              .families = DSDN_GENERATE_CHUNK | DSDN_GENERATE_PAID};
     uint8_t hash[32];
     (void)unused;
@@ -509,7 +510,7 @@ int main(void)
         cmocka_unit_test(test_no_memory),
         cmocka_unit_test(test_emit_stops),
         cmocka_unit_test(test_no_story_clears_a_failure),
-        cmocka_unit_test(test_slots_are_traded),
+        cmocka_unit_test(test_slots_are_traded_and_objects_locked),
         cmocka_unit_test(test_recorded_logs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
