@@ -98,14 +98,11 @@ void story_rent(struct generator *g)
                lease.spare > RENT / 10) {
         struct dsdn_ev_rent_withdrawn e = {{0, 1 + below(g, (uint32_t)(RENT / 10))}};
         put(g, owner, dsdn_EVENT_rent_withdrawn, &e);
-    } else if (dice == 2 && dsdn_rent_renews(world(g))) {
-        tell_payer(g, owner, payer);
-    } else if (dice == 3 && dsdn_locks_known(world(g))) {
-        tell_lock(g, any_group(g));
-    } else if (dice == 4 && dsdn_rows_erasable(world(g))) {
-        tell_erasure(g, owner);
     } else
         collect(g, active_node(g));
+    if (dsdn_rent_renews(world(g))) tell_payer(g, owner, payer);
+    if (dsdn_locks_known(world(g))) tell_lock(g, any_group(g));
+    if (dsdn_rows_erasable(world(g))) tell_erasure(g, owner);
 }
 
 void story_collect_all(struct generator *g)

@@ -34,7 +34,7 @@ set(threads "^(net/(workers|channel|rpc/resolve|link/identity|link/quic/endpoint
 # Everything else goes through the DA interface.  These make or check Celestia's own proofs, or diagnose a Celestia node.
 set(celestia "^(adapters/|audit/|apps/(devnet|replay)/|apps/coordinator/estimate.c|services/coordinator/mock_)")
 set(private_rooms log statemachine)
-# Features (the lines of roles/modules.def) see each other through queries.h and effects.h only.
+# Features (the lines of roles/modules.def) see each other through queries.h, effects.h and price.h only.
 file(STRINGS ${SOURCE_DIR}/roles/modules.def features REGEX "^#include DSDN_OF")
 string(REGEX REPLACE "#include DSDN_OF.([a-z_]+)." "roles/\\1" features "${features}")
 set(bad "")
@@ -80,7 +80,7 @@ foreach(folder log net adapters statemachine roles sinks views services client s
       elseif(target IN_LIST private_rooms AND NOT target_room STREQUAL target AND NOT target_room STREQUAL room)
         list(APPEND bad "${source}: includes ${path}, which is private to its room")
       elseif(room IN_LIST features AND target_room IN_LIST features AND NOT target_room STREQUAL room
-             AND NOT path MATCHES "/(queries|effects).h$")
+             AND NOT path MATCHES "/(queries|effects|price).h$")
         list(APPEND bad "${source}: includes ${path}, which is private to its feature")
       endif()
     endforeach()
