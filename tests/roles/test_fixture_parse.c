@@ -125,7 +125,7 @@ static void refuses_what_is_no_story(void **state)
         {BEGIN "plan %tls first\n", "placement selects no node for this name: \"first\""},
         {BEGIN "source %tls from\n", "placement selects no node for this name"},
         {BEGIN "tree t2 repeat=1025\n", "write `tree NAME repeat=BYTES`"},
-        {BEGIN "tree t2 repeat=67109888\n", "write `tree NAME repeat=BYTES`"},
+        {BEGIN "tree t2 repeat=4294706176\n", "write `tree NAME repeat=BYTES`"},
         {BEGIN "tree t2 size=0\n", "write `tree NAME leaves=N` or `tree NAME size=BYTES`"},
         {BEGIN "tree t2 size=4194305\n", "write `tree NAME leaves=N` or"},
         {BEGIN "object film olga tls\n", "write `object NAME OWNER %object`"},
