@@ -1,28 +1,16 @@
-/* authority.h: what the authority of a log has to say of its own: who is to hold which chunk, who copies it
- * to whom, on networks without money which nodes take part, and which committee follows (rotation.h).
+/* authority.h: the planner, which makes the sequencer's own events (docs/explanation/placement.md).
  *
- * What it says follows from the state: reducers refuse an assignment that is not the plan's (placement.h), so
- * an authority can be late, and cannot choose.  Pacing decides only when:
+ * Reducers refuse an assignment that is not the plan's (placement.h), so the planner decides only when and for how long:
  *
- *   chunks that were never live    all their nodes at once, because somebody waits for his upload; but an owner
- *                                  may not book more room than he is good for (allowance.h)
- *   chunks that lost replicas      fewest live copies first; at most `heals_node` copies under way out of a
- *                                  node and as many into one, so that healing leaves room for users
- *   replicas that are leaving      after those, at the same pace, once their nodes have had their receipts (moves.h)
- *   chunks that nobody brought     while they were assigned: again, behind all others; within bring_ms: for a
- *                                  last minute, and then the row goes
- *   workloads (feature level 2)    at once, to the planned node, for as long as they should take (dispatch.h)
- *   replicas that are to go        once their nodes had leave_ms to say so themselves (feature level 2: they are paid for)
- *   nodes that fail their probes   are given nothing, and are quarantined so that their replicas are rebuilt (repair.h)
- *   receipts                       signed with the next batch (receipts.h), some hundred of them
+ *   status changes, withdrawals    have the first claim on a batch (repair.h)
+ *   repairs and moves              have a claim on half of it; the most endangered first, and a few at a time for each node
+ *   uploads                        all nodes of a chunk at once, within the owner's allowance (allowance.h)
+ *   workloads, receipts            at once (dispatch.h, receipts.h)
+ *   what is deleted or expired     replicas after an hour, and rows after a week
+ *   the next committee             one event at a time (rotation.h)
  *
- * What is said and not carried out comes again by itself: an assignment lapses, and the chunk is short again.  That takes three
- * minutes, and a second for each 64 KiB that the node was given before and does not have yet: a node that died does not hold up an
- * upload for long, and one at the end of a slow line keeps what it is given.
- * A chunk without a live replica is assigned only while a node may still have it (repair.h, departed.h); otherwise its owner deletes it, or declares it anew.
- *
- * No clock, thread or socket.  One look reads every row of chunk, some 50 ns each; and again for each kind of
- * chunks that nobody has brought, while there are any. */
+ * It uses no clock, thread or socket, and can be given any state at any time.  A look reads the nodes, the assignments in
+ * flight, the chunks that have changed and a bounded number of others.  Only the first look at a state reads all chunks. */
 #ifndef DSDN_ROLES_AUTHORITY_AUTHORITY_H
 #define DSDN_ROLES_AUTHORITY_AUTHORITY_H
 
@@ -36,7 +24,7 @@ struct dsdn_liveness;
 struct dsdn_authority_options {
     uint32_t events_max;    /* of one look; 0: 1,000 */
     uint32_t heals_node;    /* 0: 2 */
-    uint64_t assignment_ms; /* how long a node has at most to fetch a chunk, or for a workload; 0: an hour */
+    uint64_t assignment_ms; /* how long a node has at most to fetch up to 64 MiB, or for a workload; 0: an hour */
     bool admit;             /* at feature level 0, without money: a node that waits for a decision is Active */
     /* What the authority knows from elsewhere and wants to say behind state s: an event (dsdn_EVENT_*) and its struct, which lives
      * until the next call; false: nothing.  NULL: nobody is asked. */
@@ -48,7 +36,7 @@ struct dsdn_authority_options {
     void *signer;
     /* The results of probing the nodes (liveness.h); it outlives the authority.  NULL: every node is taken to be healthy. */
     struct dsdn_liveness *liveness;
-    bool upgrade;        /* on a network without founders: adopt protocol 5.0.0 */
+    bool upgrade;        /* on a network without founders: adopt protocol 6.0.0 */
     uint32_t heal_bytes; /* a copy counts against heals_node once for each heal_bytes of its size; 0: once */
 };
 

@@ -14,7 +14,8 @@
 
 #define DSDN_DEPARTED_CHUNKS 32u /* that are assigned at a time */
 
-/* Writes the rows of the chunks to place now and returns their number. */
-uint32_t dsdn_departed_plan(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunks[DSDN_DEPARTED_CHUNKS]);
+/* Writes the rows of the chunks to place now and returns their number.  The candidates include those that are assigned. */
+uint32_t dsdn_departed_plan(const struct dsdn_state *s, uint64_t time_ms, const uint32_t *candidates, uint32_t candidate_cnt,
+                            uint32_t chunks[DSDN_DEPARTED_CHUNKS]);
 
 #endif

@@ -35,8 +35,6 @@ void dsdn_isolation_survey(struct dsdn_isolation *i, const struct dsdn_row_node 
     bool released = n->status == DSDN_NODE_ACTIVE && n->cause == DSDN_CAUSE_DECISION;
     if (i->confined && !dsdn_isolation_quarantined(n) && !released && n->replica_cnt) i->evidence = DSDN_ISOLATION_EVIDENCE;
     i->confined = dsdn_isolation_quarantined(n);
-    i->seen = 0;
-    memset(i->spare, 0, 32);
     if (!i->confined) {
         i->passes = 0;
         return;

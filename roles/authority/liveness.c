@@ -1,5 +1,6 @@
 #include "roles/authority/liveness.h"
 
+#include "roles/amount.h"
 #include "roles/reducers.h"
 #include "roles/registry/queries.h"
 #include "roles/rent/queries.h"
@@ -23,7 +24,8 @@ enum {
     OUTAGES_MAX = 14,
     GRACES_PER_PROOF = 8, /* a node that has answered is not asked again for an hour, however long its assignments wait */
     SURVEY_MS = 1000,
-    SURVEY_CHUNKS_PER_MS = 200 /* a large table is surveyed less often: about 1 % of a core */
+    SLICE_CHUNKS = 8192, /* of a survey, in each SLICE_MS: about 1 % of a core */
+    SLICE_MS = 50
 };
 
 void dsdn_liveness_free(struct dsdn_liveness *l)
@@ -31,6 +33,8 @@ void dsdn_liveness_free(struct dsdn_liveness *l)
     free(l->nodes);
     l->nodes = NULL;
     l->cnt = 0;
+    free(l->transfers.items);
+    l->transfers = (struct dsdn_transfers){.items = NULL};
 }
 
 uint64_t dsdn_liveness_grace(const struct dsdn_state *s)
@@ -149,6 +153,15 @@ static bool add_new_nodes(struct dsdn_liveness *l, const struct dsdn_state *s)
     return true;
 }
 
+/* A failure of the coordinator's own network quarantines nobody, and a node that only declines chunks has no strikes. */
+static void count_downtime(struct dsdn_liveness *l, const struct dsdn_state *s, const struct dsdn_row_node *n, struct dsdn_node_health *h)
+{
+    if (h->active || !h->strikes || !n->liable_cnt || !l->counted_clock) return;
+    uint64_t step_ms = dsdn_capped_sub(dsdn_clock_latest(s), l->counted_clock), out_ms = dsdn_capped_sub(l->batch_ms, n->status_ms);
+    dsdn_downtime_add(&h->downtime, l->batch_ms, step_ms < out_ms ? step_ms : out_ms);
+    l->downtime_changed = true;
+}
+
 static void survey_node(struct dsdn_liveness *l, const struct dsdn_state *s, const struct dsdn_row_node *n,
                         struct dsdn_node_health *h)
 {
@@ -159,10 +172,10 @@ static void survey_node(struct dsdn_liveness *l, const struct dsdn_state *s, con
     memcpy(h->address, address, sizeof address);
     h->watched = true;
     h->active = n->status == DSDN_NODE_ACTIVE;
-    h->holds = n->replica_cnt && (h->active || !dsdn_state_v3(s)); /* survey_chunk adds the others */
-    h->seen = 0;
+    h->found = (struct dsdn_node_survey){.holds = n->replica_cnt && (h->active || !dsdn_state_v3(s))}; /* survey_chunk adds the others */
+    if (h->active) h->holds = h->found.holds;
     dsdn_isolation_survey(&h->isolation, n);
-    h->assigned = h->fetchable = h->asked = false;
+    count_downtime(l, s, n, h);
     for (uint32_t i = h->doubt_cnt; i--;)
         if (!held_live(s, h->doubts[i].chunk, h->id)) doubt_remove(h, i);
     if (dsdn_chunk_find(s, h->sample) == DSDN_NO_ROW) memset(h->sample, 0, 32);
@@ -178,10 +191,9 @@ static void survey_node(struct dsdn_liveness *l, const struct dsdn_state *s, con
 static void offer_sample(struct dsdn_liveness *l, struct dsdn_node_health *h, const struct dsdn_row_chunk *k)
 {
     l->random = l->random * 6364136223846793005u + 1442695040888963407u;
-    if ((h->misses || h->stalled) && !dsdn_zero32(h->sample)) return;
     uint32_t weight = (k->size + DSDN_RENT_LEAST - 1) / DSDN_RENT_LEAST;
-    h->seen += weight;
-    if ((l->random >> 32) * h->seen >> 32 < weight) memcpy(h->sample, k->chunk, 32);
+    h->found.seen += weight;
+    if ((l->random >> 32) * h->found.seen >> 32 < weight) memcpy(h->found.sample, k->chunk, 32);
 }
 
 static bool serves(const struct dsdn_node_health *h, const uint8_t chunk[32])
@@ -209,37 +221,40 @@ static bool decodable(const struct dsdn_state *s, uint32_t chunk, struct dsdn_no
     return served >= stripe.k;
 }
 
-static void survey_chunk(struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t row,
+/* Returns whether nodes serve the chunk, or enough of its stripe. */
+static bool survey_chunk(struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t row,
                          struct dsdn_node_health *const *by_row)
 {
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
     bool stored = k->live_cnt || k->suspects_cnt || (!dsdn_zero32(k->content) && !k->open_ms);
     uint32_t available = 0;
-    if (!stored || dsdn_chunk_to_go(s, row)) return;
+    if (!stored || dsdn_chunk_to_go(s, row)) return false;
     for (uint32_t i = 0; i < k->holders_cnt; i++) {
         struct dsdn_node_health *h = by_row[k->holders[i]];
-        if (h) h->holds = true;
+        if (h) h->found.holds = true;
         if (!h || (k->live_cnt < k->holders_cnt && !held_live(s, k->chunk, h->id))) continue;
         offer_sample(l, h, k);
-        dsdn_isolation_offer(&h->isolation, k, l->random);
+        dsdn_isolation_offer(&h->found.isolation, k, l->random);
         if (serves(h, k->chunk))
             available++;
         else
-            l->totals.unavailable++;
+            l->found.unavailable++;
     }
     for (uint32_t i = 0; i < k->suspects_cnt; i++) {
         struct dsdn_node_health *h = by_row[k->suspects[i]];
-        if (h && k->live_cnt < dsdn_object_at(s, k->object)->rf) h->holds = true;
-        if (h && h->isolation.confined) dsdn_isolation_offer(&h->isolation, k, l->random + l->now.ticks_ms);
+        if (h && k->live_cnt < dsdn_object_at(s, k->object)->rf) h->found.holds = true;
+        if (h && h->isolation.confined) dsdn_isolation_offer(&h->found.isolation, k, l->random + l->now.ticks_ms);
     }
-    l->totals.available += available;
-    l->totals.degraded += available < dsdn_object_at(s, k->object)->rf;
-    l->totals.lost += !available && !decodable(s, row, by_row);
+    l->found.available += available;
+    l->found.degraded += available < dsdn_object_at(s, k->object)->rf;
+    bool served = available || decodable(s, row, by_row);
+    l->found.lost += !served;
+    return served;
 }
 
 /* ---- nodes that do not follow the log ---- */
 
-static void survey_duties(const struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t row,
+static void survey_duties(struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t row, bool served,
                           struct dsdn_node_health *const *by_row)
 {
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
@@ -248,9 +263,11 @@ static void survey_duties(const struct dsdn_liveness *l, const struct dsdn_state
         if (!h || (k->live_cnt == k->holders_cnt && h->idle_ms < l->grace_ms / 2) || dsdn_chunk_to_go(s, row)) continue;
         const struct dsdn_row_replica *r = dsdn_replica_at(s, dsdn_query_replica(s, row, k->holders[i]));
         bool assigned = r->state == DSDN_REPLICA_ASSIGNED;
-        h->assigned |= assigned;
-        h->fetchable |= assigned && k->live_cnt;
-        h->asked |= !assigned && r->deadline_ms;
+        bool is_long = assigned && dsdn_transfer_is_long(s, row); /* judged by its progress instead */
+        if (is_long) dsdn_transfers_note(&l->transfers, s, row, r, served);
+        h->found.assigned |= assigned && !is_long;
+        h->found.fetchable |= assigned && !is_long && k->live_cnt;
+        h->found.asked |= !assigned && r->deadline_ms;
     }
 }
 
@@ -293,41 +310,78 @@ static uint64_t survey_step(struct dsdn_liveness *l)
     return step < l->grace_ms / STEPS_PER_GRACE ? step : l->grace_ms / STEPS_PER_GRACE;
 }
 
+static bool survey_begin(struct dsdn_liveness *l, const struct dsdn_state *s)
+{
+    if (!add_new_nodes(l, s)) return false;
+    l->found = (struct dsdn_liveness_totals){.available = 0};
+    l->totals.reachable = l->totals.unreachable = l->totals.unknown = l->totals.declining = 0;
+    l->up = l->down = l->pending = l->declining = l->lagging = 0;
+    for (uint32_t i = 0; i < l->cnt; i++) l->nodes[i].watched = false;
+    for (uint32_t row = 0; row < s->tables[dsdn_TABLE_node].row_end; row++)
+        if (worth_watching(s, row)) survey_node(l, s, dsdn_node_at(s, row), lookup(l, dsdn_node_at(s, row)->id));
+    if (l->counted_clock < dsdn_clock_latest(s)) l->counted_clock = dsdn_clock_latest(s);
+    return true;
+}
+
+static void adopt_findings(struct dsdn_liveness *l, struct dsdn_node_health *h)
+{
+    bool keeps_sample = (h->misses || h->stalled) && !dsdn_zero32(h->sample);
+    tally(l, h, -1);
+    h->holds = h->found.holds;
+    tally(l, h, 1);
+    h->assigned = h->found.assigned;
+    h->fetchable = h->found.fetchable;
+    h->asked = h->found.asked;
+    h->seen = keeps_sample ? 0 : h->found.seen;
+    if (h->seen) memcpy(h->sample, h->found.sample, 32);
+    h->isolation.seen = h->found.isolation.seen;
+    memcpy(h->isolation.spare, h->found.isolation.spare, 32);
+}
+
+static void survey_end(struct dsdn_liveness *l, const struct dsdn_state *s, struct dsdn_node_health *const *by_row)
+{
+    uint64_t step_ms = survey_step(l);
+    l->silent_ms += step_ms;
+    l->next_chunk = l->stalled = 0;
+    l->totals.available = l->found.available;
+    l->totals.unavailable = l->found.unavailable;
+    l->totals.degraded = l->found.degraded;
+    l->totals.lost = l->found.lost;
+    dsdn_transfers_prune(&l->transfers);
+    for (uint32_t row = 0; row < s->tables[dsdn_TABLE_node].row_end; row++) {
+        if (!by_row[row]) continue;
+        adopt_findings(l, by_row[row]);
+        survey_progress(l, s, row, step_ms, by_row[row]);
+    }
+}
+
+static bool survey_slice(struct dsdn_liveness *l, const struct dsdn_state *s)
+{
+    const struct dsdn_table *chunks = &s->tables[dsdn_TABLE_chunk], *nodes = &s->tables[dsdn_TABLE_node];
+    struct dsdn_node_health **by_row = calloc((size_t)nodes->row_end + 1, sizeof(struct dsdn_node_health *));
+    if (!by_row) return false;
+    for (uint32_t row = 0; row < nodes->row_end; row++)
+        if (dsdn_table_live(nodes, row)) by_row[row] = dsdn_liveness_find(l, dsdn_node_at(s, row)->id);
+    for (uint32_t i = 0; i < SLICE_CHUNKS && l->next_chunk < chunks->row_end; i++) {
+        uint32_t row = l->next_chunk++;
+        if (dsdn_table_live(chunks, row)) survey_duties(l, s, row, survey_chunk(l, s, row, by_row), by_row);
+    }
+    if (l->next_chunk >= chunks->row_end) survey_end(l, s, by_row);
+    free((void *)by_row);
+    return true;
+}
+
 int dsdn_liveness_step(struct dsdn_liveness *l, const struct dsdn_state *s, struct dsdn_liveness_clock now,
                        struct dsdn_error *error)
 {
-    const struct dsdn_table *chunks = &s->tables[dsdn_TABLE_chunk];
-    uint32_t rows = s->tables[dsdn_TABLE_node].row_end;
     l->now = now;
     l->grace_ms = dsdn_liveness_grace(s);
     l->batch_ms = dsdn_head(s)->time_ms;
     if (l->down && !l->pending && dsdn_liveness_distrusts(l)) l->distrusted_ms = now.log_ms;
     if (now.ticks_ms < l->survey_ticks) return DSDN_OK;
-    l->survey_ticks = now.ticks_ms + SURVEY_MS + chunks->row_end / SURVEY_CHUNKS_PER_MS;
-    struct dsdn_node_health **by_row = calloc((size_t)rows + 1, sizeof(struct dsdn_node_health *));
-    if (!by_row || !add_new_nodes(l, s)) {
-        free((void *)by_row);
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to watch %u nodes", rows);
-    }
-    l->totals = (struct dsdn_liveness_totals){.reachable = 0};
-    l->up = l->down = l->pending = l->stalled = l->declining = l->lagging = 0;
-    for (uint32_t i = 0; i < l->cnt; i++) l->nodes[i].watched = false;
-    for (uint32_t row = 0; row < rows; row++) {
-        if (!worth_watching(s, row)) continue;
-        by_row[row] = lookup(l, dsdn_node_at(s, row)->id);
-        survey_node(l, s, dsdn_node_at(s, row), by_row[row]);
-    }
-    for (uint32_t row = 0; row < chunks->row_end; row++) {
-        if (!dsdn_table_live(chunks, row)) continue;
-        survey_chunk(l, s, row, by_row);
-        survey_duties(l, s, row, by_row);
-    }
-    uint64_t step_ms = survey_step(l);
-    l->silent_ms += step_ms;
-    for (uint32_t row = 0; row < rows; row++)
-        if (by_row[row]) survey_progress(l, s, row, step_ms, by_row[row]);
-    free((void *)by_row);
-    return DSDN_OK;
+    bool surveyed = (l->next_chunk || survey_begin(l, s)) && survey_slice(l, s);
+    l->survey_ticks = now.ticks_ms + (l->next_chunk ? SLICE_MS : SURVEY_MS);
+    return surveyed ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to watch %u nodes", s->tables[dsdn_TABLE_node].row_end);
 }
 
 /* ---- probes ---- */

@@ -16,13 +16,15 @@
  *     A node without replicas cannot be asked; its time counts while another node has the chunk.
  * Neither happens while no other node submits anything.
  *
- * repair.h turns the results into events.  Nothing is persistent: after a restart every node is unknown.
+ * repair.h turns the results into events.  Only downtime is persistent: after a restart every node is unknown.
  * Nodes and chunks are kept by key, so the functions may be given different copies of the state. */
 #ifndef DSDN_ROLES_AUTHORITY_LIVENESS_H
 #define DSDN_ROLES_AUTHORITY_LIVENESS_H
 
 #include "roles/authority/decline.h"
+#include "roles/authority/downtime.h"
 #include "roles/authority/isolation.h"
+#include "roles/authority/transfers.h"
 
 #define DSDN_LIVENESS_STRIKES 3u /* failures in a row that confirm a failure of a node or of a replica */
 #define DSDN_LIVENESS_DOUBTS  8u /* failed replicas that are tracked for one node */
@@ -64,6 +66,14 @@ enum dsdn_probe_lane {
     DSDN_LANES
 };
 
+/* What the running survey has found of a node.  At its end these replace the members of the same names. */
+struct dsdn_node_survey {
+    bool holds, assigned, fetchable, asked;
+    uint32_t seen;
+    uint8_t sample[32];
+    struct dsdn_isolation isolation; /* only `spare` and `seen` */
+};
+
 struct dsdn_node_health {
     uint8_t id[32];
     char address[65];
@@ -83,7 +93,7 @@ struct dsdn_node_health {
     enum dsdn_decline decline;               /* why */
     uint64_t failing_ms;                     /* network time over which the strikes were observed */
     uint8_t sample[32];                      /* a random replica; it does not change while the node misses or is stalled */
-    uint32_t seen;                           /* weight of the replicas that the running survey has met */
+    uint32_t seen;                           /* weight of the replicas that the last survey has met */
     uint64_t forgiven_ms;                    /* network time at which its past outages no longer count */
     uint64_t vouched_ms;                     /* batch time of its last handover that moved nothing (rebalance.h) */
     uint64_t nonce;                          /* its highest in the log: it rises with everything that the node submits */
@@ -93,6 +103,8 @@ struct dsdn_node_health {
     bool asked;                              /* a request for a proof is open */
     bool stalled;
     struct dsdn_isolation isolation;
+    struct dsdn_node_survey found;
+    struct dsdn_downtime downtime;
     uint32_t doubt_cnt;
     struct dsdn_doubt doubts[DSDN_LIVENESS_DOUBTS];
 };
@@ -120,7 +132,11 @@ struct dsdn_liveness {
     uint32_t declining;         /* of those that are up */
     uint32_t lagging;           /* reachable nodes of any status that decline because of the log */
     uint64_t distrusted_ms;     /* network time at which too many of them last failed */
-    struct dsdn_liveness_totals totals;
+    struct dsdn_liveness_totals totals, found; /* the running survey counts chunks and replicas in `found` */
+    uint32_t next_chunk;        /* of the running survey; 0: there is none */
+    uint64_t counted_clock;     /* fair clock reading up to which downtime is counted */
+    bool downtime_changed;      /* the caller clears it */
+    struct dsdn_transfers transfers;
     uint64_t results[DSDN_PROBE_SKIPPED + 1];
 };
 
@@ -131,7 +147,7 @@ void dsdn_liveness_free(struct dsdn_liveness *l);
 uint64_t dsdn_liveness_grace(const struct dsdn_state *s);
 
 /* dsdn_liveness_step sets the clock.  At most once a second it also surveys the state: it finds new nodes,
- * draws the replicas to check and updates the totals.  NO_MEMORY. */
+ * draws the replicas to check and updates the totals.  A large state takes several calls.  NO_MEMORY. */
 int dsdn_liveness_step(struct dsdn_liveness *l, const struct dsdn_state *s, struct dsdn_liveness_clock now,
                        struct dsdn_error *error);
 

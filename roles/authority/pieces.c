@@ -58,14 +58,8 @@ bool dsdn_piece_blocked(const struct dsdn_state *s, uint32_t chunk, uint32_t rin
     return taken >= ring_nodes;
 }
 
-bool dsdn_piece_urgent(const struct dsdn_state *s, uint32_t chunk)
-{
-    struct dsdn_stripe stripe;
-    return dsdn_stripe_of(s, chunk, &stripe) && dsdn_stripe_live(s, &stripe) <= stripe.k + 1u;
-}
-
-uint32_t dsdn_piece_rebuild_bytes(const struct dsdn_state *s, uint32_t chunk)
+uint64_t dsdn_piece_rebuild_bytes(const struct dsdn_state *s, uint32_t chunk)
 {
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
-    return !k->live_cnt && dsdn_piece_rebuildable(s, chunk) ? k->size * k->ec_k : 0;
+    return !k->live_cnt && dsdn_piece_rebuildable(s, chunk) ? (uint64_t)k->size * k->ec_k : 0;
 }

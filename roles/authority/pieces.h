@@ -33,10 +33,7 @@ void dsdn_pieces_replan(const struct dsdn_pieces *p, const struct dsdn_state *s,
 /* dsdn_piece_blocked: the chunk is a piece, and its stripe rules out all of the `ring_nodes` nodes on the ring. */
 bool dsdn_piece_blocked(const struct dsdn_state *s, uint32_t chunk, uint32_t ring_nodes);
 
-/* dsdn_piece_urgent: the stripe of a lost piece can afford at most one more loss. */
-bool dsdn_piece_urgent(const struct dsdn_state *s, uint32_t chunk);
-
 /* dsdn_piece_rebuild_bytes returns what a new holder downloads to decode the chunk; 0 if it has a live replica or cannot be rebuilt. */
-uint32_t dsdn_piece_rebuild_bytes(const struct dsdn_state *s, uint32_t chunk);
+uint64_t dsdn_piece_rebuild_bytes(const struct dsdn_state *s, uint32_t chunk);
 
 #endif

@@ -8,6 +8,8 @@
 #include "roles/work/queries.h"
 #include "statemachine/clock.h"
 
+#include <sys/param.h>
+
 enum {
     BLOCKED_MS = 5000,   /* an assignment waits this long for a failing node: a quick restart fits in */
     RECEIVING_MS = 30000, /* a full node has this long for its earlier assignments: in quarantine it cannot prove them */
@@ -16,7 +18,9 @@ enum {
     SETTLE_SHARE = 5,    /* of the grace period: so long after a mass failure probes still decide nothing */
     BACKOFF_MAX_MS = 6 * 3600000,
     PASSES_TO_RETURN = 2,
-    SECOND_ABSENCE = 8,  /* times leave_ms: how long it keeps a node out of service; each further one, four times as long */
+    RESTART_MS = 180000, /* an unreachable node keeps its assignments for this long */
+    SHORT_LEAVE_MS = 3600000,
+    SECOND_ABSENCE = 8,  /* times short_leave: how long it keeps a node out of service; each further one, four times as long */
     NODES_NEEDED = 3,    /* with fewer healthy ones, no node is kept out for its absences */
     CHANGES_MAX = 16,    /* nodes considered for quarantine in one batch */
     QUESTIONS_MAX = 64   /* in one batch */
@@ -37,13 +41,27 @@ bool dsdn_repair_quarantined(const struct dsdn_row_node *n)
            n->reason == DSDN_REASON_UNREACHABLE;
 }
 
+/* The unit of the waits that must not grow with a long leave_ms. */
+static int64_t short_leave(const struct dsdn_state *s)
+{
+    return MIN(DSDN_SETTING(s, leave_ms), SHORT_LEAVE_MS);
+}
+
 /* A node that comes back after its sweep proves all its replicas again, and the sequencer pays for that. */
 uint64_t dsdn_repair_return_ms(const struct dsdn_state *s, const struct dsdn_row_node *n)
 {
     uint32_t absences = dsdn_absences(s, n);
     if (absences < 2 || n->absent_ms <= n->status_ms || (!dsdn_repair_quarantined(n) && !dsdn_isolation_quarantined(n))) return 0;
-    int64_t out_ms = DSDN_SETTING(s, leave_ms) * (SECOND_ABSENCE << 2 * (absences - 2)), most_ms = DSDN_SETTING(s, unbonding_ms);
+    int64_t out_ms = short_leave(s) * (SECOND_ABSENCE << 2 * (absences - 2)), most_ms = DSDN_SETTING(s, unbonding_ms);
     return dsdn_time_after(n->status_ms, out_ms < most_ms ? out_ms : most_ms);
+}
+
+/* A restart is not worth a repair, and dsdn_liveness_unstable limits their number. */
+bool dsdn_repair_overdrawn(const struct dsdn_state *s, const struct dsdn_node_health *h, const struct dsdn_row_node *n)
+{
+    uint64_t time_ms = dsdn_head(s)->time_ms;
+    if (!dsdn_state_v3(s) || !dsdn_repair_quarantined(n) || !n->liable_cnt || n->absent_ms > n->status_ms) return false;
+    return time_ms > n->status_ms + SHORT_LEAVE_MS && dsdn_downtime_total(&h->downtime, n->status_ms) >= DSDN_DOWNTIME_ALLOWED_MS;
 }
 
 static bool healthy(const struct dsdn_node_health *h)
@@ -87,6 +105,24 @@ void dsdn_repair_assigned(struct dsdn_liveness *l, const struct dsdn_state *s, u
     if (!h || !h->declined_ticks) return;
     h->receiving = true;
     if (h->decline == DSDN_DECLINE_DISK) dsdn_repair_blocked(l, s, chunk, node, 0);
+}
+
+static bool cannot_prove(const struct dsdn_liveness *l, const struct dsdn_state *s, const struct dsdn_row_node *n)
+{
+    bool active = n->status == DSDN_NODE_ACTIVE;
+    if (!active && !dsdn_repair_quarantined(n)) return true;
+    const struct dsdn_node_health *h = l && (!active || l->down) ? dsdn_liveness_find(l, n->id) : NULL;
+    if (!h) return false;
+    if (!active && (h->decline == DSDN_DECLINE_DISK || dsdn_head(s)->time_ms > n->status_ms + SHORT_LEAVE_MS)) return true;
+    return h->failing_ms >= MIN(l->grace_ms, RESTART_MS) && (!active || !dsdn_liveness_distrusts(l));
+}
+
+bool dsdn_repair_withdraws(const struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t chunk, uint32_t node)
+{
+    bool unable = cannot_prove(l, s, dsdn_node_at(s, node));
+    if ((!unable && !(l && dsdn_transfer_is_long(s, chunk))) || dsdn_chunk_to_go(s, chunk)) return false;
+    const struct dsdn_row_replica *r = dsdn_replica_at(s, dsdn_query_replica(s, chunk, node));
+    return r->state == DSDN_REPLICA_ASSIGNED && (unable || dsdn_transfer_stalled(&l->transfers, r));
 }
 
 /* A contract names its node, which answers for the delay. */
@@ -259,8 +295,8 @@ static bool declines_in_the_way(const struct planning *p, struct dsdn_node_healt
 /* A full disk must not cost a node its replicas, or their repair would fill the next disks. */
 static bool stays_out_for_declining(const struct planning *p, const struct dsdn_node_health *h, const struct dsdn_row_node *n)
 {
-    uint64_t half_ms = (uint64_t)DSDN_SETTING(p->state, leave_ms) / 2;
-    bool holds_up = h->assigned && h->decline == DSDN_DECLINE_DISK; /* only the sweep ends an assignment early */
+    uint64_t half_ms = (uint64_t)short_leave(p->state) / 2;
+    bool holds_up = h->assigned && h->decline == DSDN_DECLINE_DISK; /* until the assignment is withdrawn or swept */
     return h->declined_ticks && (!h->holds || holds_up || p->time_ms < n->status_ms + (half_ms > BLOCKED_MS ? half_ms : BLOCKED_MS));
 }
 
@@ -269,7 +305,8 @@ static bool release_due(const struct planning *p, struct dsdn_node_health *h, co
     if (h->passes < PASSES_TO_RETURN || dsdn_gate_papers(n->tls_not_after, n->binding_expiry, p->time_ms))
         return false;
     if (dsdn_liveness_unstable(p->liveness, h) || stays_out_for_declining(p, h, n)) return false;
-    if (dsdn_repair_return_ms(p->state, n) > p->time_ms && p->liveness->up + p->liveness->pending >= NODES_NEEDED) return false;
+    bool too_often = dsdn_repair_return_ms(p->state, n) > p->time_ms || dsdn_repair_overdrawn(p->state, h, n);
+    if (too_often && p->liveness->up + p->liveness->pending >= NODES_NEEDED) return false;
     if (n->cooldown_until > p->time_ms || dsdn_gate_node_stake(p->state, n)) return false;
     return dsdn_liveness_recent(p->liveness, h);
 }

@@ -26,6 +26,10 @@ bool dsdn_repair_quarantined(const struct dsdn_row_node *n);
  * 0 if they are not. */
 uint64_t dsdn_repair_return_ms(const struct dsdn_state *s, const struct dsdn_row_node *n);
 
+/* dsdn_repair_overdrawn is true of a quarantined node that stays out until leave_end, because it was out for 72 hours in 30 days.
+ * Otherwise a few minutes a day would keep its replicas and their rent. */
+bool dsdn_repair_overdrawn(const struct dsdn_state *s, const struct dsdn_node_health *h, const struct dsdn_row_node *n);
+
 enum dsdn_target {
     DSDN_TARGET_GOOD,
     DSDN_TARGET_WAIT, /* a probe was requested; ask again when it is done */
@@ -43,6 +47,10 @@ void dsdn_repair_blocked(struct dsdn_liveness *l, const struct dsdn_state *s, ui
 
 /* dsdn_repair_assigned does the same for a replica that is assigned already, if its node cannot store it. */
 void dsdn_repair_assigned(struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t chunk, uint32_t node);
+
+/* dsdn_repair_withdraws is true of an assigned replica that its node will not prove: it is unreachable, out of service, unable to
+ * write, or makes no progress.  `l` may be NULL. */
+bool dsdn_repair_withdraws(const struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t chunk, uint32_t node);
 
 /* dsdn_repair_withholds is true while a workload must not be assigned to the node that its plan names: that is being probed, or
  * cannot take part in the log.  In the second case it is quarantined, if there is another worker. */

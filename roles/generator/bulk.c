@@ -81,6 +81,7 @@ static void add_rent(const struct filling *f, struct dsdn_row_object *o, const u
     struct dsdn_row_holding *holding =
         dsdn_holding_edit(s, row == DSDN_NO_ROW ? dsdn_holding_insert(s, key) : row);
     struct dsdn_row_lease *lease = dsdn_lease_edit(s, dsdn_lease_find(s, o->owner));
+    lease->holdings += row == DSDN_NO_ROW;
     holding->paid_ms = f->time_ms;
     holding->bytes += bytes;
     lease->bytes += bytes;

@@ -1,11 +1,13 @@
 #include "services/coordinator/prober.h"
 
+#include "roles/authority/repair.h"
 #include "services/coordinator/coordinator.h"
+#include "services/coordinator/downtime_file.h"
 
 #include <errno.h>
 #include <sys/random.h>
 
-/* Repairs in flight into or out of one node: 32 small chunks, or two of the largest size. */
+/* Repairs in flight into or out of one node: 32 small chunks, or two of 64 MiB. */
 enum { HEALS_PER_NODE = 32, HEAL_BYTES = 4 << 20 };
 
 enum {
@@ -33,6 +35,7 @@ int prober_open(struct coordinator *c, struct dsdn_authority_options *authority,
     dsdn_sign_key_from_seed(&p->key, seed);
     p->liveness.probes_max = PROBES_AT_ONCE;
     p->enabled = true;
+    downtime_file_read(c);
     authority->liveness = &p->liveness;
     return DSDN_OK;
 }
@@ -42,7 +45,15 @@ void prober_close(struct prober *p)
     for (size_t i = 0; i < PROBES_AT_ONCE; i++)
         if (p->slots[i].running) dsdn_check_end(&p->slots[i].check);
     trials_close(p->trials);
+    progress_close(p->progress);
     dsdn_liveness_free(&p->liveness);
+}
+
+static bool is_overdrawn(const struct coordinator *c, const struct dsdn_node_health *h)
+{
+    const struct dsdn_state *s = host_state(&c->host);
+    uint32_t row = dsdn_node_find(s, h->id);
+    return row != DSDN_NO_ROW && dsdn_repair_overdrawn(s, h, dsdn_node_at(s, row));
 }
 
 /* The log is public (/events).  It does not say how a connection failed, or a registered address would be a
@@ -58,6 +69,8 @@ static void log_change(const struct coordinator *c, const struct probe_slot *slo
         dsdn_line(c->lines, DSDN_WARN, "repair", "node %s does not answer at its registered address", node);
     else if (dsdn_node_unreachable(before) && !dsdn_node_unreachable(after))
         dsdn_line(c->lines, DSDN_INFO, "repair", "node %s is reachable again", node);
+    if (after->passes && !before->passes && !after->active && is_overdrawn(c, after))
+        dsdn_line(c->lines, DSDN_WARN, "repair", "node %s was out for 72 hours in 30 days, so it stays out until its replicas are rebuilt", node);
     if (after->declined_ticks && !before->declined_ticks)
         dsdn_line(c->lines, DSDN_WARN, "repair", "node %s cannot store new chunks, and gets none: %s", node, dsdn_decline_text(after->decline));
     else if (before->declined_ticks && !after->declined_ticks)
@@ -167,4 +180,6 @@ void prober_turn(struct coordinator *c)
         if (slot->checking) poll_check(c, slot, now.ticks_ms);
     }
     trials_turn(p->trials, now.ticks_ms);
+    progress_turn(c);
+    downtime_file_turn(c);
 }

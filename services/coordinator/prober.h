@@ -4,6 +4,7 @@
 
 #include "roles/authority/authority.h"
 #include "roles/authority/liveness.h"
+#include "services/coordinator/progress.h"
 #include "services/coordinator/trials.h"
 #include "sinks/transfer/check.h"
 
@@ -26,6 +27,8 @@ struct prober {
         struct dsdn_check check;
     } slots[PROBES_AT_ONCE];
     struct trial trials[TRIALS_AT_ONCE];
+    struct progress_check progress[PROGRESS_CHECKS];
+    uint64_t downtime_written_ms;
     uint64_t isolated_passed, isolated_failed;
 };
 

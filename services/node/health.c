@@ -93,6 +93,9 @@ static void judge_row(struct health *h, const struct node_service *p)
         health_because(h, "NOT_ACTIVE", "wait", "this node is Quarantined until the coordinator sees that it takes chunks again");
     else if (unreachable(p, dsdn_node_at(s, row)))
         report_unreachable(h, p, dsdn_node_at(s, row));
+    else if (dsdn_repair_quarantined(dsdn_node_at(s, row)))
+        health_because(h, "NOT_ACTIVE", "keep it running; it is readmitted within minutes, or after leave_ms if it was out for 72 hours in 30 days",
+                       "this node is Quarantined");
     else if (status == DSDN_NODE_CLOSED)
         health_because(h, "NOT_ACTIVE", "`dsdn node retire NODE` shows whether it can be switched off",
                        "this node is Closed");

@@ -33,9 +33,11 @@ static bool healthy(const struct dsdn_node *n, const struct dsdn_node_view *v)
  * service for a while and has proved all that it can, but for no more than a period. */
 static bool recovering(const struct dsdn_node *n, const struct dsdn_state *s, const struct dsdn_row_pot *pot, uint64_t time_ms)
 {
+    enum { SETTLE_MS = 3600000 };
     const struct dsdn_row_node *node = dsdn_node_at(s, dsdn_node_find(s, pot->node));
+    int64_t settle_ms = DSDN_SETTING(s, leave_ms) < SETTLE_MS ? DSDN_SETTING(s, leave_ms) : SETTLE_MS;
     return pot->lost && time_ms < dsdn_time_after(pot->due_ms, DSDN_SETTING(s, collect_ms)) &&
-           (n->unproved || node->status != DSDN_NODE_ACTIVE || time_ms < dsdn_time_after(node->status_ms, DSDN_SETTING(s, leave_ms)));
+           (n->unproved || node->status != DSDN_NODE_ACTIVE || time_ms < dsdn_time_after(node->status_ms, settle_ms));
 }
 
 static bool scheduled(const struct dsdn_node *n, const struct dsdn_row_pot *pot, uint64_t time_ms)

@@ -312,7 +312,7 @@ static void paid_work_leaves_a_part_of_each_batch_to_repairs(void **unused)
         PUT(delete_request, .kind = {1}, .target = ID(id), .requested_ms = T(-60) + (id == 'A'));
     }
     file('G', 2, "K");
-    SAYS("sA sC fA fB fC xB xC hG", .events_max = 8, .sign = sign_unless_b);
+    SAYS("sA sC fA fB fC xB xC hG", .events_max = 9, .sign = sign_unless_b);
     rig_head()->feature_level = 1;
     rig_head()->version = DSDN_PROTOCOL(6, 0, 0);
     EDIT(node, 'O')->status = DSDN_NODE_PENDING;

@@ -282,6 +282,20 @@ static void a_trial_involves_the_other_holders_of_a_stripe_with_the_live_ones_fi
 
 /* ---- assignments ---- */
 
+static uint32_t departed_plan(uint64_t time_ms, uint32_t *chunks)
+{
+    uint32_t all[256], cnt = rig.s->tables[dsdn_TABLE_chunk].row_end;
+    for (uint32_t i = 0; i < cnt; i++) all[i] = i;
+    return dsdn_departed_plan(rig.s, time_ms, all, cnt, chunks);
+}
+
+static void count_allowance(struct dsdn_allowance *a)
+{
+    assert_true(dsdn_allowance_reserve(a, rig.s));
+    for (uint32_t i = 0; i < rig.s->tables[dsdn_TABLE_chunk].row_end; i++) dsdn_allowance_see(a, rig.s, i);
+    dsdn_allowance_begin(a, rig.s);
+}
+
 static void an_owner_books_no_more_than_the_allowance(void **unused)
 {
     static const struct {
@@ -295,12 +309,13 @@ static void an_owner_books_no_more_than_the_allowance(void **unused)
     (void)unused;
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
         uint32_t chunks = 0;
-        succeeds(dsdn_allowance_begin(&a, rig.s, &rig.error));
+        count_allowance(&a);
         a.free = cases[i].free * MIB;
-        a.lent = cases[i].lent * MIB;
-        a.owners[a.owner_cnt - 1].brought = cases[i].brought * MIB;
-        while (chunks < 5000 && dsdn_allowance_take(&a, rig.s, 0, 1, cases[i].again)) chunks++;
+        a.lent[DSDN_SMALL_CHUNKS] = cases[i].lent * MIB;
+        a.owners[0].brought = cases[i].brought * MIB;
+        while (chunks < 5000 && dsdn_allowance_take(&a, 0, 1, cases[i].again)) chunks++;
         assert_int_equal(chunks, cases[i].chunks);
+        dsdn_allowance_free(&a);
     }
 
     rig_node('O', 'o'); /* not on the ring */
@@ -311,16 +326,15 @@ static void an_owner_books_no_more_than_the_allowance(void **unused)
         rig_replica('C', node, DSDN_REPLICA_LIVE);
         rig_replica('D', node, DSDN_REPLICA_ASSIGNED);
     }
-    succeeds(dsdn_allowance_begin(&a, rig.s, &rig.error));
-    for (uint32_t chunk = 0; chunk < 2; chunk++) dsdn_allowance_see(&a, rig.s, chunk);
-    dsdn_allowance_seen(&a);
+    count_allowance(&a);
+    count_allowance(&a); /* a chunk counts once */
     assert_int_equal(a.nodes, NODE_CNT);
     assert_int_equal(a.free, (UINT64_C(300) << 30) - 5000 + 4000);
-    assert_int_equal(a.lent, 2 * MIB - 2000);
-    a.free = UINT64_MAX - 1;
-    dsdn_allowance_see(&a, rig.s, 1);
+    assert_int_equal(a.lent[DSDN_SMALL_CHUNKS], 2 * MIB - 2000);
+    a.unfilled = UINT64_MAX - 1;
+    dsdn_allowance_begin(&a, rig.s);
     assert_int_equal(a.free, UINT64_MAX);
-    free(a.owners);
+    dsdn_allowance_free(&a);
 }
 
 static void pieces_are_assigned_in_the_order_of_their_stripe(void **unused)
@@ -347,7 +361,6 @@ static void the_live_pieces_of_a_stripe_decide_about_a_lost_one(void **unused)
         assert_int_equal(dsdn_chunk_lost(rig.s, 1), live < 2);
         assert_int_equal(dsdn_piece_rebuild_bytes(rig.s, 1), live < 2 ? 0 : 4000);
         assert_int_equal(dsdn_piece_rebuild_bytes(rig.s, 2), 0);
-        assert_int_equal(dsdn_piece_urgent(rig.s, 1), live <= 3);
         assert_int_equal(dsdn_piece_blocked(rig.s, 1, NODE_CNT), live == NODE_CNT);
     }
     rig_node('O', 'o'); /* not on the ring */
@@ -361,16 +374,16 @@ static void a_lost_chunk_is_tried_for_ten_minutes_a_day_after_its_first_hour(voi
     uint64_t turn_ms = 0;
     (void)unused;
     for (uint64_t time_ms = T(0); time_ms < T(0) + 2 * DAY; time_ms += MINUTE) {
-        if (!dsdn_departed_plan(rig.s, time_ms, chunks)) continue;
+        if (!departed_plan(time_ms, chunks)) continue;
         minutes++;
         turn_ms = time_ms;
     }
     assert_int_equal(minutes, 20);
     rig_replica('C', 'K', DSDN_REPLICA_SUSPECT)->since_ms = turn_ms - HOUR;
-    assert_int_equal(dsdn_departed_plan(rig.s, turn_ms - 1, chunks), 0);
-    assert_int_equal(dsdn_departed_plan(rig.s, turn_ms, chunks), 1);
+    assert_int_equal(departed_plan(turn_ms - 1, chunks), 0);
+    assert_int_equal(departed_plan(turn_ms, chunks), 1);
     EDIT(chunk, 'C')->deleted = 1;
-    assert_int_equal(dsdn_departed_plan(rig.s, turn_ms, chunks), 0);
+    assert_int_equal(departed_plan(turn_ms, chunks), 0);
 }
 
 static void a_departed_node_is_tried_for_a_week_with_32_chunks_at_a_time(void **unused)
@@ -387,14 +400,14 @@ static void a_departed_node_is_tried_for_a_week_with_32_chunks_at_a_time(void **
     rig_head()->version = DSDN_PROTOCOL(2, 0, 0);
     memset(rig_head()->batch_hash, 0, 32);
     rig_head()->batch_hash[0] = 20;
-    assert_int_equal(dsdn_departed_plan(rig.s, T(0), chunks), 32);
+    assert_int_equal(departed_plan(T(0), chunks), 32);
     assert_true(chunks[0] == 20 && chunks[31] == 11);
     rig_replica(19, 'K', DSDN_REPLICA_ASSIGNED);
     rig_replica(20, 'K', DSDN_REPLICA_LIVE);
-    assert_int_equal(dsdn_departed_plan(rig.s, T(0), chunks), 31);
+    assert_int_equal(departed_plan(T(0), chunks), 31);
     assert_int_equal(chunks[0], 21);
     EDIT(node, 'N')->status_ms--;
-    assert_int_equal(dsdn_departed_plan(rig.s, T(0), chunks), 0);
+    assert_int_equal(departed_plan(T(0), chunks), 0);
 }
 
 static void a_workload_is_ended_when_its_time_contract_or_node_is_gone(void **unused)
@@ -622,7 +635,6 @@ static void a_piece_avoids_only_the_new_nodes_of_its_own_stripe(void **unused)
         dsdn_pieces_replan(&p, rig.s, T(0), 2, &plan);
         assert_int_equal(plan.node[0] != first.node[0], i == 0);
     }
-    assert_false(dsdn_piece_urgent(rig.s, 0));
 }
 
 static void chunks_with_another_source_are_not_sought_at_former_holders(void **unused)
@@ -634,18 +646,18 @@ static void chunks_with_another_source_are_not_sought_at_former_holders(void **u
     rig_replica('b', 'L', DSDN_REPLICA_LIVE);
     EDIT(chunk, 'C')->content[0] = 0;
     for (uint64_t time_ms = T(0); time_ms < T(0) + DAY; time_ms += 10 * MINUTE)
-        assert_int_equal(dsdn_departed_plan(rig.s, time_ms, chunks), 0);
+        assert_int_equal(departed_plan(time_ms, chunks), 0);
     EDIT(node, 'N')->status = DSDN_NODE_CLOSED;
     EDIT(node, 'N')->status_ms = T(0);
     rig_head()->version = DSDN_PROTOCOL(2, 0, 0);
-    assert_int_equal(dsdn_departed_plan(rig.s, T(0), chunks), 3);
+    assert_int_equal(departed_plan(T(0), chunks), 3);
     rig_replica('C', 'K', DSDN_REPLICA_SUSPECT);
-    assert_int_equal(dsdn_departed_plan(rig.s, T(0), chunks), 4);
+    assert_int_equal(departed_plan(T(0), chunks), 4);
     for (uint8_t id = 1; id <= 33; id++) {
         stored_chunk(id, 'F', id);
         rig_replica(id, 'K', DSDN_REPLICA_ASSIGNED);
     }
-    assert_int_equal(dsdn_departed_plan(rig.s, T(0), chunks), 0);
+    assert_int_equal(departed_plan(T(0), chunks), 0);
 }
 
 static void the_search_for_crowded_replicas_examines_256_chunks(void **unused)
