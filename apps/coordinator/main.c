@@ -228,7 +228,7 @@ int main(int argc, char **argv)
         .da_timeout_ms = 30000,
         .host = "127.0.0.1",
         .port = 45831,
-        .network = {.protocol = DSDN_PROTOCOL(6, 0, 0), .level = GENESIS_LEVEL_DEFAULT},
+        .network = {.protocol = PROFILE_PROTOCOL_NEWEST, .level = GENESIS_LEVEL_DEFAULT},
         .sample.per_bundle = 50,
         .url = "http://127.0.0.1:45831",
         .capacity_gb = 100,

@@ -134,6 +134,15 @@ static bool read_parameter(void *self, const char *t)
     return parameters_add(&network_of(self)->parameters, t);
 }
 
+static bool read_token_usd(void *self, const char *t)
+{
+    enum { NANO_PER_UNIT = 10 }; /* cli_tokens reads eight decimals */
+    uint64_t units, most = (uint64_t)dsdn_parameters[DSDN_PARAMETER_price_emergency].most / NANO_PER_UNIT;
+    if (!cli_tokens(t, &units) || !units || units > most) return false;
+    network_of(self)->parameters.token_nano_usd = (int64_t)units * NANO_PER_UNIT;
+    return true;
+}
+
 static bool read_stake(void *self, const char *t)
 {
     return cli_tokens(t, &network_of(self)->stake);
@@ -280,6 +289,7 @@ static const struct cli_option options[] = {
      "0: files only; 1: also accounts and stake; 2: also paid storage and computing (0; with --profile, 2)", NULL},
     {"profile", 0, CLI_TEXT, "NAME", AT(network.profile), 0, 0, INIT, NULL, PROFILE_NAMES,
      "the network's economic parameters and token pools; `profile` lists the names (none)", NULL},
+    {"token-usd", 0, CLI_READ, "USD", 0, 0, 0, INIT, NULL, NULL, "the token price that a public profile's prices assume (0.05)", read_token_usd},
     {"draft", 0, CLI_FLAG, NULL, AT(network.draft), 0, 0, INIT, NULL, NULL, "write the draft of a genesis ceremony instead", NULL},
     {"no-recovery", 0, CLI_FLAG, NULL, AT(network.no_recovery), 0, 0, INIT | GENESIS, NULL, NULL,
      "accept that one lost key can end the network: add and require no quorum set, further founders or rotation", NULL},

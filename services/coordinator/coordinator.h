@@ -66,6 +66,7 @@ struct coordinator {
     uint64_t saw_height; /* the highest height that was read since the start */
     uint64_t origin_lag; /* origin_lag_max in the state before the next height */
     uint8_t receipt_signature[64]; /* of the receipt that was signed last */
+    bool advised;                  /* tuning.h */
     bool finished;                 /* options->once: everything is in the log */
 };
 

@@ -283,6 +283,8 @@ static int check_profile(const struct genesis_options *o, const struct profile *
     const char *wrong = NULL;
     if (o->faucet && !(profile && profile->faucet))
         wrong = "--faucet needs --profile testnet or devnet; on another network, fund a faucet with --account";
+    else if (o->parameters.token_nano_usd && !parameters_follow_tariff(profile, o->protocol))
+        wrong = "--token-usd needs a --profile other than devnet, and protocol version 6.0.0 or later";
     else if (!profile)
         wrong = o->draft ? "--draft needs --profile" : NULL;
     else if (o->protocol < PROFILE_PROTOCOL)

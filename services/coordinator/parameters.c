@@ -1,6 +1,7 @@
 #include "services/coordinator/parameters.h"
 
 #include "log/base.h"
+#include "roles/economy/tariff.h"
 #include "roles/gas/queries.h"
 
 #include <errno.h>
@@ -21,8 +22,21 @@ bool parameters_add(struct parameters *p, const char *text)
     return true;
 }
 
-/* The protocol's default of an hour would start the repair of a dead node 68 minutes after its death. */
-enum { LEAVE_MS = 1200000 };
+#define DAY_MS INT64_C(86400000)
+
+/* Before protocol 6.0.0 a network may have coordinators that do not repair endangered chunks early, so leave_ms is not a day. */
+enum { EAGER_LEAVE_MS = 1200000 };
+
+enum { TOKEN_NANO_USD = 50000000, ROW_PRICE = 1000000 /* 0.01 tokens */, SUBSIDY_CAP_BPS = 2800 };
+
+/* With the prices that follow the tariff.  The tariff raises rent by at most a fifth in each rent_grace_ms. */
+static const struct profile_setting public_settings[] = {
+    {DSDN_PARAMETER_attest_every, 4000},
+    {DSDN_PARAMETER_rent_grace_ms, 30 * DAY_MS},
+    {DSDN_PARAMETER_row_deposit, ROW_PRICE},
+    {DSDN_PARAMETER_row_fee, ROW_PRICE},
+    {DSDN_PARAMETER_validator_absence_ms, 14 * DAY_MS},
+};
 
 /* A tenth of the stake draws three of the default four seats about once in ten weeks (docs/explanation/committees.md). */
 enum { PUBLIC_SEATS = 13 };
@@ -39,13 +53,50 @@ static int64_t recommended(const struct dsdn_parameter_desc *rule, uint64_t prot
     if (rule == &dsdn_parameters[DSDN_PARAMETER_committee_seats] && protocol >= DSDN_PROTOCOL(3, 0, 0)) return PUBLIC_SEATS;
     bool disputes = rule == &dsdn_parameters[DSDN_PARAMETER_challenge_ms] || rule == &dsdn_parameters[DSDN_PARAMETER_turn_ms];
     if (disputes && protocol >= DSDN_PROTOCOL(3, 0, 0)) return PUBLIC_CHALLENGE_MS;
-    return strcmp(rule->name, "leave_ms") == 0 ? LEAVE_MS : rule->value;
+    if (rule == &dsdn_parameters[DSDN_PARAMETER_leave_ms]) return protocol >= DSDN_PROTOCOL(6, 0, 0) ? DAY_MS : EAGER_LEAVE_MS;
+    if (rule == &dsdn_parameters[DSDN_PARAMETER_subsidy_cap_bps] && protocol >= rule->since) return SUBSIDY_CAP_BPS;
+    return rule->value;
+}
+
+bool parameters_follow_tariff(const struct profile *profile, uint64_t protocol)
+{
+    return profile_is_public(profile) && protocol >= DSDN_PROTOCOL(6, 0, 0);
+}
+
+static void override(const struct parameters *p, int64_t values[DSDN_PARAMETER_CNT])
+{
+    for (uint32_t i = 0; i < DSDN_PARAMETER_CNT; i++)
+        if (p->chosen[i]) values[i] = p->value[i];
+}
+
+static void follow_tariff(const struct parameters *p, int64_t values[DSDN_PARAMETER_CNT])
+{
+    struct dsdn_tariff_target targets[DSDN_TARIFF_PRICES];
+    int64_t *token = &values[DSDN_PARAMETER_price_emergency];
+    for (size_t i = 0; i < sizeof public_settings / sizeof *public_settings; i++)
+        values[public_settings[i].parameter] = public_settings[i].value;
+    override(p, values); /* the tariff itself may be chosen */
+    if (p->token_nano_usd) *token = p->token_nano_usd;
+    if (!*token) *token = TOKEN_NANO_USD;
+    if (!dsdn_tariff_targets(NULL, values, targets)) return;
+    for (size_t i = 0; i < DSDN_TARIFF_PRICES; i++) values[targets[i].fixed] = (int64_t)targets[i].price;
+}
+
+static void resolve(const struct parameters *p, const struct profile *profile, uint64_t protocol, bool devnet,
+                    int64_t values[DSDN_PARAMETER_CNT])
+{
+    for (uint32_t i = 0; i < DSDN_PARAMETER_CNT; i++)
+        if (!profile_setting(profile, i, &values[i])) values[i] = recommended(&dsdn_parameters[i], protocol, devnet);
+    if (parameters_follow_tariff(profile, protocol)) follow_tariff(p, values);
+    override(p, values);
 }
 
 int64_t parameters_initial(uint32_t index, const struct profile *profile, uint64_t protocol, bool devnet)
 {
-    int64_t value;
-    return profile_setting(profile, index, &value) ? value : recommended(&dsdn_parameters[index], protocol, devnet);
+    const struct parameters none = {.token_nano_usd = 0};
+    int64_t values[DSDN_PARAMETER_CNT];
+    resolve(&none, profile, protocol, devnet, values);
+    return values[index];
 }
 
 /* They stand in the order of their names there, as in the table. */
@@ -53,9 +104,11 @@ struct dsdn_list parameters_list(struct parameters *p, const struct profile *pro
 {
     uint8_t *at = p->bytes;
     uint32_t cnt = 0;
+    int64_t values[DSDN_PARAMETER_CNT];
+    resolve(p, profile, protocol, devnet, values);
     for (uint32_t i = 0; i < DSDN_PARAMETER_CNT; i++) {
         const struct dsdn_parameter_desc *rule = &dsdn_parameters[i];
-        int64_t value = p->chosen[i] ? p->value[i] : parameters_initial(i, profile, protocol, devnet);
+        int64_t value = values[i];
         if (value == rule->value || (rule->since > protocol && !p->chosen[i])) continue;
         size_t len = strlen(rule->name);
         *at++ = (uint8_t)len;

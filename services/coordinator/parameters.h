@@ -9,11 +9,15 @@
 struct parameters {
     bool chosen[DSDN_PARAMETER_CNT];
     int64_t value[DSDN_PARAMETER_CNT];
+    int64_t token_nano_usd;                 /* for the prices of a public profile; 0: $0.05 */
     uint8_t bytes[DSDN_PARAMETER_CNT * 64]; /* of the list */
 };
 
 /* parameters_add reads NAME=VALUE; false: there is none of this name, or it may not have this value. */
 bool parameters_add(struct parameters *p, const char *text);
+
+/* Whether the fixed prices of such a network start at the targets of its USD tariff. */
+bool parameters_follow_tariff(const struct profile *profile, uint64_t protocol);
 
 /* parameters_initial is the value of a parameter that the command line does not set; profile may be NULL. */
 int64_t parameters_initial(uint32_t index, const struct profile *profile, uint64_t protocol, bool devnet);

@@ -4,6 +4,7 @@
 #include "services/coordinator/ledger.h"
 #include "services/coordinator/outlook.h"
 #include "services/coordinator/receipts.h"
+#include "services/coordinator/tuning.h"
 #include "views/catalogue_load.h"
 
 #include <stdlib.h>
@@ -114,6 +115,7 @@ static int on_tick(void *self, struct dsdn_error *error)
     prober_turn(c);
     if (!rc) rc = publish_turn(c, error);
     days_turn(c);
+    tuning_turn(c);
     outlook_turn(c);
     return rc || !c->api ? rc : trail_turn(c->api->trail, error);
 }

@@ -70,6 +70,7 @@ static const struct limit limits[] = {
     AT_MOST(slash_liveness_bps, 1000, "one outage costs an honest node much of its stake"),
     AT_MOST(slash_first_bps, 1000, "one outage costs an honest validator much of its stake"),
     AT_MOST(slash_cooldown_ms, 30 * DAY, "one outage takes a node and its replicas out of service for that long"),
+    OFF_OR_AT_LEAST(validator_absence_ms, 7 * DAY, "a minority takes over while the other validators are cut off for a few days"),
     AT_LEAST(unbonding_ms, DAY, "an offender is paid out before the evidence arrives"),
 
     /* Data and pay */
@@ -82,6 +83,7 @@ static const struct limit limits[] = {
     AT_LEAST(price_notice, DAY_HEIGHTS, "rent can rise, and prepaid files expire, before their owners notice"),
     AT_LEAST(claim_ms, DAY, "rewards lapse before nodes can claim them"),
     COVERS(claim_ms, 1, collect_ms, "rent lapses before a node may collect it"),
+    AT_MOST(subsidy_cap_bps, 4000, "a node gains more subsidy by storing its own junk than the rent costs it"),
     AT_LEAST(day_ms, DAY, "issuance, burn and the tariff run faster than the calendar"),
     COVERS(price_stale_ms, 1, duty_ms, "the token price goes stale between reports, and a live tariff refuses uploads"),
 
@@ -161,11 +163,21 @@ static bool lacks_price(const struct configuration *c)
            !c->values[PARAM(price_emergency)];
 }
 
+static bool lacks_subsidy_cap(const struct configuration *c)
+{
+    return c->protocol >= dsdn_parameters[PARAM(subsidy_cap_bps)].since && c->values[PARAM(subsidy_pool)] &&
+           !c->values[PARAM(subsidy_cap_bps)];
+}
+
 int limits_check(const struct configuration *before, const struct configuration *after,
                  struct dsdn_error *error)
 {
     for (const struct limit *l = limits; l < limits_end; l++)
         if (excess(l, after) > excess(l, before)) return refuse(l, before, after, error);
+    if (lacks_subsidy_cap(after) && (!before || before->values[PARAM(subsidy_cap_bps)]))
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "subsidy_cap_bps 0 is unsafe with a subsidy_pool: a node gains subsidy by storing its "
+                         "own junk. A safe value is 1 to 4000");
     if (!lacks_price(after) || lacks_price(before)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE,
                      "tariff_mode 2 is unsafe with duty_ms 0 and price_emergency 0: without a token price "

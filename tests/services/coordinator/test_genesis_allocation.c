@@ -403,7 +403,8 @@ static void a_profile_is_printed_with_all_that_its_genesis_declares(void **state
     summary_has("{\"name\":\"team\",\"units\":\"20000000000000000\",\"vest_s\":\"126144000\"}");
     summary_has("\"stake\":\"5500000000000\",\"faucet\":false,");
     summary_has("\"miner_bps\":\"3000\"");
-    summary_has("\"leave_ms\":\"1200000\"");
+    summary_has("\"leave_ms\":\"86400000\"");
+    summary_has("\"storage_price\":\"66666666\"");
     assert_null(strstr(summary, "\"burn_phase\""));
     accepted(summarized(profile_write(NULL, &t, &why), &t));
     for (size_t i = 0; i < COUNT(profile_names); i++) summary_has(profile(profile_names[i])->summary);

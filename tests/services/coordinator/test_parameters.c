@@ -6,6 +6,7 @@
 #define LATEST DSDN_PROTOCOL(5, 0, 0)
 
 static struct parameters p;
+static const struct profile *profile;
 
 static bool add(const char *name, int64_t value)
 {
@@ -17,7 +18,7 @@ static bool add(const char *name, int64_t value)
 /* -1: the genesis does not list it. */
 static int64_t listed(const char *name, uint64_t protocol, bool devnet)
 {
-    struct dsdn_list list = parameters_list(&p, NULL, protocol, devnet);
+    struct dsdn_list list = parameters_list(&p, profile, protocol, devnet);
     const uint8_t *at = list.items;
     for (uint32_t i = 0; i < list.count; i++, at += 1 + *at + 8)
         if (*at == strlen(name) && memcmp(at + 1, name, *at) == 0) return (int64_t)dsdn_load64(at + 1 + *at);
@@ -69,9 +70,32 @@ static void a_choice_overrides_the_recommendation(void **state)
     assert_true(listed("publisher_reward_bps", LATEST, false) > 0);
 }
 
+static void public_profiles_start_at_the_tariff(void **state)
+{
+    const uint64_t v6 = DSDN_PROTOCOL(6, 0, 0);
+    (void)state;
+    memset(&p, 0, sizeof p);
+    assert_int_equal(listed("leave_ms", v6, false), 86400000);
+    assert_int_equal(listed("storage_price", v6, false), -1);
+    assert_int_equal(profile_find("devnet", &profile, NULL), 0);
+    assert_int_equal(listed("network_price", v6, true), -1);
+    assert_int_equal(profile_find("mainnet", &profile, NULL), 0);
+    assert_int_equal(listed("storage_price", DSDN_PROTOCOL(5, 0, 0), false), -1);
+    assert_int_equal(listed("storage_price", v6, false), 66666666);
+    assert_int_equal(listed("network_price", v6, false), 20000000);
+    assert_int_equal(listed("row_deposit", v6, false), 1000000);
+    assert_int_equal(listed("subsidy_cap_bps", v6, false), 2800);
+    p.token_nano_usd = 100000000;
+    assert_true(add("usd_network", 30000000) && add("cycle_price", 7));
+    assert_int_equal(listed("price_emergency", v6, false), 100000000);
+    assert_int_equal(listed("storage_price", v6, false), 33333333);
+    assert_int_equal(listed("network_price", v6, false), 30000000);
+    assert_int_equal(listed("cycle_price", v6, false), 7);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_value_is_a_whole_number), cmocka_unit_test(every_parameter_has_its_range),
-                                       cmocka_unit_test(a_choice_overrides_the_recommendation)};
+                                       cmocka_unit_test(a_choice_overrides_the_recommendation), cmocka_unit_test(public_profiles_start_at_the_tariff)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
