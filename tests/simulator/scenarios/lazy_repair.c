@@ -3,7 +3,6 @@
 
 #include "log/batch.h"
 #include "roles/reducers.h"
-#include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 
 static struct test_file file;
@@ -53,7 +52,15 @@ static void start_with_file(uint64_t seed, struct network_plan plan, uint64_t si
     network_start();
     USER_DOES(network.users[0], action_put, &file);
     SIM_AWAIT(chunk()->live_cnt == copies, 5 * MINUTE);
-    sim_set_idle(15 * SECOND);
+}
+
+/* The coordinator acts only on recent probes, so it needs its usual ticks for a quarantine or a release. */
+static void pass_quietly(uint64_t ms)
+{
+    sim_run(10 * MINUTE);
+    sim_set_idle(5 * MINUTE);
+    sim_run(ms - 10 * MINUTE);
+    sim_set_idle(SECOND);
 }
 
 static void restart_coordinator(void)
@@ -79,7 +86,7 @@ SCENARIO(lazy_night, 1)
     event_bytes = 0;
     celestia.on_post = count_bytes;
     machine_lose_power(d->machine);
-    sim_run(8 * HOUR);
+    pass_quietly(8 * HOUR);
     SIM_CHECK(!is_active(d) && !chunk()->suspects_cnt, "the node should be out, and keep its replica");
     daemon_start(d);
     SIM_AWAIT(is_active(d), 10 * MINUTE);
@@ -95,7 +102,6 @@ SCENARIO(lazy_endangered, 2)
 {
     start_with_file(seed, (struct network_plan){.nodes = 6, .committee = seed % 2 ? 0 : 4, .parameters = "proof_rest_ms=600000"}, 5000, 3);
     struct daemon *last = holder(2);
-    if (network.plan.committee) sim_set_idle(SECOND);
     machine_lose_power(holder(0)->machine);
     machine_lose_power(holder(1)->machine);
     sim_run(30 * MINUTE);
@@ -112,7 +118,7 @@ SCENARIO(lazy_minutes_a_day, 1)
     struct daemon *d = holder(0);
     for (int day = 1; day <= 4; day++) {
         machine_lose_power(d->machine);
-        sim_run(19 * HOUR);
+        pass_quietly(19 * HOUR);
         restart_coordinator();
         daemon_start(d);
         sim_run(10 * MINUTE);
@@ -120,30 +126,36 @@ SCENARIO(lazy_minutes_a_day, 1)
     }
     SIM_CHECK(machine_logged(network.coordinator->machine, "72 hours in 30 days"),
               "the coordinator does not say why");
-    sim_run(4 * HOUR);
+    pass_quietly(4 * HOUR);
     SIM_CHECK(!is_active(d), "it was readmitted before leave_end");
     SIM_AWAIT(is_active(d), 2 * HOUR);
     network_end();
 }
 
-/* The planned node passes its probes, but cannot reach the source. */
+static uint32_t leaves_left;
+
+static void ration_leaves(const struct machine *to, struct outgoing *response)
+{
+    if (to == network.coordinator->machine || response->body.len < DSDN_LEAF_BYTES) return;
+    response->withheld = !leaves_left;
+    if (leaves_left) leaves_left--;
+}
+
+/* Both nodes pass their probes, but leaves get through only once, after three minutes. */
 SCENARIO(lazy_stalled_transfer, 1)
 {
-    struct dsdn_placement plan;
-    start_with_file(seed, (struct network_plan){.nodes = 5, .parameters = "leave_ms=300000"}, 65 << 20, 2);
+    start_with_file(seed, (struct network_plan){.nodes = 4, .parameters = "leave_ms=300000"}, 65 << 20, 2);
     SIM_CHECK(chunk()->size > DSDN_CHUNK_MAX, "the chunk is small");
-    SIM_CHECK(dsdn_placement_plan(state(), dsdn_head(state())->time_ms, chunk_row(), 3, &plan) == 3,
-              "too few nodes are free");
-    struct daemon *source = holder(1);
-    for (uint32_t i = 0; i < plan.cnt; i++)
-        machine_cut(daemon_of(plan.node[i])->machine, source->machine, true);
+    leaves_left = 0;
+    holder(1)->machine->on_response = ration_leaves;
     machine_lose_power(holder(0)->machine);
     SIM_AWAIT(chunk()->suspects_cnt && chunk()->holders_cnt == 2, 20 * MINUTE);
-    sim_run(9 * MINUTE);
-    SIM_CHECK(!chunk()->place, "the assignment ended early");
-    SIM_AWAIT(chunk()->place, 5 * MINUTE); /* it would expire after 20 minutes */
-    for (uint32_t i = 0; i < plan.cnt; i++)
-        machine_cut(daemon_of(plan.node[i])->machine, source->machine, false);
+    sim_run(3 * MINUTE);
+    leaves_left = 20;
+    sim_run(9 * MINUTE + 30 * SECOND);
+    SIM_CHECK(!chunk()->place, "the assignment ended although it made progress");
+    SIM_AWAIT(chunk()->place, 6 * MINUTE); /* it would expire after 20 minutes */
+    leaves_left = UINT32_MAX;
     SIM_AWAIT(chunk()->live_cnt == 2, 10 * MINUTE);
     network_end();
 }
@@ -152,8 +164,7 @@ SCENARIO(lazy_erasure, 1)
 {
     start_with_file(seed, (struct network_plan){.nodes = 1, .profile = "mainnet"}, 5000, 1);
     USER_DOES(network.users[0], action_delete, &file);
-    sim_set_idle(MINUTE);
-    sim_run(7 * DAY - HOUR);
+    pass_quietly(7 * DAY - HOUR);
     SIM_CHECK(object_row() != DSDN_NO_ROW, "the row was erased early");
     restart_coordinator();
     SIM_AWAIT(object_row() == DSDN_NO_ROW, 2 * HOUR);
