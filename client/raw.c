@@ -198,6 +198,7 @@ int client_raw_fetch(struct dsdn *a, const uint8_t chunk[32], const char *what, 
         if (dsdn_replica_at(s, dsdn_query_replica(s, row, holders[i]))->state == DSDN_REPLICA_LIVE) memcpy(nodes[live++], dsdn_node_at(s, holders[i])->id, 32);
     if (!live) return dsdn_fail(error, DSDN_E_NOT_FOUND, "%s is no longer stored", what);
     const struct dsdn_row_chunk *c = dsdn_chunk_at(s, row);
+    if (c->size > DSDN_CHUNK_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "%s has %u bytes; at most 64 MiB are possible", what, c->size);
     return client_raw_transfer(a, &(struct dsdn_fetch){.chunk = chunk, .leaf_root = c->leaf_root, .size = c->size, .nodes = *nodes, .node_cnt = live}, what,
                                bytes, error);
 }

@@ -14,6 +14,7 @@ enum {
     DOUBLINGS =
         4, /* of that time, so that a sequencer cannot outwait forced inclusion by publishing rarely */
     TASK_GAS = 34000, /* at most, of the event of one task */
+    SECTION_GAS = 16 * 32 * DSDN_SECTION_PATH, /* more for the proof of a large chunk */
     FREE_STEPS = 32,  /* of 16 KiB that can be saved up for free direct bundles (docs/rules/README.md) */
     STEP_EVENTS = 8   /* that fit into one step */
 };
@@ -104,7 +105,8 @@ static uint64_t under_way(const struct dsdn_node *n)
  * until it could be rejected, with all that is under way, and still leave a quarter of the allowance for the rest. */
 bool node_has_spare_gas(const struct dsdn_node *n, const struct dsdn_state *s)
 {
-    uint64_t reserve = dsdn_gas_price(s) ? dsdn_whole(DSDN_SETTING(s, duty_gas)) / 4 + TASK_GAS * (under_way(n) + 1) : 0;
+    uint64_t task_gas = TASK_GAS + (dsdn_size_is_large(dsdn_chunk_limit(s)) ? SECTION_GAS : 0);
+    uint64_t reserve = dsdn_gas_price(s) ? dsdn_whole(DSDN_SETTING(s, duty_gas)) / 4 + task_gas * (under_way(n) + 1) : 0;
     return !reserve || dsdn_gas_left(s, n->options.key->public_key) >= reserve;
 }
 

@@ -20,7 +20,7 @@
  * before it fails with NOT_FOUND.
  *
  * Pieces.  A fetch with `stripe` reads the piece from its holders if it can, and otherwise decodes the range
- * from k other pieces, 2 MiB at a time.  Their leaves are checked as usual.  The result is checked against
+ * from k other pieces, a few MiB at a time.  Their leaves are checked as usual.  The result is checked against
  * the piece's own root only if the whole piece was decoded or a holder gave the leaf hashes.  LEAVES may then
  * come late or not at all.
  *

@@ -11,6 +11,7 @@
 
 enum {
     WINDOW = 8,       /* leaves */
+    LARGE_WINDOW = 32, /* of a large piece, beside which few others are decoded */
     ATTEMPTS = 2,     /* for each piece; only the last one waits long for a silent node */
     PROBE_MS = 10000, /* between greetings to a node that is being avoided */
     SHORT = 65536,    /* bytes of a response that any line delivers about as fast as a greeting */
@@ -40,7 +41,7 @@ struct piece_fetch {
     struct dsdn_erasure decoder;
     uint8_t input[DSDN_STRIPE_MAX]; /* by row: its input of the decoder */
     uint32_t first;                 /* leaf at which the window begins */
-    uint8_t added[WINDOW];          /* inputs, for each leaf of the window */
+    uint8_t added[LARGE_WINDOW];          /* inputs, for each leaf of the window */
     uint8_t *window;
     uint8_t hashes[][32]; /* of the sections of the range */
 };
@@ -167,8 +168,8 @@ static uint32_t first_missing(const struct piece_fetch *f)
 /* A window ends before a leaf that one of its inputs is known to lack. */
 static uint32_t window_leaves(const struct piece_fetch *f, const uint8_t *rows)
 {
-    uint32_t cnt = 1;
-    for (; cnt < WINDOW && f->first + cnt < dsdn_leaves(f->end); cnt++)
+    uint32_t cnt = 1, most = dsdn_size_is_large(f->size) ? LARGE_WINDOW : WINDOW;
+    for (; cnt < most && f->first + cnt < dsdn_leaves(f->end); cnt++)
         for (uint32_t i = 0; i < f->stripe.k; i++)
             if (is_hole(f, rows[i], f->first + cnt)) return cnt;
     return cnt;

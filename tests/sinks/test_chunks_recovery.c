@@ -321,11 +321,11 @@ static void a_rebuild_takes_only_files_that_can_be_chunks(void **state)
     for (int i = 0; i < 2; i++) {
         assert_int_equal(mkdir(sub(&w.dir, days[i]).text, 0700), 0);
         write_zeros(numbered(days[i], 1, "0"), 1);
-        write_zeros(numbered("objects/00", 300 + i, "0"), (off_t)DSDN_CHUNK_MAX + i);
+        write_zeros(numbered("objects/00", 300 + i, "0"), (off_t)DSDN_CHUNK_LARGE_MAX + i);
     }
     for (int i = 0; i <= 257; i++) write_zeros(numbered("objects/00", i, "0"), i > 0);
     rebuild();
-    assert_true(usage().stored_cnt == 258 && usage().stored_bytes == 257 + DSDN_CHUNK_MAX &&
+    assert_true(usage().stored_cnt == 258 && usage().stored_bytes == 257 + DSDN_CHUNK_LARGE_MAX &&
                 !usage().trash_cnt);
 }
 

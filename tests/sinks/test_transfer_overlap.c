@@ -226,7 +226,7 @@ static void a_server_names_its_pause_and_needs_leaf_hashes(void **state)
 {
     (void)state;
     const struct dsdn_transfer_store store = {.self = w.nodes, .have = store_have, .leaves = without_hashes};
-    struct dsdn_job job = {.store = &store, .ask = {.kind = DSDN_ASK_LEAVES, .chunk = genesis}};
+    struct dsdn_job job = {.store = &store, .ask = {.kind = DSDN_ASK_LEAVES, .chunk = genesis, .random = genesis}};
     begin(100);
     struct dsdn_serve *serve = dsdn_serve_new(
         &(struct dsdn_serve_options){.genesis = genesis, .key = &w.key, .seed = genesis, .busy_ms = 7});
