@@ -217,8 +217,11 @@ void mock_proof(struct mock *m, uint32_t replica, struct dsdn_text *t)
     struct dsdn_possession due = dsdn_possession_due(k, r);
     uint8_t path[DSDN_TREE_PATH][32];
     uint32_t cnt, len = 0, blocks = DSDN_LEAF_BYTES / DSDN_TREE_BLOCK;
-    make_bytes(m, dsdn_object_at(s, k->object)->root, k->size);
-    if (due.bytes) {
+    bool foreign = k->size > DSDN_CHUNK_MAX; /* the mock declares no such chunk, so no proof of its bytes can be right */
+    if (!foreign) make_bytes(m, dsdn_object_at(s, k->object)->root, k->size);
+    if (foreign) {
+        cnt = 0;
+    } else if (due.bytes) {
         uint32_t leaf = due.leaf / blocks, begins = due.leaf * DSDN_TREE_BLOCK;
         uint32_t leaf_len = leaf + 1 < m->bytes.leaves ? DSDN_LEAF_BYTES : k->size - leaf * DSDN_LEAF_BYTES;
         len = k->size - begins < DSDN_TREE_BLOCK ? k->size - begins : DSDN_TREE_BLOCK;
