@@ -14,7 +14,9 @@ struct check {
     struct dsdn_reducer_fault *fault;
     uint32_t first;                           /* the current step's first entry in old_values */
     uint32_t declared[DSDN_STATE_TABLES_MAX]; /* rows that the current step may insert */
-    bool migrates, after_event, no_memory;
+    uint32_t
+        shared[DSDN_STATE_TABLES_MAX]; /* what is left of the rows that fees->rows reserved for any step */
+    bool migrates, no_memory;
 };
 
 bool dsdn_state_differs(const struct dsdn_state *s, const struct dsdn_old_value *old)
@@ -52,7 +54,10 @@ static void check_inserts(struct check *c, const char *kind, const char *name, c
         uint32_t needed = 0;
         for (uint32_t i = c->first; i < s->old_cnt; i++)
             needed += s->old_values[i].table == t && needs_room(c, &s->old_values[i]);
-        if (needed > c->declared[t])
+        if (needed <= c->declared[t]) continue;
+        if (needed - c->declared[t] <= c->shared[t])
+            c->shared[t] -= needed - c->declared[t];
+        else
             snprintf(c->fault->message, sizeof c->fault->message,
                      "%s %s inserts %u row%s into table %s, but reserves %u; correct its %s", kind, name,
                      needed, needed == 1 ? "" : "s", s->tables[t].desc->name, c->declared[t], declaration);
@@ -76,41 +81,18 @@ static void check_unchanged(struct check *c, const char *name, dsdn_outcome outc
     }
 }
 
-/* Fees reserve rows for paying the sequencer, even in an empty batch.  A step that writes all those tables is taken to do that. */
-static void declare_fee_tables(struct check *c)
-{
-    const struct dsdn_state *s = &c->e->state;
-    uint32_t rows[DSDN_STATE_TABLES_MAX] = {0};
-    bool written[DSDN_STATE_TABLES_MAX] = {0};
-    if (!c->e->catalogue->fees || dsdn_head(s)->version < DSDN_PROTOCOL(3, 0, 0)) return;
-    c->e->catalogue->fees->rows(s, 0, 0, rows);
-    for (uint32_t i = c->first; i < s->old_cnt; i++) written[s->old_values[i].table] = true;
-    for (uint32_t t = 0; t < s->table_cnt; t++)
-        if (rows[t] && !written[t]) return;
-    for (uint32_t t = 0; t < s->table_cnt; t++) c->declared[t] += rows[t];
-}
-
 static void check_event(struct check *c, const struct dsdn_step *step)
 {
     struct dsdn_op op = c->p->ops[step->number];
     const char *name = c->e->catalogue->events->events[op.event].name;
-    declare_fee_tables(c);
     if (step->outcome) check_unchanged(c, name, step->outcome);
     if (c->e->catalogue->reducers[op.event].prepare(&op, &c->e->state.hash_key, c->declared))
         check_inserts(c, "event", name, "INSERTS lines");
     if (c->fault->message[0]) c->fault->op = step->number;
 }
 
-static void declare_fees(struct check *c)
-{
-    const struct dsdn_fees *fees = c->e->catalogue->fees;
-    if (fees) fees->rows(&c->e->state, c->p->bundle_cnt, c->p->op_cnt, c->declared);
-}
-
 static void check_deadline(struct check *c, uint32_t kind)
 {
-    declare_fee_tables(c);
-    if (c->after_event) declare_fees(c); /* the last direct bundle was accounted for within this step */
     for (const struct dsdn_deadline_kind *k = c->e->catalogue->deadlines; k && k->name; k++) {
         if (k->kind != kind) continue;
         for (size_t i = 0; i < sizeof k->insert / sizeof *k->insert; i++)
@@ -120,18 +102,19 @@ static void check_deadline(struct check *c, uint32_t kind)
 }
 
 /* Migrations run in the first step, together with schedules and the fees of direct bundles. */
-static void declare_migrations(struct check *c)
+static void declare_batch(struct check *c)
 {
     const struct dsdn_state *s = &c->e->state;
     struct dsdn_tick tick = dsdn_tick_of(s, &c->p->batch.header);
     uint64_t before = dsdn_head(s)->version, after = dsdn_version_at(s, &tick);
+    const struct dsdn_fees *fees = c->e->catalogue->fees;
+    if (fees && after >= DSDN_PROTOCOL(3, 0, 0)) fees->rows(s, c->p->bundle_cnt, c->p->op_cnt, c->shared);
     c->migrates = before != after;
     if (!c->migrates) return;
     for (const struct dsdn_migration *m = c->e->catalogue->migrations; m && m->to; m++)
         if (m->rows && before < m->to && m->to <= after) m->rows(s, c->declared);
     c->declared[dsdn_sys_TABLE_nonce] += c->p->signed_cnt;
     c->declared[dsdn_sys_TABLE_parameter] += dsdn_schedules_rows(s);
-    declare_fees(c);
 }
 
 static void keep_spare_rows(struct check *c)
@@ -160,7 +143,6 @@ static void on_step(void *self, const struct dsdn_state *s, const struct dsdn_st
         if (step->kind == DSDN_STEP_SCHEDULE && c->migrates)
             check_inserts(c, "a", "migration", "function `rows`");
     }
-    c->after_event = step->kind == DSDN_STEP_EVENT;
     c->first = dsdn_engine_end_step(c->e, c->first);
     memset(c->declared, 0, sizeof c->declared);
     keep_spare_rows(c);
@@ -171,7 +153,7 @@ int dsdn_engine_apply_checked(struct dsdn_engine *e, struct dsdn_prepared *p,
 {
     struct check c = {.e = e, .p = p, .fault = fault};
     *fault = (struct dsdn_reducer_fault){.op = UINT32_MAX};
-    declare_migrations(&c);
+    declare_batch(&c);
     keep_spare_rows(&c);
     dsdn_engine_observe(e, on_step, &c);
     int rc = dsdn_engine_apply(e, p, error);
