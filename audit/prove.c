@@ -5,6 +5,7 @@
 #include "views/output.h"
 #include "audit/session.h"
 
+#include "statemachine/ledger.h"
 #include "statemachine/proof.h"
 #include "statemachine/row_json.h"
 
@@ -89,6 +90,8 @@ static int check(const struct audit_options *o, struct dsdn_error *error)
     if (rc) return rc;
     const struct dsdn_catalogue *catalogue = catalogue_of_proof(bytes, len);
     rc = dsdn_proof_check_of(catalogue, bytes, len, root, &proof, error);
+    if (rc == DSDN_E_UPGRADE_REQUIRED && !catalogue->loaded && proof.head.version == DSDN_RULES(DSDN_RULES_NUMBER(proof.head.version)))
+        rc = dsdn_fail(error, DSDN_E_CATALOGUE, "the proof is from a ledger with its own catalogue; pass its module with --catalogue FILE.so");
     if (rc)
         dsdn_error_at(error, o->check, DSDN_NO_OFFSET);
     else

@@ -94,6 +94,8 @@ static int check_build(const struct dsdn_module *m, struct dsdn_error *error)
 
 static int load(struct loaded *l, struct dsdn_view file, struct dsdn_error *error)
 {
+    static const struct dsdn_code_name no_codes[1];
+    static const struct dsdn_deadline_kind no_deadlines[1];
     void *handle = NULL;
     int rc = check_whole(file, error);
     if (!rc) rc = open_module(l->module.path, file, &handle, error);
@@ -107,6 +109,8 @@ static int load(struct loaded *l, struct dsdn_view file, struct dsdn_error *erro
     if (rc) return rc;
     l->catalogue = *module->catalogue;
     l->catalogue.loaded = true;
+    if (!l->catalogue.codes) l->catalogue.codes = no_codes;
+    if (!l->catalogue.deadlines) l->catalogue.deadlines = no_deadlines;
     dsdn_sha256(file.bytes, file.len, l->module.hash);
     return catalogue_validate(&l->catalogue, error);
 }

@@ -51,6 +51,25 @@ static int check_tables(const struct dsdn_catalogue *c, struct dsdn_error *error
     return DSDN_OK;
 }
 
+static int check_codes(const struct dsdn_catalogue *c, struct dsdn_error *error)
+{
+    for (const struct dsdn_code_name *code = c->codes; code->name; code++)
+        if (!code->code || !code->doc || dsdn_code_name(c, code->code) != code->name)
+            return WRONG("the code %s needs a number of its own above 0, and a description", code->name);
+    return DSDN_OK;
+}
+
+static int check_deadlines(const struct dsdn_catalogue *c, struct dsdn_error *error)
+{
+    for (const struct dsdn_deadline_kind *d = c->deadlines; d->name; d++) {
+        const struct dsdn_deadline_kind *first = c->deadlines;
+        while (first->kind != d->kind) first++;
+        if (first != d || !d->fire || !d->doc)
+            return WRONG("the deadline %s needs a .kind of its own, a .doc and a .fire", d->name);
+    }
+    return DSDN_OK;
+}
+
 /* The engine gives some numbers a meaning of its own, or may do so in a later release. */
 static int check_ledger(const struct dsdn_catalogue *c, struct dsdn_error *error)
 {
@@ -77,5 +96,7 @@ int catalogue_validate(const struct dsdn_catalogue *c, struct dsdn_error *error)
     int rc = check_name(c->name, error);
     if (!rc && dsdn_is_ledger(c)) rc = check_ledger(c, error);
     if (!rc) rc = check_events(c, error);
+    if (!rc) rc = check_codes(c, error);
+    if (!rc) rc = check_deadlines(c, error);
     return rc ? rc : check_tables(c, error);
 }

@@ -122,39 +122,17 @@ const struct dsdn_ledger_hooks ledger_hooks = {on_due, on_add, on_made};
 
 /* ---- following the log ---- */
 
-/* In a new data directory, only the roots on Celestia show what the previous module computed. */
-static int check_declared_root(const struct coordinator *c, const struct dsdn_state *s,
-                               struct dsdn_error *error)
-{
-    uint8_t key[dsdn_sys_KEY_LEN_attestation] = {0}, root[32];
-    uint64_t sequence;
-    if (!c->follow || !dsdn_follow_attestable(c->follow, &sequence, root)) return DSDN_OK;
-    dsdn_store64_be(key, sequence);
-    uint32_t row = dsdn_sys_attestation_find(s, key);
-    if (row == DSDN_NO_ROW || dsdn_equal32(dsdn_sys_attestation_at(s, row)->root, root)) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_CATALOGUE,
-                     "this module does not reach the root that the ledger declared after batch %llu, so it "
-                     "would fork the ledger. "
-                     "Start the previous module in a new data directory",
-                     (unsigned long long)sequence);
-}
-
 void ledger_applied(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
 {
-    const struct coordinator *c = self;
-    struct ledger *l = c->ledger;
-    if (l->failure.code || ledger_history_note(&l->history, e, &l->failure) ||
-        check_declared_root(c, dsdn_engine_state(e), &l->failure))
-        return;
-    ledger_keep_results(l, batch);
+    struct ledger *l = ((struct coordinator *)self)->ledger;
+    if (!l->failure.code && !ledger_history_note(&l->history, e, &l->failure)) ledger_keep_results(l, batch);
 }
 
 int ledger_tick(void *self, struct dsdn_error *error)
 {
     struct coordinator *c = self;
     if (c->ledger->failure.code) return *error = c->ledger->failure, error->code;
-    int rc = check_declared_root(c, host_state(&c->host), error);
-    if (!rc) rc = ledger_history_sync(&c->ledger->history, error);
+    int rc = ledger_history_sync(&c->ledger->history, error);
     if (!rc) rc = outage_turn(c, error);
     if (rc) return rc;
     tell_rules(c);

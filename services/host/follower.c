@@ -4,6 +4,7 @@
 #include "log/private_dir.h"
 #include "net/clock.h"
 #include "roles/tables.h"
+#include "services/host/declared_root.h"
 #include "services/host/log_damage.h"
 #include "services/host/p2p/certified.h"
 #include "services/host/p2p/heights.h"
@@ -162,6 +163,9 @@ int follower_open(struct follower *f, const struct follower_options *options, st
     f->join.start = options->start;
     int rc = dsdn_genesis_load(&f->genesis, &dsdn_io_system, options->genesis, error);
     if (!rc) rc = catalogue_check(&f->genesis, error);
+    if (rc == DSDN_E_CATALOGUE && !options->any_catalogue)
+        return dsdn_fail(error, rc, "this genesis is of a ledger with its own catalogue, not of a storage network; submit to it with "
+                                    "`dsdn send --catalogue FILE.so`, and read it with `dsdn-replay --catalogue FILE.so`");
     if (rc) return rc;
     if (!f->genesis.event.da_chain_id.len)
         return dsdn_fail(error, DSDN_E_USAGE, "the network of this genesis has no DA layer to follow");
@@ -328,6 +332,7 @@ static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *er
         f->why.code = 0;
         join_reset(&f->join);
         rc = dsdn_follow_height(f->follow, &height, error);
+        if (!rc && f->options.any_catalogue) rc = declared_root_check(f->follow, error);
         if (!rc && (waiting || f->reading)) height_cache_put(f->cache, &height);
         if (!rc && f->options.height) f->options.height(f->options.self, &height);
         if (!rc) rc = tell_events(f, error);

@@ -56,6 +56,11 @@ for build in v1 outcome v1; do # a module that is built again under the same nam
 done
 [ "$(find index -name 0.segment | wc -l)" = 2 ] || fail "two builds do not have two indexes"
 
+ends 0 dsdn-replay explain BookLent --catalogue v1.so
+says "Lends a book"
+ends 0 dsdn-replay prove log.dsdn --table loan --key Emma -o proof --catalogue v1.so
+refuses 6 "pass its module" dsdn-replay prove --check proof --root "$(text root out)"
+
 bisects() { # MODULE STATUS TEXT
     ends "$2" dsdn-replay bisect log.dsdn --catalogue v1.so --catalogue "$1.so"
     says "$3"

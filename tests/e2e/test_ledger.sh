@@ -101,6 +101,7 @@ mirror=(dsdn-mirror --genesis genesis.json --da "$url" --data mirror --listen 12
 if can_run "the mirror" postgres; then
     postgres_init -c fsync=off
     refuses 6 "pass its module with --catalogue" "${mirror[@]}"
+    refuses 6 "does not reach the root" "${mirror[@]}" --catalogue outcome.so --data wrong --schema wrong
     ends 0 "${mirror[@]}" --catalogue v1.so
     [ "$(sql "SELECT string_agg(title, ' ' ORDER BY title) FROM dsdn.loan")" = "A B C D E F Ulysses" ] || fail "the mirror's loans"
 fi
