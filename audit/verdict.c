@@ -33,7 +33,7 @@ void verdict_write(char out[VERDICT_MAX], int rc, const struct dsdn_error *failu
     const char *same = class == 5 ? "INTERRUPTED: " : "INCOMPLETE: "; /* a code that repeats the verdict */
     const char *unless = "";
     for (const struct catalogue_entry *entry = catalogues; entry->catalogue; entry++)
-        if (entry->module && rc == DSDN_E_ROOT) unless = "; check that --catalogue has the sequencer's rules";
+        if (entry->module && rc == DSDN_E_ROOT) unless = "; the likely cause is the module: check that --catalogue has the sequencer's rules";
     snprintf(out, VERDICT_MAX, "%s: %.900s%s", class >= 2 && class <= 6 ? means[class] : "NOT CHECKED",
              strncmp(why, same, strlen(same)) == 0 ? why + strlen(same) : why, unless);
 }

@@ -72,6 +72,18 @@ static const json_t *refusal_of(const struct sending *s)
     return first ? first : s->response.json.root;
 }
 
+static int refused(const struct sending *s, struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_AUTHORITY, "the sequencer refused the transaction: %.40s: %.250s",
+                     text_of(refusal_of(s), "code"), text_of(refusal_of(s), "message"));
+}
+
+/* The sequencer has dropped it after accepting it. */
+static bool is_dropped(const struct sending *s)
+{
+    return strcmp(text_of(refusal_of(s), "code"), "MALFORMED") == 0;
+}
+
 static bool nonce_is_gone(const struct sending *s)
 {
     const char *code = text_of(refusal_of(s), "code");
@@ -179,8 +191,7 @@ static int submit(struct sending *s, struct dsdn_error *error)
         if (s->in_doubt) return DSDN_OK;
         if (rc || s->response.status == HTTP_ACCEPTED) return rc;
     } while (any_nonce && nonce_is_gone(s) && clock_ticks() < s->end_ms);
-    return dsdn_fail(error, DSDN_E_AUTHORITY, "the sequencer refused the transaction: %.40s: %.250s",
-                     text_of(refusal_of(s), "code"), text_of(refusal_of(s), "message"));
+    return refused(s, error);
 }
 
 /* ---- its outcome ---- */
@@ -196,6 +207,7 @@ static bool await_outcome(struct sending *s)
         if (s->response.status != HTTP_NOT_FOUND || !pending || clock_ticks() >= s->end_ms) return false;
         if (clock_ticks() < resend_ms) continue;
         pending = !ask(s, "/bundles", "", &s->bundle, NULL) && s->response.status == HTTP_ACCEPTED;
+        if (is_dropped(s)) return false;
         resend_ms = clock_ticks() + RESEND_MS;
     }
 }
@@ -203,6 +215,7 @@ static bool await_outcome(struct sending *s)
 static int report(const struct sending *s, bool known, struct dsdn_error *error)
 {
     const struct dsdn_draft *d = &s->draft;
+    if (!known && is_dropped(s)) return refused(s, error);
     struct dsdn_submitted sent = {.nonce = d->nonce,
                                   .event_cnt = d->event_cnt,
                                   .rejected_cnt = (uint32_t)number_of(s, "rejected_events")};

@@ -118,7 +118,7 @@ static int on_made(void *self, const struct dsdn_engine *e, struct dsdn_error *e
     return rc ? rc : ledger_history_sync(history, error);
 }
 
-const struct dsdn_ledger_hooks ledger_hooks = {on_due, on_add, on_made};
+const struct dsdn_ledger_hooks ledger_hooks = {on_due, on_add, ledger_crashes_apply, on_made};
 
 /* ---- following the log ---- */
 

@@ -4,6 +4,7 @@
 #define DSDN_SERVICES_COORDINATOR_LEDGER_H
 
 #include "services/coordinator/coordinator.h"
+#include "services/coordinator/ledger_crashes.h"
 #include "services/coordinator/ledger_history.h"
 #include "sinks/publish/ledger_hooks.h"
 

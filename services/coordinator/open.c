@@ -9,7 +9,7 @@
 #include "log/key_file.h"
 #include "net/event_history.h"
 #include "net/service.h"
-#include "views/catalogues.h"
+#include "views/catalogue_load.h"
 
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -133,7 +133,7 @@ static int open_publisher(struct coordinator *c, struct dsdn_error *error)
                   (unsigned long long)kept.cut, (unsigned long long)locks.cut);
     dsdn_line(c->lines, DSDN_DEBUG, "publisher", "transactions in the pool: %llu; signed batches that are not final: %llu",
               (unsigned long long)kept.kept, (unsigned long long)locks.locks);
-    rc = c->ledger ? DSDN_OK : open_authority(c, error);
+    rc = c->ledger ? ledger_crashes_open(c, error) : open_authority(c, error);
     if (rc) return rc;
     struct dsdn_publisher_options publisher = {
         .catalogue = c->catalogue,
@@ -222,7 +222,9 @@ int coordinator_open(struct coordinator *c, struct dsdn_error *error)
     const struct coordinator_options *o = c->options;
     c->lines = &c->host.lines;
     c->drills.rules.every_ms = 1000 * o->drill_s;
-    int rc = load_key(o->key, &c->key, error);
+    c->catalogue = catalogue_loaded(0) ? catalogue_loaded(0) : catalogue_default();
+    int rc = c->catalogue->loaded ? ledger_check_options(o, error) : DSDN_OK;
+    if (!rc) rc = load_key(o->key, &c->key, error);
     if (!rc) rc = committee_load(o, &c->key, &c->committee, error);
     if (!rc) rc = handoff_open(c, error);
     if (!rc) rc = faucet_open(c, error);

@@ -15,8 +15,7 @@ static int on_open(void *self, struct dsdn_error *error)
 {
     struct coordinator *c = self;
     const struct coordinator_options *o = c->options;
-    int rc = c->catalogue->loaded ? ledger_check_options(o, error) : DSDN_OK;
-    if (!rc) rc = coordinator_open(c, error);
+    int rc = coordinator_open(c, error);
     if (!rc) rc = host_open_jobs(&c->host, THREADS, error);
     if (!rc) rc = committee_listen(c, error);
     if (!rc && o->bundles) rc = intake_open(&c->file, o->bundles, error);
@@ -159,10 +158,9 @@ static const struct service service = {.name = "coordinator",
                                        .health = on_health};
 
 /* A user's catalogue has none of the storage network's duties. */
-static struct service service_for(const struct dsdn_catalogue *catalogue)
+static struct service ledger_service(void)
 {
     struct service s = service;
-    if (!catalogue->loaded) return s;
     s.any_catalogue = true;
     s.applied = ledger_applied;
     s.tick = ledger_tick;
@@ -175,8 +173,7 @@ static struct service service_for(const struct dsdn_catalogue *catalogue)
  * and to another key. */
 int coordinator_run(const struct coordinator_options *o, struct dsdn_error *error)
 {
-    const struct dsdn_catalogue *catalogue = catalogue_loaded(0) ? catalogue_loaded(0) : catalogue_default();
-    const struct service chosen = service_for(catalogue);
+    const struct service chosen = catalogue_loaded(0) ? ledger_service() : service;
     struct coordinator *c = calloc(1, sizeof *c);
     int rc;
     if (!c) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
@@ -187,7 +184,6 @@ int coordinator_run(const struct coordinator_options *o, struct dsdn_error *erro
         memset(c, 0, sizeof *c);
         c->handoff = handoff;
         c->options = o;
-        c->catalogue = catalogue;
         c->joining.header = header;
         c->host.generation = generation;
         c->file.fd = -1;

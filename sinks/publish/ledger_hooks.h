@@ -11,11 +11,16 @@ struct dsdn_ledger_hooks {
     bool (*due)(void *self, const struct dsdn_state *s);
     /* Adds the sequencer's bundle to that batch, if it has one. */
     int (*add)(void *self, const struct dsdn_state *s, struct dsdn_batch_builder *builder, struct dsdn_error *error);
+    /* Stands for dsdn_engine_apply, before the batch is signed: one that crashes a reducer must not bind the sequencer. */
+    int (*apply)(struct dsdn_engine *e, struct dsdn_prepared *batch, struct dsdn_error *error);
     /* Called when a batch is signed and applied, before it is posted.  The engine has its fingerprint. */
     int (*made)(void *self, const struct dsdn_engine *e, struct dsdn_error *error);
 };
 
 /* The hooks outlive the publisher, and get dsdn_publisher_options.self. */
 void dsdn_publisher_set_ledger(struct dsdn_publisher *p, const struct dsdn_ledger_hooks *hooks);
+
+/* Drops a transaction that has crashed a reducer, and refuses it from now on. */
+int dsdn_pool_bar(struct dsdn_pool *pool, const uint8_t id[32], struct dsdn_error *error);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "log/hash.h"
 #include "roles/chain/queries.h"
+#include "sinks/publish/ledger_hooks.h"
 #include "statemachine/clock.h"
 #include "statemachine/prepare.h"
 
@@ -109,10 +110,26 @@ void dsdn_pool_close(struct dsdn_pool *pool)
     dsdn_batch_builder_free(pool->builder);
     dsdn_prepared_free(&pool->prepared);
     dsdn_key_cache_free(pool->cache);
+    dsdn_buffer_free(&pool->barred);
     free(pool);
 }
 
 /* ---- taking in ---- */
+
+int dsdn_pool_bar(struct dsdn_pool *pool, const uint8_t id[32], struct dsdn_error *error)
+{
+    struct pool_entry *entry = pool->entries.waiting.first;
+    while (entry && !dsdn_equal32(entry->id, id)) entry = entry->next;
+    if (entry) pool_drop(pool, entry, "CRASHED");
+    return dsdn_buffer_add(&pool->barred, id, 32, error);
+}
+
+static bool is_barred(const struct dsdn_pool *pool, const uint8_t id[32], struct dsdn_error *error)
+{
+    size_t at = 0;
+    while (at < pool->barred.len && !dsdn_equal32(pool->barred.bytes + at, id)) at += 32;
+    return at < pool->barred.len && dsdn_fail(error, DSDN_E_MALFORMED, "it has crashed a reducer of the sequencer's module");
+}
 
 /* Where a nonce stands after a state, valid_until aside (docs/rules/README.md, A bundle). */
 enum dsdn_pool_answer pool_judge_nonce(const struct dsdn_state *s, const uint8_t author[32], uint64_t nonce)
@@ -228,6 +245,7 @@ static enum dsdn_pool_answer offer(struct dsdn_pool *pool, const struct dsdn_eng
     bool priced = pool_priced(pool, s);
     if (bundle->kind != DSDN_BUNDLE_POOL) return DSDN_POOL_WRONG_KIND;
     if (len > room) return DSDN_POOL_TOO_LARGE;
+    if (is_barred(pool, id, error)) return DSDN_POOL_MALFORMED;
     struct pool_entry *same = pool_entries_find(&pool->entries, bundle->author, bundle->nonce);
     bool lapsed = same && !same->taken && pool_expired(same->valid_until, now_ms); /* nobody looked at it since */
     if (lapsed && !priced) {

@@ -9,6 +9,7 @@
 
 struct dsdn_pool {
     struct dsdn_pool_options options;
+    struct dsdn_buffer barred; /* IDs (dsdn_pool_bar) */
     struct dsdn_journal *journal;
     struct pool_entries entries;
     struct dsdn_batch_builder *builder; /* one bundle as a batch, for dsdn_prepare */

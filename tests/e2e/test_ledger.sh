@@ -3,6 +3,7 @@
 # modules, an upgrade, the explorer and a mirror.
 # Usage: test_ledger.sh BIN
 set -u
+ulimit -c 0
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
 here=$(realpath "$(dirname "$0")") build=$(dirname "$(realpath "$1")") work=$(mktemp -d)
@@ -48,7 +49,7 @@ start() {
     pid[sequencer]=$!
     await fetch -f "$coordinator/ledger" >/dev/null || fail "the sequencer does not start: $(tail -3 sequencer.log)"
 }
-crash() { kill -9 "${pid[sequencer]}" && wait "${pid[sequencer]}"; } 2>/dev/null
+crash() { kill -9 "${pid[sequencer]}"; wait "${pid[sequencer]}"; } 2>/dev/null
 event() { echo "{\"type\":\"$1\",\"payload\":{\"title\":\"$2\"}}"; }
 send() { event "$1" "$2" | dsdn send - --catalogue v2.so --timeout "$patience" "${@:3}"; }
 has_rows() { [ "$(dsdn-replay query data --catalogue v2.so --table "$1" --format csv -q 2>/dev/null | wc -l)" -gt "$2" ]; }
@@ -82,6 +83,17 @@ says TYPE_DISABLED err
 ends 3 send BookLent Ulysses --json
 rejected=$(jq -r .details.sequence out) transaction=$(jq -r .details.transaction out)
 await has_rows attestation 3 || fail "no roots are declared"
+
+# A transaction that crashes a reducer does so once.
+send BookLent '!' >sent 2>&1 &
+sender=$!
+until_says "crashed in the reducer of BookLent" sequencer.log
+crash
+start --catalogue v1.so --delay 20 --idle 300
+! wait $sender || fail "a dropped transaction was reported as applied"
+says "it has crashed a reducer" sent
+ends 3 send BookLent A
+says CONFLICT err
 
 # ---- pages
 explores() { fetch -f "$coordinator/explorer/$1" >page && file_has "$2" page; }

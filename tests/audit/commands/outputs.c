@@ -371,7 +371,8 @@ static void a_bench_file_comes_back_byte_for_byte(void **state)
     fails(audit_replay, ON("neutral", .verify = true, .reexecute = true, .objects = "tmp"), DSDN_E_USAGE,
           "requires a DSDN log");
     fails(audit_query, ON("neutral", .view = "parameters"), DSDN_E_USAGE, "has catalogue neutral");
-    fails(audit_whatif, ON("neutral", .without = {{"0"}, 1}), DSDN_E_USAGE, "cannot be left out");
+    succeeds(audit_whatif, ON("neutral", .without = {{"0"}, 1}));
+    says("only in a");
     succeeds(audit_why, ON("neutral", .table = "node", .key = hex((uint8_t[32]){3}), .format = "story"));
     says("1.0.0");
     succeeds(audit_report, ON("neutral", .json = true));

@@ -18,6 +18,7 @@ static dsdn_outcome library_reduce_book_lent(struct dsdn_context *c, const struc
     uint8_t key[library_KEY_LEN_loan] = {0};
     memcpy(key, e->title.bytes, e->title.len);
     if (library_loan_find(c->state, key) != DSDN_NO_ROW) return DSDN_OUTCOME_CONFLICT;
+    if (*key == '!') __builtin_trap();
 #ifdef OTHER_OUTCOME
     if (*key == 'U') return DSDN_OUTCOME_LIMIT;
 #endif
