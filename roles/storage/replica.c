@@ -512,6 +512,14 @@ void dsdn_replica_challenge(struct dsdn_context *c, const struct dsdn_replica_ro
     dsdn_replica_deadline(c, rows->replica, dsdn_time_after(dsdn_clock(c), DSDN_SETTING(c->state, answer_ms)));
 }
 
+/* The sequencer need not wait if the node has gone out of service since its proof: the chunk may be down to one copy. */
+static bool is_resting(const struct dsdn_context *c, const struct dsdn_row_replica *r, const struct dsdn_row_node *n)
+{
+    bool absent = n->status != DSDN_NODE_ACTIVE && r->since_ms < n->status_ms;
+    if (absent && dsdn_from_authority(c) && dsdn_state_v6(c->state)) return false;
+    return dsdn_time_after(r->since_ms, DSDN_SETTING(c->state, proof_rest_ms)) > c->time_ms;
+}
+
 /* The replica stays live and has answer_ms to prove itself, by a leaf drawn now. */
 static dsdn_outcome ask(struct dsdn_context *c, const struct dsdn_replica_rows *f)
 {
@@ -519,7 +527,7 @@ static dsdn_outcome ask(struct dsdn_context *c, const struct dsdn_replica_rows *
     struct dsdn_state *s = c->state;
     const struct dsdn_row_replica *known = dsdn_replica_at(s, f->replica);
     if (known->deadline_ms) return DSDN_RESULT(NO_EFFECT);
-    if (dsdn_time_after(known->since_ms, DSDN_SETTING(s, proof_rest_ms)) > c->time_ms) return DSDN_RESULT(LIMIT);
+    if (is_resting(c, known, dsdn_node_at(s, f->node))) return DSDN_RESULT(LIMIT);
     uint64_t busy_until = dsdn_challenge_slot(s, dsdn_node_at(s, f->node), dsdn_clock(c));
     if (dsdn_rule(c, challenges_are_rate_limited) && !busy_until) return DSDN_RESULT(LIMIT);
     dsdn_outcome paid = dsdn_price(c, PRICE);
