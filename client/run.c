@@ -170,9 +170,9 @@ static bool has_lost_a_file(const struct running *r, const struct dsdn *a)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     for (int i = 0; i < JOB_PARTS; i++) {
-        uint32_t row =
-            dsdn_zero32(r->objects[i]) ? DSDN_NO_ROW : dsdn_query_object(s, r->owner, r->objects[i]);
-        if (row != DSDN_NO_ROW && dsdn_object_gone(s, dsdn_object_at(s, row))) return true;
+        if (dsdn_zero32(r->objects[i])) continue;
+        uint32_t row = dsdn_query_object(s, r->owner, r->objects[i]);
+        if (row == DSDN_NO_ROW || dsdn_object_gone(s, dsdn_object_at(s, row))) return true;
     }
     return false;
 }

@@ -88,7 +88,7 @@ static int delete_some(struct cleanup *c, uint32_t *cnt, struct dsdn_error *erro
     for (uint32_t row = 0; row < objects->row_end && *cnt < AGENT_EVENTS_MAX; row++) {
         const struct dsdn_row_object *o = dsdn_object_at(s, row);
         if (!dsdn_table_live(objects, row) || !dsdn_equal32(o->owner, a->key.public_key) ||
-            dsdn_object_gone(s, o))
+            dsdn_object_gone(s, o) || o->locked_ms)
             continue;
         if (uses[row] == NEEDED || (uses[row] == UNCLAIMED && agent_now(a) < o->declared_ms + unclaimed_ms))
             continue;

@@ -265,6 +265,7 @@ void api_object_register(void *self, struct dsdn_request *r)
 struct waiting {
     struct api *a;
     uint32_t object, node, waits;
+    uint8_t key[32]; /* of the object, whose row may be erased meanwhile */
     bool healed;
 };
 
@@ -329,6 +330,10 @@ static void try_report(struct dsdn_request *r)
     char label[65] = "";
     uint32_t said = 0;
     bool wait;
+    if ((w->object = dsdn_object_find(api_state(a), w->key)) == DSDN_NO_ROW) {
+        api_refuse(r, API_REPLICA_UNKNOWN, NULL);
+        return;
+    }
     begin_events(&events);
     uint32_t cnt = report(w, &events, &said, &wait);
     uint32_t holder = w->healed && !cnt ? healed_by(w) : DSDN_NO_ROW;
@@ -369,6 +374,7 @@ static void report_replica(struct api *a, struct dsdn_request *r, struct body *b
         return;
     }
     *w = found;
+    memcpy(w->key, dsdn_object_at(api_state(a), w->object)->object, 32);
     r->state = w;
     r->gone = on_gone;
     try_report(r);

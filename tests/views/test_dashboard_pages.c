@@ -184,6 +184,23 @@ static void files_end_with_their_lease(void **unused)
     json_has(ASK(state, 4), "{'files':{'count':1}}");
 }
 
+static void an_erased_file_keeps_its_past(void **unused)
+{
+    (void)unused;
+    uint32_t row = PUT(object, .object = ID('F'), .size = 11, .rf = 1, .chunk_count = 1);
+    rig_chunk('C', 'F', 0);
+    batch(0);
+    ERASE(chunk, 'C');
+    ERASE(object, 'F');
+    batch(1);
+    assert_int_equal(PUT(object, .object = ID('G'), .size = 22, .rf = 1, .chunk_count = 1), row);
+    rig_chunk('D', 'G', 0);
+    batch(2);
+    json_has(ASK(state, 0), "{'files':{'count':1,'list':[{'size':11}]}}");
+    json_has(ASK(state, 1), "{'files':{'count':0,'list':[]}}");
+    json_has(ASK(state, 2), "{'files':{'count':1,'list':[{'size':22}]}}");
+}
+
 static void a_node_above_its_capacity_is_full(void **unused)
 {
     (void)unused;
@@ -780,6 +797,7 @@ int main(void)
         TEST(equally_short_files_are_ordered_by_age_and_then_by_chunks),
         TEST(a_shortage_follows_the_replication_factor_and_the_lost_node),
         TEST(files_end_with_their_lease),
+        TEST(an_erased_file_keeps_its_past),
         TEST(a_node_above_its_capacity_is_full),
         TEST(the_time_to_repair_follows_the_pace_of_ten_minutes),
         TEST(a_node_is_full_when_the_largest_chunk_does_not_fit),

@@ -784,20 +784,51 @@ static void test_search_of_nodes(void **unused)
     close_fixture();
 }
 
+static void test_files_come_and_go_and_are_locked(void **unused)
+{
+    (void)unused;
+    for (int locks = 0; locks < 2; locks++) {
+        bool saw_erased = false, saw_locked = false;
+        open_fixture(locks ? "v6-lock" : "v6-deposits");
+        while (next_batch()) {
+            const struct dsdn_table *objects = &state()->tables[dsdn_TABLE_object];
+            json_t *list = ask_all("files", NULL, NULL);
+            assert_int_equal(json_array_size(list), objects->live_cnt);
+            saw_erased |= objects->live_cnt < objects->row_end;
+            for (size_t i = 0; i < json_array_size(list); i++) {
+                const json_t *file = json_array_get(list, i);
+                assert_string_equal(text_of(ask("file", text_of(file, "id")), "id"), text_of(file, "id"));
+                saw_locked |= json_object_get(file, "locked_ms") != NULL;
+            }
+        }
+        assert_true(locks ? saw_locked : saw_erased);
+        close_fixture();
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_every_route_agrees_with_the_log), cmocka_unit_test(test_rewards_by_epoch),
-                                       cmocka_unit_test(test_leaderboard), cmocka_unit_test(test_proposals_are_hidden_in_bootstrap),
-                                       cmocka_unit_test(test_refusals), cmocka_unit_test(test_market_figures_of_auctions),
-                                       cmocka_unit_test(test_market_lists), cmocka_unit_test(test_market_pages_follow_each_other),
-                                       cmocka_unit_test(test_committee_and_fallback), cmocka_unit_test(test_rewards_outlast_exits),
-                                       cmocka_unit_test(test_history_has_events_that_remove_a_chunk),
-                                       cmocka_unit_test(test_history_has_the_uses_of_a_program),
-                                       cmocka_unit_test(test_trimmed_log_shows_only_its_own_rewards),
-                                       cmocka_unit_test(test_trimmed_log_finds_earlier_workloads),
-                                       cmocka_unit_test(test_history_tells_a_transfer_from_both_sides),
-                                       cmocka_unit_test(test_history_of_an_operator_has_the_rewards_of_its_node),
-                                       cmocka_unit_test(test_cost_of_a_transaction), cmocka_unit_test(test_economy_and_a_file),
-                                       cmocka_unit_test(test_charts_cover_the_period_asked_for), cmocka_unit_test(test_search_of_nodes)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_every_route_agrees_with_the_log),
+        cmocka_unit_test(test_rewards_by_epoch),
+        cmocka_unit_test(test_leaderboard),
+        cmocka_unit_test(test_proposals_are_hidden_in_bootstrap),
+        cmocka_unit_test(test_refusals),
+        cmocka_unit_test(test_market_figures_of_auctions),
+        cmocka_unit_test(test_market_lists),
+        cmocka_unit_test(test_market_pages_follow_each_other),
+        cmocka_unit_test(test_committee_and_fallback),
+        cmocka_unit_test(test_rewards_outlast_exits),
+        cmocka_unit_test(test_history_has_events_that_remove_a_chunk),
+        cmocka_unit_test(test_history_has_the_uses_of_a_program),
+        cmocka_unit_test(test_trimmed_log_shows_only_its_own_rewards),
+        cmocka_unit_test(test_trimmed_log_finds_earlier_workloads),
+        cmocka_unit_test(test_history_tells_a_transfer_from_both_sides),
+        cmocka_unit_test(test_history_of_an_operator_has_the_rewards_of_its_node),
+        cmocka_unit_test(test_files_come_and_go_and_are_locked),
+        cmocka_unit_test(test_cost_of_a_transaction),
+        cmocka_unit_test(test_economy_and_a_file),
+        cmocka_unit_test(test_charts_cover_the_period_asked_for),
+        cmocka_unit_test(test_search_of_nodes)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

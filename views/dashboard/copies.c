@@ -7,15 +7,6 @@
 #include "roles/storage/stripe.h"
 #include "statemachine/clock.h"
 
-/* What was seen of a file. */
-struct file {
-    uint32_t parts; /* the newest, + 1 */
-    uint32_t next;  /* in its list of files_of, + 1 */
-    uint32_t life;
-    uint8_t rf, deleted;
-    bool seen;
-};
-
 /* The copies of a chunk now. */
 struct copies {
     uint32_t live[DSDN_HOLDER_MAX], live_cnt;
@@ -150,13 +141,63 @@ static int look_at_stripe(struct history *h, const struct dsdn_state *s, uint32_
 
 /* ---- rows that changed ---- */
 
-static int add_part(struct history *h, const struct dsdn_row_chunk *k, uint32_t *number,
+struct history_file *history_file_at(const struct history *h, uint32_t number)
+{
+    return (struct history_file *)h->files.start + number;
+}
+
+/* The newest file, + 1, of all owners whose keys begin with the same two bytes.  NULL: no memory. */
+static uint32_t *files_of(struct history *h, const uint8_t owner[32], struct dsdn_error *error)
+{
+    return history_room(&h->owners, (size_t)owner[0] << 8 | owner[1], sizeof(uint32_t), error);
+}
+
+static void set_exists(struct history *h, struct history_file *f, bool exists)
+{
+    h->now.files += exists;
+    h->now.files -= f->exists;
+    f->exists = exists;
+}
+
+static int add_file(struct history *h, const struct dsdn_row_object *o, uint32_t *of,
                     struct dsdn_error *error)
 {
+    struct history_file *f = history_room(&h->files, h->file_cnt, sizeof *f, error);
+    uint32_t *newest = files_of(h, o->owner, error);
+    if (!f || !newest) return DSDN_E_NO_MEMORY;
+    *f = (struct history_file){.next = *newest, .size = o->size, .chunks = o->chunk_count};
+    memcpy(f->key, o->object, 32);
+    memcpy(f->id, dsdn_zero32(o->root) ? o->object : o->root, 32);
+    memcpy(f->owner, o->owner, 32);
+    *of = *newest = ++h->file_cnt;
+    return DSDN_OK;
+}
+
+/* Finds or adds the file that an object's row has now.  *number is DSDN_NO_ROW if the row is erased. */
+static int file_in_row(struct history *h, const struct dsdn_state *s, uint32_t row, uint32_t *number,
+                       struct dsdn_error *error)
+{
+    uint32_t *of = history_room(&h->file_of, row, sizeof *of, error);
+    if (!of) return DSDN_E_NO_MEMORY;
+    bool live = dsdn_table_live(&s->tables[dsdn_TABLE_object], row);
+    const struct dsdn_row_object *o = dsdn_object_at(s, row);
+    if (*of && (!live || !dsdn_equal32(history_file_at(h, *of - 1)->key, o->object))) {
+        set_exists(h, history_file_at(h, *of - 1), false);
+        *of = 0;
+    }
+    int rc = live && !*of ? add_file(h, o, of, error) : DSDN_OK;
+    *number = *of ? *of - 1 : DSDN_NO_ROW;
+    return rc;
+}
+
+static int add_part(struct history *h, const struct dsdn_state *s, const struct dsdn_row_chunk *k,
+                    uint32_t *number, struct dsdn_error *error)
+{
     struct part *p = history_room(&h->parts, h->part_cnt, sizeof *p, error);
-    struct file *f = history_room(&h->files, k->object, sizeof *f, error);
-    if (!p || !f) return DSDN_E_NO_MEMORY;
-    *p = (struct part){.file = k->object, .index = k->index, .size = k->size, .next = f->parts};
+    uint32_t file;
+    if (!p || file_in_row(h, s, k->object, &file, error)) return DSDN_E_NO_MEMORY;
+    struct history_file *f = history_file_at(h, file);
+    *p = (struct part){.file = file, .index = k->index, .size = k->size, .next = f->parts};
     memcpy(p->key, k->chunk, 32);
     memcpy(p->content, dsdn_chunk_content(k), 32);
     *number = h->part_cnt++;
@@ -178,7 +219,7 @@ int history_chunk(struct history *h, const struct dsdn_state *s, uint32_t row, s
     }
     if (!live) return DSDN_OK;
     if (!*of) {
-        int rc = add_part(h, k, &number, error);
+        int rc = add_part(h, s, k, &number, error);
         if (rc) return rc;
         *of = number + 1;
     }
@@ -198,39 +239,27 @@ static int each_part(struct history *h, const struct dsdn_state *s, uint32_t num
     return rc;
 }
 
-/* The newest file, + 1, of all owners whose keys begin with the same two bytes.  NULL: no memory. */
-static uint32_t *files_of(struct history *h, const uint8_t owner[32], struct dsdn_error *error)
-{
-    return history_room(&h->owners, (size_t)owner[0] << 8 | owner[1], sizeof(uint32_t), error);
-}
-
 int history_file(struct history *h, const struct dsdn_state *s, uint32_t row, struct dsdn_error *error)
 {
-    struct file *f = history_room(&h->files, row, sizeof *f, error);
-    if (!f) return DSDN_E_NO_MEMORY;
     const struct dsdn_row_object *o = dsdn_object_at(s, row);
-    if (bucket_is_head(o->root)) return DSDN_OK; /* it has no chunks, and is no file */
-    if (!f->seen) {
-        uint32_t *newest = files_of(h, o->owner, error);
-        if (!newest) return DSDN_E_NO_MEMORY;
-        f->next = *newest;
-        *newest = row + 1;
-    }
-    bool deleted = dsdn_object_gone(s, o);
-    bool same = f->seen && f->life == o->life && f->rf == o->rf && f->deleted == deleted;
-    if (same) return DSDN_OK;
-    h->now.files += !deleted;
-    h->now.files -= f->seen && !f->deleted;
-    f->seen = true;
+    uint32_t number;
+    int rc = file_in_row(h, s, row, &number, error);
+    if (rc || number == DSDN_NO_ROW) return rc;
+    struct history_file *f = history_file_at(h, number);
+    bool exists = !dsdn_object_gone(s, o) && !bucket_is_head(o->root);
+    f->size = o->size;
+    f->chunks = bucket_is_container(o->root) ? o->declared_cnt : o->chunk_count;
+    if (f->life == o->life && f->rf == o->rf && f->exists == exists) return DSDN_OK;
+    set_exists(h, f, exists);
     f->life = o->life;
     f->rf = o->rf;
-    f->deleted = deleted;
     return each_part(h, s, f->parts, error);
 }
 
 /* The end of a lease deletes its owner's files without changing their rows. */
 int history_lease(struct history *h, const struct dsdn_state *s, uint32_t row, struct dsdn_error *error)
 {
+    if (!dsdn_table_live(&s->tables[dsdn_TABLE_lease], row)) return DSDN_OK;
     const struct dsdn_row_lease *lease = dsdn_lease_at(s, row);
     uint64_t *ended_ms = history_room(&h->lease_ends, row, sizeof *ended_ms, error);
     const uint32_t *newest = files_of(h, lease->owner, error);
@@ -238,7 +267,9 @@ int history_lease(struct history *h, const struct dsdn_state *s, uint32_t row, s
     if (*ended_ms == lease->ended_ms) return DSDN_OK;
     *ended_ms = lease->ended_ms;
     int rc = DSDN_OK;
-    for (uint32_t file = *newest; !rc && file; file = ((const struct file *)h->files.start)[file - 1].next)
-        rc = history_file(h, s, file - 1, error);
+    for (uint32_t file = *newest; !rc && file; file = history_file_at(h, file - 1)->next) {
+        uint32_t object = dsdn_object_find(s, history_file_at(h, file - 1)->key);
+        if (object != DSDN_NO_ROW) rc = history_file(h, s, object, error);
+    }
     return rc;
 }

@@ -48,8 +48,8 @@ int history_new(struct history **history, struct dsdn_engine *e, struct dsdn_err
 void history_free(struct history *h)
 {
     if (!h) return;
-    struct dsdn_pages *const pages[] = {&h->points, &h->refusals, &h->parts,  &h->part_of,   &h->files,
-                                        &h->nodes,  &h->used,     &h->owners, &h->lease_ends};
+    struct dsdn_pages *const pages[] = {&h->points, &h->refusals, &h->parts,  &h->part_of,    &h->files,
+                                        &h->nodes,  &h->used,     &h->owners, &h->lease_ends, &h->file_of};
     for (size_t i = 0; i < sizeof pages / sizeof *pages; i++) dsdn_pages_free(pages[i]);
     spans_free(&h->lacks);
     spans_free(&h->full);

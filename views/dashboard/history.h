@@ -53,6 +53,18 @@ struct part {
     bool brought; /* it had a live copy once */
 };
 
+/* What was seen of a file.  It outlasts the object's row, which may be erased and used again. */
+struct history_file {
+    uint8_t key[32], id[32], owner[32];
+    uint64_t size;
+    uint32_t chunks;
+    uint32_t parts; /* the newest, + 1 */
+    uint32_t next;  /* in its list of files_of, + 1 */
+    uint32_t life;
+    uint8_t rf;
+    bool exists;
+};
+
 /* An Active storage node that is nearly full. */
 struct fullness {
     struct span span;
@@ -92,9 +104,9 @@ struct history {
     struct computing computing;
     struct money money;
     struct row_history rows;
-    struct dsdn_pages points, refusals, parts, part_of, files, nodes, used;
+    struct dsdn_pages points, refusals, parts, part_of, files, file_of, nodes, used;
     struct dsdn_pages owners, lease_ends; /* see history_lease */
-    uint32_t point_cnt, part_cnt;
+    uint32_t point_cnt, part_cnt, file_cnt;
     size_t refused_cnt;
     struct point now; /* the newest */
 };
@@ -122,6 +134,7 @@ static inline uint32_t history_batch_of(const struct history *h, uint64_t sequen
 /* Lists that only grow. */
 const struct point *history_points(const struct history *h);
 const struct part *history_part(const struct history *h, uint32_t number);
+struct history_file *history_file_at(const struct history *h, uint32_t number);
 const struct refused *history_refused(const struct history *h, size_t number);
 /* history_outcome is what became of an event. */
 dsdn_outcome history_outcome(const struct history *h, uint64_t sequence, uint32_t op);

@@ -217,8 +217,9 @@ static int put_leases(struct dsdn_text *t, const struct history *h, const struct
         struct owner *o = &all[cnt++];
         *o = owner_at((const void *)span, time_ms);
         sum.units += o->left;
-        sum.cnt++;
         used += o->used;
+        if (o->lease->fixed) continue;
+        sum.cnt++;
         behind.cnt += o->behind && !o->lease->over;
         over.cnt += o->lease->over;
         if (o->lease->bytes + o->lease->funds && wanted_key(dsdn_lease_at(s, span->subject)->owner, find))

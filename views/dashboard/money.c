@@ -3,6 +3,7 @@
 #include "views/dashboard/history.h"
 
 #include "roles/receipts/queries.h"
+#include "roles/rent/queries.h"
 #include "statemachine/clock.h"
 
 void money_init(struct money *m)
@@ -122,9 +123,14 @@ static int change(struct dsdn_pages *amounts, uint32_t row, uint64_t units, uint
 static int look_at_lease(struct money *m, const struct dsdn_state *s, uint32_t row, uint32_t point,
                          struct dsdn_error *error)
 {
+    if (!dsdn_table_live(&s->tables[dsdn_TABLE_lease], row)) {
+        spans_end(&m->leases, point, row);
+        return DSDN_OK;
+    }
     const struct dsdn_row_lease *l = dsdn_lease_at(s, row);
     const struct money_lease record = {.span = {.subject = row},
                                        .over = l->over,
+                                       .fixed = dsdn_lease_fixed(l),
                                        .funds = l->funds,
                                        .bytes = l->bytes,
                                        .used_high = l->used_high,

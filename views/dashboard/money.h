@@ -38,7 +38,9 @@ struct money_receipt {
 /* A lease as it stood when something happened to it last: from there on it runs by itself. */
 struct money_lease {
     struct span span; /* of a row */
-    uint32_t over;
+    uint8_t over;
+    bool fixed; /* of a locked object: its row is erased in the end, and names no user */
+    uint8_t unused[2];
     uint64_t funds, bytes, used_high, used_low, price, since_s;
     uint64_t grace_end_ms; /* in arrears: when the grace period ends, by the outages known at the lease's last change; else 0 */
 };

@@ -1,7 +1,6 @@
 /* overview.c: the figures behind one batch, as JSON (docs/reference/dashboard.md). */
 #include "views/dashboard/answer.h"
 
-#include "log/bucket_objects.h"
 #include "log/choice.h"
 #include "log/chunk_tree.h"
 
@@ -16,10 +15,10 @@ static void member_node(struct dsdn_text *t, const char *key, const struct dsdn_
 }
 
 /* The key of the file's row, and the ID that the commands print. */
-static void put_file_ids(struct dsdn_text *t, const struct dsdn_row_object *o)
+static void put_file_ids(struct dsdn_text *t, const struct history_file *f)
 {
-    dsdn_text_member_hex(t, "file", o->object, 32);
-    dsdn_text_member_hex(t, "id", dsdn_zero32(o->root) ? o->object : o->root, 32);
+    dsdn_text_member_hex(t, "file", f->key, 32);
+    dsdn_text_member_hex(t, "id", f->id, 32);
 }
 
 /* ---- files that lack copies ---- */
@@ -59,11 +58,11 @@ struct shortage {
     uint64_t chunks;
 };
 
-static int find_short(const struct history *h, const struct dsdn_state *s, uint32_t number,
-                      struct shortage *out, struct dsdn_error *error)
+static int find_short(const struct history *h, uint32_t number, struct shortage *out,
+                      struct dsdn_error *error)
 {
     const struct span *span;
-    uint32_t rows = s->tables[dsdn_TABLE_object].row_end, *place = calloc((size_t)rows + 1, sizeof *place);
+    uint32_t rows = h->file_cnt, *place = calloc((size_t)rows + 1, sizeof *place);
     *out = (struct shortage){.files = malloc(((size_t)rows + 1) * sizeof *out->files)};
     if (!place || !out->files) {
         free(place);
@@ -137,12 +136,12 @@ static void put_files(struct dsdn_text *t, const struct history *h, const struct
     dsdn_text_open(t, '[');
     for (uint32_t i = 0; i < few.cnt; i++) {
         const struct short_file *f = few.items[i];
-        const struct dsdn_row_object *o = dsdn_object_at(s, f->file);
+        const struct history_file *o = history_file_at(h, f->file);
         dsdn_text_open(t, '{');
         put_file_ids(t, o);
         dsdn_text_member_hex(t, "owner", o->owner, 32);
         dsdn_text_member_u64(t, "size", o->size);
-        dsdn_text_member_u64(t, "chunks", bucket_is_container(o->root) ? o->declared_cnt : o->chunk_count);
+        dsdn_text_member_u64(t, "chunks", o->chunks);
         dsdn_text_member_u64(t, "short", f->chunks);
         member_time(t, "until_ms", f->until_ms);
         put_lack(t, h, s, f->worst);
@@ -196,7 +195,7 @@ static void put_healing(struct dsdn_text *t, const struct history *h, const stru
         const struct lack *l = few.items[i];
         const struct part *p = history_part(h, l->span.subject);
         dsdn_text_open(t, '{');
-        put_file_ids(t, dsdn_object_at(s, p->file));
+        put_file_ids(t, history_file_at(h, p->file));
         dsdn_text_member_u64(t, "index", p->index);
         dsdn_text_member_u64(t, "size", p->size);
         member_time(t, "until_ms", l->until_ms);
@@ -307,7 +306,7 @@ int answer_state(struct reader *r, struct question *q, struct dsdn_error *error)
     struct shortage all;
     uint32_t number = 0;
     const struct point *p = history_find(h, q->at, &number);
-    int rc = find_short(h, s, number, &all, error);
+    int rc = find_short(h, number, &all, error);
     if (!rc) {
         dsdn_text_open(t, '{');
         answer_place(t, r, p);

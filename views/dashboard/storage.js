@@ -106,7 +106,7 @@ const rentCard = (visit, m) => listCard(visit, {id: 'rent', title: 'Rent', total
 // ---- files ----
 
 /** @param {any} f */
-const access = (f) => (f.deleted ? badge('Deleted', 'bad') : badge(f.public ? 'Public' : f.encrypted ? 'Encrypted' : 'Private'));
+const access = (f) => (f.deleted ? badge('Deleted', 'bad') : badge((f.public ? 'Public' : f.encrypted ? 'Encrypted' : 'Private') + (f.locked_ms ? ', locked' : '')));
 
 /** @param {Visit} visit @param {any} data */
 const filesCard = (visit, data) => listCard(visit, {id: 'files', title: 'Files',
@@ -142,6 +142,7 @@ export const file = async (visit) => {
       both(...c.replicas.flatMap((one, i) => [i ? ', ' : '', namedLink('node', one.node), one.state === 'live' ? '' : ` (${one.state})`])) : 'none']);
   return {title: 'File ' + f.id.slice(0, 12), parts: [heading('File', access(f)),
     card('Details', null, facts([['ID', whole(f.id)], f.key === f.id ? null : ['Key in the log', whole(f.key)], ['Owner', accountLink(f.owner)],
-      ['Size', `${size(f.size)} in ${some(f.chunks, 'chunk')}`], ['Copies wanted', count(f.copies)], ['Declared', when(f.declared_ms), ' UTC']])),
+      ['Size', `${size(f.size)} in ${some(f.chunks, 'chunk')}`], ['Copies wanted', count(f.copies)], ['Declared', when(f.declared_ms), ' UTC'],
+      ...(f.locked_ms ? [['Locked until', when(f.locked_ms), ' UTC']] : [])])),
     card('Chunks', null, grid(['Chunk', '#Size', '#Live replicas', 'Nodes'], chunks, 'It has no chunks.'), pager(visit, f.next, 'chunks')), historyCard(visit, events.history)]};
 };

@@ -42,7 +42,9 @@ struct explorer {
     struct index *index;
     uint64_t first;           /* sequence of the first indexed batch */
     struct batch_record last; /* of the newest batch */
-    uint32_t accounts, files; /* rows that are indexed */
+    uint32_t accounts;        /* rows that are indexed */
+    uint64_t file_cnt;        /* with those that were erased */
+    struct dsdn_buffer files; /* a struct file_seen for each row of table object */
     struct dsdn_buffer nodes; /* a struct node_seen for each row of table node */
     uint64_t epoch_ms;        /* start of the current validator epoch */
     struct market_figures figures;

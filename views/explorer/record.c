@@ -1,5 +1,5 @@
 /* record.c: writes each applied batch into the index, and finds batches in it. */
-#include "views/explorer/private.h"
+#include "views/explorer/files.h"
 
 #include "log/kind.h"
 #include "roles/book/queries.h"
@@ -48,6 +48,7 @@ void explorer_free(struct explorer *e)
     if (!e) return;
     index_close(e->index);
     dsdn_buffer_free(&e->nodes);
+    dsdn_buffer_free(&e->files);
     free(e);
 }
 
@@ -188,17 +189,12 @@ static void on_step(void *self, const struct dsdn_state *s, const struct dsdn_st
 
 /* ---- rows ---- */
 
-/* Rows of these two tables are never removed, so the new ones are at the end. */
-static void record_new_rows(struct explorer *e)
+/* Accounts are never removed, so the new ones are at the end. */
+static void record_new_accounts(struct explorer *e)
 {
     const struct dsdn_state *s = e->state;
     for (; e->accounts < s->tables[dsdn_TABLE_account].row_end; e->accounts++)
         index_add(e->index, INDEX_ACCOUNT, dsdn_account_at(s, e->accounts)->account, e->accounts);
-    for (; e->files < s->tables[dsdn_TABLE_object].row_end; e->files++) {
-        const struct dsdn_row_object *o = dsdn_object_at(s, e->files);
-        index_add(e->index, INDEX_FILE, o->object, e->files);
-        if (file_id(o) != o->object) index_add(e->index, INDEX_FILE, file_id(o), e->files);
-    }
 }
 
 /* What a node contributes to the figures of a batch record. */
@@ -278,10 +274,11 @@ int explorer_apply(struct explorer *e, struct dsdn_prepared *batch, struct dsdn_
     if (e->log_only) {
         for (uint32_t op = 0; op < batch->op_cnt; op++) record_event(e, &batch->ops[op], batch->ops[op].author, e->last.first_event + op);
     } else {
-        record_new_rows(e);
+        record_new_accounts(e);
         rewards_batch(e);
         count_tokens(e);
         rc = count_nodes(e, error);
+        if (!rc) rc = files_record(e, error);
     }
     index_add(e->index, INDEX_BATCH, batch->batch.hash, batch->batch.header.sequence);
     series_put(e->index, &batches, batch->batch.header.sequence, &e->last, sizeof e->last);

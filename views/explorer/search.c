@@ -1,5 +1,5 @@
 /* search.c: finds everything that a number, an ID, a prefix of an ID or a name can stand for. */
-#include "views/explorer/private.h"
+#include "views/explorer/files.h"
 
 #include "roles/delegation/queries.h"
 #include "views/address.h"
@@ -176,6 +176,7 @@ static void find_in_market(struct search *f, uint32_t table)
 
 static void put_file(struct search *f, uint32_t row)
 {
+    if (row == DSDN_NO_ROW) return;
     const struct dsdn_row_object *o = dsdn_object_at(f->r->s, row);
     put_key(f, "file", o->object, file_id(o), no_name);
 }
@@ -188,7 +189,7 @@ static void find_indexed(struct search *f, enum index_set set, const char *kind)
         if (set == INDEX_BATCH)
             put_number(f, kind, hits[i].value, hits[i].id, no_name);
         else if (set == INDEX_FILE)
-            put_file(f, (uint32_t)hits[i].value);
+            put_file(f, files_row(f->r->e, hits[i].value));
         else if (!i || !dsdn_equal32(hits[i].id, hits[i - 1].id))
             put_key(f, kind, hits[i].id, NULL, no_name);
     }

@@ -1,5 +1,5 @@
 /* storage.c: nodes and their subsidy, files and workloads. */
-#include "views/explorer/private.h"
+#include "views/explorer/files.h"
 
 #include "log/bucket_objects.h"
 #include "roles/chain/queries.h"
@@ -73,11 +73,24 @@ static void put_file(const struct reply *r, uint32_t row)
     put_flag(r->t, "encrypted", o->enc);
     put_flag(r->t, "deleted", dsdn_object_gone(r->s, o));
     dsdn_text_member_u64(r->t, "declared_ms", o->declared_ms);
+    if (o->locked_ms) dsdn_text_member_u64(r->t, "locked_ms", o->locked_ms);
 }
 
 int route_files(struct reply *r)
 {
-    put_newest_rows(r, dsdn_TABLE_object, put_file);
+    enum { VISITS_MAX = 1 << 16 }; /* erased files can make a page shorter */
+    uint64_t end = r->e->file_cnt, number = cursor_or(r, end) < end ? r->query->cursor : end;
+    dsdn_text_member_u64(r->t, "count", r->s->tables[dsdn_TABLE_object].live_cnt);
+    open_member(r->t, "list", '[');
+    for (uint32_t cnt = 0, visits = 0; number && cnt < PAGE_ITEMS && visits < VISITS_MAX; visits++) {
+        uint32_t row = files_row(r->e, --number);
+        if (row == DSDN_NO_ROW) continue;
+        dsdn_text_open(r->t, '{');
+        put_file(r, row);
+        dsdn_text_close(r->t, '}');
+        cnt++;
+    }
+    close_page(r->t, number > 0, number);
     return DSDN_OK;
 }
 
@@ -118,11 +131,11 @@ static void put_chunks(const struct reply *r, const uint8_t object[32])
 /* Several owners can have a file with the same ID.  The ID then leads to the newest, and each key to its own. */
 int route_file(struct reply *r)
 {
-    uint64_t row = dsdn_object_find(r->s, r->id);
-    if (row == DSDN_NO_ROW && !index_values(r->e->index, INDEX_FILE, r->id, UINT64_MAX, &row, 1))
+    uint32_t row = dsdn_object_find(r->s, r->id);
+    if (row == DSDN_NO_ROW && (row = files_find(r->e, r->id)) == DSDN_NO_ROW)
         return dsdn_fail(r->error, DSDN_E_NOT_FOUND, "no file has this ID");
-    put_file(r, (uint32_t)row);
-    put_chunks(r, dsdn_object_at(r->s, (uint32_t)row)->object);
+    put_file(r, row);
+    put_chunks(r, dsdn_object_at(r->s, row)->object);
     return DSDN_OK;
 }
 
