@@ -107,6 +107,14 @@ void client_describe_entry(struct dsdn_text *t, const struct dsdn_entry *entry)
     dsdn_text_member_u64(t, "size", entry->size);
     client_describe_time(t, "time_ms", entry->declared_ms);
     dsdn_text_member_string(t, "state", client_describe_entry_state(entry->state));
+    if (entry->locked_ms) client_describe_time(t, "locked_ms", entry->locked_ms);
+}
+
+void client_describe_lock(struct dsdn_text *t, const struct dsdn_lock_info *lock)
+{
+    client_describe_id(t, "id", lock->object);
+    client_describe_time(t, "locked_ms", lock->locked_ms);
+    dsdn_text_member_decimal(t, "max_fee", lock->cost);
 }
 
 void client_describe_file_status(struct dsdn_text *t, const struct dsdn_file_status *status, bool verified)
@@ -119,6 +127,7 @@ void client_describe_file_status(struct dsdn_text *t, const struct dsdn_file_sta
     dsdn_text_member_u64(t, "operators", status->operators);
     client_describe_bool(t, "unreachable", status->unreachable);
     client_describe_bool(t, "repairing", status->repairing);
+    if (status->locked_ms) client_describe_time(t, "locked_ms", status->locked_ms);
     dsdn_text_key(t, "erasure");
     if (status->erasure_data) {
         dsdn_text_open(t, '{');

@@ -27,6 +27,7 @@ void client_describe_bytes(struct dsdn_text *t, const char *key, const void *byt
 /* id, name, size, sha256, media_type, public */
 void client_describe_file(struct dsdn_text *t, const struct dsdn_file_info *info);
 /* type ("file"), id, name, size, time_ms, state */
+void client_describe_lock(struct dsdn_text *t, const struct dsdn_lock_info *lock);
 void client_describe_entry(struct dsdn_text *t, const struct dsdn_entry *entry);
 const char *client_describe_entry_state(enum dsdn_entry_state state); /* "current", "old", ... */
 /* id, deleted, copies_wanted, copies, zones, operators, unreachable, repairing, erasure; with `verified` also challenged, passed

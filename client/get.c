@@ -73,7 +73,7 @@ static int see_chunk(void *self, uint32_t index, struct dsdn_file_chunk *chunk, 
     return DSDN_OK;
 }
 
-/* Live holders first, then those that should have it; another one begins at each attempt. */
+/* Live holders first, then those that should have it; another one begins for each window and attempt. */
 static uint32_t list_nodes(const struct dsdn_state *s, uint32_t chunk, uint32_t attempt, uint8_t nodes[][32])
 {
     uint32_t rows[DSDN_REPLICAS_MAX], cnt = dsdn_query_replicas(s, chunk, rows), found = 0;
@@ -158,7 +158,7 @@ static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_
     uint8_t nodes[DSDN_CLIENT_HOLDERS][32];
     uint32_t row = chunk_row(g, want->chunk.index);
     const struct dsdn_state *s = follower_state(&g->agent->follower);
-    uint32_t listed = row == DSDN_NO_ROW ? 0 : list_nodes(s, row, want->attempt, nodes);
+    uint32_t listed = row == DSDN_NO_ROW ? 0 : list_nodes(s, row, want->attempt + want->id, nodes);
     struct dsdn_stripe_sources sources, *stripe = dsdn_stripe_sources(s, row, &sources);
     /* Only the holders of the manifest are probed; later on they are waited for. */
     bool away = !want->chunk.index && (listed || stripe) && (stripe ? stripe_away(g, stripe) : all_away(g, nodes, listed));
@@ -196,12 +196,13 @@ static void on_out(void *self, const struct dsdn_client_out *out)
         g->heard_ms = clock_ticks();
         g->told = false;
     }
-    if (out->what == DSDN_CLIENT_LEAVES) memcpy(want->hashes, out->bytes.bytes, out->bytes.len);
+    if (out->what == DSDN_CLIENT_LEAVES && want->hashes)
+        memcpy(want->hashes, out->bytes.bytes, out->bytes.len);
     if (out->what == DSDN_CLIENT_LEAF)
         memcpy(want->bytes + (out->offset - want->first * DSDN_LEAF_BYTES), out->bytes.bytes, out->bytes.len);
     if (out->what != DSDN_CLIENT_DONE) return;
     g->fetching--;
-    (out->decoded ? dsdn_download_decoded : dsdn_download_got)(g->download, want->chunk.index, out->code);
+    (out->decoded ? dsdn_download_decoded : dsdn_download_got)(g->download, want->id, out->code);
 }
 
 static int to_output(void *self, const uint8_t *bytes, size_t len, struct dsdn_error *error)

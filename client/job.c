@@ -10,6 +10,7 @@
 #include "roles/dsdn.h"
 #include "roles/economy/queries.h"
 #include "roles/wasm/machine.h"
+#include "roles/storage/deposit.h"
 #include "roles/work/queries.h"
 #include "sinks/exec/wasi/format.h"
 #include "sinks/files/secrets.h"
@@ -345,7 +346,7 @@ static int bill_files(const struct job *j, const struct dsdn *a, struct job_bill
     /* That has the fees of one object and of one payment of rent.  Files that are stored already may still
      * need rent. */
     if (files)
-        all.fee = all.fee - dsdn_row_price(s, 1) + dsdn_row_price(s, objects) +
+        all.fee = all.fee - dsdn_storage_row_price(s, 1) + dsdn_storage_row_price(s, objects) +
                   gas_fees(a, files - 1 + (objects ? objects - 1 : 0));
     else
         all.fee = gas_fees(a, all.pay && !a->as_work_account);

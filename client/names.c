@@ -184,6 +184,63 @@ static int check_log_is_current(const struct names *n, const char *name, struct 
                      name);
 }
 
+struct cache_search {
+    const char *name;
+    bool found;
+};
+
+static bool find_stored(void *self, const struct file_entry *e)
+{
+    struct cache_search *search = self;
+    search->found = e->stored && strcmp(e->name, search->name) == 0;
+    return !search->found;
+}
+
+/* The log erases the row of an expired file, so only the cache may still know its name. */
+static int resolve_unlisted(const struct names *n, const char *text, uint8_t object[32],
+                            struct dsdn_error *error)
+{
+    struct cache_search search = {.name = text};
+    int rc = client_names_by_prefix(n, text, object, error);
+    if (rc != DSDN_E_NOT_FOUND || !uses_cache(n)) return rc;
+    uint64_t ended_ms = dsdn_rent_ended(follower_state(&n->agent->follower), n->owner);
+    char date[REPORT_DATE_LEN];
+    if (!ended_ms || client_files_each(n->agent->options.home, find_stored, &search, NULL) || !search.found)
+        return rc;
+    return dsdn_fail(error, rc, "it was deleted, from another machine or when the rent ran out on %s",
+                     report_date(NULL, ended_ms, date));
+}
+
+/* Reads the names of some older files that are locked.  A new home must not download all manifests for one
+ * file. */
+static void read_locked_names(struct names *n, struct dsdn_version *current)
+{
+    enum { MANIFESTS_MAX = 16, BYTES_MAX = 2 << 20 };
+    uint64_t manifests = 0, bytes = 0;
+    for (struct dsdn_version *v = current + 1; v < n->versions.items + n->versions.cnt; v++) {
+        if (!v->locked_ms || v->known) continue;
+        bytes += v->size <= DSDN_FILE_MANIFEST_MAX ? v->size : 0;
+        if (++manifests > MANIFESTS_MAX || bytes > BYTES_MAX || read_name(n, v, NULL)) return;
+    }
+}
+
+/* Whoever has stolen the key can upload over a locked file's name. */
+static void warn_of_locked(struct names *n, struct dsdn_version *current)
+{
+    const struct dsdn *a = n->agent;
+    char id[17], date[REPORT_DATE_LEN];
+    read_locked_names(n, current);
+    for (const struct dsdn_version *v = current + 1; v < n->versions.items + n->versions.cnt; v++) {
+        if (!v->locked_ms || !dsdn_version_has_name(v, current->name_key)) continue;
+        dsdn_hex_encode(v->object, 8, id);
+        agent_warn(a,
+                   TR(a, "warning: using the newest version of this name; the earlier version %s is locked "
+                         "until %s, and `dsdn ls` shows all"),
+                   id, report_date(a->words, v->locked_ms, date));
+        return;
+    }
+}
+
 static int resolve(struct names *n, const char *text, uint8_t object[32], struct dsdn_error *error)
 {
     struct dsdn_version *current;
@@ -194,8 +251,13 @@ static int resolve(struct names *n, const char *text, uint8_t object[32], struct
     if (!rc) rc = client_names_current(n, text, &current, error);
     if (rc) return rc;
     const struct dsdn_version *incomplete = newer_incomplete(n, text, current);
-    if (!current && !incomplete) return is_hex ? DSDN_OK : client_names_by_prefix(n, text, object, error);
-    if (current && incomplete)
+    if (!current && !incomplete) return is_hex ? DSDN_OK : resolve_unlisted(n, text, object, error);
+    if (current && uses_cache(n)) warn_of_locked(n, current);
+    if (current && incomplete && incomplete->state == DSDN_VERSION_EXPIRED)
+        agent_warn(n->agent, "%s",
+                   TR(n->agent, "warning: a later version of this name was deleted when the rent ran out; "
+                                "using the one that was locked"));
+    else if (current && incomplete)
         agent_warn(n->agent, "%s", TR(n->agent, "warning: a later upload of this name has not finished; using the last complete version"));
     memcpy(object, (current ? current : incomplete)->object, 32);
     return DSDN_OK;

@@ -2,6 +2,7 @@
 #include "client/names.h"
 
 #include "client/files.h"
+#include "client/lock.h"
 #include "client/work_account.h"
 #include "roles/dsdn.h"
 #include "roles/storage/queries.h"
@@ -36,6 +37,7 @@ static int report_versions(const struct dsdn_versions *versions, const uint8_t *
         struct dsdn_entry entry = {.name = v->name,
                                    .size = v->size,
                                    .declared_ms = v->declared_ms,
+                                   .locked_ms = v->locked_ms,
                                    .state = state_of(v, ranks[i], i < first_unknown)};
         memcpy(entry.object, v->object, 32);
         each(self, &entry);
@@ -63,6 +65,7 @@ static int delete_object(struct dsdn *a, const struct dsdn_delete_options *o, bo
     const struct dsdn_state *s = follower_state(&a->follower);
     uint32_t row = dsdn_query_object(s, a->key.public_key, object);
     if (row != DSDN_NO_ROW && dsdn_object_at(s, row)->deleted) return dsdn_fail(error, DSDN_E_NOT_FOUND, "it is already deleted");
+    if (client_lock_refuse(a, object, "nobody can delete it before then", error)) return DSDN_E_INCOMPLETE;
     int rc = row == DSDN_NO_ROW || dry_run ? DSDN_OK /* without a row, it is an upload that never reached the log */
                                            : agent_do(a, dsdn_EVENT_delete_requested, &(struct dsdn_ev_delete_requested){.target = object}, error);
     if (!rc && !dry_run) rc = client_files_put(a->options.home, object, NULL, error);
@@ -104,6 +107,10 @@ static int delete_by_name(struct names *n, const struct dsdn_delete_options *o, 
                               "to delete them all",
                               name, cnt);
     }
+    for (size_t i = 0; i < all->cnt && cnt > 1 && !rc; i++)
+        if (dsdn_version_has_name(&all->items[i], key))
+            rc = client_lock_refuse(n->agent, all->items[i].object,
+                                    "nothing was deleted; other versions can be deleted by their IDs", error);
     /* Oldest first: an interruption must not make an older version the current one. */
     for (size_t i = all->cnt; i-- && !rc;)
         if (dsdn_version_has_name(&all->items[i], key)) rc = delete_object(n->agent, o, dry_run, all->items[i].object, error);

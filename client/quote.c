@@ -12,9 +12,11 @@
 #include "roles/gas/queries.h"
 #include "roles/registry/queries.h"
 #include "roles/rent/queries.h"
+#include "roles/storage/deposit.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 #include "roles/storage/spread.h"
+#include "sinks/files/layout.h"
 #include "statemachine/clock.h"
 
 #include <errno.h>
@@ -102,17 +104,20 @@ int client_quote_prepare(struct dsdn_put_options *put, struct dsdn_error *error)
                                          : "not a regular file; save its content to a file first");
 }
 
-int client_quote_cut(const struct dsdn_put_options *put, const uint8_t owner[32], struct quote *q, struct dsdn_error *error)
+int client_quote_cut(const struct dsdn *a, const struct dsdn_put_options *put, struct quote *q,
+                     struct dsdn_error *error)
 {
+    const uint8_t *owner = a->key.public_key;
     struct dsdn_file file = {.size = put->size, .enc = client_quote_enc(put)};
     uint32_t len = 0;
     file.erasure = client_quote_erasure(put);
     snprintf(file.name, sizeof file.name, "%s", put->name);
     snprintf(file.type, sizeof file.type, "%s", put->type ? put->type : "");
-    int rc = dsdn_file_cut(&file, error);
+    uint32_t layout = dsdn_layout_of_file(follower_state(&a->follower), owner, &file, put->copies);
+    int rc = dsdn_file_cut_as(&file, layout, error);
     if (!rc) rc = manifest_len(put, &file, owner, &len, error);
     if (rc) return rc;
-    *q = (struct quote){.size = file.size, .chunks = dsdn_file_chunks(&file)};
+    *q = (struct quote){.size = file.size, .chunks = dsdn_file_chunks(&file), .layout = layout};
     for (uint32_t i = 0; i < q->chunks; i++) {
         uint64_t part = i < dsdn_file_manifests(&file) ? len : dsdn_file_part(&file, i).stored;
         q->stored += part;
@@ -208,9 +213,10 @@ void client_quote_money(const struct dsdn *a, const struct dsdn_put_options *put
     q->cost = dsdn_rent_forecast(&view, bytes, seconds);
     q->pay = dsdn_rent_needed(&view, dsdn_capped_sub(bytes, there), seconds);
     /* For rows that stay: the object's, those of each chunk, its place and its copies, and a new lease. */
-    uint64_t rows = objects + chunks * (2 + copies) +
-                    ((q->pay || dsdn_rent_deposits(s)) && !dsdn_rent_lease(s, owner, now_ms, &lease));
-    q->fee = dsdn_row_price(s, rows);
+    uint64_t rows = objects + chunks * (2 + copies);
+    bool opens_lease = (q->pay || dsdn_rent_deposits(s)) && !dsdn_rent_lease(s, owner, now_ms, &lease);
+    q->deposit = dsdn_row_deposit(s, rows);
+    q->fee = dsdn_capped_add(dsdn_storage_row_price(s, rows), dsdn_row_price(s, opens_lease));
     q->fee = dsdn_capped_add(q->fee, gas_fees(a, q, objects, chunks));
     q->fee = dsdn_capped_add(q->fee, dsdn_capped_mul(dsdn_proof_fee(s), chunks * copies));
     if (q->rented)

@@ -11,12 +11,14 @@ struct quote {
     uint64_t stored; /* of one copy, bytes */
     uint64_t paid;   /* bytes for which one copy pays rent: a chunk counts as DSDN_RENT_LEAST at least */
     uint32_t chunks;
+    uint32_t layout;    /* of dsdn_file_cut_as */
     bool rented;        /* storage has a price here; otherwise cost and pay are 0 */
     uint64_t days;      /* --days, or what the network asks for at least */
     uint64_t cost;      /* of all copies for so long */
     uint64_t pay; /* what our lease lacks until everything of ours lasts so long, this file too, and keeps its
                      date */
     uint64_t fee;       /* for rows and first proofs, and the most for gas */
+    uint64_t deposit;   /* the part of `fee` that returns when the rows are erased */
     uint64_t spendable; /* what we have */
     struct rent_keeper keeper;
     bool keeps;        /* `pay` is higher than the days need */
@@ -28,7 +30,7 @@ struct quote {
 int client_quote_prepare(struct dsdn_put_options *put, struct dsdn_error *error);
 
 /* client_quote_cut computes only the bytes and chunks of an upload with prepared options. */
-int client_quote_cut(const struct dsdn_put_options *put, const uint8_t owner[32], struct quote *q, struct dsdn_error *error);
+int client_quote_cut(const struct dsdn *a, const struct dsdn_put_options *put, struct quote *q, struct dsdn_error *error);
 
 /* client_quote_object is the row of one of our objects; DSDN_NO_ROW: it is not declared, or is gone. */
 uint32_t client_quote_object(const struct dsdn *a, const uint8_t *object);

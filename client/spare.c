@@ -1,11 +1,14 @@
 #include "client/spare.h"
 
 #include "client/probe.h"
+#include "log/chunk_sections.h"
 #include "log/io.h"
 #include "roles/storage/queries.h"
+#include "sinks/files/descriptor.h"
 #include "sinks/files/make.h"
 #include "sinks/files/seen.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -36,8 +39,9 @@ struct sparing {
 
     struct dsdn_file_chunk chunk; /* the current one */
     uint8_t key[32];
-    uint8_t *bytes; /* NULL until they are needed */
-    uint8_t hashes[DSDN_LEAVES_MAX * 32];
+    uint8_t *bytes;  /* NULL until they are needed.  Of a large chunk, one leaf ... */
+    int fd;          /* ... which is read from this file without a name; -1: the upload makes it */
+    uint8_t *hashes; /* in the same allocation */
     bool done; /* the transfer */
     int code;
 
@@ -102,7 +106,11 @@ static void on_out(void *self, const struct dsdn_client_out *out)
 {
     struct sparing *p = self;
     if (out->user != p) return;
-    if (out->what == DSDN_CLIENT_LEAF) memcpy(p->bytes + out->offset, out->bytes.bytes, out->bytes.len);
+    if (out->what == DSDN_CLIENT_LEAF && p->fd < 0)
+        memcpy(p->bytes + out->offset, out->bytes.bytes, out->bytes.len);
+    if (out->what == DSDN_CLIENT_LEAF && p->fd >= 0) /* check_bytes finds a failure */
+        (void)dsdn_io_write_at(&dsdn_io_system, p->fd, out->bytes.bytes, out->bytes.len, out->offset,
+                               "a spare copy", NULL);
     if (out->what != DSDN_CLIENT_DONE) return;
     p->done = true;
     p->code = out->code;
@@ -116,11 +124,40 @@ static int await_transfer(struct sparing *p, dsdn_transfer_id id, struct dsdn_er
     return rc;
 }
 
-static bool has_bytes(struct sparing *p)
+/* Puts a leaf of a large chunk into p->bytes, and hashes it. */
+static bool load_leaf(struct sparing *p, uint32_t leaf, uint8_t hash[32])
 {
+    uint32_t offset = leaf * DSDN_LEAF_BYTES, rest = p->chunk.size - offset,
+             len = rest < DSDN_LEAF_BYTES ? rest : DSDN_LEAF_BYTES;
+    bool loaded = p->fd < 0
+                      ? dsdn_upload_make_leaf(p->upload, &p->chunk, leaf, p->bytes)
+                      : !dsdn_io_read_at(&dsdn_io_system, p->fd, p->bytes, len, offset, "a spare copy", NULL);
+    if (loaded) dsdn_leaf_hash(p->bytes, len, hash);
+    return loaded;
+}
+
+static int read_leaf(void *user, uint32_t leaf, const uint8_t **bytes)
+{
+    struct sparing *p = user;
+    uint8_t hash[32];
+    *bytes = p->bytes;
+    return load_leaf(p, leaf, hash) && dsdn_equal32(hash, p->hashes + 32 * (size_t)leaf) ? DSDN_OK
+                                                                                         : DSDN_E_CHECKSUM;
+}
+
+/* Fills p->hashes.  p->code says whether they are those of the chunk. */
+static int check_bytes(struct sparing *p, struct dsdn_error *error)
+{
+    uint32_t leaves = dsdn_leaves(p->chunk.size);
+    uint32_t hashed =
+        dsdn_size_is_large(p->chunk.size) ? 0 : dsdn_make_hashes(p->bytes, p->chunk.size, p->hashes);
     uint8_t root[32];
-    dsdn_leaves_root(p->hashes, dsdn_make_hashes(p->bytes, p->chunk.size, p->hashes), root);
-    return dsdn_equal32(root, p->chunk.leaf_root);
+    int rc = DSDN_OK;
+    for (; !rc && hashed < leaves && load_leaf(p, hashed, p->hashes + 32 * (size_t)hashed); hashed++)
+        rc = agent_turn(p->agent, 0, error);
+    if (hashed == leaves) dsdn_sections_root(p->hashes, leaves, root);
+    p->code = hashed == leaves && dsdn_equal32(root, p->chunk.leaf_root) ? DSDN_OK : DSDN_E_CHECKSUM;
+    return rc;
 }
 
 /* The upload cannot make the chunk if the file has changed since, or was already stored under another key.  p->code is the
@@ -131,28 +168,39 @@ static int load_bytes(struct sparing *p, uint32_t row, struct dsdn_error *error)
     uint8_t nodes[DSDN_CLIENT_HOLDERS][32];
     struct dsdn_fetch fetch = {.chunk = p->key, .leaf_root = p->chunk.leaf_root, .size = p->chunk.size, .nodes = nodes[0], .user = p};
     dsdn_transfer_id id;
-    if (!(p->bytes = malloc(p->chunk.size))) return no_memory(error);
-    p->code = DSDN_OK;
-    if (dsdn_upload_make(p->upload, &p->chunk, p->bytes) && has_bytes(p)) return DSDN_OK;
+    bool large = dsdn_size_is_large(p->chunk.size);
+    size_t len = large ? DSDN_LEAF_BYTES : p->chunk.size;
+    if (!(p->bytes = malloc(len + 32 * (size_t)dsdn_leaves(p->chunk.size)))) return no_memory(error);
+    p->hashes = p->bytes + len;
     for (; fetch.node_cnt < k->holders_cnt && fetch.node_cnt < DSDN_CLIENT_HOLDERS; fetch.node_cnt++)
         memcpy(nodes[fetch.node_cnt], dsdn_node_at(state_of(p), k->holders[fetch.node_cnt])->id, 32);
+    if (large || dsdn_upload_make(p->upload, &p->chunk, p->bytes)) {
+        int rc = check_bytes(p, error);
+        if (rc || !p->code) return rc;
+    }
+    if (large && (p->fd = dsdn_descriptor_scratch(p->agent->options.home)) < 0)
+        return dsdn_fail_errno(error, errno, "creating a file for a spare copy in %.200s",
+                               p->agent->options.home);
     p->code = dsdn_client_fetch(p->agent->transfers.client, &fetch, clock_ticks(), &id, NULL);
     int rc = p->code ? DSDN_OK : await_transfer(p, id, error);
-    if (!rc && !p->code && !has_bytes(p)) p->code = DSDN_E_CHECKSUM;
-    return rc;
+    return rc || p->code ? rc : check_bytes(p, error);
 }
 
 /* p->code is the node's response. */
 static int push(struct sparing *p, uint32_t node, struct dsdn_error *error)
 {
     uint64_t until = clock_ticks() + (p->contacts[node].refused ? 0 : LAG_MS);
-    const struct dsdn_push push = {
-        .chunk = p->key,
-        .node = p->natural.nodes[node].id,
-        .offer = {.object = p->object, .content = p->chunk.content, .index = DSDN_OFFER_SPARE, .size = p->chunk.size, .hashes = p->hashes},
-        .bytes = p->bytes,
-        .others = true,
-        .user = p};
+    const struct dsdn_push push = {.chunk = p->key,
+                                   .node = p->natural.nodes[node].id,
+                                   .offer = {.object = p->object,
+                                             .content = p->chunk.content,
+                                             .index = DSDN_OFFER_SPARE,
+                                             .size = p->chunk.size,
+                                             .hashes = p->hashes},
+                                   .bytes = dsdn_size_is_large(p->chunk.size) ? NULL : p->bytes,
+                                   .read = dsdn_size_is_large(p->chunk.size) ? read_leaf : NULL,
+                                   .others = true,
+                                   .user = p};
     for (;;) {
         dsdn_transfer_id id;
         int rc = dsdn_client_push(p->agent->transfers.client, &push, clock_ticks(), &id, error);
@@ -264,6 +312,8 @@ static int protect_chunk(struct sparing *p, uint32_t rf, struct dsdn_error *erro
     }
     free(p->bytes);
     p->bytes = NULL;
+    if (p->fd >= 0) close(p->fd);
+    p->fd = -1;
     return rc;
 }
 
@@ -283,7 +333,7 @@ static void warn(const struct sparing *p, uint32_t chunk_cnt)
 int client_spare_copies(struct dsdn *a, const uint8_t object[32], struct dsdn_upload *upload, const struct kept_census *kept, bool known,
                         struct dsdn_error *error)
 {
-    struct sparing p = {.agent = a, .object = object, .upload = upload};
+    struct sparing p = {.agent = a, .object = object, .upload = upload, .fd = -1};
     uint32_t row = object_row(&p);
     bool any = false;
     if (row == DSDN_NO_ROW || !dsdn_state_v3(state_of(&p))) return DSDN_OK;

@@ -245,6 +245,7 @@ static int count_file(struct asking *a, struct dsdn_file_status *status, struct 
     if (rc) return rc;
     struct copies c = count_copies(a);
     a->status.deleted = o->deleted;
+    a->status.locked_ms = o->locked_ms;
     a->status.wanted = o->rf + c.parity;
     a->status.erasure_data = c.data;
     a->status.erasure_parity = c.parity;
@@ -334,6 +335,17 @@ static int report_verified(struct asking *a, uint32_t chunks, struct dsdn_error 
     return least ? DSDN_OK : dsdn_fail(error, DSDN_E_INCOMPLETE, "a chunk of the file has no live replica; see `dsdn status`");
 }
 
+/* The object's row may be erased and used again while the log advances. */
+static int await_answers(struct asking *a, uint32_t below, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    while (!rc && a->pending >= below) rc = agent_turn(a->agent, 1000, error);
+    if (rc) return rc;
+    a->row = dsdn_query_object(follower_state(&a->agent->follower), agent_owner(a->agent, a->options.owner),
+                               a->status.object);
+    return a->row == DSDN_NO_ROW ? dsdn_fail(error, DSDN_E_NOT_FOUND, "it was deleted") : DSDN_OK;
+}
+
 static int verify(struct asking *a, struct dsdn_error *error)
 {
     const struct dsdn_row_object *o = dsdn_object_at(follower_state(&a->agent->follower), a->row);
@@ -347,9 +359,9 @@ static int verify(struct asking *a, struct dsdn_error *error)
     for (uint32_t i = 0; i < chunks && !rc; i++) {
         uint32_t k = dsdn_query_chunk(follower_state(&a->agent->follower), a->row, i);
         if (k != DSDN_NO_ROW) rc = ask_holders(a, k, error);
-        while (!rc && a->pending >= CHALLENGES_AT_ONCE) rc = agent_turn(a->agent, 1000, error);
+        if (!rc) rc = await_answers(a, CHALLENGES_AT_ONCE, error);
     }
-    while (!rc && a->pending) rc = agent_turn(a->agent, 1000, error);
+    if (!rc) rc = await_answers(a, 1, error);
     agent_close_transfers(a->agent);
     return rc ? rc : report_verified(a, chunks, error);
 }

@@ -2,7 +2,9 @@
 
 #include "client/files.h"
 #include "client/get.h"
+#include "client/holders.h"
 #include "client/local.h"
+#include "client/lock.h"
 #include "client/names.h"
 #include "client/rent.h"
 #include "client/spare.h"
@@ -33,6 +35,12 @@ enum {
     LINE_CAP = 320
 };
 
+/* The `user` of a push. */
+struct pushing {
+    struct sending *sending; /* NULL: unused */
+    uint32_t index;
+};
+
 struct sending {
     struct dsdn *agent;
     struct dsdn_put_options put; /* prepared */
@@ -51,12 +59,17 @@ struct sending {
     uint8_t current[32];      /* a private version that differs at most in its content ... */
     uint8_t current_hash[32]; /* ... and the hash of that; zeros: none */
     bool paid;
+    uint64_t lock_cost;   /* that the user has accepted; 0: not asked yet */
     uint8_t credited[32]; /* the declared object whose fees the quote left out; zeros: none */
     int stage; /* that was reported last */
     char told[LINE_CAP]; /* the last milestone */
     struct upload_obstacle obstacle;
     bool stalled; /* nothing has moved since that was looked for */
     struct away_list declining; /* the nodes that responded, but could not store a chunk */
+    struct pushing pushes[DSDN_FILE_PARALLEL_MAX];
+    uint8_t *leaf; /* of a streamed chunk */
+    struct copy_watch copies;
+    uint64_t moved_ms; /* the last progress */
 };
 
 static void status_of(const struct sending *s, struct dsdn_upload_status *status)
@@ -131,10 +144,21 @@ static int submit(void *self, const uint8_t *bundle, size_t len, struct dsdn_err
 
 /* ---- nodes ---- */
 
+static int read_leaf(void *user, uint32_t leaf, const uint8_t **bytes)
+{
+    const struct pushing *p = user;
+    *bytes = p->sending->leaf;
+    return dsdn_upload_leaf(p->sending->upload, p->index, leaf, p->sending->leaf, NULL);
+}
+
 static int send_chunk(void *self, const struct dsdn_upload_parcel *p, struct dsdn_error *error)
 {
     struct sending *s = self;
     struct dsdn_upload_status status;
+    struct pushing *unused = s->pushes;
+    while (unused->sending) unused++; /* an upload has no more parcels */
+    if (!p->bytes && !s->leaf && !(s->leaf = malloc(DSDN_LEAF_BYTES)))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an upload");
     dsdn_upload_status(s->upload, &status);
     const struct dsdn_state *state = follower_state(&s->agent->follower);
     uint32_t row = dsdn_query_object(state, s->agent->key.public_key, status.object);
@@ -148,9 +172,12 @@ static int send_chunk(void *self, const struct dsdn_upload_parcel *p, struct dsd
                                        .hashes = p->hashes},
                              .bytes = p->bytes,
                              .others = p->others,
-                             .user = (void *)(uintptr_t)p->chunk.index};
+                             .read = p->bytes ? NULL : read_leaf,
+                             .user = unused};
     dsdn_transfer_id id;
-    return dsdn_client_push(s->agent->transfers.client, &push, clock_ticks(), &id, error);
+    int rc = dsdn_client_push(s->agent->transfers.client, &push, clock_ticks(), &id, error);
+    if (!rc) *unused = (struct pushing){s, p->chunk.index};
+    return rc;
 }
 
 static void note_declined(struct sending *s, const struct dsdn_client_out *out)
@@ -166,8 +193,15 @@ static void note_declined(struct sending *s, const struct dsdn_client_out *out)
 static void on_out(void *self, const struct dsdn_client_out *out)
 {
     struct sending *s = self;
+    if (out->user == &s->copies) {
+        if (client_copies_take(&s->copies, out)) s->moved_ms = clock_ticks();
+        return;
+    }
     if (out->declined) note_declined(s, out);
-    if (out->what == DSDN_CLIENT_DONE) dsdn_upload_sent(s->upload, (uint32_t)(uintptr_t)out->user, out->code);
+    if (out->what != DSDN_CLIENT_DONE) return;
+    struct pushing *p = out->user;
+    p->sending = NULL;
+    dsdn_upload_sent(s->upload, p->index, out->code);
 }
 
 /* ---- telling ---- */
@@ -184,6 +218,7 @@ static void show(struct sending *s, bool end)
     int what = status.away ? -2 : status.full ? -3 : 4 * (int)status.phase + 2 * copies + status.silent;
     if (what >= 0 && copies && status.planned < status.rf) what += 256 * (1 + (int)status.live);
     uint64_t done = status.phase == DSDN_UPLOAD_READING ? 0 : status.sent < status.chunks ? status.size / status.chunks * status.sent : status.size;
+    if (status.streamed) done = status.delivered;
     bool is_held_up = what < 0 || status.silent || (copies && status.planned < status.rf);
     bool is_milestone = (what != s->stage || (s->stalled && strcmp(text, s->told) != 0)) && (!s->for_workload || is_held_up);
     if (is_milestone) strcpy(s->told, text);
@@ -331,19 +366,31 @@ static int check_price(const struct sending *s, const uint8_t *object, struct ds
         TR(s->agent, "the network takes no new files until its validators report a token price again (STALE_PRICE)"));
 }
 
+static int pay_quote(struct sending *s, struct dsdn_error *error)
+{
+    bool asks = s->put.lock_s && !s->lock_cost && !s->known;
+    int rc = asks ? client_lock_agree(s->agent, &s->put, &s->quote, &s->lock_cost, error) : DSDN_OK;
+    return rc ? rc : client_rent_ahead(s->agent, &s->quote, !s->for_workload, error);
+}
+
 /* Versions are ordered by their declaration, so a superseded object has to be declared again to become current.  A public one keeps
  * its name, and with it its URL, which requires deleting it first. */
 static int declare_again(struct sending *s, const uint8_t object[32], bool resumed, struct dsdn_error *error)
 {
     bool is_public = s->put.is_public;
     int rc = check_price(s, NULL, error);
+    if (!rc && is_public)
+        rc = client_lock_refuse(
+            s->agent, object,
+            "it cannot be stored again as the newest version of its name; delete the newer versions instead",
+            error);
     if (rc) return rc;
     agent_info(s->agent, "%s", TR(s->agent, "a newer version has this name; storing this content again to make it the current version"));
     if (is_public) {
         s->paid = true;
         memset(s->credited, 0, 32);
         client_quote_money(s->agent, &s->put, NULL, &s->quote);
-        rc = client_rent_ahead(s->agent, &s->quote, !s->for_workload, error);
+        rc = pay_quote(s, error);
     }
     if (!rc && is_public)
         rc = agent_do(s->agent, dsdn_EVENT_delete_requested, &(struct dsdn_ev_delete_requested){.target = object}, error);
@@ -403,7 +450,7 @@ static int pay_ahead(struct sending *s, struct dsdn_error *error)
     if (client_quote_object(s->agent, status.object) != DSDN_NO_ROW) memcpy(s->credited, status.object, 32);
     client_quote_money(s->agent, &s->put, s->known ? s->noted : status.object, &s->quote);
     rc = s->known ? DSDN_OK : warn_of_few_nodes(s, error);
-    return rc ? rc : client_rent_ahead(s->agent, &s->quote, !s->for_workload, error);
+    return rc ? rc : pay_quote(s, error);
 }
 
 /* Once the object has a name it can be found by that of the file.  What a file that changed began anew with takes the place of what
@@ -476,6 +523,7 @@ static int open_upload(struct sending *s, char journal[AGENT_PATH_LEN], struct d
                                                .rf = (uint8_t)s->put.copies,
                                                .erasure = client_quote_erasure(&s->put),
                                                .readers = s->put.readers,
+                                               .layout = s->quote.layout,
                                                .read_first = s->alike,
                                                .reader_cnt = s->put.reader_cnt};
     int rc = journal_path(s, true, own, error);
@@ -502,8 +550,9 @@ static int open_census(struct sending *s, const char *journal, struct dsdn_error
 
 static bool moved_on(const struct dsdn_upload_status *a, const struct dsdn_upload_status *b)
 {
-    return a->phase != b->phase || a->read != b->read || a->sent != b->sent || a->declared != b->declared ||
-           a->stored != b->stored || a->live != b->live || a->changed != b->changed || a->away != b->away || a->full != b->full;
+    return a->phase != b->phase || a->read != b->read || a->streamed != b->streamed || a->sent != b->sent ||
+           a->declared != b->declared || a->stored != b->stored || a->live != b->live ||
+           a->changed != b->changed || a->away != b->away || a->full != b->full;
 }
 
 /* A workload needs one copy of its files: it does not wait for a node that is away or missing.  The journal
@@ -531,7 +580,7 @@ static int run(struct sending *s, struct dsdn_error *error)
 {
     enum dsdn_upload_next next = DSDN_UPLOAD_WORK;
     struct dsdn_upload_status was = {.size = 0}, now;
-    uint64_t moved = clock_ticks(), looked = moved;
+    uint64_t looked = s->moved_ms = clock_ticks();
     dsdn_upload_status(s->upload, &now);
     int rc = compare_versions(s, &now, error);
     while (!rc && next != DSDN_UPLOAD_DONE && !s->known && !serves(s)) {
@@ -546,8 +595,8 @@ static int run(struct sending *s, struct dsdn_error *error)
         if (moved_on(&was, &now)) {
             was = now;
             s->stalled = false;
-            moved = looked = clock_ticks();
-            show(s, next == DSDN_UPLOAD_DONE);
+            s->moved_ms = looked = clock_ticks();
+            if (next != DSDN_UPLOAD_DONE) show(s, false);
         } else if (!rc && clock_ticks() - looked > LOOK_MS) {
             s->obstacle = client_upload_obstacle(s->agent, &now);
             s->stalled = true;
@@ -555,8 +604,9 @@ static int run(struct sending *s, struct dsdn_error *error)
             uint64_t paused = clock_ticks();
             rc = let_others_write(s->agent, &now, error);
             looked = clock_ticks();
-            if (looked - paused > LOOK_MS) moved = looked;
-        } else if (!rc && clock_ticks() - moved > s->agent->timeout_ms) {
+            if (looked - paused > LOOK_MS) s->moved_ms = looked;
+            if (!rc) client_copies_ask(s->agent, now.object, &s->copies);
+        } else if (!rc && clock_ticks() - s->moved_ms > s->agent->timeout_ms) {
             char text[LINE_CAP];
             status_of(s, &now);
             progress_line(s, &now, text);
@@ -576,19 +626,22 @@ static int store(struct sending *s, struct dsdn_error *error)
     if (!rc) rc = agent_open_transfers(a, error);
     a->out = on_out;
     a->self = s;
-    if (!rc) rc = client_quote_cut(&s->put, a->key.public_key, &s->quote, error);
+    if (!rc) rc = client_quote_cut(a, &s->put, &s->quote, error);
     if (!rc) rc = open_upload(s, journal, error);
     if (!rc && !s->for_workload) rc = open_census(s, journal, error);
     if (!rc) rc = pay_ahead(s, error);
     if (!rc) rc = run(s, error);
-    if (!rc && serves(s)) show(s, true);
+    if (!rc && !s->for_workload) rc = client_audit_holders(a, s->noted, error);
+    if (!rc && !s->known) show(s, true);
     if (!rc) rc = remember(s, journal, error);
     if (!rc && s->known && !s->paid && !a->as_work_account)
         rc = client_rent_keep_alive(a, a->key.public_key, 0, error);
     if (!rc && !s->for_workload) rc = client_spare_copies(a, s->noted, s->upload, &s->census, s->known, error);
+    if (!rc && s->put.lock_s) rc = client_lock_upload(a, &s->put, s->noted, s->lock_cost, error);
     free(s->census.census.nodes);
     agent_close_transfers(a);
     dsdn_upload_free(s->upload);
+    free(s->leaf);
     return rc;
 }
 
@@ -640,7 +693,7 @@ int client_upload_quote(const struct dsdn *a, const struct dsdn_put_options *put
     *q = (struct quote){0};
     int rc = client_files_each(a->options.home, is_earlier, &t, error);
     *extent = t.found ? UPLOAD_NOTHING : dsdn_zero32(t.declared) ? UPLOAD_ALL : UPLOAD_REST;
-    if (!rc && !t.found) rc = client_quote_cut(put, a->key.public_key, q, error);
+    if (!rc && !t.found) rc = client_quote_cut(a, put, q, error);
     if (!rc && *extent == UPLOAD_REST) client_quote_deduct(a, put, client_quote_object(a, t.declared), q);
     return rc;
 }

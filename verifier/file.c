@@ -29,11 +29,15 @@ static void hash_input(struct dsdn_file *file, struct buffers *b)
 static bool is_object(struct dsdn_file *file, struct buffers *b, const uint8_t object[32])
 {
     uint8_t head[DSDN_FILE_HEAD_MAX], hash[32];
-    if (dsdn_file_cut(file, NULL)) return false;
     uint32_t head_len = dsdn_file_head(DSDN_FILE_PLAIN, NULL, NULL, NULL, 0, head);
-    dsdn_file_head_set_erasure(head, file->erasure);
-    dsdn_sha256(b->manifest, dsdn_file_manifest(file, head, head_len, b->content, NULL, b->manifest), hash);
-    return dsdn_equal32(hash, object);
+    for (uint32_t layout = 0; layout < DSDN_FILE_LAYOUTS; layout++) {
+        if (dsdn_file_cut_as(file, layout, NULL) || (layout && !file->large)) continue;
+        dsdn_file_head_set_layout(head, file);
+        dsdn_sha256(b->manifest, dsdn_file_manifest(file, head, head_len, b->content, NULL, b->manifest),
+                    hash);
+        if (dsdn_equal32(hash, object)) return true;
+    }
+    return false;
 }
 
 static bool is_object_with_type(struct dsdn_file *file, const char *type, struct buffers *b, const uint8_t object[32])

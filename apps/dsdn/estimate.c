@@ -1,8 +1,10 @@
 /* estimate.c: what an upload would come to, by the state as it is. */
 #include "apps/dsdn/places.h"
 
+#include "apps/dsdn/lock.h"
 #include "client/folders/measure.h"
 #include "client/job.h"
+#include "client/lock.h"
 #include "client/rent.h"
 #include "client/space_quote.h"
 #include "roles/rent/queries.h"
@@ -32,6 +34,22 @@ static void print_money(const struct quote *q, uint64_t copies)
                  cli_tokens_text(q->spendable, there));
     else
         say_line("%s", spoken("fee          none on this network"));
+    if (q->deposit)
+        say_line(spoken("deposit      %s tokens of the fee return about a week after deletion"),
+                 cli_tokens_text(q->deposit, fee));
+}
+
+static int tell_lock(const struct dsdn *a, const struct quote *q, const struct dsdn_put_options *put,
+                     struct dsdn_error *error)
+{
+    char tokens[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
+    uint64_t cost;
+    int rc = client_lock_quote(a, put, q, &cost, error);
+    if (rc) return rc;
+    say_line(spoken("lock         %s tokens more, until %s; it cannot be undone"),
+             cli_tokens_text(cost, tokens), report_date(spoken, agent_now(a) + put->lock_s * 1000, date));
+    dsdn_text_member_decimal(answer_details(), "lock", cost);
+    return DSDN_OK;
 }
 
 static void note_upload(const struct quote *q, const struct quote_placement *plan, uint32_t copies)
@@ -49,6 +67,7 @@ static void note_upload(const struct quote *q, const struct quote_placement *pla
     dsdn_text_member_decimal(t, "rent", q->cost);
     dsdn_text_member_decimal(t, "rent_due", q->pay);
     dsdn_text_member_decimal(t, "fee", q->fee);
+    if (q->deposit) dsdn_text_member_decimal(t, "deposit", q->deposit);
     dsdn_text_member_decimal(t, "balance", q->spendable);
 }
 
@@ -71,6 +90,7 @@ static int tell_upload(const struct dsdn *a, const struct quote *q, const struct
     }
     say_line(spoken("room         %llu bytes free on %s"), (unsigned long long)plan.free_bytes, SPOKEN_COUNTED(plan.nodes, "node", "nodes"));
     print_money(q, copies);
+    if (put->lock_s && (rc = tell_lock(a, q, put, error))) return rc;
     client_rent_tell_move(a, a->key.public_key, &q->keeper, q->after_ms);
     note_upload(q, &plan, copies);
     if (!plan.copies) return dsdn_fail(error, DSDN_E_INCOMPLETE, "no node can take a copy now: none is active and has free space");
@@ -223,10 +243,13 @@ static int command_estimate(void *options, const struct cli_arguments *typed, st
         return dsdn_fail(error, DSDN_E_USAGE, "--measure needs a program, and %.200s is not one", arguments->items[0]);
     if (arguments->cnt > 1 && !is_runnable(arguments->items[0], &module))
         return dsdn_fail(error, DSDN_E_USAGE, "too many arguments: %.200s is not a program", arguments->items[0]);
+    if (is_folder(arguments->items[0]) && lock_refuse_bucket(options, error)) return DSDN_E_USAGE;
     int rc = is_folder(arguments->items[0]) ? visit_open(&v, options, false, error) : session_begin(&v.session, options, AGENT_READS, error);
     if (!rc) rc = options_for_put(options, arguments->items[0], readers, &put, error);
     if (!rc) rc = v.space ? folder_measure(&v.folders, put.path, &bytes, &files, error) : client_quote_prepare(&put, error);
-    if (!rc) rc = v.space ? client_space_quote(v.space, bytes, files, &put, &q, error) : client_quote_cut(&put, v.session.owner, &q, error);
+    if (!rc)
+        rc = v.space ? client_space_quote(v.space, bytes, files, &put, &q, error)
+                     : client_quote_cut(v.session.client, &put, &q, error);
     if (!rc && !v.space) client_quote_money(v.session.client, &put, NULL, &q);
     if (!rc) tell_month(&v.session, &q, put.copies);
     if (!rc) rc = tell_upload(v.session.client, &q, &put, error);

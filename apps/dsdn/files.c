@@ -2,9 +2,11 @@
 #include "apps/dsdn/places.h"
 
 #include "apps/dsdn/excludes.h"
+#include "apps/dsdn/lock.h"
 #include "client/files.h"
 #include "client/key_backup.h"
 #include "client/local.h"
+#include "client/lock.h"
 #include "client/names.h"
 #include "client/rent.h"
 #include "log/typed.h"
@@ -40,6 +42,7 @@ int options_for_put(const struct options *o, const char *path, uint8_t readers[3
                                      .days = (uint32_t)o->days,
                                      .cipher = o->cipher};
     if (o->erasure) rc = client_erasure_parse(o->erasure, put, error);
+    if (!rc && o->lock) rc = client_lock_parse(o->lock, &put->lock_s, error);
     for (uint32_t i = 0; i < put->reader_cnt && !rc; i++)
         rc = address_parse("--reader", o->readers.items[i], readers + 32 * (size_t)i, error);
     return rc;
@@ -77,13 +80,14 @@ static struct dsdn_text *note_action(const char *action)
 }
 
 /* object is NULL in a dry run. */
-static void note_upload(const uint8_t *object, const struct dsdn_put_options *put)
+static void note_upload(const uint8_t *object, const struct dsdn_put_options *put, uint64_t locked_ms)
 {
     struct dsdn_text *t = note_action("upload");
     client_describe_id(t, "id", object);
     client_describe_name(t, "name", put->name);
     dsdn_text_member_u64(t, "size", put->size);
     client_describe_bool(t, "public", put->is_public);
+    if (locked_ms) client_describe_time(t, "locked_ms", locked_ms);
 }
 
 static int store(const struct options *o, const struct dsdn_put_options *put, bool hashes, struct dsdn_error *error)
@@ -94,12 +98,14 @@ static int store(const struct options *o, const struct dsdn_put_options *put, bo
     char hex[65];
     int rc = client_quote_prepare(&prepared, error);
     if (!rc && o->dry_run) print_dry_run("upload", prepared.name);
-    if (!rc && o->dry_run) note_upload(NULL, &prepared);
+    if (!rc && o->dry_run && o->lock) print_dry_run("lock", prepared.name);
+    if (!rc && o->dry_run) note_upload(NULL, &prepared, o->lock ? clock_time() + put->lock_s * 1000 : 0);
     if (rc || o->dry_run) return rc;
     rc = session_open(&s, o, error);
+    if (!rc && o->lock) lock_asks(&s);
     if (!rc) rc = dsdn_put_file(s.client, put, object, error);
     if (!rc && hashes) rc = print_hashes(&s, object, error);
-    if (!rc) note_upload(object, &prepared);
+    if (!rc) note_upload(object, &prepared, o->lock ? client_lock_end(s.client, object) : 0);
     if (!rc) session_note_file(&s, object);
     if (!rc && !hashes) {
         dsdn_hex_encode(object, 32, hex);
@@ -152,6 +158,7 @@ static int check_sources(const struct options *o, const char *const *paths, uint
                 return dsdn_fail(error, DSDN_E_USAGE, "%.100s and %.100s would get the same name; upload their folder to keep the paths", paths[j], paths[i]);
         has_folder |= folder;
     }
+    if (has_folder && lock_refuse_bucket(o, error)) return DSDN_E_USAGE;
     say_unused("--space", !has_folder && o->space && !getenv("DSDN_SPACE"), spoken("folders and buckets"));
     return has_folder || !excludes_given(o) ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "--exclude is for folders and buckets");
 }
@@ -301,14 +308,16 @@ int share_file(const struct options *o, const char *file, struct dsdn_error *err
 
 static void print_entry(FILE *out, const struct dsdn_entry *e, bool long_form, bool unfinished)
 {
-    char object[65], buffer[32], shown[512];
+    char object[65], buffer[32], shown[512], end[REPORT_DATE_LEN];
     const char *date = e->declared_ms ? format_date((time_t)(e->declared_ms / 1000), buffer) : "-";
     dsdn_hex_encode(e->object, 32, object);
     snprintf(shown, sizeof shown, "%s", e->name ? e->name : FILES_NOT_A_FILE);
     fprintf(out, "%s %llu ", object, (unsigned long long)e->size);
     if (long_form) fprintf(out, "%s %s ", date, client_describe_entry_state(e->state));
-    fprintf(out, "%.*s%s\n", (int)dsdn_shown(shown, strlen(shown)), shown,
+    fprintf(out, "%.*s%s", (int)dsdn_shown(shown, strlen(shown)), shown,
             e->name && unfinished ? spoken("  (not stored yet: upload it again to resume)") : "");
+    if (e->locked_ms) fprintf(out, spoken("  (locked until %s)"), report_date(spoken, e->locked_ms, end));
+    fputc('\n', out);
 }
 
 struct listing {
@@ -320,7 +329,8 @@ struct listing {
 static void print_listed(void *self, const struct dsdn_entry *e)
 {
     struct listing *l = self;
-    bool shown = (e->name || l->options->all) && (e->state != DSDN_ENTRY_EXPIRED || l->expired);
+    bool shown =
+        (e->name || e->locked_ms || l->options->all) && (e->state != DSDN_ENTRY_EXPIRED || l->expired);
     l->cnt++;
     l->hidden += !shown;
     if (shown) client_describe_entry(answer_item("entries"), e);
@@ -463,10 +473,10 @@ static const struct cli_option recursive_option[] = {
     {"recursive", 'r', CLI_FLAG, NULL, AT(recursive), .doc = "all files of a folder and its subfolders"},
     {.name = NULL}};
 
-static const struct cli_scope upload_scopes[] = {
-    {.options = "--reader", .not_with = "--public"},
-    {.options = "--copies", .not_with = "--erasure"},
-    {.options = NULL}};
+static const struct cli_scope upload_scopes[] = {{.options = "--reader", .not_with = "--public"},
+                                                 {.options = "--copies", .not_with = "--erasure"},
+                                                 {.options = "--yes", .only_with = "--lock"},
+                                                 {.options = NULL}};
 
 static const struct cli_scope get_scopes[] = {
     {.options = "--space", .only_with = "dsdn://"},
@@ -480,12 +490,15 @@ const struct cli_command upload_command = {
              "upload FOLDER [--name BUCKET] [--public]\n"
              "upload - --name NAME\n"
              "upload FILE|FOLDER|-... dsdn://BUCKET[/KEY]",
-    .doc = "Encrypts a file and stores it on nodes of different operators and zones.  Keep the original until this exits with status 0,\n"
-           "which means that the log records every copy, and longer if it warns.  To resume an interrupted upload, run the command again.\n"
-           "A folder goes into a bucket of the same name.  With an address, everything goes there in one commit.  - is standard input.",
+    .doc = "Encrypts a file and stores it on nodes of different operators and zones.  Keep the original "
+           "until this exits with status 0,\n"
+           "which means that the log records every copy, and longer if it warns.  To resume an interrupted "
+           "upload, run the command again.\n"
+           "A folder goes into a bucket of the same name.  With an address, everything goes there in one "
+           "commit.  - is standard input.",
     .options = {encrypt_option, overwrite_option, single_file_options, public_option, no_ignore_option,
                 cipher_option, exclude_options, copies_option, days_option, dry_run_option, space_option,
-                PAYMENT_OPTIONS, NETWORK_OPTIONS},
+                yes_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = upload_scopes,
     .run = command_upload,
 };
@@ -496,8 +509,8 @@ const struct cli_command put_command = {
     .most = 1,
     .usage = "put FILE [--copies N | --erasure K+M] [--public]",
     .doc = "Like `upload`, but prints the SHA-256 of each stored chunk.",
-    .options = {encrypt_option, single_file_options, public_option, cipher_option, copies_option,
-                days_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .options = {encrypt_option, single_file_options, public_option, cipher_option, copies_option, days_option,
+                yes_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = upload_scopes,
     .run = command_put,
 };

@@ -106,7 +106,7 @@ static const struct cli_summary overview[] = {
     {"upload, put, get", "Store files or folders (put prints chunk hashes); download them"},
     {"sync", "Copy the changes between a folder and a bucket"},
     {"ls, list", "List files and buckets; list only single files"},
-    {"mv, delete, share", "Rename files; delete them; let others read them"},
+    {"mv, delete, lock, share", "Rename files; delete them; prevent that; let others read them"},
     {"status, verify, why", "Show where a file is; have nodes prove it; explain its placement"},
     {"estimate, rent", "Show what an upload or a run would cost; show and pay the rent"},
     {"bucket, s3, car", "Manage buckets; manage the S3 gateway; import and export CAR files"},

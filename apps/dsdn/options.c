@@ -171,7 +171,10 @@ const struct cli_option min_days_option[] = {
 
 const struct cli_option single_file_options[] = {
     {"erasure", 0, CLI_TEXT, "K+M", AT(erasure),
-     .doc = "store K data and M parity pieces instead of copies, on K+M nodes (at most 16), of which any M may fail; for example 8+4"},
+     .doc = "store K data and M parity pieces instead of copies, on K+M nodes (at most 16), of which any M "
+            "may fail; for example 8+4"},
+    {"lock", 0, CLI_TEXT, "DURATION", AT(lock),
+     .doc = "nobody can delete the file for this long, such as 90d or 7y"},
     {"name", 0, CLI_TEXT, "NAME", AT(name),
      .doc = "name of the file, or of a folder's bucket (default: its own name)"},
     {"type", 0, CLI_TEXT, "TYPE", AT(type), .doc = "media type, such as image/png"},

@@ -15,6 +15,7 @@ struct options {
     const char *fallback; /* layers as in adapters/fallback/layer.h; NULL: those that the coordinator reports */
     const char *ticket;   /* not an option: the session's home joins with it */
     const char *erasure;  /* K+M; NULL: copies */
+    const char *lock;     /* a duration */
     struct cli_list readers;
     struct {
         const char *items[EXCLUDES_MAX];

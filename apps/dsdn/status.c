@@ -32,6 +32,7 @@ static void print_margin(const struct dsdn_file_status *f, uint32_t copies)
 static void print_summary(struct printing *p)
 {
     const struct dsdn_file_status *f = &p->status;
+    char date[REPORT_DATE_LEN];
     if (p->has_summary || !f->wanted) return;
     p->has_summary = true;
     if (f->deleted)
@@ -41,6 +42,7 @@ static void print_summary(struct printing *p)
     else
         say_line(spoken("%u of %u copies, %s%s"), f->copies, f->wanted, SPOKEN_COUNTED(f->zones, "zone", "zones"), remark(f));
     if (!f->deleted && f->operators) say_line(spoken("held by %s"), SPOKEN_COUNTED(f->operators, "operator", "operators"));
+    if (f->locked_ms) say_line(spoken("locked until %s"), report_date(spoken, f->locked_ms, date));
 }
 
 static void print_copy(void *self, const struct dsdn_copy *copy)

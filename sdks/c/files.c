@@ -2,7 +2,7 @@
 #include "sdks/c/private.h"
 
 #include "client/local.h"
-#include "client/quote.h"
+#include "client/lock.h"
 #include "log/source.h"
 #include "views/address.h"
 
@@ -43,6 +43,7 @@ int sdk_upload(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_erro
     sdk_stage(call, "uploading", 0, 95);
     int rc = read_readers(&o->readers, readers, error);
     if (!rc && o->erasure) rc = client_erasure_parse(o->erasure, &put, error);
+    if (!rc && o->lock) rc = client_lock_parse(o->lock, &put.lock_s, error);
     struct client_source source = {.fd = -1};
     if (!rc) rc = client_source_open(&source, &client->options, &put, false, error);
     struct dsdn_put_options prepared = put;
@@ -54,7 +55,19 @@ int sdk_upload(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_erro
     client_describe_name(&call->json, "name", prepared.name);
     dsdn_text_member_u64(&call->json, "size", prepared.size);
     client_describe_bool(&call->json, "public", o->is_public);
+    if (o->lock) client_describe_time(&call->json, "locked_ms", client_lock_end(client, object));
     return DSDN_OK;
+}
+
+int sdk_lock(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
+{
+    const struct sdk_options *o = &call->options;
+    struct dsdn_lock_options what = {.struct_size = sizeof what, .file = o->name, .max_cost = o->max_fee};
+    struct dsdn_lock_info info = {.struct_size = sizeof info};
+    int rc = client_lock_parse(o->lock, &what.seconds, error);
+    if (!rc) rc = client_lock_file(client, &what, o->dry_run, &info, error);
+    if (!rc) client_describe_lock(&call->json, &info);
+    return rc;
 }
 
 /* ---- download ---- */

@@ -15,6 +15,7 @@
     X(GET, get)           \
     X(LIST, list)         \
     X(REMOVE, remove)     \
+    X(LOCK, lock)         \
     X(SYNC, sync)         \
     X(FLUSH, flush)       \
     X(RUN, run)           \
@@ -41,7 +42,7 @@ struct sdk_strings {
 struct sdk_options {
     enum sdk_operation operation;
     const char *home, *join, *key_file, *gateway;
-    const char *name, *path, *owner, *type, *cipher, *erasure;
+    const char *name, *path, *owner, *type, *cipher, *erasure, *lock;
     const char *bucket, *key, *prefix, *source, *destination;
     const char *program, *input_path, *seed, *workload, *file, *deployment;
     const char *exclude_from;

@@ -65,6 +65,11 @@ func (c *Client) Delete(ctx context.Context, name string, options *DeleteOptions
 	return result.Deleted, err
 }
 
+// Lock prepays a single file's rent and keeps anyone from deleting it, for a duration such as "90d". It cannot be undone.
+func (c *Client) Lock(ctx context.Context, name, duration string, options *LockOptions) (Lock, error) {
+	return call[Lock](ctx, c, request{operation: "lock", arguments: fields{"name": name, "duration": duration}, options: options})
+}
+
 // FileStatus counts the copies of a single file.
 func (c *Client) FileStatus(ctx context.Context, name string) (FileStatus, error) {
 	return call[FileStatus](ctx, c, request{operation: "status", arguments: fields{"file": name}})

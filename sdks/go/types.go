@@ -26,6 +26,20 @@ type UploadOptions struct {
 	Type    string   `json:"type,omitempty"`
 	Readers []string `json:"readers,omitempty"`
 	Erasure string   `json:"erasure,omitempty"`
+	Lock    string   `json:"lock,omitempty"` // a duration, as for Lock
+}
+
+// LockOptions are the options of Lock.
+type LockOptions struct {
+	MaxFee uint64 `json:"max_fee,omitempty,string"`
+	DryRun bool   `json:"dry_run,omitempty"`
+}
+
+// Lock is the retention lock of a single file.
+type Lock struct {
+	ID       string
+	LockedMs int64  `json:"locked_ms"`      // when it ends, since 1970
+	MaxFee   uint64 `json:"max_fee,string"` // the most that it cost
 }
 
 // DownloadOptions are the options of Download and DownloadFile.
@@ -146,20 +160,22 @@ type FileStatus struct {
 	Copies       int
 	Zones        int
 	Operators    int
+	LockedMs     int64 `json:"locked_ms"` // when its lock ends; 0: it has none
 }
 
 // Entry is a key, a single file or a bucket.
 type Entry struct {
-	Type    string // "file", "folder", "link" or "bucket"
-	Name    string
-	Key     string
-	ID      string
-	Size    int64
-	TimeMs  int64 `json:"time_ms"` // since 1970
-	Address string
-	ETag    string
-	State   string
-	Public  bool
+	Type     string // "file", "folder", "link" or "bucket"
+	Name     string
+	Key      string
+	ID       string
+	Size     int64
+	TimeMs   int64 `json:"time_ms"` // since 1970
+	Address  string
+	ETag     string
+	State    string
+	LockedMs int64 `json:"locked_ms"`
+	Public   bool
 }
 
 // Summary says what was written to or read from a bucket.

@@ -24,6 +24,8 @@ export interface Client extends AsyncDisposable {
   downloadFile(name: string, path: string, options?: ReadOptions & {owner?: string; replace?: boolean}): Promise<FileInfo>;
   /** Deletes a single file, and returns the number of versions deleted. */
   delete(name: string, options?: CallOptions & {all?: boolean}): Promise<number>;
+  /** Prepays the file's rent and keeps anyone from deleting it, for a duration such as `90d`. It cannot be undone. */
+  lock(name: string, duration: string, options?: CallOptions & {maxFee?: bigint | number; dryRun?: boolean}): Promise<Lock>;
   fileStatus(name: string, options?: CallOptions): Promise<FileStatus>;
 
   /** Stores data under a key.  A missing bucket is created. */
@@ -98,7 +100,7 @@ export interface StoreOptions extends CallOptions {
   copies?: number;
   days?: number;
 }
-export interface UploadOptions extends StoreOptions { type?: string; readers?: string[]; erasure?: string }
+export interface UploadOptions extends StoreOptions { type?: string; readers?: string[]; erasure?: string; lock?: string }
 export interface PutOptions extends StoreOptions { type?: string; flush?: boolean; force?: boolean }
 export interface SyncOptions extends StoreOptions { delete?: boolean; checksum?: boolean; dryRun?: boolean; exclude?: string[]; excludeFrom?: string; noIgnore?: boolean; force?: boolean }
 export interface ReadOptions extends CallOptions { offset?: number; length?: number }
@@ -126,7 +128,8 @@ export interface Progress { stage: string; percent: number; done: number; total:
 /** The outcome is unknown if `soft` names the batch that was promised. */
 export interface Sent { outcome: 'applied' | 'unknown'; nonce: bigint; soft?: {sequence: number; hash: string} }
 export interface FileInfo { id: string; name: string | null; size: number; public: boolean; mediaType?: string | null; sha256?: string | null }
-export interface FileStatus { id: string; deleted: boolean; copiesWanted: number; copies: number; zones: number; operators: number }
+export interface FileStatus { id: string; deleted: boolean; copiesWanted: number; copies: number; zones: number; operators: number; lockedMs?: number }
+export interface Lock { id: string; lockedMs: number; maxFee: bigint }
 
 export interface Entry {
   type: 'file' | 'folder' | 'link' | 'bucket';
@@ -135,6 +138,7 @@ export interface Entry {
   id?: string;
   size?: number;
   timeMs?: number | null;
+  lockedMs?: number;
   etag?: string | null;
   state?: string;
   address?: string;

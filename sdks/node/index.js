@@ -153,6 +153,10 @@ function client(handle, connection) {
     download: async (name, options) => (await call('download', {...options, name}, undefined, ['data'])).data,
     downloadFile: (name, path, options) => call('download', {...options, name, path}),
     delete: async (name, options) => (await call('remove', {...options, name})).deleted,
+    async lock(name, duration, options) {
+      const lock = await call('lock', {...options, name, duration});
+      return {...lock, maxFee: BigInt(lock.maxFee)};
+    },
     fileStatus: (file, options) => call('status', {...options, file}),
 
     put: async (bucket, key, data, options) => call('put', {...options, bucket, key}, toBytes(data)),

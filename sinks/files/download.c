@@ -9,6 +9,8 @@
 #include <stdlib.h>
 
 enum { STEP = 1 << 20, STEP_LEAVES = STEP / DSDN_LEAF_BYTES };
+enum { USUAL_LEAVES = 64, WIDE_LEAVES = 128 }; /* in all windows together */
+enum { SLOTS_MAX = 32 };
 
 struct slot {
     enum { FREE, FETCHING, CAME, CHECKED } state;
@@ -36,18 +38,20 @@ struct dsdn_download {
     struct dsdn_sha256 hash;
     uint64_t written, total;
     struct dsdn_view out;      /* what is to be written next: decrypted already */
-    uint32_t take, turn, last; /* chunk to fetch next, to write next, and the last one */
+    struct slot *source;       /* which has `out`; NULL: none, or the manifest */
+    uint64_t ready, asked;     /* offsets in the file: the end of `out`, and of what has a window */
+    uint32_t window;           /* leaves */
     uint32_t slot_cnt;
     struct slot *slot;
 };
 
 /* ---- fetching and checking ---- */
 
-/* The chunk of this slot is to be taken again. */
+/* The window of this slot is to be taken again. */
 static void give_back(struct dsdn_download *d, struct slot *s)
 {
     s->state = FREE;
-    if (d->known && s->want.chunk.index < d->take) d->take = s->want.chunk.index;
+    d->asked = d->ready;
 }
 
 static int fetch(struct dsdn_download *d, struct slot *s, struct dsdn_error *error)
@@ -73,7 +77,8 @@ static int slot_begin(struct dsdn_download *d, struct slot *s, uint32_t index, u
         s->room = w->bytes ? len : 0;
         if (!w->bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for chunk %u", index);
     }
-    w->hashes = s->hashes;
+    w->hashes = w->chunk.size <= DSDN_CHUNK_MAX ? s->hashes : NULL;
+    w->id = (uint32_t)(s - d->slot);
     w->attempt = 0;
     w->wrong = UINT32_MAX;
     return fetch(d, s, error);
@@ -106,7 +111,7 @@ static int check(struct dsdn_download *d, struct slot *s, struct dsdn_error *err
         return dsdn_fail(error, DSDN_E_CHECKSUM, "chunk %u is missing, and the pieces that its owner stored do not decode to it",
                          w->chunk.index);
     }
-    if (s->decoded) {
+    if (s->decoded || (!s->code && !w->hashes)) {
         s->state = CHECKED;
         return DSDN_OK;
     }
@@ -147,7 +152,15 @@ static int prepare_in_folder(struct dsdn_download *d, struct dsdn_error *error)
     return dsdn_output_prepare(&d->output, d->o.io, path, d->o.replace ? DSDN_OUTPUT_REPLACE : 0, error);
 }
 
-/* Which chunks the range needs, and where the file goes. */
+static void choose_windows(struct dsdn_download *d)
+{
+    uint32_t pieces = dsdn_file_interleave(&d->file),
+             leaves = (d->file.chunk_bytes - 1) / DSDN_LEAF_BYTES + 1;
+    if (pieces > 1 && d->slot_cnt < 2 * pieces) d->slot_cnt = 2 * pieces;
+    d->window = USUAL_LEAVES / d->slot_cnt < leaves ? USUAL_LEAVES / d->slot_cnt : leaves;
+}
+
+/* What the range needs, and where the file goes. */
 static int range_begin(struct dsdn_download *d, struct dsdn_error *error)
 {
     const struct dsdn_file *f = &d->file;
@@ -156,13 +169,11 @@ static int range_begin(struct dsdn_download *d, struct dsdn_error *error)
                          (unsigned long long)d->o.offset, (unsigned long long)f->size);
     d->total = f->size - d->o.offset < d->o.len ? f->size - d->o.offset : d->o.len;
     d->whole = d->total == f->size;
-    d->take = d->turn = 1;
-    d->last = 0;
-    if (f->chunk_bytes && d->total) {
-        d->take = d->turn = dsdn_file_chunk_at(f, d->o.offset);
-        d->last = dsdn_file_chunk_at(f, d->o.offset + d->total - 1);
-    } else if (d->total)
+    if (f->chunk_bytes)
+        choose_windows(d);
+    else if (d->total)
         d->out = (struct dsdn_view){d->inside.bytes + d->o.offset, (size_t)d->total};
+    d->asked = d->ready = d->o.offset + d->out.len;
     dsdn_sha256_init(&d->hash);
     int rc = d->folder ? prepare_in_folder(d, error) : DSDN_OK;
     d->output.waiter = d->o.waiter;
@@ -213,15 +224,36 @@ static int put(struct dsdn_download *d, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-/* Makes the next bytes of a checked chunk ready: a segment of a private file, all of a public one. */
-static int next_bytes(struct dsdn_download *d, struct slot *s, struct dsdn_error *error)
+static uint64_t range_end(const struct dsdn_download *d)
 {
-    struct dsdn_download_want *w = &s->want;
+    return d->o.offset + d->total;
+}
+
+/* The slot whose window has the byte at this offset of the file, or NULL.  *run: so many from there follow
+ * each other in both. */
+static struct slot *slot_with(const struct dsdn_download *d, uint64_t offset, uint32_t *run)
+{
+    if (offset == range_end(d)) return NULL;
+    struct dsdn_file_place place = dsdn_file_place(&d->file, offset);
+    for (struct slot *s = d->slot; s < d->slot + d->slot_cnt; s++) {
+        if (s->state == FREE || s->want.chunk.index != place.index || place.at < s->from ||
+            place.at >= s->end)
+            continue;
+        *run = s->end - place.at < place.run ? s->end - place.at : place.run;
+        return s;
+    }
+    return NULL;
+}
+
+/* Makes the next bytes of a checked window ready: a segment of a private file, the whole run of a public one.
+ */
+static int next_bytes(struct dsdn_download *d, const struct slot *s, uint32_t run, struct dsdn_error *error)
+{
+    const struct dsdn_download_want *w = &s->want;
     uint32_t segment = s->from / DSDN_FILE_TEXT, at = segment * DSDN_FILE_SEGMENT,
              skip = s->from - segment * DSDN_FILE_TEXT;
     if (!d->file.enc) {
-        d->out = (struct dsdn_view){w->bytes + (s->from - w->first * DSDN_LEAF_BYTES), s->end - s->from};
-        s->from = s->end;
+        d->out = (struct dsdn_view){w->bytes + (s->from - w->first * DSDN_LEAF_BYTES), run};
         return DSDN_OK;
     }
     uint32_t len = w->chunk.size - at < DSDN_FILE_SEGMENT ? w->chunk.size - at : DSDN_FILE_SEGMENT;
@@ -233,25 +265,34 @@ static int next_bytes(struct dsdn_download *d, struct slot *s, struct dsdn_error
     len -= DSDN_FILE_TAG;
     if (len > s->end - segment * DSDN_FILE_TEXT) len = s->end - segment * DSDN_FILE_TEXT;
     d->out = (struct dsdn_view){bytes + skip, len - skip};
-    s->from += len - skip;
     return DSDN_OK;
 }
 
-static int write_some(struct dsdn_download *d, struct slot *s, struct dsdn_error *error)
+/* Sets `out`, if it is empty and the next bytes have come. */
+static int prepare_out(struct dsdn_download *d, struct dsdn_error *error)
+{
+    uint32_t run = 0;
+    if (d->out.len) return DSDN_OK;
+    if (d->source && d->source->from == d->source->end) d->source->state = FREE;
+    d->source = NULL;
+    struct slot *s = slot_with(d, d->ready, &run);
+    if (!s || s->state != CHECKED) return DSDN_OK;
+    int rc = next_bytes(d, s, run, error);
+    if (rc) return rc;
+    d->source = s;
+    s->from += (uint32_t)d->out.len;
+    d->ready += d->out.len;
+    if (d->asked < d->ready) d->asked = d->ready;
+    return DSDN_OK;
+}
+
+static int write_some(struct dsdn_download *d, struct dsdn_error *error)
 {
     uint64_t until = d->written + STEP;
-    int rc = DSDN_OK;
-    while (!rc && d->written < until) {
-        if (d->out.len)
-            rc = put(d, error);
-        else if (s && s->from < s->end)
-            rc = next_bytes(d, s, error);
-        else
-            break;
-    }
-    if (!rc && s && !d->out.len && s->from == s->end) {
-        s->state = FREE;
-        d->turn = dsdn_file_chunk_after(&d->file, d->turn);
+    int rc = prepare_out(d, error);
+    while (!rc && d->out.len && d->written < until) {
+        rc = put(d, error);
+        if (!rc) rc = prepare_out(d, error);
     }
     return rc;
 }
@@ -272,7 +313,8 @@ static int finish(struct dsdn_download *d, struct dsdn_error *error)
 
 static int take_next(struct dsdn_download *d, struct slot *s, struct dsdn_error *error)
 {
-    uint32_t index = d->take, from, end;
+    struct dsdn_file_place place = dsdn_file_place(&d->file, d->asked);
+    uint32_t index = place.index, from, end;
     struct dsdn_file_part part = dsdn_file_part(&d->file, index);
     int rc = d->world.chunk(d->world.self, index, &s->want.chunk, s->want.key, error);
     if (rc) return rc;
@@ -280,32 +322,24 @@ static int take_next(struct dsdn_download *d, struct slot *s, struct dsdn_error 
     if (s->want.chunk.size != part.stored)
         return dsdn_fail(error, DSDN_E_MALFORMED, "chunk %u has size %u, but the manifest implies %u",
                          index, s->want.chunk.size, part.stored);
-    uint64_t stop = d->o.offset + d->total,
-             begin = part.offset > d->o.offset + d->written ? part.offset : d->o.offset + d->written;
-    s->from = (uint32_t)(begin - part.offset);
-    s->end = stop - part.offset < part.len ? (uint32_t)(stop - part.offset) : part.len;
+    uint64_t window = (uint64_t)d->window * dsdn_file_leaf_text(&d->file),
+             window_end = (place.at / window + 1) * window;
+    s->from = place.at;
+    s->end = dsdn_file_held_before(&d->file, index, range_end(d));
+    if (s->end > window_end) s->end = (uint32_t)window_end;
     dsdn_file_span(&d->file, index, s->from, s->end, &from, &end);
-    if ((rc = slot_begin(d, s, index, from, end, error))) return rc;
-    d->take = dsdn_file_chunk_after(&d->file, index);
-    return DSDN_OK;
-}
-
-static bool taken(const struct dsdn_download *d, uint32_t index)
-{
-    for (uint32_t i = 0; i < d->slot_cnt; i++)
-        if (d->slot[i].state != FREE && d->slot[i].want.chunk.index == index) return true;
-    return false;
+    return slot_begin(d, s, index, from, end, error);
 }
 
 static int step(struct dsdn_download *d, enum dsdn_download_next *next, struct dsdn_error *error)
 {
-    struct slot *unused = NULL, *came = NULL, *turn = NULL;
+    struct slot *unused = NULL, *came = NULL;
+    uint32_t run = 0;
     *next = DSDN_DOWNLOAD_WORK;
     for (uint32_t i = 0; i < d->slot_cnt; i++) {
         struct slot *s = &d->slot[i];
         if (s->state == FREE && !unused) unused = s;
         if (s->state == CAME && (!came || s->want.chunk.index < came->want.chunk.index)) came = s;
-        if (s->state == CHECKED && s->want.chunk.index == d->turn) turn = s;
     }
     if (!d->known) {
         struct slot *s = &d->slot[0];
@@ -315,11 +349,11 @@ static int step(struct dsdn_download *d, enum dsdn_download_next *next, struct d
         *next = DSDN_DOWNLOAD_WAIT;
         return DSDN_OK;
     }
-    while (d->take <= d->last && taken(d, d->take)) /* after one that is fetched anew */
-        d->take = dsdn_file_chunk_after(&d->file, d->take);
-    if (unused && d->take <= d->last) return take_next(d, unused, error);
-    if (turn || d->out.len) return write_some(d, turn, error);
-    if (came) return check(d, came, error);
+    while (slot_with(d, d->asked, &run)) d->asked += run;
+    if (unused && d->asked < range_end(d)) return take_next(d, unused, error);
+    struct slot *turn = slot_with(d, d->ready, &run);
+    if (d->out.len || (turn && turn->state == CHECKED)) return write_some(d, error);
+    if (came) return check(d, turn && turn->state == CAME ? turn : came, error);
     if (d->written == d->total) {
         int rc = finish(d, error);
         if (!rc) *next = DSDN_DOWNLOAD_DONE;
@@ -357,7 +391,7 @@ int dsdn_download_open(const struct dsdn_download_options *o, const struct dsdn_
     d->o.path = NULL;
     if (!d->o.attempts) d->o.attempts = 8;
     d->slot_cnt = !o->parallel ? 4 : o->parallel < DSDN_FILE_PARALLEL_MAX ? o->parallel : DSDN_FILE_PARALLEL_MAX;
-    d->slot = calloc(DSDN_FILE_PARALLEL_MAX, sizeof *d->slot);
+    d->slot = calloc(SLOTS_MAX, sizeof *d->slot);
     bool folder = len && o->path[len - 1] == '/';
     if (folder) d->folder = strdup(o->path);
     int rc = !d->slot || (folder && !d->folder)
@@ -374,7 +408,9 @@ int dsdn_download_open(const struct dsdn_download_options *o, const struct dsdn_
 
 void dsdn_download_widen(struct dsdn_download *d)
 {
-    if (d->known) d->slot_cnt = dsdn_file_parallel(&d->file, d->slot_cnt);
+    if (!d->known || !d->window) return;
+    uint32_t most = dsdn_file_interleave(&d->file) > 1 ? SLOTS_MAX : DSDN_FILE_PARALLEL_MAX;
+    d->slot_cnt = WIDE_LEAVES / d->window < most ? WIDE_LEAVES / d->window : most;
 }
 
 void dsdn_download_free(struct dsdn_download *d)
@@ -388,25 +424,22 @@ void dsdn_download_free(struct dsdn_download *d)
     free(d);
 }
 
-static void fetch_ended(struct dsdn_download *d, uint32_t index, int code, bool decoded)
+static void fetch_ended(struct dsdn_download *d, uint32_t id, int code, bool decoded)
 {
-    for (uint32_t i = 0; i < d->slot_cnt; i++) {
-        struct slot *s = &d->slot[i];
-        if (s->state != FETCHING || s->want.chunk.index != index) continue;
-        s->code = code;
-        s->decoded = decoded;
-        s->state = CAME;
-    }
+    if (id >= d->slot_cnt || d->slot[id].state != FETCHING) return;
+    d->slot[id].code = code;
+    d->slot[id].decoded = decoded;
+    d->slot[id].state = CAME;
 }
 
-void dsdn_download_got(struct dsdn_download *d, uint32_t index, int code)
+void dsdn_download_got(struct dsdn_download *d, uint32_t id, int code)
 {
-    fetch_ended(d, index, code, false);
+    fetch_ended(d, id, code, false);
 }
 
-void dsdn_download_decoded(struct dsdn_download *d, uint32_t index, int code)
+void dsdn_download_decoded(struct dsdn_download *d, uint32_t id, int code)
 {
-    fetch_ended(d, index, code, true);
+    fetch_ended(d, id, code, true);
 }
 
 const char *dsdn_download_path(const struct dsdn_download *d)

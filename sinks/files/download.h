@@ -1,7 +1,7 @@
 /* download.h: from an object back to its file, whole or a range, as a state machine without sockets, clocks
  * or threads.
  *
- * Chunks are fetched several at once and written in order.  Nothing is written that was not checked: the
+ * Windows of a few leaves are fetched several at once and written in order.  Nothing is written that was not checked: the
  * leaves of a chunk against leaf_root of the log, segments of a private file by their tags, the whole file by
  * the hash in its manifest.
  *
@@ -10,7 +10,7 @@
  *
  * A file gets its name only when it is complete and synced (output.h).
  *
- * Memory: what `parallel` chunks need for the range. */
+ * Memory: 16 MiB, or 32 MiB on a long link. */
 #ifndef DSDN_SINKS_FILES_DOWNLOAD_H
 #define DSDN_SINKS_FILES_DOWNLOAD_H
 
@@ -25,7 +25,9 @@ struct dsdn_download_want {
     uint8_t key[32];          /* of its row */
     uint32_t first, leaf_cnt; /* leaves that are wanted */
     uint8_t *bytes;           /* where to put them, one behind the other */
-    uint8_t *hashes;  /* where to put the hashes of all leaves of the chunk: 32 bytes each, at most 8 KiB */
+    /* Where to put the hashes of all leaves of the chunk, 32 bytes each.  NULL for a chunk above 64 MiB: the fetch alone checks it. */
+    uint8_t *hashes;
+    uint32_t id;      /* for dsdn_download_got; 0 for the manifest */
     uint32_t attempt; /* 0, then one more each time that something was wrong: ask another holder */
     uint32_t wrong;   /* the leaf that was wrong the last time; UINT32_MAX: the hashes, or nothing came */
 };
@@ -54,8 +56,8 @@ struct dsdn_download_options {
     const struct dsdn_sign_key
         *reader;          /* for private files; outlives the download.  NULL: public ones only */
     uint64_t offset, len; /* the range; what is behind the end is left out.  len UINT64_MAX: to the end */
-    uint32_t parallel;    /* chunks in memory, 1 to 16; 0: 4 */
-    uint32_t attempts;    /* for each chunk, before the download fails; 0: 8 */
+    uint32_t parallel;    /* windows, 1 to 16; 0: 4.  An interleaved stripe has two for each piece */
+    uint32_t attempts;    /* for each window, before the download fails; 0: 8 */
     struct dsdn_waiter waiter; /* for a path that is a pipe */
 };
 
@@ -76,12 +78,12 @@ enum dsdn_download_next { DSDN_DOWNLOAD_WORK, DSDN_DOWNLOAD_WAIT, DSDN_DOWNLOAD_
 int dsdn_download_step(struct dsdn_download *download, enum dsdn_download_next *next,
                        struct dsdn_error *error);
 
-/* dsdn_download_got: the fetch of this chunk came to its end.  code 0: all that was wanted is there. */
-void dsdn_download_got(struct dsdn_download *download, uint32_t index, int code);
+/* dsdn_download_got: the fetch with this id came to its end.  code 0: all that was wanted is there. */
+void dsdn_download_got(struct dsdn_download *download, uint32_t id, int code);
 
 /* dsdn_download_decoded takes the place of dsdn_download_got when the fetch decoded the chunk from other pieces of its stripe.  It
  * has then checked what can be checked, and need not give the hashes.  code is not 0 if the stripe is inconsistent. */
-void dsdn_download_decoded(struct dsdn_download *download, uint32_t index, int code);
+void dsdn_download_decoded(struct dsdn_download *download, uint32_t id, int code);
 
 /* dsdn_download_file: what the manifest says, or NULL before it was read (a first step or two). */
 const struct dsdn_file *dsdn_download_file(const struct dsdn_download *download);
@@ -100,7 +102,7 @@ const char *dsdn_download_path(const struct dsdn_download *download);
 /* dsdn_download_warnings: those of its output (output.h). */
 unsigned dsdn_download_warnings(const struct dsdn_download *download);
 
-/* dsdn_download_widen raises `parallel` for a long link (dsdn_file_parallel). */
+/* dsdn_download_widen fetches more windows at once, for a long link. */
 void dsdn_download_widen(struct dsdn_download *download);
 
 /* dsdn_download_written: bytes of the file or range that were written, and how many there will be. */

@@ -7,7 +7,8 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-enum { VERSION = 1, VERSION_CODED = 2, HEAD = 16, LOCKS = HEAD + 32, FIELDS = 48, CHUNK_MIN = DSDN_LEAF_BYTES };
+enum { VERSION = 1, VERSION_CODED = 2, VERSION_LARGE = 3 };
+enum { HEAD = 16, LOCKS = HEAD + 32, FIELDS = 48, CHUNK_MIN = DSDN_LEAF_BYTES };
 enum { PIECE_MIN = DSDN_FILE_SEGMENT, PIECE_USUAL = 16 << 20 };
 static const char MAGIC[8] = "DSDNFILE";
 
@@ -79,10 +80,24 @@ struct dsdn_file_piece dsdn_file_piece(const struct dsdn_file *f, uint32_t index
     return (struct dsdn_file_piece){f->erasure.data, (uint8_t)stripe_len(f), (uint8_t)((index - manifests) % stripe_len(f))};
 }
 
-uint32_t dsdn_file_chunk_after(const struct dsdn_file *f, uint32_t index)
+/* The offset of a data chunk's first byte.  It lies beyond the file if the chunk is all padding. */
+static uint64_t first_offset(const struct dsdn_file *f, uint32_t index)
 {
     struct dsdn_file_piece piece = dsdn_file_piece(f, index);
-    return index + 1 + (piece.row + 1 == piece.k ? f->erasure.parity : 0u);
+    uint64_t number = index - dsdn_file_manifests(f);
+    if (!piece.k) return number * full(f);
+    return number / piece.n * piece.k * full(f) +
+           (uint64_t)piece.row * (f->large ? dsdn_file_leaf_text(f) : full(f));
+}
+
+uint32_t dsdn_file_held_before(const struct dsdn_file *f, uint32_t index, uint64_t offset)
+{
+    uint64_t first = first_offset(f, index), leaf = dsdn_file_leaf_text(f),
+             stride = leaf * dsdn_file_interleave(f);
+    if (offset <= first) return 0;
+    uint64_t rest = (offset - first) % stride,
+             held = (offset - first) / stride * leaf + (rest < leaf ? rest : leaf);
+    return held < full(f) ? (uint32_t)held : full(f);
 }
 
 static struct dsdn_file_part piece_part(const struct dsdn_file *f, uint32_t index)
@@ -90,20 +105,49 @@ static struct dsdn_file_part piece_part(const struct dsdn_file *f, uint32_t inde
     struct dsdn_file_piece piece = dsdn_file_piece(f, index);
     struct dsdn_file_part p = {.stored = f->chunk_bytes};
     if (piece.row >= piece.k) return p;
-    uint64_t offset = (uint64_t)((index - dsdn_file_manifests(f)) / piece.n * piece.k + piece.row) * full(f);
-    p.offset = offset < f->size ? offset : f->size;
+    p.len = dsdn_file_held_before(f, index, f->size);
+    p.offset = p.len ? first_offset(f, index) : f->size;
     p.padded = full(f);
-    p.len = f->size - p.offset < p.padded ? (uint32_t)(f->size - p.offset) : p.padded;
     return p;
+}
+
+uint32_t dsdn_file_layout_limit(uint32_t layout)
+{
+    return layout + 1 < DSDN_FILE_LAYOUTS ? DSDN_CHUNK_MAX << (layout - (layout != 0)) : DSDN_CHUNK_LARGE_MAX;
+}
+
+static uint64_t divide_up(uint64_t amount, uint64_t unit)
+{
+    return amount / unit + (amount % unit != 0);
+}
+
+/* Takes the fewest chunks or stripes that hold the file, and then the fewest leaves for each. */
+static void cut_large(struct dsdn_file *f, uint32_t limit)
+{
+    f->large = true;
+    uint64_t leaves = divide_up(divide_up(f->size, dsdn_file_leaf_text(f)), dsdn_file_interleave(f));
+    f->chunk_bytes =
+        (uint32_t)divide_up(leaves, divide_up(leaves, limit / DSDN_LEAF_BYTES)) * DSDN_LEAF_BYTES;
 }
 
 int dsdn_file_cut(struct dsdn_file *f, struct dsdn_error *error)
 {
+    return dsdn_file_cut_as(f, 0, error);
+}
+
+int dsdn_file_cut_as(struct dsdn_file *f, uint32_t layout, struct dsdn_error *error)
+{
+    f->large = false;
     f->chunk_bytes = f->size <= DSDN_FILE_INSIDE ? 0
                      : f->size <= 1ull << 30     ? 16u << 20
                      : f->size <= 16ull << 30    ? 32u << 20
                                                  : 64u << 20;
     if (f->chunk_bytes && f->erasure.data) cut_stripes(f);
+    if (f->chunk_bytes && layout) {
+        struct dsdn_file large = *f;
+        cut_large(&large, dsdn_file_layout_limit(layout));
+        if (all_chunks(&large) < all_chunks(f)) *f = large;
+    }
     if (all_chunks(f) > DSDN_FILE_CHUNKS_MAX)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "a file of %llu bytes needs more than %u chunks",
                          (unsigned long long)f->size, DSDN_FILE_CHUNKS_MAX);
@@ -134,10 +178,15 @@ uint64_t dsdn_file_stored(const struct dsdn_file *f, uint32_t head_len)
     return chunks == 1 ? len : len + (uint64_t)(chunks - 2) * f->chunk_bytes + dsdn_file_part(f, chunks - 1).stored;
 }
 
-uint32_t dsdn_file_chunk_at(const struct dsdn_file *f, uint64_t offset)
+struct dsdn_file_place dsdn_file_place(const struct dsdn_file *f, uint64_t offset)
 {
-    uint32_t before = (uint32_t)(offset / full(f));
-    return dsdn_file_manifests(f) + before + (f->erasure.data ? before / f->erasure.data * f->erasure.parity : 0);
+    uint32_t width = dsdn_file_interleave(f), unit = width > 1 ? dsdn_file_leaf_text(f) : full(f);
+    uint64_t group = (uint64_t)width * full(f), units = offset % group / unit;
+    uint32_t before = (uint32_t)(offset / group * width + units % width), inside = (uint32_t)(offset % unit);
+    uint32_t parity = f->erasure.data ? before / f->erasure.data * f->erasure.parity : 0;
+    return (struct dsdn_file_place){.index = dsdn_file_manifests(f) + before + parity,
+                                    .at = (uint32_t)(units / width) * unit + inside,
+                                    .run = unit - inside};
 }
 
 void dsdn_file_span(const struct dsdn_file *f, uint32_t index, uint32_t text_from, uint32_t text_end,
@@ -230,6 +279,18 @@ struct dsdn_file_erasure dsdn_file_head_erasure(const uint8_t *head)
     return (struct dsdn_file_erasure){head[11], head[12]};
 }
 
+void dsdn_file_head_set_layout(uint8_t *head, const struct dsdn_file *f)
+{
+    dsdn_file_head_set_erasure(head, f->erasure);
+    if (f->large) head[8] = VERSION_LARGE;
+}
+
+void dsdn_file_head_layout(const uint8_t *head, struct dsdn_file *f)
+{
+    f->erasure = dsdn_file_head_erasure(head);
+    f->large = head[8] == VERSION_LARGE;
+}
+
 uint32_t dsdn_file_manifest(const struct dsdn_file *f, const uint8_t *head, uint32_t head_len,
                             const uint8_t *inside, struct dsdn_file_cipher *cipher, uint8_t *out)
 {
@@ -270,15 +331,16 @@ static uint32_t head_read(const uint8_t *chunk, uint32_t len, struct dsdn_error 
         dsdn_fail(error, DSDN_E_FORMAT, "the first chunk is not a file manifest");
         return 0;
     }
-    if (chunk[8] < VERSION || chunk[8] > VERSION_CODED || chunk[9] > DSDN_FILE_AES) {
+    if (chunk[8] < VERSION || chunk[8] > VERSION_LARGE || chunk[9] > DSDN_FILE_AES) {
         dsdn_fail(error, DSDN_E_FORMAT,
-                  "the manifest has version %u and cipher %u; this program knows versions 1 and %u", chunk[8],
-                  chunk[9], VERSION_CODED);
+                  "the manifest has version %u and cipher %u; this program knows versions 1 to %u", chunk[8],
+                  chunk[9], VERSION_LARGE);
         return 0;
     }
     uint32_t locks = chunk[10], want = chunk[9] ? LOCKS + locks * DSDN_FILE_LOCK : HEAD;
     static const uint8_t zero[3];
-    bool code_good = chunk[8] == VERSION_CODED ? erasure_good(chunk[11], chunk[12]) : !chunk[11] && !chunk[12];
+    bool coded = chunk[8] == VERSION_CODED || (chunk[8] == VERSION_LARGE && chunk[11]);
+    bool code_good = coded ? erasure_good(chunk[11], chunk[12]) : !chunk[11] && !chunk[12];
     if (!code_good || memcmp(chunk + 13, zero, sizeof zero) != 0 || (chunk[9] != 0) != (locks != 0) ||
         locks > DSDN_FILE_READERS_MAX || len <= want) {
         dsdn_fail(error, DSDN_E_MALFORMED, "the header of the manifest is damaged");
@@ -332,7 +394,8 @@ static uint32_t open_all(struct dsdn_file_cipher *cipher, uint8_t *p, uint32_t l
 static bool chunk_bytes_good(const struct dsdn_file *f)
 {
     uint32_t n = f->chunk_bytes;
-    if (f->size <= DSDN_FILE_INSIDE) return n == 0;
+    if (f->size <= DSDN_FILE_INSIDE) return n == 0 && !f->large;
+    if (f->large) return n && n % DSDN_LEAF_BYTES == 0 && all_chunks(f) <= DSDN_FILE_CHUNKS_MAX;
     if (f->erasure.data) { /* the last segment must have room for text */
         bool whole = !f->enc || (n - 1) % DSDN_FILE_SEGMENT >= DSDN_FILE_TAG;
         return n >= PIECE_MIN && n <= DSDN_CHUNK_MAX && whole && all_chunks(f) <= DSDN_FILE_CHUNKS_MAX;
@@ -361,7 +424,7 @@ int dsdn_file_read_manifest(uint8_t *chunk, uint32_t len, uint32_t object_chunks
     const uint8_t *name = p + FIELDS, *type = name + p[12];
     uint32_t front = (uint32_t)FIELDS + p[12] + p[13];
     struct dsdn_file said = {.size = dsdn_load64(p), .chunk_bytes = dsdn_load32(p + 8), .enc = f->enc};
-    said.erasure = dsdn_file_head_erasure(chunk);
+    dsdn_file_head_layout(chunk, &said);
     if (!chunk_bytes_good(&said) || len - front != (said.chunk_bytes ? 0 : said.size) ||
         dsdn_file_chunks(&said) != object_chunks)
         return dsdn_fail(error, DSDN_E_MALFORMED,

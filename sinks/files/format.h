@@ -5,6 +5,7 @@
  * shorter
  *
  * An erasure-coded file has several copies of the manifest, and then stripes of data and parity pieces of one size.
+ * In a large file (manifest version 3), chunks have up to 4 GiB, and a stripe's data pieces take the leaves in turn.
  *
  * Public files are stored as they are.  Private ones are cut into texts of 65,520 bytes, each stored as a
  * segment of 65,536 with its tag, so four make a leaf and every place follows from arithmetic: a range of a
@@ -27,7 +28,7 @@
 #define DSDN_FILE_NAME_MAX    255u       /* bytes, UTF-8 */
 #define DSDN_FILE_TYPE_MAX    127u       /* bytes, visible ASCII */
 #define DSDN_FILE_READERS_MAX 64u
-#define DSDN_FILE_CHUNKS_MAX  (1u << 18) /* 16 TiB */
+#define DSDN_FILE_CHUNKS_MAX  (1u << 18) /* 16 TiB, or 1 PiB in large chunks */
 #define DSDN_FILE_LOCK        80u        /* bytes of a locked file key */
 #define DSDN_FILE_HEAD_MAX    (48u + DSDN_FILE_READERS_MAX * DSDN_FILE_LOCK)
 /* The longest chunk 0: head, fields, file, and the tags of 17 segments. */
@@ -46,12 +47,13 @@ struct dsdn_file_erasure {
 /* What a manifest says of its file. */
 struct dsdn_file {
     uint64_t size;        /* bytes of the file */
-    uint32_t chunk_bytes; /* of a full chunk as stored: 16, 32 or 64 MiB; 0: the file lies in chunk 0 */
+    uint32_t chunk_bytes; /* of a full chunk as stored; 0: the file lies in chunk 0 */
     uint8_t enc;          /* enum dsdn_file_enc */
     uint8_t hash[32];     /* SHA-256 of the file */
     struct dsdn_file_erasure erasure;
     char name[DSDN_FILE_NAME_MAX + 1];
     char type[DSDN_FILE_TYPE_MAX + 1]; /* "image/png", or "" when nobody said */
+    bool large;                        /* manifest version 3 */
 };
 
 /* A chunk as the log declares it. */
@@ -68,6 +70,26 @@ struct dsdn_file_chunk {
  * whole stripes, in pieces of at most 16 MiB unless that would be too many.  TOO_LARGE. */
 int dsdn_file_cut(struct dsdn_file *file, struct dsdn_error *error);
 
+/* Writers choose among a few layouts, so that the object of a public file can be found from its content.  Layout 0 is that of
+ * dsdn_file_cut.  The others limit a chunk to 64 MiB, 128 MiB and so on, up to DSDN_CHUNK_LARGE_MAX. */
+#define DSDN_FILE_LAYOUTS 8u
+uint32_t dsdn_file_layout_limit(uint32_t layout);
+
+/* dsdn_file_cut_as makes the file large, in the fewest equal chunks that the layout allows, if that saves chunks.  TOO_LARGE. */
+int dsdn_file_cut_as(struct dsdn_file *file, uint32_t layout, struct dsdn_error *error);
+
+/* dsdn_file_interleave: over how many chunks consecutive leaves of the file are spread. */
+static inline uint32_t dsdn_file_interleave(const struct dsdn_file *file)
+{
+    return file->large && file->erasure.data ? file->erasure.data : 1;
+}
+
+/* dsdn_file_leaf_text: the bytes of the file in a full leaf. */
+static inline uint32_t dsdn_file_leaf_text(const struct dsdn_file *file)
+{
+    return file->enc ? DSDN_LEAF_BYTES / DSDN_FILE_SEGMENT * DSDN_FILE_TEXT : DSDN_LEAF_BYTES;
+}
+
 /* dsdn_file_erasure_check: USAGE unless there is at least one piece of each kind, and at most 16 in all. */
 int dsdn_file_erasure_check(uint64_t data, uint64_t parity, struct dsdn_error *error);
 
@@ -83,10 +105,7 @@ struct dsdn_file_piece {
 };
 struct dsdn_file_piece dsdn_file_piece(const struct dsdn_file *file, uint32_t index);
 
-/* dsdn_file_chunk_after: the chunk that continues the file after the data chunk `index`. */
-uint32_t dsdn_file_chunk_after(const struct dsdn_file *file, uint32_t index);
-
-/* dsdn_file_parallel: how many chunks a transfer keeps in memory on a long link, if it would otherwise keep `usual`. */
+/* dsdn_file_parallel: how many chunks an upload keeps in memory on a long link, if it would otherwise keep `usual`. */
 enum { DSDN_FILE_PARALLEL_MAX = 16, DSDN_FILE_PARALLEL_BYTES = 128 << 20 };
 static inline uint32_t dsdn_file_parallel(const struct dsdn_file *file, uint32_t usual)
 {
@@ -102,16 +121,23 @@ uint64_t dsdn_file_stored(const struct dsdn_file *file, uint32_t head_len);
 
 /* What a chunk after the manifests holds of the file: nothing, if it is parity. */
 struct dsdn_file_part {
-    uint64_t offset; /* in the file */
+    uint64_t offset; /* of its first byte in the file */
     uint32_t len;    /* bytes of the file */
     uint32_t padded; /* len, and the zeros that give a data piece its full size */
     uint32_t stored; /* bytes of the chunk */
 };
 struct dsdn_file_part dsdn_file_part(const struct dsdn_file *file, uint32_t index);
 
-/* dsdn_file_chunk_at: the chunk, 1 or above, in which the byte at `offset` lies.  Only for files outside of
- * their manifest. */
-uint32_t dsdn_file_chunk_at(const struct dsdn_file *file, uint64_t offset);
+/* Where a byte of the file lies.  Only for files outside of their manifest. */
+struct dsdn_file_place {
+    uint32_t index; /* of the chunk */
+    uint32_t at;    /* among the bytes of the file that the chunk holds */
+    uint32_t run;   /* from there, so many follow each other in the file too, unless it ends */
+};
+struct dsdn_file_place dsdn_file_place(const struct dsdn_file *file, uint64_t offset);
+
+/* dsdn_file_held_before: how many of the file's first `offset` bytes a data chunk holds. */
+uint32_t dsdn_file_held_before(const struct dsdn_file *file, uint32_t index, uint64_t offset);
 
 /* dsdn_file_span: which bytes of a chunk as stored, *from up to *end, must be there to read bytes [from, end)
  * of what it holds: whole segments of a private file. */
@@ -153,6 +179,10 @@ uint32_t dsdn_file_head(uint8_t enc, const uint8_t *key, const uint8_t *object, 
 /* dsdn_file_head_set_erasure makes a head that of a coded file, and dsdn_file_head_erasure reads the code back. */
 void dsdn_file_head_set_erasure(uint8_t *head, struct dsdn_file_erasure erasure);
 struct dsdn_file_erasure dsdn_file_head_erasure(const uint8_t *head);
+
+/* These write the version and the code of a file that has been cut into its head, and read them back. */
+void dsdn_file_head_set_layout(uint8_t *head, const struct dsdn_file *file);
+void dsdn_file_head_layout(const uint8_t *head, struct dsdn_file *file);
 
 /* dsdn_file_manifest writes chunk 0 behind a head.  `inside`: the file itself when chunk_bytes is 0.  out has
  * room for DSDN_FILE_MANIFEST_MAX bytes.  cipher is NULL for public files.  Returns the length. */

@@ -16,7 +16,8 @@ static int read_leaf(const struct dsdn_make *m, uint32_t index, uint32_t leaf, u
     *padded = part.padded - from < full ? part.padded - from : full;
     *text = (struct dsdn_view){out, left < full ? left : full};
     memset(out + text->len, 0, *padded - text->len);
-    return text->len ? m->world->read(m->world->self, part.offset + from, out, text->len, error) : DSDN_OK;
+    uint64_t offset = part.offset + (uint64_t)from * dsdn_file_interleave(&m->r->file);
+    return text->len ? m->world->read(m->world->self, offset, out, text->len, error) : DSDN_OK;
 }
 
 static bool is_last_leaf(const struct dsdn_make *m, uint32_t index, uint32_t leaf)
@@ -48,10 +49,61 @@ static int data_leaf(const struct dsdn_make *m, uint32_t index, uint32_t leaf, u
     return rc;
 }
 
+struct band {
+    const struct dsdn_make *make;
+    uint32_t first, leaf;
+    dsdn_make_visit *visit; /* may be NULL */
+    void *self;
+};
+
+static uint64_t band_number(const struct band *b)
+{
+    return (uint64_t)b->first << 32 | b->leaf;
+}
+
+static int band_data(void *self, uint32_t row, uint8_t *out, struct dsdn_error *error)
+{
+    const struct band *b = self;
+    struct dsdn_view text;
+    uint32_t len;
+    int rc = data_leaf(b->make, b->first + row, b->leaf, out, &len, &text, error);
+    if (!rc && b->visit) b->visit(b->self, row, text, (struct dsdn_view){out, len});
+    return rc;
+}
+
+int dsdn_make_band(const struct dsdn_make *m, uint32_t first, uint32_t leaf, dsdn_make_visit *visit,
+                   void *self, struct dsdn_error *error)
+{
+    struct dsdn_file_piece piece = dsdn_file_piece(&m->r->file, first);
+    struct band b = {m, first, leaf, visit, self};
+    int rc = dsdn_bands_encode(m->bands, band_number(&b), band_data, &b, error);
+    for (uint32_t row = piece.k; !rc && row < piece.n; row++) {
+        const uint8_t *parity = dsdn_bands_parity(m->bands, band_number(&b), row);
+        visit(self, row, (struct dsdn_view){parity, 0}, (struct dsdn_view){parity, DSDN_LEAF_BYTES});
+    }
+    return rc;
+}
+
+static int band_parity(struct band *b, uint32_t row, uint8_t *out, struct dsdn_error *error)
+{
+    struct dsdn_bands *bands = b->make->bands;
+    int rc = dsdn_bands_parity(bands, band_number(b), row)
+                 ? DSDN_OK
+                 : dsdn_bands_encode(bands, band_number(b), band_data, b, error);
+    if (!rc) memcpy(out, dsdn_bands_parity(bands, band_number(b), row), DSDN_LEAF_BYTES);
+    return rc;
+}
+
 int dsdn_make_leaf(const struct dsdn_make *m, uint32_t index, uint32_t leaf, uint8_t *out, uint32_t *len,
                    struct dsdn_view *text, struct dsdn_error *error)
 {
     struct dsdn_file_piece piece = dsdn_file_piece(&m->r->file, index);
+    if (m->bands && piece.row >= piece.k) {
+        *len = DSDN_LEAF_BYTES;
+        *text = (struct dsdn_view){out, 0};
+        return band_parity(&(struct band){.make = m, .first = index - piece.row, .leaf = leaf}, piece.row,
+                           out, error);
+    }
     if (m->parity && piece.row >= piece.k) {
         struct dsdn_view bytes = dsdn_parity_leaf(m->parity, index, leaf);
         memcpy(out, bytes.bytes, bytes.len);

@@ -2,6 +2,7 @@
 #ifndef DSDN_SINKS_FILES_MAKE_H
 #define DSDN_SINKS_FILES_MAKE_H
 
+#include "sinks/erasure/band.h"
 #include "sinks/files/parity.h"
 #include "sinks/files/resume.h"
 #include "sinks/files/upload.h"
@@ -11,7 +12,8 @@ struct dsdn_make {
     struct dsdn_resume *r;                 /* file and head */
     struct dsdn_file_cipher *cipher;       /* NULL for a public file */
     uint8_t *text;                         /* room for a leaf */
-    struct dsdn_parity *parity;            /* NULL unless the file has stripes of data */
+    struct dsdn_parity *parity;            /* NULL unless the file has stripes of data ... */
+    struct dsdn_bands *bands;              /* ... and this takes its place in a large file */
 };
 
 /* dsdn_make_prepare does a bounded amount of the work that must precede the first leaf of a chunk, and sets *ready once none is
@@ -23,6 +25,11 @@ int dsdn_make_prepare(const struct dsdn_make *m, uint32_t index, uint8_t *scratc
  * what it holds of the file, as long as out and until the next call.  The errors of world->read. */
 int dsdn_make_leaf(const struct dsdn_make *m, uint32_t index, uint32_t leaf, uint8_t *out, uint32_t *len,
                    struct dsdn_view *text, struct dsdn_error *error);
+
+/* dsdn_make_band makes the same leaf of every piece of a large file's stripe, and shows them in the order of their rows.  `first` is
+ * the index of the stripe's first chunk. */
+typedef void dsdn_make_visit(void *self, uint32_t row, struct dsdn_view text, struct dsdn_view stored);
+int dsdn_make_band(const struct dsdn_make *m, uint32_t first, uint32_t leaf, dsdn_make_visit *visit, void *self, struct dsdn_error *error);
 
 /* dsdn_make_text reads only what one leaf of a private file holds of it, until the next call.  *last: it is the chunk's last. */
 int dsdn_make_text(const struct dsdn_make *m, uint32_t index, uint32_t leaf, struct dsdn_view *text, bool *last,

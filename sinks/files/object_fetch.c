@@ -29,7 +29,8 @@ static int describe_object(void *self, uint32_t *chunk_cnt, struct dsdn_error *e
         uint32_t chunk = dsdn_query_chunk(s, row, i);
         if (chunk == DSDN_NO_ROW) return dsdn_fail(error, DSDN_E_INCOMPLETE, "its chunk %u is not declared", i);
         const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
-        if (!k->ec_k || k->ec_row < k->ec_k) size += k->size; /* parity is not part of the file */
+        uint32_t padding = k->ec_k > 1 && k->size > DSDN_LEAF_BYTES ? DSDN_LEAF_BYTES : 0; /* at most */
+        if (!k->ec_k || k->ec_row < k->ec_k) size += k->size - padding; /* parity is not part of the file */
     }
     return check_size(f, size, error);
 }
@@ -124,11 +125,12 @@ void dsdn_object_fetch_take(struct dsdn_object_fetch *f, const struct dsdn_clien
 {
     const struct dsdn_download_want *want = f->want;
     if (!want) return;
-    if (out->what == DSDN_CLIENT_LEAVES) memcpy(want->hashes, out->bytes.bytes, out->bytes.len);
+    if (out->what == DSDN_CLIENT_LEAVES && want->hashes)
+        memcpy(want->hashes, out->bytes.bytes, out->bytes.len);
     if (out->what == DSDN_CLIENT_LEAF) memcpy(want->bytes + (out->offset - want->first * DSDN_LEAF_BYTES), out->bytes.bytes, out->bytes.len);
     if (out->what != DSDN_CLIENT_DONE) return;
     f->want = NULL;
-    (out->decoded ? dsdn_download_decoded : dsdn_download_got)(f->download, want->chunk.index, out->code);
+    (out->decoded ? dsdn_download_decoded : dsdn_download_got)(f->download, want->id, out->code);
 }
 
 void dsdn_object_fetch_close(struct dsdn_object_fetch *f)

@@ -143,7 +143,7 @@ static int decode(struct dsdn_resume *r, const uint8_t *p, size_t len, struct ds
     memcpy(r->file.name, p + FIXED, name);
     memcpy(r->file.type, p + FIXED + name, type);
     memcpy(r->head, p + FIXED + name + type, r->head_len);
-    r->file.erasure = dsdn_file_head_erasure(r->head);
+    dsdn_file_head_layout(r->head, &r->file);
     for (uint32_t i = 0; i < cnt; i++) r->sent[i] = p[end + 4 + (size_t)cnt * CHUNK + i] == 1;
     return chunks_decode(r, p + end + 4, error);
 }

@@ -16,7 +16,8 @@ enum {
     RESUME_MS = 30000,  /* ... or by then, when an earlier process sent it to who knows whom */
     RETRY_MS = 1000,    /* doubled each time that all nodes of a chunk failed ... */
     RETRY_STEPS = 6,    /* ... this often */
-    CHANGES = 5         /* so often in a row a file may change before the caller hears of it */
+    UNASSIGNED_LARGE = 2,
+    CHANGES = 5 /* so often in a row a file may change before the caller hears of it */
 };
 
 static int room_for(struct slot *s, size_t len, struct dsdn_error *error)
@@ -113,6 +114,13 @@ static bool given_to_another(const struct progress *p, const struct dsdn_upload_
     return true;
 }
 
+/* A piece's node depends on where the others go.  And nodes take only a few large chunks that the log has not
+ * given them. */
+static bool awaits_assignment(const struct dsdn_upload *u, uint32_t index)
+{
+    return u->r.file.erasure.data || (index > UNASSIGNED_LARGE && upload_is_streamed(u, index));
+}
+
 static int look(struct dsdn_upload *u, uint32_t index, struct dsdn_upload_seen *seen,
                 struct dsdn_error *error)
 {
@@ -129,7 +137,7 @@ static int look(struct dsdn_upload *u, uint32_t index, struct dsdn_upload_seen *
         return dsdn_fail(error, DSDN_E_NOT_FOUND, "the file was deleted while it was uploaded");
     if (seen->deleted && u->r.file.enc)
         u->changing = true; /* before this process began: the name of a private object is used up */
-    if (u->r.file.erasure.data) seen->node_cnt = seen->assigned;
+    if (awaits_assignment(u, index)) seen->node_cnt = seen->assigned;
     u->object = seen->object;
     p->declared = seen->declared;
     p->live = seen->declared ? seen->live : 0;
@@ -138,6 +146,7 @@ static int look(struct dsdn_upload *u, uint32_t index, struct dsdn_upload_seen *
     bool answers;
     p->awaits = seen->node_cnt ? dsdn_load64(seen->node[choose(u, p, seen, &answers)]) : 0;
     p->lapse_min = (uint32_t)((seen->lapse_ms + 59999) / 60000);
+    if (p->live) upload_leaves_trim(u, index);
     if (!u->r.sent[index] || p->live || p->busy) return DSDN_OK;
     if (!p->again_ms) p->again_ms = u->now_ms + RESUME_MS;
     if (p->again_ms > u->now_ms && !given_to_another(p, seen)) return DSDN_OK;
@@ -197,11 +206,33 @@ static int declare(struct dsdn_upload *u, bool *done, struct dsdn_error *error)
 static void slot_free(struct dsdn_upload *u, struct slot *s)
 {
     u->at[s->parcel.chunk.index].busy = false;
+    upload_leaves_trim(u, s->parcel.chunk.index);
     s->state = FREE;
 }
 
-/* Makes the next leaves.  A chunk that is whole goes, unless it was only read: for a name that the end of the
- * file makes, or because a node has it. */
+/* A chunk that is whole goes, unless it was only read: for a name that the end of the file makes, or because
+ * a node has it. */
+static void slot_filled(struct dsdn_upload *u, struct slot *s)
+{
+    if (u->phase == DSDN_UPLOAD_READING && (!u->early || u->r.sent[s->parcel.chunk.index]))
+        slot_free(u, s);
+    else
+        s->state = READY;
+}
+
+static int slot_scan(struct dsdn_upload *u, struct slot *s, struct dsdn_error *error)
+{
+    uint32_t index = s->parcel.chunk.index;
+    const struct progress *p = &u->at[index];
+    int rc = p->leaves ? DSDN_OK : upload_scan(u, index, s->bytes, error);
+    if (rc || u->changing || !p->leaves) return rc;
+    s->parcel.chunk = u->r.chunks[index];
+    s->leaves = p->leaves->cnt;
+    slot_filled(u, s);
+    return DSDN_OK;
+}
+
+/* Makes the next leaves of a chunk in memory. */
 static int slot_fill(struct dsdn_upload *u, struct slot *s, struct dsdn_error *error)
 {
     struct dsdn_file_chunk *c = &s->parcel.chunk;
@@ -220,24 +251,21 @@ static int slot_fill(struct dsdn_upload *u, struct slot *s, struct dsdn_error *e
         uint8_t *at = s->bytes + (reads && !u->early ? 0 : (size_t)s->leaves * DSDN_LEAF_BYTES);
         rc = dsdn_make_leaf(&u->make, c->index, s->leaves, at, &len, &text, error);
         if (rc) break;
-        if (reads) upload_read_leaf(u, !s->leaves, text, at, len);
+        if (reads) upload_read_leaf(u, 0, !s->leaves, text, at, len);
         dsdn_leaf_hash(at, len, s->hashes + 32 * s->leaves++);
     }
     if (rc || s->leaves < leaves) return rc;
     dsdn_leaves_root(s->hashes, leaves, root); /* of equal bytes only */
     if (reads) {
         memcpy(c->leaf_root, root, 32);
-        rc = upload_read_chunk(u, c, error);
+        rc = upload_read_chunk(u, 0, c, error);
         if (rc || u->changing) return rc;
     } else if (!dsdn_equal32(root, c->leaf_root)) {
         return upload_changes(u);
     } else if (!manifest) {
         u->through += dsdn_file_part(&u->r.file, c->index).len;
     }
-    if (reads && (!u->early || u->r.sent[c->index]))
-        slot_free(u, s);
-    else
-        s->state = READY;
+    slot_filled(u, s);
     return DSDN_OK;
 }
 
@@ -258,11 +286,13 @@ static int slot_send(struct dsdn_upload *u, struct slot *s, struct dsdn_error *e
         return DSDN_OK;
     }
     s->nodes = seen.node_cnt;
+    if (p->leaves && p->tries < seen.node_cnt)
+        p->leaves->sent = 0; /* another node starts from the beginning */
     memcpy(s->parcel.node, seen.node[at], 32);
     s->parcel.others = answers && seen.node_cnt > 1;
     memcpy(s->parcel.key, seen.key, 32);
-    s->parcel.bytes = s->bytes;
-    s->parcel.hashes = s->hashes;
+    s->parcel.bytes = p->leaves ? NULL : s->bytes;
+    s->parcel.hashes = p->leaves ? p->leaves->hashes : s->hashes;
     s->parcel.leaf_cnt = s->leaves;
     rc = u->world.send(u->world.self, &s->parcel, error);
     if (!rc) s->state = SENDING;
@@ -272,7 +302,7 @@ static int slot_send(struct dsdn_upload *u, struct slot *s, struct dsdn_error *e
 static int slot_begin(struct dsdn_upload *u, struct slot *s, const struct dsdn_file_chunk *chunk, size_t room,
                       bool *begun, struct dsdn_error *error)
 {
-    int rc = room_for(s, room, error);
+    int rc = room_for(s, upload_is_streamed(u, chunk->index) ? DSDN_LEAF_BYTES : room, error);
     if (rc) return rc;
     s->parcel.chunk = *chunk;
     s->leaves = s->took_cnt = 0;
@@ -304,7 +334,7 @@ static int slot_take(struct dsdn_upload *u, struct slot *s, bool *taken, struct 
         if (p->live) continue;
         if (!seen.node_cnt) { /* nobody for this one: most likely for none */
             p->again_ms = u->now_ms + RETRY_MS;
-            if (u->r.file.erasure.data) continue; /* pieces are assigned a few stripes at a time */
+            if (awaits_assignment(u, i)) continue; /* a few are assigned at a time */
             return DSDN_OK;
         }
         return slot_begin(u, s, &u->r.chunks[i], u->r.chunks[i].size, taken, error);
@@ -329,7 +359,8 @@ static int send_some(struct dsdn_upload *u, bool *worked, struct dsdn_error *err
         filling = unused;
     }
     *worked = filling != NULL;
-    return filling ? slot_fill(u, filling, error) : DSDN_OK;
+    if (!filling) return DSDN_OK;
+    return (upload_is_streamed(u, filling->parcel.chunk.index) ? slot_scan : slot_fill)(u, filling, error);
 }
 
 /* ---- the whole ---- */
@@ -348,6 +379,11 @@ static int step(struct dsdn_upload *u, enum dsdn_upload_next *next, struct dsdn_
     bool worked = false, done = true;
     int rc = DSDN_OK;
     *next = DSDN_UPLOAD_WORK;
+    if (u->leaf_failure.code) {
+        *error = u->leaf_failure;
+        u->leaf_failure.code = DSDN_OK;
+        return error->code;
+    }
     if (u->changing) return begin_anew(u, next, error);
     if (u->fresh) return upload_read_begin(u, error);
     if (u->rechecks) return upload_read_recheck(u, error);
@@ -398,6 +434,11 @@ void dsdn_upload_sent(struct dsdn_upload *u, uint32_t index, int code)
     while (s < u->slot + u->slot_cnt && !(s->state == SENDING && s->parcel.chunk.index == index)) s++;
     if (s == u->slot + u->slot_cnt) return;
     struct progress *p = &u->at[index];
+    if (code && p->leaves &&
+        (u->changing || code == DSDN_E_INTERRUPTED)) { /* the file failed, and not the node */
+        slot_free(u, s);
+        return;
+    }
     away_note(&u->away, dsdn_load64(s->parcel.node), code, u->now_ms);
     if (!code && !s->took_cnt) {
         u->in_vain = u->full = false;
@@ -426,13 +467,26 @@ void dsdn_upload_sent(struct dsdn_upload *u, uint32_t index, int code)
     slot_free(u, s);
 }
 
-bool dsdn_upload_make(struct dsdn_upload *u, const struct dsdn_file_chunk *chunk, uint8_t *bytes)
+static bool is_own(const struct dsdn_upload *u, const struct dsdn_file_chunk *chunk)
 {
     const struct dsdn_file_chunk *own = chunk->index < u->r.chunk_cnt ? &u->r.chunks[chunk->index] : NULL;
+    return u->r.read && own && own->size == chunk->size && dsdn_equal32(own->content, chunk->content);
+}
+
+bool dsdn_upload_make_leaf(struct dsdn_upload *u, const struct dsdn_file_chunk *chunk, uint32_t leaf,
+                           uint8_t *out)
+{
+    struct dsdn_view text;
+    uint32_t len;
+    return is_own(u, chunk) && !dsdn_make_leaf(&u->make, chunk->index, leaf, out, &len, &text, NULL);
+}
+
+bool dsdn_upload_make(struct dsdn_upload *u, const struct dsdn_file_chunk *chunk, uint8_t *bytes)
+{
     struct dsdn_view text;
     uint32_t len;
     int rc = DSDN_OK;
-    if (!u->r.read || !own || own->size != chunk->size || !dsdn_equal32(own->content, chunk->content)) return false;
+    if (!is_own(u, chunk)) return false;
     if (chunk->index < dsdn_file_manifests(&u->r.file)) return !dsdn_make_manifest(&u->make, false, bytes, &len, NULL);
     for (bool ready = false; !rc && !ready;) rc = dsdn_make_prepare(&u->make, chunk->index, bytes, &ready, NULL);
     for (uint32_t leaf = 0; !rc && leaf * DSDN_LEAF_BYTES < chunk->size; leaf++)
@@ -545,6 +599,7 @@ int dsdn_upload_open(const struct dsdn_upload_options *o, const struct dsdn_uplo
     u->key = o->key;
     u->fresh = true;
     u->chunk_bytes = o->chunk_bytes;
+    u->layout = o->layout;
     u->read_first = o->read_first;
     u->reader_cnt = 1 + o->reader_cnt;
     u->make = (struct dsdn_make){.world = &u->world, .r = &u->r, .text = malloc(DSDN_LEAF_BYTES)};
@@ -582,6 +637,8 @@ void dsdn_upload_free(struct dsdn_upload *u)
     for (uint32_t i = 0; u->slot && i < u->slot_cnt; i++) free(u->slot[i].bytes);
     dsdn_file_cipher_free(u->make.cipher);
     dsdn_parity_free(u->make.parity);
+    dsdn_bands_free(u->make.bands);
+    upload_leaves_free(u);
     free(u->make.text);
     dsdn_batch_builder_free(u->builder);
     dsdn_resume_free(&u->r);
@@ -599,6 +656,8 @@ void dsdn_upload_status(const struct dsdn_upload *u, struct dsdn_upload_status *
                                    .chunks = u->r.chunk_cnt,
                                    .rf = u->r.rf};
     const struct progress *least = NULL;
+    uint64_t delivered = 0, all = 0; /* leaves */
+    s.streamed = u->streamed;
     s.changed = u->changed;
     s.resumed = u->resumed;
     s.coded = u->r.file.erasure.data;
@@ -609,10 +668,15 @@ void dsdn_upload_status(const struct dsdn_upload *u, struct dsdn_upload_status *
     for (uint32_t i = 0; i < u->r.chunk_cnt; i++) {
         const struct progress *p = &u->at[i];
         s.sent += u->r.sent[i] || p->live;
+        uint32_t leaves =
+            i < dsdn_file_manifests(&u->r.file) ? 1 : u->r.file.chunk_bytes / DSDN_LEAF_BYTES + 1;
+        all += leaves;
+        delivered += u->r.sent[i] || p->live ? leaves : p->leaves ? p->leaves->sent : 0;
         s.declared += p->declared;
         s.stored += p->live >= u->r.rf;
         if (!least || p->live < least->live) least = p;
     }
+    s.delivered = delivered < all ? s.size / all * delivered : s.size;
     if (least) {
         s.live = least->live;
         s.zones = least->zones;

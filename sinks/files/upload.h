@@ -22,7 +22,9 @@
  * Coded files are read to the end before anything is declared, and each piece is sent once the log has assigned it: its node
  * depends on where the other pieces of its stripe go.
  *
- * Memory: at most `parallel` chunks, the parity of one stripe, and 100 bytes for each chunk of the file. */
+ * Memory: at most `parallel` chunks, the parity of one stripe, and 100 bytes for each chunk of the file.  Chunks above 64 MiB and
+ * interleaved pieces are streamed instead: the file is read to the end for their leaf hashes, and each leaf is made again when it
+ * is sent. */
 #ifndef DSDN_SINKS_FILES_UPLOAD_H
 #define DSDN_SINKS_FILES_UPLOAD_H
 
@@ -54,7 +56,7 @@ struct dsdn_upload_parcel {
     uint8_t key[32];       /* of its row */
     uint8_t node[32];      /* who gets it */
     bool others;           /* when this one is silent, others are there: it need not be waited for */
-    const uint8_t *bytes;  /* chunk.size */
+    const uint8_t *bytes;  /* chunk.size; NULL: they come from dsdn_upload_leaf */
     const uint8_t *hashes; /* of its leaves of DSDN_LEAF_BYTES, 32 bytes each */
     uint32_t leaf_cnt;
 };
@@ -92,6 +94,7 @@ struct dsdn_upload_options {
     const uint8_t *readers;          /* further Ed25519 keys that can read a private file, 32 bytes each */
     uint32_t reader_cnt;             /* up to DSDN_FILE_READERS_MAX - 1 */
     uint32_t parallel;               /* chunks in memory, 1 to 16; 0: 4 */
+    uint32_t layout;                 /* for dsdn_file_cut_as; a resumed upload keeps its own */
     bool read_first; /* nothing is sent before the hash of the file is known: the caller may have it stored */
     uint32_t
         chunk_bytes; /* of a full chunk: a power of two from 256 KiB to 64 MiB; 0: by the size of the file */
@@ -124,9 +127,16 @@ int dsdn_upload_step(struct dsdn_upload *upload, uint64_t now_ms, enum dsdn_uplo
  * answer; for a minute no chunk goes there as long as others take it. */
 void dsdn_upload_sent(struct dsdn_upload *upload, uint32_t index, int code);
 
+/* dsdn_upload_leaf makes a leaf of a parcel that has no bytes.  If it fails, the parcel is to end, and the next step deals with the
+ * cause. */
+int dsdn_upload_leaf(struct dsdn_upload *upload, uint32_t index, uint32_t leaf, uint8_t *out, struct dsdn_error *error);
+
 /* dsdn_upload_make makes a chunk from the file again, into chunk->size bytes, while no parcel is under way.  It returns false if
  * the upload has no such chunk or the file cannot be read.  The file may have changed, so the caller checks the bytes. */
 bool dsdn_upload_make(struct dsdn_upload *upload, const struct dsdn_file_chunk *chunk, uint8_t *bytes);
+
+/* dsdn_upload_make_leaf does the same for one leaf of a chunk above 64 MiB. */
+bool dsdn_upload_make_leaf(struct dsdn_upload *upload, const struct dsdn_file_chunk *chunk, uint32_t leaf, uint8_t *out);
 
 /* dsdn_upload_restart abandons what was done, as if the file had changed: a private file gets a new object. */
 void dsdn_upload_restart(struct dsdn_upload *upload);
@@ -145,6 +155,8 @@ struct dsdn_upload_status {
     uint8_t object[32];      /* what its owner calls it; zeros as long as nobody knows that */
     uint64_t size;           /* bytes of the file */
     uint64_t read;           /* ... that this pass has been through */
+    uint64_t streamed;       /* bytes of leaves that were hashed or sent; it only grows */
+    uint64_t delivered;      /* about how many bytes of the file nodes have */
     uint32_t chunks;         /* of the object */
     uint32_t sent;           /* ... that a node confirmed or holds */
     uint32_t declared;       /* ... that the log has */

@@ -1,5 +1,5 @@
 /* upload_private.h: what the files of an upload share: upload.c asks the log, and makes and sends chunks; upload_read.c knows the
- * file from its first byte to its last. */
+ * file from its first byte to its last; upload_stream.c handles chunks that are not kept in memory. */
 #ifndef DSDN_SINKS_FILES_UPLOAD_PRIVATE_H
 #define DSDN_SINKS_FILES_UPLOAD_PRIVATE_H
 
@@ -9,6 +9,21 @@
 #include "sinks/transfer/away.h"
 
 #define UPLOAD_SURVEY_MS 1000u /* between two rounds of questions to the state, and two bundles, while there is other work */
+
+/* What the leaves of a streamed chunk were when they were hashed. */
+struct leaf_list {
+    uint32_t cnt;
+    uint32_t sent; /* the highest leaf that has been sent, plus 1 */
+    uint8_t *hashes; /* behind sums */
+    uint32_t sums[]; /* CRC32C */
+};
+
+/* A pass over a streamed chunk, or over all pieces of its stripe. */
+struct scan {
+    uint32_t first, cnt; /* chunks; cnt 0: no pass is under way */
+    uint32_t leaf, row;  /* the next one */
+    struct leaf_list *lists[DSDN_STRIPE_MAX];
+};
 
 /* How far a chunk is, beside what the journal has of it. */
 struct progress {
@@ -21,6 +36,7 @@ struct progress {
     uint16_t tries;
     uint8_t live, zones, planned;
     bool declared, busy; /* busy: in a slot */
+    struct leaf_list *leaves; /* of a streamed chunk; NULL: it takes a scan first */
 };
 
 struct slot {
@@ -41,7 +57,7 @@ struct dsdn_upload {
     char *journal;
     const struct dsdn_sign_key *key;
     uint8_t readers[DSDN_FILE_READERS_MAX * 32]; /* the owner first */
-    uint32_t reader_cnt, chunk_bytes;
+    uint32_t reader_cnt, chunk_bytes, layout;
     struct dsdn_resume r;
     struct progress *at; /* one for each chunk */
     struct dsdn_make make;
@@ -56,7 +72,7 @@ struct dsdn_upload {
 
     /* READING */
     bool rechecks; /* a resumed upload had read the whole file, and now compares its hash: `through` says how far */
-    struct dsdn_sha256 whole, content;
+    struct dsdn_sha256 whole, content[DSDN_STRIPE_MAX]; /* by a chunk's distance from `index` */
     uint32_t index;                           /* next chunk to be read; behind the last: the second look */
     uint32_t look_index, look_leaf, look_sum; /* ... and how far that is */
 
@@ -65,6 +81,11 @@ struct dsdn_upload {
     uint64_t survey_ms, declare_ms;
     uint32_t declare, next; /* next chunk to declare; to send */
     bool object;
+
+    struct scan scan;
+    uint64_t listed;               /* leaves in the lists of all chunks */
+    uint64_t streamed;             /* as in the status */
+    struct dsdn_error leaf_failure; /* of dsdn_upload_leaf, for the next step */
 
     struct away_list away;
     bool in_vain; /* none of those that were to have a chunk answered, and nobody took one since ... */
@@ -92,11 +113,25 @@ void upload_read_anew(struct dsdn_upload *u);
 /* upload_read_recheck hashes the next piece of the file.  At its end the upload is SENDING, or has found that the file changed. */
 int upload_read_recheck(struct dsdn_upload *u, struct dsdn_error *error);
 
-/* upload_read_leaf: the next leaf of chunk u->index was made: `text` of the file became these bytes. */
-void upload_read_leaf(struct dsdn_upload *u, bool first, struct dsdn_view text, const uint8_t *bytes, uint32_t len);
-/* upload_read_chunk: all its leaves were, and their root is that of c, whose hash is filled in.  May find that the file changed. */
-int upload_read_chunk(struct dsdn_upload *u, struct dsdn_file_chunk *c, struct dsdn_error *error);
+/* upload_read_leaf: the next leaf of chunk u->index + row was made: `text` of the file became these bytes. */
+void upload_read_leaf(struct dsdn_upload *u, uint32_t row, bool first, struct dsdn_view text, const uint8_t *bytes, uint32_t len);
+/* upload_read_chunk: all leaves of chunk u->index were, and their root is that of c, whose hash is filled in.  May find that the file changed. */
+int upload_read_chunk(struct dsdn_upload *u, uint32_t row, struct dsdn_file_chunk *c, struct dsdn_error *error);
 /* upload_read_on does the next piece of what is left when all chunks were read.  Then the upload is SENDING. */
 int upload_read_on(struct dsdn_upload *u, struct dsdn_error *error);
+
+static inline bool upload_is_streamed(const struct dsdn_upload *u, uint32_t index)
+{
+    const struct dsdn_file *f = &u->r.file;
+    return f->large && index >= dsdn_file_manifests(f) && (f->erasure.data || f->chunk_bytes > DSDN_CHUNK_MAX);
+}
+
+/* upload_scan does the next piece of the pass that gives a streamed chunk its list of leaves.  While the upload is READING, that is
+ * also how the chunk is read.  May find that the file changed.  scratch has room for a leaf. */
+int upload_scan(struct dsdn_upload *u, uint32_t index, uint8_t *scratch, struct dsdn_error *error);
+
+/* upload_leaves_trim frees the list of a chunk that is in no slot, if the chunk has been sent or there are too many lists. */
+void upload_leaves_trim(struct dsdn_upload *u, uint32_t index);
+void upload_leaves_free(struct dsdn_upload *u);
 
 #endif

@@ -4,7 +4,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-enum { LOOK_LEAVES = 16 /* of the second look, in one step */ };
+enum { LOOK_LEAVES = 16 /* of the second look, in one step */, BANDS_BYTES = 64 << 20 };
 
 void upload_read_anew(struct dsdn_upload *u)
 {
@@ -20,10 +20,16 @@ void upload_read_anew(struct dsdn_upload *u)
 
 int upload_parity_reset(struct dsdn_upload *u, struct dsdn_error *error)
 {
-    bool needed = u->r.file.erasure.data && u->r.file.chunk_bytes;
+    const struct dsdn_file *f = &u->r.file;
+    uint32_t pieces = (uint32_t)f->erasure.data + f->erasure.parity;
+    bool needed = pieces && f->chunk_bytes;
     dsdn_parity_free(u->make.parity);
-    u->make.parity = needed ? dsdn_parity_new(&u->r.file) : NULL;
-    return u->make.parity || !needed ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the parity of a stripe");
+    dsdn_bands_free(u->make.bands);
+    u->make.parity = needed && !f->large ? dsdn_parity_new(f) : NULL;
+    u->make.bands = needed && f->large ? dsdn_bands_new(f->erasure.data, pieces, BANDS_BYTES) : NULL;
+    if (u->make.bands && u->slot_cnt < pieces) u->slot_cnt = pieces; /* so that they share the bands */
+    if (u->make.parity || u->make.bands || !needed) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the parity of a stripe");
 }
 
 /* Nothing of a public file can be sent before its end is known: that makes its name. */
@@ -31,8 +37,9 @@ int upload_read_begin(struct dsdn_upload *u, struct dsdn_error *error)
 {
     struct dsdn_resume *r = &u->r;
     uint8_t key[32];
+    upload_leaves_free(u);
     int rc = u->world.size(u->world.self, &r->file.size, error);
-    if (!rc) rc = dsdn_file_cut(&r->file, error);
+    if (!rc) rc = dsdn_file_cut_as(&r->file, u->layout, error);
     if (rc) return rc;
     if (r->file.chunk_bytes && u->chunk_bytes) r->file.chunk_bytes = u->chunk_bytes;
     if (dsdn_file_chunks(&r->file) > DSDN_FILE_CHUNKS_MAX)
@@ -54,9 +61,10 @@ int upload_read_begin(struct dsdn_upload *u, struct dsdn_error *error)
     r->head_len = dsdn_file_head(r->file.enc, key, r->object, u->readers, u->reader_cnt, r->head);
     sodium_memzero(key, sizeof key);
     if (!r->head_len) return dsdn_fail(error, DSDN_E_USAGE, "one of the readers' keys is not an Ed25519 key");
-    dsdn_file_head_set_erasure(r->head, r->file.erasure);
+    dsdn_file_head_set_layout(r->head, &r->file);
     r->read = false;
-    u->early = r->file.enc && r->file.chunk_bytes && !u->read_first && !r->file.erasure.data;
+    u->early = r->file.enc && r->file.chunk_bytes && !u->read_first && !r->file.erasure.data &&
+               !upload_is_streamed(u, 1);
     if (u->early) rc = dsdn_resume_write(u->io, u->journal, r, error);
     if (!rc) upload_read_anew(u);
     return rc;
@@ -81,22 +89,24 @@ int upload_read_recheck(struct dsdn_upload *u, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-void upload_read_leaf(struct dsdn_upload *u, bool first, struct dsdn_view text, const uint8_t *bytes, uint32_t len)
+void upload_read_leaf(struct dsdn_upload *u, uint32_t row, bool first, struct dsdn_view text,
+                      const uint8_t *bytes, uint32_t len)
 {
-    struct progress *p = &u->at[u->index];
+    struct progress *p = &u->at[u->index + row];
     if (first) {
-        dsdn_sha256_init(&u->content);
+        dsdn_sha256_init(&u->content[row]);
         p->sum = 0;
     }
-    dsdn_sha256_update_two(&u->whole, text.bytes, text.len, &u->content, bytes, len);
-    p->sum = dsdn_crc32c(p->sum, text.bytes, text.len);
+    dsdn_sha256_update_two(&u->whole, text.bytes, text.len, &u->content[row], bytes, len);
+    if (u->early) p->sum = dsdn_crc32c(p->sum, text.bytes, text.len);
     u->through += text.len;
 }
 
-int upload_read_chunk(struct dsdn_upload *u, struct dsdn_file_chunk *c, struct dsdn_error *error)
+int upload_read_chunk(struct dsdn_upload *u, uint32_t row, struct dsdn_file_chunk *c,
+                      struct dsdn_error *error)
 {
     struct dsdn_file_chunk *known = &u->r.chunks[u->index];
-    struct dsdn_sha256 content = u->content;
+    struct dsdn_sha256 content = u->content[row];
     dsdn_sha256_final(&content, c->content);
     if (known->size && !dsdn_equal32(known->content, c->content)) return upload_changes(u);
     if (!known->size) {
@@ -167,6 +177,6 @@ int upload_read_on(struct dsdn_upload *u, struct dsdn_error *error)
     u->phase = DSDN_UPLOAD_SENDING;
     u->rounds = u->survey = 0; /* there is one chunk more to ask about */
     u->declare_ms = 0;
-    if (!u->early) u->through = 0;
+    if (!u->early && !u->listed) u->through = 0;
     return DSDN_OK;
 }

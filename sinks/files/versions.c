@@ -56,7 +56,7 @@ static bool listed(const struct dsdn_state *s, uint32_t row, const uint8_t owner
 
 static struct dsdn_version identify(const struct dsdn_row_object *o)
 {
-    struct dsdn_version v = {.declared_ms = o->declared_ms, .size = o->size};
+    struct dsdn_version v = {.declared_ms = o->declared_ms, .locked_ms = o->locked_ms, .size = o->size};
     memcpy(v.object, dsdn_zero32(o->root) ? o->object : o->root, 32);
     return v;
 }

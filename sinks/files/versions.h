@@ -18,6 +18,7 @@ enum dsdn_version_state {
 struct dsdn_version {
     uint8_t object[32];
     uint64_t declared_ms; /* 0: not in the log yet */
+    uint64_t locked_ms;   /* when its retention lock ends; 0: it has none */
     enum dsdn_version_state state;
     bool known;           /* name and size were supplied */
     char *name;           /* owned; NULL if not known, or if the object is not a file */

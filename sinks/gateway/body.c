@@ -1,6 +1,7 @@
 /* body.c: the bytes of one file, piece by piece, from the nearest holders. */
 #include "sinks/gateway/private.h"
 
+#include "log/chunk_sections.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/seen.h"
 #include "sinks/transfer/stripe.h"
@@ -36,8 +37,9 @@ void body_free(struct dsdn_get *get)
 static uint32_t object_of(const struct dsdn_get *get, const struct dsdn_state *s)
 {
     uint32_t row = dsdn_object_find(s, get->object);
-    bool same =
-        row != DSDN_NO_ROW && !dsdn_object_at(s, row)->deleted && dsdn_object_at(s, row)->life == get->life;
+    bool same = row != DSDN_NO_ROW && !dsdn_object_at(s, row)->deleted &&
+                dsdn_object_at(s, row)->life == get->life &&
+                dsdn_object_at(s, row)->declared_ms == get->declared_ms;
     return same ? row : DSDN_NO_ROW;
 }
 
@@ -67,13 +69,14 @@ static bool ask(struct piece *p, uint64_t now_ms)
     const struct dsdn_state *s = g->o.state(g->o.self);
     struct dsdn_file_chunk chunk;
     struct dsdn_stripe_sources stripe;
-    uint8_t key[32], nodes[DSDN_CLIENT_HOLDERS][32], have[DSDN_LEAVES_MAX / 8] = {0};
+    uint8_t key[32], nodes[DSDN_CLIENT_HOLDERS][32];
     uint32_t object = object_of(p->get, s), leaf = p->first / DSDN_LEAF_BYTES;
+    uint8_t have[DSDN_LARGE_LEAVES_MAX / 8] = {0};
     if (object == DSDN_NO_ROW || !dsdn_seen_chunk(s, object, p->index, &chunk, key) ||
         chunk.size < p->first + p->len)
         return false;
-    for (uint32_t i = 0; i < 32 && leaf + i < DSDN_LEAVES_MAX; i++)
-        if (p->there >> i & 1) have[(leaf + i) / 8] |= (uint8_t)(1 << (leaf + i) % 8);
+    for (uint32_t i = 0; i < 32; i++)
+        if (p->there >> i & 1) dsdn_leaf_bit_set(have, leaf + i, true);
     struct dsdn_fetch fetch = {
         .chunk = key,
         .leaf_root = chunk.leaf_root,
@@ -131,22 +134,19 @@ static bool spare(const struct dsdn_gateway *g)
 
 static bool room(const struct dsdn_get *get)
 {
-    uint32_t cnt = 0;
+    uint32_t cnt = 0, most = dsdn_file_interleave(&get->head->file) > 1 ? AHEAD * PIECE_LEAVES : AHEAD;
     for (const struct piece *p = get->pieces; p; p = p->next) cnt++;
-    return !cnt || (cnt < AHEAD && spare(get->g));
+    return !cnt || (cnt < most && spare(get->g));
 }
 
 void body_more(struct dsdn_get *get, uint64_t now_ms)
 {
     while (!get->broken && get->asked < get->end && room(get)) {
-        const struct dsdn_file *f = &get->head->file;
-        uint32_t index = dsdn_file_chunk_at(f, get->asked);
-        struct dsdn_file_part part = dsdn_file_part(f, index);
-        uint32_t step = spare(get->g) ? PIECE : DSDN_LEAF_BYTES;
-        uint32_t first = (uint32_t)(get->asked - part.offset), end = (first / step + 1) * step;
-        if (end > part.len) end = part.len;
-        if (end > get->end - part.offset) end = (uint32_t)(get->end - part.offset);
-        struct piece piece = {.index = index, .first = first, .len = end - first, .offset = get->asked};
+        struct dsdn_file_place place = dsdn_file_place(&get->head->file, get->asked);
+        uint32_t step = spare(get->g) ? PIECE : DSDN_LEAF_BYTES, len = step - place.at % step;
+        if (len > place.run) len = place.run;
+        if (len > get->end - get->asked) len = (uint32_t)(get->end - get->asked);
+        struct piece piece = {.index = place.index, .first = place.at, .len = len, .offset = get->asked};
         get->asked += piece.len;
         piece_add(get, &piece, now_ms);
     }

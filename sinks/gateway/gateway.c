@@ -215,6 +215,7 @@ static enum refusal look(struct dsdn_get *get, uint64_t *memory)
         memcpy(get->content, dsdn_chunk_content(first), 32);
         if (dsdn_hash_blocked(s, get->content) || dsdn_hash_blocked(s, o->object) || dsdn_hash_blocked(s, o->root)) return REFUSED_LAW;
         get->life = o->life;
+        get->declared_ms = o->declared_ms;
         get->chunks = o->chunk_count;
         /* The size of the object is only its owner's claim. */
         *memory = first->size <= DSDN_FILE_MANIFEST_MAX ? first->size : 0;

@@ -66,6 +66,7 @@ struct dsdn_get {
     struct dsdn_gateway_ask ask;
     uint8_t object[32]; /* key of its row */
     uint32_t life;
+    uint64_t declared_ms;     /* lives begin at 0 again once the row is erased */
     uint32_t chunks;          /* of the object */
     uint8_t content[32];      /* SHA-256 of chunk 0 */
     struct head *head;        /* NULL: not there yet */

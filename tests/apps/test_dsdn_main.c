@@ -96,6 +96,7 @@ static const struct field fields[] = {
     OWN("check", CLI_FLAG, 0, 0),
     PLAIN("output -o", output),
     PLAIN("erasure", erasure),
+    PLAIN("lock", lock),
     RANGE("min-days", min_days, 1, 3650),
     OWN("metrics", CLI_TEXT, 0, 0),
     PLAIN("encrypt", encrypt),

@@ -151,15 +151,15 @@ static void each_chunk_pays_for_at_least_256_kib(void **unused)
     (void)unused;
     open_network(3);
     succeeds(PREPARE(NAMED, .size = 10, .is_public = true));
-    succeeds(client_quote_cut(&put, rig_key(BOB), &small, no_error()));
+    succeeds(client_quote_cut(rig.client, &put, &small, no_error()));
     assert_int_equal(small.paid, small.chunks * (256 << 10));
     assert_in_range(small.stored, 11, 1024);
     succeeds(PREPARE(NAMED, .size = 20 << 20));
-    succeeds(client_quote_cut(&put, rig_key(BOB), &large, no_error()));
+    succeeds(client_quote_cut(rig.client, &put, &large, no_error()));
     assert_in_range(large.stored, large.size + 1, large.size + large.size / 100);
     assert_in_range(large.paid, large.stored + 1, large.stored + 2 * (256 << 10));
     put.reader_cnt = 2;
-    succeeds(client_quote_cut(&put, rig_key(BOB), &shared, no_error()));
+    succeeds(client_quote_cut(rig.client, &put, &shared, no_error()));
     assert_true(shared.stored > large.stored);
 }
 

@@ -695,7 +695,7 @@ static void trace_progress(void *self, const struct dsdn_progress *p)
 static int step_slowly(ERROR)
 {
     static uint8_t bytes[40], hashes[32];
-    const uint32_t step = net.want.chunk.index++;
+    const uint32_t step = net.want.id++;
     const struct dsdn_client_out outs[] = {
         {.what = DSDN_CLIENT_LEAVES, .user = &net.want, .bytes = {rig_key(ALICE), 32}},
         {.what = DSDN_CLIENT_LEAF,

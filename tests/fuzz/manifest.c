@@ -28,7 +28,7 @@ static void check_file(const struct dsdn_file *f, uint32_t chunks)
     CHECK(chunks == dsdn_file_chunks(f) && chunks <= DSDN_FILE_CHUNKS_MAX);
     uint64_t end = 0;
     if (f->erasure.data) {
-        uint32_t last = f->chunk_bytes ? dsdn_file_chunk_at(f, f->size - 1) : 0;
+        uint32_t last = f->chunk_bytes ? dsdn_file_place(f, f->size - 1).index : 0;
         CHECK(last < chunks && (!last || dsdn_file_part(f, last).offset + dsdn_file_part(f, last).len == f->size));
         return;
     }

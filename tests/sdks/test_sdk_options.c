@@ -181,13 +181,15 @@ static void test_each_operation_takes_the_options_of_the_manual(void **state)
         {"connect", " home join key_file space timeout gateway gas_price "},
         {"balance", " owner "},
         {"send", " soft "},
-        {"upload", " name path public readers type cipher copies days erasure "},
+        {"upload", " name path public readers type cipher copies days erasure lock "},
+        {"lock", " name duration max_fee dry_run "},
         {"download", " name owner path replace offset length "},
         {"put", " bucket key path public type cipher copies days flush force "},
         {"get", " bucket key path replace offset length "},
         {"list", " bucket prefix recursive "},
         {"remove", " bucket key recursive flush name all "},
-        {"sync", " source destination delete checksum dry_run no_ignore exclude_from exclude public cipher copies days force "},
+        {"sync", " source destination delete checksum dry_run no_ignore exclude_from exclude public cipher "
+                 "copies days force "},
         {"flush", " force "},
         {"run", " program input_path args env dirs seed time nodes steps seconds processes memory copies "
                 "days max_fee "},

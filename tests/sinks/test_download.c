@@ -191,7 +191,7 @@ static int forged_get(struct forged *f, const struct dsdn_sign_key *reader, cons
             for (uint32_t at = 0, i = 0; at < size; at += DSDN_LEAF_BYTES, i++)
                 dsdn_leaf_hash(f->bytes[w.chunk.index] + at,
                                size - at < DSDN_LEAF_BYTES ? size - at : DSDN_LEAF_BYTES, w.hashes + 32 * i);
-            dsdn_download_got(d, w.chunk.index, 0);
+            dsdn_download_got(d, w.id, 0);
         }
     dsdn_download_free(d);
     return rc;
@@ -418,7 +418,7 @@ static void widening_keeps_to_the_memory_limit(void **unused)
             step_until_waiting(d);
             dsdn_download_widen(d);
         }
-        assert_int_equal(l.asked_bytes, chunk_bytes == DSDN_CHUNK_MAX ? 4 * chunk_bytes : DSDN_FILE_PARALLEL_BYTES); /* it never narrows */
+        assert_int_equal(l.asked_bytes, 32 << 20);
         dsdn_download_free(d);
         free(l.manifest.bytes[0]);
     }

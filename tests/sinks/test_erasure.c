@@ -121,10 +121,10 @@ static void check_layout(const struct dsdn_file *f)
         assert_int_equal(i == next, piece.row < piece.k);
         if (i != next) continue;
         assert_int_equal(part.offset, offset);
-        assert_int_equal(dsdn_file_chunk_at(f, offset), i);
+        assert_int_equal(dsdn_file_place(f, offset).index, i);
         offset += part.len;
-        assert_int_equal(dsdn_file_chunk_at(f, offset - 1), i);
-        next = dsdn_file_chunk_after(f, i);
+        assert_int_equal(dsdn_file_place(f, offset - 1).index, i);
+        next = dsdn_file_place(f, offset).index;
     }
     assert_int_equal(offset, f->size);
 }

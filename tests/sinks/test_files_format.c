@@ -49,8 +49,8 @@ static void cut(void **state)
             struct dsdn_file_part p = dsdn_file_part(&f, c);
             assert_int_equal(p.offset, at);
             assert_true(p.len && p.stored <= f.chunk_bytes);
-            assert_int_equal(dsdn_file_chunk_at(&f, at), c);
-            assert_int_equal(dsdn_file_chunk_at(&f, at + p.len - 1), c);
+            assert_int_equal(dsdn_file_place(&f, at).index, c);
+            assert_int_equal(dsdn_file_place(&f, at + p.len - 1).index, c);
             at += p.len;
         }
         assert_int_equal(at, f.chunk_bytes ? f.size : 0);

@@ -321,9 +321,9 @@ static inline void net_serve(struct net *n, struct dsdn_download *d)
         uint32_t from = w.first * DSDN_LEAF_BYTES, len = w.leaf_cnt * DSDN_LEAF_BYTES;
         if (len > h->chunk.size - from) len = h->chunk.size - from;
         memcpy(w.bytes, h->bytes + from, len);
-        memcpy(w.hashes, h->hashes, h->leaf_cnt * 32u);
+        if (w.hashes) memcpy(w.hashes, h->hashes, h->leaf_cnt * 32u);
         n->fetched += w.leaf_cnt;
-        dsdn_download_got(d, w.chunk.index, n->lie ? n->lie(n, &w) : 0);
+        dsdn_download_got(d, w.id, n->lie ? n->lie(n, &w) : 0);
     }
 }
 

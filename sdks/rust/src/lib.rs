@@ -82,6 +82,11 @@ impl Client {
         Request::new(self, "remove", |_, mut json, _| parse(json["deleted"].take())).set("name", name)
     }
 
+    /// Prepays a single file's rent and keeps anyone from deleting it, for a duration such as `90d`. It cannot be undone.
+    pub fn lock<'a>(&self, name: &str, duration: &str) -> Request<'a, op::Lock, Lock> {
+        self.request("lock").set("name", name).set("duration", duration)
+    }
+
     pub fn file_status<'a>(&self, name: &str) -> Request<'a, op::Plain, FileStatus> {
         self.request("status").set("file", name)
     }

@@ -22,11 +22,13 @@ results! {
     Sent { outcome: String, nonce: String, soft: Option<Promise> }
     Promise { sequence: u64, hash: String }
     File { id: String, name: Option<String>, size: u64, public: bool, media_type: Option<String>, sha256: Option<String> }
-    FileStatus { id: String, deleted: bool, copies_wanted: u32, copies: u32, zones: u32, operators: u32 }
+    FileStatus { id: String, deleted: bool, copies_wanted: u32, copies: u32, zones: u32, operators: u32, locked_ms: Option<i64> }
+    /// When a retention lock ends, and the most that it cost, as a decimal number.
+    Lock { id: String, locked_ms: i64, max_fee: String }
     /// A key, a single file or a bucket. `type` is `file`, `folder`, `link` or `bucket`.
     Entry {
         r#type: String, name: Option<String>, key: Option<String>, id: Option<String>, size: Option<u64>, time_ms: Option<i64>,
-        etag: Option<String>, state: Option<String>, public: Option<bool>, address: Option<String>
+        etag: Option<String>, state: Option<String>, public: Option<bool>, address: Option<String>, locked_ms: Option<i64>
     }
     /// What was written to or read from a bucket.
     Summary {

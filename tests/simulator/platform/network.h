@@ -97,6 +97,8 @@ uint32_t newest_version(void);
 uint64_t protocol_of(uint32_t version);
 /* The only founder, a single sequencer, schedules a protocol by forced inclusion.  `s` gives its nonce. */
 void network_schedule_upgrade(const struct dsdn_state *s, uint64_t protocol, uint64_t height);
+/* The same for version 1 of any short event. */
+void network_force_event(const struct dsdn_state *s, uint32_t event, const void *fields);
 
 /* ---- daemons ---- */
 

@@ -24,12 +24,17 @@ static uint64_t unused_nonce(const struct dsdn_state *s, const struct dsdn_sign_
 void network_schedule_upgrade(const struct dsdn_state *s, uint64_t protocol, uint64_t height)
 {
     static const uint8_t migration[32];
-    const struct dsdn_event_desc *desc = &dsdn_event_table.events[dsdn_EVENT_upgrade_scheduled];
     const struct dsdn_ev_upgrade_scheduled e = {.major = (uint16_t)(protocol >> 32),
                                                 .minor = (uint16_t)(protocol >> 16),
                                                 .patch = (uint16_t)protocol,
                                                 .height = height,
                                                 .migration = migration};
+    network_force_event(s, dsdn_EVENT_upgrade_scheduled, &e);
+}
+
+void network_force_event(const struct dsdn_state *s, uint32_t event, const void *fields)
+{
+    const struct dsdn_event_desc *desc = &dsdn_event_table.events[event];
     const struct dsdn_sign_key *key = &network.coordinator->key;
     struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
     struct dsdn_header header = {.sequence = 0};
@@ -37,7 +42,7 @@ void network_schedule_upgrade(const struct dsdn_state *s, uint64_t protocol, uin
     struct dsdn_view batch;
     uint8_t payload[128];
     uint32_t len;
-    int rc = dsdn_event_encode(desc, 1, &e, payload, sizeof payload, &len, NULL);
+    int rc = dsdn_event_encode(desc, 1, fields, payload, sizeof payload, &len, NULL);
     if (!rc)
         rc = dsdn_batch_builder_begin(builder, DSDN_BUNDLE_DIRECT, key->public_key, unused_nonce(s, key), 0,
                                       NULL);

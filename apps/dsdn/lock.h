@@ -1,0 +1,13 @@
+/* lock.h: the option --lock of `upload`, `put` and `estimate`. */
+#ifndef DSDN_APPS_DSDN_LOCK_H
+#define DSDN_APPS_DSDN_LOCK_H
+
+#include "apps/dsdn/session.h"
+
+/* lock_asks makes the session's client ask before it pays for a lock, if there is a terminal and no --yes. */
+void lock_asks(struct session *s);
+
+/* lock_refuse_bucket fails with USAGE if --lock was given. */
+int lock_refuse_bucket(const struct options *o, struct dsdn_error *error);
+
+#endif

@@ -1,0 +1,17 @@
+/* layout.h: how large a writer makes its chunks on a given network (docs/formats/file.md, "Large files"). */
+#ifndef DSDN_SINKS_FILES_LAYOUT_H
+#define DSDN_SINKS_FILES_LAYOUT_H
+
+#include "roles/tables.h"
+#include "sinks/files/format.h"
+
+/* The layout (dsdn_file_cut_as) with the largest chunks that suit the network, for so many copies or pieces.
+ */
+uint32_t dsdn_layout_of_network(const struct dsdn_state *s, uint32_t holders);
+
+/* The same for a file, which need not be cut.  A public file keeps the layout that the log has for it,
+ * because that is part of its object's name. */
+uint32_t dsdn_layout_of_file(const struct dsdn_state *s, const uint8_t owner[32],
+                             const struct dsdn_file *file, uint32_t copies);
+
+#endif
