@@ -2,6 +2,7 @@
 #include "client/agent.h"
 
 #include "client/fee.h"
+#include "client/light.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
@@ -33,14 +34,14 @@ int client_transfer(struct dsdn *a, const uint8_t to[32], uint64_t units, uint64
 
 int dsdn_get_balance(struct dsdn *client, const uint8_t *owner, uint64_t *spendable, struct dsdn_error *error)
 {
-    int rc = agent_begin(client, AGENT_READS, error);
+    int rc = agent_begin_light(client, AGENT_READS, error);
     if (rc) return rc;
     *spendable = balance_of(client, agent_owner(client, owner));
-    return agent_end(client, DSDN_OK);
+    return agent_end_light(client, DSDN_OK, error);
 }
 
 int dsdn_transfer_tokens(struct dsdn *client, const uint8_t to[32], uint64_t amount, uint64_t *fee, struct dsdn_error *error)
 {
-    int rc = agent_begin(client, AGENT_WRITES, error);
-    return rc ? rc : agent_end(client, client_transfer(client, to, amount, fee, error));
+    int rc = agent_begin_light(client, AGENT_WRITES, error);
+    return rc ? rc : agent_end_light(client, client_transfer(client, to, amount, fee, error), error);
 }

@@ -1,6 +1,7 @@
 #include "client/agent.h"
 
 #include "client/funds.h"
+#include "client/light.h"
 #include "client/trail.h"
 #include "log/typed.h"
 #include "roles/dsdn.h"
@@ -177,6 +178,7 @@ static void on_applied(void *self, const struct dsdn_engine *e, const struct dsd
 static bool on_catching_up(void *self)
 {
     struct dsdn *a = self;
+    if (a->follower.light) return is_cancelled(a);
     uint64_t now = clock_ticks(), progress = dsdn_follow_want(a->follower.follow) + dsdn_head(follower_state(&a->follower))->sequence;
     if (progress != a->progress) a->progress_ms = now;
     a->progress = progress;
@@ -190,8 +192,8 @@ static bool on_catching_up(void *self)
     return a->use == AGENT_READS && client_outage_may_read(a, now - a->progress_ms);
 }
 
-/* The first copy of the log that nobody else has open. */
-static int open_follower(struct dsdn *a, const char *genesis, struct dsdn_error *error)
+/* A light follower, or the first copy of the log that nobody else has open. */
+static int open_follower(struct dsdn *a, const char *genesis, bool light, struct dsdn_error *error)
 {
     const struct dsdn_options *o = &a->options;
     struct dsdn_genesis network;
@@ -212,23 +214,24 @@ static int open_follower(struct dsdn *a, const char *genesis, struct dsdn_error 
                                         .catching_up = on_catching_up,
                                         .self = a,
                                         .stopped = &a->stopped};
-    if ((rc = client_follower_options(o, &follower, error))) return rc;
+    rc = client_follower_options(o, &follower, error);
+    if (!rc) rc = client_peers_open(&a->peers, &follower, error);
+    if (!rc && light) rc = client_light_open(a, &follower, error);
+    if (rc || a->follower.light) return rc ? rc : peering_save(&a->peers.peering, 0, error);
     rc = DSDN_E_LOCKED;
     for (int i = 0; i < LOG_COPIES && rc == DSDN_E_LOCKED; i++) {
         rc = client_log_copy_claim(&a->copy, o->home, i, error);
         if (!rc) client_log_copy_refresh(&a->copy, hash, is_cancelled, a);
-        if (!rc) rc = client_peers_open(&a->peers, &follower, error);
         if (!rc) rc = follower_open(&a->follower, &follower, error);
         if (!rc) rc = peering_save(&a->peers.peering, 0, error);
         if (rc) follower_close(&a->follower);
-        if (rc) client_peers_close(&a->peers);
         if (rc) client_log_copy_release(&a->copy);
     }
     return rc;
 }
 
 /* Waits until one of the clients that have the copies has closed. */
-static int connect_follower(struct dsdn *a, struct dsdn_error *error)
+static int connect_follower(struct dsdn *a, bool light, struct dsdn_error *error)
 {
     char genesis[AGENT_PATH_LEN];
     const char *own = a->options.genesis_file;
@@ -236,7 +239,7 @@ static int connect_follower(struct dsdn *a, struct dsdn_error *error)
     if (!rc) rc = client_peers_find_genesis(&a->peers, &a->options, error);
     if (rc) return rc;
     a->writes_seen = peek_counter(a);
-    for (bool told = false; (rc = open_follower(a, own ? own : genesis, error)) == DSDN_E_LOCKED; told = true) {
+    for (bool told = false; (rc = open_follower(a, own ? own : genesis, light, error)) == DSDN_E_LOCKED; told = true) {
         if (is_cancelled(a)) return fail_not_started(error);
         if (!told) agent_info(a, TR(a, "waiting for one of %d other dsdn commands to exit"), LOG_COPIES);
         clock_sleep(BEAT_MS);
@@ -245,6 +248,7 @@ static int connect_follower(struct dsdn *a, struct dsdn_error *error)
     a->coordinators.peers = a->peers.p2p ? a->peers.p2p->routing : NULL;
     if (a->coordinators.configured_cnt && !a->coordinators.discovery.path[0])
         coordinators_discover(&a->coordinators, a->options.home, a->follower.genesis.hash);
+    if (a->follower.light) return DSDN_OK;
     if (a->follower.da->token_exposed) agent_warn(a, "dsdn: warning: " DSDN_DA_TOKEN_EXPOSED, a->follower.da->name);
     client_outage_open(a);
     return DSDN_OK;
@@ -263,11 +267,16 @@ void agent_disconnect(struct dsdn *a)
     a->connected = a->missed_writes = false;
 }
 
-static int catch_up(struct dsdn *a, struct dsdn_error *error)
+static uint32_t patience_of(const struct dsdn *a)
+{
+    return (uint32_t)(a->timeout_ms < CATCH_UP_MAX_MS ? a->timeout_ms : CATCH_UP_MAX_MS);
+}
+
+static int catch_up_log(struct dsdn *a, struct dsdn_error *error)
 {
     (void)client_log_copy_enter(&a->copy, true);
     a->progress_ms = clock_ticks();
-    int rc = follower_catch_up(&a->follower, (uint32_t)(a->timeout_ms < CATCH_UP_MAX_MS ? a->timeout_ms : CATCH_UP_MAX_MS), error);
+    int rc = follower_catch_up(&a->follower, patience_of(a), error);
     client_log_copy_caught_up(&a->copy);
     client_log_copy_leave(&a->copy);
     if (!a->connected) a->followed_ms = clock_ticks();
@@ -275,6 +284,43 @@ static int catch_up(struct dsdn *a, struct dsdn_error *error)
     if (!rc) client_outage_report(a);
     a->connected = !rc;
     return rc;
+}
+
+static void tell_of_log(const struct dsdn *a, const char *reason)
+{
+    if (*reason) agent_info(a, TR(a, "%s; reading the log and the whole state"), reason);
+}
+
+static int switch_to_log(struct dsdn *a, const char *reason, struct dsdn_error *error)
+{
+    struct follower light = a->follower;
+    tell_of_log(a, reason);
+    a->follower = (struct follower){.da = NULL};
+    a->connected = a->outage.reported = false;
+    int rc = connect_follower(a, false, error);
+    if (rc) {
+        a->follower = light; /* the caller still reads the state as it ends */
+        return rc;
+    }
+    dsdn_genesis_free(&light.genesis);
+    return catch_up_log(a, error);
+}
+
+int agent_need_log(struct dsdn *a, struct dsdn_error *error)
+{
+    int rc = light_check(&a->follower, error);
+    return rc || !a->follower.light ? rc : switch_to_log(a, TR(a, "this command cannot work with proven rows"), error);
+}
+
+static int catch_up(struct dsdn *a, struct dsdn_error *error)
+{
+    if (!a->follower.light) return catch_up_log(a, error);
+    int rc = a->connected ? agent_turn(a, 1, error) : follower_catch_up(&a->follower, patience_of(a), error);
+    if (!rc && light_declined(&a->follower)) return switch_to_log(a, light_declined(&a->follower), error);
+    a->followed_ms = clock_ticks();
+    a->connected = !rc;
+    if (!rc) client_light_report(a);
+    return rc || a->use == AGENT_READS ? rc : light_check_writing(&a->follower, error);
 }
 
 uint64_t agent_now(const struct dsdn *a)
@@ -352,11 +398,12 @@ static uint32_t turn_transfers(struct dsdn *a, uint32_t wait_ms)
 
 /* ---- calls ---- */
 
-int agent_begin(struct dsdn *a, enum agent_use use, struct dsdn_error *error)
+static int begin(struct dsdn *a, enum agent_use use, bool light, struct dsdn_error *error)
 {
     if (a->depth && use == AGENT_WRITES && a->use != AGENT_WRITES)
         return dsdn_fail(error, DSDN_E_USAGE, "a call that writes was made during a call that only reads");
-    if (a->depth++) return DSDN_OK;
+    int unavailable = a->depth && !light ? agent_need_log(a, error) : DSDN_OK;
+    if (unavailable || a->depth++) return unavailable;
     a->use = use;
     a->stopped = 0;
     a->nonce = 0;
@@ -364,14 +411,36 @@ int agent_begin(struct dsdn *a, enum agent_use use, struct dsdn_error *error)
     a->refused = (struct dsdn_error)DSDN_ERROR_INIT;
     int rc = use == AGENT_WRITES ? agent_lock_home(a, false, error) : DSDN_OK;
     if (!rc && (a->missed_writes || clock_ticks() - a->followed_ms > IDLE_MS || peek_counter(a) != a->writes_seen)) agent_disconnect(a);
-    if (!rc && !a->connected) rc = connect_follower(a, error);
+    if (!rc && !light && a->follower.light) agent_disconnect(a);
+    if (!rc && !light && !a->connected && client_light_is_usual(a)) tell_of_log(a, TR(a, "this command cannot work with proven rows"));
+    if (!rc && !a->connected) rc = connect_follower(a, light, error);
     if (!rc) rc = catch_up(a, error);
     return rc ? agent_end(a, rc) : DSDN_OK;
 }
 
+int agent_begin(struct dsdn *a, enum agent_use use, struct dsdn_error *error)
+{
+    return begin(a, use, false, error);
+}
+
+int agent_begin_light(struct dsdn *a, enum agent_use use, struct dsdn_error *error)
+{
+    return begin(a, use, true, error);
+}
+
+int agent_end_light(struct dsdn *a, int rc, struct dsdn_error *error)
+{
+    (void)light_check(&a->follower, error);
+    return agent_end(a, rc);
+}
+
 int agent_end(struct dsdn *a, int rc)
 {
+    const int lost = light_check(&a->follower, NULL);
+    if (lost) rc = lost;
     if (--a->depth) return rc;
+    if (lost) a->connected = false;
+    if (a->connected) light_remember(&a->follower, a->options.home);
     agent_close_transfers(a);
     client_funds_tell(a);
     tracker_clear(&a->tracker);
@@ -382,10 +451,15 @@ int agent_end(struct dsdn *a, int rc)
 
 static int turn_follower(struct dsdn *a, struct dsdn_error *error)
 {
-    if (!client_log_copy_enter(&a->copy, false)) return DSDN_OK;
+    const bool has_log = !a->follower.light;
+    if (has_log && !client_log_copy_enter(&a->copy, false)) return DSDN_OK;
     int rc = follower_turn(&a->follower, 1, error); /* it reads only if it may wait a little */
-    client_log_copy_leave(&a->copy);
-    client_outage_turn(a);
+    if (has_log) {
+        client_log_copy_leave(&a->copy);
+        client_outage_turn(a);
+    } else {
+        client_light_report(a);
+    }
     a->followed_ms = clock_ticks();
     if (rc == DSDN_E_AGAIN) return DSDN_OK; /* the DA node may be back at the next turn */
     if (rc) a->connected = false;
@@ -412,7 +486,7 @@ void agent_idle(struct dsdn *a)
 int dsdn_poll(struct dsdn *client, uint32_t wait_ms, struct dsdn_error *error)
 {
     uint64_t until = clock_ticks() + wait_ms;
-    int rc = agent_begin(client, AGENT_READS, error);
+    int rc = agent_begin_light(client, AGENT_READS, error);
     if (rc) return rc;
     rc = agent_turn(client, 0, error);
     for (uint64_t now; !rc && (now = clock_ticks()) < until;) rc = agent_turn(client, (uint32_t)(until - now), error);

@@ -1,6 +1,7 @@
 /* bucket_history.c: from a time, a batch or a snapshot to a commit. */
 #include "client/bucket_history.h"
 
+#include "client/light.h"
 #include "log/text/number.h"
 #include "services/host/log_damage.h"
 
@@ -54,9 +55,12 @@ static int read_batch(const struct dsdn *a, uint64_t sequence, const uint8_t *ro
 
 static int open_log(struct client_space *s, struct dsdn_store_info *info, struct dsdn_error *error)
 {
+    int rc = agent_need_log(s->client, error);
+    *info = (struct dsdn_store_info){.first_sequence = 0};
+    if (rc) return rc;
     struct dsdn_store *store = dsdn_follow_store(s->client->follower.follow);
     dsdn_store_info(store, info);
-    int rc = info->durable_next < info->next_sequence ? dsdn_follow_sync(s->client->follower.follow, error) : DSDN_OK;
+    rc = info->durable_next < info->next_sequence ? dsdn_follow_sync(s->client->follower.follow, error) : DSDN_OK;
     dsdn_store_info(store, info);
     return rc;
 }

@@ -3,6 +3,7 @@
 #include "adapters/p2p/beacons.h"
 #include "adapters/p2p/discovery.h"
 #include "adapters/p2p/faucet_exchange.h"
+#include "client/light.h"
 #include "log/json_value.h"
 #include "log/typed.h"
 #include "roles/dsdn.h"
@@ -216,6 +217,7 @@ static int ask_once(struct asking *q, struct dsdn_error *error)
     }
     if (rc == DSDN_E_NOT_FOUND && q->a->peers.p2p) rc = find_among_peers(q, error);
     if (!rc) rc = solve(q, error);
+    if (!rc) rc = light_watch(&q->a->follower, q->payment->faucet, q->deadline_ms + q->a->timeout_ms, error);
     q->decided = false; /* that was an earlier payment */
     return rc ? rc : q->url ? ask_url(q, error) : ask_peer(q, error);
 }

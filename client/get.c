@@ -1,6 +1,7 @@
 /* get.c: downloads a file, or only its manifest, from the nodes. */
 #include "client/get.h"
 
+#include "client/light.h"
 #include "client/local.h"
 #include "client/names.h"
 #include "client/probe.h"
@@ -303,7 +304,7 @@ static void describe(const struct getting *g, struct dsdn_file_info *info)
 static int download(struct getting *g, const char *file, const uint8_t *owner, struct dsdn_file_info *info, struct dsdn_error *error)
 {
     int rc = client_check_out(info, error);
-    if (rc || (rc = agent_begin(g->agent, AGENT_READS, error))) return rc;
+    if (rc || (rc = agent_begin_light(g->agent, AGENT_READS, error))) return rc;
     memcpy(g->owner, agent_owner(g->agent, owner), 32);
     rc = client_names_resolve(g->agent, owner, file, g->object, error);
     if (!rc) rc = open_download(g, error);
@@ -312,7 +313,7 @@ static int download(struct getting *g, const char *file, const uint8_t *owner, s
     if (!rc) client_warn_of_output(g->agent, dsdn_download_path(g->download), dsdn_download_warnings(g->download));
     agent_close_transfers(g->agent);
     dsdn_download_free(g->download);
-    return agent_end(g->agent, rc);
+    return agent_end_light(g->agent, rc, error);
 }
 
 int dsdn_get_file(struct dsdn *client, const struct dsdn_get_options *options, struct dsdn_file_info *info, struct dsdn_error *error)

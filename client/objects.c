@@ -3,6 +3,7 @@
 
 #include "client/files.h"
 #include "client/lock.h"
+#include "client/light.h"
 #include "client/work_account.h"
 #include "roles/dsdn.h"
 #include "roles/storage/queries.h"
@@ -49,13 +50,13 @@ static int report_versions(const struct dsdn_versions *versions, const uint8_t *
 int dsdn_list_files(struct dsdn *client, const uint8_t *owner, dsdn_entry_fn *each, void *self, struct dsdn_error *error)
 {
     struct names n;
-    int rc = agent_begin(client, AGENT_READS, error);
+    int rc = agent_begin_light(client, AGENT_READS, error);
     if (rc) return rc;
     rc = client_names_open(&n, client, agent_owner(client, owner), error);
     if (!rc) rc = client_names_read_all(&n, error);
     int failed = !rc || rc == DSDN_E_INCOMPLETE ? report_versions(&n.versions, NULL, each, self, error) : DSDN_OK;
     client_names_close(&n);
-    return agent_end(client, failed ? failed : rc);
+    return agent_end_light(client, failed ? failed : rc, error);
 }
 
 /* ---- deleting ---- */
@@ -151,10 +152,10 @@ int client_delete_file(struct dsdn *client, const struct dsdn_delete_options *op
     int rc = client_copy_in(&o, sizeof o, options, error);
     if (rc) return rc;
     if (!o.file) return dsdn_fail(error, DSDN_E_USAGE, "no file name or object ID was given");
-    if ((rc = agent_begin(client, dry_run ? AGENT_READS : AGENT_WRITES, error))) return rc;
+    if ((rc = agent_begin_light(client, dry_run ? AGENT_READS : AGENT_WRITES, error))) return rc;
     rc = delete_own(client, &o, dry_run, error);
     if (rc == DSDN_E_NOT_FOUND) rc = delete_of_workload(client, &o, dry_run, error);
-    return agent_end(client, rc);
+    return agent_end_light(client, rc, error);
 }
 
 int dsdn_delete_file(struct dsdn *client, const struct dsdn_delete_options *options, struct dsdn_error *error)

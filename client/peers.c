@@ -33,7 +33,7 @@ int client_peers_open(struct client_peers *p, struct follower_options *follower,
 {
     if (!p->peering.joined) return DSDN_OK;
     struct p2p_options options = peering_p2p_options(&p->peering, NULL);
-    int rc = p2p_open(&options, &p->lines, &p->p2p, error);
+    int rc = p->p2p ? DSDN_OK : p2p_open(&options, &p->lines, &p->p2p, error);
     follower->p2p = p->p2p;
     peering_trust(&p->peering, follower);
     return rc;

@@ -1,6 +1,7 @@
 /* query.c: rows of the state as JSON. */
 #include "client/agent.h"
 
+#include "client/light.h"
 #include "roles/dsdn.h"
 #include "statemachine/row_json.h"
 
@@ -55,12 +56,12 @@ int dsdn_query_table(struct dsdn *client, const char *table, const char *key, bo
                      void *self, struct dsdn_error *error)
 {
     const struct dsdn_table_desc *tables[DSDN_STATE_TABLES_MAX];
-    int rc = agent_begin(client, AGENT_READS, error);
+    int rc = (key ? agent_begin_light : agent_begin)(client, AGENT_READS, error);
     if (rc) return rc;
     const struct dsdn_state *s = follower_state(&client->follower);
     for (uint32_t i = 0; i < s->table_cnt; i++) tables[i] = s->tables[i].desc;
     int number = dsdn_table_named(tables, s->table_cnt, table);
-    if (number < 0) return agent_end(client, dsdn_fail(error, DSDN_E_USAGE, "there is no table \"%.100s\"", table));
+    if (number < 0) return agent_end_light(client, dsdn_fail(error, DSDN_E_USAGE, "there is no table \"%.100s\"", table), error);
     const struct query q = {s, (uint32_t)number, each, self};
-    return agent_end(client, key ? query_key(&q, key, error) : query_all(&q, error));
+    return agent_end_light(client, key ? query_key(&q, key, error) : query_all(&q, error), error);
 }

@@ -18,6 +18,7 @@
 #include "roles/storage/spread.h"
 #include "sinks/files/layout.h"
 #include "statemachine/clock.h"
+#include "statemachine/partial.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -229,7 +230,7 @@ static uint64_t free_bytes(const struct dsdn_state *s, uint64_t now_ms, uint32_t
 {
     uint64_t sum = 0;
     *nodes = 0;
-    for (uint32_t row = 0; row < s->tables[dsdn_TABLE_node].row_end; row++) {
+    for (uint32_t row = 0; row < dsdn_table_whole(s, dsdn_TABLE_node)->row_end; row++) {
         const struct dsdn_row_node *n = dsdn_node_at(s, row);
         if (dsdn_gate_store(n, 1, now_ms)) continue;
         sum += ((uint64_t)n->capacity_gb << 30) - n->used_bytes;

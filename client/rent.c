@@ -2,6 +2,7 @@
 
 #include "client/fee.h"
 #include "client/funds.h"
+#include "client/light.h"
 #include "client/renewal.h"
 #include "client/space.h"
 #include "client/work_account.h"
@@ -340,9 +341,9 @@ int client_rent_check_object(const struct dsdn *a, uint32_t row, struct dsdn_err
 
 static int begin_rent(struct dsdn *a, enum agent_use use, struct dsdn_error *error)
 {
-    int rc = agent_begin(a, use, error);
+    int rc = agent_begin_light(a, use, error);
     if (rc || dsdn_rent_known(follower_state(&a->follower))) return rc;
-    return agent_end(a, dsdn_fail(error, DSDN_E_USAGE, "storage is free on this network"));
+    return agent_end_light(a, dsdn_fail(error, DSDN_E_USAGE, "storage is free on this network"), error);
 }
 
 int dsdn_get_rent(struct dsdn *client, const uint8_t *owner, struct dsdn_rent_info *info, struct dsdn_error *error)
@@ -367,24 +368,24 @@ int dsdn_get_rent(struct dsdn *client, const uint8_t *owner, struct dsdn_rent_in
         .arrears_ms = outlook.arrears_ms,
         .debt = outlook.debt};
     client_copy_out(info, &ours, sizeof ours);
-    return agent_end(client, DSDN_OK);
+    return agent_end_light(client, DSDN_OK, error);
 }
 
 int dsdn_pay_rent(struct dsdn *client, const uint8_t *owner, uint64_t amount, struct dsdn_error *error)
 {
     int rc = begin_rent(client, AGENT_WRITES, error);
-    return rc ? rc : agent_end(client, pay_amount(client, agent_owner(client, owner), amount, error));
+    return rc ? rc : agent_end_light(client, pay_amount(client, agent_owner(client, owner), amount, error), error);
 }
 
 int dsdn_renew_rent(struct dsdn *client, const uint8_t *owner, uint32_t days, uint64_t limit, uint64_t *paid, struct dsdn_error *error)
 {
     if (paid) *paid = 0;
     int rc = begin_rent(client, AGENT_WRITES, error);
-    return rc ? rc : agent_end(client, renew(client, agent_owner(client, owner), days ? days : RENEW_DAYS, limit, paid, error));
+    return rc ? rc : agent_end_light(client, renew(client, agent_owner(client, owner), days ? days : RENEW_DAYS, limit, paid, error), error);
 }
 
 int dsdn_withdraw_rent(struct dsdn *client, uint64_t amount, struct dsdn_error *error)
 {
     int rc = begin_rent(client, AGENT_WRITES, error);
-    return rc ? rc : agent_end(client, withdraw(client, amount, error));
+    return rc ? rc : agent_end_light(client, withdraw(client, amount, error), error);
 }

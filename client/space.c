@@ -1,6 +1,7 @@
 /* space.c: opens a space for a command, and turns its loop. */
 #include "client/space.h"
 
+#include "client/light.h"
 #include "client/space_rent.h"
 #include "client/trail.h"
 #include "log/external_key.h"
@@ -93,9 +94,10 @@ static int choose_dir(struct client_space *s, struct dsdn_error *error)
 static int open_remote(struct client_space *s, struct dsdn_error *error)
 {
     struct dsdn *a = s->client;
-    int rc = agent_begin(a, AGENT_READS, error);
+    int rc = agent_begin_light(a, AGENT_READS, error);
     if (rc) return rc;
     s->loop->begun = true;
+    if (s->options.writes && (rc = light_check_writing(&a->follower, error))) return rc;
     agent_close_transfers(a); /* an outer call's have another key */
     if ((rc = agent_open_transfers_as(a, &s->key, true, error))) return rc;
     const struct remote_options options = {.follower = &a->follower,
@@ -120,7 +122,7 @@ static int open_space(struct client_space *s, struct dsdn_error *error)
     int rc = waker_open(&s->loop->waker, error);
     if (!rc) rc = workers_new(THREADS, waker_wake, &s->loop->waker, &s->jobs, error);
     if (rc) return rc;
-    const struct space_options options = {.io = &dsdn_io_system,
+    const struct space_options options = {.io = light_io(&s->client->follower),
                                           .remote = remote_calls(s->remote),
                                           .jobs = s->jobs,
                                           .genesis = s->client->follower.genesis.hash,

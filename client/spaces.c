@@ -2,6 +2,7 @@
 #include "client/space.h"
 
 #include "client/quote.h"
+#include "roles/storage/owned.h"
 #include "statemachine/system.h"
 
 static bool is_known(const struct dsdn_state *s, const uint8_t key[32])
@@ -9,10 +10,21 @@ static bool is_known(const struct dsdn_state *s, const uint8_t key[32])
     return dsdn_account_find(s, key) != DSDN_NO_ROW || dsdn_lease_find(s, key) != DSDN_NO_ROW || dsdn_sys_nonce_find(s, key) != DSDN_NO_ROW;
 }
 
+static void expect_spaces(const struct dsdn *a, uint32_t first)
+{
+    struct dsdn_sign_key key;
+    for (uint32_t number = first; number < first + 2 * CLIENT_SPACE_GAP; number++) {
+        bucket_space_key(&a->key, number, &key);
+        dsdn_table_expect(&follower_state(&a->follower)->tables[dsdn_TABLE_account], key.public_key);
+    }
+    dsdn_sign_wipe(&key);
+}
+
 void client_spaces_each(const struct dsdn *a, void (*each)(void *self, uint32_t number, const uint8_t key[32]), void *self)
 {
     struct dsdn_sign_key key;
     for (uint32_t number = 0, end = CLIENT_SPACE_GAP; number < end; number++) {
+        if (a->follower.light && number % (2 * CLIENT_SPACE_GAP) == 0) expect_spaces(a, number);
         bucket_space_key(&a->key, number, &key);
         if (!is_known(follower_state(&a->follower), key.public_key)) continue;
         end = number + 1 + CLIENT_SPACE_GAP;
@@ -24,7 +36,7 @@ void client_spaces_each(const struct dsdn *a, void (*each)(void *self, uint32_t 
 bool client_spaces_has_buckets(const struct dsdn *a, const uint8_t key[32])
 {
     const struct dsdn_state *s = follower_state(&a->follower);
-    const struct dsdn_table *objects = &s->tables[dsdn_TABLE_object];
+    const struct dsdn_table *objects = dsdn_objects_with(s, key);
     for (uint32_t row = 0; row < objects->row_end; row++)
         if (dsdn_table_live(objects, row) && dsdn_equal32(dsdn_object_at(s, row)->owner, key) &&
             bucket_is_head(dsdn_object_at(s, row)->root))

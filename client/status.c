@@ -1,6 +1,7 @@
 /* status.c: where the replicas of a file are, and whether their nodes can serve them. */
 #include "client/names.h"
 
+#include "client/light.h"
 #include "client/probe.h"
 #include "client/rent.h"
 #include "log/bucket_objects.h"
@@ -8,6 +9,7 @@
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 #include "roles/storage/stripe.h"
+#include "statemachine/partial.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -69,6 +71,7 @@ static uint8_t observed_state(const struct asking *a, uint32_t chunk, uint32_t n
 static int list_holders(struct asking *a, struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->agent->follower);
+    dsdn_table_need_range(&s->tables[dsdn_TABLE_chunk_slot], 0, dsdn_object_at(s, a->row)->object, 32); /* and so their nodes */
     uint32_t nodes = s->tables[dsdn_TABLE_node].row_end, cnt = 0;
     uint32_t *holds = calloc(nodes + (size_t)1, sizeof *holds); /* by node: the row of its last chunk, plus one */
     for (uint32_t i = 0; holds && i < chunks_of(dsdn_object_at(s, a->row)); i++) {
@@ -373,7 +376,7 @@ int dsdn_get_status(struct dsdn *client, const struct dsdn_status_options *optio
     if (rc) return rc;
     client_copy_out(status, &a.status, sizeof a.status);
     rc = client_copy_in(&a.options, sizeof a.options, options, error);
-    if (rc || (rc = agent_begin(client, AGENT_READS, error))) return rc;
+    if (rc || (rc = agent_begin_light(client, AGENT_READS, error))) return rc;
     rc = client_names_find(client, a.options.owner, a.options.file, a.status.object, &a.row, error);
     if (!rc && bucket_is_object(dsdn_object_at(follower_state(&client->follower), a.row)->root))
         rc = dsdn_fail(error, DSDN_E_USAGE, "this object is a part of a bucket, not a file; see `dsdn bucket status`");
@@ -383,5 +386,5 @@ int dsdn_get_status(struct dsdn *client, const struct dsdn_status_options *optio
     client_copy_out(status, &a.status, sizeof a.status);
     free(a.holders);
     free(a.passed);
-    return agent_end(client, rc);
+    return agent_end_light(client, rc, error);
 }

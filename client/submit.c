@@ -24,7 +24,7 @@ static void on_waits(void *self, const char *why)
 
 void agent_open_tracker(struct dsdn *a)
 {
-    a->tracker = (struct tracker){.coordinators = &a->coordinators, .ended = on_ended, .waits = on_waits, .self = a};
+    a->tracker = (struct tracker){.coordinators = &a->coordinators, .ended = on_ended, .waits = on_waits, .self = a, .follower = &a->follower};
 }
 
 uint64_t agent_next(const struct dsdn *a, const uint8_t author[32])

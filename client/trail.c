@@ -2,6 +2,7 @@
 
 #include "client/agent.h"
 #include "client/describe.h"
+#include "client/light.h"
 #include "log/typed.h"
 #include "statemachine/system.h"
 
@@ -57,12 +58,12 @@ void client_trail_add_subject(struct trail *trail, const char *table, const uint
     memcpy(trail->subjects[trail->subject_cnt++].key, key, 32);
 }
 
-static void locate(struct dsdn_follow *follow, struct trail_batch *b)
+static void locate(const struct follower *f, struct trail_batch *b)
 {
-    struct dsdn_index *index = dsdn_store_index(dsdn_follow_store(follow));
+    struct dsdn_index *index = f->light ? NULL : dsdn_store_index(dsdn_follow_store(f->follow));
     struct dsdn_follow_status status;
     size_t cnt = 0;
-    dsdn_follow_status(follow, &status);
+    follower_status(f, &status);
     b->finality = b->sequence < status.settled ? TRAIL_SETTLED : b->sequence < status.included ? TRAIL_INCLUDED : TRAIL_PROVISIONAL;
     b->is_placed = index && !dsdn_index_references(index, b->sequence, &b->place, 1, &cnt, NULL) && cnt;
 }
@@ -78,11 +79,11 @@ void client_trail_finish(struct trail *trail, struct dsdn *client, bool with_roo
     trail->head = (struct trail_batch){.sequence = head->sequence - 1, .time_ms = head->time_ms, .origin_height = head->origin_height};
     memcpy(trail->head.hash, head->batch_hash, 32);
     memcpy(trail->genesis, head->genesis, 32);
-    if (!realpath(client->copy.dir, trail->dir)) memcpy(trail->dir, client->copy.dir, sizeof trail->dir);
-    locate(follow, &trail->head);
-    for (uint32_t i = 0; i < trail->transaction_cnt; i++) locate(follow, &trail->transactions[i].batch);
-    trail->has_root = with_root && !dsdn_engine_root(dsdn_follow_engine(follow), 1, &roots, NULL);
-    if (trail->has_root) memcpy(trail->root, roots.state, 32);
+    if (follow && !realpath(client->copy.dir, trail->dir)) memcpy(trail->dir, client->copy.dir, sizeof trail->dir);
+    locate(&client->follower, &trail->head);
+    for (uint32_t i = 0; i < trail->transaction_cnt; i++) locate(&client->follower, &trail->transactions[i].batch);
+    trail->has_root = with_root && (!follow || !dsdn_engine_root(dsdn_follow_engine(follow), 1, &roots, NULL));
+    if (trail->has_root) memcpy(trail->root, follow ? roots.state : light_root(client->follower.light), 32);
 }
 
 /* ---- the commands that check it ---- */
@@ -99,7 +100,7 @@ static void begin_command(struct dsdn_text *command, const struct trail *trail, 
 static bool write_command(struct dsdn_text *command, const struct trail *trail, uint32_t number)
 {
     char hex[65];
-    if (!trail->has_log || number > trail->subject_cnt) return false;
+    if (!trail->has_log || !*trail->dir || number > trail->subject_cnt) return false;
     dsdn_hex_encode(number ? trail->subjects[number - 1].key : trail->root, 32, hex);
     begin_command(command, trail, number ? "why" : "--verify");
     if (number) {

@@ -3,6 +3,7 @@
 #include "client/files.h"
 #include "client/get.h"
 #include "client/holders.h"
+#include "client/light.h"
 #include "client/local.h"
 #include "client/lock.h"
 #include "client/names.h"
@@ -657,8 +658,8 @@ static int put_file(struct dsdn *a, const struct dsdn_put_options *options, bool
         return dsdn_fail(error, DSDN_E_USAGE, "%s: %s", why.message, named ? "choose another --name" : "choose another name with --name");
     if (s.put.path && (s.fd = open(s.put.path, O_RDONLY | O_CLOEXEC)) < 0) return dsdn_fail_errno(error, errno, "opening %s", s.put.path);
     rc = client_upload_check_secret(&s.put, s.fd, error);
-    if (!rc) rc = agent_begin(a, AGENT_WRITES, error);
-    if (!rc) rc = agent_end(a, store(&s, error));
+    if (!rc) rc = agent_begin_light(a, AGENT_WRITES, error);
+    if (!rc) rc = agent_end_light(a, store(&s, error), error);
     if (!rc && s.attempt) client_upload_warn_if_changed(a, s.put.path, s.fd, &s.file);
     if (!rc && object) memcpy(object, s.noted, 32);
     if (s.fd >= 0) close(s.fd);

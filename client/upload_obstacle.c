@@ -5,6 +5,7 @@
 #include "roles/authority/repair.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
+#include "statemachine/partial.h"
 
 #include <stdio.h>
 
@@ -40,7 +41,7 @@ static void add_nodes_of(struct search *q, uint32_t chunk)
 static void add_awaited_nodes(struct search *q, const uint8_t owner[32], const struct dsdn_upload_status *status)
 {
     const struct dsdn_state *s = q->state;
-    const struct dsdn_table *nodes = &s->tables[dsdn_TABLE_node];
+    const struct dsdn_table *nodes = dsdn_table_whole(s, dsdn_TABLE_node);
     uint32_t object = dsdn_query_object(s, owner, status->object);
     for (uint32_t row = 0; status->awaits && row < nodes->row_end; row++)
         if (dsdn_table_live(nodes, row) && memcmp(dsdn_node_at(s, row)->id, status->node, sizeof status->node) == 0)
@@ -56,7 +57,7 @@ static void add_awaited_nodes(struct search *q, const uint8_t owner[32], const s
 /* The plan names too few nodes.  Those in quarantine are asked why. */
 static void explain_shortage(const struct dsdn *a, struct search *q, struct upload_obstacle *o)
 {
-    const struct dsdn_table *nodes = &q->state->tables[dsdn_TABLE_node];
+    const struct dsdn_table *nodes = dsdn_table_whole(q->state, dsdn_TABLE_node);
     uint32_t all = 0, full = 0, out = 0;
     for (uint32_t row = 0; row < nodes->row_end; row++) {
         const struct dsdn_row_node *n = dsdn_node_at(q->state, row);

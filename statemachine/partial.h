@@ -30,6 +30,12 @@ static inline const struct dsdn_table *dsdn_table_whole(const struct dsdn_state 
     return &s->tables[table];
 }
 
+/* dsdn_table_is_empty is for shortcuts.  It fetches nothing, since an empty table is never partial. */
+static inline bool dsdn_table_is_empty(const struct dsdn_table *t)
+{
+    return !t->live_cnt && !t->partial;
+}
+
 /* dsdn_table_expect announces a lookup, so that many keys share one round trip. */
 static inline void dsdn_table_expect(const struct dsdn_table *t, const uint8_t *key)
 {

@@ -9,6 +9,7 @@
 #include "roles/registry/queries.h"
 #include "roles/rent/queries.h"
 #include "roles/work/queries.h"
+#include "statemachine/partial.h"
 #include "views/address.h"
 #include "views/amounts.h"
 
@@ -177,7 +178,7 @@ static void add_task_dispute_bond(struct account_totals *sum, const struct holde
 /* Auctions have no index by account, but only a node bids. */
 static void add_auction_bond(struct account_totals *sum, const struct holder *h)
 {
-    const struct dsdn_table *auctions = &h->s->tables[dsdn_TABLE_auction];
+    const struct dsdn_table *auctions = dsdn_table_whole(h->s, dsdn_TABLE_auction);
     if (dsdn_node_find(h->s, h->account) == DSDN_NO_ROW) return;
     for (uint32_t row = 0; row < auctions->row_end; row++)
         if (dsdn_table_live(auctions, row) && dsdn_equal32(dsdn_auction_at(h->s, row)->bidder, h->account))
@@ -187,7 +188,7 @@ static void add_auction_bond(struct account_totals *sum, const struct holder *h)
 /* Few proposals are kept. */
 static void add_proposal_deposit(struct account_totals *sum, const struct holder *h)
 {
-    const struct dsdn_table *proposals = &h->s->tables[dsdn_TABLE_proposal];
+    const struct dsdn_table *proposals = dsdn_table_whole(h->s, dsdn_TABLE_proposal);
     for (uint32_t row = 0; row < proposals->row_end; row++)
         if (dsdn_table_live(proposals, row) &&
             dsdn_equal32(dsdn_proposal_at(h->s, row)->proposer, h->account))
@@ -252,7 +253,7 @@ static int by_rank(const void *one, const void *two)
 
 int account_validators(const struct dsdn_state *s, struct account_validator **out, size_t *cnt, struct dsdn_error *error)
 {
-    const struct dsdn_table *validators = &s->tables[dsdn_sys_TABLE_validator], *pools = &s->tables[dsdn_TABLE_delegation_pool];
+    const struct dsdn_table *validators = &s->tables[dsdn_sys_TABLE_validator], *pools = dsdn_table_whole(s, dsdn_TABLE_delegation_pool);
     struct account_validator *list = calloc((size_t)validators->live_cnt + pools->live_cnt + 1, sizeof *list);
     *out = list;
     *cnt = 0;

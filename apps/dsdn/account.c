@@ -3,6 +3,7 @@
 
 #include "apps/dsdn/ledger.h"
 #include "client/events.h"
+#include "client/light.h"
 #include "client/local.h"
 #include "client/space.h"
 #include "client/work_account.h"
@@ -49,7 +50,8 @@ static int command_balance(void *options, const struct cli_arguments *arguments,
     struct session s;
     char tokens[CLI_TOKENS_LEN];
     (void)arguments;
-    int rc = session_begin(&s, options, AGENT_READS, error);
+    int rc = session_begin_light(&s, options, AGENT_READS, error);
+    if (!rc) rc = agent_need_holdings(s.client, error);
     if (rc) return session_close(&s, rc);
     struct report r = session_account(&s);
     if (!s.options->long_form && !isatty(STDOUT_FILENO)) r.out = NULL;
@@ -66,7 +68,7 @@ static int command_nonce(void *options, const struct cli_arguments *arguments, s
 {
     struct session s;
     (void)arguments;
-    int rc = session_begin(&s, options, AGENT_READS, error);
+    int rc = session_begin_light(&s, options, AGENT_READS, error);
     if (!rc) printf("%llu\n", (unsigned long long)agent_next(s.client, s.owner));
     if (!rc) client_describe_id(answer_details(), "owner", s.owner);
     if (!rc) dsdn_text_member_decimal(answer_details(), "nonce", agent_next(s.client, s.owner));

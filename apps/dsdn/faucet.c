@@ -19,7 +19,7 @@ static int command_faucet(void *options, const struct cli_arguments *arguments, 
     if (arguments->cnt == 2 && !has_amount) return dsdn_fail(error, DSDN_E_USAGE, "the amount is not a number of tokens, such as 5 or 0.25");
     int rc = has_address ? address_parse("the recipient", arguments->items[0], to, error) : DSDN_OK;
     if (rc) return rc;
-    rc = session_begin(&s, options, AGENT_READS, error);
+    rc = session_begin_light(&s, options, AGENT_READS, error);
     if (!rc && !has_address) memcpy(to, s.owner, 32);
     if (!rc) rc = account_check_recipient(session_state(&s), s.owner, to, error);
     if (!rc) rc = client_faucet(s.client, to, has_amount ? units : 0, &paid, error);

@@ -257,7 +257,7 @@ static int get_file(const struct options *o, const char *file, struct dsdn_error
     struct session s;
     if (excludes_given(o)) return dsdn_fail(error, DSDN_E_USAGE, "--exclude is for folders in buckets");
     if (o->at) return dsdn_fail(error, DSDN_E_USAGE, "--at is for buckets");
-    int rc = session_begin(&s, o, AGENT_READS, error);
+    int rc = session_begin_light(&s, o, AGENT_READS, error);
     return session_close(&s, rc ? rc : get(&s, file, error));
 }
 
@@ -385,7 +385,7 @@ static int list(void *options, const struct cli_arguments *arguments, bool with_
     if (o->recursive || o->at) return dsdn_fail(error, DSDN_E_USAGE, "%s needs an address, such as dsdn://photos", o->at ? "--at" : "-r");
     int rc = session_open(&s, o, error);
     if (!rc && !o->all && o->timeout_s > OFFLINE_S) dsdn_set_timeout(s.client, OFFLINE_S);
-    if (!rc) rc = agent_begin(s.client, AGENT_READS, error);
+    if (!rc) rc = agent_begin_light(s.client, AGENT_READS, error);
     if (!rc) {
         rc = list_from_log(&s, with_buckets, error);
     } else if (!o->all && (dsdn_error_exit(rc) <= 2 || rc == DSDN_E_INCOMPLETE)) {

@@ -72,6 +72,7 @@ const struct cli_option online_options[] = {
      .doc = "a Celestia endpoint that is never sent a token; used when there is no --da"},
     {"trusted-header", 0, CLI_TEXT, "HEIGHT:HASH", AT(trusted_header), .variable = "DSDN_TRUSTED_HEADER",
      .doc = "a trusted Celestia header from the last seven days"},
+    {"full", 0, CLI_FLAG, NULL, AT(full), .variable = "DSDN_FULL", .doc = "verify the log instead of trusting the validators"},
     {"timeout", 0, CLI_NUMBER, "SECONDS", AT(timeout_s), 1, 31536000,
      .doc = "fail after this long without progress (600)"},
     {"quiet", 'q', CLI_FLAG, NULL, AT(quiet), .doc = "print no progress, only errors and warnings"},

@@ -307,7 +307,7 @@ static int command_rent(void *options, const struct cli_arguments *arguments, st
     if (!rc && o->days && !renews) rc = dsdn_fail(error, DSDN_E_USAGE, "--days is for `rent renew`");
     if (!rc && own.metrics) rc = answer_needs_file(own.metrics, error);
     if (rc) return rc;
-    rc = session_begin(&s, o, action && action != &actions[DISMISS] ? AGENT_WRITES : AGENT_READS, error);
+    rc = session_begin_light(&s, o, action && action != &actions[DISMISS] ? AGENT_WRITES : AGENT_READS, error);
     if (!rc) rc = dsdn_get_rent(s.client, s.owner, NULL, error); /* fails if storage is free */
     if (!rc && action && o->owner) rc = account_check_recipient(session_state(&s), dsdn_public_key(s.client), s.owner, error);
     if (rc) return session_close(&s, rc);

@@ -1,5 +1,7 @@
 #include "apps/dsdn/session.h"
 
+#include "client/light.h"
+#include "client/trail.h"
 #include "roles/dsdn.h"
 #include "roles/storage/queries.h"
 #include "views/address.h"
@@ -90,6 +92,7 @@ int session_options(struct session *s, const struct options *o, struct dsdn_opti
                                  .fallback = o->fallback,
                                  .trusted_header = o->trusted_header,
                                  .trusted_state = o->trusted_state,
+                                 .full = o->full || o->level == TRAIL_PROOFS,
                                  .use_environment = true,
                                  .timeout_s = (uint32_t)o->timeout_s,
                                  .self = s,
@@ -101,6 +104,15 @@ int session_options(struct session *s, const struct options *o, struct dsdn_opti
     return options_home(o, "", s->home, sizeof s->home) ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
 }
 
+/* Nothing may be printed or deleted on the strength of a row that was not fetched.  Every command can be resumed after a kill. */
+static void on_row_lost(void *self, const struct dsdn_error *why)
+{
+    session_clear_line(self);
+    int status = answer_end("dsdn", why->code, why);
+    (void)fflush(NULL);
+    _exit(status);
+}
+
 int session_open(struct session *s, const struct options *o, struct dsdn_error *error)
 {
     struct dsdn_options options;
@@ -109,6 +121,7 @@ int session_open(struct session *s, const struct options *o, struct dsdn_error *
     if (!rc) rc = dsdn_open(&options, &s->client, error);
     if (rc) return rc;
     if (o->wait && strcmp(o->wait, "soft") == 0 && (rc = client_soft_allow(s->client, error))) return rc;
+    s->client->row_lost = on_row_lost;
     s->client->trail = answer_trail();
     s->owner = o->owner ? s->owner_key : dsdn_public_key(s->client);
     return o->owner ? address_parse("--owner", o->owner, s->owner_key, error) : DSDN_OK;
@@ -118,6 +131,12 @@ int session_begin(struct session *s, const struct options *o, enum agent_use use
 {
     int rc = session_open(s, o, error);
     return rc ? rc : agent_begin(s->client, use, error);
+}
+
+int session_begin_light(struct session *s, const struct options *o, enum agent_use use, struct dsdn_error *error)
+{
+    int rc = session_open(s, o, error);
+    return rc ? rc : agent_begin_light(s->client, use, error);
 }
 
 int session_close(struct session *s, int rc)

@@ -26,6 +26,7 @@ int session_options(struct session *s, const struct options *o, struct dsdn_opti
  * one log.  session_close is due after a failure too; it prints warnings about rent, and returns rc. */
 int session_open(struct session *s, const struct options *o, struct dsdn_error *error);
 int session_begin(struct session *s, const struct options *o, enum agent_use use, struct dsdn_error *error);
+int session_begin_light(struct session *s, const struct options *o, enum agent_use use, struct dsdn_error *error);
 int session_close(struct session *s, int rc);
 /* session_clear_line removes the progress from the terminal. */
 void session_clear_line(struct session *s);

@@ -2,6 +2,7 @@
 #include "apps/dsdn/deploy.h"
 
 #include "client/folders/address.h"
+#include "client/light.h"
 #include "client/names.h"
 #include "client/operator.h"
 #include "client/survey.h"
@@ -79,6 +80,8 @@ static int find_either(const struct session *s, const char *name, uint8_t id[32]
     struct dsdn_error why = DSDN_ERROR_INIT;
     uint32_t row;
     int rc = client_names_find(s->client, s->owner, name, id, &row, error);
+    int unavailable = rc == DSDN_E_NOT_FOUND || rc == DSDN_E_INCOMPLETE ? agent_need_log(s->client, &why) : DSDN_OK;
+    if (unavailable) return client_fail(error, &why);
     *workload = rc == DSDN_E_INCOMPLETE && !client_workloads_find(s->client, name, id, &why); /* it needs no manifests */
     if (*workload) return DSDN_OK;
     if (rc != DSDN_E_NOT_FOUND || folder_is_address(name)) return rc;
@@ -97,7 +100,7 @@ static int command_status(void *options, const struct cli_arguments *arguments, 
     struct session s;
     uint8_t id[32];
     bool workload = false;
-    int rc = session_begin(&s, options, AGENT_READS, error);
+    int rc = (name ? session_begin_light : session_begin)(&s, options, AGENT_READS, error);
     if (rc) return session_close(&s, rc);
     if (!name) rc = print_deployments(&s, error);
     if (!rc) rc = name ? find_either(&s, name, id, &workload, error) : client_workloads_report_all(s.client, session_report(&s), error);
@@ -130,7 +133,7 @@ static int verify(const struct session *s, const char *name, struct dsdn_error *
 static int command_verify(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct session s;
-    int rc = session_begin(&s, options, AGENT_READS, error);
+    int rc = session_begin_light(&s, options, AGENT_READS, error);
     return session_close(&s, rc ? rc : verify(&s, arguments->items[0], error));
 }
 

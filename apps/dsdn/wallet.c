@@ -2,6 +2,7 @@
 #include "apps/dsdn/session.h"
 
 #include "apps/cli/confirm.h"
+#include "client/light.h"
 #include "client/space.h"
 #include "client/wallet/wallet.h"
 #include "views/tokens.h"
@@ -39,7 +40,8 @@ static int send_order(const struct options *o, struct wallet_request request, bo
     char text[3][CLI_TOKENS_LEN];
     int rc = wallet_read(&request, &order, error);
     if (rc) return rc;
-    if ((rc = session_begin(&s, o, o->dry_run ? AGENT_READS : AGENT_WRITES, error))) return session_close(&s, rc);
+    rc = (request.kind == PREVIEW_PAY ? session_begin_light : session_begin)(&s, o, o->dry_run ? AGENT_READS : AGENT_WRITES, error);
+    if (rc || (rc = agent_need_holdings(s.client, error))) return session_close(&s, rc);
     struct wallet_dialogue d = session_dialogue(&s, older);
     if (older && !s.client->soft.suffices) d.report.out = o->quiet ? NULL : stderr;
     rc = wallet_send(s.client, &order, &d, &done, error);

@@ -84,6 +84,7 @@ static const struct cli_option rows[] = {
     {"poll", 0, CLI_NUMBER, "MS", AT(host.poll_ms), 10, 600000, CLI_ALL, NULL, NULL, "interval between requests for a new block (1000)", NULL},
     {"trusted-header", 0, CLI_READ, "HEIGHT:HASH", 0, 0, 0, CLI_ALL, "DSDN_TRUSTED_HEADER", NULL,
      "a Celestia header of the last seven days, from a source that you trust", daemon_read_trusted_header},
+    {"full", 0, CLI_FLAG, NULL, AT(host.full), 0, 0, CLI_ALL, "DSDN_FULL", NULL, "verify the log instead of trusting the validators", NULL},
     {"trusted-state", 0, CLI_TEXT, "ROOT:FILE", AT(host.trusted), 0, 0, CLI_ALL, NULL, NULL,
      "start from this checkpoint, which must have this state root", NULL},
     CLI_CA_FILE(CLI_ALL),

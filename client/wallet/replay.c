@@ -1,5 +1,6 @@
 #include "client/wallet/history.h"
 
+#include "client/light.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
@@ -13,8 +14,10 @@
 int wallet_log_open(struct dsdn *a, struct wallet_log *log, struct dsdn_error *error)
 {
     struct dsdn_follow_status status;
+    int rc = agent_need_log(a, error);
+    if (rc) return rc;
     (void)client_log_copy_enter(&a->copy, true);
-    int rc = dsdn_follow_sync(a->follower.follow, error);
+    rc = dsdn_follow_sync(a->follower.follow, error);
     client_log_copy_leave(&a->copy);
     dsdn_follow_status(a->follower.follow, &status);
     *log = (struct wallet_log){dsdn_follow_store(a->follower.follow), a->copy.dir, status.first, status.next, status.settled, &a->options};

@@ -201,7 +201,7 @@ static int sign(const struct wallet *w, const struct wallet_plan *plan, struct t
 static int record(struct wallet *w, const struct wallet_plan *plan, struct terms terms, struct dsdn_error *error)
 {
     struct dsdn_follow_status status;
-    dsdn_follow_status(w->a->follower.follow, &status);
+    follower_status(&w->a->follower, &status);
     struct outbox_entry entry = {.state = OUTBOX_SIGNED, .since = status.settled, .signed_ms = agent_now(w->a), .cost = plan->cost};
     int rc = sign(w, plan, terms, &entry, error);
     if (!rc) rc = transaction_open(&w->tx, w->a->follower.genesis.hash, (struct dsdn_view){entry.bytes, entry.len}, error);

@@ -4,6 +4,7 @@
 #include "roles/chain/effects.h"
 #include "roles/governance/effects.h"
 #include "roles/governance/queries.h"
+#include "statemachine/partial.h"
 
 void dsdn_block_entry_of_hash(const uint8_t hash[32], uint8_t entry[32])
 {
@@ -30,7 +31,7 @@ static bool in_force(const struct dsdn_state *s, const uint8_t entry[32])
 bool dsdn_hash_blocked(const struct dsdn_state *s, const uint8_t hash[32])
 {
     uint8_t entry[32];
-    if (!s->tables[dsdn_TABLE_block].live_cnt) return false;
+    if (dsdn_table_is_empty(&s->tables[dsdn_TABLE_block])) return false;
     dsdn_block_entry_of_hash(hash, entry);
     return in_force(s, entry);
 }
@@ -38,7 +39,7 @@ bool dsdn_hash_blocked(const struct dsdn_state *s, const uint8_t hash[32])
 bool dsdn_host_blocked(const struct dsdn_state *s, struct dsdn_view host)
 {
     uint8_t entry[32];
-    if (!s->tables[dsdn_TABLE_block].live_cnt) return false;
+    if (dsdn_table_is_empty(&s->tables[dsdn_TABLE_block])) return false;
     dsdn_block_entry_of_host(host, entry);
     return in_force(s, entry);
 }

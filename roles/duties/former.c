@@ -6,6 +6,7 @@
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 #include "roles/storage/stripe.h"
+#include "statemachine/partial.h"
 
 bool dsdn_chunk_lost(const struct dsdn_state *s, uint32_t chunk)
 {
@@ -48,7 +49,7 @@ static bool may_have(const struct dsdn_state *s, uint32_t chunk, uint32_t node)
 
 uint32_t dsdn_former_holders(const struct dsdn_state *s, uint32_t chunk, uint32_t *nodes, uint32_t cap)
 {
-    const struct dsdn_table *t = &s->tables[dsdn_TABLE_node];
+    const struct dsdn_table *t = dsdn_table_whole(s, dsdn_TABLE_node);
     uint64_t place = dsdn_placement_place(dsdn_chunk_at(s, chunk)->chunk), distances[DSDN_FORMER_MAX];
     uint32_t cnt = 0;
     if (!cap || !dsdn_state_v3(s)) return 0;

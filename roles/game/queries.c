@@ -3,6 +3,7 @@
 #include "log/hash.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
+#include "statemachine/partial.h"
 
 enum { BY_WORKLOAD, BY_DEFENDER, BY_CHALLENGER };
 
@@ -57,7 +58,7 @@ bool dsdn_game_defends(const struct dsdn_state *s, const struct dsdn_row_game *g
 static bool any(const struct dsdn_state *s, uint32_t index, const uint8_t *prefix, uint32_t len)
 {
     struct dsdn_walk w;
-    if (!s->tables[dsdn_TABLE_game].live_cnt) return false;
+    if (dsdn_table_is_empty(&s->tables[dsdn_TABLE_game])) return false;
     dsdn_walk_begin(&w, &s->tables[dsdn_TABLE_game], index, prefix, len);
     return dsdn_walk_next(&w) != DSDN_NO_ROW;
 }

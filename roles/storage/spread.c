@@ -6,6 +6,7 @@
 #include "roles/storage/copies.h"
 #include "roles/storage/seniority.h"
 #include "roles/storage/stripe.h"
+#include "statemachine/partial.h"
 #include "statemachine/ring.h"
 
 enum { WALK_SHORT = 32, FEW_NODES = 16, RANK_ZONE = 1, RANK_OPERATOR = 1 << 8, RANK_NODE = 1 << 16 };
@@ -110,7 +111,7 @@ static inline uint32_t rank_of(const struct search *q, struct ranks *ranks, uint
 /* Reads the ring's bitmap, so that nodes without stake, which cost only a fee, add next to nothing. */
 static uint32_t lowest_rank(const struct search *q, struct ranks *ranks)
 {
-    const struct dsdn_table *t = &q->s->tables[dsdn_TABLE_node];
+    const struct dsdn_table *t = dsdn_table_whole(q->s, dsdn_TABLE_node);
     uint32_t lowest = NO_RANK;
     for (uint32_t first = 0; first < t->row_end; first += 64)
         for (uint64_t bits = t->on_ring[first / 64]; bits && lowest; bits &= bits - 1) {
@@ -145,7 +146,7 @@ static bool choose(struct search *q)
 {
     struct ranks ranks;
     ranks.known = 0;
-    bool few = q->s->tables[dsdn_TABLE_node].row_end <= FEW_NODES;
+    bool few = dsdn_table_whole(q->s, dsdn_TABLE_node)->row_end <= FEW_NODES;
     uint32_t rank, lowest, node = few ? DSDN_NO_ROW : best_rival(q, &ranks, 0, WALK_SHORT, &rank);
     if (node == DSDN_NO_ROW && (lowest = lowest_rank(q, &ranks)) != NO_RANK) node = best_rival(q, &ranks, lowest, UINT32_MAX, &rank);
     if (node == DSDN_NO_ROW) return false;

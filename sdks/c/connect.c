@@ -60,6 +60,7 @@ static int open_client(struct dsdn_sdk_call *call, struct dsdn **client, struct 
                                    .use_environment = true,
                                    .timeout_s = (uint32_t)o->timeout,
                                    .gas_price = o->gas_price,
+                                   .full = o->full,
                                    .join = o->join};
     sdk_callbacks(call->sdk, &options);
     int rc = choose_home(o, home, &is_development, error);
@@ -76,7 +77,7 @@ int sdk_connect(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_err
     int rc = choose_space(&call->options, &sdk->space, error);
     if (!rc) rc = sdk_load_isal(error);
     if (!rc) rc = open_client(call, &client, error);
-    if (!rc) rc = agent_begin(client, AGENT_READS, error);
+    if (!rc) rc = agent_begin_light(client, AGENT_READS, error);
     if (!rc) rc = agent_end(client, DSDN_OK);
     if (!rc) rc = choose_gateway(&call->options, client->options.home, &sdk->gateway, error);
     if (rc) {

@@ -38,6 +38,7 @@ static const struct option {
     {"space", NUMBER, AT(space), CONNECT, 0, 0, UINT16_MAX},
     {"timeout", NUMBER, AT(timeout), CONNECT, 0, 1, 86400},
     {"gas_price", NUMBER, AT(gas_price), CONNECT, 0, 1, UINT64_MAX},
+    {"full", FLAG, AT(full), CONNECT, 0, 0, 0},
     {"soft", FLAG, AT(soft), SEND, 0, 0, 0},
 
     {"name", TEXT, AT(name), UPLOAD | DOWNLOAD | REMOVE | DEPLOY | LOCK, DOWNLOAD | LOCK, 0, 0},

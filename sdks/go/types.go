@@ -9,6 +9,7 @@ type ConnectOptions struct {
 	Timeout  int          `json:"timeout,omitempty"` // seconds without progress after which a call fails
 	GasPrice uint64       `json:"gas_price,string,omitempty"`
 	Gateway  string       `json:"gateway,omitempty"`
+	Full     bool         `json:"full,omitempty"` // verify the whole log instead of trusting the validators
 	Warn     func(string) `json:"-"` // receives warnings. By default they go to the standard logger
 }
 

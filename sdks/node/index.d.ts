@@ -91,6 +91,8 @@ export interface ConnectOptions extends CallOptions {
   /** Seconds without progress after which a call fails. */
   timeout?: number;
   gasPrice?: bigint;
+  /** Verify the whole log instead of trusting the validators' signatures. */
+  full?: boolean;
   gateway?: string;
 }
 

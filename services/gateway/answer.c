@@ -1,6 +1,7 @@
 /* answer.c: what a gateway tells by HTTP: files, and how it is. */
 #include "services/host/pages.h"
 #include "services/gateway/private.h"
+#include "services/host/light.h"
 #include "sinks/gateway/find.h"
 #include "sinks/handler/logbook.h"
 
@@ -92,7 +93,7 @@ static void on_site_log(void *self, struct dsdn_request *r)
 static uint64_t market_rows(const struct gateway *p, uint32_t table)
 {
     const struct dsdn_state *s = host_state(&p->host);
-    return DSDN_SETTING(s, market_listed) ? 0 : s->tables[table].live_cnt;
+    return DSDN_SETTING(s, market_listed) || light_try_table(&p->host.follower, table, NULL) ? 0 : s->tables[table].live_cnt;
 }
 
 uint32_t gateway_figures(const void *self, struct figure *out)
@@ -202,7 +203,7 @@ static const struct page pages[] = {
      "getRewards",
      "A node's paid, pending and refused rewards, with the reasons",
      JSON,
-     "200 400 404 429 503",
+     "200 400 404 429 501 503",
      .schema = SCHEMA_REWARDS},
     {{PUBLIC("GET", "/receipt/{id}", money_one_receipt), .params = {{"id", DSDN_PARAM_ID}}},
      "getReceipt",
@@ -245,19 +246,19 @@ static const struct page pages[] = {
      "getDelegations",
      "An account's delegations",
      JSON,
-     "200 400 429 503",
+     "200 400 429 501 503",
      .schema = SCHEMA_DELEGATIONS},
     {{PUBLIC("GET", "/delegator/{address}/rewards", gateway_delegator), .params = {{"address", DSDN_PARAM_TEXT}}},
      "getDelegatorRewards",
      "What an account's delegations have earned",
      JSON,
-     "200 400 429 503",
+     "200 400 429 501 503",
      .schema = SCHEMA_DELEGATOR_REWARDS},
     {{PUBLIC("GET", "/delegator/{address}/unbonding", gateway_delegator), .params = {{"address", DSDN_PARAM_TEXT}}},
      "getUnbonding",
      "An account's unbonding tokens, and when they are paid",
      JSON,
-     "200 400 429 503",
+     "200 400 429 501 503",
      .schema = SCHEMA_UNBONDING},
     {PAGE_ALWAYS("/", on_root), "getRoot", "A description of this service", PAGE_OF("text/plain")},
     {PAGE_ALWAYS("/status", on_status), "getStatus", "Status and metrics", PAGE_JSON("{summary:Ready details:object audit:{genesis:hex}}")},

@@ -35,11 +35,17 @@ void gateway_explorer_close(struct gateway *p)
     free(p->index);
 }
 
+bool gateway_has_whole_state(const struct gateway *p, struct dsdn_request *r)
+{
+    if (p->host.follower.light) dsdn_answer_error(r, 501, "NO_INDEX", "this route needs the whole state, and the gateway was started without --full");
+    return !p->host.follower.light;
+}
+
 void gateway_explorer(void *self, struct dsdn_request *r)
 {
     const struct gateway *p = self;
     struct explorer_query query;
-    if (!gateway_admit(p, r) || !explorer_read_request(r, &query)) return;
+    if (!gateway_admit(p, r) || !explorer_read_request(r, &query) || !gateway_has_whole_state(p, r)) return;
     if (explorer_is_market(&query) && DSDN_SETTING(host_state(&p->host), market_listed))
         dsdn_answer_error(r, 403, "MARKET_UNLISTED", "this network's market is for listed accounts, which read it with `dsdn market` or their own dashboard");
     else if (explorer_cost(&query) == EXPLORER_STATE)
@@ -55,5 +61,5 @@ void gateway_explorer(void *self, struct dsdn_request *r)
 void gateway_delegator(void *self, struct dsdn_request *r)
 {
     const struct gateway *p = self;
-    if (gateway_admit(p, r)) explorer_serve_delegator(r, host_state(&p->host));
+    if (gateway_admit(p, r) && gateway_has_whole_state(p, r)) explorer_serve_delegator(r, host_state(&p->host));
 }

@@ -40,7 +40,7 @@ static int on_open(void *self, struct dsdn_error *error)
     int rc = gateway_sites_check(p, error);
     if (!rc) rc = host_find_network(&p->host, PEERING_FOLLOWER, error);
     if (!rc) rc = host_join(&p->host, NULL, error);
-    if (!rc) rc = host_open_log(&p->host, NULL, error);
+    if (!rc) rc = p->options->explorer ? host_open_log(&p->host, NULL, error) : host_open_light(&p->host, error);
     if (!rc) rc = gateway_fetch_open(p, error);
     if (!rc) rc = read_denied(p, error);
     if (!rc) rc = gateway_explorer_open(p, error);

@@ -32,7 +32,7 @@ static void details(struct dsdn_text *t)
 static void end(const struct gateway *p, struct dsdn_request *r, struct dsdn_text *t)
 {
     struct dsdn_follow_status log;
-    dsdn_follow_status(p->host.follower.follow, &log);
+    follower_status(&p->host.follower, &log);
     dsdn_text_close(t, '}');
     open_member(t, "audit");
     dsdn_text_member_hex(t, "genesis", p->host.follower.genesis.hash, 32);
@@ -58,7 +58,7 @@ void money_rewards(void *self, struct dsdn_request *r)
     const struct dsdn_state *s = host_state(&p->host);
     const uint8_t *id = r->values[0].id;
     struct dsdn_text t;
-    if (!there(p, r, dsdn_node_find(s, id) != DSDN_NO_ROW, "NODE_UNKNOWN", "no such node is registered")) return;
+    if (!there(p, r, dsdn_node_find(s, id) != DSDN_NO_ROW, "NODE_UNKNOWN", "no such node is registered") || !gateway_has_whole_state(p, r)) return;
     struct dsdn_reward_sum sum = rewards_sum(s, id, money_now(p));
     begin(&t);
     dsdn_text_member_hex(&t, "id", id, 32);

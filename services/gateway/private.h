@@ -50,6 +50,8 @@ int gateway_listen(struct gateway *p, struct dsdn_error *error);
 uint32_t gateway_figures(const void *self, struct figure *out);
 /* gateway_admit counts a request against the rate limit.  False: it has been answered with 429. */
 bool gateway_admit(const struct gateway *p, struct dsdn_request *r);
+/* gateway_has_whole_state refuses the request if the gateway reads rows by proof. */
+bool gateway_has_whole_state(const struct gateway *p, struct dsdn_request *r);
 
 /* explorer.c */
 int gateway_explorer_open(struct gateway *p, struct dsdn_error *error);

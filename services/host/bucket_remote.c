@@ -1,8 +1,10 @@
 /* bucket_remote.c: the life of a remote, and its answers from the state. */
 #include "services/host/bucket_remote_private.h"
 
+#include "roles/storage/owned.h"
 #include "roles/storage/queries.h"
 #include "services/host/host.h"
+#include "services/host/light.h"
 #include "statemachine/system.h"
 
 #include <errno.h>
@@ -23,8 +25,8 @@ static void read_log(void *self, struct remote_log *log)
     const struct remote *r = self;
     const struct dsdn_sys_row_head *head = dsdn_head(remote_state(r));
     struct dsdn_follow_status status;
-    dsdn_follow_status(r->options.follower->follow, &status);
-    *log = (struct remote_log){.live = remote_is_live(r),
+    follower_status(r->options.follower, &status);
+    *log = (struct remote_log){.live = remote_is_live(r) && light_is_consistent(r->options.follower),
                                .fallback = status.included && status.included < status.next, /* none is included without a primary */
                                .sequence = head->sequence ? head->sequence - 1 : 0,
                                .settled = status.settled ? status.settled - 1 : 0,
@@ -35,20 +37,7 @@ static void read_log(void *self, struct remote_log *log)
 
 static uint64_t read_settled_time(void *self)
 {
-    const struct remote *r = self;
-    struct dsdn_store *store = dsdn_follow_store(r->options.follower->follow);
-    struct dsdn_follow_status status;
-    struct dsdn_store_info info;
-    struct dsdn_buffer buffer = {0};
-    struct dsdn_record record;
-    struct dsdn_header header;
-    if (r->options.follower->lent) return 0;
-    dsdn_follow_status(r->options.follower->follow, &status);
-    dsdn_store_info(store, &info);
-    uint64_t end = status.settled < info.durable_next ? status.settled : info.durable_next;
-    bool found = end && !dsdn_store_read(store, end - 1, &buffer, &record, NULL) && !dsdn_header_decode(record.batch, record.len, &header, NULL);
-    dsdn_buffer_free(&buffer);
-    return found ? header.time_ms : 0;
+    return follower_settled_ms(((const struct remote *)self)->options.follower);
 }
 
 /* A transaction is not atomic: a head whose deletion was not followed by its declaration keeps its root. */
@@ -70,7 +59,7 @@ static bool read_head(void *self, const struct bucket_id *bucket, struct remote_
 static void list_heads(void *self, const uint8_t owner[32], void (*each)(void *user, const struct bucket_id *bucket), void *user)
 {
     const struct dsdn_state *s = remote_state(self);
-    const struct dsdn_table *objects = &s->tables[dsdn_TABLE_object];
+    const struct dsdn_table *objects = dsdn_objects_with(s, owner);
     struct bucket_id id;
     memcpy(id.owner, owner, 32);
     for (uint32_t row = 0; row < objects->row_end; row++) {
@@ -128,7 +117,7 @@ static bool read_pack(void *self, const struct bucket_id *bucket, uint64_t id, s
 static void list_packs(void *self, const struct bucket_id *bucket, void (*each)(void *user, const struct remote_pack *pack), void *user)
 {
     const struct dsdn_state *s = remote_state(self);
-    const struct dsdn_table *chunks = &s->tables[dsdn_TABLE_chunk];
+    const struct dsdn_table *chunks = dsdn_chunks_with(s, bucket->owner);
     struct remote_pack pack;
     for (uint32_t row = 0; row < chunks->row_end; row++) {
         if (!dsdn_table_live(chunks, row)) continue;

@@ -11,6 +11,7 @@
 #include "roles/codes.h"
 #include "roles/dsdn.h"
 #include "roles/storage/queries.h"
+#include "services/host/light.h"
 #include "sinks/files/format.h"
 #include "sinks/files/renewal.h"
 #include "views/tokens.h"
@@ -322,7 +323,8 @@ void remote_submit_turn(struct remote *r, uint64_t now_ms)
 
 void remote_submit_open(struct remote *r)
 {
-    r->tracker = (struct tracker){.coordinators = r->options.coordinators, .ended = on_ended, .waits = on_waits, .self = r};
+    r->tracker = (struct tracker){.coordinators = r->options.coordinators, .ended = on_ended, .waits = on_waits, .self = r, .follower = r->options.follower};
+    if (r->options.coordinators && r->options.key) light_keep(r->options.follower, r->options.key->public_key);
     r->renew_ms = clock_ticks() + FIRST_RENEWAL_MS;
     r->calls.submit = submit;
     r->calls.submitted = submitted;

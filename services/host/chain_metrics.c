@@ -161,13 +161,14 @@ void host_write_chain_metrics(const struct host *h, struct dsdn_text *t)
 {
     struct dsdn_declared own = {.sequence = 0};
     char genesis[65];
-    if (!h->has_state || dsdn_engine_catalogue(dsdn_follow_engine(h->follower.follow)) != &dsdn_catalogue) return;
+    if (!h->has_state || (!h->follower.light && dsdn_engine_catalogue(dsdn_follow_engine(h->follower.follow)) != &dsdn_catalogue)) return;
     const struct dsdn_state *s = host_state(h);
     dsdn_hex_encode(dsdn_head(s)->genesis, 32, genesis);
     put_family(t, "network_id", "the network's name and genesis hash");
     put_label(t, "dsdn_network_id{network", h->follower.genesis.event.network_id);
     dsdn_text_format(t, ",genesis=\"%s\"} 1\n", genesis);
     put_totals(s, &h->pace, t);
+    if (h->follower.light) return;
     (void)dsdn_follow_attestable(h->follower.follow, &own.sequence, own.root);
     for (int which = 0; which < SERIES; which++) put_validators(s, which, &own, t);
 }

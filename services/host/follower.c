@@ -5,6 +5,7 @@
 #include "net/clock.h"
 #include "roles/tables.h"
 #include "services/host/declared_root.h"
+#include "services/host/light.h"
 #include "services/host/log_damage.h"
 #include "services/host/p2p/certified.h"
 #include "services/host/p2p/heights.h"
@@ -182,6 +183,7 @@ int follower_open(struct follower *f, const struct follower_options *options, st
     f->fallback.shelf = options->shelf;
     (void)snprintf(f->layers, sizeof f->layers, "%s", options->fallback ? options->fallback : "");
     if (!rc) rc = open_layers(f, options->fallback, error);
+    if (!rc && options->p2p && options->p2p->light && !options->p2p->soft) rc = promises_part.open(options->p2p, error);
     if (!rc && options->p2p) options->p2p->follower = f;
     return rc;
 }
@@ -353,6 +355,7 @@ static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *er
 
 bool follower_away(const struct follower *f)
 {
+    if (f->light) return f->why.code != DSDN_OK;
     if (f->join.blocked && !f->join.refusal.code) return false;
     return f->why.code || !dsdn_router_works(&f->router, DSDN_DA_PRIMARY);
 }
@@ -406,7 +409,7 @@ static void read_for_peers(const struct follower *f)
     if (!dsdn_avail_chain(chain_id)) proof_gaps_turn(p, &node, f->genesis.event.da_start);
 }
 
-int follower_turn(struct follower *f, uint32_t wait_ms, struct dsdn_error *error)
+static int turn_log(struct follower *f, uint32_t wait_ms, struct dsdn_error *error)
 {
     wait_ms = join_wait(&f->join, wait_ms);
     /* Otherwise a turn in which no height arrives would pass for the end of a full state directory. */
@@ -423,6 +426,13 @@ int follower_turn(struct follower *f, uint32_t wait_ms, struct dsdn_error *error
     if (rc) return mark_damage(f, rc, error);
     judge(f);
     read_for_peers(f);
+    return DSDN_OK;
+}
+
+int follower_turn(struct follower *f, uint32_t wait_ms, struct dsdn_error *error)
+{
+    int rc = f->light ? light_turn(f->light, wait_ms, error) : turn_log(f, wait_ms, error);
+    if (rc) return rc;
     if (f->options.waits) f->options.waits(f->options.self, f->why.code ? &f->why : NULL);
     if (!f->why.code) return DSDN_OK;
     if (error) *error = f->why;
@@ -431,6 +441,7 @@ int follower_turn(struct follower *f, uint32_t wait_ms, struct dsdn_error *error
 
 bool follower_behind(const struct follower *f)
 {
+    if (f->light) return light_behind(f->light);
     uint64_t head = dsdn_da_head(f->da).height, want = dsdn_follow_want(f->follow);
     if (f->join.blocked && !f->join.refusal.code) return true;
     if (f->why.code && fallback_current(&f->fallback)) return false;
@@ -439,6 +450,7 @@ bool follower_behind(const struct follower *f)
 
 int follower_catch_up(struct follower *f, uint32_t patience_ms, struct dsdn_error *error)
 {
+    if (f->light) return light_catch_up(f->light, patience_ms, error);
     uint64_t moved = clock_ticks(), at = dsdn_follow_want(f->follow);
     while (follower_behind(f)) {
         struct dsdn_error why = DSDN_ERROR_INIT;
@@ -471,12 +483,31 @@ bool follower_read(struct follower *f, uint64_t sequence, struct dsdn_buffer *bu
 
 void follower_status(const struct follower *f, struct dsdn_follow_status *status)
 {
-    dsdn_follow_status(f->follow, status);
+    if (f->light)
+        light_status(f->light, status);
+    else
+        dsdn_follow_status(f->follow, status);
+}
+
+uint64_t follower_settled_ms(const struct follower *f)
+{
+    struct dsdn_store_info info;
+    struct dsdn_buffer buffer = {0};
+    struct dsdn_record record;
+    struct dsdn_header header;
+    if (f->light) return light_settled_ms(f->light);
+    if (f->lent) return 0;
+    struct dsdn_store *store = dsdn_follow_store(f->follow);
+    dsdn_store_info(store, &info);
+    uint64_t settled = dsdn_follow_settled(f->follow), end = settled < info.durable_next ? settled : info.durable_next;
+    bool found = end && !dsdn_store_read(store, end - 1, &buffer, &record, NULL) && !dsdn_header_decode(record.batch, record.len, &header, NULL);
+    dsdn_buffer_free(&buffer);
+    return found ? header.time_ms : 0;
 }
 
 const struct dsdn_state *follower_state(const struct follower *f)
 {
-    return dsdn_engine_state(dsdn_follow_engine(f->follow));
+    return f->light ? light_state(f->light) : dsdn_engine_state(dsdn_follow_engine(f->follow));
 }
 
 bool follower_address(const struct follower *f, const uint8_t node[32], char *out, size_t cap)

@@ -7,7 +7,9 @@
 #include "roles/dsdn.h"
 #include "services/host/control/control.h"
 #include "services/host/control/feed.h"
+#include "services/host/light_host.h"
 #include "services/host/log_damage.h"
+#include "services/host/p2p/rows.h"
 #include "services/host/service.h"
 #include "statemachine/state_dir.h"
 
@@ -94,6 +96,7 @@ static void on_applied(void *self, const struct dsdn_engine *e, const struct dsd
 {
     struct host *h = self;
     if (h->checkpoints.data) checkpoints_applied(&h->checkpoints, dsdn_engine_state(e), batch);
+    p2p_rows_applied(h->p2p, batch);
     if (h->service->applied) h->service->applied(h, e, batch);
 }
 
@@ -219,6 +222,7 @@ static int follow(struct host *h, struct dsdn_error *error)
     if (rc == DSDN_E_NO_SPACE && !h->reopen && !is_behind(h)) h->has_state = true; /* it was read, though not saved */
     if (rc && rc != DSDN_E_AGAIN) return rc; /* on_waits has logged the reason for AGAIN */
     if (h->reopen) return DSDN_OK;
+    p2p_rows_step(h->p2p);
     bool lags = is_behind(h);
     h->phase = phase_of(h, lags);
     if (!lags) h->has_state = true;
@@ -241,11 +245,11 @@ static void tick_control(struct host *h)
 static int tick(struct host *h, struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
-    if (!h->follower.follow) h->phase = HOST_LIVE; /* the service reads a log of its own */
+    if (!h->follower.follow && !h->follower.light) h->phase = HOST_LIVE; /* the service reads a log of its own */
     bool reads = h->follower.follow && !full_rests(&h->full);
-    int rc = reads ? follow(h, &why) : DSDN_OK;
+    int rc = reads ? follow(h, &why) : h->follower.light ? host_follow_light(h, &why) : DSDN_OK;
     if (!rc && !h->reopen && h->service->tick) rc = h->service->tick(h, &why);
-    if ((reads || rc) && !h->service->needs_disk) rc = full_bear(&h->full, &h->lines, h->options->data, rc, &why);
+    if ((reads || rc || h->follower.light) && !h->service->needs_disk) rc = full_bear(&h->full, &h->lines, h->options->data, rc, &why);
     if (rc && error) *error = why;
     if (rc) return rc;
     if (h->full.on) h->phase = HOST_STALLED;
@@ -389,6 +393,7 @@ int host_begin(const struct service *service, struct host *h, const struct host_
 
 void host_end(struct host *h)
 {
+    if (h->has_state && h->p2p && h->p2p->options.role == ROLE_NONE) light_remember(&h->follower, h->options->data);
     post_close(&h->aside);
     post_close(&h->post);
     follower_close(&h->follower);

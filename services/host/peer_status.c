@@ -269,7 +269,7 @@ void host_write_peer_metrics(const struct host *h, struct dsdn_text *t)
     put_bits(t, "dsdn_partition_sign", "1 for each sign of a partition", &by_sign, partition->signs);
     put_links(h->p2p->swarm, t);
     put_gossip(gossip_counters(h->p2p->gossip), t);
-    put_soft(h->p2p->soft, t);
+    if (h->p2p->soft) put_soft(h->p2p->soft, t);
     put_discovery(h->p2p->discovery, t);
     put_dht(h->p2p->dht, t);
     if (h->p2p->reach) put_reach(h->p2p, t);

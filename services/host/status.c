@@ -2,12 +2,13 @@
 #include "services/host/host.h"
 #include "adapters/p2p/heights.h"
 #include "roles/committee/queries.h"
+#include "services/host/light_host.h"
 
 void host_check_health(struct host *h)
 {
     const struct service *s = h->service;
     bool follows = h->follower.follow && !h->calling;
-    if (follows) dsdn_follow_status(h->follower.follow, &h->log);
+    if (follows || h->follower.light) follower_status(&h->follower, &h->log);
     if (h->log.complete == DSDN_HEIGHT_NONE) h->log.complete = 0;
     if (!h->calling) host_check_connectivity(h);
     struct health_view v = {.lines = &h->lines,
@@ -26,7 +27,7 @@ void host_check_health(struct host *h)
     if (h->full.on) {
         health_because(&h->health, s->disk_code ? s->disk_code : "DISK", full_advice(&h->full), "%s", h->full.trouble.message);
     } else {
-        bool reading = !follows || health_reads(&h->health, &v);
+        bool reading = h->follower.light ? host_light_health(h) : !follows || health_reads(&h->health, &v);
         if (s->health) s->health(h, &h->health, reading);
         host_connectivity_health(h);
         health_judge_clock(&h->health, &v, reading && !host_is_partitioned(h));

@@ -2,6 +2,7 @@
 
 #include "log/hash.h"
 #include "roles/events.h"
+#include "services/host/light.h"
 #include "statemachine/system.h"
 #include "views/reasons.h"
 
@@ -64,6 +65,7 @@ int tracker_submit(struct tracker *t, struct dsdn_view bundle, uint64_t deadline
     const uint8_t *at = s->bytes, *end = at + s->len;
     int rc = dsdn_bundle_next(s->bytes, &at, end, &s->bundle, error);
     if (!rc && at != end) rc = dsdn_fail(error, DSDN_E_MALFORMED, "unexpected bytes after the transaction");
+    if (!rc) rc = light_expect(t->follower, &s->bundle, deadline_ms, error);
     if (!rc) rc = send_bundle(t, s, error);
     if (rc) {
         free(s);
@@ -164,7 +166,11 @@ static int advance(struct tracker *t, struct tracked *s, const struct dsdn_state
     enum submission_result response = submission_is_open(&s->submission) ? submission_poll(&s->submission) : SUBMISSION_PENDING;
     if (response != SUBMISSION_PENDING) take_response(t, s, response, now_ms);
     if (s->result.end) return DSDN_OK;
-    if (tracker_nonce_spent(state, &s->bundle)) {
+    const bool spent = tracker_nonce_spent(state, &s->bundle) && light_is_consistent(t->follower);
+    if (spent && light_missed(t->follower, &s->bundle)) {
+        s->result.end = TRACKER_TIMED_OUT;
+        dsdn_fail(&s->result.error, DSDN_E_INCOMPLETE, "the log has used the transaction's nonce, but no peer proves its outcome; it may have been applied");
+    } else if (spent) {
         set_overtaken(&s->result);
     } else if (now_ms > s->deadline_ms) {
         s->result.end = TRACKER_TIMED_OUT;

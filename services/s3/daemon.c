@@ -119,7 +119,7 @@ static int on_tick(void *self, struct dsdn_error *error)
     (void)error;
     if (d->host.phase != HOST_STALLED) d->answered_ms = now;
     /* A switch to a checkpoint replaces the state on disk. */
-    if (d->host.has_state ? !d->was_current : d->was_current && d->host.generation) mark_current(d);
+    if (!d->host.follower.light && (d->host.has_state ? !d->was_current : d->was_current && d->host.generation)) mark_current(d);
     d->uses_disk_state = d->was_current && (d->uses_disk_state || is_stalled_for(d, OUTAGE_MS));
     if (d->funds_ms && now - d->funds_ms < FUNDS_MS) return DSDN_OK;
     d->funds_ms = now;
@@ -244,10 +244,10 @@ static int open_log(struct s3_daemon *d, struct dsdn_error *error)
     if (!rc) rc = host_join(&d->host, NULL, error);
     if (!rc && !d->host.p2p && !d->options->host.coordinator)
         rc = dsdn_fail(error, DSDN_E_USAGE, "--coordinator is missing: the URL that takes transactions; or join the peer network with --join");
-    if (!rc) rc = host_open_log(&d->host, NULL, error);
+    if (!rc) rc = host_open_light(&d->host, error);
     if (rc) return rc;
     struct dsdn_follow_status log;
-    dsdn_follow_status(d->host.follower.follow, &log);
+    follower_status(&d->host.follower, &log);
     d->was_current = access(mark, F_OK) == 0;
     if (d->was_current && !log.next) mark_current(d); /* the log has been removed */
     return DSDN_OK;

@@ -3,6 +3,7 @@
 #include "roles/chain/queries.h"
 #include "roles/storage/spread.h"
 #include "roles/storage/stripe.h"
+#include "statemachine/partial.h"
 
 #include <stdlib.h>
 
@@ -31,7 +32,7 @@ static int by_id(const void *a, const void *b)
 
 bool dsdn_census_take(struct dsdn_census *census, const struct dsdn_state *s)
 {
-    const struct dsdn_table *t = &s->tables[dsdn_TABLE_node];
+    const struct dsdn_table *t = dsdn_table_whole(s, dsdn_TABLE_node);
     *census = (struct dsdn_census){.nodes = malloc(((size_t)t->live_cnt + 1) * sizeof *census->nodes)};
     if (!census->nodes) return false;
     for (uint32_t row = 0; row < t->row_end; row++)
@@ -52,7 +53,7 @@ static bool in_census(struct dsdn_natural *n, const struct dsdn_state *s, const 
 
 bool dsdn_natural_update(struct dsdn_natural *n, const struct dsdn_state *s)
 {
-    const struct dsdn_table *t = &s->tables[dsdn_TABLE_node];
+    const struct dsdn_table *t = dsdn_table_whole(s, dsdn_TABLE_node);
     if (t->row_end > n->cnt) {
         struct dsdn_natural_node *nodes = realloc(n->nodes, t->row_end * sizeof *nodes);
         if (!nodes) return false;

@@ -1,6 +1,7 @@
 #include "sinks/files/versions.h"
 
 #include "log/bucket_objects.h"
+#include "roles/storage/owned.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/unicode.h"
 
@@ -64,7 +65,8 @@ static struct dsdn_version identify(const struct dsdn_row_object *o)
 int dsdn_versions_load(const struct dsdn_state *s, const uint8_t owner[32], struct dsdn_versions *versions,
                        struct dsdn_error *error)
 {
-    uint32_t end = s->tables[dsdn_TABLE_object].row_end;
+    (void)dsdn_chunks_with(s, owner);
+    uint32_t end = dsdn_objects_with(s, owner)->row_end;
     size_t cnt = 0;
     for (uint32_t row = 0; row < end; row++) cnt += listed(s, row, owner);
     *versions = (struct dsdn_versions){.items = calloc(cnt + 1, sizeof *versions->items)};

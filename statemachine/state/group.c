@@ -1,5 +1,6 @@
 #include "statemachine/group.h"
 
+#include "statemachine/partial.h"
 #include "statemachine/state.h"
 
 static struct dsdn_group_head *head_of(const struct dsdn_table *t, uint32_t owner)
@@ -104,6 +105,7 @@ static bool begins(const struct dsdn_table *t, uint32_t row, const uint8_t *afte
 uint32_t dsdn_table_group(struct dsdn_table *t, uint32_t owner, const uint8_t *after, uint32_t *rows,
                           uint32_t max)
 {
+    dsdn_table_need_range(t, 0, NULL, 0);
     struct dsdn_group_head *head = head_of(t, owner);
     uint32_t cnt = 0;
     if (!head->first || !max) return 0;

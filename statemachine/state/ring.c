@@ -1,6 +1,7 @@
 #include "statemachine/ring.h"
 
 #include "log/hash.h"
+#include "statemachine/partial.h"
 #include "statemachine/state/ring_internal.h"
 
 #include <stdlib.h>
@@ -223,6 +224,7 @@ void dsdn_ring_settle(struct dsdn_table *t, uint32_t row)
 
 void dsdn_ring_begin(struct dsdn_ring_walk *w, const struct dsdn_table *t, uint64_t place)
 {
+    dsdn_table_need_range(t, 0, NULL, 0);
     const struct dsdn_ring *r = t->ring;
     w->table = t;
     w->left = r->cnt;

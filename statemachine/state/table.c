@@ -1,6 +1,7 @@
 #include "statemachine/table.h"
 
 #include "statemachine/group.h"
+#include "statemachine/history.h"
 #include "statemachine/ordered.h"
 #include "statemachine/partial.h"
 #include "statemachine/state/ring_internal.h"
@@ -8,6 +9,7 @@
 #include "statemachine/state/memory_files.h"
 #include "statemachine/state/sparse.h"
 #include "statemachine/state.h"
+#include "statemachine/state/tree_layout.h"
 #include "statemachine/tree.h"
 
 #include <stdio.h>
@@ -488,8 +490,21 @@ __attribute__((noinline)) static void remember(struct dsdn_table *t, uint32_t ro
     dsdn_state_remember(t->state, t, row, existed);
 }
 
+void dsdn_table_record(struct dsdn_table *t, const struct dsdn_recorder *recorder)
+{
+    t->tree->recorder = recorder;
+    t->recorded = true;
+}
+
+__attribute__((noinline, cold)) static void record(const struct dsdn_table *t, uint32_t row, bool existed)
+{
+    const struct dsdn_recorder *r = t->tree->recorder;
+    if (!existed || !bit_test(t->dirty, row)) r->changing(r->self, t, row, existed);
+}
+
 static inline void mark(struct dsdn_table *t, uint32_t row, bool existed)
 {
+    if (t->recorded) record(t, row, existed);
     if (!bit_test(t->dirty, row)) {
         bit_set(t->dirty, row);
         t->dirty_rows[t->dirty_cnt++] = row;

@@ -1,6 +1,7 @@
 /* table_sort.c: the rows of a table in the order of their keys, or of one of its ordered indexes. */
 #include "statemachine/group.h"
 #include "statemachine/ordered.h"
+#include "statemachine/partial.h"
 #include "statemachine/state/ring_internal.h"
 #include "statemachine/state/sparse.h"
 #include "statemachine/state.h"
@@ -126,6 +127,7 @@ int dsdn_table_sort(const struct dsdn_table *t, struct dsdn_pages *rows, struct 
 
 int dsdn_table_sorted(const struct dsdn_table *t, uint32_t **rows, struct dsdn_error *error)
 {
+    dsdn_table_need_range(t, 0, NULL, 0);
     uint32_t *out = malloc((size_t)t->live_cnt * 4 + 4);
     if (!out) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to sort %u rows of %s", t->live_cnt, t->desc->name);
     int rc = sort_rows(&(struct order){t, DSDN_INDEX_MAX, t->desc->key_len}, out, error);

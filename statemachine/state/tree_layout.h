@@ -57,6 +57,7 @@ struct dsdn_tree {
     uint64_t *dirty;       /* bit per bucket: changed since the last root */
     uint64_t *dirty_words; /* bit per word of dirty: not zero */
 
+    const struct dsdn_recorder *recorder; /* of its table, whose layout is public (history.h) */
     unsigned depth;
     unsigned clean_depth; /* levels below it were added since the last root and have no values yet */
     uint32_t row_cap, leaf_cnt, dirty_cnt;

@@ -1,5 +1,6 @@
 #include "statemachine/state/tree_layout.h"
 #include "log/hash.h"
+#include "statemachine/history.h"
 
 static void hash_pair(uint8_t prefix, const uint8_t pair[64], uint8_t out[32])
 {
@@ -56,6 +57,27 @@ void dsdn_tree_prove(const struct dsdn_tree *t, const uint8_t kh[32], struct dsd
         memcpy(path->leaf_kh, t->leaves[first - 1].kh, 32);
         memcpy(path->leaf_vh, t->vh + 32 * (size_t)(first - 1), 32);
     }
+}
+
+void dsdn_tree_node(const struct dsdn_tree *t, const uint8_t position[32], unsigned depth, struct dsdn_tree_node *node)
+{
+    unsigned level = depth < t->depth ? depth : t->depth;
+    size_t at = (((size_t)1 << t->depth) + bucket_of(t, position)) >> (t->depth - level);
+    if (level == depth && class_of(t, at) == CLASS_INNER) {
+        node->leaves = 2;
+        memcpy(node->hash, node_at(t, at), 32);
+        return;
+    }
+    uint32_t first = only_leaf(t, at, level), end = 0;
+    for (; level < depth; level++) {
+        uint32_t middle = dsdn_tree_split(t, first, end, level);
+        *(kh_bit(position, level) ? &first : &end) = middle;
+    }
+    node->leaves = first == end ? 0 : t->next[first - 1] == end ? 1 : 2;
+    dsdn_tree_subtree(t, first, end, depth, node->hash);
+    if (node->leaves != 1) return;
+    memcpy(node->leaf, t->leaves[first - 1].kh, 32);
+    memcpy(node->leaf + 32, t->vh + 32 * (size_t)(first - 1), 32);
 }
 
 void dsdn_tree_fold(const struct dsdn_tree_path *path, const uint8_t kh[32], uint8_t root[32])

@@ -76,6 +76,7 @@ static const struct field fields[] = {
     PLAIN("public-da DSDN_PUBLIC_DA", public_da),
     PLAIN("trusted-header", trusted_header),
     PLAIN("trusted-header DSDN_TRUSTED_HEADER", trusted_header),
+    PLAIN("full DSDN_FULL", full),
     PLAIN("trusted-state", trusted_state),
     PLAIN("da DSDN_DA", da),
     PLAIN("coordinator DSDN_COORDINATOR_URL", coordinator),

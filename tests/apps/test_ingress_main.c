@@ -32,6 +32,7 @@ static const struct field fields[] = {
     PLAIN("site-domain DSDN_INGRESS_SITE_DOMAIN", site_domain),
     PLAIN("sites DSDN_INGRESS_SITES", sites),
     PLAIN("apps DSDN_INGRESS_APPS", apps),
+    PLAIN("full DSDN_FULL", host.full),
     PLAIN("explorer DSDN_INGRESS_EXPLORER", explorer),
     HTTPS_FIELDS(host),
     RANGE("keep-log", host.keep_log_days, 0, 36500),

@@ -48,6 +48,7 @@ static const struct field fields[] = {
     PLAIN("fallback DSDN_FALLBACK", host.fallback),
     RANGE("poll", host.poll_ms, 10, 600000),
     PARSED("trusted-header DSDN_TRUSTED_HEADER"),
+    PLAIN("full DSDN_FULL", host.full),
     PLAIN("trusted-state", host.trusted),
     PARSED("ca-file DSDN_CA_FILE"),
     PARSED("env-file DSDN_ENV_FILE"),

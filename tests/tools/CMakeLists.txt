@@ -20,6 +20,9 @@ target_link_libraries(verdicts PRIVATE dsdn_audit)
 # For test_names.sh: a program that uses the shared client library.
 add_executable(client_calls client_calls.c)
 target_link_libraries(client_calls PRIVATE dsdn::client PkgConfig::CMOCKA PkgConfig::JANSSON Threads::Threads)
+# For test_light_clients.sh: a peer that lies about rows, or has very many.
+add_executable(rows_peer rows_peer.c)
+target_link_libraries(rows_peer PRIVATE dsdn_service_host)
 # For test_bad_layers.sh: a line to a program that spoils what it answers.
 add_executable(bad_line bad_line.c)
 target_link_libraries(bad_line PRIVATE dsdn_build Threads::Threads)

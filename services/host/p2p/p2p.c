@@ -76,7 +76,7 @@ static bool has_new_watch(const struct p2p *p)
     return uv_loop_alive(&p->loop) && uv_backend_timeout(&p->loop) == 0;
 }
 
-bool p2p_turn(struct p2p *p, uint32_t wait_ms)
+static bool turn(struct p2p *p, uint32_t wait_ms)
 {
     uint64_t received = swarm_counters(p->swarm)->received;
     swarm_set_time(p->swarm, clock_ticks(), clock_time());
@@ -90,6 +90,14 @@ bool p2p_turn(struct p2p *p, uint32_t wait_ms)
     p2p_tick_guests(p);
     if (p->listener) note_known(p);
     return pipes_move(p->pipes) || has_new_watch(p);
+}
+
+bool p2p_turn(struct p2p *p, uint32_t wait_ms)
+{
+    p->turning = true;
+    bool more = turn(p, wait_ms);
+    p->turning = false;
+    return more;
 }
 
 static void on_input(uv_poll_t *watcher, int status, int events)

@@ -11,6 +11,7 @@
 #include "services/host/p2p/promises.h"
 #include "services/host/p2p/reach.h"
 #include "services/host/p2p/routes.h"
+#include "services/host/p2p/rows.h"
 #include "services/host/p2p/snapshots.h"
 
 static int open_gossip(struct p2p *p, struct dsdn_error *error)
@@ -42,6 +43,7 @@ static const struct p2p_part *const parts[] = {
     &guests_part,
     &promises_part,
     &routes_part,
+    &rows_part,
     NULL,
 };
 

@@ -4,16 +4,22 @@
 #include "roles/chain/queries.h"
 #include "roles/system/author.h"
 #include "roles/tables.h"
+#include "services/host/light.h"
 #include "services/host/p2p/p2p.h"
 #include "statemachine/system.h"
 
 enum { NONCE_WINDOW = 64 };
 
+static const struct dsdn_state *state_of(const struct p2p *p)
+{
+    return p->follower || !p->light ? p2p_state(p) : light_state(p->light);
+}
+
 /* ---- beacons ---- */
 
 static bool head(void *self, struct beacon_head *out)
 {
-    const struct dsdn_state *s = p2p_state(self);
+    const struct dsdn_state *s = state_of(self);
     if (!s) return false;
     out->sequence = dsdn_head(s)->sequence;
     memcpy(out->hash, dsdn_head(s)->batch_hash, 32);
@@ -46,7 +52,7 @@ static uint32_t add_sequencer(const struct dsdn_state *s, uint64_t epoch, const 
 
 static uint32_t signers(void *self, struct beacon_signer *out)
 {
-    const struct dsdn_state *s = p2p_state(self);
+    const struct dsdn_state *s = state_of(self);
     const struct dsdn_sys_row_head *h = dsdn_head(s);
     struct dsdn_walk walk;
     uint8_t set[4];
@@ -94,12 +100,16 @@ static bool is_nonce_used(const struct dsdn_state *s, const struct dsdn_bundle *
 
 static bool facts(void *self, const struct dsdn_bundle *bundle, struct gate_facts *out)
 {
-    const struct dsdn_state *s = p2p_state(self);
+    const struct dsdn_state *s = state_of(self);
+    struct p2p *p = self;
+    const bool was_turning = p->turning;
     if (!s) return false;
+    p->turning = true; /* a light follower must not fetch rows now; it has those of its own authors */
     *out = (struct gate_facts){.size_max = (uint32_t)DSDN_SETTING(s, batch_max) - DSDN_BATCH_FIXED_LEN,
                                .established = is_established(s, bundle->author),
                                .nonce_used = is_nonce_used(s, bundle),
                                .expired = bundle->valid_until && bundle->valid_until < dsdn_head(s)->time_ms};
+    p->turning = was_turning;
     memcpy(out->genesis, dsdn_head(s)->genesis, 32);
     return true;
 }

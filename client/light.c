@@ -1,0 +1,63 @@
+#include "client/light.h"
+
+#include "roles/tables.h"
+
+static bool keeps_waiting(void *self, struct dsdn_error *why, uint64_t waited_ms)
+{
+    struct dsdn *a = self;
+    if (!why) return true;
+    if (a->stopped || (a->options.cancelled && a->options.cancelled(a->options.self)))
+        dsdn_fail(why, DSDN_E_INTERRUPTED, "stopped; run the command again to resume");
+    if (why->code == DSDN_E_AGAIN && waited_ms < a->timeout_ms) {
+        agent_waits(a, &a->da, why->message);
+        return true;
+    }
+    if (why->code == DSDN_E_AGAIN) why->code = DSDN_E_INCOMPLETE; /* callers repeat what fails with AGAIN */
+    if (a->row_lost) a->row_lost(a->options.self, why);
+    return false;
+}
+
+/* Soft confirmations are checked against the log. */
+static bool wants_log(const struct dsdn *a)
+{
+    return a->options.full || a->options.da || a->soft.suffices;
+}
+
+bool client_light_is_usual(const struct dsdn *a)
+{
+    return !wants_log(a) && light_is_remembered(a->options.home);
+}
+
+int client_light_open(struct dsdn *a, struct follower_options *options, struct dsdn_error *error)
+{
+    const struct dsdn_options *o = &a->options;
+    struct follower_options usual = *options;
+    char dir[AGENT_PATH_LEN];
+    int rc = client_path(o->home, "follow", dir, error);
+    usual.dir = dir;
+    if (rc || wants_log(a) || !light_suits(&usual, o->home)) return rc;
+    rc = light_open(&a->follower, options, &(struct light_options){o->home, keeps_waiting, &a->depth}, error);
+    if (!rc) light_keep(&a->follower, a->key.public_key);
+    return rc;
+}
+
+void client_light_report(struct dsdn *a)
+{
+    char text[LIGHT_TEXT_CAP];
+    if (!a->told_trust) agent_info(a, "%s", light_trust(a->follower.light, text));
+    a->told_trust = true;
+    const char *warning = light_warning(a->follower.light, text);
+    if (warning && !a->outage.reported) agent_warn(a, "warning: %s", warning);
+    a->outage.reported = warning != NULL;
+}
+
+int agent_need_holdings(struct dsdn *a, struct dsdn_error *error)
+{
+    static const uint32_t tables[] = {dsdn_TABLE_stake,        dsdn_TABLE_unbonding, dsdn_TABLE_delegation,
+                                      dsdn_TABLE_undelegation, dsdn_TABLE_workload,  dsdn_TABLE_quote,
+                                      dsdn_TABLE_contract};
+    for (size_t i = 0; i < sizeof tables / sizeof *tables; i++)
+        if (light_try_table(&a->follower, tables[i], NULL) == DSDN_E_TOO_LARGE)
+            return agent_need_log(a, error);
+    return DSDN_OK;
+}

@@ -1,0 +1,125 @@
+/* private.h: the parts of a light follower. */
+#ifndef DSDN_SERVICES_HOST_LIGHT_PRIVATE_H
+#define DSDN_SERVICES_HOST_LIGHT_PRIVATE_H
+
+#include "net/clock.h"
+#include "services/host/light.h"
+#include "services/host/p2p/rows.h"
+#include "sinks/rows/evidence.h"
+#include "sinks/rows/view.h"
+
+enum { LIGHT_AUTHORS = 64 };
+
+/* Time comes first, because a rollback lowers the sequence. */
+struct position {
+    uint64_t time_ms, sequence;
+};
+
+static inline bool is_before(struct position a, struct position b)
+{
+    return a.time_ms != b.time_ms ? a.time_ms < b.time_ms : a.sequence < b.sequence;
+}
+
+static inline struct position position_of(const struct dsdn_sys_row_head *head)
+{
+    return (struct position){head->time_ms, head->sequence};
+}
+
+/* The signers of the newest state that this machine has accepted. */
+struct trust {
+    struct position at;
+    struct dsdn_signers signers;
+};
+
+struct server {
+    struct rows_offer offer, tried; /* the latest, and the one whose root was last asked for */
+    uint64_t rests_ms;              /* it has failed, so others are preferred until then */
+    uint64_t climbs_ms;             /* its checkpoints are not asked for before then */
+};
+
+struct author {
+    uint8_t key[32];
+    uint64_t highest; /* nonce, at the view's first root */
+};
+
+struct expected {
+    uint8_t author[32];
+    uint64_t nonce, deadline_ms;
+    bool any_nonce, ended;
+    bool missed; /* its nonce is used, and no batch has shown how */
+};
+
+struct light {
+    struct rows_view view;
+    struct rows_source source;
+    struct light_options options;
+    struct follower *follower;
+    struct p2p *p2p;
+    struct dsdn_engine *genesis; /* the state until there is a root */
+    struct dsdn_io io;
+    bool is_lost; /* atomic: `io` is used by other threads */
+
+    struct trust trust;
+    bool remembered;           /* the trust is from an earlier run */
+    struct rows_signed root;   /* of the view, if it has facts */
+    struct position fetching;  /* the root of its facts */
+    struct dsdn_error refusal; /* of the last root that was offered */
+    bool current, declined;
+    uint64_t goal;      /* batches that the peers had applied when they were first heard */
+    uint64_t linked_ms; /* since when it has had a peer with a log; 0: it has none */
+    uint64_t unsigned_ms,
+        waiting_ms; /* since when all servers are ahead of the root, and a lookup is failing; or 0 */
+    uint64_t looked_ms, retry_ms;
+
+    struct author authors[LIGHT_AUTHORS];
+    uint32_t author_cnt; /* all that were ever added; the oldest are replaced */
+    struct rows_out expected;
+
+    /* The one request that is open. */
+    struct {
+        bool open;
+        enum swarm_status status;
+        uint32_t retry_ms;
+        struct rows_out body;
+    } call;
+    uint32_t timeout_ms;
+    uint64_t preferred; /* the id of the peer that answered last */
+};
+
+/* ---- servers.c ---- */
+
+extern const struct swarm_protocol light_protocol;
+
+struct server *server_of(const struct swarm_peer *peer);
+/* servers_ask is rows_source.ask.  servers_ask_one asks the peer with that id, and bans it if the check
+ * returns PROOF. */
+int servers_ask(void *light, struct dsdn_view question, rows_check *check, void *user,
+                struct dsdn_error *error);
+int servers_ask_one(struct light *l, uint64_t id, struct dsdn_view question, rows_check *check, void *user,
+                    struct dsdn_error *error);
+void servers_rest(const struct light *l, uint64_t id);
+/* servers_look_further has discovery try another peer, every few seconds at most. */
+void servers_look_further(struct light *l);
+
+/* ---- trust.c ---- */
+
+/* trust_open begins with the validators that were remembered, or else with those of the network's settings or
+ * its genesis. */
+int trust_open(struct light *l, struct dsdn_error *error);
+/* trust_find_root gets a signed root that is later than `after`.  False: no peer has one that the trusted
+ * validators have signed. */
+bool trust_find_root(struct light *l, struct position after, struct rows_signed *root);
+/* trust_forget_offers makes trust_find_root ask again for roots that it has seen. */
+void trust_forget_offers(const struct light *l);
+
+/* ---- writing.c ---- */
+
+/* writing_prepare is rows_view_prepare, with the nonces of the authors and the outcomes of their expected
+ * transactions. */
+int writing_prepare(struct light *l, const struct rows_signed *root, struct rows_facts *facts,
+                    struct rows_out *outcomes, struct dsdn_error *error);
+/* writing_report follows the switch to that root. */
+int writing_report(struct light *l, struct dsdn_view outcomes, struct dsdn_error *error);
+void writing_open_io(struct light *l);
+
+#endif

@@ -1,0 +1,210 @@
+/* trust.c: whose signatures count, and the search for a root that has them.
+ *
+ * DIR/validators holds the genesis hash, the time and sequence of a state, the key and weight of each of its
+ * signers, and the SHA-256 of all that. */
+#include "services/host/light/private.h"
+
+#include "log/hash.h"
+#include "services/host/join_fetch.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+enum { PATH_CAP = 4200, FILE_MAX = 1 << 20, CLIMB_MS = 10000, TRIES_MAX = 16 };
+
+/* ---- the file ---- */
+
+static const char *path_of(const char *dir, const char *name, char path[PATH_CAP])
+{
+    (void)snprintf(path, PATH_CAP, "%s/%s", dir, name);
+    return path;
+}
+
+static bool decode(struct dsdn_view file, const uint8_t genesis[32], struct trust *t)
+{
+    uint8_t hash[32];
+    if (file.len < sizeof hash) return false;
+    struct bytes_in in = rows_in((struct dsdn_view){file.bytes, file.len - sizeof hash});
+    dsdn_sha256(file.bytes, file.len - sizeof hash, hash);
+    bytes_get(&in, t->signers.genesis, 32);
+    bytes_get(&in, &t->at, sizeof t->at);
+    t->signers.cnt = (uint32_t)((size_t)(in.end - in.at) / sizeof *t->signers.validators);
+    if (in.failed || !t->signers.cnt || !dsdn_equal32(hash, file.bytes + file.len - sizeof hash) ||
+        !dsdn_equal32(t->signers.genesis, genesis))
+        return false;
+    t->signers.validators = calloc(t->signers.cnt, sizeof *t->signers.validators);
+    if (t->signers.validators)
+        bytes_get(&in, t->signers.validators, t->signers.cnt * sizeof *t->signers.validators);
+    return t->signers.validators != NULL;
+}
+
+static bool load(const char *dir, const uint8_t genesis[32], struct trust *t)
+{
+    char path[PATH_CAP];
+    uint8_t *bytes = NULL;
+    size_t len = 0;
+    struct trust found = {.at = {0, 0}};
+    bool loaded =
+        !dsdn_io_read_file(&dsdn_io_system, path_of(dir, "validators", path), FILE_MAX, &bytes, &len, NULL) &&
+        decode((struct dsdn_view){bytes, len}, genesis, &found);
+    free(bytes);
+    if (loaded) *t = found;
+    return loaded;
+}
+
+/* If it cannot be written, the next start begins with older validators. */
+static void save(const char *dir, const struct trust *t)
+{
+    char path[PATH_CAP];
+    struct rows_out out = {.failed = false};
+    uint8_t hash[32];
+    rows_put(&out, t->signers.genesis, 32);
+    rows_put(&out, &t->at, sizeof t->at);
+    rows_put(&out, t->signers.validators, t->signers.cnt * sizeof *t->signers.validators);
+    dsdn_sha256(out.buffer.bytes, out.buffer.len, hash);
+    rows_put(&out, hash, sizeof hash);
+    if (!out.failed)
+        (void)dsdn_io_write_file(&dsdn_io_system, path_of(dir, "validators", path), out.buffer.bytes,
+                                 out.buffer.len, NULL);
+    rows_free(&out);
+}
+
+void light_remember(const struct follower *f, const char *dir)
+{
+    if (!f->options.p2p || (f->light ? light_behind(f->light) : !f->follow) || light_check(f, NULL)) return;
+    const struct dsdn_state *s = follower_state(f);
+    struct trust now = {.at = position_of(dsdn_head(s))}, saved = {.at = {0, 0}};
+    if (rows_offered(s) && (!load(dir, f->genesis.hash, &saved) || is_before(saved.at, now.at)) &&
+        !dsdn_signers_of(s, &now.signers, NULL))
+        save(dir, &now);
+    dsdn_signers_free(&now.signers);
+    dsdn_signers_free(&saved.signers);
+}
+
+bool light_is_remembered(const char *dir)
+{
+    char path[PATH_CAP];
+    return access(path_of(dir, "validators", path), F_OK) == 0;
+}
+
+/* A follower with a log writes the file as soon as its network has signed roots. */
+bool light_suits(const struct follower_options *o, const char *dir)
+{
+    char path[PATH_CAP];
+    return o->p2p && !o->trusted && !o->start.whole_history &&
+           (light_is_remembered(dir) || access(path_of(o->dir, "log", path), F_OK) != 0);
+}
+
+int trust_open(struct light *l, struct dsdn_error *error)
+{
+    const struct join_start *start = &l->follower->options.start;
+    struct join_need need = {.log_end = 0};
+    l->remembered = load(l->options.dir, l->follower->genesis.hash, &l->trust);
+    if (l->remembered) return DSDN_OK;
+    int rc = dsdn_signers_of(dsdn_engine_state(l->genesis), &need.signers, error);
+    if (!rc && start->validator_cnt)
+        rc = join_need_validators(&need, start->validators, start->validator_cnt, error);
+    l->trust.signers = need.signers;
+    return rc;
+}
+
+/* ---- changes of validators ---- */
+
+struct climb {
+    struct light *light;
+    uint64_t sequence;
+};
+
+static int check_checkpoint(void *user, struct dsdn_view answer, struct dsdn_error *error)
+{
+    struct climb *c = user;
+    struct light *l = c->light;
+    int rc = rows_checkpoint_check(&l->source, &l->trust.signers, &l->follower->options.start.pinned, answer,
+                                   &c->sequence, error);
+    if (!rc) l->trust.at.sequence = c->sequence;
+    return rc == DSDN_E_UNVERIFIED ? DSDN_OK : rc; /* a later one may be pinned, or have other signers */
+}
+
+/* Each declared checkpoint names those who sign the next.  True: the trusted validators are later ones. */
+static bool climb(struct light *l, uint64_t id)
+{
+    const uint64_t before = l->trust.at.sequence;
+    struct climb c = {l, before};
+    uint8_t question[1 + 8] = {ROWS_CHECKPOINT};
+    for (int i = 0, rc = DSDN_OK; i < OFFER_CHECKPOINTS_MAX && !rc; i++) {
+        dsdn_store64(question + 1, c.sequence);
+        rc =
+            servers_ask_one(l, id, (struct dsdn_view){question, sizeof question}, check_checkpoint, &c, NULL);
+    }
+    return l->trust.at.sequence != before;
+}
+
+/* ---- roots ---- */
+
+struct root_question {
+    struct light *light;
+    struct rows_signed *root;
+};
+
+static int check_root(void *user, struct dsdn_view answer, struct dsdn_error *error)
+{
+    const struct root_question *q = user;
+    return rows_signed_check(&q->light->source, &q->light->trust.signers, answer, q->root, error);
+}
+
+static int ask_root(struct light *l, uint64_t id, struct rows_signed *root)
+{
+    static const uint8_t question[] = {ROWS_ROOT};
+    return servers_ask_one(l, id, (struct dsdn_view){question, sizeof question}, check_root,
+                           &(struct root_question){l, root}, &l->refusal);
+}
+
+static struct position offered_by(const struct swarm_peer *peer)
+{
+    return (struct position){server_of(peer)->offer.time_ms, server_of(peer)->offer.sequence};
+}
+
+static struct swarm_peer *best_offer(const struct light *l, struct position after)
+{
+    struct swarm_peer *best = NULL;
+    for (struct swarm_peer *peer = NULL; (peer = swarm_next(l->p2p->swarm, peer));) {
+        const struct server *s = server_of(peer);
+        bool is_new = s->offer.vote_cnt && memcmp(&s->offer, &s->tried, sizeof s->offer) != 0 &&
+                      clock_ticks() >= s->rests_ms;
+        if (is_new && is_before(best ? offered_by(best) : after, offered_by(peer))) best = peer;
+    }
+    return best;
+}
+
+void trust_forget_offers(const struct light *l)
+{
+    for (const struct swarm_peer *peer = NULL; (peer = swarm_next(l->p2p->swarm, peer));)
+        server_of(peer)->tried.vote_cnt = 0;
+}
+
+static bool try_offer(struct light *l, const struct swarm_peer *peer, struct rows_signed *root)
+{
+    const struct position offered = offered_by(peer);
+    const uint64_t id = peer->id;
+    struct server *s = server_of(peer);
+    const bool may_climb = clock_ticks() >= s->climbs_ms;
+    s->tried = s->offer;
+    if (may_climb) s->climbs_ms = clock_ticks() + CLIMB_MS;
+    int rc = ask_root(l, id, root);
+    if (rc == DSDN_E_UNVERIFIED && may_climb && climb(l, id)) rc = ask_root(l, id, root);
+    if (rc) return false;
+    const struct position at = position_of(&root->head);
+    if (is_before(at, offered)) servers_rest(l, id);
+    if (!is_before(at, offered) && !is_before(at, l->trust.at)) return true;
+    dsdn_fail(&l->refusal, DSDN_E_UNVERIFIED, "the peers' signed root is stale: a later batch is known");
+    return false;
+}
+
+bool trust_find_root(struct light *l, struct position after, struct rows_signed *root)
+{
+    const struct swarm_peer *peer;
+    for (int i = 0; i < TRIES_MAX && (peer = best_offer(l, after)); i++)
+        if (try_offer(l, peer, root)) return true;
+    return false;
+}

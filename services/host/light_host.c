@@ -1,0 +1,91 @@
+#include "services/host/light_host.h"
+
+#include "net/service.h"
+
+#include <stdlib.h>
+
+enum { GIVE_UP_MS = 60000, REMEMBER_BATCHES = 100 };
+
+/* A lookup never returns without its proof.  The loop stands still meanwhile, so in the end the daemon exits,
+ * as after a kill. */
+static bool keeps_waiting(void *self, struct dsdn_error *why, uint64_t waited_ms)
+{
+    struct host *h = self;
+    if (!why) return true;
+    if (why->code != DSDN_E_AGAIN || waited_ms >= GIVE_UP_MS) {
+        dsdn_line(&h->lines, DSDN_ERROR_LINE, "log",
+                  "cannot fetch a row: %s. To do: check the connection and start this program again; with "
+                  "--full it needs no peer for rows",
+                  why->message);
+        _Exit(dsdn_error_exit(DSDN_E_AGAIN));
+    }
+    dsdn_trouble_on(&h->lines, &h->reading, "primary", why->message, NULL);
+    if (h->watchdog_ms) dsdn_service_tell("WATCHDOG=1");
+    return true;
+}
+
+int host_open_light(struct host *h, struct dsdn_error *error)
+{
+    const struct host_options *o = h->options;
+    const struct follower_options follower = host_follower_options(h);
+    struct coordinators *coordinators = &h->post.coordinators;
+    if (o->full || o->da || o->feed || !light_suits(&follower, o->data)) return host_open_log(h, NULL, error);
+    int rc = coordinators_open(coordinators, o->coordinator, error);
+    if (!rc)
+        rc =
+            light_open(&h->follower, &follower, &(struct light_options){o->data, keeps_waiting, NULL}, error);
+    if (rc) return rc;
+    coordinators->peers = h->p2p->routing;
+    if (o->coordinator) coordinators_discover(coordinators, o->data, h->follower.genesis.hash);
+    return light_declined(&h->follower) ? host_follow_light(h, error) : host_save_network(h, error);
+}
+
+static int switch_to_log(struct host *h, const char *reason, struct dsdn_error *error)
+{
+    struct follower light = h->follower;
+    if (*reason) dsdn_line(&h->lines, DSDN_WARN, "log", "%s; reading the log and the whole state", reason);
+    h->follower = (struct follower){.da = NULL};
+    post_close(&h->post);
+    int rc = host_open_log(h, NULL, error);
+    if (rc) {
+        follower_close(&h->follower);
+        h->follower = light; /* the service still reads the state as it closes */
+    } else {
+        dsdn_genesis_free(&light.genesis);
+    }
+    return rc;
+}
+
+int host_follow_light(struct host *h, struct dsdn_error *error)
+{
+    struct follower *f = &h->follower;
+    char text[LIGHT_TEXT_CAP];
+    const uint64_t before = dsdn_head(host_state(h))->sequence;
+    if (light_declined(f)) return switch_to_log(h, light_declined(f), error);
+    int rc = follower_turn(f, 0, error);
+    if (rc && rc != DSDN_E_AGAIN) return rc;
+    if (h->post.coordinators.cnt) (void)coordinators_turn(&h->post.coordinators, 0, clock_ticks(), NULL);
+    if (follower_behind(f)) return DSDN_OK;
+    if (!before) dsdn_line(&h->lines, DSDN_INFO, "log", "%s", light_trust(f->light, text));
+    if (!before || before / REMEMBER_BATCHES != dsdn_head(host_state(h))->sequence / REMEMBER_BATCHES)
+        light_remember(f, h->options->data);
+    h->has_state = !follower_away(f); /* requests are refused, since they would have to wait for rows */
+    h->phase = h->has_state && !light_check_writing(f, NULL) ? HOST_LIVE : HOST_STALLED;
+    return h->phase == HOST_LIVE && h->service->duties ? h->service->duties(h, error) : DSDN_OK;
+}
+
+bool host_light_health(struct host *h)
+{
+    static const char advice[] =
+        "check the network connection, the system clock and the validators, or start with --full";
+    const struct follower *f = &h->follower;
+    char text[LIGHT_TEXT_CAP];
+    if (follower_behind(f))
+        health_because(&h->health, "CATCHING_UP", NULL, "%s",
+                       f->why.code ? f->why.message : "waiting for a signed root");
+    else if (follower_away(f))
+        health_because(&h->health, "NODE_SILENT", advice, "%s", f->why.message);
+    else if (light_warning(f->light, text))
+        health_because(&h->health, "NODE_BEHIND", advice, "%s", text);
+    return !h->health.code;
+}

@@ -1,0 +1,229 @@
+/* server_answer.c: answers about the state as it was at a recent root. */
+#include "sinks/rows/server.h"
+
+#include "roles/storage/owned.h"
+
+#include <stdlib.h>
+
+enum { AUTHORS_MAX = 64 };
+
+struct answer {
+    struct rows_server *server;
+    const struct dsdn_state *state;
+    const struct rows_root *root;
+    struct bytes_in in;
+    struct rows_out *out;
+    bool too_large;
+};
+
+/* The rows of a table that have changed since a root, with their values at that root.  The caller frees the
+ * items. */
+static struct rows_leaves changes_since(struct answer *a, const struct rows_root *root, uint32_t table)
+{
+    struct bytes_in in = rows_in(rows_written(&a->server->undo));
+    struct rows_out found = {.failed = false};
+    struct rows_entry entry;
+    for (in.at += root->undo_from; rows_more(&in); a->server->undone_cnt++) {
+        uint32_t of = (uint32_t)bytes_get_number(&in, 1);
+        if (!rows_get_entry(&in, of, &entry) || of != table) continue;
+        const struct rows_leaf leaf = rows_leaf_of(table, entry);
+        rows_put(&found, &leaf, sizeof leaf);
+    }
+    struct rows_leaves leaves = {(void *)found.buffer.bytes, found.buffer.len / sizeof *leaves.items};
+    a->out->failed |= found.failed;
+    rows_leaves_sort(&leaves);
+    return leaves;
+}
+
+static const struct dsdn_table *read_table(struct answer *a)
+{
+    uint32_t table = rows_table_of(bytes_get_number(&a->in, 2));
+    a->in.failed |= table == DSDN_NO_ROW;
+    return &a->state->tables[a->in.failed ? 0 : table];
+}
+
+static void answer_keys(struct answer *a)
+{
+    struct rows_leaf items[ROWS_KEYS_MAX];
+    bool asked[DSDN_STATE_TABLES_MAX] = {false};
+    for (size_t left = ROWS_KEYS_MAX; rows_more(&a->in);) {
+        const struct dsdn_table *t = read_table(a);
+        struct rows_leaves keys = {items, (size_t)bytes_get_number(&a->in, 2)};
+        const uint8_t *bytes = bytes_take(&a->in, keys.cnt * t->desc->key_len);
+        a->in.failed |= keys.cnt > left || asked[t->number];
+        if (a->in.failed) return;
+        asked[t->number] = true;
+        left -= keys.cnt;
+        for (size_t i = 0; i < keys.cnt; i++)
+            items[i] = rows_leaf_of(t->number, (struct rows_entry){.key = bytes + i * t->desc->key_len});
+        rows_leaves_sort(&keys);
+        const struct rows_leaves undone = changes_since(a, a->root, t->number);
+        rows_proof_make(t, undone, keys, a->out);
+        free(undone.items);
+    }
+}
+
+/* ---- whole tables ---- */
+
+static int by_key(const void *a, const void *b, void *key_len)
+{
+    return memcmp(((const struct rows_leaf *)a)->entry.key, ((const struct rows_leaf *)b)->entry.key,
+                  *(uint32_t *)key_len);
+}
+
+/* The rows that have changed since `base`, with their values at the root that was asked for. */
+static void put_changes(struct answer *a, const struct dsdn_table *t, const struct rows_root *base,
+                        struct rows_out *out)
+{
+    const struct rows_leaves changed = changes_since(a, base, t->number),
+                             undone = changes_since(a, a->root, t->number);
+    uint32_t key_len = t->desc->key_len;
+    uint8_t value[DSDN_VALUE_MAX];
+    if (changed.cnt) qsort_r(changed.items, changed.cnt, sizeof *changed.items, by_key, &key_len);
+    for (size_t i = 0; i < changed.cnt; i++) {
+        const uint8_t *key = changed.items[i].entry.key;
+        const struct rows_leaf *old = rows_leaves_find(undone, changed.items[i].position);
+        uint32_t row =
+            dsdn_table_find(t, key, key_len, t->row_size, dsdn_key_hash(&a->state->hash_key, key, key_len));
+        rows_put_entry(out, t->number,
+                       old                  ? old->entry
+                       : row == DSDN_NO_ROW ? (struct rows_entry){.key = key}
+                                            : rows_entry_of(t, row, value));
+    }
+    free(changed.items);
+    free(undone.items);
+}
+
+static void put_rows(struct answer *a, const struct dsdn_table *t)
+{
+    struct rows_out now = {.failed = false}, changes = now;
+    uint8_t value[DSDN_VALUE_MAX];
+    uint32_t *rows = NULL;
+    now.failed = dsdn_table_sorted(t, &rows, NULL) != DSDN_OK;
+    for (uint32_t i = 0; !now.failed && i < t->live_cnt; i++)
+        rows_put_entry(&now, t->number, rows_entry_of(t, rows[i], value));
+    put_changes(a, t, a->root, &changes);
+    rows_merge(a->out, t->number, rows_written(&now), rows_written(&changes));
+    a->out->failed |= now.failed || changes.failed;
+    free(rows);
+    rows_free(&now);
+    rows_free(&changes);
+}
+
+static void answer_table(struct answer *a)
+{
+    const struct dsdn_table *t = read_table(a);
+    const uint8_t *known = bytes_take(&a->in, 32);
+    a->too_large = t->live_cnt > ROWS_TABLE_MAX;
+    if (!known || a->too_large) return;
+    const struct rows_root *base = rows_server_find(a->server, known);
+    bool as_changes = base && base <= a->root;
+    rows_put_number(a->out, as_changes, 1);
+    if (as_changes)
+        put_changes(a, t, base, a->out);
+    else
+        put_rows(a, t);
+}
+
+/* ---- lists of objects ---- */
+
+static int by_id(const void *a, const void *b)
+{
+    return memcmp(a, b, 32);
+}
+
+static void answer_owned(struct answer *a)
+{
+    const uint8_t *owner = bytes_take(&a->in, 32);
+    struct dsdn_buffer *keys = &a->out->buffer;
+    struct dsdn_walk walk;
+    if (!owner) return;
+    const struct rows_leaves undone = changes_since(a, a->root, dsdn_TABLE_object);
+    dsdn_walk_begin(&walk, &a->state->tables[dsdn_TABLE_object], DSDN_OBJECTS_BY_OWNER, owner, 32);
+    for (uint32_t row; keys->len <= ROWS_ANSWER_MAX && (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) {
+        const struct rows_leaf leaf = rows_leaf_of(
+            dsdn_TABLE_object, (struct rows_entry){.key = dsdn_object_at(a->state, row)->object});
+        if (!rows_leaves_find(undone, leaf.position)) rows_put(a->out, leaf.entry.key, 32);
+    }
+    for (size_t i = 0; i < undone.cnt; i++) {
+        const struct rows_entry *old = &undone.items[i].entry; /* the owner is its first column */
+        if (old->value.bytes && dsdn_equal32(old->value.bytes, owner)) rows_put(a->out, old->key, 32);
+    }
+    if (keys->len) qsort(keys->bytes, keys->len / 32, 32, by_id);
+    free(undone.items);
+}
+
+static void answer_namesakes(struct answer *a)
+{
+    const uint8_t *prefix = bytes_take(&a->in, ROWS_NAME_PREFIX);
+    struct dsdn_walk walk;
+    if (!prefix) return;
+    dsdn_walk_begin(&walk, &a->state->tables[dsdn_TABLE_object], DSDN_OBJECTS_BY_ROOT, prefix,
+                    ROWS_NAME_PREFIX);
+    for (uint32_t i = 0, row; i < ROWS_NAMESAKES_MAX && (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW; i++)
+        rows_put(a->out, dsdn_object_at(a->state, row)->object, 32);
+}
+
+/* ---- outcomes ---- */
+
+static bool has_author(const struct rows_batch *b, struct dsdn_view authors)
+{
+    for (size_t at = 0; at < b->authors.buffer.len; at += ROWS_NAME_PREFIX)
+        for (size_t asked = 0; asked + 32 <= authors.len; asked += 32)
+            if (memcmp(b->authors.buffer.bytes + at, authors.bytes + asked, ROWS_NAME_PREFIX) == 0)
+                return true;
+    return false;
+}
+
+static int answer_outcomes(struct answer *a, struct dsdn_error *error)
+{
+    const struct rows_batch *batches = a->server->batches;
+    uint64_t from = bytes_get_number(&a->in, 8), end = a->root->tally.statement.sequence, first = end;
+    const struct dsdn_view authors = rows_get_part(&a->in);
+    struct dsdn_buffer buffer = {NULL, 0, 0};
+    struct dsdn_record record;
+    a->in.failed |= authors.len / 32 > AUTHORS_MAX;
+    for (uint64_t at = end; !a->in.failed && at > from && batches[(at - 1) % ROWS_BATCHES_NOTED].end == at;
+         at--)
+        if (has_author(&batches[(at - 1) % ROWS_BATCHES_NOTED], authors)) first = at - 1;
+    if (first < end) rows_put(a->out, batches[first % ROWS_BATCHES_NOTED].transcript, 32);
+    for (; first < end && a->out->buffer.len <= ROWS_ANSWER_MAX &&
+           a->server->read_batch(a->server->self, first, &buffer, &record);
+         first++) {
+        rows_put_part(a->out, (struct dsdn_view){record.batch, record.len});
+        rows_put_part(a->out, rows_written(&batches[first % ROWS_BATCHES_NOTED].failures));
+    }
+    dsdn_buffer_free(&buffer);
+    return first == end
+               ? DSDN_OK
+               : dsdn_fail(error, DSDN_E_NOT_FOUND, "batch %llu cannot be served", (unsigned long long)first);
+}
+
+int rows_server_answer(struct rows_server *server, const struct dsdn_state *s, struct dsdn_view question,
+                       struct rows_out *out, struct dsdn_error *error)
+{
+    struct answer a = {.server = server, .state = s, .in = rows_in(question), .out = out};
+    uint64_t kind = bytes_get_number(&a.in, 1);
+    uint8_t root[32];
+    int rc = DSDN_OK;
+    if (kind != ROWS_ROOT) bytes_get(&a.in, root, sizeof root);
+    a.root = kind == ROWS_ROOT ? rows_server_newest_signed(server) : rows_server_find(server, root);
+    if (!a.root || !rows_server_follows(server, s))
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "that root is not kept");
+    switch (kind) {
+    case ROWS_ROOT:
+        rows_put(out, a.root->summary.buffer.bytes, a.root->summary.buffer.len);
+        rows_tally_put(&a.root->tally, (struct dsdn_view){NULL, 0}, out);
+        break;
+    case ROWS_KEYS: answer_keys(&a); break;
+    case ROWS_TABLE: answer_table(&a); break;
+    case ROWS_OWNED: answer_owned(&a); break;
+    case ROWS_NAMESAKES: answer_namesakes(&a); break;
+    case ROWS_OUTCOMES: rc = answer_outcomes(&a, error); break;
+    default: a.in.failed = true;
+    }
+    if (a.in.failed) return dsdn_fail(error, DSDN_E_MALFORMED, "the question about rows is malformed");
+    if (a.too_large || out->buffer.len > ROWS_ANSWER_MAX)
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the answer has too many rows");
+    return rc ? rc : rows_status(out, error);
+}
