@@ -410,7 +410,7 @@ static int begin(struct dsdn *a, enum agent_use use, bool light, struct dsdn_err
     a->sent = (struct tracker_result){.end = TRACKER_PENDING};
     a->refused = (struct dsdn_error)DSDN_ERROR_INIT;
     int rc = use == AGENT_WRITES ? agent_lock_home(a, false, error) : DSDN_OK;
-    if (!rc && (a->missed_writes || clock_ticks() - a->followed_ms > IDLE_MS || peek_counter(a) != a->writes_seen)) agent_disconnect(a);
+    if (!rc && (light_check(&a->follower, NULL) || a->missed_writes || clock_ticks() - a->followed_ms > IDLE_MS || peek_counter(a) != a->writes_seen)) agent_disconnect(a);
     if (!rc && !light && a->follower.light) agent_disconnect(a);
     if (!rc && !light && !a->connected && client_light_is_usual(a)) tell_of_log(a, TR(a, "this command cannot work with proven rows"));
     if (!rc && !a->connected) rc = connect_follower(a, light, error);
@@ -426,12 +426,6 @@ int agent_begin(struct dsdn *a, enum agent_use use, struct dsdn_error *error)
 int agent_begin_light(struct dsdn *a, enum agent_use use, struct dsdn_error *error)
 {
     return begin(a, use, true, error);
-}
-
-int agent_end_light(struct dsdn *a, int rc, struct dsdn_error *error)
-{
-    (void)light_check(&a->follower, error);
-    return agent_end(a, rc);
 }
 
 int agent_end(struct dsdn *a, int rc)
@@ -469,6 +463,8 @@ static int turn_follower(struct dsdn *a, struct dsdn_error *error)
 int agent_turn(struct dsdn *a, uint32_t wait_ms, struct dsdn_error *error)
 {
     if (is_cancelled(a)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; run the command again to resume");
+    const int lost = light_check(&a->follower, error);
+    if (lost) return lost;
     wait_ms = turn_transfers(a, wait_ms < BEAT_MS ? wait_ms : BEAT_MS); /* the log and submissions are polled */
     int rc = coordinators_turn(&a->coordinators, 0, clock_ticks(), error);
     if (!rc && (wait_ms || clock_ticks() - a->followed_ms >= BEAT_MS)) rc = turn_follower(a, error);

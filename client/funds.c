@@ -1,5 +1,6 @@
 #include "client/funds.h"
 
+#include "client/light.h"
 #include "client/rent.h"
 #include "client/space.h"
 #include "client/work_account.h"
@@ -86,10 +87,10 @@ struct dsdn_funds client_funds(const struct dsdn *a)
 int dsdn_get_funds(struct dsdn *client, struct dsdn_funds *funds, struct dsdn_error *error)
 {
     int rc = client_check_out(funds, error);
-    if (rc || (rc = agent_begin(client, AGENT_READS, error))) return rc;
+    if (rc || (rc = agent_begin_light(client, AGENT_READS, error))) return rc;
     const struct dsdn_funds ours = client_funds(client);
     client_copy_out(funds, &ours, sizeof ours);
-    return agent_end(client, DSDN_OK);
+    return agent_end_light(client, DSDN_OK, error);
 }
 
 /* ---- a date that comes closer ---- */

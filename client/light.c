@@ -44,11 +44,20 @@ int client_light_open(struct dsdn *a, struct follower_options *options, struct d
 void client_light_report(struct dsdn *a)
 {
     char text[LIGHT_TEXT_CAP];
-    if (!a->told_trust) agent_info(a, "%s", light_trust(a->follower.light, text));
+    const struct light_trust t = light_trust(a->follower.light);
+    if (!a->told_trust)
+        agent_info(a, TR(a, "trusting %u of %u validators for the state after batch %llu; --full verifies the log"),
+                   t.vote_cnt, t.signer_cnt, t.batch);
     a->told_trust = true;
     const char *warning = light_warning(a->follower.light, text);
     if (warning && !a->outage.reported) agent_warn(a, "warning: %s", warning);
     a->outage.reported = warning != NULL;
+}
+
+int agent_end_light(struct dsdn *a, int rc, struct dsdn_error *error)
+{
+    (void)light_check(&a->follower, error);
+    return agent_end(a, rc);
 }
 
 int agent_need_holdings(struct dsdn *a, struct dsdn_error *error)

@@ -1,6 +1,7 @@
 #include "client/lock.h"
 
 #include "client/fee.h"
+#include "client/light.h"
 #include "client/names.h"
 #include "client/rent.h"
 #include "log/bucket_objects.h"
@@ -280,11 +281,11 @@ int client_lock_file(struct dsdn *client, const struct dsdn_lock_options *option
     struct locking l = {.agent = client, .dry_run = dry_run};
     int rc = client_check_out(info, error);
     if (!rc) rc = client_copy_in(&l.options, sizeof l.options, options, error);
-    if (rc || (rc = agent_begin(client, dry_run ? AGENT_READS : AGENT_WRITES, error))) return rc;
+    if (rc || (rc = agent_begin_light(client, dry_run ? AGENT_READS : AGENT_WRITES, error))) return rc;
     rc = client_names_resolve(client, NULL, l.options.file, l.info.object, error);
     if (!rc) rc = lock(&l, error);
     if (!rc) client_copy_out(info, &l.info, sizeof l.info);
-    return agent_end(client, rc);
+    return agent_end_light(client, rc, error);
 }
 
 int dsdn_lock_file(struct dsdn *client, const struct dsdn_lock_options *options, struct dsdn_lock_info *info,

@@ -1,6 +1,7 @@
 #include "client/renewal.h"
 
 #include "client/fee.h"
+#include "client/light.h"
 #include "client/rent.h"
 #include "client/space.h"
 #include "log/external_key.h"
@@ -238,6 +239,6 @@ static int set_renewal(struct dsdn *a, enum goal goal, struct dsdn_error *error)
 
 int dsdn_set_renewal(struct dsdn *client, bool on, struct dsdn_error *error)
 {
-    int rc = agent_begin(client, AGENT_WRITES, error);
-    return rc ? rc : agent_end(client, set_renewal(client, on ? ALL_ON : ALL_OFF, error));
+    int rc = agent_begin_light(client, AGENT_WRITES, error);
+    return rc ? rc : agent_end_light(client, set_renewal(client, on ? ALL_ON : ALL_OFF, error), error);
 }

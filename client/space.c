@@ -234,7 +234,7 @@ static int turn(struct client_space *s, bool idle, bool *changed, struct dsdn_er
     workers_done(s->jobs);
     *changed = remote_turn(s->remote, clock_ticks());
     *changed |= space_step(s->space, clock_ticks(), clock_time());
-    return DSDN_OK;
+    return light_check(&s->client->follower, error);
 }
 
 void client_space_progress(struct client_space *s)

@@ -244,7 +244,9 @@ static int command_estimate(void *options, const struct cli_arguments *typed, st
     if (arguments->cnt > 1 && !is_runnable(arguments->items[0], &module))
         return dsdn_fail(error, DSDN_E_USAGE, "too many arguments: %.200s is not a program", arguments->items[0]);
     if (is_folder(arguments->items[0]) && lock_refuse_bucket(options, error)) return DSDN_E_USAGE;
-    int rc = is_folder(arguments->items[0]) ? visit_open(&v, options, false, error) : (is_runnable(arguments->items[0], &module) ? session_begin : session_begin_light)(&v.session, options, AGENT_READS, error);
+    int rc = is_folder(arguments->items[0])              ? visit_open(&v, options, false, error)
+             : is_runnable(arguments->items[0], &module) ? session_begin(&v.session, options, AGENT_READS, error)
+                                                         : session_begin_light(&v.session, options, AGENT_READS, error);
     if (!rc) rc = options_for_put(options, arguments->items[0], readers, &put, error);
     if (!rc) rc = v.space ? folder_measure(&v.folders, put.path, &bytes, &files, error) : client_quote_prepare(&put, error);
     if (!rc)

@@ -30,6 +30,7 @@ int folder_wait(struct folders *f, struct dsdn_error *error);
 
 /* folder_work gives the host a turn after each MiB of work. */
 int folder_work(struct folders *f, uint64_t amount, struct dsdn_error *error);
+int folder_turn(struct folders *f, struct dsdn_error *error);
 /* folder_report counts an event and passes it on. */
 void folder_report(struct folders *f, enum folder_action action, const char *name, const char *detail, uint64_t size);
 void folder_warn(struct folders *f, const char *name, const char *format, ...) __attribute__((format(printf, 3, 4)));

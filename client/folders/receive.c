@@ -282,7 +282,7 @@ static int delete_one(struct receiving *r, struct folder_item *item, struct dsdn
 /* Does the planned deletions among the local items from `first` to before `end`, each folder after its content. */
 static int delete_range(struct receiving *r, size_t first, size_t end, struct dsdn_error *error)
 {
-    int rc = DSDN_OK;
+    int rc = folder_turn(r->f, error); /* it fails if the plan rests on a row that could not be fetched */
     while (end-- > first && !rc) {
         struct folder_item *item = &r->local.items[end];
         if (item->todo) rc = folder_excuse(r->f, item->file.name, delete_one(r, item, error), error);

@@ -27,7 +27,11 @@ int folder_wait(struct folders *f, struct dsdn_error *error)
 int folder_work(struct folders *f, uint64_t amount, struct dsdn_error *error)
 {
     f->work += amount;
-    if (f->work < TURN_WORK) return DSDN_OK;
+    return f->work < TURN_WORK ? DSDN_OK : folder_turn(f, error);
+}
+
+int folder_turn(struct folders *f, struct dsdn_error *error)
+{
     f->work = 0;
     show(f);
     int rc = f->host.turn(f->host.self, error);

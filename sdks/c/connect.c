@@ -49,6 +49,11 @@ static int choose_home(const struct sdk_options *o, char home[PATH_MAX], bool *i
     return dsdn_fail(error, DSDN_E_NOT_FOUND, "there is no home %.200s; run `dsdn init` or `dsdn dev start`, or connect with the option \"join\"", path);
 }
 
+static void on_row_lost(void *sdk, const struct dsdn_error *why)
+{
+    ((struct dsdn_sdk *)sdk)->row_lost = *why;
+}
+
 static int open_client(struct dsdn_sdk_call *call, struct dsdn **client, struct dsdn_error *error)
 {
     const struct sdk_options *o = &call->options;
@@ -85,6 +90,7 @@ int sdk_connect(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_err
         return rc;
     }
     sdk->client = client;
+    client->row_lost = on_row_lost;
     client_describe_name(&call->json, "home", client->options.home);
     client_describe_id(&call->json, "public_key", dsdn_public_key(client));
     client_describe_id(&call->json, "genesis", client->follower.genesis.hash);

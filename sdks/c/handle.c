@@ -78,10 +78,12 @@ static void run_call(struct dsdn_sdk *sdk, struct dsdn_sdk_call *call)
     int rc;
     sdk->current = call;
     pthread_mutex_unlock(&sdk->lock);
+    sdk->row_lost.code = DSDN_OK;
     if ((operation == SDK_CONNECT) == !sdk->client)
         rc = operations[operation](call, sdk->client, &error);
     else
         rc = dsdn_fail(&error, DSDN_E_USAGE, "%s", sdk->client ? "the handle is already connected" : "the handle is not connected");
+    if (sdk->row_lost.code) rc = client_fail(&error, &sdk->row_lost);
     if (rc != SDK_LATER && sdk->client) add_reminders(sdk, call, rc);
     pthread_mutex_lock(&sdk->lock);
     sdk->current = NULL;

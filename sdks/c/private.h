@@ -30,6 +30,7 @@ struct dsdn_sdk {
     struct dsdn *client; /* NULL until `connect` has succeeded */
     uint32_t space;
     uint64_t rent_warning_ms; /* when the rent is checked next */
+    struct dsdn_error row_lost; /* during the current call, whose result is then void */
     char *gateway; /* NULL: the default */
 };
 

@@ -66,8 +66,12 @@ int light_try_table(const struct follower *f, uint32_t table, struct dsdn_error 
 /* ---- of a light follower that is not behind ---- */
 
 const uint8_t *light_root(const struct light *l);
-/* light_trust writes a sentence on whose signatures the root has. */
-const char *light_trust(const struct light *l, char text[LIGHT_TEXT_CAP]);
+/* How many of the trusted validators have signed the root after that batch. */
+struct light_trust {
+    unsigned vote_cnt, signer_cnt;
+    unsigned long long batch;
+};
+struct light_trust light_trust(const struct light *l);
 /* light_warning writes why the rows may be out of date.  NULL: there is no such sign. */
 const char *light_warning(const struct light *l, char text[LIGHT_TEXT_CAP]);
 /* light_is_served: a peer that serves rows is connected. */

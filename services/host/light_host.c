@@ -59,14 +59,16 @@ static int switch_to_log(struct host *h, const char *reason, struct dsdn_error *
 int host_follow_light(struct host *h, struct dsdn_error *error)
 {
     struct follower *f = &h->follower;
-    char text[LIGHT_TEXT_CAP];
     const uint64_t before = dsdn_head(host_state(h))->sequence;
     if (light_declined(f)) return switch_to_log(h, light_declined(f), error);
     int rc = follower_turn(f, 0, error);
     if (rc && rc != DSDN_E_AGAIN) return rc;
     if (h->post.coordinators.cnt) (void)coordinators_turn(&h->post.coordinators, 0, clock_ticks(), NULL);
     if (follower_behind(f)) return DSDN_OK;
-    if (!before) dsdn_line(&h->lines, DSDN_INFO, "log", "%s", light_trust(f->light, text));
+    const struct light_trust t = light_trust(f->light);
+    if (!before)
+        dsdn_line(&h->lines, DSDN_INFO, "log", "trusting %u of %u validators; --full verifies the log",
+                  t.vote_cnt, t.signer_cnt);
     if (!before || before / REMEMBER_BATCHES != dsdn_head(host_state(h))->sequence / REMEMBER_BATCHES)
         light_remember(f, h->options->data);
     h->has_state = !follower_away(f); /* requests are refused, since they would have to wait for rows */

@@ -1,4 +1,4 @@
-/* link: --wrap=agent_begin --wrap=agent_end --wrap=client_names_open --wrap=client_get_manifest */
+/* link: --wrap=agent_begin_light --wrap=agent_end --wrap=client_names_open --wrap=client_get_manifest */
 /* The states in the list of files (docs/reference/files.md). */
 #include "tests/support/scratch.h"
 
@@ -10,7 +10,7 @@
  * (expired). */
 static const char *versions;
 
-INSTEAD(int, agent_begin, (struct dsdn * a, enum agent_use use, ERROR))
+INSTEAD(int, agent_begin_light, (struct dsdn * a, enum agent_use use, ERROR))
 {
     (void)a, (void)why;
     assert_int_equal(use, AGENT_READS);

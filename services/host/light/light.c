@@ -230,12 +230,9 @@ const uint8_t *light_root(const struct light *l)
     return l->root.roots.state;
 }
 
-const char *light_trust(const struct light *l, char text[LIGHT_TEXT_CAP])
+struct light_trust light_trust(const struct light *l)
 {
-    (void)snprintf(text, LIGHT_TEXT_CAP,
-                   "trusting %u of %u validators for the state after batch %llu; --full verifies the log",
-                   l->root.vote_cnt, l->root.signer_cnt, (unsigned long long)(l->root.head.sequence - 1));
-    return text;
+    return (struct light_trust){l->root.vote_cnt, l->root.signer_cnt, l->root.head.sequence - 1};
 }
 
 const char *light_warning(const struct light *l, char text[LIGHT_TEXT_CAP])
@@ -265,9 +262,10 @@ int light_open(struct follower *f, const struct follower_options *options, const
     *f = (struct follower){.options = *options};
     int rc = dsdn_genesis_load(&f->genesis, &dsdn_io_system, options->genesis, error);
     if (rc) return rc;
-    if (catalogue_of_genesis(&f->genesis) != &dsdn_catalogue)
-        return dsdn_fail(error, DSDN_E_USAGE, "this program cannot follow a log of catalogue %s",
-                         catalogue_of_genesis(&f->genesis)->name);
+    if (catalogue_check(&f->genesis, NULL) || catalogue_of_genesis(&f->genesis) != catalogue_default()) {
+        dsdn_genesis_free(&f->genesis);
+        return follower_open(f, options, error); /* which refuses it, and says why */
+    }
     struct light *l = f->light = options->p2p->light = calloc(1, sizeof *l);
     if (!l) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a follower");
     l->options = *own;
