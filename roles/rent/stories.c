@@ -2,7 +2,6 @@
 #include "roles/generator/model.h"
 #include "roles/receipts/queries.h"
 #include "roles/rent/queries.h"
-#include "roles/storage/deposit.h"
 #include "statemachine/clock.h"
 
 #define RENT 10000000ull /* base units that owners pay at once: enough for some hours */
@@ -102,7 +101,7 @@ void story_rent(struct generator *g)
         collect(g, active_node(g));
     if (dsdn_rent_renews(world(g))) tell_payer(g, owner, payer);
     if (dsdn_locks_known(world(g))) tell_lock(g, any_group(g));
-    if (dsdn_rows_erasable(world(g))) tell_erasure(g, owner);
+    if (dsdn_state_rule(world(g), rows_are_erasable)) tell_erasure(g, owner);
 }
 
 void story_collect_all(struct generator *g)

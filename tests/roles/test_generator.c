@@ -444,23 +444,36 @@ static void test_no_story_clears_a_failure(void **unused)
     }
 }
 
-static void test_slots_are_traded_and_objects_locked(void **unused)
+static void expect_paid_events(uint32_t major, const int *events, size_t cnt)
 {
-    static const int events[] = {dsdn_EVENT_offer_posted, dsdn_EVENT_order_posted,
-                                 dsdn_EVENT_quote_cancelled, dsdn_EVENT_payer_set, dsdn_EVENT_funds_drawn,
-                                 dsdn_EVENT_object_locked, dsdn_EVENT_row_erased};
     const struct dsdn_generator_options o = {.seed = 4,
                                              .events = 10000,
                                              .signed_percent = 10,
                                              .events_per_batch = 100,
-                                             .protocol = DSDN_PROTOCOL(6, 0, 0),
+                                             .protocol = DSDN_PROTOCOL(major, 0, 0),
                                              .families = DSDN_GENERATE_CHUNK | DSDN_GENERATE_PAID};
     uint8_t hash[32];
-    (void)unused;
     struct sink *s = generate(o, true, false, hash);
-    for (size_t i = 0; i < sizeof events / sizeof *events; i++) assert_true(s->by_event[events[i]] > 0);
+    for (size_t i = 0; i < cnt; i++)
+        if (!s->by_event[events[i]]) fail_msg("no %s", dsdn_event_table.events[events[i]].name);
     assert_true(dsdn_supply_sound(dsdn_engine_state(s->engine)));
     sink_free(s);
+}
+
+static void test_slots_are_traded(void **unused)
+{
+    static const int events[] = {dsdn_EVENT_offer_posted, dsdn_EVENT_order_posted,
+                                 dsdn_EVENT_quote_cancelled};
+    (void)unused;
+    expect_paid_events(5, events, sizeof events / sizeof *events);
+}
+
+static void test_payers_locks_and_erasures_occur(void **unused)
+{
+    static const int events[] = {dsdn_EVENT_payer_set, dsdn_EVENT_funds_drawn, dsdn_EVENT_object_locked,
+                                 dsdn_EVENT_row_erased};
+    (void)unused;
+    expect_paid_events(6, events, sizeof events / sizeof *events);
 }
 
 /* The same options give the same bytes with every compiler and on every machine.  These recorded hashes
@@ -510,7 +523,8 @@ int main(void)
         cmocka_unit_test(test_no_memory),
         cmocka_unit_test(test_emit_stops),
         cmocka_unit_test(test_no_story_clears_a_failure),
-        cmocka_unit_test(test_slots_are_traded_and_objects_locked),
+        cmocka_unit_test(test_slots_are_traded),
+        cmocka_unit_test(test_payers_locks_and_erasures_occur),
         cmocka_unit_test(test_recorded_logs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
