@@ -70,9 +70,9 @@ static bool worth_challenging(const struct dsdn_authority *a, const struct dsdn_
     if (!a->loads[node].away || n->absent_ms > n->status_ms) return false;
     if (DSDN_SETTING(s, leave_ms) <= DSDN_SETTING(s, answer_ms)) return false;
     const struct dsdn_row_replica *r = replica_at(s, chunk, node);
-    return r->state == DSDN_REPLICA_LIVE && !r->deadline_ms && r->leaving != DSDN_LEAVING_LOST &&
-           r->since_ms <= n->status_ms &&
-           dsdn_time_after(r->since_ms, DSDN_SETTING(s, proof_rest_ms)) <= time_ms;
+    if (r->state != DSDN_REPLICA_LIVE || r->deadline_ms || r->leaving == DSDN_LEAVING_LOST) return false;
+    if (r->since_ms >= n->status_ms) return false;
+    return dsdn_state_v6(s) || dsdn_time_after(r->since_ms, DSDN_SETTING(s, proof_rest_ms)) <= time_ms;
 }
 
 /* Without a source nothing can be rebuilt, and a challenge would only put the holders' stake at risk. */

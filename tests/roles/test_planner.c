@@ -62,7 +62,6 @@ static void load_state(struct dsdn_bulk bulk)
     OK(dsdn_bulk_fill(s, &bulk, NULL));
     s->parameters[DSDN_PARAMETER_leave_ms] = DAY;
     s->parameters[DSDN_PARAMETER_stake_min_reguler] = 0;
-    s->parameters[DSDN_PARAMETER_proof_rest_ms] = 0;
     if (!net.authority) restart();
 }
 

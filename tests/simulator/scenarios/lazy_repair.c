@@ -100,7 +100,7 @@ SCENARIO(lazy_night, 1)
 /* Even seeds have a committee. */
 SCENARIO(lazy_endangered, 2)
 {
-    start_with_file(seed, (struct network_plan){.nodes = 6, .committee = seed % 2 ? 0 : 4, .parameters = "proof_rest_ms=600000"}, 5000, 3);
+    start_with_file(seed, (struct network_plan){.nodes = 6, .committee = seed % 2 ? 0 : 4}, 5000, 3);
     struct daemon *last = holder(2);
     machine_lose_power(holder(0)->machine);
     machine_lose_power(holder(1)->machine);
