@@ -88,7 +88,7 @@ for i in 0 1 2; do damage "${holders[i]}" "${holes[i]}"; done
 for hole in "${holes[@]}"; do reads_range film $((hole * leaf - 100)) $((leaf + 100)); done
 for i in 0 1 2; do
     scrubs "${holders[i]}" "${holes[i]}"
-    succeeds dsdn-node status --data "network/node-$(node_of "${holders[i]}")"
+    ends 0 dsdn-node status --data "network/node-$(node_of "${holders[i]}")"
     says '"reports":0'
 done
 check_daemons

@@ -3,6 +3,7 @@
  * they miss many of these. */
 #include "tests/support/sync_trace.h"
 
+#include "sinks/chunks/large.h"
 #include "tests/support/chunks_util.h"
 
 static struct world w = {.space = {1 << 30, 1 << 29, 1000000, 900000}};
@@ -111,6 +112,28 @@ static int scrub(void)
     return rc;
 }
 
+/* `chunk` is the last section of this one. */
+static struct kept_row large = {.size = DSDN_CHUNK_MAX + SMALL, .leaf_cnt = 2};
+
+static int write_tree(void)
+{
+    memcpy(large.leaves[1], chunk.root, 32);
+    return dsdn_tree_file_write(w.s, chunk.id, &large, DSDN_SECTION_LEAVES, chunk.root, 1, NULL);
+}
+
+static int with_a_hole(void)
+{
+    const struct kept_change change = {.op = KEPT_PUT, .kind = KEPT_STORED, .chunk = chunk.id, .row = &large};
+    dsdn_leaf_bit_set(large.health.holes, DSDN_SECTION_LEAVES, true);
+    return stored() || write_tree() || dsdn_kept_change(w.s->kept, &change, 1, NULL);
+}
+
+static int repair(void)
+{
+    return dsdn_chunks_put(w.s, chunk.id, DSDN_SECTION_LEAVES, chunk.bytes, SMALL, NULL, NULL) ||
+           dsdn_chunks_commit(w.s, chunk.id, 1, NOW, NULL, NULL);
+}
+
 #define FOLDER "s/objects/??"
 #define TODAY  "s/trash/20833"
 
@@ -127,6 +150,8 @@ static struct sync_case cases[] = {
      0},
     {"purge", trashed, purge, "sync s/staging, sync " FOLDER ", sync " TODAY ", sync s/bad", "", 0},
     {"pin", opened, pin_two, "sync s, sync s/pins, sync s/pins", "s/pins/*", 0},
+    {"write leaf hashes", opened, write_tree, "sync s, sync s/trees/#, sync s/trees", "s/trees/*", 0},
+    {"repair a hole", with_a_hole, repair, "sync " FOLDER "/#", "", 0},
     {"find a file after a crash", with_an_unknown_file, scrub, "sync " FOLDER, "", 0},
 };
 
