@@ -1,5 +1,6 @@
 #include "client/agent.h"
 
+#include "client/downloads.h"
 #include "client/funds.h"
 #include "client/light.h"
 #include "client/trail.h"
@@ -172,6 +173,7 @@ static void on_applied(void *self, const struct dsdn_engine *e, const struct dsd
     (void)e;
     if (a->connected) client_trail_add_batch(a->trail, p, a->tracker.pending ? a->key.public_key : NULL);
     tracker_applied(&a->tracker, p);
+    read_payer_applied(a->reads, p);
     if (a->applied) a->applied(a->self, p);
 }
 
@@ -356,9 +358,10 @@ int agent_open_transfers_as(struct dsdn *a, const struct dsdn_sign_key *key, boo
     if (rc) return rc;
     struct dsdn_client_options client = {.genesis = a->follower.genesis.hash, .key = key, .seed = seed};
     a->transfers = (struct dsdn_exchange){dsdn_client_new(&client), carrier, find_address, take_transfer, a, find_pin};
-    if (a->transfers.client) return DSDN_OK;
-    agent_close_transfers(a);
-    return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for transfers");
+    rc = a->transfers.client ? client_downloads_open(a, error)
+                             : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for transfers");
+    if (rc) agent_close_transfers(a);
+    return rc;
 }
 
 /* An upload has other nodes or retries, so it does not wait for a node that refuses connections. */
@@ -369,6 +372,7 @@ int agent_open_transfers(struct dsdn *a, struct dsdn_error *error)
 
 void agent_close_transfers(struct dsdn *a)
 {
+    client_downloads_close(a);
     dsdn_client_free(a->transfers.client);
     dsdn_carry_free(a->transfers.carrier);
     a->transfers = (struct dsdn_exchange){.client = NULL};
@@ -465,6 +469,7 @@ int agent_turn(struct dsdn *a, uint32_t wait_ms, struct dsdn_error *error)
     if (is_cancelled(a)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; run the command again to resume");
     const int lost = light_check(&a->follower, error);
     if (lost) return lost;
+    read_payer_turn(a->reads, clock_ticks());
     wait_ms = turn_transfers(a, wait_ms < BEAT_MS ? wait_ms : BEAT_MS); /* the log and submissions are polled */
     int rc = coordinators_turn(&a->coordinators, 0, clock_ticks(), error);
     if (!rc && (wait_ms || clock_ticks() - a->followed_ms >= BEAT_MS)) rc = turn_follower(a, error);

@@ -182,8 +182,7 @@ static void tell_change(const struct dsdn *a, const struct change *c)
         agent_warn(a, TR(a, "raised the limit of space %u to %s tokens in 30 days"), c->space, tokens);
     else
         agent_warn(a,
-                   TR(a, "the rent of space %u now renews from your account, and its gateway may draw %s "
-                         "tokens in 30 days; `dsdn rent auto off` stops that"),
+                   TR(a, "the rent of space %u now renews from your account, and its gateway may draw %s tokens in 30 days; `dsdn rent auto off` stops that"),
                    c->space, tokens);
 }
 

@@ -12,8 +12,7 @@ static void warn_of_limit(const struct dsdn *a, uint32_t number, const uint8_t k
     char tokens[CLI_TOKENS_LEN];
     if (dsdn_renewal_limit_percent(&view) < DSDN_LIMIT_WARN_PERCENT) return;
     agent_warn(a,
-               TR(a, "warning: space %u is near or at its limit of %s tokens in 30 days, where its gateway "
-                     "stops taking data: `dsdn rent limit TOKENS --space %u`"),
+               TR(a, "warning: space %u is near or at its limit of %s tokens in 30 days, where its gateway stops taking data: `dsdn rent limit TOKENS --space %u`"),
                number, cli_tokens_text(dsdn_renewal_of(&view).limit, tokens), number);
 }
 
@@ -29,10 +28,8 @@ static void warn_of_space(void *self, uint32_t number, const uint8_t key[32])
     warn_of_limit(a, number, key);
     if (!outlook.warn) return;
     agent_warn(a,
-               client_rent_renews(a, key) ? TR(a, "warning: the buckets of space %u will be deleted on %s "
-                                                  "unless your account gets more tokens")
-                                          : TR(a, "warning: the buckets of space %u will be deleted on %s "
-                                                  "unless rent is paid: `dsdn rent renew`"),
+               client_rent_renews(a, key) ? TR(a, "warning: the buckets of space %u will be deleted on %s unless your account gets more tokens")
+                                          : TR(a, "warning: the buckets of space %u will be deleted on %s unless rent is paid: `dsdn rent renew`"),
                number, report_date(a->words, outlook.deletion_ms, date));
 }
 
@@ -41,7 +38,12 @@ void client_rent_warn(struct dsdn *a)
     const struct dsdn_rent_outlook outlook = client_rent_outlook(a, dsdn_public_key(a));
     char date[REPORT_DATE_LEN], tokens[CLI_TOKENS_LEN];
     client_funds_tell(a);
-    if (client_rent_loss_pending(a, dsdn_public_key(a)))
+    bool lost = client_rent_loss_pending(a, dsdn_public_key(a));
+    if (lost && outlook.lost_uncounted)
+        agent_warn(a,
+                   TR(a, "warning: the rent ran out on %s, and all files without a lock were deleted.  `dsdn rent dismiss` ends this notice"),
+                   report_date(a->words, outlook.lost_ms, date));
+    else if (lost)
         agent_warn(a,
                    TR(a, "warning: the rent ran out on %s; files deleted: %u.  `dsdn list --long` shows them, `dsdn rent dismiss` ends this notice"),
                    report_date(a->words, outlook.lost_ms, date), outlook.lost_cnt);

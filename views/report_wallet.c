@@ -4,6 +4,7 @@
 #include "log/typed.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
+#include "sinks/transfer/credit.h"
 #include "statemachine/clock.h"
 
 #include <stdarg.h>
@@ -250,7 +251,9 @@ void report_monthly_costs(const struct report *r, struct usd_rate rate, uint64_t
     (void)snprintf(label, sizeof label, TR(r, "Bandwidth (%s):"), size_text(egress_gib << 30, text));
     print_cost(r, label, rate, bandwidth);
     print_cost(r, TR(r, "Total:"), rate, total);
-    report_line(r, "%s", TR(r, "Note: the amounts vary with the token price.  Downloads are free; bandwidth is what programs send (--egress)."));
+    report_line(r, "%s",
+                dsdn_read_price(r->state) ? TR(r, "Note: the amounts vary with the token price.  Bandwidth is what you download and what programs send (--egress).")
+                                          : TR(r, "Note: the amounts vary with the token price.  Downloads are free; bandwidth is what programs send (--egress)."));
     report_line(r, TR(r, "Current rate: 1 NUSA = $%s%s"), decimal_text(rate.nano_usd, USD_PLACES, 2, text),
                 rate.source == DSDN_PRICE_FRESH ? "" : TR(r, "  * stale"));
     report_line(r, "%s", "");

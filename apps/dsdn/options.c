@@ -2,6 +2,7 @@
 #include "apps/dsdn/options.h"
 
 #include "apps/dsdn/language.h"
+#include "services/host/read_payer.h"
 #include "sinks/exec/wasi/envelope.h"
 #include "sinks/node/node.h"
 
@@ -67,12 +68,19 @@ const struct cli_option endpoint_options[] = {
     CLI_CA_FILE(0),
     {.name = NULL}};
 
+static bool read_budget(void *options, const char *text)
+{
+    return read_budget_parse(text, &((struct options *)options)->read_budget);
+}
+
 const struct cli_option online_options[] = {
     {"public-da", 0, CLI_TEXT, "URL", AT(public_da), .variable = "DSDN_PUBLIC_DA",
      .doc = "a Celestia endpoint that is never sent a token; used when there is no --da"},
     {"trusted-header", 0, CLI_TEXT, "HEIGHT:HASH", AT(trusted_header), .variable = "DSDN_TRUSTED_HEADER",
      .doc = "a trusted Celestia header from the last seven days"},
     {"full", 0, CLI_FLAG, NULL, AT(full), .variable = "DSDN_FULL", .doc = "verify the log instead of trusting the validators"},
+    {"read-budget", 0, CLI_READ, "TOKENS", .variable = "DSDN_READ_BUDGET",
+     .doc = "the most to pay for downloads in a month; beyond it they are slow (250)", .read = read_budget},
     {"timeout", 0, CLI_NUMBER, "SECONDS", AT(timeout_s), 1, 31536000,
      .doc = "fail after this long without progress (600)"},
     {"quiet", 'q', CLI_FLAG, NULL, AT(quiet), .doc = "print no progress, only errors and warnings"},

@@ -25,7 +25,7 @@ struct options {
     const char *trusted_header, *trusted_state;
     bool full;
     const char *public_da; /* what a coordinator advertised: used when there is no `da`, and never sent a token */
-    uint64_t copies, offset, len, timeout_s, gas_price, days;
+    uint64_t copies, offset, len, timeout_s, gas_price, read_budget, days;
     uint64_t min_days; /* 0: not given, as for days and copies */
     uint64_t steps, nodes, seconds, processes, memory_mb; /* 0: not given */
     const char *data;                                     /* of a daemon; NULL: see options_daemon_dir */

@@ -31,8 +31,7 @@ static void tell_funds(const struct session *s, const struct dsdn_funds *funds)
         funds->renews
             ? spoken(
                   "you have %s tokens in all; rent renews from your account, which keeps your data until %s")
-            : spoken("you have %s tokens in all, but data is deleted on %s, because its rent does not renew: "
-                     "`dsdn rent auto on`"),
+            : spoken("you have %s tokens in all, but data is deleted on %s, because its rent does not renew: `dsdn rent auto on`"),
         cli_tokens_text(funds->total, tokens), report_date(spoken, funds->deletion_ms, date));
 }
 

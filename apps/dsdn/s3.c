@@ -109,8 +109,7 @@ static int prepare(const struct command *c, char space_hex[65], struct dsdn_erro
     else
         tell(c, spoken("start the gateway with `dsdn-s3`; its data is in %s"), c->dir);
     tell(c, "%s",
-         spoken("it pays rent and fees from the balance of its space; `dsdn bucket fund TOKENS` adds to that "
-                "if `dsdn rent` shows no automatic renewal"));
+         spoken("it pays rent and fees from the balance of its space; `dsdn bucket fund TOKENS` adds to that if `dsdn rent` shows no automatic renewal"));
     return DSDN_OK;
 }
 

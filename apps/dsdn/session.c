@@ -100,6 +100,7 @@ int session_options(struct session *s, const struct options *o, struct dsdn_opti
                                  .progress = on_progress,
                                  .cancelled = is_stopped,
                                  .translate = spoken,
+                                 .read_budget = o->read_budget,
                                  .gas_price = o->gas_price};
     return options_home(o, "", s->home, sizeof s->home) ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
 }

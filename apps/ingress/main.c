@@ -2,6 +2,12 @@
 #include "apps/cli/daemon.h"
 #include "roles/dsdn.h"
 #include "services/gateway/gateway.h"
+#include "services/host/read_payer.h"
+
+static bool read_budget(void *options, const char *text)
+{
+    return read_budget_parse(text, &((struct gateway_options *)options)->read_budget);
+}
 
 #define AT(field) offsetof(struct gateway_options, field)
 
@@ -26,6 +32,8 @@ static const struct cli_option rows[] = {
     {"proxy", 0, CLI_FLAG, NULL, AT(proxy), 0, 0, CLI_ALL, "DSDN_INGRESS_PROXY", NULL,
      "behind a reverse proxy: take the client's address from the end of X-Forwarded-For", NULL},
     {"memory", 0, CLI_NUMBER, "MIB", AT(memory_mib), 8, 1 << 20, CLI_ALL, NULL, NULL, "memory for downloads in progress; sites may use half as much again (512)", NULL},
+    {"read-budget", 0, CLI_READ, "TOKENS", 0, 0, 0, CLI_ALL, "DSDN_INGRESS_READ_BUDGET", NULL,
+     "the most to pay nodes for reads in a month; beyond it they are slow (250)", read_budget},
     {"denied", 0, CLI_TEXT, "FILE", AT(denied), 0, 0, CLI_ALL, "DSDN_INGRESS_DENIED", "FILE",
      "deny list: one file hash or site label per line, followed by the word law for status 451", NULL},
     {"site-domain", 0, CLI_TEXT, "DOMAIN", AT(site_domain), 0, 0, CLI_ALL, "DSDN_INGRESS_SITE_DOMAIN", NULL,

@@ -41,6 +41,8 @@ static const struct cli_option rows[] = {
      "validators, for outages of Celestia and against censorship: quorum:HOST:PORT,... emergency:URL (default: ask the coordinator)", NULL},
     {"coordinator", 0, CLI_TEXT, "URLS", AT(host.coordinator), 0, 0, INIT | RUN, "DSDN_COORDINATOR_URL", NULL,
      "coordinators to submit to, separated by commas; without one, transactions go through peers or to Celestia", NULL},
+    {"free-mbit", 0, CLI_NUMBER, "MBIT", AT(free_mbit), 1, 1000000, RUN, "DSDN_NODE_FREE_MBIT", NULL,
+     "megabits a second that unpaid downloads share, where reads have a price (10)", NULL},
     {"post-budget", 0, CLI_NUMBER, "UNITS", AT(post_budget), 0, 100000, RUN, "DSDN_NODE_POST_BUDGET", NULL,
      "daily limit on what is posted to Celestia past the coordinators, in units of 16 KiB (400)", NULL},
     {"listen", 'l', CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, RUN, "DSDN_NODE_LISTEN", NULL,

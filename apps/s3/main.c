@@ -1,6 +1,7 @@
 /* main.c: dsdn-s3: its options. */
 #include "apps/cli/daemon.h"
 #include "roles/dsdn.h"
+#include "services/host/read_payer.h"
 #include "services/host/s3_directory.h"
 #include "services/s3/daemon.h"
 #include "sinks/files/format.h"
@@ -27,6 +28,11 @@ static bool read_cipher(void *options, const char *text)
 static bool read_keep(void *options, const char *text)
 {
     return cli_duration(text, &((struct s3_daemon_options *)options)->defaults.keep_ms);
+}
+
+static bool read_budget(void *options, const char *text)
+{
+    return read_budget_parse(text, &((struct s3_daemon_options *)options)->read_budget);
 }
 
 #define AT(field) offsetof(struct s3_daemon_options, field)
@@ -68,6 +74,8 @@ static const struct cli_option rows[] = {
      "give temporary credentials for tokens of the OpenID Connect issuer at this URL", NULL},
     {"oidc-roles", 0, CLI_TEXT, "FILE", AT(oidc_roles), 0, 0, CLI_ALL, "DSDN_S3_OIDC_ROLES", "FILE",
      "which users of the issuer may do what (roles.json in --data)", NULL},
+    {"read-budget", 0, CLI_READ, "TOKENS", 0, 0, 0, CLI_ALL, "DSDN_S3_READ_BUDGET", NULL,
+     "the most to pay nodes for reads in a month; beyond it they are slow (250)", read_budget},
     {"gas-price", 0, CLI_NUMBER, "UNITS", AT(gas_price), 1, 1000000000, CLI_ALL, "DSDN_S3_GAS_PRICE", NULL,
      "base units to offer per gas (default: the network's minimum)", NULL},
     {"join", 0, CLI_TEXT, "TICKET|NAME|HOST", AT(host.peering.join), 0, 0, CLI_ALL, "DSDN_JOIN", NULL,

@@ -2,11 +2,13 @@
 #include "client/wallet/history.h"
 
 #include "roles/amount.h"
+#include "roles/chain/queries.h"
 #include "roles/delegation/queries.h"
 #include "roles/dsdn.h"
 #include "roles/receipts/queries.h"
 #include "roles/reducers.h"
 #include "roles/rent/queries.h"
+#include "sinks/transfer/credit.h"
 #include "views/account.h"
 
 enum { DAY_MS = 86400000 };
@@ -21,6 +23,7 @@ struct collector {
     bool begun, pruned;
     uint64_t day_end_ms; /* of the day whose storage is being measured */
     uint64_t funded;     /* unused rent at its start, plus what was paid in and less what was withdrawn since */
+    uint64_t unused, balance; /* rent and tokens after the previous step */
     uint32_t known_cnt;  /* delegations, with their rewards so far */
     struct {
         uint8_t validator[32];
@@ -95,6 +98,36 @@ static void credit(struct collector *c, const struct wallet_step *step, enum sta
     c->funded += kind == STATEMENT_RENT_PAID ? units : -units;
 }
 
+/* A renewal, or the refund to a dismissed payer, whose amount is in no event. */
+static void credit_measured(struct collector *c, const struct wallet_step *step, const char *cause)
+{
+    uint64_t time_ms = step->batch->batch.header.time_ms, unused = unused_rent(c, step->state, time_ms);
+    add(c, step->state, STATEMENT_RENT_PAID, time_ms, dsdn_capped_sub(unused, c->unused), NULL,
+        view_of(cause), UINT64_MAX);
+    add(c, step->state, STATEMENT_RENT_WITHDRAWN, time_ms, dsdn_capped_sub(c->unused, unused), NULL,
+        view_of(cause), UINT64_MAX);
+    c->funded += unused - c->unused;
+}
+
+/* Its rent cannot be withdrawn, so it is a cost at once. */
+static void bill_lock(struct collector *c, const struct wallet_step *step)
+{
+    uint64_t rent =
+        dsdn_capped_sub(c->balance, dsdn_chain_balance(step->state, c->statement->owner) + step->fee);
+    add(c, step->state, STATEMENT_STORAGE, step->batch->batch.header.time_ms, rent, NULL, view_of("lock"),
+        UINT64_MAX);
+}
+
+/* One line for each node and day. */
+static void bill_download(struct collector *c, const struct wallet_step *step, const struct dsdn_op *op)
+{
+    struct dsdn_ev_transfer e;
+    if (dsdn_decode_transfer(op->payload, op->payload + op->len, op->version, &e) && e.memo_hash &&
+        dsdn_equal32(e.memo_hash, dsdn_read_memo))
+        add(c, step->state, STATEMENT_FEE, step->batch->batch.header.time_ms, e.amount.units, e.to,
+            view_of("download"), c->day_end_ms - DAY_MS);
+}
+
 static void bill_event(struct collector *c, const struct wallet_step *step)
 {
     const struct dsdn_op *op = &step->batch->ops[step->step->number];
@@ -108,6 +141,20 @@ static void bill_event(struct collector *c, const struct wallet_step *step)
         credit(c, step, STATEMENT_RENT_PAID, paid.amount.units);
     if (op->event == dsdn_EVENT_rent_withdrawn && step->own && dsdn_decode_rent_withdrawn(op->payload, end, op->version, &withdrawn))
         credit(c, step, STATEMENT_RENT_WITHDRAWN, withdrawn.amount.units);
+    if (op->event == dsdn_EVENT_payer_set) credit_measured(c, step, "change of payer");
+    if (op->event == dsdn_EVENT_object_locked && step->own) bill_lock(c, step);
+    if (op->event == dsdn_EVENT_transfer && step->own) bill_download(c, step, op);
+}
+
+static void bill_deadline(struct collector *c, const struct wallet_step *step)
+{
+    const uint8_t *subject = step->step->key + offsetof(struct dsdn_sys_row_deadline, subject);
+    if (step->step->number == DSDN_DEADLINE_claim_end) bill_receipt(c, step, subject);
+    if (step->step->number != DSDN_DEADLINE_lease_review || !dsdn_equal32(subject, c->statement->owner))
+        return;
+    uint32_t row = dsdn_lease_find(step->state, subject);
+    if (row != DSDN_NO_ROW && !dsdn_zero32(dsdn_lease_at(step->state, row)->payer))
+        credit_measured(c, step, "renewal");
 }
 
 static void bill_step(void *self, const struct wallet_step *step)
@@ -115,8 +162,9 @@ static void bill_step(void *self, const struct wallet_step *step)
     struct collector *c = self;
     if (step->fee) bill_fee(c, step);
     if (step->step->kind == DSDN_STEP_EVENT && step->step->outcome == DSDN_OUTCOME_OK) bill_event(c, step);
-    if (step->step->kind == DSDN_STEP_DEADLINE && step->step->number == DSDN_DEADLINE_claim_end)
-        bill_receipt(c, step, step->step->key + offsetof(struct dsdn_sys_row_deadline, subject));
+    if (step->step->kind == DSDN_STEP_DEADLINE) bill_deadline(c, step);
+    c->unused = unused_rent(c, step->state, step->batch->batch.header.time_ms);
+    c->balance = dsdn_chain_balance(step->state, c->statement->owner);
 }
 
 /* ---- rewards ---- */
@@ -199,6 +247,7 @@ static bool before_batch(void *self, const struct dsdn_state *s, const struct ds
     for (; m->type == STATEMENT_INVOICE && c->day_end_ms <= until_ms && c->day_end_ms <= m->end_ms; c->day_end_ms += DAY_MS)
         bill_storage(c, s, c->day_end_ms, c->day_end_ms - 1);
     if (m->type == STATEMENT_INVOICE && !next) bill_storage(c, s, head_ms, head_ms);
+    c->unused = unused_rent(c, s, until_ms);
     m->batches = dsdn_head(s)->sequence;
     m->until_ms = until_ms < m->end_ms ? until_ms : m->end_ms;
     return !c->pruned && !m->failed && until_ms < m->end_ms;

@@ -66,6 +66,7 @@ static int open_client(struct dsdn_sdk_call *call, struct dsdn **client, struct 
                                    .timeout_s = (uint32_t)o->timeout,
                                    .gas_price = o->gas_price,
                                    .full = o->full,
+                                   .read_budget = o->read_budget,
                                    .join = o->join};
     sdk_callbacks(call->sdk, &options);
     int rc = choose_home(o, home, &is_development, error);

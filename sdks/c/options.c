@@ -37,6 +37,7 @@ static const struct option {
     {"gateway", TEXT, AT(gateway), CONNECT, 0, 0, 0},
     {"space", NUMBER, AT(space), CONNECT, 0, 0, UINT16_MAX},
     {"timeout", NUMBER, AT(timeout), CONNECT, 0, 1, 86400},
+    {"read_budget", NUMBER, AT(read_budget), CONNECT, 0, 1, UINT64_MAX},
     {"gas_price", NUMBER, AT(gas_price), CONNECT, 0, 1, UINT64_MAX},
     {"full", FLAG, AT(full), CONNECT, 0, 0, 0},
     {"soft", FLAG, AT(soft), SEND, 0, 0, 0},

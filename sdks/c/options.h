@@ -47,7 +47,7 @@ struct sdk_options {
     const char *program, *input_path, *seed, *workload, *file, *deployment;
     const char *exclude_from;
     struct sdk_strings readers, exclude, args, env /* NAME=VALUE */, dirs;
-    uint64_t space, timeout, gas_price, copies, days, offset, length;
+    uint64_t space, timeout, gas_price, read_budget, copies, days, offset, length;
     uint64_t nodes, steps, seconds, processes, memory, max_fee, time;
     bool is_public, replace, force, flush, recursive, all, deletes, checksum, no_ignore, dry_run, check, soft, full;
     struct dsdn_json_document document; /* owns the strings */

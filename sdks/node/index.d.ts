@@ -93,6 +93,8 @@ export interface ConnectOptions extends CallOptions {
   gasPrice?: bigint;
   /** Verify the whole log instead of trusting the validators' signatures. */
   full?: boolean;
+  /** Base units that downloads may cost in a month; 1n pays nothing. */
+  readBudget?: bigint;
   gateway?: string;
 }
 

@@ -3,6 +3,7 @@
 #include "roles/authority/repair.h"
 #include "services/coordinator/coordinator.h"
 #include "services/coordinator/downtime_file.h"
+#include "sinks/transfer/credit.h"
 
 #include <errno.h>
 #include <sys/random.h>
@@ -100,12 +101,45 @@ static void vary_interval(struct dsdn_liveness *l, struct dsdn_node_health *h, c
     if (interval_ms > JITTER_FROM_MS) h->due_ticks -= interval_ms * slot->random[0] / (3 * 256);
 }
 
+/* ---- reads of whole leaves ----
+ * Where reads have a price, a node gains by ignoring those who do not pay.  One that fails such a read gets
+ * only such probes, since a challenge would clear the doubt. */
+
+static uint8_t *find_failed_read(struct prober *p, const uint8_t node[32])
+{
+    for (size_t i = 0; i < PROBES_AT_ONCE; i++)
+        if (dsdn_equal32(p->failed_reads[i], node)) return p->failed_reads[i];
+    return NULL;
+}
+
+static void note_read(struct prober *p, const struct probe_slot *slot, enum dsdn_probe_result result)
+{
+    uint8_t *entry = find_failed_read(p, slot->probe.node);
+    if (entry && result == DSDN_PROBE_PASSED) memset(entry, 0, 32);
+    if (!entry && result == DSDN_PROBE_BAD_REPLICA)
+        memcpy(p->failed_reads[slot->random[2] % PROBES_AT_ONCE], slot->probe.node, 32);
+}
+
+static bool plan_read(struct coordinator *c, struct probe_slot *slot)
+{
+    enum { ONE_IN = 8 };
+    uint8_t seed[32];
+    slot->reads_leaf = slot->probe.size && dsdn_read_price(host_state(&c->host)) &&
+                       (slot->random[1] % ONE_IN == 0 || find_failed_read(&c->prober, slot->probe.node)) &&
+                       !fill_random(seed, sizeof seed, NULL);
+    if (slot->reads_leaf) dsdn_sign_key_from_seed(&slot->stranger, seed);
+    return slot->reads_leaf;
+}
+
+/* ---- probes ---- */
+
 static void finish(struct coordinator *c, struct probe_slot *slot, enum dsdn_probe_result result, uint64_t now_ms)
 {
     struct dsdn_liveness *l = &c->prober.liveness;
     struct dsdn_node_health *health = dsdn_liveness_find(l, slot->probe.node);
     struct dsdn_node_health before = health ? *health : (struct dsdn_node_health){.wanted = false};
     judge_isolation(&c->prober, slot, result, now_ms);
+    if (slot->reads_leaf) note_read(&c->prober, slot, result);
     slot->probe.declines = slot->check.declines;
     dsdn_liveness_done(l, &slot->probe, result);
     if (health) vary_interval(l, health, slot);
@@ -121,7 +155,7 @@ static void begin(struct coordinator *c, struct probe_slot *slot, uint64_t now_m
     slot->running = true;
     if (fill_random(slot->random, sizeof slot->random, NULL))
         finish(c, slot, DSDN_PROBE_SKIPPED, now_ms);
-    else
+    else if (!plan_read(c, slot))
         slot->trial = trial_begin(c, &slot->probe, slot->random + 32, &slot->kind, now_ms);
 }
 
@@ -139,6 +173,8 @@ static void begin_check(struct coordinator *c, struct probe_slot *slot, uint64_t
                                                    .size = probe->size,
                                                    .nodes = probe->node,
                                                    .node_cnt = 1}};
+    options.whole_leaf = slot->reads_leaf;
+    if (slot->reads_leaf) options.key = &slot->stranger;
     slot->checking = true;
     slot->begun_ms = slot->polled_ms = now_ms;
     if (dsdn_check_begin(&slot->check, &options, now_ms, NULL)) finish(c, slot, DSDN_PROBE_SKIPPED, now_ms);

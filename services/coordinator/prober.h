@@ -20,6 +20,8 @@ struct prober {
         bool running;
         bool checking; /* false while it waits for the holds of its trial */
         enum dsdn_trial kind;
+        bool reads_leaf;
+        struct dsdn_sign_key stranger; /* a new key for that */
         struct trial *trial;
         uint8_t random[64];
         uint64_t begun_ms, polled_ms, waited_ms; /* of the check; waited_ms leaves out time in which the coordinator was busy */
@@ -29,6 +31,7 @@ struct prober {
     struct trial trials[TRIALS_AT_ONCE];
     struct progress_check progress[PROGRESS_CHECKS];
     uint64_t downtime_written_ms;
+    uint8_t failed_reads[PROBES_AT_ONCE][32]; /* nodes whose last read of a leaf has failed; zeros: unused */
     uint64_t isolated_passed, isolated_failed;
 };
 

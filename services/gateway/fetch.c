@@ -65,6 +65,8 @@ int gateway_fetch_open(struct gateway *p, struct dsdn_error *error)
 void gateway_fetch_close(struct gateway *p)
 {
     dsdn_gateway_free(p->gateway);
+    read_payer_close(p->reads);
+    dsdn_sign_wipe(&p->account);
     dsdn_client_free(p->exchange.client);
     loop_watch_end(&p->host.loop);
     dsdn_carry_free(p->exchange.carrier);

@@ -18,6 +18,7 @@ static int on_tick(void *self, struct dsdn_error *error)
     struct dsdn_error why = DSDN_ERROR_INIT;
     uint64_t now = clock_ticks();
     (void)error;
+    gateway_reads_step(p);
     dsdn_gateway_step(p->gateway, now);
     sites_step(p->sites, now);
     handlers_step(p->handlers);
@@ -67,12 +68,14 @@ int gateway_run(const struct gateway_options *options, struct dsdn_error *error)
 {
     static const struct service service = {.name = "gateway",
                                            .ready_help = "1 when the log has been read to its end",
-                                           .disk_advice = "free some disk space; until then new files are not served",
+                                           .disk_advice =
+                                               "free some disk space; until then new files are not served",
                                            .prunes = true,
                                            .open = on_open,
                                            .close = on_close,
                                            .cancel = on_cancel,
                                            .tick = on_tick,
+                                           .applied = gateway_reads_applied,
                                            .io = gateway_fetch_step,
                                            .figures = gateway_figures};
     struct gateway *p = calloc(1, sizeof *p);

@@ -14,6 +14,7 @@ struct gateway_options {
     const char *sites;  /* file with host names of sites; may be NULL */
     uint64_t rate;      /* requests per minute and client address; 0: unlimited */
     uint64_t memory_mib;
+    uint64_t read_budget; /* as in services/host/read_payer.h */
     bool proxy; /* dsdn_server_options.proxy */
     bool apps;  /* it runs the handlers of sites */
     bool explorer; /* it keeps the explorer's index */

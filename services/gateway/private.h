@@ -18,6 +18,9 @@ struct gateway {
     const struct gateway_options *options;
     struct dsdn_sign_key key; /* new at each start: reading public files needs no identity */
     struct dsdn_exchange exchange;
+    struct dsdn_sign_key account; /* DATA/reads.key, which pays nodes ... */
+    struct read_payer *reads;     /* ... once reads have a price; until then NULL */
+    bool reads_tried;
     struct dsdn_gateway *gateway;
     struct remote *remote;
     struct sites *sites;
@@ -35,6 +38,10 @@ struct gateway {
 int gateway_fetch_open(struct gateway *p, struct dsdn_error *error);
 void gateway_fetch_close(struct gateway *p);
 int gateway_fetch_step(void *self, struct dsdn_error *error);
+
+/* reads.c: payments to storage nodes. */
+void gateway_reads_step(struct gateway *p);
+void gateway_reads_applied(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *batch);
 
 /* sites.c.  gateway_sites_check reads the options, before anything is opened. */
 int gateway_sites_check(struct gateway *p, struct dsdn_error *error);

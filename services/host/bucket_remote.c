@@ -152,6 +152,7 @@ void remote_close(struct remote *r)
     if (!r) return;
     remote_transfers_close(r);
     tracker_clear(&r->tracker);
+    read_payer_close(r->reads);
     if (r->exchange.carrier) loop_watch_end(&r->host->loop);
     dsdn_client_free(r->exchange.client);
     dsdn_carry_free(r->exchange.carrier);
@@ -170,6 +171,7 @@ bool remote_turn(struct remote *r, uint64_t now_ms)
         dsdn_exchange_take(&r->exchange, &in, now_ms);
         dsdn_carry_release(r->exchange.carrier, &in);
     }
+    if (r->host && r->host->has_state) read_payer_turn(r->reads, now_ms);
     remote_transfers_turn(r, now_ms);
     if (r->host) (void)dsdn_exchange_step(&r->exchange, now_ms);
     remote_submit_turn(r, now_ms);
@@ -215,6 +217,19 @@ static int open_exchange(struct remote *r, struct dsdn_error *error)
     return rc ? rc : loop_watch(&r->host->loop, dsdn_carry_fd(r->exchange.carrier), error);
 }
 
+static int open_read_payer(struct remote *r, struct dsdn_error *error)
+{
+    const struct read_payer_options options = {.payer = r->payer,
+                                               .is_space = true,
+                                               .transfers = r->exchange.client,
+                                               .coordinators = r->options.coordinators,
+                                               .dir = r->options.rent_dir,
+                                               .budget = r->options.read_budget,
+                                               .slow = read_payer_log_slow,
+                                               .self = &r->host->lines};
+    return r->options.key && options.dir ? read_payer_open(&options, &r->reads, error) : DSDN_OK;
+}
+
 int remote_open_on_host(struct host *host, const struct remote_options *options, struct remote **remote, struct dsdn_error *error)
 {
     const struct remote_options own = {.follower = &host->follower,
@@ -224,12 +239,13 @@ int remote_open_on_host(struct host *host, const struct remote_options *options,
                                        .coordinators = options->key ? &host->post.coordinators : NULL,
                                        .gas_price = options->gas_price,
                                        .days = options->days,
-                                       .rent_dir = options->rent_dir};
+                                       .rent_dir = options->rent_dir,
+                                       .read_budget = options->read_budget};
     int rc = remote_open(&own, remote, error);
     if (rc) return rc;
     (*remote)->host = host;
     (*remote)->lines = &host->lines;
-    if (!(rc = open_exchange(*remote, error))) return DSDN_OK;
+    if (!(rc = open_exchange(*remote, error)) && !(rc = open_read_payer(*remote, error))) return DSDN_OK;
     remote_close(*remote);
     *remote = NULL;
     return rc;

@@ -6,6 +6,7 @@
 #define DSDN_SERVICES_HOST_BUCKET_REMOTE_H
 
 #include "services/host/follower.h"
+#include "services/host/read_payer.h"
 #include "services/host/rent_keeper.h"
 #include "sinks/buckets/remote.h"
 #include "sinks/transfer/client.h"
@@ -28,14 +29,15 @@ struct remote_options {
     struct rent_keeper *keeper;        /* of a command, which decides whether the date is kept; may be NULL */
     const char *
         rent_dir; /* of a service's record (rent_keeper.h), with which the remote decides that; may be NULL */
+    uint64_t read_budget; /* of remote_open_on_host, which pays for reads if it has a rent_dir */
 };
 
 struct remote;
 
 int remote_open(const struct remote_options *options, struct remote **remote, struct dsdn_error *error);
 /* For a service that has no transfer client, after host_open_log.  It takes the follower, the coordinators
- * and the phase from the host, and reads only key, gas_price, days and rent_dir of the options.  The remote
- * has its own connections, which wake the host's loop. */
+ * and the phase from the host, and reads only key, gas_price, days, rent_dir and read_budget of the options.
+ * The remote has its own connections, which wake the host's loop. */
 int remote_open_on_host(struct host *host, const struct remote_options *options, struct remote **remote, struct dsdn_error *error);
 /* After space_close.  Accepts NULL. */
 void remote_close(struct remote *remote);
@@ -61,6 +63,7 @@ struct remote_status {
     uint64_t commit_fees; /* of a commit of one pack with three copies */
     uint64_t paid_fees;   /* since the start */
     uint64_t limit, limit_percent; /* of the payer, and how much of it is used; 0: there is none */
+    struct read_payer_counts reads;
     uint64_t transactions, fetched_bytes, pushed_bytes; /* since the start; transactions that were applied */
     struct dsdn_error trouble;                          /* why the lease cannot be renewed; code 0: it can */
 };

@@ -36,7 +36,7 @@ struct remote {
 
     struct remote_payment payment; /* of the last transaction */
     uint64_t paid_fees;
-    struct dsdn_trouble near_limit;
+    struct dsdn_trouble near_limit, without_payer;
     uint64_t fees, fees_since_ms;  /* of recent writes */
     uint64_t kept, kept_balance; /* what a service has spent on keeping the date since its balance last rose,
                                     and that balance now */
@@ -46,6 +46,7 @@ struct remote {
     struct host *host;
     const struct dsdn_lines *lines;
     struct dsdn_exchange exchange;
+    struct read_payer *reads;       /* NULL without a key */
     struct dsdn_sign_key anonymous; /* asks the nodes if there is no key */
 };
 

@@ -11,6 +11,7 @@
 #include "net/lines.h"
 #include "sinks/buckets/entry.h"
 #include "sinks/files/renewal.h"
+#include "sinks/transfer/credit.h"
 #include "views/report.h"
 #include "views/tokens.h"
 
@@ -133,10 +134,22 @@ static bool renews_itself(const struct remote *r)
            lacks(r, 0, paid_seconds(r)) <= dsdn_renewal_available(&view);
 }
 
+/* Two advances of a node, and more for a gateway that reads much.  Most of the payer's tokens are left for
+ * rent. */
+static uint64_t read_reserve(const struct remote *r)
+{
+    enum { GIB_MIN = 2 * (DSDN_ADVANCE_BYTES >> 30), GIB_MAX = 8 * GIB_MIN, PAYER_SHARE = 4 };
+    uint64_t gib = r->reads ? MIN(GIB_MIN + (read_payer_counts(r->reads).charged_bytes >> 30), GIB_MAX) : 0;
+    uint64_t units =
+        MIN(gib * dsdn_read_price(remote_state(r)), (drawable(r) + remote_balance(r)) / PAYER_SHARE);
+    return r->options.read_budget ? MIN(units, r->options.read_budget) : units;
+}
+
 /* What is drawn along with spending so much.  A service refills its reserve when half of it is left. */
 static uint64_t draw_for(const struct remote *r, uint64_t spent)
 {
-    uint64_t reserve = SPARE_COMMITS * commit_fees(r, USUAL_COPIES) + 2 * gas_fee(r, 2 * REMOTE_CHANGES_MAX);
+    uint64_t reserve = read_reserve(r) + SPARE_COMMITS * commit_fees(r, USUAL_COPIES) +
+                       2 * gas_fee(r, 2 * REMOTE_CHANGES_MAX);
     uint64_t balance = remote_balance(r), low = r->options.rent_dir ? reserve / 2 : 2 * gas_fee(r, 1);
     return balance >= dsdn_capped_add(spent, low)
                ? 0
@@ -158,14 +171,27 @@ static bool exceeds_limit(const struct remote *r, uint64_t bytes)
     return bytes && renewal_of(r).limited && dsdn_renewal_monthly_rent(&view, bytes) > renewal_of(r).limit;
 }
 
-uint64_t remote_refill(struct remote *r)
+static void warn_of_payer(struct remote *r)
 {
     const struct dsdn_rent_view view = view_of(r);
-    if (r->lines && dsdn_renewal_limit_percent(&view) >= DSDN_LIMIT_WARN_PERCENT)
+    const struct dsdn_renewal renewal = renewal_of(r);
+    if (dsdn_renewal_limit_percent(&view) >= DSDN_LIMIT_WARN_PERCENT)
         dsdn_trouble_on(r->lines, &r->near_limit, "rent", "the space has used over 80 % of its monthly limit",
                         "raise it with `dsdn rent limit TOKENS` before writes are refused");
-    else if (r->lines)
+    else
         dsdn_trouble_off(r->lines, &r->near_limit, "rent");
+    if (dsdn_rent_renews(view.state) && !renewal.on && !renewal.turned_off &&
+        dsdn_renewal_monthly_rent(&view, 0))
+        dsdn_trouble_on(r->lines, &r->without_payer, "rent",
+                        "the rent of the space does not renew from its owner's account",
+                        "the owner can run `dsdn rent auto on`");
+    else
+        dsdn_trouble_off(r->lines, &r->without_payer, "rent");
+}
+
+uint64_t remote_refill(struct remote *r)
+{
+    if (r->lines) warn_of_payer(r);
     uint64_t units = r->options.rent_dir ? draw_for(r, 0) : 0;
     return units > gas_fee(r, 1) ? units : 0;
 }
@@ -385,6 +411,7 @@ void remote_status(const struct remote *r, struct remote_status *status)
     const struct dsdn_rent_pool pool = {renewal.payer, 1, fees_per_day(r, payer_now(r->options.follower))};
     struct dsdn_rent_view view = view_of(r);
     view.pool = &pool;
+    status->reads = read_payer_counts(r->reads);
     status->paid_fees = r->paid_fees;
     status->limit = renewal.limited ? renewal.limit : 0;
     status->limit_percent = dsdn_renewal_limit_percent(&view);

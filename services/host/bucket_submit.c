@@ -20,9 +20,12 @@
 
 enum {
     VALID_MS = 300000,
-    LATE_MS = 60000, /* an idle log does not show that a transaction has expired, so the clock decides this much later */
-    FIRST_RENEWAL_MS = 2000, /* a command pays with its own transactions, which would lose their nonce to a renewal */
+    LATE_MS = 60000, /* an idle log does not show that a transaction has expired, so the clock decides this
+                        much later */
+    FIRST_RENEWAL_MS =
+        2000, /* a command pays with its own transactions, which would lose their nonce to a renewal */
     RENEW_EVERY_MS = 60000,
+    REFILL_EVERY_MS = 10000,  /* for a gateway that pays for reads */
     RENEW_RETRY_MS = 3600000, /* after a renewal that the log rejected, which has cost a fee */
     PAYLOAD_MAX = 160,
 };
@@ -153,7 +156,6 @@ static int sign(const struct remote *r, const struct transaction *t, uint64_t va
                 struct dsdn_batch_builder *b, struct dsdn_view *bundle, struct dsdn_error *error)
 {
     const struct dsdn_sign_key *key = r->options.key;
-    struct dsdn_header header = {.sequence = 0};
     struct event payment;
     uint64_t rent = t->payment.rent, drawn = t->payment.drawn;
     int rc = dsdn_batch_builder_begin(b, DSDN_BUNDLE_POOL, key->public_key, remote_nonce(r) + 1, valid_until, error);
@@ -163,10 +165,7 @@ static int sign(const struct remote *r, const struct transaction *t, uint64_t va
     if (!rc && rent) rc = encode(&payment, dsdn_EVENT_rent_paid, &(struct dsdn_ev_rent_paid){key->public_key, {0, rent}}, error);
     if (!rc && rent) rc = put_event(b, &payment, error);
     for (uint32_t i = 0; !rc && i < t->cnt; i++) rc = put_event(b, &t->events[i], error);
-    if (!rc) rc = dsdn_batch_builder_end(b, r->options.follower->genesis.hash, key, error);
-    if (!rc) rc = dsdn_batch_builder_finish(b, &header, NULL, bundle, error);
-    if (!rc) *bundle = (struct dsdn_view){bundle->bytes + DSDN_BATCH_FIXED_LEN, bundle->len - DSDN_BATCH_FIXED_LEN};
-    return rc;
+    return rc ? rc : payer_seal(&r->payer, b, bundle, error);
 }
 
 static int send_transaction(struct remote *r, const struct transaction *t, struct dsdn_error *error)
@@ -289,6 +288,7 @@ static int submitted(void *self, struct dsdn_error *error)
 void remote_applied(struct remote *r, const struct dsdn_prepared *batch)
 {
     if (r) tracker_applied(&r->tracker, batch);
+    if (r) read_payer_applied(r->reads, batch);
 }
 
 static void renew(struct remote *r)
@@ -317,7 +317,7 @@ void remote_submit_turn(struct remote *r, uint64_t now_ms)
     if (!r->options.coordinators) return;
     (void)tracker_turn(&r->tracker, remote_state(r), now_ms, NULL); /* without memory it is sent again at the next turn */
     if (r->tracker.pending || now_ms < r->renew_ms || !remote_is_live(r)) return;
-    r->renew_ms = now_ms + RENEW_EVERY_MS;
+    r->renew_ms = now_ms + (read_payer_counts(r->reads).paid ? REFILL_EVERY_MS : RENEW_EVERY_MS);
     renew(r);
 }
 

@@ -70,8 +70,21 @@ static int weigh(const struct payer *p, const struct dsdn_bundle *b, bool *wante
     return DSDN_OK;
 }
 
-static int sign_with_offer(const struct payer *p, const struct dsdn_bundle *b, const struct dsdn_ev_fee_offered *offer,
-                           struct dsdn_batch_builder *builder, struct dsdn_error *error)
+int payer_seal(const struct payer *p, struct dsdn_batch_builder *builder, struct dsdn_view *bundle,
+               struct dsdn_error *error)
+{
+    struct dsdn_header header = {.sequence = 0};
+    struct dsdn_view batch;
+    int rc = dsdn_batch_builder_end(builder, p->follower->genesis.hash, p->key, error);
+    if (!rc) rc = dsdn_batch_builder_finish(builder, &header, NULL, &batch, error);
+    if (!rc)
+        *bundle = (struct dsdn_view){batch.bytes + DSDN_BATCH_FIXED_LEN, batch.len - DSDN_BATCH_FIXED_LEN};
+    return rc;
+}
+
+static int copy_with_offer(const struct payer *p, const struct dsdn_bundle *b,
+                           const struct dsdn_ev_fee_offered *offer, struct dsdn_batch_builder *builder,
+                           struct dsdn_error *error)
 {
     const struct dsdn_event_desc *desc = &dsdn_event_table.events[dsdn_EVENT_fee_offered];
     const uint8_t *at = b->events, *end = at + b->events_len;
@@ -84,23 +97,19 @@ static int sign_with_offer(const struct payer *p, const struct dsdn_bundle *b, c
     if (!rc) rc = dsdn_batch_builder_event(builder, desc->type, 1, payload, len, error);
     while (!rc && at < end && !(rc = dsdn_frame_next(b->events, &at, end, &frame, error)))
         rc = dsdn_batch_builder_event(builder, frame.type, frame.version, frame.payload, frame.len, error);
-    return rc ? rc : dsdn_batch_builder_end(builder, p->follower->genesis.hash, p->key, error);
+    return rc;
 }
 
 int payer_offer(const struct payer *p, struct dsdn_batch_builder *builder, struct dsdn_view *bundle, struct dsdn_error *error)
 {
     struct dsdn_ev_fee_offered offer = {.price = price_of(p)};
-    struct dsdn_header header = {.sequence = 0};
     const uint8_t *at = bundle->bytes;
     struct dsdn_bundle b;
-    struct dsdn_view batch;
     bool wanted;
     if (!offer.price) return DSDN_OK;
     int rc = dsdn_bundle_next(bundle->bytes, &at, at + bundle->len, &b, error);
     if (!rc) rc = weigh(p, &b, &wanted, &offer.limit, error);
     if (rc || !wanted) return rc;
-    rc = sign_with_offer(p, &b, &offer, builder, error);
-    if (!rc) rc = dsdn_batch_builder_finish(builder, &header, NULL, &batch, error);
-    if (!rc) *bundle = (struct dsdn_view){batch.bytes + DSDN_BATCH_FIXED_LEN, batch.len - DSDN_BATCH_FIXED_LEN};
-    return rc;
+    rc = copy_with_offer(p, &b, &offer, builder, error);
+    return rc ? rc : payer_seal(p, builder, bundle, error);
 }

@@ -272,6 +272,7 @@ static int on_open(void *self, struct dsdn_error *error)
     if (!rc) rc = host_join(&p->host, &p->key, error);
     if (!p->resolved.listen) p->resolved.listen = p->host.p2p ? p->host.shared_listen : "127.0.0.1:45840";
     if (!p->resolved.http) p->resolved.http = p->host.p2p ? p->host.shared_http : "127.0.0.1:45841";
+    if (!rc) rc = reads_open(p, error);
     if (!rc) rc = host_open_log(&p->host, NULL, error);
     bool has_route = coordinators_have_route(&p->host.post.coordinators);
     if (!rc && has_route) post_limit(&p->host.post, &p->host.follower, p->options->post_budget);
@@ -316,6 +317,7 @@ static void on_close(void *self)
     struct node_service *p = self;
     dsdn_server_free(p->local);
     shed_close(p);
+    reads_close(p);
     node_transfer_close(p);
     dsdn_node_free(p->node);
     dsdn_chunks_close(p->store);
@@ -345,19 +347,21 @@ static int resolve_options(struct node_service *p, struct dsdn_error *error)
 
 int node_run(const struct node_options *options, struct dsdn_error *error)
 {
-    static const struct service service = {.name = "node",
-                                           .ready_help = "1 when the node can do everything that the log assigns to it",
-                                           .disk_advice = "free some disk space; until then stored chunks can only be read",
-                                           .prunes = true,
-                                           .oldest_needed = node_oldest_needed,
-                                           .open = on_open,
-                                           .close = on_close,
-                                           .duties = on_duties,
-                                           .tick = on_tick,
-                                           .io = node_transfer_step,
-                                           .vitals = node_vitals,
-                                           .health = node_health,
-                                           .figures = node_figures};
+    static const struct service service = {
+        .name = "node",
+        .ready_help = "1 when the node can do everything that the log assigns to it",
+        .disk_advice = "free some disk space; until then stored chunks can only be read",
+        .prunes = true,
+        .oldest_needed = node_oldest_needed,
+        .open = on_open,
+        .close = on_close,
+        .duties = on_duties,
+        .tick = on_tick,
+        .applied = reads_applied,
+        .io = node_transfer_step,
+        .vitals = node_vitals,
+        .health = node_health,
+        .figures = node_figures};
     if (options->mode ? strcmp(options->mode, "bootstrap") == 0 : peering_is_bootstrap(options->host.data)) return bootstrap_run(options, error);
     if (options->mode && strcmp(options->mode, "storage-compute") != 0) return dsdn_fail(error, DSDN_E_USAGE, "--mode must be storage-compute or bootstrap");
     struct node_service *p = calloc(1, sizeof *p);

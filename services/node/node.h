@@ -6,6 +6,7 @@
 #include "log/error.h"
 #include "services/host/options.h"
 
+enum { NODE_FREE_MBIT = 10 };
 enum { NODE_POST_BUDGET = 400 }; /* its half for any transaction covers the free allowance of a public network */
 
 struct node_options {
@@ -16,6 +17,7 @@ struct node_options {
     uint64_t quota_gb;        /* 0: the registered capacity */
     uint64_t threads;
     uint64_t post_budget;          /* units of forced inclusion a day (services/host/budget.h), if there is a coordinator */
+    uint64_t free_mbit;            /* for unpaid reads; 0: NODE_FREE_MBIT */
     bool unpinned; /* withdraw the pin of the certificate from the log */
     bool by_hand;                  /* the operator claims receipts */
     uint64_t collect_s;            /* between rent collections; 0: on request; UINT64_MAX: the network's default */

@@ -10,6 +10,7 @@
 #include "services/node/enrol.h"
 #include "services/node/node.h"
 #include "services/node/probed.h"
+#include "services/node/reads.h"
 #include "services/node/shed.h"
 #include "services/host/relays.h"
 #include "sinks/exec/matrix/matrix.h"
@@ -30,6 +31,7 @@ struct request {
     struct dsdn_job job;
     struct dsdn_door_visit visit;
     struct dsdn_results results;
+    uint8_t payer[32]; /* of a GET that is charged */
     uint8_t *room;
     uint32_t len;
 };
@@ -104,6 +106,7 @@ struct node_service {
     struct request requests[DSDN_CARRY_REQUESTS];
     struct transfer transfers[DSDN_NODE_FETCHES_MAX];
 
+    struct reads reads;
     struct upkeep upkeep;
     struct disk disk;
     struct shed *shed; /* NULL: it was never asked to */
@@ -135,6 +138,8 @@ int bootstrap_run(const struct node_options *o, struct dsdn_error *error);
 /* transfer.c: sockets for chunks, and what the node wants done. */
 int node_transfer_open(struct node_service *p, struct dsdn_error *error);
 void node_transfer_close(struct node_service *p);
+/* Hands an admitted request to a worker. */
+void node_request_serve(struct request *r, enum work_kind kind);
 int node_transfer_step(void *self, struct dsdn_error *error);
 
 /* disk.c.  disk_note_failure takes a failure of the chunk store with IO or NO_SPACE; self is the node_service. */

@@ -20,9 +20,23 @@ static void request_done(struct work_item *item)
     struct request *r = (struct request *)item;
     struct node_service *p = r->program;
     if (r->job.store) dsdn_door_leave(p->door, &r->visit);
+    reads_done(p, r);
     dsdn_serve_done(p->serve, &r->job);
     dsdn_carry_release(p->carrier, &r->in);
     dsdn_carry_reply(p->carrier, r->in.slot, r->len);
+}
+
+void node_request_serve(struct request *r, enum work_kind kind)
+{
+    struct node_service *p = r->program;
+    if (r->job.ask.kind != DSDN_ASK_CREDIT) {
+        dsdn_door_enter(p->door, host_state(&p->host), r->job.peer.id, &r->job.ask, &r->visit);
+        dsdn_holdback_judge(&p->holdback, host_state(&p->host), p->key.public_key, &r->visit, clock_ticks(),
+                            &r->job);
+        dsdn_results_init(&r->results, compute_dir(p), &r->visit.store);
+        r->job.store = &r->results.store;
+    }
+    workers_add(p->host.jobs, kind, &r->item);
 }
 
 static void request_take(struct node_service *p, struct dsdn_carry_in *in)
@@ -37,11 +51,7 @@ static void request_take(struct node_service *p, struct dsdn_carry_in *in)
     r->job.declines = node_declines(p);
     if (r->job.declines) p->declined_ms = clock_ticks();
     if (r->room && waits) {
-        dsdn_door_enter(p->door, host_state(&p->host), r->job.peer.id, &r->job.ask, &r->visit);
-        dsdn_holdback_judge(&p->holdback, host_state(&p->host), p->key.public_key, &r->visit, clock_ticks(), &r->job);
-        dsdn_results_init(&r->results, compute_dir(p), &r->visit.store);
-        r->job.store = &r->results.store;
-        workers_add(p->host.jobs, WORK_USER, &r->item);
+        reads_take(p, r);
         return;
     }
     if (r->room) request_run(&r->item); /* without room there is no answer */
@@ -216,6 +226,7 @@ int node_transfer_step(void *self, struct dsdn_error *error)
         p->taken = NULL;
         dsdn_carry_release(p->carrier, &in);
     }
+    reads_step(p);
     struct dsdn_node_view view = node_view(p);
     while (p->host.has_state && dsdn_node_next(p->node, &view, &out)) switch (out.what) {
         case DSDN_NODE_FETCH: fetch_begin(p, &out); break;

@@ -213,10 +213,12 @@ static int open_space(struct s3_daemon *d, struct dsdn_error *error)
     long cores = sysconf(_SC_NPROCESSORS_ONLN);
     int rc = host_open_jobs(&d->host, cores < THREADS_MIN ? THREADS_MIN : cores > THREADS_MAX ? THREADS_MAX : (uint32_t)cores, error);
     if (!rc)
-        rc = remote_open_on_host(
-            &d->host,
-            &(struct remote_options){.key = &d->key, .gas_price = o->gas_price, .rent_dir = o->host.data},
-            &d->remote, error);
+        rc = remote_open_on_host(&d->host,
+                                 &(struct remote_options){.key = &d->key,
+                                                          .gas_price = o->gas_price,
+                                                          .rent_dir = o->host.data,
+                                                          .read_budget = o->read_budget},
+                                 &d->remote, error);
     if (!rc) rc = bucket_writer_load(o->host.data, &d->writer, error);
     if (!rc) rc = config_path(o->host.data, "buckets", d->space_dir, error);
     if (rc) return rc;

@@ -16,7 +16,7 @@ struct s3_daemon_options {
     enum s3_ack ack;
     struct bucket_settings defaults; /* enc and keep_ms of new buckets */
     uint32_t copies;                 /* of new buckets */
-    uint64_t spool_mib, cache_mib, commit_every_s, gas_price;
+    uint64_t spool_mib, cache_mib, commit_every_s, gas_price, read_budget;
     uint64_t flush_timeout_s; /* how long it keeps publishing after a signal */
     bool proxy, take_over;
     const char *oidc;       /* the issuer's URL; NULL: no AssumeRoleWithWebIdentity */

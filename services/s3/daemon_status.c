@@ -63,6 +63,8 @@ uint32_t s3_daemon_figures(const void *self, struct figure *out)
          d->keys_file.trouble.on},
         {"s3", "balance_units", "spendable balance of the space, in base units", false, funds.balance},
         {"s3", "limit_used_percent", "draws or rent of 30 days, in percent of the space's limit; 0 without one", false, funds.limit_percent},
+        {"s3", "read_paid_units", "base units paid to nodes for reads, with fees", true, funds.reads.paid},
+        {"s3", "read_throttled_bytes", "bytes that nodes served at their free rate", true, funds.reads.throttled_bytes},
         {"s3", "paid_bytes", "bytes that rent is charged for, over all copies", false, funds.paid_bytes},
         {"s3", "lease_days", "days until the prepaid rent runs out; at most 36500", false,
          days_until(funds.lease_ms)},

@@ -210,6 +210,8 @@ struct dsdn_rent_outlook dsdn_rent_outlook(const struct dsdn_rent_view *view)
         else if (o->declared_ms > uploaded_ms)
             uploaded_ms = o->declared_ms;
     }
+    outlook.lost_uncounted = !outlook.lost_cnt && lease.over && dsdn_rent_renews(s);
+    outlook.lost_cnt += outlook.lost_uncounted;
     if (!uploaded_ms) return outlook;
     outlook.debt = lease.debt;
     outlook.arrears_ms = lease.arrears_ms;

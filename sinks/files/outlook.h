@@ -27,6 +27,7 @@ struct dsdn_rent_outlook {
     bool warn;            /* less than half of the time from the last upload to then is left; never below 7 days or above 30 */
     uint64_t lost_ms;     /* when it last ran out ... */
     uint32_t lost_cnt;    /* ... and how many objects were lost that way, and not deleted or declared again since */
+    bool lost_uncounted;  /* their rows were erased, so lost_cnt is 1 */
 };
 struct dsdn_rent_outlook dsdn_rent_outlook(const struct dsdn_rent_view *view);
 

@@ -20,6 +20,11 @@ int dsdn_check_begin(struct dsdn_check *c, const struct dsdn_check_options *o, u
     int rc = dsdn_carry_new(&(struct dsdn_carry_options){.refusals = true, .requests = 1, .pipes = 1, .dialer = o->dialer}, &c->carrier,
                             error);
     if (!rc && o->progress) return dsdn_client_have(c->client, &chunk, now_ms, &id, error);
+    if (!rc && o->whole_leaf && c->wants_block) {
+        chunk.offset = (uint32_t)(dsdn_load64(o->random + 32) % chunk.size);
+        chunk.len = 1;
+        return dsdn_client_fetch(c->client, &chunk, now_ms, &id, error);
+    }
     return rc ? rc : dsdn_client_challenge(c->client, &chunk, o->random + 32, now_ms, &id, error);
 }
 

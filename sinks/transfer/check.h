@@ -16,6 +16,7 @@ struct dsdn_check_options {
     struct dialer *dialer;           /* as in dsdn_carry_options */
     struct dsdn_fetch chunk;         /* as for dsdn_client_challenge; size 0: only authenticate the node */
     bool progress;                   /* ask how much of the chunk it has, and for no block */
+    bool whole_leaf;                 /* read a random leaf as a download would, and no block */
 };
 
 struct dsdn_check {

@@ -71,9 +71,9 @@ static void transfers_begin(struct dsdn_client *c, struct peer *p)
     }
 }
 
-/* An empty transfer with its holders, in line for the first of them. */
-static int transfer_new(struct dsdn_client *c, const uint8_t *nodes, uint32_t node_cnt, uint32_t section_cnt,
-                        struct transfer **out, struct dsdn_error *error)
+/* An empty transfer with its holders. */
+static int transfer_make(struct dsdn_client *c, const uint8_t *nodes, uint32_t node_cnt, uint32_t section_cnt,
+                         struct transfer **out, struct dsdn_error *error)
 {
     if (c->transfer_cnt + c->waiting_cnt == c->transfer_cap) { /* room for all, so that beginning cannot fail */
         uint32_t cap = c->transfer_cap ? c->transfer_cap * 2 : 8;
@@ -95,6 +95,17 @@ static int transfer_new(struct dsdn_client *c, const uint8_t *nodes, uint32_t no
     if (!t) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transfer");
     t->id = ++c->ids;
     t->section_cnt = section_cnt;
+    *out = t;
+    return 0;
+}
+
+/* The same, in line for the first of them. */
+static int transfer_new(struct dsdn_client *c, const uint8_t *nodes, uint32_t node_cnt, uint32_t section_cnt,
+                        struct transfer **out, struct dsdn_error *error)
+{
+    struct transfer *t = NULL;
+    int rc = transfer_make(c, nodes, node_cnt, section_cnt, &t, error);
+    if (rc) return rc;
     struct peer *p = &c->peers[t->holders[0].peer];
     if (p->first)
         p->last->next = t;
@@ -114,6 +125,7 @@ static void transfer_remove(struct dsdn_client *c, struct transfer *t)
     if (c->evidence_of == t) c->evidence_len = 0;
     struct peer *p = &c->peers[t->holders[0].peer];
     p->begun_cnt--;
+    if (t->what == CREDIT) p->crediting = false;
     transfers_begin(c, p);
 }
 
@@ -267,6 +279,18 @@ int dsdn_client_hold(struct dsdn_client *c, const struct dsdn_hold_request *hold
     t->last = ITEM_WANTED;
     *id = t->id;
     return 0;
+}
+
+bool dsdn_client_credit_begin(struct dsdn_client *c, uint32_t peer)
+{
+    struct transfer *t = NULL;
+    if (transfer_make(c, c->peers[peer].node, 1, 0, &t, NULL)) return false;
+    t->what = CREDIT;
+    t->stopped = true;
+    t->last = ITEM_WANTED;
+    c->peers[peer].begun_cnt++;
+    c->transfers[c->transfer_cnt++] = t;
+    return true;
 }
 
 void dsdn_client_stop(struct dsdn_client *c, dsdn_transfer_id id)
@@ -551,6 +575,7 @@ static bool work(struct dsdn_client *c, struct dsdn_client_out *out)
         r.deadline_ms = c->now_ms + (r.kind == DSDN_ASK_COMMIT ? c->commit_ms : LINE * c->answer_ms);
         uint32_t len = dsdn_client_write(c, &r, &leaf);
         send_out(c, &r, c->frame, len, leaf, out);
+        if (t->what == FETCH) dsdn_client_credit_if_due(c, r.peer);
         c->turn += i + 1; /* the next one is served first */
         return true;
     }

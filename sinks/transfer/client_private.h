@@ -7,9 +7,10 @@
 #define DSDN_SINKS_TRANSFER_CLIENT_PRIVATE_H
 
 #include "sinks/transfer/client.h"
+#include "sinks/transfer/credit.h"
 
 /* What a transfer has to get done: its leaves or challenges, a LEAVES or OFFER for each section, and one last
- * request, which is COMMIT, HOLD or HAVE. */
+ * request, which is COMMIT, HOLD, HAVE or CREDIT. */
 enum { ITEM_SECTION = DSDN_LARGE_LEAVES_MAX, ITEM_LAST = ITEM_SECTION + DSDN_SECTIONS_MAX };
 
 enum item_state {
@@ -50,6 +51,9 @@ struct peer {
     uint32_t begun_cnt;            /* transfers that name it first */
     uint32_t greeted_cnt;       /* in vain, in a row */
     uint64_t probe_ms;          /* piece fetches that avoid it do not greet it before */
+    uint64_t credit_ms;         /* when CREDIT is due again, ... */
+    uint32_t credit_epoch;      /* ... unless this session has ended before */
+    bool crediting;             /* one is under way */
     uint32_t round_ms, best_ms; /* of a leaf: smoothed, times 8; the shortest.  0: unknown */
 };
 
@@ -77,7 +81,7 @@ struct transfer {
     dsdn_transfer_id id;
     struct transfer *next; /* behind it in line */
     void *user;
-    enum { FETCH, PUSH, CHALLENGE, HOLD, HAVE } what;
+    enum { FETCH, PUSH, CHALLENGE, HOLD, HAVE, CREDIT } what;
     uint8_t chunk[32], root[32], random[32], object[32], content[32];
     uint32_t size, offset, end; /* the range is [offset, end) */
     uint32_t life, index;
@@ -139,12 +143,25 @@ struct dsdn_client {
     struct transfer *evidence_of;
     const struct transfer *subject; /* of the latest output */
     struct piece_fetch *pieces, *pieces_gone;
+    struct dsdn_meter meter;
+    struct dsdn_voucher voucher;
+    bool has_vouched;
 };
 
 /* ---- client.c ---- */
 
 /* Starts an ordinary fetch, whose arguments are valid. */
 int dsdn_client_fetch_begin(struct dsdn_client *c, const struct dsdn_fetch *f, struct transfer **out, struct dsdn_error *error);
+
+/* Starts a CREDIT, ahead of the line.  Nobody is told of its end.  False: there is no memory. */
+bool dsdn_client_credit_begin(struct dsdn_client *c, uint32_t peer);
+
+/* ---- client_credit.c ---- */
+
+/* Before each request of a fetch. */
+void dsdn_client_credit_if_due(struct dsdn_client *c, uint32_t peer);
+/* For each successful answer. */
+void dsdn_client_count(struct dsdn_client *c, const struct request *r, const struct dsdn_reply *a);
 
 /* ---- client_piece.c ---- */
 

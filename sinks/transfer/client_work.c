@@ -115,6 +115,7 @@ static uint8_t kind_of(const struct transfer *t, uint32_t item)
         return item < ITEM_SECTION ? DSDN_ASK_PUT : item < ITEM_LAST ? DSDN_ASK_OFFER : DSDN_ASK_COMMIT;
     case CHALLENGE: return DSDN_ASK_CHALLENGE;
     case HOLD: return DSDN_ASK_HOLD;
+    case CREDIT: return DSDN_ASK_CREDIT;
     default: return DSDN_ASK_HAVE;
     }
 }
@@ -241,6 +242,10 @@ uint32_t dsdn_client_write(struct dsdn_client *c, struct request *r, struct dsdn
     uint8_t random[32];
     struct dsdn_ask out = {
         .kind = r->kind, .chunk = t->chunk, .random = random, .leaf = t->held_leaf, .hold_ms = t->hold_ms};
+    if (r->kind == DSDN_ASK_CREDIT) {
+        memcpy(r->transfer->chunk, c->voucher.account, 32);
+        out.signature = c->voucher.signature;
+    }
     if (carries_leaf(r)) out.leaf = r->item;
     if (r->kind == DSDN_ASK_PUT) out.bytes = r->bytes;
     if (r->kind == DSDN_ASK_CHALLENGE) challenge_random(r, random);
@@ -280,9 +285,12 @@ void dsdn_client_again(struct dsdn_client *c, const struct request *r)
 /* The end.  In vain: names every node that was asked and what was wrong with it. */
 void dsdn_client_finish(struct dsdn_client *c, struct transfer *t, int code)
 {
-    static const char *const lost[] = {"no node returned the chunk", "the chunk could not be sent",
+    static const char *const lost[] = {"no node returned the chunk",
+                                       "the chunk could not be sent",
                                        "the node did not prove that it stores the chunk",
-                                       "the leaf is not held back", "the node did not say what it has"};
+                                       "the leaf is not held back",
+                                       "the node did not say what it has",
+                                       "the node gave no credit"};
     char text[sizeof t->error.message];
     size_t at = 0;
     if (t->ended) return;
@@ -464,6 +472,7 @@ static void refused(struct dsdn_client *c, const struct request *r, const struct
 bool dsdn_client_judge(struct dsdn_client *c, const struct request *r, const struct dsdn_reply *a)
 {
     if (a->status != DSDN_STATUS_OK) return refused(c, r, a), false;
+    dsdn_client_count(c, r, a);
     switch (r->kind) {
     case DSDN_ASK_GET: return leaf_came(c, r, a);
     case DSDN_ASK_LEAVES: leaves_came(c, r, a); break;
@@ -480,6 +489,7 @@ bool dsdn_client_judge(struct dsdn_client *c, const struct request *r, const str
         r->transfer->have = a->have;
         dsdn_client_finish(c, r->transfer, 0);
         break;
+    case DSDN_ASK_CREDIT:
     case DSDN_ASK_HOLD: dsdn_client_finish(c, r->transfer, 0); break;
     default:
         if (!shows_block(c, r, a)) {

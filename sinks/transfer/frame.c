@@ -132,6 +132,7 @@ uint32_t dsdn_ask_encode(const struct dsdn_ask *r, uint8_t *out)
     }
     if (r->kind == DSDN_ASK_GET || r->kind == DSDN_ASK_PUT) p = put32(p, r->leaf);
     if ((r->kind == DSDN_ASK_HAVE || r->kind == DSDN_ASK_LEAVES) && r->section) p = put32(p, r->section);
+    if (r->kind == DSDN_ASK_CREDIT) p = put(p, r->signature, 64);
     if (r->kind == DSDN_ASK_CHALLENGE) p = put(p, r->random, 32);
     if (r->kind == DSDN_ASK_HOLD) p = put32(put32(p, r->leaf), r->hold_ms);
     if (r->kind == DSDN_ASK_OFFER) {
@@ -167,6 +168,7 @@ static uint8_t *reply_body(const struct dsdn_reply *a, uint8_t *p)
         if (a->path.count) p = put(put32(p, a->path.count), a->path.items, (size_t)a->path.count * 32);
         return put(p, a->hashes.items, (size_t)a->hashes.count * 32);
     case DSDN_ASK_GET: p = put(p, a->served, 32); return put(p, a->signature, 64);
+    case DSDN_ASK_CREDIT: return put64(p, (uint64_t)a->credit);
     case DSDN_ASK_COMMIT: return put(p, a->signature, 64);
     case DSDN_ASK_CHALLENGE:
         p = put32(p, a->block);
@@ -306,6 +308,10 @@ int dsdn_ask_decode(const uint8_t *bytes, size_t len, struct dsdn_ask *r, struct
     case DSDN_ASK_GET:
     case DSDN_ASK_PUT: r->leaf = take32(&b); break;
     case DSDN_ASK_OFFER: offer_take(&b, &r->offer); break;
+    case DSDN_ASK_CREDIT:
+        r->peer = r->chunk;
+        r->signature = take(&b, 64);
+        break;
     case DSDN_ASK_CHALLENGE: r->random = take(&b, 32); break;
     case DSDN_ASK_HOLD:
         r->leaf = take32(&b);
@@ -404,6 +410,7 @@ int dsdn_reply_decode(const uint8_t *bytes, size_t len, struct dsdn_reply *a, st
         a->signature = take(&b, 64);
         break;
     case DSDN_ASK_COMMIT: a->signature = take(&b, 64); break;
+    case DSDN_ASK_CREDIT: a->credit = (int64_t)take64(&b); break;
     case DSDN_ASK_CHALLENGE: block_take(&b, a); break;
     default: return dsdn_fail(error, DSDN_E_MALFORMED, "a response of unknown kind %u", a->kind);
     }

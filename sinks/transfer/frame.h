@@ -34,14 +34,15 @@
 #define DSDN_FRAME_KINDS(X)                                                                                  \
     X(1, HELLO, "begin a session with the node")                                                             \
     X(2, PROVE, "show who the peer is")                                                                      \
-    X(3, HAVE, "which parts of the chunk the node has")                                                 \
+    X(3, HAVE, "which parts of the chunk the node has")                                                      \
     X(4, LEAVES, "the hashes of its leaves")                                                                 \
     X(5, GET, "one leaf, and the node's signature that it served it")                                        \
     X(6, OFFER, "may the chunk be sent, and which leaves are missing")                                       \
     X(7, PUT, "take one leaf")                                                                               \
     X(8, COMMIT, "store the chunk durably, and sign for it")                                                 \
     X(9, CHALLENGE, "a block of the chunk, selected by the requester's random number, with its Merkle path") \
-    X(10, HOLD, "delay requests for one leaf for some seconds")
+    X(10, HOLD, "delay requests for one leaf for some seconds")                                              \
+    X(11, CREDIT, "name the account that pays for the session, and learn its credit")
 
 enum dsdn_frame_kind {
 #define X(code, name, text) DSDN_ASK_##name = (code),
@@ -141,8 +142,8 @@ struct dsdn_ask {
     const uint8_t *node;      /* HELLO: 32 bytes, whom the caller wants to speak to */
     const uint8_t *ephemeral; /* HELLO, PROVE: 32 bytes, X25519 key of the caller */
     uint64_t clock_ms;        /* PROVE: as the answer to HELLO had it */
-    const uint8_t *peer;      /* PROVE: 32 bytes, who the caller is */
-    const uint8_t *signature; /* PROVE: 64 bytes */
+    const uint8_t *peer;      /* PROVE: 32 bytes, who the caller is.  CREDIT: who pays; also in `chunk` */
+    const uint8_t *signature; /* PROVE, CREDIT: 64 bytes */
     struct dsdn_view bytes;   /* PUT: the leaf, 1 to DSDN_LEAF_BYTES */
 };
 
@@ -151,7 +152,8 @@ struct dsdn_reply {
     uint8_t session[16];
     uint64_t sequence;
     uint32_t status;  /* enum dsdn_status or a later one; unless it is OK there are neither body nor leaf */
-    uint32_t wait_ms; /* BUSY: ask again after so long */
+    uint32_t wait_ms; /* BUSY: ask again after so long.  GET: enum dsdn_read_terms */
+    int64_t credit;   /* CREDIT: in bytes */
     const uint8_t *mac;
     struct dsdn_have have;    /* HAVE, OFFER */
     struct dsdn_list hashes;  /* LEAVES: 1 to DSDN_LEAVES_MAX */

@@ -280,13 +280,17 @@ uint32_t dsdn_serve_run(const struct dsdn_serve *s, const struct dsdn_job *job, 
         w.reply.signature = job->room + 32;
     } else if (status == DSDN_STATUS_OK && job->ask.kind == DSDN_ASK_HOLD) {
         status = job->held ? DSDN_STATUS_OK : DSDN_STATUS_NOT_HELD;
+    } else if (status == DSDN_STATUS_OK && job->ask.kind == DSDN_ASK_CREDIT) {
+        if (!dsdn_voucher_valid(s->genesis, job->ask.peer, job->peer.id, job->ask.signature))
+            status = DSDN_STATUS_FORGED;
+        w.reply.credit = job->credit;
     } else if (status == DSDN_STATUS_OK) {
         status = now_ms > job->ask.deadline_ms ? DSDN_STATUS_LATE : dsdn_status_from(work(&w));
         have_fill(&w.reply.have);
     }
     w.reply.kind = job->ask.kind;
     w.reply.status = status;
-    w.reply.wait_ms = status == DSDN_STATUS_BUSY ? s->busy_ms : 0;
+    w.reply.wait_ms = status == DSDN_STATUS_BUSY ? s->busy_ms : status == DSDN_STATUS_OK ? job->terms : 0;
     if (status == DSDN_STATUS_OK && job->ask.kind == DSDN_ASK_HELLO && job->declines)
         w.reply.wait_ms = (uint16_t)(DSDN_DECLINE_BASE_MS + (unsigned)job->declines);
     if (job->ask.kind != DSDN_ASK_HELLO) memcpy(w.reply.session, job->ask.session, 16);

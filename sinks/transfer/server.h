@@ -13,6 +13,7 @@
 #define DSDN_SINKS_TRANSFER_SERVER_H
 
 #include "roles/authority/decline.h"
+#include "sinks/transfer/credit.h"
 #include "sinks/transfer/session.h"
 
 #define DSDN_SERVE_BYTES      (64u << 20) /* in flight, of all peers */
@@ -64,7 +65,8 @@ struct dsdn_serve_options {
     uint32_t busy_ms;                        /* BUSY names so long a wait; 0: 50 */
 };
 
-/* One request in hand.  The caller's memory, plain; the caller may read `ask` and `peer`, and set `store`, `status`, `held` and `declines`. */
+/* One request in hand.  The caller's memory, plain; the caller may read `ask` and `peer`, and set `store`,
+ * `status`, `held`, `declines`, `terms` and `credit`. */
 struct dsdn_job {
     const struct dsdn_transfer_store *store; /* for this request; take sets the server's */
     struct dsdn_ask ask;           /* points into the frame, which stays valid until run is over */
@@ -73,6 +75,8 @@ struct dsdn_job {
     bool sealed;
     bool held;     /* HOLD: the caller has carried it out; otherwise it is refused */
     enum dsdn_decline declines; /* HELLO: the answer says that the node cannot store new chunks */
+    enum dsdn_read_terms terms; /* GET */
+    int64_t credit;             /* CREDIT */
     uint32_t cost; /* bytes that it counts for; 0: not admitted */
     struct dsdn_reply hello;
     uint8_t room[96]; /* what an answer to HELLO points to */

@@ -115,6 +115,7 @@ static const struct field fields[] = {
     RANGE("bytes", len, 1, UINT64_MAX - 1),
     RANGE("timeout", timeout_s, 1, 31536000),
     PLAIN("wait", wait),
+    PARSED("read-budget DSDN_READ_BUDGET"),
     RANGE("gas-price", gas_price, 1, 1000000000),
     OWN("zone", CLI_TEXT, 0, 0),
     OWN("addr", CLI_TEXT, 0, 0),

@@ -27,6 +27,7 @@ static const struct field fields[] = {
     PLAIN("zone -z DSDN_INGRESS_ZONE", zone),
     RANGE("rate DSDN_INGRESS_RATE", rate, 0, UINT32_MAX),
     PLAIN("proxy DSDN_INGRESS_PROXY", proxy),
+    PARSED("read-budget DSDN_INGRESS_READ_BUDGET"),
     RANGE("memory", memory_mib, 8, 1 << 20),
     PLAIN("denied DSDN_INGRESS_DENIED", denied),
     PLAIN("site-domain DSDN_INGRESS_SITE_DOMAIN", site_domain),

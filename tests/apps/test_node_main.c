@@ -53,6 +53,7 @@ static const struct field fields[] = {
     DA_FIELDS(node.host),
     PLAIN("fallback DSDN_FALLBACK", node.host.fallback),
     PLAIN("coordinator DSDN_COORDINATOR_URL", node.host.coordinator),
+    RANGE("free-mbit DSDN_NODE_FREE_MBIT", node.free_mbit, 1, 1000000),
     RANGE("post-budget DSDN_NODE_POST_BUDGET", node.post_budget, 0, 100000),
     PLAIN("listen -l DSDN_NODE_LISTEN", node.listen),
     PARSED("plain DSDN_PLAIN"),

@@ -36,6 +36,7 @@ static const struct field fields[] = {
     RANGE("copies DSDN_S3_COPIES", copies, 1, 16),
     PARSED("cipher DSDN_S3_CIPHER"),
     PARSED("keep DSDN_S3_KEEP"),
+    PARSED("read-budget DSDN_S3_READ_BUDGET"),
     PLAIN("take-over", take_over),
     PLAIN("oidc DSDN_S3_OIDC", oidc),
     PLAIN("oidc-roles DSDN_S3_OIDC_ROLES", oidc_roles),

@@ -110,6 +110,19 @@ static void the_first_lease_ends_on_the_date(void **unused)
     }
 }
 
+static void a_loss_is_reported_without_the_rows_of_its_files(void **unused)
+{
+    (void)unused;
+    open_with_files(6);
+    while (!lease_of(BOB)->over) rig_pass(DAY_MS);
+    dsdn_object_edit(rig_state(), 0)->deleted = 1; /* as good as erased */
+    succeeds(agent_begin(rig.client, AGENT_READS, no_error()));
+    client_rent_warn(rig.client);
+    assert_has(rig.notices, "all files without a lock were deleted");
+    succeeds(client_rent_dismiss_loss(rig.client, no_error()));
+    assert_false(client_rent_loss_pending(rig.client, rig_key(BOB)));
+}
+
 static void a_transfer_that_brings_the_date_closer_says_so(void **unused)
 {
     (void)unused;
@@ -167,6 +180,7 @@ int main(void)
         TEST(renewal_stays_off_until_it_is_turned_on),
         TEST(an_older_network_has_no_renewal),
         TEST(the_first_lease_ends_on_the_date),
+        TEST(a_loss_is_reported_without_the_rows_of_its_files),
         TEST(a_transfer_that_brings_the_date_closer_says_so),
         TEST(fees_count_once_they_recur),
         TEST(a_limit_is_warned_of_and_raised_for_own_data),

@@ -37,6 +37,13 @@ ends 0 dsdn bucket create more --space 1 "${user[@]}"
 expect '(.funds.renews | not) and (.spaces | length == 2 and all(.limit == null))' "${user[@]}"
 refuses 1 "needs \`on\` or \`off\`" dsdn rent auto
 
+# ---- the network renews, and the invoice shows it ----
+ends 0 dsdn upload album/film
+ends 0 dsdn rent withdraw all # leaves the rent of a minute
+was_renewed() { sleep 3 && dsdn invoice --csv >invoice 2>/dev/null && grep -q renewal invoice; }
+patience=$((patience + 70)) await was_renewed || fail "no renewal: $(dsdn rent)"
+grep -q refund invoice && fail "the invoice takes a renewal for a refund"
+
 # ---- a gateway ----
 # shellcheck source=/dev/null
 . dev/s3.env

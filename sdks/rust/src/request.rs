@@ -115,7 +115,7 @@ macro_rules! operations {
 
 operations! {
     Plain {}
-    Connect { home: impl AsRef<Path> + Serialize, join: &str, key_file: impl AsRef<Path> + Serialize, space: u32, timeout: u32, gas_price: u64, full: bool, gateway: &str }
+    Connect { home: impl AsRef<Path> + Serialize, join: &str, key_file: impl AsRef<Path> + Serialize, space: u32, timeout: u32, gas_price: u64, read_budget: u64, full: bool, gateway: &str }
     Balance { owner: &str }
     Events { soft: bool }
     Upload { public: bool, cipher: &str, copies: u32, days: u32, r#type: &str, readers: &[&str], erasure: &str, lock: &str }

@@ -1,0 +1,49 @@
+/* credit.h: what readers and nodes agree on about paid downloads (docs/formats/transfer.md#paid-downloads).
+ */
+#ifndef DSDN_SINKS_TRANSFER_CREDIT_H
+#define DSDN_SINKS_TRANSFER_CREDIT_H
+
+#include "log/sign.h"
+
+#define DSDN_PAYMENT_BYTES (INT64_C(256) << 20)
+#define DSDN_ADVANCE_BYTES                                                                                   \
+    (INT64_C(8) << 30) /* the most that an account may owe a node: a minute at 1 Gbit/s */
+#define DSDN_READ_PRICE_MIN                                                                                  \
+    1000000u /* base units for a GiB.  Below it, a payment's gas would exceed the payment */
+
+struct dsdn_state;
+struct dsdn_client;
+
+/* The price of a GiB in base units; 0: reads are free and not throttled. */
+uint64_t dsdn_read_price(const struct dsdn_state *s);
+
+/* The memo of a payment, by which invoices know it.  Nodes count a transfer without it too. */
+extern const uint8_t dsdn_read_memo[32];
+
+/* How a node has served a leaf. */
+enum dsdn_read_terms { DSDN_READ_FREE, DSDN_READ_CHARGED, DSDN_READ_THROTTLED };
+
+/* An account's promise to pay for what a key reads: the body of CREDIT.  All zeros: nobody pays. */
+struct dsdn_voucher {
+    uint8_t account[32], signature[64];
+};
+void dsdn_voucher_sign(const uint8_t genesis[32], const struct dsdn_sign_key *account,
+                       const uint8_t reader[32], struct dsdn_voucher *voucher);
+bool dsdn_voucher_valid(const uint8_t genesis[32], const uint8_t account[32], const uint8_t reader[32],
+                        const uint8_t signature[64]);
+
+/* ---- client_credit.c ---- */
+
+/* The callbacks must not call the client. */
+struct dsdn_meter {
+    void (*leaf)(void *self, const uint8_t node[32], uint32_t bytes, enum dsdn_read_terms terms);
+    void (*statement)(void *self, const uint8_t node[32],
+                      int64_t credit_bytes); /* what the node says; negative: a debt */
+    void *self;
+};
+void dsdn_client_meter(struct dsdn_client *client, struct dsdn_meter meter);
+
+/* From now on the client tells the nodes that it reads from that `account` pays; NULL: that nobody does. */
+void dsdn_client_vouch(struct dsdn_client *client, const struct dsdn_sign_key *account);
+
+#endif
