@@ -182,7 +182,7 @@ const struct cli_command replay_commands[] = {
      .run = command_audit},
     {"fixture", COMMAND_FIXTURE, 2, CLI_ARGUMENTS_MAX,
      "fixture check DIR... [--junit FILE]\nfixture record DIR...\nfixture bless DIR...\nfixture coverage DIR...\n"
-     "fixture extract SOURCE --from seq:N --to seq:N [--where EXPR] -o DIR\nfixture minimize DIR... [-o DIR]",
+     "fixture extract SOURCE --from seq:N --to seq:N [--where EXPR] -o DIR\nfixture minimize DIR... [--where EXPR] [-o DIR]",
      "Runs replay tests: folders with a story.txt.\n"
      "  check     plays every story in DIR and its subfolders, and compares the result with expect.txt\n"
      "  record    creates expect.txt; `bless` replaces it after an intended change\n"

@@ -75,6 +75,7 @@ static int minimize(const char *directory, struct suite *t, struct dsdn_error *e
     if (dsdn_extracted_in(directory)) return fixture_reduce(directory, &t->options->audit, error);
     if (t->options->audit.output)
         return dsdn_fail(error, DSDN_E_USAGE, "-o needs an extracted fixture; any other story is printed on standard output");
+    if (t->options->audit.where) return dsdn_fail(error, DSDN_E_USAGE, "--where needs an extracted fixture");
     dsdn_text_init(&story, REPORT_MAX, 0);
     int rc = dsdn_fixture_minimize(catalogue_of_story(directory), directory, &story, error);
     if (!rc) fwrite(story.bytes, 1, story.len, stdout);

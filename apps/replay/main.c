@@ -169,9 +169,9 @@ static const struct cli_scope scopes[] = {{COMMAND_CHECKPOINT, "--at --from --ou
                                           {COMMAND_SHARD, "--workers --json --roles --expect-root --max-errors --require --verbose", "merge", NULL},
                                           {COMMAND_SHARD, "--source --jobs --progress --state-dir", "run merge", NULL},
                                           {COMMAND_SHARD, "--force", "plan run", NULL},
-                                          {COMMAND_FIXTURE, "--from --to --where --jobs --progress --state --state-dir --genesis", "extract", NULL},
+                                          {COMMAND_FIXTURE, "--from --to --jobs --progress --state --state-dir --genesis", "extract", NULL},
                                           {COMMAND_FIXTURE, "--trusted-header --trusted-state --ca-file --token-file --witness --mirror --timeout", "extract", NULL},
-                                          {COMMAND_FIXTURE, "--output --force", "extract minimize", NULL},
+                                          {COMMAND_FIXTURE, "--output --force --where", "extract minimize", NULL},
                                           {COMMAND_FIXTURE, "--junit", "check", NULL},
                                           {.options = NULL}};
 

@@ -182,7 +182,7 @@ const struct cli_option replay_options[] = {
      "WASI: the part of the 64 MiB of memory that holds /tmp and the names of files (default 4)", NULL},
     {"junit", 0, CLI_TEXT, "FILE", AT(junit), 0, 0, COMMAND_FIXTURE, NULL, "FILE", "check: also write the results as JUnit XML", NULL},
     {"where", 0, CLI_TEXT, "EXPR", AT(audit.where), 0, 0, COMMAND_FIXTURE, NULL, NULL,
-     "extract: the story is about the events that match EXPR, as in `inspect`", NULL},
+     "extract, minimize: the story is about the events that match EXPR, as in `inspect`", NULL},
     {"output", 'o', CLI_TEXT, "DIR", AT(audit.output), 0, 0, COMMAND_FIXTURE, NULL, "DIR", "extract, minimize: folder for the new fixture", NULL},
     {"force", 0, CLI_FLAG, NULL, AT(audit.force), 0, 0, COMMAND_FIXTURE, NULL, NULL, "replace a fixture in that folder", NULL},
     {"listen", 0, CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, COMMAND_SERVE, NULL, NULL,

@@ -59,6 +59,15 @@ assert suite[0].get("name") == "stories/<a&\"b??>"
 assert "HealAssigned gives OK; the story expects CONFLICT" in suite[0].find("failure").get("message")
 assert "damaged" in suite[1].find("error").get("message") and len(suite[2]) == 0'
 
+# --where chooses the events of a story that lists all.  An event whose `outcome` line fails is kept too.
+ends 0 dsdn-replay fixture extract network.dsdn --from seq:80 --to seq:80 -o all
+refuses 2 'matches --where' dsdn-replay fixture minimize all --where 'seq > 80'
+sed -i 's/19.0 HealAssigned OK/19.0 HealAssigned CONFLICT/' all/story.txt
+ends 0 dsdn-replay fixture minimize all --where 'type == "HealAssigned" && bundle == 16'
+says '16.1 HealAssigned OK' all/story.txt
+says '19.0 HealAssigned CONFLICT' all/story.txt
+[ "$(grep -c '^ *outcome' all/story.txt)" -lt 15 ] || fail "--where keeps other events"
+
 # A committee's failover, an upgrade with a migration, and declared roots.
 for name in takeover-committee v3-rent-upgrade upgrade-roots-declared; do
     ends 0 dsdn-replay fixture extract "$root/replay-fixtures/$name" --from seq:1 -o "others/$name"
