@@ -3,6 +3,7 @@
 #include "audit/shard/shard.h"
 
 #include "log/text/plural.h"
+#include "views/catalogue_load.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -24,6 +25,7 @@ struct planner {
     struct border *borders; /* ascending; the first is the start and the last is the end */
     size_t border_cnt, border_cap;
     char dir[PATH_MAX], source[PATH_MAX], checkpoints[PATH_MAX], trusted_state[PATH_MAX + 65];
+    char module[PATH_MAX];
 };
 
 static int add_border(struct planner *p, uint64_t at, uint64_t bytes, const char *checkpoint, struct dsdn_error *error)
@@ -231,24 +233,37 @@ static int copy_genesis(const struct planner *p, struct dsdn_error *error)
     return rc;
 }
 
+static int write_scripts(const struct planner *p, struct dsdn_error *error)
+{
+    char source[PATH_MAX], module[PATH_MAX];
+    const char *shared[4] = {NULL}, **next = shared;
+    memcpy(source, p->source, sizeof source);
+    memcpy(module, p->module, sizeof module);
+    if (*source) *next++ = is_directory(source) ? source : dirname(source);
+    if (*p->checkpoints) *next++ = p->checkpoints;
+    if (*module) *next = dirname(module);
+    return scripts_write(&p->plan, shared, error);
+}
+
 static int write_files(struct planner *p, struct dsdn_error *error)
 {
     const struct audit_options *o = p->options;
-    char source[PATH_MAX];
     if (mkdir(o->output, 0777) != 0 && errno != EEXIST) return dsdn_fail_errno(error, errno, "cannot create %.200s", o->output);
     int rc = absolute(o->output, p->dir, error);
     p->plan.dir = p->dir;
-    const char *paths[] = {p->dir, p->source, p->trusted_state};
-    for (uint32_t i = 0; !rc && i < 3 + p->plan.task_cnt; i++) {
-        const char *text = i < 3 ? paths[i] : p->plan.tasks[i - 3].checkpoint;
+    if (!rc && catalogue_loaded(0)) {
+        rc = absolute(catalogue_module(catalogue_loaded(0))->path, p->module, error);
+        p->plan.module = p->module;
+    }
+    const char *paths[] = {p->dir, p->source, p->trusted_state, p->module};
+    const uint32_t path_cnt = sizeof paths / sizeof *paths;
+    for (uint32_t i = 0; !rc && i < path_cnt + p->plan.task_cnt; i++) {
+        const char *text = i < path_cnt ? paths[i] : p->plan.tasks[i - path_cnt].checkpoint;
         if (text && !dsdn_utf8_valid((const uint8_t *)text, strlen(text)))
             rc = dsdn_fail_at(error, DSDN_E_USAGE, text, DSDN_NO_OFFSET, "the paths in a plan must be UTF-8");
     }
     if (!rc && p->plan.pinned) rc = copy_genesis(p, error);
-    memcpy(source, p->source, sizeof source);
-    const char *shared[] = {!*source ? NULL : is_directory(source) ? source : dirname(source),
-                            *p->checkpoints ? p->checkpoints : NULL, NULL};
-    if (!rc) rc = scripts_write(&p->plan, shared, error);
+    if (!rc) rc = write_scripts(p, error);
     return rc ? rc : plan_write(&p->plan, error);
 }
 

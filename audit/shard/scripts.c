@@ -15,6 +15,13 @@ static int write_file(const struct plan *plan, const char *name, struct dsdn_tex
     return rc;
 }
 
+static void put_shell_word(struct dsdn_text *t, const char *word)
+{
+    dsdn_text_put(t, "'", 1);
+    for (const char *c = word; *c; c++) dsdn_text_put(t, *c == '\'' ? "'\\''" : c, *c == '\'' ? 4 : 1);
+    dsdn_text_put(t, "'", 1);
+}
+
 /* sbatch stops reading directives at the first command, so a line break in the path cannot add one. */
 static int write_slurm(const struct plan *plan, struct dsdn_error *error)
 {
@@ -23,10 +30,15 @@ static int write_slurm(const struct plan *plan, struct dsdn_error *error)
     dsdn_text_format(t,
                      "#!/bin/sh\n#SBATCH --job-name=dsdn-shard\n#SBATCH --array=0-%u\n#SBATCH --requeue\n"
                      "# Usage: sbatch slurm.sh [options of `dsdn-replay shard run`]\n"
-                     "exec dsdn-replay shard run '",
+                     "exec dsdn-replay shard run ",
                      plan->task_cnt - 1);
-    for (const char *c = plan->dir; *c; c++) dsdn_text_put(t, *c == '\'' ? "'\\''" : c, *c == '\'' ? 4 : 1);
-    dsdn_text_format(t, "' \"$SLURM_ARRAY_TASK_ID\" --jobs \"${SLURM_CPUS_PER_TASK:-1}\" \"$@\"\n");
+    put_shell_word(t, plan->dir);
+    dsdn_text_format(t, " \"$SLURM_ARRAY_TASK_ID\" --jobs \"${SLURM_CPUS_PER_TASK:-1}\"");
+    if (plan->module) {
+        dsdn_text_format(t, " --catalogue ");
+        put_shell_word(t, plan->module);
+    }
+    dsdn_text_format(t, " \"$@\"\n");
     return write_file(plan, "slurm.sh", t, error);
 }
 
@@ -55,15 +67,30 @@ static void put_secret(struct dsdn_text *t, const char *variable, const char *ke
 }
 
 /* Kubernetes expands $(NAME) in a command, and turns $$ into $. */
-static void put_command(struct dsdn_text *t, const struct plan *plan)
+static void put_path(struct dsdn_text *t, const char *path)
 {
-    char dir[2 * SHARD_PATH], *end = dir;
-    for (const char *c = plan->dir; *c; *end++ = *c++)
+    char escaped[2 * SHARD_PATH], *end = escaped;
+    for (const char *c = path; *c; *end++ = *c++)
         if (*c == '$') *end++ = '$';
     *end = 0;
-    const char *words[] = {"dsdn-replay", "shard", "run", dir, "$(JOB_COMPLETION_INDEX)", "--source", "$(SOURCE)"};
+    dsdn_text_string(t, escaped);
+}
+
+static void put_command(struct dsdn_text *t, const struct plan *plan)
+{
+    static const char *const program[] = {"dsdn-replay", "shard", "run"};
     open_member(t, "command", '[');
-    for (int i = 0; i < (plan->source ? 5 : 7); i++) dsdn_text_string(t, words[i]);
+    for (size_t i = 0; i < sizeof program / sizeof *program; i++) dsdn_text_string(t, program[i]);
+    put_path(t, plan->dir);
+    dsdn_text_string(t, "$(JOB_COMPLETION_INDEX)");
+    if (!plan->source) {
+        dsdn_text_string(t, "--source");
+        dsdn_text_string(t, "$(SOURCE)");
+    }
+    if (plan->module) {
+        dsdn_text_string(t, "--catalogue");
+        put_path(t, plan->module);
+    }
     dsdn_text_close(t, ']');
     if (plan->mode != SHARD_HEIGHTS) return;
     open_member(t, "env", '[');

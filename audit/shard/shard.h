@@ -49,6 +49,8 @@ struct plan {
     uint8_t genesis[32];
     bool pinned;               /* --genesis was given, and the directory has a copy */
     const char *trusted_state; /* or NULL */
+    const char
+        *module; /* of --catalogue, or NULL; only for the scripts, since a plan must not name code to run */
     /* SHARD_HEIGHTS: the trusted header, and the hash of the last height as verified from it */
     struct dsdn_reader_anchor anchor;
     uint8_t top[32];
