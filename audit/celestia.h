@@ -132,6 +132,7 @@ struct feed {
     struct progress *progress; /* may be NULL */
     uint64_t first, events;    /* for the bar */
     struct da_facts *facts;
+    bool without_root; /* leave facts->root zero, because computing it hashes every row */
 };
 
 /* feed_run feeds heights until `to`, or until there are no more, makes the log durable and fills the facts,

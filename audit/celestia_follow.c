@@ -104,9 +104,9 @@ static int feed_heights(struct feed *f, struct dsdn_error *error)
 static int fill_facts(struct feed *f, struct dsdn_error *error)
 {
     struct dsdn_follow_status status;
-    struct dsdn_roots roots;
+    struct dsdn_roots roots = {0};
     int rc = dsdn_follow_sync(f->follow, error);
-    if (!rc) rc = dsdn_engine_root(dsdn_follow_engine(f->follow), 1, &roots, error);
+    if (!rc && !f->without_root) rc = dsdn_engine_root(dsdn_follow_engine(f->follow), 1, &roots, error);
     if (rc) return rc;
     dsdn_follow_status(f->follow, &status);
     struct da_facts *facts = f->facts;

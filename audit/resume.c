@@ -73,6 +73,8 @@ static int write_progress(const struct run *run, const char *path, const uint8_t
     dsdn_text_hex(t, run->input.genesis.hash, 32);
     dsdn_text_key(t, "root");
     dsdn_text_hex(t, root, 32);
+    const struct catalogue_module *module = catalogue_module(run->input.catalogue);
+    if (module) dsdn_text_member_hex(t, "module", module->hash, 32);
     dsdn_text_member_decimal(t, "checks", run->checks);
     dsdn_text_member_decimal(t, "begin", run->session.begin);
     dsdn_text_member_hex(t, "begin_root", run->session.root, 32);
@@ -200,6 +202,13 @@ static bool read_origin(json_t *object, struct origin *origin)
     return get_hash(object, "begin_root", origin->root) && get(object, "begin_unverified", &origin->unverified);
 }
 
+static bool has_same_module(const struct run *run, json_t *object)
+{
+    const struct catalogue_module *module = catalogue_module(run->input.catalogue);
+    uint8_t saved[32];
+    return !module || (get_hash(object, "module", saved) && dsdn_equal32(saved, module->hash));
+}
+
 static int read_progress(struct run *run, const char *path, json_t *object, uint8_t root[32], struct origin *origin,
                          struct dsdn_error *error)
 {
@@ -220,6 +229,10 @@ static int read_progress(struct run *run, const char *path, json_t *object, uint
     if (!dsdn_equal32(genesis, run->input.genesis.hash))
         return dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, path, DSDN_NO_OFFSET,
                             "the progress belongs to another network");
+    if (!has_same_module(run, object))
+        return dsdn_fail_at(
+            error, DSDN_E_CATALOGUE, path, DSDN_NO_OFFSET,
+            "the interrupted run used another module; pass that one, or start again without --resume");
     if (checks != run->checks || every != run->options->root_every)
         return dsdn_fail_at(
             error, DSDN_E_USAGE, path, DSDN_NO_OFFSET,

@@ -211,16 +211,9 @@ static int check_known(const struct input *in, struct dsdn_error *error)
                         "this is a Phantom log, and this program was built without Phantom");
 }
 
-int input_open(struct input *in, const char *argument, const struct audit_options *options,
-               struct dsdn_error *error)
+static int open_input(struct input *in, struct dsdn_error *error)
 {
-    return input_open_watched(in, argument, options, NULL, error);
-}
-
-int input_open_watched(struct input *in, const char *argument, const struct audit_options *options,
-                       struct watcher *watcher, struct dsdn_error *error)
-{
-    *in = (struct input){.options = options, .name = argument, .fd = -1, .watcher = watcher};
+    const struct audit_options *options = in->options;
     int rc = open_container(in, options, error);
     if (!rc) rc = open_genesis(in, options->genesis, error);
     if (!rc && !in->catalogue) rc = catalogue_check(&in->genesis, error);
@@ -230,6 +223,20 @@ int input_open_watched(struct input *in, const char *argument, const struct audi
     if (rc) input_close(in);
     in->untouched = untouched;
     return rc;
+}
+
+int input_open(struct input *in, const char *argument, const struct audit_options *options,
+               struct dsdn_error *error)
+{
+    *in = (struct input){.options = options, .name = argument, .fd = -1, .without_root = true};
+    return open_input(in, error);
+}
+
+int input_open_watched(struct input *in, const char *argument, const struct audit_options *options,
+                       struct watcher *watcher, struct dsdn_error *error)
+{
+    *in = (struct input){.options = options, .name = argument, .fd = -1, .watcher = watcher};
+    return open_input(in, error);
 }
 
 void input_drop_followed(struct input *in)

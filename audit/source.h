@@ -36,6 +36,7 @@ struct input {
     struct watcher *watcher;      /* of the follower that derives the log (heights/watcher.h); may be NULL */
     struct dsdn_engine *followed; /* the last state that it saw, for it to take; may be NULL */
     uint64_t applied;             /* batches that followers have applied for it, also those taken back */
+    bool without_root;            /* da->root stays zero; only input_open_watched computes it */
     bool kept_proofs;             /* `da` is from a daemon's proofs, which need not cover the log */
     bool made_state;              /* stored_audit has created the directory of --state, */
     bool continued, bookmarked;   /* has found an interrupted run's follower there, has left its own */

@@ -6,6 +6,7 @@
 #include "log/typed.h"
 #include "net/clock.h"
 #include "statemachine/checkpoint.h"
+#include "statemachine/follow_module.h"
 #include "statemachine/settled.h"
 
 #include <stdlib.h>
@@ -53,7 +54,9 @@ static int open_follower(struct dsdn_follow_options o, const struct dsdn_genesis
     if (rc) return rc;
     if (getrandom(&o.hash_seed, sizeof o.hash_seed, GRND_NONBLOCK) != sizeof o.hash_seed)
         o.hash_seed = clock_ticks();
-    rc = dsdn_follow_open(&o, follow, &report, error);
+    const struct catalogue_module *module = catalogue_module(o.catalogue);
+    rc = module ? dsdn_follow_open_module(&o, module->hash, follow, &report, error)
+                : dsdn_follow_open(&o, follow, &report, error);
     if (!rc && report.record_lost && !options->quiet)
         (void)fprintf(options->err,
                       "dsdn-replay: %s: the record of the last final batch is damaged; reading all heights again\n",
@@ -143,6 +146,7 @@ static int follow_to(struct pass *p, uint64_t last, struct dsdn_error *error)
     if (o->to) (void)options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &place, NULL);
     /* The report on a recording tells how far all its proofs go. */
     if (place.kind == PLACE_SEQUENCE && (!in->source || in->kept_proofs)) feed->settle = place.number + 1;
+    feed->without_root = in->without_root;
     p->asked_end = 0;
     p->trusted_end = UINT64_MAX;
     if (!rc) rc = open_pass(p, error);

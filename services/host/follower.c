@@ -11,6 +11,7 @@
 #include "services/host/p2p/heights.h"
 #include "services/host/p2p/promises.h"
 #include "services/host/p2p/proof_gaps.h"
+#include "statemachine/follow_module.h"
 #include "statemachine/state_dir.h"
 #include "views/catalogues.h"
 #include "statemachine/settled.h"
@@ -52,7 +53,10 @@ static int open_log(struct follower *f, const char *dir, struct dsdn_error *erro
                          trusted);
     if (getrandom(&follow.hash_seed, sizeof follow.hash_seed, 0) != (ssize_t)sizeof follow.hash_seed)
         return dsdn_fail_errno(error, errno, "random bytes");
-    int rc = dsdn_follow_open(&follow, &f->follow, &f->report, error);
+    /* A sequencer has checked that its module keeps all past results. */
+    const struct catalogue_module *module = follow.keep_direct ? NULL : catalogue_module(follow.catalogue);
+    int rc = module ? dsdn_follow_open_module(&follow, module->hash, &f->follow, &f->report, error)
+                    : dsdn_follow_open(&follow, &f->follow, &f->report, error);
     return rc ? rc : dsdn_follow_retain(f->follow, f->options.retention, error);
 }
 

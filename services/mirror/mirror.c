@@ -275,6 +275,8 @@ static int on_open(void *self, struct dsdn_error *error)
     struct dsdn_error no_log = DSDN_ERROR_INIT;
     (void)snprintf(p->dir, sizeof p->dir, "%s/log", o->host.data);
     int unreadable = find_catalogue(p, &tables.catalogue, &no_log);
+    const struct catalogue_module *module = catalogue_module(tables.catalogue);
+    tables.module = module ? module->hash : NULL;
     p->has_database = o->to || !o->nats.urls;
     int rc = p->has_database ? dsdn_mirror_new(&tables, &p->mirror, error) : DSDN_OK; /* a usage error comes first */
     if (!rc && o->nats.urls) rc = mirror_nats_open(p, error);

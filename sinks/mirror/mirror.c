@@ -36,6 +36,8 @@ int dsdn_mirror_new(const struct dsdn_mirror_options *options, struct dsdn_mirro
             struct dsdn_schema_layout table = dsdn_schema_layout(&m->tables, i);
             dsdn_schema_create(&m->statement, options->schema, &table);
         }
+        /* Another module may compute other rows for the same columns. */
+        if (options->module) dsdn_text_put(&m->statement, (const char *)options->module, 32);
         rc = dsdn_text_status(&m->statement, error);
     }
     if (rc) {

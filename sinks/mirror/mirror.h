@@ -40,6 +40,7 @@ struct dsdn_mirror_options {
     /* Called every few seconds during a long wait; must not call the mirror.  May be NULL. */
     void (*waiting)(void *self, const struct dsdn_mirror_wait *wait);
     void *self;
+    const uint8_t *module; /* 32 bytes: the hash of the catalogue's module; NULL: it is linked in */
 };
 
 /* Where the tables stand. */

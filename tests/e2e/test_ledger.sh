@@ -116,6 +116,15 @@ if can_run "the mirror" postgres; then
     refuses 6 "does not reach the root" "${mirror[@]}" --catalogue outcome.so --data wrong --schema wrong
     ends 0 "${mirror[@]}" --catalogue v1.so
     [ "$(sql "SELECT string_agg(title, ' ' ORDER BY title) FROM dsdn.loan")" = "A B C D E F Ulysses" ] || fail "the mirror's loans"
+
+    # Neither checkpoints nor rows of a wrong module outlive it.
+    ends 0 "${mirror[@]}" --catalogue v1.so --data wrong --schema wrong
+    [ "$(sql "SELECT count(*) FROM wrong.loan")" = 7 ] || fail "the mirror keeps the state of a wrong module"
+    ends 0 dsdn-replay export library/story --catalogue v1.so -o story.dsdn
+    for rules in fine v1; do
+        ends 0 dsdn-mirror --log story.dsdn --data fines --schema fines --listen 127.0.0.1:0 --once --catalogue $rules.so
+    done
+    [ "$(sql "SELECT max(fine) FROM fines.loan")" = 5 ] || fail "the mirror keeps the rows of a wrong module"
 fi
 
 # ---- modules that would change the past, also without the data directory

@@ -1,5 +1,6 @@
 /* `dsdn-replay [--verify]`: what each level finds, what the report counts, ranges, trust, and interruptions. */
 #include "tests/audit/commands/rig.h"
+#include "views/catalogues.h"
 
 #include "audit/progress.h"
 #include "audit/source.h"
@@ -440,6 +441,19 @@ static void progress_belongs_to_one_run(void **state)
         {ON("elsewhere", .resume = true, .verify = true, .state = "one"), DSDN_E_WRONG_GENESIS, "the progress belongs to another network"},
     };
     all_fail(audit_replay, rows);
+
+    const struct catalogue_entry linked = catalogues[0];
+    struct catalogue_module module = {.path = "rules.so"};
+    struct catalogue_entry loaded = linked;
+    loaded.module = &module;
+    assert_true(catalogue_add(&loaded));
+    interrupt(ON("log", .state = "built"), 5);
+    module.hash[0]++;
+    fails(audit_replay, ON("log", .resume = true, .state = "built"), DSDN_E_CATALOGUE, "used another module");
+    module.hash[0]--;
+    succeeds(audit_replay, ON("log", .resume = true, .state = "built"));
+    assert_true(catalogue_add(&linked));
+
     copy_file(AFTER_8, "one/progress.checkpoint");
     fails(audit_replay, ON("log", .resume = true, .verify = true, .state = "one"), DSDN_E_ROOT, "belongs to another checkpoint");
     spew_private("one/progress.json", "{\"format\":\"1\"}");
