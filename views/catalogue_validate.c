@@ -37,6 +37,66 @@ static int check_events(const struct dsdn_catalogue *c, struct dsdn_error *error
     return DSDN_OK;
 }
 
+/* The bytes of a column in a key or an index; 0 if it cannot be part of one. */
+static uint32_t width_of(const struct dsdn_column *c)
+{
+    switch (c->kind) {
+    case DSDN_COLUMN_u8: return 1;
+    case DSDN_COLUMN_u16: return 2;
+    case DSDN_COLUMN_u32:
+    case DSDN_COLUMN_ref:
+    case DSDN_COLUMN_opt_ref: return 4;
+    case DSDN_COLUMN_u64:
+    case DSDN_COLUMN_i64:
+    case DSDN_COLUMN_time:
+    case DSDN_COLUMN_height: return 8;
+    case DSDN_COLUMN_ns: return 29;
+    case DSDN_COLUMN_id:
+    case DSDN_COLUMN_hash:
+    case DSDN_COLUMN_addr: return 32;
+    case DSDN_COLUMN_str:
+    case DSDN_COLUMN_bytes: return c->max;
+    case DSDN_COLUMN_refs: break;
+    }
+    return 0;
+}
+
+static int check_index(const struct dsdn_table_desc *t, const struct dsdn_index_desc *index,
+                       uint32_t column_cnt, struct dsdn_error *error)
+{
+    uint32_t len = t->key_len;
+    for (uint32_t i = 0; i < index->column_cnt; i++) {
+        if (i == sizeof index->columns || index->columns[i] >= column_cnt ||
+            !width_of(&t->columns()[index->columns[i]]))
+            return WRONG("the index %s of table %s needs up to %zu column numbers from 0 to %u, and none of "
+                         "a COL_REFS",
+                         index->name, t->name, sizeof index->columns, column_cnt - 1);
+        len += width_of(&t->columns()[index->columns[i]]);
+    }
+    if (len <= 2 * DSDN_KEY_MAX) return DSDN_OK;
+    return WRONG("the index %s and the key of table %s have %u bytes; the limit is %u", index->name, t->name,
+                 len, 2 * DSDN_KEY_MAX);
+}
+
+static int check_columns(const struct dsdn_table_desc *t, struct dsdn_error *error)
+{
+    uint32_t cnt = 0;
+    for (const struct dsdn_column *c = t->columns(); c->name; c++, cnt++) {
+        if (cnt ? c->key && !c[-1].key : !c->key)
+            return WRONG("the table %s must begin with its KEY lines", t->name);
+        if ((c->kind == DSDN_COLUMN_str || c->kind == DSDN_COLUMN_bytes) && (!c->max || c->max > UINT8_MAX))
+            return WRONG("the column %s of table %s needs a length from 1 to %d", c->name, t->name,
+                         UINT8_MAX);
+        if (c->key && c->max != width_of(c))
+            return WRONG("the key %s of table %s needs the length %u, not %u", c->name, t->name, width_of(c),
+                         c->max);
+    }
+    int rc = DSDN_OK;
+    for (uint32_t i = 0; !rc && i < DSDN_INDEX_MAX && t->indexes[i].name; i++)
+        rc = check_index(t, &t->indexes[i], cnt, error);
+    return rc;
+}
+
 static int check_tables(const struct dsdn_catalogue *c, struct dsdn_error *error)
 {
     const struct dsdn_table_desc *all[DSDN_STATE_TABLES_MAX];
@@ -98,5 +158,6 @@ int catalogue_validate(const struct dsdn_catalogue *c, struct dsdn_error *error)
     if (!rc) rc = check_events(c, error);
     if (!rc) rc = check_codes(c, error);
     if (!rc) rc = check_deadlines(c, error);
+    for (uint32_t i = 0; !rc && i < c->table_cnt; i++) rc = check_columns(&c->tables[i], error);
     return rc ? rc : check_tables(c, error);
 }

@@ -85,6 +85,9 @@ static int command_send(void *options, const struct cli_arguments *arguments, st
     if (catalogue_loaded(0) && own.direct) return dsdn_fail(error, DSDN_E_USAGE, "--direct is not available with --catalogue");
     if (catalogue_loaded(0)) return ledger_send(options, path, error);
     int rc = session_begin(&s, options, AGENT_WRITES, error);
+    if (rc == DSDN_E_USAGE && s.options->coordinator && !s.options->da)
+        (void)fputs("note: to send to a ledger of your own, pass its module with --catalogue FILE.so\n",
+                    stderr);
     if (!rc) rc = client_read_input(&s.client->options, client_input_path(path), DSDN_DRAFT_TEXT_MAX, &text, &len, error);
     if (!rc) rc = dsdn_typed_plain(&text, &len, error);
     if (!rc) rc = client_submit_events(s.client, (struct dsdn_view){text, len}, (struct send_options){s.options->unsafe, own.direct}, &sent, error);

@@ -74,8 +74,11 @@ static const json_t *refusal_of(const struct sending *s)
 
 static int refused(const struct sending *s, struct dsdn_error *error)
 {
-    return dsdn_fail(error, DSDN_E_AUTHORITY, "the sequencer refused the transaction: %.40s: %.250s",
-                     text_of(refusal_of(s), "code"), text_of(refusal_of(s), "message"));
+    const char *code = text_of(refusal_of(s), "code");
+    return dsdn_fail(error, DSDN_E_AUTHORITY, "the sequencer refused the transaction: %.40s: %.250s%s", code,
+                     text_of(refusal_of(s), "message"),
+                     strcmp(code, "TYPE_DISABLED") == 0 ? "; the sequencer needs the new module and --upgrade"
+                                                        : "");
 }
 
 /* The sequencer has dropped it after accepting it. */

@@ -1,6 +1,8 @@
 #include "statemachine/engine/reducer_check.h"
 
 #include "statemachine/engine/engine_internal.h"
+#include "statemachine/ledger.h"
+#include "statemachine/ordered.h"
 
 #include <stdio.h>
 
@@ -81,6 +83,53 @@ static void check_unchanged(struct check *c, const char *name, dsdn_outcome outc
     }
 }
 
+static uint32_t first_from(const struct dsdn_ordered *index, const uint8_t *key, uint32_t len)
+{
+    uint32_t leaf, slot;
+    dsdn_ordered_seek(index, key, len, &leaf, &slot);
+    return dsdn_ordered_at(index, &leaf, &slot);
+}
+
+/* An entry with the row's present key is the first from that key on, but not from the next key on. */
+static bool is_in_place(const struct dsdn_table *t, uint32_t index, uint32_t row)
+{
+    uint8_t key[2 * DSDN_KEY_MAX];
+    if (t->unsettled_bits[row / 32] >> row % 32 * 2 & 2) return true; /* it has yet to be entered */
+    uint32_t len = dsdn_index_key(t, index, row, key);
+    if (first_from(t->index[index], key, len) != row) return false;
+    for (uint32_t at = len; at-- > 0;)
+        if (++key[at]) return first_from(t->index[index], key, len) != row;
+    return true;
+}
+
+/* Returns NULL for a sound row. */
+static const char *damage_of(const struct dsdn_table *t, uint32_t row)
+{
+    const uint8_t *bytes = dsdn_row_at(t, row, t->row_size);
+    if (dsdn_state_row_of(t->state, t->number, bytes) != row)
+        return "it inserts a key that exists, or changes a key";
+    for (const struct dsdn_column *c = t->desc->columns(); c->name; c++)
+        if (!c->key && (c->kind == DSDN_COLUMN_str || c->kind == DSDN_COLUMN_bytes) &&
+            bytes[c->count_offset] > c->max)
+            return "it writes a value that is longer than its column";
+    for (uint32_t i = 0; i < DSDN_INDEX_MAX && t->index[i]; i++)
+        if (!is_in_place(t, i, row)) return "it changes an indexed column through _edit; use _edit_indexed";
+    return NULL;
+}
+
+static void check_rows(struct check *c, const char *kind, const char *name)
+{
+    const struct dsdn_state *s = &c->e->state;
+    for (uint32_t i = c->first; i < s->old_cnt && !c->fault->message[0]; i++) {
+        const struct dsdn_table *t = &s->tables[s->old_values[i].table];
+        uint32_t row = s->old_values[i].row;
+        const char *damage = dsdn_table_live(t, row) ? damage_of(t, row) : NULL;
+        if (damage)
+            snprintf(c->fault->message, sizeof c->fault->message, "%s %s damages table %s: %s", kind, name,
+                     t->desc->name, damage);
+    }
+}
+
 static void check_event(struct check *c, const struct dsdn_step *step)
 {
     struct dsdn_op op = c->p->ops[step->number];
@@ -88,6 +137,7 @@ static void check_event(struct check *c, const struct dsdn_step *step)
     if (step->outcome) check_unchanged(c, name, step->outcome);
     if (c->e->catalogue->reducers[op.event].prepare(&op, &c->e->state.hash_key, c->declared))
         check_inserts(c, "event", name, "INSERTS lines");
+    check_rows(c, "event", name);
     if (c->fault->message[0]) c->fault->op = step->number;
 }
 
@@ -98,7 +148,12 @@ static void check_deadline(struct check *c, uint32_t kind)
         for (size_t i = 0; i < sizeof k->insert / sizeof *k->insert; i++)
             c->declared[k->insert[i].table] += k->insert[i].rows;
         check_inserts(c, "deadline", k->name, "member `insert`");
+        check_rows(c, "deadline", k->name);
+        return;
     }
+    if (dsdn_is_ledger(c->e->catalogue))
+        snprintf(c->fault->message, sizeof c->fault->message,
+                 "a deadline of kind 0x%04X is due, but the catalogue's .deadlines lacks that kind", kind);
 }
 
 /* Migrations run in the first step, together with schedules and the fees of direct bundles. */

@@ -1,6 +1,6 @@
 /* reducer_check.h: checks what the engine assumes about reducers.  No event, deadline or migration inserts
- * more rows than it declares, and a rejected event changes no row.  It is too slow for a service; fixtures
- * use it. */
+ * more rows than it declares, a rejected event changes no row, and keys, lengths and indexes stay valid.  It
+ * is too slow for a service; fixtures use it. */
 #ifndef DSDN_STATEMACHINE_REDUCER_CHECK_H
 #define DSDN_STATEMACHINE_REDUCER_CHECK_H
 

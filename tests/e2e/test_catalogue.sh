@@ -43,6 +43,37 @@ unchecked "truncated" --catalogue cut.so
 unchecked "needs a module" --catalogue "$library/library.c"
 unchecked "cannot read an event of type 0x1F01" --catalogue fields.so
 
+# ---- mistakes in declarations and reducers are named
+declares() { # LINE TEXT
+    sed "/KEY(str/a $1" "$library/tables.def" >wrong.def
+    module wrong "-DDSDN_CATALOGUE_TABLES=\"$work/wrong.def\""
+    unchecked "$2" --catalogue wrong.so
+}
+declares 'KEY(addr, shelf, 0, "")' "the key shelf of table loan needs the length 32"
+declares 'INDEX(by_fine, {3})' "column numbers from 0 to 2"
+declares 'COL(str, note, 200, "") INDEX(by_note, {1})' "have 224 bytes"
+module mistakes -DMISTAKES
+mkdir mistake
+commits() { # TITLE TEXT
+    sed -e "s/Ulysses/$1/" -e 's/gives=CONFLICT.*/{"title": "Eve"}/' "$library/story/story.txt" >mistake/story.txt
+    ! (ulimit -c 0 && dsdn-replay fixture record mistake --catalogue mistakes.so; exit) >out 2>err || fail "$1 passes"
+    says "$2" err
+}
+commits Raise "event BookLent damages table loan: it changes an indexed column"
+commits Decrease "it changes an indexed column"
+commits Key "changes a key"
+commits Long "longer than its column"
+commits Timer "kind 0x1F02 is due"
+commits Insert "inserts 2 rows into table loan, but reserves 1"
+commits '!' "crashed, probably in a reducer"
+
+# ---- jobs
+cp v1.so "it's \$1.so"
+ends 0 dsdn-replay shard plan log.dsdn --shards 1 -o plan --catalogue "it's \$1.so"
+ends 0 env -C / SLURM_ARRAY_TASK_ID=0 sh "$work/plan/slurm.sh"
+ends 0 dsdn-replay shard merge plan --catalogue v1.so
+says "/it's \$\$1.so" plan/kubernetes.json
+
 # ---- questions
 ends 0 dsdn-replay why log.dsdn --event 1.0.0 --catalogue v1.so
 says "would have been applied without event 0.0.0"
@@ -70,6 +101,8 @@ bisects outcome 3 "event 1.0.1 (BookLent) is the first with another outcome"
 bisects fields 3 "event 0.0.0 (BookLent) is the first that b cannot read"
 bisects row 3 "event 1.0.1 (BookLent) is the first that writes other rows" # the last states are equal
 says '"fine":1'
+ends 3 dsdn-replay bisect log.dsdn --catalogue v1.so --catalogue row.so --to seq:1
+ends 0 dsdn-replay bisect log.dsdn --catalogue v1.so --catalogue row.so --to seq:0
 
 # ---- the sequencer
 port=$(free_port)
@@ -93,4 +126,13 @@ start --catalogue v2.so --upgrade
 send 0 LoanRenewed Ulysses
 send 3 BookLent Ulysses
 says "(BookLent) was rejected: CONFLICT" err
+echo '[{"type":"BookLent","payload":{"title":"Emma"}},{"type":"LoanRenewed","payload":{"title":"Kim"}}]' >two.json
+two=(dsdn send two.json --key reader.key --coordinator "http://127.0.0.1:$port" --timeout "$patience")
+refuses 3 ".1 (LoanRenewed) was rejected" "${two[@]}" --catalogue v2.so
+refuses 1 "pass its module with --catalogue" "${two[@]}"
+kill $sequencer && wait $sequencer
+
+# The signer's file keeps only recent batches; the older ones are in the log.
+rm data/signer*
+refuses 6 "which would fork the ledger" "${serve[@]}" --catalogue row.so
 exit $failed

@@ -13,12 +13,33 @@
 
 enum { OVERDUE = 0x1F01, LOAN_MS = 3600000 };
 
+#ifdef MISTAKES
+/* The first letter of the title chooses one. */
+static void make_mistake(struct dsdn_context *c, const uint8_t *key)
+{
+    static const uint8_t emma[library_KEY_LEN_loan] = "Emma", absent[library_KEY_LEN_loan] = "?";
+    uint32_t row = library_loan_find(c->state, emma);
+    if (*key == 'R') library_loan_edit(c->state, row)->fine++;
+    if (*key == 'D') library_loan_edit(c->state, row)->reader[0] = 0;
+    if (*key == 'K') library_loan_edit(c->state, row)->title[0]++;
+    if (*key == 'L') library_loan_edit(c->state, row)->note_len = 9;
+    if (*key == 'T') dsdn_deadline_set(c, DSDN_CLOCK_TIME, c->time_ms, OVERDUE + 1, key, 1);
+    if (*key == 'I') {
+        library_loan_insert(c->state, key);
+        library_loan_insert(c->state, absent);
+    }
+}
+#endif
+
 static dsdn_outcome library_reduce_book_lent(struct dsdn_context *c, const struct library_ev_book_lent *e)
 {
     uint8_t key[library_KEY_LEN_loan] = {0};
     memcpy(key, e->title.bytes, e->title.len);
     if (library_loan_find(c->state, key) != DSDN_NO_ROW) return DSDN_OUTCOME_CONFLICT;
     if (*key == '!') __builtin_trap();
+#ifdef MISTAKES
+    if (*key != 'E') return make_mistake(c, key), DSDN_OUTCOME_OK;
+#endif
 #ifdef OTHER_OUTCOME
     if (*key == 'U') return DSDN_OUTCOME_LIMIT;
 #endif
@@ -48,7 +69,7 @@ static dsdn_outcome library_reduce_loan_renewed(struct dsdn_context *c,
 
 static void overdue(struct dsdn_context *c, const uint8_t key[72])
 {
-    library_loan_edit(c->state, library_loan_find(c->state, key))->fine = FINE;
+    library_loan_edit_indexed(c->state, library_loan_find(c->state, key))->fine = FINE;
 }
 
 static int check(const uint8_t genesis[32], uint16_t type, uint8_t version, const uint8_t *payload,
