@@ -1,5 +1,5 @@
 /* blocklist.c: docs/rules/blocklist.md: manifests and blocked targets. */
-#include "tests/twin/rules_v5.h"
+#include "tests/twin/rules_v6.h"
 
 static const char letters[] = "abcdefghijklmnopqrstuvwxyz0123456789-_.";
 
@@ -75,6 +75,12 @@ static uint64_t block_of(struct twin *t, const char *tag, const uint8_t *target,
     dsdn_tagged(tag, target, len, entry);
     const struct fact *row = facts_by_id(&t->facts, "block", entry);
     return row ? 2 - get(row, "simulated") : 0;
+}
+
+bool is_blocked(struct twin *t, const struct fact *object)
+{
+    const uint8_t *root = get_bytes(object, "root");
+    return block_of(t, "dsdn/block-hash/5", object->key.bytes, 32) == 2 || (!is_zero(root) && block_of(t, "dsdn/block-hash/5", root, 32) == 2);
 }
 
 verdict manifest_declared(struct twin *t)

@@ -74,6 +74,7 @@ static verdict may_sell(struct twin *t, const struct fact *node)
 {
     if (!node) return unmet("NODE_UNKNOWN");
     if (get(node, "status") != ACTIVE || get(node, "retiring")) return unmet("NODE_STATUS");
+    if (get(node, "barred_until")) return unmet("NODE_COOLDOWN");
     if (get(node, "tls_not_after") <= t->now) return unmet("TLS_EXPIRED");
     if (get(node, "binding_expiry") <= t->now) return unmet("BINDING_EXPIRED");
     return is_admitted(t, get_bytes(node, "operator")) ? OK : unmet("MARKET_UNLISTED");

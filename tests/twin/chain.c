@@ -75,7 +75,7 @@ void settle_chain(struct twin *t)
     set(supply(t), "staked", column_sum(t, "stake", "amount"));
     set(supply(t), "unbonding", column_sum(t, "unbonding", "amount"));
     set(supply(t), "held",
-        column_sum(t, "lease", "funds") + column_sum(t, "workload", "escrow") +
+        column_sum(t, "lease", "funds") + column_sum(t, "lease", "deposits") + column_sum(t, "workload", "escrow") +
             column_sum(t, "receipt", "reward") + column_sum(t, "game", "bond") + column_sum(t, "pot", "funds") +
             column_sum(t, "proposal", "deposit") + column_sum(t, "quote", "escrow") + column_sum(t, "contract", "escrow") +
             column_sum(t, "auction", "bond") + column_sum(t, "task_dispute", "bond") + get(supply(t), "shared"));
@@ -347,7 +347,7 @@ verdict stake_withdraw_requested(struct twin *t)
     if (asset(t, "amount") != 0) return unmet("ASSET_UNKNOWN");
     if (units == 0) return unmet("AMOUNT_ZERO");
     if (units > get(stake, "amount")) return unmet("STAKE_TOO_LOW");
-    if (node && same(t->author, owner_of(node)) && get(node, "cooldown_until") > t->now)
+    if (node && same(t->author, owner_of(node)) && (get(node, "cooldown_until") > t->now || get(node, "barred_until")))
         return unmet("NODE_COOLDOWN");
     struct key k = entry_key(stake, due_of(t, stake));
     if (!facts_find(&t->facts, "unbonding", &k) && get(stake, "unbonding_cnt") >= UNBONDING_ENTRIES)

@@ -1,8 +1,13 @@
 /* chunk.c: docs/rules/storage.md, "Objects and chunks", possession, and all that follows from the rows of replicas. */
-#include "tests/twin/rules_v5.h"
+#include "tests/twin/rules_v6.h"
 
 static const uint8_t nobody[32];
 static const uint64_t chunk_max = 1ull << 26;
+
+static uint64_t largest_chunk(struct twin *t)
+{
+    return v6(t) ? (1ull << 32) - (1 << 18) : chunk_max;
+}
 
 /* ---- what follows ---- */
 
@@ -67,6 +72,7 @@ void settle(struct twin *t)
         settle_leads(t);
         settle_miners(t);
     }
+    if (v6(t)) settle_rows(t);
     settle_chain(t);
 }
 
@@ -79,8 +85,7 @@ void twin_object_key(struct twin *t, const uint8_t author[32], const uint8_t nam
     if (v2(t)) dsdn_tagged("dsdn/object/2", k.bytes, k.len, key);
 }
 
-/* The object of that name; v2: the author's own one. */
-static struct fact *named(struct twin *t, const uint8_t *name)
+struct fact *own_object(struct twin *t, const uint8_t *name)
 {
     uint8_t key[32];
     if (!v2(t)) return object_of(t, name);
@@ -117,6 +122,13 @@ static struct key slot_key(const uint8_t *object, uint64_t index)
     struct key k = key_of(object, 32);
     key_number(&k, index, 4);
     return k;
+}
+
+struct fact *chunk_in_slot(struct twin *t, const struct fact *object, uint64_t index)
+{
+    struct key place = slot_key(object->key.bytes, index);
+    const struct fact *slot = facts_find(&t->facts, "chunk_slot", &place);
+    return slot ? chunk_of(t, get_bytes(slot, "chunk")) : NULL;
 }
 
 static struct key request_key(uint64_t kind, const uint8_t *target)
@@ -157,6 +169,7 @@ void chunk_goes(struct twin *t, struct fact *chunk)
     if (slot && same(get_bytes(slot, "chunk"), chunk->key.bytes)) drop_if_there(t, "chunk_slot", &place);
     drop_if_there(t, "delete_request", &request);
     reporters_forgotten(t, chunk->key.bytes);
+    deposit_returns(t, chunk, object_of(t, get_bytes(chunk, "object")));
     facts_drop(&t->facts, "chunk", chunk);
     saw(t, CHUNK_GONE);
 }
@@ -187,9 +200,9 @@ verdict object_declared(struct twin *t)
 {
     uint64_t size = number(t, "size"), chunks = number(t, "chunk_count"), rf = number(t, "rf");
     if (!same(t->author, bytes(t, "owner"))) return NOT_AUTHORISED;
-    if ((size == 0) != (chunks == 0) || size > chunks * chunk_max) return unmet("OBJECT_SHAPE");
+    if ((size == 0) != (chunks == 0) || size > chunks * largest_chunk(t)) return unmet("OBJECT_SHAPE");
     if (rf < 1 || rf > 16) return unmet("RF_RANGE");
-    struct fact *row = named(t, bytes(t, "object"));
+    struct fact *row = own_object(t, bytes(t, "object"));
     if (row && (!v2(t) || !is_gone(t, row))) return declared_the_same(t, row) ? NO_EFFECT : CONFLICT;
     struct key k = {.len = 32};
     twin_object_key(t, t->author, bytes(t, "object"), k.bytes);
@@ -198,7 +211,9 @@ verdict object_declared(struct twin *t)
     if (work_is_paid(t) && price_in_force(t, "storage_price") && price_is_missing(t)) return unmet("STALE_PRICE");
     verdict v = rent_lasts(t, size, chunks, rf);
     bool leased = v3(t) && work_is_paid(t);
-    if (!v) v = pay(t, leased && !lease_of(t, t->author) ? 2 : 1);
+    uint64_t deposit = row ? 0 : row_deposit(t), fees = (uint64_t)!row_deposit(t) + (leased && !lease_of(t, t->author));
+    if (!v && deposit && deposit + price_of(t, fees) > twin_spendable(t, t->now, t->author)) v = unmet("BALANCE_TOO_LOW");
+    if (!v) v = pay(t, fees);
     if (v) return v;
     if (row) {
         if (!get(row, "deleted")) saw(t, UNPAID_ANEW);
@@ -208,6 +223,7 @@ verdict object_declared(struct twin *t)
         saw(t, NEXT_LIFE);
     }
     row = facts_make(&t->facts, "object", &k);
+    deposit_taken(t, row, deposit);
     put_bytes(row, "owner", bytes(t, "owner"), 32);
     set(row, "size", size);
     set(row, "chunk_count", chunks);
@@ -248,14 +264,14 @@ static verdict place_free_v1(struct twin *t, const struct fact *object, const st
 
 static verdict place_free_v2(struct twin *t, const struct fact *object, const struct erasure *ec)
 {
-    struct key place = slot_key(object->key.bytes, number(t, "index")), id = chunk_key(t, object);
-    const struct fact *slot = facts_find(&t->facts, "chunk_slot", &place);
-    struct fact *old = slot ? chunk_of(t, get_bytes(slot, "chunk")) : NULL;
+    struct key id = chunk_key(t, object);
+    struct fact *old = chunk_in_slot(t, object, number(t, "index"));
     if (old && !is_to_go(t, old)) return chunk_is(t, old, ec) ? NO_EFFECT : CONFLICT;
     if (old && get(old, "life") == get(object, "life") && is_held(t, old)) return unmet("DELETE_REQUESTED");
     if (facts_find(&t->facts, "chunk", &id)) return CONFLICT;
     verdict v = v3(t) && count(t, "ec") ? stripe_check(t, object, ec) : OK;
     if (!v) v = rent_lasts(t, number(t, "size"), 1, get(object, "rf"));
+    if (!v) v = limit_allows(t, paid_bytes(number(t, "size"), 1) * get(object, "rf"));
     if (!v) v = declaration_paid(t, get(object, "rf"));
     if (v) return v;
     if (old && is_held(t, old)) saw(t, OLD_LIFE_HELD);
@@ -275,12 +291,12 @@ verdict chunk_declared(struct twin *t)
 {
     uint64_t index = number(t, "index"), size = number(t, "size"), leaf = number(t, "leaf_size");
     struct erasure ec = {0, 0, 0};
-    const struct fact *object = named(t, bytes(t, "object"));
+    const struct fact *object = own_object(t, bytes(t, "object"));
     if (!object) return unmet("OBJECT_UNKNOWN");
     if (!same(t->author, get_bytes(object, "owner"))) return NOT_AUTHORISED;
     if (is_gone(t, object)) return unmet("DELETE_REQUESTED");
     if (index >= get(object, "chunk_count")) return unmet("CHUNK_INDEX");
-    if (size < 1 || size > chunk_max) return unmet("CHUNK_SIZE");
+    if (size < 1 || size > largest_chunk(t)) return unmet("CHUNK_SIZE");
     if (v2(t) && same(bytes(t, "chunk"), nobody)) return unmet("CHUNK_SIZE");
     if (leaf < 1 << 10 || leaf > chunk_max || (leaf & (leaf - 1))) return unmet("LEAF_SIZE");
     if (v2(t) && t->version == 1 && leaf != 1 << 10) return unmet("LEAF_SIZE");
@@ -307,6 +323,8 @@ verdict chunk_declared(struct twin *t)
     put_bytes(row, "content", bytes(t, "chunk"), 32);
     set(row, "life", get(object, "life"));
     set(row, "open_ms", t->now);
+    deposit_taken(t, row, (2 + get(object, "rf")) * row_deposit(t));
+    if (size > chunk_max) saw(t, LARGE_CHUNK);
     if (v3(t) && work_is_paid(t)) lease_opened(t, t->author);
     look_for_equals(t, row);
     if (get_len(object, "root") == 0) saw(t, BOTH_KEYS);
@@ -318,10 +336,11 @@ verdict delete_requested(struct twin *t)
     bool of_chunk = number(t, "kind") == 1;
     struct fact *chunk = of_chunk ? chunk_of(t, bytes(t, "target")) : NULL;
     if (of_chunk && !chunk) return unmet("CHUNK_UNKNOWN");
-    struct fact *object = of_chunk ? object_of(t, get_bytes(chunk, "object")) : named(t, bytes(t, "target"));
+    struct fact *object = of_chunk ? object_of(t, get_bytes(chunk, "object")) : own_object(t, bytes(t, "target"));
     if (!object) return unmet("OBJECT_UNKNOWN");
     if (!same(t->author, get_bytes(object, "owner"))) return NOT_AUTHORISED;
     if (facts_by_id(&t->facts, "validator", t->author)) return NOT_AUTHORISED;
+    if (get(object, "locked_ms")) return unmet("OBJECT_LOCKED");
     if (v2(t) && of_chunk && !is_held(t, chunk)) {
         chunk_goes(t, chunk);
         return OK;
@@ -335,6 +354,37 @@ verdict delete_requested(struct twin *t)
     set(row, "reason", number(t, "reason"));
     set(row, "requested_ms", t->now);
     set(row, "ordinal", t->ordinal);
+    return OK;
+}
+
+static verdict chunk_erased(struct twin *t, struct fact *chunk)
+{
+    if (!chunk) return unmet("CHUNK_UNKNOWN");
+    if (!t->from_authority && !same(t->author, get_bytes(object_of(t, get_bytes(chunk, "object")), "owner"))) return NOT_AUTHORISED;
+    if (!is_to_go(t, chunk)) return unmet("DELETE_NOT_REQUESTED");
+    if (is_held(t, chunk)) return unmet("ROW_IN_USE");
+    chunk_goes(t, chunk);
+    return OK;
+}
+
+verdict row_erased(struct twin *t)
+{
+    if (number(t, "kind") == 1) return chunk_erased(t, chunk_of(t, bytes(t, "key")));
+    struct fact *object = t->from_authority ? NULL : own_object(t, bytes(t, "key"));
+    if (!object) object = object_of(t, bytes(t, "key"));
+    if (!object) return unmet("OBJECT_UNKNOWN");
+    const struct fact *lease = lease_of(t, get_bytes(object, "owner"));
+    if (!t->from_authority && !same(t->author, lease->key.bytes)) return NOT_AUTHORISED;
+    if (!is_gone(t, object)) return unmet("DELETE_NOT_REQUESTED");
+    if (get(object, "chunk_rows")) return unmet("ROW_IN_USE");
+    if (t->from_authority && get(object, "chunk_count") == 0 && get(object, "generation") == get(lease, "generation")) {
+        saw(t, HEAD_SPARED);
+        return NOT_AUTHORISED;
+    }
+    struct key request = request_key(0, object->key.bytes);
+    drop_if_there(t, "delete_request", &request);
+    deposit_returns(t, object, object);
+    facts_drop(&t->facts, "object", object);
     return OK;
 }
 

@@ -1,5 +1,5 @@
 /* duty.c: docs/rules/duty.md: reports, windows and jail. */
-#include "tests/twin/rules_v4.h"
+#include "tests/twin/rules_v6.h"
 
 enum { CANDIDATE, SERVING, BARRED }; /* validator.status */
 
@@ -250,6 +250,23 @@ static void observe(struct twin *t, const struct roll *roll)
     }
 }
 
+static void suspend_absent(struct twin *t, const struct roll *roll, uint64_t void_ms)
+{
+    uint64_t absence = setting(t, "validator_absence_ms");
+    if (absence == 0 || void_ms < absence || !get(head(t), "has_primary")) return;
+    for (uint32_t i = 0; i < roll->cnt; i++) {
+        const struct fact *v = roll->at[i].validator;
+        if (roll->at[i].reported || later(get(standing(t, v->key.bytes), "window_end"), absence) > clock_now(t)) continue;
+        if (later(get(v, "since_ms"), absence) > t->now) continue;
+        struct fact *row = row_made(t, "standing", v->key.bytes);
+        more(row, "jailings", 1);
+        set(row, "misses", 0);
+        set(row, "jailed_until", clock_now(t));
+        set_status(t, v->key.bytes, BARRED);
+        saw(t, SUSPENDED);
+    }
+}
+
 void window_end(struct twin *t, const uint8_t *subject)
 {
     static struct roll roll;
@@ -261,7 +278,12 @@ void window_end(struct twin *t, const uint8_t *subject)
     if (setting(t, "duty_ms") == 0 || (wide)2 * roll.reporting <= roll.total) {
         more(window, "voided", 1);
         saw(t, WINDOW_VOID);
+        if (v6(t) && setting(t, "duty_ms") && roll.reporting) {
+            more(window, "void_ms", end - start);
+            suspend_absent(t, &roll, get(window, "void_ms"));
+        }
     } else {
+        set(window, "void_ms", 0);
         more(window, "counted", 1);
         pay_reporters(t, &roll, end - start);
         judge_validators(t, &roll, start);

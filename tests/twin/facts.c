@@ -59,12 +59,18 @@ static int key_compare(const struct key *a, const struct key *b)
     return order ? order : (a->len > b->len) - (a->len < b->len);
 }
 
+/* No name is empty, and most differ in their first two letters. */
+static bool is_named(const char *a, const char *b)
+{
+    return a[0] == b[0] && a[1] == b[1] && strcmp(a, b) == 0;
+}
+
 struct fact_table *facts_table(struct facts *f, const char *table)
 {
     for (uint32_t i = 0; i < f->table_cnt; i++) /* mostly the same literal */
         if (f->tables[i].name == table) return &f->tables[i];
     for (uint32_t i = 0; i < f->table_cnt; i++)
-        if (strcmp(f->tables[i].name, table) == 0) return &f->tables[i];
+        if (is_named(f->tables[i].name, table)) return &f->tables[i];
     check(f->table_cnt < FACT_TABLES, "too many tables");
     f->tables[f->table_cnt] = (struct fact_table){.name = table};
     return &f->tables[f->table_cnt++];
@@ -156,7 +162,7 @@ const struct value *fact_value(const struct fact *row, const char *name)
     for (uint32_t i = 0; i < row->value_cnt; i++)
         if (row->values[i].name == name) return &row->values[i];
     for (uint32_t i = 0; i < row->value_cnt; i++)
-        if (row->values[i].name[0] == name[0] && strcmp(row->values[i].name, name) == 0) return &row->values[i];
+        if (is_named(row->values[i].name, name)) return &row->values[i];
     return NULL;
 }
 

@@ -1,5 +1,5 @@
 /* game.c: docs/rules/game.md: results that somebody doubts, and workloads that several nodes compute. */
-#include "tests/twin/rules_v5.h"
+#include "tests/twin/rules_v6.h"
 
 #include <stdlib.h>
 
@@ -239,7 +239,7 @@ static void slash_for_silence(struct twin *t, const struct fact *game)
     set(worker, "silenced_ms", t->now);
     saw(t, SILENCE_SLASHED);
     if (get(node, "fault1_ms") < assigned) {
-        operator_slashed(t, id, operator, setting(t, "slash_fraud_bps"));
+        worker_slashed(t, id, operator, setting(t, "slash_fraud_bps"));
         return;
     }
     stake_slashed(t, id, operator, minus(setting(t, "slash_fraud_bps"), setting(t, "slash_liveness_bps")));
@@ -266,7 +266,7 @@ static void turn_missed(struct twin *t, struct fact *game, enum stage stage)
 static void defender_loses(struct twin *t, struct fact *game)
 {
     uint64_t owed = costs(t, game);
-    uint64_t taken = operator_slashed(t, get_bytes(game, "node"), get_bytes(game, "operator"),
+    uint64_t taken = worker_slashed(t, get_bytes(game, "node"), get_bytes(game, "operator"),
                                       setting(t, "slash_fraud_bps"));
     if (owed > taken) owed = taken;
     if (taken) saw(t, FRAUD_SLASHED);

@@ -1,5 +1,5 @@
 /* gas.c: gas fees, the allowance for duties and the sequencer's income. */
-#include "tests/twin/rules_v4.h"
+#include "tests/twin/rules_v6.h"
 
 #include "roles/events.h"
 
@@ -53,6 +53,8 @@ static bool next_event(const struct dsdn_bundle *bundle, struct framed *e)
     if (dsdn_frame_next(bundle->events, &e->next, end, &e->frame, NULL)) abort();
     e->desc = &dsdn_event_table.events[dsdn_event_find(&dsdn_event_table, e->frame.type)];
     e->gas = is(e, "FeeOffered") ? 0 : is(e, "ReplicaMissingReported") ? 27000 : is(e, "ProposalSubmitted") ? 50000 : 5000;
+    if (is(e, "PayerSet")) e->gas = 8000;
+    if (is(e, "ObjectLocked")) e->gas = 50000;
     if (is_among(e, costly)) e->gas = 20000;
     if (is(e, "TaskChallenged") || is(e, "BenchOpened")) e->gas = 200000;
     e->gas += BYTE_GAS * (uint64_t)(e->next - start);
@@ -242,11 +244,12 @@ static void pay_proof_fee(struct twin *t, uint64_t fee)
 verdict declaration_paid(struct twin *t, uint64_t rf)
 {
     uint64_t fee = capped((wide)rf * proof_fee(t));
-    if (fee && later(fee, price_of(t, 2 + rf)) > twin_spendable(t, t->now, t->author)) {
+    uint64_t deposit = (2 + rf) * row_deposit(t), rows = deposit ? 0 : 2 + rf;
+    if ((fee || deposit) && later(fee, deposit + price_of(t, rows)) > twin_spendable(t, t->now, t->author)) {
         saw(t, PROOFS_TOO_DEAR);
         return unmet("BALANCE_TOO_LOW");
     }
-    verdict v = pay(t, 2 + rf);
+    verdict v = pay(t, rows);
     if (v || fee == 0) return v;
     pay_proof_fee(t, fee);
     saw(t, PROOFS_PAID);

@@ -11,7 +11,7 @@ __extension__ typedef unsigned __int128 wide;
 static uint64_t held_by_rows(const struct dsdn_state *s, const struct dsdn_row_supply *supply)
 {
     uint64_t held = supply->shared + held_by_market(s);
-    for (EACH(s, dsdn_TABLE_lease, row)) held += dsdn_lease_at(s, row)->funds;
+    for (EACH(s, dsdn_TABLE_lease, row)) held += dsdn_lease_at(s, row)->funds + dsdn_lease_at(s, row)->deposits;
     for (EACH(s, dsdn_TABLE_workload, row)) held += dsdn_workload_at(s, row)->escrow;
     for (EACH(s, dsdn_TABLE_receipt, row)) held += dsdn_receipt_at(s, row)->reward;
     for (EACH(s, dsdn_TABLE_game, row)) held += dsdn_game_at(s, row)->bond;
@@ -101,13 +101,23 @@ static bool deadline_there(const struct dsdn_state *s, uint64_t due, uint16_t ki
     return has_deadline(s, 2, due, kind, subject, 32);
 }
 
+/* A retention_end that needs several steps gives the owner's lease its holdings first, and its review last. */
+static bool awaits_object(const struct invariants *v, const struct dsdn_state *s, const struct dsdn_row_lease *l)
+{
+    for (EACH(s, dsdn_TABLE_lease, row)) {
+        const struct dsdn_row_lease *fixed = dsdn_lease_at(s, row);
+        if (dsdn_equal32(fixed->fixed_for, l->owner) && !fixed->over && fixed->notice_ms <= dsdn_clock_at(s, v->now)) return true;
+    }
+    return false;
+}
+
 /* What ends by itself will end. */
 static bool paid_work_has_deadlines(struct invariants *v, const struct dsdn_state *s)
 {
     for (EACH(s, dsdn_TABLE_lease, row)) {
         const struct dsdn_row_lease *l = dsdn_lease_at(s, row);
         if (dsdn_state_v3(s)) {
-            if (l->review_ms ? !has_deadline(s, 0, l->review_ms, 0x0620, l->owner, 32) : l->holdings || l->arrears_end_ms)
+            if (l->review_ms ? !has_deadline(s, 0, l->review_ms, 0x0620, l->owner, 32) : (l->holdings && !awaits_object(v, s, l)) || l->arrears_end_ms)
                 return BROKEN(v, "a lease will not be reviewed");
         } else if (l->look_ms ? !deadline_there(s, l->look_ms, 0x0602, l->owner) : l->funds || l->holdings)
             return BROKEN(v, "nobody will look at a lease");
@@ -144,7 +154,7 @@ static bool holding_counts(struct invariants *v, const struct dsdn_state *s, con
         const struct dsdn_row_replica *r = dsdn_replica_at(s, row);
         if (!r->earns || !dsdn_equal32(r->node, h->node)) continue;
         const struct dsdn_row_chunk *c = dsdn_chunk_at(s, dsdn_chunk_find(s, r->chunk));
-        if (dsdn_equal32(dsdn_object_at(s, c->object)->owner, h->owner)) bytes += c->size > 262144 ? c->size : 262144;
+        if (pays_for(h->owner, dsdn_object_at(s, c->object))) bytes += c->size > 262144 ? c->size : 262144;
         if (r->state != 1) return BROKEN(v, "a replica earns that is not live");
     }
     return bytes == h->bytes || BROKEN(v, "a holding does not count the replicas that earn");
@@ -385,15 +395,15 @@ void invariants_check(void *self, const struct dsdn_state *s, const struct dsdn_
     bool activated = step->kind == DSDN_STEP_SCHEDULE && dsdn_state_v4(s) && v->version != dsdn_head(s)->version;
     if (step->kind == DSDN_STEP_SCHEDULE) v->version = dsdn_head(s)->version;
     if (activated && v->balances && !v->charged && v->balances != digest_of_balances(s))
-        announced = BROKEN(v, "the activation of 4.0.0 or 5.0.0 moved tokens");
-    if (step->kind == DSDN_STEP_HEAD && !dsdn_state_v5(s)) v->balances = digest_of_balances(s);
+        announced = BROKEN(v, "the activation of 4.0.0 or later moved tokens");
+    if (step->kind == DSDN_STEP_HEAD && !dsdn_state_v6(s)) v->balances = digest_of_balances(s);
     migrated |= activated;
     if (announced && (v->broken[0] || (step->kind != DSDN_STEP_EVENT && step->kind != DSDN_STEP_DEADLINE && !migrated)))
         return;
     if (announced && supply_conserved(v, s) && unbonding_has_deadlines(v, s) && replicas_fine(v, s) &&
         replicas_have_deadlines(v, s) && chunks_fine(v, s) && zones_fine(v, s) && leases_fine(v, s) &&
         paid_work_has_deadlines(v, s) && (!dsdn_state_v4(s) || invariants_v4(v, s, step)) &&
-        (!dsdn_state_v5(s) || invariants_v5(v, s, step)) &&
+        (!dsdn_state_v5(s) || invariants_v5(v, s, step)) && (!dsdn_state_v6(s) || invariants_v6(v, s, step)) &&
         (dsdn_state_v3(s) ? invariants_v3(v, s, step)
                           : step->kind != DSDN_STEP_EVENT || spread(v, s, v->first_ordinal + step->number)))
         return;

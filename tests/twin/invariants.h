@@ -26,6 +26,10 @@ bool protection_holds(struct invariants *v, const struct dsdn_state *s, const st
 bool invariants_v4(struct invariants *v, const struct dsdn_state *s, const struct dsdn_step *step);
 /* invariants_v5 checks what holds only under protocol 5.0.0. */
 bool invariants_v5(struct invariants *v, const struct dsdn_state *s, const struct dsdn_step *step);
+/* invariants_v6 checks the counts of rows, deposits, bars and locks. */
+bool invariants_v6(struct invariants *v, const struct dsdn_state *s, const struct dsdn_step *step);
+/* Whether this is the key of the lease that pays for the object. */
+bool pays_for(const uint8_t lease[32], const struct dsdn_row_object *o);
 /* The escrow and bonds in the tables that 5.0.0 brought. */
 uint64_t held_by_market(const struct dsdn_state *s);
 /* A number that changes with any balance, stake or withdrawal, and with the treasury. */

@@ -21,7 +21,8 @@ static bool is_to_go(const struct dsdn_state *s, const struct dsdn_row_chunk *c)
 {
     const struct dsdn_row_object *o = dsdn_object_at(s, c->object);
     uint32_t lease = dsdn_lease_find(s, o->owner);
-    return c->deleted || o->deleted || c->life != o->life || (lease != DSDN_NO_ROW && dsdn_lease_at(s, lease)->generation != o->generation);
+    return c->deleted || o->deleted || c->life != o->life ||
+           (!o->locked_ms && lease != DSDN_NO_ROW && dsdn_lease_at(s, lease)->generation != o->generation);
 }
 
 static bool clock_advances(struct invariants *v, const struct dsdn_state *s)
@@ -39,7 +40,7 @@ static bool leases_count_declarations(struct invariants *v, const struct dsdn_st
         for (EACH(s, dsdn_TABLE_chunk, its)) {
             const struct dsdn_row_chunk *c = dsdn_chunk_at(s, its);
             const struct dsdn_row_object *o = dsdn_object_at(s, c->object);
-            if (dsdn_equal32(o->owner, l->owner) && !is_to_go(s, c)) declared += (uint64_t)o->rf * (c->size > 262144 ? c->size : 262144);
+            if (pays_for(l->owner, o) && !is_to_go(s, c)) declared += (uint64_t)o->rf * (c->size > 262144 ? c->size : 262144);
         }
         if (declared != l->declared) return BROKEN(v, "a lease does not count its declared chunks");
         if (l->look_ms || (l->over && l->price)) return BROKEN(v, "a lease has look_ms, or has ended and has a price");
@@ -144,6 +145,7 @@ static bool operators_spread(struct invariants *v, const struct dsdn_state *s, u
         for (EACH(s, dsdn_TABLE_node, other)) {
             const struct dsdn_row_node *n = dsdn_node_at(s, other);
             bool free = n->on_ring && n->tls_not_after > v->now && n->binding_expiry > v->now && !replica_of(s, c->chunk, n->id);
+            free &= n->used_bytes + c->size <= (uint64_t)n->capacity_gb << 30;
             if (free && !operator_holds(s, c, n)) return BROKEN(v, "an operator holds a chunk twice while another has a free node");
         }
     }

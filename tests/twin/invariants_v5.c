@@ -75,7 +75,7 @@ static uint64_t digest_of_storage(const struct dsdn_state *s)
         for (EACH(s, tables[i], row)) {
             uint32_t size = s->tables[tables[i]].desc->row_size;
             const uint8_t *bytes = dsdn_row_at(&s->tables[tables[i]], row, size);
-            for (uint32_t at = 0; at < size; at++) digest = digest * 1000003 + bytes[at];
+            for (uint32_t at = 0; at < size; at += 8) digest = digest * 1000003 + dsdn_load64(bytes + (at + 8 <= size ? at : size - 8));
         }
     return digest;
 }

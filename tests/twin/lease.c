@@ -1,5 +1,5 @@
 /* lease.c: deposits, arrears and reviews of leases under protocol 3.0.0. */
-#include "tests/twin/rules_v4.h"
+#include "tests/twin/rules_v6.h"
 
 static uint64_t current_price(struct twin *t, const struct fact *lease)
 {
@@ -8,7 +8,7 @@ static uint64_t current_price(struct twin *t, const struct fact *lease)
 
 void reprice(struct twin *t, struct fact *lease)
 {
-    set(lease, "price", current_price(t, lease));
+    if (!is_fixed(lease)) set(lease, "price", current_price(t, lease));
 }
 
 static wide deposit(struct twin *t, wide size, uint64_t price)
@@ -21,10 +21,11 @@ static wide own_deposit(struct twin *t, const struct fact *lease)
     return deposit(t, get(lease, "bytes"), get(lease, "price"));
 }
 
-static bool is_behind(struct twin *t, const struct fact *lease)
+bool is_behind(struct twin *t, const struct fact *lease)
 {
     uint64_t size = larger(get(lease, "bytes"), get(lease, "arrears_end_ms") ? get(lease, "declared") : 0);
-    return get(lease, "price") && used_of(lease) + deposit(t, size, get(lease, "price")) > (wide)get(lease, "funds") * parts;
+    struct lease_now now = lease_now(t, lease);
+    return !is_fixed(lease) && now.price && now.used + deposit(t, size, now.price) > (wide)get(lease, "funds") * parts;
 }
 
 /* The reading at which this amount is used up, or that of the next regular review if it is earlier. */
@@ -35,7 +36,7 @@ static uint64_t spent(struct twin *t, const struct fact *lease, wide amount)
     return later(clock_now(t), (uint64_t)(amount / rate + 1) * 1000);
 }
 
-static void review_at(struct twin *t, struct fact *lease, uint64_t due)
+void review_at(struct twin *t, struct fact *lease, uint64_t due)
 {
     if (get(lease, "review_ms")) deadline_drop(t, CLOCK_OBJECTION, get(lease, "review_ms"), LEASE_REVIEW, lease->key.bytes, 32);
     set(lease, "review_ms", due);
@@ -47,6 +48,10 @@ void wake_v3(struct twin *t, struct fact *lease)
     settle_rent(t); /* bytes and holdings may just have changed */
     lease_settled(t, lease);
     if (get(lease, "review_ms") == 0) reprice(t, lease);
+    if (is_fixed(lease)) {
+        if (get(lease, "review_ms") == 0) review_at(t, lease, clock_after(t, "rent_review_ms"));
+        return;
+    }
     bool behind = is_behind(t, lease);
     if (!behind && get(lease, "arrears_end_ms")) saw(t, ARREARS_PAID);
     if (!behind) set(lease, "arrears_end_ms", 0);
@@ -98,7 +103,7 @@ void settle_declared(struct twin *t)
         struct fact *object = object_of(t, get_bytes(chunks->rows[i], "object"));
         uint64_t size = paid_bytes(get(chunks->rows[i], "size"), 1) * get(object, "rf");
         more(object, "declared_bytes", size);
-        more(lease_of(t, get_bytes(object, "owner")), "declared", size);
+        more(lease_of(t, lease_key_for(t, object)), "declared", size);
     }
 }
 
@@ -108,7 +113,9 @@ void lease_review(struct twin *t, const uint8_t *subject)
     set(lease, "review_ms", 0);
     lease_settled(t, lease);
     for (uint32_t i = 0; i < HOLDINGS_AT_ONCE && (holding = first_over(t, lease)); i++) holding_expires(t, holding);
+    if (fixed_lease_erased(t, lease)) return;
     reprice(t, lease);
+    renew(t, lease);
     if (is_behind(t, lease)) {
         if (get(lease, "arrears_end_ms") == 0)
             set(lease, "arrears_end_ms", larger(clock_after(t, "rent_grace_ms"), get(lease, "notice_ms")));

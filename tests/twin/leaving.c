@@ -1,5 +1,5 @@
 /* leaving.c: nodes that join and leave, and replicas that are handed over or lost, under protocol 3.0.0. */
-#include "tests/twin/rules_v3.h"
+#include "tests/twin/rules_v6.h"
 
 /* ---- nodes ---- */
 
@@ -202,6 +202,10 @@ void abandon_end(struct twin *t, const uint8_t *subject)
         saw(t, ONLY_COPY_EXCUSED);
         return;
     }
+    if (v6(t) && is_blocked(t, object_of(t, get_bytes(chunk, "object")))) {
+        saw(t, REFUSAL_EXCUSED);
+        return;
+    }
     uint64_t wait = minus(later(get(node, "forfeit_ms"), setting(t, "retire_ms")), t->now);
     if (get(node, "forfeit_ms") && wait) {
         set(replica, "deadline_ms", later(clock_now(t), wait));
@@ -349,6 +353,15 @@ verdict replica_removed_v3(struct twin *t)
     verdict v = find_replica(t, &f);
     if (v) return v;
     uint64_t state = get(f.replica, "state");
+    bool by_node_or_sequencer = t->from_authority || same(t->author, f.node->key.bytes);
+    if (v6(t) && by_node_or_sequencer && state == ASSIGNED && number(t, "reason") == 2) {
+        struct key k = f.replica->key;
+        assignment_end(t, k.bytes);
+        saw(t, ASSIGNMENT_ENDED);
+        return OK;
+    }
+    if (get(object_of(t, get_bytes(f.chunk, "object")), "locked_ms")) by_owner = false;
+    if (!by_node_or_sequencer && !by_owner) return unmet("OBJECT_LOCKED");
     switch (number(t, "reason")) {
     case 0:
         if (!is_to_go(t, f.chunk)) return unmet("DELETE_NOT_REQUESTED");

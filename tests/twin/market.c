@@ -1,5 +1,5 @@
 /* market.c: docs/rules/market.md: auctions, reputation, models and disputes by vote. */
-#include "tests/twin/rules_v5.h"
+#include "tests/twin/rules_v6.h"
 
 enum { BIDDING, AWARDED }; /* auction.stage */
 
@@ -95,6 +95,7 @@ static verdict may_bid(struct twin *t, const struct fact *workload, bool leading
 {
     const struct fact *node = node_of(t, t->author), *worker = row_of(t, "worker", t->author);
     if (!node) return unmet("NODE_UNKNOWN");
+    if (get(node, "barred_until")) return unmet("NODE_COOLDOWN");
     const uint8_t *operator= get_bytes(node, "operator"), *submitter = get_bytes(workload, "submitter");
     if (!is_admitted(t, operator)) return unmet("MARKET_UNLISTED");
     if (same(operator, submitter) || affinity_of(t, operator, submitter)) return unmet("SELF_DEALING");
@@ -356,6 +357,6 @@ void task_vote_end(struct twin *t, const uint8_t *subject)
         if (same(votes->rows[i]->key.bytes, subject)) facts_drop(&t->facts, "task_vote", votes->rows[i]);
     credit(t, operator, costs);
     credit(t, get_bytes(workload, "submitter"), bond - costs - fee);
-    if (ending == VOTED_WRONG) operator_slashed(t, get_bytes(workload, "node"), operator, setting(t, "slash_vote_bps"));
+    if (ending == VOTED_WRONG) worker_slashed(t, get_bytes(workload, "node"), operator, setting(t, "slash_vote_bps"));
     (ending == VOTED_WRONG ? result_refuted : result_final)(t, subject);
 }

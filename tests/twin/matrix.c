@@ -1,5 +1,5 @@
 /* matrix.c: docs/rules/matrix.md: matrix products, their keepers and their refutation. */
-#include "tests/twin/rules_v5.h"
+#include "tests/twin/rules_v6.h"
 
 #include <stdlib.h>
 
@@ -229,7 +229,7 @@ verdict entry_refuted(struct twin *t)
     verdict v = entry_is_wrong(t, task, get_bytes(execution, "output_hash"));
     if (v) return v;
     struct fact *node = node_of(t, get_bytes(row_of(t, "workload", task->key.bytes), "node"));
-    uint64_t reward = operator_slashed(t, node->key.bytes, get_bytes(execution, "operator"), setting(t, "slash_matrix_bps")) / 10;
+    uint64_t reward = worker_slashed(t, node->key.bytes, get_bytes(execution, "operator"), setting(t, "slash_matrix_bps")) / 10;
     less(supply(t), "treasury", reward);
     if (reward) more(account_of(t, refuter ? owner_of(refuter) : t->author), "balance", reward);
     if (get(node, "fault3_ms") && t->now - get(node, "fault3_ms") <= setting(t, "fault_window_ms") && get(node, "status") != BANNED) {

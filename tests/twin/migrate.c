@@ -162,5 +162,4 @@ void migrate(struct twin *t)
     migrate_nodes(t);
     migrate_replicas(t);
     migrate_workloads(t);
-    settle(t);
 }

@@ -1,5 +1,5 @@
 /* node.c: docs/rules/registry.md, "Nodes". */
-#include "tests/twin/rules_v5.h"
+#include "tests/twin/rules_v6.h"
 
 static const uint8_t nobody[32];
 static const uint64_t without_end = UINT64_MAX;
@@ -72,12 +72,31 @@ static void ban_cleared(struct twin *t, struct fact *node)
         deadline_drop(t, CLOCK_TIME, get(node, "banned_until"), BAN_END, node->key.bytes, 32);
 }
 
-void fault(struct twin *t, struct fact *node)
+static void fault_counted(struct twin *t, struct fact *node)
 {
     set(node, "fault3_ms", get(node, "fault2_ms"));
     set(node, "fault2_ms", get(node, "fault1_ms"));
     set(node, "fault1_ms", t->now);
     service_counts(t, node->key.bytes, "faults", 1);
+}
+
+uint64_t worker_slashed(struct twin *t, const uint8_t *id, const uint8_t *operator, uint64_t bps)
+{
+    if (!v6(t)) return operator_slashed(t, id, operator, bps);
+    struct fact *node = node_of(t, id);
+    uint64_t taken = stake_slashed(t, id, operator, bps);
+    if (!node || !same(get_bytes(node, "operator"), operator)) return taken;
+    fault_counted(t, node);
+    deadline_drop(t, CLOCK_TIME, get(node, "barred_until"), BAR_END, id, 32);
+    set(node, "barred_until", later(t->now, setting(t, "slash_cooldown_ms")));
+    deadline_set(t, CLOCK_TIME, get(node, "barred_until"), BAR_END, id, 32);
+    judge(t, node);
+    return taken;
+}
+
+void fault(struct twin *t, struct fact *node)
+{
+    fault_counted(t, node);
     if (get(node, "cooldown_until") > t->now)
         deadline_drop(t, CLOCK_TIME, get(node, "cooldown_until"), COOLDOWN_END, node->key.bytes, 32);
     uint64_t until = later(t->now, setting(t, "slash_cooldown_ms"));
@@ -192,7 +211,7 @@ verdict node_registered(struct twin *t)
     if (node) {
         if (v2(t) && judged(t) && role != get(node, "role")) return unmet("NODE_ROLE");
         if (get(node, "banned_until") > t->now) return unmet("NODE_BANNED");
-        if (get(node, "cooldown_until") > t->now) return unmet("NODE_COOLDOWN");
+        if (get(node, "cooldown_until") > t->now || get(node, "barred_until")) return unmet("NODE_COOLDOWN");
         if (holds_replicas(t, node)) return unmet("NODE_HOLDS_REPLICAS");
     }
     if (number(t, "tls_not_after") <= t->now) return unmet("TLS_EXPIRED");
@@ -390,6 +409,11 @@ void ban_end(struct twin *t, const uint8_t *subject)
     if (!node || get(node, "status") != BANNED) return;
     set(node, "banned_until", 0);
     move(t, node, PENDING, 5);
+}
+
+void bar_end(struct twin *t, const uint8_t *subject)
+{
+    set(node_of(t, subject), "barred_until", 0);
 }
 
 void cooldown_end(struct twin *t, const uint8_t *subject)

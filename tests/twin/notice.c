@@ -8,6 +8,7 @@ enum { ORDERS = 64, PENDING_MOST = 4096 };
 static const struct twin_guard guards[] = {
     {"cycle_price", GUARD_PRICE, 1000},     {"direct_fee", GUARD_PRICE, 1000000},      {"gas_price_min", GUARD_PRICE, 8},
     {"gpu_price", GUARD_PRICE, 100000},     {"memory_price", GUARD_PRICE, 10000},      {"network_price", GUARD_PRICE, 100000},
+    {"row_deposit", GUARD_PRICE, 1000000},
     {"row_fee", GUARD_PRICE, 10000},        {"transfer_fee", GUARD_PRICE, 10000},      {"storage_price", GUARD_PRICE, 5000000},
     {"work_min", GUARD_PRICE, 1000000},     {"price_notice", GUARD_PERIOD, 0},         {"rent_grace_ms", GUARD_PERIOD, 0},
     {"usd_compute", GUARD_PRICE, 0},        {"usd_network", GUARD_PRICE, 0},           {"usd_storage", GUARD_PRICE, 0},

@@ -1,5 +1,5 @@
 /* place.c: docs/rules/storage.md, "Replicas": the ring, plans and sources. */
-#include "tests/twin/rules_v3.h"
+#include "tests/twin/rules_v6.h"
 
 #include <stdlib.h>
 
@@ -21,6 +21,10 @@ uint32_t holder_cnt(struct twin *t, const uint8_t *chunk, uint64_t *live, uint32
 
 bool is_free(struct twin *t, const uint8_t *chunk, const struct fact *node)
 {
+    if (v6(t) && get(node, "on_ring") && get(node, "used_bytes") + get(chunk_of(t, chunk), "size") > get(node, "capacity_gb") << 30) {
+        saw(t, NO_ROOM);
+        return false;
+    }
     return get(node, "on_ring") && get(node, "tls_not_after") > t->now &&
            get(node, "binding_expiry") > t->now &&
            !facts_by_pair(&t->facts, "replica", chunk, node->key.bytes);

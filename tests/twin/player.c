@@ -463,6 +463,7 @@ static void cover(struct player *p, const struct played_batch *b, const verdict 
     c->events += cnt;
     if (dsdn_state_v4(dsdn_engine_state(p->engine))) c->events_v4 += cnt;
     if (dsdn_state_v5(dsdn_engine_state(p->engine))) c->events_v5 += cnt;
+    if (dsdn_state_v6(dsdn_engine_state(p->engine))) c->events_v6 += cnt;
     c->deadlines += twin_fired(p->twin);
     c->takeovers += b->publisher == BY_TAKEOVER;
     c->next_epochs += b->publisher == BY_NEXT;

@@ -74,6 +74,8 @@ static const uint64_t first_seed_v3 = 1ull << 32;
 static const uint64_t first_seed_v4 = 1ull << 33;
 /* And from this one on, 5.0.0. */
 static const uint64_t first_seed_v5 = 1ull << 34;
+/* And 6.0.0. */
+static const uint64_t first_seed_v6 = 1ull << 35;
 
 /* How often each thing occurred, over many logs. */
 struct coverage {
@@ -84,7 +86,8 @@ struct coverage {
     uint64_t fired[64];    /* deadlines, by place in the catalogue's list of kinds */
     uint64_t takeovers, next_epochs;
     uint64_t events_v4;  /* of batches under 4.0.0 or later */
-    uint64_t events_v5;  /* under 5.0.0 */
+    uint64_t events_v5;  /* under 5.0.0 or later */
+    uint64_t events_v6;
     uint64_t begun_at_2; /* logs */
     uint64_t sights[SIGHTS];
 };
@@ -122,7 +125,14 @@ struct protected_replica {
     uint8_t key[64], operator[32], owner[32];
     uint64_t seniority;
 };
-enum { PROTECTED_MOST = 512, PROPOSALS_WATCHED = 1024 };
+/* A locked object, likewise. */
+struct watched_lock {
+    uint8_t object[32];
+    uint64_t until, due, price;
+    uint64_t chunks; /* a sum of their keys */
+    uint32_t replicas, live;
+};
+enum { PROTECTED_MOST = 512, LOCKS_WATCHED = 64, PROPOSALS_WATCHED = 1024 };
 
 struct invariants {
     uint64_t now;
@@ -141,6 +151,8 @@ struct invariants {
     uint64_t storage;                    /* under 5.0.0, a digest of objects, chunks, replicas and leases */
     struct protected_replica protected[PROTECTED_MOST];
     uint32_t protected_cnt;
+    struct watched_lock locks[LOCKS_WATCHED];
+    uint32_t lock_cnt;
     uint64_t fired[64]; /* deadlines, by place in the catalogue's list of kinds */
     char broken[512];   /* what does not hold; empty: all does */
 };

@@ -113,7 +113,7 @@ static bool needs_long_lock(struct twin *t, const struct fact *p)
     static const char *const always[] = {
         "clock_step_ms", "commission_notice_ms", "duty_ms", "fault_window_ms", "jail_ms", "lock_ms", "max_validators",
         "power_max_bps", "proposal_deposit", "proposal_threshold", "stake_min_validator", "unbonding_ms", "validator_epoch_ms",
-        "vote_approval_bps", "vote_ms", "vote_quorum_bps", NULL};
+        "validator_absence_ms", "vote_approval_bps", "vote_ms", "vote_quorum_bps", NULL};
     struct said action;
     char name[49] = {0};
     const char *event = action_of(t, p, &action);

@@ -1,5 +1,5 @@
 /* rent.c: docs/rules/rent.md, "Rent": what owners pay for their data, and nodes earn by it. */
-#include "tests/twin/rules_v4.h"
+#include "tests/twin/rules_v6.h"
 
 enum { CHUNK_LEAST = 262144 };
 
@@ -42,7 +42,7 @@ struct lease_now lease_now(struct twin *t, const struct fact *lease)
         .used = used_of(lease) + (wide)d * get(lease, "bytes") * price,
         .index = get(lease, "index") + d * price,
         .since_s = s,
-        .price = get(lease, "over") ? 0 : smaller(price_in_force(t, "storage_price"), v3(t) ? price : UINT64_MAX),
+        .price = is_fixed(lease) ? price : get(lease, "over") ? 0 : smaller(price_in_force(t, "storage_price"), v3(t) ? price : UINT64_MAX),
     };
 }
 
@@ -118,35 +118,44 @@ verdict rent_lasts(struct twin *t, uint64_t size, uint64_t chunks, uint64_t copi
 bool is_gone(struct twin *t, const struct fact *object)
 {
     const struct fact *lease = lease_of(t, get_bytes(object, "owner"));
-    if (v3(t)) return get(object, "deleted") || (lease && get(lease, "generation") != get(object, "generation"));
+    if (v3(t)) return get(object, "deleted") || (lease && get(lease, "generation") != get(object, "generation") && !get(object, "locked_ms"));
     return get(object, "deleted") || (lease && get(lease, "ended_ms") > get(object, "declared_ms"));
+}
+
+static const struct fact *object_with(struct twin *t, const struct fact *replica)
+{
+    return object_of(t, get_bytes(chunk_of(t, replica->key.bytes), "object"));
 }
 
 const uint8_t *payer_of(struct twin *t, const struct fact *replica)
 {
-    return get_bytes(object_of(t, get_bytes(chunk_of(t, replica->key.bytes), "object")), "owner");
+    return lease_key_for(t, object_with(t, replica));
+}
+
+struct fact *holding_made(struct twin *t, const struct fact *lease, const uint8_t *node)
+{
+    struct key k = key_pair(lease->key.bytes, node);
+    struct fact *holding = facts_find(&t->facts, "holding", &k);
+    if (holding) return holding;
+    holding = facts_make(&t->facts, "holding", &k);
+    set(holding, "index", get(lease, "index"));
+    set(holding, "paid_ms", t->now);
+    return holding;
 }
 
 void holding_joined(struct twin *t, struct fact *replica)
 {
-    const uint8_t *owner = payer_of(t, replica), *node = replica->key.bytes + 32;
-    struct fact *lease = lease_of(t, owner);
+    struct fact *lease = lease_of(t, payer_of(t, replica));
     lease_settled(t, lease);
-    struct fact *holding = facts_by_pair(&t->facts, "holding", owner, node);
-    if (!holding) {
-        struct key k = key_pair(owner, node);
-        holding = facts_make(&t->facts, "holding", &k);
-        set(holding, "index", get(lease, "index"));
-        set(holding, "paid_ms", t->now);
-    }
-    holding_settled(holding, lease);
+    holding_settled(holding_made(t, lease, replica->key.bytes + 32), lease);
     set(replica, "earns", 1);
+    if (is_fixed(lease)) saw(t, LOCKED_REPAIRED);
 }
 
 void earning_begins(struct twin *t, struct fact *replica)
 {
-    const uint8_t *owner = payer_of(t, replica), *node = replica->key.bytes + 32;
-    struct fact *lease = lease_of(t, owner);
+    const uint8_t *owner = get_bytes(object_with(t, replica), "owner"), *node = replica->key.bytes + 32;
+    struct fact *lease = lease_of(t, payer_of(t, replica));
     if (get(replica, "earns") || !lease || (!v3(t) && get(lease, "look_ms") == 0) || get(lease, "over")) return;
     if (same(owner, get_bytes(node_of(t, node), "operator"))) return;
     holding_joined(t, replica);
@@ -242,7 +251,7 @@ verdict rent_withdrawn(struct twin *t)
     if (!facts_by_id(&t->facts, "account", t->author)) saw(t, RENT_BACK_ANEW);
     lease_settled(t, lease);
     less(lease, "funds", units);
-    more(account_of(t, t->author), "balance", units);
+    more(account_of(t, is_sponsored(lease) ? get_bytes(lease, "payer") : t->author), "balance", units);
     if (!v3(t)) return OK;
     reprice(t, lease);
     wake(t, lease);

@@ -1,5 +1,5 @@
 /* replica.c: docs/rules/storage.md, "Replicas": their life, and the sweep of a node that is not Active. */
-#include "tests/twin/rules_v3.h"
+#include "tests/twin/rules_v6.h"
 
 static const uint8_t nobody[32];
 enum { BLOCK = 1024, ASK_MS = 500 };
@@ -320,7 +320,8 @@ static verdict missing_or_asked(struct twin *t)
         return OK;
     }
     if (is_asked(f.replica)) return NO_EFFECT;
-    if (later(get(f.replica, "since_ms"), setting(t, "proof_rest_ms")) > t->now) return LIMIT;
+    bool urgent = v6(t) && t->from_authority && get(f.node, "status") != ACTIVE && get(f.replica, "since_ms") < get(f.node, "status_ms");
+    if (!urgent && later(get(f.replica, "since_ms"), setting(t, "proof_rest_ms")) > t->now) return LIMIT;
     uint64_t asked_until = later(larger(get(f.node, "asked_until"), clock_now(t)), ASK_MS);
     if (v3(t) && asked_until > clock_after(t, "answer_ms")) return LIMIT;
     v = pay(t, 10);

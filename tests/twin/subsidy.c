@@ -153,6 +153,16 @@ static verdict may_claim(struct twin *t, const struct fact *node, const struct f
     return right ? OK : unmet("SUBSIDY_FIGURES");
 }
 
+static uint64_t capped_claim(struct twin *t, const struct fact *node, uint64_t earned, uint64_t claim)
+{
+    char listed[47];
+    operator_parameter(get_bytes(node, "operator"), listed);
+    uint64_t bps = setting(t, "subsidy_cap_bps");
+    if (bps == 0 || setting(t, listed) || claim <= basis_points(earned, bps)) return claim;
+    saw(t, SUBSIDY_CAPPED);
+    return basis_points(earned, bps);
+}
+
 verdict subsidy_metrics_submitted(struct twin *t)
 {
     const struct fact *node = node_of(t, t->author);
@@ -162,7 +172,7 @@ verdict subsidy_metrics_submitted(struct twin *t)
     struct fact *s = row_made(t, "service", t->author), *e = economy_made(t);
     settle_service(t, s);
     uint64_t target = target_of(t, s), earned = get(s, "last_earned");
-    uint64_t claim = scaled(minus(target, earned), get(e, "percent"), 100);
+    uint64_t claim = capped_claim(t, node, earned, scaled(minus(target, earned), get(e, "percent"), 100));
     set(s, "claim_month", get(e, "last_month"));
     more(e, "claimed_targets", target);
     more(e, "claimed_earnings", smaller(earned, target));

@@ -1,5 +1,5 @@
 /* system.c: genesis, who agrees, parameters, checkpoints, upgrades: docs/rules/system.md, "Founders" and "System". */
-#include "tests/twin/rules_v4.h"
+#include "tests/twin/rules_v6.h"
 
 #include "log/genesis.h"
 
@@ -144,6 +144,21 @@ verdict quorum_agrees(struct twin *t)
 
 /* ---- events ---- */
 
+static void old_roots_erased(struct twin *t)
+{
+    const struct fact_table *roots = facts_table(&t->facts, "attestation");
+    uint64_t kept = (t->from_authority ? 65536 : 64) * setting(t, "attest_every");
+    for (uint32_t i = 0, erased = 0; i < roots->cnt && erased < 8;) {
+        const uint8_t *key = roots->rows[i]->key.bytes;
+        if (same(key + 8, t->author) && get(head(t), "sequence") - dsdn_load64_be(key) > kept) {
+            facts_drop(&t->facts, "attestation", roots->rows[i]);
+            saw(t, ROOT_ERASED);
+            erased++;
+        } else
+            i++;
+    }
+}
+
 verdict checkpoint_declared(struct twin *t)
 {
     uint64_t sequence = number(t, "sequence");
@@ -155,6 +170,7 @@ verdict checkpoint_declared(struct twin *t)
     key_bytes(&k, t->author, 32);
     const struct fact *row = facts_find(&t->facts, "attestation", &k);
     if (row) return same(get_bytes(row, "root"), bytes(t, "root")) ? NO_EFFECT : CONFLICT;
+    if (v6(t)) old_roots_erased(t);
     put_bytes(facts_make(&t->facts, "attestation", &k), "root", bytes(t, "root"), 32);
     return OK;
 }

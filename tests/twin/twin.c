@@ -1,5 +1,5 @@
 /* twin.c: what happens to a batch around its events: docs/rules/README.md, "Applying a batch". */
-#include "tests/twin/rules_v5.h"
+#include "tests/twin/rules_v6.h"
 
 #include "roles/events.h"
 #include "log/genesis.h"
@@ -115,6 +115,10 @@ static const struct {
     {"ManifestDeclared", manifest_declared},
     {"PointerBlocked", pointer_blocked},
     {"PointerUnblocked", pointer_unblocked},
+    {"PayerSet", payer_set},
+    {"FundsDrawn", funds_drawn},
+    {"ObjectLocked", object_locked},
+    {"RowErased", row_erased},
 };
 
 static effect *const effects[DEADLINE_KINDS] = {
@@ -163,11 +167,13 @@ static effect *const effects[DEADLINE_KINDS] = {
     [CONTRACT_END] = contract_end,
     [CONTRACT_GONE] = contract_gone,
     [BLOCK_END] = block_end,
+    [RETENTION_END] = retention_end,
+    [BAR_END] = bar_end,
 };
 
 static const uint64_t version_1 = DSDN_PROTOCOL(1, 0, 0), version_2 = DSDN_PROTOCOL(2, 0, 0);
 static const uint64_t version_3 = DSDN_PROTOCOL(3, 0, 0), version_4 = DSDN_PROTOCOL(4, 0, 0);
-static const uint64_t version_5 = DSDN_PROTOCOL(5, 0, 0);
+static const uint64_t version_5 = DSDN_PROTOCOL(5, 0, 0), version_6 = DSDN_PROTOCOL(6, 0, 0);
 
 struct fact *head(struct twin *t)
 {
@@ -340,7 +346,7 @@ bool twin_valid(struct twin *t, const struct dsdn_batch *batch, const struct dsd
         return false;
     if (batch->len > setting(t, "batch_max")) return false;
     uint64_t version = version_for(t, b);
-    if (version != version_1 && version != version_2 && version != version_3 && version != version_4 && version != version_5) return false;
+    if (version > version_6 || version != DSDN_PROTOCOL(version >> 32, 0, 0)) return false;
     if (same(b->publisher, nobody)) {
         if (!takeover_valid(t, batch, certificate)) return false;
     } else if (!next_epoch(t, b) && (!same(b->publisher, get_bytes(h, "authority")) ||
@@ -638,6 +644,11 @@ uint32_t twin_apply(struct twin *t, const struct dsdn_batch *batch, verdict *ver
     }
     if (v4(t) && version < version_4) saw(t, version == version_3 ? FROM_3 : SKIPPED_3);
     if (v5(t) && version < version_5) saw(t, FROM_4);
+    if (v6(t) && version < version_6) {
+        saw(t, version == version_5 ? FROM_5 : SKIPPED_5);
+        migrate_v6(t);
+    }
+    if (v3(t) && version != get(head(t), "version")) settle(t);
     if (v2(t) && !v3(t) && b->time_ms - get(head(t), "time_ms") >= silence) {
         set(head(t), "resumed_ms", b->time_ms);
         saw(t, LOG_SILENT);

@@ -258,16 +258,47 @@ enum {
     X(VOTE_TIED, "a vote about a result was tied")                                                           \
     X(DOWNGRADED, "a node was downgraded")                                                                   \
     X(REFUTED_THRICE, "a refutation banned a node")
+/* The same for protocol 6.0.0. */
+#define TWIN_SIGHTS_V6(X)                                                                                    \
+    X(FROM_5, "a network upgraded from 5.0.0 to 6.0.0")                                                      \
+    X(SKIPPED_5, "a network upgraded to 6.0.0 from an earlier version")                                      \
+    X(ROWS_COUNTED, "the migration counted an object")                                                       \
+    X(LARGE_CHUNK, "a chunk had more than 64 MiB")                                                           \
+    X(NO_ROOM, "a node on the ring had no room for a chunk")                                                 \
+    X(ASSIGNMENT_ENDED, "an assignment was withdrawn or declined")                                           \
+    X(OBJECT_REFUNDED, "the deposit of an object returned")                                                  \
+    X(CHUNK_REFUNDED, "the deposit of a chunk returned")                                                     \
+    X(HEAD_SPARED, "the sequencer could not erase a deleted head")                                           \
+    X(RENEWED, "a payer renewed a lease")                                                                    \
+    X(PAYER_SHORT, "a payer had too little for that")                                                        \
+    X(RENEWAL_ASKED, "a lease that was behind got a payer")                                                  \
+    X(SPONSOR_REPAID, "a payer that was dismissed got the unused rent")                                      \
+    X(RENT_ABOVE_LIMIT, "the rent of a chunk exceeded the payer's limit")                                    \
+    X(LOCK_EXTENDED, "a lock was extended")                                                                  \
+    X(LOCKED_AGAIN, "an object was locked again before its fixed lease was erased")                          \
+    X(LOCKED_REPAIRED, "a replica began to earn from a fixed lease")                                         \
+    X(UNLOCK_CONTINUED, "the end of a lock needed another deadline")                                         \
+    X(LEASE_OUTLIVED, "a locked object outlived its owner's lease")                                          \
+    X(PRICE_KEPT, "a lock kept its price")                                                                   \
+    X(FIXED_ERASED, "a fixed lease was erased")                                                              \
+    X(SUSPENDED, "an absent validator was suspended")                                                        \
+    X(ROOT_ERASED, "an old declared root was erased")                                                        \
+    X(PERIOD_OVER, "an owner drew funds in another period")                                                  \
+    X(SUBSIDY_CAPPED, "a claim was capped by the earnings")                                                  \
+    X(LEASE_INSERTED, "the migration inserted a lease")                                                      \
+    X(REFUSAL_EXCUSED, "the loss of blocked content was not slashed")
 enum sight {
 #define X(name, doc) name,
-    TWIN_SIGHTS(X) TWIN_SIGHTS_V3(X) TWIN_SIGHTS_V4(X) TWIN_SIGHTS_V5(X)
+    TWIN_SIGHTS(X) TWIN_SIGHTS_V3(X) TWIN_SIGHTS_V4(X) TWIN_SIGHTS_V5(X) TWIN_SIGHTS_V6(X)
 #undef X
     SIGHTS,
     FIRST_SIGHT_V3 = FROM_1,
     FIRST_RARE_SIGHT = GATHER_CONTINUED, /* only long runs meet those of 3.0.0 from here on */
     FIRST_SIGHT_V4 = FROM_3,
     FIRST_SIGHT_V5 = FROM_4,
-    FIRST_RARE_SIGHT_V5 = VOTED_RIGHT
+    FIRST_RARE_SIGHT_V5 = VOTED_RIGHT,
+    FIRST_SIGHT_V6 = FROM_5,
+    FIRST_RARE_SIGHT_V6 = LEASE_INSERTED
 };
 
 struct twin;
@@ -326,6 +357,9 @@ uint64_t twin_spendable(struct twin *t, uint64_t now, const uint8_t account[32])
 bool is_gone(struct twin *t, const struct fact *object);
 /* Base units that an owner can take back from his lease. */
 uint64_t twin_rent_spare(struct twin *t, uint64_t now, const uint8_t owner[32]);
+/* The key of an object's fixed lease, and the rent that a lock would cost. */
+void twin_fixed_key(const uint8_t object[32], uint8_t key[32]);
+uint64_t twin_lock_rent(struct twin *t, uint64_t now, const struct fact *object, uint64_t until);
 /* The node that is to compute a workload; false when there is none. */
 bool twin_worker(struct twin *t, uint64_t now, const struct fact *workload, uint8_t node[32]);
 /* The block that a receipt of storage asks for. */

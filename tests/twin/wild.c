@@ -1,5 +1,5 @@
 /* wild.c: batches and bundles of wild logs. */
-#include "tests/twin/wild_v5.h"
+#include "tests/twin/wild_v6.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -83,6 +83,7 @@ static void sign_payload(struct wild *w, const struct draft *d, uint64_t nonce, 
         if (f->kind == DSDN_K_id && strcmp(f->name, "node_id") == 0) signer = dsdn_field_pointer(f, &decoded);
         if (f->kind == DSDN_K_id && strcmp(f->name, "group") == 0) signer = dsdn_field_pointer(f, &decoded);
         if (f->kind == DSDN_K_addr && strcmp(f->name, "b") == 0) signer = dsdn_field_pointer(f, &decoded);
+        if (f->kind == DSDN_K_addr && strcmp(f->name, "owner") == 0) signer = dsdn_field_pointer(f, &decoded);
         if (f->kind == DSDN_K_sig || f->kind == DSDN_K_opt_sig) at = dsdn_field_pointer(f, &decoded);
         bool approvals = f->kind == DSDN_K_list && strcmp(f->name, "approvals") == 0;
         if (!at && !approvals) continue;
@@ -388,7 +389,8 @@ bool wild_next(struct wild *w, struct played_batch *b)
     w->batch = b;
     w->room_used = 0;
     /* The scripts of 3.0.0 need a fair clock that runs: small steps of time, and an origin that keeps up. */
-    bool prompt = w->reaches_3 && (w->event_target == UINT32_MAX || ((has_theme_v4(w) || w->reaches_5) && !one_in(w, 6))) &&
+    bool habitual = w->reaches_5 || w->theme == WILD_LOCKS; /* most of its events come from habits */
+    bool prompt = w->reaches_3 && (w->event_target == UINT32_MAX || ((has_theme_v4(w) || habitual) && !one_in(w, 6))) &&
                   (w->theme == WILD_TENANTS || !one_in(w, 12));
     b->time_ms = w->now = next_time(w, prompt);
     if (head_number(w, "has_primary")) next_origin(w, b, prompt);
@@ -411,19 +413,21 @@ bool wild_next(struct wild *w, struct played_batch *b)
         return true;
     }
     if (takeover(w, b)) return true;
-    uint64_t events = one_in(w, 12) ? 0 : w->reaches_5 ? below(w, 4) : 2 + below(w, 9);
+    uint64_t events = one_in(w, 12) ? 0 : habitual ? below(w, 4) : 2 + below(w, 9);
     if (w->reaches_5 && is_careless(w) && at_5(w) && events > 1 && !one_in(w, 16)) events = 0; /* they soon destroy the factors */
     move(w);
     change_terms(w);
     if (at_4(w)) wild_act(w);
-    if (at_5(w) && w->event_target != UINT32_MAX) wild_trade(w);
+    if (w->reaches_5 && at_5(w) && w->event_target != UINT32_MAX) wild_trade(w);
+    if (w->reaches_6 && w->event_target != UINT32_MAX) wild_keep(w);
     if (one_in(w, parameter(w, "gas_price_min") ? 150 : 300)) say_much(w);
     for (uint32_t i = 0; i < (scripted ? 24 : events); i++) {
         w->room_used = 0;
         scripted = scripted && wild_script(w, &d, i == 0, &apart);
         if (!scripted && w->event_target == UINT32_MAX)
             w->event_target = w->event_cnt + 40 + (uint32_t)below(w, 70) + (w->paid && !w->reaches_3 ? 60 : 0) +
-                              (w->reaches_5 || (has_theme_v4(w) && w->theme != WILD_SUBSIDY) ? 400 : 0);
+                              (habitual || (has_theme_v4(w) && w->theme != WILD_SUBSIDY) ? 400 : 0) +
+                              (w->theme == WILD_LOCKS ? 400 : 0);
         if (scripted && apart && i) break; /* the next batch begins with it */
         if (!scripted && one_in(w, 8)) {
             say_again(w);

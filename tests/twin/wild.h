@@ -52,6 +52,7 @@ enum wild_theme {
     WILD_SCORES,
     WILD_BLOCKLIST,
     WILD_BENCHES,
+    WILD_LOCKS, /* only in logs that reach protocol 6.0.0 */
     WILD_THEMES
 };
 
@@ -126,6 +127,7 @@ struct wild {
     uint32_t absent;        /* the validator that seldom reports; 0: none */
     bool reaches_5;         /* wild_v5.h */
     uint32_t tuned_v5;      /* as tuned_v3 */
+    bool reaches_6;         /* wild_v6.h; reaches_5 is then set only with a theme of 5.0.0 */
     struct twin *twin; /* of the player; set before the first batch */
     uint32_t event_cnt, event_target;
     uint32_t node_cnt, zone_cnt;

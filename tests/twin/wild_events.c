@@ -157,7 +157,7 @@ static const uint16_t favourites[WILD_THEMES] = {
     [WILD_REPORTS] = STAKE | FAULT, [WILD_DELEGATION] = STAKE | CHAIN, [WILD_GOVERNANCE] = GOVERN | SYSTEM,
     [WILD_SUBSIDY] = MONEY | RENT,
     [WILD_AUCTIONS] = WORK, [WILD_BOOK] = NODE | CHAIN, [WILD_MATRIX] = WORK, [WILD_SCORES] = WORK | CHAIN,
-    [WILD_BLOCKLIST] = GOVERN | STORE, [WILD_BENCHES] = NODE,
+    [WILD_BLOCKLIST] = GOVERN | STORE, [WILD_BENCHES] = NODE, [WILD_LOCKS] = RENT | STORE,
 };
 
 void wild_empty(struct wild *w, struct draft *d, int event)
@@ -188,7 +188,7 @@ void wild_bend(struct wild *w, struct draft *d)
     const struct dsdn_field *fields = desc->fields(), *f;
     uint32_t cnt = 0;
     /* The fields that 5.0.0 added do not change the logs of earlier protocols. */
-    while (fields[cnt].name && (w->reaches_5 || fields[cnt].since <= dsdn_event_newest(desc, DSDN_PROTOCOL(4, 0, 0)))) cnt++;
+    while (fields[cnt].name && (last_major(w) >= 5 || fields[cnt].since <= dsdn_event_newest(desc, DSDN_PROTOCOL(4, 0, 0)))) cnt++;
     f = &fields[below(w, cnt)];
     uint8_t *at = d->d.bytes + f->offset;
     if (widths[f->kind]) {

@@ -7,7 +7,8 @@ enum { BLOCK = 1024 };
 void make_upgrade_adopted(struct wild *w, struct draft *d)
 {
     d->version = w->reaches_4 && (at_3(w) || !w->by_way_of_3) && !one_in(w, 8) ? 2 : 1;
-    if (w->reaches_5 && !one_in(w, 8)) d->version = 3;
+    if (last_major(w) >= 5 && !one_in(w, 8))
+        d->version = dsdn_event_newest(&dsdn_event_table.events[d->event], DSDN_PROTOCOL(last_major(w), 0, 0));
     EVENT_OF(d, upgrade_adopted)->major = (uint16_t)(d->version + (one_in(w, 8) ? 1 : 2));
 }
 

@@ -1,5 +1,5 @@
 /* wild_genesis.c: what a wild log is about, its genesis, and what founders change of it. */
-#include "tests/twin/wild_v5.h"
+#include "tests/twin/wild_v6.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -221,7 +221,10 @@ void wild_begin(struct wild *w, uint64_t seed, struct played_log *log)
     w->reaches_3 = seed >= first_seed_v3;
     w->reaches_4 = seed >= first_seed_v4;
     w->reaches_5 = seed >= first_seed_v5;
-    if (w->reaches_5)
+    w->reaches_6 = seed >= first_seed_v6;
+    if (w->reaches_6)
+        wild_plan_v6(w);
+    else if (w->reaches_5)
         wild_plan_v5(w);
     else if (w->reaches_4)
         wild_plan_v4(w);
@@ -248,7 +251,7 @@ void wild_begin(struct wild *w, uint64_t seed, struct played_log *log)
     if (w->theme == WILD_TENANTS) w->node_cnt = 1;
     if (has_theme_v4(w)) w->node_cnt = w->theme == WILD_REPORTS ? 5 : 2, level = !one_in(w, 24);
     uint64_t founders = w->theme >= WILD_PENDING ? 1 : below(w, FOUNDER_CNT + 1);
-    if (w->reaches_5) level = 1, founders = !one_in(w, 6);
+    if (w->reaches_5 || w->theme == WILD_LOCKS) level = 1, founders = !one_in(w, 6);
     if (w->theme == WILD_GOVERNANCE) founders = below(w, FOUNDER_CNT + 1);
     if (w->course == WILD_MOVES && !founders && !w->reaches_3) founders = 1;
     uint64_t quorum = below(w, 4) ? 1 + below(w, 5) : 0;

@@ -60,7 +60,7 @@ static void draft_action(struct wild *w, struct draft *d)
                                                ACTION(pointer_unblocked, pointer_unblocked), ACTION(whitelist_updated, whitelist_updated)};
 #undef ACTION
     uint64_t i = below(w, sizeof actions / sizeof *actions);
-    const struct action *action = w->reaches_5 && !one_in(w, 4) ? &actions_v5[i % 4] : &actions[i];
+    const struct action *action = last_major(w) >= 5 && !one_in(w, 4) ? &actions_v5[i % 4] : &actions[i];
     wild_empty(w, d, action->event);
     action->make(w, d);
     if (d->event == dsdn_EVENT_param_changed && one_in(w, 2)) EVENT_OF(d, param_changed)->effective = 0;

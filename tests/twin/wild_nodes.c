@@ -15,7 +15,7 @@ void fill_registration(struct wild *w, struct draft *d, uint32_t number)
     e->node_class = e->role == 1 ? number % 7 == 3 : -1;
     e->zone = text(w, zone);
     e->address = text(w, "a:1");
-    e->capacity_gb = w->theme == WILD_FULL || w->theme == WILD_SUBSIDY ? 1 : 3;
+    e->capacity_gb = w->theme == WILD_FULL || w->theme == WILD_SUBSIDY ? 1 : w->theme == WILD_LOCKS ? 2 + number % 4 * 4 : 3;
     e->tls_fingerprint = thing(w, "tls", number);
     e->tls_not_after = far;
     e->binding_expiry = far;

@@ -217,7 +217,7 @@ static bool scene_upgrade(struct wild *w, struct draft *d, uint32_t i)
     wild_empty(w, d, dsdn_EVENT_upgrade_scheduled);
     struct dsdn_ev_upgrade_scheduled *e = EVENT_OF(d, upgrade_scheduled);
     d->author = FOUNDERS;
-    e->major = w->reaches_5 ? 5 : w->reaches_4 ? 4 : w->reaches_3 ? 3 : w->course == WILD_STAYS ? 1 : 2;
+    e->major = last_major(w);
     e->minor = (uint16_t)(i + 1);
     e->height = 5000 + 3 * i;
     e->migration = thing(w, "migration", 0);

@@ -1,7 +1,7 @@
 /* wild_scripts_v3.c: the scripts of logs that reach protocol 3.0.0.
  *
  * The upgrade may come at any point of a script, so every scene also plays under the earlier versions, or is silent there. */
-#include "tests/twin/wild_v5.h"
+#include "tests/twin/wild_v6.h"
 
 enum { ASSIGNED, LIVE, SUSPECT };
 
@@ -36,7 +36,7 @@ static bool scene_nap(struct wild *w, struct draft *d, uint32_t i)
 
 /* ---- replicas ---- */
 
-static bool scene_prove(struct wild *w, struct draft *d, uint32_t i)
+bool scene_prove(struct wild *w, struct draft *d, uint32_t i)
 {
     const struct fact *replica = row_at(w, "replica", i);
     if (!replica || get(replica, "state") == SUSPECT || !get(replica, "deadline_ms") || one_in(w, 10)) return false;
@@ -61,7 +61,7 @@ static bool assign_next(struct wild *w, struct draft *d, const uint8_t *chunk)
     return true;
 }
 
-static bool scene_refill(struct wild *w, struct draft *d, uint32_t i)
+bool scene_refill(struct wild *w, struct draft *d, uint32_t i)
 {
     const struct fact *chunk = row_at(w, "chunk", i);
     return chunk && assign_next(w, d, chunk->key.bytes);
@@ -652,6 +652,9 @@ static const struct phase market[] = {NODES_READY,           THEN(scene_object, 
                                       ALSO(scene_endow, 0),  THEN(scene_refill, 2), THEN(scene_prove, 4),  ALSO(scene_rent, 3),
                                       ALSO(scene_object, 1), ALSO(scene_factor, 4), THEN(scene_refill, 2), THEN(scene_prove, 8), {0}};
 
+/* Protocol 6.0.0. */
+static const struct phase locks[] = {NODES_READY, {0}};
+
 /* The other themes have the script of the earlier versions. */
 const struct phase *const wild_scripts_v3[WILD_THEMES] = {
     [WILD_MIXED] = nodes_only, [WILD_NODES] = nodes_only, [WILD_CHAIN] = nodes_only, [WILD_STORAGE] = storage,
@@ -660,5 +663,5 @@ const struct phase *const wild_scripts_v3[WILD_THEMES] = {
     [WILD_BACKLOG] = backlog,  [WILD_TENANTS] = tenants,  [WILD_OUTAGES] = outages,  [WILD_QUOTA] = quota,
     [WILD_SUBSIDY] = subsidy,  [WILD_REPORTS] = nodes_only, [WILD_GOVERNANCE] = nodes_only,
     [WILD_AUCTIONS] = market,  [WILD_BOOK] = market,      [WILD_MATRIX] = market,    [WILD_SCORES] = market,
-    [WILD_BENCHES] = market,   [WILD_BLOCKLIST] = storage,
+    [WILD_BENCHES] = market,   [WILD_BLOCKLIST] = storage, [WILD_LOCKS] = locks,
 };

@@ -18,7 +18,7 @@ static const struct dsdn_parameter_desc *some_parameter(struct wild *w)
     const struct dsdn_parameter_desc *known[DSDN_PARAMETER_CNT];
     uint32_t cnt = 0;
     for (uint32_t i = 0; i < DSDN_PARAMETER_CNT; i++)
-        if (dsdn_parameters[i].since < DSDN_PROTOCOL(w->reaches_5 ? 6 : w->reaches_4 ? 5 : 4, 0, 0)) known[cnt++] = &dsdn_parameters[i];
+        if (dsdn_parameters[i].since <= DSDN_PROTOCOL(w->reaches_3 ? last_major(w) : 3, 0, 0)) known[cnt++] = &dsdn_parameters[i];
     return known[below(w, cnt)];
 }
 
@@ -178,7 +178,7 @@ void make_upgrade_scheduled(struct wild *w, struct draft *d)
     uint64_t height = head_number(w, "has_primary") ? w->batch->origin.height : head_number(w, "sequence");
     uint64_t step = below(w, 30);
     e->approvals = founders_say(w, &d->author);
-    e->major = w->reaches_5 ? 5 : w->reaches_4 ? 4 : w->reaches_3 ? 3 : w->course == WILD_STAYS ? 1 : 2;
+    e->major = last_major(w);
     e->minor = (uint16_t)(height / 4 + step + !one_in(w, 8));
     e->height = height + (one_in(w, 5) ? 0 : 4 * step + below(w, 4));
     if (!one_in(w, 16)) e->height += w->reaches_3 ? 10000000 : 3000; /* no program knows it: there the log ends */

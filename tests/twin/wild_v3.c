@@ -1,11 +1,16 @@
 /* wild_v3.c: the course of a wild log under protocol 3.0.0: its theme, parameters, upgrade and fee offers. */
-#include "tests/twin/wild_v5.h"
+#include "tests/twin/wild_v6.h"
 
 #include <stdlib.h>
 
 bool at_3(struct wild *w)
 {
     return head_number(w, "version") >= DSDN_PROTOCOL(3, 0, 0);
+}
+
+uint16_t last_major(const struct wild *w)
+{
+    return w->reaches_6 ? 6 : w->reaches_5 ? 5 : w->reaches_4 ? 4 : w->reaches_3 ? 3 : w->course == WILD_STAYS ? 1 : 2;
 }
 
 uint64_t wild_height(struct wild *w)
@@ -121,6 +126,7 @@ uint32_t wild_genesis_v3(struct wild *w, struct wild_setting *settings, uint32_t
     }
     if (w->reaches_4) cnt = wild_genesis_v4(w, settings, cnt);
     if (w->reaches_5) cnt = wild_genesis_v5(w, settings, cnt);
+    if (w->reaches_6) cnt = wild_genesis_v6(w, settings, cnt);
     qsort(settings, cnt, sizeof *settings, by_name);
     return cnt;
 }
@@ -171,7 +177,7 @@ static void schedule_upgrade(struct wild *w)
     struct draft d;
     bool founders = head_number(w, "founder_m") != 0;
     uint16_t major = w->by_way_of_2 && founders && !at_2(w) ? 2 : w->reaches_4 && (at_3(w) || !w->by_way_of_3) ? 4 : 3;
-    if (w->reaches_5) major = 5;
+    if (last_major(w) >= 5) major = last_major(w);
     if (w->event_cnt < (major == 2 ? w->upgrade_at / 3 : w->upgrade_at) || is_scheduled(w, DSDN_PROTOCOL(major, 0, 0))) return;
     if (founders) {
         before_upgrade(w);
@@ -188,7 +194,7 @@ void wild_govern(struct wild *w)
 {
     struct draft d;
     w->room_used = 0;
-    if (w->reaches_5 ? !at_5(w) : w->reaches_4 ? !at_4(w) : !at_3(w)) schedule_upgrade(w);
+    if (head_number(w, "version") < DSDN_PROTOCOL(last_major(w), 0, 0)) schedule_upgrade(w);
     if (w->first_version == 1 && at_2(w) && wild_new_parameter(w, &d)) wild_say(w, &d);
     if (w->first_version >= 3 || !at_3(w) || !head_number(w, "founder_m")) return;
     for (uint32_t n = 0; n < 4 && w->tuned_v3 < CHOICES; n++, w->tuned_v3++) {

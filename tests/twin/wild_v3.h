@@ -7,6 +7,8 @@
 /* ---- the course of a log (wild_v3.c) ---- */
 
 bool at_3(struct wild *w);
+/* The major version at which the log is meant to end. */
+uint16_t last_major(const struct wild *w);
 /* The origin's height, or the sequence number if there is no primary. */
 uint64_t wild_height(struct wild *w);
 /* wild_plan_v3 chooses the theme, the first version and the time of the upgrade. */

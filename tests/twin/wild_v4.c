@@ -1,5 +1,5 @@
 /* wild_v4.c: the course of a wild log under protocol 4.0.0: its theme, its parameters, and those who act in every batch. */
-#include "tests/twin/wild_v4.h"
+#include "tests/twin/wild_v6.h"
 
 static const uint64_t two_weeks = 1209600000;
 
@@ -209,6 +209,7 @@ static void validators_report(struct wild *w)
     for (uint32_t i = 0; i < validators->cnt; i++) {
         const uint8_t *id = validators->rows[i]->key.bytes;
         if (get(validators->rows[i], "status") != 1 || column_of(w, "standing", id, "window_end") >= current_window(w)) continue;
+        if (is_on_strike(w, i)) continue;
         if (who(id) == (int)w->absent ? !one_in(w, 16) : one_in(w, 16)) continue;
         w->room_used = 0;
         fill_report(w, &d, who(id));

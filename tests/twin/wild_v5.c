@@ -77,14 +77,14 @@ uint32_t wild_genesis_v5(struct wild *w, struct wild_setting *settings, uint32_t
         {w->first_version >= 4 && !mines && w->theme != WILD_BLOCKLIST && !one_in(w, 4), {"duty_ms", 0}},
         {mines, {"miner_bps", 3000}},
         {mines, {"issue_model", 1}},
-        {w->first_version == 5, {"market_listed", one_in(w, 12)}},
-        {w->first_version == 5 && benches, {"worker_score_min", 10 * (int64_t)below(w, 9)}},
-        {w->first_version == 5 && benches, {"worker_vram_mb_min", 1024 * (int64_t)below(w, 2)}},
-        {w->first_version == 5 && benches, {"worker_mflops_min", one_in(w, 8)}},
+        {w->first_version >= 5, {"market_listed", one_in(w, 12)}},
+        {w->first_version >= 5 && benches, {"worker_score_min", 10 * (int64_t)below(w, 9)}},
+        {w->first_version >= 5 && benches, {"worker_vram_mb_min", 1024 * (int64_t)below(w, 2)}},
+        {w->first_version >= 5 && benches, {"worker_mflops_min", one_in(w, 8)}},
     };
     for (size_t i = 0; i < sizeof fixed / sizeof *fixed; i++)
         if (fixed[i].wanted) cnt = wild_put(settings, cnt, fixed[i].setting.name, fixed[i].setting.value);
-    for (size_t i = 0; i < CHOICES && w->first_version == 5; i++) cnt = wild_put(settings, cnt, choices[i].name, choices[i].values[below(w, 4)]);
+    for (size_t i = 0; i < CHOICES && w->first_version >= 5; i++) cnt = wild_put(settings, cnt, choices[i].name, choices[i].values[below(w, 4)]);
     return cnt;
 }
 
@@ -166,8 +166,7 @@ static void follow_habit(struct wild *w, const struct habit *h)
     wild_say(w, &d);
 }
 
-/* Adds what a scene says about each row of a table, with a chance of `percent`. */
-static void play_each(struct wild *w, const char *table, scene *play, unsigned percent)
+void play_each(struct wild *w, const char *table, scene *play, unsigned percent)
 {
     struct draft d;
     for (uint32_t i = 0; i < facts_table(twin_facts(w->twin), table)->cnt; i++) {

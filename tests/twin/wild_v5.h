@@ -16,6 +16,8 @@ void wild_plan_v5(struct wild *w);
 uint32_t wild_genesis_v5(struct wild *w, struct wild_setting *settings, uint32_t cnt);
 /* wild_trade adds to the batch what buyers, nodes and validators do in the market. */
 void wild_trade(struct wild *w);
+/* Adds what a scene says about each row of a table, with a chance of `percent`. */
+void play_each(struct wild *w, const char *table, scene *play, unsigned percent);
 
 /* ---- events (wild_market.c, wild_book.c, wild_proof.c) ---- */
 

@@ -184,7 +184,8 @@ void settle_workers(struct twin *t)
         set(worker, "pledges", pledges_of(t, worker->key.bytes));
         set(worker, "busy", busy);
         set(worker, "games", games_of(t, worker->key.bytes));
-        set(worker, "on_ring", get(worker, "slots") && get(node, "status") == ACTIVE && get(node, "role") == 1 && !get(node, "retiring"));
+        set(worker, "on_ring", get(worker, "slots") && get(node, "status") == ACTIVE && get(node, "role") == 1 && !get(node, "retiring") &&
+                                   !get(node, "barred_until"));
     }
 }
 
