@@ -152,7 +152,8 @@ static void set_end(struct dsdn_context *c, struct dsdn_row_object *o, struct ds
         dsdn_deadline_clear(c, DSDN_CLOCK_OBJECTION, fixed->notice_ms, DSDN_DEADLINE_retention_end, o->object,
                             32);
     o->locked_ms = until_ms;
-    fixed->notice_ms = dsdn_clock_at(c->state, until_ms);
+    uint64_t due = dsdn_clock_at(c->state, until_ms);
+    if (due > fixed->notice_ms) fixed->notice_ms = due; /* an outage may have postponed the old end */
     dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, fixed->notice_ms, DSDN_DEADLINE_retention_end, o->object, 32);
 }
 

@@ -60,6 +60,13 @@ static void refund_payer(struct dsdn_state *s, struct dsdn_row_lease *lease)
     dsdn_units_free(s, &lease->funds, lease->payer, dsdn_lease_spare(s, lease));
 }
 
+/* Never later than it was due, or an owner could put off the end of its lease for ever. */
+static void review_soon(struct dsdn_context *c, struct dsdn_row_lease *lease)
+{
+    uint64_t due = dsdn_capped_add(dsdn_clock(c), 1);
+    if (!lease->review_ms || due < lease->review_ms) dsdn_lease_review_at(c, lease, due);
+}
+
 dsdn_outcome dsdn_reduce_payer_set(struct dsdn_context *c, const struct dsdn_ev_payer_set *e)
 {
     static const uint8_t nobody[32];
@@ -83,7 +90,7 @@ dsdn_outcome dsdn_reduce_payer_set(struct dsdn_context *c, const struct dsdn_ev_
     lease->limit = e->limit.units;
     if (lease->limit && dsdn_account_find(s, payer) == DSDN_NO_ROW) dsdn_account_insert(s, payer);
     if (renews)
-        dsdn_lease_review_at(c, lease, dsdn_capped_add(dsdn_clock(c), 1));
+        review_soon(c, lease);
     else
         dsdn_lease_schedule(c, row);
     return DSDN_RESULT(OK);

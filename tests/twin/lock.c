@@ -113,7 +113,7 @@ verdict object_locked(struct twin *t)
         move(t, object, own, fixed);
         wake_v3(t, own);
     }
-    set(fixed, "notice_ms", reading(t, until));
+    set(fixed, "notice_ms", larger(get(fixed, "notice_ms"), reading(t, until)));
     deadline_set(t, CLOCK_OBJECTION, get(fixed, "notice_ms"), RETENTION_END, object->key.bytes, 32);
     wake_v3(t, fixed);
     return OK;

@@ -71,7 +71,8 @@ verdict payer_set(struct twin *t)
     set(lease, "limit", limit);
     if (limit) account_of(t, payer);
     if (renews) {
-        review_at(t, lease, later(clock_now(t), 1));
+        if (get(lease, "review_ms") == 0 || get(lease, "review_ms") > clock_now(t))
+            review_at(t, lease, later(clock_now(t), 1));
         saw(t, RENEWAL_ASKED);
     } else
         wake_v3(t, lease);

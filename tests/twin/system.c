@@ -144,13 +144,25 @@ verdict quorum_agrees(struct twin *t)
 
 /* ---- events ---- */
 
+static bool is_expired(struct twin *t, uint64_t sequence)
+{
+    return v6(t) && get(head(t), "sequence") - sequence > (t->from_authority ? 65536 : 64) * setting(t, "attest_every");
+}
+
+static bool has_later_root(struct twin *t, uint64_t sequence)
+{
+    const struct fact_table *roots = facts_table(&t->facts, "attestation");
+    for (uint32_t i = 0; i < roots->cnt; i++)
+        if (same(roots->rows[i]->key.bytes + 8, t->author) && dsdn_load64_be(roots->rows[i]->key.bytes) > sequence) return true;
+    return false;
+}
+
 static void old_roots_erased(struct twin *t)
 {
     const struct fact_table *roots = facts_table(&t->facts, "attestation");
-    uint64_t kept = (t->from_authority ? 65536 : 64) * setting(t, "attest_every");
     for (uint32_t i = 0, erased = 0; i < roots->cnt && erased < 8;) {
         const uint8_t *key = roots->rows[i]->key.bytes;
-        if (same(key + 8, t->author) && get(head(t), "sequence") - dsdn_load64_be(key) > kept) {
+        if (same(key + 8, t->author) && is_expired(t, dsdn_load64_be(key))) {
             facts_drop(&t->facts, "attestation", roots->rows[i]);
             saw(t, ROOT_ERASED);
             erased++;
@@ -170,7 +182,8 @@ verdict checkpoint_declared(struct twin *t)
     key_bytes(&k, t->author, 32);
     const struct fact *row = facts_find(&t->facts, "attestation", &k);
     if (row) return same(get_bytes(row, "root"), bytes(t, "root")) ? NO_EFFECT : CONFLICT;
-    if (v6(t)) old_roots_erased(t);
+    if (is_expired(t, sequence) && has_later_root(t, sequence)) return NO_EFFECT;
+    old_roots_erased(t);
     put_bytes(facts_make(&t->facts, "attestation", &k), "root", bytes(t, "root"), 32);
     return OK;
 }
