@@ -4,7 +4,7 @@
 #include "log/typed.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
-#include "sinks/transfer/credit.h"
+#include "statemachine/clock.h"
 #include "statemachine/clock.h"
 
 #include <stdarg.h>
@@ -252,7 +252,7 @@ void report_monthly_costs(const struct report *r, struct usd_rate rate, uint64_t
     print_cost(r, label, rate, bandwidth);
     print_cost(r, TR(r, "Total:"), rate, total);
     report_line(r, "%s",
-                dsdn_read_price(r->state) ? TR(r, "Note: the amounts vary with the token price.  Bandwidth is what you download and what programs send (--egress).")
+                dsdn_state_v6(r->state) ? TR(r, "Note: the amounts vary with the token price.  Bandwidth is paid downloads and what programs send (--egress).")
                                           : TR(r, "Note: the amounts vary with the token price.  Downloads are free; bandwidth is what programs send (--egress)."));
     report_line(r, TR(r, "Current rate: 1 NUSA = $%s%s"), decimal_text(rate.nano_usd, USD_PLACES, 2, text),
                 rate.source == DSDN_PRICE_FRESH ? "" : TR(r, "  * stale"));
