@@ -13,7 +13,8 @@ void absent_find(struct dsdn_authority *a, const struct dsdn_state *s)
     a->away_cnt = 0;
     for (uint32_t i = 0; l && dsdn_state_v3(s) && i < l->cnt; i++) {
         const struct dsdn_node_health *h = &l->nodes[i];
-        uint32_t node = h->watched && h->failing_ms >= l->grace_ms ? dsdn_node_find(s, h->id) : DSDN_NO_ROW;
+        bool fails = h->failing_ms >= l->grace_ms || h->isolation.confined;
+        uint32_t node = h->watched && fails ? dsdn_node_find(s, h->id) : DSDN_NO_ROW;
         if (node == DSDN_NO_ROW || dsdn_node_at(s, node)->status == DSDN_NODE_ACTIVE) continue;
         a->loads[node].away = true;
         a->loads[node].asked_until = dsdn_node_at(s, node)->asked_until;

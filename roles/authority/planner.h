@@ -67,7 +67,7 @@ struct node_load {
     } in, out;
     uint64_t due, given;  /* bytes that it has yet to fetch; to store because of this look */
     uint64_t asked_until; /* as in its row */
-    bool away;            /* out of service, and failing its probes for a grace period */
+    bool away;            /* out of service, and failing for a grace period or found not to store */
 };
 
 struct dsdn_authority {

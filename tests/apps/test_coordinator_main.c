@@ -139,7 +139,7 @@ INSTEAD(int, request_json,
     if (!slept_ms) TRACE("%s %s%s %s", body ? "POST" : "GET", url, path, body ? body->bytes : "-");
     int len = snprintf(text, sizeof text,
                        "{\"code\":\"%s\",\"summary\":{\"mock_da\":%s,\"event_id\":\"e\",\"state\":\"%s\"},"
-                       "\"details\":{\"genesis\":\"%064d\",\"protocol\":\"5.0.0\"}}",
+                       "\"details\":{\"genesis\":\"%064d\",\"protocol\":\"6.0.0\"}}",
                        busy ? "CATCHING_UP" : "OTHER", scripted("REAL") ? "false" : "true", state, 1);
     *r = (struct response){.status = busy ? 503 : scripted("STATUS") ? scripted("STATUS") : 200};
     if (getenv("ROUTE") && !strstr(path, getenv("ROUTE")))

@@ -14,7 +14,13 @@ for name in mainnet pilot testnet computechain; do succeeds "${init[@]}" --profi
 for version in 1 2 3 4; do succeeds "${init[@]}" --protocol $version.0.0 -o $version.json; done
 refuses 1 "origin_lag_max 299 is unsafe: the log stops" "${init[@]}" --parameter origin_lag_max=299 -o genesis.json
 says "at least 300. --unsafe" err
-refuses 1 "no token price" "${init[@]}" --profile mainnet --draft --parameter tariff_mode=2 -o draft
+refuses 1 "no token price" "${init[@]}" --profile mainnet --draft --parameter tariff_mode=2 --parameter price_emergency=0 -o draft
+succeeds "${init[@]}" --profile mainnet --draft --parameter tariff_mode=2 --token-usd 0.2 -o live.draft
+grep -q 16666666 live.draft || fail "storage_price does not follow --token-usd"
+refuses 1 "token-usd needs a --profile" "${init[@]}" --token-usd 0.2 -o draft
+for unsafe in subsidy_cap_bps=0 subsidy_cap_bps=4001 validator_absence_ms=86400000; do
+    refuses 1 "${unsafe/=/ } is unsafe" "${init[@]}" --profile mainnet --draft --parameter "$unsafe" -o draft
+done
 
 ends 0 "${init[@]}" --profile mainnet --draft --parameter fork_window=3 --unsafe -o draft
 says "warning: fork_window 3 is unsafe" err

@@ -31,6 +31,9 @@ void scenario_register(struct scenario *s);
     }                                                                          \
     static void play_##name(uint64_t seed)
 
+/* A parameter for scenarios about what follows leave_ms, which is otherwise a day. */
+#define EARLY_REPAIR "leave_ms=1200000"
+
 /* Runs an action of a user, which must succeed. */
 #define USER_DOES(user, action, argument) SIM_CHECK(!user_run(user, action, argument, NULL), "%s failed", #action)
 

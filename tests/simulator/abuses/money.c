@@ -29,15 +29,16 @@ static struct run fake_volume(bool abuse, const void *terms)
 
 struct junk {
     uint32_t capacity_gb, chunks;
+    const char *parameters;
 };
 
 /* A second key of the player fills its node, the only one, with zeros.  Figure: the subsidy for the first month. */
 static struct run store_junk(bool abuse, const void *terms)
 {
     const struct junk *junk = terms;
-    stage_begin((struct stage_plan){.stakes = {0, POWER}});
+    stage_begin((struct stage_plan){.stakes = {0, POWER}, .parameters = junk->parameters});
     storage_add_node(MY_NODE, junk->capacity_gb);
-    if (abuse) storage_fill(PLAYER + OWNER, junk->chunks, 100 * TOKEN);
+    if (abuse) storage_fill(PLAYER + OWNER, junk->chunks, 1000 * TOKEN);
     storage_days(28);
     storage_collect();
     storage_days(2);
@@ -53,7 +54,7 @@ static struct run withhold_claims(bool abuse, const void *terms)
     enum { NODES = 10, MINE = 3 };
     uint64_t months = 0;
     (void)terms;
-    stage_begin((struct stage_plan){.stakes = {0, POWER}, .parameters = "storage_price=137000000"});
+    stage_begin((struct stage_plan){.stakes = {0, POWER}, .parameters = "storage_price=137000000 subsidy_cap_bps=0"});
     for (uint32_t i = 0; i < NODES; i++) storage_add_node((i < MINE ? MY_NODE : OTHER_NODE) + i, 600);
     storage_fill(OTHER + OWNER, (FULL_GIB + 2) * CHUNKS_A_GIB, 100000 * TOKEN);
     for (int month = 0; month < 2; month++) {
@@ -69,12 +70,16 @@ static struct run withhold_claims(bool abuse, const void *terms)
 
 static void subsidy(void)
 {
-    struct row r = row_measure(store_junk, &(struct junk){600, FULL_GIB * CHUNKS_A_GIB});
+    struct row r = row_measure(store_junk, &(struct junk){600, FULL_GIB * CHUNKS_A_GIB, NULL});
     row_print("A second key fills a node with 500 GiB of zeros", &r, "a month's subsidy of %.0f, on a stake of 500", tokens(r.with.figure));
+    SIM_CHECK(r.with.figure && row_net(&r) < 0, "own junk does not lose tokens");
+
+    r = row_measure(store_junk, &(struct junk){600, FULL_GIB * CHUNKS_A_GIB, "subsidy_cap_bps=0 storage_price=5000000"});
+    row_print("  without the cap, and at the price of earlier protocols", &r, "a month's subsidy of %.0f", tokens(r.with.figure));
     SIM_CHECK(row_pays(&r) && !r.without.figure && r.with.figure <= 350 * TOKEN, "the subsidy exceeds 70 %% of the target");
 
-    r = row_measure(store_junk, &(struct junk){1, CHUNKS_A_GIB - 1});
-    row_print("  a node of 1 GiB", &r, "a month's subsidy of %.2f, on the same stake", tokens(r.with.figure));
+    r = row_measure(store_junk, &(struct junk){1, CHUNKS_A_GIB - 1, "subsidy_cap_bps=0"});
+    row_print("  a node of 1 GiB, without the cap", &r, "a month's subsidy of %.2f, on the same stake", tokens(r.with.figure));
     SIM_CHECK(r.with.figure && r.with.figure <= 350 * TOKEN / 500, "the subsidy is not scaled to what is stored");
 }
 

@@ -61,7 +61,7 @@ static struct run withhold_price(bool abuse, const void *terms)
 {
     uint64_t refused = 0;
     (void)terms;
-    stage_begin(stage_share(POWER, THIRD, LIVE_TARIFF));
+    stage_begin(stage_share(POWER, THIRD, LIVE_TARIFF " price_emergency=0"));
     for (uint32_t i = 0; abuse && i < 4; i++) stage_reporter(PLAYER + VALIDATOR + i)->price = 0;
     for (int i = 0; i < WINDOWS_A_DAY; i++) {
         stage_windows(1);
@@ -103,7 +103,7 @@ void abuse_prices(void)
     lie_about_price("Two thirds report 100 times the price", (struct lie){TWO_THIRDS, 0}, true);
 
     struct row r = row_measure(withhold_price, NULL);
-    row_print("A third reports no price", &r, "uploads and workloads are refused for %.0f of 24 hours", (double)r.with.count / 4);
+    row_print("A third reports no price, and there is no emergency price", &r, "uploads and workloads are refused for %.0f of 24 hours", (double)r.with.count / 4);
     SIM_CHECK(!r.without.count && r.with.count == WINDOWS_A_DAY - 8 && !r.gain, "the price does not expire after two hours");
 
     r = row_measure(raise_load, NULL);

@@ -16,7 +16,7 @@ void run_observe(struct run *run, const struct dsdn_state *s, enum side (*side_o
     uint64_t owned[SIDES] = {0};
     EACH_ROW(s, account, i) owned[side_of(dsdn_account_at(s, i)->account)] += dsdn_account_at(s, i)->balance;
     EACH_ROW(s, stake, i) owned[side_of(dsdn_stake_at(s, i)->staker)] += dsdn_stake_at(s, i)->amount + dsdn_stake_at(s, i)->unbonding;
-    EACH_ROW(s, lease, i) owned[side_of(dsdn_lease_at(s, i)->owner)] += dsdn_lease_at(s, i)->funds;
+    EACH_ROW(s, lease, i) owned[side_of(dsdn_lease_at(s, i)->owner)] += dsdn_lease_at(s, i)->funds + dsdn_lease_at(s, i)->deposits;
     EACH_ROW(s, proposal, i) owned[side_of(dsdn_proposal_at(s, i)->proposer)] += dsdn_proposal_at(s, i)->deposit;
     EACH_ROW(s, workload, i) owned[side_of(dsdn_workload_at(s, i)->submitter)] += dsdn_workload_at(s, i)->escrow;
     EACH_ROW(s, auction, i) owned[side_of(dsdn_auction_at(s, i)->bidder)] += dsdn_auction_at(s, i)->bond;

@@ -90,7 +90,7 @@ static void store_chunks(person owner, uint32_t first, uint32_t end)
 
 void storage_fill(person owner, uint32_t chunks, uint64_t rent)
 {
-    stage_pay((owner < OTHER ? PLAYER : OTHER) + WALLET, owner, rent + 1000 * TOKEN);
+    stage_pay((owner < OTHER ? PLAYER : OTHER) + WALLET, owner, rent + 2000 * TOKEN);
     DO(owner, rent_paid, key_of(owner), {0, rent});
     DO(owner, object_declared, .object = zero_hash(LEVELS), .owner = key_of(owner), .size = (uint64_t)chunks * DSDN_CHUNK_MAX,
        .chunk_count = chunks, .rf = (uint8_t)node_cnt());

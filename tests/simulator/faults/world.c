@@ -8,7 +8,7 @@
 #include "tests/simulator/platform/private.h"
 
 #define SHORT_WINDOWS "fork_window=6 origin_lag_max=20 authority_timeout_ms=120000 handoff_ms=60000"
-#define SHORT_PROOFS  "answer_ms=180000 proof_rest_ms=0"
+#define SHORT_PROOFS  "leave_ms=1200000 answer_ms=180000 proof_rest_ms=0"
 #define SHORT_DUTIES  "duty_ms=120000"
 
 enum { STEP_MS = 500, CALM_MS = 30000, RESTART_MS = 10000 };

@@ -83,7 +83,7 @@ static void play(uint64_t seed, uint64_t span_ms, const char *parameters)
 
 SCENARIO(players, 1)
 {
-    play(seed, 4 * DAY, "collect_ms=86400000 rent_grace_ms=86400000");
+    play(seed, 4 * DAY, "collect_ms=86400000 rent_grace_ms=86400000 " EARLY_REPAIR);
 }
 
 SCENARIO(players_year, 0)

@@ -158,7 +158,7 @@ SCENARIO(erasure, 2)
     struct test_file files[] = {{.name = "private", .seed = seed, .size = 2200001, .data = 8, .parity = 4},
                                 {.name = "public", .seed = seed + 1, .size = 1100000, .is_public = true, .data = 8, .parity = 4},
                                 {.name = "small", .seed = seed + 2, .size = 5000, .data = 8, .parity = 4}};
-    network_create(seed, (struct network_plan){.nodes = 12, .users = 1, .gateway = true});
+    network_create(seed, (struct network_plan){.nodes = 12, .users = 1, .gateway = true, .parameters = EARLY_REPAIR});
     network_start();
     sim_run(5 * MINUTE); /* new nodes wait for their places on the ring */
     uint64_t start_ms = sim.now_ms;
@@ -285,7 +285,7 @@ SCENARIO(erasure_inconsistent, 1)
 {
     static const uint8_t object[32] = {1};
     struct test_file files[2] = {{.name = "a", .seed = 1, .size = 300000, .copies = 2}, {.name = "b", .seed = 2, .size = 300000, .copies = 2}};
-    network_create(seed, (struct network_plan){.nodes = 2, .users = 1});
+    network_create(seed, (struct network_plan){.nodes = 2, .users = 1, .parameters = EARLY_REPAIR});
     network_start();
     sim_run(5 * MINUTE);
     for (int i = 0; i < 2; i++) USER_DOES(network.users[0], action_put, &files[i]);

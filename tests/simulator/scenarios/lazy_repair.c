@@ -20,7 +20,7 @@ static uint32_t object_row(void)
 
 static uint32_t chunk_row(void)
 {
-    return dsdn_query_chunk(state(), object_row(), 0);
+    return dsdn_query_chunk(state(), object_row(), dsdn_object_at(state(), object_row())->chunk_count - 1);
 }
 static const struct dsdn_row_chunk *chunk(void)
 {

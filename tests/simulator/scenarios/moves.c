@@ -175,7 +175,7 @@ static bool rebuilt_without(const struct daemon *d)
 SCENARIO(moves_displaced, 1)
 {
     struct test_file file = {.name = "file", .seed = seed, .size = 30000, .copies = 2};
-    network_create(seed, (struct network_plan){.nodes = 2, .users = 1, .parameters = "retire_ms=43200000"});
+    network_create(seed, (struct network_plan){.nodes = 2, .users = 1, .parameters = EARLY_REPAIR " retire_ms=43200000"});
     network_start();
     USER_DOES(network.users[0], action_put, &file);
     struct daemon *honest[2] = {network.nodes[0], network.nodes[1]}, *accomplices[2] = {node_add(), node_add()};
@@ -231,7 +231,7 @@ SCENARIO(moves_former_holders, 1)
 {
     struct test_file kept = {.name = "kept", .seed = seed, .size = 300000, .copies = 2, .is_public = true};
     struct test_file deleted = {.name = "deleted", .seed = seed + 1, .size = 100000, .copies = 2};
-    network_create(seed, (struct network_plan){.nodes = 2, .users = 1, .gateway = true});
+    network_create(seed, (struct network_plan){.nodes = 2, .users = 1, .gateway = true, .parameters = EARLY_REPAIR});
     network_start();
     USER_DOES(network.users[0], action_put, &kept);
     USER_DOES(network.users[0], action_put, &deleted);
@@ -281,7 +281,7 @@ SCENARIO(moves_former_holders, 1)
 SCENARIO(moves_same_content, 1)
 {
     struct test_file file = {.name = "file", .seed = seed, .size = 5000, .copies = 1, .is_public = true}, same = file;
-    network_create(seed, (struct network_plan){.nodes = 1, .users = 2});
+    network_create(seed, (struct network_plan){.nodes = 1, .users = 2, .parameters = EARLY_REPAIR});
     network_start();
     USER_DOES(network.users[0], action_put, &file);
     struct daemon *former = network.nodes[0];
@@ -386,7 +386,7 @@ static void await_first_post(const struct daemon *node)
 
 SCENARIO(moves_censored, 1)
 {
-    network_create(seed, (struct network_plan){.nodes = 1, .users = 1, .parameters = "abandon_ms=3600000"});
+    network_create(seed, (struct network_plan){.nodes = 1, .users = 1, .parameters = EARLY_REPAIR " abandon_ms=3600000"});
     network_start();
     censor_only_holder(seed, await_first_post);
 }
@@ -432,7 +432,7 @@ static void await_relay(const struct daemon *node)
 SCENARIO(moves_relayed, 1)
 {
     network_create(seed, (struct network_plan){
-                             .nodes = 1, .users = 1, .validators = 2, .parameters = "abandon_ms=3600000"});
+                             .nodes = 1, .users = 1, .validators = 2, .parameters = EARLY_REPAIR " abandon_ms=3600000"});
     network_start();
     withheld = relayed = 0;
     celestia.on_post = post_without_funds;
@@ -466,7 +466,7 @@ static void count_posts(struct machine *from, const struct dsdn_view *blobs, uin
 SCENARIO(moves_over_budget, 1)
 {
     network_create(seed, (struct network_plan){
-                             .nodes = 1, .users = 1, .validators = 1, .parameters = "abandon_ms=3600000"});
+                             .nodes = 1, .users = 1, .validators = 1, .parameters = EARLY_REPAIR " abandon_ms=3600000"});
     network_start();
     network.nodes[0]->options.node.post_budget = 1;
     own_posts = relayed = 0;

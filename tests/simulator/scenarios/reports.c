@@ -292,7 +292,7 @@ SCENARIO(reports_no_price, 1)
 {
     struct test_file file = {.name = "file", .seed = seed, .size = 100};
     struct dsdn_error error = DSDN_ERROR_INIT;
-    start_tariff(seed, "");
+    start_tariff(seed, "price_emergency=0");
     set_prices("n/a");
     await_price(DSDN_PRICE_STALE, 50000000);
     await_price(DSDN_PRICE_NONE, 0);
