@@ -258,6 +258,7 @@ static const struct field fields[] = {
     PARSED("account"),
     PARSED("faucet"),
     PARSED("staked"),
+    PARSED("token-usd"),
     PLAIN("name", name),
     PARSED("stake"),
     PLAIN("balance", balance),
@@ -374,7 +375,7 @@ static const struct command_line lines[] = {
     {FALLBACK "quorum --fallback f", 0, ".api.fallback=0|--enable-fallback has no"},
     {INIT " --token-file t", 0,
      "output=o da=http://d token=t key=k committee=- "
-     "quorum=67|{\"genesis\":\"0{64}\",\"da_start\":7}|remark|.network.protocol=21474836480"},
+     "quorum=67|{\"genesis\":\"0{64}\",\"da_start\":7}|remark|.network.protocol=25769803776"},
     {INIT " -q --draft --committee m --stake 2 --protocol 1.0.0", 0,
      "committee=m|{\"draft\"|!remark|caution|.network.stake=200000000|.network.protocol=4294967296|--key has "
      "no"},
@@ -522,6 +523,7 @@ static const struct command_line lines[] = {
     {"init --protocol x", 1, "--protocol"},
     {"init --faucet x", 1, "--faucet"},
     {"init --account x", 1, "--account"},
+    {"init --token-usd 0", 1, "--token-usd"},
     {"init --staked x", 1, "--staked"},
     {"init --parameter x", 1, "--parameter"},
     {"init --stake x", 1, "--stake"},

@@ -35,6 +35,7 @@ static int put_all(struct dsdn *client, void *owner, struct dsdn_error *error)
     struct owner *o = owner;
     int rc = DSDN_OK;
     for (uint32_t i = 0; !rc && i < o->file_cnt; i++) rc = action_put(client, &o->files[i], error);
+    if (!rc) rc = dsdn_set_renewal(client, false, error); /* each pays in its own way */
     return rc;
 }
 
