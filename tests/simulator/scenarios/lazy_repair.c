@@ -132,13 +132,20 @@ SCENARIO(lazy_minutes_a_day, 1)
     network_end();
 }
 
-static uint32_t leaves_left;
+static uint32_t target, leaves_left;
+
+/* The ordinal of the target's assignment, or 0. */
+static uint64_t assignment(void)
+{
+    uint32_t row = dsdn_query_replica(state(), chunk_row(), target);
+    return row == DSDN_NO_ROW ? 0 : dsdn_replica_at(state(), row)->assigned_ordinal;
+}
 
 static void ration_leaves(const struct machine *to, struct outgoing *response)
 {
     if (to == network.coordinator->machine || response->body.len < DSDN_LEAF_BYTES) return;
-    response->withheld = !leaves_left;
-    if (leaves_left) leaves_left--;
+    response->withheld = !leaves_left || to != daemon_of(target)->machine;
+    if (!response->withheld) leaves_left--;
 }
 
 /* Both nodes pass their probes, but leaves get through only once, after three minutes. */
@@ -147,15 +154,18 @@ SCENARIO(lazy_stalled_transfer, 1)
     start_with_file(seed, (struct network_plan){.nodes = 4, .parameters = "leave_ms=300000"}, 65 << 20, 2);
     SIM_CHECK(chunk()->size > DSDN_CHUNK_MAX, "the chunk is small");
     leaves_left = 0;
-    holder(1)->machine->on_response = ration_leaves;
+    struct machine *source = holder(1)->machine;
+    source->on_response = ration_leaves;
     machine_lose_power(holder(0)->machine);
-    SIM_AWAIT(chunk()->suspects_cnt && chunk()->holders_cnt == 2, 20 * MINUTE);
+    SIM_AWAIT(chunk()->holders_cnt > chunk()->live_cnt, 20 * MINUTE);
+    target = chunk()->holders[chunk()->holders_cnt - 1];
+    uint64_t first = assignment();
     sim_run(3 * MINUTE);
     leaves_left = 20;
     sim_run(9 * MINUTE + 30 * SECOND);
-    SIM_CHECK(!chunk()->place, "the assignment ended although it made progress");
-    SIM_AWAIT(chunk()->place, 6 * MINUTE); /* it would expire after 20 minutes */
-    leaves_left = UINT32_MAX;
+    SIM_CHECK(assignment() == first, "the assignment ended although it made progress");
+    SIM_AWAIT(assignment() != first, 6 * MINUTE); /* it would expire after 20 minutes */
+    source->on_response = NULL;
     SIM_AWAIT(chunk()->live_cnt == 2, 10 * MINUTE);
     network_end();
 }
