@@ -121,10 +121,10 @@ INSTEAD(int, dsdn_get_status,
 INSTEAD(int, client_space_open,
         (struct dsdn * a, const struct client_space_options *o, struct client_space **space, ERROR))
 {
-    (void)a;
     static struct client_space opened;
     TRACE("space=%u writes=%d days=%u", o->number, o->writes, o->days);
     opened.options = *o;
+    opened.client = a;
     *space = &opened;
     return scripted_result(why);
 }
