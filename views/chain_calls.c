@@ -3,6 +3,7 @@
 #include "roles/chain/queries.h"
 #include "roles/disputes/queries.h"
 #include "roles/registry/queries.h"
+#include "roles/rules.h"
 
 #include <string.h>
 
@@ -51,6 +52,10 @@ static void slashing_status(struct dsdn_text *t, const struct dsdn_state *s, con
     struct dsdn_dispute_losses lost = dsdn_dispute_losses(s, address); /* of a committee's member, or who stands behind it */
     dsdn_text_member_u64(t, "convictions", lost.cnt);
     dsdn_text_member_decimal(t, "slashed", lost.units);
+    uint32_t node = dsdn_node_find(s, address);
+    if (dsdn_state_rule(s, compute_fault_spares_storage))
+        dsdn_text_member_decimal(t, "barred_until_ms",
+                                 node == DSDN_NO_ROW ? 0 : dsdn_node_at(s, node)->barred_until);
 }
 
 bool chain_call(struct dsdn_text *t, const char *call, const struct dsdn_state *s, const uint8_t address[32], uint64_t time_ms)

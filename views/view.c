@@ -43,13 +43,19 @@ static const struct field duty_fields[] = {{"node", FIELD_TEXT, true, ID},
                                            {"shows", FIELD_TEXT, false, 5},
                                            {"content", FIELD_TEXT, false, 16},
                                            {NULL, FIELD_TEXT, false, 0}};
-static const struct field gate_fields[] = {
-    {"node", FIELD_TEXT, true, ID},          {"status", FIELD_TEXT, false, 11},
-    {"cause", FIELD_TEXT, false, 10},        {"verdict", FIELD_TEXT, false, 11},
-    {"reason", FIELD_TEXT, false, 20},       {"eligible", FIELD_TEXT, false, 20},
-    {"stake", FIELD_LONG, false, 20},        {"minimum", FIELD_LONG, false, 20},
-    {"banned_until", FIELD_LONG, false, 20}, {"cooldown_until", FIELD_LONG, false, 14},
-    {"faults", FIELD_NUMBER, false, 6},      {NULL, FIELD_TEXT, false, 0}};
+static const struct field gate_fields[] = {{"node", FIELD_TEXT, true, ID},
+                                           {"status", FIELD_TEXT, false, 11},
+                                           {"cause", FIELD_TEXT, false, 10},
+                                           {"verdict", FIELD_TEXT, false, 11},
+                                           {"reason", FIELD_TEXT, false, 20},
+                                           {"eligible", FIELD_TEXT, false, 20},
+                                           {"stake", FIELD_LONG, false, 20},
+                                           {"minimum", FIELD_LONG, false, 20},
+                                           {"banned_until", FIELD_LONG, false, 20},
+                                           {"cooldown_until", FIELD_LONG, false, 14},
+                                           {"faults", FIELD_NUMBER, false, 6},
+                                           {"barred_until", FIELD_LONG, false, 14},
+                                           {NULL, FIELD_TEXT, false, 0}};
 
 static const struct field parameter_fields[] = {
     {"name", FIELD_TEXT, false, 24}, {"value", FIELD_LONG, false, 20}, {"unit", FIELD_TEXT, false, 30}, {NULL, FIELD_TEXT, false, 0}};

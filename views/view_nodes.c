@@ -106,6 +106,7 @@ static int gate_one(struct view_list *v, uint32_t node, struct dsdn_error *error
     view_number(v, slashing.banned_until);
     view_number(v, slashing.cooldown_until);
     view_number(v, slashing.faults);
+    view_number(v, n->barred_until);
     return view_row(v, error);
 }
 

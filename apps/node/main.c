@@ -50,6 +50,12 @@ static const struct cli_option rows[] = {
     DAEMON_PLAIN(RUN),
     {"unpin", 0, CLI_FLAG, NULL, AT(unpinned), 0, 0, RUN, "DSDN_NODE_UNPIN", NULL,
      "tell clients that plain TCP is allowed again; needed before going back to a release without TLS", NULL},
+    {"denied", 0, CLI_TEXT, "FILE", AT(denied), 0, 0, RUN, "DSDN_NODE_DENIED", "FILE",
+     "objects and owners to refuse; reloaded when it changes (docs/how-to/block-content.md)", NULL},
+    {"follow-blocklist", 0, CLI_FLAG, NULL, AT(follows_blocklist), 0, 0, RUN, "DSDN_NODE_FOLLOW_BLOCKLIST",
+     NULL, "also refuse the objects that governance has blocked", NULL},
+    {"erase-denied", 0, CLI_FLAG, NULL, AT(erases_denied), 0, 0, RUN, "DSDN_NODE_ERASE_DENIED", NULL,
+     "erase refused chunks at once, even a last copy, which can cost stake", NULL},
     {"http", 0, CLI_TEXT, "HOST:PORT", AT(http), 0, 0, RUN, "DSDN_NODE_HTTP", NULL,
      "address for /health, /ready, /status, /metrics and /errors (127.0.0.1:45841; once joined, the peer port on loopback)", NULL},
     DAEMON_HTTPS_OPTIONS(RUN),
@@ -303,6 +309,7 @@ static const struct cli_scope scopes[] = {{RUN, "--compute-memory", "--compute -
                                           {RUN, "--bid-bonds --bid-linux", "--bid", NULL},
                                           {RUN, "--network", "--mode", NULL},
                                           {RUN, "--da --coordinator --fallback --quota --compute --watch --zone --capacity --label", NULL, "--network"},
+                                          {RUN, "--denied --follow-blocklist --erase-denied", NULL, "--network"},
                                           {INIT, "--coordinator", "--post", NULL},
                                           {.options = NULL}};
 

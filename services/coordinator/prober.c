@@ -1,6 +1,8 @@
 #include "services/coordinator/prober.h"
 
 #include "roles/authority/repair.h"
+#include "roles/storage/copies.h"
+#include "roles/storage/queries.h"
 #include "services/coordinator/coordinator.h"
 #include "services/coordinator/downtime_file.h"
 #include "sinks/transfer/credit.h"
@@ -120,11 +122,20 @@ static void note_read(struct prober *p, const struct probe_slot *slot, enum dsdn
         memcpy(p->failed_reads[slot->random[2] % PROBES_AT_ONCE], slot->probe.node, 32);
 }
 
+/* A node releases what its operator refuses, and then serves it only for repair and proofs. */
+static bool is_leaving(const struct dsdn_state *s, const struct dsdn_probe *probe)
+{
+    uint32_t replica =
+        dsdn_query_replica(s, dsdn_chunk_find(s, probe->chunk), dsdn_node_find(s, probe->node));
+    return replica != DSDN_NO_ROW && dsdn_replica_leaving(s, replica);
+}
+
 static bool plan_read(struct coordinator *c, struct probe_slot *slot)
 {
     enum { ONE_IN = 8 };
     uint8_t seed[32];
     slot->reads_leaf = slot->probe.size && dsdn_read_price(host_state(&c->host)) &&
+                       !is_leaving(host_state(&c->host), &slot->probe) &&
                        (slot->random[1] % ONE_IN == 0 || find_failed_read(&c->prober, slot->probe.node)) &&
                        !fill_random(seed, sizeof seed, NULL);
     if (slot->reads_leaf) dsdn_sign_key_from_seed(&slot->stranger, seed);

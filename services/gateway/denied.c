@@ -1,7 +1,7 @@
 #include "services/gateway/denied.h"
 
 #include "log/lines.h"
-#include "services/gateway/list_file.h"
+#include "services/host/list_file.h"
 #include "sinks/gateway/label.h"
 
 #include <stdlib.h>

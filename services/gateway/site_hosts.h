@@ -1,11 +1,11 @@
-/* site_hosts.h: host names of sites, from a file that may change while the gateway runs.
+/* site_hosts.h: host names of sites, from a file that may change while the service runs.
  *
  *     # a host name, and the site's label or hash
  *     www.example.org 5xk3...2a */
 #ifndef DSDN_SERVICES_GATEWAY_SITE_HOSTS_H
 #define DSDN_SERVICES_GATEWAY_SITE_HOSTS_H
 
-#include "services/gateway/list_file.h"
+#include "services/host/list_file.h"
 
 struct site_host {
     const char *name;

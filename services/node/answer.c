@@ -117,6 +117,8 @@ static void on_status(void *self, struct dsdn_request *r)
     health_write(&p->host.health, clock_ticks(), &t);
     host_write_peers(&p->host, &t);
     page_figures(f, cnt, &t);
+    denying_write_status(p, &t);
+    bar_write_status(p, &t);
     bid_write_status(p, &t);
     dsdn_text_close(&t, '}');
     dsdn_text_line(&t);

@@ -19,11 +19,16 @@ static const struct {
     [DSDN_BID_NO_HOLD] = {NULL, NULL},
     [DSDN_BID_OFF] = {"OFF", "--bid is not set"},
     [DSDN_BID_NO_MARKET] = {"NO_MARKET", "this network has no auctions before protocol 5.0.0"},
-    [DSDN_BID_NO_SLOTS] = {"NO_SLOTS", "the node is not registered with open slots: it must be Active, reach a coordinator and have disk space"},
-    [DSDN_BID_ALLOWANCE] = {"ALLOWANCE", "a quarter of the day's free gas is used, and the rest is kept for results and proofs"},
-    [DSDN_BID_CANNOT_RUN] = {"CANNOT_RUN", "the task needs a kind of program, memory or a GPU that this node does not offer"},
+    [DSDN_BID_BARRED] = {"BARRED", "the node is barred from workloads after a compute fault"},
+    [DSDN_BID_NO_SLOTS] = {"NO_SLOTS", "the node is not registered with open slots: it must be Active, reach "
+                                       "a coordinator and have disk space"},
+    [DSDN_BID_ALLOWANCE] =
+        {"ALLOWANCE", "a quarter of the day's free gas is used, and the rest is kept for results and proofs"},
+    [DSDN_BID_CANNOT_RUN] =
+        {"CANNOT_RUN", "the task needs a kind of program, memory or a GPU that this node does not offer"},
     [DSDN_BID_LINUX] = {"LINUX", "the task is a Linux program, and --bid-linux is not set"},
-    [DSDN_BID_TOO_CHEAP] = {"TOO_CHEAP", "the price of --bid is above the task's limit, or would not beat the best bid"},
+    [DSDN_BID_TOO_CHEAP] = {"TOO_CHEAP",
+                            "the price of --bid is above the task's limit, or would not beat the best bid"},
     [DSDN_BID_NO_TIME] = {"NO_TIME", "the task's deadline leaves too little time"},
     [DSDN_BID_REFUSED] = {"REFUSED", "the bid would be rejected"},
     [DSDN_BID_BUSY] = {"BUSY", "every slot has a workload or a leading bid"},

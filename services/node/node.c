@@ -96,6 +96,7 @@ static int on_duties(void *self, struct dsdn_error *error)
     struct dsdn_roots roots;
     enrol_step(p);
     shed_step(p);
+    denying_step(p);
     dsdn_follow_status(p->host.follower.follow, &log);
     bool changed = dsdn_node_stale(p->node) || log.next != p->looked.next ||
                    log.settled != p->looked.settled || p->host.generation != p->looked.generation;
@@ -117,6 +118,7 @@ static int on_duties(void *self, struct dsdn_error *error)
     tell_worker(p);
     offer_tell(p);
     bid_tell(p);
+    bar_tell(p);
     tell_pin(p);
     tell_unrecoverable(p);
     p->looked.ms = clock_ticks();
@@ -131,6 +133,7 @@ static int on_tick(void *self, struct dsdn_error *error)
         probed_step(&p->probed, &p->host.post.coordinators, p->key.public_key, clock_ticks());
     relays_step(&p->relays, &p->host, clock_ticks());
     upkeep_step(p);
+    denying_reload(p);
     /* Removing deleted chunks is how a full disk gets space again, and that needs a current state but not a saved one. */
     bool unsaved = p->host.full.on && !p->host.full.read_only && p->host.has_state && !follower_behind(&p->host.follower);
     return unsaved ? on_duties(p, error) : DSDN_OK;
@@ -301,6 +304,7 @@ static int on_open(void *self, struct dsdn_error *error)
     };
     if (!rc && !(p->node = dsdn_node_new(&node)))
         rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a node");
+    if (!rc) rc = denying_open(p, error);
     if (!rc) rc = node_transfer_open(p, error);
     if (!rc) rc = node_listen(p, error);
     if (!rc) rc = shed_open(p, error);
@@ -320,6 +324,7 @@ static void on_close(void *self)
     reads_close(p);
     node_transfer_close(p);
     dsdn_node_free(p->node);
+    denying_close(p);
     dsdn_chunks_close(p->store);
     probed_close(&p->probed, &p->host.post.coordinators);
     relays_close(&p->relays);

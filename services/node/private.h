@@ -7,6 +7,7 @@
 #include "services/host/host.h"
 #include "services/host/openapi.h"
 #include "services/node/adoption.h"
+#include "services/node/denying.h"
 #include "services/node/enrol.h"
 #include "services/node/node.h"
 #include "services/node/probed.h"
@@ -109,6 +110,7 @@ struct node_service {
     struct reads reads;
     struct upkeep upkeep;
     struct disk disk;
+    struct denying *denying;
     struct shed *shed; /* NULL: it was never asked to */
     bool follows;         /* it keeps up with the log, as of the last health check */
     bool runs_twice;      /* likewise */
@@ -122,6 +124,7 @@ struct node_service {
     struct dsdn_node_offer offer;
     struct dsdn_row_seller told_seller;
     bool told_no_offer;
+    uint64_t told_bar_ms;
     struct dsdn_node_bid_policy bid;
     uint64_t bid_quiet_ms[DSDN_BID_HOLDS]; /* until when each reason is not logged again */
 };
@@ -180,6 +183,10 @@ void offer_tell(struct node_service *p);
 int bid_policy(const struct node_options *o, struct dsdn_node_bid_policy *out, struct dsdn_error *error);
 void bid_tell(struct node_service *p);
 void bid_write_status(const struct node_service *p, struct dsdn_text *t);
+
+/* bar.c, likewise, with the member "barred_until_ms". */
+void bar_tell(struct node_service *p);
+void bar_write_status(const struct node_service *p, struct dsdn_text *t);
 
 /* health.c */
 void node_health(void *self, struct health *h, bool reading);

@@ -31,6 +31,7 @@ void node_request_serve(struct request *r, enum work_kind kind)
     struct node_service *p = r->program;
     if (r->job.ask.kind != DSDN_ASK_CREDIT) {
         dsdn_door_enter(p->door, host_state(&p->host), r->job.peer.id, &r->job.ask, &r->visit);
+        denying_judge(p, r);
         dsdn_holdback_judge(&p->holdback, host_state(&p->host), p->key.public_key, &r->visit, clock_ticks(),
                             &r->job);
         dsdn_results_init(&r->results, compute_dir(p), &r->visit.store);

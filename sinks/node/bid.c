@@ -135,7 +135,8 @@ static enum dsdn_bid_hold look(struct dsdn_node *n, const struct dsdn_state *s)
     count_auctions(s, me, seen);
     if (n->bundle) return seen->hold; /* it may contain bids */
 
-    uint32_t row = dsdn_worker_find(s, me);
+    uint32_t node = dsdn_node_find(s, me), row = dsdn_worker_find(s, me);
+    if (node != DSDN_NO_ROW && dsdn_node_at(s, node)->barred_until) return DSDN_BID_BARRED;
     if (row == DSDN_NO_ROW || !dsdn_worker_at(s, row)->on_ring) return DSDN_BID_NO_SLOTS;
     if (!has_gas(s, me)) return DSDN_BID_ALLOWANCE;
     const struct dsdn_open_slots open = dsdn_book_open_slots(s, dsdn_worker_at(s, row));

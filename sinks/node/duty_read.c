@@ -4,7 +4,7 @@
 #include "roles/storage/stripe.h"
 #include "statemachine/system.h"
 
-static bool repairs(const struct dsdn_state *s, uint32_t node, uint32_t chunk)
+bool dsdn_read_is_repair(const struct dsdn_state *s, uint32_t node, uint32_t chunk)
 {
     struct dsdn_stripe stripe;
     uint32_t nodes[DSDN_STRIPE_NODES],
@@ -32,5 +32,5 @@ bool dsdn_read_is_duty(const struct dsdn_state *s, const uint8_t reader[32], uin
 {
     uint32_t node = dsdn_node_find(s, reader);
     if (node == DSDN_NO_ROW) return dsdn_sys_validator_find(s, reader) != DSDN_NO_ROW && is_input(s, chunk);
-    return repairs(s, node, chunk) || is_input(s, chunk);
+    return dsdn_read_is_repair(s, node, chunk) || is_input(s, chunk);
 }

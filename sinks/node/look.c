@@ -273,6 +273,8 @@ static void take(struct look *l, const struct dsdn_duty *d)
     const uint8_t *chunk = dsdn_chunk_at(l->v->state, d->chunk)->chunk;
     bool second = n->task_cnt && dsdn_equal32(n->tasks[n->task_cnt - 1].chunk, chunk);
     if (second) return; /* lost, and asked for: to say that it is lost comes first */
+    enum give_up_duty denied = node_give_up_duty(n, l->v, d);
+    if (denied == DUTY_IGNORED) return;
     /* What is asked about a replica comes as two duties: the old task waits for the one that counts. */
     struct task *old = l->old < n->before_cnt ? old_of(l, chunk) : NULL;
     if (!aim_of(l, d, old, &t)) {
@@ -286,6 +288,7 @@ static void take(struct look *l, const struct dsdn_duty *d)
     t.hope |= t.rebuilds;
     t.follows = t.assigned && !t.hope && dsdn_size_is_large(t.size) &&
                 dsdn_chunk_at(l->v->state, d->chunk)->holders_cnt > 1;
+    if (denied) t.hope = t.rebuilds = false;
     bool has_room = old || has_room_for(l, &t);
     if (is_return(l->v->state, d) && !(old && old->code) && l->returns++ >= RETURNS_MAX && !old) has_room = false;
     if (old)
@@ -421,12 +424,14 @@ int dsdn_node_look(struct dsdn_node *n, const struct dsdn_node_view *v, struct d
     n->task_cnt = 0;
     for (uint32_t i = 0; i < n->before_cnt; i++) l.restoring += lacks_file(&n->before[i]) && n->before[i].hope && !n->before[i].code;
     l.replica_cnt = me == DSDN_NO_ROW ? 0 : dsdn_node_at(s, me)->replica_cnt;
+    node_give_up_begin(n, v, me);
     l.check = node_inventory_begin(n, l.replica_cnt, v->now_ms);
     struct dsdn_follower f;
     struct dsdn_duty d;
     if (me != DSDN_NO_ROW)
         for (dsdn_follow(&f, s, me); dsdn_follow_next(&f, &d);) take(&l, &d);
     old_of(&l, NULL);
+    node_give_up_end(n, v);
     find_shared(&l, me);
     node_inventory_end(n, l.check, v->now_ms);
     n->stale = false;

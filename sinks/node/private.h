@@ -4,6 +4,7 @@
 
 #include "log/batch.h"
 #include "roles/economy/queries.h"
+#include "sinks/node/give_up.h"
 #include "sinks/node/node.h"
 #include "sinks/node/release.h"
 
@@ -359,6 +360,7 @@ struct dsdn_node {
     struct node_certificate certificate;
     struct compute compute;
     struct handover handover;
+    struct give_up give_up;
 
     struct dsdn_node_counts counts;
 };
@@ -521,6 +523,8 @@ bool node_heard(struct dsdn_node *n, const struct dsdn_node_view *v);
 bool node_say(struct dsdn_node *n, const struct dsdn_node_view *v, struct dsdn_node_out *out);
 /* When node_say has something to do, though nothing came. */
 uint64_t node_say_due(const struct dsdn_node *n);
+/* How many replicas the node can report missing: those of its quota, and those that it can pay for. */
+uint64_t node_reports_left(const struct dsdn_state *s, const uint8_t me[32]);
 /* False while the task must wait for the node's allowance or quota to refill. */
 bool node_has_spare_gas(const struct dsdn_node *n, const struct dsdn_state *s);
 bool node_affords(const struct dsdn_node *n, const struct task *t, const struct dsdn_state *s);

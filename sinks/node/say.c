@@ -87,8 +87,7 @@ bool node_heard(struct dsdn_node *n, const struct dsdn_node_view *v)
 
 /* ---- what the node can afford ---- */
 
-/* How many replicas the node can report missing: those of its quota, and those that it can pay for. */
-static uint64_t reports_left(const struct dsdn_state *s, const uint8_t me[32])
+uint64_t node_reports_left(const struct dsdn_state *s, const uint8_t me[32])
 {
     uint32_t row = dsdn_node_find(s, me);
     uint64_t time_ms = dsdn_head(s)->time_ms;
@@ -115,7 +114,7 @@ bool node_affords(const struct dsdn_node *n, const struct task *t, const struct 
     const uint8_t *me = n->options.key->public_key;
     bool optional = t->aim == AIM_PROVE ? t->unasked : t->aim == AIM_REPORT || t->aim == AIM_PURGE || t->aim == AIM_REMOVE;
     if (!optional || !dsdn_gas_price(s)) return true;
-    if (t->aim == AIM_REPORT && reports_left(s, me) <= under_way(n)) return false;
+    if (t->aim == AIM_REPORT && node_reports_left(s, me) <= under_way(n)) return false;
     return node_has_spare_gas(n, s);
 }
 
@@ -268,6 +267,7 @@ static bool make(struct dsdn_node *n, const struct dsdn_node_view *v)
     events += node_subsidy_put(n, &s);
     events += node_offer_put(n, &s);
     events += node_handover_put(n, &s);
+    events += node_give_up_put(n, &s);
     events += node_compute_put(n, v, &s);
     events += node_bid_put(n, &s);
     uint32_t chosen[EVENTS_MAX], most = s.large ? STEP_EVENTS : events_max(n, v->state, time_ms, last || n->expired);
@@ -293,7 +293,7 @@ static uint64_t gathered(const struct dsdn_node *n)
     uint64_t first = node_pay_since(n), computed = node_compute_since(n);
     if (computed < first) first = computed;
     if (n->handover.due || n->handover.requested_cnt || n->subsidy.due || node_certificate_presses(n)) return 0;
-    if (node_offer_presses(n) || n->bidding.cnt) return 0;
+    if (node_offer_presses(n) || n->bidding.cnt || n->give_up.event_cnt) return 0;
     bool more = false;
     if (n->beats.due || n->evidence.there || n->retirement.not_after || n->ready >= EVENTS_MAX) return 0;
     for (uint32_t i = 0; i < n->task_cnt && n->ready; i++) {

@@ -178,12 +178,36 @@ static void it_does_not_bid_for_what_it_cannot_or_should_not_run(void **unused)
     expect(1, policy, (struct task){.time_ms = BID_MS + 20000}, 0, DSDN_BID_NO_TIME);
 }
 
+static void a_barred_node_bids_again_when_the_bar_ends(void **unused)
+{
+    (void)unused;
+    struct host h;
+    uint8_t key[32];
+    open_market();
+    open_bidder(&h, NODE_0, 1, (struct dsdn_node_bid_policy){100, TOKEN, false});
+    take_turns(&h, 1, 2);
+    struct dsdn_state *s = chain_state(&chain);
+    uint32_t row = dsdn_node_find(s, key_bytes(&chain, NODE_0));
+    dsdn_node_edit(s, row)->barred_until = UINT64_MAX;
+    auction(key, (struct task){0});
+    take_turns(&h, 1, 1);
+    assert_int_equal(dsdn_node_bids(h.node).hold, DSDN_BID_BARRED);
+    assert_int_equal(dsdn_node_bids(h.node).placed, 0);
+    dsdn_node_edit(s, row)->barred_until = 0;
+    take_turns(&h, 1, 2);
+    assert_int_equal(dsdn_node_bids(h.node).placed, 1);
+    host_close(&h);
+    end();
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_cheaper_node_wins_with_one_bid_and_gets_its_price),
-                                       cmocka_unit_test(an_outage_of_the_log_costs_the_winner_nothing),
-                                       cmocka_unit_test(the_winner_waits_minutes_for_the_holders_of_its_inputs),
-                                       cmocka_unit_test(slots_bonds_and_funds_limit_the_bids),
-                                       cmocka_unit_test(it_does_not_bid_for_what_it_cannot_or_should_not_run)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_cheaper_node_wins_with_one_bid_and_gets_its_price),
+        cmocka_unit_test(an_outage_of_the_log_costs_the_winner_nothing),
+        cmocka_unit_test(the_winner_waits_minutes_for_the_holders_of_its_inputs),
+        cmocka_unit_test(a_barred_node_bids_again_when_the_bar_ends),
+        cmocka_unit_test(slots_bonds_and_funds_limit_the_bids),
+        cmocka_unit_test(it_does_not_bid_for_what_it_cannot_or_should_not_run)};
     return cmocka_run_group_tests(tests, read_module, free_module);
 }

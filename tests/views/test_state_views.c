@@ -137,9 +137,13 @@ static void nodes_are_listed_by_zone_and_with_their_admission(void **unused)
     n->cause = DSDN_CAUSE_REPEATED;
     n->banned_until = T(9);
     n->cooldown_until = T(3);
+    n->barred_until = T(4);
     n->fault1_ms = T(-1);
-    lists("gate", NULL, "[{'status':'Banned','cause':'repeated','verdict':'refused','reason':'NODE_BANNED','banned_until':'1800000009000',"
-                        "'cooldown_until':'1800000003000','faults':1},{'node':'#L','stake':'0'},{},{}]");
+    lists("gate", NULL,
+          "[{'status':'Banned','cause':'repeated','verdict':'refused','reason':'NODE_BANNED','banned_until':'"
+          "1800000009000',"
+          "'cooldown_until':'1800000003000','faults':1,'barred_until':'1800000004000'},{'node':'#L','stake':'"
+          "0'},{},{}]");
 }
 
 static void parameters_of_later_versions_are_left_out(void **unused)

@@ -201,9 +201,9 @@ static void metrics_have_their_types_and_values(void **unused)
 
 static void each_reason_for_not_bidding_has_its_code_and_its_own_pause(void **unused)
 {
-    static const char *const codes[] = {"OFF",        "NO_MARKET", "NO_SLOTS",  "ALLOWANCE",
-                                        "CANNOT_RUN", "LINUX",     "TOO_CHEAP", "NO_TIME",
-                                        "REFUSED",    "BUSY",      "BONDS",     "FUNDS"};
+    static const char *const codes[] = {"OFF",        "NO_MARKET", "BARRED",    "NO_SLOTS", "ALLOWANCE",
+                                        "CANNOT_RUN", "LINUX",     "TOO_CHEAP", "NO_TIME",  "REFUSED",
+                                        "BUSY",       "BONDS",     "FUNDS"};
     for (unsigned i = 0; i < COUNT(codes); i++, ticks_ms += 30000) {
         struct dsdn_text *status = fresh_text();
         bids.hold = DSDN_BID_OFF + i;

@@ -1,4 +1,4 @@
-#include "services/gateway/list_file.h"
+#include "services/host/list_file.h"
 
 #include "log/lines.h"
 
@@ -6,13 +6,14 @@
 
 enum { FILE_MAX = 64 << 20 };
 
-int list_file_read(const char *path, const struct stat *known, struct stat *now, char **text, struct dsdn_error *error)
+int list_file_read(const char *path, const struct stat *known, struct stat *now, char **text,
+                   struct dsdn_error *error)
 {
     *text = NULL;
     if (stat(path, now)) return dsdn_fail_errno(error, errno, "reading %s", path);
     /* Emptying a file and writing it can happen within one tick of the clock. */
-    if (now->st_mtim.tv_sec == known->st_mtim.tv_sec && now->st_mtim.tv_nsec == known->st_mtim.tv_nsec && now->st_size == known->st_size &&
-        now->st_ino == known->st_ino)
+    if (now->st_mtim.tv_sec == known->st_mtim.tv_sec && now->st_mtim.tv_nsec == known->st_mtim.tv_nsec &&
+        now->st_size == known->st_size && now->st_ino == known->st_ino)
         return DSDN_OK;
     struct dsdn_error why = DSDN_ERROR_INIT;
     int rc = dsdn_lines_read(path, FILE_MAX, text, &why);
