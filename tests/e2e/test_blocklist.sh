@@ -35,7 +35,8 @@ node_init=(dsdn-node init --data node --genesis genesis.json --zone a --address 
 succeeds "${node_init[@]}" --operator "${key[reserve]}"
 succeeds as reserve stake "$(dsdn key node/key)" 500
 succeeds "${node_init[@]}" --operator-key reserve.key --nonce 2 --coordinator "$http" --post
-launch node dsdn-node run --data node --da "$url" --token-file token.read --coordinator "$http" --poll 100 --listen "$address" --http 127.0.0.1:0
+node_run=(dsdn-node run --data node --da "$url" --token-file token.read --coordinator "$http" --poll 100 --listen "$address" --http 127.0.0.1:0)
+launch node "${node_run[@]}"
 await row_is node '.status == 1' || fail "the node does not become active: $(tail -3 node.log)"
 head -c 100000 /dev/urandom >file
 mkdir site
@@ -124,4 +125,20 @@ comes 200 gateway "/object/$file"
 cmp -s file answer || fail "another file"
 gets 200 shop.example.org /
 await audited "accepted simulated flagged blocked refused blocked unblocked" || fail "the audit log has: $(<actions)"
+
+# ---- a node refuses what is blocked, and what its operator lists ----
+stop node
+echo "${secret:1}" >denied
+refuses 1 "denied, line 1" "${node_run[@]}" --denied denied
+refuses 1 "needs --denied" "${node_run[@]}" --erase-denied
+echo "$gate/object/$site/" >denied
+launch node "${node_run[@]}" --denied denied --follow-blocklist --erase-denied
+until_says "add: owner" node.log
+succeeds gov ann decide block "$file"
+until_says "last copy of a chunk of object $alias; that costs no stake" node.log
+echo mistake >>denied
+until_says "the previous list applies" node.log
+[ "$(as owner get "$secret" -o - -q)" = confidential ] || fail "an allowed file is refused"
+printf 'owner %s\r\n' "${key[owner]}" | iconv -t UTF-16 >denied
+until_says "of object $(rows object | jq -r "select(.root == \"$secret\") | .object")" node.log
 finish
