@@ -6,6 +6,7 @@
 
 static uint64_t barred_until(const struct node_service *p)
 {
+    if (!p->host.has_state) return 0;
     const struct dsdn_state *s = host_state(&p->host);
     uint32_t row = dsdn_node_find(s, p->key.public_key);
     return row == DSDN_NO_ROW ? 0 : dsdn_node_at(s, row)->barred_until;

@@ -191,7 +191,8 @@ static void metrics_have_their_types_and_values(void **unused)
     }
     assert_calls("chunks: held wanted missing declining 1 fetching leaving troubles fetched+ fetched_bytes+ proofs+ reports+ "
                  "disk: stored_cnt stored_bytes staged_bytes trash_bytes bad_bytes room_bytes free_bytes full "
-                 "scrub: read+ read_bytes+ lost+ orphans+ all 1 shed: remaining_bytes "
+                 "scrub: read+ read_bytes+ lost+ orphans+ all 1 "
+                 "reads: charged_bytes+ unpaid_bytes+ waiting shed: remaining_bytes "
                  "served: requests+ 2 refused+ 3 busy+ 4 peers 5 pay: collected+ claimed+ refused "
                  "compute: most 1 running done+ games watched+ doubted+ "
                  "worker: slots 6 programs 1 memory_mb 7 busy 8 behind_ms 9 "
