@@ -503,7 +503,9 @@ uint64_t follower_settled_ms(const struct follower *f)
     if (f->lent) return 0;
     struct dsdn_store *store = dsdn_follow_store(f->follow);
     dsdn_store_info(store, &info);
-    uint64_t settled = dsdn_follow_settled(f->follow), end = settled < info.durable_next ? settled : info.durable_next;
+    struct dsdn_follow_status log;
+    dsdn_follow_status(f->follow, &log);
+    uint64_t end = log.settled < info.durable_next ? log.settled : info.durable_next;
     bool found = end && !dsdn_store_read(store, end - 1, &buffer, &record, NULL) && !dsdn_header_decode(record.batch, record.len, &header, NULL);
     dsdn_buffer_free(&buffer);
     return found ? header.time_ms : 0;

@@ -732,14 +732,14 @@ static void a_failed_dial_has_the_reason_of_the_transport(void **state)
     }
 }
 
-static void a_swarm_takes_16_protocols_whose_callbacks_are_optional(void **state)
+static void a_swarm_takes_24_protocols_whose_callbacks_are_optional(void **state)
 {
     static const struct swarm_kind longest[] = {{0xe0, LANE_BULK, 128, 0, true}, {.kind = 0}};
-    static const struct swarm_protocol more[15] = {{.kinds = longest}};
+    static const struct swarm_protocol more[23] = {{.kinds = longest}};
     struct far *far = far_dialled();
     (void)state;
-    for (int i = 0; i < 15; i++)
-        assert_int_equal(swarm_add(wire.swarm, &more[i], NULL, NULL), i < 14 ? 0 : DSDN_E_USAGE);
+    for (int i = 0; i < 23; i++)
+        assert_int_equal(swarm_add(wire.swarm, &more[i], NULL, NULL), i < 22 ? 0 : DSDN_E_USAGE);
     link_of(far->peer)->last_number = UINT32_MAX; /* the next number is not 0 */
     assert_true(swarm_request(far->peer, 0xe0, NO_BODY, 1000, 0));
     far_answer(far, far_next(far, 0xe0), SWARM_BUSY, BODY(U32(1)));
@@ -846,7 +846,7 @@ int main(void)
         TEST(a_false_coordinator_is_named_in_the_ban),
         TEST(texts_and_names_stay_within_their_bounds),
         TEST(a_failed_dial_has_the_reason_of_the_transport),
-        TEST(a_swarm_takes_16_protocols_whose_callbacks_are_optional),
+        TEST(a_swarm_takes_24_protocols_whose_callbacks_are_optional),
         TEST(history_is_served_only_for_requests_of_open_links),
         TEST(an_unfinished_response_keeps_its_memory_and_its_kind),
         TEST(strangers_alone_are_evicted_while_they_have_over_a_quarter),
