@@ -317,11 +317,13 @@ int agent_need_log(struct dsdn *a, struct dsdn_error *error)
 static int catch_up(struct dsdn *a, struct dsdn_error *error)
 {
     if (!a->follower.light) return catch_up_log(a, error);
-    int rc = a->connected ? agent_turn(a, 1, error) : follower_catch_up(&a->follower, patience_of(a), error);
+    const bool was_connected = a->connected;
+    int rc = was_connected ? agent_turn(a, 1, error) : follower_catch_up(&a->follower, patience_of(a), error);
     if (!rc && light_declined(&a->follower)) return switch_to_log(a, light_declined(&a->follower), error);
     a->followed_ms = clock_ticks();
     a->connected = !rc;
     if (!rc) client_light_report(a);
+    if (!rc && !was_connected) rc = agent_need_owner(a, a->key.public_key, error);
     return rc || a->use == AGENT_READS ? rc : light_check_writing(&a->follower, error);
 }
 

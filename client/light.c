@@ -1,11 +1,10 @@
 #include "client/light.h"
 
-#include "roles/tables.h"
+#include "roles/storage/owned.h"
 
 static bool keeps_waiting(void *self, struct dsdn_error *why, uint64_t waited_ms)
 {
     struct dsdn *a = self;
-    if (!why) return true;
     if (a->stopped || (a->options.cancelled && a->options.cancelled(a->options.self)))
         dsdn_fail(why, DSDN_E_INTERRUPTED, "stopped; run the command again to resume");
     if (why->code == DSDN_E_AGAIN && waited_ms < a->timeout_ms) {
@@ -46,8 +45,9 @@ void client_light_report(struct dsdn *a)
     char text[LIGHT_TEXT_CAP];
     const struct light_trust t = light_trust(a->follower.light);
     if (!a->told_trust)
-        agent_info(a, TR(a, "trusting %u of %u validators for the state after batch %llu; --full verifies the log"),
-                   t.vote_cnt, t.signer_cnt, t.batch);
+        agent_info(
+            a, TR(a, "trusting %u of %u validators for the state after batch %llu; --full verifies the log"),
+            t.vote_cnt, t.signer_cnt, t.batch);
     a->told_trust = true;
     const char *warning = light_warning(a->follower.light, text);
     if (warning && !a->outage.reported) agent_warn(a, "warning: %s", warning);
@@ -69,4 +69,19 @@ int agent_need_holdings(struct dsdn *a, struct dsdn_error *error)
         if (light_try_table(&a->follower, tables[i], NULL) == DSDN_E_TOO_LARGE)
             return agent_need_log(a, error);
     return DSDN_OK;
+}
+
+int agent_need_owner(struct dsdn *a, const uint8_t owner[32], struct dsdn_error *error)
+{
+    enum { ROWS_MAX = 200000 };
+    if (!a->follower.light) return DSDN_OK;
+    const struct dsdn_state *s = follower_state(&a->follower);
+    const uint32_t lease = dsdn_lease_find(s, owner);
+    uint64_t cnt = lease == DSDN_NO_ROW ? 0 : dsdn_lease_at(s, lease)->objects;
+    if (cnt > ROWS_MAX) return agent_need_log(a, error);
+    const struct dsdn_table *objects = dsdn_objects_with(s, owner);
+    for (uint32_t row = 0; row < objects->row_end; row++)
+        if (dsdn_table_live(objects, row) && dsdn_equal32(dsdn_object_at(s, row)->owner, owner))
+            cnt += dsdn_object_at(s, row)->chunk_rows;
+    return cnt > ROWS_MAX ? agent_need_log(a, error) : DSDN_OK;
 }

@@ -137,7 +137,8 @@ int session_begin(struct session *s, const struct options *o, enum agent_use use
 int session_begin_light(struct session *s, const struct options *o, enum agent_use use, struct dsdn_error *error)
 {
     int rc = session_open(s, o, error);
-    return rc ? rc : agent_begin_light(s->client, use, error);
+    if (!rc) rc = agent_begin_light(s->client, use, error);
+    return rc || !o->owner ? rc : agent_need_owner(s->client, s->owner, error);
 }
 
 int session_close(struct session *s, int rc)

@@ -3,6 +3,7 @@
  * Routes that need only the state are answered on the loop.  The others need a second replay of the log and an index, which a
  * stranger's request must not be able to start, so the operator enables them with --explorer. */
 #include "services/gateway/private.h"
+#include "services/host/light.h"
 #include "views/dashboard/dashboard.h"
 #include "views/dashboard/directory.h"
 #include "views/explorer/http.h"
@@ -35,18 +36,30 @@ void gateway_explorer_close(struct gateway *p)
     free(p->index);
 }
 
-bool gateway_has_whole_state(const struct gateway *p, struct dsdn_request *r)
+static void refuse_as_light(struct dsdn_request *r)
 {
-    if (p->host.follower.light) dsdn_answer_error(r, 501, "NO_INDEX", "this route needs the whole state, and the gateway was started without --full");
-    return !p->host.follower.light;
+    dsdn_answer_error(r, 501, "NO_INDEX", "this route needs the whole state, and the gateway was started without --full");
+}
+
+bool gateway_has_table(const struct gateway *p, struct dsdn_request *r, uint32_t table)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = light_try_table(&p->host.follower, table, &why);
+    if (rc == DSDN_E_TOO_LARGE)
+        refuse_as_light(r);
+    else if (rc)
+        dsdn_answer_error(r, 503, "CATCHING_UP", why.message);
+    return !rc;
 }
 
 void gateway_explorer(void *self, struct dsdn_request *r)
 {
     const struct gateway *p = self;
     struct explorer_query query;
-    if (!gateway_admit(p, r) || !explorer_read_request(r, &query) || !gateway_has_whole_state(p, r)) return;
-    if (explorer_is_market(&query) && DSDN_SETTING(host_state(&p->host), market_listed))
+    if (!gateway_admit(p, r) || !explorer_read_request(r, &query)) return;
+    if (p->host.follower.light)
+        refuse_as_light(r);
+    else if (explorer_is_market(&query) && DSDN_SETTING(host_state(&p->host), market_listed))
         dsdn_answer_error(r, 403, "MARKET_UNLISTED", "this network's market is for listed accounts, which read it with `dsdn market` or their own dashboard");
     else if (explorer_cost(&query) == EXPLORER_STATE)
         explorer_serve_state(r, host_state(&p->host), &query);
@@ -61,5 +74,7 @@ void gateway_explorer(void *self, struct dsdn_request *r)
 void gateway_delegator(void *self, struct dsdn_request *r)
 {
     const struct gateway *p = self;
-    if (gateway_admit(p, r) && gateway_has_whole_state(p, r)) explorer_serve_delegator(r, host_state(&p->host));
+    if (gateway_admit(p, r) && gateway_has_table(p, r, dsdn_TABLE_delegation) &&
+        gateway_has_table(p, r, dsdn_TABLE_undelegation) && gateway_has_table(p, r, dsdn_TABLE_unbonding))
+        explorer_serve_delegator(r, host_state(&p->host));
 }

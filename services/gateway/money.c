@@ -58,7 +58,8 @@ void money_rewards(void *self, struct dsdn_request *r)
     const struct dsdn_state *s = host_state(&p->host);
     const uint8_t *id = r->values[0].id;
     struct dsdn_text t;
-    if (!there(p, r, dsdn_node_find(s, id) != DSDN_NO_ROW, "NODE_UNKNOWN", "no such node is registered") || !gateway_has_whole_state(p, r)) return;
+    if (!there(p, r, dsdn_node_find(s, id) != DSDN_NO_ROW, "NODE_UNKNOWN", "no such node is registered")) return;
+    if (!gateway_has_table(p, r, dsdn_TABLE_holding) || !gateway_has_table(p, r, dsdn_TABLE_receipt)) return;
     struct dsdn_reward_sum sum = rewards_sum(s, id, money_now(p));
     begin(&t);
     dsdn_text_member_hex(&t, "id", id, 32);

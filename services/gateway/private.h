@@ -57,8 +57,8 @@ int gateway_listen(struct gateway *p, struct dsdn_error *error);
 uint32_t gateway_figures(const void *self, struct figure *out);
 /* gateway_admit counts a request against the rate limit.  False: it has been answered with 429. */
 bool gateway_admit(const struct gateway *p, struct dsdn_request *r);
-/* gateway_has_whole_state refuses the request if the gateway reads rows by proof. */
-bool gateway_has_whole_state(const struct gateway *p, struct dsdn_request *r);
+/* gateway_has_table makes a table whole in a light gateway, or refuses the request. */
+bool gateway_has_table(const struct gateway *p, struct dsdn_request *r, uint32_t table);
 
 /* explorer.c */
 int gateway_explorer_open(struct gateway *p, struct dsdn_error *error);

@@ -7,6 +7,7 @@
 #include "roles/delegation/queries.h"
 #include "roles/duty/queries.h"
 #include "roles/economy/queries.h"
+#include "services/host/light.h"
 #include "sinks/validator/report.h"
 #include "statemachine/clock.h"
 
@@ -168,7 +169,7 @@ void host_write_chain_metrics(const struct host *h, struct dsdn_text *t)
     put_label(t, "dsdn_network_id{network", h->follower.genesis.event.network_id);
     dsdn_text_format(t, ",genesis=\"%s\"} 1\n", genesis);
     put_totals(s, &h->pace, t);
-    if (h->follower.light) return;
-    (void)dsdn_follow_attestable(h->follower.follow, &own.sequence, own.root);
+    if (light_try_table(&h->follower, dsdn_sys_TABLE_attestation, NULL) || light_try_table(&h->follower, dsdn_TABLE_standing, NULL)) return;
+    if (!h->follower.light) (void)dsdn_follow_attestable(h->follower.follow, &own.sequence, own.root);
     for (int which = 0; which < SERIES; which++) put_validators(s, which, &own, t);
 }

@@ -393,7 +393,7 @@ int host_begin(const struct service *service, struct host *h, const struct host_
 
 void host_end(struct host *h)
 {
-    if (h->has_state && h->p2p && h->p2p->options.role == ROLE_NONE) light_remember(&h->follower, h->options->data);
+    if (h->has_state && h->p2p && light_is_remembered(h->options->data)) light_remember(&h->follower, h->options->data);
     post_close(&h->aside);
     post_close(&h->post);
     follower_close(&h->follower);

@@ -15,7 +15,7 @@ enum { LIGHT_STALE_MS = 600000, LIGHT_TEXT_CAP = 200 };
 struct light_options {
     const char *dir; /* of the file `validators` */
     /* Called again and again while a lookup fails: with AGAIN while no peer answers, with other codes if
-     * waiting cannot help, and with NULL once it has succeeded after all.  False gives up: the state is then
+     * waiting cannot help.  False gives up: the state is then
      * lost, and must not be acted on.  It may change the reason. */
     bool (*keeps_waiting)(void *self, struct dsdn_error *why, uint64_t waited_ms);
     const uint32_t

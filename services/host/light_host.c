@@ -1,27 +1,47 @@
 #include "services/host/light_host.h"
 
+#include "net/restart.h"
 #include "net/service.h"
+#include "sinks/rows/votes.h"
 
 #include <stdlib.h>
 
-enum { GIVE_UP_MS = 60000, REMEMBER_BATCHES = 100 };
+enum { UNSERVED_MS = 1000, SERVED_MS = 10000, REMEMBER_BATCHES = 100 };
 
-/* A lookup never returns without its proof.  The loop stands still meanwhile, so in the end the daemon exits,
- * as after a kill. */
+/* A lookup never returns without its proof, and the loop stands still meanwhile.  Only a new start leaves it
+ * with nothing derived from a missing row; the daemon then answers 503 until it has peers.  Every daemon
+ * survives a kill. */
+static void start_anew(const struct host *h, const struct dsdn_error *why)
+{
+    const bool needs_log = why->code != DSDN_E_AGAIN;
+    dsdn_line(&h->lines, DSDN_WARN, "log", "cannot fetch a row: %s; restarting%s", why->message,
+              needs_log ? " with --full" : "");
+    if (!needs_log || setenv("DSDN_FULL", "1", 1) == 0) restart_process();
+    _Exit(dsdn_error_exit(DSDN_E_AGAIN));
+}
+
 static bool keeps_waiting(void *self, struct dsdn_error *why, uint64_t waited_ms)
 {
     struct host *h = self;
-    if (!why) return true;
-    if (why->code != DSDN_E_AGAIN || waited_ms >= GIVE_UP_MS) {
-        dsdn_line(&h->lines, DSDN_ERROR_LINE, "log",
-                  "cannot fetch a row: %s. To do: check the connection and start this program again; with "
-                  "--full it needs no peer for rows",
-                  why->message);
-        _Exit(dsdn_error_exit(DSDN_E_AGAIN));
+    if (why->code != DSDN_E_AGAIN ||
+        waited_ms >= (light_is_served(h->follower.light) ? SERVED_MS : UNSERVED_MS)) {
+        if (h->loop.stopped) _Exit(dsdn_error_exit(DSDN_E_INCOMPLETE));
+        start_anew(h, why);
     }
     dsdn_trouble_on(&h->lines, &h->reading, "primary", why->message, NULL);
     if (h->watchdog_ms) dsdn_service_tell("WATCHDOG=1");
     return true;
+}
+
+/* A gateway that has always had a log keeps all its routes. */
+static int keep_log(struct host *h, struct dsdn_error *error)
+{
+    int rc = host_open_log(h, NULL, error);
+    if (!rc && !h->follower.options.start.whole_history && rows_offered(host_state(h)))
+        dsdn_line(&h->lines, DSDN_INFO, "log",
+                  "keeping the whole state; to read rows by proof instead, stop and remove %s/log",
+                  h->options->data);
+    return rc;
 }
 
 int host_open_light(struct host *h, struct dsdn_error *error)
@@ -29,7 +49,8 @@ int host_open_light(struct host *h, struct dsdn_error *error)
     const struct host_options *o = h->options;
     const struct follower_options follower = host_follower_options(h);
     struct coordinators *coordinators = &h->post.coordinators;
-    if (o->full || o->da || o->feed || !light_suits(&follower, o->data)) return host_open_log(h, NULL, error);
+    if (o->full || o->da || o->feed || !h->p2p || o->trusted) return host_open_log(h, NULL, error);
+    if (!light_suits(&follower, o->data)) return keep_log(h, error);
     int rc = coordinators_open(coordinators, o->coordinator, error);
     if (!rc)
         rc =

@@ -88,7 +88,7 @@ static bool has_all_slots(const struct rows_facts *f, const uint8_t key[32])
     struct dsdn_row_object object;
     const struct rows_fact *fact = rows_facts_find(f, dsdn_TABLE_object, key);
     return fact && rows_decode(dsdn_TABLE_object, fact->entry, NULL, NULL, &object) &&
-           fact->slot_cnt == object.chunk_rows;
+           (fact->listed || fact->slot_cnt == object.chunk_rows);
 }
 
 bool rows_facts_know(const struct rows_facts *f, uint32_t table, const uint8_t *key)

@@ -37,8 +37,8 @@ struct rows_fact {
     uint32_t table;
     bool proven;         /* until then only the key is known */
     bool used;           /* the view's */
-    bool listed;         /* of a lease: all the owner's objects are proven */
-    bool chunks_listed;  /* and all their slots */
+    bool listed;         /* all objects of this lease, or all chunks and slots of this object, are proven */
+    bool chunks_listed;  /* of a lease: all its objects are listed */
     uint32_t slot_cnt;   /* of an object: slots that are proven to exist */
     uint32_t read_ahead; /* and how many were asked for last */
     uint32_t row_end;    /* the view's */

@@ -1,7 +1,9 @@
 /* lists.c: lists of rows, and the counts that prove them complete. */
 #include "sinks/rows/facts.h"
 
-enum { READ_AHEAD_FIRST = 8, NAMESAKE_SERVERS = 3 };
+#include <stdlib.h>
+
+enum { READ_AHEAD_FIRST = 8, CHUNKS_AT_ONCE = 16384, NAMESAKE_SERVERS = 3 };
 
 struct list_question {
     struct rows_facts *facts;
@@ -9,9 +11,9 @@ struct list_question {
     uint64_t cnt; /* of the owner's objects, or of the servers that have answered */
 };
 
-static int fetch_listed(struct rows_facts *f, struct dsdn_view keys, struct dsdn_error *error)
+static int fetch_listed(struct rows_facts *f, uint32_t table, struct dsdn_view keys, struct dsdn_error *error)
 {
-    for (size_t at = 0; at + 32 <= keys.len; at += 32) rows_facts_want(f, dsdn_TABLE_object, keys.bytes + at);
+    for (size_t at = 0; at + 32 <= keys.len; at += 32) rows_facts_want(f, table, keys.bytes + at);
     return rows_facts_fetch(f, error);
 }
 
@@ -24,7 +26,7 @@ static int check_owned(void *user, struct dsdn_view keys, struct dsdn_error *err
     if (keys.len != 32 * q->cnt)
         return dsdn_fail(error, DSDN_E_PROOF, "it lists %zu objects of an owner that has %llu", keys.len / 32,
                          (unsigned long long)q->cnt);
-    int rc = fetch_listed(q->facts, keys, error);
+    int rc = fetch_listed(q->facts, dsdn_TABLE_object, keys, error);
     for (const uint8_t *key = keys.bytes; !rc && key < keys.bytes + keys.len; key += 32)
         if ((key > keys.bytes && memcmp(key - 32, key, 32) >= 0) ||
             !rows_facts_read(q->facts, dsdn_TABLE_object, key, &object) ||
@@ -48,69 +50,98 @@ int rows_facts_fetch_objects(struct rows_facts *f, const uint8_t owner[32], stru
     return rc;
 }
 
-/* ---- slots ---- */
+/* ---- the chunks of objects ---- */
 
-/* Wants up to `cnt` slots that are not known yet.  False: there is none. */
-static bool want_unknown_slots(struct rows_facts *f, const struct dsdn_row_object *object, uint32_t first,
-                               uint32_t cnt)
+static void want_slot(struct rows_facts *f, const uint8_t object[32], uint32_t index)
 {
     uint8_t key[dsdn_KEY_LEN_chunk_slot];
-    uint32_t wanted = 0;
-    memcpy(key, object->object, 32);
-    for (uint32_t index = first; index < object->chunk_count && wanted < cnt; index++) {
-        dsdn_store32_be(key + 32, index);
-        if (rows_facts_know(f, dsdn_TABLE_chunk_slot, key)) continue;
-        rows_facts_want(f, dsdn_TABLE_chunk_slot, key);
-        wanted++;
-    }
-    return wanted > 0;
-}
-
-static uint32_t read_further(struct rows_fact *object, uint32_t least)
-{
-    uint32_t doubled = object->read_ahead < ROWS_KEYS_MAX ? 2 * object->read_ahead : ROWS_KEYS_MAX;
-    return object->read_ahead = doubled > least ? doubled : least;
+    memcpy(key, object, 32);
+    dsdn_store32_be(key + 32, index);
+    rows_facts_want(f, dsdn_TABLE_chunk_slot, key);
 }
 
 void rows_facts_want_slots(struct rows_facts *f, const uint8_t object[32], uint32_t first)
 {
     struct dsdn_row_object row;
-    if (rows_facts_read(f, dsdn_TABLE_object, object, &row))
-        (void)want_unknown_slots(
-            f, &row, first, read_further(rows_facts_find(f, dsdn_TABLE_object, object), READ_AHEAD_FIRST));
+    if (!rows_facts_read(f, dsdn_TABLE_object, object, &row)) return;
+    uint32_t *cnt = &rows_facts_find(f, dsdn_TABLE_object, object)->read_ahead;
+    if (*cnt < ROWS_KEYS_MAX) *cnt = *cnt ? 2 * *cnt : READ_AHEAD_FIRST;
+    for (uint32_t index = first; index < row.chunk_count && index - first < *cnt; index++)
+        want_slot(f, object, index);
 }
 
-/* Slots are filled from the front, so most objects need no proof of an absence. */
-static bool want_missing_slots(struct rows_facts *f, struct rows_fact *fact, const uint8_t *owner)
+struct chunk_question {
+    struct rows_facts *facts;
+    uint8_t objects[ROWS_KEYS_MAX][32];
+    size_t object_cnt;
+    uint64_t chunk_cnt;
+};
+
+/* A chunk's value begins with its object and its index, and no slot exists without such a chunk. */
+static int check_chunks(void *user, struct dsdn_view keys, struct dsdn_error *error)
+{
+    const struct chunk_question *q = user;
+    if (keys.len != 32 * q->chunk_cnt)
+        return dsdn_fail(error, DSDN_E_PROOF, "it lists %zu chunks of objects that have %llu", keys.len / 32,
+                         (unsigned long long)q->chunk_cnt);
+    int rc = fetch_listed(q->facts, dsdn_TABLE_chunk, keys, error);
+    for (const uint8_t *key = keys.bytes; !rc && key < keys.bytes + keys.len; key += 32) {
+        const struct rows_fact *chunk = rows_facts_find(q->facts, dsdn_TABLE_chunk, key);
+        const uint8_t *value =
+            chunk && chunk->entry.value.len >= dsdn_KEY_LEN_chunk_slot ? chunk->entry.value.bytes : NULL;
+        if (!value || (key > keys.bytes && rows_by_id(key - 32, key) >= 0) ||
+            !bsearch(value, q->objects, q->object_cnt, 32, rows_by_id))
+            return dsdn_fail(error, DSDN_E_PROOF, "it lists a chunk twice, or one of another object");
+        want_slot(q->facts, value, dsdn_load32(value + 32));
+    }
+    return rc ? rc : rows_facts_fetch(q->facts, error);
+}
+
+static void add_object(struct chunk_question *q, const struct rows_fact *fact, const uint8_t *owner)
 {
     struct dsdn_row_object object;
-    if (!fact || fact->table != dsdn_TABLE_object ||
+    if (!fact || fact->table != dsdn_TABLE_object || fact->listed ||
         !rows_decode(fact->table, fact->entry, NULL, NULL, &object))
-        return false;
-    if ((owner && !dsdn_equal32(object.owner, owner)) || fact->slot_cnt >= object.chunk_rows) return false;
-    return want_unknown_slots(f, &object, 0, read_further(fact, object.chunk_rows - fact->slot_cnt));
+        return;
+    if ((owner && !dsdn_equal32(object.owner, owner)) || fact->slot_cnt == object.chunk_rows) return;
+    memcpy(q->objects[q->object_cnt++], fact->key, 32);
+    q->chunk_cnt += object.chunk_rows;
+}
+
+static int list_chunks(struct chunk_question *q, struct dsdn_error *error)
+{
+    if (!q->object_cnt) return DSDN_OK;
+    qsort(q->objects, q->object_cnt, 32, rows_by_id);
+    int rc = rows_facts_ask(q->facts, ROWS_CHUNKS,
+                            (struct dsdn_view){(const uint8_t *)q->objects, 32 * q->object_cnt}, check_chunks,
+                            q, error);
+    for (size_t i = 0; !rc && i < q->object_cnt; i++)
+        rows_facts_find(q->facts, dsdn_TABLE_object, q->objects[i])->listed = true;
+    q->chunk_cnt = q->object_cnt = 0;
+    return rc;
 }
 
 int rows_facts_fetch_slots(struct rows_facts *f, const uint8_t object[32], struct dsdn_error *error)
 {
+    struct chunk_question q = {.facts = f};
     rows_facts_want(f, dsdn_TABLE_object, object);
     int rc = rows_facts_fetch(f, error);
-    while (!rc && want_missing_slots(f, rows_facts_find(f, dsdn_TABLE_object, object), NULL))
-        rc = rows_facts_fetch(f, error);
-    return rc;
+    add_object(&q, rows_facts_find(f, dsdn_TABLE_object, object), NULL);
+    return rc ? rc : list_chunks(&q, error);
 }
 
 int rows_facts_fetch_chunks(struct rows_facts *f, const uint8_t owner[32], struct dsdn_error *error)
 {
+    struct chunk_question q = {.facts = f};
     int rc = rows_facts_fetch_objects(f, owner, error);
     struct rows_fact *lease = rows_facts_find(f, dsdn_TABLE_lease, owner);
-    while (!rc && lease && !lease->chunks_listed) {
-        bool missing = false;
-        for (struct rows_fact *fact = f->first; fact; fact = fact->next)
-            missing |= want_missing_slots(f, fact, owner);
-        lease->chunks_listed = !missing;
-        rc = rows_facts_fetch(f, error);
+    if (!lease || lease->chunks_listed) return rc;
+    for (const struct rows_fact *fact = f->first; !rc && fact; fact = fact->next) {
+        add_object(&q, fact, owner);
+        if (!fact->next || q.object_cnt == ROWS_KEYS_MAX || q.chunk_cnt >= CHUNKS_AT_ONCE)
+            rc = list_chunks(&q, error);
     }
+    lease->chunks_listed = !rc;
     return rc;
 }
 
@@ -121,7 +152,9 @@ static int check_namesakes(void *user, struct dsdn_view keys, struct dsdn_error 
     struct list_question *q = user;
     if (keys.len / 32 > ROWS_NAMESAKES_MAX)
         return dsdn_fail(error, DSDN_E_PROOF, "it lists too many objects");
-    int rc = fetch_listed(q->facts, keys, error);
+    for (size_t at = 0; at + 32 <= keys.len; at += 32)
+        want_slot(q->facts, keys.bytes + at, 0); /* it is read next */
+    int rc = fetch_listed(q->facts, dsdn_TABLE_object, keys, error);
     return rc || ++q->cnt == NAMESAKE_SERVERS
                ? rc
                : dsdn_fail(error, DSDN_E_INCOMPLETE, "other peers may know more objects");

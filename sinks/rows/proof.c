@@ -17,17 +17,12 @@ struct rows_leaf rows_leaf_of(uint32_t table, struct rows_entry entry)
     return leaf;
 }
 
-static int by_position(const void *a, const void *b)
-{
-    return memcmp(a, b, 32);
-}
-
 void rows_leaves_sort(struct rows_leaves *leaves)
 {
     struct rows_leaf *items = leaves->items;
     size_t last = 0;
     if (!leaves->cnt) return;
-    qsort(items, leaves->cnt, sizeof *items, by_position);
+    qsort(items, leaves->cnt, sizeof *items, rows_by_id);
     for (size_t i = 1; i < leaves->cnt; i++)
         if (!dsdn_equal32(items[i].position, items[last].position))
             items[++last] = items[i];
@@ -38,7 +33,7 @@ void rows_leaves_sort(struct rows_leaves *leaves)
 
 const struct rows_leaf *rows_leaves_find(struct rows_leaves leaves, const uint8_t position[32])
 {
-    return leaves.cnt ? bsearch(position, leaves.items, leaves.cnt, sizeof *leaves.items, by_position) : NULL;
+    return leaves.cnt ? bsearch(position, leaves.items, leaves.cnt, sizeof *leaves.items, rows_by_id) : NULL;
 }
 
 /* Takes those that go left at this depth off the front. */
@@ -207,7 +202,7 @@ int rows_table_check(uint32_t table, struct dsdn_view rows, const uint8_t root[3
     }
     int rc = rows_status(&leaves, error);
     if (!rc && cnt) {
-        qsort(leaves.buffer.bytes, cnt, 64, by_position);
+        qsort(leaves.buffer.bytes, cnt, 64, rows_by_id);
         dsdn_tree_reference(leaves.buffer.bytes, cnt, hash);
     }
     rows_free(&leaves);

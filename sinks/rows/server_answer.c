@@ -2,6 +2,7 @@
 #include "sinks/rows/server.h"
 
 #include "roles/storage/owned.h"
+#include "roles/storage/queries.h"
 
 #include <stdlib.h>
 
@@ -125,31 +126,46 @@ static void answer_table(struct answer *a)
         put_rows(a, t);
 }
 
-/* ---- lists of objects ---- */
+/* ---- lists ---- */
 
-static int by_id(const void *a, const void *b)
+static bool begin_list(struct dsdn_walk *walk, const struct dsdn_state *s, uint32_t table,
+                       const uint8_t parent[32])
 {
-    return memcmp(a, b, 32);
+    if (table == dsdn_TABLE_object) {
+        dsdn_objects_of_owner(walk, s, parent);
+        return true;
+    }
+    uint32_t object = dsdn_object_find(s, parent);
+    if (object != DSDN_NO_ROW) dsdn_chunks_of_object(walk, s, object);
+    return object != DSDN_NO_ROW;
 }
 
-static void answer_owned(struct answer *a)
+/* The objects of some owners, or the chunks of some objects.  In both tables that is the first column. */
+static void answer_list(struct answer *a, uint32_t table)
 {
-    const uint8_t *owner = bytes_take(&a->in, 32);
+    const struct dsdn_table *t = &a->state->tables[table];
+    const uint8_t *parents = a->in.at;
+    const size_t cnt = (size_t)(a->in.end - parents) / 32;
     struct dsdn_buffer *keys = &a->out->buffer;
     struct dsdn_walk walk;
-    if (!owner) return;
-    const struct rows_leaves undone = changes_since(a, a->root, dsdn_TABLE_object);
-    dsdn_walk_begin(&walk, &a->state->tables[dsdn_TABLE_object], DSDN_OBJECTS_BY_OWNER, owner, 32);
-    for (uint32_t row; keys->len <= ROWS_ANSWER_MAX && (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) {
-        const struct rows_leaf leaf = rows_leaf_of(
-            dsdn_TABLE_object, (struct rows_entry){.key = dsdn_object_at(a->state, row)->object});
-        if (!rows_leaves_find(undone, leaf.position)) rows_put(a->out, leaf.entry.key, 32);
+    for (size_t i = 1; i < cnt; i++)
+        a->in.failed |= rows_by_id(parents + 32 * (i - 1), parents + 32 * i) >= 0;
+    if (a->in.failed) return;
+    const struct rows_leaves undone = changes_since(a, a->root, table);
+    for (size_t i = 0; i < cnt; i++) {
+        if (!begin_list(&walk, a->state, table, parents + 32 * i)) continue;
+        for (uint32_t row; keys->len <= ROWS_ANSWER_MAX && (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) {
+            const struct rows_leaf leaf =
+                rows_leaf_of(table, (struct rows_entry){.key = dsdn_row_at(t, row, t->row_size)});
+            if (!rows_leaves_find(undone, leaf.position)) rows_put(a->out, leaf.entry.key, 32);
+        }
     }
     for (size_t i = 0; i < undone.cnt; i++) {
-        const struct rows_entry *old = &undone.items[i].entry; /* the owner is its first column */
-        if (old->value.bytes && dsdn_equal32(old->value.bytes, owner)) rows_put(a->out, old->key, 32);
+        const struct rows_entry *old = &undone.items[i].entry;
+        if (old->value.bytes && bsearch(old->value.bytes, parents, cnt, 32, rows_by_id))
+            rows_put(a->out, old->key, 32);
     }
-    if (keys->len) qsort(keys->bytes, keys->len / 32, 32, by_id);
+    if (keys->len) qsort(keys->bytes, keys->len / 32, 32, rows_by_id);
     free(undone.items);
 }
 
@@ -217,7 +233,8 @@ int rows_server_answer(struct rows_server *server, const struct dsdn_state *s, s
         break;
     case ROWS_KEYS: answer_keys(&a); break;
     case ROWS_TABLE: answer_table(&a); break;
-    case ROWS_OWNED: answer_owned(&a); break;
+    case ROWS_OWNED: answer_list(&a, dsdn_TABLE_object); break;
+    case ROWS_CHUNKS: answer_list(&a, dsdn_TABLE_chunk); break;
     case ROWS_NAMESAKES: answer_namesakes(&a); break;
     case ROWS_OUTCOMES: rc = answer_outcomes(&a, error); break;
     default: a.in.failed = true;

@@ -53,11 +53,6 @@ void rows_tally_close(struct rows_tally *t)
     t->votes = NULL;
 }
 
-static int by_key(const void *a, const void *b)
-{
-    return memcmp(a, b, 32);
-}
-
 static bool has_voted(const struct rows_tally *t, size_t signer)
 {
     return !dsdn_zero32(t->votes[signer].key);
@@ -66,7 +61,7 @@ static bool has_voted(const struct rows_tally *t, size_t signer)
 static struct rows_vote *free_place(const struct rows_tally *t, const uint8_t key[32])
 {
     const struct dsdn_weighted_key *all = t->signers.validators,
-                                   *signer = bsearch(key, all, t->signers.cnt, sizeof *all, by_key);
+                                   *signer = bsearch(key, all, t->signers.cnt, sizeof *all, rows_by_id);
     return signer && !has_voted(t, (size_t)(signer - all)) ? &t->votes[signer - all] : NULL;
 }
 

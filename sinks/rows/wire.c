@@ -20,6 +20,11 @@ uint32_t rows_table_of(uint64_t id)
     return DSDN_NO_ROW;
 }
 
+int rows_by_id(const void *a, const void *b)
+{
+    return memcmp(a, b, 32);
+}
+
 void rows_put(struct rows_out *out, const void *bytes, size_t len)
 {
     if (!out->failed && dsdn_buffer_add(&out->buffer, bytes, len, NULL)) out->failed = true;

@@ -12,7 +12,8 @@ enum rows_question {
     ROWS_OWNED,
     ROWS_NAMESAKES,
     ROWS_OUTCOMES,
-    ROWS_CHECKPOINT
+    ROWS_CHECKPOINT,
+    ROWS_CHUNKS
 };
 
 enum {
@@ -33,6 +34,9 @@ extern const uint32_t rows_base_tables[ROWS_BASE_TABLES];
 const struct dsdn_table_desc *rows_desc(uint32_t table);
 /* DSDN_NO_ROW: there is none. */
 uint32_t rows_table_of(uint64_t id);
+
+/* For qsort and bsearch, of items that begin with 32 bytes. */
+int rows_by_id(const void *a, const void *b);
 
 /* A lack of memory sets `failed`, so that a caller checks once, with rows_status. */
 struct rows_out {

@@ -92,17 +92,17 @@ ends 0 dsdn bucket history backup --home operator
 says "reading the log and the whole state" err
 
 # ---- gateways ----
-start ingress dsdn-ingress --join "$first" --data ingress --listen 127.0.0.1:0 --peers 127.0.0.1:0
+start ingress dsdn-ingress --join "$first" --data ingress --listen "127.0.0.1:$(free_port)" --peers 127.0.0.1:0
 web=$(text listening ingress.out)
 await answers 200 "$web/ready" || fail "the gateway is not ready: $(<out)"
 answers 200 "$web/object/$page" && cmp -s out page || fail "the gateway does not serve the file: $(<out)"
 answers 404 "$web/object/$user" || fail "an unknown file: $(<out)"
-for route in status metrics "lease/$user"; do answers 200 "$web/$route" || fail "$route: $(<out)"; done
+for route in status metrics "lease/$user" "delegator/$user/delegations"; do answers 200 "$web/$route" || fail "$route: $(<out)"; done
 answers 501 "$web/explorer/validators" && says "without --full" || fail "the explorer answers from a partial state"
 succeeds dsdn peers list --data ingress
 light 0 a s3 key add test --json
 sigv4=(--aws-sigv4 aws:amz:us-east-1:s3 -u "$(text access_key_id out):$(text secret_access_key out)" -H x-amz-content-sha256:UNSIGNED-PAYLOAD)
-start s3 dsdn-s3 --data a/s3 --listen 127.0.0.1:0 --ack log
+start s3 dsdn-s3 --data a/s3 --listen "127.0.0.1:$(free_port)" --ack log
 s3=$(text listening s3.out)
 await answers 200 "$s3/ready" || fail "the S3 gateway is not ready: $(<out)"
 answers 200 "$s3/backup/b" "${sigv4[@]}" && cmp -s out folder/b || fail "S3 does not read the bucket"
@@ -111,7 +111,6 @@ light 0 b get dsdn://photos/c -o c
 cmp -s c file || fail "what S3 wrote differs"
 says "trusting 1 of 1" s3.err
 [ ! -e a/s3/log ] && [ ! -e ingress/log ] || fail "a gateway read the log"
-stop s3
 
 # ---- servers that lie ----
 newest_checkpoint() { find coordinator/checkpoints -name '*.complete' | sort | tail -1; }
@@ -165,7 +164,7 @@ for terabytes in $((large / 10)) "$large"; do
         dsdn get file -o "got$terabytes" --home "of$terabytes"
     until_says bytes large.out
     bytes[$terabytes]=$(number bytes large.out) kib=$(tail -1 out)
-    echo "$terabytes TB: ${bytes[$terabytes]} bytes, $(number questions large.out) questions, $kib KiB"
+    echo "$terabytes TB: ${bytes[$terabytes]} bytes, $(number questions large.out) questions, $kib KiB; server $(grep VmHWM "/proc/${pid[large]}/status")"
     cmp -s file "got$terabytes" && ((kib < 65536 && bytes[$terabytes] < 5000000)) || fail "the first file costs too much"
     stop large
 done
@@ -193,6 +192,15 @@ done
 stop v2
 is_warned() { reads late && file_has "too few validators have signed" err; }
 await is_warned || fail "no warning"
-stop coordinator n1 n2 n3
-await answers 503 "$web/ready" && answers 503 "$web/object/$page" || fail "a gateway without peers answers: $(<out)"
+
+# ---- the peers freeze during a lookup, and come back ----
+peers=("${pid[coordinator]}" "${pid[n1]}" "${pid[n2]}" "${pid[n3]}")
+kill -STOP "${peers[@]}"
+answers 404 "$s3/backup/b" "${sigv4[@]}" &
+pid[request]=$!
+! answers 404 "$web/object/$second" && ! wait "${pid[request]}" || fail "a row that was not fetched counts as absent"
+await answers 503 "$web/object/$page" || fail "a gateway without peers does not answer 503: $(<out)"
+kill -CONT "${peers[@]}"
+validator 2
+await answers 200 "$web/object/$page" && await answers 200 "$s3/photos/d" -T page "${sigv4[@]}" || fail "a gateway does not recover: $(<out)"
 exit $failed

@@ -194,7 +194,7 @@ static void flip_a_bit(uint8_t question, struct dsdn_buffer *answer)
 
 static void leave_one_out(uint8_t question, struct dsdn_buffer *answer)
 {
-    if (question != ROWS_OWNED) return;
+    if (question != ROWS_OWNED && question != ROWS_CHUNKS) return;
     if (w.lies++ % 2 && answer->len > 32)
         memcpy(answer->bytes, answer->bytes + 32, 32);
     else

@@ -92,6 +92,7 @@ static int adopt(struct light *l, const struct rows_signed *root, struct dsdn_er
     l->root = *root;
     l->fetching = position_of(&root->head);
     l->refusal.code = DSDN_OK;
+    l->timeout_ms -= l->timeout_ms / 8; /* back to the usual one, after an outage */
     l->unsigned_ms = 0;
     int rc = rows_view_switch(&l->view, facts, error);
     if (!rc) rc = trust_signers_of_view(l, error);
@@ -165,7 +166,6 @@ int light_turn(struct light *l, uint32_t wait_ms, struct dsdn_error *error)
     struct rows_signed root;
     int rc = light_check(f, error);
     if (rc || l->declined) return rc;
-    if (l->waiting_ms) (void)l->options.keeps_waiting(f->options.self, NULL, 0);
     l->waiting_ms = 0;
     (void)p2p_turn(l->p2p, l->current ? 0 : wait_ms);
     if (clock_ticks() >= l->retry_ms && trust_find_root(l, position_of(&l->root.head), &root))

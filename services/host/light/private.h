@@ -82,7 +82,7 @@ struct light {
         uint32_t retry_ms;
         struct rows_out body;
     } call;
-    uint32_t timeout_ms;
+    uint32_t timeout_ms, rounds;
     uint64_t preferred; /* the id of the peer that answered last */
 };
 

@@ -175,11 +175,14 @@ int servers_ask(void *light, struct dsdn_view question, rows_check *check, void 
     uint64_t ids[ASKED_MAX];
     const uint32_t healthy_cnt = list_servers(l, RANK_USUAL, ids, list_servers(l, RANK_PREFERRED, ids, 0));
     const uint32_t cnt = list_servers(l, RANK_RESTING, ids, healthy_cnt);
+    const uint32_t round = l->rounds++;
     uint32_t refused_cnt = 0;
     bool incomplete = false, timed_out = false;
     dsdn_fail(&why, DSDN_E_AGAIN, "no peer that serves rows is connected");
-    for (uint32_t i = 0; i < (incomplete ? healthy_cnt : cnt); i++) {
-        int rc = servers_ask_one(l, ids[i], question, check, user, &why);
+    for (uint32_t i = 0; i < (incomplete ? healthy_cnt : cnt) && !(timed_out && i > healthy_cnt); i++) {
+        /* Only one of the resting servers may time out in a round, so they take turns. */
+        const uint64_t id = ids[i < healthy_cnt ? i : healthy_cnt + (i + round) % (cnt - healthy_cnt)];
+        int rc = servers_ask_one(l, id, question, check, user, &why);
         if (!rc) return DSDN_OK;
         incomplete |= rc == DSDN_E_INCOMPLETE;
         refused_cnt += rc == DSDN_E_TOO_LARGE;

@@ -88,7 +88,7 @@ bool light_is_remembered(const char *dir)
     return access(path_of(dir, "validators", path), F_OK) == 0;
 }
 
-/* A follower with a log writes the file as soon as its network has signed roots. */
+/* A home with a log writes the file as soon as its network has signed roots. */
 bool light_suits(const struct follower_options *o, const char *dir)
 {
     char path[PATH_CAP];
@@ -195,6 +195,11 @@ static bool try_offer(struct light *l, const struct swarm_peer *peer, struct row
     if (rc == DSDN_E_UNVERIFIED && may_climb && climb(l, id)) rc = ask_root(l, id, root);
     if (rc) return false;
     const struct position at = position_of(&root->head);
+    if (clock_time() > at.time_ms + (uint64_t)DSDN_PRIMARY_PERIOD * 1000) {
+        dsdn_fail(&l->refusal, DSDN_E_UNVERIFIED,
+                  "the peers' signed root is older than seven days by this machine's clock");
+        return false;
+    }
     if (is_before(at, offered)) servers_rest(l, id);
     if (!is_before(at, offered) && !is_before(at, l->trust.at)) return true;
     dsdn_fail(&l->refusal, DSDN_E_UNVERIFIED, "the peers' signed root is stale: a later batch is known");
