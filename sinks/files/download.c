@@ -42,6 +42,8 @@ struct dsdn_download {
     uint64_t ready, asked;     /* offsets in the file: the end of `out`, and of what has a window */
     uint32_t window;           /* leaves */
     uint32_t slot_cnt;
+    uint32_t usual_cnt; /* slot_cnt before any widening */
+    bool decodes;       /* which takes memory of its own, so only usual_cnt windows are fetched ahead */
     struct slot *slot;
 };
 
@@ -157,6 +159,7 @@ static void choose_windows(struct dsdn_download *d)
     uint32_t pieces = dsdn_file_interleave(&d->file),
              leaves = (d->file.chunk_bytes - 1) / DSDN_LEAF_BYTES + 1;
     if (pieces > 1 && d->slot_cnt < 2 * pieces) d->slot_cnt = 2 * pieces;
+    d->usual_cnt = d->slot_cnt;
     d->window = USUAL_LEAVES / d->slot_cnt < leaves ? USUAL_LEAVES / d->slot_cnt : leaves;
 }
 
@@ -331,14 +334,28 @@ static int take_next(struct dsdn_download *d, struct slot *s, struct dsdn_error 
     return slot_begin(d, s, index, from, end, error);
 }
 
+/* A slot for the window at d->asked, or NULL if that has to wait. */
+static struct slot *unused_slot(struct dsdn_download *d)
+{
+    uint32_t cnt = d->decodes && d->asked > d->ready ? d->usual_cnt : d->slot_cnt;
+    for (struct slot *s = d->slot + cnt; s < d->slot + d->slot_cnt; s++) {
+        if (s->state != FREE) continue;
+        free(s->want.bytes);
+        s->want.bytes = NULL;
+        s->room = 0;
+    }
+    for (struct slot *s = d->slot; s < d->slot + cnt; s++)
+        if (s->state == FREE) return s;
+    return NULL;
+}
+
 static int step(struct dsdn_download *d, enum dsdn_download_next *next, struct dsdn_error *error)
 {
-    struct slot *unused = NULL, *came = NULL;
+    struct slot *came = NULL;
     uint32_t run = 0;
     *next = DSDN_DOWNLOAD_WORK;
     for (uint32_t i = 0; i < d->slot_cnt; i++) {
         struct slot *s = &d->slot[i];
-        if (s->state == FREE && !unused) unused = s;
         if (s->state == CAME && (!came || s->want.chunk.index < came->want.chunk.index)) came = s;
     }
     if (!d->known) {
@@ -350,6 +367,7 @@ static int step(struct dsdn_download *d, enum dsdn_download_next *next, struct d
         return DSDN_OK;
     }
     while (slot_with(d, d->asked, &run)) d->asked += run;
+    struct slot *unused = unused_slot(d);
     if (unused && d->asked < range_end(d)) return take_next(d, unused, error);
     struct slot *turn = slot_with(d, d->ready, &run);
     if (d->out.len || (turn && turn->state == CHECKED)) return write_some(d, error);
@@ -409,6 +427,8 @@ int dsdn_download_open(const struct dsdn_download_options *o, const struct dsdn_
 void dsdn_download_widen(struct dsdn_download *d)
 {
     if (!d->known || !d->window) return;
+    /* The first windows of an interleaved stripe show whether it needs decoding. */
+    if (dsdn_file_interleave(&d->file) > 1 && d->written < (uint64_t)d->usual_cnt * DSDN_LEAF_BYTES) return;
     uint32_t most = dsdn_file_interleave(&d->file) > 1 ? SLOTS_MAX : DSDN_FILE_PARALLEL_MAX;
     d->slot_cnt = WIDE_LEAVES / d->window < most ? WIDE_LEAVES / d->window : most;
 }
@@ -429,6 +449,7 @@ static void fetch_ended(struct dsdn_download *d, uint32_t id, int code, bool dec
     if (id >= d->slot_cnt || d->slot[id].state != FETCHING) return;
     d->slot[id].code = code;
     d->slot[id].decoded = decoded;
+    d->decodes |= decoded && d->known;
     d->slot[id].state = CAME;
 }
 

@@ -66,6 +66,10 @@ class Operations(unittest.TestCase):
         self.assertIn((file.id, "current"), [(entry.id, entry.state) for entry in net.list()])
         net.delete("copy")
         self.fails("NOT_FOUND", "", net.download, "copy")
+        kept = net.upload("kept", b"rows", lock="1d")
+        lock = net.lock("kept", "1y")
+        self.assertIn((kept.id, lock.locked_ms), [(entry.id, entry.locked_ms) for entry in net.list()])
+        self.fails("INCOMPLETE", "locked until", net.delete, "kept")
 
     def test_protections(self):
         net, key = self.net, Path(self.net.home, "key")

@@ -426,10 +426,10 @@ static void each_byte_of_a_manifest_has_its_range(void **state)
     static const struct {
         uint8_t at, value;
         int code;
-    } cases[] = {{7, 'X', DSDN_E_FORMAT},        {8, 0, DSDN_E_FORMAT},         {8, 3, DSDN_E_FORMAT},
+    } cases[] = {{7, 'X', DSDN_E_FORMAT},        {8, 0, DSDN_E_FORMAT},         {8, 4, DSDN_E_FORMAT},
                  {9, 3, DSDN_E_FORMAT},          {12, 1, DSDN_E_MALFORMED},     {15, 1, DSDN_E_MALFORMED},
                  {31, 1, DSDN_E_MALFORMED},      {TYPE, ' ', DSDN_OK},          {TYPE, '~', DSDN_OK},
-                 {TYPE, 0x1f, DSDN_E_MALFORMED}, {TYPE, 0x7f, DSDN_E_MALFORMED}};
+                 {TYPE, 0x1f, DSDN_E_MALFORMED}, {TYPE, 0x7f, DSDN_E_MALFORMED}, {8, 3, DSDN_E_MALFORMED}};
     static uint8_t locks[DSDN_FILE_HEAD_MAX + 2 * DSDN_FILE_LOCK] = "DSDNFILE\1\1";
     char type[DSDN_FILE_TYPE_MAX + 1] = "";
     struct made m = make(5, DSDN_FILE_PLAIN, "..a", memset(type, 't', DSDN_FILE_TYPE_MAX));

@@ -235,7 +235,7 @@ static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_
     (void)self, (void)e;
     t.wants[t.want_cnt++] = *want;
     for (uint32_t i = 0; i < t.want_cnt; i++) leaves += t.wants[i].leaf_cnt;
-    assert_true(leaves <= 16 * MIB / LEAF);
+    assert_true(leaves <= 32 * MIB / LEAF);
     return 0;
 }
 
@@ -260,7 +260,8 @@ static void serve_one(struct dsdn_download *d)
         memcpy(w.bytes, t.stored[w.chunk.index] + from,
                len < w.chunk.size - from ? len : w.chunk.size - from);
     if (w.hashes) memcpy(w.hashes, t.hashes[w.chunk.index], sizeof *t.hashes);
-    dsdn_download_got(d, w.id, fails ? DSDN_E_IO : 0);
+    (!fails && t.options.erasure.data && from > 4 * MIB ? dsdn_download_decoded
+                                                        : dsdn_download_got)(d, w.id, fails ? DSDN_E_IO : 0);
 }
 
 static void read_range(uint64_t offset, uint64_t len, uint32_t parallel)
@@ -273,6 +274,7 @@ static void read_range(uint64_t offset, uint64_t len, uint32_t parallel)
     assert_int_equal(dsdn_download_open(&o, &world, &d, &error), 0);
     for (enum dsdn_download_next next = DSDN_DOWNLOAD_WORK; next != DSDN_DOWNLOAD_DONE;) {
         assert_int_equal(dsdn_download_step(d, &next, &error), 0);
+        dsdn_download_widen(d);
         if (next == DSDN_DOWNLOAD_WAIT) serve_one(d);
     }
     assert_int_equal(t.at, offset + len);

@@ -158,12 +158,17 @@ static int declare_and_delete_twin(struct dsdn *client, void *unused, struct dsd
                           &(struct dsdn_ev_delete_requested){.target = twin});
 }
 
+static int withdraw_rent(struct dsdn *client, void *unused, struct dsdn_error *error)
+{
+    (void)unused;
+    return dsdn_withdraw_rent(client, 0, error);
+}
+
 static int take_the_money(struct dsdn *client, void *unused, struct dsdn_error *error)
 {
     uint64_t balance = 0, fee = 0;
     (void)unused;
-    int rc = dsdn_withdraw_rent(client, 0, error);
-    if (!rc) rc = dsdn_transfer_tokens(client, network.users[RESTORER]->key.public_key, 1, &fee, error);
+    int rc = dsdn_transfer_tokens(client, network.users[RESTORER]->key.public_key, 1, &fee, error);
     if (!rc) rc = dsdn_get_balance(client, NULL, &balance, error);
     return rc ? rc
               : dsdn_transfer_tokens(client, network.users[RESTORER]->key.public_key, balance - 2 * fee, NULL,
@@ -184,6 +189,7 @@ static void steal_key(struct user *owner)
     USER_DOES(owner, remove_everything, NULL);
     for (uint32_t i = 0; i < network.node_cnt; i++) daemon_start(network.nodes[i]);
     SIM_AWAIT(running_copies() == COPIES, HOUR);
+    USER_DOES(owner, withdraw_rent, NULL);
     USER_DOES(owner, take_the_money, NULL);
 }
 
@@ -258,7 +264,8 @@ SCENARIO(retention_lock, 1)
     raise_price_tenfold();
     SIM_AWAIT(dsdn_rent_ended(state(), owner->key.public_key), 2 * HOUR);
     replace_a_holder();
-    SIM_CHECK(dsdn_chain_balance(state(), owner->key.public_key) < TOKEN / 10, "the owner still has tokens");
+    USER_DOES(owner, take_the_money, NULL); /* what the junk had deposited */
+    SIM_CHECK(dsdn_chain_balance(state(), owner->key.public_key) < TOKEN / 100, "the owner still has tokens");
     USER_DOES(network.users[RESTORER], restore, NULL);
     network_end();
 }
