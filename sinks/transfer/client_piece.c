@@ -364,6 +364,19 @@ static bool note_holes(struct piece_fetch *f, const struct transfer *part)
     return true;
 }
 
+/* A reader fetches many short ranges, and each would otherwise wait for a node that has died since its
+ * greeting. */
+static void note_silent(struct dsdn_client *c, const struct transfer *part)
+{
+    for (const struct holder *h = part->holders; h < part->holders + part->holder_cnt; h++) {
+        struct peer *p = &c->peers[h->peer];
+        bool unanswered = h->code == DSDN_E_IO || h->code == DSDN_E_AGAIN;
+        if (!unanswered || !h->fails || h->busy_ms || p->greeted_cnt) continue;
+        p->greeted_cnt = 1;
+        dsdn_client_forget(c, h->peer);
+    }
+}
+
 static bool take_end(struct dsdn_client *c, struct piece_fetch *f, const struct transfer *part,
                      struct dsdn_client_out *out)
 {
@@ -372,6 +385,7 @@ static bool take_end(struct dsdn_client *c, struct piece_fetch *f, const struct 
     if (!out->code && dsdn_size_is_large(f->size)) f->failures[part->row] = 0;
     if (out->code && !note_holes(f, part)) {
         f->failures[part->row]++;
+        note_silent(c, part);
         f->error = *out->error;
         parts_stop(c, f);
     }
