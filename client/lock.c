@@ -139,8 +139,7 @@ static int announce(const struct locking *l, uint64_t other, struct dsdn_error *
                          cli_tokens_text(needed, all), cost, cli_tokens_text(price.balance, balance));
     if (l->agreed && price.amount <= l->agreed) return DSDN_OK;
     agent_warn(a,
-               TR(a, "warning: a lock until %s costs up to %s tokens and cannot be undone: until then, not "
-                     "even you can delete the file"),
+               TR(a, "warning: a lock until %s costs up to %s tokens and cannot be undone: until then, not even you can delete the file"),
                report_date(a->words, price.lock_ms, date), cost);
     return l->dry_run ? DSDN_OK : agent_confirm(a, &price, error);
 }

@@ -234,8 +234,7 @@ static void warn_of_locked(struct names *n, struct dsdn_version *current)
         if (!v->locked_ms || !dsdn_version_has_name(v, current->name_key)) continue;
         dsdn_hex_encode(v->object, 8, id);
         agent_warn(a,
-                   TR(a, "warning: using the newest version of this name; the earlier version %s is locked "
-                         "until %s, and `dsdn ls` shows all"),
+                   TR(a, "warning: using the newest version of this name; the earlier version %s is locked until %s, and `dsdn ls` shows all"),
                    id, report_date(a->words, v->locked_ms, date));
         return;
     }
@@ -255,8 +254,7 @@ static int resolve(struct names *n, const char *text, uint8_t object[32], struct
     if (current && uses_cache(n)) warn_of_locked(n, current);
     if (current && incomplete && incomplete->state == DSDN_VERSION_EXPIRED)
         agent_warn(n->agent, "%s",
-                   TR(n->agent, "warning: a later version of this name was deleted when the rent ran out; "
-                                "using the one that was locked"));
+                   TR(n->agent, "warning: a later version of this name was deleted when the rent ran out; using the one that was locked"));
     else if (current && incomplete)
         agent_warn(n->agent, "%s", TR(n->agent, "warning: a later upload of this name has not finished; using the last complete version"));
     memcpy(object, (current ? current : incomplete)->object, 32);

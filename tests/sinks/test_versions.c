@@ -224,7 +224,7 @@ static void a_tie_has_no_winner(void **unused)
 
 static struct dsdn_rent_view view_at(uint64_t now_ms)
 {
-    return (struct dsdn_rent_view){chain_state(&chain), key_bytes(&chain, BOB), now_ms, 6000};
+    return (struct dsdn_rent_view){chain_state(&chain), key_bytes(&chain, BOB), now_ms, 6000, NULL};
 }
 
 static struct dsdn_rent_outlook outlook_at(uint64_t now_ms)
