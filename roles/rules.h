@@ -71,6 +71,7 @@ DSDN_RULE_SINCE(3, challenges_are_rate_limited)
 DSDN_RULE_BEFORE(3, healing_needs_no_proof)
 DSDN_RULE_SINCE(6, chunks_are_large)
 DSDN_RULE_SINCE(6, assignments_can_be_withdrawn)
+DSDN_RULE_SINCE(6, absent_holder_has_no_rest) /* the sequencer may challenge it within proof_rest_ms */
 DSDN_RULE_SINCE(6, rows_are_erasable)
 DSDN_RULE_SINCE(6, blocked_content_may_be_dropped)
 

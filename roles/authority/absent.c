@@ -73,7 +73,8 @@ static bool worth_challenging(const struct dsdn_authority *a, const struct dsdn_
     const struct dsdn_row_replica *r = replica_at(s, chunk, node);
     if (r->state != DSDN_REPLICA_LIVE || r->deadline_ms || r->leaving == DSDN_LEAVING_LOST) return false;
     if (r->since_ms >= n->status_ms) return false;
-    return dsdn_state_v6(s) || dsdn_time_after(r->since_ms, DSDN_SETTING(s, proof_rest_ms)) <= time_ms;
+    return dsdn_state_rule(s, absent_holder_has_no_rest) ||
+           dsdn_time_after(r->since_ms, DSDN_SETTING(s, proof_rest_ms)) <= time_ms;
 }
 
 /* Without a source nothing can be rebuilt, and a challenge would only put the holders' stake at risk. */

@@ -516,7 +516,7 @@ void dsdn_replica_challenge(struct dsdn_context *c, const struct dsdn_replica_ro
 static bool is_resting(const struct dsdn_context *c, const struct dsdn_row_replica *r, const struct dsdn_row_node *n)
 {
     bool absent = n->status != DSDN_NODE_ACTIVE && r->since_ms < n->status_ms;
-    if (absent && dsdn_from_authority(c) && dsdn_state_v6(c->state)) return false;
+    if (absent && dsdn_from_authority(c) && dsdn_rule(c, absent_holder_has_no_rest)) return false;
     return dsdn_time_after(r->since_ms, DSDN_SETTING(c->state, proof_rest_ms)) > c->time_ms;
 }
 
