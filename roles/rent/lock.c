@@ -171,7 +171,9 @@ static void lock(struct dsdn_context *c, uint32_t object, uint64_t until_ms, uin
     fixed->price = dsdn_storage_price(s);
     dsdn_units_hold(s, o->owner, &fixed->funds, rent);
     if (!o->locked_ms) {
-        move_object(c, object, edit_settled(c, own), fixed);
+        struct dsdn_row_lease *from = edit_settled(c, own);
+        move_object(c, object, from, fixed);
+        from->locked = dsdn_capped_add(from->locked, o->declared_bytes);
         dsdn_lease_schedule(c, own);
     }
     set_end(c, o, fixed, until_ms);
@@ -233,6 +235,7 @@ void dsdn_fire_retention_end(struct dsdn_context *c, const uint8_t subject[72])
         return;
     }
     move_object(c, object, fixed, own);
+    own->locked = dsdn_capped_sub(own->locked, o->declared_bytes);
     return_funds(fixed, own, dsdn_rent_units(dsdn_lease_left(fixed), false));
     fixed->over = 1;
     fixed->price = fixed->notice_ms = 0;

@@ -25,12 +25,23 @@ uint64_t dsdn_lease_drawable(const struct dsdn_row_lease *lease, uint64_t time_m
     return dsdn_capped_sub(lease->limit, period_is_over(lease, time_ms) ? 0 : lease->drawn);
 }
 
+/* Deleted replicas earn until they are removed, and locked objects return to the lease. */
+uint64_t dsdn_rent_against_limit(const struct dsdn_state *s, const uint8_t owner[32], uint64_t bytes)
+{
+    uint32_t row = dsdn_lease_find(s, owner);
+    if (row != DSDN_NO_ROW) {
+        const struct dsdn_row_lease *lease = dsdn_lease_at(s, row);
+        bytes = dsdn_capped_add(bytes, dsdn_capped_add(dsdn_lease_committed(s, lease, 0), lease->locked));
+    }
+    return dsdn_rent_cost(s, bytes, DSDN_LIMIT_PERIOD_MS / 1000);
+}
+
 dsdn_outcome dsdn_rent_within_limit(const struct dsdn_state *s, const uint8_t owner[32], uint64_t bytes)
 {
     uint32_t row = dsdn_rent_renews(s) ? dsdn_lease_find(s, owner) : DSDN_NO_ROW;
     if (row == DSDN_NO_ROW || !dsdn_lease_sponsored(dsdn_lease_at(s, row))) return DSDN_RESULT(OK);
     const struct dsdn_row_lease *lease = dsdn_lease_at(s, row);
-    uint64_t rent = dsdn_rent_cost(s, dsdn_capped_add(lease->declared, bytes), DSDN_LIMIT_PERIOD_MS / 1000);
+    uint64_t rent = dsdn_rent_against_limit(s, owner, bytes);
     return rent > lease->limit ? DSDN_UNMET(EXCEEDS_LIMIT) : DSDN_RESULT(OK);
 }
 

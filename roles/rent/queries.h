@@ -100,6 +100,9 @@ uint64_t dsdn_payer_available(const struct dsdn_state *s, const uint8_t payer[32
 /* What the limit still allows the owner to draw. */
 uint64_t dsdn_lease_drawable(const struct dsdn_row_lease *lease, uint64_t time_ms);
 
+/* The rent that counts against the limit once the owner has declared `bytes` more. */
+uint64_t dsdn_rent_against_limit(const struct dsdn_state *s, const uint8_t owner[32], uint64_t bytes);
+
 /* Does the limit allow `bytes` (dsdn_rent_size) more, each copy counted?  OK or EXCEEDS_LIMIT. */
 dsdn_outcome dsdn_rent_within_limit(const struct dsdn_state *s, const uint8_t owner[32], uint64_t bytes);
 

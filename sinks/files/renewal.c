@@ -48,8 +48,7 @@ static struct dsdn_lease_now lease_of(const struct dsdn_rent_view *view)
 
 uint64_t dsdn_renewal_monthly_rent(const struct dsdn_rent_view *view, uint64_t bytes)
 {
-    return dsdn_rent_cost(view->state, dsdn_capped_add(lease_of(view).declared, bytes),
-                          DSDN_LIMIT_PERIOD_MS / 1000);
+    return dsdn_rent_against_limit(view->state, view->owner, bytes);
 }
 
 uint64_t dsdn_renewal_limit_percent(const struct dsdn_rent_view *view)

@@ -29,11 +29,13 @@ void settle_rows(struct twin *t)
     for (uint32_t i = 0; i < leases->cnt; i++) {
         set(leases->rows[i], "objects", 0);
         set(leases->rows[i], "deposits", 0);
+        set(leases->rows[i], "locked", 0);
     }
     for (uint32_t i = 0; i < objects->cnt; i++) {
         struct fact *object = objects->rows[i], *lease = lease_of(t, get_bytes(object, "owner"));
         set(object, "chunk_rows", 0);
         more(lease, "objects", 1);
+        if (get(object, "locked_ms")) more(lease, "locked", get(object, "declared_bytes"));
         more(lease, "deposits", get(object, "deposit"));
     }
     for (uint32_t i = 0; i < chunks->cnt; i++) {

@@ -30,7 +30,8 @@ verdict limit_allows(struct twin *t, uint64_t size)
 {
     const struct fact *lease = lease_of(t, t->author);
     if (!lease || !is_sponsored(lease)) return OK;
-    wide rent = ((wide)get(lease, "declared") + size) * price_in_force(t, "storage_price");
+    size += larger(get(lease, "bytes"), get(lease, "declared")) + get(lease, "locked");
+    wide rent = (wide)size * price_in_force(t, "storage_price");
     if ((rent + gib - 1) / gib <= get(lease, "limit")) return OK;
     saw(t, RENT_ABOVE_LIMIT);
     return unmet("EXCEEDS_LIMIT");
