@@ -126,6 +126,8 @@ static void replica_live(struct dsdn_context *c, const struct dsdn_replica_rows 
     if (dsdn_rule(c, log_manages_copies)) {
         if (!r->seniority && !r->leaving) r->seniority = c->ordinal;
         dsdn_copies_trim(c, rows->chunk);
+        if (!dsdn_zero32(k->declined) && dsdn_copies_staying(c->state, rows->chunk) >= dsdn_object_at(c->state, k->object)->rf)
+            memset(k->declined, 0, 32);
         if (dsdn_query_replica(c->state, rows->chunk, rows->node) == DSDN_NO_ROW) return; /* it was the surplus one */
     }
     dsdn_rent_begin(c, rows);
@@ -461,6 +463,7 @@ dsdn_outcome dsdn_reduce_replica_removed(struct dsdn_context *c, const struct ds
     if (as_owner && dsdn_object_at(s, dsdn_chunk_at(s, f.chunk)->object)->locked_ms) return DSDN_UNMET(OBJECT_LOCKED);
     if (!as_owner && e->reason == DSDN_REMOVED_FAILED && dsdn_rule(c, assignments_can_be_withdrawn) &&
         dsdn_replica_at(s, f.replica)->state == DSDN_REPLICA_ASSIGNED) {
+        if (!dsdn_from_authority(c)) memcpy(dsdn_chunk_edit(c->state, f.chunk)->declined, e->node, 32);
         end_assignment(c, &f);
         return DSDN_RESULT(OK);
     }

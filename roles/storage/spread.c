@@ -33,7 +33,11 @@ static bool among(const uint32_t *rows, uint32_t cnt, uint32_t row)
 uint32_t dsdn_spread_group(const struct dsdn_state *s, uint32_t chunk, uint32_t nodes[DSDN_SPREAD_GROUP])
 {
     struct dsdn_stripe stripe;
+    const uint8_t *declined = dsdn_chunk_at(s, chunk)->declined;
     uint32_t cnt = dsdn_copies_counted(s, chunk, nodes);
+    /* Otherwise the only node of a zone would be chosen again each time that it declines. */
+    uint32_t unwilling = dsdn_zero32(declined) ? DSDN_NO_ROW : dsdn_node_find(s, declined);
+    if (unwilling != DSDN_NO_ROW) nodes[cnt++] = unwilling;
     return dsdn_stripe_of(s, chunk, &stripe) ? cnt + dsdn_stripe_group(s, &stripe, nodes + cnt) : cnt;
 }
 
