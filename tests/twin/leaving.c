@@ -152,6 +152,7 @@ void replica_proved(struct twin *t, const struct found *f)
         if (!get(f->replica, "seniority") && get(f->replica, "leaving") == STAYS) set(f->replica, "seniority", t->ordinal);
         set(f->chunk, "open_ms", 0);
         trim(t, f->chunk);
+        if (staying(t, f->chunk, false) >= rf_of(t, f->chunk)) put_bytes(f->chunk, "declined", (const uint8_t[32]){0}, 32);
     }
     struct fact *replica = facts_find(&t->facts, "replica", &k);
     if (replica && displaces) saw(t, SENIOR_RETURNED);
@@ -356,6 +357,7 @@ verdict replica_removed_v3(struct twin *t)
     bool by_node_or_sequencer = t->from_authority || same(t->author, f.node->key.bytes);
     if (v6(t) && by_node_or_sequencer && state == ASSIGNED && number(t, "reason") == 2) {
         struct key k = f.replica->key;
+        if (!t->from_authority) put_bytes(f.chunk, "declined", t->author, 32);
         assignment_end(t, k.bytes);
         saw(t, ASSIGNMENT_ENDED);
         return OK;

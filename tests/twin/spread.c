@@ -166,7 +166,7 @@ verdict piece_rebuild_failed(struct twin *t)
 /* ---- groups, ranks and plans ---- */
 
 struct group {
-    const struct fact *nodes[2 * HOLDERS + STRIPE_MOST + REPORTERS];
+    const struct fact *nodes[2 * HOLDERS + STRIPE_MOST + REPORTERS + 1];
     uint32_t cnt;
     uint64_t parity; /* n - k of a piece, otherwise 0 */
 };
@@ -188,6 +188,7 @@ static struct group group_of(struct twin *t, const struct fact *chunk)
     const uint8_t *ids;
     struct group g = {.cnt = 0};
     add_holders(t, &g, chunk, HOLDERS);
+    if (!is_zero(get_bytes(chunk, "declined"))) g.nodes[g.cnt++] = node_of(t, get_bytes(chunk, "declined"));
     if (!is_piece(t, chunk)) return g;
     g.parity = get(chunk, "ec_n") - get(chunk, "ec_k");
     for (uint32_t i = siblings_of(t, chunk, siblings); i--;) add_holders(t, &g, siblings[i], 1);

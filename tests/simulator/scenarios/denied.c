@@ -83,7 +83,7 @@ static void give_up_an_owner(uint64_t seed, uint32_t version, bool erases)
     enum { EARLY = 4, FILES = 7 };
     struct test_file files[FILES] = {{.copies = version >= 3 && !erases ? 1 : 2}};
     if (version >= 3) files[1] = files[EARLY] = (struct test_file){.size = 1100000, .data = 2, .parity = 1};
-    network_create(seed, (struct network_plan){.nodes = 7, .users = 1, .version = version});
+    network_create(seed, (struct network_plan){.nodes = 4, .users = 1, .version = version});
     network_start();
     put_files(files, 0, EARLY);
     uint32_t refuser = 0, first = dsdn_query_chunk(state(), object_row(0, files), 0);
