@@ -348,6 +348,18 @@ static void end_assignment(struct dsdn_context *c, const struct dsdn_replica_row
     if (dsdn_rule(c, expired_assignment_moves_chunk) && stays) chunk_lapse(c, f->chunk);
 }
 
+/* If every withdrawal moved the chunk, the sequencer could draw positions until it liked one, all in one batch. */
+static void withdraw_assignment(struct dsdn_context *c, const struct dsdn_replica_rows *f)
+{
+    enum { MOVES_AFTER_MS = 60000 };
+    bool by_node = !dsdn_from_authority(c);
+    if (by_node) memcpy(dsdn_chunk_edit(c->state, f->chunk)->declined, c->author, 32);
+    if (by_node || dsdn_time_after(dsdn_replica_at(c->state, f->replica)->since_ms, MOVES_AFTER_MS) <= c->time_ms)
+        end_assignment(c, f);
+    else
+        dsdn_replica_close(c, f);
+}
+
 void dsdn_fire_assignment_end(struct dsdn_context *c, const uint8_t subject[72])
 {
     struct dsdn_replica_rows f;
@@ -463,8 +475,7 @@ dsdn_outcome dsdn_reduce_replica_removed(struct dsdn_context *c, const struct ds
     if (as_owner && dsdn_object_at(s, dsdn_chunk_at(s, f.chunk)->object)->locked_ms) return DSDN_UNMET(OBJECT_LOCKED);
     if (!as_owner && e->reason == DSDN_REMOVED_FAILED && dsdn_rule(c, assignments_can_be_withdrawn) &&
         dsdn_replica_at(s, f.replica)->state == DSDN_REPLICA_ASSIGNED) {
-        if (!dsdn_from_authority(c)) memcpy(dsdn_chunk_edit(c->state, f.chunk)->declined, e->node, 32);
-        end_assignment(c, &f);
+        withdraw_assignment(c, &f);
         return DSDN_RESULT(OK);
     }
     if (dsdn_rule(c, log_manages_copies)) return dsdn_copies_remove(c, &f, e->reason);

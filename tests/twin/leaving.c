@@ -358,7 +358,10 @@ verdict replica_removed_v3(struct twin *t)
     if (v6(t) && by_node_or_sequencer && state == ASSIGNED && number(t, "reason") == 2) {
         struct key k = f.replica->key;
         if (!t->from_authority) put_bytes(f.chunk, "declined", t->author, 32);
-        assignment_end(t, k.bytes);
+        if (t->from_authority && t->now - get(f.replica, "since_ms") < 60000)
+            close_replica(t, f.replica);
+        else
+            assignment_end(t, k.bytes);
         saw(t, ASSIGNMENT_ENDED);
         return OK;
     }
