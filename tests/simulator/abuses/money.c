@@ -30,13 +30,26 @@ static struct run fake_volume(bool abuse, const void *terms)
 struct junk {
     uint32_t capacity_gb, chunks;
     const char *parameters;
+    bool listed;
+    uint32_t power_bps; /* of the player */
 };
+
+static void list_operator(person who)
+{
+    char name[DSDN_OPERATOR_NAME];
+    dsdn_operator_parameter(key_of(who), name);
+    DO(OTHER + SEQUENCER, param_changed, .key = {(const uint8_t *)name, sizeof name - 1}, .new_value = 1,
+       .effective = DAY / CELESTIA_BLOCK_MS);
+}
 
 /* A second key of the player fills its node, the only one, with zeros.  Figure: the subsidy for the first month. */
 static struct run store_junk(bool abuse, const void *terms)
 {
     const struct junk *junk = terms;
-    stage_begin((struct stage_plan){.stakes = {0, POWER}, .parameters = junk->parameters});
+    struct stage_plan plan = stage_share(POWER, junk->power_bps, junk->parameters);
+    if (!junk->power_bps) plan.validators = 0;
+    stage_begin(plan);
+    if (junk->listed) list_operator(PLAYER + OPERATOR);
     storage_add_node(MY_NODE, junk->capacity_gb);
     if (abuse) storage_fill(PLAYER + OWNER, junk->chunks, 1000 * TOKEN);
     storage_days(28);
@@ -70,16 +83,27 @@ static struct run withhold_claims(bool abuse, const void *terms)
 
 static void subsidy(void)
 {
-    struct row r = row_measure(store_junk, &(struct junk){600, FULL_GIB * CHUNKS_A_GIB, NULL});
+    struct row r = row_measure(store_junk, &(struct junk){600, FULL_GIB * CHUNKS_A_GIB, .listed = false});
     row_print("A second key fills a node with 500 GiB of zeros", &r, "a month's subsidy of %.0f, on a stake of 500", tokens(r.with.figure));
     SIM_CHECK(r.with.figure && row_net(&r) < 0, "own junk does not lose tokens");
 
-    r = row_measure(store_junk, &(struct junk){600, FULL_GIB * CHUNKS_A_GIB, "subsidy_cap_bps=0 storage_price=5000000"});
+    r = row_measure(store_junk, &(struct junk){600, FULL_GIB * CHUNKS_A_GIB, .power_bps = THIRD});
+    row_print("  with a third of the power", &r, "a month's subsidy of %.0f", tokens(r.with.figure));
+    SIM_CHECK(r.with.figure && row_net(&r) < 0, "the validators' share makes own junk pay");
+
+    r = row_measure(store_junk, &(struct junk){600, FULL_GIB * CHUNKS_A_GIB, .listed = true});
+    row_print("  by a listed operator", &r, "a month's subsidy of %.0f", tokens(r.with.figure));
+    SIM_CHECK(row_pays(&r) && r.with.figure <= 200 * TOKEN,
+              "a listed operator does not get the full formula");
+
+    r = row_measure(store_junk, &(struct junk){600, FULL_GIB * CHUNKS_A_GIB,
+                                               .parameters = "subsidy_cap_bps=0 storage_price=5000000"});
     row_print("  without the cap, and at the price of earlier protocols", &r, "a month's subsidy of %.0f", tokens(r.with.figure));
     SIM_CHECK(row_pays(&r) && !r.without.figure && r.with.figure <= 350 * TOKEN, "the subsidy exceeds 70 %% of the target");
 
-    r = row_measure(store_junk, &(struct junk){1, CHUNKS_A_GIB - 1, "subsidy_cap_bps=0"});
-    row_print("  a node of 1 GiB, without the cap", &r, "a month's subsidy of %.2f, on the same stake", tokens(r.with.figure));
+    r = row_measure(store_junk, &(struct junk){1, CHUNKS_A_GIB - 1, .listed = true});
+    row_print("  a listed operator's node of 1 GiB", &r, "a month's subsidy of %.2f, on the same stake",
+              tokens(r.with.figure));
     SIM_CHECK(r.with.figure && r.with.figure <= 350 * TOKEN / 500, "the subsidy is not scaled to what is stored");
 }
 

@@ -1,6 +1,8 @@
 /* reports.c: abuses of reports and jail, and the double signature (docs/rules/duty.md). */
 #include "tests/simulator/abuses/stage.h"
 
+#include "roles/committee/queries.h"
+
 enum { RIVAL = OTHER + VALIDATOR };
 
 static uint64_t jailings(person first, uint32_t cnt)
@@ -23,6 +25,22 @@ static struct run void_windows(bool abuse, const void *terms)
     stage_silence(PLAYER + VALIDATOR, 4, abuse);
     stage_windows(7 * WINDOWS_A_DAY);
     return stage_end(dsdn_economy_of(stage_state())->windows - 1, jailings(PLAYER + VALIDATOR, 4));
+}
+
+/* The same for three weeks.  Figure: windows that counted.  Count: the player's jailings. */
+static struct run stay_away(bool abuse, const void *terms)
+{
+    (void)terms;
+    stage_begin(stage_share(POWER, HALF, NULL));
+    const uint64_t stake = own_stake(PLAYER + VALIDATOR);
+    uint64_t jailed = 0;
+    stage_silence(PLAYER + VALIDATOR, 4, abuse);
+    stage_windows(UINT64_C(21) * WINDOWS_A_DAY);
+    for (uint32_t i = 0; i < 4; i++)
+        jailed += !dsdn_validator_active(stage_state(), key_of(PLAYER + VALIDATOR + i));
+    SIM_CHECK(own_stake(PLAYER + VALIDATOR) >= stake && !jailings(RIVAL, OTHER_VALIDATORS),
+              "the recovery punished somebody");
+    return stage_end(dsdn_economy_of(stage_state())->windows - 1, jailed);
 }
 
 struct silencing {
@@ -70,6 +88,12 @@ void abuse_reports(void)
     row_print("Half of the power stops reporting", &r, "%llu of %llu windows count; %llu validators are jailed",
               (unsigned long long)r.with.figure, (unsigned long long)r.without.figure, (unsigned long long)r.with.count);
     SIM_CHECK(!r.with.figure && !r.with.count && !r.gain && about(r.cost, r.without.received[SIDE_PLAYER]), "void windows paid or jailed");
+
+    r = row_measure(stay_away, NULL);
+    row_print("  and stays away", &r, "windows count again after %.1f days; %llu validators are jailed",
+              (double)(r.without.figure - r.with.figure) / WINDOWS_A_DAY, (unsigned long long)r.with.count);
+    SIM_CHECK(r.with.count == 4 && !r.gain && about(r.with.figure, UINT64_C(7) * WINDOWS_A_DAY),
+              "the others did not recover after 14 days");
 
     r = silence("A rival is silenced for 4 hours", (struct silencing){.power = POWER, .windows = 16}, 0);
     SIM_CHECK(!r.gain, "silencing a rival minted something");
