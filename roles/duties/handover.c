@@ -50,11 +50,22 @@ static bool concentrates(const struct dsdn_state *s, const struct dsdn_row_chunk
     return false;
 }
 
+/* A holder that is off the ring leaves a gap in the plan.  A replica that moved to fill it would move back on
+ * its return. */
+static bool holders_active(const struct dsdn_state *s, const struct dsdn_row_chunk *k)
+{
+    for (uint32_t i = 0; i < k->holders_cnt; i++)
+        if (dsdn_node_at(s, k->holders[i])->status != DSDN_NODE_ACTIVE) return false;
+    return true;
+}
+
 /* A handover gives up a replica's protection, and the sequencer can both provoke it and steer the successor.  Any copy may be the
  * chunk's only honest one, so a copy moves only if its operator keeps a more senior one. */
 static bool movable(const struct dsdn_state *s, uint32_t chunk, uint32_t holder)
 {
-    return dsdn_copies_staying(s, chunk) == dsdn_chunk_at(s, chunk)->live_cnt && dsdn_seniority_doubled(s, chunk, holder);
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+    return holders_active(s, k) && dsdn_copies_staying(s, chunk) == k->live_cnt &&
+           dsdn_seniority_doubled(s, chunk, holder);
 }
 
 bool dsdn_handover_emptier(const struct dsdn_row_node *a, const struct dsdn_row_node *b)

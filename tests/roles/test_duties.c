@@ -207,6 +207,7 @@ static void only_an_idle_second_copy_of_an_operator_moves_to_an_emptier_node(voi
     STAYS_IF(EDIT(object, 'F')->rf, 3);
     STAYS_IF(EDIT(object, 'F')->rf, 1);
     STAYS_IF(r->deadline_ms, T(5));
+    STAYS_IF(EDIT(node, 'K')->status, DSDN_NODE_QUARANTINED);
     STAYS_IF(EDIT(node, 'M')->status_ms, T(-5) + 1);
     STAYS_IF(EDIT(node, 'M')->used_bytes, 2000);
     STAYS_IF(EDIT(node, 'L')->capacity_gb, 200);
