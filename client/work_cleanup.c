@@ -2,6 +2,7 @@
 #include "client/work_account.h"
 
 #include "client/fee.h"
+#include "client/light.h"
 #include "client/rent.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
@@ -150,6 +151,10 @@ static void clean_up(struct dsdn *a, uint64_t idle_ms, bool refunds)
     struct work_visit visit;
     char tokens[CLI_TOKENS_LEN];
     memcpy(c.user, a->key.public_key, 32);
+    if (agent_need_log(a, &why)) { /* a file that no workload names is deleted, so all workloads must be known */
+        agent_warn(a, TR(a, "warning: the files of finished workloads were not cleaned up: %s"), why.message);
+        return;
+    }
     int rc = client_work_enter(a, 0, &visit, &why);
     for (uint32_t cnt = AGENT_EVENTS_MAX; !rc && cnt == AGENT_EVENTS_MAX;) rc = delete_some(&c, &cnt, &why);
     if (!rc && refunds) rc = refund(&c, &why);
