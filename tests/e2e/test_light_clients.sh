@@ -5,7 +5,8 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
-PATH=$(realpath "$1"):$PATH
+bin=$(realpath "$1") source=$(realpath "$(dirname "$0")/../..")
+PATH=$bin:$PATH
 work=$(in_memory)
 declare -A pid=()
 trap 'clean_up "${pid[@]}"' EXIT
@@ -43,10 +44,10 @@ user=$(dsdn key user.key)
 succeeds dsdn-coordinator init --network test --key 0.key --da "$da" --chain-id devnet-1 --token-file token.read -o genesis.json \
     --feature-level 2 --account "$user=1000000" --account "$(dsdn key 1.key)=1000" --account "$(dsdn key 2.key)=2000000" \
     --staked "$(dsdn key 1.key)=60000" --parameter ring_wait_ms=0 --parameter attest_every=10 --parameter validator_epoch_ms=3000 \
-    --parameter origin_lag_max=20 --parameter fork_window=20
+    --parameter origin_lag_max=20 --parameter fork_window=20 --account "$(dsdn key faucet.key)=100000"
 first=127.0.0.1:$(free_port)
 start coordinator dsdn-coordinator --genesis genesis.json --key 0.key --data coordinator --da "$da" --token-file token.write --poll 50 \
-    --delay 50 --idle 500 --peers "$first"
+    --delay 50 --idle 500 --faucet-key faucet.key --listen 127.0.0.1:0 --peers "$first"
 validator() { start "v$1" dsdn-validator --join "$first" --da "$url" --token-file token.read --poll 50 --key "$1.key" --data "v$1" --peers 127.0.0.1:0; }
 validator 1
 new_home operator "$first"
@@ -75,6 +76,7 @@ for command in "status file" "verify file" "estimate file" rent "balance --json"
     # shellcheck disable=SC2086 # words
     light 0 a $command
 done
+light 0 a faucet
 light 0 a transfer "$(dsdn key 1.key)" 5
 light 0 a sync folder dsdn://backup
 light 0 b sync dsdn://backup restored
@@ -90,6 +92,15 @@ cmp -s whole folder/b || fail "a full follower does not get what a light one wro
 ! file_has trusting err || fail "--full trusts the validators"
 ends 0 dsdn bucket history backup --home operator
 says "reading the log and the whole state" err
+DSDN_SDK_LIBRARY=$bin/../lib/libdsdn-sdk.so.1 PYTHONPATH=$source/sdks/python succeeds python3 -B -c '
+import dsdn, os
+with dsdn.connect(home="b") as net:
+    net.put("sdk", "k", b"value")
+    net.upload("note", b"text")
+    assert net.get("sdk", "k") == b"value" and net.download("note") == b"text" and net.balance() > 0
+assert not os.path.exists("b/follow")
+with dsdn.connect(home="operator", full=True) as net:
+    assert net.get("sdk", "k") == b"value"'
 
 # ---- gateways ----
 start ingress dsdn-ingress --join "$first" --data ingress --listen "127.0.0.1:$(free_port)" --peers 127.0.0.1:0
@@ -99,6 +110,8 @@ answers 200 "$web/object/$page" && cmp -s out page || fail "the gateway does not
 answers 404 "$web/object/$user" || fail "an unknown file: $(<out)"
 for route in status metrics "lease/$user" "delegator/$user/delegations"; do answers 200 "$web/$route" || fail "$route: $(<out)"; done
 answers 501 "$web/explorer/validators" && says "without --full" || fail "the explorer answers from a partial state"
+mkdir site && echo welcome >site/index.html
+light 0 a deploy site --name site --public
 succeeds dsdn peers list --data ingress
 light 0 a s3 key add test --json
 sigv4=(--aws-sigv4 aws:amz:us-east-1:s3 -u "$(text access_key_id out):$(text secret_access_key out)" -H x-amz-content-sha256:UNSIGNED-PAYLOAD)
