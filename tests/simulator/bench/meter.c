@@ -52,15 +52,16 @@ static uint64_t count_blob(struct dsdn_view blob)
 
 static void on_post(struct machine *from, const struct dsdn_view *blobs, uint32_t cnt, struct celestia_fate *fate)
 {
-    uint64_t lens[BLOBS_MAX], bytes = 0, counted = 0;
+    uint64_t lens[BLOBS_MAX] = {0}, bytes = 0, counted = 0;
     (void)from, (void)fate;
     SIM_CHECK(cnt <= BLOBS_MAX, "too many blobs");
     for (uint32_t i = 0; i < cnt; i++) {
         bytes += lens[i] = blobs[i].len;
         counted += count_blob(blobs[i]);
     }
-    if (!counted) return;
     uint64_t gas = dsdn_celestia_gas(lens, cnt, 0);
+    add(&meter->all, bytes, gas);
+    if (!counted) return;
     add(&meter->total, bytes, gas);
     add(&meter->overhead, bytes - counted, gas - counted * GAS_PER_BYTE);
 }

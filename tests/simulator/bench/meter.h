@@ -1,7 +1,7 @@
 /* meter.h: divides what is posted to Celestia among the stages of a benchmark.
  *
  * A stage pays for the bytes of its events and of their transactions' headers.  The rest of the fee of a Celestia transaction that
- * carries such events is overhead: fixed gas, batch headers and padding.  Other Celestia transactions are not counted. */
+ * carries such events is overhead: fixed gas, batch headers and padding.  Other Celestia transactions count only in `all`. */
 #ifndef DSDN_TESTS_SIMULATOR_BENCH_METER_H
 #define DSDN_TESTS_SIMULATOR_BENCH_METER_H
 
@@ -17,6 +17,7 @@ struct meter_reading {
 
 struct meter {
     struct meter_reading stages[METER_STAGES], overhead, total;
+    struct meter_reading all; /* every Celestia transaction */
 };
 
 /* Returns the stage of an event, which is given by its index in the catalogue; 0: it is not counted. */

@@ -46,21 +46,29 @@ int user_run(struct user *u, user_action *action, void *argument, struct dsdn_er
 
 /* ---- files ---- */
 
-static uint8_t byte_at(const struct test_file *f, uint64_t offset)
+static void make_content(const struct test_file *f, uint64_t offset, uint8_t *bytes, size_t len)
 {
-    return (uint8_t)(random_mix(random_mix(f->seed) + offset / 8) >> offset % 8 * 8);
+    uint64_t first = random_mix(f->seed), word = 0;
+    for (size_t i = 0; i < len; i++, offset++, word >>= 8) {
+        if (!i || offset % 8 == 0) word = random_mix(first + offset / 8) >> offset % 8 * 8;
+        bytes[i] = (uint8_t)word;
+    }
 }
 
 bool test_file_matches(const struct test_file *f, uint64_t offset, const uint8_t *bytes, size_t len)
 {
-    for (size_t i = 0; i < len; i++)
-        if (bytes[i] != byte_at(f, offset + i)) return false;
+    uint8_t expected[1024];
+    for (size_t at = 0; at < len; at += sizeof expected) {
+        size_t part = len - at < sizeof expected ? len - at : sizeof expected;
+        make_content(f, offset + at, expected, part);
+        if (memcmp(bytes + at, expected, part) != 0) return false;
+    }
     return offset + len <= f->size;
 }
 
 int test_file_read(void *file, uint64_t offset, void *bytes, size_t len)
 {
-    for (size_t i = 0; i < len; i++) ((uint8_t *)bytes)[i] = byte_at(file, offset + i);
+    make_content(file, offset, bytes, len);
     return DSDN_OK;
 }
 
