@@ -33,7 +33,7 @@ static int read_on(struct input *in, const struct audit_options *options, struct
     if (!quietly) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     *quietly = *options;
     quietly->quiet = true;
-    int rc = input_open(&again, in->name, quietly, error);
+    int rc = in->without_root ? input_open(&again, in->name, quietly, error) : input_open_watched(&again, in->name, quietly, NULL, error);
     free(quietly);
     if (rc) return rc;
     *in->da = *again.da;

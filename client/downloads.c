@@ -27,8 +27,6 @@ static bool approve(void *self, uint64_t units)
 
 int client_downloads_open(struct dsdn *a, struct dsdn_error *error)
 {
-    const char *variable =
-        a->options.use_environment && !a->options.read_budget ? getenv("DSDN_READ_BUDGET") : NULL;
     struct read_payer_options options = {.payer = client_payer(a),
                                          .transfers = a->transfers.client,
                                          .coordinators = &a->coordinators,
@@ -37,9 +35,8 @@ int client_downloads_open(struct dsdn *a, struct dsdn_error *error)
                                          .slow = tell_slow,
                                          .approve = approve,
                                          .self = a};
-    if (variable && *variable && !read_budget_parse(variable, &options.budget))
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "DSDN_READ_BUDGET must be a number of tokens, such as 0, 0.5 or 250");
+    int rc = a->options.use_environment && !options.budget ? read_budget_from_environment(&options.budget, error) : DSDN_OK;
+    if (rc) return rc;
     return a->as_work_account ? DSDN_OK : read_payer_open(&options, &a->reads, error);
 }
 

@@ -17,6 +17,8 @@ static struct {
 
 /* ---- notices ---- */
 
+#define CENTURY_MS (36525 * UINT64_C(86400000))
+
 void print_rent_warnings(const struct session *s)
 {
     fflush(stdout); /* the warnings come last */
@@ -26,6 +28,11 @@ void print_rent_warnings(const struct session *s)
 static void tell_funds(const struct session *s, const struct dsdn_funds *funds)
 {
     char tokens[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
+    if (funds->renews && funds->deletion_ms > agent_now(s->client) + CENTURY_MS) {
+        agent_info(s->client, spoken("you have %s tokens in all; rent renews from your account, which keeps your data for more than 100 years"),
+                   cli_tokens_text(funds->total, tokens));
+        return;
+    }
     agent_info(
         s->client,
         funds->renews

@@ -405,6 +405,13 @@ bool read_budget_parse(const char *text, uint64_t *budget)
     return strcmp(text, "0") == 0 || cli_tokens(text, budget);
 }
 
+int read_budget_from_environment(uint64_t *budget, struct dsdn_error *error)
+{
+    const char *text = getenv("DSDN_READ_BUDGET");
+    if (!text || !*text || read_budget_parse(text, budget)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "DSDN_READ_BUDGET must be a number of tokens, such as 0, 0.5 or 250");
+}
+
 void read_payer_log_slow(void *self, const char *why)
 {
     dsdn_line(self, DSDN_WARN, "reads", "nodes serve this gateway at their free rate: %s", why);

@@ -27,6 +27,9 @@ struct read_payer_options {
 
 /* read_budget_parse reads a number of tokens, where 0 means that nothing is paid. */
 bool read_budget_parse(const char *text, uint64_t *budget);
+
+/* Sets *budget if DSDN_READ_BUDGET is set. */
+int read_budget_from_environment(uint64_t *budget, struct dsdn_error *error);
 /* A `slow` for services; self is their struct dsdn_lines. */
 void read_payer_log_slow(void *self, const char *why);
 

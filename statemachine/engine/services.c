@@ -51,7 +51,7 @@ static bool knows(const struct dsdn_catalogue *catalogue, uint64_t version)
 int dsdn_catalogue_version(const struct dsdn_catalogue *catalogue, uint64_t version, struct dsdn_error *error)
 {
     if (knows(catalogue, version)) return DSDN_OK;
-    if (dsdn_is_ledger(catalogue))
+    if (catalogue->events && dsdn_is_ledger(catalogue))
         return dsdn_fail(error, DSDN_E_UPGRADE_REQUIRED,
                          "the ledger has rules %u, but this build of the catalogue %s ends at rules %u; pass a newer module with --catalogue",
                          DSDN_RULES_NUMBER(version), catalogue->name, DSDN_RULES_NUMBER(catalogue->version));

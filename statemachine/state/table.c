@@ -12,6 +12,10 @@
 #include "statemachine/state/tree_layout.h"
 #include "statemachine/tree.h"
 
+#ifndef __wasm__
+#undef NDEBUG
+#include <assert.h>
+#endif
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -529,13 +533,14 @@ void *dsdn_table_edit_indexed(struct dsdn_table *t, uint32_t row)
 /* Half of a batch is applied, and that cannot be undone. */
 __attribute__((cold, noreturn)) static void stop_without_room(const struct dsdn_table *t)
 {
-#ifndef __wasm__ /* the browser verifier has no standard error */
-    (void)fprintf(stderr,
-                  "fatal: no room was reserved for a new row of table %s; an event lacks an INSERTS line for it, or a deadline, "
-                  "migration or genesis declares too few rows\n",
-                  t->desc->name);
-#endif
+#ifdef __wasm__ /* the browser verifier has no standard error */
     abort();
+#else
+    char text[256];
+    (void)snprintf(text, sizeof text, "room is reserved for a new row of table %s (by an event's INSERTS line, or by a deadline, migration or genesis)",
+                   t->desc->name);
+    __assert_fail(text, __FILE__, __LINE__, __func__); /* as assert() does, but in every build */
+#endif
 }
 
 uint32_t dsdn_table_insert(struct dsdn_table *t, const uint8_t *key, uint64_t hash)

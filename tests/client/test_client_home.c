@@ -98,6 +98,7 @@ static void a_client_that_has_joined_needs_no_servers(void **unused)
     assert_string_equal(rig.client->da.whom, "the DA node");
     rig.options.coordinator = rig.options.public_da = NULL;
     rig.options.join = "network";
+    rig.options.full = true;
     for (size_t i = 0; i < sizeof timeouts / sizeof *timeouts; i++) {
         rig.options.timeout_s = timeouts[i][0];
         *rig.notices = 0;

@@ -76,7 +76,7 @@ head -c 300000 /dev/urandom >site/film.mp4
 ends 0 dsdn deploy site --public
 site=$(<out)
 [ "$(grep -E '^[A-Z]' err | tr '\n' ' ')" = "Building artifact... Uploading to DSDN... Scheduling workload... Waiting for nodes... Deployed! " ] || fail "progress: $(<err)"
-says "run \`dsdn rent renew\`" err
+says "rent renews from your account, which keeps your data for more than 100 years" err
 shows one "$site"
 gets 404 "${site}.env"
 gets 405 "${site}api/x" -d x

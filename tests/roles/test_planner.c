@@ -120,17 +120,25 @@ static void run(uint64_t ms)
     for (uint64_t until = now() + ms; now() < until;) batch_after(MINUTE);
 }
 
-static void submit(uint16_t event, const void *fields)
+/* `author` NULL is the sequencer.  Applying a batch checks no signatures. */
+static void submit_as(const uint8_t *author, uint16_t event, const void *fields)
 {
+    struct dsdn_sign_key key = {.public_key = {0}};
     const struct dsdn_event_desc *desc = &dsdn_event_table.events[event];
     struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
     uint8_t payload[128];
     uint32_t len;
     OK(dsdn_event_encode(desc, 1, fields, payload, sizeof payload, &len, NULL));
-    OK(dsdn_batch_builder_begin(builder, DSDN_BUNDLE_AUTHORITY, NULL, 0, 0, NULL));
+    if (author) memcpy(key.public_key, author, 32);
+    OK(dsdn_batch_builder_begin(builder, author ? DSDN_BUNDLE_POOL : DSDN_BUNDLE_AUTHORITY, author, author ? now() : 0, 0, NULL));
     OK(dsdn_batch_builder_event(builder, desc->type, 1, payload, len, NULL));
-    OK(dsdn_batch_builder_end(builder, NULL, NULL, NULL));
+    OK(dsdn_batch_builder_end(builder, dsdn_head(s)->genesis, author ? &key : NULL, NULL));
     apply(builder, now());
+}
+
+static void submit(uint16_t event, const void *fields)
+{
+    submit_as(NULL, event, fields);
 }
 
 static const struct dsdn_row_chunk *chunk(uint32_t row)
@@ -399,7 +407,7 @@ static void a_chunk_that_every_node_declines_is_offered_less_often(void **unused
         batch_after(MINUTE);
         const struct dsdn_ev_replica_removed e = {chunk(0)->chunk, dsdn_node_at(s, last_holder(0))->id,
                                                   DSDN_REMOVED_FAILED};
-        if (chunk(0)->holders_cnt == 3) submit(dsdn_EVENT_replica_removed, &e);
+        if (chunk(0)->holders_cnt == 3) submit_as(e.node, dsdn_EVENT_replica_removed, &e);
     }
     assert_int_equal(SEEN(heal_assigned), 15);
     lose_replica(0);

@@ -183,7 +183,7 @@ static void test_takeover_event_in_a_strangers_bundle(void **state)
 }
 
 /* Rows are reserved for refused events too, and anybody may post those: what an event asks for follows from
- * its length. */
+ * its length.  Only a lock needs more: a holding for each replica, as far as the state has replicas. */
 static void test_rows_reserved_follow_the_payload(void **state)
 {
     (void)state;
@@ -195,6 +195,8 @@ static void test_rows_reserved_follow_the_payload(void **state)
     const struct dsdn_table_desc
         *tables[DSDN_STATE_TABLES_MAX]; /* some can have few rows whoever asks for them */
     uint32_t table_cnt = dsdn_catalogue_tables(&dsdn_catalogue, tables);
+    struct log l;
+    log_open(&l, &plain);
     dsdn_random_seed(&random, 31);
     for (uint32_t e = 0; e < dsdn_event_table.event_cnt; e++)
         for (uint32_t i = 0; i < TRIES; i++) {
@@ -205,10 +207,12 @@ static void test_rows_reserved_follow_the_payload(void **state)
                 dsdn_random_payload(&random, desc, desc->version, payload, sizeof payload, &op.len, &error),
                 DSDN_OK);
             assert_true(dsdn_catalogue.reducers[e].prepare(&op, &any, rows));
+            if (e == dsdn_EVENT_object_locked) dsdn_catalogue.fees->rows(log_state(&l), 1, 1, rows);
             for (uint32_t t = 0; t < table_cnt; t++) sum += tables[t]->most ? 0 : rows[t];
             if (sum > FIXED + op.len / BYTES_A_ROW)
                 fail_msg("a %s of %u bytes reserves %u rows", desc->name, op.len, sum);
         }
+    log_close(&l);
 }
 
 static void test_time_without_primary(void **state)
