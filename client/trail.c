@@ -72,18 +72,18 @@ void client_trail_finish(struct trail *trail, struct dsdn *client, bool with_roo
 {
     struct dsdn_roots roots;
     if (!client || !client->connected) return;
-    struct dsdn_follow *follow = client->follower.follow;
+    bool full = !client->follower.light;
     const struct dsdn_sys_row_head *head = dsdn_head(follower_state(&client->follower));
     if (!head->sequence) return;
     trail->has_log = true;
     trail->head = (struct trail_batch){.sequence = head->sequence - 1, .time_ms = head->time_ms, .origin_height = head->origin_height};
     memcpy(trail->head.hash, head->batch_hash, 32);
     memcpy(trail->genesis, head->genesis, 32);
-    if (follow && !realpath(client->copy.dir, trail->dir)) memcpy(trail->dir, client->copy.dir, sizeof trail->dir);
+    if (full && !realpath(client->copy.dir, trail->dir)) memcpy(trail->dir, client->copy.dir, sizeof trail->dir);
     locate(&client->follower, &trail->head);
     for (uint32_t i = 0; i < trail->transaction_cnt; i++) locate(&client->follower, &trail->transactions[i].batch);
-    trail->has_root = with_root && (!follow || !dsdn_engine_root(dsdn_follow_engine(follow), 1, &roots, NULL));
-    if (trail->has_root) memcpy(trail->root, follow ? roots.state : light_root(client->follower.light), 32);
+    trail->has_root = with_root && (!full || !dsdn_engine_root(dsdn_follow_engine(client->follower.follow), 1, &roots, NULL));
+    if (trail->has_root) memcpy(trail->root, full ? roots.state : light_root(client->follower.light), 32);
 }
 
 /* ---- the commands that check it ---- */

@@ -80,6 +80,8 @@ says "rent renews from your account, which keeps your data for more than 100 yea
 shows one "$site"
 gets 404 "${site}.env"
 gets 405 "${site}api/x" -d x
+ends 0 dsdn status site --min-days 3650
+ends 0 dsdn rent auto off
 refuses 6 "the rent of space 0 runs out" dsdn status site --min-days 3650
 refuses 6 "the rent of space 0 runs out" dsdn status --min-days 3650
 ends 0 dsdn status site --min-days 29

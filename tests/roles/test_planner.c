@@ -120,7 +120,7 @@ static void run(uint64_t ms)
     for (uint64_t until = now() + ms; now() < until;) batch_after(MINUTE);
 }
 
-/* `author` NULL is the sequencer.  Applying a batch checks no signatures. */
+/* Applying a batch checks no signatures. */
 static void submit_as(const uint8_t *author, uint16_t event, const void *fields)
 {
     struct dsdn_sign_key key = {.public_key = {0}};
@@ -129,16 +129,11 @@ static void submit_as(const uint8_t *author, uint16_t event, const void *fields)
     uint8_t payload[128];
     uint32_t len;
     OK(dsdn_event_encode(desc, 1, fields, payload, sizeof payload, &len, NULL));
-    if (author) memcpy(key.public_key, author, 32);
-    OK(dsdn_batch_builder_begin(builder, author ? DSDN_BUNDLE_POOL : DSDN_BUNDLE_AUTHORITY, author, author ? now() : 0, 0, NULL));
+    memcpy(key.public_key, author, 32);
+    OK(dsdn_batch_builder_begin(builder, DSDN_BUNDLE_POOL, author, now(), 0, NULL));
     OK(dsdn_batch_builder_event(builder, desc->type, 1, payload, len, NULL));
-    OK(dsdn_batch_builder_end(builder, dsdn_head(s)->genesis, author ? &key : NULL, NULL));
+    OK(dsdn_batch_builder_end(builder, dsdn_head(s)->genesis, &key, NULL));
     apply(builder, now());
-}
-
-static void submit(uint16_t event, const void *fields)
-{
-    submit_as(NULL, event, fields);
 }
 
 static const struct dsdn_row_chunk *chunk(uint32_t row)
