@@ -130,7 +130,7 @@ static void submit_as(const uint8_t *author, uint16_t event, const void *fields)
     uint32_t len;
     OK(dsdn_event_encode(desc, 1, fields, payload, sizeof payload, &len, NULL));
     memcpy(key.public_key, author, 32);
-    OK(dsdn_batch_builder_begin(builder, DSDN_BUNDLE_POOL, author, now(), 0, NULL));
+    OK(dsdn_batch_builder_begin(builder, DSDN_BUNDLE_POOL, author, dsdn_head(s)->sequence, 0, NULL));
     OK(dsdn_batch_builder_event(builder, desc->type, 1, payload, len, NULL));
     OK(dsdn_batch_builder_end(builder, dsdn_head(s)->genesis, &key, NULL));
     apply(builder, now());
