@@ -131,6 +131,7 @@ static void fetch_take(void *self, const struct dsdn_client_out *out)
         struct dsdn_node_job *job =
             dsdn_node_large_leaf(p->node, t->chunk, out->leaf, out->bytes, out->hash, out->decoded);
         if (job) job_add(p, job, out->decoded ? NULL : p->taken);
+        dsdn_serve_fetched(p->serve, t->chunk);
     } else if (out->what == DSDN_CLIENT_LEAVES) {
         dsdn_node_leaves(p->node, t->chunk, out->bytes.bytes, (uint32_t)out->bytes.len / 32);
     } else if (out->what == DSDN_CLIENT_LEAF && out->decoded) {

@@ -10,7 +10,9 @@ enum {
     GREETS = 1000,    /* a second, HELLO and PROVE: each costs three operations on curves, some 0.1 ms */
     CHALLENGES = 200, /* a second: 150 bytes have a leaf read and hashed, and nobody has to take it */
     EARNED = 2, /* further challenges for each full leaf that a peer sends, so that it can audit its upload */
-    EARNED_MAX = 2048,
+    EARNED_MAX = 32768,
+    FETCHED_CHUNKS = 256, /* the last ones that the node fetched earn challenges too ... */
+    FETCHED_MAX = 512,    /* ... enough for one audit of each */
     SMALL = 1024,                               /* what a request without a leaf counts for */
     SCRATCH = DSDN_FRAME_MAX - DSDN_LEAF_BYTES, /* of an answer: room for a leaf that is not sent */
     BLOCKS = DSDN_LEAF_BYTES / DSDN_TREE_BLOCK
@@ -23,6 +25,11 @@ struct rate {
     uint64_t from[GREETS]; /* no other limit is above it */
 };
 
+struct fetched {
+    uint8_t chunk[32];
+    uint16_t earned;
+};
+
 struct dsdn_serve {
     uint8_t genesis[32];
     const struct dsdn_sign_key *key;
@@ -31,6 +38,8 @@ struct dsdn_serve {
     struct dsdn_sessions *sessions;
     uint32_t *peer_bytes; /* in flight, by slot */
     uint16_t *earned;     /* challenges, by slot */
+    struct fetched fetched[FETCHED_CHUNKS];
+    uint32_t fetched_cnt; /* since the start */
     struct rate greets, challenges;
     struct dsdn_serve_counts counts;
 };
@@ -94,12 +103,32 @@ static bool too_often(struct rate *r, uint32_t most, uint64_t from, uint64_t now
     return false;
 }
 
+static struct fetched *find_fetched(struct dsdn_serve *s, const uint8_t chunk[32])
+{
+    for (uint32_t i = 0; i < FETCHED_CHUNKS; i++)
+        if (dsdn_equal32(s->fetched[i].chunk, chunk)) return &s->fetched[i];
+    return NULL;
+}
+
+void dsdn_serve_fetched(struct dsdn_serve *s, const uint8_t chunk[32])
+{
+    struct fetched *f = find_fetched(s, chunk);
+    if (!f) {
+        f = &s->fetched[s->fetched_cnt++ % FETCHED_CHUNKS];
+        memcpy(f->chunk, chunk, 32);
+        f->earned = 0;
+    }
+    if (f->earned < FETCHED_MAX) f->earned += EARNED;
+}
+
 static bool challenges_too_often(struct dsdn_serve *s, const struct dsdn_job *job, uint64_t from,
                                  uint64_t now_ms)
 {
     uint16_t *earned = &s->earned[job->peer.slot];
     if (job->ask.bytes.len == DSDN_LEAF_BYTES && *earned < EARNED_MAX) *earned += EARNED;
     if (job->ask.kind != DSDN_ASK_CHALLENGE) return false;
+    struct fetched *fetched = find_fetched(s, job->ask.chunk);
+    if (fetched && fetched->earned) earned = &fetched->earned;
     if (!*earned) return too_often(&s->challenges, CHALLENGES, from, now_ms);
     --*earned;
     return false;

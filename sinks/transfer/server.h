@@ -103,6 +103,10 @@ uint32_t dsdn_serve_run(const struct dsdn_serve *server, const struct dsdn_job *
 
 void dsdn_serve_done(struct dsdn_serve *server, const struct dsdn_job *job);
 
+/* dsdn_serve_fetched notes that the node has fetched a leaf of a large chunk.  That allows further challenges about the
+ * chunk, so that its writer's audit need not wait. */
+void dsdn_serve_fetched(struct dsdn_serve *server, const uint8_t chunk[32]);
+
 /* Since the start. */
 struct dsdn_serve_counts {
     uint64_t requests, refused, busy; /* refused: for what they were, not for what the store said */
