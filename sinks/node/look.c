@@ -328,9 +328,9 @@ static uint32_t first_with(struct task **go, uint32_t cnt, const uint8_t content
     return low;
 }
 
-/* Anybody can declare the content of another's chunk and delete it.  That must not erase what a former holder keeps.  All
- * chunks are searched, so this runs only when there is a new deletion. */
-static void find_elsewhere(const struct dsdn_state *s, struct task **go, uint32_t cnt)
+/* Anybody can declare the content of another's chunk and delete it.  That must not erase what a former holder
+ * keeps.  Without memory for the search, the files go to the trash. */
+static void find_elsewhere(struct dsdn_node *n, const struct dsdn_state *s, struct task **go, uint32_t cnt)
 {
     bool due = false;
     for (uint32_t i = 0; i < cnt; i++) {
@@ -338,11 +338,11 @@ static void find_elsewhere(const struct dsdn_state *s, struct task **go, uint32_
         due = go[i]->searched = true;
     }
     if (!due || !dsdn_state_v3(s)) return;
-    for (uint32_t i = 0; i < cnt; i++) go[i]->elsewhere = false;
-    for (uint32_t row = 0; row < s->tables[dsdn_TABLE_chunk].row_end; row++) {
-        const uint8_t *content = dsdn_former_content(s, row);
-        for (uint32_t i = content ? first_with(go, cnt, content) : cnt; i < cnt && dsdn_equal32(go[i]->content, content); i++)
-            go[i]->elsewhere = true;
+    bool indexed = content_index_update(&n->contents, s);
+    for (uint32_t i = 0; i < cnt; i++) {
+        bool repeated = i && dsdn_equal32(go[i]->content, go[i - 1]->content);
+        go[i]->elsewhere = repeated ? go[i - 1]->elsewhere
+                                    : !indexed || content_index_has_former(&n->contents, s, go[i]->content);
     }
 }
 
@@ -374,7 +374,7 @@ static void find_shared(struct look *l, uint32_t me)
             for (uint32_t i = first_with(go, cnt, content); i < cnt && dsdn_equal32(go[i]->content, content); i++)
                 go[i]->shared = true;
         }
-    find_elsewhere(l->v->state, go, cnt);
+    find_elsewhere(n, l->v->state, go, cnt);
     free(go);
 }
 

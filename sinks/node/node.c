@@ -48,6 +48,7 @@ void dsdn_node_free(struct dsdn_node *n)
     }
     node_compute_free(n);
     free(n->tasks);
+    content_index_free(&n->contents);
     free(n->before);
     free(n->lost);
     free(n->check);

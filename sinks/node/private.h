@@ -4,6 +4,7 @@
 
 #include "log/batch.h"
 #include "roles/economy/queries.h"
+#include "sinks/node/content_index.h"
 #include "sinks/node/give_up.h"
 #include "sinks/node/node.h"
 #include "sinks/node/release.h"
@@ -336,6 +337,7 @@ struct dsdn_node {
     uint64_t nonce, valid_until, said_ms;
     uint64_t made_ms; /* of the newest bundle, with duties or challenges */
     struct challenges challenges;
+    struct content_index contents;
     uint32_t bundle_tasks; /* how many tasks it has */
     bool squeezed;    /* the last bundle expired although it was due for forced inclusion */
     uint32_t expired; /* bundles that expired since the sequencer last included one from its pool */
