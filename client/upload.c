@@ -18,6 +18,7 @@
 #include "roles/economy/queries.h"
 #include "roles/rent/queries.h"
 #include "roles/storage/queries.h"
+#include "sinks/files/pace.h"
 #include "sinks/files/seen.h"
 #include "sinks/transfer/away.h"
 
@@ -33,6 +34,8 @@
 enum {
     LOOK_MS = 10000, /* when so long nothing moved, who is to blame is looked for, again and again */
     YIELD_MS = 250,  /* a command that waits for the home's lock tries twice in this time */
+    PAUSE_MS = 1000,
+    BRIEF_PAUSE_MS = 10,
     LINE_CAP = 320
 };
 
@@ -40,6 +43,7 @@ enum {
 struct pushing {
     struct sending *sending; /* NULL: unused */
     uint32_t index;
+    struct dsdn_pace pace;
 };
 
 struct sending {
@@ -147,7 +151,12 @@ static int submit(void *self, const uint8_t *bundle, size_t len, struct dsdn_err
 
 static int read_leaf(void *user, uint32_t leaf, const uint8_t **bytes)
 {
-    const struct pushing *p = user;
+    struct pushing *p = user;
+    const struct pushing *pushes = p->sending->pushes;
+    uint64_t now_ms = clock_ticks();
+    for (const struct pushing *other = pushes; other < pushes + DSDN_FILE_PARALLEL_MAX; other++)
+        if (other != p && other->sending && dsdn_pace_holds(&other->pace, leaf, now_ms)) return DSDN_E_AGAIN;
+    if (p->sending->put.erasure_data) dsdn_pace_sent(&p->pace, leaf, now_ms);
     *bytes = p->sending->leaf;
     return dsdn_upload_leaf(p->sending->upload, p->index, leaf, p->sending->leaf, NULL);
 }
@@ -177,7 +186,8 @@ static int send_chunk(void *self, const struct dsdn_upload_parcel *p, struct dsd
                              .user = unused};
     dsdn_transfer_id id;
     int rc = dsdn_client_push(s->agent->transfers.client, &push, clock_ticks(), &id, error);
-    if (!rc) *unused = (struct pushing){s, p->chunk.index};
+    if (!rc) *unused = (struct pushing){.sending = s, .index = p->chunk.index};
+    if (!rc && status.coded && !p->bytes) unused->pace = dsdn_pace_begin(clock_ticks());
     return rc;
 }
 
@@ -577,6 +587,13 @@ static int let_others_write(struct dsdn *a, const struct dsdn_upload_status *sta
     return agent_lock_home(a, true, error);
 }
 
+/* A request to the log advances by one step in each turn.  The stages of a streamed upload do not overlap
+ * with those requests, so it takes short turns after each progress. */
+static uint32_t pause_of(const struct sending *s, const struct dsdn_upload_status *status)
+{
+    return status->streamed && clock_ticks() - s->moved_ms < PAUSE_MS ? BRIEF_PAUSE_MS : PAUSE_MS;
+}
+
 static int run(struct sending *s, struct dsdn_error *error)
 {
     enum dsdn_upload_next next = DSDN_UPLOAD_WORK;
@@ -585,7 +602,7 @@ static int run(struct sending *s, struct dsdn_error *error)
     dsdn_upload_status(s->upload, &now);
     int rc = compare_versions(s, &now, error);
     while (!rc && next != DSDN_UPLOAD_DONE && !s->known && !serves(s)) {
-        rc = agent_turn(s->agent, next == DSDN_UPLOAD_WAIT ? 1000 : 0, error);
+        rc = agent_turn(s->agent, next == DSDN_UPLOAD_WAIT ? pause_of(s, &now) : 0, error);
         if (s->agent->refused.code) dsdn_upload_refused(s->upload, &s->agent->refused);
         if (s->agent->transfers.client && dsdn_client_is_far(s->agent->transfers.client)) dsdn_upload_widen(s->upload);
         if (!rc) rc = dsdn_upload_step(s->upload, clock_ticks(), &next, error);

@@ -2,6 +2,7 @@
 
 #include "log/hash.h"
 
+#include <sodium.h>
 #include <stdlib.h>
 
 enum { SEGMENTS = DSDN_LEAF_BYTES / DSDN_FILE_SEGMENT, PREPARE_LEAVES = 4 };
@@ -84,12 +85,13 @@ int dsdn_make_band(const struct dsdn_make *m, uint32_t first, uint32_t leaf, dsd
     return rc;
 }
 
-static int band_parity(struct band *b, uint32_t row, uint8_t *out, struct dsdn_error *error)
+static int band_parity(struct band *b, dsdn_band_source *source, uint32_t row, uint8_t *out,
+                       struct dsdn_error *error)
 {
     struct dsdn_bands *bands = b->make->bands;
     int rc = dsdn_bands_parity(bands, band_number(b), row)
                  ? DSDN_OK
-                 : dsdn_bands_encode(bands, band_number(b), band_data, b, error);
+                 : dsdn_bands_encode(bands, band_number(b), source, b, error);
     if (!rc) memcpy(out, dsdn_bands_parity(bands, band_number(b), row), DSDN_LEAF_BYTES);
     return rc;
 }
@@ -101,8 +103,8 @@ int dsdn_make_leaf(const struct dsdn_make *m, uint32_t index, uint32_t leaf, uin
     if (m->bands && piece.row >= piece.k) {
         *len = DSDN_LEAF_BYTES;
         *text = (struct dsdn_view){out, 0};
-        return band_parity(&(struct band){.make = m, .first = index - piece.row, .leaf = leaf}, piece.row,
-                           out, error);
+        return band_parity(&(struct band){.make = m, .first = index - piece.row, .leaf = leaf}, band_data,
+                           piece.row, out, error);
     }
     if (m->parity && piece.row >= piece.k) {
         struct dsdn_view bytes = dsdn_parity_leaf(m->parity, index, leaf);
@@ -116,6 +118,49 @@ int dsdn_make_leaf(const struct dsdn_make *m, uint32_t index, uint32_t leaf, uin
     if (!piece.row) dsdn_parity_select(m->parity, index);
     dsdn_parity_add(m->parity, index, leaf, out, *len);
     return DSDN_OK;
+}
+
+struct recent_leaf {
+    uint32_t index, leaf; /* index 0: unused */
+    uint8_t bytes[DSDN_LEAF_BYTES];
+};
+
+static size_t recent_cnt(const struct dsdn_make *m)
+{
+    return (size_t)DSDN_PACE_LEAD * m->r->file.erasure.data;
+}
+
+static int recent_data(void *self, uint32_t row, uint8_t *out, struct dsdn_error *error)
+{
+    const struct band *b = self;
+    struct recent_leaf *recent = &b->make->recent[row * DSDN_PACE_LEAD + b->leaf % DSDN_PACE_LEAD];
+    if (recent->index != b->first + row || recent->leaf != b->leaf) {
+        recent->index = 0;
+        int rc = band_data(self, row, recent->bytes, error);
+        if (rc) return rc;
+        recent->index = b->first + row;
+        recent->leaf = b->leaf;
+    }
+    memcpy(out, recent->bytes, DSDN_LEAF_BYTES);
+    return DSDN_OK;
+}
+
+int dsdn_make_shared_leaf(struct dsdn_make *m, uint32_t index, uint32_t leaf, uint8_t *out,
+                          struct dsdn_error *error)
+{
+    struct dsdn_file_piece piece = dsdn_file_piece(&m->r->file, index);
+    struct band b = {.make = m, .first = index - piece.row, .leaf = leaf};
+    if (!m->recent && !(m->recent = calloc(recent_cnt(m), sizeof *m->recent)))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the leaves of a stripe");
+    return piece.row < piece.k ? recent_data(&b, piece.row, out, error)
+                               : band_parity(&b, recent_data, piece.row, out, error);
+}
+
+void dsdn_make_forget(struct dsdn_make *m)
+{
+    if (m->recent) sodium_memzero(m->recent, recent_cnt(m) * sizeof *m->recent);
+    free(m->recent);
+    m->recent = NULL;
 }
 
 int dsdn_make_prepare(const struct dsdn_make *m, uint32_t index, uint8_t *scratch, bool *ready, struct dsdn_error *error)

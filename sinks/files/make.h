@@ -3,6 +3,7 @@
 #define DSDN_SINKS_FILES_MAKE_H
 
 #include "sinks/erasure/band.h"
+#include "sinks/files/pace.h"
 #include "sinks/files/parity.h"
 #include "sinks/files/resume.h"
 #include "sinks/files/upload.h"
@@ -14,6 +15,7 @@ struct dsdn_make {
     uint8_t *text;                         /* room for a leaf */
     struct dsdn_parity *parity;            /* NULL unless the file has stripes of data ... */
     struct dsdn_bands *bands;              /* ... and this takes its place in a large file */
+    struct recent_leaf *recent;            /* see dsdn_make_shared_leaf */
 };
 
 /* dsdn_make_prepare does a bounded amount of the work that must precede the first leaf of a chunk, and sets *ready once none is
@@ -25,6 +27,13 @@ int dsdn_make_prepare(const struct dsdn_make *m, uint32_t index, uint8_t *scratc
  * what it holds of the file, as long as out and until the next call.  The errors of world->read. */
 int dsdn_make_leaf(const struct dsdn_make *m, uint32_t index, uint32_t leaf, uint8_t *out, uint32_t *len,
                    struct dsdn_view *text, struct dsdn_error *error);
+
+/* dsdn_make_shared_leaf is dsdn_make_leaf for a piece of a large file's stripe.  It keeps the latest data
+ * leaves, so pieces that are within DSDN_PACE_LEAD leaves of each other read and encrypt the file once.
+ * dsdn_make_forget wipes and frees them, and is due before the key or the layout changes. */
+int dsdn_make_shared_leaf(struct dsdn_make *m, uint32_t index, uint32_t leaf, uint8_t *out,
+                          struct dsdn_error *error);
+void dsdn_make_forget(struct dsdn_make *m);
 
 /* dsdn_make_band makes the same leaf of every piece of a large file's stripe, and shows them in the order of their rows.  `first` is
  * the index of the stripe's first chunk. */

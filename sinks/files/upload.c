@@ -143,6 +143,11 @@ static int look(struct dsdn_upload *u, uint32_t index, struct dsdn_upload_seen *
     p->live = seen->declared ? seen->live : 0;
     p->zones = seen->zones;
     p->planned = seen->planned;
+    if (seen->node_cnt && p->unplaced) {
+        p->unplaced = false;
+        p->again_ms = 0;
+        u->placed = true;
+    }
     bool answers;
     p->awaits = seen->node_cnt ? dsdn_load64(seen->node[choose(u, p, seen, &answers)]) : 0;
     p->lapse_min = (uint32_t)((seen->lapse_ms + 59999) / 60000);
@@ -333,6 +338,7 @@ static int slot_take(struct dsdn_upload *u, struct slot *s, bool *taken, struct 
         if (rc) return rc;
         if (p->live) continue;
         if (!seen.node_cnt) { /* nobody for this one: most likely for none */
+            p->unplaced = awaits_assignment(u, i);
             p->again_ms = u->now_ms + RETRY_MS;
             if (awaits_assignment(u, i)) continue; /* a few are assigned at a time */
             return DSDN_OK;
@@ -400,8 +406,10 @@ static int step(struct dsdn_upload *u, enum dsdn_upload_next *next, struct dsdn_
     if (!rc && !worked && read) return upload_read_on(u, error);
     if (rc || worked || !done) return rc;
     if (!asked) { /* nothing else to do: whatever made the caller come may have changed the state */
+        u->placed = false;
         rc = survey(u, error);
         if (!rc && u->streak >= u->r.chunk_cnt) return stored(u, next, error);
+        if (u->placed) return rc;
     }
     if (!u->survey) *next = DSDN_UPLOAD_WAIT;
     return rc;
@@ -638,6 +646,7 @@ void dsdn_upload_free(struct dsdn_upload *u)
     dsdn_file_cipher_free(u->make.cipher);
     dsdn_parity_free(u->make.parity);
     dsdn_bands_free(u->make.bands);
+    dsdn_make_forget(&u->make);
     upload_leaves_free(u);
     free(u->make.text);
     dsdn_batch_builder_free(u->builder);

@@ -36,6 +36,7 @@ struct progress {
     uint16_t tries;
     uint8_t live, zones, planned;
     bool declared, busy; /* busy: in a slot */
+    bool unplaced;       /* again_ms only waits for an assignment */
     struct leaf_list *leaves; /* of a streamed chunk; NULL: it takes a scan first */
 };
 
@@ -81,6 +82,7 @@ struct dsdn_upload {
     uint64_t survey_ms, declare_ms;
     uint32_t declare, next; /* next chunk to declare; to send */
     bool object;
+    bool placed; /* an unplaced chunk has got a node */
 
     struct scan scan;
     uint64_t listed;               /* leaves in the lists of all chunks */

@@ -4,7 +4,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-enum { LOOK_LEAVES = 16 /* of the second look, in one step */, BANDS_BYTES = 64 << 20 };
+enum { LOOK_LEAVES = 16 /* of the second look, in one step */, BANDS_BYTES = 32 << 20 };
 
 void upload_read_anew(struct dsdn_upload *u)
 {
@@ -25,6 +25,7 @@ int upload_parity_reset(struct dsdn_upload *u, struct dsdn_error *error)
     bool needed = pieces && f->chunk_bytes;
     dsdn_parity_free(u->make.parity);
     dsdn_bands_free(u->make.bands);
+    dsdn_make_forget(&u->make);
     u->make.parity = needed && !f->large ? dsdn_parity_new(f) : NULL;
     u->make.bands = needed && f->large ? dsdn_bands_new(f->erasure.data, pieces, BANDS_BYTES) : NULL;
     if (u->make.bands && u->slot_cnt < pieces) u->slot_cnt = pieces; /* so that they share the bands */

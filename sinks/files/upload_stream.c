@@ -134,12 +134,14 @@ int dsdn_upload_leaf(struct dsdn_upload *u, uint32_t index, uint32_t leaf, uint8
 {
     struct leaf_list *list = index < u->r.chunk_cnt ? u->at[index].leaves : NULL;
     struct dsdn_view text;
-    uint32_t len;
+    uint32_t len = DSDN_LEAF_BYTES;
     if (!list || leaf >= list->cnt)
         return dsdn_fail(error, DSDN_E_USAGE, "leaf %u of chunk %u is not being sent", leaf, index);
     if (u->changing || u->leaf_failure.code)
         return dsdn_fail(error, DSDN_E_INTERRUPTED, "the upload has stopped reading the file");
-    u->leaf_failure.code = dsdn_make_leaf(&u->make, index, leaf, out, &len, &text, &u->leaf_failure);
+    u->leaf_failure.code = u->make.bands
+                               ? dsdn_make_shared_leaf(&u->make, index, leaf, out, &u->leaf_failure)
+                               : dsdn_make_leaf(&u->make, index, leaf, out, &len, &text, &u->leaf_failure);
     if (u->leaf_failure.code) return dsdn_fail(error, DSDN_E_INTERRUPTED, "%s", u->leaf_failure.message);
     if (dsdn_crc32c(0, out, len) != list->sums[leaf]) {
         sodium_memzero(out, len);

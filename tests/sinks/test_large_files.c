@@ -2,6 +2,7 @@
 #include "tests/support/scratch.h"
 
 #include "log/chunk_sections.h"
+#include "sinks/files/pace.h"
 #include "sinks/erasure/code.h"
 #include "sinks/files/download.h"
 #include "sinks/files/make.h"
@@ -334,6 +335,19 @@ static void a_changed_leaf_is_not_sent(void **state)
     read_back();
 }
 
+static void a_piece_waits_only_for_one_that_is_fast_and_near(void **unused)
+{
+    struct dsdn_pace fast = dsdn_pace_begin(0), slow = fast;
+    (void)unused;
+    for (uint32_t leaf = 0; leaf < 1000; leaf++) dsdn_pace_sent(&fast, leaf, leaf);
+    assert_false(dsdn_pace_holds(&fast, 1003, 1000));
+    assert_true(dsdn_pace_holds(&fast, 1004, 1000));
+    assert_false(dsdn_pace_holds(&fast, 2000, 1000));
+    assert_false(dsdn_pace_holds(&fast, 1004, 1500));
+    for (uint32_t leaf = 0; leaf < 10; leaf++) dsdn_pace_sent(&slow, leaf, 100 * (uint64_t)leaf);
+    assert_false(dsdn_pace_holds(&slow, 14, 900));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -342,6 +356,7 @@ int main(void)
         cmocka_unit_test(a_large_manifest_needs_whole_leaves),
         cmocka_unit_test_teardown(a_stripe_survives_failed_reads_and_a_restart, end),
         cmocka_unit_test_teardown(a_changed_leaf_is_not_sent, end),
+        cmocka_unit_test(a_piece_waits_only_for_one_that_is_fast_and_near),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
