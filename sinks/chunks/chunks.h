@@ -184,6 +184,11 @@ int dsdn_chunks_abandon(struct dsdn_chunks *store, const uint8_t chunk[32], stru
 int dsdn_chunks_have(struct dsdn_chunks *store, const uint8_t chunk[32], struct dsdn_chunk_have *have,
                      struct dsdn_error *error);
 
+/* dsdn_chunks_read_unchecked reads a full leaf of a stored chunk, for a caller that hashes it anyway.  If
+ * that fails or the leaf is wrong, dsdn_chunks_read records the damage. */
+int dsdn_chunks_read_unchecked(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t leaf,
+                               uint8_t *bytes);
+
 /* dsdn_chunks_section copies one section of a stored chunk, or of a staged one that knows it, and tells the
  * chunk's size.  NOT_FOUND. */
 int dsdn_chunks_section(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t number,

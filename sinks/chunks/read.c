@@ -247,6 +247,17 @@ int dsdn_chunks_read(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t le
     return dsdn_fail(error, DSDN_E_AGAIN, "repeated reads of the chunk return different data");
 }
 
+int dsdn_chunks_read_unchecked(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes)
+{
+    struct name path = dsdn_chunks_file(s, KEPT_STORED, chunk, 0);
+    int fd, rc = dsdn_io_open(s->io, path.text, O_RDONLY, 0, &fd, NULL);
+    if (rc) return rc;
+    rc =
+        dsdn_io_read_at(s->io, fd, bytes, DSDN_LEAF_BYTES, (uint64_t)leaf * DSDN_LEAF_BYTES, path.text, NULL);
+    s->io->close(s->io->self, fd);
+    return rc;
+}
+
 /* ---- the trash ---- */
 
 static int not_in_trash(struct dsdn_error *error)

@@ -157,6 +157,13 @@ static int door_read(void *self, const uint8_t chunk[32], uint32_t leaf, uint8_t
     return DSDN_OK;
 }
 
+static int door_read_unchecked(void *self, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes)
+{
+    struct dsdn_door_visit *v = self;
+    (void)chunk;
+    return v->refusal ? v->refusal : dsdn_chunks_read_unchecked(v->chunks, v->entry.content, leaf, bytes);
+}
+
 /* NO_SPACE makes the owner skip this node without a warning.  Reservations, the trash and the share for spare
  * copies cost little to fill, so they do not count.  A node whose whole share is smaller than a large chunk
  * counts as full. */
@@ -393,10 +400,10 @@ void dsdn_door_free(struct dsdn_door *g)
 void dsdn_door_enter(struct dsdn_door *g, const struct dsdn_state *s, const uint8_t peer[32], const struct dsdn_ask *ask,
                      struct dsdn_door_visit *v)
 {
-    *v = (struct dsdn_door_visit){
-        .store = {v, door_have, door_leaves, door_read, door_offer, door_put, door_commit, door_section},
-        .chunks = g->options.store,
-        .time_ms = dsdn_head(s)->time_ms};
+    *v = (struct dsdn_door_visit){.store = {v, door_have, door_leaves, door_read, door_offer, door_put,
+                                            door_commit, door_section, door_read_unchecked},
+                                  .chunks = g->options.store,
+                                  .time_ms = dsdn_head(s)->time_ms};
     memcpy(v->chunk, ask->chunk, 32);
     if (ask->kind == DSDN_ASK_OFFER) v->refusal = judge_offer(g, s, peer, ask->chunk, &ask->offer);
     if (!v->refusal) v->refusal = describe(g, s, ask->chunk, &v->entry);

@@ -2,6 +2,7 @@
 
 #include "log/hash.h"
 #include "roles/storage/chunk.h"
+#include "roles/storage/queries.h"
 
 #include <stdlib.h>
 
@@ -13,9 +14,10 @@ enum {
     EARNED_MAX = 32768,
     FETCHED_CHUNKS = 256, /* the last ones that the node fetched earn challenges too ... */
     FETCHED_MAX = 512,    /* ... enough for one audit of each */
-    SMALL = 1024,                               /* what a request without a leaf counts for */
+    SMALL = 1024,         /* what a request without a leaf counts for */
     SCRATCH = DSDN_FRAME_MAX - DSDN_LEAF_BYTES, /* of an answer: room for a leaf that is not sent */
-    BLOCKS = DSDN_LEAF_BYTES / DSDN_TREE_BLOCK
+    BLOCKS = DSDN_LEAF_BYTES / DSDN_TREE_BLOCK,
+    LEAF_PATH = 9 /* hashes from a block to the top of a full leaf */
 };
 
 /* Who was answered in this second. */
@@ -231,6 +233,29 @@ static int leaves(struct work *w)
     return rc;
 }
 
+static void show_block(struct work *w, uint32_t block, const uint8_t *leaf, uint32_t len)
+{
+    size_t at = (size_t)(block % BLOCKS) * DSDN_TREE_BLOCK;
+    w->reply.block = block;
+    w->reply.bytes = (struct dsdn_view){leaf + at, len - at < DSDN_TREE_BLOCK ? len - at : DSDN_TREE_BLOCK};
+    uint32_t steps = dsdn_section_block_path(&w->section, leaf, len, block, w->path);
+    w->reply.path = (struct dsdn_list){w->path[0], steps, steps * 32};
+}
+
+/* The path of a block covers its whole leaf, so one pass both checks the leaf and answers.  False: it takes
+ * an ordinary read, which also records damage. */
+static bool show_in_one_pass(struct work *w, uint32_t size, uint32_t block, uint8_t *bytes)
+{
+    const struct dsdn_transfer_store *store = w->job->store;
+    const struct dsdn_list path = {w->path[0], LEAF_PATH, LEAF_PATH * 32};
+    uint32_t leaf = block / BLOCKS;
+    if (!dsdn_size_is_large(size) || dsdn_leaf_size(size, leaf) < DSDN_LEAF_BYTES || !store->read_unchecked ||
+        store->read_unchecked(store->self, w->ask->chunk, leaf, bytes))
+        return false;
+    show_block(w, block, bytes, DSDN_LEAF_BYTES);
+    return dsdn_leaf_path_valid(&path, block % BLOCKS, BLOCKS, w->section.hashes[leaf % DSDN_SECTION_LEAVES]);
+}
+
 static int challenge(struct work *w)
 {
     struct dsdn_have have = {.place = DSDN_HAVE_ABSENT};
@@ -241,13 +266,10 @@ static int challenge(struct work *w)
     uint32_t block = dsdn_challenge_draw(w->ask->random, w->ask->chunk, w->s->key->public_key, have.size);
     if ((rc = read_section(w, block / BLOCKS / DSDN_SECTION_LEAVES))) return rc;
     uint8_t *leaf = w->out + SCRATCH;
-    if ((rc = read_leaf(w, block / BLOCKS, leaf, &len))) return rc;
-    size_t at = (size_t)(block % BLOCKS) * DSDN_TREE_BLOCK;
-    w->reply.block = block;
-    w->reply.bytes = (struct dsdn_view){leaf + at, len - at < DSDN_TREE_BLOCK ? len - at : DSDN_TREE_BLOCK};
-    uint32_t steps = dsdn_section_block_path(&w->section, leaf, len, block, w->path);
-    w->reply.path = (struct dsdn_list){w->path[0], steps, steps * 32};
-    return 0;
+    if (show_in_one_pass(w, have.size, block, leaf)) return 0;
+    rc = read_leaf(w, block / BLOCKS, leaf, &len);
+    if (!rc) show_block(w, block, leaf, len);
+    return rc;
 }
 
 static int offer(struct work *w)

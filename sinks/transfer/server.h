@@ -47,6 +47,8 @@ struct dsdn_transfer_store {
     int (*commit)(void *self, const uint8_t peer[32], const uint8_t chunk[32]);
     /* One section of a large chunk.  May be NULL in a store that has none. */
     int (*section)(void *self, const uint8_t chunk[32], uint32_t number, struct dsdn_section *section);
+    /* A full leaf of a stored large chunk, which the caller has to check.  May be NULL. */
+    int (*read_unchecked)(void *self, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes);
 };
 
 /* dsdn_offer_owned: `chunk` is the key that a chunk of `peer`'s own object will have in the log, made of just

@@ -124,7 +124,7 @@ static int begin(void **unused)
         struct holder *h = &nodes[i];
         *h = (struct holder){.chunk = pieces,
                              .store = {h, store_have, store_leaves, store_read, store_offer, store_put,
-                                       store_commit, store_section}};
+                                       store_commit, store_section, NULL}};
         dsdn_sign_key_from_seed(&h->key, (uint8_t[32]){i});
         memcpy(ids[i], h->key.public_key, 32);
         h->server = dsdn_serve_new(&(struct dsdn_serve_options){.genesis = genesis,
@@ -377,6 +377,43 @@ static void an_audit_finds_a_node_that_lacks_one_leaf_in_a_hundred(void **unused
     assert_int_equal(run(), DSDN_E_NOT_FOUND);
 }
 
+static int store_read_unchecked(void *self, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes)
+{
+    const struct holder *h = self;
+    (void)chunk;
+    memcpy(bytes, h->chunk->leaves[leaf % PERIOD], DSDN_LEAF_BYTES);
+    bytes[DSDN_LEAF_BYTES - 1] ^= h->hole[leaf];
+    return DSDN_OK;
+}
+
+static void a_fetched_chunk_gets_one_audit_without_waiting(void **unused)
+{
+    const struct dsdn_fetch ask = from(1);
+    struct dsdn_serve_counts counts;
+    (void)unused;
+    nodes[0].store.read_unchecked = store_read_unchecked;
+    for (uint32_t i = 0; i <= LAST; i++) dsdn_serve_fetched(nodes[0].server, ask.chunk);
+    for (int audit = 0; audit < 2; audit++) {
+        must(
+            dsdn_client_audit(user.client, &ask, genesis, user.now_ms, &(dsdn_transfer_id){0}, test_error()));
+        assert_int_equal(run(), DSDN_OK);
+        dsdn_serve_counts(nodes[0].server, &counts);
+        assert_int_equal(counts.busy > 0, audit);
+    }
+    assert_int_equal(nodes[0].reads, 0);
+}
+
+static void a_challenge_finds_damage_anywhere_in_an_unchecked_leaf(void **unused)
+{
+    const struct dsdn_fetch ask = from(1);
+    (void)unused;
+    nodes[0].store.read_unchecked = store_read_unchecked;
+    memset(nodes[0].hole, true, sizeof nodes[0].hole);
+    must(
+        dsdn_client_challenge(user.client, &ask, genesis, user.now_ms, &(dsdn_transfer_id){0}, test_error()));
+    assert_int_equal(run(), DSDN_E_NOT_FOUND);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -391,6 +428,8 @@ int main(void)
         TEST(only_the_holes_of_a_piece_are_decoded),
         TEST(a_push_sends_what_is_missing_and_waits_for_a_long_commit),
         TEST(an_audit_finds_a_node_that_lacks_one_leaf_in_a_hundred),
+        TEST(a_fetched_chunk_gets_one_audit_without_waiting),
+        TEST(a_challenge_finds_damage_anywhere_in_an_unchecked_leaf),
     };
     return cmocka_run_group_tests(tests, make_stripe, NULL);
 }
