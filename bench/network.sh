@@ -7,6 +7,8 @@ work=$(mktemp -d -p /dev/shm)
 pids=()
 declare -A pid ports # by name
 status=0
+genesis_options=()
+capacity=10 # of a node, in GiB
 clean_up() {
     [ ${#pids[@]} = 0 ] || kill "${pids[@]}" 2>/dev/null || true
     wait 2>/dev/null || true
@@ -27,7 +29,7 @@ launch() { # launch NAME COMMAND...: its first line says where it listens
     pid[$1]=$!
     pids+=("${pid[$1]}")
     for _ in $(seq 300); do
-        if grep -q '}' "$1.out"; then return 0; fi
+        if grep -qs '}' "$1.out"; then return 0; fi
         sleep 0.05
     done
     tail -3 "$1.err" >&2
@@ -42,7 +44,7 @@ start_network() {
     local da
     da=$(said url devnet)
     "$bin/dsdn-coordinator" init --network bench --key key --da "celestia:$da?namespace=$(printf '%038d' 0)6473646e2d62656e6368" \
-        --chain-id devnet-1 -o genesis.json >/dev/null
+        --chain-id devnet-1 -o genesis.json "${genesis_options[@]}" >/dev/null
     launch coordinator "$bin/dsdn-coordinator" --genesis genesis.json --key key --data data --da "celestia:$da" --poll 50 \
         --delay 50 --listen 127.0.0.1:0
     export DSDN_DA=$da DSDN_GENESIS=$work/genesis.json DSDN_COORDINATOR_URL
@@ -53,7 +55,7 @@ start_network() {
 # run_node NAME: one that start_node made, or that was stopped.
 run_node() { launch "$1" "$bin/dsdn-node" run --data "$1" --listen "127.0.0.1:${ports[$1]}" --http 127.0.0.1:0 --poll 100; }
 new_store() { # new_store NAME ZONE [--post]
-    "$bin/dsdn-node" init --data "$1" --zone "$2" --address "127.0.0.1:${ports[$1]}" --capacity 10 "${@:3}" >"$1.init" 2>&1
+    "$bin/dsdn-node" init --data "$1" --zone "$2" --address "127.0.0.1:${ports[$1]}" --capacity "$capacity" "${@:3}" >"$1.init" 2>&1
 }
 start_node() { # start_node NAME ZONE
     ports[$1]=$(free_port)
