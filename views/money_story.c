@@ -498,7 +498,9 @@ void money_story_lease(struct money_story *m, const struct dsdn_state *s, const 
     if (l.bytes) tell(m, KEPT, 0, number(&w, 0, l.bytes), units(&w, 0, dsdn_rent_cost(s, l.bytes, 86400)));
     if (l.over)
         tell(m, OVER, 0, date(&w, row->ended_ms));
-    else if (l.bytes && !dsdn_zero32(row->payer) && dsdn_payer_available(s, row->payer, time_ms) > l.debt)
+    else if (l.bytes && !dsdn_zero32(row->payer) &&
+             (dsdn_payer_available(s, row->payer, time_ms) > l.debt ||
+              dsdn_payer_available(s, owner, time_ms) > l.debt))
         tell(m, RENEWS, 0, date(&w, l.arrears_ms));
     else if (l.debt)
         tell(m, ARREARS, 0, units(&w, 0, l.debt), date(&w, l.deletion_ms));

@@ -45,15 +45,25 @@ dsdn_outcome dsdn_rent_within_limit(const struct dsdn_state *s, const uint8_t ow
     return rent > lease->limit ? DSDN_UNMET(EXCEEDS_LIMIT) : DSDN_RESULT(OK);
 }
 
-/* The limit never stops a renewal, or files would be deleted while their payer has tokens. */
+/* Returns what is still needed. */
+static uint64_t take_rent(struct dsdn_context *c, struct dsdn_row_lease *lease, const uint8_t account[32],
+                          uint64_t needed)
+{
+    uint64_t available = dsdn_payer_available(c->state, account, c->time_ms);
+    if (available) dsdn_units_hold(c->state, account, &lease->funds, needed < available ? needed : available);
+    return dsdn_capped_sub(needed, available);
+}
+
+/* The limit never stops a renewal, or files would be deleted while their payer has tokens.  The owner's
+ * account comes last, because a gateway needs it for fees. */
 void dsdn_lease_renew(struct dsdn_context *c, struct dsdn_row_lease *lease)
 {
     struct dsdn_state *s = c->state;
     if (dsdn_zero32(lease->payer) || !dsdn_lease_debt(s, lease)) return;
     uint64_t seconds = dsdn_whole(DSDN_SETTING(s, rent_review_ms)) / 1000;
     uint64_t needed = dsdn_rent_lacks(s, lease->owner, 0, seconds, c->time_ms);
-    uint64_t available = dsdn_payer_available(s, lease->payer, c->time_ms);
-    if (available) dsdn_units_hold(s, lease->payer, &lease->funds, needed < available ? needed : available);
+    needed = take_rent(c, lease, lease->payer, needed);
+    if (needed) (void)take_rent(c, lease, lease->owner, needed);
 }
 
 static bool may_set(const struct dsdn_context *c, const struct dsdn_row_lease *lease,

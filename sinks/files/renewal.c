@@ -120,7 +120,7 @@ static uint64_t balance_needed(const struct dsdn_rent_view *view, const struct d
         own, taken_by_others(view, pool, last_renewal(view, seconds) + period_of(view->state) / LATE_SHARE));
 }
 
-uint64_t dsdn_renewal_until(const struct dsdn_rent_view *view, const struct dsdn_rent_pool *pool)
+static uint64_t payer_lasts_until(const struct dsdn_rent_view *view, const struct dsdn_rent_pool *pool)
 {
     uint64_t available = dsdn_renewal_available(view), covered = 0, uncovered = SECONDS_MAX;
     if (!dsdn_renewal_of(view).on || balance_needed(view, pool, 0) > available) return 0;
@@ -136,4 +136,23 @@ uint64_t dsdn_renewal_until(const struct dsdn_rent_view *view, const struct dsdn
         *(balance_needed(view, pool, middle) > available ? &uncovered : &covered) = middle;
     }
     return (view->now_ms / 1000 + covered) * 1000;
+}
+
+/* What a space's own account adds once the payer has run out.  Fees take their share of it. */
+static uint64_t own_reserve(const struct dsdn_rent_view *view, const struct dsdn_rent_pool *pool)
+{
+    if (!dsdn_renewal_of(view).limited) return 0;
+    uint64_t reserve = dsdn_payer_available(view->state, view->owner, view->now_ms);
+    uint64_t rent = dsdn_rent_cost(view->state, lease_of(view).declared, DAY_S);
+    return rent ? dsdn_mul_div(reserve, rent, dsdn_capped_add(rent, pool->fees_per_day)) : 0;
+}
+
+uint64_t dsdn_renewal_until(const struct dsdn_rent_view *view, const struct dsdn_rent_pool *pool)
+{
+    uint64_t until_ms = payer_lasts_until(view, pool), reserve = own_reserve(view, pool);
+    if (!reserve || (!until_ms && reserve < dsdn_rent_needed(view, 0, 0))) return until_ms;
+    uint64_t from_payer = until_ms ? dsdn_rent_needed(view, 0, until_ms / 1000 - view->now_ms / 1000) : 0;
+    from_payer = MIN(from_payer, dsdn_renewal_available(view));
+    uint64_t extended_ms = dsdn_rent_paid_until(view, 0, dsdn_capped_add(from_payer, reserve));
+    return MAX(until_ms, extended_ms);
 }

@@ -22,7 +22,9 @@ void renew(struct twin *t, struct fact *lease)
     uint64_t needed = lacking(lease, used_of(lease) + rate * seconds),
              units = smaller(needed, available(t, lease));
     less(account_of(t, get_bytes(lease, "payer")), "balance", units);
-    more(lease, "funds", units);
+    uint64_t own = smaller(needed - units, minus(twin_spendable(t, t->now, lease->key.bytes), token));
+    if (own) less(account_of(t, lease->key.bytes), "balance", own);
+    more(lease, "funds", units + own);
     saw(t, units == needed ? RENEWED : PAYER_SHORT);
 }
 
