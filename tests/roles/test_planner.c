@@ -447,6 +447,20 @@ static void rows_are_erased_a_week_after_they_are_gone(void **unused)
     assert_true(!s->tables[dsdn_TABLE_object].live_cnt && !s->tables[dsdn_TABLE_delete_request].live_cnt);
 }
 
+static void an_erased_row_returns_the_deposit_that_it_took(void **unused)
+{
+    (void)unused;
+    load_state((struct dsdn_bulk){.files = 2, .chunks = 1, .chunk_size = MIB});
+    dsdn_object_edit(s, 0)->deposit = 1;
+    dsdn_chunk_edit(s, 0)->deposit = 5;
+    dsdn_lease_edit(s, 0)->deposits = 106;
+    s->parameters[DSDN_PARAMETER_row_deposit] = 10; /* it has risen since */
+    delete_file(0);
+    batch_after(8 * DAY);
+    run(3 * MINUTE);
+    assert_int_equal(dsdn_lease_at(s, 0)->deposits, 100);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_teardown(name, end)
@@ -465,6 +479,7 @@ int main(void)
         TEST(an_owner_reserves_two_large_chunks_beside_small_ones),
         TEST(a_chunk_that_every_node_declines_is_offered_less_often),
         TEST(rows_are_erased_a_week_after_they_are_gone),
+        TEST(an_erased_row_returns_the_deposit_that_it_took),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
