@@ -3,6 +3,7 @@
 
 #include "client/funds.h"
 #include "client/space.h"
+#include "roles/chain/queries.h"
 #include "sinks/files/renewal.h"
 #include "views/tokens.h"
 
@@ -16,6 +17,23 @@ static void warn_of_limit(const struct dsdn *a, uint32_t number, const uint8_t k
                number, cli_tokens_text(dsdn_renewal_of(&view).limit, tokens), number);
 }
 
+/* Other data could end while most of the user's tokens lie in this space. */
+static void warn_of_idle_tokens(const struct dsdn *a, uint32_t number, const uint8_t key[32])
+{
+    const struct dsdn_rent_view view = client_rent_view(a, key);
+    char tokens[CLI_TOKENS_LEN];
+    if (!client_rent_renews(a, key) ||
+        dsdn_payer_available(view.state, key, view.now_ms) <= dsdn_renewal_available(&view))
+        return;
+    if (client_funds(a).deletion_ms >= client_rent_outlook(a, key).deletion_ms) return;
+    agent_warn(
+        a,
+        TR(a,
+           "the %s tokens in space %u renew only its own rent; `dsdn bucket withdraw all --space %u` returns "
+           "them to your account"),
+        cli_tokens_text(dsdn_chain_spendable(view.state, key, view.now_ms), tokens), number, number);
+}
+
 static void warn_of_space(void *self, uint32_t number, const uint8_t key[32])
 {
     const struct dsdn *a = self;
@@ -26,11 +44,19 @@ static void warn_of_space(void *self, uint32_t number, const uint8_t key[32])
                    TR(a, "warning: the rent of space %u ran out on %s, and its buckets were deleted.  `dsdn rent dismiss` ends this notice"),
                    number, report_date(a->words, outlook.lost_ms, date));
     warn_of_limit(a, number, key);
+    warn_of_idle_tokens(a, number, key);
     if (!outlook.warn) return;
     agent_warn(a,
                client_rent_renews(a, key) ? TR(a, "warning: the buckets of space %u will be deleted on %s unless your account gets more tokens")
                                           : TR(a, "warning: the buckets of space %u will be deleted on %s unless rent is paid: `dsdn rent renew`"),
                number, report_date(a->words, outlook.deletion_ms, date));
+}
+
+static bool has_locks(const struct dsdn *a)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    uint32_t row = dsdn_lease_find(s, dsdn_public_key(a));
+    return row != DSDN_NO_ROW && dsdn_lease_at(s, row)->locked;
 }
 
 void client_rent_warn(struct dsdn *a)
@@ -57,5 +83,8 @@ void client_rent_warn(struct dsdn *a)
                 ? TR(a, "warning: all files will be deleted on %s unless your account gets more tokens")
                 : TR(a, "warning: all files will be deleted on %s unless rent is paid: `dsdn rent renew`"),
             report_date(a->words, outlook.deletion_ms, date));
+    if (outlook.warn && has_locks(a))
+        agent_warn(a, "%s",
+                   TR(a, "locked files are exempt until their locks end; `dsdn ls` shows the dates"));
     client_spaces_each(a, warn_of_space, a);
 }

@@ -7,6 +7,7 @@
 #include "roles/dsdn.h"
 #include "roles/duties/retire.h"
 #include "statemachine/clock.h"
+#include "views/tokens.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -179,6 +180,19 @@ static int deregister(struct retirement *r, struct dsdn_error *error)
     return rc;
 }
 
+/* The income from downloads would be lost with the node's disk. */
+static void warn_of_balance(const struct retirement *r)
+{
+    const struct dsdn *a = r->agent;
+    char tokens[CLI_TOKENS_LEN];
+    uint64_t balance = dsdn_chain_spendable(state_of(r), r->node, dsdn_head(state_of(r))->time_ms);
+    if (balance && !dsdn_equal32(r->node, a->key.public_key))
+        agent_warn(a,
+                   TR(a, "warning: the node's own account has %s tokens; move them before you delete its "
+                         "key: `dsdn transfer ADDRESS all --key DATA/key`"),
+                   cli_tokens_text(balance, tokens));
+}
+
 static int in_call(struct retirement *r, enum agent_use use, int (*step)(struct retirement *, struct dsdn_error *), struct dsdn_error *error)
 {
     int rc = agent_begin(r->agent, use, error);
@@ -193,6 +207,7 @@ int client_node_retire(struct dsdn *a, const struct retire_request *request, str
         rc = in_call(&r, AGENT_READS, await_drained, error);
         if (!rc) rc = in_call(&r, AGENT_WRITES, deregister, error);
     }
+    if (!rc && r.left) warn_of_balance(&r);
     *result = (struct retire_result){.left = r.left, .staked = r.staked, .liable = r.liable};
     memcpy(result->node, r.node, 32);
     return rc;

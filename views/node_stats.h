@@ -5,7 +5,7 @@
 #include "statemachine/engine.h"
 #include "views/amounts.h"
 
-enum node_income { NODE_STORAGE, NODE_COMPUTE, NODE_SUBSIDY, NODE_INCOMES };
+enum node_income { NODE_STORAGE, NODE_COMPUTE, NODE_SUBSIDY, NODE_DOWNLOADS, NODE_INCOMES };
 enum node_cost { NODE_SERVER, NODE_BANDWIDTH, NODE_COSTS };
 
 struct node_stats {
@@ -13,6 +13,7 @@ struct node_stats {
     char month[8];              /* "2026-12" */
     const uint8_t *node;        /* NULL: every node that paid the operator */
     const uint8_t *operator;
+    const uint8_t *read_memo;   /* marks a transfer as the payment for a download */
     uint64_t costs[NODE_COSTS]; /* nano-USD */
     bool complete;              /* the month is over */
 

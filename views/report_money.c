@@ -61,12 +61,20 @@ static const char *standing(const struct report *r, uint32_t row)
     return n->status == DSDN_NODE_ACTIVE ? TR(r, "it is active") : TR(r, "it gets no work: it is quarantined");
 }
 
+/* Readers pay for downloads into the account of the node's own key. */
+static uint64_t own_balance(const struct report *r, const struct dsdn_row_node *n)
+{
+    if (dsdn_head(r->state)->version < DSDN_PROTOCOL(6, 0, 0) || dsdn_equal32(n->id, n->operator)) return 0;
+    return dsdn_chain_spendable(r->state, n->id, r->now_ms);
+}
+
 static void put_node(const struct report *r, const struct dsdn_row_node *n, const struct dsdn_reward_sum *sum)
 {
     char label[REPORT_NAME_LEN];
     dsdn_text_member_hex(r->json, "node", n->id, 32);
     dsdn_text_member_string(r->json, "label", report_name(n->label, n->label_len, label));
     dsdn_text_member_string(r->json, "status", report_node_status(n));
+    if (own_balance(r, n)) dsdn_text_member_decimal(r->json, "balance", own_balance(r, n));
     rewards_write_sum(r->json, sum);
 }
 
@@ -135,6 +143,11 @@ static void print_sum(const struct report *r, const struct dsdn_row_node *node, 
             fprintf(r->out, "  %-12s %s (%u)\n", reward_stage_name((enum dsdn_reward_stage)i), cli_tokens_text(sum->stage[i].units, tokens),
                    sum->stage[i].cnt);
     if (sum->refused.cnt) fprintf(r->out, "  %-12s %s (%u)\n", "refused", cli_tokens_text(sum->refused.units, tokens), sum->refused.cnt);
+    if (own_balance(r, node))
+        report_line(r,
+                    TR(r, "  balance      %s tokens in the node's own account: `dsdn transfer ADDRESS all "
+                          "--key DATA/key`"),
+                    cli_tokens_text(own_balance(r, node), tokens));
     if (sum->due_ms) report_line(r, TR(r, "  next receipt %s"), report_date(r->words, sum->due_ms, date));
     if (sum->forfeited) report_line(r, TR(r, "  forfeited    %s tokens for lost replicas and fines"), cli_tokens_text(sum->forfeited, tokens));
     if (sum->fine) report_line(r, TR(r, "  fine         %s tokens, to be deducted from later receipts"), cli_tokens_text(sum->fine, tokens));

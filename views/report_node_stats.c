@@ -46,6 +46,18 @@ static void add_subsidy(struct node_stats *stats, const struct dsdn_state *s, co
         add(stats, NODE_SUBSIDY, minted(s) - stats->minted, usd_rate_of(s, time_ms));
 }
 
+static void add_download(struct node_stats *stats, const struct dsdn_state *s, const struct dsdn_op *op,
+                         uint64_t time_ms)
+{
+    struct dsdn_ev_transfer e;
+    if (!dsdn_decode_transfer(op->payload, op->payload + op->len, op->version, &e) || !e.memo_hash ||
+        !dsdn_equal32(e.memo_hash, stats->read_memo))
+        return;
+    uint32_t node = dsdn_node_find(s, e.to);
+    if (node != DSDN_NO_ROW && is_counted(stats, e.to, dsdn_node_at(s, node)->operator))
+        add(stats, NODE_DOWNLOADS, e.amount.units, usd_rate_of(s, time_ms));
+}
+
 void node_stats_step(struct node_stats *stats, const struct dsdn_state *s, const struct dsdn_prepared *batch, const struct dsdn_step *step)
 {
     uint64_t time_ms = batch->batch.header.time_ms;
@@ -54,6 +66,7 @@ void node_stats_step(struct node_stats *stats, const struct dsdn_state *s, const
         struct dsdn_ev_claim_submitted claim;
         if (op->event == dsdn_EVENT_claim_submitted && dsdn_decode_claim_submitted(op->payload, op->payload + op->len, op->version, &claim))
             add_receipt(stats, s, claim.receipt, time_ms);
+        if (op->event == dsdn_EVENT_transfer) add_download(stats, s, op, time_ms);
     } else if (step->kind == DSDN_STEP_DEADLINE) {
         const uint8_t *subject = step->key + offsetof(struct dsdn_sys_row_deadline, subject);
         if (step->number == DSDN_DEADLINE_claim_end) add_receipt(stats, s, subject, time_ms);
@@ -123,7 +136,9 @@ static void put(const struct report *r, const char *key, const char *label, stru
 
 void report_node_stats(const struct report *r, const struct node_stats *stats)
 {
-    struct figure revenue = sum(sum(income(stats, NODE_STORAGE), 1, income(stats, NODE_COMPUTE)), 1, income(stats, NODE_SUBSIDY));
+    struct figure revenue = {.units = 0};
+    for (enum node_income kind = 0; kind < NODE_INCOMES; kind++)
+        revenue = sum(revenue, 1, income(stats, kind));
     struct figure costs = sum(cost(stats, NODE_SERVER), 1, cost(stats, NODE_BANDWIDTH)), profit = sum(revenue, -1, costs);
     report_line(r, stats->complete ? TR(r, "Payments in %s") : TR(r, "Payments in %s so far"), stats->month);
     if (r->json) {
@@ -135,6 +150,8 @@ void report_node_stats(const struct report *r, const struct node_stats *stats)
     put(r, "storage", TR(r, "  Storage"), income(stats, NODE_STORAGE));
     put(r, "compute", TR(r, "  Compute"), income(stats, NODE_COMPUTE));
     put(r, "subsidy", TR(r, "  Subsidy"), income(stats, NODE_SUBSIDY));
+    if (stats->income[NODE_DOWNLOADS].units)
+        put(r, "downloads", TR(r, "  Downloads"), income(stats, NODE_DOWNLOADS));
     put(r, "revenue", TR(r, "Revenue"), revenue);
     if (costs.nano_usd) {
         put(r, "server", TR(r, "  Server"), cost(stats, NODE_SERVER));

@@ -93,7 +93,11 @@ static int tell_upload(const struct dsdn *a, const struct quote *q, const struct
     if (put->lock_s && (rc = tell_lock(a, q, put, error))) return rc;
     client_rent_tell_move(a, a->key.public_key, &q->keeper, q->after_ms);
     note_upload(q, &plan, copies);
-    if (!plan.copies) return dsdn_fail(error, DSDN_E_INCOMPLETE, "no node can take a copy now: none is active and has free space");
+    if (!plan.copies)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "no node can take a copy now: %s",
+                         plan.free_bytes
+                             ? "the active nodes are too full, or were registered in the last minute"
+                             : "none is active and has free space");
     if (plan.copies < copies)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "only %s can take a copy now; --copies %u would succeed",
                          COUNTED(plan.copies, "node", "nodes"), plan.copies);

@@ -47,16 +47,39 @@ static bool shows_funds(const struct session *s)
     return dsdn_rent_renews(session_state(s)) && dsdn_equal32(s->owner, dsdn_public_key(s->client));
 }
 
+struct deposits {
+    const struct dsdn_state *state;
+    uint64_t units;
+};
+
+static void add_deposits(void *self, uint32_t space, const uint8_t owner[32])
+{
+    struct deposits *sum = self;
+    uint32_t row = dsdn_lease_find(sum->state, owner);
+    (void)space;
+    if (row != DSDN_NO_ROW) sum->units += dsdn_lease_at(sum->state, row)->deposits;
+}
+
+static uint64_t row_deposits(const struct session *s)
+{
+    struct deposits sum = {session_state(s), 0};
+    add_deposits(&sum, 0, s->owner);
+    client_spaces_each(s->client, add_deposits, &sum);
+    return sum.units;
+}
+
 void print_funds(const struct session *s, bool as_notice)
 {
     char tokens[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
     if (!shows_funds(s)) return;
     const struct dsdn_funds funds = client_funds(s->client);
+    const uint64_t deposits = row_deposits(s);
     bool ends = funds.deletion_ms != UINT64_MAX;
     struct dsdn_text *t = answer_details();
     dsdn_text_key(t, "funds");
     dsdn_text_open(t, '{');
     dsdn_text_member_decimal(t, "total", funds.total);
+    dsdn_text_member_decimal(t, "deposits", deposits);
     dsdn_text_member_decimal(t, "fees_per_day", funds.fees_per_day);
     client_describe_time(t, "deletion_ms", funds.deletion_ms);
     client_describe_bool(t, "renews", funds.renews);
@@ -67,6 +90,10 @@ void print_funds(const struct session *s, bool as_notice)
     say_line(spoken("balance      %s tokens in all: the account, its spaces and their unused rent"),
              cli_tokens_text(funds.total, tokens));
     if (ends) say_line(spoken("kept until   %s"), report_date(spoken, funds.deletion_ms, date));
+    if (deposits)
+        say_line(spoken("deposits     %s tokens more are held for your files, and return about a week after "
+                        "their deletion"),
+                 cli_tokens_text(deposits, tokens));
     if (funds.fees_per_day)
         say_line(spoken("fees         %s tokens a day recently, which that date allows for"),
                  cli_tokens_text(funds.fees_per_day, tokens));

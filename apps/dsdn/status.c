@@ -8,6 +8,7 @@
 #include "client/survey.h"
 #include "client/workloads.h"
 #include "roles/dsdn.h"
+#include "sinks/files/outlook.h"
 
 struct printing {
     struct dsdn_file_status status;
@@ -61,6 +62,14 @@ static void note_status(const struct session *s, const struct dsdn_file_status *
     session_note_file(s, status->object);
 }
 
+static int check_file_days(const struct session *s, const struct dsdn_file_status *f,
+                           struct dsdn_error *error)
+{
+    if (f->locked_ms && f->locked_ms >= agent_now(s->client) + s->options->min_days * DSDN_DAY_MS)
+        return DSDN_OK;
+    return check_min_days(s, false, error);
+}
+
 static int print_file(const struct session *s, const uint8_t object[32], struct dsdn_error *error)
 {
     struct printing p = {.status.struct_size = sizeof p.status};
@@ -71,7 +80,7 @@ static int print_file(const struct session *s, const uint8_t object[32], struct 
     print_summary(&p);
     if (p.status.wanted) note_status(s, &p.status, false);
     if (p.status.wanted) answer_list("replicas");
-    return rc;
+    return rc ? rc : check_file_days(s, &p.status, error);
 }
 
 /* A file, or else a workload, whose ID is then in `id`: the first digits of one may be the name of a file. */
@@ -110,7 +119,8 @@ static int command_status(void *options, const struct cli_arguments *arguments, 
     }
     if (!rc && name) dsdn_text_member_string(answer_details(), "type", workload ? "workload" : "file");
     if (!rc && workload) session_note_workload(&s, id);
-    if (!rc && name) rc = workload ? client_workloads_report(s.client, session_report(&s), id, error) : print_file(&s, id, error);
+    if (!rc && name && !workload) return session_close(&s, print_file(&s, id, error));
+    if (!rc && workload) rc = client_workloads_report(s.client, session_report(&s), id, error);
     return session_close(&s, rc ? rc : check_min_days(&s, !name, error));
 }
 
@@ -127,7 +137,7 @@ static int verify(const struct session *s, const char *name, struct dsdn_error *
     } else if (checked)
         say_line(spoken("%u of %u chunk replicas passed the check: %u of %u copies of the file are confirmed"), f.passed, f.challenged,
                  f.verified, f.wanted);
-    return rc ? rc : check_min_days(s, false, error);
+    return rc ? rc : check_file_days(s, &f, error);
 }
 
 static int command_verify(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)

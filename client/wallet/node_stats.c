@@ -4,6 +4,7 @@
 #include "client/operator.h"
 #include "client/wallet/history.h"
 #include "roles/rent/queries.h"
+#include "sinks/transfer/credit.h"
 #include "views/node_stats.h"
 
 struct month {
@@ -49,7 +50,7 @@ static int replay_month(struct dsdn *a, struct month *m, struct dsdn_error *erro
 
 int wallet_node_stats(struct dsdn *a, const struct node_stats_request *request, const struct report *r, struct dsdn_error *error)
 {
-    struct month m = {.stats = {.operator = a->key.public_key}};
+    struct month m = {.stats = {.operator= a->key.public_key, .read_memo = dsdn_read_memo}};
     uint32_t row = DSDN_NO_ROW;
     int rc = statement_month(&m.span, request->month, r->now_ms, error);
     if (!rc) rc = read_cost("--server-cost", request->server_cost, &m.stats.costs[NODE_SERVER], error);

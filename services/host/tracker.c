@@ -161,6 +161,18 @@ static void take_response(struct tracker *t, struct tracked *s, enum submission_
     s->again_ms = refused ? UINT64_MAX : now_ms + (s->accepted ? RESUBMIT_MS : RETRY_MS);
 }
 
+/* A light follower does not see a batch that the validators have not signed. */
+static const char *timeout_reason(const struct tracker *t, const struct tracked *s)
+{
+    if (t->follower && t->follower->light)
+        return s->accepted ? "the transaction was accepted, but is in no batch that the validators have "
+                             "signed; --full reads the log"
+                           : "no coordinator has confirmed the transaction, and it is in no batch that the "
+                             "validators have signed";
+    return s->accepted ? "the coordinator accepted the transaction, but it is not in the log yet"
+                       : "no coordinator has confirmed the transaction, and it is not in the log";
+}
+
 static int advance(struct tracker *t, struct tracked *s, const struct dsdn_state *state, uint64_t now_ms, struct dsdn_error *error)
 {
     enum submission_result response = submission_is_open(&s->submission) ? submission_poll(&s->submission) : SUBMISSION_PENDING;
@@ -174,9 +186,7 @@ static int advance(struct tracker *t, struct tracked *s, const struct dsdn_state
         set_overtaken(&s->result);
     } else if (now_ms > s->deadline_ms) {
         s->result.end = TRACKER_TIMED_OUT;
-        dsdn_fail(&s->result.error, DSDN_E_INCOMPLETE, "%s",
-                  s->accepted ? "the coordinator accepted the transaction, but it is not in the log yet"
-                              : "no coordinator has confirmed the transaction, and it is not in the log");
+        dsdn_fail(&s->result.error, DSDN_E_INCOMPLETE, "%s", timeout_reason(t, s));
     } else if (!submission_is_open(&s->submission) && now_ms >= s->again_ms && (!s->accepted || !s->next || s == t->pending)) {
         return send_bundle(t, s, error);
     }

@@ -291,6 +291,9 @@ static void a_node_that_has_left_may_still_be_needed(void **unused)
     progress = (struct dsdn_retire_progress){.chunks = 0};
     succeeds(retire(false, false));
     assert_true(retired.left && !retired.liable);
+    rig_transfer(BOB, rig_key(NODE_0), TOKEN);
+    succeeds(retire(false, false));
+    assert_has(rig.notices, "move them before you delete its key");
 
     dsdn_sys_head_edit(rig_state(), 0)->version = DSDN_PROTOCOL(2, 0, 0);
     fails(INCOMPLETE, "(0 in the network)", retire(false, false));

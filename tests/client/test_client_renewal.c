@@ -84,6 +84,9 @@ static void renewal_stays_off_until_it_is_turned_on(void **unused)
     succeeds(dsdn_pay_rent(rig.client, NULL, 1, no_error()));
     assert_true(dsdn_zero32(lease_of(BOB)->payer) && dsdn_zero32(lease_of(SPACE)->payer));
     assert_in_range(funds().deletion_ms - chain.time_ms, 19 * DAY_MS, 21 * DAY_MS);
+    bucket_space_key(&chain.keys[BOB], 1, &chain.keys[DAVE]);
+    const struct renewal_write to_new_space = {.owner = &chain.keys[DAVE], .space = 1, .bytes = 1};
+    assert_false(client_renewal_is_due(rig.client, &to_new_space));
     succeeds(dsdn_set_renewal(rig.client, true, no_error()));
     assert_true(funds().renews);
 }
@@ -110,6 +113,23 @@ static void the_first_lease_ends_on_the_date(void **unused)
     }
 }
 
+static void a_space_lasts_on_its_own_tokens_after_the_account(void **unused)
+{
+    for (uint64_t days = 0; days < 200; days += 90) {
+        if (days) rig_end(unused);
+        open_with_files(6);
+        succeeds(dsdn_set_renewal(rig.client, true, no_error()));
+        gives(OK, rent_pay(&chain, ALICE, BOB, 1000 * DAILY_RENT));
+        rig_transfer(ALICE, rig_key(SPACE), 3 * 100 * DAILY_RENT);
+        leave_for_rent(3 * days * DAILY_RENT);
+        uint64_t date_ms = funds().deletion_ms;
+        assert_true(date_ms > chain.time_ms + (days + 100) * DAY_MS);
+        while (!lease_of(SPACE)->over) rig_pass(DAY_MS);
+        assert_in_range(chain.time_ms, date_ms, date_ms + 4 * DAY_MS);
+        assert_int_equal(chain_balance(&chain, SPACE), TOKEN);
+    }
+}
+
 static void a_loss_is_reported_without_the_rows_of_its_files(void **unused)
 {
     (void)unused;
@@ -121,6 +141,34 @@ static void a_loss_is_reported_without_the_rows_of_its_files(void **unused)
     assert_has(rig.notices, "all files without a lock were deleted");
     succeeds(client_rent_dismiss_loss(rig.client, no_error()));
     assert_false(client_rent_loss_pending(rig.client, rig_key(BOB)));
+}
+
+static void a_warning_of_deletion_exempts_locked_files(void **unused)
+{
+    (void)unused;
+    open_with_files(6);
+    rig_pass(15 * DAY_MS);
+    succeeds(agent_begin(rig.client, AGENT_READS, no_error()));
+    client_rent_warn(rig.client);
+    assert_has(rig.notices, "all files will be deleted");
+    assert_lacks(rig.notices, "locked");
+    dsdn_lease_edit(rig_state(), dsdn_lease_find(rig_state(), rig_key(BOB)))->locked = 1;
+    client_rent_warn(rig.client);
+    assert_has(rig.notices, "locked files are exempt");
+}
+
+static void tokens_that_lie_in_a_space_are_pointed_out(void **unused)
+{
+    (void)unused;
+    open_with_files(6);
+    succeeds(dsdn_set_renewal(rig.client, true, no_error()));
+    rig_transfer(BOB, rig_key(SPACE), 10 * TOKEN);
+    succeeds(agent_begin(rig.client, AGENT_READS, no_error()));
+    client_rent_warn(rig.client);
+    assert_lacks(rig.notices, "renew only its own rent");
+    leave_for_rent(TOKEN);
+    client_rent_warn(rig.client);
+    assert_has(rig.notices, "tokens in space 0 renew only its own rent");
 }
 
 static void a_transfer_that_brings_the_date_closer_says_so(void **unused)
@@ -180,7 +228,10 @@ int main(void)
         TEST(renewal_stays_off_until_it_is_turned_on),
         TEST(an_older_network_has_no_renewal),
         TEST(the_first_lease_ends_on_the_date),
+        TEST(a_space_lasts_on_its_own_tokens_after_the_account),
         TEST(a_loss_is_reported_without_the_rows_of_its_files),
+        TEST(a_warning_of_deletion_exempts_locked_files),
+        TEST(tokens_that_lie_in_a_space_are_pointed_out),
         TEST(a_transfer_that_brings_the_date_closer_says_so),
         TEST(fees_count_once_they_recur),
         TEST(a_limit_is_warned_of_and_raised_for_own_data),

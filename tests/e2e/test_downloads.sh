@@ -45,6 +45,8 @@ says "tokens for downloads" reads
 for node in 1 2 3 4; do await is_paid_for $node "$(charged $node)" || fail "node $node has earned $(income $node) for $(charged $node) bytes"; done
 ends 0 dsdn invoice --csv
 says download out
+ends 0 dsdn rewards
+says "in the node's own account" out
 
 earlier=$(charged "$holder")
 "$run" stop >/dev/null && "$run" start >started 2>err || fail "the restart: $(<err)"

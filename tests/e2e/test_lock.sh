@@ -38,6 +38,8 @@ ends 0 dsdn upload ledger --lock 1y --quiet
 read -r object _ <out
 paid=$((before - $(balance)))
 ((paid <= quoted && paid > quoted * 9 / 10)) || fail "the upload cost $paid, and was quoted $quoted"
+ends 0 dsdn rent
+says "deposits     0.11000000"
 for command in ls "status ledger"; do
     # shellcheck disable=SC2086
     ends 0 dsdn $command
@@ -69,6 +71,15 @@ ends 0 dsdn upload ledger --name junk --erasure 2+1 --lock 1s
 read -r brief _ <out
 refuses 6 "delete the newer versions" dsdn upload junk --public
 await dsdn rm "$brief" >out 2>err || fail "a lock did not end: $(<err)"
+
+# A lock outlasts the lease.
+ends 0 dsdn upload junk --name unlocked
+ends 0 dsdn rent auto off
+ends 0 dsdn rent withdraw all
+for command in status verify; do
+    ends 0 dsdn $command "$object" --min-days 3000
+    ends 6 dsdn $command unlocked --min-days 3000
+done
 
 [ $failed = 0 ] && echo "all good"
 exit $failed

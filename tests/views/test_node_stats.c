@@ -2,6 +2,7 @@
 #include "tests/support/money_util.h"
 
 #include "roles/chain/effects.h"
+#include "sinks/transfer/credit.h"
 #include "views/money_story.h"
 #include "views/node_stats.h"
 
@@ -18,7 +19,10 @@ static int begin(void **unused)
     (void)unused;
     money_open(&chain, QUARTER_MS, QUARTER_MS, false);
     chain_set(&chain, "challenge_ms", 1000);
-    stats = (struct node_stats){.month = "2026-12", .operator = key_bytes(&chain, ALICE), .complete = true};
+    stats = (struct node_stats){.month = "2026-12",
+                                .operator= key_bytes(&chain, ALICE),
+                                .read_memo = dsdn_read_memo,
+                                .complete = true};
     dsdn_engine_observe(chain.log.engine, watch, &stats);
     return 0;
 }
@@ -101,6 +105,30 @@ static void a_month_with_costs(void **unused)
            "Costs                   $130.00                 2600 NUSA\n"
            "Profit                   $70.00                 1400 NUSA\n",
            "\"profit\":{\"units\":\"140000000000\",\"usd\":\"70.000000000\"}");
+}
+
+static void transfer_a_token(int to, const uint8_t *memo)
+{
+    const struct dsdn_ev_transfer e = {
+        .to = key_bytes(&chain, to), .amount = {0, TOKEN}, .max_fee = {0, TOKEN}, .memo_hash = memo};
+    gives(OK, chain_event(&chain, WHALE, dsdn_EVENT_transfer, &e));
+}
+
+static void payments_for_downloads_are_revenue(void **unused)
+{
+    (void)unused;
+    money_windows(&chain, 1, FIVE_CENTS);
+    transfer_a_token(NODE_0, dsdn_read_memo);
+    transfer_a_token(NODE_0, NULL);
+    transfer_a_token(ALICE, dsdn_read_memo);
+    prints("Payments in 2026-12\n"
+           "  Storage                 $0.00                    0 NUSA\n"
+           "  Compute                 $0.00                    0 NUSA\n"
+           "  Subsidy                 $0.00                    0 NUSA\n"
+           "  Downloads               $0.05                    1 NUSA\n"
+           "Revenue                   $0.05                    1 NUSA\n"
+           "For costs and profit, add --server-cost and --bandwidth-cost, as in --server-cost 100usd.\n",
+           "\"downloads\":{\"units\":\"100000000\"");
 }
 
 static void pay_subsidy(int node, uint64_t units)
@@ -191,6 +219,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_market_receipt_pays_the_operator_85_percent, begin, end),
+        cmocka_unit_test_setup_teardown(payments_for_downloads_are_revenue, begin, end),
         cmocka_unit_test_setup_teardown(a_month_with_costs, begin, end),
         cmocka_unit_test_setup_teardown(one_node_with_a_loss_and_a_payment_without_a_price, begin, end),
         cmocka_unit_test_setup_teardown(another_operator_is_not_counted, begin, end),
