@@ -220,8 +220,7 @@ void client_quote_money(const struct dsdn *a, const struct dsdn_put_options *put
     q->fee = dsdn_capped_add(dsdn_storage_row_price(s, rows), dsdn_row_price(s, opens_lease));
     q->fee = dsdn_capped_add(q->fee, gas_fees(a, q, objects, chunks));
     q->fee = dsdn_capped_add(q->fee, dsdn_capped_mul(dsdn_proof_fee(s), chunks * copies));
-    if (q->rented)
-        q->fee = dsdn_capped_add(q->fee, client_renewal_fee(a, &(struct renewal_write){.owner = &a->key}));
+    if (q->rented) q->fee = dsdn_capped_add(q->fee, client_renewal_fee_of_files(a, q->pay));
     q->spendable = dsdn_chain_spendable(s, owner, now_ms);
     if (!a->as_work_account) keep_date(a, dsdn_capped_sub(bytes, there), put->days, q);
 }

@@ -124,6 +124,14 @@ uint64_t client_renewal_fee(const struct dsdn *a, const struct renewal_write *wr
     return fee_of(&p);
 }
 
+uint64_t client_renewal_fee_of_files(const struct dsdn *a, uint64_t rent)
+{
+    const struct dsdn_ev_rent_paid paid = {a->key.public_key, {0, rent}};
+    struct renewal_write write = {.owner = &a->key};
+    if (rent) write.payment = (struct agent_event){.event = dsdn_EVENT_rent_paid, .fields = &paid};
+    return client_renewal_fee(a, &write);
+}
+
 /* ---- the transaction ---- */
 
 struct drafted {

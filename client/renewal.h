@@ -19,6 +19,9 @@ struct renewal_write {
 bool client_renewal_is_due(const struct dsdn *a, const struct renewal_write *write);
 uint64_t client_renewal_fee(const struct dsdn *a, const struct renewal_write *write);
 
+/* The same for an upload of files that pays `rent`, which may be 0. */
+uint64_t client_renewal_fee_of_files(const struct dsdn *a, uint64_t rent);
+
 /* client_renewal_send submits the payment and those changes, waits for the log, and tells the user. */
 int client_renewal_send(struct dsdn *a, const struct renewal_write *write, struct dsdn_error *error);
 

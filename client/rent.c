@@ -144,9 +144,8 @@ int client_rent_ahead(struct dsdn *a, const struct quote *q, bool confirm, struc
     if (rc) return rc;
     client_funds_mark(a);
     client_fees_note(a, q->fee);
-    rc =
-        pay(a, a->key.public_key, q->pay,
-            dsdn_capped_sub(q->fee, client_renewal_fee(a, &(struct renewal_write){.owner = &a->key})), error);
+    rc = pay(a, a->key.public_key, q->pay, dsdn_capped_sub(q->fee, client_renewal_fee_of_files(a, q->pay)),
+             error);
     /* The payment of the same upload, which was stopped, may have come first. */
     return rc && a->sent.end == TRACKER_OVERTAKEN && (!q->pay || funds(a, a->key.public_key) > before)
                ? DSDN_OK

@@ -84,7 +84,7 @@ static uint32_t choose(const struct dsdn_upload *u, const struct progress *p,
         *answers = !away_avoided(&u->away, dsdn_load64(seen->node[at]), u->now_ms);
         if (*answers) return at;
     }
-    return p->tries % seen->node_cnt;
+    return seen->node_cnt ? p->tries % seen->node_cnt : 0;
 }
 
 /* A file of one chunk is small, and goes to all that are to have it: whoever has the bytes need not wait

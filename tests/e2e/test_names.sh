@@ -33,6 +33,7 @@ DSDN_NODE_COMPUTE=1 DSDN_PARAMETERS="$no_missed_challenges rent_grace_ms=0 rent_
 machine second
 
 # ---- rent: in its last week every command warns, however quiet
+ends 0 dsdn rent auto off
 store one notes --days 8
 says "then all files are deleted" err
 first=$object

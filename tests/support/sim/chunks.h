@@ -188,6 +188,14 @@ int dsdn_chunks_read(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_
     return 0;
 }
 
+/* This store has no large chunks. */
+int dsdn_chunks_read_unchecked(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t leaf,
+                               uint8_t *bytes)
+{
+    (void)store, (void)chunk, (void)leaf, (void)bytes;
+    abort();
+}
+
 int dsdn_chunks_trash_section(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t number,
                               struct dsdn_section *section, uint32_t *size, struct dsdn_error *e)
 {
