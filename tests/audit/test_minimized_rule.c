@@ -13,7 +13,7 @@
 static dsdn_outcome heal_from_the_last(struct dsdn_context *c, const uint8_t *payload, uint32_t len,
                                        uint8_t version)
 {
-    struct dsdn_ev_heal_assigned e;
+    struct dsdn_ev_heal_assigned e = {.chunk = payload};
     uint8_t key[64];
     assert_true(dsdn_decode_heal_assigned(payload, payload + len, version, &e));
     const struct dsdn_row_chunk *chunk = dsdn_chunk_at(c->state, dsdn_chunk_find(c->state, e.chunk));

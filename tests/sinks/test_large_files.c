@@ -251,7 +251,7 @@ static int compare(void *self, const uint8_t *bytes, size_t len, struct dsdn_err
 /* In any order, and some first attempts fail. */
 static void serve_one(struct dsdn_download *d)
 {
-    assert_true(t.want_cnt > 0);
+    if (!t.want_cnt) fail_msg("the download wants nothing");
     uint64_t pick = test_random(&seed) % t.want_cnt;
     const struct dsdn_download_want w = t.wants[pick];
     uint32_t from = w.first * LEAF, len = w.leaf_cnt * LEAF;

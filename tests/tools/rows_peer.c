@@ -41,7 +41,7 @@ static void on_down(void *self, struct swarm_peer *peer)
 {
     (void)self;
     if (questions)
-        printf("{\"bytes\":%llu,\"questions\":%u}\n", (unsigned long long)(peer->sent + peer->received),
+        printf("{\"bytes\":%llu,\"questions\":%u}\n", (unsigned long long)peer->sent + peer->received,
                questions);
     questions = 0;
 }
