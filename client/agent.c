@@ -314,17 +314,33 @@ int agent_need_log(struct dsdn *a, struct dsdn_error *error)
     return rc || !a->follower.light ? rc : switch_to_log(a, TR(a, "this command cannot work with proven rows"), error);
 }
 
+int agent_need_votes(struct dsdn *a, struct dsdn_error *error)
+{
+    int rc = light_check(&a->follower, error);
+    if (rc || light_votes(&a->follower) != LIGHT_VOTES_MISSING) return rc;
+    return switch_to_log(a, TR(a, "too few validators sign"), error);
+}
+
+int agent_prepare_writing(struct dsdn *a, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    while (!rc && light_votes(&a->follower) == LIGHT_VOTES_LATE) rc = agent_turn(a, BEAT_MS, error);
+    if (!rc) rc = agent_need_votes(a, error);
+    return rc ? rc : light_check_writing(&a->follower, error);
+}
+
 static int catch_up(struct dsdn *a, struct dsdn_error *error)
 {
     if (!a->follower.light) return catch_up_log(a, error);
     const bool was_connected = a->connected;
     int rc = was_connected ? agent_turn(a, 1, error) : follower_catch_up(&a->follower, patience_of(a), error);
+    if (!a->follower.light) return rc;
     if (!rc && light_declined(&a->follower)) return switch_to_log(a, light_declined(&a->follower), error);
     a->followed_ms = clock_ticks();
     a->connected = !rc;
     if (!rc) client_light_report(a);
     if (!rc && !was_connected) rc = agent_need_owner(a, a->key.public_key, error);
-    return rc || a->use == AGENT_READS ? rc : light_check_writing(&a->follower, error);
+    return rc || a->use == AGENT_READS ? rc : agent_prepare_writing(a, error);
 }
 
 uint64_t agent_now(const struct dsdn *a)
@@ -475,6 +491,7 @@ int agent_turn(struct dsdn *a, uint32_t wait_ms, struct dsdn_error *error)
     wait_ms = turn_transfers(a, wait_ms < BEAT_MS ? wait_ms : BEAT_MS); /* the log and submissions are polled */
     int rc = coordinators_turn(&a->coordinators, 0, clock_ticks(), error);
     if (!rc && (wait_ms || clock_ticks() - a->followed_ms >= BEAT_MS)) rc = turn_follower(a, error);
+    if (!rc && a->depth && a->use == AGENT_WRITES) rc = agent_need_votes(a, error);
     return rc ? rc : tracker_turn(&a->tracker, follower_state(&a->follower), clock_ticks(), error);
 }
 

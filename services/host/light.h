@@ -72,6 +72,10 @@ struct light_trust {
     unsigned long long batch;
 };
 struct light_trust light_trust(const struct light *l);
+/* light_votes tells whether the validators sign the batches that most servers have applied.  LATE ends within
+ * seconds.  Any follower may be asked. */
+enum light_votes { LIGHT_VOTES_TIMELY, LIGHT_VOTES_LATE, LIGHT_VOTES_MISSING };
+enum light_votes light_votes(const struct follower *f);
 /* light_warning writes why the rows may be out of date.  NULL: there is no such sign. */
 const char *light_warning(const struct light *l, char text[LIGHT_TEXT_CAP]);
 /* light_is_served: a peer that serves rows is connected. */

@@ -22,6 +22,7 @@ struct tracked {
     struct submission submission; /* not open: the next attempt is at again_ms */
     uint64_t again_ms, deadline_ms;
     bool accepted;
+    bool began_light;
     bool offers; /* it begins with FeeOffered, which is left out of the result */
     size_t len;
     uint8_t bytes[];
@@ -61,6 +62,7 @@ int tracker_submit(struct tracker *t, struct dsdn_view bundle, uint64_t deadline
     struct tracked *s = malloc(sizeof *s + bundle.len);
     if (!s) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
     *s = (struct tracked){.result.error = DSDN_ERROR_INIT, .deadline_ms = deadline_ms, .len = bundle.len};
+    s->began_light = t->follower && t->follower->light;
     memcpy(s->bytes, bundle.bytes, bundle.len);
     const uint8_t *at = s->bytes, *end = at + s->len;
     int rc = dsdn_bundle_next(s->bytes, &at, end, &s->bundle, error);
@@ -173,13 +175,19 @@ static const char *timeout_reason(const struct tracker *t, const struct tracked 
                        : "no coordinator has confirmed the transaction, and it is not in the log";
 }
 
+/* A full follower that replaces a light one may start after the transaction's batch. */
+static bool may_have_missed(const struct tracker *t, const struct tracked *s)
+{
+    return (s->began_light && t->follower && !t->follower->light) || light_missed(t->follower, &s->bundle);
+}
+
 static int advance(struct tracker *t, struct tracked *s, const struct dsdn_state *state, uint64_t now_ms, struct dsdn_error *error)
 {
     enum submission_result response = submission_is_open(&s->submission) ? submission_poll(&s->submission) : SUBMISSION_PENDING;
     if (response != SUBMISSION_PENDING) take_response(t, s, response, now_ms);
     if (s->result.end) return DSDN_OK;
     const bool spent = tracker_nonce_spent(state, &s->bundle) && light_is_consistent(t->follower);
-    if (spent && light_missed(t->follower, &s->bundle)) {
+    if (spent && may_have_missed(t, s)) {
         s->result.end = TRACKER_TIMED_OUT;
         dsdn_fail(&s->result.error, DSDN_E_INCOMPLETE, "the log has used the transaction's nonce, but no peer proves its outcome; it may have been applied");
     } else if (spent) {

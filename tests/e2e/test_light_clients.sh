@@ -205,6 +205,10 @@ done
 stop v2
 is_warned() { reads late && file_has "too few validators have signed" err; }
 await is_warned || fail "no warning"
+ends 0 dsdn transfer "$(dsdn key 1.key)" 1 --home a
+says "too few validators sign; reading the log" err
+ends 0 dsdn bucket create unsigned --home b
+says "too few validators sign; reading the log" err
 
 # ---- the peers freeze during a lookup, and come back ----
 peers=("${pid[coordinator]}" "${pid[n1]}" "${pid[n2]}" "${pid[n3]}")

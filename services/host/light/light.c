@@ -17,6 +17,7 @@ enum {
     SIGNING_MS = 3000,        /* for the votes on a batch that the servers have applied */
     SEARCH_MS = 10000,        /* for a server, in a network that had some */
     UNSIGNED_MS = 30000,
+    LATE_MS = 10000,   /* after that, until the votes count as missing */
     QUIET_MS = 150000, /* an idle sequencer publishes a batch every minute */
 };
 
@@ -235,6 +236,17 @@ struct light_trust light_trust(const struct light *l)
     return (struct light_trust){l->root.vote_cnt, l->root.signer_cnt, l->root.head.sequence - 1};
 }
 
+static bool is_unsigned_for(const struct light *l, uint64_t ms)
+{
+    return l->unsigned_ms && clock_ticks() - l->unsigned_ms >= ms;
+}
+
+enum light_votes light_votes(const struct follower *f)
+{
+    if (!f->light || !is_unsigned_for(f->light, UNSIGNED_MS)) return LIGHT_VOTES_TIMELY;
+    return is_unsigned_for(f->light, UNSIGNED_MS + LATE_MS) ? LIGHT_VOTES_MISSING : LIGHT_VOTES_LATE;
+}
+
 const char *light_warning(const struct light *l, char text[LIGHT_TEXT_CAP])
 {
     const uint64_t now_ms = clock_time(),
@@ -244,7 +256,7 @@ const char *light_warning(const struct light *l, char text[LIGHT_TEXT_CAP])
                        "the newest signed root is %llu minutes old, so later changes are missing and nothing "
                        "is written; --full reads the log",
                        (unsigned long long)(age_ms / 60000));
-    else if (l->unsigned_ms && clock_ticks() - l->unsigned_ms >= UNSIGNED_MS)
+    else if (is_unsigned_for(l, UNSIGNED_MS))
         (void)snprintf(text, LIGHT_TEXT_CAP,
                        "too few validators have signed the batches after %llu, so their changes are missing; "
                        "--full reads the log",
