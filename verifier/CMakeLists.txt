@@ -51,7 +51,8 @@ foreach(source ${sources})
     set(own -Oz) # these run once for a log or a batch, or not at all
   elseif(source MATCHES "^(log/(hash|ed25519|codec/batch)|statemachine|verifier)")
     set(own -O2)
-  elseif(source MATCHES "^(audit|views|roles/(attestation|blocklist|book|committee|delegation|economy|fallback|governance|market|matrix))/")
+  elseif(source MATCHES "^(audit|views|roles/(attestation|blocklist|book|committee|delegation|economy|fallback|governance|market|matrix))/"
+         OR source MATCHES "^(log/(codec/genesis|schnorr/dkg)|roles/(disputes|game|neutral|rent/(lock|payer)|system|wasm))")
     set(own -Oz) # few events of a log reach these
   endif()
   if(source STREQUAL "verifier/simd.c")
