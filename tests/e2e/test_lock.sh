@@ -52,7 +52,8 @@ ends 0 dsdn lock ledger 1d
 says "cannot be shortened" err
 ends 0 dsdn lock ledger 10y --dry-run
 [ "$(lock_end ledger)" = "$end" ] || fail "the lock has moved"
-ends 0 dsdn lock ledger 10y
+ends 0 dsdn lock ledger 10y --json
+jq -e '.details.locked_ms > 1000 * (now + 9 * 365 * 86400)' out >/dev/null || fail "lock --json: $(<out)"
 (($(lock_end ledger) > end)) || fail "the lock was not extended"
 
 # A newer version does not hide it, also without the cache of names.
