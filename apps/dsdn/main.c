@@ -65,6 +65,13 @@ static void guard_keys(const struct options *o)
     if (o->key) dsdn_key_guard_add_file(o->key);
 }
 
+/* `send`, and the commands that confirm a payment.  An upload only confirms its lock. */
+static bool accepts_promise(const struct cli_command *command)
+{
+    return is_command(command, &send_command) ||
+           (cli_has_list(command, yes_option) && !cli_has_list(command, single_file_options));
+}
+
 static int prepare(void *self, const struct cli_command *command, struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct options *o = self;
@@ -78,7 +85,7 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     if (!rc && o->encrypt && o->is_public) return dsdn_fail(error, DSDN_E_USAGE, "--encrypt and --public contradict each other; give only one");
     bool soft = o->wait && strcmp(o->wait, "applied") != 0;
     if (!rc && soft && strcmp(o->wait, "soft") != 0) return dsdn_fail(error, DSDN_E_USAGE, "--wait must be soft or applied");
-    if (!rc && soft && !is_command(command, &send_command) && !cli_has_list(command, yes_option))
+    if (!rc && soft && !accepts_promise(command))
         return dsdn_fail(error, DSDN_E_USAGE, "`%s` needs the outcome of its transactions, and a soft batch has none; leave out --wait", command->name);
     if (!rc) rc = cli_load_catalogues(1, error);
     return !rc && needs_network && !catalogue_loaded(0) ? dev_choose_home(o, error) : rc;
