@@ -35,7 +35,8 @@ machine second
 # ---- rent: in its last week every command warns, however quiet
 ends 0 dsdn rent auto off
 store one notes --days 8
-says "then all files are deleted" err
+says "but data is deleted on" err
+says "because its rent does not renew" err
 first=$object
 ends 0 dsdn status notes -q
 lacks "warning" err
@@ -132,6 +133,7 @@ ends 0 dsdn rent pay 0.01 # for hours: the minute that is left would end at some
 # ---- the rent runs out.  `rent withdraw` leaves a minute of it, so the event is written by hand.
 mkdir friend && cp -p "$DSDN_HOME"/{network,genesis.json} friend && cp -p friend.key friend/key
 export DSDN_HOME=$work/friend
+ends 0 dsdn rent auto off
 store lost diary --open
 withdraws() {
     local units

@@ -41,8 +41,8 @@ coordinator=''
 # ---- a generated network, audited under a rate limit ----
 
 ends 0 dsdn-coordinator sample --shape busy --events 500 --da "$da" --token-file token.write -o genesis.json
-says '"version_major"' own.json
-[ "$(grep '"version_' genesis.json)" = "$(grep '"version_' own.json)" ] || fail "the shapes have another protocol version than init"
+says '"version_major": 6,' own.json
+says '"version_major": 5,' genesis.json # the last released protocol, so that benchmarks can compare with that release
 call devnet.Produce '[300]' >/dev/null
 reading=(--genesis genesis.json --token-file token.read)
 ends 0 dsdn-replay --verify "celestia:$url" "${reading[@]}" --json
