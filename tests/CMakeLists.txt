@@ -202,6 +202,12 @@ target_link_libraries(test_vm_group PRIVATE dsdn_exec)
 target_compile_definitions(test_vm PRIVATE DSDN_VM_GUEST="$<TARGET_FILE:vm_guest>")
 add_dependencies(test_vm vm_guest)
 
+# Tests build these catalogues as a user would.  The targets give their flags to editors and the linter.
+include(${PROJECT_SOURCE_DIR}/packaging/dsdn-catalogue.cmake)
+dsdn_add_catalogue(catalogue_tickets ${PROJECT_SOURCE_DIR}/examples/ledger/tickets.c)
+dsdn_add_catalogue(catalogue_library e2e/library/library.c)
+set_target_properties(catalogue_tickets catalogue_library PROPERTIES EXCLUDE_FROM_ALL ON)
+
 # Every folder of replay-fixtures/ is a test of its own, so that a failure is named after its story.
 file(GLOB stories CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/replay-fixtures/*/story.txt)
 foreach(story ${stories})
