@@ -1,7 +1,7 @@
 /* adopt.c: which tables of the schema are the mirror's, and what they lack.
  *
  * The database may be shared, so a name proves nothing.  A table is the mirror's if it has the mirror's primary key
- * and either its description or, when the mirror's `position` is beside it, most of its columns.  That also
+ * and either its description or, when the mirror's `position` is beside it, most of its original columns.  That also
  * recognises the tables of earlier versions and a restored dump without comments.  Nothing is changed before every
  * table was checked. */
 #include "sinks/mirror/private.h"
@@ -15,6 +15,7 @@ _Static_assert(DSDN_MIRROR_COLUMNS <= 64, "a bit for each column");
 /* What the server's catalog has under the name of one table. */
 struct found {
     struct dsdn_schema_layout layout;
+    uint32_t original_cnt; /* of its columns; later protocols have added the others */
     bool exists, is_table, described, other_key;
     uint64_t present, typed, keys, documented; /* a bit for each column of the layout */
     char retyped[64], demanding[64];           /* a column of another type; an added one that needs a value */
@@ -97,9 +98,21 @@ static void note(void *self, const char *const *row)
     }
 }
 
+static uint32_t added_columns(const struct dsdn_mirror *m, uint32_t number)
+{
+    if (number < DSDN_SCHEMA_OWN) return 0;
+    const struct dsdn_mirror_table *table = &m->tables.list[number - DSDN_SCHEMA_OWN];
+    uint32_t cnt = 0;
+    for (uint32_t i = 0; i < table->column_cnt; i++) cnt += table->columns[i].of->added;
+    return cnt;
+}
+
 static int survey(struct dsdn_mirror *m, struct survey *s, struct dsdn_error *error)
 {
-    for (uint32_t i = 0; i < s->cnt; i++) s->tables[i].layout = dsdn_schema_layout(&m->tables, i);
+    for (uint32_t i = 0; i < s->cnt; i++) {
+        s->tables[i].layout = dsdn_schema_layout(&m->tables, i);
+        s->tables[i].original_cnt = s->tables[i].layout.column_cnt - added_columns(m, i);
+    }
     int rc = catalog_query(m,
                            "relname, relkind IN ('r', 'p'), obj_description(c.oid, 'pg_class'), attname, "
                            "format_type(atttypid, NULL), EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND "
@@ -118,7 +131,7 @@ static bool is_ours(const struct survey *s, const struct found *f)
     if (f->described) return true;
     if (f == position) return complete(f);
     /* Tables are judged in order, so a `position` that exists is the mirror's. */
-    return position->exists && 2 * (uint32_t)__builtin_popcountll(f->typed) > f->layout.column_cnt;
+    return position->exists && 2 * (uint32_t)__builtin_popcountll(f->typed) > f->original_cnt;
 }
 
 static int judge(struct dsdn_mirror *m, const struct survey *s, struct dsdn_error *error)

@@ -80,6 +80,10 @@ sql "UPDATE dsdn.position SET made = ''; COMMENT ON TABLE dsdn.position IS NULL;
 succeeds "${once[@]}"
 is "mine|0" "SELECT max(note), count(*) FILTER (WHERE label = 'wrong') FROM dsdn.node"
 is t "SELECT count(*) = (SELECT count(*) FROM public.replica) AND count(*) > 0 FROM dsdn.replica"
+sql 'COMMENT ON TABLE dsdn.lease IS NULL; ALTER TABLE dsdn.lease DROP generation, DROP declared, DROP review_ms, DROP arrears_end_ms,
+     DROP notice_ms, DROP objects, DROP deposits, DROP payer, DROP "limit", DROP drawn, DROP drawn_ms, DROP fixed_for, DROP locked'
+succeeds "${once[@]}" # the table of protocol 2.0.0 has less than half of the columns
+is 0 "SELECT count(payer) FROM dsdn.lease"
 sql "ALTER TABLE dsdn.node ALTER note DROP DEFAULT, ALTER note SET NOT NULL"
 refuses 2 "column note of dsdn.node is NOT NULL without a default" "${once[@]}"
 sql "ALTER TABLE dsdn.node DROP note; ALTER TABLE dsdn.batch ALTER bytes TYPE real"
