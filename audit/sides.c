@@ -43,6 +43,15 @@ static bool named_earlier(const struct side *s, uint32_t place, uint32_t bundle,
     return false;
 }
 
+/* Where the catalogue has an event that nobody may send, a left-out one is charged as that. */
+static void mark_left_out(const struct dsdn_event_table *events, struct dsdn_op *op)
+{
+    uint16_t nobodys = 0;
+    while (nobodys < events->event_cnt && events->events[nobodys].author != DSDN_AUTHOR_NONE) nobodys++;
+    if (nobodys < events->event_cnt) op->event = nobodys;
+    op->left_out = true;
+}
+
 /* The events keep their places and their numbers. */
 static void leave_out(struct side *s)
 {
@@ -55,7 +64,7 @@ static void leave_out(struct side *s)
                 if (!event_place_has(w, w->sequence, b, e)) continue;
                 s->left_out += !named_earlier(s, i, b, e);
                 s->places_found |= 1u << i;
-                p->ops[p->bundles[b].first_op + e].left_out = true;
+                mark_left_out(s->input.catalogue->events, &p->ops[p->bundles[b].first_op + e]);
             }
     }
 }
