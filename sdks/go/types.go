@@ -10,7 +10,7 @@ type ConnectOptions struct {
 	GasPrice uint64       `json:"gas_price,string,omitempty"`
 	Gateway  string       `json:"gateway,omitempty"`
 	Full     bool         `json:"full,omitempty"` // verify the whole log instead of trusting the validators
-	Warn     func(string) `json:"-"` // receives warnings. By default they go to the standard logger
+	Warn     func(string) `json:"-"`              // receives warnings. By default they go to the standard logger
 
 	// ReadBudget is the most that downloads may cost in a month, in base units. 1 pays nothing.
 	ReadBudget uint64 `json:"read_budget,string,omitempty"`

@@ -143,6 +143,6 @@ export const file = async (visit) => {
   return {title: 'File ' + f.id.slice(0, 12), parts: [heading('File', access(f)),
     card('Details', null, facts([['ID', whole(f.id)], f.key === f.id ? null : ['Key in the log', whole(f.key)], ['Owner', accountLink(f.owner)],
       ['Size', `${size(f.size)} in ${some(f.chunks, 'chunk')}`], ['Copies wanted', count(f.copies)], ['Declared', when(f.declared_ms), ' UTC'],
-      ...(f.locked_ms ? [['Locked until', when(f.locked_ms), ' UTC']] : [])])),
+      f.locked_ms ? ['Locked until', when(f.locked_ms), ' UTC'] : null])),
     card('Chunks', null, grid(['Chunk', '#Size', '#Live replicas', 'Nodes'], chunks, 'It has no chunks.'), pager(visit, f.next, 'chunks')), historyCard(visit, events.history)]};
 };
