@@ -68,13 +68,21 @@ static bool has_all_copies(void)
     return true;
 }
 
+/* Before protocol 6.0.0, each draw of a node that refuses costs three minutes, so the upload may need resuming. */
+static int action_put_and_resume(struct dsdn *client, void *file, struct dsdn_error *error)
+{
+    int rc = action_put(client, file, error);
+    for (int i = 0; i < 5 && rc == DSDN_E_INCOMPLETE; i++) rc = action_put(client, file, error);
+    return rc;
+}
+
 static void put_files(struct test_file *files, uint32_t from, uint32_t to)
 {
     for (uint32_t i = from; i < to; i++) {
         files[i].name[0] = (char)('a' + i);
         files[i].seed = i + 1;
         if (!files[i].size) files[i].size = 9000;
-        USER_DOES(network.users[0], action_put, &files[i]);
+        USER_DOES(network.users[0], dsdn_state_v6(state()) ? action_put : action_put_and_resume, &files[i]);
     }
 }
 
