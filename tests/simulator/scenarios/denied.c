@@ -86,6 +86,18 @@ static void put_files(struct test_file *files, uint32_t from, uint32_t to)
     }
 }
 
+/* Under protocol 2.0.0, handovers keep assigning extra copies to an empty node, and it cannot decline them. */
+static bool has_given_up(uint32_t i)
+{
+    if (dsdn_state_v3(state())) return !node(i)->replica_cnt;
+    for (uint32_t chunk = 0; chunk < state()->tables[dsdn_TABLE_chunk].row_end; chunk++) {
+        uint32_t replica = dsdn_query_replica(state(), chunk, node_row(i));
+        if (replica != DSDN_NO_ROW && dsdn_replica_at(state(), replica)->state != DSDN_REPLICA_ASSIGNED)
+            return false;
+    }
+    return true;
+}
+
 static void give_up_an_owner(uint64_t seed, uint32_t version, bool erases)
 {
     enum { EARLY = 4, FILES = 7 };
@@ -102,7 +114,7 @@ static void give_up_an_owner(uint64_t seed, uint32_t version, bool erases)
     deny(refuser, network.users[0]->key.public_key);
     SIM_AWAIT(!node(refuser)->replica_cnt && has_all_copies(), 5 * MINUTE);
     put_files(files, EARLY, FILES);
-    SIM_AWAIT(!node(refuser)->replica_cnt && has_all_copies(), 60 * MINUTE); /* it can be drawn again */
+    SIM_AWAIT(has_given_up(refuser) && has_all_copies(), 60 * MINUTE); /* it can be drawn again */
     SIM_CHECK(disk_is_empty(refuser), "denied bytes are on the disk");
     SIM_CHECK(node(refuser)->status_ms == active_since_ms, "the node was quarantined");
     for (uint32_t i = 0; i < FILES; i++) USER_DOES(network.users[0], action_get, &files[i]);
