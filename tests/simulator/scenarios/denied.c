@@ -86,10 +86,10 @@ static void put_files(struct test_file *files, uint32_t from, uint32_t to)
     }
 }
 
-/* Under protocol 2.0.0, handovers keep assigning extra copies to an empty node, and it cannot decline them. */
+/* Before protocol 6.0.0, handovers keep assigning extra copies to an empty node, and it cannot decline them. */
 static bool has_given_up(uint32_t i)
 {
-    if (dsdn_state_v3(state())) return !node(i)->replica_cnt;
+    if (dsdn_state_v6(state())) return !node(i)->replica_cnt;
     for (uint32_t chunk = 0; chunk < state()->tables[dsdn_TABLE_chunk].row_end; chunk++) {
         uint32_t replica = dsdn_query_replica(state(), chunk, node_row(i));
         if (replica != DSDN_NO_ROW && dsdn_replica_at(state(), replica)->state != DSDN_REPLICA_ASSIGNED)
