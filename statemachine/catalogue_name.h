@@ -3,7 +3,8 @@
 #ifndef DSDN_STATEMACHINE_CATALOGUE_NAME_H
 #define DSDN_STATEMACHINE_CATALOGUE_NAME_H
 
-#define DSDN_CATALOGUE_PREFIX   "catalogue:"
-#define DSDN_CATALOGUE_NAME_MAX 31 /* letters, digits, _ and - */
+#define DSDN_CATALOGUE_PREFIX "catalogue:"
+
+enum { DSDN_CATALOGUE_NAME_MAX = 31 }; /* letters, digits, _ and - */
 
 #endif

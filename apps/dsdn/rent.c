@@ -91,8 +91,7 @@ void print_funds(const struct session *s, bool as_notice)
              cli_tokens_text(funds.total, tokens));
     if (ends) say_line(spoken("kept until   %s"), report_date(spoken, funds.deletion_ms, date));
     if (deposits)
-        say_line(spoken("deposits     %s tokens more are held for your files, and return about a week after "
-                        "their deletion"),
+        say_line(spoken("deposits     %s tokens more are held for your files, and return about a week after their deletion"),
                  cli_tokens_text(deposits, tokens));
     if (funds.fees_per_day)
         say_line(spoken("fees         %s tokens a day recently, which that date allows for"),

@@ -537,7 +537,7 @@ __attribute__((cold, noreturn)) static void stop_without_room(const struct dsdn_
     abort();
 #else
     char text[256];
-    (void)snprintf(text, sizeof text, "room is reserved for a new row of table %s (by an event's INSERTS line, or by a deadline, migration or genesis)",
+    (void)snprintf(text, sizeof text, "room is reserved for a new row of table %s; an event's INSERTS line does that, or a deadline, migration or genesis",
                    t->desc->name);
     __assert_fail(text, __FILE__, __LINE__, __func__); /* as assert() does, but in every build */
 #endif
