@@ -29,8 +29,7 @@ static void warn_of_idle_tokens(const struct dsdn *a, uint32_t number, const uin
     agent_warn(
         a,
         TR(a,
-           "the %s tokens in space %u renew only its own rent; `dsdn bucket withdraw all --space %u` returns "
-           "them to your account"),
+           "the %s tokens in space %u renew only its own rent; `dsdn bucket withdraw all --space %u` returns them to your account"),
         cli_tokens_text(dsdn_chain_spendable(view.state, key, view.now_ms), tokens), number, number);
 }
 
