@@ -1,4 +1,4 @@
-/* link: --wrap=submission_start --wrap=submission_poll --wrap=submission_end */
+/* link: --wrap=submission_start --wrap=submission_poll --wrap=submission_end --wrap=light_expect */
 /* Every submission ends exactly once, and is recognized by its hash (services/host/tracker.h). */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include "services/host/light.h"
 #include "services/host/tracker.h"
 #include "statemachine/system.h"
 
@@ -39,6 +40,14 @@ enum submission_result __wrap_submission_poll(struct submission *s)
 void __wrap_submission_end(struct submission *s)
 {
     s->call = NULL;
+}
+
+__typeof__(light_expect) __wrap_light_expect;
+int __wrap_light_expect(const struct follower *f, const struct dsdn_bundle *bundle, uint64_t deadline_ms,
+                        struct dsdn_error *error)
+{
+    (void)f, (void)bundle, (void)deadline_ms, (void)error;
+    return DSDN_OK;
 }
 
 static void on_ended(void *self, const struct tracker_result *result)
@@ -139,6 +148,21 @@ static void the_same_nonce_is_not_the_same_transaction(void **unused)
     spend(1, 1);
     turn(0);
     has_ended_as(TRACKER_OVERTAKEN);
+}
+
+/* A user who is told "overtaken" would pay again. */
+static void unknown_after_a_switch_to_the_log(void **unused)
+{
+    static struct follower follower;
+    (void)unused;
+    follower.light = (struct light *)&follower;
+    tracker.follower = &follower;
+    assert_int_equal(submit(1, 'a'), 0);
+    follower.light = NULL;
+    spend(1, 1);
+    turn(0);
+    has_ended_as(TRACKER_TIMED_OUT);
+    assert_non_null(strstr(last.error.message, "it may have been applied"));
 }
 
 static void overtaken_within_one_batch(void **unused)
@@ -262,6 +286,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(applied_by_either_route_before_any_response, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_same_nonce_is_not_the_same_transaction, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(unknown_after_a_switch_to_the_log, set_up, tear_down),
         cmocka_unit_test_setup_teardown(overtaken_within_one_batch, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_higher_nonce_decides_nothing, set_up, tear_down),
         cmocka_unit_test_setup_teardown(refused_by_the_coordinator, set_up, tear_down),
