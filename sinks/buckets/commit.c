@@ -7,7 +7,7 @@
 #include <sodium.h>
 
 /* record: magic, version, the bucket's digest, the head of a file manifest (cipher and locks), the body, the length. */
-enum { VERSION = 1, DIGEST_AT = 9, HEAD_AT = 41, PUBLIC_HEAD = 16, PRIVATE_HEAD = 48, TRAILER = 4, COPIES_MAX = 16 };
+enum { VERSION_MAX = 2, DIGEST_AT = 9, HEAD_AT = 41, PUBLIC_HEAD = 16, PRIVATE_HEAD = 48, TRAILER = 4, COPIES_MAX = 16 };
 static const uint8_t MAGIC[8] = {'D', 'S', 'D', 'N', 'B', 'C', 'K', 'T'};
 
 _Static_assert(HEAD_AT + DSDN_FILE_HEAD_MAX + sizeof(struct bucket_commit) + DSDN_FILE_TAG + TRAILER <= BUCKET_COMMIT_MAX, "a record fits");
@@ -30,6 +30,15 @@ static bool writer_name_valid(const char *name)
     return len <= BUCKET_WRITER_NAME_MAX;
 }
 
+static const char *fault_of_runs(const struct bucket_run *runs, uint32_t cnt, uint8_t enc)
+{
+    for (const struct bucket_run *run = runs; run < runs + cnt; run++) {
+        if (!bucket_span_valid(run->root) || !run->entry_cnt || run->enc > DSDN_FILE_AES) return "a run is empty, or has a wrong place or cipher";
+        if (run->enc && !enc) return "it is public, and would reveal the key of a private run";
+    }
+    return NULL;
+}
+
 /* What is wrong with a commit, or NULL. */
 static const char *fault_of(const struct bucket_commit *commit)
 {
@@ -41,18 +50,29 @@ static const char *fault_of(const struct bucket_commit *commit)
     if (!settings->copies || settings->copies > COPIES_MAX) return "the number of copies is not between 1 and 16";
     if (settings->reader_cnt > BUCKET_READERS_MAX || commit->run_cnt > BUCKET_RUNS_MAX || commit->progress_cnt > BUCKET_PROGRESS_MAX)
         return "it has too many readers, runs or origins";
-    for (uint32_t i = 0; i < commit->run_cnt; i++) {
-        const struct bucket_run *run = &commit->runs[i];
-        if (!bucket_span_valid(run->root) || !run->entry_cnt || run->enc > DSDN_FILE_AES) return "a run is empty, or has a wrong place or cipher";
-        if (run->enc && !settings->enc) return "it is public, and would reveal the key of a private run";
-    }
-    return NULL;
+    if (!settings->format2 && (commit->map_cnt || bucket_features_used(&settings->features))) return "its map or its settings need format 2";
+    if (commit->map_cnt > BUCKET_RUNS_MAX) return "its map has too many runs";
+    const char *fault = bucket_features_fault(&settings->features);
+    if (!fault) fault = fault_of_runs(commit->runs, commit->run_cnt, settings->enc);
+    return fault ? fault : fault_of_runs(commit->map, commit->map_cnt, settings->enc);
 }
 
 static void put_text(uint8_t **out, const char *text)
 {
     bytes_put_number(out, strlen(text), 1);
     bytes_put(out, text, strlen(text));
+}
+
+static void put_runs(uint8_t **out, const struct bucket_run *runs, uint32_t cnt)
+{
+    for (const struct bucket_run *run = runs; run < runs + cnt; run++) {
+        bytes_put_span(out, run->root);
+        bytes_put(out, run->hash, 32);
+        bytes_put_number(out, run->entry_cnt, 8);
+        bytes_put_number(out, run->bytes, 8);
+        bytes_put_number(out, run->enc, 1);
+        if (run->enc) bytes_put(out, run->key, 32);
+    }
 }
 
 static void put_body(uint8_t **out, const struct bucket_commit *commit)
@@ -72,19 +92,17 @@ static void put_body(uint8_t **out, const struct bucket_commit *commit)
     put_text(out, settings->writer.name);
     put_text(out, settings->name);
     bytes_put(out, settings->readers, 32 * (size_t)settings->reader_cnt);
-    for (const struct bucket_run *run = commit->runs; run < commit->runs + commit->run_cnt; run++) {
-        bytes_put_span(out, run->root);
-        bytes_put(out, run->hash, 32);
-        bytes_put_number(out, run->entry_cnt, 8);
-        bytes_put_number(out, run->bytes, 8);
-        bytes_put_number(out, run->enc, 1);
-        if (run->enc) bytes_put(out, run->key, 32);
-    }
+    put_runs(out, commit->runs, commit->run_cnt);
     for (uint32_t i = 0; i < commit->progress_cnt; i++) {
         bytes_put_number(out, commit->progress[i].origin, 8);
         bytes_put_number(out, commit->progress[i].serial, 8);
         bytes_put_number(out, commit->progress[i].generation, 8);
     }
+    if (!settings->format2) return;
+    bucket_features_encode(&settings->features, *out);
+    *out += BUCKET_FEATURES_LEN;
+    bytes_put_number(out, commit->map_cnt, 1);
+    put_runs(out, commit->map, commit->map_cnt);
 }
 
 int bucket_commit_seal(const struct bucket_commit *commit, const struct bucket_id *id, uint8_t record[BUCKET_COMMIT_MAX], uint32_t *len,
@@ -94,7 +112,7 @@ int bucket_commit_seal(const struct bucket_commit *commit, const struct bucket_i
     const char *fault = fault_of(commit);
     if (fault) return dsdn_fail(error, DSDN_E_USAGE, "cannot write a commit: %s", fault);
     memcpy(record, MAGIC, sizeof MAGIC);
-    record[sizeof MAGIC] = VERSION;
+    record[sizeof MAGIC] = settings->format2 ? 2 : 1;
     digest_of(id, record + DIGEST_AT);
 
     uint8_t key[32], readers[1 + BUCKET_READERS_MAX][32];
@@ -135,6 +153,18 @@ static void get_text(struct bytes_in *in, char *text, size_t max)
     if (strlen(text) != len) in->failed = true;
 }
 
+static void get_runs(struct bytes_in *in, struct bucket_run *runs, uint32_t cnt)
+{
+    for (struct bucket_run *run = runs; run < runs + cnt; run++) {
+        run->root = bytes_get_span(in);
+        bytes_get(in, run->hash, 32);
+        run->entry_cnt = bytes_get_number(in, 8);
+        run->bytes = bytes_get_number(in, 8);
+        run->enc = (uint8_t)bytes_get_number(in, 1);
+        if (run->enc) bytes_get(in, run->key, 32);
+    }
+}
+
 static bool get_body(struct bytes_in *in, struct bucket_commit *commit)
 {
     struct bucket_settings *settings = &commit->settings;
@@ -155,18 +185,18 @@ static bool get_body(struct bytes_in *in, struct bucket_commit *commit)
     get_text(in, settings->writer.name, BUCKET_WRITER_NAME_MAX);
     get_text(in, settings->name, BUCKET_NAME_MAX);
     bytes_get(in, settings->readers, 32 * (size_t)settings->reader_cnt);
-    for (struct bucket_run *run = commit->runs; run < commit->runs + commit->run_cnt; run++) {
-        run->root = bytes_get_span(in);
-        bytes_get(in, run->hash, 32);
-        run->entry_cnt = bytes_get_number(in, 8);
-        run->bytes = bytes_get_number(in, 8);
-        run->enc = (uint8_t)bytes_get_number(in, 1);
-        if (run->enc) bytes_get(in, run->key, 32);
-    }
+    get_runs(in, commit->runs, commit->run_cnt);
     for (uint32_t i = 0; i < commit->progress_cnt; i++) {
         commit->progress[i].origin = bytes_get_number(in, 8);
         commit->progress[i].serial = bytes_get_number(in, 8);
         commit->progress[i].generation = bytes_get_number(in, 8);
+    }
+    if (settings->format2) {
+        uint8_t features[BUCKET_FEATURES_LEN] = {0};
+        bytes_get(in, features, sizeof features);
+        commit->map_cnt = (uint32_t)bytes_get_number(in, 1);
+        if (!bucket_features_decode(features, &settings->features) || commit->map_cnt > BUCKET_RUNS_MAX) return false;
+        get_runs(in, commit->map, commit->map_cnt);
     }
     return !in->failed && in->at == in->end;
 }
@@ -176,17 +206,18 @@ static int malformed(struct dsdn_error *error, const char *why)
     return dsdn_fail(error, DSDN_E_MALFORMED, "the commit of the bucket is not valid: %s", why);
 }
 
-static int read_body(const uint8_t *body, size_t len, uint8_t enc, struct bucket_commit *commit, struct dsdn_error *error)
+static int read_body(const uint8_t *body, size_t len, uint8_t version, uint8_t enc, struct bucket_commit *commit, struct dsdn_error *error)
 {
     struct bytes_in in = {body, body + len, false};
     memset(commit, 0, sizeof *commit);
     commit->settings.enc = enc;
+    commit->settings.format2 = version == 2;
     const char *fault = get_body(&in, commit) ? fault_of(commit) : "its fields cannot be parsed";
     return fault ? malformed(error, fault) : 0;
 }
 
 /* `head` and `len`: the locks and the body behind them. */
-static int open_private(const uint8_t *head, uint32_t len, uint8_t enc, const uint8_t digest[32], const struct dsdn_sign_key *reader,
+static int open_private(const uint8_t *head, uint32_t len, uint8_t version, uint8_t enc, const uint8_t digest[32], const struct dsdn_sign_key *reader,
                         struct bucket_commit *commit, struct dsdn_error *error)
 {
     uint8_t key[32], body[BUCKET_COMMIT_MAX];
@@ -199,7 +230,7 @@ static int open_private(const uint8_t *head, uint32_t len, uint8_t enc, const ui
 
     uint32_t head_len = PRIVATE_HEAD + dsdn_file_reader_cnt(head) * DSDN_FILE_LOCK, body_len = len - head_len;
     memcpy(body, head + head_len, body_len);
-    rc = dsdn_file_open(cipher, 0, 0, true, body, body_len) ? read_body(body, body_len - DSDN_FILE_TAG, enc, commit, error)
+    rc = dsdn_file_open(cipher, 0, 0, true, body, body_len) ? read_body(body, body_len - DSDN_FILE_TAG, version, enc, commit, error)
                                                             : malformed(error, "it cannot be decrypted");
     sodium_memzero(body, body_len);
     dsdn_file_cipher_free(cipher);
@@ -217,8 +248,9 @@ int bucket_commit_open(struct dsdn_view tail, const uint8_t root[32], const stru
     if (!dsdn_equal32(found, root)) return dsdn_fail(error, DSDN_E_CHECKSUM, "the commit at the end of the pack does not match the root of the bucket");
 
     if (len < DIGEST_AT + TRAILER || memcmp(record, MAGIC, sizeof MAGIC) != 0) return malformed(error, "its magic number is wrong");
-    if (record[sizeof MAGIC] != VERSION)
-        return dsdn_fail(error, DSDN_E_FORMAT, "the bucket has format version %u; this program reads version %d", record[sizeof MAGIC], VERSION);
+    uint8_t version = record[sizeof MAGIC];
+    if (!version || version > VERSION_MAX)
+        return dsdn_fail(error, DSDN_E_FORMAT, "the bucket has format version %u; this program reads versions 1 to %d", version, VERSION_MAX);
     if (len <= HEAD_AT + PUBLIC_HEAD + TRAILER) return malformed(error, "it is truncated");
     digest_of(id, digest);
     if (!dsdn_equal32(digest, record + DIGEST_AT)) return malformed(error, "it belongs to another bucket");
@@ -227,6 +259,6 @@ int bucket_commit_open(struct dsdn_view tail, const uint8_t root[32], const stru
     len -= HEAD_AT + TRAILER;
     int enc = dsdn_file_enc_of(head, len);
     if (enc < 0 || dsdn_file_head_erasure(head).data) return malformed(error, "its cipher or its locks are wrong");
-    if (enc) return open_private(head, len, (uint8_t)enc, digest, reader, commit, error);
-    return read_body(head + PUBLIC_HEAD, len - PUBLIC_HEAD, DSDN_FILE_PLAIN, commit, error);
+    if (enc) return open_private(head, len, version, (uint8_t)enc, digest, reader, commit, error);
+    return read_body(head + PUBLIC_HEAD, len - PUBLIC_HEAD, version, DSDN_FILE_PLAIN, commit, error);
 }

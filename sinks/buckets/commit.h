@@ -10,6 +10,7 @@
 #ifndef DSDN_SINKS_BUCKETS_COMMIT_H
 #define DSDN_SINKS_BUCKETS_COMMIT_H
 
+#include "sinks/buckets/features.h"
 #include "sinks/buckets/names.h"
 #include "sinks/buckets/run.h"
 
@@ -31,7 +32,15 @@ struct bucket_settings {
     struct bucket_writer writer;
     uint32_t reader_cnt;
     uint8_t readers[BUCKET_READERS_MAX][32]; /* Ed25519 keys */
+    bool format2;                            /* it stays set, even if the bucket is deleted and created again */
+    struct bucket_features features;
 };
+
+/* The copies of loose packs and of volumes without a code.  They survive as many failures as a stripe. */
+static inline uint8_t bucket_copies(const struct bucket_settings *settings)
+{
+    return settings->features.erasure.data ? (uint8_t)(settings->features.erasure.parity + 1) : settings->copies;
+}
 
 /* The bucket has every transaction of this origin up to `serial`, the last of them since commit `generation`. */
 struct bucket_progress {
@@ -43,9 +52,10 @@ struct bucket_commit {
     uint8_t previous[32]; /* the root before; zeros for the first */
     uint64_t time_ms;
     struct bucket_settings settings;
-    uint32_t run_cnt, progress_cnt;
+    uint32_t run_cnt, progress_cnt, map_cnt;
     struct bucket_run runs[BUCKET_RUNS_MAX];              /* oldest first */
     struct bucket_progress progress[BUCKET_PROGRESS_MAX]; /* newest first */
+    struct bucket_run map[BUCKET_RUNS_MAX];               /* oldest first; format 2 only */
 };
 
 /* bucket_commit_seal writes the record.  USAGE: a reader's key is not valid. */

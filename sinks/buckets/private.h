@@ -189,6 +189,13 @@ int bucket_check_writer(const struct bucket *b, struct dsdn_error *error);
 /* bucket_drop_history deletes a deleted bucket again, without its history. */
 int bucket_drop_history(struct bucket *b, struct dsdn_error *error);
 
+/* ---- features_change.c ---- */
+
+/* Both check `given` and put it into `settings`: of a new bucket, or of one that exists. */
+int features_start(const struct space *s, const struct bucket_features *given, struct bucket_settings *settings, struct dsdn_error *error);
+int features_change(const struct space *s, unsigned which, const struct bucket_features *given, struct bucket_settings *settings,
+                    struct dsdn_error *error);
+
 /* ---- history.c ---- */
 
 enum { HISTORY_KEY_LEN = 18 };

@@ -8,6 +8,7 @@
 struct remote_log {
     bool live;         /* the state is the newest one, so a transaction may be signed on it */
     bool fallback;     /* the newest batch is not on the primary DA layer yet */
+    bool has_locks;    /* the network runs protocol 6.0.0 or later, so new buckets have format 2 */
     uint64_t stamp;    /* changes whenever any answer may have changed */
     uint64_t sequence; /* of the newest batch */
     uint64_t settled;  /* of the newest batch that cannot be rolled back */
@@ -107,6 +108,8 @@ struct bucket_remote {
     int (*afford)(void *self, uint64_t bytes, uint8_t copies, struct dsdn_error *error);
     /* Rent for a pack of this size and the fees for writing one, in base units. */
     void (*prices)(void *self, uint32_t size, uint8_t copies, uint64_t *rent_per_day, uint64_t *fees);
+    /* How many operators have a node that takes new chunks. */
+    unsigned (*operators)(void *self);
 };
 
 #endif

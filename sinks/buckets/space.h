@@ -67,10 +67,14 @@ int space_visit(struct space *space, const struct bucket_id *id, const uint8_t *
 /* space_list calls `each`, which must not change anything, for our buckets in the order of their names.  After AGAIN it has not been
  * called.  INCOMPLETE: it has been called for all but some whose commit cannot be read. */
 int space_list(struct space *space, void (*each)(void *self, struct bucket *bucket), void *self, struct dsdn_error *error);
-/* space_create reads name, enc, copies and keep_ms.  EXISTS; USAGE; and the errors of bucket_write.  bucket may be NULL.
+/* space_create reads name, enc, copies, keep_ms and features.  The bucket has format 2 if the network allows that.
+ * EXISTS; USAGE; and the errors of bucket_write.  bucket may be NULL.
  * While a deleted bucket of this name has a history, the new one continues it, and gets at least its keep_ms. */
 int space_create(struct space *space, const struct bucket_settings *settings, struct bucket **bucket, uint64_t *serial,
                  struct dsdn_error *error);
+
+/* space_check_features fails as space_create would because of them, so that nothing is paid in vain. */
+int space_check_features(const struct space *space, const struct bucket_features *features, struct dsdn_error *error);
 
 /* space_give_up gives a bucket whose commit cannot be read as an empty one, so that it can be deleted. */
 int space_give_up(struct space *space, const char *name, struct bucket **bucket, struct dsdn_error *error);
@@ -87,8 +91,14 @@ enum bucket_setting {
     BUCKET_SET_WRITER = 16,     /* alone, it is allowed to anyone: a takeover */
     BUCKET_ADD_READERS = 32,    /* those of settings->readers */
     BUCKET_REMOVE_READERS = 64, /* likewise */
+    BUCKET_SET_FORMAT2 = 128,   /* the upgrade; the following need it, and read settings->features */
+    BUCKET_SET_ERASURE = 1024,
+    BUCKET_SET_VOLUME_SIZE = 2048,
+    BUCKET_SET_VERSIONING = 4096, /* on or suspended */
+    BUCKET_SET_LOCK = 8192,       /* it turns versioning on */
+    BUCKET_SET_FEATURES = BUCKET_SET_ERASURE | BUCKET_SET_VOLUME_SIZE | BUCKET_SET_VERSIONING | BUCKET_SET_LOCK,
 };
-/* bucket_configure changes the named settings, in a transaction like bucket_write's. */
+/* bucket_configure changes the named settings, in a transaction like bucket_write's.  USAGE: the bucket or the network does not allow them. */
 int bucket_configure(struct bucket *bucket, unsigned which, const struct bucket_settings *settings, uint64_t *serial, struct dsdn_error *error);
 
 /* ---- reading ---- */
@@ -114,6 +124,7 @@ struct bucket_change {
      * The caller has just seen that with bucket_get. */
     bool conditional;
     struct bucket_version expected;
+    bool privileged; /* it may bypass a lock in GOVERNANCE mode */
 };
 
 enum bucket_flag {

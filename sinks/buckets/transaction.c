@@ -9,6 +9,7 @@ enum {
     HEADER_LEN = 1 + 32 + 4 * 8 + 2 + 2 + 4 + 4,
     CHANGE_LEN = 1 + 8 + 8 + 2 + 4,
     BASICS_LEN = 3,
+    FORMAT2 = 0x80, /* added to the number of copies: the features follow the name */
     DETAILS_LEN = 8 + 8 + sizeof(struct bucket_writer) + 1,
     CHANGE_MEMORY = 64, /* its node in the ordered map */
 };
@@ -17,16 +18,20 @@ enum {
 
 static size_t settings_len(const struct bucket_settings *s, unsigned which)
 {
-    return BASICS_LEN + strlen(s->name) + (which ? DETAILS_LEN + 32 * s->reader_cnt : 0);
+    return BASICS_LEN + strlen(s->name) + (s->format2 ? BUCKET_FEATURES_LEN : 0) + (which ? DETAILS_LEN + 32 * s->reader_cnt : 0);
 }
 
 static uint8_t *write_settings(uint8_t *p, const struct bucket_settings *s, unsigned which)
 {
     size_t name_len = strlen(s->name);
     *p++ = s->enc;
-    *p++ = s->copies;
+    *p++ = s->copies < FORMAT2 ? s->copies | (s->format2 ? FORMAT2 : 0) : 0;
     *p++ = (uint8_t)name_len;
     p = mempcpy(p, s->name, name_len);
+    if (s->format2) {
+        bucket_features_encode(&s->features, p);
+        p += BUCKET_FEATURES_LEN;
+    }
     if (!which) return p;
     dsdn_store64(p, s->created_ms);
     dsdn_store64(p + 8, s->keep_ms);
@@ -37,8 +42,13 @@ static uint8_t *write_settings(uint8_t *p, const struct bucket_settings *s, unsi
 
 static bool settings_valid(struct dsdn_view v, unsigned which)
 {
-    if (v.len < BASICS_LEN || v.bytes[0] > DSDN_FILE_AES || !v.bytes[1] || v.bytes[1] > 16 || v.bytes[2] > BUCKET_NAME_MAX) return false;
+    if (v.len < BASICS_LEN || v.bytes[0] > DSDN_FILE_AES || !(v.bytes[1] & ~FORMAT2) || (v.bytes[1] & ~FORMAT2) > 16 || v.bytes[2] > BUCKET_NAME_MAX) return false;
     size_t len = BASICS_LEN + (size_t)v.bytes[2];
+    if (v.bytes[1] & FORMAT2) {
+        struct bucket_features features;
+        if (v.len < len + BUCKET_FEATURES_LEN || !bucket_features_decode(v.bytes + len, &features)) return false;
+        len += BUCKET_FEATURES_LEN;
+    }
     if (!which) return v.len == len;
     len += DETAILS_LEN;
     return v.len >= len && v.bytes[len - 1] <= BUCKET_READERS_MAX && !v.bytes[len - 2] && v.len == len + 32 * (size_t)v.bytes[len - 1];
@@ -47,10 +57,15 @@ static bool settings_valid(struct dsdn_view v, unsigned which)
 static void read_settings(const struct transaction *t, struct bucket_settings *s)
 {
     const uint8_t *p = t->settings.bytes;
-    *s = (struct bucket_settings){.enc = p[0], .copies = p[1], .created_ms = t->header.time_ms, .keep_ms = BUCKET_KEEP_DEVELOPMENT_MS};
+    *s = (struct bucket_settings){.enc = p[0], .copies = p[1] % FORMAT2, .created_ms = t->header.time_ms, .keep_ms = BUCKET_KEEP_DEVELOPMENT_MS};
     memcpy(s->name, p + BASICS_LEN, p[2]);
-    if (!t->header.which) return;
+    s->format2 = p[1] & FORMAT2;
     p += BASICS_LEN + p[2];
+    if (s->format2) {
+        (void)bucket_features_decode(p, &s->features);
+        p += BUCKET_FEATURES_LEN;
+    }
+    if (!t->header.which) return;
     s->created_ms = dsdn_load64(p);
     s->keep_ms = dsdn_load64(p + 8);
     memcpy(&s->writer, p + 16, sizeof s->writer);
@@ -66,17 +81,29 @@ static void set_reader(struct bucket_settings *s, const uint8_t key[32], bool re
     if (!reads && i < s->reader_cnt) memmove(s->readers[i], s->readers[--s->reader_cnt], 32);
 }
 
+void transaction_set_features(unsigned which, const struct bucket_features *given, struct bucket_features *f)
+{
+    if (which & BUCKET_SET_ERASURE) f->erasure = given->erasure;
+    if (which & BUCKET_SET_VOLUME_SIZE) f->volume_size = given->volume_size;
+    if (which & BUCKET_SET_VERSIONING && given->versioning) f->versioning = given->versioning;
+    if (which & BUCKET_SET_LOCK && given->lock.enabled) f->lock = given->lock;
+    if (f->lock.enabled) f->versioning = BUCKET_VERSIONING_ON;
+    if (f->volume_size > bucket_volume_size_max(f->erasure)) f->volume_size = bucket_volume_size_max(f->erasure);
+}
+
 bool transaction_apply(const struct transaction *t, struct bucket_settings *s)
 {
     static const struct bucket_writer nobody;
     unsigned which = t->header.which;
     bool agrees = (t->settings.bytes[0] == DSDN_FILE_PLAIN) == (s->enc == DSDN_FILE_PLAIN);
     if (!s->deleted && !agrees && !(which & BUCKET_SET_DELETED)) return false;
+    s->format2 |= (t->settings.bytes[1] & FORMAT2) != 0; /* its packs may be in volumes */
     if (!s->deleted && !which) return true;
 
     struct bucket_settings given;
     read_settings(t, &given);
     if (s->deleted || which & BUCKET_SET_DELETED) {
+        given.format2 = s->format2;
         *s = given;
         s->deleted = which & BUCKET_SET_DELETED;
         s->writer = nobody;
@@ -84,6 +111,7 @@ bool transaction_apply(const struct transaction *t, struct bucket_settings *s)
     }
     if (which & BUCKET_SET_ENC) s->enc = given.enc;
     if (which & BUCKET_SET_COPIES) s->copies = given.copies;
+    transaction_set_features(which, &given.features, &s->features);
     if (which & BUCKET_SET_KEEP) s->keep_ms = given.keep_ms;
     if (which & BUCKET_SET_WRITER || (which & TRANSACTION_CLAIMS && !memcmp(s->writer.id, nobody.id, sizeof nobody.id))) s->writer = given.writer;
     for (uint32_t i = 0; which & (BUCKET_ADD_READERS | BUCKET_REMOVE_READERS) && i < given.reader_cnt; i++)

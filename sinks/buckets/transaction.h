@@ -64,5 +64,7 @@ int transaction_read(struct dsdn_view record, struct transaction **transaction, 
 /* transaction_apply changes the settings of a bucket, which are `deleted` if there is none.  Any transaction but a deletion creates the
  * bucket.  False: the transaction was made for a bucket of the other visibility, and nothing has changed. */
 bool transaction_apply(const struct transaction *transaction, struct bucket_settings *settings);
+/* transaction_set_features changes those that `which` names.  The result is valid even if another writer has changed the others. */
+void transaction_set_features(unsigned which, const struct bucket_features *given, struct bucket_features *features);
 
 #endif

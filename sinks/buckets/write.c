@@ -154,9 +154,10 @@ int bucket_configure(struct bucket *b, unsigned which, const struct bucket_setti
         settings.reader_cnt = given->reader_cnt;
         memcpy(settings.readers, given->readers, sizeof settings.readers);
     }
-    uint8_t copies = b->settings.copies;
+    if ((rc = features_change(b->space, which, &given->features, &settings, error))) return rc;
+    uint8_t copies = bucket_copies(&b->settings);
     rc = add(b, which, &settings, NULL, 0, 0, serial, error);
-    if (!rc && copies != b->settings.copies) packs_new_container(b->space->packs, &b->id);
+    if (!rc && copies != bucket_copies(&b->settings)) packs_new_container(b->space->packs, &b->id);
     return rc;
 }
 
@@ -183,6 +184,7 @@ int space_create(struct space *s, const struct bucket_settings *given, struct bu
     settings.keep_ms = history_initial_keep(b, given->keep_ms, b->settings.keep_ms);
     settings.created_ms = s->time_ms ? s->time_ms : space_log(s).time_ms;
     memcpy(settings.name, given->name, sizeof settings.name);
+    if ((rc = features_start(s, &given->features, &settings, error))) return rc;
     if ((rc = add(b, TRANSACTION_CREATES | (s->options.claims ? TRANSACTION_CLAIMS : 0), &settings, NULL, 0, 0, serial, error))) return rc;
     packs_new_container(s->packs, &id);
     if (!bucket) return DSDN_OK;

@@ -1,0 +1,59 @@
+#include "sinks/buckets/features.h"
+
+#include "roles/storage/stripe.h"
+#include "sinks/buckets/bytes.h"
+
+static const char *lock_fault(const struct bucket_lock_rule *lock)
+{
+    if (lock->mode > BUCKET_LOCK_COMPLIANCE) return "the lock mode is unknown";
+    if (!lock->mode) return lock->days || lock->years ? "a default retention needs a lock mode" : NULL;
+    if (!lock->enabled) return "a default retention needs object lock";
+    if (!lock->days == !lock->years) return "a default retention has either days or years";
+    if (lock->years > BUCKET_LOCK_YEARS_MAX || lock->days > BUCKET_LOCK_YEARS_MAX * BUCKET_YEAR_DAYS)
+        return "a default retention is at most 100 years";
+    return NULL;
+}
+
+const char *bucket_features_fault(const struct bucket_features *f)
+{
+    if (!f->erasure.data != !f->erasure.parity || f->erasure.data + f->erasure.parity > DSDN_STRIPE_MAX)
+        return "an erasure code needs data and parity pieces, and at most 16 in all";
+    if (f->volume_size &&
+        (f->volume_size < BUCKET_VOLUME_SIZE_MIN || f->volume_size > bucket_volume_size_max(f->erasure)))
+        return "a volume has 64 MiB to 4 GiB, or up to 4 GiB for each data piece of an erasure code";
+    if (f->versioning > BUCKET_VERSIONING_SUSPENDED) return "the state of versioning is unknown";
+    if (f->lock.enabled && f->versioning != BUCKET_VERSIONING_ON) return "object lock needs versioning";
+    return lock_fault(&f->lock);
+}
+
+bool bucket_features_used(const struct bucket_features *f)
+{
+    return f->volume_size || f->erasure.data || f->versioning || f->lock.enabled;
+}
+
+void bucket_features_encode(const struct bucket_features *f, uint8_t out[BUCKET_FEATURES_LEN])
+{
+    bytes_put_number(&out, f->erasure.data, 1);
+    bytes_put_number(&out, f->erasure.parity, 1);
+    bytes_put_number(&out, f->volume_size, 8);
+    bytes_put_number(&out, f->versioning, 1);
+    bytes_put_number(&out, f->lock.enabled, 1);
+    bytes_put_number(&out, f->lock.mode, 1);
+    bytes_put_number(&out, f->lock.days, 2);
+    bytes_put_number(&out, f->lock.years, 2);
+}
+
+bool bucket_features_decode(const uint8_t bytes[BUCKET_FEATURES_LEN], struct bucket_features *f)
+{
+    struct bytes_in in = {bytes, bytes + BUCKET_FEATURES_LEN, false};
+    f->erasure.data = (uint8_t)bytes_get_number(&in, 1);
+    f->erasure.parity = (uint8_t)bytes_get_number(&in, 1);
+    f->volume_size = bytes_get_number(&in, 8);
+    f->versioning = (uint8_t)bytes_get_number(&in, 1);
+    uint64_t enabled = bytes_get_number(&in, 1);
+    f->lock.enabled = enabled;
+    f->lock.mode = (uint8_t)bytes_get_number(&in, 1);
+    f->lock.days = (uint16_t)bytes_get_number(&in, 2);
+    f->lock.years = (uint16_t)bytes_get_number(&in, 2);
+    return enabled <= 1 && !bucket_features_fault(f);
+}

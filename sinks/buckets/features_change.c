@@ -1,0 +1,84 @@
+/* features_change.c: which settings of format 2 a bucket may get. */
+#include "sinks/buckets/private.h"
+
+static int check_network(const struct space *s, const char *wanted, struct dsdn_error *error)
+{
+    if (space_log(s).has_locks) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "%s needs protocol 6.0.0, which this network does not run yet",
+                     wanted);
+}
+
+static int check_operators(const struct space *s, struct bucket_erasure code, struct dsdn_error *error)
+{
+    if (!code.data) return DSDN_OK;
+    unsigned operators = s->options.remote->operators(s->options.remote->self),
+             needed = bucket_erasure_operators(code);
+    if (operators >= needed) return DSDN_OK;
+    return dsdn_fail(
+        error, DSDN_E_USAGE,
+        "the erasure code %u+%u needs nodes of %u operators, two of them for repairs; this network has %u",
+        code.data, code.parity, needed, operators);
+}
+
+static int check_format(const struct space *s, unsigned which, const struct bucket_settings *settings,
+                        struct dsdn_error *error)
+{
+    if (settings->format2) return DSDN_OK;
+    const char *wanted = "a volume size";
+    if (which & BUCKET_SET_ERASURE) wanted = "erasure coding";
+    if (which & BUCKET_SET_VERSIONING) wanted = "versioning";
+    if (which & BUCKET_SET_LOCK) wanted = "object lock";
+    int rc = check_network(s, wanted, error);
+    if (rc) return rc;
+    return dsdn_fail(
+        error, DSDN_E_USAGE,
+        "%s needs bucket format 2; `dsdn bucket upgrade %s` converts the bucket without moving data", wanted,
+        settings->name);
+}
+
+/* `after` is what the change would make of them. */
+static const char *fault_of_change(unsigned which, const struct bucket_features *given,
+                                   struct bucket_features after)
+{
+    if (which & BUCKET_SET_LOCK && after.lock.enabled && !given->lock.enabled)
+        return "object lock cannot be turned off";
+    if (which & BUCKET_SET_VERSIONING && after.versioning != given->versioning)
+        return after.lock.enabled ? "versioning stays on in a bucket with object lock"
+                                  : "versioning can be suspended, but not turned off";
+    if (which & BUCKET_SET_VOLUME_SIZE) after.volume_size = given->volume_size;
+    return bucket_features_fault(&after);
+}
+
+int features_change(const struct space *s, unsigned which, const struct bucket_features *given,
+                    struct bucket_settings *settings, struct dsdn_error *error)
+{
+    int rc = which & BUCKET_SET_FORMAT2 ? check_network(s, "bucket format 2", error) : DSDN_OK;
+    if (rc) return rc;
+    if (which & BUCKET_SET_FORMAT2) settings->format2 = true;
+    if (!(which & BUCKET_SET_FEATURES)) return DSDN_OK;
+    rc = check_format(s, which, settings, error);
+    if (rc) return rc;
+    transaction_set_features(which, given, &settings->features);
+    const char *fault = fault_of_change(which, given, settings->features);
+    if (fault) return dsdn_fail(error, DSDN_E_USAGE, "%s", fault);
+    return which & BUCKET_SET_ERASURE ? check_operators(s, given->erasure, error) : DSDN_OK;
+}
+
+int features_start(const struct space *s, const struct bucket_features *given,
+                   struct bucket_settings *settings, struct dsdn_error *error)
+{
+    unsigned which = 0;
+    if (given->erasure.data) which |= BUCKET_SET_ERASURE;
+    if (given->volume_size) which |= BUCKET_SET_VOLUME_SIZE;
+    if (given->versioning) which |= BUCKET_SET_VERSIONING;
+    if (given->lock.enabled) which |= BUCKET_SET_LOCK;
+    settings->format2 = space_log(s).has_locks;
+    return features_change(s, which, given, settings, error);
+}
+
+int space_check_features(const struct space *s, const struct bucket_features *features,
+                         struct dsdn_error *error)
+{
+    struct bucket_settings settings = {0};
+    return features_start(s, features, &settings, error);
+}
