@@ -16,9 +16,14 @@ static inline bool bucket_is_container(const uint8_t name[32])
     return !memcmp(name, "DSDNPACK", 8);
 }
 
+static inline bool bucket_is_volume(const uint8_t name[32])
+{
+    return !memcmp(name, "DSDNVOLM", 8);
+}
+
 static inline bool bucket_is_object(const uint8_t name[32])
 {
-    return bucket_is_head(name) || bucket_is_container(name);
+    return bucket_is_head(name) || bucket_is_container(name) || bucket_is_volume(name);
 }
 
 #endif

@@ -1,5 +1,6 @@
 /* remote.h: what buckets need from the network.  services/host/bucket_remote.h is the real one, and tests/support/fake_remote.h one
- * in memory.  Answers come from the newest state, and stay the same until the caller returns to its loop.  No function calls back. */
+ * in memory.  Answers come from the newest state, and stay the same until the caller returns to its loop.  No function calls back,
+ * except to list rows. */
 #ifndef DSDN_SINKS_BUCKETS_REMOTE_H
 #define DSDN_SINKS_BUCKETS_REMOTE_H
 
@@ -34,7 +35,53 @@ struct remote_pack {
     uint8_t copies, live; /* that it should have, and has */
     uint8_t held;         /* nodes that have it in any state */
     bool deleted;         /* its row is still there because nodes have not removed it yet */
+    bool in_seal;         /* its container is a seal */
     uint64_t declared_ms;
+    uint64_t locked_ms; /* until when its seal is locked; 0: it is not */
+};
+
+enum { VOLUME_PIECES_MAX = 16, VOLUME_MIN = 64 << 20 };
+
+/* How a volume is stored: as k data pieces and m parity pieces, or, if both are 0, as copies. */
+struct volume_code {
+    uint8_t k, m;
+    uint8_t copies; /* of each chunk: 1 with pieces */
+};
+
+/* One of a volume's chunks, which all have the same size. */
+struct volume_chunk {
+    uint8_t content[32], leaf_root[32];
+};
+
+struct remote_volume {
+    uint64_t id;             /* never 0 */
+    uint64_t size;           /* with its padding, but without parity */
+    struct volume_code code; /* k and m are 0 while none of its chunks is declared */
+    uint8_t wanted, live;    /* copies or pieces that it should have, and has */
+    bool declared;           /* all its chunks are */
+    bool deleted;            /* its row is still there because nodes have not removed it yet */
+    uint64_t declared_ms;
+    uint64_t locked_ms; /* until when it is locked; 0: it is not */
+    struct remote_volume_chunk {
+        bool declared;
+        uint8_t live, held; /* as for a pack */
+        uint8_t leaf_root[32];
+    } chunks[VOLUME_PIECES_MAX];
+};
+
+/* A container that has a root and only as many slots as packs.  Its packs are read and deleted like any others. */
+struct remote_seal {
+    uint64_t first_pack; /* the id of slot 0 */
+    uint32_t slots;
+    uint8_t root[32];
+    bool stored; /* each slot has a pack with all its copies */
+    uint64_t declared_ms, locked_ms;
+};
+
+struct remote_limits {
+    uint32_t chunk_max;  /* the largest copy or piece that the nodes have room and time for, in whole leaves */
+    uint32_t volume_min; /* VOLUME_MIN on a real network: new packs form a volume, and a volume is coded, from this size on */
+    uint32_t operators;  /* that have a storage node in service, counted up to VOLUME_PIECES_MAX + 2 */
 };
 
 /* Reads leaves of DSDN_LEAF_BYTES, checked against the log.  The caller owns it, and keeps it until `code` is no longer AGAIN or it
@@ -43,8 +90,11 @@ struct remote_fetch {
     struct bucket_id bucket;
     uint64_t pack;
     uint32_t first, leaf_cnt;
+    uint64_t volume; /* not 0: in place of leaves of a pack, it reads any range of this volume ... */
+    uint64_t offset; /* ... from here.  Nodes send whole leaves, so aligned ranges are cheapest */
+    uint32_t len;
     uint8_t *bytes; /* room for those leaves */
-    int code;       /* AGAIN while it is under way; then 0, NOT_FOUND if the log has no such pack, or IO */
+    int code;       /* AGAIN while it is under way; then 0, NOT_FOUND if the log has no such pack or volume, or IO */
     struct dsdn_error error;
     void *transfer; /* the remote's */
 };
@@ -55,8 +105,23 @@ struct remote_push {
     struct bucket_id bucket;
     uint64_t pack;
     struct dsdn_view bytes;
+    uint64_t volume; /* not 0: in place of a pack and its bytes, it gives ... */
+    uint32_t index;  /* ... this chunk of the volume */
+    /* With a volume: points *bytes at a leaf, until the next call.  AGAIN: the remote asks again at its next turn. */
+    int (*read)(struct remote_push *push, uint32_t leaf, const uint8_t **bytes);
     const uint8_t *hashes; /* of its leaves */
     int code;              /* AGAIN while it is under way; then 0 if a node has confirmed it, or one has it and none waits; or IO */
+    struct dsdn_error error;
+    void *transfer;
+};
+
+/* Finds out whether a stored pack or volume can replace older chunks.  It challenges each holder.  If the sequencer may have chosen
+ * the holders, it also gives spare copies to the nodes that were passed over, reading them from the holders.  Owned like a fetch. */
+struct remote_check {
+    struct bucket_id bucket;
+    uint64_t pack;
+    uint64_t volume; /* not 0: in place of the pack */
+    int code;        /* AGAIN while it is under way; then 0, NOT_FOUND, or IO: it has not passed, but may later */
     struct dsdn_error error;
     void *transfer;
 };
@@ -65,6 +130,9 @@ enum remote_action {
     REMOTE_DECLARE, /* a pack, and its container if the log lacks it */
     REMOTE_MOVE,    /* a head */
     REMOTE_DELETE,  /* a pack, and its container with its last pack unless `keep_container` */
+    REMOTE_DECLARE_VOLUME, /* whatever the log lacks of it */
+    REMOTE_DELETE_VOLUME,
+    REMOTE_LOCK, /* a volume, or if `volume` is 0 the seal that has `pack`; or extends its lock.  Nothing if it is locked that long */
 };
 
 struct remote_change {
@@ -75,8 +143,13 @@ struct remote_change {
     uint8_t content[32], leaf_root[32]; /* DECLARE */
     uint8_t copies;                     /* DECLARE: of a new container */
     uint8_t enc;                        /* DECLARE, MOVE */
-    uint8_t root[32];                   /* MOVE */
+    uint8_t root[32];                   /* MOVE; DECLARE with seal_slots */
     bool keep_container;                /* DELETE */
+    uint16_t seal_slots;                /* DECLARE: not 0: a new container is a seal with so many slots, at most 256 / copies */
+    uint64_t volume;                    /* DECLARE_VOLUME, DELETE_VOLUME, LOCK */
+    struct volume_code code;            /* DECLARE_VOLUME, which also has `enc`, and the `size` of one chunk */
+    const struct volume_chunk *chunks;  /* DECLARE_VOLUME: valid until submit returns */
+    uint64_t until_ms;                  /* LOCK */
 };
 
 enum { REMOTE_CHANGES_MAX = 64 };
@@ -89,7 +162,13 @@ struct bucket_remote {
     /* False: the log has none, or the owner's rent has run out. */
     bool (*head)(void *self, const struct bucket_id *bucket, struct remote_head *head);
     bool (*pack)(void *self, const struct bucket_id *bucket, uint64_t id, struct remote_pack *pack);
-    /* These two scan a table. */
+    bool (*volume)(void *self, const struct bucket_id *bucket, uint64_t id, struct remote_volume *volume);
+    /* Of the container that has this pack.  False: there is none, it is deleted, or it is not a seal. */
+    bool (*seal)(void *self, const struct bucket_id *bucket, uint64_t pack, struct remote_seal *seal);
+    /* These scan a table.  `holders` is the number of copies or pieces. */
+    void (*limits)(void *self, uint32_t holders, struct remote_limits *limits);
+    void (*volumes)(void *self, const struct bucket_id *bucket, void (*each)(void *user, const struct remote_volume *volume), void *user);
+    void (*seals)(void *self, const struct bucket_id *bucket, void (*each)(void *user, const struct remote_seal *seal), void *user);
     void (*heads)(void *self, const uint8_t owner[32], void (*each)(void *user, const struct bucket_id *bucket), void *user);
     void (*packs)(void *self, const struct bucket_id *bucket, void (*each)(void *user, const struct remote_pack *pack), void *user);
 
@@ -97,6 +176,8 @@ struct bucket_remote {
     void (*cancel_fetch)(void *self, struct remote_fetch *fetch);
     void (*push)(void *self, struct remote_push *push);
     void (*cancel_push)(void *self, struct remote_push *push);
+    void (*check)(void *self, struct remote_check *check);
+    void (*cancel_check)(void *self, struct remote_check *check);
 
     /* submit signs one transaction with the nonce that follows the current state's, so it takes effect on exactly that state of our
      * buckets or not at all.  It pays the rent that the changes need in the same transaction.  INCOMPLETE: the balance is too low. */
