@@ -21,8 +21,11 @@ enum bucket_internal {
     BUCKET_CONFIGURATION = 'c', /* of the S3 gateway, such as CORS rules */
     BUCKET_FOLDER = 'f',        /* identifies the local folder that the bucket was made for */
     BUCKET_HISTORY = 'h',       /* see commit.h */
+    BUCKET_NULL_VERSIONS = 'n',
     BUCKET_SNAPSHOTS = 's',
     BUCKET_UPLOADS = 'u', /* multipart uploads and their parts */
+    BUCKET_VERSIONS = 'v',
+    BUCKET_REQUESTS = 'w', /* only in a spool: a removal of a version, or a restore */
 };
 
 /* Stored bytes.  A pack's id is never used again: its low ten bits are the slot, and the others the number of its container. */
