@@ -18,7 +18,7 @@
 static struct {
     const char *endpoint, *prefix, *access_key;
     struct cli_list buckets;
-    bool read_only, no_fund, put;
+    bool read_only, admin, no_fund, put;
     uint32_t expires_s;
 } own;
 
@@ -142,7 +142,7 @@ static int init(const struct command *c, struct dsdn_error *error)
 
 static int read_scope(struct s3_scope *scope, struct dsdn_error *error)
 {
-    *scope = (struct s3_scope){.buckets = "*", .write = !own.read_only};
+    *scope = (struct s3_scope){.buckets = "*", .write = !own.read_only, .admin = own.admin};
     for (size_t i = 0, len = 0; i < own.buckets.cnt; i++) {
         int rc = bucket_name_check(own.buckets.items[i], error);
         if (rc) return rc;
@@ -160,6 +160,7 @@ static void write_key(struct dsdn_text *t, const struct s3_key *key)
     dsdn_text_member_string(t, "buckets", key->scope.buckets);
     client_describe_name(t, "prefix", key->scope.prefix);
     client_describe_bool(t, "write", key->scope.write);
+    client_describe_bool(t, "admin", key->scope.admin);
 }
 
 static void write_settings(const struct command *c, const struct s3_key *key, struct dsdn_text *t)
@@ -209,7 +210,8 @@ static int list_keys(const struct command *c, struct dsdn_error *error)
     answer_list("keys");
     for (const struct s3_key *key = keys.keys; keys.cnt && key < keys.keys + keys.cnt; key++) {
         write_key(answer_item("keys"), key);
-        dsdn_text_format(&t, "%s  %-16s %-10s %s%s%s\n", key->id, key->name, key->scope.write ? "read-write" : "read-only", key->scope.buckets,
+        const char *rights = key->scope.admin ? "admin" : key->scope.write ? "read-write" : "read-only";
+        dsdn_text_format(&t, "%s  %-16s %-10s %s%s%s\n", key->id, key->name, rights, key->scope.buckets,
                          *key->scope.prefix ? "  " : "", key->scope.prefix);
     }
     s3_keys_free(&keys);
@@ -315,6 +317,8 @@ static const struct cli_option s3_options[] = {
     {"prefix", 0, CLI_TEXT, "PREFIX", CLI_OWN(own, prefix),
      .doc = "limit the access key to objects whose names begin with this"},
     {"read-only", 0, CLI_FLAG, NULL, CLI_OWN(own, read_only), .doc = "the access key cannot write or delete"},
+    {"admin", 0, CLI_FLAG, NULL, CLI_OWN(own, admin),
+     .doc = "the access key may remove versions, bypass GOVERNANCE, and change versioning, lifecycle and lock settings"},
     {"no-fund", 0, CLI_FLAG, NULL, CLI_OWN(own, no_fund),
      .doc = "transfer no tokens to the space of a new data directory"},
     {"endpoint", 0, CLI_TEXT, "URL", CLI_OWN(own, endpoint), .variable = "DSDN_S3_ENDPOINT",
@@ -327,7 +331,7 @@ static const struct cli_option s3_options[] = {
     {.name = NULL}};
 
 static const struct cli_scope s3_scopes[] = {
-    {.options = "--bucket --prefix --read-only", .only_with = "key+add"},
+    {.options = "--bucket --prefix --read-only --admin", .only_with = "key+add"},
     {.options = "--access-key --expires --put", .only_with = "presign"},
     {.options = "--endpoint", .not_with = "init key+list key+remove"},
     {.options = "--no-fund --space", .not_with = "presign key+list key+remove"},
@@ -337,7 +341,7 @@ const struct cli_command s3_command = {
     .name = "s3",
     .least = 1,
     .most = 3,
-    .usage = "s3 key add NAME [--bucket NAME]... [--prefix PREFIX] [--read-only]\n"
+    .usage = "s3 key add NAME [--bucket NAME]... [--prefix PREFIX] [--read-only | --admin]\n"
              "s3 key list\n"
              "s3 key remove NAME\n"
              "s3 presign BUCKET/KEY [--put] [--expires SECONDS] [--access-key NAME]\n"

@@ -9,7 +9,7 @@
 
 #define OWNER_NAME     "dsdn"
 #define OBJECT_PUT_MAX (UINT64_C(5) << 30) /* of one PUT or part */
-enum { PAGE_MAX = 1000, PARTS_MAX = 10000, PART_MIN = 5 << 20, UPLOAD_ID_LEN = 32, OPERATIONS_MAX = 64 };
+enum { PAGE_MAX = 1000, PARTS_MAX = 10000, PART_MIN = 5 << 20, UPLOAD_ID_LEN = 32, OPERATIONS_MAX = 96 };
 
 /* Attributes that are not HTTP headers. */
 #define ATTRIBUTE_ALGORITHM ":checksum-algorithm" /* "CRC32" */

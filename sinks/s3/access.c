@@ -67,6 +67,7 @@ static int check_key(const struct s3_key *key, struct dsdn_error *error)
     if (!is_text(key->scope.prefix, sizeof key->scope.prefix))
         return dsdn_fail(error, DSDN_E_USAGE, "a prefix has at most %d bytes of text", S3_KEY_MAX);
     if (key->expires > INT64_MAX) return dsdn_fail(error, DSDN_E_USAGE, "the expiry time of an access key is out of range");
+    if (key->scope.admin && !key->scope.write) return dsdn_fail(error, DSDN_E_USAGE, "a read-only access key cannot have the admin right");
     return check_buckets(key->scope.buckets, error);
 }
 
@@ -141,6 +142,7 @@ void s3_keys_free(struct s3_keys *keys)
 /* ---- temporary credentials (docs/formats/s3-keys.md) ---- */
 
 enum { TOKEN_VERSION = 1, TOKEN_STRINGS_AT = 10, TOKEN_MAX = (S3_TOKEN_CAP - 1) / 4 * 3 };
+enum { TOKEN_WRITE = 1, TOKEN_ADMIN = 2 };
 _Static_assert(TOKEN_STRINGS_AT + sizeof "DSDN0123456789abcdef" + S3_NAME_CAP + S3_BUCKETS_CAP + S3_KEY_MAX + 1 + 32 <= TOKEN_MAX,
                "every scope fits into a token");
 
@@ -161,7 +163,8 @@ static void derive_secret(const struct s3_keys *keys, const uint8_t *claims, siz
 int s3_keys_issue(const struct s3_keys *keys, struct s3_key *key, char token[S3_TOKEN_CAP], struct dsdn_error *error)
 {
     const char *strings[] = {key->id, key->name, key->scope.buckets, key->scope.prefix};
-    uint8_t bytes[TOKEN_MAX] = {TOKEN_VERSION, key->scope.write}, *end = bytes + TOKEN_STRINGS_AT;
+    uint8_t rights = (key->scope.write ? TOKEN_WRITE : 0) | (key->scope.admin ? TOKEN_ADMIN : 0);
+    uint8_t bytes[TOKEN_MAX] = {TOKEN_VERSION, rights}, *end = bytes + TOKEN_STRINGS_AT;
     if (dsdn_zero32(keys->token_key)) return dsdn_fail(error, DSDN_E_USAGE, "the access keys have no key for session tokens");
     if (!key->expires) return dsdn_fail(error, DSDN_E_USAGE, "temporary credentials need an expiry time");
     s3_key_generate(key);
@@ -193,7 +196,8 @@ static bool open_token(const struct s3_keys *keys, const char *token, struct s3_
         if (!memccpy(strings[i], bytes + at, 0, len - at < caps[i] ? len - at : caps[i])) return false;
         at += strlen(strings[i]) + 1;
     }
-    key->scope.write = bytes[1];
+    key->scope.write = bytes[1] & TOKEN_WRITE;
+    key->scope.admin = bytes[1] & TOKEN_ADMIN;
     key->expires = dsdn_load64(bytes + 2);
     derive_secret(keys, bytes, len, key);
     return true;

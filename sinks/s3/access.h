@@ -12,6 +12,8 @@ struct s3_scope {
     char buckets[S3_BUCKETS_CAP]; /* "*" for all, or names with commas between them */
     char prefix[S3_KEY_MAX + 1];  /* of the keys; "" for all */
     bool write;                   /* includes reading */
+    /* It may remove versions, bypass GOVERNANCE, and change versioning, lifecycle and lock settings.  Needs `write`. */
+    bool admin;
 };
 
 enum s3_action {

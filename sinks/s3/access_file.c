@@ -16,17 +16,19 @@ static bool read_string(const json_t *object, const char *name, char *out, size_
     return text && memccpy(out, text, 0, cap);
 }
 
-/* Every member is required and no other is allowed: a misspelt restriction must not widen a key. */
+/* Every member but `admin` is required and no other is allowed: a misspelt restriction must not widen a key. */
 static bool read_key(const json_t *object, struct s3_key *key)
 {
-    const json_t *write = json_object_get(object, "write");
+    const json_t *write = json_object_get(object, "write"), *admin = json_object_get(object, "admin");
     int64_t expires = 0;
-    bool valid = json_object_size(object) == 7 && json_is_boolean(write) && read_string(object, "id", key->id, sizeof key->id) &&
+    bool valid = json_object_size(object) == (json_is_boolean(admin) ? 8 : 7) && json_is_boolean(write) &&
+                 read_string(object, "id", key->id, sizeof key->id) &&
                  read_string(object, "secret", key->secret, sizeof key->secret) && read_string(object, "name", key->name, sizeof key->name) &&
                  read_string(object, "buckets", key->scope.buckets, sizeof key->scope.buckets) &&
                  read_string(object, "prefix", key->scope.prefix, sizeof key->scope.prefix) &&
                  dsdn_json_integer(json_object_get(object, "expires"), 0, INT64_MAX, &expires);
     key->scope.write = json_is_true(write);
+    key->scope.admin = json_is_true(admin);
     key->expires = (uint64_t)expires;
     return valid;
 }
@@ -44,7 +46,7 @@ static int read_keys(const json_t *root, struct s3_keys *keys, struct dsdn_error
         struct dsdn_error why = DSDN_ERROR_INIT;
         int rc = read_key(json_array_get(list, i), &key)
                      ? s3_keys_add(keys, &key, &why)
-                     : dsdn_fail(&why, DSDN_E_MALFORMED, "it needs exactly id, secret, name, buckets, prefix, write and expires");
+                     : dsdn_fail(&why, DSDN_E_MALFORMED, "it needs exactly id, secret, name, buckets, prefix, write and expires, and may have admin");
         sodium_memzero(&key, sizeof key);
         if (rc) return dsdn_fail(error, rc == DSDN_E_NO_MEMORY ? rc : DSDN_E_MALFORMED, "access key %zu: %s", i + 1, why.message);
     }
@@ -100,6 +102,10 @@ static void write_key(struct dsdn_text *t, const struct s3_key *key)
     dsdn_text_member_string(t, "prefix", key->scope.prefix);
     dsdn_text_key(t, "write");
     dsdn_text_bool(t, key->scope.write);
+    if (key->scope.admin) { /* older releases refuse a file with this member */
+        dsdn_text_key(t, "admin");
+        dsdn_text_bool(t, true);
+    }
     dsdn_text_member_u64(t, "expires", key->expires);
     dsdn_text_close(t, '}');
 }

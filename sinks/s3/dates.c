@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <time.h>
 
+enum { ISO_SECONDS_LEN = sizeof "1994-11-06T08:49:37" - 1 };
+
 static const char months[] = "JanFebMarAprMayJunJulAugSepOctNovDec";
 
 static struct tm split(uint64_t ms)
@@ -27,6 +29,12 @@ void s3_date_iso(uint64_t ms, char out[S3_DATE_CAP])
 {
     struct tm t = split(ms);
     strftime(out, S3_DATE_CAP, "%Y-%m-%dT%H:%M:%S.000Z", &t);
+}
+
+void s3_date_iso_exact(uint64_t ms, char out[S3_DATE_CAP])
+{
+    s3_date_iso(ms, out);
+    snprintf(out + ISO_SECONDS_LEN, S3_DATE_CAP - ISO_SECONDS_LEN, ".%03uZ", (unsigned)(ms % 1000));
 }
 
 void s3_date_compact(uint64_t ms, char out[S3_DATE_CAP])
@@ -62,6 +70,16 @@ static bool match(const char *pattern, const char *text, int parts[PARTS])
     return !*text;
 }
 
+/* False: there is no such date. */
+static bool join(const int p[PARTS], uint64_t *seconds)
+{
+    struct tm t = {.tm_year = p[YEAR] - 1900, .tm_mon = p[MONTH] - 1, .tm_mday = p[DAY], .tm_hour = p[HOUR], .tm_min = p[MINUTE],
+                   .tm_sec = p[SECOND]};
+    time_t time = timegm(&t); /* carries what is out of range into the next part */
+    *seconds = time < 0 ? 0 : (uint64_t)time;
+    return t.tm_mon == p[MONTH] - 1 && t.tm_mday == p[DAY] && t.tm_hour == p[HOUR] && t.tm_min == p[MINUTE];
+}
+
 bool s3_date_parse(const char *text, uint64_t *seconds)
 {
     static const char *const patterns[] = {"yyyyooddThhmmssZ",          "w, dd b yyyy hh:mm:ss GMT",   "w, d b yyyy hh:mm:ss GMT",
@@ -71,11 +89,32 @@ bool s3_date_parse(const char *text, uint64_t *seconds)
     for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++) {
         if (!match(patterns[i], text, p)) continue;
         if (!strstr(patterns[i], "yyyy")) p[YEAR] += p[YEAR] < 70 ? 2000 : 1900;
-        struct tm t = {.tm_year = p[YEAR] - 1900, .tm_mon = p[MONTH] - 1, .tm_mday = p[DAY], .tm_hour = p[HOUR], .tm_min = p[MINUTE],
-                       .tm_sec = p[SECOND]};
-        time_t time = timegm(&t); /* carries what is out of range into the next part */
-        *seconds = time < 0 ? 0 : (uint64_t)time;
-        return t.tm_mon == p[MONTH] - 1 && t.tm_mday == p[DAY] && t.tm_hour == p[HOUR] && t.tm_min == p[MINUTE];
+        return join(p, seconds);
     }
     return false;
+}
+
+static bool read_zone(const char *text, int64_t *ahead_ms)
+{
+    int p[PARTS];
+    if (!match("Z", text, p) && !match("+hh:mm", text, p) && !match("-hh:mm", text, p)) return false;
+    *ahead_ms = (*text == '-' ? -60000 : 60000) * ((int64_t)p[HOUR] * 60 + p[MINUTE]);
+    return p[HOUR] < 24 && p[MINUTE] < 60;
+}
+
+bool s3_date_parse_iso(const char *text, uint64_t *ms)
+{
+    char head[ISO_SECONDS_LEN + 1] = "";
+    int p[PARTS];
+    uint64_t seconds;
+    int64_t fraction_ms = 0, ahead_ms;
+    memcpy(head, text, strnlen(text, ISO_SECONDS_LEN));
+    if (!match("yyyy-oo-ddThh:mm:ss", head, p) || !join(p, &seconds)) return false;
+    text += ISO_SECONDS_LEN;
+    size_t digits = *text == '.' ? strspn(text + 1, "0123456789") : 0;
+    for (size_t i = 1; i <= 3; i++) fraction_ms = fraction_ms * 10 + (i <= digits ? text[i] - '0' : 0);
+    if (!read_zone(digits ? text + 1 + digits : text, &ahead_ms)) return false;
+    int64_t total = (int64_t)seconds * 1000 + fraction_ms - ahead_ms;
+    *ms = total < 0 ? 0 : (uint64_t)total;
+    return true;
 }

@@ -27,6 +27,7 @@
     X(INVALID_ACCESS_KEY, InvalidAccessKeyId, 403, "The access key ID does not exist.")                                              \
     X(INVALID_ARGUMENT, InvalidArgument, 400, "An argument is not valid.")                                                           \
     X(INVALID_BUCKET_NAME, InvalidBucketName, 400, "The bucket name is not valid.")                                                  \
+    X(INVALID_BUCKET_STATE, InvalidBucketState, 409, "The request is not valid in the current state of the bucket.")                 \
     X(INVALID_DIGEST, InvalidDigest, 400, "The Content-MD5 you specified is not valid.")                                             \
     X(INVALID_IDENTITY_TOKEN, InvalidIdentityToken, 400, "The web identity token is not valid.")                                     \
     X(INVALID_PART, InvalidPart, 400, "A part was not found, or its entity tag does not match.")                                     \
@@ -34,6 +35,7 @@
     X(INVALID_PART_ORDER, InvalidPartOrder, 400, "The parts are not in ascending order.")                                            \
     X(INVALID_RANGE, InvalidRange, 416, "The requested range is not satisfiable.")                                                   \
     X(INVALID_REQUEST, InvalidRequest, 400, "The request is not valid.")                                                             \
+    X(INVALID_RETENTION_PERIOD, InvalidRetentionPeriod, 400, "The default retention period is not valid.")                           \
     X(INVALID_STORAGE_CLASS, InvalidStorageClass, 400, "The storage class is not valid.")                                            \
     X(INVALID_TAG, InvalidTag, 400, "A tag is not valid.")                                                                           \
     X(INVALID_TOKEN, InvalidToken, 400, "The provided token is not valid.")                                                          \
@@ -55,6 +57,7 @@
     X(NO_SUCH_POLICY, NoSuchBucketPolicy, 404, "The bucket has no policy.")                                                          \
     X(NO_SUCH_PUBLIC_ACCESS_BLOCK, NoSuchPublicAccessBlockConfiguration, 404, "The bucket has no public access block.")              \
     X(NO_SUCH_REPLICATION, ReplicationConfigurationNotFoundError, 404, "The bucket has no replication configuration.")               \
+    X(NO_SUCH_RETENTION, NoSuchObjectLockConfiguration, 404, "The specified object does not have an ObjectLock configuration.")      \
     X(NO_SUCH_TAG_SET, NoSuchTagSet, 404, "The bucket has no tags.")                                                                 \
     X(NO_SUCH_UPLOAD, NoSuchUpload, 404, "The specified multipart upload does not exist.")                                           \
     X(NO_SUCH_VERSION, NoSuchVersion, 404, "The specified version does not exist.")                                                  \

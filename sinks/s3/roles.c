@@ -94,13 +94,14 @@ static const char *check_conditions(json_t *conditions)
 /* Returns what is wrong, or NULL. */
 static const char *check_role(json_t *role)
 {
-    static const char *const known[] = {"name", "audience", "claims", "buckets", "prefix", "write", "max_seconds", NULL};
+    static const char *const known[] = {"name", "audience", "claims", "buckets", "prefix", "write", "admin", "max_seconds", NULL};
     const json_t *prefix = json_object_get(role, "prefix"), *write = json_object_get(role, "write"), *seconds = json_object_get(role, "max_seconds");
+    const json_t *admin = json_object_get(role, "admin");
     const char *name = member(role, "name");
     struct s3_scope scope;
     int64_t number;
     for (void *at = json_object_iter(role); at; at = json_object_iter_next(role, at))
-        if (!is_listed(json_object_iter_key(at), known)) return "its members are name, audience, claims, buckets, prefix, write and max_seconds";
+        if (!is_listed(json_object_iter_key(at), known)) return "its members are name, audience, claims, buckets, prefix, write, admin and max_seconds";
     if (!name || !*name || strlen(name) > NAME_MAX_BYTES || name[strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._")])
         return "\"name\" needs 1 to 64 letters, digits, '-', '.' or '_'";
     if (!json_string_length(json_object_get(role, "audience"))) return "\"audience\" must be the client ID that tokens are issued for";
@@ -108,6 +109,8 @@ static const char *check_role(json_t *role)
     if (prefix && (!json_is_string(prefix) || !expand_prefix(json_string_value(prefix), NULL, scope.prefix)))
         return "\"prefix\" must be a string of at most 1024 bytes, in which a slash follows each ${CLAIM}";
     if (write && !json_is_boolean(write)) return "\"write\" must be true or false";
+    if (admin && !json_is_boolean(admin)) return "\"admin\" must be true or false";
+    if (json_is_true(admin) && !json_is_true(write)) return "\"admin\" needs \"write\"";
     if (seconds && !dsdn_json_integer(seconds, S3_ROLE_SECONDS_MIN, S3_ROLE_SECONDS_MAX, &number)) return "\"max_seconds\" must be a whole number from 900 to 43200";
     return check_conditions(json_object_get(role, "claims"));
 }
@@ -164,6 +167,7 @@ bool s3_roles_match(const struct s3_roles *roles, const char *name, const json_t
         *grant = (struct s3_grant){.role = member(role, "name"),
                                    .audience = member(role, "audience"),
                                    .scope.write = json_is_true(json_object_get(role, "write")),
+                                   .scope.admin = json_is_true(json_object_get(role, "admin")),
                                    .seconds = seconds ? (uint32_t)json_integer_value(seconds) : S3_ROLE_SECONDS};
         if (join_buckets(json_object_get(role, "buckets"), grant->scope.buckets) && expand_prefix(member(role, "prefix"), claims, grant->scope.prefix))
             return true;
