@@ -36,7 +36,15 @@ void packs_close(struct packs *packs);
 /* packs_step returns true if something has happened that a caller may be waiting for. */
 bool packs_step(struct packs *packs, uint64_t now_ms);
 
-/* ---- reading ---- */
+/* Where a pack lies in a volume. */
+struct pack_place {
+    uint64_t volume; /* 0: it is loose */
+    uint64_t offset;
+    uint32_t len;
+    uint32_t group; /* as in packs_lane */
+};
+
+/* ---- reading loose packs; bucket_read also finds those in volumes ---- */
 
 /* packs_read copies a span from the disk or from memory, or fetches what is missing and returns AGAIN.  It also starts to fetch up to
  * `ahead` bytes behind the span.  What was fetched stays until it has been read at least once or for some seconds, so that every reader
@@ -56,7 +64,11 @@ bool packs_size(struct packs *packs, const struct bucket_id *bucket, uint64_t id
 struct packs_lane {
     uint64_t pack;
     bool fresh; /* it continues no pack that others have begun */
+    bool shared; /* it holds no pack: its appends go to the one that the small writes of its group share */
+    /* 0, or the day since 1970 on which a lock ends.  Such a group has packs and volumes of its own, and its packs are never loose. */
+    uint32_t group;
 };
+enum { PACKS_GROUP_MAX = (1 << 17) - 1 };
 void packs_release(struct packs *packs, const struct bucket_id *bucket, struct packs_lane *lane);
 
 enum packs_how {
@@ -121,7 +133,8 @@ enum packs_place {
     PACKS_FROM_SPOOL, /* it was written here, and is in the cache */
 };
 enum packs_place packs_place(const struct packs *packs, const struct bucket_id *bucket, uint64_t id);
-/* packs_discard_deleted removes from the cache and from memory what the log no longer has of a bucket. */
+/* packs_discard_deleted removes from the cache and from memory what the log no longer has of a bucket.  A pack in a volume stays only if
+ * its place is known from a read or a write. */
 void packs_discard_deleted(struct packs *packs, const struct bucket_id *bucket);
 
 struct packs_status {
@@ -131,6 +144,8 @@ struct packs_status {
     uint64_t cache_bytes;
     uint64_t fetched_bytes, stored_bytes; /* since the start */
 };
+/* packs_charge counts other files as part of the spool, or with a negative number no longer. */
+void packs_charge(struct packs *packs, int64_t bytes);
 /* bucket NULL: of all.  cache_bytes and fetched_bytes are always of all.  It takes constant time. */
 void packs_status(const struct packs *packs, const struct bucket_id *bucket, struct packs_status *status);
 

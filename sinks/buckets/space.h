@@ -34,7 +34,8 @@ struct space_options {
     bool public_network;                /* it is not a development network */
     struct bucket_writer writer;        /* who we are: a bucket that names another writer is not written to */
     bool claims;                        /* a bucket that is written to and names no writer gets our name */
-    uint64_t spool_max;                 /* bytes; 0: 8 GiB */
+    bool flushes;                       /* the caller asks for BUCKET_LOG when it is done, so commits of format 2 wait for full volumes */
+    uint64_t spool_max;                 /* bytes; 0: 12 GiB, or less on a small disk */
     uint64_t cache_max;                 /* bytes on disk; 0: 1 GiB */
     size_t memory_max;                  /* bytes for cached leaves and blocks; 0: 64 MiB */
     uint32_t entry_max;                 /* a longer block of an index is not read, and its key fails with TOO_LARGE; 0: no limit */
@@ -181,5 +182,8 @@ void space_status(const struct space *space, const struct bucket *bucket, struct
 uint64_t space_index_bytes(const struct space *space);
 
 struct packs *bucket_packs(const struct bucket *bucket);
+/* As packs_read and packs_prefetch, wherever the pack is now. */
+int bucket_read(struct bucket *bucket, struct bucket_span span, uint32_t ahead, uint8_t *out, struct dsdn_error *error);
+void bucket_prefetch(struct bucket *bucket, struct bucket_span span);
 
 #endif

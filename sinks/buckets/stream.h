@@ -18,6 +18,8 @@ enum { BUCKET_FEED_MAX = 1 << 20 };
 /* `expected` only sizes buffers and chooses the pack.  The caller keeps the bucket open.  Fails as bucket_writable. */
 int bucket_upload_new(struct bucket *bucket, uint64_t expected, struct bucket_upload **upload, struct dsdn_error *error);
 void bucket_upload_free(struct bucket_upload *upload);
+/* bucket_upload_group chooses the group of its packs (packs.h), before the first drain. */
+void bucket_upload_group(struct bucket_upload *upload, uint32_t group);
 /* bucket_upload_feed hashes and encrypts at most BUCKET_FEED_MAX bytes.  It touches only the upload, so a job may call it.  A failure
  * is reported by the next call. */
 void bucket_upload_feed(struct bucket_upload *upload, struct dsdn_view piece);
