@@ -72,5 +72,8 @@ static inline uint64_t bucket_root_pack(const uint8_t root[32])
  * NULL.  CHECKSUM: it is not that of the root.  NOT_FOUND: it is not for this reader.  FORMAT: a newer version.  MALFORMED. */
 int bucket_commit_open(struct dsdn_view tail, const uint8_t root[32], const struct bucket_id *id, const struct dsdn_sign_key *reader,
                        struct bucket_commit *commit, struct dsdn_error *error);
+/* bucket_commit_open_any does so for whichever bucket the record is of.  The caller checks the name in its settings. */
+int bucket_commit_open_any(struct dsdn_view tail, const uint8_t root[32], const struct dsdn_sign_key *reader, struct bucket_commit *commit,
+                           struct dsdn_error *error);
 
 #endif

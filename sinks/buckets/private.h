@@ -52,6 +52,16 @@ struct owed_pack {
     uint64_t time_ms; /* since then */
 };
 
+/* The locks of a bucket (seal_private.h). */
+struct sealing {
+    struct sealer *sealer; /* NULL until it is needed */
+    uint64_t accepted;     /* counts the writes that have a lock */
+    uint64_t owed;         /* the price of the locks that no round has begun to seal */
+    uint64_t due_ms;       /* when one begins; 0: none is waiting */
+    struct bucket_cursor *search; /* of lock_check_unlocked */
+    uint64_t search_stamp;
+};
+
 struct bucket {
     struct space *space;
     struct bucket *next;
@@ -79,6 +89,8 @@ struct bucket {
     struct pack_set leftovers; /* were in the spool at the start */
     struct owed_pack *owed;    /* oldest first */
     size_t owed_cnt;
+
+    struct sealing sealing;
 
     struct attempt *attempt;
     uint64_t wanted; /* somebody waits for this serial to be published */

@@ -187,6 +187,12 @@ struct bucket_remote {
     int (*submitted)(void *self, struct dsdn_error *error);
     /* INCOMPLETE: the balance and the lease would not pay for so many more bytes, with their copies. */
     int (*afford)(void *self, uint64_t bytes, uint8_t copies, struct dsdn_error *error);
+    /* The rent for locking so many bytes, over all copies, that are locked until locked_ms already; 0: they are not. */
+    uint64_t (*lock_price)(void *self, uint64_t bytes, uint64_t locked_ms, uint64_t until_ms);
+    /* reserve sets the price of the locks that have been accepted and not yet paid.  Other payments leave it alone. */
+    void (*reserve)(void *self, uint64_t units);
+    /* INCOMPLETE: the balance would not pay for that and for so much more.  USAGE: the network has no locks. */
+    int (*afford_lock)(void *self, uint64_t units, struct dsdn_error *error);
     /* Rent for a pack of this size and the fees for writing one, in base units. */
     void (*prices)(void *self, uint32_t size, uint8_t copies, uint64_t *rent_per_day, uint64_t *fees);
     /* How many operators have a node that takes new chunks. */

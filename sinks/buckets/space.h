@@ -41,6 +41,8 @@ struct space_options {
     uint32_t entry_max;                 /* a longer block of an index is not read, and its key fails with TOO_LARGE; 0: no limit */
     uint64_t commit_every_ms;           /* the usual time between two commits of a bucket that nobody waits for; 0: a minute */
     uint64_t upkeep_every_ms;           /* it compacts each bucket that it may write so often (upkeep.h); 0: only when asked */
+    uint64_t lock_max_ms;               /* the longest lock in COMPLIANCE mode; 0: a year */
+    bool seals;                         /* it makes seals when they are due, and not only when asked (seal.h) */
 };
 
 struct space;
@@ -150,6 +152,7 @@ int bucket_writable(struct bucket *bucket, uint64_t bytes, struct dsdn_error *er
 enum bucket_level {
     BUCKET_SPOOL, /* synced to the local disk */
     BUCKET_LOG,   /* under a head in the log, with all copies stored.  Asking for it makes the commit due at once */
+    BUCKET_SEALED, /* likewise, and the log holds all their locks in COMPLIANCE mode.  Asking for it makes the seal due */
 };
 /* space_reached: 0 once this transaction and all before it are that durable; serial 0 is, from the start.  With a bucket, only its own
  * transactions count.  AGAIN, with what it waits for.  EXISTS: a condition of this one has failed in the log.  INCOMPLETE: the balance
