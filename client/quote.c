@@ -16,6 +16,7 @@
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 #include "roles/storage/spread.h"
+#include "sinks/buckets/features.h"
 #include "sinks/files/layout.h"
 #include "statemachine/clock.h"
 #include "statemachine/partial.h"
@@ -53,13 +54,12 @@ static int manifest_len(const struct dsdn_put_options *put, const struct dsdn_fi
 
 int client_erasure_parse(const char *text, struct dsdn_put_options *put, struct dsdn_error *error)
 {
-    size_t data = strspn(text, "0123456789"), parity = text[data] == '+' ? strspn(text + data + 1, "0123456789") : 0;
-    if (!data || !parity || text[data + 1 + parity])
-        return dsdn_fail(error, DSDN_E_USAGE, "--erasure takes the numbers of data and parity pieces, such as 8+4");
-    put->erasure_data = strtoul(text, NULL, 10);
-    put->erasure_parity = strtoul(text + data + 1, NULL, 10);
+    struct bucket_erasure code = {0, 0};
+    int rc = bucket_erasure_parse(text, &code, error);
+    put->erasure_data = code.data;
+    put->erasure_parity = code.parity;
     put->copies = 0;
-    return dsdn_file_erasure_check(put->erasure_data, put->erasure_parity, error);
+    return rc;
 }
 
 int client_cipher(const char *name, bool is_public, uint8_t *enc, struct dsdn_error *error)

@@ -2,6 +2,12 @@
 
 #include "roles/storage/stripe.h"
 #include "sinks/buckets/bytes.h"
+#include "sinks/files/format.h"
+
+#include <stdlib.h>
+#include <strings.h>
+
+static const char DIGITS[] = "0123456789";
 
 static const char *lock_fault(const struct bucket_lock_rule *lock)
 {
@@ -56,4 +62,32 @@ bool bucket_features_decode(const uint8_t bytes[BUCKET_FEATURES_LEN], struct buc
     f->lock.days = (uint16_t)bytes_get_number(&in, 2);
     f->lock.years = (uint16_t)bytes_get_number(&in, 2);
     return enabled <= 1 && !bucket_features_fault(f);
+}
+
+int bucket_erasure_parse(const char *text, struct bucket_erasure *erasure, struct dsdn_error *error)
+{
+    size_t first = strspn(text, DIGITS), second = text[first] == '+' ? strspn(text + first + 1, DIGITS) : 0;
+    if (!first || !second || text[first + 1 + second])
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "--erasure takes the numbers of data and parity pieces, such as 8+4");
+    unsigned long data = strtoul(text, NULL, 10), parity = strtoul(text + first + 1, NULL, 10);
+    *erasure = (struct bucket_erasure){(uint8_t)data, (uint8_t)parity};
+    return dsdn_file_erasure_check(data, parity, error);
+}
+
+int bucket_volume_size_parse(const char *text, uint64_t *size, struct dsdn_error *error)
+{
+    static const struct {
+        const char *name;
+        unsigned shift;
+    } units[] = {{"", 20}, {"M", 20}, {"MB", 20}, {"MiB", 20}, {"G", 30}, {"GB", 30}, {"GiB", 30}};
+    const char *unit = text + strspn(text, DIGITS);
+    uint64_t number = unit > text ? strtoull(text, NULL, 10) : 0;
+    for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
+        if (strcasecmp(unit + (*unit == ' '), units[i].name) != 0 || number > UINT16_MAX) continue;
+        *size = number << units[i].shift;
+        if (*size >= BUCKET_VOLUME_SIZE_MIN) return DSDN_OK;
+    }
+    return dsdn_fail(error, DSDN_E_USAGE,
+                     "--volume-size takes a size from 64MiB to 4GiB, or K times that with --erasure K+M");
 }

@@ -40,6 +40,11 @@ void bucket_features_encode(const struct bucket_features *features, uint8_t out[
 /* False: they have a fault. */
 bool bucket_features_decode(const uint8_t bytes[BUCKET_FEATURES_LEN], struct bucket_features *features);
 
+/* These read the values of --erasure, such as 8+4, and of --volume-size, such as 512MiB, 2G or a number of
+ * MiB.  USAGE. */
+int bucket_erasure_parse(const char *text, struct bucket_erasure *erasure, struct dsdn_error *error);
+int bucket_volume_size_parse(const char *text, uint64_t *size, struct dsdn_error *error);
+
 static inline uint64_t bucket_volume_size_max(struct bucket_erasure erasure)
 {
     return BUCKET_VOLUME_SIZE_MAX * (erasure.data ? erasure.data : 1);

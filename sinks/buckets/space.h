@@ -127,7 +127,6 @@ struct bucket_change {
      * The caller has just seen that with bucket_get. */
     bool conditional;
     struct bucket_version expected;
-    bool privileged; /* it may bypass a lock in GOVERNANCE mode */
 };
 
 enum bucket_flag {
