@@ -105,7 +105,11 @@ static int mark_missing(const struct folder_plan *plan, struct dsdn_error *error
     bool has_files = false;
     for (size_t i = 0; i < plan->from->cnt && !has_files; i++)
         has_files = !S_ISDIR(plan->from->items[i].file.mode);
-    if (!has_files)
+    if (!has_files && plan->f->options.backup) {
+        if (count_files(*plan->to).alone && !plan->f->options.force)
+            return dsdn_fail(error, DSDN_E_USAGE, "all its files are gone, so the backup keeps them; if that is meant, use --force once");
+        folder_warn(plan->f, plan->root->path, "it has no files");
+    } else if (!has_files)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "the source has no files, so --delete would remove everything; nothing was changed");
     for (size_t i = 0; i < plan->to->cnt; i++) {

@@ -1,6 +1,7 @@
 /* fetch.c: downloads one entry. */
 #include "client/folders/private.h"
 
+#include "client/folders/ownership.h"
 #include "sinks/buckets/stream.h"
 
 #include <inttypes.h>
@@ -97,10 +98,11 @@ static int fetch_file(struct folders *f, const struct folder_place *place, const
     return rc ? rc : dsdn_output_set_aside(out, error);
 }
 
-/* Buckets do not store owners, and giving a new file to the folder's owner could expose it. */
-static bool is_new_for_another_user(const struct dsdn_output *out)
+/* Only backups store owners, and giving a new file to the folder's owner could expose it. */
+static bool is_new_for_another_user(const struct dsdn_output *out, const struct bucket_entry *entry)
 {
     struct stat folder;
+    if (bucket_entry_attribute(entry, FOLDER_OWNERSHIP)) return false;
     return !(out->flags & DSDN_OUTPUT_REPLACE) && geteuid() == 0 && fstat(out->dir, &folder) == 0 &&
            folder.st_uid != 0;
 }
@@ -113,7 +115,7 @@ int folder_fetch_part(struct folders *f, const struct folder_place *place, const
     if (rc) dsdn_output_close(out);
     if (!rc)
         warn_once(f, file->name,
-                  out->warnings | (is_new_for_another_user(out) ? DSDN_OUTPUT_OWNED_BY_ROOT : 0));
+                  out->warnings | (is_new_for_another_user(out, entry) ? DSDN_OUTPUT_OWNED_BY_ROOT : 0));
     return rc;
 }
 

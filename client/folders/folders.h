@@ -58,6 +58,7 @@ struct folder_options {
     bool replaces; /* a download or a move may overwrite; an upload always does */
     bool path_is_typed; /* the path of folder_get comes from the user, so it may be a link, a pipe or a device */
     bool force;    /* a plain mirror: no conflict copies, and no check for an empty stream or an unmounted source */
+    bool backup;   /* an upload keeps owners and makes no conflict copies, but checks its source */
     const char *type; /* of uploads; NULL: by the file's name */
     bool no_ignore;   /* no .dsdnignore is read */
     const char *exclude_from;    /* a file of patterns, or NULL */
@@ -81,7 +82,7 @@ struct folders {
     unsigned warned;      /* the warnings of sinks/files/output.h that were reported */
     char machine[17];     /* marks the entries that this home writes; "": unknown */
     char staged_state[PATH_MAX]; /* the state that folder_finish confirms; "": none */
-    bool sending;
+    bool sending, restored_owners;
     bool stopped; /* the host has failed, so no further file is tried */
 };
 
@@ -136,7 +137,7 @@ struct folder_source {
 /* How the bucket should be.  A missing one is created, and one that differs in being public is refused. */
 struct folder_bucket {
     struct bucket_settings settings;
-    unsigned which; /* BUCKET_SET_ENC and BUCKET_SET_COPIES: what is changed in an existing one */
+    unsigned which; /* BUCKET_SET_ENC, _COPIES and _ERASURE: what is changed in an existing one */
     bool exclusive; /* EXISTS if it has files and was not made for this folder on this machine */
 };
 

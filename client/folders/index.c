@@ -1,6 +1,8 @@
 /* index.c: a bucket's entries as files. */
 #include "client/folders/private.h"
 
+#include "client/folders/ownership.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -38,6 +40,7 @@ struct folder_item folder_item_of_entry(const struct folders *f, struct folder_f
         item.origin = entry->version.origin;
         item.serial = entry->version.serial;
     }
+    item.ownership = folder_ownership_hash(bucket_entry_attribute(entry, FOLDER_OWNERSHIP));
     if (machine) item.writer = strcmp(machine, f->machine) == 0 ? FOLDER_WRITER_HERE : FOLDER_WRITER_ELSEWHERE;
     return item;
 }

@@ -1,9 +1,11 @@
 /* plan.c: compares the two sides of a copy. */
 #include "client/folders/plan.h"
 
+#include "client/folders/ownership.h"
 #include "sinks/patterns/exclusions.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 enum { COMPARISON_WORK = FOLDER_ITEM_WORK / 16 }; /* it reads nothing */
 
@@ -146,6 +148,14 @@ static bool same_mode(const struct folder_file *a, const struct folder_file *b)
     return !a->has_mode || !b->has_mode || !((a->mode ^ b->mode) & compared);
 }
 
+static bool same_ownership(const struct folder_item *local)
+{
+    char *text;
+    bool same = !folder_ownership_read(local, &text, NULL) && folder_ownership_hash(text) == local->twin->ownership;
+    free(text);
+    return same;
+}
+
 /* Size and time prove nothing if the bucket is known to have got other content, or the file may have. */
 static bool needs_checksum(const struct folder_plan *plan, const struct folder_item *remote)
 {
@@ -160,7 +170,7 @@ static int compare(struct folder_plan *plan, struct folder_item *from, struct ds
 {
     struct folders *f = plan->f;
     struct folder_item *local = plan->uploads ? from : from->twin, *remote = local->twin;
-    if (!f->options.force && !f->options.type && folder_state_explains(local, remote) &&
+    if (!folder_mirrors(f) && !f->options.type && folder_state_explains(local, remote) &&
         !needs_checksum(plan, remote)) {
         f->totals.unchanged++;
         return DSDN_OK;
@@ -176,9 +186,8 @@ static int compare(struct folder_plan *plan, struct folder_item *from, struct ds
     if (same && (plan->uploads || !folder_state_doubts(local)))
         folder_state_trust(&plan->state, local->record, &local->file);
     if (plan->uploads && f->options.type && S_ISREG(a->mode)) same = false; /* the type is not compared */
-    from->todo = !same                          ? FOLDER_TODO_COPY
-                 : same_time && same_mode(a, b) ? FOLDER_TODO_NOTHING
-                                                : FOLDER_TODO_UPDATE;
+    bool alike = same && same_time && same_mode(a, b) && (!f->options.backup || same_ownership(local));
+    from->todo = !same ? FOLDER_TODO_COPY : alike ? FOLDER_TODO_NOTHING : FOLDER_TODO_UPDATE;
     f->totals.unchanged += from->todo == FOLDER_TODO_NOTHING && !S_ISDIR(a->mode);
     return rc;
 }
@@ -210,5 +219,5 @@ int folder_plan_make(struct folder_plan *plan, struct dsdn_error *error)
     if (settled == plan->to->cnt) return rc; /* the destination can lose nothing */
     if (!rc) rc = folder_hold_deletions(plan, error);
     if (!rc && plan->f->options.force) folder_warn_of_discards(plan);
-    return rc || plan->f->options.force ? rc : folder_plan_conflicts(plan, error);
+    return rc || folder_mirrors(plan->f) ? rc : folder_plan_conflicts(plan, error);
 }

@@ -21,6 +21,12 @@
 enum { FOLDER_MD5_LEN = 16 };
 enum { FOLDER_ITEM_WORK = 1 << 10, FOLDER_FILE_WORK = 32 << 10 }; /* for folder_work: looking at a name, and copying a file */
 
+/* The source wins every conflict. */
+static inline bool folder_mirrors(const struct folders *f)
+{
+    return f->options.force || f->options.backup;
+}
+
 /* ---- work.c ---- */
 
 int folder_wait(struct folders *f, struct dsdn_error *error);
@@ -43,6 +49,7 @@ int folder_no_memory(struct dsdn_error *error);
 struct folder_tree {
     const char *path;
     bool is_file;
+    bool is_new; /* a download has created it, or found it empty */
     size_t skip; /* bytes in front of its items' names that are not part of their paths */
     bool allows_raw_names; /* those that are not UTF-8 */
     bool has_home;
@@ -89,6 +96,7 @@ struct folder_item {
             uint64_t origin, serial; /* instead, in an upload: the version of its entry */
         };
     };
+    uint32_t ownership;            /* its hash (ownership.h); 0: not recorded */
     uint8_t writer;                /* enum folder_writer */
     uint8_t todo;                  /* enum folder_todo */
     struct folder_content content; /* of a local file: only once it has been read */

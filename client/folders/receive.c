@@ -3,6 +3,7 @@
  * Files are written under temporary names.  One sync makes a whole batch of them durable, and only then do they get their names. */
 #include "client/folders/plan.h"
 
+#include "client/folders/ownership.h"
 #include "log/chunk_tree.h"
 #include "log/key_guard.h"
 
@@ -385,6 +386,7 @@ static int open_folder(struct receiving *r, struct dsdn_error *error)
     }
     int rc = folder_scan(r->f, &r->tree, "", &r->remote, &r->local, error);
     folder_items_sort(&r->local);
+    r->tree.is_new = !r->local.cnt && !r->plan.to_unlisted.cnt;
     return rc;
 }
 
@@ -392,7 +394,7 @@ static int open_folder(struct receiving *r, struct dsdn_error *error)
 static int sync_other_changes(const struct receiving *r, struct dsdn_error *error)
 {
     const struct folder_totals *done = &r->f->totals;
-    bool is_needed = done->deleted || (r->volume < 0 && (done->copied || done->updated));
+    bool is_needed = done->deleted || r->f->restored_owners || (r->volume < 0 && (done->copied || done->updated));
     return r->lock >= 0 && is_needed ? dsdn_output_sync_volume(r->lock, r->tree.path, error) : DSDN_OK;
 }
 
@@ -451,6 +453,7 @@ int folder_receive(struct folders *f, const struct folder_place *place, const ch
     if (!rc) rc = restore_all(&r, error);
     if (!rc && !f->options.dry_run) rc = copy_files(&r, error);
     if (!rc && f->options.deletes) rc = delete_rest(&r, error);
+    if (!rc) rc = folder_ownership_restore(f, place, &r.tree, &r.remote, error);
     if (!rc) rc = sync_other_changes(&r, error);
     if (!rc && f->host.rewind && !f->totals.failed && !f->options.dry_run) rc = accept_present(&r, error);
     if (!rc) folder_state_save(f, place, &r.plan.state); /* the files are durable only now */

@@ -5,8 +5,10 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #define HOLDS_COPIES "it holds the conflict copies of downloads; take what you need, and remove it"
@@ -58,6 +60,12 @@ static int unreadable(const struct scan *s, int number, struct dsdn_error *error
 
 static int scan_dir(struct scan *s, int fd, struct dsdn_error *error);
 
+static bool is_in_memory(int fd)
+{
+    struct statfs fs;
+    return fstatfs(fd, &fs) == 0 && (fs.f_type == PROC_SUPER_MAGIC || fs.f_type == SYSFS_MAGIC || fs.f_type == TMPFS_MAGIC);
+}
+
 /* Adds a folder and its content.  Closes fd. */
 static int add_open_folder(struct scan *s, int fd, const struct stat *st, struct dsdn_error *error)
 {
@@ -67,13 +75,17 @@ static int add_open_folder(struct scan *s, int fd, const struct stat *st, struct
     dev_t parent = s->device;
     const struct folder_item folder = {.file = folder_file_of_stat(s->name, st), .tree = s->tree, .is_mount = st->st_dev != parent};
     int rc = folder_items_add(s->list, folder, error);
-    if (rc) close(fd);
+    if (rc || (folder.is_mount && s->f->options.backup && is_in_memory(fd))) {
+        close(fd);
+        if (!rc) folder_warn(s->f, s->name, "stored as empty, because its file system exists only in memory");
+        return rc;
+    }
     s->device = st->st_dev;
-    if (!rc) rc = scan_dir(s, fd, error);
+    rc = scan_dir(s, fd, error);
     s->device = parent;
     if (rc) return rc;
     bool has_items = s->list->cnt > at + 1;
-    s->list->items[at].implied = has_items && (mode == 0755 || mode == 0775);
+    s->list->items[at].implied = has_items && !s->f->options.backup && (mode == 0755 || mode == 0775);
     /* If all that it holds has failed, it must not be stored as an empty folder. */
     if (!s->source && !has_items && s->f->totals.failed > failed) free((void *)s->list->items[--s->list->cnt].file.name);
     return DSDN_OK;

@@ -49,7 +49,7 @@ static int index_destination(struct sending *s, bool only_files, struct dsdn_err
 static int load_state(struct sending *s, const struct folder_source *sources, uint32_t cnt,
                       struct dsdn_error *error)
 {
-    s->conditional = !s->f->options.force;
+    s->conditional = !folder_mirrors(s->f);
     s->plan.root = cnt == 1 ? s->trees : NULL;
     folder_state_load(s->f, s->place, sources, cnt, &s->plan.state);
     if (s->plan.state.complete || cnt > 1 || !s->remote.cnt) return DSDN_OK;

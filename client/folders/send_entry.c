@@ -2,6 +2,7 @@
  * the conflict copy of what it replaces, so an interrupted run keeps those that are done. */
 #include "client/folders/send.h"
 
+#include "client/folders/ownership.h"
 #include "sinks/gateway/http.h"
 
 #include <inttypes.h>
@@ -60,7 +61,7 @@ int send_bytes(struct sending *s, struct folder_item *item, struct dsdn_view byt
 
 struct attributes {
     char time[FOLDER_VALUE_CAP], mode[FOLDER_VALUE_CAP], key_len[FOLDER_VALUE_CAP];
-    struct bucket_attribute items[BUCKET_ATTRIBUTES_MAX + 2];
+    struct bucket_attribute items[BUCKET_ATTRIBUTES_MAX + 3];
     uint32_t cnt;
 };
 
@@ -90,6 +91,16 @@ static void describe(const struct folders *f, const struct folder_file *file, co
     if (!folder_is_conflict_key(key)) return;
     (void)snprintf(a->key_len, sizeof a->key_len, "%zu", strlen(key));
     add(a, FOLDER_OWN_KEY, a->key_len);
+}
+
+/* *text is for free().  A file that has vanished since it was read is stored without its owner. */
+static int add_ownership(const struct folders *f, const struct folder_item *item, struct attributes *a, char **text,
+                         struct dsdn_error *error)
+{
+    *text = NULL;
+    int rc = f->options.backup && item->tree ? folder_ownership_read(item, text, error) : DSDN_OK;
+    if (*text) add(a, FOLDER_OWNERSHIP, *text);
+    return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
 }
 
 /* ---- transactions ---- */
@@ -146,15 +157,18 @@ int send_entry(struct sending *s, struct folder_item *item, struct bucket_entry 
 {
     const struct folder_item *old = item->set_aside ? NULL : item->twin;
     struct attributes attributes;
-    char key[FOLDER_KEY_CAP];
+    char key[FOLDER_KEY_CAP], *ownership;
     int rc = folder_key(s->place, item->file.name, key, error);
     if (rc) return rc;
     describe(s->f, &item->file, key, &attributes);
+    if ((rc = add_ownership(s->f, item, &attributes, &ownership, error))) return rc;
     if (item->set_aside) folder_conflict_key(s->place, item->file.name, entry.md5, entry.size, key);
     entry.key = bucket_key_of(key);
     entry.attributes = attributes.items;
     entry.attribute_cnt = attributes.cnt;
-    if ((rc = replace(s, &entry, old, error))) return rc;
+    rc = replace(s, &entry, old, error);
+    free(ownership);
+    if (rc) return rc;
     if (item->set_aside)
         warn_of_copy(s, item->file.name, "the bucket's version is newer and stays, and the local one", key);
     if (old && !old->set_aside) warn_if_emptied(s, key, old->file.size, entry.size);
@@ -166,19 +180,24 @@ int send_entry(struct sending *s, struct folder_item *item, struct bucket_entry 
 }
 
 /* It is dropped if another writer changes the key first. */
-static int write_update(struct sending *s, const struct folder_file *file, struct bucket_entry entry,
+static int write_update(struct sending *s, const struct folder_item *item, struct bucket_entry entry,
                         struct dsdn_error *error)
 {
     struct attributes attributes;
-    begin_attributes(&attributes, file);
+    char *ownership;
+    begin_attributes(&attributes, &item->file);
+    int rc = add_ownership(s->f, item, &attributes, &ownership, error);
+    if (rc) return rc;
     for (uint32_t i = 0; i < entry.attribute_cnt; i++)
         if (strcmp(entry.attributes[i].name, FOLDER_MTIME) != 0 &&
+            strcmp(entry.attributes[i].name, FOLDER_OWNERSHIP) != 0 &&
             strcmp(entry.attributes[i].name, FOLDER_MODE) != 0)
             add(&attributes, entry.attributes[i].name, entry.attributes[i].value);
     entry.time_ms = 0;
     entry.attributes = attributes.items;
     entry.attribute_cnt = attributes.cnt;
-    int rc = transact(s, &(struct bucket_change){&entry, true, entry.version}, 1, BUCKET_NO_RESCUE, error);
+    rc = transact(s, &(struct bucket_change){&entry, true, entry.version}, 1, BUCKET_NO_RESCUE, error);
+    free(ownership);
     if (!rc) folder_report(s->f, FOLDER_UPDATE, (const char *)entry.key.bytes, NULL, entry.size);
     return rc;
 }
@@ -192,7 +211,7 @@ int send_update(struct sending *s, const struct folder_item *item, struct dsdn_e
         0) /* our time must not vouch for other content */
         rc = dsdn_fail(error, DSDN_E_EXISTS, "another writer has just changed it");
     else
-        rc = write_update(s, &item->file, *entry, error);
+        rc = write_update(s, item, *entry, error);
     free(entry);
     return rc;
 }

@@ -1,0 +1,82 @@
+#include "client/folders/backup.h"
+
+#include "client/folders/ownership.h"
+#include "client/folders/send.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* `name` is a folder below the root of the file system, and of the bucket. */
+static int record_folder(struct sending *s, const char *name, struct dsdn_error *error)
+{
+    struct bucket_entry *entry = NULL;
+    struct stat st;
+    const char *leaf;
+    char *ownership;
+    int rc = folder_tree_enter(s->trees, name, false, &leaf, error);
+    if (rc) return rc;
+    if (fstat(s->trees->fd, &st) != 0) return dsdn_fail_errno(error, errno, "reading /%s", name);
+    struct folder_item item = {.file = folder_file_of_stat(name, &st), .tree = s->trees};
+    rc = folder_ownership_read(&item, &ownership, error);
+    if (rc) return rc;
+    rc = folder_entry(s->f, s->place, name, &entry, error);
+    bool same = entry && folder_ownership_hash(bucket_entry_attribute(entry, FOLDER_OWNERSHIP)) ==
+                             folder_ownership_hash(ownership);
+    free(ownership);
+    free(entry);
+    if (same || (rc && rc != DSDN_E_NOT_FOUND)) return rc;
+    return send_bytes(s, &item, bucket_key_of(""), error);
+}
+
+/* A restore must not open up what only the mode of a folder above it protects. */
+static int record_folders_above(struct folders *f, const struct folder_place *place, struct dsdn_error *error)
+{
+    struct folder_place top = *place;
+    struct folder_tree root;
+    struct sending s = {.f = f, .place = &top, .trees = &root, .tree_cnt = 1};
+    char name[FOLDER_KEY_CAP];
+    int rc = DSDN_OK;
+    *top.key = 0;
+    top.is_folder = true;
+    folder_tree_init(&root, f, "/");
+    for (const char *slash = strchr(place->key, '/'); slash && !rc; slash = strchr(slash + 1, '/')) {
+        (void)snprintf(name, sizeof name, "%.*s", (int)(slash - place->key) + 1, place->key);
+        rc = record_folder(&s, name, error);
+    }
+    folder_tree_close(&root);
+    folder_state_free(&s.plan.state);
+    if (rc && !f->stopped) folder_warn(f, name, "its owner and mode are not stored: %s", error->message);
+    return f->stopped ? rc : DSDN_OK;
+}
+
+static int send_path(struct folders *f, const char *path, struct folder_place *place,
+                     const struct folder_bucket *bucket, struct dsdn_error *error)
+{
+    char address[BUCKET_NAME_MAX + PATH_MAX + sizeof FOLDER_SCHEME];
+    struct stat st;
+    if (stat(path, &st) != 0) return dsdn_fail_errno(error, errno, "opening it");
+    if (!S_ISDIR(st.st_mode) && !S_ISREG(st.st_mode))
+        return dsdn_fail(error, DSDN_E_USAGE, "it is neither a file nor a folder");
+    (void)snprintf(address, sizeof address, FOLDER_SCHEME "%s%s", bucket->settings.name, path);
+    f->options.deletes = S_ISDIR(st.st_mode);
+    int rc = folder_resolve(f, address, FOLDER_NEW | (S_ISDIR(st.st_mode) ? FOLDER_PREFIX : 0), place, error);
+    if (!rc && place->is_folder && !S_ISDIR(st.st_mode)) return dsdn_fail(error, DSDN_E_EXISTS, FOLDER_CLASH);
+    if (!rc) rc = folder_send(f, &(struct folder_source){path, "", -1}, 1, place, bucket, error);
+    return rc || f->options.dry_run ? rc : record_folders_above(f, place, error);
+}
+
+int folder_back_up(struct folders *f, const char *path, const struct folder_bucket *bucket,
+                   struct dsdn_error *error)
+{
+    struct folder_place place = {.bucket = NULL};
+    f->options.backup = true;
+    f->done = f->total = 0;
+    int rc = send_path(f, path, &place, bucket, error);
+    folder_release(&place);
+    if (!rc) return folder_finish(f, error);
+    if (f->stopped || rc == DSDN_E_LOCKED || rc == DSDN_E_INCOMPLETE || rc == DSDN_E_INTERRUPTED) return rc;
+    folder_report(f, FOLDER_FAILED, path, error->message, 0);
+    return DSDN_OK;
+}
