@@ -76,6 +76,7 @@ struct bucket {
     uint64_t moved_ms;
     struct bucket_commit commit; /* without a head: generation 0, and deleted */
     uint64_t view;               /* rises when other runs become visible */
+    struct lifecycle_cache *lifecycle;
     uint64_t unread_pack;        /* of the last block of its index that no node delivered */
 
     struct transaction *first, *last;

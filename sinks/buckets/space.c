@@ -1,4 +1,5 @@
 /* space.c: opens and steps a space, and keeps the list of its buckets. */
+#include "sinks/buckets/lifecycle.h"
 #include "sinks/buckets/private.h"
 
 #include <errno.h>
@@ -36,6 +37,7 @@ static void free_bucket(struct bucket *b)
     bucket_forget(b, UINT64_MAX);
     free(b->leftovers.ids);
     free(b->owed);
+    bucket_lifecycle_forget(b);
     sodium_memzero(&b->commit, sizeof b->commit);
     free(b);
 }
