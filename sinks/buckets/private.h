@@ -127,6 +127,7 @@ struct space {
     struct run_cache *blocks;
     uint64_t index_bytes;
     struct journal journal;
+    struct mirror *mirror;  /* NULL: there is none */
     struct bucket *buckets; /* the most recently used first */
     bool listed;            /* every head of ours is among them, as of `listed_stamp` */
     uint64_t listed_stamp;

@@ -20,6 +20,8 @@
 #define BUCKET_KEEP_DEVELOPMENT_MS UINT64_C(86400000)
 #define BUCKET_KEEP_PUBLIC_MS      (30 * BUCKET_KEEP_DEVELOPMENT_MS)
 
+struct mirror_options;
+
 struct space_options {
     const struct dsdn_io *io;
     const struct bucket_remote *remote;
@@ -28,6 +30,7 @@ struct space_options {
     const struct dsdn_sign_key *key;    /* of the space; NULL: it only reads the buckets of others */
     const struct dsdn_sign_key *reader; /* opens buckets that others have shared; NULL: only public ones */
     const char *dir;                    /* for the journal, the spool and the cache; NULL: it only reads, and uses no disk */
+    const struct mirror_options *mirror; /* a second spool (mirror.h); NULL: none */
     bool read_only;                     /* it shows what `dir` holds now, takes no lock, and writes nothing */
     bool nodes_only;                    /* with read_only: no pack is read from `dir` */
     bool with_deleted;                  /* our deleted buckets are found and listed while they have a history */
@@ -150,6 +153,7 @@ int bucket_writable(struct bucket *bucket, uint64_t bytes, struct dsdn_error *er
 
 enum bucket_level {
     BUCKET_SPOOL, /* synced to the local disk */
+    BUCKET_MIRROR, /* and to the mirror.  Without a working one, this is BUCKET_LOG */
     BUCKET_LOG,   /* under a head in the log, with all copies stored.  Asking for it makes the commit due at once */
     BUCKET_SEALED, /* likewise, and the log holds all their locks in COMPLIANCE mode.  Asking for it makes the seal due */
 };
