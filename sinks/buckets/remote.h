@@ -81,7 +81,6 @@ struct remote_seal {
 struct remote_limits {
     uint32_t chunk_max;  /* the largest copy or piece that the nodes have room and time for, in whole leaves */
     uint32_t volume_min; /* VOLUME_MIN on a real network: new packs form a volume, and a volume is coded, from this size on */
-    uint32_t operators;  /* that have a storage node in service, counted up to VOLUME_PIECES_MAX + 2 */
 };
 
 /* Reads leaves of DSDN_LEAF_BYTES, checked against the log.  The caller owns it, and keeps it until `code` is no longer AGAIN or it
@@ -169,6 +168,8 @@ struct bucket_remote {
     void (*limits)(void *self, uint32_t holders, struct remote_limits *limits);
     void (*volumes)(void *self, const struct bucket_id *bucket, void (*each)(void *user, const struct remote_volume *volume), void *user);
     void (*seals)(void *self, const struct bucket_id *bucket, void (*each)(void *user, const struct remote_seal *seal), void *user);
+    /* Containers and seals that have no pack.  REMOTE_DELETE of `first_pack` deletes one. */
+    void (*empty_containers)(void *self, const struct bucket_id *bucket, void (*each)(void *user, uint64_t first_pack), void *user);
     void (*heads)(void *self, const uint8_t owner[32], void (*each)(void *user, const struct bucket_id *bucket), void *user);
     void (*packs)(void *self, const struct bucket_id *bucket, void (*each)(void *user, const struct remote_pack *pack), void *user);
 

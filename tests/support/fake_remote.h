@@ -8,22 +8,22 @@
 #ifndef DSDN_TESTS_FAKE_REMOTE_H
 #define DSDN_TESTS_FAKE_REMOTE_H
 
-#include "log/chunk_tree.h"
-#include "sinks/buckets/remote.h"
+#include "log/chunk_sections.h"
+#include "sinks/buckets/volume.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <cmocka.h>
 
-enum fake_kind { FAKE_NONCE, FAKE_HEAD, FAKE_CONTAINER, FAKE_PACK };
+enum fake_kind { FAKE_NONCE, FAKE_HEAD, FAKE_CONTAINER, FAKE_PACK, FAKE_VOLUME };
 
 struct fake_key {
     struct bucket_id bucket; /* FAKE_NONCE: only the owner */
     uint8_t kind, id[8];     /* big-endian */
 };
 
-/* A pack as the nodes have it. */
+/* A pack or volume as the nodes have it. */
 struct fake_blob {
     struct fake_blob *next;
     uint8_t bytes[];
@@ -34,6 +34,9 @@ struct fake_row {
     uint64_t nonce;
     struct remote_head head;
     struct remote_pack pack; /* FAKE_CONTAINER: only `copies` */
+    struct remote_seal seal; /* FAKE_CONTAINER: no slots unless it is one */
+    struct remote_volume volume;
+    uint32_t pushed; /* FAKE_VOLUME: a bit for each chunk that a node has */
     struct fake_blob *blob;  /* NULL: no node has it */
 };
 
@@ -47,6 +50,7 @@ struct fake_state {
 struct fake_counters {
     uint64_t submits, applied, lost; /* transactions; lost: another one had the nonce */
     uint64_t declares, moves, deletes, rejects;
+    uint64_t volumes, volume_deletes, locks, checks;
     uint64_t fetches, fetched_bytes, pushes, pushed_bytes; /* that were started */
 };
 
@@ -54,6 +58,8 @@ struct fake_transfer {
     struct fake_transfer *next;
     struct remote_fetch *fetch;
     struct remote_push *push;
+    struct remote_check *check;
+    uint32_t leaf; /* the next one of a volume's push */
 };
 
 struct fake_writer {
@@ -65,6 +71,7 @@ struct fake_writer {
     uint64_t nonce, ticket;
     uint32_t change_cnt; /* 0: no transaction is under way */
     struct remote_change changes[REMOTE_CHANGES_MAX];
+    struct volume_chunk chunks[REMOTE_CHANGES_MAX][VOLUME_PIECES_MAX];
     struct dsdn_error outcome;
 };
 
@@ -77,6 +84,12 @@ struct fake_net {
     bool nodes_forget;   /* pushes are confirmed and dropped */
     bool too_poor;       /* afford fails, and so does a transaction that declares */
     uint8_t live_max;    /* not 0: no pack gets more live copies */
+    bool has_locks;      /* protocol 6.0.0 */
+    bool checks_fail;
+    uint32_t pieces_refused;  /* a bit for each chunk of a volume that no node takes */
+    uint32_t pieces_rejected; /* likewise, whose declaration the log rejects */
+    unsigned operators;
+    struct remote_limits limits;
     uint32_t settle_lag; /* batches */
     uint64_t turn_ms;    /* of the log's time */
 
@@ -161,6 +174,40 @@ static inline uint64_t fake_pack_cnt(const struct fake_net *net, const struct bu
     return cnt;
 }
 
+/* The same for volumes, of which *chunks are the rows in the log.  chunks may be NULL too. */
+static inline uint64_t fake_volume_cnt(const struct fake_net *net, const struct bucket_id *bucket, uint64_t *bytes, uint64_t *chunks)
+{
+    uint64_t cnt = 0, sum = 0, rows = 0;
+    for (size_t i = 0; i < net->state.cnt; i++) {
+        const struct fake_row *row = &net->state.rows[i];
+        if (row->key.kind != FAKE_VOLUME || row->volume.deleted || (bucket && memcmp(&row->key.bucket, bucket, sizeof *bucket) != 0)) continue;
+        cnt++;
+        sum += row->volume.size;
+        rows += volume_chunk_cnt(row->volume.code);
+    }
+    if (bytes) *bytes = sum;
+    if (chunks) *chunks = rows;
+    return cnt;
+}
+
+static inline bool fake_is(const struct fake_row *row, enum fake_kind kind, const struct bucket_id *bucket)
+{
+    return row->key.kind == kind && !memcmp(&row->key.bucket, bucket, sizeof *bucket);
+}
+
+/* The packs of a container that are not deleted, and have at least so many live copies. */
+static inline uint32_t fake_packs_in(const struct fake_net *net, const struct fake_row *container, uint8_t live)
+{
+    const struct fake_key first = fake_key_of(FAKE_PACK, &container->key.bucket, container->seal.first_pack);
+    uint32_t cnt = 0;
+    for (size_t i = fake_position(&net->state, &first); i < net->state.cnt; i++) {
+        const struct fake_row *row = &net->state.rows[i];
+        if (!fake_is(row, FAKE_PACK, &first.bucket) || row->pack.id - container->seal.first_pack >= BUCKET_SLOTS) break;
+        cnt += !row->pack.deleted && row->pack.live >= live;
+    }
+    return cnt;
+}
+
 /* ---- struct bucket_remote ---- */
 
 static inline void fake_log(void *self, struct remote_log *log)
@@ -168,7 +215,7 @@ static inline void fake_log(void *self, struct remote_log *log)
     struct fake_writer *w = self;
     const struct fake_net *net = w->net;
     *log = (struct remote_log){.live = !net->log_away, .stamp = 2 * net->stamp + net->log_away, .sequence = net->state.sequence,
-                               .fallback = net->fallback, .settled = net->settled, .time_ms = net->time_ms, .nonce = fake_nonce(w)};
+                               .has_locks = net->has_locks, .fallback = net->fallback, .settled = net->settled, .time_ms = net->time_ms, .nonce = fake_nonce(w)};
 }
 
 static inline uint64_t fake_settled_ms(void *self)
@@ -207,11 +254,63 @@ static inline void fake_packs(void *self, const struct bucket_id *bucket, void (
         if (s->rows[i].key.kind == FAKE_PACK && !memcmp(&s->rows[i].key.bucket, bucket, sizeof *bucket)) each(user, &s->rows[i].pack);
 }
 
-static inline void *fake_transfer_add(struct fake_net *net, struct remote_fetch *fetch, struct remote_push *push)
+static inline bool fake_volume(void *self, const struct bucket_id *bucket, uint64_t id, struct remote_volume *volume)
+{
+    const struct fake_row *row = fake_find(((struct fake_writer *)self)->net, FAKE_VOLUME, bucket, id);
+    if (row) *volume = row->volume;
+    return row != NULL;
+}
+
+static inline void fake_volumes(void *self, const struct bucket_id *bucket, void (*each)(void *user, const struct remote_volume *volume), void *user)
+{
+    const struct fake_state *s = &((struct fake_writer *)self)->net->state;
+    for (size_t i = 0; i < s->cnt; i++)
+        if (fake_is(&s->rows[i], FAKE_VOLUME, bucket)) each(user, &s->rows[i].volume);
+}
+
+static inline bool fake_seal(void *self, const struct bucket_id *bucket, uint64_t pack, struct remote_seal *seal)
+{
+    struct fake_net *net = ((struct fake_writer *)self)->net;
+    const struct fake_row *row = fake_find(net, FAKE_CONTAINER, bucket, pack);
+    if (!row || !row->seal.slots) return false;
+    *seal = row->seal;
+    seal->stored = fake_packs_in(net, row, row->pack.copies) == seal->slots;
+    return true;
+}
+
+static inline void fake_seals(void *self, const struct bucket_id *bucket, void (*each)(void *user, const struct remote_seal *seal), void *user)
+{
+    const struct fake_state *s = &((struct fake_writer *)self)->net->state;
+    struct remote_seal seal;
+    for (size_t i = 0; i < s->cnt; i++)
+        if (fake_is(&s->rows[i], FAKE_CONTAINER, bucket) && fake_seal(self, bucket, s->rows[i].seal.first_pack, &seal)) each(user, &seal);
+}
+
+static inline void fake_empty_containers(void *self, const struct bucket_id *bucket, void (*each)(void *user, uint64_t first_pack), void *user)
+{
+    const struct fake_net *net = ((struct fake_writer *)self)->net;
+    for (size_t i = 0; i < net->state.cnt; i++) {
+        const struct fake_row *row = &net->state.rows[i];
+        if (fake_is(row, FAKE_CONTAINER, bucket) && !fake_packs_in(net, row, 0)) each(user, row->seal.first_pack);
+    }
+}
+
+static inline void fake_limits(void *self, uint32_t holders, struct remote_limits *limits)
+{
+    (void)holders;
+    *limits = ((struct fake_writer *)self)->net->limits;
+}
+
+static inline unsigned fake_operators(void *self)
+{
+    return ((struct fake_writer *)self)->net->operators;
+}
+
+static inline struct fake_transfer *fake_transfer_add(struct fake_net *net, struct remote_fetch *fetch, struct remote_push *push)
 {
     struct fake_transfer *t = malloc(sizeof *t);
     if (!t) abort();
-    *t = (struct fake_transfer){net->transfers, fetch, push};
+    *t = (struct fake_transfer){.next = net->transfers, .fetch = fetch, .push = push};
     return net->transfers = t;
 }
 
@@ -228,10 +327,11 @@ static inline void fake_transfer_remove(struct fake_net *net, void **transfer)
 static inline void fake_fetch(void *self, struct remote_fetch *fetch)
 {
     struct fake_net *net = ((struct fake_writer *)self)->net;
-    const struct fake_row *row = fake_find(net, FAKE_PACK, &fetch->bucket, fetch->pack);
+    const struct fake_row *row = fetch->volume ? NULL : fake_find(net, FAKE_PACK, &fetch->bucket, fetch->pack);
     uint64_t from = (uint64_t)fetch->first * DSDN_LEAF_BYTES, to = from + (uint64_t)fetch->leaf_cnt * DSDN_LEAF_BYTES;
-    assert_true(fetch->leaf_cnt && (!row || to - DSDN_LEAF_BYTES < row->pack.size));
+    assert_true((fetch->volume ? fetch->len : fetch->leaf_cnt) && (!row || to - DSDN_LEAF_BYTES < row->pack.size));
     net->count.fetches++;
+    if (fetch->volume) net->count.fetched_bytes += fetch->len;
     if (row) net->count.fetched_bytes += (to < row->pack.size ? to : row->pack.size) - from;
     fetch->code = DSDN_E_AGAIN;
     fetch->transfer = fake_transfer_add(net, fetch, NULL);
@@ -256,6 +356,20 @@ static inline void fake_cancel_push(void *self, struct remote_push *push)
     fake_transfer_remove(((struct fake_writer *)self)->net, &push->transfer);
 }
 
+static inline void fake_check(void *self, struct remote_check *check)
+{
+    struct fake_net *net = ((struct fake_writer *)self)->net;
+    struct fake_transfer *t = check->transfer = fake_transfer_add(net, NULL, NULL);
+    net->count.checks++;
+    check->code = DSDN_E_AGAIN;
+    t->check = check;
+}
+
+static inline void fake_cancel_check(void *self, struct remote_check *check)
+{
+    fake_transfer_remove(((struct fake_writer *)self)->net, &check->transfer);
+}
+
 static inline int fake_afford(void *self, uint64_t bytes, uint8_t copies, struct dsdn_error *error)
 {
     (void)bytes, (void)copies;
@@ -270,11 +384,15 @@ static inline int fake_submit(void *self, const struct remote_change *changes, u
     assert_false(w->net->log_away);
     for (uint32_t i = 0; i < cnt; i++) {
         assert_memory_equal(changes[i].bucket.owner, w->owner, 32);
+        bool is_volume = changes[i].action == REMOTE_DECLARE_VOLUME;
+        if (is_volume) memcpy(w->chunks[i], changes[i].chunks, volume_chunk_cnt(changes[i].code) * sizeof *changes->chunks);
+        if ((is_volume || changes[i].action == REMOTE_LOCK) && w->net->too_poor) return fake_afford(w, 0, 0, error);
         if (changes[i].action != REMOTE_DECLARE) continue;
         assert_true(changes[i].size && changes[i].size <= DSDN_CHUNK_MAX && changes[i].copies);
         if (w->net->too_poor) return fake_afford(w, changes[i].size, changes[i].copies, error);
     }
     memcpy(w->changes, changes, cnt * sizeof *changes);
+    for (uint32_t i = 0; i < cnt; i++) w->changes[i].chunks = w->chunks[i];
     w->change_cnt = cnt;
     w->nonce = fake_nonce(w) + 1;
     w->ticket = ++w->net->count.submits;
@@ -304,7 +422,8 @@ static inline struct fake_net *fake_new(void)
 {
     struct fake_net *net = malloc(sizeof *net);
     if (!net) abort();
-    *net = (struct fake_net){.turn_ms = 1000, .stamp = 1, .time_ms = UINT64_C(1800000000000)};
+    *net = (struct fake_net){.turn_ms = 1000, .stamp = 1, .time_ms = UINT64_C(1800000000000), .operators = 20,
+                             .limits = {DSDN_CHUNK_LARGE_MAX, VOLUME_MIN}};
     return net;
 }
 
@@ -316,6 +435,9 @@ static inline struct fake_writer *fake_join(struct fake_net *net, const uint8_t 
     w->remote = (struct bucket_remote){.self = w, .log = fake_log, .head = fake_head, .pack = fake_pack, .heads = fake_heads,
                                        .packs = fake_packs, .fetch = fake_fetch, .cancel_fetch = fake_cancel_fetch, .push = fake_push,
                                        .cancel_push = fake_cancel_push, .submit = fake_submit, .submitted = fake_submitted,
+                                       .volume = fake_volume, .volumes = fake_volumes, .seal = fake_seal, .seals = fake_seals,
+                                       .empty_containers = fake_empty_containers, .limits = fake_limits, .operators = fake_operators,
+                                       .check = fake_check, .cancel_check = fake_cancel_check,
                                        .afford = fake_afford, .prices = fake_prices, .settled_ms = fake_settled_ms};
     if (owner) memcpy(w->owner, owner, 32);
     w->net = net;
@@ -375,21 +497,169 @@ static inline int fake_serve_push(struct fake_net *net, struct remote_push *push
     return DSDN_OK;
 }
 
-/* fake_serve ends all transfers, without a batch.  False: there were none. */
+/* Nothing is decoded: any k pieces give the bytes of the data pieces that were ever pushed. */
+static inline int fake_serve_volume_fetch(struct fake_net *net, struct remote_fetch *fetch)
+{
+    const struct fake_row *row = fake_find(net, FAKE_VOLUME, &fetch->bucket, fetch->volume);
+    if (!row || row->volume.deleted) return dsdn_fail(&fetch->error, DSDN_E_NOT_FOUND, "the log has no such volume");
+    if (net->nodes_away || (uint32_t)__builtin_popcount(row->pushed) < volume_data_cnt(row->volume.code))
+        return dsdn_fail(&fetch->error, DSDN_E_IO, "no node serves the volume");
+    if (fetch->offset > row->volume.size || fetch->len > row->volume.size - fetch->offset)
+        return dsdn_fail(&fetch->error, DSDN_E_IO, "the range is outside the volume");
+    memcpy(fetch->bytes, row->blob->bytes + fetch->offset, fetch->len);
+    return DSDN_OK;
+}
+
+/* The blob has the volume, and then its parity pieces. */
+static inline int fake_serve_volume_push(struct fake_net *net, struct fake_transfer *t)
+{
+    struct remote_push *push = t->push;
+    struct fake_row *row = fake_find(net, FAKE_VOLUME, &push->bucket, push->volume);
+    if (!row || !row->volume.chunks[push->index].declared || net->nodes_away) return dsdn_fail(&push->error, DSDN_E_IO, "no node takes the volume");
+    if (row->volume.chunks[push->index].live) return DSDN_OK;
+    size_t k = volume_data_cnt(row->volume.code), size = row->volume.size / k;
+    uint8_t hash[32];
+    for (size_t at; (at = (size_t)t->leaf * DSDN_LEAF_BYTES) < size; t->leaf++) {
+        size_t len = size - at < DSDN_LEAF_BYTES ? size - at : DSDN_LEAF_BYTES;
+        const uint8_t *leaf;
+        if (push->read(push, t->leaf, &leaf)) return DSDN_E_AGAIN;
+        dsdn_leaf_hash(leaf, len, hash);
+        assert_memory_equal(hash, push->hashes + 32 * (size_t)t->leaf, 32);
+        memcpy(row->blob->bytes + (push->index < k ? at * k + (size_t)push->index * DSDN_LEAF_BYTES : push->index * size + at), leaf, len);
+        net->count.pushed_bytes += len;
+    }
+    dsdn_sections_root(push->hashes, t->leaf, hash);
+    assert_memory_equal(hash, row->volume.chunks[push->index].leaf_root, 32);
+    if (net->pieces_refused >> push->index & 1) return dsdn_fail(&push->error, DSDN_E_IO, "no node takes the piece");
+    if (!net->nodes_forget) row->pushed |= 1u << push->index;
+    return DSDN_OK;
+}
+
+static inline int fake_serve_check(struct fake_net *net, struct remote_check *check)
+{
+    const struct fake_row *row = fake_find(net, check->volume ? FAKE_VOLUME : FAKE_PACK, &check->bucket, check->volume ? check->volume : check->pack);
+    if (!row || row->pack.deleted || row->volume.deleted) return dsdn_fail(&check->error, DSDN_E_NOT_FOUND, "the log has no such chunk");
+    bool stored = row->blob && row->volume.live >= row->volume.wanted && row->pack.live >= row->pack.copies;
+    return stored && !net->nodes_away && !net->checks_fail ? DSDN_OK : dsdn_fail(&check->error, DSDN_E_IO, "a holder failed its challenge");
+}
+
+/* fake_serve ends all transfers that do not wait for their owner's disk, without a batch.  False: there were none. */
 static inline bool fake_serve(struct fake_net *net)
 {
     if (net->nodes_slow || !net->transfers) return false;
-    for (struct fake_transfer *t; (t = net->transfers); free(t)) {
-        net->transfers = t->next;
+    for (struct fake_transfer *t = net->transfers, *next; t; t = next) {
+        next = t->next;
         if (t->fetch) {
-            t->fetch->transfer = NULL;
-            t->fetch->code = fake_serve_fetch(net, t->fetch);
+            t->fetch->code = t->fetch->volume ? fake_serve_volume_fetch(net, t->fetch) : fake_serve_fetch(net, t->fetch);
+            fake_transfer_remove(net, &t->fetch->transfer);
+        } else if (t->check) {
+            t->check->code = fake_serve_check(net, t->check);
+            fake_transfer_remove(net, &t->check->transfer);
         } else {
-            t->push->transfer = NULL;
-            t->push->code = fake_serve_push(net, t->push);
+            t->push->code = t->push->volume ? fake_serve_volume_push(net, t) : fake_serve_push(net, t->push);
+            if (t->push->code != DSDN_E_AGAIN) fake_transfer_remove(net, &t->push->transfer);
         }
     }
     return true;
+}
+
+static inline void fake_count_live(const struct fake_net *net, struct fake_row *row)
+{
+    struct remote_volume *v = &row->volume;
+    uint8_t copies = net->live_max && net->live_max < v->code.copies ? net->live_max : v->code.copies;
+    v->live = 0;
+    for (uint32_t i = 0; i < volume_chunk_cnt(v->code); i++) {
+        v->chunks[i].live = row->pushed >> i & 1 ? copies : 0;
+        v->live = (uint8_t)(v->live + v->chunks[i].live);
+    }
+}
+
+/* The nodes lose the chunks of a volume that have their bit set, and do not repair them. */
+static inline void fake_lose_pieces(struct fake_net *net, const struct bucket_id *bucket, uint64_t volume, uint32_t pieces)
+{
+    struct fake_row *row = fake_find(net, FAKE_VOLUME, bucket, volume);
+    row->pushed &= ~pieces;
+    fake_count_live(net, row);
+    net->stamp++;
+}
+
+static inline bool fake_declare_volume(struct fake_net *net, const struct remote_change *c)
+{
+    struct fake_row *row = fake_put(net, FAKE_VOLUME, &c->bucket, c->volume);
+    struct remote_volume *v = &row->volume;
+    uint32_t cnt = volume_chunk_cnt(c->code);
+    if (!v->id || v->deleted) {
+        *v = (struct remote_volume){.id = c->volume, .size = (uint64_t)c->size * volume_data_cnt(c->code), .code = c->code,
+                                    .wanted = (uint8_t)(cnt * c->code.copies), .declared_ms = net->time_ms};
+        if (!(row->blob = calloc(1, sizeof *row->blob + (size_t)cnt * c->size))) abort();
+        row->blob->next = net->blobs;
+        net->blobs = row->blob;
+        net->count.volumes++;
+        for (struct fake_transfer *t = net->transfers; t; t = t->next)
+            if (t->push && t->push->volume == c->volume) t->leaf = 0;
+    }
+    v->declared = true;
+    for (uint32_t i = 0; i < cnt; i++) {
+        if (!v->chunks[i].declared && !(net->pieces_rejected >> i & 1)) {
+            v->chunks[i] = (struct remote_volume_chunk){.declared = true, .held = v->code.copies};
+            memcpy(v->chunks[i].leaf_root, c->chunks[i].leaf_root, 32);
+        }
+        v->declared &= v->chunks[i].declared;
+    }
+    return v->declared;
+}
+
+static inline bool fake_delete_volume(struct fake_net *net, const struct remote_change *c)
+{
+    struct fake_row *row = fake_find(net, FAKE_VOLUME, &c->bucket, c->volume);
+    if (!row || row->volume.deleted) return true;
+    if (row->volume.locked_ms) return false;
+    row->volume.deleted = true;
+    row->volume.declared = false;
+    for (uint32_t i = 0; i < VOLUME_PIECES_MAX; i++) row->volume.chunks[i].declared = false;
+    fake_lose_pieces(net, &c->bucket, c->volume, UINT32_MAX);
+    net->count.volume_deletes++;
+    return true;
+}
+
+static inline bool fake_delete_pack(struct fake_net *net, const struct remote_change *c)
+{
+    struct fake_row *row = fake_find(net, FAKE_PACK, &c->bucket, c->pack), *container = fake_find(net, FAKE_CONTAINER, &c->bucket, c->pack);
+    bool deletes = row && !row->pack.deleted && !row->pack.locked_ms;
+    if (deletes) {
+        row->pack.deleted = true;
+        row->pack.live = 0;
+        net->count.deletes++;
+    }
+    if (!container || c->keep_container || fake_packs_in(net, container, 0)) return deletes;
+    fake_erase(net, container);
+    return true;
+}
+
+static inline bool fake_lock(struct fake_net *net, const struct remote_change *c)
+{
+    struct fake_row *row = fake_find(net, c->volume ? FAKE_VOLUME : FAKE_CONTAINER, &c->bucket, c->volume ? c->volume : c->pack);
+    if (!row || !net->has_locks || c->until_ms <= net->time_ms) return false;
+    uint64_t *locked_ms = c->volume ? &row->volume.locked_ms : &row->seal.locked_ms;
+    bool complete = c->volume ? row->pushed + 1 == 1u << volume_chunk_cnt(row->volume.code)
+                              : row->seal.slots && fake_packs_in(net, row, 1) == row->seal.slots;
+    if (*locked_ms >= c->until_ms) return true;
+    if (!*locked_ms && !complete) return false;
+    *locked_ms = c->until_ms;
+    for (uint32_t i = 0; i < row->seal.slots; i++) fake_find(net, FAKE_PACK, &c->bucket, row->seal.first_pack + i)->pack.locked_ms = c->until_ms;
+    net->count.locks++;
+    return true;
+}
+
+/* The owner's rent runs out: all its rows go, except those that are locked. */
+static inline void fake_end_lease(struct fake_net *net, const uint8_t owner[32])
+{
+    for (size_t i = net->state.cnt; i--;) {
+        struct fake_row *row = &net->state.rows[i];
+        bool stays = row->key.kind == FAKE_NONCE || row->pack.locked_ms || row->seal.locked_ms || row->volume.locked_ms;
+        if (!stays && dsdn_equal32(row->key.bucket.owner, owner)) fake_erase(net, row);
+    }
+    net->stamp++;
 }
 
 /* As in the log, a change that is rejected does not stop the others of its transaction. */
@@ -403,18 +673,20 @@ static inline bool fake_apply(struct fake_net *net, const struct remote_change *
         net->count.moves++;
         return true;
     }
-    row = fake_find(net, FAKE_PACK, &c->bucket, c->pack);
-    if (c->action == REMOTE_DELETE) {
-        if (!row || row->pack.deleted) return false;
-        row->pack.deleted = true;
-        row->pack.live = 0;
-        net->count.deletes++;
-        return true;
-    }
-    if (row) return false;
+    if (c->action == REMOTE_DECLARE_VOLUME) return fake_declare_volume(net, c);
+    if (c->action == REMOTE_DELETE_VOLUME) return fake_delete_volume(net, c);
+    if (c->action == REMOTE_DELETE) return fake_delete_pack(net, c);
+    if (c->action == REMOTE_LOCK) return fake_lock(net, c);
+    if (fake_find(net, FAKE_PACK, &c->bucket, c->pack)) return false;
     row = fake_put(net, FAKE_CONTAINER, &c->bucket, c->pack);
-    if (!row->pack.copies) row->pack.copies = c->copies;
+    if (!row->pack.copies) {
+        row->pack.copies = c->copies;
+        row->seal = (struct remote_seal){.first_pack = c->pack - c->pack % BUCKET_SLOTS, .slots = c->seal_slots, .declared_ms = net->time_ms};
+        memcpy(row->seal.root, c->root, 32);
+    }
+    if (row->seal.slots && c->pack % BUCKET_SLOTS >= row->seal.slots) return false;
     struct remote_pack pack = {.id = c->pack, .size = c->size, .copies = row->pack.copies, .held = row->pack.copies, .declared_ms = net->time_ms};
+    pack.in_seal = row->seal.slots;
     memcpy(pack.leaf_root, c->leaf_root, 32);
     fake_put(net, FAKE_PACK, &c->bucket, c->pack)->pack = pack;
     net->count.declares++;
@@ -457,10 +729,15 @@ static inline void fake_turn(struct fake_net *net)
     s->sequence++;
     net->stamp++;
     s->time_ms = net->time_ms += net->turn_ms;
-    for (size_t i = s->cnt; i-- && !net->nodes_away;) {
+    for (size_t i = s->cnt; i--;) {
         struct fake_row *row = &s->rows[i];
-        if (row->pack.deleted)
+        if (row->pack.locked_ms + row->seal.locked_ms + row->volume.locked_ms <= net->time_ms) /* a row has one of them */
+            row->pack.locked_ms = row->seal.locked_ms = row->volume.locked_ms = 0;
+        if (net->nodes_away) continue;
+        if (row->pack.deleted || row->volume.deleted)
             fake_erase(net, row);
+        else if (row->key.kind == FAKE_VOLUME)
+            fake_count_live(net, row);
         else if (row->blob)
             row->pack.live = net->live_max && net->live_max < row->pack.copies ? net->live_max : row->pack.copies;
     }
