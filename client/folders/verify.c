@@ -3,6 +3,7 @@
 #include "client/folders/exclude.h"
 #include "client/folders/private.h"
 #include "log/hash.h"
+#include "sinks/buckets/customer_key.h"
 #include "sinks/buckets/stream.h"
 
 #include <errno.h>
@@ -67,6 +68,8 @@ static int verify_file(struct folders *f, const struct folder_place *place, cons
     uint8_t stored_hash[32], local_hash[32];
     dsdn_sha256_init(&sha);
     int rc = folder_entry(f, place, stored->file.name, &entry, error);
+    /* Without its key an object cannot be compared with a file, but its ciphertext can be checked. */
+    if (!rc && !local && bucket_entry_needs_key(entry)) bucket_entry_as_stored(entry);
     if (!rc) rc = hash_entry(f, place, entry, &sha, error);
     free(entry);
     if (rc || !local) return rc;

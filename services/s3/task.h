@@ -37,8 +37,9 @@ struct task_protocol {
     void (*free)(struct task *task);
 };
 
-/* Sees each piece before it is stored, and may shorten it in place.  It may run on a worker, while no step of the task runs.
- * False: TASK_REFUSED. */
+/* Sees each piece before it is stored, and may change it in place, to at most TASK_FILTER_SLACK more bytes.  It may run on a worker,
+ * while no step of the task runs.  False: TASK_REFUSED. */
+enum { TASK_FILTER_SLACK = 128 };
 typedef bool task_filter(struct task *task, uint8_t *bytes, size_t *len);
 
 enum task_write {
@@ -69,7 +70,7 @@ struct task {
     uint16_t *share;
     TAILQ_ENTRY(task) link;
     uint64_t deadline_ms, serial, body_max, unread;
-    bool running, waiting, wants_body, held, ended, copying, busy, fed, refused;
+    bool running, waiting, wants_body, held, ended, peeking, copying, busy, fed, refused;
     enum task_write write;
     enum bucket_level level;
     struct bucket *target;
@@ -102,6 +103,9 @@ struct dsdn_request *task_detach(struct task *task);
 
 /* task_collect keeps the body in memory.  TOO_LARGE.  With `max` 0 it is dropped. */
 int task_collect(struct task *task, size_t max, task_step *then);
+/* task_peek keeps the first `len` bytes in memory, or all of a shorter body.  task_receive may follow, and begins with what is
+ * left in task->body then. */
+int task_peek(struct task *task, size_t len, task_step *then);
 /* task_receive stores the body in the bucket's packs.  `expected` may be BUCKET_SIZE_UNKNOWN, and `filter` NULL. */
 int task_receive(struct task *task, struct bucket *bucket, uint64_t expected, task_filter *filter, task_step *then);
 

@@ -17,7 +17,7 @@ static bool append(struct task_buffer *b, const uint8_t *bytes, size_t len, size
     if (b->len + len >= b->cap) {
         size_t cap = 2 * b->cap > b->len + len ? 2 * b->cap : b->len + len;
         cap = (cap < max ? cap : max) + 1;
-        uint8_t *grown = realloc(b->bytes, cap);
+        uint8_t *grown = realloc(b->bytes, cap + TASK_FILTER_SLACK);
         if (!grown) return false;
         b->bytes = grown;
         b->cap = cap;
@@ -41,7 +41,7 @@ static int await_body(struct task *t)
 static int collect(struct task *t)
 {
     if (t->error.code) return t->error.code;
-    if (!t->ended) return await_body(t);
+    if (!t->ended && !(t->peeking && t->body.len == t->body_max)) return await_body(t);
     if (t->body_max && !append(&t->body, NULL, 0, t->body_max)) return fail_memory(t);
     return task_then(t, t->then);
 }
@@ -52,6 +52,21 @@ int task_collect(struct task *t, size_t max, task_step *then)
     t->body_max = max;
     t->then = then;
     return task_then(t, collect);
+}
+
+int task_peek(struct task *t, size_t len, task_step *then)
+{
+    t->peeking = true;
+    return task_collect(t, len, then);
+}
+
+static size_t take_peeked(struct task *t, const uint8_t *bytes, size_t len)
+{
+    if (t->step != collect) return 0;
+    if (len > t->body_max - t->body.len) len = t->body_max - t->body.len;
+    if (!append(&t->body, bytes, len, t->body_max)) fail_memory(t);
+    task_run(t);
+    return len;
 }
 
 /* ---- out of a bucket ---- */
@@ -230,7 +245,11 @@ size_t task_take(void *self, struct dsdn_request *r, const uint8_t *bytes, size_
     struct task *t = r->state;
     size_t taken = 0;
     (void)self;
-    if (!t->upload && t->body_max) {
+    if (!t->upload && t->peeking) {
+        taken = take_peeked(t, bytes, len);
+        t->held = t->step && !t->upload && taken < len;
+        if (t->held) return taken;
+    } else if (!t->upload && t->body_max) {
         if (len > t->body_max - t->body.len)
             dsdn_fail(&t->error, DSDN_E_TOO_LARGE, "the body of the request exceeds the limit of %zu bytes", (size_t)t->body_max);
         else if (!append(&t->body, bytes, len, t->body_max))

@@ -1,6 +1,7 @@
 /* head.c: follows the head of a bucket, and keeps its transactions in step with it. */
 #include "sinks/buckets/private.h"
 
+#include "sinks/buckets/configuration.h"
 #include "sinks/buckets/run_block.h"
 #include "sinks/files/format.h"
 #include "sinks/publish/journal.h"
@@ -27,7 +28,19 @@ struct run_source bucket_source(struct bucket *b)
     return (struct run_source){b->space->blocks, read_block, b};
 }
 
+uint64_t bucket_configuration_stamp(const struct bucket *b)
+{
+    return b->configured;
+}
+
 /* ---- transactions ---- */
+
+static bool configures(const struct transaction *t)
+{
+    for (const struct change *c = t->changes; c < t->changes + t->cnt; c++)
+        if (c->key.len > 1 && c->key.bytes[0] == BUCKET_INTERNAL && c->key.bytes[1] == BUCKET_CONFIGURATION) return true;
+    return t->header.which != 0;
+}
 
 bool bucket_add(struct bucket *b, struct transaction *t)
 {
@@ -48,6 +61,7 @@ void bucket_count_in(struct bucket *b, struct transaction *t)
     if (!b->unpublished) b->unpublished = t;
     b->unpublished_cnt += t->cnt ? t->cnt : 1;
     (void)transaction_apply(t, &b->settings);
+    if (configures(t)) b->configured = ++b->space->configured;
     if (!(t->header.which & BUCKET_SET_DELETED)) return;
     b->cleared = t->header.serial;
     b->view++;
@@ -104,6 +118,7 @@ static void sort_transactions(struct bucket *b, uint64_t sequence)
         if (t->header.serial <= before) continue;
         t->published_in = sequence;
         t->was_published = true;
+        if (configures(t)) b->configured = ++s->configured; /* it may have lost a conflict */
         if (!t->lost || t->header.flags & BUCKET_KEEP_VERSION) continue;
         uint64_t *slot = &s->lost[s->lost_cnt++ % SPACE_LOST_MAX];
         if (*slot > s->lost_forgotten) s->lost_forgotten = *slot;
@@ -136,12 +151,14 @@ static int move_head(struct bucket *b, const struct remote_head *head, uint64_t 
     struct space *s = b->space;
     struct attempt *a = b->attempt;
     struct bucket_commit commit = {.settings.deleted = true};
-    if (a && !a->builder && dsdn_equal32(a->root, head->root)) {
+    bool own = a && !a->builder && dsdn_equal32(a->root, head->root);
+    if (own) {
         commit = a->commit;
     } else if (!dsdn_zero32(head->root)) {
         int rc = bucket_load_commit(b, head->root, &commit, error);
         if (rc) return rc;
     }
+    if (!own) b->configured = ++s->configured;
     b->commit = commit;
     memcpy(b->root, head->root, 32);
     b->view++;
@@ -171,6 +188,7 @@ bool bucket_assume_empty(struct bucket *b, const char *name)
     memcpy(b->root, head.root, 32);
     b->known = true;
     b->view++;
+    b->configured = ++b->space->configured;
     sort_transactions(b, space_log(b->space).sequence);
     return true;
 }

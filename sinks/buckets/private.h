@@ -77,6 +77,7 @@ struct bucket {
     struct bucket_commit commit; /* without a head: generation 0, and deleted */
     uint64_t view;               /* rises when other runs become visible */
     struct lifecycle_cache *lifecycle;
+    uint64_t configured;         /* see configuration.h */
     uint64_t unread_pack;        /* of the last block of its index that no node delivered */
 
     struct transaction *first, *last;
@@ -126,6 +127,7 @@ struct space {
     struct packs *packs;
     struct run_cache *blocks;
     uint64_t index_bytes;
+    uint64_t configured; /* the highest among its buckets */
     struct journal journal;
     struct mirror *mirror;  /* NULL: there is none */
     struct bucket *buckets; /* the most recently used first */

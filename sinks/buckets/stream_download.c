@@ -1,6 +1,7 @@
 /* stream_download.c: reads a range of an entry one segment at a time, and fetches ahead. */
 #include "sinks/buckets/stream.h"
 
+#include "sinks/buckets/customer_key.h"
 #include "sinks/files/format.h"
 
 #include <inttypes.h>
@@ -46,6 +47,8 @@ int bucket_download_new(struct bucket *bucket, const struct bucket_entry *entry,
                         struct bucket_download **download, struct dsdn_error *error)
 {
     *download = NULL;
+    if (bucket_entry_needs_key(entry))
+        return dsdn_fail(error, DSDN_E_FORMAT, "it is encrypted with a customer's key (SSE-C); read it through the S3 gateway with that key");
     if (offset > entry->size || len > entry->size - offset)
         return dsdn_fail(error, DSDN_E_USAGE, "%" PRIu64 " bytes at offset %" PRIu64 " are not within an object of %" PRIu64, len, offset,
                          entry->size);

@@ -26,13 +26,16 @@
     X(INTERNAL_ERROR, InternalError, 500, "An internal error occurred. Try again.")                                                  \
     X(INVALID_ACCESS_KEY, InvalidAccessKeyId, 403, "The access key ID does not exist.")                                              \
     X(INVALID_ARGUMENT, InvalidArgument, 400, "An argument is not valid.")                                                           \
+    X(INVALID_BUCKET_ACL, InvalidBucketAclWithObjectOwnership, 400, "BucketOwnerEnforced needs a private bucket ACL.")               \
     X(INVALID_BUCKET_NAME, InvalidBucketName, 400, "The bucket name is not valid.")                                                  \
     X(INVALID_BUCKET_STATE, InvalidBucketState, 409, "The request is not valid in the current state of the bucket.")                 \
     X(INVALID_DIGEST, InvalidDigest, 400, "The Content-MD5 you specified is not valid.")                                             \
+    X(INVALID_ENCRYPTION, InvalidEncryptionAlgorithmError, 400, "The only encryption algorithm is AES256.")                          \
     X(INVALID_IDENTITY_TOKEN, InvalidIdentityToken, 400, "The web identity token is not valid.")                                     \
     X(INVALID_PART, InvalidPart, 400, "A part was not found, or its entity tag does not match.")                                     \
     X(INVALID_PART_NUMBER, InvalidPartNumber, 416, "The object has no part of this number.")                                         \
     X(INVALID_PART_ORDER, InvalidPartOrder, 400, "The parts are not in ascending order.")                                            \
+    X(INVALID_POLICY_DOCUMENT, InvalidPolicyDocument, 400, "The policy of the form is not valid.")                                   \
     X(INVALID_RANGE, InvalidRange, 416, "The requested range is not satisfiable.")                                                   \
     X(INVALID_REQUEST, InvalidRequest, 400, "The request is not valid.")                                                             \
     X(INVALID_RETENTION_PERIOD, InvalidRetentionPeriod, 400, "The default retention period is not valid.")                           \
@@ -41,6 +44,8 @@
     X(INVALID_TOKEN, InvalidToken, 400, "The provided token is not valid.")                                                          \
     X(INVALID_URI, InvalidURI, 400, "Couldn't parse the specified URI.")                                                             \
     X(KEY_TOO_LONG, KeyTooLongError, 400, "The key is longer than 1024 bytes.")                                                      \
+    X(MALFORMED_POLICY, MalformedPolicy, 400, "The policy is not valid.")                                                            \
+    X(MALFORMED_POST, MalformedPOSTRequest, 400, "The body is not well-formed multipart/form-data.")                                 \
     X(MALFORMED_TRAILER, MalformedTrailerError, 400, "The trailer of the request is malformed.")                                     \
     X(MALFORMED_XML, MalformedXML, 400, "The XML is not well-formed or does not match the schema.")                                  \
     X(MESSAGE_TOO_LONG, MaxMessageLengthExceeded, 400, "The request is too large.")                                                  \
@@ -64,6 +69,7 @@
     X(NO_SUCH_WEBSITE, NoSuchWebsiteConfiguration, 404, "The bucket has no website configuration.")                                  \
     X(NOT_IMPLEMENTED, NotImplemented, 501, "This feature is not implemented.")                                                      \
     X(OPERATION_ABORTED, OperationAborted, 409, "A conflicting operation is in progress. Try again.")                                \
+    X(POST_FIELDS_TOO_LONG, MaxPostPreDataLengthExceededError, 400, "The fields of the form are too large.")                         \
     X(PRECONDITION_FAILED, PreconditionFailed, 412, "At least one of the preconditions did not hold.")                               \
     X(SERVICE_UNAVAILABLE, ServiceUnavailable, 503, "The service is unavailable. Try again.")                                        \
     X(SIGNATURE_MISMATCH, SignatureDoesNotMatch, 403, "The signature does not match. Check the secret key and the signing method.")  \

@@ -381,13 +381,23 @@ static int v2_string_to_sign(struct check *c, const char *expires)
     return c->rest.failed ? s3_fail(c->failure, S3_SLOW_DOWN) : S3_OK;
 }
 
+static int v2_compare(const struct check *c, const char *text, const char *signature)
+{
+    const char *secret = c->caller->key.secret;
+    uint8_t mac[20];
+    char expected[29];
+    if (!HMAC(EVP_sha1(), secret, (int)strlen(secret), (const uint8_t *)text, strlen(text), mac, NULL))
+        return s3_fail(c->failure, S3_INTERNAL_ERROR);
+    sodium_bin2base64(expected, sizeof expected, mac, sizeof mac, sodium_base64_VARIANT_ORIGINAL);
+    if (strlen(signature) != 28 || sodium_memcmp(signature, expected, 28) != 0) return s3_fail(c->failure, S3_SIGNATURE_MISMATCH);
+    return S3_OK;
+}
+
 static int check_v2(struct check *c)
 {
     const struct s3_request *r = c->request;
     const char *id = s3_param(r, "AWSAccessKeyId"), *expires = s3_param(r, "Expires"), *signature = s3_param(r, "Signature");
-    const char *token = s3_param(r, "x-amz-security-token"), *secret = c->caller->key.secret;
-    uint8_t mac[20];
-    char expected[29];
+    const char *token = s3_param(r, "x-amz-security-token");
     uint64_t until;
     if (!r->key)
         return s3_fail_with(c->failure, S3_INVALID_REQUEST, "Signature version 2 works only for objects. Please use " ALGORITHM ".");
@@ -396,12 +406,7 @@ static int check_v2(struct check *c)
     if (c->now >= until) return s3_fail_with(c->failure, S3_ACCESS_DENIED, "Request has expired");
     int rc = s3_keys_resolve(c->keys, id, token, c->now, &c->caller->key, c->failure);
     if (!rc) rc = v2_string_to_sign(c, expires);
-    if (rc) return rc;
-    if (!HMAC(EVP_sha1(), secret, (int)strlen(secret), (const uint8_t *)c->rest.bytes, c->rest.len, mac, NULL))
-        return s3_fail(c->failure, S3_INTERNAL_ERROR);
-    sodium_bin2base64(expected, sizeof expected, mac, sizeof mac, sodium_base64_VARIANT_ORIGINAL);
-    if (strlen(signature) != 28 || sodium_memcmp(signature, expected, 28) != 0) return s3_fail(c->failure, S3_SIGNATURE_MISMATCH);
-    return S3_OK;
+    return rc ? rc : v2_compare(c, c->rest.bytes, signature);
 }
 
 /* ---- either ---- */
@@ -430,6 +435,49 @@ int s3_authenticate(const struct s3_request *request, const struct s3_keys *keys
     for (size_t i = 0; i < 4; i++) dsdn_text_init(texts[i], TEXT_MAX, 0);
     int rc = check_any(&c);
     for (size_t i = 0; i < 4; i++) dsdn_text_free(texts[i]);
+    sodium_memzero(caller->key.secret, sizeof caller->key.secret);
+    if (rc) sodium_memzero(caller, sizeof *caller);
+    return rc;
+}
+
+/* ---- POST forms ---- */
+
+static int check_form_v4(struct check *c, const char *policy)
+{
+    const char *algorithm = s3_header(c->request, "x-amz-algorithm"), *date = s3_header(c->request, "x-amz-date");
+    uint8_t mac[32];
+    uint64_t time;
+    if (!policy || !c->credential || !c->signature || !algorithm || strcmp(algorithm, ALGORITHM) != 0 || !date || !s3_date_parse(date, &time))
+        return s3_fail_with(c->failure, S3_INVALID_ARGUMENT,
+                            "The form needs policy, x-amz-algorithm (" ALGORITHM "), x-amz-credential, x-amz-date and x-amz-signature.");
+    set_time(c, time);
+    int rc = read_credential(c);
+    if (rc) return rc;
+    derive_key(c->caller->key.secret, c->caller->chain.scope, mac);
+    s3_hmac(mac, sizeof mac, policy, strlen(policy), mac);
+    return signature_is(c->signature, mac) ? S3_OK : s3_fail(c->failure, S3_SIGNATURE_MISMATCH);
+}
+
+static int check_form(struct check *c)
+{
+    const struct s3_request *r = c->request;
+    const char *policy = s3_header(r, "policy"), *id = s3_header(r, "awsaccesskeyid"), *signature = s3_header(r, "signature");
+    c->credential = s3_header(r, "x-amz-credential");
+    c->signature = s3_header(r, "x-amz-signature");
+    if (c->credential || c->signature) return check_form_v4(c, policy);
+    if (!id && !signature) return s3_fail_with(c->failure, S3_ACCESS_DENIED, "A form needs a signed policy.");
+    if (!id || !signature || !policy) return s3_fail_with(c->failure, S3_INVALID_ARGUMENT, "The form needs policy, AWSAccessKeyId and signature.");
+    int rc = s3_keys_resolve(c->keys, id, s3_header(r, "x-amz-security-token"), c->now, &c->caller->key, c->failure);
+    return rc ? rc : v2_compare(c, policy, signature);
+}
+
+int s3_authenticate_form(const struct dsdn_pair *fields, size_t cnt, const struct s3_keys *keys, uint64_t now_seconds,
+                         struct s3_caller *caller, struct s3_failure *failure)
+{
+    const struct s3_request request = {.fields = fields, .field_cnt = cnt};
+    struct check c = {.request = &request, .keys = keys, .now = now_seconds, .caller = caller, .failure = failure};
+    *caller = (struct s3_caller){.presigned = true};
+    int rc = check_form(&c);
     sodium_memzero(caller->key.secret, sizeof caller->key.secret);
     if (rc) sodium_memzero(caller, sizeof *caller);
     return rc;

@@ -19,7 +19,7 @@ struct s3_chain {
 /* Plain memory. */
 struct s3_caller {
     bool anonymous;    /* the request has no signature.  The scope is empty then, and allows nothing */
-    bool presigned;    /* the signature is in the query */
+    bool presigned;    /* the signature is in the query, or in a form */
     struct s3_key key; /* without its secret */
     struct s3_chain chain;
 };
@@ -36,6 +36,10 @@ struct s3_key_cache {
  * `cache` may be NULL.  After a failure the caller's scope allows nothing. */
 int s3_authenticate(const struct s3_request *request, const struct s3_keys *keys, struct s3_key_cache *cache, uint64_t now_seconds,
                     struct s3_caller *caller, struct s3_failure *failure);
+
+/* s3_authenticate_form checks the signature of a POST form's policy, of version 4 or 2.  `fields` are sorted by their lower-case names. */
+int s3_authenticate_form(const struct dsdn_pair *fields, size_t cnt, const struct s3_keys *keys, uint64_t now_seconds,
+                         struct s3_caller *caller, struct s3_failure *failure);
 
 /* These check the signature (64 hex digits) of the next chunk or of the trailer, given its SHA-256, and advance the chain. */
 bool s3_chain_chunk(struct s3_chain *chain, const uint8_t sha256[32], const char *signature);
