@@ -4,6 +4,8 @@
  * runs into one, and appends the record. */
 #include "sinks/buckets/private.h"
 
+#include "sinks/buckets/versions_private.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,6 +26,7 @@ struct builder {
     bool history_lost;     /* ... and the rest of those cannot be read */
     struct pack_set packs; /* of one change */
 
+    struct draft versions; /* takes all changes of users' keys once there is versioning; before, its bucket is NULL */
     struct item *items;
     size_t cnt, cap, merged;
     uint64_t bytes;
@@ -52,6 +55,7 @@ static void free_builder(struct bucket *b)
     if (u->older) run_cursor_free(u->older);
     if (u->lane) packs_release(b->space->packs, &b->id, u->lane);
     for (size_t i = 0; i < u->cnt; i++) free(u->items[i].memory);
+    draft_undo(&u->versions, NULL);
     free(u->items);
     free(u->packs.ids);
     free(u->value);
@@ -230,6 +234,8 @@ static void note_progress(struct bucket_commit *c, const struct transaction_head
 static void clear(struct attempt *a, const struct transaction *t)
 {
     struct builder *u = a->builder;
+    draft_undo(&u->versions, NULL);
+    u->versions.bucket = NULL;
     while (u->cnt && !history_is_key(u->items[u->cnt - 1].key)) free(u->items[--u->cnt].memory);
     u->only_history = true;
     u->bytes = 0;
@@ -256,6 +262,52 @@ static bool apply_settings(struct bucket *b, const struct transaction *t)
     return true;
 }
 
+static int begin_versions(struct bucket *b, const struct transaction *t, struct dsdn_error *error)
+{
+    struct builder *u = b->attempt->builder;
+    const struct bucket_settings *s = &b->attempt->commit.settings;
+    int rc = DSDN_OK;
+    if (u->versions.bucket || (!(t->header.flags & TRANSACTION_VERSIONED) && (s->deleted || !s->features.versioning))) return DSDN_OK;
+    u->versions = (struct draft){.bucket = b, .commit = &b->attempt->commit};
+    for (size_t i = 0; !rc && i < u->cnt; i++)
+        if (u->items[i].key.bytes[0] != BUCKET_INTERNAL) rc = draft_borrow(&u->versions, u->items[i].key, u->items[i].value, error);
+    return rc;
+}
+
+/* Another writer may have created the bucket again without versioning. */
+static int end_versions(struct attempt *a, struct dsdn_error *error)
+{
+    struct builder *u = a->builder;
+    int rc = DSDN_OK;
+    if (u->versions.cnt && !a->commit.settings.features.versioning) {
+        a->commit.settings.format2 = true;
+        a->commit.settings.features.versioning = BUCKET_VERSIONING_SUSPENDED;
+    }
+    for (const struct pending_key *node = u->versions.keys.first[0]; node && !rc; node = node->next[0])
+        rc = add_item(u, node->latest->key, node->latest->value, NULL, error);
+    return rc;
+}
+
+static bool is_replayed(const struct builder *u, const struct change *c)
+{
+    return u->versions.bucket && versions_replays(c);
+}
+
+static int judge_changes(struct bucket *b, struct transaction *t, bool contested, bool rescues, struct dsdn_error *error)
+{
+    struct builder *u = b->attempt->builder;
+    int rc = begin_versions(b, t, error);
+    for (uint32_t i = 0; !rc && i < t->cnt; i++) {
+        struct change *c = &t->changes[i];
+        bool holds = true, there = true;
+        if (!is_replayed(u, c)) rc = judge_key(b, c, contested, &holds, error);
+        if (!rc && (c->role == ROLE_PLAIN || c->role == ROLE_ADDS)) rc = judge_packs(b, c, &there, error);
+        c->outcome = !there ? OUTCOME_DROPPED : holds ? OUTCOME_APPLIED : OUTCOME_RESCUED;
+        t->loses |= !there || (!holds && c->conditional);
+    }
+    return rc || !u->versions.bucket ? rc : versions_replay(&u->versions, t, rescues, &b->attempt->conflicts, error);
+}
+
 /* After AGAIN it is called again for the same transaction. */
 static int judge(struct bucket *b, struct transaction *t, struct dsdn_error *error)
 {
@@ -263,16 +315,9 @@ static int judge(struct bucket *b, struct transaction *t, struct dsdn_error *err
     bool contested = others_wrote_since(b, seen_generation(a, t)),
          deletes = t->header.which & BUCKET_SET_DELETED;
     t->loses = deletes && contested && !a->commit.settings.deleted;
-    for (uint32_t i = 0; i < t->cnt; i++) {
-        struct change *c = &t->changes[i];
-        bool holds, there;
-        int rc = judge_key(b, c, contested, &holds, error);
-        if (!rc) rc = judge_packs(b, c, &there, error);
-        if (rc) return rc;
-        c->outcome = !there ? OUTCOME_DROPPED : holds ? OUTCOME_APPLIED : OUTCOME_RESCUED;
-        t->loses |= !there || (!holds && c->conditional);
-    }
     bool rescues = !(t->header.flags & BUCKET_KEEP_VERSION) && (t->was_published || !(t->header.flags & BUCKET_NO_RESCUE));
+    int rc = judge_changes(b, t, contested, rescues, error);
+    if (rc) return rc;
     bool upkeep = t->header.flags & TRANSACTION_UPKEEP;
     bool revives = !b->commit.generation && t->header.base && a->commit.settings.deleted;
     if (upkeep && a->commit.settings.deleted) t->loses = true;
@@ -294,12 +339,12 @@ static int judge(struct bucket *b, struct transaction *t, struct dsdn_error *err
         struct change *c = &t->changes[i];
         bool by_user = c->key.bytes[0] != BUCKET_INTERNAL;
         a->dropped += c->outcome == OUTCOME_DROPPED && rescues && by_user;
+        if (is_replayed(a->builder, c)) continue;
         if (c->outcome == OUTCOME_APPLIED && t->loses) c->outcome = OUTCOME_RESCUED;
         if (c->outcome == OUTCOME_RESCUED && !(rescues && by_user && c->value.bytes[0] != BUCKET_DELETED)) c->outcome = OUTCOME_DROPPED;
         a->conflicts += c->outcome != OUTCOME_APPLIED && rescues && by_user;
-        int rc = c->outcome == OUTCOME_APPLIED   ? add_change(b, c, error)
-                 : c->outcome == OUTCOME_RESCUED ? rescue(a->builder, c, i, error)
-                                                 : DSDN_OK;
+        if (c->outcome == OUTCOME_APPLIED) rc = add_change(b, c, error);
+        if (c->outcome == OUTCOME_RESCUED) rc = rescue(a->builder, c, i, error);
         if (rc) return rc;
     }
     return DSDN_OK;
@@ -464,6 +509,7 @@ int attempt_build(struct bucket *b, struct dsdn_error *error)
     for (struct transaction *t; (t = u->next); entries += 1 + t->cnt) {
         if (entries >= STEP_ENTRIES || (rc = judge(b, t, error))) return rc;
         u->next = t->header.serial == a->serial ? NULL : t->next;
+        if (!u->next && (rc = end_versions(a, error))) return rc;
     }
     if (!u->writer) rc = begin_merge(b, error);
     while (!rc && entries++ < STEP_ENTRIES && bytes < STEP_BYTES) rc = merge_one(b, &bytes, error);

@@ -85,6 +85,10 @@ static int read_entry(struct bucket_history *h, struct dsdn_error *error)
     int rc = run_cursor_peek(h->cursor, &key, &value, error);
     if (rc) return rc;
     if (key.bytes[1] > BUCKET_SNAPSHOTS) return DSDN_E_NOT_FOUND;
+    if (key.bytes[1] > BUCKET_HISTORY && key.bytes[1] < BUCKET_SNAPSHOTS) {
+        run_cursor_seek(h->cursor, (struct dsdn_view){(const uint8_t[]){BUCKET_INTERNAL, BUCKET_SNAPSHOTS}, 2});
+        return DSDN_OK;
+    }
     bool is_snapshot = key.bytes[1] == BUCKET_SNAPSHOTS;
     if (value.bytes[0] != BUCKET_DELETED && (is_snapshot || history_is_key(key))) {
         if ((rc = read_past(key, value, &past, error))) return rc;

@@ -4,7 +4,7 @@
  *     write.c     adds transactions                            build.c     makes a commit from transactions
  *     read.c      looks up and lists                           publish.c   decides when, and submits packs and heads
  *     history.c   earlier commits and snapshots                owed.c      packs that the head is ahead of
- *     upkeep_private.h lists the files of upkeep
+ *     upkeep_private.h and versions_private.h list the files of upkeep and of versions
  *
  * A transaction is unpublished, then published, and is freed once that is settled.  A rollback makes it unpublished again.  Which it is
  * follows from the head alone: each commit says how far it has the transactions of each origin. */
@@ -200,6 +200,12 @@ int bucket_load_commit(struct bucket *b, const uint8_t root[32], struct bucket_c
 
 /* ---- write.c ---- */
 
+/* The two halves of a write: its checks, after which the next serial is its own, and its transaction.  roles may be NULL. */
+int write_begin(struct bucket *b, bool adds, unsigned flags, struct dsdn_error *error);
+int write_changes(struct bucket *b, const struct bucket_change *changes, const uint8_t *roles, uint32_t cnt, unsigned flags, uint64_t *serial,
+                  struct dsdn_error *error);
+/* Lifecycle rules count by the log's time, so in format 2 a slow clock does not make an entry older. */
+uint64_t write_time(const struct bucket *b);
 /* LOCKED: the bucket names another writer. */
 int bucket_check_writer(const struct bucket *b, struct dsdn_error *error);
 /* bucket_drop_history deletes a deleted bucket again, without its history. */

@@ -131,6 +131,24 @@ static struct transaction *allocate(size_t len, uint32_t cnt, uint8_t **record)
     return t;
 }
 
+/* The first byte of a change is twice its role, plus 1 if it is conditional. */
+static bool read_role(uint8_t byte, struct change *c)
+{
+    c->conditional = byte & 1;
+    c->privileged = byte >> 1 & ROLE_PRIVILEGED;
+    c->role = (uint8_t)(byte >> 1 & ~ROLE_PRIVILEGED);
+    return c->role <= ROLE_CHANGES;
+}
+
+void transaction_set_roles(struct transaction *t, const uint8_t *roles)
+{
+    for (uint32_t i = 0; i < t->cnt; i++) {
+        uint8_t *first = (uint8_t *)t->changes[i].key.bytes - CHANGE_LEN;
+        *first |= (uint8_t)(roles[i] << 1);
+        (void)read_role(*first, &t->changes[i]);
+    }
+}
+
 /* The record has its header, and t->cnt is that of the header. */
 static bool parse(struct transaction *t)
 {
@@ -152,11 +170,11 @@ static bool parse(struct transaction *t)
         if (!key_len || key_len > BUCKET_RAW_KEY_MAX || value_len < BUCKET_VALUE_MIN || key_len + value_len > (size_t)(end - p - CHANGE_LEN))
             return false;
         t->changes[i] = (struct change){.transaction = t,
-                                        .conditional = p[0],
                                         .expected_origin = dsdn_load64(p + 1),
                                         .expected_serial = dsdn_load64(p + 9),
                                         .key = {p + CHANGE_LEN, key_len},
                                         .value = {p + CHANGE_LEN + key_len, value_len}};
+        if (!read_role(p[0], &t->changes[i])) return false;
         p += CHANGE_LEN + key_len + value_len;
     }
     return p == end;

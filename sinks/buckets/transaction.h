@@ -15,6 +15,23 @@ enum {
 /* With one of these flags a transaction neither creates nor claims a bucket. */
 enum { TRANSACTION_UPKEEP = BUCKET_KEEP_VERSION | BUCKET_MERGE_ALL | BUCKET_SNAPSHOT };
 
+/* More bits beside enum bucket_flag. */
+enum {
+    TRANSACTION_VERSIONED = 0x4000, /* its changes have roles */
+    TRANSACTION_RESTORES = 0x8000,  /* its only change describes a restore */
+    TRANSACTION_AS_GUEST = 0x10000, /* it is accepted whoever the bucket's writer is.  Not recorded */
+};
+
+/* What a change means for the versions of a key (versions_private.h). */
+enum change_role {
+    ROLE_PLAIN,
+    ROLE_SHOWS, /* follows from another change, and counts only until it is published */
+    ROLE_ADDS,  /* its condition is about the user's key */
+    ROLE_REMOVES,
+    ROLE_CHANGES,
+    ROLE_PRIVILEGED = 8, /* added to a role */
+};
+
 enum outcome {
     OUTCOME_APPLIED,
     OUTCOME_DROPPED,
@@ -26,7 +43,8 @@ struct change {
     struct change *older, *newer; /* of the same key (pending.h) */
     struct dsdn_view key, value;
     uint64_t expected_origin, expected_serial;
-    bool conditional;
+    bool conditional, privileged;
+    uint8_t role;
     uint8_t outcome; /* in the commit that was built last */
 };
 
@@ -58,6 +76,8 @@ struct transaction {
  * the bucket again.  USAGE, TOO_LARGE. */
 int transaction_new(const struct transaction_header *header, const struct bucket_settings *settings, const struct bucket_change *changes,
                     uint32_t cnt, struct transaction **transaction, struct dsdn_error *error);
+/* transaction_set_roles gives each change of a new transaction its enum change_role. */
+void transaction_set_roles(struct transaction *transaction, const uint8_t *roles);
 /* transaction_read copies the record.  MALFORMED. */
 int transaction_read(struct dsdn_view record, struct transaction **transaction, struct dsdn_error *error);
 

@@ -73,9 +73,10 @@ enum version_action {
 
 struct version_edit {
     enum version_action action;
-    /* To remove or change on a condition, expect the `version` of the entry that version_get or a cursor gave.
-     * That differs once the version has been changed, replaced or made the latest again. */
+    /* To remove or change on a condition, expect the `version` of the entry that version_get or a cursor
+     * gave. That differs once the version has been changed, replaced or made the latest again. */
     struct bucket_change change;
+    bool privileged;      /* it may bypass a lock in GOVERNANCE mode */
     struct version_id id; /* to remove or change.  A write sets it to that of the new version or marker */
     bool marker;          /* set: the version that was written or removed is a marker */
     /* Set: why this removal or change was left out, while the other edits were made.  NOT_FOUND: there is no

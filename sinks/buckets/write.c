@@ -1,6 +1,7 @@
 /* write.c: adds transactions to the spool, and tells how durable they are. */
 #include "sinks/buckets/private.h"
 
+#include "sinks/buckets/versions_private.h"
 #include "sinks/files/format.h"
 
 #include <inttypes.h>
@@ -62,20 +63,27 @@ int bucket_writable(struct bucket *b, uint64_t bytes, struct dsdn_error *error)
     return rc ? rc : check_room(b, bytes, b->settings.copies, error);
 }
 
-static int add(struct bucket *b, unsigned which, const struct bucket_settings *settings, const struct bucket_change *changes, uint32_t cnt,
-               unsigned flags, uint64_t *serial, struct dsdn_error *error)
+uint64_t write_time(const struct bucket *b)
+{
+    uint64_t clock_ms = b->space->time_ms, log_ms = space_log(b->space).time_ms;
+    return !clock_ms || (b->settings.format2 && clock_ms < log_ms) ? log_ms : clock_ms;
+}
+
+static int add(struct bucket *b, unsigned which, const struct bucket_settings *settings, const struct bucket_change *changes, const uint8_t *roles,
+               uint32_t cnt, unsigned flags, uint64_t *serial, struct dsdn_error *error)
 {
     struct space *s = b->space;
     struct transaction *t;
     struct transaction_header header = {.origin = s->origins[0],
                                         .serial = s->serial + 1,
                                         .base = b->commit.generation,
-                                        .time_ms = s->time_ms ? s->time_ms : space_log(s).time_ms,
+                                        .time_ms = write_time(b),
                                         .flags = (uint16_t)flags,
                                         .which = (uint16_t)which};
     memcpy(header.head, b->id.head, 32);
     int rc = transaction_new(&header, settings, changes, cnt, &t, error);
     if (rc) return rc;
+    if (roles) transaction_set_roles(t, roles);
     t->bucket_created_ms = settings->created_ms;
     size_t queued = s->journal.queue.len;
     bool introduced = s->journal.introduced;
@@ -99,7 +107,7 @@ static int claim(struct bucket *b, struct dsdn_error *error)
     if (!b->space->options.claims || has_writer(b)) return DSDN_OK;
     struct bucket_settings settings = b->settings;
     settings.writer = b->space->options.writer;
-    return add(b, TRANSACTION_CLAIMS, &settings, NULL, 0, 0, NULL, error);
+    return add(b, TRANSACTION_CLAIMS, &settings, NULL, NULL, 0, 0, NULL, error);
 }
 
 /* An upload may have begun in an earlier bucket of this name.  A public index would give away its key. */
@@ -110,14 +118,30 @@ static int check_ciphers(const struct bucket *b, const struct bucket_entry *e, s
     return DSDN_OK;
 }
 
+int write_begin(struct bucket *b, bool adds, unsigned flags, struct dsdn_error *error)
+{
+    int rc = check_bucket(b, !(flags & TRANSACTION_AS_GUEST), error);
+    if (!rc && adds) rc = check_room(b, 0, bucket_copies(&b->settings), error);
+    return rc || flags & TRANSACTION_UPKEEP ? rc : claim(b, error);
+}
+
+int write_changes(struct bucket *b, const struct bucket_change *changes, const uint8_t *roles, uint32_t cnt, unsigned flags, uint64_t *serial,
+                  struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (uint32_t i = 0; !rc && i < cnt; i++) rc = check_ciphers(b, changes[i].entry, error);
+    return rc ? rc : add(b, 0, &b->settings, changes, roles, cnt, flags, serial, error);
+}
+
 int bucket_write(struct bucket *b, const struct bucket_change *changes, uint32_t cnt, unsigned flags, uint64_t *serial, struct dsdn_error *error)
 {
-    bool adds = false, upkeep = flags & TRANSACTION_UPKEEP;
+    bool adds = false;
+    int rc = check_spool(b, error);
+    if (rc) return rc;
+    if (versions_concern(b, changes, cnt, flags)) return versions_write(b, changes, cnt, flags, serial, error);
     for (uint32_t i = 0; i < cnt; i++) adds |= changes[i].entry->kind != BUCKET_DELETED;
-    int rc = adds ? bucket_writable(b, 0, error) : check_bucket(b, true, error);
-    for (uint32_t i = 0; !rc && i < cnt; i++) rc = check_ciphers(b, changes[i].entry, error);
-    if (!rc && !upkeep) rc = claim(b, error);
-    return rc ? rc : add(b, 0, &b->settings, changes, cnt, flags, serial, error);
+    rc = write_begin(b, adds, flags, error);
+    return rc ? rc : write_changes(b, changes, NULL, cnt, flags, serial, error);
 }
 
 /* ---- settings ---- */
@@ -137,6 +161,7 @@ static int check_readers(const struct bucket *b, const struct bucket_settings *g
 int bucket_configure(struct bucket *b, unsigned which, const struct bucket_settings *given, uint64_t *serial, struct dsdn_error *error)
 {
     int rc = check_bucket(b, which != BUCKET_SET_WRITER, error);
+    if (!rc && which & BUCKET_SET_DELETED) rc = lock_check_unlocked(b, error);
     if (rc) return rc;
     struct bucket_settings settings = b->settings;
     settings.reader_cnt = 0;
@@ -156,7 +181,7 @@ int bucket_configure(struct bucket *b, unsigned which, const struct bucket_setti
     }
     if ((rc = features_change(b->space, which, &given->features, &settings, error))) return rc;
     uint8_t copies = bucket_copies(&b->settings);
-    rc = add(b, which, &settings, NULL, 0, 0, serial, error);
+    rc = add(b, which, &settings, NULL, NULL, 0, 0, serial, error);
     if (!rc && copies != bucket_copies(&b->settings)) packs_new_container(b->space->packs, &b->id);
     return rc;
 }
@@ -164,7 +189,7 @@ int bucket_configure(struct bucket *b, unsigned which, const struct bucket_setti
 int bucket_drop_history(struct bucket *b, struct dsdn_error *error)
 {
     int rc = check_spool(b, error);
-    return rc ? rc : add(b, BUCKET_SET_DELETED, &b->settings, NULL, 0, BUCKET_FORGET, NULL, error);
+    return rc ? rc : add(b, BUCKET_SET_DELETED, &b->settings, NULL, NULL, 0, BUCKET_FORGET, NULL, error);
 }
 
 int space_create(struct space *s, const struct bucket_settings *given, struct bucket **bucket, uint64_t *serial, struct dsdn_error *error)
@@ -185,7 +210,7 @@ int space_create(struct space *s, const struct bucket_settings *given, struct bu
     settings.created_ms = s->time_ms ? s->time_ms : space_log(s).time_ms;
     memcpy(settings.name, given->name, sizeof settings.name);
     if ((rc = features_start(s, &given->features, &settings, error))) return rc;
-    if ((rc = add(b, TRANSACTION_CREATES | (s->options.claims ? TRANSACTION_CLAIMS : 0), &settings, NULL, 0, 0, serial, error))) return rc;
+    if ((rc = add(b, TRANSACTION_CREATES | (s->options.claims ? TRANSACTION_CLAIMS : 0), &settings, NULL, NULL, 0, 0, serial, error))) return rc;
     packs_new_container(s->packs, &id);
     if (!bucket) return DSDN_OK;
     b->users++;
