@@ -16,8 +16,7 @@
 enum {
     LAG_MS = 5000, /* a node may be this far behind in the log, and refuse a chunk for that reason */
     RETRY_MS = 500,
-    EXCUSED_SHARE = 8, /* one node in so many may refuse without a reason, as a stalled one does */
-    NAMED = 8,         /* nodes in the warning */
+    NAMED = 8, /* nodes in the warning */
     CENSUS_MAX = 1 << 30
 };
 
@@ -236,32 +235,14 @@ static int probe_candidates(struct sparing *p, uint32_t chunk_cnt, bool *any, st
     return rc;
 }
 
-/* A node says NO_SPACE only if it is full of stored data.  The sequencer can cause the other refusals, for instance by using up
- * the share for spare copies, so only a few nodes are excused for them.  A node that later ones have pushed out of the candidates
- * is never excused. */
+/* A node that later ones have pushed out of the candidates is never excused. */
 static void note_refusal(struct sparing *p, uint32_t node)
 {
     bool first = !p->contacts[node].refused;
     uint32_t chunk = dsdn_chunk_find(state_of(p), p->key);
     p->contacts[node].refused = true;
     if (chunk == DSDN_NO_ROW || !dsdn_spare_candidate(&p->logged, state_of(p), chunk, node)) return;
-    if (p->code == DSDN_E_NO_SPACE || (first && ++p->refusal_cnt <= p->natural.member_cnt / EXCUSED_SHARE)) p->natural.nodes[node].excused = true;
-}
-
-static bool among(const struct dsdn_spares *list, uint32_t node)
-{
-    for (uint32_t i = 0; i < list->cnt; i++)
-        if (list->node[i] == node) return true;
-    return false;
-}
-
-/* The first candidate that is neither excused nor in the list, or DSDN_NO_ROW. */
-static uint32_t next_candidate(struct sparing *p, uint32_t chunk, const struct dsdn_spares *except)
-{
-    uint32_t nodes[DSDN_SPARE_NODES], cnt = dsdn_spare_candidates(&p->natural, state_of(p), chunk, nodes);
-    for (uint32_t i = 0; i < cnt; i++)
-        if (!p->natural.nodes[nodes[i]].excused && !among(except, nodes[i])) return nodes[i];
-    return DSDN_NO_ROW;
+    if (first || p->code == DSDN_E_NO_SPACE) dsdn_spare_refused(&p->natural, node, p->code, &p->refusal_cnt);
 }
 
 static void name_node(struct sparing *p, const uint8_t id[32])
@@ -276,13 +257,13 @@ static void note_exposed(struct sparing *p, uint32_t chunk, const struct dsdn_sp
     uint32_t nodes[DSDN_SPARE_NODES], cnt = dsdn_spare_candidates(&p->natural, state_of(p), chunk, nodes);
     p->exposed_cnt++;
     for (uint32_t i = 0; i < cnt; i++)
-        if (!among(given, nodes[i])) name_node(p, p->natural.nodes[nodes[i]].id);
+        if (!dsdn_spares_have(given, nodes[i])) name_node(p, p->natural.nodes[nodes[i]].id);
 }
 
 /* ---- chunks ---- */
 
 /* If too many nodes refuse, the chunk stays exposed, but later ones still get up to rf copies. */
-static int protect_chunk(struct sparing *p, uint32_t rf, struct dsdn_error *error)
+static int protect_chunk(struct sparing *p, struct dsdn_error *error)
 {
     struct dsdn_spares given = {.cnt = 0}, asked = {.cnt = 0};
     bool unavailable = false; /* the bytes */
@@ -291,8 +272,8 @@ static int protect_chunk(struct sparing *p, uint32_t rf, struct dsdn_error *erro
         const struct dsdn_state *s = state_of(p);
         uint32_t row = dsdn_chunk_find(s, p->key);
         if (row == DSDN_NO_ROW || !dsdn_chunk_exposed(&p->natural, s, row, NULL) || !dsdn_chunk_exposed(&p->natural, s, row, &given)) break;
-        uint32_t node = next_candidate(p, row, &asked);
-        if (node == DSDN_NO_ROW || unavailable || given.cnt == rf || asked.cnt == DSDN_SPARE_NODES) {
+        uint32_t node = dsdn_spare_next(&p->natural, s, row, &asked, &given);
+        if (node == DSDN_NO_ROW || unavailable) {
             note_exposed(p, row, &given);
             break;
         }
@@ -337,7 +318,7 @@ int client_spare_copies(struct dsdn *a, const uint8_t object[32], struct dsdn_up
     uint32_t row = object_row(&p);
     bool any = false;
     if (row == DSDN_NO_ROW || !dsdn_state_v3(state_of(&p))) return DSDN_OK;
-    uint32_t chunk_cnt = dsdn_object_at(state_of(&p), row)->chunk_count, rf = dsdn_object_at(state_of(&p), row)->rf;
+    uint32_t chunk_cnt = dsdn_object_at(state_of(&p), row)->chunk_count;
     /* A census that is younger than the file would only add nodes that were never passed over. */
     if (kept->census.nodes && !(known && kept->fresh)) p.natural.census = &kept->census;
     a->out = on_out;
@@ -345,7 +326,7 @@ int client_spare_copies(struct dsdn *a, const uint8_t object[32], struct dsdn_up
     int rc = update_nodes(&p, error);
     if (!rc) rc = probe_candidates(&p, chunk_cnt, &any, error);
     for (uint32_t index = 0; !rc && any && index < chunk_cnt && (row = object_row(&p)) != DSDN_NO_ROW; index++)
-        if (dsdn_seen_chunk(state_of(&p), row, index, &p.chunk, p.key)) rc = protect_chunk(&p, rf, error);
+        if (dsdn_seen_chunk(state_of(&p), row, index, &p.chunk, p.key)) rc = protect_chunk(&p, error);
     if (!rc && p.exposed_cnt) warn(&p, chunk_cnt);
     if (!rc && (!p.exposed_cnt || !p.natural.census)) (void)unlink(kept->path);
     a->out = NULL;

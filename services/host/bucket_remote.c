@@ -8,6 +8,8 @@
 #include "statemachine/system.h"
 
 #include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/random.h>
 
@@ -72,11 +74,29 @@ static void list_heads(void *self, const uint8_t owner[32], void (*each)(void *u
     }
 }
 
-uint32_t remote_chunk_row(const struct dsdn_state *s, const struct bucket_id *bucket, uint64_t pack)
+struct remote_label remote_label(uint64_t pack, uint64_t volume)
+{
+    struct remote_label label;
+    (void)snprintf(label.text, sizeof label.text, "%s %016" PRIx64, volume ? "volume" : "pack",
+                   volume ? volume : pack);
+    return label;
+}
+
+bool remote_is_of_bucket(const struct dsdn_row_object *o, const struct bucket_id *bucket)
+{
+    return !memcmp(o->root + 16, bucket->head + 8, 16) && dsdn_equal32(o->owner, bucket->owner);
+}
+
+uint32_t remote_container_row(const struct dsdn_state *s, const struct bucket_id *bucket, uint64_t pack)
 {
     uint8_t name[32];
     bucket_container_name(bucket, pack, name);
-    uint32_t container = dsdn_query_object(s, bucket->owner, name);
+    return dsdn_query_object(s, bucket->owner, name);
+}
+
+uint32_t remote_chunk_row(const struct dsdn_state *s, const struct bucket_id *bucket, uint64_t pack)
+{
+    uint32_t container = remote_container_row(s, bucket, pack);
     return container == DSDN_NO_ROW ? DSDN_NO_ROW : dsdn_query_chunk(s, container, (uint32_t)(pack % BUCKET_SLOTS));
 }
 
@@ -103,6 +123,8 @@ static void describe_pack(const struct dsdn_state *s, uint32_t chunk, uint64_t i
                                  .live = k->live_cnt,
                                  .held = (uint8_t)(k->holders_cnt + k->suspects_cnt),
                                  .deleted = dsdn_chunk_to_go(s, chunk),
+                                 .in_seal = dsdn_object_at(s, k->object)->has_manifest,
+                                 .locked_ms = dsdn_object_at(s, k->object)->locked_ms,
                                  .declared_ms = declared_time(s, chunk)};
     memcpy(pack->leaf_root, k->leaf_root, 32);
 }
@@ -124,7 +146,7 @@ static void list_packs(void *self, const struct bucket_id *bucket, void (*each)(
         if (!dsdn_table_live(chunks, row)) continue;
         const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
         const struct dsdn_row_object *o = dsdn_object_at(s, k->object);
-        if (!bucket_is_container(o->root) || memcmp(o->root + 16, bucket->head + 8, 16) != 0 || !dsdn_equal32(o->owner, bucket->owner)) continue;
+        if (!bucket_is_container(o->root) || !remote_is_of_bucket(o, bucket)) continue;
         uint64_t id = dsdn_load64(o->root + 8) * BUCKET_SLOTS + k->index;
         if (remote_chunk_row(s, bucket, id) != row) continue; /* it has lost its slot, or no pack has that id */
         describe_pack(s, row, id, &pack);
@@ -142,6 +164,7 @@ int remote_open(const struct remote_options *options, struct remote **remote, st
     r->payer = (struct payer){options->follower, options->key, options->gas_price};
     r->calls = (struct bucket_remote){.self = r, .log = read_log, .head = read_head, .pack = read_pack, .heads = list_heads, .packs = list_packs};
     r->calls.settled_ms = read_settled_time;
+    remote_volumes_open(r);
     remote_transfers_open(r);
     remote_submit_open(r);
     remote_rent_open(r);

@@ -3,6 +3,7 @@
 #define DSDN_SERVICES_HOST_BUCKET_REMOTE_PRIVATE_H
 
 #include "net/lines.h"
+#include "services/host/bucket_census.h"
 #include "services/host/bucket_remote.h"
 #include "services/host/payer.h"
 #include "services/host/tracker.h"
@@ -24,7 +25,11 @@ struct remote {
 
     struct fetching *fetches;
     struct pushing *pushes;
-    struct away_list away;
+    struct checking *checks;
+    struct away_list away;                  /* nodes that did not take a push */
+    struct away_list slow;                  /* nodes whose pieces are better decoded */
+    uint64_t piece_begun_ms, piece_took_ms; /* of the last range of a piece that its holder delivered */
+    struct censuses censuses;
 
     struct tracker tracker;
     bool renews; /* the last transaction only pays rent or draws, so the space does not know of it */
@@ -62,10 +67,39 @@ static inline bool remote_is_live(const struct remote *r)
 
 /* ---- bucket_remote.c ---- */
 
+/* "pack ID", or "volume ID" unless that is 0. */
+struct remote_label {
+    char text[24];
+};
+struct remote_label remote_label(uint64_t pack, uint64_t volume);
+/* For a container or a volume. */
+bool remote_is_of_bucket(const struct dsdn_row_object *o, const struct bucket_id *bucket);
+/* The row of a pack's container, even one that is gone; or DSDN_NO_ROW. */
+uint32_t remote_container_row(const struct dsdn_state *s, const struct bucket_id *bucket, uint64_t pack);
 /* The row of a pack's chunk, even one that is to go; or DSDN_NO_ROW. */
 uint32_t remote_chunk_row(const struct dsdn_state *s, const struct bucket_id *bucket, uint64_t pack);
 /* The highest that the log has of the space's key. */
 uint64_t remote_nonce(const struct remote *r);
+
+/* ---- bucket_volumes.c ---- */
+
+void remote_volumes_open(struct remote *r);
+/* The row of a volume's object, even one that is gone; or DSDN_NO_ROW. */
+uint32_t remote_volume_row(const struct dsdn_state *s, const struct bucket_id *bucket, uint64_t id);
+/* The chunk in a slot, unless it is to go.  Both it and `object` may be DSDN_NO_ROW. */
+uint32_t remote_standing_chunk(const struct dsdn_state *s, uint32_t object, uint32_t index);
+
+/* ---- bucket_fetch.c and bucket_check.c, which bucket_transfers.c drives ---- */
+
+void remote_fetches_open(struct remote *r);
+bool remote_fetches_take(struct remote *r, const struct dsdn_client_out *out);
+void remote_fetches_turn(struct remote *r, uint64_t now_ms);
+void remote_fetches_close(struct remote *r);
+
+void remote_checks_open(struct remote *r);
+bool remote_checks_take(struct remote *r, const struct dsdn_client_out *out);
+void remote_checks_turn(struct remote *r, uint64_t now_ms);
+void remote_checks_close(struct remote *r);
 
 /* ---- bucket_transfers.c ---- */
 
@@ -92,6 +126,9 @@ struct remote_cost {
 void remote_rent_open(struct remote *r);
 void remote_cost_pack(const struct remote *r, uint32_t size, uint8_t copies, struct remote_cost *cost);
 void remote_cost_object(const struct remote *r, struct remote_cost *cost);
+/* remote_cost_lock also returns the most that the event may charge. */
+uint64_t remote_cost_lock(const struct remote *r, const struct dsdn_row_object *object, uint64_t until_ms,
+                          struct remote_cost *cost);
 /* remote_rent_due sets what this transaction pays.  INCOMPLETE: the balance is too low for it. */
 int remote_rent_due(struct remote *r, const struct remote_cost *cost, struct remote_payment *payment,
                     struct dsdn_error *error);

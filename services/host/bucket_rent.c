@@ -48,6 +48,19 @@ void remote_cost_object(const struct remote *r, struct remote_cost *cost)
     cost->fees += dsdn_storage_row_price(remote_state(r), 1);
 }
 
+uint64_t remote_cost_lock(const struct remote *r, const struct dsdn_row_object *object, uint64_t until_ms,
+                          struct remote_cost *cost)
+{
+    const struct dsdn_state *s = remote_state(r);
+    uint64_t price = 0;
+    if (dsdn_lock_price(s, dsdn_object_find(s, object->object), until_ms, payer_now(r->options.follower),
+                        &price))
+        return 0;
+    price = dsdn_capped_add(price, dsdn_rent_cost(s, object->declared_bytes, TRANSIT_S));
+    cost->fees = dsdn_capped_add(cost->fees, price);
+    return price;
+}
+
 /* The most for a transaction of so many events. */
 static uint64_t gas_fee(const struct remote *r, uint32_t events)
 {

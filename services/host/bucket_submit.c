@@ -12,6 +12,7 @@
 #include "roles/dsdn.h"
 #include "roles/storage/queries.h"
 #include "services/host/light.h"
+#include "sinks/buckets/volume.h"
 #include "sinks/files/format.h"
 #include "sinks/files/renewal.h"
 #include "views/tokens.h"
@@ -28,6 +29,8 @@ enum {
     REFILL_EVERY_MS = 10000,  /* for a gateway that pays for reads */
     RENEW_RETRY_MS = 3600000, /* after a renewal that the log rejected, which has cost a fee */
     PAYLOAD_MAX = 160,
+    VOLUME_EVENTS_MAX =
+        64, /* that declare volumes, in one transaction; other changes have at most two each */
 };
 
 struct event {
@@ -39,8 +42,8 @@ struct transaction {
     const struct remote *remote;
     struct remote_cost cost;
     struct remote_payment payment;
-    uint32_t cnt;
-    struct event events[2 * REMOTE_CHANGES_MAX];
+    uint32_t cnt, volume_event_cnt;
+    struct event events[2 * REMOTE_CHANGES_MAX + VOLUME_EVENTS_MAX];
 };
 
 /* ---- events ---- */
@@ -96,7 +99,13 @@ static int declare_pack(struct transaction *t, const struct remote_change *chang
     const struct dsdn_row_object *container = find_object(t, name);
     if (!container && first == c) {
         /* The log wants a size, which means nothing here. */
-        rc = declare_object(t, (struct dsdn_ev_object_declared){.object = name, .size = 1, .chunk_count = BUCKET_SLOTS, .rf = c->copies}, c->enc, error);
+        const struct dsdn_ev_object_declared object = {.object = name,
+                                                       .size = 1,
+                                                       .chunk_count =
+                                                           c->seal_slots ? c->seal_slots : BUCKET_SLOTS,
+                                                       .rf = c->copies,
+                                                       .manifest = c->seal_slots ? c->root : NULL};
+        rc = declare_object(t, object, c->enc, error);
         if (c->copies > t->cost.container_copies) t->cost.container_copies = c->copies;
     }
     remote_cost_pack(t->remote, c->size, container ? container->rf : first->copies, &t->cost);
@@ -107,6 +116,65 @@ static int declare_pack(struct transaction *t, const struct remote_change *chang
                                              .leaf_size = DSDN_LEAF_BYTES,
                                              .leaf_root = c->leaf_root};
     return rc ? rc : add(t, dsdn_EVENT_chunk_declared, &e, error);
+}
+
+static int declare_volume_chunk(struct transaction *t, const struct remote_change *c, const uint8_t name[32],
+                                uint8_t index, struct dsdn_error *error)
+{
+    const uint8_t record[] = {c->code.k, (uint8_t)volume_chunk_cnt(c->code), index};
+    const struct dsdn_ev_chunk_declared e = {.chunk = c->chunks[index].content,
+                                             .object = name,
+                                             .index = index,
+                                             .size = c->size,
+                                             .leaf_size = DSDN_LEAF_BYTES,
+                                             .leaf_root = c->chunks[index].leaf_root,
+                                             .ec = {record, c->code.k != 0, c->code.k ? sizeof record : 0}};
+    remote_cost_pack(t->remote, c->size, c->code.copies, &t->cost);
+    return add(t, dsdn_EVENT_chunk_declared, &e, error);
+}
+
+/* The log may have rejected a part of an earlier declaration, or erased a chunk that no node got in time. */
+static int declare_volume(struct transaction *t, const struct remote_change *c, struct dsdn_error *error)
+{
+    const struct dsdn_state *s = remote_state(t->remote);
+    uint32_t row = remote_volume_row(s, &c->bucket, c->volume);
+    uint8_t name[32];
+    bucket_volume_name(&c->bucket, c->volume, name);
+    const struct dsdn_ev_object_declared object = {.object = name,
+                                                   .size = (uint64_t)c->size * volume_data_cnt(c->code),
+                                                   .chunk_count = volume_chunk_cnt(c->code),
+                                                   .rf = c->code.copies};
+    if (t->volume_event_cnt + 1 + object.chunk_count > VOLUME_EVENTS_MAX) return DSDN_OK;
+    t->volume_event_cnt += 1 + object.chunk_count;
+    int rc = find_object(t, name) ? DSDN_OK : declare_object(t, object, c->enc, error);
+    for (uint32_t i = 0; !rc && i < object.chunk_count; i++)
+        if (remote_standing_chunk(s, row, i) == DSDN_NO_ROW)
+            rc = declare_volume_chunk(t, c, name, (uint8_t)i, error);
+    return rc;
+}
+
+static int delete_volume(struct transaction *t, const struct remote_change *c, struct dsdn_error *error)
+{
+    uint8_t name[32];
+    bucket_volume_name(&c->bucket, c->volume, name);
+    return find_object(t, name) ? delete_object(t, name, error) : DSDN_OK;
+}
+
+/* If the object is missing, the log's rejection says so, and the other changes still take effect. */
+static int lock_object(struct transaction *t, const struct remote_change *c, struct dsdn_error *error)
+{
+    uint8_t name[32];
+    if (c->volume)
+        bucket_volume_name(&c->bucket, c->volume, name);
+    else
+        bucket_container_name(&c->bucket, c->pack, name);
+    const struct dsdn_row_object *o = find_object(t, name);
+    if (o && o->locked_ms >= c->until_ms) return DSDN_OK;
+    const struct dsdn_ev_object_locked e = {
+        .object = name,
+        .until = c->until_ms,
+        .max_fee.units = o ? remote_cost_lock(t->remote, o, c->until_ms, &t->cost) : 0};
+    return add(t, dsdn_EVENT_object_locked, &e, error);
 }
 
 static int move_head(struct transaction *t, const struct remote_change *c, struct dsdn_error *error)
@@ -121,7 +189,8 @@ static bool empties_container(const struct dsdn_state *s, const struct remote_ch
 {
     bool deleted[BUCKET_SLOTS] = {false};
     for (const struct remote_change *other = changes; other < changes + cnt; other++) {
-        if (other->action == REMOTE_MOVE || !same_container(other, c)) continue;
+        if ((other->action != REMOTE_DECLARE && other->action != REMOTE_DELETE) || !same_container(other, c))
+            continue;
         if (other > c || other->action == REMOTE_DECLARE || other->keep_container) return false;
         deleted[other->pack % BUCKET_SLOTS] = true;
     }
@@ -136,12 +205,32 @@ static int delete_pack(struct transaction *t, const struct remote_change *change
                        struct dsdn_error *error)
 {
     const struct dsdn_state *s = remote_state(t->remote);
-    uint32_t chunk = remote_chunk_row(s, &c->bucket, c->pack);
-    if (chunk == DSDN_NO_ROW || dsdn_chunk_to_go(s, chunk)) return DSDN_OK;
-    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
-    int rc = add(t, dsdn_EVENT_delete_requested, &(struct dsdn_ev_delete_requested){.target = k->chunk, .kind = 1}, error);
-    if (rc || !empties_container(s, changes, cnt, c, k->object)) return rc;
-    return delete_object(t, dsdn_object_at(s, k->object)->root, error);
+    uint32_t container = remote_container_row(s, &c->bucket, c->pack);
+    uint32_t chunk = remote_standing_chunk(s, container, (uint32_t)(c->pack % BUCKET_SLOTS));
+    int rc = DSDN_OK;
+    if (container == DSDN_NO_ROW || dsdn_object_gone(s, dsdn_object_at(s, container))) return DSDN_OK;
+    if (chunk != DSDN_NO_ROW)
+        rc = add(t, dsdn_EVENT_delete_requested,
+                 &(struct dsdn_ev_delete_requested){.target = dsdn_chunk_at(s, chunk)->chunk, .kind = 1},
+                 error);
+    if (rc || !empties_container(s, changes, cnt, c, container)) return rc;
+    return delete_object(t, dsdn_object_at(s, container)->root, error);
+}
+
+static int add_change(struct transaction *t, const struct remote_change *changes, uint32_t cnt,
+                      const struct remote_change *c, struct dsdn_error *error)
+{
+    if (!dsdn_equal32(c->bucket.owner, t->remote->options.key->public_key))
+        return dsdn_fail(error, DSDN_E_USAGE, "the bucket belongs to another space");
+    switch (c->action) {
+    case REMOTE_DECLARE: return declare_pack(t, changes, c, error);
+    case REMOTE_MOVE: return move_head(t, c, error);
+    case REMOTE_DELETE: return delete_pack(t, changes, cnt, c, error);
+    case REMOTE_DECLARE_VOLUME: return declare_volume(t, c, error);
+    case REMOTE_DELETE_VOLUME: return delete_volume(t, c, error);
+    case REMOTE_LOCK: return lock_object(t, c, error);
+    }
+    return dsdn_fail(error, DSDN_E_USAGE, "unknown change to a bucket");
 }
 
 /* ---- signing ---- */
@@ -210,16 +299,14 @@ static int submit(void *self, const struct remote_change *changes, uint32_t cnt,
     int rc = check_may_submit(r, error);
     if (!rc && cnt > REMOTE_CHANGES_MAX) rc = dsdn_fail(error, DSDN_E_USAGE, "a transaction has at most %d changes", REMOTE_CHANGES_MAX);
     for (const struct remote_change *c = changes; !rc && c < changes + cnt; c++)
-        if (!dsdn_equal32(c->bucket.owner, r->options.key->public_key))
-            rc = dsdn_fail(error, DSDN_E_USAGE, "the bucket belongs to another space");
-        else if (c->action == REMOTE_DECLARE)
-            rc = declare_pack(&t, changes, c, error);
-        else
-            rc = c->action == REMOTE_MOVE ? move_head(&t, c, error) : delete_pack(&t, changes, cnt, c, error);
+        rc = add_change(&t, changes, cnt, c, error);
     if (rc) return rc;
     r->result = (struct dsdn_error)DSDN_ERROR_INIT;
-    if (!t.cnt) return DSDN_OK; /* all of it was deleted already */
+    if (!t.cnt) return DSDN_OK; /* the log has all of it already */
     rc = remote_rent_due(r, &t.cost, &t.payment, error);
+    if (!rc && dsdn_head(remote_state(r))->version >= DSDN_PROTOCOL(6, 0, 0) &&
+        !censuses_note(&r->censuses, remote_state(r), changes, cnt))
+        rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
     return rc ? rc : send_transaction(r, &t, error);
 }
 

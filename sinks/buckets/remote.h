@@ -104,9 +104,10 @@ struct remote_push {
     struct bucket_id bucket;
     uint64_t pack;
     struct dsdn_view bytes;
-    uint64_t volume; /* not 0: in place of a pack and its bytes, it gives ... */
-    uint32_t index;  /* ... this chunk of the volume */
-    /* With a volume: points *bytes at a leaf, until the next call.  AGAIN: the remote asks again at its next turn. */
+    uint64_t volume; /* not 0: in place of a pack, it gives ... */
+    uint32_t index;  /* ... this chunk of the volume, of which `bytes` has only the length */
+    /* With a volume: points *bytes at a leaf, until the next call.  AGAIN: the remote asks again at its next
+     * turn. */
     int (*read)(struct remote_push *push, uint32_t leaf, const uint8_t **bytes);
     const uint8_t *hashes; /* of its leaves */
     int code;              /* AGAIN while it is under way; then 0 if a node has confirmed it, or one has it and none waits; or IO */
@@ -126,12 +127,13 @@ struct remote_check {
 };
 
 enum remote_action {
-    REMOTE_DECLARE, /* a pack, and its container if the log lacks it */
-    REMOTE_MOVE,    /* a head */
-    REMOTE_DELETE,  /* a pack, and its container with its last pack unless `keep_container` */
-    REMOTE_DECLARE_VOLUME, /* whatever the log lacks of it */
+    REMOTE_DECLARE,        /* a pack, and its container if the log lacks it */
+    REMOTE_MOVE,           /* a head */
+    REMOTE_DELETE,         /* a pack, and its container with its last pack unless `keep_container` */
+    REMOTE_DECLARE_VOLUME, /* whatever the log lacks of it; nothing if the transaction is full */
     REMOTE_DELETE_VOLUME,
-    REMOTE_LOCK, /* a volume, or if `volume` is 0 the seal that has `pack`; or extends its lock.  Nothing if it is locked that long */
+    REMOTE_LOCK, /* a volume, or if `volume` is 0 the seal that has `pack`; or extends its lock.  Nothing if
+                    it is locked that long */
 };
 
 struct remote_change {

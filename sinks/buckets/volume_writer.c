@@ -259,6 +259,7 @@ static void step_sender(struct volume_writer *w, uint32_t index)
         s->push = (struct remote_push){.bucket = w->options.bucket,
                                        .volume = w->options.id,
                                        .index = index,
+                                       .bytes.len = chunk_size(w),
                                        .read = read_leaf,
                                        .hashes = w->hashes.leaves[index],
                                        .code = DSDN_E_AGAIN};

@@ -218,3 +218,27 @@ bool dsdn_spare_candidate(struct dsdn_natural *n, const struct dsdn_state *s, ui
         if (nodes[i] == node) return true;
     return false;
 }
+
+bool dsdn_spares_have(const struct dsdn_spares *list, uint32_t node)
+{
+    for (uint32_t i = 0; i < list->cnt; i++)
+        if (list->node[i] == node) return true;
+    return false;
+}
+
+uint32_t dsdn_spare_next(struct dsdn_natural *n, const struct dsdn_state *s, uint32_t chunk,
+                         const struct dsdn_spares *asked, const struct dsdn_spares *given)
+{
+    uint32_t nodes[DSDN_SPARE_NODES], cnt = dsdn_spare_candidates(n, s, chunk, nodes);
+    if (given->cnt == copies(s, chunk) || asked->cnt == DSDN_SPARE_NODES) return DSDN_NO_ROW;
+    for (uint32_t i = 0; i < cnt; i++)
+        if (!n->nodes[nodes[i]].excused && !dsdn_spares_have(asked, nodes[i])) return nodes[i];
+    return DSDN_NO_ROW;
+}
+
+void dsdn_spare_refused(struct dsdn_natural *n, uint32_t node, int code, uint32_t *refusal_cnt)
+{
+    enum { EXCUSED_SHARE = 8 }; /* one node in so many may refuse without a reason, as a stalled one does */
+    if (code == DSDN_E_NO_SPACE || ++*refusal_cnt <= n->member_cnt / EXCUSED_SHARE)
+        n->nodes[node].excused = true;
+}

@@ -65,4 +65,16 @@ uint32_t dsdn_spare_candidates(struct dsdn_natural *n, const struct dsdn_state *
 /* dsdn_spare_candidate: `node` is in that list. */
 bool dsdn_spare_candidate(struct dsdn_natural *n, const struct dsdn_state *s, uint32_t chunk, uint32_t node);
 
+bool dsdn_spares_have(const struct dsdn_spares *list, uint32_t node);
+
+/* dsdn_spare_next is the first candidate that is neither excused nor asked.  DSDN_NO_ROW: there is none, or
+ * rf copies were given. */
+uint32_t dsdn_spare_next(struct dsdn_natural *n, const struct dsdn_state *s, uint32_t chunk,
+                         const struct dsdn_spares *asked, const struct dsdn_spares *given);
+
+/* dsdn_spare_refused may excuse a node that has refused a copy with this code.  A node says NO_SPACE only if
+ * it is full of stored data. The sequencer can cause the other refusals, for instance by using up the share
+ * for spare copies, so they are counted, and only a few nodes are excused for them. */
+void dsdn_spare_refused(struct dsdn_natural *n, uint32_t node, int code, uint32_t *refusal_cnt);
+
 #endif

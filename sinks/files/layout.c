@@ -7,7 +7,7 @@
 enum {
     FREE_SHARE = 16,              /* a chunk takes at most this part of a node's free space */
     SLOW_BYTES_PER_S = 256 << 10, /* a chunk must arrive within bring_ms at this rate */
-    OPERATORS_MAX = DSDN_STRIPE_MAX + 1
+    OPERATORS_MAX = DSDN_STRIPE_MAX + 2
 };
 
 /* Counts the operators that have a node with so many free bytes, up to `enough`. */
@@ -25,6 +25,11 @@ static uint32_t operators_with(const struct dsdn_state *s, uint64_t free_bytes, 
         if (same == cnt) found[cnt++] = n->operator;
     }
     return cnt;
+}
+
+uint32_t dsdn_layout_operators(const struct dsdn_state *s)
+{
+    return operators_with(s, 0, OPERATORS_MAX);
 }
 
 static uint32_t nodes_with(const struct dsdn_state *s, uint64_t free_bytes)

@@ -525,8 +525,9 @@ static inline int fake_serve_volume_push(struct fake_net *net, struct fake_trans
         if (push->read(push, t->leaf, &leaf)) return DSDN_E_AGAIN;
         dsdn_leaf_hash(leaf, len, hash);
         assert_memory_equal(hash, push->hashes + 32 * (size_t)t->leaf, 32);
-        memcpy(row->blob->bytes + (push->index < k ? at * k + (size_t)push->index * DSDN_LEAF_BYTES : push->index * size + at), leaf, len);
-        net->count.pushed_bytes += len;
+        memcpy(row->blob->bytes + (push->index < k ? at * k + (size_t)push->index * DSDN_LEAF_BYTES
+                                                   : push->index * size + at),
+               leaf, len);
     }
     dsdn_sections_root(push->hashes, t->leaf, hash);
     assert_memory_equal(hash, row->volume.chunks[push->index].leaf_root, 32);
