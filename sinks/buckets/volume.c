@@ -14,8 +14,8 @@ enum {
 uint64_t volume_new_id(void)
 {
     uint64_t id = 0;
-    while (!id) randombytes_buf(&id, sizeof id);
-    return id;
+    while (id < 2) randombytes_buf(&id, sizeof id);
+    return id - id % 2;
 }
 
 uint64_t volume_place(uint64_t end, uint32_t pack_size)

@@ -28,7 +28,7 @@ static inline uint32_t volume_data_cnt(struct volume_code code)
     return code.k ? code.k : 1;
 }
 
-/* Random, and never 0. */
+/* Random, even, and never 0.  A merge adds 1. */
 uint64_t volume_new_id(void);
 /* The offset of a pack that is added to a volume of `end` bytes.  A large pack begins at a leaf. */
 uint64_t volume_place(uint64_t end, uint32_t pack_size);
