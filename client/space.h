@@ -86,6 +86,7 @@ int client_space_gateway_backlog(struct client_space *s, uint64_t *changes, stru
 struct space_need {
     uint64_t bytes, files; /* that will be written; both may be 0 */
     uint8_t copies;        /* 0: the most that a bucket of the space has */
+    const struct bucket_settings *settings; /* of the bucket; NULL: the packs are priced as loose ones */
 };
 
 /* client_space_fund transfers from the master key what the space lacks for these writes, for what its spool holds, and for the rent of

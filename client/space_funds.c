@@ -8,6 +8,7 @@
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/rent/queries.h"
+#include "sinks/buckets/fill.h"
 #include "views/tokens.h"
 
 #include <sys/param.h>
@@ -29,7 +30,7 @@ static uint64_t balance_of(const struct dsdn *a, const uint8_t key[32])
 static void note_copies(void *self, struct bucket *bucket)
 {
     uint8_t *most = self;
-    if (bucket_settings(bucket)->copies > *most) *most = bucket_settings(bucket)->copies;
+    if (bucket_copies(bucket_settings(bucket)) > *most) *most = bucket_copies(bucket_settings(bucket));
 }
 
 static int most_copies(struct client_space *s, uint8_t *copies, struct dsdn_error *error)
@@ -39,6 +40,14 @@ static int most_copies(struct client_space *s, uint8_t *copies, struct dsdn_erro
     CLIENT_SPACE_AWAIT(rc, s, error, space_list(s->space, note_copies, copies, error));
     if (!*copies) *copies = USUAL_COPIES;
     return rc == DSDN_E_INCOMPLETE ? DSDN_OK : rc; /* a bucket that cannot be read is not written to */
+}
+
+/* The spool and the nodes may allow only smaller volumes. */
+static struct bucket_settings as_written_here(const struct client_space *s, struct bucket_settings settings)
+{
+    if (settings.format2)
+        settings.features.volume_size = fill_policy(remote_calls(s->remote), &settings, spool_default_max(s->own_dir, 0)).full;
+    return settings;
 }
 
 /* What keeping the date adds to a quote. */
@@ -60,9 +69,9 @@ static bool is_too_dear(const struct client_space *s, const struct remote_quote 
 }
 
 /* What the space lacks for so many bytes. */
-static uint64_t shortfall(const struct client_space *s, uint64_t bytes, uint8_t copies, struct remote_quote *quote)
+static uint64_t shortfall(const struct client_space *s, uint64_t bytes, const struct bucket_settings *settings, struct remote_quote *quote)
 {
-    *quote = remote_quote(s->remote, bytes, copies);
+    *quote = remote_quote(s->remote, bytes, settings);
     uint64_t extra = is_too_dear(s, quote) ? 0 : rent_to_keep(s, quote);
     if (extra)
         quote->days =
@@ -116,14 +125,20 @@ int client_space_quote(const struct client_space *s, uint64_t bytes, uint64_t fi
     const struct dsdn_state *state = follower_state(&s->client->follower);
     struct remote_quote quote;
     uint8_t enc;
-    if (put->erasure_data) return dsdn_fail(error, DSDN_E_USAGE, "buckets have copies; --erasure is for single files");
     if (put->reader_cnt) return dsdn_fail(error, DSDN_E_USAGE, "--reader is for single files; `dsdn share` adds a reader to a bucket");
     if (client_cipher(put->cipher, put->is_public, &enc, error)) return DSDN_E_USAGE;
-    if (!put->copies) put->copies = USUAL_COPIES;
+    if (!put->copies) put->copies = put->erasure_data ? 1 : USUAL_COPIES;
+    struct bucket_settings settings = {.copies = (uint8_t)put->copies, .features.erasure = {(uint8_t)put->erasure_data, (uint8_t)put->erasure_parity}};
+    int rc = space_check_features(s->space, &settings, error);
+    if (rc) return rc;
+    settings = as_written_here(s, settings);
     *q = (struct quote){.size = bytes, .rented = dsdn_rent_known(state) && dsdn_storage_price(state) > 0};
     add_packs(q, bytes + bytes / CIPHER_SHARE);
     add_packs(q, files * ENTRY_BYTES);
-    uint64_t lacks = shortfall(s, q->stored, (uint8_t)put->copies, &quote);
+    uint64_t lacks = shortfall(s, q->stored, &settings, &quote);
+    if (settings.format2) q->chunks = (uint32_t)quote.chunks;
+    if (put->erasure_data) q->stored = q->paid = quote.bytes;
+    q->deposit = quote.deposit;
     q->days = quote.days;
     const struct dsdn_rent_view view = client_rent_view(s->client, s->key.public_key);
     q->cost = dsdn_rent_forecast(&view, q->paid * put->copies, quote.days * (DSDN_DAY_MS / 1000));
@@ -138,13 +153,13 @@ int client_space_quote(const struct client_space *s, uint64_t bytes, uint64_t fi
 }
 
 /* The spare fees and the bytes ahead save the next commands a transfer, which takes a turn of the log.  They are left out if the account is short. */
-static int fund(struct client_space *s, uint64_t bytes, uint64_t ahead, uint8_t copies, struct dsdn_error *error)
+static int fund(struct client_space *s, uint64_t bytes, uint64_t ahead, const struct bucket_settings *settings, struct dsdn_error *error)
 {
     struct dsdn *a = s->client;
     struct remote_quote quote;
     char tokens[3][CLI_TOKENS_LEN], key[65];
-    uint64_t wanted = shortfall(s, dsdn_capped_add(bytes, ahead), copies, &quote);
-    uint64_t lacks = shortfall(s, bytes, copies, &quote), balance = balance_of(a, a->key.public_key);
+    uint64_t wanted = shortfall(s, dsdn_capped_add(bytes, ahead), settings, &quote);
+    uint64_t lacks = shortfall(s, bytes, settings, &quote), balance = balance_of(a, a->key.public_key);
     uint64_t units = dsdn_capped_add(MAX(wanted, lacks), quote.spare);
     a->sent.end = TRACKER_PENDING;
     if (!lacks) return transfer(s, 0, quote.bytes, error);
@@ -167,10 +182,10 @@ static int fund(struct client_space *s, uint64_t bytes, uint64_t ahead, uint8_t 
 }
 
 /* Only a write that `adds` data can be refused. */
-static int decide_date(struct client_space *s, uint64_t bytes, uint8_t copies, bool adds,
+static int decide_date(struct client_space *s, uint64_t bytes, const struct bucket_settings *settings, bool adds,
                        struct dsdn_error *error)
 {
-    const struct remote_quote quote = remote_quote(s->remote, bytes, copies);
+    const struct remote_quote quote = remote_quote(s->remote, bytes, settings);
     const struct dsdn_rent_view view = client_rent_view(s->client, s->key.public_key);
     uint64_t price = quote.rent + rent_to_keep(s, &quote);
     s->keeper.given_up |= is_too_dear(s, &quote);
@@ -213,19 +228,21 @@ int client_space_fund_ahead(struct client_space *s, const struct space_need *nee
     uint32_t tries = 0;
     int rc = copies ? DSDN_OK : most_copies(s, &copies, error);
     if (rc) return rc;
+    const struct bucket_settings priced = need->settings ? as_written_here(s, *need->settings) : (struct bucket_settings){.copies = copies};
+    const struct bucket_settings *settings = &priced;
     space_status(s->space, NULL, &status);
     uint64_t bytes = dsdn_capped_add(need->bytes, need->bytes / CIPHER_SHARE + status.packs.unstored_bytes);
     bytes = dsdn_capped_add(bytes, dsdn_capped_mul(dsdn_capped_add(need->files, status.unpublished_cnt), ENTRY_BYTES));
-    if ((rc = decide_date(s, bytes, copies, s->options.writes && need->bytes, error))) return rc;
-    uint64_t lacks = shortfall(s, bytes, copies, &quote);
+    if ((rc = decide_date(s, bytes, settings, s->options.writes && need->bytes, error))) return rc;
+    uint64_t lacks = shortfall(s, bytes, settings, &quote);
     const struct renewal_write write = renewal_for(s, quote.bytes);
     if (!lacks && !client_renewal_is_due(s->client, &write)) return DSDN_OK;
     if ((rc = begin_transfer(s, error))) return end_transfer(s, rc, error);
-    do rc = fund(s, bytes, ahead, copies, error);
+    do rc = fund(s, bytes, ahead, settings, error);
     while (was_overtaken(s, rc, ++tries));
     /* An empty account must not keep its owner from deleting, or from finishing what the space can pay for. */
     const struct bucket_remote *remote = remote_calls(s->remote);
-    if (rc == DSDN_E_INCOMPLETE && !need->bytes && !remote->afford(remote->self, status.packs.undeclared_bytes, copies, NULL)) rc = DSDN_OK;
+    if (rc == DSDN_E_INCOMPLETE && !need->bytes && !remote->afford(remote->self, status.packs.undeclared_bytes, settings, NULL)) rc = DSDN_OK;
     return end_transfer(s, rc, error);
 }
 

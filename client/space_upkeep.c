@@ -76,7 +76,7 @@ int client_bucket_upkeep(struct client_space *s, const char *name, enum upkeep_m
     if (rc) return rc;
     if ((rc = run(s, name, mode, report, error)) == DSDN_E_INCOMPLETE) {
         remote->packs(remote->self, &id, add_pack, &need);
-        if (!need.copies || !remote->afford(remote->self, need.bytes, need.copies, NULL)) return rc; /* tokens are not what is missing */
+        if (!need.copies || !remote->afford(remote->self, need.bytes, &(struct bucket_settings){.copies = need.copies}, NULL)) return rc; /* tokens are not what is missing */
         if (!(rc = client_space_fund(s, &need, error))) rc = run(s, name, mode, report, error);
     }
     return rc;

@@ -45,9 +45,9 @@ static int on_turn(void *self, struct dsdn_error *error)
     return client_space_turn(((struct visit *)self)->space, error);
 }
 
-static int on_fund(void *self, uint64_t bytes, uint64_t files, uint8_t copies, struct dsdn_error *error)
+static int on_fund(void *self, uint64_t bytes, uint64_t files, const struct bucket_settings *settings, struct dsdn_error *error)
 {
-    return client_space_fund(((struct visit *)self)->space, &(struct space_need){bytes, files, copies}, error);
+    return client_space_fund(((struct visit *)self)->space, &(struct space_need){bytes, files, bucket_copies(settings), settings}, error);
 }
 
 static int on_flush(void *self, struct dsdn_error *error)

@@ -89,7 +89,7 @@ static int limit_copies(const struct dsdn *client, struct intent_spec *spec, str
 static int prepare_bucket(struct store *s, const struct deployment *d, struct dsdn_error *error)
 {
     struct bucket_settings settings = {.copies = d->spec.copies, .keep_ms = BUCKET_KEEP_PUBLIC_MS};
-    const struct space_need need = {d->sent_bytes + DEPLOY_RECORD_MAX, d->sent_files + s->change_cnt + 1, settings.copies};
+    const struct space_need need = {d->sent_bytes + DEPLOY_RECORD_MAX, d->sent_files + s->change_cnt + 1, settings.copies, NULL};
     memcpy(settings.name, d->name, sizeof settings.name);
     int rc = client_cipher(NULL, !d->spec.encrypted, &settings.enc, error);
     if (!rc) rc = client_space_fund(s->space, &need, error);

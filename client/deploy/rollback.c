@@ -76,7 +76,7 @@ int deploy_rollback(struct dsdn *client, const struct deploy_options *options, c
     if (!rc) rc = store_version(&s, &replaced, error);
     if (!rc) rc = at ? find_at(&s, at, &past, d, error) : find_previous(&s, d->time_ms, &past, d, error);
     if (!rc) rc = collect_changes(&s, past, error);
-    if (!rc) rc = client_space_fund(s.space, &(struct space_need){DEPLOY_RECORD_MAX, s.change_cnt + 1, 0}, error);
+    if (!rc) rc = client_space_fund(s.space, &(struct space_need){DEPLOY_RECORD_MAX, s.change_cnt + 1, 0, NULL}, error);
     if (!rc) rc = store_commit(&s, d, replaced, error);
     if (!rc) rc = store_flush(&s, error);
     if (past) bucket_release(past);

@@ -231,7 +231,7 @@ static int store_result(const struct running *r, const struct deploy_run *run, s
     int rc = store_find(&s, r->client, r->options, true, &found, error);
     if (!rc) rc = check_current(d, &found, error);
     if (!rc) rc = store_version(&s, &replaced, error);
-    if (!rc) rc = client_space_fund(s.space, &(struct space_need){run->output_len + run->log_len + DEPLOY_RECORD_MAX, 3, 0}, error);
+    if (!rc) rc = client_space_fund(s.space, &(struct space_need){run->output_len + run->log_len + DEPLOY_RECORD_MAX, 3, 0, NULL}, error);
     if (!rc) rc = store_put(&s, &(struct store_content){DEPLOY_OUTPUT, run->output_len, run->output, -1}, error);
     if (!rc) rc = store_put(&s, &(struct store_content){DEPLOY_LOG, run->log_len, run->log, -1}, error);
     if (!rc) rc = store_commit(&s, d, replaced, error);

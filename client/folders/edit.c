@@ -8,7 +8,7 @@
 static int prepare(struct folders *f, const struct folder_place *place, uint64_t changes, struct dsdn_error *error)
 {
     int rc = folder_check_writable(f, place, error);
-    return rc || !changes || f->options.dry_run ? rc : f->host.fund(f->host.self, 0, changes, bucket_settings(place->bucket)->copies, error);
+    return rc || !changes || f->options.dry_run ? rc : f->host.fund(f->host.self, 0, changes, bucket_settings(place->bucket), error);
 }
 
 /* ---- deleting ---- */

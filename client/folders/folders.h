@@ -43,7 +43,7 @@ struct folder_host {
     void *self;
     int (*wait)(void *self, struct dsdn_error *error);
     int (*turn)(void *self, struct dsdn_error *error);
-    int (*fund)(void *self, uint64_t bytes, uint64_t files, uint8_t copies, struct dsdn_error *error);
+    int (*fund)(void *self, uint64_t bytes, uint64_t files, const struct bucket_settings *settings, struct dsdn_error *error);
     int (*flush)(void *self, struct dsdn_error *error);
     void (*event)(void *self, const struct folder_event *event);
     void (*progress)(void *self, uint64_t done, uint64_t total); /* bytes; total 0: not known */

@@ -217,15 +217,27 @@ int folder_check_bucket(struct folders *f, const struct folder_place *place, con
                      place->name, place->name);
 }
 
+/* Returns the settings that differ. */
+static unsigned take_changes(const struct bucket_settings *now, const struct folder_bucket *want, struct bucket_settings *after)
+{
+    const struct bucket_erasure *code = &after->features.erasure;
+    *after = *now;
+    if (want->which & BUCKET_SET_ENC) after->enc = want->settings.enc;
+    if (want->which & BUCKET_SET_COPIES) after->copies = want->settings.copies;
+    if (want->which & (BUCKET_SET_COPIES | BUCKET_SET_ERASURE)) after->features.erasure = want->settings.features.erasure;
+    return (now->enc != after->enc ? BUCKET_SET_ENC : 0u) | (now->copies != after->copies ? BUCKET_SET_COPIES : 0u) |
+           (memcmp(&now->features.erasure, code, sizeof *code) != 0 ? BUCKET_SET_ERASURE : 0u);
+}
+
 int folder_prepare_bucket(struct folders *f, struct folder_place *place, const struct folder_bucket *want, const char *path, uint64_t bytes,
                           uint64_t files, struct dsdn_error *error)
 {
     struct bucket_settings settings = want->settings;
-    const struct bucket_settings *now = place->bucket ? bucket_settings(place->bucket) : &settings;
-    unsigned which = want->which & ((now->enc != settings.enc ? BUCKET_SET_ENC : 0u) | (now->copies != settings.copies ? BUCKET_SET_COPIES : 0u));
+    unsigned which = place->bucket ? take_changes(bucket_settings(place->bucket), want, &settings) : 0;
     if (place->bucket && !which && !files) return DSDN_OK;
     memcpy(settings.name, place->name, sizeof settings.name);
-    int rc = f->host.fund(f->host.self, bytes, files, which & BUCKET_SET_COPIES ? settings.copies : now->copies, error);
+    int rc = place->bucket ? bucket_check_features(place->bucket, which, &settings.features, error) : space_check_features(f->space, &settings, error);
+    if (!rc) rc = f->host.fund(f->host.self, bytes, files, &settings, error);
     if (!rc && !place->bucket) FOLDER_AWAIT(rc, f, error, space_create(f->space, &settings, &place->bucket, NULL, error));
     if (!rc && which) FOLDER_AWAIT(rc, f, error, bucket_configure(place->bucket, which, &settings, NULL, error));
     return rc || !path ? rc : record_origin(f, place, path, error);

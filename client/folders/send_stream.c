@@ -154,7 +154,7 @@ static int store(struct sending *s, struct input *in, const char *name, const st
     while (!rc && in->len) {
         if (f->done + in->len > paid) {
             uint64_t step = STREAM_STEP + f->done / 4;
-            rc = f->host.fund(f->host.self, step, 1, bucket_settings(s->place->bucket)->copies, error);
+            rc = f->host.fund(f->host.self, step, 1, bucket_settings(s->place->bucket), error);
             paid = f->done + step;
         }
         if (!rc) rc = send_feed(s, upload, s->piece, in->len, error);

@@ -33,10 +33,10 @@ static int on_turn(void *self, struct dsdn_error *error)
     return client_space_turn(((struct visit *)self)->space, error);
 }
 
-static int on_fund(void *self, uint64_t bytes, uint64_t files, uint8_t copies, struct dsdn_error *error)
+static int on_fund(void *self, uint64_t bytes, uint64_t files, const struct bucket_settings *settings, struct dsdn_error *error)
 {
     enum { AHEAD_BYTES = 16 << 20 }; /* otherwise each of many small writes would wait for a transfer of its own */
-    return client_space_fund_ahead(((struct visit *)self)->space, &(struct space_need){bytes, files, copies}, AHEAD_BYTES, error);
+    return client_space_fund_ahead(((struct visit *)self)->space, &(struct space_need){bytes, files, bucket_copies(settings), settings}, AHEAD_BYTES, error);
 }
 
 static int on_flush(void *self, struct dsdn_error *error)

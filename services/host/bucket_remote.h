@@ -79,12 +79,14 @@ struct remote_quote {
     uint64_t rent;  /* that the lease lacks for all its data and the new bytes */
     uint64_t fees;  /* the most for the packs and their commits */
     uint64_t reserve; /* the part of `fees` that stays in the balance */
+    uint64_t deposit; /* the part that returns when the rows are erased */
+    uint64_t chunks;
     uint64_t spare; /* the fees of some more commits */
     uint64_t days;
     uint64_t bytes; /* that rent is charged for, over all copies */
 };
-/* Of a remote that has a key.  `bytes` are those of one copy. */
-struct remote_quote remote_quote(const struct remote *remote, uint64_t bytes, uint8_t copies);
+/* Of a remote that has a key.  `bytes` are those of one copy, and the volume size is taken as it is. */
+struct remote_quote remote_quote(const struct remote *remote, uint64_t bytes, const struct bucket_settings *settings);
 
 /* remote_withdraw submits a transfer from the space's balance, whose end `submitted` reports (sinks/buckets/remote.h).  *units 0 becomes
  * all of it, with the rent that is paid beyond `days`.  INCOMPLETE: there is not so much. */

@@ -9,7 +9,7 @@
 #include "roles/rent/queries.h"
 #include "roles/storage/deposit.h"
 #include "net/lines.h"
-#include "sinks/buckets/entry.h"
+#include "sinks/buckets/fill.h"
 #include "sinks/files/renewal.h"
 #include "sinks/transfer/credit.h"
 #include "views/report.h"
@@ -353,39 +353,81 @@ uint64_t remote_rent_surplus(const struct remote *r)
 
 /* ---- writes that are yet to come ---- */
 
-/* It assumes full packs.  `fees` includes gas. */
-static struct remote_cost cost_of_write(const struct remote *r, uint64_t bytes, uint8_t copies)
+/* Packs are assumed to be full. */
+static struct fill_plan plan_write(uint64_t bytes, const struct bucket_settings *settings)
 {
-    uint64_t packs = bytes / BUCKET_PACK_MAX, commits = 1 + packs / PACKS_A_COMMIT;
-    return (struct remote_cost){
-        .bytes = dsdn_capped_mul(dsdn_capped_add(bytes, commits * COMMIT_PACKS * DSDN_RENT_LEAST), copies),
-        .container_copies = copies,
-        .declares = true,
-        .fees = dsdn_capped_add(dsdn_capped_mul(packs, pack_fees(r, copies)), dsdn_capped_mul(commits, commit_fees(r, copies)))};
+    uint64_t packs = bytes / BUCKET_PACK_MAX, commits = 1 + packs / PACKS_A_COMMIT, full = settings->features.volume_size;
+    if (!settings->format2) return (struct fill_plan){.commits = commits, .loose_packs = packs, .loose_bytes = bytes};
+    return fill_plan_of(&(struct volume_policy){.min = VOLUME_MIN, .full = full ? full : BUCKET_VOLUME_SIZE_MAX}, bytes);
 }
 
-struct remote_quote remote_quote(const struct remote *r, uint64_t bytes, uint8_t copies)
+struct write_cost {
+    struct remote_cost total; /* `fees` includes gas */
+    uint64_t chunks, rows;
+};
+
+static void add_chunks(const struct remote *r, uint64_t chunks, uint8_t copies, struct write_cost *cost)
 {
-    const struct remote_cost cost = cost_of_write(r, bytes, copies);
+    cost->total.fees = dsdn_capped_add(cost->total.fees, dsdn_capped_mul(chunks, pack_fees(r, copies)));
+    cost->chunks += chunks;
+    cost->rows += chunks * (2U + copies);
+}
+
+static void add_volumes(const struct remote *r, uint64_t volumes, uint64_t bytes, const struct bucket_settings *settings, struct write_cost *cost)
+{
+    const struct bucket_erasure code = settings->features.erasure;
+    unsigned pieces = code.data + code.parity;
+    add_chunks(r, volumes * (pieces ? pieces : 1), pieces ? 1 : settings->copies, cost);
+    cost->total.fees = dsdn_capped_add(cost->total.fees, dsdn_capped_mul(volumes, dsdn_storage_row_price(remote_state(r), 1)));
+    cost->rows += volumes;
+    cost->total.bytes = dsdn_capped_add(cost->total.bytes, pieces ? dsdn_capped_mul(bytes / code.data + volumes * DSDN_RENT_LEAST, pieces)
+                                                                  : dsdn_capped_mul(bytes, settings->copies));
+}
+
+/* In format 2, a commit but the first needs only one pack and the move of the head. */
+static struct write_cost cost_of_write(const struct remote *r, uint64_t bytes, const struct bucket_settings *settings)
+{
+    const struct fill_plan plan = plan_write(bytes, settings);
+    uint8_t copies = bucket_copies(settings);
+    uint64_t small = settings->format2 ? dsdn_capped_sub(plan.commits, 1) : 0, full = MAX(plan.commits - small, 1);
+    struct write_cost cost = {
+        .total = {.bytes = dsdn_capped_mul(dsdn_capped_add(plan.loose_bytes, (small + full * COMMIT_PACKS) * DSDN_RENT_LEAST), copies),
+                  .container_copies = copies,
+                  .declares = true,
+                  .fees = dsdn_capped_add(dsdn_capped_mul(full, commit_fees(r, copies)), dsdn_capped_mul(small, gas_fee(r, 2)))},
+        .chunks = full * COMMIT_PACKS,
+        .rows = full * COMMIT_PACKS * (2U + copies) + 1};
+    add_chunks(r, plan.loose_packs + small, copies, &cost);
+    add_volumes(r, plan.volumes, bytes - plan.loose_bytes, settings, &cost);
+    return cost;
+}
+
+struct remote_quote remote_quote(const struct remote *r, uint64_t bytes, const struct bucket_settings *settings)
+{
+    const struct write_cost write = cost_of_write(r, bytes, settings);
+    const struct remote_cost cost = write.total;
+    uint8_t copies = bucket_copies(settings);
     uint64_t least = least_rent(r, &cost, 2 * DAY_S), full = full_rent(r, cost.bytes);
     uint64_t reserve = KEPT_COMMITS * commit_fees(r, copies > USUAL_COPIES ? copies : USUAL_COPIES);
     return (struct remote_quote){.rent = least > full ? least : full,
                                  .fees = dsdn_capped_add(cost.fees, reserve),
                                  .reserve = reserve,
+                                 .deposit = dsdn_row_deposit(remote_state(r), write.rows),
+                                 .chunks = write.chunks,
                                  .spare = SPARE_COMMITS * commit_fees(r, copies),
                                  .days = paid_seconds(r) / DAY_S,
                                  .bytes = cost.bytes};
 }
 
 /* New data shortens the lease of all data, so it is refused well before the log would refuse it. */
-static int afford(void *self, uint64_t bytes, uint8_t copies, struct dsdn_error *error)
+static int afford(void *self, uint64_t bytes, const struct bucket_settings *settings, struct dsdn_error *error)
 {
     const struct remote *r = self;
     if (!r->options.key) return dsdn_fail(error, DSDN_E_INCOMPLETE, "there is no key to pay with");
-    const struct remote_cost cost = cost_of_write(r, bytes, copies);
+    const struct remote_cost cost = cost_of_write(r, bytes, settings).total;
     uint64_t least = least_rent(r, &cost, DAY_S), prudent = bytes ? lacks(r, cost.bytes, paid_seconds(r) / 2) : 0;
     const struct dsdn_rent_view view = view_of(r);
-    if (bytes && exceeds_limit(r, dsdn_capped_add(cost.bytes, (uint64_t)BUCKET_PACK_MAX * copies)))
+    if (bytes && exceeds_limit(r, dsdn_capped_add(cost.bytes, (uint64_t)BUCKET_PACK_MAX * bucket_copies(settings))))
         return fail_limit(r, error); /* deletions need room too */
     uint64_t needed = dsdn_capped_add(cost.fees, MAX(least, prudent));
     if (needed <= remote_balance(r) + dsdn_renewal_available(&view))

@@ -101,6 +101,7 @@ static void put_body(uint8_t **out, const struct bucket_commit *commit)
     if (!settings->format2) return;
     bucket_features_encode(&settings->features, *out);
     *out += BUCKET_FEATURES_LEN;
+    bytes_put_number(out, commit->upgraded_ms, 8);
     bytes_put_number(out, commit->map_cnt, 1);
     put_runs(out, commit->map, commit->map_cnt);
 }
@@ -194,6 +195,7 @@ static bool get_body(struct bytes_in *in, struct bucket_commit *commit)
     if (settings->format2) {
         uint8_t features[BUCKET_FEATURES_LEN] = {0};
         bytes_get(in, features, sizeof features);
+        commit->upgraded_ms = bytes_get_number(in, 8);
         commit->map_cnt = (uint32_t)bytes_get_number(in, 1);
         if (!bucket_features_decode(features, &settings->features) || commit->map_cnt > BUCKET_RUNS_MAX) return false;
         get_runs(in, commit->map, commit->map_cnt);

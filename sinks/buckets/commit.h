@@ -51,6 +51,7 @@ struct bucket_commit {
     uint64_t generation;  /* 1 for the first */
     uint8_t previous[32]; /* the root before; zeros for the first */
     uint64_t time_ms;
+    uint64_t upgraded_ms; /* the log's time at the upgrade from format 1; 0: there was none */
     struct bucket_settings settings;
     uint32_t run_cnt, progress_cnt, map_cnt;
     struct bucket_run runs[BUCKET_RUNS_MAX];              /* oldest first */

@@ -76,9 +76,15 @@ int features_start(const struct space *s, const struct bucket_features *given,
     return features_change(s, which, given, settings, error);
 }
 
-int space_check_features(const struct space *s, const struct bucket_features *features,
-                         struct dsdn_error *error)
+int space_check_features(const struct space *s, struct bucket_settings *settings, struct dsdn_error *error)
 {
-    struct bucket_settings settings = {0};
-    return features_start(s, features, &settings, error);
+    const struct bucket_features given = settings->features;
+    return features_start(s, &given, settings, error);
+}
+
+int bucket_check_features(const struct bucket *b, unsigned which, const struct bucket_features *features,
+                          struct dsdn_error *error)
+{
+    struct bucket_settings settings = b->settings;
+    return features_change(b->space, which, features, &settings, error);
 }

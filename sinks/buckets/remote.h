@@ -155,6 +155,8 @@ struct remote_change {
 
 enum { REMOTE_CHANGES_MAX = 64 };
 
+struct bucket_settings;
+
 struct bucket_remote {
     void *self;
     void (*log)(void *self, struct remote_log *log);
@@ -188,8 +190,8 @@ struct bucket_remote {
     /* AGAIN, with what it waits for, until the last transaction is in the state or can no longer get there.  Then 0, also if another
      * writer had the nonce, or why it was refused or rejected.  Nothing is submitted meanwhile. */
     int (*submitted)(void *self, struct dsdn_error *error);
-    /* INCOMPLETE: the balance and the lease would not pay for so many more bytes, with their copies. */
-    int (*afford)(void *self, uint64_t bytes, uint8_t copies, struct dsdn_error *error);
+    /* INCOMPLETE: the balance and the lease would not pay for so many more bytes in such a bucket. */
+    int (*afford)(void *self, uint64_t bytes, const struct bucket_settings *settings, struct dsdn_error *error);
     /* The rent for locking so many bytes, over all copies, that are locked until locked_ms already; 0: they are not. */
     uint64_t (*lock_price)(void *self, uint64_t bytes, uint64_t locked_ms, uint64_t until_ms);
     /* reserve sets the price of the locks that have been accepted and not yet paid.  Other payments leave it alone. */

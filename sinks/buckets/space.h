@@ -79,8 +79,10 @@ int space_list(struct space *space, void (*each)(void *self, struct bucket *buck
 int space_create(struct space *space, const struct bucket_settings *settings, struct bucket **bucket, uint64_t *serial,
                  struct dsdn_error *error);
 
-/* space_check_features fails as space_create would because of them, so that nothing is paid in vain. */
-int space_check_features(const struct space *space, const struct bucket_features *features, struct dsdn_error *error);
+/* These fail as space_create and bucket_configure would because of the features, so that nothing is paid in vain.  The first sets
+ * settings->format2. */
+int space_check_features(const struct space *space, struct bucket_settings *settings, struct dsdn_error *error);
+int bucket_check_features(const struct bucket *bucket, unsigned which, const struct bucket_features *features, struct dsdn_error *error);
 
 /* space_give_up gives a bucket whose commit cannot be read as an empty one, so that it can be deleted. */
 int space_give_up(struct space *space, const char *name, struct bucket **bucket, struct dsdn_error *error);

@@ -46,12 +46,12 @@ static int check_bucket(struct bucket *b, bool as_writer, struct dsdn_error *err
     return as_writer ? bucket_check_writer(b, error) : DSDN_OK;
 }
 
-static int check_room(struct bucket *b, uint64_t bytes, uint8_t copies, struct dsdn_error *error)
+static int check_room(struct bucket *b, uint64_t bytes, const struct bucket_settings *settings, struct dsdn_error *error)
 {
     struct space *s = b->space;
     struct packs_status packs;
     packs_status(s->packs, NULL, &packs);
-    int rc = s->options.remote->afford(s->options.remote->self, packs.undeclared_bytes + bytes, copies, error);
+    int rc = s->options.remote->afford(s->options.remote->self, packs.undeclared_bytes + bytes, settings, error);
     if (rc || !bytes || packs.spool_bytes < s->options.spool_max) return rc;
     s->starved = true;
     return dsdn_fail(error, DSDN_E_AGAIN, "the spool is full: %" PRIu64 " MiB are waiting for the network", packs.spool_bytes >> 20);
@@ -60,7 +60,7 @@ static int check_room(struct bucket *b, uint64_t bytes, uint8_t copies, struct d
 int bucket_writable(struct bucket *b, uint64_t bytes, struct dsdn_error *error)
 {
     int rc = check_bucket(b, true, error);
-    return rc ? rc : check_room(b, bytes, b->settings.copies, error);
+    return rc ? rc : check_room(b, bytes, &b->settings, error);
 }
 
 uint64_t write_time(const struct bucket *b)
@@ -203,7 +203,7 @@ int space_create(struct space *s, const struct bucket_settings *given, struct bu
     if (!b) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a bucket");
     if ((rc = check_spool(b, error))) return rc;
     if (!b->settings.deleted) return dsdn_fail(error, DSDN_E_EXISTS, "bucket %s exists already", given->name);
-    if ((rc = check_room(b, 0, given->copies, error))) return rc;
+    if ((rc = check_room(b, 0, given, error))) return rc;
 
     struct bucket_settings settings = {.enc = given->enc, .copies = given->copies, .writer = s->options.writer};
     settings.keep_ms = history_initial_keep(b, given->keep_ms, b->settings.keep_ms);

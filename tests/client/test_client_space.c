@@ -97,10 +97,10 @@ INSTEAD(void, remote_status, (const struct remote *r, struct remote_status *stat
     *status = t.remote;
 }
 
-INSTEAD(struct remote_quote, remote_quote, (const struct remote *r, uint64_t bytes, uint8_t copies))
+INSTEAD(struct remote_quote, remote_quote, (const struct remote *r, uint64_t bytes, const struct bucket_settings *settings))
 {
     (void)r;
-    return (struct remote_quote){.rent = bytes * copies, .fees = FEES, .spare = SPARE, .days = 20};
+    return (struct remote_quote){.rent = bytes * settings->copies, .fees = FEES, .spare = SPARE, .days = 20};
 }
 
 INSTEAD(int, remote_withdraw, (struct remote * r, const uint8_t to[32], uint64_t *units, ERROR))
@@ -118,9 +118,9 @@ static int submitted(void *self, ERROR)
     return DSDN_OK;
 }
 
-static int afford(void *self, uint64_t bytes, uint8_t copies, ERROR)
+static int afford(void *self, uint64_t bytes, const struct bucket_settings *settings, ERROR)
 {
-    (void)self, (void)copies, (void)why;
+    (void)self, (void)settings, (void)why;
     assert_int_equal(bytes, t.status.packs.undeclared_bytes);
     return t.afford_rc;
 }

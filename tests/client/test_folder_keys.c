@@ -76,10 +76,10 @@ static void a_range_ends_with_the_file_and_has_no_attributes(void **state)
 
 static char payments[256];
 
-static int note_payment(void *self, uint64_t bytes, uint64_t files, uint8_t copies, struct dsdn_error *error)
+static int note_payment(void *self, uint64_t bytes, uint64_t files, const struct bucket_settings *settings, struct dsdn_error *error)
 {
     (void)self, (void)error;
-    (void)snprintf(strchr(payments, 0), 64, "%u %u %u;", (unsigned)bytes, (unsigned)files, copies);
+    (void)snprintf(strchr(payments, 0), 64, "%u %u %u;", (unsigned)bytes, (unsigned)files, settings->copies);
     return DSDN_OK;
 }
 

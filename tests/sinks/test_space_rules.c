@@ -331,11 +331,11 @@ static struct {
     uint8_t copies;
 } priced;
 
-static int note_price(void *self, uint64_t bytes, uint8_t copies, struct dsdn_error *error)
+static int note_price(void *self, uint64_t bytes, const struct bucket_settings *settings, struct dsdn_error *error)
 {
     priced.bytes = bytes;
-    priced.copies = copies;
-    return fake_afford(self, bytes, copies, error);
+    priced.copies = settings->copies;
+    return fake_afford(self, bytes, settings, error);
 }
 
 static void the_balance_must_cover_what_is_not_declared_yet(void **state)

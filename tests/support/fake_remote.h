@@ -370,9 +370,9 @@ static inline void fake_cancel_check(void *self, struct remote_check *check)
     fake_transfer_remove(((struct fake_writer *)self)->net, &check->transfer);
 }
 
-static inline int fake_afford(void *self, uint64_t bytes, uint8_t copies, struct dsdn_error *error)
+static inline int fake_afford(void *self, uint64_t bytes, const struct bucket_settings *settings, struct dsdn_error *error)
 {
-    (void)bytes, (void)copies;
+    (void)bytes, (void)settings;
     return ((struct fake_writer *)self)->net->too_poor ? dsdn_fail(error, DSDN_E_INCOMPLETE, "the balance is too low") : DSDN_OK;
 }
 
@@ -386,10 +386,10 @@ static inline int fake_submit(void *self, const struct remote_change *changes, u
         assert_memory_equal(changes[i].bucket.owner, w->owner, 32);
         bool is_volume = changes[i].action == REMOTE_DECLARE_VOLUME;
         if (is_volume) memcpy(w->chunks[i], changes[i].chunks, volume_chunk_cnt(changes[i].code) * sizeof *changes->chunks);
-        if ((is_volume || changes[i].action == REMOTE_LOCK) && w->net->too_poor) return fake_afford(w, 0, 0, error);
+        if ((is_volume || changes[i].action == REMOTE_LOCK) && w->net->too_poor) return fake_afford(w, 0, NULL, error);
         if (changes[i].action != REMOTE_DECLARE) continue;
         assert_true(changes[i].size && changes[i].size <= DSDN_CHUNK_MAX && changes[i].copies);
-        if (w->net->too_poor) return fake_afford(w, changes[i].size, changes[i].copies, error);
+        if (w->net->too_poor) return fake_afford(w, changes[i].size, NULL, error);
     }
     memcpy(w->changes, changes, cnt * sizeof *changes);
     for (uint32_t i = 0; i < cnt; i++) w->changes[i].chunks = w->chunks[i];

@@ -39,9 +39,9 @@ static inline int on_turn(void *self, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-static inline int on_fund(void *self, uint64_t bytes, uint64_t files, uint8_t copies, struct dsdn_error *error)
+static inline int on_fund(void *self, uint64_t bytes, uint64_t files, const struct bucket_settings *settings, struct dsdn_error *error)
 {
-    (void)self, (void)bytes, (void)files, (void)copies, (void)error;
+    (void)self, (void)bytes, (void)files, (void)settings, (void)error;
     if (t.on_fund) t.on_fund();
     return DSDN_OK;
 }

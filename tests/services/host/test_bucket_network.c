@@ -101,7 +101,7 @@ static void each_refusal_has_its_reason(void **unused)
     calls = remote_calls(remote);
     assert_int_equal(submit_changes(move_to(1)), DSDN_E_LOCKED);
     assert_int_equal(remote_withdraw(remote, key_bytes(&chain, BOB), &units, &error), DSDN_E_LOCKED);
-    assert_int_equal(calls->afford(calls->self, 0, 1, &error), DSDN_E_INCOMPLETE);
+    assert_int_equal(calls->afford(calls->self, 0, &(struct bucket_settings){.copies = 1}, &error), DSDN_E_INCOMPLETE);
     assert_int_equal(sent_len, 0);
 }
 
@@ -326,10 +326,10 @@ static void a_quote_counts_packs_commits_and_copies(void **unused)
 {
     uint64_t rent, fees;
     (void)unused;
-    struct remote_quote quote = remote_quote(remote, 0, 1);
+    struct remote_quote quote = remote_quote(remote, 0, &(struct bucket_settings){.copies = 1});
     assert_int_equal(quote.rent, (2 + BUCKET_SLOTS) * (2 * DAY + GRACE));
     assert_true(quote.fees == 9 * ROW + 2 * COMMIT && quote.spare == 16 * 9 * ROW && quote.days == 30);
-    quote = remote_quote(remote, 256 * MIB, 4); /* 16 packs and 3 commits */
+    quote = remote_quote(remote, 256 * MIB, &(struct bucket_settings){.copies = 4}); /* 16 packs and 3 commits */
     assert_int_equal(quote.rent, 4 * (1024 + 6) * (31 * DAY + GRACE));
     assert_int_equal(quote.fees, 16 * 6 * ROW + (3 + 2) * 15 * ROW);
     calls->prices(calls->self, MIB, 3, &rent, &fees);
@@ -345,9 +345,9 @@ static void new_data_must_be_affordable_for_half_of_the_days(void **unused)
     (void)unused;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         set_balance(cases[i][1]);
-        assert_int_equal(calls->afford(calls->self, cases[i][0], 1, &error), 0);
+        assert_int_equal(calls->afford(calls->self, cases[i][0], &(struct bucket_settings){.copies = 1}, &error), 0);
         set_balance(cases[i][1] - 1);
-        assert_int_equal(calls->afford(calls->self, cases[i][0], 1, &error), DSDN_E_INCOMPLETE);
+        assert_int_equal(calls->afford(calls->self, cases[i][0], &(struct bucket_settings){.copies = 1}, &error), DSDN_E_INCOMPLETE);
     }
 }
 
