@@ -24,7 +24,11 @@ const char *client_bucket_cipher(const struct bucket_settings *settings)
 void client_bucket_line(const struct report *r, const struct bucket *bucket)
 {
     const struct bucket_settings *b = bucket_settings(bucket);
-    fprintf(r->out, "%-24s  %-7s  %s", b->name, b->enc == DSDN_FILE_PLAIN ? TR(r, "public") : TR(r, "private"), TR_COUNTED(r, b->copies, "copy", "copies"));
+    fprintf(r->out, "%-24s  %-7s  ", b->name, b->enc == DSDN_FILE_PLAIN ? TR(r, "public") : TR(r, "private"));
+    if (b->features.erasure.data)
+        fprintf(r->out, "%u+%u", b->features.erasure.data, b->features.erasure.parity);
+    else
+        fputs(TR_COUNTED(r, b->copies, "copy", "copies"), r->out);
     if (*b->writer.name) fprintf(r->out, TR(r, "  written by %s"), b->writer.name);
     fputc('\n', r->out);
 }
@@ -104,6 +108,18 @@ static void put_usage(struct dsdn_text *t, const struct bucket_usage *u)
     dsdn_text_member_decimal(t, "unused_rent_per_day", u->unused.rent_per_day);
 }
 
+static void print_layout(const struct report *r, const struct bucket_settings *b)
+{
+    const struct bucket_features *f = &b->features;
+    report_line(r, TR(r, "format:      %u"), 1U + b->format2);
+    if (f->erasure.data)
+        report_line(r, TR(r, "erasure:     %u+%u; small writes have %u copies until they are merged"), f->erasure.data, f->erasure.parity, bucket_copies(b));
+    else
+        report_line(r, TR(r, "copies:      %u"), b->copies);
+    if (f->volume_size) report_line(r, TR(r, "volumes:     up to %u MiB"), (unsigned)(f->volume_size >> 20));
+    if (f->versioning) report_line(r, "%s", f->versioning == BUCKET_VERSIONING_ON ? TR(r, "versioning:  on") : TR(r, "versioning:  suspended"));
+}
+
 static void print_bucket(const struct report *r, const struct bucket *bucket, const struct space_status *status, const struct census *c)
 {
     const struct bucket_settings *b = bucket_settings(bucket);
@@ -111,7 +127,7 @@ static void print_bucket(const struct report *r, const struct bucket *bucket, co
     report_line(r, TR(r, "name:        %s"), b->name);
     report_line(r, TR(r, "address:     %s"), client_bucket_address(bucket_id(bucket), address));
     report_line(r, TR(r, "cipher:      %s"), b->enc == DSDN_FILE_PLAIN ? TR(r, "none; anyone can read it") : client_bucket_cipher(b));
-    report_line(r, TR(r, "copies:      %u"), b->copies);
+    print_layout(r, b);
     report_line(r, TR(r, "history:     %s"), report_duration(r->words, b->keep_ms, keep));
     report_line(r, TR(r, "writer:      %s"), *b->writer.name ? b->writer.name : TR(r, "any machine that has the key"));
     for (uint32_t i = 0; i < b->reader_cnt; i++) {

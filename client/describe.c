@@ -159,6 +159,18 @@ void client_describe_copy(struct dsdn_text *t, const struct dsdn_copy *copy)
 
 /* ---- buckets ---- */
 
+static void describe_features(struct dsdn_text *t, const struct bucket_features *f)
+{
+    static const char *const versioning[] = {"off", "on", "suspended"};
+    char code[8];
+    (void)snprintf(code, sizeof code, "%u+%u", f->erasure.data, f->erasure.parity);
+    dsdn_text_member_u64(t, "format", 2);
+    client_describe_name(t, "erasure", f->erasure.data ? code : NULL);
+    dsdn_text_member_u64(t, "volume_size", f->volume_size ? f->volume_size : BUCKET_VOLUME_SIZE_MAX);
+    dsdn_text_member_string(t, "versioning", versioning[f->versioning]);
+    client_describe_bool(t, "object_lock", f->lock.enabled);
+}
+
 void client_describe_bucket(struct dsdn_text *t, const struct bucket *bucket)
 {
     const struct bucket_settings *b = bucket_settings(bucket);
@@ -173,6 +185,7 @@ void client_describe_bucket(struct dsdn_text *t, const struct bucket *bucket)
     dsdn_text_member_string(t, "cipher", client_bucket_cipher(b));
     dsdn_text_member_u64(t, "copies", b->copies);
     dsdn_text_member_u64(t, "keep_ms", b->keep_ms);
+    if (b->format2) describe_features(t, &b->features);
     client_describe_time(t, "created_ms", b->created_ms);
     client_describe_name(t, "writer", *b->writer.name ? b->writer.name : NULL);
     dsdn_text_key(t, "readers");

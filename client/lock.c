@@ -149,7 +149,7 @@ int client_lock_quote(const struct dsdn *a, const struct dsdn_put_options *put, 
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     uint64_t bytes = q->paid * put->copies, now_ms = agent_now(a);
-    int rc = check_lockable(s, put->lock_s, (uint64_t)q->chunks * put->copies, error);
+    int rc = check_lockable(s, put->lock_s, q->in_bucket ? 0 : (uint64_t)q->chunks * put->copies, error);
     *cost = rc ? 0 : most_cost(a, dsdn_lock_estimate(s, bytes, now_ms + put->lock_s * 1000, now_ms), bytes);
     return rc;
 }

@@ -12,6 +12,7 @@ struct quote {
     uint64_t paid;   /* bytes for which one copy pays rent: a chunk counts as DSDN_RENT_LEAST at least */
     uint32_t chunks;
     uint32_t layout;    /* of dsdn_file_cut_as */
+    bool in_bucket;     /* its chunks are not of one object */
     bool rented;        /* storage has a price here; otherwise cost and pay are 0 */
     uint64_t days;      /* --days, or what the network asks for at least */
     uint64_t cost;      /* of all copies for so long */

@@ -132,7 +132,7 @@ int client_space_quote(const struct client_space *s, uint64_t bytes, uint64_t fi
     int rc = space_check_features(s->space, &settings, error);
     if (rc) return rc;
     settings = as_written_here(s, settings);
-    *q = (struct quote){.size = bytes, .rented = dsdn_rent_known(state) && dsdn_storage_price(state) > 0};
+    *q = (struct quote){.size = bytes, .in_bucket = true, .rented = dsdn_rent_known(state) && dsdn_storage_price(state) > 0};
     add_packs(q, bytes + bytes / CIPHER_SHARE);
     add_packs(q, files * ENTRY_BYTES);
     uint64_t lacks = shortfall(s, q->stored, &settings, &quote);

@@ -1,6 +1,7 @@
 /* bucket.c: the command `bucket`. */
 #include "apps/dsdn/places.h"
 
+#include "apps/dsdn/bucket_settings.h"
 #include "client/quote.h"
 #include "net/http.h"
 #include "sinks/files/format.h"
@@ -11,7 +12,7 @@
 
 /* Options that only this file reads. */
 static struct {
-    const char *keep, *endpoint;
+    const char *endpoint;
     bool deleted;
 } own;
 
@@ -26,32 +27,13 @@ struct call {
     uint64_t units;
 };
 
-/* ---- options ---- */
-
-static int read_keep(const char *text, uint64_t *ms, struct dsdn_error *error)
-{
-    if (!cli_duration(text, ms))
-        return dsdn_fail(error, DSDN_E_USAGE, "--keep needs a time of at most %ud, such as 0, 30m, 24h or 7d", CLI_DAYS_MAX);
-    return DSDN_OK;
-}
-
-int options_for_bucket(const struct options *o, const char *name, struct bucket_settings *settings, struct dsdn_error *error)
-{
-    int rc = client_bucket_settings(name, o->is_public, o->cipher, (uint8_t)o->copies, settings, error);
-    return !rc && own.keep ? read_keep(own.keep, &settings->keep_ms, error) : rc;
-}
-
-static unsigned settings_given(const struct options *o)
-{
-    return (o->copies ? BUCKET_SET_COPIES : 0u) | (o->cipher ? BUCKET_SET_ENC : 0u) | (own.keep ? BUCKET_SET_KEEP : 0u);
-}
-
 /* ---- changes ---- */
 
 static int configure(struct call *c, unsigned which, struct dsdn_error *error)
 {
-    uint8_t copies = which & BUCKET_SET_COPIES ? c->settings.copies : bucket_settings(c->bucket)->copies;
-    int rc;
+    uint8_t copies = bucket_copies(which & (BUCKET_SET_COPIES | BUCKET_SET_ERASURE) ? &c->settings : bucket_settings(c->bucket));
+    int rc = bucket_check_features(c->bucket, which, &c->settings.features, error);
+    if (rc) return rc;
     /* Nothing is paid for a bucket that cannot be written to. */
     CLIENT_SPACE_AWAIT(rc, c->space, error, bucket_writable(c->bucket, 0, error));
     if (rc && rc != DSDN_E_INCOMPLETE && !(rc == DSDN_E_LOCKED && which == BUCKET_SET_WRITER)) return rc;
@@ -77,21 +59,33 @@ static int settle_keep(struct call *c, struct dsdn_error *error)
     agent_warn(c->session.client,
                spoken("warning: the history is kept for %s, as for the deleted bucket of this name; `dsdn bucket set %s --keep %s --force` shortens both"),
                report_duration(spoken, bucket_settings(c->bucket)->keep_ms, keep), c->settings.name,
-               own.keep);
+               c->options->keep);
     return DSDN_OK;
+}
+
+static void tell_features(const struct call *c)
+{
+    const struct bucket_features *f = &bucket_settings(c->bucket)->features;
+    if (options_have_lock_rule(c->options) && f->lock.mode == BUCKET_LOCK_COMPLIANCE)
+        agent_info(c->session.client, "%s", spoken("each new version prepays the rent of its lock, and nobody can delete it before that ends"));
+    if (f->versioning == BUCKET_VERSIONING_ON && (c->options->bucket.versioning || options_have_lock_rule(c->options)))
+        agent_info(c->session.client, "%s", spoken("old versions cost rent until you or a lifecycle rule remove them"));
 }
 
 static int create(struct call *c, struct dsdn_error *error)
 {
     struct client_space *s = c->space;
-    int rc;
+    int rc = options_for_lock_rule(c->options, &c->settings.features.lock, error);
+    if (!rc) rc = space_check_features(s->space, &c->settings, error);
+    if (rc) return rc;
     CLIENT_SPACE_AWAIT(rc, s, error, space_find(s->space, c->settings.name, &c->bucket, error));
     if (!rc) return dsdn_fail(error, DSDN_E_EXISTS, "bucket %s exists already", c->settings.name);
-    if (rc != DSDN_E_NOT_FOUND || (rc = client_space_fund(s, &(struct space_need){.copies = c->settings.copies}, error))) return rc;
+    if (rc != DSDN_E_NOT_FOUND || (rc = client_space_fund(s, &(struct space_need){.copies = bucket_copies(&c->settings)}, error))) return rc;
     CLIENT_SPACE_AWAIT(rc, s, error, space_create(s->space, &c->settings, NULL, NULL, error));
     if (!rc) rc = client_space_flush(s, error);
     if (!rc) CLIENT_SPACE_AWAIT(rc, s, error, space_find(s->space, c->settings.name, &c->bucket, error));
     if (!rc && bucket_settings(c->bucket)->keep_ms > c->settings.keep_ms) rc = settle_keep(c, error);
+    if (!rc) tell_features(c);
     if (!rc) printf("dsdn://%s\n", c->settings.name);
     return rc;
 }
@@ -118,12 +112,34 @@ static int check_shorter_keep(struct call *c, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+static unsigned settings_given(const struct options *o)
+{
+    return options_bucket_changes(o) | (options_have_lock_rule(o) ? BUCKET_SET_LOCK : 0u);
+}
+
 static int set(struct call *c, struct dsdn_error *error)
 {
-    int rc = check_shorter_keep(c, error);
-    if (!rc) rc = configure(c, settings_given(c->options), error);
-    if (!rc && settings_given(c->options) != BUCKET_SET_KEEP)
+    const struct bucket_settings before = *bucket_settings(c->bucket);
+    unsigned which = settings_given(c->options);
+    if (which & BUCKET_SET_COPIES && before.features.erasure.data) which |= BUCKET_SET_ERASURE;
+    c->settings.features.lock = before.features.lock;
+    int rc = options_for_lock_rule(c->options, &c->settings.features.lock, error);
+    if (!rc) rc = check_shorter_keep(c, error);
+    if (!rc) rc = configure(c, which, error);
+    if (rc) return rc;
+    if (before.format2 && which & (BUCKET_SET_COPIES | BUCKET_SET_ERASURE))
+        agent_info(c->session.client, spoken("upkeep converts what is already stored, by downloading and uploading it; `dsdn bucket compact %s` does so now"), before.name);
+    else if (which & (BUCKET_SET_COPIES | BUCKET_SET_ENC))
         agent_info(c->session.client, "%s", spoken("what is already stored keeps its cipher and its number of copies"));
+    tell_features(c);
+    return DSDN_OK;
+}
+
+static int upgrade(struct call *c, struct dsdn_error *error)
+{
+    int rc = client_space_flush(c->space, error);
+    if (!rc && !bucket_settings(c->bucket)->format2) rc = configure(c, BUCKET_SET_FORMAT2, error);
+    if (!rc) say_line(spoken("bucket %s has format 2"), c->settings.name);
     return rc;
 }
 
@@ -333,7 +349,8 @@ static const struct action {
                {"list", "", NOTHING, false, list},
                {"status", " [NAME]", MAYBE_NAME, false, status},
                {"flush", " [NAME]", MAYBE_NAME, true, flush},
-               {"set", " NAME [--copies N] [--cipher NAME] [--keep TIME]", NAME, true, set},
+               {"set", " NAME [--copies N] [--cipher NAME] [--keep TIME] ...", NAME, true, set},
+               {"upgrade", " NAME", NAME, true, upgrade},
                {"share", " NAME KEY", NAME_AND_KEY, true, add_reader},
                {"unshare", " NAME KEY", NAME_AND_KEY, true, remove_reader},
                {"take-over", " NAME", NAME, true, take_over},
@@ -342,15 +359,6 @@ static const struct action {
                {"fund", " TOKENS", TOKENS, false, fund},
                {"withdraw", " TOKENS|all", TOKENS_OR_ALL, true, withdraw},
                {.name = NULL}};
-
-/* A bucket is NAME or dsdn://NAME. */
-static int read_name(struct call *c, const char *text, struct dsdn_error *error)
-{
-    char name[2 * BUCKET_NAME_MAX];
-    int len = snprintf(name, sizeof name, "%s", text + (strncmp(text, "dsdn://", 7) ? 0 : 7));
-    if (len > 0 && (size_t)len < sizeof name && name[len - 1] == '/') name[len - 1] = 0;
-    return options_for_bucket(c->options, name, &c->settings, error);
-}
 
 static int read_arguments(struct call *c, const struct action *action, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
@@ -368,7 +376,7 @@ static int read_arguments(struct call *c, const struct action *action, const str
         if (cli_tokens(first, &c->units) || (action->takes == TOKENS_OR_ALL && !strcmp(first, "all"))) return DSDN_OK;
         return dsdn_fail(error, DSDN_E_USAGE, "\"%.40s\" is not a number of tokens, such as 5 or 0.25", first);
     }
-    int rc = read_name(c, first, error);
+    int rc = options_for_bucket(c->options, first, &c->settings, error);
     if (rc || action->takes != NAME_AND_KEY) return rc;
     c->settings.reader_cnt = 1;
     return address_parse("the reader", key, c->settings.readers[0], error);
@@ -404,9 +412,6 @@ static int command_bucket(void *options, const struct cli_arguments *arguments, 
 /* ---- the command line ---- */
 
 static const struct cli_option bucket_options[] = {
-    {"keep", 0, CLI_TEXT, "TIME", CLI_OWN(own, keep),
-     .doc = "how long earlier states of a bucket are kept, such as 0, 30m or 7d (30d; 24h on a development network)"},
-    {"public", 0, CLI_FLAG, NULL, AT(is_public), .doc = "do not encrypt: anyone can read the bucket"},
     {"force", 0, CLI_FLAG, NULL, AT(force),
      .doc = "delete files and snapshots; shorten the history; release or flush without the bucket's writer"},
     {"endpoint", 0, CLI_TEXT, "URL", CLI_OWN(own, endpoint),
@@ -419,7 +424,8 @@ static const struct cli_option bucket_options[] = {
     {.name = NULL}};
 
 static const struct cli_scope bucket_scopes[] = {
-    {.options = "--copies --cipher --keep --public", .only_with = "create set"},
+    {.options = "--copies --cipher --keep --public --erasure --volume-size --versioning --object-lock --lock-mode", .only_with = "create set"},
+    {.options = "--lock", .only_with = "create set snapshot"},
     {.options = "--force", .only_with = "create set flush delete release"},
     {.options = "--endpoint", .only_with = "flush status take-over release"},
     {.options = "--deleted", .only_with = "list"},
@@ -433,11 +439,12 @@ const struct cli_command bucket_command = {
     .name = "bucket",
     .least = 1,
     .most = 4,
-    .usage = "bucket create NAME [--copies N] [--cipher NAME | --public] [--keep TIME]\n"
+    .usage = "bucket create NAME [--copies N | --erasure K+M] [--public] [--keep TIME] [--versioning on] [--lock DURATION]\n"
              "bucket list [--deleted]\n"
              "bucket status [NAME]\n"
              "bucket flush [NAME] [--endpoint URL]\n"
-             "bucket set NAME [--copies N] [--cipher NAME] [--keep TIME]\n"
+             "bucket set NAME OPTION...\n"
+             "bucket upgrade NAME\n"
              "bucket share|unshare NAME KEY\n"
              "bucket take-over|release|delete NAME [--force]\n"
              "bucket fund TOKENS\n"
@@ -453,9 +460,10 @@ const struct cli_command bucket_command = {
            "`history` lists the commits that `--at` can read, `snapshot` keeps one, and `verify` checks them all.  `compact` frees packs where\n"
            "that saves money.  `purge` drops the history, and removes deleted data from the nodes unless a snapshot needs its pack.\n"
            "With --read-data or a FOLDER to compare with, `verify` reads every file from the nodes.  `undelete` restores a deleted bucket.\n"
+           "`set` takes the options of `create`.  `upgrade` converts a bucket to format 2, which versions, locks and --erasure need.\n"
            "Buckets belong to a space, which has its own balance and rent.  Commands move the tokens that it needs; `fund` gives it more,\n"
            "for a gateway, and `withdraw` takes them back.",
-    .options = {bucket_options, no_ignore_option, cipher_option, at_option, exclude_options, copies_option,
+    .options = {bucket_setting_options, erasure_option, bucket_options, no_ignore_option, cipher_option, at_option, exclude_options, copies_option,
                 space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = bucket_scopes,
     .own = &own,

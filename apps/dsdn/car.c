@@ -1,6 +1,7 @@
 /* car.c: the command `car`. */
 #include "apps/dsdn/session.h"
 
+#include "apps/dsdn/bucket_settings.h"
 #include "client/car.h"
 #include "client/folders/address.h"
 #include "client/key_backup.h"

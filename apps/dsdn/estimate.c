@@ -1,7 +1,6 @@
 /* estimate.c: what an upload would come to, by the state as it is. */
 #include "apps/dsdn/places.h"
 
-#include "apps/dsdn/lock.h"
 #include "client/folders/measure.h"
 #include "client/job.h"
 #include "client/lock.h"
@@ -247,7 +246,6 @@ static int command_estimate(void *options, const struct cli_arguments *typed, st
         return dsdn_fail(error, DSDN_E_USAGE, "--measure needs a program, and %.200s is not one", arguments->items[0]);
     if (arguments->cnt > 1 && !is_runnable(arguments->items[0], &module))
         return dsdn_fail(error, DSDN_E_USAGE, "too many arguments: %.200s is not a program", arguments->items[0]);
-    if (is_folder(arguments->items[0]) && lock_refuse_bucket(options, error)) return DSDN_E_USAGE;
     int rc = is_folder(arguments->items[0])              ? visit_open(&v, options, false, error)
              : is_runnable(arguments->items[0], &module) ? session_begin(&v.session, options, AGENT_READS, error)
                                                          : session_begin_light(&v.session, options, AGENT_READS, error);
@@ -281,7 +279,7 @@ const struct cli_command estimate_command = {
     .name = "estimate",
     .most = CLI_ARGUMENTS_MAX,
     .usage = "estimate FILE [--copies N | --erasure K+M] [--public]\n"
-             "estimate FOLDER [--copies N] [--public]\n"
+             "estimate FOLDER [--copies N | --erasure K+M] [--public]\n"
              "estimate PROGRAM [--input FILE] [-- ARGUMENT...]",
     .doc = "Shows the size and cost of an upload, and whether the nodes have enough free space, without uploading.  For a program it\n"
            "also shows the maximum cost of `dsdn run`; a WebAssembly module is run locally to measure its steps, memory and I/O.",

@@ -1,6 +1,7 @@
 /* folders.c: `sync`, `mv` and `share`, and `upload`, `get` and `delete` for buckets. */
 #include "apps/dsdn/places.h"
 
+#include "apps/dsdn/bucket_settings.h"
 #include "apps/dsdn/excludes.h"
 #include "log/typed.h"
 #include "views/address.h"
@@ -31,7 +32,7 @@ static int no_memory(struct dsdn_error *error)
 static int send_sources(struct visit *v, const struct folder_source *sources, uint32_t cnt, bool exclusive, struct dsdn_error *error)
 {
     const struct options *o = v->session.options;
-    struct folder_bucket bucket = {.which = (o->copies ? BUCKET_SET_COPIES : 0u) | (o->cipher ? BUCKET_SET_ENC : 0u), .exclusive = exclusive};
+    struct folder_bucket bucket = {.which = options_bucket_changes(o), .exclusive = exclusive};
     bool is_new = !v->place.bucket;
     int rc = options_for_bucket(o, v->place.name, &bucket.settings, error);
     if (!rc) rc = folder_send(&v->folders, sources, cnt, &v->place, &bucket, error);
@@ -75,7 +76,6 @@ static int upload(const struct options *o, const char *const *paths, uint32_t cn
 {
     char derived[BUCKET_ADDRESS_CAP];
     struct visit v;
-    if (o->erasure) return dsdn_fail(error, DSDN_E_USAGE, "buckets have copies; --erasure is for single files");
     if (o->readers.cnt) return dsdn_fail(error, DSDN_E_USAGE, "--reader is for single files; `dsdn share` adds a reader to a bucket");
     int rc = address ? DSDN_OK : address_of_folder(o, *paths, derived, error);
     if (rc) return rc;
@@ -103,6 +103,7 @@ static int command_sync(void *options, const struct cli_arguments *arguments, st
     if (folder_is_address(to)) return upload(o, &from, 1, to, o->is_public, error);
     if (o->is_public || o->copies || o->cipher || o->days)
         return dsdn_fail(error, DSDN_E_USAGE, "--public, --copies, --cipher and --days are for uploads");
+    if (o->erasure) return dsdn_fail(error, DSDN_E_USAGE, "--erasure is for uploads");
     int rc = visit_open(&v, o, false, error);
     v.folders.options.replaces = true;
     if (!rc) rc = folder_resolve(&v.folders, from, FOLDER_PREFIX, &v.place, error);
@@ -238,7 +239,7 @@ const struct cli_command sync_command = {
            "upload, status 0 means that the log records every copy.  Run it again to resume.  Both versions of a conflict are kept, and a\n"
            "warning says where.",
     .options = {sync_options, overwrite_option, public_option, no_ignore_option, cipher_option, at_option,
-                exclude_options, copies_option, days_option, dry_run_option, space_option, PAYMENT_OPTIONS,
+                exclude_options, copies_option, erasure_option, days_option, dry_run_option, space_option, PAYMENT_OPTIONS,
                 NETWORK_OPTIONS},
     .run = command_sync,
 };

@@ -18,7 +18,7 @@ void lock_asks(struct session *s)
 static int fail_bucket(struct dsdn_error *error)
 {
     return dsdn_fail(error, DSDN_E_USAGE,
-                     "a lock is for single files; to lock a folder, upload an archive of it");
+                     "this lock is for single files; see `dsdn backup --lock` and `dsdn bucket snapshot create --lock`");
 }
 
 int lock_refuse_bucket(const struct options *o, struct dsdn_error *error)

@@ -128,6 +128,11 @@ const struct cli_option copies_option[] = {
     {"copies", 0, CLI_NUMBER, "N", AT(copies), 1, 16, .doc = "number of nodes that store the data (3)"},
     {.name = NULL}};
 
+const struct cli_option erasure_option[] = {
+    {"erasure", 0, CLI_TEXT, "K+M", AT(erasure),
+     .doc = "store volumes as K data and M parity pieces, such as 8+4; needs K+M+2 operators"},
+    {.name = NULL}};
+
 const struct cli_option exclude_options[] = {
     {"exclude", 0, CLI_READ, "PATTERN", .read = read_exclude,
      .doc = "leave out a folder's files that match, such as '*.tmp' or .git/; up to 256 times"},

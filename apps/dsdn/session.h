@@ -56,10 +56,6 @@ struct wallet_dialogue session_dialogue(struct session *s, bool older);
 /* print_bytes replaces control characters if `to` is a terminal. */
 int print_bytes(struct dsdn_view bytes, FILE *to, struct dsdn_error *error);
 
-/* bucket.c: the settings of a new bucket, from --copies, --cipher, --keep and --public. */
-struct bucket_settings;
-int options_for_bucket(const struct options *o, const char *name, struct bucket_settings *settings, struct dsdn_error *error);
-
 /* rent.c */
 void print_rent_warnings(const struct session *s);
 void print_deletion_date(const struct session *s, const uint8_t owner[32]);
