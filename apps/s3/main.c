@@ -4,6 +4,7 @@
 #include "services/host/read_payer.h"
 #include "services/host/s3_directory.h"
 #include "services/s3/daemon.h"
+#include "sinks/buckets/lifecycle.h"
 #include "sinks/files/format.h"
 
 #include <stdlib.h>
@@ -28,6 +29,12 @@ static bool read_cipher(void *options, const char *text)
 static bool read_keep(void *options, const char *text)
 {
     return cli_duration(text, &((struct s3_daemon_options *)options)->defaults.keep_ms);
+}
+
+static bool read_day(void *options, const char *text)
+{
+    uint64_t *ms = &((struct s3_daemon_options *)options)->lifecycle_day_ms;
+    return cli_duration(text, ms) && *ms && *ms < LIFECYCLE_DAY_MS;
 }
 
 static bool read_budget(void *options, const char *text)
@@ -68,6 +75,8 @@ static const struct cli_option rows[] = {
      "the cipher of new buckets: aes-256-gcm (the default) or xchacha20-poly1305", read_cipher},
     {"keep", 0, CLI_READ, "TIME", 0, 0, 0, CLI_ALL, "DSDN_S3_KEEP", NULL,
      "new buckets: how long earlier states are kept, such as 0, 30m or 7d (30d; 24h on a development network)", read_keep},
+    {"lifecycle-day", 0, CLI_READ, "TIME", 0, 0, 0, CLI_ALL, "DSDN_S3_LIFECYCLE_DAY", NULL,
+     "to try lifecycle rules on a development network: the length of their day, such as 10s", read_day},
     {"take-over", 0, CLI_FLAG, NULL, AT(take_over), 0, 0, CLI_ALL, NULL, NULL,
      "become the writer of the buckets that another gateway writes to, which then only reads", NULL},
     {"oidc", 0, CLI_TEXT, "ISSUER", AT(oidc), 0, 0, CLI_ALL, "DSDN_S3_OIDC", NULL,

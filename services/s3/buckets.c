@@ -1,10 +1,14 @@
 /* buckets.c: creates, lists and deletes buckets, and answers for the configurations that cannot change. */
 #include "services/s3/call.h"
 
+#include "sinks/buckets/lifecycle.h"
+
 #include <stdio.h>
+#include <strings.h>
 
 enum { BUCKETS_PAGE_MAX = 10000, LOCATION_MAX = 64 };
 #define DEFAULT_REGION "us-east-1"
+#define LOCK_HEADER    "x-amz-bucket-object-lock-enabled"
 #define OWNERSHIPS     "BucketOwnerEnforced, BucketOwnerPreferred, ObjectWriter"
 
 struct page {
@@ -94,6 +98,12 @@ static int read_creation(struct call *c, struct creation *asked)
     return DSDN_OK;
 }
 
+static bool asks_for_lock(const struct call *c)
+{
+    const char *value = s3_header(c->request, LOCK_HEADER);
+    return value && !strcasecmp(value, "true");
+}
+
 static int keep_settings(struct task *t)
 {
     struct creation asked = {0};
@@ -107,6 +117,8 @@ static int confirm_existing(struct task *t)
     struct call *c = call_of(t);
     struct creation asked = {0};
     int rc = read_creation(c, &asked);
+    if (!rc && asks_for_lock(c) && !bucket_settings(c->bucket)->features.lock.enabled)
+        rc = call_decline(c, S3_BUCKET_ALREADY_OWNED, LOCK_HEADER, "The bucket exists, without object lock. PutObjectLockConfiguration enables it.");
     for (const struct dsdn_pair *s = asked.settings; !rc && s < asked.settings + asked.cnt; s++) {
         const char *stored;
         if ((rc = call_get_setting(c, c->bucket, s->name, &stored)) || (stored && !strcmp(stored, s->value))) continue;
@@ -139,10 +151,23 @@ int op_create_bucket(struct task *t)
     if (!rc) return task_then(t, confirm_existing);
     if (!s3_scope_allows(&c->caller.key.scope, S3_MAY_MANAGE, name, NULL))
         return CALL_REFUSE(c, S3_ACCESS_DENIED, "An access key with a prefix cannot create buckets.");
+    if (asks_for_lock(c) && call_need_admin(c, "Creating a bucket with object lock")) return TASK_REFUSED;
+    settings.features.lock.enabled |= asks_for_lock(c);
     snprintf(settings.name, sizeof settings.name, "%s", name);
     if ((rc = space_create(space, &settings, &c->bucket, &serial, &t->error))) return rc;
     c->created_ms = bucket_settings(c->bucket)->created_ms;
     return asked.cnt ? task_then(t, keep_settings) : task_settle(t, c->bucket, serial, TASK_PLAIN, answer_created);
+}
+
+/* Without the admin right, a key must not shed these settings by deleting the bucket and creating it again. */
+static int check_versions(struct call *c)
+{
+    const struct lifecycle *lifecycle;
+    bool any = false;
+    int rc = versions_exist(c->bucket, &any, &c->task.error);
+    if (rc || (rc = bucket_lifecycle(c->bucket, &lifecycle, &c->task.error))) return rc;
+    if (any) return CALL_REFUSE(c, S3_BUCKET_NOT_EMPTY, "The bucket has versions or delete markers.");
+    return has_versions(c->bucket) || lifecycle->cnt ? call_need_admin(c, "Deleting a bucket with versioning or lifecycle rules") : DSDN_OK;
 }
 
 int op_delete_bucket(struct task *t)
@@ -156,6 +181,7 @@ int op_delete_bucket(struct task *t)
     if (c->entry && c->entry->key.bytes[0] != BUCKET_INTERNAL) return call_refuse(c, S3_BUCKET_NOT_EMPTY);
     if ((rc = call_seek(c, named)) || (rc = call_next(c, named))) return rc;
     if (c->entry) return CALL_REFUSE(c, S3_BUCKET_NOT_EMPTY, "The bucket has snapshots.");
+    if ((rc = check_versions(c))) return rc;
     struct bucket_settings settings = *bucket_settings(c->bucket);
     settings.deleted = true;
     rc = bucket_configure(c->bucket, BUCKET_SET_DELETED, &settings, &serial, &t->error);
@@ -184,12 +210,6 @@ int op_get_ownership(struct task *t)
     s3_xml_string(&c->out, "ObjectOwnership", ownership);
     s3_xml_close(&c->out, "Rule");
     return call_send_xml(c, "OwnershipControls");
-}
-
-int op_get_versioning(struct task *t)
-{
-    s3_xml_begin(&call_of(t)->out, "VersioningConfiguration");
-    return call_send_xml(call_of(t), "VersioningConfiguration");
 }
 
 int op_absent(struct task *t)

@@ -2,6 +2,7 @@
 #include "services/s3/call.h"
 
 #include "log/text/paths.h"
+#include "net/clock.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -63,6 +64,7 @@ static void release(struct task *t)
 {
     struct call *c = call_of(t);
     if (c->cursor) bucket_cursor_free(c->cursor);
+    if (c->versions) version_cursor_free(c->versions);
     if (c->bucket) bucket_release(c->bucket);
     if (c->source) bucket_release(c->source);
     dsdn_text_free(&c->out);
@@ -89,7 +91,7 @@ int call_open(struct call *c, const char *name, struct bucket **bucket)
     return rc == DSDN_E_NOT_FOUND ? call_refuse(c, S3_NO_SUCH_BUCKET) : rc;
 }
 
-static int found(struct call *c, struct bucket *bucket, int rc)
+int call_found(struct call *c, struct bucket *bucket, int rc)
 {
     if (rc != DSDN_E_NOT_FOUND) return rc;
     return bucket_settings(bucket)->deleted ? call_refuse(c, S3_NO_SUCH_BUCKET) : DSDN_OK;
@@ -99,17 +101,15 @@ int call_find(struct call *c, struct bucket *bucket, struct dsdn_view key, struc
 {
     free(*entry);
     *entry = NULL;
-    return found(c, bucket, bucket_get(bucket, key, entry, &c->task.error));
-}
-
-int call_find_object(struct call *c)
-{
-    int rc = call_find(c, c->bucket, bucket_key_of(c->request->key), &c->entry);
-    return rc || c->entry ? rc : call_refuse(c, S3_NO_SUCH_KEY);
+    return call_found(c, bucket, bucket_get(bucket, key, entry, &c->task.error));
 }
 
 int call_seek(struct call *c, struct dsdn_view key)
 {
+    if (c->versions) {
+        version_cursor_seek(c->versions, key, NULL);
+        return DSDN_OK;
+    }
     if (!c->cursor && !(c->cursor = bucket_cursor_new(c->bucket))) return call_no_memory(c);
     bucket_cursor_seek(c->cursor, key);
     return DSDN_OK;
@@ -118,20 +118,39 @@ int call_seek(struct call *c, struct dsdn_view key)
 int call_next(struct call *c, struct dsdn_view prefix)
 {
     struct bucket_entry *entry = NULL;
-    int rc = found(c, c->bucket, bucket_cursor_next(c->cursor, &entry, &c->task.error));
+    struct dsdn_error *error = &c->task.error;
+    int rc = call_found(c, c->bucket, c->versions ? version_cursor_next(c->versions, &entry, error) : bucket_cursor_next(c->cursor, &entry, error));
     free(c->entry);
     c->entry = entry && key_begins(entry->key, prefix) ? entry : NULL;
     if (!c->entry) free(entry);
     return rc;
 }
 
-int call_write(struct call *c, const struct bucket_change *changes, uint32_t cnt, task_step *then)
+static int check_write(struct call *c)
 {
     if (c->attributes.failed) return call_no_memory(c);
     /* Bytes that were stored for a public bucket must not appear in a private one of the same name. */
     if (bucket_settings(c->bucket)->created_ms != c->created_ms)
         return CALL_REFUSE(c, S3_OPERATION_ABORTED, "The bucket was deleted during the request.");
-    return task_write(&c->task, c->bucket, changes, cnt, then);
+    return DSDN_OK;
+}
+
+int call_write(struct call *c, const struct bucket_change *changes, uint32_t cnt, task_step *then)
+{
+    int rc = check_write(c);
+    return rc ? rc : task_write(&c->task, c->bucket, changes, cnt, then);
+}
+
+int call_edit(struct call *c, struct version_edit *edits, uint32_t cnt, task_step *then)
+{
+    int rc = check_write(c);
+    return rc ? rc : task_edit(&c->task, c->bucket, edits, cnt, then);
+}
+
+uint64_t call_time_ms(const struct call *c)
+{
+    uint64_t clock_ms = clock_time(), log_ms = lock_now(c->bucket);
+    return clock_ms > log_ms ? clock_ms : log_ms;
 }
 
 static struct raw_key setting_key(const char *name)

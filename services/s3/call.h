@@ -3,13 +3,14 @@
 #define DSDN_SERVICES_S3_CALL_H
 
 #include "services/s3/task.h"
+#include "services/s3/versioning.h"
 #include "sinks/s3/body.h"
 #include "sinks/s3/dates.h"
 #include "sinks/s3/xml.h"
 
 #define OWNER_NAME     "dsdn"
 #define OBJECT_PUT_MAX (UINT64_C(5) << 30) /* of one PUT or part */
-enum { PAGE_MAX = 1000, PARTS_MAX = 10000, PART_MIN = 5 << 20, UPLOAD_ID_LEN = 32, OPERATIONS_MAX = 96 };
+enum { PAGE_MAX = 1000, PARTS_MAX = 10000, PART_MIN = 5 << 20, UPLOAD_ID_LEN = 32, OBJECT_TAGS_MAX = 10, OPERATIONS_MAX = 96 };
 
 /* Attributes that are not HTTP headers. */
 #define ATTRIBUTE_ALGORITHM ":checksum-algorithm" /* "CRC32" */
@@ -78,6 +79,7 @@ struct call {
     uint64_t created_ms; /* of the bucket when it was opened */
     struct bucket_entry *entry, *upload, *original;
     struct bucket_cursor *cursor;
+    struct version_cursor *versions;
     struct s3_xml *document;
     struct dsdn_text out, tags, prefixes;
     void *memory; /* the operation's own */
@@ -89,6 +91,7 @@ struct call {
 
     /* of the entry that is written */
     task_step *received;
+    struct call_version version;
     struct attributes attributes;
     char *encoding;
     struct s3_hasher hasher;
@@ -167,13 +170,18 @@ int call_no_memory(struct call *c);
 int call_open(struct call *c, const char *name, struct bucket **bucket);
 /* call_find replaces *entry, with NULL if the bucket has no such key. */
 int call_find(struct call *c, struct bucket *bucket, struct dsdn_view key, struct bucket_entry **entry);
-/* call_find_object sets c->entry to the request's object, which must exist. */
-int call_find_object(struct call *c);
-/* call_seek and call_next list c->bucket into c->entry, which is NULL after the last key that begins with `prefix`. */
+/* call_found takes the result of a lookup.  NOT_FOUND is no failure, unless the bucket has been deleted. */
+int call_found(struct call *c, struct bucket *bucket, int rc);
+/* call_seek and call_next list c->bucket into c->entry, which is NULL after the last key that begins with `prefix`.  With
+ * c->versions they list its versions. */
 int call_seek(struct call *c, struct dsdn_view key);
 int call_next(struct call *c, struct dsdn_view prefix);
 /* call_write is task_write on c->bucket. */
 int call_write(struct call *c, const struct bucket_change *changes, uint32_t cnt, task_step *then);
+/* call_edit is task_edit on c->bucket. */
+int call_edit(struct call *c, struct version_edit *edits, uint32_t cnt, task_step *then);
+/* The time of a write: the clock's, but never earlier than the log's, by which lifecycle rules count. */
+uint64_t call_time_ms(const struct call *c);
 /* A setting is a text that the bucket keeps under a name.  *value is NULL if there is none, and otherwise points into c->entry. */
 int call_get_setting(struct call *c, struct bucket *bucket, const char *name, const char **value);
 /* `value` NULL deletes it. */
@@ -243,6 +251,8 @@ bool call_is_conditional(const struct call *c);
 bool call_dates_hold(const struct call *c, const struct bucket_entry *entry);
 /* Judges all four against the request's object as it is now, and sets the condition of `change` unless that is NULL. */
 int call_write_conditions(struct call *c, struct bucket_change *change);
+/* The same against c->entry. */
+int call_entry_conditions(struct call *c, struct bucket_change *change);
 
 /* ---- put.c ---- */
 
@@ -276,13 +286,19 @@ void part_checksum(const struct bucket_entry *part, struct s3_checksum *checksum
 int call_take_tags(struct call *c);
 /* call_read_tags encodes the Tag elements of `set`.  *form is in c->tags, or NULL if there are none. */
 int call_read_tags(struct call *c, const struct s3_xml *set, const char **form);
+/* call_append_tag checks a tag, and adds it to the form in c->tags. */
+int call_append_tag(struct call *c, const char *key, const char *value);
+/* call_xml_tags writes a Tag element for each tag of a form, which may be NULL. */
+int call_xml_tags(struct call *c, const char *form);
+/* text_fits: it is UTF-8, and has at most so many characters. */
+bool text_fits(const char *text, size_t characters);
 unsigned entry_tag_count(const struct bucket_entry *entry);
 /* call_allow_origin adds the CORS headers that the bucket's rules give to the request. */
 int call_allow_origin(struct call *c, bool *allowed);
 
 /* ---- the operations ---- */
 
-task_step op_list_buckets, op_create_bucket, op_delete_bucket, op_get_location, op_get_versioning, op_get_ownership, op_absent;
+task_step op_list_buckets, op_create_bucket, op_delete_bucket, op_get_location, op_get_ownership, op_absent;
 task_step op_get_acl, op_put_acl;
 task_step op_list_objects, op_list_versions, op_list_uploads;
 task_step op_put_object, op_get_object, op_get_attributes, op_copy_object, op_copy_part, op_delete_object, op_delete_objects;

@@ -224,6 +224,7 @@ static int repeat(struct task *t)
     c->composite = parts;
     call_set_checksum(c, parts);
     bucket_entry_etag(c->entry, c->etag);
+    call_give_version(c);
     bool conditional = call_is_conditional(c);
     /* An object under the head may still lack copies.  Its serial may be from another spool, so this one may
      * never reach it, or may have lost an unrelated write with that serial. */

@@ -60,12 +60,10 @@ bool call_dates_hold(const struct call *c, const struct bucket_entry *entry)
     return !after || !s3_date_parse(after, &seconds) || modified > seconds;
 }
 
-int call_write_conditions(struct call *c, struct bucket_change *change)
+int call_entry_conditions(struct call *c, struct bucket_change *change)
 {
     const char *match = s3_header(c->request, "if-match"), *none_match = s3_header(c->request, "if-none-match");
     if (!call_is_conditional(c)) return DSDN_OK;
-    int rc = call_find(c, c->bucket, bucket_key_of(c->request->key), &c->entry);
-    if (rc) return rc;
     if (match && !c->entry) return call_refuse(c, S3_NO_SUCH_KEY);
     if (c->entry && ((match && !etag_listed(match, c->entry, false)) || (none_match && etag_listed(none_match, c->entry, true))))
         return call_refuse(c, S3_PRECONDITION_FAILED);
@@ -74,4 +72,11 @@ int call_write_conditions(struct call *c, struct bucket_change *change)
     change->conditional = true;
     change->expected = c->entry ? c->entry->version : (struct bucket_version){0};
     return DSDN_OK;
+}
+
+int call_write_conditions(struct call *c, struct bucket_change *change)
+{
+    if (!call_is_conditional(c)) return DSDN_OK;
+    int rc = call_find(c, c->bucket, bucket_key_of(c->request->key), &c->entry);
+    return rc ? rc : call_entry_conditions(c, change);
 }

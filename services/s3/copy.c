@@ -11,10 +11,9 @@ static int find_source(struct call *c)
     if (bucket_key_check(bucket_key_of(source.key), NULL)) return CALL_REFUSE(c, S3_INVALID_ARGUMENT, "The key of the source is not valid.");
     if (!s3_scope_allows(&c->caller.key.scope, S3_MAY_READ, source.bucket, source.key))
         return CALL_REFUSE(c, S3_ACCESS_DENIED, "The scope of the access key does not include the source.");
-    if (*source.version && strcmp(source.version, "null") != 0) return call_refuse(c, S3_NO_SUCH_VERSION);
+    c->version.copies_named = *source.version;
     int rc = call_open(c, source.bucket, &c->source);
-    if (rc || (rc = call_find(c, c->source, bucket_key_of(source.key), &c->original))) return rc;
-    if (!c->original) return call_refuse(c, S3_NO_SUCH_KEY);
+    if (rc || (rc = call_find_original(c, source.key, source.version))) return rc;
     return call_read_conditions(c, "x-amz-copy-source-", c->original) == 200 ? DSDN_OK : call_refuse(c, S3_PRECONDITION_FAILED);
 }
 
@@ -28,6 +27,7 @@ static int answer(struct task *t)
     struct call *c = call_of(t);
     const char *root = c->part ? "CopyPartResult" : "CopyObjectResult";
     call_give_encryption(c, c->upload);
+    if (has_versions(c->source)) call_header_version(c, "x-amz-copy-source-version-id", version_id_of(c->original));
     s3_xml_begin(&c->out, root);
     s3_xml_date(&c->out, "LastModified", c->time_ms);
     s3_xml_etag(&c->out, c->etag);
@@ -107,6 +107,7 @@ static int choose_attributes(struct call *c)
     if (rc || (rc = read_directive(c, "x-amz-tagging-directive", &tags))) return rc;
     bool changes = headers || tags || !within_bucket(c) || bucket_key_compare(c->original->key, bucket_key_of(c->request->key));
     for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++) changes |= s3_header(c->request, reasons[i]) != NULL;
+    changes |= c->version.copies_named && has_versions(c->bucket); /* this is how a client restores a version */
     if (!changes) return CALL_REFUSE(c, S3_INVALID_REQUEST, "A copy of an object onto itself must change its metadata.");
     if ((rc = headers ? call_take_headers(c) : keep_headers(c))) return rc;
     if (!tags) report_overruled(c, "x-amz-tagging");
@@ -123,6 +124,7 @@ int op_copy_object(struct task *t)
     if (s3_header(c->request, "x-amz-copy-source-range")) return CALL_REFUSE(c, S3_INVALID_ARGUMENT, "Only UploadPartCopy takes a range.");
     int rc = find_source(c);
     if (rc || (rc = choose_attributes(c)) || (rc = call_write_conditions(c, &change))) return rc;
+    if ((rc = call_take_lock(c, c->original->size))) return rc;
     unsigned parts = entry_checksum(c->original, &c->checksum);
     enum s3_algorithm algorithm = c->checksum.algorithm;
     if ((rc = call_algorithm(c, &algorithm))) return rc;

@@ -139,6 +139,7 @@ static int on_io(void *self, struct dsdn_error *error)
     (void)error;
     bool changed = remote_turn(d->remote, now);
     remote->log(remote->self, &log);
+    expiry_trial_step(d->space, &d->expiry);
     changed |= space_step(d->space, now, clock_time());
     d->sequence = log.sequence;
     if (changed) s3_api_wake(d->api);
@@ -197,6 +198,7 @@ static void on_close(void *self)
 {
     struct s3_daemon *d = self;
     if (d->api) s3_api_free(d->api);
+    expiry_free(d->expiry.pass);
     if (d->space) space_close(d->space);
     remote_close(d->remote);
     d->remote = NULL;
@@ -235,6 +237,9 @@ static int open_space(struct s3_daemon *d, struct dsdn_error *error)
                                         .cache_max = o->cache_mib << 20,
                                         .commit_every_ms = o->commit_every_s * 1000,
                                         .upkeep_every_ms = UPKEEP_EVERY_MS};
+    if (o->lifecycle_day_ms && space.public_network)
+        return dsdn_fail(error, DSDN_E_USAGE, "--lifecycle-day deletes objects early, so it is only for development networks");
+    d->expiry.day_ms = o->lifecycle_day_ms;
     return space_open(&space, &d->space, error);
 }
 

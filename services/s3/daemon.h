@@ -18,6 +18,7 @@ struct s3_daemon_options {
     uint32_t copies;                 /* of new buckets */
     uint64_t spool_mib, cache_mib, commit_every_s, gas_price, read_budget;
     uint64_t flush_timeout_s; /* how long it keeps publishing after a signal */
+    uint64_t lifecycle_day_ms; /* a shorter day for lifecycle rules, on a development network; 0: none */
     bool proxy, take_over;
     const char *oidc;       /* the issuer's URL; NULL: no AssumeRoleWithWebIdentity */
     const char *oidc_roles; /* file; NULL: DATA/roles.json */

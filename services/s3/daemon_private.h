@@ -6,6 +6,7 @@
 #include "services/host/host.h"
 #include "services/host/s3_directory.h"
 #include "services/s3/daemon.h"
+#include "sinks/buckets/lifecycle.h"
 
 #include <sys/stat.h>
 
@@ -25,6 +26,7 @@ struct s3_daemon {
     struct bucket_writer writer;
     struct remote *remote;
     struct space *space;
+    struct expiry_trial expiry;
     char space_dir[CONFIG_PATH_CAP];
     struct s3_api *api;
     struct dsdn_route routes[2];

@@ -1,4 +1,5 @@
-/* delete.c: DeleteObject and DeleteObjects.  A deletion without a condition does not read the index. */
+/* delete.c: DeleteObject and DeleteObjects.  Without versioning, a deletion without a condition does not read
+ * the index. */
 #include "services/s3/call.h"
 
 #include <stdlib.h>
@@ -8,44 +9,94 @@ struct deletion {
     const char *etag, *size, *time; /* conditions, or NULL */
     bool dated;                     /* the If-*-Since headers of the request apply */
     enum s3_code refusal;
+    const char *why; /* NULL: the code's own message */
     struct bucket_entry tombstone;
+    const struct version_edit *edit; /* NULL: there is nothing to do */
 };
 
-/* Adds the change, unless the deletion is refused or there is nothing to delete. */
-static int judge(struct call *c, struct deletion *d, struct bucket_change *changes, uint32_t *cnt)
+static bool names_version(const struct deletion *d)
+{
+    return d->version && *d->version;
+}
+
+static enum s3_code check_deletion(struct call *c, struct deletion *d, struct version_id *id)
+{
+    int rc = bucket_key_check(d->tombstone.key, NULL);
+    if (!s3_scope_allows(&c->caller.key.scope, S3_MAY_WRITE, c->request->bucket, d->key))
+        return S3_ACCESS_DENIED;
+    if (rc) return rc == DSDN_E_TOO_LARGE ? S3_KEY_TOO_LONG : S3_INVALID_ARGUMENT;
+    if (!names_version(d)) return S3_OK;
+    if (version_id_parse(d->version, id, NULL)) return S3_NO_SUCH_VERSION;
+    if (!has_versions(c->bucket)) return version_id_is_null(*id) ? S3_OK : S3_NO_SUCH_VERSION;
+    if (c->caller.key.scope.admin) return S3_OK;
+    d->why = "Removing a version " NEEDS_ADMIN;
+    return S3_ACCESS_DENIED;
+}
+
+/* A delete marker has no ETag and no size. */
+static bool conditions_hold(const struct call *c, const struct deletion *d, const struct bucket_entry *e)
 {
     uint64_t size;
+    if (d->time && !time_matches(d->time, e)) return false;
+    if (d->dated && !call_dates_hold(c, e)) return false;
+    if (version_is_marker(e)) return !d->size && (!d->etag || !strcmp(d->etag, "*"));
+    if (d->etag && !etag_listed(d->etag, e, false)) return false;
+    return !d->size || (parse_number(d->size, &size) && size == e->size);
+}
+
+/* Fills *edit and sets d->edit, unless the deletion is refused or there is nothing to delete. */
+static int judge(struct call *c, struct deletion *d, struct version_edit *edit)
+{
+    bool removes = names_version(d) && has_versions(c->bucket);
+    d->edit = NULL;
     d->tombstone = (struct bucket_entry){.key = bucket_key_of(d->key), .kind = BUCKET_DELETED};
-    struct bucket_change change = {.entry = &d->tombstone, .conditional = d->etag || d->size || d->time || d->dated};
-    int rc = bucket_key_check(d->tombstone.key, NULL);
-    d->refusal = rc == DSDN_E_TOO_LARGE ? S3_KEY_TOO_LONG : rc ? S3_INVALID_ARGUMENT : S3_OK;
-    if (!s3_scope_allows(&c->caller.key.scope, S3_MAY_WRITE, c->request->bucket, d->key)) d->refusal = S3_ACCESS_DENIED;
-    if (!d->refusal && d->version && *d->version && strcmp(d->version, "null") != 0) d->refusal = S3_NO_SUCH_VERSION;
-    if (d->refusal) return DSDN_OK;
-    if (change.conditional) {
-        if ((rc = call_find(c, c->bucket, d->tombstone.key, &c->entry)) || !c->entry) return rc;
-        if ((d->etag && !etag_listed(d->etag, c->entry, false)) || (d->time && !time_matches(d->time, c->entry)) ||
-            (d->size && !(parse_number(d->size, &size) && size == c->entry->size)) || (d->dated && !call_dates_hold(c, c->entry))) {
-            d->refusal = S3_PRECONDITION_FAILED;
-            return DSDN_OK;
-        }
-        change.expected = c->entry->version;
+    *edit = (struct version_edit){
+        .action = removes ? VERSION_REMOVE : VERSION_WRITE,
+        .change = {.entry = &d->tombstone, .conditional = d->etag || d->size || d->time || d->dated},
+        .privileged = call_bypasses(c)};
+    if ((d->refusal = check_deletion(c, d, &edit->id))) return DSDN_OK;
+    if (edit->change.conditional) {
+        int rc = call_find_version(c, c->bucket, d->key, removes ? &edit->id : NULL, &c->entry);
+        if (rc || !c->entry) return rc;
+        if (!conditions_hold(c, d, c->entry)) d->refusal = S3_PRECONDITION_FAILED;
+        if (d->refusal || (!removes && version_is_marker(c->entry))) return DSDN_OK;
+        edit->change.expected = c->entry->version;
     }
-    changes[(*cnt)++] = change;
+    d->edit = edit;
     return DSDN_OK;
+}
+
+/* ---- DeleteObject ---- */
+
+static int answer_one(struct task *t)
+{
+    struct call *c = call_of(t);
+    const struct version_edit *edit = c->memory;
+    if (edit->marker) call_header(c, "x-amz-delete-marker", "true");
+    if (edit->marker || edit->action == VERSION_REMOVE) call_header_version(c, "x-amz-version-id", edit->id);
+    return answer_204(t);
 }
 
 int op_delete_object(struct task *t)
 {
     struct call *c = call_of(t);
     const struct s3_request *r = c->request;
-    struct deletion d = {.key = r->key, .etag = s3_header(r, "if-match"), .size = s3_header(r, "x-amz-if-match-size"),
-                         .time = s3_header(r, "x-amz-if-match-last-modified-time"), .dated = call_is_conditional(c)};
-    struct bucket_change change;
-    uint32_t cnt = 0;
-    int rc = judge(c, &d, &change, &cnt);
-    if (rc) return rc;
-    return d.refusal ? call_refuse(c, d.refusal) : call_write(c, &change, cnt, answer_204);
+    struct deletion d = {.key = r->key,
+                         .version = s3_param(r, "versionId"),
+                         .etag = s3_header(r, "if-match"),
+                         .size = s3_header(r, "x-amz-if-match-size"),
+                         .time = s3_header(r, "x-amz-if-match-last-modified-time"),
+                         .dated = call_is_conditional(c)};
+    if (!c->memory && !(c->memory = malloc(sizeof(struct version_edit)))) return call_no_memory(c);
+    struct version_edit *edit = c->memory;
+    int rc = d.version ? version_id_parse(d.version, &edit->id, &t->error) : DSDN_OK;
+    if (!rc) rc = judge(c, &d, edit);
+    if (!rc && d.refusal) rc = d.why ? CALL_REFUSE(c, d.refusal, "%s", d.why) : call_refuse(c, d.refusal);
+    if (!rc && edit->action == VERSION_REMOVE)
+        rc = call_find_version(c, c->bucket, d.key, &edit->id, &c->entry);
+    if (!rc) rc = call_edit(c, edit, d.edit != NULL, answer_one);
+    edit->change.entry = NULL;
+    return rc == TASK_NEXT && edit->refused == DSDN_E_LOCKED ? call_refuse_locked(c, c->entry) : rc;
 }
 
 /* ---- DeleteObjects ---- */
@@ -53,49 +104,60 @@ int op_delete_object(struct task *t)
 struct deletions {
     uint32_t cnt;
     struct deletion items[PAGE_MAX];
-    struct bucket_change changes[PAGE_MAX];
+    struct version_edit edits[PAGE_MAX];
 };
 
-static int answer(struct task *t)
+/* A version that does not exist counts as deleted. */
+static void take_outcome(struct deletion *d)
 {
-    struct call *c = call_of(t);
-    const struct deletions *all = c->memory;
-    const char *quiet = s3_xml_child_text(c->document, "Quiet");
-    s3_xml_begin(&c->out, "DeleteResult");
-    for (const struct deletion *d = all->items; d < all->items + all->cnt; d++) {
-        const char *element = d->refusal ? "Error" : "Deleted";
-        if (!d->refusal && quiet && name_listed("true True 1", quiet)) continue;
-        s3_xml_open(&c->out, element);
-        s3_xml_string(&c->out, "Key", d->key);
-        s3_xml_string(&c->out, "VersionId", d->version);
-        if (d->refusal) {
-            s3_fail(&c->failure, d->refusal);
-            s3_xml_string(&c->out, "Code", s3_code_name(d->refusal));
-            s3_xml_string(&c->out, "Message", c->failure.message);
-        }
-        s3_xml_close(&c->out, element);
-    }
-    return call_send_xml(c, "DeleteResult");
+    if (!d->edit || !d->edit->refused || d->edit->refused == DSDN_E_NOT_FOUND) return;
+    d->refusal = d->edit->refused == DSDN_E_EXISTS ? S3_PRECONDITION_FAILED : S3_ACCESS_DENIED;
+    if (d->refusal == S3_ACCESS_DENIED) d->why = "The version is protected by object lock. " BYPASSING;
 }
 
-static int compare_changes(const void *a, const void *b)
+static void write_outcome(struct call *c, const struct deletion *d)
 {
-    return bucket_key_compare(((const struct bucket_change *)a)->entry->key, ((const struct bucket_change *)b)->entry->key);
+    const char *element = d->refusal ? "Error" : "Deleted";
+    char marker[VERSION_TEXT_CAP];
+    s3_xml_open(&c->out, element);
+    s3_xml_string(&c->out, "Key", d->key);
+    s3_xml_string(&c->out, "VersionId", d->version);
+    if (d->refusal) {
+        s3_fail(&c->failure, d->refusal);
+        s3_xml_string(&c->out, "Code", s3_code_name(d->refusal));
+        s3_xml_string(&c->out, "Message", d->why ? d->why : c->failure.message);
+    } else if (d->edit && d->edit->marker) {
+        version_id_text(d->edit->id, marker);
+        s3_xml_bool(&c->out, "DeleteMarker", true);
+        s3_xml_string(&c->out, "DeleteMarkerVersionId", marker);
+    }
+    s3_xml_close(&c->out, element);
+}
+
+static int answer_all(struct task *t)
+{
+    struct call *c = call_of(t);
+    struct deletions *all = c->memory;
+    const char *quiet = s3_xml_child_text(c->document, "Quiet");
+    s3_xml_begin(&c->out, "DeleteResult");
+    for (struct deletion *d = all->items; d < all->items + all->cnt; d++) {
+        take_outcome(d);
+        if (d->refusal || !quiet || !name_listed("true True 1", quiet)) write_outcome(c, d);
+    }
+    return call_send_xml(c, "DeleteResult");
 }
 
 static int delete_all(struct task *t)
 {
     struct call *c = call_of(t);
     struct deletions *all = c->memory;
-    uint32_t cnt = 0, distinct = 0;
-    for (uint32_t i = 0; i < all->cnt; i++) {
-        int rc = judge(c, &all->items[i], all->changes, &cnt);
+    uint32_t cnt = 0;
+    for (struct deletion *d = all->items; d < all->items + all->cnt; d++) {
+        int rc = judge(c, d, &all->edits[cnt]);
         if (rc) return rc;
+        cnt += d->edit != NULL;
     }
-    qsort(all->changes, cnt, sizeof *all->changes, compare_changes);
-    for (uint32_t i = 0; i < cnt; i++)
-        if (!distinct || compare_changes(&all->changes[distinct - 1], &all->changes[i])) all->changes[distinct++] = all->changes[i];
-    return call_write(c, all->changes, distinct, answer);
+    return call_edit(c, all->edits, cnt, answer_all);
 }
 
 int op_delete_objects(struct task *t)
@@ -107,10 +169,14 @@ int op_delete_objects(struct task *t)
     if (!all) return call_no_memory(c);
     for (const struct s3_xml *x = s3_xml_child(c->document, "Object"); x; x = s3_xml_next(x)) {
         const char *key = s3_xml_child_text(x, "Key");
-        if (all->cnt == PAGE_MAX) return CALL_REFUSE(c, S3_MALFORMED_XML, "One request can delete at most %d objects.", PAGE_MAX);
+        if (all->cnt == PAGE_MAX)
+            return CALL_REFUSE(c, S3_MALFORMED_XML, "One request can delete at most %d objects.", PAGE_MAX);
         if (!key) return call_refuse(c, S3_MALFORMED_XML);
-        all->items[all->cnt++] = (struct deletion){.key = key, .version = s3_xml_child_text(x, "VersionId"), .etag = s3_xml_child_text(x, "ETag"),
-                                                   .size = s3_xml_child_text(x, "Size"), .time = s3_xml_child_text(x, "LastModifiedTime")};
+        all->items[all->cnt++] = (struct deletion){.key = key,
+                                                   .version = s3_xml_child_text(x, "VersionId"),
+                                                   .etag = s3_xml_child_text(x, "ETag"),
+                                                   .size = s3_xml_child_text(x, "Size"),
+                                                   .time = s3_xml_child_text(x, "LastModifiedTime")};
     }
     return all->cnt ? task_then(t, delete_all) : call_refuse(c, S3_MALFORMED_XML);
 }

@@ -69,6 +69,7 @@ static int answer(struct task *t)
     call_give_headers(c, c->entry, true);
     call_give_encryption(c, c->entry);
     give_checksum(c);
+    call_describe_object(c);
     call_header(c, "Accept-Ranges", "bytes");
     if (tags) call_header_number(c, "x-amz-tagging-count", tags);
     if (c->extent) call_header_number(c, "x-amz-mp-parts-count", c->entry->extent_cnt);
@@ -89,6 +90,7 @@ static int answer_unmet(struct call *c, unsigned status)
 {
     if (status == 412) return call_refuse(c, S3_PRECONDITION_FAILED);
     call_give_headers(c, c->entry, false);
+    call_give_version(c);
     return task_answer_head(&c->task, status, c->entry->size);
 }
 
@@ -96,6 +98,7 @@ int op_get_object(struct task *t)
 {
     struct call *c = call_of(t);
     int rc = call_find_object(c);
+    if (!rc) rc = call_await_description(c);
     if (rc) return rc;
     unsigned status = call_read_conditions(c, "", c->entry);
     if (status != 200) return answer_unmet(c, status);
@@ -144,6 +147,7 @@ int op_get_attributes(struct task *t)
     bucket_entry_etag(c->entry, c->etag);
     s3_date_http(c->entry->time_ms, date);
     call_header(c, "Last-Modified", date);
+    call_give_version(c);
     s3_xml_begin(&c->out, "GetObjectAttributesResponse");
     if (strstr(wanted, "ETag")) s3_xml_string(&c->out, "ETag", c->etag);
     if (strstr(wanted, "Checksum") && checksum.algorithm) {

@@ -12,8 +12,9 @@ struct listing {
     void (*item)(struct call *c, struct dsdn_view name);
     task_step *finish;
     struct raw_key last; /* the name of the last item or common prefix */
-    char last_id[UPLOAD_ID_LEN + 1];
+    char last_id[UPLOAD_ID_LEN + 1]; /* of the last upload or version */
 };
+_Static_assert(VERSION_TEXT_CAP <= UPLOAD_ID_LEN + 1, "last_id holds both");
 
 /* The length of the common prefix that holds a name with the listing's prefix, or 0. */
 static size_t common_len(const struct listing *l, struct dsdn_view name)
@@ -88,7 +89,7 @@ static int prepare(struct call *c, const char *base, const char *max_name)
     return rc;
 }
 
-/* Starts behind the name `marker`, or with `id` behind that upload of it.  A marker within a common prefix stands for all of it. */
+/* Starts behind the name `marker`, or with `id` behind that upload or version of it.  A marker within a common prefix stands for all of it. */
 static int start(struct call *c, const char *marker, const char *id)
 {
     const struct listing *l = c->memory;
@@ -98,6 +99,10 @@ static int start(struct call *c, const char *marker, const char *id)
     raw_key_add(&from, name.bytes, name.len);
     bool before = !name.len || bucket_key_compare(raw_key_view(&from), raw_key_view(&l->within)) < 0;
     size_t common = !before && key_begins(name, bucket_key_of(l->prefix)) ? common_len(l, name) : 0;
+    if (id && *id && c->versions && !before && !common) {
+        version_cursor_seek(c->versions, name, &c->version.id);
+        return task_then(&c->task, walk);
+    }
     if (id && *id) {
         raw_key_add(&from, "", 1);
         raw_key_add(&from, id, strlen(id));
@@ -203,15 +208,25 @@ int op_list_objects(struct task *t)
     return start(c, marker, NULL);
 }
 
-/* ---- versions: each object has one, named null ---- */
+/* ---- versions ---- */
 
 static void write_version(struct call *c, struct dsdn_view name)
 {
-    s3_xml_open(&c->out, "Version");
-    write_fields(c, name);
-    s3_xml_string(&c->out, "VersionId", "null");
-    s3_xml_bool(&c->out, "IsLatest", true);
-    s3_xml_close(&c->out, "Version");
+    struct listing *l = c->memory;
+    bool marker = version_is_marker(c->entry);
+    const char *element = marker ? "DeleteMarker" : "Version";
+    version_id_text(version_id_of(c->entry), l->last_id);
+    s3_xml_open(&c->out, element);
+    if (marker) {
+        s3_xml_key(&c->out, "Key", name, l->url);
+        s3_xml_date(&c->out, "LastModified", c->entry->time_ms);
+        call_xml_owner(c, &c->out, "Owner");
+    } else {
+        write_fields(c, name);
+    }
+    s3_xml_string(&c->out, "VersionId", l->last_id);
+    s3_xml_bool(&c->out, "IsLatest", !version_replaced_ms(c->entry));
+    s3_xml_close(&c->out, element);
 }
 
 static int finish_versions(struct task *t)
@@ -220,7 +235,7 @@ static int finish_versions(struct task *t)
     const struct listing *l = c->memory;
     if (l->truncated) {
         s3_xml_key(&c->out, "NextKeyMarker", raw_key_view(&l->last), l->url);
-        s3_xml_string(&c->out, "NextVersionIdMarker", "null");
+        s3_xml_string(&c->out, "NextVersionIdMarker", *l->last_id ? l->last_id : "null");
     }
     return call_send_xml(c, "ListVersionsResult");
 }
@@ -228,17 +243,20 @@ static int finish_versions(struct task *t)
 int op_list_versions(struct task *t)
 {
     struct call *c = call_of(t);
-    const char *marker = s3_param(c->request, "key-marker");
-    int rc = prepare(c, "", "max-keys");
-    if (rc) return rc;
+    const char *marker = s3_param(c->request, "key-marker"), *id = s3_param(c->request, "version-id-marker");
+    bool has_id = id && *id && has_versions(c->bucket);
+    if (has_id && (!marker || !*marker)) return CALL_REFUSE(c, S3_INVALID_ARGUMENT, "version-id-marker needs a key-marker.");
+    int rc = has_id ? version_id_parse(id, &c->version.id, &t->error) : DSDN_OK;
+    if (rc || (rc = prepare(c, "", "max-keys"))) return rc;
     struct listing *l = c->memory;
+    if (!(c->versions = version_cursor_new(c->bucket, raw_key_view(&l->within)))) return call_no_memory(c);
     l->owner = true;
     l->item = write_version;
     l->finish = finish_versions;
     write_head(c, "ListVersionsResult", "Name", "MaxKeys", true);
     echo(c, "KeyMarker", marker);
-    echo(c, "VersionIdMarker", s3_param(c->request, "version-id-marker"));
-    return start(c, marker, NULL);
+    echo(c, "VersionIdMarker", id);
+    return start(c, marker, has_id ? id : NULL);
 }
 
 /* ---- multipart uploads ---- */

@@ -1,8 +1,6 @@
 /* multipart.c: starts multipart uploads, and stores and lists their parts. */
 #include "services/s3/call.h"
 
-#include "net/clock.h"
-
 #include <sodium.h>
 #include <strings.h>
 
@@ -110,6 +108,7 @@ static int answer_created(struct task *t)
         call_header(c, "x-amz-checksum-type", checksum_type(c->composite));
     }
     call_give_encryption(c, NULL);
+    call_give_abort_date(c, c->time_ms);
     s3_xml_begin(&c->out, "InitiateMultipartUploadResult");
     s3_xml_string(&c->out, "Bucket", c->request->bucket);
     s3_xml_string(&c->out, "Key", c->request->key);
@@ -120,9 +119,10 @@ static int answer_created(struct task *t)
 int op_create_upload(struct task *t)
 {
     struct call *c = call_of(t);
-    uint64_t now = clock_time();
+    uint64_t now = c->time_ms = call_time_ms(c);
     uint8_t id[UPLOAD_ID_LEN / 2];
     int rc = call_take_headers(c);
+    if (!rc) rc = call_take_lock(c, 0);
     if (rc || (rc = call_take_tags(c)) || (rc = choose_checksum(c)) || (rc = call_write_conditions(c, NULL))) return rc;
     call_take_encryption(c);
     randombytes_buf(id, sizeof id);
@@ -143,6 +143,7 @@ int call_start_part(struct call *c)
         return CALL_REFUSE(c, S3_INVALID_ARGUMENT, "partNumber must be an integer from 1 to %d.", PARTS_MAX);
     c->part = (uint16_t)number;
     int rc = call_continue_upload(c);
+    if (!rc) rc = call_plan_lock(c, lock_of(c->upload), c->body.size);
     return rc ? rc : call_write_conditions(c, NULL);
 }
 
@@ -157,7 +158,7 @@ int call_write_part(struct call *c, const struct bucket_extent *content, const u
     extent.note = note_write(md5, &c->checksum, note);
     c->attributes.cnt = 0;
     if (!note_holds(c->checksum.algorithm)) call_set_checksum(c, 0);
-    c->time_ms = clock_time();
+    c->time_ms = call_time_ms(c);
     struct bucket_entry entry = {.key = raw_key_view(&key), .kind = BUCKET_OBJECT, .size = extent.size, .time_ms = c->time_ms,
                                  .extent_cnt = 1, .extents = &extent, .attribute_cnt = c->attributes.cnt, .attributes = c->attributes.items};
     memcpy(entry.md5, md5, 16);
@@ -239,5 +240,6 @@ int op_list_parts(struct task *t)
     s3_xml_number(&c->out, "NextPartNumberMarker", last);
     s3_xml_number(&c->out, "MaxParts", max);
     s3_xml_bool(&c->out, "IsTruncated", c->entry && max);
+    call_give_abort_date(c, c->upload->time_ms);
     return call_send_xml(c, "ListPartsResult");
 }

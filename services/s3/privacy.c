@@ -129,7 +129,7 @@ int op_put_acl(struct task *t)
 {
     struct call *c = call_of(t);
     int rc = c->request->key ? call_find_object(c) : DSDN_OK;
-    if (!rc && c->request->key) rc = call_write_conditions(c, NULL);
+    if (!rc && c->request->key) rc = call_entry_conditions(c, NULL);
     if (!rc && (t->body.len || !s3_header(c->request, ACL_HEADER))) rc = call_parse(c, "AccessControlPolicy");
     if (!rc && c->document) rc = check_document(c);
     return rc ? rc : call_write(c, NULL, 0, answer_200);

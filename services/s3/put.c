@@ -1,8 +1,6 @@
 /* put.c: PutObject, and the receiving and writing that other operations share with it. */
 #include "services/s3/call.h"
 
-#include "net/clock.h"
-
 static bool decode(struct task *t, uint8_t *bytes, size_t *len)
 {
     struct call *c = call_of(t);
@@ -33,13 +31,13 @@ int call_write_object(struct call *c, const struct bucket_entry *content, struct
     struct bucket_entry entry = *content;
     entry.key = bucket_key_of(c->request->key);
     entry.kind = BUCKET_OBJECT;
-    entry.time_ms = c->time_ms = clock_time();
+    entry.time_ms = c->time_ms = call_time_ms(c);
     entry.attributes = c->attributes.items;
     entry.attribute_cnt = c->attributes.cnt;
     bucket_entry_etag(&entry, c->etag);
     changes[0] = (struct bucket_change){.entry = &entry};
     int rc = call_write_conditions(c, &changes[0]);
-    if (!rc) rc = call_write(c, changes, cnt, then);
+    if (!rc) rc = call_write_version(c, changes, cnt, then);
     changes[0].entry = NULL;
     return rc;
 }
@@ -66,6 +64,7 @@ int op_put_object(struct task *t)
 {
     struct call *c = call_of(t);
     int rc = call_take_headers(c);
+    if (!rc) rc = call_take_lock(c, c->body.size);
     /* A condition that fails already saves the upload. */
     if (rc || (rc = call_take_tags(c)) || (rc = call_write_conditions(c, NULL))) return rc;
     call_take_encryption(c);

@@ -22,9 +22,15 @@ const char s3_common_headers[] =
 #define SOURCE     "x-amz-copy-source x-amz-copy-source-if-match x-amz-copy-source-if-none-match x-amz-copy-source-if-modified-since " \
                    "x-amz-copy-source-if-unmodified-since x-amz-copy-source-range x-amz-source-expected-bucket-owner "
 #define DELETING   "x-amz-bypass-governance-retention "
+#define LOCKING    "x-amz-object-lock-mode x-amz-object-lock-retain-until-date x-amz-object-lock-legal-hold "
 #define RESTORES   "x-amz-optional-object-attributes "
 /* elements */
 #define TAG     "Tag/Key Tag/Value "
+#define RULES   "/Rule+ Rule/ID Rule/Status Rule/Prefix Rule/Filter Filter/Prefix Filter/Tag Filter/ObjectSizeGreaterThan " \
+                "Filter/ObjectSizeLessThan Filter/And And/Prefix And/Tag+ And/ObjectSizeGreaterThan And/ObjectSizeLessThan " TAG \
+                "Rule/Expiration Expiration/Days Expiration/Date Expiration/ExpiredObjectDeleteMarker Rule/NoncurrentVersionExpiration " \
+                "NoncurrentVersionExpiration/NoncurrentDays NoncurrentVersionExpiration/NewerNoncurrentVersions " \
+                "Rule/AbortIncompleteMultipartUpload AbortIncompleteMultipartUpload/DaysAfterInitiation "
 #define TAGGING "/TagSet TagSet/Tag+ " TAG
 #define POLICY  "/Owner Owner/ID Owner/DisplayName /AccessControlList AccessControlList/Grant+ Grant/Grantee Grant/Permission Grantee/ID " \
                 "Grantee/DisplayName Grantee/URI Grantee/EmailAddress Grantee/Type "
@@ -44,12 +50,12 @@ const struct operation s3_operations[] = {
     {"GetBucketTagging", ON(BUCKET, "GET", "tagging", SEE), .start = op_get_tags},
     {"GetBucketCors", ON(BUCKET, "GET", "cors", SEE), .start = op_get_cors},
     {"GetBucketEncryption", ABSENT("encryption", S3_NO_SUCH_ENCRYPTION)},
-    {"GetBucketLifecycleConfiguration", ABSENT("lifecycle", S3_NO_SUCH_LIFECYCLE)},
+    {"GetBucketLifecycleConfiguration", ON(BUCKET, "GET", "lifecycle", SEE), .start = op_get_lifecycle},
     {"GetBucketOwnershipControls", ON(BUCKET, "GET", "ownershipControls", SEE), .start = op_get_ownership},
     {"GetBucketPolicy", ABSENT("policy", S3_NO_SUCH_POLICY)},
     {"GetBucketReplication", ABSENT("replication", S3_NO_SUCH_REPLICATION)},
     {"GetBucketWebsite", ABSENT("website", S3_NO_SUCH_WEBSITE)},
-    {"GetObjectLockConfiguration", ABSENT("object-lock", S3_NO_SUCH_OBJECT_LOCK)},
+    {"GetObjectLockConfiguration", ON(BUCKET, "GET", "object-lock", SEE), .start = op_get_lock_rule},
     {"GetPublicAccessBlock", ABSENT("publicAccessBlock", S3_NO_SUCH_PUBLIC_ACCESS_BLOCK)},
     {"ListMultipartUploads", ON(BUCKET, "GET", "uploads", LIST), op_list_uploads, .params = LISTING "max-uploads key-marker upload-id-marker"},
     {"ListObjectVersions", ON(BUCKET, "GET", "versions", LIST), op_list_versions, .params = LISTING "max-keys key-marker version-id-marker",
@@ -62,6 +68,13 @@ const struct operation s3_operations[] = {
     {"HeadBucket", ON(BUCKET, "HEAD", NULL, SEE), .start = answer_200},
     {"PutBucketAcl", ON(BUCKET, "PUT", "acl", MANAGE), op_put_acl, .body = BODY_XML,
      .headers = CHECKSUMS, .elements = POLICY},
+    {"PutBucketVersioning", ON(BUCKET, "PUT", "versioning", MANAGE), op_put_versioning, .body = BODY_XML,
+     .headers = CHECKSUMS, .elements = "/Status /MfaDelete"},
+    {"PutObjectLockConfiguration", ON(BUCKET, "PUT", "object-lock", MANAGE), op_put_lock_rule, .body = BODY_XML,
+     .headers = CHECKSUMS "x-amz-bucket-object-lock-token",
+     .elements = "/ObjectLockEnabled /Rule Rule/DefaultRetention DefaultRetention/Mode DefaultRetention/Days DefaultRetention/Years"},
+    {"PutBucketLifecycleConfiguration", ON(BUCKET, "PUT", "lifecycle", MANAGE), op_put_lifecycle, .body = BODY_LIST,
+     .headers = CHECKSUMS "x-amz-transition-default-minimum-object-size", .elements = RULES},
     {"PutBucketTagging", ON(BUCKET, "PUT", "tagging", MANAGE), op_put_tags, .body = BODY_XML,
      .headers = CHECKSUMS, .elements = TAGGING},
     {"PutBucketCors", ON(BUCKET, "PUT", "cors", MANAGE), op_put_cors, .body = BODY_XML,
@@ -71,6 +84,7 @@ const struct operation s3_operations[] = {
     {"CreateBucket", ON(BUCKET, "PUT", NULL, SEE), op_create_bucket, .body = BODY_XML, .without_bucket = true,
      .headers = CHECKSUMS "x-amz-object-ownership x-amz-bucket-namespace",
      .elements = "/LocationConstraint /Tags Tags/Tag+ " TAG},
+    {"DeleteBucketLifecycle", ON(BUCKET, "DELETE", "lifecycle", MANAGE), .start = op_delete_lifecycle},
     {"DeleteBucketTagging", ON(BUCKET, "DELETE", "tagging", MANAGE), .start = op_delete_tags},
     {"DeleteBucketCors", ON(BUCKET, "DELETE", "cors", MANAGE), .start = op_delete_cors},
     {"DeleteBucket", ON(BUCKET, "DELETE", NULL, MANAGE), .start = op_delete_bucket},
@@ -80,6 +94,8 @@ const struct operation s3_operations[] = {
 
     {"GetObjectAcl", ON(OBJECT, "GET", "acl", READ), op_get_acl, .params = "versionId"},
     {"GetObjectTagging", ON(OBJECT, "GET", "tagging", READ), op_get_tags, .params = "versionId"},
+    {"GetObjectRetention", ON(OBJECT, "GET", "retention", READ), op_get_retention, .params = "versionId"},
+    {"GetObjectLegalHold", ON(OBJECT, "GET", "legal-hold", READ), op_get_hold, .params = "versionId"},
     {"GetObjectAttributes", ON(OBJECT, "GET", "attributes", READ), op_get_attributes, .params = "versionId",
      .headers = CONDITIONS "x-amz-object-attributes x-amz-max-parts x-amz-part-number-marker"},
     {"ListParts", ON(OBJECT, "GET", "uploadId", WRITE), op_list_parts, .params = "max-parts part-number-marker"},
@@ -89,6 +105,10 @@ const struct operation s3_operations[] = {
      .headers = CONDITIONS "range if-range"},
     {"PutObjectAcl", ON(OBJECT, "PUT", "acl", WRITE), op_put_acl, .body = BODY_XML, .params = "versionId",
      .headers = CONDITIONS CHECKSUMS, .elements = POLICY},
+    {"PutObjectRetention", ON(OBJECT, "PUT", "retention", WRITE), op_put_retention, .body = BODY_XML, .params = "versionId",
+     .headers = CHECKSUMS DELETING, .elements = "/Mode /RetainUntilDate"},
+    {"PutObjectLegalHold", ON(OBJECT, "PUT", "legal-hold", WRITE), op_put_hold, .body = BODY_XML, .params = "versionId",
+     .headers = CHECKSUMS, .elements = "/Status"},
     {"PutObjectTagging", ON(OBJECT, "PUT", "tagging", WRITE), op_put_tags, .body = BODY_XML, .params = "versionId",
      .headers = CONDITIONS CHECKSUMS, .elements = TAGGING},
     {"UploadPartCopy", ON(OBJECT, "PUT", "uploadId", WRITE), op_copy_part, .params = "partNumber", .copies = true,
@@ -96,9 +116,9 @@ const struct operation s3_operations[] = {
     {"UploadPart", ON(OBJECT, "PUT", "uploadId", WRITE), op_upload_part, .body = BODY_OBJECT, .params = "partNumber",
      .headers = CONDITIONS METADATA CHECKSUMS "content-range"},
     {"CopyObject", ON(OBJECT, "PUT", NULL, WRITE), op_copy_object, .copies = true,
-     .headers = CONDITIONS METADATA SOURCE "x-amz-metadata-directive x-amz-tagging-directive x-amz-checksum-algorithm"},
+     .headers = CONDITIONS METADATA LOCKING SOURCE "x-amz-metadata-directive x-amz-tagging-directive x-amz-checksum-algorithm"},
     {"PutObject", ON(OBJECT, "PUT", NULL, WRITE), op_put_object, .body = BODY_OBJECT,
-     .headers = CONDITIONS METADATA CHECKSUMS "content-range"},
+     .headers = CONDITIONS METADATA LOCKING CHECKSUMS "content-range"},
     {"DeleteObjectTagging", ON(OBJECT, "DELETE", "tagging", WRITE), op_delete_tags, .params = "versionId",
      .headers = CONDITIONS},
     {"AbortMultipartUpload", ON(OBJECT, "DELETE", "uploadId", WRITE), .start = op_abort_upload,
@@ -106,7 +126,7 @@ const struct operation s3_operations[] = {
     {"DeleteObject", ON(OBJECT, "DELETE", NULL, WRITE), op_delete_object, .params = "versionId",
      .headers = DELETING "if-match if-modified-since if-unmodified-since x-amz-if-match-size x-amz-if-match-last-modified-time"},
     {"CreateMultipartUpload", ON(OBJECT, "POST", "uploads", WRITE), .start = op_create_upload,
-     .headers = CONDITIONS METADATA "x-amz-checksum-algorithm x-amz-checksum-type"},
+     .headers = CONDITIONS METADATA LOCKING "x-amz-checksum-algorithm x-amz-checksum-type"},
     {"CompleteMultipartUpload", ON(OBJECT, "POST", "uploadId", WRITE), op_complete_upload, .body = BODY_COMPLETE,
      .headers = CONDITIONS METADATA CHECKSUMS "x-amz-mp-object-size",
      .elements = "/Part+ Part/PartNumber Part/ETag Part/Size Part/LastModified Part/ChecksumCRC32 Part/ChecksumCRC32C "

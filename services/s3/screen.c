@@ -93,9 +93,6 @@ int call_check_params(struct call *c)
                                r->method, NAME_SHOWN_MAX, p->name);
         call_ignore(c, p->name);
     }
-    const char *version = s3_param(r, "versionId");
-    if (version && strcmp(version, "null") != 0)
-        return CALL_REFUSE(c, S3_INVALID_ARGUMENT, "Buckets have no versions: the only version ID is null.");
     return DSDN_OK;
 }
 
@@ -108,12 +105,13 @@ static const struct {
     const char *why;
 } fixed_values[] = {
     {"x-amz-bucket-namespace", "global", S3_NOT_IMPLEMENTED, "The only bucket namespace is global."},
-    {"x-amz-bucket-object-lock-enabled", "false", S3_NOT_IMPLEMENTED, "Object lock is not implemented."},
     {"x-amz-meta-snowball-auto-extract", "false", S3_NOT_IMPLEMENTED,
      "The gateway does not extract archives. Upload each file."},
     {"x-amz-server-side-encryption", "AES256", S3_NOT_IMPLEMENTED,
      "Encryption with a key management service is not implemented."},
     {"x-amz-storage-class", "STANDARD", S3_INVALID_STORAGE_CLASS, "The only storage class is STANDARD."},
+    {"x-amz-transition-default-minimum-object-size", "all_storage_classes_128K", S3_NOT_IMPLEMENTED,
+     "Transitions are not implemented."},
 };
 
 /* 0 if the request does not announce it. */
@@ -137,6 +135,9 @@ static int check_value(struct call *c, const char *name, const char *value)
     for (size_t i = 0; i < sizeof fixed_values / sizeof *fixed_values; i++)
         if (!strcmp(name, fixed_values[i].name) && strcasecmp(value, fixed_values[i].value) != 0)
             return call_decline(c, fixed_values[i].code, name, fixed_values[i].why);
+    if (!strcmp(name, "x-amz-bucket-object-lock-enabled") && strcasecmp(value, "false") != 0 &&
+        (c->operation->start != op_create_bucket || strcasecmp(value, "true") != 0))
+        return decline_unhandled(c, "header", name);
     if (name_listed("x-amz-expected-bucket-owner x-amz-source-expected-bucket-owner", name) &&
         strcmp(value, c->task.tasks->options.owner) != 0)
         return call_decline(c, S3_ACCESS_DENIED, name,

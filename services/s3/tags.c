@@ -3,14 +3,14 @@
 
 #include <stdlib.h>
 
-enum { OBJECT_TAGS_MAX = 10, BUCKET_TAGS_MAX = 50, TAG_KEY_MAX = 128, TAG_VALUE_MAX = 256 };
+enum { BUCKET_TAGS_MAX = 50, TAG_KEY_MAX = 128, TAG_VALUE_MAX = 256 };
 
 struct tags {
     size_t cnt;
     struct dsdn_pair pairs[BUCKET_TAGS_MAX + 1];
 };
 
-static bool fits(const char *text, size_t characters)
+bool text_fits(const char *text, size_t characters)
 {
     size_t cnt = 0;
     for (const char *at = text; *at; at++) cnt += (*at & 0xc0) != 0x80;
@@ -22,6 +22,17 @@ static int compare_tags(const void *a, const void *b)
     return strcmp(((const struct dsdn_pair *)a)->name, ((const struct dsdn_pair *)b)->name);
 }
 
+int call_append_tag(struct call *c, const char *key, const char *value)
+{
+    if (!*key || !text_fits(key, TAG_KEY_MAX) || !text_fits(value, TAG_VALUE_MAX))
+        return CALL_REFUSE(c, S3_INVALID_TAG, "A tag's key has 1 to %d characters, and its value at most %d.", TAG_KEY_MAX, TAG_VALUE_MAX);
+    if (c->tags.len) dsdn_text_put(&c->tags, "&", 1);
+    s3_url_encode(&c->tags, key, strlen(key), false);
+    dsdn_text_put(&c->tags, "=", 1);
+    s3_url_encode(&c->tags, value, strlen(value), false);
+    return DSDN_OK;
+}
+
 /* *form is in c->tags, or NULL if there are no tags. */
 static int encode(struct call *c, struct tags *tags, const char **form)
 {
@@ -31,13 +42,8 @@ static int encode(struct call *c, struct tags *tags, const char **form)
     dsdn_text_clear(&c->tags);
     for (size_t i = 0; i < tags->cnt; i++) {
         const struct dsdn_pair *tag = &tags->pairs[i];
-        if (!*tag->name || !fits(tag->name, TAG_KEY_MAX) || !fits(tag->value, TAG_VALUE_MAX))
-            return CALL_REFUSE(c, S3_INVALID_TAG, "A tag's key has 1 to %d characters, and its value at most %d.", TAG_KEY_MAX, TAG_VALUE_MAX);
+        if (call_append_tag(c, tag->name, tag->value)) return TASK_REFUSED;
         if (i && !compare_tags(tag - 1, tag)) return CALL_REFUSE(c, S3_INVALID_TAG, "Two tags have the same key.");
-        if (i) dsdn_text_put(&c->tags, "&", 1);
-        s3_url_encode(&c->tags, tag->name, strlen(tag->name), false);
-        dsdn_text_put(&c->tags, "=", 1);
-        s3_url_encode(&c->tags, tag->value, strlen(tag->value), false);
     }
     *form = tags->cnt ? c->tags.bytes : NULL;
     return c->tags.failed ? call_no_memory(c) : DSDN_OK;
@@ -63,43 +69,48 @@ unsigned entry_tag_count(const struct bucket_entry *entry)
     return cnt;
 }
 
-int op_get_tags(struct task *t)
+int call_xml_tags(struct call *c, const char *form)
 {
-    struct call *c = call_of(t);
-    const char *form = NULL;
     struct tags tags = {0};
-    int rc = c->request->key ? call_find_object(c) : call_get_setting(c, c->bucket, "tags", &form);
-    if (rc) return rc;
-    if (c->request->key) form = bucket_entry_attribute(c->entry, ATTRIBUTE_TAGS);
-    if (!c->request->key && !form) return call_refuse(c, S3_NO_SUCH_TAG_SET);
-    if (form && !(c->memory = strdup(form))) return call_no_memory(c);
-    if (form && !s3_form_parse(c->memory, tags.pairs, BUCKET_TAGS_MAX, &tags.cnt)) tags.cnt = 0;
-    s3_xml_begin(&c->out, "Tagging");
-    s3_xml_open(&c->out, "TagSet");
+    char *text = form ? strdup(form) : NULL;
+    if (form && !text) return call_no_memory(c);
+    if (text && !s3_form_parse(text, tags.pairs, BUCKET_TAGS_MAX, &tags.cnt)) tags.cnt = 0;
     for (size_t i = 0; i < tags.cnt; i++) {
         s3_xml_open(&c->out, "Tag");
         s3_xml_string(&c->out, "Key", tags.pairs[i].name);
         s3_xml_string(&c->out, "Value", tags.pairs[i].value);
         s3_xml_close(&c->out, "Tag");
     }
+    free(text);
+    return DSDN_OK;
+}
+
+int op_get_tags(struct task *t)
+{
+    struct call *c = call_of(t);
+    const char *form = NULL;
+    int rc = c->request->key ? call_find_object(c) : call_get_setting(c, c->bucket, "tags", &form);
+    if (rc) return rc;
+    if (!c->request->key && !form) return call_refuse(c, S3_NO_SUCH_TAG_SET);
+    if (c->request->key) {
+        form = bucket_entry_attribute(c->entry, ATTRIBUTE_TAGS);
+        call_give_version(c);
+    }
+    s3_xml_begin(&c->out, "Tagging");
+    s3_xml_open(&c->out, "TagSet");
+    if ((rc = call_xml_tags(c, form))) return rc;
     s3_xml_close(&c->out, "TagSet");
     return call_send_xml(c, "Tagging");
 }
 
-/* An object keeps its time. */
 static int replace(struct call *c, const char *form, task_step *then)
 {
     if (!c->request->key) return call_put_setting(c, "tags", form, answer_204);
-    struct bucket_entry entry;
-    struct bucket_change change = {.entry = &entry};
     int rc = call_find_object(c);
-    if (rc || (rc = call_write_conditions(c, &change))) return rc;
-    entry = *c->entry;
+    if (rc || (rc = call_check_retagging(c, form))) return rc;
     attributes_copy(&c->attributes, c->entry);
     attributes_set(&c->attributes, ATTRIBUTE_TAGS, form);
-    entry.attributes = c->attributes.items;
-    entry.attribute_cnt = c->attributes.cnt;
-    return call_write(c, &change, 1, then);
+    return call_update_object(c, then);
 }
 
 int call_read_tags(struct call *c, const struct s3_xml *set, const char **form)

@@ -3,6 +3,7 @@
 
 #include "net/clock.h"
 #include "net/expendable.h"
+#include "sinks/buckets/versions.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -179,16 +180,31 @@ int task_settle(struct task *t, struct bucket *bucket, uint64_t serial, enum tas
     return task_then(t, settle);
 }
 
+/* A client that learns that its write has lost does not need it kept among the conflicts. */
+static unsigned flags_of(const struct task *t, enum task_write write)
+{
+    return write == TASK_CONDITIONAL && level_of(t, write) == BUCKET_LOG ? BUCKET_NO_RESCUE : 0;
+}
+
 int task_write(struct task *t, struct bucket *bucket, const struct bucket_change *changes, uint32_t cnt, task_step *then)
 {
     uint64_t serial = space_serial(t->tasks->options.space);
     enum task_write write = cnt ? TASK_PLAIN : TASK_UNCHANGED;
     for (uint32_t i = 0; i < cnt; i++)
         if (changes[i].conditional) write = TASK_CONDITIONAL;
-    /* A client that learns that its write has lost does not need it kept among the conflicts. */
-    unsigned flags = write == TASK_CONDITIONAL && level_of(t, write) == BUCKET_LOG ? BUCKET_NO_RESCUE : 0;
-    int rc = cnt ? bucket_write(bucket, changes, cnt, flags, &serial, &t->error) : DSDN_OK;
+    int rc = cnt ? bucket_write(bucket, changes, cnt, flags_of(t, write), &serial, &t->error) : DSDN_OK;
     return rc ? rc : task_settle(t, bucket, serial, write, then);
+}
+
+int task_edit(struct task *t, struct bucket *bucket, struct version_edit *edits, uint32_t cnt, task_step *then)
+{
+    struct space *space = t->tasks->options.space;
+    uint64_t before = space_serial(space);
+    enum task_write write = TASK_PLAIN;
+    for (uint32_t i = 0; i < cnt; i++)
+        if (edits[i].change.conditional) write = TASK_CONDITIONAL;
+    int rc = cnt ? versions_edit(bucket, edits, cnt, flags_of(t, write), NULL, &t->error) : DSDN_OK;
+    return rc ? rc : task_settle(t, bucket, space_serial(space), space_serial(space) == before ? TASK_UNCHANGED : write, then);
 }
 
 /* ---- answers ---- */

@@ -61,6 +61,7 @@ struct task {
     struct dsdn_error error;
     struct task_buffer body;    /* after task_collect; a zero byte follows it */
     struct bucket_entry stored; /* after task_receive and task_copy, as from bucket_upload_finish */
+    uint32_t group;             /* of the packs that those two store into */
     unsigned status;            /* of the answer; 0: none yet */
     bool written;               /* its transaction is in the spool, whatever the answer */
 
@@ -122,6 +123,9 @@ int task_copy(struct task *task, struct bucket *bucket, task_filter *filter, tas
 
 /* task_write is bucket_write followed by task_settle. */
 int task_write(struct task *task, struct bucket *bucket, const struct bucket_change *changes, uint32_t cnt, task_step *then);
+/* task_edit is the same for versions_edit. */
+struct version_edit;
+int task_edit(struct task *task, struct bucket *bucket, struct version_edit *edits, uint32_t cnt, task_step *then);
 /* task_settle waits until the transaction is as durable as the options ask, and adds x-dsdn-durability to the answer. */
 int task_settle(struct task *task, struct bucket *bucket, uint64_t serial, enum task_write write, task_step *then);
 

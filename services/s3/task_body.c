@@ -227,6 +227,7 @@ int task_receive(struct task *t, struct bucket *bucket, uint64_t expected, task_
 {
     int rc = bucket_upload_new(bucket, expected, &t->upload, &t->error);
     if (rc) return rc;
+    if (t->group) bucket_upload_group(t->upload, t->group);
     t->filter = filter;
     t->then = then;
     return task_then(t, store);

@@ -2,6 +2,7 @@
  * them. */
 #include "sinks/buckets/lifecycle.h"
 
+#include "sinks/buckets/configuration.h"
 #include "sinks/buckets/private.h"
 
 #include <stdlib.h>
@@ -10,17 +11,8 @@
 
 struct lifecycle_cache {
     struct lifecycle lifecycle;
-    bool read;
-    uint64_t view, serial; /* the bucket's view and spooled_serial at that time */
+    uint64_t stamp; /* of the configuration when it was read */
 };
-
-/* Of the last change of the rules that the spool has, or 0. */
-static uint64_t spooled_serial(struct bucket *b)
-{
-    const struct dsdn_view key = bucket_key_of(LIFECYCLE_KEY);
-    const struct pending_key *node = pending_from(&b->pending, key);
-    return node && !bucket_key_compare(node->latest->key, key) ? node->latest->transaction->header.serial : 0;
-}
 
 static int reload(struct bucket *b, struct lifecycle_cache *cache, struct dsdn_error *error)
 {
@@ -34,7 +26,7 @@ static int reload(struct bucket *b, struct lifecycle_cache *cache, struct dsdn_e
     if (rc == DSDN_E_NO_MEMORY) return rc;
     fresh.edition = cache->lifecycle.edition + 1;
     lifecycle_clear(&cache->lifecycle);
-    *cache = (struct lifecycle_cache){fresh, true, b->view, spooled_serial(b)};
+    *cache = (struct lifecycle_cache){fresh, bucket_configuration_stamp(b)};
     return DSDN_OK;
 }
 
@@ -46,7 +38,7 @@ int bucket_lifecycle(struct bucket *b, const struct lifecycle **lifecycle, struc
     *lifecycle = cache ? &cache->lifecycle : &none;
     if (!cache) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for lifecycle rules");
     int rc = bucket_follow(b, error);
-    if (rc || (cache->read && cache->view == b->view && cache->serial == spooled_serial(b))) return rc;
+    if (rc || (cache->lifecycle.edition && cache->stamp == bucket_configuration_stamp(b))) return rc;
     return reload(b, cache, error);
 }
 

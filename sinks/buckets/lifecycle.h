@@ -35,7 +35,7 @@ struct lifecycle_rule {
 struct lifecycle {
     struct lifecycle_rule *rules;
     uint32_t cnt;
-    uint64_t edition; /* of a bucket's: rises whenever `rules` is replaced */
+    uint64_t edition; /* of a bucket's: rises whenever `rules` is replaced; 0: not read yet */
     struct dsdn_json_document document;
 };
 

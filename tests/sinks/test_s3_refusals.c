@@ -570,7 +570,7 @@ static void a_key_is_checked_before_it_is_added(void **state)
     *wrong[3].name = *wrong[3].id = 'x';
     assert_int_equal(s3_keys_add(&keys, &wrong[3], NULL), DSDN_E_TOO_LARGE);
     s3_keys_free(&keys);
-    assert_false(s3_scope_allows(&(struct s3_scope){"*", "", false}, S3_MAY_MANAGE, "b", NULL));
+    assert_false(s3_scope_allows(&(struct s3_scope){"*", "", false, false}, S3_MAY_MANAGE, "b", NULL));
     assert_false(s3_scope_allows(&example_key.scope, S3_MAY_SEE, NULL, NULL));
 }
 

@@ -298,7 +298,7 @@ static void xml(void **state)
 static void access_keys(void **state)
 {
     struct path dir = scratch_make();
-    struct s3_key key = {.name = "backup", .scope = {"one,two", "home/", true}, .expires = 100}, found;
+    struct s3_key key = {.name = "backup", .scope = {"one,two", "home/", true, false}, .expires = 100}, found;
     struct s3_keys keys;
     char path[PATH_MAX + 8], token[S3_TOKEN_CAP];
     (void)state;

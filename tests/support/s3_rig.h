@@ -103,7 +103,7 @@ static inline int gw_setup(void **state)
     dsdn_text_init(&gw.got, 64 << 20, 0);
     gw.options = (struct s3_api_options){.owner = "0123", .domains = "s3.test", .defaults = {.enc = DSDN_FILE_XCHACHA, .copies = 3},
                                          .keys = gw_keys, .failed = gw_failed};
-    gw_add_key(gw.as = GW_OWNER, (struct s3_scope){"*", "", true});
+    gw_add_key(gw.as = GW_OWNER, (struct s3_scope){"*", "", true, true});
     gw.turns = true;
     gw_start();
     return 0;

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 /* The credentials of AWS's examples, with which the requests in tests/sinks/s3_requests were also signed. */
-static struct s3_key example_key = {"AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", "example", {"*", "", true}, 0};
+static struct s3_key example_key = {"AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", "example", {"*", "", true, false}, 0};
 static struct s3_keys example_keys = {{1}, 1, &example_key};
 enum { RECORDED_AT = 1798330730 };
 

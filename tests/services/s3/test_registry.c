@@ -49,9 +49,9 @@ static int setup(void **state)
 {
     gw_setup(state);
     serve_both();
-    gw_add_key(TEAM, (struct s3_scope){"registry", "team/", true});
-    gw_add_key(GUEST, (struct s3_scope){"*", "", false});
-    gw_add_key(OTHER, (struct s3_scope){"photos", "", true});
+    gw_add_key(TEAM, (struct s3_scope){"registry", "team/", true, false});
+    gw_add_key(GUEST, (struct s3_scope){"*", "", false, false});
+    gw_add_key(OTHER, (struct s3_scope){"photos", "", true, false});
     log_in(GW_OWNER);
     return 0;
 }
@@ -300,7 +300,7 @@ static void a_scope_reaches_nothing_else(void **state)
     char token[S3_TOKEN_CAP], password[S3_SECRET_CAP + S3_TOKEN_CAP];
     randombytes_buf(gw.keys.token_key, 32);
     for (int expired = 0; expired < 2; expired++) {
-        struct s3_key key = {.name = "ci", .scope = {"registry", "team/", false}, .expires = expired ? 1 : clock_time() / 1000 + 3600};
+        struct s3_key key = {.name = "ci", .scope = {"registry", "team/", false, false}, .expires = expired ? 1 : clock_time() / 1000 + 3600};
         RIG_OK(s3_keys_issue(&gw.keys, &key, token, &rig.error));
         snprintf(password, sizeof password, "%s:%s", key.secret, token);
         log_in_with(key.id, password);
@@ -717,7 +717,7 @@ static void the_catalog_has_only_valid_names_within_the_prefix(void **state)
     push("ac", "v1", "");
     store((struct bucket_entry){.key = bucket_key_of("\377coci/ab+c")});
     store((struct bucket_entry){.key = bucket_key_of("ab+c/_manifests/" HELLO)});
-    gw_add_key("PREFIX00", (struct s3_scope){"registry", "ab", false});
+    gw_add_key("PREFIX00", (struct s3_scope){"registry", "ab", false, false});
     log_in("PREFIX00");
     OCI(200, "[\"ab\"]", "GET /v2/_catalog");
 }

@@ -244,8 +244,8 @@ static void a_scope_reaches_nothing_else(void **state)
         "PUT /test/mine/b\nx-amz-copy-source:test/secret", "PUT /test/mine/b\nx-amz-copy-source:other/mine/a"};
     char id[GW_CAP], own[GW_CAP];
     (void)state;
-    gw_add_key("PREFIX00000000000000", (struct s3_scope){"test", "mine/", true});
-    gw_add_key("READER00000000000000", (struct s3_scope){"*", "", false});
+    gw_add_key("PREFIX00000000000000", (struct s3_scope){"test", "mine/", true, false});
+    gw_add_key("READER00000000000000", (struct s3_scope){"*", "", false, false});
     ASK(200, "", "PUT /other");
     SEND(200, "", "hello", "PUT /other/mine/a");
     SEND(200, "", "hello", "PUT /test/secret");

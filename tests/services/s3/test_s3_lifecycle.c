@@ -184,7 +184,7 @@ static int setup(void **state)
     RIG_OK(loop_open(&gw.loop, &rig.error));
     RIG_OK(workers_new(1, loop_wake, &gw.loop, &gw.options.jobs, &rig.error));
     dsdn_text_init(&gw.got, 1 << 20, 0);
-    gw_add_key(gw.as = GW_OWNER, (struct s3_scope){"*", "", true});
+    gw_add_key(gw.as = GW_OWNER, (struct s3_scope){"*", "", true, false});
     save_keys();
     ticks = log_next = 1;
     funds = (struct remote_status){.balance = 0};
@@ -362,7 +362,7 @@ static void a_damaged_file_leaves_the_access_keys_in_force(void)
     assert_false(watched_changed(&d->keys_file));
     ticks++;
     assert_true(watched_changed(&d->keys_file));
-    gw_add_key(gw.as = "SECOND00", (struct s3_scope){"*", "", true});
+    gw_add_key(gw.as = "SECOND00", (struct s3_scope){"*", "", true, false});
     save_keys();
     ASK(200, "", "GET /");
     ticks += 1000;

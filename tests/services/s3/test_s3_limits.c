@@ -33,7 +33,7 @@ static void a_limited_key_has_a_share_of_the_requests(void **state)
 {
     int fds[TASK_SHARE];
     (void)state;
-    gw_add_key(gw.as = "PREFIX00000000000000", (struct s3_scope){"test", "mine/", true});
+    gw_add_key(gw.as = "PREFIX00000000000000", (struct s3_scope){"test", "mine/", true, false});
     for (unsigned i = 0; i < TASK_SHARE; i++) {
         fds[i] = gw_open("PUT /test/mine/a", 1);
         GW_UNTIL(s3_api_stats(gw.api).active == i + 1);
@@ -116,7 +116,7 @@ static void a_lock_that_lost_among_thousands_is_not_granted(void **state)
 static void every_kind_of_limited_key_has_a_share(void **state)
 {
     static const struct s3_scope scopes[] = {
-        {"*", "", true}, {"*", "", false}, {"test", "", true}, {"*", "k", true}};
+        {"*", "", true, false}, {"*", "", false, false}, {"test", "", true, false}, {"*", "k", true, false}};
     static const char *const ids[] = {"ALL00000", "READER00", "BUCKET00", "PREFIX00"};
     (void)state;
     for (size_t i = 0; i < TASK_SHARES; i++) s3_api_tasks(gw.api)->shares[i] = 256;

@@ -60,9 +60,9 @@ static void every_operation_needs_its_permission(void **state)
         const char *id;
         struct s3_scope scope;
         int rights; /* of seeing, reading, writing and managing, in this order */
-    } keys[] = {{"ELSEWHERE00000000000", {"tes,tests", "", true}, 0}, {"NEIGHBOUR00000000000", {"test", "b/", true}, 1},
-                {"READER00000000000000", {"test", "", false}, 2},     {"WRITER00000000000000", {"test", "a/", true}, 3},
-                {"MANAGER0000000000000", {"other,test", "", true}, 4}};
+    } keys[] = {{"ELSEWHERE00000000000", {"tes,tests", "", true, false}, 0}, {"NEIGHBOUR00000000000", {"test", "b/", true, false}, 1},
+                {"READER00000000000000", {"test", "", false, false}, 2},     {"WRITER00000000000000", {"test", "a/", true, false}, 3},
+                {"MANAGER0000000000000", {"other,test", "", true, false}, 4}};
     (void)state;
     for (size_t i = 0; i < COUNT(keys); i++) {
         gw_add_key(keys[i].id, keys[i].scope);
@@ -579,7 +579,7 @@ static void each_configuration_has_its_answer(void **state)
          "CreateBucketConfiguration>",
          "PUT /other");
     for (size_t i = 0; i < COUNT(cases); i++) ASK(cases[i].status, cases[i].text, "%s", cases[i].request);
-    gw_add_key(gw.as = "PREFIX00000000000000", (struct s3_scope){"*", "a/", true});
+    gw_add_key(gw.as = "PREFIX00000000000000", (struct s3_scope){"*", "a/", true, false});
     ASK(403, "cannot create buckets", "PUT /third");
 }
 
