@@ -1,43 +1,37 @@
-/* merge.h: puts chosen packs of a format 2 bucket into volumes, so that they can be locked.  AGAIN is as in space.h. */
+/* merge.h: puts chosen packs of a format 2 bucket into volumes, so that they can be locked.  AGAIN is as in
+ * space.h. */
 #ifndef DSDN_SINKS_BUCKETS_MERGE_H
 #define DSDN_SINKS_BUCKETS_MERGE_H
 
 #include "sinks/buckets/private.h"
 
-/* commit_packs_step adds to `packs` those that a commit needs for its runs and their entries.  The packs of its record and of
- * its map are not added.  *walk starts as NULL, and is freed whatever the result. */
+/* commit_packs_step adds to `packs` those that a commit needs for its runs and their entries.  The packs of
+ * its record and of its map are not added.  *walk starts as NULL, and is freed whatever the result. */
 struct commit_walk;
 int commit_packs_step(struct bucket *b, const struct bucket_commit *commit, struct commit_walk **walk,
                       struct pack_set *packs, struct dsdn_error *error);
 void commit_walk_free(struct commit_walk *walk);
-
-enum gather_mode {
-    GATHER_LOOSE, /* packs that are in a volume stay there, whatever else it holds */
-    GATHER_APART, /* they stay only if their volume is locked, or holds no other packs */
-};
 
 struct gathered_pack {
     uint64_t pack, volume, offset;
     uint32_t len;
 };
 
-/* A gathering moves packs into volumes.  While it exists, upkeep neither moves nor deletes those packs or their volumes, so
- * the caller keeps it until the log has the locks.  Nothing is recorded: after a restart, a new one does what is left.
- * It copies the set, whose packs the head in the log names.  NULL: no memory. */
+/* A gathering moves packs into volumes.  While it exists, upkeep neither moves nor deletes those packs or
+ * their volumes, so the caller keeps it until the log has the locks.  Nothing is recorded: after a restart, a
+ * new one does what is left. The head in the log names the packs.  Those that are in a volume stay there,
+ * unless it is in `leave`, which may be NULL.  Both sets are copied.  NULL: no memory. */
 struct gathering;
-struct gathering *gathering_new(struct bucket *b, const struct pack_set *packs, enum gather_mode mode);
+struct gathering *gathering_new(struct bucket *b, const struct pack_set *packs, const struct pack_set *leave);
 /* Before the bucket is freed.  `g` may be NULL. */
 void gathering_free(struct gathering *g);
-/* gathering_step returns 0 if the head's map has every pack in a volume, and each of those volumes is locked or has passed
- * its checks.  Call it again in the step that submits the locks: after a rollback it goes back to work.
- * INCOMPLETE: a pack is gone, or the balance is too low.  IO. */
+/* gathering_step returns 0 if the head's map has every pack in a volume, and each of those volumes is locked
+ * or has passed its checks.  Call it again in the step that submits the locks: after a rollback it goes back
+ * to work. INCOMPLETE: a pack is gone, or the balance is too low.  IO. */
 int gathering_step(struct gathering *g, struct dsdn_error *error);
-/* These two are valid from a step that returned 0 to the next step.  The places are in the order of the packs' ids. */
+/* These two are valid from a step that returned 0 to the next step.  The places are in the order of the
+ * packs' ids. */
 const struct gathered_pack *gathering_places(const struct gathering *g, size_t *cnt);
 const struct pack_set *gathering_volumes(const struct gathering *g);
-
-/* merge_reserve keeps upkeep from mixing a pack with others until a gathering has had it, or the program ends.  That only
- * saves copying it twice. */
-void merge_reserve(struct bucket *b, uint64_t pack);
 
 #endif
