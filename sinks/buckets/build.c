@@ -4,7 +4,7 @@
  * runs into one, and appends the record. */
 #include "sinks/buckets/private.h"
 
-#include "sinks/buckets/versions_private.h"
+#include "sinks/buckets/restore_private.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -33,6 +33,7 @@ struct builder {
 
     struct run_writer *writer;
     struct run_cursor *older;
+    struct restoring *restoring; /* its changes hide those of `older` */
     struct packs_lane own_lane, *lane;
     uint8_t *value;
     size_t value_cap;
@@ -56,6 +57,7 @@ static void free_builder(struct bucket *b)
     if (u->lane) packs_release(b->space->packs, &b->id, u->lane);
     for (size_t i = 0; i < u->cnt; i++) free(u->items[i].memory);
     draft_undo(&u->versions, NULL);
+    restoring_free(u->restoring);
     free(u->items);
     free(u->packs.ids);
     free(u->value);
@@ -110,10 +112,11 @@ static int add_history(struct bucket *b, struct dsdn_error *error)
     return add_head_entry(b, (struct bucket_entry){.key = {key, sizeof key}, .version = version, .time_ms = b->attempt->commit.time_ms}, error);
 }
 
-/* A snapshot names the commit before its own, so it has to be the first transaction of a commit. */
+/* A snapshot names the commit before its own, so it has to be the first transaction of a commit.  A restore is the only one. */
 static uint64_t last_to_include(const struct transaction *t)
 {
-    while (t->next && !(t->next->header.flags & BUCKET_SNAPSHOT)) t = t->next;
+    if (t->header.flags & TRANSACTION_RESTORES) return t->header.serial;
+    while (t->next && !(t->next->header.flags & (BUCKET_SNAPSHOT | TRANSACTION_RESTORES))) t = t->next;
     return t->header.serial;
 }
 
@@ -293,9 +296,17 @@ static bool is_replayed(const struct builder *u, const struct change *c)
     return u->versions.bucket && versions_replays(c);
 }
 
+static int judge_restore(struct bucket *b, struct transaction *t, struct dsdn_error *error)
+{
+    for (uint32_t i = 0; i < t->cnt; i++) t->changes[i].outcome = OUTCOME_DROPPED;
+    t->loses = t->abandoned || b->commit.settings.deleted;
+    return t->loses ? DSDN_OK : restoring_new(b, t, &b->attempt->builder->restoring, error);
+}
+
 static int judge_changes(struct bucket *b, struct transaction *t, bool contested, bool rescues, struct dsdn_error *error)
 {
     struct builder *u = b->attempt->builder;
+    if (t->header.flags & TRANSACTION_RESTORES) return judge_restore(b, t, error);
     int rc = begin_versions(b, t, error);
     for (uint32_t i = 0; !rc && i < t->cnt; i++) {
         struct change *c = &t->changes[i];
@@ -390,7 +401,7 @@ static int begin_merge(struct bucket *b, struct dsdn_error *error)
     if (u->cnt) qsort(u->items, u->cnt, sizeof *u->items, compare_items);
     while (kept && (u->merge_all || kept == BUCKET_RUNS_MAX || bytes >= c->runs[kept - 1].bytes / 4)) bytes += c->runs[--kept].bytes;
     u->own_lane.fresh = u->forgets || c->settings.deleted; /* it must not keep a pack with deleted objects alive */
-    if (bytes > OWN_PACK_BYTES || u->own_lane.fresh) u->lane = &u->own_lane;
+    if (bytes > OWN_PACK_BYTES || u->restoring || u->own_lane.fresh) u->lane = &u->own_lane;
     const struct run_source source = bucket_source(b);
     u->older = u->only_history ? open_history(b) : run_cursor_new(&source, c->runs + kept, c->run_cnt - kept);
     u->writer = run_writer_new(&(struct run_sink){append_block, b}, c->settings.enc);
@@ -460,6 +471,35 @@ static int peek_older(struct bucket *b, struct dsdn_view *key, struct dsdn_view 
     return u->history_lost ? DSDN_E_NOT_FOUND : rc;
 }
 
+/* If some of its source is gone, the restore loses in the next attempt, and the writes behind it go on. */
+static int peek_restored(struct bucket *b, const struct change **change, struct dsdn_error *error)
+{
+    bool there = true;
+    b->unread_pack = 0;
+    int rc = restoring_peek(b->attempt->builder->restoring, change, error);
+    if (!rc && *change) rc = judge_packs(b, *change, &there, error);
+    if (!rc && !there) rc = dsdn_fail(error, DSDN_E_TRUNCATED, "the data of a file to restore has been deleted");
+    b->attempt->unreadable = rc == DSDN_E_AGAIN || rc == DSDN_E_NO_MEMORY || (rc == DSDN_E_IO && (!b->unread_pack || has_live_copy(b, b->unread_pack)));
+    b->unpublished->abandoned = rc && !b->attempt->unreadable;
+    return rc;
+}
+
+/* Adds the next change of a restore once it is due.  The entry about the head is the only other item. */
+static int merge_restored(struct bucket *b, struct dsdn_view older, size_t *bytes, bool *merged, struct dsdn_error *error)
+{
+    struct builder *u = b->attempt->builder;
+    const struct change *c;
+    int rc = peek_restored(b, &c, error);
+    if (rc || !c) return rc;
+    int order = index_order(c->key, older);
+    *merged = order <= 0 && (u->merged == u->cnt || bucket_key_compare(c->key, u->items[u->merged].key) < 0);
+    if (!*merged || (rc = write_entry(u, c->key, c->value, error))) return rc;
+    *bytes += c->key.len + c->value.len;
+    restoring_skip(u->restoring);
+    if (!order) run_cursor_skip(u->older);
+    return DSDN_OK;
+}
+
 /* NOT_FOUND: all entries are merged. */
 static int merge_one(struct bucket *b, size_t *bytes, struct dsdn_error *error)
 {
@@ -468,6 +508,11 @@ static int merge_one(struct bucket *b, size_t *bytes, struct dsdn_error *error)
     struct dsdn_view key, value;
     int rc = peek_older(b, &key, &value, error);
     a->unreadable = rc && rc != DSDN_E_NOT_FOUND;
+    if (u->restoring && !a->unreadable) {
+        bool merged = false;
+        int failure = merge_restored(b, rc ? (struct dsdn_view){NULL, 0} : key, bytes, &merged, error);
+        if (failure || merged) return failure;
+    }
     if (rc && (rc != DSDN_E_NOT_FOUND || u->merged == u->cnt)) return rc;
     int order = rc ? -1 : u->merged == u->cnt ? 1 : bucket_key_compare(u->items[u->merged].key, key);
     if (order <= 0) {

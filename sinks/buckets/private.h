@@ -99,6 +99,7 @@ struct bucket {
     uint64_t oldest_ms, written_ms; /* when the first and the last unpublished transaction came */
     uint64_t credit_ms;             /* see is_due */
     uint64_t retry_ms;
+    uint64_t paused_ms; /* no commit begins before then */
     uint32_t wasted; /* attempts in a row that failed after they had written much */
     struct dsdn_error waits; /* why it is not published yet: AGAIN, or a failure */
 

@@ -23,6 +23,7 @@ static bool is_due(struct bucket *b, bool crowded)
 {
     const struct space *s = b->space;
     uint64_t every = s->options.commit_every_ms, now = s->now_ms;
+    if (now < b->paused_ms) return false;
     if (crowded || b->wanted >= b->unpublished->header.serial || now - b->oldest_ms >= every) return true;
     if (now - b->written_ms < QUIET_MS || b->credit_ms > now + (QUIET_COMMITS - 1) * every) return false;
     b->credit_ms = (b->credit_ms > now ? b->credit_ms : now) + every;

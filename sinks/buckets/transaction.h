@@ -12,15 +12,15 @@ enum {
     TRANSACTION_CLAIMS = 512, /* sets the writer if there is none */
 };
 
-/* With one of these flags a transaction neither creates nor claims a bucket. */
-enum { TRANSACTION_UPKEEP = BUCKET_KEEP_VERSION | BUCKET_MERGE_ALL | BUCKET_SNAPSHOT };
-
 /* More bits beside enum bucket_flag. */
 enum {
     TRANSACTION_VERSIONED = 0x4000, /* its changes have roles */
     TRANSACTION_RESTORES = 0x8000,  /* its only change describes a restore */
     TRANSACTION_AS_GUEST = 0x10000, /* it is accepted whoever the bucket's writer is.  Not recorded */
 };
+
+/* With one of these flags a transaction neither creates nor claims a bucket. */
+enum { TRANSACTION_UPKEEP = BUCKET_KEEP_VERSION | BUCKET_MERGE_ALL | BUCKET_SNAPSHOT | TRANSACTION_RESTORES };
 
 /* What a change means for the versions of a key (versions_private.h). */
 enum change_role {
@@ -66,6 +66,7 @@ struct transaction {
     size_t memory;
     uint64_t published_in; /* the log's sequence number when it was seen under the head */
     bool was_published;    /* even if that has been rolled back */
+    bool abandoned;        /* a restore whose source is gone */
     bool loses;            /* in the commit that was built last */
     bool lost;             /* in the commit that was submitted last */
     uint32_t cnt;
