@@ -114,4 +114,11 @@ bool volume_writer_propose(struct volume_writer *writer, struct remote_change *c
  * waits for, or code 0. */
 enum volume_stage volume_writer_stage(struct volume_writer *writer, struct dsdn_error *why);
 
+/* In bytes of the volume.  `sent` is that of the first copy, or the mean of the pieces; it falls when a push
+ * starts again. */
+struct volume_progress {
+    uint64_t hashed, sent;
+};
+struct volume_progress volume_writer_progress(const struct volume_writer *writer);
+
 #endif
