@@ -19,6 +19,7 @@
 enum {
     LATE_MS = 1000,  /* a piece is late after this time ... */
     LATE_FACTOR = 8, /* ... if that is so many times what a piece took that was requested no earlier */
+    RESTARTS = 4,    /* of one fetch because of late pieces; then our own line is the likely cause */
 };
 
 /* What a fetch does with one chunk. */
@@ -34,7 +35,7 @@ struct fetching {
     struct fetching *next;
     struct remote_fetch *fetch;
     uint64_t offset, begun_ms;
-    uint32_t data_cnt, running;
+    uint32_t data_cnt, running, restarts;
     struct share shares[VOLUME_PIECES_MAX];
     struct dsdn_erasure *decoders; /* by piece; NULL: none is decoded here */
 };
@@ -201,7 +202,11 @@ static void end(struct remote *r, struct fetching *f, int code)
 
 static void start(struct remote *r, struct fetching *f)
 {
-    *f = (struct fetching){.next = f->next, .fetch = f->fetch, .begun_ms = clock_ticks(), .data_cnt = 1};
+    *f = (struct fetching){.next = f->next,
+                           .fetch = f->fetch,
+                           .begun_ms = clock_ticks(),
+                           .data_cnt = 1,
+                           .restarts = f->restarts};
     int rc = f->fetch->volume ? start_volume(r, f, &f->fetch->error) : start_pack(r, f, &f->fetch->error);
     if (rc) end(r, f, rc);
 }
@@ -209,7 +214,7 @@ static void start(struct remote *r, struct fetching *f)
 static void begin_fetch(void *self, struct remote_fetch *fetch)
 {
     struct remote *r = self;
-    struct fetching *f = fetch->transfer = malloc(sizeof *f);
+    struct fetching *f = fetch->transfer = calloc(1, sizeof *f);
     fetch->code = f ? DSDN_E_AGAIN : dsdn_fail(&fetch->error, DSDN_E_IO, "out of memory for a download");
     r->ended |= !f;
     if (!f) return;
@@ -296,7 +301,8 @@ void remote_fetches_turn(struct remote *r, uint64_t now_ms)
 {
     for (struct fetching *f = r->fetches, *next; f; f = next) {
         next = f->next;
-        if (!has_late_piece(r, f, now_ms)) continue;
+        if (f->restarts == RESTARTS || !has_late_piece(r, f, now_ms)) continue;
+        f->restarts++;
         stop(r, f);
         start(r, f);
     }

@@ -19,7 +19,7 @@ enum {
     CHECK_RETRY_MAX_MS = 900000, /* a check may send the whole volume */
 };
 
-/* Hashes the bands below `end`, or reads the leaves from `first` to `end` of a chunk. */
+/* Hashes the bands from `first` to `end`, or reads those leaves of a chunk. */
 struct job {
     struct work_item item;
     struct volume_writer *writer;
@@ -41,6 +41,7 @@ struct sender {
     struct remote_push push;
     struct volume_writer *writer;
     bool pushing;
+    uint32_t sent_leaves;
     struct retry retry;
     struct job *buffers[BUFFERS];
 };
@@ -165,6 +166,7 @@ static void start_hashing(struct volume_writer *w)
     if (!job) return;
     *job = (struct job){
         .item.run = hash_run,
+        .first = w->hashes.band_cnt,
         .end = MIN(band_cnt(w), w->hashes.band_cnt + HASH_LEAVES / volume_data_cnt(w->options.code))};
     job_start(w, job, &w->hashing);
 }
@@ -223,6 +225,7 @@ static int read_leaf(struct remote_push *push, uint32_t leaf, const uint8_t **by
         (void)buffer_for(s, job->first + i * BUFFER_LEAVES);
     if (job->running || job->code)
         return DSDN_E_AGAIN; /* step_sender reports a failure, which is not the node's */
+    s->sent_leaves = leaf + 1;
     *bytes = job->leaves + (size_t)(leaf - job->first) * DSDN_LEAF_BYTES;
     return DSDN_OK;
 }
@@ -268,6 +271,7 @@ static void step_sender(struct volume_writer *w, uint32_t index)
     }
     const struct dsdn_error *failure = push_failure(s);
     if (!failure && s->push.code) return;
+    s->sent_leaves = failure ? 0 : band_cnt(w);
     if (failure)
         retry_later(w, &s->retry, RETRY_MAX_MS, failure);
     else
@@ -337,6 +341,7 @@ static void follow(struct volume_writer *w)
             needs_push(w, now) == needs_push(w, then))
             continue;
         stop_sender(&w->senders[i]);
+        w->senders[i].sent_leaves = 0;
         w->senders[i].retry = (struct retry){.at_ms = now->live ? w->now_ms + COPY_WAIT_MS : 0};
         w->trouble.code = DSDN_OK;
         w->changed = true;
@@ -472,4 +477,15 @@ enum volume_stage volume_writer_stage(struct volume_writer *w, struct dsdn_error
     enum volume_stage stage = stage_of(w);
     if (why) explain(w, stage, why);
     return stage;
+}
+
+struct volume_progress volume_writer_progress(const struct volume_writer *w)
+{
+    uint64_t size = volume_writer_size(w),
+             band = (uint64_t)volume_data_cnt(w->options.code) * DSDN_LEAF_BYTES;
+    uint64_t hashed = w->hashing ? w->hashing->first : w->hashes.band_cnt, sent = 0;
+    if (volume_is_stored(&w->row)) return (struct volume_progress){size, size};
+    for (uint32_t i = 0; i < chunk_cnt(w); i++)
+        sent += w->row.chunks[i].live ? band_cnt(w) : w->senders[i].sent_leaves;
+    return (struct volume_progress){MIN(size, hashed * band), MIN(size, sent * band / chunk_cnt(w))};
 }
