@@ -44,7 +44,7 @@ static void fetch_ahead(struct export *x, const struct bucket_entry *entry)
     if (x->written < x->ahead_at || !entry->extent_cnt || !entry->extents->span_cnt) return;
     struct bucket_span span = entry->extents->spans[0];
     span.len = AHEAD_BYTES;
-    packs_prefetch(bucket_packs(x->place.bucket), bucket_id(x->place.bucket), span);
+    bucket_prefetch(x->place.bucket, span);
     x->ahead_at = x->written + AHEAD_EVERY;
 }
 

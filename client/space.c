@@ -133,6 +133,7 @@ static int open_space(struct client_space *s, struct dsdn_error *error)
                                           .nodes_only = s->options.nodes_only,
                                           .with_deleted = s->options.with_deleted,
                                           .public_network = s->client->follower.genesis.event.chain_profile != DSDN_PROFILE_DEVNET,
+                                          .flushes = true,
                                           .writer = s->writer};
     return space_open(&options, &s->space, error);
 }

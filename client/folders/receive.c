@@ -167,7 +167,7 @@ static void fetch_ahead(struct receiving *r)
             if (span.offset - range.offset + span.len > range.len) range.len = span.offset - range.offset + span.len;
             r->ahead += cost_at(r, r->fetched++);
         } while (r->fetched < r->cnt && range.len < RANGE_BYTES && continues(r, r->fetched));
-        if (range.len) packs_prefetch(bucket_packs(r->place->bucket), &r->place->id, range);
+        if (range.len) bucket_prefetch(r->place->bucket, range);
     }
 }
 

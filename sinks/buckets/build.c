@@ -2,7 +2,7 @@
  *
  * It judges each transaction against what other writers have done meanwhile, sorts the changes that hold, merges them with the newest
  * runs into one, and appends the record. */
-#include "sinks/buckets/private.h"
+#include "sinks/buckets/map_private.h"
 
 #include "sinks/buckets/restore_private.h"
 
@@ -71,6 +71,8 @@ void attempt_end(struct bucket *b)
     free_builder(b);
     free(b->attempt->needs.ids);
     free(b->attempt->index.ids);
+    free(b->attempt->volumes.ids);
+    map_build_free(b->attempt->map);
     free(b->attempt);
     b->attempt = NULL;
 }
@@ -120,7 +122,7 @@ static uint64_t last_to_include(const struct transaction *t)
     return t->header.serial;
 }
 
-int attempt_begin(struct bucket *b, struct dsdn_error *error)
+int attempt_begin(struct bucket *b, uint64_t limit, struct dsdn_error *error)
 {
     struct attempt *a = b->attempt = calloc(1, sizeof *a);
     if (!a || !(a->builder = calloc(1, sizeof *a->builder))) return fail_memory(error);
@@ -129,6 +131,8 @@ int attempt_begin(struct bucket *b, struct dsdn_error *error)
     a->commit.time_ms = b->space->time_ms;
     memcpy(a->commit.previous, b->root, 32);
     a->serial = last_to_include(b->unpublished);
+    if (limit < a->serial) a->serial = limit;
+    b->filling.committed_bytes = packs_filling(b->space->packs, &b->id).filled_bytes;
     a->begun_ms = b->space->now_ms;
     a->builder->next = b->unpublished;
     a->builder->only_history = b->commit.settings.deleted;
@@ -150,7 +154,7 @@ static uint64_t seen_generation(const struct attempt *a, const struct transactio
     return replaced ? 0 : t->header.base;
 }
 
-static bool others_wrote_since(const struct bucket *b, uint64_t generation)
+bool bucket_others_wrote_since(const struct bucket *b, uint64_t generation)
 {
     const struct bucket_commit *c = &b->commit;
     for (uint32_t i = 0; i < c->progress_cnt && c->progress[i].generation > generation; i++)
@@ -200,13 +204,9 @@ static int judge_packs(struct bucket *b, const struct change *c, bool *there, st
     struct pack_set *packs = &a->builder->packs;
     packs->cnt = 0;
     int rc = pack_set_add_value(packs, c->key, c->value, error);
-    *there = true;
-    for (size_t i = 0; !rc && *there && i < packs->cnt; i++) {
-        if (pack_set_has(&a->needs, packs->ids[i])) continue;
-        *there = packs_stored(b->space->packs, &b->id, packs->ids[i], NULL) != DSDN_E_INCOMPLETE;
-        if (*there && !pack_set_add(&a->needs, packs->ids[i])) rc = fail_memory(error);
-    }
-    return rc;
+    for (size_t i = 0; !rc && i < packs->cnt; i++) rc = map_build_need(b, packs->ids[i], error);
+    *there = rc != DSDN_E_INCOMPLETE;
+    return *there ? rc : DSDN_OK;
 }
 
 static int rescue(struct builder *u, const struct change *c, uint32_t index, struct dsdn_error *error)
@@ -224,7 +224,7 @@ static int rescue(struct builder *u, const struct change *c, uint32_t index, str
     return add_item(u, (struct dsdn_view){(uint8_t *)key, at + len}, c->value, key, error);
 }
 
-static void note_progress(struct bucket_commit *c, const struct transaction_header *h)
+void attempt_note_progress(struct bucket_commit *c, const struct transaction_header *h)
 {
     uint32_t i = 0;
     while (i < c->progress_cnt && i < BUCKET_PROGRESS_MAX - 1 && c->progress[i].origin != h->origin) i++;
@@ -244,7 +244,7 @@ static void clear(struct attempt *a, const struct transaction *t)
     u->bytes = 0;
     u->cleared = t->header.serial;
     a->commit.run_cnt = 0;
-    a->needs.cnt = 0;
+    a->needs.cnt = a->volumes.cnt = 0;
 }
 
 static int add_change(struct bucket *b, const struct change *c, struct dsdn_error *error)
@@ -323,15 +323,15 @@ static int judge_changes(struct bucket *b, struct transaction *t, bool contested
 static int judge(struct bucket *b, struct transaction *t, struct dsdn_error *error)
 {
     struct attempt *a = b->attempt;
-    bool contested = others_wrote_since(b, seen_generation(a, t)),
+    bool contested = bucket_others_wrote_since(b, seen_generation(a, t)),
          deletes = t->header.which & BUCKET_SET_DELETED;
     t->loses = deletes && contested && !a->commit.settings.deleted;
     bool rescues = !(t->header.flags & BUCKET_KEEP_VERSION) && (t->was_published || !(t->header.flags & BUCKET_NO_RESCUE));
     int rc = judge_changes(b, t, contested, rescues, error);
     if (rc) return rc;
-    bool upkeep = t->header.flags & TRANSACTION_UPKEEP;
+    bool upkeep = t->header.flags & (TRANSACTION_UPKEEP | TRANSACTION_MOVES);
     bool revives = !b->commit.generation && t->header.base && a->commit.settings.deleted;
-    if (upkeep && a->commit.settings.deleted) t->loses = true;
+    if (upkeep && !t->moves.len && a->commit.settings.deleted) t->loses = true;
     if (!upkeep && (!t->loses || (rescues && !deletes)) && !apply_settings(b, t))
         return dsdn_fail(error, DSDN_E_EXISTS, "another writer has made bucket %s %s; the writes in the spool wait until that writer deletes it",
                          a->commit.settings.name, a->commit.settings.enc ? "private" : "public");
@@ -345,7 +345,7 @@ static int judge(struct bucket *b, struct transaction *t, struct dsdn_error *err
     /* Older runs have the keys of deleted and replaced objects, which a new reader must not get. */
     a->builder->merge_all |= t->header.flags & BUCKET_MERGE_ALL || t->header.which & BUCKET_ADD_READERS;
     a->builder->forgets |= t->header.flags & BUCKET_FORGET && !t->loses;
-    note_progress(&a->commit, &t->header);
+    attempt_note_progress(&a->commit, &t->header);
     for (uint32_t i = 0; i < t->cnt; i++) {
         struct change *c = &t->changes[i];
         bool by_user = c->key.bytes[0] != BUCKET_INTERNAL;
@@ -374,6 +374,7 @@ static int append(struct bucket *b, struct dsdn_view bytes, enum packs_how how, 
 {
     int rc = packs_append(b->space->packs, &b->id, b->attempt->builder->lane, bytes, how, span, error);
     if (!rc) b->attempt->appended += bytes.len;
+    if (!rc) packs_keep_loose(b->space->packs, &b->id, span->pack);
     return rc || (pack_set_add(&b->attempt->needs, span->pack) && pack_set_add(&b->attempt->index, span->pack)) ? rc : fail_memory(error);
 }
 
@@ -400,7 +401,8 @@ static int begin_merge(struct bucket *b, struct dsdn_error *error)
     uint64_t bytes = u->bytes;
     if (u->cnt) qsort(u->items, u->cnt, sizeof *u->items, compare_items);
     while (kept && (u->merge_all || kept == BUCKET_RUNS_MAX || bytes >= c->runs[kept - 1].bytes / 4)) bytes += c->runs[--kept].bytes;
-    u->own_lane.fresh = u->forgets || c->settings.deleted; /* it must not keep a pack with deleted objects alive */
+    /* It must not keep a pack with deleted objects alive, and the map must not keep one with any objects loose. */
+    u->own_lane.fresh = u->forgets || c->settings.deleted || map_build_writes(b->attempt);
     if (bytes > OWN_PACK_BYTES || u->restoring || u->own_lane.fresh) u->lane = &u->own_lane;
     const struct run_source source = bucket_source(b);
     u->older = u->only_history ? open_history(b) : run_cursor_new(&source, c->runs + kept, c->run_cnt - kept);
@@ -540,9 +542,22 @@ static int finish(struct bucket *b, struct dsdn_error *error)
     if (!rc) rc = append(b, (struct dsdn_view){record, len}, PACKS_LAST, &span, error);
     if (rc) return rc;
     bucket_root_of(span.pack, (struct dsdn_view){record, len}, a->root);
-    for (size_t i = 0; i < a->needs.cnt; i++) packs_seal(b->space->packs, &b->id, a->needs.ids[i]);
+    for (size_t i = 0; i < a->needs.cnt; i++) {
+        packs_keep_loose(b->space->packs, &b->id, a->needs.ids[i]);
+        packs_seal(b->space->packs, &b->id, a->needs.ids[i]);
+    }
     free_builder(b);
     return DSDN_OK;
+}
+
+/* The map outlives a deletion, because the history needs it. */
+static int plan_map(struct bucket *b, bool *done, struct dsdn_error *error)
+{
+    const struct attempt *a = b->attempt;
+    if (!b->settings.format2 && LIST_EMPTY(&b->moves)) return DSDN_OK;
+    enum map_rewrite rewrite = a->builder->merge_all ? MAP_REWRITE : MAP_KEEP;
+    if (a->commit.settings.deleted && a->builder->forgets) rewrite = MAP_DROP;
+    return map_build_plan(b, rewrite, done, error);
 }
 
 int attempt_build(struct bucket *b, struct dsdn_error *error)
@@ -556,7 +571,11 @@ int attempt_build(struct bucket *b, struct dsdn_error *error)
         u->next = t->header.serial == a->serial ? NULL : t->next;
         if (!u->next && (rc = end_versions(a, error))) return rc;
     }
+    bool done = true;
+    if ((rc = plan_map(b, &done, error)) || !done) return rc;
     if (!u->writer) rc = begin_merge(b, error);
+    if (!rc && map_build_writes(a)) rc = map_build_write(b, &(struct run_sink){append_block, b}, &done, error);
+    if (!done) return rc;
     while (!rc && entries++ < STEP_ENTRIES && bytes < STEP_BYTES) rc = merge_one(b, &bytes, error);
     return rc == DSDN_E_NOT_FOUND ? finish(b, error) : rc;
 }

@@ -8,6 +8,8 @@
 /* The default size of a spool in `dir`, which need not exist: three full volumes, or less on a small disk.
  * `used` is what the spool and its cache hold now. */
 uint64_t spool_default_max(const char *dir, uint64_t used);
+/* The current limit of an open space's spool. */
+uint64_t space_spool_max(const struct space *space);
 
 /* The sizes and codes of new volumes.  `full` is the effective volume size. */
 struct volume_policy fill_policy(const struct bucket_remote *remote, const struct bucket_settings *settings,

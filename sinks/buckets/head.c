@@ -1,5 +1,5 @@
 /* head.c: follows the head of a bucket, and keeps its transactions in step with it. */
-#include "sinks/buckets/private.h"
+#include "sinks/buckets/map_private.h"
 
 #include "sinks/buckets/configuration.h"
 #include "sinks/buckets/run_block.h"
@@ -17,7 +17,7 @@ static int read_block(void *self, struct bucket_span span, bool ahead, uint8_t *
     struct space *s = b->space;
     if (s->options.entry_max && span.len > s->options.entry_max)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "an entry of %u bytes exceeds the limit of %u", span.len, s->options.entry_max);
-    int rc = packs_read(s->packs, &b->id, span, ahead ? READ_AHEAD : 0, out, error);
+    int rc = bucket_read(b, span, ahead ? READ_AHEAD : 0, out, error);
     if (rc == DSDN_E_IO) b->unread_pack = span.pack;
     if (!rc) s->index_bytes += run_is_large(span) ? span.len : RUN_TEXT_MAX; /* a small block may be compressed */
     return rc;
@@ -51,6 +51,7 @@ bool bucket_add(struct bucket *b, struct transaction *t)
     }
     *(b->last ? &b->last->next : &b->first) = t;
     b->last = t;
+    if (t->moves.len) LIST_INSERT_HEAD(&b->moves, t, of_moves);
     b->space->pending_memory += t->memory;
     b->space->journal.live_bytes += DSDN_JOURNAL_RECORD_LEN + t->record.len;
     return true;
@@ -60,7 +61,9 @@ void bucket_count_in(struct bucket *b, struct transaction *t)
 {
     if (!b->unpublished) b->unpublished = t;
     b->unpublished_cnt += t->cnt ? t->cnt : 1;
+    if (t->moves.len && b->settings.copies) return;
     (void)transaction_apply(t, &b->settings);
+    if (t->moves.len) b->settings.deleted = true; /* there is no head, and its commit will not create the bucket */
     if (configures(t)) b->configured = ++b->space->configured;
     if (!(t->header.which & BUCKET_SET_DELETED)) return;
     b->cleared = t->header.serial;
@@ -72,6 +75,7 @@ void bucket_forget(struct bucket *b, uint64_t settled)
     struct transaction *t;
     while ((t = b->first) && (settled == UINT64_MAX || (b->known && t != b->unpublished && t->published_in <= settled))) {
         for (uint32_t i = 0; i < t->cnt; i++) pending_remove(&b->pending, &t->changes[i]);
+        if (t->moves.len) LIST_REMOVE(t, of_moves);
         b->first = t->next;
         if (!b->first) b->last = NULL;
         b->space->pending_memory -= t->memory;
@@ -105,7 +109,7 @@ static void sort_transactions(struct bucket *b, uint64_t sequence)
     struct space *s = b->space;
     const struct bucket_progress found = find_published(b);
     uint64_t before = b->published;
-    uint8_t copies = b->settings.copies;
+    uint8_t copies = bucket_copies(&b->settings);
     b->published = found.serial;
     b->unpublished = NULL;
     b->unpublished_cnt = b->cleared = 0;
@@ -128,22 +132,36 @@ static void sort_transactions(struct bucket *b, uint64_t sequence)
         b->noted = found;
         journal_note_published(s, b);
     }
-    if (b->ours && space_writes(s) && copies && copies != b->settings.copies) packs_new_container(s->packs, &b->id);
+    if (b->ours && space_writes(s) && copies && copies != bucket_copies(&b->settings)) packs_new_container(s->packs, &b->id);
 }
 
 /* ---- the head ---- */
 
-int bucket_load_commit(struct bucket *b, const uint8_t root[32], struct bucket_commit *commit, struct dsdn_error *error)
+/* The head's commit is loose, since it has the map. */
+static int load_commit(struct bucket *b, const uint8_t root[32], bool is_head, struct bucket_commit *commit, struct dsdn_error *error)
 {
     const struct space_options *o = &b->space->options;
     uint8_t tail[BUCKET_COMMIT_MAX];
     uint32_t size;
-    if (!packs_size(b->space->packs, &b->id, bucket_root_pack(root), &size))
+    int rc = packs_size(b->space->packs, &b->id, bucket_root_pack(root), &size) ? DSDN_OK : DSDN_E_INCOMPLETE;
+    if (rc && !is_head) {
+        struct pack_place place;
+        rc = bucket_locate(b, bucket_root_pack(root), &place, error);
+        size = place.len;
+    }
+    if (rc == DSDN_E_INCOMPLETE)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log does not have the pack of this commit%s", b->pinned ? " any more" : "");
+    if (rc) return rc;
     uint32_t len = size < sizeof tail ? size : sizeof tail;
-    int rc = packs_read(b->space->packs, &b->id, (struct bucket_span){bucket_root_pack(root), size - len, len}, 0, tail, error);
+    const struct bucket_span span = {bucket_root_pack(root), size - len, len};
+    rc = is_head ? packs_read(b->space->packs, &b->id, span, 0, tail, error) : bucket_read(b, span, 0, tail, error);
     const struct dsdn_sign_key *reader = o->key && dsdn_equal32(o->key->public_key, b->id.owner) ? o->key : o->reader;
     return rc ? rc : bucket_commit_open((struct dsdn_view){tail, len}, root, &b->id, reader, commit, error);
+}
+
+int bucket_load_commit(struct bucket *b, const uint8_t root[32], struct bucket_commit *commit, struct dsdn_error *error)
+{
+    return load_commit(b, root, false, commit, error);
 }
 
 static int move_head(struct bucket *b, const struct remote_head *head, uint64_t sequence, struct dsdn_error *error)
@@ -155,7 +173,7 @@ static int move_head(struct bucket *b, const struct remote_head *head, uint64_t 
     if (own) {
         commit = a->commit;
     } else if (!dsdn_zero32(head->root)) {
-        int rc = bucket_load_commit(b, head->root, &commit, error);
+        int rc = load_commit(b, head->root, !b->pinned, &commit, error);
         if (rc) return rc;
     }
     if (!own) b->configured = ++s->configured;

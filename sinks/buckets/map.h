@@ -16,8 +16,8 @@ struct map_entry {
 /* ---- the map of a commit ---- */
 
 /* place->volume 0: the map lacks the pack. */
-int map_find(struct bucket *bucket, const struct bucket_commit *commit, uint64_t pack, struct pack_place *place,
-             struct dsdn_error *error);
+int map_find(struct bucket *bucket, const struct bucket_commit *commit, uint64_t pack,
+             struct pack_place *place, struct dsdn_error *error);
 
 /* Lists the packs in ascending order.  It copies the commit's runs.  NULL: no memory. */
 struct run_cursor *map_cursor_new(struct bucket *bucket, const struct bucket_commit *commit);
@@ -62,8 +62,8 @@ enum { MAP_MOVES_MAX = 1 << 16 };
  * map does not name `from`, or if the new volume cannot be read.  A removal is also left out if that commit
  * names the pack, or if another writer has committed since this call.  So only the head's map tells which
  * chunks have become unused.  Any pack may be moved: blocks of the map that it holds are written again. */
-int map_write(struct bucket *bucket, const struct map_move *moves, uint32_t cnt, bool rewrite, uint64_t *serial,
-              struct dsdn_error *error);
+int map_write(struct bucket *bucket, const struct map_move *moves, uint32_t cnt, bool rewrite,
+              uint64_t *serial, struct dsdn_error *error);
 
 /* True if the spool has packs of this volume, or a transaction that is not settled puts packs into it. */
 bool map_volume_is_busy(const struct bucket *bucket, uint64_t volume);

@@ -2,7 +2,7 @@
  *
  * A head can get ahead of its packs in two ways.  The publisher moves it without the last copies if they are overdue.  And after a
  * rollback the log may take the transaction that moved it without the one that declared the packs. */
-#include "sinks/buckets/private.h"
+#include "sinks/buckets/map_private.h"
 
 #include <stdlib.h>
 
@@ -86,11 +86,20 @@ static int search_head(struct search *s, struct dsdn_error *error)
     int rc = DSDN_OK;
     s->found = pack_set_has(s->undeclared, bucket_root_pack(b->root));
     for (uint32_t i = 0; !rc && !s->found && i < b->commit.run_cnt; i++) rc = run_blocks(&source, &b->commit.runs[i], check_block, s, error);
+    if (!rc && !s->found) rc = map_blocks(b, &b->commit, check_block, s, error);
     for (const struct transaction *t = b->first; t != b->unpublished; t = t->next)
         for (uint32_t i = 0; !rc && !s->found && i < t->cnt; i++) rc = check_change(s, &t->changes[i], error);
     if (rc == DSDN_E_AGAIN) return rc;
     s->found |= rc != DSDN_OK;
     return DSDN_OK;
+}
+
+int bucket_unpublished_packs(const struct bucket *b, struct pack_set *packs, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (const struct transaction *t = b->unpublished; t; t = t->next)
+        for (uint32_t i = 0; !rc && i < t->cnt; i++) rc = pack_set_add_value(packs, t->changes[i].key, t->changes[i].value, error);
+    return rc;
 }
 
 /* If the head needs one undeclared pack, all are kept: its history may need the others. */
@@ -104,11 +113,11 @@ static int sort_leftovers(struct bucket *b, struct pack_set *wanted, struct pack
         if (!find_in_log(b, id, &row) && !pack_set_add(undeclared, id)) rc = fail_memory(error);
     }
     if (!rc && undeclared->cnt) rc = search_head(&search, error);
-    for (const struct transaction *t = b->unpublished; t && undeclared->cnt; t = t->next)
-        for (uint32_t i = 0; !rc && i < t->cnt; i++) rc = pack_set_add_value(wanted, t->changes[i].key, t->changes[i].value, error);
+    if (!rc && undeclared->cnt) rc = bucket_unpublished_packs(b, wanted, error);
     for (size_t i = 0; !rc && i < b->leftovers.cnt; i++) {
         uint64_t id = b->leftovers.ids[i];
         bool declared = find_in_log(b, id, &row);
+        if (b->settings.format2 && (declared || search.found)) packs_keep_loose(b->space->packs, &b->id, id);
         if (declared ? row.live < row.copies && (row.live || id == bucket_root_pack(b->root)) : search.found)
             rc = owed_add(b, id, 0, error);
         else if (!declared && !pack_set_has(wanted, id))
@@ -120,7 +129,8 @@ static int sort_leftovers(struct bucket *b, struct pack_set *wanted, struct pack
 int owed_sort_leftovers(struct bucket *b, struct dsdn_error *error)
 {
     struct pack_set wanted = {0}, undeclared = {0};
-    int rc = sort_leftovers(b, &wanted, &undeclared, error);
+    int rc = b->settings.format2 ? fill_resume(b, error) : DSDN_OK;
+    if (!rc) rc = sort_leftovers(b, &wanted, &undeclared, error);
     free(wanted.ids);
     free(undeclared.ids);
     if (rc) return rc;

@@ -207,6 +207,7 @@ int packs_open(const struct packs_options *options, struct packs **packs, struct
     p->next_sync = 1;
     struct spooled_queue *queues[] = {&p->all, &p->dirty, &p->open, &p->to_hash[0], &p->to_hash[1], &p->to_push[0], &p->to_push[1]};
     for (size_t i = 0; i < sizeof queues / sizeof *queues; i++) TAILQ_INIT(queues[i]);
+    TAILQ_INIT(&p->volumes);
     TAILQ_INIT(&p->disk);
     TAILQ_INIT(&p->memory);
     TAILQ_INIT(&p->transit);
@@ -242,6 +243,7 @@ bool packs_step(struct packs *p, uint64_t now_ms)
     p->now_ms = now_ms - p->start_ms;
     spooled_step(p);
     pack_ship_step(p);
+    pack_volumes_step(p);
     pack_read_step(p);
     bool changed = p->changed;
     p->changed = false;
@@ -259,14 +261,22 @@ void packs_discard(struct packs *p, const struct bucket_id *bucket, uint64_t id)
     p->changed = true;
 }
 
+static bool is_in_log(const struct packs *p, const struct pack *pack)
+{
+    const struct bucket_remote *remote = p->options.remote;
+    struct remote_volume volume;
+    struct remote_pack row;
+    if (pack->place.volume) return remote->volume(remote->self, &pack->bucket, pack->place.volume, &volume) && !volume.deleted;
+    return remote->pack(remote->self, &pack->bucket, pack->id, &row) && !row.deleted;
+}
+
 void packs_discard_deleted(struct packs *p, const struct bucket_id *bucket)
 {
-    struct remote_pack row;
     for (size_t i = 0; i < PACK_CHAINS; i++)
         for (struct pack *pack = LIST_FIRST(&p->chains[i]), *next; pack; pack = next) {
             next = LIST_NEXT(pack, chain);
             if (pack->spooled || memcmp(&pack->bucket, bucket, sizeof *bucket) != 0) continue;
-            if (!p->options.remote->pack(p->options.remote->self, bucket, pack->id, &row) || row.deleted) packs_discard(p, bucket, pack->id);
+            if (!is_in_log(p, pack)) packs_discard(p, bucket, pack->id);
         }
 }
 
@@ -294,6 +304,12 @@ void packs_each_held(const struct packs *p, const struct bucket_id *bucket, void
     for (const struct packs_hold *h = LIST_FIRST(&p->holds); h; h = LIST_NEXT(h, link))
         for (uint32_t i = 0; i < h->extent_cnt && !memcmp(h->bucket, bucket, sizeof *bucket); i++)
             for (uint32_t j = 0; j < h->extents[i].span_cnt; j++) each(self, h->extents[i].spans[j].pack);
+}
+
+void packs_charge(struct packs *p, int64_t bytes)
+{
+    p->status.spool_bytes += (uint64_t)bytes;
+    p->changed |= bytes < 0;
 }
 
 void packs_status(const struct packs *p, const struct bucket_id *bucket, struct packs_status *status)

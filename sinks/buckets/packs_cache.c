@@ -157,7 +157,7 @@ static int compare_with_log(struct packs *p, struct pack_piece *piece, const cha
     struct remote_pack row;
     uint8_t root[32];
     if (!p->options.remote->pack(p->options.remote->self, &piece->pack->bucket, piece->pack->id, &row))
-        return DSDN_OK;
+        return piece->pack->place.volume ? dsdn_fail(error, DSDN_E_CHECKSUM, "%s can no longer be checked", path) : DSDN_OK;
     int rc = hash_file(p, piece, path, root, error);
     if (rc) return rc;
     if (!dsdn_equal32(root, row.leaf_root))
@@ -213,16 +213,17 @@ void pack_cache_trim(struct packs *p, uint64_t max)
 }
 
 /* The directories are not synced: the pack is on the nodes, so after a power cut it may have either name, both, or none. */
-void pack_cache_settle(struct packs *p, struct pack_piece *piece)
+void pack_cache_settle(struct packs *p, struct pack_piece *piece, enum pack_file file)
 {
     char from[PATH_MAX], to[PATH_MAX];
     piece_path(p, piece, from);
-    pack_path(p, piece->pack, PACK_SETTLED, 0, 0, to);
+    pack_path(p, piece->pack, file, 0, piece->crc, to);
     if (piece->len > p->options.cache_max || p->options.io->rename(p->options.io->self, from, to) < 0) {
         pack_piece_remove(p, piece);
         return;
     }
-    pack_cache_add(p, piece, PACK_SETTLED);
+    piece->unchecked = file == PACK_FETCHED;
+    pack_cache_add(p, piece, file);
     pack_cache_trim(p, p->options.cache_max);
 }
 

@@ -3,13 +3,15 @@
  *     packs.c         the table of packs, the names of their files, start and end
  *     packs_spool.c   appends and syncs
  *     packs_ship.c    from sealed to settled
+ *     packs_fill.c    which packs go into which volume
+ *     packs_volumes.c a volume, from its first pack until it is settled
  *     packs_cache.c   pieces and their files
  *     packs_read.c    reads, fetches, and the memory for them */
 #ifndef DSDN_SINKS_BUCKETS_PACKS_PRIVATE_H
 #define DSDN_SINKS_BUCKETS_PACKS_PRIVATE_H
 
 #include "log/chunk_tree.h"
-#include "sinks/buckets/packs.h"
+#include "sinks/buckets/packs_volumes.h"
 
 #include <limits.h>
 #include <pthread.h>
@@ -24,6 +26,7 @@ struct pack {
     struct bucket_id bucket;
     uint64_t id;
     uint32_t refs;
+    struct pack_place place; /* from which it is fetched, as the last reader gave it */
     bool bulk; /* a download is streaming through it */
     LIST_HEAD(, pack_piece) pieces;
     LIST_HEAD(, pack_demand) demands;
@@ -34,7 +37,7 @@ enum pack_file {
     PACK_NO_FILE,
     PACK_SPOOLED, /* spool/OWNER-HEAD-ID */
     PACK_SETTLED, /* cache/OWNER-HEAD-ID: it was synced in the spool */
-    PACK_FETCHED, /* cache/OWNER-HEAD-ID.OFFSET-CRC: never synced, so it is checked before its first use */
+    PACK_FETCHED, /* cache/OWNER-HEAD-ID.OFFSET-CRC: fetched, or from a volume of the spool; checked before its first use */
 };
 
 /* Bytes of a pack, from the start of a leaf: in a file, in memory, in both, or on their way.  Pieces may overlap. */
@@ -73,6 +76,16 @@ struct pack_shelf {
     TAILQ_HEAD(, spooled) open; /* likewise */
     struct packs_status status;
     uint32_t undeclared_cnt;
+    uint64_t waiting_bytes, filled_bytes, appended_ms;
+    bool has_news, has_needs;
+};
+
+enum spooled_route {
+    ROUTE_UNDECIDED, /* it is open, or has just been found */
+    ROUTE_LOOSE,
+    ROUTE_WAITING,
+    ROUTE_FILLING, /* in a volume that takes more packs */
+    ROUTE_VOLUME,
 };
 
 enum spooled_state {
@@ -87,14 +100,32 @@ enum spooled_state {
 
 TAILQ_HEAD(spooled_queue, spooled);
 
+struct spooled_volume {
+    TAILQ_ENTRY(spooled_volume) link;
+    struct pack_shelf *shelf;
+    struct spooled_queue members; /* in the order of their offsets */
+    struct volume_writer *writer; /* NULL: the spool has only some of its packs */
+    struct volume_code code;
+    enum spooled_state state; /* SEALED, DECLARED or STORED */
+    uint64_t id, size, full, serial;
+    uint64_t stored_at, hashed, sent, progress_ms;
+    uint32_t cnt, group;
+    bool closed, recorded, mostly_stored;
+};
+
 struct spooled {
     struct pack *pack;
     struct pack_shelf *shelf;
     struct pack_piece *piece; /* NULL with read_only */
-    TAILQ_ENTRY(spooled) of_all, of_shelf, of_open, of_queue, of_dirty;
+    TAILQ_ENTRY(spooled) of_all, of_shelf, of_open, of_queue, of_dirty, of_volume;
     struct spooled_queue *queue; /* packs.open, to_hash, to_push, or NULL */
     enum spooled_state state;
-    uint32_t size, written_back;
+    enum spooled_route route;
+    struct spooled_volume *volume;
+    struct pack_place place; /* in that volume */
+    uint32_t size, written_back, group;
+    uint32_t crc;      /* of its appends */
+    bool needed;       /* it must not wait for a volume to fill */
     bool held;         /* by a lane */
     bool found;        /* at the start */
     bool ragged;       /* a failed append may have left bytes behind `size` */
@@ -127,6 +158,11 @@ struct packs {
     pthread_mutex_t sync_lock; /* only one fsync reports a lost write, so the others must see `broken` before they answer */
     atomic_bool broken;
     struct dsdn_error failure; /* constant once `broken` is set */
+
+    bool (*waits)(void *self, const struct bucket_id *bucket);
+    void *waits_self;
+    TAILQ_HEAD(, spooled_volume) volumes; /* oldest first */
+    uint64_t waiting_bytes, volume_work;
 
     struct spooled_queue to_hash[2], to_push[2]; /* small packs, large ones */
     struct pack_job *hashing, *pushing[PACK_PUSHES];
@@ -201,6 +237,35 @@ void pack_ship_cancel(struct spooled *s);
 bool pack_ship_release(struct packs *p, uint64_t spool_max);
 void pack_ship_step(struct packs *p);
 void pack_ship_close(struct packs *p);
+/* pack_ship_enter gives it the state that the log shows. */
+void pack_ship_enter(struct packs *p, struct spooled *s, enum spooled_state state);
+/* pack_ship_settle takes it out of the spool. */
+void pack_ship_settle(struct packs *p, struct spooled *s);
+
+/* ---- packs_fill.c ---- */
+
+/* spooled_route keeps the sums of waiting bytes. */
+void spooled_route(struct packs *p, struct spooled *s, enum spooled_route route);
+void spooled_choose_route(struct packs *p, struct spooled *s);
+void spooled_need(struct packs *p, struct spooled *s);
+/* pack_fill_make_room ends the wait of all packs, unless others are on their way out.  False: none waits. */
+bool pack_fill_make_room(struct packs *p);
+
+/* ---- packs_volumes.c ---- */
+
+/* NULL: no memory. */
+struct spooled_volume *spooled_volume_new(struct packs *p, struct pack_shelf *shelf, uint64_t id, struct volume_code code);
+int spooled_volume_open_writer(struct packs *p, struct spooled_volume *v, uint8_t enc, struct dsdn_error *error);
+int spooled_volume_add(struct packs *p, struct spooled_volume *v, struct spooled *s, const struct pack_place *place, struct dsdn_error *error);
+void spooled_volume_close(struct packs *p, struct spooled_volume *v);
+/* spooled_volume_dissolve frees it, and leaves its packs in the spool. */
+void spooled_volume_dissolve(struct packs *p, struct spooled_volume *v);
+/* spooled_volume_leave is for any pack that leaves the spool.  It may free the volume. */
+void spooled_volume_leave(struct packs *p, struct spooled *s);
+/* Returns AGAIN. */
+int spooled_volume_waiting(const struct spooled_volume *v, struct dsdn_error *error);
+void pack_volumes_follow(struct packs *p);
+void pack_volumes_step(struct packs *p);
 
 /* ---- packs_cache.c ---- */
 
@@ -218,7 +283,7 @@ void pack_cache_add(struct packs *p, struct pack_piece *piece, enum pack_file fi
 void pack_cache_trim(struct packs *p, uint64_t max);
 /* pack_cache_settle moves the file of a spooled pack to the cache, and pack_cache_spill writes one for fetched leaves.  The leaves of a
  * bulk read are written only when they are fetched again, so that a restore does not evict what is in use. */
-void pack_cache_settle(struct packs *p, struct pack_piece *piece);
+void pack_cache_settle(struct packs *p, struct pack_piece *piece, enum pack_file file);
 void pack_cache_spill(struct packs *p, struct pack_piece *piece);
 /* With read_only, pack_cache_probe looks for a file that the other process has written or extended. */
 void pack_cache_probe(struct packs *p, struct pack *pack);

@@ -80,6 +80,7 @@ static bool find_gap(const struct pack *pack, uint32_t from, uint32_t to, uint32
 static uint32_t size_in_log(const struct packs *p, const struct pack *pack)
 {
     struct remote_pack row;
+    if (pack->place.volume) return pack->place.len;
     bool there = p->options.remote->pack(p->options.remote->self, &pack->bucket, pack->id, &row);
     return there && !row.deleted ? min32(row.size, DSDN_CHUNK_MAX) : 0;
 }
@@ -144,6 +145,11 @@ static bool start_fetch(struct packs *p, struct pack *pack, uint32_t from, uint3
     }
     *fetch = (struct remote_fetch){.bucket = pack->bucket, .pack = pack->id, .first = from / DSDN_LEAF_BYTES, .leaf_cnt = room / DSDN_LEAF_BYTES,
                                    .bytes = bytes, .code = DSDN_E_AGAIN};
+    if (pack->place.volume) {
+        fetch->volume = pack->place.volume;
+        fetch->offset = pack->place.offset + from;
+        fetch->len = piece->len;
+    }
     piece->fetch = fetch;
     piece->bytes = bytes;
     piece->until_ms = p->now_ms + STALL_MS;
@@ -367,7 +373,7 @@ static int availability(const struct packs *p, const struct pack *pack, uint32_t
     for (const struct pack_piece *piece; from < to; from = piece ? end_of(piece) : leaf_end(from + 1)) {
         if (!(piece = piece_at(pack, from)) || !piece->fetch) continue;
         waits = true;
-        if (!piece->failed) continue;
+        if (!piece->failed || piece->fetch->volume != pack->place.volume) continue; /* it has moved since */
         if (piece->fetch->code == DSDN_E_NOT_FOUND) return missing(p, pack, error);
         return dsdn_fail(error, DSDN_E_IO, "cannot fetch pack %016" PRIx64 ": %s", pack->id, piece->fetch->error.message);
     }
@@ -408,7 +414,42 @@ static int read_span(struct packs *p, struct pack *pack, uint32_t from, uint32_t
     }
 }
 
+static void end_demand(struct packs *p, const struct pack *pack, struct bucket_span span)
+{
+    struct pack_demand *d = demand_find(pack, span.offset, span.offset + span.len);
+    if (!d) return;
+    demand_free(p, d);
+    admit(p);
+}
+
+static bool is_local(const struct packs *p, const struct pack *pack, uint32_t from, uint32_t to)
+{
+    for (const struct pack_piece *piece; from < to; from = end_of(piece)) {
+        piece = piece_at(pack, from);
+        if (!piece || piece->fetch || (piece->file == PACK_SETTLED && p->now_ms >= piece->compare_ms)) return false;
+    }
+    return true;
+}
+
+bool packs_read_local(struct packs *p, const struct bucket_id *bucket, struct bucket_span span, uint8_t *out)
+{
+    struct pack *pack = (uint64_t)span.offset + span.len <= DSDN_CHUNK_MAX ? pack_ref(p, bucket, span.pack) : NULL;
+    if (!pack) return false;
+    uint32_t to = span.offset + span.len, start, end;
+    if (find_gap(pack, span.offset, to, &start, &end)) pack_cache_probe(p, pack);
+    bool is_read = is_local(p, pack, span.offset, to) && !copy(p, pack, span.offset, to, out, NULL);
+    if (is_read) end_demand(p, pack, span);
+    pack_unref(pack);
+    return is_read;
+}
+
 int packs_read(struct packs *p, const struct bucket_id *bucket, struct bucket_span span, uint32_t ahead, uint8_t *out, struct dsdn_error *error)
+{
+    return packs_read_at(p, bucket, &(struct pack_place){0}, span, ahead, out, error);
+}
+
+int packs_read_at(struct packs *p, const struct bucket_id *bucket, const struct pack_place *place, struct bucket_span span, uint32_t ahead,
+                  uint8_t *out, struct dsdn_error *error)
 {
     if (!span.len) return DSDN_OK;
     if ((uint64_t)span.offset + span.len > DSDN_CHUNK_MAX)
@@ -416,12 +457,9 @@ int packs_read(struct packs *p, const struct bucket_id *bucket, struct bucket_sp
     struct pack *pack = pack_ref(p, bucket, span.pack);
     if (!pack) return pack_no_memory(error);
     uint32_t to = span.offset + span.len;
+    pack->place = *place;
     int rc = read_span(p, pack, span.offset, to, out, error);
-    struct pack_demand *d = rc == DSDN_E_AGAIN ? NULL : demand_find(pack, span.offset, to);
-    if (d) {
-        demand_free(p, d);
-        admit(p);
-    }
+    if (rc != DSDN_E_AGAIN) end_demand(p, pack, span);
     if (ahead && (!rc || rc == DSDN_E_AGAIN)) fetch_ahead(p, pack, to, min32((uint64_t)to + ahead, DSDN_CHUNK_MAX), true);
     pack_unref(pack);
     return rc;
@@ -429,8 +467,14 @@ int packs_read(struct packs *p, const struct bucket_id *bucket, struct bucket_sp
 
 void packs_prefetch(struct packs *p, const struct bucket_id *bucket, struct bucket_span span)
 {
+    packs_prefetch_at(p, bucket, &(struct pack_place){0}, span);
+}
+
+void packs_prefetch_at(struct packs *p, const struct bucket_id *bucket, const struct pack_place *place, struct bucket_span span)
+{
     struct pack *pack = span.offset < DSDN_CHUNK_MAX ? pack_ref(p, bucket, span.pack) : NULL;
     if (!pack) return;
+    pack->place = *place;
     fetch_ahead(p, pack, span.offset, min32((uint64_t)span.offset + span.len, DSDN_CHUNK_MAX), false);
     pack_unref(pack);
 }

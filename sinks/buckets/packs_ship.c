@@ -116,15 +116,19 @@ static enum spooled_state state_in_log(struct packs *p, struct spooled *s)
     return row.live && row.live >= row.copies ? SPOOLED_STORED : SPOOLED_DECLARED;
 }
 
-static void settle(struct packs *p, struct spooled *s)
+/* The log has no hash of a pack in a volume, so it is cached only if its checksum is known. */
+void pack_ship_settle(struct packs *p, struct spooled *s)
 {
     struct pack_piece *piece = s->piece;
-    bool outgrown = s->outgrown;
+    enum pack_file file = s->volume ? PACK_FETCHED : PACK_SETTLED;
+    bool is_useless = s->outgrown || (s->volume && s->found);
+    if (s->volume) s->pack->place = s->place;
+    piece->crc = s->crc;
     spooled_free(p, s);
-    if (outgrown)
+    if (is_useless)
         pack_piece_remove(p, piece);
     else
-        pack_cache_settle(p, piece);
+        pack_cache_settle(p, piece, file);
     p->changed = true;
 }
 
@@ -150,10 +154,23 @@ static void push_when_due(struct packs *p, struct spooled *s, bool copies_change
     if (is_wanted) enqueue_when_due(p, s, p->to_push);
 }
 
+void pack_ship_enter(struct packs *p, struct spooled *s, enum spooled_state state)
+{
+    if (state == SPOOLED_STORED) s->stored_at = p->log.sequence;
+    if (state == SPOOLED_STORED && s->state == SPOOLED_DECLARED) {
+        p->status.stored_bytes += s->size;
+        s->shelf->status.stored_bytes += s->size;
+    }
+    spooled_set(p, s, state, s->size);
+    p->changed = true;
+}
+
 /* Brings one pack up to date with the log.  It may leave the spool. */
 static void follow(struct packs *p, struct spooled *s)
 {
     if (s->state == SPOOLED_OPEN) return;
+    if (s->route == ROUTE_UNDECIDED) spooled_choose_route(p, s);
+    if (s->route != ROUTE_LOOSE) return;
     uint8_t was_live = s->live;
     enum spooled_state state = state_in_log(p, s);
     if (p->writes && !s->hashes && state != SPOOLED_STORED) { /* a stored pack of an earlier run is only hashed after a rollback */
@@ -161,15 +178,7 @@ static void follow(struct packs *p, struct spooled *s)
         enqueue_when_due(p, s, p->to_hash);
         return;
     }
-    if (state != s->state) {
-        if (state == SPOOLED_STORED) s->stored_at = p->log.sequence;
-        if (state == SPOOLED_STORED && s->state == SPOOLED_DECLARED) {
-            p->status.stored_bytes += s->size;
-            s->shelf->status.stored_bytes += s->size;
-        }
-        spooled_set(p, s, state, s->size);
-        p->changed = true;
-    }
+    if (state != s->state) pack_ship_enter(p, s, state);
     if (!p->writes) return;
     if (state == SPOOLED_DECLARED && !s->outgrown) {
         push_when_due(p, s, s->live != was_live);
@@ -179,7 +188,7 @@ static void follow(struct packs *p, struct spooled *s)
     note_success(s);
     if (state != SPOOLED_STORED) return;
     if (s->stored_at > p->log.sequence) s->stored_at = p->log.sequence;
-    if (s->stored_at <= p->log.settled) settle(p, s);
+    if (s->stored_at <= p->log.settled) pack_ship_settle(p, s);
 }
 
 /* Looks at all packs if the log has changed or a retry is due. */
@@ -190,6 +199,7 @@ static void survey(struct packs *p)
     p->options.remote->log(p->options.remote->self, &log);
     if (p->surveyed && log.stamp == p->log.stamp && (!p->survey_ms || p->now_ms < p->survey_ms)) return;
     p->log = log;
+    pack_volumes_follow(p);
     p->surveyed = true;
     p->survey_ms = 0;
     for (struct spooled *s = TAILQ_FIRST(&p->all), *next; s; s = next) {
@@ -205,7 +215,7 @@ bool pack_ship_release(struct packs *p, uint64_t spool_max)
     survey(p);
     for (struct spooled *s = TAILQ_FIRST(&p->all), *next; s && p->status.spool_bytes >= spool_max; s = next) {
         next = TAILQ_NEXT(s, of_all);
-        if (s->state == SPOOLED_STORED) settle(p, s);
+        if (s->state == SPOOLED_STORED) pack_ship_settle(p, s);
     }
     return p->status.spool_bytes < before;
 }
@@ -400,6 +410,7 @@ static int waiting(struct packs *p, const struct spooled *s, struct dsdn_error *
 {
     const struct dsdn_error *trouble = s->state <= SPOOLED_SEALED && atomic_load(&p->broken) ? &p->failure : s->trouble;
     if (trouble) return dsdn_fail(error, DSDN_E_AGAIN, "waiting to store pack %016" PRIx64 ": %s", s->pack->id, trouble->message);
+    if (s->volume) return spooled_volume_waiting(s->volume, error);
     if (s->state == SPOOLED_DECLARED)
         return dsdn_fail(error, DSDN_E_AGAIN, "waiting for nodes to store pack %016" PRIx64 " (%u of %u copies)", s->pack->id, s->live, s->copies);
     return dsdn_fail(error, DSDN_E_AGAIN, "waiting for pack %016" PRIx64 " to be %s", s->pack->id,
@@ -411,7 +422,8 @@ static int waiting(struct packs *p, const struct spooled *s, struct dsdn_error *
 int packs_stored(struct packs *p, const struct bucket_id *bucket, uint64_t id, struct dsdn_error *error)
 {
     survey(p);
-    const struct spooled *s = spooled_find(p, bucket, id);
+    struct spooled *s = spooled_find(p, bucket, id);
+    if (s) spooled_need(p, s);
     if (s && s->state == SPOOLED_CLASHED)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log has other bytes for pack %016" PRIx64 "; a copy of %s may have been used", id, p->dir);
     if (s) return s->state == SPOOLED_STORED ? DSDN_OK : waiting(p, s, error);
@@ -426,5 +438,6 @@ int packs_stored(struct packs *p, const struct bucket_id *bucket, uint64_t id, s
 bool packs_mostly_stored(const struct packs *p, const struct bucket_id *bucket, uint64_t id)
 {
     const struct spooled *s = spooled_find(p, bucket, id);
+    if (s && s->volume) return s->volume->mostly_stored;
     return s && s->state == SPOOLED_DECLARED && 2 * s->live > s->copies;
 }

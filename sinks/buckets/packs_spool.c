@@ -126,6 +126,7 @@ void spooled_clean(struct packs *p, struct spooled *s)
 void spooled_free(struct packs *p, struct spooled *s)
 {
     if (s->state == SPOOLED_OPEN) leave_open(p, s);
+    spooled_volume_leave(p, s);
     pack_ship_cancel(s);
     spooled_clean(p, s);
     spooled_set(p, s, SPOOLED_SEALED, 0);
@@ -181,6 +182,7 @@ void packs_make_room(struct packs *p, uint64_t spool_max)
     struct remote_log log;
     p->options.remote->log(p->options.remote->self, &log);
     if (!remote_has_outage(&log) && pack_ship_release(p, spool_max)) return;
+    if (pack_fill_make_room(p)) return;
     struct spooled *largest = TAILQ_FIRST(&p->open);
     if (!largest || (p->all_cnt > p->open_cnt && p->now_ms - p->room_ms < ROOM_WAIT_MS)) return;
     p->room_ms = p->now_ms;
@@ -244,16 +246,18 @@ static struct spooled *begin_pack(struct packs *p, struct pack_shelf *shelf)
 /* An open pack with so much room: the lane's, one that no lane holds, or a new one.  Those that are too full are sealed. */
 static struct spooled *choose(struct packs *p, struct pack_shelf *shelf, struct packs_lane *lane, size_t room)
 {
+    uint32_t group = lane ? lane->group : 0;
+    if (lane && lane->shared) lane = NULL;
     struct spooled *s = lane ? find_open(p, &shelf->bucket, lane->pack) : NULL, *next;
-    if (s && room <= BUCKET_PACK_MAX - s->size) return s;
+    if (s && s->group == group && room <= BUCKET_PACK_MAX - s->size) return s;
     if (s) seal(p, s);
     for (s = lane && lane->fresh ? NULL : TAILQ_FIRST(&shelf->open); s; s = next) {
         next = TAILQ_NEXT(s, of_open);
-        if (s->held) continue;
+        if (s->held || s->group != group) continue;
         if (room <= BUCKET_PACK_MAX - s->size) break;
         seal(p, s);
     }
-    if (!s) s = begin_pack(p, shelf);
+    if (!s && (s = begin_pack(p, shelf))) s->group = group;
     if (s && lane) {
         hold(p, s, p->held_cnt < HELD_MAX || lane->fresh);
         lane->pack = s->held ? s->pack->id : 0;
@@ -300,7 +304,8 @@ int packs_append(struct packs *p, const struct bucket_id *bucket, struct packs_l
     spooled_set(p, s, SPOOLED_OPEN, s->piece->len = s->size + len);
     if (!s->dirty_in) TAILQ_INSERT_TAIL(&p->dirty, s, of_dirty);
     s->dirty_in = p->next_sync;
-    s->appended_ms = p->now_ms;
+    s->appended_ms = shelf->appended_ms = p->now_ms;
+    s->crc = dsdn_crc32c(s->crc, bytes.bytes, len);
     spooled_enqueue(s, &p->open);
 
     uint32_t whole = s->size - s->size % WRITEBACK_BYTES;

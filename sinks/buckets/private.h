@@ -14,6 +14,7 @@
 #include "sinks/buckets/journal.h"
 #include "sinks/buckets/pending.h"
 #include "sinks/buckets/upkeep.h"
+#include "sinks/buckets/volume.h"
 
 enum {
     SPACE_ORIGINS_MAX = BUCKET_PROGRESS_MAX,
@@ -38,6 +39,8 @@ struct attempt {
     uint64_t begun_ms;
     struct pack_set needs;
     struct pack_set index;   /* those of them that have its run or its record */
+    struct pack_set volumes; /* that it needs, for packs that are not in `needs` */
+    struct map_builder *map;
     struct builder *builder; /* NULL once the record is written */
     uint8_t root[32];
     uint64_t conflicts, dropped;
@@ -62,6 +65,21 @@ struct sealing {
     uint64_t search_stamp;
 };
 
+/* A recent result of bucket_locate. */
+enum { BUCKET_LOCATED_MAX = 16 };
+struct located {
+    uint64_t pack, stamp;
+    struct pack_place place;
+};
+
+/* The new volumes of a bucket (map_private.h). */
+struct filling {
+    struct volume_policy policy; /* for the following two settings, until policy_ms */
+    struct volume_code code;
+    uint64_t volume_size, policy_ms;
+    uint64_t committed_bytes; /* packs_filling.filled_bytes when the last attempt began */
+};
+
 struct bucket {
     struct space *space;
     struct bucket *next;
@@ -69,6 +87,8 @@ struct bucket {
     uint32_t users;
     bool ours;   /* it is in our space, and follows its head */
     bool pinned; /* it stays at `root` */
+    bool own_map;        /* ... and ignores the head */
+    struct bucket *head; /* of a pinned one without own_map, with a use: its map counts */
 
     bool known;     /* the following is so as of `stamp` */
     uint64_t stamp; /* of the log */
@@ -93,6 +113,10 @@ struct bucket {
     size_t owed_cnt;
 
     struct sealing sealing;
+
+    LIST_HEAD(, transaction) moves; /* its transactions that change the map, newest first */
+    struct located located[BUCKET_LOCATED_MAX];
+    struct filling filling;
 
     struct attempt *attempt;
     uint64_t wanted; /* somebody waits for this serial to be published */
@@ -126,7 +150,7 @@ struct rounds {
 struct space {
     struct space_options options;
     struct packs *packs;
-    struct run_cache *blocks;
+    struct run_cache *blocks, *map_blocks;
     uint64_t index_bytes;
     uint64_t configured; /* the highest among its buckets */
     struct journal journal;
@@ -142,6 +166,9 @@ struct space {
     uint64_t origins[SPACE_ORIGINS_MAX]; /* of this run and of earlier ones in this directory, newest first */
     uint32_t origin_cnt;
     uint64_t serial;
+    uint64_t volume_serials; /* the latest serials that only record new volumes */
+    bool sizes_spool;        /* options.spool_max follows the free space */
+    uint64_t size_spool_ms, starved_ms;
     size_t pending_memory;
     bool starved; /* a writer has found the spool full */
     uint64_t lost[SPACE_LOST_MAX], lost_cnt; /* a ring of serials */
@@ -205,6 +232,9 @@ int bucket_load_commit(struct bucket *b, const uint8_t root[32], struct bucket_c
 int write_begin(struct bucket *b, bool adds, unsigned flags, struct dsdn_error *error);
 int write_changes(struct bucket *b, const struct bucket_change *changes, const uint8_t *roles, uint32_t cnt, unsigned flags, uint64_t *serial,
                   struct dsdn_error *error);
+/* Likewise for a change of the map. */
+int write_begin_moves(struct bucket *b, struct dsdn_error *error);
+int write_moves(struct bucket *b, struct dsdn_view moves, uint64_t *serial, struct dsdn_error *error);
 /* Lifecycle rules count by the log's time, so in format 2 a slow clock does not make an entry older. */
 uint64_t write_time(const struct bucket *b);
 /* LOCKED: the bucket names another writer. */
@@ -250,7 +280,10 @@ uint32_t upkeep_propose(struct upkeep *u, struct remote_change *changes, uint32_
 
 /* ---- build.c ---- */
 
-int attempt_begin(struct bucket *b, struct dsdn_error *error);
+bool bucket_others_wrote_since(const struct bucket *b, uint64_t generation);
+void attempt_note_progress(struct bucket_commit *c, const struct transaction_header *h);
+/* `limit` is the serial of the last transaction that it may include, or UINT64_MAX. */
+int attempt_begin(struct bucket *b, uint64_t limit, struct dsdn_error *error);
 /* attempt_build does a bounded amount of work.  It is done when b->attempt->builder is NULL. */
 int attempt_build(struct bucket *b, struct dsdn_error *error);
 void attempt_end(struct bucket *b);
@@ -260,6 +293,8 @@ void attempt_end(struct bucket *b);
 int owed_add(struct bucket *b, uint64_t pack, uint64_t serial, struct dsdn_error *error);
 /* AGAIN: a pack that this transaction waits for is not stored. */
 int owed_check(struct bucket *b, uint64_t serial, struct dsdn_error *error);
+/* bucket_unpublished_packs adds those that the unpublished transactions name. */
+int bucket_unpublished_packs(const struct bucket *b, struct pack_set *packs, struct dsdn_error *error);
 /* owed_sort_leftovers discards the leftovers that the log lacks and nothing needs, and notes those that are owed. */
 int owed_sort_leftovers(struct bucket *b, struct dsdn_error *error);
 

@@ -1,7 +1,7 @@
 /* publish.c: decides when a bucket gets a commit, and submits packs and heads.
  *
  * Everything follows from the state of the log: a transaction that is lost, overtaken or rolled back is simply made again. */
-#include "sinks/buckets/private.h"
+#include "sinks/buckets/map_private.h"
 
 enum {
     QUIET_MS = 1000,
@@ -19,12 +19,15 @@ enum {
 /* ---- commits ---- */
 
 /* A commit costs fees, so one that nobody waits for uses up credit, which returns with time.  credit_ms is when all of it is back. */
-static bool is_due(struct bucket *b, bool crowded)
+static bool is_due(struct bucket *b, bool crowded, uint64_t *limit)
 {
     const struct space *s = b->space;
     uint64_t every = s->options.commit_every_ms, now = s->now_ms;
     if (now < b->paused_ms) return false;
-    if (crowded || b->wanted >= b->unpublished->header.serial || now - b->oldest_ms >= every) return true;
+    if (crowded || b->wanted >= b->unpublished->header.serial) return true;
+    enum fill_advice advice = fill_advise(b, limit);
+    if (advice != FILL_USUAL) return advice == FILL_COMMIT;
+    if (now - b->oldest_ms >= every) return true;
     if (now - b->written_ms < QUIET_MS || b->credit_ms > now + (QUIET_COMMITS - 1) * every) return false;
     b->credit_ms = (b->credit_ms > now ? b->credit_ms : now) + every;
     return true;
@@ -36,7 +39,9 @@ static int advance(struct bucket *b, const struct remote_log *log, bool crowded,
     if (rc) return rc;
     if (b->leftovers.cnt && (rc = owed_sort_leftovers(b, error))) return rc;
     bucket_forget(b, log->settled);
-    if (!b->attempt && b->unpublished && is_due(b, crowded) && (rc = attempt_begin(b, error))) return rc;
+    if ((rc = fill_step(b, error))) return rc;
+    uint64_t limit = UINT64_MAX;
+    if (!b->attempt && b->unpublished && is_due(b, crowded, &limit) && (rc = attempt_begin(b, limit, error))) return rc;
     if (!b->attempt || !b->attempt->builder) return DSDN_OK;
     if ((rc = attempt_build(b, error))) return rc;
     b->space->changed = true;
@@ -62,7 +67,8 @@ static void step_bucket(struct bucket *b, const struct remote_log *log, bool cro
     struct space *s = b->space;
     struct dsdn_error error;
     (void)owed_check(b, UINT64_MAX, NULL);
-    if ((!b->first && !b->leftovers.cnt) || s->now_ms < b->retry_ms) return;
+    bool has_packs = b->ours && packs_waiting_bytes(s->packs, &b->id);
+    if ((!b->first && !b->leftovers.cnt && !has_packs) || s->now_ms < b->retry_ms) return;
     int rc = advance(b, log, crowded, &error);
     if (rc)
         b->waits = error;
@@ -91,6 +97,22 @@ static bool has_lost_index(const struct bucket *b)
     return false;
 }
 
+/* Packs outside the spool may need lookups in the map, so they are checked last. */
+static bool are_mostly_stored(struct bucket *b, bool in_spool, bool *complete)
+{
+    struct packs *packs = b->space->packs;
+    const struct pack_set *needs = &b->attempt->needs;
+    for (size_t i = 0; i < needs->cnt; i++) {
+        if ((packs_place(packs, &b->id, needs->ids[i]) == PACKS_IN_SPOOL) != in_spool) continue;
+        int rc = bucket_pack_stored(b, needs->ids[i], &b->waits);
+        *complete &= !rc;
+        if (!rc || packs_mostly_stored(packs, &b->id, needs->ids[i])) continue;
+        if (rc == DSDN_E_INCOMPLETE) attempt_end(b);
+        return false;
+    }
+    return true;
+}
+
 /* The log gives a node that does not store its copy up to an hour, and may have no other node.  So the head does not wait long for a
  * minority of the copies.  Those packs stay in the spool, and BUCKET_LOG still waits for them. */
 static bool is_stored(struct bucket *b)
@@ -98,17 +120,11 @@ static bool is_stored(struct bucket *b)
     struct space *s = b->space;
     struct attempt *a = b->attempt;
     bool complete = true;
-    if (has_lost_index(b)) {
+    if (has_lost_index(b) || !map_build_holds(b)) {
         attempt_end(b);
         return false;
     }
-    for (size_t i = 0; i < a->needs.cnt; i++) {
-        int rc = packs_stored(s->packs, &b->id, a->needs.ids[i], &b->waits);
-        complete &= !rc;
-        if (!rc || packs_mostly_stored(s->packs, &b->id, a->needs.ids[i])) continue;
-        if (rc == DSDN_E_INCOMPLETE) attempt_end(b);
-        return false;
-    }
+    if (!are_mostly_stored(b, true, &complete) || !are_mostly_stored(b, false, &complete)) return false;
     if (!complete && !a->overdue_ms) a->overdue_ms = s->now_ms + OVERDUE_MS;
     if (!complete && s->now_ms < a->overdue_ms) return false;
     for (size_t i = 0; !complete && i < a->needs.cnt; i++)
@@ -130,14 +146,24 @@ static void propose_head(struct bucket *b, struct proposal *p)
     for (struct transaction *t = b->unpublished; t && t->header.serial <= a->serial; t = t->next) t->lost = t->loses;
 }
 
+static bool is_proposed(const struct bucket *b, uint64_t volume, const struct remote_change *changes, uint32_t cnt)
+{
+    for (uint32_t i = 0; i < cnt; i++)
+        if (changes[i].volume == volume) return true;
+    return map_volume_presence(b, volume) != VOLUME_ABSENT;
+}
+
 static bool is_still_hashing(const struct bucket *b, const struct remote_change *changes, uint32_t cnt)
 {
     const struct bucket_remote *remote = b->space->options.remote;
     const struct attempt *a = b->attempt;
     struct remote_pack pack;
+    struct pack_place place;
     if (!a || b->space->now_ms - a->begun_ms >= GATHER_MS) return false;
     size_t ready = 0;
-    for (size_t i = 0; i < a->needs.cnt; i++) ready += remote->pack(remote->self, &b->id, a->needs.ids[i], &pack);
+    for (size_t i = 0; i < a->needs.cnt; i++)
+        ready += packs_place(b->space->packs, &b->id, a->needs.ids[i]) != PACKS_IN_SPOOL || remote->pack(remote->self, &b->id, a->needs.ids[i], &pack) ||
+                 (packs_volume_place(b->space->packs, &b->id, a->needs.ids[i], &place) && is_proposed(b, place.volume, changes, cnt));
     for (uint32_t i = 0; i < cnt; i++) ready += pack_set_has(&a->needs, changes[i].pack);
     return a->builder || ready < a->needs.cnt;
 }
@@ -152,9 +178,10 @@ static void propose_packs(struct bucket *b, struct proposal *p)
         return;
     }
     for (uint32_t i = 0; i < cnt; i++) {
-        changes[i].copies = b->settings.copies;
+        changes[i].copies = bucket_copies(&b->settings);
         changes[i].enc = b->settings.enc;
     }
+    cnt += packs_undeclared_volumes(b->space->packs, &b->id, b->space->journal.durable, changes + cnt, REMOTE_CHANGES_MAX - p->cnt - cnt);
     p->cnt += cnt;
     p->early |= cnt && is_still_hashing(b, changes, cnt);
 }
@@ -211,6 +238,7 @@ void space_publish(struct space *s, const struct remote_log *log)
         return;
     }
     packs_status(s->packs, NULL, &packs);
+    if (s->starved) s->starved_ms = s->now_ms;
     if (s->starved && packs.spool_bytes >= s->options.spool_max) packs_make_room(s->packs, s->options.spool_max);
     s->starved = false;
     /* Settlement takes hours, so under pressure what is published is not kept for it.  If that is not enough, commits are due. */

@@ -1,6 +1,6 @@
 /* space.c: opens and steps a space, and keeps the list of its buckets. */
 #include "sinks/buckets/lifecycle.h"
-#include "sinks/buckets/private.h"
+#include "sinks/buckets/map_private.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -42,10 +42,11 @@ static void free_bucket(struct bucket *b)
     free(b);
 }
 
-static struct bucket *look_up(struct space *s, const struct bucket_id *id, const uint8_t *root)
+static struct bucket *look_up(struct space *s, const struct bucket_id *id, const uint8_t *root, bool own_map)
 {
     for (struct bucket **link = &s->buckets, *b; (b = *link); link = &b->next) {
         if (memcmp(&b->id, id, sizeof *id) != 0 || b->pinned != (root != NULL) || (root && !dsdn_equal32(b->root, root))) continue;
+        if (b->own_map != own_map) continue;
         *link = b->next;
         b->next = s->buckets;
         return s->buckets = b;
@@ -62,24 +63,38 @@ static void drop_idle_visits(struct space *s)
             continue;
         }
         *link = b->next;
+        bucket_release(b->head);
         free_bucket(b);
     }
 }
 
-struct bucket *space_bucket(struct space *s, const struct bucket_id *id, const uint8_t *root)
+static struct bucket *find_or_add(struct space *s, const struct bucket_id *id, const uint8_t *root, bool own_map)
 {
-    struct bucket *b = look_up(s, id, root);
+    struct bucket *b = look_up(s, id, root, own_map);
     if (b) return b;
     if (!(b = calloc(1, sizeof *b))) return NULL;
     b->space = s;
     b->id = *id;
     b->pinned = root != NULL;
+    b->own_map = own_map;
     b->ours = !root && s->options.key && dsdn_equal32(id->owner, s->options.key->public_key);
     b->commit.settings.deleted = b->settings.deleted = true;
     if (root) memcpy(b->root, root, 32);
     if (!b->ours) drop_idle_visits(s);
     b->next = s->buckets;
     return s->buckets = b;
+}
+
+struct bucket *space_bucket(struct space *s, const struct bucket_id *id, const uint8_t *root)
+{
+    struct bucket *head = find_or_add(s, id, NULL, false);
+    if (!head || !root) return head;
+    struct bucket *b = find_or_add(s, id, root, false);
+    if (b && !b->head) {
+        b->head = head;
+        head->users++;
+    }
+    return b;
 }
 
 struct bucket *space_own_bucket(struct space *s, const uint8_t head[32])
@@ -95,19 +110,29 @@ static bool is_visible(const struct bucket *b)
     return !b->settings.deleted || (b->space->options.with_deleted && b->ours && history_remains(b));
 }
 
-int space_visit(struct space *s, const struct bucket_id *id, const uint8_t *root, struct bucket **bucket, struct dsdn_error *error)
+static int use(struct bucket *b, struct bucket **bucket, struct dsdn_error *error)
 {
-    const struct bucket_remote *remote = s->options.remote;
-    struct remote_head head;
-    struct bucket *b = look_up(s, id, root);
-    if (!b && !root && !remote->head(remote->self, id, &head)) return fail_no_bucket(error);
-    if (!b && !(b = space_bucket(s, id, root))) return fail_memory(error);
+    if (!b) return fail_memory(error);
     int rc = bucket_follow(b, error);
     if (rc) return rc;
     if (!is_visible(b)) return fail_no_bucket(error);
     b->users++;
     *bucket = b;
     return DSDN_OK;
+}
+
+int space_visit(struct space *s, const struct bucket_id *id, const uint8_t *root, struct bucket **bucket, struct dsdn_error *error)
+{
+    const struct bucket_remote *remote = s->options.remote;
+    struct remote_head head;
+    struct bucket *b = look_up(s, id, root, false);
+    if (!b && !root && !remote->head(remote->self, id, &head)) return fail_no_bucket(error);
+    return use(b ? b : space_bucket(s, id, root), bucket, error);
+}
+
+int space_visit_sealed(struct space *s, const struct bucket_id *id, const uint8_t root[32], struct bucket **bucket, struct dsdn_error *error)
+{
+    return use(find_or_add(s, id, root, true), bucket, error);
 }
 
 int space_find(struct space *s, const char *name, struct bucket **bucket, struct dsdn_error *error)
@@ -125,7 +150,7 @@ int space_give_up(struct space *s, const char *name, struct bucket **bucket, str
     int rc = space_find(s, name, bucket, error);
     if (!rc || rc == DSDN_E_AGAIN || rc == DSDN_E_NO_MEMORY || !space_writes(s) || bucket_name_check(name, NULL)) return rc;
     bucket_id_of(s->options.key, name, &id);
-    struct bucket *b = look_up(s, &id, NULL);
+    struct bucket *b = look_up(s, &id, NULL, false);
     if (!b || !bucket_assume_empty(b, name)) return rc;
     return space_visit(s, &id, NULL, bucket, error);
 }
@@ -222,7 +247,6 @@ int space_open(const struct space_options *options, struct space **space, struct
     if (!s) return fail_memory(error);
     struct space_options *o = &s->options;
     *o = *options;
-    if (!o->spool_max) o->spool_max = UINT64_C(8) << 30;
     if (!o->cache_max) o->cache_max = UINT64_C(1) << 30;
     if (!o->memory_max) o->memory_max = 64 << 20;
     if (!o->commit_every_ms) o->commit_every_ms = 60000;
@@ -241,9 +265,11 @@ int space_open(const struct space_options *options, struct space **space, struct
                                         .cache_max = o->cache_max,
                                         .memory_max = o->memory_max - o->memory_max / 4};
     s->blocks = run_cache_new(o->memory_max / 4);
-    int rc = s->blocks ? make_directory(o, error) : fail_memory(error);
+    s->map_blocks = run_cache_new(o->memory_max / 8);
+    int rc = s->blocks && s->map_blocks ? make_directory(o, error) : fail_memory(error);
     if (!rc) rc = journal_open(s, error); /* first: it has the lock, and a reader must find the packs that it names */
     if (!rc) rc = packs_open(&packs, &s->packs, error);
+    if (!rc) rc = fill_open(s, error);
     if (rc) {
         space_close(s);
         return rc;
@@ -265,6 +291,7 @@ void space_close(struct space *s)
     }
     if (s->packs) packs_close(s->packs);
     if (s->blocks) run_cache_free(s->blocks);
+    run_cache_free(s->map_blocks);
     free(s);
 }
 
@@ -278,6 +305,7 @@ bool space_step(struct space *s, uint64_t now_ms, uint64_t time_ms)
     s->changed |= packs_step(s->packs, now_ms) || log.stamp != s->stamp;
     s->stamp = log.stamp;
     journal_step(s);
+    if (space_writes(s)) fill_size_spool(s);
     if (space_writes(s)) rounds_step(s);
     if (space_writes(s)) space_publish(s, &log);
     bool changed = s->changed;
@@ -296,7 +324,8 @@ static void note_delay(const struct bucket *b, const struct transaction *oldest,
     struct dsdn_error why = s->trouble.code ? s->trouble : b->waits;
     uint64_t since_ms = b->owed_cnt ? b->owed[0].time_ms : oldest ? oldest->header.time_ms : s->time_ms;
     if (oldest && oldest->header.time_ms < since_ms) since_ms = oldest->header.time_ms;
-    if (trouble->code || !space_writes(s) || s->time_ms <= since_ms + s->options.commit_every_ms + LATE_MS) return;
+    uint64_t usual_ms = packs_filling(s->packs, &b->id).is_sending ? fill_wait_ms(s) : s->options.commit_every_ms;
+    if (trouble->code || !space_writes(s) || s->time_ms <= since_ms + usual_ms + LATE_MS) return;
     if (!why.code && b->owed_cnt) dsdn_fail(&why, DSDN_E_AGAIN, "pack %016" PRIx64 " lacks copies", b->owed[0].id);
     if (why.code) dsdn_fail(trouble, DSDN_E_IO, "writes have waited for the network for %" PRIu64 " minutes: %s", (s->time_ms - since_ms) / 60000, why.message);
 }
@@ -305,6 +334,7 @@ void space_status(const struct space *s, const struct bucket *bucket, struct spa
 {
     *status = (struct space_status){.commits = s->commits, .conflicts = s->conflicts, .dropped = s->dropped, .upkeep_work = s->upkeep_work};
     packs_status(s->packs, bucket ? &bucket->id : NULL, &status->packs);
+    status->upkeep_work += packs_volume_work(s->packs);
     for (const struct bucket *b = bucket ? bucket : s->buckets; b; b = bucket ? NULL : b->next) {
         const struct transaction *oldest = b->known ? b->unpublished : b->first;
         if (b->upkeep_failure.code) status->upkeep = b->upkeep_failure;

@@ -81,7 +81,7 @@ static void prefetch(struct bucket_download *d, uint64_t window)
         if (i < x->span_cnt && at < stop) {
             struct bucket_span span = x->spans[i++];
             span.len = (uint32_t)min64(span.len, min64(window, stop - at));
-            packs_prefetch(bucket_packs(d->bucket), bucket_id(d->bucket), span);
+            bucket_prefetch(d->bucket, span);
             at += span.len;
             window -= span.len;
             continue;
@@ -105,7 +105,7 @@ static int fill(struct bucket_download *d, const struct bucket_extent *x, uint64
         uint64_t rest = min64(d->span_start + whole->len, stop) - at;
         struct bucket_span span = {whole->pack, whole->offset + (uint32_t)(at - d->span_start), (uint32_t)min64(len - d->filled, rest)};
         uint32_t ahead = (uint32_t)min64(rest - span.len, window);
-        int rc = packs_read(bucket_packs(d->bucket), bucket_id(d->bucket), span, ahead, d->buffer + d->filled, error);
+        int rc = bucket_read(d->bucket, span, ahead, d->buffer + d->filled, error);
         if ((!rc || rc == DSDN_E_AGAIN) && d->done >= d->prefetch_at) {
             prefetch(d, window - ahead);
             d->prefetch_at = d->done + PREFETCH_EVERY;

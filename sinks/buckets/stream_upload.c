@@ -74,6 +74,11 @@ void bucket_upload_free(struct bucket_upload *u)
     free(u);
 }
 
+void bucket_upload_group(struct bucket_upload *u, uint32_t group)
+{
+    u->lane.group = group;
+}
+
 static size_t with_tags(size_t len)
 {
     return len + (len / DSDN_FILE_TEXT + 1) * DSDN_FILE_TAG;
@@ -135,7 +140,8 @@ static int append_next(struct bucket_upload *u, struct dsdn_error *error)
     }
     struct bucket_span span, *last = cnt ? &u->spans[cnt - 1] : NULL;
     struct dsdn_view bytes = {u->buffer + u->drained, u->ready - u->drained};
-    int rc = packs_append(bucket_packs(u->bucket), bucket_id(u->bucket), u->large ? &u->lane : NULL, bytes, u->large ? PACKS_SPLIT : PACKS_WHOLE,
+    u->lane.shared = !u->large;
+    int rc = packs_append(bucket_packs(u->bucket), bucket_id(u->bucket), &u->lane, bytes, u->large ? PACKS_SPLIT : PACKS_WHOLE,
                           &span, error);
     if (rc) return rc;
     u->drained += span.len;

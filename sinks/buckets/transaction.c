@@ -1,6 +1,7 @@
 #include "sinks/buckets/transaction.h"
 
 #include "sinks/buckets/journal.h"
+#include "sinks/buckets/map_private.h"
 #include "sinks/files/format.h"
 
 #include <stdlib.h>
@@ -177,7 +178,9 @@ static bool parse(struct transaction *t)
         if (!read_role(p[0], &t->changes[i])) return false;
         p += CHANGE_LEN + key_len + value_len;
     }
-    return p == end;
+    if (!(h->flags & TRANSACTION_MOVES)) return p == end;
+    t->moves = (struct dsdn_view){p, (size_t)(end - p)};
+    return !t->cnt && !h->which && moves_valid(t->moves);
 }
 
 int transaction_read(struct dsdn_view record, struct transaction **transaction, struct dsdn_error *error)
@@ -217,6 +220,22 @@ static uint8_t *write_header(uint8_t *p, const struct transaction_header *h, siz
     dsdn_store32(p + 68, (uint32_t)settings);
     dsdn_store32(p + 72, cnt);
     return p + HEADER_LEN - 1;
+}
+
+int transaction_new_moves(const struct transaction_header *header, const struct bucket_settings *settings, struct dsdn_view moves,
+                          struct transaction **transaction, struct dsdn_error *error)
+{
+    uint8_t *p;
+    struct transaction *t = allocate(HEADER_LEN + settings_len(settings, 0) + moves.len, 0, &p);
+    if (!t) return map_no_memory(error);
+    p = write_header(p, header, settings_len(settings, 0), 0);
+    memcpy(write_settings(p, settings, 0), moves.bytes, moves.len);
+    if (parse(t)) {
+        *transaction = t;
+        return DSDN_OK;
+    }
+    free(t);
+    return dsdn_fail(error, DSDN_E_USAGE, "a change of the map repeats a pack or has an invalid place");
 }
 
 int transaction_new(const struct transaction_header *header, const struct bucket_settings *settings, const struct bucket_change *changes,

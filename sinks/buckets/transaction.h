@@ -14,6 +14,7 @@ enum {
 
 /* More bits beside enum bucket_flag. */
 enum {
+    TRANSACTION_MOVES = 0x1000,     /* it changes the map, and nothing else */
     TRANSACTION_VERSIONED = 0x4000, /* its changes have roles */
     TRANSACTION_RESTORES = 0x8000,  /* its only change describes a restore */
     TRANSACTION_AS_GUEST = 0x10000, /* it is accepted whoever the bucket's writer is.  Not recorded */
@@ -61,6 +62,8 @@ struct transaction_header {
 struct transaction {
     struct transaction_header header;
     struct dsdn_view record, settings;
+    struct dsdn_view moves; /* with TRANSACTION_MOVES; see map_moves.c */
+    LIST_ENTRY(transaction) of_moves;
     struct transaction *next; /* of its bucket */
     uint64_t bucket_created_ms; /* as its writer saw it; 0: it was read from the journal */
     size_t memory;
@@ -79,6 +82,8 @@ int transaction_new(const struct transaction_header *header, const struct bucket
                     uint32_t cnt, struct transaction **transaction, struct dsdn_error *error);
 /* transaction_set_roles gives each change of a new transaction its enum change_role. */
 void transaction_set_roles(struct transaction *transaction, const uint8_t *roles);
+int transaction_new_moves(const struct transaction_header *header, const struct bucket_settings *settings, struct dsdn_view moves,
+                          struct transaction **transaction, struct dsdn_error *error);
 /* transaction_read copies the record.  MALFORMED. */
 int transaction_read(struct dsdn_view record, struct transaction **transaction, struct dsdn_error *error);
 

@@ -1,6 +1,7 @@
 /* write.c: adds transactions to the spool, and tells how durable they are. */
 #include "sinks/buckets/private.h"
 
+#include "sinks/buckets/packs_volumes.h"
 #include "sinks/buckets/versions_private.h"
 #include "sinks/files/format.h"
 
@@ -52,7 +53,7 @@ static int check_room(struct bucket *b, uint64_t bytes, const struct bucket_sett
     struct packs_status packs;
     packs_status(s->packs, NULL, &packs);
     int rc = s->options.remote->afford(s->options.remote->self, packs.undeclared_bytes + bytes, settings, error);
-    if (rc || !bytes || packs.spool_bytes < s->options.spool_max) return rc;
+    if (rc || !bytes || (packs.spool_bytes < s->options.spool_max && !packs_is_ahead(s->packs, s->options.spool_max))) return rc;
     s->starved = true;
     return dsdn_fail(error, DSDN_E_AGAIN, "the spool is full: %" PRIu64 " MiB are waiting for the network", packs.spool_bytes >> 20);
 }
@@ -69,11 +70,9 @@ uint64_t write_time(const struct bucket *b)
     return !clock_ms || (b->settings.format2 && clock_ms < log_ms) ? log_ms : clock_ms;
 }
 
-static int add(struct bucket *b, unsigned which, const struct bucket_settings *settings, const struct bucket_change *changes, const uint8_t *roles,
-               uint32_t cnt, unsigned flags, uint64_t *serial, struct dsdn_error *error)
+static struct transaction_header next_header(const struct bucket *b, unsigned which, unsigned flags)
 {
-    struct space *s = b->space;
-    struct transaction *t;
+    const struct space *s = b->space;
     struct transaction_header header = {.origin = s->origins[0],
                                         .serial = s->serial + 1,
                                         .base = b->commit.generation,
@@ -81,10 +80,13 @@ static int add(struct bucket *b, unsigned which, const struct bucket_settings *s
                                         .flags = (uint16_t)flags,
                                         .which = (uint16_t)which};
     memcpy(header.head, b->id.head, 32);
-    int rc = transaction_new(&header, settings, changes, cnt, &t, error);
-    if (rc) return rc;
-    if (roles) transaction_set_roles(t, roles);
-    t->bucket_created_ms = settings->created_ms;
+    return header;
+}
+
+/* It takes the transaction, even if it fails. */
+static int enqueue(struct bucket *b, struct transaction *t, uint64_t *serial, struct dsdn_error *error)
+{
+    struct space *s = b->space;
     size_t queued = s->journal.queue.len;
     bool introduced = s->journal.introduced;
     if (!journal_add(s, t) || !bucket_add(b, t)) {
@@ -98,8 +100,35 @@ static int add(struct bucket *b, unsigned which, const struct bucket_settings *s
     bucket_count_in(b, t);
     upkeep_note_write(s->rounds.current, b, t);
     s->serial++;
+    s->volume_serials = 0;
     if (serial) *serial = s->serial;
     return DSDN_OK;
+}
+
+static int add(struct bucket *b, unsigned which, const struct bucket_settings *settings, const struct bucket_change *changes, const uint8_t *roles,
+               uint32_t cnt, unsigned flags, uint64_t *serial, struct dsdn_error *error)
+{
+    struct transaction *t;
+    const struct transaction_header header = next_header(b, which, flags);
+    int rc = transaction_new(&header, settings, changes, cnt, &t, error);
+    if (rc) return rc;
+    if (roles) transaction_set_roles(t, roles);
+    t->bucket_created_ms = settings->created_ms;
+    return enqueue(b, t, serial, error);
+}
+
+int write_begin_moves(struct bucket *b, struct dsdn_error *error)
+{
+    int rc = check_spool(b, error);
+    return rc ? rc : bucket_check_writer(b, error);
+}
+
+int write_moves(struct bucket *b, struct dsdn_view moves, uint64_t *serial, struct dsdn_error *error)
+{
+    struct transaction *t;
+    const struct transaction_header header = next_header(b, 0, TRANSACTION_MOVES);
+    int rc = transaction_new_moves(&header, &b->settings, moves, &t, error);
+    return rc ? rc : enqueue(b, t, serial, error);
 }
 
 static int claim(struct bucket *b, struct dsdn_error *error)
@@ -121,7 +150,7 @@ static int check_ciphers(const struct bucket *b, const struct bucket_entry *e, s
 int write_begin(struct bucket *b, bool adds, unsigned flags, struct dsdn_error *error)
 {
     int rc = check_bucket(b, !(flags & TRANSACTION_AS_GUEST), error);
-    if (!rc && adds) rc = check_room(b, 0, bucket_copies(&b->settings), error);
+    if (!rc && adds) rc = check_room(b, 0, &b->settings, error);
     return rc || flags & TRANSACTION_UPKEEP ? rc : claim(b, error);
 }
 
@@ -256,5 +285,5 @@ int space_reached(struct space *s, struct bucket *bucket, uint64_t serial, enum 
 
 uint64_t space_serial(const struct space *s)
 {
-    return s->serial;
+    return s->serial - s->volume_serials;
 }
