@@ -3,6 +3,7 @@
 #define DSDN_CLIENT_BUCKET_LOCK_H
 
 #include "client/space.h"
+#include "sinks/buckets/seal.h"
 
 struct locked_snapshot {
     uint64_t until_ms;

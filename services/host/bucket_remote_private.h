@@ -12,6 +12,7 @@
 
 struct remote_payment {
     uint64_t rent, fees;
+    uint64_t locks; /* the part of the fees that is the rent of locks */
     uint64_t drawn; /* from the payer, before anything is paid */
     uint64_t kept; /* the part of the rent that keeps the lease's date */
 };
@@ -41,6 +42,7 @@ struct remote {
 
     struct remote_payment payment; /* of the last transaction */
     uint64_t paid_fees;
+    uint64_t reserved; /* for locks that the space has accepted */
     struct dsdn_trouble near_limit, without_payer;
     uint64_t fees, fees_since_ms;  /* of recent writes */
     uint64_t kept, kept_balance; /* what a service has spent on keeping the date since its balance last rose,
@@ -120,6 +122,7 @@ struct remote_cost {
     uint8_t container_copies; /* the most of a new container; 0: there is none */
     bool declares;            /* anything: the log then asks for rent */
     uint64_t fees;            /* for rows and proofs */
+    uint64_t locks;           /* the part of those that is the rent of locks */
     uint64_t gas;             /* of its events */
 };
 

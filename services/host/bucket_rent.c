@@ -8,6 +8,7 @@
 #include "roles/gas/queries.h"
 #include "roles/rent/queries.h"
 #include "roles/storage/deposit.h"
+#include "roles/storage/queries.h"
 #include "net/lines.h"
 #include "sinks/buckets/fill.h"
 #include "sinks/files/renewal.h"
@@ -52,12 +53,12 @@ uint64_t remote_cost_lock(const struct remote *r, const struct dsdn_row_object *
                           struct remote_cost *cost)
 {
     const struct dsdn_state *s = remote_state(r);
-    uint64_t price = 0;
-    if (dsdn_lock_price(s, dsdn_object_find(s, object->object), until_ms, payer_now(r->options.follower),
-                        &price))
-        return 0;
+    uint64_t price = 0, now_ms = payer_now(r->options.follower);
+    if (dsdn_lock_price(s, dsdn_object_find(s, object->object), until_ms, now_ms, &price))
+        price = dsdn_lock_estimate(s, object->declared_bytes, until_ms, now_ms);
     price = dsdn_capped_add(price, dsdn_rent_cost(s, object->declared_bytes, TRANSIT_S));
     cost->fees = dsdn_capped_add(cost->fees, price);
+    cost->locks = dsdn_capped_add(cost->locks, price - dsdn_row_price(s, 1));
     return price;
 }
 
@@ -288,13 +289,13 @@ int remote_rent_due(struct remote *r, const struct remote_cost *cost, struct rem
     if (drawn) balance += drawn - gas_fee(r, 1);
     if (dsdn_capped_add(fees, least) > balance) return fail_short(r, "for rent and fees", dsdn_capped_add(fees, least), error);
     uint64_t most =
-        MAX(least, dsdn_capped_sub(balance, fees_with_rent + KEPT_COMMITS * commit_fees(r, USUAL_COPIES)));
+        MAX(least, dsdn_capped_sub(balance, fees_with_rent + r->reserved + KEPT_COMMITS * commit_fees(r, USUAL_COPIES)));
     uint64_t rent = MIN(wanted, most);
     uint64_t kept = r->options.rent_dir
                         ? keep_as_service(r, cost->bytes, rent, most - rent)
                         : MIN(rent_to_keep(r, r->options.keeper, cost->bytes, rent), most - rent);
     *payment = (struct remote_payment){
-        .rent = rent + kept, .fees = kept ? fees_with_rent : fees, .drawn = drawn, .kept = kept};
+        .rent = rent + kept, .fees = kept ? fees_with_rent : fees, .locks = cost->locks, .drawn = drawn, .kept = kept};
     return DSDN_OK;
 }
 
@@ -314,8 +315,8 @@ void remote_rent_paid(struct remote *r)
         r->fees = fees_per_day(r, now_ms);
         r->fees_since_ms = now_ms - DSDN_DAY_MS;
     }
-    r->fees += r->payment.fees;
-    r->paid_fees += r->payment.fees;
+    r->fees += r->payment.fees - r->payment.locks;
+    r->paid_fees += r->payment.fees - r->payment.locks;
     *(r->options.keeper ? &r->options.keeper->spent : &r->kept) += r->payment.kept;
     if (r->lines && r->payment.kept)
         dsdn_line(r->lines, DSDN_INFO, "rent", "paid %s more tokens to keep the date of the lease",
@@ -332,7 +333,7 @@ int remote_rent_renewal(const struct remote *r, uint64_t *units, struct dsdn_err
         renews_itself(r))
         return DSDN_OK;
     /* In the last days every token goes into the lease. */
-    uint64_t needed = full_rent(r, 0), fee = gas_fee(r, 1), kept = lacks(r, 0, 2 * DAY_S) ? 0 : KEPT_COMMITS * commit_fees(r, USUAL_COPIES);
+    uint64_t needed = full_rent(r, 0), fee = gas_fee(r, 1), kept = lacks(r, 0, 2 * DAY_S) ? 0 : r->reserved + KEPT_COMMITS * commit_fees(r, USUAL_COPIES);
     uint64_t most = dsdn_capped_sub(remote_balance(r), fee + kept);
     *units = needed <= most ? needed : most > fee ? most : 0;
     return *units == needed ? DSDN_OK : fail_short(r, "to renew its rent", dsdn_capped_add(needed, fee + kept), error);
@@ -432,6 +433,7 @@ static int afford(void *self, uint64_t bytes, const struct bucket_settings *sett
     uint64_t needed = dsdn_capped_add(cost.fees, MAX(least, prudent));
     if (needed <= remote_balance(r) + dsdn_renewal_available(&view))
         needed = cost.fees + least; /* the limit does not stop renewals */
+    if (bytes) needed = dsdn_capped_add(needed, r->reserved);
     return needed <= remote_balance(r) + drawable(r) ? DSDN_OK
                                                      : fail_short(r, "for rent and fees", needed, error);
 }
@@ -443,8 +445,48 @@ static void read_prices(void *self, uint32_t size, uint8_t copies, uint64_t *ren
     *fees = pack_fees(r, copies);
 }
 
+/* ---- locks ---- */
+
+/* A new lock also pays for the grace period. */
+static uint64_t lock_price(void *self, uint64_t bytes, uint64_t locked_ms, uint64_t until_ms)
+{
+    const struct remote *r = self;
+    const struct dsdn_state *s = remote_state(r);
+    uint64_t ms = locked_ms ? dsdn_capped_sub(until_ms, locked_ms)
+                            : dsdn_capped_sub(until_ms, payer_now(r->options.follower)) + (uint64_t)DSDN_SETTING(s, rent_grace_ms);
+    return dsdn_rent_cost(s, bytes, ms / 1000 + TRANSIT_S);
+}
+
+static uint64_t lock_volume_price(void *self, const struct bucket_id *bucket, uint64_t volume, uint64_t until_ms)
+{
+    const struct remote *r = self;
+    const struct dsdn_state *s = remote_state(r);
+    struct remote_cost cost = {0};
+    uint8_t name[32];
+    bucket_volume_name(bucket, volume, name);
+    uint32_t row = dsdn_query_object(s, bucket->owner, name);
+    return row == DSDN_NO_ROW ? 0 : dsdn_capped_add(remote_cost_lock(r, dsdn_object_at(s, row), until_ms, &cost), gas_fee(r, 1));
+}
+
+static void reserve_for_locks(void *self, uint64_t units)
+{
+    ((struct remote *)self)->reserved = units;
+}
+
+static int afford_lock(void *self, uint64_t units, struct dsdn_error *error)
+{
+    const struct remote *r = self;
+    if (!dsdn_locks_known(remote_state(r))) return dsdn_fail(error, DSDN_E_USAGE, "a lock needs a network with rent and protocol 6.0.0");
+    uint64_t needed = dsdn_capped_add(units, r->reserved), balance = remote_balance(r);
+    return needed <= balance || needed <= balance + drawable(r) ? DSDN_OK : fail_short(r, "to pay for locks in advance", needed, error);
+}
+
 void remote_rent_open(struct remote *r)
 {
+    r->calls.lock_price = lock_price;
+    r->calls.lock_volume_price = lock_volume_price;
+    r->calls.reserve = reserve_for_locks;
+    r->calls.afford_lock = afford_lock;
     r->calls.afford = afford;
     r->calls.prices = read_prices;
 }

@@ -18,6 +18,7 @@ struct bucket_past {
 struct bucket_snapshot {
     struct bucket_past commit;
     char name[BUCKET_SNAPSHOT_NAME_MAX + 1];
+    uint64_t locked_ms; /* the end of the lock that it asks for (seal.h); 0: none */
 };
 
 /* Of the head in the log: writes that only a spool has are not in it.  Callers may read the first group. */
@@ -55,7 +56,11 @@ int bucket_snapshot_name_check(const char *name, struct dsdn_error *error);
 /* A snapshot has all earlier writes to the bucket, and no later one of this space.  It exists once *serial has reached BUCKET_LOG.
  * EXISTS, and the errors of bucket_write. */
 int bucket_snapshot_create(struct bucket *bucket, const char *name, uint64_t *serial, struct dsdn_error *error);
-/* NOT_FOUND, and the errors of bucket_write. */
+/* The same for one with a lock, which the log holds once *serial has reached BUCKET_SEALED.  The caller funds that.  Format 2. */
+int bucket_snapshot_create_locked(struct bucket *bucket, const char *name, uint64_t until_ms, uint64_t *serial, struct dsdn_error *error);
+/* Of the head in the log.  NOT_FOUND. */
+int bucket_snapshot_find(struct bucket *bucket, const char *name, struct bucket_snapshot *snapshot, struct dsdn_error *error);
+/* NOT_FOUND; LOCKED: the log holds its lock; and the errors of bucket_write. */
 int bucket_snapshot_delete(struct bucket *bucket, const char *name, uint64_t *serial, struct dsdn_error *error);
 
 #endif

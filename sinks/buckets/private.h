@@ -113,6 +113,7 @@ struct bucket {
     size_t owed_cnt;
 
     struct sealing sealing;
+    const uint8_t *const *own_blocks; /* of a recovered state: a span of its runs or its map names one by `pack` */
 
     LIST_HEAD(, transaction) moves; /* its transactions that change the map, newest first */
     struct located located[BUCKET_LOCATED_MAX];
@@ -178,6 +179,8 @@ struct space {
     bool submitting;
     uint64_t submit_ms, backoff_ms; /* when to look for something to submit; after a failure */
     struct dsdn_error trouble;      /* of the last submission: AGAIN while it is under way */
+
+    uint64_t seal_list_ms; /* when it lists its buckets, to finish their seals */
 
     struct rounds rounds;
     uint64_t upkeep_work;
@@ -268,6 +271,8 @@ struct bucket_history;
 int history_begin(struct bucket *b, struct bucket_history *h, struct dsdn_error *error);
 /* history_begin_at does so for an earlier commit. */
 int history_begin_at(struct bucket *b, const struct bucket_commit *commit, struct bucket_history *h, struct dsdn_error *error);
+struct bucket_snapshot;
+int history_read_snapshot(struct dsdn_view key, struct dsdn_view value, struct bucket_snapshot *snapshot, struct dsdn_error *error);
 /* history_describe_head completes an entry that has key, version and time.  *memory, for free(), holds the key and *len bytes of value. */
 int history_describe_head(const struct bucket *b, struct bucket_entry entry, uint8_t **memory, size_t *len, struct dsdn_error *error);
 
@@ -277,6 +282,17 @@ void rounds_step(struct space *s);
 void upkeep_note_write(struct upkeep *u, const struct bucket *b, const struct transaction *t);
 /* upkeep_propose lists the deletions that are safe in the current state of the log, and returns how many. */
 uint32_t upkeep_propose(struct upkeep *u, struct remote_change *changes, uint32_t cap);
+
+/* ---- seal.c and lock.c ---- */
+
+void seal_step(struct space *s);
+/* seal_propose lists the declarations and locks that are due, and returns how many. */
+uint32_t seal_propose(struct space *s, struct remote_change *changes, uint32_t cap);
+/* What BUCKET_SEALED adds to BUCKET_LOG. */
+int seal_reached(struct space *s, struct bucket *bucket, uint64_t serial, struct dsdn_error *error);
+void seal_free(struct bucket *b);
+/* TOO_LARGE: this writer would refuse every version with that default. */
+int lock_check_rule(const struct space *s, const struct bucket_lock_rule *rule, struct dsdn_error *error);
 
 /* ---- build.c ---- */
 

@@ -194,6 +194,8 @@ struct bucket_remote {
     int (*afford)(void *self, uint64_t bytes, const struct bucket_settings *settings, struct dsdn_error *error);
     /* The rent for locking so many bytes, over all copies, that are locked until locked_ms already; 0: they are not. */
     uint64_t (*lock_price)(void *self, uint64_t bytes, uint64_t locked_ms, uint64_t until_ms);
+    /* The most for locking a volume that the log has, with the fees. */
+    uint64_t (*lock_volume_price)(void *self, const struct bucket_id *bucket, uint64_t volume, uint64_t until_ms);
     /* reserve sets the price of the locks that have been accepted and not yet paid.  Other payments leave it alone. */
     void (*reserve)(void *self, uint64_t units);
     /* INCOMPLETE: the balance would not pay for that and for so much more.  USAGE: the network has no locks. */

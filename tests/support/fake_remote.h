@@ -68,7 +68,7 @@ struct fake_writer {
     struct fake_writer *next;
     uint8_t owner[32];
     bool held_back; /* switch: its transaction stays out of the batches */
-    uint64_t nonce, ticket;
+    uint64_t nonce, ticket, reserved;
     uint32_t change_cnt; /* 0: no transaction is under way */
     struct remote_change changes[REMOTE_CHANGES_MAX];
     struct volume_chunk chunks[REMOTE_CHANGES_MAX][VOLUME_PIECES_MAX];
@@ -86,6 +86,7 @@ struct fake_net {
     uint8_t live_max;    /* not 0: no pack gets more live copies */
     bool has_locks;      /* protocol 6.0.0 */
     bool checks_fail;
+    uint64_t lock_funds;      /* not 0: what a space can spend on locks at a time */
     uint32_t pieces_refused;  /* a bit for each chunk of a volume that no node takes */
     uint32_t pieces_rejected; /* likewise, whose declaration the log rejects */
     unsigned operators;
@@ -416,6 +417,31 @@ static inline void fake_prices(void *self, uint32_t size, uint8_t copies, uint64
     *fees = 120;
 }
 
+/* As the rent of fake_prices. */
+static inline uint64_t fake_lock_price(void *self, uint64_t bytes, uint64_t locked_ms, uint64_t until_ms)
+{
+    uint64_t from_ms = locked_ms ? locked_ms : ((struct fake_writer *)self)->net->time_ms;
+    return until_ms > from_ms ? 1 + (until_ms - from_ms) / 60000 * bytes / DSDN_LEAF_BYTES / 1440 : 0;
+}
+
+static inline uint64_t fake_lock_volume_price(void *self, const struct bucket_id *bucket, uint64_t id, uint64_t until_ms)
+{
+    struct remote_volume v;
+    return fake_volume(self, bucket, id, &v) ? fake_lock_price(self, v.size / volume_data_cnt(v.code) * v.wanted, v.locked_ms, until_ms) : 0;
+}
+
+static inline void fake_reserve(void *self, uint64_t units)
+{
+    ((struct fake_writer *)self)->reserved = units;
+}
+
+static inline int fake_afford_lock(void *self, uint64_t units, struct dsdn_error *error)
+{
+    const struct fake_writer *w = self;
+    bool lacks = w->net->too_poor || (w->net->lock_funds && w->reserved + units > w->net->lock_funds);
+    return lacks ? dsdn_fail(error, DSDN_E_INCOMPLETE, "the balance is too low") : DSDN_OK;
+}
+
 /* ---- what a test calls ---- */
 
 static inline struct fake_net *fake_new(void)
@@ -438,6 +464,8 @@ static inline struct fake_writer *fake_join(struct fake_net *net, const uint8_t 
                                        .volume = fake_volume, .volumes = fake_volumes, .seal = fake_seal, .seals = fake_seals,
                                        .empty_containers = fake_empty_containers, .limits = fake_limits, .operators = fake_operators,
                                        .check = fake_check, .cancel_check = fake_cancel_check,
+                                       .lock_price = fake_lock_price, .lock_volume_price = fake_lock_volume_price,
+                                       .reserve = fake_reserve, .afford_lock = fake_afford_lock,
                                        .afford = fake_afford, .prices = fake_prices, .settled_ms = fake_settled_ms};
     if (owner) memcpy(w->owner, owner, 32);
     w->net = net;
