@@ -74,6 +74,11 @@ static int add_conditions(struct call *c, const struct s3_xml *parent, struct li
     return rc ? rc : add_tags(c, parent);
 }
 
+static bool has_text(const struct s3_xml *x)
+{
+    return x && x->text[strspn(x->text, " \t\r\n")];
+}
+
 /* S3 wants And around several conditions.  Clients of other stores leave it out, and mean the same. */
 static int read_filter(struct call *c, const struct s3_xml *x, struct lifecycle_rule *rule)
 {
@@ -81,6 +86,8 @@ static int read_filter(struct call *c, const struct s3_xml *x, struct lifecycle_
     if (!filter == !s3_xml_child(x, "Prefix"))
         return CALL_REFUSE(c, S3_MALFORMED_XML,
                            "A rule needs either Filter or Prefix. An empty one selects all objects.");
+    if (has_text(filter) || has_text(all)) /* it would select every object */
+        return CALL_REFUSE(c, S3_MALFORMED_XML, "Filter and And take Prefix, Tag and the limits of size.");
     rule->form = filter ? LIFECYCLE_FILTER : LIFECYCLE_BARE_PREFIX;
     if (all || (filter && filter->child && filter->child->next)) rule->form = LIFECYCLE_FILTER_AND;
     dsdn_text_clear(&c->tags);

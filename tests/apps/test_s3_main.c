@@ -37,6 +37,7 @@ static const struct field fields[] = {
     PARSED("cipher DSDN_S3_CIPHER"),
     PARSED("keep DSDN_S3_KEEP"),
     PARSED("read-budget DSDN_S3_READ_BUDGET"),
+    PARSED("lifecycle-day DSDN_S3_LIFECYCLE_DAY"),
     PLAIN("take-over", take_over),
     PLAIN("oidc DSDN_S3_OIDC", oidc),
     PLAIN("oidc-roles DSDN_S3_OIDC_ROLES", oidc_roles),
@@ -56,6 +57,7 @@ static const struct field fields[] = {
     RANGE("keep-log", host.keep_log_days, 0, 36500),
     PLAIN("state-dir DSDN_STATE_DIR", host.state_dir),
     LOG_FIELDS(host),
+    DERIVED(lifecycle_day_ms),
     DERIVED(defaults.keep_ms),
 };
 
@@ -70,6 +72,9 @@ static const struct command_line lines[] = {
     {"--ack spool --cipher xchacha20-poly1305 --keep 7s", 0, "ack=spool|xchacha=1|.defaults.keep_ms=7000"},
     {"--ack auto --cipher aes --keep 7m", 0, "ack=auto aes=1|.defaults.keep_ms=420000"},
     {"--cipher aes-256-gcm --keep 2h", 0, "aes=1|.defaults.keep_ms=7200000"},
+    {"--lifecycle-day 10s", 0, ".lifecycle_day_ms=10000"},
+    {"--lifecycle-day 0", 1, "--lifecycle-day"},
+    {"--lifecycle-day 2d", 1, "--lifecycle-day"},
     {"--keep 36500d", 0, ".defaults.keep_ms=3153600000000"},
     {"--keep 3153600001s", 1, "--keep"},
     {"--keep 213503982335d", 1, "--keep"},

@@ -20,6 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         CHECK(s3_keys_resolve(&keys, key.id, token, 0, &resolved, &failure) == S3_OK);
         CHECK(strcmp(resolved.secret, key.secret) == 0 && strcmp(resolved.scope.prefix, key.scope.prefix) == 0);
         CHECK(strcmp(resolved.scope.buckets, key.scope.buckets) == 0 && resolved.scope.write == key.scope.write);
+        CHECK(resolved.scope.admin == key.scope.admin);
     }
     s3_keys_free(&keys);
     return 0;

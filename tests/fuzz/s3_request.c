@@ -73,6 +73,7 @@ static void try_value(const char *value)
     if (s3_checksum_parse(S3_CRC32, value, &checksum, &parts)) CHECK(strlen(value) >= 8);
     if (s3_content_encoding(value, encoding)) CHECK(*encoding);
     free(encoding);
+    if (s3_date_parse_iso(value, &again)) s3_date_iso_exact(again, date);
     if (!s3_date_parse(value, &seconds)) return;
     s3_date_http(seconds * 1000, date);
     CHECK(s3_date_parse(date, &again) && again == seconds);
