@@ -4,6 +4,7 @@
 #include "tests/fuzz/fuzz.h"
 
 #include "sinks/buckets/commit.h"
+#include "sinks/buckets/lifecycle.h"
 #include "sinks/buckets/packs_private.h"
 #include "sinks/buckets/transaction.h"
 #include "sinks/files/format.h"
@@ -154,9 +155,35 @@ static void file_name(struct input in)
     free(name);
 }
 
+/* Rules that parse can be judged, and written again. */
+static void lifecycle(struct input in)
+{
+    struct lifecycle rules, again;
+    struct dsdn_text text;
+    char *given = strndup((const char *)in.at, in.left);
+    int rc = given ? lifecycle_parse(given, &rules, NULL) : DSDN_E_NO_MEMORY;
+    uint64_t due_ms;
+    free(given);
+    if (rc) return;
+    const struct lifecycle_subject subject = {.key = bucket_key_of("a"), .entry = &(struct bucket_entry){.size = 1}};
+    bool due = lifecycle_first_due(&rules, &subject, &due_ms);
+    CHECK(due == (due_ms != LIFECYCLE_NEVER));
+    dsdn_text_init(&text, LIFECYCLE_TEXT_MAX, 0);
+    dsdn_text_open(&text, '[');
+    for (uint32_t i = 0; i < rules.cnt; i++) lifecycle_write_rule(&text, &rules.rules[i]);
+    dsdn_text_close(&text, ']');
+    if (!text.failed) {
+        CHECK(!lifecycle_parse(text.bytes, &again, NULL) && again.cnt == rules.cnt);
+        lifecycle_clear(&again);
+    }
+    dsdn_text_free(&text);
+    lifecycle_clear(&rules);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct input in = {data, size};
+    if (size && *data == '[') lifecycle(in);
     uint8_t form = take8(&in) % 6;
     if (form == 0) entry((struct dsdn_view){in.at, in.left});
     else if (form == 3) run(in);
