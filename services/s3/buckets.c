@@ -104,6 +104,15 @@ static bool asks_for_lock(const struct call *c)
     return value && !strcasecmp(value, "true");
 }
 
+static int enable_lock(struct call *c, struct bucket_features *features)
+{
+    if (space_check_features(c->task.tasks->options.space, &(struct bucket_features){.lock.enabled = true}, NULL))
+        return call_decline(c, S3_NOT_IMPLEMENTED, LOCK_HEADER, "Object lock needs protocol 6.0.0, which this network does not run yet.");
+    if (!c->caller.key.scope.admin) return call_decline(c, S3_ACCESS_DENIED, LOCK_HEADER, "Creating a bucket with object lock " NEEDS_ADMIN);
+    features->lock.enabled = true;
+    return DSDN_OK;
+}
+
 static int keep_settings(struct task *t)
 {
     struct creation asked = {0};
@@ -151,8 +160,7 @@ int op_create_bucket(struct task *t)
     if (!rc) return task_then(t, confirm_existing);
     if (!s3_scope_allows(&c->caller.key.scope, S3_MAY_MANAGE, name, NULL))
         return CALL_REFUSE(c, S3_ACCESS_DENIED, "An access key with a prefix cannot create buckets.");
-    if (asks_for_lock(c) && call_need_admin(c, "Creating a bucket with object lock")) return TASK_REFUSED;
-    settings.features.lock.enabled |= asks_for_lock(c);
+    if (asks_for_lock(c) && (rc = enable_lock(c, &settings.features))) return rc;
     snprintf(settings.name, sizeof settings.name, "%s", name);
     if ((rc = space_create(space, &settings, &c->bucket, &serial, &t->error))) return rc;
     c->created_ms = bucket_settings(c->bucket)->created_ms;

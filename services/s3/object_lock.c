@@ -144,11 +144,15 @@ int call_plan_lock(struct call *c, struct version_lock lock, uint64_t size)
     return check_lock(c, NULL, &lock, size == S3_SIZE_UNKNOWN ? 0 : size);
 }
 
-/* An empty header asks for nothing. */
-static const char *lock_header(const struct call *c, const char *name)
+/* NULL: it is missing or empty, or cannot be obeyed and is tolerated. */
+static const char *lock_header(struct call *c, const char *name)
 {
     const char *value = s3_header(c->request, name);
-    return value && *value ? value : NULL;
+    bool possible = bucket_settings(c->bucket)->features.lock.enabled;
+    if (!value || !*value) return NULL;
+    if (possible || !name_tolerated(c->task.tasks->options.tolerated, name)) return value;
+    call_ignore(c, name);
+    return NULL;
 }
 
 int call_take_lock(struct call *c, uint64_t size)

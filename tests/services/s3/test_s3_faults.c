@@ -1,11 +1,12 @@
 /* link: --wrap=space_step --wrap=space_find --wrap=space_list --wrap=space_create --wrap=space_reached
  * --wrap=bucket_get --wrap=bucket_cursor_next --wrap=bucket_write --wrap=bucket_download_read
  * --wrap=workers_add --wrap=bucket_upload_new --wrap=bucket_upload_drain --wrap=bucket_upload_finish
- * --wrap=bucket_download_new */
+ * --wrap=bucket_download_new --wrap=version_get --wrap=versions_edit */
 /* What S3 and the registry answer when a call to the bucket fails, or has to be repeated. */
 #include "tests/support/s3_rig.h"
 
 #include "services/s3/registry.h"
+#include "sinks/buckets/versions.h"
 #include "sinks/oci/manifest.h"
 #include "tests/support/fail_call.h"
 #include "services/s3/registry_private.h"
@@ -22,7 +23,12 @@ FAILS(space_list, (struct space * s, void (*each)(void *, struct bucket *), void
 FAILS(space_create,
       (struct space * s, const struct bucket_settings *o, struct bucket **b, uint64_t *serial, ERROR),
       (s, o, b, serial, why))
-FAILS(bucket_get, (struct bucket * b, struct dsdn_view key, struct bucket_entry **e, ERROR), (b, key, e, why))
+FAILS(version_get,
+      (struct bucket * b, struct dsdn_view key, const struct version_id *id, struct bucket_entry **e, ERROR),
+      (b, key, id, e, why))
+FAILS(versions_edit,
+      (struct bucket * b, struct version_edit *e, uint32_t cnt, unsigned flags, uint64_t *serial, ERROR),
+      (b, e, cnt, flags, serial, why))
 FAILS(bucket_cursor_next, (struct bucket_cursor * c, struct bucket_entry **e, ERROR), (c, e, why))
 FAILS(bucket_write,
       (struct bucket * b, const struct bucket_change *c, uint32_t cnt, unsigned flags, uint64_t *serial,
@@ -37,6 +43,13 @@ FAILS(bucket_download_new,
       (struct bucket * b, const struct bucket_entry *e, uint64_t at, uint64_t len, struct bucket_download **d,
        ERROR),
       (b, e, at, len, d, why))
+
+/* A request succeeds without the lifecycle rules, which only give it a header. */
+INSTEAD(int, bucket_get, (struct bucket * b, struct dsdn_view key, struct bucket_entry **e, ERROR))
+{
+    int rc = bucket_key_compare(key, bucket_key_of("\377clifecycle")) ? call_fails("bucket_get", why) : DSDN_OK;
+    return rc ? rc : __real_bucket_get(b, key, e, why);
+}
 
 static unsigned stalls; /* AGAIN before each piece of a download */
 
@@ -190,8 +203,8 @@ static void each_failure_has_its_code(void **state)
         struct step step;
     } cases[] = {
         {"space_list", DSDN_E_INCOMPLETE, {"GET /", "", 503, "ServiceUnavailable"}},
-        {"bucket_get", DSDN_E_INCOMPLETE, {"GET /test/k", "", 503, "ServiceUnavailable"}},
-        {"bucket_get", DSDN_E_CHECKSUM, {"GET /test/k", "", 500, "InternalError"}},
+        {"version_get", DSDN_E_INCOMPLETE, {"GET /test/k", "", 503, "ServiceUnavailable"}},
+        {"version_get", DSDN_E_CHECKSUM, {"GET /test/k", "", 500, "InternalError"}},
         {"bucket_write", DSDN_E_NOT_FOUND, {"PUT /test/k", "", 500, "InternalError"}},
         {"bucket_write", DSDN_E_INCOMPLETE, {"PUT /test/k", "", 403, "AccountProblem"}},
         {"bucket_write", DSDN_E_USAGE, {"PUT /test/k", "", 400, "InvalidArgument"}},
