@@ -15,7 +15,7 @@
 #   DSDN_BIN          directory with the programs; nothing is built then.  The default is build/release if that exists, else build/quick
 #   DSDN_CAPACITY     GB that each node offers (10)
 #   DSDN_MEMBERS      3 at the first start: a committee of three coordinators, two of which sign (docs/how-to/run-a-committee.md)
-#   DSDN_OPERATORS    4: one operator per node, as `dsdn run --nodes` requires (1)
+#   DSDN_OPERATORS    4: one operator per node, as `dsdn run --nodes` requires (1).  More also add nodes: 14 allow `--erasure 8+4`
 #   DSDN_PARAMETERS   "NAME=VALUE ...": parameters for the genesis
 #   DSDN_PROTOCOL     protocol version for the genesis (as `dsdn-coordinator init`)
 #   DSDN_CHAIN_ID     chain id of the devnet (devnet-1); with "celestia" the genesis has the parameters of a main network
@@ -36,8 +36,9 @@ dev=$(realpath -m "${DSDN_DEV:-build/dev}")
 block_ms=${DSDN_BLOCK_MS:-500}
 poll_ms=$((block_ms < 2500 ? block_ms * 2 / 5 : 1000))
 chain_id=${DSDN_CHAIN_ID:-devnet-1}
-zones=(room-a room-b room-c room-a)
+zones=(room-a room-b room-c)
 operators=$(cat "$dev/operators" 2>/dev/null || echo "${DSDN_OPERATORS:-1}")
+nodes=$((operators > 4 ? operators : 4))
 members=$(cat "$dev/members" 2>/dev/null || echo "${DSDN_MEMBERS:-1}")
 preset=quick # as scripts/demo and scripts/test
 [ ! -e build/release/build.ninja ] || preset=release
@@ -191,7 +192,7 @@ genesis() { # genesis OPTION...: the network, with its first accounts
     for k in ${DSDN_VALIDATOR:-}; do set -- "$@" --validator "$k"; done
     for parameter in ${DSDN_PARAMETERS:-}; do set -- "$@" --parameter "$parameter"; done
     for k in $(seq "$operators"); do set -- "$@" --account "$(account "$(operator "$k")")"; done
-    for k in 1 2 3 4; do [ "${DSDN_FUND_NODES:-0}" = 0 ] || set -- "$@" --account "$(account "node-$k")"; done
+    for k in $(seq $nodes); do [ "${DSDN_FUND_NODES:-0}" = 0 ] || set -- "$@" --account "$(account "node-$k")"; done
     "$bin/dsdn-coordinator" init --network dev --chain-id "$chain_id" -o "$dev/genesis.json" --feature-level 2 \
         --account "$(account user)" "${economy[@]}" \
         --da "celestia:$url?namespace=$(printf '%038d' 0)6473646e2d6465762d31" "$@" >/dev/null
@@ -272,7 +273,7 @@ stakes() { # stakes K: operator K answers for his nodes before they are register
     [ ! -e "$dev/$name/staked" ] || return 0
     home "$name"
     key=$("$bin/dsdn" key "$dev/$name/key")
-    for n in $(seq "$1" "$operators" 4); do
+    for n in $(seq "$1" "$operators" $nodes); do
         install -d -m 700 "$dev/node-$n"
         printf '%s{"type":"StakeDeposited","payload":{"staker":"%s","beneficiary":"%s","role":1,"amount":{"asset":0,"units":"%s"},"proof":null}}' \
             "$([ "$n" = "$1" ] && echo '[' || echo ',')" "$key" "$("$bin/dsdn" key "$dev/node-$n/key")" 50000000000
@@ -283,7 +284,7 @@ stakes() { # stakes K: operator K answers for his nodes before they are register
 }
 
 empty_node() { # empty_node N [OPTION...]: a key, unless it has one, and an empty store
-    "$bin/dsdn-node" init --data "$dev/node-$1" --genesis "$dev/genesis.json" --zone "${zones[$1 - 1]}" \
+    "$bin/dsdn-node" init --data "$dev/node-$1" --genesis "$dev/genesis.json" --zone "${zones[($1 - 1) % 3]}" \
         --address "127.0.0.1:$(cat "$dev/node-$1.port")" --capacity "${DSDN_CAPACITY:-10}" --label "node $1" "${@:2}" >>"$dev/node-$1.log" 2>&1 ||
         fail "node $1 could not be created" "node-$1"
 }
@@ -371,15 +372,15 @@ start() {
     recall
     env | sed -n '/^DSDN_NODE_\(COMPUTE\|WATCH\|BID\|OFFER\)[A-Z_]*=/p' >"$dev/computing"
     for name in $validators; do validator "$name"; done
-    for n in 1 2 3 4; do node $n; done
+    for n in $(seq $nodes); do node "$n"; done
     gateway
     [ "${DSDN_S3:-1}" = 0 ] || [ ! -x "$bin/dsdn-s3" ] || s3
     [ "${DSDN_PLAYGROUND:-0}" = 0 ] || playground
-    for n in 1 2 3 4; do admitted $n; done
+    for n in $(seq $nodes); do admitted "$n"; done
     running coordinator || fail "the coordinator has ended" coordinator
     [ -z "$validators" ] || invite
     cat <<END
-The network is running: a DA node at $url, a coordinator at $http, and four storage nodes in three zones.
+The network is running: a DA node at $url, a coordinator at $http, and $([ $nodes = 4 ] && echo four || echo $nodes) storage nodes in three zones.
 The dashboard is at $http/ and the gateway at $(said listening gateway).
 To audit its log: dsdn-replay --verify celestia:$url --genesis $(printf %q "$dev/genesis.json")
 
@@ -422,7 +423,7 @@ does() { # does NODE: how many chunks it has, and what the log has that it compu
 
 status() {
     local name
-    for name in devnet $(coordinators) $validators node-1 node-2 node-3 node-4 gateway s3 playground; do
+    for name in devnet $(coordinators) $validators $(seq -f node-%g $nodes) gateway s3 playground; do
         case $name in s3 | playground) [ -e "$dev/$name.port" ] || continue ;; esac
         if running "$name"; then
             case $name in node-*)
@@ -444,7 +445,7 @@ stop() {
     halt playground
     # Without a log the S3 gateway cannot publish.  It has its spool on disk, and publishes that after the next start.
     if ! running coordinator || ! running devnet; then halt s3 KILL; fi
-    for name in s3 gateway node-4 node-3 node-2 node-1 $validators $(coordinators) devnet; do halt "$name"; done
+    for name in s3 gateway $(seq -f node-%g $nodes -1 1) $validators $(coordinators) devnet; do halt "$name"; done
 }
 
 remove_data() { # whatever else is in the directory is the user's
@@ -452,7 +453,7 @@ remove_data() { # whatever else is in the directory is the user's
     [ -d "$dev" ] || return 0
     [ ! -e "$dev/devnet.log" ] || {
         rm -f "$dev"/{{authority,faucet,founder}.key,member-{?,??}.{key,share},committee-{?,??}.json,genesis.json,s3.env,computing,members,operators,ports} || return
-        for name in user operator operator-{2..4} node-{1..4} validator-{1..3} $(coordinators) ceremony ticket gateway s3 playground devnet; do
+        for name in user operator $(seq -f operator-%g 2 $nodes) $(seq -f node-%g $nodes) validator-{1..3} $(coordinators) ceremony ticket gateway s3 playground devnet; do
             rm -rf "${dev:?}/$name"{,.out,.pid,.port} && rm -f "$dev/$name.log" || return
         done
     }
@@ -460,10 +461,10 @@ remove_data() { # whatever else is in the directory is the user's
 }
 
 which() { # which WORD: the process that it means
+    if [[ ${1:-} =~ ^[1-9][0-9]?$ ]] && [ "$1" -le $nodes ]; then echo "node-$1"; return; fi
     case ${1:-} in
-    [1-4]) echo "node-$1" ;;
     coordinator | coordinator-[2-9] | validator-[1-3] | devnet | s3) echo "$1" ;;
-    *) echo "expected a node (1 to 4), coordinator, devnet or s3" >&2; return 1 ;;
+    *) echo "expected a node (1 to $nodes), coordinator, devnet or s3" >&2; return 1 ;;
     esac
 }
 

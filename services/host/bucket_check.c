@@ -349,6 +349,7 @@ static void take(struct checking *c, uint32_t at, const struct dsdn_client_out *
         memcpy(c->relay->hashes + out->leaf, out->bytes.bytes, out->bytes.len);
     if (out->what != DSDN_CLIENT_DONE) return;
     if (out->code) c->result = *out->error;
+    if (out->code && c->phase == PHASE_CHALLENGES) remote_doubt(c->remote, c->key, out->node);
     c->ids[at] = c->ids[--c->running];
     c->remote->ended |= !c->running;
 }

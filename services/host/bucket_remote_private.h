@@ -17,6 +17,11 @@ struct remote_payment {
     uint64_t kept; /* the part of the rent that keeps the lease's date */
 };
 
+/* The space knows only of its own transactions, and they replace the others. */
+enum remote_purpose { FOR_SPACE, FOR_RENEWAL, FOR_DOUBTS };
+
+enum { REMOTE_DOUBTS_MAX = 16 };
+
 struct remote {
     struct remote_options options;
     struct bucket_remote calls;
@@ -33,7 +38,11 @@ struct remote {
     struct censuses censuses;
 
     struct tracker tracker;
-    bool renews; /* the last transaction only pays rent or draws, so the space does not know of it */
+    enum remote_purpose purpose; /* of the last transaction */
+    struct remote_doubt {
+        uint8_t chunk[32], node[32];
+    } doubts[REMOTE_DOUBTS_MAX]; /* replicas that have failed a challenge */
+    uint32_t doubt_cnt;
     struct dsdn_error result; /* of the space's last one */
     uint64_t submissions_ended;
     char unavailable[256]; /* why no coordinator takes it; "": one does */
@@ -112,6 +121,8 @@ void remote_transfers_close(struct remote *r);
 /* ---- bucket_submit.c ---- */
 
 void remote_submit_open(struct remote *r);
+/* remote_doubt has the log request a proof of a replica, if its rules allow that now.  Without one, the replica is rebuilt elsewhere. */
+void remote_doubt(struct remote *r, const uint8_t chunk[32], const uint8_t node[32]);
 void remote_submit_turn(struct remote *r, uint64_t now_ms);
 
 /* ---- bucket_rent.c ---- */

@@ -8,6 +8,7 @@
 #include "log/chunk_tree.h"
 #include "net/clock.h"
 #include "roles/amount.h"
+#include "roles/chain/price.h"
 #include "roles/codes.h"
 #include "roles/dsdn.h"
 #include "roles/storage/queries.h"
@@ -29,6 +30,7 @@ enum {
     REFILL_EVERY_MS = 10000,  /* for a gateway that pays for reads */
     RENEW_RETRY_MS = 3600000, /* after a renewal that the log rejected, which has cost a fee */
     PAYLOAD_MAX = 160,
+    PROOF_REQUEST_ROWS = 10, /* its fee */
     VOLUME_EVENTS_MAX =
         64, /* that declare volumes, in one transaction; other changes have at most two each */
 };
@@ -40,6 +42,7 @@ struct event {
 
 struct transaction {
     const struct remote *remote;
+    enum remote_purpose purpose;
     struct remote_cost cost;
     struct remote_payment payment;
     uint32_t cnt, volume_event_cnt;
@@ -273,7 +276,7 @@ static int send_transaction(struct remote *r, const struct transaction *t, struc
     if (!rc) rc = payer_offer(&r->payer, offered, &bundle, error);
     if (!rc) {
         tracker_clear(&r->tracker);
-        r->renews = !t->cnt;
+        r->purpose = t->purpose;
         r->payment = t->payment;
         r->unavailable[0] = 0;
         rc = tracker_submit(&r->tracker, bundle, clock_ticks() + VALID_MS + LATE_MS, &started, error);
@@ -286,7 +289,7 @@ static int send_transaction(struct remote *r, const struct transaction *t, struc
 static int check_may_submit(const struct remote *r, struct dsdn_error *error)
 {
     if (!r->options.coordinators) return dsdn_fail(error, DSDN_E_LOCKED, "the space is open for reading only");
-    if (r->tracker.pending && !r->renews) return dsdn_fail(error, DSDN_E_AGAIN, "waiting for the log to record the previous transaction");
+    if (r->tracker.pending && r->purpose == FOR_SPACE) return dsdn_fail(error, DSDN_E_AGAIN, "waiting for the log to record the previous transaction");
     if (dsdn_head(remote_state(r))->version < DSDN_PROTOCOL(2, 0, 0)) return dsdn_fail(error, DSDN_E_USAGE, "buckets need protocol 2.0.0 or later");
     if (coordinators_have_route(r->options.coordinators)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE, "there is no way to submit transactions; use --coordinator or --join");
@@ -343,17 +346,18 @@ static bool lacks_funds(dsdn_outcome outcome)
 static void on_ended(void *self, const struct tracker_result *result)
 {
     struct remote *r = self;
-    struct dsdn_error *why = r->renews ? &r->trouble : &r->result;
+    struct dsdn_error *why = r->purpose == FOR_RENEWAL ? &r->trouble : &r->result;
     r->ended = true;
     r->submissions_ended++;
     r->transactions += result->end == TRACKER_APPLIED;
     if (result->end == TRACKER_APPLIED) remote_rent_paid(r);
+    if (r->purpose == FOR_DOUBTS) return; /* the next check that fails asks again */
     if (result->end == TRACKER_APPLIED || result->end == TRACKER_OVERTAKEN) {
-        if (!r->renews) why->code = DSDN_OK;
+        if (r->purpose == FOR_SPACE) why->code = DSDN_OK;
         return;
     }
     dsdn_fail(why, result->rejected_cnt && lacks_funds(result->outcome) ? DSDN_E_INCOMPLETE : DSDN_E_IO, "%s", result->error.message);
-    if (r->renews && result->rejected_cnt) r->renew_ms = clock_ticks() + RENEW_RETRY_MS;
+    if (r->purpose == FOR_RENEWAL && result->rejected_cnt) r->renew_ms = clock_ticks() + RENEW_RETRY_MS;
 }
 
 static void on_waits(void *self, const char *why)
@@ -365,7 +369,7 @@ static void on_waits(void *self, const char *why)
 static int submitted(void *self, struct dsdn_error *error)
 {
     const struct remote *r = self;
-    if (r->tracker.pending && !r->renews)
+    if (r->tracker.pending && r->purpose == FOR_SPACE)
         return *r->unavailable ? dsdn_fail(error, DSDN_E_AGAIN, "waiting for the coordinator: %s", r->unavailable)
                                : dsdn_fail(error, DSDN_E_AGAIN, "waiting for the log to record a transaction");
     if (r->result.code && error) *error = r->result;
@@ -380,7 +384,7 @@ void remote_applied(struct remote *r, const struct dsdn_prepared *batch)
 
 static void renew(struct remote *r)
 {
-    struct transaction t = {.remote = r};
+    struct transaction t = {.remote = r, .purpose = FOR_RENEWAL};
     r->trouble = (struct dsdn_error)DSDN_ERROR_INIT;
     (void)remote_rent_renewal(r, &t.payment.rent, &r->trouble);
     t.payment.drawn = remote_refill(r);
@@ -396,13 +400,52 @@ void remote_renew(struct remote *r)
 
 bool remote_is_renewing(const struct remote *r)
 {
-    return !r->renew_ms || (r->tracker.pending && r->renews);
+    return !r->renew_ms || (r->tracker.pending && r->purpose != FOR_SPACE);
 }
+
+/* ---- holders that fail their challenges ---- */
+
+void remote_doubt(struct remote *r, const uint8_t chunk[32], const uint8_t node[32])
+{
+    struct remote_doubt doubt;
+    memcpy(doubt.chunk, chunk, 32);
+    memcpy(doubt.node, node, 32);
+    for (uint32_t i = 0; i < r->doubt_cnt; i++)
+        if (!memcmp(&r->doubts[i], &doubt, sizeof doubt)) return;
+    if (r->doubt_cnt < REMOTE_DOUBTS_MAX) r->doubts[r->doubt_cnt++] = doubt;
+}
+
+static bool may_request_proof(const struct dsdn_state *s, const struct remote_doubt *doubt, uint64_t time_ms)
+{
+    uint32_t row = dsdn_replica_find(s, (const uint8_t *)doubt);
+    if (row == DSDN_NO_ROW) return false;
+    const struct dsdn_row_replica *replica = dsdn_replica_at(s, row);
+    return replica->state == DSDN_REPLICA_LIVE && !replica->deadline_ms &&
+           replica->since_ms + (uint64_t)DSDN_SETTING(s, proof_rest_ms) <= time_ms;
+}
+
+static void request_proofs(struct remote *r)
+{
+    struct transaction t = {.remote = r, .purpose = FOR_DOUBTS};
+    uint64_t time_ms = payer_now(r->options.follower);
+    int rc = check_may_submit(r, NULL);
+    for (const struct remote_doubt *doubt = r->doubts; !rc && doubt < r->doubts + r->doubt_cnt; doubt++) {
+        const struct dsdn_ev_replica_missing_reported e = {doubt->chunk, doubt->node, time_ms};
+        if (may_request_proof(remote_state(r), doubt, time_ms))
+            rc = add(&t, dsdn_EVENT_replica_missing_reported, &e, NULL);
+    }
+    r->doubt_cnt = 0;
+    t.cost.fees = dsdn_row_price(remote_state(r), (uint64_t)PROOF_REQUEST_ROWS * t.cnt);
+    if (!rc && t.cnt && !remote_rent_due(r, &t.cost, &t.payment, NULL)) (void)send_transaction(r, &t, NULL);
+}
+
+/* ---- turns ---- */
 
 void remote_submit_turn(struct remote *r, uint64_t now_ms)
 {
     if (!r->options.coordinators) return;
     (void)tracker_turn(&r->tracker, remote_state(r), now_ms, NULL); /* without memory it is sent again at the next turn */
+    if (r->doubt_cnt && !r->tracker.pending && remote_is_live(r)) request_proofs(r);
     if (r->tracker.pending || now_ms < r->renew_ms || !remote_is_live(r)) return;
     r->renew_ms = now_ms + (read_payer_counts(r->reads).paid ? REFILL_EVERY_MS : RENEW_EVERY_MS);
     renew(r);

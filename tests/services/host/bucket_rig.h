@@ -10,6 +10,7 @@
 #include "services/host/bucket_remote.h"
 #include "services/host/payer.h"
 #include "services/host/submission.h"
+#include "sinks/buckets/commit.h"
 #include "sinks/files/format.h"
 
 /* Rent is counted in seconds: one copy of up to 256 KiB costs a base unit for each. */
@@ -31,8 +32,9 @@ static struct bucket_id bucket;
 static struct dsdn_follow_status log_status;
 static struct dsdn_error error;
 static bool live;
+static struct dsdn_client *transfer_client; /* with RIG_REAL_TRANSFERS */
 
-static uint8_t sent[8192]; /* the newest transaction */
+static uint8_t sent[16384]; /* the newest transaction */
 static size_t sent_len;
 static enum submission_result response;
 
@@ -78,6 +80,7 @@ INSTEAD(void, submission_end, (struct submission * s))
     s->call = NULL;
 }
 
+#ifndef RIG_REAL_TRANSFERS
 INSTEAD(int, dsdn_client_fetch,
         (struct dsdn_client * c, const struct dsdn_fetch *fetch, uint64_t now_ms, dsdn_transfer_id *id,
          ERROR))
@@ -111,6 +114,7 @@ INSTEAD(void, dsdn_client_stop, (struct dsdn_client * c, dsdn_transfer_id id))
     (void)c;
     transfers[id].stopped = true;
 }
+#endif
 
 /* ---- the rig ---- */
 
@@ -123,6 +127,7 @@ static inline bool is_live(void *self)
 static inline void open_remote(uint32_t days, uint64_t gas_price)
 {
     const struct remote_options options = {.follower = &follower,
+                                           .transfers = transfer_client,
                                            .live = is_live,
                                            .key = &chain.keys[SPACE],
                                            .coordinators = &coordinators,
