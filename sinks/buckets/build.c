@@ -538,6 +538,8 @@ static int finish(struct bucket *b, struct dsdn_error *error)
     if (!rc) rc = run_writer_finish(a->builder->writer, &a->commit.runs[a->commit.run_cnt], error);
     if (rc) return rc;
     if (a->commit.runs[a->commit.run_cnt].entry_cnt) a->commit.run_cnt++;
+    if (a->commit.settings.format2 && !b->commit.settings.format2 && b->commit.generation)
+        a->commit.upgraded_ms = space_log(b->space).time_ms;
     rc = bucket_commit_seal(&a->commit, &b->id, record, &len, error);
     if (!rc) rc = append(b, (struct dsdn_view){record, len}, PACKS_LAST, &span, error);
     if (rc) return rc;

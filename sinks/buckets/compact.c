@@ -5,12 +5,19 @@
 #include "sinks/buckets/upkeep_private.h"
 
 #include "log/chunk_tree.h"
+#include "log/typed.h"
+#include "sinks/buckets/lifecycle.h"
+#include "sinks/buckets/versions.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 enum {
     SMALL_PACK = 1 << 20,
-    PAYBACK_DAYS = 30,
+    PAUSES_MAX = 64, /* after failed reads */
+    NAMES_CAP = 160,
     PIECE = 1 << 20, /* of one read */
     BACKLOG_MAX = 256 << 20,
     UPLOAD_DAYS = 7,
@@ -29,19 +36,62 @@ struct compaction {
     bool changed;
     uint8_t *buffer; /* of that span */
     uint32_t filled;
+
+    bool unreadable; /* a span of that entry is */
+    uint64_t damaged, resume_ms;
+    char names[NAMES_CAP]; /* of the first damaged objects */
 };
 
 /* ---- choosing ---- */
 
-/* Rewriting a pack that a snapshot needs would only store its bytes twice. */
-static bool is_candidate(const struct surveyed_pack *p, bool with_index)
+/* Small packs of format 2 are merged instead of being rewritten. */
+static bool is_merged(const struct bucket_survey *v, const struct surveyed_pack *p)
 {
-    uint32_t alive = p->data + p->index;
-    if (!alive || p->marks & (MARK_SNAPSHOT | MARK_BUSY) || (p->index && !with_index)) return false;
-    return alive < p->size / 2 || p->size < SMALL_PACK;
+    return v->head.settings.format2 && (p->volume || !p->inherited);
 }
 
-/* What a rewrite saves in PAYBACK_DAYS after all that it costs.  The old packs are paid for until the history lets them go.  With
+/* Rewriting a pack that a snapshot needs would only store its bytes twice. */
+static bool is_sparse(const struct surveyed_pack *p)
+{
+    uint32_t alive = p->data + p->index;
+    return alive && alive < p->size / 2 && !(p->marks & MARK_SNAPSHOT);
+}
+
+/* A pack in a volume frees nothing unless the volume is rewritten too. */
+static void find_sparse_volumes(struct bucket_survey *v)
+{
+    for (size_t i = 0; i < v->volume_cnt; i++) {
+        struct surveyed_volume *w = &v->volumes[i];
+        uint64_t staying = 0;
+        for (uint32_t j = 0; j < w->member_cnt; j++)
+            if (w->members[j]->marks & (MARK_HEAD | MARK_SNAPSHOT) && !is_sparse(w->members[j])) staying += w->members[j]->size;
+        w->sparse = w->listed && !w->locked && !w->group && staying <= w->size - w->size / UPKEEP_DEAD_SHARE;
+    }
+}
+
+static bool is_candidate(const struct bucket_survey *v, const struct surveyed_pack *p, bool with_index)
+{
+    if (!(p->data + p->index) || p->marks & (MARK_SNAPSHOT | MARK_BUSY) || (p->index && !with_index)) return false;
+    if (p->volume && !survey_volume(v, p->volume)->sparse) return false;
+    return is_sparse(p) || (p->size < SMALL_PACK && !v->head.settings.format2);
+}
+
+static bool is_to_purge(const struct bucket_survey *v, const struct surveyed_pack *p)
+{
+    return p->data && p->data < p->size && !(p->marks & MARK_SNAPSHOT) && !(p->volume && survey_volume(v, p->volume)->locked);
+}
+
+static double rent_in_volume(const struct bucket_survey *v, uint64_t bytes)
+{
+    return survey_rent(v, v->policy.large, v->policy.full) * (double)bytes / (double)v->policy.full;
+}
+
+static double rent_of(const struct bucket_survey *v, const struct surveyed_pack *p)
+{
+    return is_merged(v, p) ? rent_in_volume(v, p->size) : survey_rent(v, (struct volume_code){.copies = p->copies}, p->size);
+}
+
+/* What a rewrite saves in UPKEEP_PAYBACK_DAYS after all that it costs.  The old packs are paid for until the history lets them go.  With
  * `with_index` the whole index is written again. */
 static double gain(const struct bucket_survey *v, bool with_index)
 {
@@ -51,19 +101,23 @@ static double gain(const struct bucket_survey *v, bool with_index)
     double before = 0, index_kept = 0;
     for (size_t i = 0; i < v->pack_cnt; i++) {
         const struct surveyed_pack *p = &v->packs[i];
-        bool chosen = is_candidate(p, with_index);
+        bool chosen = is_candidate(v, p, with_index);
         if (!chosen && !(with_index && p->index)) continue;
-        remote->prices(remote->self, p->size, p->copies, &rent, &fees);
         bytes += p->index + (chosen ? p->data : 0);
         if (chosen)
-            before += (double)rent;
+            before += rent_of(v, p);
         else if (!p->data && !(p->marks & MARK_SNAPSHOT))
-            index_kept += (double)rent;
+            index_kept += rent_of(v, p);
     }
     uint64_t packs = (bytes + BUCKET_PACK_MAX - 1) / BUCKET_PACK_MAX;
-    remote->prices(remote->self, (uint32_t)(bytes / packs), settings->copies, &rent, &fees);
+    remote->prices(remote->self, (uint32_t)(bytes / packs), bucket_copies(settings), &rent, &fees);
     double after = (double)packs * (double)rent, overlap = (double)settings->keep_ms / UPKEEP_DAY_MS;
-    return before > 0 ? PAYBACK_DAYS * (before + index_kept - after) - overlap * after - (double)(packs + 1) * (double)fees : 0;
+    if (v->head.settings.format2 && bytes >= v->policy.min) {
+        packs = howmany(bytes, v->policy.full);
+        after = rent_in_volume(v, bytes);
+        volume_prices(remote, v->policy.large, v->policy.full, &rent, &fees);
+    }
+    return before > 0 ? UPKEEP_PAYBACK_DAYS * (before + index_kept - after) - overlap * after - (double)(packs + 1) * (double)fees : 0;
 }
 
 struct compaction *compaction_new(struct bucket_survey *v, enum upkeep_mode mode, struct upkeep_report *report)
@@ -72,14 +126,21 @@ struct compaction *compaction_new(struct bucket_survey *v, enum upkeep_mode mode
     if (!c) return NULL;
     *c = (struct compaction){.survey = v, .report = report, .purges = mode == UPKEEP_PURGE, .lane.fresh = true};
     survey_mark_busy(v);
-    double plain = c->purges ? 0 : gain(v, false), merged = c->purges ? 0 : gain(v, true);
+    find_sparse_volumes(v);
+    double plain = c->purges ? 0 : gain(v, false), merged = c->purges || !survey_is_whole(v) ? 0 : gain(v, true);
+    bool has_damaged_index = false;
     c->merges = c->purges || (merged > 0 && merged > plain);
     for (size_t i = 0; i < v->pack_cnt; i++) {
         struct surveyed_pack *p = &v->packs[i];
-        p->rewrite = c->purges ? p->data && p->data < p->size && !(p->marks & MARK_SNAPSHOT) : (c->merges || plain > 0) && is_candidate(p, c->merges);
+        p->rewrite = c->purges ? is_to_purge(v, p)
+                               : (c->merges || plain > 0) && is_candidate(v, p, c->merges) && survey_spend(v, p->data, report);
+        p->rewrite |= p->damaged && p->data;
+        if (p->damaged) c->resume_ms = v->bucket->space->now_ms + MERGE_RETRY_MS;
+        has_damaged_index |= p->damaged && p->index;
         report->rewritten_packs += p->rewrite;
         c->moves |= p->rewrite && p->data;
     }
+    c->merges |= has_damaged_index;
     return c;
 }
 
@@ -108,21 +169,56 @@ static int check_room(struct bucket *b, uint32_t bytes, struct dsdn_error *error
     return dsdn_fail(error, DSDN_E_AGAIN, "waiting for the nodes to store what is in the spool");
 }
 
-static int move_span(struct compaction *c, struct bucket_span *span, size_t *work, struct dsdn_error *error)
+static void drop_buffer(struct compaction *c)
+{
+    free(c->buffer);
+    c->buffer = NULL;
+    c->filled = 0;
+}
+
+/* The span stays where it is, so nothing is lost if its nodes come back. */
+static void note_damage(struct compaction *c)
+{
+    struct space *s = c->survey->bucket->space;
+    struct dsdn_view key = c->entry->key.bytes[0] == BUCKET_INTERNAL ? version_user_key(c->entry->key) : c->entry->key;
+    size_t at = strlen(c->names);
+    drop_buffer(c);
+    s->upkeep_work++;
+    if (c->damaged < PAUSES_MAX) c->resume_ms = s->now_ms + MERGE_RETRY_MS;
+    if (c->unreadable || !key.len) return;
+    c->unreadable = true;
+    c->damaged++;
+    if (at && at + key.len + sizeof ", " > sizeof c->names) return;
+    (void)snprintf(c->names + at, sizeof c->names - at, "%s%.*s", at ? ", " : "", (int)key.len, (const char *)key.bytes);
+    c->names[dsdn_shown(c->names, strlen(c->names))] = 0;
+}
+
+int compaction_damage(const struct compaction *c, struct dsdn_error *error)
+{
+    if (!c->damaged) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "%" PRIu64 " of the objects cannot be read from any node (%s); `dsdn bucket verify --read-data` lists all",
+                     c->damaged, c->names);
+}
+
+static int move_span(struct compaction *c, struct bucket_span *span, bool damaged, size_t *work, struct dsdn_error *error)
 {
     struct bucket *b = c->survey->bucket;
     struct shared_span *shared = survey_shared(c->survey, *span);
     int rc;
     if (shared && shared->moved.len) {
         *span = shared->moved;
+        c->changed = true;
         return DSDN_OK;
     }
+    if (b->space->now_ms < c->resume_ms) return dsdn_fail(error, DSDN_E_AGAIN, "reading a damaged pack");
     if (!c->buffer && !(c->buffer = malloc(span->len))) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for compaction");
     while (c->filled < span->len) {
         uint32_t rest = span->len - c->filled, len = rest < PIECE ? rest : PIECE;
         if (*work >= UPKEEP_STEP_BYTES) return space_yield(b->space, "rewriting packs", error);
         const struct bucket_span piece = {span->pack, span->offset + c->filled, len};
-        if ((rc = packs_read(b->space->packs, &b->id, piece, rest - len + DSDN_LEAF_BYTES, c->buffer + c->filled, error))) return rc;
+        rc = bucket_read(b, piece, damaged ? 0 : rest - len + DSDN_LEAF_BYTES, c->buffer + c->filled, error);
+        if (rc == DSDN_E_IO && damaged) return note_damage(c), DSDN_OK;
+        if (rc) return rc;
         c->filled += len;
         *work += len;
     }
@@ -131,9 +227,8 @@ static int move_span(struct compaction *c, struct bucket_span *span, size_t *wor
     if (shared) shared->moved = *span;
     c->report->moved_bytes += span->len;
     b->space->upkeep_work++;
-    free(c->buffer);
-    c->buffer = NULL;
-    c->filled = 0;
+    c->changed = true;
+    drop_buffer(c);
     return DSDN_OK;
 }
 
@@ -151,22 +246,21 @@ static int move_entry(struct compaction *c, size_t *work, struct dsdn_error *err
         for (; c->span < x->span_cnt; c->span++) {
             const struct surveyed_pack *p = survey_pack(c->survey, x->spans[c->span].pack);
             if (!p || !p->rewrite) continue;
-            int rc = move_span(c, (struct bucket_span *)&x->spans[c->span], work, error); /* the entry is our own copy */
+            int rc = move_span(c, (struct bucket_span *)&x->spans[c->span], p->damaged, work, error); /* the entry is our own copy */
             if (rc) return rc;
-            c->changed = true;
         }
     }
     return c->changed ? replace(c, c->entry, error) : DSDN_OK;
 }
 
 /* The id of a multipart upload begins with its start.  It ends the upload's own key, and follows the prefix of a part's. */
-static bool is_expired_upload(struct dsdn_view key, uint64_t now_ms)
+static bool is_expired_upload(const struct bucket *b, struct dsdn_view key, uint64_t now_ms)
 {
     uint8_t start[8] = {0};
     if (key.len < 3 + UPLOAD_ID_LEN || key.bytes[0] != BUCKET_INTERNAL || key.bytes[1] != BUCKET_UPLOADS) return false;
     if (key.bytes[2] != 'k' && key.bytes[2] != 'p') return false;
     const uint8_t *id = key.bytes + (key.bytes[2] == 'p' ? 3 : key.len - UPLOAD_ID_LEN);
-    return dsdn_hex_decode((const char *)id, 6, start + 2) && dsdn_load64_be(start) + (uint64_t)UPLOAD_DAYS * UPKEEP_DAY_MS < now_ms;
+    return dsdn_hex_decode((const char *)id, 6, start + 2) && dsdn_load64_be(start) + MAX(UPLOAD_DAYS, bucket_lifecycle_upload_days(b)) * UPKEEP_DAY_MS < now_ms;
 }
 
 /* False for a part.  An upload to the registry is a single entry, with the key of part 0. */
@@ -184,7 +278,7 @@ static int next_entry(struct compaction *c, size_t *work, bool *end, struct dsdn
     if (rc) return *end ? DSDN_OK : rc;
     *work += UPKEEP_STEP_BYTES / UPKEEP_STEP_ENTRIES + value.len;
     if (!c->entry && (rc = bucket_entry_decode(key, value, &c->entry, error))) return rc;
-    if (c->entry->kind != BUCKET_DELETED && is_expired_upload(c->entry->key, c->survey->log.time_ms)) {
+    if (c->entry->kind != BUCKET_DELETED && is_expired_upload(c->survey->bucket, c->entry->key, c->survey->log.time_ms)) {
         if ((rc = replace(c, &(struct bucket_entry){.key = c->entry->key, .kind = BUCKET_DELETED}, error))) return rc;
         c->report->expired_uploads += is_upload_itself(c->entry->key);
     } else if ((rc = move_entry(c, work, error))) {
@@ -194,7 +288,7 @@ static int next_entry(struct compaction *c, size_t *work, bool *end, struct dsdn
     free(c->entry);
     c->entry = NULL;
     c->extent = c->span = 0;
-    c->changed = false;
+    c->changed = c->unreadable = false;
     return DSDN_OK;
 }
 

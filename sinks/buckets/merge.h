@@ -25,9 +25,9 @@ struct gathering;
 struct gathering *gathering_new(struct bucket *b, const struct pack_set *packs, const struct pack_set *leave);
 /* Before the bucket is freed.  `g` may be NULL. */
 void gathering_free(struct gathering *g);
-/* gathering_step returns 0 if the head's map has every pack in a volume, and each of those volumes is locked
- * or has passed its checks.  Call it again in the step that submits the locks: after a rollback it goes back
- * to work. INCOMPLETE: a pack is gone, or the balance is too low.  IO. */
+/* gathering_step returns 0 if the head's map has every pack in a volume, and those volumes are stored and have been checked.
+ * A failed check or a minority of missing copies delays that only by minutes; upkeep then keeps the old chunks.  Call it again in the
+ * step that submits the locks: after a rollback it goes back to work.  INCOMPLETE: a pack is gone, or the balance is too low.  IO. */
 int gathering_step(struct gathering *g, struct dsdn_error *error);
 /* These two are valid from a step that returned 0 to the next step.  The places are in the order of the
  * packs' ids. */

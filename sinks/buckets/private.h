@@ -80,6 +80,25 @@ struct filling {
     uint64_t committed_bytes; /* packs_filling.filled_bytes when the last attempt began */
 };
 
+/* What merging remembers between rounds.  All of it only saves time or work. */
+struct merging {
+    struct gathering *gatherings;
+    uint64_t serial;           /* of its last change of the map */
+    uint64_t newest;           /* the volume that it wrote last */
+    struct pack_set published; /* volumes that a map has named, so that no writer is about to */
+    struct pack_set checked;   /* volumes that have passed */
+    struct remote_head seen;   /* a head ... */
+    uint64_t seen_in;          /* ... that is settled once this batch is */
+    bool pending;              /* replaced chunks wait for that */
+    uint64_t written, wanting; /* chunks: an estimate of those written until the last round, and how many more could fill a class */
+    uint64_t rest_ms;          /* no round only merges before this time */
+    uint64_t turn;             /* of the slices of a large bucket */
+    bool behind;               /* the last round has used up its budget */
+    bool full_failed;          /* a round that only merges does not clear that failure */
+};
+
+enum merge_slot { MERGE_UPKEEP, MERGE_GATHERING, MERGE_SLOTS };
+
 struct bucket {
     struct space *space;
     struct bucket *next;
@@ -132,13 +151,15 @@ struct bucket {
     uint64_t upkeep_request; /* rounds.request at that time */
     uint64_t upkeep_idle_at; /* the generation at which that round left nothing to do, or 0 */
     struct dsdn_error upkeep_failure;
+    struct merging merging;
 };
 
 struct rounds {
     struct upkeep *current;
     struct dsdn_error waits;
     bool started;
-    uint64_t look_ms, progress_ms;
+    uint64_t look_ms, merge_look_ms, progress_ms;
+    struct merge_output *outputs[MERGE_SLOTS]; /* the volumes that merges are writing */
 
     bool asked; /* a caller waits for the following */
     uint64_t request, asked_ms;
@@ -293,6 +314,13 @@ int seal_reached(struct space *s, struct bucket *bucket, uint64_t serial, struct
 void seal_free(struct bucket *b);
 /* TOO_LARGE: this writer would refuse every version with that default. */
 int lock_check_rule(const struct space *s, const struct bucket_lock_rule *rule, struct dsdn_error *error);
+
+/* ---- merge.c ---- */
+
+/* merge_propose lists the declarations that merged volumes lack. */
+uint32_t merge_propose(struct space *s, struct remote_change *changes, uint32_t cap);
+/* merge_clean removes the files that a crash has left. */
+void merge_clean(struct space *s);
 
 /* ---- build.c ---- */
 

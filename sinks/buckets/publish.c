@@ -217,6 +217,7 @@ static void submit(struct space *s, bool news)
     for (struct bucket *b = s->buckets; b && p.cnt < REMOTE_CHANGES_MAX; b = b->next) propose_head(b, &p);
     for (struct bucket *b = s->buckets; b && p.cnt < REMOTE_CHANGES_MAX && packs.undeclared_bytes; b = b->next) propose_packs(b, &p);
     if (p.early && p.cnt < REMOTE_CHANGES_MAX) return;
+    p.cnt += merge_propose(s, p.changes + p.cnt, REMOTE_CHANGES_MAX - p.cnt);
     p.cnt += upkeep_propose(s->rounds.current, p.changes + p.cnt, REMOTE_CHANGES_MAX - p.cnt);
     s->trouble.code = p.cnt ? remote->submit(remote->self, p.changes, p.cnt, &s->trouble) : DSDN_OK;
     s->submitting = p.cnt && !s->trouble.code;

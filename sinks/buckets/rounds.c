@@ -1,11 +1,26 @@
 /* rounds.c: runs one round of upkeep at a time: those that a caller asks for, and otherwise those that are due. */
 #include "sinks/buckets/upkeep_private.h"
 
+#include <sys/param.h>
+
 enum {
     LOOK_SHARE = 36,    /* of upkeep_every_ms: between two looks for a bucket that is due, and before the first */
     IDLE_ROUNDS = 28,   /* that are left out while a bucket has nothing to expire and its head stays */
     STUCK_MS = 3600000, /* without progress, until a round that nobody waits for gives way */
     ABSENT_MS = 600000, /* without a call, until nobody counts as waiting */
+    BEHIND_SHARE = 6,   /* of upkeep_every_ms: until the next round, after one has used up its budget */
+
+    /* A round that only merges still lists the bucket's chunks and reads its map. */
+    MERGE_LOOK_MS = 1000,
+    MERGE_REST_MS = 10000, /* after one, plus a millisecond for each pack in the map ... */
+    VOLUME_REST_MS = 100,  /* ... and this for each volume */
+    FAILED_REST_MS = 900000,
+    WANTING_MIN = 4,
+    COMMAND_COMMITS = 8,       /* between two of them in commands ... */
+    COMMAND_MAP_MAX = 1 << 17, /* ... unless the map has more packs */
+    COMMAND_SHARE = 3,         /* a command copies so many bytes for each that it has stored, plus ... */
+    COMMAND_BUDGET = 16,       /* ... so many times the least size of a new volume: 1 GiB */
+    GATEWAY_BUDGET = 1024,     /* likewise for a round: 64 GiB */
 };
 
 static void ignore(void *self, struct bucket *b)
@@ -23,6 +38,31 @@ static void add_report(struct upkeep_report *sum, const struct upkeep_report *r)
     sum->spared_packs += r->spared_packs;
     sum->spared_bytes += r->spared_bytes;
     sum->snapshot_bytes += r->snapshot_bytes;
+    sum->deleted_volumes += r->deleted_volumes;
+    sum->merged_packs += r->merged_packs;
+    sum->merged_bytes += r->merged_bytes;
+    sum->merged_volumes += r->merged_volumes;
+    sum->replaced_bytes += r->replaced_bytes;
+    sum->deferred_bytes += r->deferred_bytes;
+    sum->expired_objects += r->expired_objects;
+}
+
+static uint64_t stored_bytes(const struct bucket *b)
+{
+    struct packs_status packs;
+    packs_status(b->space->packs, &b->id, &packs);
+    return packs.stored_bytes;
+}
+
+static uint64_t chunks_written(const struct bucket *b)
+{
+    return b->commit.generation + stored_bytes(b) / BUCKET_PACK_MAX;
+}
+
+static uint64_t budget_of(struct bucket *b, bool of_command)
+{
+    uint64_t unit = b->settings.format2 ? bucket_volume_policy(b)->min : VOLUME_MIN;
+    return of_command ? COMMAND_BUDGET * unit + COMMAND_SHARE * stored_bytes(b) : GATEWAY_BUDGET * unit;
 }
 
 static int begin_round(struct bucket *b, enum upkeep_mode mode, struct dsdn_error *error)
@@ -32,34 +72,52 @@ static int begin_round(struct bucket *b, enum upkeep_mode mode, struct dsdn_erro
     r->progress_ms = b->space->now_ms;
     if (!(r->current = upkeep_new(b, mode))) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the upkeep of a bucket");
     r->current->hurried = r->asked && !*r->name;
+    r->current->by_name = r->asked && *r->name;
+    r->current->budget = budget_of(b, r->current->hurried);
+    b->merging.written = chunks_written(b);
     b->space->changed = true;
     dsdn_fail(&r->waits, DSDN_E_AGAIN, "checking the bucket");
     return DSDN_OK;
+}
+
+static void schedule_merge(const struct upkeep *u, bool failed)
+{
+    struct bucket *b = u->bucket;
+    uint64_t size_ms = survey_entry_cnt(b->commit.map, b->commit.map_cnt) + (u->survey ? u->survey->volume_cnt * VOLUME_REST_MS : 0);
+    b->merging.rest_ms = b->space->now_ms + size_ms + (failed ? FAILED_REST_MS : MERGE_REST_MS);
+    b->merging.pending = u->report.replaced_bytes || failed;
+    if (u->mode != UPKEEP_MERGE && !b->merging.pending) b->merging.checked.cnt = 0;
 }
 
 static void end_round(struct space *s, int rc)
 {
     struct rounds *r = &s->rounds;
     struct bucket *b = r->current->bucket;
-    b->upkeep_ms = s->now_ms;
+    bool is_full = r->current->mode != UPKEEP_MERGE;
     b->upkeep_request = r->request;
-    b->upkeep_idle_at = !rc && upkeep_left_nothing(r->current) ? b->commit.generation : 0;
+    schedule_merge(r->current, rc != DSDN_OK);
+    if (is_full) {
+        b->upkeep_ms = s->now_ms;
+        b->upkeep_idle_at = !rc && upkeep_left_nothing(r->current) ? b->commit.generation : 0;
+        b->merging.behind = r->current->report.deferred_bytes != 0;
+        b->merging.full_failed = rc != DSDN_OK;
+    }
     if (rc)
         dsdn_fail(&b->upkeep_failure, rc, "upkeep of bucket %s: %s", b->settings.name, r->waits.message);
-    else
+    else if (!b->merging.full_failed)
         b->upkeep_failure.code = DSDN_OK;
     if (r->asked) add_report(&r->report, &r->current->report);
     if (r->asked && rc && !r->failure.code) r->failure = b->upkeep_failure;
     upkeep_free(r->current);
     r->current = NULL;
-    r->look_ms = 0;
+    if (is_full) r->look_ms = 0;
     s->changed = true;
 }
 
 static bool is_due(const struct bucket *b)
 {
     const struct space *s = b->space;
-    uint64_t every = s->options.upkeep_every_ms;
+    uint64_t every = s->options.upkeep_every_ms / (b->merging.behind ? BEHIND_SHARE : 1);
     if (!b->ours || !b->known || !b->commit.generation || bucket_check_writer(b, NULL)) return false;
     return !b->upkeep_ms || s->now_ms - b->upkeep_ms >= (b->upkeep_idle_at == b->commit.generation ? IDLE_ROUNDS * every : every);
 }
@@ -79,11 +137,34 @@ static void begin_due_round(struct space *s)
     if (due) (void)begin_round(due, UPKEEP_COMPACT, NULL);
 }
 
+static bool is_merge_due(const struct bucket *b, const struct remote_log *log)
+{
+    const struct merging *m = &b->merging;
+    struct remote_volume newest;
+    if (!b->ours || !b->known || !b->commit.settings.format2 || b->space->now_ms < m->rest_ms || bucket_check_writer(b, NULL)) return false;
+    if (stored_bytes(b) && chunks_written(b) >= m->written + MAX(m->wanting, WANTING_MIN)) return true;
+    if (!m->pending) return false;
+    return log->settled >= m->seen_in || (m->newest && !(merge_find_volume(b, m->newest, &newest) && volume_has_enough(&newest)));
+}
+
+static void begin_due_merge(struct space *s)
+{
+    struct rounds *r = &s->rounds;
+    struct bucket *due = NULL;
+    if (!s->options.upkeep_every_ms || r->asked || s->now_ms < r->merge_look_ms) return;
+    const struct remote_log log = space_log(s);
+    r->merge_look_ms = s->now_ms + MERGE_LOOK_MS;
+    for (struct bucket *b = s->buckets; b && !remote_has_outage(&log); b = b->next)
+        if (is_merge_due(b, &log) && (!due || b->merging.rest_ms < due->merging.rest_ms)) due = b;
+    if (due) (void)begin_round(due, UPKEEP_MERGE, NULL);
+}
+
 void rounds_step(struct space *s)
 {
     struct rounds *r = &s->rounds;
     if (r->asked && s->now_ms - r->asked_ms >= ABSENT_MS) r->asked = false;
     if (!r->current) begin_due_round(s);
+    if (!r->current) begin_due_merge(s);
     if (!r->current) return;
     uint64_t work = s->upkeep_work;
     int rc = upkeep_advance(r->current, &r->waits);
@@ -99,18 +180,33 @@ void space_upkeep_cancel(struct space *s)
     s->rounds.asked = false;
 }
 
+static bool is_for_commands(const struct bucket *b, enum upkeep_mode mode)
+{
+    static const struct bucket_writer nobody;
+    const struct bucket_commit *c = &b->commit;
+    if (!b->ours || !c->generation || memcmp(b->settings.writer.id, nobody.id, sizeof nobody.id) != 0) return false;
+    if (mode != UPKEEP_MERGE) return true;
+    if (!c->settings.format2 || !stored_bytes(b) || survey_entry_cnt(c->map, c->map_cnt) > COMMAND_MAP_MAX) return false;
+    return c->generation >= COMMAND_COMMITS && c->generation % COMMAND_COMMITS < b->space->commits;
+}
+
+bool space_wants_merge(const struct space *s)
+{
+    for (const struct bucket *b = s->buckets; b; b = b->next)
+        if (is_for_commands(b, UPKEEP_MERGE)) return true;
+    return false;
+}
+
 /* *next NULL: all have had their round. */
 static int find_next(struct space *s, const char *name, struct bucket **next, struct dsdn_error *error)
 {
-    static const struct bucket_writer nobody;
     struct bucket_id id;
     int rc;
     *next = NULL;
     if (!name) {
-        if ((rc = space_list(s, ignore, NULL, error)) && rc != DSDN_E_INCOMPLETE) return rc;
+        if (s->rounds.mode != UPKEEP_MERGE && (rc = space_list(s, ignore, NULL, error)) && rc != DSDN_E_INCOMPLETE) return rc;
         for (struct bucket *b = s->buckets; b; b = b->next)
-            if (b->ours && b->commit.generation && b->upkeep_request != s->rounds.request && !memcmp(b->settings.writer.id, nobody.id, sizeof nobody.id))
-                *next = b;
+            if (b->upkeep_request != s->rounds.request && is_for_commands(b, s->rounds.mode)) *next = b;
         return DSDN_OK;
     }
     bucket_id_of(s->options.key, name, &id);
@@ -129,7 +225,7 @@ int space_upkeep(struct space *s, const char *name, enum upkeep_mode mode, struc
     int rc = name ? bucket_name_check(name, error) : DSDN_OK;
     if (rc) return rc;
     if (!space_writes(s)) return dsdn_fail(error, DSDN_E_LOCKED, "the buckets are only open for reading");
-    if (!name) mode = UPKEEP_COMPACT;
+    if (!name && mode != UPKEEP_MERGE) mode = UPKEEP_COMPACT;
     if (r->asked && (r->mode != mode || strcmp(r->name, name ? name : "") != 0)) {
         if (r->current) return dsdn_fail(error, DSDN_E_LOCKED, "bucket %s is being compacted or purged", r->current->bucket->settings.name);
         r->asked = false; /* nobody has come for its result */

@@ -37,6 +37,8 @@ static void free_bucket(struct bucket *b)
     bucket_forget(b, UINT64_MAX);
     free(b->leftovers.ids);
     free(b->owed);
+    free(b->merging.published.ids);
+    free(b->merging.checked.ids);
     bucket_lifecycle_forget(b);
     sodium_memzero(&b->commit, sizeof b->commit);
     free(b);
@@ -275,6 +277,7 @@ int space_open(const struct space_options *options, struct space **space, struct
         return rc;
     }
     if (space_writes(s)) packs_each_spooled(s->packs, add_leftover, s);
+    if (space_writes(s)) merge_clean(s);
     *space = s;
     return DSDN_OK;
 }

@@ -4,6 +4,8 @@
  * one only that run. */
 #include "sinks/buckets/upkeep_private.h"
 
+#include "sinks/buckets/versions.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,46 +19,25 @@ static int fail_memory(struct dsdn_error *error)
 
 /* ---- packs ---- */
 
-static void add_pack(void *self, const struct remote_pack *p)
-{
-    struct bucket_survey *v = self;
-    if (v->pack_cnt == v->pack_cap) {
-        struct surveyed_pack *more = realloc(v->packs, (2 * v->pack_cap + 64) * sizeof *more);
-        v->no_memory |= !more;
-        if (!more) return;
-        v->packs = more;
-        v->pack_cap = 2 * v->pack_cap + 64;
-    }
-    v->packs[v->pack_cnt++] = (struct surveyed_pack){
-        .id = p->id, .declared_ms = p->declared_ms, .size = p->size, .copies = p->copies, .live = p->live, .deleted = p->deleted};
-}
-
-static int compare_packs(const void *left, const void *right)
-{
-    const struct surveyed_pack *a = left, *b = right;
-    return (a->id > b->id) - (a->id < b->id);
-}
-
-struct surveyed_pack *survey_pack(const struct bucket_survey *v, uint64_t id)
-{
-    return v->pack_cnt ? bsearch(&(struct surveyed_pack){.id = id}, v->packs, v->pack_cnt, sizeof *v->packs, compare_packs) : NULL;
-}
-
 static void mark_held(void *self, uint64_t id)
 {
     struct surveyed_pack *p = survey_pack(self, id);
-    if (p) p->marks |= MARK_BUSY;
+    if (p) p->marks |= MARK_BUSY | MARK_HELD;
 }
 
 static void mark_spooled(void *self, const struct bucket_id *bucket, uint64_t id, bool open)
 {
     const struct bucket_survey *v = self;
-    if (!open && !memcmp(bucket, &v->bucket->id, sizeof *bucket)) mark_held(self, id);
+    struct surveyed_pack *p = open || memcmp(bucket, &v->bucket->id, sizeof *bucket) != 0 ? NULL : survey_pack(v, id);
+    if (p) p->marks |= MARK_BUSY;
 }
 
 void survey_mark_busy(struct bucket_survey *v)
 {
-    for (size_t i = 0; i < v->pack_cnt; i++) v->packs[i].marks &= (uint8_t)~MARK_BUSY;
+    for (size_t i = 0; i < v->pack_cnt; i++) {
+        v->packs[i].marks &= (uint8_t)~(MARK_BUSY | MARK_HELD);
+        if (gatherings_have_pack(v->bucket, v->packs[i].id)) v->packs[i].marks |= MARK_BUSY | MARK_HELD;
+    }
     packs_each_spooled(v->bucket->space->packs, mark_spooled, v);
     packs_each_held(v->bucket->space->packs, &v->bucket->id, mark_held, v);
     /* Its packs leave the spool once they are settled, however long the head takes to move. */
@@ -135,9 +116,9 @@ static bool is_first_use(struct bucket_survey *v, struct bucket_span span)
 static void mark_span(struct bucket_survey *v, struct bucket_span span, bool is_block)
 {
     struct surveyed_pack *p = survey_pack(v, span.pack);
-    bool is_there = p && !p->deleted && (uint64_t)span.offset + span.len <= p->size;
+    bool is_there = p && (!p->deleted || p->in_volume) && (uint64_t)span.offset + span.len <= p->size;
     if (p) p->marks |= v->walk.mark;
-    if (!is_there && v->walk.mark != MARK_LATER) v->no_memory |= !pack_set_add(&v->missing, span.pack);
+    if (!is_there && v->walk.mark != MARK_LATER && survey_is_whole(v)) v->no_memory |= !pack_set_add(&v->missing, span.pack);
     if (!is_there || v->walk.mark != MARK_HEAD || !span.len || !is_first_use(v, span)) return;
     uint32_t room = p->size - p->data - p->index;
     *(is_block ? &p->index : &p->data) += span.len < room ? span.len : room;
@@ -160,6 +141,10 @@ static int mark_entry(struct bucket_survey *v, struct dsdn_view key, struct dsdn
         v->objects++;
         v->object_bytes += e->size;
     }
+    if (v->walk.mark == MARK_HEAD && key.bytes[0] == BUCKET_INTERNAL && e->size && version_user_key(key).len) {
+        v->versions++;
+        v->version_bytes += e->size;
+    }
     v->upload_entries += v->walk.mark == MARK_HEAD && key.len > 2 && key.bytes[0] == BUCKET_INTERNAL && key.bytes[1] == BUCKET_UPLOADS;
     free(e);
     return DSDN_OK;
@@ -168,7 +153,8 @@ static int mark_entry(struct bucket_survey *v, struct dsdn_view key, struct dsdn
 static void walk_end(struct bucket_survey *v)
 {
     if (v->walk.cursor) run_cursor_free(v->walk.cursor);
-    v->walk.cursor = NULL;
+    if (v->walk.places) run_cursor_free(v->walk.places);
+    v->walk.cursor = v->walk.places = NULL;
     v->walking = false;
 }
 
@@ -184,6 +170,48 @@ static void walk_begin(struct bucket_survey *v, const uint8_t root[32], uint64_t
     v->walking = true;
 }
 
+struct run_cursor *survey_newest_places(struct bucket *b, const struct bucket_commit *commit)
+{
+    struct bucket_commit newest = {.map_cnt = commit->map_cnt != 0};
+    if (commit->map_cnt) newest.map[0] = commit->map[commit->map_cnt - 1];
+    return map_cursor_new(b, &newest);
+}
+
+static bool has_later_map(const struct bucket_survey *v, const struct bucket_commit *c)
+{
+    if (c->generation <= v->head.generation) return false;
+    if (c->map_cnt != v->head.map_cnt || !c->map_cnt) return c->map_cnt != v->head.map_cnt;
+    return memcmp(&c->map[c->map_cnt - 1].root, &v->head.map[c->map_cnt - 1].root, sizeof(struct bucket_span)) != 0;
+}
+
+/* A later commit may publish a volume that looked like an orphan, or move packs back. */
+static int spare_later_places(struct bucket_survey *v, size_t *work, struct dsdn_error *error)
+{
+    struct map_entry e;
+    int rc;
+    while (!(rc = map_cursor_next(v->walk.places, &e, error))) {
+        struct surveyed_volume *w = survey_volume(v, e.place.volume);
+        const struct surveyed_pack *p = survey_pack(v, e.pack);
+        if (w && (!p || p->volume != w->id)) w->doomed = false;
+        if (++*work >= UPKEEP_STEP_ENTRIES) return space_yield(v->bucket->space, "reading the map of the bucket", error);
+    }
+    return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
+}
+
+/* After another writer has taken back a merge, its loose packs are the only ones again. */
+static int spare_loose_again(struct bucket_survey *v, struct dsdn_error *error)
+{
+    struct pack_place place;
+    for (size_t i = 0; i < v->pack_cnt; i++) {
+        struct surveyed_pack *p = &v->packs[i];
+        if (!p->doomed || !p->replaced || p->deleted) continue;
+        int rc = map_find(v->bucket, &v->walk.commit, p->id, &place, error);
+        if (rc) return rc;
+        p->doomed = place.volume == p->volume;
+    }
+    return DSDN_OK;
+}
+
 static int walk_load(struct bucket_survey *v, struct dsdn_error *error)
 {
     struct walk *w = &v->walk;
@@ -192,6 +220,11 @@ static int walk_load(struct bucket_survey *v, struct dsdn_error *error)
     if (rc) return rc;
     if (w->commit.generation != w->generation) return dsdn_fail(error, DSDN_E_MALFORMED, "it says that it is commit %" PRIu64, w->commit.generation);
     w->next_run = w->whole || !w->commit.run_cnt ? 0 : w->commit.run_cnt - 1;
+    if (v->scope.shallow) w->next_run = w->commit.run_cnt;
+    if (has_later_map(v, &w->commit)) {
+        if ((rc = spare_loose_again(v, error))) return rc;
+        if (!(w->places = survey_newest_places(v->bucket, &w->commit))) return fail_memory(error);
+    }
     if (!(w->cursor = run_cursor_new(&source, w->commit.runs + w->next_run, w->commit.run_cnt - w->next_run))) return fail_memory(error);
     mark_span(v, (struct bucket_span){bucket_root_pack(w->root), 0, 0}, true);
     w->loaded = true;
@@ -205,7 +238,7 @@ static int walk_on(struct bucket_survey *v, size_t *work, struct dsdn_error *err
     const struct run_source source = bucket_source(v->bucket);
     struct dsdn_view key, value;
     int rc = w->loaded ? DSDN_OK : walk_load(v, error);
-    if (rc) return rc;
+    if (rc || (w->places && (rc = spare_later_places(v, work, error)))) return rc;
     for (; w->next_run < w->commit.run_cnt; w->next_run++)
         if ((rc = run_blocks(&source, &w->commit.runs[w->next_run], mark_block, v, error)))
             return rc == DSDN_E_AGAIN ? dsdn_fail(error, rc, "waiting for a node to send the index of the bucket") : rc;
@@ -221,9 +254,17 @@ static int walk_on(struct bucket_survey *v, size_t *work, struct dsdn_error *err
     return DSDN_OK;
 }
 
+int survey_mark_commit(struct bucket_survey *v, const uint8_t root[32], uint64_t generation, bool whole, size_t *work, struct dsdn_error *error)
+{
+    if (!v->walking) walk_begin(v, root, generation, MARK_LATER, whole);
+    int rc = walk_on(v, work, error);
+    if (rc != DSDN_E_AGAIN) walk_end(v);
+    return rc;
+}
+
 /* ---- all commits ---- */
 
-int survey_new(struct bucket *b, struct bucket_survey **survey, struct dsdn_error *error)
+int survey_new(struct bucket *b, struct survey_scope scope, struct bucket_survey **survey, struct dsdn_error *error)
 {
     const struct bucket_remote *remote = b->space->options.remote;
     struct bucket_survey *v = calloc(1, sizeof *v);
@@ -232,13 +273,14 @@ int survey_new(struct bucket *b, struct bucket_survey **survey, struct dsdn_erro
     v->log = space_log(b->space);
     v->settled_ms = remote->settled_ms(remote->self);
     int rc = history_begin(b, &v->history, error);
-    if (!rc) remote->packs(remote->self, &b->id, add_pack, v);
+    v->scope = scope;
+    v->head = b->commit;
+    if (!rc) stock_begin(v);
     if (!rc && v->no_memory) rc = fail_memory(error);
     if (rc) {
         bucket_survey_free(v);
         return rc;
     }
-    if (v->pack_cnt) qsort(v->packs, v->pack_cnt, sizeof *v->packs, compare_packs);
     memcpy(v->root, b->root, 32);
     v->generation = b->commit.generation;
     *survey = v;
@@ -251,11 +293,14 @@ void bucket_survey_free(struct bucket_survey *v)
     walk_end(v);
     bucket_history_free(&v->history);
     bucket_history_free(&v->settled);
-    free(v->packs);
+    stock_free(v);
+    survey_unsettled_free(v->unsettled);
+    survey_strays_free(v);
+    free(v->undo);
     free(v->missing.ids);
     free(v->seen);
     free(v->shared);
-    explicit_bzero(&v->walk, sizeof v->walk);
+    explicit_bzero(v, sizeof *v);
     free(v);
 }
 
@@ -263,7 +308,7 @@ static void prefetch_commit(const struct bucket_survey *v, const struct bucket_p
 {
     const struct surveyed_pack *p = survey_pack(v, bucket_root_pack(past->root));
     uint32_t len = !p ? 0 : p->size < BUCKET_COMMIT_MAX ? p->size : BUCKET_COMMIT_MAX;
-    if (len) packs_prefetch(v->bucket->space->packs, &v->bucket->id, (struct bucket_span){p->id, p->size - len, len});
+    if (len) bucket_prefetch(v->bucket, (struct bucket_span){p->id, p->size - len, len});
 }
 
 static int mark_commit(struct bucket_survey *v, size_t *work, struct dsdn_error *error)
@@ -300,8 +345,8 @@ static int name_failure(int rc, const char *snapshot, uint64_t generation, struc
 int survey_step(struct bucket_survey *v, struct dsdn_error *error)
 {
     const struct bucket_history *h = &v->history;
-    int rc = bucket_history_read(v->bucket, &v->history, error);
-    if (rc) return rc;
+    int rc = stock_step(v, error);
+    if (rc || v->scope.shallow || (rc = bucket_history_read(v->bucket, &v->history, error))) return rc;
     for (size_t work = 0; v->next < h->commit_cnt + h->snapshot_cnt; v->next++) {
         const struct bucket_snapshot *s = v->next < h->commit_cnt ? NULL : &h->snapshots[v->next - h->commit_cnt];
         if (work >= UPKEEP_STEP_ENTRIES) return space_yield(v->bucket->space, "reading the history of the bucket", error);
@@ -359,37 +404,4 @@ int survey_catch_up(struct bucket_survey *v, struct dsdn_error *error)
         v->generation = v->target_generation;
     }
     return rc;
-}
-
-int bucket_survey_run(struct bucket *b, struct bucket_survey **survey, struct bucket_usage *usage, struct dsdn_error *error)
-{
-    const struct bucket_remote *remote = b->space->options.remote;
-    int rc = *survey ? DSDN_OK : survey_new(b, survey, error);
-    if (rc || (rc = survey_step(*survey, error))) return rc;
-    const struct bucket_survey *v = *survey;
-    *usage = (struct bucket_usage){.generation = v->generation,
-                                   .commits = v->history.commit_cnt,
-                                   .snapshots = v->history.snapshot_cnt,
-                                   .objects = v->objects,
-                                   .object_bytes = v->object_bytes,
-                                   .missing = v->missing.cnt,
-                                   .first_missing = v->missing.cnt ? v->missing.ids[0] : 0};
-    memcpy(usage->root, v->root, 32);
-    for (size_t i = 0; i < v->pack_cnt; i++) {
-        const struct surveyed_pack *p = &v->packs[i];
-        uint64_t rent, fees;
-        if (p->deleted) continue;
-        struct bucket_share *share = p->marks & MARK_HEAD       ? &usage->head
-                                     : p->marks & MARK_SNAPSHOT ? &usage->snapshot
-                                     : p->marks & MARK_HISTORY  ? &usage->history
-                                                                : &usage->unused;
-        remote->prices(remote->self, p->size, p->copies, &rent, &fees);
-        share->packs++;
-        share->bytes += p->size;
-        share->rent_per_day += rent;
-        usage->live_bytes += p->data + p->index;
-        usage->lost += p->marks & MARK_HEAD && !p->live;
-        if (p->marks && p->live < p->copies && !usage->weak++) usage->first_weak = p->id;
-    }
-    return DSDN_OK;
 }

@@ -1,20 +1,25 @@
 /* upkeep.c: one round of upkeep for a bucket.
  *
- *     compact   survey, settle, delete, rewrite, publish
- *     purge     drain, survey, rewrite;  drain, survey, settle, delete, remove
- *     sweep                              drain, survey, settle, delete, remove
+ *     compact   expire, survey, settle, check, delete, unmap, join, rewrite, publish
+ *     merge             survey, settle, check, delete,        join,          publish
+ *     purge     drain, survey, rewrite;  drain, survey, join;  drain, survey, settle, check, delete, unmap, remove
+ *     sweep                              drain, survey, join;  drain, survey, settle, check, delete, unmap, remove
+ *
+ * Only format 2 has check, unmap and join.  If it has joined something, a further pass follows.
  *
  * A pack is deleted only if no commit needs it that is kept now or after any rollback, and nothing has named it since.  The transaction is
  * signed on a state whose head has been checked, so it cannot pass a commit that names the pack again. */
 #include "sinks/buckets/upkeep_private.h"
 
+#include "sinks/buckets/lifecycle.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 
-static int fail_memory(struct dsdn_error *error)
-{
-    return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the upkeep of a bucket");
-}
+enum {
+    PASSES_MAX = 8,
+    QUICK_SETTLEMENT_MS = 60000, /* that a caller would rather wait for than call again */
+};
 
 /* ---- waiting for the spool ---- */
 
@@ -58,6 +63,16 @@ static int drain(struct upkeep *u, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+static int expire(struct upkeep *u, struct dsdn_error *error)
+{
+    int rc = u->bucket->settings.deleted ? DSDN_OK : expiry_step(u->bucket, &u->expiry, &u->report.expired_objects, error);
+    if (rc == DSDN_E_AGAIN) return rc;
+    if (rc) dsdn_fail(&u->failure, rc, "lifecycle rules: %s", error ? error->message : "");
+    u->phase = UPKEEP_SURVEY;
+    if (u->report.expired_objects) begin_drain(u);
+    return DSDN_OK;
+}
+
 /* ---- the survey ---- */
 
 static void drop_survey(struct upkeep *u)
@@ -66,78 +81,99 @@ static void drop_survey(struct upkeep *u)
     bucket_survey_free(u->survey);
     u->compaction = NULL;
     u->survey = NULL;
-    u->has_doomed = false;
-    u->next = 0;
+    merge_reset(&u->merge);
+    checks_reset(u->bucket, &u->checks);
+    u->has_doomed = u->has_dead = false;
+    u->next = u->next_volume = u->successors.cnt = u->containers.cnt = 0;
+    u->containers_stamp = 0;
+}
+
+static void begin_pass(struct upkeep *u)
+{
+    drop_survey(u);
+    u->pass++;
+    u->phase = UPKEEP_DRAIN;
+    u->serial = u->bucket->merging.serial;
+}
+
+static void note_head(struct bucket *b, const struct remote_log *log)
+{
+    struct merging *m = &b->merging;
+    if (log->settled < m->seen_in && m->seen_in <= log->sequence) return;
+    memcpy(m->seen.root, b->root, 32);
+    m->seen.moved_ms = b->moved_ms;
+    m->seen_in = log->sequence;
+}
+
+static int begin_survey(struct upkeep *u, struct dsdn_error *error)
+{
+    struct bucket *b = u->bucket;
+    bool purges = u->mode == UPKEEP_PURGE;
+    const struct survey_scope scope = {.shallow = u->mode == UPKEEP_MERGE || (u->compacted && !u->by_name),
+                                       .sliced = !purges && b->space->options.upkeep_every_ms,
+                                       .purges = purges,
+                                       .turn = b->space->origins[0] / 2 + b->merging.turn};
+    int rc = survey_new(b, scope, &u->survey, error);
+    if (rc) return rc;
+    u->survey->lenient = purges && !u->rewritten;
+    u->survey->budget = u->by_name || purges || !u->survey->format2 ? NULL : &u->budget;
+    u->serial = b->space->serial;
+    u->report.replaced_bytes = 0;
+    if (!scope.shallow) u->report.spared_packs = u->report.spared_bytes = u->report.snapshot_bytes = 0;
+    return DSDN_OK;
+}
+
+/* A purge drops the commits that show which packs and volumes have been published. */
+static bool note_named(struct upkeep *u)
+{
+    const struct bucket_survey *v = u->survey;
+    for (size_t i = 0; i < v->pack_cnt; i++)
+        if (v->packs[i].marks & MARK_KEPT && !pack_set_add(&u->named, v->packs[i].id)) return false;
+    for (size_t i = 0; i < v->volume_cnt; i++)
+        if (v->volumes[i].pack_cnt && !pack_set_add(&u->bucket->merging.published, v->volumes[i].id)) return false;
+    return true;
 }
 
 static int survey(struct upkeep *u, struct dsdn_error *error)
 {
-    bool rewrites_first = u->mode == UPKEEP_PURGE && !u->rewritten;
-    int rc;
-    if (!u->survey) {
-        if ((rc = survey_new(u->bucket, &u->survey, error))) return rc;
-        u->survey->lenient = rewrites_first;
-        u->serial = u->bucket->space->serial;
+    int rc = u->survey ? DSDN_OK : begin_survey(u, error);
+    if (rc || (rc = stock_step(u->survey, error))) return rc;
+    if (u->pass < PASSES_MAX && (rc = merge_undo_step(u->survey, &u->moved_back, error))) return rc;
+    if (u->moved_back) {
+        u->moved_back = false;
+        begin_pass(u);
+        return DSDN_OK;
     }
     if ((rc = survey_step(u->survey, error))) return rc;
-    if (u->mode == UPKEEP_COMPACT && (rc = survey_covers_settled(u->survey, &u->covered, error))) return rc;
-    for (size_t i = 0; rewrites_first && i < u->survey->pack_cnt; i++)
-        if (u->survey->packs[i].marks & MARK_KEPT && !pack_set_add(&u->named, u->survey->packs[i].id)) return fail_memory(error);
-    u->phase = rewrites_first ? UPKEEP_REWRITE : UPKEEP_SETTLE;
-    return DSDN_OK;
+    if (u->mode != UPKEEP_PURGE && !u->survey->scope.shallow && (rc = survey_covers_settled(u->survey, &u->covered, error))) return rc;
+    u->phase = UPKEEP_SETTLE;
+    if (u->mode == UPKEEP_PURGE && u->survey->volume_cnt && !u->purged_volumes.cnt) u->phase = UPKEEP_JOIN;
+    if (!u->survey->lenient) return DSDN_OK;
+    u->phase = UPKEEP_REWRITE;
+    return note_named(u) ? DSDN_OK : merge_fail_memory(error);
 }
 
 void upkeep_note_write(struct upkeep *u, const struct bucket *b, const struct transaction *t)
 {
     struct pack_set packs = {0};
-    if (!u || u->bucket != b || !u->survey || u->phase > UPKEEP_DELETE) return;
+    if (!u || u->bucket != b || !u->survey || u->survey->scope.shallow || u->phase > UPKEEP_JOIN) return;
     for (uint32_t i = 0; i < t->cnt; i++) u->survey->no_memory |= pack_set_add_value(&packs, t->changes[i].key, t->changes[i].value, NULL) != DSDN_OK;
     for (size_t i = 0; i < packs.cnt; i++) {
         struct surveyed_pack *p = survey_pack(u->survey, packs.ids[i]);
         if (p) p->marks |= MARK_LATER;
+        if (!u->survey->stocked) u->survey->no_memory |= !pack_set_add(&u->survey->named_early, packs.ids[i]);
     }
     free(packs.ids);
 }
 
 /* ---- deleting ---- */
 
-/* Another writer may be about to name a pack that it has declared within a day.  A purge does not wait for that if a commit that it
- * drops has named the pack, or if this directory wrote the pack's container. */
-static bool is_abandoned(const struct upkeep *u, const struct surveyed_pack *p, const struct pack_set *own_containers)
-{
-    if (p->declared_ms + UPKEEP_DAY_MS <= u->survey->log.time_ms) return true;
-    return u->mode == UPKEEP_PURGE && (pack_set_has(&u->named, p->id) || pack_set_has(own_containers, p->id / BUCKET_SLOTS));
-}
-
-static int doom(struct upkeep *u, struct dsdn_error *error)
-{
-    struct bucket_survey *v = u->survey;
-    struct bucket *b = u->bucket;
-    struct pack_set own = {0};
-    for (size_t i = 0; u->mode == UPKEEP_PURGE && i < v->pack_cnt; i++)
-        if (packs_place(b->space->packs, &b->id, v->packs[i].id) != PACKS_ELSEWHERE && !pack_set_add(&own, v->packs[i].id / BUCKET_SLOTS))
-            return free(own.ids), fail_memory(error);
-    for (size_t i = 0; i < v->pack_cnt; i++) {
-        struct surveyed_pack *p = &v->packs[i];
-        p->doomed = !p->deleted && !(p->marks & MARK_KEPT) && is_abandoned(u, p, &own);
-        u->has_doomed |= p->doomed;
-    }
-    free(own.ids);
-    return DSDN_OK;
-}
-
 /* After a rollback.  The next survey counts every pack that the log still has, so the report keeps only those that have gone. */
 static void begin_again(struct upkeep *u)
 {
-    const struct bucket_remote *remote = u->bucket->space->options.remote;
     struct upkeep_report *r = &u->report;
-    struct remote_pack row;
-    for (size_t i = 0; i < u->survey->pack_cnt; i++) {
-        const struct surveyed_pack *p = &u->survey->packs[i];
-        if (!p->doomed || !p->deleted || !remote->pack(remote->self, &u->bucket->id, p->id, &row) || row.deleted) continue;
-        r->deleted_packs--;
-        r->deleted_bytes -= p->size;
-    }
+    deletion_recount(u);
+    u->purged_volumes.cnt = u->bucket->merging.checked.cnt = 0;
     r->spared_packs = r->spared_bytes = r->snapshot_bytes = 0;
     drop_survey(u);
     begin_drain(u);
@@ -150,7 +186,7 @@ static int follow(struct upkeep *u, struct dsdn_error *error)
     const struct bucket *b = u->bucket;
     int rc = survey_catch_up(u->survey, error);
     bool moved_again = dsdn_equal32(b->root, v->history.head.root) && b->moved_ms != v->history.head.time_ms;
-    if (v->no_memory) return fail_memory(error);
+    if (v->no_memory) return merge_fail_memory(error);
     if (rc != DSDN_E_EXISTS && !moved_again && space_log(b->space).sequence >= v->log.sequence) return rc;
     begin_again(u);
     return space_yield(b->space, "the log has been rolled back", error);
@@ -167,108 +203,132 @@ static int await_settled(struct upkeep *u, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+/* Otherwise the round deletes only what no rollback could need. */
+static bool waits_for_settlement(const struct upkeep *u)
+{
+    const struct bucket_survey *v = u->survey;
+    if (!v->format2 || u->mode == UPKEEP_PURGE) return !u->covered;
+    if (u->by_name && v->log.time_ms - v->settled_ms <= QUICK_SETTLEMENT_MS) return true;
+    return u->has_dead && !u->covered && !u->hurried;
+}
+
 static int settle(struct upkeep *u, struct dsdn_error *error)
 {
-    int rc = u->has_doomed ? DSDN_OK : doom(u, error);
+    struct bucket_survey *v = u->survey;
+    int rc = u->has_doomed ? DSDN_OK : deletion_choose(u, error);
+    bool waits = u->has_doomed && waits_for_settlement(u), goes_ahead = u->has_doomed && !waits;
+    if (!rc && goes_ahead && v->format2) rc = survey_spare_unsettled(v, u->has_dead && !u->covered, error);
     if (!rc && u->has_doomed) rc = follow(u, error);
-    if (!rc && u->has_doomed && !u->covered) rc = await_settled(u, error);
+    if (!rc && waits) rc = await_settled(u, error);
     if (rc) return rc;
-    for (const struct transaction *t = u->bucket->first; t && u->has_doomed && u->covered; t = t->next) upkeep_note_write(u, u->bucket, t);
-    u->phase = UPKEEP_DELETE;
-    survey_mark_busy(u->survey);
+    for (const struct transaction *t = u->bucket->first; t && goes_ahead; t = t->next) upkeep_note_write(u, u->bucket, t);
+    u->phase = v->format2 ? UPKEEP_CHECK : UPKEEP_DELETE;
+    survey_mark_busy(v);
     return DSDN_OK;
 }
 
-static bool is_to_delete(const struct upkeep *u, const struct surveyed_pack *p)
+static int check(struct upkeep *u, struct dsdn_error *error)
 {
-    const struct bucket_remote *remote = u->bucket->space->options.remote;
-    struct remote_pack row;
-    return p->doomed && !p->marks && remote->pack(remote->self, &u->bucket->id, p->id, &row) && !row.deleted;
+    int rc = deletion_check(u, error);
+    if (!rc) u->phase = UPKEEP_DELETE;
+    return rc;
 }
 
-uint32_t upkeep_propose(struct upkeep *u, struct remote_change *changes, uint32_t cap)
+static void end_deletion(struct upkeep *u)
 {
-    if (!u || u->phase != UPKEEP_DELETE) return 0;
-    struct bucket *b = u->bucket;
-    struct bucket_survey *v = u->survey;
-    uint32_t cnt = 0;
-    if (v->no_memory || bucket_follow(b, NULL) || !dsdn_equal32(b->root, v->root) || bucket_check_writer(b, NULL)) return 0;
-    survey_mark_busy(v);
-    for (size_t i = u->next; i < v->pack_cnt && cnt < cap; i++) {
-        uint64_t id = v->packs[i].id;
-        if (!is_to_delete(u, &v->packs[i])) continue;
-        changes[cnt++] = (struct remote_change){
-            .action = REMOTE_DELETE, .bucket = b->id, .pack = id, .keep_container = packs_container_in_use(b->space->packs, &b->id, id)};
-    }
-    return cnt;
+    u->next = u->next_volume = 0;
+    u->phase = u->mode == UPKEEP_PURGE ? UPKEEP_REMOVE : u->survey->format2 ? UPKEEP_JOIN : UPKEEP_REWRITE;
 }
 
-static void count_pack(struct upkeep *u, struct surveyed_pack *p)
-{
-    struct upkeep_report *r = &u->report;
-    struct remote_pack row;
-    const struct bucket_remote *remote = u->bucket->space->options.remote;
-    if (p->marks & MARK_SNAPSHOT) r->snapshot_bytes += p->size - p->data - p->index;
-    if (p->deleted || p->marks & MARK_SNAPSHOT) return;
-    if (p->marks & (MARK_KEPT | MARK_LATER) && !pack_set_has(&u->emptied, p->id)) return;
-    p->deleted = p->doomed && (!remote->pack(remote->self, &u->bucket->id, p->id, &row) || row.deleted);
-    *(p->deleted ? &r->deleted_packs : &r->spared_packs) += 1;
-    *(p->deleted ? &r->deleted_bytes : &r->spared_bytes) += p->size;
-    u->bucket->space->upkeep_work++;
-}
-
-static int delete_packs(struct upkeep *u, struct dsdn_error *error)
+static int delete_chunks(struct upkeep *u, struct dsdn_error *error)
 {
     struct space *s = u->bucket->space;
-    for (; u->next < u->survey->pack_cnt; u->next++) {
-        if (!is_to_delete(u, &u->survey->packs[u->next])) {
-            count_pack(u, &u->survey->packs[u->next]);
-            continue;
-        }
+    const struct remote_log log = space_log(s);
+    if (!deletion_is_done(u)) {
         int rc = follow(u, error);
         if (rc) return rc;
         if (s->trouble.code == DSDN_E_INCOMPLETE) return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s", s->trouble.message);
         return dsdn_fail(error, DSDN_E_AGAIN, "%s", s->trouble.code ? s->trouble.message : "deleting packs");
     }
-    packs_discard_deleted(s->packs, &u->bucket->id);
-    u->next = 0;
-    u->deleted_in = space_log(s).sequence;
-    u->phase = u->mode == UPKEEP_PURGE ? UPKEEP_REMOVE : UPKEEP_REWRITE;
+    if (!u->survey->scope.shallow) packs_discard_deleted(s->packs, &u->bucket->id);
+    note_head(u->bucket, &log);
+    u->deleted_in = log.sequence;
+    end_deletion(u);
+    if (u->survey->format2) u->phase = UPKEEP_UNMAP;
     return DSDN_OK;
+}
+
+static int unmap(struct upkeep *u, struct dsdn_error *error)
+{
+    int rc = deletion_unmap(u, error);
+    if (!rc) end_deletion(u);
+    return rc;
 }
 
 static int await_removal(struct upkeep *u, struct dsdn_error *error)
 {
-    const struct bucket_remote *remote = u->bucket->space->options.remote;
-    struct remote_pack row;
-    for (; u->next < u->survey->pack_cnt; u->next++, u->bucket->space->upkeep_work++) {
-        const struct surveyed_pack *p = &u->survey->packs[u->next];
-        if (!p->deleted || !remote->pack(remote->self, &u->bucket->id, p->id, &row)) continue;
-        if (!row.deleted) { /* the deletion has been rolled back */
-            begin_again(u);
-            return DSDN_OK;
-        }
-        if (row.held && space_log(u->bucket->space).settled < u->deleted_in) return upkeep_await_settlement(u, "the deletion", error);
-        if (row.held) return dsdn_fail(error, DSDN_E_AGAIN, "waiting for %u nodes to remove pack %016" PRIx64, row.held, p->id);
-    }
-    u->phase = UPKEEP_DONE;
+    int rc = merge_await_published(u->bucket, error);
+    if (!rc) rc = deletion_await_removal(u, error);
+    if (!rc) u->phase = UPKEEP_DONE;
+    if (rc != DSDN_E_EXISTS) return rc;
+    begin_again(u);
     return DSDN_OK;
 }
 
 /* ---- rewriting ---- */
 
+static void note_merged(struct upkeep *u)
+{
+    const struct merge *m = &u->merge;
+    u->report.merged_packs += m->moved_packs;
+    u->report.merged_bytes += m->moved_bytes;
+    u->report.merged_volumes += m->volumes;
+    for (size_t i = 0; i < m->cnt; i++) {
+        struct surveyed_pack *p = survey_pack(u->survey, m->items[i].pack);
+        p->damaged = m->items[i].unreadable;
+    }
+    if (m->unreadable && !u->failure.code)
+        dsdn_fail(&u->failure, DSDN_E_IO, "no node delivers %" PRIu64 " of the packs, so they stay where they are", m->unreadable);
+}
+
+static int plan_joins(struct upkeep *u, struct dsdn_error *error)
+{
+    if (!u->survey->head.settings.format2 || u->bucket->settings.deleted || u->has_damage || u->pass >= PASSES_MAX) return DSDN_OK;
+    int rc = u->mode == UPKEEP_PURGE ? survey_find_strays(u->survey, error) : DSDN_OK;
+    return rc ? rc : merge_plan(u, error);
+}
+
+static int join(struct upkeep *u, struct dsdn_error *error)
+{
+    int rc = u->merge.cnt ? DSDN_OK : plan_joins(u, error);
+    if (rc || (rc = merge_step(&u->merge, error))) return rc;
+    note_merged(u);
+    u->has_damage |= u->merge.unreadable != 0;
+    if (u->mode != UPKEEP_PURGE) {
+        u->serial = u->bucket->merging.serial;
+        u->phase = u->mode == UPKEEP_MERGE || u->compacted ? UPKEEP_PUBLISH : UPKEEP_REWRITE;
+    } else if (u->merge.volumes) {
+        begin_pass(u);
+    } else {
+        u->phase = UPKEEP_SETTLE;
+    }
+    return DSDN_OK;
+}
+
 static int rewrite(struct upkeep *u, struct dsdn_error *error)
 {
-    if (!u->compaction && !(u->compaction = compaction_new(u->survey, u->mode, &u->report))) return fail_memory(error);
+    if (!u->compaction && !(u->compaction = compaction_new(u->survey, u->mode, &u->report))) return merge_fail_memory(error);
     int rc = compaction_step(u->compaction, error);
     if (rc) return rc;
+    (void)compaction_damage(u->compaction, &u->failure);
     compaction_free(u->compaction);
     u->compaction = NULL;
-    u->serial = u->bucket->space->serial;
-    u->phase = u->report.rewritten_packs || u->survey->upload_entries ? UPKEEP_PUBLISH : UPKEEP_DONE;
-    if (u->mode != UPKEEP_PURGE) return DSDN_OK;
+    u->serial = u->report.rewritten_packs || u->survey->upload_entries ? u->bucket->space->serial : u->bucket->merging.serial;
+    u->phase = UPKEEP_PUBLISH;
+    u->compacted = u->mode != UPKEEP_PURGE;
+    if (u->compacted) return DSDN_OK;
     for (size_t i = 0; i < u->survey->pack_cnt; i++)
-        if (u->survey->packs[i].rewrite && !pack_set_add(&u->emptied, u->survey->packs[i].id)) return fail_memory(error);
+        if (u->survey->packs[i].rewrite && !pack_set_add(&u->emptied, u->survey->packs[i].id)) return merge_fail_memory(error);
     u->rewritten = true;
     drop_survey(u);
     begin_drain(u);
@@ -278,8 +338,18 @@ static int rewrite(struct upkeep *u, struct dsdn_error *error)
 static int publish(struct upkeep *u, struct dsdn_error *error)
 {
     int rc = await_published(u, error);
-    if (!rc) u->phase = UPKEEP_DONE;
-    return rc;
+    if (rc) return rc;
+    if (u->merge.volumes) {
+        begin_pass(u);
+    } else if (u->by_name && ++u->slices_done < u->survey->slices) {
+        begin_pass(u);
+        u->bucket->merging.turn++;
+        u->compacted = u->has_damage = false;
+        u->pass = 0;
+    } else {
+        u->phase = UPKEEP_DONE;
+    }
+    return DSDN_OK;
 }
 
 /* ---- the round ---- */
@@ -288,8 +358,9 @@ struct upkeep *upkeep_new(struct bucket *b, enum upkeep_mode mode)
 {
     struct upkeep *u = malloc(sizeof *u);
     if (!u) return NULL;
-    *u = (struct upkeep){.bucket = b, .mode = UPKEEP_COMPACT, .phase = UPKEEP_SURVEY};
-    if (mode == UPKEEP_COMPACT) return u;
+    *u = (struct upkeep){.bucket = b, .mode = mode, .phase = mode == UPKEEP_MERGE ? UPKEEP_SURVEY : UPKEEP_EXPIRE, .merge.bucket = b};
+    b->merging.turn += mode == UPKEEP_COMPACT;
+    if (mode == UPKEEP_COMPACT || mode == UPKEEP_MERGE) return u;
     u->mode = UPKEEP_PURGE;
     u->rewritten = mode == UPKEEP_SWEEP;
     packs_new_container(b->space->packs, &b->id); /* seals the open packs, which may hold deleted objects */
@@ -304,23 +375,30 @@ void upkeep_free(struct upkeep *u)
     free(u->spooled.ids);
     free(u->named.ids);
     free(u->emptied.ids);
+    free(u->purged_volumes.ids);
+    free(u->successors.ids);
+    free(u->containers.ids);
+    expiry_free(u->expiry);
     free(u);
 }
 
 int upkeep_advance(struct upkeep *u, struct dsdn_error *error)
 {
     static int (*const steps[])(struct upkeep *, struct dsdn_error *) = {
-        [UPKEEP_DRAIN] = drain,     [UPKEEP_SURVEY] = survey,   [UPKEEP_SETTLE] = settle,       [UPKEEP_DELETE] = delete_packs,
-        [UPKEEP_REWRITE] = rewrite, [UPKEEP_PUBLISH] = publish, [UPKEEP_REMOVE] = await_removal};
+        [UPKEEP_EXPIRE] = expire,   [UPKEEP_DRAIN] = drain,          [UPKEEP_SURVEY] = survey, [UPKEEP_SETTLE] = settle,
+        [UPKEEP_CHECK] = check,     [UPKEEP_DELETE] = delete_chunks, [UPKEEP_UNMAP] = unmap,   [UPKEEP_JOIN] = join,
+        [UPKEEP_REWRITE] = rewrite, [UPKEEP_PUBLISH] = publish,      [UPKEEP_REMOVE] = await_removal};
     if (!space_log(u->bucket->space).live) return dsdn_fail(error, DSDN_E_AGAIN, "waiting for the newest state of the log");
     int rc = bucket_follow(u->bucket, error);
     if (!rc) rc = bucket_check_writer(u->bucket, error);
     if (!rc) rc = steps[u->phase](u, error);
+    if (!rc && u->phase == UPKEEP_DONE && u->failure.code) return dsdn_fail(error, u->failure.code, "%s", u->failure.message);
     return rc || u->phase == UPKEEP_DONE ? rc : space_yield(u->bucket->space, "checking the bucket", error);
 }
 
 bool upkeep_left_nothing(const struct upkeep *u)
 {
     const struct bucket_survey *v = u->survey;
-    return v && v->history.commit_cnt <= 1 && !v->upload_entries && !u->report.spared_packs && dsdn_equal32(v->history.head.root, u->bucket->root);
+    if (!v || !survey_is_whole(v) || v->has_locks || v->volume_cnt || expiry_has_rules(u->expiry)) return false;
+    return v->history.commit_cnt <= 1 && !v->upload_entries && !u->report.spared_packs && dsdn_equal32(v->history.head.root, u->bucket->root);
 }

@@ -43,7 +43,7 @@ static void store(struct bucket *b, struct bucket_entry e)
 static struct bucket_survey *survey(struct side *s)
 {
     struct bucket_survey *v;
-    RIG_OK(survey_new(s->bucket, &v, &rig.error));
+    RIG_OK(survey_new(s->bucket, (struct survey_scope){0}, &v, &rig.error));
     RIG_OK(survey_step(v, &rig.error));
     return v;
 }
@@ -92,7 +92,7 @@ static void a_survey_fails_or_waits_with_each_of_its_reads(void **state)
     for (unsigned n = 2, failed = 1; failed; n++) {
         struct bucket_survey *v;
         int code = n % 2 ? DSDN_E_IO : DSDN_E_AGAIN;
-        RIG_OK(survey_new(s->bucket, &v, &rig.error));
+        RIG_OK(survey_new(s->bucket, (struct survey_scope){0}, &v, &rig.error));
         fail_call(n / 2, code);
         int rc = survey_step(v, &rig.error);
         if (!rc) rc = survey_covers_settled(v, &covers, &rig.error);
@@ -144,7 +144,7 @@ static void a_survey_compares_the_history_with_the_commits(void **state)
     commit(s, "b");
     for (int shift = -1; shift <= 1; shift++) {
         struct bucket_survey *v;
-        RIG_OK(survey_new(s->bucket, &v, &rig.error));
+        RIG_OK(survey_new(s->bucket, (struct survey_scope){0}, &v, &rig.error));
         RIG_OK(bucket_history_read(s->bucket, &v->history, &rig.error));
         v->history.commits[0].generation += (uint64_t)shift;
         v->history.commits[0].root[0] ^= !shift;
@@ -445,7 +445,7 @@ static void a_long_history_is_surveyed_in_steps(void **state)
     for (int i = 0; i < 70; i++) commit(s, "a");
     assert_int_equal(survey_catch_up(early, &rig.error), DSDN_E_AGAIN);
     RIG_OK(survey_catch_up(early, &rig.error));
-    RIG_OK(survey_new(s->bucket, &late, &rig.error));
+    RIG_OK(survey_new(s->bucket, (struct survey_scope){0}, &late, &rig.error));
     assert_int_equal(survey_step(late, &rig.error), DSDN_E_AGAIN);
     RIG_OK(survey_step(late, &rig.error));
     assert_true(early->generation == 71 && late->pack_cnt == 71);
