@@ -1,6 +1,7 @@
 /* bucket_history.c: from a time, a batch or a snapshot to a commit. */
 #include "client/bucket_history.h"
 
+#include "client/bucket_census.h"
 #include "client/light.h"
 #include "log/text/number.h"
 #include "services/host/log_damage.h"
@@ -140,20 +141,14 @@ int client_bucket_survey(struct client_space *s, struct bucket *bucket, struct b
     return rc;
 }
 
-static void note_copyless(void *self, const struct remote_pack *pack)
-{
-    *(bool *)self |= !pack->deleted && !pack->live;
-}
-
 /* A pack without copies may be the rest of an interrupted upload.  Only then is the index read. */
 int client_bucket_check_copies(struct client_space *s, struct bucket *bucket, struct dsdn_error *error)
 {
-    const struct bucket_remote *remote = remote_calls(s->remote);
     const char *name = bucket_settings(bucket)->name;
     struct bucket_usage usage = {.lost = 0};
-    bool has_copyless = false;
-    remote->packs(remote->self, bucket_id(bucket), note_copyless, &has_copyless);
-    int rc = has_copyless ? client_bucket_survey(s, bucket, &usage, error) : DSDN_OK;
+    struct bucket_census census;
+    client_bucket_census(s, bucket_id(bucket), &census);
+    int rc = census.empty_cnt ? client_bucket_survey(s, bucket, &usage, error) : DSDN_OK;
     if (rc || !usage.lost) return rc;
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
                      "no live node has %" PRIu64

@@ -48,7 +48,8 @@ int client_bucket_has_files(struct client_space *s, struct bucket *bucket, bool 
 /* client_bucket_upkeep runs a round, and funds it if need be.  The home's gateway runs it for a bucket that it writes to, because only
  * the gateway knows which packs its uploads use. */
 int client_bucket_upkeep(struct client_space *s, const char *name, enum upkeep_mode mode, struct upkeep_report *report, struct dsdn_error *error);
-/* client_space_tidy compacts the buckets that have no gateway, if this home has not done so for a day.  A failure is a warning. */
+/* client_space_tidy compacts the buckets that have no gateway, if this home has not done so for a day.  Otherwise it may merge
+ * the packs of those that this run has written to.  A failure is a warning. */
 void client_space_tidy(struct client_space *s);
 
 #endif

@@ -1,5 +1,6 @@
 #include "client/bucket_report.h"
 
+#include "client/bucket_census.h"
 #include "client/bucket_history.h"
 #include "client/describe.h"
 #include "sinks/files/format.h"
@@ -67,30 +68,15 @@ static void print_spool(const struct report *r, const struct space_status *statu
 }
 
 struct census {
-    const struct bucket_remote *remote;
-    uint64_t packs, bytes, rent_per_day;
-    uint64_t short_cnt, empty_cnt; /* packs with fewer copies than they should have, and of those with none */
+    struct bucket_census log;
     bool surveyed;
     struct bucket_usage usage;
 };
 
-static void count_pack(void *self, const struct remote_pack *pack)
-{
-    struct census *c = self;
-    uint64_t rent, fees;
-    if (pack->deleted) return;
-    c->remote->prices(c->remote->self, pack->size, pack->copies, &rent, &fees);
-    c->packs++;
-    c->bytes += pack->size;
-    c->rent_per_day += rent;
-    c->short_cnt += pack->live < pack->copies;
-    c->empty_cnt += !pack->live;
-}
-
 static void print_share(const struct report *r, const char *format, const struct bucket_share *share)
 {
     char tokens[CLI_TOKENS_LEN];
-    if (share->packs) report_line(r, format, (unsigned long long)share->bytes, cli_tokens_text(share->rent_per_day, tokens));
+    if (share->packs || share->bytes) report_line(r, format, (unsigned long long)share->bytes, cli_tokens_text(share->rent_per_day, tokens));
 }
 
 static void put_usage(struct dsdn_text *t, const struct bucket_usage *u)
@@ -120,10 +106,33 @@ static void print_layout(const struct report *r, const struct bucket_settings *b
     if (f->versioning) report_line(r, "%s", f->versioning == BUCKET_VERSIONING_ON ? TR(r, "versioning:  on") : TR(r, "versioning:  suspended"));
 }
 
+static void print_stored(const struct report *r, const struct bucket_census *c, bool format2)
+{
+    char tokens[CLI_TOKENS_LEN];
+    if (format2) report_line(r, TR(r, "paid for:    %llu bytes"), (unsigned long long)c->paid_bytes);
+    if (c->volumes)
+        report_line(r, TR(r, "stored:      %llu bytes in %s and %s, for %s tokens a day"), (unsigned long long)c->bytes,
+                    TR_COUNTED(r, c->packs, "pack", "packs"), TR_COUNTED(r, c->volumes, "volume", "volumes"), cli_tokens_text(c->rent_per_day, tokens));
+    else
+        report_line(r, TR(r, "stored:      %llu bytes in %s, for %s tokens a day"), (unsigned long long)c->bytes, TR_COUNTED(r, c->packs, "pack", "packs"),
+                    cli_tokens_text(c->rent_per_day, tokens));
+}
+
+static void put_volumes(struct dsdn_text *t, const struct census *c)
+{
+    dsdn_text_member_u64(t, "volumes", c->log.volumes);
+    dsdn_text_member_u64(t, "chunks", c->log.chunks);
+    dsdn_text_member_u64(t, "paid_bytes", c->log.paid_bytes);
+    if (!c->surveyed) return;
+    dsdn_text_member_u64(t, "old_versions", c->usage.versions);
+    dsdn_text_member_u64(t, "old_version_bytes", c->usage.version_bytes);
+    dsdn_text_member_u64(t, "only_locked_bytes", c->usage.locked.bytes);
+}
+
 static void print_bucket(const struct report *r, const struct bucket *bucket, const struct space_status *status, const struct census *c)
 {
     const struct bucket_settings *b = bucket_settings(bucket);
-    char address[BUCKET_ADDRESS_CAP], date[REPORT_DATE_LEN], keep[REPORT_DURATION_LEN], tokens[CLI_TOKENS_LEN], key[65];
+    char address[BUCKET_ADDRESS_CAP], date[REPORT_DATE_LEN], keep[REPORT_DURATION_LEN], key[65];
     report_line(r, TR(r, "name:        %s"), b->name);
     report_line(r, TR(r, "address:     %s"), client_bucket_address(bucket_id(bucket), address));
     report_line(r, TR(r, "cipher:      %s"), b->enc == DSDN_FILE_PLAIN ? TR(r, "none; anyone can read it") : client_bucket_cipher(b));
@@ -135,23 +144,27 @@ static void print_bucket(const struct report *r, const struct bucket *bucket, co
         report_line(r, TR(r, "reader:      %s"), key);
     }
     if (status->generation) report_line(r, TR(r, "commit:      %llu, on %s"), (unsigned long long)status->generation, report_date(r->words, status->moved_ms, date));
-    report_line(r, TR(r, "stored:      %llu bytes in %s, for %s tokens a day"), (unsigned long long)c->bytes, TR_COUNTED(r, c->packs, "pack", "packs"),
-                cli_tokens_text(c->rent_per_day, tokens));
+    print_stored(r, &c->log, b->format2);
     if (c->surveyed) {
         print_share(r, TR(r, "             %llu bytes for the history, for %s tokens a day"), &c->usage.history);
         print_share(r, TR(r, "             %llu bytes for snapshots, for %s tokens a day"), &c->usage.snapshot);
+        print_share(r, TR(r, "             %llu bytes that only locks keep, for %s tokens a day"), &c->usage.locked);
         print_share(r, TR(r, "             %llu bytes that no commit needs, for %s tokens a day"), &c->usage.unused);
         report_line(r, TR(r, "content:     %llu bytes in %s"), (unsigned long long)c->usage.object_bytes, TR_COUNTED(r, c->usage.objects, "file", "files"));
+        if (c->usage.versions)
+            report_line(r, TR(r, "             %llu bytes in %s"), (unsigned long long)c->usage.version_bytes,
+                        TR_COUNTED(r, c->usage.versions, "old version", "old versions"));
     }
-    if (c->short_cnt)
+    if (c->log.short_cnt)
         report_line(r, TR(r, "incomplete:  %s with too few copies, %llu of them with none"),
-                    TR_COUNTED(r, c->short_cnt, "pack", "packs"), (unsigned long long)c->empty_cnt);
+                    c->log.volumes ? TR_COUNTED(r, c->log.short_cnt, "pack or volume", "packs or volumes") : TR_COUNTED(r, c->log.short_cnt, "pack", "packs"),
+                    (unsigned long long)c->log.empty_cnt);
 }
 
 int client_bucket_report(struct client_space *s, struct bucket *bucket, const struct writers_backlog *others,
                          FILE *out, struct dsdn_text *json, struct dsdn_error *error)
 {
-    struct census c = {.remote = remote_calls(s->remote)};
+    struct census c = {.surveyed = false};
     struct space_status status;
     struct dsdn_error why = DSDN_ERROR_INIT;
     int rc = client_bucket_survey(s, bucket, &c.usage, &why);
@@ -159,19 +172,20 @@ int client_bucket_report(struct client_space *s, struct bucket *bucket, const st
     if (rc) agent_warn(s->client, TR(s->client, "warning: the cost of the history is not known: %s"), why.message);
     c.surveyed = !rc;
     space_status(s->space, bucket, &status);
-    c.remote->packs(c.remote->self, bucket_id(bucket), count_pack, &c);
+    client_bucket_census(s, bucket_id(bucket), &c.log);
     const struct report r = {.out = out, .words = s->client->words};
     print_bucket(&r, bucket, &status, &c);
     print_spool(&r, &status, others);
     client_describe_bucket(json, bucket);
     dsdn_text_member_u64(json, "generation", status.generation);
     client_describe_time(json, "committed_ms", status.moved_ms);
-    dsdn_text_member_u64(json, "packs", c.packs);
-    dsdn_text_member_u64(json, "stored_bytes", c.bytes);
-    dsdn_text_member_u64(json, "packs_short_of_copies", c.short_cnt);
-    dsdn_text_member_u64(json, "packs_without_copies", c.empty_cnt);
-    dsdn_text_member_decimal(json, "rent_per_day", c.rent_per_day);
+    dsdn_text_member_u64(json, "packs", c.log.packs);
+    dsdn_text_member_u64(json, "stored_bytes", c.log.bytes);
+    dsdn_text_member_u64(json, "packs_short_of_copies", c.log.short_cnt);
+    dsdn_text_member_u64(json, "packs_without_copies", c.log.empty_cnt);
+    dsdn_text_member_decimal(json, "rent_per_day", c.log.rent_per_day);
     if (c.surveyed) put_usage(json, &c.usage);
+    if (bucket_settings(bucket)->format2) put_volumes(json, &c);
     put_spool(json, &status, others);
     return DSDN_OK;
 }

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { TIDY_EVERY_S = 86400 };
+enum { TIDY_EVERY_S = 86400, FUNDINGS_MAX = 4, USUAL_COPIES = 3 };
 
 /* The packs that those writes need would look abandoned. */
 static int check_gateway_backlog(struct client_space *s, struct dsdn_error *error)
@@ -35,11 +35,13 @@ static int sweep(struct client_space *s, const char *name, bool here, struct upk
         bool ran;
         int rc = here ? client_space_flush_gateway(s, error) : client_space_await_gateway(s, error);
         if (!rc) rc = here ? run_here(s, name, UPKEEP_SWEEP, &swept, error) : client_space_gateway_upkeep(s, name, UPKEEP_SWEEP, &swept, &ran, error);
-        if (rc || !swept.deleted_packs) return rc;
+        if (rc || !(swept.deleted_packs + swept.deleted_volumes)) return rc;
+        report->deleted_volumes += swept.deleted_volumes;
         report->deleted_packs += swept.deleted_packs;
         report->deleted_bytes += swept.deleted_bytes;
         report->spared_packs = dsdn_capped_sub(report->spared_packs, swept.deleted_packs);
         report->spared_bytes = dsdn_capped_sub(report->spared_bytes, swept.deleted_bytes);
+        if (!report->spared_bytes) report->spared_packs = 0; /* a volume counts with all its packs */
     }
 }
 
@@ -66,6 +68,34 @@ static void add_pack(void *self, const struct remote_pack *pack)
     if (pack->copies > need->copies) need->copies = pack->copies;
 }
 
+/* A round of format 2 tells what it was about to write.  False: tokens are not what is missing, or cannot be had. */
+static bool fund_plan(struct client_space *s, const char *name, uint64_t bytes, struct dsdn_error *error)
+{
+    struct remote_status before, after;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct bucket_settings settings = {.format2 = true, .copies = USUAL_COPIES};
+    struct bucket *b = NULL;
+    if (name && !space_find(s->space, name, &b, NULL)) settings = *bucket_settings(b);
+    bucket_release(b);
+    remote_status(s->remote, &before);
+    if (client_space_fund(s, &(struct space_need){.bytes = bytes, .copies = name ? bucket_copies(&settings) : 0, .settings = &settings}, &why)) {
+        *error = why;
+        return false;
+    }
+    remote_status(s->remote, &after);
+    return after.balance > before.balance;
+}
+
+static int run_funded(struct client_space *s, const char *name, enum upkeep_mode mode, struct upkeep_report *report, struct dsdn_error *error)
+{
+    for (int fundings = 0;; fundings++) {
+        *report = (struct upkeep_report){0};
+        int rc = name ? run(s, name, mode, report, error) : run_here(s, NULL, mode, report, error);
+        if (rc != DSDN_E_INCOMPLETE || !report->planned_bytes || fundings == FUNDINGS_MAX) return rc;
+        if (!fund_plan(s, name, report->planned_bytes, error)) return error->code;
+    }
+}
+
 int client_bucket_upkeep(struct client_space *s, const char *name, enum upkeep_mode mode, struct upkeep_report *report, struct dsdn_error *error)
 {
     const struct bucket_remote *remote = remote_calls(s->remote);
@@ -74,7 +104,7 @@ int client_bucket_upkeep(struct client_space *s, const char *name, enum upkeep_m
     bucket_id_of(&s->key, name, &id);
     int rc = client_space_flush(s, error);
     if (rc) return rc;
-    if ((rc = run(s, name, mode, report, error)) == DSDN_E_INCOMPLETE) {
+    if ((rc = run_funded(s, name, mode, report, error)) == DSDN_E_INCOMPLETE && !report->planned_bytes) {
         remote->packs(remote->self, &id, add_pack, &need);
         if (!need.copies || !remote->afford(remote->self, need.bytes, &(struct bucket_settings){.copies = need.copies}, NULL)) return rc; /* tokens are not what is missing */
         if (!(rc = client_space_fund(s, &need, error))) rc = run(s, name, mode, report, error);
@@ -101,8 +131,13 @@ void client_space_tidy(struct client_space *s)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct upkeep_report report;
-    if (!s->options.writes || !is_due(s)) return;
-    agent_info(s->client, "%s", TR(s->client, "compacting the buckets, as once a day; it is safe to interrupt this"));
-    int rc = run_here(s, NULL, UPKEEP_COMPACT, &report, &why);
+    if (!s->options.writes) return;
+    bool daily = is_due(s);
+    if (!daily && !space_wants_merge(s->space)) return;
+    if (daily) agent_info(s->client, "%s", TR(s->client, "compacting the buckets, as once a day; it is safe to interrupt this"));
+    int rc = run_funded(s, NULL, daily ? UPKEEP_COMPACT : UPKEEP_MERGE, &report, &why);
+    if (report.deferred_bytes)
+        agent_info(s->client, TR(s->client, "%llu more bytes are worth rewriting; later runs continue, or `dsdn bucket compact` does it all"),
+                   (unsigned long long)report.deferred_bytes);
     if (rc && rc != DSDN_E_INTERRUPTED) agent_warn(s->client, TR(s->client, "warning: the buckets were not compacted: %s"), why.message);
 }

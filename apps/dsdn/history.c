@@ -2,6 +2,7 @@
 #include "apps/dsdn/places.h"
 
 #include "apps/dsdn/excludes.h"
+#include "client/bucket_census.h"
 #include "client/bucket_history.h"
 #include "client/folders/verify.h"
 #include "views/events.h"
@@ -123,6 +124,9 @@ static void print_usage(const struct bucket_usage *u)
     dsdn_text_member_u64(t, "packs", packs);
     dsdn_text_member_u64(t, "packs_missing", u->missing);
     dsdn_text_member_u64(t, "packs_short_of_copies", u->weak);
+    if (u->volumes) say_line(spoken("volumes:     %llu, of which %llu lack copies or pieces"), (unsigned long long)u->volumes, (unsigned long long)u->weak_volumes);
+    dsdn_text_member_u64(t, "volumes", u->volumes);
+    dsdn_text_member_u64(t, "volumes_incomplete", u->weak_volumes);
 }
 
 /* It reads a commit, and thereby leaves out the writes in the spool. */
@@ -171,12 +175,33 @@ static int verify(struct call *c, struct dsdn_error *error)
 
 /* ---- compact and purge ---- */
 
+static void print_merging(const struct upkeep_report *r)
+{
+    struct dsdn_text *t = answer_details();
+    if (r->merged_volumes)
+        say_line(spoken("merged:      %llu bytes of %s into %s"), (unsigned long long)r->merged_bytes, SPOKEN_COUNTED(r->merged_packs, "pack", "packs"),
+                 SPOKEN_COUNTED(r->merged_volumes, "volume", "volumes"));
+    if (r->replaced_bytes)
+        say_line(spoken("replaced:    %llu bytes, which a later run deletes once the log has settled"), (unsigned long long)r->replaced_bytes);
+    dsdn_text_member_u64(t, "deleted_volumes", r->deleted_volumes);
+    dsdn_text_member_u64(t, "merged_packs", r->merged_packs);
+    dsdn_text_member_u64(t, "merged_bytes", r->merged_bytes);
+    dsdn_text_member_u64(t, "new_volumes", r->merged_volumes);
+    dsdn_text_member_u64(t, "replaced_bytes", r->replaced_bytes);
+    dsdn_text_member_u64(t, "locked_bytes", r->locked_bytes);
+}
+
 static void print_report(const struct upkeep_report *r)
 {
     struct dsdn_text *t = answer_details();
-    say_line(spoken("deleted:     %llu bytes in %s"), (unsigned long long)r->deleted_bytes, SPOKEN_COUNTED(r->deleted_packs, "pack", "packs"));
+    if (r->deleted_volumes)
+        say_line(spoken("deleted:     %llu bytes in %s and %s"), (unsigned long long)r->deleted_bytes, SPOKEN_COUNTED(r->deleted_packs, "pack", "packs"),
+                 SPOKEN_COUNTED(r->deleted_volumes, "volume", "volumes"));
+    else
+        say_line(spoken("deleted:     %llu bytes in %s"), (unsigned long long)r->deleted_bytes, SPOKEN_COUNTED(r->deleted_packs, "pack", "packs"));
     say_line(spoken("moved:       %llu bytes out of %s"), (unsigned long long)r->moved_bytes, SPOKEN_COUNTED(r->rewritten_packs, "pack", "packs"));
     if (r->expired_uploads) say_line(spoken("expired:     %s"), SPOKEN_COUNTED(r->expired_uploads, "unfinished upload", "unfinished uploads"));
+    if (r->expired_objects) say_line(spoken("expired:     %s"), SPOKEN_COUNTED(r->expired_objects, "object", "objects"));
     if (r->spared_packs)
         say_line(spoken("left:        %llu bytes in %s that a writer may still need"), (unsigned long long)r->spared_bytes,
                  SPOKEN_COUNTED(r->spared_packs, "pack", "packs"));
@@ -188,6 +213,8 @@ static void print_report(const struct upkeep_report *r)
     dsdn_text_member_u64(t, "left_packs", r->spared_packs);
     dsdn_text_member_u64(t, "left_bytes", r->spared_bytes);
     dsdn_text_member_u64(t, "snapshot_bytes", r->snapshot_bytes);
+    dsdn_text_member_u64(t, "expired_objects", r->expired_objects);
+    print_merging(r);
 }
 
 static int compact(struct call *c, struct dsdn_error *error)
@@ -198,16 +225,59 @@ static int compact(struct call *c, struct dsdn_error *error)
     return rc;
 }
 
+/* A history that cannot be read does not stop a purge. */
+static int announce_purge(struct call *c, struct bucket_usage *usage, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (!c->visit.place.bucket || !bucket_settings(c->visit.place.bucket)->format2) return DSDN_OK;
+    int rc = client_space_flush(c->visit.space, error);
+    if (rc) return rc;
+    if ((rc = client_bucket_survey(c->visit.space, c->visit.place.bucket, usage, &why))) {
+        if (rc == DSDN_E_INTERRUPTED) return client_fail(error, &why);
+        agent_warn(c->visit.session.client, spoken("warning: it is not known how much the purge will rewrite: %s"), why.message);
+        return DSDN_OK;
+    }
+    say_line(spoken("to rewrite:  about %llu bytes; it is safe to interrupt this"), (unsigned long long)usage->purge_bytes);
+    (void)fflush(stdout);
+    dsdn_text_member_u64(answer_details(), "estimated_bytes", usage->purge_bytes);
+    dsdn_text_member_u64(answer_details(), "old_version_bytes", usage->version_bytes);
+    return DSDN_OK;
+}
+
+static int report_locks(struct call *c, struct dsdn_error *error)
+{
+    struct locked_day *days;
+    size_t cnt;
+    char date[40] = "now";
+    int rc = client_bucket_locked_days(c->visit.space, c->name, &days, &cnt, error);
+    answer_list("locked");
+    for (size_t i = 0; i < cnt; i++) {
+        struct dsdn_text *t = answer_item("locked");
+        event_time(days[i].until_ms, date, sizeof date);
+        say_line(spoken("locked:      %llu bytes in %s until %s"), (unsigned long long)days[i].bytes, SPOKEN_COUNTED(days[i].volumes, "volume", "volumes"), date);
+        dsdn_text_member_u64(t, "until_ms", days[i].until_ms);
+        dsdn_text_member_u64(t, "volumes", days[i].volumes);
+        dsdn_text_member_u64(t, "bytes", days[i].bytes);
+    }
+    free(days);
+    return rc ? rc : dsdn_fail(error, DSDN_E_INCOMPLETE, "locked volumes keep all their bytes until %s; purge again then", date);
+}
+
 static int purge(struct call *c, struct dsdn_error *error)
 {
     struct upkeep_report report;
-    int rc = client_bucket_upkeep(c->visit.space, c->name, UPKEEP_PURGE, &report, error);
-    if (rc) return rc;
+    struct bucket_usage usage = {.versions = 0};
+    int rc = announce_purge(c, &usage, error);
+    if (rc || (rc = client_bucket_upkeep(c->visit.space, c->name, UPKEEP_PURGE, &report, error))) return rc;
     print_report(&report);
+    if (usage.versions)
+        agent_warn(c->visit.session.client, spoken("warning: %llu bytes remain in %s; `dsdn ls --versions` lists them: remove them and purge again"),
+                   (unsigned long long)usage.version_bytes, SPOKEN_COUNTED(usage.versions, "old version", "old versions"));
     if (report.snapshot_bytes && c->visit.place.bucket) {
         say_line(spoken("these snapshots still hold %llu old bytes:"), (unsigned long long)report.snapshot_bytes);
         rc = list_snapshots(c, error);
     }
+    if (!rc && report.locked_bytes) rc = report_locks(c, error);
     if (rc || !report.spared_packs) return rc;
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "some old packs are in use, or were written elsewhere within a day; purge again later");
 }

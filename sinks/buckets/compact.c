@@ -7,6 +7,7 @@
 #include "log/chunk_tree.h"
 #include "log/typed.h"
 #include "sinks/buckets/lifecycle.h"
+#include "sinks/buckets/packs_volumes.h"
 #include "sinks/buckets/versions.h"
 
 #include <inttypes.h>
@@ -162,7 +163,8 @@ static int check_room(struct bucket *b, uint32_t bytes, struct dsdn_error *error
     struct space *s = b->space;
     struct packs_status packs;
     packs_status(s->packs, NULL, &packs);
-    if (s->pending_memory < SPACE_PENDING_MAX / 2 && packs.spool_bytes <= s->options.spool_max / 2 && packs.unstored_bytes < BACKLOG_MAX)
+    uint64_t backlog = packs.unstored_bytes - packs_waiting_bytes(s->packs, NULL);
+    if (s->pending_memory < SPACE_PENDING_MAX / 2 && packs.spool_bytes <= s->options.spool_max / 2 && backlog < BACKLOG_MAX)
         return bucket_writable(b, bytes, error);
     if (packs.spool_bytes > s->options.spool_max / 2) packs_make_room(s->packs, s->options.spool_max / 2);
     if (!b->unpublished && packs.unstored_bytes <= BUCKET_PACK_MAX) return upkeep_await_settlement(s->rounds.current, "what is in the spool", error);

@@ -19,7 +19,6 @@ enum {
     STEP_BYTES = 2 << 20,
     READ_COST = 8 << 10, /* of a step's bytes, however short the read is */
     PACKS_AHEAD = 8,
-    PIECES_PATIENCE_MS = 600000,
     FAILURES_MAX = 16, /* in a row, until the rest of a volume is given up */
 };
 
@@ -263,13 +262,10 @@ static int open_writer(struct merge *m, struct dsdn_error *error)
     return rc;
 }
 
-/* 0: no limit.  Nodes make missing copies by themselves, but not a piece that was never stored.  Only a lock is worth that. */
-static uint64_t patience_ms(const struct merge *m, enum volume_stage stage)
+/* Nodes make missing copies by themselves, but not a piece that was never stored. */
+static bool can_do_without_writer(const struct merge_output *o, enum volume_stage stage)
 {
-    const struct merge_output *o = m->output;
-    if (stage < VOLUME_MOSTLY_STORED) return 0;
-    if (stage > VOLUME_MOSTLY_STORED || o->size < o->policy.min || !o->policy.large.k) return MERGE_PATIENCE_MS;
-    return m->slot == MERGE_GATHERING ? PIECES_PATIENCE_MS : 0;
+    return stage >= (o->size >= o->policy.min && o->policy.large.k ? VOLUME_STORED : VOLUME_MOSTLY_STORED);
 }
 
 static int await_checked(struct merge *m, struct dsdn_error *error)
@@ -279,13 +275,13 @@ static int await_checked(struct merge *m, struct dsdn_error *error)
     struct dsdn_error why = DSDN_ERROR_INIT;
     bool stepped = volume_writer_step(o->writer, s->now_ms);
     enum volume_stage stage = volume_writer_stage(o->writer, &why);
-    uint64_t patience = patience_ms(m, stage);
+    bool usable = can_do_without_writer(o, stage);
     s->changed |= stepped;
-    s->upkeep_work += stage > o->stage || patience || (stepped && stage == VOLUME_HASHING);
+    s->upkeep_work += stage > o->stage || usable || (stepped && stage == VOLUME_HASHING);
     if (stage > o->stage) o->stage_ms = s->now_ms;
     o->stage = MAX(o->stage, stage);
     if (stage == VOLUME_CHECKED) (void)pack_set_add(&m->bucket->merging.checked, o->id);
-    if (stage == VOLUME_CHECKED || (patience && s->now_ms - o->stage_ms >= patience)) return DSDN_OK;
+    if (stage == VOLUME_CHECKED || (usable && s->now_ms - o->stage_ms >= MERGE_PATIENCE_MS)) return DSDN_OK;
     if (stage == VOLUME_UNDECLARED && s->trouble.code == DSDN_E_INCOMPLETE) return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s", s->trouble.message);
     return dsdn_fail(error, stage == VOLUME_FAILED ? DSDN_E_IO : DSDN_E_AGAIN, "merging packs: %s", why.message);
 }

@@ -170,7 +170,7 @@ static int await_stored(struct gathering *g, bool overdue, struct dsdn_error *er
             begin_again(g);
             return space_yield(g->bucket->space, "a volume has gone", error);
         }
-        if (row.locked_ms <= now_ms && !(overdue ? volume_is_mostly_stored(&row) : volume_is_stored(&row)))
+        if (row.locked_ms <= now_ms && !(overdue && !row.code.k ? volume_is_mostly_stored(&row) : volume_is_stored(&row)))
             return dsdn_fail(error, DSDN_E_AGAIN, "waiting for the nodes to store all of volume %016" PRIx64, row.id);
     }
     return DSDN_OK;

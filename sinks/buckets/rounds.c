@@ -45,6 +45,8 @@ static void add_report(struct upkeep_report *sum, const struct upkeep_report *r)
     sum->replaced_bytes += r->replaced_bytes;
     sum->deferred_bytes += r->deferred_bytes;
     sum->expired_objects += r->expired_objects;
+    sum->locked_bytes += r->locked_bytes;
+    sum->planned_bytes += r->planned_bytes;
 }
 
 static uint64_t stored_bytes(const struct bucket *b)

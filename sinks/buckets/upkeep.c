@@ -118,7 +118,7 @@ static int begin_survey(struct upkeep *u, struct dsdn_error *error)
     u->survey->lenient = purges && !u->rewritten;
     u->survey->budget = u->by_name || purges || !u->survey->format2 ? NULL : &u->budget;
     u->serial = b->space->serial;
-    u->report.replaced_bytes = 0;
+    u->report.replaced_bytes = u->report.locked_bytes = 0;
     if (!scope.shallow) u->report.spared_packs = u->report.spared_bytes = u->report.snapshot_bytes = 0;
     return DSDN_OK;
 }
@@ -382,6 +382,14 @@ void upkeep_free(struct upkeep *u)
     free(u);
 }
 
+static uint64_t planned_bytes(const struct upkeep *u)
+{
+    uint64_t bytes = BUCKET_COMMIT_MAX;
+    for (size_t i = 0; i < u->merge.cnt; i++) bytes += u->merge.items[i].from.len;
+    for (size_t i = 0; u->survey && i < u->survey->pack_cnt; i++) bytes += u->survey->packs[i].rewrite ? u->survey->packs[i].data : 0;
+    return bytes - u->merge.moved_bytes;
+}
+
 int upkeep_advance(struct upkeep *u, struct dsdn_error *error)
 {
     static int (*const steps[])(struct upkeep *, struct dsdn_error *) = {
@@ -392,6 +400,7 @@ int upkeep_advance(struct upkeep *u, struct dsdn_error *error)
     int rc = bucket_follow(u->bucket, error);
     if (!rc) rc = bucket_check_writer(u->bucket, error);
     if (!rc) rc = steps[u->phase](u, error);
+    if (rc == DSDN_E_INCOMPLETE && u->bucket->settings.format2) u->report.planned_bytes = planned_bytes(u);
     if (!rc && u->phase == UPKEEP_DONE && u->failure.code) return dsdn_fail(error, u->failure.code, "%s", u->failure.message);
     return rc || u->phase == UPKEEP_DONE ? rc : space_yield(u->bucket->space, "checking the bucket", error);
 }

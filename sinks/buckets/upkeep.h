@@ -57,6 +57,8 @@ struct upkeep_report {
     uint64_t replaced_bytes;             /* that a later round deletes, once their merge is settled and checked */
     uint64_t deferred_bytes;             /* that are worth copying, but were beyond the round's budget */
     uint64_t expired_objects;            /* by lifecycle rules */
+    uint64_t locked_bytes;               /* in volumes that the log has locked */
+    uint64_t planned_bytes;              /* that it was about to write when it ended with INCOMPLETE */
 };
 
 /* space_upkeep starts a round for one of our buckets, which may be deleted, and returns AGAIN until it has ended.  It replaces a round

@@ -239,6 +239,7 @@ static void count_volume(struct upkeep *u, struct surveyed_volume *w)
 {
     struct upkeep_report *r = &u->report;
     struct remote_volume row;
+    if (w->locked) r->locked_bytes += w->size;
     if (w->deleted || w->locked) return;
     w->deleted = !merge_find_volume(u->bucket, w->id, &row);
     if (w->deleted) {

@@ -12,7 +12,9 @@ static const struct {
     const char *key;
     size_t offset;
 } figures[] = {FIGURE(deleted_packs),   FIGURE(deleted_bytes), FIGURE(rewritten_packs), FIGURE(moved_bytes),
-               FIGURE(expired_uploads), FIGURE(spared_packs),  FIGURE(spared_bytes),    FIGURE(snapshot_bytes)};
+               FIGURE(expired_uploads), FIGURE(spared_packs),  FIGURE(spared_bytes),    FIGURE(snapshot_bytes),
+               FIGURE(deleted_volumes), FIGURE(merged_packs),  FIGURE(merged_bytes),    FIGURE(merged_volumes),
+               FIGURE(replaced_bytes),  FIGURE(locked_bytes),  FIGURE(expired_objects), FIGURE(planned_bytes)};
 
 /* ---- the gateway ---- */
 
