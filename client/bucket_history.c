@@ -32,9 +32,9 @@ int client_moment_parse(const char *text, struct client_moment *m, struct dsdn_e
 {
     *m = (struct client_moment){.kind = MOMENT_SNAPSHOT, .name = text};
     if (!bucket_snapshot_name_check(text, NULL)) return DSDN_OK;
-    m->kind = strncmp(text, "seq:", 4) == 0 ? MOMENT_BATCH : MOMENT_TIME;
-    if (m->kind == MOMENT_BATCH ? text_number(text + 4, &m->number) : parse_time(text, &m->number)) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_USAGE, "--at needs a time such as 2026-01-31T12:00Z, a batch such as seq:4711, or the name of a snapshot");
+    m->kind = strncmp(text, "seq:", 4) == 0 ? MOMENT_BATCH : strncmp(text, "commit:", 7) == 0 ? MOMENT_COMMIT : MOMENT_TIME;
+    if (m->kind != MOMENT_TIME ? text_number(strchr(text, ':') + 1, &m->number) : parse_time(text, &m->number)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "--at needs a time such as 2026-01-31T12:00Z, a batch such as seq:4711, commit:12, or the name of a snapshot");
 }
 
 /* ---- batches ---- */
@@ -170,19 +170,39 @@ static int open_commit(struct client_space *s, const struct bucket_past *commit,
     return DSDN_OK;
 }
 
+static int find_generation(const struct bucket_history *h, uint64_t generation, const struct bucket_past **commit, struct dsdn_error *error)
+{
+    for (size_t i = 0; i < h->commit_cnt + h->snapshot_cnt; i++) {
+        *commit = i < h->commit_cnt ? &h->commits[i] : &h->snapshots[i - h->commit_cnt].commit;
+        if ((*commit)->generation == generation) return DSDN_OK;
+    }
+    if (!generation || !h->commit_cnt || generation > h->commits[0].generation)
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "the bucket has no commit %" PRIu64, generation);
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "that state of the bucket is no longer kept; its history begins with commit %" PRIu64, h->commits[0].generation);
+}
+
+int client_bucket_find(struct client_space *s, struct bucket *bucket, const struct client_moment *m, struct bucket_history *history,
+                       const struct bucket_past **commit, uint64_t *time_ms, struct dsdn_error *error)
+{
+    *time_ms = m->kind == MOMENT_TIME ? m->number : 0;
+    /* The batch comes first: the history must be of a state that has it. */
+    int rc = m->kind == MOMENT_BATCH ? time_of_batch(s, m->number, time_ms, error) : DSDN_OK;
+    struct batch_moment batch = {s, m->number, *time_ms};
+    const struct bucket_moment moment = {*time_ms, m->kind == MOMENT_BATCH ? is_later : NULL, &batch};
+    if (rc || (rc = client_bucket_history(s, bucket, history, error))) return rc;
+    if (m->kind == MOMENT_COMMIT) return find_generation(history, m->number, commit, error);
+    if (m->kind != MOMENT_SNAPSHOT) return bucket_history_at(history, &moment, commit, error);
+    if ((rc = bucket_history_named(history, m->name, commit, NULL)))
+        dsdn_fail(error, rc, "the bucket has no snapshot named %s; a time is written like 2026-01-31T12:00Z", m->name);
+    return rc;
+}
+
 int client_bucket_rewind(struct client_space *s, const struct client_moment *m, struct bucket **bucket, struct dsdn_error *error)
 {
     struct bucket_history history = {0};
-    struct batch_moment batch = {s, m->number, m->number};
     const struct bucket_past *commit = NULL;
-    /* The batch comes first: the history must be of a state that has it. */
-    int rc = m->kind == MOMENT_BATCH ? time_of_batch(s, m->number, &batch.time_ms, error) : DSDN_OK;
-    const struct bucket_moment moment = {batch.time_ms, m->kind == MOMENT_BATCH ? is_later : NULL, &batch};
-    if (!rc) rc = client_bucket_history(s, *bucket, &history, error);
-    if (!rc && m->kind != MOMENT_SNAPSHOT)
-        rc = bucket_history_at(&history, &moment, &commit, error);
-    else if (!rc && (rc = bucket_history_named(&history, m->name, &commit, NULL)))
-        dsdn_fail(error, rc, "the bucket has no snapshot named %s; a time is written like 2026-01-31T12:00Z", m->name);
+    uint64_t time_ms;
+    int rc = client_bucket_find(s, *bucket, m, &history, &commit, &time_ms, error);
     if (!rc) rc = open_commit(s, commit, bucket, error);
     bucket_history_free(&history);
     return rc;

@@ -9,13 +9,16 @@
 /* ---- bucket_history.c ---- */
 
 struct client_moment {
-    enum { MOMENT_TIME, MOMENT_BATCH, MOMENT_SNAPSHOT } kind;
-    uint64_t number;  /* milliseconds since 1970, or a sequence number */
+    enum { MOMENT_TIME, MOMENT_BATCH, MOMENT_SNAPSHOT, MOMENT_COMMIT } kind;
+    uint64_t number;  /* milliseconds since 1970, a sequence number or a generation */
     const char *name; /* points into the text */
 };
 
-/* client_moment_parse reads seq:N, a snapshot's name, or 2026-01-31[T12:00[:00[.000]][Z|+07:00]].  Without a zone the time is local. */
+/* client_moment_parse reads seq:N, commit:N, a snapshot's name, or 2026-01-31[T12:00[:00[.000]][Z|+07:00]].  Without a zone the time is local. */
 int client_moment_parse(const char *text, struct client_moment *moment, struct dsdn_error *error);
+/* client_bucket_find reads the history, and finds a moment in it.  *time_ms is that of a time or a batch, and otherwise 0. */
+int client_bucket_find(struct client_space *s, struct bucket *bucket, const struct client_moment *moment, struct bucket_history *history,
+                       const struct bucket_past **commit, uint64_t *time_ms, struct dsdn_error *error);
 /* client_bucket_rewind replaces *bucket, which follows its head, with that state of it.  After a failure it is unchanged. */
 int client_bucket_rewind(struct client_space *s, const struct client_moment *moment, struct bucket **bucket, struct dsdn_error *error);
 
@@ -29,17 +32,8 @@ int client_bucket_survey(struct client_space *s, struct bucket *bucket, struct b
  * needs. */
 int client_bucket_check_copies(struct client_space *s, struct bucket *bucket, struct dsdn_error *error);
 
-/* ---- bucket_undelete.c; the space is open for writing, and with_deleted ---- */
+/* ---- bucket_source.c ---- */
 
-struct undeletion {
-    uint64_t restored, skipped; /* files; those are skipped whose key the bucket has */
-    uint64_t generation;        /* of the commit that they are from */
-};
-
-/* client_bucket_undelete creates the bucket again if it is deleted, and adds the entries of an earlier state
- * that it lacks.  With moment NULL, that is the last state with files before the bucket's deletion. */
-int client_bucket_undelete(struct client_space *s, struct bucket *bucket, const struct client_moment *moment,
-                           struct undeletion *result, struct dsdn_error *error);
 int client_bucket_has_files(struct client_space *s, struct bucket *bucket, bool *has_files,
                             struct dsdn_error *error);
 

@@ -2,6 +2,7 @@
 #include "client/space.h"
 
 #include "client/gateways.h"
+#include "client/space_writers.h"
 #include "services/host/control/space_http.h"
 
 #include <inttypes.h>
@@ -77,11 +78,17 @@ int client_space_flush_gateway(struct client_space *s, struct dsdn_error *error)
 
 int client_space_await_gateway(struct client_space *s, struct dsdn_error *error)
 {
+    return client_space_await_at(s, s->gateway, error);
+}
+
+int client_space_await_at(struct client_space *s, const char *where, struct dsdn_error *error)
+{
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct space_reply reply;
     uint64_t sequence = own_sequence(s);
     int rc;
-    while (!(rc = ask(s, "space", &reply, &why)) && reply.sequence < sequence)
+    if (!*where) return DSDN_OK;
+    while (!(rc = client_space_ask_at(s, where, "space", &reply, &why)) && reply.sequence < sequence)
         if ((rc = pause_for(s, "it has not read the commit yet", &why))) break;
     if (rc == DSDN_E_INTERRUPTED) return client_fail(error, &why);
     if (rc && rc != DSDN_E_NOT_FOUND) agent_warn(s->client, TR(s->client, "warning: the S3 gateway may not show the changes yet: %s"), why.message);

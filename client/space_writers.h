@@ -15,6 +15,9 @@ struct writers_query {
     bool flushes; /* the gateways commit their writes.  The space is open for writing, and has been flushed */
     bool lenient; /* a missing confirmation is only a warning */
     char *(*variable)(const char *name); /* reads the environment, which the library leaves to its caller */
+    /* If set, it is called for each gateway that has been flushed, with its directory or URL. */
+    void (*flushed)(void *self, const struct bucket_writer *writer, const char *place);
+    void *self;
 };
 
 /* What a command that reads does not see in its own space. */
@@ -27,5 +30,8 @@ struct writers_backlog {
  */
 int client_space_ask_writers(struct client_space *s, const struct writers_query *query,
                              struct writers_backlog *backlog, struct dsdn_error *error);
+
+/* As client_space_await_gateway, for the gateway at a directory or URL; "": none (space_gateway.c). */
+int client_space_await_at(struct client_space *s, const char *where, struct dsdn_error *error);
 
 #endif

@@ -1,9 +1,11 @@
 /* bucket.c: the command `bucket`. */
 #include "apps/dsdn/places.h"
+#include "apps/dsdn/versions.h"
 
 #include "apps/dsdn/bucket_settings.h"
 #include "client/quote.h"
 #include "net/http.h"
+#include "sinks/buckets/versions.h"
 #include "sinks/files/format.h"
 #include "views/address.h"
 #include "views/tokens.h"
@@ -205,8 +207,11 @@ static int name_snapshots(struct call *c, char names[SNAPSHOT_NAMES_CAP], struct
 
 static int check_empty(struct call *c, const char *snapshots, struct dsdn_error *error)
 {
-    bool has_files = false;
+    bool has_files = false, has_versions = false;
     int rc = client_bucket_has_files(c->space, c->bucket, &has_files, error);
+    if (!rc && !has_files && !*snapshots) CLIENT_SPACE_AWAIT(rc, c->space, error, versions_exist(c->bucket, &has_versions, error));
+    if (has_versions)
+        return dsdn_fail(error, DSDN_E_USAGE, "bucket %s still has versions of deleted files; --force deletes it with them", c->settings.name);
     if (rc || (!has_files && !*snapshots)) return rc;
     if (!*snapshots)
         return dsdn_fail(error, DSDN_E_USAGE, "bucket %s is not empty; --force deletes it with all its files",
@@ -386,6 +391,8 @@ static int command_bucket(void *options, const struct cli_arguments *arguments, 
 {
     struct call c = {.options = options};
     const struct action *action = actions;
+    if (is_restore_action(arguments->items[0])) return command_bucket_restore(options, arguments, error);
+    if (c.options->dry_run) return dsdn_fail(error, DSDN_E_USAGE, "--dry-run is for `bucket restore` and `bucket undelete`");
     if (is_history_action(arguments->items[0])) return command_bucket_history(options, arguments, error);
     while (action->name && strcmp(action->name, arguments->items[0]) != 0) action++;
     if (!action->name) return dsdn_fail(error, DSDN_E_USAGE, "unknown subcommand `bucket %.40s`; see `dsdn help bucket`", arguments->items[0]);
@@ -413,11 +420,12 @@ static int command_bucket(void *options, const struct cli_arguments *arguments, 
 
 static const struct cli_option bucket_options[] = {
     {"force", 0, CLI_FLAG, NULL, AT(force),
-     .doc = "delete files and snapshots; shorten the history; release or flush without the bucket's writer"},
+     .doc = "delete files, versions and snapshots; shorten the history; release or flush without the bucket's writer"},
     {"endpoint", 0, CLI_TEXT, "URL", CLI_OWN(own, endpoint),
      .doc = "also ask the S3 gateway at this URL, now and from now on"},
     {"deleted", 0, CLI_FLAG, NULL, CLI_OWN(own, deleted),
      .doc = "list the deleted buckets that can still be restored"},
+    {"delete", 0, CLI_FLAG, NULL, AT(deletes), .doc = "with restore, delete the files that did not exist then"},
     {"read-data", 0, CLI_FLAG, NULL, AT(read_data), .doc = "read every file from the nodes"},
     {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650,
      .doc = "keep the rent of the space paid for this long (30)"},
@@ -429,7 +437,8 @@ static const struct cli_scope bucket_scopes[] = {
     {.options = "--force", .only_with = "create set flush delete release"},
     {.options = "--endpoint", .only_with = "flush status take-over release"},
     {.options = "--deleted", .only_with = "list"},
-    {.options = "--at", .only_with = "undelete verify"},
+    {.options = "--at", .only_with = "restore undelete verify"},
+    {.options = "--delete", .only_with = "restore"},
     {.options = "--read-data --exclude --exclude-from --no-ignore", .only_with = "verify"},
     {.options = "--days --gas-price", .not_with = "list status history verify"},
     {.options = "--days", .not_with = "fund"},
@@ -449,6 +458,7 @@ const struct cli_command bucket_command = {
              "bucket take-over|release|delete NAME [--force]\n"
              "bucket fund TOKENS\n"
              "bucket withdraw TOKENS|all\n"
+             "bucket restore NAME [PREFIX] --at WHEN [--delete] [--dry-run]\n"
              "bucket undelete NAME [--at WHEN]\n"
              "bucket verify NAME[/PREFIX] [--read-data | FOLDER] [--at WHEN]\n"
              "bucket history|compact|purge NAME\n"
@@ -460,10 +470,11 @@ const struct cli_command bucket_command = {
            "`history` lists the commits that `--at` can read, `snapshot` keeps one, and `verify` checks them all.  `compact` frees packs where\n"
            "that saves money.  `purge` drops the history, and removes deleted data from the nodes unless a snapshot needs its pack.\n"
            "With --read-data or a FOLDER to compare with, `verify` reads every file from the nodes.  `undelete` restores a deleted bucket.\n"
+           "`restore` makes an earlier state of a bucket, folder or file current again, in one commit that can be undone.\n"
            "`set` takes the options of `create`.  `upgrade` converts a bucket to format 2, which versions, locks and --erasure need.\n"
            "Buckets belong to a space, which has its own balance and rent.  Commands move the tokens that it needs; `fund` gives it more,\n"
            "for a gateway, and `withdraw` takes them back.",
-    .options = {bucket_setting_options, erasure_option, bucket_options, no_ignore_option, cipher_option, at_option, exclude_options, copies_option,
+    .options = {bucket_setting_options, erasure_option, bucket_options, no_ignore_option, cipher_option, at_option, dry_run_option, exclude_options, copies_option,
                 space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = bucket_scopes,
     .own = &own,

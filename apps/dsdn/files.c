@@ -1,5 +1,6 @@
 /* files.c: `upload`, `put`, `get`, `list` and `delete`. */
 #include "apps/dsdn/places.h"
+#include "apps/dsdn/versions.h"
 
 #include "apps/dsdn/excludes.h"
 #include "apps/dsdn/lock.h"
@@ -255,6 +256,7 @@ static int get(struct session *s, const char *file, struct dsdn_error *error)
 static int get_file(const struct options *o, const char *file, struct dsdn_error *error)
 {
     struct session s;
+    if (o->versions.id) return dsdn_fail(error, DSDN_E_USAGE, "--version-id needs an address, such as dsdn://photos/a.jpg");
     if (excludes_given(o)) return dsdn_fail(error, DSDN_E_USAGE, "--exclude is for folders in buckets");
     if (o->at) return dsdn_fail(error, DSDN_E_USAGE, "--at is for buckets");
     int rc = session_begin_light(&s, o, AGENT_READS, error);
@@ -382,6 +384,8 @@ static int list(void *options, const struct cli_arguments *arguments, bool with_
     struct session s;
     answer_list("entries");
     if (arguments->cnt) return list_address(o, arguments->items[0], error);
+    if (o->versions.all || o->versions.deleted)
+        return dsdn_fail(error, DSDN_E_USAGE, "--versions and --deleted need an address, such as dsdn://photos; `dsdn bucket list --deleted` shows deleted buckets");
     if (o->recursive || o->at) return dsdn_fail(error, DSDN_E_USAGE, "%s needs an address, such as dsdn://photos", o->at ? "--at" : "-r");
     int rc = session_open(&s, o, error);
     if (!rc && !o->all && o->timeout_s > OFFLINE_S) dsdn_set_timeout(s.client, OFFLINE_S);
@@ -437,6 +441,8 @@ static int command_delete(void *options, const struct cli_arguments *arguments, 
     struct options *o = options;
     struct session s;
     const struct dsdn_delete_options what = {sizeof what, arguments->items[0], o->all, print_ambiguous, print_deleted, &s};
+    if (o->versions.id || o->versions.all) return remove_versions(o, what.file, error);
+    if (o->versions.bypass) return dsdn_fail(error, DSDN_E_USAGE, "--bypass-governance needs --version-id or --versions");
     if (folder_is_address(what.file)) return delete_from_bucket(o, what.file, error);
     if (o->recursive || excludes_given(o)) return dsdn_fail(error, DSDN_E_USAGE, "-r and --exclude need an address, such as dsdn://photos/2024/");
     o->input = what.file;
@@ -523,7 +529,7 @@ const struct cli_command get_command = {
              "get dsdn://BUCKET[/KEY] [-o FILE|FOLDER]",
     .doc = "Downloads a file and verifies every byte.  OBJECT is the ID that `upload` printed, or a file name, which selects the newest\n"
            "complete version, whichever machine uploaded it.  Seven digits of an ID are enough.  An address gives a file or a folder of a bucket.",
-    .options = {get_options, no_ignore_option, at_option, exclude_options, owner_option, dry_run_option,
+    .options = {get_options, version_option, no_ignore_option, at_option, exclude_options, owner_option, dry_run_option,
                 space_option, NETWORK_OPTIONS},
     .scopes = get_scopes,
     .run = command_get,
@@ -533,10 +539,10 @@ const struct cli_command ls_command = {
     .name = "ls",
     .most = 1,
     .usage = "ls [--long] [--all]\n"
-             "ls dsdn://BUCKET[/PREFIX] [--long] [--recursive]",
+             "ls dsdn://BUCKET[/PREFIX] [--long] [--recursive | --versions | --deleted]",
     .doc = "Lists your files as `list` does, and then your buckets.  With an address it lists the size and name of each file there, and\n"
            "with --long its mode, size, time and name.",
-    .options = {listing_options, recursive_option, at_option, space_option, NETWORK_OPTIONS},
+    .options = {listing_options, version_listing_options, recursive_option, at_option, space_option, NETWORK_OPTIONS},
     .run = command_ls,
 };
 
@@ -555,10 +561,10 @@ const struct cli_command delete_command = {
     .least = 1,
     .most = 1,
     .usage = "delete OBJECT [--all]\n"
-             "delete dsdn://BUCKET/KEY [--recursive]",
+             "delete dsdn://BUCKET/KEY [--recursive] [--version-id ID | --versions]",
     .doc = "Deletes a file from all nodes.  A name that has several versions needs --all.  With an address it removes a file from a bucket,\n"
-           "or with --recursive a folder; the bytes stay in the bucket's history.",
-    .options = {delete_options, recursive_option, exclude_options, dry_run_option, space_option,
+           "or with --recursive a folder; the bytes stay in the bucket's history or versions.",
+    .options = {delete_options, version_option, version_removal_options, recursive_option, exclude_options, dry_run_option, space_option,
                 PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = get_scopes,
     .run = command_delete,

@@ -149,7 +149,8 @@ int get_from_bucket(const struct options *o, const char *address, struct dsdn_er
     char *name = NULL;
     if (o->owner) return dsdn_fail(error, DSDN_E_USAGE, "--owner is for single files; another owner's bucket has a link, dsdn://OWNER/HEAD");
     int rc = visit_open(&v, o, false, error);
-    if (!rc) rc = folder_resolve(&v.folders, address, 0, &v.place, error);
+    if (!rc) rc = folder_resolve(&v.folders, address, o->versions.id ? FOLDER_PATH : 0, &v.place, error);
+    if (!rc && o->versions.id) rc = folder_choose_version(&v.folders, &v.place, o->versions.id, error);
     if (!rc) rc = folder_check_exists(&v.place, error);
     if (!rc && !(name = base_name(v.place.key, false))) rc = no_memory(error);
     if (name && !o->output && (strcmp(name, ".") == 0 || strcmp(name, "..") == 0))
@@ -164,7 +165,7 @@ int get_from_bucket(const struct options *o, const char *address, struct dsdn_er
 int delete_from_bucket(const struct options *o, const char *address, struct dsdn_error *error)
 {
     struct visit v;
-    if (o->all) return dsdn_fail(error, DSDN_E_USAGE, "--all is for the versions of a single file; -r deletes a folder");
+    if (o->all) return dsdn_fail(error, DSDN_E_USAGE, "--all is for the versions of a single file; -r deletes a folder, and --versions the versions in a bucket");
     int rc = visit_open(&v, o, true, error);
     if (!rc) rc = folder_resolve(&v.folders, address, 0, &v.place, error);
     if (!rc && v.place.is_folder && v.place.exists && !o->recursive)

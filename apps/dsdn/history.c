@@ -1,4 +1,4 @@
-/* history.c: `bucket history`, `undelete`, `snapshot`, `verify`, `compact` and `purge`. */
+/* history.c: `bucket history`, `snapshot`, `verify`, `compact` and `purge`. */
 #include "apps/dsdn/places.h"
 
 #include "apps/dsdn/excludes.h"
@@ -45,29 +45,6 @@ static int history(struct call *c, struct dsdn_error *error)
     }
     bucket_history_free(&h);
     return rc;
-}
-
-static int undelete(struct call *c, struct dsdn_error *error)
-{
-    struct visit *v = &c->visit;
-    struct undeletion done;
-    bool has_moment = v->session.options->at != NULL;
-    int rc = client_bucket_undelete(v->space, v->place.bucket, has_moment ? &v->moment : NULL, &done, error);
-    if (rc) return rc;
-    say_line(spoken("restored:    %s from commit %llu"), SPOKEN_COUNTED(done.restored, "file", "files"),
-             (unsigned long long)done.generation);
-    if (done.skipped)
-        say_line(spoken("left:        %s that the bucket has already"),
-                 SPOKEN_COUNTED(done.skipped, "file", "files"));
-    if (!has_moment)
-        agent_warn(
-            v->session.client,
-            spoken("files that were deleted before that commit need --at; see `dsdn bucket history %s`"),
-            c->name);
-    dsdn_text_member_u64(answer_details(), "generation", done.generation);
-    dsdn_text_member_u64(answer_details(), "restored", done.restored);
-    dsdn_text_member_u64(answer_details(), "skipped", done.skipped);
-    return DSDN_OK;
 }
 
 /* ---- snapshots ---- */
@@ -286,11 +263,10 @@ static int purge(struct call *c, struct dsdn_error *error)
 
 static const struct action {
     const char *name, *verb; /* verb NULL: none */
-    enum { READS, WRITES, NAMES_SNAPSHOT, MAY_BE_DELETED } kind;
+    enum { READS, NAMES_SNAPSHOT, MAY_BE_DELETED } kind;
     int (*run)(struct call *c, struct dsdn_error *error);
 } actions[] = {{"history", NULL, READS, history},
                {"verify", NULL, READS, verify},
-               {"undelete", NULL, WRITES, undelete},
                {"compact", NULL, MAY_BE_DELETED, compact},
                {"purge", NULL, MAY_BE_DELETED, purge},
                {"snapshot", "list", READS, list_snapshots},
@@ -320,7 +296,7 @@ static int open_head(struct call *c, const struct action *a, const struct option
 {
     const struct client_space_options how = {.writes = a->kind != READS,
                                              .nodes_only = a->run == verify,
-                                             .with_deleted = a->run == history || a->run == undelete};
+                                             .with_deleted = a->run == history};
     int rc = visit_open_as(&c->visit, o, how, error);
     c->visit.folders.host.rewind = NULL;
     return rc ? rc

@@ -1,5 +1,6 @@
 /* listing.c: `ls` for buckets and their keys. */
 #include "apps/dsdn/places.h"
+#include "apps/dsdn/versions.h"
 
 #include "roles/storage/chunk.h"
 #include "sinks/files/format.h"
@@ -33,6 +34,7 @@ int list_address(const struct options *o, const char *address, struct dsdn_error
 {
     struct visit v;
     if (o->all) return dsdn_fail(error, DSDN_E_USAGE, "--all is for files outside buckets; -r lists subfolders too");
+    if (o->versions.all || o->versions.deleted) return list_versions(o, address, error);
     int rc = visit_open(&v, o, false, error);
     if (!rc) rc = folder_resolve(&v.folders, address, 0, &v.place, error);
     if (!rc) rc = folder_check_exists(&v.place, error);

@@ -112,7 +112,7 @@ static const struct cli_summary overview[] = {
     {"Files", NULL},
     {"upload, put, get", "Store files or folders (put prints chunk hashes); download them"},
     {"sync", "Copy the changes between a folder and a bucket"},
-    {"ls, list", "List files and buckets; list only single files"},
+    {"ls, list, undelete", "List files and buckets; only single files; bring deleted ones back"},
     {"mv, delete, lock, share", "Rename files; delete them; prevent that; let others read them"},
     {"status, verify, why", "Show where a file is; have nodes prove it; explain its placement"},
     {"estimate, rent", "Show what an upload or a run would cost; show and pay the rent"},

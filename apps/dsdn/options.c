@@ -142,7 +142,7 @@ const struct cli_option exclude_options[] = {
 
 const struct cli_option at_option[] = {
     {"at", 0, CLI_TEXT, "WHEN", AT(at),
-     .doc = "read a bucket as it was at a time, after the batch seq:N, or in a snapshot"},
+     .doc = "read a bucket as it was at a time, after the batch seq:N, at commit:N, or in a snapshot"},
     {.name = NULL}};
 
 const struct cli_option cipher_option[] = {

@@ -51,6 +51,10 @@ struct options {
         const char *contract;
         bool auction;
     } market;
+    struct {
+        const char *id;
+        bool all, deleted, bypass;
+    } versions;
     bool read_data;
     bool refute;
     bool unsafe;

@@ -96,16 +96,20 @@ struct folder_place {
     bool is_folder; /* key is "" or ends with a slash */
     bool exists;    /* the key, or one in the folder; the top of a bucket always does */
     bool foreign;   /* it belongs to another space */
+    const char *version; /* the ID of the key's version that is read; NULL: the current one */
 };
 
 enum folder_resolve_flag {
     FOLDER_PREFIX = 1, /* the key is a folder even without its slash */
     FOLDER_NEW = 2,    /* the bucket may be missing */
+    FOLDER_PATH = 4,   /* no slash is added, since a deleted key may have the name of a folder */
 };
 
 /* folder_resolve is the only place where an address becomes a bucket.  A key that does not exist is also tried as a folder, and in
  * Unicode's composed and decomposed forms.  folder_release is due after a failure too. */
 int folder_resolve(struct folders *f, const char *address, unsigned flags, struct folder_place *place, struct dsdn_error *error);
+/* folder_choose_version makes a place from FOLDER_PATH stand for one version of its key, to read.  The ID outlives it. */
+int folder_choose_version(struct folders *f, struct folder_place *place, const char *id, struct dsdn_error *error);
 void folder_release(struct folder_place *place);
 bool folder_is_public(const struct folder_place *place);
 /* NOT_FOUND unless place->exists. */

@@ -2,6 +2,7 @@
 #include "client/folders/private.h"
 
 #include "client/folders/ownership.h"
+#include "sinks/buckets/versions.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -45,10 +46,23 @@ struct folder_item folder_item_of_entry(const struct folders *f, struct folder_f
     return item;
 }
 
+static int chosen_version(struct folders *f, const struct folder_place *place, struct bucket_entry **entry, struct dsdn_error *error)
+{
+    struct version_id id;
+    int rc = version_id_parse(place->version, &id, error);
+    if (!rc) FOLDER_AWAIT(rc, f, error, version_get(place->bucket, bucket_key_of(place->key), &id, entry, error));
+    if (rc == DSDN_E_NOT_FOUND) return dsdn_fail(error, rc, "\"%.200s\" has no version %s", place->key, place->version);
+    if (rc || !version_is_marker(*entry)) return rc;
+    free(*entry);
+    *entry = NULL;
+    return dsdn_fail(error, DSDN_E_NOT_FOUND, "that version is a delete marker");
+}
+
 int folder_entry(struct folders *f, const struct folder_place *place, const char *name, struct bucket_entry **entry, struct dsdn_error *error)
 {
     char key[FOLDER_KEY_CAP];
     *entry = NULL;
+    if (place->version) return chosen_version(f, place, entry, error);
     int rc = folder_key(place, name, key, error);
     if (!rc) FOLDER_AWAIT(rc, f, error, bucket_get(place->bucket, bucket_key_of(key), entry, error));
     return rc;

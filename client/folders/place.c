@@ -79,7 +79,23 @@ int folder_resolve(struct folders *f, const char *address, unsigned flags, struc
     if (rc || (f->host.rewind && (rc = f->host.rewind(f->host.self, &place->bucket, error)))) return rc;
     memcpy(place->name, bucket_settings(place->bucket)->name, sizeof place->name);
     place->exists = !*a.key;
-    return *a.key ? find_key(f, a.key, flags & FOLDER_PREFIX, place, error) : DSDN_OK;
+    if (!*a.key || (rc = find_key(f, a.key, flags & FOLDER_PREFIX, place, error))) return rc;
+    if (flags & FOLDER_PATH && place->is_folder && a.key[strlen(a.key) - 1] != '/') {
+        place->key[strlen(place->key) - 1] = 0;
+        place->is_folder = false;
+    }
+    return DSDN_OK;
+}
+
+int folder_choose_version(struct folders *f, struct folder_place *place, const char *id, struct dsdn_error *error)
+{
+    struct bucket_entry *entry;
+    if (place->is_folder) return dsdn_fail(error, DSDN_E_USAGE, "a version belongs to one file, and this is a folder");
+    place->version = id;
+    int rc = folder_entry(f, place, "", &entry, error);
+    place->exists = !rc;
+    free(entry);
+    return rc;
 }
 
 void folder_release(struct folder_place *place)

@@ -101,11 +101,8 @@ static int open_commit(struct deleted_search *s, struct dsdn_error *error)
         prefetch_commit(s->bucket, &h->commits[h->commit_cnt - 1 - i]);
     if ((rc = bucket_load_commit(s->bucket, past->root, c, error)) && rc != DSDN_E_NOT_FOUND) return rc;
     s->next++;
-    if (rc || !c->run_cnt || c->settings.created_ms != s->bucket->settings.created_ms) return DSDN_OK;
-    if (s->next < h->commit_cnt) {
-        c->runs[0] = c->runs[c->run_cnt - 1];
-        c->run_cnt = 1;
-    }
+    if (rc || c->settings.created_ms != s->bucket->settings.created_ms) return DSDN_OK;
+    if (s->next < h->commit_cnt) index_keep_newest_run(c);
     if (!(s->cursor = index_cursor_new(s->bucket, c)))
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a listing");
     bucket_cursor_seek(s->cursor, bucket_key_of(s->path));

@@ -23,6 +23,14 @@ int index_cursor_peek(struct bucket_cursor *c, struct dsdn_view *key, struct dsd
 /* Passes the entry that has just been peeked. */
 void index_cursor_skip(struct bucket_cursor *c);
 
+/* That run has all that the commit has changed. */
+static inline void index_keep_newest_run(struct bucket_commit *commit)
+{
+    if (commit->run_cnt < 2) return;
+    commit->runs[0] = commit->runs[commit->run_cnt - 1];
+    commit->run_cnt = 1;
+}
+
 static inline bool index_is_object(struct dsdn_view value)
 {
     return value.len && value.bytes[0] != BUCKET_DELETED;

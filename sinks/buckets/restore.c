@@ -39,11 +39,11 @@ static int fail_memory(struct dsdn_error *error)
 int bucket_restore(struct bucket *b, const struct restore_request *request, uint64_t copied_bytes,
                    uint64_t *serial, struct dsdn_error *error)
 {
-    enum { FIELDS = 4, FLAGS = TRANSACTION_RESTORES | TRANSACTION_AS_GUEST };
+    enum { FIELDS = 5, FLAGS = TRANSACTION_RESTORES | TRANSACTION_AS_GUEST };
     static const uint8_t key[] = {BUCKET_INTERNAL, BUCKET_REQUESTS};
-    char root[65], at[21], mode[] = {(char)('0' + request->mode), 0};
+    char root[65], next[65], at[21], mode[] = {(char)('0' + request->mode), 0};
     struct bucket_attribute attributes[FIELDS + LOCK_ATTRIBUTES_MAX] = {
-        {":root", root}, {":at", at}, {":mode", mode}, {":path", request->path}};
+        {":root", root}, {":next", next}, {":at", at}, {":mode", mode}, {":path", request->path}};
     struct bucket_entry entry = {.key = {key, sizeof key}, .kind = BUCKET_OBJECT, .attributes = attributes};
     struct version_lock lock = {.mode = BUCKET_LOCK_NONE};
     struct lock_text text;
@@ -52,6 +52,7 @@ int bucket_restore(struct bucket *b, const struct restore_request *request, uint
     if (request->mode != RESTORE_BUCKET) (void)lock_apply_default(b, &lock);
     if (copied_bytes && (rc = lock_check_new(b, NULL, &lock, copied_bytes, error))) return rc;
     dsdn_hex_encode(request->root, 32, root);
+    dsdn_hex_encode(request->next_root, 32, next);
     (void)snprintf(at, sizeof at, "%" PRIu64, request->time_ms);
     entry.attribute_cnt = FIELDS + lock_attributes(&lock, &text, attributes + FIELDS);
     rc = write_changes(b, &(struct bucket_change){.entry = &entry}, NULL, 1, FLAGS, serial, error);
@@ -64,16 +65,23 @@ void bucket_pause(struct bucket *b)
     b->paused_ms = b->space->now_ms + BUCKET_PAUSE_MS;
 }
 
+static bool read_root(const struct bucket_entry *e, const char *name, uint8_t root[32])
+{
+    const char *text = bucket_entry_attribute(e, name);
+    return text && strlen(text) == 64 && dsdn_hex_decode(text, 32, root);
+}
+
 static bool read_request(const struct bucket_entry *e, struct restore_request *request)
 {
-    const char *root = bucket_entry_attribute(e, ":root"), *at = bucket_entry_attribute(e, ":at");
-    const char *mode = bucket_entry_attribute(e, ":mode"), *path = bucket_entry_attribute(e, ":path");
+    const char *at = bucket_entry_attribute(e, ":at"), *mode = bucket_entry_attribute(e, ":mode");
+    const char *path = bucket_entry_attribute(e, ":path");
     uint64_t number;
-    if (!root || !at || !mode || !path || strlen(root) != 64 || strlen(path) > BUCKET_KEY_MAX) return false;
-    if (!text_number(mode, &number) || number > RESTORE_BUCKET) return false;
+    if (!at || !mode || !path || strlen(path) > BUCKET_KEY_MAX) return false;
+    if (!text_number(at, &request->time_ms) || !text_number(mode, &number) || number > RESTORE_BUCKET)
+        return false;
     request->mode = (enum restore_mode)number;
     memcpy(request->path, path, strlen(path) + 1);
-    return dsdn_hex_decode(root, 32, request->root) && text_number(at, &request->time_ms);
+    return read_root(e, ":root", request->root) && read_root(e, ":next", request->next_root);
 }
 
 int restoring_new(struct bucket *b, const struct transaction *t, struct restoring **restoring,

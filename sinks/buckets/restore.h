@@ -16,18 +16,24 @@ enum restore_mode {
 };
 
 struct restore_request {
-    uint8_t root[32]; /* of a kept commit.  Zeros: the head's versions that were the latest at time_ms */
+    uint8_t root[32];      /* of a kept commit.  Zeros: the head's versions that were the latest at time_ms */
+    uint8_t next_root[32]; /* zeros, or of the following commit, whose writes up to time_ms count too */
     uint64_t time_ms;
     enum restore_mode mode;
     char path[BUCKET_KEY_MAX + 1]; /* see bucket_path_has */
 };
+
+static inline bool bucket_path_is_folder(const char *path)
+{
+    return !*path || path[strlen(path) - 1] == '/';
+}
 
 /* A path is a key, or a folder with or without its slash; "" is the whole bucket. */
 static inline bool bucket_path_has(const char *path, struct dsdn_view key)
 {
     size_t len = strlen(path);
     if (key.len < len || memcmp(key.bytes, path, len) != 0) return false;
-    return !len || path[len - 1] == '/' || key.len == len || key.bytes[len] == '/';
+    return bucket_path_is_folder(path) || key.len == len || key.bytes[len] == '/';
 }
 
 /* ---- what it would do to the head ---- */
@@ -46,6 +52,9 @@ struct restore_step {
     enum restore_action action;
     const struct bucket_entry *entry; /* as it was, or else as it is.  NULL: the end */
 };
+
+/* The time at which the writer began the commit that `bucket` is at, by its own clock. */
+uint64_t restore_commit_ms(const struct bucket *bucket);
 
 struct restore_plan;
 /* NULL: no memory. */

@@ -19,10 +19,18 @@ struct restore_plan {
     struct bucket *bucket;
     struct restore_request request;
     struct side then, now;
-    struct version_cursor *versions; /* in place of then.cursor */
+    struct side dated;               /* what was written after `then` and by the time of the request */
+    struct version_cursor *versions; /* in place of its cursor */
+    bool loaded;
     unsigned work;
 };
 
+uint64_t restore_commit_ms(const struct bucket *b)
+{
+    return b->commit.time_ms;
+}
+
+/* The cursors look at their commits only when they are first read. */
 struct restore_plan *restore_plan_new(struct bucket *b, const struct restore_request *request)
 {
     struct restore_plan *p = calloc(1, sizeof *p);
@@ -31,17 +39,16 @@ struct restore_plan *restore_plan_new(struct bucket *b, const struct restore_req
     p->bucket = b;
     p->request = *request;
     p->now.commit = b->commit;
+    p->loaded = dsdn_zero32(request->root);
     p->now.cursor = index_cursor_new(b, &p->now.commit);
-    if (dsdn_zero32(request->root))
-        p->versions = version_cursor_over(b, &p->now.commit, path);
-    else
-        p->then.cursor = index_cursor_new(b, &p->then.commit);
-    if (!p->now.cursor || (!p->versions && !p->then.cursor)) {
+    p->then.cursor = index_cursor_new(b, &p->then.commit);
+    p->versions = version_cursor_over(b, p->loaded ? &p->now.commit : &p->dated.commit, path);
+    if (!p->now.cursor || !p->versions || !p->then.cursor) {
         restore_plan_free(p);
         return NULL;
     }
     bucket_cursor_seek(p->now.cursor, path);
-    if (p->then.cursor) bucket_cursor_seek(p->then.cursor, path);
+    bucket_cursor_seek(p->then.cursor, path);
     return p;
 }
 
@@ -52,6 +59,7 @@ void restore_plan_free(struct restore_plan *p)
     bucket_cursor_free(p->then.cursor);
     bucket_cursor_free(p->now.cursor);
     free(p->then.entry);
+    free(p->dated.entry);
     free(p->now.entry);
     explicit_bzero(p, sizeof *p);
     free(p);
@@ -73,10 +81,20 @@ int restore_load_source(struct bucket *b, const uint8_t root[32], struct bucket_
                : rc;
 }
 
+static int load(struct restore_plan *p, struct dsdn_error *error)
+{
+    int rc = restore_load_source(p->bucket, p->request.root, &p->then.commit, error);
+    if (!rc && !dsdn_zero32(p->request.next_root))
+        rc = restore_load_source(p->bucket, p->request.next_root, &p->dated.commit, error);
+    if (!rc) index_keep_newest_run(&p->dated.commit);
+    p->loaded = !rc;
+    return rc;
+}
+
 /* A later version was the latest at that time, and is gone. */
 static bool was_replaced(const struct restore_plan *p, const struct bucket_entry *e)
 {
-    uint64_t replaced_ms = p->versions ? version_replaced_ms(e) : 0;
+    uint64_t replaced_ms = version_replaced_ms(e);
     return replaced_ms && replaced_ms <= p->request.time_ms;
 }
 
@@ -88,7 +106,7 @@ static int read_version(struct restore_plan *p, struct bucket_entry **e, bool *w
     *wanted = false;
     if (rc || (*e)->time_ms > p->request.time_ms) return rc;
     version_cursor_skip_key(p->versions);
-    *wanted = !version_is_marker(*e) || was_replaced(p, *e);
+    *wanted = !p->then.commit.generation || ((*e)->time_ms >= p->then.commit.time_ms && !was_replaced(p, *e));
     return DSDN_OK;
 }
 
@@ -155,7 +173,7 @@ static int is_below_markers(struct restore_plan *p, const struct bucket_entry *w
     return rc;
 }
 
-/* One of the two may be NULL. */
+/* Each of the two may be NULL. */
 static int decide(struct restore_plan *p, const struct bucket_entry *then, const struct bucket_entry *now,
                   enum restore_action *action, struct dsdn_error *error)
 {
@@ -173,20 +191,42 @@ static int decide(struct restore_plan *p, const struct bucket_entry *then, const
     return rc;
 }
 
-int restore_plan_next(struct restore_plan *p, struct restore_step *step, struct dsdn_error *error)
+static struct dsdn_view key_of(const struct side *s)
 {
-    int rc = p->versions ? DSDN_OK : restore_load_source(p->bucket, p->request.root, &p->then.commit, error);
-    step->entry = NULL;
-    if (!rc) rc = advance(p, &p->then, error);
-    if (!rc) rc = advance(p, &p->now, error);
-    const struct bucket_entry *then = p->then.entry, *now = p->now.entry;
-    if (rc || (!then && !now)) return rc;
-    int order = then && now ? bucket_key_compare(then->key, now->key) : 0;
-    if (order < 0) now = NULL;
-    if (order > 0) then = NULL;
+    return s->entry ? s->entry->key : (struct dsdn_view){NULL, 0};
+}
+
+static const struct bucket_entry *entry_at(const struct side *s, struct dsdn_view key)
+{
+    return index_order(key_of(s), key) ? NULL : s->entry;
+}
+
+/* step->entry stays NULL if the next key has an object in neither state. */
+static int compare_key(struct restore_plan *p, struct restore_step *step, struct dsdn_error *error)
+{
+    struct side *const sides[] = {&p->then, &p->dated, &p->now, NULL};
+    struct dsdn_view key = {NULL, 0};
+    int rc;
+    for (struct side *const *s = sides; *s; s++) {
+        if ((rc = advance(p, *s, error))) return rc;
+        if (index_order(key_of(*s), key) < 0) key = key_of(*s);
+    }
+    const struct bucket_entry *then = entry_at(&p->dated, key), *now = entry_at(&p->now, key);
+    if (!then)
+        then = entry_at(&p->then, key);
+    else if (version_is_marker(then) && !was_replaced(p, then))
+        then = NULL;
     if ((rc = decide(p, then, now, &step->action, error))) return rc;
-    p->then.used = then != NULL;
-    p->now.used = now != NULL;
+    for (struct side *const *s = sides; *s; s++) (*s)->used = entry_at(*s, key) != NULL;
     step->entry = then ? then : now;
     return DSDN_OK;
+}
+
+int restore_plan_next(struct restore_plan *p, struct restore_step *step, struct dsdn_error *error)
+{
+    int rc = p->loaded ? DSDN_OK : load(p, error);
+    step->entry = NULL;
+    while (!rc && !step->entry && !(p->then.ended && p->dated.ended && p->now.ended))
+        rc = compare_key(p, step, error);
+    return rc;
 }

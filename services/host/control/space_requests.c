@@ -2,6 +2,7 @@
 
 #include "log/text/number.h"
 #include "services/host/control/client.h"
+#include "sinks/buckets/restore.h"
 
 #include <stdio.h>
 
@@ -24,13 +25,14 @@ static void put_bool(struct dsdn_text *t, const char *key, bool value)
     dsdn_text_bool(t, value);
 }
 
-static int write_status(struct space *space, const char *name, struct dsdn_text *t, struct dsdn_error *error)
+static int write_status(struct space *space, const char *name, bool pauses, struct dsdn_text *t, struct dsdn_error *error)
 {
     struct bucket *bucket = NULL;
     struct space_status status;
     int rc = name ? space_find(space, name, &bucket, error) : DSDN_OK;
     if (rc) return rc == DSDN_E_NOT_FOUND ? dsdn_fail(error, DSDN_E_USAGE, "there is no bucket \"%s\"", name) : rc;
     space_status(space, bucket, &status);
+    if (bucket && pauses) bucket_pause(bucket);
     if (bucket) bucket_release(bucket);
     dsdn_text_member_u64(t, "unpublished", status.unpublished_cnt);
     dsdn_text_member_u64(t, "unpublished_age_ms", status.unpublished_age_ms);
@@ -76,7 +78,8 @@ int space_requests_answer(struct space *space, const uint8_t key[32], uint64_t s
     while (mode && strcmp(r->name, space_requests_modes[mode]) != 0) mode--;
     bool flushes = strcmp(r->name, "flush") == 0, tidies = strcmp(r->name, space_requests_modes[mode]) == 0;
     struct space_status status;
-    if (!flushes && !tidies && strcmp(r->name, "space") != 0) return DSDN_E_NOT_FOUND;
+    bool pauses = strcmp(r->name, "pause") == 0;
+    if (!flushes && !tidies && !pauses && strcmp(r->name, "space") != 0) return DSDN_E_NOT_FOUND;
     if (!space) return dsdn_fail(error, DSDN_E_AGAIN, "the gateway is starting");
     uint64_t serial = space_serial(space), asked = serial;
     if ((r->cnt > 1 && !tidies) || (flushes && r->cnt && !text_number(r->arguments[0], &asked)))
@@ -91,7 +94,7 @@ int space_requests_answer(struct space *space, const uint8_t key[32], uint64_t s
         write_flush(space, serial, t);
     else
         dsdn_text_member_string(t, "waits", status.trouble.code ? status.trouble.message : "");
-    return write_status(space, !flushes && r->cnt ? r->arguments[0] : NULL, t, error);
+    return write_status(space, !flushes && r->cnt ? r->arguments[0] : NULL, pauses, t, error);
 }
 
 /* ---- commands ---- */

@@ -2,6 +2,7 @@
  *
  *     space              its key, the newest batch that its space has seen, and what is not published
  *     space BUCKET       the same, with the figures of one bucket
+ *     pause BUCKET       the same, and it begins no commit of that bucket for ten seconds
  *     flush              makes all writes so far due; the reply has their `serial`
  *     flush SERIAL       `flushed` is true once the writes up to that one are in the log
  *     MODE BUCKET start  begins a round of upkeep in place of any other; MODE is compact, purge or sweep
