@@ -1,9 +1,8 @@
 /* buckets.c: the operations on buckets.  Each opens the handle's space and closes it again, so other processes can write in between. */
-#include "sdks/c/private.h"
+#include "sdks/c/visit.h"
 
 #include "client/bucket_history.h"
 #include "client/deploy/store.h"
-#include "client/folders/folders.h"
 #include "client/space_rent.h"
 #include "client/space_writers.h"
 #include "roles/storage/chunk.h"
@@ -12,14 +11,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-
-struct visit {
-    struct dsdn_sdk_call *call;
-    struct client_space *space;
-    struct folders folders;
-    struct folder_place place;
-    struct dsdn_error first_failure; /* of a single file */
-};
 
 /* ---- the host of client/folders/ ---- */
 
@@ -60,12 +51,12 @@ static void on_progress(void *self, uint64_t done, uint64_t total)
     agent_progress(((struct visit *)self)->space->client, &(struct dsdn_progress){.done = done, .total = total, .text = ""});
 }
 
-/* visit_close is due after a failure too. */
-static int visit_open(struct visit *v, struct dsdn_sdk_call *call, struct dsdn *client, bool writes, struct dsdn_error *error)
+int sdk_visit_open(struct visit *v, struct dsdn_sdk_call *call, struct dsdn *client, bool writes, struct dsdn_error *error)
 {
     const struct sdk_options *o = &call->options;
     *v = (struct visit){.call = call};
-    const struct client_space_options how = {.number = call->sdk->space, .writes = writes, .days = (uint32_t)o->days};
+    const struct client_space_options how = {.number = call->sdk->space, .writes = writes, .days = (uint32_t)o->days,
+                                             .with_deleted = o->operation == SDK_UNDELETE || o->operation == SDK_RESTORE};
     int rc = client_space_open(client, &how, &v->space, error);
     if (rc) return rc;
     v->folders = (struct folders){.space = v->space->space,
@@ -85,15 +76,14 @@ static int visit_open(struct visit *v, struct dsdn_sdk_call *call, struct dsdn *
     return DSDN_OK;
 }
 
-static int visit_close(struct visit *v, int rc)
+int sdk_visit_close(struct visit *v, int rc)
 {
     folder_release(&v->place);
     client_space_close(v->space);
     return rc;
 }
 
-/* Resolves a key in the option `bucket`, which is a name or an address. */
-static int resolve(struct visit *v, const char *key, unsigned flags, struct dsdn_error *error)
+int sdk_visit_resolve(struct visit *v, const char *key, unsigned flags, struct dsdn_error *error)
 {
     const char *bucket = v->call->options.bucket;
     bool is_address = folder_is_address(bucket);
@@ -127,14 +117,16 @@ static void write_summary(const struct visit *v)
     client_describe_folder_totals(t, &v->folders.totals);
 }
 
-/* Makes the writes as durable as the options ask, and describes what was done. */
-static int finish(struct visit *v, struct dsdn_error *error)
+int sdk_visit_finish(struct visit *v, struct dsdn_error *error)
 {
     const struct folder_totals *totals = &v->folders.totals;
     bool flushes = v->call->options.flush;
     int rc = !v->space->options.writes ? DSDN_OK : flushes ? folder_finish(&v->folders, error) : await_disk(v, error);
     if (rc) return rc;
-    if (totals->conflicts)
+    if (totals->conflicts && v->place.bucket && bucket_settings(v->place.bucket)->features.versioning)
+        agent_warn(v->space->client, "another writer changed %" PRIu64 " of the keys first, and that change stays; your uploads are older versions",
+                   totals->conflicts);
+    else if (totals->conflicts)
         agent_warn(v->space->client, "another writer changed %" PRIu64 " of the keys first, and that change stays; your uploads are in dsdn://%s/%s",
                    totals->conflicts, v->place.name, BUCKET_CONFLICTS);
     if (v->folders.sending && (rc = client_space_keep_alive(v->space, error))) return rc;
@@ -172,12 +164,12 @@ int sdk_put(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *
     int rc = o->path ? check_source(o->path, false, error) : DSDN_OK;
     if (rc) return rc;
     sdk_stage(call, "uploading", 0, 95);
-    rc = visit_open(&v, call, client, true, error);
-    if (!rc) rc = resolve(&v, "", FOLDER_NEW, error);
+    rc = sdk_visit_open(&v, call, client, true, error);
+    if (!rc) rc = sdk_visit_resolve(&v, "", FOLDER_NEW, error);
     if (!rc) rc = wanted_bucket(&v, &bucket, error);
     if (!rc && o->path) rc = folder_send(&v.folders, &(struct folder_source){o->path, o->key, -1}, 1, &v.place, &bucket, error);
     if (!rc && !o->path) rc = folder_send_bytes(&v.folders, call->input, o->key, &v.place, &bucket, error);
-    return visit_close(&v, rc ? rc : finish(&v, error));
+    return sdk_visit_close(&v, rc ? rc : sdk_visit_finish(&v, error));
 }
 
 static int sync_up(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
@@ -188,11 +180,11 @@ static int sync_up(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_
     int rc = check_source(o->source, true, error);
     if (rc) return rc;
     sdk_stage(call, "uploading", 0, 95);
-    rc = visit_open(&v, call, client, !o->dry_run, error);
+    rc = sdk_visit_open(&v, call, client, !o->dry_run, error);
     if (!rc) rc = folder_resolve(&v.folders, o->destination, FOLDER_NEW | FOLDER_PREFIX, &v.place, error);
     if (!rc) rc = wanted_bucket(&v, &bucket, error);
     if (!rc) rc = folder_send(&v.folders, &(struct folder_source){o->source, "", -1}, 1, &v.place, &bucket, error);
-    return visit_close(&v, rc ? rc : finish(&v, error));
+    return sdk_visit_close(&v, rc ? rc : sdk_visit_finish(&v, error));
 }
 
 int sdk_sync(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
@@ -205,10 +197,10 @@ int sdk_sync(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error 
     if (o->is_public || o->copies || o->cipher || o->days)
         return dsdn_fail(error, DSDN_E_USAGE, "the options \"public\", \"copies\", \"cipher\" and \"days\" are for uploads");
     sdk_stage(call, "downloading", 0, 99);
-    int rc = visit_open(&v, call, client, false, error);
+    int rc = sdk_visit_open(&v, call, client, false, error);
     if (!rc) rc = folder_resolve(&v.folders, o->source, FOLDER_PREFIX, &v.place, error);
     if (!rc) rc = folder_receive(&v.folders, &v.place, o->destination, error);
-    return visit_close(&v, rc ? rc : finish(&v, error));
+    return sdk_visit_close(&v, rc ? rc : sdk_visit_finish(&v, error));
 }
 
 int sdk_remove(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
@@ -216,25 +208,26 @@ int sdk_remove(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_erro
     const struct sdk_options *o = &call->options;
     struct visit v;
     if (!o->bucket) return sdk_remove_file(call, client, error);
-    int rc = visit_open(&v, call, client, true, error);
-    if (!rc) rc = resolve(&v, o->key, 0, error);
+    if (o->version_id) return sdk_remove_version(call, client, error);
+    int rc = sdk_visit_open(&v, call, client, true, error);
+    if (!rc) rc = sdk_visit_resolve(&v, o->key, 0, error);
     if (!rc && v.place.is_folder && v.place.exists && !o->recursive)
         rc = dsdn_fail(error, DSDN_E_USAGE, "\"%.200s\" is a folder; the option \"recursive\" deletes all its files", o->key);
     if (!rc) rc = folder_remove(&v.folders, &v.place, error);
-    return visit_close(&v, rc ? rc : finish(&v, error));
+    return sdk_visit_close(&v, rc ? rc : sdk_visit_finish(&v, error));
 }
 
 int sdk_flush(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
 {
     struct visit v;
     sdk_stage(call, "uploading", 0, 0);
-    int rc = visit_open(&v, call, client, true, error);
+    int rc = sdk_visit_open(&v, call, client, true, error);
     if (!rc) rc = folder_finish(&v.folders, error);
     if (!rc) rc = client_space_renew(v.space, error);
     const struct writers_query query = {.flushes = true, .lenient = call->options.force, .variable = getenv};
     if (!rc) rc = client_space_ask_writers(v.space, &query, NULL, error);
     dsdn_text_member_u64(&call->json, "conflicts", v.folders.totals.conflicts);
-    return visit_close(&v, rc);
+    return sdk_visit_close(&v, rc);
 }
 
 /* ---- get and list ---- */
@@ -253,15 +246,16 @@ int sdk_get(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *
     uint8_t *bytes = NULL;
     size_t len = 0;
     sdk_stage(call, "downloading", 0, 99);
-    int rc = visit_open(&v, call, client, false, error);
-    if (!rc) rc = resolve(&v, o->key, 0, error);
+    int rc = sdk_visit_open(&v, call, client, false, error);
+    if (!rc) rc = sdk_visit_resolve(&v, o->key, o->version_id ? FOLDER_PATH : 0, error);
+    if (!rc && o->version_id) rc = folder_choose_version(&v.folders, &v.place, o->version_id, error);
     if (!rc && (!v.place.exists || v.place.is_folder)) rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "bucket %s has no key \"%.200s\"", v.place.name, o->key);
     if (!rc) rc = folder_list(&v.folders, &v.place, false, write_key, &v, error);
     v.folders.options.path_is_typed = true;
     if (!rc && o->path) rc = folder_get(&v.folders, &v.place, o->offset, o->length, o->path, -1, error);
     if (!rc && !o->path) rc = folder_get_bytes(&v.folders, &v.place, o->offset, o->length, &bytes, &len, error);
     sdk_give(call, "data", bytes, len, bytes);
-    return visit_close(&v, rc);
+    return sdk_visit_close(&v, rc);
 }
 
 static int add_key(void *self, const struct folder_file *file, const struct bucket_entry *entry, struct dsdn_error *error)
@@ -289,10 +283,10 @@ int sdk_list(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error 
     dsdn_text_open(&call->json, '[');
     int rc = o->bucket ? DSDN_OK : sdk_list_files(call, client, error);
     if (rc) return rc;
-    rc = visit_open(&v, call, client, false, error);
+    rc = sdk_visit_open(&v, call, client, false, error);
     if (!rc && !o->bucket) CLIENT_SPACE_AWAIT(rc, v.space, error, space_list(v.space->space, add_bucket, &call->json, error));
-    if (!rc && o->bucket) rc = resolve(&v, o->prefix ? o->prefix : "", FOLDER_PREFIX, error);
+    if (!rc && o->bucket) rc = sdk_visit_resolve(&v, o->prefix ? o->prefix : "", FOLDER_PREFIX, error);
     if (!rc && o->bucket) rc = folder_list(&v.folders, &v.place, o->recursive, add_key, &v, error);
     dsdn_text_close(&call->json, ']');
-    return visit_close(&v, rc);
+    return sdk_visit_close(&v, rc);
 }

@@ -17,7 +17,8 @@ enum {
 #define X(NAME, name) NAME = 1 << SDK_##NAME,
     SDK_OPERATIONS(X)
 #undef X
-        STORING = UPLOAD | PUT | SYNC
+        STORING = UPLOAD | PUT | SYNC,
+    HISTORY = VERSIONING | VERSIONS | UNDELETE | RESTORE
 };
 
 enum kind { TEXT, FLAG, NUMBER, STRINGS, VARIABLES };
@@ -59,20 +60,25 @@ static const struct option {
     {"length", NUMBER, AT(length), DOWNLOAD | GET, 0, 1, INT64_MAX},
     {"all", FLAG, AT(all), REMOVE, 0, 0, 0},
 
-    {"bucket", TEXT, AT(bucket), PUT | GET | LIST | REMOVE, PUT | GET, 0, 0},
-    {"key", TEXT, AT(key), PUT | GET | REMOVE, PUT | GET, 0, 0},
-    {"prefix", TEXT, AT(prefix), LIST, 0, 0, 0},
+    {"bucket", TEXT, AT(bucket), PUT | GET | LIST | REMOVE | HISTORY, PUT | GET | HISTORY, 0, 0},
+    {"key", TEXT, AT(key), PUT | GET | REMOVE | UNDELETE, PUT | GET, 0, 0},
+    {"prefix", TEXT, AT(prefix), LIST | VERSIONS | RESTORE, 0, 0, 0},
     {"recursive", FLAG, AT(recursive), LIST | REMOVE, 0, 0, 0},
     {"flush", FLAG, AT(flush), PUT | REMOVE, 0, 0, 0},
     {"source", TEXT, AT(source), SYNC, SYNC, 0, 0},
     {"destination", TEXT, AT(destination), SYNC, SYNC, 0, 0},
-    {"delete", FLAG, AT(deletes), SYNC, 0, 0, 0},
+    {"delete", FLAG, AT(deletes), SYNC | RESTORE, 0, 0, 0},
     {"force", FLAG, AT(force), FLUSH | PUT | SYNC | DEPLOY, 0, 0, 0},
     {"checksum", FLAG, AT(checksum), SYNC, 0, 0, 0},
-    {"dry_run", FLAG, AT(dry_run), SYNC | LOCK, 0, 0, 0},
+    {"dry_run", FLAG, AT(dry_run), SYNC | LOCK | UNDELETE | RESTORE, 0, 0, 0},
     {"no_ignore", FLAG, AT(no_ignore), SYNC, 0, 0, 0},
     {"exclude_from", TEXT, AT(exclude_from), SYNC, 0, 0, 0},
     {"exclude", STRINGS, AT(exclude), SYNC, 0, 0, 0},
+    {"version_id", TEXT, AT(version_id), GET | REMOVE | UNDELETE, 0, 0, 0},
+    {"bypass_governance", FLAG, AT(bypass_governance), REMOVE, 0, 0, 0},
+    {"state", TEXT, AT(state), VERSIONING, VERSIONING, 0, 0},
+    {"deleted", FLAG, AT(deleted), VERSIONS, 0, 0, 0},
+    {"at", TEXT, AT(at), RESTORE, RESTORE, 0, 0},
 
     {"program", TEXT, AT(program), RUN, RUN, 0, 0},
     {"input_path", TEXT, AT(input_path), RUN, 0, 0, 0},
@@ -106,6 +112,8 @@ static const struct {
     {REMOVE, true, "key", "bucket"},            {REMOVE, false, "name", "bucket"},
     {REMOVE, true, "all", "name"},              {STATUS, false, "workload", "file"},
     {STATUS, false, "workload", "deployment"},  {STATUS, false, "file", "deployment"},
+    {REMOVE | UNDELETE, true, "version_id", "key"}, {REMOVE, false, "version_id", "recursive"},
+    {REMOVE, true, "bypass_governance", "version_id"},
 };
 
 /* ---- values ---- */

@@ -5,23 +5,27 @@
 #include "log/json_value.h"
 
 /* NAME, name */
-#define SDK_OPERATIONS(X) \
-    X(CONNECT, connect)   \
-    X(BALANCE, balance)   \
-    X(SEND, send)         \
-    X(UPLOAD, upload)     \
-    X(DOWNLOAD, download) \
-    X(PUT, put)           \
-    X(GET, get)           \
-    X(LIST, list)         \
-    X(REMOVE, remove)     \
-    X(LOCK, lock)         \
-    X(SYNC, sync)         \
-    X(FLUSH, flush)       \
-    X(RUN, run)           \
-    X(WAIT, wait)         \
-    X(CANCEL, cancel)     \
-    X(DEPLOY, deploy)     \
+#define SDK_OPERATIONS(X)     \
+    X(CONNECT, connect)       \
+    X(BALANCE, balance)       \
+    X(SEND, send)             \
+    X(UPLOAD, upload)         \
+    X(DOWNLOAD, download)     \
+    X(PUT, put)               \
+    X(GET, get)               \
+    X(LIST, list)             \
+    X(REMOVE, remove)         \
+    X(LOCK, lock)             \
+    X(SYNC, sync)             \
+    X(FLUSH, flush)           \
+    X(VERSIONING, versioning) \
+    X(VERSIONS, versions)     \
+    X(UNDELETE, undelete)     \
+    X(RESTORE, restore)       \
+    X(RUN, run)               \
+    X(WAIT, wait)             \
+    X(CANCEL, cancel)         \
+    X(DEPLOY, deploy)         \
     X(STATUS, status)
 
 enum sdk_operation {
@@ -45,11 +49,12 @@ struct sdk_options {
     const char *name, *path, *owner, *type, *cipher, *erasure, *lock;
     const char *bucket, *key, *prefix, *source, *destination;
     const char *program, *input_path, *seed, *workload, *file, *deployment;
-    const char *exclude_from;
+    const char *exclude_from, *version_id, *state, *at;
     struct sdk_strings readers, exclude, args, env /* NAME=VALUE */, dirs;
     uint64_t space, timeout, gas_price, read_budget, copies, days, offset, length;
     uint64_t nodes, steps, seconds, processes, memory, max_fee, time;
     bool is_public, replace, force, flush, recursive, all, deletes, checksum, no_ignore, dry_run, check, soft, full;
+    bool deleted, bypass_governance;
     struct dsdn_json_document document; /* owns the strings */
 };
 

@@ -3,6 +3,7 @@ package dsdn
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"reflect"
 	"testing"
@@ -57,6 +58,17 @@ func TestOperations(t *testing.T) {
 	equal([]any{len(entries), entries[0].Key, entries[0].TimeMs > 0}, []any{3, "empty", true})
 	equal(must(net.Sync(ctx, "dsdn://box", "copy", &SyncOptions{DryRun: true})).Copied, 3)
 	equal(must(net.Remove(ctx, "box", "empty", &RemoveOptions{Flush: new(bool)})), 1)
+
+	equal(net.SetVersioning(ctx, "box", "on"), nil)
+	must(net.Put(ctx, "box", "view", []byte("new"), later))
+	versions := must(net.Versions(ctx, "box", &VersionsOptions{Prefix: "view"}))
+	equal([]any{len(versions), versions[0].Latest, versions[1].VersionID}, []any{2, true, "null"})
+	equal(must(net.GetVersion(ctx, "box", "view", "null", nil)), binary[1:3])
+	equal(must(net.GetVersionFile(ctx, "box", "view", "null", "old", nil)).Size, int64(2))
+	equal(net.RemoveVersion(ctx, "box", "view", versions[0].VersionID, &RemoveVersionOptions{Flush: new(bool)}), nil)
+	gone := must(net.Versions(ctx, "box", &VersionsOptions{Deleted: true}))[0]
+	equal(must(net.Restore(ctx, "box", fmt.Sprint("commit:", gone.Generation), &RestoreOptions{DryRun: true})).Restored, 1)
+	equal(must(net.Undelete(ctx, "box", gone.Key, nil)).Restored, 1)
 
 	file := must(net.UploadFile(ctx, "view", "view", &UploadOptions{Public: true}))
 	equal(must(net.DownloadFile(ctx, file.ID, "view", &DownloadOptions{Replace: true})).Public, true)

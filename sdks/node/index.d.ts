@@ -31,16 +31,25 @@ export interface Client extends AsyncDisposable {
   /** Stores data under a key.  A missing bucket is created. */
   put(bucket: string, key: string, data: Data, options?: PutOptions): Promise<Summary>;
   putFile(bucket: string, key: string, path: string, options?: PutOptions): Promise<Summary>;
-  get(bucket: string, key: string, options?: ReadOptions): Promise<Buffer>;
-  getFile(bucket: string, key: string, path: string, options?: ReadOptions & {replace?: boolean}): Promise<Entry>;
+  get(bucket: string, key: string, options?: ReadOptions & {versionId?: string}): Promise<Buffer>;
+  getFile(bucket: string, key: string, path: string, options?: ReadOptions & {replace?: boolean; versionId?: string}): Promise<Entry>;
   /** Lists the keys of a bucket or, without one, your single files and buckets. */
   list(options?: CallOptions & {bucket?: string; prefix?: string; recursive?: boolean}): Promise<Entry[]>;
   /** Removes a key, and returns the number of keys removed. */
-  remove(bucket: string, key: string, options?: CallOptions & {recursive?: boolean; flush?: boolean}): Promise<number>;
+  remove(bucket: string, key: string, options?: CallOptions & {recursive?: boolean; flush?: boolean; versionId?: string; bypassGovernance?: boolean}): Promise<number>;
   /** Copies what differs between a folder and an address such as `dsdn://photos/2026`. */
   sync(source: string, destination: string, options?: SyncOptions): Promise<Summary>;
   /** Publishes the writes that were made with `flush: false`, and returns how many lost to another writer. */
   flush(options?: CallOptions & {force?: boolean}): Promise<number>;
+
+  /** With 'on', a missing bucket is created. */
+  setVersioning(bucket: string, state: 'on' | 'suspended', options?: CallOptions): Promise<void>;
+  /** Lists the versions of a key or a folder, the newest first, or with `deleted` the last one of each deleted key. */
+  versions(bucket: string, options?: CallOptions & {prefix?: string; deleted?: boolean}): Promise<Version[]>;
+  /** Brings back a deleted key, the deleted keys of a folder that ends with a slash, a whole bucket, or one version. */
+  undelete(bucket: string, key?: string, options?: CallOptions & {versionId?: string; dryRun?: boolean}): Promise<Restoration>;
+  /** Makes an earlier state current again, in one commit.  `at` is a time, a snapshot, `seq:N` or `commit:N`. */
+  restore(bucket: string, at: string, options?: CallOptions & {prefix?: string; delete?: boolean; dryRun?: boolean}): Promise<Restoration>;
 
   /** Submits the program at this path.  Program, input and arguments are public. */
   run(program: string, options?: RunOptions): Promise<Workload>;
@@ -131,6 +140,13 @@ export interface RunOptions extends CallOptions {
 export interface Progress { stage: string; percent: number; done: number; total: number; text: string }
 /** The outcome is unknown if `soft` names the batch that was promised. */
 export interface Sent { outcome: 'applied' | 'unknown'; nonce: bigint; soft?: {sequence: number; hash: string} }
+/** If only a kept commit has it, there is a `generation` and no `versionId`. */
+export interface Version {
+  key: string; versionId: string | null; latest: boolean; marker: boolean; size: number; timeMs: number; etag: string | null;
+  generation?: number; lockMode?: string; lockedMs?: number; legalHold?: boolean;
+}
+/** Numbers of keys.  `undo` is the moment before, for `restore`. */
+export interface Restoration { restored: number; deleted: number; skipped: number; newer: number; undo: string | null }
 export interface FileInfo { id: string; name: string | null; size: number; public: boolean; mediaType?: string | null; sha256?: string | null }
 export interface FileStatus { id: string; deleted: boolean; copiesWanted: number; copies: number; zones: number; operators: number; lockedMs?: number }
 export interface Lock { id: string; lockedMs: number; maxFee: bigint }

@@ -168,6 +168,13 @@ function client(handle, connection) {
     sync: (source, destination, options) => call('sync', {...options, source, destination}),
     flush: async (options) => (await call('flush', {...options})).conflicts,
 
+    async setVersioning(bucket, state, options) {
+      await call('versioning', {...options, bucket, state});
+    },
+    versions: async (bucket, options) => (await call('versions', {...options, bucket})).entries,
+    undelete: (bucket, key, options) => call('undelete', {...options, bucket, key}),
+    restore: (bucket, at, options) => call('restore', {...options, bucket, at}),
+
     async run(program, {input, ...options} = {}) {
       const submitted = await call('run', {...options, program}, input === undefined ? undefined : toBytes(input));
       return workload(handle, submitted.id);

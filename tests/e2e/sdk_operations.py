@@ -116,6 +116,25 @@ class Operations(unittest.TestCase):
         command("upload", "cat.jpg", "dsdn://photos/page")
         eventually(lambda: net.get("photos", "page", length=4), DATA[:4])
 
+    def test_versions(self):
+        net = self.net
+        self.fails("USAGE", '"on" or "suspended"', net.set_versioning, "drafts", "off")
+        net.set_versioning("drafts")
+        net.put("drafts", "a", b"one")
+        net.put("drafts", "a", b"two", flush=False)
+        net.remove("drafts", "a")
+        marker, second, first = net.versions("drafts")
+        self.assertEqual((marker.marker, marker.latest, second.marker, second.latest), (True, True, False, False))
+        self.assertEqual(net.get("drafts", "a", version_id=first.version_id), b"one")
+        self.fails("NOT_FOUND", "delete marker", net.get, "drafts", "a", version_id=marker.version_id)
+        self.assertEqual(net.versions("drafts", deleted=True), [second])
+        self.assertEqual((net.undelete("drafts", "a").restored, net.get("drafts", "a")), (1, b"two"))
+        emptied = net.restore("drafts", "commit:1", delete=True)
+        self.assertEqual((emptied.deleted, net.list("drafts")), (1, []))
+        self.assertEqual((net.restore("drafts", emptied.undo).restored, net.get("drafts", "a")), (1, b"two"))
+        net.remove("drafts", "a", version_id=first.version_id)
+        self.fails("NOT_FOUND", "has no version", net.undelete, "drafts", "a", version_id=first.version_id)
+
     def test_workloads(self):
         workload = self.net.run("count.wasm", input=Path("site/index.html"))
         with ThreadPoolExecutor() as threads:

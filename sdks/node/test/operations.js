@@ -27,6 +27,16 @@ assert.equal(typeof entries[0].timeMs, 'number');
 assert.equal((await net.sync('dsdn://box', 'copy', {dryRun: true})).copied, 3);
 assert.equal(await net.remove('box', 'empty', {flush: false}), 1);
 
+await net.setVersioning('box', 'on');
+await net.put('box', 'view', 'new', {flush: false});
+const [newest, oldest] = await net.versions('box', {prefix: 'view'});
+assert.deepEqual([newest.latest, oldest.latest, oldest.versionId], [true, false, 'null']);
+assert.deepEqual(await net.get('box', 'view', {versionId: 'null'}), binary.subarray(1, 3));
+assert.equal(await net.remove('box', 'view', {versionId: newest.versionId, flush: false}), 1);
+const [gone] = await net.versions('box', {deleted: true});
+assert.equal((await net.restore('box', `commit:${gone.generation}`, {dryRun: true})).restored, 1);
+assert.equal((await net.undelete('box', gone.key)).restored, 1);
+
 const file = await net.uploadFile('view', {public: true});
 assert.equal((await net.downloadFile(file.id, 'view', {replace: true})).public, true);
 assert.deepEqual(readFileSync('view'), binary.subarray(1, 3));

@@ -118,6 +118,26 @@ impl Client {
         Request::new(self, "remove", |_, mut json, _| parse(json["deleted"].take())).set("bucket", bucket).set("key", key)
     }
 
+    /// Sets versioning to `on` or `suspended`. With `on`, a missing bucket is created.
+    pub fn set_versioning<'a>(&self, bucket: &str, state: &str) -> Request<'a, op::Plain, ()> {
+        Request::new(self, "versioning", |_, _, _| Ok(())).set("bucket", bucket).set("state", state)
+    }
+
+    /// Lists versions and delete markers by key, the newest first, or with `deleted` the last version of each deleted key.
+    pub fn versions<'a>(&self, bucket: &str) -> Request<'a, op::Versions, Vec<Version>> {
+        Request::new(self, "versions", |_, mut json, _| parse(json["entries"].take())).set("bucket", bucket)
+    }
+
+    /// Brings back a deleted key, the deleted keys of a folder that ends with a slash, or with "" a whole bucket.
+    pub fn undelete<'a>(&self, bucket: &str, key: &str) -> Request<'a, op::Undelete, Restoration> {
+        self.request("undelete").set("bucket", bucket).set("key", key)
+    }
+
+    /// Makes an earlier state current again, in one commit. `at` is a time, a snapshot, `seq:N` or `commit:N`.
+    pub fn restore<'a>(&self, bucket: &str, at: &str) -> Request<'a, op::Restore, Restoration> {
+        self.request("restore").set("bucket", bucket).set("at", at)
+    }
+
     /// Copies what differs between a folder and an address such as `dsdn://photos/2026`.
     pub fn sync<'a>(&self, source: impl AsRef<Path>, destination: impl AsRef<Path>) -> Request<'a, op::Sync, Summary> {
         self.request("sync").set("source", source.as_ref()).set("destination", destination.as_ref())

@@ -123,9 +123,12 @@ operations! {
     Download { owner: &str, offset: u64, length: u64, replace: bool }
     Delete { all: bool }
     Put { public: bool, cipher: &str, copies: u32, days: u32, r#type: &str, flush: bool, force: bool }
-    Get { offset: u64, length: u64, replace: bool }
+    Get { offset: u64, length: u64, replace: bool, version_id: &str }
     List { bucket: &str, prefix: &str, recursive: bool }
-    Remove { recursive: bool, flush: bool }
+    Remove { recursive: bool, flush: bool, version_id: &str, bypass_governance: bool }
+    Versions { prefix: &str, deleted: bool }
+    Undelete { version_id: &str, dry_run: bool }
+    Restore { prefix: &str, delete: bool, dry_run: bool }
     Sync { public: bool, cipher: &str, copies: u32, days: u32, delete: bool, checksum: bool, dry_run: bool, exclude: &[&str], exclude_from: &str, no_ignore: bool, force: bool }
     Run {
         input_path: impl AsRef<Path> + Serialize, args: &[&str], env: &BTreeMap<&str, &str>, dirs: &[&Path], nodes: u32, steps: u64, seconds: u32,

@@ -30,6 +30,13 @@ results! {
         r#type: String, name: Option<String>, key: Option<String>, id: Option<String>, size: Option<u64>, time_ms: Option<i64>,
         etag: Option<String>, state: Option<String>, public: Option<bool>, address: Option<String>, locked_ms: Option<i64>
     }
+    /// A version of a key, or a delete marker. If only a kept commit has it, there is a `generation` and no `version_id`.
+    Version {
+        key: String, version_id: Option<String>, latest: bool, marker: bool, size: u64, time_ms: i64, etag: Option<String>,
+        generation: Option<u64>, lock_mode: Option<String>, locked_ms: Option<i64>, #[serde(default)] legal_hold: bool
+    }
+    /// Numbers of keys. `undo` is the moment before, for `restore`.
+    Restoration { restored: u64, deleted: u64, skipped: u64, newer: u64, undo: Option<String> }
     /// What was written to or read from a bucket.
     Summary {
         bucket: String, id: Option<String>, url: Option<String>, copied: u64, bytes: u64, updated: u64, moved: u64, deleted: u64,

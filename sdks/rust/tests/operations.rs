@@ -36,6 +36,16 @@ fn operations() -> dsdn::Result<()> {
     assert_eq!(net.sync("dsdn://box", "copy").dry_run(true).send()?.copied, 3);
     assert_eq!(net.remove("box", "empty").flush(false).send()?, 1);
 
+    net.set_versioning("box", "on").send()?;
+    net.put("box", "view", b"new").flush(false).send()?;
+    let versions = net.versions("box").prefix("view").send()?;
+    assert_eq!((versions.len(), versions[0].latest, versions[1].version_id.as_deref()), (2, true, Some("null")));
+    assert_eq!(net.get("box", "view").version_id("null").send()?, binary[1..3]);
+    assert_eq!(net.remove("box", "view").version_id(versions[0].version_id.as_ref().unwrap()).flush(false).send()?, 1);
+    let gone = &net.versions("box").deleted(true).send()?[0];
+    assert_eq!(net.restore("box", &format!("commit:{}", gone.generation.unwrap())).dry_run(true).send()?.restored, 1);
+    assert_eq!(net.undelete("box", &gone.key).send()?.restored, 1);
+
     let file = net.upload_file("view", "view").public(true).r#type("text/plain").send()?;
     assert_eq!(net.download_file(&file.id, "view").replace(true).send()?.media_type.unwrap(), "text/plain");
     assert_eq!(std::fs::read("view").unwrap(), binary[1..3]);
