@@ -4,6 +4,7 @@
 #include "client/bucket_history.h"
 #include "client/describe.h"
 #include "sinks/files/format.h"
+#include "sinks/s3/rules.h"
 #include "views/tokens.h"
 
 #include <inttypes.h>
@@ -161,6 +162,25 @@ static void print_bucket(const struct report *r, const struct bucket *bucket, co
                     (unsigned long long)c->log.empty_cnt);
 }
 
+/* What an S3 gateway serves without a signature. */
+static void report_exposure(const struct report *r, struct client_space *s, struct bucket *bucket, struct dsdn_text *json)
+{
+    struct s3_rules rules;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc;
+    CLIENT_SPACE_AWAIT(rc, s, &why, s3_rules_load(bucket, &rules, &why));
+    if (rc) {
+        report_line(r, TR(r, "public:      not known: %s"), why.message);
+        return;
+    }
+    unsigned ways = s3_rules_exposure(&rules);
+    s3_rules_free(&rules);
+    if (ways & S3_PUBLIC_LISTING) report_line(r, "%s", TR(r, "public:      an S3 gateway lets anyone list it"));
+    if (ways & S3_PUBLIC_OBJECTS) report_line(r, "%s", TR(r, "public:      an S3 gateway lets anyone read objects that have the ACL public-read"));
+    if (ways & S3_PUBLIC_POLICY) report_line(r, "%s", TR(r, "public:      an S3 gateway lets anyone read what the bucket policy allows"));
+    client_describe_bool(json, "served_publicly", ways != 0);
+}
+
 int client_bucket_report(struct client_space *s, struct bucket *bucket, const struct writers_backlog *others,
                          FILE *out, struct dsdn_text *json, struct dsdn_error *error)
 {
@@ -177,6 +197,7 @@ int client_bucket_report(struct client_space *s, struct bucket *bucket, const st
     print_bucket(&r, bucket, &status, &c);
     print_spool(&r, &status, others);
     client_describe_bucket(json, bucket);
+    report_exposure(&r, s, bucket, json);
     dsdn_text_member_u64(json, "generation", status.generation);
     client_describe_time(json, "committed_ms", status.moved_ms);
     dsdn_text_member_u64(json, "packs", c.log.packs);

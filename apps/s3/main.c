@@ -85,6 +85,8 @@ static const struct cli_option rows[] = {
      "which users of the issuer may do what (roles.json in --data)", NULL},
     {"read-budget", 0, CLI_READ, "TOKENS", 0, 0, 0, CLI_ALL, "DSDN_S3_READ_BUDGET", NULL,
      "the most to pay nodes for reads in a month; beyond it they are slow (250)", read_budget},
+    {"public-limit", 0, CLI_NUMBER, "GIB", AT(public_gib), 0, 1 << 30, CLI_ALL, "DSDN_S3_PUBLIC_LIMIT", NULL,
+     "the most that requests without a signature may read in a day; 0 refuses them all (100)", NULL},
     {"gas-price", 0, CLI_NUMBER, "UNITS", AT(gas_price), 1, 1000000000, CLI_ALL, "DSDN_S3_GAS_PRICE", NULL,
      "base units to offer per gas (default: the network's minimum)", NULL},
     {"join", 0, CLI_TEXT, "TICKET|NAME|HOST", AT(host.peering.join), 0, 0, CLI_ALL, "DSDN_JOIN", NULL,
@@ -174,6 +176,7 @@ int main(int argc, char **argv)
                                          .copies = 3,
                                          .spool_mib = 8192,
                                          .cache_mib = 1024,
+                                         .public_gib = 100,
                                          .commit_every_s = 60,
                                          .flush_timeout_s = 60};
     o.host.data = usual_directory();

@@ -7,7 +7,6 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <strings.h>
 
 enum { SMALL_BODY_MAX = 64 << 10, FORM_MAX = 32 << 10, ANSWER_MAX = 64 << 20 };
 
@@ -29,44 +28,54 @@ static bool is_for_sts(const struct s3_request *r)
     return !r->bucket && (!strcmp(r->method, "POST") || (!strcmp(r->method, "GET") && s3_param(r, "Action")));
 }
 
+static int start_operation(struct task *t)
+{
+    struct call *c = call_of(t);
+    c->permission.started = true;
+    int rc = c->permission.provisional ? call_permit_operation(c) : DSDN_OK;
+    return rc ? rc : c->operation->start(t);
+}
+
 static int check_body(struct task *t)
 {
     struct call *c = call_of(t);
     if (s3_body_whole(&c->body, t->body.bytes, &t->body.len, &c->failure)) return TASK_REFUSED;
-    return task_then(t, c->operation->start);
+    return task_then(t, start_operation);
 }
 
 static int prepare(struct task *t)
 {
     struct call *c = call_of(t);
     const struct operation *op = c->operation;
-    int rc = op->without_bucket ? DSDN_OK : call_open(c, c->request->bucket, &c->bucket);
-    if (rc || (rc = call_check_headers(c))) return rc;
-    if (!op->without_bucket && (rc = call_check_privacy(c))) return rc;
+    int rc = call_permit_operation(c);
+    if (rc || (rc = call_check_encryption(c)) || (rc = call_check_headers(c))) return rc;
+    if (!op->without_bucket && (rc = call_check_acl(c))) return rc;
     if (c->bucket) c->created_ms = bucket_settings(c->bucket)->created_ms;
-    if (op->body == BODY_NONE) return task_collect(t, 0, op->start);
+    if (op->body == BODY_NONE) return task_collect(t, 0, start_operation);
     if (s3_body_init(&c->body, c->request, &c->caller, op->body == BODY_COMPLETE ? S3_BODY_OBJECT_CHECKSUM : 0, &c->failure)) return TASK_REFUSED;
-    if (op->body == BODY_OBJECT) return task_then(t, op->start);
+    if (op->body == BODY_OBJECT) return task_then(t, start_operation);
     return task_collect(t, op->body == BODY_XML ? SMALL_BODY_MAX : S3_XML_MAX, check_body);
 }
 
-static bool is_allowed(const struct call *c)
+int call_admit(struct call *c)
 {
-    const struct s3_request *r = c->request;
-    enum s3_action action = c->operation->action;
-    if (!call_reads(c) && !c->caller.key.scope.write) return false;
-    return !r->bucket || s3_scope_allows(&c->caller.key.scope, action, r->bucket, action == S3_MAY_LIST ? s3_param(r, "prefix") : r->key);
+    if (c->caller.anonymous) return call_admit_anonymous(c) ? TASK_REFUSED : task_then(&c->task, prepare);
+    /* One form can upload to many paths. */
+    const char *shared = c->form ? s3_form_field(c->form, "policy") : c->caller.presigned ? c->request->path : NULL;
+    if (!task_admit(&c->task, &c->caller.key, shared))
+        return CALL_REFUSE(c, S3_SLOW_DOWN, "This access key or URL may have %d requests in progress.", TASK_SHARE);
+    return task_then(&c->task, prepare);
 }
 
-/* Its signature is in the body. */
-static bool is_form_upload(const struct s3_request *r)
+static int refuse_unsigned_write(struct task *t)
 {
-    static const char form[] = "multipart/form-data";
-    const char *type = s3_header(r, "content-type");
-    return !strcmp(r->method, "POST") && !r->key && type && !strncasecmp(type, form, strlen(form));
+    struct call *c = call_of(t);
+    const char *name = c->request->bucket;
+    int rc = name && rules_were_public(&c->api->rules, name) ? call_open(c, name, &c->bucket) : DSDN_OK;
+    return rc ? rc : CALL_REFUSE(c, S3_ACCESS_DENIED, "Access Denied. A write needs a signature, whatever a policy allows.");
 }
 
-static int authorize(struct task *t)
+static int authenticate(struct task *t)
 {
     struct call *c = call_of(t);
     const struct s3_api_options *o = &t->tasks->options;
@@ -74,17 +83,14 @@ static int authorize(struct task *t)
     int rc = call_allow_origin(c, &allowed);
     if (rc) return rc;
     if (s3_authenticate(c->request, o->keys(o->self), &c->api->key_cache, clock_time() / 1000, &c->caller, &c->failure)) return TASK_REFUSED;
-    if (c->caller.anonymous && is_form_upload(c->request))
-        return CALL_REFUSE(c, S3_NOT_IMPLEMENTED, "Uploads by POST form are not implemented. Use a presigned PUT.");
-    if (c->caller.anonymous) return call_refuse(c, S3_ACCESS_DENIED);
-    c->authenticated = true;
-    if ((rc = call_route(c))) return rc;
+    c->authenticated = !c->caller.anonymous;
+    rc = call_route(c);
+    bool posts = !rc && c->operation->start == op_post_object; /* its signature is in the body */
+    if (c->caller.anonymous && !call_reads(c) && !posts) return task_then(t, refuse_unsigned_write);
+    if (rc) return rc;
     t->name = c->operation->name;
     c->api->counts[c->operation - s3_operations]++;
-    if (!is_allowed(c)) return CALL_REFUSE(c, S3_ACCESS_DENIED, "The scope of the access key does not allow this request.");
-    if (!task_admit(t, &c->caller.key, c->caller.presigned ? c->request->path : NULL))
-        return CALL_REFUSE(c, S3_SLOW_DOWN, "This access key or URL may have %d requests in progress.", TASK_SHARE);
-    return task_then(t, prepare);
+    return posts ? task_then(t, op_post_object) : call_admit(c);
 }
 
 static int start(struct task *t)
@@ -95,7 +101,7 @@ static int start(struct task *t)
     call_header(c, "x-amz-request-id", c->id);
     if (s3_request_parse(head, t->tasks->options.domains, &c->request, &c->failure)) return TASK_REFUSED;
     if (!strcmp(c->request->method, "OPTIONS")) return task_collect(t, 0, op_preflight);
-    if (!is_for_sts(c->request)) return task_then(t, authorize);
+    if (!is_for_sts(c->request)) return task_then(t, authenticate);
     if (!t->tasks->options.sts) return CALL_REFUSE(c, S3_NOT_IMPLEMENTED, "This gateway does not issue temporary credentials.");
     return task_collect(t, FORM_MAX, pass_to_sts);
 }
@@ -139,7 +145,9 @@ int s3_api_new(const struct s3_api_options *options, struct s3_api **out, struct
 
 void s3_api_free(struct s3_api *api)
 {
-    if (api) sodium_memzero(&api->key_cache, sizeof api->key_cache);
+    if (!api) return;
+    rules_cache_free(&api->rules);
+    sodium_memzero(&api->key_cache, sizeof api->key_cache);
     free(api);
 }
 

@@ -33,6 +33,7 @@ struct s3_api_options {
     struct bucket_settings defaults; /* enc, copies and keep_ms of new buckets */
     uint64_t wait_ms;                /* how long a request waits without progress before 503 SlowDown; 0: 50 s */
     uint64_t wait_log_ms;            /* ... and how long for BUCKET_LOG; 0: five minutes */
+    uint64_t public_bytes;           /* that requests without a signature may read in a day; 0: they are refused */
 
     void *self;
     /* The current access keys.  Called for each request; the result is not kept. */

@@ -85,7 +85,7 @@ int call_take_headers(struct call *c)
 }
 
 /* All objects and the metrics share one origin, and a browser sends it the cookies of the host's other ports.  So a page that is opened
- * through a presigned URL gets an origin of its own. */
+ * through a presigned URL, or without a signature, gets an origin of its own. */
 static void confine(struct call *c, const char *type)
 {
     char plain[DSDN_HTTP_TYPE_MAX];
@@ -102,12 +102,13 @@ void call_give_headers(struct call *c, const struct bucket_entry *entry, bool al
     call_header_etag(c, etag);
     s3_date_http(entry->time_ms, date);
     call_header(c, "Last-Modified", date);
+    call_vary_origin(c);
     for (size_t i = 0; i < KEPT_CNT; i++) {
         const char *value = kept[i].override ? s3_param(c->request, kept[i].override) : NULL;
         if (!value) value = bucket_entry_attribute(entry, kept[i].name);
         if (value && strlen(value) > room) value = NULL;
         if (value) room -= strlen(value);
-        if (value && !i && c->caller.presigned && strcmp(value, NO_TYPE) != 0) confine(c, value);
+        if (value && !i && (c->caller.presigned || c->caller.anonymous) && strcmp(value, NO_TYPE) != 0) confine(c, value);
         if (!value && !i) value = NO_TYPE;
         if (value && (all || kept[i].caches)) call_header(c, kept[i].spelled, value);
     }
@@ -130,9 +131,15 @@ void call_give_headers(struct call *c, const struct bucket_entry *entry, bool al
 void call_set_checksum(struct call *c, unsigned parts)
 {
     enum s3_algorithm algorithm = c->checksum.algorithm;
+    const char *stored = c->checksum_text;
     if (algorithm) s3_checksum_text(&c->checksum, parts, c->checksum_text);
+    if (algorithm && c->encryption.key.given) {
+        const struct s3_checksum masked = call_mask_checksum(c, c->part ? c->task.stored.md5 : NULL, c->checksum);
+        s3_checksum_text(&masked, parts, c->encryption.masked);
+        stored = c->encryption.masked;
+    }
     attributes_set(&c->attributes, ATTRIBUTE_ALGORITHM, algorithm ? s3_algorithms[algorithm].name : NULL);
-    attributes_set(&c->attributes, ATTRIBUTE_CHECKSUM, algorithm ? c->checksum_text : NULL);
+    attributes_set(&c->attributes, ATTRIBUTE_CHECKSUM, algorithm ? stored : NULL);
 }
 
 int call_algorithm(struct call *c, enum s3_algorithm *algorithm)

@@ -9,7 +9,6 @@
 enum { BUCKETS_PAGE_MAX = 10000, LOCATION_MAX = 64 };
 #define DEFAULT_REGION "us-east-1"
 #define LOCK_HEADER    "x-amz-bucket-object-lock-enabled"
-#define OWNERSHIPS     "BucketOwnerEnforced, BucketOwnerPreferred, ObjectWriter"
 
 struct page {
     struct call *call;
@@ -92,7 +91,8 @@ static int read_creation(struct call *c, struct creation *asked)
     /* Every writer is the bucket's owner, so all three hold. */
     if (ownership && *ownership && !name_listed(OWNERSHIPS, ownership))
         return CALL_REFUSE(c, S3_INVALID_ARGUMENT, "x-amz-object-ownership must be one of " OWNERSHIPS ".");
-    const struct dsdn_pair all[SETTINGS_MAX] = {{"location", location}, {"ownership", ownership}, {"tags", tags}};
+    const struct dsdn_pair all[SETTINGS_MAX] = {{"location", location}, {S3_SETTING_OWNERSHIP, ownership}, {"tags", tags},
+                                                {S3_SETTING_ACL, s3_acl_names[c->permission.acl]}};
     for (size_t i = 0; i < SETTINGS_MAX; i++)
         if (all[i].value && *all[i].value) asked->settings[asked->cnt++] = all[i];
     return DSDN_OK;
@@ -120,16 +120,27 @@ static int keep_settings(struct task *t)
     return rc ? rc : call_put_settings(call_of(t), asked.settings, asked.cnt, answer_created);
 }
 
+static int confirm_acl(struct call *c)
+{
+    const struct s3_rules *rules;
+    if (!c->permission.sets_acl || call_bucket_is_plain(c)) return DSDN_OK;
+    int rc = call_rules(c, c->bucket, &rules);
+    if (rc || rules->acl == c->permission.acl) return rc;
+    return call_decline(c, S3_BUCKET_ALREADY_OWNED, "x-amz-acl", "The bucket exists, with another ACL. PutBucketAcl replaces it.");
+}
+
 /* The settings of an existing bucket stay.  Clients send their region with every CreateBucket, and any region reaches the bucket. */
 static int confirm_existing(struct task *t)
 {
     struct call *c = call_of(t);
     struct creation asked = {0};
     int rc = read_creation(c, &asked);
+    if (!rc) rc = confirm_acl(c);
     if (!rc && asks_for_lock(c) && !bucket_settings(c->bucket)->features.lock.enabled)
         rc = call_decline(c, S3_BUCKET_ALREADY_OWNED, LOCK_HEADER, "The bucket exists, without object lock. PutObjectLockConfiguration enables it.");
     for (const struct dsdn_pair *s = asked.settings; !rc && s < asked.settings + asked.cnt; s++) {
         const char *stored;
+        if (!strcmp(s->name, S3_SETTING_ACL)) continue;
         if ((rc = call_get_setting(c, c->bucket, s->name, &stored)) || (stored && !strcmp(stored, s->value))) continue;
         if (!strcmp(s->name, "tags"))
             rc = call_decline(c, S3_BUCKET_ALREADY_OWNED, "Tags", "The bucket exists, with other tags. PutBucketTagging replaces them.");
@@ -156,15 +167,15 @@ int op_create_bucket(struct task *t)
     c->bucket = NULL;
     rc = space_find(space, name, &c->bucket, &t->error);
     if (rc && rc != DSDN_E_NOT_FOUND) return rc;
-    if (call_check_privacy(c)) return TASK_REFUSED;
-    if (!rc) return task_then(t, confirm_existing);
+    if ((rc = call_check_encryption(c)) || (rc = call_check_acl(c))) return rc;
+    if (c->bucket) return task_then(t, confirm_existing);
     if (!s3_scope_allows(&c->caller.key.scope, S3_MAY_MANAGE, name, NULL))
         return CALL_REFUSE(c, S3_ACCESS_DENIED, "An access key with a prefix cannot create buckets.");
     if (asks_for_lock(c) && (rc = enable_lock(c, &settings.features))) return rc;
     snprintf(settings.name, sizeof settings.name, "%s", name);
     if ((rc = space_create(space, &settings, &c->bucket, &serial, &t->error))) return rc;
     c->created_ms = bucket_settings(c->bucket)->created_ms;
-    return asked.cnt ? task_then(t, keep_settings) : task_settle(t, c->bucket, serial, TASK_PLAIN, answer_created);
+    return asked.cnt || c->permission.acl ? task_then(t, keep_settings) : task_settle(t, c->bucket, serial, TASK_PLAIN, answer_created);
 }
 
 /* Without the admin right, a key must not shed these settings by deleting the bucket and creating it again. */
@@ -205,19 +216,6 @@ int op_get_location(struct task *t)
     s3_xml_begin(&c->out, "LocationConstraint");
     if (location && strcmp(location, DEFAULT_REGION) != 0) s3_url_encode(&c->out, location, strlen(location), true);
     return call_send_xml(c, "LocationConstraint");
-}
-
-int op_get_ownership(struct task *t)
-{
-    struct call *c = call_of(t);
-    const char *ownership;
-    int rc = call_get_setting(c, c->bucket, "ownership", &ownership);
-    if (rc || !ownership) return rc ? rc : call_refuse(c, S3_NO_SUCH_OWNERSHIP);
-    s3_xml_begin(&c->out, "OwnershipControls");
-    s3_xml_open(&c->out, "Rule");
-    s3_xml_string(&c->out, "ObjectOwnership", ownership);
-    s3_xml_close(&c->out, "Rule");
-    return call_send_xml(c, "OwnershipControls");
 }
 
 int op_absent(struct task *t)

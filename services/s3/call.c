@@ -5,6 +5,7 @@
 #include "net/clock.h"
 
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -78,6 +79,10 @@ static void release(struct task *t)
     free(c->memory);
     free(c->attributes.items);
     free(c->encoding);
+    call_release_anonymous(c);
+    if (c->form) sodium_memzero(c->form->text, c->form->text_len);
+    free(c->form);
+    sodium_memzero(&c->encryption, sizeof c->encryption);
     free(c);
 }
 
@@ -153,7 +158,7 @@ uint64_t call_time_ms(const struct call *c)
     return clock_ms < log_ms && bucket_settings(c->bucket)->format2 ? log_ms : clock_ms;
 }
 
-static struct raw_key setting_key(const char *name)
+struct raw_key setting_key(const char *name)
 {
     struct raw_key key = {2, {BUCKET_INTERNAL, BUCKET_CONFIGURATION}};
     raw_key_add(&key, name, strlen(name));
@@ -204,6 +209,13 @@ int call_parse(struct call *c, const char *root)
     return s3_xml_parse(c->task.body.bytes, c->task.body.len, root, &c->document, &c->failure) ? TASK_REFUSED : call_check_elements(c, c->document);
 }
 
+int call_flag(struct call *c, const struct s3_xml *parent, const char *name, bool *flag)
+{
+    const char *text = s3_xml_child_text(parent, name);
+    *flag = text && name_listed_any_case("true", text);
+    return !text || *flag || name_listed_any_case("false", text) ? DSDN_OK : CALL_REFUSE(c, S3_MALFORMED_XML, "%s must be true or false.", name);
+}
+
 bool parse_number(const char *text, uint64_t *number)
 {
     size_t len = text ? strspn(text, "0123456789") : 0;
@@ -239,6 +251,13 @@ void call_header_etag(struct call *c, const char *etag)
     call_header(c, "ETag", text);
 }
 
+void call_write_url(const struct call *c, struct dsdn_text *url)
+{
+    const char *host = s3_header(c->request, "host");
+    if (host) dsdn_text_format(url, "%s://%s", c->task.tasks->options.https ? "https" : "http", host);
+    s3_url_encode(url, c->request->path, strlen(c->request->path), true);
+}
+
 void call_xml_owner(struct call *c, struct dsdn_text *out, const char *element)
 {
     s3_xml_open(out, element);
@@ -251,6 +270,7 @@ int call_send_xml(struct call *c, const char *root)
 {
     s3_xml_close(&c->out, root);
     if (c->out.failed) return call_no_memory(c);
+    if (call_charge_anonymous(c, c->out.len)) return TASK_REFUSED;
     c->task.status = 200;
     dsdn_answer_text(c->task.request, 200, S3_XML_TYPE, &c->out);
     return DSDN_OK;

@@ -2,10 +2,13 @@
 #ifndef DSDN_SERVICES_S3_CALL_H
 #define DSDN_SERVICES_S3_CALL_H
 
+#include "services/s3/encryption.h"
+#include "services/s3/permission.h"
 #include "services/s3/task.h"
 #include "services/s3/versioning.h"
 #include "sinks/s3/body.h"
 #include "sinks/s3/dates.h"
+#include "sinks/s3/form.h"
 #include "sinks/s3/xml.h"
 
 #define OWNER_NAME     "dsdn"
@@ -52,6 +55,8 @@ struct operation {
 struct s3_api {
     struct tasks tasks;
     struct s3_key_cache key_cache;
+    struct rules_cache rules;
+    struct anonymous_load anonymous;
     uint64_t next_id, counts[OPERATIONS_MAX];
 };
 
@@ -70,7 +75,11 @@ struct call {
     const struct operation *operation;
     struct s3_caller caller;
     bool authenticated;
+    struct call_permission permission;
+    struct call_encryption encryption;
+    struct s3_form *form; /* of an upload by POST */
     bool ignores; /* the answer has x-dsdn-ignored */
+    bool varies;  /* ... and Vary */
     struct s3_body body;
     struct s3_failure failure;
     char id[17];
@@ -140,8 +149,8 @@ int call_route(struct call *c);
 
 /* `list` is NULL, or names with spaces or commas between them.  One that ends in * is a prefix. */
 bool name_listed(const char *list, const char *name);
-/* The same in any case, for the value of --tolerate. */
-bool name_tolerated(const char *tolerated, const char *name);
+/* The same in any case, as for the value of --tolerate. */
+bool name_listed_any_case(const char *tolerated, const char *name);
 /* These name a header, parameter or element in x-dsdn-ignored.  call_ignore does so only for a request's first, and returns DSDN_OK. */
 void answer_ignored(struct dsdn_request *r, const char *name);
 int call_ignore(struct call *c, const char *name);
@@ -151,14 +160,12 @@ int call_check_params(struct call *c);
 int call_check_headers(struct call *c);
 int call_check_elements(struct call *c, const struct s3_xml *parent);
 
-/* ---- privacy.c ---- */
+/* ---- api.c, post.c ---- */
 
-/* call_check_privacy refuses an ACL or encryption that c->bucket does not provide. */
-int call_check_privacy(struct call *c);
-/* call_take_encryption records in c->attributes whether the request asks for encryption. */
-void call_take_encryption(struct call *c);
-/* call_give_encryption confirms it, if the request or the upload of `entry` asked for it.  `entry` may be NULL. */
-void call_give_encryption(struct call *c, const struct bucket_entry *entry);
+/* call_admit takes a request whose caller and operation are known to the start of that. */
+int call_admit(struct call *c);
+/* call_answer_form ends the PutObject that a POST form stands for. */
+int call_answer_form(struct call *c);
 
 /* ---- call.c ---- */
 
@@ -184,13 +191,16 @@ int call_edit(struct call *c, struct version_edit *edits, uint32_t cnt, task_ste
 uint64_t call_time_ms(const struct call *c);
 /* A setting is a text that the bucket keeps under a name.  *value is NULL if there is none, and otherwise points into c->entry. */
 int call_get_setting(struct call *c, struct bucket *bucket, const char *name, const char **value);
+struct raw_key setting_key(const char *name);
 /* `value` NULL deletes it. */
 int call_put_setting(struct call *c, const char *name, const char *value, task_step *then);
-enum { SETTINGS_MAX = 3 }; /* of one write */
+enum { SETTINGS_MAX = 4 }; /* of one write */
 int call_put_settings(struct call *c, const struct dsdn_pair *settings, uint32_t cnt, task_step *then);
 
 /* call_parse sets c->document from the body. */
 int call_parse(struct call *c, const char *root);
+/* call_flag reads a child that is true or false.  A missing one is false. */
+int call_flag(struct call *c, const struct s3_xml *parent, const char *name, bool *flag);
 bool parse_number(const char *text, uint64_t *number);
 /* call_number reads `text`, the value of the parameter or header `name`.  NULL leaves *number as it is. */
 int call_number(struct call *c, const char *name, const char *text, uint64_t *number);
@@ -200,6 +210,8 @@ void raw_key_add(struct raw_key *key, const void *bytes, size_t len);
 void call_header(struct call *c, const char *name, const char *value);
 void call_header_number(struct call *c, const char *name, uint64_t value);
 void call_header_etag(struct call *c, const char *etag);
+/* call_write_url appends the URL of the request's object. */
+void call_write_url(const struct call *c, struct dsdn_text *url);
 /* call_xml_owner writes an element with the owner's ID and name. */
 void call_xml_owner(struct call *c, struct dsdn_text *out, const char *element);
 /* call_send_xml closes the root of c->out and answers with it. */
@@ -256,6 +268,8 @@ int call_entry_conditions(struct call *c, struct bucket_change *change);
 
 /* ---- put.c ---- */
 
+/* call_take_protection puts the ACL and the encryption of a new object into c->attributes. */
+int call_take_protection(struct call *c);
 /* call_receive stores the body, and checks it before `then`, which finds its checksum in c->checksum. */
 int call_receive(struct call *c, task_step *then);
 /* call_write_object writes the request's object with the bytes of `content` and c->attributes, under the request's conditions.
@@ -278,7 +292,8 @@ void call_part_keys(const struct call *c, struct raw_key *prefix);
 void call_xml_upload(struct call *c, const struct bucket_entry *upload);
 /* part_number: 0 if the entry is no valid part. */
 uint16_t part_number(const struct bucket_entry *entry);
-void part_checksum(const struct bucket_entry *part, struct s3_checksum *checksum);
+/* With SSE-C it gives none, unless the request has the key. */
+void part_checksum(const struct call *c, const struct bucket_entry *part, struct s3_checksum *checksum);
 
 /* ---- tags.c, cors.c ---- */
 
@@ -295,11 +310,13 @@ bool text_fits(const char *text, size_t characters);
 unsigned entry_tag_count(const struct bucket_entry *entry);
 /* call_allow_origin adds the CORS headers that the bucket's rules give to the request. */
 int call_allow_origin(struct call *c, bool *allowed);
+/* call_vary_origin keeps caches from giving an answer without those headers to a page that needs them. */
+void call_vary_origin(struct call *c);
 
 /* ---- the operations ---- */
 
-task_step op_list_buckets, op_create_bucket, op_delete_bucket, op_get_location, op_get_ownership, op_absent;
-task_step op_get_acl, op_put_acl;
+task_step op_list_buckets, op_create_bucket, op_delete_bucket, op_get_location, op_absent;
+task_step op_post_object;
 task_step op_list_objects, op_list_versions, op_list_uploads;
 task_step op_put_object, op_get_object, op_get_attributes, op_copy_object, op_copy_part, op_delete_object, op_delete_objects;
 task_step op_create_upload, op_upload_part, op_list_parts, op_complete_upload, op_abort_upload;

@@ -107,7 +107,7 @@ static int assemble(struct call *c, struct parts *p, struct bucket_entry *object
         (void)parse_number(s3_xml_child_text(x, "PartNumber"), &number); /* checked before */
         while (at < p->cnt && part_number(p->entries[at]) < number) at++;
         if (at == p->cnt || part_number(p->entries[at]) != number || !part_matches(x, p->entries[at])) return call_refuse(c, S3_INVALID_PART);
-        part_checksum(p->entries[at], &p->checksums[cnt]);
+        part_checksum(c, p->entries[at], &p->checksums[cnt]);
         if (!checksums_match(x, &p->checksums[cnt]))
             return CALL_REFUSE(c, S3_INVALID_PART, "Part %u was not uploaded with the checksum that the list gives for it.", (unsigned)number);
         p->extents[cnt] = p->entries[at]->extents[0];
@@ -171,11 +171,9 @@ static int sum_parts(struct call *c, const struct parts *p, const struct bucket_
 
 static void write_location(struct call *c)
 {
-    const char *host = s3_header(c->request, "host");
     struct dsdn_text url;
     dsdn_text_init(&url, 8 << 10, 0);
-    if (host) dsdn_text_format(&url, "%s://%s", c->task.tasks->options.https ? "https" : "http", host);
-    s3_url_encode(&url, c->request->path, strlen(c->request->path), true);
+    call_write_url(c, &url);
     s3_xml_string(&c->out, "Location", url.failed ? NULL : url.bytes);
     dsdn_text_free(&url);
 }
@@ -196,11 +194,23 @@ static int answer(struct task *t)
     return call_send_xml(c, "CompleteMultipartUploadResult");
 }
 
+/* With SSE-C, only the customer's key shows the checksums of the parts. */
+static bool needs_checksums(const struct call *c)
+{
+    const struct s3_xml *first = s3_xml_child(c->document, "Part");
+    for (enum s3_algorithm a = S3_CRC32; a < S3_ALGORITHMS; a++) {
+        const char *listed = s3_xml_child_text(first, s3_algorithms[a].element);
+        if ((listed && *listed) || s3_header(c->request, s3_algorithms[a].header)) return true;
+    }
+    return entry_algorithm(c->upload);
+}
+
 static int complete(struct call *c, struct parts *p)
 {
     struct bucket_entry object = {0};
     const char *size = s3_header(c->request, "x-amz-mp-object-size");
     int rc = check_list(c);
+    if (!rc) rc = call_check_upload_key(c, needs_checksums(c));
     if (rc || (rc = parts_read(c, p)) || (rc = assemble(c, p, &object)) || (rc = sum_parts(c, p, &object))) return rc;
     uint64_t expected = object.size;
     if ((rc = call_number(c, "x-amz-mp-object-size", size, &expected))) return rc;
@@ -220,6 +230,7 @@ static int repeat(struct task *t)
     if (rc) return rc;
     const char *id = c->entry ? bucket_entry_attribute(c->entry, ATTRIBUTE_UPLOAD) : NULL;
     if (!id || !*id || strcmp(id, c->upload_id) != 0) return call_refuse(c, S3_NO_SUCH_UPLOAD);
+    if ((c->encryption.key.given || entry_algorithm(c->entry)) && (rc = call_unwrap(c, &c->encryption.key, c->entry))) return rc;
     unsigned parts = entry_checksum(c->entry, &c->checksum);
     c->composite = parts;
     call_set_checksum(c, parts);

@@ -9,17 +9,22 @@ static int find_source(struct call *c)
     struct s3_source source;
     if (s3_source_parse(s3_header(c->request, "x-amz-copy-source"), &source, &c->failure)) return TASK_REFUSED;
     if (bucket_key_check(bucket_key_of(source.key), NULL)) return CALL_REFUSE(c, S3_INVALID_ARGUMENT, "The key of the source is not valid.");
-    if (!s3_scope_allows(&c->caller.key.scope, S3_MAY_READ, source.bucket, source.key))
-        return CALL_REFUSE(c, S3_ACCESS_DENIED, "The scope of the access key does not include the source.");
     c->version.copies_named = *source.version;
-    int rc = call_open(c, source.bucket, &c->source);
+    int rc = call_permit(c, source.bucket, &c->source, (struct deed){S3_MAY_READ, "s3:GetObject", source.key, source.version, NULL});
     if (rc || (rc = call_find_original(c, source.key, source.version))) return rc;
+    if ((rc = call_unwrap(c, &c->encryption.source_key, c->original))) return rc;
     return call_read_conditions(c, "x-amz-copy-source-", c->original) == 200 ? DSDN_OK : call_refuse(c, S3_PRECONDITION_FAILED);
 }
 
 static bool within_bucket(const struct call *c)
 {
     return !memcmp(bucket_id(c->source), bucket_id(c->bucket), sizeof(struct bucket_id));
+}
+
+/* With a customer's key on either side, the key of a shared extent would open the other object too. */
+static bool can_share(const struct call *c)
+{
+    return within_bucket(c) && !c->encryption.key.given && !c->encryption.source_key.given;
 }
 
 static int answer(struct task *t)
@@ -56,7 +61,8 @@ static int write_copy(struct task *t)
 static int end_sum(struct task *t)
 {
     s3_hasher_final(&call_of(t)->hasher, &call_of(t)->checksum);
-    return task_then(t, write_copy);
+    int rc = call_wrap_stored(call_of(t));
+    return rc ? rc : task_then(t, write_copy);
 }
 
 static int store(struct task *t)
@@ -105,13 +111,13 @@ static int choose_attributes(struct call *c)
     bool headers, tags;
     int rc = read_directive(c, "x-amz-metadata-directive", &headers);
     if (rc || (rc = read_directive(c, "x-amz-tagging-directive", &tags))) return rc;
-    bool changes = headers || tags || !within_bucket(c) || bucket_key_compare(c->original->key, bucket_key_of(c->request->key));
+    bool changes = headers || tags || !can_share(c) || bucket_key_compare(c->original->key, bucket_key_of(c->request->key));
     for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++) changes |= s3_header(c->request, reasons[i]) != NULL;
     changes |= c->version.copies_named && has_versions(c->bucket); /* this is how a client restores a version */
     if (!changes) return CALL_REFUSE(c, S3_INVALID_REQUEST, "A copy of an object onto itself must change its metadata.");
     if ((rc = headers ? call_take_headers(c) : keep_headers(c))) return rc;
     if (!tags) report_overruled(c, "x-amz-tagging");
-    call_take_encryption(c);
+    if ((rc = call_take_protection(c))) return rc;
     attributes_set(&c->attributes, ATTRIBUTE_UPLOAD, NULL);
     attributes_set(&c->attributes, ATTRIBUTE_TAGS, bucket_entry_attribute(c->original, ATTRIBUTE_TAGS));
     return tags ? call_take_tags(c) : DSDN_OK;
@@ -129,7 +135,7 @@ int op_copy_object(struct task *t)
     enum s3_algorithm algorithm = c->checksum.algorithm;
     if ((rc = call_algorithm(c, &algorithm))) return rc;
     c->len = c->original->size;
-    if (!within_bucket(c) || algorithm != c->checksum.algorithm) return stream(c, algorithm);
+    if (!can_share(c) || algorithm != c->checksum.algorithm) return stream(c, algorithm);
     c->composite = parts;
     call_set_checksum(c, parts);
     return call_write_object(c, c->original, &change, 1, answer);
@@ -160,7 +166,7 @@ int op_copy_part(struct task *t)
     c->len = c->original->size;
     if (range && s3_copy_range(range, c->original->size, &c->offset, &c->len, &c->failure)) return TASK_REFUSED;
     enum s3_algorithm algorithm = entry_algorithm(c->upload);
-    const struct bucket_extent *extent = within_bucket(c) ? whole_extent(c, md5) : NULL;
+    const struct bucket_extent *extent = can_share(c) ? whole_extent(c, md5) : NULL;
     if (!extent || (algorithm && algorithm != c->checksum.algorithm)) return stream(c, algorithm);
     if (!algorithm) c->checksum = (struct s3_checksum){0};
     return call_write_part(c, extent, md5, answer);

@@ -1,21 +1,10 @@
 /* cors.c: a bucket's CORS rules, which are stored as their XML document, and the headers that follow from them. */
 #include "services/s3/call.h"
 
-#include <stdlib.h>
 #include <strings.h>
 
-enum { RULES_MAX = 100, DOCUMENT_MAX = 128 << 10, EXPOSED_MAX = 8 << 10 };
+enum { RULES_MAX = 100, EXPOSED_MAX = 8 << 10 };
 #define ROOT "CORSConfiguration"
-
-/* *rules is for free(), and NULL if the bucket has no valid ones. */
-static int load(struct call *c, struct s3_xml **rules)
-{
-    struct s3_failure ignored;
-    const char *text;
-    int rc = call_get_setting(c, c->bucket, "cors", &text);
-    if (rc || !text || strlen(text) > DOCUMENT_MAX || s3_xml_parse(text, strlen(text), ROOT, rules, &ignored)) *rules = NULL;
-    return rc;
-}
 
 /* ---- the configuration ---- */
 
@@ -35,13 +24,13 @@ static int check_field(struct call *c, const struct s3_xml *field)
     return !strcmp(name, "MaxAgeSeconds") && parse_number(field->text, &seconds) ? DSDN_OK : call_refuse(c, S3_MALFORMED_XML);
 }
 
-/* Checks c->document and writes it to c->out, without the end of its root. */
-static int write_rules(struct call *c)
+/* Checks a document and writes it to c->out, without the end of its root. */
+static int write_rules(struct call *c, const struct s3_xml *document)
 {
     unsigned cnt = 0;
     dsdn_text_clear(&c->out);
     s3_xml_begin(&c->out, ROOT);
-    for (const struct s3_xml *rule = s3_xml_child(c->document, "CORSRule"); rule; rule = s3_xml_next(rule), cnt++) {
+    for (const struct s3_xml *rule = s3_xml_child(document, "CORSRule"); rule; rule = s3_xml_next(rule), cnt++) {
         if (!s3_xml_child(rule, "AllowedMethod") || !s3_xml_child(rule, "AllowedOrigin")) return call_refuse(c, S3_MALFORMED_XML);
         s3_xml_open(&c->out, "CORSRule");
         for (const struct s3_xml *field = rule->child; field; field = field->next) {
@@ -56,24 +45,25 @@ static int write_rules(struct call *c)
 int op_get_cors(struct task *t)
 {
     struct call *c = call_of(t);
-    int rc = load(c, &c->document);
+    const struct s3_rules *rules;
+    int rc = call_rules(c, c->bucket, &rules);
     if (rc) return rc;
-    return !c->document || write_rules(c) ? call_refuse(c, S3_NO_SUCH_CORS) : call_send_xml(c, ROOT);
+    return !rules->cors || write_rules(c, rules->cors) ? call_refuse(c, S3_NO_SUCH_CORS) : call_send_xml(c, ROOT);
 }
 
 int op_put_cors(struct task *t)
 {
     struct call *c = call_of(t);
     int rc = call_parse(c, ROOT);
-    if (rc || (rc = write_rules(c))) return rc;
+    if (rc || (rc = write_rules(c, c->document))) return rc;
     s3_xml_close(&c->out, ROOT);
     if (c->out.failed) return call_no_memory(c);
-    return c->out.len > DOCUMENT_MAX ? call_refuse(c, S3_MESSAGE_TOO_LONG) : call_put_setting(c, "cors", c->out.bytes, answer_200);
+    return c->out.len > S3_CORS_MAX ? call_refuse(c, S3_MESSAGE_TOO_LONG) : call_put_setting(c, S3_SETTING_CORS, c->out.bytes, answer_200);
 }
 
 int op_delete_cors(struct task *t)
 {
-    return call_put_setting(call_of(t), "cors", NULL, answer_204);
+    return call_put_setting(call_of(t), S3_SETTING_CORS, NULL, answer_204);
 }
 
 /* ---- requests from web pages ---- */
@@ -110,7 +100,7 @@ static bool apply(struct call *c, const struct s3_xml *rule, const char *origin)
 {
     const struct s3_request *r = c->request;
     bool preflight = !strcmp(r->method, "OPTIONS");
-    const char *method = preflight ? s3_header(r, "access-control-request-method") : r->method;
+    const char *announced = s3_header(r, "access-control-request-method"), *method = announced ? announced : r->method;
     const char *headers = preflight ? s3_header(r, "access-control-request-headers") : NULL;
     const struct s3_xml *allowed = find_match(rule, "AllowedOrigin", origin, strlen(origin));
     if (!allowed || !find_match(rule, "AllowedMethod", method, strlen(method)) || !allows_headers(rule, headers)) return false;
@@ -122,6 +112,7 @@ static bool apply(struct call *c, const struct s3_xml *rule, const char *origin)
     give_list(c, "Access-Control-Expose-Headers", rule, "ExposeHeader");
     give_list(c, "Access-Control-Max-Age", rule, "MaxAgeSeconds");
     call_header(c, "Vary", "Origin, Access-Control-Request-Headers, Access-Control-Request-Method");
+    c->varies = true;
     return true;
 }
 
@@ -129,14 +120,20 @@ static bool apply(struct call *c, const struct s3_xml *rule, const char *origin)
 int call_allow_origin(struct call *c, bool *allowed)
 {
     const char *origin = s3_header(c->request, "origin");
-    struct s3_xml *rules = NULL;
+    const struct s3_rules *rules;
     *allowed = false;
     if (!origin || !c->request->bucket) return DSDN_OK;
     int rc = call_open(c, c->request->bucket, &c->bucket);
-    if (!rc) rc = load(c, &rules);
-    for (const struct s3_xml *rule = s3_xml_child(rules, "CORSRule"); rule && !*allowed; rule = s3_xml_next(rule)) *allowed = apply(c, rule, origin);
-    free(rules);
-    return rc == DSDN_E_AGAIN ? rc : DSDN_OK;
+    if (rc || (rc = call_rules(c, c->bucket, &rules))) return rc == DSDN_E_AGAIN ? rc : DSDN_OK;
+    for (const struct s3_xml *rule = s3_xml_child(rules->cors, "CORSRule"); rule && !*allowed; rule = s3_xml_next(rule))
+        *allowed = apply(c, rule, origin);
+    return DSDN_OK;
+}
+
+void call_vary_origin(struct call *c)
+{
+    const struct s3_rules *rules;
+    if (!c->varies && !call_rules(c, c->bucket, &rules) && rules->cors) call_header(c, "Vary", "Origin");
 }
 
 int op_preflight(struct task *t)

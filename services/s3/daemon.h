@@ -17,6 +17,7 @@ struct s3_daemon_options {
     struct bucket_settings defaults; /* enc and keep_ms of new buckets */
     uint32_t copies;                 /* of new buckets */
     uint64_t spool_mib, cache_mib, commit_every_s, gas_price, read_budget;
+    uint64_t public_gib;      /* that requests without a signature may read in a day */
     uint64_t flush_timeout_s; /* how long it keeps publishing after a signal */
     uint64_t lifecycle_day_ms; /* a shorter day for lifecycle rules, on a development network; 0: none */
     bool proxy, take_over;

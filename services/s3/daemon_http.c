@@ -223,6 +223,7 @@ int s3_daemon_listen(struct s3_daemon *d, struct dsdn_error *error)
                                  .owner = d->owner,
                                  .tolerated = d->options->tolerated,
                                  .defaults = o->defaults,
+                                 .public_bytes = o->public_gib << 30,
                                  .self = d,
                                  .keys = s3_daemon_keys,
                                  .sts = d->sts ? s3_sts_answer : NULL,

@@ -178,7 +178,7 @@ static bool refuse_unhandled(struct s3_daemon *d, struct dsdn_request *r, const 
     for (const struct dsdn_pair *p = params; p < params + cnt; p++) {
         const char *first = find(params, cnt, p->name);
         if (!*p->value || (name_listed(handled, p->name) && first && !strcmp(first, p->value))) continue;
-        if (name_tolerated(d->options->tolerated, p->name)) {
+        if (name_listed_any_case(d->options->tolerated, p->name)) {
             answer_ignored(r, p->name);
             continue;
         }

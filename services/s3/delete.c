@@ -22,8 +22,6 @@ static bool names_version(const struct deletion *d)
 static enum s3_code check_deletion(struct call *c, struct deletion *d, struct version_id *id)
 {
     int rc = bucket_key_check(d->tombstone.key, NULL);
-    if (!s3_scope_allows(&c->caller.key.scope, S3_MAY_WRITE, c->request->bucket, d->key))
-        return S3_ACCESS_DENIED;
     if (rc) return rc == DSDN_E_TOO_LARGE ? S3_KEY_TOO_LONG : S3_INVALID_ARGUMENT;
     if (!names_version(d)) return S3_OK;
     if (version_id_parse(d->version, id, NULL)) return S3_NO_SUCH_VERSION;
@@ -54,7 +52,9 @@ static int judge(struct call *c, struct deletion *d, struct version_edit *edit)
         .action = removes ? VERSION_REMOVE : VERSION_WRITE,
         .change = {.entry = &d->tombstone, .conditional = d->etag || d->size || d->time || d->dated},
         .privileged = call_bypasses(c)};
-    if ((d->refusal = check_deletion(c, d, &edit->id))) return DSDN_OK;
+    int denied = c->request->key ? DSDN_OK : call_permit_deletion(c, d->key, d->version);
+    if (denied && denied != TASK_REFUSED) return denied;
+    if ((d->refusal = denied ? c->failure.code : check_deletion(c, d, &edit->id))) return DSDN_OK;
     if (edit->change.conditional) {
         int rc = call_find_version(c, c->bucket, d->key, removes ? &edit->id : NULL, &c->entry);
         if (rc || !c->entry) return rc;

@@ -83,6 +83,7 @@ static int answer(struct task *t)
 static int download(struct task *t)
 {
     struct call *c = call_of(t);
+    if (c->len && call_charge_anonymous(c, c->len)) return TASK_REFUSED;
     return task_download(t, c->bucket, c->entry, c->offset, c->len, answer);
 }
 
@@ -100,6 +101,8 @@ int op_get_object(struct task *t)
     int rc = call_find_object(c);
     if (!rc) rc = call_await_description(c);
     if (rc) return rc;
+    /* A part number that the object lacks is reported even without the customer's key. */
+    if ((rc = call_unwrap(c, &c->encryption.key, c->entry))) return s3_param(c->request, "partNumber") && select_range(c) ? TASK_REFUSED : rc;
     unsigned status = call_read_conditions(c, "", c->entry);
     if (status != 200) return answer_unmet(c, status);
     return (rc = select_range(c)) ? rc : task_then(t, t->request->head ? answer : download);
@@ -139,7 +142,7 @@ int op_get_attributes(struct task *t)
     if (!wanted) return CALL_REFUSE(c, S3_INVALID_REQUEST, "The header x-amz-object-attributes is required.");
     int rc = call_number(c, "x-amz-max-parts", s3_header(c->request, "x-amz-max-parts"), &max);
     if (!rc) rc = call_number(c, "x-amz-part-number-marker", s3_header(c->request, "x-amz-part-number-marker"), &marker);
-    if (rc || (rc = call_find_object(c))) return rc;
+    if (rc || (rc = call_find_object(c)) || (rc = call_unwrap(c, &c->encryption.key, c->entry))) return rc;
     unsigned status = call_read_conditions(c, "", c->entry);
     if (status != 200) return answer_unmet(c, status);
 

@@ -36,12 +36,14 @@ uint16_t part_number(const struct bucket_entry *entry)
     return number <= PARTS_MAX ? (uint16_t)number : 0;
 }
 
-void part_checksum(const struct bucket_entry *part, struct s3_checksum *checksum)
+void part_checksum(const struct call *c, const struct bucket_entry *part, struct s3_checksum *checksum)
 {
     if (entry_algorithm(part))
         entry_checksum(part, checksum);
     else
         note_read(part->extents, NULL, checksum);
+    bool hidden = bucket_entry_needs_key(c->upload) && !c->encryption.key.given;
+    *checksum = hidden ? (struct s3_checksum){0} : call_mask_checksum(c, part->md5, *checksum);
 }
 
 /* The object's key is part of the upload's, so an ID gives no access to the upload of another key. */
@@ -124,7 +126,7 @@ int op_create_upload(struct task *t)
     int rc = call_take_headers(c);
     if (!rc) rc = call_take_lock(c, 0);
     if (rc || (rc = call_take_tags(c)) || (rc = choose_checksum(c)) || (rc = call_write_conditions(c, NULL))) return rc;
-    call_take_encryption(c);
+    if ((rc = call_take_protection(c))) return rc;
     randombytes_buf(id, sizeof id);
     for (int i = 0; i < 6; i++) id[i] = (uint8_t)(now >> (40 - 8 * i));
     dsdn_hex_encode(id, sizeof id, c->upload_id);
@@ -143,6 +145,7 @@ int call_start_part(struct call *c)
         return CALL_REFUSE(c, S3_INVALID_ARGUMENT, "partNumber must be an integer from 1 to %d.", PARTS_MAX);
     c->part = (uint16_t)number;
     int rc = call_continue_upload(c);
+    if (!rc) rc = call_check_upload_key(c, true);
     if (!rc) rc = call_plan_lock(c, lock_of(c->upload), c->body.size);
     return rc ? rc : call_write_conditions(c, NULL);
 }
@@ -155,7 +158,8 @@ int call_write_part(struct call *c, const struct bucket_extent *content, const u
     const struct raw_key key = part_key(c, c->part);
     struct bucket_extent extent = *content;
     extent.part = c->part;
-    extent.note = note_write(md5, &c->checksum, note);
+    const struct s3_checksum stored = call_mask_checksum(c, md5, c->checksum);
+    extent.note = note_write(md5, &stored, note);
     c->attributes.cnt = 0;
     if (!note_holds(c->checksum.algorithm)) call_set_checksum(c, 0);
     c->time_ms = call_time_ms(c);
@@ -200,7 +204,7 @@ int op_upload_part(struct task *t)
 static void write_listed(struct call *c)
 {
     struct s3_checksum checksum;
-    part_checksum(c->entry, &checksum);
+    part_checksum(c, c->entry, &checksum);
     bucket_entry_etag(c->entry, c->etag);
     s3_xml_open(&c->out, "Part");
     s3_xml_number(&c->out, "PartNumber", part_number(c->entry));
@@ -218,7 +222,7 @@ int op_list_parts(struct task *t)
     uint64_t marker = 0, max = PAGE_MAX, last = 0;
     int rc = call_number(c, "max-parts", s3_param(c->request, "max-parts"), &max);
     if (!rc) rc = call_number(c, "part-number-marker", s3_param(c->request, "part-number-marker"), &marker);
-    if (rc || (rc = call_find_upload(c))) return rc;
+    if (rc || (rc = call_find_upload(c)) || (rc = call_check_upload_key(c, false))) return rc;
     if (max > PAGE_MAX) max = PAGE_MAX;
     const struct raw_key from = part_key(c, (marker < PARTS_MAX ? marker : PARTS_MAX) + 1);
     call_part_keys(c, &prefix);

@@ -4,6 +4,7 @@
 static bool decode(struct task *t, uint8_t *bytes, size_t *len)
 {
     struct call *c = call_of(t);
+    if (c->form && s3_form_decode(c->form, bytes, len, &c->failure)) return false;
     if (s3_body_decode(&c->body, bytes, len, &c->failure)) return false;
     return c->body.decoded <= OBJECT_PUT_MAX || !s3_fail(&c->failure, S3_ENTITY_TOO_LARGE);
 }
@@ -11,9 +12,17 @@ static bool decode(struct task *t, uint8_t *bytes, size_t *len)
 static int check_received(struct task *t)
 {
     struct call *c = call_of(t);
+    if (c->form && s3_form_finish(c->form, &c->failure)) return TASK_REFUSED;
     if (s3_body_finish(&c->body, t->stored.md5, &c->failure)) return TASK_REFUSED;
     c->checksum = c->body.checksum;
-    return task_then(t, c->received);
+    int rc = call_wrap_stored(c);
+    return rc ? rc : task_then(t, c->received);
+}
+
+int call_take_protection(struct call *c)
+{
+    int rc = call_take_encryption(c);
+    return rc ? rc : call_take_acl(c);
 }
 
 int call_receive(struct call *c, task_step *then)
@@ -49,7 +58,7 @@ static int answer(struct task *t)
     call_header_etag(c, c->etag);
     call_header_checksum(c, &c->checksum, 0);
     if (c->checksum.algorithm) call_header(c, "x-amz-checksum-type", checksum_type(false));
-    return answer_200(t);
+    return c->form ? call_answer_form(c) : answer_200(t);
 }
 
 static int write_object(struct task *t)
@@ -67,6 +76,6 @@ int op_put_object(struct task *t)
     if (!rc) rc = call_take_lock(c, c->body.size);
     /* A condition that fails already saves the upload. */
     if (rc || (rc = call_take_tags(c)) || (rc = call_write_conditions(c, NULL))) return rc;
-    call_take_encryption(c);
+    if ((rc = call_take_protection(c))) return rc;
     return call_receive(c, write_object);
 }

@@ -283,7 +283,7 @@ static int open_bucket(struct task *t)
 
 static int decline(struct oci_call *c, const char *kind, const char *name)
 {
-    if (!name_tolerated(c->task.tasks->options.tolerated, name))
+    if (!name_listed_any_case(c->task.tasks->options.tolerated, name))
         return oci_refuse(c, 400, "UNSUPPORTED", "a %s does not take the %s %.64s; to have it ignored, start dsdn-s3 with --tolerate %.64s",
                           c->operation->name, kind, name, name);
     answer_ignored(c->task.request, name);

@@ -34,7 +34,7 @@ bool name_listed(const char *list, const char *name)
     return has_name(list, name, strncmp);
 }
 
-bool name_tolerated(const char *tolerated, const char *name)
+bool name_listed_any_case(const char *tolerated, const char *name)
 {
     return has_name(tolerated, name, strncasecmp);
 }
@@ -57,7 +57,7 @@ int call_ignore(struct call *c, const char *name)
 
 int call_decline(struct call *c, enum s3_code code, const char *name, const char *why)
 {
-    if (name_tolerated(c->task.tasks->options.tolerated, name)) return call_ignore(c, name);
+    if (name_listed_any_case(c->task.tasks->options.tolerated, name)) return call_ignore(c, name);
     return CALL_REFUSE(c, code, "%s To have %.*s ignored, start dsdn-s3 with --tolerate %.*s.", why,
                        NAME_SHOWN_MAX, name, NAME_SHOWN_MAX, name);
 }
@@ -87,8 +87,12 @@ int call_check_params(struct call *c)
 {
     const struct s3_request *r = c->request;
     for (const struct dsdn_pair *p = r->params; p < r->params + r->param_cnt; p++) {
+        if (c->caller.anonymous && name_listed("response-*", p->name))
+            return CALL_REFUSE(c, S3_INVALID_REQUEST, "Only a signed request can override the headers of its answer.");
         if (handles_param(c, p->name)) continue;
-        if (!call_reads(c) || !*p->value || has_name(refused_in_reads, p->name, strncasecmp))
+        /* Web pages append ?123 to get past caches. */
+        bool selects = !*p->value && !(c->caller.anonymous && r->key && strpbrk(p->name, "0123456789"));
+        if (!call_reads(c) || selects || has_name(refused_in_reads, p->name, strncasecmp))
             return CALL_REFUSE(c, S3_NOT_IMPLEMENTED, "%s with the parameter \"%.*s\" is not implemented.",
                                r->method, NAME_SHOWN_MAX, p->name);
         call_ignore(c, p->name);
@@ -107,8 +111,8 @@ static const struct {
     {"x-amz-bucket-namespace", "global", S3_NOT_IMPLEMENTED, "The only bucket namespace is global."},
     {"x-amz-meta-snowball-auto-extract", "false", S3_NOT_IMPLEMENTED,
      "The gateway does not extract archives. Upload each file."},
-    {"x-amz-server-side-encryption", "AES256", S3_NOT_IMPLEMENTED,
-     "Encryption with a key management service is not implemented."},
+    {"x-amz-confirm-remove-self-bucket-access", "false", S3_NOT_IMPLEMENTED,
+     "The owner can always replace the policy."},
     {"x-amz-storage-class", "STANDARD", S3_INVALID_STORAGE_CLASS, "The only storage class is STANDARD."},
     {"x-amz-transition-default-minimum-object-size", "all_storage_classes_128K", S3_NOT_IMPLEMENTED,
      "Transitions are not implemented."},
@@ -172,7 +176,7 @@ static int check_header(struct call *c, const char *name, const char *value)
         return check_value(c, name, value);
     if (name_listed("x-amz-grant-*", name))
         return call_decline(c, S3_ACL_NOT_SUPPORTED, name,
-                            "Grants are not supported. Give others an access key or a presigned URL.");
+                            "This grant is not supported. Give others an access key or a presigned URL.");
     if (is_carried_over(c, name)) return call_ignore(c, name);
     return call_reads(c) && !name_listed(refused_in_reads, name) ? call_ignore(c, name)
                                                                  : decline_unhandled(c, "header", name);

@@ -1,5 +1,6 @@
 #include "sinks/gateway/site_private.h"
 
+#include "sinks/buckets/customer_key.h"
 #include "sinks/gateway/gzip_cache.h"
 
 #include <ctype.h>
@@ -48,6 +49,7 @@ void site_refuse(struct site_answer *a, enum site_refusal why, uint32_t retry_s)
                     [SITE_BUSY] = {503, 5, "BUSY", "too many files are being read; try again"},
                     [SITE_DAMAGED] = {502, 0, "NO_FILE", "the stored data is not a readable bucket"},
                     [SITE_COSTLY] = {502, 0, "TOO_COSTLY", "the file or the site's index is stored in too many pieces"},
+                    [SITE_NEEDS_KEY] = {403, 0, "NEEDS_KEY", "the file is encrypted with a customer's key (SSE-C)"},
                     [SITE_NO_HOLDER] = {502, 10, "NO_HOLDER", "no node that stores the site returned it"},
                     [SITE_SLOW] = {504, 10, "SLOW", "the nodes that store the site did not respond in time"}};
     begin_answer(a, refusals[why].status, "no-store");
@@ -218,8 +220,8 @@ void site_describe(struct site_answer *a, const struct site_ask *ask, const stru
 {
     bool missing = candidate == SITE_NOT_FOUND_PAGE;
     const char *cache_control = missing ? NULL : header_value(entry, "cache-control", VALUE_MAX);
-    if (is_fragmented(entry)) {
-        site_refuse(a, SITE_COSTLY, 0);
+    if (bucket_entry_needs_key(entry) || is_fragmented(entry)) {
+        site_refuse(a, bucket_entry_needs_key(entry) ? SITE_NEEDS_KEY : SITE_COSTLY, 0);
         return;
     }
     begin_answer(a, missing ? 404 : 200, cache_control ? cache_control : "no-cache");

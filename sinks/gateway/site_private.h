@@ -20,6 +20,7 @@ enum site_refusal {
     SITE_COSTLY,
     SITE_NO_HOLDER,
     SITE_SLOW,
+    SITE_NEEDS_KEY,
 };
 
 enum { SITE_TAG_CAP = BUCKET_ETAG_CAP + sizeof "W/\"-gzip\"" };

@@ -38,6 +38,7 @@ static const struct field fields[] = {
     PARSED("keep DSDN_S3_KEEP"),
     PARSED("read-budget DSDN_S3_READ_BUDGET"),
     PARSED("lifecycle-day DSDN_S3_LIFECYCLE_DAY"),
+    PLAIN("public-limit DSDN_S3_PUBLIC_LIMIT", public_gib),
     PLAIN("take-over", take_over),
     PLAIN("oidc DSDN_S3_OIDC", oidc),
     PLAIN("oidc-roles DSDN_S3_OIDC_ROLES", oidc_roles),

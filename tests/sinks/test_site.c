@@ -813,7 +813,8 @@ static void each_refusal_has_its_status_code_and_pause(void **state)
                                            [SITE_DAMAGED] = "502 NO_FILE none",
                                            [SITE_COSTLY] = "502 TOO_COSTLY none",
                                            [SITE_NO_HOLDER] = "502 NO_HOLDER 10",
-                                           [SITE_SLOW] = "504 SLOW 10"};
+                                           [SITE_SLOW] = "504 SLOW 10",
+                                           [SITE_NEEDS_KEY] = "403 NEEDS_KEY none"};
     static struct site_answer a;
     char text[64];
     t.answer = &a.http;

@@ -102,7 +102,7 @@ static inline int gw_setup(void **state)
     RIG_OK(loop_open(&gw.loop, &rig.error));
     dsdn_text_init(&gw.got, 64 << 20, 0);
     gw.options = (struct s3_api_options){.owner = "0123", .domains = "s3.test", .defaults = {.enc = DSDN_FILE_XCHACHA, .copies = 3},
-                                         .keys = gw_keys, .failed = gw_failed};
+                                         .keys = gw_keys, .failed = gw_failed, .public_bytes = 1 << 30};
     gw_add_key(gw.as = GW_OWNER, (struct s3_scope){"*", "", true, true});
     gw.turns = true;
     gw_start();
