@@ -3,9 +3,26 @@
 
 #include "sinks/buckets/configuration.h"
 
+#include <stdlib.h>
+
 static struct cached_rules *slot_of(struct rules_cache *cache, const char *bucket)
 {
     return &cache->slots[dsdn_crc32c(0, bucket, strlen(bucket)) % RULES_SLOTS];
+}
+
+static int load(struct call *c, struct bucket *bucket, struct s3_rules *rules)
+{
+    const struct raw_key key = setting_key(S3_SETTING_CORS);
+    struct bucket_entry *cors = NULL;
+    struct s3_failure ignored;
+    int rc = call_find(c, bucket, raw_key_view(&key), &cors);
+    if (!rc) rc = s3_rules_load(bucket, rules, &c->task.error);
+    const char *text = cors && !rc ? bucket_entry_attribute(cors, ":value") : NULL;
+    if (text && strlen(text) <= S3_CORS_MAX &&
+        s3_xml_parse(text, strlen(text), "CORSConfiguration", &rules->cors, &ignored))
+        rules->cors = NULL;
+    free(cors);
+    return rc;
 }
 
 int call_rules(struct call *c, struct bucket *bucket, const struct s3_rules **rules)
@@ -15,7 +32,7 @@ int call_rules(struct call *c, struct bucket *bucket, const struct s3_rules **ru
     struct s3_rules loaded;
     *rules = &slot->rules;
     if (slot->stamp == bucket_configuration_stamp(bucket)) return DSDN_OK;
-    int rc = s3_rules_load(bucket, &loaded, &c->task.error);
+    int rc = load(c, bucket, &loaded);
     if (rc)
         return rc == DSDN_E_INCOMPLETE ? DSDN_E_IO : rc; /* for a write, that code would mean a low balance */
     s3_rules_free(&slot->rules);

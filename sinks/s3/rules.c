@@ -55,14 +55,10 @@ static void read_flags(struct reader *r, struct s3_rules *rules)
     rules->blocks_customer_keys = has_word(text, S3_BLOCKED_ENCRYPTION);
 }
 
-static void read_documents(struct reader *r, struct s3_rules *rules)
+static void read_policy(struct reader *r, struct s3_rules *rules)
 {
     struct s3_failure failure = {.code = S3_OK};
-    const char *text = setting(r, S3_SETTING_CORS);
-    if (text && strlen(text) <= S3_CORS_MAX &&
-        s3_xml_parse(text, strlen(text), "CORSConfiguration", &rules->cors, &failure))
-        rules->cors = NULL;
-    text = setting(r, S3_SETTING_POLICY);
+    const char *text = setting(r, S3_SETTING_POLICY);
     const struct s3_policy_place place = {.bucket = bucket_settings(r->bucket)->name};
     rules->policy_unreadable = text && s3_policy_parse(text, strlen(text), place, &rules->policy, &failure);
     if (failure.code == S3_SLOW_DOWN)
@@ -74,7 +70,7 @@ int s3_rules_load(struct bucket *bucket, struct s3_rules *rules, struct dsdn_err
     struct reader r = {.bucket = bucket, .error = error};
     *rules = (struct s3_rules){0};
     read_flags(&r, rules);
-    read_documents(&r, rules);
+    read_policy(&r, rules);
     free(r.entry);
     if (r.rc) s3_rules_free(rules);
     return r.rc;

@@ -41,7 +41,7 @@ struct s3_rules {
     bool has_encryption, encrypts, bucket_key, blocks_customer_keys;
     struct s3_policy *policy;
     bool policy_unreadable; /* there is one that this release cannot obey */
-    struct s3_xml *cors;
+    struct s3_xml *cors;    /* the gateway adds it, so that other programs need no XML parser */
 };
 
 /* s3_rules_load fails as bucket_get does, and then leaves nothing to free. */

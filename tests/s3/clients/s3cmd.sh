@@ -5,7 +5,9 @@ longer_checks
 [ -z "$(s3cmd sync photos/ s3://archive/2026/)" ]
 curl -fsS "$(s3cmd signurl 's3://archive/2026/a b+c/é & ü/日本語.txt' +600)" | cmp - 'photos/a b+c/é & ü/日本語.txt'
 refused 403 curl -fsS "$(s3cmd signurl s3://archive/2026/cat.jpg 1000000000)"
-refused AccessControlListNotSupported s3cmd put --acl-public photos/cat.jpg s3://archive/public
+s3cmd put --acl-public photos/cat.jpg s3://archive/public
+s3cmd info s3://archive/public | grep -F "*anon*: READ"
+s3cmd del s3://archive/public
 echo "multipart_copy_chunk_size_mb = 7" >>~/.s3cfg
 s3cmd cp s3://archive/2026/film.mp4 s3://archive/copy
 s3cmd mv s3://archive/copy s3://archive/moved
