@@ -150,7 +150,7 @@ static const char *lock_header(struct call *c, const char *name)
     const char *value = s3_header(c->request, name);
     bool possible = bucket_settings(c->bucket)->features.lock.enabled;
     if (!value || !*value) return NULL;
-    if (possible || !name_tolerated(c->task.tasks->options.tolerated, name)) return value;
+    if (possible || !name_listed_any_case(c->task.tasks->options.tolerated, name)) return value;
     call_ignore(c, name);
     return NULL;
 }

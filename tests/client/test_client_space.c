@@ -10,7 +10,7 @@
  --wrap=bucket_id --wrap=bucket_release --wrap=bucket_survey_run --wrap=bucket_history_read
  --wrap=client_space_flush_gateway --wrap=client_space_await_gateway --wrap=follower_away
  --wrap=follower_behind --wrap=fallback_current --wrap=remote_take --wrap=remote_renew
- --wrap=remote_is_renewing
+ --wrap=remote_is_renewing --wrap=bucket_get
  --wrap=waker_wait --wrap=dsdn_carry_fd */
 /* Opening, funding and describing a space (client/space.h).  The space and its remote are scripted: a copy
  * of a byte costs one base unit. */
@@ -216,6 +216,12 @@ INSTEAD(const struct bucket_id *, bucket_id, (const struct bucket *b))
 INSTEAD(void, bucket_release, (struct bucket * b))
 {
     t.released_cnt += !b;
+}
+
+INSTEAD(int, bucket_get, (struct bucket * b, struct dsdn_view key, struct bucket_entry **entry, ERROR))
+{
+    (void)b, (void)key, (void)entry, (void)error;
+    return DSDN_E_NOT_FOUND;
 }
 
 INSTEAD(int, bucket_survey_run, (struct bucket * b, struct bucket_survey **s, struct bucket_usage *u, ERROR))
@@ -510,7 +516,7 @@ static void reports_have_each_figure_in_its_place(void **unused)
     assert_lacks(p.text, "no commit needs");
     assert_has(p.json.bytes, "'public':false,'cipher':'aes','copies':4,'keep_ms':30,'created_ms':31,'writer':"
                              "'desk','readers':['cc00");
-    assert_has(p.json.bytes, "'generation':8,'committed_ms':9,'packs':3,'stored_bytes':300,"
+    assert_has(p.json.bytes, "'served_publicly':false,'generation':8,'committed_ms':9,'packs':3,'stored_bytes':300,"
                              "'packs_short_of_copies':2,'packs_without_copies':1,'rent_per_day':'600',"
                              "'objects':13,'object_bytes':14,'live_bytes':15,'commits':11,"
                              "'history_bytes':18,'history_rent_per_day':'19','snapshots':12,"
