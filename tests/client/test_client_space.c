@@ -220,7 +220,7 @@ INSTEAD(void, bucket_release, (struct bucket * b))
 
 INSTEAD(int, bucket_get, (struct bucket * b, struct dsdn_view key, struct bucket_entry **entry, ERROR))
 {
-    (void)b, (void)key, (void)entry, (void)error;
+    (void)b, (void)key, (void)entry, (void)why;
     return DSDN_E_NOT_FOUND;
 }
 

@@ -279,9 +279,9 @@ static void a_scope_reaches_nothing_else(void **state)
 static void what_is_not_implemented_changes_nothing(void **state)
 {
     static const char *const requests[] = {"PUT /test/k?annotation", "PUT /test/k?new=1", "PUT /test/k?partNumber=1", "DELETE /test/k?new",
-        "GET /test/k?torrent", "POST /test/k?restore", "PUT /test?replication", "DELETE /test?policy", "GET /test?logging", "POST /test", "POST /",
+        "GET /test/k?torrent", "POST /test/k?restore", "PUT /test?replication", "DELETE /test?website", "GET /test?logging", "POST /test", "POST /",
         "PUT /test/k\nx-amz-write-offset-bytes:5", "PUT /test/k\nx-amz-server-side-encryption:aws:kms", "PUT /test/k\nx-amz-object-lock-event-hold:ON",
-        "PUT /test/k\nx-amz-server-side-encryption-customer-algorithm:AES256"};
+        "PUT /test/k\nx-amz-server-side-encryption-context:e30="};
     (void)state;
     SEND(200, "", "hello", "PUT /test/k");
     for (size_t i = 0; i < sizeof requests / sizeof *requests; i++) ASK(501, "NotImplemented", "%s", requests[i]);

@@ -130,7 +130,7 @@ static void a_refused_write_changes_nothing(void **state)
     assert_false(gw_has("x-amz-tagging-count"));
     ASK(501, "", "GET /test/k\nx-minio-extract:true");
     gw.as = NULL;
-    SEND(501, "presigned PUT", "--b--", "POST /test\ncontent-type:multipart/form-data; boundary=b");
+    SEND(400, "no field named file", "--b--", "POST /test\ncontent-type:multipart/form-data; boundary=b");
 }
 
 static void what_holds_is_obeyed(void **state)
@@ -242,7 +242,7 @@ static void a_public_bucket_takes_nothing_private(void **state)
     ASK(400, "is public", "PUT /public/k?x-amz-acl=bucket-owner-full-control");
     ASK(404, "", "GET /public/k");
     for (size_t i = 0; i < COUNT(writes); i++) ASK(200, "", "%s\nx-amz-acl:public-read", writes[i]);
-    ASK(400, "", "PUT /new\nx-amz-acl:public-read");
+    ASK(400, "", "PUT /new\nx-amz-acl:public-read-write");
     ASK(404, "", "HEAD /new");
 
     ASK(200, "AllUsers", "GET /public/k?acl");
