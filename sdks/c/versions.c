@@ -8,7 +8,7 @@
 
 /* ---- versioning ---- */
 
-static int check_versioning(struct visit *v, const struct bucket_settings *settings, struct dsdn_error *error)
+static int check_versioning(struct visit *v, struct bucket_settings *settings, struct dsdn_error *error)
 {
     if (!v->place.bucket) return space_check_features(v->space->space, settings, error);
     if (bucket_writable(v->place.bucket, 0, error) == DSDN_E_LOCKED) return DSDN_E_LOCKED;
