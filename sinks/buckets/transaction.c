@@ -138,7 +138,7 @@ static bool read_role(uint8_t byte, struct change *c)
     c->conditional = byte & 1;
     c->privileged = byte >> 1 & ROLE_PRIVILEGED;
     c->role = (uint8_t)(byte >> 1 & ~ROLE_PRIVILEGED);
-    return c->role <= ROLE_CHANGES;
+    return c->role <= ROLE_RELEASES;
 }
 
 void transaction_set_roles(struct transaction *t, const uint8_t *roles)

@@ -30,6 +30,7 @@ enum change_role {
     ROLE_ADDS,  /* its condition is about the user's key */
     ROLE_REMOVES,
     ROLE_CHANGES,
+    ROLE_RELEASES, /* a change that lifts a legal hold; any other may just not have seen it */
     ROLE_PRIVILEGED = 8, /* added to a role */
 };
 

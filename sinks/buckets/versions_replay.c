@@ -88,6 +88,7 @@ static bool is_allowed(const struct bucket *b, const struct change *c, const str
                        const struct bucket_entry *wanted)
 {
     const struct version_lock old = lock_of(version), next = wanted ? lock_of(wanted) : old;
+    if (old.hold && !next.hold && c->role != ROLE_RELEASES) return false;
     return !(wanted ? lock_check_change(&old, &next, lock_now(b), c->privileged, NULL)
                     : lock_check_remove(&old, lock_now(b), c->privileged, NULL));
 }
@@ -136,7 +137,7 @@ static int replay_change(struct replay *r, const struct change *c, struct dsdn_e
     r->draft->likely = c;
     if (c->transaction->header.flags & BUCKET_KEEP_VERSION)
         rc = replay_move(r, c, e, error);
-    else if (c->role == ROLE_CHANGES)
+    else if (c->role == ROLE_CHANGES || c->role == ROLE_RELEASES)
         rc = replay_edit(r, c, e->key, version_state_of(e).id, e, error);
     else
         rc = replay_addition(r, c, e, error);

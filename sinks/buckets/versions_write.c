@@ -121,7 +121,7 @@ static int change_version(struct editing *x, const struct version_edit *edit,
         return put_plain(x, &e, edit, error);
     }
     int rc = versions_change(&x->draft, version, wanted, error);
-    if (!rc) set_role(x, ROLE_CHANGES, edit);
+    if (!rc) set_role(x, lock_of(version).hold && !lock_of(wanted).hold ? ROLE_RELEASES : ROLE_CHANGES, edit);
     return rc;
 }
 
