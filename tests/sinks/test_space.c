@@ -628,5 +628,5 @@ int main(void)
         RIG_TEST(test_copies_of_one_spool_do_not_hide_each_other),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return RIG_RUN_FORMATS(tests, 1);
 }

@@ -435,5 +435,5 @@ int main(void)
         RIG_TEST(a_listing_may_begin_at_a_key_that_is_too_long_to_store),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return RIG_RUN_FORMATS(tests, 1);
 }

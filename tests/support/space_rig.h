@@ -29,6 +29,9 @@ static struct {
     struct dsdn_error error;
 } rig;
 
+/* Not 0: rig_setup makes a network whose buckets have format 2, and whose volumes begin at this size. */
+static uint32_t rig_volume_min;
+
 static inline void rig_step(void)
 {
     for (bool more = true; more;) {
@@ -103,6 +106,10 @@ static inline int rig_setup(void **state)
     (void)state;
     memset(&rig, 0, sizeof rig);
     rig.net = fake_new();
+    if (rig_volume_min) {
+        rig.net->has_locks = true;
+        rig.net->limits.volume_min = rig_volume_min;
+    }
     rig.dir = scratch_make();
     rig.now_ms = 1000000;
     dsdn_sign_key_from_seed(&rig.key, seed);
@@ -126,6 +133,11 @@ static inline int rig_teardown(void **state)
 }
 
 #define RIG_TEST(name) cmocka_unit_test_setup_teardown(name, rig_setup, rig_teardown)
+
+/* Runs the tests with format 1, and then with format 2. */
+#define RIG_RUN_FORMATS(tests, volume_min)                          \
+    (cmocka_run_group_tests_name("format 1", tests, NULL, NULL) || \
+     (rig_volume_min = (volume_min), cmocka_run_group_tests_name("format 2", tests, NULL, NULL)))
 
 /* `change` gives the condition. */
 static inline int rig_try_put(struct bucket *b, const char *key, struct dsdn_view bytes, struct bucket_change change, unsigned flags, uint64_t *serial)
