@@ -1,6 +1,8 @@
 /* daemon_status.c: health and metrics of the S3 gateway (docs/reference/metrics.md). */
 #include "services/s3/daemon_private.h"
 
+#include "sinks/buckets/fill.h"
+
 #include <stdlib.h>
 
 #define DAY_MS UINT64_C(86400000)
@@ -43,7 +45,7 @@ uint32_t s3_daemon_figures(const void *self, struct figure *out)
          s.unpublished_age_ms / 1000},
         {"s3", "spool_bytes", "bytes in the spool, including those that nodes store already", false,
          s.packs.spool_bytes},
-        {"s3", "spool_limit_bytes", "the limit of --spool", false, d->options->spool_mib << 20},
+        {"s3", "spool_limit_bytes", "the limit of --spool", false, space_spool_max(d->space)},
         {"s3", "cache_bytes", "bytes in the cache on disk", false, s.packs.cache_bytes},
         {"s3", "commits", "commits that reached the log", true, s.commits},
         {"s3", "conflicts", "writes that lost against another writer", true, s.conflicts},

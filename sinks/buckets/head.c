@@ -18,7 +18,7 @@ static int read_block(void *self, struct bucket_span span, bool ahead, uint8_t *
     if (s->options.entry_max && span.len > s->options.entry_max)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "an entry of %u bytes exceeds the limit of %u", span.len, s->options.entry_max);
     int rc = bucket_read(b, span, ahead ? READ_AHEAD : 0, out, error);
-    if (rc == DSDN_E_IO) b->unread_pack = span.pack;
+    if (rc && rc != DSDN_E_AGAIN) b->unread_pack = span.pack;
     if (!rc) s->index_bytes += run_is_large(span) ? span.len : RUN_TEXT_MAX; /* a small block may be compressed */
     return rc;
 }

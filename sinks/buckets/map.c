@@ -51,6 +51,7 @@ static int read_block(void *self, struct bucket_span span, bool ahead, uint8_t *
     struct bucket *b = self;
     if (run_is_large(span)) return run_malformed(error, span, "it is too long for a map");
     int rc = packs_read(b->space->packs, &b->id, span, ahead ? READ_AHEAD : 0, out, error);
+    if (rc && rc != DSDN_E_AGAIN) b->unread_map_pack = span.pack;
     if (!rc) b->space->index_bytes += RUN_TEXT_MAX;
     return rc;
 }

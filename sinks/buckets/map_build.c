@@ -247,8 +247,8 @@ static int merge_one(struct attempt *a, struct dsdn_error *error)
     struct map_entry entry = {0};
     const struct map_move *move = m->merged < m->changed ? &m->items[m->merged].move : NULL;
     int rc = map_cursor_peek(m->older, &entry, error);
-    a->unreadable = rc && rc != DSDN_E_NOT_FOUND;
-    if (a->unreadable || (rc && !move)) return rc;
+    a->unreadable = rc && rc != DSDN_E_NOT_FOUND && !a->commit.settings.deleted;
+    if (rc && (rc != DSDN_E_NOT_FOUND || !move)) return rc;
     if (!rc && (!move || entry.pack <= move->pack)) run_cursor_skip(m->older);
     if (move && (rc || move->pack <= entry.pack)) {
         entry = (struct map_entry){move->pack, move->to};

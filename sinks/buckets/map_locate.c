@@ -104,6 +104,14 @@ int bucket_locate(struct bucket *b, uint64_t pack, struct pack_place *place, str
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "neither the disk nor the log has pack %016" PRIx64, pack);
 }
 
+bool bucket_pack_is_lost(struct bucket *b, uint64_t pack)
+{
+    struct search s = {.bucket = b, .pack = pack};
+    search(&s);
+    if (s.presence == VOLUME_READABLE || s.code == DSDN_E_AGAIN || s.code == DSDN_E_NO_MEMORY) return false;
+    return s.code != DSDN_E_IO || !try_loose(&(struct search){.bucket = b, .pack = b->unread_map_pack});
+}
+
 static bool is_spooled(const struct bucket *b, uint64_t pack)
 {
     return space_writes(b->space) && packs_place(b->space->packs, &b->id, pack) == PACKS_IN_SPOOL;

@@ -118,6 +118,8 @@ struct bucket {
     struct lifecycle_cache *lifecycle;
     uint64_t configured;         /* see configuration.h */
     uint64_t unread_pack;        /* of the last block of its index that no node delivered */
+    uint64_t unread_map_pack;    /* likewise of its map */
+    bool map_failed;             /* the last commit that had to change the map could not */
 
     struct transaction *first, *last;
     struct transaction *unpublished; /* the first, or NULL */
@@ -322,7 +324,7 @@ uint32_t merge_propose(struct space *s, struct remote_change *changes, uint32_t 
 /* merge_clean removes the files that a crash has left. */
 void merge_clean(struct space *s);
 
-/* ---- build.c ---- */
+/* ---- build.c and build_judge.c ---- */
 
 bool bucket_others_wrote_since(const struct bucket *b, uint64_t generation);
 void attempt_note_progress(struct bucket_commit *c, const struct transaction_header *h);

@@ -327,7 +327,8 @@ static void note_delay(const struct bucket *b, const struct transaction *oldest,
     struct dsdn_error why = s->trouble.code ? s->trouble : b->waits;
     uint64_t since_ms = b->owed_cnt ? b->owed[0].time_ms : oldest ? oldest->header.time_ms : s->time_ms;
     if (oldest && oldest->header.time_ms < since_ms) since_ms = oldest->header.time_ms;
-    uint64_t usual_ms = packs_filling(s->packs, &b->id).is_sending ? fill_wait_ms(s) : s->options.commit_every_ms;
+    const struct packs_filling filling = packs_filling(s->packs, &b->id);
+    uint64_t usual_ms = filling.is_sending && filling.filled_bytes ? fill_wait_ms(s) : s->options.commit_every_ms;
     if (trouble->code || !space_writes(s) || s->time_ms <= since_ms + usual_ms + LATE_MS) return;
     if (!why.code && b->owed_cnt) dsdn_fail(&why, DSDN_E_AGAIN, "pack %016" PRIx64 " lacks copies", b->owed[0].id);
     if (why.code) dsdn_fail(trouble, DSDN_E_IO, "writes have waited for the network for %" PRIu64 " minutes: %s", (s->time_ms - since_ms) / 60000, why.message);

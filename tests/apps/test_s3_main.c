@@ -65,7 +65,7 @@ static const struct field fields[] = {
 static const struct command_line lines[] = {
     {"", 0,
      "ack=auto "
-     "aes=1|.listen=127.0.0.1:45875|.copies=3|.spool_mib=8192|.cache_mib=1024|.commit_every_s=60|.flush_"
+     "aes=1|.listen=127.0.0.1:45875|.copies=3|.spool_mib=0|.cache_mib=1024|.commit_every_s=60|.flush_"
      "timeout_s=60|.defaults.keep_ms=18446744073709551615|.host.data=./.dsdn/s3"},
     {"FAILS=INCOMPLETE DSDN_HOME=h", 6, ".host.data=h/s3"},
     {"DSDN_HOME=", 0, ".host.data=./.dsdn/s3"},

@@ -1,10 +1,11 @@
-/* The records of a bucket.  Input: form u8, then an entry's value (0), a commit (1), the body of a private commit, which is sealed
+/* The records of a bucket.  Input: form u8, then a value of the index or map (0), a commit (1), the body of a private commit, which is sealed
  * here (2), blocks of a public run, each behind its length u16 (3), a transaction of the journal (4), or the name of a pack's file (5).
  * Hashes are made to match.  What decodes must encode to the same bytes, and a cursor and a lookup must agree. */
 #include "tests/fuzz/fuzz.h"
 
 #include "sinks/buckets/commit.h"
 #include "sinks/buckets/lifecycle.h"
+#include "sinks/buckets/map_private.h"
 #include "sinks/buckets/packs_private.h"
 #include "sinks/buckets/transaction.h"
 #include "sinks/files/format.h"
@@ -12,10 +13,20 @@
 
 enum { BODY_MAX = 16384 };
 
+static void place(struct dsdn_view value)
+{
+    struct map_entry decoded;
+    uint8_t again[MAP_PLACE_LEN];
+    if (map_entry_decode(bucket_key_of("the pack"), value, &decoded, NULL)) return;
+    map_place_encode(&decoded.place, again);
+    CHECK(decoded.place.len <= BUCKET_PACK_MAX && !memcmp(again, value.bytes + 1, sizeof again));
+}
+
 static void entry(struct dsdn_view value)
 {
     struct bucket_entry *decoded;
     size_t len;
+    place(value);
     if (bucket_entry_decode(bucket_key_of("key"), value, &decoded, NULL)) return;
     CHECK(!bucket_entry_len(decoded, &len, NULL) && len == value.len);
     uint8_t *again = fuzz_alloc(len);
@@ -25,7 +36,7 @@ static void entry(struct dsdn_view value)
     free(decoded);
 }
 
-static void commit(struct dsdn_view input, bool seal)
+static void commit(struct dsdn_view input, bool seal, uint8_t format)
 {
     static struct dsdn_sign_key space;
     static struct bucket_id id;
@@ -41,7 +52,8 @@ static void commit(struct dsdn_view input, bool seal)
     }
     if (!input.len || input.len > BODY_MAX) return;
     uint8_t *out = record, root[32];
-    bytes_put(&out, "DSDNBCKT\1", 9);
+    bytes_put(&out, "DSDNBCKT", 8);
+    bytes_put_number(&out, format, 1);
     bytes_put(&out, digest, 32);
     if (seal) {
         struct dsdn_file_cipher *cipher = dsdn_file_cipher_new(DSDN_FILE_AES, key, digest);
@@ -130,7 +142,8 @@ static void transaction(struct dsdn_view record)
         entry(c->value);
         at = c->value.bytes + c->value.len;
     }
-    CHECK(at == t->record.bytes + record.len);
+    CHECK(at + t->moves.len == t->record.bytes + record.len);
+    for (uint32_t i = 1; t->moves.len && i < moves_cnt(t); i++) CHECK(moves_at(t, i - 1).pack < moves_at(t, i).pack);
     for (uint32_t i = 0; i < 3; i++) {
         struct bucket_settings s = {.deleted = !i, .enc = i == 2 ? DSDN_FILE_AES : DSDN_FILE_PLAIN, .copies = 1, .reader_cnt = i == 2 ? BUCKET_READERS_MAX : 0};
         CHECK(transaction_apply(t, &s) || i);
@@ -189,6 +202,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     else if (form == 3) run(in);
     else if (form == 4) transaction((struct dsdn_view){in.at, in.left});
     else if (form == 5) file_name(in);
-    else commit((struct dsdn_view){in.at, in.left}, form == 2);
+    else
+        for (uint8_t format = 1; format <= 2; format++) commit((struct dsdn_view){in.at, in.left}, form == 2, format);
     return 0;
 }

@@ -2,6 +2,7 @@
 #include "tests/support/space_rig.h"
 
 #include "sinks/buckets/fill.h"
+#include "sinks/buckets/history.h"
 #include "sinks/buckets/map.h"
 #include "sinks/buckets/private.h"
 #include "tests/support/random.h"
@@ -193,7 +194,11 @@ static struct map_move copy_pack(struct bucket *b, uint64_t pack)
     blob->next = rig.net->blobs;
     rig.net->blobs = blob;
     const struct volume_chunk chunk = {{0}, {0}};
-    const struct remote_change c = {.bucket = *bucket_id(b), .volume = volume_new_id(), .size = OFFSET + old.len, .code.copies = 3, .chunks = &chunk};
+    const struct remote_change c = {.bucket = *bucket_id(b),
+                                    .volume = volume_new_id(),
+                                    .size = OFFSET + old.len,
+                                    .code.copies = 3,
+                                    .chunks = &chunk};
     assert_true(fake_declare_volume(rig.net, &c));
     struct fake_row *row = fake_find(rig.net, FAKE_VOLUME, bucket_id(b), c.volume);
     row->blob = blob;
@@ -261,13 +266,17 @@ static void the_plan_of_an_upload_follows_from_its_size(void **state)
     static const struct {
         uint64_t bytes;
         struct fill_plan plan;
-    } cases[] = {{1000, {0, 1, 0, 1000}}, {40 * MIB, {0, 1, 2, 40 * MIB}}, {VOLUME_MIN, {1, 1, 0, 0}},
-                 {10000000000, {3, 1, 0, 0}}, {1000000000000, {234, 78, 0, 0}}};
+    } cases[] = {{1000, {0, 1, 0, 1000}},
+                 {40 * MIB, {0, 1, 2, 40 * MIB}},
+                 {VOLUME_MIN, {1, 1, 0, 0}},
+                 {10000000000, {3, 1, 0, 0}},
+                 {1000000000000, {234, 78, 0, 0}}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         const struct fill_plan plan = fill_plan_of(&policy, cases[i].bytes);
         assert_memory_equal(&plan, &cases[i].plan, sizeof plan);
     }
-    assert_int_equal(spool_default_max(sub(&rig.dir, "not/yet").text, UINT64_C(16) << 30), UINT64_C(12) << 30);
+    assert_int_equal(spool_default_max(sub(&rig.dir, "not/yet").text, UINT64_C(16) << 30), UINT64_C(12)
+                                                                                               << 30);
 }
 
 static void a_busy_gateway_waits_for_full_volumes_and_a_slow_one_does_not(void **state)
@@ -288,7 +297,8 @@ static void a_busy_gateway_waits_for_full_volumes_and_a_slow_one_does_not(void *
         if (slow)
             assert_in_range(age_ms, MINUTE, MINUTE + 5000);
         else
-            assert_true(rig.net->count.volumes == 4 && rig.net->count.moves == 4 && rig.net->count.declares == 4);
+            assert_true(rig.net->count.volumes == 4 && rig.net->count.moves == 4 &&
+                        rig.net->count.declares == 4);
         expect(visit(s, NULL), CNT - 20, 20);
     }
 }
@@ -361,6 +371,36 @@ static void several_buckets_do_not_block_the_spool_with_open_volumes(void **stat
     for (int i = 0; i < BUCKETS; bucket_release(buckets[i++])) expect(buckets[i], 0, CNT);
 }
 
+static void send_leaf(uint32_t leaf)
+{
+    const uint8_t *bytes;
+    struct remote_push *push = rig.net->transfers->push;
+    assert_int_equal(push->read(push, leaf, &bytes), DSDN_OK);
+    rig_step();
+}
+
+static void writers_keep_pace_with_the_volume_that_is_sent(void **state)
+{
+    (void)state;
+    enum { LEAF_PACKS = DSDN_LEAF_BYTES / PACK };
+    rig.net->limits.chunk_max = 2 * MIB;
+    rig.sides[0].options.spool_max = 6 * MIB;
+    rig.sides[0].options.flushes = true;
+    struct side *s = side_start(0);
+    int cnt = 3 * MIB / PACK + 1;
+    rig.net->nodes_slow = true;
+    put(s->bucket, 0, cnt);
+    rig_turns(2);
+    for (uint32_t leaf = 0; leaf < 3; leaf++, cnt += LEAF_PACKS) {
+        send_leaf(leaf);
+        assert_int_equal(bucket_writable(s->bucket, 1, NULL), DSDN_OK);
+        put(s->bucket, cnt, LEAF_PACKS);
+        assert_int_equal(bucket_writable(s->bucket, 1, NULL), DSDN_E_AGAIN);
+    }
+    rig_turns(15); /* a stalled network leaves the whole spool to them */
+    assert_int_equal(bucket_writable(s->bucket, 1, NULL), DSDN_OK);
+}
+
 static void a_restart_at_any_turn_declares_no_volume_twice(void **state)
 {
     for (int turns = 0; turns < 5; turns++, restart_rig(state)) {
@@ -373,7 +413,8 @@ static void a_restart_at_any_turn_declares_no_volume_twice(void **state)
         side_stop(s);
         side_flush(side_start(0));
         rig_turns(25);
-        assert_true(rig.net->count.volumes == 2 && rig.net->count.declares <= 2 && !status_of(s).packs.spool_bytes);
+        assert_true(rig.net->count.volumes == 2 && rig.net->count.declares <= 2 &&
+                    !status_of(s).packs.spool_bytes);
         expect(visit(s, NULL), 0, VOLUME_PACKS + 2);
     }
 }
@@ -430,7 +471,8 @@ static void the_head_waits_a_minute_for_the_last_pieces(void **state)
     (void)state;
     struct side *s = side_start(0);
     rig.net->operators = 14;
-    RIG_OK(bucket_configure(s->bucket, BUCKET_SET_ERASURE, &(struct bucket_settings){.features.erasure = {2, 3}}, NULL, &rig.error));
+    RIG_OK(bucket_configure(s->bucket, BUCKET_SET_ERASURE,
+                            &(struct bucket_settings){.features.erasure = {2, 3}}, NULL, &rig.error));
     put(s->bucket, 0, 3);
     rig.net->pieces_refused = 3 << 3;
     rig.net->turn_ms = 10000;
@@ -440,7 +482,9 @@ static void the_head_waits_a_minute_for_the_last_pieces(void **state)
     assert_int_equal(rig.net->count.moves, 0);
     rig_turns(20);
     expect(visit(s, NULL), 0, 3);
-    assert_int_equal(fake_find(rig.net, FAKE_PACK, bucket_id(s->bucket), bucket_root_pack(s->bucket->root))->pack.copies, 4);
+    assert_int_equal(
+        fake_find(rig.net, FAKE_PACK, bucket_id(s->bucket), bucket_root_pack(s->bucket->root))->pack.copies,
+        4);
     side_stop(s); /* the journal has forgotten the volume by now */
     side_start(0);
     rig_turns(3);
@@ -459,6 +503,7 @@ static void random_restarts_and_rollbacks_of_two_writers_lose_nothing(void **sta
         rig.net->settle_lag = 6;
         rig.sides[0].options.flushes = true;
         side_flush(side_start(0));
+        rig_turns(7);
         side_start(1);
         for (int step = 0; step < 80; step++) {
             int side = (int)(test_random(&random) % 2), more = 1 + (int)(test_random(&random) % 5);
@@ -558,7 +603,8 @@ static void the_map_outlives_the_bucket_while_it_has_a_history(void **state)
     side_flush(s);
     move_everything(s);
     expect(visit(s, old.root), 0, 3);
-    RIG_OK(space_create(s->space, &(struct bucket_settings){.name = "test", .copies = 3}, NULL, NULL, &rig.error));
+    RIG_OK(space_create(s->space, &(struct bucket_settings){.name = "test", .copies = 3}, NULL, NULL,
+                        &rig.error));
     side_flush(s);
     expect(visit(s, old.root), 0, 3);
     put(s->bucket, 3, 3);
@@ -568,6 +614,48 @@ static void the_map_outlives_the_bucket_while_it_has_a_history(void **state)
     RIG_OK(bucket_drop_history(s->bucket, &rig.error));
     side_flush(s);
     assert_int_equal(s->bucket->commit.map_cnt, 0);
+}
+
+static void a_deletion_waits_for_silent_nodes_and_keeps_the_history(void **state)
+{
+    (void)state;
+    struct side *s = side_start(0);
+    struct bucket_history history = {0};
+    for (int i = 0; i < 40; i++) put_in_group(s->bucket, i, 10, 0);
+    side_flush(s);
+    move_everything(s);
+    move_everything(s);
+    rig.sides[1].options.cache_max = 1;
+    s = side_start(1);
+    RIG_OK(bucket_configure(s->bucket, BUCKET_SET_DELETED, bucket_settings(s->bucket), NULL, &rig.error));
+    side_stop(s);
+    s->options.with_deleted = true;
+    RIG_OK(side_try_start(s));
+    fake_serve(rig.net); /* only the head's commit */
+    rig.net->nodes_away = true;
+    rig_turns(10);
+    rig.net->nodes_away = false;
+    side_flush(s);
+    RIG_OK(space_find(s->space, "test", &s->bucket, &rig.error));
+    RIG_OK(bucket_history_read(s->bucket, &history, &rig.error));
+    assert_int_equal(history.commit_cnt, 4);
+    bucket_history_free(&history);
+}
+
+static void a_bucket_whose_map_is_lost_can_be_deleted(void **state)
+{
+    (void)state;
+    struct side *s = side_start(0);
+    put(s->bucket, 0, 3);
+    side_flush(s);
+    const struct bucket_span block = s->bucket->commit.map[0].root;
+    fake_find(rig.net, FAKE_PACK, bucket_id(s->bucket), block.pack)->blob->bytes[block.offset] ^= 1;
+    s = side_start(1);
+    put(s->bucket, 3, 3);
+    rig_turns(20);
+    assert_int_equal(status_of(s).trouble.code, DSDN_E_CHECKSUM);
+    RIG_OK(bucket_configure(s->bucket, BUCKET_SET_DELETED, bucket_settings(s->bucket), NULL, &rig.error));
+    side_flush(s);
 }
 
 static void damage_the_cache(const struct side *s)
@@ -622,12 +710,14 @@ static void a_move_needs_its_old_place_and_its_new_volume(void **state)
     fake_lose_pieces(rig.net, bucket_id(a->bucket), lost.to.volume, 1);
     side_flush(a);
     assert_int_equal(place_of(a->bucket, pack).volume, first.to.volume);
-    assert_int_equal(map_write(a->bucket, (const struct map_move[]){late, late}, 2, false, NULL, NULL), DSDN_E_USAGE);
+    assert_int_equal(map_write(a->bucket, (const struct map_move[]){late, late}, 2, false, NULL, NULL),
+                     DSDN_E_USAGE);
 }
 
 static void a_pack_that_is_named_again_stays_in_the_map(void **state)
 {
-    for (int copier = 0; copier <= 2; copier++, restart_rig(state)) { /* the remover, another writer, nobody */
+    for (int copier = 0; copier <= 2;
+         copier++, restart_rig(state)) { /* the remover, another writer, nobody */
         struct side *s = side_start(0);
         struct bucket_entry *e;
         uint64_t pack = put(s->bucket, 0, 3);
@@ -636,7 +726,9 @@ static void a_pack_that_is_named_again_stays_in_the_map(void **state)
         side_flush(s);
         side_start(1);
         write_move(s, (struct map_move){.pack = pack, .from = place_of(s->bucket, pack).volume});
-        if (copier < 2) RIG_OK(bucket_write(rig.sides[copier].bucket, &(struct bucket_change){.entry = e}, 1, 0, NULL, &rig.error));
+        if (copier < 2)
+            RIG_OK(bucket_write(rig.sides[copier].bucket, &(struct bucket_change){.entry = e}, 1, 0, NULL,
+                                &rig.error));
         side_stop(s);
         side_flush(&rig.sides[1]);
         side_flush(side_start(0));
@@ -657,7 +749,8 @@ static void a_large_map_is_read_in_part_and_its_blocks_stay_loose(void **state)
     const struct pack_place place = place_of(s->bucket, pack);
     for (uint64_t done = 0; done < total; done += MAP_MOVES_MAX) {
         for (uint32_t i = 0; i < MAP_MOVES_MAX; i++) {
-            moves[i] = (struct map_move){i % BUCKET_SLOTS ? moves[i - 1].pack + 1 : test_random(&random), 0, place};
+            moves[i] =
+                (struct map_move){i % BUCKET_SLOTS ? moves[i - 1].pack + 1 : test_random(&random), 0, place};
             moves[i].to.offset = i % 256 * (uint64_t)BUCKET_PACK_MAX;
         }
         RIG_OK(map_write(s->bucket, moves, MAP_MOVES_MAX, false, NULL, &rig.error));
@@ -693,6 +786,9 @@ int main(void)
         TEST(a_removed_reader_uses_the_map_that_was_shared),
         TEST(a_sealed_commit_ignores_a_false_map_of_the_head),
         TEST(the_map_outlives_the_bucket_while_it_has_a_history),
+        TEST(a_deletion_waits_for_silent_nodes_and_keeps_the_history),
+        TEST(a_bucket_whose_map_is_lost_can_be_deleted),
+        TEST(writers_keep_pace_with_the_volume_that_is_sent),
         TEST(the_cache_serves_packs_of_volumes_unless_they_are_damaged),
         TEST(a_move_needs_its_old_place_and_its_new_volume),
         TEST(a_pack_that_is_named_again_stays_in_the_map),

@@ -68,6 +68,7 @@ static void test_random_changes_agree_with_a_sorted_map(void **state)
     uint64_t seed = 1 + test_environment("DSDN_ENTROPY");
     (void)state;
     for (int i = 0; i < KEYS; i++) snprintf(names[i], sizeof names[i], i < 6 ? "%s" : "%s%d", stems[i % 6], i);
+    memset(model, 0, sizeof model);
     qsort(names, KEYS, sizeof names[0], compare_names);
     rig.net->settle_lag = 3;
     struct side *s = side_start(0);

@@ -4,6 +4,7 @@
 #include "net/workers.h"
 #include "sinks/publish/journal.h"
 #include "sinks/buckets/history.h"
+#include "sinks/buckets/map.h"
 #include "sinks/buckets/private.h"
 #include "sinks/buckets/upkeep.h"
 #include "tests/support/io_fault.h"
@@ -109,12 +110,16 @@ static void test_a_head_that_returns_without_its_packs_gets_them_again(void **st
         const struct remote_change move = s->writer->changes[0];
         uint64_t id = lacks ? e->extents[0].spans[0].pack : bucket_root_pack(move.root);
         free(e);
+        struct pack_place place;
+        RIG_OK(bucket_locate(s->bucket, id, &place, &rig.error));
+        enum fake_kind kind = place.volume ? FAKE_VOLUME : FAKE_PACK;
+        if (place.volume) id = place.volume;
         side_stop(s);
-        fake_erase(rig.net, fake_find(rig.net, FAKE_PACK, &move.bucket, id)); /* a rollback, after which its declaration is left out */
+        fake_erase(rig.net, fake_find(rig.net, kind, &move.bucket, id)); /* a rollback, after which its declaration is left out */
         rig.net->stamp++;
         side_flush(side_start(0));
-        const struct fake_row *row = fake_find(rig.net, FAKE_PACK, &move.bucket, id);
-        assert_true(row && row->pack.live == 3);
+        const struct fake_row *row = fake_find(rig.net, kind, &move.bucket, id);
+        assert_true(row && (place.volume ? row->volume.live : row->pack.live) == 3);
         rig_expect(side_start(1)->bucket, "key", "value");
         rig_teardown(state);
         rig_setup(state);
@@ -408,7 +413,7 @@ static void test_a_rewritten_journal_keeps_what_is_not_settled(void **state)
     rig.net->log_away = true;
     RIG_OK(side_try_start(s));
     assert_memory_equal(&s->space->buckets->noted, &noted, sizeof noted);
-    assert_true(s->space->buckets->first->header.serial == 3 && space_serial(s->space) == 4);
+    assert_true(s->space->buckets->first->header.serial == 3 && space_serial(s->space) == (rig_volume_min ? 6 : 4)); /* two volumes */
     rig.net->log_away = false;
     side_flush(s);
     rig_expect(side_start(1)->bucket, "spooled", "2");

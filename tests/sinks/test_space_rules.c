@@ -1,6 +1,7 @@
 /* The rules of a space, on both sides of each limit: when it commits and submits, what it refuses, and who wins a conflict. */
 #include "tests/support/space_rig.h"
 
+#include "sinks/buckets/map.h"
 #include "sinks/buckets/upkeep.h"
 
 #include <errno.h>
@@ -55,13 +56,15 @@ static struct bucket_version version_of(struct bucket *b, const char *key)
     return version;
 }
 
-static struct remote_pack pack_of(struct bucket *b, const char *key)
+static uint8_t copies_of(struct bucket *b, const char *key)
 {
     struct bucket_entry *e = entry_of(b, key);
-    const struct fake_row *row = fake_find(rig.net, FAKE_PACK, bucket_id(b), e->extents[0].spans[0].pack);
+    uint64_t pack = e->extents[0].spans[0].pack;
+    struct pack_place place;
     free(e);
-    assert_non_null(row);
-    return row->pack;
+    RIG_OK(bucket_locate(b, pack, &place, &rig.error));
+    return place.volume ? fake_find(rig.net, FAKE_VOLUME, bucket_id(b), place.volume)->volume.wanted
+                        : fake_find(rig.net, FAKE_PACK, bucket_id(b), pack)->pack.copies;
 }
 
 static int configure(struct side *s, unsigned which, struct bucket_settings settings)
@@ -218,9 +221,9 @@ static void new_packs_get_the_new_number_of_copies(void **state)
     side_flush(a);
     rig_put(b->bucket, "there", "3");
     side_flush(b);
-    assert_int_equal(pack_of(b->bucket, "before").copies, 3);
-    assert_int_equal(pack_of(b->bucket, "here").copies, 5);
-    assert_int_equal(pack_of(b->bucket, "there").copies, 5);
+    assert_int_equal(copies_of(b->bucket, "before"), 3);
+    assert_int_equal(copies_of(b->bucket, "here"), 5);
+    assert_int_equal(copies_of(b->bucket, "there"), 5);
 }
 
 static void packs_and_heads_are_declared_with_the_cipher_of_the_bucket(void **state)
@@ -396,7 +399,7 @@ static void a_reader_can_limit_the_size_of_entries(void **state)
     reader->options.entry_max = sizeof note;
     rig_expect(side_start(1)->bucket, "small", "value");
     rig_expect(reader->bucket, "small", "value");
-    assert_int_equal(space_index_bytes(reader->space), 2 * 32768); /* the root and a leaf, once */
+    assert_int_equal(space_index_bytes(reader->space), (rig_volume_min ? 3 : 2) * 32768); /* the root, a leaf and the map, once */
     RIG_AWAIT(rc, bucket_get(reader->bucket, large.key, &e, &rig.error));
     expect_refusal(rc, DSDN_E_TOO_LARGE, "the limit of 40000");
 }
@@ -436,7 +439,7 @@ static void serials_go_on_after_the_journal_was_emptied(void **state)
     side_flush(s);
     rig_turns(2);
     side_stop(s);
-    assert_int_equal(space_serial(side_start(0)->space), serial);
+    assert_int_equal(space_serial(side_start(0)->space), serial + rig.net->count.volumes);
     assert_int_equal(space_reached(s->space, NULL, serial, BUCKET_SPOOL, NULL), DSDN_OK);
 }
 
@@ -468,7 +471,8 @@ static void a_head_waits_for_the_journal_which_is_tried_every_second(void **stat
     assert_int_equal(reached(s, serial - 1), DSDN_OK);
     assert_int_equal(bucket_writable(s->bucket, 0, NULL), DSDN_E_NO_SPACE);
     wait_ms(1);
-    batches(1);
+    assert_int_equal(rig.net->count.volumes, 0); /* its places were not durable */
+    batches(rig_volume_min ? 4 : 1); /* one for the commit's pack, and two for the volume */
     assert_int_equal(reached(s, serial), DSDN_OK);
 }
 

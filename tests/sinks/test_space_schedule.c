@@ -107,9 +107,11 @@ static void a_declaration_waits_300_ms_for_its_commit_unless_the_transaction_is_
     (void)state;
     script.build_code = DSDN_E_AGAIN;
     make_a_commit_due(s);
-    for (int i = 0; i < 65; i++)
+    for (int i = 0; i < 65; i++) {
         RIG_OK(packs_append(bucket_packs(s->bucket), bucket_id(s->bucket), NULL, bucket_key_of("x"),
                             PACKS_LAST, &span, &rig.error));
+        packs_keep_loose(bucket_packs(s->bucket), bucket_id(s->bucket), span.pack);
+    }
     rig_step();
     assert_int_equal(s->writer->change_cnt, 64);
     fake_turn(rig.net);
@@ -316,7 +318,7 @@ static void a_space_passes_its_limits_on_and_has_defaults(void **state)
     rig.sides[1].options.cache_max = 1000;
     rig.sides[1].options.memory_max = 4 << 20;
     const struct space *plain = start()->space, *small = side_start(1)->space;
-    assert_true(plain->options.spool_max == UINT64_C(8) << 30 && plain->options.commit_every_ms == MINUTE);
+    assert_true(plain->sizes_spool && plain->options.spool_max <= UINT64_C(12) << 30 && plain->options.commit_every_ms == MINUTE);
     assert_true(plain->packs->options.cache_max == 1 << 30 && plain->packs->options.memory_max == 48 << 20);
     assert_true(small->packs->options.cache_max == 1000 && small->packs->options.memory_max == 3 << 20);
     assert_memory_not_equal(plain->packs->hash_key, small->packs->hash_key, sizeof plain->packs->hash_key);
