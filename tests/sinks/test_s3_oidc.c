@@ -147,6 +147,8 @@ static void a_role_must_select_users(void **state)
         {ROLE "'claims':{'sub':'s'},'prefix':['p/']}]", "must be a string"},
         {ROLE "'claims':{'sub':'s'},'prefix':'home/${sub}'}]", "a slash follows"},
         {ROLE "'claims':{'sub':'s'},'write':'no'}]", "true or false"},
+        {ROLE "'claims':{'sub':'s'},'write':true,'admin':1}]", "true or false"},
+        {ROLE "'claims':{'sub':'s'},'admin':true}]", "needs \"write\""},
         {ROLE "'claims':{'sub':'s'},'max_seconds':43201}]", "900 to 43200"},
         {"[{'name':'r','buckets':'*','claims':{'sub':'s'}}]", "client ID"},
         {"[{'name':'r','audience':'a','claims':{'sub':'s'}}]", "bucket names"},
@@ -195,7 +197,7 @@ static void claims_map_to_a_scope(void **state)
     struct s3_roles roles = {.document.root = NULL};
     (void)state;
     assert_int_equal(s3_roles_parse(json("[{'name':'home','audience':'a','claims':{'groups':'staff'},'buckets':['one','two'],"
-                                         "'prefix':'home/${sub}/','write':true,'max_seconds':900},"
+                                         "'prefix':'home/${sub}/','write':true,'admin':true,'max_seconds':900},"
                                          "{'name':'top','audience':'top','claims':{'groups':'staff'},'buckets':'one','prefix':'${sub}/'},"
                                          "{'name':'audit','audience':'a','claims':{'email':['a@x','b@x'],'mfa':true},'buckets':'*'}]"),
                                     &roles, NULL),
@@ -209,6 +211,7 @@ static void claims_map_to_a_scope(void **state)
         if (s3_roles_match(&roles, cases[i][0], claims.root, &g))
             (void)snprintf(got, sizeof got, "%s %s %s %d %u", g.role, g.scope.buckets, g.scope.prefix, g.scope.write, g.seconds);
         assert_string_equal(got, cases[i][2]);
+        assert_true(g.scope.admin == g.scope.write); /* one role has both, and the others neither */
         dsdn_json_unload(&claims);
     }
     s3_roles_free(&roles);

@@ -295,6 +295,25 @@ static void xml(void **state)
         assert_int_equal(s3_xml_parse(refused[i], strlen(refused[i]), "a", &document, &got.failure), S3_MALFORMED_XML);
 }
 
+static void the_admin_right_survives_the_file_and_a_token(void **state)
+{
+    struct path dir = scratch_make(), file = sub(&dir, "keys");
+    char token[S3_TOKEN_CAP];
+    (void)state;
+    for (int admin = 0; admin < 2; admin++) {
+        struct s3_keys keys = {.token_key = {1}};
+        struct s3_key key = {.name = "k", .scope = {"*", "", true, admin}, .expires = 100}, found;
+        s3_key_generate(&key);
+        assert_true(!s3_keys_add(&keys, &key, NULL) && !s3_keys_save(file.text, &keys, NULL));
+        s3_keys_free(&keys);
+        assert_true(!s3_keys_load(file.text, &keys, NULL) && !s3_keys_issue(&keys, &key, token, NULL));
+        assert_int_equal(s3_keys_resolve(&keys, key.id, token, 99, &found, &got.failure), S3_OK);
+        assert_true(keys.keys->scope.admin == admin && found.scope.admin == admin && found.scope.write);
+        s3_keys_free(&keys);
+    }
+    scratch_remove(&dir);
+}
+
 static void access_keys(void **state)
 {
     struct path dir = scratch_make();
@@ -345,7 +364,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(signatures), cmocka_unit_test(signed_chunks), cmocka_unit_test(real_clients),
                                        cmocka_unit_test(heads),      cmocka_unit_test(checksums),     cmocka_unit_test(xml),
-                                       cmocka_unit_test(access_keys)};
+                                       cmocka_unit_test(access_keys),
+        cmocka_unit_test(the_admin_right_survives_the_file_and_a_token)};
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     received_free(&got);
     return failed;
