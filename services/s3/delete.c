@@ -102,7 +102,7 @@ int op_delete_object(struct task *t)
 /* ---- DeleteObjects ---- */
 
 struct deletions {
-    uint32_t cnt;
+    uint32_t cnt, looked_up;
     struct deletion items[PAGE_MAX];
     struct version_edit edits[PAGE_MAX];
 };
@@ -160,6 +160,23 @@ static int delete_all(struct task *t)
     return call_edit(c, all->edits, cnt, answer_all);
 }
 
+/* The transaction starts again after each wait for the index.  A thousand scattered keys would not get through
+ * before the deadline, so their blocks are fetched first. */
+static int look_up_all(struct task *t)
+{
+    struct call *c = call_of(t);
+    struct deletions *all = c->memory;
+    for (; has_versions(c->bucket) && all->looked_up < all->cnt; all->looked_up++) {
+        const struct deletion *d = &all->items[all->looked_up];
+        struct version_id id;
+        bool named = names_version(d) && !version_id_parse(d->version, &id, NULL);
+        int rc = call_find_version(c, c->bucket, d->key, named ? &id : NULL, &c->entry);
+        if (rc) return rc;
+        task_progress(t);
+    }
+    return task_then(t, delete_all);
+}
+
 int op_delete_objects(struct task *t)
 {
     struct call *c = call_of(t);
@@ -178,5 +195,5 @@ int op_delete_objects(struct task *t)
                                                    .size = s3_xml_child_text(x, "Size"),
                                                    .time = s3_xml_child_text(x, "LastModifiedTime")};
     }
-    return all->cnt ? task_then(t, delete_all) : call_refuse(c, S3_MALFORMED_XML);
+    return all->cnt ? task_then(t, look_up_all) : call_refuse(c, S3_MALFORMED_XML);
 }
