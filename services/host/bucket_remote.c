@@ -175,6 +175,7 @@ void remote_close(struct remote *r)
 {
     if (!r) return;
     remote_transfers_close(r);
+    workers_free(r->hashers);
     tracker_clear(&r->tracker);
     read_payer_close(r->reads);
     if (r->exchange.carrier) loop_watch_end(&r->host->loop);
@@ -188,13 +189,54 @@ const struct bucket_remote *remote_calls(const struct remote *r)
     return &r->calls;
 }
 
+enum { HASH_THREADS = 2 };
+
+struct hashing {
+    struct work_item job;
+    struct remote *remote;
+    struct dsdn_carry_in in;
+    struct dsdn_answer_hash hash;
+};
+
+static void hash_answer(struct work_item *job)
+{
+    struct hashing *h = (struct hashing *)job;
+    dsdn_answer_hash(h->in.bytes, &h->hash);
+}
+
+static void take_hashed(struct work_item *job)
+{
+    struct hashing *h = (struct hashing *)job;
+    struct dsdn_exchange *x = &h->remote->exchange;
+    uint64_t now_ms = clock_ticks();
+    dsdn_client_answer_hashed(x->client, h->in.tag, h->in.bytes, &h->hash, now_ms);
+    (void)dsdn_exchange_step(x, now_ms);
+    dsdn_carry_release(x->carrier, &h->in);
+    free(h);
+}
+
+/* The loop's thread limits a download, so others hash the leaves.  The host's workers may all be waiting
+ * for the disk.  False: the caller keeps the answer. */
+static bool hash_on_worker(struct remote *r, const struct dsdn_carry_in *in)
+{
+    if (in->what != DSDN_CARRY_ANSWER || in->bytes.len < DSDN_LEAF_BYTES) return false;
+    if (!r->hashers && workers_new(HASH_THREADS, loop_wake, &r->host->loop, &r->hashers, NULL)) return false;
+    struct hashing *h = malloc(sizeof *h);
+    if (!h) return false;
+    *h = (struct hashing){.job = {.run = hash_answer, .done = take_hashed}, .remote = r, .in = *in};
+    workers_add(r->hashers, WORK_USER, &h->job);
+    return true;
+}
+
 bool remote_turn(struct remote *r, uint64_t now_ms)
 {
     struct dsdn_carry_in in;
     while (r->host && dsdn_carry_next(r->exchange.carrier, &in)) {
+        if (hash_on_worker(r, &in)) continue;
         dsdn_exchange_take(&r->exchange, &in, now_ms);
         dsdn_carry_release(r->exchange.carrier, &in);
     }
+    if (r->hashers) workers_done(r->hashers);
     if (r->host && r->host->has_state) read_payer_turn(r->reads, now_ms);
     remote_transfers_turn(r, now_ms);
     if (r->host) (void)dsdn_exchange_step(&r->exchange, now_ms);

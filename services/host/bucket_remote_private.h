@@ -61,6 +61,7 @@ struct remote {
     /* After remote_open_on_host. */
     struct host *host;
     const struct dsdn_lines *lines;
+    struct workers *hashers; /* NULL until a leaf arrives */
     struct dsdn_exchange exchange;
     struct read_payer *reads;       /* NULL without a key */
     struct dsdn_sign_key anonymous; /* asks the nodes if there is no key */

@@ -136,7 +136,8 @@ static bool start_fetch(struct packs *p, struct pack *pack, uint32_t from, uint3
     from = leaf_start(from);
     uint32_t room = leaf_end(to) - from;
     struct remote_fetch *fetch = malloc(sizeof *fetch);
-    uint8_t *bytes = calloc(1, room); /* its owner could replace the pack with a shorter one */
+    /* The owner could replace a loose pack with a shorter one.  A fetch from a volume fills its range, or fails. */
+    uint8_t *bytes = pack->place.volume ? malloc(room) : calloc(1, room);
     struct pack_piece *piece = fetch && bytes ? pack_piece_new(pack, from, min32(room, size - from)) : NULL;
     if (!piece) {
         free(fetch);

@@ -176,6 +176,7 @@ struct space {
     struct packs *packs;
     struct run_cache *blocks, *map_blocks;
     uint64_t index_bytes;
+    uint32_t long_downloads;
     uint64_t configured; /* the highest among its buckets */
     struct journal journal;
     struct mirror *mirror;  /* NULL: there is none */

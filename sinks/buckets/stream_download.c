@@ -2,6 +2,7 @@
 #include "sinks/buckets/stream.h"
 
 #include "sinks/buckets/customer_key.h"
+#include "sinks/buckets/private.h"
 #include "sinks/files/format.h"
 
 #include <inttypes.h>
@@ -9,15 +10,17 @@
 
 enum {
     WINDOW_MIN = 4 << 20, /* bytes ahead; the window grows with what has been read */
-    WINDOW_MAX = 16 << 20,
+    WINDOWS_MAX = 16 << 20, /* shared by the long downloads, or the first one takes all the memory for reading ahead */
     PREFETCH_EVERY = 1 << 20, /* bytes read between two looks at the spans that follow */
     PREFETCH_SPANS = 64,
 };
 
 struct bucket_download {
+    struct space *space;
     struct bucket *bucket;
     const struct bucket_entry *entry;
     struct packs_hold hold;
+    bool is_long;
     uint32_t extent;
     uint64_t offset;     /* of the next byte, in the plain text of the extent */
     uint64_t left, done; /* of the range */
@@ -56,9 +59,11 @@ int bucket_download_new(struct bucket *bucket, const struct bucket_entry *entry,
     for (uint32_t i = 0; i < entry->extent_cnt && cap < DSDN_FILE_SEGMENT; i++) cap += min64(entry->extents[i].size, DSDN_FILE_TEXT) + DSDN_FILE_TAG;
     struct bucket_download *d = malloc(sizeof *d + (size_t)min64(cap, DSDN_FILE_SEGMENT));
     if (!d) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a download");
-    *d = (struct bucket_download){.bucket = bucket, .entry = entry, .offset = offset, .left = len};
+    *d = (struct bucket_download){.space = bucket->space, .bucket = bucket, .entry = entry, .offset = offset, .left = len};
     d->hold = (struct packs_hold){.bucket = bucket_id(bucket), .extents = entry->extents, .extent_cnt = entry->extent_cnt};
     packs_hold(bucket_packs(bucket), &d->hold);
+    d->is_long = len > WINDOW_MIN;
+    bucket->space->long_downloads += d->is_long;
     *download = d;
     return DSDN_OK;
 }
@@ -66,6 +71,7 @@ int bucket_download_new(struct bucket *bucket, const struct bucket_entry *entry,
 void bucket_download_free(struct bucket_download *d)
 {
     if (!d) return;
+    d->space->long_downloads -= d->is_long;
     packs_unhold(&d->hold);
     dsdn_file_cipher_free(d->cipher);
     free(d);
@@ -92,10 +98,16 @@ static void prefetch(struct bucket_download *d, uint64_t window)
     }
 }
 
+static uint64_t window_of(const struct bucket_download *d)
+{
+    uint64_t share = d->is_long ? WINDOWS_MAX / d->space->long_downloads : 0;
+    return share < WINDOW_MIN ? WINDOW_MIN : min64(WINDOW_MIN + d->done, share);
+}
+
 /* Reads `len` stored bytes of the extent, from `start`, into the buffer. */
 static int fill(struct bucket_download *d, const struct bucket_extent *x, uint64_t start, uint32_t len, struct dsdn_error *error)
 {
-    uint64_t stop = stored_end(x, d->offset + d->left), window = min64(WINDOW_MIN + d->done, WINDOW_MAX);
+    uint64_t stop = stored_end(x, d->offset + d->left), window = window_of(d);
     while (d->filled < len) {
         uint64_t at = start + d->filled;
         while (d->span < x->span_cnt && at - d->span_start >= x->spans[d->span].len) d->span_start += x->spans[d->span++].len;

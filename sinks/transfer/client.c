@@ -404,6 +404,22 @@ void dsdn_client_answer(struct dsdn_client *c, uint64_t tag, const uint8_t *byte
     }
 }
 
+void dsdn_answer_hash(struct dsdn_view answer, struct dsdn_answer_hash *hash)
+{
+    struct dsdn_reply a;
+    bool has_leaf = !dsdn_reply_decode(answer.bytes, answer.len, &a, NULL) && a.bytes.len == DSDN_LEAF_BYTES;
+    hash->leaf = has_leaf ? a.bytes.bytes : NULL;
+    if (has_leaf) dsdn_leaf_hash(a.bytes.bytes, a.bytes.len, hash->hash);
+}
+
+void dsdn_client_answer_hashed(struct dsdn_client *c, uint64_t tag, struct dsdn_view answer,
+                               const struct dsdn_answer_hash *hash, uint64_t now_ms)
+{
+    c->hashed = *hash;
+    dsdn_client_answer(c, tag, answer.bytes, answer.len, now_ms);
+    c->hashed.leaf = NULL;
+}
+
 void dsdn_client_lost(struct dsdn_client *c, uint64_t tag, const char *why, uint64_t now_ms)
 {
     uint32_t at = request_find(c, tag);

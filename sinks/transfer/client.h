@@ -141,6 +141,18 @@ void dsdn_client_stop(struct dsdn_client *client, dsdn_transfer_id id);
  * until dsdn_client_next has returned false.  Whatever they are, and however late, is fine. */
 void dsdn_client_answer(struct dsdn_client *client, uint64_t tag, const uint8_t *bytes, size_t len,
                         uint64_t now_ms);
+
+/* Hashing a leaf is most of the work for an answer, so another thread may do it first. */
+struct dsdn_answer_hash {
+    const uint8_t *leaf; /* within the answer; NULL: it has none */
+    uint8_t hash[32];
+};
+/* On any thread. */
+void dsdn_answer_hash(struct dsdn_view answer, struct dsdn_answer_hash *hash);
+/* Like dsdn_client_answer, with the result of dsdn_answer_hash for these very bytes. */
+void dsdn_client_answer_hashed(struct dsdn_client *client, uint64_t tag, struct dsdn_view answer,
+                               const struct dsdn_answer_hash *hash, uint64_t now_ms);
+
 /* dsdn_client_lost: the request could not be sent, or its connection broke.  `why` is copied. */
 void dsdn_client_lost(struct dsdn_client *client, uint64_t tag, const char *why, uint64_t now_ms);
 

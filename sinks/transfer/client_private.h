@@ -128,6 +128,7 @@ struct dsdn_client {
     const struct dsdn_sign_key *key;
     uint32_t answer_ms, commit_ms, busy_ms, tries, spread;
     uint64_t seeds, tags, ids, now_ms;
+    struct dsdn_answer_hash hashed; /* during dsdn_client_answer_hashed */
     uint32_t leaf_peer; /* that delivered the latest leaf */
     uint32_t turn; /* which transfer is served first */
     struct peer *peers;

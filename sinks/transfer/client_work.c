@@ -370,7 +370,10 @@ static bool leaf_came(struct dsdn_client *c, const struct request *r, const stru
     uint8_t hash[32];
     if (*state_of(t, r->item) == ITEM_THERE) return false; /* a hedge was faster */
     if (a->bytes.len == dsdn_leaf_size(t->size, r->item)) {
-        dsdn_leaf_hash(a->bytes.bytes, a->bytes.len, hash);
+        if (c->hashed.leaf == a->bytes.bytes)
+            memcpy(hash, c->hashed.hash, 32);
+        else
+            dsdn_leaf_hash(a->bytes.bytes, a->bytes.len, hash);
         if (dsdn_equal32(hash, hash_of(t, r->item))) {
             dsdn_client_good(c, r);
             there(c, t, r->item);
