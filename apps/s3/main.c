@@ -15,8 +15,31 @@ enum { PATH_CAP = 4096 };
 static bool read_ack(void *options, const char *text)
 {
     struct s3_daemon_options *o = options;
-    o->ack = !strcmp(text, "spool") ? S3_ACK_SPOOL : !strcmp(text, "log") ? S3_ACK_LOG : S3_ACK_AUTO;
-    return o->ack != S3_ACK_AUTO || !strcmp(text, "auto");
+    const char *name;
+    for (o->ack = S3_ACK_AUTO; (name = s3_ack_name(o->ack)); o->ack++)
+        if (!strcmp(text, name)) return true;
+    return false;
+}
+
+static bool read_erasure(void *options, const char *text)
+{
+    return !bucket_erasure_parse(text, &((struct s3_daemon_options *)options)->defaults.features.erasure, NULL);
+}
+
+static bool read_volume_size(void *options, const char *text)
+{
+    return !bucket_volume_size_parse(text, &((struct s3_daemon_options *)options)->defaults.features.volume_size, NULL);
+}
+
+static bool read_lock_max(void *options, const char *text)
+{
+    uint64_t *ms = &((struct s3_daemon_options *)options)->lock_max_ms;
+    size_t digits = strspn(text, "0123456789");
+    if (strcmp(text + digits, "y") != 0) return cli_duration(text, ms) && *ms;
+    uint64_t years = strtoull(text, NULL, 10);
+    if (!years || years > BUCKET_LOCK_YEARS_MAX) return false;
+    *ms = (years * BUCKET_YEAR_DAYS + (years + 3) / 4) * LIFECYCLE_DAY_MS; /* with leap days */
+    return true;
 }
 
 static bool read_cipher(void *options, const char *text)
@@ -61,16 +84,25 @@ static const struct cli_option rows[] = {
      "the bucket that holds the registry's images (registry)", NULL},
     {"admin-from", 0, CLI_TEXT, "NETWORKS", AT(host.admin_from), 0, 0, CLI_ALL, "DSDN_ADMIN_FROM", NULL,
      "who may read /metrics besides this host: ADDRESS[/BITS],... or any", NULL},
-    {"ack", 0, CLI_READ, "auto|spool|log", 0, 0, 0, CLI_ALL, "DSDN_S3_ACK", "auto spool log",
-     "answer a write once it is on this disk (spool) or in the log; auto: log only for conditional writes (auto)", read_ack},
+    {"ack", 0, CLI_READ, "auto|spool|mirror|log|sealed", 0, 0, 0, CLI_ALL, "DSDN_S3_ACK", "auto spool mirror log sealed",
+     "answer a write once it is on this disk (spool), in the mirror, in the log, or there with its lock (sealed); auto: spool or mirror, "
+     "and log for conditional writes (auto)", read_ack},
+    {"mirror", 0, CLI_TEXT, "DIR", AT(mirror), 0, 0, CLI_ALL, "DSDN_S3_MIRROR", "DIR",
+     "also sync each write to this directory, on another disk or a network file system, before it is answered", NULL},
     {"spool", 0, CLI_NUMBER, "MIB", AT(spool_mib), 64, 1 << 30, CLI_ALL, "DSDN_S3_SPOOL", NULL,
      "disk space for writes that are not settled in the log (up to 12288)", NULL},
     {"cache", 0, CLI_NUMBER, "MIB", AT(cache_mib), 1, 1 << 30, CLI_ALL, "DSDN_S3_CACHE", NULL, "disk space for data read from nodes (1024)", NULL},
     {"commit-every", 0, CLI_NUMBER, "SECONDS", AT(commit_every_s), 1, 86400, CLI_ALL, "DSDN_S3_COMMIT_EVERY", NULL,
-     "usual time between two commits of a bucket; each costs fees (60)", NULL},
+     "usual time between two commits of a bucket; each costs fees (60; 600 with --mirror)", NULL},
     {"flush-timeout", 0, CLI_NUMBER, "SECONDS", AT(flush_timeout_s), 0, 86400, CLI_ALL, "DSDN_S3_FLUSH_TIMEOUT", NULL,
      "how long to keep committing after SIGTERM (60)", NULL},
     {"copies", 0, CLI_SMALL, "N", AT(copies), 1, 16, CLI_ALL, "DSDN_S3_COPIES", NULL, "new buckets: number of nodes that store the data (3)", NULL},
+    {"erasure", 0, CLI_READ, "K+M", 0, 0, 0, CLI_ALL, "DSDN_S3_ERASURE", NULL,
+     "new buckets: store volumes as K data and M parity pieces, such as 8+4, instead of as copies", read_erasure},
+    {"volume-size", 0, CLI_READ, "SIZE", 0, 0, 0, CLI_ALL, "DSDN_S3_VOLUME_SIZE", NULL,
+     "new buckets: size of a full volume, from 64MiB to 4GiB, or K times that with --erasure (4GiB)", read_volume_size},
+    {"lock-max", 0, CLI_READ, "TIME", 0, 0, 0, CLI_ALL, "DSDN_S3_LOCK_MAX", NULL,
+     "the longest lock in COMPLIANCE mode that clients may set, such as 90d, up to 10y; its rent is paid at once (1y)", read_lock_max},
     {"cipher", 0, CLI_READ, "NAME", 0, 0, 0, CLI_ALL, "DSDN_S3_CIPHER", "aes-256-gcm xchacha20-poly1305",
      "the cipher of new buckets: aes-256-gcm (the default) or xchacha20-poly1305", read_cipher},
     {"keep", 0, CLI_READ, "TIME", 0, 0, 0, CLI_ALL, "DSDN_S3_KEEP", NULL,
@@ -78,7 +110,7 @@ static const struct cli_option rows[] = {
     {"lifecycle-day", 0, CLI_READ, "TIME", 0, 0, 0, CLI_ALL, "DSDN_S3_LIFECYCLE_DAY", NULL,
      "to try lifecycle rules on a development network: the length of their day, such as 10s", read_day},
     {"take-over", 0, CLI_FLAG, NULL, AT(take_over), 0, 0, CLI_ALL, NULL, NULL,
-     "become the writer of the buckets that another gateway writes to, which then only reads", NULL},
+     "become the writer of the buckets that another gateway writes to, which then only reads; with --mirror, replay that first", NULL},
     {"oidc", 0, CLI_TEXT, "ISSUER", AT(oidc), 0, 0, CLI_ALL, "DSDN_S3_OIDC", NULL,
      "give temporary credentials for tokens of the OpenID Connect issuer at this URL", NULL},
     {"oidc-roles", 0, CLI_TEXT, "FILE", AT(oidc_roles), 0, 0, CLI_ALL, "DSDN_S3_OIDC_ROLES", "FILE",
@@ -127,7 +159,9 @@ static const char *settings(const void *options)
 static int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     char path[PATH_CAP];
+    const char *fault = bucket_features_fault(&((struct s3_daemon_options *)options)->defaults.features);
     (void)arguments;
+    if (fault) return dsdn_fail(error, DSDN_E_USAGE, "%s", fault);
     if (!cli_ca_file() && data_file(options, S3_FILE_CA, path) && access(path, F_OK) == 0 && !cli_read_ca_file(options, path))
         return dsdn_fail(error, DSDN_E_USAGE, "%.300s cannot be read", path);
     return s3_daemon_run(options, error);
@@ -148,14 +182,15 @@ static const struct cli_summary overview[] = {
     {"Essential options", NULL},
     {"--data DIR", "The data directory, which `dsdn s3 key add NAME` prepares"},
     {"--listen HOST:PORT", "Address of the S3 endpoint"},
-    {"--ack auto|spool|log", "Acknowledge a write when it is on this disk (spool) or in the log"},
+    {"--mirror DIR", "Keep a second copy of uncommitted writes, on another disk"},
+    {"--ack LEVEL", "Acknowledge a write at this level: auto, spool, mirror, log or sealed"},
     {"--tls-cert FILE", "Serve HTTPS with this certificate chain and --tls-key"},
     {NULL, NULL}};
 
 int main(int argc, char **argv)
 {
     static const struct cli_command commands[] = {
-        {"", 1, 0, 0, "[--data DIR] [--listen HOST:PORT] [--ack auto|spool|log] [options]",
+        {"", 1, 0, 0, "[--data DIR] [--listen HOST:PORT] [--mirror DIR] [--ack LEVEL] [options]",
          "Serves the buckets of one space to S3 clients.  `dsdn s3 key add NAME` prepares its data directory, which has the network's\n"
          "settings.  Prints one line of JSON once it is listening.",
          .run = command_run},
@@ -176,7 +211,6 @@ int main(int argc, char **argv)
                                          .copies = 3,
                                          .cache_mib = 1024,
                                          .public_gib = 100,
-                                         .commit_every_s = 60,
                                          .flush_timeout_s = 60};
     o.host.data = usual_directory();
     return cli_main(&cli, argc, argv, &o);

@@ -16,9 +16,11 @@
 
 /* When a write is answered. */
 enum s3_ack {
-    S3_ACK_AUTO,  /* at BUCKET_SPOOL; a conditional write at BUCKET_LOG */
+    S3_ACK_AUTO,  /* at BUCKET_SPOOL, or with a mirror at BUCKET_MIRROR; a conditional write at BUCKET_LOG */
     S3_ACK_SPOOL, /* always at BUCKET_SPOOL */
-    S3_ACK_LOG,   /* always at BUCKET_LOG */
+    S3_ACK_LOG,   /* at BUCKET_LOG, except for the parts of an upload */
+    S3_ACK_MIRROR, /* likewise at BUCKET_MIRROR */
+    S3_ACK_SEALED, /* likewise at BUCKET_SEALED */
 };
 
 /* Strings and pointers outlive the API. */
@@ -26,13 +28,14 @@ struct s3_api_options {
     struct space *space;
     struct workers *jobs; /* NULL: large bodies are processed on the loop too */
     enum s3_ack ack;
+    bool mirrored;                   /* the space has a mirror */
     const char *domains;             /* NULL, or a comma-separated list: BUCKET.DOMAIN names a bucket */
     bool https;                      /* clients use TLS, to this server or to a proxy */
     const char *tolerated;           /* NULL, or comma-separated headers and elements that are ignored instead of refused */
     const char *owner;               /* the ID of the owner in ACLs and listings: the space's public key in hex */
-    struct bucket_settings defaults; /* enc, copies and keep_ms of new buckets */
+    struct bucket_settings defaults; /* enc, copies, keep_ms and features of new buckets */
     uint64_t wait_ms;                /* how long a request waits without progress before 503 SlowDown; 0: 50 s */
-    uint64_t wait_log_ms;            /* ... and how long for BUCKET_LOG; 0: five minutes */
+    uint64_t wait_log_ms;            /* ... and how long for a level above BUCKET_SPOOL; 0: five minutes */
     uint64_t public_bytes;           /* that requests without a signature may read in a day; 0: they are refused */
 
     void *self;

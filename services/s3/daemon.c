@@ -21,15 +21,6 @@ enum {
     REQUESTS_GRACE_MS = 5000,  /* for requests under way when the gateway stops */
 };
 #define CURRENT_MARK "caught-up"
-#define ON_DISK      "a 200 means that the write is synced to this machine's disk, and survives the loss of that disk only after the next commit"
-
-static const struct {
-    const char *name, *meaning;
-} acks[] = {
-    [S3_ACK_AUTO] = {"auto", ON_DISK "; a conditional write is answered once it is in the log"},
-    [S3_ACK_SPOOL] = {"spool", ON_DISK "; this applies to conditional writes too"},
-    [S3_ACK_LOG] = {"log", "a 200 means that the write is in the network's log, and that nodes store all its copies"},
-};
 
 /* ---- running ---- */
 
@@ -86,7 +77,11 @@ static int take_over(struct s3_daemon *d, struct dsdn_error *error)
     if ((rc = space_find(d->space, f.settings.name, &bucket, error))) return rc;
     rc = bucket_configure(bucket, BUCKET_SET_WRITER, &f.settings, &serial, error);
     if (!rc) (void)space_reached(d->space, bucket, serial, BUCKET_LOG, NULL); /* commit at once: the former writer stops when it reads this */
-    if (!rc)
+    struct mirror_status mirror;
+    mirror_status(d->space, &mirror);
+    if (!rc && mirror.replayed)
+        dsdn_line(&d->host.lines, DSDN_INFO, "s3", "taking over the bucket %s from %s", f.settings.name, former.name);
+    else if (!rc)
         dsdn_line(&d->host.lines, DSDN_WARN, "s3",
                   "taking over the bucket %s from %s; writes that only its spool has are missing until it "
                   "runs again",
@@ -95,10 +90,21 @@ static int take_over(struct s3_daemon *d, struct dsdn_error *error)
     return rc;
 }
 
+/* Only a warning: the buckets that exist are served, and the network may grow. */
+static void check_defaults(struct s3_daemon *d)
+{
+    struct bucket_settings settings = d->options->defaults;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    d->checked_defaults = true;
+    if (bucket_features_used(&settings.features) && space_check_features(d->space, &settings, &why))
+        dsdn_line(&d->host.lines, DSDN_WARN, "s3", "no bucket can be created with this --erasure or --volume-size: %s", why.message);
+}
+
 static int on_duties(void *self, struct dsdn_error *error)
 {
     struct s3_daemon *d = self;
     struct dsdn_error why = DSDN_ERROR_INIT;
+    if (!d->checked_defaults) check_defaults(d);
     int rc = d->taking_over ? take_over(d, &why) : DSDN_OK;
     return !rc || rc == DSDN_E_AGAIN ? DSDN_OK : dsdn_fail(error, rc, "--take-over: %s", why.message);
 }
@@ -230,6 +236,9 @@ static int open_space(struct s3_daemon *d, struct dsdn_error *error)
                                         .genesis = d->host.follower.genesis.hash,
                                         .key = &d->key,
                                         .dir = d->space_dir,
+                                        .mirror = o->mirror ? &d->mirror : NULL,
+                                        .lock_max_ms = o->lock_max_ms,
+                                        .seals = true,
                                         .writer = d->writer,
                                         .claims = true,
                                         .public_network = d->host.follower.genesis.event.chain_profile != DSDN_PROFILE_DEVNET,
@@ -273,7 +282,7 @@ static void announce(struct s3_daemon *d)
     char s3[URL_CAP], registry[URL_CAP] = "";
     write_url(d, d->options->listen, d->host.server, s3);
     if (d->options->registry) write_url(d, d->options->registry, d->host.second_server, registry);
-    host_announce(&d->host, "\"listening\":\"%s\",\"ack\":\"%s\",\"space\":\"%s%s%s\"", s3, acks[d->options->ack].name, d->owner,
+    host_announce(&d->host, "\"listening\":\"%s\",\"ack\":\"%s\",\"space\":\"%s%s%s\"", s3, s3_ack_name(d->options->ack), d->owner,
                   *registry ? "\",\"registry\":\"" : "", registry);
 }
 
@@ -285,12 +294,13 @@ static int on_open(void *self, struct dsdn_error *error)
     if (!rc) rc = s3_directory_load_space_key(o->host.data, &d->key, error);
     if (rc) return rc;
     dsdn_hex_encode(d->key.public_key, 32, d->owner);
-    dsdn_line(&d->host.lines, DSDN_INFO, "s3", "%s (--ack %s)", acks[o->ack].meaning, acks[o->ack].name);
-    rc = open_log(d, error);
+    rc = s3_durability_begin(d, error);
+    if (!rc) rc = open_log(d, error);
     if (!rc) rc = open_space(d, error);
     if (!rc) rc = s3_sts_open(d, error);
     if (!rc) rc = s3_daemon_listen(d, error);
     if (rc) return rc;
+    s3_durability_report(d);
     d->taking_over = o->take_over;
     d->opened_ms = d->answered_ms = clock_ticks();
     announce(d);

@@ -7,6 +7,7 @@
 #include "services/host/s3_directory.h"
 #include "services/s3/daemon.h"
 #include "sinks/buckets/lifecycle.h"
+#include "sinks/buckets/mirror.h"
 
 #include <sys/stat.h>
 
@@ -28,6 +29,8 @@ struct s3_daemon {
     struct space *space;
     struct expiry_trial expiry;
     char space_dir[CONFIG_PATH_CAP];
+    struct mirror_options mirror;
+    bool checked_defaults;
     struct s3_api *api;
     struct dsdn_route routes[2];
     struct s3_keys keys;
@@ -53,6 +56,13 @@ struct s3_daemon {
 
 /* The state is good enough to answer requests. */
 bool s3_daemon_serves(const struct s3_daemon *d);
+
+/* ---- daemon_durability.c ---- */
+
+/* Checks --ack and --mirror, logs what a 200 means, and fills in d->mirror. */
+int s3_durability_begin(struct s3_daemon *d, struct dsdn_error *error);
+/* Logs what the space has found in the mirror. */
+void s3_durability_report(struct s3_daemon *d);
 
 /* ---- daemon_http.c ---- */
 

@@ -19,6 +19,11 @@ void s3_daemon_health(void *self, struct health *health, bool reading)
         health_because(health, "FUNDS", "run `dsdn bucket fund TOKENS` with the key that owns the space", "%s", s.trouble.message);
     else if (s.trouble.code)
         health_because(health, "SPOOL", "keep the data directory: it has writes that the network lacks", "%s", s.trouble.message);
+    struct mirror_status mirror;
+    mirror_status(d->space, &mirror);
+    if (mirror.trouble.code && !health->code)
+        health_because(health, "MIRROR", "repair it; until then writes wait for the log, which is slower and costs more fees", "%s",
+                       mirror.trouble.message);
 }
 
 static uint64_t days_until(uint64_t time_ms)
@@ -26,6 +31,20 @@ static uint64_t days_until(uint64_t time_ms)
     enum { DAYS_MAX = 36500 };
     uint64_t now = clock_time(), days = time_ms > now ? (time_ms - now) / DAY_MS : 0;
     return days < DAYS_MAX ? days : DAYS_MAX;
+}
+
+static uint32_t mirror_figures(const struct s3_daemon *d, struct figure *out)
+{
+    struct mirror_status m;
+    if (!d->options->mirror) return 0;
+    mirror_status(d->space, &m);
+    const struct figure all[] = {
+        {"s3", "mirror_failing", "1 while the mirror of the spool cannot be written, so that writes wait for the log", false,
+         m.trouble.code != DSDN_OK},
+        {"s3", "mirror_lag_seconds", "time for which the mirror has been catching up with the spool", false, m.lag_ms / 1000},
+        {"s3", "mirror_bytes", "bytes in the mirror", false, m.bytes}};
+    memcpy(out, all, sizeof all);
+    return sizeof all / sizeof *all;
 }
 
 uint32_t s3_daemon_figures(const void *self, struct figure *out)
@@ -74,7 +93,9 @@ uint32_t s3_daemon_figures(const void *self, struct figure *out)
          "days for which the balance pays the rent, and fees at the recent rate; at most 36500", false,
          days_until(funds.funded_ms)}};
     memcpy(out, all, sizeof all);
-    return sizeof all / sizeof *all + s3_sts_figures(d, out + sizeof all / sizeof *all);
+    uint32_t cnt = sizeof all / sizeof *all;
+    cnt += mirror_figures(d, out + cnt);
+    return cnt + s3_sts_figures(d, out + cnt);
 }
 
 static void write_operation(void *self, const char *name, uint64_t cnt)

@@ -167,6 +167,7 @@ int call_write_part(struct call *c, const struct bucket_extent *content, const u
                                  .extent_cnt = 1, .extents = &extent, .attribute_cnt = c->attributes.cnt, .attributes = c->attributes.items};
     memcpy(entry.md5, md5, 16);
     bucket_entry_etag(&entry, c->etag);
+    c->task.is_part = true;
     return call_write(c, &(struct bucket_change){.entry = &entry}, 1, then);
 }
 

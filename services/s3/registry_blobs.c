@@ -85,6 +85,7 @@ static int write_upload(struct oci_call *c, struct bucket_entry entry)
     entry.kind = BUCKET_OBJECT;
     entry.attributes = attributes;
     entry.attribute_cnt = 2;
+    c->task.is_part = true;
     return oci_write(c, &entry, 1, answer_open);
 }
 

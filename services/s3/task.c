@@ -3,6 +3,7 @@
 
 #include "net/clock.h"
 #include "net/expendable.h"
+#include "sinks/buckets/mirror.h"
 #include "sinks/buckets/versions.h"
 
 #include <sodium.h>
@@ -55,7 +56,7 @@ static bool start_waiting(struct task *t)
     t->tasks->stats.waiting++;
     TAILQ_INSERT_TAIL(&t->tasks->waiting, t, link);
     if (t->deadline_ms) return true;
-    uint64_t ms = t->level == BUCKET_LOG ? o->wait_log_ms : o->wait_ms;
+    uint64_t ms = t->level == BUCKET_SPOOL ? o->wait_ms : o->wait_log_ms;
     t->deadline_ms = now + ms;
     dsdn_request_after(t->request, ms, on_deadline);
     if (o->wrote) o->wrote(o->self);
@@ -157,15 +158,29 @@ struct dsdn_request *task_detach(struct task *t)
 
 static enum bucket_level level_of(const struct task *t, enum task_write write)
 {
-    enum s3_ack ack = t->tasks->options.ack;
-    return ack == S3_ACK_LOG || (ack == S3_ACK_AUTO && write == TASK_CONDITIONAL) ? BUCKET_LOG : BUCKET_SPOOL;
+    const struct s3_api_options *o = &t->tasks->options;
+    enum bucket_level local = o->mirrored ? BUCKET_MIRROR : BUCKET_SPOOL;
+    if (t->is_part) return local;
+    if (o->ack == S3_ACK_SEALED) return BUCKET_SEALED;
+    return o->ack == S3_ACK_LOG || (o->ack == S3_ACK_AUTO && write == TASK_CONDITIONAL) ? BUCKET_LOG : local;
+}
+
+/* A part waits for a working mirror, so that the upload does not outrun it, but never for the log. */
+static enum bucket_level level_now(const struct task *t)
+{
+    if (t->level != BUCKET_MIRROR) return t->level;
+    enum bucket_level level = mirror_level(t->tasks->options.space, t->serial);
+    return level == BUCKET_LOG && t->is_part ? BUCKET_SPOOL : level;
 }
 
 static int settle(struct task *t)
 {
-    int rc = space_reached(t->tasks->options.space, t->target, t->serial, t->level, &t->error);
+    static const char *const names[] = {
+        [BUCKET_SPOOL] = "spool", [BUCKET_MIRROR] = "mirror", [BUCKET_LOG] = "log", [BUCKET_SEALED] = "log"};
+    enum bucket_level level = level_now(t);
+    int rc = space_reached(t->tasks->options.space, t->target, t->serial, level, &t->error);
     if (rc && !(rc == DSDN_E_EXISTS && t->write == TASK_UNCHANGED)) return rc;
-    dsdn_answer_header(t->request, "x-dsdn-durability", t->level == BUCKET_LOG ? "log" : "spool");
+    dsdn_answer_header(t->request, "x-dsdn-durability", names[level]);
     return task_then(t, t->then);
 }
 
@@ -183,7 +198,7 @@ int task_settle(struct task *t, struct bucket *bucket, uint64_t serial, enum tas
 /* A client that learns that its write has lost does not need it kept among the conflicts. */
 static unsigned flags_of(const struct task *t, enum task_write write)
 {
-    return write == TASK_CONDITIONAL && level_of(t, write) == BUCKET_LOG ? BUCKET_NO_RESCUE : 0;
+    return write == TASK_CONDITIONAL && level_of(t, write) >= BUCKET_LOG ? BUCKET_NO_RESCUE : 0;
 }
 
 int task_write(struct task *t, struct bucket *bucket, const struct bucket_change *changes, uint32_t cnt, task_step *then)

@@ -74,6 +74,7 @@ struct task {
     bool running, waiting, wants_body, held, ended, peeking, copying, busy, fed, refused;
     enum task_write write;
     enum bucket_level level;
+    bool is_part; /* of an upload, whose completion waits for it */
     struct bucket *target;
     task_filter *filter;
     struct work_item job;

@@ -1,6 +1,7 @@
 #include "sinks/buckets/private.h"
 
 #include "log/remedy.h"
+#include "sinks/buckets/mirror.h"
 #include "sinks/publish/journal.h"
 
 #include <stdio.h>
@@ -10,7 +11,7 @@ enum { SPACE_LEN = 1 + 32 + 8, PUBLISHED_LEN = 1 + 32 + 3 * 8, RETRY_MS = 1000, 
 
 /* ---- records ---- */
 
-static bool put(struct dsdn_text *to, const void *record, size_t len)
+bool journal_put(struct dsdn_text *to, const void *record, size_t len)
 {
     uint8_t prefix[4];
     size_t before = to->len;
@@ -23,13 +24,23 @@ static bool put(struct dsdn_text *to, const void *record, size_t len)
     return false;
 }
 
-static bool put_space(struct dsdn_text *to, const struct space *s)
+bool journal_next(const struct dsdn_text *records, size_t *at, struct dsdn_view *record)
 {
+    if (*at >= records->len) return false;
+    const uint8_t *prefix = (const uint8_t *)records->bytes + *at;
+    *record = (struct dsdn_view){prefix + 4, dsdn_load32(prefix)};
+    *at += 4 + record->len;
+    return true;
+}
+
+static bool put_space(struct dsdn_text *to, const struct space *s, uint64_t serial, bool with_this_run)
+{
+    size_t cnt = s->origin_cnt - !with_this_run;
     uint8_t record[SPACE_LEN + sizeof s->origins] = {JOURNAL_SPACE};
     memcpy(record + 1, s->options.key->public_key, 32);
-    dsdn_store64(record + 33, s->serial);
-    memcpy(record + SPACE_LEN, s->origins, 8 * (size_t)s->origin_cnt);
-    return put(to, record, SPACE_LEN + 8 * (size_t)s->origin_cnt);
+    dsdn_store64(record + 33, serial);
+    memcpy(record + SPACE_LEN, s->origins + !with_this_run, 8 * cnt);
+    return journal_put(to, record, SPACE_LEN + 8 * cnt);
 }
 
 static bool put_published(struct dsdn_text *to, const struct bucket *b)
@@ -39,14 +50,14 @@ static bool put_published(struct dsdn_text *to, const struct bucket *b)
     dsdn_store64(record + 33, b->noted.origin);
     dsdn_store64(record + 41, b->noted.serial);
     dsdn_store64(record + 49, b->noted.generation);
-    return put(to, record, sizeof record);
+    return journal_put(to, record, sizeof record);
 }
 
 bool journal_add(struct space *s, const struct transaction *t)
 {
     struct journal *j = &s->journal;
-    if (!j->introduced) j->introduced = put_space(&j->queue, s);
-    return j->introduced && put(&j->queue, t->record.bytes, t->record.len);
+    if (!j->introduced) j->introduced = put_space(&j->queue, s, s->serial, true);
+    return j->introduced && journal_put(&j->queue, t->record.bytes, t->record.len);
 }
 
 void journal_note_published(struct space *s, const struct bucket *b)
@@ -117,12 +128,10 @@ int journal_open(struct space *s, struct dsdn_error *error)
 
 static int append(struct dsdn_journal *to, const struct dsdn_text *records, size_t *at, struct dsdn_error *error)
 {
-    while (*at < records->len) {
-        const uint8_t *p = (const uint8_t *)records->bytes + *at;
-        const struct dsdn_view record = {p + 4, dsdn_load32(p)};
+    struct dsdn_view record;
+    for (size_t next = *at; journal_next(records, &next, &record); *at = next) {
         int rc = dsdn_journal_append(to, &record, 1, error);
         if (rc) return rc;
-        *at += 4 + record.len;
     }
     return DSDN_OK;
 }
@@ -175,6 +184,7 @@ static void end_job(struct work_item *job)
     }
     j->durable = j->batch_serial;
     j->written = 0;
+    mirror_add(s, &j->batch);
     empty(&j->batch);
 }
 
@@ -186,12 +196,13 @@ static bool is_mostly_settled(const struct space *s)
     return s->now_ms >= j->rewrite_ms && dsdn_journal_bytes(j->file) > (j->live_bytes ? 2 * j->live_bytes + SLACK : idle);
 }
 
-static bool copy_live(const struct space *s, struct dsdn_text *to)
+static bool copy_live(const struct space *s, uint64_t serial, bool with_this_run, struct dsdn_text *to)
 {
-    bool done = put_space(to, s);
+    bool done = put_space(to, s, serial, with_this_run);
     for (const struct bucket *b = s->buckets; done && b; b = b->next) {
         if (b->first && b->noted.serial) done = put_published(to, b);
-        for (const struct transaction *t = b->first; done && t; t = t->next) done = put(to, t->record.bytes, t->record.len);
+        for (const struct transaction *t = b->first; done && t && t->header.serial <= serial; t = t->next)
+            done = journal_put(to, t->record.bytes, t->record.len);
     }
     return done;
 }
@@ -206,7 +217,7 @@ static void start_job(struct space *s, struct workers *jobs)
         j->batch = j->queue;
         j->queue = spare;
         j->batch_serial = s->serial;
-        if (rewrite && !copy_live(s, &j->rewrite)) empty(&j->rewrite);
+        if (rewrite && !copy_live(s, s->serial, true, &j->rewrite)) empty(&j->rewrite);
     }
     if (packs_sync_begin(s->packs, &j->packs, &j->failure)) {
         empty(&j->rewrite);
@@ -237,4 +248,44 @@ void journal_close(struct space *s)
     dsdn_text_free(&j->queue);
     dsdn_text_free(&j->batch);
     dsdn_text_free(&j->rewrite);
+}
+
+/* ---- for the mirror ---- */
+
+bool journal_copy_durable(const struct space *s, bool has_written, struct dsdn_text *records)
+{
+    return copy_live(s, s->journal.durable, has_written, records);
+}
+
+int journal_replace(struct space *s, struct dsdn_text *records, struct dsdn_error *error)
+{
+    struct dsdn_view record;
+    int rc = DSDN_OK;
+    for (struct bucket *b = s->buckets; b; b = b->next) {
+        bucket_forget(b, UINT64_MAX);
+        b->noted = (struct bucket_progress){0};
+    }
+    s->serial = 0;
+    for (size_t at = 0; !rc && journal_next(records, &at, &record);) rc = read_record(s, record.bytes, record.len, error);
+    s->journal.durable = s->serial;
+    return rc ? rc : dsdn_journal_rewrite(s->journal.file, append_live, records, error);
+}
+
+int journal_summarize(struct journal_summary *summary, struct dsdn_view record, struct dsdn_error *error)
+{
+    uint64_t serial = 0;
+    if (record.bytes[0] == JOURNAL_SPACE && record.len >= SPACE_LEN && record.len <= SPACE_LEN + sizeof summary->origins) {
+        serial = dsdn_load64(record.bytes + 33);
+        summary->origin_cnt = (uint32_t)(record.len - SPACE_LEN) / 8;
+        memcpy(summary->origins, record.bytes + SPACE_LEN, 8 * (size_t)summary->origin_cnt);
+    } else if (record.bytes[0] == JOURNAL_TRANSACTION) {
+        struct transaction *t;
+        int rc = transaction_read(record, &t, error);
+        if (rc) return rc;
+        serial = t->header.serial;
+        summary->transactions++;
+        free(t);
+    }
+    if (serial > summary->serial) summary->serial = serial;
+    return DSDN_OK;
 }

@@ -40,4 +40,23 @@ bool journal_add(struct space *s, const struct transaction *t);
 /* journal_note_published records how far a bucket has been published. */
 void journal_note_published(struct space *s, const struct bucket *b);
 
+/* ---- for the mirror: lists of records, each behind its length ---- */
+
+/* False: no memory. */
+bool journal_put(struct dsdn_text *records, const void *record, size_t len);
+/* False: the end. */
+bool journal_next(const struct dsdn_text *records, size_t *at, struct dsdn_view *record);
+/* journal_copy_durable lists what is synced and not settled.  has_written: that includes this run's origin.  False: no memory. */
+bool journal_copy_durable(const struct space *s, bool has_written, struct dsdn_text *records);
+/* journal_replace gives a space that is being opened these records in place of its own. */
+int journal_replace(struct space *s, struct dsdn_text *records, struct dsdn_error *error);
+
+struct journal_summary {
+    uint64_t origins[BUCKET_PROGRESS_MAX]; /* newest first */
+    uint32_t origin_cnt;
+    uint64_t serial, transactions;
+};
+/* journal_summarize adds the next record.  On any thread. */
+int journal_summarize(struct journal_summary *summary, struct dsdn_view record, struct dsdn_error *error);
+
 #endif

@@ -2,6 +2,7 @@
  *
  * Everything follows from the state of the log: a transaction that is lost, overtaken or rolled back is simply made again. */
 #include "sinks/buckets/map_private.h"
+#include "sinks/buckets/mirror.h"
 
 enum {
     QUIET_MS = 1000,
@@ -218,6 +219,7 @@ static void submit(struct space *s, bool news)
     for (struct bucket *b = s->buckets; b && p.cnt < REMOTE_CHANGES_MAX && packs.undeclared_bytes; b = b->next) propose_packs(b, &p);
     if (p.early && p.cnt < REMOTE_CHANGES_MAX) return;
     p.cnt += merge_propose(s, p.changes + p.cnt, REMOTE_CHANGES_MAX - p.cnt);
+    p.cnt += mirror_propose(s, p.changes + p.cnt, REMOTE_CHANGES_MAX - p.cnt);
     p.cnt += upkeep_propose(s->rounds.current, p.changes + p.cnt, REMOTE_CHANGES_MAX - p.cnt);
     s->trouble.code = p.cnt ? remote->submit(remote->self, p.changes, p.cnt, &s->trouble) : DSDN_OK;
     s->submitting = p.cnt && !s->trouble.code;

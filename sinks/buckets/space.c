@@ -1,5 +1,6 @@
 /* space.c: opens and steps a space, and keeps the list of its buckets. */
 #include "sinks/buckets/lifecycle.h"
+#include "sinks/buckets/mirror.h"
 #include "sinks/buckets/map_private.h"
 
 #include <errno.h>
@@ -251,7 +252,7 @@ int space_open(const struct space_options *options, struct space **space, struct
     *o = *options;
     if (!o->cache_max) o->cache_max = UINT64_C(1) << 30;
     if (!o->memory_max) o->memory_max = 64 << 20;
-    if (!o->commit_every_ms) o->commit_every_ms = 60000;
+    if (!o->commit_every_ms) o->commit_every_ms = o->mirror ? 600000 : 60000;
     if (!o->key) o->dir = NULL;
     randombytes_buf(s->origins, sizeof *s->origins);
     s->origins[0] |= 1; /* 0 stands for no entry */
@@ -270,6 +271,7 @@ int space_open(const struct space_options *options, struct space **space, struct
     s->map_blocks = run_cache_new(o->memory_max / 8);
     int rc = s->blocks && s->map_blocks ? make_directory(o, error) : fail_memory(error);
     if (!rc) rc = journal_open(s, error); /* first: it has the lock, and a reader must find the packs that it names */
+    if (!rc) rc = mirror_open(s, error);
     if (!rc) rc = packs_open(&packs, &s->packs, error);
     if (!rc) rc = fill_open(s, error);
     if (rc) {
@@ -286,6 +288,7 @@ void space_close(struct space *s)
 {
     if (!s) return;
     space_upkeep_cancel(s);
+    mirror_close(s);
     journal_close(s);
     while (s->buckets) {
         struct bucket *b = s->buckets;
@@ -308,6 +311,7 @@ bool space_step(struct space *s, uint64_t now_ms, uint64_t time_ms)
     s->changed |= packs_step(s->packs, now_ms) || log.stamp != s->stamp;
     s->stamp = log.stamp;
     journal_step(s);
+    mirror_step(s);
     if (space_writes(s)) fill_size_spool(s);
     if (space_writes(s)) rounds_step(s);
     if (space_writes(s)) space_publish(s, &log);

@@ -3,6 +3,7 @@
 
 #include "sinks/buckets/packs_volumes.h"
 #include "sinks/buckets/versions_private.h"
+#include "sinks/buckets/mirror.h"
 #include "sinks/files/format.h"
 
 #include <inttypes.h>
@@ -269,6 +270,7 @@ static int check_published(struct bucket *b, uint64_t serial, struct dsdn_error 
 int space_reached(struct space *s, struct bucket *bucket, uint64_t serial, enum bucket_level level, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
+    if (level == BUCKET_MIRROR) level = mirror_level(s, serial);
     if (serial > s->journal.durable && s->journal.failure.code) return pass_on(&s->journal.failure, error);
     for (struct bucket *b = bucket ? bucket : s->buckets; level == BUCKET_LOG && b; b = bucket ? NULL : b->next) {
         int found = check_published(b, serial, rc ? NULL : error); /* all of them become due */
@@ -276,6 +278,7 @@ int space_reached(struct space *s, struct bucket *bucket, uint64_t serial, enum 
     }
     if (rc) return rc;
     if (serial > s->journal.durable) return dsdn_fail(error, DSDN_E_AGAIN, "the spool is being synced");
+    if (level == BUCKET_MIRROR && !mirror_has(s, serial)) return dsdn_fail(error, DSDN_E_AGAIN, "the mirror is being synced");
     for (uint64_t i = 0; level == BUCKET_LOG && i < s->lost_cnt && i < SPACE_LOST_MAX; i++)
         if (s->lost[i] == serial) return dsdn_fail(error, DSDN_E_EXISTS, "another writer changed the bucket first");
     if (level == BUCKET_LOG && bucket && serial && serial <= s->lost_forgotten)

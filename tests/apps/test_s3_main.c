@@ -9,10 +9,10 @@
 
 INSTEAD(int, s3_daemon_run, (const OPTIONS *o, ERROR))
 {
-    TRACE("ack=%s aes=%d xchacha=%d",
-          o->ack == S3_ACK_LOG     ? "log"
-          : o->ack == S3_ACK_SPOOL ? "spool"
-                                   : "auto",
+    static const char *const acks[] = {[S3_ACK_AUTO] = "auto", [S3_ACK_SPOOL] = "spool", [S3_ACK_MIRROR] = "mirror",
+                                       [S3_ACK_LOG] = "log", [S3_ACK_SEALED] = "sealed"};
+    TRACE("code=%u+%u", o->defaults.features.erasure.data, o->defaults.features.erasure.parity);
+    TRACE("ack=%s aes=%d xchacha=%d", acks[o->ack],
           o->defaults.enc == DSDN_FILE_AES, o->defaults.enc == DSDN_FILE_XCHACHA);
     TRACE("ca=%s", cli_ca_file() ? strrchr(cli_ca_file(), '/') + 1 : "none");
     return scripted_result(why);
@@ -39,6 +39,10 @@ static const struct field fields[] = {
     PARSED("read-budget DSDN_S3_READ_BUDGET"),
     PARSED("lifecycle-day DSDN_S3_LIFECYCLE_DAY"),
     PLAIN("public-limit DSDN_S3_PUBLIC_LIMIT", public_gib),
+    PLAIN("mirror DSDN_S3_MIRROR", mirror),
+    PARSED("erasure DSDN_S3_ERASURE"),
+    PARSED("volume-size DSDN_S3_VOLUME_SIZE"),
+    PARSED("lock-max DSDN_S3_LOCK_MAX"),
     PLAIN("take-over", take_over),
     PLAIN("oidc DSDN_S3_OIDC", oidc),
     PLAIN("oidc-roles DSDN_S3_OIDC_ROLES", oidc_roles),
@@ -60,12 +64,14 @@ static const struct field fields[] = {
     LOG_FIELDS(host),
     DERIVED(lifecycle_day_ms),
     DERIVED(defaults.keep_ms),
+    DERIVED(defaults.features.volume_size),
+    DERIVED(lock_max_ms),
 };
 
 static const struct command_line lines[] = {
     {"", 0,
      "ack=auto "
-     "aes=1|.listen=127.0.0.1:45875|.copies=3|.spool_mib=0|.cache_mib=1024|.commit_every_s=60|.flush_"
+     "aes=1|.listen=127.0.0.1:45875|.copies=3|.spool_mib=0|.cache_mib=1024|.commit_every_s=0|.flush_"
      "timeout_s=60|.defaults.keep_ms=18446744073709551615|.host.data=./.dsdn/s3"},
     {"FAILS=INCOMPLETE DSDN_HOME=h", 6, ".host.data=h/s3"},
     {"DSDN_HOME=", 0, ".host.data=./.dsdn/s3"},
@@ -87,6 +93,13 @@ static const struct command_line lines[] = {
     {"PREPARED=1 -d .", 0, "ca=ca.pem|.copies=5"},
     {"PREPARED=1 -d . --ca-file own.pem --copies 4", 0, "ca=own.pem|.copies=4"},
     {"PREPARED=1 -d bad", 1, "bad/ca.pem cannot be read|!ack=auto"},
+    {"--ack sealed --lock-max 2y", 0, "ack=sealed|.lock_max_ms=63158400000"},
+    {"--ack mirror --lock-max 90d", 0, "ack=mirror|.lock_max_ms=7776000000"},
+    {"--lock-max 0", 1, "--lock-max"},
+    {"--lock-max y", 1, "--lock-max"},
+    {"--volume-size 8GiB --erasure 8+4", 0, "code=8+4|.defaults.features.volume_size=8589934592"},
+    {"--volume-size 8GiB", 1, "volume"},
+    {"--erasure 8", 1, "--erasure"},
     {"--ack never", 1, "--ack"},
     {"--cipher des", 1, "--cipher"},
 };
