@@ -197,7 +197,7 @@ int client_bucket_restore(struct restoration *r, const struct client_moment *mom
     if (!rc) rc = client_bucket_source(r->space, r->bucket, moment, &request, &past, error);
     bool creates = bucket_settings(r->bucket)->deleted;
     (void)snprintf(request.path, sizeof request.path, "%s", r->path);
-    if (creates && !*r->path) {
+    if (creates && !*r->path && !dsdn_zero32(request.root)) {
         request.mode = RESTORE_BUCKET;
         memset(request.next_root, 0, sizeof request.next_root);
     }

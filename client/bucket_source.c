@@ -83,41 +83,52 @@ static int open_last_with_files(struct client_space *s, struct bucket *bucket, s
 /* A gateway acknowledges writes long before the log has them.  So at a time between two commits, the bucket
  * also had the commit that was under way, and some writes of the one after that.  A writer's clock is
  * believed only if it agrees with the log's. */
-static int add_acknowledged(struct client_space *s, struct bucket *bucket, const struct bucket_past *commit,
-                            const struct bucket_past *head, struct restore_request *request,
-                            struct bucket **past, struct dsdn_error *error)
+static int add_acknowledged(struct client_space *s, struct bucket *bucket, const struct bucket_history *h,
+                            size_t at, struct restore_request *request, struct bucket **past,
+                            struct dsdn_error *error)
 {
-    for (; commit < head && commit[1].time_ms - request->time_ms < COMMIT_DELAY_MS; commit++) {
+    for (; at < h->commit_cnt && h->commits[at].time_ms - request->time_ms < COMMIT_DELAY_MS; at++) {
         struct bucket *next;
-        int rc = open_past(s, bucket, commit + 1, &next, error);
+        int rc = open_past(s, bucket, &h->commits[at], &next, error);
         if (!next) return rc;
         uint64_t begun_ms = restore_commit_ms(next);
-        bool follows = !*past || bucket_settings(next)->created_ms == bucket_settings(*past)->created_ms;
-        if (follows && begun_ms > request->time_ms) memcpy(request->next_root, commit[1].root, 32);
-        if (!follows || begun_ms > request->time_ms || begun_ms < commit->time_ms) {
-            bucket_release(next);
-            break;
-        }
-        bucket_release(*past);
-        *past = next;
+        bool counts = bucket_settings(next)->created_ms <= request->time_ms &&
+                      (!at || begun_ms >= h->commits[at - 1].time_ms);
+        bool whole = counts && begun_ms <= request->time_ms;
+        bool takes_over = whole || (counts && !*past);
+        if (counts) memcpy(whole ? request->root : request->next_root, h->commits[at].root, 32);
+        bucket_release(takes_over ? *past : next);
+        if (takes_over) *past = next;
+        if (!whole) break;
     }
     return DSDN_OK;
 }
 
-static int open_moment(struct client_space *s, struct bucket *bucket, const struct client_moment *moment,
-                       struct restore_request *request, struct bucket **past, struct dsdn_error *error)
+/* `why` says that no kept commit is as old. */
+static int open_before_history(struct client_space *s, struct bucket *bucket, const struct bucket_history *h,
+                               struct dsdn_error why, struct restore_request *request, struct bucket **past,
+                               struct dsdn_error *error)
 {
     const struct bucket_settings *now = bucket_settings(bucket);
+    int rc =
+        h->commits[0].generation == 1 ? add_acknowledged(s, bucket, h, 0, request, past, error) : DSDN_OK;
+    if (rc || *past || (!now->deleted && now->features.versioning && request->time_ms >= now->created_ms))
+        return rc;
+    return client_fail(error, &why);
+}
+
+static int open_moment(struct client_space *s, struct bucket *bucket, const struct client_moment *moment,
+                       struct bucket_history *h, struct restore_request *request, struct bucket **past,
+                       struct dsdn_error *error)
+{
     const struct bucket_past *commit = NULL;
-    struct bucket_history h = {0};
-    int rc = client_bucket_find(s, bucket, moment, &h, &commit, &request->time_ms, error);
-    bool is_before_history = rc && h.commit_cnt && !h.cursor && request->time_ms < h.commits[0].time_ms;
-    if (!rc) rc = open_past(s, bucket, commit, past, error);
-    if (!rc && moment->kind == MOMENT_TIME && commit->time_ms < request->time_ms)
-        rc = add_acknowledged(s, bucket, commit, &h.commits[h.commit_cnt - 1], request, past, error);
-    bucket_history_free(&h);
-    if (is_before_history && !now->deleted && now->features.versioning && request->time_ms >= now->created_ms)
-        return DSDN_OK;
+    int rc = client_bucket_find(s, bucket, moment, h, &commit, &request->time_ms, error);
+    if (rc && h->commit_cnt && !h->cursor && request->time_ms < h->commits[0].time_ms)
+        return open_before_history(s, bucket, h, *error, request, past, error);
+    if (rc || (rc = open_past(s, bucket, commit, past, error))) return rc;
+    if (*past) memcpy(request->root, commit->root, 32);
+    if (moment->kind == MOMENT_TIME && commit->time_ms < request->time_ms)
+        rc = add_acknowledged(s, bucket, h, (size_t)(commit - h->commits) + 1, request, past, error);
     if (rc || *past) return rc;
     return dsdn_fail(error, DSDN_E_NOT_FOUND,
                      "the bucket had been deleted by then; `dsdn bucket history` shows its earlier states");
@@ -126,10 +137,12 @@ static int open_moment(struct client_space *s, struct bucket *bucket, const stru
 int client_bucket_source(struct client_space *s, struct bucket *bucket, const struct client_moment *moment,
                          struct restore_request *request, struct bucket **past, struct dsdn_error *error)
 {
+    struct bucket_history h = {0};
     struct space_status status;
-    int rc = moment ? open_moment(s, bucket, moment, request, past, error)
+    int rc = moment ? open_moment(s, bucket, moment, &h, request, past, error)
                     : open_last_with_files(s, bucket, past, error);
-    if (rc || !*past) return rc;
+    bucket_history_free(&h);
+    if (rc || moment) return rc;
     space_status(s->space, *past, &status);
     memcpy(request->root, status.root, 32);
     return DSDN_OK;

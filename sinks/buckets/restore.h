@@ -15,8 +15,9 @@ enum restore_mode {
     RESTORE_BUCKET,  /* likewise, with all versions and the configuration: for a bucket that was deleted */
 };
 
+/* Without either root, the source is the head's versions that were the latest at time_ms. */
 struct restore_request {
-    uint8_t root[32];      /* of a kept commit.  Zeros: the head's versions that were the latest at time_ms */
+    uint8_t root[32];      /* zeros, or of a kept commit */
     uint8_t next_root[32]; /* zeros, or of the following commit, whose writes up to time_ms count too */
     uint64_t time_ms;
     enum restore_mode mode;

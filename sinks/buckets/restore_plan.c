@@ -39,7 +39,7 @@ struct restore_plan *restore_plan_new(struct bucket *b, const struct restore_req
     p->bucket = b;
     p->request = *request;
     p->now.commit = b->commit;
-    p->loaded = dsdn_zero32(request->root);
+    p->loaded = dsdn_zero32(request->root) && dsdn_zero32(request->next_root);
     p->now.cursor = index_cursor_new(b, &p->now.commit);
     p->then.cursor = index_cursor_new(b, &p->then.commit);
     p->versions = version_cursor_over(b, p->loaded ? &p->now.commit : &p->dated.commit, path);
@@ -70,7 +70,7 @@ void restore_plan_free(struct restore_plan *p)
 int restore_load_source(struct bucket *b, const uint8_t root[32], struct bucket_commit *source,
                         struct dsdn_error *error)
 {
-    if (source->generation) return DSDN_OK;
+    if (source->generation || dsdn_zero32(root)) return DSDN_OK;
     int rc = bucket_load_commit(b, root, source, error);
     if (!rc && !b->commit.settings.deleted &&
         (source->settings.enc == DSDN_FILE_PLAIN) != (b->commit.settings.enc == DSDN_FILE_PLAIN))
@@ -84,8 +84,7 @@ int restore_load_source(struct bucket *b, const uint8_t root[32], struct bucket_
 static int load(struct restore_plan *p, struct dsdn_error *error)
 {
     int rc = restore_load_source(p->bucket, p->request.root, &p->then.commit, error);
-    if (!rc && !dsdn_zero32(p->request.next_root))
-        rc = restore_load_source(p->bucket, p->request.next_root, &p->dated.commit, error);
+    if (!rc) rc = restore_load_source(p->bucket, p->request.next_root, &p->dated.commit, error);
     if (!rc) index_keep_newest_run(&p->dated.commit);
     p->loaded = !rc;
     return rc;

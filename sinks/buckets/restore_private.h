@@ -7,7 +7,7 @@
 
 /* The same content and attributes, apart from those of the version. */
 bool restore_is_same(const struct bucket_entry *a, const struct bucket_entry *b);
-/* USAGE: it is private and the bucket public, or the reverse. */
+/* A root of zeros leaves *source empty.  USAGE: it is private and the bucket public, or the reverse. */
 int restore_load_source(struct bucket *b, const uint8_t root[32], struct bucket_commit *source,
                         struct dsdn_error *error);
 /* *expires: the bucket has lifecycle rules, which could delete an entry with its old time again at once. */
