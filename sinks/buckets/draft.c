@@ -14,6 +14,7 @@ void draft_undo(struct draft *d, const struct draft_change *last)
     for (; d->last != last; d->cnt--) {
         struct draft_change *c = d->last;
         pending_remove(&d->keys, &c->change);
+        d->bytes -= c->change.value.len;
         d->last = c->before;
         free(c);
     }
@@ -29,6 +30,7 @@ static int add(struct draft *d, struct draft_change *c, struct dsdn_view key, st
     if (!pending_add(&d->keys, &c->change)) return free(c), fail_memory(error);
     d->last = c;
     d->cnt++;
+    d->bytes += value.len;
     return DSDN_OK;
 }
 

@@ -21,6 +21,7 @@ struct draft {
     struct pending keys;
     struct draft_change *last;
     uint32_t cnt;
+    size_t bytes; /* of their values */
 };
 
 /* Takes back the changes after `last`.  With NULL, that frees the draft. */

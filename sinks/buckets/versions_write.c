@@ -193,6 +193,9 @@ int versions_edit(struct bucket *b, struct version_edit *edits, uint32_t cnt, un
         edits[i].refused = DSDN_OK;
         rc = (edits[i].action == VERSION_WRITE ? write_version : edit_version)(&x, &edits[i], &locks[i],
                                                                                error);
+        if (!rc && x.draft.bytes > TRANSACTION_MAX)
+            rc = dsdn_fail(error, DSDN_E_TOO_LARGE, "the versions that one transaction moves exceed %d MiB",
+                           TRANSACTION_MAX >> 20);
     }
     if (!rc && serial) *serial = s->serial; /* a refusal may rest on what the spool has */
     if (!rc && x.draft.cnt)
