@@ -2,6 +2,7 @@
 
 #include "client/bucket_census.h"
 #include "client/bucket_history.h"
+#include "client/bucket_lock.h"
 #include "client/describe.h"
 #include "sinks/files/format.h"
 #include "sinks/s3/rules.h"
@@ -208,7 +209,7 @@ int client_bucket_report(struct client_space *s, struct bucket *bucket, const st
     if (c.surveyed) put_usage(json, &c.usage);
     if (bucket_settings(bucket)->format2) put_volumes(json, &c);
     put_spool(json, &status, others);
-    return DSDN_OK;
+    return client_locks_report(s, bucket, out, json, error);
 }
 
 static void count_bucket(void *self, struct bucket *bucket)

@@ -1,6 +1,7 @@
 /* space.c: opens a space for a command, and turns its loop. */
 #include "client/space.h"
 
+#include "client/bucket_lock.h"
 #include "client/light.h"
 #include "client/space_rent.h"
 #include "client/trail.h"
@@ -130,6 +131,7 @@ static int open_space(struct client_space *s, struct dsdn_error *error)
                                           .reader = &s->client->key,
                                           .dir = *s->dir ? s->dir : NULL,
                                           .read_only = !s->options.writes,
+                                          .lock_max_ms = LOCK_MAX_LOG_MS,
                                           .nodes_only = s->options.nodes_only,
                                           .with_deleted = s->options.with_deleted,
                                           .public_network = s->client->follower.genesis.event.chain_profile != DSDN_PROFILE_DEVNET,
@@ -309,5 +311,6 @@ int client_space_flush(struct client_space *s, struct dsdn_error *error)
                          "%llu of the files were not stored, because the network had deleted their data; "
                          "upload them again",
                          (unsigned long long)status.dropped);
-    return client_space_await_gateway(s, error);
+    rc = client_space_await_gateway(s, error);
+    return rc ? rc : client_space_seal(s, false, error);
 }

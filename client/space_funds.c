@@ -1,6 +1,7 @@
 /* space_funds.c: moves tokens between the master key and a space. */
 #include "client/space_quote.h"
 
+#include "client/bucket_lock.h"
 #include "client/fee.h"
 #include "client/renewal.h"
 #include "client/rent.h"
@@ -77,7 +78,10 @@ static uint64_t shortfall(const struct client_space *s, uint64_t bytes, const st
         quote->days =
             (dsdn_capped_sub(s->keeper.until_ms, agent_now(s->client)) + DSDN_DAY_MS / 2) / DSDN_DAY_MS;
     quote->rent += extra;
-    return dsdn_capped_sub(dsdn_capped_add(quote->rent, quote->fees), balance_of(s->client, s->key.public_key));
+    struct seal_status locks;
+    seal_status(s->space, &locks);
+    uint64_t rent = dsdn_capped_add(quote->rent, dsdn_capped_add(locks.owed, locks.expected));
+    return dsdn_capped_sub(dsdn_capped_add(rent, quote->fees), balance_of(s->client, s->key.public_key));
 }
 
 static uint64_t fees_of_transfer(const struct client_space *s, uint64_t units)
@@ -234,6 +238,8 @@ int client_space_fund_ahead(struct client_space *s, const struct space_need *nee
     uint64_t bytes = dsdn_capped_add(need->bytes, need->bytes / CIPHER_SHARE + status.packs.unstored_bytes);
     bytes = dsdn_capped_add(bytes, dsdn_capped_mul(dsdn_capped_add(need->files, status.unpublished_cnt), ENTRY_BYTES));
     if ((rc = decide_date(s, bytes, settings, s->options.writes && need->bytes, error))) return rc;
+    uint64_t balance = balance_of(s->client, s->client->key.public_key) + balance_of(s->client, s->key.public_key);
+    if (need->files && (rc = client_locks_announce(s, balance, error))) return rc;
     uint64_t lacks = shortfall(s, bytes, settings, &quote);
     const struct renewal_write write = renewal_for(s, quote.bytes);
     if (!lacks && !client_renewal_is_due(s->client, &write)) return DSDN_OK;

@@ -1,6 +1,7 @@
 #include "client/space_writers.h"
 
 #include "client/bucket_history.h"
+#include "client/bucket_lock.h"
 #include "client/gateways.h"
 #include "log/text/plural.h"
 #include "net/http.h"
@@ -78,6 +79,7 @@ static int ask_gateway(struct inquiry *q, const char *place, struct dsdn_error *
     if (strcmp(place, s->gateway) != 0)
         add_backlog(&q->backlog, reply.unpublished_cnt, reply.unpublished_age_ms, reply.unstored_bytes);
     rc = q->query->flushes ? client_space_flush_at(s, place, error) : DSDN_OK;
+    if (!rc && q->query->flushes) rc = client_space_seal_at(s, place, error);
     if (!rc && q->query->flushed) q->query->flushed(q->query->self, &writer, place);
     return rc == DSDN_E_NOT_FOUND
                ? dsdn_fail(error, DSDN_E_INCOMPLETE,

@@ -1,5 +1,5 @@
 /* spaces.c: finds the spaces of a master key in the log. */
-#include "client/space.h"
+#include "client/spaces.h"
 
 #include "client/quote.h"
 #include "roles/storage/owned.h"
@@ -10,11 +10,11 @@ static bool is_known(const struct dsdn_state *s, const uint8_t key[32])
     return dsdn_account_find(s, key) != DSDN_NO_ROW || dsdn_lease_find(s, key) != DSDN_NO_ROW || dsdn_sys_nonce_find(s, key) != DSDN_NO_ROW;
 }
 
-static void expect_spaces(const struct dsdn *a, uint32_t first)
+static void expect_spaces(const struct dsdn *a, const struct dsdn_sign_key *master, uint32_t first)
 {
     struct dsdn_sign_key key;
     for (uint32_t number = first; number < first + 2 * CLIENT_SPACE_GAP; number++) {
-        bucket_space_key(&a->key, number, &key);
+        bucket_space_key(master, number, &key);
         dsdn_table_expect(&follower_state(&a->follower)->tables[dsdn_TABLE_account], key.public_key);
     }
     dsdn_sign_wipe(&key);
@@ -22,10 +22,16 @@ static void expect_spaces(const struct dsdn *a, uint32_t first)
 
 void client_spaces_each(const struct dsdn *a, void (*each)(void *self, uint32_t number, const uint8_t key[32]), void *self)
 {
+    client_spaces_of(a, &a->key, each, self);
+}
+
+void client_spaces_of(const struct dsdn *a, const struct dsdn_sign_key *master,
+                      void (*each)(void *self, uint32_t number, const uint8_t key[32]), void *self)
+{
     struct dsdn_sign_key key;
     for (uint32_t number = 0, end = CLIENT_SPACE_GAP; number < end; number++) {
-        if (a->follower.light && number % (2 * CLIENT_SPACE_GAP) == 0) expect_spaces(a, number);
-        bucket_space_key(&a->key, number, &key);
+        if (a->follower.light && number % (2 * CLIENT_SPACE_GAP) == 0) expect_spaces(a, master, number);
+        bucket_space_key(master, number, &key);
         if (!is_known(follower_state(&a->follower), key.public_key)) continue;
         end = number + 1 + CLIENT_SPACE_GAP;
         each(self, number, key.public_key);

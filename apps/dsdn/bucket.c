@@ -1,8 +1,10 @@
 /* bucket.c: the command `bucket`. */
 #include "apps/dsdn/places.h"
+#include "apps/dsdn/recover.h"
 #include "apps/dsdn/versions.h"
 
 #include "apps/dsdn/bucket_settings.h"
+#include "client/bucket_lock.h"
 #include "client/quote.h"
 #include "net/http.h"
 #include "sinks/buckets/versions.h"
@@ -16,6 +18,7 @@
 static struct {
     const char *endpoint;
     bool deleted;
+    struct recover_flags recover;
 } own;
 
 enum { SNAPSHOT_NAMES_CAP = 200 };
@@ -262,6 +265,7 @@ static int flush(struct call *c, struct dsdn_error *error)
     int rc = client_space_flush(c->space, error);
     if (!rc) rc = client_space_renew(c->space, error);
     if (!rc) rc = flush_writers(c, c->options->force, error);
+    if (!rc) rc = client_space_seal(c->space, true, error);
     if (!rc && *c->settings.name)
         CLIENT_SPACE_AWAIT(rc, c->space, error,
                            space_find(c->space->space, c->settings.name, &c->bucket, error));
@@ -393,6 +397,8 @@ static int command_bucket(void *options, const struct cli_arguments *arguments, 
     const struct action *action = actions;
     if (is_restore_action(arguments->items[0])) return command_bucket_restore(options, arguments, error);
     if (c.options->dry_run) return dsdn_fail(error, DSDN_E_USAGE, "--dry-run is for `bucket restore` and `bucket undelete`");
+    if (!strcmp(arguments->items[0], "recover")) return command_bucket_recover(options, &own.recover, arguments, error);
+    if (!strcmp(arguments->items[0], "locks")) return command_bucket_locks(options, arguments, error);
     if (is_history_action(arguments->items[0])) return command_bucket_history(options, arguments, error);
     while (action->name && strcmp(action->name, arguments->items[0]) != 0) action++;
     if (!action->name) return dsdn_fail(error, DSDN_E_USAGE, "unknown subcommand `bucket %.40s`; see `dsdn help bucket`", arguments->items[0]);
@@ -427,6 +433,11 @@ static const struct cli_option bucket_options[] = {
      .doc = "list the deleted buckets that can still be restored"},
     {"delete", 0, CLI_FLAG, NULL, AT(deletes), .doc = "with restore, delete the files that did not exist then"},
     {"read-data", 0, CLI_FLAG, NULL, AT(read_data), .doc = "read every file from the nodes"},
+    {"before", 0, CLI_TEXT, "TIME", CLI_OWN(own, recover.before), .doc = "trust only the seals from before this time, or `now`"},
+    {"output", 'o', CLI_TEXT, "PLACE", AT(output), .words = "FILE", .doc = "recover into this folder or dsdn://BUCKET"},
+    {"from-key", 0, CLI_TEXT, "FILE", CLI_OWN(own, recover.from_key), .words = "FILE", .doc = "recover a bucket of this key"},
+    {"versions", 0, CLI_FLAG, NULL, CLI_OWN(own, recover.versions), .doc = "recover every sealed version"},
+    {"list", 0, CLI_FLAG, NULL, CLI_OWN(own, recover.list), .doc = "list the seals"},
     {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650,
      .doc = "keep the rent of the space paid for this long (30)"},
     {.name = NULL}};
@@ -434,13 +445,14 @@ static const struct cli_option bucket_options[] = {
 static const struct cli_scope bucket_scopes[] = {
     {.options = "--copies --cipher --keep --public --erasure --volume-size --versioning --object-lock --lock-mode", .only_with = "create set"},
     {.options = "--lock", .only_with = "create set snapshot"},
-    {.options = "--force", .only_with = "create set flush delete release"},
+    {.options = "--force", .only_with = "create set flush delete release recover"},
     {.options = "--endpoint", .only_with = "flush status take-over release"},
+    {.options = "--before --output --from-key --versions --list", .only_with = "recover"},
     {.options = "--deleted", .only_with = "list"},
-    {.options = "--at", .only_with = "restore undelete verify"},
+    {.options = "--at", .only_with = "restore undelete verify recover"},
     {.options = "--delete", .only_with = "restore"},
     {.options = "--read-data --exclude --exclude-from --no-ignore", .only_with = "verify"},
-    {.options = "--days --gas-price", .not_with = "list status history verify"},
+    {.options = "--days --gas-price", .not_with = "list status locks history verify"},
     {.options = "--days", .not_with = "fund"},
     {.options = NULL}};
 
@@ -461,9 +473,9 @@ const struct cli_command bucket_command = {
              "bucket restore NAME [PREFIX] --at WHEN [--delete] [--dry-run]\n"
              "bucket undelete NAME [--at WHEN]\n"
              "bucket verify NAME[/PREFIX] [--read-data | FOLDER] [--at WHEN]\n"
-             "bucket history|compact|purge NAME\n"
-             "bucket snapshot create|delete NAME SNAPSHOT\n"
-             "bucket snapshot list NAME",
+             "bucket history|locks|compact|purge NAME\n"
+             "bucket snapshot create|delete|list NAME [SNAPSHOT] [--lock DURATION]\n"
+             "bucket recover [NAME --list | NAME --before TIME -o PLACE]",
     .doc = "Manages buckets, which hold folders and S3 objects.  `flush` returns when all writes of this home and of the S3 gateways are in\n"
            "the log.  `share` lets the owner of a public key read a bucket, at the address that it prints.  `take-over` makes this machine\n"
            "the only writer of a bucket, and `release` lets any machine with the key write.\n"
@@ -471,6 +483,7 @@ const struct cli_command bucket_command = {
            "that saves money.  `purge` drops the history, and removes deleted data from the nodes unless a snapshot needs its pack.\n"
            "With --read-data or a FOLDER to compare with, `verify` reads every file from the nodes.  `undelete` restores a deleted bucket.\n"
            "`restore` makes an earlier state of a bucket, folder or file current again, in one commit that can be undone.\n"
+           "`locks` shows anyone what the log holds locked, and `recover` reads that back, even after the theft of the key.\n"
            "`set` takes the options of `create`.  `upgrade` converts a bucket to format 2, which versions, locks and --erasure need.\n"
            "Buckets belong to a space, which has its own balance and rent.  Commands move the tokens that it needs; `fund` gives it more,\n"
            "for a gateway, and `withdraw` takes them back.",

@@ -4,7 +4,9 @@
 #include "apps/dsdn/excludes.h"
 #include "client/bucket_census.h"
 #include "client/bucket_history.h"
+#include "client/bucket_lock.h"
 #include "client/folders/verify.h"
+#include "client/lock.h"
 #include "views/events.h"
 
 #include <inttypes.h>
@@ -13,24 +15,26 @@
 struct call {
     struct visit visit;
     const char *snapshot;
+    uint64_t lock_s;
     const char *address, *folder; /* of the files that `verify` reads, and compares with; each may be NULL */
     char name[BUCKET_NAME_MAX + 1];
 };
 
 /* sequence UINT64_MAX: not known.  name NULL: it is not a snapshot. */
-static void print_commit(const struct bucket_past *commit, uint64_t sequence, const char *name)
+static struct dsdn_text *print_commit(const struct bucket_past *commit, uint64_t sequence, const char *name, const char *remark)
 {
     char time[40], batch[32] = "-", root[65];
     struct dsdn_text *t = answer_item(name ? "snapshots" : "commits");
     dsdn_hex_encode(commit->root, 32, root);
     event_time(commit->time_ms, time, sizeof time); /* as --at takes it */
     if (sequence != UINT64_MAX) (void)snprintf(batch, sizeof batch, "seq:%" PRIu64, sequence);
-    printf("%6" PRIu64 "  %s  %-14s  %s\n", commit->generation, time, name ? name : batch, root);
+    printf("%6" PRIu64 "  %s  %-14s  %s%s%s\n", commit->generation, time, name ? name : batch, root, *remark ? "  " : "", remark);
     if (name) dsdn_text_member_string(t, "name", name);
     dsdn_text_member_u64(t, "generation", commit->generation);
     dsdn_text_member_u64(t, "time_ms", commit->time_ms);
     if (sequence != UINT64_MAX) dsdn_text_member_u64(t, "sequence", sequence);
     dsdn_text_member_hex(t, "root", commit->root, 32);
+    return t;
 }
 
 static int history(struct call *c, struct dsdn_error *error)
@@ -41,7 +45,7 @@ static int history(struct call *c, struct dsdn_error *error)
     for (size_t i = 0; !rc && i < h.commit_cnt; i++) {
         uint64_t sequence = UINT64_MAX;
         (void)client_commit_batch(c->visit.space, &h.commits[i], &sequence, &(struct dsdn_error)DSDN_ERROR_INIT);
-        print_commit(&h.commits[i], sequence, NULL);
+        print_commit(&h.commits[i], sequence, NULL, "");
     }
     bucket_history_free(&h);
     return rc;
@@ -49,12 +53,25 @@ static int history(struct call *c, struct dsdn_error *error)
 
 /* ---- snapshots ---- */
 
+static void print_snapshot(struct bucket *b, const struct bucket_snapshot *snapshot)
+{
+    char remark[128] = "", date[LOCK_DATE_CAP];
+    bool sealed = seal_holds_snapshot(b, snapshot);
+    if (snapshot->locked_ms > lock_now(b))
+        (void)snprintf(remark, sizeof remark, sealed ? spoken("locked until %s") : spoken("not sealed yet; to be locked until %s"),
+                       lock_date(snapshot->locked_ms, date));
+    struct dsdn_text *t = print_commit(&snapshot->commit, UINT64_MAX, snapshot->name, remark);
+    if (!snapshot->locked_ms) return;
+    client_describe_time(t, "locked_until_ms", snapshot->locked_ms);
+    client_describe_bool(t, "sealed", sealed);
+}
+
 static int list_snapshots(struct call *c, struct dsdn_error *error)
 {
     struct bucket_history h = {0};
     int rc = client_bucket_history(c->visit.space, c->visit.place.bucket, &h, error);
     answer_list("snapshots");
-    for (size_t i = 0; !rc && i < h.snapshot_cnt; i++) print_commit(&h.snapshots[i].commit, UINT64_MAX, h.snapshots[i].name);
+    for (size_t i = 0; !rc && i < h.snapshot_cnt; i++) print_snapshot(c->visit.place.bucket, &h.snapshots[i]);
     bucket_history_free(&h);
     return rc;
 }
@@ -64,18 +81,31 @@ static int change_snapshot(struct call *c, int (*change)(struct bucket *, const 
     struct client_space *s = c->visit.space;
     struct bucket *b = c->visit.place.bucket;
     uint64_t serial = 0;
-    if (bucket_writable(b, 0, error) == DSDN_E_LOCKED) return DSDN_E_LOCKED; /* before anything is paid */
+    if (!bucket_settings(b)->format2 && bucket_writable(b, 0, error) == DSDN_E_LOCKED) return DSDN_E_LOCKED; /* before anything is paid */
     int rc = client_space_fund(s, &(struct space_need){.copies = bucket_settings(b)->copies}, error);
     if (!rc) CLIENT_SPACE_AWAIT(rc, s, error, change(b, c->snapshot, &serial, error));
     if (!rc) rc = client_space_flush(s, error);
     return rc ? rc : space_reached(s->space, b, serial, BUCKET_LOG, error);
 }
 
+static int lock_snapshot(struct call *c, struct dsdn_error *error)
+{
+    struct locked_snapshot locked;
+    char date[LOCK_DATE_CAP];
+    int rc = client_snapshot_lock(c->visit.space, c->visit.place.bucket, c->snapshot, c->lock_s, &locked, error);
+    if (rc) return rc;
+    say_line(spoken("the log holds snapshot %s until %s"), c->snapshot, lock_date(locked.until_ms, date));
+    client_describe_time(answer_details(), "locked_until_ms", locked.until_ms);
+    dsdn_text_member_u64(answer_details(), "locked_bytes", locked.bytes);
+    dsdn_text_member_decimal(answer_details(), "cost", locked.cost);
+    return DSDN_OK;
+}
+
 static int create_snapshot(struct call *c, struct dsdn_error *error)
 {
     const struct writers_query query = {.bucket = c->name, .flushes = true, .lenient = true, .variable = getenv};
     int rc = client_space_ask_writers(c->visit.space, &query, NULL, error);
-    return rc ? rc : change_snapshot(c, bucket_snapshot_create, error);
+    return rc ? rc : c->lock_s ? lock_snapshot(c, error) : change_snapshot(c, bucket_snapshot_create, error);
 }
 
 static int delete_snapshot(struct call *c, struct dsdn_error *error)
@@ -323,6 +353,8 @@ int command_bucket_history(const struct options *o, const struct cli_arguments *
     if ((*parsed.key && !c.address) || (a->kind != READS && !*parsed.name))
         return dsdn_fail(error, DSDN_E_USAGE, "`bucket %s` needs the name of a whole bucket", a->name);
     if (a->kind == NAMES_SNAPSHOT && (rc = bucket_snapshot_name_check(c.snapshot = arguments->items[3], error))) return rc;
+    if (o->lock && a->run != create_snapshot) return dsdn_fail(error, DSDN_E_USAGE, "--lock is for `snapshot create`");
+    if (o->lock && (rc = client_lock_parse(o->lock, &c.lock_s, error))) return rc;
     memcpy(c.name, parsed.name, sizeof c.name);
     rc = open_head(&c, a, o, address, error);
     if (!rc) client_describe_name(answer_details(), "name", c.visit.place.name);

@@ -2,6 +2,7 @@
 #include "client/folders/private.h"
 
 #include "log/hash.h"
+#include "sinks/buckets/seal.h"
 #include "sinks/files/format.h"
 #include "sinks/files/unicode.h"
 
@@ -250,6 +251,7 @@ int folder_prepare_bucket(struct folders *f, struct folder_place *place, const s
 {
     struct bucket_settings settings = want->settings;
     unsigned which = place->bucket ? take_changes(bucket_settings(place->bucket), want, &settings) : 0;
+    if (place->bucket) seal_expect(place->bucket, bytes, files);
     if (place->bucket && !which && !files) return DSDN_OK;
     memcpy(settings.name, place->name, sizeof settings.name);
     int rc = place->bucket ? bucket_check_features(place->bucket, which, &settings.features, error) : space_check_features(f->space, &settings, error);

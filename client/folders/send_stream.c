@@ -1,6 +1,7 @@
 /* send_stream.c: uploads pipes, redirections and bytes in memory. */
 #include "client/folders/send.h"
 
+#include "sinks/buckets/seal.h"
 #include "sinks/files/descriptor.h"
 #include "sinks/files/format.h"
 #include "sinks/files/secrets.h"
@@ -154,6 +155,7 @@ static int store(struct sending *s, struct input *in, const char *name, const st
     while (!rc && in->len) {
         if (f->done + in->len > paid) {
             uint64_t step = STREAM_STEP + f->done / 4;
+            seal_expect(s->place->bucket, step, 1);
             rc = f->host.fund(f->host.self, step, 1, bucket_settings(s->place->bucket), error);
             paid = f->done + step;
         }

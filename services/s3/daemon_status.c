@@ -2,8 +2,10 @@
 #include "services/s3/daemon_private.h"
 
 #include "sinks/buckets/fill.h"
+#include "sinks/buckets/seal.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #define DAY_MS UINT64_C(86400000)
 
@@ -24,6 +26,12 @@ void s3_daemon_health(void *self, struct health *health, bool reading)
     if (mirror.trouble.code && !health->code)
         health_because(health, "MIRROR", "repair it; until then writes wait for the log, which is slower and costs more fees", "%s",
                        mirror.trouble.message);
+    struct seal_status locks;
+    seal_status(d->space, &locks);
+    if (locks.trouble.code == DSDN_E_INCOMPLETE)
+        health_because(health, "FUNDS", "run `dsdn bucket flush` with the key that owns the space", "%s", locks.trouble.message);
+    else if (locks.trouble.code)
+        health_because(health, "SPOOL", "only this gateway holds those locks; see `dsdn bucket status NAME`", "%s", locks.trouble.message);
 }
 
 static uint64_t days_until(uint64_t time_ms)
@@ -55,6 +63,10 @@ uint32_t s3_daemon_figures(const void *self, struct figure *out)
     struct remote_status funds;
     space_status(d->space, NULL, &s);
     remote_status(d->remote, &funds);
+    struct seal_status locks;
+    struct lock_census census;
+    seal_status(d->space, &locks);
+    lock_census_of_space(d->space, &census);
     const struct figure all[] = {
         {"s3", "serving", "1 if requests are answered, which they also are while the log cannot be read",
          false, s3_daemon_serves(d)},
@@ -68,6 +80,13 @@ uint32_t s3_daemon_figures(const void *self, struct figure *out)
         {"s3", "cache_bytes", "bytes in the cache on disk", false, s.packs.cache_bytes},
         {"s3", "commits", "commits that reached the log", true, s.commits},
         {"s3", "conflicts", "writes that lost against another writer", true, s.conflicts},
+        {"s3", "seals", "seals that the log has locked", true, locks.seals},
+        {"s3", "lock_owed_units", "base units set aside for locks that are not sealed yet", false, locks.owed},
+        {"s3", "sealed_locks", "versions and snapshots whose lock the log holds", false, census.sealed.cnt + census.sealed_snapshots.cnt},
+        {"s3", "sealed_days", "days until the last of those locks ends", false, days_until(MAX(census.sealed.last_ms, census.sealed_snapshots.last_ms))},
+        {"s3", "unsealed_locks", "locks in COMPLIANCE mode that only the gateway holds so far", false, census.unsealed.cnt + census.unsealed_snapshots.cnt},
+        {"s3", "gateway_locks", "locks in GOVERNANCE mode and legal holds, which the log never holds", false, census.governance.cnt + census.holds.cnt},
+        {"s3", "outlived_objects", "current objects whose lock has ended, and that no locked snapshot has", false, census.outlived.cnt},
         {"s3", "transactions", "transactions submitted", true, funds.transactions},
         {"s3", "active_requests", "requests in progress", false, api.active},
         {"s3", "waiting_requests", "requests that wait for the disk, for nodes or for the log", false,

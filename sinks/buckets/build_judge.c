@@ -118,9 +118,12 @@ static int add_change(struct bucket *b, const struct change *c, struct dsdn_erro
     const struct transaction_header *h = &c->transaction->header;
     if (!(h->flags & BUCKET_SNAPSHOT))
         return build_add_item(b->attempt->builder, c->key, c->value, NULL, error);
-    return build_add_head_entry(
-        b, (struct bucket_entry){.key = c->key, .version = {h->origin, h->serial, 0}, .time_ms = h->time_ms},
-        error);
+    struct bucket_entry *snapshot;
+    int rc = bucket_entry_decode(c->key, c->value, &snapshot, error);
+    if (rc) return rc;
+    rc = build_add_head_entry(b, *snapshot, error);
+    free(snapshot);
+    return rc;
 }
 
 /* As transaction_apply.  A plain write that creates the bucket has no retention of its own. */

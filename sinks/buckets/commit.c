@@ -254,7 +254,10 @@ int bucket_commit_open(struct dsdn_view tail, const uint8_t root[32], const stru
     if (!version || version > VERSION_MAX)
         return dsdn_fail(error, DSDN_E_FORMAT, "the bucket has format version %u; this program reads versions 1 to %d", version, VERSION_MAX);
     if (len <= HEAD_AT + PUBLIC_HEAD + TRAILER) return malformed(error, "it is truncated");
-    digest_of(id, digest);
+    if (id)
+        digest_of(id, digest);
+    else
+        memcpy(digest, record + DIGEST_AT, sizeof digest);
     if (!dsdn_equal32(digest, record + DIGEST_AT)) return malformed(error, "it belongs to another bucket");
 
     const uint8_t *head = record + HEAD_AT;
@@ -263,4 +266,10 @@ int bucket_commit_open(struct dsdn_view tail, const uint8_t root[32], const stru
     if (enc < 0 || dsdn_file_head_erasure(head).data) return malformed(error, "its cipher or its locks are wrong");
     if (enc) return open_private(head, len, version, (uint8_t)enc, digest, reader, commit, error);
     return read_body(head + PUBLIC_HEAD, len - PUBLIC_HEAD, version, DSDN_FILE_PLAIN, commit, error);
+}
+
+int bucket_commit_open_any(struct dsdn_view tail, const uint8_t root[32], const struct dsdn_sign_key *reader, struct bucket_commit *commit,
+                           struct dsdn_error *error)
+{
+    return bucket_commit_open(tail, root, NULL, reader, commit, error);
 }

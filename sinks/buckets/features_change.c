@@ -61,6 +61,7 @@ int features_change(const struct space *s, unsigned which, const struct bucket_f
     transaction_set_features(which, given, &settings->features);
     const char *fault = fault_of_change(which, given, settings->features);
     if (fault) return dsdn_fail(error, DSDN_E_USAGE, "%s", fault);
+    if (which & BUCKET_SET_LOCK && (rc = lock_check_rule(s, &given->lock, error))) return rc;
     return which & BUCKET_SET_ERASURE ? check_operators(s, given->erasure, error) : DSDN_OK;
 }
 

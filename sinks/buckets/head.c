@@ -15,6 +15,7 @@ static int read_block(void *self, struct bucket_span span, bool ahead, uint8_t *
 {
     struct bucket *b = self;
     struct space *s = b->space;
+    if (b->own_blocks) return memcpy(out, b->own_blocks[span.pack], span.len), DSDN_OK;
     if (s->options.entry_max && span.len > s->options.entry_max)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "an entry of %u bytes exceeds the limit of %u", span.len, s->options.entry_max);
     int rc = bucket_read(b, span, ahead ? READ_AHEAD : 0, out, error);

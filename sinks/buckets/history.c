@@ -2,13 +2,13 @@
 #include "sinks/buckets/history.h"
 
 #include "sinks/buckets/private.h"
+#include "sinks/buckets/seal.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
-enum { STEP_ENTRIES = 4096, TIME_CAP = 32 };
+enum { STEP_ENTRIES = 4096 };
 
 static int fail_memory(struct dsdn_error *error)
 {
@@ -22,9 +22,11 @@ int history_describe_head(const struct bucket *b, struct bucket_entry entry, uin
     char root[65], keep[21];
     dsdn_hex_encode(b->root, 32, root);
     snprintf(keep, sizeof keep, "%" PRIu64, b->commit.settings.keep_ms);
-    const struct bucket_attribute attributes[] = {{":root", root}, {":keep", keep}};
+    struct bucket_attribute attributes[2 + LOCK_ATTRIBUTES_MAX] = {{":root", root}, {":keep", keep}};
+    const struct version_lock lock = lock_of(&entry);
+    struct lock_text text;
     entry.kind = BUCKET_OBJECT;
-    entry.attribute_cnt = 2;
+    entry.attribute_cnt = 2 + lock_attributes(&lock, &text, attributes + 2);
     entry.attributes = attributes;
     int rc = bucket_entry_len(&entry, len, error);
     if (rc) return rc;
@@ -34,13 +36,14 @@ int history_describe_head(const struct bucket *b, struct bucket_entry entry, uin
     return DSDN_OK;
 }
 
-static int read_past(struct dsdn_view key, struct dsdn_view value, struct bucket_past *past, struct dsdn_error *error)
+static int read_past(struct dsdn_view key, struct dsdn_view value, struct bucket_past *past, uint64_t *locked_ms, struct dsdn_error *error)
 {
     struct bucket_entry *e;
     int rc = bucket_entry_decode(key, value, &e, error);
     if (rc) return rc;
     const char *root = bucket_entry_attribute(e, ":root"), *keep = bucket_entry_attribute(e, ":keep");
     *past = (struct bucket_past){.generation = e->version.generation - 1, .time_ms = e->time_ms, .keep_ms = keep ? strtoull(keep, NULL, 10) : 0};
+    *locked_ms = lock_of(e).until_ms;
     if (!keep || !root || strlen(root) != 64 || !dsdn_hex_decode(root, 32, past->root))
         rc = dsdn_fail(error, DSDN_E_MALFORMED, "an entry in the history of the bucket names no commit");
     free(e);
@@ -61,12 +64,20 @@ static int add_commit(struct bucket_history *h, const struct bucket_past *past, 
     return DSDN_OK;
 }
 
-static int add_snapshot(struct bucket_history *h, struct dsdn_view key, const struct bucket_past *past, struct dsdn_error *error)
+int history_read_snapshot(struct dsdn_view key, struct dsdn_view value, struct bucket_snapshot *s, struct dsdn_error *error)
 {
-    struct bucket_snapshot s = {.commit = *past};
-    if (key.len - 2 <= BUCKET_SNAPSHOT_NAME_MAX) memcpy(s.name, key.bytes + 2, key.len - 2);
-    if (strlen(s.name) != key.len - 2 || bucket_snapshot_name_check(s.name, NULL))
+    *s = (struct bucket_snapshot){.locked_ms = 0};
+    if (key.len - 2 <= BUCKET_SNAPSHOT_NAME_MAX) memcpy(s->name, key.bytes + 2, key.len - 2);
+    if (strlen(s->name) != key.len - 2 || bucket_snapshot_name_check(s->name, NULL))
         return dsdn_fail(error, DSDN_E_MALFORMED, "a snapshot of the bucket has an invalid name");
+    return read_past(key, value, &s->commit, &s->locked_ms, error);
+}
+
+static int add_snapshot(struct bucket_history *h, struct dsdn_view key, struct dsdn_view value, struct dsdn_error *error)
+{
+    struct bucket_snapshot s;
+    int rc = history_read_snapshot(key, value, &s, error);
+    if (rc) return rc;
     if (h->snapshot_cnt == h->snapshot_cap) {
         struct bucket_snapshot *more = realloc(h->snapshots, (2 * h->snapshot_cap + 4) * sizeof *more);
         if (!more) return fail_memory(error);
@@ -89,11 +100,11 @@ static int read_entry(struct bucket_history *h, struct dsdn_error *error)
         run_cursor_seek(h->cursor, (struct dsdn_view){(const uint8_t[]){BUCKET_INTERNAL, BUCKET_SNAPSHOTS}, 2});
         return DSDN_OK;
     }
-    bool is_snapshot = key.bytes[1] == BUCKET_SNAPSHOTS;
-    if (value.bytes[0] != BUCKET_DELETED && (is_snapshot || history_is_key(key))) {
-        if ((rc = read_past(key, value, &past, error))) return rc;
-        if (!is_snapshot) past.time_ms = dsdn_load64_be(key.bytes + 2);
-        if ((rc = is_snapshot ? add_snapshot(h, key, &past, error) : add_commit(h, &past, error))) return rc;
+    if (value.bytes[0] != BUCKET_DELETED && key.bytes[1] == BUCKET_SNAPSHOTS && (rc = add_snapshot(h, key, value, error))) return rc;
+    if (value.bytes[0] != BUCKET_DELETED && history_is_key(key)) {
+        if ((rc = read_past(key, value, &past, &(uint64_t){0}, error))) return rc;
+        past.time_ms = dsdn_load64_be(key.bytes + 2);
+        if ((rc = add_commit(h, &past, error))) return rc;
     }
     run_cursor_skip(h->cursor);
     return DSDN_OK;
@@ -175,16 +186,9 @@ uint64_t history_initial_keep(const struct bucket *b, uint64_t wanted_ms, uint64
 
 /* ---- moments ---- */
 
-static const char *time_text(uint64_t time_ms, char text[TIME_CAP])
-{
-    const time_t seconds = (time_t)(time_ms / 1000 + (time_ms % 1000 != 0));
-    struct tm utc;
-    return gmtime_r(&seconds, &utc) && strftime(text, TIME_CAP, "%Y-%m-%dT%H:%M:%SZ", &utc) ? text : "an unknown time";
-}
-
 int bucket_history_at(const struct bucket_history *h, const struct bucket_moment *m, const struct bucket_past **commit, struct dsdn_error *error)
 {
-    char text[TIME_CAP];
+    char text[LOCK_DATE_CAP];
     for (size_t i = h->commit_cnt; i--;) {
         bool later = h->commits[i].time_ms > m->time_ms;
         int rc = h->commits[i].time_ms == m->time_ms && m->is_later ? m->is_later(m->self, h->commits[i].root, &later, error) : DSDN_OK;
@@ -193,7 +197,7 @@ int bucket_history_at(const struct bucket_history *h, const struct bucket_moment
         return rc;
     }
     if (!h->commit_cnt) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the bucket is not in the log yet");
-    const char *since = time_text(h->commits[0].time_ms, text);
+    const char *since = lock_date(h->commits[0].time_ms, text);
     if (h->commits[0].generation == 1 || m->time_ms < h->created_ms)
         return dsdn_fail(error, DSDN_E_NOT_FOUND, "the bucket did not exist then; its history begins at %s", since);
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "that state of the bucket is no longer kept; its history begins at %s", since);
@@ -220,14 +224,32 @@ int bucket_snapshot_name_check(const char *name, struct dsdn_error *error)
                      BUCKET_SNAPSHOT_NAME_MAX);
 }
 
-static int change_snapshot(struct bucket *b, const char *name, enum bucket_kind kind, uint64_t *serial, struct dsdn_error *error)
+int bucket_snapshot_find(struct bucket *b, const char *name, struct bucket_snapshot *snapshot, struct dsdn_error *error)
 {
+    const struct run_source source = bucket_source(b);
+    uint8_t bytes[2 + BUCKET_SNAPSHOT_NAME_MAX + 1] = {BUCKET_INTERNAL, BUCKET_SNAPSHOTS};
+    struct dsdn_view key = {bytes, 2 + strlen(name)}, value;
+    int rc = bucket_snapshot_name_check(name, error);
+    if (rc || (rc = bucket_follow(b, error))) return rc;
+    memcpy(bytes + 2, name, strlen(name) + 1);
+    if ((rc = run_find(&source, b->commit.runs, b->commit.run_cnt, key, &value, error)) && rc != DSDN_E_NOT_FOUND) return rc;
+    if (!rc && value.bytes[0] != BUCKET_DELETED) return history_read_snapshot(key, value, snapshot, error);
+    return dsdn_fail(error, DSDN_E_NOT_FOUND, "the bucket has no snapshot named %s", name);
+}
+
+static int change_snapshot(struct bucket *b, const char *name, enum bucket_kind kind, uint64_t locked_ms, uint64_t *serial,
+                           struct dsdn_error *error)
+{
+    const struct version_lock lock = {.mode = locked_ms ? BUCKET_LOCK_COMPLIANCE : BUCKET_LOCK_NONE, .until_ms = locked_ms};
+    struct bucket_attribute attributes[LOCK_ATTRIBUTES_MAX];
+    struct lock_text text;
     uint8_t key[2 + BUCKET_SNAPSHOT_NAME_MAX + 1] = {BUCKET_INTERNAL, BUCKET_SNAPSHOTS};
     struct bucket_entry *found;
     int rc = bucket_snapshot_name_check(name, error);
     if (rc) return rc;
     memcpy(key + 2, name, strlen(name) + 1);
-    const struct bucket_entry e = {.key = {key, 2 + strlen(name)}, .kind = kind};
+    const struct bucket_entry e = {.key = {key, 2 + strlen(name)}, .kind = kind, .attributes = attributes,
+                                   .attribute_cnt = lock_attributes(&lock, &text, attributes)};
     struct bucket_change change = {.entry = &e, .conditional = true};
     if (!(rc = bucket_get(b, e.key, &found, error))) {
         change.expected = found->version;
@@ -238,15 +260,29 @@ static int change_snapshot(struct bucket *b, const char *name, enum bucket_kind 
     } else if (kind == BUCKET_DELETED) {
         return dsdn_fail(error, rc, "the bucket has no snapshot named %s", name);
     }
-    return bucket_write(b, &change, 1, kind == BUCKET_OBJECT ? BUCKET_SNAPSHOT : 0, serial, error);
+    unsigned guest = b->settings.format2 ? TRANSACTION_AS_GUEST : 0; /* it changes nothing that the writer's clients see */
+    rc = bucket_write(b, &change, 1, guest | (kind == BUCKET_OBJECT ? BUCKET_SNAPSHOT : 0), serial, error);
+    if (!rc) lock_accept(b, NULL, &lock, 0);
+    return rc;
 }
 
 int bucket_snapshot_create(struct bucket *b, const char *name, uint64_t *serial, struct dsdn_error *error)
 {
-    return change_snapshot(b, name, BUCKET_OBJECT, serial, error);
+    return change_snapshot(b, name, BUCKET_OBJECT, 0, serial, error);
+}
+
+int bucket_snapshot_create_locked(struct bucket *b, const char *name, uint64_t until_ms, uint64_t *serial, struct dsdn_error *error)
+{
+    return change_snapshot(b, name, BUCKET_OBJECT, until_ms, serial, error);
 }
 
 int bucket_snapshot_delete(struct bucket *b, const char *name, uint64_t *serial, struct dsdn_error *error)
 {
-    return change_snapshot(b, name, BUCKET_DELETED, serial, error);
+    struct bucket_snapshot snapshot = {.locked_ms = 0};
+    char date[LOCK_DATE_CAP];
+    int rc = bucket_snapshot_find(b, name, &snapshot, error);
+    if (rc && rc != DSDN_E_NOT_FOUND && rc != DSDN_E_MALFORMED) return rc;
+    if (!rc && seal_holds_snapshot(b, &snapshot))
+        return dsdn_fail(error, DSDN_E_LOCKED, "snapshot %s is locked until %s", name, lock_date(snapshot.locked_ms, date));
+    return change_snapshot(b, name, BUCKET_DELETED, 0, serial, error);
 }

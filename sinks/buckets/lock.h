@@ -35,7 +35,8 @@ uint32_t lock_attributes(const struct version_lock *lock, struct lock_text *text
                          struct bucket_attribute out[LOCK_ATTRIBUTES_MAX]);
 
 /* A version that is moved or changed gets a new generation, and would count as unsealed until the next seal.
- * If lock_carry returns true for the old entry, the new one gets *out in place of any attribute of that name. */
+ * If lock_carry returns true for the old entry, the new one gets *out in place of any attribute of that name.
+ */
 bool lock_carry(const struct bucket_entry *old, struct lock_text *text, struct bucket_attribute *out);
 /* The generation since which the entry has its retention; 0: only the spool has it. */
 uint64_t lock_generation(const struct bucket_entry *entry);
@@ -54,7 +55,8 @@ bool lock_apply_default(const struct bucket *bucket, struct version_lock *lock);
 bool lock_is_active(const struct version_lock *lock, uint64_t now_ms);
 
 /* Both fail with LOCKED.  `privileged` bypasses GOVERNANCE. */
-int lock_check_remove(const struct version_lock *lock, uint64_t now_ms, bool privileged, struct dsdn_error *error);
+int lock_check_remove(const struct version_lock *lock, uint64_t now_ms, bool privileged,
+                      struct dsdn_error *error);
 int lock_check_change(const struct version_lock *old, const struct version_lock *wanted, uint64_t now_ms,
                       bool privileged, struct dsdn_error *error);
 

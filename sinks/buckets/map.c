@@ -49,6 +49,7 @@ int map_run_add(struct run_writer *writer, const struct map_entry *entry, struct
 static int read_block(void *self, struct bucket_span span, bool ahead, uint8_t *out, struct dsdn_error *error)
 {
     struct bucket *b = self;
+    if (b->own_blocks) return memcpy(out, b->own_blocks[span.pack], span.len), DSDN_OK;
     if (run_is_large(span)) return run_malformed(error, span, "it is too long for a map");
     int rc = packs_read(b->space->packs, &b->id, span, ahead ? READ_AHEAD : 0, out, error);
     if (rc && rc != DSDN_E_AGAIN) b->unread_map_pack = span.pack;

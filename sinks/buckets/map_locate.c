@@ -59,6 +59,8 @@ static bool try_loose(struct search *s)
 {
     const struct bucket_remote *remote = s->bucket->space->options.remote;
     struct remote_pack row;
+    /* A thief can declare a loose pack with any other id. */
+    if (s->bucket->own_map && s->pack / BUCKET_SLOTS != bucket_root_pack(s->bucket->root) / BUCKET_SLOTS) return false;
     if (!remote->pack(remote->self, &s->bucket->id, s->pack, &row) || row.deleted) return false;
     if (row.live || !s->presence) {
         s->place = (struct pack_place){.len = row.size};

@@ -220,6 +220,7 @@ static void submit(struct space *s, bool news)
     if (p.early && p.cnt < REMOTE_CHANGES_MAX) return;
     p.cnt += merge_propose(s, p.changes + p.cnt, REMOTE_CHANGES_MAX - p.cnt);
     p.cnt += mirror_propose(s, p.changes + p.cnt, REMOTE_CHANGES_MAX - p.cnt);
+    p.cnt += seal_propose(s, p.changes + p.cnt, REMOTE_CHANGES_MAX - p.cnt);
     p.cnt += upkeep_propose(s->rounds.current, p.changes + p.cnt, REMOTE_CHANGES_MAX - p.cnt);
     s->trouble.code = p.cnt ? remote->submit(remote->self, p.changes, p.cnt, &s->trouble) : DSDN_OK;
     s->submitting = p.cnt && !s->trouble.code;

@@ -1,5 +1,5 @@
-/* seal.h: has the log enforce locks (docs/explanation/locks.md).  AGAIN is as in space.h, and amounts are base
- * units.
+/* seal.h: has the log enforce locks (docs/explanation/locks.md).  AGAIN is as in space.h, and amounts are
+ * base units.
  *
  * A writer seals by itself if space_options.seals is set, and whenever space_reached asks for BUCKET_SEALED.
  * It records nothing: what is left to do follows from the head and from the seals in the log. */
@@ -20,8 +20,8 @@ struct seal_quote {
 /* seal_quote_step prices the lock of a snapshot of the head.  *plan starts as NULL, and is freed whatever the
  * result.  IO: the network has lost a pack. */
 struct snapshot_plan;
-int seal_quote_step(struct bucket *bucket, uint64_t until_ms, struct snapshot_plan **plan, struct seal_quote *quote,
-                    struct dsdn_error *error);
+int seal_quote_step(struct bucket *bucket, uint64_t until_ms, struct snapshot_plan **plan,
+                    struct seal_quote *quote, struct dsdn_error *error);
 void snapshot_plan_free(struct snapshot_plan *plan);
 
 /* True if the log holds the lock that the snapshot asks for.  It scans a table. */
@@ -31,8 +31,13 @@ bool seal_holds_snapshot(struct bucket *bucket, const struct bucket_snapshot *sn
 
 /* seal_expect notes that so much will be written with the bucket's default lock, so that it can be funded. */
 void seal_expect(struct bucket *bucket, uint64_t bytes, uint64_t files);
-/* seal_written is space_reached at BUCKET_SEALED, but only for the buckets that this process has written to or
- * has called seal_expect for. */
+void seal_expect_price(struct bucket *bucket, uint64_t units, uint64_t until_ms);
+/* seal_hand_over forgets what is owed and expected, because another process has sealed it. */
+void seal_hand_over(struct space *space);
+/* seal_look_again has the buckets listed again, since another process may have created one. */
+void seal_look_again(struct space *space);
+/* seal_written is space_reached at BUCKET_SEALED, but only for the buckets that this process has written to
+ * or has called seal_expect for. */
 int seal_written(struct space *space, uint64_t serial, struct dsdn_error *error);
 
 struct seal_status {
@@ -54,12 +59,13 @@ struct lock_count {
 struct lock_census {
     struct lock_count sealed, unsealed; /* versions in COMPLIANCE mode */
     struct lock_count governance, holds;
-    struct lock_count outlived; /* current objects whose retention has ended, and that no sealed snapshot has */
+    struct lock_count
+        outlived; /* current objects whose retention has ended, and that no sealed snapshot has */
     struct lock_count sealed_snapshots, unsealed_snapshots;
 };
 
-/* lock_census_step reads the whole index if the bucket has object lock.  *counting starts as NULL, and is freed
- * whatever the result. */
+/* lock_census_step reads the whole index if the bucket has object lock.  *counting starts as NULL, and is
+ * freed whatever the result. */
 struct lock_counting;
 int lock_census_step(struct bucket *bucket, struct lock_counting **counting, struct lock_census *census,
                      struct dsdn_error *error);

@@ -34,6 +34,7 @@ bool space_has_origin(const struct space *s, uint64_t origin)
 
 static void free_bucket(struct bucket *b)
 {
+    seal_free(b);
     attempt_end(b);
     bucket_forget(b, UINT64_MAX);
     free(b->leftovers.ids);
@@ -287,6 +288,7 @@ int space_open(const struct space_options *options, struct space **space, struct
 void space_close(struct space *s)
 {
     if (!s) return;
+    for (struct bucket *b = s->buckets; b; b = b->next) seal_free(b);
     space_upkeep_cancel(s);
     mirror_close(s);
     journal_close(s);
@@ -314,6 +316,7 @@ bool space_step(struct space *s, uint64_t now_ms, uint64_t time_ms)
     mirror_step(s);
     if (space_writes(s)) fill_size_spool(s);
     if (space_writes(s)) rounds_step(s);
+    if (space_writes(s)) seal_step(s);
     if (space_writes(s)) space_publish(s, &log);
     bool changed = s->changed;
     s->changed = false;

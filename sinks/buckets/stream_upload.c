@@ -1,6 +1,7 @@
 /* stream_upload.c: hashes and encrypts the bytes of one extent, and appends them to packs. */
 #include "sinks/buckets/stream.h"
 
+#include "sinks/buckets/lock.h"
 #include "sinks/files/format.h"
 
 #include <openssl/evp.h>
@@ -42,6 +43,8 @@ int bucket_upload_new(struct bucket *bucket, uint64_t expected, struct bucket_up
     u->bucket = bucket;
     u->hold = (struct packs_hold){.bucket = bucket_id(bucket), .extents = &u->extent, .extent_cnt = 1};
     packs_hold(bucket_packs(bucket), &u->hold);
+    struct version_lock lock = {0};
+    if (lock_apply_default(bucket, &lock)) bucket_upload_group(u, lock_group(&lock));
     u->expected = expected;
     u->large = expected > SMALL_MAX && expected != BUCKET_SIZE_UNKNOWN;
     u->extent.enc = bucket_settings(bucket)->enc;

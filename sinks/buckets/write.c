@@ -272,16 +272,17 @@ int space_reached(struct space *s, struct bucket *bucket, uint64_t serial, enum 
     int rc = DSDN_OK;
     if (level == BUCKET_MIRROR) level = mirror_level(s, serial);
     if (serial > s->journal.durable && s->journal.failure.code) return pass_on(&s->journal.failure, error);
-    for (struct bucket *b = bucket ? bucket : s->buckets; level == BUCKET_LOG && b; b = bucket ? NULL : b->next) {
+    for (struct bucket *b = bucket ? bucket : s->buckets; level >= BUCKET_LOG && b; b = bucket ? NULL : b->next) {
         int found = check_published(b, serial, rc ? NULL : error); /* all of them become due */
         if (!rc) rc = found;
     }
     if (rc) return rc;
     if (serial > s->journal.durable) return dsdn_fail(error, DSDN_E_AGAIN, "the spool is being synced");
     if (level == BUCKET_MIRROR && !mirror_has(s, serial)) return dsdn_fail(error, DSDN_E_AGAIN, "the mirror is being synced");
-    for (uint64_t i = 0; level == BUCKET_LOG && i < s->lost_cnt && i < SPACE_LOST_MAX; i++)
+    if (level == BUCKET_SEALED && (rc = seal_reached(s, bucket, serial, error))) return rc;
+    for (uint64_t i = 0; level >= BUCKET_LOG && i < s->lost_cnt && i < SPACE_LOST_MAX; i++)
         if (s->lost[i] == serial) return dsdn_fail(error, DSDN_E_EXISTS, "another writer changed the bucket first");
-    if (level == BUCKET_LOG && bucket && serial && serial <= s->lost_forgotten)
+    if (level >= BUCKET_LOG && bucket && serial && serial <= s->lost_forgotten)
         return dsdn_fail(error, DSDN_E_IO, "so many writes lost against another writer that the result of this one is not known");
     return DSDN_OK;
 }

@@ -58,8 +58,8 @@ static int answer(const struct space_http_gateway *g, const char *credentials, s
                          SKEW_MINUTES);
     int rc = request_parse(bucket_key_of(credentials + REQUEST_AT), &r, error);
     if (rc) return rc;
-    if (strcmp(r.name, "space") != 0 && strcmp(r.name, "flush") != 0 && strcmp(r.name, "pause") != 0)
-        return dsdn_fail(error, DSDN_E_USAGE, "the request must be `space`, `flush` or `pause`");
+    if (strcmp(r.name, "space") != 0 && strcmp(r.name, "flush") != 0 && strcmp(r.name, "seal") != 0 && strcmp(r.name, "pause") != 0)
+        return dsdn_fail(error, DSDN_E_USAGE, "the request must be `space`, `flush`, `seal` or `pause`");
     dsdn_text_member_hex(json, "writer", g->writer->id, sizeof g->writer->id);
     return space_requests_answer(g->space, g->key->public_key, g->sequence, &r, json, error);
 }

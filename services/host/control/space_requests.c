@@ -3,6 +3,7 @@
 #include "log/text/number.h"
 #include "services/host/control/client.h"
 #include "sinks/buckets/restore.h"
+#include "sinks/buckets/seal.h"
 
 #include <stdio.h>
 
@@ -37,13 +38,17 @@ static int write_status(struct space *space, const char *name, bool pauses, stru
     dsdn_text_member_u64(t, "unpublished", status.unpublished_cnt);
     dsdn_text_member_u64(t, "unpublished_age_ms", status.unpublished_age_ms);
     dsdn_text_member_u64(t, "unstored_bytes", status.packs.unstored_bytes);
+    struct seal_status locks;
+    seal_status(space, &locks);
+    dsdn_text_member_u64(t, "lock_owed", locks.owed);
+    dsdn_text_member_u64(t, "seal_work", status.upkeep_work + status.packs.stored_bytes + status.packs.fetched_bytes);
     return DSDN_OK;
 }
 
-static void write_flush(struct space *space, uint64_t serial, struct dsdn_text *t)
+static void write_flush(struct space *space, uint64_t serial, enum bucket_level level, struct dsdn_text *t)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
-    int rc = space_reached(space, NULL, serial, BUCKET_LOG, &why);
+    int rc = space_reached(space, NULL, serial, level, &why);
     bool flushed = !rc || rc == DSDN_E_EXISTS; /* a condition that has failed is its writer's concern */
     put_bool(t, "flushed", flushed);
     put_bool(t, "lacks_funds", rc == DSDN_E_INCOMPLETE);
@@ -76,7 +81,8 @@ int space_requests_answer(struct space *space, const uint8_t key[32], uint64_t s
 {
     enum upkeep_mode mode = UPKEEP_SWEEP;
     while (mode && strcmp(r->name, space_requests_modes[mode]) != 0) mode--;
-    bool flushes = strcmp(r->name, "flush") == 0, tidies = strcmp(r->name, space_requests_modes[mode]) == 0;
+    bool seals = strcmp(r->name, "seal") == 0;
+    bool flushes = seals || strcmp(r->name, "flush") == 0, tidies = strcmp(r->name, space_requests_modes[mode]) == 0;
     struct space_status status;
     bool pauses = strcmp(r->name, "pause") == 0;
     if (!flushes && !tidies && !pauses && strcmp(r->name, "space") != 0) return DSDN_E_NOT_FOUND;
@@ -84,6 +90,7 @@ int space_requests_answer(struct space *space, const uint8_t key[32], uint64_t s
     uint64_t serial = space_serial(space), asked = serial;
     if ((r->cnt > 1 && !tidies) || (flushes && r->cnt && !text_number(r->arguments[0], &asked)))
         return dsdn_fail(error, DSDN_E_USAGE, "usage: space [BUCKET] | flush [SERIAL]");
+    if (seals && !r->cnt) seal_look_again(space);
     if (asked < serial) serial = asked;
     dsdn_text_member_hex(t, "key", key, 32);
     dsdn_text_member_u64(t, "sequence", sequence);
@@ -91,7 +98,7 @@ int space_requests_answer(struct space *space, const uint8_t key[32], uint64_t s
     if (tidies) return write_upkeep(space, mode, r, t, error);
     space_status(space, NULL, &status);
     if (flushes)
-        write_flush(space, serial, t);
+        write_flush(space, serial, seals ? BUCKET_SEALED : BUCKET_LOG, t);
     else
         dsdn_text_member_string(t, "waits", status.trouble.code ? status.trouble.message : "");
     return write_status(space, !flushes && r->cnt ? r->arguments[0] : NULL, pauses, t, error);
@@ -112,6 +119,9 @@ static int read_reply(const json_t *root, const char *dir, struct space_reply *r
                                   .flushed = json_is_true(json_object_get(root, "flushed")),
                                   .lacks_funds = json_is_true(json_object_get(root, "lacks_funds")),
                                   .failed = json_is_true(json_object_get(root, "failed")),
+                                  .seals = json_object_get(root, "lock_owed") != NULL,
+                                  .lock_owed = number_of(root, "lock_owed"),
+                                  .seal_work = number_of(root, "seal_work"),
                                   .unpublished_cnt = number_of(root, "unpublished"),
                                   .unpublished_age_ms = number_of(root, "unpublished_age_ms"),
                                   .unstored_bytes = number_of(root, "unstored_bytes")};

@@ -5,6 +5,7 @@
  *     pause BUCKET       the same, and it begins no commit of that bucket for ten seconds
  *     flush              makes all writes so far due; the reply has their `serial`
  *     flush SERIAL       `flushed` is true once the writes up to that one are in the log
+ *     seal [SERIAL]      likewise, until the log also holds their locks
  *     MODE BUCKET start  begins a round of upkeep in place of any other; MODE is compact, purge or sweep
  *     MODE BUCKET        `upkeep.code` is AGAIN until that has ended */
 #ifndef DSDN_SERVICES_HOST_CONTROL_SPACE_REQUESTS_H
@@ -28,6 +29,9 @@ struct space_reply {
     bool flushed, lacks_funds, failed; /* of `flush`; with none of them it is still under way */
     uint64_t unpublished_cnt, unpublished_age_ms, unstored_bytes;
     char waits[384]; /* what keeps it from publishing; "": nothing */
+
+    bool seals; /* it knows `seal` */
+    uint64_t lock_owed, seal_work;
 
     int upkeep_code; /* of a round of upkeep; `waits` is its message */
     uint64_t upkeep_work;

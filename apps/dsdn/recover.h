@@ -1,0 +1,17 @@
+/* recover.h: `bucket recover` and `bucket locks`, which need neither a bucket's head nor its lease. */
+#ifndef DSDN_APPS_DSDN_RECOVER_H
+#define DSDN_APPS_DSDN_RECOVER_H
+
+#include "apps/dsdn/options.h"
+
+struct recover_flags {
+    const char *before, *from_key;
+    bool list, versions;
+};
+
+int command_bucket_recover(const struct options *o, const struct recover_flags *flags,
+                           const struct cli_arguments *arguments, struct dsdn_error *error);
+int command_bucket_locks(const struct options *o, const struct cli_arguments *arguments,
+                         struct dsdn_error *error);
+
+#endif

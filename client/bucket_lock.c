@@ -1,0 +1,194 @@
+/* bucket_lock.c: pays for the locks of buckets, and waits until the log holds them. */
+#include "client/bucket_lock.h"
+
+#include "client/space_writers.h"
+#include "roles/amount.h"
+#include "services/host/control/space_requests.h"
+#include "views/tokens.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+enum { ASK_EVERY_MS = 100, LOOK_EVERY_MS = 2000 };
+
+/* ---- money ---- */
+
+int client_locks_announce(struct client_space *s, uint64_t balance, struct dsdn_error *error)
+{
+    const struct dsdn *a = s->client;
+    char cost[CLI_TOKENS_LEN], tokens[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
+    struct seal_status locks;
+    seal_status(s->space, &locks);
+    if (!locks.expected) return DSDN_OK;
+    cli_tokens_text(locks.expected, cost);
+    if (locks.expected > balance)
+        return dsdn_fail(
+            error, DSDN_E_INCOMPLETE,
+            "the lock costs up to %s tokens, and the balance is %s; add tokens, or choose a shorter lock",
+            cost, cli_tokens_text(balance, tokens));
+    agent_info(
+        a,
+        TR(a,
+           "a lock until %s costs up to %s tokens and cannot be undone: until then, not even you can delete the data"),
+        report_date(a->words, locks.expected_ms, date), cost);
+    const struct dsdn_price price = {locks.expected, balance,
+                                     dsdn_capped_sub(locks.expected_ms, agent_now(a)) / LOCK_DAY_MS,
+                                     locks.expected_ms};
+    return agent_confirm(a, &price, error);
+}
+
+/* Volumes that are merged or copied for a lock need a lease before they are locked, which costs at most as
+ * much again. */
+static int pay_for_locks(struct client_space *s, uint64_t owed, struct dsdn_error *error)
+{
+    struct remote_status funds;
+    char tokens[CLI_TOKENS_LEN];
+    int rc = client_space_fund(s, &(struct space_need){.bytes = 1}, error);
+    remote_status(s->remote, &funds);
+    uint64_t lacks = dsdn_capped_sub(dsdn_capped_mul(owed, 2), funds.balance);
+    if (rc || !lacks) return rc;
+    if (funds.balance < owed) lacks = owed - funds.balance + REMOTE_CHANGES_MAX * funds.commit_fees;
+    agent_info(s->client, TR(s->client, "moving %s tokens to space %u for its locks"),
+               cli_tokens_text(lacks, tokens), s->options.number);
+    rc = agent_confirm(s->client, &(struct dsdn_price){.amount = lacks, .balance = funds.balance}, error);
+    return rc ? rc : client_space_deposit(s, lacks, error);
+}
+
+/* The writer needs a moment to notice a payment.  *due_ms starts as 0. */
+static int pay_when_due(struct client_space *s, uint64_t owed, uint64_t *due_ms, struct dsdn_error *error)
+{
+    enum { PAY_EVERY_MS = 20000 };
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (clock_ticks() < *due_ms) return DSDN_OK;
+    int rc = pay_for_locks(s, owed, &why);
+    *due_ms = clock_ticks() + PAY_EVERY_MS;
+    return rc ? dsdn_fail(error, rc,
+                          "the log does not hold the new locks yet, and `dsdn bucket flush` resumes: %s",
+                          why.message)
+              : DSDN_OK;
+}
+
+/* ---- waiting ---- */
+
+static int pause_for(struct client_space *s, uint32_t ms, const char *what, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (uint64_t until = clock_ticks() + ms; !rc && clock_ticks() < until;) {
+        dsdn_fail(error, DSDN_E_AGAIN, "waiting for the S3 gateway to seal: %s", what);
+        rc = client_space_wait(s, error);
+    }
+    return rc;
+}
+
+int client_space_seal_at(struct client_space *s, const char *where, struct dsdn_error *error)
+{
+    struct space_reply reply;
+    char request[32] = "seal";
+    uint64_t pay_ms = 0, work = 0;
+    int rc = client_space_ask_at(s, where, "space", &reply, error);
+    if (rc || !reply.seals) return rc;
+    for (reply.flushed = false; !rc && !reply.flushed; work = reply.seal_work) {
+        if ((rc = client_space_ask_at(s, where, request, &reply, error))) return rc;
+        if (reply.failed) return dsdn_fail(error, DSDN_E_IO, "%s", reply.waits);
+        (void)snprintf(request, sizeof request, "seal %" PRIu64, reply.serial);
+        if (reply.seal_work != work) client_space_progress(s);
+        if (reply.lacks_funds) rc = pay_when_due(s, reply.lock_owed, &pay_ms, error);
+        if (!rc && !reply.flushed) rc = pause_for(s, ASK_EVERY_MS, reply.waits, error);
+    }
+    return rc;
+}
+
+/* Two writers would each copy and lock what they find, so a running gateway does it alone. */
+int client_space_seal(struct client_space *s, bool all, struct dsdn_error *error)
+{
+    struct seal_status locks;
+    uint64_t serial = space_serial(s->space), pay_ms = 0;
+    seal_status(s->space, &locks);
+    if (!all && !locks.has_locks) return DSDN_OK;
+    int rc = *s->gateway ? client_space_seal_at(s, s->gateway, error) : DSDN_E_NOT_FOUND;
+    if (!rc) seal_hand_over(s->space);
+    if (rc != DSDN_E_NOT_FOUND) return rc;
+    while ((rc = all ? space_reached(s->space, NULL, serial, BUCKET_SEALED, error)
+                     : seal_written(s->space, serial, error))) {
+        seal_status(s->space, &locks);
+        if (rc == DSDN_E_INCOMPLETE) rc = pay_when_due(s, locks.owed, &pay_ms, error);
+        if ((rc && rc != DSDN_E_AGAIN) || (rc = client_space_wait(s, error))) break;
+    }
+    return rc;
+}
+
+/* ---- snapshots ---- */
+
+static int check_lockable(struct client_space *s, struct bucket *b, const char *name,
+                          struct dsdn_error *error)
+{
+    const struct bucket_remote *remote = remote_calls(s->remote);
+    struct bucket_snapshot existing;
+    int rc;
+    if (remote->afford_lock(remote->self, 0, error) == DSDN_E_USAGE) return DSDN_E_USAGE;
+    if (!bucket_settings(b)->format2)
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "a lock needs bucket format 2; `dsdn bucket upgrade %s` converts the bucket without moving data",
+            bucket_settings(b)->name);
+    if ((rc = client_space_flush(s, error))) return rc;
+    CLIENT_SPACE_AWAIT(rc, s, error, bucket_snapshot_find(b, name, &existing, error));
+    if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
+    bool is_unfinished = existing.locked_ms > lock_now(b) && !seal_holds_snapshot(b, &existing);
+    return dsdn_fail(error, DSDN_E_EXISTS, "the bucket already has a snapshot named %s%s", name,
+                     is_unfinished ? ", whose lock the log does not hold yet; `dsdn bucket flush` finishes it"
+                                   : "");
+}
+
+static int fund_snapshot(struct client_space *s, struct bucket *b, struct locked_snapshot *locked,
+                         struct dsdn_error *error)
+{
+    struct snapshot_plan *plan = NULL;
+    struct seal_quote quote;
+    int rc;
+    CLIENT_SPACE_AWAIT(rc, s, error, seal_quote_step(b, locked->until_ms, &plan, &quote, error));
+    snapshot_plan_free(plan);
+    if (rc) return rc;
+    locked->cost = quote.price;
+    locked->bytes = quote.bytes;
+    seal_expect_price(b, quote.price, locked->until_ms);
+    const struct bucket_settings settings = *bucket_settings(b);
+    return client_space_fund(
+        s, &(struct space_need){quote.moved_bytes + 1, 1, bucket_copies(&settings), &settings}, error);
+}
+
+/* A gateway that cannot be asked finds the snapshot in the log. */
+static int await_lock(struct client_space *s, struct bucket *b, const char *name, struct dsdn_error *error)
+{
+    const struct bucket_settings settings = *bucket_settings(b);
+    const struct writers_query query = {.bucket = settings.name, .flushes = true, .variable = getenv};
+    struct bucket_snapshot snapshot;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc;
+    CLIENT_SPACE_AWAIT(rc, s, error, bucket_snapshot_find(b, name, &snapshot, error));
+    for (uint32_t pause_ms = ASK_EVERY_MS; !rc && !seal_holds_snapshot(b, &snapshot);
+         pause_ms = LOOK_EVERY_MS) {
+        if (snapshot.locked_ms <= lock_now(b))
+            return dsdn_fail(error, DSDN_E_INCOMPLETE, "the lock of snapshot %s ended before the log held it",
+                             name);
+        if (!why.code && !client_space_ask_writers(s, &query, NULL, &why)) why.code = DSDN_OK;
+        if (why.code == DSDN_E_INTERRUPTED) return client_fail(error, &why);
+        rc = pause_for(s, pause_ms, why.code ? why.message : "the log does not show the lock yet", error);
+    }
+    return rc;
+}
+
+int client_snapshot_lock(struct client_space *s, struct bucket *b, const char *name, uint64_t seconds,
+                         struct locked_snapshot *locked, struct dsdn_error *error)
+{
+    uint64_t serial = 0;
+    int rc = check_lockable(s, b, name, error);
+    *locked = (struct locked_snapshot){.until_ms = lock_start(b) + seconds * 1000};
+    if (!rc) rc = fund_snapshot(s, b, locked, error);
+    if (!rc)
+        CLIENT_SPACE_AWAIT(rc, s, error,
+                           bucket_snapshot_create_locked(b, name, locked->until_ms, &serial, error));
+    if (!rc) rc = client_space_flush(s, error);
+    if (!rc) CLIENT_SPACE_AWAIT(rc, s, error, space_reached(s->space, b, serial, BUCKET_LOG, error));
+    return rc ? rc : await_lock(s, b, name, error);
+}
