@@ -35,6 +35,11 @@ struct remote {
     struct away_list away;                  /* nodes that did not take a push */
     struct away_list slow;                  /* nodes whose pieces are better decoded */
     uint64_t piece_begun_ms, piece_took_ms; /* of the last range of a piece that its holder delivered */
+    struct {
+        uint64_t measured_ms;
+        uint32_t leaves;          /* of volumes, sent since then */
+        uint64_t narrow_until_ms; /* not 0: it has room for one stream */
+    } line;
     struct censuses censuses;
 
     struct tracker tracker;

@@ -16,10 +16,13 @@ enum {
     WATCH_MS = 60000, /* a node that takes fewer than WATCH_LEAVES of a volume in this time has to give way to
                          another */
     WATCH_LEAVES = 8,
+    STREAM_LEAVES = 20, /* that each stream needs in that time; an assignment allows for 15 */
+    NARROW_MS = 600000, /* until more streams are tried again, in case the nodes were slow and not our line */
 };
 
 struct pushing {
     struct pushing *next;
+    struct remote *remote;
     struct remote_push *push;
     struct attempt {
         uint8_t node[32];
@@ -27,6 +30,7 @@ struct pushing {
     } attempts[DSDN_UPLOAD_NODES]; /* of this round */
     uint32_t attempt_cnt, running, round;
     bool confirmed;
+    bool measured; /* it was streaming when the line was last measured */
     uint32_t size;
     uint32_t watched_leaves; /* that the node had ... */
     uint64_t watched_ms;     /* ... at this time; 0: no other node could take its place */
@@ -36,13 +40,21 @@ struct pushing {
 
 /* ---- pushes ---- */
 
+static void stop_attempts(struct remote *r, struct pushing *p)
+{
+    for (uint32_t i = 0; i < p->attempt_cnt; i++) {
+        if (p->attempts[i].id) dsdn_client_stop(r->options.transfers, p->attempts[i].id);
+        p->attempts[i].id = 0;
+    }
+    p->running = 0;
+}
+
 static void release_push(struct remote *r, struct pushing *p)
 {
     struct pushing **link = &r->pushes;
     while (*link != p) link = &(*link)->next;
     *link = p->next;
-    for (uint32_t i = 0; i < p->attempt_cnt; i++)
-        if (p->attempts[i].id) dsdn_client_stop(r->options.transfers, p->attempts[i].id);
+    stop_attempts(r, p);
     p->push->transfer = NULL;
     free(p);
 }
@@ -76,8 +88,10 @@ static void try_nodes(struct remote *r, struct pushing *p, const struct dsdn_upl
 
 static int read_leaf(void *user, uint32_t leaf, const uint8_t **bytes)
 {
-    struct remote_push *push = user;
-    return push->read(push, leaf, bytes);
+    const struct pushing *p = user;
+    int rc = p->push->read(p->push, leaf, bytes);
+    p->remote->line.leaves += !rc;
+    return rc;
 }
 
 /* Each stream can have a full window of leaves in memory.  A commit's small volume does not wait for a large
@@ -90,7 +104,28 @@ static bool may_stream(const struct remote *r, uint32_t size)
         all++;
         not_larger += p->size <= size;
     }
-    return all < 2 * STREAMS && not_larger < STREAMS;
+    return all < 2 * STREAMS && not_larger < (r->line.narrow_until_ms ? 1 : STREAMS);
+}
+
+/* If streams share a slow line, all their assignments expire before any ends.  So all but the oldest wait;
+ * their nodes keep what they have. */
+static void measure_line(struct remote *r, uint64_t now_ms)
+{
+    uint32_t streams = 0, passed = 0;
+    if (now_ms < r->line.measured_ms + WATCH_MS) return;
+    for (const struct pushing *p = r->pushes; p; p = p->next) streams += p->measured && p->running;
+    bool crowded = streams > 1 && r->line.leaves < streams * STREAM_LEAVES;
+    for (struct pushing *p = r->pushes; p; p = p->next) {
+        if (crowded && p->measured && p->running && passed++) {
+            stop_attempts(r, p);
+            p->attempt_cnt = 0;
+        }
+        p->measured = p->push->volume && p->running;
+    }
+    if (crowded) r->line.narrow_until_ms = now_ms + NARROW_MS;
+    if (now_ms >= r->line.narrow_until_ms) r->line.narrow_until_ms = 0;
+    r->line.measured_ms = now_ms;
+    r->line.leaves = 0;
 }
 
 /* The transfer client waits for any node that still answers, and a volume could then take days. */
@@ -105,11 +140,9 @@ static void drop_slow_node(struct remote *r, struct pushing *p, uint64_t now_ms)
     p->watched_ms = now_ms;
     p->watched_leaves = status.there;
     if (!slow) return;
-    dsdn_client_stop(r->options.transfers, attempt->id);
+    stop_attempts(r, p);
     away_note(&r->away, dsdn_load64(attempt->node),
               dsdn_fail(&p->why, DSDN_E_AGAIN, "the nodes take it too slowly"), now_ms);
-    attempt->id = 0;
-    p->running = 0;
 }
 
 /* AGAIN: it goes on. */
@@ -142,7 +175,7 @@ static int advance_push(struct remote *r, struct pushing *p, uint64_t now_ms, st
                                        .hashes = wanted->hashes},
                              .bytes = wanted->bytes.bytes,
                              .read = wanted->volume ? read_leaf : NULL,
-                             .user = p->push};
+                             .user = p};
     try_nodes(r, p, &seen, &push, now_ms);
     if (p->running) return DSDN_E_AGAIN;
     if (!seen.node_cnt) dsdn_fail(&p->why, DSDN_E_IO, "no node can take it now");
@@ -169,6 +202,7 @@ static void begin_push(void *self, struct remote_push *push)
         push->code = dsdn_fail(&push->error, DSDN_E_IO, "out of memory for an upload");
         return;
     }
+    p->remote = r;
     p->push = push;
     p->size = (uint32_t)push->bytes.len;
     struct pushing **last = &r->pushes; /* those that wait start in order */
@@ -219,6 +253,7 @@ void remote_transfers_turn(struct remote *r, uint64_t now_ms)
 {
     remote_fetches_turn(r, now_ms);
     remote_checks_turn(r, now_ms);
+    measure_line(r, now_ms);
     for (struct pushing *p = r->pushes, *next; p; p = next) {
         next = p->next;
         step_push(r, p, now_ms);

@@ -16,7 +16,7 @@ cd "$work" || exit 1
 
 new_home() { # NAME: with the user's key and nothing else
     install -D -m 600 network/user/key "$1/key"
-    succeeds dsdn init --home "$1" "$(<network/ticket)"
+    succeeds dsdn init --home "$1" --join "$(<network/ticket)"
 }
 pieces() { # the files of each node that are no loose packs
     find network/node-*/chunks/objects -type f -size +1024k | sort
@@ -39,7 +39,7 @@ head -c $size /dev/urandom >folder/film
 for i in {1..20}; do head -c $((i * 999)) /dev/urandom >"folder/note-$i"; done
 new_home writer
 
-await dsdn bucket create films --erasure 8+4 >out 2>err || fail "the nodes do not join the ring: $(<err)"
+await dsdn bucket create films --erasure 8+4 >out 2>err || fail "the nodes do not join the ring: $(tail -n 1 err)"
 ends 1 dsdn bucket create wide --erasure 9+4
 says "15 operators" err
 ends 0 dsdn sync folder dsdn://films

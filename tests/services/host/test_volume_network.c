@@ -201,6 +201,22 @@ static void four_pieces_are_sent_at_a_time(void **unused)
     assert_in_range(write_until(VOLUME_STORED), 4000, 5000);
 }
 
+static void a_slow_line_finishes_one_piece_after_the_other(void **unused)
+{
+    (void)unused;
+    line_leaf_ms = 2000;
+    assert_int_equal(truncate(source.text, (off_t)COPY_LEAVES * LEAF), 0);
+    open_writer((struct volume_code){1, 3, 1}, COPY_LEAVES * LEAF);
+    write_until(VOLUME_DECLARED);
+    uint64_t begun_ms = ticks_ms, all_ms = line_leaf_ms * 4 * COPY_LEAVES;
+    for (; !row_now().live; tick(), place_chunks()) {
+        (void)volume_writer_step(writer, ticks_ms);
+        assert_true(ticks_ms - begun_ms < all_ms * 4 / 5);
+    }
+    write_until(VOLUME_STORED);
+    assert_in_range(ticks_ms - begun_ms, all_ms, all_ms * 11 / 10);
+}
+
 static void a_piece_that_the_log_erased_is_declared_again(void **unused)
 {
     struct remote_change change;
@@ -421,6 +437,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_transaction_takes_as_many_stripes_as_fit, begin, finish),
         cmocka_unit_test_setup_teardown(a_crawling_first_node_gives_way, begin, finish),
         cmocka_unit_test_setup_teardown(four_pieces_are_sent_at_a_time, begin, finish),
+        cmocka_unit_test_setup_teardown(a_slow_line_finishes_one_piece_after_the_other, begin, finish),
         cmocka_unit_test_setup_teardown(limits_follow_the_nodes, begin, finish),
         cmocka_unit_test_setup_teardown(a_holder_without_its_piece_is_replaced, begin, finish),
         cmocka_unit_test_setup_teardown(a_node_that_was_passed_over_gets_a_spare_copy, begin, finish),

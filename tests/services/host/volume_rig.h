@@ -10,7 +10,7 @@
 #include "sinks/buckets/volume.h"
 #include "sinks/transfer/server.h"
 
-enum { LEAF = DSDN_LEAF_BYTES, TICK_MS = 100, HOSTS = 7, COPY_LEAVES = 24 };
+enum { LEAF = DSDN_LEAF_BYTES, TICK_MS = 100, HOSTS = 7, COPY_LEAVES = 40 };
 
 struct copy {
     struct copy *next;
@@ -26,15 +26,18 @@ static struct test_node {
     bool dead;
     int refusal;               /* of offers */
     uint64_t leaf_ms, free_ms; /* that it takes for each leaf, and when it is done with the last */
+    uint64_t queued_ms, sent_ms; /* of the uplink's time: what its leaves need, and have had */
 } hosts[HOSTS];
 
 static struct answer {
     struct answer *next;
-    uint64_t tag, due_ms;
+    const struct test_node *node;
+    uint64_t tag, due_ms, line_ms;
     size_t len; /* 0: the connection was refused */
     uint8_t bytes[];
 } * answers;
 
+static uint64_t line_leaf_ms; /* that a leaf takes on our uplink, which the nodes share evenly */
 static uint32_t served_leaves, spare_offers;
 
 /* ---- the nodes' stores ---- */
@@ -144,9 +147,10 @@ static inline void serve(const struct dsdn_client_out *out)
     dsdn_serve_done(n->serve, &job);
     struct answer *a = malloc(sizeof *a + len);
     if (!a) abort();
-    *a = (struct answer){answers, out->tag, ticks_ms, len};
+    *a = (struct answer){answers, n, out->tag, ticks_ms, 0, len};
     if (n->leaf_ms && (job.ask.kind == DSDN_ASK_GET || job.ask.kind == DSDN_ASK_PUT))
         a->due_ms = n->free_ms = (n->free_ms > ticks_ms ? n->free_ms : ticks_ms) + n->leaf_ms;
+    if (job.ask.kind == DSDN_ASK_PUT) a->line_ms = n->queued_ms += line_leaf_ms;
     memcpy(a->bytes, reply, len);
     answers = a;
 }
@@ -160,12 +164,24 @@ static inline void take_outputs(void)
             (void)remote_take(remote, &out);
 }
 
+static inline void share_line(void)
+{
+    static unsigned turn;
+    for (int i = 0; i < HOSTS; i++) {
+        struct test_node *n = &hosts[turn++ % HOSTS];
+        if (n->sent_ms == n->queued_ms) continue;
+        n->sent_ms += TICK_MS;
+        return;
+    }
+}
+
 static inline void tick(void)
 {
+    share_line();
     (void)remote_turn(remote, ticks_ms);
     take_outputs();
     for (struct answer **link = &answers, *a; (a = *link);) {
-        if (a->due_ms > ticks_ms) {
+        if (a->due_ms > ticks_ms || a->line_ms > a->node->sent_ms) {
             link = &a->next;
             continue;
         }
@@ -247,7 +263,7 @@ static inline void open_nodes(void)
     }
     transfer_client = dsdn_client_new(&(struct dsdn_client_options){
         .genesis = follower.genesis.hash, .key = &chain.keys[SPACE], .seed = bucket.head});
-    spare_offers = 0;
+    line_leaf_ms = spare_offers = 0;
     open_remote(0, 0);
 }
 
