@@ -111,7 +111,7 @@ static const struct cli_summary overview[] = {
     {"keys", "Create, back up and recover your key"},
     {"Files", NULL},
     {"upload, put, get", "Store files or folders (put prints chunk hashes); download them"},
-    {"sync", "Copy the changes between a folder and a bucket"},
+    {"sync, backup", "Copy changes between a folder and a bucket; back up this machine"},
     {"ls, list, undelete", "List files and buckets; only single files; bring deleted ones back"},
     {"mv, delete, lock, share", "Rename files; delete them; prevent that; let others read them"},
     {"status, verify, why", "Show where a file is; have nodes prove it; explain its placement"},
@@ -171,6 +171,8 @@ int main(int argc, char **argv)
     dsdn_sign_on_failure(end_unsigned);
     (void)language_choose(NULL);
     if (dev_take_prefix(argc, argv)) argc--, argv++;
+    o.argc = argc;
+    o.argv = argv;
     int rc = cli_run(&cli, argc, argv, &o, &error);
     if (rc && !is_answering) (void)answer_begin(NULL, mentions_json(argc, argv), o.level, NULL);
     return answer_end(cli.program, rc, &error);

@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
+# shellcheck source=tests/e2e/scheduler.sh
+. "$(dirname "$0")/scheduler.sh"
 root=$(realpath "$(dirname "$0")/../..")
 export DSDN_BIN DSDN_DEV DSDN_PORTS=$port_range DSDN_BLOCK_MS=100
 DSDN_BIN=$(realpath "$1")
@@ -13,6 +15,7 @@ pages=("${@:2}")
 work=$(in_memory)
 DSDN_DEV=$work/dev
 trap '"$root/scripts/dev-run.sh" stop; clean_up' EXIT
+private_scheduler "$work/cron"
 
 # extract PAGE DIR: prints a script whose nth block writes to DIR/out.N, and writes the expected lines to DIR/expected.N.
 extract() {

@@ -1,0 +1,244 @@
+#include "client/backup/schedule.h"
+
+#include "client/deploy/tool.h"
+#include "log/hash.h"
+#include "log/io.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { TEXT_MAX = 8 << 20, FIRST_HOUR = 3, HOURS = 2 /* clocks change for the summer before three */ };
+
+int schedule_open(const struct dsdn *client, const char *bucket, struct schedule *s, struct dsdn_error *error)
+{
+    *s = (struct schedule){.client = client};
+    if (!realpath(client->options.home, s->home))
+        return dsdn_fail_errno(error, errno, "opening %s", client->options.home);
+    if (snprintf(s->paths, PATH_MAX, "%s/backups/%s.paths", s->home, bucket) >= PATH_MAX ||
+        snprintf(s->script, PATH_MAX, "%s/backups/%s.sh", s->home, bucket) >= PATH_MAX ||
+        strpbrk(s->home, "\n\r\\\"'%$"))
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "a scheduler cannot take the path of the home: it is too long, or has a quote, a backslash, %% or $");
+    uint32_t hash = dsdn_crc32c(0, s->script, strlen(s->script));
+    (void)snprintf(s->name, sizeof s->name, "dsdn-%s-%04x", bucket, hash & 0xffff);
+    s->minute = hash % 60;
+    s->hour = FIRST_HOUR + hash / 60 % HOURS;
+    return DSDN_OK;
+}
+
+/* ---- files ---- */
+
+/* Frees the text.  New folders are private, because the script may hold tokens. */
+static int save(const char *path, struct dsdn_text *text, struct dsdn_error *error)
+{
+    char folder[PATH_MAX];
+    int rc = dsdn_text_status(text, error);
+    for (const char *slash = strchr(path + 1, '/'); slash && !rc; slash = strchr(slash + 1, '/')) {
+        (void)snprintf(folder, sizeof folder, "%.*s", (int)(slash - path), path);
+        if (mkdir(folder, 0700) == 0) rc = dsdn_io_sync_parent(&dsdn_io_system, folder, error);
+    }
+    if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, path, text->bytes, text->len, error);
+    dsdn_text_free(text);
+    return rc;
+}
+
+static void put_word(struct dsdn_text *t, const char *word)
+{
+    dsdn_text_format(t, " '");
+    for (; *word; word++) dsdn_text_put(t, *word == '\'' ? "'\\''" : word, *word == '\'' ? 4 : 1);
+    dsdn_text_format(t, "'");
+}
+
+static bool is_setting(const char *variable)
+{
+    static const char *const starts[] = {
+        "DSDN_", "DA_", "SSL_CERT_", "HOME=", "HTTP_PROXY=", "HTTPS_PROXY=", "ALL_PROXY=", "NO_PROXY="};
+    for (size_t i = 0; i < sizeof starts / sizeof *starts; i++)
+        if (strncasecmp(variable, starts[i], strlen(starts[i])) == 0) return true;
+    return false;
+}
+
+static int save_script(const struct schedule *s, const char *const *arguments, const char *const *paths,
+                       struct dsdn_error *error)
+{
+    char program[PATH_MAX], here[PATH_MAX];
+    struct dsdn_text t;
+    if (!realpath("/proc/self/exe", program)) return dsdn_fail_errno(error, errno, "finding this program");
+    dsdn_text_init(&t, TEXT_MAX, 0);
+    dsdn_text_format(&t, "#!/bin/sh\n# Written by `dsdn backup --nightly`.\ncd");
+    put_word(&t, getcwd(here, sizeof here) ? here : "/");
+    dsdn_text_format(&t, " 2>/dev/null || cd /");
+    for (char **variable = environ; *variable; variable++) {
+        if (!is_setting(*variable)) continue;
+        dsdn_text_format(&t, "\nexport");
+        put_word(&t, *variable);
+    }
+    dsdn_text_format(&t, "\nexec");
+    put_word(&t, program);
+    for (; *arguments; arguments++) put_word(&t, *arguments);
+    put_word(&t, "--home");
+    put_word(&t, s->home);
+    for (; *paths; paths++) put_word(&t, *paths);
+    dsdn_text_format(&t, "\n");
+    return save(s->script, &t, error);
+}
+
+static int save_paths(const struct schedule *s, const char *const *paths, struct dsdn_error *error)
+{
+    struct dsdn_text t;
+    dsdn_text_init(&t, TEXT_MAX, 0);
+    for (; *paths; paths++) dsdn_text_put(&t, *paths, strlen(*paths) + 1);
+    return save(s->paths, &t, error);
+}
+
+bool schedule_path_within(const char *path, const char *folder)
+{
+    size_t len = strlen(folder);
+    return len == 1 || (strncmp(path, folder, len) == 0 && (!path[len] || path[len] == '/'));
+}
+
+int schedule_check_paths(const struct schedule *s, const char *const *paths, struct dsdn_error *error)
+{
+    FILE *file = fopen(s->paths, "re");
+    if (!file) return errno == ENOENT ? DSDN_OK : dsdn_fail_errno(error, errno, "reading %s", s->paths);
+    char *old = NULL;
+    size_t cap = 0;
+    int rc = DSDN_OK;
+    while (!rc && getdelim(&old, &cap, 0, file) > 0) {
+        const char *const *path = paths;
+        while (*path && !schedule_path_within(old, *path)) path++;
+        if (!*path)
+            rc = dsdn_fail(
+                error, DSDN_E_USAGE,
+                "the nightly backup to this bucket also covers %.150s; name that too, or end it first with `dsdn backup --stop`",
+                old);
+    }
+    free(old);
+    (void)fclose(file);
+    return rc;
+}
+
+/* ---- schedulers ---- */
+
+static bool succeeds(const struct schedule *s, const char *const *arguments)
+{
+    const struct tool tool = {.arguments = arguments, .package = "", .silent = true};
+    return tool_run(s->client, "/", &tool, NULL) == DSDN_OK;
+}
+
+static bool systemctl(const struct schedule *s, const char *verb, bool on_timer)
+{
+    char timer[sizeof s->name + sizeof ".timer"];
+    (void)snprintf(timer, sizeof timer, "%s.timer", s->name);
+    return succeeds(s, (const char *[]){"systemctl", geteuid() ? "--user" : "--system", verb,
+                                        on_timer ? timer : NULL, NULL});
+}
+
+/* Without lingering, a user's timers stop at logout. */
+static bool systemd_runs(const struct schedule *s)
+{
+    if (access("/run/systemd/system", F_OK) != 0 || !systemctl(s, "show-environment", false)) return false;
+    return !geteuid() ||
+           succeeds(s, (const char *[]){"loginctl", "--no-ask-password", "enable-linger", NULL});
+}
+
+static const char *unit_path(const struct schedule *s, const char *type, char path[PATH_MAX])
+{
+    const char *user = getenv("HOME");
+    if (geteuid())
+        (void)snprintf(path, PATH_MAX, "%s/.config/systemd/user/%s.%s", user ? user : "", s->name, type);
+    else
+        (void)snprintf(path, PATH_MAX, "/etc/systemd/system/%s.%s", s->name, type);
+    return path;
+}
+
+static int add_timer(const struct schedule *s, struct dsdn_error *error)
+{
+    static const char unit[] = "[Unit]\nDescription=Nightly DSDN backup\nDocumentation=man:dsdn(1)\n";
+    char path[PATH_MAX];
+    struct dsdn_text t;
+    dsdn_text_init(&t, TEXT_MAX, 0);
+    dsdn_text_format(&t, "%sWants=network-online.target\nAfter=network-online.target\n\n", unit);
+    dsdn_text_format(&t, "[Service]\nType=oneshot\nNice=10\nExecStart=/bin/sh \"%s\"\n", s->script);
+    int rc = save(unit_path(s, "service", path), &t, error);
+    if (rc) return rc;
+    dsdn_text_init(&t, TEXT_MAX, 0);
+    dsdn_text_format(&t, "%s\n[Timer]\nOnCalendar=%02u:%02u\nPersistent=true\n\n", unit, s->hour, s->minute);
+    dsdn_text_format(&t, "[Install]\nWantedBy=timers.target\n");
+    rc = save(unit_path(s, "timer", path), &t, error);
+    if (rc ||
+        (systemctl(s, "daemon-reload", false) && systemctl(s, "enable", true) && systemctl(s, "start", true)))
+        return rc;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "this backup is stored, but will not be repeated: systemd did not start %s.timer",
+                     s->name);
+}
+
+static int remove_timer(const struct schedule *s, struct dsdn_error *error)
+{
+    char path[PATH_MAX];
+    if (access(unit_path(s, "timer", path), F_OK) != 0) return DSDN_OK;
+    (void)systemctl(s, "stop", true);
+    (void)systemctl(s, "disable", true);
+    if (unlink(path) != 0 || unlink(unit_path(s, "service", path)) != 0)
+        return dsdn_fail_errno(error, errno, "removing %s", path);
+    (void)systemctl(s, "daemon-reload", false);
+    return DSDN_OK;
+}
+
+static bool cron_runs(const struct schedule *s)
+{
+    return succeeds(s, (const char *[]){"pidof", "cron", "crond", NULL});
+}
+
+/* Replaces our line of the user's crontab, or with "" removes it.  A table that cannot be read is left alone.
+ */
+static bool set_cron_line(const struct schedule *s, const char *line)
+{
+    static const char edit[] =
+        "export LC_ALL=C\n"
+        "table=$(crontab -l) || crontab -l 2>&1 | grep -qiE 'no crontab|no such file' || exit\n"
+        "[ -n \"$2\" ] || printf %s \"$table\" | grep -qF \"# $1\" || exit 0\n"
+        "{ printf %s \"$table\" | grep -avF \"# $1\"; printf %s \"$2\"; } | crontab -";
+    return succeeds(s, (const char *[]){"sh", "-c", edit, "sh", s->name, line, NULL});
+}
+
+static int add_cron_line(const struct schedule *s, struct dsdn_error *error)
+{
+    char line[2 * PATH_MAX];
+    (void)snprintf(line, sizeof line, "%u %u * * * /bin/sh '%s' # %s\n", s->minute, s->hour, s->script,
+                   s->name);
+    if (cron_runs(s) && set_cron_line(s, line)) return remove_timer(s, error);
+    return dsdn_fail(
+        error, DSDN_E_INCOMPLETE,
+        "this backup is stored, but neither systemd nor cron can repeat it here; start cron and try again, or have another scheduler run `sh %.150s`",
+        s->script);
+}
+
+int schedule_add(struct schedule *s, const char *const *arguments, const char *const *paths,
+                 struct dsdn_error *error)
+{
+    int rc = save_script(s, arguments, paths, error);
+    if (!rc) rc = save_paths(s, paths, error);
+    if (rc) return rc;
+    bool has_systemd = systemd_runs(s);
+    s->scheduler = has_systemd ? "systemd" : "cron";
+    if (!has_systemd) return add_cron_line(s, error);
+    rc = add_timer(s, error);
+    if (!rc) (void)set_cron_line(s, "");
+    return rc;
+}
+
+int schedule_remove(const struct schedule *s, struct dsdn_error *error)
+{
+    if (access(s->script, F_OK) != 0)
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "this home has no nightly backup to that bucket");
+    int rc = remove_timer(s, error);
+    if (rc) return rc;
+    (void)set_cron_line(s, ""); /* cron may not be installed */
+    (void)unlink(s->paths);
+    return unlink(s->script) == 0 ? DSDN_OK : dsdn_fail_errno(error, errno, "removing %s", s->script);
+}

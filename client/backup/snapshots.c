@@ -1,0 +1,74 @@
+#include "client/backup/snapshots.h"
+
+#include "log/text/duration.h"
+
+#include <inttypes.h>
+#include <time.h>
+
+#define NAME_START "backup-%Y%m%dT%H%M%SZ-"
+#define INCOMPLETE "-incomplete"
+
+enum { DAY_S = 86400 };
+
+void backup_name_write(uint64_t time_ms, struct backup_label label, char name[BUCKET_SNAPSHOT_NAME_MAX + 1])
+{
+    struct tm tm;
+    const time_t time_s = (time_t)(time_ms / 1000);
+    uint64_t keep_s = label.keep_ms / 1000;
+    size_t len = strftime(name, BUCKET_SNAPSHOT_NAME_MAX + 1, NAME_START, gmtime_r(&time_s, &tm));
+    (void)snprintf(name + len, BUCKET_SNAPSHOT_NAME_MAX + 1 - len, "%" PRIu64 "%c%s",
+                   keep_s % DAY_S ? keep_s : keep_s / DAY_S, keep_s % DAY_S ? 's' : 'd',
+                   label.complete ? "" : INCOMPLETE);
+}
+
+bool backup_name_read(const char *name, struct backup_label *label)
+{
+    struct tm tm = {0};
+    const char *keep = strptime(name, NAME_START, &tm);
+    if (!keep) return false;
+    size_t len = strcspn(keep, "-");
+    label->complete = !keep[len];
+    return text_duration(keep, len, &label->keep_ms) &&
+           (label->complete || strcmp(keep + len, INCOMPLETE) == 0);
+}
+
+static const struct bucket_snapshot *find_newest(const struct bucket_history *h, bool complete)
+{
+    const struct bucket_snapshot *newest = NULL;
+    for (size_t i = 0; i < h->snapshot_cnt; i++) {
+        const struct bucket_snapshot *snapshot = &h->snapshots[i];
+        struct backup_label label;
+        if (!backup_name_read(snapshot->name, &label) || (complete && !label.complete)) continue;
+        if (!newest || snapshot->commit.generation > newest->commit.generation) newest = snapshot;
+    }
+    return newest;
+}
+
+const struct bucket_snapshot *backup_newest_complete(const struct bucket_history *h)
+{
+    return find_newest(h, true);
+}
+
+bool backup_has_expired(const struct bucket_history *h, const struct bucket_snapshot *snapshot,
+                        uint64_t now_ms)
+{
+    struct backup_label label;
+    if (!backup_name_read(snapshot->name, &label) || snapshot->locked_ms > now_ms) return false;
+    return snapshot->commit.time_ms + label.keep_ms <= now_ms && snapshot != find_newest(h, true) &&
+           snapshot != find_newest(h, false);
+}
+
+int backup_delete_expired(struct client_space *s, struct bucket *bucket, uint64_t *deleted,
+                          struct dsdn_error *error)
+{
+    struct bucket_history h = {0};
+    int rc = client_bucket_history(s, bucket, &h, error);
+    *deleted = 0;
+    for (size_t i = 0; i < h.snapshot_cnt && !rc; i++) {
+        if (!backup_has_expired(&h, &h.snapshots[i], h.now_ms)) continue;
+        CLIENT_SPACE_AWAIT(rc, s, error, bucket_snapshot_delete(bucket, h.snapshots[i].name, NULL, error));
+        *deleted += !rc;
+    }
+    bucket_history_free(&h);
+    return rc || !*deleted ? rc : client_space_flush(s, error);
+}

@@ -1,0 +1,27 @@
+/* snapshots.h: the snapshots that `dsdn backup` takes.  Their names say how long they are kept and whether
+ * they are complete, as in backup-20260131T031500Z-30d-incomplete, so that any machine can tell. */
+#ifndef DSDN_CLIENT_BACKUP_SNAPSHOTS_H
+#define DSDN_CLIENT_BACKUP_SNAPSHOTS_H
+
+#include "client/bucket_history.h"
+
+struct backup_label {
+    uint64_t keep_ms; /* whole seconds */
+    bool complete;
+};
+
+void backup_name_write(uint64_t time_ms, struct backup_label label, char name[BUCKET_SNAPSHOT_NAME_MAX + 1]);
+/* False: it is the name of another snapshot. */
+bool backup_name_read(const char *name, struct backup_label *label);
+
+/* NULL: there is none. */
+const struct bucket_snapshot *backup_newest_complete(const struct bucket_history *history);
+/* The newest backup and the newest complete one never expire. */
+bool backup_has_expired(const struct bucket_history *history, const struct bucket_snapshot *snapshot,
+                        uint64_t now_ms);
+
+/* backup_delete_expired goes by the log's time, and returns once the log has the deletions. */
+int backup_delete_expired(struct client_space *s, struct bucket *bucket, uint64_t *deleted,
+                          struct dsdn_error *error);
+
+#endif

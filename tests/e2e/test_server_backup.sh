@@ -1,0 +1,81 @@
+#!/bin/bash
+# `dsdn backup` on real nodes: what it keeps, its snapshots, sources that fail, and its schedule; and the settings of format 2.
+# usage: test_server_backup.sh DIRECTORY with the programs
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+# shellcheck source=tests/e2e/scheduler.sh
+. "$(dirname "$0")/scheduler.sh"
+bin=$(realpath "$1")
+run=$(realpath "$(dirname "$0")/../../scripts/dev-run.sh")
+work=$(realpath "$(in_memory)")
+export LC_ALL=C DSDN_BLOCK_MS=100 DSDN_PORTS=$port_range DSDN_BIN=$bin PATH=$bin:$PATH DSDN_DEV=$work/dev DSDN_HOME=$work/dev/user DSDN_S3=0
+trap '"$run" stop; clean_up' EXIT
+cd "$work" || exit 1
+DSDN_PARAMETERS="$no_missed_challenges fork_window=2" "$run" start >started 2>err || { cat err; exit 1; }
+private_scheduler "$work/cron"
+
+data="server/it's \$data"
+mkdir -p other "$data/shared" server/empty && cp "$DSDN_HOME"/{network,genesis.json,key} other
+echo tool >"$data/tool" && echo note >"$data/shared/note" && echo settings >server/settings && ln -s tool "$data/link"
+chown -hR 1234:5678 "$data" 2>/dev/null || echo "[  SKIPPED ] other owners: not root"
+chmod 4755 "$data/tool" && chmod 3770 "$data/shared" && chmod 710 server
+owners() { (cd "$1" && find . -printf '%p %U %G %m %y\n' | sort); }
+restores() { # OPTION...
+    rm -rf restored
+    ends 0 dsdn sync dsdn://web restored --home other "$@"
+    diff -r server "restored$work/server" || fail "the content differs"
+    diff <(owners server) <(owners "restored$work/server") || fail "owners or modes differ"
+}
+snapshots() { dsdn bucket snapshot list web | grep -o 'backup-[^ ]*' | xargs; }
+
+# ---- refusals come before any upload ----
+refuses 1 "overlap" dsdn backup server "$data" dsdn://web
+refuses 1 "m means minutes" dsdn backup server dsdn://web --lock 6m --nightly
+refuses 1 "shorter than --lock" dsdn backup server dsdn://web --lock 9d --keep 8d
+refuses 1 "14 operators" dsdn backup server dsdn://web --erasure 8+4
+ends 0 dsdn backup server dsdn://web --lock 1d --nightly --dry-run
+[ -z "$(dsdn bucket list)$(crontab -l 2>/dev/null)" ] || fail "a refusal or a dry run has changed something"
+
+# ---- the first night ----
+echo '0 1 * * * another job' | crontab -
+ends 0 dsdn backup "$data" server/settings server/empty dsdn://web --keep 0 --nightly --json
+first=$(text snapshot out)
+restores --at "$first"
+refuses 1 "also covers $work/server/settings" dsdn backup "$data" dsdn://web --nightly
+next_night() { (cd / && env -i /bin/sh -c "$(crontab -l | grep dsdn-web | cut -d' ' -f6-)"); }
+
+# ---- a source that is gone stays in the bucket, and so does the last complete snapshot ----
+mv "$data" away && mkdir "$data" && echo changed >server/settings
+refuses 6 "all its files are gone" next_night
+[[ $(snapshots) == "$first "*-incomplete ]] || fail "the snapshots are $(snapshots)"
+ends 0 dsdn backup --check dsdn://web --json
+[ "$(text snapshot out)" = "$first" ] || fail "an incomplete backup passes the check"
+rmdir "$data" && mv away "$data"
+restores
+
+# ---- deletions and changes of only the mode arrive, and old snapshots go ----
+rm "$data/shared/note" && chmod u-s "$data/tool"
+ends 0 next_night
+[[ $(snapshots) != *" "* && $(snapshots) != "$first" ]] || fail "the snapshots are $(snapshots)"
+restores
+ends 0 dsdn backup --stop dsdn://web --json
+[ "$(crontab -l)" = '0 1 * * * another job' ] || fail "the crontab is $(crontab -l)"
+
+# ---- a lock; and no scheduler ----
+stop_private_scheduler
+refuses 6 "neither systemd nor cron" dsdn backup "$data" dsdn://web --lock 2d --nightly
+ends 0 dsdn backup --check dsdn://web --home other
+says "locked in the log until" out
+
+# ---- settings ----
+ends 0 dsdn bucket create vault --versioning on --volume-size 128MiB --json
+says '"volume_size":134217728,"versioning":"on","object_lock":false' out
+refuses 6 "no complete backup" dsdn backup --check dsdn://vault
+refuses 1 "64 MiB to 4 GiB" dsdn bucket set vault --volume-size 5G
+refuses 1 "days or years" dsdn bucket set vault --lock 6m
+ends 0 dsdn bucket set vault --lock 3d --lock-mode governance --json
+says '"volume_size":134217728,"versioning":"on","object_lock":true' out
+refuses 1 "versioning stays on" dsdn bucket set vault --versioning suspended
+ends 0 dsdn bucket upgrade vault --json
+exit $failed
