@@ -9,6 +9,8 @@ rclone sync photos/ dsdn:vault/photos
 restic backup photos/
 restic forget --keep-last 1 --prune
 good=$(quiet_moment)
+url=$(dsdn s3 presign vault/restic/config --endpoint "$AWS_ENDPOINT_URL")
+until curl -fsS "$url" -D headers -o /dev/null && grep 'x-dsdn-sealed: true' headers; do sleep 1; done
 try_to_destroy vault
 refused 'config' restic snapshots --no-cache
 forget_local_data
