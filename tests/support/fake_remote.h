@@ -37,6 +37,7 @@ struct fake_row {
     struct remote_seal seal; /* FAKE_CONTAINER: no slots unless it is one */
     struct remote_volume volume;
     uint32_t pushed; /* FAKE_VOLUME: a bit for each chunk that a node has */
+    uint32_t lost_leaf; /* FAKE_VOLUME: not 0: all holders are suspect, and lack the leaf before this one */
     struct fake_blob *blob;  /* NULL: no node has it */
 };
 
@@ -534,6 +535,8 @@ static inline int fake_serve_volume_fetch(struct fake_net *net, struct remote_fe
         return dsdn_fail(&fetch->error, DSDN_E_IO, "no node serves the volume");
     if (fetch->offset > row->volume.size || fetch->len > row->volume.size - fetch->offset)
         return dsdn_fail(&fetch->error, DSDN_E_IO, "the range is outside the volume");
+    if (fetch->offset / DSDN_LEAF_BYTES < row->lost_leaf && (fetch->offset + fetch->len - 1) / DSDN_LEAF_BYTES + 1 >= row->lost_leaf)
+        return dsdn_fail(&fetch->error, DSDN_E_IO, "no node has that leaf");
     memcpy(fetch->bytes, row->blob->bytes + fetch->offset, fetch->len);
     return DSDN_OK;
 }
@@ -598,7 +601,7 @@ static inline void fake_count_live(const struct fake_net *net, struct fake_row *
     uint8_t copies = net->live_max && net->live_max < v->code.copies ? net->live_max : v->code.copies;
     v->live = 0;
     for (uint32_t i = 0; i < volume_chunk_cnt(v->code); i++) {
-        v->chunks[i].live = row->pushed >> i & 1 ? copies : 0;
+        v->chunks[i].live = row->pushed >> i & 1 && !row->lost_leaf ? copies : 0;
         v->live = (uint8_t)(v->live + v->chunks[i].live);
     }
 }
