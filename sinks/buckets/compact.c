@@ -17,6 +17,7 @@
 
 enum {
     SMALL_PACK = 1 << 20,
+    SERIES_MIN = 3, /* snapshots */
     PAUSES_MAX = 64, /* after failed reads */
     NAMES_CAP = 160,
     PIECE = 1 << 20, /* of one read */
@@ -45,17 +46,25 @@ struct compaction {
 
 /* ---- choosing ---- */
 
-/* Small packs of format 2 are merged instead of being rewritten. */
-static bool is_merged(const struct bucket_survey *v, const struct surveyed_pack *p)
+/* Rewriting a pack that a snapshot needs stores its bytes twice until that is deleted.  But if a snapshot is taken every night, one
+ * always needs it.  So in a series, each is expected to last as long as the oldest has. */
+static bool outlasts_snapshots(const struct bucket_survey *v, const struct surveyed_pack *p)
 {
-    return v->head.settings.format2 && (p->volume || !p->inherited);
+    if (!(p->marks & MARK_SNAPSHOT)) return true;
+    return v->series_days && (p->data + p->index) * (UPKEEP_PAYBACK_DAYS + v->series_days) < UPKEEP_PAYBACK_DAYS * (uint64_t)p->size / 2;
 }
 
-/* Rewriting a pack that a snapshot needs would only store its bytes twice. */
-static bool is_sparse(const struct surveyed_pack *p)
+static void find_series(struct bucket_survey *v)
+{
+    uint64_t oldest_ms = v->log.time_ms;
+    for (size_t i = 0; i < v->history.snapshot_cnt; i++) oldest_ms = MIN(oldest_ms, v->history.snapshots[i].commit.time_ms);
+    if (v->head.settings.format2 && v->history.snapshot_cnt >= SERIES_MIN) v->series_days = (v->log.time_ms - oldest_ms) / UPKEEP_DAY_MS;
+}
+
+static bool is_sparse(const struct bucket_survey *v, const struct surveyed_pack *p)
 {
     uint32_t alive = p->data + p->index;
-    return alive && alive < p->size / 2 && !(p->marks & MARK_SNAPSHOT);
+    return alive && alive < p->size / 2 && outlasts_snapshots(v, p);
 }
 
 /* A pack in a volume frees nothing unless the volume is rewritten too. */
@@ -65,16 +74,16 @@ static void find_sparse_volumes(struct bucket_survey *v)
         struct surveyed_volume *w = &v->volumes[i];
         uint64_t staying = 0;
         for (uint32_t j = 0; j < w->member_cnt; j++)
-            if (w->members[j]->marks & (MARK_HEAD | MARK_SNAPSHOT) && !is_sparse(w->members[j])) staying += w->members[j]->size;
+            if (w->members[j]->marks & (MARK_HEAD | MARK_SNAPSHOT) && !is_sparse(v, w->members[j])) staying += w->members[j]->size;
         w->sparse = w->listed && !w->locked && !w->group && staying <= w->size - w->size / UPKEEP_DEAD_SHARE;
     }
 }
 
 static bool is_candidate(const struct bucket_survey *v, const struct surveyed_pack *p, bool with_index)
 {
-    if (!(p->data + p->index) || p->marks & (MARK_SNAPSHOT | MARK_BUSY) || (p->index && !with_index)) return false;
+    if (!(p->data + p->index) || p->marks & MARK_BUSY || (p->index && !with_index)) return false;
     if (p->volume && !survey_volume(v, p->volume)->sparse) return false;
-    return is_sparse(p) || (p->size < SMALL_PACK && !v->head.settings.format2);
+    return is_sparse(v, p) || (p->size < SMALL_PACK && !(p->marks & MARK_SNAPSHOT) && !v->head.settings.format2);
 }
 
 static bool is_to_purge(const struct bucket_survey *v, const struct surveyed_pack *p)
@@ -87,9 +96,10 @@ static double rent_in_volume(const struct bucket_survey *v, uint64_t bytes)
     return survey_rent(v, v->policy.large, v->policy.full) * (double)bytes / (double)v->policy.full;
 }
 
+/* In format 2, merging already saves what small packs cost beyond their bytes. */
 static double rent_of(const struct bucket_survey *v, const struct surveyed_pack *p)
 {
-    return is_merged(v, p) ? rent_in_volume(v, p->size) : survey_rent(v, (struct volume_code){.copies = p->copies}, p->size);
+    return v->head.settings.format2 ? rent_in_volume(v, p->size) : survey_rent(v, (struct volume_code){.copies = p->copies}, p->size);
 }
 
 /* What a rewrite saves in UPKEEP_PAYBACK_DAYS after all that it costs.  The old packs are paid for until the history lets them go.  With
@@ -127,6 +137,7 @@ struct compaction *compaction_new(struct bucket_survey *v, enum upkeep_mode mode
     if (!c) return NULL;
     *c = (struct compaction){.survey = v, .report = report, .purges = mode == UPKEEP_PURGE, .lane.fresh = true};
     survey_mark_busy(v);
+    find_series(v);
     find_sparse_volumes(v);
     double plain = c->purges ? 0 : gain(v, false), merged = c->purges || !survey_is_whole(v) ? 0 : gain(v, true);
     bool has_damaged_index = false;

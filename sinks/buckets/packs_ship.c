@@ -209,6 +209,24 @@ static void survey(struct packs *p)
     if (p->survey_ms && p->survey_ms < p->now_ms + RETRY_MS) p->survey_ms = p->now_ms + RETRY_MS;
 }
 
+static uint64_t declared_ms(const struct packs *p, const struct spooled *s)
+{
+    const struct bucket_remote *remote = p->options.remote;
+    struct remote_volume volume;
+    struct remote_pack pack;
+    if (s->volume) return remote->volume(remote->self, &s->shelf->bucket, s->volume->id, &volume) ? volume.declared_ms : UINT64_MAX;
+    return remote->pack(remote->self, &s->shelf->bucket, s->pack->id, &pack) ? pack.declared_ms : UINT64_MAX;
+}
+
+void packs_note_settled(struct packs *p, const struct bucket_id *bucket, uint64_t before_ms)
+{
+    survey(p);
+    const struct pack_shelf *shelf = spooled_shelf(p, bucket);
+    for (struct spooled *s = shelf ? TAILQ_FIRST(&shelf->all) : NULL; s; s = TAILQ_NEXT(s, of_shelf))
+        if (s->found && s->state == SPOOLED_STORED && declared_ms(p, s) < before_ms) *(s->volume ? &s->volume->stored_at : &s->stored_at) = 0;
+    p->surveyed = false;
+}
+
 bool pack_ship_release(struct packs *p, uint64_t spool_max)
 {
     uint64_t before = p->status.spool_bytes;

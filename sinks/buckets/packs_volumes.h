@@ -84,6 +84,9 @@ bool packs_volume_place(const struct packs *packs, const struct bucket_id *bucke
 /* One of the volume's packs in the spool, or 0. */
 uint64_t packs_volume_member(const struct packs *packs, const struct bucket_id *bucket, uint64_t volume);
 
+/* packs_note_settled releases the stored packs of earlier runs, loose or in volumes, that were declared before this time. */
+void packs_note_settled(struct packs *packs, const struct bucket_id *bucket, uint64_t before_ms);
+
 /* True if writers should wait for volumes that are being sent.  Room comes back a volume at a time, so a
  * spool that ran full would refuse all writes for minutes. */
 bool packs_is_ahead(const struct packs *packs, uint64_t spool_max);

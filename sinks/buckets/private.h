@@ -130,6 +130,7 @@ struct bucket {
     struct bucket_settings settings; /* with the unpublished transactions */
     uint64_t unpublished_cnt;
     struct pack_set leftovers; /* were in the spool at the start */
+    bool settlement_checked;
     struct owed_pack *owed;    /* oldest first */
     size_t owed_cnt;
 
@@ -317,6 +318,13 @@ int seal_reached(struct space *s, struct bucket *bucket, uint64_t serial, struct
 void seal_free(struct bucket *b);
 /* TOO_LARGE: this writer would refuse every version with that default. */
 int lock_check_rule(const struct space *s, const struct bucket_lock_rule *rule, struct dsdn_error *error);
+
+/* ---- settled.c ---- */
+
+/* The commit is the head or comes before it, and became the head at moved_ms. */
+void bucket_note_settled(struct bucket *b, const struct bucket_commit *commit, uint64_t moved_ms);
+/* bucket_check_settled does so once, if the head is settled. */
+void bucket_check_settled(struct bucket *b);
 
 /* ---- merge.c ---- */
 

@@ -39,6 +39,7 @@ static int advance(struct bucket *b, const struct remote_log *log, bool crowded,
     int rc = bucket_follow(b, error);
     if (rc) return rc;
     if (b->leftovers.cnt && (rc = owed_sort_leftovers(b, error))) return rc;
+    bucket_check_settled(b);
     bucket_forget(b, log->settled);
     if ((rc = fill_step(b, error))) return rc;
     uint64_t limit = UINT64_MAX;

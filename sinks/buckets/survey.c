@@ -370,6 +370,7 @@ int survey_covers_settled(struct bucket_survey *v, bool *covers, struct dsdn_err
         if (h->commits[i].keep_ms < h->commits[i - 1].keep_ms) return DSDN_OK;
     if (!v->settled.begun) {
         if ((rc = bucket_load_commit(v->bucket, h->commits[at - 1].root, &v->walk.commit, error))) return rc;
+        bucket_note_settled(v->bucket, &v->walk.commit, h->commits[at - 1].time_ms);
         if ((rc = history_begin_at(v->bucket, &v->walk.commit, &v->settled, error))) return rc;
     }
     if ((rc = bucket_history_read(v->bucket, &v->settled, error))) return rc;

@@ -120,7 +120,7 @@ void stock_begin(struct bucket_survey *v)
 {
     struct bucket *b = v->bucket;
     const struct bucket_remote *remote = b->space->options.remote;
-    v->slices = count_slices(v);
+    v->slices = v->scope.slices ? v->scope.slices : count_slices(v);
     if (v->head.settings.format2 && space_writes(b->space)) v->policy = merge_policy(b);
     remote->packs(remote->self, &b->id, add_pack, v);
     if (v->head.settings.format2 || v->log.has_locks) remote->volumes(remote->self, &b->id, add_volume, v);

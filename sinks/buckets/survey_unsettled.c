@@ -171,6 +171,7 @@ int survey_spare_unsettled(struct bucket_survey *v, bool with_entries, struct ds
     int rc = walk_back(s, error);
     if (rc == DSDN_E_AGAIN || rc == DSDN_E_NO_MEMORY) return rc;
     s->stage = STAGE_DONE;
+    if (!rc) bucket_note_settled(v->bucket, &s->commit, s->moved_ms);
     spare(v, rc != DSDN_OK);
     return DSDN_OK;
 }

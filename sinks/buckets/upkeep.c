@@ -112,9 +112,11 @@ static int begin_survey(struct upkeep *u, struct dsdn_error *error)
     const struct survey_scope scope = {.shallow = u->mode == UPKEEP_MERGE || (u->compacted && !u->by_name),
                                        .sliced = !purges && b->space->options.upkeep_every_ms,
                                        .purges = purges,
+                                       .slices = u->slices,
                                        .turn = b->space->origins[0] / 2 + b->merging.turn};
     int rc = survey_new(b, scope, &u->survey, error);
     if (rc) return rc;
+    u->slices = u->survey->slices;
     u->survey->lenient = purges && !u->rewritten;
     u->survey->budget = u->by_name || purges || !u->survey->format2 ? NULL : &u->budget;
     u->serial = b->space->serial;

@@ -66,6 +66,7 @@ struct survey_scope {
     bool sliced;  /* it lists only as many packs as fit the memory, and others at the next turn */
     bool purges;
     uint64_t turn;
+    uint64_t slices; /* 0: as many as are needed */
 };
 
 /* Bytes that several entries name. */
@@ -99,6 +100,7 @@ struct bucket_survey {
     bool format2;
     bool stocked; /* the map has been read */
     bool has_locks;
+    uint64_t series_days; /* the age of the oldest in a series of snapshots, or 0 */
     struct volume_policy policy;
     struct run_cursor *map;
     struct surveyed_volume *volumes; /* by id */
@@ -251,7 +253,7 @@ struct upkeep {
     bool has_damage;         /* later passes only delete */
     bool moved_back;         /* see merge_undo.c */
     uint32_t pass;           /* each begins with a survey */
-    uint64_t slices_done;
+    uint64_t slices, slices_done;
     uint64_t budget;         /* bytes */
     uint64_t serial;         /* the transactions up to this one are waited for ... */
     struct pack_set spooled; /* ... and so are these packs */

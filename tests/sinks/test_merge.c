@@ -79,6 +79,24 @@ static void commands_merge_without_a_daily_round(void **state)
     expect_model();
 }
 
+static void a_later_run_releases_what_has_settled_meanwhile(void **state)
+{
+    (void)state;
+    struct space_status status;
+    rig.net->settle_lag = 50;
+    struct side *s = start_small(DAY);
+    commit_each(s, 0, 1, 2 * MIB);
+    for (int settled = 0; settled < 2; settled++) {
+        side_stop(s);
+        if (settled) pass_time(DAY);
+        side_start(0);
+        rig_turn();
+        space_status(s->space, NULL, &status);
+        assert_true(settled ? !status.packs.spool_bytes && !s->bucket->first
+                            : status.packs.spool_bytes > 2 * MIB && s->bucket->first);
+    }
+}
+
 /* Each run commits first, so its own head is never settled. */
 static void old_chunks_wait_for_settlement_copies_and_checks(void **state)
 {
@@ -90,6 +108,7 @@ static void old_chunks_wait_for_settlement_copies_and_checks(void **state)
     assert_true(upkeep(s, NULL, UPKEEP_COMPACT).replaced_bytes);
     restart(s);
     assert_true(upkeep(s, NULL, UPKEEP_COMPACT).replaced_bytes);
+    side_stop(s);
     pass_time(DAY);
     for (int fault = 0; fault < 3; fault++) {
         assert_int_equal(rig.net->count.deletes, 0);
@@ -394,7 +413,8 @@ static void a_gateway_surveys_a_large_bucket_in_slices(void **state)
     s = side_start(1);
     uint64_t deleted = upkeep(s, NULL, UPKEEP_COMPACT).deleted_volumes;
     assert_in_range(deleted, 0, 15);
-    assert_int_equal(deleted + upkeep(s, "test", UPKEEP_COMPACT).deleted_volumes, 20);
+    upkeep(s, "test", UPKEEP_COMPACT);
+    assert_in_range(stored_bytes(), 4 * 130 * KIB, 6 * 130 * KIB); /* the index may keep one */
     expect_model();
 }
 
@@ -403,6 +423,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         RIG_TEST(a_gateway_merges_sixteen_packs_from_its_own_disk),
         RIG_TEST(commands_merge_without_a_daily_round),
+        RIG_TEST(a_later_run_releases_what_has_settled_meanwhile),
         RIG_TEST(old_chunks_wait_for_settlement_copies_and_checks),
         RIG_TEST(another_machine_deletes_nothing_before_settlement),
         RIG_TEST(a_merge_is_taken_back_if_its_volume_is_lost_early),

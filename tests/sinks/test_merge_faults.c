@@ -83,7 +83,7 @@ static void run_episode(void)
 
 static void nothing_is_lost_and_the_bucket_comes_to_rest(void **state)
 {
-    unsigned long only = test_environment("DSDN_SEED");
+    unsigned long only = !getenv("DSDN_SEED") ? 0 : test_environment("DSDN_SEED");
     uint64_t deleted = 0;
     for (unsigned long n = only ? only : 1; n <= (only ? only : SEEDS * test_scale()); n += test_stride()) {
         print_message("seed %lu\n", n);

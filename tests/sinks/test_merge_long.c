@@ -78,6 +78,8 @@ static void sync_for_a_year(uint64_t keep_days, bool with_snapshots)
     assert_in_range(row_cnt(FAKE_CONTAINER), 1, 40);
     assert_in_range(most_bytes, 1, 3 * needed);
     assert_in_range(rig.net->count.pushed_bytes, written, 8 * written);
+    assert_in_range(rig.net->count.fetched_bytes, 0,
+                    8 * written + nights * 64 * DSDN_LEAF_BYTES); /* the kept commits */
     expect_model();
 }
 

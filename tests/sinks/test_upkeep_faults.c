@@ -382,6 +382,7 @@ static void compaction_leaves_half_of_the_memory_and_limits_the_backlog(void **s
                  {0, 0, 256 << 20, false},
                  {0, (UINT64_C(4) << 30) + 1, 17 << 20, false},
                  {(48 << 20) - 1, UINT64_C(4) << 30, (256 << 20) - 1, true}};
+    rig.sides[0].options.spool_max = UINT64_C(8) << 30;
     struct side *s = side_start(0);
     struct upkeep_report report = {0};
     commit(s, "a");

@@ -42,6 +42,7 @@ static inline struct side *start_bucket(struct bucket_settings settings)
 {
     struct side *s = &rig.sides[0];
     memset(model, 0, sizeof model);
+    model_seed = UINT64_C(0x9e3779b97f4a7c15);
     memcpy(settings.name, "test", sizeof "test");
     settings.copies = 3;
     rig.net->has_locks = settings.format2;
