@@ -70,7 +70,7 @@ says '"until_ms":'
 url=http://127.0.0.1:$(<dev/s3.port)/served
 ends 0 s3 -X PUT "$url"
 for i in $(seq 21); do ends 0 s3 -X PUT -H 'If-None-Match: *' --data-binary "text-$i" "$url/$i"; done
-await "the gateway's merge" is_merged served
+await is_merged served || fail "the gateway has not merged: $(dsdn bucket status served)"
 ends 0 dsdn bucket verify served --read-data
 says "in 21 files"
 
