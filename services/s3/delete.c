@@ -3,6 +3,7 @@
 #include "services/s3/call.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 struct deletion {
     const char *key, *version;
@@ -101,8 +102,12 @@ int op_delete_object(struct task *t)
 
 /* ---- DeleteObjects ---- */
 
+/* With versioning a deletion moves a whole entry, so large ones take several transactions. */
+enum { BATCH_BYTES = 4 << 20 };
+
 struct deletions {
-    uint32_t cnt, looked_up;
+    uint32_t cnt, looked_up, done;
+    uint32_t batch; /* the most deletions of one transaction */
     struct deletion items[PAGE_MAX];
     struct version_edit edits[PAGE_MAX];
 };
@@ -151,17 +156,23 @@ static int delete_all(struct task *t)
 {
     struct call *c = call_of(t);
     struct deletions *all = c->memory;
-    uint32_t cnt = 0;
-    for (struct deletion *d = all->items; d < all->items + all->cnt; d++) {
-        int rc = judge(c, d, &all->edits[cnt]);
+    struct version_edit *edits = all->edits + all->done;
+    uint32_t cnt = 0, end = MIN(all->done + all->batch, all->cnt);
+    for (struct deletion *d = all->items + all->done; d < all->items + end; d++) {
+        int rc = judge(c, d, &edits[cnt]);
         if (rc) return rc;
         cnt += d->edit != NULL;
     }
-    return call_edit(c, all->edits, cnt, answer_all);
+    t->writes_more = end < all->cnt;
+    int rc = call_edit(c, edits, cnt, t->writes_more ? delete_all : answer_all);
+    if (rc == TASK_NEXT) all->done = end;
+    if (rc != DSDN_E_TOO_LARGE || all->batch == 1) return rc;
+    all->batch /= 2;
+    return task_then(t, delete_all);
 }
 
-/* The transaction starts again after each wait for the index.  A thousand scattered keys would not get through
- * before the deadline, so their blocks are fetched first. */
+/* The transaction starts again after each wait for the index.  A thousand scattered keys would not get
+ * through before the deadline, so their blocks are fetched first. */
 static int look_up_all(struct task *t)
 {
     struct call *c = call_of(t);
@@ -172,6 +183,9 @@ static int look_up_all(struct task *t)
         bool named = names_version(d) && !version_id_parse(d->version, &id, NULL);
         int rc = call_find_version(c, c->bucket, d->key, named ? &id : NULL, &c->entry);
         if (rc) return rc;
+        size_t len;
+        if (c->entry && !bucket_entry_len(c->entry, &len, NULL))
+            all->batch = (uint32_t)MIN(all->batch, BATCH_BYTES / len + 1);
         task_progress(t);
     }
     return task_then(t, delete_all);
@@ -195,5 +209,6 @@ int op_delete_objects(struct task *t)
                                                    .size = s3_xml_child_text(x, "Size"),
                                                    .time = s3_xml_child_text(x, "LastModifiedTime")};
     }
+    all->batch = all->cnt;
     return all->cnt ? task_then(t, look_up_all) : call_refuse(c, S3_MALFORMED_XML);
 }

@@ -180,7 +180,7 @@ static int settle(struct task *t)
     enum bucket_level level = level_now(t);
     int rc = space_reached(t->tasks->options.space, t->target, t->serial, level, &t->error);
     if (rc && !(rc == DSDN_E_EXISTS && t->write == TASK_UNCHANGED)) return rc;
-    dsdn_answer_header(t->request, "x-dsdn-durability", names[level]);
+    if (!t->writes_more) dsdn_answer_header(t->request, "x-dsdn-durability", names[level]);
     return task_then(t, t->then);
 }
 

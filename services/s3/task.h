@@ -63,6 +63,7 @@ struct task {
     struct bucket_entry stored; /* after task_receive and task_copy, as from bucket_upload_finish */
     uint32_t group;             /* of the packs that those two store into */
     unsigned status;            /* of the answer; 0: none yet */
+    bool writes_more;           /* another transaction follows, and gives the answer its x-dsdn-durability */
     bool written;               /* its transaction is in the spool, whatever the answer */
 
     /* private */

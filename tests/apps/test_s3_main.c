@@ -38,7 +38,7 @@ static const struct field fields[] = {
     PARSED("keep DSDN_S3_KEEP"),
     PARSED("read-budget DSDN_S3_READ_BUDGET"),
     PARSED("lifecycle-day DSDN_S3_LIFECYCLE_DAY"),
-    PLAIN("public-limit DSDN_S3_PUBLIC_LIMIT", public_gib),
+    RANGE("public-limit DSDN_S3_PUBLIC_LIMIT", public_gib, 0, 1 << 30),
     PLAIN("mirror DSDN_S3_MIRROR", mirror),
     PARSED("erasure DSDN_S3_ERASURE"),
     PARSED("volume-size DSDN_S3_VOLUME_SIZE"),

@@ -121,6 +121,32 @@ static void one_request_removes_all_but_the_locked_versions(void **state)
     EXPECT_VERSIONS("");
 }
 
+static void large_entries_are_deleted_in_several_transactions(void **state)
+{
+    static char large[3 << 20];
+    struct bucket *b;
+    (void)state;
+    enable_versioning();
+    memset(large, 'x', sizeof large - 1);
+    RIG_OK(space_find(gw.options.space, "ver", &b, &rig.error));
+    for (char key[] = "a"; *key <= 'c'; ++*key) {
+        const struct bucket_entry e = {.key = bucket_key_of(key),
+                                       .kind = BUCKET_OBJECT,
+                                       .attribute_cnt = 1,
+                                       .attributes = &(struct bucket_attribute){":large", large}};
+        RIG_OK(bucket_write(b, &(struct bucket_change){.entry = &e}, 1, 0, NULL, &rig.error));
+    }
+    bucket_release(b);
+    uint64_t serial = space_serial(gw.options.space);
+    SEND(
+        200, "<Key>c</Key><DeleteMarker>true",
+        "<Delete><Object><Key>a</Key></Object><Object><Key>b</Key></Object><Object><Key>c</Key></Object></Delete>",
+        "POST /ver?delete");
+    assert_null(strstr(strstr(gw.got.bytes, "x-dsdn-durability") + 1, "x-dsdn-durability"));
+    assert_int_equal(space_serial(gw.options.space), serial + 2);
+    EXPECT_VERSIONS("*a:- a:0 *b:- b:0 *c:- c:0 ");
+}
+
 static void an_ordinary_key_destroys_nothing(void **state)
 {
     char body[512];
@@ -164,6 +190,7 @@ static void object_lock_is_configured(void **state)
          "PUT /new?object-lock");
     SEND(400, "MalformedXML", DEFAULT("<Mode>GOVERNANCE</Mode><Days>1</Days><Years>1</Years>"),
          "PUT /new?object-lock");
+    SEND(400, "--lock-max", DEFAULT("<Mode>COMPLIANCE</Mode><Years>2</Years>"), "PUT /new?object-lock");
     SEND(200, "", DEFAULT("<Mode>GOVERNANCE</Mode><Days>3</Days>"), "PUT /new?object-lock");
     ASK(200, "<Mode>GOVERNANCE</Mode><Days>3</Days>", "GET /new?object-lock");
     SEND(200, "x-dsdn-sealed: false", "1", "PUT /new/k");
@@ -234,6 +261,7 @@ int main(void)
         VERSIONS_TEST(an_old_version_is_tagged_and_copied),
         VERSIONS_TEST(pages_of_any_size_list_each_version_once),
         VERSIONS_TEST(one_request_removes_all_but_the_locked_versions),
+        VERSIONS_TEST(large_entries_are_deleted_in_several_transactions),
         VERSIONS_TEST(an_ordinary_key_destroys_nothing),
         VERSIONS_TEST(object_lock_is_configured),
         VERSIONS_TEST(a_lock_comes_with_any_kind_of_upload),
