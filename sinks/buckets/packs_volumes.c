@@ -200,7 +200,8 @@ static void follow(struct packs *p, struct spooled_volume *v)
     const struct bucket_remote *remote = p->options.remote;
     struct remote_volume row;
     if (!remote->volume(remote->self, &v->shelf->bucket, v->id, &row)) row = (struct remote_volume){0};
-    if (p->writes && p->log.live && (row.deleted || (!row.declared && !v->writer))) {
+    bool is_lost = row.deleted || (!v->writer && (!row.declared || row.live < volume_data_cnt(row.code)));
+    if (p->writes && p->log.live && is_lost) {
         spooled_volume_dissolve(p, v);
         return;
     }

@@ -28,7 +28,8 @@ writer=$!
 await has_volumes files 1 || fail "no volume was declared"
 kill_writer
 ends 0 dsdn sync files dsdn://files
-has_volumes files 3 && ! has_volumes files 5 || fail "200 MiB are not in three or four volumes: $(<status)"
+# Each of the two runs may leave less than 64 MiB loose.
+if ! has_volumes files 2 || has_volumes files 5; then fail "200 MiB are not in two to four volumes: $(<status)"; fi
 ends 0 dsdn sync dsdn://files copy --home laptop
 diff -r files copy || fail "the files differ"
 

@@ -433,6 +433,21 @@ static void the_volumes_of_an_interrupted_upload_are_not_sent(void **state)
     assert_true(rig.net->count.pushed_bytes < pushed + PACK && !status_of(s).packs.spool_bytes);
 }
 
+static void the_rest_of_a_volume_that_cannot_be_sent_is_stored_loose(void **state)
+{
+    (void)state;
+    struct side *s = side_start(0);
+    rig.net->nodes_slow = true;
+    uint64_t last = put(s->bucket, 0, VOLUME_PACKS);
+    rig_turns(2);
+    assert_int_equal(rig.net->count.volumes, 1);
+    packs_discard(bucket_packs(s->bucket), bucket_id(s->bucket), last);
+    side_stop(s);
+    rig.net->nodes_slow = false;
+    side_flush(side_start(0));
+    expect(visit(s, NULL), 0, VOLUME_PACKS - 1);
+}
+
 static void a_head_that_returns_without_its_volume_gets_the_packs_again(void **state)
 {
     for (int i = 0; i < 4; i++, restart_rig(state)) {
@@ -778,6 +793,7 @@ int main(void)
         TEST(several_buckets_do_not_block_the_spool_with_open_volumes),
         TEST(a_restart_at_any_turn_declares_no_volume_twice),
         TEST(the_volumes_of_an_interrupted_upload_are_not_sent),
+        TEST(the_rest_of_a_volume_that_cannot_be_sent_is_stored_loose),
         TEST(a_head_that_returns_without_its_volume_gets_the_packs_again),
         TEST(an_old_spool_does_not_bring_back_merged_chunks),
         TEST(the_head_waits_a_minute_for_the_last_pieces),
