@@ -202,6 +202,9 @@ static void each_failure_has_its_code(void **state)
         int code;
         struct step step;
     } cases[] = {
+        /* Only the first requests read the rules. */
+        {"bucket_get", DSDN_E_INCOMPLETE, {"PUT /test/k", "", 503, "ServiceUnavailable"}},
+        {"bucket_get", DSDN_E_AGAIN, {"GET /test/k\norigin:o", "", 200, "Access-Control-Allow-Origin: o"}},
         {"space_list", DSDN_E_INCOMPLETE, {"GET /", "", 503, "ServiceUnavailable"}},
         {"version_get", DSDN_E_INCOMPLETE, {"GET /test/k", "", 503, "ServiceUnavailable"}},
         {"version_get", DSDN_E_CHECKSUM, {"GET /test/k", "", 500, "InternalError"}},
@@ -215,7 +218,6 @@ static void each_failure_has_its_code(void **state)
         {"space_reached", DSDN_E_EXISTS, {"PUT /test", "", 200, ""}},
         {"space_reached", DSDN_E_INCOMPLETE, {"POST /v2/a/blobs/uploads/", "", 503, "UNAVAILABLE"}},
         {"bucket_get", DSDN_E_INCOMPLETE, {"GET /v2/a/blobs/" HELLO, "", 503, "UNAVAILABLE"}},
-        {"bucket_get", DSDN_E_AGAIN, {"GET /test/k\norigin:o", "", 200, "Access-Control-Allow-Origin: o"}},
     };
     SEND(200, "",
          "<CORSConfiguration><CORSRule><AllowedOrigin>o</AllowedOrigin>"
