@@ -1,6 +1,7 @@
 /* acl.c: the ACLs of buckets and objects.  The owner always has full control, and a group may have READ. */
 #include "services/s3/call.h"
 
+#include "sinks/buckets/configuration.h"
 #include "sinks/files/format.h"
 
 #include <stdio.h>
@@ -16,7 +17,7 @@ static const char stays_public[] =
     "The bucket is public, so anyone can read its objects. Use a private bucket, or publish with the ACL "
     "public-read (rclone: --s3-acl public-read; s3cmd: --acl-public).";
 static const char stays_private[] =
-    "In a bucket of format 1, the only ACL is private until others are enabled: aws s3api put-public-access-block --bucket NAME "
+    "In a bucket that was created with format 1, the only ACL is private until others are enabled: aws s3api put-public-access-block --bucket NAME "
     "--public-access-block-configuration BlockPublicAcls=false.";
 static const char unsupported[] =
     "An ACL gives full control to the owner, and can give READ to all users (public-read) or to all access keys (authenticated-read).";
@@ -55,8 +56,8 @@ static int rules_of(struct call *c, struct s3_rules *flags)
 /* Clients of an older bucket may have sent public-read for years, without effect. */
 static bool expects_sharing(const struct call *c, const struct s3_rules *rules)
 {
-    return !c->bucket || bucket_settings(c->bucket)->format2 || rules->has_block || rules->acl ||
-           (!c->request->key && !call_bucket_is_plain(c));
+    return !c->bucket || !bucket_began_in_format_1(c->bucket) || rules->object_acls || rules->has_block ||
+           rules->acl || (!c->request->key && !call_bucket_is_plain(c));
 }
 
 static int check_sharing(struct call *c, const char *name, const struct s3_rules *rules)

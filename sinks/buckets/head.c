@@ -34,6 +34,12 @@ uint64_t bucket_configuration_stamp(const struct bucket *b)
     return b->configured;
 }
 
+bool bucket_began_in_format_1(const struct bucket *b)
+{
+    const struct bucket_commit *head = &b->commit;
+    return !b->settings.format2 || (head->generation && (!head->settings.format2 || head->upgraded_ms));
+}
+
 /* ---- transactions ---- */
 
 static bool configures(const struct transaction *t)

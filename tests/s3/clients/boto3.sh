@@ -20,6 +20,14 @@ if "ChecksumSHA512" in s3.meta.service_model.shape_for("PutObjectRequest").membe
         s3.upload_file("photos/" + name, "reports", name, {"ChecksumAlgorithm": "SHA512", "ServerSideEncryption": "AES256"})
         got = s3.get_object(Bucket="reports", Key=name)
         assert got["Body"].read() == open("photos/" + name, "rb").read() and got["ChecksumSHA512"] and got["ServerSideEncryption"]
+for signer in s3, boto3.client("s3", config=boto3.session.Config(signature_version="s3v4")):
+    form = signer.generate_presigned_post("reports", "posted/${filename}", {"acl": "public-read"}, [{"acl": "public-read"}])
+    fields = [word for field in form["fields"].items() for word in ("--form-string", "=".join(field))]
+    subprocess.run(["curl", "-fsS", *fields, "-F", "file=@photos/film.mp4", form["url"]], check=True)
+    assert urlopen(form["url"] + "/posted/film.mp4").read() == open("film.mp4", "rb").read()
+own_key = {"SSECustomerAlgorithm": "AES256", "SSECustomerKey": "k" * 32}
+s3.upload_file("film.mp4", "reports", "closed", own_key)
+assert s3.get_object(Bucket="reports", Key="closed", **own_key)["Body"].read() == open("film.mp4", "rb").read()
 s3.copy({"Bucket": "reports", "Key": "2026/film.mp4"}, "reports", "copy")
 assert s3.get_object(Bucket="reports", Key="copy")["Body"].read() == open("film.mp4", "rb").read()
 bucket = boto3.resource("s3").Bucket("reports")

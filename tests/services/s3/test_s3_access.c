@@ -116,6 +116,15 @@ static void what_was_private_does_not_turn_public(void **state)
 {
     (void)state;
     ASK(400, "put-public-access-block", "PUT /old/k" PUBLIC);
+    struct bucket *old;
+    side_flush(&rig.sides[0]);
+    RIG_OK(space_find(gw.options.space, "old", &old, &rig.error));
+    RIG_OK(bucket_configure(old, BUCKET_SET_FORMAT2, &(struct bucket_settings){.format2 = true}, NULL,
+                            &rig.error));
+    bucket_release(old);
+    ASK(400, "put-public-access-block", "PUT /old/k" PUBLIC);
+    restart();
+    ASK(400, "put-public-access-block", "PUT /old/k" PUBLIC);
     SEND(200, "", "<PublicAccessBlockConfiguration/>", "PUT /old?publicAccessBlock");
     ASK(200, "", "PUT /old/k" PUBLIC);
     AS(NULL, ASK(200, "", "GET /old/k"));

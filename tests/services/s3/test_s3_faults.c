@@ -219,6 +219,7 @@ static void each_failure_has_its_code(void **state)
         {"space_reached", DSDN_E_INCOMPLETE, {"POST /v2/a/blobs/uploads/", "", 503, "UNAVAILABLE"}},
         {"bucket_get", DSDN_E_INCOMPLETE, {"GET /v2/a/blobs/" HELLO, "", 503, "UNAVAILABLE"}},
     };
+    ASK(200, "", "PUT /test/k");
     SEND(200, "",
          "<CORSConfiguration><CORSRule><AllowedOrigin>o</AllowedOrigin>"
          "<AllowedMethod>GET</AllowedMethod></CORSRule></CORSConfiguration>",
