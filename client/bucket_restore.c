@@ -73,21 +73,28 @@ static int begin(struct restoration *r, struct dsdn_error *error)
     return rc && rc != DSDN_E_EXISTS ? rc : client_space_ask_writers(r->space, &query, NULL, error);
 }
 
+/* The restore does not depend on the answer. */
+static void ask_gateway(const struct restoration *r, const char *verb)
+{
+    struct dsdn_error ignored = DSDN_ERROR_INIT;
+    struct space_reply reply;
+    char request[2 * BUCKET_NAME_MAX];
+    (void)snprintf(request, sizeof request, "%s %s", verb, bucket_settings(r->bucket)->name);
+    if (*r->gateway) (void)client_space_ask_at(r->space, r->gateway, request, &reply, &ignored);
+}
+
 /* A busy gateway could overtake a long commit for ever.  Once the head has moved, it is asked to pause. */
 static int await_commit(struct restoration *r, struct dsdn_error *error)
 {
     struct client_space *s = r->space;
     uint64_t generation = generation_of(s, r->bucket), asked_ms = 0;
-    char request[sizeof "pause " + BUCKET_NAME_MAX];
     int rc = DSDN_OK;
-    (void)snprintf(request, sizeof request, "pause %s", bucket_settings(r->bucket)->name);
     while (!rc && space_reached(s->space, NULL, space_serial(s->space), BUCKET_LOG, error) == DSDN_E_AGAIN) {
         struct space_status status;
-        struct space_reply reply;
         space_status(s->space, r->bucket, &status);
-        if (*r->gateway && status.unpublished_cnt && status.generation != generation &&
+        if (status.unpublished_cnt && status.generation != generation &&
             clock_ticks() - asked_ms > BUCKET_PAUSE_MS / 4) {
-            (void)client_space_ask_at(s, r->gateway, request, &reply, &(struct dsdn_error)DSDN_ERROR_INIT);
+            ask_gateway(r, "pause");
             asked_ms = clock_ticks();
         }
         rc = client_space_wait(s, error);
@@ -95,11 +102,19 @@ static int await_commit(struct restoration *r, struct dsdn_error *error)
     return rc;
 }
 
+/* An idle gateway reads another's commit only when it is asked about the bucket. */
+static int show_to_gateway(struct restoration *r, struct dsdn_error *error)
+{
+    int rc = client_space_await_at(r->space, r->gateway, error);
+    if (!rc) ask_gateway(r, "space");
+    return rc;
+}
+
 static int publish(struct restoration *r, struct dsdn_error *error)
 {
     int rc = await_commit(r, error);
     if (!rc) rc = client_space_flush(r->space, error);
-    return rc ? rc : client_space_await_at(r->space, r->gateway, error);
+    return rc ? rc : show_to_gateway(r, error);
 }
 
 /* ---- earlier states ---- */

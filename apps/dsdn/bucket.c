@@ -212,7 +212,8 @@ static int check_empty(struct call *c, const char *snapshots, struct dsdn_error 
 {
     bool has_files = false, has_versions = false;
     int rc = client_bucket_has_files(c->space, c->bucket, &has_files, error);
-    if (!rc && !has_files && !*snapshots) CLIENT_SPACE_AWAIT(rc, c->space, error, versions_exist(c->bucket, &has_versions, error));
+    if (!rc && !has_files && !*snapshots && bucket_settings(c->bucket)->features.versioning)
+        CLIENT_SPACE_AWAIT(rc, c->space, error, versions_exist(c->bucket, &has_versions, error));
     if (has_versions)
         return dsdn_fail(error, DSDN_E_USAGE, "bucket %s still has versions of deleted files; --force deletes it with them", c->settings.name);
     if (rc || (!has_files && !*snapshots)) return rc;
@@ -432,6 +433,7 @@ static const struct cli_option bucket_options[] = {
     {"deleted", 0, CLI_FLAG, NULL, CLI_OWN(own, deleted),
      .doc = "list the deleted buckets that can still be restored"},
     {"delete", 0, CLI_FLAG, NULL, AT(deletes), .doc = "with restore, delete the files that did not exist then"},
+    {"dry-run", 'n', CLI_FLAG, NULL, AT(dry_run), .doc = "print what would be restored, and change nothing"},
     {"read-data", 0, CLI_FLAG, NULL, AT(read_data), .doc = "read every file from the nodes"},
     {"before", 0, CLI_TEXT, "TIME", CLI_OWN(own, recover.before), .doc = "trust only the seals from before this time, or `now`"},
     {"output", 'o', CLI_TEXT, "PLACE", AT(output), .words = "FILE", .doc = "recover into this folder or dsdn://BUCKET"},
@@ -487,7 +489,7 @@ const struct cli_command bucket_command = {
            "`set` takes the options of `create`.  `upgrade` converts a bucket to format 2, which versions, locks and --erasure need.\n"
            "Buckets belong to a space, which has its own balance and rent.  Commands move the tokens that it needs; `fund` gives it more,\n"
            "for a gateway, and `withdraw` takes them back.",
-    .options = {bucket_setting_options, erasure_option, bucket_options, no_ignore_option, cipher_option, at_option, dry_run_option, exclude_options, copies_option,
+    .options = {bucket_setting_options, erasure_option, bucket_options, no_ignore_option, cipher_option, at_option, exclude_options, copies_option,
                 space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = bucket_scopes,
     .own = &own,

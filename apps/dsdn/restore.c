@@ -134,6 +134,7 @@ int command_bucket_restore(const struct options *o, const struct cli_arguments *
         return dsdn_fail(
             error, DSDN_E_USAGE,
             "`bucket undelete` needs the name of a whole bucket; `dsdn undelete` brings back files");
+    client_describe_bool(answer_details(), "dry_run", o->dry_run);
     rc = open_call(&c, o, address, error);
     return visit_close(&c.visit, rc ? rc : (restores ? restore : undelete_bucket)(&c, error));
 }

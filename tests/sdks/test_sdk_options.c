@@ -185,9 +185,13 @@ static void test_each_operation_takes_the_options_of_the_manual(void **state)
         {"lock", " name duration max_fee dry_run "},
         {"download", " name owner path replace offset length "},
         {"put", " bucket key path public type cipher copies days flush force "},
-        {"get", " bucket key path replace offset length "},
+        {"get", " bucket key path replace offset length version_id "},
         {"list", " bucket prefix recursive "},
-        {"remove", " bucket key recursive flush name all "},
+        {"remove", " bucket key recursive flush name all version_id bypass_governance "},
+        {"versioning", " bucket state "},
+        {"versions", " bucket prefix deleted "},
+        {"undelete", " bucket key version_id dry_run "},
+        {"restore", " bucket at prefix delete dry_run "},
         {"sync", " source destination delete checksum dry_run no_ignore exclude_from exclude public cipher "
                  "copies days force "},
         {"flush", " force "},
@@ -197,11 +201,11 @@ static void test_each_operation_takes_the_options_of_the_manual(void **state)
         {"cancel", " workload "},
         {"deploy", " path name public days force "},
         {"status", " workload file deployment "}};
-    char name[16], word[20];
+    char name[20], word[24];
     int used;
     (void)state;
     for (size_t i = 0; i < SDK_OPERATION_CNT; i++)
-        for (const char *at = rows[i][1]; sscanf(at, "%15s%n", name, &used) == 1; at += used) {
+        for (const char *at = rows[i][1]; sscanf(at, "%19s%n", name, &used) == 1; at += used) {
             (void)snprintf(word, sizeof word, " %s ", name);
             for (size_t k = 0; k < SDK_OPERATION_CNT; k++)
                 if (is_refused_with(rows[k][0], name, "1", "has no option") != !strstr(rows[k][1], word))

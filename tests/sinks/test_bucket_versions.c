@@ -431,7 +431,8 @@ static void many_deleted_keys_are_listed_by_pages_and_restored_at_once(void **st
     assert_int_equal(cnt, 3 * large_cnt());
 }
 
-int main(void)
+/* An argument selects tests, as in "many_*". */
+int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         RIG_TEST(ids_have_one_text),
@@ -451,5 +452,6 @@ int main(void)
         RIG_TEST(many_versions_of_a_key_are_not_scanned),
         RIG_TEST(many_deleted_keys_are_listed_by_pages_and_restored_at_once),
     };
+    if (argc > 1) cmocka_set_test_filter(argv[1]);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
