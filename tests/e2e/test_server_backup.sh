@@ -43,11 +43,11 @@ ends 0 dsdn backup "$data" server/settings server/empty dsdn://web --keep 0 --ni
 first=$(text snapshot out)
 restores --at "$first"
 refuses 1 "also covers $work/server/settings" dsdn backup "$data" dsdn://web --nightly
-next_night() { (cd / && env -i /bin/sh -c "$(crontab -l | grep dsdn-web | cut -d' ' -f6-)"); }
+next_night=(env -i -C / /bin/sh -c "$(crontab -l | grep dsdn-web | cut -d' ' -f6-)")
 
 # ---- a source that is gone stays in the bucket, and so does the last complete snapshot ----
 mv "$data" away && mkdir "$data" && echo changed >server/settings
-refuses 6 "all its files are gone" next_night
+refuses 6 "all its files are gone" "${next_night[@]}"
 [[ $(snapshots) == "$first "*-incomplete ]] || fail "the snapshots are $(snapshots)"
 ends 0 dsdn backup --check dsdn://web --json
 [ "$(text snapshot out)" = "$first" ] || fail "an incomplete backup passes the check"
@@ -56,7 +56,7 @@ restores
 
 # ---- deletions and changes of only the mode arrive, and old snapshots go ----
 rm "$data/shared/note" && chmod u-s "$data/tool"
-ends 0 next_night
+ends 0 "${next_night[@]}"
 [[ $(snapshots) != *" "* && $(snapshots) != "$first" ]] || fail "the snapshots are $(snapshots)"
 restores
 ends 0 dsdn backup --stop dsdn://web --json
