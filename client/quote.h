@@ -20,6 +20,7 @@ struct quote {
                      date */
     uint64_t fee;       /* for rows and first proofs, and the most for gas */
     uint64_t deposit;   /* the part of `fee` that returns when the rows are erased */
+    uint64_t reserve;   /* moves to the space of a bucket too, and is not spent */
     uint64_t spendable; /* what we have */
     struct rent_keeper keeper;
     bool keeps;        /* `pay` is higher than the days need */

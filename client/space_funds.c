@@ -17,6 +17,8 @@
 enum {
     ENTRY_BYTES = 1024, /* of a file in the index, with the runs that are merged and kept */
     CIPHER_SHARE = 100, /* tags add less than one byte in so many */
+    LIKELY_ENTRY_BYTES = 128, /* these two are for an estimate, which is no upper bound in format 2 */
+    LIKELY_CIPHER_SHARE = 4000,
     USUAL_COPIES = 3,
     TRIES = 3, /* of a transfer whose nonce another command has used */
 };
@@ -137,12 +139,13 @@ int client_space_quote(const struct client_space *s, uint64_t bytes, uint64_t fi
     if (rc) return rc;
     settings = as_written_here(s, settings);
     *q = (struct quote){.size = bytes, .in_bucket = true, .rented = dsdn_rent_known(state) && dsdn_storage_price(state) > 0};
-    add_packs(q, bytes + bytes / CIPHER_SHARE);
-    add_packs(q, files * ENTRY_BYTES);
+    add_packs(q, bytes + bytes / (settings.format2 ? LIKELY_CIPHER_SHARE : CIPHER_SHARE));
+    add_packs(q, files * (settings.format2 ? LIKELY_ENTRY_BYTES : ENTRY_BYTES));
     uint64_t lacks = shortfall(s, q->stored, &settings, &quote);
     if (settings.format2) q->chunks = (uint32_t)quote.chunks;
     if (put->erasure_data) q->stored = q->paid = quote.bytes;
     q->deposit = quote.deposit;
+    q->reserve = lacks && settings.format2 ? quote.reserve + quote.spare : 0;
     q->days = quote.days;
     const struct dsdn_rent_view view = client_rent_view(s->client, s->key.public_key);
     q->cost = dsdn_rent_forecast(&view, q->paid * put->copies, quote.days * (DSDN_DAY_MS / 1000));

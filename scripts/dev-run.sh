@@ -188,6 +188,8 @@ genesis() { # genesis OPTION...: the network, with its first accounts
     [ -z "$validators" ] || mapfile -t economy < <(economy_options)
     # The log knows a workload for claim_ms: as long as its node keeps the result.
     [[ ${DSDN_PARAMETERS:-} == *claim_ms=* ]] || set -- "$@" --parameter claim_ms=259200000
+    # A short bring_ms would mean small chunks, and higher fees than on a public network.
+    [[ ${DSDN_PARAMETERS:-} == *bring_ms=* || ${DSDN_PROTOCOL:-} == [1-5].* ]] || set -- "$@" --parameter bring_ms=259200000
     [ -z "${DSDN_PROTOCOL:-}" ] || set -- "$@" --protocol "$DSDN_PROTOCOL"
     for k in ${DSDN_VALIDATOR:-}; do set -- "$@" --validator "$k"; done
     for parameter in ${DSDN_PARAMETERS:-}; do set -- "$@" --parameter "$parameter"; done

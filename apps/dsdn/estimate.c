@@ -36,6 +36,8 @@ static void print_money(const struct quote *q, uint64_t copies)
     if (q->deposit)
         say_line(spoken("deposit      %s tokens of the fee return about a week after deletion"),
                  cli_tokens_text(q->deposit, fee));
+    if (q->reserve)
+        say_line(spoken("reserve      %s more tokens move to your space, for later fees"), cli_tokens_text(q->reserve, fee));
 }
 
 static int tell_lock(const struct dsdn *a, const struct quote *q, const struct dsdn_put_options *put,
@@ -67,6 +69,7 @@ static void note_upload(const struct quote *q, const struct quote_placement *pla
     dsdn_text_member_decimal(t, "rent_due", q->pay);
     dsdn_text_member_decimal(t, "fee", q->fee);
     if (q->deposit) dsdn_text_member_decimal(t, "deposit", q->deposit);
+    if (q->reserve) dsdn_text_member_decimal(t, "reserve", q->reserve);
     dsdn_text_member_decimal(t, "balance", q->spendable);
 }
 

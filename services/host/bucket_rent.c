@@ -385,20 +385,27 @@ static void add_volumes(const struct remote *r, uint64_t volumes, uint64_t bytes
                                                                   : dsdn_capped_mul(bytes, settings->copies));
 }
 
-/* In format 2, a commit but the first needs only one pack and the move of the head. */
+/* In format 2, the plan counts every pack, and the commits share a container. */
+static void add_commits(const struct remote *r, uint64_t commits, const struct bucket_settings *settings, struct write_cost *cost)
+{
+    enum { OBJECT_ROWS = 2, MOVE_EVENTS = 2 };
+    uint8_t copies = bucket_copies(settings);
+    uint64_t packs = settings->format2 ? commits : commits * COMMIT_PACKS;
+    uint64_t fees = dsdn_capped_mul(commits, commit_fees(r, copies) - COMMIT_PACKS * pack_fees(r, copies));
+    if (settings->format2) fees = dsdn_storage_row_price(remote_state(r), OBJECT_ROWS) + commits * gas_fee(r, MOVE_EVENTS);
+    add_chunks(r, packs, copies, cost);
+    cost->total.fees = dsdn_capped_add(cost->total.fees, fees);
+    cost->total.bytes = dsdn_capped_add(cost->total.bytes, packs * DSDN_RENT_LEAST * copies);
+    cost->rows++;
+}
+
 static struct write_cost cost_of_write(const struct remote *r, uint64_t bytes, const struct bucket_settings *settings)
 {
     const struct fill_plan plan = plan_write(bytes, settings);
     uint8_t copies = bucket_copies(settings);
-    uint64_t small = settings->format2 ? dsdn_capped_sub(plan.commits, 1) : 0, full = MAX(plan.commits - small, 1);
-    struct write_cost cost = {
-        .total = {.bytes = dsdn_capped_mul(dsdn_capped_add(plan.loose_bytes, (small + full * COMMIT_PACKS) * DSDN_RENT_LEAST), copies),
-                  .container_copies = copies,
-                  .declares = true,
-                  .fees = dsdn_capped_add(dsdn_capped_mul(full, commit_fees(r, copies)), dsdn_capped_mul(small, gas_fee(r, 2)))},
-        .chunks = full * COMMIT_PACKS,
-        .rows = full * COMMIT_PACKS * (2U + copies) + 1};
-    add_chunks(r, plan.loose_packs + small, copies, &cost);
+    struct write_cost cost = {.total = {.bytes = dsdn_capped_mul(plan.loose_bytes, copies), .container_copies = copies, .declares = true}};
+    add_commits(r, plan.commits, settings, &cost);
+    add_chunks(r, plan.loose_packs, copies, &cost);
     add_volumes(r, plan.volumes, bytes - plan.loose_bytes, settings, &cost);
     return cost;
 }
@@ -425,7 +432,8 @@ static int afford(void *self, uint64_t bytes, const struct bucket_settings *sett
 {
     const struct remote *r = self;
     if (!r->options.key) return dsdn_fail(error, DSDN_E_INCOMPLETE, "there is no key to pay with");
-    const struct remote_cost cost = cost_of_write(r, bytes, settings).total;
+    struct remote_cost cost = cost_of_write(r, bytes, settings).total;
+    if (settings->format2) cost.fees += pack_fees(r, bucket_copies(settings)); /* the index may get a pack of its own */
     uint64_t least = least_rent(r, &cost, DAY_S), prudent = bytes ? lacks(r, cost.bytes, paid_seconds(r) / 2) : 0;
     const struct dsdn_rent_view view = view_of(r);
     if (bytes && exceeds_limit(r, dsdn_capped_add(cost.bytes, (uint64_t)BUCKET_PACK_MAX * bucket_copies(settings))))
