@@ -414,6 +414,7 @@ static int command_bucket(void *options, const struct cli_arguments *arguments, 
     bool even_if_lost = action->run == delete && c.options->force;
     if (!rc && *c.settings.name && action->run != create && action->run != flush)
         CLIENT_SPACE_AWAIT(rc, c.space, error, (even_if_lost ? space_give_up : space_find)(c.space->space, c.settings.name, &c.bucket, error));
+    if (rc == DSDN_E_NOT_FOUND && c.space) (void)seal_explain_missing(c.space->space, c.settings.name, error);
     if (!rc) rc = action->run(&c, error);
     if (!rc && action->run != status) dsdn_text_member_u64(answer_details(), "space", c.options->space);
     if (!rc && action->run != status && c.bucket) client_describe_bucket(answer_details(), c.bucket);

@@ -76,6 +76,10 @@ int folder_resolve(struct folders *f, const char *address, unsigned flags, struc
 
     FOLDER_AWAIT(rc, f, error, space_visit(f->space, &a.id, NULL, &place->bucket, error));
     if (rc == DSDN_E_NOT_FOUND && !*a.name) return dsdn_fail(error, rc, "the link leads to no bucket, or to one that is not shared with your key");
+    if (rc == DSDN_E_NOT_FOUND && seal_explain_missing(f->space, a.name, error)) {
+        if (!(flags & FOLDER_NEW)) return rc;
+        folder_report(f, FOLDER_WARNING, address, error->message, 0);
+    }
     if (rc == DSDN_E_NOT_FOUND) return flags & FOLDER_NEW ? DSDN_OK : dsdn_fail(error, rc, "there is no bucket named %s; `dsdn ls` shows them", a.name);
     if (rc || (f->host.rewind && (rc = f->host.rewind(f->host.self, &place->bucket, error)))) return rc;
     memcpy(place->name, bucket_settings(place->bucket)->name, sizeof place->name);

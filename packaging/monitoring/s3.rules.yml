@@ -35,6 +35,11 @@ groups:
         expr: increase(dsdn_s3_conflicts_total[1h]) > 0
         labels: {severity: ticket}
         annotations: {summary: "writes of {{ $labels.instance }} lost against another writer; they are under .dsdn/conflicts/", runbook: "how-to/run-an-s3-gateway.md"}
+      - alert: DsdnS3LocksOutlived
+        expr: dsdn_s3_outlived_objects > 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations: {summary: "current objects of {{ $labels.instance }} are no longer locked; lock a snapshot", runbook: "how-to/lock-a-bucket.md"}
       - alert: DsdnS3RequestsFail
         expr: rate(dsdn_s3_responses_total{status="5xx"}[10m]) > 0.1
         for: 10m

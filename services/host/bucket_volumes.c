@@ -104,14 +104,9 @@ static bool describe_seal(const struct dsdn_state *s, uint32_t row, struct remot
     if (!o->has_manifest || !container_stands(s, o)) return false;
     *seal = (struct remote_seal){.first_pack = first_pack_of(o),
                                  .slots = o->chunk_count,
-                                 .stored = true,
                                  .declared_ms = o->declared_ms,
                                  .locked_ms = o->locked_ms};
     memcpy(seal->root, o->manifest, 32);
-    for (uint32_t slot = 0; seal->stored && slot < seal->slots; slot++) {
-        uint32_t chunk = remote_standing_chunk(s, row, slot);
-        seal->stored = chunk != DSDN_NO_ROW && dsdn_chunk_at(s, chunk)->live_cnt >= o->rf;
-    }
     return true;
 }
 
@@ -126,7 +121,6 @@ static void list_seals(void *self, const struct bucket_id *bucket,
 {
     const struct dsdn_state *s = remote_state(self);
     struct remote_seal seal;
-    (void)dsdn_chunks_with(s, bucket->owner);
     for (uint32_t row = 0; next_object(s, bucket, &row); row++)
         if (describe_seal(s, row, &seal)) each(user, &seal);
 }

@@ -5,6 +5,7 @@
 #include "net/service.h"
 #include "services/host/bucket_writer.h"
 #include "services/host/control/space_requests.h"
+#include "sinks/buckets/seal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -118,6 +119,17 @@ static void watch_upkeep(struct s3_daemon *d)
     d->upkeep = s.upkeep;
 }
 
+static void watch_locks(struct s3_daemon *d)
+{
+    struct lock_census census;
+    lock_census_of_space(d->space, &census);
+    if (census.outlived.cnt)
+        dsdn_trouble_on(&d->host.lines, &d->outlived, "s3", "current objects have outlived their locks, and newer backups may need them",
+                        "see `dsdn bucket status NAME`; a locked snapshot covers them");
+    else
+        dsdn_trouble_off(&d->host.lines, &d->outlived, "s3");
+}
+
 static int on_tick(void *self, struct dsdn_error *error)
 {
     struct s3_daemon *d = self;
@@ -132,6 +144,7 @@ static int on_tick(void *self, struct dsdn_error *error)
     remote_status(d->remote, &d->funds);
     (void)s3_daemon_keys(d);
     watch_upkeep(d);
+    watch_locks(d);
     s3_sts_tick(d);
     return DSDN_OK;
 }
@@ -183,6 +196,9 @@ static bool on_draining(void *self)
     struct space_status s;
     uint64_t now = clock_ticks();
     int rc = space_reached(d->space, NULL, space_serial(d->space), BUCKET_LOG, &why);
+    struct seal_status locks;
+    seal_status(d->space, &locks);
+    if (locks.has_locks && (!rc || rc == DSDN_E_EXISTS)) rc = seal_written(d->space, space_serial(d->space), &why);
     space_status(d->space, NULL, &s);
     if (!d->stopping_ms) {
         d->stopping_ms = now;
@@ -197,6 +213,8 @@ static bool on_draining(void *self)
     if ((has_requests || may_arrive) && waited_ms < d->options->flush_timeout_s * 1000) return true;
     if (rc && rc != DSDN_E_EXISTS && (s.unpublished_cnt || s.packs.unstored_bytes))
         note_what_is_left(d, why.message);
+    else if (rc && locks.has_locks)
+        dsdn_line(&d->host.lines, DSDN_WARN, "s3", "the log may lack the newest locks until the gateway runs again: %s", why.message);
     return false;
 }
 

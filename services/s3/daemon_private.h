@@ -48,6 +48,7 @@ struct s3_daemon {
     uint64_t failed_ms, failed_cnt; /* when a failed request was last logged, and how many were not since */
 
     struct remote_status funds; /* at most a second old */
+    struct dsdn_trouble outlived;
     struct dsdn_error upkeep; /* the failure that was logged last */
     uint64_t funds_ms;
 };

@@ -27,6 +27,10 @@ void snapshot_plan_free(struct snapshot_plan *plan);
 /* True if the log holds the lock that the snapshot asks for.  It scans a table. */
 bool seal_holds_snapshot(struct bucket *bucket, const struct bucket_snapshot *snapshot);
 
+/* seal_explain_missing is for a bucket that was not found.  It fails with NOT_FOUND if that can be recovered.
+ */
+int seal_explain_missing(struct space *space, const char *name, struct dsdn_error *error);
+
 /* ---- the writer ---- */
 
 /* seal_expect notes that so much will be written with the bucket's default lock, so that it can be funded. */

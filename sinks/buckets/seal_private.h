@@ -73,6 +73,8 @@ struct seal_record {
     struct sealed_volumes volumes;
 };
 int seal_record_write(const struct seal_record *record, struct run_writer *writer, struct dsdn_error *error);
+/* seal_record_take reads one of its entries.  MALFORMED. */
+int seal_record_take(const struct bucket_entry *entry, struct seal_record *record, struct dsdn_error *error);
 /* seal_record_read fills a record that starts zeroed, and continues after AGAIN.  Free its volumes whatever
  * the result.  MALFORMED: the commit is not that of a seal. */
 int seal_record_read(struct bucket *sealed, struct seal_record *record, struct dsdn_error *error);

@@ -155,7 +155,7 @@ static bool read_own(const struct bucket_entry *e, struct seal_record *record)
            read_number(e, ":gap-last", &record->range.gap_last);
 }
 
-static int read_entry(const struct bucket_entry *e, struct seal_record *record, struct dsdn_error *error)
+int seal_record_take(const struct bucket_entry *e, struct seal_record *record, struct dsdn_error *error)
 {
     if (!key_is_internal(e->key, BUCKET_SEAL)) return fail_malformed(error);
     if (e->key.len == PREFIX_LEN) return read_own(e, record) ? DSDN_OK : fail_malformed(error);
@@ -184,7 +184,7 @@ int seal_record_read(struct bucket *sealed, struct seal_record *record, struct d
     }
     while (!rc && !(rc = run_cursor_peek(cursor, &key, &value, error)) &&
            !(rc = bucket_entry_decode(key, value, &e, error))) {
-        rc = read_entry(e, record, error);
+        rc = seal_record_take(e, record, error);
         free(e);
         run_cursor_skip(cursor);
     }
@@ -256,4 +256,19 @@ bool seal_holds_snapshot(struct bucket *b, const struct bucket_snapshot *snapsho
                  seal_rows_hold(&rows, snapshot);
     free(rows.items);
     return holds;
+}
+
+int seal_explain_missing(struct space *s, const char *name, struct dsdn_error *error)
+{
+    struct seal_rows rows = {0};
+    struct bucket_id id;
+    bucket_id_of(s->options.key, name, &id);
+    bool is_sealed =
+        space_log(s).has_locks && !seal_rows_list(s->options.remote, &id, &rows, NULL) && rows.cnt;
+    free(rows.items);
+    if (!is_sealed) return DSDN_OK;
+    return dsdn_fail(
+        error, DSDN_E_NOT_FOUND,
+        "there is no bucket named %s, but the log holds locked data of it; see `dsdn bucket recover %s --list`",
+        name, name);
 }

@@ -2,6 +2,7 @@
 #include "sinks/buckets/seal_private.h"
 
 #include "roles/amount.h"
+#include "sinks/buckets/fill.h"
 #include "sinks/buckets/merge.h"
 
 #include <stdlib.h>
@@ -10,7 +11,9 @@
 enum {
     EXTENSION_SHARE = 8, /* of the term: what an extension adds, so that the next snapshots need none */
     WASTE_MIN = 1 << 20, /* fewer unused bytes are not worth a new volume */
-    MAP_BYTES = 32,      /* for a pack in the seal, at most */
+    CLASSES = 3,
+    CLASS_CNT = 16,
+    MAP_BYTES = 32, /* for a pack in the seal, at most */
 };
 
 struct snapshot_plan {
@@ -18,7 +21,9 @@ struct snapshot_plan {
     struct commit_walk *walk;
     bool walked;
     size_t located;
-    struct sealed_volumes volumes; /* `need` is in bytes; id 0 stands for the loose packs */
+    /* `need` is in bytes, and until_ms is set if it is locked for versions.  Id 0 stands for the loose packs.
+     */
+    struct sealed_volumes volumes;
 };
 
 void snapshot_plan_free(struct snapshot_plan *p)
@@ -59,23 +64,65 @@ static int locate_packs(struct snapshot_plan *p, struct dsdn_error *error)
         struct sealed_volume *volume = sealed_volumes_add(&p->volumes, place.volume);
         if (!volume) return seal_fail_memory(error);
         volume->need += place.len;
+        if (place.group >= lock_now(d->bucket) / LOCK_DAY_MS) volume->until_ms = row.locked_ms;
     }
     return DSDN_OK;
 }
 
-/* Upkeep cannot rewrite a locked volume.  So one that is mostly unused is left, or it would be extended for
- * ever. */
+/* 0, 1 or 2 for up to 1, 16 or 256 MiB, as upkeep merges them; CLASSES: it is large enough. */
+static unsigned class_of(const struct remote_volume *row, const struct volume_policy *policy)
+{
+    unsigned rank = 0;
+    for (uint64_t size = WASTE_MIN; rank < CLASSES && row->size > size; size *= CLASS_CNT) rank++;
+    return row->size > policy->full / CLASS_CNT ? CLASSES : rank;
+}
+
+static void count_classes(const struct snapshot_plan *p, const struct volume_policy *policy,
+                          unsigned counts[CLASSES + 1])
+{
+    struct remote_volume row;
+    for (size_t i = 0; i < p->volumes.cnt; i++)
+        if (p->volumes.items[i].id && !p->volumes.items[i].until_ms &&
+            seal_volume_row(p->draft->bucket, p->volumes.items[i].id, &row))
+            counts[class_of(&row, policy)]++;
+    counts[CLASSES] = 0;
+}
+
+static bool has_old_code(const struct bucket *b, const struct remote_volume *row,
+                         const struct volume_policy *policy)
+{
+    const struct volume_code code = row->size < policy->min ? policy->small : policy->large;
+    const struct bucket_erasure wanted = b->settings.features.erasure;
+    bool is_wanted = row->code.k && row->code.k == wanted.data && row->code.m == wanted.parity;
+    return !is_wanted && memcmp(&code, &row->code, sizeof code) != 0;
+}
+
+/* Upkeep cannot rewrite a locked volume, and nightly snapshots would extend it for ever.  So they leave one
+ * that is mostly unused, has an old code, or is one of many small ones. */
+static bool is_worth_locking(const struct seal_draft *d, const struct remote_volume *row,
+                             const struct sealed_volume *use, const struct volume_policy *policy,
+                             const unsigned counts[CLASSES + 1])
+{
+    uint64_t need = (uint64_t)use->need;
+    if (!use->until_ms && counts[class_of(row, policy)] >= CLASS_CNT) return false;
+    return row->locked_ms >= d->record.until_ms ||
+           (row->size <= need + MAX(need, WASTE_MIN) && !has_old_code(d->bucket, row, policy));
+}
+
 static int choose_volumes(struct snapshot_plan *p, struct seal_quote *quote, struct dsdn_error *error)
 {
     struct seal_draft *d = p->draft;
     const struct bucket *b = d->bucket;
     uint64_t until_ms = d->record.until_ms;
     struct remote_volume row;
+    const struct volume_policy policy = fill_policy(remote_of(b), &b->settings, b->space->options.spool_max);
+    unsigned counts[CLASSES + 1] = {0};
+    count_classes(p, &policy, counts);
     *quote = (struct seal_quote){.price = seal_overhead(b, until_ms)};
     for (size_t i = 0; i < p->volumes.cnt; i++) {
         uint64_t id = p->volumes.items[i].id, need = (uint64_t)p->volumes.items[i].need;
         if (!id || !seal_volume_row(b, id, &row) ||
-            (row.locked_ms < until_ms && row.size > need + MAX(need, WASTE_MIN))) {
+            !is_worth_locking(d, &row, &p->volumes.items[i], &policy, counts)) {
             if (id && !pack_set_add(&d->leave, id)) return seal_fail_memory(error);
             quote->moved_bytes += need;
             continue;

@@ -213,6 +213,12 @@ static bool stays(const struct version_scan *v, const struct found_span *at)
                          2 * volume->need;
 }
 
+/* The joined volume gets the latest date. */
+static bool is_joinable(const struct version_scan *v, const struct found_span *at)
+{
+    return !at->row.locked_ms && at->row.size < VOLUME_MIN && own_date(at) >= v->until_ms;
+}
+
 static int copy_span(struct version_scan *v, struct bucket_span *span, struct dsdn_error *error)
 {
     const struct version_lock lock = lock_of(v->entry);
@@ -227,7 +233,7 @@ static int place_span(struct version_scan *v, const struct found_span *at, struc
     int rc = DSDN_OK;
     if (v->copy.buffer || !stays(v, at))
         rc = copy_span(v, at->span, error);
-    else if (!at->row.locked_ms && at->row.size < VOLUME_MIN && !pack_set_add(&v->draft->leave, at->row.id))
+    else if (is_joinable(v, at) && !pack_set_add(&v->draft->leave, at->row.id))
         rc = seal_fail_memory(error);
     return rc ? rc : draft_need(v->draft, at->span->pack, at->until_ms, error);
 }

@@ -6,6 +6,7 @@
 #include "sinks/buckets/commit.h"
 #include "sinks/buckets/lifecycle.h"
 #include "sinks/buckets/map_private.h"
+#include "sinks/buckets/recover_private.h"
 #include "sinks/buckets/packs_private.h"
 #include "sinks/buckets/transaction.h"
 #include "sinks/files/format.h"
@@ -22,6 +23,24 @@ static void place(struct dsdn_view value)
     CHECK(decoded.place.len <= BUCKET_PACK_MAX && !memcmp(again, value.bytes + 1, sizeof again));
 }
 
+/* As an entry of a seal, which a thief may have written. */
+static void sealed(struct bucket_entry *decoded, struct dsdn_view value)
+{
+    static const char *const keys[] = {"\xffl", "\xffl12345678", "\xffvkey", "key"};
+    struct seal_record record = {.until_ms = 0};
+    struct joined *joined = joined_new(true);
+    for (size_t i = 0; joined && i < sizeof keys / sizeof *keys; i++) {
+        decoded->key = bucket_key_of(keys[i]);
+        (void)seal_record_take(decoded, &record, NULL);
+        joined_end_seal(joined, !joined_add_entry(joined, decoded->key, value, false, NULL));
+    }
+    CHECK(!*record.snapshot || !bucket_snapshot_name_check(record.snapshot, NULL));
+    CHECK(lock_of(decoded).mode || !lock_of(decoded).until_ms);
+    (void)lock_generation(decoded);
+    joined_free(joined);
+    free(record.volumes.items);
+}
+
 static void entry(struct dsdn_view value)
 {
     struct bucket_entry *decoded;
@@ -32,6 +51,7 @@ static void entry(struct dsdn_view value)
     uint8_t *again = fuzz_alloc(len);
     bucket_entry_encode(decoded, again);
     CHECK(!memcmp(again, value.bytes, len));
+    sealed(decoded, value);
     free(again);
     free(decoded);
 }

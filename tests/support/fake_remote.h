@@ -276,7 +276,6 @@ static inline bool fake_seal(void *self, const struct bucket_id *bucket, uint64_
     const struct fake_row *row = fake_find(net, FAKE_CONTAINER, bucket, pack);
     if (!row || !row->seal.slots) return false;
     *seal = row->seal;
-    seal->stored = fake_packs_in(net, row, row->pack.copies) == seal->slots;
     return true;
 }
 

@@ -393,7 +393,7 @@ static void a_seal_is_a_container_with_a_root(void **unused)
     dsdn_leaf_hash(content, 1000, change.leaf_root);
     write_changes(change, pack_of(1, 100, 1));
     assert_false(calls->seal(calls->self, &bucket, 1, &seal));
-    assert_true(calls->seal(calls->self, &bucket, change.pack, &seal) && !seal.stored);
+    assert_true(calls->seal(calls->self, &bucket, change.pack, &seal));
     calls->push(calls->self, &push);
     assert_int_equal(await(&push.code), 0);
     place_chunks();

@@ -1,0 +1,225 @@
+/* Recovery from seals on the fake network, after someone else has used the key. */
+#include "sinks/buckets/upkeep.h"
+#include "tests/support/lock_rig.h"
+
+/* ---- what the key can do in the log ---- */
+
+static bool apply(struct remote_change change)
+{
+    bucket_id_of(&rig.key, "test", &change.bucket);
+    rig.net->stamp++;
+    return fake_apply(rig.net, &change);
+}
+
+/* slots 0: an ordinary container. */
+static void store_pack(uint64_t id, uint16_t slots, struct dsdn_view bytes)
+{
+    struct remote_change declare = {
+        .action = REMOTE_DECLARE, .pack = id, .size = (uint32_t)bytes.len, .copies = 3, .seal_slots = slots};
+    struct remote_push push = {.pack = id, .bytes = bytes, .hashes = declare.leaf_root};
+    dsdn_leaf_hash(bytes.bytes, bytes.len, declare.leaf_root);
+    bucket_root_of(id, bytes, declare.root);
+    bucket_id_of(&rig.key, "test", &push.bucket);
+    assert_true(apply(declare));
+    assert_int_equal(fake_serve_push(rig.net, &push), 0);
+}
+
+static void lock_all_seals(uint64_t ms)
+{
+    rig_turn();
+    for (size_t i = 0; i < rig.net->state.cnt; i++) {
+        const struct remote_seal *seal = &rig.net->state.rows[i].seal;
+        if (seal->slots)
+            assert_true(apply((struct remote_change){
+                .action = REMOTE_LOCK, .pack = seal->first_pack, .until_ms = rig.net->time_ms + ms}));
+    }
+}
+
+static void delete_all(enum fake_kind kind)
+{
+    for (size_t i = rig.net->state.cnt; i--;) {
+        const struct fake_row *row = &rig.net->state.rows[i];
+        const struct remote_change change = {.action =
+                                                 kind == FAKE_PACK ? REMOTE_DELETE : REMOTE_DELETE_VOLUME,
+                                             .pack = row->pack.id,
+                                             .volume = row->volume.id,
+                                             .keep_container = true};
+        if (row->key.kind == kind) (void)apply(change);
+    }
+    rig_turn();
+}
+
+static uint64_t pack_of(struct bucket *b, const char *key)
+{
+    struct bucket_entry *e;
+    RIG_OK(bucket_get(b, bucket_key_of(key), &e, &rig.error));
+    uint64_t pack = e->extents[0].spans[0].pack;
+    free(e);
+    return pack;
+}
+
+static size_t fault_cnt(void)
+{
+    size_t cnt = 0;
+    for (size_t i = 0; i < rescue.seal_cnt; i++) cnt += rescue.seals[i].fault.code != 0;
+    return cnt;
+}
+
+/* ---- tests ---- */
+
+static void every_sealed_version_survives_the_master_key(void **state)
+{
+    enum { FALSE_SEALS = 300 };
+    (void)state;
+    struct side *s = locked_start(0, 30, false);
+    struct upkeep_report report;
+    char name[BUCKET_NAME_MAX + 1];
+    int rc;
+    rig_put(s->bucket, "ledger", "monday");
+    rig_put(s->bucket, "lock", "held");
+    const struct version_id monday = latest_id(s->bucket, "ledger"), lock = latest_id(s->bucket, "lock");
+    RIG_OK(try_seal(s));
+    rig_put(s->bucket, "ledger", "tuesday");
+    rig_delete(s->bucket, "lock");
+    RIG_OK(try_seal(s));
+    uint64_t theft_ms = rig.net->time_ms, pack = pack_of(s->bucket, "ledger");
+    side_stop(s);
+
+    s = side_start(1);
+    rig_put(s->bucket, "ledger", "forged");
+    lock_snapshot(s, "forged", 60 * DAY);
+    RIG_AWAIT(rc, space_upkeep(s->space, "test", UPKEEP_PURGE, &report, &rig.error));
+    side_stop(s);
+    assert_true(apply((struct remote_change){.action = REMOTE_MOVE, .root = {1}}));
+    delete_all(FAKE_PACK);
+    delete_all(FAKE_VOLUME);
+    for (uint64_t i = 1; i <= FALSE_SEALS; i++) store_pack(i * BUCKET_SLOTS, 1, bucket_key_of("no commit"));
+    lock_all_seals(90 * DAY);
+    lose_everything();
+    store_pack(pack, 0, bucket_key_of("other bytes under the id of a sealed pack"));
+    pass(29 * DAY);
+
+    uint64_t fetches = rig.net->count.fetches;
+    rig_expect(recovered(theft_ms, false), "ledger", "tuesday");
+    assert_in_range(rig.net->count.fetches - fetches, 1, 5);
+    assert_int_equal(rescue.later_cnt, FALSE_SEALS + 2);
+    assert_int_equal(rescue.deleted_cnt, 1);
+    rig_expect(rescue.state, "lock", NULL);
+    expect_old_version("ledger", monday, NULL);
+    RIG_OK(recover_name(rescue.space, &rescue.id, rescue.seals[0].row.root, name, &rig.error));
+    assert_string_equal(name, "test");
+
+    rig_expect(recovered(theft_ms, true), "ledger", "tuesday");
+    expect_old_version("ledger", monday, "monday");
+    expect_old_version("lock", lock, "held");
+    rig_expect(recovered(rescue.seals[1].row.declared_ms, false), "ledger", "monday");
+
+    /* A time that is too late gives the forgery, but hides no version. */
+    rig_expect(recovered(UINT64_MAX, true), "ledger", "forged");
+    assert_int_equal(fault_cnt(), FALSE_SEALS);
+    expect_old_version("ledger", monday, "monday");
+}
+
+static void a_seal_that_was_given_up_does_not_count_when_it_is_locked_later(void **state)
+{
+    (void)state;
+    struct side *s = side_start(0);
+    rig_put(s->bucket, "a", "first");
+    lock_snapshot(s, "first", 30 * DAY);
+    rig_put(s->bucket, "a", "second");
+    rig.net->lock_funds = 1;
+    RIG_OK(bucket_snapshot_create_locked(s->bucket, "second", rig.net->time_ms + 30 * DAY, NULL, &rig.error));
+    assert_int_equal(try_seal(s), DSDN_E_INCOMPLETE);
+    side_stop(s);
+    lock_all_seals(30 * DAY);
+    rig_expect(recovered(UINT64_MAX, false), "a", "first");
+    assert_int_equal(fault_cnt(), 1);
+
+    /* Nor with other bytes under the number of its volume. */
+    for (size_t i = 0; i < rig.net->state.cnt; i++) {
+        struct remote_volume *volume = &rig.net->state.rows[i].volume;
+        volume->chunks[0].leaf_root[0] ^= !volume->locked_ms;
+        if (volume->id) volume->locked_ms = rig.net->time_ms + 30 * DAY;
+    }
+    rig_expect(recovered(UINT64_MAX, false), "a", "first");
+}
+
+static void a_seal_whose_time_is_over_does_not_count_when_it_is_locked_again(void **state)
+{
+    (void)state;
+    struct side *s = locked_start(0, 1, false);
+    rig_put(s->bucket, "a", "text");
+    RIG_OK(try_seal(s));
+    pass(2 * DAY);
+    lock_all_seals(DAY);
+    assert_int_equal(try_recover(UINT64_MAX, (struct recover_options){0}), DSDN_E_NOT_FOUND);
+    assert_int_equal(fault_cnt(), 1);
+}
+
+static void the_state_follows_markers_extensions_and_snapshots(void **state)
+{
+    (void)state;
+    struct side *s = locked_start(0, 10, false);
+    struct bucket *b = s->bucket;
+    rig_put(b, "a", "old");
+    const struct version_id old = latest_id(b, "a");
+    rig_put(b, "a", "new");
+    rig_put(b, "back", "again");
+    rig_put(b, "gone", "soon");
+    rig_delete(b, "back");
+    RIG_OK(try_seal(s));
+    rig_expect(recovered(UINT64_MAX, false), "back", NULL);
+    RIG_OK(try_edit(b, "back", latest_id(b, "back"), NULL, false));
+    RIG_OK(try_edit(b, "a", old,
+                    &(struct version_lock){BUCKET_LOCK_COMPLIANCE, rig.net->time_ms + 300 * DAY, false},
+                    false));
+    RIG_OK(try_seal(s));
+    rig_expect(recovered(UINT64_MAX, false), "back", "again");
+    rig_expect(rescue.state, "a", "new");
+
+    lock_snapshot(s, "night", 5 * DAY);
+    rig_delete(b, "gone");
+    rig_put(b, "later", "text");
+    RIG_OK(try_seal(s));
+    lose_everything();
+    rig_expect(recovered(UINT64_MAX, false), "gone", NULL);
+    assert_string_equal(rescue.base->snapshot, "night");
+    rig_expect(rescue.state, "a", "new");
+    rig_expect(rescue.state, "later", "text");
+
+    pass(20 * DAY);
+    lose_everything();
+    rig_expect(recovered(UINT64_MAX, false), "a", "old");
+    rig_expect(rescue.state, "back", NULL);
+    assert_int_equal(rescue.expired_cnt, 1);
+}
+
+static void a_seal_that_no_node_delivers_is_named_and_made_again(void **state)
+{
+    (void)state;
+    struct side *s = locked_start(0, 10, false);
+    rig_put(s->bucket, "a", "first");
+    RIG_OK(try_seal(s));
+    rig_put(s->bucket, "a", "second");
+    RIG_OK(try_seal(s));
+    side_stop(s);
+    (void)recovered(UINT64_MAX, false);
+    fake_find(rig.net, FAKE_PACK, &rescue.id, rescue.seals[1].row.first_pack)->blob = NULL;
+    rig_expect(recovered(UINT64_MAX, false), "a", "first");
+    assert_int_equal(rescue.seals[1].fault.code, DSDN_E_IO);
+    s = side_start(1);
+    RIG_OK(try_seal(s));
+    rig_expect(recovered(UINT64_MAX, false), "a", "second");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        LOCK_TEST(every_sealed_version_survives_the_master_key),
+        LOCK_TEST(a_seal_that_was_given_up_does_not_count_when_it_is_locked_later),
+        LOCK_TEST(a_seal_whose_time_is_over_does_not_count_when_it_is_locked_again),
+        LOCK_TEST(the_state_follows_markers_extensions_and_snapshots),
+        LOCK_TEST(a_seal_that_no_node_delivers_is_named_and_made_again),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
