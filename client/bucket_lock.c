@@ -54,16 +54,22 @@ static int pay_for_locks(struct client_space *s, uint64_t owed, struct dsdn_erro
     return rc ? rc : client_space_deposit(s, lacks, error);
 }
 
-/* The writer needs a moment to notice a payment.  *due_ms starts as 0. */
-static int pay_when_due(struct client_space *s, uint64_t owed, uint64_t *due_ms, struct dsdn_error *error)
+struct payments {
+    uint32_t cnt;
+    uint64_t due_ms; /* the writer needs a moment to notice one */
+};
+
+/* `waits` is what the writer says. */
+static int pay_when_due(struct client_space *s, uint64_t owed, const char *waits, struct payments *paid,
+                        struct dsdn_error *error)
 {
-    enum { PAY_EVERY_MS = 20000 };
+    enum { PAY_EVERY_MS = 20000, PAYMENTS_MAX = 4 };
     struct dsdn_error why = DSDN_ERROR_INIT;
-    if (clock_ticks() < *due_ms) return DSDN_OK;
-    int rc = pay_for_locks(s, owed, &why);
-    *due_ms = clock_ticks() + PAY_EVERY_MS;
-    return rc ? dsdn_fail(error, rc,
-                          "the log does not hold the new locks yet, and `dsdn bucket flush` resumes: %s",
+    if (clock_ticks() < paid->due_ms) return DSDN_OK;
+    int rc = paid->cnt++ < PAYMENTS_MAX ? pay_for_locks(s, owed, &why)
+                                        : dsdn_fail(&why, DSDN_E_INCOMPLETE, "%s", waits);
+    paid->due_ms = clock_ticks() + PAY_EVERY_MS;
+    return rc ? dsdn_fail(error, rc, "the new locks are not sealed, and `dsdn bucket flush` resumes: %s",
                           why.message)
               : DSDN_OK;
 }
@@ -84,7 +90,8 @@ int client_space_seal_at(struct client_space *s, const char *where, struct dsdn_
 {
     struct space_reply reply;
     char request[32] = "seal";
-    uint64_t pay_ms = 0, work = 0;
+    struct payments paid = {0};
+    uint64_t work = 0;
     int rc = client_space_ask_at(s, where, "space", &reply, error);
     if (rc || !reply.seals) return rc;
     for (reply.flushed = false; !rc && !reply.flushed; work = reply.seal_work) {
@@ -92,7 +99,7 @@ int client_space_seal_at(struct client_space *s, const char *where, struct dsdn_
         if (reply.failed) return dsdn_fail(error, DSDN_E_IO, "%s", reply.waits);
         (void)snprintf(request, sizeof request, "seal %" PRIu64, reply.serial);
         if (reply.seal_work != work) client_space_progress(s);
-        if (reply.lacks_funds) rc = pay_when_due(s, reply.lock_owed, &pay_ms, error);
+        if (reply.lacks_funds) rc = pay_when_due(s, reply.lock_owed, reply.waits, &paid, error);
         if (!rc && !reply.flushed) rc = pause_for(s, ASK_EVERY_MS, reply.waits, error);
     }
     return rc;
@@ -102,16 +109,22 @@ int client_space_seal_at(struct client_space *s, const char *where, struct dsdn_
 int client_space_seal(struct client_space *s, bool all, struct dsdn_error *error)
 {
     struct seal_status locks;
-    uint64_t serial = space_serial(s->space), pay_ms = 0;
+    uint64_t serial = space_serial(s->space);
+    struct payments paid = {0};
+    struct space_reply gateway = {.seals = false};
     seal_status(s->space, &locks);
     if (!all && !locks.has_locks) return DSDN_OK;
-    int rc = *s->gateway ? client_space_seal_at(s, s->gateway, error) : DSDN_E_NOT_FOUND;
-    if (!rc) seal_hand_over(s->space);
-    if (rc != DSDN_E_NOT_FOUND) return rc;
+    int rc = *s->gateway ? client_space_ask_at(s, s->gateway, "space", &gateway, error) : DSDN_OK;
+    if (rc && rc != DSDN_E_NOT_FOUND) return rc;
+    if (gateway.seals) {
+        seal_hand_over(s->space);
+        return client_space_seal_at(s, s->gateway, error);
+    }
     while ((rc = all ? space_reached(s->space, NULL, serial, BUCKET_SEALED, error)
                      : seal_written(s->space, serial, error))) {
         seal_status(s->space, &locks);
-        if (rc == DSDN_E_INCOMPLETE) rc = pay_when_due(s, locks.owed, &pay_ms, error);
+        if (rc == DSDN_E_INCOMPLETE)
+            rc = pay_when_due(s, locks.owed, error ? error->message : "", &paid, error);
         if ((rc && rc != DSDN_E_AGAIN) || (rc = client_space_wait(s, error))) break;
     }
     return rc;

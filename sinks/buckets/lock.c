@@ -69,6 +69,7 @@ uint64_t lock_generation(const struct bucket_entry *e)
     struct lock_text text;
     const char *since = bucket_entry_attribute(e, ATTRIBUTE_SINCE);
     uint64_t generation = since ? strtoull(since, NULL, 10) : 0;
+    if (e->version.generation && generation > e->version.generation) generation = 0; /* it was rolled back */
     return generation && !strcmp(since, since_text(e, generation, &text)) ? generation
                                                                           : e->version.generation;
 }

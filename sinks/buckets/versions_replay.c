@@ -118,6 +118,8 @@ static int replay_move(struct replay *r, const struct change *c, const struct bu
     if (rc) return rc;
     r->loses |=
         !found || !holds(c, found) || version_id_compare(version_state_of(found).id, version_state_of(e).id);
+    /* A rollback may have given it another generation, by which seals find it. */
+    if (found) dsdn_store64((uint8_t *)c->value.bytes + BUCKET_VALUE_GENERATION_AT, found->version.generation);
     free(found);
     return draft_borrow(r->draft, c->key, c->value, error);
 }

@@ -397,7 +397,8 @@ static bool survive(enum fault fault, int turns, uint32_t depth)
         check_claim(s, "late");
     }
     RIG_OK(try_seal(s));
-    if (!is_sealed(s, "late") || !is_sealed(s, "a")) fail_msg("fault %d of depth %u after %d turns: not sealed", fault, depth, turns);
+    if (!is_sealed(s, "late") || !is_sealed(s, "a"))
+        fail_msg("fault %d of depth %u after %d turns: not sealed", fault, depth, turns);
     rig_expect(side_start(2)->bucket, "late", "locked later");
     lose_everything();
     rig_expect(recovered(UINT64_MAX, false), "free", "only in the snapshot");
