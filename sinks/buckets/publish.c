@@ -28,8 +28,9 @@ static bool is_due(struct bucket *b, bool crowded, uint64_t *limit)
     if (crowded || b->wanted >= b->unpublished->header.serial) return true;
     enum fill_advice advice = fill_advise(b, limit);
     if (advice != FILL_USUAL) return advice == FILL_COMMIT;
-    if (now - b->oldest_ms >= every) return true;
-    if (now - b->written_ms < QUIET_MS || b->credit_ms > now + (QUIET_COMMITS - 1) * every) return false;
+    bool is_old = now - b->oldest_ms >= every;
+    if (b->credit_ms > now + (QUIET_COMMITS - 1) * every) return is_old;
+    if (!is_old && now - b->written_ms < QUIET_MS) return false;
     b->credit_ms = (b->credit_ms > now ? b->credit_ms : now) + every;
     return true;
 }

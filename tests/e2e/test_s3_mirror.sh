@@ -112,7 +112,7 @@ says "replayed" gateway.err
 erase_under_load again 2
 launch --take-over --mirror $mirror
 has_all
-ends 0 dsdn bucket flush --data data
+ends 0 dsdn bucket flush
 erase
 
 launch --take-over --ack log

@@ -402,6 +402,9 @@ static void play(uint64_t seed)
         act(s, level);
         (below(4) ? lose_spool : side_stop)(s);
         fault_power_loss(disk, below(FAULT_LOSSES), &model.seed);
+        fault_free(disk);
+        disk = fault_new();
+        mirror.io = &disk->io;
         memset(model.serials, 0, sizeof model.serials);
         rig_turn();
         check_model(side_start(0));
