@@ -34,7 +34,8 @@ STUB(struct dsdn_client *, dsdn_client_new, (const struct dsdn_client_options *o
      client_seed = dsdn_load64(o->seed), __real_dsdn_client_new(o))
 STEP(loop_watch, struct loop *loop, int fd)
 STEP_VOID(loop_watch_end, struct loop *loop)
-STUB(bool, dsdn_carry_next, (struct dsdn_carry * c, struct dsdn_carry_in *in), inputs &&inputs--)
+STUB(bool, dsdn_carry_next, (struct dsdn_carry * c, struct dsdn_carry_in *in),
+     *in = (struct dsdn_carry_in){.what = DSDN_CARRY_ANSWER}, inputs &&inputs--)
 STUB_VOID(dsdn_carry_release, (struct dsdn_carry * c, struct dsdn_carry_in *in), called("release"))
 STUB_VOID(dsdn_exchange_take, (struct dsdn_exchange * x, const struct dsdn_carry_in *in, uint64_t now_ms),
           called("take"))
