@@ -46,36 +46,30 @@ struct compaction {
 
 /* ---- choosing ---- */
 
-/* Rewriting a pack that a snapshot needs stores its bytes twice until that is deleted.  But if a snapshot is taken every night, one
- * always needs it.  So in a series, each is expected to last as long as the oldest has. */
-static bool outlasts_snapshots(const struct bucket_survey *v, const struct surveyed_pack *p)
+/* If a snapshot is taken every night, one always needs each of the head's packs, and may lock its volume. */
+static bool has_snapshot_series(const struct bucket_survey *v)
 {
-    if (!(p->marks & MARK_SNAPSHOT)) return true;
-    return v->series_days && (p->data + p->index) * (UPKEEP_PAYBACK_DAYS + v->series_days) < UPKEEP_PAYBACK_DAYS * (uint64_t)p->size / 2;
+    return v->head.settings.format2 && v->history.snapshot_cnt >= SERIES_MIN;
 }
 
-static void find_series(struct bucket_survey *v)
-{
-    uint64_t oldest_ms = v->log.time_ms;
-    for (size_t i = 0; i < v->history.snapshot_cnt; i++) oldest_ms = MIN(oldest_ms, v->history.snapshots[i].commit.time_ms);
-    if (v->head.settings.format2 && v->history.snapshot_cnt >= SERIES_MIN) v->series_days = (v->log.time_ms - oldest_ms) / UPKEEP_DAY_MS;
-}
-
+/* Rewriting a pack that a snapshot needs stores its bytes twice, until that is deleted. */
 static bool is_sparse(const struct bucket_survey *v, const struct surveyed_pack *p)
 {
     uint32_t alive = p->data + p->index;
-    return alive && alive < p->size / 2 && outlasts_snapshots(v, p);
+    return alive && (p->marks & MARK_SNAPSHOT ? has_snapshot_series(v) && alive < p->size / 4 : alive < p->size / 2);
 }
 
-/* A pack in a volume frees nothing unless the volume is rewritten too. */
+/* A pack in a volume frees nothing unless the volume is rewritten too, or the next seal leaves it. */
 static void find_sparse_volumes(struct bucket_survey *v)
 {
+    uint8_t lasting = has_snapshot_series(v) ? MARK_HEAD : MARK_HEAD | MARK_SNAPSHOT;
     for (size_t i = 0; i < v->volume_cnt; i++) {
         struct surveyed_volume *w = &v->volumes[i];
         uint64_t staying = 0;
         for (uint32_t j = 0; j < w->member_cnt; j++)
-            if (w->members[j]->marks & (MARK_HEAD | MARK_SNAPSHOT) && !is_sparse(v, w->members[j])) staying += w->members[j]->size;
-        w->sparse = w->listed && !w->locked && !w->group && staying <= w->size - w->size / UPKEEP_DEAD_SHARE;
+            if (w->members[j]->marks & lasting && !is_sparse(v, w->members[j])) staying += w->members[j]->size;
+        w->sparse = w->listed && !w->group &&
+                    (w->locked ? has_snapshot_series(v) && staying <= w->size / 2 : staying <= w->size - w->size / UPKEEP_DEAD_SHARE);
     }
 }
 
@@ -137,7 +131,6 @@ struct compaction *compaction_new(struct bucket_survey *v, enum upkeep_mode mode
     if (!c) return NULL;
     *c = (struct compaction){.survey = v, .report = report, .purges = mode == UPKEEP_PURGE, .lane.fresh = true};
     survey_mark_busy(v);
-    find_series(v);
     find_sparse_volumes(v);
     double plain = c->purges ? 0 : gain(v, false), merged = c->purges || !survey_is_whole(v) ? 0 : gain(v, true);
     bool has_damaged_index = false;

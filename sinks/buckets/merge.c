@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 enum {
@@ -19,6 +20,8 @@ enum {
     STEP_BYTES = 2 << 20,
     READ_COST = 8 << 10, /* of a step's bytes, however short the read is */
     PACKS_AHEAD = 8,
+    COPY_BYTES_PER_MS = 1000,
+    DISK_RESERVE = 1 << 30,
     FAILURES_MAX = 16, /* in a row, until the rest of a volume is given up */
 };
 
@@ -33,7 +36,8 @@ struct merge_output {
     uint32_t cnt;
     struct volume_writer *writer; /* NULL: packs are still being copied */
     enum volume_stage stage; /* the furthest so far */
-    uint64_t stage_ms;
+    uint64_t stage_ms, progress;
+    uint64_t copied_ms; /* until when the nodes may be copying it from each other, which the log does not show */
 
     uint32_t copied;   /* bytes of the next pack */
     uint64_t retry_ms; /* not 0: it has failed once */
@@ -132,9 +136,18 @@ static int check_room(struct space *s, struct dsdn_error *error)
     return dsdn_fail(error, DSDN_E_AGAIN, "waiting for room in the spool to merge packs");
 }
 
+/* A full disk would fail the users' writes too.  So it leaves as much free as it takes, up to a reserve. */
+static int check_disk(const struct space *s, uint64_t taken, struct dsdn_error *error)
+{
+    struct statvfs disk;
+    if (statvfs(s->options.dir, &disk) || !disk.f_blocks || (uint64_t)disk.f_bavail * disk.f_frsize >= MIN(taken, DISK_RESERVE)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_NO_SPACE, "the disk of %s is too full to merge packs; free some space, or lower --volume-size", s->options.dir);
+}
+
 static int write_piece(struct space *s, struct merge_output *o, uint64_t offset, uint32_t len, struct dsdn_error *error)
 {
-    int rc = dsdn_io_write_at(s->options.io, o->fd, o->buffer, len, offset, o->path, error);
+    int rc = check_disk(s, offset + len, error);
+    if (!rc) rc = dsdn_io_write_at(s->options.io, o->fd, o->buffer, len, offset, o->path, error);
     if (rc || offset + len <= o->charged) return rc;
     packs_charge(s->packs, (int64_t)(offset + len - o->charged));
     o->charged = offset + len;
@@ -275,9 +288,12 @@ static int await_checked(struct merge *m, struct dsdn_error *error)
     struct dsdn_error why = DSDN_ERROR_INIT;
     bool stepped = volume_writer_step(o->writer, s->now_ms);
     enum volume_stage stage = volume_writer_stage(o->writer, &why);
+    const struct volume_progress done = volume_writer_progress(o->writer);
     bool usable = can_do_without_writer(o, stage);
     s->changed |= stepped;
-    s->upkeep_work += stage > o->stage || usable || (stepped && stage == VOLUME_HASHING);
+    s->upkeep_work += stage > o->stage || usable || done.hashed + done.sent > o->progress || (stage == VOLUME_DECLARED && s->now_ms < o->copied_ms);
+    if (done.hashed + done.sent > o->progress) o->copied_ms = s->now_ms + o->size / COPY_BYTES_PER_MS;
+    o->progress = MAX(o->progress, done.hashed + done.sent);
     if (stage > o->stage) o->stage_ms = s->now_ms;
     o->stage = MAX(o->stage, stage);
     if (stage == VOLUME_CHECKED) (void)pack_set_add(&m->bucket->merging.checked, o->id);

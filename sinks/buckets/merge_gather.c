@@ -176,10 +176,16 @@ static int await_stored(struct gathering *g, bool overdue, struct dsdn_error *er
     return DSDN_OK;
 }
 
+/* The last copies of the commit are not waited for. */
+static int await_moves(struct bucket *b, struct dsdn_error *error)
+{
+    return b->unpublished && b->unpublished->header.serial <= b->merging.serial ? merge_await_published(b, error) : DSDN_OK;
+}
+
 static int advance(struct gathering *g, struct dsdn_error *error)
 {
     int rc = bucket_follow(g->bucket, error);
-    if (rc || (!g->located && (rc = merge_await_published(g->bucket, error)))) return rc;
+    if (rc || (!g->located && (rc = await_moves(g->bucket, error)))) return rc;
     for (size_t work = 0; g->located < g->cnt; g->located++) {
         if (work++ == UPKEEP_STEP_ENTRIES) return space_yield(g->bucket->space, "reading the map of the bucket", error);
         if ((rc = locate(g, &g->places[g->located], error))) return rc;

@@ -86,7 +86,7 @@ struct merging {
     uint64_t serial;           /* of its last change of the map */
     uint64_t newest;           /* the volume that it wrote last */
     struct pack_set published; /* volumes that a map has named, so that no writer is about to */
-    struct pack_set checked;   /* volumes that have passed */
+    struct pack_set checked;   /* volumes that have passed since the last full round began */
     struct remote_head seen;   /* a head ... */
     uint64_t seen_in;          /* ... that is settled once this batch is */
     bool pending;              /* replaced chunks wait for that */

@@ -77,6 +77,7 @@ static int begin_round(struct bucket *b, enum upkeep_mode mode, struct dsdn_erro
     r->current->by_name = r->asked && *r->name;
     r->current->budget = budget_of(b, r->current->hurried);
     b->merging.written = chunks_written(b);
+    if (mode != UPKEEP_MERGE) b->merging.checked.cnt = 0;
     b->space->changed = true;
     dsdn_fail(&r->waits, DSDN_E_AGAIN, "checking the bucket");
     return DSDN_OK;
@@ -88,7 +89,6 @@ static void schedule_merge(const struct upkeep *u, bool failed)
     uint64_t size_ms = survey_entry_cnt(b->commit.map, b->commit.map_cnt) + (u->survey ? u->survey->volume_cnt * VOLUME_REST_MS : 0);
     b->merging.rest_ms = b->space->now_ms + size_ms + (failed ? FAILED_REST_MS : MERGE_REST_MS);
     b->merging.pending = u->report.replaced_bytes || failed;
-    if (u->mode != UPKEEP_MERGE && !b->merging.pending) b->merging.checked.cnt = 0;
 }
 
 static void end_round(struct space *s, int rc)

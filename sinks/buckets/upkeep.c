@@ -105,6 +105,15 @@ static void note_head(struct bucket *b, const struct remote_log *log)
     m->seen_in = log->sequence;
 }
 
+static void forget_deleted_volumes(const struct bucket_survey *v)
+{
+    struct pack_set *set = &v->bucket->merging.published;
+    size_t kept = 0;
+    for (size_t i = 0; i < set->cnt; i++)
+        if (survey_volume(v, set->ids[i])) set->ids[kept++] = set->ids[i];
+    set->cnt = kept;
+}
+
 static int begin_survey(struct upkeep *u, struct dsdn_error *error)
 {
     struct bucket *b = u->bucket;
@@ -116,6 +125,7 @@ static int begin_survey(struct upkeep *u, struct dsdn_error *error)
                                        .turn = b->space->origins[0] / 2 + b->merging.turn};
     int rc = survey_new(b, scope, &u->survey, error);
     if (rc) return rc;
+    forget_deleted_volumes(u->survey);
     u->slices = u->survey->slices;
     u->survey->lenient = purges && !u->rewritten;
     u->survey->budget = u->by_name || purges || !u->survey->format2 ? NULL : &u->budget;

@@ -100,7 +100,6 @@ struct bucket_survey {
     bool format2;
     bool stocked; /* the map has been read */
     bool has_locks;
-    uint64_t series_days; /* the age of the oldest in a series of snapshots, or 0 */
     struct volume_policy policy;
     struct run_cursor *map;
     struct surveyed_volume *volumes; /* by id */

@@ -256,6 +256,25 @@ static void a_merge_stays_within_the_spool_and_cleans_up(void **state)
     assert_true(access(scratch.text, F_OK));
 }
 
+static void a_sparse_pack_is_compacted_only_under_a_series_of_snapshots(void **state)
+{
+    (void)state;
+    struct side *s = start_small(0);
+    s->writer->remote.prices = scaled_prices;
+    put(s, 0, 100 * KIB);
+    commit_each(s, 1, 1, 2 * MIB);
+    drop(s, 1);
+    RIG_OK(bucket_write(s->bucket, NULL, 0, BUCKET_MERGE_ALL, NULL, &rig.error));
+    volume_of(s, 0)->volume.locked_ms = rig.net->time_ms + 30 * DAY;
+    for (char name[] = "a"; *name <= 'c'; ++*name) {
+        RIG_OK(bucket_snapshot_create(s->bucket, name, NULL, &rig.error));
+        side_flush(s);
+        pass_time(DAY);
+        assert_int_equal(upkeep(s, NULL, UPKEEP_COMPACT).moved_bytes, *name == 'c' ? 100 * KIB : 0);
+    }
+    expect_model();
+}
+
 static void orphans_and_empty_containers_go(void **state)
 {
     (void)state;
@@ -360,9 +379,9 @@ static void upkeep_leaves_a_gathering_alone_and_a_sick_holder_does_not_stop_it(v
     RIG_OK(commit_packs_step(s->bucket, &s->bucket->commit, &walk, &packs, &rig.error));
     commit_walk_free(walk);
     assert_int_equal(packs.cnt, 3);
-    rig.net->checks_fail = true;
+    rig.net->live_max = 2;
     struct gathering *g = gather(s, &packs, 0);
-    rig.net->checks_fail = false;
+    rig.net->live_max = 0;
     uint64_t volume = gathering_volumes(g)->ids[0];
     commit_each(s, 1, 20, 100);
     pass_time(2 * DAY);
@@ -431,6 +450,7 @@ int main(int argc, char **argv)
         RIG_TEST(everything_is_recoded_after_the_settings_change),
         RIG_TEST(an_upgraded_bucket_moves_only_what_pays_and_within_a_budget),
         RIG_TEST(a_merge_stays_within_the_spool_and_cleans_up),
+        RIG_TEST(a_sparse_pack_is_compacted_only_under_a_series_of_snapshots),
         RIG_TEST(orphans_and_empty_containers_go),
         RIG_TEST(locked_volumes_and_seals_stay_until_their_locks_end),
         RIG_TEST(a_purge_leaves_no_deleted_byte_and_knows_its_work),
