@@ -232,6 +232,7 @@ static void a_rewrite_moves_long_spans_through_half_of_the_spool(void **state)
 {
     (void)state;
     static uint8_t bytes[MIB + 5000];
+    rig.sides[0].options.spool_max = 64 * MIB; /* the default follows the disk */
     struct side *s = side_start(0);
     struct upkeep_report report;
     struct space_status status;
