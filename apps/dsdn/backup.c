@@ -13,6 +13,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define KEEP_DEFAULT_MS (30 * LOCK_DAY_MS)
@@ -49,6 +50,19 @@ static int name_bucket(struct backup *b, const struct options *o, const char *ad
     return rc;
 }
 
+/* A link such as `current` may lead elsewhere tomorrow. */
+static void warn_of_link(const char *typed, const char *target)
+{
+    char path[PATH_MAX];
+    struct stat st;
+    size_t len = strlen(typed);
+    while (len > 1 && typed[len - 1] == '/') len--;
+    (void)snprintf(path, sizeof path, "%.*s", (int)len, typed);
+    if (lstat(path, &st) == 0 && S_ISLNK(st.st_mode))
+        answer_warn(spoken("warning: %s is a link; the nightly backup takes %s, even if the link changes"),
+                    path, target);
+}
+
 /* One missing path must not stop the nightly backup of the others. */
 static int add_path(struct backup *b, const char *typed, struct dsdn_error *error)
 {
@@ -56,6 +70,7 @@ static int add_path(struct backup *b, const char *typed, struct dsdn_error *erro
     if (!path && *typed == '/' && !own.nightly) path = strdup(typed);
     if (!path) return dsdn_fail_errno(error, errno, "opening %s", typed);
     b->paths[b->path_cnt++] = path;
+    if (own.nightly) warn_of_link(typed, path);
     for (uint32_t i = 0; i + 1 < b->path_cnt; i++)
         if (schedule_path_within(path, b->paths[i]) || schedule_path_within(b->paths[i], path))
             return dsdn_fail(error, DSDN_E_USAGE, "%.100s and %.100s overlap; name only the outer one",
