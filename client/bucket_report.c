@@ -78,7 +78,7 @@ struct census {
 static void print_share(const struct report *r, const char *format, const struct bucket_share *share)
 {
     char tokens[CLI_TOKENS_LEN];
-    if (share->packs || share->bytes) report_line(r, format, (unsigned long long)share->bytes, cli_tokens_text(share->rent_per_day, tokens));
+    if (share->packs) report_line(r, format, (unsigned long long)share->bytes, cli_tokens_text(share->rent_per_day, tokens));
 }
 
 static void put_usage(struct dsdn_text *t, const struct bucket_usage *u)

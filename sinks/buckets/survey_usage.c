@@ -59,6 +59,7 @@ static void count_volume(const struct bucket_survey *v, const struct surveyed_vo
     bool has_holes = volume_chunk_size(w->code, end) * volume_data_cnt(w->code) < w->size;
     if (used < w->size) {
         struct bucket_share *rest = share_of(usage, has_holes ? lock : marks | lock);
+        rest->packs += has_holes; /* at least one has moved out */
         rest->bytes += w->size - used;
         rest->rent_per_day += (uint64_t)(rate * (double)(w->size - used));
     }

@@ -10,13 +10,14 @@
  --wrap=bucket_id --wrap=bucket_release --wrap=bucket_survey_run --wrap=bucket_history_read
  --wrap=client_space_flush_gateway --wrap=client_space_await_gateway --wrap=follower_away
  --wrap=follower_behind --wrap=fallback_current --wrap=remote_take --wrap=remote_renew
- --wrap=remote_is_renewing --wrap=bucket_get
+ --wrap=remote_is_renewing --wrap=bucket_get --wrap=seal_status
  --wrap=waker_wait --wrap=dsdn_carry_fd */
 /* Opening, funding and describing a space (client/space.h).  The space and its remote are scripted: a copy
  * of a byte costs one base unit. */
 #include "tests/support/client_rig.h"
 
 #include "client/bucket_history.h"
+#include "client/bucket_lock.h"
 #include "client/bucket_report.h"
 #include "client/space_quote.h"
 #include "net/waker.h"
@@ -141,10 +142,22 @@ static void packs(void *self, const struct bucket_id *id, void (*each)(void *, c
              &(struct remote_pack){.size = 100, .copies = 2, .live = live, .held = 2, .deleted = live == 3});
 }
 
+static void read_log(void *self, struct remote_log *log)
+{
+    (void)self;
+    *log = (struct remote_log){.live = true};
+}
+
+INSTEAD(void, seal_status, (const struct space *s, struct seal_status *status))
+{
+    (void)s;
+    *status = (struct seal_status){0};
+}
+
 INSTEAD(const struct bucket_remote *, remote_calls, (const struct remote *r))
 {
     static const struct bucket_remote calls = {
-        .packs = packs, .submitted = submitted, .afford = afford, .prices = prices};
+        .log = read_log, .packs = packs, .submitted = submitted, .afford = afford, .prices = prices};
     (void)r;
     return &calls;
 }

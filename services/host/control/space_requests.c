@@ -16,7 +16,8 @@ static const struct {
 } figures[] = {FIGURE(deleted_packs),   FIGURE(deleted_bytes), FIGURE(rewritten_packs), FIGURE(moved_bytes),
                FIGURE(expired_uploads), FIGURE(spared_packs),  FIGURE(spared_bytes),    FIGURE(snapshot_bytes),
                FIGURE(deleted_volumes), FIGURE(merged_packs),  FIGURE(merged_bytes),    FIGURE(merged_volumes),
-               FIGURE(replaced_bytes),  FIGURE(locked_bytes),  FIGURE(expired_objects), FIGURE(planned_bytes)};
+               FIGURE(replaced_bytes),  FIGURE(locked_bytes),  FIGURE(expired_objects), FIGURE(planned_bytes),
+               FIGURE(deferred_bytes)};
 
 /* ---- the gateway ---- */
 

@@ -26,7 +26,7 @@ static struct {
     bool starting;
 } mock;
 
-static const struct upkeep_report report = {1, 2, 3, 4, 5, 6, 7, 8};
+static const struct upkeep_report report = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17};
 
 INSTEAD(int, channel_dial,
         (enum channel_kind kind, const char *url, struct channel **c, struct dsdn_error *why))
