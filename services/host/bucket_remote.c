@@ -140,7 +140,7 @@ static bool read_pack(void *self, const struct bucket_id *bucket, uint64_t id, s
 static void list_packs(void *self, const struct bucket_id *bucket, void (*each)(void *user, const struct remote_pack *pack), void *user)
 {
     const struct dsdn_state *s = remote_state(self);
-    const struct dsdn_table *chunks = dsdn_chunks_with(s, bucket->owner);
+    const struct dsdn_table *chunks = remote_chunks_with_packs(s, bucket);
     struct remote_pack pack;
     for (uint32_t row = 0; row < chunks->row_end; row++) {
         if (!dsdn_table_live(chunks, row)) continue;

@@ -103,6 +103,9 @@ uint64_t remote_nonce(const struct remote *r);
 void remote_volumes_open(struct remote *r);
 /* The row of a volume's object, even one that is gone; or DSDN_NO_ROW. */
 uint32_t remote_volume_row(const struct dsdn_state *s, const struct bucket_id *bucket, uint64_t id);
+/* The table of chunks, with at least the bucket's loose packs.  A light client leaves out the rest of a large
+ * space. */
+const struct dsdn_table *remote_chunks_with_packs(const struct dsdn_state *s, const struct bucket_id *bucket);
 /* The chunk in a slot, unless it is to go.  Both it and `object` may be DSDN_NO_ROW. */
 uint32_t remote_standing_chunk(const struct dsdn_state *s, uint32_t object, uint32_t index);
 

@@ -1,6 +1,7 @@
 /* bucket_volumes.c: what the state says about a bucket's volumes and seals, and about room for new ones. */
 #include "services/host/bucket_remote_private.h"
 
+#include "roles/storage/chunk.h"
 #include "roles/storage/owned.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/layout.h"
@@ -48,7 +49,7 @@ static bool read_volume(void *self, const struct bucket_id *bucket, uint64_t id,
                                      .deleted = dsdn_object_gone(s, o),
                                      .declared_ms = o->declared_ms,
                                      .locked_ms = o->locked_ms};
-    for (uint32_t i = 0; i < o->chunk_count; i++) {
+    for (uint32_t i = 0; o->chunk_rows && i < o->chunk_count; i++) {
         uint32_t chunk = dsdn_query_chunk(s, row, i);
         if (chunk == DSDN_NO_ROW) continue;
         const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
@@ -73,13 +74,50 @@ static const struct dsdn_row_object *next_object(const struct dsdn_state *s, con
     return NULL;
 }
 
+/* A light client then fetches the chunks of all the bucket's volumes together. */
+static void expect_chunks(const struct dsdn_state *s, const struct bucket_id *bucket)
+{
+    const struct dsdn_table *slots = &s->tables[dsdn_TABLE_chunk_slot];
+    const struct dsdn_row_object *o;
+    uint8_t key[dsdn_KEY_LEN_chunk_slot];
+    for (uint32_t row = 0; slots->partial && (o = next_object(s, bucket, &row)); row++) {
+        if (!bucket_is_volume(o->root)) continue;
+        for (uint32_t i = 0; o->chunk_rows && i < o->chunk_count && i < VOLUME_PIECES_MAX; i++) {
+            dsdn_chunk_slot_key(o->object, i, key);
+            dsdn_table_expect(slots, key);
+        }
+    }
+}
+
+const struct dsdn_table *remote_chunks_with_packs(const struct dsdn_state *s, const struct bucket_id *bucket)
+{
+    enum { ROWS_A_REQUEST = 512 };
+    const struct dsdn_table *objects = dsdn_objects_with(s, bucket->owner),
+                            *chunks = &s->tables[dsdn_TABLE_chunk];
+    const struct dsdn_row_object *o;
+    uint64_t containers = 0, other_chunks = 0;
+    for (uint32_t row = 0; chunks->partial && row < objects->row_end; row++) {
+        if (!dsdn_table_live(objects, row)) continue;
+        o = dsdn_object_at(s, row);
+        if (bucket_is_container(o->root) && remote_is_of_bucket(o, bucket))
+            containers += o->chunk_rows != 0;
+        else if (dsdn_equal32(o->owner, bucket->owner))
+            other_chunks += o->chunk_rows;
+    }
+    if (other_chunks <= containers * ROWS_A_REQUEST) return dsdn_chunks_with(s, bucket->owner);
+    for (uint32_t row = 0; (o = next_object(s, bucket, &row)); row++)
+        if (bucket_is_container(o->root))
+            dsdn_table_need_range(&s->tables[dsdn_TABLE_chunk_slot], 0, o->object, 32);
+    return chunks;
+}
+
 static void list_volumes(void *self, const struct bucket_id *bucket,
                          void (*each)(void *user, const struct remote_volume *volume), void *user)
 {
     const struct dsdn_state *s = remote_state(self);
     const struct dsdn_row_object *o;
     struct remote_volume volume;
-    (void)dsdn_chunks_with(s, bucket->owner); /* a light client gets them in few round trips */
+    expect_chunks(s, bucket);
     for (uint32_t row = 0; (o = next_object(s, bucket, &row)); row++)
         if (bucket_is_volume(o->root) && read_volume(self, bucket, dsdn_load64(o->root + 8), &volume))
             each(user, &volume);

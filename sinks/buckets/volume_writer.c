@@ -487,5 +487,5 @@ struct volume_progress volume_writer_progress(const struct volume_writer *w)
     if (volume_is_stored(&w->row)) return (struct volume_progress){size, size};
     for (uint32_t i = 0; i < chunk_cnt(w); i++)
         sent += w->row.chunks[i].live ? band_cnt(w) : w->senders[i].sent_leaves;
-    return (struct volume_progress){MIN(size, hashed * band), MIN(size, sent * band / chunk_cnt(w))};
+    return (struct volume_progress){MIN(size, hashed * band), MIN(size, sent * band / MAX(chunk_cnt(w), 1))};
 }

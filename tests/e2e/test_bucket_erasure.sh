@@ -47,6 +47,8 @@ ends 0 dsdn bucket status --json
 paid=$(number paid_bytes out)
 echo "$size bytes are paid for as $paid"
 ((paid >= size * 15 / 10 && paid <= size * 17 / 10)) || fail "that is not 1.5 to 1.7 times as much"
+ends 0 dsdn bucket status films --json
+(($(number packs out) > 0 && $(number volumes out) > 0)) || fail "the scans miss something: $(<out)"
 
 names=$(pieces | sed 's|.*/||' | sort -u)
 mapfile -t holders < <(pieces | sed 's|network/node-||; s|/.*||' | uniq)

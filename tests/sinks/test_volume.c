@@ -1,3 +1,4 @@
+/* link: --wrap=ec_encode_data_update */
 /* The layout of volumes and their writer (sinks/buckets/volume.h), on a network in memory. */
 #include "tests/support/fake_remote.h"
 #include "tests/support/scratch.h"
@@ -13,6 +14,18 @@ static struct fake_net *net;
 static struct volume_options options;
 static struct volume_writer *writer;
 static struct dsdn_error error;
+
+static bool coder_is_faulty;
+
+typedef void coder(int len, int k, int rows, int input, uint8_t *tables, uint8_t *data, uint8_t **out);
+coder __real_ec_encode_data_update, __wrap_ec_encode_data_update;
+
+void __wrap_ec_encode_data_update(int len, int k, int rows, int input, uint8_t *tables, uint8_t *data,
+                                  uint8_t **out)
+{
+    __real_ec_encode_data_update(len, k, rows, input, tables, data, out);
+    if (coder_is_faulty && rows > 1 && !input) out[0][len - 1] ^= 1;
+}
 
 static int begin(void **unused)
 {
@@ -146,6 +159,17 @@ static void sizes_and_codes_follow_the_network_and_the_spool(void **unused)
     assert_true(policy.full == 128u << 20 && !policy.large.k && policy.large.copies == 5);
 }
 
+static void false_parity_is_never_declared(void **unused)
+{
+    (void)unused;
+    coder_is_faulty = true;
+    restart_with(0, 1000);
+    assert_true(turns(5) == VOLUME_HASHING && strstr(error.message, "parity does not decode"));
+    assert_int_equal(net->count.submits, 0);
+    coder_is_faulty = false;
+    reach(VOLUME_STORED);
+}
+
 static void a_head_needs_half_of_the_parity(void **unused)
 {
     (void)unused;
@@ -231,6 +255,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_format_has_not_changed, begin, finish),
         cmocka_unit_test_setup_teardown(the_largest_stripe_is_addressed_without_overflow, begin, finish),
         cmocka_unit_test_setup_teardown(sizes_and_codes_follow_the_network_and_the_spool, begin, finish),
+        cmocka_unit_test_setup_teardown(false_parity_is_never_declared, begin, finish),
         cmocka_unit_test_setup_teardown(a_head_needs_half_of_the_parity, begin, finish),
         cmocka_unit_test_setup_teardown(rejections_losses_and_rollbacks_are_made_good, begin, finish),
         cmocka_unit_test_setup_teardown(a_restart_continues_only_with_the_same_bytes, begin, finish),
