@@ -401,7 +401,7 @@ static void a_seal_is_a_container_with_a_root(void **unused)
     assert_int_equal(await(&check.code), 0);
     write_changes({.action = REMOTE_LOCK, .bucket = bucket, .pack = change.pack, .until_ms = unix_ms + 5000});
     calls->seals(calls->self, &bucket, keep_seal, &listed);
-    assert_true(listed.stored && listed.first_pack == change.pack && listed.root[0] == 7 &&
+    assert_true(listed.slots == 1 && listed.first_pack == change.pack && listed.root[0] == 7 &&
                 listed.locked_ms == unix_ms + 5000);
     assert_true(calls->pack(calls->self, &bucket, change.pack, &pack) && pack.in_seal &&
                 pack.locked_ms == listed.locked_ms);
