@@ -74,7 +74,6 @@ struct remote_seal {
     uint64_t first_pack; /* the id of slot 0 */
     uint32_t slots;
     uint8_t root[32];
-    bool stored; /* each slot has a pack with all its copies */
     uint64_t declared_ms, locked_ms;
 };
 
