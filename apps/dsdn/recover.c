@@ -119,6 +119,11 @@ static void tell_state(const struct call *c)
             spoken(
                 "warning: left out as deleted by then: %s; an earlier --before or --versions brings them back"),
             SPOKEN_COUNTED(r->deleted_cnt, "file", "files"));
+    if (r->may_lack_old)
+        agent_warn(
+            a, "%s",
+            spoken(
+                "warning: the bucket is older than its locks, so files whose lock has ended are missing; check the backup with its own tool"));
     if (r->expired_cnt)
         agent_warn(a, spoken("warning: lost after the end of the lock: %s"),
                    SPOKEN_COUNTED(r->expired_cnt, "version", "versions"));

@@ -110,6 +110,7 @@ static int judge_seal(struct recovery *r, struct found_seal *seal, struct dsdn_e
     if (rc) return rc;
     memcpy(seal->snapshot, w->record.snapshot, sizeof seal->snapshot);
     seal->created_ms = w->sealed->commit.settings.created_ms;
+    seal->until_ms = w->record.until_ms;
     seal->generation = w->sealed->commit.generation;
     if (w->record.until_ms <= space_log(r->space).time_ms && seal->row.locked_ms > w->record.until_ms)
         return dsdn_fail(error, DSDN_E_MALFORMED, "its retention has ended, and it was locked again");
@@ -163,6 +164,9 @@ static int choose(struct recovery *r, const struct recover_options *options, str
         if (*w->chosen[i]->snapshot) w->state_from = i;
     r->base = *w->chosen[w->state_from]->snapshot ? w->chosen[w->state_from] : NULL;
     r->newest = NULL;
+    const struct found_seal *first = w->chosen[0];
+    r->may_lack_old = !r->base && first->created_ms + first->until_ms <
+                                      space_log(r->space).time_ms + first->row.declared_ms;
     w->at = options->all_versions ? 0 : w->state_from;
     return DSDN_OK;
 }

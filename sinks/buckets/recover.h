@@ -14,6 +14,7 @@ struct found_seal {
     struct remote_seal row;
     char snapshot[BUCKET_SNAPSHOT_NAME_MAX + 1]; /* "": it has versions */
     uint64_t created_ms, generation;             /* of the bucket */
+    uint64_t until_ms;                           /* as its writer locked it */
     struct dsdn_error fault; /* why it does not count; IO: it may be valid, but no node delivers it */
 };
 
@@ -35,6 +36,7 @@ struct recovery {
     const struct found_seal *base, *newest; /* of the state: its snapshot or NULL, and its last seal */
     uint64_t deleted_cnt; /* keys that have a sealed version, and were deleted in the state */
     uint64_t expired_cnt; /* versions whose lock has ended and whose data is gone */
+    bool may_lack_old;    /* it has no snapshot, and the bucket is older than the term of a seal */
     struct bucket *state;
 
     struct recover_work *work;

@@ -32,7 +32,7 @@ header() { sed -n "s/^$1: \([^\r]*\).*/\1/p" out; }
 is() { jq -e ".details | $1" out >/dev/null || fail "not $1: $(<out)"; }
 has() { [ "$(cat "$1" 2>&1)" = "$2" ] || fail "$1 is not \"$2\""; }
 new_home() { mkdir "$1" && cp "$DSDN_HOME"/{network,genesis.json} "$1"; }
-is_sealed() { s3 200 GET "$1" && [ "$(header x-dsdn-sealed)" = true ]; }
+is_sealed() { s3 200 HEAD "$1" -I && [ "$(header x-dsdn-sealed)" = true ]; }
 
 # ---- a locked snapshot, and a default retention that commands pay for ----
 mkdir -p files/empty
@@ -90,9 +90,23 @@ ends 0 dsdn key heir/key
 ends 0 dsdn bucket locks "$address" --home heir --json
 is '[.locks[] | select(.kind == "seal")] | length == 4'
 
-# ---- the key forges, deletes, purges, and ends the leases ----
+# ---- a gateway refuses a lock that it cannot pay for, and a flush pays for one that it has accepted ----
 stop_gateway -TERM
 start_gateway
+long=(-T files/large -H x-amz-object-lock-mode:COMPLIANCE -H "x-amz-object-lock-retain-until-date:$(date -u -d '360 days' +%FT%TZ)")
+s3 400 PUT archive/late -d text
+says "--lock-max"
+s3 200 PUT archive/late "${long[@]}"
+await dsdn ls dsdn://archive/late >out 2>err || fail "the gateway does not commit: $(<err)"
+ends 0 dsdn rent auto off
+ends 0 dsdn bucket withdraw all
+ends 0 dsdn bucket fund 5
+s3 403 PUT archive/later "${long[@]}"
+ends 0 dsdn bucket flush
+is_sealed archive/late || fail "a flush did not pay for the lock"
+ends 0 dsdn bucket fund 50
+
+# ---- the key forges, deletes, purges, and ends the leases ----
 s3 200 PUT dumps/db -d forged
 s3 204 DELETE dumps/parts
 stop_gateway -TERM
@@ -100,7 +114,6 @@ ends 0 dsdn bucket take-over dumps
 ends 0 dsdn rm -r dsdn://files --space 1
 ends 6 dsdn bucket purge files --space 1
 ends 0 dsdn s3 key add other --space 1 --data other
-ends 0 dsdn rent auto off
 for key in service other; do ends 0 dsdn rent withdraw all --key $key/space.key; done
 new_home laptop && cp "$DSDN_HOME/key" laptop
 is_gone() { ! dsdn ls "$@" --home laptop >out 2>err && file_has "bucket recover" err; }

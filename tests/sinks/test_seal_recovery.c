@@ -156,6 +156,22 @@ static void a_seal_whose_time_is_over_does_not_count_when_it_is_locked_again(voi
     assert_int_equal(fault_cnt(), 1);
 }
 
+static void a_state_without_its_old_files_is_marked(void **state)
+{
+    (void)state;
+    struct side *s = locked_start(0, 10, false);
+    rig_put(s->bucket, "old", "text");
+    RIG_OK(try_seal(s));
+    pass(9 * DAY);
+    rig_put(s->bucket, "new", "text");
+    RIG_OK(try_seal(s));
+    rig_expect(recovered(UINT64_MAX, false), "old", "text");
+    assert_false(rescue.may_lack_old);
+    pass(2 * DAY);
+    rig_expect(recovered(UINT64_MAX, false), "old", NULL);
+    assert_true(rescue.may_lack_old);
+}
+
 static void the_state_follows_markers_extensions_and_snapshots(void **state)
 {
     (void)state;
@@ -218,6 +234,7 @@ int main(void)
         LOCK_TEST(every_sealed_version_survives_the_master_key),
         LOCK_TEST(a_seal_that_was_given_up_does_not_count_when_it_is_locked_later),
         LOCK_TEST(a_seal_whose_time_is_over_does_not_count_when_it_is_locked_again),
+        LOCK_TEST(a_state_without_its_old_files_is_marked),
         LOCK_TEST(the_state_follows_markers_extensions_and_snapshots),
         LOCK_TEST(a_seal_that_no_node_delivers_is_named_and_made_again),
     };

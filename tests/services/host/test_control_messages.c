@@ -1,7 +1,8 @@
 /* link: --wrap=clock_ticks --wrap=clock_time --wrap=channel_dial --wrap=channel_send --wrap=channel_receive
-   --wrap=channel_close --wrap=space_serial --wrap=space_status --wrap=space_find --wrap=space_reached
+   --wrap=channel_close --wrap=space_serial --wrap=space_status --wrap=seal_status --wrap=space_find --wrap=space_reached
    --wrap=space_upkeep --wrap=space_upkeep_cancel --wrap=bucket_release */
 /* Both ends of the control socket, joined in memory: the feed's reader, and the requests about a space. */
+#include "sinks/buckets/seal.h"
 #include "tests/support/host_says.h"
 
 #include "net/channel.h"
@@ -82,6 +83,12 @@ INSTEAD(uint64_t, space_serial, (const struct space *s))
 {
     (void)s;
     return 50;
+}
+
+INSTEAD(void, seal_status, (const struct space *s, struct seal_status *status))
+{
+    (void)s;
+    *status = (struct seal_status){.owed = 0};
 }
 
 INSTEAD(void, space_status, (const struct space *s, const struct bucket *bucket, struct space_status *out))
