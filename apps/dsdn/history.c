@@ -56,8 +56,8 @@ static int history(struct call *c, struct dsdn_error *error)
 static void print_snapshot(struct bucket *b, const struct bucket_snapshot *snapshot)
 {
     char remark[128] = "", date[LOCK_DATE_CAP];
-    bool sealed = seal_holds_snapshot(b, snapshot);
-    if (snapshot->locked_ms > lock_now(b))
+    bool sealed = snapshot->locked_ms && seal_holds_snapshot(b, snapshot);
+    if (snapshot->locked_ms && snapshot->locked_ms > lock_now(b))
         (void)snprintf(remark, sizeof remark, sealed ? spoken("locked until %s") : spoken("not sealed yet; to be locked until %s"),
                        lock_date(snapshot->locked_ms, date));
     struct dsdn_text *t = print_commit(&snapshot->commit, UINT64_MAX, snapshot->name, remark);

@@ -11,13 +11,14 @@
    --wrap=submission_end
    --wrap=bucket_cursor_new --wrap=bucket_cursor_free --wrap=bucket_cursor_next --wrap=remote_status
    --wrap=client_space_deposit --wrap=client_space_withdraw --wrap=client_space_report
-   --wrap=client_bucket_report --wrap=space_list
+   --wrap=client_bucket_report --wrap=space_list --wrap=client_space_seal --wrap=seal_explain_missing
    --wrap=client_car_import --wrap=client_car_export --wrap=bucket_snapshot_delete --wrap=client_space_wait
    --wrap=client_trail_add_subject */
 /* The command line of dsdn: the settings, history and upkeep of a bucket (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
 #include "client/bucket_history.h"
+#include "client/bucket_lock.h"
 #include "client/bucket_report.h"
 #include "client/car.h"
 
@@ -69,6 +70,19 @@ INSTEAD(int, client_space_flush, (struct client_space * s, ERROR))
     (void)s;
     TRACE("%s", "flushed");
     return result_of("FLUSH", why);
+}
+
+INSTEAD(int, client_space_seal, (struct client_space * s, bool all, ERROR))
+{
+    (void)s, (void)why;
+    assert_true(all);
+    return DSDN_OK;
+}
+
+INSTEAD(int, seal_explain_missing, (struct space * s, const char *name, ERROR))
+{
+    (void)s, (void)name, (void)why;
+    return DSDN_OK;
 }
 
 INSTEAD(int, client_space_renew, (struct client_space * s, ERROR))
