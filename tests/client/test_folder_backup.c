@@ -1,0 +1,147 @@
+/* link: dsdn_deploy dsdn_folders */
+/* What a backup stores and restores, and which of its snapshots expire. */
+#include "client/backup/snapshots.h"
+#include "client/folders/backup.h"
+#include "tests/support/folders_rig.h"
+
+#include <sys/xattr.h>
+
+enum { OWNER = 1234, GROUP = 5678, DAY_MS = 86400000 };
+
+static char address[2 * PATH_MAX];
+
+/* Returns how many files or paths have failed. */
+static uint64_t back_up(const char *name)
+{
+    const struct folder_bucket bucket = {.settings = {.name = "safe", .enc = DSDN_FILE_XCHACHA, .copies = 3}};
+    char here[PATH_MAX];
+    (void)snprintf(address, sizeof address, "dsdn://safe%s/%s", getcwd(here, sizeof here), name);
+    struct folder_place place;
+    t.home = "home";
+    (void)mkdir(t.home, 0700);
+    RIG_OK(begin("dsdn://safe", FOLDER_NEW, &place));
+    folder_release(&place);
+    assert_int_equal(folder_back_up(&t.f, address + strlen("dsdn://safe"), &bucket, &rig.error), DSDN_OK);
+    return t.f.totals.failed;
+}
+
+static struct stat stat_of(const char *path)
+{
+    struct stat st;
+    assert_int_equal(lstat(path, &st), 0);
+    return st;
+}
+
+static void special_bits_and_attributes_come_back(void **state)
+{
+    (void)state;
+    char value[8];
+    put("in/shared/tool", "text");
+    assert_false(chmod("in/shared/tool", 0755) || chmod("in/shared", 01775) || chmod("in", 0710));
+    assert_int_equal(back_up("in"), 0);
+
+    assert_false(chmod("in/shared/tool", 04755));
+    bool has_attributes = setxattr("in/shared/tool", "user.a b", "x\0=y", 4, 0) == 0;
+    assert_int_equal(back_up("in"), 0);
+    assert_true(t.f.totals.updated == 1 && !t.f.totals.copied);
+    assert_int_equal(back_up("in"), 0);
+    assert_int_equal(t.f.totals.updated + t.f.totals.copied, 0);
+
+    assert_int_equal(down(address, "out"), DSDN_OK);
+    assert_int_equal(stat_of("out").st_mode & ALLPERMS, 0710);
+    assert_int_equal(stat_of("out/shared").st_mode & ALLPERMS, 01775);
+    assert_int_equal(stat_of("out/shared/tool").st_mode & ALLPERMS, 04755);
+    if (!has_attributes) return;
+    assert_int_equal(getxattr("out/shared/tool", "user.a b", value, sizeof value), 4);
+    assert_memory_equal(value, "x\0=y", 4);
+}
+
+static void a_file_that_another_user_has_put_there_gains_no_privilege(void **state)
+{
+    (void)state;
+    put("in/tool", "text");
+    put("in/note", "text");
+    if (chown("in/tool", OWNER, GROUP) != 0) skip();
+    assert_false(chmod("in/tool", 04755) || chown("in/note", OWNER, GROUP));
+    assert_int_equal(back_up("in"), 0);
+    assert_int_equal(down(address, "out"), DSDN_OK);
+    const struct stat tool = stat_of("out/tool");
+    assert_true(tool.st_uid == OWNER && tool.st_gid == GROUP && tool.st_mode & S_ISUID);
+
+    assert_false(chown("out/tool", OWNER + 1, GROUP) || chown("out/note", 0, 0) ||
+                 link("out/note", "secret"));
+    assert_int_equal(down(address, "out"), DSDN_OK);
+    assert_true(stat_of("out/tool").st_uid == OWNER + 1 && !(stat_of("out/tool").st_mode & S_ISUID));
+    assert_int_equal(stat_of("secret").st_uid, 0);
+}
+
+static void an_older_file_wins_but_a_source_that_is_gone_does_not(void **state)
+{
+    (void)state;
+    put("in/a", "new");
+    put("in/b", "text");
+    assert_int_equal(back_up("in"), 0);
+    put("in/a", "older");
+    set_time("in/a", 1000000000, 0);
+    assert_false(unlink("in/b"));
+    assert_int_equal(back_up("in"), 0);
+    assert_null(strstr(list("dsdn://safe", true), "conflicts"));
+
+    assert_false(rename("in", "away"));
+    assert_int_equal(back_up("in"), 1);
+    assert_false(mkdir("in", 0755));
+    assert_int_equal(back_up("in"), 1);
+    assert_int_equal(down(address, "out"), DSDN_OK);
+    assert_string_equal(content("out/a"), "older");
+    assert_int_equal(access("out/b", F_OK), -1);
+
+    t.options.force = true;
+    assert_int_equal(back_up("in"), 0);
+    assert_int_equal(t.f.totals.deleted, 1);
+}
+
+static void only_old_unlocked_backups_with_a_successor_expire(void **state)
+{
+    (void)state;
+    const struct {
+        const char *name;
+        uint64_t locked_days;
+        bool expires;
+    } cases[] = {{"backup-19700101T000000Z-10d", 9, true},
+                 {"backup-19700101T000000Z-11d", 0, false},
+                 {"backup-19700101T000000Z-90s-incomplete", 0, true},
+                 {"backup-19700101T000000Z-1d", 11, false},
+                 {"backup-19700101T000000Z-1d-mine", 0, false},
+                 {"backup-monday", 0, false},
+                 {"backup-19700101T000001Z-1d", 0, false},
+                 {"backup-19700101T000002Z-1d-incomplete", 0, false}};
+    enum { CNT = sizeof cases / sizeof *cases };
+    struct bucket_snapshot snapshots[CNT];
+    const struct bucket_history history = {.snapshots = snapshots, .snapshot_cnt = CNT};
+    char name[BUCKET_SNAPSHOT_NAME_MAX + 1];
+    for (size_t i = 0; i < CNT; i++) {
+        snapshots[i] =
+            (struct bucket_snapshot){.commit.generation = i + 1, .locked_ms = cases[i].locked_days * DAY_MS};
+        (void)snprintf(snapshots[i].name, sizeof snapshots[i].name, "%s", cases[i].name);
+    }
+    for (size_t i = 0; i < CNT; i++)
+        assert_int_equal(backup_has_expired(&history, &snapshots[i], UINT64_C(10) * DAY_MS),
+                         cases[i].expires);
+    assert_ptr_equal(backup_newest_complete(&history), &snapshots[CNT - 2]);
+    backup_name_write(999, (struct backup_label){90000, false}, name);
+    assert_string_equal(name, cases[2].name);
+    backup_name_write(1000, (struct backup_label){DAY_MS, true}, name);
+    assert_string_equal(name, cases[CNT - 2].name);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, rig_teardown)
+    const struct CMUnitTest tests[] = {
+        TEST(special_bits_and_attributes_come_back),
+        TEST(a_file_that_another_user_has_put_there_gains_no_privilege),
+        TEST(an_older_file_wins_but_a_source_that_is_gone_does_not),
+        cmocka_unit_test(only_old_unlocked_backups_with_a_successor_expire),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
