@@ -86,16 +86,25 @@ static int pause_for(struct client_space *s, uint32_t ms, const char *what, stru
     return rc;
 }
 
+/* Waits for a gateway that is starting or busy. */
+static int ask(struct client_space *s, const char *where, const char *request, struct space_reply *reply,
+               struct dsdn_error *error)
+{
+    int rc;
+    CLIENT_SPACE_AWAIT(rc, s, error, client_space_ask_at(s, where, request, reply, error));
+    return rc;
+}
+
 int client_space_seal_at(struct client_space *s, const char *where, struct dsdn_error *error)
 {
     struct space_reply reply;
     char request[32] = "seal";
     struct payments paid = {0};
     uint64_t work = 0;
-    int rc = client_space_ask_at(s, where, "space", &reply, error);
+    int rc = ask(s, where, "space", &reply, error);
     if (rc || !reply.seals) return rc;
     for (reply.flushed = false; !rc && !reply.flushed; work = reply.seal_work) {
-        if ((rc = client_space_ask_at(s, where, request, &reply, error))) return rc;
+        if ((rc = ask(s, where, request, &reply, error))) return rc;
         if (reply.failed) return dsdn_fail(error, DSDN_E_IO, "%s", reply.waits);
         (void)snprintf(request, sizeof request, "seal %" PRIu64, reply.serial);
         if (reply.seal_work != work) client_space_progress(s);
@@ -114,7 +123,7 @@ int client_space_seal(struct client_space *s, bool all, struct dsdn_error *error
     struct space_reply gateway = {.seals = false};
     seal_status(s->space, &locks);
     if (!all && !locks.has_locks) return DSDN_OK;
-    int rc = *s->gateway ? client_space_ask_at(s, s->gateway, "space", &gateway, error) : DSDN_OK;
+    int rc = *s->gateway ? ask(s, s->gateway, "space", &gateway, error) : DSDN_OK;
     if (rc && rc != DSDN_E_NOT_FOUND) return rc;
     if (gateway.seals) {
         seal_hand_over(s->space);

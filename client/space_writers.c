@@ -4,6 +4,7 @@
 #include "client/bucket_lock.h"
 #include "client/gateways.h"
 #include "log/text/plural.h"
+#include "net/clock.h"
 #include "net/http.h"
 #include "services/host/bucket_writer.h"
 #include "services/host/control/space_requests.h"
@@ -12,7 +13,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { WRITERS_MAX = 256 };
+enum { WRITERS_MAX = 256, STATUS_PATIENCE_MS = 5000 };
 
 struct inquiry {
     struct client_space *space;
@@ -66,11 +67,12 @@ static int ask_gateway(struct inquiry *q, const char *place, struct dsdn_error *
     struct bucket_writer writer = {.name = ""};
     struct space_reply reply;
     char request[sizeof "space " + BUCKET_NAME_MAX] = "space";
+    uint64_t until = q->query->flushes ? UINT64_MAX : clock_ticks() + STATUS_PATIENCE_MS;
     int rc;
     if (q->query->bucket && !q->query->flushes)
         (void)snprintf(request, sizeof request, "space %s", q->query->bucket);
     do rc = client_space_ask_at(s, place, request, &reply, error);
-    while (rc == DSDN_E_AGAIN && q->query->flushes && !(rc = client_space_wait(s, error)));
+    while (rc == DSDN_E_AGAIN && clock_ticks() < until && !(rc = client_space_wait(s, error)));
     if (rc) return rc;
     memcpy(writer.id, reply.writer, sizeof writer.id);
     if (!client_gateways_is_url(place) && (rc = bucket_writer_load(place, &writer, error))) return rc;
