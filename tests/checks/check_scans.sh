@@ -9,6 +9,6 @@ only_with_log='^client/(certify|committee|deploy/run|draw|job|node|retire|work_c
 find client sdks/c apps/dsdn sinks/{buckets,files,gateway,handler} services/{gateway,s3} services/host/{bucket_,payer,rent_}* -name '*.c' |
     grep -Ev "$only_with_log" | xargs awk '
     /^\{/ { declared = 0 }
-    /dsdn_(table_whole|table_need_range|objects_with|chunks_with)|light_try_table/ { declared = 1 }
+    /dsdn_(table_whole|table_need_range|objects_with|chunks_with)|light_try_table|remote_chunks_with_packs/ { declared = 1 }
     /row_end|\]\.live_cnt/ && !declared { print FILENAME ":" FNR ": the table may be partial:" $0; failed = 1 }
     END { exit failed }'
