@@ -6,7 +6,7 @@
  --wrap=agent_open_transfers_as --wrap=dsdn_client_due --wrap=workers_new --wrap=workers_done
  --wrap=remote_open --wrap=remote_applied --wrap=remote_turn --wrap=remote_status --wrap=remote_quote
  --wrap=remote_calls --wrap=remote_withdraw --wrap=space_open --wrap=space_step --wrap=space_serial
- --wrap=space_status --wrap=seal_status --wrap=space_list --wrap=space_reached --wrap=space_visit --wrap=bucket_settings
+ --wrap=space_status --wrap=space_list --wrap=space_reached --wrap=space_visit --wrap=bucket_settings
  --wrap=bucket_id --wrap=bucket_release --wrap=bucket_survey_run --wrap=bucket_history_read
  --wrap=client_space_flush_gateway --wrap=client_space_await_gateway --wrap=follower_away
  --wrap=follower_behind --wrap=fallback_current --wrap=remote_take --wrap=remote_renew
@@ -182,12 +182,6 @@ INSTEAD(uint64_t, space_serial, (const struct space *s))
 {
     (void)s;
     return t.serial;
-}
-
-INSTEAD(void, seal_status, (const struct space *s, struct seal_status *status))
-{
-    (void)s;
-    *status = (struct seal_status){.owed = 0};
 }
 
 INSTEAD(void, space_status, (const struct space *s, const struct bucket *b, struct space_status *status))
