@@ -2,7 +2,7 @@
 # The server that the page backs up.  It has only a socket in this folder.
 PATH=$(printf '%s\n' /usr/lib/postgresql/*/bin | tail -1):$PATH
 export PGDATA=$PWD/data PGHOST=$PWD PGDATABASE=postgres PGBACKREST_CONFIG=$PWD/pgbackrest.conf PGBACKREST_PG1_SOCKET_PATH=$PWD
-export PGBACKREST_{LOCK,LOG,SPOOL}_PATH=$PWD PGBACKREST_REPO1_STORAGE_CA_FILE=$DSDN_TLS_CERT PGBACKREST_START_FAST=y
+export PGBACKREST_{LOCK,LOG,SPOOL}_PATH="$PWD" PGBACKREST_REPO1_STORAGE_CA_FILE=$DSDN_TLS_CERT PGBACKREST_START_FAST=y
 AWS_ENDPOINT_URL=${AWS_ENDPOINT_URL/127.0.0.1/localhost}
 initdb --auth trust --no-sync
 printf '%s\n' "listen_addresses = ''" "unix_socket_directories = '$PWD'" 'fsync = off' >>data/postgresql.conf
