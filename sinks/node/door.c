@@ -4,6 +4,7 @@
 #include "roles/duties/former.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
+#include "sinks/chunks/known_leaves.h"
 #include "sinks/files/exposure.h"
 #include "sinks/node/node.h"
 
@@ -37,6 +38,7 @@ struct dsdn_door {
     uint32_t left_cnt;
     uint64_t left_ms; /* time of the log */
     struct dsdn_natural natural;
+    struct known_leaves *known;
 };
 
 /* ---- looking up ---- */
@@ -137,6 +139,25 @@ static int door_leaves(void *self, const uint8_t chunk[32], uint8_t (*hashes)[32
     return DSDN_OK;
 }
 
+static struct known_chunk declared_as(const struct dsdn_door_entry *e)
+{
+    struct known_chunk chunk = {.size = e->size};
+    memcpy(chunk.content, e->content, 32);
+    memcpy(chunk.root, e->root, 32);
+    return chunk;
+}
+
+/* False: it takes an ordinary read, which also records damage. */
+static bool read_known_leaf(struct dsdn_door_visit *v, uint32_t leaf, uint8_t *bytes, uint8_t hash[32])
+{
+    const struct known_chunk declared = declared_as(&v->entry);
+    uint8_t found[32];
+    if (!known_leaves_find(v->known, &declared, leaf, hash) || dsdn_chunks_read_unchecked(v->chunks, v->entry.content, leaf, bytes))
+        return false;
+    dsdn_leaf_hash(bytes, DSDN_LEAF_BYTES, found);
+    return dsdn_equal32(found, hash);
+}
+
 /* The hash to sign comes from leaves that fold to the declared root, whatever the disk returns. */
 static int door_read(void *self, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes, uint32_t *len,
                      uint8_t hash[32])
@@ -146,11 +167,17 @@ static int door_read(void *self, const uint8_t chunk[32], uint32_t leaf, uint8_t
     size_t got;
     int rc = v->refusal;
     (void)chunk;
+    if (!rc && v->entry.signs && read_known_leaf(v, leaf, bytes, hash)) {
+        *len = DSDN_LEAF_BYTES;
+        return DSDN_OK;
+    }
     if (!rc) rc = dsdn_chunks_read(v->chunks, v->entry.content, leaf, bytes, &got, &v->error);
     if (rc == DSDN_E_NOT_FOUND && v->from_trash) rc = dsdn_chunks_trash_read(v->chunks, v->entry.content, leaf, bytes, &got, &v->error);
     if (!rc) rc = matching_section(v, leaf / DSDN_SECTION_LEAVES, &section);
     if (rc) return rc;
     if (leaf >= dsdn_leaves(v->entry.size)) return DSDN_E_NOT_FOUND;
+    const struct known_chunk declared = declared_as(&v->entry);
+    if (declared.size >= DSDN_CHUNK_MAX) known_leaves_add(v->known, &declared, &section);
     memset(hash, 0, 32);
     if (v->entry.signs) memcpy(hash, section.hashes[leaf % DSDN_SECTION_LEAVES], 32);
     *len = (uint32_t)got;
@@ -379,8 +406,9 @@ struct dsdn_door *dsdn_door_new(const struct dsdn_door_options *options)
 {
     struct dsdn_door *g = calloc(1, sizeof *g);
     if (g) g->promises = malloc(DSDN_PROMISES * sizeof *g->promises);
-    if (!g || !g->promises) {
-        free(g);
+    if (g) g->known = known_leaves_new();
+    if (!g || !g->promises || !g->known) {
+        dsdn_door_free(g);
         return NULL;
     }
     g->options = *options;
@@ -393,6 +421,7 @@ void dsdn_door_free(struct dsdn_door *g)
     if (!g) return;
     free(g->left);
     free(g->promises);
+    known_leaves_free(g->known);
     dsdn_natural_free(&g->natural);
     free(g);
 }
@@ -403,6 +432,7 @@ void dsdn_door_enter(struct dsdn_door *g, const struct dsdn_state *s, const uint
     *v = (struct dsdn_door_visit){.store = {v, door_have, door_leaves, door_read, door_offer, door_put,
                                             door_commit, door_section, door_read_unchecked},
                                   .chunks = g->options.store,
+                                  .known = g->known,
                                   .time_ms = dsdn_head(s)->time_ms};
     memcpy(v->chunk, ask->chunk, 32);
     if (ask->kind == DSDN_ASK_OFFER) v->refusal = judge_offer(g, s, peer, ask->chunk, &ask->offer);

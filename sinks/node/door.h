@@ -65,6 +65,7 @@ struct dsdn_door_entry {
 struct dsdn_door_visit {
     struct dsdn_transfer_store store; /* serves this request only, on any thread */
     struct dsdn_chunks *chunks;
+    struct known_leaves *known;
     uint8_t chunk[32];
     struct dsdn_door_entry entry;
     uint64_t time_ms; /* of the log */

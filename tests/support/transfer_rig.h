@@ -222,7 +222,10 @@ static inline void answer_one(void)
     const uint32_t len = rewrite(n, &job, frame, dsdn_serve_run(n->serve, &job, w.now_ms, frame));
     dsdn_serve_done(n->serve, &job);
     free(m.bytes);
-    if (!(n->deaf >> job.ask.kind & 1)) dsdn_client_answer(w.client, m.tag, frame, len, w.now_ms);
+    if (n->deaf >> job.ask.kind & 1) return;
+    struct dsdn_answer_hash hash = {.leaf = NULL};
+    if (m.tag % 2) dsdn_answer_hash((struct dsdn_view){frame, len}, &hash); /* both ways must give the same verdict */
+    dsdn_client_answer_hashed(w.client, m.tag, (struct dsdn_view){frame, len}, &hash, w.now_ms);
 }
 
 static inline void deliver_one(void)
