@@ -173,6 +173,13 @@ static int choose(struct recovery *r, const struct recover_options *options, str
 
 /* ---- reading ---- */
 
+/* Anyone with the key can declare an unlocked volume again, with the same hashes and a single copy. */
+static uint64_t rank_of(const struct found_seal *seal, const struct remote_volume *row)
+{
+    if (row->declared_ms > seal->row.declared_ms || row->live < volume_data_cnt(row->code)) return UINT64_MAX;
+    return row->locked_ms ? seal->row.declared_ms : UINT64_MAX - 1;
+}
+
 /* The number of a volume whose lock has ended may have been given to other bytes. */
 static int join_places(struct recovery *r, const struct found_seal *seal, struct dsdn_error *error)
 {
@@ -183,9 +190,7 @@ static int join_places(struct recovery *r, const struct found_seal *seal, struct
     while (!(rc = map_cursor_next(w->places, &entry, error))) {
         const struct sealed_volume *volume = sealed_volumes_find(&w->record.volumes, entry.place.volume);
         if (!volume || !sealed_volume_is_there(w->sealed, volume, &row)) continue;
-        if ((rc = joined_add_place(w->joined, &entry, row.locked_ms ? seal->row.declared_ms : UINT64_MAX,
-                                   error)))
-            return rc;
+        if ((rc = joined_add_place(w->joined, &entry, rank_of(seal, &row), error))) return rc;
     }
     return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
 }

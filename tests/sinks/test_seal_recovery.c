@@ -228,6 +228,32 @@ static void a_seal_that_no_node_delivers_is_named_and_made_again(void **state)
     rig_expect(recovered(UINT64_MAX, false), "a", "second");
 }
 
+/* The second snapshot moves the pack of "a" to a volume with other copies. */
+static void a_pack_of_two_seals_is_not_read_from_a_volume_that_is_lost_or_declared_again(void **state)
+{
+    for (int again = 0; again < 2; again++, lock_teardown(state), lock_setup(state)) {
+        struct side *s = side_start(0);
+        rig_put(s->bucket, "a", "text");
+        static const uint8_t leaf[DSDN_LEAF_BYTES]; /* between it and the index */
+        RIG_OK(rig_try_put(s->bucket, "b", (struct dsdn_view){leaf, sizeof leaf}, (struct bucket_change){0},
+                           0, NULL));
+        lock_snapshot(s, "first", 10 * DAY);
+        RIG_OK(bucket_configure(s->bucket, BUCKET_SET_COPIES, &(struct bucket_settings){.copies = 4}, NULL,
+                                &rig.error));
+        lock_snapshot(s, "second", 30 * DAY);
+        lose_everything();
+        for (struct fake_row *row = rig.net->state.rows; row < rig.net->state.rows + rig.net->state.cnt;
+             row++) {
+            if (row->volume.code.copies != 3) continue;
+            row->lost_leaf = 1;
+            if (again)
+                row->volume.declared_ms = rig.net->time_ms; /* on a node that proves, but serves nothing */
+        }
+        if (!again) rig_turn();
+        rig_expect(recovered(UINT64_MAX, true), "a", "text");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -235,6 +261,7 @@ int main(void)
         LOCK_TEST(a_seal_that_was_given_up_does_not_count_when_it_is_locked_later),
         LOCK_TEST(a_seal_whose_time_is_over_does_not_count_when_it_is_locked_again),
         LOCK_TEST(a_state_without_its_old_files_is_marked),
+        LOCK_TEST(a_pack_of_two_seals_is_not_read_from_a_volume_that_is_lost_or_declared_again),
         LOCK_TEST(the_state_follows_markers_extensions_and_snapshots),
         LOCK_TEST(a_seal_that_no_node_delivers_is_named_and_made_again),
     };
