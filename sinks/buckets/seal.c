@@ -77,6 +77,7 @@ static bool is_due(struct bucket *b)
         return s->now_ms - z->failed_ms >= (uint64_t)RETRY_MS
                                                << (z->asked ? 0 : MIN(z->failures, RETRY_DOUBLINGS));
     if (z->asked || !s->options.seals) return z->asked;
+    if (z->scanned.gap_first && s->now_ms >= z->probe_ms) return true;
     if (foreign_generation(b) > z->done_generation || (!z->done_generation && z->seals)) return true;
     if (!b->sealing.due_ms && b->settings.features.lock.enabled && b->commit.generation > z->done_generation)
         schedule(b, z->newest.until_ms);

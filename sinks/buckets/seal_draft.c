@@ -139,21 +139,16 @@ int draft_need(struct seal_draft *d, uint64_t pack, uint64_t until_ms, struct ds
     return pack_set_add(&d->packs, pack) ? DSDN_OK : seal_fail_memory(error);
 }
 
-static bool is_held(const struct remote_volume *row)
-{
-    uint32_t held = 0;
-    for (uint32_t i = 0; i < volume_chunk_cnt(row->code); i++) held += row->chunks[i].held != 0;
-    return held >= volume_data_cnt(row->code);
-}
-
 int seal_locate(struct bucket *b, uint64_t pack, struct pack_place *place, struct remote_volume *row,
                 struct dsdn_error *error)
 {
     struct remote_pack loose;
     int rc = map_find(b, &b->commit, pack, place, error);
-    if (rc || (place->volume && seal_volume_row(b, place->volume, row) && is_held(row))) return rc;
+    if (rc ||
+        (place->volume && seal_volume_row(b, place->volume, row) && row->live >= volume_data_cnt(row->code)))
+        return rc;
     *row = (struct remote_volume){.id = 0};
-    if (remote_of(b)->pack(remote_of(b)->self, &b->id, pack, &loose) && loose.held && !loose.deleted) {
+    if (remote_of(b)->pack(remote_of(b)->self, &b->id, pack, &loose) && loose.live && !loose.deleted) {
         *place = (struct pack_place){.len = loose.size};
         return DSDN_OK;
     }

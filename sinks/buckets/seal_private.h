@@ -150,9 +150,10 @@ struct version_totals {
     struct seal_range range;
 };
 
-/* For the locks that a commit has after totals->range.  Both outlive the scan.  NULL: no memory. */
+/* For the locks that a commit has after totals->range, and with `probes` for those of its gap if none is
+ * lost any more.  The commit and the totals outlive the scan.  NULL: no memory. */
 struct version_scan *version_scan_new(struct bucket *b, const struct bucket_commit *commit,
-                                      struct version_totals *totals);
+                                      struct version_totals *totals, bool probes);
 void version_scan_free(struct version_scan *scan);
 /* The caller seals each draft before it asks for the next.  *draft NULL: there are no more. */
 int version_scan_next(struct version_scan *scan, struct seal_draft **draft, struct dsdn_error *error);
@@ -201,7 +202,7 @@ struct sealer {
     uint8_t root[32];
     struct seen_seal newest;  /* of versions ... */
     struct seal_range sealed; /* ... and its range */
-    struct seen_seal made;    /* the last one of this process */
+    struct seen_seal made;    /* the last one that a round has made or relied on */
 
     /* The search for the newest. */
     bool searched, searching;
@@ -214,6 +215,7 @@ struct sealer {
     struct seal_round *round;
     struct seal_range scanned; /* beyond `sealed` if there was nothing to seal */
     uint64_t nonce;            /* of the space at the last step */
+    uint64_t probe_ms;         /* when it next looks whether the data of its gap is back */
     uint64_t done_serial, done_generation;
     bool undone;  /* the log may have been rolled back, so the round is void */
     bool asked;   /* somebody waits */

@@ -5,6 +5,8 @@
 #include <sodium.h>
 #include <stdlib.h>
 
+enum { PROBE_EVERY_MS = 3600000 /* it may read the whole index */ };
+
 static void end_part(struct seal_round *r)
 {
     draft_free(r->draft);
@@ -54,8 +56,10 @@ static int seal_versions(struct bucket *b, struct seal_round *r, struct dsdn_err
     if (!r->commit.settings.features.lock.enabled) return DSDN_OK;
     if (!r->scan) {
         if ((rc = lock_follow(b, error))) return rc;
-        r->totals.range = z->scanned.through > z->sealed.through ? z->scanned : z->sealed;
-        if (!(r->scan = version_scan_new(b, &r->commit, &r->totals))) return seal_fail_memory(error);
+        r->totals.range = z->scanned.through >= z->sealed.through ? z->scanned : z->sealed;
+        bool probes = r->totals.range.gap_first && b->space->now_ms >= z->probe_ms;
+        if (probes) z->probe_ms = b->space->now_ms + PROBE_EVERY_MS;
+        if (!(r->scan = version_scan_new(b, &r->commit, &r->totals, probes))) return seal_fail_memory(error);
     }
     do {
         rc = r->draft ? finish_draft(b, r, error) : DSDN_OK;
@@ -83,13 +87,22 @@ static int seal_snapshot(struct bucket *b, struct seal_round *r, struct dsdn_err
     return rc ? rc : finish_draft(b, r, error);
 }
 
+/* A rollback that undoes any of them undoes the newest, whichever process made it. */
+static int list_seals(struct bucket *b, struct seal_round *r, struct dsdn_error *error)
+{
+    int rc = seal_rows_list(remote_of(b), &b->id, &r->rows, error);
+    if (!rc && r->rows.cnt)
+        b->sealing.sealer->made = (struct seen_seal){r->rows.items->first_pack, r->rows.items->locked_ms};
+    r->listed = !rc;
+    return rc;
+}
+
 static int find_snapshot(struct bucket *b, struct seal_round *r, struct dsdn_error *error)
 {
     while (!r->snapshot_is_due) {
         int rc = snapshot_next_locked(b, &r->snapshot, error);
         if (rc || !*r->snapshot.name) return rc;
-        if (!r->listed && (rc = seal_rows_list(remote_of(b), &b->id, &r->rows, error))) return rc;
-        r->listed = true;
+        if (!r->listed && (rc = list_seals(b, r, error))) return rc;
         r->snapshot_is_due = !seal_rows_hold(&r->rows, &r->snapshot);
     }
     return DSDN_OK;

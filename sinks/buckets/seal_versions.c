@@ -27,7 +27,7 @@ struct version_scan {
     struct run_cursor *cursor;
     size_t work;
 
-    bool planned, ended;
+    bool probes, planned, ended;
     uint64_t until_ms;              /* the latest; 0: nothing is locked */
     struct sealed_volumes extended; /* `need` is bytes times the time for which they are needed */
 
@@ -43,14 +43,15 @@ struct version_scan {
 };
 
 struct version_scan *version_scan_new(struct bucket *b, const struct bucket_commit *commit,
-                                      struct version_totals *totals)
+                                      struct version_totals *totals, bool probes)
 {
     struct version_scan *v = malloc(sizeof *v);
     if (v)
         *v = (struct version_scan){.bucket = b,
                                    .commit = commit,
                                    .totals = totals,
-                                   .after = totals->range.through,
+                                   .probes = probes,
+                                   .after = probes ? totals->range.gap_first - 1 : totals->range.through,
                                    .now_ms = lock_now(b),
                                    .first_run = commit->run_cnt};
     return v;
@@ -161,8 +162,27 @@ static int each_span(struct version_scan *v,
             int rc = seal_locate(v->bucket, at.span->pack, &at.place, &at.row, error);
             *lost = rc == DSDN_E_INCOMPLETE;
             if (*lost) return DSDN_OK;
-            if (rc || (rc = visit(v, &at, error))) return rc;
+            if (rc || (visit && (rc = visit(v, &at, error)))) return rc;
         }
+    return DSDN_OK;
+}
+
+/* Suspect holders may come back.  Once the gap has no lost version, all from there on is sealed again. */
+static int probe_gap(struct version_scan *v, struct dsdn_error *error)
+{
+    struct seal_range *range = &v->totals->range;
+    bool lost = false;
+    int rc = v->cursor ? DSDN_OK : open_cursor(v, error);
+    while (!rc && !lost && !(rc = find_entry(v, error)) && v->entry &&
+           !(rc = each_span(v, NULL, &lost, error)))
+        drop_entry(v);
+    if (rc) return rc;
+    if (!lost) *range = (struct seal_range){.through = MIN(v->after, range->through)};
+    run_cursor_free(v->cursor);
+    v->cursor = NULL;
+    v->first_run = v->commit->run_cnt;
+    v->after = range->through;
+    v->probes = false;
     return DSDN_OK;
 }
 
@@ -290,7 +310,8 @@ int version_scan_next(struct version_scan *v, struct seal_draft **draft, struct 
 {
     *draft = NULL;
     v->work = 0;
-    int rc = v->planned ? DSDN_OK : plan(v, error);
+    int rc = v->probes ? probe_gap(v, error) : DSDN_OK;
+    if (!rc && !v->planned) rc = plan(v, error);
     if (rc || (v->ended && !v->draft)) return rc;
     if (!v->draft && (!(v->draft = draft_new(v->bucket, v->commit, seal_new_id(NULL))) ||
                       !(v->writer = draft_run_writer(v->draft))))

@@ -29,6 +29,7 @@ static struct {
     struct version versions[STEPS * KEYS];
     struct state states[STEPS];
     unsigned version_cnt, state_cnt;
+    uint64_t keep_ms;
     bool expires;
 } life;
 
@@ -330,7 +331,7 @@ static void remember_commit(void)
     space_upkeep_cancel(writer->space);
     reach(BUCKET_LOG);
     space_status(writer->space, writer->bucket, &status);
-    memcpy(add_state(now() + KEEP_DAYS * DAY)->root, status.root, sizeof status.root);
+    memcpy(add_state(now() + life.keep_ms)->root, status.root, sizeof status.root);
     settle();
     on_copy(check_kept);
 }
@@ -402,6 +403,32 @@ static void pass_days(void)
     side_start(0);
 }
 
+/* The writer first retries at growing intervals, and must then catch up. */
+static void suffer_outage(void)
+{
+    enum { TURNS_MAX = 90, RECOVERY_TURNS = 70 };
+    bool *const faults[] = {&rig.net->nodes_away, &rig.net->nodes_slow, &rig.net->nodes_forget,
+                            &rig.net->log_away,   &rig.net->too_poor,   &rig.net->checks_fail};
+    bool *fault = faults[draw(sizeof faults / sizeof *faults)];
+    for (unsigned turn = 0, begin = draw(12), end = begin + draw(TURNS_MAX); turn < end + RECOVERY_TURNS;
+         turn++) {
+        *fault = turn >= begin && turn < end;
+        (void)space_reached(writer->space, NULL, space_serial(writer->space), BUCKET_SEALED, &rig.error);
+        rig_turn();
+    }
+}
+
+/* The old machine may return with unfinished upkeep in its spool. */
+static void change_machine(void)
+{
+    settle();
+    side_stop(writer);
+    pass_time(0);
+    writer->options.dir = rig.sides[draw(2)].dir.text;
+    side_start(0);
+    settle();
+}
+
 /* ---- runs ---- */
 
 static void idle(unsigned rounds)
@@ -430,13 +457,16 @@ static void live(bool as_gateway)
     static void (*const steps[])(void) = {
         write_key,    write_key,    write_key, write_key,       write_key,     delete_key,      edit_version,
         edit_version, configure,    configure, remember_commit, take_snapshot, prune_snapshots, restore,
-        start_upkeep, start_upkeep, seal,      pass_days,       disturb,       disturb,         disturb};
+        start_upkeep, start_upkeep, seal,      pass_days,       suffer_outage, change_machine,  disturb,
+        disturb,      disturb};
     struct space_options *options = &rig.sides[0].options;
     options->seals = options->claims = as_gateway;
+    life.keep_ms = draw(3) ? KEEP_DAYS * DAY : 0;
+    options->cache_max = draw(2); /* the default, or one byte */
     options->flushes = !as_gateway;
     options->upkeep_every_ms = as_gateway ? UPKEEP_MS : 0;
     rig.net->limits = (struct remote_limits){.chunk_max = 2 * MIB, .volume_min = 256 * KIB};
-    writer = start_bucket((struct bucket_settings){.enc = DSDN_FILE_XCHACHA, .keep_ms = KEEP_DAYS * DAY});
+    writer = start_bucket((struct bucket_settings){.enc = DSDN_FILE_XCHACHA, .keep_ms = life.keep_ms});
     rig.net->settle_lag = SETTLE_LAG;
     rig.net->has_locks = true;
     for (unsigned i = 0; i < STEPS; i++) {

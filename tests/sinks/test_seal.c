@@ -274,6 +274,40 @@ static void a_lost_version_is_reported_and_holds_up_no_other(void **state)
     assert_false(is_sealed(s, "lost"));
 }
 
+/* The log keeps such replicas for ever, whether or not their nodes come back. */
+static void set_suspect(bool suspect)
+{
+    for (size_t i = 0; i < rig.net->state.cnt; i++) rig.net->state.rows[i].lost_leaf = suspect;
+    rig_turn();
+}
+
+static void a_version_with_suspect_holders_holds_up_no_other_and_is_sealed_when_they_return(void **state)
+{
+    for (int as_gateway = 0; as_gateway < 2; as_gateway++, lock_teardown(state), lock_setup(state)) {
+        struct side *s = locked_start(0, 30, as_gateway);
+        rig_put(s->bucket, "away", "text");
+        side_flush(s);
+        set_suspect(true);
+        rig_put(s->bucket, "kept", "text");
+        assert_int_equal(try_seal(s), DSDN_E_IO);
+        assert_true(is_sealed(s, "kept") && !is_sealed(s, "away"));
+
+        uint64_t submits = rig.net->count.submits;
+        for (int returned = 0; returned < 2; returned++) {
+            assert_int_equal(rig.net->count.submits, submits);
+            if (returned) set_suspect(false);
+            if (!as_gateway) side_stop(s);
+            pass(DAY);
+            if (!as_gateway) assert_int_equal(try_seal(side_start(0)), DSDN_OK);
+            rig_turns(20);
+            assert_int_equal(is_sealed(s, "away"), returned);
+        }
+        lose_everything();
+        rig_expect(recovered(UINT64_MAX, false), "away", "text");
+        rig_expect(rescue.state, "kept", "text");
+    }
+}
+
 static void the_seals_of_an_earlier_bucket_do_not_count_for_a_new_one(void **state)
 {
     (void)state;
@@ -292,6 +326,21 @@ static void the_seals_of_an_earlier_bucket_do_not_count_for_a_new_one(void **sta
 }
 
 /* ---- snapshots ---- */
+
+static void a_snapshot_of_an_earlier_run_is_sealed_again_after_a_rollback(void **state)
+{
+    (void)state;
+    struct side *s = side_start(0);
+    rig.net->settle_lag = 50;
+    rig_put(s->bucket, "a", "text");
+    lock_snapshot(s, "night", 10 * DAY);
+    side_stop(s);
+    s = side_start(0);
+    assert_int_equal(try_seal(s), DSDN_OK);
+    while (held_for(0).seals) assert_int_equal(fake_rollback(rig.net, 1), 1);
+    assert_int_equal(try_seal(s), DSDN_OK);
+    assert_int_equal(held_for(0).seals, 1);
+}
 
 static void a_gateway_seals_the_snapshot_of_another_machine(void **state)
 {
@@ -434,7 +483,9 @@ int main(void)
         LOCK_TEST(a_large_round_has_several_seals_and_the_next_does_not_read_it),
         LOCK_TEST(one_bad_holder_does_not_prevent_a_seal),
         LOCK_TEST(a_lost_version_is_reported_and_holds_up_no_other),
+        LOCK_TEST(a_version_with_suspect_holders_holds_up_no_other_and_is_sealed_when_they_return),
         LOCK_TEST(the_seals_of_an_earlier_bucket_do_not_count_for_a_new_one),
+        LOCK_TEST(a_snapshot_of_an_earlier_run_is_sealed_again_after_a_rollback),
         LOCK_TEST(a_gateway_seals_the_snapshot_of_another_machine),
         LOCK_TEST(nightly_snapshots_keep_rows_and_locks_few),
         cmocka_unit_test(a_kill_or_a_rollback_at_any_step_loses_nothing),
