@@ -13,7 +13,7 @@
    --wrap=client_space_deposit --wrap=client_space_withdraw --wrap=client_space_report
    --wrap=client_bucket_report --wrap=space_list --wrap=client_space_seal --wrap=seal_explain_missing
    --wrap=client_car_import --wrap=client_car_export --wrap=bucket_snapshot_delete --wrap=client_space_wait
-   --wrap=client_trail_add_subject */
+   --wrap=client_trail_add_subject --wrap=space_check_features --wrap=bucket_check_features */
 /* The command line of dsdn: the settings, history and upkeep of a bucket (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
@@ -124,6 +124,19 @@ INSTEAD(int, space_create,
     (void)s, (void)made, (void)serial, (void)why;
     TRACE("created %s public=%d keep=%" PRIu64, to->name, !to->enc, to->keep_ms);
     return unsetenv("FIND");
+}
+
+INSTEAD(int, space_check_features, (const struct space *s, struct bucket_settings *wanted, ERROR))
+{
+    (void)s, (void)wanted;
+    return result_of("FEATURES", why);
+}
+
+INSTEAD(int, bucket_check_features,
+        (const struct bucket *b, unsigned which, const struct bucket_features *wanted, ERROR))
+{
+    (void)b, (void)which, (void)wanted;
+    return result_of("FEATURES", why);
 }
 
 INSTEAD(int, space_reached,
@@ -237,6 +250,8 @@ static void a_change_is_checked_paid_and_flushed(void **unused)
     static const struct command_line lines[] = {
         {"bucket create abc", 2, "exists already|!funded"},
         {"FIND=CHECKSUM bucket create abc", 4, "!funded"},
+        {"FIND=NOT_FOUND FEATURES=USAGE bucket create abc --erasure 8+4", 1, "FEATURES fails|!funded"},
+        {"FEATURES=USAGE bucket set abc --versioning on", 1, "FEATURES fails|!funded"},
         {"FIND=NOT_FOUND FUND=INCOMPLETE bucket create abc", 6, "!created"},
         {"FIND=NOT_FOUND bucket create abc --public --copies 2 --keep 1m", 0,
          "funded 2\ncreated abc public=1 keep=60000\nflushed|dsdn://abc"},

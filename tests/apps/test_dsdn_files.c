@@ -257,7 +257,7 @@ static int call_host(const struct folder_host *h, struct dsdn_error *why)
     if (scripted("WAIT")) return h->wait(h->self, why);
     if (scripted("TURN")) return h->turn(h->self, why);
     if (scripted("FLUSH")) return h->flush(h->self, why);
-    return scripted("FUND") ? h->fund(h->self, 7, 8, 9, why) : DSDN_OK;
+    return scripted("FUND") ? h->fund(h->self, 7, 8, &(struct bucket_settings){.copies = 9}, why) : DSDN_OK;
 }
 
 INSTEAD(int, folder_finish, (struct folders * f, ERROR))

@@ -11,10 +11,9 @@
  --wrap=client_space_flush_gateway --wrap=client_space_await_gateway --wrap=follower_away
  --wrap=follower_behind --wrap=fallback_current --wrap=remote_take --wrap=remote_renew
  --wrap=remote_is_renewing --wrap=bucket_get --wrap=seal_status
- --wrap=waker_wait --wrap=dsdn_carry_fd */
+ --wrap=waker_wait --wrap=dsdn_carry_fd --wrap=space_check_features */
 /* Opening, funding and describing a space (client/space.h).  The space and its remote are scripted: a copy
  * of a byte costs one base unit. */
-#include "sinks/buckets/seal.h"
 #include "tests/support/client_rig.h"
 
 #include "client/bucket_history.h"
@@ -22,6 +21,7 @@
 #include "client/bucket_report.h"
 #include "client/space_quote.h"
 #include "net/waker.h"
+#include "sinks/buckets/seal.h"
 
 #define COUNT(a) (sizeof(a) / sizeof *(a))
 
@@ -161,6 +161,13 @@ INSTEAD(const struct bucket_remote *, remote_calls, (const struct remote *r))
         .log = read_log, .packs = packs, .submitted = submitted, .afford = afford, .prices = prices};
     (void)r;
     return &calls;
+}
+
+/* A network without format 2. */
+INSTEAD(int, space_check_features, (const struct space *s, struct bucket_settings *settings, ERROR))
+{
+    (void)s;
+    return settings->features.erasure.data ? dsdn_fail(why, DSDN_E_USAGE, "no erasure coding") : DSDN_OK;
 }
 
 INSTEAD(int, space_open, (const struct space_options *o, struct space **s, ERROR))
