@@ -9,6 +9,8 @@
 
 enum { KEYS = 5, STEPS = 120, SEEDS = 3, SETTLE_LAG = 6, KEEP_DAYS = 3, LOCK_DAYS = 12, NONCURRENT_DAYS = 2 };
 
+enum { GUEST = 2 }; /* the machines before it take turns as the writer */
+
 struct version {
     unsigned key;
     struct version_id id;
@@ -86,7 +88,7 @@ static void expect_objects(struct bucket *b, const struct model_object *objects)
 static void on_copy(void (*check)(struct space *reader))
 {
     struct fake_net *net = rig.net;
-    struct space *space = writer->space;
+    struct space *space = writer->space, *guest = rig.sides[GUEST].space;
     struct side *reader = &rig.sides[READER];
     size_t size = net->state.cnt * sizeof *net->state.rows;
     rig.net = fake_new();
@@ -95,7 +97,7 @@ static void on_copy(void (*check)(struct space *reader))
     rig.net->turn_ms = 0;
     rig.net->state.cnt = net->state.cnt;
     rig.net->state.rows = memcpy(malloc(size), net->state.rows, size);
-    writer->space = NULL;
+    writer->space = rig.sides[GUEST].space = NULL;
     reader->options.dir = NULL;
     RIG_OK(side_try_start(reader));
     check(reader->space);
@@ -103,6 +105,7 @@ static void on_copy(void (*check)(struct space *reader))
     fake_free(rig.net);
     rig.net = net;
     writer->space = space;
+    rig.sides[GUEST].space = guest;
 }
 
 /* Returns the root of a state that must be kept. */
@@ -226,7 +229,8 @@ static void disturb(void)
         reach(BUCKET_SPOOL);
         side_stop(writer);
     }
-    if (draw(2) && fake_rollback(rig.net, 1 + draw(SETTLE_LAG))) assume_sealed(false);
+    bool keeps_unsettled = !writer->options.spool_max;
+    if (keeps_unsettled && draw(2) && fake_rollback(rig.net, 1 + draw(SETTLE_LAG))) assume_sealed(false);
     if (restarts) side_start(0);
     if (draw(3)) return;
     on_copy(check_nothing_missing);
@@ -364,8 +368,11 @@ static void restore(void)
     RIG_OK(bucket_history_read(writer->bucket, &history, &rig.error));
     memcpy(request.root, root_of(&history, s), sizeof request.root);
     bucket_history_free(&history);
-    RIG_OK(bucket_restore(writer->bucket, &request, 1, NULL, &rig.error));
+    struct side *restorer = draw(2) ? writer : side_start(GUEST);
+    RIG_OK(bucket_restore(restorer->bucket, &request, 1, NULL, &rig.error));
     disturb();
+    if (restorer != writer) side_flush(restorer);
+    side_stop(&rig.sides[GUEST]);
     settle();
     memcpy(model, s->objects, sizeof s->objects);
     for (unsigned k = 0; k < KEYS; k++)
@@ -424,7 +431,7 @@ static void change_machine(void)
     settle();
     side_stop(writer);
     pass_time(0);
-    writer->options.dir = rig.sides[draw(2)].dir.text;
+    writer->options.dir = rig.sides[draw(GUEST)].dir.text;
     side_start(0);
     settle();
 }
@@ -463,6 +470,7 @@ static void live(bool as_gateway)
     options->seals = options->claims = as_gateway;
     life.keep_ms = draw(3) ? KEEP_DAYS * DAY : 0;
     options->cache_max = draw(2); /* the default, or one byte */
+    options->spool_max = draw(4) ? 0 : MIB;
     options->flushes = !as_gateway;
     options->upkeep_every_ms = as_gateway ? UPKEEP_MS : 0;
     rig.net->limits = (struct remote_limits){.chunk_max = 2 * MIB, .volume_min = 256 * KIB};

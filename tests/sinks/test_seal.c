@@ -325,6 +325,26 @@ static void the_seals_of_an_earlier_bucket_do_not_count_for_a_new_one(void **sta
     rig_expect(rescue.state, "old", "text");
 }
 
+static void locked_writes_of_a_spool_are_sealed_after_the_lease_has_ended(void **state)
+{
+    for (int turns = 0; turns < 6; turns++, lock_teardown(state), lock_setup(state)) {
+        struct side *s = locked_start(0, 10, true);
+        rig_put(s->bucket, "old", "text");
+        RIG_OK(try_seal(s));
+        rig.net->settle_lag = 50;
+        rig_put(s->bucket, "new", "text");
+        rig_step();
+        rig_turns(turns);
+        lose_everything();
+        s = side_start(0);
+        RIG_OK(try_seal(s));
+        assert_int_equal(bucket_settings(s->bucket)->features.lock.days, 10);
+        lose_everything();
+        rig_expect(recovered(UINT64_MAX, false), "new", "text");
+        rig_expect(rescue.state, "old", "text");
+    }
+}
+
 /* ---- snapshots ---- */
 
 static void a_snapshot_of_an_earlier_run_is_sealed_again_after_a_rollback(void **state)
@@ -484,6 +504,7 @@ int main(void)
         LOCK_TEST(one_bad_holder_does_not_prevent_a_seal),
         LOCK_TEST(a_lost_version_is_reported_and_holds_up_no_other),
         LOCK_TEST(a_version_with_suspect_holders_holds_up_no_other_and_is_sealed_when_they_return),
+        LOCK_TEST(locked_writes_of_a_spool_are_sealed_after_the_lease_has_ended),
         LOCK_TEST(the_seals_of_an_earlier_bucket_do_not_count_for_a_new_one),
         LOCK_TEST(a_snapshot_of_an_earlier_run_is_sealed_again_after_a_rollback),
         LOCK_TEST(a_gateway_seals_the_snapshot_of_another_machine),
