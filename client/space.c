@@ -293,10 +293,9 @@ int client_space_wait(struct client_space *s, struct dsdn_error *error)
     return rc ? rc : check_progress(s, &waits, error);
 }
 
-int client_space_flush(struct client_space *s, struct dsdn_error *error)
+static int await_published(struct client_space *s, struct dsdn_error *error)
 {
     uint64_t serial = space_serial(s->space);
-    struct space_status status;
     int rc = await_current_log(s, error);
     if (rc) return rc;
     while ((rc = space_reached(s->space, NULL, serial, BUCKET_LOG, error))) {
@@ -305,12 +304,25 @@ int client_space_flush(struct client_space *s, struct dsdn_error *error)
         if (rc && rc != DSDN_E_AGAIN) return rc;
         if ((rc = client_space_wait(s, error))) return rc;
     }
+    return DSDN_OK;
+}
+
+/* A write that has lost or was dropped must not leave the others unsealed. */
+int client_space_flush(struct client_space *s, struct dsdn_error *error)
+{
+    struct dsdn_error lost = DSDN_ERROR_INIT;
+    struct space_status status;
+    int rc = await_published(s, error);
+    if (rc && rc != DSDN_E_EXISTS) return rc;
     space_status(s->space, NULL, &status);
-    if (status.dropped)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "%llu of the files were not stored, because the network had deleted their data; "
-                         "upload them again",
-                         (unsigned long long)status.dropped);
+    if (rc)
+        dsdn_fail(&lost, rc, "%s", error ? error->message : "");
+    else if (status.dropped)
+        dsdn_fail(&lost, DSDN_E_INCOMPLETE,
+                  "%llu of the files were not stored, because the network had deleted their data; "
+                  "upload them again",
+                  (unsigned long long)status.dropped);
     rc = client_space_await_gateway(s, error);
-    return rc ? rc : client_space_seal(s, false, error);
+    if (!rc) rc = client_space_seal(s, false, error);
+    return rc || !lost.code ? rc : client_fail(error, &lost);
 }

@@ -80,10 +80,11 @@ int folder_finish(struct folders *f, struct dsdn_error *error)
     int rc;
     if (f->options.dry_run) return DSDN_OK;
     FOLDER_AWAIT(rc, f, error, space_reached(f->space, NULL, space_serial(f->space), BUCKET_LOG, error));
+    uint64_t last = space_serial(f->space); /* sealing may write more */
     if (!f->stopped) rc = f->host.flush(f->host.self, error); /* it pays what is missing, and reports any other failure again */
     space_status(f->space, NULL, &status);
     f->totals.conflicts = status.conflicts;
-    bool last_write_lost = rc == DSDN_E_EXISTS && space_reached(f->space, NULL, space_serial(f->space), BUCKET_LOG, NULL) == rc;
+    bool last_write_lost = rc == DSDN_E_EXISTS && space_reached(f->space, NULL, last, BUCKET_LOG, NULL) == rc;
     if (last_write_lost && !f->first_move && status.conflicts && !status.dropped) rc = DSDN_OK; /* a conflict like the others */
     /* The space does not count a move that lost, because nothing of it is kept. */
     for (uint64_t serial = f->first_move; !rc && serial && serial <= space_serial(f->space); serial++)

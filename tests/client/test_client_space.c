@@ -149,9 +149,12 @@ static void read_log(void *self, struct remote_log *log)
     *log = (struct remote_log){.live = true};
 }
 
+static unsigned seal_looks;
+
 INSTEAD(void, seal_status, (const struct space *s, struct seal_status *status))
 {
     (void)s;
+    seal_looks++;
     *status = (struct seal_status){0};
 }
 
@@ -389,6 +392,12 @@ static void a_flush_funds_the_space_and_waits_for_the_gateway(void **unused)
     t.reached[t.reached_cnt = 0] = DSDN_E_IO;
     fails(IO, "", client_space_flush(space, no_error()));
     assert_true(t.awaited_cnt == 1 && rig.asked_cnt == 2);
+
+    /* The other writes are sealed even if the last one has lost a conflict. */
+    t.reached[t.reached_cnt = 0] = DSDN_E_EXISTS;
+    seal_looks = 0;
+    fails(EXISTS, "", client_space_flush(space, no_error()));
+    assert_true(t.awaited_cnt == 2 && seal_looks);
 }
 
 /* ---- funds ---- */
