@@ -432,15 +432,15 @@ static const struct cli_option bucket_options[] = {
     {"endpoint", 0, CLI_TEXT, "URL", CLI_OWN(own, endpoint),
      .doc = "also ask the S3 gateway at this URL, now and from now on"},
     {"deleted", 0, CLI_FLAG, NULL, CLI_OWN(own, deleted),
-     .doc = "list the deleted buckets that can still be restored"},
-    {"delete", 0, CLI_FLAG, NULL, AT(deletes), .doc = "with restore, delete the files that did not exist then"},
-    {"dry-run", 'n', CLI_FLAG, NULL, AT(dry_run), .doc = "print what would be restored, and change nothing"},
-    {"read-data", 0, CLI_FLAG, NULL, AT(read_data), .doc = "read every file from the nodes"},
-    {"before", 0, CLI_TEXT, "TIME", CLI_OWN(own, recover.before), .doc = "trust only the seals from before this time, or `now`"},
-    {"output", 'o', CLI_TEXT, "PLACE", AT(output), .words = "FILE", .doc = "recover into this folder or dsdn://BUCKET"},
-    {"from-key", 0, CLI_TEXT, "FILE", CLI_OWN(own, recover.from_key), .words = "FILE", .doc = "recover a bucket of this key"},
-    {"versions", 0, CLI_FLAG, NULL, CLI_OWN(own, recover.versions), .doc = "recover every sealed version"},
-    {"list", 0, CLI_FLAG, NULL, CLI_OWN(own, recover.list), .doc = "list the seals"},
+     .doc = "list: the deleted buckets that can still be restored"},
+    {"delete", 0, CLI_FLAG, NULL, AT(deletes), .doc = "restore: delete the files that did not exist then"},
+    {"dry-run", 'n', CLI_FLAG, NULL, AT(dry_run), .doc = "restore, undelete: print what would be restored, and change nothing"},
+    {"read-data", 0, CLI_FLAG, NULL, AT(read_data), .doc = "verify: read every file from the nodes"},
+    {"before", 0, CLI_TEXT, "TIME", CLI_OWN(own, recover.before), .doc = "recover: trust only the seals from before this time, or `now`"},
+    {"output", 'o', CLI_TEXT, "PLACE", AT(output), .words = "FILE", .doc = "recover: write to this folder or dsdn://BUCKET"},
+    {"from-key", 0, CLI_TEXT, "FILE", CLI_OWN(own, recover.from_key), .words = "FILE", .doc = "recover: read a bucket of this key"},
+    {"versions", 0, CLI_FLAG, NULL, CLI_OWN(own, recover.versions), .doc = "recover: include every sealed version"},
+    {"list", 0, CLI_FLAG, NULL, CLI_OWN(own, recover.list), .doc = "recover: list the seals"},
     {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650,
      .doc = "keep the rent of the space paid for this long (30)"},
     {.name = NULL}};
@@ -479,17 +479,31 @@ const struct cli_command bucket_command = {
              "bucket history|locks|compact|purge NAME\n"
              "bucket snapshot create|delete|list NAME [SNAPSHOT] [--lock DURATION]\n"
              "bucket recover [NAME --list | NAME --before TIME -o PLACE]",
-    .doc = "Manages buckets, which hold folders and S3 objects.  `flush` returns when all writes of this home and of the S3 gateways are in\n"
-           "the log.  `share` lets the owner of a public key read a bucket, at the address that it prints.  `take-over` makes this machine\n"
-           "the only writer of a bucket, and `release` lets any machine with the key write.\n"
-           "`history` lists the commits that `--at` can read, `snapshot` keeps one, and `verify` checks them all.  `compact` frees packs where\n"
-           "that saves money.  `purge` drops the history, and removes deleted data from the nodes unless a snapshot needs its pack.\n"
-           "With --read-data or a FOLDER to compare with, `verify` reads every file from the nodes.  `undelete` restores a deleted bucket.\n"
-           "`restore` makes an earlier state of a bucket, folder or file current again, in one commit that can be undone.\n"
-           "`locks` shows anyone what the log holds locked, and `recover` reads that back, even after the theft of the key.\n"
-           "`set` takes the options of `create`.  `upgrade` converts a bucket to format 2, which versions, locks and --erasure need.\n"
-           "Buckets belong to a space, which has its own balance and rent.  Commands move the tokens that it needs; `fund` gives it more,\n"
-           "for a gateway, and `withdraw` takes them back.",
+    .doc = "Manages buckets, which hold folders and S3 objects.\n"
+           "\n"
+           "Settings:\n"
+           "  create, set       make a bucket, or change it with the same options\n"
+           "  list, status      show the buckets, or the state of one\n"
+           "  upgrade           convert it to format 2, which versions, locks and --erasure need\n"
+           "  share, unshare    let the owner of a public key read it at the printed address, or end that\n"
+           "Writing:\n"
+           "  flush             wait until all writes of this home and of the S3 gateways are in the log\n"
+           "  take-over         make this machine the only writer\n"
+           "  release           let any machine with the key write\n"
+           "Earlier states:\n"
+           "  history           list the commits that --at can read\n"
+           "  snapshot          keep the current state under a name\n"
+           "  restore           bring back an earlier state of a bucket, folder or file; this can be undone\n"
+           "  verify            check all commits; with --read-data or a FOLDER to compare, also every file\n"
+           "Locks:\n"
+           "  locks             show anyone what the log holds locked\n"
+           "  recover           read locked data back, even after the theft of the key\n"
+           "Removing:\n"
+           "  delete, undelete  delete a bucket, or bring a deleted one back\n"
+           "  compact           free storage where that saves money\n"
+           "  purge             drop the history, and erase deleted data that no snapshot, version or lock keeps\n"
+           "Paying (buckets belong to a space with its own balance, which commands top up as needed):\n"
+           "  fund, withdraw    give the space more tokens, for a gateway, or take them back",
     .options = {bucket_setting_options, erasure_option, bucket_options, no_ignore_option, cipher_option, at_option, exclude_options, copies_option,
                 space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = bucket_scopes,
