@@ -6,6 +6,7 @@
 #include "sinks/buckets/lifecycle.h"
 
 #include "sinks/buckets/private.h"
+#include "sinks/buckets/read.h"
 #include "sinks/buckets/versions.h"
 
 #include <stdlib.h>
@@ -49,11 +50,6 @@ struct expiry {
     uint8_t part_keys[UPLOAD_PREFIX_LEN + UPLOAD_ID_LEN]; /* of the upload that has been deleted */
 };
 
-static bool begins(struct dsdn_view key, struct dsdn_view prefix)
-{
-    return key.len >= prefix.len && (!prefix.len || !memcmp(key.bytes, prefix.bytes, prefix.len));
-}
-
 static void drop(struct bucket_entry **entry)
 {
     free(*entry);
@@ -66,7 +62,7 @@ static void drop(struct bucket_entry **entry)
 static void select_rules(struct expiry *x, struct dsdn_view key)
 {
     struct selection *s = &x->selection;
-    if (s->edition == x->lifecycle->edition && begins(key, s->longest) &&
+    if (s->edition == x->lifecycle->edition && index_has_prefix(key, s->longest) &&
         (!s->next.len || bucket_key_compare(key, s->next) < 0))
         return;
     s->edition = x->lifecycle->edition;
@@ -75,7 +71,7 @@ static void select_rules(struct expiry *x, struct dsdn_view key)
         const struct lifecycle_rule *rule = &x->lifecycle->rules[i];
         const struct dsdn_view prefix = bucket_key_of(rule->prefix ? rule->prefix : "");
         if (!rule->enabled) continue;
-        if (begins(key, prefix)) {
+        if (index_has_prefix(key, prefix)) {
             s->rules[s->cnt++] = rule;
             if (prefix.len > s->longest.len) s->longest = prefix;
         } else if (bucket_key_compare(prefix, key) > 0 &&
@@ -214,7 +210,7 @@ static int list_next(struct expiry *x, struct bucket_cursor *cursor, struct dsdn
                      struct dsdn_error *error)
 {
     int rc = x->entry ? DSDN_OK : bucket_cursor_next(cursor, &x->entry, error);
-    if (!rc && !begins(x->entry->key, prefix)) drop(&x->entry);
+    if (!rc && !index_has_prefix(x->entry->key, prefix)) drop(&x->entry);
     return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
 }
 
