@@ -1,6 +1,7 @@
 #!/bin/bash
 # A bucket with the code 8+4 on 14 real nodes, through light clients: it pays for at most 1.7 times its data, is read while four nodes
-# are dead or frozen, and is repaired after their disks are erased.  DSDN_MIB sets its size.
+# are dead or frozen, and is repaired after their disks are erased.  Its locked snapshot is recovered while four others are dead.
+# DSDN_MIB sets its size.
 # usage: test_bucket_erasure.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/cli.sh
@@ -60,8 +61,12 @@ is_read_by first-reader
 
 for n in "${holders[@]:0:4}"; do "$run" wipe "$n" >/dev/null; done
 await is_repaired || fail "the pieces are not rebuilt: $(cat out err)"
+ends 0 dsdn bucket snapshot create films night --lock 1d
 for n in "${holders[@]:4:4}"; do "$run" kill "$n"; done
 is_read_by second-reader
+new_home rescuer
+ends 0 dsdn bucket recover films --before now -o recovered --home rescuer
+diff -r folder recovered || fail "other bytes were recovered"
 
 [ $failed = 0 ] && echo "all good"
 exit $failed

@@ -124,6 +124,52 @@ static void old_chunks_wait_for_settlement_copies_and_checks(void **state)
     expect_model();
 }
 
+static enum fake_kind failing_kind;
+
+static void check_fails_for_one_kind(void *self, struct remote_check *check)
+{
+    if (failing_kind == (check->volume ? FAKE_VOLUME : FAKE_PACK))
+        check->code = dsdn_fail(&check->error, DSDN_E_IO, "a holder failed its challenge");
+    else
+        fake_check(self, check);
+}
+
+/* Unlike a compaction, these rounds remember which volumes have passed. */
+static void expect_rounds_without_deletions(struct side *s, int code)
+{
+    struct upkeep_report report;
+    for (int round = 0; round < 2; round++, pass_time(60000)) {
+        assert_int_equal(try_upkeep(s, "test", UPKEEP_MERGE, &report), code);
+        assert_int_equal(rig.net->count.deletes + rig.net->count.volume_deletes, 0);
+    }
+}
+
+static void each_fault_alone_keeps_the_old_chunks_of_a_running_writer(void **state)
+{
+    (void)state;
+    struct side *s = start_small(30 * DAY);
+    commit_each(s, 0, 1, 2 * MIB);
+    commit_each(s, 1, 3, 100);
+    configure(s, BUCKET_SET_ERASURE, (struct bucket_settings){.features.erasure = {4, 3}});
+    s->writer->remote.check = check_fails_for_one_kind;
+    failing_kind = FAKE_VOLUME;
+    struct upkeep_report report;
+    assert_int_equal(try_upkeep(s, "test", UPKEEP_COMPACT, &report), DSDN_E_IO);
+    expect_rounds_without_deletions(s, DSDN_E_IO);
+    failing_kind = FAKE_PACK;
+    expect_rounds_without_deletions(s, DSDN_E_IO);
+
+    /* The new volume has passed its check, and then loses a piece. */
+    s->writer->remote.check = fake_check;
+    fake_lose_pieces(rig.net, bucket_id(s->bucket), place_of(s, 0).volume, 1);
+    expect_rounds_without_deletions(s, DSDN_OK);
+    volume_of(s, 0)->pushed |= 1;
+    rig_turn();
+    report = upkeep(s, "test", UPKEEP_COMPACT);
+    assert_true(report.deleted_volumes == 1 && report.deleted_packs);
+    expect_model();
+}
+
 static void another_machine_deletes_nothing_before_settlement(void **state)
 {
     (void)state;
@@ -444,6 +490,7 @@ int main(int argc, char **argv)
         RIG_TEST(commands_merge_without_a_daily_round),
         RIG_TEST(a_later_run_releases_what_has_settled_meanwhile),
         RIG_TEST(old_chunks_wait_for_settlement_copies_and_checks),
+        RIG_TEST(each_fault_alone_keeps_the_old_chunks_of_a_running_writer),
         RIG_TEST(another_machine_deletes_nothing_before_settlement),
         RIG_TEST(a_merge_is_taken_back_if_its_volume_is_lost_early),
         RIG_TEST(a_volume_is_rewritten_once_a_quarter_is_dead_and_that_pays),

@@ -101,6 +101,46 @@ static void only_governance_can_be_bypassed(void **state)
     RIG_OK(try_delete_bucket(b));
 }
 
+/* The second writer edits a version before it has seen its lock.  wanted NULL: it removes the version. */
+static bool survives_late_edit(struct version_lock lock, const struct version_lock *wanted, bool privileged)
+{
+    struct side *first = &rig.sides[0], *late = &rig.sides[1];
+    struct bucket_entry *e = NULL;
+    int rc;
+    rig_put(first->bucket, "a", "text");
+    side_flush(first);
+    const struct version_id id = latest_id(late->bucket, "a");
+    RIG_OK(try_edit(late->bucket, "a", id, wanted, privileged));
+    late->writer->held_back = true;
+    RIG_OK(try_edit(first->bucket, "a", id, &lock, false));
+    side_flush(first);
+    late->writer->held_back = false;
+    side_flush(late);
+    RIG_AWAIT(rc, version_get(first->bucket, bucket_key_of("a"), &id, &e, &rig.error));
+    if (rc == DSDN_E_NOT_FOUND) return false;
+    RIG_OK(rc);
+    const struct version_lock found = lock_of(e);
+    free(e);
+    return found.mode == lock.mode && found.until_ms == lock.until_ms && found.hold == lock.hold;
+}
+
+static void a_late_writer_bypasses_only_governance_and_only_if_it_may(void **state)
+{
+    (void)state;
+    side_flush(locked_start(0, 0, false));
+    side_start(1);
+    uint64_t until_ms = rig.net->time_ms + 2 * DAY;
+    const struct version_lock shorter = {BUCKET_LOCK_GOVERNANCE, until_ms - DAY, false};
+    const struct version_lock locks[] = {
+        {BUCKET_LOCK_GOVERNANCE, until_ms, false}, {BUCKET_LOCK_COMPLIANCE, until_ms, false}, {.hold = true}};
+    for (size_t i = 0; i < sizeof locks / sizeof *locks; i++)
+        for (int privileged = 0; privileged < 2; privileged++) {
+            bool holds = !privileged || locks[i].mode != BUCKET_LOCK_GOVERNANCE;
+            assert_int_equal(survives_late_edit(locks[i], NULL, privileged), holds);
+            assert_int_equal(survives_late_edit(locks[i], &shorter, privileged), holds);
+        }
+}
+
 static void accepted_locks_count_against_the_balance(void **state)
 {
     (void)state;
@@ -186,6 +226,21 @@ static void a_later_lock_covers_only_a_copy_of_its_version(void **state)
     lose_everything();
     rig_expect(recovered(UINT64_MAX, true), "a", "locked");
     rig_expect(rescue.state, "free", NULL);
+}
+
+static void versions_that_share_a_volume_last_until_the_latest_date(void **state)
+{
+    for (char longest[] = "a"; *longest <= 'c'; ++*longest, lock_teardown(state), lock_setup(state)) {
+        struct side *s = locked_start(0, 10, false);
+        for (char key[] = "a"; *key <= 'c'; ++*key) rig_put(s->bucket, key, key);
+        RIG_OK(try_retain(s->bucket, longest, 10 * DAY + 60 * MINUTE));
+        RIG_OK(try_seal(s));
+        assert_int_equal(held_for(0).volumes, 1);
+        side_stop(s);
+        pass(10 * DAY + 50 * MINUTE);
+        lose_everything();
+        rig_expect(recovered(UINT64_MAX, false), longest, longest);
+    }
 }
 
 static void an_extension_takes_the_volume_or_a_copy_whichever_is_cheaper(void **state)
@@ -496,9 +551,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         LOCK_TEST(only_governance_can_be_bypassed),
+        LOCK_TEST(a_late_writer_bypasses_only_governance_and_only_if_it_may),
         LOCK_TEST(accepted_locks_count_against_the_balance),
         LOCK_TEST(a_gateway_seals_after_a_thousandth_of_the_retention),
         LOCK_TEST(a_later_lock_covers_only_a_copy_of_its_version),
+        LOCK_TEST(versions_that_share_a_volume_last_until_the_latest_date),
         LOCK_TEST(an_extension_takes_the_volume_or_a_copy_whichever_is_cheaper),
         LOCK_TEST(a_large_round_has_several_seals_and_the_next_does_not_read_it),
         LOCK_TEST(one_bad_holder_does_not_prevent_a_seal),

@@ -210,6 +210,84 @@ static void the_state_follows_markers_extensions_and_snapshots(void **state)
     assert_int_equal(rescue.expired_cnt, 1);
 }
 
+static void a_bucket_that_was_created_again_is_newer_despite_fewer_commits(void **state)
+{
+    (void)state;
+    struct side *s = side_start(0);
+    for (int i = 0; i < 8; i++, side_flush(s)) rig_put(s->bucket, "a", "old");
+    lock_snapshot(s, "night", 10 * DAY);
+    lose_everything();
+    s = locked_start(1, 10, false);
+    rig_put(s->bucket, "a", "new");
+    RIG_OK(try_seal(s));
+    rig_expect(recovered(UINT64_MAX, false), "a", "new");
+    lock_snapshot(s, "night", 10 * DAY);
+    RIG_OK(try_recover(UINT64_MAX, (struct recover_options){.snapshot = "night"}));
+    rig_expect(rescue.state, "a", "new");
+}
+
+static void a_snapshot_that_is_sealed_late_hides_no_newer_version(void **state)
+{
+    (void)state;
+    struct side *s = locked_start(0, 10, false);
+    rig_put(s->bucket, "a", "old");
+    side_flush(s);
+    RIG_OK(bucket_snapshot_create_locked(s->bucket, "night", rig.net->time_ms + DAY, NULL, &rig.error));
+    side_flush(s);
+    rig_put(s->bucket, "a", "new");
+    side_flush(s);
+    RIG_OK(try_seal(s));
+    lose_everything();
+    rig_expect(recovered(UINT64_MAX, false), "a", "new");
+    assert_string_equal(rescue.base->snapshot, "night");
+}
+
+/* Each stripe loses its first pieces, and all else must have enough copies for that.  Returns the number of
+ * stripes. */
+static unsigned lose_nodes(unsigned cnt)
+{
+    unsigned stripes = 0;
+    for (size_t i = 0; i < rig.net->state.cnt; i++) {
+        struct fake_row *row = &rig.net->state.rows[i];
+        if (row->volume.code.k) {
+            fake_lose_pieces(rig.net, &row->key.bucket, row->volume.id, (1u << cnt) - 1);
+            for (unsigned piece = 0; piece < cnt; piece++) row->volume.chunks[piece].held = 0;
+            stripes++;
+        } else if (row->blob) {
+            assert_in_range(row->pack.live + row->volume.live, cnt + 1, UINT8_MAX);
+        }
+    }
+    return stripes;
+}
+
+/* test_bucket_erasure.sh does this with nodes, whose pieces have to be decoded. */
+static void a_coded_bucket_is_recovered_without_m_of_its_nodes(void **state)
+{
+    enum { K = 4, M = 3, LEN = 2000 };
+    (void)state;
+    char text[LEN + 1] = "";
+    memset(text, 'x', LEN);
+    rig.net->limits.volume_min = LEN;
+    struct side *s = locked_start(0, 10, false);
+    const struct bucket_settings coded = {.features.erasure = {K, M}};
+    RIG_OK(bucket_configure(s->bucket, BUCKET_SET_ERASURE, &coded, NULL, &rig.error));
+    rig_put(s->bucket, "early", text);
+    lock_snapshot(s, "night", DAY);
+    rig_put(s->bucket, "late", text);
+    RIG_OK(try_seal(s));
+    rig_put(s->bucket, "small", "in copies");
+    RIG_OK(try_seal(s));
+    lose_everything();
+    assert_in_range(lose_nodes(M), 2, 3);
+
+    rig_expect(recovered(UINT64_MAX, false), "early", text);
+    rig_expect(rescue.state, "late", text);
+    rig_expect(rescue.state, "small", "in copies");
+    assert_int_equal(fault_cnt(), 0);
+    RIG_OK(try_recover(UINT64_MAX, (struct recover_options){.snapshot = "night"}));
+    rig_expect(rescue.state, "early", text);
+}
+
 static void a_seal_that_no_node_delivers_is_named_and_made_again(void **state)
 {
     (void)state;
@@ -263,6 +341,9 @@ int main(void)
         LOCK_TEST(a_state_without_its_old_files_is_marked),
         LOCK_TEST(a_pack_of_two_seals_is_not_read_from_a_volume_that_is_lost_or_declared_again),
         LOCK_TEST(the_state_follows_markers_extensions_and_snapshots),
+        LOCK_TEST(a_bucket_that_was_created_again_is_newer_despite_fewer_commits),
+        LOCK_TEST(a_snapshot_that_is_sealed_late_hides_no_newer_version),
+        LOCK_TEST(a_coded_bucket_is_recovered_without_m_of_its_nodes),
         LOCK_TEST(a_seal_that_no_node_delivers_is_named_and_made_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

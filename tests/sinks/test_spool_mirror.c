@@ -298,10 +298,9 @@ static void hang_at_next_write(struct side *s)
     for (; sem_trywait(&stuck) != 0; usleep(1000)) rig_step();
 }
 
-static void test_hanging_mirror(void **state)
+static struct side *start_with_thread(void)
 {
     static struct dsdn_io io;
-    (void)state;
     assert_false(sem_init(&woken, 0, 0) || sem_init(&stuck, 0, 0) || sem_init(&freed, 0, 0));
     io = dsdn_io_system;
     io.fsync = hanging_fsync;
@@ -310,6 +309,38 @@ static void test_hanging_mirror(void **state)
     mirror.self = &woken;
     struct side *a = side_start(0);
     await_mirror(a);
+    return a;
+}
+
+static void test_write_during_an_update_waits_for_the_next(void **state)
+{
+    (void)state;
+    struct side *a = start_with_thread();
+    hang_at_next_write(a);
+    uint64_t first = space_serial(a->space), second = rig_put(a->bucket, "meanwhile", "text");
+    RIG_OK(space_reached(a->space, a->bucket, second, BUCKET_SPOOL, &rig.error));
+    assert_false(mirror_has(a->space, first));
+    for (sem_post(&freed); !mirror_has(a->space, first); usleep(1000), rig_step())
+        if (!sem_trywait(&stuck)) sem_post(&freed);
+    int early = space_reached(a->space, a->bucket, second, BUCKET_MIRROR, &rig.error);
+    sem_wait(&stuck);
+    hangs = false;
+    sem_post(&freed);
+    assert_int_equal(early, DSDN_E_AGAIN);
+
+    await_mirror(a);
+    lose_spool(a);
+    mirror.replay = true;
+    mirror.wake = NULL;
+    while (side_try_start(a) == DSDN_E_LOCKED) usleep(1000); /* a slow thread outlives its gateway */
+    side_stop(a);
+    expect_on_nodes(side_start(0), "meanwhile", "text");
+}
+
+static void test_hanging_mirror(void **state)
+{
+    (void)state;
+    struct side *a = start_with_thread();
     hang_at_next_write(a);
     assert_int_equal(put(a, "meanwhile", "text"), BUCKET_LOG);
     pass(15000);
@@ -440,6 +471,7 @@ int main(void)
         TEST(test_commit_intervals_and_size),
         TEST(test_declared_pack_is_longer_than_its_copy),
         TEST(test_spool_is_erased_under_load),
+        TEST(test_write_during_an_update_waits_for_the_next),
         TEST(test_hanging_mirror),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -233,6 +233,37 @@ static void a_lock_comes_with_any_kind_of_upload(void **state)
     ASK(204, "", "DELETE /ver/big?versionId=%s", big.text);
 }
 
+static void a_policy_does_not_carry_the_admin_right_beyond_its_scope(void **state)
+{
+    static const char *const outsiders[] = {"other-bucket", "other-prefix"};
+    char deletion[2 * GW_CAP];
+    (void)state;
+    gw_add_key(outsiders[0], (struct s3_scope){.buckets = "test", .write = true, .admin = true});
+    gw_add_key(outsiders[1],
+               (struct s3_scope){.buckets = "ver", .prefix = "own/", .write = true, .admin = true});
+    enable_lock();
+    SEND(204, "",
+         "{\"Statement\":[{\"Effect\":\"Allow\",\"Principal\":\"*\",\"Action\":\"*\","
+         "\"Resource\":\"arn:aws:s3:::ver/*\"}]}",
+         "PUT /ver?policy");
+    put_version("held\nx-amz-object-lock-legal-hold:ON", "1");
+    put_version("locked" LOCKED("GOVERNANCE", "2096-01-05"), "1");
+    for (size_t i = 0; i < sizeof outsiders / sizeof *outsiders; i++) {
+        gw.as = outsiders[i];
+        const struct id id = put_version("k", "1");
+        SEND(403, "", "<LegalHold><Status>OFF</Status></LegalHold>", "PUT /ver/held?legal-hold");
+        SEND(403, "", "<Retention/>", "PUT /ver/locked?retention\nx-amz-bypass-governance-retention:true");
+        ASK(403, "", "DELETE /ver/k?versionId=%s", id.text);
+        (void)snprintf(deletion, sizeof deletion,
+                       "<Delete><Object><Key>k</Key><VersionId>%.32s</VersionId></Object></Delete>", id.text);
+        SEND(200, "AccessDenied", deletion, "POST /ver?delete");
+    }
+    const struct id own = put_version("own/k", "1");
+    ASK(204, "", "DELETE /ver/own/k?versionId=%s", own.text);
+    gw.as = GW_OWNER;
+    EXPECT_VERSIONS("*held:1 *k:1 k:1 *locked:1 ");
+}
+
 static void compliance_binds_every_key_until_its_date(void **state)
 {
     (void)state;
@@ -265,6 +296,7 @@ int main(void)
         VERSIONS_TEST(an_ordinary_key_destroys_nothing),
         VERSIONS_TEST(object_lock_is_configured),
         VERSIONS_TEST(a_lock_comes_with_any_kind_of_upload),
+        VERSIONS_TEST(a_policy_does_not_carry_the_admin_right_beyond_its_scope),
         VERSIONS_TEST(compliance_binds_every_key_until_its_date),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
