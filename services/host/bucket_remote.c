@@ -123,6 +123,7 @@ static void describe_pack(const struct dsdn_state *s, uint32_t chunk, uint64_t i
                                  .live = k->live_cnt,
                                  .held = (uint8_t)(k->holders_cnt + k->suspects_cnt),
                                  .deleted = dsdn_chunk_to_go(s, chunk),
+                                 .unsent = k->open_ms != 0,
                                  .in_seal = dsdn_object_at(s, k->object)->has_manifest,
                                  .locked_ms = dsdn_object_at(s, k->object)->locked_ms,
                                  .declared_ms = declared_time(s, chunk)};

@@ -27,6 +27,7 @@ static void describe_chunk(const struct dsdn_row_chunk *k, struct remote_volume 
 {
     struct remote_volume_chunk *chunk = &volume->chunks[k->index];
     chunk->declared = true;
+    chunk->unsent = k->open_ms != 0;
     chunk->live = k->live_cnt;
     memcpy(chunk->leaf_root, k->leaf_root, 32);
     volume->live = (uint8_t)(volume->live + k->live_cnt);

@@ -4,11 +4,13 @@
  * which a later transaction may record.  It judges them, and merges the result with the newest runs. */
 #include "sinks/buckets/map_private.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 enum {
     STEP_MOVES = 4096,
     STEP_ENTRIES = 32768,
+    PROOF_MS = 60000,  /* for a node to prove a chunk that it has just got, or had before a rollback */
     NEEDS_MAX = 16384, /* beyond so many packs, an attempt notes only the volumes of those in the map */
 };
 
@@ -48,6 +50,28 @@ void map_build_free(struct map_builder *m)
     free(m);
 }
 
+static bool is_unsent(const struct bucket *b, uint64_t pack, uint64_t volume)
+{
+    const struct bucket_remote *remote = b->space->options.remote;
+    struct remote_pack loose;
+    struct remote_volume row;
+    uint32_t unsent = 0;
+    if (!volume) return remote->pack(remote->self, &b->id, pack, &loose) && loose.unsent;
+    if (!remote->volume(remote->self, &b->id, volume, &row)) return false;
+    for (uint32_t i = 0; i < volume_chunk_cnt(row.code); i++) unsent += row.chunks[i].unsent;
+    return unsent > row.code.m;
+}
+
+/* Nobody can send a pack that the spool has lost.  Holders that have failed may still come back. */
+static int check_sent(struct bucket *b, uint64_t pack, uint64_t volume, struct dsdn_error *error)
+{
+    if (!is_unsent(b, pack, volume)) return DSDN_OK;
+    b->space->upkeep_work++; /* so that a command does not time out first */
+    return dsdn_fail(error,
+                     b->space->now_ms - b->attempt->begun_ms < PROOF_MS ? DSDN_E_AGAIN : DSDN_E_INCOMPLETE,
+                     "pack %016" PRIx64 " is missing from the spool, and no node has confirmed it", pack);
+}
+
 int map_build_need(struct bucket *b, uint64_t pack, struct dsdn_error *error)
 {
     struct attempt *a = b->attempt;
@@ -57,7 +81,7 @@ int map_build_need(struct bucket *b, uint64_t pack, struct dsdn_error *error)
         if (packs_stored(b->space->packs, &b->id, pack, error) == DSDN_E_INCOMPLETE) return DSDN_E_INCOMPLETE;
     } else {
         int rc = bucket_locate(b, pack, &place, error);
-        if (rc) return rc;
+        if (rc || (rc = check_sent(b, pack, place.volume, error))) return rc;
     }
     bool by_volume =
         place.volume && a->needs.cnt >= NEEDS_MAX && !moves_new_place(b, b->published, pack).volume;

@@ -35,6 +35,7 @@ struct remote_pack {
     uint8_t copies, live; /* that it should have, and has */
     uint8_t held;         /* nodes that have it in any state */
     bool deleted;         /* its row is still there because nodes have not removed it yet */
+    bool unsent;          /* it has never had a live copy */
     bool in_seal;         /* its container is a seal */
     uint64_t declared_ms;
     uint64_t locked_ms; /* until when its seal is locked; 0: it is not */
@@ -63,7 +64,7 @@ struct remote_volume {
     uint64_t declared_ms;
     uint64_t locked_ms; /* until when it is locked; 0: it is not */
     struct remote_volume_chunk {
-        bool declared;
+        bool declared, unsent;
         uint8_t live, held; /* as for a pack */
         uint8_t leaf_root[32];
     } chunks[VOLUME_PIECES_MAX];

@@ -444,8 +444,31 @@ static void the_rest_of_a_volume_that_cannot_be_sent_is_stored_loose(void **stat
     packs_discard(bucket_packs(s->bucket), bucket_id(s->bucket), last);
     side_stop(s);
     rig.net->nodes_slow = false;
-    side_flush(side_start(0));
+    rig_put(side_start(0)->bucket, "later", "text");
+    side_flush(s);
     expect(visit(s, NULL), 0, VOLUME_PACKS - 1);
+}
+
+static void a_write_whose_pack_vanishes_before_it_is_sent_replaces_nothing(void **state)
+{
+    for (int cnt = 1; cnt <= 3; cnt += 2, restart_rig(state)) { /* loose, and in a volume */
+        struct side *s = side_start(0);
+        rig_put(s->bucket, "0", "earlier");
+        side_flush(s);
+        rig.net->nodes_slow = true;
+        uint64_t pack = put(s->bucket, 0, 1);
+        put(s->bucket, 1, cnt - 1);
+        assert_int_equal(reached(s), DSDN_E_AGAIN);
+        rig_turns(2);
+        packs_discard(bucket_packs(s->bucket), bucket_id(s->bucket), pack);
+        side_stop(s);
+        rig.net->nodes_slow = false;
+        rig_put(side_start(0)->bucket, "later", "text");
+        side_flush(s);
+        assert_int_equal(status_of(s).dropped, 1);
+        rig_expect(visit(s, NULL), "0", "earlier");
+        expect(visit(s, NULL), 1, cnt - 1);
+    }
 }
 
 static void a_head_that_returns_without_its_volume_gets_the_packs_again(void **state)
@@ -794,6 +817,7 @@ int main(void)
         TEST(a_restart_at_any_turn_declares_no_volume_twice),
         TEST(the_volumes_of_an_interrupted_upload_are_not_sent),
         TEST(the_rest_of_a_volume_that_cannot_be_sent_is_stored_loose),
+        TEST(a_write_whose_pack_vanishes_before_it_is_sent_replaces_nothing),
         TEST(a_head_that_returns_without_its_volume_gets_the_packs_again),
         TEST(an_old_spool_does_not_bring_back_merged_chunks),
         TEST(the_head_waits_a_minute_for_the_last_pieces),

@@ -601,6 +601,7 @@ static inline void fake_count_live(const struct fake_net *net, struct fake_row *
     v->live = 0;
     for (uint32_t i = 0; i < volume_chunk_cnt(v->code); i++) {
         v->chunks[i].live = row->pushed >> i & 1 && !row->lost_leaf ? copies : 0;
+        v->chunks[i].unsent &= !v->chunks[i].live;
         v->live = (uint8_t)(v->live + v->chunks[i].live);
     }
 }
@@ -632,7 +633,7 @@ static inline bool fake_declare_volume(struct fake_net *net, const struct remote
     v->declared = true;
     for (uint32_t i = 0; i < cnt; i++) {
         if (!v->chunks[i].declared && !(net->pieces_rejected >> i & 1)) {
-            v->chunks[i] = (struct remote_volume_chunk){.declared = true, .held = v->code.copies};
+            v->chunks[i] = (struct remote_volume_chunk){.declared = true, .unsent = true, .held = v->code.copies};
             memcpy(v->chunks[i].leaf_root, c->chunks[i].leaf_root, 32);
         }
         v->declared &= v->chunks[i].declared;
@@ -717,6 +718,7 @@ static inline bool fake_apply(struct fake_net *net, const struct remote_change *
     }
     if (row->seal.slots && c->pack % BUCKET_SLOTS >= row->seal.slots) return false;
     struct remote_pack pack = {.id = c->pack, .size = c->size, .copies = row->pack.copies, .held = row->pack.copies, .declared_ms = net->time_ms};
+    pack.unsent = true;
     pack.in_seal = row->seal.slots;
     memcpy(pack.leaf_root, c->leaf_root, 32);
     fake_put(net, FAKE_PACK, &c->bucket, c->pack)->pack = pack;
@@ -765,6 +767,7 @@ static inline void fake_turn(struct fake_net *net)
         if (row->pack.locked_ms + row->seal.locked_ms + row->volume.locked_ms <= net->time_ms) /* a row has one of them */
             row->pack.locked_ms = row->seal.locked_ms = row->volume.locked_ms = 0;
         if (net->nodes_away) continue;
+        row->pack.unsent &= !row->blob;
         if (row->pack.deleted || row->volume.deleted)
             fake_erase(net, row);
         else if (row->key.kind == FAKE_VOLUME)
