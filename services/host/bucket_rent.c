@@ -13,6 +13,7 @@
 #include "sinks/buckets/fill.h"
 #include "sinks/files/renewal.h"
 #include "sinks/transfer/credit.h"
+#include "sinks/transfer/credit.h"
 #include "views/report.h"
 #include "views/tokens.h"
 
@@ -446,11 +447,12 @@ static int afford(void *self, uint64_t bytes, const struct bucket_settings *sett
                                                      : fail_short(r, "for rent and fees", needed, error);
 }
 
+/* With no copies, the fees are those for downloading the pack. */
 static void read_prices(void *self, uint32_t size, uint8_t copies, uint64_t *rent_per_day, uint64_t *fees)
 {
     const struct remote *r = self;
     *rent_per_day = dsdn_rent_cost(remote_state(r), dsdn_rent_size(size, 1) * copies, DAY_S);
-    *fees = pack_fees(r, copies);
+    *fees = copies ? pack_fees(r, copies) : dsdn_mul_div_up(dsdn_read_price(remote_state(r)), size, UINT64_C(1) << 30);
 }
 
 /* ---- locks ---- */

@@ -56,7 +56,8 @@ static bool has_snapshot_series(const struct bucket_survey *v)
 static bool is_sparse(const struct bucket_survey *v, const struct surveyed_pack *p)
 {
     uint32_t alive = p->data + p->index;
-    return alive && (p->marks & MARK_SNAPSHOT ? has_snapshot_series(v) && alive < p->size / 4 : alive < p->size / 2);
+    return alive && (p->marks & MARK_SNAPSHOT ? has_snapshot_series(v) && alive < p->size / 4 : alive < p->size / 2) &&
+           survey_read_pays(v, alive, p->size - alive, p->declared_ms);
 }
 
 /* A pack in a volume frees nothing unless the volume is rewritten too, or the next seal leaves it. */
@@ -85,15 +86,10 @@ static bool is_to_purge(const struct bucket_survey *v, const struct surveyed_pac
     return p->data && p->data < p->size && !(p->marks & MARK_SNAPSHOT) && !(p->volume && survey_volume(v, p->volume)->locked);
 }
 
-static double rent_in_volume(const struct bucket_survey *v, uint64_t bytes)
-{
-    return survey_rent(v, v->policy.large, v->policy.full) * (double)bytes / (double)v->policy.full;
-}
-
 /* In format 2, merging already saves what small packs cost beyond their bytes. */
 static double rent_of(const struct bucket_survey *v, const struct surveyed_pack *p)
 {
-    return v->head.settings.format2 ? rent_in_volume(v, p->size) : survey_rent(v, (struct volume_code){.copies = p->copies}, p->size);
+    return v->head.settings.format2 ? survey_rent_in_volume(v, p->size) : survey_rent(v, (struct volume_code){.copies = p->copies}, p->size);
 }
 
 /* What a rewrite saves in UPKEEP_PAYBACK_DAYS after all that it costs.  The old packs are paid for until the history lets them go.  With
@@ -119,7 +115,7 @@ static double gain(const struct bucket_survey *v, bool with_index)
     double after = (double)packs * (double)rent, overlap = (double)settings->keep_ms / UPKEEP_DAY_MS;
     if (v->head.settings.format2 && bytes >= v->policy.min) {
         packs = howmany(bytes, v->policy.full);
-        after = rent_in_volume(v, bytes);
+        after = survey_rent_in_volume(v, bytes);
         volume_prices(remote, v->policy.large, v->policy.full, &rent, &fees);
     }
     return before > 0 ? UPKEEP_PAYBACK_DAYS * (before + index_kept - after) - overlap * after - (double)(packs + 1) * (double)fees : 0;

@@ -63,6 +63,29 @@ double survey_rent(const struct bucket_survey *v, struct volume_code code, uint6
     return (double)rent;
 }
 
+double survey_rent_in_volume(const struct bucket_survey *v, uint64_t bytes)
+{
+    return survey_rent(v, v->policy.large, v->policy.full) * (double)bytes / (double)v->policy.full;
+}
+
+/* A pack without copies is only read, so that is the part of its fees that grows with its size. */
+double survey_read_price(const struct bucket_survey *v, uint64_t bytes)
+{
+    const struct bucket_remote *remote = v->bucket->space->options.remote;
+    uint64_t rent, fixed, fees;
+    remote->prices(remote->self, 0, 0, &rent, &fixed);
+    remote->prices(remote->self, BUCKET_PACK_MAX, 0, &rent, &fees);
+    return (double)(fees - fixed) * (double)bytes / BUCKET_PACK_MAX;
+}
+
+/* A download can cost months of rent.  What has lived for so long is expected to live as long again. */
+bool survey_read_pays(const struct bucket_survey *v, uint64_t alive, uint64_t dead, uint64_t declared_ms)
+{
+    const double price = v->policy.full ? survey_read_price(v, alive) : 0;
+    const double days = MAX(UPKEEP_PAYBACK_DAYS, ((double)v->log.time_ms - (double)declared_ms) / UPKEEP_DAY_MS);
+    return price <= 0 || days * survey_rent_in_volume(v, dead) >= price;
+}
+
 /* For the payback time, and one more day on which both the old and the new chunks exist. */
 static double cost_of(const struct plan *p, uint64_t bytes)
 {
@@ -113,6 +136,7 @@ static enum reason judge_volume(const struct plan *p, const struct surveyed_volu
     if (held || w->locked || w->group) return REASON_NONE;
     if (dead && p->survey->scope.shallow) return REASON_NONE; /* a merge has left its packs behind, so they may be dead */
     if (has_old_code(p, w->code, w->size)) return REASON_RECODE;
+    if (dead && !survey_read_pays(p->survey, s->bytes, dead, w->declared_ms)) return class_of(p->policy, w->size);
     s->rent = survey_rent(p->survey, w->code, w->size);
     return dead >= w->size / UPKEEP_DEAD_SHARE && pays_in_full_volume(p, s) ? REASON_PAYS : class_of(p->policy, s->bytes);
 }

@@ -1,6 +1,9 @@
 /* rounds.c: runs one round of upkeep at a time: those that a caller asks for, and otherwise those that are due. */
 #include "sinks/buckets/upkeep_private.h"
 
+#include "log/chunk_tree.h"
+#include "sinks/buckets/lifecycle.h"
+
 #include <sys/param.h>
 
 enum {
@@ -10,10 +13,15 @@ enum {
     ABSENT_MS = 600000, /* without a call, until nobody counts as waiting */
     BEHIND_SHARE = 6,   /* of upkeep_every_ms: until the next round, after one has used up its budget */
 
+    /* A round downloads a leaf for each kept commit.  If that has a price, it rests for the shortest of these. */
+    COMMIT_REST_MS = 10000,
+    RENT_SHARE = 20, /* until the bucket's rent has been so many times that price */
+    REST_DAYS = 5,   /* or one, with lifecycle rules */
+
     /* A round that only merges still lists the bucket's chunks and reads its map. */
     MERGE_LOOK_MS = 1000,
     MERGE_REST_MS = 10000, /* after one, plus a millisecond for each pack in the map ... */
-    VOLUME_REST_MS = 100,  /* ... and this for each volume */
+    VOLUME_REST_MS = 100,  /* ... and this for each volume, and each loose pack that stays */
     FAILED_REST_MS = 900000,
     WANTING_MIN = 4,
     COMMAND_COMMITS = 8,       /* between two of them in commands ... */
@@ -86,9 +94,21 @@ static int begin_round(struct bucket *b, enum upkeep_mode mode, struct dsdn_erro
 static void schedule_merge(const struct upkeep *u, bool failed)
 {
     struct bucket *b = u->bucket;
-    uint64_t size_ms = survey_entry_cnt(b->commit.map, b->commit.map_cnt) + (u->survey ? u->survey->volume_cnt * VOLUME_REST_MS : 0);
+    uint64_t size_ms = survey_entry_cnt(b->commit.map, b->commit.map_cnt) + (u->survey ? (u->survey->volume_cnt + u->survey->lasting_cnt) * VOLUME_REST_MS : 0);
     b->merging.rest_ms = b->space->now_ms + size_ms + (failed ? FAILED_REST_MS : MERGE_REST_MS);
     b->merging.pending = u->report.replaced_bytes || failed;
+}
+
+static uint64_t rest_for_history(const struct upkeep *u)
+{
+    const struct bucket_survey *v = u->survey;
+    const double price = v && v->policy.full ? survey_read_price(v, u->commit_cnt * DSDN_LEAF_BYTES) : 0;
+    if (price <= 0) return 0;
+    uint64_t bytes = 0, days = expiry_has_rules(u->expiry) ? 1 : REST_DAYS;
+    for (size_t i = 0; i < v->volume_cnt; i++) bytes += v->volumes[i].size;
+    const uint64_t most_ms = MIN(u->commit_cnt * COMMIT_REST_MS, days * UPKEEP_DAY_MS);
+    const double rent_per_ms = survey_rent_in_volume(v, bytes) / UPKEEP_DAY_MS;
+    return rent_per_ms * (double)most_ms > RENT_SHARE * price ? (uint64_t)(RENT_SHARE * price / rent_per_ms) : most_ms;
 }
 
 static void end_round(struct space *s, int rc)
@@ -103,6 +123,8 @@ static void end_round(struct space *s, int rc)
         b->upkeep_idle_at = !rc && upkeep_left_nothing(r->current) ? b->commit.generation : 0;
         b->merging.behind = r->current->report.deferred_bytes != 0;
         b->merging.full_failed = rc != DSDN_OK;
+        const uint64_t rest_ms = rc || b->merging.behind ? 0 : rest_for_history(r->current);
+        if (rest_ms > s->options.upkeep_every_ms) b->upkeep_ms += rest_ms - s->options.upkeep_every_ms; /* as if it had ended later */
     }
     if (rc)
         dsdn_fail(&b->upkeep_failure, rc, "upkeep of bucket %s: %s", b->settings.name, r->waits.message);
@@ -121,7 +143,16 @@ static bool is_due(const struct bucket *b)
     const struct space *s = b->space;
     uint64_t every = s->options.upkeep_every_ms / (b->merging.behind ? BEHIND_SHARE : 1);
     if (!b->ours || !b->known || !b->commit.generation || bucket_check_writer(b, NULL)) return false;
-    return !b->upkeep_ms || s->now_ms - b->upkeep_ms >= (b->upkeep_idle_at == b->commit.generation ? IDLE_ROUNDS * every : every);
+    return !b->upkeep_ms || s->now_ms >= b->upkeep_ms + (b->upkeep_idle_at == b->commit.generation ? IDLE_ROUNDS * every : every);
+}
+
+/* Listing the heads takes all objects of the space.  A head that cannot be read yet gets its turn later. */
+static void follow_heads(struct space *s, uint64_t last_look_ms)
+{
+    const uint64_t every = s->options.upkeep_every_ms;
+    if (!s->listed || last_look_ms / every != s->now_ms / every) (void)space_list(s, ignore, NULL, NULL);
+    for (struct bucket *b = s->buckets; b; b = b->next)
+        if (b->ours) (void)bucket_follow(b, NULL);
 }
 
 static void begin_due_round(struct space *s)
@@ -131,9 +162,10 @@ static void begin_due_round(struct space *s)
     bool first = !r->started;
     if (!s->options.upkeep_every_ms || r->asked || s->now_ms < r->look_ms || !space_log(s).live) return;
     r->started = true;
-    r->look_ms = s->now_ms + s->options.upkeep_every_ms / LOOK_SHARE;
+    const uint64_t pause_ms = s->options.upkeep_every_ms / LOOK_SHARE, last_look_ms = r->look_ms ? r->look_ms - pause_ms : s->now_ms;
+    r->look_ms = s->now_ms + pause_ms;
     if (first) return;
-    (void)space_list(s, ignore, NULL, NULL); /* a head that cannot be read yet gets its turn later */
+    follow_heads(s, last_look_ms);
     for (struct bucket *b = s->buckets; b; b = b->next)
         if (is_due(b) && (!due || b->upkeep_ms < due->upkeep_ms)) due = b;
     if (due) (void)begin_round(due, UPKEEP_COMPACT, NULL);

@@ -158,6 +158,7 @@ static int survey(struct upkeep *u, struct dsdn_error *error)
     }
     if ((rc = survey_step(u->survey, error))) return rc;
     if (u->mode != UPKEEP_PURGE && !u->survey->scope.shallow && (rc = survey_covers_settled(u->survey, &u->covered, error))) return rc;
+    if (!u->survey->scope.shallow) u->commit_cnt = u->survey->history.commit_cnt;
     u->phase = UPKEEP_SETTLE;
     if (u->mode == UPKEEP_PURGE && u->survey->volume_cnt && !u->purged_volumes.cnt) u->phase = UPKEEP_JOIN;
     if (!u->survey->lenient) return DSDN_OK;

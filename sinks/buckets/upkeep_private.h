@@ -55,6 +55,7 @@ struct surveyed_volume {
     struct volume_code code;
     bool listed;  /* the survey has its packs */
     bool deleted; /* or the log lacks it */
+    bool brief;   /* its code and health are not known, so it is neither listed nor `readable` */
     bool stored, readable, locked;
     bool has_strays;
     bool sparse; /* a quarter of it is dead, or would be after compaction */
@@ -104,6 +105,9 @@ struct bucket_survey {
     struct run_cursor *map;
     struct surveyed_volume *volumes; /* by id */
     size_t volume_cnt, volume_cap;
+    size_t examined;       /* the volumes before this one are brief only if the survey does not need them */
+    uint64_t examine_ms;   /* when the next ones are looked up */
+    uint64_t lasting_cnt;  /* loose packs that merges leave alone, also outside the scope */
     struct surveyed_pack **members;
     struct pack_set absent;     /* volumes that only the map has */
     struct pack_set head_packs; /* see MARK_LOOSE */
@@ -192,6 +196,11 @@ void survey_strays_free(struct bucket_survey *v);
 
 /* A day's rent. */
 double survey_rent(const struct bucket_survey *v, struct volume_code code, uint64_t size);
+double survey_rent_in_volume(const struct bucket_survey *v, uint64_t bytes);
+/* What nodes charge for sending so many bytes. */
+double survey_read_price(const struct bucket_survey *v, uint64_t bytes);
+/* Whether freeing the dead bytes of a chunk is worth downloading the others. */
+bool survey_read_pays(const struct bucket_survey *v, uint64_t alive, uint64_t dead, uint64_t declared_ms);
 /* merge_plan fills u->merge. */
 int merge_plan(struct upkeep *u, struct dsdn_error *error);
 /* It sets *moved if it has changed the map. */
@@ -254,6 +263,7 @@ struct upkeep {
     uint32_t pass;           /* each begins with a survey */
     uint64_t slices, slices_done;
     uint64_t budget;         /* bytes */
+    uint64_t commit_cnt;     /* that its survey has read */
     uint64_t serial;         /* the transactions up to this one are waited for ... */
     struct pack_set spooled; /* ... and so are these packs */
     struct pack_set named;   /* by the commits that a purge drops */

@@ -42,13 +42,21 @@ static void rotate_snapshots(struct side *s, unsigned night)
     side_flush(s);
 }
 
+/* As on a public network, a download costs two months of rent for three copies. */
+static void prices_with_reads(void *self, uint32_t size, uint8_t copies, uint64_t *rent_per_day,
+                              uint64_t *fees)
+{
+    scaled_prices(self, size, copies ? copies : 3, rent_per_day, fees);
+    if (!copies) *fees = 63 * *rent_per_day;
+}
+
 /* Each night a new process replaces a fiftieth of the files, and exits long before that is settled. */
-static void sync_for_a_year(uint64_t keep_days, bool with_snapshots)
+static void sync_for_a_year(uint64_t keep_days, bool with_snapshots, bool reads_cost)
 {
     enum { FILES = 400, NIGHTLY = 8, FILE_SIZE = 24 * KIB };
     const uint64_t nights = 365 / test_stride(), written = (FILES + nights * NIGHTLY) * FILE_SIZE;
     const uint64_t needed = (FILES + (keep_days + 7u * with_snapshots) * NIGHTLY) * FILE_SIZE;
-    uint64_t seed = 1, most_chunks = 0, most_bytes = 0;
+    uint64_t seed = 1, most_chunks = 0, most_bytes = 0, byte_days = 0, copied = 0;
     rig.net->settle_lag = 100;
     rig.sides[0].options.cache_max = MIB;
     struct side *s = start_small(keep_days * DAY);
@@ -60,11 +68,13 @@ static void sync_for_a_year(uint64_t keep_days, bool with_snapshots)
         side_stop(s);
         pass_time(DAY);
         side_start(0);
-        s->writer->remote.prices = scaled_prices;
+        s->writer->remote.prices = reads_cost ? prices_with_reads : scaled_prices;
         for (unsigned i = 0; i < NIGHTLY; i++) put(s, (unsigned)(test_random(&seed) % FILES), FILE_SIZE);
         side_flush(s);
         if (with_snapshots) rotate_snapshots(s, night);
-        upkeep(s, NULL, UPKEEP_COMPACT);
+        const struct upkeep_report report = upkeep(s, NULL, UPKEEP_COMPACT);
+        copied += report.merged_bytes + report.moved_bytes;
+        byte_days += stored_bytes();
         if (chunk_cnt() > most_chunks) most_chunks = chunk_cnt();
         if (stored_bytes() > most_bytes) most_bytes = stored_bytes();
     }
@@ -74,10 +84,14 @@ static void sync_for_a_year(uint64_t keep_days, bool with_snapshots)
         most_chunks, (double)most_bytes / (double)needed, (double)stored_bytes() / (double)needed,
         (double)rig.net->count.pushed_bytes / (double)written,
         (double)rig.net->count.fetched_bytes / (double)written);
+    print_message(
+        "on average %.2f times the needed bytes; copied %.2f times the written bytes; other fetches: %.1f leaves a night\n",
+        (double)byte_days / (double)(nights * needed), (double)copied / (double)written,
+        ((double)rig.net->count.fetched_bytes - (double)copied) / (double)(nights * DSDN_LEAF_BYTES));
     assert_in_range(most_chunks, 1, 80);
     assert_in_range(row_cnt(FAKE_CONTAINER), 1, 40);
     assert_in_range(most_bytes, 1, 3 * needed);
-    assert_in_range(rig.net->count.pushed_bytes, written, 8 * written);
+    assert_in_range(rig.net->count.pushed_bytes, written, (reads_cost ? 5 : 8) * written);
     assert_in_range(rig.net->count.fetched_bytes, 0,
                     8 * written + nights * 64 * DSDN_LEAF_BYTES); /* the kept commits */
     expect_model();
@@ -86,13 +100,19 @@ static void sync_for_a_year(uint64_t keep_days, bool with_snapshots)
 static void a_year_of_nightly_syncs_with_a_month_of_history(void **state)
 {
     (void)state;
-    sync_for_a_year(30, false);
+    sync_for_a_year(30, false, false);
+}
+
+static void a_year_with_paid_downloads_copies_less(void **state)
+{
+    (void)state;
+    sync_for_a_year(30, false, true);
 }
 
 static void a_year_of_nightly_snapshots_without_history(void **state)
 {
     (void)state;
-    sync_for_a_year(0, true);
+    sync_for_a_year(0, true, false);
 }
 
 int main(int argc, char **argv)
@@ -100,6 +120,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         RIG_TEST(ten_thousand_small_commits_come_to_rest_below_fifty_chunks),
         RIG_TEST(a_year_of_nightly_syncs_with_a_month_of_history),
+        RIG_TEST(a_year_with_paid_downloads_copies_less),
         RIG_TEST(a_year_of_nightly_snapshots_without_history),
     };
     if (argc > 1) cmocka_set_test_filter(argv[1]);
