@@ -2,6 +2,7 @@
 
 #include "roles/rent/queries.h"
 #include "sinks/buckets/volume.h"
+#include "sinks/buckets/volume_brief.h"
 
 #include <stdlib.h>
 
@@ -9,6 +10,7 @@ enum { DAY_MS = 86400000 };
 
 struct counting {
     const struct bucket_remote *remote;
+    const struct bucket_id *id;
     struct bucket_census *census;
 };
 
@@ -36,14 +38,17 @@ static void count_pack(void *self, const struct remote_pack *pack)
 static void count_volume(void *self, const struct remote_volume *volume)
 {
     const struct counting *c = self;
-    if (volume->deleted) return;
+    struct remote_volume whole;
+    if (volume_is_brief(volume))
+        volume = c->remote->volume(c->remote->self, c->id, volume->id, &whole) ? &whole : NULL;
+    if (!volume || volume->deleted) return;
     c->census->volumes++;
     count(c, volume->code, volume->size, volume->live);
 }
 
 void client_bucket_census(struct client_space *s, const struct bucket_id *id, struct bucket_census *census)
 {
-    struct counting c = {remote_calls(s->remote), census};
+    struct counting c = {remote_calls(s->remote), id, census};
     struct remote_log log;
     *census = (struct bucket_census){0};
     c.remote->log(c.remote->self, &log);

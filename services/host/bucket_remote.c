@@ -114,7 +114,7 @@ static uint64_t declared_time(const struct dsdn_state *s, uint32_t chunk)
     return time_ms;
 }
 
-static void describe_pack(const struct dsdn_state *s, uint32_t chunk, uint64_t id, struct remote_pack *pack)
+static void describe_pack(const struct dsdn_state *s, uint32_t chunk, uint64_t id, uint64_t declared_ms, struct remote_pack *pack)
 {
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
     *pack = (struct remote_pack){.id = id,
@@ -126,7 +126,7 @@ static void describe_pack(const struct dsdn_state *s, uint32_t chunk, uint64_t i
                                  .unsent = k->open_ms != 0,
                                  .in_seal = dsdn_object_at(s, k->object)->has_manifest,
                                  .locked_ms = dsdn_object_at(s, k->object)->locked_ms,
-                                 .declared_ms = declared_time(s, chunk)};
+                                 .declared_ms = declared_ms};
     memcpy(pack->leaf_root, k->leaf_root, 32);
 }
 
@@ -134,7 +134,7 @@ static bool read_pack(void *self, const struct bucket_id *bucket, uint64_t id, s
 {
     const struct dsdn_state *s = remote_state(self);
     uint32_t chunk = remote_chunk_row(s, bucket, id);
-    if (chunk != DSDN_NO_ROW) describe_pack(s, chunk, id, pack);
+    if (chunk != DSDN_NO_ROW) describe_pack(s, chunk, id, declared_time(s, chunk), pack);
     return chunk != DSDN_NO_ROW;
 }
 
@@ -150,7 +150,9 @@ static void list_packs(void *self, const struct bucket_id *bucket, void (*each)(
         if (!bucket_is_container(o->root) || !remote_is_of_bucket(o, bucket)) continue;
         uint64_t id = dsdn_load64(o->root + 8) * BUCKET_SLOTS + k->index;
         if (remote_chunk_row(s, bucket, id) != row) continue; /* it has lost its slot, or no pack has that id */
-        describe_pack(s, row, id, &pack);
+        /* Upkeep leaves a locked pack alone at any age, so its replicas are not worth fetching. */
+        const uint64_t now_ms = dsdn_head(s)->time_ms;
+        describe_pack(s, row, id, o->locked_ms > now_ms ? now_ms : declared_time(s, row), &pack);
         each(user, &pack);
     }
 }
@@ -177,6 +179,7 @@ void remote_close(struct remote *r)
     if (!r) return;
     remote_transfers_close(r);
     workers_free(r->hashers);
+    free(r->known.items);
     tracker_clear(&r->tracker);
     read_payer_close(r->reads);
     if (r->exchange.carrier) loop_watch_end(&r->host->loop);

@@ -3,6 +3,7 @@
 #define DSDN_SERVICES_HOST_BUCKET_REMOTE_PRIVATE_H
 
 #include "net/lines.h"
+#include "services/host/bucket_ahead.h"
 #include "services/host/bucket_census.h"
 #include "services/host/bucket_remote.h"
 #include "services/host/payer.h"
@@ -41,6 +42,7 @@ struct remote {
         uint64_t narrow_until_ms; /* not 0: it has room for one stream */
     } line;
     struct censuses censuses;
+    struct known_volumes known;
 
     struct tracker tracker;
     enum remote_purpose purpose; /* of the last transaction */

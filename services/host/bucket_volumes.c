@@ -4,6 +4,7 @@
 #include "roles/storage/chunk.h"
 #include "roles/storage/owned.h"
 #include "roles/storage/queries.h"
+#include "sinks/buckets/volume_brief.h"
 #include "sinks/files/layout.h"
 
 /* ---- volumes ---- */
@@ -37,19 +38,21 @@ static void describe_chunk(const struct dsdn_row_chunk *k, struct remote_volume 
 
 /* A deleted volume that no node holds counts as absent, though the sequencer erases its row only a week
  * later. */
-static bool read_volume(void *self, const struct bucket_id *bucket, uint64_t id, struct remote_volume *volume)
+static bool describe_volume(const struct dsdn_state *s, const struct bucket_id *bucket, uint64_t id,
+                            bool may_be_brief, struct remote_volume *volume)
 {
-    const struct dsdn_state *s = remote_state(self);
     uint32_t row = remote_volume_row(s, bucket, id), declared = 0, held = 0;
     if (row == DSDN_NO_ROW) return false;
     const struct dsdn_row_object *o = dsdn_object_at(s, row);
     *volume = (struct remote_volume){.id = id,
                                      .size = o->size,
-                                     .code.copies = o->rf,
                                      .wanted = (uint8_t)(o->chunk_count * o->rf),
                                      .deleted = dsdn_object_gone(s, o),
                                      .declared_ms = o->declared_ms,
                                      .locked_ms = o->locked_ms};
+    volume->declared = !volume->deleted && o->declared_cnt == o->chunk_count;
+    if (may_be_brief && volume->declared) return true;
+    volume->code.copies = o->rf;
     for (uint32_t i = 0; o->chunk_rows && i < o->chunk_count; i++) {
         uint32_t chunk = dsdn_query_chunk(s, row, i);
         if (chunk == DSDN_NO_ROW) continue;
@@ -61,6 +64,13 @@ static bool read_volume(void *self, const struct bucket_id *bucket, uint64_t id,
     }
     volume->declared = declared == o->chunk_count;
     return !volume->deleted || held;
+}
+
+static bool read_volume(void *self, const struct bucket_id *bucket, uint64_t id, struct remote_volume *volume)
+{
+    struct remote *r = self;
+    volumes_expect(&r->known, remote_state(r), bucket, id);
+    return describe_volume(remote_state(r), bucket, id, false, volume);
 }
 
 /* The bucket's next container or volume from *row on, or NULL. */
@@ -75,19 +85,10 @@ static const struct dsdn_row_object *next_object(const struct dsdn_state *s, con
     return NULL;
 }
 
-/* A light client then fetches the chunks of all the bucket's volumes together. */
-static void expect_chunks(const struct dsdn_state *s, const struct bucket_id *bucket)
+/* As in a seal.  Its slots are then fetched by their keys, together with those of others. */
+static bool is_filled(const struct dsdn_row_object *container)
 {
-    const struct dsdn_table *slots = &s->tables[dsdn_TABLE_chunk_slot];
-    const struct dsdn_row_object *o;
-    uint8_t key[dsdn_KEY_LEN_chunk_slot];
-    for (uint32_t row = 0; slots->partial && (o = next_object(s, bucket, &row)); row++) {
-        if (!bucket_is_volume(o->root)) continue;
-        for (uint32_t i = 0; o->chunk_rows && i < o->chunk_count && i < VOLUME_PIECES_MAX; i++) {
-            dsdn_chunk_slot_key(o->object, i, key);
-            dsdn_table_expect(slots, key);
-        }
-    }
+    return container->chunk_rows == container->chunk_count;
 }
 
 const struct dsdn_table *remote_chunks_with_packs(const struct dsdn_state *s, const struct bucket_id *bucket)
@@ -101,24 +102,46 @@ const struct dsdn_table *remote_chunks_with_packs(const struct dsdn_state *s, co
         if (!dsdn_table_live(objects, row)) continue;
         o = dsdn_object_at(s, row);
         if (bucket_is_container(o->root) && remote_is_of_bucket(o, bucket))
-            containers += o->chunk_rows != 0;
+            containers += o->chunk_rows && !is_filled(o);
         else if (dsdn_equal32(o->owner, bucket->owner))
             other_chunks += o->chunk_rows;
     }
     if (other_chunks <= containers * ROWS_A_REQUEST) return dsdn_chunks_with(s, bucket->owner);
+    for (uint32_t row = 0; (o = next_object(s, bucket, &row)); row++)
+        if (bucket_is_container(o->root) && is_filled(o)) slots_expect(s, o->object, o->chunk_count);
     for (uint32_t row = 0; (o = next_object(s, bucket, &row)); row++)
         if (bucket_is_container(o->root))
             dsdn_table_need_range(&s->tables[dsdn_TABLE_chunk_slot], 0, o->object, 32);
     return chunks;
 }
 
+static void list_known_volumes(struct remote *r, const struct bucket_id *bucket,
+                               void (*each)(void *user, const struct remote_volume *volume), void *user)
+{
+    const struct dsdn_state *s = remote_state(r);
+    const struct dsdn_row_object *o;
+    struct remote_volume volume;
+    volumes_expect_newest(&r->known, s, bucket);
+    for (uint32_t row = 0; (o = next_object(s, bucket, &row)); row++)
+        if (bucket_is_volume(o->root) && is_filled(o) && dsdn_object_gone(s, o))
+            slots_expect(s, o->object, o->chunk_count);
+    for (const struct known_volume *k = r->known.items; k < r->known.items + r->known.cnt; k++)
+        if (known_volume_is_of(k, bucket) &&
+            describe_volume(s, bucket, dsdn_load64(k->name + 8), !k->expected, &volume))
+            each(user, &volume);
+}
+
 static void list_volumes(void *self, const struct bucket_id *bucket,
                          void (*each)(void *user, const struct remote_volume *volume), void *user)
 {
-    const struct dsdn_state *s = remote_state(self);
+    struct remote *r = self;
+    const struct dsdn_state *s = remote_state(r);
     const struct dsdn_row_object *o;
     struct remote_volume volume;
-    expect_chunks(s, bucket);
+    if (volumes_note(&r->known, s, bucket->owner)) {
+        list_known_volumes(r, bucket, each, user);
+        return;
+    }
     for (uint32_t row = 0; (o = next_object(s, bucket, &row)); row++)
         if (bucket_is_volume(o->root) && read_volume(self, bucket, dsdn_load64(o->root + 8), &volume))
             each(user, &volume);
@@ -158,8 +181,10 @@ static bool read_seal(void *self, const struct bucket_id *bucket, uint64_t pack,
 static void list_seals(void *self, const struct bucket_id *bucket,
                        void (*each)(void *user, const struct remote_seal *seal), void *user)
 {
-    const struct dsdn_state *s = remote_state(self);
+    struct remote *r = self;
+    const struct dsdn_state *s = remote_state(r);
     struct remote_seal seal;
+    (void)volumes_note(&r->known, s, bucket->owner); /* those of a seal are looked up next */
     for (uint32_t row = 0; next_object(s, bucket, &row); row++)
         if (describe_seal(s, row, &seal)) each(user, &seal);
 }

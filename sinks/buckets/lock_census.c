@@ -7,13 +7,13 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-enum { PAUSE_MS = 2000, PAUSE_MS_PER_ENTRY = 4, STEP_ENTRIES = 512 };
+enum { PAUSE_MS = 2000, PAUSE_MS_PER_ENTRY = 4, STEP_ENTRIES = 512, ROWS_KEPT_MS = 3600000 };
 
 struct lock_counting {
     struct lock_census census;
     struct bucket_snapshot snapshot;
     struct seal_rows rows;
-    bool listed;
+    bool listed; /* otherwise the rows are those of an earlier count */
     uint64_t covered;             /* the generation of the newest sealed snapshot */
     struct bucket_cursor *cursor; /* NULL until the snapshots are counted */
     uint64_t entry_cnt;
@@ -40,8 +40,10 @@ static int count_snapshots(struct bucket *b, struct lock_counting *c, struct dsd
 {
     int rc;
     while (!(rc = snapshot_next_locked(b, &c->snapshot, error)) && *c->snapshot.name) {
-        if (!c->listed && (rc = seal_rows_list(remote_of(b), &b->id, &c->rows, error))) return rc;
-        c->listed = true;
+        if (!c->listed && !seal_rows_hold(&c->rows, &c->snapshot)) {
+            if ((rc = seal_rows_list(remote_of(b), &b->id, &c->rows, error))) return rc;
+            c->listed = true;
+        }
         bool sealed = seal_rows_hold(&c->rows, &c->snapshot);
         if (sealed) c->covered = MAX(c->covered, c->snapshot.commit.generation);
         add(sealed ? &c->census.sealed_snapshots : &c->census.unsealed_snapshots,
@@ -103,6 +105,26 @@ static bool has_aged(const struct lock_census *census, uint64_t now_ms)
     return false;
 }
 
+/* A count follows each commit, and listing the seals takes all objects of the space. */
+static void begin_count(struct sealer *z, uint64_t now_ms)
+{
+    if (!(z->counting = calloc(1, sizeof *z->counting))) return;
+    if (now_ms >= z->census_rows_ms) {
+        z->census_rows.cnt = 0;
+        z->census_rows_ms = now_ms + ROWS_KEPT_MS;
+    }
+    z->counting->rows = z->census_rows;
+    z->census_rows = (struct seal_rows){0};
+}
+
+static void end_count(struct sealer *z)
+{
+    z->census_rows = z->counting->rows;
+    z->counting->rows.items = NULL;
+    lock_counting_free(z->counting);
+    z->counting = NULL;
+}
+
 void lock_census_keep(struct bucket *b)
 {
     struct sealer *z = b->sealing.sealer;
@@ -111,13 +133,14 @@ void lock_census_keep(struct bucket *b)
         if (b->space->now_ms < z->census_ms || (mark == z->census_mark && !has_aged(&z->census, lock_now(b))))
             return;
         z->census_mark = mark;
+        begin_count(z, b->space->now_ms);
     }
+    if (!z->counting) return;
     int rc = lock_census_step(b, &z->counting, &z->census, NULL);
-    if (rc == DSDN_E_AGAIN || !z->counting) return;
+    if (rc == DSDN_E_AGAIN) return;
     if (rc) z->census_mark = 0;
     z->census_ms = b->space->now_ms + PAUSE_MS + PAUSE_MS_PER_ENTRY * z->counting->entry_cnt;
-    lock_counting_free(z->counting);
-    z->counting = NULL;
+    end_count(z);
 }
 
 void lock_census_of_space(const struct space *s, struct lock_census *sum)

@@ -23,12 +23,13 @@ static bool is_lost(const struct bucket_survey *v, const struct surveyed_volume 
 static int find_old_place(struct bucket_survey *v, struct undo *u, const struct surveyed_pack *p, struct pack_place *place, struct dsdn_error *error)
 {
     struct bucket_commit previous;
+    struct remote_volume row;
     *place = (struct pack_place){0};
     if (!p->deleted && p->live) return DSDN_OK;
     int rc = map_find(v->bucket, &u->commit, p->id, place, error);
     if (rc) return rc;
     const struct surveyed_volume *old = survey_volume(v, place->volume);
-    if (old && old->readable) return DSDN_OK;
+    if (old && (old->brief ? merge_find_volume(v->bucket, old->id, &row) && volume_has_enough(&row) : old->readable)) return DSDN_OK;
     if (!volume_is_merged(place->volume) || u->depth == COMMITS_MAX) return DSDN_E_NOT_FOUND;
     if ((rc = bucket_load_commit(v->bucket, u->commit.previous, &previous, error))) return rc;
     u->commit = previous;

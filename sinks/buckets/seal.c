@@ -23,6 +23,7 @@ void seal_free(struct bucket *b)
         seal_round_free(z->round);
         lock_counting_free(z->counting);
         free(z->rows.items);
+        free(z->census_rows.items);
         free(z->record.volumes.items);
         free(z);
     }

@@ -368,11 +368,11 @@ static int survey_volumes(struct seal_draft *d, struct dsdn_error *error)
     struct remote_volume row;
     size_t first = d->record.volumes.cnt;
     d->price = seal_price(d->bucket, d->bytes, 0, d->record.until_ms);
-    for (size_t i = first; i-- > w->at;) {
+    for (size_t i = w->at; i < d->record.volumes.cnt; i++) {
         const struct sealed_volume *v = &d->record.volumes.items[i];
         if (!sealed_volume_is_there(d->bucket, v, &row)) return fail_volume(v->id, error);
         uint64_t until_ms = date_to_ask(d, row.locked_ms, v->until_ms);
-        if (until_ms) first = i;
+        if (until_ms) first = MIN(first, i);
         d->price = dsdn_capped_add(d->price, seal_volume_price(d->bucket, &row, until_ms));
     }
     if (first > w->at) note_progress(d);

@@ -39,7 +39,7 @@ int seal_watch(struct bucket *b, struct dsdn_error *error)
         is_undone(b, z->made)) {
         z->newest = z->made = (struct seen_seal){0};
         z->sealed = z->scanned = (struct seal_range){0};
-        z->done_serial = z->done_generation = 0;
+        z->done_serial = z->done_generation = z->census_rows_ms = 0;
         z->searched = z->searching = false;
         z->undone = true;
     }

@@ -230,6 +230,8 @@ struct sealer {
     struct lock_counting *counting;
     struct lock_census census;
     uint64_t census_ms, census_mark;
+    struct seal_rows census_rows; /* of the last count ... */
+    uint64_t census_rows_ms;      /* ... which serve the next ones until this time */
 };
 
 /* NULL: no memory. */

@@ -1,11 +1,17 @@
 /* survey_stock.c: lists what a bucket has in the log and in its map, for a survey. */
 #include "sinks/buckets/upkeep_private.h"
 
+#include "sinks/buckets/volume_brief.h"
+
 #include <stdlib.h>
 #include <sys/param.h>
 
 /* Of space_options.memory_max, for each pack and each entry of a slice. */
 enum { PACK_MEMORY = 256, ENTRY_MEMORY = 64 };
+enum {
+    EXAMINE_PAUSE_MS = 500, /* after a step's lookups, in which a gateway serves its clients */
+    SCATTERED_COST = 64,    /* of a step's chunks, for a volume that is fetched alone */
+};
 
 int upkeep_compare_ids(const void *left, const void *right)
 {
@@ -78,20 +84,55 @@ static void add_pack(void *self, const struct remote_pack *row)
 {
     struct bucket_survey *v = self;
     bool inherited = v->head.upgraded_ms && row->declared_ms <= v->head.upgraded_ms;
+    v->lasting_cnt += inherited || row->in_seal;
     if ((inherited || row->in_seal) && !is_in_slice(v, row->id / BUCKET_SLOTS)) return;
     v->has_locks |= is_protected(v, row);
     (void)append_pack(v, (struct surveyed_pack){.id = row->id, .declared_ms = row->declared_ms, .size = row->size, .copies = row->copies, .live = row->live,
                                           .marks = is_protected(v, row) ? MARK_LOCKED : 0, .has_row = true, .deleted = row->deleted, .in_seal = row->in_seal, .inherited = inherited});
 }
 
+static bool could_merge(const struct bucket_survey *v, const struct surveyed_volume *w)
+{
+    return !w->locked && w->size < v->policy.full / 2;
+}
+
+static struct surveyed_volume judge_row(struct bucket_survey *v, const struct remote_volume *row)
+{
+    struct surveyed_volume w = {.id = row->id, .size = row->size, .declared_ms = row->declared_ms, .code = row->code, .deleted = row->deleted,
+                                .brief = volume_is_brief(row), .locked = row->locked_ms > v->log.time_ms};
+    v->has_locks |= w.locked;
+    if (w.brief) return w;
+    w.stored = volume_is_stored(row);
+    w.readable = volume_has_enough(row);
+    w.listed = is_in_slice(v, w.id / 2) || !w.readable || could_merge(v, &w);
+    return w;
+}
+
 static void add_volume(void *self, const struct remote_volume *row)
 {
-    struct bucket_survey *v = self;
-    struct surveyed_volume w = {.id = row->id, .size = row->size, .declared_ms = row->declared_ms, .code = row->code, .deleted = row->deleted,
-                                .stored = volume_is_stored(row), .readable = volume_has_enough(row), .locked = row->locked_ms > v->log.time_ms};
-    w.listed = is_in_slice(v, w.id / 2) || !w.readable || (!w.locked && w.size < v->policy.full / 2);
-    v->has_locks |= w.locked;
-    append_volume(v, w);
+    append_volume(self, judge_row(self, row));
+}
+
+/* Looks up the brief volumes.  A round that only merges leaves the damage of old, full ones to the others. */
+static int examine_volumes(struct bucket_survey *v, struct dsdn_error *error)
+{
+    static const char waits[] = "reading the rows of the bucket's volumes";
+    struct bucket *b = v->bucket;
+    struct remote_volume row;
+    if (b->space->now_ms < v->examine_ms) return dsdn_fail(error, DSDN_E_AGAIN, "%s", waits);
+    for (size_t work = 0; v->examined < v->volume_cnt; v->examined++) {
+        struct surveyed_volume *w = &v->volumes[v->examined];
+        if (!w->brief || (v->scope.shallow && !could_merge(v, w) && w->id != b->merging.newest)) continue;
+        if (work >= VOLUME_CHUNKS_AHEAD) {
+            if (b->space->options.upkeep_every_ms) v->examine_ms = b->space->now_ms + EXAMINE_PAUSE_MS;
+            return space_yield(b->space, waits, error);
+        }
+        if (!merge_find_volume(b, w->id, &row))
+            row = (struct remote_volume){.id = w->id, .size = w->size, .declared_ms = w->declared_ms, .deleted = true};
+        *w = judge_row(v, &row);
+        work += v->scope.shallow ? SCATTERED_COST : volume_chunk_cnt(row.code);
+    }
+    return DSDN_OK;
 }
 
 static void count_pack(void *self, const struct remote_pack *row)
@@ -187,7 +228,7 @@ int stock_step(struct bucket_survey *v, struct dsdn_error *error)
     int rc;
     if (v->stocked) return DSDN_OK;
     if (!v->map) {
-        if ((rc = map_blocks(v->bucket, &v->head, mark_loose, v, error))) return rc;
+        if ((rc = examine_volumes(v, error)) || (rc = map_blocks(v->bucket, &v->head, mark_loose, v, error))) return rc;
         if (v->head.generation) mark_loose(v, (struct bucket_span){bucket_root_pack(v->history.head.root), 0, 0});
         if (!(v->map = map_cursor_new(v->bucket, &v->head))) return merge_fail_memory(error);
     }

@@ -241,7 +241,8 @@ static void count_volume(struct upkeep *u, struct surveyed_volume *w)
     struct remote_volume row;
     if (w->locked) r->locked_bytes += w->size;
     if (w->deleted || w->locked) return;
-    w->deleted = !merge_find_volume(u->bucket, w->id, &row);
+    /* A light client pays for each lookup, so those that surely stay get none. */
+    w->deleted = (w->doomed || (u->mode == UPKEEP_PURGE && should_go(u, w))) && !merge_find_volume(u->bucket, w->id, &row);
     if (w->deleted) {
         r->deleted_volumes += w->doomed;
         r->deleted_bytes += w->doomed ? w->size : 0;
