@@ -447,12 +447,16 @@ static int afford(void *self, uint64_t bytes, const struct bucket_settings *sett
                                                      : fail_short(r, "for rent and fees", needed, error);
 }
 
-/* With no copies, the fees are those for downloading the pack. */
 static void read_prices(void *self, uint32_t size, uint8_t copies, uint64_t *rent_per_day, uint64_t *fees)
 {
     const struct remote *r = self;
     *rent_per_day = dsdn_rent_cost(remote_state(r), dsdn_rent_size(size, 1) * copies, DAY_S);
-    *fees = copies ? pack_fees(r, copies) : dsdn_mul_div_up(dsdn_read_price(remote_state(r)), size, UINT64_C(1) << 30);
+    *fees = pack_fees(r, copies);
+}
+
+static uint64_t price_download(void *self, uint32_t size)
+{
+    return dsdn_mul_div_up(dsdn_read_price(remote_state(self)), size, UINT64_C(1) << 30);
 }
 
 /* ---- locks ---- */
@@ -499,6 +503,7 @@ void remote_rent_open(struct remote *r)
     r->calls.afford_lock = afford_lock;
     r->calls.afford = afford;
     r->calls.prices = read_prices;
+    r->calls.read_price = price_download;
 }
 
 void remote_status(const struct remote *r, struct remote_status *status)

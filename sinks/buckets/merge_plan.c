@@ -68,14 +68,10 @@ double survey_rent_in_volume(const struct bucket_survey *v, uint64_t bytes)
     return survey_rent(v, v->policy.large, v->policy.full) * (double)bytes / (double)v->policy.full;
 }
 
-/* A pack without copies is only read, so that is the part of its fees that grows with its size. */
 double survey_read_price(const struct bucket_survey *v, uint64_t bytes)
 {
     const struct bucket_remote *remote = v->bucket->space->options.remote;
-    uint64_t rent, fixed, fees;
-    remote->prices(remote->self, 0, 0, &rent, &fixed);
-    remote->prices(remote->self, BUCKET_PACK_MAX, 0, &rent, &fees);
-    return (double)(fees - fixed) * (double)bytes / BUCKET_PACK_MAX;
+    return (double)remote->read_price(remote->self, BUCKET_PACK_MAX) * (double)bytes / BUCKET_PACK_MAX;
 }
 
 /* A download can cost months of rent.  What has lived for so long is expected to live as long again. */

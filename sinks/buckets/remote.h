@@ -202,6 +202,8 @@ struct bucket_remote {
     int (*afford_lock)(void *self, uint64_t units, struct dsdn_error *error);
     /* Rent for a pack of this size and the fees for writing one, in base units. */
     void (*prices)(void *self, uint32_t size, uint8_t copies, uint64_t *rent_per_day, uint64_t *fees);
+    /* For downloading so many bytes. */
+    uint64_t (*read_price)(void *self, uint32_t size);
     /* How many operators have a node that takes new chunks. */
     unsigned (*operators)(void *self);
 };

@@ -43,11 +43,11 @@ static void rotate_snapshots(struct side *s, unsigned night)
 }
 
 /* As on a public network, a download costs two months of rent for three copies. */
-static void prices_with_reads(void *self, uint32_t size, uint8_t copies, uint64_t *rent_per_day,
-                              uint64_t *fees)
+static uint64_t paid_reads(void *self, uint32_t size)
 {
-    scaled_prices(self, size, copies ? copies : 3, rent_per_day, fees);
-    if (!copies) *fees = 63 * *rent_per_day;
+    uint64_t rent_per_day, fees;
+    scaled_prices(self, size, 3, &rent_per_day, &fees);
+    return 63 * rent_per_day;
 }
 
 /* Each night a new process replaces a fiftieth of the files, and exits long before that is settled. */
@@ -68,7 +68,8 @@ static void sync_for_a_year(uint64_t keep_days, bool with_snapshots, bool reads_
         side_stop(s);
         pass_time(DAY);
         side_start(0);
-        s->writer->remote.prices = reads_cost ? prices_with_reads : scaled_prices;
+        s->writer->remote.prices = scaled_prices;
+        if (reads_cost) s->writer->remote.read_price = paid_reads;
         for (unsigned i = 0; i < NIGHTLY; i++) put(s, (unsigned)(test_random(&seed) % FILES), FILE_SIZE);
         side_flush(s);
         if (with_snapshots) rotate_snapshots(s, night);

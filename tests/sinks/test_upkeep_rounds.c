@@ -174,11 +174,11 @@ static void commits_beside_a_locked_snapshot_do_not_list_the_seals(void **state)
 /* ---- paid downloads ---- */
 
 /* A download costs two months of rent. */
-static void prices_with_reads(void *self, uint32_t size, uint8_t copies, uint64_t *rent_per_day,
-                              uint64_t *fees)
+static uint64_t paid_reads(void *self, uint32_t size)
 {
-    scaled_prices(self, size, copies ? copies : 3, rent_per_day, fees);
-    if (!copies) *fees = 60 * *rent_per_day;
+    uint64_t rent_per_day, fees;
+    scaled_prices(self, size, 3, &rent_per_day, &fees);
+    return 60 * rent_per_day;
 }
 
 static void a_volume_is_not_downloaded_before_its_dead_part_is_worth_that(void **state)
@@ -187,7 +187,8 @@ static void a_volume_is_not_downloaded_before_its_dead_part_is_worth_that(void *
     struct side *s = start_small(0);
     commit_each(s, 0, 17, 200 * KIB);
     upkeep(s, "test", UPKEEP_COMPACT);
-    s->writer->remote.prices = prices_with_reads;
+    s->writer->remote.prices = scaled_prices;
+    s->writer->remote.read_price = paid_reads;
     const uint64_t volume = place_of(s, 10).volume;
     for (unsigned i = 0; i < 7; i++) drop(s, i);
     side_flush(s);
@@ -214,7 +215,8 @@ static void a_long_history_is_read_less_often_if_that_costs(void **state)
     struct side *s = start_small(30 * DAY);
     commit_each(s, 0, 60, 100);
     assert_in_range(rounds_in_an_hour(s), 30, 61);
-    s->writer->remote.prices = prices_with_reads;
+    s->writer->remote.prices = scaled_prices;
+    s->writer->remote.read_price = paid_reads;
     assert_in_range(rounds_in_an_hour(s), 4, 7);
 }
 

@@ -371,6 +371,12 @@ static inline void fake_cancel_check(void *self, struct remote_check *check)
     fake_transfer_remove(((struct fake_writer *)self)->net, &check->transfer);
 }
 
+static inline uint64_t fake_read_price(void *self, uint32_t size)
+{
+    (void)self, (void)size;
+    return 0;
+}
+
 static inline int fake_afford(void *self, uint64_t bytes, const struct bucket_settings *settings, struct dsdn_error *error)
 {
     (void)bytes, (void)settings;
@@ -466,7 +472,7 @@ static inline struct fake_writer *fake_join(struct fake_net *net, const uint8_t 
                                        .check = fake_check, .cancel_check = fake_cancel_check,
                                        .lock_price = fake_lock_price, .lock_volume_price = fake_lock_volume_price,
                                        .reserve = fake_reserve, .afford_lock = fake_afford_lock,
-                                       .afford = fake_afford, .prices = fake_prices, .settled_ms = fake_settled_ms};
+                                       .afford = fake_afford, .prices = fake_prices, .read_price = fake_read_price, .settled_ms = fake_settled_ms};
     if (owner) memcpy(w->owner, owner, 32);
     w->net = net;
     w->next = net->writers;

@@ -172,17 +172,14 @@ static void stripes(void **state)
 static void a_pack_without_copies_costs_its_download(void **state)
 {
     (void)state;
-    uint64_t rent, fees;
     struct remote *remote;
     const struct follower follower = {.light = &w.light};
     open_world(0, 0);
     begin_root();
     assert_int_equal(remote_open(&(struct remote_options){.follower = &follower}, &remote, NULL), 0);
-    remote_calls(remote)->prices(remote, 1 << 24, 0, &rent, &fees);
-    assert_int_equal(fees, 0);
+    assert_int_equal(remote_calls(remote)->read_price(remote, 1 << 24), 0);
     w.light.view.partial.state.parameters[DSDN_PARAMETER_network_price] = 64000000;
-    remote_calls(remote)->prices(remote, 1 << 24, 0, &rent, &fees);
-    assert_int_equal(fees, 1000000);
+    assert_int_equal(remote_calls(remote)->read_price(remote, 1 << 24), 1000000);
     remote_close(remote);
     close_world();
 }
