@@ -203,6 +203,13 @@ static bool handles_element(const struct call *c, const struct s3_xml *parent, c
     return len < (int)sizeof path && name_listed(c->operation->elements, path);
 }
 
+/* A lifecycle rule without its misspelt condition would delete every object, so that is never tolerated. */
+static int decline_element(struct call *c, const struct s3_xml *x, const char *why)
+{
+    if (c->operation->start != op_put_lifecycle) return call_decline(c, S3_MALFORMED_XML, x->name, why);
+    return CALL_REFUSE(c, S3_MALFORMED_XML, "%s It is %.*s.", why, NAME_SHOWN_MAX, x->name);
+}
+
 /* NOLINTNEXTLINE(misc-no-recursion): S3_XML_DEPTH_MAX limits it */
 int call_check_elements(struct call *c, const struct s3_xml *parent)
 {
@@ -210,11 +217,9 @@ int call_check_elements(struct call *c, const struct s3_xml *parent)
     for (const struct s3_xml *x = parent->child; x && !rc; x = x->next) {
         bool single = handles_element(c, parent, x, "");
         if (!single && !handles_element(c, parent, x, "+"))
-            rc = call_decline(c, S3_MALFORMED_XML, x->name,
-                              "The XML has an element that is not supported in its place.");
+            rc = decline_element(c, x, "The XML has an element that is not supported in its place.");
         else if (single && s3_xml_next(x))
-            rc = call_decline(c, S3_MALFORMED_XML, x->name,
-                              "The XML repeats an element that may occur only once.");
+            rc = decline_element(c, x, "The XML repeats an element that may occur only once.");
         else
             rc = call_check_elements(c, x);
     }

@@ -51,6 +51,10 @@ static void rules_are_returned_as_they_were_given(void **state)
 static void wrong_rules_are_refused(void **state)
 {
     (void)state;
+    gw_stop();
+    gw.options.tolerated = "Prefx";
+    gw_start();
+    PUT_RULES(400, "It is Prefx", RULE("<Prefx>a</Prefx>", DAYS(1)));
     PUT_RULES(400, "1 to 1000 rules", "");
     PUT_RULES(400, "one action", RULE("", ""));
     PUT_RULES(400, "Filter or Prefix", NAMED("a", "<Status>Enabled</Status>" DAYS(1)));
