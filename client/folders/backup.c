@@ -77,6 +77,6 @@ int folder_back_up(struct folders *f, const char *path, const struct folder_buck
     folder_release(&place);
     if (!rc) return folder_finish(f, error);
     if (f->stopped || rc == DSDN_E_LOCKED || rc == DSDN_E_INCOMPLETE || rc == DSDN_E_INTERRUPTED) return rc;
-    folder_report(f, FOLDER_FAILED, path, error->message, 0);
+    folder_report(f, FOLDER_FAILED, *error->file ? error->file : path, error->message, 0);
     return DSDN_OK;
 }

@@ -67,6 +67,11 @@ bool folder_excluded(const struct folders *f, const char *name)
     return f->exclusions && exclusions_match(f->exclusions, name);
 }
 
+bool folder_keeps_excluded(const struct folders *f)
+{
+    return !f->options.backup;
+}
+
 int folder_exclusions_check(struct folders *f, struct dsdn_error *error)
 {
     const char *ignored = exclusions_first_ignored(f->exclusions);

@@ -15,6 +15,8 @@ struct folder_scope {
 int folder_exclusions_open(struct folders *f, struct folder_scope scope, struct dsdn_error *error);
 /* name: below the place, as on both sides of a copy.  Without open exclusions, nothing is excluded. */
 bool folder_excluded(const struct folders *f, const char *name);
+/* A sync leaves excluded files in the destination.  A backup drops them, or it would lock them again each night. */
+bool folder_keeps_excluded(const struct folders *f);
 int folder_exclusions_check(struct folders *f, struct dsdn_error *error);
 void folder_exclusions_close(struct folders *f);
 

@@ -148,7 +148,7 @@ static int add_entry(void *self, const struct folder_file *file, const struct bu
         item.file.name = raw;
         x->list->has_raw_names = true;
     }
-    if (folder_excluded(x->f, item.file.name)) return folder_items_leave_out(x->list, item.file, false, error);
+    if (folder_keeps_excluded(x->f) && folder_excluded(x->f, item.file.name)) return folder_items_leave_out(x->list, item.file, false, error);
     if (!x->place->is_folder) item.file.name = "";
     return folder_items_add(x->list, item, error);
 }

@@ -74,7 +74,7 @@ static void warn_of_published(const struct sending *s)
 static int plan(struct sending *s, const struct folder_source *sources, uint32_t cnt, bool publishes,
                 struct dsdn_error *error)
 {
-    const struct folder_scope scope = {sources, cnt, s->place, publishes, s->f->options.deletes};
+    const struct folder_scope scope = {sources, cnt, s->place, publishes, s->f->options.deletes && folder_keeps_excluded(s->f)};
     bool only_files = true;
     int rc = folder_exclusions_open(s->f, scope, error);
     for (uint32_t i = 0; i < cnt && !rc; i++) {
