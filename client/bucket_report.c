@@ -4,11 +4,13 @@
 #include "client/bucket_history.h"
 #include "client/bucket_lock.h"
 #include "client/describe.h"
+#include "sinks/buckets/lifecycle.h"
 #include "sinks/files/format.h"
 #include "sinks/s3/rules.h"
 #include "views/tokens.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 const char *client_bucket_address(const struct bucket_id *id, char out[BUCKET_ADDRESS_CAP])
 {
@@ -182,6 +184,17 @@ static void report_exposure(const struct report *r, struct client_space *s, stru
     client_describe_bool(json, "served_publicly", ways != 0);
 }
 
+/* report_exposure has said it if the configuration cannot be read. */
+static void report_lifecycle(const struct report *r, struct client_space *s, struct bucket *bucket)
+{
+    struct bucket_entry *entry = NULL;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc;
+    CLIENT_SPACE_AWAIT(rc, s, &why, bucket_get(bucket, bucket_key_of("\377c" LIFECYCLE_SETTING), &entry, &why));
+    if (!rc) report_line(r, "%s", TR(r, "lifecycle:   it has rules that delete data; an S3 client shows them"));
+    free(entry);
+}
+
 int client_bucket_report(struct client_space *s, struct bucket *bucket, const struct writers_backlog *others,
                          FILE *out, struct dsdn_text *json, struct dsdn_error *error)
 {
@@ -199,6 +212,7 @@ int client_bucket_report(struct client_space *s, struct bucket *bucket, const st
     print_spool(&r, &status, others);
     client_describe_bucket(json, bucket);
     report_exposure(&r, s, bucket, json);
+    report_lifecycle(&r, s, bucket);
     dsdn_text_member_u64(json, "generation", status.generation);
     client_describe_time(json, "committed_ms", status.moved_ms);
     dsdn_text_member_u64(json, "packs", c.log.packs);

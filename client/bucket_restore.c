@@ -53,6 +53,23 @@ static void note_gateway(void *self, const struct bucket_writer *writer, const c
         (void)snprintf(r->gateway, sizeof r->gateway, "%s", place);
 }
 
+/* A dry run flushes nothing, and so compares with an older state than a real one. */
+static int warn_of_unpublished(const struct restoration *r, const char *name, struct dsdn_error *error)
+{
+    const struct dsdn *a = r->space->client;
+    const struct writers_query query = {.bucket = name, .lenient = true, .variable = r->variable};
+    struct writers_backlog others;
+    struct space_status here;
+    int rc = client_space_ask_writers(r->space, &query, &others, error);
+    if (rc) return rc;
+    space_status(r->space->space, r->bucket, &here);
+    uint64_t cnt = here.unpublished_cnt + others.unpublished_cnt;
+    if (cnt)
+        agent_warn(a, TR(a, "warning: this dry run may leave out %s that the network lacks, and a real run does not; run `dsdn bucket flush` first"),
+                   TR_COUNTED(a, cnt, "change", "changes"));
+    return DSDN_OK;
+}
+
 /* Deletions that a gateway still has in its spool would otherwise follow the restore. */
 static int begin(struct restoration *r, struct dsdn_error *error)
 {
@@ -68,7 +85,8 @@ static int begin(struct restoration *r, struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_LOCKED,
                          "bucket %s belongs to another key or space, and can only be read", name);
     int rc = *r->path ? bucket_key_check(bucket_key_of(r->path), error) : DSDN_OK;
-    if (rc || is_dry(r)) return rc;
+    if (rc) return rc;
+    if (is_dry(r)) return warn_of_unpublished(r, name, error);
     rc = client_space_flush(r->space, error);
     return rc && rc != DSDN_E_EXISTS ? rc : client_space_ask_writers(r->space, &query, NULL, error);
 }

@@ -175,7 +175,7 @@ static int judge(const struct inquiry *q, struct dsdn_error *error)
 {
     const struct dsdn *a = q->space->client;
     const struct bucket_settings *b = find_unconfirmed(q);
-    const char *override = q->query->lenient ? "" : ", or skip it with --force";
+    const char *override = q->query->lenient ? "" : "; `bucket flush --force` skips it";
     if (q->stopped.code) return client_fail(error, &q->stopped);
     if (b)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,

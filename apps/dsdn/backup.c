@@ -3,13 +3,16 @@
 
 #include "apps/dsdn/lock.h"
 #include "apps/dsdn/places.h"
+#include "client/backup/costs.h"
 #include "client/backup/schedule.h"
 #include "client/backup/snapshots.h"
 #include "client/bucket_lock.h"
 #include "client/folders/backup.h"
 #include "client/lock.h"
+#include "roles/amount.h"
 #include "sinks/buckets/lock.h"
 #include "sinks/buckets/seal.h"
+#include "views/tokens.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -18,6 +21,8 @@
 
 #define KEEP_DEFAULT_MS (30 * LOCK_DAY_MS)
 #define OVERDUE_MS      (3 * LOCK_DAY_MS / 2)
+
+enum { NIGHTS_WARNED = 30 /* a balance that pays for fewer draws a warning */ };
 
 /* Options that only this file reads. */
 static struct {
@@ -89,6 +94,13 @@ static int read_times(struct backup *b, const struct options *o, struct dsdn_err
         return dsdn_fail(error, DSDN_E_USAGE,
                          "a lock of %s would end before the next night; m means minutes, and d days",
                          o->lock);
+    if (own.nightly && b->keep_ms && b->keep_ms < LOCK_DAY_MS)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "with --keep %s, each night would delete the backup before it; m means minutes, and "
+                         "d days.  --keep 0 keeps only the newest",
+                         o->keep);
+    warn_of_minutes("--lock", o->lock);
+    warn_of_minutes("--keep", o->keep);
     return DSDN_OK;
 }
 
@@ -98,7 +110,8 @@ static int read_arguments(struct backup *b, const struct options *o, struct dsdn
     int rc = DSDN_OK;
     for (uint32_t i = 0; i < b->arguments->cnt && !rc; i++) {
         const char *argument = b->arguments->items[i];
-        if (!folder_is_address(argument))
+        bool is_bare_name = (own.check || own.stop) && b->arguments->cnt == 1 && !strchr(argument, '/');
+        if (!folder_is_address(argument) && !is_bare_name)
             rc = add_path(b, argument, error);
         else if (address)
             rc = dsdn_fail(error, DSDN_E_USAGE, "a backup goes into one bucket");
@@ -156,6 +169,54 @@ static int stop(struct backup *b, const struct options *o, struct dsdn_error *er
     return session_close(&b->visit.session, rc);
 }
 
+/* ---- money ---- */
+
+/* The first upload can take days, so the price of its lock is checked and agreed before it. */
+static int agree_to_first(struct backup *b, struct dsdn_error *error)
+{
+    struct visit *v = &b->visit;
+    const struct dsdn *a = v->session.client;
+    char cost[CLI_TOKENS_LEN], tokens[CLI_TOKENS_LEN], term[REPORT_DURATION_LEN];
+    struct dsdn_price price = {.balance = backup_balance(v->space),
+                               .lock_ms = agent_now(a) + b->lock_s * 1000};
+    int rc = backup_quote_first(v->space, &v->folders, b->paths, &b->bucket.settings, b->lock_s,
+                                &price.amount, error);
+    if (rc) return rc;
+    /* The upload and the lock each set aside more fees than they use. */
+    uint64_t most = dsdn_capped_add(price.amount, dsdn_capped_mul(backup_lock_fees(v->space), 2));
+    if (most > price.balance)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "nothing was uploaded: the first backup and its lock need up to %s tokens, and the "
+                         "balance is %s; add tokens, or choose a shorter lock",
+                         cli_tokens_text(most, cost), cli_tokens_text(price.balance, tokens));
+    agent_info(a,
+               spoken("the first backup and its lock of %s cost about %s tokens; the lock cannot be undone"),
+               report_duration(spoken, b->lock_s * 1000, term), cli_tokens_text(price.amount, cost));
+    rc = v->session.options->dry_run ? DSDN_OK : agent_confirm(a, &price, error);
+    if (!rc) lock_agreed(most);
+    return rc;
+}
+
+/* The forecast of the rent knows nothing of a schedule, whose fees can be far higher. */
+static void tell_night_cost(const struct backup *b)
+{
+    const struct visit *v = &b->visit;
+    char tokens[CLI_TOKENS_LEN];
+    uint64_t cost = backup_night_cost(v->space, v->place.bucket, b->lock_s != 0);
+    if (!cost) return;
+    uint64_t nights = backup_balance(v->space) / cost;
+    cli_tokens_text(cost, tokens);
+    if (nights < NIGHTS_WARNED)
+        agent_warn(
+            v->session.client,
+            spoken(
+                "warning: your tokens pay for only about %s of backups, at %s each; send more to the account that `dsdn address` shows"),
+            SPOKEN_COUNTED(nights, "day", "days"), tokens);
+    else if (own.nightly)
+        agent_info(v->session.client, spoken("each night costs about %s tokens, and more for new data"),
+                   tokens);
+}
+
 /* ---- snapshots ---- */
 
 static void tell_snapshot(const struct backup *b, const char *name, uint64_t locked_ms)
@@ -188,6 +249,14 @@ static int name_snapshot(const struct backup *b, char name[BUCKET_SNAPSHOT_NAME_
     return rc;
 }
 
+static int fail_snapshot(const struct backup *b, int rc, struct dsdn_error *error)
+{
+    const struct dsdn_error why = *error;
+    return dsdn_fail(error, rc, "the files are stored, but %s%s: %s",
+                     b->lock_s ? "not locked" : "have no snapshot",
+                     own.nightly ? ", and the schedule was not set" : "", why.message);
+}
+
 static int take_snapshot(struct backup *b, struct dsdn_error *error)
 {
     struct visit *v = &b->visit;
@@ -196,13 +265,12 @@ static int take_snapshot(struct backup *b, struct dsdn_error *error)
     uint64_t expired;
     int rc = name_snapshot(b, name, error);
     if (!rc && b->lock_s) {
-        lock_asks(&v->session);
         rc = client_snapshot_lock(v->space, v->place.bucket, name, b->lock_s, &locked, error);
     } else if (!rc) {
         CLIENT_SPACE_AWAIT(rc, v->space, error, bucket_snapshot_create(v->place.bucket, name, NULL, error));
         if (!rc) rc = client_space_flush(v->space, error);
     }
-    if (rc) return rc;
+    if (rc) return fail_snapshot(b, rc, error);
     session_clear_line(&v->session);
     tell_snapshot(b, name, locked.until_ms);
     rc = backup_delete_expired(v->space, v->place.bucket, &expired, error);
@@ -235,6 +303,8 @@ static int back_up(struct backup *b, const struct options *o, struct dsdn_error 
         rc = schedule_open(v->session.client, b->bucket.settings.name, &b->schedule, error);
     if (!rc && own.nightly) rc = schedule_check_paths(&b->schedule, b->paths, error);
     if (!rc) rc = check_bucket(b, error);
+    if (!rc) lock_asks(&v->session);
+    if (!rc && b->lock_s && !v->place.bucket) rc = agree_to_first(b, error);
     for (uint32_t i = 0; i < b->path_cnt && !rc; i++)
         rc = folder_back_up(&v->folders, b->paths[i], &b->bucket, error);
     if (!rc && !v->place.bucket) rc = folder_resolve(&v->folders, b->address, FOLDER_NEW, &v->place, error);
@@ -243,6 +313,7 @@ static int back_up(struct backup *b, const struct options *o, struct dsdn_error 
     if (rc) return visit_close(v, rc);
     rc = visit_finish(v, false, error);
     int scheduled = is_stored && own.nightly && rc != DSDN_E_INTERRUPTED ? repeat_nightly(b, error) : DSDN_OK;
+    if (is_stored) tell_night_cost(b);
     return visit_close(v, scheduled ? scheduled : rc);
 }
 
@@ -269,7 +340,10 @@ static int check(struct backup *b, const struct options *o, struct dsdn_error *e
     struct visit *v = &b->visit;
     struct bucket_history h = {0};
     int rc = visit_open_as(v, o, (struct client_space_options){.nodes_only = true}, error);
-    if (!rc) rc = folder_resolve(&v->folders, b->address, 0, &v->place, error);
+    if (!rc && (rc = folder_resolve(&v->folders, b->address, 0, &v->place, error)) == DSDN_E_NOT_FOUND) {
+        const struct dsdn_error why = *error;
+        rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "%s", why.message);
+    }
     if (!rc) rc = client_bucket_history(v->space, v->place.bucket, &h, error);
     if (!rc) rc = check_snapshot(b, backup_newest_complete(&h), error);
     bucket_history_free(&h);
@@ -297,11 +371,13 @@ static const struct cli_option backup_options[] = {
     {"stop", 0, CLI_FLAG, NULL, CLI_OWN(own, stop), .doc = "end the nightly backup"},
     {"force", 0, CLI_FLAG, NULL, AT(force),
      .doc = "accept, this once, a folder that has become empty or is no longer mounted"},
+    {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650,
+     .doc = "keep the rent of the space paid for this long (30)"},
     {.name = NULL}};
 
 static const struct cli_scope backup_scopes[] = {
     {.options =
-         "--lock --keep --nightly --force --copies --erasure --exclude --exclude-from --yes --gas-price",
+         "--lock --keep --nightly --force --days --copies --erasure --exclude --exclude-from --yes --gas-price",
      .not_with = "--check --stop"},
     {.options = "--dry-run", .not_with = "--check"},
     {.options = NULL}};

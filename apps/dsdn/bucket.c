@@ -13,6 +13,7 @@
 #include "views/tokens.h"
 
 #include <stdlib.h>
+#include <strings.h>
 
 /* Options that only this file reads. */
 static struct {
@@ -392,10 +393,38 @@ static int read_arguments(struct call *c, const struct action *action, const str
     return address_parse("the reader", key, c->settings.readers[0], error);
 }
 
+/* An unused option draws only a warning, which comes too late if it was meant to limit a deletion or a lock. */
+static int check_limits_apply(const struct options *o, const char *action, struct dsdn_error *error)
+{
+    bool restores = !strcmp(action, "restore"), locks = !strcmp(action, "snapshot") && o->lock;
+    const char *mode = o->bucket.lock_mode;
+    const struct {
+        const char *name;
+        bool unused;
+    } limits[] = {{"--exclude", o->excludes.cnt != 0},
+                  {"--exclude-from", o->exclude_from != NULL},
+                  {"--at", o->at && !restores},
+                  {"--before", own.recover.before != NULL},
+                  {"--keep", o->keep && strcmp(o->keep, "0") != 0 && !locks},
+                  {"--versions", own.recover.versions},
+                  {"--list", own.recover.list},
+                  {"--lock-mode", mode && strcasecmp(mode, "compliance") != 0}};
+    if (!restores && !locks && strcmp(action, "purge") != 0 && strcmp(action, "delete") != 0) return DSDN_OK;
+    for (size_t i = 0; i < sizeof limits / sizeof *limits; i++)
+        if (limits[i].unused)
+            return dsdn_fail(error, DSDN_E_USAGE, "nothing was done, because %s cannot limit what `bucket %s` does; leave it out to go ahead",
+                             limits[i].name, action);
+    return DSDN_OK;
+}
+
 static int command_bucket(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct call c = {.options = options};
     const struct action *action = actions;
+    if (check_limits_apply(options, arguments->items[0], error)) return DSDN_E_USAGE;
+    if (!strcmp(arguments->items[0], "lock"))
+        return dsdn_fail(error, DSDN_E_USAGE, "`dsdn bucket snapshot create NAME SNAPSHOT --lock 30d` locks what a bucket has, and "
+                                              "`dsdn bucket set NAME --lock 30d` each new version");
     if (is_restore_action(arguments->items[0])) return command_bucket_restore(options, arguments, error);
     if (c.options->dry_run) return dsdn_fail(error, DSDN_E_USAGE, "--dry-run is for `bucket restore` and `bucket undelete`");
     if (!strcmp(arguments->items[0], "recover")) return command_bucket_recover(options, &own.recover, arguments, error);
@@ -441,6 +470,7 @@ static const struct cli_option bucket_options[] = {
     {"from-key", 0, CLI_TEXT, "FILE", CLI_OWN(own, recover.from_key), .words = "FILE", .doc = "recover: read a bucket of this key"},
     {"versions", 0, CLI_FLAG, NULL, CLI_OWN(own, recover.versions), .doc = "recover: include every sealed version"},
     {"list", 0, CLI_FLAG, NULL, CLI_OWN(own, recover.list), .doc = "recover: list the seals"},
+    {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "snapshot: lock without asking"},
     {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650,
      .doc = "keep the rent of the space paid for this long (30)"},
     {.name = NULL}};
@@ -454,7 +484,9 @@ static const struct cli_scope bucket_scopes[] = {
     {.options = "--deleted", .only_with = "list"},
     {.options = "--at", .only_with = "restore undelete verify recover"},
     {.options = "--delete", .only_with = "restore"},
-    {.options = "--read-data --exclude --exclude-from --no-ignore", .only_with = "verify"},
+    {.options = "--read-data --no-ignore", .only_with = "verify"},
+    {.options = "--exclude --exclude-from", .only_with = "verify recover"},
+    {.options = "--yes", .only_with = "snapshot"},
     {.options = "--days --gas-price", .not_with = "list status locks history verify"},
     {.options = "--days", .not_with = "fund"},
     {.options = NULL}};

@@ -1,11 +1,13 @@
 /* estimate.c: what an upload would come to, by the state as it is. */
 #include "apps/dsdn/places.h"
 
+#include "client/backup/costs.h"
 #include "client/folders/measure.h"
 #include "client/job.h"
 #include "client/lock.h"
 #include "client/rent.h"
 #include "client/space_quote.h"
+#include "roles/amount.h"
 #include "roles/rent/queries.h"
 #include "roles/work/queries.h"
 #include "views/tokens.h"
@@ -40,13 +42,15 @@ static void print_money(const struct quote *q, uint64_t copies)
         say_line(spoken("reserve      %s more tokens move to your space, for later fees"), cli_tokens_text(q->reserve, fee));
 }
 
-static int tell_lock(const struct dsdn *a, const struct quote *q, const struct dsdn_put_options *put,
+static int tell_lock(const struct visit *v, const struct quote *q, const struct dsdn_put_options *put,
                      struct dsdn_error *error)
 {
+    const struct dsdn *a = v->session.client;
     char tokens[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
     uint64_t cost;
     int rc = client_lock_quote(a, put, q, &cost, error);
     if (rc) return rc;
+    if (v->space) cost = dsdn_capped_add(cost, backup_lock_fees(v->space));
     say_line(spoken("lock         %s tokens more, until %s; it cannot be undone"),
              cli_tokens_text(cost, tokens), report_date(spoken, agent_now(a) + put->lock_s * 1000, date));
     dsdn_text_member_decimal(answer_details(), "lock", cost);
@@ -73,8 +77,9 @@ static void note_upload(const struct quote *q, const struct quote_placement *pla
     dsdn_text_member_decimal(t, "balance", q->spendable);
 }
 
-static int tell_upload(const struct dsdn *a, const struct quote *q, const struct dsdn_put_options *put, struct dsdn_error *error)
+static int tell_upload(const struct visit *v, const struct quote *q, const struct dsdn_put_options *put, struct dsdn_error *error)
 {
+    const struct dsdn *a = v->session.client;
     struct quote_placement plan;
     uint32_t copies = put->copies, pieces = (uint32_t)(put->erasure_data + put->erasure_parity);
     int rc = client_quote_check_erasure(a, put, error);
@@ -92,7 +97,7 @@ static int tell_upload(const struct dsdn *a, const struct quote *q, const struct
     }
     say_line(spoken("room         %llu bytes free on %s"), (unsigned long long)plan.free_bytes, SPOKEN_COUNTED(plan.nodes, "node", "nodes"));
     print_money(q, copies);
-    if (put->lock_s && (rc = tell_lock(a, q, put, error))) return rc;
+    if (put->lock_s && (rc = tell_lock(v, q, put, error))) return rc;
     client_rent_tell_move(a, a->key.public_key, &q->keeper, q->after_ms);
     note_upload(q, &plan, copies);
     if (!plan.copies)
@@ -259,7 +264,7 @@ static int command_estimate(void *options, const struct cli_arguments *typed, st
                      : client_quote_cut(v.session.client, &put, &q, error);
     if (!rc && !v.space) client_quote_money(v.session.client, &put, NULL, &q);
     if (!rc) tell_month(&v.session, &q, put.copies);
-    if (!rc) rc = tell_upload(v.session.client, &q, &put, error);
+    if (!rc) rc = tell_upload(&v, &q, &put, error);
     return visit_close(&v, rc ? rc : tell_run(&v.session, arguments, error));
 }
 

@@ -5,6 +5,7 @@
 #include "apps/dsdn/excludes.h"
 #include "log/typed.h"
 #include "views/address.h"
+#include "sinks/buckets/seal.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -90,6 +91,17 @@ int upload_to_bucket(const struct options *o, const char *const *paths, uint32_t
     return upload(o, paths, cnt, address, true, error);
 }
 
+/* After a break-in, a restore would otherwise succeed with nothing. */
+static void warn_if_emptied(const struct visit *v)
+{
+    const struct folder_totals *t = &v->folders.totals;
+    if (t->copied || t->updated || t->unchanged || t->failed || v->place.foreign) return;
+    if (seal_explain_missing(v->space->space, v->place.name, NULL))
+        agent_warn(v->session.client,
+                   spoken("warning: no files were found, but the log holds locked data of the bucket; see `dsdn bucket recover %s --list`"),
+                   v->place.name);
+}
+
 static int command_sync(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
@@ -108,6 +120,7 @@ static int command_sync(void *options, const struct cli_arguments *arguments, st
     v.folders.options.replaces = true;
     if (!rc) rc = folder_resolve(&v.folders, from, FOLDER_PREFIX, &v.place, error);
     if (!rc) rc = folder_receive(&v.folders, &v.place, to, error);
+    if (!rc) warn_if_emptied(&v);
     return visit_close(&v, rc ? rc : visit_finish(&v, false, error));
 }
 
@@ -140,6 +153,7 @@ static int get_folder(struct visit *v, const char *name, struct dsdn_error *erro
     if (!o->output && lstat(path, &st) == 0 && S_ISLNK(st.st_mode)) /* an earlier download may have made it */
         return dsdn_fail(error, DSDN_E_USAGE, "%.200s is a link; name the folder with -o", path);
     int rc = folder_receive(&v->folders, &v->place, path, error);
+    if (!rc) warn_if_emptied(v);
     return rc ? rc : visit_finish(v, false, error);
 }
 

@@ -2,6 +2,7 @@
 #include "apps/dsdn/places.h"
 
 #include "apps/dsdn/excludes.h"
+#include "apps/dsdn/lock.h"
 #include "client/bucket_census.h"
 #include "client/bucket_history.h"
 #include "client/bucket_lock.h"
@@ -92,6 +93,8 @@ static int lock_snapshot(struct call *c, struct dsdn_error *error)
 {
     struct locked_snapshot locked;
     char date[LOCK_DATE_CAP];
+    warn_of_minutes("--lock", c->visit.session.options->lock);
+    lock_asks(&c->visit.session);
     int rc = client_snapshot_lock(c->visit.space, c->visit.place.bucket, c->snapshot, c->lock_s, &locked, error);
     if (rc) return rc;
     say_line(spoken("the log holds snapshot %s until %s"), c->snapshot, lock_date(locked.until_ms, date));

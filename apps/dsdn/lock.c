@@ -5,9 +5,22 @@
 #include "client/folders/address.h"
 #include "client/lock.h"
 
+static uint64_t agreed;
+
 static bool confirm(void *self, const struct dsdn_price *price)
 {
-    return !price->lock_ms || cli_confirm(session_report(self), NULL) == DSDN_OK;
+    return !price->lock_ms || price->amount <= agreed || cli_confirm(session_report(self), NULL) == DSDN_OK;
+}
+
+void lock_agreed(uint64_t units)
+{
+    agreed = units;
+}
+
+void warn_of_minutes(const char *option, const char *duration)
+{
+    if (duration && strcmp(duration + strspn(duration, "0123456789"), "m") == 0)
+        answer_warn(spoken("warning: in %s %s, m means minutes; a month is 30d"), option, duration);
 }
 
 void lock_asks(struct session *s)

@@ -6,6 +6,11 @@
 
 /* lock_asks makes the session's client ask before it pays for a lock, if there is a terminal and no --yes. */
 void lock_asks(struct session *s);
+/* After lock_agreed, it asks only about a higher price. */
+void lock_agreed(uint64_t units);
+
+/* 6m is easily meant as six months.  `duration` may be NULL. */
+void warn_of_minutes(const char *option, const char *duration);
 
 /* lock_refuse_bucket fails with USAGE if --lock was given. */
 int lock_refuse_bucket(const struct options *o, struct dsdn_error *error);

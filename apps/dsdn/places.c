@@ -87,6 +87,13 @@ static void on_progress(void *self, uint64_t done, uint64_t total)
     agent_progress(v->session.client, &(struct dsdn_progress){.done = done, .total = total, .text = text});
 }
 
+void warn_of_future(const char *typed, const struct client_moment *moment)
+{
+    enum { CLOCK_SKEW_MS = 60000 };
+    if (moment->kind == MOMENT_TIME && moment->number > clock_time() + CLOCK_SKEW_MS)
+        answer_warn(spoken("warning: %s is in the future, so it means now; a time without Z or an offset is local"), typed);
+}
+
 int visit_rewind(void *self, struct bucket **bucket, struct dsdn_error *error)
 {
     struct visit *v = self;

@@ -51,4 +51,7 @@ int choose_output(const struct options *o, const char *name, char buffer[PATH_MA
 bool is_folder(const char *path); /* "-" is standard input, never a folder */
 int share_file(const struct options *o, const char *file, struct dsdn_error *error);
 
+/* A mistaken time zone would bring back the damage that a restore is meant to undo. */
+void warn_of_future(const char *typed, const struct client_moment *moment);
+
 #endif

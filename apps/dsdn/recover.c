@@ -184,6 +184,9 @@ static int copy_state(struct call *c, struct dsdn_error *error)
         const struct dsdn_error why = *error;
         return dsdn_fail(error, rc, "%s; --force replaces them", why.message);
     }
+    if (totals->failed && !folder_is_address(c->target))
+        agent_warn(v->session.client, "%s",
+                   spoken("keys that are not file names, and objects with SSE-C, can be recovered into a bucket with -o dsdn://BUCKET"));
     if (rc || (rc = visit_finish(v, false, error)) || totals->copied + totals->updated + totals->unchanged)
         return rc;
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
@@ -225,6 +228,7 @@ static int read_before(const char *text, uint64_t *before_ms, struct dsdn_error 
     if (client_moment_parse(text, &moment, error) || moment.kind != MOMENT_TIME)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "--before takes a time such as 2026-01-31 or 2026-01-31T12:00Z, or `now`");
+    warn_of_future(text, &moment);
     *before_ms = moment.number;
     return DSDN_OK;
 }

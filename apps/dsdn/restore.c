@@ -38,6 +38,7 @@ static int open_call(struct call *c, const struct options *o, const char *addres
     int rc = visit_open_as(v, o, (struct client_space_options){.writes = !o->dry_run, .with_deleted = true},
                            error);
     v->folders.host.rewind = NULL;
+    if (!rc && o->at) warn_of_future(o->at, &v->moment);
     if (!rc) rc = folder_resolve(&v->folders, address, FOLDER_PATH, &v->place, error);
     if (!rc) client_describe_name(answer_details(), "name", v->place.name);
     c->done = (struct restoration){.space = v->space,

@@ -12,7 +12,7 @@ work=$(realpath "$(in_memory)")
 export LC_ALL=C DSDN_BLOCK_MS=100 DSDN_PORTS=$port_range DSDN_BIN=$bin PATH=$bin:$PATH DSDN_DEV=$work/dev DSDN_HOME=$work/dev/user DSDN_S3=0
 trap '"$run" stop; clean_up' EXIT
 cd "$work" || exit 1
-DSDN_PARAMETERS="$no_missed_challenges fork_window=2" "$run" start >started 2>err || { cat err; exit 1; }
+DSDN_PARAMETERS="$no_missed_challenges fork_window=2 storage_price=66666666 row_deposit=1000000 row_fee=1000000 gas_price_min=8" "$run" start >started 2>err || { cat err; exit 1; }
 private_scheduler "$work/cron"
 
 data="server/it's \$data"
@@ -32,9 +32,13 @@ snapshots() { dsdn bucket snapshot list web | grep -o 'backup-[^ ]*' | xargs; }
 # ---- refusals come before any upload ----
 refuses 1 "overlap" dsdn backup server "$data" dsdn://web
 refuses 1 "m means minutes" dsdn backup server dsdn://web --lock 6m --nightly
+refuses 1 "m means minutes" dsdn backup server dsdn://web --keep 6m --nightly
+refuses 6 "no bucket named web" dsdn backup --check web
+refuses 6 "failed: no-list" dsdn backup server dsdn://web --exclude-from no-list
 refuses 1 "shorter than --lock" dsdn backup server dsdn://web --lock 9d --keep 8d
 refuses 1 "14 operators" dsdn backup server dsdn://web --erasure 8+4
 ends 0 dsdn backup server dsdn://web --lock 1d --nightly --dry-run
+says "its lock of 24 hours cost about" err
 [ -z "$(dsdn bucket list)$(crontab -l 2>/dev/null)" ] || fail "a refusal or a dry run has changed something"
 
 # ---- the first night ----
@@ -67,6 +71,41 @@ stop_private_scheduler
 refuses 6 "neither systemd nor cron" dsdn backup "$data" dsdn://web --lock 2d --nightly
 ends 0 dsdn backup --check dsdn://web --home other
 says "locked in the log until" out
+
+# ---- an option that would be ignored stops a deletion or a lock ----
+refuses 1 "--exclude cannot limit" dsdn bucket restore web --at commit:1 --delete --exclude tool
+refuses 1 "--before cannot limit" dsdn bucket purge web --before 2020-01-01
+refuses 1 "--lock-mode cannot limit" dsdn bucket snapshot create web soft --lock 1y --lock-mode governance
+if can_run "the question before a lock" script; then
+    echo n | script -qec "dsdn bucket snapshot create web long --lock 9y" /dev/null >out && fail "a declined lock succeeded"
+    says "Sign and send" out
+    echo n | script -qec "dsdn backup server dsdn://asked --lock 1d" /dev/null >out
+    refuses 2 "no bucket named asked" dsdn ls dsdn://asked
+    echo y | script -qec "dsdn backup server dsdn://asked --lock 1d" /dev/null >out || fail "an agreed lock: $(<out)"
+    [ "$(grep -c "Sign and send" out)" = 1 ] || fail "it does not ask once: $(<out)"
+fi
+
+# ---- a file that becomes excluded leaves the backup, and a pattern need not match in every path ----
+echo log >server/empty/log
+ends 0 dsdn backup "$data" server/empty dsdn://web --exclude tool --quiet
+[ ! -s err ] || fail "cron would mail: $(<err)"
+ends 2 dsdn get "dsdn://web$work/$data/tool" -o -
+refuses 6 "all its files are gone" dsdn backup server/empty dsdn://web --exclude '*'
+
+# ---- after a break-in ----
+ends 0 dsdn rm -r dsdn://web/
+refuses 0 "dsdn bucket recover web" dsdn sync dsdn://web nothing
+refuses 0 "is in the future" dsdn bucket recover web --before 2099-01-01 -o recovered
+cmp "$data/tool" "recovered$work/$data/tool" || fail "the locked snapshot has lost the excluded file"
+
+# ---- an account that is nearly empty ----
+mkdir poor && cp "$DSDN_HOME"/{network,genesis.json} poor && truncate -s 100M server/large
+ends 0 dsdn transfer "$(dsdn key poor/key)" 0.8 --yes
+refuses 6 "nothing was uploaded" dsdn backup "$data" dsdn://web --lock 30d --home poor
+ends 0 dsdn transfer "$(dsdn key poor/key)" 2.2 --yes
+refuses 6 "nothing was uploaded" dsdn backup server dsdn://web --lock 9y --home poor
+[ "$(dsdn balance --home poor)" = 3.00000000 ] || fail "the refused backup has cost tokens"
+refuses 0 "pay for only about" dsdn backup server dsdn://web --lock 9y --home poor --exclude large --quiet
 
 # ---- settings ----
 ends 0 dsdn bucket create vault --versioning on --volume-size 128MiB --json

@@ -1,0 +1,22 @@
+/* costs.h: what backups cost, and whether the account can pay for them.  Amounts are base units. */
+#ifndef DSDN_CLIENT_BACKUP_COSTS_H
+#define DSDN_CLIENT_BACKUP_COSTS_H
+
+#include "client/folders/folders.h"
+#include "client/space.h"
+
+/* backup_quote_first estimates the upload of `paths`, which NULL ends, into a new bucket, and its lock. */
+int backup_quote_first(struct client_space *s, const struct folders *f, const char *const *paths,
+                       const struct bucket_settings *settings, uint64_t lock_s, uint64_t *cost,
+                       struct dsdn_error *error);
+
+/* The fees and deposits of a locked snapshot, beyond its rent. */
+uint64_t backup_lock_fees(const struct client_space *s);
+
+/* A day's rent and the fees of one backup in which little has changed. */
+uint64_t backup_night_cost(struct client_space *s, const struct bucket *bucket, bool locks);
+
+/* What the account and the space can spend together. */
+uint64_t backup_balance(const struct client_space *s);
+
+#endif
