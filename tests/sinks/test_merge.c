@@ -188,6 +188,57 @@ static void another_machine_deletes_nothing_before_settlement(void **state)
     expect_model();
 }
 
+/* Only the past needs objects 0 and 1 afterwards, and later commits stay unsettled. */
+static void drop_and_age(struct side *s)
+{
+    drop(s, 0);
+    drop(s, 1);
+    RIG_OK(bucket_write(s->bucket, NULL, 0, BUCKET_MERGE_ALL, NULL, &rig.error));
+    side_flush(s);
+    pass_time(3 * DAY);
+    rig.net->settle_lag = 100;
+}
+
+static void expect_deletion_only_after_settlement(struct side *s, const struct model_object dropped[2])
+{
+    side_flush(s);
+    side_stop(s);
+    s = side_start(1);
+    for (int settled = 0; settled < 2; settled++) {
+        upkeep(s, NULL, UPKEEP_COMPACT);
+        pass_time(1000);
+        for (int i = 0; i < 2; i++) assert_int_equal(is_on_nodes(dropped[i]), !settled);
+    }
+}
+
+static void a_shorter_history_frees_nothing_before_settlement(void **state)
+{
+    (void)state;
+    struct side *s = start_small(30 * DAY);
+    commit_each(s, 0, 1, 2 * MIB);
+    commit_each(s, 1, 1, 100);
+    const struct model_object dropped[] = {model[0], model[1]};
+    drop_and_age(s);
+    const struct bucket_settings shorter = {.keep_ms = DAY};
+    RIG_OK(bucket_configure(s->bucket, BUCKET_SET_KEEP, &shorter, NULL, &rig.error));
+    expect_deletion_only_after_settlement(s, dropped);
+}
+
+static void a_replaced_snapshot_frees_nothing_before_settlement(void **state)
+{
+    (void)state;
+    struct side *s = start_small(DAY);
+    commit_each(s, 0, 1, 2 * MIB);
+    commit_each(s, 1, 1, 100);
+    RIG_OK(bucket_snapshot_create(s->bucket, "weekly", NULL, &rig.error));
+    side_flush(s);
+    const struct model_object dropped[] = {model[0], model[1]};
+    drop_and_age(s);
+    RIG_OK(bucket_snapshot_delete(s->bucket, "weekly", NULL, &rig.error));
+    RIG_OK(bucket_snapshot_create(s->bucket, "weekly", NULL, &rig.error));
+    expect_deletion_only_after_settlement(s, dropped);
+}
+
 static void a_merge_is_taken_back_if_its_volume_is_lost_early(void **state)
 {
     for (int erased = 0; erased < 2; erased++, rig_teardown(state), rig_setup(state)) {
@@ -207,6 +258,49 @@ static void a_merge_is_taken_back_if_its_volume_is_lost_early(void **state)
         upkeep(side_start(1), "test", UPKEEP_COMPACT);
         expect_model();
     }
+}
+
+/* Ends the walk at the file that has object 0. */
+static int damage_first_object(const char *path, const struct stat *status, int kind)
+{
+    size_t len;
+    if (kind != FTW_F || !status->st_size) return 0;
+    uint8_t *bytes = slurp(path, &len), *at = memmem(bytes, len, &model[0].seed, 8);
+    bool found = at != NULL;
+    if (found) {
+        *at ^= 1;
+        spew(path, bytes, len);
+    }
+    free(bytes);
+    return found;
+}
+
+static void a_merge_does_not_copy_damage_from_the_local_disk(void **state)
+{
+    (void)state;
+    struct side *s = start_small(DAY);
+    commit_each(s, 0, 17, 100);
+    assert_int_equal(ftw(s->dir.text, damage_first_object, 4), 1);
+    upkeep(s, "test", UPKEEP_COMPACT);
+    assert_true(place_of(s, 0).volume);
+    expect_model();
+}
+
+static void a_merge_waits_for_every_piece_of_a_code(void **state)
+{
+    (void)state;
+    struct upkeep_report report;
+    struct side *s = start_small(30 * DAY);
+    commit_each(s, 0, 1, 2 * MIB);
+    configure(s, BUCKET_SET_ERASURE, (struct bucket_settings){.features.erasure = {4, 3}});
+    rig.net->pieces_refused = 1;
+    rig.net->turn_ms = 5000;
+    for (int turn = 0; turn < 80; turn++, rig_turn())
+        assert_int_equal(space_upkeep(s->space, "test", UPKEEP_COMPACT, &report, &rig.error), DSDN_E_AGAIN);
+    assert_int_equal(volume_of(s, 0)->volume.code.k, 0);
+    rig.net->pieces_refused = 0;
+    upkeep(s, "test", UPKEEP_COMPACT);
+    assert_int_equal(volume_of(s, 0)->volume.live, 7);
 }
 
 static void a_volume_is_rewritten_once_a_quarter_is_dead_and_that_pays(void **state)
@@ -335,6 +429,23 @@ static void orphans_and_empty_containers_go(void **state)
     assert_int_equal(upkeep(s, "test", UPKEEP_COMPACT).spared_bytes, 9);
     assert_null(fake_find(rig.net, FAKE_CONTAINER, id, BUCKET_SLOTS));
     pass_time(DAY);
+    assert_int_equal(upkeep(s, "test", UPKEEP_COMPACT).deleted_volumes, 1);
+}
+
+static void the_merge_of_another_writer_stays_until_the_head_moves_without_it(void **state)
+{
+    enum { MERGED_ID = 3 };
+    (void)state;
+    struct side *s = start_small(DAY);
+    pass_time(60000);
+    fake_declare_volume(rig.net, &(struct remote_change){.bucket = *bucket_id(s->bucket),
+                                                         .volume = MERGED_ID,
+                                                         .size = 9,
+                                                         .code.copies = 3,
+                                                         .chunks = &(struct volume_chunk){{1}, {1}}});
+    pass_time(60000);
+    assert_int_equal(upkeep(s, "test", UPKEEP_COMPACT).deleted_volumes, 0);
+    commit_each(s, 0, 1, 100);
     assert_int_equal(upkeep(s, "test", UPKEEP_COMPACT).deleted_volumes, 1);
 }
 
@@ -492,13 +603,18 @@ int main(int argc, char **argv)
         RIG_TEST(old_chunks_wait_for_settlement_copies_and_checks),
         RIG_TEST(each_fault_alone_keeps_the_old_chunks_of_a_running_writer),
         RIG_TEST(another_machine_deletes_nothing_before_settlement),
+        RIG_TEST(a_shorter_history_frees_nothing_before_settlement),
+        RIG_TEST(a_replaced_snapshot_frees_nothing_before_settlement),
         RIG_TEST(a_merge_is_taken_back_if_its_volume_is_lost_early),
+        RIG_TEST(a_merge_does_not_copy_damage_from_the_local_disk),
+        RIG_TEST(a_merge_waits_for_every_piece_of_a_code),
         RIG_TEST(a_volume_is_rewritten_once_a_quarter_is_dead_and_that_pays),
         RIG_TEST(everything_is_recoded_after_the_settings_change),
         RIG_TEST(an_upgraded_bucket_moves_only_what_pays_and_within_a_budget),
         RIG_TEST(a_merge_stays_within_the_spool_and_cleans_up),
         RIG_TEST(a_sparse_pack_is_compacted_only_under_a_series_of_snapshots),
         RIG_TEST(orphans_and_empty_containers_go),
+        RIG_TEST(the_merge_of_another_writer_stays_until_the_head_moves_without_it),
         RIG_TEST(locked_volumes_and_seals_stay_until_their_locks_end),
         RIG_TEST(a_purge_leaves_no_deleted_byte_and_knows_its_work),
         RIG_TEST(a_purge_finds_a_moved_pack_in_what_looks_like_padding),

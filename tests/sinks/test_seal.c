@@ -101,6 +101,40 @@ static void only_governance_can_be_bypassed(void **state)
     RIG_OK(try_delete_bucket(b));
 }
 
+static void a_change_to_compliance_is_limited_and_paid_like_a_new_lock(void **state)
+{
+    (void)state;
+    struct bucket *b = locked_start(0, 0, false)->bucket;
+    const struct version_lock governed = {BUCKET_LOCK_GOVERNANCE, rig.net->time_ms + 1000 * DAY, false};
+    struct version_lock kept = {BUCKET_LOCK_COMPLIANCE, governed.until_ms, false};
+    rig_put(b, "a", "text");
+    const struct version_id id = latest_id(b, "a");
+    RIG_OK(try_edit(b, "a", id, &governed, false));
+    assert_int_equal(try_edit(b, "a", id, &kept, true), DSDN_E_TOO_LARGE);
+    kept.until_ms = rig.net->time_ms + DAY;
+    rig.net->lock_funds = 1;
+    assert_int_equal(try_edit(b, "a", id, &kept, true), DSDN_E_INCOMPLETE);
+}
+
+static void a_conditional_removal_spares_a_version_that_has_changed(void **state)
+{
+    (void)state;
+    struct bucket *b = locked_start(0, 0, false)->bucket;
+    struct bucket_entry *seen;
+    rig_put(b, "a", "text");
+    RIG_OK(version_get(b, bucket_key_of("a"), NULL, &seen, &rig.error));
+    struct version_edit edit = {.action = VERSION_REMOVE,
+                                .id = version_id_of(seen),
+                                .change = {.entry = seen, .conditional = true, .expected = seen->version},
+                                .privileged = true};
+    const struct version_lock governed = {BUCKET_LOCK_GOVERNANCE, rig.net->time_ms + DAY, false};
+    RIG_OK(try_edit(b, "a", edit.id, &governed, false));
+    RIG_OK(versions_edit(b, &edit, 1, 0, NULL, &rig.error));
+    free(seen);
+    assert_int_equal(edit.refused, DSDN_E_EXISTS);
+    rig_expect(b, "a", "text");
+}
+
 /* The second writer edits a version before it has seen its lock.  wanted NULL: it removes the version. */
 static bool survives_late_edit(struct version_lock lock, const struct version_lock *wanted, bool privileged)
 {
@@ -309,6 +343,85 @@ static void one_bad_holder_does_not_prevent_a_seal(void **state)
     rig_put(s->bucket, "a", "text");
     rig_turns(80);
     assert_true(is_sealed(s, "a"));
+}
+
+/* Returns once the log has made one more change of the kind that *counter counts. */
+static struct side *seal_until_next(const uint64_t *counter)
+{
+    struct side *s = locked_start(0, 10, false);
+    uint64_t serial = rig_put(s->bucket, "a", "text");
+    side_flush(s);
+    for (uint64_t before = *counter; *counter == before; rig_turn())
+        assert_int_equal(space_reached(s->space, NULL, serial, BUCKET_SEALED, NULL), DSDN_E_AGAIN);
+    return s;
+}
+
+static void a_seal_with_one_of_three_copies_is_not_locked(void **state)
+{
+    (void)state;
+    struct side *s = seal_until_next(&rig.net->count.declares);
+    rig.net->live_max = 1;
+    for (int i = 0; i < 10; i++) pass(MINUTE);
+    assert_false(rig.net->count.locks || is_sealed(s, "a"));
+    rig.net->live_max = 0;
+    RIG_OK(try_seal(s));
+    assert_true(is_sealed(s, "a"));
+}
+
+static void a_rollback_between_the_two_locks_leaves_no_volume_unlocked(void **state)
+{
+    (void)state;
+    rig.net->settle_lag = 50;
+    struct side *s = seal_until_next(&rig.net->count.locks);
+    while (held_for(0).volumes) assert_int_equal(fake_rollback(rig.net, 1), 1);
+    RIG_OK(try_seal(s));
+    lose_everything();
+    rig_expect(recovered(UINT64_MAX, false), "a", "text");
+}
+
+static void a_locked_seal_does_not_count_without_the_lock_of_its_volume(void **state)
+{
+    (void)state;
+    struct side *s = locked_start(0, 10, false);
+    rig_put(s->bucket, "a", "text");
+    RIG_OK(try_seal(s));
+    side_stop(s);
+    for (size_t i = 0; i < rig.net->state.cnt; i++) rig.net->state.rows[i].volume.locked_ms = 0;
+    s = side_start(1);
+    assert_false(is_sealed(s, "a"));
+    RIG_OK(try_seal(s));
+    assert_int_equal(held_for(9 * DAY).volumes, 1);
+}
+
+static void a_wait_for_seals_covers_what_another_writer_has_left(void **state)
+{
+    (void)state;
+    struct side *s = locked_start(0, 10, false);
+    rig_put(s->bucket, "own", "text");
+    RIG_OK(try_seal(s));
+    struct side *other = side_start(1);
+    rig_put(other->bucket, "left", "text");
+    side_flush(other);
+    side_stop(other);
+    assert_false(is_sealed(s, "left"));
+    RIG_OK(try_seal(s));
+    assert_true(is_sealed(s, "left"));
+}
+
+static void a_writer_that_was_taken_over_does_not_call_its_locks_sealed(void **state)
+{
+    (void)state;
+    struct side *s = locked_start(0, 10, true);
+    uint64_t serial = rig_put(s->bucket, "a", "text");
+    int rc;
+    side_flush(s);
+    struct side *next = side_start(1);
+    const struct bucket_settings claim = {.writer = next->options.writer};
+    RIG_OK(bucket_configure(next->bucket, BUCKET_SET_WRITER, &claim, NULL, &rig.error));
+    side_flush(next);
+    RIG_AWAIT(rc, space_reached(s->space, s->bucket, serial, BUCKET_SEALED, &rig.error));
+    assert_true(rc && strstr(rig.error.message, "host-b"));
+    assert_false(is_sealed(s, "a"));
 }
 
 static void a_lost_version_is_reported_and_holds_up_no_other(void **state)
@@ -551,6 +664,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         LOCK_TEST(only_governance_can_be_bypassed),
+        LOCK_TEST(a_change_to_compliance_is_limited_and_paid_like_a_new_lock),
+        LOCK_TEST(a_conditional_removal_spares_a_version_that_has_changed),
         LOCK_TEST(a_late_writer_bypasses_only_governance_and_only_if_it_may),
         LOCK_TEST(accepted_locks_count_against_the_balance),
         LOCK_TEST(a_gateway_seals_after_a_thousandth_of_the_retention),
@@ -559,6 +674,11 @@ int main(void)
         LOCK_TEST(an_extension_takes_the_volume_or_a_copy_whichever_is_cheaper),
         LOCK_TEST(a_large_round_has_several_seals_and_the_next_does_not_read_it),
         LOCK_TEST(one_bad_holder_does_not_prevent_a_seal),
+        LOCK_TEST(a_seal_with_one_of_three_copies_is_not_locked),
+        LOCK_TEST(a_rollback_between_the_two_locks_leaves_no_volume_unlocked),
+        LOCK_TEST(a_locked_seal_does_not_count_without_the_lock_of_its_volume),
+        LOCK_TEST(a_wait_for_seals_covers_what_another_writer_has_left),
+        LOCK_TEST(a_writer_that_was_taken_over_does_not_call_its_locks_sealed),
         LOCK_TEST(a_lost_version_is_reported_and_holds_up_no_other),
         LOCK_TEST(a_version_with_suspect_holders_holds_up_no_other_and_is_sealed_when_they_return),
         LOCK_TEST(locked_writes_of_a_spool_are_sealed_after_the_lease_has_ended),

@@ -176,6 +176,29 @@ static void test_older_spool_does_not_overwrite(void **state)
     expect_on_nodes(a, "elsewhere", "three");
 }
 
+static void test_newer_mirror_that_returns_is_not_overwritten(void **state)
+{
+    (void)state;
+    struct side *a = start_with_write(), *b = &rig.sides[1];
+    side_stop(a);
+    mirror.replay = true;
+    assert_int_equal(put(side_start(1), "elsewhere", "two"), BUCKET_MIRROR);
+    lose_spool(b);
+
+    mirror.replay = false;
+    break_disk(EIO);
+    side_start(0);
+    rig_step();
+    disk->kind = FAULT_NONE;
+    pass(5000);
+    assert_non_null(strstr(status_of(a).trouble.message, "--take-over"));
+    assert_int_equal(put(a, "meanwhile", "three"), BUCKET_LOG);
+    side_stop(a);
+    mirror.replay = true;
+    expect_on_nodes(side_start(1), "elsewhere", "two");
+    expect_on_nodes(b, "meanwhile", "three");
+}
+
 static void test_lost_packs_come_back(void **state)
 {
     (void)state;
@@ -465,6 +488,7 @@ int main(void)
         TEST(test_interrupted_replay),
         TEST(test_wrong_places),
         TEST(test_older_spool_does_not_overwrite),
+        TEST(test_newer_mirror_that_returns_is_not_overwritten),
         TEST(test_lost_packs_come_back),
         TEST(test_damage_is_not_replayed),
         TEST(test_falls_back_and_catches_up),

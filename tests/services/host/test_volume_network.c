@@ -426,6 +426,59 @@ static void an_empty_container_is_found_and_deleted(void **unused)
     assert_true(before == BUCKET_SLOTS && !after);
 }
 
+/* ---- prices ---- */
+
+/* Compares the quote with what the ledger takes for the volumes and their commit. */
+static void expect_true_quote(struct volume_code code)
+{
+    enum { VOLUMES = 3, VOLUME_SIZE = 96 * MIB };
+    const struct bucket_settings settings = {
+        .format2 = true, .copies = 3, .features = {.erasure = {code.k, code.m}, .volume_size = VOLUME_SIZE}};
+    const struct remote_quote quote = remote_quote(remote, (uint64_t)VOLUMES * VOLUME_SIZE, &settings);
+    struct volume_chunk chunks[VOLUME_PIECES_MAX];
+    struct dsdn_lease_now lease;
+    memset(chunks, 1, sizeof chunks);
+    set_balance(quote.rent + quote.fees);
+    for (uint64_t id = 1; id <= VOLUMES; id++)
+        write_changes({.action = REMOTE_DECLARE_VOLUME,
+                       .bucket = bucket,
+                       .volume = id,
+                       .size = (uint32_t)volume_chunk_size(code, VOLUME_SIZE),
+                       .code = code,
+                       .chunks = chunks});
+    write_changes(pack_of(1, 100, 3), move_to(1));
+    assert_true(dsdn_rent_lease(chain_state(&chain), bucket.owner, unix_ms, &lease));
+    uint64_t fees = quote.rent + quote.fees - chain_balance(&chain, SPACE) - lease.left;
+    assert_int_equal(quote.chunks, VOLUMES * volume_chunk_cnt(code) + 1);
+    assert_in_range(quote.bytes, lease.declared, lease.declared * 101 / 100);
+    assert_in_range(quote.rent, lease.left, lease.left * 102 / 100);
+    assert_in_range(quote.fees - quote.reserve, fees * 9 / 10, fees * 11 / 10);
+}
+
+static void a_quote_pays_for_volumes_with_copies(void **unused)
+{
+    (void)unused;
+    expect_true_quote((struct volume_code){.copies = 3});
+}
+
+static void a_quote_pays_for_every_piece_of_a_code(void **unused)
+{
+    (void)unused;
+    expect_true_quote(stripe_code);
+}
+
+static void tokens_for_accepted_locks_pay_for_no_new_data_or_lock(void **unused)
+{
+    const struct bucket_settings settings = {.format2 = true, .copies = 3};
+    (void)unused;
+    assert_int_equal(calls->afford(calls->self, 1, &settings, &error), 0);
+    calls->reserve(calls->self, RICH - 1);
+    assert_int_equal(calls->afford_lock(calls->self, 1, &error), 0);
+    assert_int_equal(calls->afford_lock(calls->self, 2, &error), DSDN_E_INCOMPLETE);
+    assert_int_equal(calls->afford(calls->self, 1, &settings, &error), DSDN_E_INCOMPLETE);
+    assert_int_equal(calls->afford(calls->self, 0, &settings, &error), 0); /* a deletion */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -445,6 +498,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_locked_volume_is_deleted_only_after_its_date, begin, finish),
         cmocka_unit_test_setup_teardown(a_seal_is_a_container_with_a_root, begin, finish),
         cmocka_unit_test_setup_teardown(an_empty_container_is_found_and_deleted, begin, finish),
+        cmocka_unit_test_setup_teardown(a_quote_pays_for_volumes_with_copies, begin, finish),
+        cmocka_unit_test_setup_teardown(a_quote_pays_for_every_piece_of_a_code, begin, finish),
+        cmocka_unit_test_setup_teardown(tokens_for_accepted_locks_pay_for_no_new_data_or_lock, begin, finish),
     };
     randombytes_buf_deterministic(content, sizeof content, (const uint8_t[32]){1});
     dir = scratch_make();

@@ -310,6 +310,22 @@ static void a_limited_key_cannot_widen_its_rights(void **state)
     ASK(200, "", "PUT /test/a/k?acl" PUBLIC);
 }
 
+static void a_key_that_expires_grants_nothing_that_outlasts_it(void **state)
+{
+    const struct s3_key key = {.id = "guest-key",
+                               .secret = "guest-key",
+                               .name = "guest",
+                               .scope = {.buckets = "*", .write = true},
+                               .expires = INT64_MAX};
+    (void)state;
+    RIG_OK(s3_keys_add(&gw.keys, &key, &rig.error));
+    AS(key.id, ASK(200, "", "PUT /test/j"));
+    AS(key.id, put_policy(403, "--admin", ALLOW("s3:GetObject", "/*", "")));
+    AS(key.id, ASK(403, "expiry", "PUT /test/k?acl" PUBLIC));
+    AS(key.id, ASK(403, "expiry", "PUT /test?acl" PUBLIC));
+    AS(NULL, ASK(403, "", "GET /test/k"));
+}
+
 static void a_policy_grants_no_admin_right_and_no_unsigned_write(void **state)
 {
     (void)state;
@@ -409,6 +425,7 @@ int main(void)
         TEST(a_denial_covers_every_way_to_the_object),
         TEST(a_policy_can_require_encryption_and_tags),
         TEST(a_limited_key_cannot_widen_its_rights),
+        TEST(a_key_that_expires_grants_nothing_that_outlasts_it),
         TEST(a_policy_grants_no_admin_right_and_no_unsigned_write),
         TEST(the_policy_of_another_writer_applies),
         TEST(unsigned_requests_are_bounded),

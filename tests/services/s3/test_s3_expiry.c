@@ -249,6 +249,30 @@ static void removing_the_rules_stops_a_pass(void **state)
     bucket_release(b);
 }
 
+static void an_object_that_is_replaced_while_a_pass_waits_stays(void **state)
+{
+    enum { BATCH = 1000, BATCHES = 50 }; /* so many changes make a pass wait for their commit */
+    static struct bucket_change changes[BATCH];
+    const struct bucket_entry filler = {.key = bucket_key_of("z"), .kind = BUCKET_DELETED};
+    struct bucket *b = open_bucket();
+    struct expiry *pass = NULL;
+    uint64_t expired = 0;
+    (void)state;
+    PUT_RULES(200, "", RULE("", DAYS(1)));
+    rig_put(b, "a", "old");
+    rig_put(b, "b", "old");
+    pass_hours(48);
+    for (int i = 0; i < BATCH; i++) changes[i].entry = &filler;
+    for (int i = 0; i < BATCHES; i++) RIG_OK(bucket_write(b, changes, BATCH, 0, NULL, &rig.error));
+    assert_int_equal(expiry_step(b, &pass, &expired, &rig.error), DSDN_E_AGAIN);
+    rig_put(b, "a", "new");
+    RIG_OK(expiry_step(b, &pass, &expired, &rig.error));
+    assert_int_equal(expired, 1);
+    rig_expect(b, "a", "new");
+    expiry_free(pass);
+    bucket_release(b);
+}
+
 static void only_a_trial_counts_by_the_clock(void **state)
 {
     struct bucket *b = open_bucket();
@@ -284,6 +308,7 @@ int main(void)
         VERSIONS_TEST(an_ordinary_key_cannot_tag_an_old_version_away),
         VERSIONS_TEST(uploads_are_aborted_with_their_parts),
         VERSIONS_TEST(removing_the_rules_stops_a_pass),
+        VERSIONS_TEST(an_object_that_is_replaced_while_a_pass_waits_stays),
         VERSIONS_TEST(only_a_trial_counts_by_the_clock),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -24,6 +24,7 @@ static struct s3_daemon *d;
 static struct remote_status funds;
 static void (*scenario)(void);
 static uint64_t ticks, log_next;
+static enum dsdn_profile profile;
 static char announced[512], told[128];
 
 /* ---- the host ---- */
@@ -143,6 +144,7 @@ INSTEAD(int, host_run, (const struct service *service, struct host *h, const str
     d = (struct s3_daemon *)h;
     h->service = service;
     h->options = o;
+    h->follower.genesis.event.chain_profile = (uint8_t)profile;
     h->lines = logged_lines();
     int rc = service->open(d, why);
     if (!rc) {
@@ -187,6 +189,7 @@ static int setup(void **state)
     gw_add_key(gw.as = GW_OWNER, (struct s3_scope){"*", "", true, false});
     save_keys();
     ticks = log_next = 1;
+    profile = DSDN_PROFILE_MAINNET;
     funds = (struct remote_status){.balance = 0};
     options = (struct s3_daemon_options){.host = {.data = rig.dir.text, .coordinator = "unused"},
                                          .listen = "127.0.0.1:0",
@@ -303,6 +306,18 @@ static void only_a_state_that_was_current_serves_in_an_outage(void **state)
     assert_int_equal(run(serve_from_the_disk_until_a_checkpoint), DSDN_OK);
     assert_int_equal(run(wait_for_the_log), DSDN_OK);
     log_next = 0; /* the log has been removed */
+    assert_int_equal(run(wait_for_the_log), DSDN_OK);
+}
+
+static void only_a_development_network_can_shorten_the_lifecycle_day(void **state)
+{
+    (void)state;
+    options.lifecycle_day_ms = 10000;
+    assert_int_equal(run(wait_for_the_log), DSDN_E_USAGE);
+    profile = DSDN_PROFILE_TESTNET;
+    assert_int_equal(run(wait_for_the_log), DSDN_E_USAGE);
+    assert_non_null(strstr(rig.error.message, "--lifecycle-day"));
+    profile = DSDN_PROFILE_DEVNET;
     assert_int_equal(run(wait_for_the_log), DSDN_OK);
 }
 
@@ -736,6 +751,7 @@ int main(void)
         TEST(options_reach_the_space_and_both_servers),
         TEST(a_public_endpoint_gets_no_token),
         TEST(only_a_state_that_was_current_serves_in_an_outage),
+        TEST(only_a_development_network_can_shorten_the_lifecycle_day),
         TEST(a_takeover_claims_each_bucket_of_another_writer),
         SCENARIO(requests_are_refused_without_a_state_and_while_stopping),
         SCENARIO(a_damaged_file_leaves_the_access_keys_in_force),

@@ -20,13 +20,14 @@ static struct sender {
     const char *id, *secret, *year, *end, *target;
     bool version_2;
     struct dsdn_view file;
+    bool omits_bucket;
 } sender;
 
 static int setup(void **state)
 {
     gw_setup(state);
     ASK(200, "", "PUT /test");
-    sender = (struct sender){GW_OWNER, GW_OWNER, "2999", END, "/test", false, bucket_key_of("hello")};
+    sender = (struct sender){GW_OWNER, GW_OWNER, "2999", END, "/test", false, bucket_key_of("hello"), false};
     return 0;
 }
 
@@ -64,9 +65,9 @@ static void post(int line, int status, const char *text, const char *conditions,
     char policy[1024], encoded[2048], *copy = strdup(fields), *rest = copy;
     struct dsdn_text body;
     snprintf(policy, sizeof policy,
-             "{'expiration':'%s-01-01T00:00:00.000Z','conditions':[{'bucket':'test'}" ANY("x-amz-credential")
+             "{'expiration':'%s-01-01T00:00:00.000Z','conditions':[%s" ANY("x-amz-credential")
                  ANY("x-amz-algorithm") ANY("x-amz-date") "%s]}",
-             sender.year, conditions);
+             sender.year, sender.omits_bucket ? "{'key':'k'}" : "{'bucket':'test'}", conditions);
     for (char *at = policy; (at = strchr(at, '\''));) *at = '"';
     sodium_bin2base64(encoded, sizeof encoded, (uint8_t *)policy, strlen(policy),
                       sodium_base64_VARIANT_ORIGINAL);
@@ -152,6 +153,9 @@ static void a_form_stores_only_what_its_policy_allows(void **state)
     ASK(200, "<KeyCount>0<", "GET /test?list-type=2");
     sender.end = END;
     POST(204, "", ANY("key") ",['content-length-range',5,'5']", "key:k");
+    sender.omits_bucket = true;
+    POST(403, "failed: bucket", "", "key:k");
+    sender.omits_bucket = false;
     sender.target = "/other";
     POST(403, "failed: bucket", ANY("key"), "key:k\nbucket:test");
     sender.year = "2020";
