@@ -32,7 +32,7 @@ echo 'h1{}' >site/style.css
 refuses 1 "between a local folder and an address" dsdn sync site reader
 refuses 1 "would get the same name" dsdn upload "My Photos/a.txt" other/"My Photos"/a.txt
 refuses 1 "needs --name" dsdn upload -
-refuses 1 "for single files" dsdn upload site --erasure 2+1
+refuses 1 "for single files" dsdn upload site --reader "$(dsdn key stranger.key)"
 
 DSDN_PARAMETERS="$no_missed_challenges" "$run" start >out 2>err || { cat err; exit 1; }
 cp "$DSDN_HOME"/{network,genesis.json} reader
@@ -41,12 +41,14 @@ reader=$(dsdn key reader/key)
 # ---- a folder, and a reader on another machine ----
 ends 0 dsdn estimate "My Photos" --copies 2 --json
 jq -e --argjson size "$(cat "My Photos"/2024/large "My Photos"/[ab]* | wc -c)" \
-    '.details | .size == $size and .sent_bytes > $size and .stored_bytes == 2 * .sent_bytes and .chunks == 2' out >log || fail "estimate: $(<out)"
-refuses 1 "for single files" dsdn estimate site --erasure 2+1
+    '.details | .size == $size and .sent_bytes > $size and .stored_bytes == 2 * .sent_bytes and .chunks == 1' out >log || fail "estimate: $(<out)"
+refuses 1 "needs nodes of 5 operators" dsdn estimate site --erasure 2+1
 prints $'upload 2024/large\nupload a.txt\nupload bell??[2J' dsdn upload "My Photos" --dry-run
 ends 0 dsdn upload "My Photos" --cipher aes-256-gcm
 says "using my-photos" err
 says " dsdn://my-photos"
+ends 0 dsdn bucket verify my-photos --json
+says '"packs":1,' # as estimated
 refuses 2 "from another folder" dsdn upload other/"My Photos"
 prints $'- 2024/\n6 a.txt\n4 bell??[2J' dsdn ls dsdn://my-photos
 prints "-rw-r-----            6 2020-02-03T04:05:06Z a.txt" dsdn ls -l dsdn://my-photos/a.txt
