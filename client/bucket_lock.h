@@ -15,9 +15,10 @@ struct locked_snapshot {
 /* client_snapshot_lock flushes the space, which is open for writing, says the price and asks, takes it from
  * the master key, creates the snapshot, and returns once the log holds its lock.  client_lock_parse gives
  * `seconds`. USAGE, before anything is paid: the bucket or the network has no locks.  EXISTS.  INCOMPLETE:
- * too few tokens. */
+ * too few tokens.  `variable` reads the environment, as in struct writers_query. */
 int client_snapshot_lock(struct client_space *s, struct bucket *bucket, const char *name, uint64_t seconds,
-                         struct locked_snapshot *locked, struct dsdn_error *error);
+                         char *(*variable)(const char *name), struct locked_snapshot *locked,
+                         struct dsdn_error *error);
 
 /* client_locks_announce says the price of the locks that are expected (seal.h), and asks.  INCOMPLETE: it
  * exceeds the balance. */
@@ -27,6 +28,8 @@ int client_locks_announce(struct client_space *s, uint64_t balance, struct dsdn_
  * of `all`, and of a gateway as for client_space_flush_at.  They pay what the space lacks. */
 int client_space_seal(struct client_space *s, bool all, struct dsdn_error *error);
 int client_space_seal_at(struct client_space *s, const char *where, struct dsdn_error *error);
+/* Runs the space for so long.  After a timeout, the error says `what` the gateway was waiting for. */
+int client_locks_pause(struct client_space *s, uint32_t ms, const char *what, struct dsdn_error *error);
 
 /* ---- bucket_lock_report.c ---- */
 

@@ -57,12 +57,6 @@ void loop_turn(struct loop *l, bool wait)
     uv_run(&l->uv, wait ? UV_RUN_ONCE : UV_RUN_NOWAIT);
 }
 
-void loop_wake(void *loop)
-{
-    struct loop *l = loop;
-    uv_async_send(&l->wake);
-}
-
 void loop_close(struct loop *l)
 {
     uv_close((uv_handle_t *)&l->wake, NULL);

@@ -19,3 +19,9 @@ void loop_watch_end(struct loop *l)
 {
     if (l->watched.type == UV_POLL && !uv_is_closing((uv_handle_t *)&l->watched)) uv_close((uv_handle_t *)&l->watched, NULL);
 }
+
+void loop_wake(void *loop)
+{
+    struct loop *l = loop;
+    uv_async_send(&l->wake);
+}

@@ -265,7 +265,7 @@ static int take_snapshot(struct backup *b, struct dsdn_error *error)
     uint64_t expired;
     int rc = name_snapshot(b, name, error);
     if (!rc && b->lock_s) {
-        rc = client_snapshot_lock(v->space, v->place.bucket, name, b->lock_s, &locked, error);
+        rc = client_snapshot_lock(v->space, v->place.bucket, name, b->lock_s, getenv, &locked, error);
     } else if (!rc) {
         CLIENT_SPACE_AWAIT(rc, v->space, error, bucket_snapshot_create(v->place.bucket, name, NULL, error));
         if (!rc) rc = client_space_flush(v->space, error);

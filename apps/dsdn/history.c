@@ -95,7 +95,7 @@ static int lock_snapshot(struct call *c, struct dsdn_error *error)
     char date[LOCK_DATE_CAP];
     warn_of_minutes("--lock", c->visit.session.options->lock);
     lock_asks(&c->visit.session);
-    int rc = client_snapshot_lock(c->visit.space, c->visit.place.bucket, c->snapshot, c->lock_s, &locked, error);
+    int rc = client_snapshot_lock(c->visit.space, c->visit.place.bucket, c->snapshot, c->lock_s, getenv, &locked, error);
     if (rc) return rc;
     say_line(spoken("the log holds snapshot %s until %s"), c->snapshot, lock_date(locked.until_ms, date));
     client_describe_time(answer_details(), "locked_until_ms", locked.until_ms);
