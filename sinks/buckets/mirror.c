@@ -203,7 +203,7 @@ static int attach(struct space *s, struct dsdn_error *error)
     return s->journal.live_bytes && is_copy_of_spool(s) ? await_job(s, JOB_REFILL, error) : DSDN_OK;
 }
 
-int mirror_open(struct space *s, struct dsdn_error *error)
+int spool_mirror_open(struct space *s, struct dsdn_error *error)
 {
     static const char purpose[] = "DSDN-mirror-v1";
     const struct mirror_options *o = s->options.mirror;
@@ -232,7 +232,7 @@ int mirror_open(struct space *s, struct dsdn_error *error)
     return rc;
 }
 
-void mirror_close(struct space *s)
+void spool_mirror_close(struct space *s)
 {
     if (!s->mirror) return;
     s->mirror->dir.cancelled = true;

@@ -43,8 +43,8 @@ enum bucket_level mirror_level(const struct space *space, uint64_t serial);
 /* ---- for the space; all do nothing without a mirror ---- */
 
 /* Between journal_open and packs_open. */
-int mirror_open(struct space *space, struct dsdn_error *error);
-void mirror_close(struct space *space);
+int spool_mirror_open(struct space *space, struct dsdn_error *error);
+void spool_mirror_close(struct space *space);
 void mirror_step(struct space *space);
 /* Takes records that the spool has just synced, each behind its length. */
 void mirror_add(struct space *space, const struct dsdn_text *records);

@@ -272,7 +272,7 @@ int space_open(const struct space_options *options, struct space **space, struct
     s->map_blocks = run_cache_new(o->memory_max / 8);
     int rc = s->blocks && s->map_blocks ? make_directory(o, error) : fail_memory(error);
     if (!rc) rc = journal_open(s, error); /* first: it has the lock, and a reader must find the packs that it names */
-    if (!rc) rc = mirror_open(s, error);
+    if (!rc) rc = spool_mirror_open(s, error);
     if (!rc) rc = packs_open(&packs, &s->packs, error);
     if (!rc) rc = fill_open(s, error);
     if (rc) {
@@ -290,7 +290,7 @@ void space_close(struct space *s)
     if (!s) return;
     for (struct bucket *b = s->buckets; b; b = b->next) seal_free(b);
     space_upkeep_cancel(s);
-    mirror_close(s);
+    spool_mirror_close(s);
     journal_close(s);
     while (s->buckets) {
         struct bucket *b = s->buckets;
