@@ -1,7 +1,7 @@
 /* link: dsdn_folders --wrap=readdir --wrap=pwrite --wrap=fstat --wrap=syncfs --wrap=fchmod --wrap=futimens
  --wrap=utimensat --wrap=symlinkat --wrap=renameat --wrap=unlinkat --wrap=mkdirat --wrap=fstatat
  --wrap=flock
- --wrap=folder_screen --wrap=folder_file_of_entry --wrap=packs_prefetch --wrap=poll */
+ --wrap=folder_screen --wrap=folder_file_of_entry --wrap=bucket_prefetch --wrap=poll */
 /* client/folders/ when system calls fail, when files change under it, and at the limits of names. */
 #include "tests/support/fail_call.h"
 #include "tests/support/folders_rig.h"
@@ -290,10 +290,10 @@ INSTEAD(int, folder_screen, (struct folders * f, struct folder_items *items, ERR
 }
 
 /* Lists the files written so far, the pack, and the range in KiB. */
-INSTEAD(void, packs_prefetch, (struct packs * packs, const struct bucket_id *id, struct bucket_span span))
+INSTEAD(void, bucket_prefetch, (struct bucket * bucket, struct bucket_span span))
 {
     if (!pretended_spans || span.pack > 9)
-        __real_packs_prefetch(packs, id, span);
+        __real_bucket_prefetch(bucket, span);
     else
         (void)snprintf(strchr(t.listing, 0), 64, "%zu:%u:%u+%u ", count_entries("out"), (unsigned)span.pack,
                        span.offset >> 10, span.len >> 10);
