@@ -10,7 +10,7 @@ work=$(mktemp -d)
 export LC_ALL=C DSDN_BLOCK_MS=100 DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
 trap '"$run" stop; rm -rf "$work"' EXIT
 cd "$work" || exit 1
-DSDN_S3=0 DSDN_PARAMETERS="$no_missed_challenges $no_storage_receipts" "$run" start >out 2>err || { cat err; exit 1; }
+DSDN_S3=0 DSDN_PARAMETERS="$no_missed_challenges $no_storage_receipts bring_ms=600000" "$run" start >out 2>err || { cat err; exit 1; }
 gateway=http://127.0.0.1:$(<network/gateway.port)
 head -c 140000001 /dev/urandom >disk
 tail -c +69000001 disk | head -c 3000000 >part
@@ -26,7 +26,7 @@ serves() { # OBJECT
 files_of() { find network/node-* -path '*/objects/*' -name "*${1:8}" -size +60M; }
 
 ends 0 dsdn estimate disk
-says "in 3 chunks" # the development network allows 128 MiB
+says "in 3 chunks" # this bring_ms allows 128 MiB
 
 # From a pipe, for a second reader.  Then each holder loses a different leaf.
 reader=$(dsdn --home network/operator address --json | jq -r .details.public_key)

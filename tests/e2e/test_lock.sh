@@ -24,7 +24,7 @@ for time in 30 1.5y -1d 6mo; do refuses 1 "such as 90d" dsdn upload ledger --loc
 for time in 0 11y 99999999999999999999y; do refuses 1 "ten years" dsdn upload ledger --lock $time; done
 refuses 1 "single files" dsdn upload junk folder --lock 1d
 refuses 1 "single files" dsdn upload junk dsdn://bucket --lock 1d
-truncate -s 20G sparse
+truncate -s 400G sparse # too large even with the largest chunks
 ends 0 dsdn upload ledger --lock 1d --dry-run
 dsdn upload sparse --lock 1d >out 2>err && fail "a file with too many chunks was locked"
 says "at most 256" err
