@@ -95,7 +95,7 @@ static int add_folder(struct scan *s, int parent, const char *leaf, const struct
 {
     if (folder_tree_is_home(s->tree, st)) return leave_out(s, "it is the home of this program and has your key", error);
     if (strcmp(leaf, FOLDER_ASIDE) == 0) return leave_out(s, HOLDS_COPIES, error);
-    if (s->source && !s->f->options.deletes && !folder_items_have_prefix(s->source, s->name)) return folder_keeps_excluded(s->f) ? pass_over(s, error) : DSDN_OK;
+    if (s->source && !s->f->options.deletes && !folder_items_have_prefix(s->source, s->name)) return pass_over(s, error);
     int fd = openat(parent, leaf, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0 && errno == ENOENT) return DSDN_OK;
     return fd < 0 ? unreadable(s, errno, error) : add_open_folder(s, fd, st, error);
