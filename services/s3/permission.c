@@ -87,8 +87,10 @@ static bool in_scope(const struct call *c, const char *bucket, struct deed deed)
 
 static int deny(struct call *c)
 {
-    if (c->caller.anonymous) return call_refuse(c, S3_ACCESS_DENIED);
-    return CALL_REFUSE(c, S3_ACCESS_DENIED, "The scope of the access key does not allow this request.");
+    if (!c->caller.anonymous)
+        return CALL_REFUSE(c, S3_ACCESS_DENIED, "The scope of the access key does not allow this request.");
+    s3_fail(&c->failure, S3_ACCESS_DENIED);
+    return TASK_REFUSED;
 }
 
 /* ---- the policy ---- */
