@@ -53,7 +53,7 @@ static void fail(struct task *t, int code)
                      stays ? "the write is not confirmed, but may still take effect: " : "",
                      WITHOUT_PATHS(t->error.message));
     unsigned status = s3_code_status(c->failure.code);
-    if (code != TASK_REFUSED && (status >= 500 || c->failure.code == S3_ACCOUNT_PROBLEM) && o->failed) o->failed(o->self, t->name, t->error.message);
+    if (code != TASK_REFUSED && status >= 500 && o->failed) o->failed(o->self, t->name, t->error.message);
     t->tasks->stats.slowed += c->failure.code == S3_SLOW_DOWN;
     t->tasks->stats.unfunded += c->failure.code == S3_ACCOUNT_PROBLEM;
     dsdn_text_clear(&c->out);
