@@ -87,6 +87,8 @@ static void an_older_file_wins_but_a_source_that_is_gone_does_not(void **state)
     assert_int_equal(back_up("in"), 0);
     assert_null(strstr(list("dsdn://safe", true), "conflicts"));
 
+    assert_false(unlink("in/a"));
+    assert_int_equal(back_up("in"), 1);
     assert_false(rename("in", "away"));
     assert_int_equal(back_up("in"), 1);
     assert_false(mkdir("in", 0755));
