@@ -101,6 +101,15 @@ static int add_folder(struct scan *s, int parent, const char *leaf, const struct
     return fd < 0 ? unreadable(s, errno, error) : add_open_folder(s, fd, st, error);
 }
 
+/* Files are read one after another, so a database that is being written is not stored in one state. */
+static void warn_of_database(const struct scan *s, const char *leaf)
+{
+    /* PostgreSQL, MySQL and MariaDB have these only while they run, or after a crash. */
+    if (strcmp(leaf, "postmaster.pid") != 0 && strcmp(leaf, "ibtmp1") != 0) return;
+    folder_warn(s->f, s->name,
+                "a database seems to be running here, so its copy may be unusable; back up a dump or a file system snapshot");
+}
+
 static int add(struct scan *s, int parent, const char *leaf, struct dsdn_error *error)
 {
     struct stat st;
@@ -118,6 +127,7 @@ static int add(struct scan *s, int parent, const char *leaf, struct dsdn_error *
     if (len > BUCKET_KEY_MAX) return refuse(s, &st, "its path is longer than 1,024 bytes", error);
     if (S_ISDIR(st.st_mode)) return add_folder(s, parent, leaf, &st, error);
     if (!S_ISREG(st.st_mode) && !S_ISLNK(st.st_mode)) return leave_out(s, "it is a device, a pipe or a socket", error);
+    if (s->f->options.backup) warn_of_database(s, leaf);
     return folder_items_add(s->list, (struct folder_item){.file = folder_file_of_stat(s->name, &st), .tree = s->tree}, error);
 }
 

@@ -102,6 +102,19 @@ static void an_older_file_wins_but_a_source_that_is_gone_does_not(void **state)
     assert_int_equal(t.f.totals.deleted, 1);
 }
 
+static void a_running_database_draws_a_warning(void **state)
+{
+    (void)state;
+    put("in/pg/PG_VERSION", "15");
+    assert_int_equal(back_up("in"), 0);
+    assert_null(strstr(t.events, "W:pg/"));
+    put("in/pg/postmaster.pid", "1");
+    put("in/mysql/ibtmp1", "x");
+    assert_int_equal(back_up("in"), 0);
+    assert_non_null(strstr(t.events, "W:pg/postmaster.pid"));
+    assert_non_null(strstr(t.events, "W:mysql/ibtmp1"));
+}
+
 static void only_old_unlocked_backups_with_a_successor_expire(void **state)
 {
     (void)state;
@@ -143,6 +156,7 @@ int main(void)
         TEST(special_bits_and_attributes_come_back),
         TEST(a_file_that_another_user_has_put_there_gains_no_privilege),
         TEST(an_older_file_wins_but_a_source_that_is_gone_does_not),
+        TEST(a_running_database_draws_a_warning),
         cmocka_unit_test(only_old_unlocked_backups_with_a_successor_expire),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
