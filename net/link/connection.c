@@ -42,7 +42,7 @@ struct connection {
 };
 
 static const char *const alpn[] = {[CONNECTION_PEER] = "\x06" "dsdn/1", [CONNECTION_RPC] = "\x09" "dsdn-sp/1",
-                                   [CONNECTION_PUNCH] = "\x0c" "dsdn-punch/1"};
+                                   [CONNECTION_PUNCH] = "\x0c" "dsdn-punch/1", [CONNECTION_SERVICE] = "\x0a" "dsdn-svc/1"};
 
 const char *connection_alpn(enum connection_protocol protocol)
 {

@@ -16,6 +16,7 @@ enum connection_protocol {
     CONNECTION_PEER,     /* TLS, ALPN dsdn/1: a peer link */
     CONNECTION_RPC,      /* TLS, ALPN dsdn-sp/1: the messages of net/rpc/wire.h */
     CONNECTION_PUNCH,    /* QUIC only, ALPN dsdn-punch/1: punch.h */
+    CONNECTION_SERVICE,  /* TLS, ALPN dsdn-svc/1: the streams of net/mux/link.h */
     CONNECTION_PLAIN_RPC /* the messages of net/rpc/wire.h without TLS */
 };
 
