@@ -233,13 +233,13 @@ static struct takers find_takers(const struct dsdn *a, const struct dsdn_row_wor
         const struct dsdn_row_worker *w = dsdn_worker_at(s, row);
         if (!dsdn_table_live(table, row) || !w->on_ring) continue;
         t.compute = true;
-        if (asks->kind == DSDN_WORK_VM && !w->programs) continue;
+        if (w->programs < dsdn_programs_needed(asks->kind)) continue;
         t.kind = true;
         if (w->memory_mb > t.memory_mb) t.memory_mb = w->memory_mb;
         if (w->cpu > t.cpu) t.cpu = w->cpu;
         if (!dsdn_worker_fits(w, asks)) continue;
         t.fit = true;
-        if (asks->kind >= DSDN_WORK_GPU && dsdn_attestation_refusal(s, w->node, agent_now(a))) continue;
+        if (dsdn_work_needs_attestation(asks->kind) && dsdn_attestation_refusal(s, w->node, agent_now(a))) continue;
         t.attested = true;
         const struct dsdn_row_node *node = dsdn_node_at(s, dsdn_node_find(s, w->node));
         const uint8_t *who = node->operator;

@@ -75,6 +75,12 @@ DSDN_RULE_SINCE(6, absent_holder_has_no_rest) /* the sequencer may challenge it 
 DSDN_RULE_SINCE(6, rows_are_erasable)
 DSDN_RULE_SINCE(6, blocked_content_may_be_dropped)
 
+/* ---- work ---- */
+
+DSDN_RULE_SINCE(6, images_are_workloads)
+DSDN_RULE_SINCE(6, modules_are_large)
+DSDN_RULE_BEFORE(6, vote_on_linux_program_slashes)
+
 #undef DSDN_RULE
 #undef DSDN_RULE_SINCE
 #undef DSDN_RULE_BEFORE

@@ -11,6 +11,7 @@ enum {
     LEAST_MS = 180000,   /* a node may be restarted meanwhile */
     BYTES_A_MS = 64,     /* of the slowest line */
     STEPS_A_MS = 100000, /* of WebAssembly: a thirtieth of what a processor does */
+    LAYERS_MS = 420000,  /* to fetch the layers of an image, which the log does not name */
     NEW_MS = 600000,
     PLANS_IN_VAIN = 256 /* of one look: each may go past a thousand nodes, and anybody can ask for one */
 };
@@ -47,11 +48,19 @@ static uint64_t fetch_ms(const struct dsdn_state *s, const uint8_t object[32])
     return row == DSDN_NO_ROW ? 0 : dsdn_object_at(s, row)->size / BYTES_A_MS;
 }
 
+static uint64_t run_ms(const struct dsdn_row_workload *w)
+{
+    if (w->kind == DSDN_WORK_WASM) return w->steps_max / STEPS_A_MS;
+    uint64_t ms = w->steps_max / 1000000;
+    if (dsdn_work_exact(w)) ms *= DSDN_WORK_INSTRUCTION_NS / DSDN_WORK_INSTRUCTION_CYCLES;
+    return w->kind == DSDN_WORK_IMAGE ? LAYERS_MS + ms : ms;
+}
+
 /* `turns`: how many workloads each slot of the node has to do, with this one. */
 static uint64_t allowed_ms(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint32_t turns)
 {
     if (w->tries + 1u >= DSDN_WORK_TRIES || !w->steps_max) return UINT64_MAX;
-    uint64_t ms = LEAST_MS + w->steps_max / (w->kind == DSDN_WORK_WASM ? STEPS_A_MS : 1000000);
+    uint64_t ms = LEAST_MS + run_ms(w);
     ms += fetch_ms(s, w->module) + fetch_ms(s, w->input) + fetch_ms(s, w->store);
     return dsdn_capped_mul(ms, (uint64_t)turns << (w->tries + (w->replicas > 1)));
 }

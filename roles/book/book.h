@@ -36,7 +36,7 @@ dsdn_outcome dsdn_seller_refusal(const struct dsdn_state *s, const uint8_t node[
 /* ---- contract.c ---- */
 
 /* dsdn_seller_add adds to the counts of a node that has a row `seller`, and erases the row when nothing is offered or sold. */
-void dsdn_seller_add(struct dsdn_state *s, const uint8_t node[32], bool programs, int offered, int sold);
+void dsdn_seller_add(struct dsdn_state *s, const uint8_t node[32], uint8_t programs, int offered, int sold);
 
 /* dsdn_contract_begin moves slots of an offer and an order into a new contract, with its price from the order's escrow.  Needs room
  * for 1 contract and 1 deadline. */

@@ -24,7 +24,7 @@ uint64_t dsdn_contract_ends(const struct dsdn_row_contract *k)
     return dsdn_capped_add(k->begun_ms, dsdn_capped_mul(k->window_ms, DSDN_CONTRACT_WINDOWS * k->hours));
 }
 
-void dsdn_seller_add(struct dsdn_state *s, const uint8_t node[32], bool programs, int offered, int sold)
+void dsdn_seller_add(struct dsdn_state *s, const uint8_t node[32], uint8_t programs, int offered, int sold)
 {
     uint32_t row = dsdn_seller_find(s, node);
     if (row == DSDN_NO_ROW) return; /* a checkpoint made up the offer or the contract */
@@ -32,6 +32,7 @@ void dsdn_seller_add(struct dsdn_state *s, const uint8_t node[32], bool programs
     seller->offered = (uint8_t)(seller->offered + offered);
     seller->sold = (uint8_t)(seller->sold + sold);
     if (programs) seller->programs = (uint8_t)(seller->programs + offered + sold);
+    if (programs == DSDN_PROGRAMS_IMAGES) seller->images = (uint8_t)(seller->images + offered + sold);
     if (!seller->offered && !seller->sold) dsdn_seller_erase(s, row);
 }
 
@@ -131,7 +132,7 @@ void dsdn_contract_unserved(struct dsdn_context *c, const struct dsdn_row_worklo
     const struct dsdn_state *s = c->state;
     if (w->pricing != DSDN_PRICING_CONTRACT || !dsdn_contract_running(s, w->contract)) return;
     bool had_time = w->due_ms - w->assigned_ms >= dsdn_whole(DSDN_SETTING(s, answer_ms)) / 30;
-    if (w->kind != DSDN_WORK_VM && had_time && !dsdn_work_inputs_gone(s, w)) shorten(c, dsdn_contract_find(s, w->contract));
+    if (dsdn_programs_needed(w->kind) == DSDN_PROGRAMS_WASM && had_time && !dsdn_work_inputs_gone(s, w)) shorten(c, dsdn_contract_find(s, w->contract));
 }
 
 void dsdn_fire_contract_end(struct dsdn_context *c, const uint8_t subject[72])

@@ -35,7 +35,7 @@ void dsdn_quote_sort(struct dsdn_row_quote *q)
     q->rank = q->side == DSDN_QUOTE_ORDER ? UINT64_MAX - q->price : q->price;
 }
 
-void dsdn_quotes_of_side(struct dsdn_walk *w, const struct dsdn_state *s, enum dsdn_quote_side side, bool programs, enum dsdn_tier tier,
+void dsdn_quotes_of_side(struct dsdn_walk *w, const struct dsdn_state *s, enum dsdn_quote_side side, uint8_t programs, enum dsdn_tier tier,
                          uint16_t hours)
 {
     const struct dsdn_row_quote like = {.programs = programs, .tier = (uint8_t)tier};

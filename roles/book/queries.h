@@ -42,7 +42,7 @@ dsdn_outcome dsdn_order_refusal(const struct dsdn_state *s, const uint8_t buyer[
 
 /* These begin a walk (dsdn_walk_next) through rows `quote`: those of one side, class and tier whose term is that of `hours`, best first;
  * or the offers and then the orders of one author, oldest first. */
-void dsdn_quotes_of_side(struct dsdn_walk *w, const struct dsdn_state *s, enum dsdn_quote_side side, bool programs, enum dsdn_tier tier,
+void dsdn_quotes_of_side(struct dsdn_walk *w, const struct dsdn_state *s, enum dsdn_quote_side side, uint8_t programs, enum dsdn_tier tier,
                          uint16_t hours);
 void dsdn_quotes_of_owner(struct dsdn_walk *w, const struct dsdn_state *s, const uint8_t owner[32]);
 
@@ -70,7 +70,7 @@ static inline struct dsdn_open_slots dsdn_book_open_slots(const struct dsdn_stat
 static inline bool dsdn_book_covered(const struct dsdn_state *s, const struct dsdn_ev_worker_declared *e)
 {
     const struct dsdn_row_seller *seller = dsdn_seller_of(s, e->node_id);
-    return !seller || (e->slots >= seller->offered + seller->sold && (e->programs || !seller->programs) && e->cpu &&
+    return !seller || (e->slots >= seller->offered + seller->sold && (e->images || (!seller->images && (e->programs || !seller->programs))) && e->cpu &&
                        e->memory_mb >= DSDN_BOOK_MEMORY_MB);
 }
 

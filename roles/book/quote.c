@@ -25,7 +25,7 @@ uint64_t dsdn_book_least_price(const struct dsdn_state *s)
 
 /* OfferPosted and OrderPosted begin with the same fields. */
 #define QUOTE_OF(e, which)                                                                                                         \
-    ((struct dsdn_row_quote){.side = (which), .programs = (e)->programs, .tier = (e)->tier, .slots = (e)->slots, .hours = (e)->hours, \
+    ((struct dsdn_row_quote){.side = (which), .programs = dsdn_programs_of((e)->programs, (e)->images), .tier = (e)->tier, .slots = (e)->slots, .hours = (e)->hours, \
                              .price = (e)->price.units, .expiry = (e)->expiry})
 
 static uint64_t escrow_needed(const struct dsdn_row_quote *q)
@@ -60,7 +60,7 @@ static dsdn_outcome offer_refusal(const struct dsdn_state *s, struct dsdn_row_qu
     const struct dsdn_row_worker *worker = dsdn_worker_at(s, row);
     const struct dsdn_row_seller *seller = dsdn_seller_of(s, node);
     uint32_t committed = seller ? (uint32_t)seller->offered + seller->sold : 0;
-    bool covered = committed + e->slots <= worker->slots && (worker->programs || !e->programs) && worker->cpu &&
+    bool covered = committed + e->slots <= worker->slots && worker->programs >= q->programs && worker->cpu &&
                    worker->memory_mb >= DSDN_BOOK_MEMORY_MB;
     return covered ? DSDN_RESULT(OK) : DSDN_UNMET(SLOTS_COMMITTED);
 }

@@ -24,7 +24,7 @@ dsdn_outcome dsdn_contract_refusal(const struct dsdn_state *s, const uint8_t con
     const struct dsdn_row_contract *k = dsdn_contract_at(s, row);
     if (!dsdn_equal32(submitter, k->buyer)) return DSDN_RESULT(NOT_AUTHORISED);
     if (k->state != DSDN_CONTRACT_RUNNING || reading >= dsdn_contract_ends(k)) return DSDN_UNMET(CONTRACT_ENDED);
-    bool covered = e->kind != DSDN_WORK_GPU && (e->kind != DSDN_WORK_VM || k->programs);
+    bool covered = e->kind != DSDN_WORK_GPU && k->programs >= dsdn_programs_needed(e->kind);
     return covered && !e->max_fee.units && e->replicas <= 1 ? DSDN_RESULT(OK) : DSDN_UNMET(CONTRACT_UNSUITED);
 }
 

@@ -11,6 +11,7 @@
 #include "roles/gas/effects.h"
 #include "roles/reducers.h"
 #include "roles/registry/effects.h"
+#include "roles/rules.h"
 #include "roles/wasm/judge.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/effects.h"
@@ -270,7 +271,9 @@ dsdn_outcome dsdn_reduce_bisection_step_proof(struct dsdn_context *c,
     if (row == DSDN_NO_ROW) return DSDN_UNMET(GAME_UNKNOWN);
     const struct dsdn_row_game *g = dsdn_game_at(s, row);
     if (dsdn_game_stage(s, g) != DSDN_GAME_STEP || e->lo != g->lo) return DSDN_UNMET(GAME_TURN);
-    if (!dsdn_wasm_judge(g->root_lo, e->witness.bytes, e->witness.len, after)) return DSDN_UNMET(WITNESS);
+    bool proven = dsdn_rule(c, modules_are_large) ? dsdn_wasm_judge(g->root_lo, e->witness.bytes, e->witness.len, after)
+                                                  : dsdn_wasm_judge_small(g->root_lo, e->witness.bytes, e->witness.len, after);
+    if (!proven) return DSDN_UNMET(WITNESS);
 
     turn_ends(c, g);
     if (dsdn_equal32(after, g->root_hi))

@@ -67,7 +67,7 @@ static dsdn_outcome bidder_refusal(const struct dsdn_state *s, const struct dsdn
     if (worker == DSDN_NO_ROW || !dsdn_worker_fits(dsdn_worker_at(s, worker), w) || !has_room(s, dsdn_worker_at(s, worker), leads) ||
         dsdn_gate_papers(n->tls_not_after, n->binding_expiry, time_ms) || w->disk_gb > n->capacity_gb || dsdn_equal32(node, w->node))
         return DSDN_UNMET(BIDDER_UNSUITED);
-    return w->kind >= DSDN_WORK_GPU ? dsdn_attestation_refusal(s, node, time_ms) : DSDN_RESULT(OK);
+    return dsdn_work_needs_attestation(w->kind) ? dsdn_attestation_refusal(s, node, time_ms) : DSDN_RESULT(OK);
 }
 
 dsdn_outcome dsdn_bid_refusal(const struct dsdn_state *s, const uint8_t node[32], const struct dsdn_ev_bid_placed *e, uint64_t time_ms,

@@ -3,6 +3,7 @@
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/market/effects.h"
+#include "roles/rules.h"
 #include "roles/work/effects.h"
 #include "roles/work/queries.h"
 
@@ -147,7 +148,9 @@ void dsdn_fire_task_vote_end(struct dsdn_context *c, const uint8_t subject[72])
     dsdn_task_dispute_erase(s, row);
     erase_votes(s, subject);
     if (refuted) {
-        dsdn_worker_slash(c, w->node, operator, dsdn_whole(DSDN_SETTING(s, slash_vote_bps)));
+        /* A program can depend on the date or the processor, so that an honest node and the validators differ. */
+        if (w->kind != DSDN_WORK_VM || dsdn_rule(c, vote_on_linux_program_slashes))
+            dsdn_worker_slash(c, w->node, operator, dsdn_whole(DSDN_SETTING(s, slash_vote_bps)));
         dsdn_work_refuted(c, subject);
     } else {
         dsdn_work_final(c, subject);

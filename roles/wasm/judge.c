@@ -18,6 +18,7 @@ struct proof {
     struct dsdn_wasm_image machine; /* registers and lengths; the bytes are those of pages */
     struct page pages[DSDN_WASM_STEP_PAGES];
     uint32_t page_cnt;
+    uint64_t most[DSDN_WASM_AREAS];
 };
 
 /* The next len bytes of the witness, or NULL. */
@@ -42,7 +43,7 @@ static bool is_asked_for(const struct proof *p, const uint8_t before[32])
 {
     uint8_t root[32];
     for (uint32_t i = 0; i < DSDN_WASM_AREAS; i++)
-        if (p->state.areas[i].len > most[i]) return false;
+        if (p->state.areas[i].len > p->most[i]) return false;
     dsdn_wasm_root(&p->state, DSDN_WASM_RUNNING, 0, root);
     return dsdn_equal32(root, before);
 }
@@ -57,7 +58,7 @@ static bool take_state(struct proof *p)
     p->machine = (struct dsdn_wasm_image){
         .step = p->state.step, .steps_max = p->state.steps_max, .pc = p->state.pc, .fp = p->state.fp};
     for (uint32_t i = 0; i < DSDN_WASM_AREAS; i++) p->machine.len[i] = p->state.areas[i].len;
-    memcpy(p->machine.room, most, sizeof most);
+    memcpy(p->machine.room, p->most, sizeof most);
     return p->state.step != 0;
 }
 
@@ -195,7 +196,7 @@ static bool judge_end(struct proof *p, const uint8_t before[32], uint8_t after[3
     return dsdn_equal32(after, before);
 }
 
-bool dsdn_wasm_judge(const uint8_t before[32], const uint8_t *witness, size_t len, uint8_t after[32])
+static bool judge(bool small, const uint8_t before[32], const uint8_t *witness, size_t len, uint8_t after[32])
 {
     static bool (*const kinds[])(struct proof *, const uint8_t[32], uint8_t[32]) = {judge_start,
                                                                                     judge_running, judge_end};
@@ -203,9 +204,21 @@ bool dsdn_wasm_judge(const uint8_t before[32], const uint8_t *witness, size_t le
     struct proof p;
     if (!len || len > DSDN_WASM_WITNESS_MAX || witness[0] >= sizeof kinds / sizeof *kinds) return false;
     memset(&p, 0, sizeof p);
+    memcpy(p.most, most, sizeof most);
+    if (small) p.most[DSDN_WASM_CODE] = p.most[DSDN_WASM_MEMORY] = DSDN_WASM_SMALL_MAX;
     p.at = witness + 1;
     p.end = witness + len;
     if (!kinds[witness[0]](&p, before, next) || p.lacking || p.at != p.end) return false;
     memcpy(after, next, 32);
     return true;
+}
+
+bool dsdn_wasm_judge(const uint8_t before[32], const uint8_t *witness, size_t len, uint8_t after[32])
+{
+    return judge(false, before, witness, len, after);
+}
+
+bool dsdn_wasm_judge_small(const uint8_t before[32], const uint8_t *witness, size_t len, uint8_t after[32])
+{
+    return judge(true, before, witness, len, after);
 }

@@ -21,5 +21,7 @@ enum dsdn_wasm_witness_kind { DSDN_WASM_OF_START, DSDN_WASM_OF_RUNNING, DSDN_WAS
 /* dsdn_wasm_judge computes the root of the state that follows `before`.  False: the witness proves nothing,
  * and `after` is not written. */
 bool dsdn_wasm_judge(const uint8_t before[32], const uint8_t *witness, size_t len, uint8_t after[32]);
+/* dsdn_wasm_judge_small is the same with the limits before protocol 6.0.0. */
+bool dsdn_wasm_judge_small(const uint8_t before[32], const uint8_t *witness, size_t len, uint8_t after[32]);
 
 #endif

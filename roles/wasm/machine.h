@@ -34,14 +34,16 @@ enum dsdn_wasm_area {
 };
 
 /* The most that an area may hold, in bytes. */
-#define DSDN_WASM_CODE_MAX   (16ull << 22)
+#define DSDN_WASM_CODE_MAX   (16ull << 24)
 #define DSDN_WASM_CONST_MAX  (32ull << 20)
 #define DSDN_WASM_INPUT_MAX  (16ull << 20)
 #define DSDN_WASM_STACK_MAX  (8ull * 65536)
 #define DSDN_WASM_VARS_MAX   (8ull << 18)
-#define DSDN_WASM_MEMORY_MAX (64ull << 20)
+#define DSDN_WASM_MEMORY_MAX (256ull << 20)
 #define DSDN_WASM_OUTPUT_MAX (16ull << 20)
 #define DSDN_WASM_STORE_MAX  (64ull << 20)
+/* The most that CODE and MEMORY may each hold before protocol 6.0.0. */
+#define DSDN_WASM_SMALL_MAX (64ull << 20)
 
 #define DSDN_WASM_STEPS_MAX  (1ull << 35)
 #define DSDN_WASM_INTERVAL   (1ull << 24) /* steps between the states of a trace */

@@ -14,10 +14,11 @@
 /* Can it be the result of this workload? */
 static bool fits(const struct dsdn_row_workload *w, const struct dsdn_ev_execution_committed *e)
 {
-    bool wasm = w->kind == DSDN_WORK_WASM;
-    if (dsdn_zero32(e->output_hash) || dsdn_zero32(e->trace_root) == wasm) return false;
-    return !wasm || (dsdn_equal32(e->input_hash, w->input_hash) && dsdn_equal32(e->state_root_before, w->state_root_before) &&
-                     e->instructions >= 2 && e->instructions <= w->steps_max + 1);
+    if (dsdn_zero32(e->output_hash)) return false;
+    if (!dsdn_work_counted(w)) return dsdn_zero32(e->trace_root);
+    if (!dsdn_equal32(e->input_hash, w->input_hash) || !dsdn_equal32(e->state_root_before, w->state_root_before)) return false;
+    if (dsdn_work_exact(w)) return dsdn_equal32(e->trace_root, w->program) && e->instructions <= w->steps_max;
+    return !dsdn_zero32(e->trace_root) && e->instructions >= 2 && e->instructions <= w->steps_max + 1;
 }
 
 /* Until when somebody may say that it is false.  To run it again takes time, and to look at much output. */
@@ -162,9 +163,9 @@ dsdn_outcome dsdn_work_reward(const struct dsdn_state *s, const uint8_t author[3
         {u->network_out, may.network_out, 1ull << 30, dsdn_network_price(s)},
         {u->gpu_cycles, may.gpu_cycles, 1000000000, dsdn_whole(DSDN_SETTING(s, gpu_price))},
     };
-    bool wasm = w->kind == DSDN_WORK_WASM; /* its instructions are committed to, however fast they were */
-    if (wasm && u->cycles != dsdn_execution_at(s, execution)->instructions) return DSDN_UNMET(USAGE_RANGE);
-    for (uint32_t i = wasm; i < sizeof lines / sizeof *lines; i++)
+    bool counted = dsdn_work_counted(w); /* its instructions are committed to, however fast they were */
+    if (counted && u->cycles != dsdn_execution_at(s, execution)->instructions) return DSDN_UNMET(USAGE_RANGE);
+    for (uint32_t i = counted; i < sizeof lines / sizeof *lines; i++)
         if (lines[i].used > lines[i].most) return DSDN_UNMET(USAGE_RANGE);
     for (uint32_t i = 0; i < sizeof lines / sizeof *lines; i++)
         *reward = dsdn_capped_add(*reward, priced(lines[i].used, lines[i].price, lines[i].per));

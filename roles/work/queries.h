@@ -15,7 +15,9 @@ enum dsdn_work_state {
     DSDN_WORK_FAILED = 3,
     DSDN_WORK_CANCELLED = 4,
 };
-enum dsdn_work_kind { DSDN_WORK_WASM = 1, DSDN_WORK_VM = 2, DSDN_WORK_GPU = 3, DSDN_WORK_MATRIX = 4 };
+enum dsdn_work_kind { DSDN_WORK_WASM = 1, DSDN_WORK_VM = 2, DSDN_WORK_GPU = 3, DSDN_WORK_MATRIX = 4, DSDN_WORK_IMAGE = 5 };
+/* The column `programs` of workers, quotes and contracts.  Each class includes those before it. */
+enum dsdn_programs { DSDN_PROGRAMS_WASM = 0, DSDN_PROGRAMS_LINUX = 1, DSDN_PROGRAMS_IMAGES = 2 };
 enum dsdn_work_pricing { DSDN_PRICING_TARIFF = 0, DSDN_PRICING_AUCTION = 1, DSDN_PRICING_CONTRACT = 2 };
 
 #define DSDN_WORK_TRIES       3u            /* nodes that may fail */
@@ -23,6 +25,38 @@ enum dsdn_work_pricing { DSDN_PRICING_TARIFF = 0, DSDN_PRICING_AUCTION = 1, DSDN
 #define DSDN_WORK_PLACES      1024u         /* places of the ring that are examined */
 #define DSDN_WORK_STEPS_A_MS  4000u         /* of WebAssembly in which each step waits for memory */
 #define DSDN_WORK_LIGHT_STEPS (1ull << 32)  /* of WebAssembly that is not heavy */
+
+#define DSDN_WORK_INSTRUCTION_CYCLES 10u  /* that an instruction of an exact run counts as */
+#define DSDN_WORK_INSTRUCTION_NS     200u /* that deadlines allow for emulating one */
+
+/* dsdn_programs_of is the class that WorkerDeclared, OfferPosted or OrderPosted names with these two fields. */
+static inline uint8_t dsdn_programs_of(uint8_t programs, uint8_t images)
+{
+    return images ? (uint8_t)DSDN_PROGRAMS_IMAGES : programs;
+}
+
+/* dsdn_programs_needed is the lowest class that runs a kind of workload. */
+static inline uint8_t dsdn_programs_needed(uint8_t kind)
+{
+    return kind == DSDN_WORK_IMAGE ? DSDN_PROGRAMS_IMAGES : kind == DSDN_WORK_VM ? DSDN_PROGRAMS_LINUX : DSDN_PROGRAMS_WASM;
+}
+
+static inline bool dsdn_work_needs_attestation(uint8_t kind)
+{
+    return kind == DSDN_WORK_GPU || kind == DSDN_WORK_MATRIX;
+}
+
+/* dsdn_work_exact: it is an image that runs on the emulated machine that column `program` names. */
+static inline bool dsdn_work_exact(const struct dsdn_row_workload *w)
+{
+    return w->kind == DSDN_WORK_IMAGE && !dsdn_zero32(w->program);
+}
+
+/* dsdn_work_counted: its cycles are counted, and so are the same on every node. */
+static inline bool dsdn_work_counted(const struct dsdn_row_workload *w)
+{
+    return w->kind == DSDN_WORK_WASM || dsdn_work_exact(w);
+}
 
 /* dsdn_work_key: the key of what `submitter` calls `workload`. */
 void dsdn_work_key(const uint8_t submitter[32], const uint8_t workload[32], uint8_t key[32]);

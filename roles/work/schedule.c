@@ -28,7 +28,7 @@ enum {
 
 bool dsdn_worker_fits(const struct dsdn_row_worker *worker, const struct dsdn_row_workload *w)
 {
-    return worker->on_ring && (w->kind != DSDN_WORK_VM || worker->programs) && w->cpu <= worker->cpu &&
+    return worker->on_ring && worker->programs >= dsdn_programs_needed(w->kind) && w->cpu <= worker->cpu &&
            w->memory_mb <= worker->memory_mb && w->gpu <= worker->gpu;
 }
 
@@ -92,7 +92,7 @@ static void consider(struct candidates *k, const struct dsdn_state *s, const str
     const struct dsdn_row_node *n = dsdn_node_at(s, node);
     if (dsdn_work_heavy(w) && !dsdn_work_datacenter(s, n, time_ms)) rank |= SMALL;
     if (!has_room_for(k, row, rank) || !suits(s, w, n, time_ms)) return;
-    if (w->kind >= DSDN_WORK_GPU && dsdn_attestation_refusal(s, n->id, time_ms)) return;
+    if (dsdn_work_needs_attestation(w->kind) && dsdn_attestation_refusal(s, n->id, time_ms)) return;
     if (rank < k->rank) k->cnt = 0;
     k->rank = rank;
     k->list[k->cnt].worker = row;

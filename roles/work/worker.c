@@ -26,7 +26,7 @@ bool dsdn_worker_said(const struct dsdn_state *s, const struct dsdn_ev_worker_de
     uint32_t row = dsdn_worker_find(s, e->node_id);
     if (row == DSDN_NO_ROW) return !e->slots;
     const struct dsdn_row_worker *worker = dsdn_worker_at(s, row);
-    return worker->slots == e->slots && worker->programs == e->programs && worker->cpu == e->cpu &&
+    return worker->slots == e->slots && worker->programs == dsdn_programs_of(e->programs, e->images) && worker->cpu == e->cpu &&
            worker->memory_mb == e->memory_mb && worker->gpu == e->gpu;
 }
 
@@ -45,7 +45,7 @@ dsdn_outcome dsdn_reduce_worker_declared(struct dsdn_context *c, const struct ds
     struct dsdn_row_worker *worker = dsdn_worker_edit(s, row);
     if (dsdn_v3(c) && !worker->slots && e->slots) worker->joined_ms = c->time_ms;
     worker->slots = e->slots;
-    worker->programs = e->programs;
+    worker->programs = dsdn_programs_of(e->programs, e->images);
     worker->cpu = e->cpu;
     worker->memory_mb = e->memory_mb;
     worker->gpu = e->gpu;

@@ -9,6 +9,7 @@
 #include "roles/matrix/effects.h"
 #include "roles/matrix/queries.h"
 #include "roles/receipts/effects.h"
+#include "roles/rules.h"
 #include "roles/storage/queries.h"
 #include "roles/work/effects.h"
 #include "roles/work/score.h"
@@ -32,14 +33,27 @@ bool dsdn_work_inputs_gone(const struct dsdn_state *s, const struct dsdn_row_wor
     return !inputs_there(s, w->module, w->input, w->store) || dsdn_matrix_inputs_gone(s, w->workload);
 }
 
+static uint8_t last_kind(const struct dsdn_context *c)
+{
+    if (dsdn_rule(c, images_are_workloads)) return DSDN_WORK_IMAGE;
+    return dsdn_v5(c) ? DSDN_WORK_MATRIX : DSDN_WORK_GPU;
+}
+
+static bool suits_kind(const struct dsdn_ev_workload_submitted *e)
+{
+    bool named = !dsdn_zero32(e->program);
+    if (e->kind == DSDN_WORK_WASM) return named && e->steps_max && e->steps_max <= 1ull << 35;
+    if (e->kind != DSDN_WORK_IMAGE) return !named;
+    /* The winner of an auction risks a bond, and an image need not be deterministic. */
+    return e->pricing != DSDN_PRICING_AUCTION && (!named || (e->cpu == 1 && e->steps_max));
+}
+
 static dsdn_outcome shape(const struct dsdn_context *c, const struct dsdn_ev_workload_submitted *e)
 {
     const struct dsdn_state *s = c->state;
-    bool wasm = e->kind == DSDN_WORK_WASM;
-    if (e->kind < DSDN_WORK_WASM || e->kind > (dsdn_v5(c) ? DSDN_WORK_MATRIX : DSDN_WORK_GPU)) return DSDN_UNMET(WORKLOAD_KIND);
+    if (e->kind < DSDN_WORK_WASM || e->kind > last_kind(c)) return DSDN_UNMET(WORKLOAD_KIND);
     if (!inputs_there(s, e->module, e->input, e->store)) return DSDN_UNMET(OBJECT_UNKNOWN);
-    if (wasm == dsdn_zero32(e->program) || (wasm && (!e->steps_max || e->steps_max > 1ull << 35)) || !e->cpu ||
-        !e->memory_mb || (e->gpu != 0) != (e->kind == DSDN_WORK_GPU))
+    if (!suits_kind(e) || !e->cpu || !e->memory_mb || (e->gpu != 0) != (e->kind == DSDN_WORK_GPU))
         return DSDN_UNMET(WORKLOAD_SHAPE);
     bool auction = e->pricing == DSDN_PRICING_AUCTION, contract = e->pricing == DSDN_PRICING_CONTRACT;
     if (contract != (e->contract != NULL) || (contract && e->model) || (auction && e->replicas > 1) ||

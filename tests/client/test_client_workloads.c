@@ -321,8 +321,8 @@ static void a_contract_serves_only_its_buyer_and_what_its_node_can_run(void **un
     static const uint8_t id[32] = {1}, any[32];
     (void)unused;
     declare_worker(NODE_0, true, 1, 256);
-    rig_event(NODE_0, dsdn_EVENT_offer_posted, &(struct dsdn_ev_offer_posted){id, 0, DSDN_TIER_GOLD, 1, 24, {0, TOKEN}, chain.time_ms + HOUR_MS});
-    rig_event(BOB, dsdn_EVENT_order_posted, &(struct dsdn_ev_order_posted){id, 0, DSDN_TIER_GOLD, 1, 1, {0, TOKEN}, 0, any});
+    rig_event(NODE_0, dsdn_EVENT_offer_posted, &(struct dsdn_ev_offer_posted){id, 0, DSDN_TIER_GOLD, 1, 24, {0, TOKEN}, chain.time_ms + HOUR_MS, 0});
+    rig_event(BOB, dsdn_EVENT_order_posted, &(struct dsdn_ev_order_posted){id, 0, DSDN_TIER_GOLD, 1, 1, {0, TOKEN}, 0, any, 0});
     char contract[65];
     dsdn_hex_encode(dsdn_contract_at(rig_state(), 0)->contract, 32, contract);
     const struct work_terms terms = {.contract = contract};

@@ -278,8 +278,8 @@ static void a_lapse_in_an_auction_costs_both_sides_the_bond(void **unused)
 /* BOB rents a slot of NODE_0 for a month, and his products run in it. */
 static const struct dsdn_row_contract *rent_slot(void)
 {
-    const struct dsdn_ev_offer_posted offer = {zero32, 0, 0, 1, 720, {0, TOKEN}, chain.time_ms + HOUR};
-    const struct dsdn_ev_order_posted order = {zero32, 0, 0, 1, 720, {0, TOKEN}, 0, zero32};
+    const struct dsdn_ev_offer_posted offer = {zero32, 0, 0, 1, 720, {0, TOKEN}, chain.time_ms + HOUR, 0};
+    const struct dsdn_ev_order_posted order = {zero32, 0, 0, 1, 720, {0, TOKEN}, 0, zero32, 0};
     static uint8_t contract[32];
     gives(OK, chain_event(&chain, NODE_0, dsdn_EVENT_offer_posted, &offer));
     gives(OK, chain_event(&chain, BOB, dsdn_EVENT_order_posted, &order));

@@ -32,14 +32,14 @@ static int end(void **unused)
 static dsdn_outcome offer(int node, uint8_t slots, uint16_t hours, uint64_t price)
 {
     made_key(++ids, id);
-    const struct dsdn_ev_offer_posted e = {id, 0, DSDN_TIER_GOLD, slots, hours, {0, price}, chain.time_ms + HOUR_MS};
+    const struct dsdn_ev_offer_posted e = {id, 0, DSDN_TIER_GOLD, slots, hours, {0, price}, chain.time_ms + HOUR_MS, 0};
     return chain_event(&chain, node, dsdn_EVENT_offer_posted, &e);
 }
 
 static struct dsdn_ev_order_posted terms(uint8_t slots, uint16_t hours, uint64_t price)
 {
     made_key(++ids, id);
-    return (struct dsdn_ev_order_posted){id, 0, DSDN_TIER_GOLD, slots, hours, {0, price}, chain.time_ms + HOUR_MS, zero};
+    return (struct dsdn_ev_order_posted){id, 0, DSDN_TIER_GOLD, slots, hours, {0, price}, chain.time_ms + HOUR_MS, zero, 0};
 }
 
 static dsdn_outcome order(int buyer, struct dsdn_ev_order_posted e)

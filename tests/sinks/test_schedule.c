@@ -186,11 +186,11 @@ static void a_node_speaks_for_itself(void **unused)
 static void nobody_gets_more_than_he_takes(void **unused)
 {
     (void)unused;
-    gives(OK, declare(NODE_0, (struct dsdn_ev_worker_declared){key_bytes(&chain, NODE_0), 1, 0, 1, 64, 0}));
+    gives(OK, declare(NODE_0, (struct dsdn_ev_worker_declared){key_bytes(&chain, NODE_0), 1, 0, 1, 64, 0, 0}));
     gives(OK, declare(NODE_0 + 1,
-                      (struct dsdn_ev_worker_declared){key_bytes(&chain, NODE_0 + 1), 1, 1, 2, 63, 0}));
+                      (struct dsdn_ev_worker_declared){key_bytes(&chain, NODE_0 + 1), 1, 1, 2, 63, 0, 0}));
     gives(OK, declare(NODE_0 + 2,
-                      (struct dsdn_ev_worker_declared){key_bytes(&chain, NODE_0 + 2), 1, 1, 1, 64, 1}));
+                      (struct dsdn_ev_worker_declared){key_bytes(&chain, NODE_0 + 2), 1, 1, 1, 64, 1, 0}));
     assert_int_equal(takers(wasm(100)), 1 | 4);
     assert_int_equal(takers(program(1, 1, 63, 0)), 2 | 4);
     assert_int_equal(takers(program(1, 2, 63, 0)), 2);
@@ -419,7 +419,7 @@ static void each_part_takes_time_to_fetch(void **unused)
 static void what_nobody_takes_holds_up_nothing(void **unused)
 {
     (void)unused;
-    gives(OK, declare(NODE_0, (struct dsdn_ev_worker_declared){key_bytes(&chain, NODE_0), 1, 0, 1, 64, 0}));
+    gives(OK, declare(NODE_0, (struct dsdn_ev_worker_declared){key_bytes(&chain, NODE_0), 1, 0, 1, 64, 0, 0}));
     for (int i = 0; i < 600; i++) (void)submit(program(1, 1, 1, 0));
     uint32_t row = submit(wasm(100));
     assert_int_equal(speaks(), 0);

@@ -147,7 +147,7 @@ static int take_jobs(struct scene *c, struct dsdn_error *error)
 static void put_job(struct dsdn_text *t, const struct scene *c, const struct job *job)
 {
     static const char *const kinds[] = {
-        [DSDN_WORK_WASM] = "WebAssembly", [DSDN_WORK_VM] = "Linux program", [DSDN_WORK_GPU] = "GPU",
+        [DSDN_WORK_WASM] = "WebAssembly", [DSDN_WORK_VM] = "Linux program", [DSDN_WORK_GPU] = "GPU", [DSDN_WORK_IMAGE] = "Image",
         [DSDN_WORK_MATRIX] = "Matrix product"};
     const struct work *w = job->work;
     const struct work_stage *stage = job->stage;
