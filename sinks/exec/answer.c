@@ -72,6 +72,14 @@ const char *dsdn_answer_word(uint8_t status, uint32_t code, char out[DSDN_ANSWER
                                               "the image of its files is damaged",
                                               "it has too many files for its reserve; raise --reserve",
                                               "a path in /data has more than 64 components or 1,023 bytes"};
+    static const char *const image_aborts[] = {"ran out of memory; raise --memory",
+                                               "filled its disk, which is half of its memory; raise --memory",
+                                               "was stopped: too many processes and threads",
+                                               "was stopped: its standard output exceeds 16 MiB",
+                                               "did not start: command not found",
+                                               "did not start: its command cannot be executed",
+                                               "left a link, a special file or too much in /data",
+                                               "did not start: its files do not form a usable root file system"};
     switch (status) {
     case DSDN_WASM_RETURNED: snprintf(out, DSDN_ANSWER_WORD, "returned %d", (int)code); break;
     case DSDN_WASM_TRAPPED:
@@ -87,6 +95,8 @@ const char *dsdn_answer_word(uint8_t status, uint32_t code, char out[DSDN_ANSWER
     default:
         if (code - DSDN_WASI_ABORT_OUTPUT < sizeof wasi_aborts / sizeof *wasi_aborts)
             snprintf(out, DSDN_ANSWER_WORD, "was stopped: %s", wasi_aborts[code - DSDN_WASI_ABORT_OUTPUT]);
+        else if (code - DSDN_ANSWER_NO_MEMORY < sizeof image_aborts / sizeof *image_aborts)
+            snprintf(out, DSDN_ANSWER_WORD, "%s", image_aborts[code - DSDN_ANSWER_NO_MEMORY]);
         else
             snprintf(out, DSDN_ANSWER_WORD, "aborted with %d", (int)code);
     }

@@ -25,6 +25,18 @@
 /* Code of one that used up its time; of WebAssembly, which used up its steps, it is 0. */
 #define DSDN_ANSWER_TIME 1u
 
+/* Codes of an image (sinks/exec/image/run.h) with the status DSDN_WASM_ABORTED. */
+enum dsdn_answer_abort {
+    DSDN_ANSWER_NO_MEMORY = 0x494d0001,
+    DSDN_ANSWER_DISK_FULL,
+    DSDN_ANSWER_TOO_MANY_TASKS,
+    DSDN_ANSWER_OUTPUT_FULL,
+    DSDN_ANSWER_NOT_FOUND,
+    DSDN_ANSWER_NOT_EXECUTABLE,
+    DSDN_ANSWER_BAD_DATA,
+    DSDN_ANSWER_BAD_IMAGE
+};
+
 struct dsdn_answer {
     uint8_t status; /* enum dsdn_wasm_status, or DSDN_ANSWER_KILLED */
     uint32_t code;

@@ -41,6 +41,7 @@ struct dsdn_vm_options {
      * program takes, with /tmp, image and input.  NULL: each process gets an equal part of memory_bytes as address space, so that the
      * sum holds; /tmp, image and input come on top. */
     const char *cgroup;
+    const struct dsdn_vm_tool *tool; /* instead of an image; see vm/tool.h */
 };
 
 enum dsdn_vm_status {
@@ -58,6 +59,7 @@ struct dsdn_vm_result {
     /* What it took, with all its processes.  Without a cgroup memory is that of the largest one alone. */
     uint64_t processor_ns, memory_bytes;
     uint64_t run_ms; /* from dsdn_vm_start to its end */
+    bool out_of_memory; /* a process was killed at the limit of its cgroup */
 };
 
 struct dsdn_vm;

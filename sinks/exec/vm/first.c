@@ -13,7 +13,8 @@
 static void execute(void)
 {
     char *const arguments[] = {"/main", NULL};
-    char *const environment[] = {"PATH=/bin:/usr/bin", "HOME=/tmp", "TMPDIR=/tmp", "LANG=C", "TZ=UTC", NULL};
+    char *const environment[] = {"PATH=/bin:/usr/bin", "HOME=/tmp", "TMPDIR=/tmp", "LANG=C", "TZ=UTC",
+                                 "PYTHONHASHSEED=0", NULL};
     sigset_t none;
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
