@@ -6,7 +6,7 @@
 
 /* The window lives until `end`, and the rest until `start` returns. */
 struct dsdn_run_launch {
-    const struct dsdn_run_options *options; /* with the defaults filled in */
+    const struct dsdn_run_spec *options; /* with the defaults filled in */
     struct dsdn_guest_window *window;
     int window_fd;         /* a memfd of DSDN_GUEST_WINDOW_BYTES */
     int channel;           /* the guest's end of a service's socket pair, or -1 */

@@ -26,7 +26,7 @@ struct dsdn_run_layer {
 struct dsdn_machine; /* sinks/exec/qemu/ */
 
 /* `store` and `machine` must live until dsdn_run_end, and the rest until dsdn_run_start returns. */
-struct dsdn_run_options {
+struct dsdn_run_spec {
     enum dsdn_run_mode mode;
     const struct dsdn_machine *machine;                  /* not for the sandbox */
     struct dsdn_run_layer layers[DSDN_GUEST_LAYERS_MAX]; /* the lowest first */
@@ -67,7 +67,7 @@ struct dsdn_run;
 /* dsdn_run_start starts an image.  It blocks while layers are extracted, which can take a minute.  The run
  * dies with the calling thread, and the rules of dsdn_vm_start for SIGCHLD apply.  MALFORMED, TOO_LARGE or
  * USAGE: the workload is at fault.  Any other error is this machine's, and names what it lacks. */
-int dsdn_run_start(const struct dsdn_run_options *options, struct dsdn_run **out, struct dsdn_error *error);
+int dsdn_run_start(const struct dsdn_run_spec *options, struct dsdn_run **out, struct dsdn_error *error);
 
 /* dsdn_run_channel returns a service's stream socket, which speaks guest/streams.h.  dsdn_run_end closes it.
  * End of file means that the guest has ended, and dsdn_run_wait then says why. */
