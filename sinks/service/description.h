@@ -1,0 +1,91 @@
+/* description.h: what the buyer of a service's contracts tells their nodes (docs/formats/service.md).  No
+ * I/O.
+ *
+ * A description is signed by the buyer.  Its header says where the service runs.  Its body says what runs,
+ * and is encrypted for those nodes and the buyer.  Every change, including a stop, is a whole description
+ * with a higher generation.  The nodes pass it to each other, so reaching one of them is enough. */
+#ifndef DSDN_SINKS_SERVICE_DESCRIPTION_H
+#define DSDN_SINKS_SERVICE_DESCRIPTION_H
+
+#include "log/sign.h"
+
+#define SERVICE_BUCKET "data" /* in the space of service_data_key */
+
+enum {
+    SERVICE_NAME_MAX = 63,
+    SERVICE_NODES_MAX = 2,
+    SERVICE_DESCRIPTION_MAX = 64 << 10, /* bytes, with the manifest and the secrets */
+    SERVICE_MEMORY_MIN_MB = 32,
+    /* The defaults of the three times, and their range, in seconds. */
+    SERVICE_SAVE_S = 60,
+    SERVICE_PROBE_S = 30,
+    SERVICE_START_S = 120,
+    SERVICE_TIME_MIN_S = 5,
+    SERVICE_TIME_MAX_S = 86400,
+};
+
+struct service_place {
+    uint8_t node[32], contract[32];
+};
+
+struct service_header {
+    uint8_t owner[32];               /* service_description_seal ignores it */
+    char name[SERVICE_NAME_MAX + 1]; /* printable ASCII without spaces */
+    uint64_t generation;             /* from 1; higher than any earlier one of this name, also after a stop */
+    uint32_t place_cnt; /* 0 stops the service.  A node that is left out saves /data and hands over. */
+    struct service_place places[SERVICE_NODES_MAX]; /* the first is preferred while no node is active */
+};
+
+struct service_body {
+    /* The program is restarted if one of these four changes. */
+    struct dsdn_view manifest; /* of the image (sinks/images/), with the keys of its private layers */
+    struct dsdn_view secrets;  /* NAME=VALUE and a zero byte, for each */
+    uint32_t memory_mb;
+    uint32_t restarts; /* any number */
+
+    const char *outbound; /* hosts that it may call (net/proxy/destinations.h); NULL is read back as "" */
+    bool is_public;       /* anybody may send it HTTP requests */
+    /* A node may create the bucket, with so many copies.  Otherwise a missing bucket keeps the service from
+     * starting. */
+    bool creates_data;
+    uint8_t copies;        /* 0: three, or as many as there are operators */
+    uint8_t data_seed[32]; /* the first half of the secret of service_data_key */
+    /* 0 is read back as the default. */
+    uint32_t save_s;  /* between two saves of /data */
+    uint32_t probe_s; /* of failed probes, after which the standby takes over */
+    uint32_t start_s; /* that a new version gets to listen on $PORT */
+};
+
+struct service_description {
+    struct service_header header;
+    uint8_t id[32];
+    bool has_body; /* it is encrypted for the reader */
+    struct service_body body;
+    struct dsdn_view sealed; /* as it was signed */
+};
+
+void service_id(const uint8_t owner[32], const char *name, uint8_t id[32]);
+
+/* service_data_key derives the key of the space that holds /data.  It reveals no other key.  The client
+ * transfers tokens to it, and must never become the payer of its lease, because the nodes could then draw
+ * from the owner's account. */
+void service_data_key(const struct dsdn_sign_key *master, const char *name, struct dsdn_sign_key *key);
+
+/* body is NULL exactly if there are no places.  USAGE, TOO_LARGE. */
+int service_description_seal(const struct service_header *header, const struct service_body *body,
+                             const uint8_t genesis[32], const struct dsdn_sign_key *owner,
+                             uint8_t out[SERVICE_DESCRIPTION_MAX], size_t *len, struct dsdn_error *error);
+
+/* service_description_open copies what it needs.  MALFORMED, FORMAT, SIGNATURE (also for another network),
+ * USAGE. */
+int service_description_open(struct dsdn_view sealed, const uint8_t genesis[32],
+                             const struct dsdn_sign_key *reader, struct service_description **description,
+                             struct dsdn_error *error);
+/* It wipes the secrets.  Accepts NULL. */
+void service_description_free(struct service_description *description);
+
+/* NULL: the node is not one of the service's. */
+const struct service_place *service_place_of(const struct service_header *header, const uint8_t node[32]);
+bool service_same_program(const struct service_body *a, const struct service_body *b);
+
+#endif

@@ -1,0 +1,89 @@
+/* request.h: the streams that a node accepts on dsdn-svc/1 (docs/formats/service.md).  No I/O.
+ *
+ * The head of each is the service's ID, and then what its kind adds.  The caller is the key that the link has
+ * proved.  A node refuses with a reset: MUX_ELSEWHERE if it does not know the service or is not the active
+ * node, MUX_UNAVAILABLE while the program does not listen, and otherwise MUX_REFUSED with the reason. */
+#ifndef DSDN_SINKS_SERVICE_REQUEST_H
+#define DSDN_SINKS_SERVICE_REQUEST_H
+
+#include "log/base.h"
+
+enum service_request {
+    /* Anybody. */
+    SERVICE_PROBE = 1, /* the response is a service_probe */
+    SERVICE_HTTP,      /* the bytes of one connection to $PORT.  For a private service, only the owner. */
+    /* The owner's signature authorizes these.  The body is a description, for STOP one without places.  The
+     * response is a service_probe, sent once the description is on the disk; STATUS shows what comes of it.
+     * They can be repeated. */
+    SERVICE_START,
+    SERVICE_STOP,
+    /* The owner. */
+    SERVICE_STATUS,   /* the response is a service_status */
+    SERVICE_DESCRIBE, /* the response is the newest description, or with the byte 1 in the head the last one
+                         that came up */
+    SERVICE_LOGS,     /* the response is this node's log as text.  With the byte 1 in the head, it follows the
+                         log. */
+    SERVICE_EXEC,     /* the rest of the head, and the stream, are passed to the guest unchanged */
+    SERVICE_SAVE,     /* saves /data now.  The response is a service_status; wait until `saving` is false. */
+};
+
+enum service_role {
+    SERVICE_ENDED, /* it was stopped or left out, or its contract is over; and it has nothing left to save */
+    SERVICE_PREPARING, /* a standby that could not take over yet */
+    SERVICE_STANDBY,
+    SERVICE_CLAIMING, /* its takeover is on the way to the log */
+    /* The others are roles of the active node. */
+    SERVICE_STARTING, /* also after a crash, and between two versions */
+    SERVICE_SERVING,
+    SERVICE_CUT_OFF, /* it cannot tell whether it is still the active node */
+    SERVICE_LEAVING, /* it saves /data for the last time */
+    SERVICE_ROLE_CNT
+};
+
+struct service_probe {
+    enum service_role role;
+    uint64_t term;       /* the number of the latest takeover that the node knows of */
+    uint64_t generation; /* of its newest description */
+    bool faulty;         /* it has lately been unable to start the service, through no fault of the program */
+};
+
+enum { SERVICE_PROBE_LEN = 18, SERVICE_TEXT_CAP = 400, SERVICE_STATUS_MAX = 4096 };
+
+/* A deployment of generation G has succeeded when a node is SERVING with `running` G, and has failed when
+ * `failed` is G. */
+struct service_status {
+    struct service_probe probe;
+    uint64_t running;    /* the last generation that came up; 0: none */
+    uint64_t failed;     /* the last one that did not */
+    uint64_t started_ms; /* time of day at which the program began to listen; 0: it does not */
+    uint64_t crashes;    /* since the node started */
+    uint64_t saved_ms;   /* the network has /data as it was at this time of day; 0: not known */
+    uint64_t data_bytes; /* as of the last save */
+    uint64_t balance;    /* of the data space, in base units */
+    uint64_t funded_ms;  /* when that runs out at the recent rate; UINT64_MAX: never */
+    bool saving;         /* a save is due or on its way to the log */
+    bool has_standby;    /* the other node answers, and could take over */
+    /* Printable ASCII; "": nothing. */
+    char waiting[SERVICE_TEXT_CAP];      /* what keeps it from serving or from standing by */
+    char failure[SERVICE_TEXT_CAP];      /* why generation `failed` did not come up */
+    char save_failure[SERVICE_TEXT_CAP]; /* why /data is not being saved */
+};
+
+const char *service_role_name(enum service_role role);
+
+static inline bool service_is_active(enum service_role role)
+{
+    return role >= SERVICE_STARTING;
+}
+
+/* service_choose returns the index of the active node with the latest takeover, or -1.  A node that has not
+ * answered is all zeros. */
+int service_choose(const struct service_probe *probes, size_t cnt);
+
+/* The decoders ignore bytes after those that they know. */
+void service_probe_encode(const struct service_probe *probe, uint8_t out[SERVICE_PROBE_LEN]);
+bool service_probe_decode(struct dsdn_view bytes, struct service_probe *probe);
+size_t service_status_encode(const struct service_status *status, uint8_t out[SERVICE_STATUS_MAX]);
+bool service_status_decode(struct dsdn_view bytes, struct service_status *status);
+
+#endif
