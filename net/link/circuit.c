@@ -59,7 +59,7 @@ static bool offers_only_dsdn(struct reader record)
         struct reader body = take_vector(&extensions, 2);
         if (type != ALPN) continue;
         struct reader names = take_vector(&body, 2), name = take_vector(&names, 1);
-        return !names.left && (is_text(name, "dsdn/1") || is_text(name, "dsdn-sp/1"));
+        return !names.left && (is_text(name, "dsdn/1") || is_text(name, "dsdn-sp/1") || is_text(name, "dsdn-svc/1"));
     }
     return false;
 }

@@ -233,7 +233,8 @@ static int on_alpn(SSL *tls, const uint8_t **name, uint8_t *name_len, const uint
     struct connection *c = SSL_get_app_data(tls);
     (void)unused;
     for (unsigned at = 0; at < len && names[at] < len - at; at += 1u + names[at])
-        for (c->protocol = CONNECTION_PEER; c->protocol <= CONNECTION_RPC; c->protocol++) {
+        for (c->protocol = CONNECTION_PEER; c->protocol < CONNECTION_PLAIN_RPC; c->protocol++) {
+            if (c->protocol == CONNECTION_PUNCH) continue; /* QUIC only */
             *name = names + at + 1;
             *name_len = names[at];
             if (c->protocols >> c->protocol & 1 && is_alpn(c->protocol, *name, *name_len)) return SSL_TLSEXT_ERR_OK;
@@ -270,7 +271,7 @@ static void finish_handshake(struct connection *c)
         fail(c, "it is a TLS server for another protocol");
         return;
     }
-    if (c->protocol == CONNECTION_PEER) (void)setsockopt(c->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_max, sizeof unsent_max);
+    if (c->protocol != CONNECTION_RPC) (void)setsockopt(c->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_max, sizeof unsent_max);
     c->stage = STAGE_OPEN;
 }
 

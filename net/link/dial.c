@@ -264,7 +264,7 @@ static bool advance_route(struct dial *d, struct route *r)
 static bool start_route(struct dial *d, struct route *r)
 {
     const char *why = "out of memory";
-    bool preferred = r->punches || (!d->first && !d->has_relay && d->options.protocol == CONNECTION_RPC);
+    bool preferred = r->punches || (!d->first && !d->has_relay && (d->options.protocol == CONNECTION_RPC || d->options.protocol == CONNECTION_SERVICE));
     d->next_ms = clock_ticks() + (preferred ? DIAL_RPC_DELAY_MS : DIAL_DELAY_MS);
     if (!d->first) d->first = r;
     r->state = ROUTE_RUNNING;

@@ -31,7 +31,8 @@ struct mux_join;
  * has released them it calls `done` (may be NULL), never before it returns.
  * NULL: the streams are released already, for lack of memory or because one was NULL or closed; `done` is not called. */
 struct mux_join *mux_join(struct mux_stream *a, struct mux_stream *b, void (*done)(void *self), void *self);
-/* mux_join_cancel resets both streams, and does not call `done`.  It is not needed before mux_free. */
+/* mux_join_cancel resets both streams, and does not call `done`.  Without it a join can outlive one of the
+ * multiplexers, while it delivers the rest of a closed stream. */
 void mux_join_cancel(struct mux_join *j, enum mux_code code, const char *reason);
 
 #endif

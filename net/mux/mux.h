@@ -93,7 +93,8 @@ bool mux_is_finished(const struct mux_stream *s);
 /* The same, and all has been read.  mux_code says whether the data is complete. */
 bool mux_at_end(const struct mux_stream *s);
 
-/* mux_room returns how much a write would take.  After 0 the watcher is called when there is more. */
+/* mux_room returns how much the next writes will take together.  If that is too little, or they use it up, the watcher is called when
+ * there is more. */
 size_t mux_room(struct mux_stream *s);
 /* mux_write returns how much it took; after less than `len` the watcher is called when there is room.  The first MUX_WINDOW bytes of a
  * stream are always taken, so a short message needs no buffer.  A stream that mux_is_closed takes nothing. */

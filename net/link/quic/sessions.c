@@ -154,7 +154,8 @@ static void await_handshake(struct sessions *all, struct session *s)
     if (!outcome.failure) {
         (void)atomic_fetch_add(s->is_server ? &all->accepted : &all->dialled, 1);
         if (s->is_server && was_punched(all, wire_remote(s->wire))) all->punched++;
-        if (outcome.protocol == CONNECTION_RPC) (void)setsockopt(s->stream.fd, SOL_SOCKET, SO_SNDBUF, &(int){QUIC_BULK_PAIR_LEN}, sizeof(int));
+        if (outcome.protocol == CONNECTION_RPC || outcome.protocol == CONNECTION_SERVICE)
+            (void)setsockopt(s->stream.fd, SOL_SOCKET, SO_SNDBUF, &(int){QUIC_BULK_PAIR_LEN}, sizeof(int));
         quic_stream_start(&s->stream, &all->budgets[outcome.protocol]);
     }
     report(s, &outcome);
