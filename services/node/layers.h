@@ -1,0 +1,35 @@
+/* layers.h: brings the layers of an image into the node's cache, DATA/layers, for a workload or a service.
+ * Everything here is called on the loop's thread and returns at once.
+ *
+ *     layers_acquire(p, manifest.layers, manifest.layer_cnt, form, &set, &error);
+ *     in every turn, until it is not AGAIN:   layers_status(set, &error);
+ *     run with layers_path(set, 0), ...
+ *     layers_release(set); */
+#ifndef DSDN_SERVICES_NODE_LAYERS_H
+#define DSDN_SERVICES_NODE_LAYERS_H
+
+#include "sinks/images/manifest.h"
+
+struct node_service;
+struct layer_set;
+
+enum layer_form {
+    LAYERS_FILES,    /* EROFS files, for a virtual machine */
+    LAYERS_EXTRACTED /* directories, for the sandbox */
+};
+
+/* Copies the list.  The layers stay in the cache until the set is released. */
+int layers_acquire(struct node_service *p, const struct dsdn_layer *layers, uint32_t cnt,
+                   enum layer_form form, struct layer_set **out, struct dsdn_error *error);
+
+/* OK once all are there and verified, and AGAIN until then.  A failure is final for this set.  FORMAT,
+ * MALFORMED, CHECKSUM and TOO_LARGE blame the image; after any other, a new set may succeed. */
+int layers_status(const struct layer_set *set, struct dsdn_error *error);
+
+/* An absolute path, valid until the set is released. */
+const char *layers_path(const struct layer_set *set, uint32_t index);
+
+/* Accepts NULL. */
+void layers_release(struct layer_set *set);
+
+#endif
