@@ -11,6 +11,7 @@
 #include "client/deploy/intent.h"
 #include "client/dsdn.h"
 #include "log/json.h"
+#include "sinks/service/listing.h"
 
 #define DEPLOY_GATEWAY "http://localhost:45850"
 enum { DEPLOY_NAME_CAP = 64, DEPLOY_URL_CAP = 400, DEPLOY_ENDING_CAP = 200, DEPLOY_MARK_LEN = 16 };
@@ -35,6 +36,7 @@ struct deploy_options {
     uint32_t days;  /* of rent that is kept paid; default 30 */
     bool is_public; /* as `visibility: public` in dsdn.yaml */
     bool force;     /* replaces another project, and publishes what looks broken, unbuilt or secret */
+    const char *on; /* as --on: the nodes that may run a service or a private program */
 
     void *self;
     /* Asked if neither is_public nor dsdn.yaml decides, unless the deployment exists and is private.  NULL: no. */
@@ -51,6 +53,9 @@ struct deployment {
     uint64_t files, bytes;
     uint8_t program[32]; /* the hash by which the log and gateways name it; zeros: none */
     uint8_t origin[DEPLOY_MARKS][DEPLOY_MARK_LEN]; /* hashes; zeros: unknown */
+
+    bool is_image;                  /* its program is an image, not WebAssembly */
+    struct service_listing service; /* of INTENT_SERVICE */
 
     /* Of batch and ai. */
     uint8_t workload[32];           /* zeros: it ran on the user's machine, or not at all */

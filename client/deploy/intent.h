@@ -8,7 +8,7 @@
 enum { INTENT_TEXT_MAX = 64 << 10 };
 
 /* In each of these, 0 means that the key is not set. */
-enum intent_type { INTENT_STATIC = 1, INTENT_WEB_APP, INTENT_BATCH, INTENT_AI };
+enum intent_type { INTENT_STATIC = 1, INTENT_WEB_APP, INTENT_BATCH, INTENT_AI, INTENT_SERVICE };
 enum intent_priority { INTENT_LOW = 1, INTENT_NORMAL, INTENT_HIGH };
 enum intent_visibility { INTENT_PRIVATE = 1, INTENT_PUBLIC };
 

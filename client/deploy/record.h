@@ -4,9 +4,6 @@
 
 #include "client/deploy/deploy.h"
 
-#define DEPLOY_RECORD ".dsdn/deploy.json"
-enum { DEPLOY_RECORD_MAX = 64 << 10 };
-
 void record_write(const struct deployment *deployment, struct dsdn_text *t);
 /* record_read sets all of *deployment; the name and what is not part of the record become zero.  MALFORMED; FORMAT: a newer version. */
 int record_read(const uint8_t *text, size_t len, struct deployment *deployment, struct dsdn_error *error);
