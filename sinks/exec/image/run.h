@@ -13,7 +13,8 @@
 enum dsdn_run_mode {
     DSDN_RUN_SANDBOX, /* fast, on the host's kernel */
     DSDN_RUN_KVM,     /* fast, in a virtual machine */
-    DSDN_RUN_EXACT    /* emulated, with counted instructions */
+    DSDN_RUN_EXACT,   /* emulated, with counted instructions */
+    DSDN_RUN_EMULATED /* like DSDN_RUN_KVM, but slow, for hosts without KVM */
 };
 
 struct dsdn_run_layer {
