@@ -96,7 +96,7 @@ struct service {
     void (*vitals)(const void *self, struct dsdn_text *t);
 };
 
-enum { HOST_SERVICE_FIGURES = 56, HOST_FIGURES = HOST_SERVICE_FIGURES + 8 };
+enum { HOST_SERVICE_FIGURES = 80, HOST_FIGURES = HOST_SERVICE_FIGURES + 8 };
 
 /* Its place in the peer network, checked once a second. */
 struct connectivity {

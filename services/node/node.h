@@ -26,10 +26,14 @@ struct node_options {
     uint64_t computes, compute_mb; /* concurrent workloads, and the memory limit of each */
     bool programs;                 /* workloads may be Linux programs */
     const char *cgroup;            /* parent cgroup for Linux programs; may be NULL */
+    bool images;                   /* workloads may also be images, and slots may run services */
+    const char *image_publisher;   /* the account whose machines it loads; NULL: the network's default */
+    const char *isolation;         /* of fast runs and services; NULL: "auto" */
+    uint64_t layer_cache_gb;       /* 0: the default */
     const char *offer_price;       /* NUSA for a slot and an hour in the order book; NULL: nothing is offered */
     const char *offer_tier;        /* NULL: bronze */
     uint64_t offer_slots, offer_hours; /* 0: all slots; 24 hours */
-    bool offer_programs;
+    bool offer_programs, offer_images;
     uint64_t bid_percent;  /* its price in auctions, as a share of the tariff; 0: it does not bid */
     const char *bid_bonds; /* NUSA; NULL: the default */
     bool bid_programs;

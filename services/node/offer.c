@@ -8,10 +8,12 @@
 int offer_policy(const struct node_options *o, struct dsdn_node_offer *out, struct dsdn_error *error)
 {
     struct amount price;
-    *out = (struct dsdn_node_offer){
-        .slots = (uint8_t)o->offer_slots, .hours = o->offer_hours ? (uint16_t)o->offer_hours : 24, .programs = o->offer_programs};
+    *out = (struct dsdn_node_offer){.slots = (uint8_t)o->offer_slots,
+                                    .hours = o->offer_hours ? (uint16_t)o->offer_hours : 24,
+                                    .programs = o->offer_programs,
+                                    .images = o->offer_images};
     if (!o->offer_price) {
-        bool given = o->offer_slots || o->offer_hours || o->offer_tier || o->offer_programs;
+        bool given = o->offer_slots || o->offer_hours || o->offer_tier || o->offer_programs || o->offer_images;
         return given ? dsdn_fail(error, DSDN_E_USAGE, "the other --offer options need --offer-price") : DSDN_OK;
     }
     int rc = amount_parse(o->offer_price, &price, error);
@@ -25,6 +27,7 @@ int offer_policy(const struct node_options *o, struct dsdn_node_offer *out, stru
     if (!o->computes || o->offer_slots > o->computes || o->compute_mb < DSDN_BOOK_MEMORY_MB)
         return dsdn_fail(error, DSDN_E_USAGE, "--offer-price needs --compute with at least the offered slots, and a --compute-memory of at least %u",
                          DSDN_BOOK_MEMORY_MB);
+    if (o->offer_images && !o->images) return dsdn_fail(error, DSDN_E_USAGE, "--offer-images needs --compute-images");
     return o->offer_programs && !o->programs ? dsdn_fail(error, DSDN_E_USAGE, "--offer-linux needs --compute-linux") : DSDN_OK;
 }
 

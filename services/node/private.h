@@ -118,6 +118,8 @@ struct node_service {
     uint64_t fallback_responses, fallback_ms; /* of the fallback layers so far, and when the last one came */
     uint64_t declined_ms; /* when it last told a probe that it takes no chunks; 0: never */
     struct computer *computer;
+    struct images *images; /* both are NULL without --compute-images */
+    struct layers *layers;
     enum dsdn_kernel kernel;
     struct dsdn_error lacks; /* what this machine has not that Linux programs need; code 0: nothing, or nobody asked */
     struct dsdn_row_worker told; /* what the operator heard last of node_worker */

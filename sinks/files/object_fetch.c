@@ -99,13 +99,29 @@ static int skip_sync_dir(void *self, const char *path)
     return 0;
 }
 
+static int pass_on(void *self, const uint8_t *bytes, size_t len, struct dsdn_error *error)
+{
+    const struct dsdn_object_fetch *f = self;
+    return f->options.write(f->options.user, bytes, len, error);
+}
+
+void dsdn_object_fetch_set_reader(struct dsdn_object_fetch_options *options, const struct dsdn_state *s, const struct dsdn_sign_key *reader)
+{
+    uint32_t row = dsdn_object_find(s, options->object);
+    options->reader = reader;
+    bool has_root = row != DSDN_NO_ROW && !dsdn_zero32(dsdn_object_at(s, row)->root);
+    memcpy(options->root, has_root ? dsdn_object_at(s, row)->root : options->object, 32);
+}
+
 int dsdn_object_fetch_open(struct dsdn_object_fetch *f, const struct dsdn_object_fetch_options *options, struct dsdn_error *error)
 {
     *f = (struct dsdn_object_fetch){.options = *options, .io = dsdn_io_system};
     f->io.fsync = skip_sync;
     f->io.sync_dir = skip_sync_dir;
-    const struct dsdn_download_world world = {.self = f, .object = describe_object, .chunk = describe_chunk, .fetch = fetch_chunk};
-    const struct dsdn_download_options download = {.io = &f->io, .path = options->path, .replace = true, .len = UINT64_MAX, .parallel = 1};
+    const struct dsdn_download_world world = {.self = f, .object = describe_object, .chunk = describe_chunk, .fetch = fetch_chunk, .write = pass_on};
+    struct dsdn_download_options download = {
+        .io = &f->io, .path = options->path, .replace = true, .reader = options->reader, .len = UINT64_MAX, .parallel = 1};
+    memcpy(download.object, options->root, 32);
     return dsdn_download_open(&download, &world, &f->download, error);
 }
 

@@ -1,4 +1,4 @@
-/* object_fetch.h: copies a public object from the nodes that hold it into a file, as a daemon needs for the parts of a workload.
+/* object_fetch.h: copies an object from the nodes that hold it into a file, as a daemon needs for the parts of a workload.
  *
  *     dsdn_object_fetch_open(&f, &options, &error);
  *     in every turn of the loop:      dsdn_object_fetch_step(&f, state, now, &done, &error);
@@ -20,6 +20,12 @@ struct dsdn_object_fetch_options {
     const char *name;      /* what messages call the object, such as "input" */
     const char *path;      /* copied; an existing file is replaced */
     uint64_t most;         /* bytes; nothing is fetched of an object that is declared to be much larger */
+    /* For a private object: a key that can open it, which must stay valid, and the root that its owner declared. */
+    const struct dsdn_sign_key *reader;
+    uint8_t root[32];
+    /* If `path` is NULL, this takes the bytes, as in struct dsdn_download_world. */
+    int (*write)(void *user, const uint8_t *bytes, size_t len, struct dsdn_error *error);
+    void *user;
 };
 
 /* The caller's memory, which must not move while it is open.  Zeroed: closed. */
@@ -32,6 +38,9 @@ struct dsdn_object_fetch {
     const struct dsdn_download_want *want; /* NULL: no transfer is under way */
     dsdn_transfer_id transfer;
 };
+
+/* Sets `reader` and `root` for options->object. */
+void dsdn_object_fetch_set_reader(struct dsdn_object_fetch_options *options, const struct dsdn_state *s, const struct dsdn_sign_key *reader);
 
 int dsdn_object_fetch_open(struct dsdn_object_fetch *f, const struct dsdn_object_fetch_options *options, struct dsdn_error *error);
 /* Handles at most 1 MiB, and does nothing while a transfer is under way.  Fails as dsdn_download_step does, or with TOO_LARGE. */

@@ -8,6 +8,7 @@
 #include "roles/gas/queries.h"
 #include "roles/registry/queries.h"
 #include "roles/rent/queries.h"
+#include "roles/rules.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
 
@@ -30,7 +31,7 @@ static uint64_t at_most(uint64_t used, uint64_t most)
     return used < most ? used : most;
 }
 
-/* Of WebAssembly everybody can compute it again: whole seconds of 10^9 steps, with the memory that was asked
+/* Of a counted run everybody can compute it again: whole seconds of 10^9 steps, with the memory that was asked
  * for. Of a Linux program it is what was measured, as far as the log believes it (docs/rules/work.md).
  */
 static struct dsdn_ev_usage_proof_submitted usage(const struct dsdn_row_workload *w,
@@ -42,7 +43,7 @@ static struct dsdn_ev_usage_proof_submitted usage(const struct dsdn_row_workload
                                               .period_start = w->assigned_ms,
                                               .period_end = w->done_ms,
                                               .cycles = x->instructions};
-    if (w->kind == DSDN_WORK_WASM) {
+    if (dsdn_work_counted(w)) {
         uint64_t seconds = (x->instructions + STEPS_A_SECOND - 1) / STEPS_A_SECOND;
         u.memory_byte_s = at_most(seconds * w->memory_mb << 20, most.memory_byte_s);
     } else {
@@ -62,7 +63,8 @@ static struct dsdn_ev_worker_declared offer(const struct dsdn_node *n)
     if (!o->computes || o->direct) return e;
     /* Anybody can fill a node.  It keeps its limits then, so that clients still count it in their draws (client/draw.c). */
     e.slots = n->compute.rests ? 0 : (uint8_t)o->computes;
-    e.programs = o->programs;
+    e.programs = o->programs || n->compute.images;
+    e.images = n->compute.images;
     e.cpu = DSDN_NODE_PROCESSES_MAX;
     e.memory_mb = o->compute_mb;
     return e;
@@ -82,7 +84,7 @@ bool node_compute_fits(const struct dsdn_node *n, const struct dsdn_row_workload
 {
     const struct dsdn_ev_worker_declared e = offer(n);
     const struct dsdn_row_worker we = {
-        .on_ring = e.slots != 0, .programs = e.programs, .cpu = e.cpu, .memory_mb = e.memory_mb};
+        .on_ring = e.slots != 0, .programs = dsdn_programs_of(e.programs, e.images), .cpu = e.cpu, .memory_mb = e.memory_mb};
     return dsdn_worker_fits(&we, w);
 }
 
@@ -96,6 +98,19 @@ void dsdn_node_rests(struct dsdn_node *n, bool rests)
 {
     n->stale |= rests != n->compute.rests;
     n->compute.rests = rests;
+}
+
+void dsdn_node_runs_images(struct dsdn_node *n, enum dsdn_node_images ability)
+{
+    n->stale |= ability != n->compute.ability;
+    n->compute.ability = ability;
+}
+
+bool node_takes_images(const struct dsdn_node *n, const struct dsdn_state *s)
+{
+    if (n->compute.ability == DSDN_NODE_IMAGES_NO || !dsdn_state_rule(s, images_are_workloads)) return false;
+    uint32_t row = dsdn_worker_find(s, n->options.key->public_key);
+    return n->compute.ability == DSDN_NODE_IMAGES_YES || (row != DSDN_NO_ROW && dsdn_worker_at(s, row)->programs == DSDN_PROGRAMS_IMAGES);
 }
 
 /* ---- duties ---- */
@@ -203,7 +218,7 @@ static void begin(const struct dsdn_node *n, struct errand *e, const struct dsdn
         known = true;
     }
     /* After a restart only the disk knows what a Linux program used. */
-    e->known = known || (w->state == DSDN_WORK_DONE && (w->kind == DSDN_WORK_WASM || !takes));
+    e->known = known || (w->state == DSDN_WORK_DONE && (dsdn_work_counted(w) || !takes));
     e->step = e->known ? STEP_READY : STEP_REST;
 }
 
@@ -238,6 +253,7 @@ void node_compute_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool
     struct dsdn_walk walk;
     uint32_t kept = 0;
     for (uint32_t i = 0; i < c->cnt; i++) c->errands[i].due = false;
+    c->images = node_takes_images(n, s);
     c->other = !offer_known(n, s);
     if (dsdn_rent_known(s)) {
         dsdn_work_of_node(&walk, s, n->options.key->public_key);

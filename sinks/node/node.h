@@ -64,7 +64,7 @@ struct dsdn_node_offer {
     uint16_t hours; /* longest contract */
     uint8_t slots;  /* the most that are offered or sold; 0: all */
     uint8_t tier;   /* enum dsdn_tier */
-    bool programs;
+    bool programs, images;
 };
 
 /* How the node bids in auctions (bid.c). */
@@ -265,6 +265,11 @@ void dsdn_node_not_computed(struct dsdn_node *n, const uint8_t workload[32], enu
 
 /* dsdn_node_rests: while it is true the node takes no more workloads, and tells the log so. */
 void dsdn_node_rests(struct dsdn_node *n, bool rests);
+
+/* dsdn_node_runs_images: whether the node declares and takes images.  It begins with NO.  While it is CHECKING, what the log has stays
+ * in force, so that a restart withdraws no offer. */
+enum dsdn_node_images { DSDN_NODE_IMAGES_NO, DSDN_NODE_IMAGES_CHECKING, DSDN_NODE_IMAGES_YES };
+void dsdn_node_runs_images(struct dsdn_node *n, enum dsdn_node_images ability);
 
 /* dsdn_node_offer_refusal: why the log would not take the node's offer, by the newest look; or OK. */
 dsdn_outcome dsdn_node_offer_refusal(const struct dsdn_node *n);

@@ -9,6 +9,7 @@
 #include "roles/book/queries.h"
 #include "roles/dsdn.h"
 #include "roles/gas/queries.h"
+#include "roles/work/queries.h"
 
 enum {
     OFFER_MS = 3600000, /* so long the offer of a node that has died stays in the book */
@@ -42,6 +43,7 @@ static uint8_t slots_to_offer(const struct dsdn_node *n, const struct dsdn_state
     const struct dsdn_node_options *o = &n->options;
     const struct dsdn_row_seller *seller = dsdn_seller_of(s, o->key->public_key);
     if (!o->offer.price || !takes_workloads(n) || (o->offer.programs && !o->programs)) return 0;
+    if (o->offer.images && !node_takes_images(n, s)) return 0;
     uint32_t most = o->offer.slots && o->offer.slots < o->computes ? o->offer.slots : o->computes, taken = seller ? seller->sold : 0;
     struct dsdn_walk walk;
     dsdn_quotes_of_owner(&walk, s, o->key->public_key);
@@ -52,7 +54,8 @@ static uint8_t slots_to_offer(const struct dsdn_node *n, const struct dsdn_state
 
 static bool has_terms(const struct dsdn_row_quote *q, const struct dsdn_ev_offer_posted *e)
 {
-    return q->slots == e->slots && q->price == e->price.units && q->hours == e->hours && q->tier == e->tier && q->programs == e->programs;
+    return q->slots == e->slots && q->price == e->price.units && q->hours == e->hours && q->tier == e->tier &&
+           q->programs == dsdn_programs_of(e->programs, e->images);
 }
 
 static void look_at_offers(struct dsdn_node *n, const struct dsdn_node_view *v)
@@ -63,7 +66,8 @@ static void look_at_offers(struct dsdn_node *n, const struct dsdn_node_view *v)
     struct offers *o = &n->offers;
     uint64_t time_ms = node_time(v), least = dsdn_book_least_price(s), life_ms = (uint64_t)DSDN_SETTING(s, claim_ms) / CLAIM_PARTS;
     o->offer = (struct dsdn_ev_offer_posted){.id = o->id,
-                                             .programs = policy->programs,
+                                             .programs = policy->programs || policy->images,
+                                             .images = policy->images,
                                              .tier = policy->tier,
                                              .slots = slots_to_offer(n, s),
                                              .hours = policy->hours,
@@ -76,7 +80,7 @@ static void look_at_offers(struct dsdn_node *n, const struct dsdn_node_view *v)
     for (uint32_t row; !o->cancels && (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) {
         const struct dsdn_row_quote *q = dsdn_quote_at(s, row);
         if (q->side != DSDN_QUOTE_OFFER) break;
-        if (takes_workloads(n) && is_manual(q)) continue;
+        if (takes_workloads(n) && is_manual(q) && (q->programs != DSDN_PROGRAMS_IMAGES || node_takes_images(n, s))) continue;
         o->cancels = stands || !has_terms(q, &o->offer);
         memcpy(o->cancelled, q->quote, 32);
         stands = true;

@@ -276,6 +276,8 @@ struct compute {
     struct passed *passed;
     uint32_t passed_cap;
     bool rests;
+    enum dsdn_node_images ability;
+    bool images; /* it takes them, as of the newest look */
     bool poor; /* there is too little for a bond, so nothing is watched */
     bool other; /* the log has it otherwise what we compute */
 };
@@ -456,6 +458,7 @@ uint32_t node_compute_put(struct dsdn_node *n, const struct dsdn_node_view *v, s
 void node_compute_said(struct dsdn_node *n);
 void node_compute_again(struct dsdn_node *n, uint64_t now_ms);
 void node_compute_counts(const struct dsdn_node *n, struct dsdn_node_counts *counts);
+bool node_takes_images(const struct dsdn_node *n, const struct dsdn_state *s);
 void node_compute_free(struct dsdn_node *n);
 
 /* Errands: NULL, there is none, or no room. */
