@@ -1,0 +1,26 @@
+/* run.h: runs an image as a batch job, on nodes or on this machine.
+ *
+ * `options` are those of any workload, but their `program` only names the image in messages. */
+#ifndef DSDN_CLIENT_CATALOG_RUN_H
+#define DSDN_CLIENT_CATALOG_RUN_H
+
+#include "client/catalog/source.h"
+#include "client/job.h"
+
+struct image_run {
+    struct image_source *source;
+    const struct local_image *image;     /* NULL: the model of the terms */
+    enum dsdn_image_preference mode;     /* none: that of the defaults, or else exact */
+    struct dsdn_image_defaults defaults; /* for what the options leave open; a model has its own */
+};
+
+/* image_run_submit is client_run_on_terms for an image, or for a model of any kind.  dsdn_get_result follows.
+ */
+int image_run_submit(const struct image_run *run, const struct dsdn_run_options *options,
+                     const struct work_terms *terms, uint8_t workload[32], struct dsdn_error *error);
+
+/* image_run_here is dsdn_run_local for an image.  The source needs no client. */
+int image_run_here(const struct image_run *run, const struct dsdn_run_options *options,
+                   struct dsdn_result **result, struct dsdn_error *error);
+
+#endif

@@ -1,0 +1,38 @@
+/* layers.h: the layers of images as stored files.  Call these within a call. */
+#ifndef DSDN_CLIENT_LAYERS_H
+#define DSDN_CLIENT_LAYERS_H
+
+#include "client/upload.h"
+#include "sinks/images/layer.h"
+
+#define LAYER_NAME "layer"
+
+/* A layer is a file of the client's current key.  Zeros select the defaults of an upload. */
+struct layer_terms {
+    const char *name; /* the file is called NAME-HASH; default LAYER_NAME */
+    bool is_private;
+    uint32_t copies, days;
+    bool confirmed; /* the user knows the price, and an unavailable node is not waited for */
+};
+
+/* `layer` has the hash and the size of the file at `path`.  The quote is as of client_upload_quote. */
+int client_layer_quote(const struct dsdn *a, const struct dsdn_layer *layer, const char *path,
+                       const struct layer_terms *terms, struct quote *q, enum upload_extent *extent,
+                       struct dsdn_error *error);
+/* client_layer_store sets layer->object and layer->key.  A layer that is stored already costs nothing. */
+int client_layer_store(struct dsdn *a, struct dsdn_layer *layer, const char *path,
+                       const struct layer_terms *terms, struct dsdn_error *error);
+
+/* client_layer_check fails with INCOMPLETE unless nodes can fetch anybody's public file now and for the next
+ * hours.  It warns if its rent ends soon.  `what` is for messages, such as "the base python". */
+int client_layer_check(const struct dsdn *a, const struct dsdn_layer *layer, const char *what,
+                       struct dsdn_error *error);
+
+/* These download the public file with a row key, which has at most so many bytes, to a path or an empty
+ * buffer. */
+int client_object_save(struct dsdn *a, const uint8_t object[32], uint64_t most, const char *what,
+                       const char *path, struct dsdn_error *error);
+int client_object_read(struct dsdn *a, const uint8_t object[32], uint64_t most, const char *what,
+                       struct dsdn_buffer *content, struct dsdn_error *error);
+
+#endif
