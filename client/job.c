@@ -9,6 +9,7 @@
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/economy/queries.h"
+#include "roles/rules.h"
 #include "roles/wasm/machine.h"
 #include "roles/storage/deposit.h"
 #include "roles/work/queries.h"
@@ -38,11 +39,23 @@ static void tell_unused(const struct job *j, const char *option, bool given, con
     if (given) client_notice(j->client, DSDN_NOTICE_WARNING, TR(j, "%s has no effect: it applies only to %s"), option, whom);
 }
 
+/* A module has one of two limits, which its bytes decide. */
+static void request_memory(struct job *j)
+{
+    bool large = dsdn_wasm_is_large(j->workload.program);
+    uint32_t asked_mb = j->options.memory_mb, limit_mb = (uint32_t)((large ? DSDN_WASM_MEMORY_MAX : DSDN_WASM_SMALL_MAX) >> 20);
+    if (large) j->asks.memory_mb = DSDN_WASM_LARGE_MB;
+    if (!large && asked_mb > limit_mb)
+        client_notice(j->client, DSDN_NOTICE_WARNING, "%s",
+                      TR(j, "--memory has no effect: run the WASI program as it was before linking, or call dsdn_large_memory in a bare module"));
+    else if (asked_mb && asked_mb != limit_mb)
+        client_notice(j->client, DSDN_NOTICE_WARNING, TR(j, "--memory is either 64 or 256 for WebAssembly; this module gets %u MiB"), limit_mb);
+}
+
 static int load_module(struct job *j, struct dsdn_error *error)
 {
     const struct dsdn_run_options *o = &j->options;
     tell_unused(j, "--seconds", o->seconds, TR(j, "Linux programs"));
-    tell_unused(j, "--memory", o->memory_mb, TR(j, "Linux programs"));
     tell_unused(j, "--processes", o->processes, TR(j, "Linux programs"));
     j->asks = (struct dsdn_row_workload){.kind = DSDN_WORK_WASM,
                                          .replicas = (uint8_t)(o->nodes ? o->nodes : 1),
@@ -51,6 +64,7 @@ static int load_module(struct job *j, struct dsdn_error *error)
                                          .memory_mb = WASM_MB};
     j->workload.steps_max = j->asks.steps_max;
     int rc = dsdn_workload_load(&j->workload, &j->ids, error);
+    if (!rc) request_memory(j);
     if (rc || !(j->linked.stack_above_data || dsdn_wasm_stack_above_data(j->workload.program))) return rc;
     client_notice(j->client, DSDN_NOTICE_WARNING, "%s",
                   TR(j, "warning: the stack of this module is above its static data; an overflow would go unnoticed"));
@@ -210,6 +224,7 @@ void client_job_close(struct job *j)
 {
     dsdn_workload_end(&j->workload);
     dsdn_wasi_linked_free(&j->linked);
+    free(j->unlinked.owned);
     for (int i = 0; i < JOB_PARTS; i++) free(j->parts[i].owned);
 }
 
@@ -253,6 +268,10 @@ static struct takers find_takers(const struct dsdn *a, const struct dsdn_row_wor
 
 int client_job_allowed(const struct job *j, const struct dsdn *a, struct dsdn_error *error)
 {
+    if (j->asks.kind == DSDN_WORK_WASM && j->asks.memory_mb >= DSDN_WASM_LARGE_MB && !dsdn_state_rule(follower_state(&a->follower), modules_are_large))
+        return dsdn_fail(error, DSDN_E_TOO_LARGE,
+                         "until this network upgrades to protocol 6.0.0, a module is limited to 16 MiB, 4,194,304 instructions and 64 MiB of "
+                         "memory.  Leave out --memory, shrink the module, or use `dsdn run --local`");
     if (j->asks.kind != DSDN_WORK_WASM || j->workload.module.len <= DSDN_WASM_MODULE_MAX_V2 || dsdn_state_v3(follower_state(&a->follower)))
         return DSDN_OK;
     return dsdn_fail(error, DSDN_E_TOO_LARGE,

@@ -26,6 +26,7 @@ struct job {
     report_words *words;
     bool local; /* it runs on this machine only */
     struct job_part parts[JOB_PARTS];
+    struct job_part unlinked;       /* a WASI program as it was given */
     struct dsdn_wasi_linked linked; /* zeros unless it is a WASI program */
     struct dsdn_workload workload; /* of a Linux program the image is its module */
     struct dsdn_workload_ids ids;
@@ -60,6 +61,10 @@ const char *client_job_trapped_in(const struct job *j, const struct dsdn_wasm_im
  * took: it takes as many on every machine, and by them the log chooses a node and says how long that has.  It warns
  * if a WASI program traps, since only this machine has the names of its functions. */
 int client_job_try(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_error *error);
+
+/* client_job_count_file_calls runs a WASI program once more, after client_job_try.  NOT_FOUND: it is a bare module, or was given
+ * already linked. */
+int client_job_count_file_calls(const struct job *j, uint64_t *calls, struct dsdn_error *error);
 
 struct job_measures {
     uint64_t run_ms, processor_ms;

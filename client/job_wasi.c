@@ -25,9 +25,12 @@ int client_job_initialize(struct job *j, struct dsdn_error *error)
 static int link_program(struct job *j, struct dsdn_error *error)
 {
     const struct dsdn_run_options *o = &j->options;
-    if (o->reserve_mb >= DSDN_WASM_MEMORY_MAX >> 20) return dsdn_fail(error, DSDN_E_USAGE, "the reserve must be less than 64 MiB");
-    int rc = dsdn_wasi_link(j->parts[JOB_PROGRAM].bytes, (uint32_t)o->reserve_mb << 20, &j->linked, error);
+    if (o->reserve_mb >= DSDN_WASM_SMALL_MAX >> 20) return dsdn_fail(error, DSDN_E_USAGE, "the reserve must be less than 64 MiB");
+    const struct dsdn_wasi_link_options options = {.reserve_bytes = (uint32_t)o->reserve_mb << 20, .large = o->memory_mb > DSDN_WASM_SMALL_MAX >> 20};
+    int rc = dsdn_wasi_link_as(j->parts[JOB_PROGRAM].bytes, &options, &j->linked, error);
     if (rc) return dsdn_error_at(error, o->program, DSDN_NO_OFFSET), rc;
+    j->unlinked = j->parts[JOB_PROGRAM];
+    j->parts[JOB_PROGRAM].owned = NULL;
     replace_part(&j->parts[JOB_PROGRAM], j->linked.module, j->linked.len);
     j->linked.module = NULL;
     return DSDN_OK;

@@ -135,6 +135,16 @@ static void tell_resources(struct dsdn_wasm_run *run)
     dsdn_text_member_u64(answer_details(), "written_bytes", traffic.written);
 }
 
+static int tell_file_calls(const struct job *j, struct dsdn_error *error)
+{
+    uint64_t calls;
+    int rc = client_job_count_file_calls(j, &calls, error);
+    if (rc) return rc == DSDN_E_NOT_FOUND || rc == DSDN_E_TOO_LARGE ? DSDN_OK : rc;
+    say_line(spoken("file ops     %llu, including standard input and output"), (unsigned long long)calls);
+    dsdn_text_member_u64(answer_details(), "fs_ops", calls);
+    return DSDN_OK;
+}
+
 static int tell_steps(struct job *j, struct dsdn_error *error)
 {
     unsigned long long allowed = j->asks.steps_max;
@@ -146,8 +156,10 @@ static int tell_steps(struct job *j, struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the program does not finish within --steps %llu; the maximum is %llu", allowed,
                          DSDN_WASM_STEPS_MAX);
     say_line(spoken("steps        %llu, measured locally"), steps);
+    bool slow = clock_ticks() - begun > JOB_TRY_MS / 2;
     tell_resources(j->workload.run);
-    if (steps < allowed && (steps > DSDN_WORK_LIGHT_STEPS || clock_ticks() - begun > JOB_TRY_MS / 2))
+    if ((rc = tell_file_calls(j, error))) return rc;
+    if (steps < allowed && (steps > DSDN_WORK_LIGHT_STEPS || slow))
         say_line(spoken("             pass --steps %llu: `dsdn run` measures only briefly, and may otherwise reserve %llu"), steps, allowed);
     return DSDN_OK;
 }

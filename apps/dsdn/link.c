@@ -13,7 +13,7 @@
 
 /* Options that only this file reads. */
 static struct {
-    bool check;
+    bool check, large;
 } own;
 
 static int link_file(const char *path, uint32_t reserve_bytes, struct dsdn_wasi_linked *linked, struct dsdn_error *error)
@@ -24,8 +24,10 @@ static int link_file(const char *path, uint32_t reserve_bytes, struct dsdn_wasi_
     if (rc) return rc;
     struct dsdn_view program = {bytes, len};
     struct dsdn_wasm_program *bare;
-    if (dsdn_wasi_wanted(program)) {
-        rc = dsdn_wasi_link(program, reserve_bytes, linked, error);
+    if (own.large && (!dsdn_wasi_wanted(program) || dsdn_wasi_is_linked(program))) {
+        rc = dsdn_fail(error, DSDN_E_USAGE, "--large is for a WASI program that is not linked yet; a bare module calls dsdn_large_memory");
+    } else if (dsdn_wasi_wanted(program)) {
+        rc = dsdn_wasi_link_as(program, &(struct dsdn_wasi_link_options){.reserve_bytes = reserve_bytes, .large = own.large}, linked, error);
     } else if (dsdn_wasm_uncalled_initializer(program)) {
         rc = reserve_bytes ? dsdn_fail(error, DSDN_E_USAGE, "--reserve is for WASI programs, and this is not one")
                            : dsdn_wasm_initialize(program, &linked->module, &linked->len, error);
@@ -48,7 +50,9 @@ static void report(const struct options *o, const struct dsdn_wasi_linked *linke
         dsdn_hex_encode(hash, 32, hex);
         fprintf(dsdn_output_is_stdout(o->output) ? stderr : stdout, "%s\n", hex);
     }
-    if (linked->len > DSDN_WASM_MODULE_MAX_V2)
+    if (linked->len > DSDN_WASM_MODULE_SMALL || own.large || (program && dsdn_wasm_is_large(program)))
+        fprintf(stderr, "%s\n", spoken("warning: the module is large, so it needs protocol 6.0.0 and nodes that offer 1 GiB"));
+    else if (linked->len > DSDN_WASM_MODULE_MAX_V2)
         fprintf(stderr, "%s\n", spoken("warning: the module is larger than 4 MiB, so a network needs protocol 3.0.0 to run it"));
 }
 
@@ -74,6 +78,7 @@ static int command_link(void *options, const struct cli_arguments *arguments, st
 static const struct cli_option link_options[] = {
     {"check", 0, CLI_FLAG, NULL, CLI_OWN(own, check),
      .doc = "also load the result as a node would, and print its program hash"},
+    {"large", 0, CLI_FLAG, NULL, CLI_OWN(own, large), .doc = "allow 256 MiB of memory instead of 64, as `run --memory 256` does"},
     {"output", 'o', CLI_TEXT, "FILE", AT(output), .words = "FILE",
      .doc = "file for the linked module; - is standard output"},
     {.name = NULL}};
@@ -82,7 +87,7 @@ const struct cli_command link_command = {
     .name = "link",
     .least = 1,
     .most = 1,
-    .usage = "link PROGRAM -o FILE [--reserve MIB] [--check]",
+    .usage = "link PROGRAM -o FILE [--reserve MIB] [--large] [--check]",
     .doc = "Links a WASI preview 1 program into the module that nodes run.  `run` does this itself; use `link` to check a program, or\n"
            "to keep the exact module.  It needs no network.",
     .options = {link_options, reserve_option},

@@ -255,7 +255,7 @@ static int add_program(struct project *p, struct dsdn_error *error)
     struct dsdn_wasm_program *loaded = NULL;
     bool is_handler = p->intent.type == INTENT_WEB_APP, is_wasi = dsdn_wasi_wanted(built);
     int rc = is_wasi ? dsdn_wasi_link(built, 0, &linked, error) : dsdn_wasm_initialize(built, &linked.module, &linked.len, error);
-    if (!rc) rc = dsdn_wasm_load(linked.module ? linked.module : built.bytes, linked.module ? linked.len : built.len, &loaded, error);
+    if (!rc) rc = (is_handler ? dsdn_wasm_load_small : dsdn_wasm_load)(linked.module ? linked.module : built.bytes, linked.module ? linked.len : built.len, &loaded, error);
     if (rc && p->module_file) dsdn_error_at(error, p->module_file, DSDN_NO_OFFSET);
     if (!rc && is_handler && !is_wasi) rc = dsdn_fail(error, DSDN_E_FORMAT, "a handler must be a WASI program");
     if (!rc) memcpy(p->program_hash, dsdn_wasm_program_id(loaded), 32);

@@ -3,12 +3,14 @@
 #include "services/node/compute.h"
 
 #include "log/private_dir.h"
+#include "roles/rules.h"
 #include "services/node/matrix_fetch.h"
 #include "services/node/private.h"
 #include "roles/attestation/bench.h"
 #include "roles/attestation/queries.h"
 #include "roles/dsdn.h"
 #include "roles/work/queries.h"
+#include "sinks/exec/wasm.h"
 #include "sinks/files/object_fetch.h"
 
 #include <errno.h>
@@ -319,6 +321,9 @@ static void order_program(struct computing *c, const struct dsdn_state *s, const
                                       .processes = w->cpu,
                                       .processors = (uint32_t)p->options->computes,
                                       .memory_mb = w->memory_mb};
+    /* Until the judge accepts the steps of a large module, its result could be neither defended nor challenged. */
+    if (w->kind == DSDN_WORK_WASM && w->memory_mb >= DSDN_WASM_LARGE_MB && !dsdn_state_rule(s, modules_are_large))
+        c->order.memory_mb = DSDN_WASM_LARGE_MB - 1;
     c->ours = dsdn_equal32(w->node, p->key.public_key);
     c->withheld = dsdn_work_drawn(s, w) && w->state == DSDN_WORK_ASSIGNED;
     c->ours |= dsdn_work_awaits(w, p->key.public_key);

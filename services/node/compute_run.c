@@ -25,7 +25,7 @@
     __has_feature(thread_sanitizer)
 #define ROOM RLIM_INFINITY /* a sanitizer reserves terabytes */
 #else
-#define ROOM ((rlim_t)2 << 30)
+#define ROOM ((rlim_t)4 << 30)
 #endif
 
 enum { FILE_ROOM = 128 << 20, NICE = 10 };
@@ -221,6 +221,7 @@ static int run_module(const char *folder, const struct compute_order *order, str
                       struct dsdn_error *error)
 {
     int rc;
+    w->only_small = order->memory_mb < DSDN_WASM_LARGE_MB;
     w->disputed = question->hi != 0;
     if (!is_ordered(order, w, error, &rc)) {
         said->failed = DSDN_NODE_ROOT_DIFFERS;

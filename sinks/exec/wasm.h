@@ -9,19 +9,25 @@
 #include "log/error.h"
 #include "roles/wasm/witness.h"
 
-#define DSDN_WASM_MODULE_MAX    (16u << 20) /* bytes */
+#define DSDN_WASM_MODULE_MAX    (64u << 20) /* bytes */
+#define DSDN_WASM_MODULE_SMALL  (16u << 20) /* a longer module is large */
 #define DSDN_WASM_MODULE_MAX_V2 (4u << 20)  /* what the nodes of a network before protocol 3.0.0 may be limited to */
+#define DSDN_WASM_LARGE_MB      1024u       /* that the workload of a large module must request */
 
 struct dsdn_wasm_program;
 struct dsdn_wasm_run;
 
-/* dsdn_wasm_load decodes and validates a module (at most 16 MiB) and applies its segments.  Fails with MALFORMED (no module, or an
+/* dsdn_wasm_load decodes and validates a module (at most 64 MiB) and applies its segments.  Fails with MALFORMED (no module, or an
  * invalid one), TOO_LARGE (past a stated limit), FORMAT (an import, an export or a feature that this machine does not have),
  * NO_MEMORY; the message names place and cause.  Nothing of the module runs.  It is the caller's until dsdn_wasm_unload. */
 int dsdn_wasm_load(const uint8_t *module, size_t len, struct dsdn_wasm_program **out, struct dsdn_error *error);
 /* dsdn_wasm_reload is for a module whose result must be defended.  It also accepts everything that earlier releases did, which had
  * no limit on unreachable code, and may need a GiB for that. */
 int dsdn_wasm_reload(const uint8_t *module, size_t len, struct dsdn_wasm_program **out, struct dsdn_error *error);
+/* dsdn_wasm_load_small refuses a large module with TOO_LARGE, before it has taken more memory than a small one can. */
+int dsdn_wasm_load_small(const uint8_t *module, size_t len, struct dsdn_wasm_program **out, struct dsdn_error *error);
+/* A large module may have 256 MiB of memory, and needs protocol 6.0.0 (docs/formats/wasm.md, "Large modules"). */
+bool dsdn_wasm_is_large(const struct dsdn_wasm_program *program);
 void dsdn_wasm_unload(struct dsdn_wasm_program *program);
 /* The hash that WorkloadSubmitted names. */
 const uint8_t *dsdn_wasm_program_id(const struct dsdn_wasm_program *program);
@@ -55,6 +61,7 @@ uint32_t dsdn_wasm_function_now(const struct dsdn_wasm_run *run);
 /* Bytes that the run has read from INPUT and STORE, and written to OUTPUT and STORE.  They are no part of the state. */
 struct dsdn_wasm_traffic {
     uint64_t read, written;
+    bool memory_refused; /* memory.grow has failed */
 };
 struct dsdn_wasm_traffic dsdn_wasm_traffic(const struct dsdn_wasm_run *run);
 /* dsdn_wasm_state_now hashes what changed since the last time, and gives the root S_step. */

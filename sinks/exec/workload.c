@@ -17,7 +17,7 @@ void dsdn_workload_hash(struct dsdn_view bytes, uint8_t hash[32])
 
 int dsdn_workload_load(struct dsdn_workload *w, struct dsdn_workload_ids *ids, struct dsdn_error *error)
 {
-    int rc = (w->disputed ? dsdn_wasm_reload : dsdn_wasm_load)(w->module.bytes, w->module.len, &w->program, error);
+    int rc = (w->disputed ? dsdn_wasm_reload : w->only_small ? dsdn_wasm_load_small : dsdn_wasm_load)(w->module.bytes, w->module.len, &w->program, error);
     if (rc) return rc;
     memcpy(ids->program, dsdn_wasm_program_id(w->program), 32);
     dsdn_workload_hash(w->input, ids->input_hash);

@@ -17,6 +17,7 @@ void dsdn_workload_hash(struct dsdn_view bytes, uint8_t hash[32]);
 struct dsdn_workload {
     struct dsdn_view module, input, store; /* the caller's, until dsdn_workload_end */
     uint64_t steps_max;
+    bool only_small; /* use dsdn_wasm_load_small */
     bool disputed; /* this node has run it before: use dsdn_wasm_reload */
     /* Each line that the guest logs, as it comes: plain text; may be NULL. */
     void (*log)(void *self, const char *line, size_t len);

@@ -136,7 +136,7 @@ static void fetch(struct call *c, uint64_t now_ms)
     if (!a) return;
     if (a->code) {
         pass_refusal(c, a);
-    } else if (a->len > DSDN_WASM_MODULE_MAX) {
+    } else if (a->len > DSDN_WASM_MODULE_SMALL) {
         dsdn_answer_error(c->request, 502, "HANDLER", "the handler has more than 16 MiB");
         free_call(c);
     } else if (!c->fetched && !apps_reserve(&c->handlers->apps, app, (size_t)a->len)) {

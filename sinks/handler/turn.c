@@ -70,7 +70,7 @@ void turn_run(struct work_item *job)
     struct app *app = c->app;
     const struct dsdn_wasi_call call = wasi_call(c);
     if (!app->program && (!app->refusal.code || app->refusal.code == DSDN_E_NO_MEMORY))
-        (void)dsdn_wasm_load(app->module, app->module_len, &app->program, &app->refusal);
+        (void)dsdn_wasm_load_small(app->module, app->module_len, &app->program, &app->refusal);
     if (!app->program) {
         dsdn_fail(&c->failure, DSDN_E_FORMAT, "the handler cannot be loaded: %.300s", app->refusal.message);
         return;

@@ -36,7 +36,7 @@ static bool is_eligible(struct twin *t, const uint8_t *node)
 
 bool is_attested_for(struct twin *t, const uint8_t *node, const struct fact *workload)
 {
-    return !v5(t) || get(workload, "kind") < KIND_GPU || is_eligible(t, node);
+    return !v5(t) || get(workload, "kind") < KIND_GPU || get(workload, "kind") == KIND_IMAGE || is_eligible(t, node);
 }
 
 /* ---- miners ---- */

@@ -25,7 +25,8 @@ static void count_slots(struct twin *t, const struct fact *row, const char *node
 {
     struct fact *seller = row_made(t, "seller", get_bytes(row, node));
     more(seller, column, get(row, "slots"));
-    more(seller, "programs", get(row, "programs") * get(row, "slots"));
+    if (get(row, "programs")) more(seller, "programs", get(row, "slots"));
+    if (get(row, "programs") == 2) more(seller, "images", get(row, "slots"));
 }
 
 void settle_sellers(struct twin *t)
@@ -60,7 +61,7 @@ bool declaration_covers(struct twin *t)
 {
     const struct fact *seller = facts_by_id(&t->facts, "seller", t->author);
     return !seller || (number(t, "slots") >= get(seller, "offered") + get(seller, "sold") && number(t, "cpu") &&
-                       (number(t, "programs") || !get(seller, "programs")) && number(t, "memory_mb") >= MEMORY_LEAST_MB);
+                       class_named(t) >= (get(seller, "images") ? 2u : get(seller, "programs") != 0) && number(t, "memory_mb") >= MEMORY_LEAST_MB);
 }
 
 bool is_admitted(struct twin *t, const uint8_t *account)
@@ -177,7 +178,7 @@ verdict contract_covers(struct twin *t)
     if (!contract) return unmet("CONTRACT_UNKNOWN");
     if (!same(t->author, get_bytes(contract, "buyer"))) return NOT_AUTHORISED;
     if (window_of(t, contract) == 0) return unmet("CONTRACT_ENDED");
-    return number(t, "max_fee") || number(t, "replicas") > 1 || kind == KIND_GPU || (kind == KIND_LINUX && !get(contract, "programs"))
+    return number(t, "max_fee") || number(t, "replicas") > 1 || kind == KIND_GPU || class_needed(kind) > get(contract, "programs")
                ? unmet("CONTRACT_UNSUITED")
                : OK;
 }
@@ -250,7 +251,7 @@ verdict contract_cancelled(struct twin *t)
 
 void contract_unserved(struct twin *t, const struct fact *workload)
 {
-    if (!running_contract(t, workload) || get(workload, "kind") == KIND_LINUX || input_is_gone(t, workload)) return;
+    if (!running_contract(t, workload) || class_needed(get(workload, "kind")) || input_is_gone(t, workload)) return;
     if (get(workload, "due_ms") - get(workload, "assigned_ms") < setting(t, "answer_ms") / 30) return;
     ends_this_hour(t, facts_by_id(&t->facts, "contract", get_bytes(workload, "contract")));
 }
@@ -292,7 +293,7 @@ static struct fact *best_match(struct twin *t, uint64_t side)
     struct fact *best = NULL;
     for (uint32_t i = 0; i < quotes->cnt; i++) {
         struct fact *q = quotes->rows[i];
-        if (get(q, "side") == side || get(q, "programs") != number(t, "programs") || get(q, "tier") != number(t, "tier")) continue;
+        if (get(q, "side") == side || get(q, "programs") != class_named(t) || get(q, "tier") != number(t, "tier")) continue;
         if (side == ORDER ? get(q, "hours") < hours || get(q, "price") > price : get(q, "hours") > hours || get(q, "price") < price) continue;
         if (side == ORDER && !is_zero(bytes(t, "node")) && !same(bytes(t, "node"), get_bytes(q, "owner"))) continue;
         if (!best || get(q, "rank") < get(best, "rank") || (get(q, "rank") == get(best, "rank") && get(q, "ordinal") < get(best, "ordinal")))
@@ -328,7 +329,7 @@ static verdict quote_fits(struct twin *t)
 
 static verdict trade(struct twin *t, uint64_t side, uint64_t escrow)
 {
-    static const char *const copied[] = {"programs", "tier", "slots", "hours", "price", "expiry"};
+    static const char *const copied[] = {"tier", "slots", "hours", "price", "expiry"};
     if (!best_match(t, side) && number(t, "expiry") == 0) return NO_EFFECT;
     if (side == OFFER) reputation_begins(t, t->author);
     if (side == ORDER) pay(t, number(t, "slots"));
@@ -340,7 +341,8 @@ static verdict trade(struct twin *t, uint64_t side, uint64_t escrow)
     set(quote, "escrow", escrow);
     set(quote, "ordinal", t->ordinal);
     set(quote, "rank", side == OFFER ? number(t, "price") : UINT64_MAX - number(t, "price"));
-    set(quote, "shelf", 128 * side + 16 * number(t, "programs") + 4 * number(t, "tier") + term_of(number(t, "hours")));
+    set(quote, "programs", class_named(t));
+    set(quote, "shelf", 128 * side + 16 * class_named(t) + 4 * number(t, "tier") + term_of(number(t, "hours")));
     for (unsigned met = 0; met < ROWS_MOST && get(quote, "slots") && (other = best_match(t, side)); met++) {
         struct fact *offer = side == OFFER ? quote : other, *order = side == OFFER ? other : quote;
         bool trades = get(other, "expiry") > t->now && can_trade(t, offer, order);
@@ -365,7 +367,7 @@ verdict offer_posted(struct twin *t)
     if (number(t, "hours") != terms[term_of(number(t, "hours"))]) return unmet("QUOTE_SHAPE");
     if ((v = may_sell(t, node_of(t, t->author)))) return v;
     if (get(seller, "offered") + get(seller, "sold") + number(t, "slots") > get(worker, "slots") || get(worker, "cpu") == 0 ||
-        number(t, "programs") > get(worker, "programs") || get(worker, "memory_mb") < MEMORY_LEAST_MB)
+        class_named(t) > get(worker, "programs") || get(worker, "memory_mb") < MEMORY_LEAST_MB)
         return unmet("SLOTS_COMMITTED");
     return trade(t, OFFER, 0);
 }

@@ -1,7 +1,7 @@
 /* crew.c: the nodes of a redundant workload under protocol 3.0.0: their draw, their seals and their seats. */
 #include "tests/twin/rules_v5.h"
 
-enum { ASSIGNED_TO_NODE = 1, WEB_ASSEMBLY = 1, VIRTUAL_MACHINE };
+enum { ASSIGNED_TO_NODE = 1, WEB_ASSEMBLY = 1 };
 enum { DEMOTED_BYTES = 192 };
 
 static const char *const awaited_columns[] = {"awaited1", "awaited2"};
@@ -51,7 +51,7 @@ static bool is_candidate(struct twin *t, const struct fact *node, const struct f
     if (get(workload, "cpu") > get(worker, "cpu") || get(workload, "memory_mb") > get(worker, "memory_mb") ||
         get(workload, "gpu") > get(worker, "gpu") || get(workload, "disk_gb") > get(node, "capacity_gb"))
         return false;
-    if (get(workload, "kind") == VIRTUAL_MACHINE && !get(worker, "programs")) return false;
+    if (class_needed(get(workload, "kind")) > get(worker, "programs")) return false;
     return get(node, "tls_not_after") > t->now && get(node, "binding_expiry") > t->now &&
            !have_same_owner(t, get_bytes(node, "operator"), get_bytes(workload, "submitter"));
 }

@@ -357,6 +357,7 @@ void task_vote_end(struct twin *t, const uint8_t *subject)
         if (same(votes->rows[i]->key.bytes, subject)) facts_drop(&t->facts, "task_vote", votes->rows[i]);
     credit(t, operator, costs);
     credit(t, get_bytes(workload, "submitter"), bond - costs - fee);
-    if (ending == VOTED_WRONG) worker_slashed(t, get_bytes(workload, "node"), operator, setting(t, "slash_vote_bps"));
+    if (ending == VOTED_WRONG && !(v6(t) && get(workload, "kind") == KIND_LINUX))
+        worker_slashed(t, get_bytes(workload, "node"), operator, setting(t, "slash_vote_bps"));
     (ending == VOTED_WRONG ? result_refuted : result_final)(t, subject);
 }

@@ -17,7 +17,17 @@ effect auction_close, task_vote_end, quote_end, contract_end, contract_gone, kee
 /* ---- workloads (work.c, crew.c) ---- */
 
 enum { WORK_QUEUED, WORK_ASSIGNED, WORK_DONE, WORK_FAILED, WORK_CANCELLED };
-enum { KIND_WASM = 1, KIND_LINUX, KIND_GPU, KIND_MATRIX };
+enum { KIND_WASM = 1, KIND_LINUX, KIND_GPU, KIND_MATRIX, KIND_IMAGE };
+
+static inline uint64_t class_needed(uint64_t kind)
+{
+    return kind == KIND_IMAGE ? 2 : kind == KIND_LINUX;
+}
+
+static inline uint64_t class_named(struct twin *t)
+{
+    return number(t, "images") ? 2 : number(t, "programs");
+}
 enum { BY_TARIFF, BY_AUCTION, BY_CONTRACT };
 
 /* The node's declaration, capacity and papers allow it to run the workload. */

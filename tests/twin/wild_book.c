@@ -1,6 +1,8 @@
 /* wild_book.c: events of the order book, of manifests and of the blocklist. */
 #include "tests/twin/wild_v5.h"
 
+#include "tests/twin/wild_v6.h"
+
 /* ---- the book ---- */
 
 static uint64_t a_price(struct wild *w)
@@ -19,6 +21,7 @@ static uint64_t an_expiry(struct wild *w)
     do {                                                             \
         (e)->id = thing(w, "quote", below(w, 6));                    \
         (e)->programs = (uint8_t)((w->seed + one_in(w, 12)) % 2);    \
+        (e)->images = with_images(w);                                \
         (e)->tier = (uint8_t)((w->seed + one_in(w, 12)) % 3);        \
         (e)->slots = (uint8_t)(1 + below(w, one_in(w, 12) ? 16 : 2)); \
         (e)->price.units = a_price(w);                               \

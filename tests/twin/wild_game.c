@@ -101,6 +101,10 @@ void wild_result(struct wild *w, const struct fact *workload, struct dsdn_ev_exe
     e->output_bytes = key[1] * 5000ull;
     if (one_in(w, alone ? 4 : wasm ? 12 : 3)) e->state_root_after = thing(w, "store", below(w, 3));
     if (one_in(w, alone ? 12 : 48)) e->output_hash = thing(w, "output", 11); /* 11: zero */
+    if (get(workload, "kind") == 5) {
+        e->trace_root = row_id(w, get_bytes(workload, "program"));
+        e->instructions = one_in(w, 4) ? near(w, get(workload, "steps_max")) : 10;
+    }
     if (!wasm) return;
     uint64_t most = get(workload, "steps_max") + 1;
     e->instructions = most < 2 + key[2] % 2u ? most : 2 + key[2] % 2u;

@@ -1,6 +1,8 @@
 /* wild_market.c: events of auctions, models and disputes by vote. */
 #include "tests/twin/wild_v5.h"
 
+#include "tests/twin/wild_v6.h"
+
 enum { WASM = 1, LINUX, GPU, MATRIX };
 enum { TARIFF, AUCTION, CONTRACT };
 
@@ -39,6 +41,7 @@ void make_task(struct wild *w, struct draft *d)
     e->task_template = (uint8_t)below(w, 3);
     if (one_in(w, 16)) e->replicas = 2;
     if (e->kind == MATRIX) fill_factors(w, e);
+    maybe_image(w, e);
     choose_pricing(w, d, e);
 }
 

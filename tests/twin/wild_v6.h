@@ -10,6 +10,9 @@
 /* ---- the course of a log (wild_v6.c) ---- */
 
 bool at_6(struct wild *w);
+/* In half of the logs, workers and quotes have images, and most Linux programs become images. */
+bool with_images(struct wild *w);
+void maybe_image(struct wild *w, struct dsdn_ev_workload_submitted *e);
 void wild_plan_v6(struct wild *w);
 /* wild_genesis_v6 adapts and extends the parameters of a genesis, and returns their new number. */
 uint32_t wild_genesis_v6(struct wild *w, struct wild_setting *settings, uint32_t cnt);

@@ -1,12 +1,28 @@
 /* wild_work.c: events of workloads. */
 #include "tests/twin/wild_v5.h"
 
+#include "tests/twin/wild_v6.h"
+
 enum { QUEUED, ASSIGNED, DONE };
 
 static const uint8_t *object_key(struct wild *w)
 {
     const struct fact *object = one_in(w, 24) ? NULL : some(w, "object");
     return object ? row_id(w, object->key.bytes) : random_hash(w);
+}
+
+bool with_images(struct wild *w)
+{
+    return at_6(w) && w->seed / 2 % 2 && !one_in(w, 10);
+}
+
+void maybe_image(struct wild *w, struct dsdn_ev_workload_submitted *e)
+{
+    if (e->kind != 2 || !with_images(w)) return;
+    e->kind = 5;
+    if (one_in(w, 3)) return;
+    e->program = thing(w, "machine", 0);
+    if (!one_in(w, 8)) e->cpu = 1, e->steps_max = 1000;
 }
 
 void make_workload_submitted(struct wild *w, struct draft *d)
@@ -44,6 +60,7 @@ void make_workload_submitted(struct wild *w, struct draft *d)
     if (one_in(w, 12))
         e->max_fee.units = near(w, twin_spendable(w->twin, w->now, id_of((uint32_t)d->author)));
     if (one_in(w, 24)) e->max_fee.asset = 1;
+    maybe_image(w, e);
 }
 
 static void fill_hiring(struct wild *w, struct draft *d, const struct fact *workload)
@@ -93,6 +110,7 @@ void make_worker_declared(struct wild *w, struct draft *d)
     d->author = who(e->node_id);
     e->slots = (uint8_t)(one_in(w, 12) ? 0 : 1 + below(w, 2));
     e->programs = !one_in(w, 6);
+    e->images = with_images(w);
     e->cpu = one_in(w, 16) ? (uint16_t)below(w, 5) : UINT16_MAX;
     e->memory_mb = one_in(w, 16) ? 1u << below(w, 14) : UINT32_MAX;
     e->gpu = one_in(w, 16) ? (uint8_t)below(w, 3) : 3;
@@ -154,7 +172,7 @@ static void fill_use(struct wild *w, struct draft *d, const struct fact *workloa
     if (ms >> 50) return; /* it ends before it begins */
     const struct fact *execution = facts_by_id(twin_facts(w->twin), "execution", workload->key.bytes);
     e->cycles = some_of(w, get(workload, "cpu") * ms, 10000000);
-    if (execution && get(workload, "kind") == 1) e->cycles = get(execution, "instructions") + one_in(w, 24);
+    if (execution && (get(workload, "kind") == 1 || get(workload, "kind") == 5)) e->cycles = get(execution, "instructions") + one_in(w, 24);
     e->memory_byte_s = some_of(w, get(workload, "memory_mb") << 20, (ms + 999) / 1000);
     if (get(workload, "kind") != 1 && get(workload, "steps_max") && one_in(w, 2))
         e->cycles = some_of(w, get(workload, "cpu"), get(workload, "steps_max"));

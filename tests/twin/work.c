@@ -1,6 +1,8 @@
 /* work.c: docs/rules/work.md, "Work": what is to be computed, by whom, and what it used. */
 #include "tests/twin/rules_v5.h"
 
+#include "tests/twin/rules_v6.h"
+
 static const uint8_t nobody[32];
 enum { TRIES = 3 };
 static const uint64_t most_steps = 1ull << 35;
@@ -25,9 +27,11 @@ static bool shape_fits(struct twin *t)
 {
     uint64_t kind = number(t, "kind"), steps = number(t, "steps_max");
     bool program = !same(bytes(t, "program"), nobody);
-    if (kind == KIND_WASM ? steps < 1 || steps > most_steps || !program : program)
+    if (kind == KIND_WASM ? steps < 1 || steps > most_steps || !program : program && kind != KIND_IMAGE)
         return false;
     if (number(t, "cpu") == 0 || number(t, "memory_mb") == 0) return false;
+    if (kind == KIND_IMAGE && number(t, "pricing") == BY_AUCTION) return false;
+    if (kind == KIND_IMAGE && program && (steps == 0 || number(t, "cpu") != 1)) return false;
     return (number(t, "gpu") != 0) == (kind == KIND_GPU);
 }
 
@@ -96,7 +100,7 @@ verdict workload_submitted(struct twin *t)
     struct key name = key_pair(t->author, bytes(t, "workload")), k = {.len = 32};
     dsdn_tagged("dsdn/workload/2", name.bytes, name.len, k.bytes);
     if (facts_find(&t->facts, "workload", &k)) return CONFLICT;
-    if (kind < KIND_WASM || kind > (v5(t) ? KIND_MATRIX : KIND_GPU)) return unmet("WORKLOAD_KIND");
+    if (kind < KIND_WASM || kind > (v6(t) ? KIND_IMAGE : v5(t) ? KIND_MATRIX : KIND_GPU)) return unmet("WORKLOAD_KIND");
     if (!object_there(t, "module") || !zero_or_there(t, "input") || !zero_or_there(t, "store"))
         return unmet("OBJECT_UNKNOWN");
     if (!shape_fits(t) || !pricing_fits(t)) return unmet("WORKLOAD_SHAPE");
@@ -136,7 +140,7 @@ bool are_apart(struct twin *t, const struct fact *a, const struct fact *b)
 bool is_fit(struct twin *t, const struct fact *node, const struct fact *workload)
 {
     const struct fact *worker = facts_by_id(&t->facts, "worker", node->key.bytes);
-    if (get(workload, "kind") == KIND_LINUX && !get(worker, "programs")) return false;
+    if (class_needed(get(workload, "kind")) > get(worker, "programs")) return false;
     if (get(workload, "cpu") > get(worker, "cpu") || get(workload, "gpu") > get(worker, "gpu") ||
         get(workload, "memory_mb") > get(worker, "memory_mb") || get(workload, "disk_gb") > get(node, "capacity_gb"))
         return false;
@@ -152,9 +156,14 @@ bool can_compute(struct twin *t, const struct fact *node, const struct fact *wor
            affinity_of(t, operator, submitter) == 0;
 }
 
+static bool is_exact(const struct fact *workload)
+{
+    return get(workload, "kind") == KIND_IMAGE && !same(get_bytes(workload, "program"), nobody);
+}
+
 verdict worker_declared(struct twin *t)
 {
-    static const char *const said[] = {"slots", "programs", "cpu", "memory_mb", "gpu"};
+    static const char *const said[] = {"slots", "cpu", "memory_mb", "gpu"};
     struct fact *node = node_of(t, bytes(t, "node_id")), *worker = facts_by_id(&t->facts, "worker", bytes(t, "node_id"));
     bool news = false;
     if (!same(t->author, bytes(t, "node_id"))) return NOT_AUTHORISED;
@@ -168,6 +177,8 @@ verdict worker_declared(struct twin *t)
         news |= get(worker, said[i]) != number(t, said[i]);
         set(worker, said[i], number(t, said[i]));
     }
+    news |= get(worker, "programs") != class_named(t);
+    set(worker, "programs", class_named(t));
     return news ? OK : NO_EFFECT;
 }
 
@@ -356,6 +367,9 @@ static bool result_fits(struct twin *t, const struct fact *workload)
     if (same(bytes(t, "output_hash"), nobody)) return false;
     const struct fact *task = facts_by_id(&t->facts, "matrix_task", workload->key.bytes);
     if (task && number(t, "output_bytes") != 4 * get(task, "m") * get(task, "n")) return false;
+    if (is_exact(workload))
+        return same(bytes(t, "trace_root"), get_bytes(workload, "program")) && same(bytes(t, "input_hash"), get_bytes(workload, "input_hash")) &&
+               same(bytes(t, "state_root_before"), get_bytes(workload, "state_root_before")) && number(t, "instructions") <= get(workload, "steps_max");
     if (get(workload, "kind") != KIND_WASM) return !trace;
     return same(bytes(t, "input_hash"), get_bytes(workload, "input_hash")) &&
            same(bytes(t, "state_root_before"), get_bytes(workload, "state_root_before")) && steps >= 2 &&
@@ -520,7 +534,7 @@ verdict usage_proof_submitted(struct twin *t)
         {"gpu_cycles", "gpu_price", ms * get(workload, "gpu") * 100000000, 1000000000},
     };
     for (unsigned i = 0; i < 4; i++) {
-        bool counted = i == 0 && get(workload, "kind") == KIND_WASM;
+        bool counted = i == 0 && (get(workload, "kind") == KIND_WASM || is_exact(workload));
         uint64_t used = number(t, uses[i].field);
         if (counted ? used != get(execution, "instructions") : used > uses[i].most)
             return unmet("USAGE_RANGE");

@@ -166,10 +166,11 @@ static void place(struct link_plan *plan)
     plan->first_own_type = adapter->first_type + adapter->m.types.cnt;
 }
 
-static int join(struct link_plan *plan, struct dsdn_wasi_linked *out, struct dsdn_error *error)
+static int join(struct link_plan *plan, bool counts_file_calls, struct dsdn_wasi_linked *out, struct dsdn_error *error)
 {
     struct link_writer w = {0};
     place(plan);
+    if (counts_file_calls) out->counter = plan->counter = plan->adapter.first_global + plan->adapter.m.globals.cnt;
     if (!link_find_exits(plan) || !link_keep_names(plan, out)) return no_memory(error);
     int rc = check_growth(plan, error);
     if (rc) return rc;
@@ -181,15 +182,17 @@ static int join(struct link_plan *plan, struct dsdn_wasi_linked *out, struct dsd
     return check_bytes(w.len, "bytes after linking", error);
 }
 
-int dsdn_wasi_link_with(struct dsdn_view program, struct dsdn_view adapter, uint32_t reserve_bytes,
-                        struct dsdn_wasi_linked *out, struct dsdn_error *error)
+static int link_both(struct dsdn_view program, struct dsdn_view adapter, const struct dsdn_wasi_link_options *options,
+                     struct dsdn_wasi_linked *out, struct dsdn_error *error)
 {
+    uint32_t reserve_bytes = options->reserve_bytes;
     *out = (struct dsdn_wasi_linked){0};
     if (reserve_bytes % LINK_PAGE || reserve_bytes / LINK_PAGE > WASM_PAGES_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "the reserve must be a multiple of %u bytes, and at most %u",
                          LINK_PAGE, WASM_PAGES_MAX * LINK_PAGE);
     struct link_plan *plan = calloc(1, sizeof *plan);
     if (!plan) return no_memory(error);
+    plan->large = options->large;
     plan->reserve_bytes = reserve_bytes ? reserve_bytes : DSDN_WASI_RESERVE_DEFAULT;
     uint8_t *initialized = NULL;
     size_t len = 0;
@@ -202,7 +205,7 @@ int dsdn_wasi_link_with(struct dsdn_view program, struct dsdn_view adapter, uint
     if (!rc) rc = check_memory(plan, error);
     if (!rc) rc = check_segments(&plan->program.m, error);
     if (!rc) rc = check_segments(&plan->adapter.m, error);
-    if (!rc) rc = join(plan, out, error);
+    if (!rc) rc = join(plan, options->counts_file_calls, out, error);
     release(&plan->program);
     release(&plan->adapter);
     free(plan);
@@ -211,13 +214,24 @@ int dsdn_wasi_link_with(struct dsdn_view program, struct dsdn_view adapter, uint
     return rc;
 }
 
+int dsdn_wasi_link_with(struct dsdn_view program, struct dsdn_view adapter, uint32_t reserve_bytes,
+                        struct dsdn_wasi_linked *out, struct dsdn_error *error)
+{
+    return link_both(program, adapter, &(struct dsdn_wasi_link_options){.reserve_bytes = reserve_bytes}, out, error);
+}
+
 int dsdn_wasi_link(struct dsdn_view program, uint32_t reserve_bytes, struct dsdn_wasi_linked *out,
                    struct dsdn_error *error)
 {
-    if (!dsdn_wasi_is_linked(program))
-        return dsdn_wasi_link_with(program, dsdn_wasi_adapter(), reserve_bytes, out, error);
+    return dsdn_wasi_link_as(program, &(struct dsdn_wasi_link_options){.reserve_bytes = reserve_bytes}, out, error);
+}
+
+int dsdn_wasi_link_as(struct dsdn_view program, const struct dsdn_wasi_link_options *options, struct dsdn_wasi_linked *out,
+                      struct dsdn_error *error)
+{
+    if (!dsdn_wasi_is_linked(program)) return link_both(program, dsdn_wasi_adapter(), options, out, error);
     *out = (struct dsdn_wasi_linked){0};
-    if (reserve_bytes)
+    if (options->reserve_bytes)
         return dsdn_fail(error, DSDN_E_USAGE, "the module is already linked; to change its reserve, link the original program");
     int rc = check_bytes(program.len, "bytes after linking", error);
     if (rc) return rc;

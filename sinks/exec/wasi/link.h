@@ -15,6 +15,7 @@ struct dsdn_wasi_linked {
     uint8_t *module; /* for dsdn_wasm_load; a caller may take it over and set this to NULL */
     size_t len;
     bool stack_above_data; /* of the program, as in dsdn_wasm_stack_above_data */
+    uint32_t counter;      /* with counts_file_calls: the slot of VARS that holds the count */
 
     char **names; /* of the functions of `module`; use dsdn_wasi_function_name */
     uint32_t name_cnt;
@@ -32,6 +33,14 @@ bool dsdn_wasi_is_linked(struct dsdn_view module);
  * (reserve_bytes) or NO_MEMORY; *out is then empty.  Loading the result can still fail with TOO_LARGE. */
 int dsdn_wasi_link(struct dsdn_view program, uint32_t reserve_bytes, struct dsdn_wasi_linked *out,
                    struct dsdn_error *error);
+
+struct dsdn_wasi_link_options {
+    uint32_t reserve_bytes;
+    bool large;             /* the module may have 256 MiB of memory */
+    bool counts_file_calls; /* for a measurement: each direct call of an fd_ or path_ function takes 4 more steps, and is counted */
+};
+int dsdn_wasi_link_as(struct dsdn_view program, const struct dsdn_wasi_link_options *options, struct dsdn_wasi_linked *out,
+                      struct dsdn_error *error);
 /* Links with another adapter than the built-in one. */
 int dsdn_wasi_link_with(struct dsdn_view program, struct dsdn_view adapter, uint32_t reserve_bytes,
                         struct dsdn_wasi_linked *out, struct dsdn_error *error);

@@ -115,11 +115,28 @@ static void check_exit(struct body *b, uint32_t node)
     link_put_indexed(b->w, DSDN_WASM_br_if, b->depth);
 }
 
+static bool begins_with(struct dsdn_view name, const char *prefix)
+{
+    return name.len >= strlen(prefix) && memcmp(name.bytes, prefix, strlen(prefix)) == 0;
+}
+
+static void count_file_call(struct body *b, uint32_t function)
+{
+    if (function >= b->unit->m.imports.cnt) return;
+    struct dsdn_view name = b->unit->m.imports.at[function].name;
+    if (!begins_with(name, "fd_") && !begins_with(name, "path_")) return;
+    link_put_indexed(b->w, DSDN_WASM_global_get, b->plan->counter);
+    link_put_constant(b->w, WASM_I64, 1);
+    LINK_PUT(b->w, DSDN_WASM_i64_add);
+    link_put_indexed(b->w, DSDN_WASM_global_set, b->plan->counter);
+}
+
 static void rewrite_call(struct body *b, const uint8_t *first)
 {
     uint32_t function = link_u32(&b->in), target = b->unit->functions[function];
     copy_up_to(b, first);
     b->copied = b->in.at;
+    if (b->plan->counter) count_file_call(b, function);
     if (target == link_own(b->plan, OWN_RESERVE))
         link_put_constant(b->w, WASM_I32, b->plan->reserve_bytes);
     else

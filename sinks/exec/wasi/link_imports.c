@@ -111,6 +111,7 @@ int link_resolve(struct link_plan *plan, struct dsdn_error *error)
     const struct wasm_module *program = &plan->program.m, *adapter = &plan->adapter.m;
     for (uint32_t i = 0; i < adapter->imports.cnt; i++)
         plan->host_cnt += wasm_named(adapter->imports.at[i].module, "dsdn");
+    plan->host_cnt += plan->large;
     plan->first_own = number_functions(&plan->adapter, number_functions(&plan->program, plan->host_cnt));
     int rc = resolve_adapter(plan, error);
     for (uint32_t i = 0; !rc && i < program->imports.cnt; i++) {

@@ -52,6 +52,8 @@ struct link_unit {
 struct link_plan {
     struct link_unit program, adapter;
     uint32_t reserve_bytes;
+    bool large;       /* the last import is WASM_LARGE_IMPORT */
+    uint32_t counter; /* the last global, which counts file calls; 0: there is none */
     uint32_t host_cnt; /* imports of the linked module */
     uint32_t first_own, first_own_type;
     /* Functions of the linked module. */

@@ -32,6 +32,10 @@ static void put_imports(struct link_writer *w, const struct link_plan *plan)
         link_put_name(w, import->name.bytes, import->name.len);
         link_put_indexed(w, WASM_FUNCTION, adapter->first_type + adapter->m.functions.at[i].type);
     }
+    if (!plan->large) return;
+    link_put_name(w, "dsdn", strlen("dsdn"));
+    link_put_name(w, WASM_LARGE_IMPORT, strlen(WASM_LARGE_IMPORT));
+    link_put_indexed(w, WASM_FUNCTION, plan->first_own_type + OWN_RESERVE); /* which has the same type */
 }
 
 static uint32_t body_cnt(const struct link_plan *plan)
@@ -91,7 +95,7 @@ static void put_number(struct link_writer *w, uint8_t type, uint64_t bits)
 
 static void put_globals(struct link_writer *w, const struct link_plan *plan)
 {
-    link_put_u32(w, plan->adapter.first_global + plan->adapter.m.globals.cnt);
+    link_put_u32(w, plan->adapter.first_global + plan->adapter.m.globals.cnt + (plan->counter != 0));
     LINK_PUT(w, WASM_I32, true); /* EXITING */
     put_number(w, WASM_I32, 0);
     LINK_EACH_UNIT(unit, plan)
@@ -103,6 +107,9 @@ static void put_globals(struct link_writer *w, const struct link_plan *plan)
             else
                 put_number(w, global->value, global->bits);
         }
+    if (!plan->counter) return;
+    LINK_PUT(w, WASM_I64, true);
+    put_number(w, WASM_I64, 0);
 }
 
 static void put_exports(struct link_writer *w, const struct link_plan *plan)

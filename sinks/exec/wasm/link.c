@@ -259,7 +259,8 @@ int wasm_link(struct wasm_world *w, const struct wasm_module *m, const struct wa
     ok = ok && link_types(&l) && link_vars(&l, imports) && link_consts(&l);
     if (ok && memories < m->memories.cnt) {
         const struct wasm_thing *memory = &m->memories.at[memories];
-        to->memory_most = memory->most < WASM_PAGES_MAX ? memory->most : WASM_PAGES_MAX;
+        uint32_t most = w->large ? WASM_PAGES_MAX : WASM_PAGES_SMALL;
+        to->memory_most = memory->most < most ? memory->most : most;
         w->memory_len = 65536ull * memory->least;
     }
     ok = ok && link_code(&l, first);

@@ -15,6 +15,7 @@ struct wasm_world {
     WASM_LIST(uint32_t) functions; /* their first cells, ascending */
     WASM_LIST(struct wasm_type) types;
     WASM_LIST(uint8_t) values;
+    bool large;      /* memory may grow past WASM_PAGES_SMALL */
     uint8_t *memory; /* of the next module; WASM_PAGES_MAX pages of room */
     uint64_t memory_len;
 };

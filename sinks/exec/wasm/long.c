@@ -173,6 +173,7 @@ uint64_t *wasm_rare(struct wasm_machine *m, const struct dsdn_wasm_cell *cell, u
         uint64_t pages = len[DSDN_WASM_MEMORY] / 65536;
         bool grows = pages + sp[-1] <= cell->b;
         if (grows) len[DSDN_WASM_MEMORY] += 65536 * sp[-1];
+        m->traffic.memory_refused |= !grows;
         sp[-1] = grows ? pages : UINT32_MAX;
         return sp;
     }

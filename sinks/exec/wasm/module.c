@@ -209,7 +209,7 @@ bool wasm_set_init(struct wasm_module *m, enum wasm_init kind, uint64_t bits)
 
 static bool add(struct wasm_module *m, uint16_t op, uint32_t n, uint32_t a, uint64_t b)
 {
-    if (too_many(m, m->cells.cnt + 1ull, WASM_CELLS_MAX, "instructions")) return false;
+    if (too_many(m, m->cells.cnt + 1ull, m->only_small ? WASM_CELLS_SMALL : WASM_CELLS_MAX, "instructions")) return false;
     struct dsdn_wasm_cell *cell = wasm_push(&m->cells);
     if (!cell) return no_memory(m);
     *cell = (struct dsdn_wasm_cell){op, (uint16_t)n, a, b};

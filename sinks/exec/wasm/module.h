@@ -18,19 +18,24 @@
 /* Past these a module is refused. */
 #define WASM_MODULE_MAX    DSDN_WASM_MODULE_MAX
 #define WASM_TYPES_MAX     10000u
-#define WASM_FUNCTIONS_MAX 10000u /* imports included */
+#define WASM_FUNCTIONS_MAX 100000u /* imports included */
 #define WASM_PARAMS_MAX    1000u
 #define WASM_LOCALS_MAX    4096u      /* of a function, parameters not counted */
 #define WASM_VALUES_MAX    64u        /* that a label or a function takes along */
 #define WASM_OPERANDS_MAX  1024u      /* of a function at a time */
 #define WASM_UNREACHED_MAX (1u << 22) /* operands at a time in code that cannot be reached */
 #define WASM_TAKEN_MAX     (1u << 24) /* that all calls together take */
-#define WASM_NESTING_MAX   1024u      /* blocks */
+#define WASM_NESTING_MAX   16384u     /* blocks */
 #define WASM_TARGETS_MAX   65536u     /* of a br_table, without the default */
-#define WASM_CELLS_MAX     (1u << 22)
-#define WASM_PAGES_MAX     1024u      /* of linear memory, 64 KiB each */
+#define WASM_CELLS_MAX     (1u << 24)
+#define WASM_PAGES_MAX     4096u      /* of linear memory, 64 KiB each */
 #define WASM_ENTRIES_MAX   65536u     /* of a table */
 #define WASM_SLOTS_MAX     (1u << 18) /* of globals, segments and tables together */
+
+/* Past these, or with this import, a module is large. */
+#define WASM_CELLS_SMALL  (1u << 22)
+#define WASM_PAGES_SMALL  1024u
+#define WASM_LARGE_IMPORT "large_memory"
 
 #define WASM_NONE UINT32_MAX /* no number; no upper bound */
 
@@ -173,6 +178,7 @@ struct wasm_module {
     struct dsdn_error *error;
     int failed; /* the code */
     bool externref;
+    bool only_small;     /* decoding stops at WASM_CELLS_SMALL */
     bool any_unreached;  /* WASM_UNREACHED_MAX does not apply */
     bool fold_constants; /* extended constant expressions are accepted; only the WASI linker sets this */
     uint32_t start;      /* function, or WASM_NONE */

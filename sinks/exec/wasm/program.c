@@ -22,6 +22,7 @@ static const struct host {
     {"store_write", 3, 1, 0, {DSDN_WASM_store_write, 0, 0, DSDN_WASM_STORE_MAX}},
     {"log", 3, 0, 0, {DSDN_WASM_log, 0, 0, 0}},
     {"abort", 1, 0, 0, {DSDN_WASM_abort, 0, 0, 0}},
+    {WASM_LARGE_IMPORT, 0, 1, 0, {DSDN_WASM_const, 0, 0, WASM_PAGES_MAX}},
 };
 
 /* A type of i32 alone. */
@@ -108,8 +109,16 @@ static int refuse(const struct wasm_module *m, struct dsdn_error *error)
     return 0;
 }
 
+/* Earlier releases refused every module for which this is true, so none of their programs gets another hash. */
+static bool is_large(const struct wasm_module *m, size_t len, uint64_t cells)
+{
+    for (uint32_t i = 0; i < m->imports.cnt; i++)
+        if (wasm_named(m->imports.at[i].name, WASM_LARGE_IMPORT)) return true;
+    return len > DSDN_WASM_MODULE_SMALL || cells > WASM_CELLS_SMALL || (m->memories.cnt && m->memories.at[0].least > WASM_PAGES_SMALL);
+}
+
 /* Cell 0 is nobody's; from 1 on stands what begins. */
-static int build(struct dsdn_wasm_program *p, const struct wasm_module *m, struct dsdn_error *error)
+static int build(struct dsdn_wasm_program *p, const struct wasm_module *m, size_t len, struct dsdn_error *error)
 {
     struct wasm_world *w = &p->world;
     struct wasm_linked linked = {0};
@@ -124,7 +133,11 @@ static int build(struct dsdn_wasm_program *p, const struct wasm_module *m, struc
          wasm_world_cell(w, (struct dsdn_wasm_cell){DSDN_WASM_exit, 0, 0, 0});
     int rc = ok ? add_imports(w, m, imports, error)
                 : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a program");
-    if (!rc && w->cells.cnt + (uint64_t)m->cells.cnt > WASM_CELLS_MAX)
+    uint64_t cells = w->cells.cnt + (uint64_t)m->cells.cnt;
+    w->large = is_large(m, len, cells);
+    if (!rc && w->large && m->only_small)
+        rc = dsdn_fail(error, DSDN_E_TOO_LARGE, "the module needs more than 64 MiB of memory or %u instructions", WASM_CELLS_SMALL);
+    if (!rc && cells > WASM_CELLS_MAX)
         rc = dsdn_fail(error, DSDN_E_TOO_LARGE, "the module has more than %u instructions", WASM_CELLS_MAX);
     if (!rc) rc = wasm_link(w, m, imports, NULL, &linked, error);
     if (!rc) {
@@ -168,27 +181,29 @@ static int hash(struct dsdn_wasm_program *p, struct dsdn_error *error)
     if (!hash_area(p, DSDN_WASM_CODE, (const uint8_t *)w->cells.at, code, code) ||
         !hash_area(p, DSDN_WASM_CONST, w->consts.at, w->consts.cnt, w->consts.cnt) ||
         !hash_area(p, DSDN_WASM_VARS, (const uint8_t *)w->vars.at, vars, vars) ||
-        !hash_area(p, DSDN_WASM_MEMORY, w->memory, w->memory_len, DSDN_WASM_MEMORY_MAX))
+        !hash_area(p, DSDN_WASM_MEMORY, w->memory, w->memory_len, w->large ? DSDN_WASM_MEMORY_MAX : DSDN_WASM_SMALL_MAX))
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the hashes of a program");
     dsdn_wasm_program_hash(p->areas, p->id);
     return 0;
 }
 
-static int load(const uint8_t *module, size_t len, bool any_unreached, struct dsdn_wasm_program **out, struct dsdn_error *error)
+enum limits { LIMITS_USUAL, LIMITS_SMALL, LIMITS_ANY_UNREACHED };
+
+static int load(const uint8_t *module, size_t len, enum limits limits, struct dsdn_wasm_program **out, struct dsdn_error *error)
 {
     *out = NULL;
-    if (len > WASM_MODULE_MAX)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the module has %zu bytes; the limit is %u", len,
-                         WASM_MODULE_MAX);
+    uint32_t most = limits == LIMITS_SMALL ? DSDN_WASM_MODULE_SMALL : WASM_MODULE_MAX;
+    if (len > most) return dsdn_fail(error, DSDN_E_TOO_LARGE, "the module has %zu bytes; the limit is %u", len, most);
     struct wasm_module *m = malloc(sizeof *m);
     struct dsdn_wasm_program *p = calloc(1, sizeof *p);
     int rc = m && p ? 0 : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a program");
     if (!rc) {
         wasm_module_init(m, error);
-        m->any_unreached = any_unreached;
+        m->any_unreached = limits == LIMITS_ANY_UNREACHED;
+        m->only_small = limits == LIMITS_SMALL;
         rc = wasm_decode(module, len, m) ? 0 : m->failed;
         if (!rc) rc = refuse(m, error);
-        if (!rc) rc = build(p, m, error);
+        if (!rc) rc = build(p, m, len, error);
         if (!rc) rc = hash(p, error);
         if (!rc) p->stack_above_data = wasm_stack_above_data(m);
         wasm_module_free(m);
@@ -201,12 +216,17 @@ static int load(const uint8_t *module, size_t len, bool any_unreached, struct ds
 
 int dsdn_wasm_load(const uint8_t *module, size_t len, struct dsdn_wasm_program **out, struct dsdn_error *error)
 {
-    return load(module, len, false, out, error);
+    return load(module, len, LIMITS_USUAL, out, error);
+}
+
+int dsdn_wasm_load_small(const uint8_t *module, size_t len, struct dsdn_wasm_program **out, struct dsdn_error *error)
+{
+    return load(module, len, LIMITS_SMALL, out, error);
 }
 
 int dsdn_wasm_reload(const uint8_t *module, size_t len, struct dsdn_wasm_program **out, struct dsdn_error *error)
 {
-    return load(module, len, len <= DSDN_WASM_MODULE_MAX_V2, out, error);
+    return load(module, len, len <= DSDN_WASM_MODULE_MAX_V2 ? LIMITS_ANY_UNREACHED : LIMITS_USUAL, out, error);
 }
 
 void dsdn_wasm_unload(struct dsdn_wasm_program *p)
@@ -222,6 +242,11 @@ void dsdn_wasm_unload(struct dsdn_wasm_program *p)
 const uint8_t *dsdn_wasm_program_id(const struct dsdn_wasm_program *p)
 {
     return p->id;
+}
+
+bool dsdn_wasm_is_large(const struct dsdn_wasm_program *p)
+{
+    return p->world.large;
 }
 
 bool dsdn_wasm_stack_above_data(const struct dsdn_wasm_program *p)
