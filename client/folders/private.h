@@ -2,7 +2,7 @@
 #ifndef DSDN_CLIENT_FOLDERS_PRIVATE_H
 #define DSDN_CLIENT_FOLDERS_PRIVATE_H
 
-#include "client/folders/attributes.h"
+#include "sinks/buckets/attributes.h"
 #include "client/folders/exclude.h"
 #include "client/folders/folders.h"
 #include "sinks/files/output.h"

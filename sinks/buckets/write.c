@@ -4,6 +4,7 @@
 #include "sinks/buckets/packs_volumes.h"
 #include "sinks/buckets/versions_private.h"
 #include "sinks/buckets/mirror.h"
+#include "sinks/buckets/takeover.h"
 #include "sinks/files/format.h"
 
 #include <inttypes.h>
@@ -172,6 +173,16 @@ int bucket_write(struct bucket *b, const struct bucket_change *changes, uint32_t
     for (uint32_t i = 0; i < cnt; i++) adds |= changes[i].entry->kind != BUCKET_DELETED;
     rc = write_begin(b, adds, flags, error);
     return rc ? rc : write_changes(b, changes, NULL, cnt, flags, serial, error);
+}
+
+int bucket_take_over(struct bucket *b, const struct bucket_change *changes, uint32_t cnt, struct dsdn_error *error)
+{
+    int rc = write_begin(b, true, TRANSACTION_AS_GUEST, error);
+    if (rc) return rc;
+    struct bucket_settings settings = b->settings;
+    settings.reader_cnt = 0;
+    settings.writer = b->space->options.writer;
+    return add(b, BUCKET_SET_WRITER, &settings, changes, NULL, cnt, BUCKET_NO_RESCUE, NULL, error);
 }
 
 /* ---- settings ---- */

@@ -1,4 +1,4 @@
-#include "client/folders/attributes.h"
+#include "sinks/buckets/attributes.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* attributes.h: a file's time and mode as attributes of an entry (docs/formats/bucket.md).  Pure functions. */
-#ifndef DSDN_CLIENT_FOLDERS_ATTRIBUTES_H
-#define DSDN_CLIENT_FOLDERS_ATTRIBUTES_H
+#ifndef DSDN_SINKS_BUCKETS_ATTRIBUTES_H
+#define DSDN_SINKS_BUCKETS_ATTRIBUTES_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,0 +1,28 @@
+#include "sinks/buckets/takeover.h"
+
+#include "sinks/buckets/private.h"
+#include "sinks/buckets/read.h"
+
+enum { LAST_COPIES_MS = 2000 };
+
+int bucket_write_as_guest(struct bucket *b, const struct bucket_change *change, struct dsdn_error *error)
+{
+    return bucket_write(b, change, 1, BUCKET_NO_RESCUE | TRANSACTION_AS_GUEST, NULL, error);
+}
+
+int bucket_get_published(struct bucket *b, struct dsdn_view key, struct bucket_entry **entry,
+                         struct dsdn_error *error)
+{
+    struct dsdn_view value;
+    int rc = index_ready(b, error);
+    if (rc || (rc = index_find(b, &b->commit, key, &value, error))) return rc;
+    if (!index_is_object(value)) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the bucket has no such key");
+    return bucket_entry_decode(key, value, entry, error);
+}
+
+int bucket_hurry(struct bucket *b, struct dsdn_error *error)
+{
+    uint64_t soon_ms = b->space->now_ms + LAST_COPIES_MS;
+    if (b->attempt && b->attempt->overdue_ms > soon_ms) b->attempt->overdue_ms = soon_ms;
+    return space_reached(b->space, b, space_serial(b->space), BUCKET_LOG, error);
+}

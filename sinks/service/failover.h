@@ -1,0 +1,81 @@
+/* failover.h: decides which of a service's nodes is active (docs/explanation/services.md).  A pure state
+ * machine.
+ *
+ * The lease in the service's bucket names the active node.  Every write to it is conditional, so the log lets
+ * only one node hold it. This machine decides when to write it, and when to believe it. */
+#ifndef DSDN_SINKS_SERVICE_FAILOVER_H
+#define DSDN_SINKS_SERVICE_FAILOVER_H
+
+#include "sinks/service/request.h"
+
+enum {
+    FAILOVER_STALE_MS = 10000, /* for which a lease that was current still counts as such */
+    FAILOVER_FAULTY_MS =
+        3600000,                /* for which a node that could not start the service is not handed it again */
+    FAILOVER_ASK_TIMEOUTS = 10, /* between two questions to a node that answers only through the log */
+};
+
+enum failover_holder { FAILOVER_NOBODY, FAILOVER_SELF, FAILOVER_PEER };
+
+struct failover_facts {
+    uint64_t now_ms; /* never 0 */
+    uint64_t timeout_ms;
+
+    bool listed, first, has_peer; /* by the newest description */
+    bool paid;                    /* our contract runs */
+    bool paused;                  /* the node is stopping, or a workload has the slot */
+    bool prepared;                /* it has the layers */
+    bool broken;                  /* the last attempt to start failed, and not because of the program */
+    bool listening;
+
+    /* The lease in the log, as it was last read. */
+    bool current; /* it has just been read from the newest state */
+    enum failover_holder holder;
+    bool released; /* by that holder */
+    bool alone;    /* the holder cannot reach its standby */
+    bool asked;    /* the standby waits for the holder to write it again */
+    uint64_t term, version;
+
+    /* What our spool has on its way to the log. */
+    bool claiming, releasing, asking;
+
+    /* The last answer of the holder, or else of the other node, and when that probe was sent; 0: there is
+     * none. */
+    struct service_probe peer;
+    uint64_t peer_ms;
+};
+
+enum failover_action {
+    FAILOVER_WAIT,
+    FAILOVER_ASK,      /* the holder, through the log, whether it is alive */
+    FAILOVER_CLAIM,    /* the lease */
+    FAILOVER_WITHDRAW, /* the claim that is in the spool */
+    /* Only the holder gets these.  Any other node discards the program and its /data. */
+    FAILOVER_RUN,
+    FAILOVER_PAUSE,   /* stop the program, and save */
+    FAILOVER_RELEASE, /* the same, and give up the lease */
+};
+
+struct failover_decision {
+    enum failover_action action;
+    enum service_role role; /* requests are passed to the program only in SERVICE_SERVING */
+    bool alone;             /* for the lease */
+    bool faulty;            /* for probes */
+    bool has_standby;
+};
+
+/* Zero at the start.  Nothing of it has to survive a restart. */
+struct failover {
+    uint64_t stepped_ms, awake_ms; /* the last step, and the first after a gap */
+    uint64_t current_ms;
+    uint64_t term, version, written_ms; /* of the lease, and when that version was first seen */
+    uint64_t silent_ms;                 /* since when the holder has not answered, while we had the log */
+    uint64_t vacant_ms, asked_ms, broken_ms; /* since when each has been so; 0: it is not */
+    uint64_t faulty_until_ms;
+    bool answered; /* the holder has answered a question during this silence */
+};
+
+/* Call it at least once a second. */
+struct failover_decision failover_step(struct failover *f, const struct failover_facts *facts);
+
+#endif
