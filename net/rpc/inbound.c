@@ -1,6 +1,7 @@
 /* inbound.c: the connections of others, and the slots in which their requests are served. */
 #include "net/clock.h"
 #include "net/rpc/private.h"
+#include "net/rpc/services.h"
 
 enum {
     REPLY_MS = 10000, /* for a client to take a reply, while all slots are free */
@@ -211,8 +212,15 @@ int dsdn_carry_serve(struct dsdn_carry *c, struct listener *listener, struct dsd
     return serve(c, listener, error);
 }
 
+void dsdn_carry_handle_services(struct dsdn_carry *c, void (*take)(void *self, struct connection *c), void *self)
+{
+    if (c->own_listener) listener_handle(c->own_listener, CONNECTION_SERVICE, take, self);
+    if (c->shared_listener) listener_handle(c->shared_listener, CONNECTION_SERVICE, take, self);
+}
+
 void inbound_close_all(struct dsdn_carry *c)
 {
+    dsdn_carry_handle_services(c, NULL, NULL);
     if (c->shared_listener) {
         listener_handle(c->shared_listener, CONNECTION_RPC, NULL, NULL);
         listener_handle(c->shared_listener, CONNECTION_PLAIN_RPC, NULL, NULL);

@@ -4,6 +4,7 @@
 #include "net/address.h"
 #include "net/link/identity.h"
 #include "net/rpc/carrier.h"
+#include "net/rpc/services.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -242,6 +243,12 @@ int dsdn_carry_serve(struct dsdn_carry *c, struct listener *listener, struct dsd
 {
     (void)c, (void)listener;
     return dsdn_fail(error, DSDN_E_USAGE, "the simulator has no peer port");
+}
+
+/* The simulator has no byte streams, so no such connection arrives. */
+void dsdn_carry_handle_services(struct dsdn_carry *c, void (*take)(void *self, struct connection *c), void *self)
+{
+    (void)c, (void)take, (void)self;
 }
 
 uint8_t *dsdn_carry_room(struct dsdn_carry *c, uint32_t slot)
