@@ -3,9 +3,12 @@ if(DSDN_SANITIZE) # what takes time is in the layers below
 endif()
 
 # The client (dsdn.h).  `dsdn` and the simulator link it statically.
-file(GLOB sources CONFIGURE_DEPENDS *.c)
+file(GLOB sources CONFIGURE_DEPENDS *.c images/*.c)
 add_library(dsdn_client STATIC ${sources})
 target_link_libraries(dsdn_client PUBLIC dsdn_service_host dsdn_exec PRIVATE PkgConfig::SODIUM)
+dsdn_embed(dsdn_client images/base.sh image_base_script)
+dsdn_embed(dsdn_client images/python_plan.py python_plan_script)
+dsdn_embed(dsdn_client images/python_install.py python_install_script)
 
 # The development network of `dsdn dev`.
 add_library(dsdn_dev STATIC dev/home.c dev/network.c)

@@ -1,94 +1,13 @@
 #include "client/deploy/tool.h"
 
+#include "client/subprocess.h"
 #include "log/store/remove_tree.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <poll.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
-enum { POLL_MS = 100, MESSAGES_MAX = 64 << 10 };
-
-/* The result is for free(), and borrows its strings. */
-static char **merge_environment(const char *const *added)
-{
-    size_t own = 0, cnt = 0;
-    while (environ && environ[own]) own++;
-    while (added && added[cnt]) cnt++;
-    char **all = calloc(own + cnt + 1, sizeof *all);
-    if (!all) return NULL;
-    size_t len = cnt;
-    for (size_t i = 0; i < cnt; i++) all[i] = (char *)added[i];
-    for (size_t i = 0; i < own; i++) {
-        bool replaced = false;
-        for (size_t j = 0; j < cnt; j++) replaced |= strncmp(environ[i], added[j], strcspn(added[j], "=") + 1) == 0;
-        if (!replaced) all[len++] = environ[i];
-    }
-    return all;
-}
-
-/* Returns an errno value. */
-static int spawn(const char *dir, const struct tool *tool, int output, int messages, pid_t *pid)
-{
-    posix_spawn_file_actions_t actions;
-    posix_spawnattr_t attributes;
-    sigset_t defaults, none;
-    char **environment = merge_environment(tool->environment);
-    if (!environment) return ENOMEM;
-    sigemptyset(&none);
-    sigemptyset(&defaults);
-    sigaddset(&defaults, SIGPIPE);
-    posix_spawnattr_init(&attributes);
-    posix_spawnattr_setsigdefault(&attributes, &defaults);
-    posix_spawnattr_setsigmask(&attributes, &none);
-    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
-    posix_spawn_file_actions_init(&actions);
-    int number = posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
-    if (!number) number = posix_spawn_file_actions_adddup2(&actions, messages, STDERR_FILENO);
-    if (!number) number = posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-    if (!number) number = posix_spawn_file_actions_addchdir_np(&actions, dir);
-    if (!number) number = posix_spawnp(pid, *tool->arguments, &actions, &attributes, (char *const *)tool->arguments, environment);
-    posix_spawn_file_actions_destroy(&actions);
-    posix_spawnattr_destroy(&attributes);
-    free(environment);
-    return number;
-}
-
-/* Reads both pipes until the tool has ended.  A process that it leaves behind may keep them open. */
-static int collect(const struct dsdn *client, pid_t pid, struct pollfd pipes[2], struct dsdn_text *texts[2], int *status, struct dsdn_error *error)
-{
-    const struct dsdn_options *o = &client->options;
-    bool ended = false, stopped = false;
-    for (int last_reads = MESSAGES_MAX >> 10; last_reads; last_reads -= ended) {
-        int ready = poll(pipes, 2, ended ? 0 : pipes[0].fd < 0 && pipes[1].fd < 0 ? 1 : POLL_MS);
-        for (int i = 0; i < 2 && ready > 0; i++) {
-            char piece[16 << 10];
-            ssize_t len = pipes[i].revents ? read(pipes[i].fd, piece, sizeof piece) : -1;
-            if (len > 0) dsdn_text_put(texts[i], piece, (size_t)len);
-            if (len == 0) pipes[i].fd = -1;
-        }
-        if (ended && ready <= 0) break;
-        pid_t found = ended ? pid : waitpid(pid, status, WNOHANG);
-        if (found < 0 && errno != EINTR) return dsdn_fail_errno(error, errno, "waiting for the build");
-        ended = found == pid;
-        if (stopped || !o->cancelled || !o->cancelled(o->self)) continue;
-        stopped = true;
-        if (!ended) (void)kill(pid, SIGTERM);
-    }
-    return stopped ? dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; nothing was deployed") : DSDN_OK;
-}
-
-static void pass_on(const struct dsdn *client, enum dsdn_notice_level level, char *messages)
-{
-    for (char *line; (line = strsep(&messages, "\n"));) {
-        for (char *tab = line; (tab = strchr(tab, '\t'));) *tab = ' ';
-        if (*line) client_notice(&client->options, level, "%s", line);
-    }
-}
+enum { MESSAGES_MAX = 64 << 10 };
 
 static int judge(const struct tool *tool, int status, struct dsdn_error *error)
 {
@@ -99,24 +18,18 @@ static int judge(const struct tool *tool, int status, struct dsdn_error *error)
 
 int tool_run(const struct dsdn *client, const char *dir, const struct tool *tool, struct dsdn_error *error)
 {
-    int output[2] = {-1, -1}, messages[2] = {-1, -1}, status = 0;
     struct dsdn_text said;
-    pid_t pid = 0;
-    int number = pipe2(output, O_CLOEXEC) || pipe2(messages, O_CLOEXEC) ? errno : spawn(dir, tool, tool->output ? output[1] : messages[1], messages[1], &pid);
-    int rc = number == ENOENT ? dsdn_fail(error, DSDN_E_NOT_FOUND, "this project is built with %.200s, which is not installed; install %s", *tool->arguments, tool->package)
-             : number         ? dsdn_fail_errno(error, number, "starting %.200s", *tool->arguments)
-                              : DSDN_OK;
-    if (output[1] >= 0) close(output[1]);
-    if (messages[1] >= 0) close(messages[1]);
+    const struct subprocess process = {
+        .arguments = tool->arguments, .environment = tool->environment, .folder = dir, .output = tool->output, .messages = &said};
+    int status = 0;
     dsdn_text_init(&said, MESSAGES_MAX, 0);
-    if (!rc)
-        rc = collect(client, pid, (struct pollfd[]){{output[0], POLLIN, 0}, {messages[0], POLLIN, 0}},
-                     (struct dsdn_text *[]){tool->output ? tool->output : &said, &said}, &status, error);
+    int rc = subprocess_run(&client->options, &process, &status, error);
+    if (rc == DSDN_E_NOT_FOUND)
+        rc = dsdn_fail(error, rc, "this project is built with %.200s, which is not installed; install %s", *tool->arguments, tool->package);
+    if (rc == DSDN_E_INTERRUPTED) rc = dsdn_fail(error, rc, "stopped; nothing was deployed");
     if (!rc) rc = judge(tool, status, error);
-    if (!tool->silent) pass_on(client, rc ? DSDN_NOTICE_WARNING : DSDN_NOTICE_INFO, said.bytes);
+    if (!tool->silent) subprocess_pass_on(&client->options, rc ? DSDN_NOTICE_WARNING : DSDN_NOTICE_INFO, said.bytes);
     dsdn_text_free(&said);
-    if (output[0] >= 0) close(output[0]);
-    if (messages[0] >= 0) close(messages[0]);
     return rc;
 }
 

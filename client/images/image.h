@@ -14,6 +14,8 @@
 #include <limits.h>
 
 #define LOCAL_APP_FOLDER "/app" /* where a script or a project is in its image */
+#define LOCAL_TREE_SUFFIX                                                                                    \
+    ".tree" /* after the path of a layer: its extracted copy, which is evicted with it */
 
 enum { LOCAL_LAYERS_MAX = 4, LOCAL_NAME_CAP = 64, LOCAL_PLATFORM_CAP = 128 };
 
@@ -48,7 +50,6 @@ struct local_image {
     struct word_list default_arguments;          /* follow the command if the user gives no arguments */
     struct word_list environment;                /* NAME=VALUE, including the base's */
     char folder[PATH_MAX];                       /* the working folder */
-    uint32_t user, group;                        /* that a container image asks for; otherwise 0 */
     uint16_t port;                               /* the lowest exposed TCP port; 0: none */
 };
 

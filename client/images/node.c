@@ -1,0 +1,193 @@
+/* The production dependencies of a Node project.  npm runs on a copy of the files that describe them. */
+#include "client/images/build.h"
+
+#include "log/io.h"
+
+#include <errno.h>
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+enum { PACKAGE_JSON_MAX = 16 << 20 };
+
+struct dependencies {
+    char node[LOCAL_NAME_CAP];
+    char inputs[PATH_MAX]; /* a folder */
+    bool any, locked;
+};
+
+static bool is_any_of(const char *name, const char *const *patterns)
+{
+    for (; *patterns; patterns++)
+        if (fnmatch(*patterns, name, 0) == 0) return true;
+    return false;
+}
+
+static long major_version(const char *text)
+{
+    return strtol(text + strcspn(text, "0123456789"), NULL, 10);
+}
+
+/* ---- npm's inputs ---- */
+
+static int read_package(const char *path, json_t **package, struct dsdn_error *error)
+{
+    static const char bom[] = "\xef\xbb\xbf";
+    uint8_t *text = NULL;
+    size_t len = 0;
+    json_error_t why;
+    const int rc = dsdn_io_read_file(&dsdn_io_system, path, PACKAGE_JSON_MAX, &text, &len, error);
+    if (rc) return rc;
+    const size_t start = len >= strlen(bom) && memcmp(text, bom, strlen(bom)) == 0 ? strlen(bom) : 0;
+    *package = json_loadb((const char *)text + start, len - start, 0, &why);
+    free(text);
+    return *package ? DSDN_OK
+                    : dsdn_fail(error, DSDN_E_MALFORMED, "%.200s, line %d, is not JSON in UTF-8: %s", path,
+                                why.line, why.text);
+}
+
+static int examine_package(const struct image_builder *b, json_t *package, struct dependencies *d,
+                           struct dsdn_error *error)
+{
+    const char *wanted = json_string_value(json_object_get(json_object_get(package, "engines"), "node"));
+    if (wanted && *wanted != '<' && major_version(wanted) > major_version(d->node))
+        client_notice(b->options, DSDN_NOTICE_WARNING, "package.json asks for Node %s, but the base has %s",
+                      wanted, d->node);
+    if (json_object_get(json_object_get(package, "scripts"), "postinstall"))
+        client_notice(
+            b->options, DSDN_NOTICE_WARNING,
+            "the postinstall script of package.json is not run; if the program needs it, build a container image");
+    d->any = json_object_get(package, "workspaces") != NULL;
+    for (const char *const *kind = WORDS("dependencies", "optionalDependencies", "peerDependencies"); *kind;
+         kind++) {
+        json_t *list = json_object_get(package, *kind);
+        for (void *at = json_object_iter(list); at; at = json_object_iter_next(list, at)) {
+            const char *source = json_string_value(json_object_iter_value(at));
+            d->any = true;
+            if (source && is_any_of(source, WORDS("file:..*", "file:[/~]*", "..*", "/*")))
+                return dsdn_fail(error, DSDN_E_USAGE,
+                                 "the dependency %.100s is outside the project; put it there with `npm pack`",
+                                 json_object_iter_key(at));
+        }
+    }
+    return DSDN_OK;
+}
+
+/* The project's own scripts would need its sources and its development dependencies. */
+static int copy_package(const struct image_builder *b, const char *from, const char *to, bool is_top,
+                        struct dependencies *d, struct dsdn_error *error)
+{
+    json_t *package = NULL;
+    int rc = read_package(from, &package, is_top ? error : NULL);
+    if (rc) return is_top ? rc : tree_copy_file(from, to, error);
+    if (is_top) rc = examine_package(b, package, d, error);
+    (void)json_object_del(package, "scripts");
+    if (!rc && json_dump_file(package, to, JSON_SORT_KEYS))
+        rc = dsdn_fail_errno(error, errno, "writing %.200s", to);
+    json_decref(package);
+    return rc;
+}
+
+static int copy_input(const struct image_builder *b, const char *folder, const struct local_file *file,
+                      struct dependencies *d, struct dsdn_error *error)
+{
+    char from[PATH_MAX], to[PATH_MAX];
+    const bool is_package = strcmp(basename(file->name), "package.json") == 0;
+    const bool is_lock = is_any_of(file->name, WORDS("package-lock.json", "npm-shrinkwrap.json"));
+    if (is_any_of(file->name, WORDS("pnpm-lock.yaml", "bun.lock*")))
+        client_notice(b->options, DSDN_NOTICE_WARNING,
+                      "npm does not read %s; only package-lock.json pins versions", file->name);
+    if (!is_package && !is_lock && !is_any_of(file->name, WORDS("yarn.lock", ".npmrc", "*.tgz")))
+        return DSDN_OK;
+    d->locked |= is_lock;
+    int rc = build_source_path(folder, file, from, error);
+    if (!rc) rc = tree_make_parents(d->inputs, file->name, to, error);
+    if (rc) return rc;
+    return is_package ? copy_package(b, from, to, !strchr(file->name, '/'), d, error)
+                      : tree_copy_file(from, to, error);
+}
+
+/* ---- installing ---- */
+
+/* Without a target, addons are built with the installed headers instead of downloaded ones. */
+static int choose_target(const struct image_builder *b, const struct dependencies *d,
+                         struct word_list *environment, struct dsdn_error *error)
+{
+    struct dsdn_text own;
+    dsdn_text_init(&own, LOCAL_NAME_CAP, 0);
+    const struct build_step node = {
+        .failure = "cannot run node",
+        .process = {.arguments = WORDS("node", "--version"), .folder = "/", .output = &own}};
+    const int rc = build_run(b, &node, error);
+    word_list_extend(environment,
+                     WORDS("NODE_ENV=production", "npm_config_arch=x64", "npm_config_platform=linux"));
+    if (!own.len || major_version(own.bytes) != major_version(d->node))
+        word_list_add(environment, "npm_config_target=%s", d->node);
+    dsdn_text_free(&own);
+    return !rc && environment->failed ? dsdn_fail_errno(error, ENOMEM, "starting npm") : rc;
+}
+
+static int run_npm(const struct image_builder *b, const struct dependencies *d, const char *app,
+                   struct dsdn_error *error)
+{
+    struct word_list environment = {0};
+    int rc = choose_target(b, d, &environment, error);
+    const struct build_step npm = {
+        .failure = d->locked ? "`npm ci` cannot install the dependencies"
+                             : "`npm install` cannot install the dependencies",
+        .code = DSDN_E_USAGE,
+        .process = {.arguments =
+                        WORDS("npm", d->locked ? "ci" : "install", "--omit=dev", "--os=linux", "--cpu=x64",
+                              "--libc=glibc", "--no-audit", "--no-fund", "--no-update-notifier",
+                              "--no-engine-strict", "--install-links=false", "--loglevel=error"),
+                    .environment = (const char *const *)environment.items,
+                    .folder = app}};
+    if (!rc) rc = build_run(b, &npm, error);
+    word_list_free(&environment);
+    return rc;
+}
+
+/* Removes the inputs, and the files in which npm and node-gyp record their settings and the registry's URL.
+ */
+static int remove_private(void *self, const FTSENT *entry, const char *name)
+{
+    (void)self;
+    if (entry->fts_info != FTS_F) return 0;
+    const bool keep = strstr(name, "/node_modules/") &&
+                      !is_any_of(entry->fts_name, WORDS(".npmrc", ".package-lock.json", "config.gypi"));
+    return !keep && unlink(entry->fts_path) ? errno : 0;
+}
+
+static int install(struct image_builder *b, const void *input, const char *work, struct built *out,
+                   struct dsdn_error *error)
+{
+    const struct dependencies *d = input;
+    char app[PATH_MAX];
+    int rc = build_needs(WORDS("npm", "node"), error);
+    if (!rc) rc = tree_make_parents(work, "root" LOCAL_APP_FOLDER, app, error);
+    if (!rc && rename(d->inputs, app)) rc = dsdn_fail_errno(error, errno, "moving %.200s", d->inputs);
+    if (!rc) rc = run_npm(b, d, app, error);
+    if (!rc) rc = tree_walk(app, remove_private, NULL, error);
+    return rc ? rc : build_layer(b, work, (struct tree_style){.time = TREE_TIME}, &out->layer, error);
+}
+
+int build_node_dependencies(struct image_builder *b, const struct local_project *project,
+                            struct local_image *image, struct dsdn_error *error)
+{
+    static const struct local_file settings = {".npmrc", ".npmrc"};
+    char path[PATH_MAX];
+    struct dependencies d = {0};
+    struct recipe recipe = {
+        .title = "the layer of Node dependencies", .again = b->refresh, .make = install, .input = &d};
+    int rc = build_base_version(image, "node", d.node, error);
+    if (!rc) rc = build_cache_scratch(b, d.inputs, error);
+    for (size_t i = 0; !rc && i < project->file_cnt; i++)
+        rc = copy_input(b, project->folder, &project->files[i], &d, error);
+    if (rc || !d.any) return rc;
+    rc = build_source_path(project->folder, &settings, path, error);
+    if (!rc && access(path, F_OK) == 0) rc = copy_input(b, project->folder, &settings, &d, error);
+    if (!rc) rc = tree_hash(d.inputs, recipe.key, error);
+    recipe_depends_on_text(&recipe, "npm 1");
+    recipe_depends_on_text(&recipe, image->platform);
+    return rc ? rc : build_add_recipe(b, &recipe, image, error);
+}

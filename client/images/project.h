@@ -1,0 +1,10 @@
+/* project.h: which files of a project go into its layer, and in what form. */
+#ifndef DSDN_CLIENT_IMAGES_PROJECT_H
+#define DSDN_CLIENT_IMAGES_PROJECT_H
+
+#include "client/images/image.h"
+
+/* Copies a project to `target`, without installed packages and registry credentials. */
+int local_project_copy(const struct local_project *project, const char *target, struct dsdn_error *error);
+
+#endif
