@@ -11,6 +11,7 @@
 
 #include "adapters/celestia/reader.h"
 #include "log/hash.h"
+#include "net/clock.h"
 #include "tests/support/devnet_util.h"
 
 #include <netinet/tcp.h>
@@ -296,6 +297,7 @@ static uint8_t ns[DSDN_NAMESPACE_LEN];
 static struct between {
     atomic_int active; /* of hostiles; -1: honest */
     atomic_uint hits;
+    atomic_bool arrived; /* the reader has all heights before LIE_AT */
 } *between; /* shared by both processes */
 static pid_t between_pid;
 static char between_url[64];
@@ -356,6 +358,8 @@ static void *connection(void *argument)
                      h->data ? "share.GetNamespaceData" : "header.GetByHeight", LIE_AT, h->data ? ',' : ']');
         bool lie = h && strstr(body, question);
         if (lie) {
+            /* The reader reads ahead, and a status 429 would also hold back its requests for earlier heights. */
+            while (h->data && !atomic_load(&between->arrived)) usleep(1000);
             atomic_fetch_add(&between->hits, 1);
             h->act(fd, honest, h->argument);
         }
@@ -489,14 +493,14 @@ static void add(uint8_t digest[32], const struct dsdn_da_height *h)
 /* Reads up to `last`; a slow machine may make an honest node late. */
 static void read_to(struct dsdn_reader *r, uint64_t last, uint8_t digest[32])
 {
-    for (int troubles = 0; dsdn_reader_wanted(r) <= last;) {
+    for (uint64_t begun = clock_ticks(); dsdn_reader_wanted(r) <= last;) {
         struct dsdn_da_height h;
         enum dsdn_da_answer answer;
         struct dsdn_error error = DSDN_ERROR_INIT;
         int rc = dsdn_reader_next(r, 10000, &h, &answer, &error);
         if (!rc)
             add(digest, &h);
-        else if (rc != DSDN_E_AGAIN || ++troubles > 20)
+        else if (rc != DSDN_E_AGAIN || clock_ticks() - begun > PATIENCE_MS)
             fail_msg("%s: %s", dsdn_da_answer_name(answer), error.message);
     }
 }
@@ -559,11 +563,13 @@ static void test_hostile_answers(void **state)
     for (int i = 0; i < HOSTILE_CNT; i++) {
         uint8_t digest[32] = {0};
         atomic_store(&between->hits, 0);
+        atomic_store(&between->arrived, false);
         atomic_store(&between->active, i);
         size_t before = memory_mark();
         /* on a busy machine a large answer takes longer to make than a late one is waited for */
         r = reader_new(between_url, pin, hostiles[i].answers & LATE ? TIMEOUT_MS : PATIENCE_MS);
         read_to(r, LIE_AT - 1, digest);
+        atomic_store(&between->arrived, true);
         expect(r, &hostiles[i]);
         size_t most = memory("VmHWM:");
         if (most > before && most - before > worst) worst = most - before;
