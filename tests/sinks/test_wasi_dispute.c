@@ -100,8 +100,56 @@ static void a_lie_inside_fd_write_loses(void **unused)
     free(envelope);
 }
 
+static const struct dsdn_ev_bisection_step_proof *last_step(int node, struct run *liar, struct run *watcher, const uint8_t game[32])
+{
+    static struct dsdn_ev_bisection_step_proof proof;
+    static uint8_t witness[DSDN_WASM_WITNESS_MAX];
+    const struct dsdn_game_run runs[] = {{liar, run_root, run_witness}, {watcher, run_root, run_witness}};
+    const struct dsdn_state *s = chain_state(&chain);
+    for (;;) {
+        uint32_t row = dsdn_game_find(s, game);
+        bool defends = dsdn_game_defend(s, row, key_bytes(&chain, node), &runs[0], &word) == DSDN_GAME_SAYS;
+        if (!defends) assert_int_equal(dsdn_game_accuse(s, row, &last, &runs[1], &word), DSDN_GAME_SAYS);
+        uint64_t step = dsdn_game_at(s, row)->lo;
+        if (word.event == dsdn_EVENT_bisection_step_proof) {
+            proof = (struct dsdn_ev_bisection_step_proof){game, step, {witness, run_witness(watcher, step, witness)}};
+            return &proof;
+        }
+        say(defends ? node : DAVE);
+    }
+}
+
+static void a_lie_above_64_mib_loses_from_protocol_6_on(void **unused)
+{
+    (void)unused;
+    faulty_address = 200u << 20;
+    input = (struct dsdn_view){NULL, 0};
+    module = wat("(import \"dsdn\" \"large_memory\" (func (result i32))) (memory 1)"
+                 "(func (export \"dsdn_run\") (result i32) (drop (memory.grow (i32.const 4095)))"
+                 "  (drop (i32.const 1)) (drop (i32.const 2)) (drop (i32.const 3)) (i32.load (i32.const %u)))",
+                 (unsigned)faulty_address);
+    for (uint8_t version = 5; version <= 6; version++) {
+        struct run liar = {.lie = UINT64_MAX, .fault = 9}, watcher = {.lie = UINT64_MAX};
+        uint8_t game[32];
+        uint64_t steps;
+        open_network_of(version);
+        int node = commit_result(liar.fault, &steps);
+        struct dsdn_ev_challenge_opened e = {.challenge = name, .workload = key, .kind = 1, .bond = {0, BOND * TOKEN}};
+        gives(OK, chain_event(&chain, DAVE, dsdn_EVENT_challenge_opened, &e));
+        dsdn_game_key(key_bytes(&chain, DAVE), name, game);
+        dsdn_outcome outcome = chain_event(&chain, DAVE, dsdn_EVENT_bisection_step_proof, last_step(node, &liar, &watcher, game));
+        const struct dsdn_state *s = chain_state(&chain);
+        assert_int_equal(outcome, version == 6 ? DSDN_RESULT(OK) : DSDN_UNMET(WITNESS));
+        assert_int_equal(dsdn_execution_find(s, key) == DSDN_NO_ROW, version == 6);
+        assert_int_equal(dsdn_stake_of(s, key_bytes(&chain, node), key_bytes(&chain, ALICE), 1) < STAKE * TOKEN, version == 6);
+        chain_close(&chain);
+        dsdn_workload_end(&liar.w);
+        dsdn_workload_end(&watcher.w);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_lie_inside_fd_write_loses)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_lie_inside_fd_write_loses), cmocka_unit_test(a_lie_above_64_mib_loses_from_protocol_6_on)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

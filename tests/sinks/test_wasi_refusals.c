@@ -136,8 +136,8 @@ static void limits_are_stated(void **unused)
 {
     (void)unused;
     struct dsdn_wasi_linked linked;
-    assert_int_equal(link_and_load(wat(EXIT "(memory 960)" START)), 0);
-    refused(wat(EXIT "(memory 961)" START), DSDN_E_TOO_LARGE, "961 pages of memory; the limit is 960", "stack-size");
+    assert_int_equal(link_and_load(wat(EXIT "(memory 4032)" START)), 0);
+    refused(wat(EXIT "(memory 4033)" START), DSDN_E_TOO_LARGE, "4033 pages of memory; the limit is 4032", "stack-size");
 
     struct dsdn_view head = wat(EXIT START);
     assert_int_equal(dsdn_wasi_link(head, 65537, &linked, NULL), DSDN_E_USAGE);
@@ -146,8 +146,8 @@ static void limits_are_stated(void **unused)
     uint8_t *large = mmap(NULL, DSDN_WASI_PROGRAM_MAX + 1, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     assert_true(large != MAP_FAILED);
     memcpy(large, head.bytes, head.len);
-    memcpy(large + head.len, (const uint8_t[]){11, 0x80, 0x80, 0x80, 8}, 5); /* a data section of 16 MiB */
-    refused((struct dsdn_view){large, head.len + 5 + (16 << 20)}, DSDN_E_TOO_LARGE, "without its custom sections", "-Oz");
+    memcpy(large + head.len, (const uint8_t[]){11, 0x80, 0x80, 0x80, 32}, 5); /* a data section of 64 MiB */
+    refused((struct dsdn_view){large, head.len + 5 + (64 << 20)}, DSDN_E_TOO_LARGE, "without its custom sections", "-Oz");
     refused((struct dsdn_view){large, DSDN_WASI_PROGRAM_MAX + 1}, DSDN_E_TOO_LARGE, "268435457 bytes", "debug information");
     assert_int_equal(munmap(large, DSDN_WASI_PROGRAM_MAX + 1), 0);
 }
@@ -158,11 +158,11 @@ static uint8_t *put_length(uint8_t *at, size_t value)
     return at;
 }
 
-/* Valid by itself, with 9,990 functions. */
+/* Valid by itself, with 99,990 functions. */
 static void functions_are_counted_after_linking(void **unused)
 {
     (void)unused;
-    enum { CNT = 9990 };
+    enum { CNT = 99990 };
     static const uint8_t types[] = HEADER "\1\4\1\x60\0\0\3", exports[] = "\7\12\1\6_start\0\0\12", body[] = {2, 0, 0x0B};
     static uint8_t bytes[4 * CNT + 100];
     uint8_t *at = mempcpy(bytes, types, sizeof types - 1);
@@ -170,7 +170,7 @@ static void functions_are_counted_after_linking(void **unused)
     at = mempcpy(at, exports, sizeof exports - 1);
     at = put_length(put_length(at, 5 + sizeof body * CNT), CNT);
     for (int i = 0; i < CNT; i++) at = mempcpy(at, body, sizeof body);
-    refused((struct dsdn_view){bytes, (size_t)(at - bytes)}, DSDN_E_TOO_LARGE, "functions after linking; the limit is 10000", "-Oz");
+    refused((struct dsdn_view){bytes, (size_t)(at - bytes)}, DSDN_E_TOO_LARGE, "functions after linking; the limit is 100000", "-Oz");
 }
 
 static void a_truncated_module_is_refused(void **unused)

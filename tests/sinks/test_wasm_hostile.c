@@ -8,7 +8,7 @@ struct text {
     uint8_t *bytes;
     size_t len;
 };
-#define ROOM (17u << 20)
+#define ROOM (65u << 20)
 
 static void put(struct text *t, const char *bytes, size_t len)
 {
@@ -74,7 +74,7 @@ static struct text module(const char *before, size_t before_len, uint64_t locals
 static struct text of_size(size_t size)
 {
     struct text code = {.bytes = malloc(ROOM)};
-    const size_t data = DSDN_WASM_MODULE_MAX - 4096;
+    const size_t data = DSDN_WASM_MODULE_SMALL - 4096;
     assert_non_null(code.bytes);
     PUT(&code, "\x41\0\x41");
     number(&code, data - 1);
@@ -116,7 +116,7 @@ static void too_large(void **state)
     refused(module(L(RUN), 0, L(""), L("\x41\0"), 1025, L("\0\13")), DSDN_E_TOO_LARGE, "operands");
     refused(module(L(RUN), 0, L("\x41\0\x41\0\16\x81\x80\4"), L("\0"), 65538, L("\0\13")), DSDN_E_TOO_LARGE,
             "br_table");
-    refused(module(L("\1\5\1\x60\0\1\x7F\3\2\1\0\5\4\1\0\x80\x10\7\14\1\10dsdn_run\0\0"), 0, L(""), L(""), 0,
+    refused(module(L("\1\5\1\x60\0\1\x7F\3\2\1\0\5\4\1\0\x80\x40\7\14\1\10dsdn_run\0\0"), 0, L(""), L(""), 0,
                    L("\0\13")),
             DSDN_E_TOO_LARGE, "pages");
     refused(module(L("\1\5\1\x60\0\1\x7F\3\2\1\0\4\11\1\x70\0\xFF\xFF\xFF\xFF\xF\7\14\1\10dsdn_run\0\0"), 0,
@@ -204,13 +204,13 @@ static void limits_are_exact(void **state)
     } cases[] = {{"types", L("\1"), L(""), L("\x60\0\0"), 10000},
                  {"parameters", L("\1"), L("\1\x60"), L("\x7F"), 1000},
                  {"results", L("\1"), L("\1\x60\0"), L("\x7F"), 64},
-                 {"functions", L("\1\4\1\x60\0\0\3"), L(""), L("\0"), 10000},
+                 {"functions", L("\1\4\1\x60\0\0\3"), L(""), L("\0"), 100000},
                  {"globals", L("\6"), L(""), L("\x7F\0\x41\0\13"), 1 << 18},
                  {"tables", L("\4"), L(""), L("\x70\0\0"), 1 << 18},
                  {"data segments", L("\13"), L(""), L("\1\0"), 1 << 18},
                  {"element segments", L("\11"), L(""), L("\1\0\0"), 1 << 18},
                  {"entries", L("\4"), L("\1\x70\0"), L(""), 65536},
-                 {"pages", L("\5"), L("\1\0"), L(""), 1024}};
+                 {"pages", L("\5"), L("\1\0"), L(""), 4096}};
     (void)state;
     for (uint32_t over = 0; over < 2; over++) {
         for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -227,7 +227,28 @@ static void limits_are_exact(void **state)
         }
         expect_limit(module(L(RUN), 4096 + over, L(""), L(""), 0, L("\0\13")), over, "locals");
         expect_limit(module(L(RUN), 0, L(""), L("\x41\0"), 1024 + over, L("\0\13")), over, "operands");
-        expect_limit(module(L(RUN), 0, L(""), L("\2\x40"), 1024 + over, L("\0\13")), over, "nested blocks");
+        expect_limit(module(L(RUN), 0, L(""), L("\2\x40"), 16384 + over, L("\0\13")), over, "nested blocks");
+    }
+}
+
+static void expect_large(struct text t, bool large)
+{
+    struct dsdn_wasm_program *program;
+    assert_int_equal(dsdn_wasm_load_small(t.bytes, t.len, &program, NULL), large ? DSDN_E_TOO_LARGE : DSDN_OK);
+    if (large) assert_int_equal(dsdn_wasm_load(t.bytes, t.len, &program, NULL), 0);
+    assert_int_equal(dsdn_wasm_is_large(program), large);
+    dsdn_wasm_unload(program);
+    free(t.bytes);
+}
+
+/* Whatever an earlier release accepted must stay small, or its hash would change. */
+static void a_module_is_large_just_past_the_earlier_limits(void **state)
+{
+    enum { OTHER_CELLS = 6 };
+    (void)state;
+    for (uint32_t over = 0; over < 2; over++) {
+        expect_large(of_size(DSDN_WASM_MODULE_SMALL + over), over);
+        expect_large(module(L(RUN), 0, L("\x41\0"), L("\x67"), (1u << 22) - OTHER_CELLS + over, L("\13")), over);
     }
 }
 
@@ -369,7 +390,7 @@ static void types_and_blocks_have_bounded_lists(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(too_large),
-                                       cmocka_unit_test(malformed),
+                                       cmocka_unit_test(malformed), cmocka_unit_test(a_module_is_large_just_past_the_earlier_limits),
                                        cmocka_unit_test(limits_are_exact),
                                        cmocka_unit_test(dead_code_has_a_bounded_stack),
                                        cmocka_unit_test(a_disputed_module_loads_as_before),

@@ -77,10 +77,11 @@ static inline uint32_t run_witness(void *self, uint64_t step, uint8_t out[DSDN_W
 
 /* ---- a result ---- */
 
-static inline void open_network(void)
+static inline void open_network_of(uint8_t version)
 {
     struct file f;
-    rent_open(&chain, (struct chain_options){.parameters = {{"challenge_ms", 86400000},
+    rent_open(&chain, (struct chain_options){.version = version,
+                                             .parameters = {{"challenge_ms", 86400000},
                                                             {"claim_ms", 1000000000},
                                                             {"receipt_min", 0},
                                                             {"row_fee", 0},
@@ -92,6 +93,11 @@ static inline void open_network(void)
     chain_set(&chain, "liveness_timeout_ms", 1ll << 40);
     file_make(&f, BOB, 1);
     gives(OK, file_declare(&chain, &f, 3));
+}
+
+static inline void open_network(void)
+{
+    open_network_of(0);
 }
 
 /* CAROL has it computed, by a node that says what came out of its machine; `fault` as in struct run.  Returns the node. */

@@ -187,9 +187,9 @@ static int link_both(struct dsdn_view program, struct dsdn_view adapter, const s
 {
     uint32_t reserve_bytes = options->reserve_bytes;
     *out = (struct dsdn_wasi_linked){0};
-    if (reserve_bytes % LINK_PAGE || reserve_bytes / LINK_PAGE > WASM_PAGES_MAX)
+    if (reserve_bytes % LINK_PAGE || reserve_bytes / LINK_PAGE > WASM_PAGES_SMALL)
         return dsdn_fail(error, DSDN_E_USAGE, "the reserve must be a multiple of %u bytes, and at most %u",
-                         LINK_PAGE, WASM_PAGES_MAX * LINK_PAGE);
+                         LINK_PAGE, WASM_PAGES_SMALL * LINK_PAGE);
     struct link_plan *plan = calloc(1, sizeof *plan);
     if (!plan) return no_memory(error);
     plan->large = options->large;
