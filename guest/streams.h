@@ -9,8 +9,8 @@
 
 enum dsdn_guest_stream {
     /* Runs the program, and restarts it with back-off.  Host: VARIABLE..., START, and later STOP.  Guest:
-     * STARTED, LISTENING, OUTPUT (the log) and EXITED.  After STOP the guest closes the stream when the program
-     * has ended, and another may be opened.  If the host closes it, the program is killed. */
+     * STARTED, LISTENING, OUTPUT (the log) and EXITED.  After STOP the guest closes the stream when the
+     * program has ended, and another may be opened.  If the host closes it, the program is killed. */
     DSDN_GUEST_STREAM_RUN = 1,
     /* The raw bytes of one TCP connection to the program.  MUX_UNAVAILABLE: it is not listening. */
     DSDN_GUEST_STREAM_CONNECT,
@@ -20,9 +20,9 @@ enum dsdn_guest_stream {
     DSDN_GUEST_STREAM_EXEC,
     /* Applies changes to /data while no program runs.  Host: changes, END.  Guest: END, and it closes. */
     DSDN_GUEST_STREAM_RESTORE,
-    /* Host: START, or FULL for everything.  Guest: the changes since the last restore or acknowledged save, and
-     * END.  The host acknowledges with END, and the guest closes.  The program is frozen only while the guest
-     * copies the changes, not while it sends them.  One at a time.
+    /* Host: START, or FULL for everything.  Guest: the changes since the last restore or acknowledged save,
+     * and END.  The host acknowledges with END, and the guest closes.  The program is frozen only while the
+     * guest copies the changes, not while it sends them.  One at a time.
      *
      * Changes are DELETED records, children first; then an ENTRY for each new or changed path, parents first,
      * each followed by its changed BLOCKs in ascending order.  A path whose type changed is deleted first. */

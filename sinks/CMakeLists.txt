@@ -3,7 +3,7 @@ find_package(wabt CONFIG REQUIRED) # its version file matches exact versions onl
 if(wabt_VERSION VERSION_LESS 1.0.32)
   message(FATAL_ERROR "wabt 1.0.32 or later is required; found ${wabt_VERSION}")
 endif()
-file(GLOB exec_sources CONFIGURE_DEPENDS exec/*.c exec/wasm/*.c exec/wasm/*.cc exec/wasi/*.c exec/vm/*.c exec/matrix/*.c)
+file(GLOB exec_sources CONFIGURE_DEPENDS exec/*.c exec/wasm/*.c exec/wasm/*.cc exec/wasi/*.c exec/vm/*.c exec/image/*.c exec/matrix/*.c)
 add_library(dsdn_exec STATIC ${exec_sources})
 dsdn_embed(dsdn_exec exec/wasi/adapter.wasm dsdn_wasi_adapter_module)
 target_link_libraries(dsdn_exec PUBLIC dsdn_build dsdn_roles dsdn_log PRIVATE wabt::wabt Threads::Threads m ${CMAKE_DL_LIBS})

@@ -356,7 +356,7 @@ static void no_powers(void **state)
 {
     (void)state;
     says("powers", "0 powers, user 1000, process 2, host dsdn, new privileges 0 "
-                   "PATH=/bin:/usr/bin HOME=/tmp TMPDIR=/tmp LANG=C TZ=UTC");
+                   "PATH=/bin:/usr/bin HOME=/tmp TMPDIR=/tmp LANG=C TZ=UTC PYTHONHASHSEED=0");
 }
 
 /* A node that has started a program, and waits. */

@@ -45,6 +45,7 @@ struct dsdn_run_spec {
     struct dsdn_view input;
     struct dsdn_view store; /* the image of /data, if the envelope has that flag */
     bool service;           /* see dsdn_run_channel; a service has no input, store or deadline */
+    int channel;            /* if above 0, a socket of the caller that the service uses as its channel */
 
     uint64_t memory_bytes;     /* of all processes and written files */
     uint64_t disk_bytes;       /* of written files, including /data; 0: half of the memory */

@@ -74,7 +74,9 @@ int dsdn_vm_group_enter(const struct dsdn_vm_options *o, pid_t pid, char **path,
     const struct {
         const char *name;
         uint64_t value;
-    } limits[] = {{"memory.max", o->memory_bytes}, {"memory.oom.group", 1}, {"pids.max", dsdn_vm_allowance_of(o).tasks}, {"cgroup.procs", (uint64_t)pid}};
+    } limits[] = {{"memory.max", o->memory_bytes},
+                  {"memory.oom.group", !o->tool}, /* dsdn-guest outlives its command */
+                  {"pids.max", dsdn_vm_allowance_of(o).tasks}, {"cgroup.procs", (uint64_t)pid}};
     const char *lacks = mkdir(group, 0755) ? "a cgroup of its own" : NULL;
     for (size_t i = 0; !lacks && i < sizeof limits / sizeof *limits; i++)
         if (!set(group, limits[i].name, limits[i].value)) lacks = limits[i].name;
@@ -105,6 +107,12 @@ void dsdn_vm_group_usage(const char *path, uint64_t *processor_ns, uint64_t *mem
     if (!path) return;
     if (get(path, "cpu.stat", "usage_usec ", &us)) *processor_ns = us * 1000;
     if (get(path, "memory.peak", "", &bytes)) *memory_bytes = bytes;
+}
+
+bool dsdn_vm_group_ran_out(const char *path)
+{
+    uint64_t at_limit = 0, killed = 0; /* the second also counts kills for the whole machine's lack of memory */
+    return path && get(path, "memory.events", "oom ", &at_limit) && get(path, "memory.events", "oom_kill ", &killed) && at_limit && killed;
 }
 
 void dsdn_vm_group_leave(char *path)

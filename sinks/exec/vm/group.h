@@ -15,6 +15,9 @@ int dsdn_vm_group_enter(const struct dsdn_vm_options *options, pid_t pid, char *
  * does not say stays as it is.  path may be NULL.  Call it before the first process is waited for. */
 void dsdn_vm_group_usage(const char *path, uint64_t *processor_ns, uint64_t *memory_bytes);
 
+/* dsdn_vm_group_ran_out: was a process killed at the group's memory limit?  path may be NULL. */
+bool dsdn_vm_group_ran_out(const char *path);
+
 /* dsdn_vm_group_leave removes the group, whose processes have ended, and frees path.  NULL is fine. */
 void dsdn_vm_group_leave(char *path);
 

@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <linux/capability.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
@@ -16,7 +15,12 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-enum { PAGE = 4096 };
+enum { PAGE = 4096, OPEN_FILES = 256, OPEN_FILES_OF_GUEST = 16384 };
+
+static bool is_guest(const struct dsdn_vm_options *o)
+{
+    return o->tool && o->tool->is_guest;
+}
 
 /* Each step returns whether it was done, and leaves errno if not. */
 
@@ -27,9 +31,8 @@ static void await_node(const struct dsdn_vm_ends *ends)
     if (read(ends->talk, &byte, 1) != 1) _exit(0);
 }
 
-static bool take_identity(const struct dsdn_vm_ends *ends)
+static bool take_identity(void)
 {
-    await_node(ends);
     /* Only root may let go of his groups.  Those of others lead to nothing, because no file of the host stays in sight. */
     (void)syscall(SYS_setgroups, 0, NULL);
     /* glibc would want to tell the threads of the node, which are not here. */
@@ -60,7 +63,7 @@ static bool make_file(const char *path, struct dsdn_view bytes, mode_t mode)
 }
 
 /* A new root, with nothing of the host in it but /dev/null. */
-static bool enter_root(const struct dsdn_vm_options *o)
+static bool make_root(const struct dsdn_vm_options *o)
 {
     /* /proc is a folder that every Linux has; what is put there is seen by this process alone. */
     uint64_t room = o->image.len + o->input.len + (uint64_t)PAGE * (DSDN_VM_ENTRIES_MAX + 64);
@@ -68,13 +71,23 @@ static bool enter_root(const struct dsdn_vm_options *o)
     return mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0 && mount_memory("/proc", room, "755") && mkdir("/proc/dev", 0755) == 0 &&
            make_file("/proc/dev/null", (struct dsdn_view){NULL, 0}, 0666) &&
            mount("/dev/null", "/proc/dev/null", NULL, MS_BIND, NULL) == 0 && mkdir("/proc/tmp", 0755) == 0 &&
-           mount_memory("/proc/tmp", o->disk_bytes, "700") && chdir("/proc") == 0 &&
-           /* the old root comes to lie on the new one, and goes */
-           syscall(SYS_pivot_root, ".", ".") == 0 && umount2(".", MNT_DETACH) == 0 && chdir("/") == 0;
+           mount_memory("/proc/tmp", o->disk_bytes, "700") && chdir("/proc") == 0;
+}
+
+/* The kernel allows this only while the host's /proc is still mounted. */
+static bool mount_proc(const struct dsdn_vm_tool *tool)
+{
+    return mkdir("proc", 0755) == 0 && mount("proc", "proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, tool->is_guest ? NULL : "subset=pid") == 0;
+}
+
+/* The old root comes to lie on the new one, and goes. */
+static bool enter_root(void)
+{
+    return syscall(SYS_pivot_root, ".", ".") == 0 && umount2(".", MNT_DETACH) == 0 && chdir("/") == 0;
 }
 
 /* Folders that the archive does not name, or names later. */
-static void make_parents(char *path)
+void dsdn_vm_make_parents(char *path)
 {
     for (char *slash = path; (slash = strchr(slash, '/')); *slash++ = '/') {
         *slash = 0;
@@ -84,7 +97,7 @@ static void make_parents(char *path)
 
 static bool make_entry(struct dsdn_vm_entry *entry)
 {
-    make_parents(entry->path);
+    dsdn_vm_make_parents(entry->path);
     switch (entry->kind) {
     case DSDN_VM_FILE: return make_file(entry->path, entry->bytes, entry->executable ? 0755 : 0644);
     case DSDN_VM_LINK: return symlink(entry->target, entry->path) == 0;
@@ -93,11 +106,12 @@ static bool make_entry(struct dsdn_vm_entry *entry)
 }
 
 /* The node has checked the image.  What a link in it may do to later entries, it does to this root. */
-static bool fill_root(const struct dsdn_vm_options *o)
+static bool fill_root(const struct dsdn_vm_options *o, const struct dsdn_vm_mounts *mounts)
 {
     struct dsdn_vm_entry entry;
     size_t at = 0;
     if (!make_file("input", o->input, 0444)) return false;
+    if (o->tool) return dsdn_vm_attach_mounts(mounts);
     for (;;) {
         if (dsdn_vm_next(o->image, &at, &entry, NULL)) return false;
         if (entry.kind == DSDN_VM_LAST) return true;
@@ -110,19 +124,21 @@ static bool close_root(void)
     return mount(NULL, "/", NULL, MS_REMOUNT | MS_BIND | MS_RDONLY | MS_NOSUID | MS_NODEV, NULL) == 0;
 }
 
-/* 0 is the input, 1 the output, 2 the log, 3 is `talk` until the program runs; all others close. */
-static bool set_descriptors(struct dsdn_vm_ends *ends)
+/* 0 is the input, 1 the output and 2 the log.  Those of a tool follow, and then `talk` until the program runs; all others close. */
+static bool set_descriptors(const struct dsdn_vm_tool *tool, struct dsdn_vm_ends *ends)
 {
-    enum { CNT = 4 };
-    int from[CNT] = {open("/input", O_RDONLY | O_CLOEXEC), ends->output, ends->log, ends->talk};
-    for (int i = 0; i < CNT; i++) { /* out of the way first */
-        from[i] = fcntl(from[i], F_DUPFD_CLOEXEC, CNT);
+    int from[DSDN_VM_DESCRIPTORS_MAX + 4] = {open("/input", O_RDONLY | O_CLOEXEC), ends->output, ends->log}, last = 3;
+    for (size_t i = 0; tool && i < tool->descriptor_cnt; i++) from[last++] = tool->descriptors[i];
+    from[last] = ends->talk;
+    for (int i = 0; i <= last; i++) { /* out of the way first */
+        from[i] = fcntl(from[i], F_DUPFD_CLOEXEC, last + 1);
         if (from[i] < 0) return false;
     }
-    for (int i = 0; i < CNT; i++)
-        if (dup3(from[i], i, i < 3 ? 0 : O_CLOEXEC) < 0) return false;
-    ends->talk = 3;
-    return syscall(SYS_close_range, (unsigned)CNT, ~0u, 0u) == 0;
+    ends->talk = from[last];
+    for (int i = 0; i <= last; i++)
+        if (dup3(from[i], i, i < last ? 0 : O_CLOEXEC) < 0) return false;
+    ends->talk = last;
+    return syscall(SYS_close_range, (unsigned)last + 1, ~0u, 0u) == 0;
 }
 
 /* The program stays on the processors that follow the one where it is now. */
@@ -150,8 +166,8 @@ static bool set_limits(const struct dsdn_vm_options *o, const struct dsdn_vm_all
         {RLIMIT_AS, allowed->address_space},
         {RLIMIT_DATA, allowed->data},
         {RLIMIT_NPROC, allowed->tasks}, /* of this user in this namespace */
-        {RLIMIT_FSIZE, o->disk_bytes},
-        {RLIMIT_NOFILE, 256},
+        {RLIMIT_FSIZE, is_guest(o) ? RLIM_INFINITY : o->disk_bytes},
+        {RLIMIT_NOFILE, is_guest(o) ? OPEN_FILES_OF_GUEST : OPEN_FILES},
         {RLIMIT_SIGPENDING, 256},
         {RLIMIT_CORE, 0},
         {RLIMIT_MEMLOCK, 0},
@@ -166,16 +182,6 @@ static bool set_limits(const struct dsdn_vm_options *o, const struct dsdn_vm_all
         if (setrlimit(limits[i].what, &now)) return false;
     }
     return true;
-}
-
-static bool drop_privileges(void)
-{
-    struct __user_cap_header_struct head = {.version = _LINUX_CAPABILITY_VERSION_3};
-    struct __user_cap_data_struct none[2] = {{0}};
-    for (unsigned long cap = 0; prctl(PR_CAPBSET_READ, cap, 0, 0, 0) >= 0; cap++)
-        if (prctl(PR_CAPBSET_DROP, cap, 0, 0, 0)) return false;
-    return prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0) == 0 && syscall(SYS_capset, &head, none) == 0 &&
-           prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && setsid() >= 0;
 }
 
 /* After the last change of identity, which would undo it. */
@@ -199,24 +205,27 @@ static bool name_host(const struct dsdn_vm_options *o)
 }
 
 static bool step(enum dsdn_vm_step which, const struct dsdn_vm_options *o, const struct dsdn_vm_allowance *allowed,
-                 struct dsdn_vm_ends *ends)
+                 struct dsdn_vm_ends *ends, struct dsdn_vm_mounts *mounts)
 {
     switch (which) {
-    case DSDN_VM_STEP_IDENTITY: return take_identity(ends);
-    case DSDN_VM_STEP_MOUNTS: return unshare(CLONE_NEWNS) == 0;
+    case DSDN_VM_STEP_HOST_FILES: return !o->tool || dsdn_vm_take_mounts(o->tool, mounts);
+    case DSDN_VM_STEP_IDENTITY: return take_identity();
+    case DSDN_VM_STEP_MOUNTS: return o->tool || unshare(CLONE_NEWNS) == 0;
     case DSDN_VM_STEP_IPC: return own_world(o, DSDN_VM_IPC, CLONE_NEWIPC);
     case DSDN_VM_STEP_HOST: return name_host(o);
     case DSDN_VM_STEP_NETWORK: return own_world(o, DSDN_VM_NETWORK, CLONE_NEWNET);
-    case DSDN_VM_STEP_ROOT: return enter_root(o);
-    case DSDN_VM_STEP_FILES: return fill_root(o);
-    case DSDN_VM_STEP_READ_ONLY: return close_root();
-    case DSDN_VM_STEP_DESCRIPTORS: return set_descriptors(ends);
+    case DSDN_VM_STEP_ROOT: return make_root(o);
+    case DSDN_VM_STEP_PROC: return !o->tool || mount_proc(o->tool);
+    case DSDN_VM_STEP_PIVOT: return enter_root();
+    case DSDN_VM_STEP_FILES: return fill_root(o, mounts);
+    case DSDN_VM_STEP_READ_ONLY: return is_guest(o) || close_root();
+    case DSDN_VM_STEP_DESCRIPTORS: return set_descriptors(o->tool, ends);
     case DSDN_VM_STEP_PROCESSORS: return limit_processors(o->processors);
     case DSDN_VM_STEP_LIMITS: return set_limits(o, allowed);
-    case DSDN_VM_STEP_PRIVILEGES: return drop_privileges();
+    case DSDN_VM_STEP_PRIVILEGES: return (is_guest(o) ? dsdn_vm_keep_privileges() : dsdn_vm_drop_privileges()) && setsid() >= 0;
     case DSDN_VM_STEP_LIFE: return die_with_node(ends);
-    case DSDN_VM_STEP_FILTER: return dsdn_vm_filter(allowed->socket_pairs) == 0;
-    case DSDN_VM_STEP_PROGRAM: return dsdn_vm_first(ends, allowed->one_process);
+    case DSDN_VM_STEP_FILTER: return is_guest(o) || dsdn_vm_filter(allowed->socket_pairs) == 0;
+    case DSDN_VM_STEP_PROGRAM: return o->tool ? dsdn_vm_execute_tool(o->tool, ends) : dsdn_vm_first(ends, allowed->one_process);
     }
     return false;
 }
@@ -226,7 +235,9 @@ void dsdn_vm_inside(const struct dsdn_vm_options *options, const struct dsdn_vm_
     struct dsdn_vm_ends ends = *given;
     struct dsdn_vm_word word = {0};
     const struct dsdn_vm_allowance allowed = dsdn_vm_allowance_of(options);
-    while (step(word.step, options, &allowed, &ends)) word.step++;
+    struct dsdn_vm_mounts mounts = {.cnt = 0};
+    await_node(&ends);
+    while (step(word.step, options, &allowed, &ends, &mounts)) word.step++;
     word.errno_value = errno;
     _exit(write(ends.talk, &word, sizeof word) < 0); /* if not, nobody listens */
 }

@@ -6,15 +6,19 @@
 #define DSDN_SINKS_EXEC_VM_INSIDE_H
 
 #include "sinks/exec/vm/allowance.h"
+#include "sinks/exec/vm/tool.h"
 
 /* step, code and words when it fails: an IO is a part of the isolation that this machine lacks */
 #define DSDN_VM_STEP_LIST(X)                                              \
+    X(HOST_FILES, IO, "bind mounts in a user namespace (Linux 5.12)")     \
     X(IDENTITY, IO, "a separate user ID")                                 \
     X(MOUNTS, IO, "a mount namespace")                                    \
     X(IPC, IO, "an IPC namespace (DSDN_VM_IPC)")                          \
     X(HOST, IO, "a UTS namespace (DSDN_VM_HOST)")                         \
     X(NETWORK, IO, "a network namespace (DSDN_VM_NETWORK)")               \
     X(ROOT, IO, "a root file system in memory")                           \
+    X(PROC, IO, "a /proc that no container or systemd unit has masked")   \
+    X(PIVOT, IO, "a root file system in memory")                          \
     X(FILES, MALFORMED, "the image cannot be unpacked")                   \
     X(READ_ONLY, IO, "a read-only root file system")                      \
     X(DESCRIPTORS, IO, "a way to close all descriptors (close_range)")    \
@@ -52,12 +56,35 @@ _Noreturn void dsdn_vm_inside(const struct dsdn_vm_options *options, const struc
 bool dsdn_vm_first(const struct dsdn_vm_ends *ends, bool one_process);
 #define DSDN_VM_END SIGTERM
 
+/* The files of a tool.  They are taken while the process is still the caller's user, who can reach them, and attached in the new root.
+ * These functions and the next two return false and errno on failure. */
+struct dsdn_vm_mounts {
+    struct {
+        int fd;
+        const char *inside;
+    } items[DSDN_VM_FILES_MAX + 8];
+    size_t cnt;
+};
+bool dsdn_vm_take_mounts(const struct dsdn_vm_tool *tool, struct dsdn_vm_mounts *mounts);
+bool dsdn_vm_attach_mounts(const struct dsdn_vm_mounts *mounts);
+/* It says PROGRAM before the exec, which closes `talk`. */
+bool dsdn_vm_execute_tool(const struct dsdn_vm_tool *tool, const struct dsdn_vm_ends *ends);
+
+bool dsdn_vm_drop_privileges(void);
+/* dsdn_vm_keep_privileges makes all permitted capabilities effective, also beyond an exec. */
+bool dsdn_vm_keep_privileges(void);
+
+void dsdn_vm_make_parents(char *path);
+
 /* The user that the program is, in its own eyes. */
 #define DSDN_VM_USER 1000
 
 /* dsdn_vm_filter forbids this process and all that come from it some system calls (filter.c says which, and why).  It returns 0, or -1
  * and errno. */
 int dsdn_vm_filter(bool socket_pairs);
+/* dsdn_vm_filter_image is the filter for the command of an image, which may use Unix and loopback sockets.  `memory_is_counted`: a cgroup
+ * or a virtual machine bounds every kind of memory. */
+int dsdn_vm_filter_image(bool memory_is_counted);
 /* dsdn_vm_stay_one_process lets this process start threads, but no other process.  It returns like dsdn_vm_filter. */
 int dsdn_vm_stay_one_process(void);
 

@@ -10,6 +10,7 @@
 
 #define DSDN_VM_FILES_MAX       16u
 #define DSDN_VM_DESCRIPTORS_MAX 12u
+#define DSDN_VM_NO_DEADLINE     UINT32_MAX /* as deadline_ms */
 
 /* A file, folder or device.  Under root the program runs as `nobody`, who is therefore made the owner of a
  * file or folder that it could not use otherwise. */
@@ -31,7 +32,8 @@ struct dsdn_vm_tool {
 };
 
 /* dsdn_vm_find_tool looks a program up in PATH and in /usr/sbin.  The error names the Debian package. */
-int dsdn_vm_find_tool(const char *name, const char *package, char *path, size_t cap, struct dsdn_error *error);
+int dsdn_vm_find_tool(const char *name, const char *package, char *path, size_t cap,
+                      struct dsdn_error *error);
 
 /* dsdn_vm_descriptor returns a descriptor that becomes readable when the program has ended. */
 int dsdn_vm_descriptor(const struct dsdn_vm *vm);

@@ -1,6 +1,7 @@
 #include "sinks/exec/vm.h"
 
 #include "sinks/exec/vm/group.h"
+#include "sinks/exec/vm/identity.h"
 #include "sinks/exec/vm/image.h"
 #include "sinks/exec/vm/inside.h"
 
@@ -33,6 +34,7 @@ struct dsdn_vm {
     int process; /* the first one of its world ... */
     int talk;    /* ... which says how the program ended */
     char *group; /* NULL: it has none */
+    bool is_tool; /* the first process is the program itself */
     int64_t begun_ms, due_ms;
     struct stream output, log;
     _Atomic int why; /* we ended it: enum dsdn_vm_status; else 0 */
@@ -52,31 +54,6 @@ static void close_fd(int *fd)
 }
 
 /* ---- start ---- */
-
-static bool write_file(pid_t pid, const char *name, const char *text)
-{
-    char path[64];
-    snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, name);
-    int fd = open(path, O_WRONLY | O_CLOEXEC);
-    bool good = fd >= 0 && write(fd, text, strlen(text)) == (ssize_t)strlen(text);
-    int kept = errno;
-    if (fd >= 0) close(fd);
-    errno = kept;
-    return good;
-}
-
-/* Outside, the program is who the node is, but never root: then it is `nobody`, whom limits hold. */
-static bool give_identity(pid_t pid)
-{
-    enum { NOBODY = 65534 };
-    char user[64], group[64];
-    bool root = geteuid() == 0;
-    snprintf(user, sizeof user, "%d %u 1\n", DSDN_VM_USER, root ? NOBODY : geteuid());
-    snprintf(group, sizeof group, "%d %u 1\n", DSDN_VM_USER, root ? NOBODY : getegid());
-    /* When memory gets short, the program goes first, and not the node. */
-    return write_file(pid, "oom_score_adj", "1000") && (root || write_file(pid, "setgroups", "deny")) &&
-           write_file(pid, "gid_map", group) && write_file(pid, "uid_map", user);
-}
 
 static bool apparmor_restricts_namespaces(void)
 {
@@ -124,10 +101,10 @@ static bool receive_word(int talk, struct dsdn_vm_word *word)
 }
 
 /* Talks with the new process until its program runs. */
-static int accompany(pid_t pid, int talk, struct dsdn_error *error)
+static int accompany(pid_t pid, int talk, const struct dsdn_vm_tool *tool, struct dsdn_error *error)
 {
     struct dsdn_vm_word word = {.step = DSDN_VM_STEP_IDENTITY};
-    if (!give_identity(pid)) {
+    if (!dsdn_vm_give_identity(pid, tool)) {
         word.errno_value = errno;
         return refuse(&word, error);
     }
@@ -135,8 +112,11 @@ static int accompany(pid_t pid, int talk, struct dsdn_error *error)
         if (send(talk, "", 1, MSG_NOSIGNAL) != 1 || !receive_word(talk, &word))
             return dsdn_fail(error, DSDN_E_NO_MEMORY,
                              "a new process was killed before it ran its program: its memory may be too small for the image");
+        bool last = word.step == DSDN_VM_STEP_PROGRAM;
+        if (last && !word.errno_value && !(tool && receive_word(talk, &word))) return DSDN_OK;
+        if (tool && (last || word.step == DSDN_VM_STEP_FILES))
+            return dsdn_fail(error, DSDN_E_IO, "cannot start %.200s in the sandbox: %s", tool->arguments[0], strerror(word.errno_value));
         if (word.errno_value) return refuse(&word, error);
-        if (word.step == DSDN_VM_STEP_PROGRAM) return DSDN_OK;
     }
 }
 
@@ -171,7 +151,7 @@ static int launch(struct dsdn_vm *vm, const struct dsdn_vm_options *options, str
         } else {
             vm->pid = pid;
             rc = dsdn_vm_group_enter(options, pid, &vm->group, error);
-            if (!rc) rc = accompany(pid, talk[0], error);
+            if (!rc) rc = accompany(pid, talk[0], options->tool, error);
         }
     }
     vm->output.fd = output[0];
@@ -190,13 +170,15 @@ int dsdn_vm_start(const struct dsdn_vm_options *o, struct dsdn_vm **out, struct 
     *out = NULL;
     if (!o->memory_bytes || !o->disk_bytes || !o->output_bytes_max || !o->processes || !o->processors || !o->deadline_ms)
         return dsdn_fail(error, DSDN_E_USAGE, "a resource limit of the program is 0");
-    int rc = dsdn_vm_check(o->image, error);
+    int rc = o->tool ? dsdn_vm_share_files(o->tool, error) : dsdn_vm_check(o->image, error);
     if (rc) return rc;
+    if (!o->tool && dsdn_vm_stays_root()) return cannot_isolate("a separate user ID, as under `unshare -r`", EPERM, error);
     struct dsdn_vm *vm = calloc(1, sizeof *vm);
     if (!vm) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a program");
     vm->process = vm->talk = -1;
     vm->begun_ms = now_ms();
-    vm->due_ms = vm->begun_ms + o->deadline_ms;
+    vm->due_ms = o->deadline_ms == DSDN_VM_NO_DEADLINE ? INT64_MAX : vm->begun_ms + o->deadline_ms;
+    vm->is_tool = o->tool;
     vm->output = (struct stream){.fd = -1, .cap = o->output_bytes_max, .bytes = malloc(o->output_bytes_max)};
     vm->log = (struct stream){.fd = -1, .cap = DSDN_VM_LOG_MAX, .bytes = malloc(DSDN_VM_LOG_MAX)};
     if (!vm->output.bytes || !vm->log.bytes) {
@@ -239,13 +221,18 @@ static void end_it(struct dsdn_vm *vm, int why)
 {
     int none = 0;
     atomic_compare_exchange_strong(&vm->why, &none, why);
-    int signal = why == DSDN_VM_STOPPED ? SIGKILL : DSDN_VM_END;
+    int signal = why == DSDN_VM_STOPPED || vm->is_tool ? SIGKILL : DSDN_VM_END;
     syscall(SYS_pidfd_send_signal, vm->process, signal, NULL, 0); /* it fails when it has ended: fine */
 }
 
 void dsdn_vm_stop(struct dsdn_vm *vm)
 {
     end_it(vm, DSDN_VM_STOPPED);
+}
+
+int dsdn_vm_descriptor(const struct dsdn_vm *vm)
+{
+    return vm->process;
 }
 
 static void take(struct stream *s)
@@ -283,6 +270,7 @@ int dsdn_vm_wait(struct dsdn_vm *vm, struct dsdn_vm_result *out, struct dsdn_err
     struct rusage took;
     uint64_t group_ns = 0, group_bytes = 0;
     dsdn_vm_group_usage(vm->group, &group_ns, &group_bytes);
+    bool out_of_memory = dsdn_vm_group_ran_out(vm->group);
     vm->pid = 0;
     while (wait4(pid, &status, 0, &took) < 0)
         if (errno != EINTR) return dsdn_fail_errno(error, errno, "the program was reaped elsewhere, so its exit status "
@@ -290,12 +278,12 @@ int dsdn_vm_wait(struct dsdn_vm *vm, struct dsdn_vm_result *out, struct dsdn_err
 
     struct dsdn_vm_word last;
     bool told = recv(vm->talk, &last, sizeof last, MSG_DONTWAIT) == sizeof last;
-    status = told ? last.errno_value : SIGKILL; /* as waitpid has it */
+    if (!vm->is_tool) status = told ? last.errno_value : SIGKILL; /* as waitpid has it */
     int why = vm->output.more ? DSDN_VM_FULL : atomic_load(&vm->why);
     *out = (struct dsdn_vm_result){.output = {vm->output.bytes, vm->output.len}, .log = {vm->log.bytes, vm->log.len},
                                    .processor_ns = group_ns ? group_ns : time_of(&took.ru_utime) + time_of(&took.ru_stime),
                                    .memory_bytes = group_bytes ? group_bytes : (uint64_t)took.ru_maxrss * 1024,
-                                   .run_ms = (uint64_t)(now_ms() - vm->begun_ms)};
+                                   .run_ms = (uint64_t)(now_ms() - vm->begun_ms), .out_of_memory = out_of_memory};
     if (WIFEXITED(status) && why != DSDN_VM_FULL) {
         out->status = DSDN_VM_RETURNED;
         out->code = (uint32_t)WEXITSTATUS(status);

@@ -218,14 +218,19 @@ static int read_entries(struct reader r, uint32_t cnt, dsdn_wasi_file_fn *each, 
 
 int dsdn_wasi_image_read(struct dsdn_view image, dsdn_wasi_file_fn *each, void *self, struct dsdn_error *error)
 {
+    return dsdn_wasi_image_read_aligned(image, DSDN_WASI_BLOCK, each, self, error);
+}
+
+int dsdn_wasi_image_read_aligned(struct dsdn_view image, uint32_t alignment, dsdn_wasi_file_fn *each, void *self, struct dsdn_error *error)
+{
     struct dsdn_wasi_image_header h;
     if (is_zero(image.bytes, 0, image.len)) return DSDN_OK;
     if (image.len < sizeof h || memcmp(image.bytes, DSDN_WASI_IMAGE_MAGIC, sizeof h.magic) != 0)
         return malformed(error, "it does not begin with " DSDN_WASI_IMAGE_MAGIC);
     memcpy(&h, image.bytes, sizeof h);
     const struct reader r = {.image = image.bytes,
-                             .alignment = DSDN_WASI_BLOCK,
-                             .content = DSDN_WASI_BLOCK,
+                             .alignment = alignment,
+                             .content = padded(sizeof h, alignment),
                              .content_end = h.index_offset,
                              .index = h.index_offset,
                              .index_end = (uint64_t)h.index_offset + h.index_len};

@@ -32,5 +32,7 @@ int dsdn_wasi_image_pack(struct dsdn_wasi_files *files, uint32_t alignment, uint
  * at the first call of `each` that fails.  `each` may be NULL.  MALFORMED: the image is not canonical. */
 typedef int dsdn_wasi_file_fn(void *self, const struct dsdn_wasi_file *file, struct dsdn_error *error);
 int dsdn_wasi_image_read(struct dsdn_view image, dsdn_wasi_file_fn *each, void *self, struct dsdn_error *error);
+/* The same for an image of any alignment, such as that of an envelope. */
+int dsdn_wasi_image_read_aligned(struct dsdn_view image, uint32_t alignment, dsdn_wasi_file_fn *each, void *self, struct dsdn_error *error);
 
 #endif
