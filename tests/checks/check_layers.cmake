@@ -8,6 +8,7 @@ set(allowed_adapters log net)
 set(allowed_statemachine log)
 set(allowed_roles log statemachine)
 set(allowed_sinks log net statemachine roles)
+set(allowed_guest log net sinks)
 set(allowed_views log net statemachine roles)
 set(allowed_services ${allowed_views} adapters sinks views)
 set(allowed_client ${allowed_services} services)
@@ -29,8 +30,8 @@ set(phantom_apps ${phantom_node} apps)
 set(phantom_users "^apps/(replay/main|mirror/main|reference)\\.c$")
 # The job pool, the resolver, the QUIC thread, the start-up of libcurl and OpenSSL, the start-up timer, and closing an nng socket;
 # the engine's fork-join; the chunk store, the sandbox, the syncing of packs and the spool's mirror; the thread of an SDK handle;
-# Phantom's proof of work and its miner.
-set(threads "^(net/(workers|channel|rpc/resolve|link/identity|link/quic/endpoint|http|service)\\.c|log/|statemachine/|verifier/include/|phantom/(crypto/|apps/miner/)|sinks/(chunks/|exec/|buckets/(packs|mirror_thread))|sdks/c/(handle\\.c|call\\.c|isal\\.c|private\\.h))")
+# Phantom's proof of work and its miner; the guest of a virtual machine.
+set(threads "^(net/(workers|channel|rpc/resolve|link/identity|link/quic/endpoint|http|service)\\.c|guest/(machine|probe)|log/|statemachine/|verifier/include/|phantom/(crypto/|apps/miner/)|sinks/(chunks/|exec/|buckets/(packs|mirror_thread))|sdks/c/(handle\\.c|call\\.c|isal\\.c|private\\.h))")
 # Everything else goes through the DA interface.  These make or check Celestia's own proofs, or diagnose a Celestia node.
 set(celestia "^(adapters/|audit/|apps/(devnet|replay)/|apps/coordinator/estimate.c|services/coordinator/mock_)")
 set(private_rooms log statemachine)
@@ -39,7 +40,7 @@ file(STRINGS ${SOURCE_DIR}/roles/modules.def features REGEX "^#include DSDN_OF")
 string(REGEX REPLACE "#include DSDN_OF.([a-z_]+)." "roles/\\1" features "${features}")
 set(bad "")
 set(count 0)
-foreach(folder log net adapters statemachine roles sinks views services client sdks audit verifier apps phantom)
+foreach(folder log net adapters statemachine roles sinks views services client sdks audit verifier apps phantom guest)
   file(GLOB_RECURSE sources RELATIVE ${SOURCE_DIR} ${SOURCE_DIR}/${folder}/*.c ${SOURCE_DIR}/${folder}/*.h ${SOURCE_DIR}/${folder}/*.def)
   if(folder STREQUAL "sdks") # the bindings and the examples use only dsdn_sdk.h
     list(FILTER sources INCLUDE REGEX "^sdks/c/[^/]*$")
@@ -66,6 +67,7 @@ foreach(folder log net adapters statemachine roles sinks views services client s
           list(APPEND bad "${source}: includes ${path}, against the arrows")
         endif()
       elseif(target STREQUAL "phantom" AND source MATCHES "${phantom_users}")
+      elseif(path MATCHES "^guest/[a-z_]*(format|streams).h$" AND folder MATCHES "^(sinks|services|client|apps)$") # what a guest speaks
       elseif(NOT target STREQUAL folder AND NOT target IN_LIST allowed_${folder})
         list(APPEND bad "${source}: includes ${path}, against the arrows")
       elseif(target STREQUAL "services" AND NOT folder STREQUAL "apps" AND NOT target_room STREQUAL room
