@@ -146,6 +146,8 @@ static bool operators_spread(struct invariants *v, const struct dsdn_state *s, u
             const struct dsdn_row_node *n = dsdn_node_at(s, other);
             bool free = n->on_ring && n->tls_not_after > v->now && n->binding_expiry > v->now && !replica_of(s, c->chunk, n->id);
             free &= n->used_bytes + c->size <= (uint64_t)n->capacity_gb << 30;
+            uint32_t declined = dsdn_node_find(s, c->declined); /* its operator ranks as a holder */
+            free &= declined == DSDN_NO_ROW || !dsdn_equal32(dsdn_node_at(s, declined)->operator, n->operator);
             if (free && !operator_holds(s, c, n)) return BROKEN(v, "an operator holds a chunk twice while another has a free node");
         }
     }
