@@ -67,7 +67,7 @@ unpack() { # PATTERN PACKAGE...
         (cd debs && xargs "${apt_get[@]}" download <<<"$names" >&2)
     } 9<"$lists"
     for deb in debs/*.deb; do
-        dpkg-deb --fsys-tarfile "$deb" | tar -x -C root --no-same-owner --keep-directory-symlink \
+        dpkg-deb --fsys-tarfile "$deb" | tar -xp -C root --no-same-owner --keep-directory-symlink \
             --exclude=./usr/share/{man,info,locale,lintian,bug,bash-completion}
     done
 }

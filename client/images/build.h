@@ -33,9 +33,9 @@ int build_check_size(uint64_t bytes, uint64_t file_cnt, struct dsdn_error *error
 int build_layer(struct image_builder *b, const char *work, struct tree_style style, struct local_layer *layer,
                 struct dsdn_error *error);
 
-/* Extracts a base to `folder`.  If that is "", it is set to the cache's copy, which must not be changed. */
-int build_extract_base(struct image_builder *b, const struct local_image *base, char folder[PATH_MAX],
-                       struct dsdn_error *error);
+/* Extracts a base to WORK/base, and writes that path to `folder`. */
+int build_extract_base(struct image_builder *b, const struct local_image *base, const char *work,
+                       char folder[PATH_MAX], struct dsdn_error *error);
 
 /* ---- image.c ---- */
 

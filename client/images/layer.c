@@ -4,7 +4,9 @@
 #include "sinks/exec/image/run.h"
 #include "sinks/images/layer.h"
 
+#include <errno.h>
 #include <inttypes.h>
+#include <sys/stat.h>
 
 /* A virtual machine maps a file without copying it only if the file has whole blocks.  That is worth this
  * much padding. */
@@ -55,15 +57,15 @@ int build_layer(struct image_builder *b, const char *work, struct tree_style sty
     return rc ? rc : build_cache_add(b, file, layer, error);
 }
 
-int build_extract_base(struct image_builder *b, const struct local_image *base, char folder[PATH_MAX],
-                       struct dsdn_error *error)
+int build_extract_base(struct image_builder *b, const struct local_image *base, const char *work,
+                       char folder[PATH_MAX], struct dsdn_error *error)
 {
     if (base->base_layer_cnt != 1)
         return dsdn_fail(error, DSDN_E_FORMAT, "the base %s has several layers", base->base);
     struct local_layer layer = base->layers[0];
-    const int rc = local_layer_fetch(b, &layer, error);
-    if (rc) return rc;
-    if (!*folder && snprintf(folder, PATH_MAX, "%s" LOCAL_TREE_SUFFIX, layer.path) >= PATH_MAX)
-        return dsdn_fail(error, DSDN_E_USAGE, "the path of the image cache is too long");
-    return dsdn_run_extract(&(struct dsdn_run_layer){layer.path, folder}, NULL, error);
+    int rc = client_path(work, "base", folder, error);
+    if (!rc) rc = local_layer_fetch(b, &layer, error);
+    if (!rc) rc = dsdn_run_extract(&(struct dsdn_run_layer){layer.path, folder}, NULL, error);
+    if (!rc && chmod(folder, 0755)) rc = dsdn_fail_errno(error, errno, "opening %.200s", folder);
+    return rc;
 }

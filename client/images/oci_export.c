@@ -35,7 +35,7 @@ static int make_layout(struct image_builder *b, const struct local_image *base, 
                        struct dsdn_error *error)
 {
     char tree[PATH_MAX] = "";
-    int rc = build_extract_base(b, base, tree, error);
+    int rc = build_extract_base(b, base, work, tree, error);
     if (!rc)
         rc = run(b, work,
                  WORDS("tar", "-cf", "base.tar", "--sort=name", "--owner=0", "--group=0", "--numeric-owner",

@@ -275,15 +275,15 @@ static bool read_marker(const char *root, char name[LOCAL_NAME_CAP])
 
 /* The fact "extends" names the base, and "below" has the hash of its layer, or "" if there is no such base.
  * "difference" is true if that layer is needed. */
-static int subtract_base(struct image_builder *b, const char *root, const char *name, json_t *facts,
-                         struct dsdn_error *error)
+static int subtract_base(struct image_builder *b, const char *work, const char *root, const char *name,
+                         json_t *facts, struct dsdn_error *error)
 {
     char tree[PATH_MAX] = "", missing[PATH_MAX] = "", hash[65] = "";
     struct local_image base;
     struct dsdn_error why = DSDN_ERROR_INIT;
     int unusable = local_image_of_base(b, name, &base, &why);
     if (!unusable) dsdn_hex_encode(base.layers[0].hash, 32, hash);
-    if (!unusable) unusable = build_extract_base(b, &base, tree, &why);
+    if (!unusable) unusable = build_extract_base(b, &base, work, tree, &why);
     local_image_free(&base);
     if (unusable == DSDN_E_INTERRUPTED) return dsdn_fail(error, unusable, "stopped");
     const int rc = unusable ? DSDN_OK : tree_subtract(root, tree, missing, error);
@@ -338,7 +338,7 @@ static int convert(struct image_builder *b, const void *input, const char *work,
     if (!rc) rc = unpack(b, work, root, error);
     if (!rc) rc = tree_normalize(root, style, &summary, error);
     if (!rc) rc = note_home(root, c->config, out->facts, error);
-    if (!rc && read_marker(root, base)) rc = subtract_base(b, root, base, out->facts, error);
+    if (!rc && read_marker(root, base)) rc = subtract_base(b, work, root, base, out->facts, error);
     return rc ? rc : build_layer(b, work, style, &out->layer, error);
 }
 

@@ -43,9 +43,8 @@ static int compile_packages(struct image_builder *b, const struct local_image *b
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct stat status;
     int rc = client_path(work, "root", root, &why);
-    if (!rc) rc = client_path(work, "base", copy, &why);
+    if (!rc) rc = build_extract_base(b, base, work, copy, &why);
     if (!rc) rc = client_path(copy, "packages", inside, &why);
-    if (!rc) rc = build_extract_base(b, base, copy, &why);
     if (!rc && rename(root, inside)) rc = dsdn_fail_errno(&why, errno, "moving %.200s", root);
     if (!rc) {
         rc = run_compiler(b, work, &why);
