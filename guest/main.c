@@ -1,5 +1,6 @@
 /* dsdn-guest is process 1 of every run of an image (docs/formats/guest.md). */
 #include "guest/guest.h"
+#include "guest/machine.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -18,11 +19,12 @@ static int run_in_sandbox(void)
 
 int main(int argc, char **argv)
 {
+    if (argc > 1 && strcmp(argv[1], DSDN_GUEST_PROBE) == 0) return guest_probe_main(argc, argv);
     if (getpid() != 1) { /* it signals every process that it can see */
         (void)fputs("dsdn-guest runs images for other DSDN programs, which start it when they need it.\n",
                     stderr);
         return 1;
     }
     if (argc == 2 && strcmp(argv[1], DSDN_GUEST_SANDBOX) == 0) return run_in_sandbox();
-    return 1;
+    return guest_machine_main(argc, argv);
 }

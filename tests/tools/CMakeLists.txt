@@ -29,6 +29,10 @@ target_link_libraries(bad_line PRIVATE dsdn_build Threads::Threads)
 # For test_destinations.sh: file systems that lack a feature.
 add_executable(refusing refusing.c)
 target_link_libraries(refusing PRIVATE dsdn_build)
+# For test_microvm.sh, test_microvm_exact.sh and bench/images: virtual machines without a network.
+add_executable(machine machine.c ${PROJECT_SOURCE_DIR}/net/mux/mux.c)
+target_link_libraries(machine PRIVATE dsdn_exec)
+add_dependencies(machine dsdn-guest)
 # For test_compute.sh: a node whose results are false.
 file(GLOB node_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/apps/node/*.c)
 add_executable(node_liar node_liar.c ${node_sources})

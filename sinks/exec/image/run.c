@@ -24,7 +24,7 @@ struct dsdn_run {
 
 static const struct dsdn_run_backend *backend_of(enum dsdn_run_mode mode)
 {
-    return mode == DSDN_RUN_SANDBOX ? &dsdn_sandbox_backend : NULL;
+    return mode == DSDN_RUN_SANDBOX ? &dsdn_sandbox_backend : &dsdn_qemu_backend;
 }
 
 static struct dsdn_run_spec with_defaults(struct dsdn_run_spec spec)
@@ -92,7 +92,6 @@ int dsdn_run_start(const struct dsdn_run_spec *options, struct dsdn_run **out, s
 {
     const struct dsdn_run_spec spec = with_defaults(*options);
     *out = NULL;
-    if (!backend_of(spec.mode)) return dsdn_fail(error, DSDN_E_IO, "this build has no virtual machines");
     struct dsdn_run *run = malloc(sizeof *run);
     if (!run) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to run an image");
     *run = (struct dsdn_run){.backend = backend_of(spec.mode), .channel = -1, .store = spec.store};

@@ -1,0 +1,17 @@
+/* meter.h: decides how an exact run ended, independently of when the host happened to look. */
+#ifndef DSDN_SINKS_EXEC_QEMU_METER_H
+#define DSDN_SINKS_EXEC_QEMU_METER_H
+
+#include "sinks/exec/image/backend.h"
+#include "sinks/exec/qemu/monitor.h"
+
+/* dsdn_qemu_meter starts a paused machine, and returns when it has ended or passed the limit.  Past the limit
+ * the outcome is LATE with exactly that many instructions, even if the guest went on to finish. */
+int dsdn_qemu_meter(struct dsdn_qmp *qmp, uint64_t instructions_max, struct dsdn_run_outcome *out,
+                    struct dsdn_error *error);
+
+/* dsdn_qemu_settle_report makes the report valid after QEMU has gone.  A guest that crashed or failed counts
+ * as a command that was killed. */
+void dsdn_qemu_settle_report(struct dsdn_guest_window *window, const struct dsdn_run_outcome *outcome);
+
+#endif
