@@ -1,6 +1,6 @@
 # dsdn-guest runs where there are no libraries, so it is static and never instrumented.
 file(GLOB sources CONFIGURE_DEPENDS *.c service/*.c)
-set(shared log/error.c sinks/exec/wasi/image.c sinks/exec/vm/filter.c sinks/exec/vm/privileges.c)
+set(shared log/error.c net/mux/mux.c net/mux/join.c sinks/exec/wasi/image.c sinks/exec/vm/filter.c sinks/exec/vm/privileges.c)
 list(TRANSFORM shared PREPEND ${PROJECT_SOURCE_DIR}/)
 foreach(property COMPILE_OPTIONS LINK_OPTIONS)
   get_directory_property(options ${property})
@@ -10,6 +10,7 @@ endforeach()
 add_executable(dsdn-guest ${sources} ${shared})
 target_compile_options(dsdn-guest PRIVATE -O2 -ffunction-sections)
 target_link_options(dsdn-guest PRIVATE -static LINKER:--gc-sections)
-target_link_libraries(dsdn-guest PRIVATE dsdn_build Threads::Threads)
+target_link_libraries(dsdn-guest PRIVATE dsdn_build Threads::Threads ${SODIUM_LDFLAGS}) # for SipHash
+target_include_directories(dsdn-guest PRIVATE ${SODIUM_INCLUDE_DIRS})
 add_dependencies(dsdn dsdn-guest)
 add_dependencies(dsdn-node dsdn-guest)

@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { EXACT_WATCH_MS = 200 /* the watchdog's instructions are billed */, REAPS_MAX = 64 };
+enum { EXACT_WATCH_MS = 200 /* the watchdog's instructions are billed */ };
 
 struct batch {
     struct guest *g;
@@ -68,7 +68,6 @@ static bool take_log(struct batch *b)
     return n > 0;
 }
 
-/* Orphans that keep coming must not hold up the watchdog. */
 static void reap(struct batch *b)
 {
     pid_t pid;

@@ -18,7 +18,7 @@
 
 _Static_assert(DSDN_GUEST_USER == DSDN_VM_USER, "the sandbox maps only this user");
 
-enum { RESERVED_PIDS = 300 /* the kernel uses these only once */, OPEN_FILES = 16384 };
+enum { RESERVED_PIDS = 300 /* the kernel uses these only once */ };
 
 bool guest_fail(struct guest *g, const char *doing)
 {
@@ -125,8 +125,10 @@ void guest_run(struct dsdn_guest_window *window, int channel, bool own_kernel)
 {
     struct guest g = {.window = window, .job = window->job, .own_kernel = own_kernel};
     if (read_job(&g) && prepare(&g) && root_enter(&g)) {
-        (void)channel;
-        batch_run(&g);
+        if (g.job.flags & DSDN_GUEST_SERVICE)
+            service_run(&g, channel);
+        else
+            batch_run(&g);
     }
     words_free(&g.arguments);
     words_free(&g.environment);

@@ -13,6 +13,8 @@
 
 enum {
     WATCH_MS = 50,
+    REAPS_MAX = 64, /* at a time, so that a stream of orphans cannot hold up the watchdog */
+    OPEN_FILES = 16384,
     SPARE_TASKS = 16 /* the kernel allows these beyond the limit, so that the watchdog sees it broken */
 };
 

@@ -1,0 +1,73 @@
+/* service.c: the channel, and the main loop. */
+#include "guest/service/service.h"
+
+#include "net/mux/join.h"
+
+#include <fcntl.h>
+#include <poll.h>
+
+enum { STREAMS_MAX = 4096 };
+
+static void on_stream(void *self, struct mux_stream *stream, uint8_t kind, const uint8_t *head,
+                      size_t head_len)
+{
+    (void)head, (void)head_len;
+    switch (kind) {
+    case DSDN_GUEST_STREAM_RUN: program_accept(self, stream); break;
+    case DSDN_GUEST_STREAM_CONNECT: connect_accept(self, stream); break;
+    case DSDN_GUEST_STREAM_EXEC: exec_accept(self, stream); break;
+    case DSDN_GUEST_STREAM_RESTORE: restore_accept(self, stream); break;
+    case DSDN_GUEST_STREAM_SAVE: save_accept(self, stream); break;
+    default: mux_reset(stream, MUX_REFUSED, "dsdn-guest does not know this kind of stream");
+    }
+}
+
+static void on_channel(void *self, bool readable)
+{
+    struct service *s = self;
+    if (readable && mux_receive(s->mux, s->channel)) s->ended = true;
+}
+
+static void on_children(void *self, bool readable)
+{
+    struct service *s = self;
+    pid_t pid;
+    (void)readable;
+    for (int i = 0, status; i < REAPS_MAX && (pid = command_reap(s->g, &status)); i++) {
+        program_reaped(s, pid, status);
+        exec_reaped(s, pid, status);
+    }
+}
+
+static void serve(struct service *s)
+{
+    loop_watch(s->g->children, POLLIN, on_children, s);
+    for (int64_t tick = 0; !s->ended;) {
+        int64_t left = tick - now_ms();
+        if (left <= 0) {
+            on_children(s, true);
+            program_tick(s);
+            proxy_resume(s);
+            left = WATCH_MS;
+            tick = now_ms() + left;
+        }
+        if (mux_send(s->mux, s->channel)) return;
+        loop_watch(s->channel, mux_output(s->mux, NULL) ? POLLIN | POLLOUT : POLLIN, on_channel, s);
+        loop_wait((int)left);
+    }
+}
+
+void service_run(struct guest *g, int channel)
+{
+    static struct service s;
+    s = (struct service){.g = g, .channel = channel};
+    s.mux = must(mux_new(&(struct mux_options){.streams_max = STREAMS_MAX, .accept = on_stream, .self = &s}));
+    if (fcntl(channel, F_SETFL, O_NONBLOCK) != 0 || !loop_open() || !proxy_listen(&s)) {
+        guest_fail(g, "preparing the service");
+        return;
+    }
+    words_set_all(&s.environment, &g->environment);
+    serve(&s);
+    command_kill_all();
+    g->window->report.ending = DSDN_GUEST_EXITED;
+}
