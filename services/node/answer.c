@@ -1,9 +1,11 @@
 /* answer.c: what a node tells by HTTP: whether it lives, whether it is ready, what it does and what fails. */
 #include "log/text/paths.h"
 #include "services/host/pages.h"
+#include "services/node/images.h"
 #include "services/node/private.h"
 
 #include "roles/dsdn.h"
+#include "roles/work/queries.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -75,7 +77,8 @@ uint32_t node_figures(const void *self, struct figure *out)
         {"compute", "watched", "results of other nodes that were re-executed and confirmed", true, node.watched},
         {"compute", "doubted", "results of other nodes that were challenged", true, node.doubted},
         {"worker", "slots", "concurrent workloads, as registered in the log", false, worker.slots},
-        {"worker", "programs", "1 when the node is registered to run Linux programs", false, worker.programs},
+        {"worker", "programs", "1 when the node is registered to run Linux programs", false, worker.programs != DSDN_PROGRAMS_WASM},
+        {"worker", "images", "1 when the node is registered to run images", false, worker.programs == DSDN_PROGRAMS_IMAGES},
         {"worker", "memory_mb", "memory limit of a workload, as registered in the log", false, worker.memory_mb},
         {"worker", "busy", "workloads assigned to this node", false, worker.busy},
         {"worker", "behind_ms", "time until which other nodes are preferred, after a missed workload", false, worker.behind_ms},
@@ -89,9 +92,10 @@ uint32_t node_figures(const void *self, struct figure *out)
         {"said", "direct", "transactions posted directly to Celestia", true, p->host.post.direct + p->host.aside.direct},
         {"said", "budget_used", "units of --post-budget spent in the last 24 hours", false, budget_used(&p->host.post.budget, clock_ticks())},
         {"said", "relayed", "requests to relay a transaction that a validator accepted", true, p->relays.taken}};
-    _Static_assert(sizeof all / sizeof *all <= HOST_SERVICE_FIGURES, "room for all");
+    _Static_assert(sizeof all / sizeof *all + IMAGES_FIGURES <= HOST_SERVICE_FIGURES, "room for all");
     memcpy(out, all, sizeof all);
-    return sizeof all / sizeof *all;
+    images_figures(p, out + sizeof all / sizeof *all);
+    return sizeof all / sizeof *all + IMAGES_FIGURES;
 }
 
 void node_vitals(const void *self, struct dsdn_text *t)

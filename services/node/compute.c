@@ -4,6 +4,8 @@
 
 #include "log/private_dir.h"
 #include "roles/rules.h"
+#include "services/node/image_workload.h"
+#include "services/node/images.h"
 #include "services/node/matrix_fetch.h"
 #include "services/node/private.h"
 #include "roles/attestation/bench.h"
@@ -44,6 +46,7 @@ struct computing {
     int part;
     struct dsdn_object_fetch object;
     struct matrix_fetch matrix;
+    struct image_workload *image;
     uv_process_t process;
     struct node_service *program;
 };
@@ -58,6 +61,7 @@ struct computer {
 bool compute_take(struct node_service *p, const struct dsdn_client_out *out)
 {
     for (struct computing *c = p->computer->list; c < p->computer->list + PLACES; c++) {
+        if (c->image && image_workload_take(c->image, out)) return true;
         if (out->user == &c->object)
             dsdn_object_fetch_take(&c->object, out);
         else if (out->user != c)
@@ -66,7 +70,7 @@ bool compute_take(struct node_service *p, const struct dsdn_client_out *out)
             c->fetches = !matrix_fetch_take(&c->matrix, out);
         return true;
     }
-    return false;
+    return images_take(p, out);
 }
 
 /* ---- the process ---- */
@@ -89,20 +93,37 @@ static void over(struct computing *c, bool failed)
     if (c->fetches) dsdn_client_stop(c->program->exchange.client, c->matrix.transfer);
     matrix_fetch_abandon(&c->matrix);
     dsdn_object_fetch_close(&c->object);
+    image_workload_free(c->image);
+    c->image = NULL;
     c->used = c->fetches = false;
     if (!may_play(c)) compute_remove_parts(c->folder);
     if (!c->served) compute_remove(c->folder, results, sizeof results / sizeof *results);
     compute_keep_give(&c->program->computer->keep, c->workload, failed && c->at_hand);
 }
 
-static void fail(struct computing *c, enum dsdn_node_failed why, const struct dsdn_error *error)
+static void abandon(struct computing *c, const struct dsdn_error *error)
 {
     char hex[65];
     struct node_service *p = c->program;
     dsdn_hex_encode(c->workload, 32, hex);
     dsdn_line(&p->host.lines, DSDN_WARN, "compute", "workload %.16s: %s", hex, error->message);
     over(c, true);
-    dsdn_node_not_computed(p->node, c->workload, why, clock_ticks());
+}
+
+/* The node tries again a few times. */
+static void fail(struct computing *c, enum dsdn_node_failed why, const struct dsdn_error *error)
+{
+    abandon(c, error);
+    dsdn_node_not_computed(c->program->node, c->workload, why, clock_ticks());
+}
+
+/* The node reports the failure at once. */
+static void decline(struct computing *c, enum dsdn_node_failed why, const struct dsdn_error *error)
+{
+    struct dsdn_node_computed result = {.failed = (uint16_t)why};
+    memcpy(result.workload, c->workload, 32);
+    abandon(c, error);
+    dsdn_node_computed(c->program->node, &result, clock_ticks());
 }
 
 static bool answered(struct computing *c)
@@ -244,6 +265,15 @@ static void step_matrix(struct computing *c)
         error = (struct dsdn_error)DSDN_ERROR_INIT;
         c->fetches = !matrix_fetch_begin(&c->matrix, c->program, c->workload, c->folder, sequence[c->part++], c, &error);
     }
+}
+
+static void step_image(struct computing *c)
+{
+    struct image_failure failure = {.why = DSDN_NODE_BROKEN, .error = DSDN_ERROR_INIT};
+    if (!c->image) c->image = image_workload_new(c->program, c->workload, c->folder, &c->order, c->objects);
+    int rc = c->image ? image_workload_step(c->image, &failure) : dsdn_fail(&failure.error, DSDN_E_NO_MEMORY, "out of memory");
+    if (!rc && !told(c)) rc = dsdn_fail(&failure.error, DSDN_E_IO, "its result cannot be read");
+    if (rc && rc != DSDN_E_AGAIN) (failure.is_final ? decline : fail)(c, failure.why, &failure.error);
 }
 
 /* One piece of work for each turn: others wait for this thread. */
@@ -411,12 +441,25 @@ const char *compute_full(const struct node_service *p)
     return p->computer->full;
 }
 
+uint64_t compute_memory_mb(const struct node_service *p)
+{
+    uint64_t sum = 0;
+    for (const struct computing *c = p->computer->list; c < p->computer->list + PLACES; c++)
+        if (c->runs || (c->image && image_workload_runs(c->image))) sum += c->order.memory_mb;
+    return sum;
+}
+
 void compute_step(struct node_service *p)
 {
     struct computer *all = p->computer;
+    images_step(p);
     for (uint32_t i = 0; i < PLACES; i++) {
         struct computing *c = &all->list[i];
-        if (c->used && !c->runs && !c->fetches) (compute_is_matrix(c->order.kind) ? step_matrix : step)(c);
+        if (!c->used || c->runs || c->fetches) continue;
+        if (c->order.kind == DSDN_WORK_IMAGE)
+            step_image(c);
+        else
+            (compute_is_matrix(c->order.kind) ? step_matrix : step)(c);
     }
     if (!p->host.has_state) return;
     compute_keep_release(&all->keep, host_state(&p->host));
@@ -435,6 +478,7 @@ int compute_open(struct node_service *p, struct dsdn_error *error)
     int rc = node_path(p->options, "work", keep->dir, error);
     if (!rc && strlen(keep->dir) > 3900) rc = dsdn_fail(error, DSDN_E_USAGE, "the path of --data is too long");
     if (!rc) rc = dsdn_private_dir_make(keep->dir, error);
+    if (!rc) rc = images_open(p, error);
     return rc ? rc : compute_keep_open(keep, error);
 }
 
@@ -455,7 +499,9 @@ void compute_close(struct node_service *p)
         if (c->used) {
             matrix_fetch_abandon(&c->matrix);
             dsdn_object_fetch_close(&c->object);
+            image_workload_free(c->image);
         }
     }
+    images_close(p);
     if (p->computer) free(p->computer->keep.list);
 }

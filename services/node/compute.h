@@ -10,6 +10,7 @@
  *     states                of a run for a game: what was asked, and the answer
  *     proof                 see dsdn_node_proved
  *
+ * The parts of an image stay in memory (image_task.h).
  * For matrices, module is A, input is the transpose of B, and store is the product that is checked. */
 #ifndef DSDN_SERVICES_NODE_COMPUTE_H
 #define DSDN_SERVICES_NODE_COMPUTE_H
@@ -17,6 +18,7 @@
 #include "log/io.h"
 #include "roles/matrix/proof.h"
 #include "roles/work/queries.h"
+#include "sinks/exec/vm.h"
 #include "sinks/node/node.h"
 
 /* Parts of a workload, in the order in which they are fetched. */
@@ -56,6 +58,11 @@ int compute_order_read(const char *folder, struct compute_order *order, struct d
 /* compute_said reads what came of a workload; NOT_FOUND: nothing yet.  Field workload is the caller's. */
 int compute_said(const char *folder, struct dsdn_node_computed *result, struct dsdn_error *error);
 int compute_say(const char *folder, const struct dsdn_node_computed *result, struct dsdn_error *error);
+
+/* compute_write_results writes `answer`, and `after` unless the store is empty. */
+int compute_write_results(const char *folder, const struct dsdn_answer *answer, struct dsdn_view store, struct dsdn_error *error);
+/* compute_said_of fills in all but the usage. */
+struct dsdn_node_computed compute_said_of(const struct dsdn_vm_commitment *c);
 
 /* compute_states reads the answer to a question; *bytes (from malloc) is what it points into.  NOT_FOUND:
  * there is none, or one to another question. */

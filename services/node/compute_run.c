@@ -3,6 +3,7 @@
  * does costs the node nothing but time that others do not want. */
 #include "services/node/compute.h"
 
+#include "services/node/image_task.h"
 #include "services/node/node.h"
 #include "roles/duties/game.h"
 #include "roles/work/queries.h"
@@ -73,11 +74,12 @@ static int keep(const char *folder, const char *name, struct dsdn_view head, str
     return dsdn_result_write(path, head, body, error);
 }
 
-static int keep_answer(const char *folder, const struct dsdn_answer *answer, struct dsdn_error *error)
+int compute_write_results(const char *folder, const struct dsdn_answer *answer, struct dsdn_view store, struct dsdn_error *error)
 {
     static uint8_t head[DSDN_ANSWER_HEAD];
     dsdn_answer_head(answer, head);
-    return keep(folder, "answer", (struct dsdn_view){head, sizeof head}, answer->output, error);
+    int rc = keep(folder, "answer", (struct dsdn_view){head, sizeof head}, answer->output, error);
+    return rc || !store.len ? rc : keep(folder, "after", (struct dsdn_view){NULL, 0}, store, error);
 }
 
 /* Who stands by a result has to run it again when he is asked, also after a loss of power. */
@@ -108,8 +110,7 @@ static int finish(const char *folder, struct dsdn_workload *w, struct dsdn_node_
     if (!rc) rc = dsdn_wasm_commit(w->run, &c, &roots, &root_cnt, error);
     if (rc) return rc;
     rc = sync_parts(folder, error);
-    if (!rc) rc = keep_answer(folder, &answer, error);
-    if (!rc && store.len) rc = keep(folder, "after", (struct dsdn_view){NULL, 0}, store, error);
+    if (!rc) rc = compute_write_results(folder, &answer, store, error);
     compute_path(folder, "trace", path);
     if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, path, roots, 32 * (size_t)root_cnt, error);
     memcpy(said->input_hash, c.input_hash, 32);
@@ -176,6 +177,18 @@ static bool is_same(const struct compute_order *order, const struct dsdn_workloa
 
 /* ---- Linux programs ---- */
 
+struct dsdn_node_computed compute_said_of(const struct dsdn_vm_commitment *c)
+{
+    struct dsdn_node_computed said = {.failed = 0};
+    memcpy(said.input_hash, c->input_hash, 32);
+    memcpy(said.output_hash, c->output_hash, 32);
+    memcpy(said.store_before, c->state_root_before, 32);
+    memcpy(said.store_after, c->state_root_after, 32);
+    memcpy(said.trace_root, c->trace_root, 32);
+    said.output_bytes = c->output_bytes;
+    return said;
+}
+
 static int finish_program(const char *folder, const struct compute_order *order, struct dsdn_program *p,
                           struct dsdn_node_computed *said, struct dsdn_error *error)
 {
@@ -189,14 +202,9 @@ static int finish_program(const char *folder, const struct compute_order *order,
         said->failed = DSDN_NODE_ROOT_DIFFERS;
         return DSDN_OK;
     }
-    if (!rc) rc = keep_answer(folder, &answer, error);
+    if (!rc) rc = compute_write_results(folder, &answer, (struct dsdn_view){NULL, 0}, error);
     if (rc) return rc;
-    memcpy(said->input_hash, c.input_hash, 32);
-    memcpy(said->output_hash, c.output_hash, 32);
-    memcpy(said->store_before, c.state_root_before, 32);
-    memcpy(said->store_after, c.state_root_after, 32);
-    memcpy(said->trace_root, c.trace_root, 32);
-    said->output_bytes = c.output_bytes;
+    *said = compute_said_of(&c);
     said->steps = use.cycles;
     said->memory_byte_s = use.memory_byte_s;
     return DSDN_OK;
@@ -242,8 +250,10 @@ int node_compute(const struct node_options *options, const char *folder, const u
     uint8_t *bytes[COMPUTE_PARTS] = {NULL};
     struct dsdn_view *const parts[COMPUTE_PARTS] = {&w.module, &w.input, &w.store};
     struct dsdn_node_question question = {.hi = 0};
+    if (strcmp(folder, IMAGE_TASK_ARGUMENT) == 0) return image_task_main(error);
     if (range) question = (struct dsdn_node_question){.lo = range[0], .hi = range[1], .part = range[2]};
     int rc = compute_order_read(folder, &order, error);
+    if (!rc && order.kind == DSDN_WORK_IMAGE) rc = dsdn_fail(error, DSDN_E_USAGE, "an image cannot be run from its folder");
     if (!rc) rc = confine(&order, error);
     if (!rc && from_trace(folder, &question)) return DSDN_OK;
     for (int i = 0; i < COMPUTE_PARTS && !rc; i++)

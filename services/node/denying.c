@@ -254,6 +254,14 @@ void denying_judge(struct node_service *p, struct request *r)
     if (r->visit.refusal && r->visit.entry.given) dsdn_node_refused(p->node, r->visit.chunk);
 }
 
+bool denying_refuses(const struct node_service *p, const uint8_t object[32])
+{
+    if (!p->denying) return false;
+    const struct dsdn_state *s = host_state(&p->host);
+    uint32_t row = dsdn_object_find(s, object), chunk = row == DSDN_NO_ROW ? row : dsdn_query_chunk(s, row, 0);
+    return chunk != DSDN_NO_ROW && dsdn_denies_chunk(&p->denying->denial, s, chunk);
+}
+
 void denying_write_status(const struct node_service *p, struct dsdn_text *t)
 {
     const struct denying *d = p->denying;

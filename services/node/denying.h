@@ -17,6 +17,8 @@ void denying_reload(struct node_service *p);
 void denying_step(struct node_service *p);
 /* denying_judge comes after dsdn_door_enter. */
 void denying_judge(struct node_service *p, struct request *r);
+/* Whether the object with this key is denied. */
+bool denying_refuses(const struct node_service *p, const uint8_t object[32]);
 /* Writes the member "denied" into an open object. */
 void denying_write_status(const struct node_service *p, struct dsdn_text *t);
 

@@ -2,6 +2,7 @@
 #include "views/events.h"
 #include "views/tokens.h"
 #include "services/host/p2p/reach.h"
+#include "services/node/images.h"
 #include "services/node/private.h"
 #include "roles/authority/repair.h"
 #include "roles/chain/queries.h"
@@ -109,6 +110,8 @@ static void judge_row(struct health *h, const struct node_service *p)
     else if (p->lacks.code)
         health_because(h, "ISOLATION", "docs/how-to/run-linux-programs.md lists the requirements; or run the node without --compute-linux", "%s",
                        p->lacks.message);
+    else
+        images_health(p, h);
 }
 
 static void judge_files(struct health *h, const struct dsdn_node_counts *node)

@@ -44,6 +44,6 @@ bool images_take(struct node_service *p, const struct dsdn_client_out *out);
 void images_health(const struct node_service *p, struct health *h);
 
 enum { IMAGES_FIGURES = 7 };
-void images_figures(const struct node_service *p, struct figure out[IMAGES_FIGURES]);
+void images_figures(const struct node_service *p, struct figure *out);
 
 #endif

@@ -14,8 +14,9 @@ struct node_service;
 struct layer_set;
 
 enum layer_form {
-    LAYERS_FILES,    /* EROFS files, for a virtual machine */
-    LAYERS_EXTRACTED /* directories, for the sandbox */
+    LAYERS_UNCHECKED, /* files of any type, such as machines */
+    LAYERS_FILES,     /* EROFS files, for a virtual machine */
+    LAYERS_EXTRACTED  /* directories, for the sandbox */
 };
 
 /* Copies the list.  The layers stay in the cache until the set is released. */
@@ -31,5 +32,22 @@ const char *layers_path(const struct layer_set *set, uint32_t index);
 
 /* Accepts NULL. */
 void layers_release(struct layer_set *set);
+
+/* ---- for images.c ---- */
+
+struct dsdn_client_out;
+struct layers;
+
+struct layers_usage {
+    uint64_t bytes, limit, fetched_bytes;
+};
+
+/* Sets p->layers, unless the node neither runs images nor has a cache to empty. */
+int layers_open(struct node_service *p, struct dsdn_error *error);
+/* All sets must have been released. */
+void layers_close(struct layers *l);
+void layers_step(struct layers *l);
+bool layers_take(struct layers *l, const struct dsdn_client_out *out);
+struct layers_usage layers_usage(const struct layers *l);
 
 #endif

@@ -3,7 +3,9 @@
 #include "log/key_file.h"
 #include "log/remedy.h"
 #include "roles/dsdn.h"
+#include "roles/work/queries.h"
 #include "services/host/offer.h"
+#include "services/node/own_cgroup.h"
 #include "sinks/exec/program.h"
 
 #include <stdio.h>
@@ -46,7 +48,8 @@ static void tell_worker(struct node_service *p)
     struct dsdn_row_worker w = node_worker(p);
     if (w.slots && (w.slots != p->told.slots || w.programs != p->told.programs || w.memory_mb != p->told.memory_mb))
         dsdn_line(&p->host.lines, DSDN_INFO, "compute", "this node is registered to run WebAssembly%s: %u at a time, with up to %u MiB",
-                  w.programs ? " and Linux programs" : "", w.slots, w.memory_mb);
+                  w.programs == DSDN_PROGRAMS_IMAGES ? ", Linux programs and images" : w.programs ? " and Linux programs" : "",
+                  w.slots, w.memory_mb);
     if (!w.slots && p->told.slots) dsdn_line(&p->host.lines, DSDN_INFO, "compute", "this node is no longer registered to run workloads");
     p->told = w;
 }
@@ -246,6 +249,15 @@ static int write_address(const struct node_service *p, struct dsdn_error *error)
     return rc ? rc : dsdn_io_write_file(&dsdn_io_system, path, url, (size_t)len, error);
 }
 
+/* Without the cgroup the node still stores chunks, and the self-test says whether images need one. */
+static void resolve_cgroup(struct node_service *p)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (!p->resolved.cgroup || strcmp(p->resolved.cgroup, OWN_CGROUP) != 0) return;
+    p->resolved.cgroup = own_cgroup_vacate(p->cgroup, &why) ? NULL : p->cgroup;
+    if (why.code) dsdn_line(&p->host.lines, DSDN_WARN, "compute", "--compute-cgroup " OWN_CGROUP " has no effect: %s", why.message);
+}
+
 /* Programs of strangers run locked up, or not at all. */
 static bool runs_programs(struct node_service *p)
 {
@@ -269,6 +281,7 @@ static int on_open(void *self, struct dsdn_error *error)
     struct node_service *p = self;
     char id[65];
     p->host.full.bears_read_only = true;
+    resolve_cgroup(p);
     int rc = host_find_network(&p->host, PEERING_NODE, error);
     if (!rc) rc = enrol_prepare(p, error);
     if (!rc) rc = load_key(p->options, &p->key, error);

@@ -75,8 +75,8 @@ struct node_service {
     struct host host;
     struct openapi openapi;
     const struct node_options *options;
-    struct node_options resolved; /* what `options` points to: with the default addresses, and the two paths below */
-    char da[600], genesis[4096];
+    struct node_options resolved; /* what `options` points to: with the default addresses, and the paths below */
+    char da[600], genesis[4096], cgroup[4096];
 
     struct dsdn_sign_key key;
     struct dsdn_trouble unpaid, unwatched, unrecoverable;
@@ -163,6 +163,7 @@ void compute_step(struct node_service *p);
 void compute_begin(struct node_service *p, const struct dsdn_node_out *out);
 void compute_cease(struct node_service *p, const uint8_t workload[32]);
 bool compute_take(struct node_service *p, const struct dsdn_client_out *out);
+uint64_t compute_memory_mb(const struct node_service *p); /* that the running workloads may use */
 /* Where results lie (sinks/node/results.h). */
 const char *compute_dir(const struct node_service *p);
 const char *compute_full(const struct node_service *p); /* why it takes no workloads for now; NULL: it does */

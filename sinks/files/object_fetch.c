@@ -14,7 +14,8 @@ static uint32_t object_row(const struct dsdn_object_fetch *f)
 
 static int check_size(const struct dsdn_object_fetch *f, uint64_t size, struct dsdn_error *error)
 {
-    return size <= f->options.most + MANIFEST_ROOM ? DSDN_OK : dsdn_fail(error, DSDN_E_TOO_LARGE, "its %s is too large", f->options.name);
+    uint64_t tags = f->options.reader ? f->options.most / DSDN_FILE_TEXT * DSDN_FILE_TAG : 0;
+    return size <= f->options.most + tags + MANIFEST_ROOM ? DSDN_OK : dsdn_fail(error, DSDN_E_TOO_LARGE, "its %s is too large", f->options.name);
 }
 
 static int describe_object(void *self, uint32_t *chunk_cnt, struct dsdn_error *error)

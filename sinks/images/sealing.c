@@ -9,7 +9,7 @@ static const uint8_t magic[8] = {0, 'D', 'S', 'D', 'P', 'R', 'V', '1'};
 
 enum { AT_SECRET = 8, AT_WORKLOAD = 40, AT_MANIFEST = 72 };
 enum { NONCE_LEN = crypto_aead_xchacha20poly1305_ietf_NPUBBYTES };
-enum { ENDING_LEN = 5 }; /* status u8 and code u32, after the output */
+enum { TRAILER_STATUS = 0, TRAILER_CODE = 1, TRAILER_STORE = 5, TRAILER_LEN = 37 }; /* after the output */
 
 _Static_assert(NONCE_LEN + crypto_aead_xchacha20poly1305_ietf_ABYTES == DSDN_PRIVATE_OVERHEAD,
                "nonce and tag");
@@ -88,60 +88,63 @@ int dsdn_private_open(const uint8_t secret[32], enum dsdn_private_part part, str
     return DSDN_OK;
 }
 
-static int seal_output(const uint8_t secret[32], struct dsdn_answer *answer, uint8_t **memory,
-                       struct dsdn_error *error)
+static int seal_output(const uint8_t secret[32], struct dsdn_private_result *r, struct dsdn_error *error)
 {
-    size_t len = answer->output.len;
-    uint8_t *plain = malloc(len + ENDING_LEN);
+    size_t len = r->answer.output.len;
+    uint8_t *plain = malloc(len + TRAILER_LEN);
     if (!plain) return fail_memory(error);
-    if (len) memcpy(plain, answer->output.bytes, len);
-    plain[len] = answer->status;
-    dsdn_store32(plain + len + 1, answer->code);
-    struct dsdn_view text = {plain, len + ENDING_LEN};
-    int rc = dsdn_private_seal(secret, DSDN_PRIVATE_OUTPUT, &text, memory, error);
+    if (len) memcpy(plain, r->answer.output.bytes, len);
+    plain[len + TRAILER_STATUS] = r->answer.status;
+    dsdn_store32(plain + len + TRAILER_CODE, r->answer.code);
+    memcpy(plain + len + TRAILER_STORE, r->store_before, 32);
+    struct dsdn_view text = {plain, len + TRAILER_LEN};
+    int rc = dsdn_private_seal(secret, DSDN_PRIVATE_OUTPUT, &text, &r->output_memory, error);
     if (!rc)
-        *answer = (struct dsdn_answer){.status = DSDN_ANSWER_PRIVATE, .log = answer->log, .output = text};
+        r->answer = (struct dsdn_answer){.status = DSDN_ANSWER_PRIVATE, .log = r->answer.log, .output = text};
     free(plain);
     return rc;
 }
 
-int dsdn_private_seal_result(const uint8_t secret[32], struct dsdn_answer *answer, struct dsdn_view *store,
-                             struct dsdn_private_memory *memory, struct dsdn_error *error)
+int dsdn_private_seal_result(const uint8_t secret[32], struct dsdn_private_result *r,
+                             struct dsdn_error *error)
 {
     enum { LOG_MAX = DSDN_ANSWER_LOG - DSDN_PRIVATE_OVERHEAD };
-    struct dsdn_view *log = &answer->log;
-    if (log->len > LOG_MAX)
-        *log = (struct dsdn_view){log->bytes + log->len - LOG_MAX, LOG_MAX}; /* errors come last */
-    int rc = seal_output(secret, answer, &memory->output, error);
-    if (!rc) rc = dsdn_private_seal(secret, DSDN_PRIVATE_LOG, log, &memory->log, error);
-    if (!rc) rc = dsdn_private_seal(secret, DSDN_PRIVATE_STORE_AFTER, store, &memory->store, error);
-    answer->store_len = store->len;
+    struct dsdn_view *log = &r->answer.log;
+    /* The end is kept, because errors come last. */
+    if (log->len > LOG_MAX) *log = (struct dsdn_view){log->bytes + log->len - LOG_MAX, LOG_MAX};
+    int rc = seal_output(secret, r, error);
+    if (!rc) rc = dsdn_private_seal(secret, DSDN_PRIVATE_LOG, log, &r->log_memory, error);
+    if (!rc) rc = dsdn_private_seal(secret, DSDN_PRIVATE_STORE_AFTER, &r->store, &r->store_memory, error);
+    r->answer.store_len = r->store.len;
     return rc;
 }
 
-int dsdn_private_open_result(const uint8_t secret[32], struct dsdn_answer *answer, struct dsdn_view *store,
-                             struct dsdn_private_memory *memory, struct dsdn_error *error)
+int dsdn_private_open_result(const uint8_t secret[32], struct dsdn_private_result *r,
+                             struct dsdn_error *error)
 {
     static const char damaged[] = "dsdn: the node returned a log that cannot be decrypted\n";
-    int rc = dsdn_private_open(secret, DSDN_PRIVATE_OUTPUT, &answer->output, &memory->output, error);
-    if (!rc) rc = dsdn_private_open(secret, DSDN_PRIVATE_STORE_AFTER, store, &memory->store, error);
+    struct dsdn_answer *answer = &r->answer;
+    int rc = dsdn_private_open(secret, DSDN_PRIVATE_OUTPUT, &answer->output, &r->output_memory, error);
+    if (!rc) rc = dsdn_private_open(secret, DSDN_PRIVATE_STORE_AFTER, &r->store, &r->store_memory, error);
     if (rc) return rc;
-    if (answer->output.len < ENDING_LEN)
+    if (answer->output.len < TRAILER_LEN)
         return dsdn_fail(error, DSDN_E_MALFORMED, "the private result is truncated");
-    answer->output.len -= ENDING_LEN;
-    answer->status = answer->output.bytes[answer->output.len];
-    answer->code = dsdn_load32(answer->output.bytes + answer->output.len + 1);
-    answer->store_len = store->len;
+    answer->output.len -= TRAILER_LEN;
+    const uint8_t *trailer = answer->output.bytes + answer->output.len;
+    answer->status = trailer[TRAILER_STATUS];
+    answer->code = dsdn_load32(trailer + TRAILER_CODE);
+    answer->store_len = r->store.len;
+    memcpy(r->store_before, trailer + TRAILER_STORE, 32);
     /* No commitment covers the log, so one node must not be able to spoil an agreed result with it. */
-    if (dsdn_private_open(secret, DSDN_PRIVATE_LOG, &answer->log, &memory->log, NULL))
+    if (dsdn_private_open(secret, DSDN_PRIVATE_LOG, &answer->log, &r->log_memory, NULL))
         answer->log = (struct dsdn_view){(const uint8_t *)damaged, sizeof damaged - 1};
     return DSDN_OK;
 }
 
-void dsdn_private_memory_free(struct dsdn_private_memory *memory)
+void dsdn_private_result_free(struct dsdn_private_result *r)
 {
-    free(memory->output);
-    free(memory->log);
-    free(memory->store);
-    *memory = (struct dsdn_private_memory){NULL};
+    free(r->output_memory);
+    free(r->log_memory);
+    free(r->store_memory);
+    r->output_memory = r->log_memory = r->store_memory = NULL;
 }

@@ -34,17 +34,20 @@ int dsdn_private_seal(const uint8_t secret[32], enum dsdn_private_part part, str
 int dsdn_private_open(const uint8_t secret[32], enum dsdn_private_part part, struct dsdn_view *text,
                       uint8_t **memory, struct dsdn_error *error);
 
-/* What the views of a converted result point into.  Zero it first, and free it after a failure too. */
-struct dsdn_private_memory {
-    uint8_t *output, *log, *store;
+/* Set the first three members and zero the rest.  Free it after a failure too. */
+struct dsdn_private_result {
+    struct dsdn_answer answer;
+    struct dsdn_view store;   /* afterwards; empty to open a result without it */
+    uint8_t store_before[32]; /* the hash of the plain store, which the log does not have */
+
+    uint8_t *output_memory, *log_memory, *store_memory;
 };
 
-/* These convert a whole result, including how the program ended.  To open one without its store, pass an
- * empty one. */
-int dsdn_private_seal_result(const uint8_t secret[32], struct dsdn_answer *answer, struct dsdn_view *store,
-                             struct dsdn_private_memory *memory, struct dsdn_error *error);
-int dsdn_private_open_result(const uint8_t secret[32], struct dsdn_answer *answer, struct dsdn_view *store,
-                             struct dsdn_private_memory *memory, struct dsdn_error *error);
-void dsdn_private_memory_free(struct dsdn_private_memory *memory);
+/* These convert a whole result in place, including how the program ended. */
+int dsdn_private_seal_result(const uint8_t secret[32], struct dsdn_private_result *r,
+                             struct dsdn_error *error);
+int dsdn_private_open_result(const uint8_t secret[32], struct dsdn_private_result *r,
+                             struct dsdn_error *error);
+void dsdn_private_result_free(struct dsdn_private_result *r);
 
 #endif
