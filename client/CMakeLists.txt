@@ -15,6 +15,11 @@ add_library(dsdn_dev STATIC dev/home.c dev/network.c)
 target_link_libraries(dsdn_dev PUBLIC dsdn_client)
 dsdn_embed(dsdn_dev ../scripts/dev-run.sh dev_run_script)
 
+# Images on the bases of a catalog.
+file(GLOB catalog_sources CONFIGURE_DEPENDS catalog/*.c)
+add_library(dsdn_catalog STATIC ${catalog_sources})
+target_link_libraries(dsdn_catalog PUBLIC dsdn_dev)
+
 # Folders in buckets, for `dsdn`.
 file(GLOB folder_sources CONFIGURE_DEPENDS folders/*.c)
 add_library(dsdn_folders STATIC ${folder_sources})
@@ -29,7 +34,7 @@ target_link_libraries(dsdn_wallet PUBLIC dsdn_client)
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 file(GLOB deploy_sources CONFIGURE_DEPENDS deploy/*.c backup/*.c)
 add_library(dsdn_deploy STATIC ${deploy_sources})
-target_link_libraries(dsdn_deploy PUBLIC dsdn_client dsdn_folders dsdn_handler PRIVATE PkgConfig::YAML OpenSSL::Crypto)
+target_link_libraries(dsdn_deploy PUBLIC dsdn_catalog dsdn_client dsdn_folders dsdn_handler PRIVATE PkgConfig::YAML OpenSSL::Crypto)
 
 # The templates of `dsdn init`.
 set(examples ${PROJECT_SOURCE_DIR}/examples)

@@ -279,6 +279,7 @@ static void put_execution(struct dsdn_text *t, const struct dsdn_state *s, const
 {
     uint32_t receipt = dsdn_receipt_find(s, w->receipt);
     dsdn_text_member_u64(t, "steps", x->instructions);
+    if (dsdn_work_exact(w)) dsdn_text_member_u64(t, "instructions", x->instructions / DSDN_WORK_INSTRUCTION_CYCLES);
     dsdn_text_member_u64(t, "output_bytes", x->output_bytes);
     client_describe_id(t, "output_hash", x->output_hash);
     client_describe_id(t, "receipt", w->receipt);
@@ -300,6 +301,7 @@ bool client_describe_workload(struct dsdn_text *t, const struct dsdn *client, co
     uint32_t node_cnt = execution != DSDN_NO_ROW ? dsdn_work_finders(w, dsdn_execution_at(s, execution), nodes) : w->state == DSDN_WORK_ASSIGNED;
     dsdn_text_member_string(t, "state", states[w->state]);
     dsdn_text_member_string(t, "kind", report_workload_kind(w));
+    if (w->kind == DSDN_WORK_IMAGE) dsdn_text_member_string(t, "mode", dsdn_work_exact(w) ? "exact" : "fast");
     dsdn_text_member_string(t, "pricing", w->pricing == DSDN_PRICING_AUCTION ? "auction" : w->pricing == DSDN_PRICING_CONTRACT ? "contract" : "tariff");
     if (w->price) dsdn_text_member_decimal(t, "winning_bid", w->price);
     if (!dsdn_zero32(w->contract)) client_describe_id(t, "contract", w->contract);

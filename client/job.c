@@ -21,7 +21,6 @@
 
 #define STEPS 10000000000ull /* without --steps */
 enum {
-    NODES_MAX = 3,
     SECONDS = 60,        /* without --seconds */
     PROGRAM_MB = 256,    /* without --memory */
     WASM_MB = 256        /* all that its machine can have */
@@ -34,7 +33,7 @@ bool client_job_is_runnable(struct dsdn_view head)
     return (head.len >= 4 && memcmp(head.bytes, "\0asm", 4) == 0) || dsdn_is_program(head);
 }
 
-static void tell_unused(const struct job *j, const char *option, bool given, const char *whom)
+void client_job_tell_unused(const struct job *j, const char *option, bool given, const char *whom)
 {
     if (given) client_notice(j->client, DSDN_NOTICE_WARNING, TR(j, "%s has no effect: it applies only to %s"), option, whom);
 }
@@ -55,8 +54,8 @@ static void request_memory(struct job *j)
 static int load_module(struct job *j, struct dsdn_error *error)
 {
     const struct dsdn_run_options *o = &j->options;
-    tell_unused(j, "--seconds", o->seconds, TR(j, "Linux programs"));
-    tell_unused(j, "--processes", o->processes, TR(j, "Linux programs"));
+    client_job_tell_unused(j, "--seconds", o->seconds, TR(j, "Linux programs"));
+    client_job_tell_unused(j, "--processes", o->processes, TR(j, "Linux programs"));
     j->asks = (struct dsdn_row_workload){.kind = DSDN_WORK_WASM,
                                          .replicas = (uint8_t)(o->nodes ? o->nodes : 1),
                                          .steps_max = o->steps ? o->steps : STEPS,
@@ -78,7 +77,7 @@ static int load_program(struct job *j, struct dsdn_error *error)
     if (o->store || o->store_bytes || o->store_wanted)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "--store and --store-after are for WebAssembly; this is a Linux program");
-    tell_unused(j, "--steps", o->steps, "WebAssembly");
+    client_job_tell_unused(j, "--steps", o->steps, "WebAssembly");
     /* Two nodes: nobody can judge one alone. */
     j->asks = (struct dsdn_row_workload){.kind = DSDN_WORK_VM,
                                          .replicas = (uint8_t)(o->nodes ? o->nodes : 2),
@@ -110,6 +109,12 @@ static bool is_folder(const char *path)
     return path && stat(path, &st) == 0 && S_ISDIR(st.st_mode);
 }
 
+static bool is_reference(const char *program)
+{
+    struct stat st;
+    return (strncmp(program, "docker", 6) == 0 || strncmp(program, "oci", 3) == 0) && strchr(program, ':') && stat(program, &st) != 0;
+}
+
 /* Source code is a mistake in the command, not damaged data. */
 static int refuse_program(const char *name, struct dsdn_error *error)
 {
@@ -121,12 +126,13 @@ static int refuse_program(const char *name, struct dsdn_error *error)
                                                {".rs", "cargo build --release --target wasm32-wasip1"}};
 #undef CLANG_FLAGS
     const char *suffix = strrchr(name, '.');
+    if (suffix && (strcmp(suffix, ".py") == 0 || strcmp(suffix, ".js") == 0)) return dsdn_fail(error, DSDN_E_FORMAT, "%.100s: " JOB_NEEDS_COMMAND, name);
     for (size_t i = 0; suffix && i < sizeof compilers / sizeof *compilers; i++)
         if (strcmp(suffix, compilers[i][0]) == 0)
             return dsdn_fail(error, DSDN_E_USAGE, "%.100s is source code; compile it with `%s`, and run the .wasm file", name, compilers[i][1]);
     return dsdn_fail(error, DSDN_E_FORMAT,
                      "%.100s is not a WebAssembly module, a static Linux binary, or an uncompressed tar archive with a program /main.  "
-                     "Compile source code first; put a script into an archive with its interpreter",
+                     "Compile source code first; put a script other than Python or JavaScript into an archive or container image with its interpreter",
                      name);
 }
 
@@ -138,13 +144,14 @@ static int read_parts(struct job *j, struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_USAGE, "the input and the store are each either a path or bytes");
     if (!o->program_bytes && is_folder(o->program))
         return dsdn_fail(error, DSDN_E_IO, "%.200s is a folder, not a program; `dsdn deploy` builds and runs a project", o->program);
+    if (!o->program_bytes && is_reference(o->program)) return dsdn_fail(error, DSDN_E_FORMAT, "%.100s: " JOB_NEEDS_COMMAND, o->program);
     if (is_folder(o->input)) return dsdn_fail(error, DSDN_E_IO, "the input %.200s is a folder; --dir gives a folder to a WASI program", o->input);
     struct job_part *parts = j->parts;
     int rc = read_part(j, &parts[JOB_PROGRAM], o->program, (struct dsdn_view){o->program_bytes, o->program_len}, DSDN_WASI_PROGRAM_MAX, error);
     if (!rc) rc = read_part(j, &parts[JOB_INPUT], o->input, (struct dsdn_view){o->input_bytes, o->input_len}, DSDN_WASM_INPUT_MAX, error);
     if (!rc) rc = read_part(j, &parts[JOB_STORE], o->store, (struct dsdn_view){o->store_bytes, o->store_len}, DSDN_WASM_STORE_MAX, error);
     if (!rc && !j->local && dsdn_secret_in_text(parts[JOB_INPUT].bytes)) rc = dsdn_secret_refuse("the input", error);
-    if (rc || client_job_is_runnable(parts[JOB_PROGRAM].bytes)) return rc;
+    if (rc || client_job_is_runnable(parts[JOB_PROGRAM].bytes) || dsdn_is_image_manifest(parts[JOB_PROGRAM].bytes)) return rc;
     return refuse_program(o->program ? o->program : "the program", error);
 }
 
@@ -180,17 +187,20 @@ int client_job_load(struct job *j, const struct dsdn_options *client, const stru
     *j = (struct job){.client = client, .words = client->translate, .local = local};
     int rc = client_copy_in(&j->options, sizeof j->options, options, error);
     if (rc) return rc;
-    if (j->options.nodes > NODES_MAX || j->options.processes > UINT16_MAX)
-        return dsdn_fail(error, DSDN_E_USAGE, "a workload has at most %d nodes and %d processes", NODES_MAX, UINT16_MAX);
+    if (j->options.nodes > JOB_NODES_MAX || j->options.processes > UINT16_MAX)
+        return dsdn_fail(error, DSDN_E_USAGE, "a workload has at most %d nodes and %d processes", JOB_NODES_MAX, UINT16_MAX);
     rc = read_parts(j, error);
-    if (!rc && !is_repetition(j))
+    bool is_image = !rc && dsdn_is_image_manifest(j->parts[JOB_PROGRAM].bytes);
+    if (is_image)
+        rc = client_job_pack(j, error);
+    else if (!rc && !is_repetition(j))
         rc = dsdn_wasi_wanted(j->parts[JOB_PROGRAM].bytes) ? client_job_link(j, error) : refuse_wasi_options(&j->options, error);
-    if (!rc) rc = client_job_initialize(j, error);
+    if (!rc && !is_image) rc = client_job_initialize(j, error);
     if (rc) return rc;
     j->workload.module = j->parts[JOB_PROGRAM].bytes;
     j->workload.input = j->parts[JOB_INPUT].bytes;
     j->workload.store = j->parts[JOB_STORE].bytes;
-    rc = dsdn_is_program(j->workload.module) ? load_program(j, error) : load_module(j, error);
+    rc = is_image ? client_job_load_image(j, error) : dsdn_is_program(j->workload.module) ? load_program(j, error) : load_module(j, error);
     if (rc) dsdn_error_at(error, j->options.program, DSDN_NO_OFFSET);
     for (int i = 0; i < JOB_PARTS && !rc && !local; i++)
         if (j->parts[i].bytes.len && !j->parts[i].path) name_part(&j->parts[i], kinds[i]);
@@ -224,6 +234,7 @@ void client_job_close(struct job *j)
 {
     dsdn_workload_end(&j->workload);
     dsdn_wasi_linked_free(&j->linked);
+    free(j->image);
     free(j->unlinked.owned);
     for (int i = 0; i < JOB_PARTS; i++) free(j->parts[i].owned);
 }
@@ -290,6 +301,10 @@ int client_job_taken(const struct job *j, const struct dsdn *a, struct dsdn_erro
             error, DSDN_E_INCOMPLETE,
             "no node of this network runs workloads.  Operators enable that with `dsdn-node run --compute N`; `dsdn run "
             "--local` needs no node");
+    if (!t.kind && asks->kind == DSDN_WORK_IMAGE)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "no node of this network runs scripts and images.  Operators enable that with `dsdn-node run "
+                         "--compute-images`; `dsdn run --local` needs no node");
     if (!t.kind)
         return dsdn_fail(
             error, DSDN_E_INCOMPLETE,
@@ -339,28 +354,41 @@ static uint64_t gas_fees(const struct dsdn *a, uint64_t transactions)
     return client_fee_bound(a, dsdn_EVENT_workload_submitted, PAYLOAD_LEN, transactions);
 }
 
+static int bill_layers(const struct job *j, const struct dsdn *a, struct layer_bill *sum, struct dsdn_error *error)
+{
+    if (!client_job_has_layers(j)) return DSDN_OK;
+    const struct layer_terms terms = client_job_layer_terms(j, a);
+    struct quote_placement room;
+    int rc = client_quote_placement(a, &(struct dsdn_put_options){.copies = terms.copies}, &room, error);
+    for (uint32_t i = 0; !rc && i < DSDN_IMAGE_LAYERS_MAX; i++)
+        if (j->image->files[i]) rc = client_layer_bill(a, &j->image->manifest.layers[i], j->image->files[i], &terms, sum, error);
+    if (rc || sum->all.paid * terms.copies <= room.free_bytes) return rc;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the nodes have too little free space for the layers; fewer --copies may fit.  Nothing was paid");
+}
+
 static int bill_files(const struct job *j, const struct dsdn *a, struct job_bill *bill,
                       struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     struct dsdn_put_options put = {.path = NULL};
-    struct quote all = {0};
-    uint64_t files = 0, objects = 0; /* to upload, and to declare */
+    struct layer_bill sum = {.files = 0};
+    int rc = bill_layers(j, a, &sum, error);
+    if (rc) return rc;
     for (int i = 0; i < JOB_PARTS; i++) {
         struct quote q = {0};
         enum upload_extent extent;
         if (!j->parts[i].bytes.len) continue;
         put = client_job_upload_options(j, i);
         put.copies = client_work_copies(a, put.copies);
-        int rc = client_quote_prepare(&put, error);
+        rc = client_quote_prepare(&put, error);
         if (!rc) rc = client_upload_quote(a, &put, j->parts[i].bytes, &q, &extent, error);
         if (rc) return rc;
-        all.paid += q.paid;
-        all.chunks += q.chunks;
-        files += extent != UPLOAD_NOTHING;
-        objects += extent == UPLOAD_ALL;
+        client_layer_bill_add(&sum, &q, extent);
     }
     if (!put.copies) return DSDN_OK; /* there are no files */
+    struct quote all = sum.all;
+    uint64_t files = sum.files, objects = sum.objects;
+    if (!put.days && client_job_has_layers(j)) put.days = WORK_LAYER_DAYS;
     client_quote_money(a, &put, NULL, &all);
     /* That has the fees of one object and of one payment of rent.  Files that are stored already may still
      * need rent. */
@@ -371,6 +399,7 @@ static int bill_files(const struct job *j, const struct dsdn *a, struct job_bill
         all.fee = gas_fees(a, all.pay && !a->as_work_account);
     bill->funding = client_work_quote(a, &all, put.copies, objects);
     bill->days = all.days;
+    bill->bytes = all.size;
     return DSDN_OK;
 }
 

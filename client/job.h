@@ -3,12 +3,14 @@
 #ifndef DSDN_CLIENT_JOB_H
 #define DSDN_CLIENT_JOB_H
 
+#include "client/layers.h"
 #include "client/terms.h"
 #include "client/work_account.h"
 
 #include "roles/tables.h"
 #include "sinks/exec/program.h"
 #include "sinks/exec/wasi/link.h"
+#include "sinks/images/manifest.h"
 
 enum { JOB_PROGRAM, JOB_INPUT, JOB_STORE, JOB_PARTS };
 enum { JOB_TRY_MS = 2000 }; /* that `dsdn run` tries a module here before it is submitted */
@@ -20,6 +22,15 @@ struct job_part {
     char name[32];          /* of the upload, if there is no path */
 };
 
+enum { JOB_NODES_MAX = 3 };
+
+struct job_image {
+    struct dsdn_image_manifest manifest;      /* its strings are in the job's program */
+    const char *files[DSDN_IMAGE_LAYERS_MAX]; /* of the layers that the job stores; NULL for published ones */
+    bool is_private;                          /* those layers are encrypted */
+    bool exact;
+};
+
 struct job {
     struct dsdn_run_options options;
     const struct dsdn_options *client; /* for its key and its notices */
@@ -29,6 +40,7 @@ struct job {
     struct job_part unlinked;       /* a WASI program as it was given */
     struct dsdn_wasi_linked linked; /* zeros unless it is a WASI program */
     struct dsdn_workload workload; /* of a Linux program the image is its module */
+    struct job_image *image;       /* NULL unless the program is a manifest */
     struct dsdn_workload_ids ids;
     struct dsdn_row_workload
         asks;     /* kind, steps_max, cpu, memory_mb and replicas, as the log will have them */
@@ -43,8 +55,32 @@ void client_job_close(struct job *j);
 /* client_job_link is the step of client_job_load that turns the parts of a WASI program into a linked module, an envelope and an
  * image of /data. */
 int client_job_link(struct job *j, struct dsdn_error *error);
+/* client_job_pack is its part that makes the last two. */
+int client_job_pack(struct job *j, struct dsdn_error *error);
 /* client_job_initialize is the step that makes a bare module call the initializers that it exports. */
 int client_job_initialize(struct job *j, struct dsdn_error *error);
+
+/* client_job_tell_unused warns of a given option that applies only to `whom`. */
+void client_job_tell_unused(const struct job *j, const char *option, bool given, const char *whom);
+
+/* ---- job_image.c ---- */
+
+#define JOB_NEEDS_COMMAND "scripts and images need programs that the library does not start; use `dsdn run`"
+
+/* client_job_load_image is the step of client_job_load for a manifest.  client_job_limit_image then fills in j->asks. */
+int client_job_load_image(struct job *j, struct dsdn_error *error);
+int client_job_limit_image(struct job *j, enum dsdn_image_preference mode, struct dsdn_error *error);
+/* client_job_write_manifest makes j->image->manifest the program again, after a change. */
+int client_job_write_manifest(struct job *j, struct dsdn_error *error);
+/* client_job_has_layers: it stores some, on these terms. */
+bool client_job_has_layers(const struct job *j);
+struct layer_terms client_job_layer_terms(const struct job *j, const struct dsdn *a);
+/* client_job_find_layers puts those that are stored already into the manifest.  client_job_store_layers, during a visit to the
+ * workload account, stores the others too. */
+int client_job_find_layers(struct job *j, struct dsdn *a, struct dsdn_error *error);
+int client_job_store_layers(struct job *j, struct dsdn *a, struct dsdn_error *error);
+
+/* ---- any job ---- */
 
 /* client_job_upload_options are those of one part. */
 struct dsdn_put_options client_job_upload_options(const struct job *j, int part);
@@ -96,6 +132,7 @@ int client_job_taken(const struct job *j, const struct dsdn *a, struct dsdn_erro
 struct job_bill {
     uint64_t least, most; /* the smallest fee for which nodes take it; the most that all of them can ask */
     uint64_t files;       /* rent for those that are not stored yet, and the fee for all rows */
+    uint64_t bytes;       /* of those files */
     uint64_t days;        /* of that rent */
     uint64_t spendable;   /* what we have */
     struct work_funding funding;

@@ -6,22 +6,6 @@
 
 #include <stdlib.h>
 
-/* Copies what the answer points to into the result. */
-static int keep(struct work_result *r, struct dsdn_view store, struct dsdn_error *error)
-{
-    struct dsdn_view *log = &r->answer.log, *output = &r->answer.output;
-    r->bytes = malloc(log->len + output->len + 1);
-    r->store = store.len ? malloc(store.len) : NULL;
-    if (!r->bytes || (store.len && !r->store)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a result");
-    if (log->len) memcpy(r->bytes, log->bytes, log->len);
-    if (output->len) memcpy(r->bytes + log->len, output->bytes, output->len);
-    if (store.len) memcpy(r->store, store.bytes, store.len);
-    log->bytes = r->bytes;
-    output->bytes = r->bytes + log->len;
-    client_result_describe(r);
-    return DSDN_OK;
-}
-
 static int run_module(struct job *j, struct work_result *r, struct dsdn_error *error)
 {
     struct dsdn_wasm_image end;
@@ -32,7 +16,7 @@ static int run_module(struct job *j, struct work_result *r, struct dsdn_error *e
     r->steps = end.step;
     r->has_store = true;
     memcpy(r->store_before, j->ids.state_root, 32);
-    rc = keep(r, store, error);
+    rc = client_result_keep(r, store, error);
     const char *function = client_job_trapped_in(j, &end);
     char *message = r->result.failure.message;
     size_t len = strlen(message);
@@ -51,15 +35,16 @@ static int run_linux_program(const struct job *j, struct work_result *r, struct 
     struct dsdn_vm_commitment commitment;
     struct dsdn_program_use use;
     int rc = dsdn_program_run(&p, &commitment, &r->answer, &use, error);
-    if (!rc) rc = keep(r, (struct dsdn_view){NULL, 0}, error);
+    if (!rc) rc = client_result_keep(r, (struct dsdn_view){NULL, 0}, error);
     dsdn_program_end(&p);
     return rc;
 }
 
 int client_job_run(struct job *j, struct dsdn_result **result, struct dsdn_error *error)
 {
-    struct work_result *r = calloc(1, sizeof *r);
     *result = NULL;
+    if (j->image) return dsdn_fail(error, DSDN_E_FORMAT, JOB_NEEDS_COMMAND);
+    struct work_result *r = calloc(1, sizeof *r);
     if (!r) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a result");
     r->steps_max = j->asks.steps_max;
     int rc = j->asks.kind == DSDN_WORK_WASM ? run_module(j, r, error) : run_linux_program(j, r, error);

@@ -78,12 +78,17 @@ static int pack_store(struct job *j, const char *key_file, struct dsdn_error *er
     return rc;
 }
 
-int client_job_link(struct job *j, struct dsdn_error *error)
+int client_job_pack(struct job *j, struct dsdn_error *error)
 {
     char default_key[AGENT_PATH_LEN];
     const char *key_file = j->local ? NULL : j->client->key_file;
     if (!j->local && !key_file && !client_path(j->client->home, "key", default_key, NULL)) key_file = default_key;
-    int rc = link_program(j, error);
-    if (!rc) rc = pack_input(j, key_file, error);
+    int rc = pack_input(j, key_file, error);
     return rc ? rc : pack_store(j, key_file, error);
+}
+
+int client_job_link(struct job *j, struct dsdn_error *error)
+{
+    int rc = link_program(j, error);
+    return rc ? rc : client_job_pack(j, error);
 }

@@ -22,6 +22,21 @@ int client_layer_quote(const struct dsdn *a, const struct dsdn_layer *layer, con
 /* client_layer_store sets layer->object and layer->key.  A layer that is stored already costs nothing. */
 int client_layer_store(struct dsdn *a, struct dsdn_layer *layer, const char *path,
                        const struct layer_terms *terms, struct dsdn_error *error);
+/* client_layer_find does the same if this home has stored it. */
+bool client_layer_find(const struct dsdn *a, struct dsdn_layer *layer, const char *path,
+                       const struct layer_terms *terms);
+
+/* The sum of several quotes. */
+struct layer_bill {
+    struct quote all;
+    uint64_t files, objects; /* to upload, and to declare */
+};
+void client_layer_bill_add(struct layer_bill *bill, const struct quote *q, enum upload_extent extent);
+int client_layer_bill(const struct dsdn *a, const struct dsdn_layer *layer, const char *path,
+                      const struct layer_terms *terms, struct layer_bill *bill, struct dsdn_error *error);
+/* client_layer_afford states the price, or fails with INCOMPLETE if the balance does not cover it. */
+int client_layer_afford(const struct dsdn *a, const struct layer_terms *terms, const struct layer_bill *bill,
+                        struct dsdn_error *error);
 
 /* client_layer_check fails with INCOMPLETE unless nodes can fetch anybody's public file now and for the next
  * hours.  It warns if its rent ends soon.  `what` is for messages, such as "the base python". */

@@ -1,11 +1,27 @@
 #include "client/result.h"
 
 #include "roles/wasm/machine.h"
+#include "roles/work/queries.h"
 #include "sinks/exec/wasi/folder.h"
 #include "sinks/exec/wasi/run.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
+
+/* For the last line of a traceback. */
+static const char *advice_for(struct dsdn_view log)
+{
+    enum { TAIL = 300 };
+    static const char *const advice[][2] = {
+        {"\nModuleNotFoundError", "; list the package in requirements.txt beside the script, or pass --requirements"},
+        {"MemoryError", "; raise --memory"},
+        {"\nFileNotFoundError", "; a run sees none of your files unless you pass them with --dir or --input"},
+        {"failure in name resolution", "; a run has no network"}};
+    size_t len = log.len < TAIL ? log.len : TAIL;
+    for (size_t i = 0; len && i < sizeof advice / sizeof *advice; i++)
+        if (memmem(log.bytes + log.len - len, len, advice[i][0], strlen(advice[i][0]))) return advice[i][1];
+    return "";
+}
 
 static void describe_failure(struct work_result *r)
 {
@@ -13,7 +29,12 @@ static void describe_failure(struct work_result *r)
     bool time = r->answer.code == DSDN_ANSWER_TIME;
     dsdn_answer_word(r->answer.status, r->answer.code, word);
     if (r->answer.status != DSDN_WASM_USED_UP)
-        dsdn_fail(&r->result.failure, DSDN_E_INCOMPLETE, "the program %s", word);
+        dsdn_fail(&r->result.failure, DSDN_E_INCOMPLETE, "the program %s%s", word,
+                  r->is_image && r->result.exited ? advice_for(r->answer.log) : "");
+    else if (r->is_exact)
+        dsdn_fail(&r->result.failure, DSDN_E_INCOMPLETE,
+                  "the program used up its %" PRIu64 " instructions (--seconds %" PRIu64 "), which sleeping uses too; raise --seconds, or use --fast",
+                  r->steps_max / DSDN_WORK_INSTRUCTION_CYCLES, r->steps_max / 1000000000);
     else
         dsdn_fail(&r->result.failure, DSDN_E_INCOMPLETE, "the program %s: the limit was %s %" PRIu64, word, time ? "--seconds" : "--steps",
                   time ? r->steps_max / 1000000000 : r->steps_max);
@@ -23,7 +44,7 @@ void client_result_describe(struct work_result *r)
 {
     const struct dsdn_answer *answer = &r->answer;
     bool exited = answer->status == DSDN_WASM_RETURNED;
-    size_t log_len = dsdn_wasi_strip_log((char *)answer->log.bytes, answer->log.len);
+    size_t log_len = r->is_image ? answer->log.len : dsdn_wasi_strip_log((char *)answer->log.bytes, answer->log.len);
     r->result = (struct dsdn_result){.output = answer->output.bytes,
                                      .output_len = answer->output.len,
                                      .log = answer->log.bytes,
@@ -34,8 +55,23 @@ void client_result_describe(struct work_result *r)
                                      .exited = exited,
                                      .exit_code = exited ? answer->code : 0,
                                      .steps = r->steps,
-                                     .has_stderr = log_len < answer->log.len};
+                                     .has_stderr = r->is_image || log_len < answer->log.len};
     if (!exited || answer->code) describe_failure(r);
+}
+
+int client_result_keep(struct work_result *r, struct dsdn_view store, struct dsdn_error *error)
+{
+    struct dsdn_view *log = &r->answer.log, *output = &r->answer.output;
+    r->bytes = malloc(log->len + output->len + 1);
+    r->store = store.len ? malloc(store.len) : NULL;
+    if (!r->bytes || (store.len && !r->store)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a result");
+    if (log->len) memcpy(r->bytes, log->bytes, log->len);
+    if (output->len) memcpy(r->bytes + log->len, output->bytes, output->len);
+    if (store.len) memcpy(r->store, store.bytes, store.len);
+    log->bytes = r->bytes;
+    output->bytes = r->bytes + log->len;
+    client_result_describe(r);
+    return DSDN_OK;
 }
 
 int dsdn_save_data(const struct dsdn_result *result, const char *folder, struct dsdn_error *error)

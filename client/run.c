@@ -7,6 +7,7 @@
 
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
+#include "roles/storage/chunk.h"
 #include "roles/storage/queries.h"
 #include "roles/work/queries.h"
 
@@ -60,6 +61,8 @@ static int check_money(struct running *r, struct dsdn *a, struct dsdn_error *err
     int rc = client_job_bill(&r->job, a, &r->bill, error);
     if (!rc) rc = client_terms_escrow(a, &r->terms, r->bill.least, r->bill.most, &r->fee, error);
     if (!rc && r->terms.royalty) agent_info(a, TR(a, "the fee includes the model's royalty of %s tokens"), cli_tokens_text(r->terms.royalty, royalty));
+    if (!rc && r->job.image && !r->job.image->is_private)
+        agent_info(a, TR(a, "this run is public: anybody can read its files, arguments and output; %s to upload"), TR_COUNTED(a, r->bill.bytes, "byte", "bytes"));
     return rc ? rc : client_job_confirm(a, r->fee, &r->bill, error);
 }
 
@@ -76,11 +79,19 @@ static int check(struct running *r, struct dsdn *a, struct dsdn_error *error)
     return agent_end(a, rc);
 }
 
+static int note_manifest(const struct running *r, const struct dsdn *a, struct dsdn_error *error)
+{
+    uint8_t key[32];
+    dsdn_object_key(r->owner, r->objects[JOB_PROGRAM], key);
+    return client_work_note_use(a, key, agent_now(a), error);
+}
+
 static int upload(struct running *r, struct dsdn *a, struct dsdn_error *error)
 {
     struct work_visit visit;
     int rc = client_work_enter(a, r->job.options.days, &visit, error);
     memcpy(r->owner, a->key.public_key, 32);
+    if (!rc) rc = client_job_store_layers(&r->job, a, error);
     for (int i = 0; i < JOB_PARTS && !rc; i++) {
         const struct dsdn_put_options put = client_job_upload_options(&r->job, i);
         if (r->job.parts[i].bytes.len) rc = client_upload_for_workload(a, &put, r->objects[i], error);
@@ -89,6 +100,7 @@ static int upload(struct running *r, struct dsdn *a, struct dsdn_error *error)
         if (rc && rc != DSDN_E_INTERRUPTED)
             dsdn_error_at(error, given[i] ? given[i] : put.name, DSDN_NO_OFFSET);
     }
+    if (!rc && r->job.image && !r->terms.model) rc = note_manifest(r, a, error);
     return client_work_leave(a, &visit, rc);
 }
 
@@ -106,6 +118,7 @@ static void name_of(const struct running *r, const struct dsdn *a, uint8_t name[
     dsdn_sha256_update(&all, dsdn_head(follower_state(&a->follower))->genesis, 32);
     dsdn_sha256_update(&all, r->objects, sizeof r->objects);
     dsdn_sha256_update(&all, numbers, sizeof numbers);
+    if (r->job.image) dsdn_sha256_update(&all, r->job.ids.program, 32);
     if (r->terms.auction) dsdn_sha256_update(&all, "auction", 7);
     if (r->terms.contract) dsdn_sha256_update(&all, r->terms.contract_key, 32);
     if (r->terms.model) dsdn_sha256_update(&all, r->terms.model_key, 32);
@@ -174,6 +187,10 @@ static bool has_lost_a_file(const struct running *r, const struct dsdn *a)
         uint32_t row = dsdn_query_object(s, r->owner, r->objects[i]);
         if (row == DSDN_NO_ROW || dsdn_object_gone(s, dsdn_object_at(s, row))) return true;
     }
+    for (uint32_t i = 0; r->job.image && i < DSDN_IMAGE_LAYERS_MAX; i++) {
+        uint32_t row = dsdn_object_find(s, r->job.image->manifest.layers[i].object);
+        if (r->job.image->files[i] && (row == DSDN_NO_ROW || dsdn_object_gone(s, dsdn_object_at(s, row)))) return true;
+    }
     return false;
 }
 
@@ -214,6 +231,14 @@ static int take_terms(struct running *r, struct dsdn *a, struct dsdn_run_options
     return agent_end(a, rc);
 }
 
+static int prepare_image(struct running *r, struct dsdn_error *error)
+{
+    if (!r->terms.prepare_image) return dsdn_fail(error, DSDN_E_FORMAT, JOB_NEEDS_COMMAND);
+    if (r->terms.auction)
+        return dsdn_fail(error, DSDN_E_USAGE, "scripts and images cannot be auctioned, because no vote can judge their results; leave out --auction");
+    return r->terms.prepare_image(r->terms.self, &r->job, error);
+}
+
 static int run(struct running *r, struct dsdn *client, const struct dsdn_run_options *options, bool with_trial, uint8_t workload[32], struct dsdn_error *error)
 {
     struct dsdn_run_options o;
@@ -222,6 +247,7 @@ static int run(struct running *r, struct dsdn *client, const struct dsdn_run_opt
     o.struct_size = sizeof o;
     if (!rc) rc = take_terms(r, client, &o, error);
     if (!rc) rc = client_job_load(&r->job, &client->options, &o, false, error);
+    if (!rc && r->job.image) rc = prepare_image(r, error);
     r->fee = r->job.options.max_fee;
     if (!rc && with_trial && r->job.asks.kind == DSDN_WORK_WASM) rc = client_job_try(&r->job, DSDN_WORK_LIGHT_STEPS, JOB_TRY_MS, error);
     if (r->terms.model) r->job.parts[JOB_PROGRAM].bytes.len = 0; /* its publisher stores it */

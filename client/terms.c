@@ -70,6 +70,8 @@ int client_terms_check_node(const struct dsdn *a, const struct work_terms *t, co
     if (row == DSDN_NO_ROW) return dsdn_fail(error, DSDN_E_INCOMPLETE, "that contract has ended");
     if (asks->kind == DSDN_WORK_VM && !k->programs)
         return dsdn_fail(error, DSDN_E_USAGE, "that contract does not cover Linux programs; order one with --linux");
+    if (k->programs < dsdn_programs_needed(asks->kind))
+        return dsdn_fail(error, DSDN_E_USAGE, "that contract does not cover scripts and images; order one with --images");
     if (asks->kind == DSDN_WORK_MATRIX && dsdn_attestation_refusal(s, k->node, agent_now(a)))
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the contract's node is below the network's minimum for attestation; `dsdn market workers --owner NODE` shows why");
     const struct dsdn_row_worker *w = dsdn_worker_at(s, row);

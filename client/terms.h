@@ -5,10 +5,16 @@
 #include "client/agent.h"
 #include "roles/events.h"
 
+struct job;
+
 /* Zeros mean the tariff and no model. */
 struct work_terms {
     bool auction;
     const char *contract, *model; /* a key or its first digits; NULL: none */
+
+    /* Completes a loaded job that is an image (catalog/run.h).  NULL: images are refused. */
+    int (*prepare_image)(const void *self, struct job *j, struct dsdn_error *error);
+    const void *self;
 
     /* From client_terms_resolve. */
     uint8_t contract_key[32], model_key[32], module[32];

@@ -704,9 +704,24 @@ int client_upload_for_workload(struct dsdn *a, const struct dsdn_put_options *op
 int client_upload_quote(const struct dsdn *a, const struct dsdn_put_options *put, struct dsdn_view bytes,
                         struct quote *q, enum upload_extent *extent, struct dsdn_error *error)
 {
-    struct earlier t = {.agent = a, .wanted.has_print = true};
     uint8_t hash[32];
     dsdn_sha256(bytes.bytes, bytes.len, hash);
+    return client_upload_quote_hashed(a, put, hash, q, extent, error);
+}
+
+bool client_upload_find(const struct dsdn *a, const struct dsdn_put_options *put, const uint8_t hash[32], uint8_t object[32])
+{
+    struct earlier t = {.agent = a, .wanted.has_print = true};
+    print_of(put, a->key.public_key, hash, put->name, t.wanted.print);
+    if (client_files_each(a->options.home, is_earlier, &t, NULL) || !t.found) return false;
+    memcpy(object, t.declared, 32);
+    return true;
+}
+
+int client_upload_quote_hashed(const struct dsdn *a, const struct dsdn_put_options *put, const uint8_t hash[32],
+                               struct quote *q, enum upload_extent *extent, struct dsdn_error *error)
+{
+    struct earlier t = {.agent = a, .wanted.has_print = true};
     print_of(put, a->key.public_key, hash, put->name, t.wanted.print);
     *q = (struct quote){0};
     int rc = client_files_each(a->options.home, is_earlier, &t, error);

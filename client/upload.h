@@ -13,5 +13,9 @@ enum upload_extent { UPLOAD_NOTHING, UPLOAD_REST /* of a declared object */, UPL
  * upload of them has paid for. */
 int client_upload_quote(const struct dsdn *a, const struct dsdn_put_options *put, struct dsdn_view bytes,
                         struct quote *q, enum upload_extent *extent, struct dsdn_error *error);
+/* These take the SHA-256 of the file.  client_upload_find: this home has stored it, with all its copies. */
+int client_upload_quote_hashed(const struct dsdn *a, const struct dsdn_put_options *put, const uint8_t hash[32],
+                               struct quote *q, enum upload_extent *extent, struct dsdn_error *error);
+bool client_upload_find(const struct dsdn *a, const struct dsdn_put_options *put, const uint8_t hash[32], uint8_t object[32]);
 
 #endif

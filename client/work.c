@@ -53,9 +53,11 @@ static int download(struct dsdn *a, const uint8_t workload[32], bool store, stru
     const uint8_t *nodes[3];
     uint32_t cnt = dsdn_work_finders(&w, &x, nodes);
     struct dsdn_error why = DSDN_ERROR_INIT;
+    r->is_image = w.kind == DSDN_WORK_IMAGE;
+    r->is_exact = dsdn_work_exact(&w);
     r->steps_max = w.steps_max;
-    r->steps = w.kind == DSDN_WORK_WASM ? x.instructions : 0;
-    r->has_store = store && w.kind == DSDN_WORK_WASM;
+    r->steps = w.kind == DSDN_WORK_WASM ? x.instructions : r->is_exact ? x.instructions / DSDN_WORK_INSTRUCTION_CYCLES : 0;
+    r->has_store = store && (w.kind == DSDN_WORK_WASM || r->is_image);
     memcpy(r->store_before, w.state_root_before, 32);
     for (uint32_t i = 0; i < cnt && why.code != DSDN_E_INTERRUPTED; i++) {
         why = (struct dsdn_error)DSDN_ERROR_INIT;

@@ -7,7 +7,7 @@
 #include "client/quote.h"
 
 #define WORK_ACCOUNT_DIR "workloads" /* in the home, for its journals and its cache of names */
-enum { WORK_ACCOUNT_DAYS = 7 };
+enum { WORK_ACCOUNT_DAYS = 7, WORK_LAYER_DAYS = 30 };
 
 /* client_work_account writes its public key.  False: there is none, because the user's key is in an external
  * signer. */
@@ -40,12 +40,19 @@ int client_work_fund(struct dsdn *a, const struct work_funding *funding, struct 
 /* client_work_copies lowers a number of copies (0: the default) to what the nodes can take. */
 uint32_t client_work_copies(const struct dsdn *a, uint32_t copies);
 
+/* ---- work_layers.c: during a visit, by the row key of a layer or a manifest ---- */
+
+int client_work_note_use(const struct dsdn *a, const uint8_t object[32], uint64_t time_ms, struct dsdn_error *error);
+/* 0: this home has no record of it. */
+uint64_t client_work_last_use(const struct dsdn *a, const uint8_t object[32]);
+void client_work_forget_use(const struct dsdn *a, const uint8_t object[32]);
+
 /* ---- work_cleanup.c: these need a call that writes, and only warn of a failure ---- */
 
 /* client_work_tidy deletes the files whose results are final, except those used within the last hour. */
 void client_work_tidy(struct dsdn *a);
 /* client_work_settle deletes all of them, and returns to the user what the account no longer needs.  False:
- * it was never used. */
-bool client_work_settle(struct dsdn *a);
+ * it was never used.  Layers stay for WORK_LAYER_DAYS after their last use, unless `with_layers`. */
+bool client_work_settle(struct dsdn *a, bool with_layers);
 
 #endif

@@ -2,14 +2,18 @@
 #include "client/work_account.h"
 
 #include "client/fee.h"
+#include "client/get.h"
+#include "client/layers.h"
 #include "client/light.h"
 #include "client/rent.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/game/queries.h"
+#include "roles/rules.h"
 #include "roles/storage/queries.h"
 #include "roles/work/queries.h"
+#include "sinks/files/versions.h"
 #include "views/tokens.h"
 
 #include <stdlib.h>
@@ -29,6 +33,9 @@ struct cleanup {
     struct dsdn *client;
     uint8_t user[32];
     uint64_t idle_ms; /* files stay this long after their workload has ended */
+    bool with_layers; /* also those that were used lately */
+    bool layers_needed;
+    uint64_t layers_until_ms; /* when the last layer that stays is due */
     uint32_t deleted;
     uint64_t refunded;
 };
@@ -53,8 +60,15 @@ static bool needs_files(const struct cleanup *c, const struct dsdn_state *s,
     return agent_now(c->client) < last_activity(s, w) + (is_product ? PRODUCT_MS : c->idle_ms);
 }
 
+/* Layers that this home has used lately stay anyway, but it does not know those of another home's workload. */
+static bool may_need_any_layer(const struct cleanup *c, const struct dsdn_row_workload *w)
+{
+    if (w->kind != DSDN_WORK_IMAGE || w->state > DSDN_WORK_ASSIGNED || !dsdn_zero32(w->model)) return false;
+    return c->with_layers || client_work_last_use(c->client, w->module) + DSDN_DAY_MS < agent_now(c->client);
+}
+
 /* `uses` has an enum use for each row of the objects. */
-static void mark_uses(const struct cleanup *c, const struct dsdn_state *s, uint8_t *uses)
+static void mark_uses(struct cleanup *c, const struct dsdn_state *s, uint8_t *uses)
 {
     const struct dsdn_table *workloads = &s->tables[dsdn_TABLE_workload];
     for (uint32_t row = 0; row < workloads->row_end; row++) {
@@ -62,6 +76,7 @@ static void mark_uses(const struct cleanup *c, const struct dsdn_state *s, uint8
         if (!dsdn_table_live(workloads, row) || !dsdn_equal32(w->submitter, c->user)) continue;
         const uint8_t *const files[] = {w->module, w->input, w->store};
         bool needed = needs_files(c, s, w);
+        c->layers_needed |= may_need_any_layer(c, w);
         for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
             uint32_t object = dsdn_object_find(s, files[i]);
             if (object == DSDN_NO_ROW || uses[object] == NEEDED) continue;
@@ -69,6 +84,50 @@ static void mark_uses(const struct cleanup *c, const struct dsdn_state *s, uint8
                 uses[object] = needed ? NEEDED : FINISHED;
         }
     }
+}
+
+/* No workload names the file, so it is a layer, or left over. */
+static bool keeps_unclaimed(struct cleanup *c, const struct dsdn_state *s, const struct dsdn_row_object *o)
+{
+    uint64_t now_ms = agent_now(c->client), used_ms = client_work_last_use(c->client, o->object);
+    /* After claim_ms the log has forgotten the workload. */
+    if (!used_ms) return c->layers_needed || now_ms < o->declared_ms + MIN(UNCLAIMED_MS, dsdn_whole(DSDN_SETTING(s, claim_ms)));
+    uint64_t until_ms = c->with_layers ? 0 : MAX(used_ms, o->declared_ms) + WORK_LAYER_DAYS * DSDN_DAY_MS;
+    c->layers_until_ms = MAX(c->layers_until_ms, until_ms);
+    return c->layers_needed || now_ms < until_ms;
+}
+
+static bool is_own_file(const struct dsdn *a, const struct dsdn_state *s, uint32_t row)
+{
+    const struct dsdn_row_object *o = dsdn_object_at(s, row);
+    return dsdn_table_live(&s->tables[dsdn_TABLE_object], row) && dsdn_equal32(o->owner, a->key.public_key) &&
+           !dsdn_object_gone(s, o) && !o->locked_ms;
+}
+
+/* Another home with this key may have stored layers.  Only their names tell, so those of large files are read. */
+static int adopt_layers(struct cleanup *c, struct dsdn_error *error)
+{
+    struct dsdn *a = c->client;
+    const struct dsdn_state *s = follower_state(&a->follower);
+    uint32_t end = s->tables[dsdn_TABLE_object].row_end;
+    if (!dsdn_state_rule(s, images_are_workloads)) return DSDN_OK;
+    uint8_t *uses = calloc((size_t)end + 1, 1);
+    if (!uses) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u objects", end);
+    int rc = DSDN_OK;
+    mark_uses(c, s, uses);
+    for (uint32_t row = 0; !rc && row < MIN(end, s->tables[dsdn_TABLE_object].row_end); row++) {
+        const struct dsdn_row_object o = *dsdn_object_at(s, row);
+        struct manifest m;
+        if (uses[row] != UNCLAIMED || !is_own_file(a, s, row) || o.chunk_count < 2 || client_work_last_use(a, o.object) ||
+            keeps_unclaimed(c, s, &o) || !dsdn_object_replicated(s, row))
+            continue;
+        rc = client_get_manifest(a, o.owner, o.root, &m, error);
+        if (rc) break;
+        if (strncmp(m.file.name, LAYER_NAME "-", sizeof LAYER_NAME) == 0) rc = client_work_note_use(a, o.object, o.declared_ms, error);
+        s = follower_state(&a->follower);
+    }
+    free(uses);
+    return rc;
 }
 
 /* Deletes as many as fit into a transaction, by the newest state. */
@@ -79,20 +138,15 @@ static int delete_some(struct cleanup *c, uint32_t *cnt, struct dsdn_error *erro
     const struct dsdn_table *objects = &s->tables[dsdn_TABLE_object];
     struct dsdn_ev_delete_requested deletions[AGENT_EVENTS_MAX];
     struct agent_event events[AGENT_EVENTS_MAX];
-    uint64_t unclaimed_ms =
-        MIN(UNCLAIMED_MS,
-            dsdn_whole(DSDN_SETTING(s, claim_ms))); /* after which the log has forgotten the workload */
     uint8_t *uses = calloc((size_t)objects->row_end + 1, 1);
     *cnt = 0;
     if (!uses) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u objects", objects->row_end);
     mark_uses(c, s, uses);
     for (uint32_t row = 0; row < objects->row_end && *cnt < AGENT_EVENTS_MAX; row++) {
         const struct dsdn_row_object *o = dsdn_object_at(s, row);
-        if (!dsdn_table_live(objects, row) || !dsdn_equal32(o->owner, a->key.public_key) ||
-            dsdn_object_gone(s, o) || o->locked_ms)
+        if (!is_own_file(a, s, row) || uses[row] == NEEDED || (uses[row] == UNCLAIMED && keeps_unclaimed(c, s, o)))
             continue;
-        if (uses[row] == NEEDED || (uses[row] == UNCLAIMED && agent_now(a) < o->declared_ms + unclaimed_ms))
-            continue;
+        client_work_forget_use(a, o->object);
         deletions[*cnt] = (struct dsdn_ev_delete_requested){.target = o->root};
         events[*cnt] = (struct agent_event){dsdn_EVENT_delete_requested, &deletions[*cnt]};
         ++*cnt;
@@ -115,9 +169,8 @@ static int refund(struct cleanup *c, struct dsdn_error *error)
     struct dsdn_lease_now lease;
     (void)dsdn_rent_lease(view.state, view.owner, view.now_ms + TRANSIT_MS, &lease);
     bool has_files = dsdn_rent_outlook(&view).arrears_ms != UINT64_MAX;
-    uint64_t reserved = has_files ? dsdn_rent_forecast(&view, MAX(lease.bytes, lease.declared),
-                                                       (WORK_ACCOUNT_DAYS + 1) * DSDN_DAY_MS / 1000)
-                                  : 0;
+    uint64_t paid_ms = MAX(WORK_ACCOUNT_DAYS * DSDN_DAY_MS, dsdn_capped_sub(c->layers_until_ms, view.now_ms)) + DSDN_DAY_MS;
+    uint64_t reserved = has_files ? dsdn_rent_forecast(&view, MAX(lease.bytes, lease.declared), paid_ms / 1000) : 0;
     uint64_t rent = dsdn_capped_sub(lease.spare, reserved),
              balance = dsdn_chain_spendable(view.state, view.owner, view.now_ms);
     uint64_t gas = payer_fee(&payer, 2 * payer_event_gas(dsdn_EVENT_transfer, PAYLOAD_LEN)),
@@ -144,9 +197,9 @@ static bool was_used(const struct dsdn *a)
             dsdn_lease_find(follower_state(&a->follower), account) != DSDN_NO_ROW);
 }
 
-static void clean_up(struct dsdn *a, uint64_t idle_ms, bool refunds)
+static void clean_up(struct dsdn *a, uint64_t idle_ms, bool refunds, bool with_layers)
 {
-    struct cleanup c = {.client = a, .idle_ms = idle_ms};
+    struct cleanup c = {.client = a, .idle_ms = idle_ms, .with_layers = with_layers};
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct work_visit visit;
     char tokens[CLI_TOKENS_LEN];
@@ -156,6 +209,7 @@ static void clean_up(struct dsdn *a, uint64_t idle_ms, bool refunds)
         return;
     }
     int rc = client_work_enter(a, 0, &visit, &why);
+    if (!rc && !with_layers) rc = adopt_layers(&c, &why);
     for (uint32_t cnt = AGENT_EVENTS_MAX; !rc && cnt == AGENT_EVENTS_MAX;) rc = delete_some(&c, &cnt, &why);
     if (!rc && refunds) rc = refund(&c, &why);
     if (client_work_leave(a, &visit, rc))
@@ -170,12 +224,12 @@ static void clean_up(struct dsdn *a, uint64_t idle_ms, bool refunds)
 
 void client_work_tidy(struct dsdn *a)
 {
-    if (was_used(a)) clean_up(a, REUSE_MS, false);
+    if (was_used(a)) clean_up(a, REUSE_MS, false, false);
 }
 
-bool client_work_settle(struct dsdn *a)
+bool client_work_settle(struct dsdn *a, bool with_layers)
 {
     if (!was_used(a)) return false;
-    clean_up(a, 0, true);
+    clean_up(a, 0, true, with_layers);
     return true;
 }

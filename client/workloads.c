@@ -10,6 +10,8 @@
 #include "roles/market/queries.h"
 #include "roles/storage/chunk.h"
 #include "roles/work/queries.h"
+#include "views/report_workload.h"
+#include "views/tokens.h"
 
 #include <stdlib.h>
 #include <strings.h>
@@ -157,6 +159,18 @@ int client_workloads_report_all(const struct dsdn *a, const struct report *r, st
     return rc;
 }
 
+static int explain_failure(const struct dsdn_state *s, const struct dsdn_row_workload *w, struct dsdn_error *error)
+{
+    const char *failure = report_workload_failure(NULL, w);
+    char tokens[CLI_TOKENS_LEN];
+    if (w->kind != DSDN_WORK_IMAGE || w->state != DSDN_WORK_FAILED || !w->tries) return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s", failure);
+    bool may_differ = w->replicas > 1 && !dsdn_work_exact(w);
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s, %s tokens in all.  %s", failure, cli_tokens_text(report_workload_forfeit(s, w), tokens),
+                     may_differ ? "In fast mode, output that depends on the time, random numbers, thread order or the processor differs between "
+                                  "nodes.  Run it with --exact, or trust one node with --nodes 1"
+                                : "The nodes may have been unable to fetch or start the image; try `dsdn image list` and `dsdn run --local`");
+}
+
 int client_workloads_wait(struct dsdn *a, const uint8_t workload[32], struct dsdn_error *error)
 {
     uint64_t begun = clock_ticks();
@@ -169,7 +183,7 @@ int client_workloads_wait(struct dsdn *a, const uint8_t workload[32], struct dsd
         const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
         bool queued = w->state == DSDN_WORK_QUEUED;
         if (w->state == DSDN_WORK_DONE) return DSDN_OK;
-        if (w->state > DSDN_WORK_DONE) return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s", report_workload_failure(NULL, w));
+        if (w->state > DSDN_WORK_DONE) return explain_failure(s, w, error);
         const char *awaited = w->pricing == DSDN_PRICING_AUCTION ? TR(a, "waiting for bids") : TR(a, "waiting for a node");
         if (told != w->state) agent_info(a, "%s", queued ? awaited : TR(a, "running on a node"));
         told = w->state;

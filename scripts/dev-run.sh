@@ -418,6 +418,7 @@ does() { # does NODE: how many chunks it has, and what the log has that it compu
     printf '%s chunks' "$(sed -n 's/.*"held":\([0-9]*\).*/\1/p' <<<"$figures")"
     case $figures in
     *'"slots":0,'*) ;;
+    *'"programs":2,'*) echo ", computes WebAssembly, Linux programs and images" ;;
     *'"programs":1,'*) echo ", computes WebAssembly and Linux programs" ;;
     *'"slots":'*) echo ", computes WebAssembly" ;;
     esac
@@ -455,7 +456,7 @@ remove_data() { # whatever else is in the directory is the user's
     [ -d "$dev" ] || return 0
     [ ! -e "$dev/devnet.log" ] || {
         rm -f "$dev"/{{authority,faucet,founder}.key,member-{?,??}.{key,share},committee-{?,??}.json,genesis.json,s3.env,computing,members,operators,ports} || return
-        for name in user operator $(seq -f operator-%g 2 $nodes) $(seq -f node-%g $nodes) validator-{1..3} $(coordinators) ceremony ticket gateway s3 playground devnet; do
+        for name in user operator $(seq -f operator-%g 2 $nodes) $(seq -f node-%g $nodes) validator-{1..3} $(coordinators) ceremony ticket publisher gateway s3 playground devnet; do
             rm -rf "${dev:?}/$name"{,.out,.pid,.port} && rm -f "$dev/$name.log" || return
         done
     }

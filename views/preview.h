@@ -23,7 +23,7 @@ enum preview_kind {
 /* A transaction on the market.  The preview's amount is what it puts in escrow. */
 struct trade {
     enum trade_action { TRADE_ORDER, TRADE_OFFER, TRADE_CANCEL, TRADE_END /* of a contract */, TRADE_CHALLENGE, TRADE_PUBLISH } action;
-    bool programs;
+    uint8_t programs; /* enum dsdn_programs */
     uint8_t tier, slots;
     uint16_t hours;
     uint64_t price;         /* of a slot for an hour, or a royalty */

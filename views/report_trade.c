@@ -17,7 +17,7 @@ static void print_quote(const struct report *r, const struct trade *t)
     report_field(r, t->action == TRADE_ORDER ? TR(r, "order") : TR(r, "offer"), TR(r, "%s for %s"), TR_COUNTED(r, t->slots, "slot", "slots"),
                  TR_COUNTED(r, t->hours, "hour", "hours"));
     report_field(r, TR(r, "tier"), "%s", dsdn_tier_name(t->tier));
-    report_field(r, TR(r, "programs"), "%s", t->programs ? TR(r, "WebAssembly, matrix products and Linux") : TR(r, "WebAssembly and matrix products"));
+    report_field(r, TR(r, "programs"), "%s", t->programs > 1 ? TR(r, "all, including images and services") : t->programs ? TR(r, "WebAssembly, matrix products and Linux") : TR(r, "WebAssembly and matrix products"));
     report_field(r, t->action == TRADE_ORDER ? TR(r, "at most") : TR(r, "at least"), TR(r, "%s for one slot and one hour"), AMOUNT(r, t->price));
     dsdn_text_member_u64(r->json, "matched_slots", t->matched_slots);
     dsdn_text_member_decimal(r->json, "matched_value", t->matched_value);

@@ -1,6 +1,7 @@
 /* report_workload.c: how far a workload is, and what it cost. */
-#include "views/report.h"
+#include "views/report_workload.h"
 
+#include "roles/amount.h"
 #include "roles/dsdn.h"
 #include "roles/work/queries.h"
 #include "views/tokens.h"
@@ -9,6 +10,7 @@ enum { NODES_LEN = 64 /* three IDs of 16 digits, with commas */ };
 
 const char *report_workload_kind(const struct dsdn_row_workload *w)
 {
+    if (w->kind == DSDN_WORK_IMAGE) return "image";
     return w->kind == DSDN_WORK_WASM ? "wasm" : w->kind == DSDN_WORK_VM ? "linux" : w->kind == DSDN_WORK_GPU ? "gpu" : "matrix";
 }
 
@@ -26,18 +28,49 @@ static uint32_t name_nodes(const struct dsdn_row_workload *w, const struct dsdn_
     return cnt;
 }
 
+/* Once the manifest's row is erased, the log no longer tells. */
+static const char *visibility_of(const struct report *r, const struct dsdn_row_workload *w)
+{
+    uint32_t row = dsdn_object_find(r->state, dsdn_zero32(w->input) ? w->module : w->input);
+    if (row == DSDN_NO_ROW) return TR(r, "its files are deleted");
+    return dsdn_object_at(r->state, row)->enc ? TR(r, "private") : TR(r, "public");
+}
+
+bool report_image_run(const struct report *r, const struct dsdn_row_workload *w, char out[REPORT_RUN_LEN])
+{
+    char nodes[NODES_LEN];
+    uint32_t row = dsdn_execution_find(r->state, w->workload);
+    if (w->kind != DSDN_WORK_IMAGE || row == DSDN_NO_ROW) return false;
+    const struct dsdn_row_execution *x = dsdn_execution_at(r->state, row);
+    const char *by = name_nodes(w, x, nodes) > 1 ? TR(r, "nodes") : TR(r, "node");
+    unsigned long long cycles = x->instructions;
+    if (dsdn_work_exact(w))
+        (void)snprintf(out, REPORT_RUN_LEN, TR(r, "ran on %s %s (exact, %s): %llu instructions"), by, nodes, visibility_of(r, w), cycles / DSDN_WORK_INSTRUCTION_CYCLES);
+    else
+        (void)snprintf(out, REPORT_RUN_LEN, TR(r, "ran on %s %s (fast, %s): %llu ms of CPU time"), by, nodes, visibility_of(r, w), cycles / 1000000);
+    return true;
+}
+
+uint64_t report_workload_forfeit(const struct dsdn_state *s, const struct dsdn_row_workload *w)
+{
+    return w->pricing == DSDN_PRICING_CONTRACT ? 0 : dsdn_part_of(dsdn_work_worth(s, w), w->tries, DSDN_WORK_TRIES);
+}
+
 /* Of how a program ended the log knows only whether it used up its steps. */
 static void tell_done(const struct report *r, const struct dsdn_row_workload *w, const char *id)
 {
     const struct dsdn_state *s = r->state;
-    char paid[CLI_TOKENS_LEN], nodes[NODES_LEN];
+    char paid[CLI_TOKENS_LEN], nodes[NODES_LEN], run[REPORT_RUN_LEN];
     uint32_t x = dsdn_execution_find(s, w->workload), receipt = dsdn_receipt_find(s, w->receipt);
     if (x == DSDN_NO_ROW) return;
     const struct dsdn_row_execution *result = dsdn_execution_at(s, x);
     unsigned long long steps = result->instructions, bytes = result->output_bytes;
     uint32_t cnt = name_nodes(w, result, nodes);
     const char *by = cnt > 1 ? TR(r, "nodes") : TR(r, "node");
-    if (w->kind != DSDN_WORK_WASM)
+    if (report_image_run(r, w, run))
+        report_line(r, dsdn_work_exact(w) && steps == w->steps_max ? TR(r, "%s  reached its limit (--seconds); %s, %s of output") : TR(r, "%s  done; %s, %s of output"),
+                    id, run, TR_COUNTED(r, bytes, "byte", "bytes"));
+    else if (w->kind != DSDN_WORK_WASM)
         report_line(r, TR(r, "%s  done by %s %s: %llu ms of CPU time, %s of output"), id, by, nodes,
                  steps / 1000000, TR_COUNTED(r, bytes, "byte", "bytes"));
     else if (steps > w->steps_max)

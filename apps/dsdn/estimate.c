@@ -1,4 +1,5 @@
 /* estimate.c: what an upload would come to, by the state as it is. */
+#include "apps/dsdn/image.h"
 #include "apps/dsdn/places.h"
 
 #include "client/backup/costs.h"
@@ -6,6 +7,7 @@
 #include "client/job.h"
 #include "client/lock.h"
 #include "client/rent.h"
+#include "client/result.h"
 #include "client/space_quote.h"
 #include "roles/amount.h"
 #include "roles/rent/queries.h"
@@ -122,6 +124,12 @@ static bool is_runnable(const char *path, bool *module)
     return client_job_is_runnable((struct dsdn_view){head, len});
 }
 
+static bool is_program(const char *path)
+{
+    bool module;
+    return names_image(path) || is_runnable(path, &module);
+}
+
 static void tell_resources(struct dsdn_wasm_run *run)
 {
     struct dsdn_wasm_image end;
@@ -193,7 +201,9 @@ static int tell_bill(struct dsdn *a, const struct job *j, struct dsdn_error *err
     client_describe_bool(t, "heavy", dsdn_work_heavy(&j->asks));
     dsdn_text_member_decimal(t, "run_cost_max", bill.most);
     dsdn_text_member_decimal(t, "run_files_cost", bill.files);
-    if (dsdn_work_heavy(&j->asks)) say_line("%s", spoken("heavy        DataCenter nodes are preferred"));
+    if (j->image) dsdn_text_member_u64(t, "upload_bytes", bill.bytes);
+    if (j->image) say_line(spoken("upload       %s that the network does not have"), SPOKEN_COUNTED(bill.bytes, "byte", "bytes"));
+    if (!j->image && dsdn_work_heavy(&j->asks)) say_line("%s", spoken("heavy        DataCenter nodes are preferred"));
     say_line(spoken("run          at most %s tokens, on %s"), cli_tokens_text(bill.most, one), SPOKEN_COUNTED(j->asks.replicas, "node", "nodes"));
     say_line(spoken("in all       at most %s tokens, including %s for storing the program, input and store"),
              cli_tokens_text(bill.most + bill.files, one), cli_tokens_text(bill.files, two));
@@ -205,7 +215,7 @@ static int tell_bill(struct dsdn *a, const struct job *j, struct dsdn_error *err
 /* A binary or a tar archive may be meant only for storing, unless an option of `run` says otherwise. */
 static bool is_meant_to_run(const struct options *o)
 {
-    return own.measure || o->work_input || o->store || o->steps || o->seconds || o->processes || o->memory_mb || o->nodes;
+    return own.measure || has_image_options(o) || o->work_input || o->store || o->steps || o->seconds || o->processes || o->memory_mb || o->nodes;
 }
 
 static void tell_unused_run_options(const struct options *o)
@@ -220,6 +230,54 @@ static void tell_unused_run_options(const struct options *o)
     for (size_t i = 0; i < sizeof uses / sizeof *uses; i++) say_unused(uses[i].name, uses[i].given, spoken("programs"));
 }
 
+static int tell_image_use(struct named_image *n, const struct job *j, struct dsdn_error *error)
+{
+    struct dsdn_result *result;
+    int rc = image_run_job(&n->source, j, &result, error);
+    if (rc) return rc;
+    const struct work_result *r = (const struct work_result *)result;
+    unsigned long long ms = r->is_exact ? r->steps * DSDN_WORK_INSTRUCTION_CYCLES / 1000000 : r->run_ms;
+    if (r->is_exact) say_line(spoken("steps        %llu, measured locally"), (unsigned long long)r->steps);
+    say_line(spoken("measured     %llu ms of its --seconds"), ms);
+    dsdn_text_member_u64(answer_details(), "run_ms", ms);
+    if (r->is_exact) dsdn_text_member_u64(answer_details(), "instructions", r->steps);
+    if (result->failure.code) {
+        (void)print_bytes((struct dsdn_view){result->log, result->log_len}, stderr, NULL);
+        rc = client_fail(error, &result->failure);
+    }
+    dsdn_free_result(result);
+    return rc;
+}
+
+static int tell_image_job(struct named_image *n, const struct job *j, struct dsdn_error *error)
+{
+    unsigned long long seconds = j->asks.steps_max / 1000000000;
+    const char *mode = j->image->exact ? "exact" : "fast";
+    say_line(spoken("mode         %s"), mode);
+    say_line(spoken("limits       --seconds %llu --memory %u --processes %u"), seconds, j->asks.memory_mb, j->asks.cpu);
+    client_describe_name(answer_details(), "mode", mode);
+    dsdn_text_member_u64(answer_details(), "seconds", seconds);
+    dsdn_text_member_u64(answer_details(), "memory_mb", j->asks.memory_mb);
+    int rc = own.measure ? tell_image_use(n, j, error) : DSDN_OK;
+    return rc ? rc : tell_bill(n->source.client, j, error);
+}
+
+/* A script may be meant only for storing too. */
+static int tell_image(const struct session *s, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const struct dsdn_run_options run = options_for_run(s->options, arguments);
+    struct job j = {.local = false};
+    struct named_image n;
+    int rc = named_image_open(&n, s->options, &s->client->options, s->client, run.program, error);
+    if (!rc) rc = image_run_load(&n.run, &run, false, &j, error);
+    bool file = rc && rc != DSDN_E_INTERRUPTED && !local_image_is_reference(run.program) && !is_meant_to_run(s->options);
+    if (file) say_line(spoken("cannot run   %s"), error->message);
+    if (file) client_describe_name(answer_details(), "cannot_run", error->message);
+    if (!rc) rc = tell_image_job(&n, &j, error);
+    client_job_close(&j);
+    return named_image_close(&n, file ? DSDN_OK : rc);
+}
+
 /* For a program, also what a run may cost, or why `dsdn run` would refuse it. */
 static int tell_run(const struct session *s, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
@@ -227,6 +285,8 @@ static int tell_run(const struct session *s, const struct cli_arguments *argumen
     const struct dsdn_run_options run = options_for_run(s->options, arguments);
     struct job j;
     bool module;
+    if (names_image(run.program)) return tell_image(s, arguments, error);
+    say_unused_image_options(s->options);
     if (!is_runnable(run.program, &module)) {
         tell_unused_run_options(s->options);
         return DSDN_OK;
@@ -262,9 +322,13 @@ static int command_estimate(void *options, const struct cli_arguments *typed, st
     uint64_t bytes = 0, files = 0;
     bool module;
     if (!named.items[0] == !typed->cnt) return dsdn_fail(error, DSDN_E_USAGE, "name one file, as an argument or with --file; see `dsdn help estimate`");
-    if (own.measure && !is_runnable(arguments->items[0], &module))
+    if (local_image_is_reference(arguments->items[0])) {
+        int rc = session_begin(&v.session, options, AGENT_READS, error);
+        return session_close(&v.session, rc ? rc : tell_image(&v.session, arguments, error));
+    }
+    if (own.measure && !is_program(arguments->items[0]))
         return dsdn_fail(error, DSDN_E_USAGE, "--measure needs a program, and %.200s is not one", arguments->items[0]);
-    if (arguments->cnt > 1 && !is_runnable(arguments->items[0], &module))
+    if (arguments->cnt > 1 && !is_program(arguments->items[0]))
         return dsdn_fail(error, DSDN_E_USAGE, "too many arguments: %.200s is not a program", arguments->items[0]);
     int rc = is_folder(arguments->items[0])              ? visit_open(&v, options, false, error)
              : is_runnable(arguments->items[0], &module) ? session_begin(&v.session, options, AGENT_READS, error)
@@ -284,7 +348,7 @@ static int command_estimate(void *options, const struct cli_arguments *typed, st
 
 static const struct cli_option estimate_options[] = {
     {"measure", 0, CLI_FLAG, NULL, CLI_OWN(own, measure),
-     .doc = "run a Linux program here, several times, and propose its limits"},
+     .doc = "run a Linux program here, several times, and propose its limits; run a script or image once"},
     {"file", 0, CLI_TEXT, "FILE", AT(input), .words = "FILE", .doc = "the same as the argument FILE"},
     {"egress", 0, CLI_NUMBER, "GIB", CLI_OWN(own, egress_gib), 1, 1 << 30,
      .doc = "add the cost of what your programs send in a month"},
@@ -303,7 +367,7 @@ const struct cli_command estimate_command = {
              "estimate PROGRAM [--input FILE] [-- ARGUMENT...]",
     .doc = "Shows the size and cost of an upload, and whether the nodes have enough free space, without uploading.  For a program it\n"
            "also shows the maximum cost of `dsdn run`; a WebAssembly module is run locally to measure its steps, memory and I/O.",
-    .options = {estimate_options, program_options, single_file_options, data_folder_option, reserve_option,
+    .options = {estimate_options, program_options, image_options, publisher_option, single_file_options, data_folder_option, reserve_option,
                 public_option, cipher_option, copies_option, days_option, space_option, gas_price_option,
                 NETWORK_OPTIONS},
     .scopes = estimate_scopes,

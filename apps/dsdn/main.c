@@ -121,7 +121,7 @@ static const struct cli_summary overview[] = {
     {"run, multiply", "Run a program on the network; have a node multiply matrices"},
     {"result, logs, cancel", "Get a workload's output; print its log; cancel it"},
     {"deploy, open, exec", "Deploy a project; serve its site locally; run its program again"},
-    {"link", "Link a WASI program into the module that nodes run"},
+    {"link, image", "Link a WASI program for nodes; build, publish and list base images"},
     {"market", "Rent or sell compute slots, and publish models"},
     {"manifest, blocked", "Declare an application's files; check whether gateways hide them"},
     {"Wallet", NULL},

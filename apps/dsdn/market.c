@@ -1,6 +1,7 @@
 /* market.c: `market`.  The work is in client/wallet/trade.h, and the text in views/market. */
-#include "apps/dsdn/session.h"
+#include "apps/dsdn/image.h"
 
+#include "client/catalog/publish.h"
 #include "client/terms.h"
 #include "client/wallet/trade.h"
 #include "views/market/market.h"
@@ -9,16 +10,53 @@
 static struct {
     uint64_t hours, expires_s;
     const char *price, *tier, *node, *royalty;
-    bool programs;
+    bool programs, images;
 } own;
+
+/* The image is loaded as for a run, so that defaults which no run could use are refused. */
+static int check_image(struct named_image *n, struct dsdn_error *error)
+{
+    struct job j;
+    int rc = image_run_load(&n->run, &(struct dsdn_run_options){.struct_size = sizeof(struct dsdn_run_options)}, true, &j, error);
+    client_job_close(&j);
+    return rc;
+}
+
+/* Storing costs tokens before there is a transaction to preview, so it has a question of its own. */
+static int store_image(struct session *s, const struct trade_request *request, const struct wallet_dialogue *dialogue, char manifest[65],
+                       struct dsdn_error *error)
+{
+    const struct options *o = s->options;
+    struct named_image n;
+    int rc = trade_check_model(s->client, request, error);
+    if (rc) return rc;
+    rc = named_image_open(&n, o, &s->client->options, s->client, request->target, error);
+    n.run.defaults = (struct dsdn_image_defaults){(uint8_t)n.run.mode, (uint8_t)o->nodes, (uint32_t)o->memory_mb, (uint32_t)o->processes, (uint32_t)o->seconds};
+    if (!rc) rc = check_image(&n, error);
+    if (!rc) agent_info(s->client, "%s", spoken("the model's layers become public files of yours; it runs for as long as you keep them"));
+    if (!rc && (o->dry_run || dialogue->confirm))
+        rc = image_source_quote(&n.source, &n.image, &(struct layer_terms){.name = CATALOG_MODEL_LAYER}, &(struct dsdn_image_manifest){0}, error);
+    if (!rc && !o->dry_run && dialogue->confirm) rc = dialogue->confirm(error);
+    if (!rc && !o->dry_run) rc = catalog_store_model(&n.source, &n.image, &n.run.defaults, manifest, error);
+    return named_image_close(&n, rc);
+}
 
 static int trade(struct session *s, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = s->options;
-    const struct trade_request request = {arguments->items[0], arguments->items[1], .price = own.price, .royalty = own.royalty,
+    struct trade_request request = {arguments->items[0], arguments->items[1], .price = own.price, .royalty = own.royalty,
                                           .tier = own.tier, .node = own.node, .name = o->name, .hours = own.hours,
-                                          .expires_s = own.expires_s, .programs = own.programs};
+                                          .expires_s = own.expires_s, .programs = own.programs, .images = own.images};
     const struct wallet_dialogue dialogue = session_dialogue(s, false);
+    char manifest[65];
+    if (strcmp(request.verb, "publish") == 0 && names_image(request.target)) {
+        int rc = store_image(s, &request, &dialogue, manifest, error);
+        if (rc || o->dry_run) return rc;
+        request.target = manifest;
+    } else {
+        say_unused_image_options(o);
+        say_unused("--memory, --seconds, --processes or --nodes", o->memory_mb || o->seconds || o->processes || o->nodes, spoken("scripts and images"));
+    }
     return trade_send(s->client, &request, &dialogue, error);
 }
 
@@ -71,20 +109,25 @@ static const struct cli_option market_options[] = {
     {"tier", 0, CLI_TEXT, "TIER", CLI_OWN(own, tier), .words = "bronze silver gold",
      .doc = "service level: bronze (the default), silver or gold"},
     {"linux", 0, CLI_FLAG, NULL, CLI_OWN(own, programs), .doc = "slots that also run Linux programs"},
+    {"images", 0, CLI_FLAG, NULL, CLI_OWN(own, images), .doc = "slots that also run scripts, images and services"},
     {"node", 0, CLI_TEXT, "ID", CLI_OWN(own, node), .doc = "buy only from this node"},
     {"expires", 0, CLI_NUMBER, "SECONDS", CLI_OWN(own, expires_s), 1, 31536000,
      .doc = "how long slots without a match wait in the book (an order: not at all; an offer: a day)"},
     {"name", 0, CLI_TEXT, "NAME", AT(name), .doc = "the model's name, up to 64 bytes"},
     {"royalty", 0, CLI_TEXT, "AMOUNT", CLI_OWN(own, royalty),
      .doc = "what each run of the model pays you (0)"},
+    {"memory", 0, CLI_NUMBER, "MIB", AT(memory_mb), 8, 1 << 20, .doc = "script or image: the default of `run --memory`"},
+    {"seconds", 0, CLI_NUMBER, "N", AT(seconds), 1, 1800, .doc = "script or image: the default of `run --seconds`"},
+    {"processes", 0, CLI_NUMBER, "N", AT(processes), 1, 64, .doc = "script or image: the default of `run --processes`"},
+    {"nodes", 0, CLI_NUMBER, "N", AT(nodes), 1, 3, .doc = "script or image: the default of `run --nodes`"},
     {"owner", 0, CLI_TEXT, "KEY", AT(owner), .doc = "list only the entries of this account or node"},
     {"all", 0, CLI_FLAG, NULL, AT(all), .doc = "list everybody's contracts, not only yours"},
     {.name = NULL}};
 
 static const struct cli_scope market_scopes[] = {
-    {.options = "--hours --price --tier --linux --expires", .only_with = "order offer"},
+    {.options = "--hours --price --tier --linux --images --expires", .only_with = "order offer"},
     {.options = "--node", .only_with = "order"},
-    {.options = "--name --royalty", .only_with = "publish"},
+    {.options = "--name --royalty --memory --seconds --processes --nodes --fast --exact --requirements --base --refresh", .only_with = "publish"},
     {.options = "--all", .only_with = "contracts", .not_with = "--owner"},
     {.options = "--yes --dry-run --gas-price --wait", .only_with = "order offer cancel challenge publish"},
     {.options = NULL}};
@@ -94,16 +137,16 @@ const struct cli_command market_command = {
     .most = 2,
     .usage = "market\n"
              "market book|auctions|contracts|workers|models [--owner KEY]\n"
-             "market order SLOTS --hours N --price AMOUNT [--tier TIER] [--linux] [--node ID | --expires SECONDS]\n"
-             "market offer SLOTS --price AMOUNT --key FILE [--hours N] [--tier TIER] [--linux]\n"
+             "market order SLOTS --hours N --price AMOUNT [--tier TIER] [--linux|--images] [--node ID | --expires SECONDS]\n"
+             "market offer SLOTS --price AMOUNT --key FILE [--hours N] [--tier TIER] [--linux|--images]\n"
              "market cancel ID\n"
              "market challenge WORKLOAD\n"
-             "market publish FILE --name NAME [--royalty AMOUNT]",
+             "market publish FILE|SCRIPT|IMAGE --name NAME [--royalty AMOUNT] [--fast] [--nodes N]",
     .doc = "Shows the figures of the compute market, or one of its lists.  `order` rents slots by the hour, and `offer` sells those of the\n"
            "node whose key is --key.  `cancel` withdraws either, or ends a contract with its current hour.  `challenge` has validators vote on\n"
-           "the result of an auctioned Linux program.  `publish` lists a program that you uploaded with --public as a model.  These five show\n"
-           "the consequences and ask; without a terminal they need --yes.",
-    .options = {market_options, yes_option, dry_run_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+           "the result of an auctioned Linux program.  `publish` lists a program that you uploaded with --public as a model, or stores and\n"
+           "lists a script or container image.  These five show the consequences and ask; without a terminal they need --yes.",
+    .options = {market_options, image_options, yes_option, dry_run_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = market_scopes,
     .own = &own,
     .run = command_market,

@@ -52,6 +52,10 @@ struct options {
         bool auction;
     } market;
     struct {
+        const char *requirements, *base, *publisher;
+        bool fast, exact, refresh;
+    } image;
+    struct {
         const char *id;
         bool all, deleted, bypass;
     } versions;

@@ -1,5 +1,6 @@
 /* run.c: `run`, `result`, `logs` and `cancel`. */
 #include "apps/dsdn/deploy.h"
+#include "apps/dsdn/image.h"
 
 #include "client/job.h"
 #include "client/local.h"
@@ -9,17 +10,19 @@
 #include "roles/work/queries.h"
 #include "sinks/exec/wasi/folder.h"
 #include "sinks/files/output.h"
+#include "views/report_workload.h"
 #include "views/tokens.h"
 
 #include <errno.h>
 #include <poll.h>
+#include <signal.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 /* Options that only this file reads. */
 static struct {
-    const char *model;
+    const char *model, *repeat;
 } own;
 
 /* ---- input ---- */
@@ -150,11 +153,20 @@ static void note_workload(const struct session *s, const uint8_t workload[32])
     session_note_workload(s, workload);
 }
 
+static void tell_where(const struct session *s, const uint8_t workload[32])
+{
+    char text[REPORT_RUN_LEN];
+    const struct report r = {.state = session_state(s), .words = spoken};
+    uint32_t row = dsdn_workload_find(r.state, workload);
+    if (row != DSDN_NO_ROW && report_image_run(&r, dsdn_workload_at(r.state, row), text)) agent_info(s->client, "%s", text);
+}
+
 static int fetch_result(const struct session *s, const uint8_t workload[32], struct dsdn_error *error)
 {
     struct dsdn_result *result;
     int rc = dsdn_get_result(s->client, workload, s->options->store_after || s->options->wasi.data, &result, error);
     note_workload(s, workload);
+    if (!rc && s->client->connected) tell_where(s, workload);
     if (!rc && result->has_stderr && !s->options->quiet) (void)print_bytes((struct dsdn_view){result->log, result->log_len}, stderr, NULL);
     if (!rc) rc = client_product_of(result) ? write_product(s->options, s->client, result, error) : write_result(s->options, result, error);
     dsdn_free_result(result);
@@ -193,6 +205,42 @@ static int run_locally(const struct options *o, const struct dsdn_run_options *r
     return rc;
 }
 
+static int run_image_with(const struct options *o, const struct dsdn_options *callbacks, struct dsdn *client,
+                          const struct dsdn_run_options *run, struct dsdn_error *error)
+{
+    struct dsdn_result *result = NULL;
+    struct named_image n;
+    uint8_t workload[32];
+    int rc = named_image_open(&n, o, callbacks, client, run->program, error);
+    if (!rc && own.repeat) rc = client_workloads_find(client, own.repeat, workload, error);
+    if (!rc) rc = own.repeat ? image_run_repeat(&n.source, workload, &result, error) : image_run_here(&n.run, run, &result, error);
+    if (!rc) client_describe_name(answer_details(), "mode", ((const struct work_result *)result)->is_exact ? "exact" : "fast");
+    if (!rc && own.repeat) client_describe_bool(answer_details(), "matches", result->failure.code != DSDN_E_PROOF);
+    if (!rc && !o->quiet) (void)print_bytes((struct dsdn_view){result->log, result->log_len}, stderr, NULL);
+    if (!rc) rc = write_result(o, result, error);
+    dsdn_free_result(result);
+    return named_image_close(&n, rc);
+}
+
+/* The network is used only if the command line names something that is published. */
+static int run_image_here(const struct options *o, const struct dsdn_run_options *run, struct dsdn_error *error)
+{
+    struct options online = *o;
+    struct dsdn_options callbacks;
+    struct session s;
+    if (!own.repeat && !o->image.publisher && (!o->image.base || image_source_can_build(o->image.base))) {
+        int rc = session_options(&s, o, &callbacks, error);
+        return rc ? rc : run_image_with(o, &callbacks, NULL, run, error);
+    }
+    online.local = false;
+    int rc = dev_choose_home(&online, error);
+    if (rc) return rc;
+    rc = own.repeat ? session_begin(&s, &online, AGENT_READS, error) : session_open(&s, &online, error);
+    (void)signal(SIGINT, SIG_DFL); /* the run does not poll, and ends with this process */
+    (void)signal(SIGTERM, SIG_DFL);
+    return session_close(&s, rc ? rc : run_image_with(o, &s.client->options, s.client, run, error));
+}
+
 /* ---- on the network ---- */
 
 int await_result(const struct session *s, const uint8_t workload[32], struct dsdn_error *error)
@@ -205,12 +253,19 @@ int await_result(const struct session *s, const uint8_t workload[32], struct dsd
     return dsdn_fail(error, rc, "stopped; the workload continues, and `dsdn result %s` fetches its result", hex);
 }
 
+static int submit(const struct session *s, const struct dsdn_run_options *run, uint8_t workload[32], struct dsdn_error *error)
+{
+    const struct work_terms terms = {.auction = s->options->market.auction, .contract = s->options->market.contract, .model = own.model};
+    struct named_image n;
+    int rc = named_image_open(&n, s->options, &s->client->options, s->client, names_image(run->program) ? run->program : NULL, error);
+    return named_image_close(&n, rc ? rc : image_run_submit(&n.run, run, &terms, workload, error));
+}
+
 static int run_remotely(const struct session *s, const struct dsdn_run_options *run, struct dsdn_error *error)
 {
-    uint8_t workload[32];
+    uint8_t workload[32] = {0};
     char hex[65];
-    const struct work_terms terms = {.auction = s->options->market.auction, .contract = s->options->market.contract, .model = own.model};
-    int rc = client_run_on_terms(s->client, run, &terms, workload, error);
+    int rc = submit(s, run, workload, error);
     dsdn_hex_encode(workload, 32, hex);
     if (rc ? !dsdn_zero32(workload) : s->options->no_wait) note_workload(s, workload);
     if (rc == DSDN_E_INTERRUPTED && !dsdn_zero32(workload))
@@ -226,7 +281,7 @@ static int blame_program(const struct options *o, const struct dsdn_run_options 
     struct dsdn_options client;
     struct session s;
     struct job j;
-    if (!run->program || session_options(&s, o, &client, NULL)) return rc;
+    if (!run->program || names_image(run->program) || session_options(&s, o, &client, NULL)) return rc;
     int loaded = client_job_load(&j, &client, run, false, &why);
     client_job_close(&j);
     return loaded ? client_fail(error, &why) : rc;
@@ -236,7 +291,7 @@ static int blame_program(const struct options *o, const struct dsdn_run_options 
 
 struct dsdn_run_options options_for_run(const struct options *o, const struct cli_arguments *arguments)
 {
-    bool named = !own.model; /* the first argument is the program */
+    bool named = !own.model && !own.repeat; /* the first argument is the program */
     return (struct dsdn_run_options){.struct_size = sizeof(struct dsdn_run_options),
                                      .program = named ? arguments->items[0] : NULL,
                                      .input = o->work_input,
@@ -270,12 +325,15 @@ int check_run_options(const struct options *o, uint64_t *fee, struct dsdn_error 
 static int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
-    if (own.model ? o->local : !arguments->cnt) return dsdn_fail(error, DSDN_E_USAGE, "`run` needs a PROGRAM, or --model without --local; see `dsdn help run`");
+    if (own.repeat && arguments->cnt) return dsdn_fail(error, DSDN_E_USAGE, "--repeat takes the program and its arguments from the workload; leave them out");
+    if (own.model ? o->local : !arguments->cnt && !own.repeat) return dsdn_fail(error, DSDN_E_USAGE, "`run` needs a PROGRAM, or --model without --local; see `dsdn help run`");
     struct dsdn_run_options run = options_for_run(o, arguments);
     struct session s;
     int rc = check_run_options(o, &run.max_fee, error);
     if (!rc) rc = check_program_stays(o, run.program, error);
     if (!rc) warn_of_unread_input(o, run.program);
+    if (!rc && run.program && !names_image(run.program)) say_unused_image_options(o);
+    if (!rc && (own.repeat || (o->local && names_image(run.program)))) return run_image_here(o, &run, error);
     if (rc || o->local) return rc ? rc : run_locally(o, &run, error);
     rc = session_open(&s, o, error);
     return session_close(&s, rc ? blame_program(o, &run, rc, error) : run_remotely(&s, &run, error));
@@ -327,16 +385,22 @@ static const struct cli_option run_options[] = {
      .doc = "let the output replace the program, or the input of a failed run"},
     {"model", 0, CLI_TEXT, "ID", CLI_OWN(own, model),
      .doc = "run this published model instead of a PROGRAM, and pay its royalty"},
+    {"repeat", 0, CLI_TEXT, "WORKLOAD", CLI_OWN(own, repeat),
+     .doc = "repeat anybody's exact run on this machine; the status is 3 if the log has another result"},
     {.name = NULL}};
 
 static const struct cli_option store_after_option[] = {
     {"store-after", 0, CLI_TEXT, "FILE", AT(store_after), .words = "FILE",
-     .doc = "WebAssembly: write the final store to this file"},
+     .doc = "write the final store to this file"},
     {.name = NULL}};
 
 static const struct cli_scope run_scopes[] = {
     {.options = "--fee --nodes --no-wait --copies --days --auction --contract --gas-price",
      .not_with = "--local"},
+    {.options = "--fee --nodes --no-wait --copies --days --auction --contract --gas-price --model --input --store --dir --env --seed "
+                "--time --steps --seconds --processes --memory --reserve --fast --requirements --base --refresh",
+     .not_with = "--repeat"},
+    {.options = "--requirements --base --refresh", .not_with = "--model"},
     {.options = "--output --store-after", .not_with = "--no-wait"},
     {.options = NULL}};
 
@@ -345,14 +409,16 @@ const struct cli_command run_command = {
     .most = CLI_ARGUMENTS_MAX,
     .usage = "run PROGRAM [--input FILE] [--store FILE] [--steps N] [--fee TOKENS] [-o FILE]\n"
              "run PROGRAM [--input FILE] [--dir DIR] [--data DIR] [--env NAME=VALUE] [-- ARGUMENT...]\n"
+             "run SCRIPT.py|SCRIPT.js|docker://IMAGE|oci:FOLDER [--fast] [-- ARGUMENT...]\n"
              "run PROGRAM --local\n"
+             "run --repeat WORKLOAD\n"
              "run PROGRAM --auction | --contract ID\n"
              "run --model ID [--auction] [--input FILE] [-- ARGUMENT...]",
-    .doc = "Runs a program on the network, waits, and writes its output.  PROGRAM is a WebAssembly module, a static Linux binary, or a\n"
-           "tar archive with a program /main.  A WASI program (wasm32-wasip1) gets --input as its standard input, and nothing of this\n"
+    .doc = "Runs a program on the network, waits, and writes its output.  PROGRAM is a Python or JavaScript file, a container image,\n"
+           "a WebAssembly module, a static Linux binary, or a tar archive with /main.  It gets --input as standard input, and nothing of this\n"
            "machine that you do not name.  The program, input, store, folders, arguments and variables are public: they are uploaded\n"
            "unencrypted, so that others can check the result.  The workload ID is printed to standard error.",
-    .options = {run_options, program_options, store_after_option, workload_options, data_folder_option,
+    .options = {run_options, program_options, image_options, publisher_option, store_after_option, workload_options, data_folder_option,
                 reserve_option, copies_option, output_option, days_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = run_scopes,
     .own = &own,

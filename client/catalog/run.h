@@ -19,8 +19,23 @@ struct image_run {
 int image_run_submit(const struct image_run *run, const struct dsdn_run_options *options,
                      const struct work_terms *terms, uint8_t workload[32], struct dsdn_error *error);
 
+/* image_run_load is client_job_load for an image.  Close the job after a failure too. */
+int image_run_load(const struct image_run *run, const struct dsdn_run_options *options, bool local,
+                   struct job *j, struct dsdn_error *error);
+
+/* ---- here.c ---- */
+
 /* image_run_here is dsdn_run_local for an image.  The source needs no client. */
 int image_run_here(const struct image_run *run, const struct dsdn_run_options *options,
                    struct dsdn_result **result, struct dsdn_error *error);
+/* image_run_job runs what image_run_load has loaded. */
+int image_run_job(struct image_source *source, const struct job *j, struct dsdn_result **result,
+                  struct dsdn_error *error);
+
+/* image_run_repeat, within a call, downloads all that anybody's exact workload used, and runs it.  The
+ * result's failure is PROOF if its ending, output, /data or instruction count differs from what the log has.
+ */
+int image_run_repeat(struct image_source *source, const uint8_t workload[32], struct dsdn_result **result,
+                     struct dsdn_error *error);
 
 #endif

@@ -67,5 +67,16 @@ int image_source_fetch(struct image_source *source, const struct dsdn_layer *sto
 int image_source_publisher(const struct image_source *source, uint8_t publisher[32],
                            struct dsdn_error *error);
 int image_source_read(struct image_source *source, const uint8_t publisher[32], struct dsdn_error *error);
+/* image_source_load does so by the catalog's row key, which may be zero. */
+int image_source_load(struct image_source *source, const uint8_t object[32], struct dsdn_error *error);
+/* image_source_quote is image_source_manifest, and then client_layer_afford for what is not stored. */
+int image_source_quote(const struct image_source *source, const struct local_image *image,
+                       const struct layer_terms *terms, struct dsdn_image_manifest *manifest,
+                       struct dsdn_error *error);
+/* USAGE: the network's protocol has no images. */
+int image_source_allowed(const struct dsdn *a, struct dsdn_error *error);
+
+/* It is one of local_base_names. */
+bool image_source_can_build(const char *name);
 
 #endif

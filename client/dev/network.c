@@ -70,15 +70,19 @@ static void add_parameter(const char *name, const char *value)
 
 static _Noreturn void become_script(const struct dev_network *n, const char *command, int out, int err)
 {
-    static const char *const defaults[][2] = {{"DSDN_OPERATORS", "4"},    {"DSDN_NODE_COMPUTE", "1"}, {"DSDN_NODE_WATCH", "1"},
+    static const char *const defaults[][2] = {{"DSDN_OPERATORS", "4"},    {"DSDN_NODE_COMPUTE", "8"}, {"DSDN_NODE_WATCH", "1"},
                                               {"DSDN_INGRESS_APPS", "1"}, {"DSDN_INGRESS_RATE", "0"}, {"DSDN_PLAYGROUND", "1"},
                                               {"DSDN_FUND_NODES", "1"},   {"DSDN_NODE_BID", "100"},   {"DSDN_NODE_OFFER_PRICE", "0.05"},
-                                              {"DSDN_ECONOMY", "1"},      {"DSDN_ENV_FILE", "/dev/null"}};
+                                              {"DSDN_ECONOMY", "1"},      {"DSDN_ENV_FILE", "/dev/null"},
+                                              {"DSDN_NODE_COMPUTE_IMAGES", "1"}, {"DSDN_NODE_COMPUTE_MEMORY", "4096"},
+                                              {"DSDN_NODE_OFFER_HOURS", "720"}};
     char **kept = environ;
     for (char **at = environ; *at; at++)
         if (!is_foreign_variable(*at)) *kept++ = *at;
     *kept = NULL;
     for (size_t i = 0; i < COUNT(defaults); i++) setenv(defaults[i][0], defaults[i][1], 0);
+    const char *images = getenv("DSDN_NODE_COMPUTE_IMAGES");
+    if (images) setenv("DSDN_NODE_OFFER_IMAGES", images, 1);
     /* A pause of the network counts as up to ten minutes.  With the usual deadlines of a devnet, nodes could be slashed for it. */
     add_parameter("answer_ms", "3600000");
     add_parameter("liveness_timeout_ms", "86400000");
@@ -261,7 +265,8 @@ static void add_to_path(const char *dir)
 int dev_enter(struct dev_network *n, struct dsdn_error *error)
 {
     static const char *const of_other_networks[] = {"DSDN_JOIN",       "DSDN_PUBLIC_DA", "DSDN_FALLBACK", "DSDN_TRUSTED_HEADER",
-                                                    "DSDN_TOKEN_FILE", "DSDN_S3_DATA",   "DA_AUTH_TOKEN", "DSDN_GENESIS"};
+                                                    "DSDN_TOKEN_FILE", "DSDN_S3_DATA",   "DA_AUTH_TOKEN", "DSDN_GENESIS",
+                                                    "DSDN_IMAGE_PUBLISHER"};
     char path[FILE_CAP];
     int rc = dev_inspect(n, error);
     if (rc) return rc;

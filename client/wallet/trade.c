@@ -60,7 +60,8 @@ static int read_quote(struct planning *p, struct trade *t)
     if (t->tier == DSDN_TIER_CNT) return REFUSE(p, "--tier must be bronze, silver or gold");
     t->slots = (uint8_t)slots;
     t->hours = r->hours ? (uint16_t)r->hours : OFFER_HOURS;
-    t->programs = r->programs;
+    t->programs = dsdn_programs_of(r->programs, r->images);
+    if (r->images && !dsdn_state_rule(state_of(p), images_are_workloads)) return REFUSE(p, "--images needs protocol 6.0.0, which this network has not activated");
     if (!order && t->hours != dsdn_book_term(t->hours)) return REFUSE(p, "--hours of an offer is its longest contract: 1, 24, 168 or 720");
     if (wait_ms > longest_ms) return REFUSE(p, "--expires can be at most %llu on this network", (unsigned long long)longest_ms / 1000);
     if (wait_ms && r->node) return REFUSE(p, "an order for one --node cannot wait in the book; leave out --expires");
@@ -121,16 +122,16 @@ static int plan_order(struct planning *p)
     name_quote(p, node, id);
     if (!t->matched_slots && !t->expiry_ms)
         return dsdn_fail(p->error, DSDN_E_INCOMPLETE,
-                         "no %s offer %s Linux programs covers %s at that price.  `dsdn market book` lists "
+                         "no %s offer %s covers %s at that price.  `dsdn market book` lists "
                          "the offers, and --expires lets an order wait",
-                         dsdn_tier_name(t->tier), t->programs ? "with" : "without",
+                         dsdn_tier_name(t->tier), p->request->images ? "with images" : t->programs ? "with Linux programs" : "without Linux programs",
                          COUNTED(t->hours, "hour", "hours"));
     uint64_t slot = t->price * t->hours, waiting = t->expiry_ms ? slot * (t->slots - t->matched_slots) : 0;
     v->amount = slot * t->slots;
     v->returned = v->amount - t->matched_value - waiting;
     v->fee = dsdn_row_price(state_of(p), t->slots);
     const struct dsdn_ev_order_posted e = {
-        .id = id, .programs = t->programs, .tier = t->tier, .slots = t->slots, .hours = t->hours, .price = {0, t->price}, .expiry = t->expiry_ms, .node = node};
+        .id = id, .programs = t->programs != 0, .images = p->request->images, .tier = t->tier, .slots = t->slots, .hours = t->hours, .price = {0, t->price}, .expiry = t->expiry_ms, .node = node};
     return finish(p, dsdn_order_refusal(state_of(p), p->a->key.public_key, &e, agent_now(p->a)), dsdn_EVENT_order_posted, &e);
 }
 
@@ -146,7 +147,7 @@ static int plan_offer(struct planning *p)
     match(p, t, any);
     name_quote(p, any, id);
     const struct dsdn_ev_offer_posted e = {
-        .id = id, .programs = t->programs, .tier = t->tier, .slots = t->slots, .hours = t->hours, .price = {0, t->price}, .expiry = t->expiry_ms};
+        .id = id, .programs = t->programs != 0, .images = p->request->images, .tier = t->tier, .slots = t->slots, .hours = t->hours, .price = {0, t->price}, .expiry = t->expiry_ms};
     return finish(p, dsdn_offer_refusal(state_of(p), p->a->key.public_key, &e, agent_now(p->a)), dsdn_EVENT_offer_posted, &e);
 }
 
@@ -214,15 +215,27 @@ static int check_program(struct planning *p, const uint8_t module[32])
     return rc;
 }
 
+static int read_model(struct planning *p)
+{
+    const struct trade_request *r = p->request;
+    int rc = r->name ? wallet_check_text("--name", r->name, NAME_MAX_LEN, p->error) : REFUSE(p, "`market publish` needs --name");
+    if (!rc) rc = client_market_admitted(p->a, p->error);
+    if (!rc && r->royalty && strcmp(r->royalty, "0") != 0) rc = read_amount(p, r->royalty, &p->plan.preview.trade.price);
+    return rc;
+}
+
+int trade_check_model(struct dsdn *a, const struct trade_request *request, struct dsdn_error *error)
+{
+    return read_model(&(struct planning){a, request, .error = error});
+}
+
 static int plan_model(struct planning *p)
 {
     const struct trade_request *r = p->request;
     struct preview *v = &p->plan.preview;
     uint8_t object[32], terms[41 + NAME_MAX_LEN] = {0}; /* the module, the royalty, its unit and the name */
     uint32_t row;
-    int rc = r->name ? wallet_check_text("--name", r->name, NAME_MAX_LEN, p->error) : REFUSE(p, "`market publish` needs --name");
-    if (!rc) rc = client_market_admitted(p->a, p->error);
-    if (!rc && r->royalty && strcmp(r->royalty, "0") != 0) rc = read_amount(p, r->royalty, &v->trade.price);
+    int rc = read_model(p);
     if (rc || (rc = client_names_find(p->a, NULL, r->target, object, &row, p->error))) return rc;
     memcpy(terms, dsdn_object_at(state_of(p), row)->object, 32);
     if ((rc = check_program(p, terms))) return rc;

@@ -4,6 +4,7 @@
 #include "roles/storage/owned.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/unicode.h"
+#include "sinks/images/catalog.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -52,7 +53,8 @@ static int newest_first(const void *left, const void *right)
 static bool listed(const struct dsdn_state *s, uint32_t row, const uint8_t owner[32])
 {
     return dsdn_table_live(&s->tables[dsdn_TABLE_object], row) && !dsdn_object_at(s, row)->deleted &&
-           dsdn_equal32(dsdn_object_at(s, row)->owner, owner) && !bucket_is_object(dsdn_object_at(s, row)->root);
+           dsdn_equal32(dsdn_object_at(s, row)->owner, owner) && !bucket_is_object(dsdn_object_at(s, row)->root) &&
+           !dsdn_catalog_is_pointer(dsdn_object_at(s, row)->root);
 }
 
 static struct dsdn_version identify(const struct dsdn_row_object *o)

@@ -51,6 +51,11 @@ struct dsdn_state;
  */
 extern const uint8_t dsdn_catalog_pointer[32], dsdn_catalog_delegation[32];
 
+static inline bool dsdn_catalog_is_pointer(const uint8_t name[32])
+{
+    return dsdn_equal32(name, dsdn_catalog_pointer) || dsdn_equal32(name, dsdn_catalog_delegation);
+}
+
 /* The first founder of the genesis, or without founders its first account.  False: it has neither. */
 bool dsdn_catalog_default_publisher(const struct dsdn_genesis *genesis, uint8_t publisher[32]);
 

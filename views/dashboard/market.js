@@ -12,12 +12,12 @@ import {accountLink, amount, anchor, badge, both, cardLink, foreign, heading, id
 /** @type {Record<string, string>} */
 const moods = {open: 'warn', awarded: 'warn', delivered: 'good', disputed: 'bad', running: 'good', fulfilled: 'good', breached: 'bad', active: 'good', banned: 'bad'};
 /** @type {Record<string, string>} */
-const kinds = {wasm: 'WebAssembly', linux: 'Linux', gpu: 'GPU', matrix: 'Matrix product'};
+const kinds = {wasm: 'WebAssembly', linux: 'Linux', gpu: 'GPU', matrix: 'Matrix product', image: 'Image'};
 
 /** @param {string} word */
 const state = (word) => badge(capital(word), moods[word]);
-/** @param {{tier: string, linux: boolean}} x */
-const terms = (x) => both(capital(x.tier), x.linux ? note('with Linux') : null);
+/** @param {{tier: string, linux: boolean, images?: boolean}} x */
+const terms = (x) => both(capital(x.tier), x.linux ? note(x.images ? 'with images' : 'with Linux') : null);
 
 /** @param {any} a */
 const attestation = (a) => (!a ? '–' : both(`${a.score} of 100`, note(a.passed ? `${count(a.mflops)} MFLOP/s` : 'no valid benchmark',

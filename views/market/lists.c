@@ -89,6 +89,7 @@ static void put_quote(struct dsdn_text *t, const struct market_query *q, uint32_
     dsdn_text_member_string(t, "side", x->side == DSDN_QUOTE_ORDER ? "order" : "offer");
     dsdn_text_member_hex(t, "owner", x->owner, 32);
     put_flag(t, "linux", x->programs);
+    put_flag(t, "images", x->programs == DSDN_PROGRAMS_IMAGES);
     dsdn_text_member_string(t, "tier", dsdn_tier_name(x->tier));
     dsdn_text_member_u64(t, "slots", x->slots);
     dsdn_text_member_u64(t, "hours", x->hours);
@@ -149,6 +150,7 @@ static void put_contract(struct dsdn_text *t, const struct market_query *q, uint
     dsdn_text_member_hex(t, "buyer", k->buyer, 32);
     dsdn_text_member_hex(t, "node", k->node, 32);
     put_flag(t, "linux", k->programs);
+    put_flag(t, "images", k->programs == DSDN_PROGRAMS_IMAGES);
     dsdn_text_member_string(t, "tier", dsdn_tier_name(k->tier));
     dsdn_text_member_u64(t, "slots", k->slots);
     dsdn_text_member_u64(t, "busy", k->busy);
@@ -206,6 +208,7 @@ static void put_worker(struct dsdn_text *t, const struct market_query *q, uint32
     dsdn_text_member_u64(t, "slots", w->slots);
     dsdn_text_member_u64(t, "open_slots", w->on_ring ? dsdn_book_open_slots(s, w).slots : 0);
     put_flag(t, "linux", w->programs);
+    put_flag(t, "images", w->programs == DSDN_PROGRAMS_IMAGES);
     dsdn_text_member_u64(t, "reputation", dsdn_reputation(s, w->node, q->now_ms));
     dsdn_text_member_u64(t, "results", r->results);
     dsdn_text_member_u64(t, "timely", r->timely);

@@ -1,0 +1,28 @@
+/* image.h: the script or container image that a command line names. */
+#ifndef DSDN_APPS_DSDN_IMAGE_H
+#define DSDN_APPS_DSDN_IMAGE_H
+
+#include "apps/dsdn/session.h"
+#include "client/catalog/run.h"
+
+extern const struct cli_option image_options[], publisher_option[];
+
+struct named_image {
+    struct image_source source;
+    struct local_image image;
+    struct image_run run;
+};
+
+/* `program` may be NULL. */
+bool names_image(const char *program);
+/* has_image_options: one of image_options is given.  say_unused_image_options warns of each. */
+bool has_image_options(const struct options *o);
+void say_unused_image_options(const struct options *o);
+
+/* named_image_open builds the image, unless `program` is NULL.  `client` is NULL without a network.  Close it
+ * after a failure too, and before the client. */
+int named_image_open(struct named_image *n, const struct options *o, const struct dsdn_options *callbacks,
+                     struct dsdn *client, const char *program, struct dsdn_error *error);
+int named_image_close(struct named_image *n, int rc);
+
+#endif

@@ -1,0 +1,78 @@
+#include "apps/dsdn/image.h"
+
+#include "client/images/javascript.h"
+
+const struct cli_option image_options[] = {
+    {"fast", 0, CLI_FLAG, NULL, AT(image.fast),
+     .doc = "script or image: run at native speed, with the real clock and real randomness"},
+    {"exact", 0, CLI_FLAG, NULL, AT(image.exact),
+     .doc =
+         "script or image: emulate it, so that every run is the same (the default, except for some models)"},
+    {"requirements", 0, CLI_TEXT, "FILE", AT(image.requirements), .words = "FILE",
+     .doc =
+         "Python: the packages to install (default: those that the script declares, or requirements.txt beside it)"},
+    {"base", 0, CLI_TEXT, "[KEY/]NAME", AT(image.base),
+     .doc = "build on this published base, of the account KEY or the network's publisher"},
+    {"refresh", 0, CLI_FLAG, NULL, AT(image.refresh),
+     .doc = "resolve packages and tags again instead of using the cache"},
+    {.name = NULL}};
+
+const struct cli_option publisher_option[] = {
+    {"image-publisher", 0, CLI_TEXT, "KEY", AT(image.publisher),
+     .doc = "take bases and machines from this account (default: " DSDN_CATALOG_VARIABLE
+            ", or the network's publisher)"},
+    {.name = NULL}};
+
+bool names_image(const char *program)
+{
+    return program && (local_image_is_reference(program) || javascript_is_script(program) ||
+                       local_image_is_script(program));
+}
+
+bool has_image_options(const struct options *o)
+{
+    return o->image.fast || o->image.exact || o->image.requirements || o->image.base || o->image.refresh;
+}
+
+void say_unused_image_options(const struct options *o)
+{
+    const char *whom = spoken("scripts and images");
+    say_unused("--fast", o->image.fast, whom);
+    say_unused("--exact", o->image.exact, whom);
+    say_unused("--requirements", o->image.requirements, whom);
+    say_unused("--base", o->image.base, whom);
+    say_unused("--refresh", o->image.refresh, whom);
+    say_unused("--image-publisher", o->image.publisher, whom);
+}
+
+int named_image_open(struct named_image *n, const struct options *o, const struct dsdn_options *callbacks,
+                     struct dsdn *client, const char *program, struct dsdn_error *error)
+{
+    const struct image_settings settings = {
+        .publisher = o->image.publisher, .base = o->image.base, .refresh = o->image.refresh};
+    *n = (struct named_image){.run = {.source = &n->source, .image = program ? &n->image : NULL}};
+    if (o->image.fast && o->image.exact)
+        return dsdn_fail(error, DSDN_E_USAGE, "--fast and --exact contradict each other; give only one");
+    n->run.mode = o->image.fast    ? DSDN_IMAGE_PREFERS_FAST
+                  : o->image.exact ? DSDN_IMAGE_PREFERS_EXACT
+                                   : DSDN_IMAGE_PREFERS_NONE;
+    int rc = image_source_open(&n->source, &settings, callbacks, client, error);
+    if (rc || !program) return rc;
+    bool is_reference = local_image_is_reference(program);
+    if (!is_reference && !javascript_is_script(program))
+        return local_image_of_script(&n->source.builder, program, o->image.requirements, &n->image, error);
+    say_unused("--requirements", o->image.requirements, "Python");
+    if (!is_reference) return local_image_of_javascript(&n->source.builder, program, &n->image, error);
+    rc = local_image_of_reference(&n->source.builder, program, &n->image, error);
+    if (!rc)
+        say_unused("--base", o->image.base && !n->image.base_layer_cnt,
+                   spoken("scripts, and images that extend that base"));
+    return rc;
+}
+
+int named_image_close(struct named_image *n, int rc)
+{
+    local_image_free(&n->image);
+    image_source_close(&n->source);
+    return rc;
+}

@@ -1,0 +1,16 @@
+/* report_workload.h: what reports say about the run of an image. */
+#ifndef DSDN_VIEWS_REPORT_WORKLOAD_H
+#define DSDN_VIEWS_REPORT_WORKLOAD_H
+
+#include "views/report.h"
+
+enum { REPORT_RUN_LEN = 200 };
+
+/* report_image_run says where it ran, in which mode, and whether it is public.  False: it is not an image
+ * with a result. */
+bool report_image_run(const struct report *r, const struct dsdn_row_workload *w, char out[REPORT_RUN_LEN]);
+
+/* What its failed attempts cost at the present prices, in base units. */
+uint64_t report_workload_forfeit(const struct dsdn_state *s, const struct dsdn_row_workload *w);
+
+#endif
