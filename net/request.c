@@ -5,6 +5,7 @@
 #include "net/forwarded.h"
 #include "net/networks.h"
 #include "net/private.h"
+#include "net/proxying.h"
 #include "net/socket_private.h"
 
 #include <assert.h>
@@ -13,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { BODY_STEP = 16 << 10, DROPPED_MAX = 64 << 20, STREAM_PIECE = 256 << 10, ANSWER_HEADERS_MAX = 256 << 10 };
+enum { BODY_STEP = 16 << 10, DROPPED_MAX = 64 << 20, STREAM_PIECE = 256 << 10, PASSED_PIECE = 64 << 10, ANSWER_HEADERS_MAX = 256 << 10 };
 
 static struct request *of(const struct dsdn_request *r)
 {
@@ -128,6 +129,12 @@ bool dsdn_request_is_admin(const struct dsdn_request *r)
     return own || networks_contain("127.0.0.0/8,::1", client) || (others && networks_contain(others, client));
 }
 
+bool dsdn_request_is_https(const struct dsdn_request *r)
+{
+    const char *scheme = r->server->options.proxy ? dsdn_request_header(r, "X-Forwarded-Proto") : NULL;
+    return scheme ? strcasecmp(scheme, "https") == 0 : r->server->options.tls_cert != NULL;
+}
+
 /* A target may be a whole URL, as sent to a proxy (RFC 9112, 3.2.2). */
 static const char *path_of(const char *target)
 {
@@ -188,6 +195,17 @@ bool body_has_room(const struct request *r, size_t more)
     return !others || others + r->body_cap + more <= max - bodies;
 }
 
+static void choose_route(struct request *r, const struct dsdn_route *routes)
+{
+    route_find(routes, r, r->method);
+    if (r->route && r->route->admin && !dsdn_request_is_admin(&r->open))
+        request_refuse(r, 403, "NOT_LOCAL", "this route answers only direct requests from the server's own host; see --admin-from");
+    const char *announced = dsdn_request_header(&r->open, "Content-Length");
+    if (r->route && !r->route->cut && announced && r->route->body_max &&
+        strtoull(announced, NULL, 10) > r->route->body_max)
+        request_refuse(r, 413, "TOO_LARGE", "the request exceeds the limit of %zu bytes", r->route->body_max);
+}
+
 static struct request *request_begin(struct connection *c, const char *path, const char *method)
 {
     size_t len = strlen(path);
@@ -202,13 +220,7 @@ static struct request *request_begin(struct connection *c, const char *path, con
     c->request = r;
     find_client(r);
     connection_phase(c, PHASE_BODY);
-    route_find(c->server->options.routes, r, method);
-    if (r->route && r->route->admin && !dsdn_request_is_admin(&r->open))
-        request_refuse(r, 403, "NOT_LOCAL", "this route answers only direct requests from the server's own host; see --admin-from");
-    const char *announced = dsdn_request_header(&r->open, "Content-Length");
-    if (r->route && !r->route->cut && announced && r->route->body_max &&
-        strtoull(announced, NULL, 10) > r->route->body_max)
-        request_refuse(r, 413, "TOO_LARGE", "the request exceeds the limit of %zu bytes", r->route->body_max);
+    choose_route(r, c->server->options.routes);
     return r;
 }
 
@@ -294,7 +306,7 @@ static bool skips_body(struct request *r)
     const char *announced = dsdn_request_header(&r->open, "Content-Length");
     uint64_t len = announced ? strtoull(announced, NULL, 10) : 0;
     bool has_body = len || dsdn_request_header(&r->open, "Transfer-Encoding");
-    return len > DROPPED_MAX || (has_body && dsdn_request_header(&r->open, "Expect"));
+    return r->malformed || len > DROPPED_MAX || (has_body && dsdn_request_header(&r->open, "Expect"));
 }
 
 /* libmicrohttpd repeats its first call for a request that was suspended in it, and sends 100 Continue only after that. */
@@ -420,6 +432,18 @@ void dsdn_request_expendable(struct dsdn_request *r, bool expendable)
     of(r)->expendable = expendable;
 }
 
+void dsdn_request_decline(struct dsdn_request *open)
+{
+    struct request *r = of(open);
+    const struct dsdn_route *later = r->route + 1;
+    open->route = r->route = NULL;
+    open->state = NULL;
+    open->gone = NULL;
+    choose_route(r, later);
+    if (r->refused.status) answer_error(open, r->refused.status, r->refused.code, r->refused.message);
+    dsdn_request_more(open);
+}
+
 /* ---- answers ---- */
 
 void dsdn_answer_header(struct dsdn_request *open, const char *name, const char *value)
@@ -479,6 +503,12 @@ void dsdn_answer_error(struct dsdn_request *r, unsigned status, const char *code
     answer_error(r, status, code, WITHOUT_PATHS(message));
 }
 
+void dsdn_answer_malformed(struct dsdn_request *r, const char *message)
+{
+    of(r)->malformed = true;
+    answer_error(r, 400, "MALFORMED", message);
+}
+
 static ssize_t on_read(void *self, uint64_t at, char *out, size_t cap)
 {
     struct request *r = self;
@@ -499,6 +529,14 @@ void dsdn_answer_stream(struct dsdn_request *open, unsigned status, const char *
     request_answer(r, status, type, MHD_create_response_from_callback(len, piece, on_read, r, NULL));
 }
 
+void dsdn_answer_passed(struct dsdn_request *open, unsigned status, uint64_t len, dsdn_stream_read *read)
+{
+    struct request *r = of(open);
+    r->read = read;
+    size_t piece = len && len < PASSED_PIECE ? (size_t)len : PASSED_PIECE;
+    request_answer(r, status, NULL, MHD_create_response_from_callback(len, piece, on_read, r, NULL));
+}
+
 static ssize_t read_nothing(void *self, uint64_t at, char *out, size_t cap)
 {
     (void)self, (void)at, (void)out, (void)cap;
@@ -507,12 +545,17 @@ static ssize_t read_nothing(void *self, uint64_t at, char *out, size_t cap)
 
 /* A 304 carries the length of the 200 or none (RFC 9110, 8.6).  libmicrohttpd leaves the length out only when it
  * closes the connection after the response. */
-void dsdn_answer_not_modified(struct dsdn_request *r, uint64_t len)
+void dsdn_answer_without_body(struct dsdn_request *r, unsigned status, uint64_t len)
 {
     struct MHD_Response *response = MHD_create_response_from_callback(len, 1, read_nothing, NULL, NULL);
     if (response && len == DSDN_STREAM_OPEN)
         MHD_set_response_options(response, MHD_RF_HTTP_VERSION_1_0_ONLY, MHD_RO_END);
-    request_answer(of(r), 304, NULL, response);
+    request_answer(of(r), status, NULL, response);
+}
+
+void dsdn_answer_not_modified(struct dsdn_request *r, uint64_t len)
+{
+    dsdn_answer_without_body(r, 304, len);
 }
 
 void dsdn_request_more(struct dsdn_request *r)

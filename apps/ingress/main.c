@@ -41,7 +41,7 @@ static const struct cli_option rows[] = {
     {"sites", 0, CLI_TEXT, "FILE", AT(sites), 0, 0, CLI_ALL, "DSDN_INGRESS_SITES", "FILE",
      "more host names of sites: a name and a label per line", NULL},
     {"apps", 0, CLI_FLAG, NULL, AT(apps), 0, 0, CLI_ALL, "DSDN_INGRESS_APPS", NULL,
-     "run the handlers of web apps for requests under /api/, on two threads and unpaid", NULL},
+     "run the handlers of web apps on two threads, and pass requests to services; unpaid", NULL},
     {"full", 0, CLI_FLAG, NULL, AT(host.full), 0, 0, CLI_ALL, "DSDN_FULL", NULL, "verify the log instead of trusting the validators", NULL},
     {"explorer", 0, CLI_FLAG, NULL, AT(explorer), 0, 0, CLI_ALL, "DSDN_INGRESS_EXPLORER", NULL,
      "serve search, transactions and histories under /explorer/, from a second copy of the state and an index", NULL},

@@ -7,6 +7,7 @@
 #include "net/loop.h"
 #include "sinks/gateway/label.h"
 #include "sinks/gateway/serve.h"
+#include "sinks/gateway/service_proxy.h"
 #include "sinks/handler/handlers.h"
 
 #include <sodium.h>
@@ -21,6 +22,7 @@ struct serving {
     struct workers *jobs;
     struct sites *sites;
     struct handlers *handlers;
+    struct service_proxy *services;
     struct dsdn_server *servers[2]; /* IPv4 and IPv6 */
 };
 
@@ -35,10 +37,18 @@ static bool admit(void *self, struct dsdn_request *r)
         dsdn_answer_error(r, 403, "PRIVATE", "this site is private; use the address that `dsdn open` has printed");
         return false;
     }
+    if (!r->route->begin) return true; /* it has been here before, for the first route */
     dsdn_answer_header(r, "Referrer-Policy", "same-origin");
     dsdn_answer_header(r, "Cross-Origin-Resource-Policy", "same-origin");
     dsdn_answer_header(r, "X-Frame-Options", "SAMEORIGIN");
     return true;
+}
+
+static bool on_service(void *self, struct dsdn_request *r)
+{
+    const struct serving *v = self;
+    service_proxy_begin(v->services, r, v->deployment.id);
+    return false;
 }
 
 static void on_api(void *self, struct dsdn_request *r)
@@ -54,6 +64,7 @@ static void on_file(void *self, struct dsdn_request *r)
 }
 
 static const struct dsdn_route routes[] = {
+    {SERVICE_PROXY_ROUTE(on_service)},
     {.method = "*", .path = "/{path}", .answer = on_api, .params = {{"path", DSDN_PARAM_REST}}, .body_max = HANDLER_BODY_MAX, .applies = handlers_applies},
     {.method = "GET", .path = "/{path}", .answer = on_file, .params = {{"path", DSDN_PARAM_REST}}},
     {.method = NULL}};
@@ -63,6 +74,11 @@ static enum site_standing find_site(void *self, const uint8_t key[32], struct bu
     (void)key;
     *bucket = *bucket_id(((struct serving *)self)->store.bucket);
     return SITE_PUBLIC;
+}
+
+static bool find_node(void *self, const uint8_t node[32], char *out, size_t cap)
+{
+    return follower_address(&((const struct dsdn *)self)->follower, node, out, cap);
 }
 
 static void on_line(void *self, const char *line)
@@ -98,6 +114,14 @@ static int listen_on_loopback(struct serving *v, uint16_t port, struct dsdn_erro
     }
 }
 
+static int open_services(struct serving *v, struct dsdn_error *error)
+{
+    struct dsdn *client = v->store.client;
+    const struct service_proxy_options options = {
+        .loop = &v->loop.uv, .sites = v->sites, .dialer = p2p_dialer(client->peers.p2p), .key = &client->key, .address = find_node, .self = client};
+    return service_proxy_open(&options, clock_ticks(), &v->services, error);
+}
+
 static int open_parts(struct serving *v, uint16_t port, struct dsdn_error *error)
 {
     const struct client_space *space = v->store.space;
@@ -116,6 +140,7 @@ static int open_parts(struct serving *v, uint16_t port, struct dsdn_error *error
     if (!rc) rc = workers_new(HANDLER_THREADS, loop_wake, &v->loop, &v->jobs, error);
     if (!rc) rc = sites_open(&sites, &v->sites, error);
     if (!rc) rc = handlers_open(&(struct handlers_options){.sites = v->sites, .jobs = v->jobs, .line = on_line, .self = v}, &v->handlers, error);
+    if (!rc) rc = open_services(v, error);
     return rc ? rc : listen_on_loopback(v, port, error);
 }
 
@@ -125,6 +150,7 @@ static void close_parts(struct serving *v)
     handlers_cancel(v->handlers);
     if (v->jobs) workers_free(v->jobs);
     handlers_close(v->handlers);
+    service_proxy_close(v->services);
     sites_close(v->sites);
     loop_watch_end(&v->loop);
     loop_close(&v->loop);
@@ -137,6 +163,7 @@ static int serve(struct serving *v, struct dsdn_error *error)
         workers_done(v->jobs);
         sites_step(v->sites, clock_ticks());
         handlers_step(v->handlers);
+        service_proxy_step(v->services, clock_ticks(), true);
         loop_turn(&v->loop, dsdn_client_due(v->store.client->transfers.client) > clock_ticks());
     }
     return rc == DSDN_E_INTERRUPTED ? DSDN_OK : rc;

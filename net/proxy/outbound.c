@@ -211,6 +211,20 @@ static bool is_attached(const struct ifaddrs *i, const struct ip_port *address)
     return false;
 }
 
+/* A local route gives a host addresses that no interface lists.  Connecting a UDP socket sends nothing. */
+static bool is_routed_to_self(const struct ip_port *address)
+{
+    struct sockaddr_storage at;
+    socklen_t len = ip_to_socket(address, &at);
+    int fd = socket(at.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (fd < 0) return errno != EAFNOSUPPORT;
+    bool routed = connect(fd, (const struct sockaddr *)&at, len) == 0 &&
+                  getsockname(fd, (struct sockaddr *)&at, &len) == 0;
+    (void)close(fd);
+    const struct ip_port source = ip_from_socket((const struct sockaddr *)&at);
+    return routed && memcmp(source.ip, address->ip, 16) == 0;
+}
+
 /* Keeps the addresses that may be called, and returns what the last other one is. */
 static const char *keep_addresses(struct call *c, const struct addrinfo *found,
                                   const struct ifaddrs *interfaces)
@@ -220,7 +234,8 @@ static const char *keep_addresses(struct call *c, const struct addrinfo *found,
     for (; found && c->address_cnt < ADDRESSES_MAX; found = found->ai_next) {
         const struct ip_port address = ip_from_socket(found->ai_addr);
         const char *class = destination_class(&address);
-        if (!class && (is_attached(interfaces, &address) || (o->is_own && o->is_own(o->self, &address))))
+        if (!class && (is_attached(interfaces, &address) || is_routed_to_self(&address) ||
+                       (o->is_own && o->is_own(o->self, &address))))
             class = "an address in the node's own network";
         if (class)
             refused = class;

@@ -1,4 +1,5 @@
 /* answer.c: what a gateway tells by HTTP: files, and how it is. */
+#include "net/proxying.h"
 #include "services/host/pages.h"
 #include "services/gateway/private.h"
 #include "services/host/light.h"
@@ -62,6 +63,22 @@ static bool is_for_app_site(void *self, const struct dsdn_request *r)
     return ((const struct gateway *)self)->handlers && is_for_site(self, r);
 }
 
+static bool may_be_for_service(void *self, const struct dsdn_request *r)
+{
+    return ((const struct gateway *)self)->services && is_for_site(self, r);
+}
+
+static bool on_service(void *self, struct dsdn_request *r)
+{
+    const struct gateway *p = self;
+    uint8_t key[32];
+    if (gateway_site_of(p, r, key) && !gateway_site_blocked(p, r, key))
+        service_proxy_begin(p->services, r, key);
+    else
+        dsdn_request_decline(r);
+    return false;
+}
+
 static void on_site(void *self, struct dsdn_request *r)
 {
     const struct gateway *p = self;
@@ -104,6 +121,7 @@ uint32_t gateway_figures(const void *self, struct figure *out)
     dsdn_gateway_counts(p->gateway, &files);
     sites_counts(p->sites, &sites);
     const struct handlers_counts apps = handlers_counts(p->handlers);
+    const struct service_proxy_counts services = service_proxy_counts(p->services);
     const struct figure all[] = {
         {"files", "requests", "requests for files", true, files.requests},
         {"files", "refused", "file requests refused by the rate limit or for lack of memory", true, files.refused},
@@ -120,6 +138,17 @@ uint32_t gateway_figures(const void *self, struct figure *out)
         {"apps", "runs", "runs of handlers", true, apps.runs},
         {"apps", "failed", "runs of handlers that gave no valid response", true, apps.failed},
         {"apps", "refused", "requests for handlers refused by a limit", true, apps.refused},
+        {"services", "requests", "requests for services", true, services.requests},
+        {"services", "refused", "requests for services refused by a limit", true, services.refused},
+        {"services", "failed", "requests for which a service gave no valid response", true, services.failed},
+        {"services", "broken", "responses of services that were cut short", true, services.broken},
+        {"services", "repeated", "idempotent requests that were sent a second time", true, services.repeated},
+        {"services", "moves", "times that a service left the node in use", true, services.moves},
+        {"services", "request_bytes", "bytes of request bodies for services", true, services.bytes_in},
+        {"services", "response_bytes", "bytes of response bodies from services", true, services.bytes_out},
+        {"services", "open", "requests for services in progress, including WebSockets", false, services.open},
+        {"services", "websockets", "open WebSockets to services", false, services.websockets},
+        {"services", "nodes", "nodes of the services in use", false, services.nodes},
         {"market", "quotes", "offers and orders in the book", false, market_rows(p, dsdn_TABLE_quote)},
         {"market", "auctions", "auctions whose result is not final", false, market_rows(p, dsdn_TABLE_auction)},
         {"market", "contracts", "contracts that run or have ended lately", false, market_rows(p, dsdn_TABLE_contract)},
@@ -181,6 +210,7 @@ static const struct page_input object_inputs[] = {{"download", "query", NULL},
     .schema = "{" list ":[{event:hex " key ":hex state:string}]?}", .failure = "{code:string? message:string?}"
 static const struct page pages[] = {
     /* These come first and take every request for a site's host, so no other route is in a site's origin. */
+    {.route = {SERVICE_PROXY_ROUTE(on_service), .applies = may_be_for_service}},
     {.route = {.method = "*", .path = "/{path}", .answer = on_site, .params = {{"path", DSDN_PARAM_REST}}, .body_max = HANDLER_BODY_MAX,
                .applies = is_for_handler}},
     {.route = {.method = "GET", .path = LOGBOOK_PATH, .answer = on_site_log, .params = {{"from", DSDN_PARAM_U64}}, .applies = is_for_app_site}},

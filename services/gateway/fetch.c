@@ -88,6 +88,7 @@ int gateway_fetch_step(void *self, struct dsdn_error *error)
     if (!sites.open) return DSDN_OK;
     sites_step(p->sites, clock_ticks());
     handlers_step(p->handlers);
+    service_proxy_step(p->services, clock_ticks(), p->host.has_state);
     dsdn_exchange_step(&p->exchange, clock_ticks()); /* sends what that step has asked for */
     return DSDN_OK;
 }

@@ -22,6 +22,7 @@ static int on_tick(void *self, struct dsdn_error *error)
     dsdn_gateway_step(p->gateway, now);
     sites_step(p->sites, now);
     handlers_step(p->handlers);
+    service_proxy_step(p->services, now, p->host.has_state);
     if (now - p->denied_ms < DENIED_MS) return DSDN_OK;
     p->denied_ms = now;
     if (read_denied(p, &why)) /* the previous list stays in force */

@@ -16,7 +16,7 @@ struct gateway_options {
     uint64_t memory_mib;
     uint64_t read_budget; /* as in services/host/read_payer.h */
     bool proxy; /* dsdn_server_options.proxy */
-    bool apps;  /* it runs the handlers of sites */
+    bool apps;  /* it runs the handlers of sites, and passes requests to services */
     bool explorer; /* it keeps the explorer's index */
 };
 

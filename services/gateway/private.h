@@ -10,6 +10,7 @@
 #include "services/host/openapi.h"
 #include "sinks/gateway/label.h"
 #include "sinks/gateway/serve.h"
+#include "sinks/gateway/service_proxy.h"
 #include "sinks/handler/handlers.h"
 #include "sinks/transfer/exchange.h"
 
@@ -25,6 +26,7 @@ struct gateway {
     struct remote *remote;
     struct sites *sites;
     struct handlers *handlers; /* NULL without --apps */
+    struct service_proxy *services; /* the same */
     char site_domain[SITE_HOST_CAP];
     struct site_hosts hosts;
     struct denied denied;

@@ -19,6 +19,24 @@ static bool is_live(void *self)
     return h->phase == HOST_LIVE;
 }
 
+static bool find_node(void *self, const uint8_t node[32], char *out, size_t cap)
+{
+    const struct host *h = self;
+    return h->has_state && follower_address(&h->follower, node, out, cap);
+}
+
+static int open_services(struct gateway *p, uint64_t seed, struct dsdn_error *error)
+{
+    const struct service_proxy_options options = {.loop = &p->host.loop.uv,
+                                                  .sites = p->sites,
+                                                  .dialer = p2p_dialer(p->host.p2p),
+                                                  .rate = (uint32_t)p->options->rate,
+                                                  .seed = seed,
+                                                  .address = find_node,
+                                                  .self = &p->host};
+    return service_proxy_open(&options, clock_ticks(), &p->services, error);
+}
+
 int gateway_sites_check(struct gateway *p, struct dsdn_error *error)
 {
     const char *domain = p->options->site_domain ? p->options->site_domain : "localhost";
@@ -42,11 +60,13 @@ int gateway_sites_open(struct gateway *p, uint64_t seed, struct dsdn_error *erro
                                         .more = serve_more,
                                         .self = p};
     if ((rc = sites_open(&sites, &p->sites, error)) || !p->options->apps || (rc = host_open_jobs(&p->host, HANDLER_THREADS, error))) return rc;
+    if ((rc = open_services(p, seed, error))) return rc;
     return handlers_open(&(struct handlers_options){.sites = p->sites, .jobs = p->host.jobs, .rate = sites.rate, .seed = seed}, &p->handlers, error);
 }
 
 void gateway_sites_close(struct gateway *p)
 {
+    service_proxy_close(p->services);
     handlers_close(p->handlers);
     sites_close(p->sites);
     remote_close(p->remote);

@@ -411,6 +411,18 @@ void sites_close(struct sites *s)
     free(s);
 }
 
+enum site_standing sites_head(const struct sites *s, const uint8_t key[32], uint8_t root[32])
+{
+    const struct bucket_remote *remote = s->options.remote;
+    struct bucket_id id;
+    struct remote_head head;
+    enum site_standing standing = s->options.find(s->options.self, key, &id);
+    if (standing != SITE_PUBLIC) return standing;
+    if (!remote->head(remote->self, &id, &head)) return SITE_UNKNOWN;
+    memcpy(root, head.root, 32);
+    return SITE_PUBLIC;
+}
+
 void sites_counts(const struct sites *s, struct dsdn_gateway_counts *counts)
 {
     *counts = s->counts;

@@ -37,6 +37,8 @@ void sites_close(struct sites *sites);
 /* Call sites_step whenever a fetch may have ended or a request has been freed, and several times a second. */
 void sites_step(struct sites *sites, uint64_t now_ms);
 void sites_counts(const struct sites *sites, struct dsdn_gateway_counts *counts);
+/* With SITE_PUBLIC, sites_head writes the root of the site's newest commit. */
+enum site_standing sites_head(const struct sites *sites, const uint8_t key[32], uint8_t root[32]);
 
 /* The strings stay until the request is freed. */
 struct site_ask {
