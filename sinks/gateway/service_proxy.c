@@ -180,6 +180,7 @@ static void on_gone(struct dsdn_request *r)
         s->open_cnt--;
         s->proxy->counts.open--;
     }
+    s->used_ms = s->proxy->now_ms;
     TAILQ_REMOVE(&s->visits, v, link);
     free(v);
     r->gone = NULL;
@@ -280,7 +281,6 @@ void service_proxy_begin(struct service_proxy *p, struct dsdn_request *r, const 
     r->gone = on_gone;
     TAILQ_INSERT_TAIL(&s->visits, v, link);
     if (!s->is_active) set_active(s, true);
-    s->used_ms = p->now_ms;
     dsdn_request_address(r, s->last_visitor);
     if (looks_up) refresh(s, root);
     route(v);

@@ -94,6 +94,7 @@ set_property(SOURCE ../../views/explorer/answer.c ../../views/explorer/log.c ../
              TARGET_DIRECTORY dsdn_views APPEND PROPERTY COMPILE_OPTIONS ${feedback})
 target_link_libraries(fuzz-link PRIVATE dsdn_net OpenSSL::SSL)
 target_link_libraries(fuzz-websocket PRIVATE dsdn_net)
+target_link_libraries(fuzz-streams PRIVATE dsdn_net)
 if(has_quic)
   target_link_libraries(fuzz-quic PRIVATE dsdn_net)
 endif()
