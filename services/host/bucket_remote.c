@@ -3,6 +3,7 @@
 
 #include "roles/storage/owned.h"
 #include "roles/storage/queries.h"
+#include "services/host/bucket_remote_beside.h"
 #include "services/host/host.h"
 #include "services/host/light.h"
 #include "statemachine/system.h"
@@ -182,7 +183,7 @@ void remote_close(struct remote *r)
     free(r->known.items);
     tracker_clear(&r->tracker);
     read_payer_close(r->reads);
-    if (r->exchange.carrier) loop_watch_end(&r->host->loop);
+    if (r->exchange.carrier && !r->funding) loop_watch_end(&r->host->loop);
     dsdn_client_free(r->exchange.client);
     dsdn_carry_free(r->exchange.carrier);
     free(r);
@@ -284,7 +285,7 @@ static int open_exchange(struct remote *r, struct dsdn_error *error)
     r->options.transfers = r->exchange.client;
     if (!r->exchange.client) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for transfers");
     int rc = dsdn_carry_new(&(struct dsdn_carry_options){.refusals = true, .dialer = p2p_dialer(r->host->p2p)}, &r->exchange.carrier, error);
-    return rc ? rc : loop_watch(&r->host->loop, dsdn_carry_fd(r->exchange.carrier), error);
+    return rc || r->funding ? rc : loop_watch(&r->host->loop, dsdn_carry_fd(r->exchange.carrier), error);
 }
 
 static int open_read_payer(struct remote *r, struct dsdn_error *error)
@@ -300,7 +301,7 @@ static int open_read_payer(struct remote *r, struct dsdn_error *error)
     return r->options.key && options.dir ? read_payer_open(&options, &r->reads, error) : DSDN_OK;
 }
 
-int remote_open_on_host(struct host *host, const struct remote_options *options, struct remote **remote, struct dsdn_error *error)
+static int open_on_host(struct host *host, const struct remote_options *options, const char *funding, struct remote **remote, struct dsdn_error *error)
 {
     const struct remote_options own = {.follower = &host->follower,
                                        .live = host_is_live,
@@ -314,9 +315,23 @@ int remote_open_on_host(struct host *host, const struct remote_options *options,
     int rc = remote_open(&own, remote, error);
     if (rc) return rc;
     (*remote)->host = host;
-    (*remote)->lines = &host->lines;
+    (*remote)->funding = funding;
+    (*remote)->lines = funding ? NULL : &host->lines;
     if (!(rc = open_exchange(*remote, error)) && !(rc = open_read_payer(*remote, error))) return DSDN_OK;
     remote_close(*remote);
     *remote = NULL;
+    return rc;
+}
+
+int remote_open_on_host(struct host *host, const struct remote_options *options, struct remote **remote, struct dsdn_error *error)
+{
+    return open_on_host(host, options, NULL, remote, error);
+}
+
+int remote_open_beside(struct host *host, const struct remote_options *options, const char *funding, struct remote **remote, int *fd,
+                       struct dsdn_error *error)
+{
+    int rc = open_on_host(host, options, funding, remote, error);
+    *fd = rc ? -1 : dsdn_carry_fd((*remote)->exchange.carrier);
     return rc;
 }

@@ -67,6 +67,7 @@ struct remote {
 
     /* After remote_open_on_host. */
     struct host *host;
+    const char *funding; /* of remote_open_beside; otherwise NULL */
     const struct dsdn_lines *lines;
     struct workers *hashers; /* NULL until a leaf arrives */
     struct dsdn_exchange exchange;

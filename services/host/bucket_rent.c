@@ -227,8 +227,9 @@ static int fail_short(const struct remote *r, const char *purpose, uint64_t need
     bool draws = renewal.limited && remote_balance(r) >= gas_fee(r, 1);
     if (draws && needed <= remote_balance(r) + dsdn_renewal_available(&view)) return fail_limit(r, error);
     dsdn_hex_encode(draws ? renewal.payer : r->options.key->public_key, 32, key);
-    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the space needs %s tokens %s, and has %s; run `dsdn bucket fund TOKENS`, or send tokens to %s",
-                     cli_tokens_text(needed, tokens), purpose, cli_tokens_text(remote_balance(r), balance), key);
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the space needs %s tokens %s, and has %s; run `%s`, or send tokens to %s",
+                     cli_tokens_text(needed, tokens), purpose, cli_tokens_text(remote_balance(r), balance),
+                     r->funding ? r->funding : "dsdn bucket fund TOKENS", key);
 }
 
 /* What keeping the date adds to `rent`.  A date within the days that are kept paid needs nothing. */
@@ -249,7 +250,7 @@ static void log_move(struct remote *r, struct rent_keeper keeper, uint64_t after
     if (keeper.given_up) keeper.until_ms += untold_ms;
     enum rent_move move = rent_keeper_judge(&keeper, &view, after_ms);
     r->told_ms = move == RENT_KEPT ? keeper.before_ms : after_ms;
-    if (move == RENT_KEPT) return;
+    if (move == RENT_KEPT || !r->lines) return;
     dsdn_line(
         r->lines, move == RENT_SHORTENED ? DSDN_WARN : DSDN_INFO, "rent",
         "new data makes the lease end earlier: on %s instead of %s; `dsdn rent renew --days N` extends it",

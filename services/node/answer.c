@@ -3,6 +3,7 @@
 #include "services/host/pages.h"
 #include "services/node/images.h"
 #include "services/node/private.h"
+#include "services/node/service.h"
 
 #include "roles/dsdn.h"
 #include "roles/work/queries.h"
@@ -124,6 +125,7 @@ static void on_status(void *self, struct dsdn_request *r)
     denying_write_status(p, &t);
     bar_write_status(p, &t);
     bid_write_status(p, &t);
+    hosting_write_status(p, &t);
     dsdn_text_close(&t, '}');
     dsdn_text_line(&t);
     dsdn_answer_text(r, 200, "application/json", &t);

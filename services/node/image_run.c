@@ -68,20 +68,27 @@ static int read_request(struct image_run *r, struct dsdn_error *error)
                                   error);
 }
 
+int image_task_complete_spec(const struct image_task *task, struct dsdn_run_spec *spec,
+                             struct dsdn_machine **machine, struct dsdn_error *error)
+{
+    bool in_sandbox = spec->mode == DSDN_RUN_SANDBOX;
+    /* A damaged machine is not the image's fault. */
+    if (!in_sandbox && image_task_open_machine(task, &task->run.machine, machine, error)) return DSDN_E_IO;
+    spec->machine = *machine;
+    spec->cgroup = image_task_cgroup(task);
+    for (size_t i = 0; i < spec->layer_cnt; i++) {
+        const char *path = task->run.layers[i];
+        spec->layers[i] =
+            in_sandbox ? (struct dsdn_run_layer){.folder = path} : (struct dsdn_run_layer){.file = path};
+    }
+    return DSDN_OK;
+}
+
 static int execute(struct image_run *r, const struct image_task *task, struct dsdn_error *error)
 {
     struct dsdn_run_spec spec = dsdn_run_request_spec(&r->request);
-    bool in_sandbox = spec.mode == DSDN_RUN_SANDBOX;
-    /* A damaged machine is not the image's fault. */
-    if (!in_sandbox && image_task_open_machine(task, &r->task->machine, &r->machine, error)) return DSDN_E_IO;
-    spec.machine = r->machine;
-    spec.cgroup = image_task_cgroup(task);
-    for (size_t i = 0; i < spec.layer_cnt; i++) {
-        const char *path = r->task->layers[i];
-        spec.layers[i] =
-            in_sandbox ? (struct dsdn_run_layer){.folder = path} : (struct dsdn_run_layer){.file = path};
-    }
-    int rc = dsdn_run_start(&spec, &r->run, error);
+    int rc = image_task_complete_spec(task, &spec, &r->machine, error);
+    if (!rc) rc = dsdn_run_start(&spec, &r->run, error);
     if (!rc) rc = dsdn_run_wait(r->run, &r->result, error);
     return rc == DSDN_E_USAGE ? DSDN_E_MALFORMED : rc;
 }

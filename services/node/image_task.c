@@ -141,6 +141,7 @@ static int perform(struct image_task *task, struct dsdn_error *error)
     case IMAGE_TASK_EXTRACT: return extract(task, error);
     case IMAGE_TASK_SELF_TEST: return self_test(task, error);
     case IMAGE_TASK_RUN: return image_task_run(task, error);
+    case IMAGE_TASK_SERVICE: return image_task_serve(task, error);
     }
     return dsdn_fail(error, DSDN_E_USAGE, "unknown task");
 }

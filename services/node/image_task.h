@@ -46,11 +46,11 @@ struct task_run {
 };
 
 struct image_task {
-    enum { IMAGE_TASK_EXTRACT = 1, IMAGE_TASK_SELF_TEST, IMAGE_TASK_RUN } kind;
+    enum { IMAGE_TASK_EXTRACT = 1, IMAGE_TASK_SELF_TEST, IMAGE_TASK_RUN, IMAGE_TASK_SERVICE } kind;
     union {
         struct task_extract extract;
         struct task_self_test self_test;
-        struct task_run run;
+        struct task_run run; /* also of a service */
     };
     /* image_process_start sets the rest. */
     char cgroup[PATH_MAX];     /* "": none */
@@ -96,5 +96,10 @@ static inline const char *image_task_cgroup(const struct image_task *task)
 
 /* image_run.c: writes the results and `said` into the workload's folder. */
 int image_task_run(const struct image_task *task, struct dsdn_error *error);
+/* Adds the task's machine, layers and cgroup.  Close *machine after a failure too. */
+int image_task_complete_spec(const struct image_task *task, struct dsdn_run_spec *spec,
+                             struct dsdn_machine **machine, struct dsdn_error *error);
+/* service_process.c: always fails, with the reason why the guest has ended. */
+int image_task_serve(const struct image_task *task, struct dsdn_error *error);
 
 #endif

@@ -6,6 +6,7 @@
 #include "roles/work/queries.h"
 #include "services/host/offer.h"
 #include "services/node/own_cgroup.h"
+#include "services/node/service.h"
 #include "sinks/exec/program.h"
 
 #include <stdio.h>
@@ -140,6 +141,18 @@ static int on_tick(void *self, struct dsdn_error *error)
     /* Removing deleted chunks is how a full disk gets space again, and that needs a current state but not a saved one. */
     bool unsaved = p->host.full.on && !p->host.full.read_only && p->host.has_state && !follower_behind(&p->host.follower);
     return unsaved ? on_duties(p, error) : DSDN_OK;
+}
+
+static void on_applied(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *batch)
+{
+    reads_applied(self, engine, batch);
+    hosting_applied(self, batch);
+}
+
+static int on_io(void *self, struct dsdn_error *error)
+{
+    hosting_step(self);
+    return node_transfer_step(self, error);
 }
 
 /* ---- opening ---- */
@@ -319,6 +332,7 @@ static int on_open(void *self, struct dsdn_error *error)
         rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a node");
     if (!rc) rc = denying_open(p, error);
     if (!rc) rc = node_transfer_open(p, error);
+    if (!rc) rc = hosting_open(p, error);
     if (!rc) rc = node_listen(p, error);
     if (!rc) rc = shed_open(p, error);
     if (!rc) rc = adoption_open(p, error);
@@ -333,6 +347,7 @@ static void on_close(void *self)
 {
     struct node_service *p = self;
     dsdn_server_free(p->local);
+    hosting_close(p);
     shed_close(p);
     reads_close(p);
     node_transfer_close(p);
@@ -375,8 +390,10 @@ int node_run(const struct node_options *options, struct dsdn_error *error)
         .close = on_close,
         .duties = on_duties,
         .tick = on_tick,
-        .applied = reads_applied,
-        .io = node_transfer_step,
+        .applied = on_applied,
+        .io = on_io,
+        .draining = hosting_draining,
+        .metrics = hosting_write_metrics,
         .vitals = node_vitals,
         .health = node_health,
         .figures = node_figures};

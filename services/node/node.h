@@ -29,6 +29,7 @@ struct node_options {
     bool images;                   /* workloads may also be images, and slots may run services */
     const char *image_publisher;   /* the account whose machines it loads; NULL: the network's default */
     const char *isolation;         /* of fast runs and services; NULL: "auto" */
+    const char *service_outbound;  /* hosts that services may call; NULL: none */
     uint64_t layer_cache_gb;       /* 0: the default */
     const char *offer_price;       /* NUSA for a slot and an hour in the order book; NULL: nothing is offered */
     const char *offer_tier;        /* NULL: bronze */

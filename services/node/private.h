@@ -120,6 +120,7 @@ struct node_service {
     struct computer *computer;
     struct images *images; /* both are NULL without --compute-images */
     struct layers *layers;
+    struct hosting *hosting; /* service.h; likewise */
     enum dsdn_kernel kernel;
     struct dsdn_error lacks; /* what this machine has not that Linux programs need; code 0: nothing, or nobody asked */
     struct dsdn_row_worker told; /* what the operator heard last of node_worker */

@@ -126,6 +126,7 @@ static enum failover_action question_holder(const struct failover *f, const stru
 static enum failover_action standby_action(const struct failover *f, const struct failover_facts *x)
 {
     bool willing = x->listed && x->paid && !x->paused;
+    if (x->rolled_back) return FAILOVER_WAIT;
     /* A claim that waits out an outage would depose a node that has been serving all along. */
     if (x->claiming)
         return !willing || (!is_vacant(x) && (peer_works(x) || !has_log(f, x))) ? FAILOVER_WITHDRAW
@@ -148,7 +149,7 @@ struct failover_decision failover_step(struct failover *f, const struct failover
 {
     observe(f, x);
     bool holds = x->holder == FAILOVER_SELF && !x->released;
-    bool has_probed = lasted(x, f->awake_ms, notice_ms(x));
+    bool has_probed = lasted(x, f->awake_ms, notice_ms(x)) && !within(x, x->described_ms, notice_ms(x));
     struct failover_decision d = {.alone = x->has_peer && !peer_answers(x) && (has_probed || x->alone),
                                   .faulty = x->now_ms < f->faulty_until_ms,
                                   .has_standby =

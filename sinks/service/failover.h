@@ -20,6 +20,7 @@ enum failover_holder { FAILOVER_NOBODY, FAILOVER_SELF, FAILOVER_PEER };
 struct failover_facts {
     uint64_t now_ms; /* never 0 */
     uint64_t timeout_ms;
+    uint64_t described_ms; /* when the newest description came, which may name another peer */
 
     bool listed, first, has_peer; /* by the newest description */
     bool paid;                    /* our contract runs */
@@ -38,6 +39,7 @@ struct failover_facts {
 
     /* What our spool has on its way to the log. */
     bool claiming, releasing, asking;
+    bool rolled_back; /* the log has had that claim before, so saves may follow it */
 
     /* The last answer of the holder, or else of the other node, and when that probe was sent; 0: there is
      * none. */

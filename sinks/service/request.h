@@ -23,7 +23,7 @@ enum service_request {
                          that came up */
     SERVICE_LOGS,     /* the response is this node's log as text.  With the byte 1 in the head, it follows the
                          log. */
-    SERVICE_EXEC,     /* the rest of the head, and the stream, are passed to the guest unchanged */
+    SERVICE_EXEC,     /* the records of DSDN_GUEST_STREAM_EXEC (guest/streams.h) */
     SERVICE_SAVE,     /* saves /data now.  The response is a service_status; wait until `saving` is false. */
 };
 

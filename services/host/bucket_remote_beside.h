@@ -1,0 +1,12 @@
+/* bucket_remote_beside.h: remotes for spaces that a daemon keeps for others. */
+#ifndef DSDN_SERVICES_HOST_BUCKET_REMOTE_BESIDE_H
+#define DSDN_SERVICES_HOST_BUCKET_REMOTE_BESIDE_H
+
+#include "services/host/bucket_remote.h"
+
+/* As remote_open_on_host, but a host may have many: the caller watches *fd until remote_close.  The operator
+ * gets no advice about rent. `funding` is the command that errors name for adding tokens. */
+int remote_open_beside(struct host *host, const struct remote_options *options, const char *funding,
+                       struct remote **remote, int *fd, struct dsdn_error *error);
+
+#endif

@@ -1,0 +1,367 @@
+/* service.c: the list of services, their admission and their folders. */
+#include "services/node/service_instance.h"
+
+#include "log/private_dir.h"
+#include "log/store/remove_tree.h"
+#include "net/proxy/destinations.h"
+#include "net/rpc/services.h"
+#include "roles/book/queries.h"
+#include "roles/work/queries.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    ADMIT_EVERY_MS = 100, /* each admission syncs the disk */
+    ENDED_MAX = 16,       /* services that have used one contract, beyond its slots */
+    DRAIN_MS = 75000,     /* systemd waits for 90 s */
+};
+
+void hosting_wake(struct node_service *p)
+{
+    if (!p->hosting->woken) loop_wake(&p->host.loop);
+    p->hosting->woken = true;
+}
+
+struct hosted *hosting_find(const struct hosting *all, const uint8_t id[32])
+{
+    struct hosted *h = TAILQ_FIRST(&all->services);
+    while (h && !dsdn_equal32(h->id, id)) h = TAILQ_NEXT(h, link);
+    return h;
+}
+
+/* ---- one service's folder ---- */
+
+/* compute_open has checked the length of the data directory's path. */
+void hosted_path(const struct hosted *h, const char *name, char out[HOSTED_PATH_CAP])
+{
+    char id[65];
+    dsdn_hex_encode(h->id, 32, id);
+    (void)snprintf(out, HOSTED_PATH_CAP, "%s/services/%s%s%s", h->node->options->host.data, id,
+                   *name ? "/" : "", name);
+}
+
+static int no_memory(struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a service");
+}
+
+static struct hosted *hosted_new(struct hosting *all, const uint8_t id[32])
+{
+    struct hosted *h = calloc(1, sizeof *h);
+    if (!h) return NULL;
+    h->node = all->node;
+    h->decision.role = SERVICE_PREPARING;
+    memcpy(h->id, id, 32);
+    TAILQ_INSERT_TAIL(&all->services, h, link);
+    return h;
+}
+
+static void hosted_free(struct hosted *h)
+{
+    hosted_rest(h);
+    version_assign(&h->next, NULL);
+    version_assign(&h->good, NULL);
+    service_description_free(h->newest);
+    TAILQ_REMOVE(&h->node->hosting->services, h, link);
+    free(h);
+}
+
+int hosted_open_description(const struct hosted *h, struct dsdn_view sealed, struct service_description **d,
+                            struct dsdn_error *error)
+{
+    int rc = service_description_open(sealed, h->node->host.follower.genesis.hash, &h->node->key, d, error);
+    if (rc) return rc;
+    (*d)->has_body &=
+        service_place_of(&(*d)->header, h->node->key.public_key) != NULL; /* the node may be the owner */
+    if (!dsdn_equal32((*d)->id, h->id))
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the description is that of another service");
+    if ((*d)->has_body && h->next && sodium_memcmp((*d)->body.data_seed, h->next->body->data_seed, 32))
+        return dsdn_fail(error, DSDN_E_USAGE, "the key of a service's data cannot change");
+    return DSDN_OK;
+}
+
+static int store(const struct hosted *h, const struct service_description *d, struct dsdn_error *error)
+{
+    char path[HOSTED_PATH_CAP];
+    hosted_path(h, "", path);
+    int rc = h->next ? DSDN_OK : dsdn_private_dir_make(path, error);
+    if (!rc && !h->next) rc = dsdn_io_sync_parent(&dsdn_io_system, path, error);
+    hosted_path(h, d->has_body ? "program" : "ending", path);
+    return rc ? rc : dsdn_io_write_file(&dsdn_io_system, path, d->sealed.bytes, d->sealed.len, error);
+}
+
+static int set_next(struct hosted *h, struct dsdn_view sealed, struct dsdn_error *error)
+{
+    struct service_description *d;
+    int rc = service_description_open(sealed, h->node->host.follower.genesis.hash, &h->node->key, &d, error);
+    struct version *v = rc ? NULL : version_new(d);
+    if (!v) return rc ? rc : no_memory(error);
+    if (h->instance && h->next->body->is_public && !v->body->is_public)
+        instance_isolate(h->instance, "the service is now private");
+    version_assign(&h->next, v);
+    h->rests = false;
+    h->placed_ms = 0;
+    if (h->decision.role == SERVICE_ENDED) h->decision.role = SERVICE_PREPARING;
+    return DSDN_OK;
+}
+
+static int adopt(struct hosted *h, struct dsdn_view sealed, bool stores, struct dsdn_error *error)
+{
+    struct service_description *d;
+    char missing[DESTINATION_HOST_CAP];
+    int rc = hosted_open_description(h, sealed, &d, error);
+    bool is_newer = !rc && (!h->newest || d->header.generation > h->newest->header.generation);
+    if (is_newer && !d->has_body && !h->next)
+        rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "this node does not have the service");
+    if (is_newer && !rc && stores) rc = store(h, d, error);
+    if (is_newer && !rc && d->has_body) rc = set_next(h, sealed, error);
+    if (rc || !is_newer) {
+        service_description_free(d);
+        return rc;
+    }
+    service_description_free(h->newest);
+    h->newest = d;
+    h->described_ms = clock_ticks();
+    if (d->has_body && !destinations_cover(h->node->options->service_outbound, d->body.outbound, missing))
+        hosted_log(h, DSDN_WARN, "the operator of this node does not allow calls to %s (--service-outbound)",
+                   missing);
+    return DSDN_OK;
+}
+
+int hosted_adopt(struct hosted *h, struct dsdn_view sealed, struct dsdn_error *error)
+{
+    return adopt(h, sealed, true, error);
+}
+
+static int load_file(struct hosted *h, const char *name, struct dsdn_error *error)
+{
+    char path[HOSTED_PATH_CAP];
+    uint8_t *bytes;
+    size_t len;
+    hosted_path(h, name, path);
+    int rc = dsdn_io_read_file(&dsdn_io_system, path, SERVICE_DESCRIPTION_MAX, &bytes, &len, error);
+    if (rc) return rc == DSDN_E_NOT_FOUND && h->next ? DSDN_OK : rc;
+    rc = adopt(h, (struct dsdn_view){bytes, len}, false, error);
+    free(bytes);
+    return rc;
+}
+
+/* A damaged service must not keep the node from starting.  Its other node sends the description again. */
+static int load(struct hosting *all, const char *name, struct dsdn_error *error)
+{
+    struct dsdn_error why;
+    uint8_t id[32];
+    if (strlen(name) != 2 * sizeof id || sodium_hex2bin(id, sizeof id, name, 2 * sizeof id, NULL, NULL, NULL))
+        return DSDN_OK;
+    struct hosted *h = hosted_new(all, id);
+    if (!h) return no_memory(error);
+    if (!load_file(h, "program", &why) && !load_file(h, "ending", &why)) return DSDN_OK;
+    dsdn_line(&all->node->host.lines, DSDN_WARN, "service", "ignoring services/%s: %s", name, why.message);
+    hosted_free(h);
+    return DSDN_OK;
+}
+
+/* ---- admission ---- */
+
+int hosting_check_body(const struct node_service *p, const struct service_body *body,
+                       struct dsdn_image_manifest *manifest, struct dsdn_error *error)
+{
+    if (body->memory_mb > p->options->compute_mb)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "the service needs %u MiB of memory, but a slot of this node has %" PRIu64,
+                         body->memory_mb, p->options->compute_mb);
+    int rc = dsdn_image_manifest_read(body->manifest, manifest, error);
+    if (!rc) rc = destinations_check(body->outbound, error);
+    return rc ? rc : images_status(p, error);
+}
+
+static const uint8_t *contract_of(const struct hosting *all, const struct service_description *d)
+{
+    return service_place_of(&d->header, all->node->key.public_key)->contract;
+}
+
+/* Counts the services that have this contract and come before this one.  All do if it is new to the contract.
+ */
+static uint32_t count_rivals(const struct hosting *all, const struct service_description *d, bool with_ended)
+{
+    uint32_t cnt = 0;
+    for (const struct hosted *h = TAILQ_FIRST(&all->services); h; h = TAILQ_NEXT(h, link)) {
+        if (!dsdn_equal32(contract_of(all, h->next->description), contract_of(all, d)) ||
+            !dsdn_equal32(h->newest->header.owner, d->header.owner))
+            continue;
+        bool occupies = h->newest->has_body || hosted_holds(h), is_self = dsdn_equal32(h->id, d->id);
+        if (is_self && occupies) break;
+        cnt += !is_self && (occupies || with_ended);
+    }
+    return cnt;
+}
+
+int hosting_check_slot(const struct hosting *all, const struct service_description *d,
+                       struct dsdn_error *error)
+{
+    const struct dsdn_state *s = host_state(&all->node->host);
+    const uint8_t *key = contract_of(all, d);
+    const struct dsdn_row_contract *k = dsdn_contract_running(s, key);
+    char id[65];
+    dsdn_hex_encode(key, 32, id);
+    if (!k && dsdn_contract_find(s, key) == DSDN_NO_ROW)
+        return dsdn_fail(error, DSDN_E_AGAIN, "the log has no contract %.16s", id);
+    if (!k) return dsdn_fail(error, DSDN_E_USAGE, "contract %.16s has ended", id);
+    if (!dsdn_equal32(k->buyer, d->header.owner) || !dsdn_equal32(k->node, all->node->key.public_key))
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "contract %.16s is not between the service's owner and this node", id);
+    if (k->programs < DSDN_PROGRAMS_IMAGES)
+        return dsdn_fail(error, DSDN_E_USAGE, "the slots of contract %.16s do not run images", id);
+    if (count_rivals(all, d, false) + k->busy >= k->slots)
+        return dsdn_fail(error, DSDN_E_LOCKED,
+                         "the slots of contract %.16s are used by other services or workloads", id);
+    if (!hosting_find(all, d->id) && count_rivals(all, d, true) >= (uint32_t)k->slots + ENDED_MAX)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "contract %.16s has been used for too many services; buy another", id);
+    return DSDN_OK;
+}
+
+static int check_admission(const struct hosting *all, const struct service_description *d,
+                           struct dsdn_error *error)
+{
+    const struct node_service *p = all->node;
+    struct dsdn_image_manifest manifest;
+    if (!p->host.has_state || p->host.loop.stopped || clock_ticks() < all->admit_ms)
+        return dsdn_fail(error, DSDN_E_AGAIN, "the node is starting, stopping or busy");
+    if (!service_place_of(&d->header, p->key.public_key)) return DSDN_OK;
+    int rc = hosting_check_slot(all, d, error);
+    return rc ? rc : hosting_check_body(p, &d->body, &manifest, error);
+}
+
+int hosting_admit(struct hosting *all, const struct service_description *d, struct dsdn_error *error)
+{
+    struct hosted *h = hosting_find(all, d->id);
+    if (h && !bucket_key_compare(h->newest->sealed, d->sealed)) return DSDN_OK;
+    if (h && d->header.generation <= h->newest->header.generation)
+        return dsdn_fail(error, DSDN_E_EXISTS, "this node has generation %" PRIu64 " of the service already",
+                         h->newest->header.generation);
+    int rc = check_admission(all, d, error);
+    if (rc) return rc;
+    if (!h && !(h = hosted_new(all, d->id))) return no_memory(error);
+    rc = hosted_adopt(h, d->sealed, error);
+    if (!rc) all->admit_ms = clock_ticks() + ADMIT_EVERY_MS;
+    if (!h->newest) hosted_free(h);
+    return rc;
+}
+
+/* ---- all services ---- */
+
+/* An old description could be replayed for as long as its owner has a contract with this node. */
+static void remove_if_expired(struct hosted *h)
+{
+    const struct dsdn_state *s = host_state(&h->node->host);
+    char path[HOSTED_PATH_CAP];
+    struct dsdn_error error;
+    struct dsdn_walk walk;
+    dsdn_contracts_of_node(&walk, s, h->node->key.public_key);
+    for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW &&
+                       dsdn_contract_at(s, row)->state == DSDN_CONTRACT_RUNNING;)
+        if (dsdn_equal32(dsdn_contract_at(s, row)->buyer, h->newest->header.owner)) return;
+    hosted_path(h, "", path);
+    if (dsdn_remove_tree(path, &error)) hosted_log(h, DSDN_WARN, "%s", error.message);
+    hosted_free(h);
+}
+
+/* Requests that only pass through wake the loop too, and must not cost a step each. */
+void hosting_step(struct node_service *p)
+{
+    struct hosting *all = p->hosting;
+    if (!all || (!all->woken && clock_ticks() - all->stepped_ms < LOOP_TICK_MS - 1)) return;
+    all->woken = false;
+    all->stepped_ms = clock_ticks();
+    for (struct hosted *h = TAILQ_FIRST(&all->services), *next; h && p->host.has_state; h = next) {
+        next = TAILQ_NEXT(h, link);
+        if (h->rests)
+            remove_if_expired(h);
+        else
+            hosted_step(h);
+    }
+    hosting_requests_step(all);
+}
+
+void hosting_applied(struct node_service *p, const struct dsdn_prepared *batch)
+{
+    for (struct hosted *h = p->hosting ? TAILQ_FIRST(&p->hosting->services) : NULL; h;
+         h = TAILQ_NEXT(h, link))
+        remote_applied(h->data.remote, batch);
+}
+
+/* What is only in the spool is published after the next start, unless the standby has taken over by then. */
+static bool has_to_save(const struct hosted *h)
+{
+    const struct hosted_space *d = &h->data;
+    if (!hosted_holds(h) || !d->space) return false;
+    if (h->instance) return !h->instance->refused_save;
+    if (space_reached(d->space, NULL, space_serial(d->space), BUCKET_SPOOL, NULL) == DSDN_E_AGAIN)
+        return true;
+    bool can_publish = h->node->host.phase != HOST_STALLED && d->late.code != DSDN_E_INCOMPLETE;
+    return can_publish && !service_lease_same(&d->lease.spooled, &d->lease.published);
+}
+
+bool hosting_draining(void *self)
+{
+    struct node_service *p = self;
+    struct hosting *all = p->hosting;
+    if (!all || !p->host.has_state) return false;
+    if (!all->stopping_ms) all->stopping_ms = clock_ticks();
+    for (struct hosted *h = TAILQ_FIRST(&all->services); h; h = TAILQ_NEXT(h, link))
+        if (has_to_save(h)) return clock_ticks() - all->stopping_ms < DRAIN_MS;
+    return false;
+}
+
+/* Relays lead to the peer port, which need not be the one for chunks. */
+static void handle_connections(struct node_service *p, void (*take)(void *self, struct connection *c),
+                               void *self)
+{
+    dsdn_carry_handle_services(p->carrier, take, self);
+    if (p->host.p2p && p->host.p2p->listener)
+        listener_handle(p->host.p2p->listener, CONNECTION_SERVICE, take, self);
+}
+
+int hosting_open(struct node_service *p, struct dsdn_error *error)
+{
+    char path[HOSTED_PATH_CAP];
+    int rc = destinations_check(p->options->service_outbound, error);
+    if (rc || !p->images) return rc;
+    if ((rc = node_path(p->options, "services", path, error)) || (rc = dsdn_private_dir_make(path, error)))
+        return rc;
+    struct hosting *all = p->hosting = calloc(1, sizeof *all);
+    if (!all) return no_memory(error);
+    all->node = p;
+    TAILQ_INIT(&all->services);
+    TAILQ_INIT(&all->callers);
+    DIR *dir = opendir(path);
+    if (!dir) return dsdn_fail_errno(error, errno, "opening %s", path);
+    for (const struct dirent *entry; !rc && (entry = readdir(dir));) rc = load(all, entry->d_name, error);
+    closedir(dir);
+    handle_connections(p, hosting_accept, all);
+    return rc;
+}
+
+void hosting_close(struct node_service *p)
+{
+    struct hosting *all = p->hosting;
+    if (!all) return;
+    handle_connections(p, NULL, NULL);
+    hosting_requests_close(all);
+    for (struct hosted *h = TAILQ_FIRST(&all->services), *next; h; h = next) {
+        next = TAILQ_NEXT(h, link);
+        if (h->instance) hosted_log(h, DSDN_WARN, "changes to /data since the last save are lost");
+        if (hosted_holds(h) && h->data.lease.spooled.save_id != h->data.lease.published.save_id)
+            hosted_log(h, DSDN_WARN,
+                       "the last save is only on this node's disk, and is lost if the standby takes over");
+        hosted_free(h);
+    }
+    free(all);
+    p->hosting = NULL;
+}

@@ -1,0 +1,187 @@
+/* service_private.h: the parts of a node that host services.  Callbacks only take note; the work is done in
+ * steps of bounded length.
+ *
+ *     DATA/services/ID/program   the newest description that lists this node, as it was signed
+ *                      ending    the newest one that does not
+ *                      seen      the last generation under which the bucket existed
+ *                      space/    the spool and the cache of the bucket */
+#ifndef DSDN_SERVICES_NODE_SERVICE_PRIVATE_H
+#define DSDN_SERVICES_NODE_SERVICE_PRIVATE_H
+
+#include "net/mux/call.h"
+#include "net/mux/watch.h"
+#include "services/host/bucket_remote.h"
+#include "services/node/images.h"
+#include "services/node/private.h"
+#include "services/node/service.h"
+#include "sinks/service/data.h"
+#include "sinks/service/failover.h"
+#include "sinks/service/output.h"
+
+#include <sys/queue.h>
+
+enum { HOSTED_PATH_CAP = 4096, HOSTED_ADDRESS_CAP = 300, HOSTED_RETRY_MS = 5000 };
+
+/* A description that has a body, and its layers. */
+struct version {
+    uint32_t users;
+    uint64_t generation;
+    struct service_description *description;
+    const struct service_body *body;
+    struct layer_set *layers;
+    enum layer_form form;
+    struct dsdn_error lacks; /* code 0: it can run */
+    uint64_t retry_ms, failing_ms;
+};
+
+struct hosted_space {
+    struct dsdn_sign_key key;
+    char dir[HOSTED_PATH_CAP], rent_dir[HOSTED_PATH_CAP];
+    struct remote *remote;
+    struct fd_watch watch;
+    struct workers *jobs;
+    struct space *space;
+    struct bucket *bucket; /* NULL: it has not been found */
+    struct service_lease_state lease;
+    struct dsdn_error unread;    /* why `lease` may be out of date; code 0: it is not */
+    struct dsdn_error unwritten; /* why the last write was refused */
+    struct dsdn_error late;      /* what the writes in the spool wait for */
+    uint64_t published_ms;       /* when the log last had all of them, or got some */
+    uint64_t seen;               /* the file of that name */
+    uint64_t retry_ms;
+};
+
+/* The other node. */
+struct hosted_peer {
+    uint8_t node[32];
+    struct mux_link *link;
+    struct mux_call *probe, *update;
+    struct service_probe answer;
+    uint64_t answered_ms, sent_ms, next_ms, update_ms;
+    uint32_t misses; /* probes that found no standby */
+    bool outdated;   /* it lacks our newest description */
+};
+
+struct hosted {
+    TAILQ_ENTRY(hosted) link;
+    struct node_service *node;
+    uint8_t id[32];
+    struct service_description *newest;
+    uint64_t described_ms;
+    struct version *next; /* the newest that lists this node; never NULL */
+    struct version *good; /* of generation `running`; NULL: there is none that this node can read */
+    uint64_t good_sought;
+
+    /* As in the lease.  While this node holds that, it decides them. */
+    uint64_t running, failed;
+    char failure[SERVICE_TEXT_CAP];
+
+    struct hosted_space data;
+    struct hosted_peer peer;
+    struct failover failover;
+    struct failover_decision decision;
+    struct dsdn_error unplaced; /* why it has no slot */
+    uint64_t placed_ms;         /* when it last had a place here */
+    uint64_t held_term;         /* the last in which this node was active */
+    bool rests;                 /* it is kept only so that older descriptions are refused */
+
+    struct instance *instance;
+    struct dsdn_error broken; /* why this machine could not start it */
+    uint64_t launch_ms, crashes;
+
+    struct dsdn_error unsaved; /* why the last save failed */
+    uint64_t save_ms;          /* when the next one is due */
+    uint64_t checked_ms;       /* time of day at which the last good one began */
+    uint64_t alarm_ms;         /* when a failure was last logged; 0: there is none */
+
+    struct service_output output;
+};
+
+struct hosting {
+    struct node_service *node;
+    TAILQ_HEAD(, hosted) services;
+    TAILQ_HEAD(, caller) callers;
+    LIST_HEAD(, pending) requests;
+    uint32_t caller_cnt;
+    bool woken;
+    uint64_t stepped_ms, admit_ms, stopping_ms;
+};
+
+static inline bool hosted_holds(const struct hosted *h)
+{
+    return h->decision.action >= FAILOVER_RUN;
+}
+
+/* ---- service.c ---- */
+
+/* There is work at hand for the next turn of the loop. */
+void hosting_wake(struct node_service *p);
+struct hosted *hosting_find(const struct hosting *all, const uint8_t id[32]);
+/* AGAIN: the node has not seen the contract yet. */
+int hosting_admit(struct hosting *all, const struct service_description *d, struct dsdn_error *error);
+/* hosted_adopt stores a description of this service, unless it has a newer one. */
+int hosted_adopt(struct hosted *h, struct dsdn_view sealed, struct dsdn_error *error);
+int hosted_open_description(const struct hosted *h, struct dsdn_view sealed, struct service_description **d,
+                            struct dsdn_error *error);
+/* LOCKED: the contract is in order, but its slots are in use. */
+int hosting_check_slot(const struct hosting *all, const struct service_description *d,
+                       struct dsdn_error *error);
+/* Whether this node can run such a program.  AGAIN: it does not know yet. */
+int hosting_check_body(const struct node_service *p, const struct service_body *body,
+                       struct dsdn_image_manifest *manifest, struct dsdn_error *error);
+void hosted_path(const struct hosted *h, const char *name, char out[HOSTED_PATH_CAP]);
+
+/* ---- service_role.c, service_peer.c ---- */
+
+void hosted_step(struct hosted *h);
+/* Frees all but the descriptions and the log. */
+void hosted_rest(struct hosted *h);
+void hosted_peer_step(struct hosted *h);
+void hosted_peer_close(struct hosted *h);
+
+/* ---- service_space.c ---- */
+
+void hosted_space_step(struct hosted *h);
+void hosted_space_close(struct hosted *h);
+/* It also deletes the spool. */
+void hosted_space_discard(struct hosted *h);
+int hosted_space_create(struct hosted *h, struct dsdn_error *error);
+/* The lease as this node would write it now. */
+struct service_lease_change hosted_lease_change(const struct hosted *h);
+int hosted_lease_write(struct hosted *h, const struct service_lease_change *change, struct dsdn_error *error);
+
+/* ---- service_version.c ---- */
+
+/* It takes the description.  NULL: no memory. */
+struct version *version_new(struct service_description *d);
+/* Makes *slot a user of v, which may be NULL, in place of what it had. */
+void version_assign(struct version **slot, struct version *v);
+void version_unload(struct version *v);
+/* Its layers are bad, or could not be had in time. */
+bool version_is_unusable(const struct version *v);
+/* Takes over what the lease says about generations. */
+int hosted_follow_versions(struct hosted *h, struct dsdn_error *error);
+void hosted_fetch_versions(struct hosted *h);
+/* The version that should run. */
+struct version *hosted_target(const struct hosted *h);
+void hosted_run(struct hosted *h);
+/* Stops the program, and saves.  It is done when h->instance is NULL. */
+void hosted_wind_down(struct hosted *h);
+
+/* ---- service_requests.c ---- */
+
+/* For listener_handle; self is the hosting. */
+void hosting_accept(void *self, struct connection *c);
+void hosting_requests_step(struct hosting *all);
+void hosting_requests_close(struct hosting *all);
+
+/* ---- service_report.c ---- */
+
+/* Writes a line to the service's log and the node's. */
+void hosted_log(struct hosted *h, enum dsdn_level level, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+struct service_probe hosted_probe(const struct hosted *h);
+void hosted_status(const struct hosted *h, struct service_status *status);
+void hosted_watch_saves(struct hosted *h);
+
+#endif

@@ -1,0 +1,168 @@
+/* service_report.c: tells the owner and the operator how a service is doing. */
+#include "services/node/service_instance.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <sys/param.h>
+#include <time.h>
+
+enum { LINE_CAP = 640, LATE_TIMEOUTS = 2, ALARM_EVERY_MS = 600000 };
+
+void hosted_log(struct hosted *h, enum dsdn_level level, const char *format, ...)
+{
+    char text[LINE_CAP], stamp[32] = "", line[sizeof text + sizeof stamp + 16], id[65];
+    time_t now = (time_t)(clock_time() / 1000);
+    struct tm utc;
+    va_list args;
+    va_start(args, format);
+    (void)vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    if (gmtime_r(&now, &utc)) (void)strftime(stamp, sizeof stamp, "%FT%TZ", &utc);
+    (void)snprintf(line, sizeof line, "dsdn: %s %s%s", stamp, level <= DSDN_WARN ? "warning: " : "", text);
+    service_output_add_line(&h->output, line);
+    dsdn_hex_encode(h->id, 32, id);
+    dsdn_line(&h->node->host.lines, level, "service", "%s (%.8s): %s", h->newest->header.name, id, text);
+}
+
+/* ---- saves ---- */
+
+static bool is_published(const struct hosted *h)
+{
+    return h->data.lease.spooled.save_id == h->data.lease.published.save_id;
+}
+
+static bool is_late(const struct hosted *h)
+{
+    const struct hosted_space *d = &h->data;
+    if (!d->late.code || service_lease_same(&d->lease.spooled, &d->lease.published)) return false;
+    return d->late.code != DSDN_E_AGAIN ||
+           clock_ticks() - d->published_ms > UINT64_C(1000) * LATE_TIMEOUTS * h->next->body->probe_s;
+}
+
+static const char *save_failure(const struct hosted *h)
+{
+    const struct hosted_space *d = &h->data;
+    if (!hosted_holds(h)) return "";
+    if (h->unsaved.code) return h->unsaved.message;
+    if (d->unwritten.code && d->unwritten.code != DSDN_E_AGAIN) return d->unwritten.message;
+    return is_late(h) ? d->late.message : "";
+}
+
+static uint64_t saved_ms(const struct hosted *h)
+{
+    return MAX(h->data.lease.published.saved_ms, is_published(h) ? h->checked_ms : 0);
+}
+
+void hosted_watch_saves(struct hosted *h)
+{
+    const char *why = save_failure(h);
+    if (!*why) {
+        if (h->alarm_ms && hosted_holds(h)) hosted_log(h, DSDN_INFO, "/data is being saved again");
+        h->alarm_ms = 0;
+    } else if (!h->alarm_ms || clock_ticks() - h->alarm_ms >= ALARM_EVERY_MS) {
+        hosted_log(h, DSDN_WARN, "/data is not being saved: %s", why);
+        h->alarm_ms = clock_ticks();
+    }
+}
+
+/* ---- for the owner ---- */
+
+struct service_probe hosted_probe(const struct hosted *h)
+{
+    return (struct service_probe){.role = h->decision.role,
+                                  .term = h->data.lease.published.term,
+                                  .generation = h->newest->header.generation,
+                                  .faulty = h->decision.faulty};
+}
+
+static const char *waiting_for(const struct hosted *h)
+{
+    const struct dsdn_error *const obstacles[] = {&h->unplaced, &h->broken, &hosted_target(h)->lacks,
+                                                  &h->data.unread, &h->data.unwritten};
+    const struct instance *i = h->instance;
+    if (h->decision.role == SERVICE_ENDED) return h->newest->has_body ? h->unplaced.message : "";
+    if (h->node->host.phase == HOST_STALLED || !h->node->host.has_state)
+        return "the node cannot read the newest state of the log";
+    for (size_t n = 0; n < sizeof obstacles / sizeof(struct dsdn_error *); n++)
+        if (obstacles[n]->code) return obstacles[n]->message;
+    if (h->decision.role == SERVICE_CLAIMING)
+        return is_late(h) ? h->data.late.message : "waiting for the log";
+    if (!i || i->listening_ms) return "";
+    if (i->phase == INSTANCE_RESTORING) return "restoring /data";
+    return i->phase == INSTANCE_RUNNING ? "waiting for the program to listen on $PORT"
+                                        : "stopping the program and saving /data";
+}
+
+/* A generation counts as running only once a standby would find it in the bucket. */
+void hosted_status(const struct hosted *h, struct service_status *s)
+{
+    const struct service_lease *lease = &h->data.lease.published;
+    const struct instance *i = h->instance;
+    struct remote_status funds = {.funded_ms = UINT64_MAX};
+    if (h->data.remote) remote_status(h->data.remote, &funds);
+    *s = (struct service_status){
+        .probe = hosted_probe(h),
+        .running = lease->newest >= h->running ? h->running : lease->running,
+        .failed = h->failed,
+        .started_ms = i ? i->started_ms : 0,
+        .crashes = h->crashes,
+        .saved_ms = saved_ms(h),
+        .data_bytes = lease->usage.bytes,
+        .balance = funds.balance,
+        .funded_ms = funds.funded_ms,
+        .saving = hosted_holds(h) && (!is_published(h) || (i && (i->save || clock_ticks() >= h->save_ms))),
+        .has_standby = h->decision.has_standby};
+    (void)snprintf(s->waiting, sizeof s->waiting, "%s", waiting_for(h));
+    (void)snprintf(s->failure, sizeof s->failure, "%s", h->failure);
+    (void)snprintf(s->save_failure, sizeof s->save_failure, "%s", save_failure(h));
+    if (hosted_holds(h) || h->decision.role == SERVICE_ENDED || lease->running ||
+        !version_is_unusable(h->next))
+        return;
+    s->failed = h->next->generation; /* no node will claim the lease to say so */
+    (void)snprintf(s->failure, sizeof s->failure, "%s", h->next->lacks.message);
+}
+
+/* ---- for the operator ---- */
+
+void hosting_write_status(const struct node_service *p, struct dsdn_text *t)
+{
+    if (!p->hosting) return;
+    dsdn_text_key(t, "services");
+    dsdn_text_open(t, '[');
+    for (const struct hosted *h = TAILQ_FIRST(&p->hosting->services); h; h = TAILQ_NEXT(h, link)) {
+        if (h->rests) continue;
+        dsdn_text_open(t, '{');
+        dsdn_text_member_hex(t, "id", h->id, 32);
+        dsdn_text_member_hex(t, "owner", h->newest->header.owner, 32);
+        dsdn_text_member_string(t, "role", service_role_name(h->decision.role));
+        dsdn_text_member_u64(t, "term", h->data.lease.published.term);
+        dsdn_text_member_u64(t, "saved_ms", saved_ms(h));
+        dsdn_text_member_string(t, "waiting", waiting_for(h));
+        dsdn_text_member_string(t, "save_failure", save_failure(h));
+        dsdn_text_close(t, '}');
+    }
+    dsdn_text_close(t, ']');
+}
+
+static void put_gauge(struct dsdn_text *t, const char *name, const char *help, unsigned value)
+{
+    dsdn_text_format(t, "# TYPE %s gauge\n# HELP %s %s\n%s %u\n", name, name, help, name, value);
+}
+
+void hosting_write_metrics(const void *self, struct dsdn_text *t)
+{
+    const struct node_service *p = self;
+    unsigned hosted = 0, serving = 0, unsaved = 0, broken = 0;
+    for (const struct hosted *h = p->hosting ? TAILQ_FIRST(&p->hosting->services) : NULL; h;
+         h = TAILQ_NEXT(h, link)) {
+        hosted += h->decision.role != SERVICE_ENDED;
+        serving += h->decision.role == SERVICE_SERVING;
+        unsaved += *save_failure(h) != 0;
+        broken += h->broken.code || h->decision.faulty;
+    }
+    put_gauge(t, "dsdn_services_hosted", "services for which this node is active or the standby", hosted);
+    put_gauge(t, "dsdn_services_serving", "services that take requests on this node", serving);
+    put_gauge(t, "dsdn_services_unsaved", "services whose /data is not being saved", unsaved);
+    put_gauge(t, "dsdn_services_broken", "services that this node has been unable to start", broken);
+}

@@ -1,0 +1,194 @@
+/* service_role.c: gathers the facts for sinks/service/failover.h, and carries out its decisions. */
+#include "services/node/service_instance.h"
+
+#include <inttypes.h>
+
+enum {
+    WRITE_RETRY_MS = 1000,
+    /* How long a service without a place tries to save, and keeps its spool in case of a rollback. */
+    LINGER_MS = 3 * 3600000,
+};
+
+static bool is_ours(const struct hosted *h, const struct service_lease *lease)
+{
+    return lease->term && dsdn_equal32(lease->holder, h->node->key.public_key);
+}
+
+static void gather_lease(const struct hosted *h, struct failover_facts *x)
+{
+    const struct service_lease *published = &h->data.lease.published, *spooled = &h->data.lease.spooled;
+    bool pending = !service_lease_same(published, spooled);
+    x->holder = !published->term ? FAILOVER_NOBODY : is_ours(h, published) ? FAILOVER_SELF : FAILOVER_PEER;
+    x->released = published->released;
+    x->alone = published->alone;
+    x->term = published->term;
+    x->version = published->version.origin + published->version.serial;
+    x->asked = h->data.lease.asked;
+    x->asking = h->data.lease.asking;
+    x->claiming = pending && spooled->term > published->term;
+    x->rolled_back = x->claiming && spooled->term <= h->held_term;
+    x->releasing = pending && spooled->released;
+    /* The writes of a deposed node hide the bucket from it, until the log has rejected them. */
+    bool obscured = pending && !x->claiming && x->holder != FAILOVER_SELF;
+    x->current = h->node->host.phase == HOST_LIVE && !h->data.unread.code && !obscured;
+}
+
+static struct failover_facts gather(const struct hosted *h)
+{
+    const struct service_header *header = &h->newest->header;
+    const struct service_place *place = service_place_of(header, h->node->key.public_key);
+    struct failover_facts x = {.now_ms = clock_ticks(),
+                               .timeout_ms = UINT64_C(1000) * h->next->body->probe_s,
+                               .described_ms = h->described_ms,
+                               .listed = place != NULL,
+                               .first = place == header->places,
+                               .has_peer = header->place_cnt > (place != NULL),
+                               .paid = !h->unplaced.code || h->unplaced.code == DSDN_E_LOCKED,
+                               .paused = h->node->host.loop.stopped || h->unplaced.code == DSDN_E_LOCKED,
+                               .prepared = !hosted_target(h)->lacks.code,
+                               .broken = h->broken.code != DSDN_OK,
+                               .listening = h->instance && h->instance->listening_ms,
+                               .peer = h->peer.answer,
+                               .peer_ms = h->peer.answered_ms};
+    gather_lease(h, &x);
+    return x;
+}
+
+/* ---- writes to the lease ---- */
+
+static int claim(struct hosted *h, struct dsdn_error *error)
+{
+    struct service_lease_change change = hosted_lease_change(h);
+    bool forced = change.lease.term && !change.lease.released;
+    int rc = change.lease.term ? DSDN_OK : hosted_space_create(h, error);
+    change.lease.term++;
+    change.lease.released = false;
+    memcpy(change.lease.holder, h->node->key.public_key, 32);
+    if (!rc) rc = hosted_lease_write(h, &change, error);
+    if (!rc && forced) hosted_log(h, DSDN_WARN, "the active node does not answer; taking over");
+    return rc;
+}
+
+static int update(struct hosted *h, bool releases, struct dsdn_error *error)
+{
+    const struct service_lease_state *lease = &h->data.lease;
+    struct service_lease_change change = hosted_lease_change(h);
+    bool idle = service_lease_same(&lease->published, &lease->spooled);
+    bool has_news = change.kept[SERVICE_KEPT_NEWEST].len || change.kept[SERVICE_KEPT_RUNNING].len ||
+                    change.lease.failed != lease->spooled.failed;
+    bool shows_life = idle && h->node->host.phase == HOST_LIVE &&
+                      (lease->asked || change.lease.alone != lease->spooled.alone);
+    if (lease->spooled.released || !(releases || has_news || shows_life)) return DSDN_OK;
+    change.lease.released = releases;
+    if (releases && !h->newest->header.place_cnt)
+        change.lease.running = 0; /* a later deployment must not fall back to it */
+    return hosted_lease_write(h, &change, error);
+}
+
+static int write_lease(struct hosted *h, struct dsdn_error *error)
+{
+    switch (h->decision.action) {
+    case FAILOVER_ASK: return service_lease_ask(h->data.bucket, &h->data.lease.published, error);
+    case FAILOVER_CLAIM: return claim(h, error);
+    case FAILOVER_RUN: return update(h, false, error);
+    case FAILOVER_RELEASE: return update(h, !h->instance, error);
+    case FAILOVER_PAUSE: return h->node->host.loop.stopped ? DSDN_OK : update(h, false, error);
+    default: return DSDN_OK;
+    }
+}
+
+/* ---- a step ---- */
+
+static const char *reason_to_leave(const struct hosted *h)
+{
+    if (!h->newest->header.place_cnt) return "the owner has stopped the service";
+    if (!h->newest->has_body) return "the owner has replaced this node";
+    if (h->node->host.loop.stopped) return "the node is stopping";
+    return h->unplaced.code ? h->unplaced.message : "the other node is to take over";
+}
+
+static void announce(struct hosted *h, enum service_role before)
+{
+    enum service_role role = h->decision.role;
+    if (role == SERVICE_CUT_OFF)
+        hosted_log(h, DSDN_WARN,
+                   "not serving, because this node cannot confirm that it is still the active one");
+    else if (role == SERVICE_LEAVING)
+        hosted_log(h, DSDN_INFO, "saving /data and stopping: %s", reason_to_leave(h));
+    else if (service_is_active(role) && (!service_is_active(before) || before == SERVICE_CUT_OFF))
+        hosted_log(h, DSDN_INFO, "this node is active (term %" PRIu64 ")", h->data.lease.published.term);
+    else if (role == SERVICE_STANDBY)
+        hosted_log(h, DSDN_INFO, "this node is the standby");
+    else if (role == SERVICE_ENDED)
+        hosted_log(h, DSDN_INFO, "ended on this node: %s", reason_to_leave(h));
+}
+
+/* The guest stays while it may have the only good copy of /data: after a rollback, and if the bucket is being
+ * created again. */
+static void stand_by(struct hosted *h, const struct failover_facts *x)
+{
+    bool withdraws = h->decision.action == FAILOVER_WITHDRAW;
+    h->broken.code = h->unsaved.code = DSDN_OK;
+    h->checked_ms = 0;
+    if (h->instance && (withdraws || (x->holder != FAILOVER_NOBODY && !x->claiming))) {
+        hosted_log(h, DSDN_WARN,
+                   "the other node has taken over; changes to /data that were not saved are lost");
+        instance_end(h);
+    }
+    if (withdraws) hosted_space_discard(h);
+}
+
+static void act(struct hosted *h, const struct failover_facts *x)
+{
+    struct hosted_space *d = &h->data;
+    if (hosted_holds(h)) h->held_term = x->term;
+    if (h->instance && (!hosted_holds(h) || h->decision.role == SERVICE_CUT_OFF))
+        instance_isolate(h->instance, "this node is no longer active");
+    if (h->decision.action == FAILOVER_RUN)
+        hosted_run(h);
+    else if (hosted_holds(h))
+        hosted_wind_down(h);
+    else
+        stand_by(h, x);
+    if (d->unread.code || x->now_ms < d->retry_ms) return;
+    d->unwritten.code = write_lease(h, &d->unwritten);
+    if (d->unwritten.code) d->retry_ms = x->now_ms + WRITE_RETRY_MS;
+}
+
+void hosted_rest(struct hosted *h)
+{
+    instance_end(h);
+    hosted_peer_close(h);
+    hosted_space_close(h);
+    version_unload(h->next);
+    version_unload(h->good);
+    h->decision = (struct failover_decision){.role = SERVICE_ENDED};
+    h->failover = (struct failover){.term = 0};
+    h->rests = true;
+}
+
+void hosted_step(struct hosted *h)
+{
+    enum service_role before = h->decision.role;
+    hosted_space_step(h);
+    h->unplaced.code = hosting_check_slot(h->node->hosting, h->next->description, &h->unplaced);
+    hosted_peer_step(h);
+    const struct failover_facts facts = gather(h);
+    h->decision = failover_step(&h->failover, &facts);
+    if (h->decision.role != before) announce(h, before);
+    act(h, &facts);
+    hosted_watch_saves(h);
+    if (h->decision.role != SERVICE_ENDED) {
+        hosted_fetch_versions(h);
+    } else if (!h->instance) {
+        version_unload(h->next);
+        version_unload(h->good);
+    }
+    if (!h->placed_ms || (facts.paid && (facts.listed || h->decision.action == FAILOVER_RUN)))
+        h->placed_ms = facts.now_ms;
+    if (facts.now_ms - h->placed_ms < LINGER_MS) return;
+    if (hosted_holds(h))
+        hosted_log(h, DSDN_WARN, "giving up the last save; changes to /data that were not saved are lost");
+    hosted_rest(h);
+    hosted_space_discard(h);
+}

@@ -1,0 +1,205 @@
+/* service_space.c: the space that holds a service's /data and its lease. */
+#include "services/node/service_private.h"
+
+#include "log/private_dir.h"
+#include "log/store/remove_tree.h"
+#include "services/host/bucket_remote_beside.h"
+#include "sinks/buckets/takeover.h"
+#include "sinks/files/format.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+enum {
+    THREADS = 2, /* of its own, so that storage duties never wait for a service */
+    COPIES = 3,
+    KEEP_MS = 3 * 3600000, /* of history: longer than settlement takes */
+    UPKEEP_EVERY_MS = 6 * 3600000,
+    MEMORY_MAX = 16 << 20,
+    ENTRY_MAX = 2 << 20,
+    SPOOL_MIN_MB = 1024,
+};
+
+static void on_readable(void *self, bool readable)
+{
+    (void)readable;
+    hosting_wake(self);
+}
+
+static void load_seen(struct hosted *h)
+{
+    char path[HOSTED_PATH_CAP];
+    uint8_t *bytes = NULL;
+    size_t len = 0;
+    hosted_path(h, "seen", path);
+    int rc = dsdn_io_read_file(&dsdn_io_system, path, sizeof h->data.seen, &bytes, &len, NULL);
+    h->data.seen = rc == DSDN_E_NOT_FOUND              ? 0
+                   : !rc && len == sizeof h->data.seen ? dsdn_load64(bytes)
+                                                       : h->next->generation;
+    if (!rc) free(bytes);
+}
+
+static void store_seen(struct hosted *h)
+{
+    char path[HOSTED_PATH_CAP];
+    struct dsdn_error error;
+    h->data.seen = h->next->generation;
+    hosted_path(h, "seen", path);
+    if (dsdn_io_write_file(&dsdn_io_system, path, &h->data.seen, sizeof h->data.seen, &error))
+        hosted_log(h, DSDN_WARN, "%s", error.message);
+}
+
+static int open_remote(struct hosted *h, struct dsdn_error *error)
+{
+    struct hosted_space *d = &h->data;
+    struct host *host = &h->node->host;
+    int fd;
+    dsdn_sign_key_from_seed(&d->key, h->next->body->data_seed);
+    hosted_path(h, "", d->rent_dir);
+    int rc = remote_open_beside(host, &(struct remote_options){.key = &d->key, .rent_dir = d->rent_dir},
+                                "dsdn service renew", &d->remote, &fd, error);
+    d->watch = (struct fd_watch){.loop = &host->loop.uv, .ready = on_readable, .self = h->node};
+    if (!rc && !fd_watch_set(&d->watch, fd, POLLIN))
+        rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a service");
+    return rc;
+}
+
+static int open_space(struct hosted *h, struct dsdn_error *error)
+{
+    struct hosted_space *d = &h->data;
+    struct host *host = &h->node->host;
+    char node[65];
+    hosted_path(h, "space", d->dir);
+    load_seen(h);
+    int rc = dsdn_private_dir_make(d->dir, error);
+    if (!rc) rc = open_remote(h, error);
+    if (!rc) rc = workers_new(THREADS, loop_wake, &host->loop, &d->jobs, error);
+    if (rc) return rc;
+    struct space_options options = {.io = &dsdn_io_system,
+                                    .remote = remote_calls(d->remote),
+                                    .jobs = d->jobs,
+                                    .genesis = host->follower.genesis.hash,
+                                    .key = &d->key,
+                                    .dir = d->dir,
+                                    .public_network =
+                                        host->follower.genesis.event.chain_profile != DSDN_PROFILE_DEVNET,
+                                    .spool_max = MAX(SPOOL_MIN_MB, 2 * h->node->options->compute_mb) << 20,
+                                    .cache_max = h->node->options->compute_mb << 20,
+                                    .memory_max = MEMORY_MAX,
+                                    .entry_max = ENTRY_MAX,
+                                    .upkeep_every_ms = UPKEEP_EVERY_MS};
+    memcpy(options.writer.id, h->node->key.public_key, sizeof options.writer.id);
+    dsdn_hex_encode(h->node->key.public_key, 32, node);
+    (void)snprintf(options.writer.name, sizeof options.writer.name, "node %.16s", node);
+    d->published_ms = clock_ticks();
+    return space_open(&options, &d->space, error);
+}
+
+void hosted_space_close(struct hosted *h)
+{
+    struct hosted_space *d = &h->data;
+    workers_free(d->jobs);
+    if (d->bucket) bucket_release(d->bucket);
+    if (d->space) space_close(d->space);
+    fd_watch_end(&d->watch);
+    remote_close(d->remote);
+    dsdn_sign_wipe(&d->key);
+    *d = (struct hosted_space){.lease = {.published = d->lease.published, .spooled = d->lease.published}};
+    dsdn_fail(&d->unread, DSDN_E_AGAIN, "opening the bucket of /data");
+}
+
+void hosted_space_discard(struct hosted *h)
+{
+    char dir[HOSTED_PATH_CAP];
+    struct dsdn_error error;
+    hosted_space_close(h);
+    hosted_path(h, "space", dir);
+    if (dsdn_remove_tree(dir, &error)) hosted_log(h, DSDN_WARN, "%s", error.message);
+}
+
+int hosted_space_create(struct hosted *h, struct dsdn_error *error)
+{
+    struct hosted_space *d = &h->data;
+    const struct bucket_remote *remote = remote_calls(d->remote);
+    struct bucket_settings settings = {.name = SERVICE_BUCKET,
+                                       .enc = DSDN_FILE_XCHACHA,
+                                       .copies = h->next->body->copies,
+                                       .keep_ms = KEEP_MS,
+                                       .reader_cnt = 1};
+    unsigned operators = remote->operators(remote->self);
+    if (!settings.copies) settings.copies = (uint8_t)MAX(1, MIN(COPIES, operators));
+    memcpy(settings.readers[0], h->newest->header.owner, 32);
+    int rc = space_create(d->space, &settings, NULL, NULL, error);
+    if (rc == DSDN_E_EXISTS) rc = DSDN_OK;
+    if (!rc && !d->bucket) rc = space_find(d->space, SERVICE_BUCKET, &d->bucket, error);
+    if (rc || bucket_settings(d->bucket)->reader_cnt) return rc;
+    return bucket_configure(d->bucket, BUCKET_ADD_READERS, &settings, NULL, error);
+}
+
+/* ---- the lease ---- */
+
+static int read_lease(struct hosted *h, struct dsdn_error *error)
+{
+    struct hosted_space *d = &h->data;
+    struct service_lease_state lease = {.asked = false};
+    int rc = d->bucket ? DSDN_OK : space_find(d->space, SERVICE_BUCKET, &d->bucket, error);
+    if (!rc) rc = service_lease_read(d->bucket, &lease, error);
+    if (rc && rc != DSDN_E_NOT_FOUND) return rc;
+    bool may_create = h->next->body->creates_data && h->next->generation > d->seen;
+    if (!lease.published.term && !may_create)
+        return dsdn_fail(
+            error, DSDN_E_NOT_FOUND,
+            "the network does not have the bucket of /data: it was deleted, or its rent ran out");
+    if (lease.published.term && may_create) store_seen(h);
+    if (service_lease_same(&lease.published, &lease.spooled) ||
+        !service_lease_same(&lease.published, &d->lease.published))
+        d->published_ms = clock_ticks();
+    d->lease = lease;
+    return DSDN_OK;
+}
+
+void hosted_space_step(struct hosted *h)
+{
+    struct hosted_space *d = &h->data;
+    struct dsdn_error error;
+    uint64_t now_ms = clock_ticks();
+    if (!d->space && now_ms >= d->retry_ms && open_space(h, &error)) {
+        hosted_space_close(h);
+        d->unread = error;
+        d->retry_ms = now_ms + HOSTED_RETRY_MS;
+    }
+    if (!d->space) return;
+    workers_done(d->jobs);
+    bool changed = remote_turn(d->remote, now_ms);
+    changed |= space_step(d->space, now_ms, clock_time());
+    if (d->bucket) d->late.code = bucket_hurry(d->bucket, &d->late);
+    d->unread.code = read_lease(h, &d->unread);
+    if (!d->unread.code) d->unread.code = hosted_follow_versions(h, &d->unread);
+    if (remote_turn(d->remote, now_ms) || changed) hosting_wake(h->node);
+}
+
+struct service_lease_change hosted_lease_change(const struct hosted *h)
+{
+    struct service_lease_change c = {.lease = h->data.lease.spooled};
+    if (h->newest->header.generation > c.lease.newest) {
+        c.lease.newest = h->newest->header.generation;
+        c.kept[SERVICE_KEPT_NEWEST] = h->newest->sealed;
+    }
+    if (h->good && h->good->generation > c.lease.running) {
+        c.lease.running = h->good->generation;
+        c.kept[SERVICE_KEPT_RUNNING] = h->good->description->sealed;
+    }
+    c.lease.failed = h->failed;
+    memcpy(c.lease.failure, h->failure, sizeof h->failure);
+    c.lease.alone = h->decision.alone;
+    return c;
+}
+
+int hosted_lease_write(struct hosted *h, const struct service_lease_change *change, struct dsdn_error *error)
+{
+    int rc = service_lease_write(h->data.bucket, change, error);
+    if (!rc) h->data.unread.code = read_lease(h, &h->data.unread);
+    return rc;
+}

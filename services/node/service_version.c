@@ -1,0 +1,290 @@
+/* service_version.c: decides which version of a service runs, and replaces one with another. */
+#include "services/node/service_instance.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    STEADY_MS = 2000, /* of listening, after which a version has come up */
+    REFETCH_MAX_MS = 600000,
+};
+
+struct version *version_new(struct service_description *d)
+{
+    struct version *v = calloc(1, sizeof *v);
+    if (!v) {
+        service_description_free(d);
+        return NULL;
+    }
+    v->description = d;
+    v->body = &d->body;
+    v->generation = d->header.generation;
+    version_unload(v);
+    return v;
+}
+
+void version_unload(struct version *v)
+{
+    if (!v) return;
+    layers_release(v->layers);
+    v->layers = NULL;
+    dsdn_fail(&v->lacks, DSDN_E_AGAIN, "fetching the layers");
+}
+
+void version_assign(struct version **slot, struct version *v)
+{
+    struct version *old = *slot;
+    if (v) v->users++;
+    *slot = v;
+    if (!old || --old->users) return;
+    layers_release(old->layers);
+    service_description_free(old->description);
+    free(old);
+}
+
+/* ---- layers ---- */
+
+bool version_is_unusable(const struct version *v)
+{
+    bool overdue = v->failing_ms && v->lacks.code != DSDN_E_AGAIN &&
+                   clock_ticks() - v->failing_ms > UINT64_C(1000) * v->body->start_s;
+    return overdue || image_is_at_fault(v->lacks.code);
+}
+
+static enum layer_form form_of(const struct node_service *p)
+{
+    return images_fast_mode(p) == DSDN_RUN_SANDBOX ? LAYERS_EXTRACTED : LAYERS_FILES;
+}
+
+static int acquire(struct node_service *p, struct version *v, struct dsdn_error *error)
+{
+    struct dsdn_image_manifest manifest;
+    v->form = form_of(p);
+    int rc = hosting_check_body(p, v->body, &manifest, error);
+    return rc ? rc : layers_acquire(p, manifest.layers, manifest.layer_cnt, v->form, &v->layers, error);
+}
+
+static void fetch(struct node_service *p, struct version *v)
+{
+    uint64_t now_ms = clock_ticks();
+    if (!v || !v->lacks.code || now_ms < v->retry_ms) return;
+    int rc = v->layers ? DSDN_OK : acquire(p, v, &v->lacks);
+    v->lacks.code = rc = rc ? rc : layers_status(v->layers, &v->lacks);
+    if (!rc) v->failing_ms = 0;
+    if (!rc || rc == DSDN_E_AGAIN) return;
+    layers_release(v->layers);
+    v->layers = NULL;
+    if (!v->failing_ms) v->failing_ms = now_ms;
+    uint64_t pause_ms = HOSTED_RETRY_MS + (now_ms - v->failing_ms) / 2;
+    v->retry_ms = now_ms + (pause_ms < REFETCH_MAX_MS && !image_is_at_fault(rc) ? pause_ms : REFETCH_MAX_MS);
+}
+
+void hosted_fetch_versions(struct hosted *h)
+{
+    fetch(h->node, hosted_target(h));
+    fetch(h->node, h->good);
+}
+
+/* ---- what the bucket knows ---- */
+
+static int load_newest(struct hosted *h, struct dsdn_error *error)
+{
+    uint8_t bytes[SERVICE_DESCRIPTION_MAX];
+    size_t len;
+    int rc = service_lease_description(h->data.bucket, SERVICE_KEPT_NEWEST, bytes, &len, error);
+    if (!rc) rc = hosted_adopt(h, (struct dsdn_view){bytes, len}, error);
+    if (rc || h->newest->header.generation >= h->data.lease.spooled.newest) return rc;
+    return dsdn_fail(error, DSDN_E_MALFORMED,
+                     "the bucket names generation %" PRIu64 ", but does not have it; deploy again",
+                     h->data.lease.spooled.newest);
+}
+
+static int load_good(struct hosted *h, struct dsdn_error *error)
+{
+    uint8_t bytes[SERVICE_DESCRIPTION_MAX];
+    struct service_description *d = NULL;
+    size_t len;
+    version_assign(&h->good, h->running == h->next->generation ? h->next : NULL);
+    if (h->good || !h->running) return DSDN_OK;
+    int rc = service_lease_description(h->data.bucket, SERVICE_KEPT_RUNNING, bytes, &len, error);
+    if (!rc) rc = hosted_open_description(h, (struct dsdn_view){bytes, len}, &d, error);
+    if (!rc && d->has_body && d->header.generation == h->running)
+        version_assign(&h->good, version_new(d));
+    else
+        service_description_free(d);
+    return rc;
+}
+
+int hosted_follow_versions(struct hosted *h, struct dsdn_error *error)
+{
+    const struct service_lease *lease = &h->data.lease.spooled;
+    int rc = lease->newest > h->newest->header.generation ? load_newest(h, error) : DSDN_OK;
+    if (!hosted_holds(h)) {
+        h->running = lease->running;
+        h->failed = lease->failed;
+        memcpy(h->failure, lease->failure, sizeof h->failure);
+    }
+    if (!rc && h->good_sought != h->running && !(rc = load_good(h, error))) h->good_sought = h->running;
+    return rc;
+}
+
+/* ---- the trial of a new version ---- */
+
+static bool has_fallback(const struct hosted *h, const struct version *v)
+{
+    return h->good && !service_same_program(h->good->body, v->body);
+}
+
+static bool is_unproven(const struct hosted *h, const struct version *v)
+{
+    return !h->good || has_fallback(h, v);
+}
+
+struct version *hosted_target(const struct hosted *h)
+{
+    return h->failed == h->next->generation && has_fallback(h, h->next) ? h->good : h->next;
+}
+
+static void reject(struct hosted *h, const struct version *v, const char *why)
+{
+    if (v != h->next || h->failed == v->generation || !is_unproven(h, v)) return;
+    h->failed = v->generation;
+    (void)snprintf(h->failure, sizeof h->failure, "%s", why);
+    hosted_log(h, DSDN_WARN, "generation %" PRIu64 " did not come up: %s%s", v->generation, why,
+               h->good ? "; keeping the previous version" : "");
+}
+
+static void approve(struct hosted *h, struct version *v)
+{
+    if (v->generation <= h->running) return;
+    version_assign(&h->good, v);
+    h->running = h->good_sought = v->generation;
+    if (h->failed <= v->generation) {
+        h->failed = 0;
+        h->failure[0] = 0;
+    }
+    hosted_log(h, DSDN_INFO, "generation %" PRIu64 " is up", v->generation);
+}
+
+static void judge(struct hosted *h, const struct instance *i)
+{
+    char why[SERVICE_TEXT_CAP];
+    uint32_t start_s = i->version->body->start_s;
+    if (i->listening_ms && clock_ticks() - i->listening_ms >= STEADY_MS) {
+        approve(h, i->version);
+    } else if (i->has_exited) {
+        (void)snprintf(why, sizeof why, "the program ended with status %u", i->exit.status);
+        reject(h, i->version, i->exit.ending == DSDN_GUEST_NO_MEMORY ? "the program ran out of memory" : why);
+    } else if (!i->listening_ms && clock_ticks() - i->phase_ms > UINT64_C(1000) * start_s) {
+        (void)snprintf(why, sizeof why, "the program did not listen on $PORT within %u seconds", start_s);
+        reject(h, i->version, why);
+    }
+}
+
+/* ---- the instance ---- */
+
+/* What a failed version did to /data, such as half a migration, is dropped unless a visitor may have seen it.
+ */
+static bool has_data_to_keep(const struct hosted *h, const struct instance *i)
+{
+    return i->phase != INSTANCE_RESTORING && (i->has_listened || !has_fallback(h, i->version));
+}
+
+static void note_broken(struct hosted *h, const struct dsdn_error *why)
+{
+    if (!h->broken.code || strcmp(h->broken.message, why->message) != 0)
+        hosted_log(h, DSDN_WARN, "cannot start: %s", why->message);
+    h->broken = *why;
+    h->launch_ms = clock_ticks() + HOSTED_RETRY_MS;
+}
+
+static void bury(struct hosted *h, const struct instance *i)
+{
+    if (!i->unreadable && (i->phase != INSTANCE_RESTORING || h->good))
+        reject(h, i->version, i->failure.message);
+    if (i->phase == INSTANCE_RESTORING) {
+        note_broken(h, &i->failure);
+    } else {
+        hosted_log(h, DSDN_WARN, "%s; changes to /data since the last save are lost", i->failure.message);
+        h->crashes++;
+    }
+    instance_end(h);
+}
+
+/* NULL: there is none any more. */
+static struct instance *step_instance(struct hosted *h)
+{
+    struct instance *i = h->instance;
+    if (!i) return NULL;
+    instance_step(i);
+    if (i->failure.code) return bury(h, i), NULL;
+    if (i->phase != INSTANCE_RESTORING) h->broken.code = DSDN_OK;
+    bool may_save =
+        !i->save && (i->phase == INSTANCE_RUNNING || i->phase == INSTANCE_STOPPED) && has_data_to_keep(h, i);
+    if (may_save && clock_ticks() >= h->save_ms) instance_save_begin(i);
+    return i;
+}
+
+static void retire(struct hosted *h, struct instance *i)
+{
+    if (i->phase == INSTANCE_RUNNING) instance_stop(i);
+    if (i->phase == INSTANCE_STOPPING || (i->phase != INSTANCE_SAVED && has_data_to_keep(h, i))) return;
+    instance_end(h);
+    h->launch_ms = 0;
+}
+
+void hosted_wind_down(struct hosted *h)
+{
+    struct instance *i = step_instance(h);
+    if (i) retire(h, i);
+}
+
+static void launch(struct hosted *h, struct version *v)
+{
+    if (v->layers && v->form != form_of(h->node)) version_unload(v);
+    struct dsdn_error error = v->lacks.code ? v->lacks : h->data.unread;
+    if (clock_ticks() < h->launch_ms || error.code == DSDN_E_AGAIN || h->decision.role == SERVICE_CUT_OFF)
+        return;
+    h->launch_ms = clock_ticks() + HOSTED_RETRY_MS;
+    if (error.code || instance_start(h, v, &error))
+        note_broken(h, &error);
+    else if (!h->broken.code)
+        hosted_log(h, DSDN_INFO, "starting generation %" PRIu64 " with %" PRIu64 " bytes in /data",
+                   v->generation, h->data.lease.spooled.usage.bytes);
+}
+
+static void change_settings(struct hosted *h, struct instance *i, struct version *v)
+{
+    if (strcmp(i->version->body->outbound, v->body->outbound) != 0)
+        instance_isolate(i, "the service's settings have changed");
+    if (v->body->save_s < i->version->body->save_s) h->save_ms = 0;
+    version_assign(&i->version, v);
+}
+
+static void check_next(struct hosted *h, const struct instance *i)
+{
+    const struct version *v = h->next;
+    struct dsdn_error why;
+    if (version_is_unusable(v)) reject(h, v, v->lacks.message);
+    if (!i || !i->refused_save || i->version == v) return;
+    dsdn_fail(&why, DSDN_E_IO, "/data could not be saved first: %s", h->unsaved.message);
+    reject(h, v, why.message);
+}
+
+void hosted_run(struct hosted *h)
+{
+    struct instance *i = step_instance(h);
+    check_next(h, i);
+    if (i && i->phase == INSTANCE_RUNNING) judge(h, i);
+    struct version *target = hosted_target(h);
+    bool replaces = i && i->version != target && !target->lacks.code;
+    if (!i)
+        launch(h, target);
+    else if (replaces && service_same_program(i->version->body, target->body))
+        change_settings(h, i, target);
+    else if (replaces)
+        retire(h, i);
+    else if (i->phase >= INSTANCE_STOPPED && !i->save)
+        instance_run(i);
+}
