@@ -15,7 +15,8 @@
 enum {
     BLOCK = DSDN_GUEST_BLOCK,
     HASH = crypto_shorthash_siphashx24_BYTES,
-    SETTLE_S = 1, /* a file's times are coarse, so a recent one may stay the same at the next change */
+    SETTLE_NS =
+        100000000, /* a file's times are coarse, so a recent one may stay the same at the next change */
     THOROUGH_EVERY = 16
 };
 
@@ -111,8 +112,11 @@ static bool has_same_entry(const struct item *a, const struct item *b)
  * if nobody has the file open or mapped for writing. */
 static bool is_at_rest(const struct item *item, int fd)
 {
-    time_t settled = time(NULL) - SETTLE_S;
-    return item->st.st_ctime < settled && item->st.st_atime < settled && fcntl(fd, F_SETLEASE, F_RDLCK) == 0;
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME_COARSE, &now);
+    int64_t settled = ns_of(now) - SETTLE_NS;
+    return ns_of(item->st.st_ctim) < settled && ns_of(item->st.st_atim) < settled &&
+           fcntl(fd, F_SETLEASE, F_RDLCK) == 0;
 }
 
 static bool is_untouched(const struct item *item, const struct item *old)

@@ -1,0 +1,404 @@
+/* link: dsdn_exec */
+/* The streams of a service, with the real dsdn-guest in the sandbox. */
+#include "guest/streams.h"
+#include "net/mux/join.h"
+#include "tests/support/image_rig.h"
+
+#include <poll.h>
+#include <signal.h>
+#include <sys/socket.h>
+
+#define FOREVER      " sleep 200000"
+#define RECORD(name) DSDN_GUEST_RECORD_##name
+#define OPEN(kind)   mux_open(mux, DSDN_GUEST_STREAM_##kind, NULL, 0)
+
+enum { PATIENCE_MS = 120000, HEAD = DSDN_GUEST_RECORD_HEAD };
+
+static struct mux *mux;
+static uint8_t record[HEAD + DSDN_GUEST_RECORD_MAX + 1], *const body = record + HEAD;
+static size_t body_len;
+static char text[8192]; /* a transcript of the records that came */
+static uint8_t saved[5 << 20];
+static size_t saved_len;
+
+static void on_outbound(void *self, struct mux_stream *s, uint8_t kind, const uint8_t *head, size_t head_len)
+{
+    (void)self, (void)head, (void)head_len;
+    assert_int_equal(kind, DSDN_GUEST_STREAM_OUTBOUND);
+    mux_write(s, "proxy;", 6);
+    mux_close(s);
+}
+
+static void boot(const char *command)
+{
+    struct dsdn_run_spec spec = spec_of(command);
+    spec.service = true;
+    start(spec);
+    mux_free(mux, MUX_LOST, "");
+    mux = mux_new(&(struct mux_options){.initiator = true, .accept = on_outbound});
+}
+
+static void turn(void)
+{
+    struct pollfd channel = {dsdn_run_channel(run), mux_output(mux, NULL) ? POLLIN | POLLOUT : POLLIN, 0};
+    if (poll(&channel, 1, PATIENCE_MS) != 1) fail_msg("the guest is silent after: %s", text);
+    assert_null(mux_send(mux, channel.fd));
+    assert_null(mux_receive(mux, channel.fd));
+}
+
+static void write_bytes(struct mux_stream *s, const void *bytes, size_t len)
+{
+    for (size_t at = 0; (at += mux_write(s, (const char *)bytes + at, len - at)) < len && !mux_is_closed(s);)
+        turn();
+}
+
+static bool read_bytes(struct mux_stream *s, uint8_t *to, size_t len)
+{
+    for (size_t at = 0; (at += mux_read(s, to + at, len - at)) < len; turn())
+        if (mux_at_end(s)) return false;
+    return true;
+}
+
+static void tell(struct mux_stream *s, uint8_t type, const void *bytes, size_t len)
+{
+    uint8_t head[HEAD] = {type};
+    dsdn_store32(head + 1, (uint32_t)len);
+    write_bytes(s, head, sizeof head);
+    write_bytes(s, bytes, len);
+}
+
+#define NOTE(...) (void)snprintf(text + strlen(text), sizeof text - strlen(text), __VA_ARGS__)
+
+static void transcribe(int type)
+{
+    const char *words = (const char *)body;
+    if (type == RECORD(OUTPUT)) NOTE("%.999s", words);
+    if (type == RECORD(ERROR)) NOTE("!%.999s", words);
+    if (type == RECORD(STARTED)) NOTE("[started]");
+    if (type == RECORD(LISTENING)) NOTE("[port %u]", dsdn_load32(body));
+    if (type == RECORD(EXITED)) NOTE("[exit %u]", dsdn_load32(body + 4));
+    if (type == RECORD(DELETED)) NOTE(" -%.99s", words);
+    if (type == RECORD(ENTRY)) NOTE(" %.99s:%u", words + sizeof(struct dsdn_guest_entry), dsdn_load32(body));
+    if (type == RECORD(BLOCK)) NOTE("#%u", dsdn_load32(body));
+}
+
+/* Returns the type of the next record, or 0 at the end. */
+static int next(struct mux_stream *s)
+{
+    if (!read_bytes(s, record, HEAD)) return 0;
+    body_len = dsdn_load32(record + 1);
+    assert_true(body_len <= DSDN_GUEST_RECORD_MAX && read_bytes(s, body, body_len));
+    body[body_len] = 0;
+    transcribe(record[0]);
+    return record[0];
+}
+
+static void await(struct mux_stream *s, const char *part)
+{
+    while (!strstr(text, part))
+        if (!next(s)) fail_msg("no \"%s\" in: %s (%s)", part, text, mux_reason(s));
+}
+
+static const char *finish(struct mux_stream *s)
+{
+    while (next(s)) continue;
+    NOTE("%s", mux_reason(s));
+    mux_close(s);
+    return text;
+}
+
+static struct mux_stream *run_program(const char *variable)
+{
+    struct mux_stream *s = OPEN(RUN);
+    *text = 0;
+    tell(s, RECORD(VARIABLE), variable, strlen(variable));
+    tell(s, RECORD(START), "", 0);
+    return s;
+}
+
+static const char *stop_program(struct mux_stream *s, uint32_t grace_ms)
+{
+    *text = 0;
+    tell(s, RECORD(STOP), &grace_ms, sizeof grace_ms);
+    return finish(s);
+}
+
+static struct mux_stream *begin(const char *command, bool terminal)
+{
+    struct mux_stream *s = OPEN(EXEC);
+    struct dsdn_run_spec words = spec_of(command);
+    *text = 0;
+    for (size_t i = 0; i < words.command_cnt; i++)
+        tell(s, RECORD(ARGUMENT), words.command[i], strlen(words.command[i]));
+    if (terminal) tell(s, RECORD(WINDOW), (uint16_t[]){24, 80}, 4);
+    tell(s, RECORD(START), "", 0);
+    return s;
+}
+
+static const char *execute(const char *command)
+{
+    return finish(begin(command, false));
+}
+
+static enum mux_code visit(void)
+{
+    uint8_t answer[4];
+    struct mux_stream *s = OPEN(CONNECT);
+    write_bytes(s, "ping", 4);
+    mux_finish(s);
+    bool answered = read_bytes(s, answer, 4) && memcmp(answer, "ping", 4) == 0 && !read_bytes(s, answer, 1);
+    enum mux_code code = mux_code(s);
+    assert_int_equal(answered, !code);
+    mux_close(s);
+    return code;
+}
+
+static const char *save(uint8_t how, bool acknowledge)
+{
+    struct mux_stream *s = OPEN(SAVE);
+    *text = 0;
+    saved_len = 0;
+    tell(s, how, "", 0);
+    for (int type = 0; type != RECORD(END) && (type = next(s)); saved_len += HEAD + body_len) {
+        assert_true(saved_len + sizeof record <= sizeof saved);
+        memcpy(saved + saved_len, record, HEAD + body_len);
+    }
+    if (acknowledge)
+        tell(s, RECORD(END), "", 0);
+    else
+        mux_reset(s, MUX_FAILED, "");
+    return acknowledge ? finish(s) : text;
+}
+
+static const char *changes_of(const char *command)
+{
+    assert_string_equal(execute(command), "[exit 0]");
+    return save(RECORD(START), true);
+}
+
+static void a_server_runs_until_it_is_stopped(void **state)
+{
+    struct dsdn_run_result result;
+    (void)state;
+    boot("do env SECRET log up listen 9000 listen 0 echo 9");
+    assert_int_equal(visit(), MUX_UNAVAILABLE);
+    struct mux_stream *program = run_program("SECRET=1");
+    await(program, "[port 8080]");
+    await(program, "up;");
+    assert_int_equal(visit(), MUX_OK);
+    assert_string_equal(finish(run_program("SECRET=2")), "the program is already running");
+    assert_string_equal(execute("do env SECRET env PYTHONHASHSEED proxy HTTPS_PROXY proxy http_proxy"),
+                        "1;unset;proxy;proxy;[exit 0]");
+    assert_string_equal(stop_program(program, PATIENCE_MS),
+                        "[port 0]dsdn: the program was killed by signal 15\n[exit 143]");
+    assert_int_equal(visit(), MUX_UNAVAILABLE);
+
+    program = run_program("PORT=80");
+    await(program, "unset;");
+    await(program, "[port 80]");
+    mux_close(program);
+    assert_int_equal(shutdown(dsdn_run_channel(run), SHUT_RDWR), 0);
+    assert_int_equal(dsdn_run_wait(run, &result, &error), DSDN_OK);
+}
+
+static void a_fixed_port_is_found_again_after_a_crash(void **state)
+{
+    (void)state;
+    boot("do ignore 15 listen6 3000 fork 1 echo 1 exit 7"); /* the child keeps the port */
+    struct mux_stream *program = run_program("A=1");
+    await(program, "[port 3000]");
+    assert_int_equal(visit(), MUX_OK);
+    *text = 0;
+    await(program, "[port 3000]");
+    await(program,
+          "exited with status 7\n[port 0][exit 7]dsdn: restarting in 0.25 s\n[started]dsdn: using port 3000");
+    assert_non_null(strstr(stop_program(program, 1), "[exit 137]"));
+}
+
+static void the_log_says_what_is_wrong(void **state)
+{
+    static const char *const cases[][2] = {
+        {"missing", "cannot start missing: command not found\n[exit 127]dsdn: restarting in 0.5 s"},
+        {"do listen 3000 listen 3001" FOREVER, "several ports"},
+        {"do fork 100" FOREVER, "too many processes"},
+        {"do open /tmp/a fill 9" FOREVER, "the disk is full"},
+        {"do open /data/a write x allocate 128" FOREVER, "out of memory"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        boot(cases[i][0]);
+        struct mux_stream *program = run_program("A=1");
+        await(program, cases[i][1]);
+        stop_program(program, 0);
+    }
+    assert_string_equal(save(RECORD(START), true), " a:1#0");
+}
+
+static void exec_passes_input_signals_and_status(void **state)
+{
+    static const char zeros[DSDN_GUEST_CHUNK];
+    (void)state;
+    boot("do");
+    assert_string_equal(execute("do log oops exit 4"), "!oops;[exit 4]");
+    assert_string_equal(execute("bash"), "!dsdn: bash: command not found\n[exit 127]");
+    struct mux_stream *s = begin("do cat /dev/stdin", false);
+    for (int i = 0; i < 12; i++) tell(s, RECORD(INPUT), zeros, sizeof zeros);
+    mux_finish(s);
+    size_t len = 0;
+    while (next(s) == RECORD(OUTPUT)) len += body_len;
+    assert_int_equal(len, 12 * sizeof zeros);
+    assert_string_equal(finish(s), "[exit 0]");
+
+    s = begin("do" FOREVER, false);
+    tell(s, RECORD(SIGNAL), &(uint32_t){SIGUSR1}, 4);
+    assert_string_equal(finish(s), "[exit 138]");
+
+    s = begin("do listen 81 fork 1 say up" FOREVER, false);
+    await(s, "up;");
+    mux_close(s);
+    for (int tries = 0; strstr(execute("do listen 81"), "EADDRINUSE"); tries++) assert_true(tries < 10000);
+
+    tell(s = OPEN(EXEC), RECORD(START), "", 0);
+    assert_non_null(strstr(finish(s), "the command is missing"));
+    write_bytes(s = OPEN(RUN), "\2\377\377\377\377", HEAD);
+    assert_non_null(strstr(finish(s), "unexpected record"));
+}
+
+static void exec_has_a_terminal(void **state)
+{
+    (void)state;
+    boot("do");
+    struct mux_stream *s = begin("do env TERM window 0 read 9 window 0" FOREVER, true);
+    await(s, "xterm;24x80;");
+    tell(s, RECORD(WINDOW), (uint16_t[]){50, 132}, 4);
+    tell(s, RECORD(INPUT), "hi\r", 3);
+    await(s, "hi\r\n50x132;");
+    tell(s, RECORD(INPUT), "\3", 1);
+    assert_non_null(strstr(finish(s), "[exit 130]"));
+    assert_string_equal(finish(begin("do log last", true)), "last;[exit 0]");
+}
+
+static void only_changes_are_saved(void **state)
+{
+    (void)state;
+    boot("do");
+    assert_string_equal(changes_of("do open /tmp/a"), "");
+    assert_string_equal(changes_of("do mkdir /data/d open /data/d/f cut 140000 link /data/l"),
+                        " d:0 d/f:140000#0#1#2 l:4#0");
+    assert_string_equal(changes_of("do open /data/d/journal remove /data/d/journal"), "");
+    execute("do open /data/d/f seek 70000 write x");
+    assert_string_equal(save(RECORD(START), false), " d/f:140000#1");
+    assert_string_equal(save(RECORD(START), true), " d/f:140000#1");
+    assert_string_equal(changes_of("do open /data/d/f cut 65536"), " d/f:65536");
+    assert_string_equal(save(RECORD(FULL), true), " d:0 d/f:65536#0 l:4#0");
+    assert_string_equal(changes_of("do remove /data/d/f remove /data/d open /data/d"), " -d/f -d d:0");
+    assert_non_null(strstr(changes_of("do open /data/d cut 100000000"), "exceeds the disk"));
+    assert_string_equal(changes_of("do remove /data/d remove /data/l"), " -l -d");
+}
+
+static void writes_through_a_mapping_are_saved(void **state)
+{
+    (void)state;
+    boot("do");
+    execute("do open /data/closed fill 1 open /data/idle fill 1");
+    struct mux_stream *s =
+        begin("do open /data/held fill 1 map 1 say up read 1 poke 70000 say done" FOREVER, false);
+    await(s, "up;");
+    usleep(150000); /* long enough for the guest to rely on the files' times */
+    save(RECORD(START), true);
+    tell(s, RECORD(INPUT), "x", 1);
+    await(s, "done;");
+    assert_string_equal(changes_of("do open /data/closed map 1 poke 140000"),
+                        " closed:1048576#2 held:1048576#1");
+    assert_string_equal(changes_of("do open /data/idle map 1"), "");
+    mux_close(s);
+}
+
+static void a_save_shows_one_moment(void **state)
+{
+    enum {
+        FIRST = HEAD + sizeof(struct dsdn_guest_entry) + 1 + HEAD + 4,
+        STRIDE = HEAD + DSDN_GUEST_RECORD_MAX
+    };
+    (void)state;
+    boot("do");
+    struct mux_stream *shell = begin("do fork 1 say up watch 0", false);
+    await(shell, "up;");
+    struct mux_stream *s = begin("do open /data/f fill 2 map 2 say up count 2031616", false);
+    await(s, "up;");
+    for (uint64_t before = 0, advances = 0, tries = 0; advances < 5; tries++) {
+        save(RECORD(FULL), true);
+        uint64_t first = dsdn_load64(saved + FIRST), last = dsdn_load64(saved + FIRST + (size_t)31 * STRIDE);
+        assert_true(first - last <= 1 && tries < 10000);
+        advances += first > before;
+        before = first;
+    }
+    *text = 0;
+    tell(shell, RECORD(SIGNAL), &(uint32_t){SIGKILL}, 4);
+    assert_null(strstr(finish(shell), "stopped"));
+    mux_close(s);
+}
+
+static const char *restore(const void *records, size_t len)
+{
+    struct mux_stream *s = OPEN(RESTORE);
+    *text = 0;
+    write_bytes(s, records, len);
+    mux_finish(s);
+    return finish(s);
+}
+
+static void a_restore_brings_back_what_was_saved(void **state)
+{
+    static uint8_t first[1 << 17];
+    (void)state;
+    boot("do");
+    changes_of("do mkdir /data/d open /data/f write a seek 70000 write b link /data/l open /data/z");
+    size_t len = saved_len;
+    memcpy(first, saved, len);
+    changes_of("do remove /data/d open /data/f cut 1 remove /data/z mkdir /data/z open /data/z/n write c");
+    size_t more = saved_len;
+    memcpy(first + len, saved, more);
+
+    boot("do");
+    assert_string_equal(restore(first, len - HEAD), "the RESTORE stream ended early");
+    assert_string_equal(save(RECORD(START), true), "/data was not restored completely");
+    assert_string_equal(restore(first, len), "");
+    assert_string_equal(save(RECORD(START), true), "");
+    save(RECORD(FULL), true);
+    assert_memory_equal(saved, first, len);
+    assert_string_equal(restore(first + len, more), "");
+    assert_string_equal(save(RECORD(FULL), true), " f:1#0 l:4#0 z:0 z/n:1#0");
+    assert_string_equal(execute("do cat /data/f cat /data/z/n"), "ac[exit 0]");
+}
+
+static void a_restore_stays_in_data(void **state)
+{
+    static const char *const paths[] = {"../tmp/x", "/tmp/x", "l/x", "l", "..", ""};
+    (void)state;
+    boot("do");
+    execute("do link /data/l");
+    for (size_t i = 0; i < sizeof paths / sizeof *paths; i++) {
+        const struct dsdn_guest_entry entry = {.mode = S_IFDIR | 0755};
+        char bytes[64] = { RECORD(ENTRY), (char)(sizeof entry + strlen(paths[i])) };
+        char *end = stpcpy(mempcpy(bytes + HEAD, &entry, sizeof entry), paths[i]);
+        assert_non_null(strstr(restore(bytes, (size_t)(end - bytes)), "restoring /data/"));
+    }
+    assert_string_equal(execute("do cat /tmp/x"), "!ENOENT;[exit 0]");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_server_runs_until_it_is_stopped),
+        cmocka_unit_test(a_fixed_port_is_found_again_after_a_crash),
+        cmocka_unit_test(the_log_says_what_is_wrong),
+        cmocka_unit_test(exec_passes_input_signals_and_status),
+        cmocka_unit_test(exec_has_a_terminal),
+        cmocka_unit_test(only_changes_are_saved),
+        cmocka_unit_test(writes_through_a_mapping_are_saved),
+        cmocka_unit_test(a_save_shows_one_moment),
+        cmocka_unit_test(a_restore_brings_back_what_was_saved),
+        cmocka_unit_test(a_restore_stays_in_data),
+    };
+    return cmocka_run_group_tests(tests, make_layers, remove_layers);
+}

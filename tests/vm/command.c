@@ -1,0 +1,174 @@
+/* The command of the tests' images.  Its arguments are a list of actions, each with one operand.  Whatever
+ * takes resources stops at its operand, so that a broken limit cannot hurt the machine. */
+#include <errno.h>
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+enum { MIB = 1 << 20, LIFE_S = 300 };
+
+static const char *operand;
+static int number, file = STDOUT_FILENO;
+static char bytes[MIB];
+static volatile char *mapped;
+
+static long copy(int from, int to)
+{
+    ssize_t n = -1;
+    while (from >= 0 && (n = read(from, bytes, sizeof bytes)) > 0)
+        if (write(to, bytes, (size_t)n) != n) return -1;
+    return n;
+}
+
+static long fill(void)
+{
+    for (int i = 0; i < number; i++)
+        if (write(file, bytes, MIB) < 0) return -1;
+    return 0;
+}
+
+static long allocate(int sharing)
+{
+    return (long)mmap(NULL, (size_t)number * MIB, PROT_WRITE, sharing | MAP_ANONYMOUS | MAP_POPULATE, -1, 0);
+}
+
+static long fork_sleepers(void)
+{
+    for (int i = 0; i < number; i++) {
+        pid_t pid = fork();
+        if (pid < 0) return -1;
+        if (!pid) _exit((int)sleep(LIFE_S));
+    }
+    return 0;
+}
+
+static long spin(void)
+{
+    while (clock() / CLOCKS_PER_SEC < number) continue;
+    return 0;
+}
+
+/* Port 0 stands for $PORT.  Without IPv6 it listens on IPv4. */
+static long listen_on(int family)
+{
+    const char *variable = getenv("PORT");
+    int port = number || !variable ? number : (int)strtol(variable, NULL, 10);
+    if ((file = socket(family, SOCK_STREAM, 0)) < 0) file = socket(family = AF_INET, SOCK_STREAM, 0);
+    struct sockaddr_in6 any = {.sin6_family = (sa_family_t)family, .sin6_port = htons((uint16_t)port)};
+    (void)setsockopt(file, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
+    return bind(file, (struct sockaddr *)&any, sizeof any) != 0 ? -1 : listen(file, 16);
+}
+
+static long echo(void)
+{
+    for (int i = 0; i < number; i++) {
+        int fd = accept(file, NULL, NULL);
+        if (fd < 0 || copy(fd, fd) < 0) return -1;
+        close(fd);
+    }
+    return 0;
+}
+
+static long call_proxy(void)
+{
+    const char *url = getenv(operand);
+    if (!url) return -1;
+    struct sockaddr_in to = {
+        AF_INET, htons((uint16_t)strtol(strrchr(url, ':') + 1, NULL, 10)), {htonl(INADDR_LOOPBACK)}, {0}};
+    file = socket(AF_INET, SOCK_STREAM, 0);
+    return file < 0 || connect(file, (struct sockaddr *)&to, sizeof to) != 0 ? -1 : copy(file, STDOUT_FILENO);
+}
+
+/* Reading first means that the later writes cause no fault, and so set no time. */
+static long map(void)
+{
+    mapped = mmap(NULL, (size_t)number * MIB, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+    if (mapped == MAP_FAILED) return -1;
+    for (int i = 0; i < number * MIB; i += 4096) (void)mapped[i];
+    return close(file);
+}
+
+/* At any moment, the counter at the start equals that at the operand, or is ahead by one. */
+static long count(void)
+{
+    for (uint64_t i = 1;; i++) {
+        *(volatile uint64_t *)mapped = i;
+        *(volatile uint64_t *)(mapped + number) = i;
+        if (i % 1000 == 0) usleep(1);
+    }
+    return 0;
+}
+
+static long print_window(void)
+{
+    struct winsize size;
+    int fd = open("/dev/tty", O_RDWR);
+    return fd < 0 || ioctl(fd, TIOCGWINSZ, &size) != 0
+               ? -1
+               : dprintf(STDOUT_FILENO, "%ux%u;", size.ws_row, size.ws_col);
+}
+
+static long print_variable(void)
+{
+    const char *value = getenv(operand);
+    return dprintf(STDOUT_FILENO, "%s;", value ? value : "unset");
+}
+
+static long act(const char *name)
+{
+#define ACTION(word, result)                                                                                 \
+    if (strcmp(name, word) == 0) return (long)(result)
+    ACTION("say", dprintf(STDOUT_FILENO, "%s;", operand));
+    ACTION("log", dprintf(STDERR_FILENO, "%s;", operand));
+    ACTION("env", print_variable());
+    ACTION("cat", copy(open(operand, O_RDONLY), STDOUT_FILENO));
+    ACTION("open", file = open(operand, O_RDWR | O_CREAT, 0640));
+    ACTION("seek", lseek(file, number, SEEK_SET));
+    ACTION("write", write(file, operand, strlen(operand)));
+    ACTION("cut", ftruncate(file, number));
+    ACTION("mkdir", mkdir(operand, 0750));
+    ACTION("remove", remove(operand));
+    ACTION("link", symlink("/tmp", operand));
+    ACTION("fill", fill());
+    ACTION("allocate", allocate(MAP_PRIVATE));
+    ACTION("share", allocate(MAP_SHARED));
+    ACTION("fork", fork_sleepers());
+    ACTION("spin", spin());
+    ACTION("sleep", usleep((unsigned)number * 1000));
+    ACTION("read", read(STDIN_FILENO, bytes, (size_t)number));
+    ACTION("raise", raise(number));
+    ACTION("ignore", signal(number, SIG_IGN));
+    ACTION("socket", socket(number, SOCK_DGRAM, 0));
+    ACTION("limit", prlimit(number, RLIMIT_CORE, &(struct rlimit){0, 0}, NULL));
+    ACTION("listen", listen_on(AF_INET));
+    ACTION("listen6", listen_on(AF_INET6));
+    ACTION("echo", echo());
+    ACTION("proxy", call_proxy());
+    ACTION("map", map());
+    ACTION("poke", mapped ? ++mapped[number] : -1);
+    ACTION("count", mapped ? count() : -1);
+    ACTION("window", print_window());
+    ACTION("watch", waitid(P_ALL, 0, &(siginfo_t){0}, WSTOPPED) || dprintf(STDOUT_FILENO, "stopped;"));
+    _exit(strcmp(name, "exit") == 0 ? number : 99);
+}
+
+int main(int argc, char **argv)
+{
+    alarm(LIFE_S);
+    for (int i = 1; i + 1 < argc; i += 2) {
+        operand = argv[i + 1];
+        number = (int)strtol(operand, NULL, 10);
+        if (act(argv[i]) == -1) dprintf(STDERR_FILENO, "%s;", strerrorname_np(errno));
+    }
+    return 0;
+}
