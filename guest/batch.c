@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { EXACT_WATCH_MS = 200 /* the watchdog's instructions are billed */ };
+enum { EXACT_WATCH_MS = 200 /* the watchdog's instructions are billed */, FULL_DISK_MS = 1000 };
 
 struct batch {
     struct guest *g;
@@ -17,6 +17,7 @@ struct batch {
     int output, log; /* -1 at their end */
     bool too_much_output, exited;
     int status;
+    int64_t had_room_ms;
 };
 
 static int open_input(const struct guest *g)
@@ -75,6 +76,18 @@ static void reap(struct batch *b)
         b->exited = pid == b->pid;
 }
 
+/* A command that cleans up after a failed write must end the same way whether or not the watchdog saw that.
+ */
+static enum dsdn_guest_ending check_limits(struct batch *b, int64_t now)
+{
+    enum dsdn_guest_ending broken = watchdog_check(b->g, b->exited);
+    if (broken != DSDN_GUEST_DISK_FULL)
+        b->had_room_ms = now;
+    else if (!b->exited && now - b->had_room_ms < FULL_DISK_MS)
+        return DSDN_GUEST_RUNNING;
+    return broken;
+}
+
 /* Returns the limit that ended the command, or 0. */
 static enum dsdn_guest_ending supervise(struct batch *b)
 {
@@ -91,8 +104,9 @@ static enum dsdn_guest_ending supervise(struct batch *b)
         if (on[1].revents) take_log(b);
         if (on[2].revents || now >= check) reap(b);
         if (now < check && !b->exited) continue;
-        enum dsdn_guest_ending broken = watchdog_check(g);
+        enum dsdn_guest_ending broken = check_limits(b, now);
         if (broken) return broken;
+        processors_balance();
         now = now_ms();
         check = now + interval;
     }
@@ -110,7 +124,7 @@ static void record_largest_process(struct dsdn_guest_report *report)
 void batch_run(struct guest *g)
 {
     struct dsdn_guest_report *report = &g->window->report;
-    struct batch b = {.g = g};
+    struct batch b = {.g = g, .had_room_ms = now_ms()};
     if (!start(&b)) return;
     enum dsdn_guest_ending broken = supervise(&b);
     command_kill_all();

@@ -49,7 +49,7 @@ static bool go_first_without_memory(void)
 static bool confine(const struct guest *g)
 {
     rlim_t tasks = (rlim_t)g->job.tasks + SPARE_TASKS;
-    return go_first_without_memory() && set_limit(RLIMIT_NPROC, tasks, tasks) &&
+    return go_first_without_memory() && processors_bind(0) && set_limit(RLIMIT_NPROC, tasks, tasks) &&
            set_limit(RLIMIT_CORE, 0, 0) && set_limit(RLIMIT_STACK, STACK_BYTES, RLIM_INFINITY) &&
            dsdn_vm_drop_privileges() &&
            dsdn_vm_filter_image(g->own_kernel || g->job.flags & DSDN_GUEST_CGROUP) == 0;

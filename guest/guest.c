@@ -99,11 +99,12 @@ static bool prepare_machine(void)
            syscall(SYS_setresuid, user, user, user) == 0 && dsdn_vm_keep_privileges();
 }
 
-static bool prepare_sandbox(const struct dsdn_guest_job *job)
+static bool prepare_sandbox(struct dsdn_guest_job *job)
 {
     char pid_max[16];
     (void)snprintf(pid_max, sizeof pid_max, "%u", RESERVED_PIDS + job->tasks + SPARE_TASKS);
-    return unshare(CLONE_NEWCGROUP) == 0 &&
+    job->processors = (uint32_t)processors_choose(job->processors);
+    return job->processors && unshare(CLONE_NEWCGROUP) == 0 &&
            (!(job->flags & DSDN_GUEST_PID_MAX) || write_text("/proc/sys/kernel/pid_max", pid_max));
 }
 

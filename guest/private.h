@@ -95,13 +95,23 @@ enum dsdn_guest_ending command_start(const struct guest *g, const struct command
 pid_t command_reap(const struct guest *g, int *status);
 void command_kill_all(void);
 
+/* ---- processors.c ---- */
+
+/* processors_choose returns how many the workload gets, or 0 and errno.  Without it the others do nothing. */
+int processors_choose(uint32_t wanted);
+bool processors_bind(pid_t thread);
+void processors_balance(void);
+
 /* ---- watchdog.c ---- */
 
 /* process_next returns the next process of the workload in the open directory /proc, or 0. */
 pid_t process_next(DIR *proc);
+/* process_threads opens a directory in which process_next finds threads.  NULL: the process has gone. */
+DIR *process_threads(pid_t pid);
 bool process_read(pid_t pid, const char *file, char *text, size_t cap);
-/* watchdog_check returns the limit that is broken, or 0.  It records the peak of memory. */
-enum dsdn_guest_ending watchdog_check(struct guest *g);
+/* watchdog_check returns the limit that is broken, or 0.  It records the peak of memory.  `just_ended`: the
+ * command has been reaped, but still counts. */
+enum dsdn_guest_ending watchdog_check(struct guest *g, bool just_ended);
 
 /* ---- batch.c, service/ ---- */
 

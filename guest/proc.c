@@ -5,7 +5,6 @@
 #include <ctype.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <sched.h>
 #include <stdio.h>
 #include <time.h>
 #include <unistd.h>
@@ -37,15 +36,12 @@ static void describe_processor(char *text, size_t cap)
     *end = 0;
 }
 
-static bool write_processors(void)
+static bool write_processors(int cnt)
 {
     char description[8192], text[sizeof description + 128];
-    cpu_set_t allowed;
     describe_processor(description, sizeof description);
-    if (sched_getaffinity(0, sizeof allowed, &allowed) != 0 ||
-        !write_text("stat", "cpu  0 0 0 0 0 0 0 0 0 0\n"))
-        return false;
-    for (int i = 0, cnt = CPU_COUNT(&allowed); i < cnt; i++) {
+    if (!write_text("stat", "cpu  0 0 0 0 0 0 0 0 0 0\n")) return false;
+    for (int i = 0; i < cnt; i++) {
         (void)snprintf(text, sizeof text,
                        "processor\t: %d\n%sphysical id\t: 0\ncore id\t\t: %d\ncpu cores\t: %d\n\n", i,
                        description, i, cnt);
@@ -71,7 +67,7 @@ static bool write_masks(const struct dsdn_guest_job *job)
         if (!make_directories(folders[i])) return false;
     for (size_t i = 0; i < COUNT(files); i++)
         if (!write_text(files[i][0], files[i][1])) return false;
-    return write_memory(job->memory_bytes >> 10) && write_processors();
+    return write_memory(job->memory_bytes >> 10) && write_processors((int)job->processors);
 }
 
 bool proc_mask(const struct dsdn_guest_job *job, const char *masks)

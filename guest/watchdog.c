@@ -25,6 +25,13 @@ pid_t process_next(DIR *proc)
     return 0;
 }
 
+DIR *process_threads(pid_t pid)
+{
+    char path[32];
+    (void)snprintf(path, sizeof path, "/proc/%d/task", (int)pid);
+    return opendir(path);
+}
+
 bool process_read(pid_t pid, const char *file, char *text, size_t cap)
 {
     char path[64];
@@ -90,12 +97,12 @@ static bool kernel_has_killed(struct guest *g)
     return g->oom_kills > before;
 }
 
-enum dsdn_guest_ending watchdog_check(struct guest *g)
+enum dsdn_guest_ending watchdog_check(struct guest *g, bool just_ended)
 {
     struct statfs disk = {0};
     bool full = fstatfs(g->disk, &disk) == 0 && (!disk.f_bfree || !disk.f_ffree);
     struct usage usage = measure(false);
-    if (usage.tasks > g->job.tasks) return DSDN_GUEST_TOO_MANY_TASKS;
+    if (usage.tasks + just_ended > g->job.tasks) return DSDN_GUEST_TOO_MANY_TASKS;
     uint64_t bytes = memory_now(g, usage, (disk.f_blocks - disk.f_bfree) * (uint64_t)disk.f_bsize);
     if (bytes > g->window->report.memory_bytes) g->window->report.memory_bytes = bytes;
     if (kernel_has_killed(g) || bytes > g->job.memory_bytes) return DSDN_GUEST_NO_MEMORY;

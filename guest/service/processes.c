@@ -2,7 +2,6 @@
 #include "guest/service/service.h"
 
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -31,10 +30,9 @@ size_t signal_session(pid_t session, int signal)
 static bool is_still(pid_t pid)
 {
     static const char key[] = "\nState:\t";
-    char path[32], status[256];
+    char status[256];
     bool still = true;
-    (void)snprintf(path, sizeof path, "/proc/%d/task", (int)pid);
-    DIR *threads = opendir(path);
+    DIR *threads = process_threads(pid);
     for (pid_t thread; threads && still && (thread = process_next(threads));) {
         const char *state =
             process_read(thread, "status", status, sizeof status) ? strstr(status, key) : NULL;

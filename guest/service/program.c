@@ -201,6 +201,11 @@ static void reset_environment(struct service *s)
     words_set_all(&s->environment, &s->g->environment);
 }
 
+void program_settle(struct service *s)
+{
+    if (s->program) advance(s->program, false);
+}
+
 void program_accept(struct service *s, struct mux_stream *stream)
 {
     int log[2];
@@ -220,7 +225,7 @@ void program_accept(struct service *s, struct mux_stream *stream)
 static void enforce_limits(struct service *s)
 {
     struct program *p = s->program;
-    enum dsdn_guest_ending broken = watchdog_check(s->g);
+    enum dsdn_guest_ending broken = watchdog_check(s->g, false);
     if (broken && broken != DSDN_GUEST_DISK_FULL) {
         kill(-1, SIGKILL);
         if (p && !p->broken) p->broken = broken;

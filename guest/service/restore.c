@@ -135,7 +135,7 @@ static void on_stream(void *self, struct mux_stream *stream)
     if (!type && !mux_at_end(stream)) return;
     if (!type) dsdn_fail(&error, DSDN_E_TRUNCATED, "the RESTORE stream ended early");
     if (!error.code) complete(r, &error);
-    r->s->data_busy = false;
+    r->s->transfer.stream = NULL;
     close_fd(&r->file);
     close_fd(&r->parent);
     records_end(&r->records, error.code ? error.message : NULL);
@@ -144,12 +144,13 @@ static void on_stream(void *self, struct mux_stream *stream)
 
 void restore_accept(struct service *s, struct mux_stream *stream)
 {
-    if (s->data_busy || s->program) {
+    if (s->transfer.stream || s->program) {
         mux_reset(stream, MUX_BUSY, "/data is in use");
         return;
     }
     struct restore *r = must(malloc(sizeof *r));
     *r = (struct restore){.s = s, .records.stream = stream, .parent = -1, .file = -1};
-    s->data_busy = s->data_incomplete = true;
+    s->transfer = (struct transfer){stream, on_stream, r};
+    s->data_incomplete = true;
     mux_watch(stream, on_stream, r);
 }

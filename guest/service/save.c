@@ -11,7 +11,7 @@ struct save {
 
 static void release(struct save *save, const char *failure)
 {
-    save->s->data_busy = false;
+    save->s->transfer.stream = NULL;
     tree_free(save->tree);
     records_end(&save->records, failure);
     free(save);
@@ -53,14 +53,15 @@ static void on_stream(void *self, struct mux_stream *stream)
 
 void save_accept(struct service *s, struct mux_stream *stream)
 {
-    if (s->data_busy || s->data_incomplete) {
+    if (s->transfer.stream || s->data_incomplete) {
         mux_reset(stream, MUX_BUSY,
-                  s->data_busy ? "/data is being saved or restored" : "/data was not restored completely");
+                  s->transfer.stream ? "/data is being saved or restored"
+                                     : "/data was not restored completely");
         return;
     }
     struct save *save = must(calloc(1, sizeof *save));
     save->s = s;
     save->records.stream = stream;
-    s->data_busy = true;
+    s->transfer = (struct transfer){stream, on_stream, save};
     mux_watch(stream, on_stream, save);
 }

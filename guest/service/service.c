@@ -8,10 +8,18 @@
 
 enum { STREAMS_MAX = 4096 };
 
+/* A new stream is announced before the watchers of older ones run, and may take the place of one of them. */
+static void settle(struct service *s)
+{
+    if (s->transfer.stream) s->transfer.advance(s->transfer.self, s->transfer.stream);
+    program_settle(s);
+}
+
 static void on_stream(void *self, struct mux_stream *stream, uint8_t kind, const uint8_t *head,
                       size_t head_len)
 {
     (void)head, (void)head_len;
+    if (kind != DSDN_GUEST_STREAM_CONNECT) settle(self);
     switch (kind) {
     case DSDN_GUEST_STREAM_RUN: program_accept(self, stream); break;
     case DSDN_GUEST_STREAM_CONNECT: connect_accept(self, stream); break;
@@ -48,6 +56,7 @@ static void serve(struct service *s)
             on_children(s, true);
             program_tick(s);
             proxy_resume(s);
+            processors_balance();
             left = WATCH_MS;
             tick = now_ms() + left;
         }

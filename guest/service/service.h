@@ -58,6 +58,13 @@ struct listener {
     bool on_all_addresses;
 };
 
+/* A save or a restore. */
+struct transfer {
+    struct mux_stream *stream; /* NULL: none */
+    mux_event_fn *advance;
+    void *self;
+};
+
 struct service {
     struct guest *g;
     struct mux *mux;
@@ -68,7 +75,7 @@ struct service {
     struct program *program;  /* NULL: there is no RUN stream */
     struct listener listener;
     struct exec *execs;
-    bool data_busy;       /* with a save or a restore */
+    struct transfer transfer;
     bool data_incomplete; /* a restore has not succeeded, so nothing may run or be saved */
     struct tree *saved;
 };
@@ -76,6 +83,8 @@ struct service {
 /* ---- program.c ---- */
 
 void program_accept(struct service *s, struct mux_stream *stream);
+/* program_settle acts on what has arrived for the RUN stream. */
+void program_settle(struct service *s);
 void program_tick(struct service *s);
 void program_reaped(struct service *s, pid_t pid, int status);
 /* program_lost_port says that a connection was refused. */

@@ -1,6 +1,7 @@
 /* Images of /data: every path of an accepted image stays inside its folder, and packing its files gives the same bytes. */
 #include "tests/fuzz/fuzz.h"
 
+#include "sinks/exec/image/job.h"
 #include "sinks/exec/wasi/image.h"
 
 static int collect(void *files, const struct dsdn_wasi_file *file, struct dsdn_error *error)
@@ -13,12 +14,27 @@ static int collect(void *files, const struct dsdn_wasi_file *file, struct dsdn_e
     return DSDN_OK;
 }
 
+/* The same bytes as what follows the version in the envelope of an image's run. */
+static void as_envelope(const uint8_t *data, size_t size)
+{
+    static const uint8_t head[12] = DSDN_WASI_ENVELOPE_MAGIC "\1";
+    static struct dsdn_guest_window window;
+    uint8_t *input = malloc(sizeof head + size);
+    CHECK(input);
+    memcpy(mempcpy(input, head, sizeof head), data, size);
+    const struct dsdn_run_spec spec = {.input = {input, sizeof head + size}, .memory_bytes = 2, .disk_bytes = 1};
+    if (dsdn_job_write(&spec, &window, NULL) == DSDN_OK)
+        CHECK((uint64_t)window.job.argument_cnt + window.job.environment_cnt + window.job.files_len + window.job.stdin_len < size);
+    free(input);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct dsdn_wasi_files files = {.bytes_max = 1 << 20};
     struct dsdn_error error = DSDN_ERROR_INIT;
     uint8_t *image = NULL;
     size_t len = 0;
+    as_envelope(data, size);
     if (dsdn_wasi_image_read((struct dsdn_view){data, size}, collect, &files, &error)) {
         CHECK(error.code == DSDN_E_MALFORMED && !files.cnt);
         return 0;

@@ -153,6 +153,7 @@ static void each_limit_has_its_ending(void **state)
     ends(spec_of("do share 40" FOREVER), "out of memory");
     ends(spec_of("do open /tmp/a fill 7 allocate 27" FOREVER), "out of memory");
     ends(spec_of("do open /a fill 5 open /dev/shm/a fill 5"), "filled its disk");
+    ends(spec_of("do open /a fill 9" FOREVER), "filled its disk");
     ends(spec_of("do fork 8"), "too many processes");
     ends(spec_of("do fork 100" FOREVER), "too many processes");
     ends(spec_of("do fill 16 say x"), "exceeds 16 MiB");
@@ -161,7 +162,7 @@ static void each_limit_has_its_ending(void **state)
 static void a_command_may_use_all_that_it_was_given(void **state)
 {
     (void)state;
-    prints("do allocate 16 fork 7 open /a fill 7", "", "");
+    prints("do allocate 16 fork 7 open /a fill 7 processors 0", "1 of 1;", "");
     ends(spec_of("do fill 16"), "returned 0");
     assert_int_equal(result.answer.output.len, DSDN_GUEST_OUTPUT_MAX);
 }

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -118,6 +119,13 @@ static long print_window(void)
                : dprintf(STDOUT_FILENO, "%ux%u;", size.ws_row, size.ws_col);
 }
 
+static long print_processors(void)
+{
+    cpu_set_t set;
+    if (sched_getaffinity(0, sizeof set, &set) != 0) return -1;
+    return dprintf(STDOUT_FILENO, "%d of %ld;", CPU_COUNT(&set), sysconf(_SC_NPROCESSORS_ONLN));
+}
+
 static long print_variable(void)
 {
     const char *value = getenv(operand);
@@ -157,6 +165,7 @@ static long act(const char *name)
     ACTION("map", map());
     ACTION("poke", mapped ? ++mapped[number] : -1);
     ACTION("count", mapped ? count() : -1);
+    ACTION("processors", print_processors());
     ACTION("window", print_window());
     ACTION("watch", waitid(P_ALL, 0, &(siginfo_t){0}, WSTOPPED) || dprintf(STDOUT_FILENO, "stopped;"));
     _exit(strcmp(name, "exit") == 0 ? number : 99);

@@ -60,7 +60,7 @@ static int start_guest(struct sandbox *s, const struct dsdn_run_spec *spec, cons
                                             .disk_bytes = TMP_BYTES,
                                             .output_bytes_max = DSDN_VM_LOG_MAX,
                                             .processes = spec->tasks,
-                                            .processors = spec->processors,
+                                            .processors = UINT32_MAX, /* the guest binds its command */
                                             .deadline_ms =
                                                 timed ? spec->deadline_ms + GRACE_MS : DSDN_VM_NO_DEADLINE,
                                             .cgroup = spec->cgroup};
