@@ -1,5 +1,5 @@
 /* image.c: `image`: lists and publishes the bases and machines of a catalog. */
-#include "apps/dsdn/image.h"
+#include "apps/dsdn/image_build.h"
 
 #include "client/catalog/publish.h"
 #include "client/rent.h"
@@ -78,9 +78,7 @@ struct built {
 static int build(struct image_builder *builder, const char *name, const char *reference, struct built *b,
                  struct dsdn_error *error)
 {
-    uint32_t memory_mib = strcmp(name, "machine-512") == 0    ? DSDN_MACHINE_SMALL_MIB
-                          : strcmp(name, "machine-2048") == 0 ? DSDN_MACHINE_LARGE_MIB
-                                                              : 0;
+    uint32_t memory_mib = image_machine_memory(name);
     struct local_image *image = &b->images[b->cnt];
     b->entries[b->cnt++] = memory_mib ? (struct catalog_entry){.machine = image->layers}
                                       : (struct catalog_entry){.name = name, .base = image};
@@ -100,10 +98,9 @@ static int build_all(struct image_builder *builder, const char *const *names, si
     if (cnt == 2 && local_image_is_reference(names[1])) return build(builder, names[0], names[1], b, error);
     for (size_t i = 0; !rc && i < cnt; i++) rc = build(builder, names[i], NULL, b, error);
     if (cnt) return rc;
-    for (const char *const *name = local_base_names; !rc && *name; name++)
+    for (const char *const *name = image_build_names; !rc && *name; name++)
         rc = build(builder, *name, NULL, b, error);
-    if (!rc) rc = build(builder, "machine-512", NULL, b, error);
-    return rc ? rc : build(builder, "machine-2048", NULL, b, error);
+    return rc;
 }
 
 static void tell_readers(struct session *s)
@@ -155,6 +152,10 @@ static int delegate(struct session *s, const char *text, struct dsdn_error *erro
     return DSDN_OK;
 }
 
+static struct {
+    const char *llama_folder;
+} own;
+
 static int command_image(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const char *verb = arguments->items[0];
@@ -162,6 +163,10 @@ static int command_image(void *options, const struct cli_arguments *arguments, s
          delegates = strcmp(verb, "delegate") == 0 && arguments->cnt == 2;
     struct named_image n;
     struct session s;
+    if (strcmp(verb, "build") == 0)
+        return image_build(options, own.llama_folder, arguments->items + 1, arguments->cnt - 1, error);
+    if (strcmp(verb, "export") == 0 && arguments->cnt == 3)
+        return image_export(options, arguments->items[1], arguments->items[2], error);
     if (!lists && !delegates && strcmp(verb, "publish") != 0)
         return dsdn_fail(
             error, DSDN_E_USAGE,
@@ -175,7 +180,17 @@ static int command_image(void *options, const struct cli_arguments *arguments, s
 
 /* ---- the command line ---- */
 
+static const struct cli_option build_options[] = {
+    {"refresh", 0, CLI_FLAG, NULL, AT(image.refresh), .doc = "build again with the newest packages"},
+    {"llama", 0, CLI_TEXT, "DIR", CLI_OWN(own, llama_folder), .words = "DIR",
+     .doc = "make the base llama from this build of llama.cpp (default: conda-forge's)"},
+    {"local", 0, CLI_FLAG, NULL, AT(local), .doc = "export the base of your cache, not the network's"},
+    {.name = NULL}};
+
 static const struct cli_scope image_scopes[] = {
+    {.options = "--refresh", .only_with = "build publish"},
+    {.options = "--llama", .only_with = "build"},
+    {.options = "--local", .only_with = "build export"},
     {.options = "--copies --days", .only_with = "publish"},
     {.options = "--gas-price --wait", .only_with = "publish delegate"},
     {.options = NULL}};
@@ -185,14 +200,19 @@ const struct cli_command image_command = {
     .least = 1,
     .most = ENTRIES_MAX,
     .usage = "image list [--image-publisher KEY]\n"
+             "image build [NAME|SCRIPT|IMAGE...] [--refresh]\n"
+             "image export NAME IMAGE [--local]\n"
              "image publish [NAME...]\n"
              "image publish NAME docker://IMAGE\n"
              "image delegate KEY",
     .doc =
         "Manages the bases that scripts and images build on, and the machines of exact runs.  `list` shows the network's catalog, and\n"
         "fails if a file of it is unavailable.  `publish` builds them, stores them as your public files, and adds them to your own\n"
-        "catalog; with an image, it makes a base of that.  `delegate` lets another account publish in your place.",
-    .options = {publisher_option, copies_option, days_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+        "catalog; with an image, it makes a base of that.  `delegate` lets another account publish in your place.\n"
+        "`build` only fills your cache; the names are python, node, wasi, llama, machine-512 and machine-2048.  `export` writes a base\n"
+        "as a container image that you can extend, such as oci:FOLDER:TAG or docker-archive:FILE:NAME.",
+    .own = &own,
+    .options = {build_options, publisher_option, copies_option, days_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = image_scopes,
     .run = command_image,
 };

@@ -128,7 +128,7 @@ needed_by() {
 install_llama() {
     command -v micromamba >/dev/null || fail "Debian has no llama.cpp; install micromamba, or name a build with \`dsdn image build llama --llama FOLDER\`"
     source=$PWD/conda
-    CONDA_REGISTER_ENVS=false micromamba create --yes --quiet --prefix "$source" --override-channels --channel conda-forge 'llama.cpp=*=cpu*' >conda.log 2>&1 ||
+    MAMBA_REGISTER_ENVS=false micromamba create --yes --quiet --prefix "$source" --override-channels --channel conda-forge 'llama.cpp=*=cpu*' >conda.log 2>&1 ||
         { cat conda.log >&2; fail "micromamba cannot install llama.cpp from conda-forge"; }
 }
 

@@ -73,8 +73,8 @@ def explain(messages: str, version: str) -> str:
         return f"pip cannot reach the package index to look for {missing[1]}"
     if missing:
         return (
-            f"{missing[1]} has no wheel for Python {feature_version(version)} on x86-64 Linux. Check the name, or allow a newer version. "
-            "If it is published only as source, build it with `pip wheel` and list that file instead"
+            f"{missing[1]} has no wheel for Python {feature_version(version)} on x86-64 Linux. Check the name, allow a newer version, "
+            "or choose a binary variant of it. If it is pure Python, build it with `pip wheel` and list that file"
         )
     errors = re.findall(r"(?m)^ERROR: (.+)", messages)
     return errors[0] if errors else "pip failed"

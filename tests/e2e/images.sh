@@ -16,7 +16,7 @@ stop_image_network() { # PROCESS...: a test that sets its own EXIT trap calls th
 }
 
 start_image_network() {
-    needs namespaces mkfs.erofs fsck.erofs mmdebstrap
+    needs namespaces mkfs.erofs fsck.erofs apt-get
     PATH=$(realpath "$1"):$PATH
     work=$(mktemp -d) # not in memory: every node keeps the layers
     dev=$work/dev

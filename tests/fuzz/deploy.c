@@ -3,6 +3,7 @@
 
 #include "client/deploy/html.h"
 #include "client/deploy/record.h"
+#include "client/images/oci_format.h"
 #include "sinks/handler/cgi.h"
 #include "sinks/handler/logbook.h"
 
@@ -52,12 +53,26 @@ static void check_response(const uint8_t *data, size_t size)
     }
 }
 
+static void check_container_image(const uint8_t *data, size_t size)
+{
+    struct local_image image = {0};
+    json_t *document = json_loadb((const char *)data, size, 0, NULL);
+    const json_t *layer = json_array_get(json_object_get(document, "layers"), 0);
+    const char *chosen = oci_index_choose(document);
+    CHECK(!chosen || strlen(chosen) == 64);
+    if (!oci_manifest_check(document, NULL) && layer) CHECK(oci_descriptor_hash(layer) != NULL);
+    if (!oci_config_read(document, &image, NULL)) CHECK(*image.folder == '/');
+    local_image_free(&image);
+    json_decref(document);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct logbook logbook;
     check_intent(data, size);
     check_record(data, size);
     check_page(data, size);
+    check_container_image(data, size);
     check_response(data, size);
     CHECK(logbook_add(&logbook, (const char *)data, size) <= logbook.len && logbook.len <= LOGBOOK_BYTES);
     return 0;
