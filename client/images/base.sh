@@ -128,7 +128,8 @@ needed_by() {
 install_llama() {
     command -v micromamba >/dev/null || fail "Debian has no llama.cpp; install micromamba, or name a build with \`dsdn image build llama --llama FOLDER\`"
     source=$PWD/conda
-    MAMBA_REGISTER_ENVS=false micromamba create --yes --quiet --prefix "$source" --override-channels --channel conda-forge 'llama.cpp=*=cpu*' >conda.log 2>&1 ||
+    trap 'micromamba env remove --yes --prefix "$source" &>/dev/null || true' EXIT # from the user's list of environments
+    micromamba create --yes --quiet --prefix "$source" --override-channels --channel conda-forge 'llama.cpp=*=cpu*' >conda.log 2>&1 ||
         { cat conda.log >&2; fail "micromamba cannot install llama.cpp from conda-forge"; }
 }
 

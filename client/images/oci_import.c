@@ -127,13 +127,10 @@ static int fetch(struct image_builder *b, const struct container *c, const char 
 {
     char copy[PATH_MAX + 16];
     json_t *config = NULL;
-    const bool is_uncompressed = strncmp(c->reference, "docker-archive:", strlen("docker-archive:")) == 0;
-    const char *compression =
-        is_uncompressed ? "--dest-oci-accept-uncompressed-layers" : "--dest-compress-format=gzip";
     (void)snprintf(copy, sizeof copy, "oci:%s/oci:image", work);
     int rc = run_skopeo(b, c->reference,
-                        WORDS("copy", "--quiet", "--remove-signatures", "--retry-times=2", compression,
-                              c->reference, copy,
+                        WORDS("copy", "--quiet", "--remove-signatures", "--retry-times=2",
+                              "--dest-compress-format=gzip", c->reference, copy,
                               oci_reference_is_loopback(c->reference) ? "--src-tls-verify=false" : NULL),
                         NULL, error);
     if (!rc) rc = inspect(b, copy, "--config", &config, error);
