@@ -33,6 +33,12 @@ program(dsdn-s3 s3 dsdn_service_s3)
 program(dsdn-validator validator dsdn_govern dsdn_service_validator)
 dsdn_loads_catalogues(dsdn dsdn-coordinator dsdn-replay)
 
+# The interpreter in the base `wasi`, which `dsdn` builds.
+add_executable(dsdn-wasi wasi/main.c)
+target_link_libraries(dsdn-wasi PRIVATE dsdn_exec)
+target_link_options(dsdn-wasi PRIVATE LINKER:--as-needed)
+add_dependencies(dsdn dsdn-wasi)
+
 # The user's program has two more names.
 foreach(name dsdn-agent storage-cli)
   add_custom_command(TARGET dsdn POST_BUILD COMMAND ${CMAKE_COMMAND} -E create_symlink dsdn $<TARGET_FILE_DIR:dsdn>/${name})

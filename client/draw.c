@@ -25,7 +25,7 @@ enum {
 struct entry {
     uint64_t ticket;
     const struct dsdn_row_node *node;
-    bool silent, excused;
+    bool drawable, silent, excused;
 };
 
 static int by_ticket(const void *one, const void *other)
@@ -80,6 +80,7 @@ static uint32_t list_entries(const struct dsdn_state *s, const struct dsdn_row_w
         bool drawable = worker->on_ring && dsdn_work_eligible(s, w, n, time_ms);
         entries[cnt++] = (struct entry){.ticket = dsdn_work_ticket(w, n),
                                         .node = n,
+                                        .drawable = drawable,
                                         .silent = !drawable && dsdn_node_heard(s, n) + RECENT_MS <= dsdn_clock_latest(s)};
     }
     qsort(entries, cnt, sizeof *entries, by_ticket);
@@ -129,14 +130,45 @@ static void append(const struct dsdn_state *s, struct draw_order *order, const s
     if (occurrences(order, operator) <= DRAW_PASSED_MAX) memcpy(order->operators[order->cnt++], operator, 32);
 }
 
+/* The caller frees *entries, after a failure too. */
+static int rank_workers(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms, const struct draw_prober *prober,
+                        struct entry **entries, uint32_t *cnt, struct dsdn_error *error)
+{
+    const uint32_t worker_cnt = s->tables[dsdn_TABLE_worker].live_cnt;
+    *cnt = 0;
+    *entries = calloc((size_t)worker_cnt + 1, sizeof **entries);
+    if (!*entries) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a list of %u workers", worker_cnt);
+    *cnt = list_entries(s, w, time_ms, *entries);
+    return excuse_dead(*entries, decisive_entries(*entries, *cnt), prober, error);
+}
+
+int client_draw_nodes(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms, const struct draw_prober *prober,
+                      struct draw_nodes *nodes, struct dsdn_error *error)
+{
+    const uint8_t *operators[DRAW_NODES_MAX];
+    struct entry *entries;
+    uint32_t cnt;
+    int rc = rank_workers(s, w, time_ms, prober, &entries, &cnt, error);
+    *nodes = (struct draw_nodes){.cnt = 0};
+    for (uint32_t i = 0; i < cnt && nodes->cnt < DRAW_NODES_MAX; i++) {
+        const struct dsdn_row_node *n = entries[i].node;
+        bool skipped = entries[i].excused || dsdn_gate_node_stake(s, n);
+        for (uint32_t k = 0; k < nodes->cnt; k++) skipped |= dsdn_work_same_owner(s, n->operator, operators[k]);
+        if (skipped) continue;
+        operators[nodes->cnt] = n->operator;
+        memcpy(nodes->ids[nodes->cnt++], n->id, 32);
+        nodes->available_cnt += entries[i].drawable;
+    }
+    free(entries);
+    return rc;
+}
+
 int client_draw_order(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms, const struct draw_prober *prober,
                       struct draw_order *order, struct dsdn_error *error)
 {
-    const uint32_t worker_cnt = s->tables[dsdn_TABLE_worker].live_cnt;
-    struct entry *entries = calloc((size_t)worker_cnt + 1, sizeof *entries);
-    if (!entries) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a list of %u workers", worker_cnt);
-    uint32_t cnt = list_entries(s, w, time_ms, entries);
-    int rc = excuse_dead(entries, decisive_entries(entries, cnt), prober, error);
+    struct entry *entries;
+    uint32_t cnt;
+    int rc = rank_workers(s, w, time_ms, prober, &entries, &cnt, error);
     order->cnt = 0;
     for (uint32_t i = 0; i < cnt && order->cnt < DRAW_ORDER_MAX; i++)
         if (!entries[i].excused) append(s, order, entries[i].node);

@@ -11,6 +11,7 @@
 
 enum {
     DRAW_PASSED_MAX = 2, /* workers that a confirmed result may have passed over; honest ones can be down or busy */
+    DRAW_NODES_MAX = DRAW_PASSED_MAX + 2,
     DRAW_ORDER_MAX = 32
 };
 
@@ -31,6 +32,14 @@ struct draw_prober {
  * A worker that a slash has left below the minimum stake is listed with an operator of zeros. */
 int client_draw_order(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms, const struct draw_prober *prober,
                       struct draw_order *order, struct dsdn_error *error);
+
+/* The first staked worker of each of the first operators in that order. */
+struct draw_nodes {
+    uint8_t ids[DRAW_NODES_MAX][32];
+    uint32_t cnt, available_cnt; /* the latter could be drawn now */
+};
+int client_draw_nodes(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms, const struct draw_prober *prober,
+                      struct draw_nodes *nodes, struct dsdn_error *error);
 
 /* client_draw_judge fails with PROOF if the workload's result passed over too many workers of that order. */
 int client_draw_judge(const struct dsdn_state *s, const struct dsdn_row_workload *w, const struct dsdn_row_execution *x,

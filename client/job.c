@@ -225,7 +225,9 @@ struct dsdn_put_options client_job_upload_options(const struct job *j, int part)
                                      .name = slash     ? slash + 1
                                              : p->path ? p->path
                                                        : p->name,
-                                     .is_public = true,
+                                     .is_public = !j->reader_cnt,
+                                     .readers = j->readers,
+                                     .reader_cnt = j->reader_cnt,
                                      .copies = j->options.copies,
                                      .days = j->options.days};
 }

@@ -41,6 +41,8 @@ struct job {
     struct dsdn_wasi_linked linked; /* zeros unless it is a WASI program */
     struct dsdn_workload workload; /* of a Linux program the image is its module */
     struct job_image *image;       /* NULL unless the program is a manifest */
+    const uint8_t *readers;        /* the nodes that can open its parts, 32 bytes each; none: they are public */
+    uint32_t reader_cnt;
     struct dsdn_workload_ids ids;
     struct dsdn_row_workload
         asks;     /* kind, steps_max, cpu, memory_mb and replicas, as the log will have them */

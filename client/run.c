@@ -1,7 +1,7 @@
 /* run.c: submits a workload: checks that nodes would take it and that it can be paid, and uploads its files. */
 #include "client/job.h"
 
-#include "client/draw.h"
+#include "client/privacy.h"
 #include "client/upload.h"
 #include "views/tokens.h"
 
@@ -59,6 +59,10 @@ static int check_money(struct running *r, struct dsdn *a, struct dsdn_error *err
 {
     char royalty[CLI_TOKENS_LEN];
     int rc = client_job_bill(&r->job, a, &r->bill, error);
+    if (!rc && r->terms.privacy && r->terms.privacy->needs_contract) {
+        r->fee = 0; /* --fee limits the price of the slot */
+        return client_job_confirm(a, r->terms.privacy->contract_price, &r->bill, error);
+    }
     if (!rc) rc = client_terms_escrow(a, &r->terms, r->bill.least, r->bill.most, &r->fee, error);
     if (!rc && r->terms.royalty) agent_info(a, TR(a, "the fee includes the model's royalty of %s tokens"), cli_tokens_text(r->terms.royalty, royalty));
     if (!rc && r->job.image && !r->job.image->is_private)
@@ -75,7 +79,7 @@ static int check(struct running *r, struct dsdn *a, struct dsdn_error *error)
         rc = dsdn_fail(error, DSDN_E_USAGE,
                        "this network does not run workloads: its feature level is %u",
                        dsdn_head(follower_state(&a->follower))->feature_level);
-    if (!rc) rc = client_job_await_workers(&r->job, a, &r->terms, error);
+    if (!rc) rc = r->terms.privacy ? client_privacy_plan(a, &r->job, &r->terms, error) : client_job_await_workers(&r->job, a, &r->terms, error);
     return agent_end(a, rc);
 }
 
@@ -92,6 +96,7 @@ static int upload(struct running *r, struct dsdn *a, struct dsdn_error *error)
     int rc = client_work_enter(a, r->job.options.days, &visit, error);
     memcpy(r->owner, a->key.public_key, 32);
     if (!rc) rc = client_job_store_layers(&r->job, a, error);
+    if (!rc && r->terms.privacy) client_privacy_bind(r->terms.privacy, &r->job);
     for (int i = 0; i < JOB_PARTS && !rc; i++) {
         const struct dsdn_put_options put = client_job_upload_options(&r->job, i);
         if (r->job.parts[i].bytes.len) rc = client_upload_for_workload(a, &put, r->objects[i], error);
@@ -136,7 +141,10 @@ static int submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsd
     const struct dsdn_state *s = follower_state(&a->follower);
     uint8_t name[32], rows[3][32] = {{0}};
     uint64_t now = agent_now(a);
-    name_of(r, a, name);
+    if (r->terms.privacy)
+        memcpy(name, r->terms.privacy->name, 32);
+    else
+        name_of(r, a, name);
     for (int i = 0; i < 3; i++)
         if (!dsdn_zero32(r->objects[i])) {
             uint32_t row = dsdn_query_object(s, r->owner, r->objects[i]);
@@ -209,10 +217,11 @@ static int store_and_submit(struct running *r, struct dsdn *a, uint8_t key[32], 
     r->job.options.copies = client_work_copies(a, r->job.options.copies);
     int rc = check_money(r, a, error);
     if (rc || (rc = store(r, a, error)) || (rc = restore_files(r, a, error))) return rc;
+    if (r->terms.privacy && (rc = client_privacy_contract(a, &r->job, &r->terms, error))) return rc;
     rc = submit(r, a, key, error);
     if (rc && a->sent.rejected_cnt && has_lost_a_file(r, a) && !(rc = restore_files(r, a, error)))
         rc = submit(r, a, key, error);
-    if (!rc) rc = restore_files(r, a, error);
+    if (!rc && !r->terms.privacy) rc = restore_files(r, a, error); /* a private file would get a new key */
     if (!rc) client_work_tidy(a);
     return rc;
 }
@@ -236,6 +245,7 @@ static int prepare_image(struct running *r, struct dsdn_error *error)
     if (!r->terms.prepare_image) return dsdn_fail(error, DSDN_E_FORMAT, JOB_NEEDS_COMMAND);
     if (r->terms.auction)
         return dsdn_fail(error, DSDN_E_USAGE, "scripts and images cannot be auctioned, because no vote can judge their results; leave out --auction");
+    r->job.image->is_private = r->terms.privacy != NULL;
     return r->terms.prepare_image(r->terms.self, &r->job, error);
 }
 

@@ -6,11 +6,14 @@
 #include "roles/events.h"
 
 struct job;
+struct privacy;
 
 /* Zeros mean the tariff and no model. */
 struct work_terms {
     bool auction;
     const char *contract, *model; /* a key or its first digits; NULL: none */
+
+    struct privacy *privacy; /* privacy.h; NULL: the run is public */
 
     /* Completes a loaded job that is an image (catalog/run.h).  NULL: images are refused. */
     int (*prepare_image)(const void *self, struct job *j, struct dsdn_error *error);

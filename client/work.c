@@ -1,7 +1,7 @@
 /* work.c: results of workloads, which the nodes that ran them keep. */
 #include "client/workloads.h"
 
-#include "client/draw.h"
+#include "client/privacy.h"
 #include "client/probe.h"
 #include "client/product.h"
 #include "client/raw.h"
@@ -9,6 +9,7 @@
 #include "roles/matrix/queries.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
+#include "sinks/images/sealing.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -131,6 +132,7 @@ int dsdn_get_result(struct dsdn *client, const uint8_t workload[32], bool with_s
             rc = client_product_download(client, workload, r, error);
         else if (!rc)
             rc = download_released(client, workload, with_store, r, error);
+        if (!rc && r->is_image && r->answer.status == DSDN_ANSWER_PRIVATE) rc = client_privacy_open(client, workload, r, error);
         rc = agent_end(client, rc);
     }
     if (rc) {

@@ -16,7 +16,7 @@ if(DSDN_PROGRAMS)
     endif()
   endforeach()
   install(TARGETS ${programs} RUNTIME COMPONENT programs)
-  install(TARGETS dsdn-guest RUNTIME DESTINATION libexec/dsdn COMPONENT programs) # see dsdn_run_find_guest
+  install(TARGETS dsdn-guest dsdn-wasi RUNTIME DESTINATION libexec/dsdn COMPONENT programs) # see dsdn_run_find_guest
   if(TARGET dsdn-lan) # services/host/p2p/lan_child.c looks for it here
     install(TARGETS dsdn-lan RUNTIME DESTINATION libexec/dsdn COMPONENT programs)
   endif()

@@ -418,7 +418,7 @@ does() { # does NODE: how many chunks it has, and what the log has that it compu
     printf '%s chunks' "$(sed -n 's/.*"held":\([0-9]*\).*/\1/p' <<<"$figures")"
     case $figures in
     *'"slots":0,'*) ;;
-    *'"programs":2,'*) echo ", computes WebAssembly, Linux programs and images" ;;
+    *'"images":1,'*) echo ", computes WebAssembly, Linux programs and images" ;;
     *'"programs":1,'*) echo ", computes WebAssembly and Linux programs" ;;
     *'"slots":'*) echo ", computes WebAssembly" ;;
     esac

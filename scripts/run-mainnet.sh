@@ -99,7 +99,9 @@ declare -A given=() kind=(
     [DSDN_IMAGE_CACHE_MIB]=0-4294967295 [DSDN_STATE_DIR]=text [DSDN_UNSAFE]=flag
     [DSDN_NODE_COMPUTE_KERNEL]="cpu portable opencl" [DSDN_NODE_COMPUTE_ATTEST]=flag
     [DSDN_NODE_OFFER_PRICE]=text [DSDN_NODE_OFFER_SLOTS]=1-16 [DSDN_NODE_OFFER_HOURS]="1 24 168 720"
-    [DSDN_NODE_OFFER_TIER]="bronze silver gold" [DSDN_NODE_OFFER_LINUX]=flag
+    [DSDN_NODE_OFFER_TIER]="bronze silver gold" [DSDN_NODE_OFFER_LINUX]=flag [DSDN_NODE_OFFER_IMAGES]=flag
+    [DSDN_NODE_COMPUTE_CGROUP]=text [DSDN_IMAGE_PUBLISHER]=text
+    [DSDN_NODE_COMPUTE_IMAGES]=flag [DSDN_NODE_COMPUTE_ISOLATION]="auto kvm sandbox emulation" [DSDN_NODE_LAYER_CACHE]=1-1048576
     [LOG_LEVEL]="error info debug" [LOG_JSON]=flag)
 
 # check_value NAME: what it says is of its kind.

@@ -1,6 +1,7 @@
 /* run.c: `run`, `result`, `logs` and `cancel`. */
 #include "apps/dsdn/deploy.h"
 #include "apps/dsdn/image.h"
+#include "apps/dsdn/privacy.h"
 
 #include "client/job.h"
 #include "client/local.h"
@@ -23,6 +24,8 @@
 /* Options that only this file reads. */
 static struct {
     const char *model, *repeat;
+    bool is_private;
+    struct cli_list on;
 } own;
 
 /* ---- input ---- */
@@ -255,10 +258,17 @@ int await_result(const struct session *s, const uint8_t workload[32], struct dsd
 
 static int submit(const struct session *s, const struct dsdn_run_options *run, uint8_t workload[32], struct dsdn_error *error)
 {
-    const struct work_terms terms = {.auction = s->options->market.auction, .contract = s->options->market.contract, .model = own.model};
+    struct privacy privacy = privacy_of(s->options, &own.on);
+    const struct work_terms terms = {.auction = s->options->market.auction,
+                                     .contract = s->options->market.contract,
+                                     .model = own.model,
+                                     .privacy = own.is_private || own.on.cnt ? &privacy : NULL};
+    if (terms.privacy && terms.auction) return dsdn_fail(error, DSDN_E_USAGE, "a private run cannot be auctioned, because its node must be known first");
     struct named_image n;
     int rc = named_image_open(&n, s->options, &s->client->options, s->client, names_image(run->program) ? run->program : NULL, error);
-    return named_image_close(&n, rc ? rc : image_run_submit(&n.run, run, &terms, workload, error));
+    if (!rc) rc = image_run_submit(&n.run, run, &terms, workload, error);
+    if (!dsdn_zero32(workload)) privacy_describe(&privacy);
+    return named_image_close(&n, rc);
 }
 
 static int run_remotely(const struct session *s, const struct dsdn_run_options *run, struct dsdn_error *error)
@@ -332,6 +342,7 @@ static int command_run(void *options, const struct cli_arguments *arguments, str
     int rc = check_run_options(o, &run.max_fee, error);
     if (!rc) rc = check_program_stays(o, run.program, error);
     if (!rc) warn_of_unread_input(o, run.program);
+    if (!rc && o->local && own.is_private) answer_warn("%s", spoken("this run is on this machine, so no node can read it"));
     if (!rc && run.program && !names_image(run.program)) say_unused_image_options(o);
     if (!rc && (own.repeat || (o->local && names_image(run.program)))) return run_image_here(o, &run, error);
     if (rc || o->local) return rc ? rc : run_locally(o, &run, error);
@@ -385,6 +396,10 @@ static const struct cli_option run_options[] = {
      .doc = "let the output replace the program, or the input of a failed run"},
     {"model", 0, CLI_TEXT, "ID", CLI_OWN(own, model),
      .doc = "run this published model instead of a PROGRAM, and pay its royalty"},
+    {"private", 0, CLI_FLAG, NULL, CLI_OWN(own, is_private), .doc = "encrypt program, data and result, so that only the nodes of --on can read them"},
+    {"on", 0, CLI_LIST, "NODE|any", CLI_OWN(own, on),
+     .doc = "run privately on this node, in a rented slot; repeat it for alternatives.  any: on two of four drawn nodes"},
+    {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "accept the nodes of a private run without being asked"},
     {"repeat", 0, CLI_TEXT, "WORKLOAD", CLI_OWN(own, repeat),
      .doc = "repeat anybody's exact run on this machine; the status is 3 if the log has another result"},
     {.name = NULL}};
@@ -395,12 +410,13 @@ static const struct cli_option store_after_option[] = {
     {.name = NULL}};
 
 static const struct cli_scope run_scopes[] = {
-    {.options = "--fee --nodes --no-wait --copies --days --auction --contract --gas-price",
+    {.options = "--fee --nodes --no-wait --copies --days --auction --contract --gas-price --on",
      .not_with = "--local"},
     {.options = "--fee --nodes --no-wait --copies --days --auction --contract --gas-price --model --input --store --dir --env --seed "
-                "--time --steps --seconds --processes --memory --reserve --fast --requirements --base --refresh",
+                "--time --steps --seconds --processes --memory --reserve --fast --requirements --base --refresh --private --on",
      .not_with = "--repeat"},
     {.options = "--requirements --base --refresh", .not_with = "--model"},
+    {.options = "--yes", .only_with = "--private --on"},
     {.options = "--output --store-after", .not_with = "--no-wait"},
     {.options = NULL}};
 
@@ -410,13 +426,13 @@ const struct cli_command run_command = {
     .usage = "run PROGRAM [--input FILE] [--store FILE] [--steps N] [--fee TOKENS] [-o FILE]\n"
              "run PROGRAM [--input FILE] [--dir DIR] [--data DIR] [--env NAME=VALUE] [-- ARGUMENT...]\n"
              "run SCRIPT.py|SCRIPT.js|docker://IMAGE|oci:FOLDER [--fast] [-- ARGUMENT...]\n"
-             "run PROGRAM --local\n"
+             "run PROGRAM --local | --private [--on NODE|any]\n"
              "run --repeat WORKLOAD\n"
              "run PROGRAM --auction | --contract ID\n"
              "run --model ID [--auction] [--input FILE] [-- ARGUMENT...]",
     .doc = "Runs a program on the network, waits, and writes its output.  PROGRAM is a Python or JavaScript file, a container image,\n"
            "a WebAssembly module, a static Linux binary, or a tar archive with /main.  It gets --input as standard input, and nothing of this\n"
-           "machine that you do not name.  The program, input, store, folders, arguments and variables are public: they are uploaded\n"
+           "machine that you do not name.  Without --private, the program and all that it gets are public: they are uploaded\n"
            "unencrypted, so that others can check the result.  The workload ID is printed to standard error.",
     .options = {run_options, program_options, image_options, publisher_option, store_after_option, workload_options, data_folder_option,
                 reserve_option, copies_option, output_option, days_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},

@@ -1,6 +1,7 @@
 /* run.c: makes a job of an image, and submits it. */
 #include "client/catalog/run.h"
 
+#include "client/catalog/wrap.h"
 #include "sinks/exec/qemu/machine.h"
 #include "sinks/files/format.h"
 
@@ -75,8 +76,8 @@ int image_run_load(const struct image_run *run, const struct dsdn_run_options *o
     return rc || !j->image ? rc : prepare(run, j, error);
 }
 
-int image_run_submit(const struct image_run *run, const struct dsdn_run_options *options,
-                     const struct work_terms *terms, uint8_t workload[32], struct dsdn_error *error)
+static int submit(const struct image_run *run, const struct dsdn_run_options *options,
+                  const struct work_terms *terms, uint8_t workload[32], struct dsdn_error *error)
 {
     struct work_terms with_images = *terms;
     struct dsdn_run_options o;
@@ -87,5 +88,17 @@ int image_run_submit(const struct image_run *run, const struct dsdn_run_options 
     int rc = describe(run, options, &o, &manifest, error);
     if (!rc) rc = client_run_on_terms(run->source->client, &o, &with_images, workload, error);
     free(manifest);
+    return rc;
+}
+
+int image_run_submit(const struct image_run *run, const struct dsdn_run_options *options,
+                     const struct work_terms *terms, uint8_t workload[32], struct dsdn_error *error)
+{
+    struct wrapped_program wrapped;
+    if (!terms->privacy || run->image || terms->model) return submit(run, options, terms, workload, error);
+    memset(workload, 0, 32);
+    int rc = wrapped_program_open(&wrapped, run->source, options, error);
+    if (!rc) rc = submit(&wrapped.run, &wrapped.options, terms, workload, error);
+    wrapped_program_close(&wrapped);
     return rc;
 }

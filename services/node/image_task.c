@@ -5,6 +5,7 @@
 #include "log/hash.h"
 #include "log/private_dir.h"
 #include "sinks/exec/program.h"
+#include "sinks/exec/vm/tool.h"
 
 #include <errno.h>
 #include <fts.h>
@@ -66,7 +67,7 @@ static int choose_fast_mode(struct image_task *task, const struct dsdn_machine *
 {
     struct task_self_test *test = &task->self_test;
     const char *cgroup = image_task_cgroup(task);
-    char memo[MEMO_PATH_CAP];
+    char memo[MEMO_PATH_CAP], tool[PATH_MAX];
     if (!machine && test->isolation != DSDN_ISOLATION_AUTO && test->isolation != DSDN_ISOLATION_SANDBOX)
         return dsdn_fail(error, DSDN_E_NOT_FOUND,
                          "--compute-isolation needs a machine, and none could be fetched from the catalog");
@@ -77,7 +78,8 @@ static int choose_fast_mode(struct image_task *task, const struct dsdn_machine *
         return dsdn_fail(
             error, DSDN_E_IO,
             "without KVM, images need a cgroup: install the drop-in compute-images.conf, or set --compute-cgroup");
-    return dsdn_run_able(cgroup, error);
+    rc = dsdn_vm_find_tool("fsck.erofs", "erofs-utils", tool, sizeof tool, error);
+    return rc ? rc : dsdn_run_able(cgroup, error);
 }
 
 static int self_test(struct image_task *task, struct dsdn_error *error)
