@@ -1,9 +1,10 @@
 /* Images of programs.  Input: choices u8, then an image.  choices: bit 0 make the sums of the headers right.
- * What is taken for an archive stays in its folder and in its bytes. */
+ * What is taken for an archive stays in its folder and in its bytes, and a manifest has one encoding. */
 #include "tests/fuzz/fuzz.h"
 
 #include "sinks/exec/vm.h"
 #include "sinks/exec/vm/image.h"
+#include "sinks/images/manifest.h"
 
 enum { BLOCK = 512 };
 
@@ -30,6 +31,17 @@ static void check_path(const char *path)
     CHECK(!strstr(framed, "//") && !strstr(framed, "/./") && !strstr(framed, "/../"));
 }
 
+static void check_manifest_and_layer(struct dsdn_view bytes)
+{
+    struct dsdn_image_manifest manifest;
+    uint8_t *again;
+    size_t len;
+    CHECK(dsdn_layer_check_head(bytes, bytes.len, NULL) || bytes.len % DSDN_LAYER_BLOCK == 0);
+    if (dsdn_image_manifest_read(bytes, &manifest, NULL)) return;
+    CHECK(dsdn_image_manifest_write(&manifest, &again, &len, NULL) == 0 && len == bytes.len && memcmp(again, bytes.bytes, len) == 0);
+    free(again);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
@@ -37,6 +49,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (!size) return 0;
     uint8_t *bytes = fuzz_copy(data + 1, size - 1);
     struct dsdn_view image = {bytes, size - 1};
+    check_manifest_and_layer(image);
     if (data[0] & 1) fix_sums(bytes, size - 1);
     int rc = dsdn_vm_check(image, &error);
     CHECK(rc ? error.code == rc && error.message[0] : size > BLOCK);

@@ -64,6 +64,30 @@ static const struct dsdn_row_quote *offer_after_restart(struct dsdn_node_offer p
     return q;
 }
 
+static void assert_images_after(enum dsdn_node_images ability, bool declared)
+{
+    dsdn_node_runs_images(host.node, ability);
+    run_until_idle();
+    const struct dsdn_row_seller *seller = dsdn_seller_of(chain_state(&chain), key_bytes(&chain, NODE_0));
+    assert_int_equal(worker_row(NODE_0)->programs, declared ? DSDN_PROGRAMS_IMAGES : DSDN_PROGRAMS_LINUX);
+    assert_int_equal(seller ? seller->images : 0, declared ? 2 : 0);
+}
+
+static void images_are_offered_from_protocol_6_on_while_the_self_test_passes(void **unused)
+{
+    (void)unused;
+    open_node(NODE_0);
+    host.options.offer = (struct dsdn_node_offer){.price = TOKEN, .hours = 24, .slots = 2, .images = true};
+    restart(&host);
+    assert_images_after(DSDN_NODE_IMAGES_YES, false);
+    dsdn_sys_head_edit(chain_state(&chain), 0)->version = DSDN_PROTOCOL(6, 0, 0);
+    assert_images_after(DSDN_NODE_IMAGES_CHECKING, false);
+    assert_images_after(DSDN_NODE_IMAGES_YES, true);
+    restart(&host);
+    assert_images_after(DSDN_NODE_IMAGES_CHECKING, true);
+    assert_images_after(DSDN_NODE_IMAGES_NO, false);
+}
+
 static void a_change_of_any_one_term_replaces_the_offer(void **unused)
 {
     (void)unused;
@@ -128,6 +152,7 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {TEST(a_change_of_any_one_term_replaces_the_offer), TEST(a_keeper_confirms_a_right_result),
-                                       TEST(a_keeper_refutes_the_entry_that_it_found)};
+                                       TEST(a_keeper_refutes_the_entry_that_it_found),
+                                       TEST(images_are_offered_from_protocol_6_on_while_the_self_test_passes)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
