@@ -92,7 +92,7 @@ echo "NumPy: $((once - empty)) bytes, and $((twice - once)) after an edit"
 echo 'module.exports = (a) => a * 2' >double.js
 echo 'console.log(require("./double")(process.argv[2]))' >main.js
 ends 0 dsdn market order 1 --hours 24 --price 0.05 --images --yes --json
-ends 0 dsdn run main.js --fast --contract "$(jq -r '.details.contracts[0].id' out)" -- 21
+ends 0 dsdn run main.js --fast --contract "$(jq -r '.details.list[0].id' out)" -- 21
 says 42
 says "ran on node " err
 
@@ -120,7 +120,7 @@ refuses 6 "no longer stored" dsdn image list --image-publisher "$publisher"
 echo 'import random, sys; print(sys.argv[1].upper(), random.random())' >shout.py
 refuses 1 "--yes" dsdn market publish shout.py --name shout
 ends 0 other market publish shout.py --name shout --royalty 0.5 --fast --nodes 1 --seconds 100 --yes
-ends 0 dsdn run --model "$(dsdn market models --json | jq -r '.details.models[0].id')" --json -- quiet
+ends 0 dsdn run --model "$(dsdn market models --json | jq -r '.details.list[0].id')" --json -- quiet
 holds '.details | (.output | startswith("QUIET")) and (.workload | .mode == "fast" and (.nodes | length) == 1 and .steps_max == 100000000000)'
-has_earned() { dsdn market models --json | jq -e '.details.models[0].earned == "50000000"' >/dev/null || { nap 2 && false; }; }
+has_earned() { dsdn market models --json | jq -e '.details.list[0].earned == "50000000"' >/dev/null || { nap 2 && false; }; }
 await has_earned || fail "the model earned no royalty"
