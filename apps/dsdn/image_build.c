@@ -1,5 +1,6 @@
 #include "apps/dsdn/image_build.h"
 
+#include "client/images/javascript.h"
 #include "sinks/exec/qemu/machine.h"
 #include "views/amounts.h"
 
@@ -40,6 +41,7 @@ static int make_image(struct image_builder *b, const char *name, struct local_im
                       struct dsdn_error *error)
 {
     if (local_image_is_reference(name)) return local_image_of_reference(b, name, image, error);
+    if (javascript_is_script(name)) return local_image_of_javascript(b, name, image, error);
     if (local_image_is_script(name)) return local_image_of_script(b, name, NULL, image, error);
     if (!image_machine_memory(name)) return local_base(b, name, image, error);
     *image = (struct local_image){.layer_cnt = 1};

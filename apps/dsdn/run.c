@@ -271,6 +271,12 @@ static int submit(const struct session *s, const struct dsdn_run_options *run, u
     return named_image_close(&n, rc);
 }
 
+static bool is_image(const struct session *s, const uint8_t workload[32])
+{
+    uint32_t row = dsdn_workload_find(session_state(s), workload);
+    return row != DSDN_NO_ROW && dsdn_workload_at(session_state(s), row)->kind == DSDN_WORK_IMAGE;
+}
+
 static int run_remotely(const struct session *s, const struct dsdn_run_options *run, struct dsdn_error *error)
 {
     uint8_t workload[32] = {0};
@@ -280,6 +286,7 @@ static int run_remotely(const struct session *s, const struct dsdn_run_options *
     if (rc ? !dsdn_zero32(workload) : s->options->no_wait) note_workload(s, workload);
     if (rc == DSDN_E_INTERRUPTED && !dsdn_zero32(workload))
         return dsdn_fail(error, rc, "stopped; the workload may have been submitted: check with `dsdn status %s`", hex);
+    if (!rc && own.model && has_image_options(s->options) && !is_image(s, workload)) say_unused_image_options(s->options);
     if (!rc && s->options->no_wait) puts(hex);
     return rc || s->options->no_wait ? rc : await_result(s, workload, error);
 }

@@ -1,8 +1,11 @@
 #include "client/catalog/publish.h"
 
 #include "client/light.h"
+#include "client/rent.h"
 #include "client/work_account.h"
+#include "roles/chain/queries.h"
 #include "roles/dsdn.h"
+#include "roles/economy/queries.h"
 #include "roles/storage/chunk.h"
 #include "roles/work/queries.h"
 #include "sinks/exec/qemu/machine.h"
@@ -35,19 +38,34 @@ static int store_bytes(struct dsdn *a, const char *name, struct dsdn_view bytes,
                             : dsdn_put_file(a, &put, object, error);
 }
 
-/* One transaction deletes and declares it, so that no reader finds it missing. */
+/* One transaction deletes and declares it, so that no reader finds it missing.  Events fail one by one, so
+ * the declaration must be sure to pass: even an empty object needs a funded lease. */
 static int point(struct dsdn *a, const uint8_t pointer[32], const uint8_t target[32],
                  struct dsdn_error *error)
 {
+    const struct dsdn_rent_view view = client_rent_view(a, a->key.public_key);
+    const struct dsdn_ev_rent_paid rent = {view.owner,
+                                           {0, dsdn_rent_needed(&view, 0, DSDN_DAY_MS / 1000) + 1}};
+    const struct dsdn_ev_delete_requested deleted = {.target = pointer};
     const struct dsdn_ev_object_declared declared = {
-        .object = pointer, .owner = a->key.public_key, .rf = 1, .visibility = 1, .manifest = target};
-    const struct agent_event events[] = {
-        {dsdn_EVENT_delete_requested, &(struct dsdn_ev_delete_requested){.target = pointer}},
-        {dsdn_EVENT_object_declared, &declared}};
+        .object = pointer, .owner = view.owner, .rf = 1, .visibility = 1, .manifest = target};
+    struct agent_event events[3];
+    uint32_t cnt = 0;
     uint8_t old[32];
-    if (!dsdn_catalog_follow(follower_state(&a->follower), a->key.public_key, pointer, old))
-        return agent_do_all(a, events + 1, 1, error);
-    return dsdn_equal32(old, target) ? DSDN_OK : agent_do_all(a, events, 2, error);
+    bool exists = dsdn_catalog_follow(view.state, view.owner, pointer, old);
+    bool rented = dsdn_rent_known(view.state) && dsdn_storage_price(view.state);
+    if (exists && dsdn_equal32(old, target)) return DSDN_OK;
+    if (rented && dsdn_tariff_refusal(view.state, view.now_ms))
+        return dsdn_fail(
+            error, DSDN_E_INCOMPLETE,
+            "the network takes no new files until its validators report a token price again (STALE_PRICE)");
+    if (rented && rent.amount.units > dsdn_chain_spendable(view.state, view.owner, view.now_ms) / 2)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "this key has too few tokens to keep its lease; see `dsdn balance`");
+    if (rented) events[cnt++] = (struct agent_event){dsdn_EVENT_rent_paid, &rent};
+    if (exists) events[cnt++] = (struct agent_event){dsdn_EVENT_delete_requested, &deleted};
+    events[cnt++] = (struct agent_event){dsdn_EVENT_object_declared, &declared};
+    return agent_do_all(a, events, cnt, error);
 }
 
 int catalog_delegate(struct dsdn *a, const uint8_t delegate[32], struct dsdn_error *error)

@@ -53,7 +53,7 @@ static bool is_foreign_variable(const char *assignment)
     static const char *const kept[] = {"DSDN_BLOCK_MS=",   "DSDN_CAPACITY=",    "DSDN_IDLE_MS=",   "DSDN_MEMBERS=",
                                        "DSDN_NODE_COMPUTE", "DSDN_NODE_WATCH=", "DSDN_OPERATORS=", "DSDN_PARAMETERS=",
                                        "DSDN_PLAYGROUND=", "DSDN_PORTS=",       "DSDN_PROTOCOL=",  "DSDN_S3=",
-                                       "DSDN_ECONOMY="};
+                                       "DSDN_ECONOMY=",    "DSDN_NODE_SERVICE_OUTBOUND="};
     for (size_t i = 0; i < COUNT(kept); i++)
         if (begins_with(assignment, kept[i])) return false;
     return begins_with(assignment, "DSDN_") || begins_with(assignment, "DA_");

@@ -255,10 +255,12 @@ int dsdn_catalog_put_machine(struct dsdn_catalog *catalog, const struct dsdn_cat
         /* A client may be about to submit a workload for the latest one. */
         if (!replaced || predecessors++ == 0 || is_used(self, old->file.hash)) kept[cnt++] = *old;
     }
-    if (cnt > DSDN_CATALOG_MACHINES_MAX && is_used(self, kept[--cnt].file.hash))
+    /* Only a machine of another release makes room. */
+    if (cnt > DSDN_CATALOG_MACHINES_MAX &&
+        (kept[--cnt].version == machine->version || is_used(self, kept[cnt].file.hash)))
         return dsdn_fail(
             error, DSDN_E_TOO_LARGE,
-            "the catalog has %d machines, and workloads still name the oldest; try again when they have expired",
+            "the catalog has %d machines, which are all in use; try again when their workloads have expired",
             DSDN_CATALOG_MACHINES_MAX);
     memcpy(catalog->machines, kept, cnt * sizeof *kept);
     catalog->machine_cnt = cnt;

@@ -9,7 +9,7 @@ needs qemu-system-x86_64 skopeo umoci
 start_image_network "$1" DSDN_ECONOMY=1
 
 other() { dsdn "$@" --home "$dev/operator-2"; }
-balance() { dsdn balance --json | jq -c .details; }
+balance() { dsdn balance --json --quiet | jq .details.balance; }
 stored_bytes() { # of all objects in the log
     dsdn-replay query "$dev/coordinator/log" --table object --format ndjson --quiet | jq -s '[.. | .size? // empty | tonumber] | add'
 }
@@ -52,6 +52,8 @@ ends 0 dsdn image list --home reader --json
 holds '[.details.bases[].name] == ["python"] and [.details.machines[].memory_mib] == [512]'
 
 # ---- refusals cost nothing
+is_billed() { dsdn status "$id" --json | jq -e .details.cost >/dev/null; }
+await is_billed || fail "the run has no receipt"
 before=$(balance)
 mkdir -p broken && echo '{' >broken/index.json
 refuses 1 "cannot be auctioned" dsdn run probe.py --auction

@@ -4,7 +4,7 @@
 
 #include "sinks/exec/vm.h"
 #include "sinks/exec/vm/image.h"
-#include "sinks/images/manifest.h"
+#include "sinks/images/catalog.h"
 
 enum { BLOCK = 512 };
 
@@ -42,6 +42,20 @@ static void check_manifest_and_layer(struct dsdn_view bytes)
     free(again);
 }
 
+static void check_catalog(struct dsdn_view bytes)
+{
+    static struct dsdn_catalog catalog, again;
+    struct dsdn_text text;
+    if (dsdn_catalog_parse(bytes, &catalog, NULL)) return;
+    dsdn_text_init(&text, DSDN_CATALOG_BYTES_MAX, 0);
+    dsdn_text_open(&text, '{');
+    dsdn_catalog_describe(&catalog, &text);
+    dsdn_text_close(&text, '}');
+    CHECK(dsdn_catalog_parse((struct dsdn_view){(const uint8_t *)text.bytes, text.len}, &again, NULL) == 0);
+    CHECK(again.base_cnt == catalog.base_cnt && again.machine_cnt == catalog.machine_cnt);
+    dsdn_text_free(&text);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
@@ -50,6 +64,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     uint8_t *bytes = fuzz_copy(data + 1, size - 1);
     struct dsdn_view image = {bytes, size - 1};
     check_manifest_and_layer(image);
+    check_catalog(image);
     if (data[0] & 1) fix_sums(bytes, size - 1);
     int rc = dsdn_vm_check(image, &error);
     CHECK(rc ? error.code == rc && error.message[0] : size > BLOCK);
