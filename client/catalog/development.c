@@ -17,6 +17,7 @@
 #define FUNDS     UINT64_C(5000000000000) /* 50,000 tokens */
 
 enum {
+    KEY_NAME_CAP = 32,
     TURN_MS = 100,
     LAGGARDS_MS = 20000, /* after a new catalog, so long all nodes are waited for, and later only one */
     NODES_MS = 180000,
@@ -47,26 +48,33 @@ static bool is_directory_of(const struct dsdn *a, const char *dir)
     return same;
 }
 
-/* Returns the name of the publisher's key in the directory, or NULL. */
-static const char *find_publisher(const struct dsdn *a, const uint8_t publisher[32], char dir[DEV_PATH_CAP])
+/* Without validators, the founders are the sequencer or the members of its committee. */
+static bool find_publisher(const struct dsdn *a, const uint8_t publisher[32], char dir[DEV_PATH_CAP],
+                           char key_name[KEY_NAME_CAP])
 {
+    static const char *const usual[] = {"founder.key", "authority.key", PAYER_KEY};
+    const uint32_t usual_cnt = sizeof usual / sizeof *usual;
     bool found = (dev_directory(dir) && is_directory_of(a, dir)) ||
                  (!client_path(a->options.home, "..", dir, NULL) && is_directory_of(a, dir));
-    if (!found) return NULL;
-    return has_key(dir, "founder.key", publisher) ? "founder.key"
-           : has_key(dir, PAYER_KEY, publisher)   ? PAYER_KEY
-                                                  : NULL;
+    for (uint32_t i = 0; found && i < usual_cnt + a->follower.genesis.event.committee.count; i++) {
+        if (i < usual_cnt)
+            (void)snprintf(key_name, KEY_NAME_CAP, "%s", usual[i]);
+        else
+            (void)snprintf(key_name, KEY_NAME_CAP, "member-%u.key", i - usual_cnt + 1);
+        if (has_key(dir, key_name, publisher)) return true;
+    }
+    return false;
 }
 
 bool catalog_is_automatic(const struct image_source *source, const uint8_t publisher[32])
 {
     const struct dsdn *a = source->client;
-    char dir[DEV_PATH_CAP];
+    char dir[DEV_PATH_CAP], key_name[KEY_NAME_CAP];
     uint8_t account[32];
     if (!dsdn_catalog_default_publisher(&a->follower.genesis, account) || !dsdn_equal32(account, publisher))
         return false;
     (void)dsdn_catalog_follow(follower_state(&a->follower), publisher, dsdn_catalog_delegation, account);
-    return dsdn_equal32(account, publisher) && find_publisher(a, publisher, dir);
+    return dsdn_equal32(account, publisher) && find_publisher(a, publisher, dir, key_name);
 }
 
 /* ---- publishing ---- */
@@ -127,13 +135,12 @@ int catalog_publish_automatically(struct image_source *source, const struct cata
                                   struct dsdn_error *error)
 {
     struct dsdn *a = source->client;
-    char dir[DEV_PATH_CAP];
+    char dir[DEV_PATH_CAP], key_name[KEY_NAME_CAP];
     uint8_t publisher[32];
     uint64_t sequence = 0;
-    const char *key_name = dsdn_catalog_default_publisher(&a->follower.genesis, publisher)
-                               ? find_publisher(a, publisher, dir)
-                               : NULL;
-    if (!key_name) return dsdn_fail(error, DSDN_E_AGAIN, DEV_NOT_RUNNING);
+    if (!dsdn_catalog_default_publisher(&a->follower.genesis, publisher) ||
+        !find_publisher(a, publisher, dir, key_name))
+        return dsdn_fail(error, DSDN_E_AGAIN, DEV_NOT_RUNNING);
     if (entry && entry->base)
         agent_info(a, TR(a, "publishing the base %s on the development network"), entry->name);
     if (entry && entry->machine)

@@ -228,6 +228,10 @@ int image_run_repeat(struct image_source *source, const uint8_t workload[32], st
     if (done == DSDN_NO_ROW || w.state != DSDN_WORK_DONE)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "the workload has no result to compare with; see `dsdn status`");
+    uint32_t input = dsdn_object_find(s, w.input);
+    if (input != DSDN_NO_ROW && dsdn_object_at(s, input)->enc)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "a private run cannot be repeated from the log; run its program with --local");
     const struct dsdn_row_execution x = *dsdn_execution_at(s, done);
     int rc = download_parts(source->client, &w, parts, error);
     if (!rc) rc = repeat(source, &w, &x, parts, result, error);
