@@ -7,6 +7,7 @@ file(GLOB sources CONFIGURE_DEPENDS *.c images/*.c)
 add_library(dsdn_client STATIC ${sources})
 target_link_libraries(dsdn_client PUBLIC dsdn_service_host dsdn_exec PRIVATE PkgConfig::SODIUM)
 dsdn_embed(dsdn_client images/base.sh image_base_script)
+dsdn_embed(dsdn_client images/model_convert.py model_convert_script)
 dsdn_embed(dsdn_client images/python_plan.py python_plan_script)
 dsdn_embed(dsdn_client images/python_install.py python_install_script)
 
@@ -38,7 +39,7 @@ target_link_libraries(dsdn_deploy PUBLIC dsdn_catalog dsdn_client dsdn_folders d
 
 # The templates of `dsdn init`.
 set(examples ${PROJECT_SOURCE_DIR}/examples)
-file(GLOB_RECURSE template_files CONFIGURE_DEPENDS RELATIVE ${examples} ${examples}/web-app/* ${examples}/ai-inference/*
+file(GLOB_RECURSE template_files CONFIGURE_DEPENDS RELATIVE ${examples} ${examples}/web-app/* ${examples}/ai-inference/* ${examples}/classifier/*
      ${examples}/data-pipeline/* ${examples}/storage-only/* ${examples}/ledger/*)
 list(FILTER template_files INCLUDE REGEX "(\\.(c|h|def|go|mod|py|html|csv|md|txt|yaml)|/input)$")
 list(JOIN template_files , names)

@@ -64,6 +64,7 @@ int named_image_open(struct named_image *n, const struct options *o, const struc
     say_unused("--requirements", o->image.requirements, "Python");
     if (!is_reference) return local_image_of_javascript(&n->source.builder, program, &n->image, error);
     rc = local_image_of_reference(&n->source.builder, program, &n->image, error);
+    n->run.defaults = n->image.defaults;
     if (!rc)
         say_unused("--base", o->image.base && !n->image.base_layer_cnt,
                    spoken("scripts, and images that extend that base"));

@@ -22,6 +22,15 @@ static int check_image(struct named_image *n, struct dsdn_error *error)
     return rc;
 }
 
+static void override_defaults(struct image_run *run, const struct options *o)
+{
+    if (run->mode) run->defaults.mode = (uint8_t)run->mode;
+    if (o->nodes) run->defaults.nodes = (uint8_t)o->nodes;
+    if (o->memory_mb) run->defaults.memory_mb = (uint32_t)o->memory_mb;
+    if (o->processes) run->defaults.processes = (uint32_t)o->processes;
+    if (o->seconds) run->defaults.seconds = (uint32_t)o->seconds;
+}
+
 /* Storing costs tokens before there is a transaction to preview, so it has a question of its own. */
 static int store_image(struct session *s, const struct trade_request *request, const struct wallet_dialogue *dialogue, char manifest[65],
                        struct dsdn_error *error)
@@ -31,7 +40,7 @@ static int store_image(struct session *s, const struct trade_request *request, c
     int rc = trade_check_model(s->client, request, error);
     if (rc) return rc;
     rc = named_image_open(&n, o, &s->client->options, s->client, request->target, error);
-    n.run.defaults = (struct dsdn_image_defaults){(uint8_t)n.run.mode, (uint8_t)o->nodes, (uint32_t)o->memory_mb, (uint32_t)o->processes, (uint32_t)o->seconds};
+    override_defaults(&n.run, o);
     if (!rc) rc = check_image(&n, error);
     if (!rc) agent_info(s->client, "%s", spoken("the model's layers become public files of yours; it runs for as long as you keep them"));
     if (!rc && (o->dry_run || dialogue->confirm))

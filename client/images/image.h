@@ -10,6 +10,7 @@
 #define DSDN_CLIENT_IMAGES_IMAGE_H
 
 #include "client/dsdn.h"
+#include "sinks/images/manifest.h"
 
 #include <limits.h>
 
@@ -50,6 +51,7 @@ struct local_image {
     struct word_list default_arguments;          /* follow the command if the user gives no arguments */
     struct word_list environment;                /* NAME=VALUE, including the base's */
     char folder[PATH_MAX];                       /* the working folder */
+    struct dsdn_image_defaults defaults;         /* of a model; otherwise zero */
     uint16_t port;                               /* the lowest exposed TCP port; 0: none */
 };
 
@@ -119,7 +121,7 @@ struct local_project {
 int local_image_of_project(struct image_builder *b, const struct local_project *project,
                            struct local_image *image, struct dsdn_error *error);
 
-/* It begins with docker://, oci:, oci-archive: or docker-archive:. */
+/* It begins with docker://, oci:, oci-archive:, docker-archive: or model:. */
 bool local_image_is_reference(const char *text);
 /* Entrypoint becomes `command`, and Cmd `default_arguments`.  Either may be empty. */
 int local_image_of_reference(struct image_builder *b, const char *reference, struct local_image *image,

@@ -1,6 +1,7 @@
 #include "client/images/oci_format.h"
 
 #include "client/images/build.h"
+#include "client/images/model.h"
 #include "log/typed.h"
 #include "sinks/images/manifest.h"
 
@@ -23,7 +24,7 @@ static const char *text_at(const json_t *object, const char *key)
 bool local_image_is_reference(const char *text)
 {
     return after(text, "docker://") || after(text, "oci:") || after(text, "oci-archive:") ||
-           after(text, "docker-archive:");
+           after(text, "docker-archive:") || after(text, MODEL_PREFIX);
 }
 
 bool oci_reference_is_loopback(const char *reference)

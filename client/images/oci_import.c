@@ -1,6 +1,7 @@
 /* Converts a container image: skopeo fetches it, tar measures it, and umoci applies its layers. */
 #include "client/images/build.h"
 
+#include "client/images/model.h"
 #include "client/images/oci_format.h"
 #include "log/store/remove_tree.h"
 #include "log/text/number.h"
@@ -368,6 +369,8 @@ int local_image_of_reference(struct image_builder *b, const char *reference, str
 {
     struct container c = {0};
     *image = (struct local_image){0};
+    if (strncmp(reference, MODEL_PREFIX, strlen(MODEL_PREFIX)) == 0)
+        return local_image_of_model(b, ".", reference + strlen(MODEL_PREFIX), image, error);
     if (!local_image_is_reference(reference) ||
         snprintf(c.reference, sizeof c.reference, "%s", reference) >= PATH_MAX)
         return dsdn_fail(

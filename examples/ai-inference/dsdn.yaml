@@ -1,1 +1,2 @@
 type: ai
+model: HuggingFaceTB/SmolLM2-135M-Instruct

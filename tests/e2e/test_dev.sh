@@ -87,10 +87,10 @@ ends 0 dsdn init --template storage-only
 ends 0 dsdn dev deploy storage-only --json
 holds '.details.name == "storage-only" and .details.url == null'
 
-ends 0 dsdn init --template ai-inference
-ends 0 dsdn deploy ai-inference --public
+ends 0 dsdn init --template classifier
+ends 0 dsdn deploy classifier --public
 says English
-ends 0 dsdn logs ai-inference
+ends 0 dsdn logs classifier
 says classified
 
 if [[ $(go tool dist list 2>/dev/null) = *wasip1/wasm* ]]; then

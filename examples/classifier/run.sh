@@ -8,4 +8,4 @@ cc -O2 -o "$scratch/train" train/train.c -lm
 
 dsdn deploy . --public | expect English
 echo "Selamat datang di jaringan kami." >"$scratch/line"
-dsdn exec ai-inference --input "$scratch/line" | expect Indonesian
+dsdn exec classifier --input "$scratch/line" | expect Indonesian
