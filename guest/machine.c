@@ -1,7 +1,7 @@
 /* The life of a virtual machine: boot, snapshot, job and stop. */
 #include "guest/machine.h"
 
-#include "guest/guest.h"
+#include "guest/private.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -19,6 +19,8 @@
 
 #ifdef __x86_64__
 #include <sys/io.h>
+
+#define MULTI_GEN_LRU "/sys/kernel/mm/lru_gen/enabled"
 
 enum { RESET_PORT = 0xcf9, RESET_NOW = 6, SETTLE_S = 3, SECOND_NS = 1000000000 };
 
@@ -58,6 +60,9 @@ static struct dsdn_guest_window *map_window(uint64_t base)
 static void await_snapshot(const struct dsdn_guest_job *job)
 {
     require(guest_start_spinner(), "start the spinner");
+    /* It reads the accessed bits of all pages, which depend on what QEMU happens to have in its TLB. */
+    require(access(MULTI_GEN_LRU, F_OK) != 0 || write_text(MULTI_GEN_LRU, "n"), "turn off the multi-gen LRU");
+    require(guest_hide_resume_flag(), "attach a BPF program to rt_sigreturn");
     sleep(SETTLE_S); /* otherwise every run would pay for work that the kernel deferred at boot */
     dprintf(STDERR_FILENO, DSDN_GUEST_READY "\n");
     while (__atomic_load_n(&job->version, __ATOMIC_ACQUIRE) != DSDN_GUEST_VERSION) continue;

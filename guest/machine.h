@@ -60,6 +60,9 @@ bool guest_open_channel(int *channel);
 /* guest_start_spinner starts a thread that keeps the processor from ever going idle. */
 bool guest_start_spinner(void);
 
+/* guest_hide_resume_flag makes a return from a signal handler take equally long on all versions of QEMU. */
+bool guest_hide_resume_flag(void);
+
 /* guest_probe_main is an ordinary command.  It prints what would differ between runs that are not exact. */
 int guest_probe_main(int argc, char **argv);
 

@@ -1,6 +1,8 @@
 /* The devices of a virtual machine: persistent memory for the layers, and a virtio port for the channel. */
 #include "guest/machine.h"
 
+#include "guest/private.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/blkpg.h>
@@ -17,14 +19,6 @@
 #define MEMORY_BUS "/sys/bus/nd"
 
 enum { PATH_CAP = 64, COMPRESSED_MODULE = 4, CHANNEL_TRIES = 6000, CHANNEL_PAUSE_MS = 10 };
-
-static bool write_text(const char *path, const char *text)
-{
-    int fd = open(path, O_WRONLY | O_CLOEXEC);
-    if (fd < 0) return false;
-    bool written = write(fd, text, strlen(text)) >= 0;
-    return close(fd) == 0 && written;
-}
 
 static bool load_module(int fd)
 {

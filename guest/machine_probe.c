@@ -3,19 +3,21 @@
 
 #include <inttypes.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/random.h>
+#include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
 
-enum { THREADS = 4, SLEEPS = 500, PAGE = 4096 };
+enum { THREADS = 4, SLEEPS = 500, SIGNALS = 100, SIGNAL_US = 29, PAGE = 4096 };
 
 static uint8_t wake_order[THREADS * SLEEPS];
-static atomic_uint wake_cnt;
+static atomic_uint wake_cnt, signal_cnt;
 
 static uint64_t clock_ns(clockid_t clock)
 {
@@ -62,6 +64,22 @@ static bool print_threads(void)
     return printf("thread order %016" PRIx64 "\nwake times %016" PRIx64 "\n", order, times) > 0;
 }
 
+static void count_signal(int number)
+{
+    (void)number;
+    signal_cnt++;
+}
+
+/* Many of the signals arrive just as a system call returns; see machine_signals.c. */
+static bool print_signals(void)
+{
+    const struct itimerval often = {{0, SIGNAL_US}, {0, SIGNAL_US}}, never = {0};
+    unsigned calls = 0;
+    if (signal(SIGALRM, count_signal) == SIG_ERR || setitimer(ITIMER_REAL, &often, NULL)) return false;
+    for (; signal_cnt < SIGNALS; calls++) getppid();
+    return setitimer(ITIMER_REAL, &never, NULL) == 0 && printf("calls between signals %u\n", calls) > 0;
+}
+
 /* The logistic map magnifies any difference in rounding. */
 static void print_arithmetic(uint64_t random)
 {
@@ -82,7 +100,7 @@ static int print_fingerprint(void)
     if (getrandom(&random, sizeof random, 0) != sizeof random) return 1;
     printf("addresses %p %p\nrandom %016" PRIx64 "\n", (void *)&random, sbrk(0), random);
     print_arithmetic(random);
-    if (!print_threads()) return 1;
+    if (!print_threads() || !print_signals()) return 1;
     printf("clock %" PRIu64 "\n", clock_ns(CLOCK_REALTIME));
     return 0;
 }

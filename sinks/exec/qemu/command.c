@@ -18,7 +18,8 @@
 
 /* A panic resets the machine at once.  `nopat` keeps the window cacheable. */
 #define KERNEL_ALWAYS                                                                                        \
-    "console=ttyS0 loglevel=1 panic=-1 oops=panic reboot=pci edd=off nopat nowatchdog no_timer_check cryptomgr.notests rcupdate.rcu_expedited=1"
+    "console=ttyS0 loglevel=1 panic=-1 oops=panic reboot=pci edd=off nopat nowatchdog no_timer_check "       \
+    "swiotlb=noforce cgroup_disable=memory cryptomgr.notests rcupdate.rcu_expedited=1"
 #define KERNEL_EXACT                                                                                         \
     "nokaslr tsc=reliable tsc_early_khz=1000000 mitigations=off init_on_alloc=0 transparent_hugepage=never"
 

@@ -1,0 +1,70 @@
+/* A static program for test_microvm.sh.  Its argument says how it behaves. */
+#include <cpuid.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/random.h>
+#include <sys/sysinfo.h>
+#include <time.h>
+#include <unistd.h>
+
+static char block[1 << 20];
+
+static void fill(int fd)
+{
+    while (write(fd, block, sizeof block) > 0) continue;
+}
+
+static void take_memory(long mib)
+{
+    for (long i = 0; i < mib; i++)
+        mmap(NULL, sizeof block, PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1, 0);
+}
+
+static int print_files(char **paths)
+{
+    for (; *paths; paths++) {
+        ssize_t len = read(open(*paths, O_RDONLY), block, sizeof block);
+        if (len < 0 || write(STDOUT_FILENO, block, (size_t)len) != len) return 1;
+    }
+    return 0;
+}
+
+static int print_system(void)
+{
+    unsigned long random;
+    struct sysinfo system;
+    if (getrandom(&random, sizeof random, 0) < 0 || sysinfo(&system)) return 1;
+    printf("processors %d\nGiB %lu\nrandom %lx\ntime %ld\n", get_nprocs(), system.totalram >> 30, random, time(NULL));
+    return 0;
+}
+
+static void print_processor(unsigned first)
+{
+    for (unsigned leaf = first, a, b, c, d; leaf <= __get_cpuid_max(first, NULL); leaf++) {
+        for (unsigned part = 0; part < 4; part++) {
+            __cpuid_count(leaf, part, a, b, c, d);
+            printf("%x.%u %x %x %x %x\n", leaf, part, a, b, c, d);
+        }
+    }
+}
+
+int main(int argc, char **argv)
+{
+    const char *how = argc > 1 ? argv[1] : "";
+    if (!strcmp(how, "cat")) return print_files(argv + 2);
+    if (!strcmp(how, "system")) return print_system();
+    if (!strcmp(how, "cpuid")) print_processor(0), print_processor(0x80000000);
+    if (!strcmp(how, "crash")) abort();
+    if (!strcmp(how, "sleep")) pause();
+    if (!strcmp(how, "memory")) take_memory(strtol(argv[2], NULL, 10));
+    if (!strcmp(how, "disk")) fill(creat("/tmp/full", 0600));
+    if (!strcmp(how, "output")) fill(STDOUT_FILENO);
+    if (!strcmp(how, "fork"))
+        for (;;) fork();
+    if (!strcmp(how, "loop"))
+        for (;;) continue;
+    return 0;
+}
