@@ -47,7 +47,7 @@ static bool admit(void *self, struct dsdn_request *r)
 static bool on_service(void *self, struct dsdn_request *r)
 {
     const struct serving *v = self;
-    service_proxy_begin(v->services, r, v->deployment.id);
+    service_proxy_begin(v->services, r, v->deployment.id, clock_ticks());
     return false;
 }
 
@@ -119,7 +119,7 @@ static int open_services(struct serving *v, struct dsdn_error *error)
     struct dsdn *client = v->store.client;
     const struct service_proxy_options options = {
         .loop = &v->loop.uv, .sites = v->sites, .dialer = p2p_dialer(client->peers.p2p), .key = &client->key, .address = find_node, .self = client};
-    return service_proxy_open(&options, clock_ticks(), &v->services, error);
+    return service_proxy_open(&options, &v->services, error);
 }
 
 static int open_parts(struct serving *v, uint16_t port, struct dsdn_error *error)

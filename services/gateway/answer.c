@@ -63,17 +63,20 @@ static bool is_for_app_site(void *self, const struct dsdn_request *r)
     return ((const struct gateway *)self)->handlers && is_for_site(self, r);
 }
 
+/* Without a state, the host refuses the request before on_service is called. */
 static bool may_be_for_service(void *self, const struct dsdn_request *r)
 {
-    return ((const struct gateway *)self)->services && is_for_site(self, r);
+    const struct gateway *p = self;
+    uint8_t key[32];
+    return p->services && gateway_site_of(p, r, key) && !(p->host.has_state && gateway_site_blocked(p, r, key));
 }
 
 static bool on_service(void *self, struct dsdn_request *r)
 {
     const struct gateway *p = self;
     uint8_t key[32];
-    if (gateway_site_of(p, r, key) && !gateway_site_blocked(p, r, key))
-        service_proxy_begin(p->services, r, key);
+    if (gateway_site_of(p, r, key))
+        service_proxy_begin(p->services, r, key, clock_ticks());
     else
         dsdn_request_decline(r);
     return false;

@@ -34,7 +34,7 @@ static int open_services(struct gateway *p, uint64_t seed, struct dsdn_error *er
                                                   .seed = seed,
                                                   .address = find_node,
                                                   .self = &p->host};
-    return service_proxy_open(&options, clock_ticks(), &p->services, error);
+    return service_proxy_open(&options, &p->services, error);
 }
 
 int gateway_sites_check(struct gateway *p, struct dsdn_error *error)

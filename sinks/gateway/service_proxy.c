@@ -57,6 +57,11 @@ static size_t slot_of(const struct service_proxy *p, uint64_t value)
     return (size_t)(value * (p->options.seed | 1) / (UINT64_MAX / SLOTS + 1));
 }
 
+static void set_time(struct service_proxy *p, uint64_t now_ms)
+{
+    p->now_ms = p->forwarder.now_ms = p->upstreams.now_ms = now_ms;
+}
+
 /* ---- sites ---- */
 
 static struct site *find_site(const struct service_proxy *p, const uint8_t key[32])
@@ -260,8 +265,10 @@ static void route(struct visit *v)
     }
 }
 
-void service_proxy_begin(struct service_proxy *p, struct dsdn_request *r, const uint8_t key[32])
+void service_proxy_begin(struct service_proxy *p, struct dsdn_request *r, const uint8_t key[32],
+                         uint64_t now_ms)
 {
+    set_time(p, now_ms);
     struct site *s = find_site(p, key);
     uint8_t root[32];
     bool looks_up = !s || s->kind.verdict != SITE_HAS_SERVICE || !s->kind.listing.place_cnt ||
@@ -337,7 +344,7 @@ void service_proxy_step(struct service_proxy *p, uint64_t now_ms, bool has_state
 {
     if (!p) return;
     bool sweeps = now_ms >= p->sweep_ms;
-    p->now_ms = p->forwarder.now_ms = p->upstreams.now_ms = now_ms;
+    set_time(p, now_ms);
     if (sweeps) p->sweep_ms = now_ms + SWEEP_MS;
     for (struct site *s = TAILQ_FIRST(&p->active), *next; s; s = next) {
         next = TAILQ_NEXT(s, link);
@@ -347,8 +354,8 @@ void service_proxy_step(struct service_proxy *p, uint64_t now_ms, bool has_state
 
 /* ---- opening and closing ---- */
 
-int service_proxy_open(const struct service_proxy_options *options, uint64_t now_ms,
-                       struct service_proxy **proxy, struct dsdn_error *error)
+int service_proxy_open(const struct service_proxy_options *options, struct service_proxy **proxy,
+                       struct dsdn_error *error)
 {
     struct service_proxy *p = calloc(1, sizeof *p);
     uint32_t rate =
@@ -367,7 +374,6 @@ int service_proxy_open(const struct service_proxy_options *options, uint64_t now
                                       .self = options->self};
     TAILQ_INIT(&p->active);
     TAILQ_INIT(&p->unused);
-    service_proxy_step(p, now_ms, false);
     *proxy = p;
     return DSDN_OK;
 }

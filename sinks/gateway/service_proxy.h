@@ -32,8 +32,8 @@ struct service_proxy_options {
 
 struct service_proxy;
 
-int service_proxy_open(const struct service_proxy_options *options, uint64_t now_ms,
-                       struct service_proxy **proxy, struct dsdn_error *error);
+int service_proxy_open(const struct service_proxy_options *options, struct service_proxy **proxy,
+                       struct dsdn_error *error);
 
 /* These three accept NULL.  Close it after the server and before the sites, and run the loop once more. */
 void service_proxy_close(struct service_proxy *p);
@@ -51,6 +51,7 @@ struct service_proxy_counts service_proxy_counts(const struct service_proxy *p);
     .method = "*", .path = "*", .begin = (on_begin), .take = forward_take, .answer = forward_end_request,    \
     .body_max = SIZE_MAX
 /* If the site is not a service, or must not be served, the request goes on to the later routes. */
-void service_proxy_begin(struct service_proxy *p, struct dsdn_request *r, const uint8_t site[32]);
+void service_proxy_begin(struct service_proxy *p, struct dsdn_request *r, const uint8_t site[32],
+                         uint64_t now_ms);
 
 #endif

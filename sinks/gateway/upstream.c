@@ -115,6 +115,7 @@ void upstream_keep(struct upstream *u, struct mux_stream *s)
 
 static struct mux_stream *take_idle(struct upstream *u)
 {
+    close_expired(u);
     while (u->idle_cnt) {
         struct mux_stream *s = u->idle[--u->idle_cnt].stream;
         if (!mux_is_finished(s) && !mux_peek(s, NULL)) return s;

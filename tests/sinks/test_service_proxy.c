@@ -93,7 +93,7 @@ static enum site_standing find_site(void *self, const uint8_t key[32], struct bu
 static bool on_begin(void *self, struct dsdn_request *r)
 {
     (void)self;
-    service_proxy_begin(t.proxy, r, (uint8_t[32]){(uint8_t)*dsdn_request_header(r, "Host")});
+    service_proxy_begin(t.proxy, r, (uint8_t[32]){(uint8_t)*dsdn_request_header(r, "Host")}, t.now_ms);
     return false;
 }
 
@@ -241,7 +241,7 @@ static int setup(void **state)
     RIG_OK(service_proxy_open(
         &(struct service_proxy_options){
             .loop = &t.loop, .sites = t.sites, .rate = 1, .seed = 0x9e3779b97f4a7c15, .address = find_node},
-        t.now_ms, &t.proxy, &rig.error));
+        &t.proxy, &rig.error));
     RIG_OK(dsdn_server_new(&(struct dsdn_server_options){.loop = &t.loop,
                                                          .host = "127.0.0.1",
                                                          .routes = routes,

@@ -239,12 +239,17 @@ static const char *ask(const char *method, const char *pattern, const char *path
     struct dsdn_request r = {
         .values = {{.text = path, .id = {1}}, {.given = given.owner, .text = path, .id = {2}}}};
     given.path = path;
+    fake.host->has_state = true;
     ANSWER("no route");
     for (r.route = fake.routes; r.route->method; r.route++) {
         const struct dsdn_route *route = r.route;
         bool fits = !strcmp(route->path, pattern) || !strcmp(route->path, "/{path}") || *route->path == '*';
         if (!fits || (*route->method != '*' && strcmp(route->method, method) != 0)) continue;
         if (route->applies && !route->applies(fake.host, &r)) continue;
+        if (route->begin) { /* the proxy for services, which passes other sites on to the later routes */
+            assert_false(given.hash_blocked || (given.host_blocked && strstr(given.host, "a.test")));
+            continue;
+        }
         route->answer(fake.host, &r);
         break;
     }
@@ -430,7 +435,7 @@ SCENARIO(an_invalid_host_name_is_no_site)
     start();
     given.host = "a.test/";
     assert_string_equal(ask("GET", "", "x"), "no route");
-    fake.routes->answer(fake.host, &(struct dsdn_request){.route = fake.routes});
+    fake.routes[1].answer(fake.host, &(struct dsdn_request){.route = &fake.routes[1]});
     assert_string_equal(seen.answer, "404 NOT_FOUND");
     spew_private(hosts.text, "a/b " LABEL "\n");
     tick_after(1000);
