@@ -109,6 +109,7 @@ static const struct field fields[] = {
     PLAIN("force", force),
     RANGE("days", days, 1, 3650),
     OWN("check", CLI_FLAG, 0, 0),
+    OWN("large", CLI_FLAG, 0, 0),
     PLAIN("output -o", output),
     PLAIN("erasure", erasure),
     PLAIN("lock", lock),

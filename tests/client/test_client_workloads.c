@@ -19,7 +19,7 @@ static void limits_have_the_defaults_of_their_kind(void **unused)
     succeeds(load(PROGRAM(succeeding, .steps = 9, .nodes = 3, .seconds = 1, .memory_mb = 1, .processes = 2)));
     assert_true(job.asks.replicas == 3 && job.asks.steps_max == 9 && job.asks.memory_mb == 256 && job.asks.cpu == 1);
     assert_has(rig.notices, "--seconds has no effect");
-    assert_has(rig.notices, "--memory has no effect");
+    assert_has(rig.notices, "--memory is either 64 or 256 for WebAssembly; this module gets 64 MiB");
     assert_has(rig.notices, "--processes has no effect");
     succeeds(load(PROGRAM(linux_program, .steps = 9)));
     assert_true(job.asks.kind == DSDN_WORK_VM && job.asks.replicas == 2 && job.asks.steps_max == 60 * SECOND_NS);
