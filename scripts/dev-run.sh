@@ -22,7 +22,7 @@
 #   DSDN_ECONOMY      1 at the first start, as in `dsdn dev`: also three validators, issuance, a faucet and a ticket (docs/reference/devnet.md)
 #   DSDN_VALIDATOR    "KEY ...": public keys of validators for the genesis; you run dsdn-validator yourself
 #   DSDN_NODE_COMPUTE 1: the nodes run workloads (docs/reference/workloads.md).  DSDN_NODE_COMPUTE..., DSDN_NODE_WATCH,
-#                     DSDN_NODE_BID... and DSDN_NODE_OFFER... are remembered from `start`
+#                     DSDN_NODE_BID..., DSDN_NODE_OFFER... and DSDN_NODE_SERVICE... are remembered from `start`
 #   DSDN_FUND_NODES   1 at the first start: the nodes have tokens, which watchers and bidders need for their bonds
 #   DSDN_S3           0: no S3 gateway.  Otherwise s3.port has its port, and s3.env the AWS_* variables for it
 #   DSDN_PLAYGROUND   1: also serve the playground (docs/reference/devnet.md)
@@ -372,7 +372,7 @@ start() {
     echo "$operators" >"$dev/operators"
     for n in $(seq "$operators"); do stakes "$n"; done
     recall
-    env | sed -n '/^DSDN_NODE_\(COMPUTE\|WATCH\|BID\|OFFER\)[A-Z_]*=/p' >"$dev/computing"
+    env | sed -n '/^DSDN_NODE_\(COMPUTE\|WATCH\|BID\|OFFER\|SERVICE\)[A-Z_]*=/p' >"$dev/computing"
     for name in $validators; do validator "$name"; done
     for n in $(seq $nodes); do node "$n"; done
     gateway

@@ -1,0 +1,79 @@
+#!/bin/bash
+# What a service's nodes do with its /data and its versions: crashes, restarts, failed saves, outages and the end of the contracts.
+# usage: test_service_hosting.sh DIRECTORY with the programs
+set -u
+# shellcheck source=tests/e2e/hosted.sh
+. "$(dirname "$0")/hosted.sh"
+start_image_network "$1" DSDN_ECONOMY=1 DSDN_PARAMETERS="$no_storage_receipts $no_missed_challenges"
+deploy_notes 'save_seconds: 3600'
+answers v1:empty
+inside() { ends 0 dsdn exec notes -- sh -c "$1"; }
+save_failures() { fetch "http://127.0.0.1:$(number http "$dev/node-$active.out")/metrics" | grep -qx "dsdn_services_unsaved $1"; }
+
+# ---- a crash and a planned move lose nothing, although no save was due ----
+set_note unsaved
+inside 'cd /data; mkdir -p a/empty; ln -s ../note a/link; : >a/zero; head -c 3000000 /dev/urandom >a/big; md5sum a/big >sum'
+visit /crash
+answers v1:unsaved
+[ "$(term "$active")" = 1 ] || fail "a crash has moved the service"
+end_node TERM "$active"
+answers v1:unsaved
+! file_has 'does not answer; taking over' "$dev/node-$standby.log" || fail "the lease was not handed over"
+inside 'cd /data && md5sum -c sum && test -d a/empty -a -f a/zero && cat a/link'
+says unsaved
+control again "$active"
+settle
+
+# ---- a version that does not come up leaves the old one and its data ----
+echo "require('fs').writeFileSync('/data/note', 'half-migrated'); process.exit(7)" >notes/server.js
+! dsdn deploy notes --yes >out 2>err || fail "a version that exits was deployed"
+says 'status 7' err
+answers v1:unsaved
+
+# ---- a standby that missed two generations starts the newest ----
+end_node KILL "$standby"
+write_server v2
+ends 0 dsdn deploy notes --yes
+secret=secret-$RANDOM$RANDOM
+ends 0 dsdn secret set notes "TOKEN=$secret"
+answers v2:unsaved
+end_node KILL "$active"
+control again "$standby"
+answers v2:unsaved
+control again "$active"
+settle
+inside 'printenv TOKEN'
+says "$secret"
+! grep -rlsF -D skip --exclude-dir=layers -f <(echo "$secret") "$dev" /proc/[0-9]*/cmdline | grep . || fail "the secret is readable"
+
+# ---- saves that fail are reported, and made up for ----
+sed -i 's/3600/5/' notes/INTENT
+ends 0 dsdn deploy notes --yes
+inside 'truncate -s 100G /data/huge'
+await save_failures 1 || fail "no metric for a save that is too large"
+ends 0 dsdn logs notes
+says '/data is not being saved'
+inside 'rm /data/huge'
+await save_failures 0 || fail "the save still fails"
+
+before=$(term "$active")
+control kill devnet
+set_note outage
+await save_failures 1 || fail "no metric for a save that waits for the log"
+answers v2:outage
+control again "$active"
+await_save
+[ "$(term "$active")" = "$before" ] || fail "an outage of the log has moved the service"
+
+# ---- it ends with its contracts, after a last save that the owner can read ----
+sed -i 's/: 5/: 3600/' notes/INTENT
+ends 0 dsdn deploy notes --yes
+nap 6
+set_note last
+ends 0 dsdn service status notes --json
+link=$(grep -o 'dsdn://[0-9a-f/]*' out | tail -1)
+for contract in $(jq -r '.. | .contract? // empty' out); do ends 0 dsdn market cancel "$contract"; done
+for n in $active $standby; do await has_role "$n" ended || fail "node $n goes on: $(<status)"; done
+has_last_note() { rm -rf saved && dsdn download "$link" -o saved >out 2>err && file_has last saved/note; }
+await has_last_note || fail "the last save is missing: $(<err)"
+(cd saved && md5sum --quiet -c sum) || fail "a saved file differs"
