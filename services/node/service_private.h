@@ -89,6 +89,7 @@ struct hosted {
     struct dsdn_error broken; /* why this machine could not start it */
     uint64_t launch_ms, crashes;
 
+    bool is_tight;             /* the log has said that /data is nearly full */
     struct dsdn_error unsaved; /* why the last save failed */
     uint64_t save_ms;          /* when the next one is due */
     uint64_t checked_ms;       /* time of day at which the last good one began */

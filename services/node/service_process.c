@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -22,6 +23,7 @@ static int start_task(struct node_service *p, const struct version *v, int chann
     struct dsdn_image_manifest manifest;
     int rc = hosting_check_body(p, v->body, &manifest, error);
     if (rc) return rc;
+    task.run.order.processors = (uint32_t)MIN(MAX(1u, v->body->processors), p->options->computes);
     if (images_fast_machine(p))
         (void)snprintf(task.run.machine.file, sizeof task.run.machine.file, "%s", images_fast_machine(p));
     for (uint32_t i = 0; i < manifest.layer_cnt; i++)
@@ -69,8 +71,10 @@ int image_task_serve(const struct image_task *task, struct dsdn_error *error)
 {
     uint8_t bytes[SERVICE_DESCRIPTION_MAX];
     struct dsdn_image_manifest manifest;
-    struct dsdn_run_request request = {
-        .manifest = &manifest, .mode = task->run.mode, .memory_mb = task->run.order.memory_mb, .cpu = 1};
+    struct dsdn_run_request request = {.manifest = &manifest,
+                                       .mode = task->run.mode,
+                                       .memory_mb = task->run.order.memory_mb,
+                                       .cpu = task->run.order.processors};
     struct dsdn_machine *machine = NULL;
     ssize_t len = pread(MANIFEST_FD, bytes, sizeof bytes, 0);
     if (len < 0) return dsdn_fail_errno(error, errno, "cannot read the manifest");
@@ -78,6 +82,7 @@ int image_task_serve(const struct image_task *task, struct dsdn_error *error)
     if (rc) return rc;
     struct dsdn_run_spec spec = dsdn_run_request_spec(&request);
     spec.service = true;
+    spec.disk_bytes = service_data_max(request.memory_mb);
     spec.channel = CHANNEL_FD;
     rc = image_task_complete_spec(task, &spec, &machine, error);
     if (!rc) rc = run_guest(&spec, error);

@@ -54,9 +54,21 @@ static uint64_t saved_ms(const struct hosted *h)
     return MAX(h->data.lease.published.saved_ms, is_published(h) ? h->checked_ms : 0);
 }
 
+static void watch_size(struct hosted *h, uint32_t memory_mb)
+{
+    uint64_t bytes = h->data.lease.spooled.usage.bytes;
+    bool was_tight = h->is_tight;
+    h->is_tight = service_data_is_tight(bytes, memory_mb);
+    if (h->is_tight && !was_tight)
+        hosted_log(h, DSDN_WARN,
+                   "/data has %" PRIu64 " of at most %" PRIu64 " MiB; delete files, or raise `memory`",
+                   bytes >> 20, service_data_max(memory_mb) >> 20);
+}
+
 void hosted_watch_saves(struct hosted *h)
 {
     const char *why = save_failure(h);
+    if (h->instance) watch_size(h, h->instance->version->body->memory_mb);
     if (!*why) {
         if (h->alarm_ms && hosted_holds(h)) hosted_log(h, DSDN_INFO, "/data is being saved again");
         h->alarm_ms = 0;

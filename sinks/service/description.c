@@ -43,7 +43,7 @@ const struct service_place *service_place_of(const struct service_header *header
 
 bool service_same_program(const struct service_body *a, const struct service_body *b)
 {
-    return a->memory_mb == b->memory_mb && a->restarts == b->restarts &&
+    return a->memory_mb == b->memory_mb && a->restarts == b->restarts && a->processors == b->processors &&
            !bucket_key_compare(a->manifest, b->manifest) && !bucket_key_compare(a->secrets, b->secrets);
 }
 
@@ -121,7 +121,7 @@ static struct dsdn_view outbound_of(const struct service_body *b)
 static void put_body(uint8_t **out, const struct service_body *b)
 {
     const uint32_t numbers[] = {b->memory_mb, b->restarts, b->save_s, b->probe_s, b->start_s};
-    const uint8_t bytes[] = {b->is_public, b->creates_data, b->copies};
+    const uint8_t bytes[] = {b->is_public, b->creates_data, b->copies, b->processors};
     bytes_put(out, numbers, sizeof numbers);
     bytes_put(out, bytes, sizeof bytes);
     bytes_put(out, b->data_seed, 32);
@@ -228,6 +228,7 @@ static int get_body(struct bytes_in in, struct service_body *b, struct dsdn_erro
     b->is_public = bytes_get_number(&in, 1);
     b->creates_data = bytes_get_number(&in, 1);
     b->copies = (uint8_t)bytes_get_number(&in, 1);
+    b->processors = (uint8_t)bytes_get_number(&in, 1);
     bytes_get(&in, b->data_seed, 32);
     b->manifest = get_view(&in);
     b->secrets = get_view(&in);

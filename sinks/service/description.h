@@ -37,11 +37,12 @@ struct service_header {
 };
 
 struct service_body {
-    /* The program is restarted if one of these four changes. */
+    /* The program is restarted if one of these five changes. */
     struct dsdn_view manifest; /* of the image (sinks/images/), with the keys of its private layers */
     struct dsdn_view secrets;  /* NAME=VALUE and a zero byte, for each */
     uint32_t memory_mb;
-    uint32_t restarts; /* any number */
+    uint8_t processors; /* 0 means 1.  A node gives no more than it would to a workload. */
+    uint32_t restarts;  /* any number */
 
     const char *outbound; /* hosts that it may call (net/proxy/destinations.h); NULL is read back as "" */
     bool is_public;       /* anybody may send it HTTP requests */
@@ -63,6 +64,17 @@ struct service_description {
     struct service_body body;
     struct dsdn_view sealed; /* as it was signed */
 };
+
+/* The room for /data, which it shares with all other files that the program writes. */
+static inline uint64_t service_data_max(uint32_t memory_mb)
+{
+    return ((uint64_t)memory_mb << 20) / 2;
+}
+
+static inline bool service_data_is_tight(uint64_t bytes, uint32_t memory_mb)
+{
+    return bytes >= service_data_max(memory_mb) / 5 * 4;
+}
 
 void service_id(const uint8_t owner[32], const char *name, uint8_t id[32]);
 

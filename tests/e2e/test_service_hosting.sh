@@ -47,7 +47,7 @@ says "$secret"
 ! grep -rlsF -D skip --exclude-dir=layers -f <(echo "$secret") "$dev" /proc/[0-9]*/cmdline | grep . || fail "the secret is readable"
 
 # ---- saves that fail are reported, and made up for ----
-sed -i 's/3600/5/' notes/INTENT
+sed -i 's/3600/5/' notes/dsdn.yaml
 ends 0 dsdn deploy notes --yes
 inside 'truncate -s 100G /data/huge'
 await save_failures 1 || fail "no metric for a save that is too large"
@@ -66,7 +66,7 @@ await_save
 [ "$(term "$active")" = "$before" ] || fail "an outage of the log has moved the service"
 
 # ---- it ends with its contracts, after a last save that the owner can read ----
-sed -i 's/: 5/: 3600/' notes/INTENT
+sed -i 's/: 5/: 3600/' notes/dsdn.yaml
 ends 0 dsdn deploy notes --yes
 nap 6
 set_note last
