@@ -4,6 +4,7 @@
 #include "apps/dsdn/versions.h"
 
 #include "apps/dsdn/bucket_settings.h"
+#include "client/deploy/service/service.h"
 #include "client/bucket_lock.h"
 #include "client/quote.h"
 #include "net/http.h"
@@ -449,7 +450,10 @@ static int command_bucket(void *options, const struct cli_arguments *arguments, 
     if (!rc && action->run != status && c.bucket) client_describe_bucket(answer_details(), c.bucket);
     if (c.bucket) note_bucket(c.bucket);
     if (c.bucket) bucket_release(c.bucket);
+    const struct deploy_options service = {.name = c.settings.name, .space = c.options->space};
+    bool had_service = !rc && action->run == delete && services_exists(c.session.client, &service);
     client_space_close(c.space);
+    if (had_service) rc = services_retire(c.session.client, &service, error);
     return session_close(&c.session, rc);
 }
 

@@ -3,8 +3,12 @@
 
 #include "apps/dsdn/answer.h"
 #include "apps/dsdn/places.h"
+#include "apps/dsdn/privacy.h"
+#include "client/deploy/service/service.h"
 #include "client/key_backup.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -12,13 +16,14 @@
 static struct {
     bool rollback;
     uint32_t port;
+    struct cli_list on;
 } own;
 
-static struct deploy_options options_for_deploy(struct session *s, const char *name)
+struct deploy_options options_for_deploy(struct session *s, const char *name)
 {
     const struct options *o = s->options;
     return (struct deploy_options){.name = name, .gateway = o->ingress, .space = o->space, .days = (uint32_t)o->days, .is_public = o->is_public,
-                                   .force = o->force, .self = s};
+                                   .force = o->force, .refresh = o->image.refresh, .self = s};
 }
 
 /* ---- status and logs ---- */
@@ -28,7 +33,9 @@ static void print_deployment(const struct deployment *d)
     char date[32], workload[17];
     printf("%-16s %-7s %-7s %s  ", d->name, intent_value_name(INTENT_TYPE, d->intent.type), intent_value_name(INTENT_VISIBILITY, d->intent.visibility),
            format_date((time_t)(d->time_ms / 1000), date));
-    if (*d->url)
+    if (d->intent.type == INTENT_SERVICE && !d->service.place_cnt)
+        (void)fputs(spoken("stopped"), stdout);
+    else if (*d->url)
         (void)fputs(d->url, stdout);
     else if (d->spec.site)
         printf("dsdn open %s", d->name);
@@ -83,7 +90,7 @@ static int print_new_lines(const uint8_t *log, size_t len, struct dsdn_error *er
 {
     struct dsdn_text t;
     if (!answer_is_json()) return print_bytes((struct dsdn_view){log, len}, stdout, error);
-    dsdn_text_init(&t, 1 << 20, 0);
+    dsdn_text_init(&t, 16 << 20, 0);
     dsdn_text_open(&t, '{');
     client_describe_bytes(&t, "log", log, len);
     dsdn_text_close(&t, '}');
@@ -111,6 +118,13 @@ static int follow_log(struct deploy_tail *tail, struct dsdn_error *error)
     return rc;
 }
 
+static int on_log(void *self, bool is_error, struct dsdn_view bytes, struct dsdn_error *error)
+{
+    (void)self;
+    (void)is_error;
+    return print_new_lines(bytes.bytes, bytes.len, error);
+}
+
 int print_deployment_log(struct session *s, const char *name, bool follow, struct dsdn_error *error)
 {
     const struct deploy_options options = options_for_deploy(s, name);
@@ -121,6 +135,7 @@ int print_deployment_log(struct session *s, const char *name, bool follow, struc
     int rc = find_deployment(s, &options, &d, error);
     if (rc == DSDN_E_NOT_FOUND)
         dsdn_fail(error, rc, "workload \"%.80s\" does not exist or has expired, and no deployment has that name; `dsdn status` lists yours", name);
+    if (!rc && follow && d.intent.type == INTENT_SERVICE) return session_close(s, services_logs(s->client, &options, true, on_log, NULL, error));
     if (!rc) rc = deploy_logs(s->client, &options, follow ? &tail : NULL, &log, &len, error);
     if (!rc && !tail.open) client_describe_bytes(answer_details(), "log", log, len);
     if (!rc && !tail.open) rc = print_bytes((struct dsdn_view){log, len}, stdout, error);
@@ -149,15 +164,56 @@ static int print_run(struct session *s, const struct deploy_run *run, bool with_
     return print_bytes((struct dsdn_view){run->output, run->output_len}, stdout, error);
 }
 
+struct command_output {
+    bool is_interactive;
+    struct dsdn_buffer streams[2]; /* for --json: standard output and error */
+};
+
+/* As with ssh, an interactive command controls the terminal. */
+static int on_output(void *self, bool is_error, struct dsdn_view bytes, struct dsdn_error *error)
+{
+    struct command_output *out = self;
+    if (answer_is_json()) return services_collect(&out->streams[is_error], is_error, bytes, error);
+    if (!out->is_interactive) return print_bytes(bytes, is_error ? stderr : stdout, error);
+    bool written = fwrite(bytes.bytes, 1, bytes.len, stdout) == bytes.len && fflush(stdout) == 0;
+    return written ? DSDN_OK : dsdn_fail_errno(error, errno, "writing standard output");
+}
+
+static int exec_in_service(struct session *s, const struct deploy_options *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const char *path = s->options->work_input, *terminal = getenv("TERM");
+    struct command_output out = {.is_interactive = !path && !answer_is_json() && isatty(STDIN_FILENO) && isatty(STDOUT_FILENO)};
+    struct services_command command = {arguments->items + 1, arguments->cnt - 1, STDIN_FILENO, NULL, on_output, &out};
+    int status = 0, rc;
+    if (!command.argument_cnt || own.on.cnt) return dsdn_fail(error, DSDN_E_USAGE, "a service takes a command and no --on, as in `dsdn exec %.80s -- bash`", options->name);
+    if (out.is_interactive) command.terminal = terminal ? terminal : "xterm";
+    if (path && strcmp(path, "-") != 0 && (command.input = open(path, O_RDONLY | O_CLOEXEC)) < 0) return dsdn_fail_errno(error, errno, "opening %.200s", path);
+    if (!(rc = services_exec(s->client, options, &command, &status, error))) {
+        dsdn_text_member_u64(answer_details(), "exit_code", (uint64_t)status);
+        client_describe_bytes(answer_details(), "output", out.streams[0].bytes, out.streams[0].len);
+        client_describe_bytes(answer_details(), "log", out.streams[1].bytes, out.streams[1].len);
+        dsdn_text_member_string(answer_details(), "ran", intent_runs_name(INTENT_RUNS_ON_NODES));
+        answer_exit_with(status);
+    }
+    if (command.input != STDIN_FILENO) close(command.input);
+    free(out.streams[0].bytes);
+    free(out.streams[1].bytes);
+    return rc;
+}
+
 static int command_exec(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
     struct deploy_run run = {.output = NULL};
     struct session s;
-    warn_of_unread_input(o, NULL);
     int rc = session_open(&s, o, error);
-    const struct deploy_options deploy = options_for_deploy(&s, arguments->items[0]);
+    struct deploy_options deploy = options_for_deploy(&s, arguments->items[0]);
+    struct privacy privacy = privacy_of(o, &own.on);
+    deploy.privacy = own.on.cnt ? &privacy : NULL;
     if (!rc) rc = deploy_exec(s.client, &deploy, arguments->items + 1, arguments->cnt - 1, o->work_input, &run, error);
+    if (run.is_service) return session_close(&s, exec_in_service(&s, &deploy, arguments, error));
+    warn_of_unread_input(o, NULL);
+    privacy_describe(&privacy);
     client_describe_id(answer_details(), "workload", run.workload);
     if (!rc) rc = print_run(&s, &run, !o->quiet, error);
     if (!rc && run.exit_code < 0) rc = client_fail(error, &run.failure);
@@ -198,6 +254,7 @@ static void print_deployed(struct session *s, const struct deployment *d, bool r
     if (d->spec.runs == INTENT_RUNS_AT_GATEWAY) agent_info(s->client, "%s", spoken("Its handler runs at gateways that were started with --apps, not on nodes."));
     if (d->spec.runs == INTENT_RUNS_HERE && d->spec.site) agent_info(s->client, "%s", spoken("Its handler runs only on this machine, in `dsdn open`."));
     print_space_deletion_date(s);
+    if (d->intent.type == INTENT_SERVICE) print_service_end(s, d);
 }
 
 static int deploy(struct session *s, const char *argument, struct dsdn_error *error)
@@ -207,11 +264,14 @@ static int deploy(struct session *s, const char *argument, struct dsdn_error *er
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct deploy_run run = {.output = NULL};
     struct deployment d;
+    struct privacy privacy = privacy_of(o, &own.on);
+    options.privacy = own.on.cnt ? &privacy : NULL;
     options.stage = on_stage;
     options.may_publish = isatty(STDIN_FILENO) && isatty(STDERR_FILENO) ? may_publish : NULL;
     int rc = own.rollback ? deploy_rollback(s->client, &options, o->at, &d, error) : deploy_project(s->client, argument ? argument : ".", &options, &d, &run, error);
     if (!rc || run.ended) {
         deploy_describe(&d, answer_details());
+        privacy_describe(&privacy);
         dsdn_text_member_u64(answer_details(), "sent_files", d.sent_files);
         dsdn_text_member_u64(answer_details(), "sent_bytes", d.sent_bytes);
         answer_subject("object", d.id);
@@ -256,15 +316,21 @@ static int command_open(void *options, const struct cli_arguments *arguments, st
 
 static const struct cli_option deploy_options[] = {
     {"public", 0, CLI_FLAG, NULL, AT(is_public),
-     .doc = "publish it: anyone can read its files, and that cannot be undone"},
+     .doc = "publish it, which cannot be undone: anyone can read its files, or call its server"},
     {"name", 0, CLI_TEXT, "NAME", AT(name),
      .doc = "name of the deployment and its bucket (default: that of the folder)"},
     {"force", 0, CLI_FLAG, NULL, AT(force),
      .doc = "replace another project, or publish what looks broken, unbuilt or secret"},
+    {"refresh", 0, CLI_FLAG, NULL, AT(image.refresh), .doc = "resolve packages and tags again instead of using the cache"},
     {"rollback", 0, CLI_FLAG, NULL, CLI_OWN(own, rollback),
      .doc = "restore the deployment before the current one"},
     {"at", 0, CLI_TEXT, "WHEN", AT(at),
      .doc = "restore the deployment of a time, of the batch seq:N, or of a snapshot"},
+    {.name = NULL}};
+
+static const struct cli_option node_options[] = {
+    {"on", 0, CLI_LIST, "NODE", CLI_OWN(own, on), .doc = "a node that may run, and so read, a service or a private program; or `any`"},
+    {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "accept those nodes without a question"},
     {.name = NULL}};
 
 static const struct cli_option open_options[] = {
@@ -278,7 +344,7 @@ static const struct cli_option exec_options[] = {
     {.name = NULL}};
 
 static const struct cli_scope deploy_scopes[] = {
-    {.options = "--public --name --force", .not_with = "--rollback"},
+    {.options = "--public --name --force --refresh --on --yes", .not_with = "--rollback"},
     {.options = NULL}};
 
 const struct cli_command deploy_command = {
@@ -286,10 +352,10 @@ const struct cli_command deploy_command = {
     .most = 1,
     .usage = "deploy [FOLDER] [--public] [--name NAME]\n"
              "deploy --rollback NAME [--at WHEN]",
-    .doc = "Builds a project and deploys it: a static site, a web app, or a program, which then runs once.  The type is detected, or read from\n"
-           "dsdn.yaml.  Only changed files are sent, and one commit replaces the old deployment.  It is private unless --public, dsdn.yaml or\n"
-           "your answer says otherwise.  Nodes see what they compute, so a private program runs on this machine.",
-    .options = {deploy_options, gateway_option, days_option, space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .doc = "Builds a project and deploys it: a site, a Python or Node.js server, or a program, which then runs once.  The type is detected, or\n"
+           "read from dsdn.yaml.  It is private unless --public, dsdn.yaml or your answer says otherwise.  A server rents two nodes for --days.\n"
+           "Nodes see what they compute, so a private program runs on this machine unless --on names nodes.",
+    .options = {deploy_options, node_options, gateway_option, days_option, space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = deploy_scopes,
     .own = &own,
     .run = command_deploy,
@@ -310,9 +376,11 @@ const struct cli_command exec_command = {
     .name = "exec",
     .least = 1,
     .most = CLI_ARGUMENTS_MAX,
-    .usage = "exec DEPLOYMENT [--input FILE] [-- ARGUMENT...]",
-    .doc = "Runs a deployed program again with these arguments, and exits with its exit code.  A public batch or ai program runs on nodes,\n"
-           "which makes the arguments and the input public.  Any other runs on this machine.",
-    .options = {exec_options, days_option, space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .usage = "exec SERVICE -- COMMAND [ARGUMENT...]\n"
+             "exec DEPLOYMENT [--input FILE] [-- ARGUMENT...]",
+    .doc = "Runs a command in a service, or a deployed program again with these arguments, and exits with its exit code.  A public batch or ai\n"
+           "program runs on nodes, which makes the arguments and the input public.  Any other runs on this machine, unless --on names nodes.",
+    .options = {exec_options, node_options, days_option, space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .own = &own,
     .run = command_exec,
 };

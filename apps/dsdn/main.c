@@ -50,7 +50,7 @@ static bool trusts_found(const struct cli_command *command, const char *variable
 {
     struct dsdn_sign_key key;
     if (is_command(command, &deploy_command) || is_command(command, &open_command) ||
-        is_command(command, &exec_command))
+        is_command(command, &exec_command) || is_command(command, &service_command) || is_command(command, &secret_command))
         return strcmp(variable, "DSDN_LANGUAGE") == 0;
     if (strcmp(variable, "DSDN_TOKEN_FILE") != 0 || dsdn_io_special(value) || dsdn_key_file_load(value, &key, NULL)) return true;
     dsdn_sign_wipe(&key);
@@ -119,8 +119,9 @@ static const struct cli_summary overview[] = {
     {"bucket, s3, car", "Manage buckets; manage the S3 gateway; import and export CAR files"},
     {"Programs and sites", NULL},
     {"run, multiply", "Run a program on the network; have a node multiply matrices"},
-    {"result, logs, cancel", "Get a workload's output; print its log; cancel it"},
-    {"deploy, open, exec", "Deploy a project; serve its site locally; run its program again"},
+    {"result, logs, cancel", "Get a workload's output; print its or a server's log; cancel it"},
+    {"deploy, open, exec", "Deploy a site, server or program; view it here; run a command in it"},
+    {"service, secret", "Show, renew, stop and delete servers; set their secret variables"},
     {"link, image", "Link a WASI program for nodes; build, publish and list base images"},
     {"market", "Rent or sell compute slots, and publish models"},
     {"manifest, blocked", "Declare an application's files; check whether gateways hide them"},

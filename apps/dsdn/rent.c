@@ -1,6 +1,7 @@
 /* rent.c: the command `rent`, and what other commands print about rent. */
 #include "apps/dsdn/session.h"
 
+#include "client/deploy/service/service.h"
 #include "client/funds.h"
 #include "client/renewal.h"
 #include "client/rent.h"
@@ -23,6 +24,7 @@ void print_rent_warnings(const struct session *s)
 {
     fflush(stdout); /* the warnings come last */
     client_rent_warn(s->client);
+    services_warn(s->client);
 }
 
 static void tell_funds(const struct session *s, const struct dsdn_funds *funds)

@@ -3,6 +3,7 @@
 #include "apps/dsdn/image.h"
 #include "apps/dsdn/privacy.h"
 
+#include "client/deploy/service/service.h"
 #include "client/job.h"
 #include "client/local.h"
 #include "client/product.h"
@@ -267,6 +268,7 @@ static int submit(const struct session *s, const struct dsdn_run_options *run, u
     struct named_image n;
     int rc = named_image_open(&n, s->options, &s->client->options, s->client, names_image(run->program) ? run->program : NULL, error);
     if (!rc) rc = image_run_submit(&n.run, run, &terms, workload, error);
+    if (!rc && terms.contract && s->client->connected) services_warn_of_contract(s->client, terms.contract);
     if (!dsdn_zero32(workload)) privacy_describe(&privacy);
     return named_image_close(&n, rc);
 }

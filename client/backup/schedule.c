@@ -11,22 +11,55 @@
 
 enum { TEXT_MAX = 8 << 20, FIRST_HOUR = 3, HOURS = 2 /* clocks change for the summer before three */ };
 
-int schedule_open(const struct dsdn *client, const char *bucket, struct schedule *s, struct dsdn_error *error)
+struct schedule_job {
+    const char *folder, *command, *title;
+    const char *done, *noun; /* for messages */
+    bool hourly;
+};
+
+static const struct schedule_job BACKUP = {"backups",
+                                           "backup --nightly",
+                                           "Nightly DSDN backup",
+                                           "this backup is stored",
+                                           "nightly backup to that bucket",
+                                           false};
+static const struct schedule_job RENEWAL = {"services",
+                                            "service renew --hourly",
+                                            "Renewal of DSDN services",
+                                            "this renewal has run",
+                                            "timer that renews services",
+                                            true};
+
+static int open_job(const struct dsdn *client, const struct schedule_job *job, const char *name,
+                    struct schedule *s, struct dsdn_error *error)
 {
-    *s = (struct schedule){.client = client};
+    *s = (struct schedule){.client = client, .job = job};
     if (!realpath(client->options.home, s->home))
         return dsdn_fail_errno(error, errno, "opening %s", client->options.home);
-    if (snprintf(s->paths, PATH_MAX, "%s/backups/%s.paths", s->home, bucket) >= PATH_MAX ||
-        snprintf(s->script, PATH_MAX, "%s/backups/%s.sh", s->home, bucket) >= PATH_MAX ||
+    if (snprintf(s->paths, PATH_MAX, "%s/%s/%s.paths", s->home, job->folder, name) >= PATH_MAX ||
+        snprintf(s->script, PATH_MAX, "%s/%s/%s.sh", s->home, job->folder, name) >= PATH_MAX ||
         strpbrk(s->home, "\n\r\\\"'%$"))
         return dsdn_fail(
             error, DSDN_E_USAGE,
             "a scheduler cannot take the path of the home: it is too long, or has a quote, a backslash, %% or $");
     uint32_t hash = dsdn_crc32c(0, s->script, strlen(s->script));
-    (void)snprintf(s->name, sizeof s->name, "dsdn-%s-%04x", bucket, hash & 0xffff);
+    (void)snprintf(s->name, sizeof s->name, "dsdn-%s-%04x", name, hash & 0xffff);
     s->minute = hash % 60;
     s->hour = FIRST_HOUR + hash / 60 % HOURS;
     return DSDN_OK;
+}
+
+int schedule_open(const struct dsdn *client, const char *bucket, struct schedule *s, struct dsdn_error *error)
+{
+    return open_job(client, &BACKUP, bucket, s, error);
+}
+
+int schedule_open_renewal(const struct dsdn *client, uint32_t space, struct schedule *s,
+                          struct dsdn_error *error)
+{
+    char name[sizeof "renew-4294967295"];
+    (void)snprintf(name, sizeof name, "renew-%u", space);
+    return open_job(client, &RENEWAL, name, s, error);
 }
 
 /* ---- files ---- */
@@ -68,7 +101,7 @@ static int save_script(const struct schedule *s, const char *const *arguments, c
     struct dsdn_text t;
     if (!realpath("/proc/self/exe", program)) return dsdn_fail_errno(error, errno, "finding this program");
     dsdn_text_init(&t, TEXT_MAX, 0);
-    dsdn_text_format(&t, "#!/bin/sh\n# Written by `dsdn backup --nightly`.\ncd");
+    dsdn_text_format(&t, "#!/bin/sh\n# Written by `dsdn %s`.\ncd", s->job->command);
     put_word(&t, getcwd(here, sizeof here) ? here : "/");
     dsdn_text_format(&t, " 2>/dev/null || cd /");
     for (char **variable = environ; *variable; variable++) {
@@ -157,24 +190,24 @@ static const char *unit_path(const struct schedule *s, const char *type, char pa
 
 static int add_timer(const struct schedule *s, struct dsdn_error *error)
 {
-    static const char unit[] = "[Unit]\nDescription=Nightly DSDN backup\nDocumentation=man:dsdn(1)\n";
-    char path[PATH_MAX];
+    char path[PATH_MAX], unit[128], hour[16] = "*";
     struct dsdn_text t;
+    (void)snprintf(unit, sizeof unit, "[Unit]\nDescription=%s\nDocumentation=man:dsdn(1)\n", s->job->title);
+    if (!s->job->hourly) (void)snprintf(hour, sizeof hour, "%02u", s->hour);
     dsdn_text_init(&t, TEXT_MAX, 0);
     dsdn_text_format(&t, "%sWants=network-online.target\nAfter=network-online.target\n\n", unit);
     dsdn_text_format(&t, "[Service]\nType=oneshot\nNice=10\nExecStart=/bin/sh \"%s\"\n", s->script);
     int rc = save(unit_path(s, "service", path), &t, error);
     if (rc) return rc;
     dsdn_text_init(&t, TEXT_MAX, 0);
-    dsdn_text_format(&t, "%s\n[Timer]\nOnCalendar=%02u:%02u\nPersistent=true\n\n", unit, s->hour, s->minute);
+    dsdn_text_format(&t, "%s\n[Timer]\nOnCalendar=%s:%02u\nPersistent=true\n\n", unit, hour, s->minute);
     dsdn_text_format(&t, "[Install]\nWantedBy=timers.target\n");
     rc = save(unit_path(s, "timer", path), &t, error);
     if (rc ||
         (systemctl(s, "daemon-reload", false) && systemctl(s, "enable", true) && systemctl(s, "start", true)))
         return rc;
-    return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                     "this backup is stored, but will not be repeated: systemd did not start %s.timer",
-                     s->name);
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s, but will not be repeated: systemd did not start %s.timer",
+                     s->job->done, s->name);
 }
 
 static int remove_timer(const struct schedule *s, struct dsdn_error *error)
@@ -208,14 +241,14 @@ static bool set_cron_line(const struct schedule *s, const char *line)
 
 static int add_cron_line(const struct schedule *s, struct dsdn_error *error)
 {
-    char line[2 * PATH_MAX];
-    (void)snprintf(line, sizeof line, "%u %u * * * /bin/sh '%s' # %s\n", s->minute, s->hour, s->script,
-                   s->name);
+    char line[2 * PATH_MAX], hour[16] = "*";
+    if (!s->job->hourly) (void)snprintf(hour, sizeof hour, "%u", s->hour);
+    (void)snprintf(line, sizeof line, "%u %s * * * /bin/sh '%s' # %s\n", s->minute, hour, s->script, s->name);
     if (cron_runs(s) && set_cron_line(s, line)) return remove_timer(s, error);
     return dsdn_fail(
         error, DSDN_E_INCOMPLETE,
-        "this backup is stored, but neither systemd nor cron can repeat it here; start cron and try again, or have another scheduler run `sh %.150s`",
-        s->script);
+        "%s, but neither systemd nor cron can repeat it here; start cron and try again, or have another scheduler run `sh %.150s`",
+        s->job->done, s->script);
 }
 
 int schedule_add(struct schedule *s, const char *const *arguments, const char *const *paths,
@@ -232,10 +265,19 @@ int schedule_add(struct schedule *s, const char *const *arguments, const char *c
     return rc;
 }
 
+bool schedule_is_on(const struct schedule *s)
+{
+    char path[PATH_MAX];
+    if (access(s->script, F_OK) != 0) return false;
+    if (access(unit_path(s, "timer", path), F_OK) == 0) return systemctl(s, "is-active", true);
+    return cron_runs(s) &&
+           succeeds(s, (const char *[]){"sh", "-c", "crontab -l | grep -qF \"# $1\"", "sh", s->name, NULL});
+}
+
 int schedule_remove(const struct schedule *s, struct dsdn_error *error)
 {
     if (access(s->script, F_OK) != 0)
-        return dsdn_fail(error, DSDN_E_NOT_FOUND, "this home has no nightly backup to that bucket");
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "this home has no %s", s->job->noun);
     int rc = remove_timer(s, error);
     if (rc) return rc;
     (void)set_cron_line(s, ""); /* cron may not be installed */

@@ -1,7 +1,9 @@
-/* schedule.h: repeats a backup every night, through systemd or else cron.
+/* schedule.h: repeats a backup every night, or the renewal of services every hour, through systemd or else
+ * cron.
  *
  *     HOME/backups/BUCKET.sh      the command, with its directory and environment
- *     HOME/backups/BUCKET.paths   what it backs up; a zero byte ends each path */
+ *     HOME/backups/BUCKET.paths   what it backs up; a zero byte ends each path
+ *     HOME/services/renew-SPACE.sh and .paths: the same for a renewal */
 #ifndef DSDN_CLIENT_BACKUP_SCHEDULE_H
 #define DSDN_CLIENT_BACKUP_SCHEDULE_H
 
@@ -11,6 +13,7 @@
 
 struct schedule {
     const struct dsdn *client;
+    const struct schedule_job *job;
     char home[PATH_MAX], script[PATH_MAX], paths[PATH_MAX];
     char name[96];         /* of the units, and in the crontab; it differs between homes */
     unsigned hour, minute; /* local time; they differ between buckets, which spreads the load */
@@ -19,6 +22,11 @@ struct schedule {
 
 int schedule_open(const struct dsdn *client, const char *bucket, struct schedule *schedule,
                   struct dsdn_error *error);
+
+/* After that, schedule_is_on says whether a scheduler has taken it. */
+int schedule_open_renewal(const struct dsdn *client, uint32_t space, struct schedule *schedule,
+                          struct dsdn_error *error);
+bool schedule_is_on(const struct schedule *schedule);
 
 /* schedule_check_paths fails with USAGE if the present schedule covers a path that these do not. */
 int schedule_check_paths(const struct schedule *schedule, const char *const *paths, struct dsdn_error *error);

@@ -2,6 +2,7 @@
 #include "client/deploy/private.h"
 
 #include "client/bucket_history.h"
+#include "client/deploy/service/service.h"
 #include "client/workloads.h"
 
 #include <errno.h>
@@ -43,7 +44,7 @@ static int choose_visibility(struct dsdn *client, const struct deploy_options *o
     if (o->is_public && intent->visibility == INTENT_PRIVATE)
         return dsdn_fail(error, DSDN_E_USAGE, INTENT_FILE " says `visibility: private`; change that, or leave out --public");
     if (!o->is_public && intent->visibility == INTENT_PUBLIC)
-        agent_info(client, "%s", TR(client, "dsdn.yaml makes this deployment public: anyone can read its files"));
+        agent_info(client, "%s", intent->type == INTENT_SERVICE ? TR(client, "dsdn.yaml makes this service public: anyone can send it requests") : TR(client, "dsdn.yaml makes this deployment public: anyone can read its files"));
     if (o->is_public) intent->visibility = INTENT_PUBLIC;
     if (intent->visibility) return DSDN_OK;
     intent->visibility = INTENT_PRIVATE;
@@ -53,6 +54,19 @@ static int choose_visibility(struct dsdn *client, const struct deploy_options *o
     bool is_private = s.bucket && bucket_settings(s.bucket)->enc;
     if (!store_close(&s, rc) && !is_private && o->may_publish(o->self, o->name)) intent->visibility = INTENT_PUBLIC;
     return rc;
+}
+
+/* A project with pages and a server does not begin to rent nodes unasked. */
+static int keep_site(struct dsdn *client, const struct deploy_options *o, struct project *p, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct deployment current;
+    int rc = deploy_find(client, o, &current, &why);
+    if (rc || current.intent.type != INTENT_STATIC) return rc && rc != DSDN_E_NOT_FOUND ? client_fail(error, &why) : DSDN_OK;
+    p->is_image = false;
+    p->intent.type = INTENT_STATIC;
+    recipe_warn_of_unused_server(p);
+    return DSDN_OK;
 }
 
 /* A deployment replaces all that its bucket has, so it takes over no bucket with other files. */
@@ -92,23 +106,37 @@ static void warn_of_loss(const struct dsdn *client, const struct replaced *old, 
                    d->name, d->name);
 }
 
+static int open_bucket(struct store *s, struct dsdn *client, const struct deploy_options *o, struct replaced *old, const struct deployment *d,
+                       struct dsdn_error *error)
+{
+    int rc = store_open(s, client, o, true, error);
+    if (!rc && (rc = store_select(s, o->name, error)) == DSDN_E_NOT_FOUND) rc = DSDN_OK;
+    if (!rc && s->bucket) rc = check_bucket(s, d, &old->deployment, &old->exists, error);
+    if (!rc && s->bucket && !old->exists && !old->may_be_other)
+        agent_warn(client, TR(client, "warning: the empty bucket %s becomes a deployment; each deployment deletes other files from it"), d->name);
+    return rc;
+}
+
+int deploy_check_replaced(struct dsdn *client, const struct deploy_options *o, struct project *p, struct replaced *old, struct deployment *d,
+                          struct dsdn_error *error)
+{
+    struct store s;
+    int rc = open_bucket(&s, client, o, old, d, error);
+    return store_close(&s, rc ? rc : publish_check(&s, p, old, d, error));
+}
+
 static int upload(struct dsdn *client, const struct deploy_options *o, struct project *p, struct replaced *old, struct deployment *d,
                   struct dsdn_error *error)
 {
     struct store s;
     deploy_stage(client, o, DEPLOY_UPLOADING);
-    int rc = store_open(&s, client, o, true, error);
-    if (!rc && (rc = store_select(&s, o->name, error)) == DSDN_E_NOT_FOUND) rc = DSDN_OK;
-    if (!rc && s.bucket) rc = check_bucket(&s, d, &old->deployment, &old->exists, error);
-    if (!rc && s.bucket && !old->exists && !old->may_be_other)
-        agent_warn(client, TR(client, "warning: the empty bucket %s becomes a deployment; each deployment deletes other files from it"), d->name);
+    int rc = open_bucket(&s, client, o, old, d, error);
     if (!rc) rc = publish_changes(&s, p, old, d, error);
     if (!rc && d->spec.site) { /* the only work for nodes is to store it */
         deploy_stage(client, o, DEPLOY_SCHEDULING);
         deploy_stage(client, o, DEPLOY_WAITING);
     }
     if (!rc) rc = store_flush(&s, error);
-    if (!rc && old->exists) warn_of_loss(client, old, d);
     if (!rc) client_space_tidy(s.space);
     return store_close(&s, rc);
 }
@@ -140,9 +168,13 @@ int deploy_project(struct dsdn *client, const char *dir, const struct deploy_opt
     p.force = o.force;
     if (!rc) rc = choose_name(client, dir, options->name, name, error);
     if (!rc && intent_compile(p.intent).site) rc = store_site_url(o.gateway, d->id, url, error); /* a wrong URL fails before anything is paid */
+    if (!rc && p.may_be_site) rc = keep_site(client, &o, &p, error);
+    if (!rc && p.is_image) recipe_describe(&p);
     if (!rc) rc = choose_visibility(client, &o, &p.intent, error);
+    bool is_service = p.intent.type == INTENT_SERVICE;
+    if (!rc && !is_service) rc = deploy_check_nodes(&o, intent_compile(p.intent), error);
     if (!rc) deploy_stage(client, &o, DEPLOY_BUILDING);
-    if (!rc) rc = project_build(&p, error);
+    if (!rc && !is_service) rc = project_build(&p, error);
     if (!rc) {
         if (!p.intent.priority) p.intent.priority = INTENT_NORMAL;
         d->intent = p.intent;
@@ -150,9 +182,12 @@ int deploy_project(struct dsdn *client, const char *dir, const struct deploy_opt
         memcpy(d->name, name, sizeof name);
         memcpy(d->program, p.program_hash, 32);
         origin_mark(&p, d);
-        rc = upload(client, &o, &p, &old, d, error);
+        d->is_image = p.is_image;
+        rc = (is_service ? deploy_service : upload)(client, &o, &p, &old, d, error);
     }
     project_close(&p);
+    if (!rc && old.exists) warn_of_loss(client, &old, d);
+    if (!rc && !is_service && old.deployment.intent.type == INTENT_SERVICE) rc = services_retire(client, &o, error);
     if (rc || d->spec.site) return rc;
     rc = deploy_first_run(client, &o, d, run, error);
     if (rc && old.exists && old.deployment.time_ms != d->time_ms) settle_failed_run(client, &o, d, run, rc);
@@ -196,6 +231,7 @@ static int list_named(struct store *s, const struct dsdn_text *names, struct dep
         if (rc == DSDN_E_INTERRUPTED || rc == DSDN_E_USAGE) return client_fail(error, &why);
         if (rc && rc != DSDN_E_NOT_FOUND) agent_warn(s->client, TR(s->client, "warning: %s: %s"), names->bytes + at, why.message);
         if (rc) continue;
+        if (d.intent.type == INTENT_SERVICE) services_remember(s->client, s->options->space, &d);
         struct deployment *grown = reallocarray(*list, *cnt + 1, sizeof d);
         if (!grown) return folder_no_memory(error);
         *list = grown;

@@ -36,7 +36,8 @@ struct deploy_options {
     uint32_t days;  /* of rent that is kept paid; default 30 */
     bool is_public; /* as `visibility: public` in dsdn.yaml */
     bool force;     /* replaces another project, and publishes what looks broken, unbuilt or secret */
-    const char *on; /* as --on: the nodes that may run a service or a private program */
+    bool refresh;   /* see struct image_builder */
+    struct privacy *privacy; /* the nodes that may run a service or a private program; NULL: none were named */
 
     void *self;
     /* Asked if neither is_public nor dsdn.yaml decides, unless the deployment exists and is private.  NULL: no. */
@@ -66,6 +67,7 @@ struct deployment {
     uint8_t id[32];           /* of the bucket */
     char url[DEPLOY_URL_CAP]; /* "": it is not a public site */
     uint64_t sent_files, sent_bytes; /* by this call */
+    uint64_t ends_ms;                /* of the contracts of a service that it has started */
 };
 
 /* The end of one run.  It starts zeroed, and is freed whatever the call returned. */
@@ -73,6 +75,7 @@ struct deploy_run {
     uint8_t *output, *log;
     size_t output_len, log_len;
     uint8_t workload[32]; /* zeros: it ran on this machine */
+    bool is_service;      /* deploy_exec has failed for that reason; see service/service.h */
     bool ended;           /* the members below are set */
     int64_t exit_code;    /* -1: the program did not exit, or its result is not confirmed */
     uint64_t steps;
@@ -117,7 +120,7 @@ struct deploy_tail {
     void *self;
 };
 
-/* deploy_logs gives the standard error of a deployment's run, or the latest lines of its handler from the gateway.  *log is for free(),
+/* deploy_logs gives the standard error of a deployment's run, the log of its service, or the latest lines of its handler from the gateway.  *log is for free(),
  * and not safe to print as it is.  For a handler, a zeroed `tail` is opened instead; it may be NULL. */
 int deploy_logs(struct dsdn *client, const struct deploy_options *options, struct deploy_tail *tail, uint8_t **log, size_t *len,
                 struct dsdn_error *error);

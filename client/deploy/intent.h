@@ -24,9 +24,9 @@ enum intent_runs { INTENT_RUNS_NOTHING, INTENT_RUNS_HERE, INTENT_RUNS_AT_GATEWAY
 
 struct intent_spec {
     bool encrypted;
-    bool site; /* it has pages: gateways serve them, or `dsdn open` if they are encrypted */
+    bool site; /* it answers requests: at gateways, or in `dsdn open` if it is encrypted */
     enum intent_runs runs;
-    uint8_t copies, nodes; /* nodes: that must agree on the result of a workload */
+    uint8_t copies, nodes; /* nodes: that must agree on the result of a workload, or that have a service */
     uint64_t steps;        /* limit of one run */
     bool heavy;            /* a dry run does not lower that limit, so DataCenter nodes get the workload first */
     bool patient;          /* the workload is submitted only when a processor is free */

@@ -1,6 +1,7 @@
 /* logs.c: the standard error of a deployment: from its bucket, or for a handler from the gateway. */
 #include "client/deploy/store.h"
 
+#include "client/deploy/service/service.h"
 #include "log/json_value.h"
 #include "net/http.h"
 #include "sinks/exec/answer.h"
@@ -123,6 +124,14 @@ int deploy_logs(struct dsdn *client, const struct deploy_options *options, struc
     *log = NULL;
     *len = 0;
     int rc = store_find(&s, client, options, false, &d, error);
+    if (!rc && d.intent.type == INTENT_SERVICE) {
+        struct dsdn_buffer text = {.bytes = NULL};
+        (void)store_close(&s, DSDN_OK);
+        if (!(rc = dsdn_buffer_reserve(&text, 1, error))) rc = services_logs(client, options, false, services_collect, &text, error);
+        *log = text.bytes;
+        *len = text.len;
+        return rc;
+    }
     if (!rc && tail && d.spec.runs == INTENT_RUNS_AT_GATEWAY)
         tail_init(tail, &s, &d);
     else if (!rc)

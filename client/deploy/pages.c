@@ -173,7 +173,7 @@ static const char *find_server(const struct build *b)
 static int choose_output(const struct build *b, struct dsdn_error *error)
 {
     static const char next_server[] =
-        "Next.js has built a server, which DSDN cannot run; set `output: 'export'` in next.config.js";
+        "Next.js has built a server; set `output: 'export'` in next.config.js, or `type: service` in dsdn.yaml";
     struct project *p = b->project;
     struct output best = {.evidence = NO_EVIDENCE}, second = best;
     const char *server = find_server(b);
@@ -222,6 +222,15 @@ static int build_pages(struct project *p, struct dsdn_error *error)
     struct build b = {.project = p};
     int rc = run_build(&b, error);
     if (!rc) rc = choose_output(&b, error);
+    sources_free(&b.before);
+    free(b.changed);
+    return rc;
+}
+
+int project_run_build(struct project *p, struct dsdn_error *error)
+{
+    struct build b = {.project = p};
+    int rc = run_build(&b, error);
     sources_free(&b.before);
     free(b.changed);
     return rc;

@@ -22,10 +22,26 @@ struct replaced {
  * the counts and the time in *deployment.  EXISTS: the bucket has another project. */
 int publish_changes(struct store *s, struct project *p, struct replaced *old, struct deployment *deployment, struct dsdn_error *error);
 
+int publish_prepare_bucket(struct store *s, const struct deployment *deployment, struct dsdn_error *error);
+/* publish_check has only the refusals of publish_changes, for a service.  It lowers the copies to what the network can store. */
+int publish_check(struct store *s, struct project *p, struct replaced *old, struct deployment *deployment, struct dsdn_error *error);
+/* deploy.c: the same with all checks of the bucket.  No store is open. */
+int deploy_check_replaced(struct dsdn *client, const struct deploy_options *options, struct project *p, struct replaced *old, struct deployment *deployment,
+                          struct dsdn_error *error);
+
+/* service/launch.c.  No store is open. */
+struct service_version;
+int deploy_service(struct dsdn *client, const struct deploy_options *options, struct project *p, struct replaced *old, struct deployment *deployment,
+                   struct dsdn_error *error);
+int deploy_restore_service(struct dsdn *client, const struct deploy_options *options, struct service_version *version, struct deployment *deployment,
+                           struct dsdn_error *error);
+
 /* links.c: warns of references that visitors could not follow.  USAGE: the home page would lose a script or a style sheet. */
 int links_check(struct store *s, struct project *p, const struct replaced *old, struct dsdn_error *error);
 
-/* run.c: deploy_first_run runs the program that has just been deployed, and stores the result.  No store is open. */
+/* run.c: fails if the options name nodes for anything but a private program. */
+int deploy_check_nodes(const struct deploy_options *options, struct intent_spec spec, struct dsdn_error *error);
+/* deploy_first_run runs the program that has just been deployed, and stores the result.  No store is open. */
 int deploy_first_run(struct dsdn *client, const struct deploy_options *options, struct deployment *deployment, struct deploy_run *run,
                      struct dsdn_error *error);
 

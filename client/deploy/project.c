@@ -55,7 +55,19 @@ static int read_intent(struct project *p, struct dsdn_error *error)
     size_t len;
     int rc = read_text(p->dir, INTENT_FILE, INTENT_TEXT_MAX, path, &text, &len, error);
     if (!rc && !text && has(p, "dsdn.yml")) return dsdn_fail(error, DSDN_E_USAGE, "dsdn.yml is not read; rename it to " INTENT_FILE);
-    if (!rc && (rc = intent_parse(text, len, &p->intent, error))) dsdn_error_at(error, path, DSDN_NO_OFFSET);
+    if (!rc && (rc = intent_parse_settings(text, len, &p->intent, &p->settings, error))) dsdn_error_at(error, path, DSDN_NO_OFFSET);
+    free(text);
+    return rc;
+}
+
+int project_load_package(const char *dir, struct dsdn_json_document *document, struct dsdn_error *error)
+{
+    char path[AGENT_PATH_LEN];
+    uint8_t *text;
+    size_t len;
+    document->root = NULL;
+    int rc = read_text(dir, "package.json", PACKAGE_JSON_MAX, path, &text, &len, error);
+    if (!rc && text && (rc = dsdn_json_load(document, text, len, error))) dsdn_error_at(error, path, DSDN_NO_OFFSET);
     free(text);
     return rc;
 }
@@ -63,21 +75,13 @@ static int read_intent(struct project *p, struct dsdn_error *error)
 int project_read_package(const char *dir, struct package *package, struct dsdn_error *error)
 {
     struct dsdn_json_document document;
-    char path[AGENT_PATH_LEN];
-    uint8_t *text;
-    size_t len;
-    int rc = read_text(dir, "package.json", PACKAGE_JSON_MAX, path, &text, &len, error);
-    if (rc || !text) return rc;
-    if ((rc = dsdn_json_load(&document, text, len, error))) {
-        dsdn_error_at(error, path, DSDN_NO_OFFSET);
-    } else {
-        const char *name = json_string_value(json_object_get(document.root, "name"));
-        (void)snprintf(package->name, sizeof package->name, "%s", name ? name : "");
-        package->has_build_script = json_is_string(json_object_get(json_object_get(document.root, "scripts"), "build"));
-        dsdn_json_unload(&document);
-    }
-    free(text);
-    return rc;
+    int rc = project_load_package(dir, &document, error);
+    if (rc || !document.root) return rc;
+    const char *name = json_string_value(json_object_get(document.root, "name"));
+    (void)snprintf(package->name, sizeof package->name, "%s", name ? name : "");
+    package->has_build_script = json_is_string(json_object_get(json_object_get(document.root, "scripts"), "build"));
+    dsdn_json_unload(&document);
+    return DSDN_OK;
 }
 
 static enum project_language find_language(const struct project *p)
@@ -107,8 +111,8 @@ static int not_a_project(const char *dir, struct dsdn_error *error)
     if (output) return dsdn_fail(error, DSDN_E_USAGE, "%.150s is not a project, but its folder %s has pages; deploy that folder", dir, output);
     if (layout_is_hugo(dir)) return dsdn_fail(error, DSDN_E_USAGE, "%.150s is a Hugo site without public/index.html; run `hugo --baseURL /` there first", dir);
     return dsdn_fail(error, DSDN_E_USAGE,
-                     "%.150s is not a project: it has no go.mod, Cargo.toml, package.json with a build script, *.c, *.wasm or index.html.  "
-                     "Compile a program in another language to a .wasm file first", dir);
+                     "%.150s is not a project: it has no go.mod, Cargo.toml, package.json with a build script, Node.js server, *.py, *.c, *.wasm or "
+                     "index.html.  Compile a program in another language to a .wasm file first, or name an `image` in " INTENT_FILE, dir);
 }
 
 int project_open(struct project *p, const struct dsdn *client, const char *dir, struct dsdn_error *error)
@@ -123,9 +127,10 @@ int project_open(struct project *p, const struct dsdn *client, const char *dir, 
     if (rc) return rc;
     p->has_build_script = package.has_build_script;
     p->language = find_language(p);
+    if ((rc = recipe_choose(p, find_type(p), error)) || p->is_image) return rc;
     if (!p->intent.type && !(p->intent.type = find_type(p))) return not_a_project(dir, error);
     if (p->intent.type == INTENT_STATIC || p->language != PROJECT_NO_PROGRAM) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_USAGE, "type %s needs a program, and %.150s has no go.mod, Cargo.toml, *.c or *.wasm",
+    return dsdn_fail(error, DSDN_E_USAGE, "type %s needs a program, and %.150s has no go.mod, Cargo.toml, *.py, *.c or *.wasm",
                      intent_value_name(INTENT_TYPE, p->intent.type), dir);
 }
 
@@ -270,6 +275,19 @@ static int add_program(struct project *p, struct dsdn_error *error)
     return rc ? rc : add_file(p, "", is_handler ? HANDLER_KEY : DEPLOY_PROGRAM, NULL, error);
 }
 
+static int add_sources(struct project *p, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (size_t i = 0; i < p->sources.cnt && !rc; i++) {
+        const struct source *file = &p->sources.files[i];
+        bool is_input = strcmp(file->name, "input") == 0 || strncmp(file->name, "input/", strlen("input/")) == 0;
+        if (is_input || !recipe_includes(file)) continue;
+        if (file->size > PROJECT_FILE_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "%.200s has more than 1 GiB; list it in " EXCLUSIONS_FILE, file->name);
+        rc = add_file(p, DEPLOY_SOURCES "/", file->name, file, error);
+    }
+    return rc;
+}
+
 int project_build(struct project *p, struct dsdn_error *error)
 {
     bool is_site = intent_compile(p->intent).site, has_pages = false;
@@ -280,7 +298,8 @@ int project_build(struct project *p, struct dsdn_error *error)
     if (!rc && has_pages) rc = add_pages(p, error);
     if (!rc && !is_site) rc = add_input(p, error);
     if (!rc && p->hidden_cnt) agent_warn(p->client, TR(p->client, "warning: hidden files are left out: %s (%zu in all)"), p->first_hidden, p->hidden_cnt);
-    if (!rc && p->intent.type != INTENT_STATIC && !(rc = project_compile(p, error))) rc = add_program(p, error);
+    if (!rc && p->is_image) rc = add_sources(p, error);
+    if (!rc && !p->is_image && p->intent.type != INTENT_STATIC && !(rc = project_compile(p, error))) rc = add_program(p, error);
     if (!rc) qsort(p->files, p->file_cnt, sizeof *p->files, compare_keys);
     return rc;
 }
@@ -290,5 +309,7 @@ void project_close(struct project *p)
     for (size_t i = 0; i < p->file_cnt; i++) free(p->files[i].key);
     free(p->files);
     free(p->program);
+    recipe_free(&p->recipe);
+    settings_free(&p->settings);
     sources_free(&p->sources);
 }

@@ -3,11 +3,14 @@
 #define DSDN_CLIENT_DEPLOY_PROJECT_H
 
 #include "client/deploy/html.h"
-#include "client/deploy/intent.h"
-#include "client/deploy/sources.h"
+#include "client/deploy/recipe.h"
+#include "client/deploy/settings.h"
 
 #define DEPLOY_PROGRAM ".dsdn/program.wasm"
+#define DEPLOY_SOURCES ".dsdn/project" /* of a program that runs once in an image */
 #define DEPLOY_INPUT   ".dsdn/input" /* a file, or with a slash a folder */
+
+enum { PROJECT_FILE_MAX = 1 << 30 }; /* of the files that a run reads back */
 
 enum project_language { PROJECT_NO_PROGRAM, PROJECT_GO, PROJECT_RUST, PROJECT_C, PROJECT_WASM };
 
@@ -29,6 +32,10 @@ struct project {
     struct intent intent; /* its type is set */
     enum project_language language;
     bool has_build_script;
+    struct settings settings;
+    struct recipe recipe;
+    bool is_image;
+    bool may_be_site; /* it was detected as a service, but has pages too */
     bool force; /* the caller may set it: see project_object */
 
     /* After project_build. */
@@ -50,6 +57,9 @@ void project_close(struct project *p);
 
 /* project_read_package leaves *package as it is if `dir` has no package.json. */
 int project_read_package(const char *dir, struct package *package, struct dsdn_error *error);
+/* The same as JSON.  Unless the root is NULL, the caller unloads it. */
+struct dsdn_json_document;
+int project_load_package(const char *dir, struct dsdn_json_document *document, struct dsdn_error *error);
 /* project_object refuses a public deployment because of a file, unless it is forced.  Otherwise it warns. */
 int project_object(const struct project *p, const char *name, const char *reason, struct dsdn_error *error);
 
@@ -61,6 +71,8 @@ char *project_read_page(struct project *p, const struct artifact_file *file);
 
 /* pages.c: runs the build script, if there is one, and sets `pages`.  *found is false for a web_app without pages. */
 int project_find_pages(struct project *p, bool *found, struct dsdn_error *error);
+/* project_run_build runs that script for a server, and lists the sources again. */
+int project_run_build(struct project *p, struct dsdn_error *error);
 /* home_page.c: sets `title`.  *app_page: the page to add for the routes of a single-page app, or NULL. */
 int project_examine_home(struct project *p, const struct source **app_page, struct dsdn_error *error);
 /* secrets.c: fails if a file must not be published. */

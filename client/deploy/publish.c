@@ -86,7 +86,7 @@ static int limit_copies(const struct dsdn *client, struct intent_spec *spec, str
     return DSDN_OK;
 }
 
-static int prepare_bucket(struct store *s, const struct deployment *d, struct dsdn_error *error)
+int publish_prepare_bucket(struct store *s, const struct deployment *d, struct dsdn_error *error)
 {
     struct bucket_settings settings = {.copies = d->spec.copies, .keep_ms = BUCKET_KEEP_PUBLIC_MS};
     const struct space_need need = {d->sent_bytes + DEPLOY_RECORD_MAX, d->sent_files + s->change_cnt + 1, settings.copies, NULL};
@@ -130,10 +130,19 @@ static int publish(struct publishing *u, struct deployment *d, struct dsdn_error
     if (current && d->time_ms <= current->time_ms) d->time_ms = current->time_ms + 1;
     if (unchanged) d->time_ms = current->time_ms;
     s->total = d->sent_bytes;
-    rc = prepare_bucket(s, d, error);
+    rc = publish_prepare_bucket(s, d, error);
     for (size_t i = 0; i < p->file_cnt && !rc; i++)
         if (!u->unchanged[i]) rc = visit_file(u, i, NULL, error);
     return rc ? rc : store_commit(s, d, replaced, error);
+}
+
+int publish_check(struct store *s, struct project *p, struct replaced *old, struct deployment *d, struct dsdn_error *error)
+{
+    struct publishing u = {s, p, old, NULL};
+    int rc = limit_copies(s->client, &d->spec, error);
+    if (rc || !old->exists) return rc;
+    rc = compare(&u, error); /* the project has no files, and the changes are not committed */
+    return rc ? rc : check_origin(&u, d, error);
 }
 
 int publish_changes(struct store *s, struct project *p, struct replaced *old, struct deployment *d, struct dsdn_error *error)

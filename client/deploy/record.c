@@ -41,6 +41,8 @@ static void write_members(const struct deployment *d, struct dsdn_text *t)
     dsdn_text_member_u64(t, "bytes", d->bytes);
     if (!dsdn_zero32(d->program)) dsdn_text_member_hex(t, "program", d->program, 32);
     if (!dsdn_zero32(d->workload)) dsdn_text_member_hex(t, "workload", d->workload, 32);
+    if (d->is_image) member_bool(t, "image", true);
+    if (d->intent.type == INTENT_SERVICE) service_listing_write(&d->service, t);
     if (!d->spec.site) dsdn_text_member_string(t, "outcome", outcomes[d->outcome]);
     if (*d->ending) dsdn_text_member_string(t, "ending", d->ending);
 }
@@ -105,6 +107,7 @@ static bool read_members(const json_t *root, struct deployment *d)
     d->intent = (struct intent){values[INTENT_TYPE], values[INTENT_PRIORITY], values[INTENT_VISIBILITY]};
     d->spec = intent_compile(d->intent);
     if (!read_number(spec, "copies", 16, &copies) || !read_number(spec, "nodes", 3, &nodes)) return false;
+    d->is_image = json_is_true(json_object_get(root, "image"));
     d->spec.copies = (uint8_t)copies;
     d->spec.nodes = (uint8_t)nodes;
     for (int i = 0; i < DEPLOY_MARKS; i++)
@@ -129,6 +132,8 @@ int record_read(const uint8_t *text, size_t len, struct deployment *d, struct ds
         rc = dsdn_fail(error, DSDN_E_FORMAT, "the deployment was made by a newer release");
     else if (!has_format || !read_members(document.root, d))
         rc = dsdn_fail(error, DSDN_E_MALFORMED, "a member of the deployment's record is missing or invalid");
+    else if (d->intent.type == INTENT_SERVICE && service_listing_read(text, len, &d->service, NULL))
+        rc = dsdn_fail(error, DSDN_E_MALFORMED, "the deployment's record has an invalid list of nodes");
     dsdn_json_unload(&document);
     return rc;
 }

@@ -1,7 +1,8 @@
 /* rollback.c: makes an earlier commit's files the current ones.  Their bytes are still in the bucket's packs, so only entries are written. */
-#include "client/deploy/store.h"
+#include "client/deploy/private.h"
 
 #include "client/bucket_history.h"
+#include "client/deploy/service/owned.h"
 
 #include <stdlib.h>
 
@@ -67,18 +68,31 @@ static int collect_changes(struct store *s, struct bucket *past, struct dsdn_err
     return rc;
 }
 
+/* It closes the store. */
+static int restore_service(struct store *s, struct bucket *past, struct deployment *d, struct dsdn_error *error)
+{
+    const struct deploy_options *options = s->options;
+    struct dsdn *client = s->client;
+    struct service_version version;
+    int rc = owned_read_version(s, past, &version, error);
+    bucket_release(past);
+    return store_close(s, rc) ? rc : deploy_restore_service(client, options, &version, d, error);
+}
+
 int deploy_rollback(struct dsdn *client, const struct deploy_options *options, const char *at, struct deployment *d, struct dsdn_error *error)
 {
     struct bucket_version replaced;
     struct bucket *past = NULL;
     struct store s;
     int rc = store_find(&s, client, options, true, d, error);
+    bool was_service = !rc && d->intent.type == INTENT_SERVICE;
     if (!rc) rc = store_version(&s, &replaced, error);
     if (!rc) rc = at ? find_at(&s, at, &past, d, error) : find_previous(&s, d->time_ms, &past, d, error);
+    if (!rc && d->intent.type == INTENT_SERVICE) return restore_service(&s, past, d, error);
     if (!rc) rc = collect_changes(&s, past, error);
     if (!rc) rc = client_space_fund(s.space, &(struct space_need){DEPLOY_RECORD_MAX, s.change_cnt + 1, 0, NULL}, error);
     if (!rc) rc = store_commit(&s, d, replaced, error);
     if (!rc) rc = store_flush(&s, error);
     if (past) bucket_release(past);
-    return store_close(&s, rc);
+    return store_close(&s, rc) || !was_service ? rc : services_retire(client, options, error);
 }

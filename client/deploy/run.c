@@ -1,6 +1,7 @@
-/* run.c: runs the program of a deployment, from what its bucket has: on nodes if it is public, and otherwise on this machine. */
+/* run.c: runs the program of a deployment, from what its bucket has: on nodes if it is public or they are named, and otherwise on this machine. */
 #include "client/deploy/private.h"
 
+#include "client/catalog/run.h"
 #include "client/deploy/tool.h"
 #include "client/job.h"
 #include "log/typed.h"
@@ -25,43 +26,53 @@ struct running {
     uint8_t *program, *input;
     char folder[AGENT_PATH_LEN]; /* a copy of the input folder; "": none */
     const char *folders[1];
+
+    /* Of an image, which is built from a copy of the deployed sources. */
+    char sources[AGENT_PATH_LEN];
+    struct image_source source;
+    struct local_image image;
+    struct image_run image_run;
 };
 
 /* ---- fetching the files ---- */
 
-static int copy_input_file(struct store *s, const char *key, struct folder_tree *tree, struct dsdn_error *error)
+static int copy_file(struct store *s, const char *key, const char *name, struct folder_tree *tree, struct dsdn_error *error)
 {
-    const char *name = key + strlen(DEPLOY_INPUT "/"), *fault = folder_path_fault(name), *leaf;
+    const char *fault = folder_path_fault(name), *leaf;
     char path[AGENT_PATH_LEN];
     uint8_t *bytes = NULL;
     size_t len;
     int rc = fault ? dsdn_fail(error, DSDN_E_MALFORMED, "%.200s: %s", key, fault) : folder_tree_enter(tree, name, true, &leaf, error);
     if (!rc) rc = client_path(tree->path, name, path, error);
-    if (!rc) rc = store_read(s, s->bucket, key, DSDN_WASM_INPUT_MAX, &bytes, &len, error);
+    if (!rc) rc = store_read(s, s->bucket, key, PROJECT_FILE_MAX, &bytes, &len, error);
     if (!rc) rc = dsdn_output_replace(path, bytes, len, error);
     free(bytes);
     return rc;
 }
 
-static int copy_input_folder(struct running *r, struct store *s, struct dsdn_error *error)
+/* `folder` stays "" if no key has the prefix. */
+static int copy_folder(struct store *s, const char *prefix, char folder[AGENT_PATH_LEN], struct dsdn_error *error)
 {
     struct bucket_cursor *cursor = bucket_cursor_new(s->bucket);
-    struct folder_tree tree = {.path = r->folder, .fd = -1};
+    struct folder_tree tree = {.path = folder, .fd = -1};
     struct bucket_entry *entry = NULL;
     int rc;
-    if (cursor) bucket_cursor_seek(cursor, bucket_key_of(DEPLOY_INPUT "/"));
-    while (!(rc = store_next(s, cursor, &entry, error)) && entry && !strncmp((const char *)entry->key.bytes, DEPLOY_INPUT "/", sizeof DEPLOY_INPUT)) {
-        if (!*r->folder) rc = scratch_make(r->folder, error);
-        if (rc || (rc = copy_input_file(s, (const char *)entry->key.bytes, &tree, error))) break;
+    if (cursor) bucket_cursor_seek(cursor, bucket_key_of(prefix));
+    while (!(rc = store_next(s, cursor, &entry, error)) && entry && !strncmp((const char *)entry->key.bytes, prefix, strlen(prefix))) {
+        const char *key = (const char *)entry->key.bytes;
+        if (!*folder) rc = scratch_make(folder, error);
+        if (rc || (rc = copy_file(s, key, key + strlen(prefix), &tree, error))) break;
         free(entry);
     }
     free(entry);
     folder_tree_close(&tree);
     bucket_cursor_free(cursor);
-    r->folders[0] = r->folder;
-    r->run.folders = r->folders;
-    r->run.folder_cnt = *r->folder != 0;
     return rc;
+}
+
+int deploy_check_nodes(const struct deploy_options *options, struct intent_spec spec, struct dsdn_error *error)
+{
+    return options->privacy && (spec.site || !spec.encrypted) ? dsdn_fail(error, DSDN_E_USAGE, "--on is for a service, or for a private program that runs once") : DSDN_OK;
 }
 
 static int fetch(struct running *r, struct deployment *d, struct dsdn_error *error)
@@ -69,13 +80,50 @@ static int fetch(struct running *r, struct deployment *d, struct dsdn_error *err
     struct store s;
     int rc = store_find(&s, r->client, r->options, false, d, error);
     if (!rc && d->spec.runs == INTENT_RUNS_NOTHING) rc = dsdn_fail(error, DSDN_E_USAGE, "%s is a static site, and has no program", d->name);
-    if (!rc) rc = store_read(&s, s.bucket, d->spec.site ? HANDLER_KEY : DEPLOY_PROGRAM, DSDN_WASI_PROGRAM_MAX, &r->program, &r->run.program_len, error);
+    if (!rc && d->intent.type == INTENT_SERVICE) rc = dsdn_fail(error, DSDN_E_USAGE, "%s is a service", d->name);
+    if (!rc) rc = deploy_check_nodes(r->options, d->spec, error);
+    if (!rc && d->is_image) rc = copy_folder(&s, DEPLOY_SOURCES "/", r->sources, error);
+    if (!rc && !d->is_image) rc = store_read(&s, s.bucket, d->spec.site ? HANDLER_KEY : DEPLOY_PROGRAM, DSDN_WASI_PROGRAM_MAX, &r->program, &r->run.program_len, error);
     if (!rc && !r->run.input && (rc = store_read(&s, s.bucket, DEPLOY_INPUT, DSDN_WASM_INPUT_MAX, &r->input, &r->run.input_len, error)) == DSDN_E_NOT_FOUND)
         rc = DSDN_OK;
-    if (!rc) rc = copy_input_folder(r, &s, error);
+    if (!rc) rc = copy_folder(&s, DEPLOY_INPUT "/", r->folder, error);
+    r->folders[0] = r->folder;
+    r->run.folders = r->folders;
+    r->run.folder_cnt = *r->folder != 0;
     r->run.program_bytes = r->program;
     r->run.input_bytes = r->input;
     return store_close(&s, rc);
+}
+
+/* ---- images ---- */
+
+static bool is_on_nodes(const struct running *r)
+{
+    return r->deployment->spec.runs == INTENT_RUNS_ON_NODES || r->options->privacy;
+}
+
+/* Emulation serves only to make nodes agree. */
+static int build_image(struct running *r, struct dsdn_error *error)
+{
+    struct server_needs needs;
+    struct project p;
+    int rc = project_open(&p, r->client, r->sources, error);
+    if (!rc && !p.is_image) rc = dsdn_fail(error, DSDN_E_USAGE, "the deployed files lack the program or " INTENT_FILE "; check " EXCLUSIONS_FILE);
+    if (!rc) rc = recipe_image(&p, &r->source.builder, &r->image, &needs, error);
+    r->run.memory_mb = (uint32_t)p.settings.numbers[SETTING_MEMORY];
+    r->image_run.image = &r->image;
+    if (!is_on_nodes(r) || r->deployment->intent.type == INTENT_AI) r->image_run.mode = DSDN_IMAGE_PREFERS_FAST;
+    project_close(&p);
+    return rc;
+}
+
+/* Nodes run a private module in an image too. */
+static int open_images(struct running *r, struct dsdn_error *error)
+{
+    const struct image_settings settings = {.refresh = r->options->refresh};
+    r->image_run.source = &r->source;
+    int rc = image_source_open(&r->source, &settings, &r->client->options, r->client, error);
+    return rc || !r->deployment->is_image ? rc : build_image(r, error);
 }
 
 /* ---- nodes ---- */
@@ -113,12 +161,13 @@ static int schedule(struct running *r, struct dsdn_error *error)
     struct job job = {.asks = ASKS};
     int rc = agent_begin(r->client, AGENT_READS, error);
     if (rc) return rc;
-    job.asks.replicas = spec->nodes = intent_compile(r->deployment->intent).nodes;
+    const struct intent_spec on_nodes = intent_compile((struct intent){r->deployment->intent.type, r->deployment->intent.priority, INTENT_PUBLIC});
+    job.asks.replicas = spec->nodes = on_nodes.nodes;
     if (spec->nodes > 1 && client_job_taken(&job, r->client, NULL)) {
         agent_warn(r->client, "%s", TR(r->client, "warning: the network has no second operator to check the result; one node runs it"));
         spec->nodes = 1;
     }
-    return agent_end(r->client, spec->patient ? await_free_processor(r->client, error) : DSDN_OK);
+    return agent_end(r->client, on_nodes.patient ? await_free_processor(r->client, error) : DSDN_OK);
 }
 
 static int run_on_nodes(struct running *r, uint8_t workload[32], struct dsdn_result **result, struct dsdn_error *error)
@@ -129,7 +178,9 @@ static int run_on_nodes(struct running *r, uint8_t workload[32], struct dsdn_res
     r->run.nodes = spec->nodes;
     r->run.copies = spec->copies;
     r->run.days = r->announces ? 0 : r->options->days; /* the days of a deployment are for its bucket */
-    if (!rc) rc = client_run_workload(r->client, &r->run, !spec->heavy, workload, error);
+    if (!rc)
+        rc = r->image_run.source ? image_run_submit(&r->image_run, &r->run, &(struct work_terms){.privacy = r->options->privacy}, workload, error)
+                                 : client_run_workload(r->client, &r->run, !spec->heavy, workload, error);
     if (rc) return rc;
     dsdn_hex_encode(workload, 32, hex);
     agent_info(r->client, TR(r->client, "workload %s"), hex);
@@ -159,7 +210,7 @@ static int keep_result(const struct dsdn_result *result, struct deploy_run *run,
 static void say_where(const struct running *r)
 {
     const struct intent_spec *spec = &r->deployment->spec;
-    if (spec->runs == INTENT_RUNS_HERE)
+    if (spec->runs == INTENT_RUNS_HERE && !is_on_nodes(r))
         agent_info(r->client, "%s", TR(r->client, "The program ran on this machine: it is private, and nodes see what they compute."));
     else if (spec->runs == INTENT_RUNS_AT_GATEWAY)
         agent_info(r->client, "%s", TR(r->client, "The handler ran on this machine, not at a gateway."));
@@ -173,14 +224,18 @@ static int run_fetched(struct running *r, struct deploy_run *run, struct dsdn_er
 {
     struct dsdn_result *result = NULL;
     r->run.struct_size = sizeof r->run;
-    (void)snprintf(r->name, sizeof r->name, "%s.wasm", r->deployment->name);
+    (void)snprintf(r->name, sizeof r->name, "%s%s", r->deployment->name, r->deployment->is_image ? "" : ".wasm");
     r->run.program = r->name;
-    r->run.steps = r->deployment->spec.steps;
-    int rc = r->deployment->spec.runs == INTENT_RUNS_ON_NODES ? run_on_nodes(r, run->workload, &result, error)
-                                                               : dsdn_run_local(&r->client->options, &r->run, &result, error);
+    bool uses_image = r->deployment->is_image || r->options->privacy;
+    r->run.steps = uses_image ? 0 : r->deployment->spec.steps;
+    int rc = uses_image ? open_images(r, error) : DSDN_OK;
+    if (!rc)
+        rc = is_on_nodes(r) ? run_on_nodes(r, run->workload, &result, error)
+             : uses_image   ? image_run_here(&r->image_run, &r->run, &result, error)
+                            : dsdn_run_local(&r->client->options, &r->run, &result, error);
     if (!rc) rc = keep_result(result, run, error);
-    if (!rc && (result->exited || result->steps)) say_where(r);
-    if (!rc && !result->exited && result->failure.code == DSDN_E_INCOMPLETE && result->steps >= r->run.steps) /* a deployment has no --steps */
+    if (!rc && (result->exited || result->steps || uses_image)) say_where(r);
+    if (!rc && !uses_image && !result->exited && result->failure.code == DSDN_E_INCOMPLETE && result->steps >= r->run.steps) /* a deployment has no --steps */
         dsdn_fail(&run->failure, DSDN_E_INCOMPLETE, "the program used up its steps: type %s allows %llu",
                   intent_value_name(INTENT_TYPE, r->deployment->intent.type), (unsigned long long)r->run.steps);
     dsdn_free_result(result);
@@ -190,6 +245,9 @@ static int run_fetched(struct running *r, struct deploy_run *run, struct dsdn_er
 static int end_running(struct running *r, int rc)
 {
     scratch_remove(r->folder);
+    scratch_remove(r->sources);
+    local_image_free(&r->image);
+    image_source_close(&r->source);
     free(r->program);
     free(r->input);
     return rc;
@@ -205,10 +263,11 @@ void deploy_run_free(struct deploy_run *run)
 int deploy_exec(struct dsdn *client, const struct deploy_options *options, const char *const *arguments, uint32_t argument_cnt, const char *input,
                 struct deploy_run *run, struct dsdn_error *error)
 {
-    struct deployment d;
+    struct deployment d = {.time_ms = 0};
     struct running r = {client, options, &d, .run = {.input = input, .arguments = arguments, .argument_cnt = argument_cnt}};
     *run = (struct deploy_run){.exit_code = -1};
     int rc = fetch(&r, &d, error);
+    run->is_service = d.intent.type == INTENT_SERVICE;
     return end_running(&r, rc ? rc : run_fetched(&r, run, error));
 }
 
@@ -246,7 +305,7 @@ int deploy_first_run(struct dsdn *client, const struct deploy_options *options, 
     int rc = fetch(&r, &found, error);
     if (!rc) rc = check_current(d, &found, error);
     if (!rc) rc = run_fetched(&r, run, error);
-    if (!rc && d->spec.runs == INTENT_RUNS_HERE) deploy_stage(client, options, DEPLOY_WAITING); /* for them to store the result */
+    if (!rc && !is_on_nodes(&r)) deploy_stage(client, options, DEPLOY_WAITING); /* for them to store the result */
     if (!rc) rc = store_result(&r, run, error);
     return end_running(&r, rc || !run->failure.code ? rc : client_fail(error, &run->failure));
 }

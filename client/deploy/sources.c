@@ -3,13 +3,14 @@
 #include "log/typed.h"
 #include "sinks/buckets/names.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <limits.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { FILES_MAX = 1 << 20, KEY_FILE_MAX = 256 };
+enum { FILES_MAX = 1 << 20, KEY_FILE_MAX = 256, BUILT_IN_MAX = 16 };
 
 struct scanning {
     const struct dsdn *client;
@@ -47,10 +48,17 @@ static void on_doubt(void *self, const char *subject, const char *text)
     agent_warn(client, TR(client, "warning: %s: %s"), subject, text);
 }
 
+static bool is_virtual_environment(const char *dir, const char *name)
+{
+    char path[AGENT_PATH_LEN];
+    return name[strspn(name, ".")] && !strpbrk(name, "*?[]{}\\") && !client_path(dir, name, path, NULL) && has_file(path, "pyvenv.cfg");
+}
+
 static int open_exclusions(struct sources *s, const struct dsdn *client, const char *dir,
                            struct dsdn_error *error)
 {
-    const char *built_in[4] = {".git", ".env*"};
+    const char *built_in[BUILT_IN_MAX] = {".git", ".env*"};
+    char environments[BUILT_IN_MAX][NAME_MAX + sizeof "//"];
     struct exclusion_options options = {.built_in = built_in,
                                         .built_in_cnt = 2,
                                         .roots = &(struct exclusion_root){dir, ""},
@@ -61,6 +69,13 @@ static int open_exclusions(struct sources *s, const struct dsdn *client, const c
                                         .self = (void *)client};
     if (has_file(dir, "Cargo.toml")) built_in[options.built_in_cnt++] = "/target/";
     if (has_file(dir, "package.json")) built_in[options.built_in_cnt++] = "/node_modules/";
+    DIR *top = opendir(dir);
+    for (const struct dirent *entry; top && options.built_in_cnt < BUILT_IN_MAX && (entry = readdir(top));) {
+        char *pattern = environments[options.built_in_cnt];
+        (void)snprintf(pattern, sizeof *environments, "/%s/", entry->d_name);
+        if (is_virtual_environment(dir, entry->d_name)) built_in[options.built_in_cnt++] = pattern;
+    }
+    if (top) closedir(top);
     return exclusions_open(&options, &s->exclusions, error);
 }
 

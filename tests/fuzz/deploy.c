@@ -1,8 +1,9 @@
-/* Intents, deployment records, pages and the output of handlers: an error, or a value that is safe to use. */
+/* Intents, deployment records, .env files, pages and the output of handlers: an error, or a value that is safe to use. */
 #include "tests/fuzz/fuzz.h"
 
 #include "client/deploy/html.h"
 #include "client/deploy/record.h"
+#include "client/deploy/service/service.h"
 #include "client/images/oci_format.h"
 #include "sinks/handler/cgi.h"
 #include "sinks/handler/logbook.h"
@@ -11,7 +12,7 @@ static void check_intent(const uint8_t *data, size_t size)
 {
     struct intent intent;
     if (intent_parse(data, size, &intent, NULL)) return;
-    CHECK(intent.type <= INTENT_AI && intent.priority <= INTENT_HIGH && intent.visibility <= INTENT_PUBLIC);
+    CHECK(intent.type <= INTENT_SERVICE && intent.priority <= INTENT_HIGH && intent.visibility <= INTENT_PUBLIC);
     if (intent.type) CHECK(intent_compile(intent).encrypted == (intent.visibility != INTENT_PUBLIC));
 }
 
@@ -34,6 +35,17 @@ static void check_page(const uint8_t *data, size_t size)
     for (const char *at = page; html_next_tag(&at, &tag);)
         CHECK(tag.content <= at && strlen(html_attribute(&tag, "a", value)) < (size_t)(tag.content - tag.name));
     free(page);
+}
+
+static void check_dotenv(const uint8_t *data, size_t size)
+{
+    char *text = strndup((const char *)data, size);
+    struct word_list variables = {0};
+    CHECK(text);
+    (void)dotenv_parse(text, &variables, NULL);
+    for (size_t i = 0; i < variables.cnt; i++) CHECK(strchr(variables.items[i] + 1, '=') && strlen(variables.items[i]) <= size);
+    word_list_free(&variables);
+    free(text);
 }
 
 static void check_value(const char *value)
@@ -72,6 +84,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_intent(data, size);
     check_record(data, size);
     check_page(data, size);
+    check_dotenv(data, size);
     check_container_image(data, size);
     check_response(data, size);
     CHECK(logbook_add(&logbook, (const char *)data, size) <= logbook.len && logbook.len <= LOGBOOK_BYTES);

@@ -1,0 +1,308 @@
+/* service.c: `service`. */
+#include "apps/dsdn/deploy.h"
+
+#include "apps/dsdn/places.h"
+#include "client/backup/schedule.h"
+#include "client/deploy/service/service.h"
+#include "views/tokens.h"
+
+#include <unistd.h>
+
+#define DATE(ms)      report_date(spoken, (ms), (char[REPORT_DATE_LEN]){0})
+#define TOKENS(units) cli_tokens_text((units), (char[CLI_TOKENS_LEN]){0})
+
+/* Options that only this file reads. */
+static struct {
+    bool hourly, no_timer;
+} own;
+
+/* ---- reports ---- */
+
+static const char *role_of(const struct services_node *node)
+{
+    return node->answers ? service_role_name(node->status.probe.role) : "unreachable";
+}
+
+static void describe_node(struct dsdn_text *t, const struct service_place *place,
+                          const struct services_node *node)
+{
+    const struct service_status *status = &node->status;
+    dsdn_text_open(t, '{');
+    client_describe_id(t, "node", place->node);
+    client_describe_id(t, "contract", place->contract);
+    dsdn_text_member_string(t, "role", role_of(node));
+    client_describe_time(t, "ends_ms", node->ends_ms);
+    client_describe_time(t, "started_ms", status->started_ms);
+    client_describe_time(t, "saved_ms", status->saved_ms);
+    dsdn_text_member_u64(t, "crashes", status->crashes);
+    dsdn_text_member_u64(t, "data_bytes", status->data_bytes);
+    client_describe_name(t, "waiting", *status->waiting ? status->waiting : NULL);
+    client_describe_name(t, "save_failure", *status->save_failure ? status->save_failure : NULL);
+    dsdn_text_close(t, '}');
+}
+
+static void describe(struct dsdn_text *t, const struct services_report *r)
+{
+    const struct deployment *d = &r->deployment;
+    dsdn_text_member_string(t, "name", d->name);
+    dsdn_text_member_string(t, "state", r->state);
+    client_describe_name(t, "url", *d->url ? d->url : NULL);
+    client_describe_time(t, "ends_ms", r->ends_ms);
+    dsdn_text_member_decimal(t, "price", r->price);
+    dsdn_text_member_u64(t, "memory_mb", r->memory_mb);
+    client_describe_name(t, "data", *r->data_link ? r->data_link : NULL);
+    dsdn_text_member_decimal(t, "data_balance", r->data_balance);
+    client_describe_time(t, "data_ends_ms", r->data_ends_ms);
+    dsdn_text_key(t, "nodes");
+    dsdn_text_open(t, '[');
+    for (uint32_t i = 0; i < d->service.place_cnt; i++) describe_node(t, &d->service.places[i], &r->nodes[i]);
+    dsdn_text_close(t, ']');
+}
+
+static void print_summary(const struct session *s, const struct services_report *r)
+{
+    char date[32] = "-";
+    if (r->ends_ms) format_date((time_t)(r->ends_ms / 1000), date);
+    printf("%-16s %-11s %-20s  %s\n", r->deployment.name, r->state, date,
+           *r->deployment.url ? r->deployment.url : "-");
+    if (r->active >= 0 && *r->nodes[r->active].status.save_failure)
+        agent_warn(s->client, spoken("warning: /data of %s is not being saved: %s"), r->deployment.name,
+                   r->nodes[r->active].status.save_failure);
+}
+
+static void print_details(const struct services_report *r)
+{
+    const struct service_status *active = r->active < 0 ? NULL : &r->nodes[r->active].status;
+    char node[17], size[METER_SIZE_CAP];
+    for (uint32_t i = 0; i < r->deployment.service.place_cnt; i++) {
+        const struct services_node *n = &r->nodes[i];
+        dsdn_hex_encode(r->deployment.service.places[i].node, 8, node);
+        say_line(spoken("node %s: %s, paid until %s"), node, role_of(n), n->ends_ms ? DATE(n->ends_ms) : "-");
+        if (*n->status.waiting) printf("  %s\n", n->status.waiting);
+    }
+    if (r->price) say_line(spoken("%u MiB of memory for %s tokens an hour"), r->memory_mb, TOKENS(r->price));
+    if (active && active->started_ms)
+        say_line(spoken("listening since %s; crashes: %llu"), DATE(active->started_ms),
+                 (unsigned long long)active->crashes);
+    if (active && active->saved_ms)
+        say_line(spoken("/data has %s, saved as of %s"), meter_size(active->data_bytes, size),
+                 DATE(active->saved_ms));
+    if (*r->data_link && r->data_ends_ms != UINT64_MAX)
+        say_line(spoken("/data is kept until %s, and has %s tokens for saves and rent"),
+                 DATE(r->data_ends_ms), TOKENS(r->data_balance));
+}
+
+static int status(struct session *s, const struct deploy_options *options, struct dsdn_error *error)
+{
+    struct services_report report;
+    int rc = services_report(s->client, options, &report, error);
+    if (rc) return rc;
+    describe(answer_details(), &report);
+    print_summary(s, &report);
+    print_details(&report);
+    if (strcmp(report.state, "serving") == 0) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s is not serving", report.deployment.name);
+}
+
+static int list_one(struct session *s, const struct deploy_options *options, struct dsdn_error *error)
+{
+    struct services_report report;
+    int rc = services_report(s->client, options, &report, error);
+    if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
+    describe(answer_item("services"), &report);
+    print_summary(s, &report);
+    return DSDN_OK;
+}
+
+/* One that fails does not hold up the others. */
+static int list_all(struct session *s, struct deploy_options options, bool renews, struct dsdn_error *error)
+{
+    struct word_list names = {.items = NULL};
+    size_t failures = 0;
+    int rc = services_names(s->client, &options, &names, error);
+    answer_list("services");
+    for (size_t i = 0; i < names.cnt && !rc; i++) {
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        options.name = names.items[i];
+        int failed = renews ? services_renew(s->client, &options, true, &why) : DSDN_OK;
+        if (!failed && (!renews || !s->options->quiet || answer_is_json()))
+            failed = list_one(s, &options, &why);
+        if (failed == DSDN_E_INTERRUPTED) rc = client_fail(error, &why);
+        if (failed && !rc) agent_warn(s->client, spoken("warning: %s: %s"), options.name, why.message);
+        failures += failed != DSDN_OK;
+    }
+    word_list_free(&names);
+    return rc || !failures
+               ? rc
+               : dsdn_fail(error, DSDN_E_INCOMPLETE, "%s could not be %s",
+                           COUNTED(failures, "service", "services"), renews ? "renewed" : "examined");
+}
+
+static int list(struct session *s, const struct deploy_options *options, struct dsdn_error *error)
+{
+    return list_all(s, *options, false, error);
+}
+
+void print_service_end(struct session *s, const struct deployment *d)
+{
+    struct schedule schedule;
+    client_describe_time(answer_details(), "ends_ms", d->ends_ms);
+    if (!schedule_open_renewal(s->client, s->options->space, &schedule, NULL) && schedule_is_on(&schedule))
+        agent_info(s->client, spoken("its nodes are paid until %s, and this machine's timer renews them"),
+                   DATE(d->ends_ms));
+    else
+        agent_warn(
+            s->client,
+            spoken(
+                "%s runs until %s; `dsdn service renew --hourly` installs a timer that renews it and replaces dead nodes"),
+            d->name, DATE(d->ends_ms));
+}
+
+/* ---- changes ---- */
+
+static int set_timer(struct session *s, struct dsdn_error *error)
+{
+    const struct options *o = s->options;
+    struct word_list words = {.items = NULL};
+    struct schedule schedule;
+    int rc = schedule_open_renewal(s->client, o->space, &schedule, error);
+    if (rc || own.no_timer) return rc ? rc : schedule_remove(&schedule, error);
+    for (int i = 1; i < o->argc; i++)
+        if (strcmp(o->argv[i], "--hourly") != 0 && strcmp(o->argv[i], "--json") != 0)
+            word_list_add(&words, "%s", o->argv[i]);
+    word_list_add(&words, "--quiet");
+    rc = words.failed
+             ? dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a command line")
+             : schedule_add(&schedule, (const char *const *)words.items, (const char *[]){NULL}, error);
+    word_list_free(&words);
+    if (rc) return rc;
+    say_line(spoken("%s repeats this every hour while this machine is on, as %s"), schedule.scheduler,
+             schedule.name);
+    dsdn_text_member_string(answer_details(), "scheduler", schedule.scheduler);
+    client_describe_name(answer_details(), "script", schedule.script);
+    return DSDN_OK;
+}
+
+static int renew(struct session *s, const struct deploy_options *options, struct dsdn_error *error)
+{
+    if (options->name && (own.hourly || own.no_timer))
+        return dsdn_fail(error, DSDN_E_USAGE, "the timer is for all services; leave out the name");
+    if (own.no_timer) return set_timer(s, error);
+    int rc =
+        options->name ? services_renew(s->client, options, false, error) : list_all(s, *options, true, error);
+    if (options->name) return rc ? rc : list_one(s, options, error);
+    int timed = own.hourly && (!rc || rc == DSDN_E_INCOMPLETE) ? set_timer(s, error) : DSDN_OK;
+    return timed ? timed : rc;
+}
+
+static int start(struct session *s, const struct deploy_options *options, struct dsdn_error *error)
+{
+    int rc = services_start(s->client, options, error);
+    return rc ? rc : list_one(s, options, error);
+}
+
+static int stop(struct session *s, const struct deploy_options *options, struct dsdn_error *error)
+{
+    int rc = services_stop(s->client, options, error);
+    return rc ? rc : list_one(s, options, error);
+}
+
+static int confirm_deletion(const char *name, struct dsdn_error *error)
+{
+    char answer[64];
+    if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO))
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "this also deletes /data and the secrets, and cannot be undone; add --yes, or keep them with `dsdn service stop`");
+    (void)fprintf(stderr, spoken("Delete %s with its /data and its secrets?  That cannot be undone. [y/N] "),
+                  name);
+    bool agreed = fgets(answer, sizeof answer, stdin) && (*answer == 'y' || *answer == 'Y');
+    return agreed ? DSDN_OK : dsdn_fail(error, DSDN_E_INTERRUPTED, "nothing was deleted");
+}
+
+static int erase(struct session *s, const struct deploy_options *options, struct dsdn_error *error)
+{
+    int rc = s->options->yes ? DSDN_OK : confirm_deletion(options->name, error);
+    if (rc || (rc = services_delete(s->client, options, error))) return rc;
+    client_describe_name(answer_details(), "deleted", options->name);
+    agent_info(s->client, "%s",
+               spoken("deleted; a later `dsdn service renew` collects the deposits of its data"));
+    return DSDN_OK;
+}
+
+/* ---- the command line ---- */
+
+static int download(const struct options *o, const char *name, struct dsdn_error *error)
+{
+    char link[SERVICES_LINK_CAP];
+    struct session s;
+    if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "name a folder for the files with -o");
+    int rc = session_open(&s, o, error);
+    const struct deploy_options options = options_for_deploy(&s, name);
+    rc = session_close(&s, rc ? rc : services_save(s.client, &options, link, error));
+    return rc ? rc : get_from_bucket(o, link, error);
+}
+
+static const struct action {
+    const char *word;
+    uint32_t least, most; /* names */
+    int (*run)(struct session *s, const struct deploy_options *options, struct dsdn_error *error);
+} actions[] = {{"list", 0, 0, list},     {"status", 1, 1, status}, {"renew", 0, 1, renew},
+               {"start", 1, 1, start},   {"stop", 1, 1, stop},     {"delete", 1, 1, erase},
+               {"download", 1, 1, NULL}, {NULL, 0, 0, NULL}};
+
+static int command_service(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const char *name = arguments->cnt > 1 ? arguments->items[1] : NULL;
+    const struct action *action = actions;
+    struct session s;
+    while (action->word && strcmp(action->word, arguments->items[0]) != 0) action++;
+    if (!action->word || arguments->cnt - 1 < action->least || arguments->cnt - 1 > action->most)
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "`service` takes list or renew; or status, renew, start, stop, download or delete with the name of a service");
+    if (!action->run) return download(options, name, error);
+    int rc = session_open(&s, options, error);
+    const struct deploy_options deploy = options_for_deploy(&s, name);
+    return session_close(&s, rc ? rc : action->run(&s, &deploy, error));
+}
+
+static const struct cli_option service_options[] = {
+    {"days", 0, CLI_NUMBER, "N", AT(days), 1, 30,
+     .doc = "rent the nodes for so many days from now, and at each later renewal"},
+    {"hourly", 0, CLI_FLAG, NULL, CLI_OWN(own, hourly),
+     .doc = "also repeat the renewal every hour, through systemd or cron"},
+    {"no-timer", 0, CLI_FLAG, NULL, CLI_OWN(own, no_timer), .doc = "only remove that timer"},
+    {"output", 'o', CLI_TEXT, "FOLDER", AT(output), .words = "DIR", .doc = "where the files of /data go"},
+    {"force", 0, CLI_FLAG, NULL, AT(force),
+     .doc = "start even though /data is lost; download over existing files"},
+    {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "delete without asking"},
+    {.name = NULL}};
+
+static const struct cli_scope service_scopes[] = {
+    {.options = "--days", .only_with = "renew start", .not_with = "--hourly --no-timer"},
+    {.options = "--hourly", .only_with = "renew", .not_with = "--no-timer"},
+    {.options = "--no-timer", .only_with = "renew"},
+    {.options = "--output", .only_with = "download"},
+    {.options = "--force", .only_with = "start download"},
+    {.options = "--yes", .only_with = "delete"},
+    {.options = "--gas-price", .only_with = "renew start stop delete"},
+    {.options = NULL}};
+
+const struct cli_command service_command = {
+    .name = "service",
+    .least = 1,
+    .most = 2,
+    .usage = "service list\n"
+             "service status|start|stop|delete NAME\n"
+             "service renew [NAME | --hourly | --no-timer]\n"
+             "service download NAME -o FOLDER",
+    .doc =
+        "Manages the servers that `dsdn deploy` has started.  `renew` replaces dead nodes and expiring contracts, and pays for /data; a\n"
+        "service that is not renewed ends.  `stop` cancels its contracts and keeps /data, and `delete` removes all of it.  `download` saves\n"
+        "/data and copies it to a folder.  `status` exits with 6 unless the service is serving.",
+    .options = {service_options, gateway_option, space_option, gas_price_option, NETWORK_OPTIONS},
+    .scopes = service_scopes,
+    .own = &own,
+    .run = command_service,
+};

@@ -1,0 +1,53 @@
+/* recipe.h: how to start a Python or Node.js project, or a container image (docs/reference/services.md).
+ * Detection reads the sources as text, and runs nothing. */
+#ifndef DSDN_CLIENT_DEPLOY_RECIPE_H
+#define DSDN_CLIENT_DEPLOY_RECIPE_H
+
+#include "client/deploy/model.h"
+#include "client/deploy/sources.h"
+
+enum { RECIPE_LINE_CAP = 4096, RECIPE_WORD_CAP = 128 };
+
+struct project;
+
+/* It starts zeroed. */
+struct recipe {
+    const char *base;              /* "python" or "node"; NULL: neither was found */
+    const char *kind;              /* such as "Flask" */
+    char line[RECIPE_LINE_CAP];    /* for the shell; "": unknown */
+    char instance[FOLDER_KEY_CAP]; /* Flask's folder for data; "": it uses none */
+    struct word_list packages, environment;
+    bool serves;        /* it listens for requests */
+    bool has_routes;    /* it does more than serve its pages */
+    bool compiles;      /* `npm run build` makes the server */
+    bool lacks_express; /* it is imported, but is not a dependency */
+};
+
+/* recipe_choose decides whether the project runs in an image, and if so sets p->is_image and its type.
+ * `plain` is its type otherwise, or 0. */
+int recipe_choose(struct project *p, unsigned plain, struct dsdn_error *error);
+void recipe_free(struct recipe *r);
+
+/* recipe_describe says what was detected, and warns of a database outside /data. */
+void recipe_describe(struct project *p);
+void recipe_warn_of_unused_server(const struct project *p);
+/* False for hidden files and the output of tools. */
+bool recipe_includes(const struct source *file);
+/* recipe_image.c.  The image is freed after a failure too. */
+int recipe_image(struct project *p, struct image_builder *builder, struct local_image *image,
+                 struct server_needs *needs, struct dsdn_error *error);
+
+/* ---- for the languages ---- */
+
+/* `line` is the user's command, or NULL. */
+void recipe_of_python(struct project *p, const char *line, struct recipe *r);
+void recipe_of_node(struct project *p, const char *line, struct recipe *r);
+
+/* recipe_grep finds an extended regular expression in a line of a file, which may be NULL.  Comment lines are
+ * skipped.  `word` gets the first group, and may be NULL. */
+bool recipe_grep(struct project *p, const struct source *file, const char *pattern,
+                 char word[RECIPE_WORD_CAP]);
+/* recipe_search returns the likeliest entry point among the matching source files of a base, or NULL. */
+const struct source *recipe_search(struct project *p, const char *base, const char *pattern);
+
+#endif

@@ -1,0 +1,277 @@
+/* choose.c: gathers the candidates for a plan from the order book, and asks the chosen ones whether they
+ * live. */
+#include "client/deploy/service/contact.h"
+
+#include "client/fee.h"
+#include "client/privacy.h"
+#include "client/terms.h"
+#include "roles/amount.h"
+#include "roles/book/book.h"
+#include "roles/chain/price.h"
+#include "roles/chain/queries.h"
+#include "roles/dsdn.h"
+#include "roles/work/queries.h"
+#include "statemachine/partial.h"
+#include "views/market/market.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+enum {
+    CANDIDATES_MAX = 256,
+    SHELF_CANDIDATES = 24, /* the cheapest of each tier and term ... */
+    SHELF_ROWS = 1024,     /* ... among so many offers */
+    RESTART_MS = 5000,     /* that a listed node gets to answer again */
+    PAYLOAD_LEN = 120,     /* no event here is longer */
+    SPARE_COMMITS = 4      /* for the deployment's own bucket */
+};
+
+struct market {
+    struct owned *service;
+    struct slot_wish wish;
+    struct slot_candidate candidates[CANDIDATES_MAX];
+    size_t cnt;
+    uint32_t most_memory_mb; /* of the nodes that are too small */
+    uint64_t least_price;    /* of the offers that are too expensive; 0: none */
+};
+
+/* ---- candidates ---- */
+
+static bool are_related(const void *self, const uint8_t a[32], const uint8_t b[32])
+{
+    return dsdn_chain_affinity(owned_state(self), a, b) & DSDN_AFFINE_SAME_OWNER;
+}
+
+static struct slot_candidate *candidate_of(struct market *m, const uint8_t node[32])
+{
+    const struct owned *s = m->service;
+    const struct dsdn_state *state = owned_state(s);
+    char hex[65];
+    for (size_t i = 0; i < m->cnt; i++)
+        if (dsdn_equal32(m->candidates[i].node, node)) return &m->candidates[i];
+    dsdn_hex_encode(node, 32, hex);
+    if (m->cnt == CANDIDATES_MAX || (*s->version.on && !strstr(s->version.on, hex))) return NULL;
+    uint32_t worker_row = dsdn_worker_find(state, node), node_row = dsdn_node_find(state, node),
+             seller_row = dsdn_seller_find(state, node);
+    if (worker_row == DSDN_NO_ROW || node_row == DSDN_NO_ROW) return NULL;
+    const struct dsdn_row_worker *worker = dsdn_worker_at(state, worker_row);
+    if (worker->memory_mb < s->version.memory_mb) {
+        m->most_memory_mb = MAX(m->most_memory_mb, worker->memory_mb);
+        return NULL;
+    }
+    struct slot_candidate *c = &m->candidates[m->cnt++];
+    *c = (struct slot_candidate){.health = owned_health(s, node),
+                                 .listed = owned_lists(&s->listed, node),
+                                 .sold =
+                                     seller_row == DSDN_NO_ROW ? 0 : dsdn_seller_at(state, seller_row)->sold};
+    memcpy(c->node, node, 32);
+    memcpy(c->operator, dsdn_node_at(state, node_row)->operator, 32);
+    return c;
+}
+
+static void add_offers(struct market *m, struct dsdn_walk *walk)
+{
+    const struct owned *s = m->service;
+    uint64_t now_ms = agent_now(s->client);
+    size_t enough = m->cnt + SHELF_CANDIDATES;
+    for (uint32_t seen = 0, row;
+         seen < SHELF_ROWS && m->cnt < enough && (row = dsdn_walk_next(walk)) != DSDN_NO_ROW; seen++) {
+        const struct dsdn_row_quote *q = dsdn_quote_at(owned_state(s), row);
+        const struct slot_offer offer = {q->price, q->hours, q->tier};
+        if (q->side != DSDN_QUOTE_OFFER || q->programs != DSDN_PROGRAMS_IMAGES || q->expiry <= now_ms)
+            continue;
+        struct slot_candidate *c =
+            dsdn_seller_refusal(owned_state(s), q->owner, now_ms) ? NULL : candidate_of(m, q->owner);
+        if (!c || are_related(s, c->operator, s->client->key.public_key)) continue;
+        if (q->price > m->wish.max_price && (!m->least_price || q->price < m->least_price))
+            m->least_price = q->price;
+        if (slot_offer_is_better(&offer, &c->offer, &m->wish)) c->offer = offer;
+    }
+}
+
+static void gather(struct market *m)
+{
+    const struct owned *s = m->service;
+    struct dsdn_row_contract contracts[OWNED_NODES_MAX];
+    struct dsdn_walk walk;
+    m->cnt = 0;
+    for (uint32_t i = 0; i < s->listed.place_cnt; i++) (void)candidate_of(m, s->listed.places[i].node);
+    for (uint32_t i = owned_contracts(s, contracts); i--;) {
+        struct slot_candidate *c = candidate_of(m, contracts[i].node);
+        if (!c || owned_hours_left(s, &contracts[i]) <= c->hours_left) continue;
+        c->hours = contracts[i].hours;
+        c->hours_left = owned_hours_left(s, &contracts[i]);
+    }
+    for (size_t i = 0; i < m->cnt; i++) {
+        dsdn_quotes_of_owner(&walk, owned_state(s), m->candidates[i].node);
+        add_offers(m, &walk);
+    }
+    for (enum dsdn_tier tier = 0; tier < DSDN_TIER_CNT; tier++)
+        for (uint16_t hours = SLOT_HOURS_MIN; hours <= DSDN_BOOK_HOURS_MAX;
+             hours = (uint16_t)(dsdn_book_term(hours) + 1)) {
+            dsdn_quotes_of_side(&walk, owned_state(s), DSDN_QUOTE_OFFER, DSDN_PROGRAMS_IMAGES, tier, hours);
+            add_offers(m, &walk);
+        }
+}
+
+/* --on becomes part of the version, so that renewals keep to it. */
+static int resolve_nodes(struct owned *s, struct dsdn_error *error)
+{
+    const struct privacy *named = s->options.privacy;
+    char hex[65], *list = s->version.on;
+    if (!named) return DSDN_OK;
+    memset(list, 0, VERSION_TEXT_CAP);
+    if (named->on_cnt == 1 && strcmp(*named->on, "any") == 0) return DSDN_OK;
+    for (uint32_t i = 0; i < named->on_cnt; i++) {
+        size_t len = strlen(list);
+        uint32_t row;
+        (void)dsdn_table_whole(owned_state(s), dsdn_TABLE_worker);
+        int rc = market_find(owned_state(s), dsdn_TABLE_worker, "worker", named->on[i], &row, error);
+        if (rc) return rc;
+        if (len + sizeof hex >= VERSION_TEXT_CAP)
+            return dsdn_fail(error, DSDN_E_USAGE, "--on takes at most %zu nodes",
+                             VERSION_TEXT_CAP / sizeof hex);
+        dsdn_hex_encode(dsdn_worker_at(owned_state(s), row)->node, 32, hex);
+        (void)snprintf(list + len, VERSION_TEXT_CAP - len, "%s%s", len ? "," : "", hex);
+    }
+    return DSDN_OK;
+}
+
+/* ---- asking ---- */
+
+static int probe(struct contact *contact, const struct slot_candidate *c, struct dsdn_error *error)
+{
+    struct owned *s = contact->service;
+    struct contact_answer answer;
+    int rc = DSDN_OK;
+    memcpy(answer.node, c->node, 32);
+    for (uint64_t end = clock_ticks() + (c->listed ? RESTART_MS : 0); !rc;
+         rc = contact_pause(contact, CONTACT_POLL_MS, error)) {
+        rc = contact_ask(contact, SERVICE_PROBE, (struct dsdn_view){NULL, 0}, &answer, 1, error);
+        if (rc || contact_reached(&answer) || clock_ticks() >= end) break;
+    }
+    if (rc) return rc;
+    owned_set_health(s, c->node,
+                     !contact_reached(&answer)    ? SLOT_SILENT
+                     : answer.status.probe.faulty ? SLOT_FAULTY
+                                                  : SLOT_ANSWERS);
+    if (!contact_reached(&answer))
+        client_notice(&s->client->options, c->listed ? DSDN_NOTICE_WARNING : DSDN_NOTICE_INFO,
+                      TR(s->client, "node %s does not answer: %s"), OWNED_NODE(c->node), answer.reason);
+    return DSDN_OK;
+}
+
+static int find_plan(struct market *m, struct contact *contact, struct slot_plan *plan,
+                     struct dsdn_error *error)
+{
+    for (;;) {
+        uint32_t i = 0;
+        gather(m);
+        *plan = slot_plan_make(m->candidates, m->cnt, &m->wish);
+        while (i < plan->cnt && plan->choices[i].candidate.health != SLOT_UNASKED) i++;
+        int rc = i < plan->cnt ? probe(contact, &plan->choices[i].candidate, error) : DSDN_OK;
+        if (rc || i == plan->cnt) return rc;
+    }
+}
+
+/* ---- telling ---- */
+
+static int explain_shortage(const struct market *m, struct dsdn_error *error)
+{
+    const struct service_version *v = &m->service->version;
+    if (m->least_price)
+        return dsdn_fail(
+            error, DSDN_E_INCOMPLETE,
+            "the cheapest free slot costs %s tokens an hour, and the limit is %s; raise `max_price` in " INTENT_FILE
+            " and deploy",
+            OWNED_TOKENS(m->least_price), OWNED_TOKENS(v->max_price));
+    if (m->most_memory_mb)
+        return dsdn_fail(
+            error, DSDN_E_INCOMPLETE,
+            "the service needs %u MiB, and the largest free slot has %u; lower `memory` in " INTENT_FILE,
+            (unsigned)v->memory_mb, m->most_memory_mb);
+    return dsdn_fail(
+        error, DSDN_E_INCOMPLETE,
+        "no reachable node of another owner%s offers a slot for images for a day or more; `dsdn market book` lists the offers",
+        *v->on ? ", among those of --on," : "");
+}
+
+static void tell_plan(const struct market *m, const struct slot_plan *plan)
+{
+    const struct owned *s = m->service;
+    const struct dsdn *a = s->client;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    uint64_t hour_ms = dsdn_whole(DSDN_SETTING(owned_state(s), contract_hour_ms));
+    uint32_t live = 0;
+    bool has_new_node = false;
+    for (const struct slot_choice *c = plan->choices; c < plan->choices + plan->cnt; c++) {
+        live += c->candidate.health != SLOT_SILENT;
+        has_new_node |= !c->candidate.listed;
+        if (c->hours)
+            agent_info(a, TR(a, "renting a slot of node %s until %s: %u hours at %s, or %s tokens"),
+                       OWNED_NODE(c->candidate.node), OWNED_DATE(s, agent_now(a) + c->hours * hour_ms),
+                       c->hours, OWNED_TOKENS(c->candidate.offer.price),
+                       OWNED_TOKENS(c->hours * c->candidate.offer.price));
+    }
+    if (has_new_node)
+        agent_info(
+            a, "%s",
+            s->deployment.spec.encrypted
+                ? TR(a,
+                     "the operators of its nodes can read the code, the secrets, /data and the traffic; nobody else can")
+                : TR(a,
+                     "the operators of its nodes can read the code, the secrets, /data and the traffic; gateways can read only the traffic"));
+    if (live < m->wish.nodes && explain_shortage(m, &why))
+        agent_warn(a, TR(a, "warning: %s has no standby, so it is down whenever its node is: %s"), s->name,
+                   why.message);
+}
+
+static int confirm(const struct market *m, const struct slot_plan *plan, uint64_t balance,
+                   struct dsdn_error *error)
+{
+    const struct owned *s = m->service;
+    uint64_t data = owned_data_need(s, 1);
+    uint64_t fees = dsdn_row_price(owned_state(s), plan->cnt + 1) + SPARE_COMMITS * s->commit_fee +
+                    client_fee_bound(s->client, dsdn_EVENT_order_posted, PAYLOAD_LEN, 2ull * plan->cnt);
+    const struct dsdn_price price = {.amount = plan->cost + data + fees, .balance = balance};
+    if (plan->cost && price.amount > balance)
+        return dsdn_fail(
+            error, DSDN_E_INCOMPLETE,
+            "%s needs %s tokens for its nodes and for saving /data, and you have %s; no contract was bought",
+            s->name, OWNED_TOKENS(price.amount), OWNED_TOKENS(balance));
+    tell_plan(m, plan);
+    if (!plan->cost) return DSDN_OK;
+    agent_info(
+        s->client,
+        TR(s->client,
+           "this takes up to %s tokens, of which %s are set aside for saving /data; `dsdn service stop` returns what is unused"),
+        OWNED_TOKENS(price.amount), OWNED_TOKENS(data));
+    return agent_confirm(s->client, &price, error);
+}
+
+/* Half of the balance stays, because the rent of all files renews from it. */
+static int choose(struct owned *s, struct contact *contact, struct slot_plan *plan, struct dsdn_error *error)
+{
+    uint64_t balance = dsdn_chain_spendable(owned_state(s), s->client->key.public_key, agent_now(s->client));
+    uint64_t hours = s->days ? 24ull * s->days : s->version.hours;
+    struct market m = {.service = s,
+                       .wish = {.nodes = intent_compile(s->deployment.intent).nodes,
+                                .hours = (uint32_t)MIN(hours, DSDN_BOOK_HOURS_MAX),
+                                .extends = s->days > 0,
+                                .max_price = s->version.max_price,
+                                .budget = balance / 2,
+                                .related = are_related,
+                                .self = s}};
+    s->version.hours = m.wish.hours;
+    int rc = client_market_admitted(s->client, error);
+    if (!rc) rc = resolve_nodes(s, error);
+    if (!rc) rc = find_plan(&m, contact, plan, error);
+    return rc ? rc : plan->cnt ? confirm(&m, plan, balance, error) : explain_shortage(&m, error);
+}
+
+int owned_choose(struct owned *s, struct slot_plan *plan, struct dsdn_error *error)
+{
+    struct contact contact;
+    int rc = contact_open(&contact, s, error);
+    return contact_close(&contact, rc ? rc : choose(s, &contact, plan, error));
+}

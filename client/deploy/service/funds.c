@@ -1,0 +1,202 @@
+/* funds.c: the tokens of the space that holds /data.  The nodes have its key, so it gets little at a time. */
+#include "client/deploy/service/owned.h"
+
+#include "client/fee.h"
+#include "client/light.h"
+#include "client/rent.h"
+#include "roles/amount.h"
+#include "roles/chain/queries.h"
+#include "roles/dsdn.h"
+#include "roles/storage/owned.h"
+#include "roles/storage/queries.h"
+
+#include <sys/param.h>
+
+enum {
+    DAY_S = 86400,
+    LEAST_COMMITS = 32,
+    BALANCE_SHARE = 10,     /* a transfer takes at most this part of the owner's balance */
+    LARGE_SAVE_COMMITS = 4, /* what an honest node may spend on a save */
+    STOPPED_DAYS = 60,
+    TRANSIT_MS = 60000, /* rent runs on while a withdrawal is on its way */
+    PAYLOAD_LEN = 120   /* no event here is longer */
+};
+
+bool owned_has_data(const struct owned *s)
+{
+    struct bucket_id id;
+    bucket_id_of(&s->data_key, SERVICE_BUCKET, &id);
+    uint32_t row = dsdn_query_object(owned_state(s), id.owner, id.head);
+    return row != DSDN_NO_ROW && !dsdn_object_gone(owned_state(s), dsdn_object_at(owned_state(s), row));
+}
+
+uint64_t owned_data_balance(const struct owned *s)
+{
+    return dsdn_chain_spendable(owned_state(s), s->data_key.public_key, agent_now(s->client));
+}
+
+uint64_t owned_data_end(const struct owned *s)
+{
+    const struct dsdn_rent_view view = client_rent_view(s->client, s->data_key.public_key);
+    struct dsdn_lease_now lease;
+    return dsdn_rent_foresee(&view, &lease) ? lease.deletion_ms : UINT64_MAX;
+}
+
+/* ---- paying ---- */
+
+static uint64_t busy_day_fees(const struct owned *s)
+{
+    return s->commit_fee * (DAY_S / MAX(s->version.save_s, SERVICE_TIME_MIN_S));
+}
+
+/* /data is in the guest's memory. */
+static uint64_t rent_when_full(const struct owned *s, uint64_t days)
+{
+    const struct dsdn_rent_view view = client_rent_view(s->client, s->data_key.public_key);
+    return dsdn_rent_forecast(&view, (s->version.memory_mb << 20) * s->deployment.spec.copies, days * DAY_S);
+}
+
+uint64_t owned_data_need(const struct owned *s, uint32_t days)
+{
+    uint64_t own = dsdn_chain_spendable(owned_state(s), s->client->key.public_key, agent_now(s->client)),
+             balance = owned_data_balance(s);
+    uint64_t target =
+        MAX(LEAST_COMMITS * s->commit_fee,
+            MIN(days * busy_day_fees(s) + rent_when_full(s, RENT_WRITE_DAYS), own / BALANCE_SHARE));
+    return balance < target - target / 4 ? target - balance : 0;
+}
+
+static int transfer(struct owned *s, uint32_t days, struct dsdn_error *error)
+{
+    struct dsdn *a = s->client;
+    struct owned_note note;
+    uint64_t units = owned_data_need(s, days), now_ms = agent_now(a);
+    uint64_t most_per_day = LARGE_SAVE_COMMITS * busy_day_fees(s) + rent_when_full(s, RENT_WRITE_DAYS) + 1;
+    (void)owned_read_note(s, &note);
+    if (!units || (s->unattended && now_ms < note.funded_ms)) return DSDN_OK;
+    int rc = client_transfer(a, s->data_key.public_key, units, NULL, error);
+    if (rc) return rc;
+    agent_info(a, TR(a, "moved %s tokens to the account that saves /data of %s"), OWNED_TOKENS(units),
+               s->name);
+    note.funded_ms = now_ms + dsdn_capped_mul(units, DAY_S) / most_per_day * 1000;
+    owned_write_note(s, &note);
+    return DSDN_OK;
+}
+
+int owned_fund_data(struct owned *s, uint32_t days, struct dsdn_error *error)
+{
+    int rc = agent_begin_light(s->client, AGENT_WRITES, error);
+    return rc ? rc : agent_end_light(s->client, transfer(s, days, error), error);
+}
+
+static int pay_rent(struct owned *s, struct dsdn_error *error)
+{
+    struct owned_note note;
+    uint64_t now_ms = agent_now(s->client);
+    (void)owned_read_note(s, &note);
+    if (!owned_has_data(s) || !client_rent_is_due(s->client, s->data_key.public_key, STOPPED_DAYS) ||
+        (s->unattended && now_ms < note.funded_ms))
+        return DSDN_OK;
+    note.funded_ms = now_ms + DSDN_DAY_MS;
+    owned_write_note(s, &note);
+    return dsdn_renew_rent(s->client, s->data_key.public_key, STOPPED_DAYS,
+                           s->unattended ? rent_when_full(s, STOPPED_DAYS) + 1 : 0, NULL, error);
+}
+
+int owned_pay_data_rent(struct owned *s, struct dsdn_error *error)
+{
+    int rc = agent_begin_light(s->client, AGENT_WRITES, error);
+    return rc ? rc : agent_end_light(s->client, pay_rent(s, error), error);
+}
+
+/* ---- taking back: the client signs with the key of the space ---- */
+
+static uint32_t list_deletions(const struct owned *s,
+                               struct dsdn_ev_delete_requested deletions[AGENT_EVENTS_MAX],
+                               struct agent_event events[AGENT_EVENTS_MAX])
+{
+    const struct dsdn_table *objects = dsdn_objects_with(owned_state(s), s->data_key.public_key);
+    uint32_t cnt = 0;
+    for (uint32_t row = 0; row < objects->row_end; row++) {
+        const struct dsdn_row_object *o = dsdn_object_at(owned_state(s), row);
+        if (!dsdn_table_live(objects, row) || !dsdn_equal32(o->owner, s->data_key.public_key) ||
+            dsdn_object_gone(owned_state(s), o) || o->locked_ms)
+            continue;
+        if (cnt < AGENT_EVENTS_MAX) {
+            deletions[cnt] = (struct dsdn_ev_delete_requested){.target = o->root};
+            events[cnt] = (struct agent_event){dsdn_EVENT_delete_requested, &deletions[cnt]};
+        }
+        cnt++;
+    }
+    return cnt;
+}
+
+static int send_as_space(struct owned *s, const struct agent_event *events, uint32_t cnt,
+                         struct dsdn_error *error)
+{
+    struct dsdn *a = s->client;
+    struct dsdn_sign_key user = a->key;
+    a->key = s->data_key;
+    a->nonce = 0;
+    a->as_work_account = true;
+    int rc = agent_do_all(a, events, cnt, error);
+    tracker_clear(&a->tracker);
+    a->key = user;
+    a->nonce = 0;
+    a->as_work_account = false;
+    dsdn_sign_wipe(&user);
+    return rc;
+}
+
+static uint64_t refund_gas(const struct owned *s)
+{
+    const struct payer payer = client_payer(s->client);
+    return payer_fee(&payer, 2 * payer_event_gas(dsdn_EVENT_transfer, PAYLOAD_LEN));
+}
+
+static int delete_objects(struct owned *s, struct dsdn_error *error)
+{
+    struct dsdn_ev_delete_requested deletions[AGENT_EVENTS_MAX];
+    struct agent_event events[AGENT_EVENTS_MAX];
+    uint32_t cnt = list_deletions(s, deletions, events);
+    uint64_t gas = client_fee_bound(s->client, dsdn_EVENT_delete_requested, PAYLOAD_LEN, cnt) + refund_gas(s);
+    int rc = cnt && gas > owned_data_balance(s)
+                 ? client_transfer(s->client, s->data_key.public_key, gas, NULL, error)
+                 : DSDN_OK;
+    while (!rc && (cnt = list_deletions(s, deletions, events)))
+        rc = send_as_space(s, events, MIN(cnt, AGENT_EVENTS_MAX), error);
+    return rc;
+}
+
+/* Deposits return only when the nodes have removed the data, so the gas for one more refund stays behind. */
+static int refund(struct owned *s, struct dsdn_error *error)
+{
+    struct dsdn *a = s->client;
+    const struct payer payer = {&a->follower, &s->data_key, a->options.gas_price};
+    struct dsdn_lease_now lease;
+    uint8_t user[32];
+    memcpy(user, a->key.public_key, 32);
+    (void)dsdn_rent_lease(owned_state(s), s->data_key.public_key, agent_now(a) + TRANSIT_MS, &lease);
+    uint64_t rent = owned_has_data(s) ? 0 : lease.spare, balance = owned_data_balance(s), gas = refund_gas(s);
+    uint64_t fees = payer_transfer_fees(&payer, user, balance + rent),
+             units = dsdn_capped_sub(balance + rent, 2 * gas + fees);
+    if (units <= gas || balance < gas) return DSDN_OK;
+    const struct agent_event events[] = {
+        {dsdn_EVENT_rent_withdrawn, &(struct dsdn_ev_rent_withdrawn){{0, rent}}},
+        {dsdn_EVENT_transfer,
+         &(struct dsdn_ev_transfer){.to = user, .amount = {0, units}, .max_fee = {0, fees}}}};
+    int rc = rent ? send_as_space(s, events, 2, error) : send_as_space(s, events + 1, 1, error);
+    if (!rc)
+        agent_info(a, TR(a, "%s unused tokens came back from the account that saves /data"),
+                   OWNED_TOKENS(units));
+    return rc;
+}
+
+int owned_refund_data(struct owned *s, bool deletes, struct dsdn_error *error)
+{
+    int rc = agent_begin_light(s->client, AGENT_WRITES, error);
+    if (rc) return rc;
+    if (deletes && !(rc = agent_need_owner(s->client, s->data_key.public_key, error)))
+        rc = delete_objects(s, error);
+    return agent_end_light(s->client, rc ? rc : refund(s, error), error);
+}

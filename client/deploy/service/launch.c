@@ -1,0 +1,211 @@
+/* launch.c: deploys a project, or an earlier version, as a service. */
+#include "client/deploy/service/owned.h"
+
+#include "client/catalog/source.h"
+#include "client/deploy/layout.h"
+#include "client/deploy/private.h"
+#include "client/light.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+enum { MEMORY_MB = 512, MAX_PRICE = 100000000 /* one token an hour */ };
+
+struct launch {
+    struct owned service;
+    struct project *project;
+    struct image_source source;
+    struct local_image image;
+    struct server_needs needs;
+    struct dsdn_image_manifest manifest;
+};
+
+/* ---- the version ---- */
+
+static uint64_t number_of(const struct launch *l, enum setting key, uint64_t needed, uint64_t usual)
+{
+    uint64_t set = l->project->settings.numbers[key];
+    return set ? set : needed ? needed : usual;
+}
+
+/* The length of contracts and the accepted nodes stay as they were, unless options change them. */
+static int apply_settings(const struct launch *l, struct service_version *v, struct dsdn_error *error)
+{
+    const struct settings *settings = &l->project->settings;
+    const struct word_list *hosts = &settings->words[SETTING_OUTBOUND];
+    const char *health = settings_text(settings, SETTING_HEALTH) ? settings_text(settings, SETTING_HEALTH)
+                                                                 : l->needs.ready_path;
+    v->memory_mb = number_of(l, SETTING_MEMORY, l->needs.memory_mb, MEMORY_MB);
+    v->max_price = number_of(l, SETTING_MAX_PRICE, 0, MAX_PRICE);
+    v->save_s = number_of(l, SETTING_SAVE_S, 0, SERVICE_SAVE_S);
+    v->probe_s = number_of(l, SETTING_PROBE_S, 0, SERVICE_PROBE_S);
+    v->start_s = number_of(l, SETTING_START_S, l->needs.start_s, SERVICE_START_S);
+    if (!v->hours) v->hours = DSDN_BOOK_HOURS_MAX;
+    memset(v->health, 0, sizeof v->health);
+    memset(v->outbound, 0, sizeof v->outbound);
+    (void)snprintf(v->health, sizeof v->health, "%s", health ? health : "");
+    for (size_t i = 0, len = 0; i < hosts->cnt; i++) {
+        len += (size_t)snprintf(v->outbound + len, sizeof v->outbound - len, "%s%s", i ? "," : "",
+                                hosts->items[i]);
+        if (len >= sizeof v->outbound)
+            return dsdn_fail(error, DSDN_E_TOO_LARGE, "`outbound` must have less than %zu characters",
+                             sizeof v->outbound);
+    }
+    return DSDN_OK;
+}
+
+static int set_manifest(struct launch *l, struct dsdn_error *error)
+{
+    struct service_version *v = &l->service.version;
+    uint8_t *bytes;
+    size_t len;
+    l->manifest.defaults.processes = l->needs.processors;
+    int rc = dsdn_image_manifest_write(&l->manifest, &bytes, &len, error);
+    if (rc) return rc;
+    memset(v->manifest, 0, sizeof v->manifest);
+    if (len <= sizeof v->manifest) memcpy(v->manifest, bytes, v->manifest_len = len);
+    free(bytes);
+    return len <= sizeof v->manifest
+               ? DSDN_OK
+               : dsdn_fail(error, DSDN_E_TOO_LARGE,
+                           "the command and the variables of a service have at most %zu bytes",
+                           sizeof v->manifest);
+}
+
+static int build(struct launch *l, struct dsdn_error *error)
+{
+    struct project *p = l->project;
+    bool is_node = p->recipe.base && strcmp(p->recipe.base, "node") == 0;
+    int rc = is_node && p->has_build_script ? project_run_build(p, error) : DSDN_OK;
+    if (!rc) rc = exclusions_check(p->sources.exclusions, true, error);
+    if (!rc) rc = recipe_image(p, &l->source.builder, &l->image, &l->needs, error);
+    if (!rc) rc = image_source_manifest(&l->source, &l->image, &l->manifest, error);
+    if (!rc) rc = set_manifest(l, error);
+    return rc ? rc : apply_settings(l, &l->service.version, error);
+}
+
+/* Only the home that has uploaded a layer knows it by its content. */
+static void reuse_layers(struct launch *l, const struct service_version *old)
+{
+    struct dsdn_image_manifest before;
+    if (dsdn_image_manifest_read((struct dsdn_view){old->manifest, old->manifest_len}, &before, NULL)) return;
+    for (uint32_t i = 0; i < l->manifest.layer_cnt && i < before.layer_cnt; i++) {
+        struct dsdn_layer *layer = &l->manifest.layers[i];
+        if (dsdn_zero32(layer->object) && dsdn_equal32(layer->hash, before.layers[i].hash) &&
+            owned_is_stored(&l->service, before.layers[i].object))
+            *layer = before.layers[i];
+    }
+}
+
+static int store_layers(struct launch *l, const struct service_version *old, struct dsdn_error *error)
+{
+    struct owned *s = &l->service;
+    char name[OWNED_FILE_CAP];
+    int rc = agent_begin_light(s->client, AGENT_WRITES, error);
+    if (rc) return rc;
+    reuse_layers(l, old);
+    for (uint32_t i = 0; i < l->manifest.layer_cnt && !rc; i++) {
+        const struct layer_terms terms = {.name = owned_file_name(s, LAYER_NAME, name),
+                                          .is_private = !(l->needs.public_layers >> i & 1),
+                                          .copies = s->deployment.spec.copies,
+                                          .days = s->options.days};
+        if (dsdn_zero32(l->manifest.layers[i].object))
+            rc =
+                client_layer_store(s->client, &l->manifest.layers[i], l->image.layers[i].path, &terms, error);
+    }
+    return agent_end_light(s->client, rc ? rc : set_manifest(l, error), error);
+}
+
+/* ---- deploying ---- */
+
+static void mention_dotenv(const struct launch *l)
+{
+    const struct owned *s = &l->service;
+    if (!s->secrets.len && layout_has(l->project->dir, ".env") && !layout_has(l->project->dir, ".env/"))
+        agent_warn(
+            s->client,
+            TR(s->client,
+               "warning: .env is left out; `dsdn secret set %s --from .env` gives its variables to the service"),
+            s->name);
+}
+
+/* Rollbacks order deployments by their times, so the same version keeps its time. */
+static enum owned_change set_time(struct owned *s, const struct deployment *old,
+                                  const struct service_version *old_version)
+{
+    struct deployment *d = &s->deployment;
+    bool same = s->deployed && !memcmp(old_version, &s->version, sizeof s->version) &&
+                !memcmp(&old->intent, &d->intent, sizeof d->intent);
+    if (same && !memcmp(old->origin, d->origin, sizeof d->origin)) {
+        *d = *old;
+        return OWNED_RESTART;
+    }
+    d->time_ms = same ? old->time_ms : MAX(clock_time(), old->time_ms + 1);
+    return OWNED_VERSION;
+}
+
+static int launch(struct launch *l, struct replaced *old, struct deployment *d, struct dsdn_error *error)
+{
+    struct owned *s = &l->service;
+    const struct service_version old_version = s->version;
+    struct slot_plan plan;
+    int rc = deploy_check_replaced(s->client, &s->options, l->project, old, d, error);
+    s->deployment = *d;
+    if (rc || (rc = owned_prepare(s, error))) return rc;
+    mention_dotenv(l);
+    if ((rc = build(l, error)) || (rc = image_source_enable(&l->source, error)) ||
+        (rc = owned_choose(s, &plan, error)))
+        return rc;
+    deploy_stage(s->client, &s->options, DEPLOY_UPLOADING);
+    if ((rc = store_layers(l, &old_version, error))) return rc;
+    deploy_stage(s->client, &s->options, DEPLOY_SCHEDULING);
+    deploy_stage(s->client, &s->options, DEPLOY_WAITING);
+    if ((rc = owned_roll_out(s, &plan, set_time(s, &old->deployment, &old_version), error))) return rc;
+    *d = s->deployment;
+    owned_tidy_layers(s, UINT64_MAX);
+    return DSDN_OK;
+}
+
+int deploy_service(struct dsdn *client, const struct deploy_options *options, struct project *p,
+                   struct replaced *old, struct deployment *d, struct dsdn_error *error)
+{
+    struct launch *l = calloc(1, sizeof *l);
+    if (!l) return folder_no_memory(error);
+    l->project = p;
+    int rc = owned_open(&l->service, client, options, true, error);
+    if (!rc)
+        rc = image_source_open(&l->source, &(struct image_settings){.refresh = options->refresh},
+                               &client->options, client, error);
+    rc = owned_close(&l->service, rc ? rc : launch(l, old, d, error));
+    local_image_free(&l->image);
+    image_source_close(&l->source);
+    free(l);
+    return rc;
+}
+
+/* ---- restoring ---- */
+
+int owned_restart(struct owned *s, enum owned_change change, struct dsdn_error *error)
+{
+    struct slot_plan plan;
+    int rc = owned_check_layers(s, error);
+    if (!rc) rc = owned_choose(s, &plan, error);
+    return rc ? rc : owned_roll_out(s, &plan, change, error);
+}
+
+int deploy_restore_service(struct dsdn *client, const struct deploy_options *options,
+                           struct service_version *version, struct deployment *d, struct dsdn_error *error)
+{
+    struct owned s;
+    int rc = owned_open(&s, client, options, true, error);
+    if (s.deployed)
+        memcpy(version->on, s.version.on, sizeof version->on); /* today's secrets go only to today's nodes */
+    s.deployment = *d;
+    s.version = *version;
+    if (!rc) rc = owned_prepare(&s, error);
+    if (!rc && s.creates_data)
+        agent_warn(client, TR(client, "warning: /data of %s is no longer stored, and starts empty"), s.name);
+    if (!rc) rc = owned_restart(&s, OWNED_VERSION, error);
+    if (!rc) *d = s.deployment;
+    return owned_close(&s, rc);
+}

@@ -1,0 +1,102 @@
+/* logs.c: the log of a service, from its active node. */
+#include "client/deploy/service/contact.h"
+
+#include <stdlib.h>
+
+enum { LOG_MAX = 4 << 20, SHOWN_LINES = 40, CHECK_MS = 5000, RETRY_MS = 2000 };
+
+struct reader {
+    services_output_fn *output;
+    void *self;
+    bool follows;
+};
+
+static int check_active(struct contact *c, const uint8_t node[32], struct dsdn_error *error)
+{
+    struct contact_answer answer;
+    memcpy(answer.node, node, 32);
+    int rc = contact_ask(c, SERVICE_PROBE, (struct dsdn_view){NULL, 0}, &answer, 1, error);
+    return rc || service_is_active(answer.status.probe.role)
+               ? rc
+               : dsdn_fail(error, DSDN_E_AGAIN, "node %s no longer runs the service", OWNED_NODE(node));
+}
+
+/* AGAIN: the node has failed, or is no longer the active one. */
+static int read_log(struct contact *c, const uint8_t node[32], const struct reader *r,
+                    struct dsdn_error *error)
+{
+    struct mux_stream *stream;
+    uint64_t heard_ms = clock_ticks();
+    int rc = contact_stream(c, node, SERVICE_LOGS, r->follows, &stream, error);
+    while (!rc && !mux_at_end(stream) && !(rc = contact_turn(c, error))) {
+        struct dsdn_view bytes;
+        if ((bytes.len = mux_peek(stream, &bytes.bytes))) {
+            rc = r->output(r->self, false, bytes, error);
+            mux_consume(stream, bytes.len);
+        } else if (clock_ticks() - heard_ms < (r->follows ? CHECK_MS : MUX_LINK_SILENCE_MS)) {
+            continue;
+        } else {
+            rc = r->follows
+                     ? check_active(c, node, error)
+                     : dsdn_fail(error, DSDN_E_AGAIN, "node %s does not send the log", OWNED_NODE(node));
+        }
+        heard_ms = clock_ticks();
+    }
+    if (!rc && (mux_code(stream) || r->follows))
+        rc = dsdn_fail(error, DSDN_E_AGAIN, "the log of node %s broke off. %s", OWNED_NODE(node),
+                       mux_reason(stream));
+    mux_close(stream);
+    return rc;
+}
+
+int services_collect(void *buffer, bool is_error, struct dsdn_view bytes, struct dsdn_error *error)
+{
+    (void)is_error;
+    if (((struct dsdn_buffer *)buffer)->len + bytes.len > LOG_MAX)
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the node has sent more than %d MiB", LOG_MAX >> 20);
+    return dsdn_buffer_add(buffer, bytes.bytes, bytes.len, error);
+}
+
+void contact_show_log(struct contact *c, const uint8_t node[32])
+{
+    const struct dsdn *a = c->service->client;
+    struct dsdn_buffer log = {.bytes = NULL};
+    (void)read_log(c, node, &(struct reader){services_collect, &log, false}, &(struct dsdn_error){0});
+    size_t at = log.len;
+    for (unsigned lines = 0; at && (log.bytes[at - 1] != '\n' || lines++ < SHOWN_LINES);) at--;
+    if (log.len) agent_warn(a, TR(a, "the end of the log on node %s:"), OWNED_NODE(node));
+    while (at < log.len) {
+        const uint8_t *line = log.bytes + at, *end = memchr(line, '\n', log.len - at);
+        size_t len = end ? (size_t)(end - line) : log.len - at;
+        agent_warn(a, "  %.*s", (int)len, (const char *)line);
+        at += len + 1;
+    }
+    free(log.bytes);
+}
+
+static int read_active(struct owned *s, const struct reader *r, bool is_retry, struct dsdn_error *error)
+{
+    struct contact_answer active;
+    struct contact contact;
+    int rc = contact_open(&contact, s, error);
+    if (!rc && is_retry) rc = contact_pause(&contact, RETRY_MS, error);
+    if (!rc && (rc = contact_find_active(&contact, &active, error)) == DSDN_E_IO && is_retry)
+        rc = DSDN_E_AGAIN;
+    if (!rc && is_retry)
+        agent_warn(s->client, TR(s->client, "continuing with the log of node %s, from its beginning"),
+                   OWNED_NODE(active.node));
+    return contact_close(&contact, rc ? rc : read_log(&contact, active.node, r, error));
+}
+
+int services_logs(struct dsdn *client, const struct deploy_options *options, bool follows,
+                  services_output_fn *output, void *self, struct dsdn_error *error)
+{
+    const struct reader reader = {output, self, follows};
+    struct owned s;
+    int rc = owned_open(&s, client, options, false, error);
+    for (bool is_retry = false; !rc && !(rc = owned_check_running(&s, error)); is_retry = true) {
+        if ((rc = read_active(&s, &reader, is_retry, error)) != DSDN_E_AGAIN || !follows) break;
+        rc = owned_load(&s, error);
+    }
+    return owned_close(&s, rc);
+}

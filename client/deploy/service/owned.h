@@ -1,0 +1,166 @@
+/* owned.h: one service during one of its owner's commands.
+ *
+ * Its bucket says what should run, and where.  A change first reaches the nodes, and is committed once the
+ * server answers.  Whatever happens, the nodes and the contracts are then brought in line with the bucket.
+ * Amounts are base units. */
+#ifndef DSDN_CLIENT_DEPLOY_SERVICE_OWNED_H
+#define DSDN_CLIENT_DEPLOY_SERVICE_OWNED_H
+
+#include "client/deploy/service/plan.h"
+#include "client/deploy/service/service.h"
+#include "client/deploy/service/version.h"
+#include "client/deploy/store.h"
+#include "roles/book/queries.h"
+#include "sinks/images/manifest.h"
+#include "views/tokens.h"
+
+enum { OWNED_NODES_MAX = 32, OWNED_SECRETS_MAX = 32 << 10, OWNED_FILE_CAP = 96, OWNED_SHORT_CAP = 17 };
+
+/* For the arguments of messages. */
+#define OWNED_TOKENS(units) cli_tokens_text((units), (char[CLI_TOKENS_LEN]){0})
+#define OWNED_DATE(s, ms)   report_date((s)->client->words, (ms), (char[REPORT_DATE_LEN]){0})
+#define OWNED_NODE(node)    owned_short_id((node), (char[OWNED_SHORT_CAP]){0})
+
+struct owned {
+    struct dsdn *client;
+    struct deploy_options options;
+    char name[DEPLOY_NAME_CAP];
+    char label[SERVICE_NAME_MAX + 1]; /* unique for the key: NAME, or NAME@SPACE */
+    uint8_t id[32];
+    struct dsdn_sign_key data_key;
+    uint32_t days; /* of the contracts, as asked; options.days is for rent, which has to outlast them */
+    int lock;      /* -1: it is only read */
+
+    /* From owned_load.  The caller of owned_roll_out changes the second group. */
+    bool deployed; /* as a service */
+    struct service_listing listed;
+    struct bucket_version replaced;
+    uint64_t commit_fee;
+
+    struct deployment deployment;
+    struct service_version version; /* without a manifest if it cannot be read */
+    struct dsdn_buffer secrets;     /* from owned_read_secrets; as in struct service_body */
+    bool creates_data, unattended;
+
+    /* What this command has learned from nodes. */
+    struct owned_node {
+        uint8_t id[32];
+        enum slot_health health;
+    } nodes[OWNED_NODES_MAX];
+    uint32_t node_cnt;
+    uint64_t generation; /* the highest */
+};
+
+/* ---- owned.c ---- */
+
+/* owned_init uses neither the disk nor the network.  owned_open also locks the service if it `writes`, and
+ * loads it.  owned_close is due after a failure too, and returns rc. */
+int owned_init(struct owned *s, struct dsdn *client, const struct deploy_options *options,
+               struct dsdn_error *error);
+int owned_open(struct owned *s, struct dsdn *client, const struct deploy_options *options, bool writes,
+               struct dsdn_error *error);
+int owned_close(struct owned *s, int rc);
+int owned_load(struct owned *s, struct dsdn_error *error);
+int owned_check_deployed(const struct owned *s, struct dsdn_error *error);
+int owned_check_running(const struct owned *s, struct dsdn_error *error);
+int owned_read_version(struct store *store, struct bucket *bucket, struct service_version *version,
+                       struct dsdn_error *error);
+/* owned_commit makes the bucket hold the deployment and the version.  EXISTS: it has changed since it was
+ * loaded. */
+int owned_commit(struct owned *s, struct dsdn_error *error);
+/* owned_shielded runs a step that must not be left half done, whether or not the command is cancelled. */
+int owned_shielded(struct owned *s, int (*step)(struct owned *s, void *argument, struct dsdn_error *error),
+                   void *argument, struct dsdn_error *error);
+
+/* The reverse of `label`. */
+void owned_split_label(const char *label, char name[DEPLOY_NAME_CAP], uint32_t *space);
+const char *owned_short_id(const uint8_t id[32], char out[OWNED_SHORT_CAP]);
+bool owned_lists(const struct service_listing *listing, const uint8_t node[32]);
+enum slot_health owned_health(const struct owned *s, const uint8_t node[32]);
+void owned_set_health(struct owned *s, const uint8_t node[32], enum slot_health health);
+
+static inline const struct dsdn_state *owned_state(const struct owned *s)
+{
+    return follower_state(&s->client->follower);
+}
+
+/* ---- contracts.c ---- */
+
+/* Within a call: the service's running contracts, including those that an interrupted command has bought. */
+uint32_t owned_contracts(const struct owned *s, struct dsdn_row_contract contracts[OWNED_NODES_MAX]);
+uint64_t owned_contract_end(const struct owned *s, const struct dsdn_row_contract *k);
+uint32_t owned_hours_left(const struct owned *s, const struct dsdn_row_contract *k);
+/* owned_buy sets the places of the deployment.  AGAIN: an offer has been taken meanwhile. */
+int owned_buy(struct owned *s, const struct slot_plan *plan, struct dsdn_error *error);
+/* owned_cancel_unlisted ends the contracts that the bucket does not list. */
+int owned_cancel_unlisted(struct owned *s, struct dsdn_error *error);
+
+/* ---- choose.c ---- */
+
+/* owned_choose plans with nodes that answer, and states the price.  It pays nothing. */
+int owned_choose(struct owned *s, struct slot_plan *plan, struct dsdn_error *error);
+
+/* ---- funds.c: the space of /data.  The first four work within a call. ---- */
+
+bool owned_has_data(const struct owned *s);
+uint64_t owned_data_balance(const struct owned *s);
+/* When it is deleted for lack of rent; UINT64_MAX: never. */
+uint64_t owned_data_end(const struct owned *s);
+/* What is to be transferred for so many days in which /data changes all the time. */
+uint64_t owned_data_need(const struct owned *s, uint32_t days);
+int owned_fund_data(struct owned *s, uint32_t days, struct dsdn_error *error);
+int owned_pay_data_rent(struct owned *s, struct dsdn_error *error);
+/* owned_refund_data takes the balance back, and if it `deletes` /data, also the rent. */
+int owned_refund_data(struct owned *s, bool deletes, struct dsdn_error *error);
+
+/* ---- files.c: layers and secrets are private files of the owner, named service:LABEL:KIND ---- */
+
+const char *owned_file_name(const struct owned *s, const char *kind, char out[OWNED_FILE_CAP]);
+/* owned_delete_files deletes those of a kind ("": all), except one object, which may be NULL.  So may cnt. */
+int owned_delete_files(struct owned *s, const char *kind, const uint8_t *except, size_t *cnt,
+                       struct dsdn_error *error);
+/* owned_tidy_layers deletes those that no kept version needs and that were stored before a time.  A failure
+ * is a warning. */
+void owned_tidy_layers(struct owned *s, uint64_t before_ms);
+/* `key` is that of an object's row.  Within a call. */
+bool owned_is_stored(const struct owned *s, const uint8_t key[32]);
+/* owned_check_layers fails if nodes could not fetch the version. */
+int owned_check_layers(const struct owned *s, struct dsdn_error *error);
+
+/* secrets.c */
+int owned_write_secrets(struct owned *s, struct dsdn_error *error);
+int owned_read_secrets(struct owned *s, struct dsdn_error *error);
+
+/* ---- reminders.c ---- */
+
+#define OWNED_NOTES "services" /* a folder of the home, with a file for each label */
+struct owned_note {
+    uint64_t running;
+    uint64_t commit_fee;
+    uint64_t funded_ms;  /* until then, honest nodes cannot have used up the last transfer */
+    uint64_t generation; /* the last one that was known to match the bucket and the secrets */
+};
+bool owned_read_note(const struct owned *s, struct owned_note *note);
+/* NULL removes it. */
+void owned_write_note(const struct owned *s, const struct owned_note *note);
+void owned_remember(const struct owned *s, bool running);
+void owned_remember_generation(const struct owned *s, uint64_t generation);
+void owned_noted_labels(const struct dsdn *client, struct word_list *labels);
+
+/* ---- rollout.c ---- */
+
+/* owned_prepare checks that the service could start, and reads its secrets. */
+int owned_prepare(struct owned *s, struct dsdn_error *error);
+
+/* What is new besides, perhaps, the places.  With all but the first, the server has to answer. */
+enum owned_change { OWNED_PLACES, OWNED_RESTART, OWNED_SECRETS, OWNED_VERSION };
+/* owned_roll_out carries a plan out, and commits.  After a failure it restores what the bucket has. */
+int owned_roll_out(struct owned *s, struct slot_plan *plan, enum owned_change change,
+                   struct dsdn_error *error);
+/* owned_restart (launch.c) also makes the plan. */
+int owned_restart(struct owned *s, enum owned_change change, struct dsdn_error *error);
+int owned_await_server(struct owned *s, struct dsdn_error *error);
+/* owned_release ends all contracts, and waits until the nodes have saved /data and stopped. */
+int owned_release(struct owned *s, struct dsdn_error *error);
+
+#endif

@@ -1,0 +1,53 @@
+/* plan.h: chooses the nodes of a service, and the contracts to buy.  Pure functions.  Prices are base units
+ * for a slot and an hour. */
+#ifndef DSDN_CLIENT_DEPLOY_SERVICE_PLAN_H
+#define DSDN_CLIENT_DEPLOY_SERVICE_PLAN_H
+
+#include "sinks/service/description.h"
+
+enum { SLOT_HOURS_MIN = 24 };
+
+struct slot_offer {
+    uint64_t price;
+    uint32_t hours; /* 0: there is none */
+    uint8_t tier;
+};
+
+enum slot_health { SLOT_UNASKED, SLOT_ANSWERS, SLOT_FAULTY, SLOT_SILENT };
+
+/* A node that is large enough, and that the user accepts. */
+struct slot_candidate {
+    uint8_t node[32], operator[32];
+    enum slot_health health;
+    bool listed;                /* the service has it now */
+    uint32_t hours, hours_left; /* of the service's longest contract with it; 0: there is none */
+    struct slot_offer offer;
+    uint32_t sold; /* slots */
+};
+
+struct slot_wish {
+    uint32_t nodes, hours;
+    bool extends; /* a contract with fewer hours left is replaced */
+    uint64_t max_price;
+    uint64_t budget; /* contracts are shortened to fit it, down to SLOT_HOURS_MIN */
+    bool (*related)(const void *self, const uint8_t a[32], const uint8_t b[32]); /* operators */
+    const void *self;
+};
+
+struct slot_plan {
+    struct slot_choice {
+        struct slot_candidate candidate;
+        uint32_t hours; /* to buy; 0: its contract stays */
+    } choices[SERVICE_NODES_MAX];
+    uint32_t cnt; /* may be fewer than wished; 0 unless one of them may answer */
+    uint64_t cost;
+};
+
+/* More than half of its contract is left, or more than a week. */
+bool slot_lasts(const struct slot_candidate *c);
+bool slot_offer_is_better(const struct slot_offer *a, const struct slot_offer *b,
+                          const struct slot_wish *wish);
+struct slot_plan slot_plan_make(const struct slot_candidate *candidates, size_t cnt,
+                                const struct slot_wish *wish);
+
+#endif

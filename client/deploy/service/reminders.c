@@ -1,0 +1,181 @@
+/* reminders.c: notes in the home, so that any command can warn before a service or its data ends.  They are
+ * only a cache. */
+#include "client/deploy/service/owned.h"
+
+#include "client/rent.h"
+#include "log/private_dir.h"
+
+#include <dirent.h>
+#include <stdlib.h>
+#include <strings.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+enum { WARNING_HOURS = 168, DATA_WARNING_DAYS = 21, WARNING_COMMITS = 16 };
+
+/* ---- notes ---- */
+
+/* One home can be used with several keys. */
+static bool path_of(const struct dsdn *a, const char *label, char path[AGENT_PATH_LEN])
+{
+    return snprintf(path, AGENT_PATH_LEN, "%s/" OWNED_NOTES "/%s:%s:note", a->options.home,
+                    OWNED_NODE(a->key.public_key), label) < AGENT_PATH_LEN;
+}
+
+bool owned_read_note(const struct owned *s, struct owned_note *note)
+{
+    char path[AGENT_PATH_LEN];
+    uint8_t *bytes;
+    size_t len;
+    *note = (struct owned_note){.running = 0};
+    if (!path_of(s->client, s->label, path) ||
+        dsdn_io_read_file(&dsdn_io_system, path, sizeof *note, &bytes, &len, NULL))
+        return false;
+    if (len == sizeof *note) memcpy(note, bytes, len);
+    free(bytes);
+    return true;
+}
+
+void owned_write_note(const struct owned *s, const struct owned_note *note)
+{
+    char folder[AGENT_PATH_LEN], path[AGENT_PATH_LEN];
+    if (!path_of(s->client, s->label, path) ||
+        client_path(s->client->options.home, OWNED_NOTES, folder, NULL))
+        return;
+    if (!note)
+        (void)unlink(path);
+    else if (!dsdn_private_dir_make(folder, NULL))
+        (void)dsdn_io_write_file(&dsdn_io_system, path, note, sizeof *note, NULL);
+}
+
+void owned_remember(const struct owned *s, bool running)
+{
+    struct owned_note old;
+    bool exists = owned_read_note(s, &old);
+    const struct owned_note note = {running, s->commit_fee ? s->commit_fee : old.commit_fee, old.funded_ms,
+                                    old.generation};
+    if (!exists || memcmp(&old, &note, sizeof note) != 0) owned_write_note(s, &note);
+}
+
+void owned_remember_generation(const struct owned *s, uint64_t generation)
+{
+    struct owned_note note;
+    if (!owned_read_note(s, &note)) return;
+    note.generation = generation;
+    owned_write_note(s, &note);
+}
+
+void services_remember(struct dsdn *client, uint32_t space, const struct deployment *d)
+{
+    struct owned s;
+    if (!owned_init(&s, client, &(struct deploy_options){.name = d->name, .space = space}, NULL))
+        owned_remember(&s, d->service.place_cnt > 0);
+    (void)owned_close(&s, DSDN_OK);
+}
+
+void owned_noted_labels(const struct dsdn *client, struct word_list *labels)
+{
+    char folder[AGENT_PATH_LEN];
+    DIR *notes = client->options.home && !client_path(client->options.home, OWNED_NOTES, folder, NULL)
+                     ? opendir(folder)
+                     : NULL;
+    if (!notes) return;
+    for (struct dirent *entry; (entry = readdir(notes));) {
+        char *rest = entry->d_name;
+        const char *key = strsep(&rest, ":"), *label = strsep(&rest, ":");
+        if (rest && strcmp(rest, "note") == 0 && strcmp(key, OWNED_NODE(client->key.public_key)) == 0)
+            word_list_add(labels, "%s", label);
+    }
+    closedir(notes);
+}
+
+static void each_noted(struct dsdn *client, void (*each)(const struct owned *s, const char *text),
+                       const char *text)
+{
+    struct word_list labels = {.items = NULL};
+    owned_noted_labels(client, &labels);
+    for (size_t i = 0; i < labels.cnt; i++) {
+        char name[DEPLOY_NAME_CAP];
+        struct deploy_options options = {.name = name};
+        struct owned s;
+        owned_split_label(labels.items[i], name, &options.space);
+        if (!owned_init(&s, client, &options, NULL)) each(&s, text);
+        (void)owned_close(&s, DSDN_OK);
+    }
+    word_list_free(&labels);
+}
+
+/* ---- warnings ---- */
+
+/* It begins after the time at which `renew` would have acted. */
+static void warn_of_contracts(const struct owned *s, bool running, const char *words)
+{
+    struct dsdn_row_contract contracts[OWNED_NODES_MAX];
+    const struct dsdn_row_contract *last = NULL;
+    const struct dsdn *a = s->client;
+    for (uint32_t i = owned_contracts(s, contracts); i--;)
+        if (!last || dsdn_contract_ends(&contracts[i]) > dsdn_contract_ends(last)) last = &contracts[i];
+    uint32_t left = last ? owned_hours_left(s, last) : 0;
+    if (!running && left > 1)
+        agent_warn(
+            a,
+            TR(a,
+               "warning: you pay for nodes of %s, whose deployment this home has not seen finish; `dsdn service renew %s` cancels what is not in use"),
+            s->name, words);
+    else if (running && !last)
+        agent_warn(
+            a,
+            TR(a,
+               "warning: the service %s has ended with its contracts; `dsdn service renew %s` starts it again"),
+            s->name, words);
+    else if (running && left <= MIN(WARNING_HOURS, last->hours / 3u + 1))
+        agent_warn(a, TR(a, "warning: the service %s ends on %s; run `dsdn service renew %s`"), s->name,
+                   OWNED_DATE(s, owned_contract_end(s, last)), words);
+}
+
+static void warn_of_end(const struct owned *s, const char *unused)
+{
+    const struct dsdn *a = s->client;
+    struct owned_note note;
+    char words[OWNED_FILE_CAP];
+    (void)unused;
+    (void)snprintf(words, sizeof words, "%s --space %u", s->name, s->options.space);
+    if (!s->options.space) words[strlen(s->name)] = 0;
+    (void)owned_read_note(s, &note);
+    warn_of_contracts(s, note.running, words);
+    if (!owned_has_data(s)) return;
+    uint64_t deletion_ms = owned_data_end(s);
+    if (deletion_ms < agent_now(a) + DATA_WARNING_DAYS * DSDN_DAY_MS)
+        agent_warn(a,
+                   TR(a, "warning: /data of %s will be deleted on %s; `dsdn service renew %s` pays its rent"),
+                   s->name, OWNED_DATE(s, deletion_ms), words);
+    else if (note.running && owned_data_balance(s) < WARNING_COMMITS * note.commit_fee)
+        agent_warn(
+            a, TR(a, "warning: %s is running out of tokens for saving /data; run `dsdn service renew %s`"),
+            s->name, words);
+}
+
+void services_warn(struct dsdn *client)
+{
+    each_noted(client, warn_of_end, NULL);
+}
+
+static void warn_if_used(const struct owned *s, const char *digits)
+{
+    struct dsdn_row_contract contracts[OWNED_NODES_MAX];
+    char hex[65];
+    for (uint32_t i = owned_contracts(s, contracts); i--;) {
+        dsdn_hex_encode(contracts[i].contract, 32, hex);
+        if (strncasecmp(hex, digits, strlen(digits)) == 0)
+            agent_warn(
+                s->client,
+                TR(s->client,
+                   "warning: the service %s has that contract, and gives up its slot while the workload runs"),
+                s->name);
+    }
+}
+
+void services_warn_of_contract(struct dsdn *client, const char *digits)
+{
+    each_noted(client, warn_if_used, digits);
+}

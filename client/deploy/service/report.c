@@ -1,0 +1,130 @@
+/* report.c: how a service and its data stand. */
+#include "client/deploy/service/contact.h"
+
+#include "client/folders/address.h"
+
+#include <sys/param.h>
+
+static void write_link(const struct owned *s, char link[SERVICES_LINK_CAP])
+{
+    char owner[65], head[65];
+    struct bucket_id id;
+    bucket_id_of(&s->data_key, SERVICE_BUCKET, &id);
+    dsdn_hex_encode(id.owner, 32, owner);
+    dsdn_hex_encode(id.head, 32, head);
+    (void)snprintf(link, SERVICES_LINK_CAP, FOLDER_SCHEME "%s/%s", owner, head);
+}
+
+static const char *state_of(const struct services_report *r)
+{
+    if (!r->deployed) return "undeployed";
+    if (!r->deployment.service.place_cnt) return "stopped";
+    if (!r->ends_ms) return "ended";
+    if (r->active < 0) return "unreachable";
+    return r->nodes[r->active].status.probe.role == SERVICE_SERVING ? "serving" : "starting";
+}
+
+/* A replaced contract in its last hour costs nothing more. */
+static void add_contracts(const struct owned *s, struct services_report *r)
+{
+    struct dsdn_row_contract contracts[OWNED_NODES_MAX];
+    for (uint32_t i = owned_contracts(s, contracts); i--;) {
+        const struct dsdn_row_contract *k = &contracts[i];
+        bool counts = owned_hours_left(s, k) > 1;
+        for (uint32_t j = 0; j < s->listed.place_cnt; j++) {
+            if (!dsdn_equal32(s->listed.places[j].contract, k->contract)) continue;
+            r->nodes[j].ends_ms = owned_contract_end(s, k);
+            counts = true;
+        }
+        r->price += counts ? k->price : 0;
+        r->ends_ms = MAX(r->ends_ms, counts ? owned_contract_end(s, k) : 0);
+    }
+}
+
+static int gather(struct contact *c, struct services_report *r, struct dsdn_error *error)
+{
+    const struct owned *s = c->service;
+    struct contact_answer answers[SERVICE_NODES_MAX];
+    *r = (struct services_report){.deployed = s->deployed, .memory_mb = (uint32_t)s->version.memory_mb};
+    if (s->deployed) r->deployment = s->deployment;
+    memcpy(r->deployment.name, s->name, sizeof s->name);
+    int rc = contact_survey(c, answers, &r->active, error);
+    if (rc) return rc;
+    for (uint32_t i = 0; i < s->listed.place_cnt; i++)
+        r->nodes[i] = (struct services_node){contact_reached(&answers[i]), answers[i].status, 0};
+    add_contracts(s, r);
+    r->state = state_of(r);
+    r->data_balance = owned_data_balance(s);
+    if (!owned_has_data(s)) return r->price ? DSDN_OK : owned_check_deployed(s, error);
+    write_link(s, r->data_link);
+    r->data_ends_ms = owned_data_end(s);
+    return DSDN_OK;
+}
+
+int services_report(struct dsdn *client, const struct deploy_options *options, struct services_report *report,
+                    struct dsdn_error *error)
+{
+    struct contact contact;
+    struct owned s;
+    int rc = owned_open(&s, client, options, false, error);
+    if (rc) return owned_close(&s, rc);
+    rc = contact_open(&contact, &s, error);
+    return owned_close(&s, contact_close(&contact, rc ? rc : gather(&contact, report, error)));
+}
+
+/* ---- /data ---- */
+
+static int save(struct contact *c, struct dsdn_error *error)
+{
+    struct contact_answer active;
+    uint64_t end = clock_ticks() + c->service->client->timeout_ms;
+    int rc = contact_find_active(c, &active, error);
+    for (enum service_request kind = SERVICE_SAVE; !rc; kind = SERVICE_STATUS) {
+        if ((rc = contact_ask(c, kind, (struct dsdn_view){NULL, 0}, &active, 1, error))) break;
+        if (active.code || *active.status.save_failure)
+            return dsdn_fail(error, DSDN_E_IO, "%.300s",
+                             active.code ? active.reason : active.status.save_failure);
+        if (!active.status.saving) break;
+        rc = clock_ticks() < end ? contact_pause(c, CONTACT_POLL_MS, error)
+                                 : dsdn_fail(error, DSDN_E_IO, "the node takes too long");
+    }
+    return rc;
+}
+
+/* Proven rows are behind the node's log.  The save is in them once they are as new as its end, or a block has
+ * passed without a batch. */
+static int await_rows(struct contact *c, struct dsdn_error *error)
+{
+    enum { SETTLE_MS = 15000 };
+    uint64_t saved_ms = clock_time(), end = clock_ticks() + SETTLE_MS;
+    int rc = DSDN_OK;
+    while (!rc && dsdn_head(owned_state(c->service))->time_ms < saved_ms && clock_ticks() < end)
+        rc = contact_turn(c, error);
+    return rc;
+}
+
+static int prepare_download(struct contact *c, struct dsdn_error *error)
+{
+    const struct owned *s = c->service;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (!owned_has_data(s))
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "no /data of a service named \"%s\" is stored", s->name);
+    if (!s->listed.place_cnt) return DSDN_OK;
+    int rc = save(c, &why);
+    if (rc == DSDN_E_INTERRUPTED) return client_fail(error, &why);
+    if (rc)
+        agent_warn(s->client, TR(s->client, "warning: you get /data as it was last saved: %s"), why.message);
+    return rc ? DSDN_OK : await_rows(c, error);
+}
+
+int services_save(struct dsdn *client, const struct deploy_options *options, char link[SERVICES_LINK_CAP],
+                  struct dsdn_error *error)
+{
+    struct contact contact;
+    struct owned s;
+    int rc = owned_open(&s, client, options, false, error);
+    if (rc) return owned_close(&s, rc);
+    write_link(&s, link);
+    rc = contact_open(&contact, &s, error);
+    return owned_close(&s, contact_close(&contact, rc ? rc : prepare_download(&contact, error)));
+}

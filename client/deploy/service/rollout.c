@@ -1,0 +1,152 @@
+/* rollout.c: moves a service to a new version or new nodes, or else back to what its bucket has. */
+#include "client/deploy/service/contact.h"
+
+#include "client/light.h"
+
+enum { ATTEMPTS = 3 };
+
+int owned_prepare(struct owned *s, struct dsdn_error *error)
+{
+    int rc = agent_begin_light(s->client, AGENT_READS, error);
+    if (rc) return rc;
+    s->creates_data = !owned_has_data(s);
+    if (s->creates_data && s->deployed && !s->options.force)
+        rc = dsdn_fail(
+            error, DSDN_E_NOT_FOUND,
+            "/data of %s has been deleted, for lack of rent or by a node; `dsdn service start %s --force` starts it with an empty one",
+            s->name, s->name);
+    rc = agent_end_light(s->client, rc, error);
+    return rc ? rc : owned_read_secrets(s, error);
+}
+
+/* `await` may be NULL. */
+static int announce(struct owned *s, int (*await)(struct contact *c, struct dsdn_error *error),
+                    struct dsdn_error *error)
+{
+    struct contact contact;
+    int rc = contact_open(&contact, s, error);
+    if (!rc) rc = contact_announce(&contact, error);
+    return contact_close(&contact, rc || !await ? rc : await(&contact, error));
+}
+
+/* The contracts last to the end of their hour, so the nodes can still save. */
+int owned_release(struct owned *s, struct dsdn_error *error)
+{
+    s->listed.place_cnt = s->deployment.service.place_cnt = 0;
+    int rc = owned_cancel_unlisted(s, error);
+    if (!rc) rc = announce(s, contact_await_end, error);
+    return rc;
+}
+
+/* ---- going back ---- */
+
+/* Another machine may have committed meanwhile, so the bucket is read again. */
+static int restore(struct owned *s, void *unused, struct dsdn_error *error)
+{
+    bool has_new_data = s->creates_data;
+    (void)unused;
+    s->creates_data = false;
+    int rc = owned_load(s, error);
+    if (!rc && !s->listed.place_cnt) {
+        rc = owned_release(s, error);
+        return rc ? rc : owned_refund_data(s, has_new_data && !s->deployed, error);
+    }
+    if (!rc) rc = owned_cancel_unlisted(s, error);
+    if (!rc) rc = owned_read_secrets(s, error);
+    s->node_cnt = 0; /* a node that refused the new version may take the old one */
+    if (!rc && (rc = announce(s, NULL, error)) == DSDN_E_AGAIN) rc = DSDN_OK;
+    return rc;
+}
+
+int owned_await_server(struct owned *s, struct dsdn_error *error)
+{
+    struct contact contact;
+    int rc = contact_open(&contact, s, error);
+    return contact_close(&contact, rc ? rc : contact_await_server(&contact, error));
+}
+
+static void go_back(struct owned *s, bool waits)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    const struct dsdn *a = s->client;
+    agent_info(a, "%s", TR(a, "undoing the change..."));
+    if (owned_shielded(s, restore, NULL, &why))
+        agent_warn(
+            a,
+            TR(a,
+               "warning: you may still pay for nodes that %s does not use; run `dsdn service renew %s`: %s"),
+            s->name, s->name, why.message);
+    else if (s->listed.place_cnt && waits && owned_await_server(s, &why))
+        agent_warn(a, TR(a, "warning: the previous version of %s stays deployed, but does not answer: %s"),
+                   s->name, why.message);
+    else if (s->listed.place_cnt)
+        agent_warn(a, TR(a, "the previous version of %s stays deployed"), s->name);
+}
+
+/* ---- going forward ---- */
+
+static bool keeps_nodes(const struct owned *s)
+{
+    const struct service_listing *wanted = &s->deployment.service;
+    for (uint32_t i = 0; i < wanted->place_cnt; i++)
+        if (!owned_lists(&s->listed, wanted->places[i].node)) return false;
+    return wanted->place_cnt == s->listed.place_cnt;
+}
+
+static int start(struct owned *s, struct slot_plan *plan, enum owned_change change, struct dsdn_error *error)
+{
+    for (int attempt = 1;; attempt++) {
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        int rc = owned_buy(s, plan, &why);
+        /* New contracts with the same nodes are kept even if the program is failing. */
+        if (!rc)
+            rc = announce(s, change == OWNED_PLACES && keeps_nodes(s) ? NULL : contact_await_server, &why);
+        if (rc != DSDN_E_AGAIN) return rc ? client_fail(error, &why) : DSDN_OK;
+        if (attempt < ATTEMPTS)
+            agent_warn(s->client, TR(s->client, "warning: %s; trying another node"), why.message);
+        if (attempt < ATTEMPTS && !(rc = owned_choose(s, plan, error))) continue;
+        return rc == DSDN_E_INTERRUPTED ? rc : dsdn_fail(error, DSDN_E_INCOMPLETE, "%s", why.message);
+    }
+}
+
+static int commit(struct owned *s, void *argument, struct dsdn_error *error)
+{
+    const enum owned_change *change = argument;
+    bool is_new =
+        *change == OWNED_VERSION || memcmp(&s->listed, &s->deployment.service, sizeof s->listed) != 0;
+    int rc = *change == OWNED_SECRETS ? owned_write_secrets(s, error) : DSDN_OK;
+    return rc || !is_new ? rc : owned_commit(s, error);
+}
+
+/* From now on, missing data is an error and not a fresh start. */
+static int finish(struct owned *s, void *unused, struct dsdn_error *error)
+{
+    bool created = s->creates_data;
+    (void)unused;
+    s->creates_data = false;
+    int rc = owned_cancel_unlisted(s, error);
+    if (!rc && created) rc = announce(s, NULL, error);
+    if (!rc) owned_remember_generation(s, s->generation);
+    return rc;
+}
+
+int owned_roll_out(struct owned *s, struct slot_plan *plan, enum owned_change change,
+                   struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    owned_remember(s, s->listed.place_cnt > 0);
+    owned_remember_generation(s, 0);
+    int rc = owned_fund_data(s, 1, error);
+    if (rc) return rc;
+    rc = start(s, plan, change, error);
+    if (rc == DSDN_E_EXISTS) return rc; /* the other machine's command cleans up, and must not be disturbed */
+    if (rc || (rc = owned_shielded(s, commit, &change, error)))
+        go_back(s, rc != DSDN_E_INTERRUPTED && change != OWNED_PLACES);
+    else if (owned_shielded(s, finish, NULL, &why))
+        agent_warn(
+            s->client,
+            TR(s->client,
+               "warning: you may still pay for nodes that %s does not use; run `dsdn service renew %s`: %s"),
+            s->name, s->name, why.message);
+    return rc;
+}

@@ -1,0 +1,100 @@
+/* service.h: what the owner of a service does after deploying it (docs/reference/services.md).
+ *
+ * The rules of deploy.h apply.  options->name names the service. */
+#ifndef DSDN_CLIENT_DEPLOY_SERVICE_SERVICE_H
+#define DSDN_CLIENT_DEPLOY_SERVICE_SERVICE_H
+
+#include "client/deploy/deploy.h"
+#include "client/images/image.h"
+#include "sinks/service/request.h"
+
+/* services_names lists, in order, everything that is or was a service and still has files or contracts. */
+int services_names(struct dsdn *client, const struct deploy_options *options, struct word_list *names,
+                   struct dsdn_error *error);
+
+/* ---- report.c ---- */
+
+enum { SERVICES_LINK_CAP = 140 };
+
+struct services_report {
+    bool deployed; /* otherwise only the deployment's name is set */
+    struct deployment deployment;
+    const char *state; /* "serving", "starting", "unreachable", "ended", "stopped" or "undeployed" */
+    struct services_node {
+        bool answers;
+        struct service_status status;
+        uint64_t ends_ms; /* of its contract; 0: that is over */
+    } nodes[SERVICE_NODES_MAX];
+    int active;              /* an index of those, or -1 */
+    uint64_t ends_ms, price; /* of all contracts, in base units for an hour */
+    uint32_t memory_mb;
+    char data_link[SERVICES_LINK_CAP]; /* "": there is no /data */
+    uint64_t data_balance, data_ends_ms;
+};
+
+/* NOT_FOUND: it has neither a deployment nor contracts nor data. */
+int services_report(struct dsdn *client, const struct deploy_options *options, struct services_report *report,
+                    struct dsdn_error *error);
+/* services_save has a running service save /data, and only warns if it cannot.  NOT_FOUND: there is none. */
+int services_save(struct dsdn *client, const struct deploy_options *options, char link[SERVICES_LINK_CAP],
+                  struct dsdn_error *error);
+
+/* ---- reminders.c: the home remembers the services that it has seen.  The client is connected. ---- */
+
+void services_remember(struct dsdn *client, uint32_t space, const struct deployment *deployment);
+/* services_warn warns about those that end soon, or whose data does. */
+void services_warn(struct dsdn *client);
+/* services_warn_of_contract warns if one of them uses this contract. */
+void services_warn_of_contract(struct dsdn *client, const char *digits);
+
+/* ---- upkeep.c ---- */
+
+/* services_renew replaces dead nodes and expiring contracts, pays for /data, and ends what is no longer
+ * needed. `unattended` limits how fast nodes can draw tokens. */
+int services_renew(struct dsdn *client, const struct deploy_options *options, bool unattended,
+                   struct dsdn_error *error);
+int services_start(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error);
+int services_stop(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error);
+int services_delete(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error);
+/* services_retire is due after a service's bucket has been deleted or has got another kind of deployment. */
+int services_retire(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error);
+/* Within a call. */
+bool services_exists(struct dsdn *client, const struct deploy_options *options);
+
+/* ---- secrets.c ---- */
+
+/* Each change is NAME=VALUE, or NAME to delete one.  If a running service does not come up with the new
+ * secrets, nothing changes. */
+int services_change_secrets(struct dsdn *client, const struct deploy_options *options,
+                            const struct word_list *changes, struct dsdn_error *error);
+int services_list_secrets(struct dsdn *client, const struct deploy_options *options, struct word_list *names,
+                          struct dsdn_error *error);
+
+/* dotenv.c: adds NAME=VALUE for each variable of a .env file.  MALFORMED names the line, not its text. */
+int dotenv_parse(const char *text, struct word_list *variables, struct dsdn_error *error);
+
+/* ---- logs.c, exec.c ---- */
+
+/* The bytes are not safe to print. */
+typedef int services_output_fn(void *self, bool is_error, struct dsdn_view bytes, struct dsdn_error *error);
+
+/* One for a struct dsdn_buffer, of up to 4 MiB. */
+services_output_fn services_collect;
+
+int services_logs(struct dsdn *client, const struct deploy_options *options, bool follows,
+                  services_output_fn *output, void *self, struct dsdn_error *error);
+
+struct services_command {
+    const char *const *arguments;
+    uint32_t argument_cnt;
+    int input;            /* a descriptor */
+    const char *terminal; /* $TERM, if that is a terminal which the command is to get; otherwise NULL */
+    services_output_fn *output;
+    void *self;
+};
+
+/* services_exec runs a command beside the server.  *status is as in a shell. */
+int services_exec(struct dsdn *client, const struct deploy_options *options,
+                  const struct services_command *command, int *status, struct dsdn_error *error);
+
+#endif

@@ -1,0 +1,219 @@
+/* upkeep.c: renews, starts, stops and deletes a service. */
+#include "client/deploy/service/contact.h"
+
+#include "client/light.h"
+#include "roles/amount.h"
+#include "sinks/files/outlook.h"
+
+#include <sys/param.h>
+
+enum {
+    BUSY_DAYS = 7,    /* that a service which uses its tokens up gets at once */
+    QUIET_WINDOWS = 2 /* of a contract, for which another machine may be in the middle of a change */
+};
+
+bool services_exists(struct dsdn *client, const struct deploy_options *options)
+{
+    struct dsdn_row_contract contracts[OWNED_NODES_MAX];
+    struct owned s;
+    bool exists =
+        !owned_init(&s, client, options, NULL) && (owned_has_data(&s) || owned_contracts(&s, contracts));
+    (void)owned_close(&s, DSDN_OK);
+    return exists;
+}
+
+/* ---- renewing ---- */
+
+struct condition {
+    bool serves, is_busy, is_changing;
+    bool has_contracts, has_data, has_lease;
+    uint64_t now_ms;
+};
+
+static void judge(const struct owned *s, const struct service_status *active, struct condition *c)
+{
+    struct dsdn_row_contract contracts[OWNED_NODES_MAX];
+    struct dsdn_lease_now lease;
+    uint32_t cnt = owned_contracts(s, contracts);
+    *c = (struct condition){
+        .has_contracts = cnt > 0, .has_data = owned_has_data(s), .now_ms = agent_now(s->client)};
+    c->has_lease = dsdn_rent_lease(owned_state(s), s->data_key.public_key, c->now_ms, &lease) &&
+                   lease.left > lease.spare;
+    c->serves = active && active->probe.role == SERVICE_SERVING;
+    c->is_busy = active && active->funded_ms < c->now_ms + BUSY_DAYS * DSDN_DAY_MS;
+    for (uint32_t i = 0; i < cnt; i++) {
+        uint64_t changed_ms = MAX(s->generation, dsdn_clock_wall(owned_state(s), contracts[i].begun_ms));
+        c->is_changing |= s->unattended && c->now_ms < changed_ms + QUIET_WINDOWS * contracts[i].window_ms;
+    }
+    if (active && *active->save_failure)
+        agent_warn(s->client, TR(s->client, "warning: /data of %s is not being saved: %s"), s->name,
+                   active->save_failure);
+}
+
+static int examine(struct owned *s, struct condition *condition, struct dsdn_error *error)
+{
+    struct contact_answer answers[SERVICE_NODES_MAX];
+    struct contact contact;
+    int active = -1, rc = contact_open(&contact, s, error);
+    if (!rc) rc = contact_survey(&contact, answers, &active, error);
+    if (!rc) judge(s, active < 0 ? NULL : &answers[active].status, condition);
+    return contact_close(&contact, rc);
+}
+
+static bool changes_nothing(const struct owned *s, const struct slot_plan *plan)
+{
+    bool same = !plan->cost && plan->cnt == s->listed.place_cnt;
+    for (uint32_t i = 0; i < plan->cnt; i++) same = same && plan->choices[i].candidate.listed;
+    return same;
+}
+
+static int check_lasts(const struct owned *s, const struct slot_plan *plan, struct dsdn_error *error)
+{
+    for (const struct slot_choice *c = plan->choices; c < plan->choices + plan->cnt; c++)
+        if (c->hours || (c->candidate.health != SLOT_SILENT && slot_lasts(&c->candidate))) return DSDN_OK;
+    return dsdn_fail(
+        error, DSDN_E_INCOMPLETE,
+        "%s ends soon and could not be renewed: you have too few tokens, or no node has a free slot within its `max_price`",
+        s->name);
+}
+
+/* A description that this home does not know is replaced, since a killed command may have left it.  Nodes
+ * that have the image go on without its stored layers, so their loss does not prevent a renewal. */
+static int renew_running(struct owned *s, const struct condition *c, struct dsdn_error *error)
+{
+    struct owned_note note;
+    struct slot_plan plan;
+    int rc = s->version.manifest_len ? owned_prepare(s, error) : owned_check_layers(s, error);
+    if (!rc && c->is_busy) rc = owned_fund_data(s, BUSY_DAYS, error);
+    if (!rc) rc = owned_choose(s, &plan, error);
+    if (rc) return rc;
+    bool is_known =
+        s->unattended && c->serves && owned_read_note(s, &note) && note.generation == s->generation;
+    if (changes_nothing(s, &plan) && (is_known || c->is_changing)) {
+        rc = c->is_changing ? DSDN_OK : owned_cancel_unlisted(s, error);
+        if (!rc) rc = owned_fund_data(s, 1, error);
+    } else {
+        rc = owned_roll_out(s, &plan, OWNED_PLACES, error);
+        if (!rc && (!c->serves || !s->unattended)) rc = owned_await_server(s, error);
+    }
+    if (!rc) rc = owned_check_layers(s, error);
+    return rc ? rc : check_lasts(s, &plan, error);
+}
+
+/* Data without a deployment is paid for only on request. */
+static int renew_idle(struct owned *s, const struct condition *c, struct dsdn_error *error)
+{
+    if (c->is_changing) return DSDN_OK;
+    int rc = c->has_contracts ? owned_release(s, error) : DSDN_OK;
+    if (!rc && (s->deployed || !s->unattended)) rc = owned_pay_data_rent(s, error);
+    if (!rc) rc = owned_refund_data(s, false, error);
+    if (!rc && !s->deployed && !c->has_data && !c->has_lease) owned_write_note(s, NULL);
+    return rc;
+}
+
+int services_renew(struct dsdn *client, const struct deploy_options *options, bool unattended,
+                   struct dsdn_error *error)
+{
+    struct condition c;
+    struct owned s;
+    int rc = owned_open(&s, client, options, true, error);
+    s.unattended = unattended;
+    if (rc || (rc = examine(&s, &c, error))) return owned_close(&s, rc);
+    if (!unattended && !c.has_contracts && !c.has_data) rc = owned_check_deployed(&s, error);
+    if (!rc) rc = s.listed.place_cnt ? renew_running(&s, &c, error) : renew_idle(&s, &c, error);
+    /* The layers of a failed deployment stay for a day, for the next attempt. */
+    if (!rc) owned_tidy_layers(&s, MAX(s.deployment.time_ms, dsdn_capped_sub(c.now_ms, DSDN_DAY_MS)));
+    return owned_close(&s, rc);
+}
+
+/* ---- starting and stopping ---- */
+
+int services_start(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error)
+{
+    struct owned s;
+    int rc = owned_open(&s, client, options, true, error);
+    if (!rc) rc = owned_check_deployed(&s, error);
+    if (!rc) rc = owned_prepare(&s, error);
+    return owned_close(&s, rc ? rc : owned_restart(&s, OWNED_RESTART, error));
+}
+
+static int tell_data_end(struct owned *s, struct dsdn_error *error)
+{
+    const struct dsdn *a = s->client;
+    int rc = agent_begin_light(s->client, AGENT_READS, error);
+    if (rc) return rc;
+    if (owned_has_data(s) && owned_data_end(s) != UINT64_MAX)
+        agent_warn(
+            a,
+            TR(a,
+               "%s is stopped; its /data is kept until %s, or longer with `dsdn service renew %s`; `dsdn service delete %s` deletes it and the secrets"),
+            s->name, OWNED_DATE(s, owned_data_end(s)), s->name, s->name);
+    return agent_end_light(s->client, DSDN_OK, error);
+}
+
+/* The cancellation comes first, since its refund may have to pay for the commit. */
+static int stop(struct owned *s, void *unused, struct dsdn_error *error)
+{
+    struct dsdn_error unsaved = DSDN_ERROR_INIT;
+    bool was_running = s->listed.place_cnt > 0;
+    (void)unused;
+    int released = owned_release(s, &unsaved), rc = was_running ? owned_commit(s, error) : DSDN_OK;
+    if (!rc && released) return client_fail(error, &unsaved);
+    if (!rc) rc = owned_refund_data(s, false, error);
+    if (!rc && s->deployed) rc = owned_pay_data_rent(s, error);
+    return rc ? rc : tell_data_end(s, error);
+}
+
+int services_stop(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error)
+{
+    struct condition c = {.has_contracts = false};
+    struct owned s;
+    int rc = owned_open(&s, client, options, true, error);
+    if (!rc) rc = examine(&s, &c, error);
+    if (!rc && !c.has_contracts) rc = owned_check_deployed(&s, error);
+    if (!rc && c.is_busy) (void)owned_fund_data(&s, 0, &(struct dsdn_error){0}); /* for the last save */
+    return owned_close(&s, rc ? rc : owned_shielded(&s, stop, NULL, error));
+}
+
+int services_retire(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct owned s;
+    int rc = owned_open(&s, client, options, true, &why);
+    if (!rc && !s.deployed && !(rc = owned_shielded(&s, stop, NULL, &why))) owned_tidy_layers(&s, UINT64_MAX);
+    if (rc)
+        dsdn_fail(error, rc, "the service may still run and cost tokens; run `dsdn service stop %s`: %.250s",
+                  s.name, why.message);
+    return owned_close(&s, rc);
+}
+
+/* ---- deleting ---- */
+
+static int delete_bucket(struct owned *s, struct dsdn_error *error)
+{
+    struct store store;
+    int rc = store_open(&store, s->client, &s->options, true, error);
+    if (!rc) rc = store_select(&store, s->name, error);
+    if (!rc)
+        CLIENT_SPACE_AWAIT(rc, store.space, error,
+                           bucket_configure(store.bucket, BUCKET_SET_DELETED,
+                                            &(struct bucket_settings){.copies = 0}, NULL, error));
+    return store_close(&store, rc ? rc : store_flush(&store, error));
+}
+
+int services_delete(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error)
+{
+    struct condition c;
+    struct owned s;
+    size_t files = 0;
+    int rc = owned_open(&s, client, options, true, error);
+    if (rc || (rc = examine(&s, &c, error))) return owned_close(&s, rc);
+    bool was_known = c.has_contracts || c.has_data || owned_read_note(&s, &(struct owned_note){0});
+    if ((rc = owned_release(&s, error)) == DSDN_E_INCOMPLETE)
+        rc = owned_cancel_unlisted(&s, error); /* no save is needed */
+    if (!rc && s.deployed) rc = delete_bucket(&s, error);
+    if (!rc && was_known) owned_remember(&s, false); /* `renew` collects the deposits later */
+    if (!rc) rc = owned_delete_files(&s, "", NULL, &files, error);
+    if (!rc) rc = owned_refund_data(&s, true, error);
+    return owned_close(&s, rc || was_known || files ? rc : owned_check_deployed(&s, error));
+}

@@ -1,0 +1,96 @@
+/* version.c: the file is a nonce, which is a keyed hash of the text, and a secret box with a JSON object. */
+#include "client/deploy/service/version.h"
+
+#include "log/json.h"
+#include "log/json_value.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+
+enum { NONCE = crypto_secretbox_NONCEBYTES, OVERHEAD = NONCE + crypto_secretbox_MACBYTES };
+
+#define NUMBERS(X) X(memory_mb) X(max_price) X(hours) X(save_s) X(probe_s) X(start_s)
+#define TEXTS(X)   X(outbound) X(health) X(on)
+
+struct keys {
+    uint8_t box[32], nonce[32];
+};
+
+static void derive_keys(const struct dsdn_sign_key *owner, struct keys *keys)
+{
+    static const uint8_t tag[] = "DSDN-service-version-v1";
+    crypto_generichash((uint8_t *)keys, sizeof *keys, tag, sizeof tag - 1, owner->secret, 32);
+}
+
+static void write_members(const struct service_version *v, struct dsdn_text *t)
+{
+#define WRITE_NUMBER(name) dsdn_text_member_decimal(t, #name, v->name);
+#define WRITE_TEXT(name)   dsdn_text_member_string(t, #name, v->name);
+    dsdn_text_open(t, '{');
+    dsdn_text_member_hex(t, "manifest", v->manifest, v->manifest_len);
+    NUMBERS(WRITE_NUMBER)
+    TEXTS(WRITE_TEXT)
+    dsdn_text_close(t, '}');
+}
+
+int service_version_seal(const struct service_version *v, const struct dsdn_sign_key *owner,
+                         struct dsdn_buffer *file, struct dsdn_error *error)
+{
+    struct dsdn_text t;
+    struct keys keys;
+    dsdn_text_init(&t, VERSION_FILE_MAX - OVERHEAD, 0);
+    write_members(v, &t);
+    int rc = dsdn_text_status(&t, error);
+    if (!rc) rc = dsdn_buffer_reserve(file, OVERHEAD + t.len, error);
+    if (!rc) {
+        derive_keys(owner, &keys);
+        crypto_generichash(file->bytes, NONCE, (uint8_t *)t.bytes, t.len, keys.nonce, sizeof keys.nonce);
+        crypto_secretbox_easy(file->bytes + NONCE, (uint8_t *)t.bytes, t.len, file->bytes, keys.box);
+        sodium_memzero(&keys, sizeof keys);
+        file->len = OVERHEAD + t.len;
+    }
+    dsdn_text_free(&t);
+    return rc;
+}
+
+static bool read_text(const json_t *value, char out[VERSION_TEXT_CAP])
+{
+    return json_is_string(value) &&
+           snprintf(out, VERSION_TEXT_CAP, "%s", json_string_value(value)) < VERSION_TEXT_CAP;
+}
+
+static bool read_members(const json_t *root, struct service_version *v)
+{
+#define READ_NUMBER(name) good = good && dsdn_json_decimal(json_object_get(root, #name), false, &v->name);
+#define READ_TEXT(name)   good = good && read_text(json_object_get(root, #name), v->name);
+    const json_t *manifest = json_object_get(root, "manifest");
+    v->manifest_len = json_string_length(manifest) / 2;
+    bool good =
+        v->manifest_len <= sizeof v->manifest && dsdn_json_hex(manifest, v->manifest, v->manifest_len);
+    NUMBERS(READ_NUMBER)
+    TEXTS(READ_TEXT)
+    return good;
+}
+
+int service_version_open(struct dsdn_view file, const struct dsdn_sign_key *owner, struct service_version *v,
+                         struct dsdn_error *error)
+{
+    struct dsdn_json_document document;
+    struct keys keys;
+    uint8_t *text = malloc(file.len + 1);
+    if (!text) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the version of a service");
+    memset(v, 0, sizeof *v);
+    derive_keys(owner, &keys);
+    bool loaded =
+        file.len > OVERHEAD &&
+        !crypto_secretbox_open_easy(text, file.bytes + NONCE, file.len - NONCE, file.bytes, keys.box) &&
+        !dsdn_json_load(&document, text, file.len - OVERHEAD, NULL);
+    bool good = loaded && read_members(document.root, v);
+    if (loaded) dsdn_json_unload(&document);
+    sodium_memzero(&keys, sizeof keys);
+    free(text);
+    return good
+               ? DSDN_OK
+               : dsdn_fail(error, DSDN_E_MALFORMED,
+                           DEPLOY_VERSION " is missing, damaged, or another key's; deploy the project again");
+}

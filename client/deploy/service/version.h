@@ -1,0 +1,28 @@
+/* version.h: one version of a service: its image and its settings.  It is a file in the deployment's bucket,
+ * so the bucket's history has the earlier ones.  Only the owner can decrypt it.  Pure functions. */
+#ifndef DSDN_CLIENT_DEPLOY_SERVICE_VERSION_H
+#define DSDN_CLIENT_DEPLOY_SERVICE_VERSION_H
+
+#include "log/source.h"
+#include "sinks/service/description.h"
+
+#define DEPLOY_VERSION ".dsdn/service"
+enum { VERSION_FILE_MAX = 128 << 10, VERSION_MANIFEST_MAX = 24 << 10, VERSION_TEXT_CAP = 2048 };
+
+struct service_version {
+    uint8_t manifest[VERSION_MANIFEST_MAX];
+    size_t manifest_len;
+    uint64_t memory_mb, max_price, hours;
+    uint64_t save_s, probe_s, start_s;
+    char outbound[VERSION_TEXT_CAP], health[VERSION_TEXT_CAP]; /* "": none */
+    char on[VERSION_TEXT_CAP];                                 /* nodes, separated by commas; "": any */
+};
+
+/* Equal versions have equal files.  `file` starts empty. */
+int service_version_seal(const struct service_version *v, const struct dsdn_sign_key *owner,
+                         struct dsdn_buffer *file, struct dsdn_error *error);
+/* MALFORMED. */
+int service_version_open(struct dsdn_view file, const struct dsdn_sign_key *owner, struct service_version *v,
+                         struct dsdn_error *error);
+
+#endif

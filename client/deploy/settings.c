@@ -1,0 +1,106 @@
+#include "client/deploy/settings.h"
+
+#include "client/deploy/layout.h"
+#include "log/text/number.h"
+#include "net/proxy/destinations.h"
+#include "sinks/service/description.h"
+#include "views/tokens.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+
+enum { MEMORY_MAX_MB = 1 << 20, HEALTH_PATH_MAX = 255 };
+
+#define SECONDS "a number of seconds from 5 to 86400"
+
+static const struct {
+    const char *name, *form;
+} keys[SETTINGS] = {
+    [SETTING_COMMAND] = {"command", "a line for the shell, or a list of words"},
+    [SETTING_IMAGE] = {"image", "docker://NAME, oci:FOLDER, oci-archive:FILE or docker-archive:FILE"},
+    [SETTING_MEMORY] = {"memory", "a size of at least 32 MiB, such as 512M or 2G"},
+    [SETTING_ENV] = {"env", "followed by indented lines, such as `NAME: value`"},
+    [SETTING_MODEL] = {"model", "the name of a model, or a folder"},
+    [SETTING_OUTBOUND] = {"outbound", "a list of hosts, such as [api.example.com, example.net:8443]"},
+    [SETTING_PORT] = {"port", "a number from 1 to 65535"},
+    [SETTING_HEALTH] = {"health", "a path without spaces, such as /health"},
+    [SETTING_MAX_PRICE] = {"max_price", "tokens for one node and one hour, such as 0.05"},
+    [SETTING_SAVE_S] = {"save_seconds", SECONDS},
+    [SETTING_PROBE_S] = {"probe_seconds", SECONDS},
+    [SETTING_START_S] = {"start_seconds", SECONDS}};
+
+const char *setting_name(enum setting key)
+{
+    return keys[key].name;
+}
+
+bool setting_takes_list(enum setting key)
+{
+    return key == SETTING_COMMAND || key == SETTING_ENV || key == SETTING_OUTBOUND;
+}
+
+size_t variable_name_len(const char *text)
+{
+    size_t len = 0;
+    while (isalpha((unsigned char)text[len]) || text[len] == '_' ||
+           (len && isdigit((unsigned char)text[len])))
+        len++;
+    return len;
+}
+
+static bool read_memory(const char *text, uint64_t *mb)
+{
+    static const char *const mega[] = {"", "m", "mb", "mi", "mib", NULL}, *const giga[] = {"g", "gb", "gi",
+                                                                                           "gib", NULL};
+    char *unit;
+    double size = strtod(text, &unit);
+    unit += *unit == ' ';
+    size *= layout_is_one_of(unit, giga) ? 1024 : layout_is_one_of(unit, mega);
+    bool in_range = size >= SERVICE_MEMORY_MIN_MB && size <= MEMORY_MAX_MB;
+    *mb = in_range ? (uint64_t)size : 0;
+    return in_range;
+}
+
+static bool is_path(const char *text)
+{
+    size_t len = 0;
+    while (isgraph((unsigned char)text[len])) len++;
+    return *text == '/' && !text[len] && len <= HEALTH_PATH_MAX;
+}
+
+static bool read_value(struct settings *s, enum setting key, const char *value)
+{
+    uint64_t *number = &s->numbers[key];
+    switch (key) {
+    case SETTING_COMMAND:
+    case SETTING_MODEL: return *value || s->words[key].cnt;
+    case SETTING_IMAGE: return local_image_is_reference(value);
+    case SETTING_MEMORY: return read_memory(value, number);
+    case SETTING_ENV: return *value != '=' && value[variable_name_len(value)] == '=';
+    case SETTING_OUTBOUND: return *value && !destinations_check(value, NULL);
+    case SETTING_PORT: return text_number(value, number) && *number && *number <= UINT16_MAX;
+    case SETTING_HEALTH: return is_path(value);
+    case SETTING_MAX_PRICE: return cli_tokens(value, number);
+    default:
+        return text_number(value, number) && *number >= SERVICE_TIME_MIN_S && *number <= SERVICE_TIME_MAX_S;
+    }
+}
+
+int settings_add(struct settings *s, enum setting key, const char *value, struct dsdn_error *error)
+{
+    if (!value || !read_value(s, key, value))
+        return dsdn_fail(error, DSDN_E_USAGE, "%s must be %s", keys[key].name, keys[key].form);
+    word_list_add(&s->words[key], "%s", value);
+    return s->words[key].failed ? dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the intent")
+                                : DSDN_OK;
+}
+
+const char *settings_text(const struct settings *s, enum setting key)
+{
+    return s->words[key].cnt ? s->words[key].items[0] : NULL;
+}
+
+void settings_free(struct settings *s)
+{
+    for (enum setting key = 0; key < SETTINGS; key++) word_list_free(&s->words[key]);
+}

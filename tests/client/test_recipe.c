@@ -1,0 +1,185 @@
+/* What `dsdn deploy` makes of Python and Node.js projects.  tests/e2e/test_deploy_frameworks.sh runs them. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <setjmp.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "client/deploy/project.h"
+#include "client/deploy/tool.h"
+
+#include <fnmatch.h>
+#include <unistd.h>
+
+#define FLASK   "from flask import Flask\napp = Flask(__name__)\n"
+#define FACTORY "def create_app(config=None):\n    app = Flask(__name__, instance_relative_config=True)\n"
+#define FASTAPI "from fastapi import FastAPI\r\napp = FastAPI(\r\n)\r\n"
+#define EXPRESS "const app = require('express')()\napp.get('/', home)\napp.listen(3000)\n"
+#define PACKAGE(scripts)                                                                                     \
+    "package.json", "{\"dependencies\": {\"express\": \"*\"}, \"scripts\": {" scripts "}}"
+#define YAML "dsdn.yaml"
+
+/* The pattern matches the type, the added packages and the notices, or else the error. */
+/* clang-format off */
+static const struct {
+    const char *pattern, *files[10];
+} projects[] = {
+    {"service flask gunicorn|*(Flask): python3 -m gunicorn * 'hello:app'", {"hello.py", FLASK}},
+    {"service gunicorn|* 'app:site'", {"a.py", FLASK, "app.py", "site: Flask = flask.Flask('x')", "requirements.txt", "Flask==3.0\ngunicorn-extra"}},
+    {"service *'blog:create_app()'|instance/ is kept * time", {"blog/__init__.py", FACTORY, "blog/db.py", "sqlite3.connect(\n", "tests/app.py", FLASK}},
+    {"service * --pythonpath 'src' 'blog:create_app()'|src/instance/ *", {"src/blog/__init__.py", FACTORY}},
+    {"service *'run:site'|*", {"blog/__init__.py", FACTORY, "run.py", "site = create_app('live')"}},
+    {"service fastapi python-multipart jinja2 uvicorn|*(FastAPI): python3 -m uvicorn * 'main:app'", {"main.py", FASTAPI}},
+    {"service uvicorn|* 75 'app.main:app'", {"app/main.py", FASTAPI, "app/__init__.py", "", "requirements.txt", "fastapi[standard]"}},
+    {"service fastapi uvicorn|* --app-dir 'app' 'main:app'", {"app/main.py", FASTAPI, "main.py", "print(1)", "pyproject.toml", ""}},
+    {"service * websockets|* 75 'app.main:app'", {"app/main.py", "from .chat import WebSocket\n" FASTAPI}},
+    {"service *'api:make_app' --factory", {"api.py", "def make_app():\n  return FastAPI()"}},
+    {"service django gunicorn|*'shop.wsgi:application'|warning: shop/settings.py keeps a database outside /data*",
+     {"manage.py", "", "shop/__init__.py", "", "shop/wsgi.py", "application = get_wsgi_application()", "shop/settings.py", "BASE / 'db.sqlite3'"}},
+    {"service|*(Python): python3 './web.py'", {"web.py", "server.serve_forever()", "util.py", ""}},
+    {"service flask gunicorn|*: gunicorn a:app|warning: only the `web`*", {"a.py", FLASK, "Procfile", "worker: x\r\nweb:  gunicorn a:app\r\n"}},
+
+    {"service|*(Express): node './app.js'", {"app.js", EXPRESS, PACKAGE(), "tool.py", ""}},
+    {"service|*: node ./bin/www", {"bin/www", "s.listen(p)", "routes/a.js", "express.Router()", "public/index.html", "", PACKAGE("\"start\": \"node ./bin/www\"")}},
+    {"service|*(Node.js): node './server.mjs'", {"server.mjs", "createServer(f).listen(80)"}},
+    {"service|*: node app.js", {"app.js", EXPRESS, "Procfile", "web: npm start", PACKAGE("\"start\": \"npm run dev\", \"dev\": \"nodemon app.js\"")}},
+    {"service|*: node dist/a.js", {"src/a.ts", EXPRESS, PACKAGE("\"build\": \"tsc\", \"start\": \"node dist/a.js\"")}},
+    {"service|*", {"app.js", EXPRESS, PACKAGE(), YAML, "type: web_app"}},
+    {"*run `npm install --save-prod express`", {"app.js", EXPRESS}},
+
+    {"static|warning: only the pages*", {"index.html", "", "app.js", EXPRESS, PACKAGE()}},
+    {"static|warning: only the pages*", {"index.html", "", "serve.py", "server.serve_forever()"}},
+    {"static|warning: only the pages*", {"index.html", "", "app.js", EXPRESS "app.post('/a', f)", PACKAGE("\"build\": \"vite build\"")}},
+    {"static", {"index.html", "", "make.py", "", "requirements.txt", ""}},
+    {"static", {"package.json", "{\"scripts\": {\"build\": \"ng build\", \"start\": \"ng serve\"}}"}},
+    {"static", {"index.html", "", "app.js", EXPRESS "app.post('/a', f)", PACKAGE(), YAML, "type: static"}},
+    {"service|*", {"index.html", "", "app.js", EXPRESS, PACKAGE(), YAML, "type: service"}},
+    {"web_app", {"public/index.html", "", "main.c", "", "app.py", FLASK}},
+    {"batch", {"main.c", "", "train.py", ""}},
+    {"*its folder _build/html has pages*", {"conf.py", "", "_build/html/index.html", ""}},
+
+    {"batch|*runs once: python3 './sum.py'", {"sum.py", "# app = Flask(__name__)", "setup.py", "", "env/pyvenv.cfg", "", "env/bin/a.py", FLASK}},
+    {"batch|*'./b.py'", {"a.py", "", "b.py", "if __name__ == '__main__':"}},
+    {"batch|*: python3 a.py 7", {"a.py", "", YAML, "type: batch\ncommand: python3 a.py 7"}},
+    {"it is not clear how to start*", {"a.py", "", "b.py", ""}},
+    {"it is not clear how to start*", {"a'; b.py", FLASK, "requirements.txt", ""}},
+    {"`port` in dsdn.yaml does not apply*", {"a.py", "", YAML, "port: 80"}},
+    {"`memory` in dsdn.yaml does not apply*", {"index.html", "", YAML, "memory: 1G"}},
+    {"service", {YAML, "image: oci:folder", "main.c", ""}},
+    {"service", {YAML, "type: ai\nmodel: a/b"}},
+    {"*name a container image*", {YAML, "type: service", "go.mod", ""}},
+
+    {"service *|warning: main.py keeps a database*", {"main.py", FASTAPI "url = f'sqlite:///{name}'"}},
+    {"service|*|warning: app.js keeps a database*", {"app.js", EXPRESS "new Database('a.db')", PACKAGE()}},
+    {"service *:app'", {"main.py", FASTAPI "sqlite3.connect('/data/a.db')"}},
+    {"service *:app'", {"main.py", FASTAPI "sqlite3.connect(':memory:')"}},
+    {"service *:app'", {"main.py", FASTAPI "sqlite3.connect(environ['DB'])", YAML, "env: {DB: /data/a.db}"}},
+};
+/* clang-format on */
+
+static struct dsdn_error error;
+
+static void on_notice(void *self, enum dsdn_notice_level level, const char *text)
+{
+    (void)level;
+    dsdn_text_format(self, "|%s", text);
+}
+
+static void write_files(const char *folder, const char *const *files)
+{
+    for (; *files; files += 2) {
+        char path[AGENT_PATH_LEN];
+        assert_int_equal(client_path(folder, files[0], path, &error), 0);
+        for (char *slash = path + strlen(folder); (slash = strchr(slash + 1, '/')); *slash = '/') {
+            *slash = 0;
+            (void)mkdir(path, 0700);
+        }
+        FILE *file = fopen(path, "w");
+        assert_true(file && fputs(files[1], file) >= 0 && fclose(file) == 0);
+    }
+}
+
+static void detection(void **state)
+{
+    static struct dsdn client;
+    struct dsdn_text notices, got;
+    (void)state;
+    client.options = (struct dsdn_options){.notice = on_notice, .self = &notices};
+    for (size_t i = 0; i < sizeof projects / sizeof *projects; i++) {
+        char folder[AGENT_PATH_LEN];
+        struct project p;
+        dsdn_text_init(&notices, 4096, 0);
+        dsdn_text_init(&got, 4096, 0);
+        assert_int_equal(scratch_make(folder, &error), 0);
+        write_files(folder, projects[i].files);
+        int rc = project_open(&p, &client, folder, &error);
+        if (!rc && p.is_image) recipe_describe(&p);
+        dsdn_text_format(&got, "%s", rc ? error.message : intent_value_name(INTENT_TYPE, p.intent.type));
+        for (size_t j = 0; j < p.recipe.packages.cnt; j++)
+            dsdn_text_format(&got, " %s", p.recipe.packages.items[j]);
+        dsdn_text_format(&got, "%s", notices.len ? notices.bytes : "");
+        project_close(&p);
+        scratch_remove(folder);
+        if (fnmatch(projects[i].pattern, got.bytes, 0) != 0)
+            fail_msg("%zu: \"%s\" is not \"%s\"", i, got.bytes, projects[i].pattern);
+        dsdn_text_free(&notices);
+        dsdn_text_free(&got);
+    }
+}
+
+static int parse(const char *text, struct settings *s)
+{
+    *s = (struct settings){0};
+    return intent_parse_settings((const uint8_t *)text, strlen(text), &(struct intent){0}, s, &error);
+}
+
+static void settings(void **state)
+{
+    struct settings s;
+    (void)state;
+    assert_int_equal(
+        parse(
+            "command: [node, 'a b', '']\nmemory: 1.5 GiB\nenv:\n  A: 1\n  B:\noutbound:\n- a.example\n- b.example:8443\nmax_price: 0.05\nsave_seconds: 5",
+            &s),
+        0);
+    assert_true(s.command_is_list && s.words[SETTING_COMMAND].cnt == 3 && s.words[SETTING_OUTBOUND].cnt == 2);
+    assert_true(s.numbers[SETTING_MEMORY] == 1536 && s.numbers[SETTING_MAX_PRICE] == 5000000 &&
+                s.numbers[SETTING_SAVE_S] == 5);
+    assert_string_equal(s.words[SETTING_ENV].items[0], "A=1");
+    assert_string_equal(s.words[SETTING_ENV].items[1], "B=");
+    settings_free(&s);
+}
+
+static void wrong_settings(void **state)
+{
+    static const char *const cases[][2] = {{"\nmemory: 31", "line 2: memory must be"},
+                                           {"memory: 512 kB", "memory must"},
+                                           {"memory: nan", "memory must"},
+                                           {"memroy: 1G", "did you mean memory?"},
+                                           {"port: 1\nport: 2", "set twice"},
+                                           {"port: 65536", "port must"},
+                                           {"port: [80]", "port must"},
+                                           {"command:", "command must"},
+                                           {"command: [[a]]", "command must"},
+                                           {"command: \"a\\0b\"", "command must"},
+                                           {"env: {A-B: 1}", "env must"},
+                                           {"env: {A: {B: 1}}", "env must"},
+                                           {"outbound: https://a.example/", "outbound must"},
+                                           {"health: \"/\\r\\nA:1\"", "health must"},
+                                           {"image: nginx", "docker://NAME"},
+                                           {"probe_seconds: 4", "from 5"}};
+    struct settings s;
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        if (parse(cases[i][0], &s) != DSDN_E_USAGE || !strstr(error.message, cases[i][1]))
+            fail_msg("%s: %s", cases[i][0], error.message);
+        settings_free(&s);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(detection), cmocka_unit_test(settings),
+                                       cmocka_unit_test(wrong_settings)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
