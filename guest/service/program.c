@@ -16,6 +16,7 @@ enum {
     STABLE_MS = 60000, /* a run of this length resets the back-off */
     EAGER_MS = 10000,  /* so long the port is sought at every tick */
     SEARCH_MS = 1000,
+    REVIEW_MS = 10000, /* of a port other than $PORT; a search reads all sockets of the machine */
     WARNING_MS = 60000
 };
 
@@ -74,8 +75,11 @@ static void search_port(struct program *p)
     if (p->search.ambiguous && !was_ambiguous)
         note(p, "the program listens on several ports, but not on $PORT (%u); set PORT to the right one",
              p->search.wanted);
-    p->search_ms = now_ms();
-    if (p->s->listener.port || p->search_ms - p->started_ms > EAGER_MS) p->search_ms += SEARCH_MS;
+    bool eager = now_ms() - p->started_ms < EAGER_MS;
+    if (p->s->listener.port)
+        p->search_ms = now_ms() + (eager ? SEARCH_MS : REVIEW_MS);
+    else
+        p->search_ms = now_ms() + (eager ? 0 : SEARCH_MS);
 }
 
 static void explain(struct program *p, struct dsdn_guest_exit how)

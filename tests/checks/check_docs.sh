@@ -12,7 +12,7 @@ set -uo pipefail
 export LC_ALL=C
 cd "${1:-$(dirname "$0")/../..}" || exit 2
 
-folders=(adapters apps audit bench client cmake docs examples log net packaging replay-fixtures roles scripts services sinks statemachine tests views)
+folders=(adapters apps audit bench client cmake docs examples guest log net packaging replay-fixtures roles scripts services sinks statemachine tests views)
 mapfile -t pages < <(find ./*.md "${folders[@]}" -name '*.md' -not -path '*/node_modules/*' -not -path 'docs/id/*' | sed 's|^\./||' | sort)
 failed=0
 fail() {

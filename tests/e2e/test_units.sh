@@ -39,7 +39,7 @@ done
 mkdir "$work/dsdn-node.service.d" && cp "$units/../compute-linux/dsdn-node.conf" "$work/dsdn-node.service.d"
 said=$(systemd-analyze verify --man=no "$work/dsdn-node.service" 2>&1) && [ -z "$said" ] || { echo "FAIL: the drop-in: $said"; failed=1; }
 SYSTEMD_LOG_LEVEL=debug systemd-analyze verify --man=no "$work/dsdn-node.service" >"$work/out" 2>/dev/null
-for setting in "OOMPolicy: continue" "MemoryDenyWriteExecute: no" "ProtectHostname: no"; do
+for setting in "OOMPolicy: continue" "MemoryDenyWriteExecute: no" "ProtectHostname: no" "ProtectKernelTunables: no" "ProtectKernelLogs: no"; do
     grep -q "$setting" "$work/out" || { echo "FAIL: with the drop-in the node lacks $setting"; failed=1; }
 done
 exit $failed
