@@ -122,7 +122,8 @@ static long print_window(void)
 static long print_processors(void)
 {
     cpu_set_t set;
-    if (sched_getaffinity(0, sizeof set, &set) != 0) return -1;
+    memset(&set, 0xff, sizeof set); /* asking for all must succeed, and change nothing */
+    if (sched_setaffinity(0, sizeof set, &set) != 0 || sched_getaffinity(0, sizeof set, &set) != 0) return -1;
     return dprintf(STDOUT_FILENO, "%d of %ld;", CPU_COUNT(&set), sysconf(_SC_NPROCESSORS_ONLN));
 }
 

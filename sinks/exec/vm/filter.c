@@ -30,8 +30,6 @@ static const uint16_t missing[] = {
     SYS_mount_setattr,
     /* keys, and the log of the kernel, which belong to the whole machine */
     SYS_add_key, SYS_request_key, SYS_keyctl, SYS_syslog,
-    /* more processors than it was given */
-    SYS_sched_setaffinity,
     /* large parts of the kernel that hardly any program needs and that had many faults */
     SYS_bpf, SYS_perf_event_open, SYS_userfaultfd, SYS_io_uring_setup, SYS_ptrace, SYS_process_vm_readv, SYS_process_vm_writev,
     SYS_pidfd_getfd, 447 /* memfd_secret */};
@@ -85,6 +83,9 @@ static int install(const struct sock_filter *rules, size_t rule_cnt, bool memory
 int dsdn_vm_filter(bool socket_pairs)
 {
     const struct sock_filter rules[] = {
+        /* more processors than it was given */
+        IF_EQUAL(SYS_sched_setaffinity, 0, 1),
+        FAIL(ENOSYS),
         /* kinds of sockets that no network namespace holds, such as to the host of a virtual machine; and larger buffers */
         IF_EQUAL(SYS_socket, 1, 0),
         IF_EQUAL(SYS_setsockopt, 0, 1),
@@ -107,6 +108,9 @@ int dsdn_vm_filter(bool socket_pairs)
 int dsdn_vm_filter_image(bool memory_is_counted)
 {
     const struct sock_filter rules[] = {
+        /* more processors than it was given; it succeeds without effect, because OpenMP aborts on an error */
+        IF_EQUAL(SYS_sched_setaffinity, 0, 1),
+        FAIL(0),
         /* the limits of dsdn-guest, which is the same user */
         IF_EQUAL(SYS_prlimit64, 0, 4),
         LOAD(args[0]),
