@@ -67,7 +67,7 @@ foreach(folder log net adapters statemachine roles sinks views services client s
           list(APPEND bad "${source}: includes ${path}, against the arrows")
         endif()
       elseif(target STREQUAL "phantom" AND source MATCHES "${phantom_users}")
-      elseif(path MATCHES "^guest/[a-z_]*(format|streams).h$" AND folder MATCHES "^(sinks|services|client|apps)$") # what a guest speaks
+      elseif(path MATCHES "^guest/(format|streams|machine).h$" AND folder MATCHES "^(sinks|services|client|apps)$") # what a guest speaks
       elseif(NOT target STREQUAL folder AND NOT target IN_LIST allowed_${folder})
         list(APPEND bad "${source}: includes ${path}, against the arrows")
       elseif(target STREQUAL "services" AND NOT folder STREQUAL "apps" AND NOT target_room STREQUAL room
