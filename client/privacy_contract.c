@@ -13,6 +13,7 @@
 static const uint8_t order_id[32] = "DSDN-private-run-order-v1";
 
 enum {
+    TARIFF_FACTOR = 10,
     EXACT_FACTOR = 2,      /* emulation can take longer than its limit in seconds */
     SETUP_SHARE = 6,       /* of a contract's hour, for fetching layers */
     REUSE_MS = 30 * 60000, /* a new contract has at most this much to spare, and the rest of that hour */
@@ -111,8 +112,8 @@ static int fail_without_slot(const struct slot_search *search, struct dsdn_error
             : "has no slot for images on offer that lasts for this run; see `dsdn market offers`, or use --contract or --on any");
 }
 
-/* The node sets its price, and the user has named none.  So it may be at most that of a processor at the
- * tariff, unless --fee allows more. */
+/* The node sets its price.  Without --fee, the limit is a multiple of what a busy processor costs at the
+ * tariff. */
 static int check_price(const struct dsdn *a, const struct job *j, uint64_t price, uint16_t hours,
                        struct dsdn_error *error)
 {
@@ -120,13 +121,12 @@ static int check_price(const struct dsdn *a, const struct job *j, uint64_t price
     const struct dsdn_row_workload full_use = {
         .kind = DSDN_WORK_IMAGE, .cpu = 1, .steps_max = hours * UINT64_C(3600000000000)};
     char tokens[CLI_TOKENS_LEN];
-    if (price <= (j->options.max_fee ? j->options.max_fee
-                                     : MAX(dsdn_work_worth(s, &full_use), hours * dsdn_book_least_price(s))))
-        return DSDN_OK;
+    uint64_t usual = MAX(dsdn_work_worth(s, &full_use), hours * dsdn_book_least_price(s));
+    if (j->options.max_fee ? price <= j->options.max_fee : price / TARIFF_FACTOR <= usual) return DSDN_OK;
     cli_tokens_text(price, tokens);
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
                      "the node asks %s tokens for a slot, which is more than %s; --fee %s accepts that",
-                     tokens, j->options.max_fee ? "--fee" : "the tariff", tokens);
+                     tokens, j->options.max_fee ? "--fee" : "ten times the tariff", tokens);
 }
 
 int client_privacy_choose_seller(const struct dsdn *a, const struct job *j, const uint8_t *node,

@@ -1,3 +1,4 @@
+/* link: dsdn_exec */
 /* Manifests, layers, the run that a workload means, and the encryption of private runs
  * (docs/formats/image.md). */
 #include "tests/support/scratch.h"

@@ -195,9 +195,10 @@ static void metrics_have_their_types_and_values(void **unused)
                  "reads: charged_bytes+ unpaid_bytes+ waiting shed: remaining_bytes "
                  "served: requests+ 2 refused+ 3 busy+ 4 peers 5 pay: collected+ claimed+ refused "
                  "compute: most 1 running done+ games watched+ doubted+ "
-                 "worker: slots 6 programs 1 memory_mb 7 busy 8 behind_ms 9 "
+                 "worker: slots 6 programs 1 images memory_mb 7 busy 8 behind_ms 9 "
                  "bids: open leading bonds placed+ held_back 1 "
-                 "said: bundles+ accepted+ direct+ budget_used 100000 relayed+");
+                 "said: bundles+ accepted+ direct+ budget_used 100000 relayed+ "
+                 "images: tested kvm memory_mb memory_limit_mb cache_bytes cache_limit_bytes fetched_bytes+");
 }
 
 static void each_reason_for_not_bidding_has_its_code_and_its_own_pause(void **unused)

@@ -1,0 +1,173 @@
+/* link: dsdn_wallet --wrap=agent_open_transfers --wrap=dsdn_client_fetch --wrap=dsdn_client_push
+ --wrap=client_probe_nodes
+ --wrap=client_probe_refuses --wrap=client_upload_for_workload --wrap=dsdn_program_load
+ --wrap=dsdn_program_check_processor
+ --wrap=dsdn_program_run --wrap=dsdn_program_end
+ --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep --wrap=dsdn_engine_apply --wrap=follower_open
+ --wrap=follower_close
+ --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status
+ --wrap=dsdn_follow_sync
+ --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
+ --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end */
+/* Who can read a private run, what its slot costs, and when the user is asked; against the reducers. */
+#define WORKLOAD_RIG_VERSION 6
+#include "tests/support/workload_rig.h"
+
+#include "client/privacy.h"
+#include "sinks/exec/wasi/format.h"
+#include "sinks/images/sealing.h"
+
+enum { SLOT_PRICE = TOKEN / 20 };
+
+static struct privacy privacy;
+static struct work_terms terms;
+static char names[NODES][65];
+static int question_cnt;
+
+#define ON(...)                                                                                              \
+    .on = (const char *[]){__VA_ARGS__}, .on_cnt = sizeof((const char *[]){__VA_ARGS__}) / sizeof(char *)
+#define PLAN(fee, ...) plan((struct privacy){__VA_ARGS__}, fee)
+
+static bool agree(const char *question)
+{
+    assert_has(question, "could read your program and data");
+    return ++question_cnt;
+}
+
+static bool decline(const char *question)
+{
+    return !agree(question);
+}
+
+static int set_up_workers(void **unused)
+{
+    int rc = set_up(unused);
+    for (int i = 0; i < NODES; i++) {
+        struct dsdn_ev_worker_declared e = rent_worker(&chain, NODE_0 + i);
+        e.images = 1;
+        rig_event(NODE_0 + i, dsdn_EVENT_worker_declared, &e);
+        dsdn_hex_encode(rig_key(NODE_0 + i), 32, names[i]);
+    }
+    return rc;
+}
+
+static void offer(int node, uint64_t price)
+{
+    const struct dsdn_ev_offer_posted e = {.id = rig_key(node),
+                                           .slots = 3,
+                                           .hours = 24,
+                                           .price = {0, price},
+                                           .expiry = chain.time_ms + 2 * HOUR_MS,
+                                           .images = 1};
+    rig_event(node, dsdn_EVENT_offer_posted, &e);
+}
+
+/* All steps of a submission that concern privacy. */
+static int plan(struct privacy request, uint64_t fee)
+{
+    static const struct dsdn_image_manifest manifest = {
+        .entrypoint = {"true"}, .layers = {{.size = DSDN_LAYER_BLOCK}}, .layer_cnt = 1};
+    struct dsdn_run_options options = {.struct_size = sizeof options, .max_fee = fee};
+    uint8_t *bytes;
+    privacy = request;
+    terms = (struct work_terms){.privacy = &privacy};
+    succeeds(dsdn_image_manifest_write(&manifest, &bytes, &options.program_len, no_error()));
+    options.program_bytes = bytes;
+    succeeds(load(&options));
+    job.parts[JOB_PROGRAM].owned = bytes;
+    succeeds(client_job_limit_image(&job, DSDN_IMAGE_PREFERS_FAST, no_error()));
+    succeeds(agent_begin(rig.client, AGENT_WRITES, no_error()));
+    int rc = client_privacy_plan(rig.client, &job, &terms, no_error());
+    if (!rc) client_privacy_bind(&privacy, &job);
+    return agent_end(rig.client, rc ? rc : client_privacy_contract(rig.client, &job, &terms, no_error()));
+}
+
+static uint32_t contract_cnt(void)
+{
+    return rig_state()->tables[dsdn_TABLE_contract].live_cnt;
+}
+
+static void every_part_is_locked_and_no_hash_repeats(void **unused)
+{
+    (void)unused;
+    enum { AT_SEED = DSDN_PRIVATE_HEADER + offsetof(struct dsdn_wasi_envelope_header, seed) };
+    uint8_t secret[32], seed[32];
+    succeeds(PLAN(0, ON("any")));
+    const struct dsdn_workload_ids ids = job.ids;
+    const struct privacy first = privacy;
+    memcpy(seed, job.workload.input.bytes + AT_SEED, 32);
+    succeeds(PLAN(0, ON("any")));
+    assert_has(rig.notices, "operators of these nodes can read it");
+    for (int part = 0; part < JOB_PARTS; part++) {
+        const struct dsdn_put_options put = client_job_upload_options(&job, part);
+        assert_true(!put.is_public && put.reader_cnt == NODES);
+    }
+    assert_memory_not_equal(job.ids.input_hash, ids.input_hash, 32);
+    assert_false(dsdn_zero32(job.image->manifest.secret) || contract_cnt());
+    succeeds(dsdn_private_header_read(&job.parts[JOB_INPUT].bytes, privacy.workload,
+                                      job.parts[JOB_PROGRAM].bytes, secret, no_error()));
+    assert_memory_not_equal(secret, first.secret, 32);
+    assert_memory_not_equal(seed, job.workload.input.bytes + AT_SEED, 32);
+}
+
+static void only_an_answer_is_remembered(void **unused)
+{
+    (void)unused;
+    offer(NODE_0, SLOT_PRICE);
+    succeeds(PLAN(0, .accepted = true, .ask = decline));
+    fails(INTERRUPTED, "nothing was sent", PLAN(0, ON(names[0]), .ask = decline));
+    assert_int_equal(contract_cnt(), 0);
+    succeeds(PLAN(0, ON(names[0]), .ask = agree));
+    succeeds(PLAN(0, ON(names[0]), .ask = decline));
+    fails(USAGE, "no terminal", PLAN(0, .ask = NULL));
+    succeeds(PLAN(0, .ask = agree));
+    succeeds(PLAN(0, .ask = NULL));
+    assert_int_equal(question_cnt, 3);
+}
+
+static void a_slot_is_reused_while_it_lasts_unless_it_is_for_something_else(void **unused)
+{
+    (void)unused;
+    offer(NODE_0 + 1, SLOT_PRICE);
+    const struct dsdn_ev_order_posted for_service = {.id = rig_key(BOB),
+                                                     .slots = 1,
+                                                     .hours = 24,
+                                                     .price = {0, SLOT_PRICE},
+                                                     .node = rig_key(NODE_0 + 1),
+                                                     .images = 1};
+    rig_event(BOB, dsdn_EVENT_order_posted, &for_service);
+    for (int round = 0; round < 3; round++) {
+        succeeds(PLAN(0, ON(names[0], names[1])));
+        assert_int_equal(contract_cnt(), round < 2 ? 2 : 3);
+        assert_int_equal(privacy.contract_price, round == 1 ? 0 : SLOT_PRICE);
+        assert_true(job.reader_cnt == 1 && job.asks.replicas == 1 &&
+                    dsdn_equal32(job.readers, rig_key(NODE_0 + 1)));
+        assert_int_equal(dsdn_contract_running(rig_state(), terms.contract_key)->hours, 1);
+        chain_at(&chain, chain.time_ms + 26 * MINUTE_MS);
+    }
+}
+
+static void a_dear_or_missing_slot_costs_nothing(void **unused)
+{
+    (void)unused;
+    offer(NODE_0, 50 * TOKEN);
+    declare_worker(NODE_0 + 2, true, 1, 512);
+    fails(INCOMPLETE, "more than ten times the tariff", PLAN(0, ON(names[0])));
+    fails(INCOMPLETE, "more than --fee", PLAN(50 * TOKEN - 1, ON(names[0])));
+    fails(INCOMPLETE, "has no slot", PLAN(0, ON(names[1])));
+    fails(INCOMPLETE, "does not run images", PLAN(0, ON(names[2])));
+    fails(USAGE, "cannot be combined", PLAN(0, ON(names[0], "any")));
+    assert_int_equal(contract_cnt(), 0);
+    rig_transfer(ALICE, rig_key(BOB), 50 * TOKEN);
+    succeeds(PLAN(50 * TOKEN, ON(names[0])));
+}
+
+int main(void)
+{
+#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up_workers, tear_down)
+    const struct CMUnitTest tests[] = {CASE(every_part_is_locked_and_no_hash_repeats),
+                                       CASE(only_an_answer_is_remembered),
+                                       CASE(a_slot_is_reused_while_it_lasts_unless_it_is_for_something_else),
+                                       CASE(a_dear_or_missing_slot_costs_nothing)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
