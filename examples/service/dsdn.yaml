@@ -1,0 +1,5 @@
+type: service
+memory: 128M
+health: /health
+env:
+  DATABASE: /data/visits.db
