@@ -40,7 +40,7 @@ target_link_libraries(dsdn_deploy PUBLIC dsdn_catalog dsdn_client dsdn_folders d
 # The templates of `dsdn init`.
 set(examples ${PROJECT_SOURCE_DIR}/examples)
 file(GLOB_RECURSE template_files CONFIGURE_DEPENDS RELATIVE ${examples} ${examples}/web-app/* ${examples}/ai-inference/* ${examples}/classifier/*
-     ${examples}/data-pipeline/* ${examples}/storage-only/* ${examples}/ledger/*)
+     ${examples}/data-pipeline/* ${examples}/storage-only/* ${examples}/service/* ${examples}/ledger/*)
 list(FILTER template_files INCLUDE REGEX "(\\.(c|h|def|go|mod|py|html|csv|md|txt|yaml)|/input)$")
 list(JOIN template_files , names)
 list(TRANSFORM template_files PREPEND ${examples}/)

@@ -59,15 +59,12 @@ static void describe(struct dsdn_text *t, const struct services_report *r)
     dsdn_text_close(t, ']');
 }
 
-static void print_summary(const struct session *s, const struct services_report *r)
+static void print_summary(const struct services_report *r)
 {
     char date[32] = "-";
     if (r->ends_ms) format_date((time_t)(r->ends_ms / 1000), date);
     printf("%-16s %-11s %-20s  %s\n", r->deployment.name, r->state, date,
            *r->deployment.url ? r->deployment.url : "-");
-    if (r->active >= 0 && *r->nodes[r->active].status.save_failure)
-        agent_warn(s->client, spoken("warning: /data of %s is not being saved: %s"), r->deployment.name,
-                   r->nodes[r->active].status.save_failure);
 }
 
 static void print_details(const struct services_report *r)
@@ -98,7 +95,7 @@ static int status(struct session *s, const struct deploy_options *options, struc
     int rc = services_report(s->client, options, &report, error);
     if (rc) return rc;
     describe(answer_details(), &report);
-    print_summary(s, &report);
+    print_summary(&report);
     print_details(&report);
     if (strcmp(report.state, "serving") == 0) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s is not serving", report.deployment.name);
@@ -110,7 +107,7 @@ static int list_one(struct session *s, const struct deploy_options *options, str
     int rc = services_report(s->client, options, &report, error);
     if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
     describe(answer_item("services"), &report);
-    print_summary(s, &report);
+    print_summary(&report);
     return DSDN_OK;
 }
 

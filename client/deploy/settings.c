@@ -9,7 +9,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 
-enum { MEMORY_MAX_MB = 1 << 20, HEALTH_PATH_MAX = 255 };
+enum { MEMORY_MAX_MB = 1 << 20, PROCESSORS_MAX = 64, HEALTH_PATH_MAX = 255 };
 
 #define SECONDS "a number of seconds from 5 to 86400"
 
@@ -21,6 +21,7 @@ static const struct {
     [SETTING_MEMORY] = {"memory", "a size of at least 32 MiB, such as 512M or 2G"},
     [SETTING_ENV] = {"env", "followed by indented lines, such as `NAME: value`"},
     [SETTING_MODEL] = {"model", "the name of a model, or a folder"},
+    [SETTING_PROCESSORS] = {"processors", "a number from 1 to 64"},
     [SETTING_OUTBOUND] = {"outbound", "a list of hosts, such as [api.example.com, example.net:8443]"},
     [SETTING_PORT] = {"port", "a number from 1 to 65535"},
     [SETTING_HEALTH] = {"health", "a path without spaces, such as /health"},
@@ -78,6 +79,7 @@ static bool read_value(struct settings *s, enum setting key, const char *value)
     case SETTING_MEMORY: return read_memory(value, number);
     case SETTING_ENV: return *value != '=' && value[variable_name_len(value)] == '=';
     case SETTING_OUTBOUND: return *value && !destinations_check(value, NULL);
+    case SETTING_PROCESSORS: return text_number(value, number) && *number && *number <= PROCESSORS_MAX;
     case SETTING_PORT: return text_number(value, number) && *number && *number <= UINT16_MAX;
     case SETTING_HEALTH: return is_path(value);
     case SETTING_MAX_PRICE: return cli_tokens(value, number);

@@ -91,7 +91,7 @@ static void nodes_and_contracts(void **state)
 
 static void only_the_owner_reads_a_version(void **state)
 {
-    static struct service_version version = {"layers",          6,     512, 7, 24, 60, 30, 120,
+    static struct service_version version = {"layers",          6,     512, 2, 7, 24, 60, 30, 120,
                                              "api.example.com", "/up", "ab"},
                                   back;
     struct dsdn_buffer file = {0}, other = {0};

@@ -3,6 +3,7 @@
 #
 #   test_deploy_service.sh DIRECTORY
 set -u
+bin=$(realpath "$1")
 tests=$(realpath "$(dirname "$0")")
 # shellcheck source=tests/e2e/deployed.sh
 . "$tests/deployed.sh"
@@ -10,7 +11,7 @@ start_image_network "$1" DSDN_ECONOMY=1 DSDN_PARAMETERS="$no_storage_receipts $n
 
 paying_for() { # COUNT: of the user's contracts that have not been cancelled
     dsdn market contracts --json >contracts 2>/dev/null &&
-        jq -e --argjson cnt "$1" '[.details.contracts[] | select(.state == "running" and .ends_ms > now * 1000 + 120000)] | length == $cnt' contracts >/dev/null
+        jq -e --argjson cnt "$1" '[.details.list[] | select(.state == "running" and .ends_ms > now * 1000 + 120000)] | length == $cnt' contracts >/dev/null
 }
 pays_for() {
     await paying_for "$1" || fail "not $1 contracts: $(head -c 900 contracts)"
@@ -22,7 +23,7 @@ elsewhere() { # a light client in another home, with the same key
     dsdn --home "$work/other" "$@"
 }
 mkdir -m 700 other && cp "$dev/user/key" other/
-ends 0 elsewhere init --join "$(cat "$dev/ticket")"
+ends 0 elsewhere init --join "$(dsdn dev status --json | jq -r .details.ticket)"
 ends 0 dsdn init --template service counter
 echo 'probe_seconds: 10' >>counter/dsdn.yaml
 cp -r counter good
@@ -103,14 +104,14 @@ pays_for 2
 [ "$(places node)" = "$nodes" ] || fail "a renewal has moved the service"
 active=$(jq -r '.details.services[0].nodes[] | select(.role == "serving").node' out)
 for n in 1 2 3 4; do
-    [ "$(dsdn key show "$dev/node-$n/key")" != "$active" ] || dead=$n
+    [ "$(dsdn key "$dev/node-$n/key")" != "$active" ] || dead=$n
 done
-ends 0 dsdn dev kill "$dead"
+ends 0 env DSDN_BIN="$bin" "$tests/../../scripts/dev-run.sh" kill "$dead"
 ends 0 dsdn service renew --json
 holds ".details.services[0] | .state == \"serving\" and (.nodes | length == 2 and all(.node != \"$active\"))"
 serves "" "Welcome, visitor 7"
 pays_for 2
-ends 0 dsdn dev again "$dead"
+ends 0 env DSDN_BIN="$bin" "$tests/../../scripts/dev-run.sh" again "$dead"
 
 echo "== stopping and replacing"
 ends 0 dsdn service stop counter

@@ -221,6 +221,13 @@ static void tell_plan(const struct market *m, const struct slot_plan *plan)
                      "the operators of its nodes can read the code, the secrets, /data and the traffic; nobody else can")
                 : TR(a,
                      "the operators of its nodes can read the code, the secrets, /data and the traffic; gateways can read only the traffic"));
+    if (!s->listed.place_cnt)
+        agent_info(
+            a,
+            TR(a,
+               "/data holds up to %llu MiB (`memory`), and changes are saved every %llu seconds (`save_seconds`); constant changes cost up to %s tokens a day in fees and deposits"),
+            (unsigned long long)(service_data_max((uint32_t)s->version.memory_mb) >> 20),
+            (unsigned long long)s->version.save_s, OWNED_TOKENS(owned_busy_day_fees(s)));
     if (live < m->wish.nodes && explain_shortage(m, &why))
         agent_warn(a, TR(a, "warning: %s has no standby, so it is down whenever its node is: %s"), s->name,
                    why.message);

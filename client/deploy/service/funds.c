@@ -44,7 +44,7 @@ uint64_t owned_data_end(const struct owned *s)
 
 /* ---- paying ---- */
 
-static uint64_t busy_day_fees(const struct owned *s)
+uint64_t owned_busy_day_fees(const struct owned *s)
 {
     return s->commit_fee * (DAY_S / MAX(s->version.save_s, SERVICE_TIME_MIN_S));
 }
@@ -62,7 +62,7 @@ uint64_t owned_data_need(const struct owned *s, uint32_t days)
              balance = owned_data_balance(s);
     uint64_t target =
         MAX(LEAST_COMMITS * s->commit_fee,
-            MIN(days * busy_day_fees(s) + rent_when_full(s, RENT_WRITE_DAYS), own / BALANCE_SHARE));
+            MIN(days * owned_busy_day_fees(s) + rent_when_full(s, RENT_WRITE_DAYS), own / BALANCE_SHARE));
     return balance < target - target / 4 ? target - balance : 0;
 }
 
@@ -71,7 +71,8 @@ static int transfer(struct owned *s, uint32_t days, struct dsdn_error *error)
     struct dsdn *a = s->client;
     struct owned_note note;
     uint64_t units = owned_data_need(s, days), now_ms = agent_now(a);
-    uint64_t most_per_day = LARGE_SAVE_COMMITS * busy_day_fees(s) + rent_when_full(s, RENT_WRITE_DAYS) + 1;
+    uint64_t most_per_day =
+        LARGE_SAVE_COMMITS * owned_busy_day_fees(s) + rent_when_full(s, RENT_WRITE_DAYS) + 1;
     (void)owned_read_note(s, &note);
     if (!units || (s->unattended && now_ms < note.funded_ms)) return DSDN_OK;
     int rc = client_transfer(a, s->data_key.public_key, units, NULL, error);

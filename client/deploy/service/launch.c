@@ -36,6 +36,7 @@ static int apply_settings(const struct launch *l, struct service_version *v, str
     const char *health = settings_text(settings, SETTING_HEALTH) ? settings_text(settings, SETTING_HEALTH)
                                                                  : l->needs.ready_path;
     v->memory_mb = number_of(l, SETTING_MEMORY, l->needs.memory_mb, MEMORY_MB);
+    v->processors = number_of(l, SETTING_PROCESSORS, l->needs.processors, 1);
     v->max_price = number_of(l, SETTING_MAX_PRICE, 0, MAX_PRICE);
     v->save_s = number_of(l, SETTING_SAVE_S, 0, SERVICE_SAVE_S);
     v->probe_s = number_of(l, SETTING_PROBE_S, 0, SERVICE_PROBE_S);
@@ -59,7 +60,6 @@ static int set_manifest(struct launch *l, struct dsdn_error *error)
     struct service_version *v = &l->service.version;
     uint8_t *bytes;
     size_t len;
-    l->manifest.defaults.processes = l->needs.processors;
     int rc = dsdn_image_manifest_write(&l->manifest, &bytes, &len, error);
     if (rc) return rc;
     memset(v->manifest, 0, sizeof v->manifest);

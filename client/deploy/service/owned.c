@@ -151,6 +151,18 @@ static int collect_changes(struct store *store, const struct store_content *vers
     return rc || same ? rc : store_put(store, version, error);
 }
 
+static void warn_of_former_nodes(const struct owned *s)
+{
+    const struct dsdn *a = s->client;
+    for (uint32_t i = 0; i < s->listed.place_cnt; i++)
+        if (!owned_lists(&s->deployment.service, s->listed.places[i].node))
+            agent_warn(
+                a,
+                TR(a,
+                   "warning: node %s no longer runs %s, but its operator knows the secrets so far and can still read and erase /data; only a service with another name locks it out"),
+                OWNED_NODE(s->listed.places[i].node), s->name);
+}
+
 int owned_commit(struct owned *s, struct dsdn_error *error)
 {
     struct deployment *d = &s->deployment;
@@ -169,6 +181,7 @@ int owned_commit(struct owned *s, struct dsdn_error *error)
     if (!rc) rc = store_flush(&store, error);
     if (!rc) rc = store_locate(&store, d, error);
     if (!rc) {
+        warn_of_former_nodes(s);
         s->deployed = true;
         s->listed = d->service;
         owned_remember(s, s->listed.place_cnt > 0);

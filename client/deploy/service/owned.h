@@ -100,13 +100,15 @@ int owned_cancel_unlisted(struct owned *s, struct dsdn_error *error);
 /* owned_choose plans with nodes that answer, and states the price.  It pays nothing. */
 int owned_choose(struct owned *s, struct slot_plan *plan, struct dsdn_error *error);
 
-/* ---- funds.c: the space of /data.  The first four work within a call. ---- */
+/* ---- funds.c: the space of /data.  The first five work within a call. ---- */
 
 bool owned_has_data(const struct owned *s);
 uint64_t owned_data_balance(const struct owned *s);
 /* When it is deleted for lack of rent; UINT64_MAX: never. */
 uint64_t owned_data_end(const struct owned *s);
-/* What is to be transferred for so many days in which /data changes all the time. */
+/* For a day in which /data changes all the time, with deposits. */
+uint64_t owned_busy_day_fees(const struct owned *s);
+/* What is to be transferred for so many such days. */
 uint64_t owned_data_need(const struct owned *s, uint32_t days);
 int owned_fund_data(struct owned *s, uint32_t days, struct dsdn_error *error);
 int owned_pay_data_rent(struct owned *s, struct dsdn_error *error);
@@ -126,6 +128,9 @@ void owned_tidy_layers(struct owned *s, uint64_t before_ms);
 bool owned_is_stored(const struct owned *s, const uint8_t key[32]);
 /* owned_check_layers fails if nodes could not fetch the version. */
 int owned_check_layers(const struct owned *s, struct dsdn_error *error);
+
+/* report.c */
+void owned_warn_of_data(const struct owned *s, const struct service_status *active);
 
 /* secrets.c */
 int owned_write_secrets(struct owned *s, struct dsdn_error *error);

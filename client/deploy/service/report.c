@@ -41,6 +41,15 @@ static void add_contracts(const struct owned *s, struct services_report *r)
     }
 }
 
+void owned_warn_of_data(const struct owned *s, const struct service_status *active)
+{
+    const struct dsdn *a = s->client;
+    if (*active->save_failure)
+        agent_warn(a, TR(a, "warning: /data of %s is not being saved: %s"), s->name, active->save_failure);
+    if (service_data_is_tight(active->data_bytes, (uint32_t)s->version.memory_mb))
+        agent_warn(a, TR(a, "warning: /data of %s is nearly full; raise `memory` in dsdn.yaml"), s->name);
+}
+
 static int gather(struct contact *c, struct services_report *r, struct dsdn_error *error)
 {
     const struct owned *s = c->service;
@@ -52,6 +61,7 @@ static int gather(struct contact *c, struct services_report *r, struct dsdn_erro
     if (rc) return rc;
     for (uint32_t i = 0; i < s->listed.place_cnt; i++)
         r->nodes[i] = (struct services_node){contact_reached(&answers[i]), answers[i].status, 0};
+    if (r->active >= 0) owned_warn_of_data(s, &answers[r->active].status);
     add_contracts(s, r);
     r->state = state_of(r);
     r->data_balance = owned_data_balance(s);

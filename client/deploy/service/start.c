@@ -30,6 +30,7 @@ static int sign(struct owned *s, uint8_t sealed[SERVICE_DESCRIPTION_MAX], size_t
     struct service_body body = {.manifest = {v->manifest, v->manifest_len},
                                 .secrets = {s->secrets.bytes, s->secrets.len},
                                 .memory_mb = (uint32_t)v->memory_mb,
+                                .processors = (uint8_t)v->processors,
                                 .outbound = v->outbound,
                                 .is_public = !d->spec.encrypted,
                                 .creates_data = s->creates_data,

@@ -45,9 +45,7 @@ static void judge(const struct owned *s, const struct service_status *active, st
         uint64_t changed_ms = MAX(s->generation, dsdn_clock_wall(owned_state(s), contracts[i].begun_ms));
         c->is_changing |= s->unattended && c->now_ms < changed_ms + QUIET_WINDOWS * contracts[i].window_ms;
     }
-    if (active && *active->save_failure)
-        agent_warn(s->client, TR(s->client, "warning: /data of %s is not being saved: %s"), s->name,
-                   active->save_failure);
+    if (active) owned_warn_of_data(s, active);
 }
 
 static int examine(struct owned *s, struct condition *condition, struct dsdn_error *error)

@@ -9,7 +9,7 @@
 
 enum { NONCE = crypto_secretbox_NONCEBYTES, OVERHEAD = NONCE + crypto_secretbox_MACBYTES };
 
-#define NUMBERS(X) X(memory_mb) X(max_price) X(hours) X(save_s) X(probe_s) X(start_s)
+#define NUMBERS(X) X(memory_mb) X(processors) X(max_price) X(hours) X(save_s) X(probe_s) X(start_s)
 #define TEXTS(X)   X(outbound) X(health) X(on)
 
 struct keys {
