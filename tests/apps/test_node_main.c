@@ -82,6 +82,7 @@ static const struct field fields[] = {
     PLAIN("compute-images DSDN_NODE_COMPUTE_IMAGES", node.images),
     PLAIN("compute-isolation DSDN_NODE_COMPUTE_ISOLATION", node.isolation),
     PLAIN("image-publisher DSDN_IMAGE_PUBLISHER", node.image_publisher),
+    PLAIN("service-outbound DSDN_NODE_SERVICE_OUTBOUND", node.service_outbound),
     RANGE("layer-cache DSDN_NODE_LAYER_CACHE", node.layer_cache_gb, 1, 1 << 20),
     PLAIN("offer-images DSDN_NODE_OFFER_IMAGES", node.offer_images),
     PLAIN("offer-linux DSDN_NODE_OFFER_LINUX", node.offer_programs),

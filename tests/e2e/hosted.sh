@@ -25,7 +25,7 @@ END
 deploy_notes() { # SETTING...: sets url, active and standby
     mkdir -p notes
     echo '{"scripts": {"start": "node server.js"}}' >notes/package.json
-    printf '%s\n' 'visibility: public' "$@" >notes/dsdn.yaml
+    printf '%s\n' 'type: service' 'visibility: public' "$@" >notes/dsdn.yaml
     write_server v1
     ends 0 dsdn deploy notes --yes --json
     url=$(text url out)
