@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
-enum { CHUNK_LINE_MAX = 4096, LENGTH_DIGITS = 18, CHUNK_DIGITS = 16 };
+enum { CHUNK_LINE_MAX = 4096, LENGTH_DIGITS = 18, CHUNK_DIGITS = 16, CONNECTION_MAX = 256 };
 
 /* ---- heads ---- */
 
@@ -42,10 +42,13 @@ const char *message_check(const struct dsdn_http_head *head)
                          strpbrk(head->target, " \t")))
         return "the request line is malformed";
     if (head->field_cnt > MESSAGE_FIELDS_MAX) return "there are more than 128 headers";
-    for (size_t i = 0; i < head->field_cnt; i++)
-        if (!is_token(head->fields[i].name) || has_control(head->fields[i].value))
-            return "a header is malformed";
-    return NULL;
+    size_t connection_len = 0; /* each other field is looked up in it */
+    for (size_t i = 0; i < head->field_cnt; i++) {
+        const struct dsdn_pair *f = &head->fields[i];
+        if (!is_token(f->name) || has_control(f->value)) return "a header is malformed";
+        if (strcasecmp(f->name, "Connection") == 0) connection_len += strlen(f->value);
+    }
+    return connection_len > CONNECTION_MAX ? "the Connection header exceeds 256 bytes" : NULL;
 }
 
 static char *cut_line(char **rest)
