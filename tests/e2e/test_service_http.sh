@@ -4,7 +4,7 @@
 here=$(realpath "$(dirname "$0")")
 # shellcheck source=tests/e2e/images.sh
 . "$here/images.sh"
-start_image_network "$1"
+start_image_network "$1" DSDN_ECONOMY=1
 trap 'stop_image_network ${server:-} ${listener:-}' EXIT
 
 get() { curl -s --max-time "$patience" "${@:2}" "$url$1" >out; }
