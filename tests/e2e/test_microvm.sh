@@ -44,7 +44,7 @@ done
 truncate -s 4G a
 agree abcc -l a -l b -l c /workload cat /a /b /c /top
 flip b 1024
-agree "image" -l b /workload
+agree "did not start" -l b /workload
 says "cannot mount the layers" err
 head -c 8192 programs >short
 agree "" -l short /workload

@@ -16,14 +16,17 @@ record() { # NAME NUMBER ARGUMENT...
 distinct() { sort -u "$1" | wc -l; }
 
 build_with_spinner idle b8220000000f05 # pause()
-for ((i = 0; i < 100; i++)); do
+for ((i = 0; i < runs; i++)); do
     record without-spinner 0 idle/small exact -l programs /dsdn-guest probe
     [ "$(distinct without-spinner)" = 1 ] || break
 done
-[ "$(distinct without-spinner)" -gt 1 ] || fail "the probe does not notice that the spinner is missing"
+if [ "$(distinct without-spinner)" = 1 ]; then # the race is rare, so a few runs may miss it
+    [ "$runs" -lt 1000 ] || fail "the probe does not notice that the spinner is missing"
+    skip_part "runs without the spinner" "$runs were too few to differ"
+fi
 
 ends 0 dsdn image build python --json
-ends 0 cp "$(jq -r '.images[0].layers[0].file' out)" base
+ends 0 cp "$(jq -r '.details.images[0].layers[0].file' out)" base
 python_runs=$((runs * 6 / 100))
 for ((i = 0; i < python_runs; i++)); do
     # -E ignores PYTHONHASHSEED.

@@ -2,6 +2,8 @@
  * What is taken for an archive stays in its folder and in its bytes, and a manifest has one encoding. */
 #include "tests/fuzz/fuzz.h"
 
+#include "log/hash.h"
+#include "sinks/exec/qemu/file.h"
 #include "sinks/exec/vm.h"
 #include "sinks/exec/vm/image.h"
 #include "sinks/images/catalog.h"
@@ -56,11 +58,28 @@ static void check_catalog(struct dsdn_view bytes)
     dsdn_text_free(&text);
 }
 
+/* Reads the same bytes as a machine, with a valid start and checksum. */
+static void check_machine(const uint8_t *data, size_t size)
+{
+    struct dsdn_machine machine;
+    if (size < 16 + 32) return;
+    uint8_t *file = fuzz_copy(data, size);
+    memcpy(file, "DSDNMACH", 9);
+    dsdn_store32(file + 8, DSDN_MACHINE_VERSION);
+    dsdn_store32(file + 12, DSDN_MACHINE_SMALL_MIB);
+    dsdn_sha256(file, size - 32, file + size - 32);
+    const struct dsdn_view *last = &machine.parts[DSDN_MACHINE_PARTS - 1];
+    if (dsdn_machine_parse((struct dsdn_view){file, size}, &machine, NULL) == DSDN_OK)
+        CHECK(last->bytes + last->len == file + size - 32);
+    free(file);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
     struct dsdn_vm_entry entry;
     if (!size) return 0;
+    check_machine(data, size);
     uint8_t *bytes = fuzz_copy(data + 1, size - 1);
     struct dsdn_view image = {bytes, size - 1};
     check_manifest_and_layer(image);

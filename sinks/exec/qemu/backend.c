@@ -102,7 +102,7 @@ static int await_end(void *self, struct dsdn_run_outcome *out, struct dsdn_error
     if (rc && run->stopped)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "the program was stopped externally, so there is no result");
-    if (!rc && run->exact) dsdn_qemu_settle_report(run->window, out);
+    if (!rc && run->exact) dsdn_qemu_settle(run->window, run->instructions_max, out);
     return rc;
 }
 

@@ -3,7 +3,7 @@
 #include <signal.h>
 #include <stdio.h>
 
-enum { POLL_MS = 50 };
+enum { POLL_MS = 50, ROUNDING = 100000000 };
 
 int dsdn_qemu_meter(struct dsdn_qmp *qmp, uint64_t instructions_max, struct dsdn_run_outcome *out,
                     struct dsdn_error *error)
@@ -43,15 +43,26 @@ static void log_crash(struct dsdn_guest_window *window)
     report->log_len += len;
 }
 
-void dsdn_qemu_settle_report(struct dsdn_guest_window *window, const struct dsdn_run_outcome *outcome)
+/* On a panic or without memory the kernel prints its registers.  How long that takes depends slightly on the
+ * version of QEMU, because of the flag that guest/machine_signals.c describes. */
+static uint64_t round_count(uint64_t instructions, uint64_t instructions_max)
+{
+    uint64_t rounded = (instructions + ROUNDING - 1) / ROUNDING * ROUNDING;
+    return rounded < instructions_max ? rounded : instructions_max;
+}
+
+void dsdn_qemu_settle(struct dsdn_guest_window *window, uint64_t instructions_max,
+                      struct dsdn_run_outcome *outcome)
 {
     struct dsdn_guest_report *report = &window->report;
     if (report->log_len > DSDN_GUEST_LOG_MAX) report->log_len = 0;
-    if (outcome->ending) {
+    if (outcome->ending)
         *report = (struct dsdn_guest_report){.ending = outcome->ending, .log_len = report->log_len};
-    } else if (!is_result(report)) {
-        log_crash(window);
-        *report = (struct dsdn_guest_report){
-            .ending = DSDN_GUEST_KILLED, .code = SIGKILL, .log_len = report->log_len};
-    }
+    bool crashed = !is_result(report);
+    if (crashed || report->ending == DSDN_GUEST_NO_MEMORY)
+        outcome->instructions = round_count(outcome->instructions, instructions_max);
+    if (!crashed) return;
+    log_crash(window);
+    *report =
+        (struct dsdn_guest_report){.ending = DSDN_GUEST_KILLED, .code = SIGKILL, .log_len = report->log_len};
 }

@@ -10,8 +10,9 @@
 int dsdn_qemu_meter(struct dsdn_qmp *qmp, uint64_t instructions_max, struct dsdn_run_outcome *out,
                     struct dsdn_error *error);
 
-/* dsdn_qemu_settle_report makes the report valid after QEMU has gone.  A guest that crashed or failed counts
- * as a command that was killed. */
-void dsdn_qemu_settle_report(struct dsdn_guest_window *window, const struct dsdn_run_outcome *outcome);
+/* dsdn_qemu_settle makes the report valid and the count final, after QEMU has gone.  A guest that crashed or
+ * failed counts as a command that was killed. */
+void dsdn_qemu_settle(struct dsdn_guest_window *window, uint64_t instructions_max,
+                      struct dsdn_run_outcome *outcome);
 
 #endif

@@ -77,7 +77,7 @@ static int open_descriptors(struct dsdn_qemu *qemu, const struct dsdn_machine *m
     return rc ? rc : dsdn_machine_copy_part(machine, DSDN_MACHINE_INITRD, &fds[DSDN_QEMU_INITRD], error);
 }
 
-/* A layer is mounted read-only.  That of the probe is a private copy without a name, which cannot be. */
+/* Layers are mounted read-only, except the probe's, which is a private copy without a name. */
 static int show_layer(const char *path, int number, char *inside, struct dsdn_vm_tool *tool, int *fds,
                       struct dsdn_error *error)
 {
@@ -121,7 +121,7 @@ static int spawn(struct dsdn_qemu *qemu, const struct dsdn_run_launch *launch, i
                                             .disk_bytes = FILE_BYTES_MAX,
                                             .output_bytes_max = PAGE,
                                             .processes = THREADS + hardware.processors,
-                                            .processors = hardware.processors,
+                                            .processors = hardware.processors + 1, /* for its main loop */
                                             .deadline_ms = DSDN_VM_NO_DEADLINE, /* the monitor has its own */
                                             .cgroup = spec->cgroup};
     return dsdn_vm_start(&options, &qemu->sandbox, error);

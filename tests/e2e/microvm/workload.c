@@ -19,8 +19,9 @@ static void fill(int fd)
 
 static void take_memory(long mib)
 {
-    for (long i = 0; i < mib; i++)
-        mmap(NULL, sizeof block, PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1, 0);
+    volatile char *memory =
+        mmap(NULL, (size_t)mib << 20, PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    for (long at = 0; at < mib << 20; at += 4096) memory[at] = 1;
 }
 
 static int print_files(char **paths)
@@ -37,7 +38,8 @@ static int print_system(void)
     unsigned long random;
     struct sysinfo system;
     if (getrandom(&random, sizeof random, 0) < 0 || sysinfo(&system)) return 1;
-    printf("processors %d\nGiB %lu\nrandom %lx\ntime %ld\n", get_nprocs(), system.totalram >> 30, random, time(NULL));
+    printf("processors %d\nGiB %lu\nrandom %lx\ntime %ld\n", get_nprocs(), system.totalram >> 30, random,
+           time(NULL));
     return 0;
 }
 
