@@ -3,6 +3,7 @@
 
 #include "roles/work/queries.h"
 #include "sinks/exec/qemu/machine.h"
+#include "sinks/transfer/credit.h"
 
 #include <stdlib.h>
 
@@ -108,6 +109,17 @@ bool client_job_has_layers(const struct job *j)
     for (uint32_t i = 0; j->image && i < DSDN_IMAGE_LAYERS_MAX; i++)
         if (j->image->files[i]) return true;
     return false;
+}
+
+/* Nodes do not pay for reads.  They fetch only bases in advance. */
+uint64_t client_job_transfer_ms(const struct job *j, const struct dsdn *a)
+{
+    enum { FREE_BYTES_PER_MS = 1250 }; /* the default --free-mbit of one holder */
+    uint64_t bytes = 0;
+    if (!j->image || !dsdn_read_price(follower_state(&a->follower))) return 0;
+    for (uint32_t i = j->image->files[0] ? 0 : 1; i < j->image->manifest.layer_cnt; i++)
+        bytes += j->image->manifest.layers[i].size;
+    return bytes / FREE_BYTES_PER_MS;
 }
 
 int client_job_find_layers(struct job *j, struct dsdn *a, struct dsdn_error *error)

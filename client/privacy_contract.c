@@ -15,7 +15,7 @@ static const uint8_t order_id[32] = "DSDN-private-run-order-v1";
 enum {
     TARIFF_FACTOR = 10,
     EXACT_FACTOR = 2,      /* emulation can take longer than its limit in seconds */
-    SETUP_SHARE = 6,       /* of a contract's hour, for fetching layers */
+    SETUP_SHARE = 6,       /* of a contract's hour, for getting started */
     REUSE_MS = 30 * 60000, /* a new contract has at most this much to spare, and the rest of that hour */
     OFFER_WAIT_MS = 15000  /* in which a node replaces an offer that has expired */
 };
@@ -31,7 +31,8 @@ static struct slot_search search_for(const struct dsdn *a, const struct job *j, 
 {
     uint64_t hour_ms = (uint64_t)DSDN_SETTING(follower_state(&a->follower), contract_hour_ms);
     uint64_t run_ms = j->asks.steps_max / 1000000 * (j->image->exact ? EXACT_FACTOR : 1);
-    return (struct slot_search){a, &j->asks, node, run_ms + hour_ms / SETUP_SHARE, hour_ms};
+    uint64_t setup_ms = hour_ms / SETUP_SHARE + DSDN_WORK_TRIES * client_job_transfer_ms(j, a);
+    return (struct slot_search){a, &j->asks, node, run_ms + setup_ms, hour_ms};
 }
 
 /* NULL if the node would run it. */

@@ -70,6 +70,21 @@ static int check_money(struct running *r, struct dsdn *a, struct dsdn_error *err
     return rc ? rc : client_job_confirm(a, r->fee, &r->bill, error);
 }
 
+/* The first attempt allows about ten minutes for layers, the second twice that, and the third what is left of three hours. */
+static int check_transfer(const struct running *r, const struct dsdn *a, struct dsdn_error *error)
+{
+    enum { SLOW_MINUTES = 5, HOPELESS_MINUTES = 90 };
+    uint64_t minutes = client_job_transfer_ms(&r->job, a) / 60000;
+    if (minutes >= HOPELESS_MINUTES && !r->job.options.max_fee && !r->terms.contract)
+        return dsdn_fail(error, DSDN_E_TOO_LARGE,
+                         "a node may need %u minutes to fetch these layers, so the run would probably fail; make the image smaller, or "
+                         "give --fee to try anyway.  Nothing was paid",
+                         (unsigned)minutes);
+    if (minutes >= SLOW_MINUTES)
+        agent_warn(a, TR(a, "warning: a node may need %s to fetch these layers; the run can take several attempts"), TR_COUNTED(a, minutes, "minute", "minutes"));
+    return DSDN_OK;
+}
+
 /* Before anything is paid: is there a network that computes it? */
 static int check(struct running *r, struct dsdn *a, struct dsdn_error *error)
 {
@@ -79,6 +94,7 @@ static int check(struct running *r, struct dsdn *a, struct dsdn_error *error)
         rc = dsdn_fail(error, DSDN_E_USAGE,
                        "this network does not run workloads: its feature level is %u",
                        dsdn_head(follower_state(&a->follower))->feature_level);
+    if (!rc) rc = check_transfer(r, a, error);
     if (!rc) rc = r->terms.privacy ? client_privacy_plan(a, &r->job, &r->terms, error) : client_job_await_workers(&r->job, a, &r->terms, error);
     return agent_end(a, rc);
 }

@@ -1,12 +1,8 @@
-/* link: dsdn_wallet --wrap=agent_open_transfers --wrap=dsdn_client_fetch --wrap=dsdn_client_push
- --wrap=client_probe_nodes
- --wrap=client_probe_refuses --wrap=client_upload_for_workload --wrap=dsdn_program_load
- --wrap=dsdn_program_check_processor
+/* link: dsdn_wallet --wrap=agent_open_transfers --wrap=dsdn_client_fetch --wrap=dsdn_client_push --wrap=client_probe_nodes
+ --wrap=client_probe_refuses --wrap=client_upload_for_workload --wrap=dsdn_program_load --wrap=dsdn_program_check_processor
  --wrap=dsdn_program_run --wrap=dsdn_program_end
- --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep --wrap=dsdn_engine_apply --wrap=follower_open
- --wrap=follower_close
- --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status
- --wrap=dsdn_follow_sync
+ --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep --wrap=dsdn_engine_apply --wrap=follower_open --wrap=follower_close
+ --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_follow_sync
  --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
  --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end */
 /* Who can read a private run, what its slot costs, and when the user is asked; against the reducers. */
@@ -162,12 +158,26 @@ static void a_dear_or_missing_slot_costs_nothing(void **unused)
     succeeds(PLAN(50 * TOKEN, ON(names[0])));
 }
 
+static void the_slot_lasts_for_a_throttled_transfer(void **unused)
+{
+    (void)unused;
+    offer(NODE_0, SLOT_PRICE);
+    succeeds(PLAN(0, ON(names[0])));
+    job.image->manifest.layers[job.image->manifest.layer_cnt++].size = 1500000000;
+    assert_int_equal(client_job_transfer_ms(&job, rig.client), 0);
+    chain_set(&chain, "network_price", 20000000);
+    assert_int_equal(client_job_transfer_ms(&job, rig.client), 20 * MINUTE_MS);
+    privacy.readers.cnt = 0;
+    succeeds(client_privacy_choose_seller(rig.client, &job, NULL, &privacy, no_error()));
+    assert_int_equal(privacy.contract_price, 2 * SLOT_PRICE);
+}
+
 int main(void)
 {
 #define CASE(name) cmocka_unit_test_setup_teardown(name, set_up_workers, tear_down)
-    const struct CMUnitTest tests[] = {CASE(every_part_is_locked_and_no_hash_repeats),
-                                       CASE(only_an_answer_is_remembered),
-                                       CASE(a_slot_is_reused_while_it_lasts_unless_it_is_for_something_else),
-                                       CASE(a_dear_or_missing_slot_costs_nothing)};
+    const struct CMUnitTest tests[] = {
+        CASE(every_part_is_locked_and_no_hash_repeats), CASE(only_an_answer_is_remembered),
+        CASE(a_slot_is_reused_while_it_lasts_unless_it_is_for_something_else),
+        CASE(a_dear_or_missing_slot_costs_nothing), CASE(the_slot_lasts_for_a_throttled_transfer)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

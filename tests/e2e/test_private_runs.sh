@@ -89,7 +89,8 @@ refuses 6 "more than --fee" dsdn run ./echo --on "$(id_of 1)" --seconds 1800 --f
 
 # Submits the first run's files again, as another workload.
 resubmit() { # NODE [JQ FILTER]
-    jq --arg contract "${contracts[$1]}" --arg id "$(printf %064d $((++submissions)))" '{type: "WorkloadSubmitted", version: 2, payload: (
+    submissions=$((submissions + 1))
+    jq --arg contract "${contracts[$1]}" --arg id "$(printf %064d $submissions)" '{type: "WorkloadSubmitted", version: 2, payload: (
         {kind, "module": .["module"], input, store, program, input_hash, state_root_before, cpu, memory_mb, steps_max: (.steps_max | tostring),
          workload: $id, deadline: ((now + 600) * 1000 | floor | tostring), max_fee: {asset: 0, units: "0"}, pricing: 2, $contract,
          disk_gb: 0, gpu: 0, replicas: 0, consensus: 0, task_template: 0, rows: 0, inner: 0, columns: 0} | '"${2:-.})}" row.json >event.json
