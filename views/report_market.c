@@ -10,7 +10,7 @@
 
 enum { COLUMNS_MAX = 11, CELL_LEN = 96, ID_DIGITS = 12 };
 
-enum cell_type { CELL_ID, CELL_TEXT, CELL_FLAG, CELL_DATE, CELL_COUNT, CELL_TOKENS, CELL_PERCENT }; /* from CELL_COUNT on, aligned right */
+enum cell_type { CELL_ID, CELL_TEXT, CELL_CLASS, CELL_FLAG, CELL_DATE, CELL_COUNT, CELL_TOKENS, CELL_PERCENT }; /* from CELL_COUNT on, aligned right */
 
 struct column {
     const char *heading;
@@ -29,7 +29,7 @@ static struct layout layout_of(const struct report *r, enum market_list list)
     const struct layout layouts[MARKET_LISTS] = {
         [MARKET_BOOK] = {TR(r, "The book has no such offers or orders."),
                          TR(r, "Prices are NUSA for one slot and one hour.  An offer's hours are its longest contract."),
-                         {{"ID", CELL_ID, "id", NULL}, {TR(r, "side"), CELL_TEXT, "side", NULL}, {"Linux", CELL_FLAG, "linux", NULL},
+                         {{"ID", CELL_ID, "id", NULL}, {TR(r, "side"), CELL_TEXT, "side", NULL}, {"Linux", CELL_CLASS, "linux", NULL},
                           {TR(r, "tier"), CELL_TEXT, "tier", NULL}, {TR(r, "slots"), CELL_COUNT, "slots", NULL}, {TR(r, "hours"), CELL_COUNT, "hours", NULL},
                           {TR(r, "price"), CELL_TOKENS, "price", NULL}, {TR(r, "owner"), CELL_ID, "owner", NULL}, {TR(r, "expires"), CELL_DATE, "expiry_ms", NULL}}},
         [MARKET_AUCTIONS] = {TR(r, "There are no such auctions."),
@@ -67,6 +67,9 @@ static const char *cell_text(const struct report *r, const struct column *c, con
     switch (c->type) {
     case CELL_ID: (void)snprintf(out, CELL_LEN, "%.*s", ID_DIGITS, json_string_value(value)); return out;
     case CELL_TEXT: return report_name((const uint8_t *)json_string_value(value), json_string_length(value), out);
+    case CELL_CLASS:
+        if (json_is_true(json_object_get(entry, "images"))) return "images";
+        __attribute__((fallthrough));
     case CELL_FLAG: return json_is_true(value) ? TR(r, "yes") : TR(r, "no");
     case CELL_DATE: return report_date(r->words, number, out);
     case CELL_TOKENS: return cli_tokens_text(strtoull(json_string_value(value), NULL, 10), out);

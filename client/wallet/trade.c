@@ -123,7 +123,7 @@ static int plan_order(struct planning *p)
     if (!t->matched_slots && !t->expiry_ms)
         return dsdn_fail(p->error, DSDN_E_INCOMPLETE,
                          "no %s offer %s covers %s at that price.  `dsdn market book` lists "
-                         "the offers, and --expires lets an order wait",
+                         "the offers, whose class --linux or --images must match, and --expires lets an order wait",
                          dsdn_tier_name(t->tier), p->request->images ? "with images" : t->programs ? "with Linux programs" : "without Linux programs",
                          COUNTED(t->hours, "hour", "hours"));
     uint64_t slot = t->price * t->hours, waiting = t->expiry_ms ? slot * (t->slots - t->matched_slots) : 0;

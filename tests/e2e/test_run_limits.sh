@@ -49,6 +49,10 @@ for mode in --exact --fast; do
     ends_with "ran out of memory; raise --memory" memory.py $mode --memory 64
 done
 
+echo 'print(len(b"x" * (700 << 20)))' >large.py
+ends 0 dsdn run large.py --memory 2048
+says 734003200
+
 echo 'import os; print(os.urandom(16).hex())' >dice.py
 ends 6 dsdn run dice.py --fast
 for text in "too few nodes agreed" "0.02000000 tokens in all" "--nodes 1"; do says "$text" err; done
