@@ -19,7 +19,7 @@
 enum {
     KEY_NAME_CAP = 32,
     TURN_MS = 100,
-    LAGGARDS_MS = 20000, /* after a new catalog, so long all nodes are waited for, and later only one */
+    LAGGARDS_MS = 60000, /* that the other nodes get once one is ready */
     NODES_MS = 180000,
 };
 
@@ -48,11 +48,11 @@ static bool is_directory_of(const struct dsdn *a, const char *dir)
     return same;
 }
 
-/* Without validators, the founders are the sequencer or the members of its committee. */
+/* Without validators, there is no founder, and the sequencer publishes. */
 static bool find_publisher(const struct dsdn *a, const uint8_t publisher[32], char dir[DEV_PATH_CAP],
                            char key_name[KEY_NAME_CAP])
 {
-    static const char *const usual[] = {"founder.key", "authority.key", PAYER_KEY};
+    static const char *const usual[] = {"founder.key", "authority.key"};
     const uint32_t usual_cnt = sizeof usual / sizeof *usual;
     bool found = (dev_directory(dir) && is_directory_of(a, dir)) ||
                  (!client_path(a->options.home, "..", dir, NULL) && is_directory_of(a, dir));
@@ -169,33 +169,46 @@ static bool sells_images(const struct dsdn_state *s, const uint8_t node[32])
     return false;
 }
 
-static bool are_nodes_ready(const struct dsdn *a, const uint8_t catalog[32])
+enum readiness { NO_NODE, SOME_NODES, ALL_NODES };
+
+static enum readiness readiness_of(const struct dsdn_state *s)
 {
-    const struct dsdn_state *s = follower_state(&a->follower);
     const struct dsdn_table *workers = dsdn_table_whole(s, dsdn_TABLE_worker);
     bool all = true, some = false;
     for (uint32_t row = 0; row < workers->row_end; row++) {
         const struct dsdn_row_worker w = *dsdn_worker_at(s, row);
         if (!dsdn_table_live(workers, row) || !w.on_ring) continue;
+        const struct dsdn_row_seller *seller = dsdn_seller_of(s, w.node);
+        bool sold_out = seller && seller->sold >= w.slots;
         some |= w.programs == DSDN_PROGRAMS_IMAGES;
-        all &= w.programs == DSDN_PROGRAMS_IMAGES && (!dsdn_seller_of(s, w.node) || sells_images(s, w.node));
+        all &= w.programs == DSDN_PROGRAMS_IMAGES && (sold_out || sells_images(s, w.node));
     }
+    return !some ? NO_NODE : all ? ALL_NODES : SOME_NODES;
+}
+
+/* Long after the catalog has changed, a node that is not ready will not become so. */
+static bool is_worth_waiting(const struct dsdn *a, const uint8_t catalog[32])
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
     uint32_t row = dsdn_object_find(s, catalog);
-    return all ||
-           (some && (row == DSDN_NO_ROW || agent_now(a) > dsdn_object_at(s, row)->declared_ms + LAGGARDS_MS));
+    bool is_new = row != DSDN_NO_ROW && agent_now(a) < dsdn_object_at(s, row)->declared_ms + NODES_MS;
+    return readiness_of(s) < (is_new ? ALL_NODES : SOME_NODES);
 }
 
 int catalog_await_nodes(struct dsdn *a, const uint8_t catalog[32], struct dsdn_error *error)
 {
-    if (are_nodes_ready(a, catalog)) return DSDN_OK;
+    if (!is_worth_waiting(a, catalog)) return DSDN_OK;
     int rc = dsdn_run_able(NULL, error); /* the nodes are on this machine */
     if (!rc) agent_info(a, "%s", TR(a, "waiting until the nodes take images"));
-    for (uint64_t begun = clock_ticks(); !rc && !are_nodes_ready(a, catalog);
-         rc = agent_turn(a, TURN_MS, error))
-        if (clock_ticks() - begun > (a->timeout_ms < NODES_MS ? a->timeout_ms : NODES_MS))
+    for (uint64_t begun = clock_ticks(), none_ms = begun; !rc; rc = agent_turn(a, TURN_MS, error)) {
+        enum readiness ready = readiness_of(follower_state(&a->follower));
+        if (ready == NO_NODE) none_ms = clock_ticks();
+        if (ready == ALL_NODES || (ready == SOME_NODES && clock_ticks() - none_ms > LAGGARDS_MS)) break;
+        if (none_ms - begun > (a->timeout_ms < NODES_MS ? a->timeout_ms : NODES_MS))
             return dsdn_fail(
                 error, DSDN_E_INCOMPLETE,
                 "no node of the development network takes images; `dsdn dev logs node-1` shows why.  After an upgrade, "
                 "restart it with `dsdn dev stop` and `dsdn dev start`");
+    }
     return rc;
 }

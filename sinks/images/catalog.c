@@ -14,10 +14,12 @@ const uint8_t dsdn_catalog_pointer[32] = "DSDNLINK catalog",
 
 bool dsdn_catalog_default_publisher(const struct dsdn_genesis *genesis, uint8_t publisher[32])
 {
-    const struct dsdn_list *founders = &genesis->event.founder_keys, *accounts = &genesis->event.allocations;
-    const struct dsdn_list *keys = founders->count ? founders : accounts;
-    if (keys->count) memcpy(publisher, keys->items, 32); /* an allocation begins with its account */
-    return keys->count != 0;
+    const struct dsdn_ev_genesis_declared *g = &genesis->event;
+    const uint8_t *key = g->founder_keys.count ? g->founder_keys.items
+                         : g->committee.count  ? g->committee.items /* a member begins with its key */
+                                               : g->coordinator;
+    if (key) memcpy(publisher, key, 32);
+    return key != NULL;
 }
 
 bool dsdn_catalog_follow(const struct dsdn_state *s, const uint8_t owner[32], const uint8_t pointer[32],

@@ -56,7 +56,7 @@ static inline bool dsdn_catalog_is_pointer(const uint8_t name[32])
     return dsdn_equal32(name, dsdn_catalog_pointer) || dsdn_equal32(name, dsdn_catalog_delegation);
 }
 
-/* The first founder of the genesis, or without founders its first account.  False: it has neither. */
+/* The first founder of the genesis, or else its coordinator or first member.  False: it has none. */
 bool dsdn_catalog_default_publisher(const struct dsdn_genesis *genesis, uint8_t publisher[32]);
 
 /* dsdn_catalog_follow reads one of the two pointers.  False, and `target` is unchanged: there is none. */

@@ -28,13 +28,14 @@ ends 0 dsdn upload kept --copies 4
 standing() { dsdn-replay query "$dev/coordinator/log" --table node --format ndjson --quiet | jq -sc 'map([.status, .cause, .cooldown_until])'; }
 before=$(standing)
 
-is_billed() { dsdn status "$1" --json >out && jq -e .details.cost out >/dev/null; }
+is_billed() { dsdn status "$1" --json >out && jq -e .details.cost out >/dev/null || { nap 1 && false; }; }
 
 ends_with() { # TEXT SCRIPT OPTION...
     local id
     ends 0 dsdn run "${@:2}" --fee 0.02 --no-wait
     id=$(<out)
-    ends 0 dsdn status kept --verify
+    [ -n "$id" ] || exit 1
+    ends 0 dsdn verify kept
     refuses 6 "$1" dsdn result "$id"
     await is_billed "$id" || { fail "$2 has no receipt"; return; }
     holds '.details | .state == "done" and .attempts == 0 and (.nodes | length) == 2 and (.cost | tonumber) <= 2000000'
