@@ -18,7 +18,7 @@ row() { # row FIGURE OURS THEIRS YARDSTICK TARGET
     awk -v figure="$1" -v ours="$2" -v theirs="$3" -v yardstick="$4" -v target="$5" 'BEGIN {
         ratio = ours / theirs
         printf "%-24s %12s %12s %-14s %7.4f  %s%s\n", figure, ours, theirs, yardstick, ratio, target, (ratio > target ? "  missed" : "")
-        exit ratio > target }' || [ $status != 0 ] || status=3
+        exit ratio > target }' || [ "$status" != 0 ] || status=3
 }
 
 seconds() { # seconds NAME COMMAND...: adds its time to NAME.times, and leaves its output in NAME.out

@@ -60,7 +60,7 @@ for signal in KILL TERM; do
     machine run small exact -l programs /workload loop >out 2>err &
     runner=$!
     await has_started || fail "QEMU did not start"
-    [ -e "/proc/$qemu/root/layers/0" ] && [ ! -e "/proc/$qemu/root$work" ] || fail "QEMU does not see just its layer"
+    [[ -e /proc/$qemu/root/layers/0 && ! -e /proc/$qemu/root$work ]] || fail "QEMU does not see just its layer"
     says " /layers/0 ro," "/proc/$qemu/mountinfo"
     grep -Eq 'Max data size +[0-9]' "/proc/$qemu/limits" || fail "QEMU's memory has no limit"
     kill -$signal "${qemu:-$runner}"
