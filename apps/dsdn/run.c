@@ -375,7 +375,7 @@ static int command_logs(void *options, const struct cli_arguments *arguments, st
     struct dsdn_result *result = NULL;
     struct session s;
     uint8_t workload[32];
-    int rc = session_begin(&s, options, AGENT_READS, error);
+    int rc = session_begin_light(&s, options, AGENT_READS, error);
     if (!rc && (rc = deploy_find_workload(s.client, s.options->space, arguments->items[0], workload, error)) == DSDN_E_NOT_FOUND)
         return print_deployment_log(&s, arguments->items[0], ((const struct options *)options)->follow, error);
     if (!rc) say_unused("--follow", s.options->follow, spoken("web apps"));

@@ -56,17 +56,13 @@ static int choose_visibility(struct dsdn *client, const struct deploy_options *o
     return rc;
 }
 
-/* A project with pages and a server does not begin to rent nodes unasked. */
-static int keep_site(struct dsdn *client, const struct deploy_options *o, struct project *p, struct dsdn_error *error)
+static int keep_type(struct dsdn *client, const struct deploy_options *o, struct project *p, struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct deployment current;
     int rc = deploy_find(client, o, &current, &why);
-    if (rc || current.intent.type != INTENT_STATIC) return rc && rc != DSDN_E_NOT_FOUND ? client_fail(error, &why) : DSDN_OK;
-    p->is_image = false;
-    p->intent.type = INTENT_STATIC;
-    recipe_warn_of_unused_server(p);
-    return DSDN_OK;
+    if (!rc) recipe_keep_type(p, current.intent.type);
+    return rc && rc != DSDN_E_NOT_FOUND ? client_fail(error, &why) : DSDN_OK;
 }
 
 /* A deployment replaces all that its bucket has, so it takes over no bucket with other files. */
@@ -168,8 +164,8 @@ int deploy_project(struct dsdn *client, const char *dir, const struct deploy_opt
     p.force = o.force;
     if (!rc) rc = choose_name(client, dir, options->name, name, error);
     if (!rc && intent_compile(p.intent).site) rc = store_site_url(o.gateway, d->id, url, error); /* a wrong URL fails before anything is paid */
-    if (!rc && p.may_be_site) rc = keep_site(client, &o, &p, error);
-    if (!rc && p.is_image) recipe_describe(&p);
+    if (!rc && p.is_ambiguous) rc = keep_type(client, &o, &p, error);
+    if (!rc) recipe_describe(&p);
     if (!rc) rc = choose_visibility(client, &o, &p.intent, error);
     bool is_service = p.intent.type == INTENT_SERVICE;
     if (!rc && !is_service) rc = deploy_check_nodes(&o, intent_compile(p.intent), error);

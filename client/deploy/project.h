@@ -35,7 +35,7 @@ struct project {
     struct settings settings;
     struct recipe recipe;
     bool is_image;
-    bool may_be_site; /* it was detected as a service, but has pages too */
+    bool is_ambiguous; /* it has no type, and either pages and a server, or a script that might be one */
     bool force; /* the caller may set it: see project_object */
 
     /* After project_build. */

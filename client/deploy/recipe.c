@@ -68,34 +68,26 @@ static const char *first_setting(const struct project *p, enum setting from)
     return from < SETTINGS ? setting_name(from) : NULL;
 }
 
-void recipe_warn_of_unused_server(const struct project *p)
-{
-    agent_warn(
-        p->client, "%s",
-        TR(p->client,
-           "warning: only the pages are deployed; `type: service` in dsdn.yaml runs the project's server, and `type: static` confirms this choice"));
-}
-
 /* Many sites have a server only for previews, so pages win unless the server evidently does more. */
-static bool server_wins(struct project *p)
+static bool server_wins(const struct project *p)
 {
     const struct recipe *r = &p->recipe;
     bool is_python = r->base && strcmp(r->base, "python") == 0;
     bool has_pages =
         sources_find(&p->sources, "index.html") || sources_find(&p->sources, "public/index.html");
-    p->may_be_site = r->serves && *r->line &&
-                     (!p->has_build_script || (is_python && !has_pages) ? r->has_routes : r->compiles);
-    if (r->serves && *r->line && !p->may_be_site) recipe_warn_of_unused_server(p);
-    return p->may_be_site;
+    return r->serves && *r->line &&
+           (!p->has_build_script || (is_python && !has_pages) ? r->has_routes : r->compiles);
 }
 
-static bool wants_image(struct project *p, unsigned plain)
+static bool wants_image(const struct project *p, unsigned plain)
 {
     const struct recipe *r = &p->recipe;
     if (p->intent.type) return r->base != NULL;
     if (plain) return server_wins(p);
-    return r->serves || (r->base && strcmp(r->base, "python") == 0 && !layout_find_output(p->dir) &&
-                         !layout_is_hugo(p->dir) && (*r->line || !layout_find_manual(p->dir)));
+    if (r->base && strcmp(r->base, "node") == 0)
+        return r->serves || (*r->line && !layout_find_output(p->dir));
+    return r->serves || (r->base && !layout_find_output(p->dir) && !layout_is_hugo(p->dir) &&
+                         (*r->line || !layout_find_manual(p->dir)));
 }
 
 static int check_complete(const struct project *p, struct dsdn_error *error)
@@ -146,11 +138,20 @@ int recipe_choose(struct project *p, unsigned plain, struct dsdn_error *error)
     int rc = is_ready_made ? DSDN_OK : detect(p, error);
     p->is_image = !rc && (is_asked || wants_image(p, plain));
     if (p->is_image && !is_ready_made) rc = check_complete(p, error);
+    p->recipe.serves |= p->is_image && p->recipe.base && strcmp(p->recipe.base, "node") == 0;
+    p->is_ambiguous = !type && !is_asked && *p->recipe.line && (plain != 0) == p->recipe.serves;
     if (p->is_image && type != INTENT_BATCH)
         p->intent.type = is_asked || p->recipe.serves || type == INTENT_WEB_APP ? INTENT_SERVICE
                          : type                                                 ? type
                                                                                 : INTENT_BATCH;
     return rc ? rc : check_settings(p, error);
+}
+
+void recipe_keep_type(struct project *p, unsigned deployed)
+{
+    if (deployed != INTENT_SERVICE && (deployed != INTENT_STATIC || !p->recipe.serves)) return;
+    p->intent.type = deployed;
+    p->is_image = deployed == INTENT_SERVICE;
 }
 
 /* ---- telling ---- */
@@ -182,7 +183,12 @@ void recipe_describe(struct project *p)
 {
     const struct dsdn *a = p->client;
     const struct recipe *r = &p->recipe;
-    if (!r->base) return;
+    if (!p->is_image && p->is_ambiguous)
+        agent_warn(
+            a, "%s",
+            TR(a,
+               "warning: only the pages are deployed; `type: service` in dsdn.yaml runs the project's server, and `type: static` confirms this choice"));
+    if (!p->is_image || !r->base) return;
     if (p->intent.type != INTENT_SERVICE) {
         agent_info(a, TR(a, "detected a %s program that runs once: %s"), r->kind, r->line);
         return;

@@ -26,11 +26,13 @@ struct recipe {
 /* recipe_choose decides whether the project runs in an image, and if so sets p->is_image and its type.
  * `plain` is its type otherwise, or 0. */
 int recipe_choose(struct project *p, unsigned plain, struct dsdn_error *error);
+/* recipe_keep_type settles an ambiguous project by what is deployed, so that a guess neither rents nodes nor
+ * stops a server. */
+void recipe_keep_type(struct project *p, unsigned deployed);
 void recipe_free(struct recipe *r);
 
 /* recipe_describe says what was detected, and warns of a database outside /data. */
 void recipe_describe(struct project *p);
-void recipe_warn_of_unused_server(const struct project *p);
 /* False for hidden files and the output of tools. */
 bool recipe_includes(const struct source *file);
 /* recipe_image.c.  The image is freed after a failure too. */

@@ -54,6 +54,12 @@ static const struct {
     {"static", {"package.json", "{\"scripts\": {\"build\": \"ng build\", \"start\": \"ng serve\"}}"}},
     {"static", {"index.html", "", "app.js", EXPRESS "app.post('/a', f)", PACKAGE(), YAML, "type: static"}},
     {"service|*", {"index.html", "", "app.js", EXPRESS, PACKAGE(), YAML, "type: service"}},
+    {"static|warning*", {"was-site", "", "index.html", "", "app.js", EXPRESS "app.post('/a', f)", PACKAGE()}},
+    {"service|detected*", {"was-service", "", "index.html", "", "app.js", EXPRESS, PACKAGE()}},
+    {"service|*", {"was-service", "", "a.py", ""}},
+    {"service *", {"was-site", "", "a.py", FLASK}},
+    {"batch|*", {"was-site", "", "a.py", ""}},
+    {"service|*: node a.js", {"a.js", "", "package.json", "{\"scripts\": {\"start\": \"node a.js\"}}"}},
     {"web_app", {"public/index.html", "", "main.c", "", "app.py", FLASK}},
     {"batch", {"main.c", "", "train.py", ""}},
     {"*its folder _build/html has pages*", {"conf.py", "", "_build/html/index.html", ""}},
@@ -113,7 +119,9 @@ static void detection(void **state)
         assert_int_equal(scratch_make(folder, &error), 0);
         write_files(folder, projects[i].files);
         int rc = project_open(&p, &client, folder, &error);
-        if (!rc && p.is_image) recipe_describe(&p);
+        if (p.is_ambiguous && sources_find(&p.sources, "was-site")) recipe_keep_type(&p, INTENT_STATIC);
+        if (p.is_ambiguous && sources_find(&p.sources, "was-service")) recipe_keep_type(&p, INTENT_SERVICE);
+        if (!rc) recipe_describe(&p);
         dsdn_text_format(&got, "%s", rc ? error.message : intent_value_name(INTENT_TYPE, p.intent.type));
         for (size_t j = 0; j < p.recipe.packages.cnt; j++)
             dsdn_text_format(&got, " %s", p.recipe.packages.items[j]);

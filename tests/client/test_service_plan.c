@@ -48,6 +48,7 @@ static const struct {
     {"a redeployment", "b0 c0 =0", .candidates = {NODE('a', OFFERS(1, 720)), NODE('b', LISTED(361, 720), OFFERS(9, 720)), NODE('c', LISTED(720, 720))}},
     {"after a kill", "b0 =0", {NODE('a', OFFERS(1, 720)), NODE('b', PAID(719, 720), OFFERS(9, 720))}, {.nodes = 1}},
     {"after a failure", "a720 =720", {NODE('b', PAID(1, 1)), NODE('a', OFFERS(1, 720))}, {.nodes = 1}},
+    {"the same node again", "b720 =1440", {NODE('a', OFFERS(1, 720)), NODE('b', PAID(1, 1), OFFERS(2, 720))}, {.nodes = 1}},
     {"half over", "b720 =6480", {NODE('a', OFFERS(1, 720)), NODE('b', LISTED(360, 720), OFFERS(9, 720))}, {.nodes = 1}},
     {"ended", "b720 =6480", {NODE('a', OFFERS(1, 720)), NODE('b', LISTED(0, 0), OFFERS(9, 720))}, {.nodes = 1}},
     {"never a shorter one", "a0 =0", {NODE('a', LISTED(300, 720), OFFERS(1, 24))}, {.nodes = 1}},

@@ -7,7 +7,7 @@ bin=$(realpath "$1")
 tests=$(realpath "$(dirname "$0")")
 # shellcheck source=tests/e2e/deployed.sh
 . "$tests/deployed.sh"
-start_image_network "$1" DSDN_ECONOMY=1 DSDN_PARAMETERS="$no_storage_receipts $no_missed_challenges"
+start_image_network "$1" DSDN_ECONOMY=1 DSDN_PARAMETERS="gas_price_min=10 row_fee=10000 row_deposit=1000000 $no_storage_receipts $no_missed_challenges"
 
 paying_for() { # COUNT: of the user's contracts that have not been cancelled
     dsdn market contracts --json >contracts 2>/dev/null &&
@@ -58,6 +58,7 @@ ends 0 dsdn get dsdn://counter -o bucket
 echo "== logs and exec"
 ends 0 elsewhere logs counter
 says '"GET / HTTP/1.1" 200'
+says "trusting" err
 dsdn logs counter --follow >followed 2>&1 &
 follower=$!
 until_says "GET /" followed
@@ -112,6 +113,18 @@ holds ".details.services[0] | .state == \"serving\" and (.nodes | length == 2 an
 serves "" "Welcome, visitor 7"
 pays_for 2
 ends 0 env DSDN_BIN="$bin" "$tests/../../scripts/dev-run.sh" again "$dead"
+
+if [ ! -e /run/systemd/system ]; then # a cron of our own
+    mkdir cron && ln -s /bin/true cron/pidof && : >table
+    # shellcheck disable=SC2016
+    printf '#!/bin/sh\ncd "%s"\nif [ $1 = -l ]; then cat table; else cat >new && mv new table; fi\n' "$work" >cron/crontab && chmod +x cron/crontab
+    PATH=$work/cron:$PATH ends 0 dsdn service renew --hourly
+    says " * * * * /bin/sh" table
+    ends 0 env -i sh -c "$(cut -d' ' -f6- table)"
+    [ -z "$(cat out err)" ] || fail "the timer is not silent: $(cat out err)"
+    PATH=$work/cron:$PATH ends 0 dsdn service renew --no-timer
+    [ ! -s table ] || fail "the timer stays"
+fi
 
 echo "== stopping and replacing"
 ends 0 dsdn service stop counter

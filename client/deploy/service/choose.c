@@ -21,9 +21,10 @@ enum {
     CANDIDATES_MAX = 256,
     SHELF_CANDIDATES = 24, /* the cheapest of each tier and term ... */
     SHELF_ROWS = 1024,     /* ... among so many offers */
-    RESTART_MS = 5000,     /* that a listed node gets to answer again */
-    PAYLOAD_LEN = 120,     /* no event here is longer */
-    SPARE_COMMITS = 4      /* for the deployment's own bucket */
+    OFFERS_MS = 15000,
+    RESTART_MS = 5000, /* that a listed node gets to answer again */
+    PAYLOAD_LEN = 120, /* no event here is longer */
+    SPARE_COMMITS = 4  /* for the deployment's own bucket */
 };
 
 struct market {
@@ -174,6 +175,20 @@ static int find_plan(struct market *m, struct contact *contact, struct slot_plan
     }
 }
 
+/* Nodes take a moment to offer a slot that has become free. */
+static int await_plan(struct market *m, struct contact *contact, struct slot_plan *plan,
+                      struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (uint64_t end = clock_ticks() + OFFERS_MS; !rc && !(rc = find_plan(m, contact, plan, error));) {
+        bool is_final = m->service->listed.place_cnt || m->least_price || m->most_memory_mb ||
+                        (plan->cnt && *m->service->version.on);
+        if (plan->cnt == m->wish.nodes || is_final || clock_ticks() > end) break;
+        rc = contact_pause(contact, CONTACT_POLL_MS, error);
+    }
+    return rc;
+}
+
 /* ---- telling ---- */
 
 static int explain_shortage(const struct market *m, struct dsdn_error *error)
@@ -272,7 +287,7 @@ static int choose(struct owned *s, struct contact *contact, struct slot_plan *pl
     s->version.hours = m.wish.hours;
     int rc = client_market_admitted(s->client, error);
     if (!rc) rc = resolve_nodes(s, error);
-    if (!rc) rc = find_plan(&m, contact, plan, error);
+    if (!rc) rc = await_plan(&m, contact, plan, error);
     return rc ? rc : plan->cnt ? confirm(&m, plan, balance, error) : explain_shortage(&m, error);
 }
 

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-enum { LOG_MAX = 4 << 20, SHOWN_LINES = 40, CHECK_MS = 5000, RETRY_MS = 2000 };
+enum { LOG_MAX = 4 << 20, SHOWN_LINES = 100, CHECK_MS = 5000, RETRY_MS = 2000 };
 
 struct reader {
     services_output_fn *output;
@@ -57,13 +57,24 @@ int services_collect(void *buffer, bool is_error, struct dsdn_view bytes, struct
     return dsdn_buffer_add(buffer, bytes.bytes, bytes.len, error);
 }
 
+/* The node names a generation in the log when it starts it. */
+static size_t find_shown(const struct dsdn_buffer *log, uint64_t generation)
+{
+    char number[sizeof "18446744073709551615"];
+    (void)snprintf(number, sizeof number, "%llu", (unsigned long long)generation);
+    const uint8_t *started = log->len ? memmem(log->bytes, log->len, number, strlen(number)) : NULL;
+    size_t at = log->len, first = started ? (size_t)(started - log->bytes) : 0;
+    for (unsigned lines = 0; at && (log->bytes[at - 1] != '\n' || (at > first && lines++ < SHOWN_LINES));)
+        at--;
+    return at;
+}
+
 void contact_show_log(struct contact *c, const uint8_t node[32])
 {
     const struct dsdn *a = c->service->client;
     struct dsdn_buffer log = {.bytes = NULL};
     (void)read_log(c, node, &(struct reader){services_collect, &log, false}, &(struct dsdn_error){0});
-    size_t at = log.len;
-    for (unsigned lines = 0; at && (log.bytes[at - 1] != '\n' || lines++ < SHOWN_LINES);) at--;
+    size_t at = find_shown(&log, c->service->generation);
     if (log.len) agent_warn(a, TR(a, "the end of the log on node %s:"), OWNED_NODE(node));
     while (at < log.len) {
         const uint8_t *line = log.bytes + at, *end = memchr(line, '\n', log.len - at);

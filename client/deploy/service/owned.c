@@ -71,6 +71,8 @@ static int read_bucket(struct owned *s, struct store *store, struct dsdn_error *
     int rc = store_select(store, s->name, &why);
     if (!rc) rc = store_version(store, &s->replaced, &why);
     if (!rc) rc = store_record(store, store->bucket, &s->deployment, &why);
+    if (rc == DSDN_E_NOT_FOUND && s->replaced.serial) /* a renewal would stop the service */
+        return dsdn_fail(error, DSDN_E_IO, "the record of %s cannot be read now", s->name);
     s->deployed = !rc && dsdn_equal32(s->deployment.service.id, s->id);
     s->listed = s->deployed ? s->deployment.service : (struct service_listing){.place_cnt = 0};
     if (s->deployed && (rc = owned_read_version(store, store->bucket, &s->version, &why)) == DSDN_E_MALFORMED)

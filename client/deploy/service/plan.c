@@ -4,8 +4,8 @@
 
 enum { LAST_HOURS = 2, WEEK_HOURS = 168 };
 
-/* From the best to the worst. */
-enum merit { STAYS, PAID_ALREADY, FOR_SALE, ENDING, FAULTY, SILENT, UNUSABLE };
+/* From the best to the worst.  A node of a failed attempt has the layers and the secrets already. */
+enum merit { STAYS, PAID_ALREADY, TRIED, FOR_SALE, ENDING, FAULTY, SILENT, UNUSABLE };
 
 static bool is_half_over(const struct slot_candidate *c)
 {
@@ -44,7 +44,7 @@ static enum merit merit_of(const struct slot_candidate *c, const struct slot_wis
     if (!buys && !c->hours_left) return UNUSABLE;
     if (c->health >= SLOT_FAULTY) return !c->listed ? UNUSABLE : c->health == SLOT_FAULTY ? FAULTY : SILENT;
     if (!lasts && !buys) return ENDING;
-    return c->listed ? STAYS : lasts ? PAID_ALREADY : FOR_SALE;
+    return c->listed ? STAYS : lasts ? PAID_ALREADY : c->hours_left ? TRIED : FOR_SALE;
 }
 
 static bool is_better(const struct slot_candidate *a, const struct slot_candidate *b,

@@ -62,7 +62,11 @@ static int upload(struct owned *s, uint8_t object[32], struct dsdn_error *error)
                                          .size = s->secrets.len,
                                          .name = owned_file_name(s, KIND, name),
                                          .copies = client_work_copies(s->client, 0)};
-    return agent_end_light(s->client, dsdn_put_file(s->client, &put, object, error), error);
+    void (*progress)(void *self, const struct dsdn_progress *progress) = s->client->options.progress;
+    s->client->options.progress = NULL;
+    rc = dsdn_put_file(s->client, &put, object, error);
+    s->client->options.progress = progress;
+    return agent_end_light(s->client, rc, error);
 }
 
 int owned_write_secrets(struct owned *s, struct dsdn_error *error)

@@ -139,7 +139,7 @@ struct starting {
     uint64_t heard_ms[SERVICE_NODES_MAX];
     uint32_t cnt;
     uint64_t listened_ms, crashes; /* when the generation was first seen to have come up */
-    uint64_t active_ms, answered_ms, told_ms;
+    uint64_t active_ms, request_ms, answered_ms, told_ms;
     char told[SERVICE_TEXT_CAP];
 };
 
@@ -156,6 +156,7 @@ static int try_server(struct starting *w, const struct contact_answer *answer, s
     const struct owned *s = w->contact->service;
     char reason[SERVICE_TEXT_CAP] = "it does not answer HTTP requests";
     unsigned status = 0;
+    if (clock_ticks() < w->request_ms) return DSDN_OK;
     if (!w->listened_ms) {
         w->listened_ms = clock_ticks();
         w->crashes = answer->status.crashes;
@@ -171,6 +172,7 @@ static int try_server(struct starting *w, const struct contact_answer *answer, s
                "warning: the server answers / with status %u; `dsdn logs %s` shows why, and `dsdn exec %s -- COMMAND` can set up a database"),
             status, s->name, s->name);
     if (rc || w->answered_ms) return rc;
+    w->request_ms = clock_ticks() + (clock_ticks() - w->listened_ms) / 2; /* each one adds to the log */
     if (answer->status.crashes > w->crashes)
         return not_up(w, answer, "it ended before it had answered a request", error);
     if (status) (void)snprintf(reason, sizeof reason, "%.255s gives status %u", s->version.health, status);

@@ -153,9 +153,11 @@ static int tell_data_end(struct owned *s, struct dsdn_error *error)
 static int stop(struct owned *s, void *unused, struct dsdn_error *error)
 {
     struct dsdn_error unsaved = DSDN_ERROR_INIT;
-    bool was_running = s->listed.place_cnt > 0;
+    const struct service_listing before = s->listed;
     (void)unused;
-    int released = owned_release(s, &unsaved), rc = was_running ? owned_commit(s, error) : DSDN_OK;
+    int released = owned_release(s, &unsaved);
+    s->listed = before;
+    int rc = before.place_cnt ? owned_commit(s, error) : DSDN_OK;
     if (!rc && released) return client_fail(error, &unsaved);
     if (!rc) rc = owned_refund_data(s, false, error);
     if (!rc && s->deployed) rc = owned_pay_data_rent(s, error);
