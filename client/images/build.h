@@ -53,6 +53,13 @@ int build_check_image(const struct local_image *image, struct dsdn_error *error)
 int build_base_version(const struct local_image *base, const char *name, char version[LOCAL_NAME_CAP],
                        struct dsdn_error *error);
 
+/* ---- oci_measure.c ---- */
+
+/* Fails if the layers of the layout WORK/oci unpack to more than one of ours holds.  oci_manifest_check has
+ * accepted them. */
+int build_measure_layers(const struct image_builder *b, const char *work, const json_t *layers,
+                         struct dsdn_error *error);
+
 /* ---- project.c ---- */
 
 /* The path of a project file's content. */

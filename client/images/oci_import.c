@@ -1,4 +1,4 @@
-/* Converts a container image: skopeo fetches it, tar measures it, and umoci applies its layers. */
+/* Converts a container image: skopeo fetches it, and umoci applies its layers. */
 #include "client/images/build.h"
 
 #include "client/images/model.h"
@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { DOCUMENT_BYTES_MAX = 4 << 20, LISTING_BYTES_MAX = 1 << 20 };
+enum { DOCUMENT_BYTES_MAX = 4 << 20 };
 
 #define REGISTRY_PREFIX "docker://"
 
@@ -140,61 +140,6 @@ static int fetch(struct image_builder *b, const struct container *c, const char 
     json_decref(config);
     if (!rc) rc = inspect(b, copy, "--raw", manifest, error);
     return rc ? rc : oci_manifest_check(*manifest, error);
-}
-
-/* ---- measuring ---- */
-
-struct listing {
-    struct dsdn_text lines; /* "-rw-r--r-- 0/0 SIZE ...", as far as they are not counted */
-    uint64_t bytes, file_cnt;
-};
-
-/* tar prints a file's size before it reads the content, so one huge file is refused at once. */
-static int watch_listing(void *self, pid_t pid, struct dsdn_error *error)
-{
-    struct listing *l = self;
-    char *line = l->lines.bytes;
-    int rc = l->lines.failed ? dsdn_fail(error, DSDN_E_MALFORMED, "a file name in the image is too long")
-                             : DSDN_OK;
-    (void)pid;
-    if (!line) return rc;
-    for (char *end; !rc && (end = strchr(line, '\n')); line = end + 1) {
-        const char *group = line + strcspn(line, "/\n");
-        const long long size = strtoll(group + strcspn(group, " \n"), NULL, 10);
-        l->bytes += size > 0 ? (uint64_t)size : 0;
-        rc = build_check_size(l->bytes, ++l->file_cnt, error);
-    }
-    l->lines.len = strlen(line);
-    memmove(l->lines.bytes, line, l->lines.len + 1);
-    return rc;
-}
-
-/* Whether a layer is valid is for umoci to say: it accepts archives without an end marker, which tar does
- * not. */
-static int measure(const struct image_builder *b, const char *work, const json_t *layers,
-                   struct dsdn_error *error)
-{
-    struct listing listing = {0};
-    struct dsdn_text ignored;
-    int rc = DSDN_OK, status;
-    dsdn_text_init(&listing.lines, LISTING_BYTES_MAX, 0);
-    dsdn_text_init(&ignored, 0, 0);
-    for (size_t i = 0; !rc && i < json_array_size(layers); i++) {
-        char blob[128];
-        (void)snprintf(blob, sizeof blob, "oci/blobs/sha256/%s",
-                       oci_descriptor_hash(json_array_get(layers, i)));
-        const struct subprocess tar = {.arguments = WORDS("tar", "--numeric-owner", "-tvf", blob),
-                                       .environment = WORDS("LC_ALL=C", "TAR_OPTIONS="),
-                                       .folder = work,
-                                       .output = &listing.lines,
-                                       .messages = &ignored,
-                                       .watch = watch_listing,
-                                       .self = &listing};
-        rc = subprocess_run(b->options, &tar, &status, error);
-    }
-    dsdn_text_free(&listing.lines);
-    dsdn_text_free(&ignored);
-    return rc;
 }
 
 /* ---- unpacking ---- */
@@ -331,7 +276,7 @@ static int convert(struct image_builder *b, const void *input, const char *work,
     json_t *manifest = NULL;
     int rc = client_path(work, "root", root, error);
     if (!rc) rc = fetch(b, c, work, &manifest, error);
-    if (!rc) rc = measure(b, work, json_object_get(manifest, "layers"), error);
+    if (!rc) rc = build_measure_layers(b, work, json_object_get(manifest, "layers"), error);
     json_decref(manifest);
     if (!rc) rc = unpack(b, work, root, error);
     if (!rc) rc = tree_normalize(root, style, &summary, error);

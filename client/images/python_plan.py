@@ -230,7 +230,11 @@ class Requirements:
     def write(self, packages: list[str]) -> None:
         # If one requirement has a hash, pip demands one of all that it installs together.
         hashed = any("--hash" in line for line in self.lines)
-        groups = [self.lines, packages] if hashed and packages else [self.lines + packages]
+        local = [line for line in self.lines if line.startswith("/") and "--hash" not in line]
+        groups = [self.lines + packages]
+        if hashed and local + packages:
+            options = [line for line in self.lines if line.startswith("-") and line != "--require-hashes"]
+            groups = [[line for line in self.lines if line not in local], options + local + packages]
         if all(line.startswith("-") and not line.startswith(("-r", "--requirement")) for line in groups[0]):
             return
         Path("plan").mkdir()

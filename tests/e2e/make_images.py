@@ -36,7 +36,7 @@ def tar(*entries):
     return data.getvalue()
 
 
-def image(name, layer, architecture="amd64", **declared):
+def image(name, layer, architecture="amd64", copies=1, **declared):
     blobs = Path(name, "blobs/sha256")
     blobs.mkdir(parents=True)
 
@@ -46,9 +46,9 @@ def image(name, layer, architecture="amd64", **declared):
         (blobs / digest).write_bytes(data)
         return {"mediaType": f"application/vnd.oci.image.{kind}", "digest": f"sha256:{digest}", "size": len(data)}
 
-    rootfs = {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256(layer).hexdigest()]}
+    rootfs = {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256(layer).hexdigest()] * copies}
     config = blob("config.v1+json", {"os": "linux", "architecture": architecture, "rootfs": rootfs, "config": {"Cmd": ["/a"]}})
-    layers = [{**blob("layer.v1.tar+gzip", gzip.compress(layer)), **declared}]
+    layers = [{**blob("layer.v1.tar+gzip", gzip.compress(layer)), **declared}] * copies
     manifest = blob("manifest.v1+json", {"schemaVersion": 2, "config": config, "layers": layers})
     Path(name, "index.json").write_text(json.dumps({"schemaVersion": 2, "manifests": [manifest]}))
     Path(name, "oci-layout").write_text('{"imageLayoutVersion":"1.0.0"}')
@@ -63,6 +63,7 @@ image("small", tar(entry("a", b"text", uid=7)))
 image("foreign", tar(entry("a")), "arm64")
 image("garbage", b"this is not an archive\n" * 100)
 image("declared", tar(entry("a")), size=5 << 30)
+image("repeating", tar(entry("a", bytes(64 << 20))), copies=70)
 image("expanding", entry("a", size=5 << 30)[0].tobuf() + bytes(1 << 20))
 
 Path("first.tar").write_bytes(

@@ -97,6 +97,7 @@ done
 refused 4 oci:foreign "for linux/arm64"
 refused 4 oci:garbage "cannot unpack the image"
 refused 4 oci:declared "at most 4 GiB"
+refused 4 oci:repeating "at most 4 GiB"
 refused 4 oci:expanding "at most 4 GiB"
 refused 4 docker-archive:first.tar "cannot read the image"
 refused 2 oci:absent "No such file"

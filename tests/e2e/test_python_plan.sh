@@ -67,6 +67,11 @@ requires inline
 plan 0 inline.py more/pins.txt
 requires 'three<3'
 
+printf -- '-e .\none==1 --hash=sha256:00\n' >p/hashed.txt
+plan 0 wide.py hashed.txt
+requires 'one==1 --hash=sha256:00'
+says "$(realpath p) #" plan/requirements-1.txt
+
 rm p/more/base.txt
 plan 1 wide.py
 says "more/base.txt: No such file" err
