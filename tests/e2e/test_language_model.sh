@@ -22,10 +22,11 @@ refuses 2 "not a file, a folder" dsdn run model:./missing
 # ---- a service
 ends 0 dsdn init --template ai-inference chat
 ends 0 dsdn deploy chat --public --yes --json
+[ $failed = 0 ] || exit 1
 url=$(jq -r .details.url out)
 ends 0 with_packages chat/chat.py "$url" "$question"
 says "The capital of France is Paris"
-ends 0 dsdn secret set chat LLAMA_API_KEY <<<sesame
+ends 0 dsdn secret set chat LLAMA_API_KEY=sesame
 ends 1 with_packages chat/chat.py "$url" "$question"
 says 401 err
 OPENAI_API_KEY=sesame ends 0 with_packages chat/chat.py "$url" "$question"
