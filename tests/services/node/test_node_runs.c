@@ -42,7 +42,7 @@ static void the_process_is_confined(void **state)
     assert_int_equal(t.limits[RLIMIT_FSIZE], 128 * MIB);
     assert_int_equal(t.limits[RLIMIT_NOFILE], 32);
     assert_int_equal(t.limits[RLIMIT_CORE], 0);
-    assert_true(t.limits[RLIMIT_AS] == (rlim_t)2048 * MIB || t.limits[RLIMIT_AS] == RLIM_INFINITY); /* the latter with sanitizers */
+    assert_true(t.limits[RLIMIT_AS] == (rlim_t)4096 * MIB || t.limits[RLIMIT_AS] == RLIM_INFINITY); /* the latter with sanitizers */
 
     t.files_max = 20; /* a process cannot raise its hard limit */
     t.row->cpu++;
