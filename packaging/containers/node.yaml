@@ -14,6 +14,6 @@ services:
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]
     restart: unless-stopped
-    stop_grace_period: 60s
+    stop_grace_period: 90s
 volumes:
   data:

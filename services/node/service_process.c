@@ -76,6 +76,7 @@ int image_task_serve(const struct image_task *task, struct dsdn_error *error)
                                        .memory_mb = task->run.order.memory_mb,
                                        .cpu = task->run.order.processors};
     struct dsdn_machine *machine = NULL;
+    (void)setsid(); /* Ctrl-C at the node's terminal must leave the guest for the last save */
     ssize_t len = pread(MANIFEST_FD, bytes, sizeof bytes, 0);
     if (len < 0) return dsdn_fail_errno(error, errno, "cannot read the manifest");
     int rc = dsdn_image_manifest_read((struct dsdn_view){bytes, (size_t)len}, &manifest, error);

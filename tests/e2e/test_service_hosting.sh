@@ -4,11 +4,15 @@
 set -u
 # shellcheck source=tests/e2e/hosted.sh
 . "$(dirname "$0")/hosted.sh"
-start_image_network "$1" DSDN_ECONOMY=1 DSDN_PARAMETERS="$no_storage_receipts $no_missed_challenges"
+public_prices="storage_price=66666666 row_deposit=1000000 row_fee=1000000 gas_price_min=8"
+start_image_network "$1" DSDN_ECONOMY=1 DSDN_PARAMETERS="$no_storage_receipts $no_missed_challenges $public_prices"
 deploy_notes 'save_seconds: 3600'
 answers v1:empty
 inside() { ends 0 dsdn exec notes -- sh -c "$1"; }
 save_failures() { fetch "http://127.0.0.1:$(number http "$dev/node-$active.out")/metrics" | grep -qx "dsdn_services_unsaved $1"; }
+
+service_on "$active"
+succeeds service_calls "$(text genesis status)" "$DSDN_HOME/key" notes "$(text node status)" "127.0.0.1:$(<"$dev/node-$active.port")"
 
 # ---- a crash and a planned move lose nothing, although no save was due ----
 set_note unsaved
@@ -55,6 +59,17 @@ ends 0 dsdn logs notes
 says '/data is not being saved'
 inside 'rm /data/huge'
 await save_failures 0 || fail "the save still fails"
+
+balance() { ends 0 dsdn balance --full --key data.key --json && text balance out; }
+is_idle() { local before=$(balance) && await_save && await_save && [ "$(balance)" = "$before" ]; }
+await is_idle || fail "saves without a change cost tokens"
+ends 0 dsdn transfer --key data.key "$(dsdn key "$DSDN_HOME/key")" "$(balance | awk '{ printf "%.8f", $1 / 1e8 - 0.02 }')"
+set_note poor
+await save_failures 1 || fail "no metric for a save without tokens"
+dsdn service status notes >out 2>&1
+says 'the space needs'
+ends 0 dsdn service renew notes
+await_save
 
 before=$(term "$active")
 control kill devnet

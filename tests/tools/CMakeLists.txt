@@ -23,6 +23,9 @@ target_link_libraries(client_calls PRIVATE dsdn::client PkgConfig::CMOCKA PkgCon
 # For test_light_clients.sh: a peer that lies about rows, or has very many.
 add_executable(rows_peer rows_peer.c)
 target_link_libraries(rows_peer PRIVATE dsdn_service_host)
+# For test_service_hosting.sh: requests that a node must refuse.
+add_executable(service_calls service_calls.c)
+target_link_libraries(service_calls PRIVATE dsdn_sinks PkgConfig::CMOCKA)
 # For test_bad_layers.sh: a line to a program that spoils what it answers.
 add_executable(bad_line bad_line.c)
 target_link_libraries(bad_line PRIVATE dsdn_build Threads::Threads)
