@@ -34,16 +34,18 @@ echo "require('fs').writeFileSync('/data/note', 'half-migrated'); process.exit(7
 says 'status 7' err
 answers v1:unsaved
 
-# ---- a standby that missed two generations starts the newest ----
-end_node KILL "$standby"
 write_server v2
 ends 0 dsdn deploy notes --yes
+
+# ---- a standby that missed a generation finds it in the bucket ----
+end_node KILL "$standby"
 secret=secret-$RANDOM$RANDOM
 ends 0 dsdn secret set notes "TOKEN=$secret"
 answers v2:unsaved
 end_node KILL "$active"
 control again "$standby"
 answers v2:unsaved
+has_role "$standby" serving || fail "another node has taken over"
 control again "$active"
 settle
 inside 'printenv TOKEN'
@@ -87,7 +89,7 @@ nap 6
 set_note last
 ends 0 dsdn service status notes --json
 link=$(grep -o 'dsdn://[0-9a-f/]*' out | tail -1)
-for contract in $(jq -r '.. | .contract? // empty' out); do ends 0 dsdn market cancel "$contract"; done
+for contract in $(jq -r '.. | .contract? // empty' out); do ends 0 dsdn market cancel "$contract" --yes; done
 for n in $active $standby; do await has_role "$n" ended || fail "node $n goes on: $(<status)"; done
 has_last_note() { rm -rf saved && dsdn download "$link" -o saved >out 2>err && file_has last saved/note; }
 await has_last_note || fail "the last save is missing: $(<err)"

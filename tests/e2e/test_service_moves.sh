@@ -7,7 +7,9 @@ if [ -z "${DSDN_OWN_NETWORK:-}" ]; then
     . "$(dirname "$0")/harness.sh"
     needs ip nft nsenter namespaces mkfs.erofs mmdebstrap
     "$1/dsdn" image build node >/dev/null || exit 1 # while there is a way to the packages
-    DSDN_OWN_NETWORK=1 exec unshare --map-root-user --net bash "$0" "$@"
+    rights=()
+    [ $UID = 0 ] || rights=(--map-current-user --keep-caps)
+    DSDN_OWN_NETWORK=1 exec unshare "${rights[@]}" --net bash "$0" "$@"
 fi
 # shellcheck source=tests/e2e/hosted.sh
 . "$(dirname "$0")/hosted.sh"
