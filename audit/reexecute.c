@@ -191,6 +191,7 @@ static const char *why_not_run(const struct dsdn_row_workload *w)
 {
     if (!w) return "the workload ended in the same batch";
     if (w->kind == DSDN_WORK_MATRIX) return "matrix products are not re-executed";
+    if (dsdn_work_exact(w)) return "`dsdn run --repeat` checks a public exact run of an image";
     return "only redundant executors can confirm the result of a Linux program";
 }
 

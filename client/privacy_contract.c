@@ -110,7 +110,7 @@ static int fail_without_slot(const struct slot_search *search, struct dsdn_error
     return dsdn_fail(
         error, DSDN_E_INCOMPLETE, "node %.16s %s", hex,
         why ? why
-            : "has no slot for images on offer that lasts for this run; see `dsdn market offers`, or use --contract or --on any");
+            : "has no slot for images on offer that lasts for this run; see `dsdn market book`, or use --contract or --on any");
 }
 
 /* The node sets its price.  Without --fee, the limit is a multiple of what a busy processor costs at the

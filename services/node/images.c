@@ -238,7 +238,8 @@ void images_step(struct node_service *p)
 
 bool images_take(struct node_service *p, const struct dsdn_client_out *out)
 {
-    return p->images && (memory_fetch_take(&p->images->fetch, out) || layers_take(p->layers, out));
+    return (p->images && memory_fetch_take(&p->images->fetch, out)) ||
+           (p->layers && layers_take(p->layers, out));
 }
 
 /* ---- for workloads and services ---- */

@@ -23,7 +23,8 @@ export DSDN_IMAGE_PUBLISHER
 
 # The node's PATH has everything but the two tools.
 mkdir tools
-cp -sn /usr/bin/* "$(dirname "$(command -v dsdn)")"/dsdn* tools/
+ln -s /usr/bin/* tools/
+ln -sf "$(dirname "$(command -v dsdn)")"/dsdn* tools/
 rm -f tools/{qemu-system-x86_64,fsck.erofs}
 DSDN_NODE_COMPUTE_ISOLATION=sandbox PATH=$work/tools restart
 shows /ready 'install the package qemu-system-x86'
@@ -58,7 +59,7 @@ int main(void)
 }
 END
 succeeds cc -static -o kernel kernel.c
-has_offer() { dsdn market offers --json | grep -q "$node"; }
+has_offer() { dsdn market book --json | grep -q "$node"; }
 await has_offer || fail "the node offers no slot"
 ends 0 dsdn run ./kernel --on "$node" --seconds 900
 says cloud-amd64
