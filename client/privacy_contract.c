@@ -4,6 +4,7 @@
 #include "roles/book/queries.h"
 #include "roles/dsdn.h"
 #include "roles/work/queries.h"
+#include "statemachine/partial.h"
 #include "views/tokens.h"
 
 #include <sys/param.h>
@@ -86,7 +87,7 @@ static uint16_t hours_to_buy(const struct slot_search *search, const struct dsdn
 static const struct dsdn_row_quote *find_offer(const struct slot_search *search)
 {
     const struct dsdn_state *s = follower_state(&search->client->follower);
-    const struct dsdn_table *quotes = &s->tables[dsdn_TABLE_quote];
+    const struct dsdn_table *quotes = dsdn_table_whole(s, dsdn_TABLE_quote);
     const struct dsdn_row_quote *best = NULL;
     for (uint32_t row = 0; row < quotes->row_end; row++) {
         const struct dsdn_row_quote *q = dsdn_quote_at(s, row);
