@@ -14,7 +14,6 @@ enum phase {
     PHASE_BODY,   /* receives a body */
     PHASE_ANSWER, /* a handler works, or its answer is sent */
     PHASE_SOCKET, /* is a WebSocket now */
-    PHASE_TUNNEL, /* a handler has its bytes (proxying.h) */
 };
 
 struct connection {
@@ -55,8 +54,6 @@ struct request {
     unsigned status;
     dsdn_stream_read *read;
     struct dsdn_socket *socket; /* the answer makes it a WebSocket */
-    const struct dsdn_tunnel_use *tunnel;
-    struct MHD_UpgradeResponseHandle *upgraded; /* while the tunnel is open */
     uv_timer_t *timer;
     void (*then)(struct dsdn_request *r);
     bool beginning; /* route->begin was called, and the body is not read yet */
@@ -117,7 +114,6 @@ void handle_close(struct dsdn_server *s, uv_handle_t *handle);
 void connection_phase(struct connection *c, enum phase phase);
 /* connection_end closes it soon, from anywhere. */
 void connection_end(struct connection *c);
-void tunnel_end(struct request *r);
 
 /* handshake.c.  handshakes_suspend follows each MHD_run; handshake_resume does nothing to a connection that it did not suspend. */
 void handshake_begin(struct connection *c);

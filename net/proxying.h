@@ -20,16 +20,18 @@ void dsdn_answer_without_body(struct dsdn_request *r, unsigned status, uint64_t 
 /* dsdn_answer_passed is dsdn_answer_stream with a small buffer, for thousands of responses at once. */
 void dsdn_answer_passed(struct dsdn_request *r, unsigned status, uint64_t len, dsdn_stream_read *read);
 
-struct dsdn_tunnel_use {
-    /* The descriptor is a socket, and stays the server's.  early: what the client has sent after its request.
-     */
-    void (*opened)(struct dsdn_request *r, int fd, const char *early, size_t early_len);
-    /* The descriptor must no longer be watched.  `gone` follows later. */
-    void (*closing)(struct dsdn_request *r);
+/* A client's connection, for a protocol that the server does not read. */
+struct dsdn_tunnel {
+    int fd; /* to watch, until dsdn_request_cut or `gone` */
+    void *tls;
 };
 
-/* dsdn_answer_tunnel answers 101, and then hands over the connection's bytes until dsdn_request_cut.  `use`
- * is not copied. */
-void dsdn_answer_tunnel(struct dsdn_request *r, const struct dsdn_tunnel_use *use);
+/* dsdn_request_tunnel takes the place of an answer, once the whole request is there.  The caller writes the
+ * response's head itself, and ends with dsdn_request_cut.  What the client has sent too early may be lost. */
+struct dsdn_tunnel dsdn_request_tunnel(const struct dsdn_request *r);
+/* These return the number of bytes; 0 if the call would block; or -1 at the end.  Read until 0 before
+ * waiting, because TLS may hold more.  Bytes that a write did not take must be offered again. */
+ssize_t dsdn_tunnel_read(const struct dsdn_tunnel *t, void *out, size_t cap);
+ssize_t dsdn_tunnel_write(const struct dsdn_tunnel *t, const void *bytes, size_t len);
 
 #endif

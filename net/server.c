@@ -97,8 +97,6 @@ void connection_end(struct connection *c)
     handshake_resume(c);
     if (c->phase == PHASE_SOCKET)
         socket_end(c->request->socket);
-    else if (c->phase == PHASE_TUNNEL)
-        tunnel_end(c->request);
     else if (c->request && c->request->suspended) {
         c->request->dropped = true;
         request_resume(c->request);
@@ -186,7 +184,6 @@ static void sweep(struct connection *c, uint64_t now)
         if (now - c->left_ms >= LEFT_MS) connection_end(c);
         return;
     case PHASE_SOCKET: socket_sweep(c->request->socket, now); return;
-    case PHASE_TUNNEL: return;
     }
 }
 

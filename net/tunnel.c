@@ -1,33 +1,40 @@
-/* tunnel.c: a connection that has switched to a protocol which the server does not read. */
+/* tunnel.c: the connection of a suspended request, which libmicrohttpd does not touch.
+ *
+ * Its own upgrades are of no use with TLS: version 0.9.75 copies four bytes at a time, and does not report
+ * that the client has gone. */
 #include "net/private.h"
 #include "net/proxying.h"
 
-static void on_upgrade(void *self, struct MHD_Connection *mhd, void *context, const char *early,
-                       size_t early_len, MHD_socket fd, struct MHD_UpgradeResponseHandle *upgraded)
+#include <errno.h>
+#include <gnutls/gnutls.h>
+#include <netinet/tcp.h>
+
+struct dsdn_tunnel dsdn_request_tunnel(const struct dsdn_request *r)
 {
-    struct request *r = self;
-    (void)mhd, (void)context;
-    r->upgraded = upgraded;
-    connection_phase(r->connection, PHASE_TUNNEL);
-    if (r->dropped)
-        tunnel_end(r);
-    else
-        r->tunnel->opened(&r->open, fd, early, early_len);
+    const struct connection *c = ((const struct request *)r)->connection;
+    struct dsdn_tunnel t = {
+        .fd = MHD_get_connection_info(c->mhd, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd};
+    if (c->certificate)
+        t.tls = MHD_get_connection_info(c->mhd, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session;
+    (void)setsockopt(t.fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+    return t;
 }
 
-void tunnel_end(struct request *r)
+static ssize_t outcome(const struct dsdn_tunnel *t, ssize_t len)
 {
-    struct MHD_UpgradeResponseHandle *upgraded = r->upgraded;
-    if (!upgraded) return;
-    r->upgraded = NULL;
-    r->tunnel->closing(&r->open);
-    MHD_upgrade_action(upgraded, MHD_UPGRADE_ACTION_CLOSE);
-    server_again(r->open.server);
+    if (len >= 0) return len ? len : -1;
+    bool later =
+        t->tls ? len == GNUTLS_E_AGAIN || len == GNUTLS_E_INTERRUPTED : errno == EAGAIN || errno == EINTR;
+    return later ? 0 : -1;
 }
 
-void dsdn_answer_tunnel(struct dsdn_request *open, const struct dsdn_tunnel_use *use)
+ssize_t dsdn_tunnel_read(const struct dsdn_tunnel *t, void *out, size_t cap)
 {
-    struct request *r = (struct request *)open;
-    r->tunnel = use;
-    request_answer(r, 101, NULL, MHD_create_response_for_upgrade(on_upgrade, r));
+    return outcome(t, t->tls ? gnutls_record_recv(t->tls, out, cap) : recv(t->fd, out, cap, MSG_DONTWAIT));
+}
+
+ssize_t dsdn_tunnel_write(const struct dsdn_tunnel *t, const void *bytes, size_t len)
+{
+    return outcome(t, t->tls ? gnutls_record_send(t->tls, bytes, len)
+                             : send(t->fd, bytes, len, MSG_DONTWAIT | MSG_NOSIGNAL));
 }

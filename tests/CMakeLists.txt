@@ -116,6 +116,7 @@ target_compile_definitions(test_wasm_witness PRIVATE DSDN_WASM_FILES="${CMAKE_CU
 add_dependencies(test_wasm_witness wasm_modules)
 target_link_libraries(test_carrier_nng PRIVATE ${NNG_LIBRARY}) # what the carrier speaks with
 target_link_libraries(test_link PRIVATE OpenSSL::SSL)
+target_link_libraries(test_server_tls PRIVATE OpenSSL::SSL)
 target_link_libraries(test_head_socket PRIVATE OpenSSL::SSL)
 pkg_check_modules(PQ REQUIRED IMPORTED_TARGET libpq)
 target_link_libraries(test_mirror_postgres PRIVATE PkgConfig::PQ)

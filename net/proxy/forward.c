@@ -1,7 +1,6 @@
 #include "net/proxy/forward.h"
 
-#include "net/proxying.h"
-
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -113,37 +112,68 @@ static void add_to_request(struct forward *f, const uint8_t *bytes, size_t len)
 
 /* ---- a WebSocket ---- */
 
+/* Both return false when the WebSocket has ended.  It has no half close. */
+static bool pass_to_visitor(struct forward *f)
+{
+    const uint8_t *bytes;
+    ssize_t sent = 1;
+    while (f->held_at < f->held.len &&
+           (sent = dsdn_tunnel_write(&f->tunnel, f->held.bytes + f->held_at, f->held.len - f->held_at)) > 0)
+        f->held_at += (size_t)sent;
+    for (size_t len; sent > 0 && (len = mux_peek(f->stream, &bytes));) {
+        sent = dsdn_tunnel_write(&f->tunnel, bytes, len);
+        if (sent > 0) mux_consume(f->stream, (size_t)sent);
+    }
+    return !sent || (sent > 0 && !mux_is_finished(f->stream));
+}
+
+static bool pass_to_service(struct forward *f)
+{
+    uint8_t piece[PIECE_LEN];
+    for (size_t room; f->may_read && (room = mux_room(f->stream));) {
+        ssize_t len = dsdn_tunnel_read(&f->tunnel, piece, room < sizeof piece ? room : sizeof piece);
+        if (len < 0) return false;
+        f->may_read = mux_write(f->stream, piece, (size_t)len) > 0;
+    }
+    return true;
+}
+
 static void pump(void *self, bool readable)
 {
     struct forward *f = self;
-    int events = mux_pump(&f->pump, readable);
-    f->stream = f->pump.stream;
+    f->may_read |= readable;
     f->progress_ms = f->all->now_ms;
-    /* A WebSocket has no half close, and some servers would never close their side. */
-    if (events != MUX_PUMP_DONE && !f->pump.read_all && !f->pump.wrote_all &&
-        fd_watch_set(&f->watch, f->pump.fd, events))
+    bool open = pass_to_service(f) && pass_to_visitor(f);
+    bool has_output = f->held_at < f->held.len || mux_peek(f->stream, NULL);
+    if (open &&
+        fd_watch_set(&f->watch, f->tunnel.fd, (f->may_read ? 0 : POLLIN) | (has_output ? POLLOUT : 0)))
         return;
     mux_close(f->stream);
     f->stream = NULL;
+    set_over(f);
     dsdn_request_cut(f->request);
 }
 
-static void on_tunnel_opened(struct dsdn_request *r, int fd, const char *early, size_t early_len)
+static void add_line(void *text, const char *name, const char *value)
 {
-    struct forward *f = r->state;
-    f->phase = FORWARD_TUNNEL;
-    f->all->tunnel_cnt++;
-    f->pump = (struct mux_pump){.stream = f->stream, .fd = fd};
-    f->watch = (struct fd_watch){.loop = f->all->loop, .ready = pump, .self = f};
-    if (mux_write(f->stream, early, early_len) == early_len)
-        pump(f, false);
-    else
-        dsdn_request_cut(r);
+    dsdn_text_format(text, "%s: %s\r\n", name, value);
 }
 
-static void on_tunnel_closing(struct dsdn_request *r)
+static void open_tunnel(struct forward *f)
 {
-    set_over(r->state);
+    dsdn_text_format(&f->held,
+                     "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n");
+    rewrite_response(&f->response->head, &f->visitor, add_line, &f->held);
+    dsdn_text_put(&f->held, "\r\n", 2);
+    if (f->held.failed) {
+        forward_refuse(f, 503, "BUSY", "no memory for the response");
+        return;
+    }
+    f->phase = FORWARD_TUNNEL;
+    f->all->tunnel_cnt++;
+    f->tunnel = dsdn_request_tunnel(f->request);
+    f->watch = (struct fd_watch){.loop = f->all->loop, .ready = pump, .self = f};
+    pump(f, false);
 }
 
 /* ---- the response ---- */
@@ -256,15 +286,11 @@ static void add_header(void *request, const char *name, const char *value)
 /* A response that has come whole goes out in one system call. */
 static void answer(struct forward *f)
 {
-    static const struct dsdn_tunnel_use tunnel = {on_tunnel_opened, on_tunnel_closing};
     struct dsdn_request *r = f->request;
     unsigned status = f->response->status;
     f->phase = FORWARD_ANSWERING;
     rewrite_response(&f->response->head, &f->visitor, add_header, r);
-    if (status == 101) {
-        dsdn_answer_header(r, "Upgrade", "websocket");
-        dsdn_answer_tunnel(r, &tunnel);
-    } else if (f->download.phase != BODY_ENDED) {
+    if (f->download.phase != BODY_ENDED) {
         dsdn_answer_header(r, "X-Accel-Buffering", "no"); /* for an nginx in front */
         dsdn_answer_passed(r, status, f->download.len, on_read);
     } else {
@@ -287,7 +313,10 @@ static void advance(struct forward *f)
         f->discards |= mux_is_closed(f->stream);
         send_request(f);
         if (!f->response || !hold_body(f) || !f->has_ended) return;
-        if (f->download.phase != BODY_ENDED || f->discards || f->sent_len == f->out.len) answer(f);
+        if (f->response->status == 101)
+            open_tunnel(f);
+        else if (f->download.phase != BODY_ENDED || f->discards || f->sent_len == f->out.len)
+            answer(f);
     }
 }
 

@@ -7,10 +7,10 @@
 #ifndef DSDN_NET_PROXY_FORWARD_H
 #define DSDN_NET_PROXY_FORWARD_H
 
-#include "net/mux/join.h"
+#include "net/mux/mux.h"
 #include "net/mux/watch.h"
 #include "net/proxy/rewrite.h"
-#include "net/server.h"
+#include "net/proxying.h"
 
 enum {
     FORWARD_RESPONSE_MS = 10 * 60 * 1000, /* without progress, before a response begins */
@@ -60,10 +60,11 @@ struct forward {
     bool has_responded; /* with a byte at least */
     struct message *response;
     struct message_body download;
-    struct dsdn_text held; /* the decoded start of the body */
+    struct dsdn_text held; /* the decoded start of the body, or the head that opens a WebSocket */
     size_t held_at, held_charge;
 
-    struct mux_pump pump;
+    struct dsdn_tunnel tunnel;
+    bool may_read;
     struct fd_watch watch;
 };
 

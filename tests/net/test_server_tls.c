@@ -3,9 +3,12 @@
  * handshakes. */
 #include "net/http.h"
 #include "net/private.h"
+#include "net/proxying.h"
+#include "tests/support/running_clock.h"
 #include "tests/support/scratch.h"
 
 #include <openssl/pem.h>
+#include <openssl/ssl.h>
 #include <poll.h>
 
 static uv_loop_t loop;
@@ -55,6 +58,14 @@ static void on_get(void *self, struct dsdn_request *r)
     dsdn_answer(r, 200, NULL, "", 0);
 }
 
+static struct dsdn_request *unanswered;
+
+static void on_tunnel(void *self, struct dsdn_request *r)
+{
+    (void)self;
+    unanswered = r;
+}
+
 static void on_renewed(void *self, const struct dsdn_error *why)
 {
     (void)self;
@@ -64,6 +75,7 @@ static void on_renewed(void *self, const struct dsdn_error *why)
 static int start(const char *chain, const char *key)
 {
     static const struct dsdn_route routes[] = {{.method = "GET", .path = "/", .answer = on_get},
+                                               {.method = "GET", .path = "/tunnel", .answer = on_tunnel},
                                                {.method = NULL}};
     const struct dsdn_server_options options = {.loop = &loop,
                                                 .host = "[127.0.0.1]",
@@ -266,9 +278,43 @@ static void tls_before_1_2_is_refused(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+#define AWAIT(condition)                                                                                     \
+    for (uint64_t end = running_ms() + 10000; !(condition); uv_run(&loop, UV_RUN_NOWAIT))                    \
+    assert_true(running_ms() < end)
+
+static void a_tunnel_has_back_pressure_and_ends_with_its_client(void **state)
+{
+    SSL_CTX *context = SSL_CTX_new(TLS_client_method());
+    BIO *client = BIO_new_ssl_connect(context);
+    char address[32], bytes[1 << 14] = "";
+    ssize_t len, unread = 0;
+    (void)state;
+    assert_int_equal(start(chains[0].text, keys[0].text), 0);
+    snprintf(address, sizeof address, "127.0.0.1:%u", dsdn_server_port(server));
+    BIO_set_conn_hostname(client, address);
+    BIO_set_nbio(client, 1);
+    AWAIT(BIO_puts(client, "GET /tunnel HTTP/1.1\r\nHost: a\r\n\r\n") > 0);
+    AWAIT(unanswered);
+    const struct dsdn_tunnel tunnel = dsdn_request_tunnel(unanswered);
+    while ((len = dsdn_tunnel_write(&tunnel, bytes, sizeof bytes)) > 0) unread += len;
+    assert_int_equal(len, 0);
+    AWAIT((len = BIO_read(client, bytes, sizeof bytes)) > 0 && !(unread -= len));
+    AWAIT(dsdn_tunnel_write(&tunnel, bytes, sizeof bytes) == sizeof bytes);
+    AWAIT(BIO_read(client, bytes, sizeof bytes) == sizeof bytes);
+    assert_int_equal(BIO_puts(client, "hello"), 5);
+    AWAIT(dsdn_tunnel_read(&tunnel, bytes, sizeof bytes));
+    assert_string_equal(bytes, "hello");
+    BIO_free_all(client);
+    AWAIT(dsdn_tunnel_read(&tunnel, bytes, sizeof bytes) < 0);
+    dsdn_request_cut(unanswered);
+    AWAIT(!server->connection_cnt);
+    SSL_CTX_free(context);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(a_tunnel_has_back_pressure_and_ends_with_its_client),
         TEST(unusable_files_are_explained),
         TEST(a_certificate_is_replaced_once_both_files_match),
         TEST(a_stalled_handshake_is_suspended_until_its_deadline),
