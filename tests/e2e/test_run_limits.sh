@@ -36,7 +36,8 @@ ends_with() { # TEXT SCRIPT OPTION...
     id=$(<out)
     [ -n "$id" ] || exit 1
     ends 0 dsdn verify kept
-    refuses 6 "$1" dsdn result "$id"
+    ends 6 dsdn result "$id"
+    says "$1" err
     await is_billed "$id" || { fail "$2 has no receipt"; return; }
     holds '.details | .state == "done" and .attempts == 0 and (.nodes | length) == 2 and (.cost | tonumber) <= 2000000'
 }

@@ -67,7 +67,8 @@ refuses 6 "Nothing was paid" dsdn run probe.py --home stranger
 
 # ---- a traceback, and /data
 echo 'import missing_package' >faulty.py
-refuses 6 ModuleNotFoundError dsdn run faulty.py --fast
+ends 6 dsdn run faulty.py --fast
+says ModuleNotFoundError err
 says "requirements.txt" err
 echo 'open("/data/marks", "a").write("x"); print(open("/data/marks").read())' >mark.py
 ends 0 dsdn run mark.py --fast --store-after store
