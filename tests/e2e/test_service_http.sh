@@ -7,11 +7,11 @@ here=$(realpath "$(dirname "$0")")
 start_image_network "$1" DSDN_ECONOMY=1
 trap 'stop_image_network ${server:-} ${listener:-}' EXIT
 
-get() { curl -s --max-time "$patience" "${@:2}" "$url$1" >out; }
+get() { curl -s --max-time "$patience" "${@:2}" "$site$1" >out; }
 shows() { get "$1" && file_has "$2" out; }
 
 check_websocket() {
-    python3 - "$url" "$patience" <<'END' || fail "the WebSocket at $url"
+    python3 - "$site" "$patience" <<'END' || fail "the WebSocket at $site"
 import socket, sys, threading, urllib.parse
 url, data = urllib.parse.urlsplit(sys.argv[1]), open('large', 'rb').read()
 connection = socket.create_connection(('127.0.0.1', url.port), int(sys.argv[2]))
@@ -27,7 +27,7 @@ END
 
 check_service() {
     [ "$failed" = 0 ] || exit 1
-    await shows "" hello || fail "$url: $(<out)"
+    await shows "" hello || fail "$site: $(<out)"
     get api/headers -X DELETE -H 'Authorization: Bearer key' -H 'X-Forwarded-For: 192.0.2.1' -4
     holds '.method == "DELETE" and .authorization == "Bearer key" and .["x-forwarded-for"] == "127.0.0.1"'
     get login -L -b /dev/null -D headers
@@ -42,7 +42,7 @@ check_service() {
     says "too much"
 
     : >events
-    curl -sN "${url}events" >events &
+    curl -sN "${site}events" >events &
     listener=$!
     until_says "data: first" events
     get announce
@@ -62,16 +62,16 @@ cp "$here/service_http_server.js" app/server.js
 echo '{"name": "app", "scripts": {"start": "node server.js"}}' >app/package.json
 
 ends 0 dsdn deploy app --name shown --public --yes --json
-url=$(jq -r '[.. | .url? | strings][0]' out)
+site=$(jq -r '[.. | .url? | strings][0]' out)
 check_service
-curl -s "http://127.0.0.1:${url##*:}metrics" >out
+curl -s "http://127.0.0.1:${site##*:}metrics" >out
 says "_services_websockets 0"
 
 ends 0 dsdn deploy app --name hidden --yes
 dsdn open hidden --json >opened 2>open.err &
 server=$!
 wait_line opened
-url=$(text url opened)
+site=$(text url opened)
 check_service
 get "" -H 'Host: localhost'
 holds '.code == "PRIVATE"'
