@@ -31,15 +31,16 @@ before=$(standing)
 is_billed() { dsdn status "$1" --json >out && jq -e .details.cost out >/dev/null || { nap 1 && false; }; }
 
 ends_with() { # TEXT SCRIPT OPTION...
-    local id
-    ends 0 dsdn run "${@:2}" --fee 0.02 --no-wait
+    local id most
+    ends 0 dsdn run "${@:2}" --no-wait
     id=$(<out)
+    most=$(sed -n 's/^at most \([0-9]*\)\.\([0-9]*\) tokens for the run.*/\1\2/p' err)
     [ -n "$id" ] || exit 1
     ends 0 dsdn verify kept
     ends 6 dsdn result "$id"
     says "$1" err
     await is_billed "$id" || { fail "$2 has no receipt"; return; }
-    holds '.details | .state == "done" and .attempts == 0 and (.nodes | length) == 2 and (.cost | tonumber) <= 2000000'
+    holds '.details | .state == "done" and .attempts == 0 and (.nodes | length) == 2 and (.cost | tonumber) <= '$((10#$most))
 }
 
 ends_with "used up its 300000000 instructions (--seconds 3)" loop.py --seconds 3
@@ -57,7 +58,7 @@ says 734003200
 
 echo 'import os; print(os.urandom(16).hex())' >dice.py
 ends 6 dsdn run dice.py --fast
-for text in "too few nodes agreed" "0.02000000 tokens in all" "--nodes 1"; do says "$text" err; done
+for text in "too few nodes agreed" "0.00120000 tokens in all" "--nodes 1"; do says "$text" err; done
 ends 0 dsdn run dice.py --fast --nodes 1
 ends 0 dsdn run dice.py --nodes 3
 [[ $before = *,*,*,* && $(standing) = "$before" ]] || fail "the nodes' standing changed from $before to $(standing)"
