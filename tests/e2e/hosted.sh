@@ -34,7 +34,8 @@ deploy_notes() { # SETTING...: sets url, active and standby
 }
 
 service_on() { # N: the node's status goes to ./status
-    local port=$(number http "$dev/node-$1.out")
+    local port
+    port=$(number http "$dev/node-$1.out")
     fetch -f "http://${node_host[$1]:-127.0.0.1}:$port/status" >status
 }
 node_host=()
@@ -62,7 +63,8 @@ await_save() { await is_saved "$(date +%s%3N)" || fail "no save: $(<status)"; }
 
 has_ended() { ! file_has --data "/proc/$1/cmdline"; } # PID
 end_node() {                                          # SIGNAL N
-    local pid=$(<"$dev/node-$2.pid")
+    local pid
+    pid=$(<"$dev/node-$2.pid")
     kill "-$1" "$pid" && await has_ended "$pid" || fail "node $2 does not end"
 }
 control() { DSDN_BIN=$(dirname "$(command -v dsdn)") succeeds "$dev_run" "$@"; }

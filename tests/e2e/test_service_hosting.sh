@@ -37,7 +37,7 @@ answers v1:unsaved
 write_server v2
 ends 0 dsdn deploy notes --yes
 
-# ---- a standby that missed a generation finds it in the bucket ----
+# ---- a standby that missed the generation which replaced it finds that in the bucket ----
 end_node KILL "$standby"
 secret=secret-$RANDOM$RANDOM
 ends 0 dsdn secret set notes "TOKEN=$secret"
@@ -45,7 +45,7 @@ answers v2:unsaved
 end_node KILL "$active"
 control again "$standby"
 answers v2:unsaved
-has_role "$standby" serving || fail "another node has taken over"
+says 'the owner has replaced this node' "$dev/node-$standby.log"
 control again "$active"
 settle
 inside 'printenv TOKEN'
@@ -63,7 +63,7 @@ inside 'rm /data/huge'
 await save_failures 0 || fail "the save still fails"
 
 balance() { ends 0 dsdn balance --full --key data.key --json && text balance out; }
-is_idle() { local before=$(balance) && await_save && await_save && [ "$(balance)" = "$before" ]; }
+is_idle() { before=$(balance) && await_save && await_save && [ "$(balance)" = "$before" ]; }
 await is_idle || fail "saves without a change cost tokens"
 ends 0 dsdn transfer --key data.key "$(dsdn key "$DSDN_HOME/key")" "$(balance | awk '{ printf "%.8f", $1 / 1e8 - 0.02 }')"
 set_note poor
