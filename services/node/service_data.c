@@ -16,11 +16,13 @@ static void open_stream(struct instance *i, enum dsdn_guest_stream kind)
 {
     i->data.stream = mux_link_open(i->link, (uint8_t)kind, NULL, 0);
     if (i->data.stream) mux_watch(i->data.stream, on_data, i->service->node);
-    i->active_ms = clock_ticks();
+    i->opened_ms = i->active_ms = clock_ticks();
 }
 
 void instance_data_close(struct instance *i)
 {
+    /* The interval counts from the end of a save, or slow ones would keep the program frozen. */
+    if (i->save && i->service->save_ms) i->service->save_ms += clock_ticks() - i->opened_ms;
     service_restore_free(i->restore);
     service_save_free(i->save);
     i->restore = NULL;

@@ -45,6 +45,7 @@ struct instance {
     uint64_t save_id;   /* of the lease that the guest's changes are relative to */
     uint64_t base_id;   /* of the lease when this save began */
     uint64_t began_ms;  /* time of day */
+    uint64_t opened_ms; /* the same by our ticks */
     uint64_t active_ms; /* of the last progress of a restore or save */
 };
 
