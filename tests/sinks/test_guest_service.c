@@ -219,7 +219,6 @@ static void the_log_says_what_is_wrong(void **state)
 {
     static const char *const cases[][2] = {
         {"missing", "cannot start missing: command not found\n[exit 127]dsdn: restarting in 0.5 s"},
-        {"do listen 3000 listen 3001" FOREVER, "several ports"},
         {"do fork 100" FOREVER, "too many processes"},
         {"do open /tmp/a fill 9" FOREVER, "the disk is full"},
         {"do open /data/a write x allocate 128" FOREVER, "out of memory"}};
@@ -231,6 +230,19 @@ static void the_log_says_what_is_wrong(void **state)
         stop_program(program, 0);
     }
     assert_string_equal(save(RECORD(START), true), " a:1#0");
+}
+
+/* Both ports are open before the search begins, which could otherwise settle on the first. */
+static void no_port_is_guessed_among_several(void **state)
+{
+    (void)state;
+    boot("do" FOREVER);
+    struct mux_stream *listener = begin("do listen 3000 listen 3001 say up" FOREVER, false);
+    await(listener, "up;");
+    struct mux_stream *program = run_program("A=1");
+    await(program, "several ports");
+    stop_program(program, 0);
+    mux_close(listener);
 }
 
 static void exec_passes_input_signals_and_status(void **state)
@@ -392,6 +404,7 @@ int main(void)
         cmocka_unit_test(a_server_runs_until_it_is_stopped),
         cmocka_unit_test(a_fixed_port_is_found_again_after_a_crash),
         cmocka_unit_test(the_log_says_what_is_wrong),
+        cmocka_unit_test(no_port_is_guessed_among_several),
         cmocka_unit_test(exec_passes_input_signals_and_status),
         cmocka_unit_test(exec_has_a_terminal),
         cmocka_unit_test(only_changes_are_saved),
