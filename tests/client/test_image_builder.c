@@ -1,56 +1,10 @@
-/* The image builder: its cache, the folders that become layers, and what container images say.  The last
- * tests need mkfs.erofs and npm. */
-#include "client/images/build.h"
+/* The image builder: its cache, the folders that become layers, and what container images say. */
 #include "client/images/oci_format.h"
 #include "client/images/project.h"
 #include "log/hash.h"
-#include "log/store/remove_tree.h"
+#include "tests/support/builder_rig.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <cmocka.h>
-
-#include <stdlib.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
-#include <unistd.h>
-
-#define SHELL(command) assert_int_equal(system("set -e; " command), 0) /* NOLINT(cert-env33-c) */
-#define FILE_AT(name)                                                                                        \
-    {                                                                                                        \
-        name, name                                                                                           \
-    }
-#define PROJECT(base_name, list)                                                                             \
-    (&(struct local_project){                                                                                \
-        .base = (base_name), .folder = "p", .files = (list), .file_cnt = sizeof(list) / sizeof *(list)})
-
-static const struct dsdn_options options;
-static struct image_builder builder;
-static struct dsdn_error why;
-static char folder[64];
-
-static int begin(void **state)
-{
-    (void)state;
-    (void)snprintf(folder, sizeof folder, "/tmp/dsdn-builder-XXXXXX");
-    builder = (struct image_builder){.options = &options};
-    (void)umask(022);
-    return !mkdtemp(folder) || chdir(folder) || setenv("XDG_CACHE_HOME", folder, 1) ||
-           setenv("DSDN_IMAGE_CACHE_MIB", "1", 1);
-}
-
-static int end(void **state)
-{
-    (void)state;
-    image_builder_close(&builder);
-    return chdir("/") || dsdn_remove_tree(folder, NULL);
-}
-
-static void append(const char *path, const char *text)
-{
-    FILE *file = fopen(path, "a");
-    assert_true(file && fputs(text, file) >= 0 && !fclose(file));
-}
 
 /* ---- the cache ---- */
 
@@ -293,61 +247,6 @@ static void a_failure_names_the_package_or_quotes_the_tool(void **state)
     assert_non_null(strstr(why.message, "apt install skopeo umoci erofs-utils"));
 }
 
-static int published_base(void *self, const char *name, struct local_image *base, struct dsdn_error *error)
-{
-    (void)self, (void)name, (void)error;
-    *base = (struct local_image){.platform = "glibc=2.41 node=20.19.2", .layer_cnt = 1};
-    return DSDN_OK;
-}
-
-/* The first layer above the base. */
-static struct local_layer layer_of(const struct local_project *project, size_t layer_cnt)
-{
-    struct local_image image;
-    builder.find_base = published_base;
-    if (local_image_of_project(&builder, project, &image, &why)) fail_msg("%s", why.message);
-    assert_int_equal(image.layer_cnt, layer_cnt);
-    local_image_free(&image);
-    return image.layers[1];
-}
-
-static void equal_files_give_equal_layers(void **state)
-{
-    static const struct local_file files[] = {FILE_AT("a"), FILE_AT("d/b"), FILE_AT("z")},
-                                   reversed[] = {FILE_AT("z"), FILE_AT("d/b"), FILE_AT("a")};
-    (void)state;
-    if (build_needs(WORDS("mkfs.erofs"), NULL)) skip();
-    SHELL("mkdir -p p/d; echo 1 >p/a; seq 9000 >p/d/b; touch p/z");
-    const struct local_layer first = layer_of(PROJECT("node", files), 2);
-    SHELL("touch -d @5 p/a; chmod 600 p/z");
-    (void)umask(077);
-    assert_string_equal(layer_of(PROJECT("node", reversed), 2).path, first.path);
-    SHELL("echo 2 >p/a");
-    assert_string_not_equal(layer_of(PROJECT("node", files), 2).path, first.path);
-}
-
-static void node_gets_its_production_dependencies(void **state)
-{
-    static const struct local_file files[] = {FILE_AT("package.json"), FILE_AT("used.tgz"),
-                                              FILE_AT("tool.tgz"), FILE_AT("main.js"), FILE_AT(".npmrc")};
-    (void)state;
-    if (build_needs(WORDS("mkfs.erofs", "npm"), NULL)) skip();
-    SHELL(
-        "mkdir p package; for name in used tool; do echo $name-code >package/index.js;"
-        "echo '{\"name\":\"'$name'\",\"version\":\"1.0.0\"}' >package/package.json; tar -czf p/$name.tgz package; done; touch p/main.js;"
-        "printf 'offline=true\\n//registry.invalid/:_authToken=hidden\\n' >p/.npmrc");
-    append(
-        "p/package.json",
-        "\xef\xbb\xbf{\"scripts\":{\"prepare\":\"false\"},\"dependencies\":{\"used\":\"file:used.tgz\"},\"devDependencies\":{\"tool\":\"file:tool.tgz\"}}");
-    const struct local_layer first = layer_of(PROJECT("node", files), 3);
-    append("p/main.js", "edit");
-    assert_string_equal(layer_of(PROJECT("node", files), 3).path, first.path);
-    SHELL(
-        "cd dsdn/images; [ $(ls recipes | wc -l) = 1 ]; grep -q used-code files/*; ! grep -qE 'tool-code|hidden' files/*");
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -362,8 +261,6 @@ int main(void)
         TEST(a_manifest_is_limited),
         TEST(only_a_registry_on_this_machine_needs_no_tls),
         TEST(a_failure_names_the_package_or_quotes_the_tool),
-        TEST(equal_files_give_equal_layers),
-        TEST(node_gets_its_production_dependencies),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,64 @@
+/* The layers of a project, made by the real mkfs.erofs and npm. */
+#include "tests/support/builder_rig.h"
+
+static int published_base(void *self, const char *name, struct local_image *base, struct dsdn_error *error)
+{
+    (void)self, (void)name, (void)error;
+    *base = (struct local_image){.platform = "glibc=2.41 node=20.19.2", .layer_cnt = 1};
+    return DSDN_OK;
+}
+
+/* The first layer above the base. */
+static struct local_layer layer_of(const struct local_project *project, size_t layer_cnt)
+{
+    struct local_image image;
+    builder.find_base = published_base;
+    if (local_image_of_project(&builder, project, &image, &why)) fail_msg("%s", why.message);
+    assert_int_equal(image.layer_cnt, layer_cnt);
+    local_image_free(&image);
+    return image.layers[1];
+}
+
+static void equal_files_give_equal_layers(void **state)
+{
+    static const struct local_file files[] = {FILE_AT("a"), FILE_AT("d/b"), FILE_AT("z")},
+                                   reversed[] = {FILE_AT("z"), FILE_AT("d/b"), FILE_AT("a")};
+    (void)state;
+    if (build_needs(WORDS("mkfs.erofs"), NULL)) skip();
+    SHELL("mkdir -p p/d; echo 1 >p/a; seq 9000 >p/d/b; touch p/z");
+    const struct local_layer first = layer_of(PROJECT("node", files), 2);
+    SHELL("touch -d @5 p/a; chmod 600 p/z");
+    (void)umask(077);
+    assert_string_equal(layer_of(PROJECT("node", reversed), 2).path, first.path);
+    SHELL("echo 2 >p/a");
+    assert_string_not_equal(layer_of(PROJECT("node", files), 2).path, first.path);
+}
+
+static void node_gets_its_production_dependencies(void **state)
+{
+    static const struct local_file files[] = {FILE_AT("package.json"), FILE_AT("used.tgz"),
+                                              FILE_AT("tool.tgz"), FILE_AT("main.js"), FILE_AT(".npmrc")};
+    (void)state;
+    if (build_needs(WORDS("mkfs.erofs", "npm"), NULL)) skip();
+    SHELL(
+        "mkdir p package; for name in used tool; do echo $name-code >package/index.js;"
+        "echo '{\"name\":\"'$name'\",\"version\":\"1.0.0\"}' >package/package.json; tar -czf p/$name.tgz package; done; touch p/main.js;"
+        "printf 'offline=true\\n//registry.invalid/:_authToken=hidden\\n' >p/.npmrc");
+    append(
+        "p/package.json",
+        "\xef\xbb\xbf{\"scripts\":{\"prepare\":\"false\"},\"dependencies\":{\"used\":\"file:used.tgz\"},\"devDependencies\":{\"tool\":\"file:tool.tgz\"}}");
+    const struct local_layer first = layer_of(PROJECT("node", files), 3);
+    append("p/main.js", "edit");
+    assert_string_equal(layer_of(PROJECT("node", files), 3).path, first.path);
+    SHELL(
+        "cd dsdn/images; [ $(ls recipes | wc -l) = 1 ]; grep -q used-code files/*; ! grep -qE 'tool-code|hidden' files/*");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(equal_files_give_equal_layers),
+        TEST(node_gets_its_production_dependencies),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
