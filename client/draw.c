@@ -145,7 +145,7 @@ static int rank_workers(const struct dsdn_state *s, const struct dsdn_row_worklo
 int client_draw_nodes(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms, const struct draw_prober *prober,
                       struct draw_nodes *nodes, struct dsdn_error *error)
 {
-    const uint8_t *operators[DRAW_NODES_MAX];
+    const uint8_t *operators[DRAW_NODES_MAX] = {NULL};
     struct entry *entries;
     uint32_t cnt;
     int rc = rank_workers(s, w, time_ms, prober, &entries, &cnt, error);

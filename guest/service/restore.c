@@ -121,7 +121,7 @@ static void complete(struct restore *r, struct dsdn_error *error)
     if (!s->saved) return;
     s->data_incomplete = false;
     records_put(&r->records, DSDN_GUEST_RECORD_END, NULL, 0);
-    records_flush(&r->records);
+    (void)records_flush(&r->records);
 }
 
 static void on_stream(void *self, struct mux_stream *stream)

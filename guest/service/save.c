@@ -46,7 +46,7 @@ static void on_stream(void *self, struct mux_stream *stream)
     for (int type; goes_on && (type = records_next(&save->records, &body));)
         goes_on = obey(save, type, &error);
     if (goes_on && !mux_is_closed(stream))
-        records_flush(&save->records);
+        (void)records_flush(&save->records);
     else
         release(save, error.code ? error.message : NULL);
 }

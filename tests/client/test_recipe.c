@@ -16,7 +16,7 @@
 #define FASTAPI "from fastapi import FastAPI\r\napp = FastAPI(\r\n)\r\n"
 #define EXPRESS "const app = require('express')()\napp.get('/', home)\napp.listen(3000)\n"
 #define PACKAGE(scripts)                                                                                     \
-    "package.json", "{\"dependencies\": {\"express\": \"*\"}, \"scripts\": {" scripts "}}"
+    "package.json", ("{\"dependencies\": {\"express\": \"*\"}, \"scripts\": {" scripts "}}")
 #define YAML "dsdn.yaml"
 
 /* The pattern matches the type, the added packages and the notices, or else the error. */
@@ -49,12 +49,12 @@ static const struct {
 
     {"static|warning: only the pages*", {"index.html", "", "app.js", EXPRESS, PACKAGE()}},
     {"static|warning: only the pages*", {"index.html", "", "serve.py", "server.serve_forever()"}},
-    {"static|warning: only the pages*", {"index.html", "", "app.js", EXPRESS "app.post('/a', f)", PACKAGE("\"build\": \"vite build\"")}},
+    {"static|warning: only the pages*", {"index.html", "", "app.js", (EXPRESS "app.post('/a', f)"), PACKAGE("\"build\": \"vite build\"")}},
     {"static", {"index.html", "", "make.py", "", "requirements.txt", ""}},
     {"static", {"package.json", "{\"scripts\": {\"build\": \"ng build\", \"start\": \"ng serve\"}}"}},
-    {"static", {"index.html", "", "app.js", EXPRESS "app.post('/a', f)", PACKAGE(), YAML, "type: static"}},
+    {"static", {"index.html", "", "app.js", (EXPRESS "app.post('/a', f)"), PACKAGE(), YAML, "type: static"}},
     {"service|*", {"index.html", "", "app.js", EXPRESS, PACKAGE(), YAML, "type: service"}},
-    {"static|warning*", {"was-site", "", "index.html", "", "app.js", EXPRESS "app.post('/a', f)", PACKAGE()}},
+    {"static|warning*", {"was-site", "", "index.html", "", "app.js", (EXPRESS "app.post('/a', f)"), PACKAGE()}},
     {"service|detected*", {"was-service", "", "index.html", "", "app.js", EXPRESS, PACKAGE()}},
     {"service|*", {"was-service", "", "a.py", ""}},
     {"service *", {"was-site", "", "a.py", FLASK}},

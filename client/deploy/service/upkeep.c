@@ -112,7 +112,7 @@ static int renew_idle(struct owned *s, const struct condition *c, struct dsdn_er
 int services_renew(struct dsdn *client, const struct deploy_options *options, bool unattended,
                    struct dsdn_error *error)
 {
-    struct condition c;
+    struct condition c = {0};
     struct owned s;
     int rc = owned_open(&s, client, options, true, error);
     s.unattended = unattended;
@@ -203,7 +203,7 @@ static int delete_bucket(struct owned *s, struct dsdn_error *error)
 
 int services_delete(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error)
 {
-    struct condition c;
+    struct condition c = {0};
     struct owned s;
     size_t files = 0;
     int rc = owned_open(&s, client, options, true, error);
