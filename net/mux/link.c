@@ -325,6 +325,11 @@ size_t mux_link_stream_count(const struct mux_link *l)
     return l->mux ? mux_stream_count(l->mux) : 0;
 }
 
+bool mux_link_is_congested(const struct mux_link *l)
+{
+    return l->mux && mux_output(l->mux, NULL) > MUX_OUTPUT_MAX / 4;
+}
+
 uv_loop_t *mux_link_loop(const struct mux_link *l)
 {
     return l->options.loop;

@@ -49,6 +49,8 @@ const struct connection_remote *mux_link_remote(const struct mux_link *l);
 /* NULL, or why it has ended. */
 const char *mux_link_failure(const struct mux_link *l);
 size_t mux_link_stream_count(const struct mux_link *l);
+/* Opening and closing streams have no flow control.  Whoever does so for strangers must stop while this is true, or the link fails. */
+bool mux_link_is_congested(const struct mux_link *l);
 uv_loop_t *mux_link_loop(const struct mux_link *l);
 
 #endif

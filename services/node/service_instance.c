@@ -10,6 +10,8 @@ enum {
     TERMINATE_MS = 10000, /* between SIGTERM and SIGKILL */
     STOP_MS = 2 * TERMINATE_MS,
     OUTBOUND_STREAMS = 2 * OUTBOUND_CONNECTIONS,
+    VISITOR_STREAMS = 2048, /* half of what the guest accepts */
+    OWNER_STREAMS = VISITOR_STREAMS + 2 * OUTBOUND_STREAMS,
 };
 
 /* A stream from outside, joined to one of the guest. */
@@ -27,8 +29,19 @@ static void end_passage(void *self)
     free(passage);
 }
 
+/* Saves use the same channel, and each stream has buffers in the node. */
+static bool has_room(const struct instance *i, enum dsdn_guest_stream kind)
+{
+    size_t most = kind == DSDN_GUEST_STREAM_CONNECT ? VISITOR_STREAMS : OWNER_STREAMS;
+    return mux_link_stream_count(i->link) < most && !mux_link_is_congested(i->link);
+}
+
 void instance_join(struct instance *i, struct mux_stream *s, enum dsdn_guest_stream kind)
 {
+    if (!has_room(i, kind)) {
+        mux_reset(s, MUX_BUSY, "the service has too many connections");
+        return;
+    }
     struct passage *passage = malloc(sizeof *passage);
     struct mux_stream *inner = passage ? mux_link_open(i->link, (uint8_t)kind, NULL, 0) : NULL;
     if (!inner) mux_reset(s, MUX_UNAVAILABLE, "the service is restarting");

@@ -148,9 +148,28 @@ static void a_call_says_why_it_failed(void **state)
     close(pair[1]);
 }
 
+static void a_link_that_is_not_read_is_congested_before_it_fails(void **state)
+{
+    int pair[2];
+    (void)state;
+    assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, pair), 0);
+    struct mux_link *l = mux_link_over(&(struct mux_link_options){.loop = &loop, .silence_ms = MUX_LINK_PATIENT}, pair[0], true);
+    assert_false(mux_link_is_congested(l));
+    while (!mux_link_is_congested(l)) {
+        struct mux_stream *s = mux_link_open(l, NEVER, body, MUX_HEAD_MAX);
+        assert_non_null(s);
+        mux_close(s);
+    }
+    uv_run(&loop, UV_RUN_NOWAIT);
+    assert_null(mux_link_failure(l));
+    mux_link_close(l);
+    close(pair[1]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(every_way_carries_streams),
+                                       cmocka_unit_test(a_link_that_is_not_read_is_congested_before_it_fails),
                                        cmocka_unit_test(a_call_says_why_it_failed)};
     return cmocka_run_group_tests(tests, setup, teardown);
 }
