@@ -1,6 +1,10 @@
 /* service_data.c: moves /data between a guest and the bucket. */
 #include "services/node/service_instance.h"
 
+#include "roles/amount.h"
+#include "roles/book/queries.h"
+#include "sinks/service/pace.h"
+
 #include <sodium.h>
 #include <sys/param.h>
 
@@ -71,6 +75,33 @@ static int restore_some(struct instance *i, struct dsdn_error *error)
 }
 
 /* ---- saving ---- */
+
+static uint64_t pace_ms(struct hosted *h, uint32_t save_s)
+{
+    const struct dsdn_state *s = host_state(&h->node->host);
+    const struct dsdn_row_contract *k = dsdn_contract_running(
+        s, service_place_of(&h->next->description->header, h->node->key.public_key)->contract);
+    struct remote_status status;
+    remote_status(h->data.remote, &status);
+    if (!k || !status.commit_fees) return 0;
+    uint64_t saves = status.balance / status.commit_fees;
+    uint64_t left_ms = dsdn_capped_sub(dsdn_contract_ends(k), dsdn_clock_latest(s));
+    h->data.most_saves = MAX(h->data.most_saves, saves);
+    return service_pace_ms((struct service_funds){saves, h->data.most_saves, left_ms, save_s});
+}
+
+bool instance_postpone_save(struct instance *i)
+{
+    struct hosted *h = i->service;
+    uint32_t save_s = i->version->body->save_s;
+    bool is_periodic = i->phase == INSTANCE_RUNNING && h->save_ms;
+    if (!is_periodic || dsdn_capped_sub(clock_time(), h->data.lease.spooled.saved_ms) >= pace_ms(h, save_s))
+        return false;
+    h->save_ms = clock_ticks() + UINT64_C(1000) * save_s;
+    dsdn_fail(&h->unsaved, DSDN_E_INCOMPLETE,
+              "the space needs more tokens, so saves are postponed; run `dsdn service renew`");
+    return true;
+}
 
 void instance_save_begin(struct instance *i)
 {

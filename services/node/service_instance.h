@@ -65,6 +65,8 @@ void instance_isolate(struct instance *i, const char *why);
 /* ---- service_data.c ---- */
 
 int instance_restore_begin(struct instance *i, struct dsdn_error *error);
+/* Returns whether the save that is due has to wait, so that the tokens last. */
+bool instance_postpone_save(struct instance *i);
 void instance_save_begin(struct instance *i);
 void instance_data_step(struct instance *i);
 void instance_data_close(struct instance *i);

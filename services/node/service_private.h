@@ -48,6 +48,7 @@ struct hosted_space {
     struct dsdn_error late;      /* what the writes in the spool wait for */
     uint64_t published_ms;       /* when the log last had all of them, or got some */
     uint64_t seen;               /* the file of that name */
+    uint64_t most_saves;         /* as in sinks/service/pace.h */
     uint64_t retry_ms;
 };
 
@@ -91,7 +92,7 @@ struct hosted {
 
     bool is_tight;             /* the log has said that /data is nearly full */
     struct dsdn_error unsaved; /* why the last save failed */
-    uint64_t save_ms;          /* when the next one is due */
+    uint64_t save_ms;          /* when the next one is due; 0: at once, even with few tokens */
     uint64_t checked_ms;       /* time of day at which the last good one began */
     uint64_t alarm_ms;         /* when a failure was last logged; 0: there is none */
 

@@ -70,6 +70,7 @@ void hosted_watch_saves(struct hosted *h)
     const char *why = save_failure(h);
     if (h->instance) watch_size(h, h->instance->version->body->memory_mb);
     if (!*why) {
+        if (h->instance && h->instance->save) return;
         if (h->alarm_ms && hosted_holds(h)) hosted_log(h, DSDN_INFO, "/data is being saved again");
         h->alarm_ms = 0;
     } else if (!h->alarm_ms || clock_ticks() - h->alarm_ms >= ALARM_EVERY_MS) {

@@ -164,6 +164,7 @@ static void pass_to_guest(struct hosted *h, struct mux_stream *s, enum service_r
                                                       : "the service is starting");
     } else if (kind == SERVICE_SAVE) {
         h->save_ms = 0;
+        h->unsaved.code = DSDN_OK; /* the caller waits for the result of this save */
         respond_status(h, s);
     } else {
         instance_join(i, s, kind == SERVICE_HTTP ? DSDN_GUEST_STREAM_CONNECT : DSDN_GUEST_STREAM_EXEC);

@@ -222,7 +222,7 @@ static struct instance *step_instance(struct hosted *h)
     if (i->phase != INSTANCE_RESTORING) h->broken.code = DSDN_OK;
     bool may_save =
         !i->save && (i->phase == INSTANCE_RUNNING || i->phase == INSTANCE_STOPPED) && has_data_to_keep(h, i);
-    if (may_save && clock_ticks() >= h->save_ms) instance_save_begin(i);
+    if (may_save && clock_ticks() >= h->save_ms && !instance_postpone_save(i)) instance_save_begin(i);
     return i;
 }
 

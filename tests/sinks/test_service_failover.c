@@ -1,6 +1,7 @@
 /* Two nodes of a service on a model of the log, in which a write to the lease holds only if nobody else's
  * came first. */
 #include "sinks/service/failover.h"
+#include "sinks/service/pace.h"
 #include "tests/support/random.h"
 #include "tests/support/scale.h"
 
@@ -299,6 +300,32 @@ static void any_faults_end_with_one_active_node(void **unused)
     }
 }
 
+/* Returns the longest time without a save, in minutes, for a program that always has changes. */
+static uint64_t longest_gap(uint64_t funded_saves, bool renewed)
+{
+    enum { MINUTE_MS = 60000, MINUTES = 30 * 24 * 60 };
+    struct service_funds funds = {funded_saves, funded_saves, .save_s = 60};
+    uint64_t longest = 0, gap = 0;
+    for (uint64_t left = MINUTES; left; left--) {
+        if (renewed && left % 60 == 0 && funds.saves < funded_saves / 4 * 3) funds.saves = funded_saves;
+        if (++gap > longest) longest = gap;
+        funds.left_ms = left * MINUTE_MS;
+        if (gap * MINUTE_MS < service_pace_ms(funds)) continue;
+        assert_true(--funds.saves >= PACE_RESERVE);
+        gap = 0;
+    }
+    return longest;
+}
+
+static void tokens_last_for_a_move_throughout_the_contract(void **unused)
+{
+    (void)unused;
+    assert_int_equal(longest_gap(1440, true), 1);
+    assert_int_equal(longest_gap(200, true), 1);
+    assert_in_range(longest_gap(1440, false), 100, 130);
+    assert_in_range(longest_gap(32, false), 1440, 4 * 1440);
+}
+
 #define TEST(name) cmocka_unit_test_setup(name, set_up)
 
 int main(void)
@@ -315,6 +342,7 @@ int main(void)
         TEST(a_replaced_node_serves_until_its_successor_is_ready),
         TEST(a_stopping_node_keeps_the_lease_if_nobody_can_take_it),
         TEST(any_faults_end_with_one_active_node),
+        TEST(tokens_last_for_a_move_throughout_the_contract),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
