@@ -445,7 +445,7 @@ uint64_t compute_memory_mb(const struct node_service *p)
 {
     uint64_t sum = 0;
     for (const struct computing *c = p->computer->list; c < p->computer->list + PLACES; c++)
-        if (c->runs || (c->image && image_workload_runs(c->image))) sum += c->order.memory_mb;
+        sum += c->image ? image_workload_memory_mb(c->image) : c->runs ? c->order.memory_mb : 0;
     return sum;
 }
 

@@ -15,6 +15,7 @@ struct image_workload {
     struct memory_fetch parts[COMPUTE_PARTS];
     struct layer_set *machine, *layers;
     uint32_t layer_cnt;
+    uint64_t host_mb;
     struct image_task task;
     struct image_process *process;
 };
@@ -23,30 +24,32 @@ struct image_workload {
 
 static int check_memory(struct image_workload *w, struct dsdn_error *error)
 {
-    uint32_t wanted = w->task.run.order.memory_mb;
     uint64_t left = images_workload_memory_mb(w->program);
-    if (wanted <= left) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_NO_MEMORY, "it needs %u MiB of memory, and %llu are left for workloads",
-                     wanted, (unsigned long long)left);
+    if (w->host_mb <= left) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_NO_MEMORY, "it needs %llu MiB of memory, and %llu are left for workloads",
+                     (unsigned long long)w->host_mb, (unsigned long long)left);
 }
 
 static int choose_machine(struct image_workload *w, struct dsdn_error *error)
 {
     struct node_service *p = w->program;
     struct task_run *run = &w->task.run;
-    struct dsdn_layer file;
+    struct dsdn_catalog_machine machine;
     int rc = images_status(p, error);
     if (rc) return rc;
     if (dsdn_zero32(run->order.program)) {
         const char *path = images_fast_machine(p);
         run->mode = images_fast_mode(p);
+        w->host_mb = dsdn_run_host_mb(run->mode, run->order.memory_mb, false);
         (void)snprintf(run->machine.file, sizeof run->machine.file, "%s", path ? path : "");
         return DSDN_OK;
     }
     run->mode = DSDN_RUN_EXACT;
     memcpy(run->machine.hash, run->order.program, 32);
-    rc = images_find_machine(p, run->order.program, &file, error);
-    return rc ? rc : layers_acquire(p, &file, 1, LAYERS_UNCHECKED, &w->machine, error);
+    rc = images_find_machine(p, run->order.program, &machine, error);
+    if (rc) return rc;
+    w->host_mb = dsdn_run_host_mb(run->mode, machine.memory_mib, false);
+    return layers_acquire(p, &machine.file, 1, LAYERS_UNCHECKED, &w->machine, error);
 }
 
 static int fetch_parts(struct image_workload *w, struct dsdn_error *error)
@@ -98,7 +101,7 @@ static int await_layers(struct image_workload *w, struct dsdn_error *error)
 static int await_memory(struct image_workload *w, struct dsdn_error *error)
 {
     int rc = check_memory(w, error);
-    uint64_t needed = compute_memory_mb(w->program) + w->task.run.order.memory_mb;
+    uint64_t needed = compute_memory_mb(w->program) + w->host_mb;
     return !rc && needed > images_workload_memory_mb(w->program) ? DSDN_E_AGAIN : rc;
 }
 
@@ -125,10 +128,10 @@ static const struct {
     int (*step)(struct image_workload *w, struct dsdn_error *error);
     enum dsdn_node_failed failure; /* unless the error says more */
 } stages[] = {
-    {check_memory, DSDN_NODE_NOT_TAKEN},  {choose_machine, DSDN_NODE_NOT_TAKEN},
-    {fetch_parts, DSDN_NODE_UNREADABLE},  {acquire_layers, DSDN_NODE_NOT_TAKEN},
-    {await_layers, DSDN_NODE_UNREADABLE}, {await_memory, DSDN_NODE_NOT_TAKEN},
-    {start_process, DSDN_NODE_BROKEN},    {await_process, DSDN_NODE_BROKEN},
+    {choose_machine, DSDN_NODE_NOT_TAKEN}, {check_memory, DSDN_NODE_NOT_TAKEN},
+    {fetch_parts, DSDN_NODE_UNREADABLE},   {acquire_layers, DSDN_NODE_NOT_TAKEN},
+    {await_layers, DSDN_NODE_UNREADABLE},  {await_memory, DSDN_NODE_NOT_TAKEN},
+    {start_process, DSDN_NODE_BROKEN},     {await_process, DSDN_NODE_BROKEN},
 };
 
 int image_workload_step(struct image_workload *w, struct image_failure *failure)
@@ -170,9 +173,9 @@ bool image_workload_take(struct image_workload *w, const struct dsdn_client_out 
     return false;
 }
 
-bool image_workload_runs(const struct image_workload *w)
+uint64_t image_workload_memory_mb(const struct image_workload *w)
 {
-    return w->process != NULL;
+    return w->process ? w->host_mb : 0;
 }
 
 void image_workload_free(struct image_workload *w)

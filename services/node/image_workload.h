@@ -22,7 +22,8 @@ struct image_workload *image_workload_new(struct node_service *p, const uint8_t 
 /* AGAIN until the folder has the result. */
 int image_workload_step(struct image_workload *w, struct image_failure *failure);
 bool image_workload_take(struct image_workload *w, const struct dsdn_client_out *out);
-bool image_workload_runs(const struct image_workload *w);
+/* What it may take of the host's memory; 0 until it runs. */
+uint64_t image_workload_memory_mb(const struct image_workload *w);
 /* Stops it.  Accepts NULL. */
 void image_workload_free(struct image_workload *w);
 

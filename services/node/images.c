@@ -8,6 +8,7 @@
 #include "services/node/private.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 enum {
     POLL_MS = 250,
@@ -261,14 +262,14 @@ const char *images_fast_machine(const struct node_service *p)
     return p->images->fast_mode == DSDN_RUN_SANDBOX ? NULL : p->images->fast_machine;
 }
 
-int images_find_machine(struct node_service *p, const uint8_t hash[32], struct dsdn_layer *file,
+int images_find_machine(struct node_service *p, const uint8_t hash[32], struct dsdn_catalog_machine *found,
                         struct dsdn_error *error)
 {
     const struct images *im = p->images;
     const struct dsdn_catalog_machine *machine = dsdn_catalog_machine(&im->catalog, hash);
     uint8_t located[32];
     if (machine && machine->version == DSDN_MACHINE_VERSION) {
-        *file = machine->file;
+        *found = *machine;
         return DSDN_OK;
     }
     locate_catalog(im, located);
@@ -289,14 +290,14 @@ uint64_t images_workload_memory_mb(const struct node_service *p)
     return p->images ? p->images->memory_mb - p->images->services_mb : 0;
 }
 
-bool images_reserve_memory(struct node_service *p, uint32_t memory_mb)
+bool images_reserve_memory(struct node_service *p, uint64_t memory_mb)
 {
     if (!p->images || compute_memory_mb(p) + memory_mb > images_workload_memory_mb(p)) return false;
     p->images->services_mb += memory_mb;
     return true;
 }
 
-void images_release_memory(struct node_service *p, uint32_t memory_mb)
+void images_release_memory(struct node_service *p, uint64_t memory_mb)
 {
     if (p->images) p->images->services_mb -= memory_mb;
 }
@@ -333,17 +334,25 @@ void images_figures(const struct node_service *p, struct figure *out)
 
 /* ---- opening ---- */
 
+static uint64_t slot_host_mb(uint64_t memory_mb)
+{
+    uint64_t exact = dsdn_run_host_mb(DSDN_RUN_EXACT,
+                                      dsdn_machine_fit(MIN(memory_mb, DSDN_MACHINE_LARGE_MIB) << 20), false);
+    uint64_t service = dsdn_run_host_mb(DSDN_RUN_KVM, memory_mb, true);
+    return MAX(exact, service);
+}
+
 static uint64_t shared_memory_mb(struct node_service *p)
 {
     uint64_t total = uv_get_total_memory(), constrained = uv_get_constrained_memory();
     uint64_t usable =
         ((constrained && constrained < total ? constrained : total) >> 20) * MEMORY_PERCENT / 100;
-    uint64_t declared = p->options->computes * p->options->compute_mb;
+    uint64_t declared = p->options->computes * slot_host_mb(p->options->compute_mb);
     if (!usable || declared <= usable) return declared;
     if (p->images->is_public_network)
         dsdn_line(
             &p->host.lines, DSDN_WARN, "images",
-            "--compute times --compute-memory is too much for this host; images and services share %llu MiB",
+            "--compute times --compute-memory may be too much for this host; images and services share %llu MiB",
             (unsigned long long)usable);
     return usable;
 }

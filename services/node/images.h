@@ -8,6 +8,7 @@
 #include "services/node/layers.h"
 #include "sinks/exec/image/run.h"
 
+struct dsdn_catalog_machine;
 struct dsdn_client_out;
 struct figure;
 struct health;
@@ -22,15 +23,15 @@ enum dsdn_run_mode images_fast_mode(const struct node_service *p);
 const char *images_fast_machine(const struct node_service *p);
 
 /* Finds the machine of an exact run in the catalog.  AGAIN: a new catalog is being fetched.  NOT_FOUND. */
-int images_find_machine(struct node_service *p, const uint8_t hash[32], struct dsdn_layer *file,
+int images_find_machine(struct node_service *p, const uint8_t hash[32], struct dsdn_catalog_machine *found,
                         struct dsdn_error *error);
 
 /* A run failed through a fault of this host, so the self-test is repeated soon. */
 void images_recheck(struct node_service *p);
 
-/* For services.  False if that much is not free now. */
-bool images_reserve_memory(struct node_service *p, uint32_t memory_mb);
-void images_release_memory(struct node_service *p, uint32_t memory_mb);
+/* For services, as counted by dsdn_run_host_mb.  False if that much is not free now. */
+bool images_reserve_memory(struct node_service *p, uint64_t memory_mb);
+void images_release_memory(struct node_service *p, uint64_t memory_mb);
 /* What services leave for all workloads together. */
 uint64_t images_workload_memory_mb(const struct node_service *p);
 

@@ -193,12 +193,13 @@ void instance_step(struct instance *i)
 
 int instance_start(struct hosted *h, struct version *v, struct dsdn_error *error)
 {
-    if (!images_reserve_memory(h->node, v->body->memory_mb))
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "the node does not have %u MiB of memory free",
-                         v->body->memory_mb);
+    uint64_t host_mb = dsdn_run_host_mb(images_fast_mode(h->node), v->body->memory_mb, true);
+    if (!images_reserve_memory(h->node, host_mb))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "the node does not have %llu MiB of memory free",
+                         (unsigned long long)host_mb);
     struct instance *i = h->instance = calloc(1, sizeof *i);
     if (!i) {
-        images_release_memory(h->node, v->body->memory_mb);
+        images_release_memory(h->node, host_mb);
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a service");
     }
     const struct mux_link_options link = {.loop = &h->node->host.loop.uv,
@@ -208,6 +209,7 @@ int instance_start(struct hosted *h, struct version *v, struct dsdn_error *error
                                           .self = i};
     int channel;
     i->service = h;
+    i->host_mb = host_mb;
     i->linked_ms = clock_ticks();
     version_assign(&i->version, v);
     int rc = guest_process_start(h->node, v, &i->process, &channel, error);
@@ -227,7 +229,7 @@ void instance_end(struct hosted *h)
     record_stream_close(&i->program);
     mux_link_close(i->link);
     image_process_free(i->process);
-    images_release_memory(h->node, i->version->body->memory_mb);
+    images_release_memory(h->node, i->host_mb);
     version_assign(&i->version, NULL);
     free(i);
     h->instance = NULL;

@@ -25,6 +25,7 @@ struct instance {
     struct dsdn_error failure; /* the guest is of no further use */
     bool unreadable;           /* that failure is the bucket's */
 
+    uint64_t host_mb; /* that are reserved for it */
     struct image_process *process;
     struct mux_link *link;
     uint64_t linked_ms; /* when that was last seen working */

@@ -113,6 +113,15 @@ static void a_report_is_not_trusted(void **state)
     assert_int_equal(result.memory_bytes, 100);
 }
 
+static void the_host_needs_memory_for_saves_and_for_qemu(void **state)
+{
+    (void)state;
+    assert_int_equal(dsdn_run_host_mb(DSDN_RUN_SANDBOX, 512, false), 624);
+    assert_int_equal(dsdn_run_host_mb(DSDN_RUN_EXACT, 512, false), 1168);
+    assert_int_equal(dsdn_run_host_mb(DSDN_RUN_SANDBOX, 2048, true), 3120);
+    assert_int_equal(dsdn_run_host_mb(DSDN_RUN_KVM, 2048, true), 3858);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -120,6 +129,7 @@ int main(void)
         cmocka_unit_test(limits_are_checked_first),
         cmocka_unit_test(an_exact_run_does_not_depend_on_its_host),
         cmocka_unit_test(a_report_is_not_trusted),
+        cmocka_unit_test(the_host_needs_memory_for_saves_and_for_qemu),
     };
     static struct dsdn_guest_window memory;
     window = &memory;

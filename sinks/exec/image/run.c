@@ -1,6 +1,7 @@
 #include "sinks/exec/image/job.h"
 
 #include "roles/wasm/machine.h"
+#include "sinks/exec/qemu/machine.h"
 #include "sinks/exec/workload.h"
 
 #include <errno.h>
@@ -68,6 +69,16 @@ static uint64_t memory_with_guest(const struct dsdn_guest_job *job)
     uint64_t bytes = job->memory_bytes + GUEST_BYTES;
     if (job->flags & DSDN_GUEST_SERVICE) return bytes + job->disk_bytes;
     return job->flags & DSDN_GUEST_WITH_DATA ? bytes + DSDN_GUEST_STORE_MAX : bytes;
+}
+
+uint64_t dsdn_run_host_mb(enum dsdn_run_mode mode, uint64_t memory_mb, bool service)
+{
+    const struct dsdn_run_spec spec = with_defaults((struct dsdn_run_spec){.memory_bytes = memory_mb << 20});
+    const struct dsdn_guest_job job = {.flags = service ? DSDN_GUEST_SERVICE : DSDN_GUEST_WITH_DATA,
+                                       .memory_bytes = spec.memory_bytes,
+                                       .disk_bytes = spec.disk_bytes};
+    uint64_t bytes = mode == DSDN_RUN_EXACT ? job.memory_bytes : memory_with_guest(&job);
+    return (mode == DSDN_RUN_SANDBOX ? bytes : dsdn_machine_host_bytes(bytes)) >> 20;
 }
 
 static int launch(struct dsdn_run *run, const struct dsdn_run_spec *spec, struct dsdn_error *error)

@@ -90,6 +90,10 @@ void dsdn_run_end(struct dsdn_run *run);
 void dsdn_run_commit(struct dsdn_view input, struct dsdn_view store_before,
                      const struct dsdn_run_result *result, struct dsdn_vm_commitment *out);
 
+/* dsdn_run_host_mb returns how much of the host's memory a run with this limit can take, apart from the page
+ * cache.  The limit of an exact run is the memory of its machine. */
+uint64_t dsdn_run_host_mb(enum dsdn_run_mode mode, uint64_t memory_mb, bool service);
+
 /* dsdn_run_able checks with a trial run that this machine can run images in the sandbox. */
 int dsdn_run_able(const char *cgroup, struct dsdn_error *error);
 
