@@ -272,7 +272,7 @@ static const struct cli_option service_options[] = {
     {"no-timer", 0, CLI_FLAG, NULL, CLI_OWN(own, no_timer), .doc = "only remove that timer"},
     {"output", 'o', CLI_TEXT, "FOLDER", AT(output), .words = "DIR", .doc = "where the files of /data go"},
     {"force", 0, CLI_FLAG, NULL, AT(force),
-     .doc = "start even though /data is lost; download over existing files"},
+     .doc = "start even though /data is lost, or stop though it cannot be saved; download over existing files"},
     {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "delete without asking"},
     {.name = NULL}};
 
@@ -281,7 +281,7 @@ static const struct cli_scope service_scopes[] = {
     {.options = "--hourly", .only_with = "renew", .not_with = "--no-timer"},
     {.options = "--no-timer", .only_with = "renew"},
     {.options = "--output", .only_with = "download"},
-    {.options = "--force", .only_with = "start download"},
+    {.options = "--force", .only_with = "start stop download"},
     {.options = "--yes", .only_with = "delete"},
     {.options = "--gas-price", .only_with = "renew start stop delete"},
     {.options = NULL}};

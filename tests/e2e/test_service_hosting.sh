@@ -59,6 +59,7 @@ inside 'truncate -s 100G /data/huge'
 await save_failures 1 || fail "no metric for a save that is too large"
 ends 0 dsdn logs notes
 says '/data is not being saved'
+refuses 6 'cannot be saved' dsdn service stop notes
 inside 'rm /data/huge'
 await save_failures 0 || fail "the save still fails"
 

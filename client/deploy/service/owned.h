@@ -131,6 +131,8 @@ int owned_check_layers(const struct owned *s, struct dsdn_error *error);
 
 /* report.c */
 void owned_warn_of_data(const struct owned *s, const struct service_status *active);
+/* Has the active node save /data, and waits for that. */
+int owned_save(struct owned *s, struct dsdn_error *error);
 
 /* secrets.c */
 int owned_write_secrets(struct owned *s, struct dsdn_error *error);

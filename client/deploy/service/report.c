@@ -101,6 +101,13 @@ static int save(struct contact *c, struct dsdn_error *error)
     return rc;
 }
 
+int owned_save(struct owned *s, struct dsdn_error *error)
+{
+    struct contact contact;
+    int rc = contact_open(&contact, s, error);
+    return contact_close(&contact, rc ? rc : save(&contact, error));
+}
+
 /* Proven rows are behind the node's log.  The save is in them once they are as new as its end, or a block has
  * passed without a batch. */
 static int await_rows(struct contact *c, struct dsdn_error *error)

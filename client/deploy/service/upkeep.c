@@ -25,7 +25,7 @@ bool services_exists(struct dsdn *client, const struct deploy_options *options)
 /* ---- renewing ---- */
 
 struct condition {
-    bool serves, is_busy, is_changing;
+    bool serves, is_unsaved, is_busy, is_changing;
     bool has_contracts, has_data, has_lease;
     uint64_t now_ms;
 };
@@ -40,6 +40,7 @@ static void judge(const struct owned *s, const struct service_status *active, st
     c->has_lease = dsdn_rent_lease(owned_state(s), s->data_key.public_key, c->now_ms, &lease) &&
                    lease.left > lease.spare;
     c->serves = active && active->probe.role == SERVICE_SERVING;
+    c->is_unsaved = c->serves && *active->save_failure;
     c->is_busy = active && active->funded_ms < c->now_ms + BUSY_DAYS * DSDN_DAY_MS;
     for (uint32_t i = 0; i < cnt; i++) {
         uint64_t changed_ms = MAX(s->generation, dsdn_clock_wall(owned_state(s), contracts[i].begun_ms));
@@ -164,6 +165,17 @@ static int stop(struct owned *s, void *unused, struct dsdn_error *error)
     return rc ? rc : tell_data_end(s, error);
 }
 
+/* Once the server has stopped, `dsdn exec` can no longer remove what keeps /data from being saved. */
+static int check_saved(struct owned *s, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = owned_save(s, &why);
+    if (rc != DSDN_E_IO) return rc ? client_fail(error, &why) : DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "%s keeps running, because /data cannot be saved: %.250s.  --force stops it anyway",
+                     s->name, why.message);
+}
+
 int services_stop(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error)
 {
     struct condition c = {.has_contracts = false};
@@ -171,7 +183,9 @@ int services_stop(struct dsdn *client, const struct deploy_options *options, str
     int rc = owned_open(&s, client, options, true, error);
     if (!rc) rc = examine(&s, &c, error);
     if (!rc && !c.has_contracts) rc = owned_check_deployed(&s, error);
-    if (!rc && c.is_busy) (void)owned_fund_data(&s, 0, &(struct dsdn_error){0}); /* for the last save */
+    if (!rc && (c.is_busy || c.is_unsaved))
+        (void)owned_fund_data(&s, 0, &(struct dsdn_error){0}); /* for the last save */
+    if (!rc && c.is_unsaved && !options->force) rc = check_saved(&s, error);
     return owned_close(&s, rc ? rc : owned_shielded(&s, stop, NULL, error));
 }
 
