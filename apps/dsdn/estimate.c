@@ -262,7 +262,6 @@ static int tell_image_job(struct named_image *n, const struct job *j, struct dsd
     return rc ? rc : tell_bill(n->source.client, j, error);
 }
 
-/* A script may be meant only for storing too. */
 static int tell_image(const struct session *s, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct dsdn_run_options run = options_for_run(s->options, arguments);
@@ -270,12 +269,19 @@ static int tell_image(const struct session *s, const struct cli_arguments *argum
     struct named_image n;
     int rc = named_image_open(&n, s->options, &s->client->options, s->client, run.program, error);
     if (!rc) rc = image_run_load(&n.run, &run, false, &j, error);
-    bool file = rc && rc != DSDN_E_INTERRUPTED && !local_image_is_reference(run.program) && !is_meant_to_run(s->options);
-    if (file) say_line(spoken("cannot run   %s"), error->message);
-    if (file) client_describe_name(answer_details(), "cannot_run", error->message);
     if (!rc) rc = tell_image_job(&n, &j, error);
     client_job_close(&j);
-    return named_image_close(&n, file ? DSDN_OK : rc);
+    return named_image_close(&n, rc);
+}
+
+/* A script may be meant only for storing too, and building its image downloads packages and runs their scripts. */
+static int tell_script(const struct session *s, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const struct options *o = s->options;
+    bool has_input = arguments->cnt > 1 || o->wasi.folders.cnt || o->wasi.data || o->wasi.variable_cnt || o->wasi.seed || o->wasi.start_s;
+    if (is_meant_to_run(o) || has_input || o->reserve_mb || o->image.publisher) return tell_image(s, arguments, error);
+    agent_info(s->client, "%s", spoken("that is for storing the script; --exact, --fast or --measure also builds its image and prices a run"));
+    return DSDN_OK;
 }
 
 /* For a program, also what a run may cost, or why `dsdn run` would refuse it. */
@@ -285,7 +291,7 @@ static int tell_run(const struct session *s, const struct cli_arguments *argumen
     const struct dsdn_run_options run = options_for_run(s->options, arguments);
     struct job j;
     bool module;
-    if (names_image(run.program)) return tell_image(s, arguments, error);
+    if (names_image(run.program)) return tell_script(s, arguments, error);
     say_unused_image_options(s->options);
     if (!is_runnable(run.program, &module)) {
         tell_unused_run_options(s->options);

@@ -79,6 +79,8 @@ says xx
 mkdir numeric && echo numpy >numeric/requirements.txt
 echo 'import numpy; print(numpy.arange(10).sum())' >numeric/sum.py
 ends 0 dsdn estimate numeric/sum.py --json
+holds '.details.size > 0 and .details.mode == null'
+ends 0 dsdn estimate numeric/sum.py --exact --json
 holds '.details.mode == "exact" and .details.upload_bytes > 10000000'
 empty=$(stored_bytes)
 ends 0 dsdn run numeric/sum.py
