@@ -18,8 +18,9 @@ enum {
     BALANCE_SHARE = 10,     /* a transfer takes at most this part of the owner's balance */
     LARGE_SAVE_COMMITS = 4, /* what an honest node may spend on a save */
     STOPPED_DAYS = 60,
-    TRANSIT_MS = 60000, /* rent runs on while a withdrawal is on its way */
-    PAYLOAD_LEN = 120   /* no event here is longer */
+    UNDEPLOYED_MB = 2048, /* assumed for all copies of /data once its settings are gone */
+    TRANSIT_MS = 60000,   /* rent runs on while a withdrawal is on its way */
+    PAYLOAD_LEN = 120     /* no event here is longer */
 };
 
 bool owned_has_data(const struct owned *s)
@@ -53,7 +54,8 @@ uint64_t owned_busy_day_fees(const struct owned *s)
 static uint64_t rent_when_full(const struct owned *s, uint64_t days)
 {
     const struct dsdn_rent_view view = client_rent_view(s->client, s->data_key.public_key);
-    return dsdn_rent_forecast(&view, (s->version.memory_mb << 20) * s->deployment.spec.copies, days * DAY_S);
+    uint64_t mb = s->version.memory_mb * s->deployment.spec.copies;
+    return dsdn_rent_forecast(&view, (mb ? mb : UNDEPLOYED_MB) << 20, days * DAY_S);
 }
 
 uint64_t owned_data_need(const struct owned *s, uint32_t days)
@@ -90,6 +92,7 @@ int owned_fund_data(struct owned *s, uint32_t days, struct dsdn_error *error)
     return rc ? rc : agent_end_light(s->client, transfer(s, days, error), error);
 }
 
+/* There is a limit, because a node could store other data with the key, and withdraw the rent for that. */
 static int pay_rent(struct owned *s, struct dsdn_error *error)
 {
     struct owned_note note;
@@ -100,8 +103,9 @@ static int pay_rent(struct owned *s, struct dsdn_error *error)
         return DSDN_OK;
     note.funded_ms = now_ms + DSDN_DAY_MS;
     owned_write_note(s, &note);
-    return dsdn_renew_rent(s->client, s->data_key.public_key, STOPPED_DAYS,
-                           s->unattended ? rent_when_full(s, STOPPED_DAYS) + 1 : 0, NULL, error);
+    uint64_t limit = rent_when_full(s, STOPPED_DAYS) + 1, paid = 0;
+    int rc = dsdn_renew_rent(s->client, s->data_key.public_key, STOPPED_DAYS, limit, &paid, error);
+    return paid == limit ? DSDN_OK : rc; /* every command warns if the end is near */
 }
 
 int owned_pay_data_rent(struct owned *s, struct dsdn_error *error)

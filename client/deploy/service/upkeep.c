@@ -110,6 +110,14 @@ static int renew_idle(struct owned *s, const struct condition *c, struct dsdn_er
     return rc;
 }
 
+/* While no node runs the service, none pays the rent of /data. */
+static void keep_data(struct owned *s)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (owned_pay_data_rent(s, &why))
+        agent_warn(s->client, TR(s->client, "warning: %s: %s"), s->name, why.message);
+}
+
 int services_renew(struct dsdn *client, const struct deploy_options *options, bool unattended,
                    struct dsdn_error *error)
 {
@@ -120,6 +128,7 @@ int services_renew(struct dsdn *client, const struct deploy_options *options, bo
     if (rc || (rc = examine(&s, &c, error))) return owned_close(&s, rc);
     if (!unattended && !c.has_contracts && !c.has_data) rc = owned_check_deployed(&s, error);
     if (!rc) rc = s.listed.place_cnt ? renew_running(&s, &c, error) : renew_idle(&s, &c, error);
+    if (rc && rc != DSDN_E_INTERRUPTED && s.listed.place_cnt && !c.serves) keep_data(&s);
     /* The layers of a failed deployment stay for a day, for the next attempt. */
     if (!rc) owned_tidy_layers(&s, MAX(s.deployment.time_ms, dsdn_capped_sub(c.now_ms, DSDN_DAY_MS)));
     return owned_close(&s, rc);

@@ -127,9 +127,9 @@ static void a_call_says_why_it_failed(void **state)
     int pair[2];
     struct mux_link *l = dial(WAY_TCP, node);
     (void)state;
-    expect_failure(l,
-                   (struct mux_request){REPEAT, .body = {body, 2}, .response_max = 1, .timeout_ms = PATIENT_MS},
-                   MUX_FAILED, "too long");
+    expect_failure(
+        l, (struct mux_request){REPEAT, .body = {body, 2}, .response_max = 1, .timeout_ms = PATIENT_MS},
+        MUX_FAILED, "too long");
     expect_failure(l, (struct mux_request){NEVER, .timeout_ms = 1}, MUX_LOST, "timed out");
     mux_link_close(l);
 
@@ -153,7 +153,8 @@ static void a_link_that_is_not_read_is_congested_before_it_fails(void **state)
     int pair[2];
     (void)state;
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, pair), 0);
-    struct mux_link *l = mux_link_over(&(struct mux_link_options){.loop = &loop, .silence_ms = MUX_LINK_PATIENT}, pair[0], true);
+    struct mux_link *l = mux_link_over(
+        &(struct mux_link_options){.loop = &loop, .silence_ms = MUX_LINK_PATIENT}, pair[0], true);
     assert_false(mux_link_is_congested(l));
     while (!mux_link_is_congested(l)) {
         struct mux_stream *s = mux_link_open(l, NEVER, body, MUX_HEAD_MAX);
