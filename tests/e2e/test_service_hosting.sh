@@ -66,6 +66,11 @@ await save_failures 0 || fail "the save still fails"
 balance() { ends 0 dsdn balance --full --key data.key --json && text balance out; }
 is_idle() { before=$(balance) && await_save && await_save && [ "$(balance)" = "$before" ]; }
 await is_idle || fail "saves without a change cost tokens"
+ends 0 dsdn transfer --key data.key "$(dsdn key "$DSDN_HOME/key")" "$(balance | awk '{ printf "%.8f", $1 / 1e8 - 0.5 }')"
+await save_failures 1 || fail "periodic saves may spend the reserve"
+set_note reserve
+ends 0 dsdn service download notes -o reserve
+says reserve reserve/note
 ends 0 dsdn transfer --key data.key "$(dsdn key "$DSDN_HOME/key")" "$(balance | awk '{ printf "%.8f", $1 / 1e8 - 0.02 }')"
 set_note poor
 await save_failures 1 || fail "no metric for a save without tokens"

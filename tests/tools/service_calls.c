@@ -83,6 +83,24 @@ static void a_description_needs_a_new_generation_and_a_fitting_slot(void **unuse
     expect_refusal(&stranger, &d, "does not match");
 }
 
+static void idle_visitors_leave_room_for_saves(void **unused)
+{
+    enum { VISITORS = 2100 };
+    static struct mux_stream *streams[VISITORS];
+    (void)unused;
+    free(response.bytes);
+    assert_int_equal(identity_new(&stranger, IDENTITY_NO_EXPIRY, &target.identity, NULL), 0);
+    struct mux_link *link = mux_link_dial(&(struct mux_link_options){.loop = uv_default_loop()}, &target);
+    for (int i = 0; i < VISITORS; i++) streams[i] = mux_link_open(link, SERVICE_HTTP, id, sizeof id);
+    const struct mux_request probe = {SERVICE_PROBE, {id, sizeof id}, {0}, SERVICE_STATUS_MAX, 120000};
+    assert_int_equal(mux_call(link, &probe, &response), MUX_OK);
+    assert_int_equal(mux_code(streams[VISITORS - 1]), MUX_BUSY);
+    for (int i = 0; i < VISITORS; i++) mux_close(streams[i]);
+    mux_link_close(link);
+    uv_run(uv_default_loop(), UV_RUN_NOWAIT);
+    identity_free(target.identity);
+}
+
 static int fetch_description(void **unused)
 {
     char seed[65];
@@ -100,6 +118,7 @@ int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(others_can_only_probe),
+        cmocka_unit_test(idle_visitors_leave_room_for_saves),
         cmocka_unit_test(a_description_needs_a_new_generation_and_a_fitting_slot)};
     if (argc != 6 || dsdn_sign_self_test(NULL) || !dsdn_hex_decode(argv[1], 32, genesis) ||
         dsdn_key_file_load(argv[2], &owner, NULL) || !dsdn_hex_decode(argv[4], 32, target.key))
