@@ -37,7 +37,7 @@ answers v1:unsaved
 write_server v2
 ends 0 dsdn deploy notes --yes
 
-# ---- a standby that missed the generation which replaced it finds that in the bucket ----
+# ---- a standby that missed the generation which replaced it does not bring back its own ----
 end_node KILL "$standby"
 secret=secret-$RANDOM$RANDOM
 ends 0 dsdn secret set notes "TOKEN=$secret"
@@ -45,7 +45,7 @@ answers v2:unsaved
 end_node KILL "$active"
 control again "$standby"
 answers v2:unsaved
-says 'the owner has replaced this node' "$dev/node-$standby.log"
+await has_role "$standby" ended || fail "the replaced standby goes on: $(<status)"
 control again "$active"
 settle
 inside 'printenv TOKEN'
