@@ -7,14 +7,14 @@ bin=$(realpath "$1")
 tests=$(realpath "$(dirname "$0")")
 # shellcheck source=tests/e2e/deployed.sh
 . "$tests/deployed.sh"
-start_image_network "$1" DSDN_ECONOMY=1 DSDN_PARAMETERS="gas_price_min=10 row_fee=10000 row_deposit=1000000 $no_storage_receipts $no_missed_challenges"
+start_image_network "$1" DSDN_ECONOMY=1 DSDN_PARAMETERS="gas_price_min=8 row_fee=10000 row_deposit=1000000 $no_storage_receipts $no_missed_challenges"
 
 paying_for() { # COUNT: of the user's contracts that have not been cancelled
-    dsdn market contracts --json >contracts 2>/dev/null &&
-        jq -e --argjson cnt "$1" '[.details.list[] | select(.state == "running" and .ends_ms > now * 1000 + 120000)] | length == $cnt' contracts >/dev/null
+    dsdn market contracts --json >rented 2>/dev/null &&
+        jq -e --argjson cnt "$1" '[.details.list[] | select(.state == "running" and .ends_ms > now * 1000 + 120000)] | length == $cnt' rented >/dev/null
 }
 pays_for() {
-    await paying_for "$1" || fail "not $1 contracts: $(head -c 900 contracts)"
+    await paying_for "$1" || fail "not $1 contracts: $(head -c 900 rented)"
 }
 places() {
     dsdn service status counter --json | jq -c "[.details.nodes[].$1] | sort"
