@@ -175,7 +175,7 @@ static int run_on_nodes(struct running *r, uint8_t workload[32], struct dsdn_res
     const struct intent_spec *spec = &r->deployment->spec;
     char hex[65];
     int rc = schedule(r, error);
-    r->run.nodes = spec->nodes;
+    r->run.nodes = r->options->privacy && r->deployment->intent.type != INTENT_AI ? 0 : spec->nodes; /* 0: as --on implies */
     r->run.copies = spec->copies;
     r->run.days = r->announces ? 0 : r->options->days; /* the days of a deployment are for its bucket */
     if (!rc)
@@ -210,7 +210,8 @@ static int keep_result(const struct dsdn_result *result, struct deploy_run *run,
 static void say_where(const struct running *r)
 {
     const struct intent_spec *spec = &r->deployment->spec;
-    if (spec->runs == INTENT_RUNS_HERE && !is_on_nodes(r))
+    if (r->options->privacy) return; /* the result has named its nodes */
+    if (spec->runs == INTENT_RUNS_HERE)
         agent_info(r->client, "%s", TR(r->client, "The program ran on this machine: it is private, and nodes see what they compute."));
     else if (spec->runs == INTENT_RUNS_AT_GATEWAY)
         agent_info(r->client, "%s", TR(r->client, "The handler ran on this machine, not at a gateway."));

@@ -122,7 +122,7 @@ ends 0 dsdn deploy script
 says "beside given"
 says "ran on this machine" err
 ends 0 dsdn exec script --on any --json -- again
-holds '.details.output == "beside given again\n" and .details.ran == "nodes" and (.details.readers | length) == 1'
+holds '.details.output == "beside given again\n" and .details.ran == "nodes" and (.details.readers | length) == 4'
 ends 0 dsdn deploy script --public --name public-script
 says "beside given"
 says "ran on a node" err

@@ -197,11 +197,21 @@ static int refund(struct owned *s, struct dsdn_error *error)
     return rc;
 }
 
+/* A node that has just stopped may still have a transaction under way, with the same nonce. */
+static int take_back(struct owned *s, bool deletes, struct dsdn_error *error)
+{
+    enum { ATTEMPTS = 5 };
+    for (int attempt = 1;; attempt++) {
+        int rc = deletes ? delete_objects(s, error) : DSDN_OK;
+        if (!rc) rc = refund(s, error);
+        if (!rc || !agent_decided(s->client) || attempt == ATTEMPTS) return rc;
+    }
+}
+
 int owned_refund_data(struct owned *s, bool deletes, struct dsdn_error *error)
 {
     int rc = agent_begin_light(s->client, AGENT_WRITES, error);
     if (rc) return rc;
-    if (deletes && !(rc = agent_need_owner(s->client, s->data_key.public_key, error)))
-        rc = delete_objects(s, error);
-    return agent_end_light(s->client, rc ? rc : refund(s, error), error);
+    if (deletes) rc = agent_need_owner(s->client, s->data_key.public_key, error);
+    return agent_end_light(s->client, rc ? rc : take_back(s, deletes, error), error);
 }
