@@ -100,3 +100,12 @@ for n in $active $standby; do await has_role "$n" ended || fail "node $n goes on
 has_last_note() { rm -rf saved && dsdn download "$link" -o saved >out 2>err && file_has last saved/note; }
 await has_last_note || fail "the last save is missing: $(<err)"
 (cd saved && md5sum --quiet -c sum) || fail "a saved file differs"
+
+# ---- a renewal that cannot rent nodes still pays for the data ----
+rent_paid() { ends 0 dsdn rent --key data.key --full --json && text paid out; }
+ends 0 dsdn rent withdraw --key data.key "$(rent_paid | awk '{ printf "%.8f", $1 / 1e8 * 0.8 }')"
+before=$(rent_paid)
+ends 0 dsdn balance --full --json
+ends 0 dsdn transfer "$(dsdn key data.key)" "$(text balance out | awk '{ printf "%.8f", $1 / 1e8 - 1 }')"
+refuses 6 'no contract was bought' dsdn service renew notes
+[ "$(rent_paid)" -gt "$before" ] || fail "the rent of /data was not paid"
