@@ -3,13 +3,19 @@ if(DSDN_SANITIZE) # what takes time is in the layers below
 endif()
 
 # The client (dsdn.h).  `dsdn` and the simulator link it statically.
-file(GLOB sources CONFIGURE_DEPENDS *.c images/*.c)
+file(GLOB sources CONFIGURE_DEPENDS *.c)
+list(FILTER sources EXCLUDE REGEX "/subprocess\\.c$")
 add_library(dsdn_client STATIC ${sources})
 target_link_libraries(dsdn_client PUBLIC dsdn_service_host dsdn_exec PRIVATE PkgConfig::SODIUM)
-dsdn_embed(dsdn_client images/base.sh image_base_script)
-dsdn_embed(dsdn_client images/model_convert.py model_convert_script)
-dsdn_embed(dsdn_client images/python_plan.py python_plan_script)
-dsdn_embed(dsdn_client images/python_install.py python_install_script)
+
+# Building images.  Unlike the client, it runs other programs and reads the environment.
+file(GLOB image_sources CONFIGURE_DEPENDS images/*.c)
+add_library(dsdn_images STATIC ${image_sources} subprocess.c)
+target_link_libraries(dsdn_images PUBLIC dsdn_client PRIVATE PkgConfig::SODIUM)
+dsdn_embed(dsdn_images images/base.sh image_base_script)
+dsdn_embed(dsdn_images images/model_convert.py model_convert_script)
+dsdn_embed(dsdn_images images/python_plan.py python_plan_script)
+dsdn_embed(dsdn_images images/python_install.py python_install_script)
 
 # The development network of `dsdn dev`.
 add_library(dsdn_dev STATIC dev/home.c dev/network.c)
@@ -19,7 +25,7 @@ dsdn_embed(dsdn_dev ../scripts/dev-run.sh dev_run_script)
 # Images on the bases of a catalog.
 file(GLOB catalog_sources CONFIGURE_DEPENDS catalog/*.c)
 add_library(dsdn_catalog STATIC ${catalog_sources})
-target_link_libraries(dsdn_catalog PUBLIC dsdn_dev)
+target_link_libraries(dsdn_catalog PUBLIC dsdn_images dsdn_dev)
 
 # Folders in buckets, for `dsdn`.
 file(GLOB folder_sources CONFIGURE_DEPENDS folders/*.c)

@@ -1,3 +1,4 @@
+/* link: dsdn_images */
 /* The image builder: its cache, the folders that become layers, and what container images say. */
 #include "client/images/oci_format.h"
 #include "client/images/project.h"

@@ -1,3 +1,4 @@
+/* link: dsdn_images */
 /* The layers of a project, made by the real mkfs.erofs and npm. */
 #include "tests/support/builder_rig.h"
 
