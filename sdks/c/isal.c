@@ -1,13 +1,14 @@
 /* isal.c: loads ISA-L, the erasure coder, so that the host cannot replace its symbols.
  *
  * Node exports an unrelated function of OpenSSL that is named gf_mul.  If ISA-L were linked as usual, its calls of its own gf_mul would
- * go there.  So the library defines the functions that sinks/erasure/ uses, and forwards them. */
+ * go there.  So the library defines the functions that sinks/erasure/ and client/images/ use, and forwards them. */
 #include "sdks/c/private.h"
 
 #include <dlfcn.h>
 #include <isa-l/erasure_code.h>
+#include <isa-l/igzip_lib.h>
 
-#define FUNCTIONS(X) X(gf_mul) X(gf_inv) X(gf_invert_matrix) X(ec_init_tables) X(ec_encode_data_update)
+#define FUNCTIONS(X) X(gf_mul) X(gf_inv) X(gf_invert_matrix) X(ec_init_tables) X(ec_encode_data_update) X(isal_inflate_init) X(isal_inflate)
 
 static struct {
 #define X(name) __typeof__(name) *name;
@@ -56,4 +57,14 @@ void ec_init_tables(int k, int rows, unsigned char *a, unsigned char *tables)
 void ec_encode_data_update(int len, int k, int rows, int index, unsigned char *tables, unsigned char *data, unsigned char **coding)
 {
     real.ec_encode_data_update(len, k, rows, index, tables, data, coding);
+}
+
+void isal_inflate_init(struct inflate_state *state)
+{
+    real.isal_inflate_init(state);
+}
+
+int isal_inflate(struct inflate_state *state)
+{
+    return real.isal_inflate(state);
 }
