@@ -5,7 +5,7 @@
    --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status
    --wrap=dsdn_follow_sync --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn
    --wrap=client_outage_report --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll
-   --wrap=submission_end --wrap=playground_serve --wrap=dsdn_wasi_link --wrap=dsdn_draft_approve
+   --wrap=submission_end --wrap=playground_serve --wrap=dsdn_wasi_link_as --wrap=dsdn_draft_approve
    --wrap=client_rent_outlook --wrap=client_trail_add_subject */
 /* The command line of dsdn: the development network, deployments, modules, new homes and drafts. */
 #include "tests/apps/dsdn_rig.h"
@@ -467,11 +467,12 @@ INSTEAD(int, playground_serve, (const struct playground_options *o, ERROR))
     return scripted_result(why);
 }
 
-INSTEAD(int, dsdn_wasi_link,
-        (struct dsdn_view module, uint32_t reserve_bytes, struct dsdn_wasi_linked *out, ERROR))
+INSTEAD(int, dsdn_wasi_link_as,
+        (struct dsdn_view module, const struct dsdn_wasi_link_options *how, struct dsdn_wasi_linked *out,
+         ERROR))
 {
-    if (!scripted("SIZE")) return __real_dsdn_wasi_link(module, reserve_bytes, out, why);
-    TRACE("reserve=%u", reserve_bytes);
+    if (!scripted("SIZE")) return __real_dsdn_wasi_link_as(module, how, out, why);
+    TRACE("reserve=%u", how->reserve_bytes);
     out->len = scripted("SIZE");
     out->module = calloc(out->len + 1, 1);
     return DSDN_OK;

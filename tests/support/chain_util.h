@@ -263,7 +263,7 @@ static inline dsdn_outcome chain_made_event(struct chain *c, const uint8_t key[3
     struct dsdn_sign_key made = key_of(0);
     memcpy(made.public_key, key, 32);
     log_bundle(&c->log, DSDN_BUNDLE_POOL, &made, ++c->made_nonce, 0);
-    log_event(&c->log, event, dsdn_event_table.events[event].version, fields);
+    log_event(&c->log, event, dsdn_event_newest(&dsdn_event_table.events[event], dsdn_head(chain_state(c))->version), fields);
     log_end(&c->log);
     chain_apply(c);
     return c->log.prepared.outcomes[0];
