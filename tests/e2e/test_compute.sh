@@ -74,9 +74,9 @@ pad() {
     head -c $((rest + 1)) /dev/zero
 }
 pad $((16 << 20)) >largest.wasm
-pad $(((16 << 20) + 1)) >too-large.wasm
+pad $(((64 << 20) + 1)) >too-large.wasm
 [ "$(dsdn run largest.wasm --here --input text -q)" = "3 words, 3 in all" ] || fail "a module of 16 MiB"
-refuses 4 "the limit is 16777216" dsdn run too-large.wasm --here
+refuses 4 "the limit is 67108864" dsdn run too-large.wasm --here
 echo "one two thre" >other
 dsdn-replay exec diff words.wasm --input text >out || fail "a run differs from itself: $(cat out)"
 dsdn-replay exec diff words.wasm --input text --input other >out 2>err

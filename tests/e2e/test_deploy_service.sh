@@ -78,7 +78,8 @@ serves "" "Typed, visitor"
 echo Welcome | elsewhere secret set counter GREETING >out 2>err || fail "$(cat err)"
 serves "" "Welcome, visitor 3"
 refuses 6 "secrets are unchanged" dsdn secret set counter PYTHONHOME=/nowhere
-ends 0 dsdn secret delete counter SPARE
+ends 0 dsdn secret delete counter SPARE --json
+holds '[.details.secrets[].name] == ["SPARE"]'
 ends 0 dsdn secret list counter
 [ "$(cat out)" = GREETING ] || fail "the secrets: $(cat out)"
 
