@@ -43,7 +43,6 @@ static uint8_t slots_to_offer(const struct dsdn_node *n, const struct dsdn_state
     const struct dsdn_node_options *o = &n->options;
     const struct dsdn_row_seller *seller = dsdn_seller_of(s, o->key->public_key);
     if (!o->offer.price || !takes_workloads(n) || (o->offer.programs && !o->programs)) return 0;
-    if (o->offer.images && !node_takes_images(n, s)) return 0;
     uint32_t most = o->offer.slots && o->offer.slots < o->computes ? o->offer.slots : o->computes, taken = seller ? seller->sold : 0;
     struct dsdn_walk walk;
     dsdn_quotes_of_owner(&walk, s, o->key->public_key);
@@ -65,9 +64,10 @@ static void look_at_offers(struct dsdn_node *n, const struct dsdn_node_view *v)
     const uint8_t *me = n->options.key->public_key;
     struct offers *o = &n->offers;
     uint64_t time_ms = node_time(v), least = dsdn_book_least_price(s), life_ms = (uint64_t)DSDN_SETTING(s, claim_ms) / CLAIM_PARTS;
+    bool images = policy->images && node_takes_images(n, s);
     o->offer = (struct dsdn_ev_offer_posted){.id = o->id,
-                                             .programs = policy->programs || policy->images,
-                                             .images = policy->images,
+                                             .programs = policy->programs || images,
+                                             .images = images,
                                              .tier = policy->tier,
                                              .slots = slots_to_offer(n, s),
                                              .hours = policy->hours,

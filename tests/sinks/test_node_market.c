@@ -71,6 +71,7 @@ static void assert_images_after(enum dsdn_node_images ability, bool declared)
     const struct dsdn_row_seller *seller = dsdn_seller_of(chain_state(&chain), key_bytes(&chain, NODE_0));
     assert_int_equal(worker_row(NODE_0)->programs, declared ? DSDN_PROGRAMS_IMAGES : DSDN_PROGRAMS_LINUX);
     assert_int_equal(seller ? seller->images : 0, declared ? 2 : 0);
+    assert_int_equal(chain_state(&chain)->tables[dsdn_TABLE_quote].live_cnt, 1); /* with or without images */
 }
 
 static void images_are_offered_from_protocol_6_on_while_the_self_test_passes(void **unused)
