@@ -20,13 +20,17 @@ SYSTEM_PYTHON = "/usr/bin/python3"
 OLDEST_GLIBC_MINOR = 5
 
 # pip's --platform and --python-version select wheels, but it evaluates markers for the interpreter that runs it.
+# Older versions, such as that of Debian 12, do the same with Requires-Python.
 PIP_WITH_MARKERS = """
-import json, runpy, sys
+import functools, json, runpy, sys
 from pip._vendor.packaging import markers
 base = json.loads(sys.argv.pop(1))
 markers.default_environment = base.copy
 if not markers.Marker("platform_version == 'dsdn'").evaluate():
     sys.exit("ERROR: this version of pip cannot evaluate markers for another platform; use the package python3-pip")
+from pip._internal.commands.install import InstallCommand
+version = tuple(map(int, base["python_full_version"].split(".")))
+InstallCommand.make_resolver = staticmethod(functools.partial(InstallCommand.make_resolver, py_version_info=version))
 runpy.run_module("pip", run_name="__main__")
 """
 

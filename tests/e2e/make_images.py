@@ -11,7 +11,8 @@ from pathlib import Path
 
 def wheel(name, tag="py3-none-any", requires=()):
     info = f"{name}-1.0.dist-info"
-    metadata = f"Metadata-Version: 2.1\nName: {name}\nVersion: 1.0\n" + "".join(f"Requires-Dist: {line}\n" for line in requires)
+    metadata = f"Metadata-Version: 2.1\nName: {name}\nVersion: 1.0\nRequires-Python: >=3.13\n"
+    metadata += "".join(f"Requires-Dist: {line}\n" for line in requires)
     Path("wheels").mkdir(exist_ok=True)
     with zipfile.ZipFile(f"wheels/{name}-1.0-{tag}.whl", "w") as archive:
         archive.writestr(f"{name}.py", f"def main():\n    print('{name} {tag}')\n")
