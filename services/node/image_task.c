@@ -90,7 +90,9 @@ static int self_test(struct image_task *task, struct dsdn_error *error)
     int rc = dsdn_private_dir_make(task->self_tests, error);
     if (!rc && (test->is_public_network || test->machine_cnt))
         rc = dsdn_machine_find_qemu(qemu, sizeof qemu, error);
-    if (!rc) rc = dsdn_program_able(image_task_cgroup(task), error);
+    /* To declare images is to declare Linux programs too.  A development network may have to decline those,
+     * as under `unshare -r`. */
+    if (!rc && test->is_public_network) rc = dsdn_program_able(image_task_cgroup(task), error);
     for (uint32_t i = test->machine_cnt; !rc && i--;) {
         dsdn_machine_close(machine);
         machine = NULL;
