@@ -84,6 +84,14 @@ static void write_line(struct project *p, const struct application *app, struct 
     const char *end = !app->is_factory ? "'" : is_async ? "' --factory" : "()'";
     (void)snprintf(r->line, sizeof r->line, "python3 -m %s%s '%s:%s%s", is_async ? UVICORN : GUNICORN, root,
                    module, app->object, end);
+    /* Importing a file that starts its own server would never return. */
+    if (recipe_grep(p, app->file, "^(app|uvicorn)\\.run\\(", NULL)) {
+        if (is_async)
+            (void)snprintf(r->line, sizeof r->line, "python3 './%s'", app->file->name);
+        else /* Flask then ignores the call, which might also expose its debugger */
+            (void)snprintf(r->line + strlen(r->line), sizeof r->line - strlen(r->line),
+                           " --env FLASK_RUN_FROM_CLI=true");
+    }
     if (strcmp(r->kind, "Flask") != 0) return;
     word_list_add(&r->environment, "FLASK_APP=%s", app->file->name);
     if (recipe_search(p, BASE,
@@ -103,11 +111,40 @@ static void require(struct project *p, const char *package, struct recipe *r)
         word_list_add(&r->packages, "%s", package);
 }
 
+/* What the frameworks' tutorials install by hand.  No other import is taken for the name of a package,
+ * because anybody could have registered that name. */
+static void add_companions(struct project *p, struct recipe *r)
+{
+    static const char *const companions[][2] = {{"sqlmodel", "sqlmodel"},
+                                                {"sqlalchemy", "sqlalchemy"},
+                                                {"pydantic_settings", "pydantic-settings"},
+                                                {"jwt", "pyjwt"},
+                                                {"pwdlib", "pwdlib[argon2]"},
+                                                {"yaml", "pyyaml"},
+                                                {"dotenv", "python-dotenv"},
+                                                {"httpx", "httpx"},
+                                                {"requests", "requests"},
+                                                {"flask_sqlalchemy", "flask-sqlalchemy"},
+                                                {"flask_login", "flask-login"},
+                                                {"flask_wtf", "flask-wtf"},
+                                                {"flask_cors", "flask-cors"},
+                                                {"wtforms", "wtforms"}};
+    char pattern[RECIPE_WORD_CAP];
+    for (size_t i = 0; i < sizeof companions / sizeof *companions; i++) {
+        (void)snprintf(pattern, sizeof pattern, "^\\s*(from|import) (\\w+, *)*%s\\b", companions[i][0]);
+        if (recipe_search(p, BASE, pattern)) word_list_add(&r->packages, "%s", companions[i][1]);
+    }
+    if (recipe_search(p, BASE, "\\bEmailStr\\b")) word_list_add(&r->packages, "email-validator");
+}
+
 static void add_packages(struct project *p, const struct framework *f, bool lists_packages, struct recipe *r)
 {
     for (size_t i = 0; f->packages[i] && (!i || !lists_packages); i++) require(p, f->packages[i], r);
+    if (f->name && !lists_packages) add_companions(p, r);
+    if (strstr(r->line, "fastapi run")) word_list_add(&r->packages, "fastapi[standard]");
     if (strstr(r->line, "gunicorn")) require(p, "gunicorn", r);
-    if (strstr(r->line, "uvicorn")) require(p, "uvicorn", r);
+    if (strstr(r->line, "uvicorn") || (f->is_async && recipe_search(p, BASE, "uvicorn\\.run\\(")))
+        require(p, "uvicorn", r);
     if (f->is_async && recipe_search(p, BASE, "[wW]eb[sS]ocket")) require(p, "websockets", r);
 }
 

@@ -2,6 +2,8 @@
 #include "client/deploy/layout.h"
 #include "client/deploy/project.h"
 
+#include "log/lines.h"
+
 #include <regex.h>
 #include <stdlib.h>
 
@@ -37,7 +39,10 @@ static bool find_in_file(struct project *p, const struct source *file, const reg
     char *rest = file && !sources_read(&p->sources, file, CODE_FILE_MAX, &text, &(struct dsdn_error){0})
                      ? (char *)text
                      : NULL;
+    char *decoded = NULL;
     if (rest) rest[file->size] = 0;
+    if (rest && !dsdn_lines_decode(text, (size_t)file->size, &decoded, &(struct dsdn_error){0}))
+        rest = decoded;
     while (rest && !found) {
         const char *line = strsep(&rest, "\r\n"), *start = line + strspn(line, " \t");
         if (*start == '#' || strncmp(start, "//", 2) == 0 || strlen(line) > CODE_LINE_MAX) continue;
@@ -46,6 +51,7 @@ static bool find_in_file(struct project *p, const struct source *file, const reg
             (void)snprintf(word, RECIPE_WORD_CAP, "%.*s", (int)(groups[1].rm_eo - groups[1].rm_so),
                            line + groups[1].rm_so);
     }
+    free(decoded);
     free(text);
     return found;
 }

@@ -2,6 +2,7 @@
 
 #include "client/images/build.h"
 #include "log/io.h"
+#include "log/lines.h"
 #include "log/store/remove_tree.h"
 
 #include <errno.h>
@@ -10,7 +11,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-enum { PACKAGE_LIST_BYTES_MAX = 64 << 20 };
+enum { TEXT_BYTES_MAX = 64 << 20 };
 
 /* Patterns for any component of a name. */
 static const char *const left_out[] = {"node_modules", "__pycache__", ".venv",   ".npmrc",
@@ -109,9 +110,25 @@ static int clean_package_list(const char *path, struct dsdn_error *error)
 {
     uint8_t *text = NULL;
     size_t len = 0;
-    int rc = dsdn_io_read_file(&dsdn_io_system, path, PACKAGE_LIST_BYTES_MAX, &text, &len, error);
+    int rc = dsdn_io_read_file(&dsdn_io_system, path, TEXT_BYTES_MAX, &text, &len, error);
     const size_t kept = rc ? len : remove_credentials(text, len);
     if (kept != len) rc = dsdn_io_write_file(&dsdn_io_system, path, text, kept, error);
+    free(text);
+    return rc;
+}
+
+/* Windows PowerShell writes UTF-16, which neither Python nor Node reads. */
+static int convert_source(const char *path, struct dsdn_error *error)
+{
+    char mark[3] = "", *text;
+    FILE *file = fopen(path, "re");
+    if (!file) return dsdn_fail_errno(error, errno, "reading %.200s", path);
+    const bool is_wide =
+        fgets(mark, sizeof mark, file) && (strcmp(mark, "\xff\xfe") == 0 || strcmp(mark, "\xfe\xff") == 0);
+    (void)fclose(file);
+    if (!is_wide) return DSDN_OK;
+    int rc = dsdn_lines_read(path, TEXT_BYTES_MAX, &text, error);
+    if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, path, (const uint8_t *)text, strlen(text), error);
     free(text);
     return rc;
 }
@@ -146,6 +163,8 @@ static int copy_files(const struct local_project *project, const char *target, s
         if (!rc) rc = tree_make_parents(target, file->name, to, error);
         if (!rc) rc = tree_copy_file(from, to, error);
         if (!rc && matches(package_lists, file->name)) rc = clean_package_list(to, error);
+        if (!rc && matches(WORDS("*.py", "*.js", "*.[cm]js"), basename(file->name)))
+            rc = convert_source(to, error);
     }
     return rc;
 }

@@ -159,6 +159,11 @@ static void a_project_is_copied_without_packages_and_credentials(void **state)
         "grep -qx 'https://host/@scope/a me@host' package-lock.json; iconv -f UTF-16 requirements.txt | cmp - package-lock.json");
     assert_int_equal(local_project_copy(PROJECT("node", escaping), "t", &why), DSDN_E_USAGE);
     assert_int_equal(local_project_copy(PROJECT("node", huge), "t", &why), DSDN_E_TOO_LARGE);
+
+    static const struct local_file wide[] = {FILE_AT("a.mjs"), FILE_AT("a.csv")};
+    SHELL("cd p; iconv -t UTF-16 run | tee a.mjs >a.csv");
+    assert_false(local_project_copy(PROJECT("node", wide), "t", &why));
+    SHELL("cmp p/run t/a.mjs; cmp p/a.csv t/a.csv");
 }
 
 /* ---- container images ---- */
