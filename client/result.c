@@ -8,14 +8,19 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-/* For the last line of a traceback. */
+/* For the end of a traceback of Python or Node. */
 static const char *advice_for(struct dsdn_view log)
 {
     enum { TAIL = 300 };
+    static const char no_files[] = "; a run sees none of your files unless you pass them: `--dir DIR::/app` puts those of DIR beside a script";
     static const char *const advice[][2] = {
         {"\nModuleNotFoundError", "; list the package in requirements.txt beside the script, or pass --requirements"},
         {"MemoryError", "; raise --memory"},
-        {"\nFileNotFoundError", "; a run sees none of your files unless you pass them with --dir or --input"},
+        {"\nFileNotFoundError", no_files},
+        {"code: 'ENOENT'", no_files},
+        {"MODULE_NOT_FOUND'", "; list the package among the dependencies in package.json"},
+        {"\nEOFError: EOF when reading", "; a run is not interactive, and gets its standard input from --input"},
+        {"code: 'EAI_AGAIN'", "; a run has no network"},
         {"failure in name resolution", "; a run has no network"}};
     size_t len = log.len < TAIL ? log.len : TAIL;
     for (size_t i = 0; len && i < sizeof advice / sizeof *advice; i++)

@@ -170,7 +170,7 @@ const struct cli_option reserve_option[] = {
 
 const struct cli_option data_folder_option[] = {
     {"data", 0, CLI_TEXT, "DIR", AT(wasi.data), .words = "DIR",
-     .doc = "WASI: the folder that is /data; its content is replaced with what the program leaves there"},
+     .doc = "WASI, script, image: the folder that is /data; its content is replaced with what the program leaves there"},
     {.name = NULL}};
 
 const struct cli_option gateway_option[] = {

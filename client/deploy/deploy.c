@@ -83,8 +83,8 @@ static int check_bucket(struct store *s, const struct deployment *d, struct depl
         return dsdn_fail(error, DSDN_E_USAGE, "%s is public; add --public to publish this version, or choose another --name", d->name);
     if (bucket_settings(s->bucket)->enc && !d->spec.encrypted)
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "%s is private, which cannot be changed; choose another --name, or first delete it with `dsdn bucket delete %s --force`", d->name,
-                         d->name);
+                         "%s is private, which cannot be changed; choose another --name, or first delete it with `dsdn bucket delete %s --force`%s", d->name,
+                         d->name, d->intent.type == INTENT_SERVICE ? ", which keeps a service's /data and secrets" : "");
     return bucket_writable(s->bucket, 0, error) == DSDN_E_LOCKED ? DSDN_E_LOCKED : DSDN_OK; /* anything else may pass, or be paid for */
 }
 

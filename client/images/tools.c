@@ -63,6 +63,16 @@ static const char *undecorated(char *line)
     return line;
 }
 
+/* npm ends with the path of its log, and not with the cause. */
+static void drop_log_notice(struct dsdn_text *said)
+{
+    const char *notice = said->len ? strstr(said->bytes, "A complete log of this run") : NULL;
+    const char *end = notice ? memrchr(said->bytes, '\n', (size_t)(notice - said->bytes)) : NULL;
+    if (!end) return;
+    said->len = (size_t)(end - said->bytes);
+    said->bytes[said->len] = 0;
+}
+
 /* The last line goes into the error, and those before it become warnings. */
 static int report(const struct image_builder *b, const struct build_step *step, struct dsdn_text *said,
                   int status, struct dsdn_error *error)
@@ -71,6 +81,7 @@ static int report(const struct image_builder *b, const struct build_step *step, 
     if (WIFSIGNALED(status))
         return dsdn_fail(error, DSDN_E_IO, "%s: %s was killed by signal %d", step->failure, program,
                          WTERMSIG(status));
+    drop_log_notice(said);
     while (said->len && strchr("\n\r ", said->bytes[said->len - 1])) said->bytes[--said->len] = 0;
     if (!said->len)
         return dsdn_fail(error, DSDN_E_IO, "%s: %s exited with status %d", step->failure, program,
