@@ -1,11 +1,16 @@
-/* link: dsdn_catalog dsdn_wallet --wrap=agent_open_transfers --wrap=dsdn_client_fetch --wrap=dsdn_client_push --wrap=client_probe_nodes
- --wrap=client_probe_refuses --wrap=client_upload_for_workload --wrap=dsdn_program_load --wrap=dsdn_program_check_processor
+/* link: dsdn_catalog dsdn_wallet --wrap=agent_open_transfers --wrap=dsdn_client_fetch --wrap=dsdn_client_push
+ --wrap=client_probe_nodes
+ --wrap=client_probe_refuses --wrap=client_upload_for_workload --wrap=dsdn_program_load
+ --wrap=dsdn_program_check_processor
  --wrap=dsdn_program_run --wrap=dsdn_program_end
- --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep --wrap=dsdn_engine_apply --wrap=follower_open --wrap=follower_close
- --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_follow_sync
+ --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep --wrap=dsdn_engine_apply --wrap=follower_open
+ --wrap=follower_close
+ --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status
+ --wrap=dsdn_follow_sync
  --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
  --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end */
-/* Images as workloads, against the reducers: their limits, the life of their layers, and the way to a catalog. */
+/* Images as workloads, against the reducers: their limits, the life of their layers, and the way to a
+ * catalog. */
 #define WORKLOAD_RIG_VERSION 6
 #include "tests/support/workload_rig.h"
 
@@ -112,6 +117,99 @@ static void a_refused_image_costs_nothing(void **unused)
     fails(FORMAT, "use `dsdn run`", run(&OPTIONS(.program = "oci:image")));
     fails(FORMAT, "use `dsdn run`", run(PROGRAM("print(1)", .program = "a.py")));
     assert_true(nodes.upload_cnt == 0 && nonce_of(BOB) == nonce);
+}
+
+static void an_exact_result_stays_within_its_limit_and_names_its_machine(void **unused)
+{
+    static const uint8_t other[32] = {9};
+    (void)unused;
+    declare_image_workers();
+    succeeds(run_image(USUAL, OPTIONS(.nodes = 1), 1));
+    assign();
+    const struct dsdn_row_workload w = *workload();
+    struct dsdn_ev_execution_committed e = {.workload = key,
+                                            .input_hash = w.input_hash,
+                                            .state_root_before = w.state_root_before,
+                                            .state_root_after = other,
+                                            .output_hash = other,
+                                            .trace_root = w.program,
+                                            .instructions = w.steps_max + 1};
+    assert_int_not_equal(chain_event(&chain, worker(), dsdn_EVENT_execution_committed, &e), OK);
+    e.instructions--;
+    e.trace_root = other;
+    assert_int_not_equal(chain_event(&chain, worker(), dsdn_EVENT_execution_committed, &e), OK);
+    e.trace_root = w.program;
+    gives(OK, chain_event(&chain, worker(), dsdn_EVENT_execution_committed, &e));
+}
+
+static void an_image_that_fails_does_not_shorten_its_contract(void **unused)
+{
+    enum { HOURS = 24 };
+    const uint8_t *node = rig_key(NODE_0);
+    (void)unused;
+    declare_image_workers();
+    const struct dsdn_ev_offer_posted offer = {.id = node,
+                                               .images = 1,
+                                               .slots = 1,
+                                               .hours = HOURS,
+                                               .price = {0, TOKEN},
+                                               .expiry = chain.time_ms + HOUR_MS};
+    const struct dsdn_ev_order_posted order = {
+        .id = node, .images = 1, .slots = 1, .hours = HOURS, .price = offer.price, .node = node};
+    rig_event(NODE_0, dsdn_EVENT_offer_posted, &offer);
+    rig_event(BOB, dsdn_EVENT_order_posted, &order);
+    const char *contract = hex_of(dsdn_contract_at(rig_state(), 0)->contract, 64);
+    succeeds(run_image(MODE(FAST, .contract = contract), OPTIONS(PLAIN), 1));
+    for (unsigned try = 0; try < DSDN_WORK_TRIES; try++) {
+        assign();
+        rig_pass(11 * MINUTE_MS);
+    }
+    assert_true(workload()->state == DSDN_WORK_FAILED && workload()->tries == DSDN_WORK_TRIES);
+    assert_int_equal(dsdn_contract_at(rig_state(), 0)->hours, HOURS);
+}
+
+/* The client refuses these first, so the test sends the events itself. */
+static void the_rules_keep_images_from_auctions_and_ordinary_slots(void **unused)
+{
+    const uint8_t *node = rig_key(NODE_0);
+    struct dsdn_ev_offer_posted offer = {.id = node,
+                                         .programs = 1,
+                                         .images = 1,
+                                         .slots = 1,
+                                         .hours = 1,
+                                         .price = {0, TOKEN},
+                                         .expiry = chain.time_ms + HOUR_MS};
+    (void)unused;
+    rent_workers(&chain);
+    gives(DSDN_UNMET(SLOTS_COMMITTED), chain_event(&chain, NODE_0, dsdn_EVENT_offer_posted, &offer));
+    offer.images = 0;
+    rig_event(NODE_0, dsdn_EVENT_offer_posted, &offer);
+    declare_image_workers();
+    succeeds(run_image(USUAL, OPTIONS(PLAIN), 1));
+    rig_event(BOB, dsdn_EVENT_order_posted,
+              &(struct dsdn_ev_order_posted){
+                  .id = node, .programs = 1, .slots = 1, .hours = 1, .price = offer.price, .node = node});
+
+    const struct dsdn_row_workload w = *workload();
+    struct dsdn_ev_workload_submitted e = {.workload = node,
+                                           .kind = w.kind,
+                                           .module = w.module,
+                                           .input = w.input,
+                                           .store = w.store,
+                                           .program = w.program,
+                                           .input_hash = w.input_hash,
+                                           .state_root_before = w.state_root_before,
+                                           .cpu = 2,
+                                           .memory_mb = w.memory_mb,
+                                           .steps_max = w.steps_max,
+                                           .deadline = w.deadline};
+    gives(DSDN_UNMET(WORKLOAD_SHAPE), chain_event(&chain, BOB, dsdn_EVENT_workload_submitted, &e));
+    e.cpu = 1;
+    e.pricing = DSDN_PRICING_AUCTION;
+    gives(DSDN_UNMET(WORKLOAD_SHAPE), chain_event(&chain, BOB, dsdn_EVENT_workload_submitted, &e));
+    e.pricing = DSDN_PRICING_CONTRACT;
+    e.contract = dsdn_contract_at(rig_state(), 0)->contract;
+    gives(DSDN_UNMET(CONTRACT_UNSUITED), chain_event(&chain, BOB, dsdn_EVENT_workload_submitted, &e));
 }
 
 /* ---- layers ---- */
@@ -244,6 +342,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(options_override_the_manifest_and_that_the_defaults),
         TEST(a_refused_image_costs_nothing),
+        TEST(an_exact_result_stays_within_its_limit_and_names_its_machine),
+        TEST(an_image_that_fails_does_not_shorten_its_contract),
+        TEST(the_rules_keep_images_from_auctions_and_ordinary_slots),
         TEST(a_layer_stays_for_30_days_after_its_last_use),
         TEST(no_cleanup_deletes_a_layer_that_a_workload_needs),
         TEST(a_published_layer_must_be_there),

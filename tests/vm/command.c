@@ -80,14 +80,18 @@ static long echo(void)
     return 0;
 }
 
-static long call_proxy(void)
+/* With a host, it asks for a tunnel. */
+static long call_proxy(const char *variable, const char *host)
 {
-    const char *url = getenv(operand);
+    const char *url = getenv(variable);
     if (!url) return -1;
     struct sockaddr_in to = {
         AF_INET, htons((uint16_t)strtol(strrchr(url, ':') + 1, NULL, 10)), {htonl(INADDR_LOOPBACK)}, {0}};
     file = socket(AF_INET, SOCK_STREAM, 0);
-    return file < 0 || connect(file, (struct sockaddr *)&to, sizeof to) != 0 ? -1 : copy(file, STDOUT_FILENO);
+    if (file < 0 || connect(file, (struct sockaddr *)&to, sizeof to) != 0) return -1;
+    return host && dprintf(file, "CONNECT %s HTTP/1.1\r\nHost: %s\r\n\r\n", host, host) < 0
+               ? -1
+               : copy(file, STDOUT_FILENO);
 }
 
 /* Reading first means that the later writes cause no fault, and so set no time. */
@@ -162,7 +166,8 @@ static long act(const char *name)
     ACTION("listen", listen_on(AF_INET));
     ACTION("listen6", listen_on(AF_INET6));
     ACTION("echo", echo());
-    ACTION("proxy", call_proxy());
+    ACTION("proxy", call_proxy(operand, NULL));
+    ACTION("tunnel", call_proxy("HTTPS_PROXY", operand));
     ACTION("map", map());
     ACTION("poke", mapped ? ++mapped[number] : -1);
     ACTION("count", mapped ? count() : -1);

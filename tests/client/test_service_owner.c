@@ -1,0 +1,259 @@
+/* link: dsdn_deploy dsdn_wallet --wrap=agent_open_transfers --wrap=dsdn_client_fetch --wrap=dsdn_client_push
+ --wrap=client_probe_nodes
+ --wrap=client_probe_refuses --wrap=client_upload_for_workload --wrap=dsdn_program_load
+ --wrap=dsdn_program_check_processor
+ --wrap=dsdn_program_run --wrap=dsdn_program_end
+ --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep --wrap=dsdn_engine_apply --wrap=follower_open
+ --wrap=follower_close
+ --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status
+ --wrap=dsdn_follow_sync
+ --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
+ --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end */
+/* The nodes, contracts and tokens of a service, as its owner's client handles them; against the reducers. */
+#define WORKLOAD_RIG_VERSION 6
+#include "tests/support/workload_rig.h"
+
+#include "client/deploy/service/contact.h"
+#include "client/privacy.h"
+
+enum { SLOT_PRICE = TOKEN / 20, HOURS = 48, SLOT_MB = 512, COMMIT_FEE = TOKEN / 1000 };
+
+static struct owned shop, blog;
+static struct slot_plan plan;
+
+static void init(struct owned *s, const char *name)
+{
+    succeeds(owned_init(s, rig.client, &(struct deploy_options){.name = name}, no_error()));
+    s->deployment.intent.type = INTENT_SERVICE;
+    s->deployment.spec = intent_compile(s->deployment.intent);
+    s->version = (struct service_version){
+        .manifest_len = 1, .memory_mb = SLOT_MB, .max_price = TOKEN, .hours = HOURS, .save_s = 60};
+    s->commit_fee = COMMIT_FEE;
+    for (int i = 0; i < NODES; i++) owned_set_health(s, rig_key(NODE_0 + i), SLOT_ANSWERS);
+    owned_remember(s, false);
+}
+
+/* Each node is dearer than the one before. */
+static int set_up_market(void **unused)
+{
+    int rc = set_up(unused);
+    for (int i = 0; i < NODES; i++) {
+        struct dsdn_ev_worker_declared e = rent_worker(&chain, NODE_0 + i);
+        const struct dsdn_ev_offer_posted offer = {.id = e.node_id,
+                                                   .images = 1,
+                                                   .slots = 4,
+                                                   .hours = DSDN_BOOK_HOURS_MAX,
+                                                   .price = {0, (uint64_t)(i + 1) * SLOT_PRICE},
+                                                   .expiry = chain.time_ms + 2 * HOUR_MS};
+        e.images = 1;
+        e.memory_mb = SLOT_MB;
+        rig_event(NODE_0 + i, dsdn_EVENT_worker_declared, &e);
+        rig_event(NODE_0 + i, dsdn_EVENT_offer_posted, &offer);
+    }
+    init(&shop, "shop");
+    init(&blog, "blog");
+    return rc;
+}
+
+static uint64_t tokens(void)
+{
+    return dsdn_chain_spendable(rig_state(), rig_key(BOB), chain.time_ms);
+}
+
+/* ---- contracts ---- */
+
+static void place(struct owned *s)
+{
+    succeeds(owned_choose(s, &plan, no_error()));
+    succeeds(owned_buy(s, &plan, no_error()));
+    s->listed = s->deployment.service;
+    succeeds(owned_cancel_unlisted(s, no_error()));
+}
+
+static uint32_t hours_left(const struct owned *s)
+{
+    struct dsdn_row_contract contracts[OWNED_NODES_MAX];
+    uint32_t sum = 0;
+    for (uint32_t i = owned_contracts(s, contracts); i--;) sum += owned_hours_left(s, &contracts[i]);
+    return sum;
+}
+
+static void a_service_pays_for_and_cancels_only_its_own_contracts(void **unused)
+{
+    const uint64_t before = tokens(), hourly = 3 * (uint64_t)SLOT_PRICE, fees = 4 * (uint64_t)ROW_FEE;
+    (void)unused;
+    place(&shop);
+    place(&blog);
+    assert_int_equal(before - tokens(), hourly * 2 * HOURS + fees);
+    shop.listed.place_cnt = 0;
+    succeeds(owned_cancel_unlisted(&shop, no_error()));
+    assert_int_equal(before - tokens(), hourly * (HOURS + 1) + fees);
+    assert_int_equal(hours_left(&shop), 2);
+    assert_int_equal(hours_left(&blog), 2 * HOURS);
+}
+
+static void the_contracts_of_a_killed_command_are_used_and_longer_ones_replace_them(void **unused)
+{
+    (void)unused;
+    place(&shop);
+    const uint64_t before = tokens();
+    init(&shop, "shop");
+    place(&shop);
+    assert_true(tokens() == before && shop.listed.place_cnt == 2);
+    shop.days = 5;
+    place(&shop);
+    assert_int_equal(hours_left(&shop), 2 * (5 * 24 + 1));
+    assert_int_equal(shop.deployment.ends_ms, chain.time_ms + 5 * DAY_MS);
+}
+
+static void later_commands_keep_to_the_named_nodes(void **unused)
+{
+    struct privacy named = {.on = (const char *[]){hex_of(rig_key(NODE_0 + 2), 16)}, .on_cnt = 1};
+    (void)unused;
+    shop.options.privacy = &named;
+    for (int round = 0; round < 2; round++) {
+        place(&shop);
+        assert_true(shop.listed.place_cnt == 1 && owned_lists(&shop.listed, rig_key(NODE_0 + 2)));
+        shop.options.privacy = NULL;
+    }
+    assert_has(rig.notices, "has no standby");
+}
+
+static void a_plan_needs_memory_a_fair_price_consent_and_tokens(void **unused)
+{
+    (void)unused;
+    blog.version.max_price = SLOT_PRICE - 1;
+    fails(INCOMPLETE, "raise `max_price`", owned_choose(&blog, &plan, no_error()));
+    blog.version.memory_mb++;
+    fails(INCOMPLETE, "lower `memory`", owned_choose(&blog, &plan, no_error()));
+    rig_transfer(BOB, rig_key(ALICE), tokens() - 10 * TOKEN);
+    succeeds(owned_choose(&shop, &plan, no_error()));
+    assert_in_range(plan.cost, 4 * TOKEN, 5 * TOKEN);
+    assert_true(rig.price.amount >= plan.cost + owned_data_need(&shop, 1));
+    rig.declines = true;
+    fails(INTERRUPTED, "", owned_choose(&shop, &plan, no_error()));
+    rig_transfer(BOB, rig_key(ALICE), 9 * TOKEN);
+    fails(INCOMPLETE, "no contract was bought", owned_choose(&shop, &plan, no_error()));
+}
+
+/* ---- the account of /data ---- */
+
+static void the_nodes_get_few_tokens_at_a_time(void **unused)
+{
+    const uint64_t daily = UINT64_C(24) * 60 * COMMIT_FEE;
+    (void)unused;
+    shop.unattended = true;
+    succeeds(owned_fund_data(&shop, 1, no_error()));
+    assert_int_equal(owned_data_balance(&shop), daily);
+    chain.keys[FILE_OWNER] = shop.data_key;
+    rig_transfer(FILE_OWNER, rig_key(ALICE), daily);
+    rig_pass(HOUR_MS);
+    succeeds(owned_fund_data(&shop, 1, no_error()));
+    assert_int_equal(owned_data_balance(&shop), 0);
+    rig_pass(DAY_MS);
+    const uint64_t before = tokens();
+    succeeds(owned_fund_data(&shop, 365, no_error()));
+    assert_int_equal(owned_data_balance(&shop), before / 10);
+}
+
+static void a_refund_leaves_the_data_and_its_rent_unless_it_is_to_delete_them(void **unused)
+{
+    struct file head, own;
+    struct bucket_id id;
+    (void)unused;
+    chain.keys[FILE_OWNER] = shop.data_key;
+    succeeds(owned_fund_data(&shop, 1, no_error()));
+    bucket_id_of(&shop.data_key, SERVICE_BUCKET, &id);
+    file_make(&head, FILE_OWNER, 1);
+    memcpy(head.id, id.head, 32);
+    gives(OK, file_declare(&chain, &head, 1));
+    chain.nonces[BOB] = nonce_of(BOB);
+    file_store(&chain, &own, BOB, 2, 1);
+    gives(OK, rent_pay(&chain, BOB, FILE_OWNER, TOKEN));
+    const uint64_t before = tokens() + owned_data_balance(&shop);
+    succeeds(owned_refund_data(&shop, false, no_error()));
+    assert_true(owned_has_data(&shop));
+    assert_in_range(tokens(), before - COMMIT_FEE, before);
+    succeeds(owned_refund_data(&shop, true, no_error()));
+    assert_false(owned_has_data(&shop));
+    assert_in_range(tokens(), before + TOKEN - COMMIT_FEE, before + TOKEN);
+    assert_int_not_equal(client_quote_object(rig.client, own.id), DSDN_NO_ROW);
+    shop.deployed = true;
+    fails(NOT_FOUND, "starts it with an empty one", owned_prepare(&shop, no_error()));
+}
+
+/* ---- what the node is told; the test plays it ---- */
+
+static struct service_description *received;
+static struct service_status reported;
+
+static void on_request(void *self, struct mux_stream *s)
+{
+    uint8_t response[SERVICE_STATUS_MAX];
+    struct dsdn_view body;
+    (void)self;
+    if (!mux_is_finished(s)) return;
+    body.len = mux_peek(s, &body.bytes);
+    if (body.len)
+        succeeds(service_description_open(body, chain.log.genesis.hash, &chain.keys[NODE_0], &received,
+                                          no_error()));
+    mux_consume(s, body.len);
+    (void)mux_write(s, response, service_status_encode(&reported, response));
+    mux_close(s);
+    rig.ticks += HOUR_MS;
+}
+
+static void on_stream(void *self, struct mux_stream *s, uint8_t kind, const uint8_t *head, size_t len)
+{
+    (void)kind;
+    assert_true(len == 32 && dsdn_equal32(head, shop.id));
+    mux_watch(s, on_request, self);
+}
+
+static int with_node(int (*step)(struct contact *c, struct dsdn_error *error))
+{
+    struct contact c;
+    int pair[2];
+    succeeds(contact_open(&c, &shop, no_error()));
+    assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, pair), 0);
+    const struct mux_link_options options = {.loop = &c.loop, .accept = on_stream};
+    struct mux_link *far_end = mux_link_over(&options, pair[1], false);
+    memcpy(c.links[0].node, rig_key(NODE_0), 32);
+    c.links[c.link_cnt++].link = mux_link_over(&options, pair[0], true);
+    int rc = step(&c, no_error());
+    mux_link_close(far_end);
+    return contact_close(&c, rc);
+}
+
+static void the_node_gets_a_newer_description_and_is_awaited_at_the_end(void **unused)
+{
+    struct dsdn_sign_key data_key;
+    (void)unused;
+    shop.deployment.intent.priority = INTENT_LOW;
+    place(&shop);
+    reported.probe = (struct service_probe){.role = SERVICE_LEAVING, .generation = chain.time_ms + HOUR_MS};
+    succeeds(with_node(contact_announce));
+    assert_true(received->has_body && received->header.generation > reported.probe.generation);
+    assert_false(received->body.is_public || received->body.creates_data);
+    dsdn_sign_key_from_seed(&data_key, received->body.data_seed);
+    assert_memory_equal(data_key.public_key, shop.data_key.public_key, 32);
+    service_description_free(received);
+    fails(INCOMPLETE, "has not finished saving", with_node(contact_await_end));
+    reported.probe.role = SERVICE_ENDED;
+    succeeds(with_node(contact_await_end));
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up_market, tear_down)
+    const struct CMUnitTest tests[] = {
+        TEST(a_service_pays_for_and_cancels_only_its_own_contracts),
+        TEST(the_contracts_of_a_killed_command_are_used_and_longer_ones_replace_them),
+        TEST(later_commands_keep_to_the_named_nodes),
+        TEST(a_plan_needs_memory_a_fair_price_consent_and_tokens),
+        TEST(the_nodes_get_few_tokens_at_a_time),
+        TEST(a_refund_leaves_the_data_and_its_rent_unless_it_is_to_delete_them),
+        TEST(the_node_gets_a_newer_description_and_is_awaited_at_the_end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
