@@ -17,16 +17,15 @@ static uint8_t module[32], name[32], key[32];
 static const uint8_t zero[32], hash[32] = {7};
 
 /* CAROL submits BOB's program.  Each node's key has FUNDS for bonds, and ALICE has staked on NODE_0. */
-static int begin(void **unused)
+static int open_market(uint8_t version)
 {
-    (void)unused;
     struct dsdn_sign_key keys[VOTERS];
     struct dsdn_rec_validator_entry validators[VOTERS];
     for (int i = 0; i < VOTERS; i++) {
         keys[i] = key_of((uint8_t)(VOTER_0 + i));
         validators[i] = (struct dsdn_rec_validator_entry){.id = keys[i].public_key, .stake = {0, 50000 * TOKEN}};
     }
-    rent_open(&chain, (struct chain_options){.version = 5, .validators = validators, .validator_cnt = VOTERS});
+    rent_open(&chain, (struct chain_options){.version = version, .validators = validators, .validator_cnt = VOTERS});
     chain_set(&chain, "clock_step_ms", 315360000000);
     chain_set(&chain, "receipt_min", 10);
     chain_set(&chain, "row_fee", 0);
@@ -39,6 +38,16 @@ static int begin(void **unused)
     gives(OK, file_declare(&chain, &program, 3));
     dsdn_object_key(key_bytes(&chain, BOB), program.id, module);
     return 0;
+}
+
+static int begin(void **unused)
+{
+    return (void)unused, open_market(5);
+}
+
+static int begin_at_6(void **unused)
+{
+    return (void)unused, open_market(6);
 }
 
 static int end(void **unused)
@@ -463,6 +472,14 @@ static void a_third_of_the_power_refutes_a_result(void **unused)
     assert_int_equal(spent(), 3); /* one try at a Linux program */
 }
 
+static void from_version_6_a_refuted_linux_program_costs_no_stake(void **unused)
+{
+    (void)unused;
+    dispute(2, 0);
+    assert_int_equal(dsdn_stake_of(chain_state(&chain), key_bytes(&chain, NODE_0), key_bytes(&chain, ALICE), 1), STAKE);
+    assert_int_equal(earned(), 0);
+}
+
 static void a_false_challenge_costs_a_twentieth_of_the_bond(void **unused)
 {
     (void)unused;
@@ -598,6 +615,7 @@ int main(void)
         TEST(reputation_halves_each_month),
         TEST(a_model_earns_only_from_paid_inferences),
         TEST(a_third_of_the_power_refutes_a_result),
+        cmocka_unit_test_setup_teardown(from_version_6_a_refuted_linux_program_costs_no_stake, begin_at_6, end),
         TEST(a_false_challenge_costs_a_twentieth_of_the_bond),
         TEST(a_tie_pays_the_node_and_costs_only_the_fee),
         TEST(so_does_a_vote_without_a_quorum),
