@@ -393,7 +393,7 @@ static void ambiguous_messages_are_not_passed_on(void **state)
 {
     static const char *const requests[] = {
         "POST / HTTP/1.1\r\nHost: app\r\nTransfer-Encoding: gzip, chunked\r\n\r\n",
-        "POST / HTTP/1.1\r\nHost: app\r\nContent-Length : 30\r\n\r\n" GET,
+        ("POST / HTTP/1.1\r\nHost: app\r\nContent-Length : 30\r\n\r\n" GET),
         "CONNECT / HTTP/1.1\r\nHost: app\r\n\r\n", "GET other HTTP/1.1\r\nHost: app\r\n\r\n"};
     (void)state;
     for (size_t i = 0; i < sizeof requests / sizeof *requests; i++) {
