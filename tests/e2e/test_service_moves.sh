@@ -5,7 +5,7 @@ set -u
 if [ -z "${DSDN_OWN_NETWORK:-}" ]; then
     # shellcheck source=tests/e2e/harness.sh
     . "$(dirname "$0")/harness.sh"
-    needs ip nft nsenter namespaces mkfs.erofs mmdebstrap
+    needs ip nft nsenter namespaces mkfs.erofs apt-get
     "$1/dsdn" image build node >/dev/null || exit 1 # while there is a way to the packages
     rights=()
     [ $UID = 0 ] || rights=(--map-current-user --keep-caps)
