@@ -6,6 +6,7 @@
 #include "services/host/bucket_remote_beside.h"
 #include "services/host/host.h"
 #include "services/host/light.h"
+#include "sinks/buckets/commit.h"
 #include "statemachine/system.h"
 
 #include <errno.h>
@@ -50,11 +51,22 @@ static bool head_stands(const struct dsdn_state *s, const struct dsdn_row_object
     return o->has_manifest && !dsdn_rent_expired(s, o);
 }
 
+uint64_t remote_erased_head(const struct remote *remote, const struct bucket_id *bucket)
+{
+    const struct dsdn_state *s = remote_state(remote);
+    uint32_t row = dsdn_query_object(s, bucket->owner, bucket->head);
+    if (row == DSDN_NO_ROW || !dsdn_object_at(s, row)->deleted) return 0;
+    uint32_t commit = remote_chunk_row(s, bucket, bucket_root_pack(dsdn_object_at(s, row)->manifest));
+    return commit == DSDN_NO_ROW || dsdn_chunk_to_go(s, commit) ? dsdn_object_at(s, row)->declared_ms : 0;
+}
+
 static bool read_head(void *self, const struct bucket_id *bucket, struct remote_head *head)
 {
     const struct dsdn_state *s = remote_state(self);
     uint32_t row = dsdn_query_object(s, bucket->owner, bucket->head);
     if (row == DSDN_NO_ROW || !head_stands(s, dsdn_object_at(s, row))) return false;
+    const struct remote *r = self;
+    if (r->funding && remote_erased_head(r, bucket)) return false;
     memcpy(head->root, dsdn_object_at(s, row)->manifest, 32);
     head->moved_ms = dsdn_object_at(s, row)->declared_ms;
     return true;

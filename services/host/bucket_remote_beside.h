@@ -9,4 +9,8 @@
 int remote_open_beside(struct host *host, const struct remote_options *options, const char *funding,
                        struct remote **remote, int *fd, struct dsdn_error *error);
 
+/* If a head and its commit have both been deleted, this returns when that head was declared; otherwise 0. For
+ * these remotes such a bucket does not exist, and can be created again. */
+uint64_t remote_erased_head(const struct remote *remote, const struct bucket_id *bucket);
+
 #endif

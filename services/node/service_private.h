@@ -78,6 +78,7 @@ struct hosted {
     char failure[SERVICE_TEXT_CAP];
 
     struct hosted_space data;
+    uint64_t erased_head; /* of remote_erased_head, when the spool was last discarded for it */
     struct hosted_peer peer;
     struct failover failover;
     struct failover_decision decision;

@@ -160,6 +160,19 @@ static int read_lease(struct hosted *h, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+/* The spool would otherwise publish the files of a deleted service again. */
+static void forget_erased_data(struct hosted *h)
+{
+    struct bucket_id id;
+    bucket_id_of(&h->data.key, SERVICE_BUCKET, &id);
+    uint64_t erased = remote_erased_head(h->data.remote, &id);
+    if (!erased || erased == h->erased_head) return;
+    h->erased_head = erased;
+    h->held_term = 0;
+    hosted_space_discard(h);
+    h->data.lease = (struct service_lease_state){.asked = false};
+}
+
 void hosted_space_step(struct hosted *h)
 {
     struct hosted_space *d = &h->data;
@@ -170,6 +183,7 @@ void hosted_space_step(struct hosted *h)
         d->unread = error;
         d->retry_ms = now_ms + HOSTED_RETRY_MS;
     }
+    if (d->space && !h->instance) forget_erased_data(h);
     if (!d->space) return;
     workers_done(d->jobs);
     bool changed = remote_turn(d->remote, now_ms);

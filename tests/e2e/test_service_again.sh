@@ -1,0 +1,27 @@
+#!/bin/bash
+# A service that was deleted can be deployed again under its name, and starts with an empty /data, on its old node and on another.
+# usage: test_service_again.sh DIRECTORY with the programs
+set -u
+# shellcheck source=tests/e2e/hosted.sh
+. "$(dirname "$0")/hosted.sh"
+start_image_network "$1" DSDN_ECONOMY=1
+
+deploy_notes
+ends 0 dsdn service status notes --json
+mapfile -t used < <(jq -r '.details.nodes[].node' out)
+ends 0 dsdn market workers --json
+fresh=$(jq -r '.details.list[].id' out | grep -v -m1 -e "${used[0]}" -e "${used[1]}")
+echo 'priority: low' >>notes/dsdn.yaml
+
+for node in "${used[0]}" "$fresh" "${used[1]}"; do
+    set_note deleted
+    ends 0 dsdn service delete notes --yes
+    ends 0 dsdn deploy notes --on "$node" --timeout 60
+    answers v1:empty
+done
+
+set_note kept
+ends 0 dsdn service stop notes
+ends 0 dsdn deploy notes --on "${used[0]}"
+answers v1:kept
+exit $failed
