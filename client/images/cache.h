@@ -2,8 +2,8 @@
  *
  *     files/HASH        a layer or machine.  Commands that use it hold a shared lock
  *     files/HASH.tree   its extracted copy, if one was needed
- *     recipes/KEY       JSON that names the file which was built from the inputs with that hash.  Its builder
- * holds the lock work/XXXXXX       a command's temporary files.  It is removed once nobody holds its lock
+ *     recipes/KEY       JSON that names the file built from inputs with that hash.  Its builder locks it
+ *     work/XXXXXX       a command's temporary files.  It is removed once nobody holds its lock
  *
  * A file is hashed once.  It then gets a fixed modification time, so a later write shows.  Its access time
  * orders the eviction. */
