@@ -57,6 +57,14 @@ struct dsdn_value {
     uint8_t id[32];
 };
 
+/* Which JSON responses of a route a client can have in three parts (net/envelope.h). */
+enum dsdn_envelope_scope {
+    DSDN_ENVELOPE_ALL,
+    DSDN_ENVELOPE_ERRORS, /* those of dsdn_answer_error: the others are users' content */
+    DSDN_ENVELOPE_NONE,   /* the route belongs to a user's application or to a foreign protocol */
+};
+
+struct dsdn_envelope;
 struct dsdn_server;
 struct dsdn_request;
 
@@ -80,6 +88,7 @@ struct dsdn_route {
     bool (*begin)(void *self, struct dsdn_request *r);
     /* If this returns false, the table is searched as if it lacked the row.  It may read the request's headers.  May be NULL. */
     bool (*applies)(void *self, const struct dsdn_request *r);
+    enum dsdn_envelope_scope envelope;
 };
 
 struct dsdn_request {
@@ -92,6 +101,10 @@ struct dsdn_request {
     void *state; /* the handler's */
     /* Called once, when the request is over: answered, or its client went away.  r is no more after it. */
     void (*gone)(struct dsdn_request *r);
+    enum dsdn_envelope_scope envelope; /* the route's, unless the handler changes it */
+    /* Set by a handler that answers from another state than the server's newest: the number of batches in that state. */
+    bool has_position;
+    uint64_t position;
 };
 
 struct dsdn_server_options {
@@ -118,6 +131,8 @@ struct dsdn_server_options {
     /* For large bodies: a connection has 256 KiB instead of 32 for heads and pieces of bodies, so that it needs fewer system calls.
      * The socket's own buffers are left to the kernel, which grows them further than SO_RCVBUF may. */
     bool bulk;
+    /* Writes the members of `audit`.  NULL: the server has no three-part responses. */
+    void (*audit)(void *self, const struct dsdn_envelope *e, struct dsdn_text *t);
 };
 
 /* dsdn_server_new listens, and raises the process' soft limit of open files to the hard one.  USAGE for a
