@@ -79,6 +79,7 @@ DSDN_RULE_SINCE(6, blocked_content_may_be_dropped)
 
 DSDN_RULE_SINCE(6, images_are_workloads)
 DSDN_RULE_SINCE(6, modules_are_large)
+DSDN_RULE_SINCE(6, gpu_claims_are_measured)
 DSDN_RULE_BEFORE(6, vote_on_linux_program_slashes)
 
 #undef DSDN_RULE

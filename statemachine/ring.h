@@ -29,6 +29,9 @@ void dsdn_ring_begin(struct dsdn_ring_walk *w, const struct dsdn_table *t, uint6
  * once.  A row comes as often as it has places. */
 uint32_t dsdn_ring_next(struct dsdn_ring_walk *w);
 
+/* dsdn_ring_place returns the place of the row that dsdn_ring_next has just returned. */
+uint64_t dsdn_ring_place(const struct dsdn_ring_walk *w);
+
 /* dsdn_ring_covers: would a walk that began at `start` have met the row by now, if the row were on the ring?  The walk must have
  * visited a place, or have ended. */
 bool dsdn_ring_covers(const struct dsdn_ring_walk *w, uint64_t start, uint32_t row);

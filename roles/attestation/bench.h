@@ -18,4 +18,25 @@ uint32_t dsdn_bench_opening_build(const uint8_t draw[32], uint32_t side, const u
 enum dsdn_entry_verdict dsdn_bench_opening_judge(const uint8_t seed[32], const uint8_t draw[32], uint32_t side, const uint8_t root[32],
                                                  struct dsdn_view proof);
 
+/* ---- GPU benchmarks: in each round every row of A is XORed with a mask, and the product is folded into the result ---- */
+
+#define DSDN_BENCH_ROUNDS_MAX 4096u
+
+/* dsdn_bench_gpu_seed derives the seed of the GPU benchmark from that of its challenge. */
+void dsdn_bench_gpu_seed(const uint8_t seed[32], uint8_t gpu_seed[32]);
+
+/* dsdn_bench_mask writes the `side` bytes of one round's mask. */
+void dsdn_bench_mask(const uint8_t seed[32], uint32_t side, uint32_t round, uint8_t *mask);
+
+/* dsdn_bench_fold adds an entry of a round's product to the result.  It is not linear, so rounds cannot be merged. */
+static inline uint32_t dsdn_bench_fold(uint32_t result, int32_t entry)
+{
+    uint32_t mixed = (result + (uint32_t)entry) * 0x9E3779B1u;
+    return mixed ^ mixed >> 15;
+}
+
+/* dsdn_bench_rounds_judge is dsdn_bench_opening_judge for a GPU benchmark, or with 0 rounds for a basic one. */
+enum dsdn_entry_verdict dsdn_bench_rounds_judge(const uint8_t seed[32], const uint8_t draw[32], uint32_t side, uint32_t rounds,
+                                                const uint8_t root[32], struct dsdn_view proof);
+
 #endif

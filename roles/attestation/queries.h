@@ -31,6 +31,18 @@ bool dsdn_attestation_said(const struct dsdn_state *s, const uint8_t node[32], c
 /* dsdn_attestation_listed returns the listed model with these PCI IDs, or NULL. */
 const struct dsdn_row_listed_device *dsdn_attestation_listed(const struct dsdn_state *s, uint32_t pci);
 
+/* dsdn_attestation_in_time: is the duration acceptable for the model that the worker claims?  Any is, unless its time is listed. */
+bool dsdn_attestation_in_time(const struct dsdn_state *s, const struct dsdn_row_device *a, uint64_t duration_ms);
+
+/* dsdn_attestation_gpu_supported: does a valid GPU benchmark show a speed that fits the claimed model, and is that model listed? */
+bool dsdn_attestation_gpu_supported(const struct dsdn_state *s, const struct dsdn_row_device *a, uint64_t time_ms);
+
+/* dsdn_attestation_round_ms returns the duration of one product in the latest benchmark that was passed. */
+static inline uint64_t dsdn_attestation_round_ms(const struct dsdn_row_device *a)
+{
+    return a->passed_rounds ? (a->duration_ms + a->passed_rounds - 1) / a->passed_rounds : a->duration_ms;
+}
+
 /* dsdn_attestation_score returns 0 to 100 points. */
 uint32_t dsdn_attestation_score(const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms);
 

@@ -36,7 +36,7 @@ static inline bool compute_is_matrix(uint8_t kind)
 }
 
 /* For matrices, the three hashes are the roots of A, of the transpose of B and of the product that is checked.  For a benchmark,
- * program is the seed, and state_root is the draw or zero. */
+ * program is the seed, and state_root is the draw or zero.  The result of a GPU benchmark has its seed in input_hash. */
 struct compute_order {
     uint8_t kind;   /* enum dsdn_work_kind, or one of the above */
     uint8_t kernel; /* enum dsdn_kernel */
@@ -44,6 +44,9 @@ struct compute_order {
     uint8_t program[32], input_hash[32], state_root[32];
     uint64_t steps_max;
     uint32_t processes, processors, memory_mb; /* of a Linux program (sinks/exec/program.h) */
+    struct {
+        uint32_t side, rounds, allowed_ms;
+    } gpu; /* the GPU benchmark that is offered or has to be opened; zero if there is none */
 };
 
 /* compute_most: the most bytes that a part of such a workload may have. */

@@ -233,6 +233,10 @@ struct errand {
     uint8_t *proof;                     /* BENCH and CHECK: from dsdn_node_proved, or NULL */
     uint32_t proof_len;
     uint32_t rounds; /* CHECK: how often it was started again */
+    uint8_t party[32];   /* CHECK and WATCH: the operator whose result it is (checks.h) ... */
+    uint64_t served_ms;  /* ... when a run for that operator last began, by our ticks; 0: never ... */
+    uint64_t started_ms; /* ... when this one did ... */
+    uint8_t yields;      /* ... and how often it had to give way to others */
     uint8_t state; /* of its row, enum dsdn_work_state */
     uint8_t step;  /* REST: to be run; WORK: it runs; READY, SAID: its event */
     bool due;      /* the state says so still */

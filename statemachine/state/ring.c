@@ -244,11 +244,16 @@ uint32_t dsdn_ring_next(struct dsdn_ring_walk *w)
     return points & (points - 1) ? r->number[cell] / points : r->number[cell] >> __builtin_ctz(points);
 }
 
+uint64_t dsdn_ring_place(const struct dsdn_ring_walk *w)
+{
+    return w->table->ring->place[w->cell - 1];
+}
+
 bool dsdn_ring_covers(const struct dsdn_ring_walk *w, uint64_t start, uint32_t row)
 {
     uint64_t place[POINTS_MOST];
     if (!w->left) return true;
-    uint64_t walked = w->table->ring->place[w->cell - 1] - start;
+    uint64_t walked = dsdn_ring_place(w) - start;
     places(w->table, row, place);
     for (uint32_t i = 0; i < w->table->ring_points; i++)
         if (place[i] - start <= walked) return true;
