@@ -1,6 +1,7 @@
 /* run.c: runs the program of a deployment, from what its bucket has: on nodes if it is public or they are named, and otherwise on this machine. */
 #include "client/deploy/private.h"
 
+#include "client/deploy/priority.h"
 #include "client/catalog/run.h"
 #include "client/deploy/tool.h"
 #include "client/job.h"
@@ -155,26 +156,26 @@ static int await_free_processor(struct dsdn *a, struct dsdn_error *error)
     return rc;
 }
 
-static int schedule(struct running *r, struct dsdn_error *error)
+int deploy_schedule(struct dsdn *client, struct intent_spec *spec, struct dsdn_error *error)
 {
-    struct intent_spec *spec = &r->deployment->spec;
     struct job job = {.asks = ASKS};
-    int rc = agent_begin(r->client, AGENT_READS, error);
+    int rc = agent_begin(client, AGENT_READS, error);
     if (rc) return rc;
-    const struct intent_spec on_nodes = intent_compile((struct intent){r->deployment->intent.type, r->deployment->intent.priority, INTENT_PUBLIC});
-    job.asks.replicas = spec->nodes = on_nodes.nodes;
-    if (spec->nodes > 1 && client_job_taken(&job, r->client, NULL)) {
-        agent_warn(r->client, "%s", TR(r->client, "warning: the network has no second operator to check the result; one node runs it"));
+    job.asks.replicas = spec->nodes;
+    if (spec->nodes > 1 && client_job_taken(&job, client, NULL)) {
+        agent_warn(client, "%s", TR(client, "warning: the network has no second operator to check the result; one node runs it"));
         spec->nodes = 1;
     }
-    return agent_end(r->client, on_nodes.patient ? await_free_processor(r->client, error) : DSDN_OK);
+    return agent_end(client, spec->patient ? await_free_processor(client, error) : DSDN_OK);
 }
 
 static int run_on_nodes(struct running *r, uint8_t workload[32], struct dsdn_result **result, struct dsdn_error *error)
 {
     const struct intent_spec *spec = &r->deployment->spec;
     char hex[65];
-    int rc = schedule(r, error);
+    struct intent_spec on_nodes = intent_compile((struct intent){r->deployment->intent.type, r->deployment->intent.priority, INTENT_PUBLIC});
+    int rc = deploy_schedule(r->client, &on_nodes, error);
+    r->deployment->spec.nodes = on_nodes.nodes;
     r->run.nodes = r->options->privacy && r->deployment->intent.type != INTENT_AI ? 0 : spec->nodes; /* 0: as --on implies */
     r->run.copies = spec->copies;
     r->run.days = r->announces ? 0 : r->options->days; /* the days of a deployment are for its bucket */

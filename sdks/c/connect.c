@@ -10,6 +10,9 @@
 #include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <unistd.h>
+
+#define DEV_NAME "dev" /* in the genesis of the development network */
 
 static const char *variable(const char *name)
 {
@@ -34,14 +37,34 @@ static int choose_gateway(const struct sdk_options *o, const char *home, char **
     return (*gateway = strdup(given)) ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the options");
 }
 
+static bool has_genesis(const char *home)
+{
+    char path[PATH_MAX];
+    return snprintf(path, sizeof path, "%s/genesis.json", home) < (int)sizeof path && access(path, F_OK) == 0;
+}
+
+/* Returns whether it is the home of the development network, although the caller did not ask for that. */
+static bool default_home(const struct sdk_options *o, char home[PATH_MAX])
+{
+    char dev[DEV_PATH_CAP];
+    const char *user = variable("HOME");
+    if (!o->join && !o->network) return dev_default_home(home, PATH_MAX);
+    bool wants_dev = !o->join && strcmp(o->network, DEV_NAME) == 0 && dev_directory(dev) && dev_is_running(dev);
+    if (!wants_dev || snprintf(home, PATH_MAX, "%s/user", dev) >= PATH_MAX) (void)snprintf(home, PATH_MAX, "%s/.dsdn", user ? user : ".");
+    return false;
+}
+
 /* The path is absolute, because the host may change its directory later. */
-static int choose_home(const struct sdk_options *o, char home[PATH_MAX], bool *is_development, struct dsdn_error *error)
+static int choose_home(struct sdk_options *o, char home[PATH_MAX], bool *is_development, struct dsdn_error *error)
 {
     char usual[PATH_MAX];
-    const char *path = o->home ? o->home : variable("DSDN_HOME"), *user = variable("HOME");
-    if (!path && o->join) (void)snprintf(usual, sizeof usual, "%s/.dsdn", user ? user : ".");
-    if (!path && !o->join) *is_development = dev_default_home(usual, sizeof usual);
+    const char *path = o->home ? o->home : variable("DSDN_HOME");
+    if (!path) *is_development = default_home(o, usual);
     if (!path) path = usual;
+    if (o->network && !o->join && !has_genesis(path)) {
+        if (strcmp(o->network, DEV_NAME) == 0) return dsdn_fail(error, DSDN_E_AGAIN, DEV_NOT_RUNNING);
+        o->join = o->network;
+    }
     int rc = o->join ? dsdn_private_dir_make(path, error) : DSDN_OK;
     if (rc) return rc;
     if (realpath(path, home)) return DSDN_OK;
@@ -56,9 +79,10 @@ static void on_row_lost(void *sdk, const struct dsdn_error *why)
 
 static int open_client(struct dsdn_sdk_call *call, struct dsdn **client, struct dsdn_error *error)
 {
-    const struct sdk_options *o = &call->options;
+    struct sdk_options *o = &call->options;
     char home[PATH_MAX], key[65];
     bool is_development = false;
+    int rc = choose_home(o, home, &is_development, error);
     struct dsdn_options options = {.struct_size = sizeof options,
                                    .home = home,
                                    .key_file = o->key_file,
@@ -69,11 +93,18 @@ static int open_client(struct dsdn_sdk_call *call, struct dsdn **client, struct 
                                    .read_budget = o->read_budget,
                                    .join = o->join};
     sdk_callbacks(call->sdk, &options);
-    int rc = choose_home(o, home, &is_development, error);
     if (!rc && o->join && !o->key_file) rc = client_make_key(home, key, error);
     if (!rc) rc = dsdn_open(&options, client, error);
     if (!rc && is_development) agent_warn(*client, "using the development network, with the home %s", home);
     return rc;
+}
+
+static int check_network(const struct dsdn *client, const char *wanted, struct dsdn_error *error)
+{
+    const struct dsdn_ev_genesis_declared *g = &client->follower.genesis.event;
+    if (!wanted || (g->network_id.len == strlen(wanted) && memcmp(g->network_id.bytes, wanted, g->network_id.len) == 0)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the home %.150s belongs to another network than \"%.64s\"; select another with DSDN_HOME",
+                     client->options.home, wanted);
 }
 
 int sdk_connect(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
@@ -84,7 +115,7 @@ int sdk_connect(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_err
     if (!rc) rc = sdk_load_isal(error);
     if (!rc) rc = open_client(call, &client, error);
     if (!rc) rc = agent_begin_light(client, AGENT_READS, error);
-    if (!rc) rc = agent_end(client, DSDN_OK);
+    if (!rc) rc = agent_end(client, check_network(client, call->options.network, error));
     if (!rc) rc = choose_gateway(&call->options, client->options.home, &sdk->gateway, error);
     if (rc) {
         dsdn_close(client);

@@ -33,6 +33,7 @@ static const struct option {
     uint64_t min, max; /* of a number */
 } table[] = {
     {"home", TEXT, AT(home), CONNECT, 0, 0, 0},
+    {"network", TEXT, AT(network), CONNECT, 0, 0, 0},
     {"join", TEXT, AT(join), CONNECT, 0, 0, 0},
     {"key_file", TEXT, AT(key_file), CONNECT, 0, 0, 0},
     {"gateway", TEXT, AT(gateway), CONNECT, 0, 0, 0},
@@ -87,6 +88,7 @@ static const struct option {
     {"dirs", STRINGS, AT(dirs), RUN, 0, 0, 0},
     {"seed", TEXT, AT(seed), RUN, 0, 0, 0},
     {"time", NUMBER, AT(time), RUN, 0, 1, INT64_MAX},
+    {"priority", TEXT, AT(priority), RUN, 0, 0, 0},
     {"nodes", NUMBER, AT(nodes), RUN, 0, 1, 3},
     {"steps", NUMBER, AT(steps), RUN, 0, 1, INT64_MAX},
     {"seconds", NUMBER, AT(seconds), RUN, 0, 1, UINT32_MAX},

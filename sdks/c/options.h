@@ -45,10 +45,10 @@ struct sdk_strings {
 /* An option that is not given is zero or NULL, except `flush` and `check`, which are true, and `length`, which is UINT64_MAX. */
 struct sdk_options {
     enum sdk_operation operation;
-    const char *home, *join, *key_file, *gateway;
+    const char *home, *join, *network, *key_file, *gateway;
     const char *name, *path, *owner, *type, *cipher, *erasure, *lock;
     const char *bucket, *key, *prefix, *source, *destination;
-    const char *program, *input_path, *seed, *workload, *file, *deployment;
+    const char *program, *input_path, *seed, *priority, *workload, *file, *deployment;
     const char *exclude_from, *version_id, *state, *at;
     struct sdk_strings readers, exclude, args, env /* NAME=VALUE */, dirs;
     uint64_t space, timeout, gas_price, read_budget, copies, days, offset, length;

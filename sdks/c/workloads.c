@@ -2,15 +2,30 @@
 #include "sdks/c/private.h"
 
 #include "client/deploy/deploy.h"
+#include "client/deploy/priority.h"
 #include "client/workloads.h"
 #include "roles/dsdn.h"
 #include "roles/work/queries.h"
 
 #include <stdlib.h>
 
+static int apply_priority(struct dsdn *client, const char *name, struct intent_spec *spec, struct dsdn_error *error)
+{
+    enum intent_priority priority = (enum intent_priority)intent_value_of(INTENT_PRIORITY, name);
+    if (!priority) return dsdn_fail(error, DSDN_E_USAGE, "the option \"priority\" must be low, normal or high");
+    if (priority == INTENT_NORMAL) return DSDN_OK;
+    *spec = intent_compile((struct intent){INTENT_BATCH, priority, INTENT_PUBLIC});
+    int rc = deploy_schedule(client, spec, error);
+    if (priority == INTENT_LOW) spec->nodes = 0; /* a Linux program still needs two */
+    return rc;
+}
+
 int sdk_run(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
 {
     const struct sdk_options *o = &call->options;
+    struct intent_spec spec = {.nodes = 0};
+    int rc = o->priority ? apply_priority(client, o->priority, &spec, error) : DSDN_OK;
+    if (rc) return rc;
     const struct dsdn_run_options run = {.struct_size = sizeof run,
                                          .program = o->program,
                                          .input = o->input_path,
@@ -18,7 +33,7 @@ int sdk_run(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *
                                          .seconds = (uint32_t)o->seconds,
                                          .processes = (uint32_t)o->processes,
                                          .memory_mb = (uint32_t)o->memory,
-                                         .nodes = (uint32_t)o->nodes,
+                                         .nodes = o->nodes ? (uint32_t)o->nodes : spec.nodes,
                                          .max_fee = o->max_fee,
                                          .copies = (uint32_t)o->copies,
                                          .days = (uint32_t)o->days,
@@ -35,7 +50,7 @@ int sdk_run(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *
     uint8_t workload[32];
     char hex[65];
     sdk_stage(call, "submitting", 0, 50);
-    int rc = dsdn_run_workload(client, &run, workload, error);
+    rc = dsdn_run_workload(client, &run, workload, error);
     dsdn_hex_encode(workload, 32, hex);
     if (rc && !dsdn_zero32(workload)) agent_warn(client, "workload %s may have been submitted, and may still run", hex);
     if (!rc) (void)client_describe_workload(&call->json, client, workload);

@@ -12,6 +12,8 @@ type ConnectOptions struct {
 	Full     bool         `json:"full,omitempty"` // verify the whole log instead of trusting the validators
 	Warn     func(string) `json:"-"`              // receives warnings. By default they go to the standard logger
 
+	// Network is the name that the network must have. A home without one joins it.
+	Network string `json:"network,omitempty"`
 	// ReadBudget is the most that downloads may cost in a month, in base units. 1 pays nothing.
 	ReadBudget uint64 `json:"read_budget,string,omitempty"`
 }
@@ -121,6 +123,7 @@ type RunOptions struct {
 	Args      []string          `json:"args,omitempty"`
 	Env       map[string]string `json:"env,omitempty"`
 	Dirs      []string          `json:"dirs,omitempty"`
+	Priority  string            `json:"priority,omitempty"`
 	Seed      string            `json:"seed,omitempty"`
 	Time      int64             `json:"time,omitempty"`
 	Nodes     int               `json:"nodes,omitempty"`

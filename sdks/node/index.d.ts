@@ -104,6 +104,7 @@ export interface ConnectOptions extends CallOptions {
   full?: boolean;
   /** Base units that downloads may cost in a month; 1n pays nothing. */
   readBudget?: bigint;
+  network?: string;
   gateway?: string;
 }
 
@@ -126,6 +127,7 @@ export interface RunOptions extends CallOptions {
   env?: Record<string, string>;
   dirs?: string[];
   seed?: string;
+  priority?: 'low' | 'normal' | 'high';
   time?: number;
   nodes?: number;
   steps?: number;

@@ -14,7 +14,9 @@
 
 #[allow(unsafe_code)]
 mod ffi;
+pub mod prelude;
 mod request;
+mod task;
 mod types;
 
 pub use request::{op, Request};

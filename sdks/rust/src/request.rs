@@ -115,7 +115,7 @@ macro_rules! operations {
 
 operations! {
     Plain {}
-    Connect { home: impl AsRef<Path> + Serialize, join: &str, key_file: impl AsRef<Path> + Serialize, space: u32, timeout: u32, gas_price: u64, read_budget: u64, full: bool, gateway: &str }
+    Connect { home: impl AsRef<Path> + Serialize, join: &str, network: &str, key_file: impl AsRef<Path> + Serialize, space: u32, timeout: u32, gas_price: u64, read_budget: u64, full: bool, gateway: &str }
     Balance { owner: &str }
     Events { soft: bool }
     Upload { public: bool, cipher: &str, copies: u32, days: u32, r#type: &str, readers: &[&str], erasure: &str, lock: &str }
@@ -132,7 +132,7 @@ operations! {
     Sync { public: bool, cipher: &str, copies: u32, days: u32, delete: bool, checksum: bool, dry_run: bool, exclude: &[&str], exclude_from: &str, no_ignore: bool, force: bool }
     Run {
         input_path: impl AsRef<Path> + Serialize, args: &[&str], env: &BTreeMap<&str, &str>, dirs: &[&Path], nodes: u32, steps: u64, seconds: u32,
-        processes: u32, memory: u32, copies: u32, days: u32, max_fee: u64, seed: &str, time: u64
+        processes: u32, memory: u32, copies: u32, days: u32, max_fee: u64, seed: &str, time: u64, priority: &str
     }
     Wait { check: bool }
     Deploy { name: &str, public: bool, days: u32, force: bool }

@@ -1,7 +1,11 @@
+use dsdn::prelude::*;
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
+use std::future::Future;
 use std::os::unix::ffi::OsStrExt;
 use std::panic::{catch_unwind, AssertUnwindSafe};
+use std::sync::Arc;
+use std::task::{Context, Poll, Wake};
 use std::time::Instant;
 
 #[test]
@@ -69,5 +73,39 @@ fn operations() -> dsdn::Result<()> {
     assert_eq!(net.upload("x", &binary).deadline(Instant::now()).send().unwrap_err().code, "INTERRUPTED");
     assert!(catch_unwind(AssertUnwindSafe(|| net.upload("y", &binary).progress(|_| panic!("in the callback")).send())).is_err());
     assert!(net.balance().send()? > 0);
+    drop((net, workload));
+    block_on(asynchronous())
+}
+
+async fn asynchronous() -> dsdn::Result<()> {
+    assert_eq!(DSDN::connect("mainnet").await.unwrap_err().code, "WRONG_GENESIS");
+    let client = DSDN::connect("dev").await?;
+    std::fs::write("my_data.csv", "1,2").unwrap();
+    let cid = client.storage().upload_file("./my_data.csv").encrypted(true).build().await?;
+    assert_eq!(client.storage().download(&cid).await?, b"1,2");
+    assert!(!client.blocking().download_file("my_data.csv", "my_copy.csv").send()?.public);
+    assert_eq!(client.blocking().run("count.wasm").priority("urgent").send().unwrap_err().code, "USAGE");
+    for priority in [Priority::Low, Priority::Normal, Priority::High] {
+        let job = client.compute().deploy_wasm("./count.wasm").args(&["a"]).intent(Intent::Batch { priority }).build().await?;
+        let mut percent = 0;
+        let outcome = job.wait_with_progress(|p| percent = p.percent).await?;
+        assert_eq!((outcome.exit_code, percent), (Some(0), 100));
+    }
     Ok(())
+}
+
+fn block_on<T>(future: impl Future<Output = T> + Send) -> T {
+    struct Unpark(std::thread::Thread);
+    impl Wake for Unpark {
+        fn wake(self: Arc<Self>) {
+            self.0.unpark();
+        }
+    }
+    let (mut future, waker) = (Box::pin(future), Arc::new(Unpark(std::thread::current())).into());
+    loop {
+        match future.as_mut().poll(&mut Context::from_waker(&waker)) {
+            Poll::Ready(result) => return result,
+            Poll::Pending => std::thread::park(),
+        }
+    }
 }
