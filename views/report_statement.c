@@ -15,15 +15,35 @@ static const struct {
 } kinds[STATEMENT_KINDS] = {{"storage", 1},   {"compute", 1},        {"fee", 1},    {"refund", -1},
                             {"rent_paid", 0}, {"rent_withdrawn", 0}, {"reward", 1}, {"loss", -1}};
 
+/* Writes YYYY-MM for the latest month with this English or Indonesian name, of which three letters are enough. */
+static bool month_by_name(const char *name, uint64_t now_ms, char out[REPORT_DATE_LEN])
+{
+    enum { MONTHS = 12, LETTERS_MIN = 3 };
+    static const char *const names[2 * MONTHS] = {
+        "january", "february", "march", "april", "may", "june", "july", "august",  "september", "october", "november", "december",
+        "januari", "februari", "maret", "april", "mei", "juni", "juli", "agustus", "september", "oktober", "november", "desember"};
+    time_t now = (time_t)(now_ms / 1000);
+    struct tm tm;
+    if (strlen(name) < LETTERS_MIN || !gmtime_r(&now, &tm)) return false;
+    for (int i = 0; i < 2 * MONTHS; i++) {
+        if (strncasecmp(name, names[i], strlen(name)) != 0) continue;
+        tm.tm_year -= i % MONTHS > tm.tm_mon;
+        tm.tm_mon = i % MONTHS;
+        return strftime(out, REPORT_DATE_LEN, "%Y-%m", &tm) > 0;
+    }
+    return false;
+}
+
 int statement_month(struct statement *m, const char *text, uint64_t now_ms, struct dsdn_error *error)
 {
-    char day[REPORT_DATE_LEN];
+    char day[REPORT_DATE_LEN], named[REPORT_DATE_LEN];
     struct tm tm;
+    if (text && month_by_name(text, now_ms, named)) text = named;
     (void)snprintf(m->month, sizeof m->month, "%.7s", text ? text : report_date(NULL, now_ms, day));
     (void)snprintf(day, sizeof day, "%s-01", m->month);
     bool known = (!text || strlen(text) == strlen("2026-12")) && dsdn_typed_time(day, &m->start_ms);
     time_t start = (time_t)(m->start_ms / 1000);
-    if (!known || !gmtime_r(&start, &tm)) return dsdn_fail(error, DSDN_E_USAGE, "write the month as YYYY-MM, such as 2026-12");
+    if (!known || !gmtime_r(&start, &tm)) return dsdn_fail(error, DSDN_E_USAGE, "write the month as YYYY-MM, such as 2026-12, or by its name");
     tm.tm_mon++;
     m->end_ms = (uint64_t)timegm(&tm) * 1000;
     return DSDN_OK;

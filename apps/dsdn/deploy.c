@@ -201,6 +201,12 @@ static int exec_in_service(struct session *s, const struct deploy_options *optio
     return rc;
 }
 
+static bool is_shell(const char *command)
+{
+    const char *slash = strrchr(command, '/'), *name = slash ? slash + 1 : command;
+    return strcmp(name, "bash") == 0 || strcmp(name, "sh") == 0;
+}
+
 static int command_exec(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
@@ -212,6 +218,8 @@ static int command_exec(void *options, const struct cli_arguments *arguments, st
     deploy.privacy = own.on.cnt ? &privacy : NULL;
     if (!rc) rc = deploy_exec(s.client, &deploy, arguments->items + 1, arguments->cnt - 1, o->work_input, &run, error);
     if (run.is_service) return session_close(&s, exec_in_service(&s, &deploy, arguments, error));
+    if (!rc && arguments->cnt > 1 && is_shell(arguments->items[1]))
+        agent_warn(s.client, spoken("warning: only a service has a shell, so `%s` was an argument of the program; see `dsdn init --template service`"), arguments->items[1]);
     warn_of_unread_input(o, NULL);
     privacy_describe(&privacy);
     client_describe_id(answer_details(), "workload", run.workload);

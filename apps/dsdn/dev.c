@@ -6,12 +6,14 @@
 #include "client/playground/playground.h"
 #include "log/text/env_file.h"
 #include "log/typed.h"
+#include "net/clock.h"
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-enum { OVERVIEW_LINES = 5 };
+enum { OVERVIEW_LINES = 5, FOLLOW_MS = 200 };
 
 static struct dev_network network;
 
@@ -128,18 +130,22 @@ static int stop(bool erase, struct dsdn_error *error)
 
 /* ---- logs ---- */
 
-/* Prints the last `lines` of a process's log, each after the process's name; 0: the whole log as it is. */
-static int print_log(const char *name, uint64_t lines, struct dsdn_error *error)
+/* Prints the last `lines` of a process's log, each after the process's name; 0: the whole log as it is.
+ * When following, *position is where the previous call has ended, and a line is printed once it is complete. */
+static int print_log(const char *name, uint64_t lines, off_t *position, struct dsdn_error *error)
 {
     char path[DEV_PATH_CAP + 64], *line = NULL;
     size_t cap = 0;
     uint64_t total = 0;
+    struct stat about;
     snprintf(path, sizeof path, "%s/%.32s.log", network.dir, name);
     FILE *file = fopen(path, "re");
     if (!file) return errno == ENOENT ? DSDN_OK : dsdn_fail_errno(error, errno, "reading %s", path);
-    while (lines && getline(&line, &cap, file) > 0) total++;
-    rewind(file);
-    for (uint64_t at = 0; getline(&line, &cap, file) > 0; at++) {
+    off_t from = position && fstat(fileno(file), &about) == 0 && *position <= about.st_size ? *position : 0;
+    while (lines && !from && getline(&line, &cap, file) > 0) total++;
+    int rc = fseeko(file, from, SEEK_SET) == 0 ? DSDN_OK : dsdn_fail_errno(error, errno, "reading %s", path);
+    for (uint64_t at = 0; !rc && getline(&line, &cap, file) > 0 && !(position && feof(file)); at++) {
+        if (position) *position = ftello(file);
         if (at + lines < total) continue;
         line[dsdn_shown(line, strcspn(line, "\n"))] = 0;
         if (lines) printf("%-14s ", name);
@@ -151,26 +157,35 @@ static int print_log(const char *name, uint64_t lines, struct dsdn_error *error)
     }
     free(line);
     fclose(file);
-    return DSDN_OK;
+    return rc;
+}
+
+/* `name` NULL: of all processes. */
+static int print_logs(const char *name, bool follow, struct dsdn_error *error)
+{
+    off_t positions[DEV_PROCESSES_MAX] = {0};
+    int rc = DSDN_OK;
+    if (follow && answer_is_json()) return dsdn_fail(error, DSDN_E_USAGE, "--follow has no JSON form for the log of a process");
+    answer_list("lines");
+    for (;; clock_sleep(FOLLOW_MS)) {
+        for (uint32_t i = 0; !rc && i < network.process_cnt; i++)
+            if (!name || strcmp(name, network.processes[i].name) == 0)
+                rc = print_log(network.processes[i].name, name ? 0 : OVERVIEW_LINES, follow ? &positions[i] : NULL, error);
+        if (rc || !follow || !dev_exists(&network)) return rc;
+        if (fflush(stdout) != 0) return dsdn_fail_errno(error, errno, "writing to standard output");
+    }
 }
 
 /* A name that no process has is that of a deployment or a workload. */
 static int logs(struct options *o, const char *name, struct dsdn_error *error)
 {
     static struct cli_arguments arguments = {.cnt = 1};
-    bool is_process = false;
     int rc = dev_inspect(&network, error);
     if (!rc && !network.process_cnt) rc = dsdn_fail(error, DSDN_E_AGAIN, DEV_NOT_RUNNING);
-    for (const struct dev_process *p = network.processes; !rc && p < network.processes + network.process_cnt; p++) {
-        if (name && strcmp(name, p->name) != 0) continue;
-        if (o->follow)
-            return dsdn_fail(error, DSDN_E_USAGE, "--follow applies to the logs of a web app; for a process, use `tail -f %s/%s.log`", network.dir, p->name);
-        is_process = true;
-        answer_list("lines");
-        rc = print_log(p->name, name ? 0 : OVERVIEW_LINES, error);
-    }
-    if (!rc && !is_process) rc = dev_enter(&network, error);
-    if (rc || is_process) return rc;
+    for (uint32_t i = 0; !rc && i < network.process_cnt; i++)
+        if (!name || strcmp(name, network.processes[i].name) == 0) return print_logs(name, o->follow, error);
+    if (!rc) rc = dev_enter(&network, error);
+    if (rc) return rc;
     o->home = getenv("DSDN_HOME");
     o->ingress = dev_url(&network, "gateway");
     arguments.items[0] = name;

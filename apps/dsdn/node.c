@@ -270,7 +270,7 @@ static const struct cli_option node_options[] = {
     {"datacenter", 0, CLI_FLAG, NULL, CLI_OWN(own, datacenter),
      .doc = "register as a DataCenter node, which needs more stake and gets heavy workloads first"},
     {"id", 0, CLI_TEXT, "NAME", CLI_OWN(own, id), .doc = "the node's display name (default: its zone)"},
-    {"month", 0, CLI_TEXT, "YYYY-MM", CLI_OWN(own, month),
+    {"month", 0, CLI_TEXT, "YYYY-MM|NAME", CLI_OWN(own, month),
      .doc = "the month for `stats`, in UTC (default: this month)"},
     {"server-cost", 0, CLI_TEXT, "USD", CLI_OWN(own, server_cost),
      .doc = "what your servers cost in that month, such as 100usd"},

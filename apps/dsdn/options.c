@@ -202,7 +202,7 @@ const struct cli_option daemon_data_option[] = {
     {.name = NULL}};
 
 const struct cli_option follow_option[] = {
-    {"follow", 'f', CLI_FLAG, NULL, AT(follow), .doc = "keep printing the new lines of a web app's handler"},
+    {"follow", 'f', CLI_FLAG, NULL, AT(follow), .doc = "keep printing new lines"},
     {.name = NULL}};
 
 const struct cli_option overwrite_option[] = {

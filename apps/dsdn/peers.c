@@ -2,11 +2,13 @@
 #include "apps/dsdn/options.h"
 
 #include "adapters/p2p/frame.h"
+#include "client/dev/dev.h"
 #include "net/channel.h"
 #include "net/clock.h"
 #include "services/host/control/check.h"
 #include "services/host/control/client.h"
 #include "services/host/control/reply.h"
+#include "services/host/p2p/peering.h"
 
 #include <time.h>
 
@@ -239,10 +241,24 @@ static const struct action {
                {"why", print_why, true},     {"find", print_record, true},        {"services", print_providers, true},
                {"holders", print_holders, true}};
 
+/* The user of the development network has no peers, so its first node answers.  NULL: that network is not the one in use. */
+static const char *development_node(const struct options *o)
+{
+    static char path[DEV_PATH_CAP + 16];
+    char dir[DEV_PATH_CAP], home[DEV_PATH_CAP];
+    if (!dev_directory(dir)) return NULL;
+    (void)snprintf(path, sizeof path, "%s/user", dir);
+    if (o->home ? strcmp(o->home, path) != 0 || peering_has_settings(path) : !dev_default_home(home, sizeof home)) return NULL;
+    (void)snprintf(path, sizeof path, "%s/node-1", dir);
+    fprintf(stderr, "using --data %s\n", path);
+    return path;
+}
+
 static int ask(const struct options *o, const char *request, struct dsdn_text *reply, struct dsdn_error *error)
 {
     char home[4096];
     const char *dir = options_daemon_dir(o);
+    if (!dir) dir = development_node(o);
     if (!dir && !options_home(o, "", home, sizeof home)) return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
     int rc = dir ? control_await(dir, request, reply, error) : DSDN_E_NOT_FOUND;
     if (rc != DSDN_E_NOT_FOUND) return rc;

@@ -98,7 +98,7 @@ static void dev_manages_its_processes(void **unused)
         {"DSDN_DEV=x{4096} dev deploy", 1, "too long"},
         {"dev status", 0, ""},
         {"dev logs devnet --json", 0, "\"lines\":[{\"process\":\"devnet\",\"text\":\"line1\"}"},
-        {"dev logs devnet -f", 1, "tail -f"},
+        {"dev logs devnet -f --json", 1, "no JSON form"},
         {"dev start x", 1, "expected dev start"},
         {"dev status x", 1, "expected dev start"},
         {"dev stop x", 1, "expected dev start"},

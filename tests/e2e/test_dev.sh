@@ -75,8 +75,6 @@ dsdn dev logs app --follow >followed 2>&1 &
 until_says "counted 3 words" followed
 kill $! || fail "dev logs --follow has ended: $(cat followed)"
 wait $!
-ends 1 dsdn dev logs gateway --follow
-says "tail -f $dev/gateway.log" err
 dsdn watch >watched 2>&1 &
 until_says "using the development network" watched
 kill $! || fail "watch has ended: $(cat watched)"

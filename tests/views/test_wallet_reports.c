@@ -308,7 +308,7 @@ static void monthly_costs_add_storage_and_bandwidth(void **unused)
 
 static void a_month_runs_from_its_first_day_to_the_next_in_utc(void **unused)
 {
-    static const char *const wrong[] = {"2026-13", "2026-00", "2026-1", "2026-12-01", "December", ""};
+    static const char *const wrong[] = {"2026-13", "2026-00", "2026-1", "2026-12-01", "Decembers", "ju", ""};
     struct statement m = {.cnt = 0};
     (void)unused;
     succeeds(statement_month(&m, "2026-12", T(0), NULL));
@@ -318,6 +318,11 @@ static void a_month_runs_from_its_first_day_to_the_next_in_utc(void **unused)
     assert_int_equal(m.end_ms - m.start_ms, 29 * UINT64_C(86400000));
     succeeds(statement_month(&m, NULL, 1798761600000 - 1, NULL));
     text_is(m.month, "2026-12");
+    static const char *const named[][2] = {{"December", "2026-12"}, {"jan", "2027-01"}, {"february", "2026-02"}, {"Agustus", "2026-08"}};
+    for (size_t i = 0; i < COUNT_OF(named); i++) {
+        succeeds(statement_month(&m, named[i][0], 1798761600000, NULL));
+        text_is(m.month, named[i][1]);
+    }
     for (size_t i = 0; i < COUNT_OF(wrong); i++) fails(DSDN_E_USAGE, statement_month(&m, wrong[i], T(0), &rig.error), "YYYY-MM");
 }
 
