@@ -7,6 +7,7 @@
 #   scripts/run-mainnet.sh status [ROLE...]   shows what is running, and why it is not ready
 #   scripts/run-mainnet.sh logs ROLE          follows its log output
 #   scripts/run-mainnet.sh stop [ROLE...]
+#   scripts/run-mainnet.sh                    if the file names no role: a coordinator and two nodes, until interrupted
 #
 # ROLE is coordinator, node or gateway; the default is every role that has a data directory in the file.
 # The file is --env-file FILE (the first argument), DSDN_ENV_FILE, or .env.mainnet here.  Programs: DSDN_BIN, build/release/bin
@@ -102,7 +103,7 @@ declare -A given=() kind=(
     [DSDN_NODE_OFFER_TIER]="bronze silver gold" [DSDN_NODE_OFFER_LINUX]=flag [DSDN_NODE_OFFER_IMAGES]=flag
     [DSDN_NODE_COMPUTE_CGROUP]=text [DSDN_IMAGE_PUBLISHER]=text [DSDN_NODE_SERVICE_OUTBOUND]=text
     [DSDN_NODE_COMPUTE_IMAGES]=flag [DSDN_NODE_COMPUTE_ISOLATION]="auto kvm sandbox emulation" [DSDN_NODE_LAYER_CACHE]=1-1048576
-    [LOG_LEVEL]="error info debug" [LOG_JSON]=flag)
+    [LOG_LEVEL]="error info debug" [RUST_LOG]=text [LOG_JSON]=flag)
 
 # check_value NAME: what it says is of its kind.
 check_value() {
@@ -113,7 +114,7 @@ check_value() {
     namespace)
         if ! [[ $value =~ ^[0-9a-fA-F]{58}$ ]]; then
             say "$name is not 58 hex digits"
-        elif [[ $value =~ ^0+$ || $value = 0102030405* ]]; then
+        elif [[ -n $command && ($value =~ ^0+$ || $value = 0102030405*) ]]; then
             say "$name is a well-known example: choose your own"
         fi
         ;;
@@ -190,12 +191,17 @@ node_url() {
     fi
 }
 
-check() { # check ROLE...: ends the script when anything is wrong
-    local name role text
+check_values() {
+    local name
     for name in $(printf '%s\n' "${!given[@]}" | sort); do [ -z "${!name+x}" ] || [ -z "${kind[$name]:-}" ] || check_value "$name"; done
     [ ! -r "${DSDN_GENESIS:-}" ] || check_genesis
-    [ -z "${DA_AUTH_TOKEN:-}" ] || check_secret "DA_AUTH_TOKEN stands in a file" "$file"
     case ${USE_MOCK_DA:-} in 1 | true | yes) say "USE_MOCK_DA is for local development only" ;; esac
+}
+
+check() { # check ROLE...: ends the script when anything is wrong
+    local role
+    check_values
+    [ -z "${DA_AUTH_TOKEN:-}" ] || check_secret "DA_AUTH_TOKEN stands in a file" "$file"
     [ $# -gt 0 ] || say "no role has a data directory: COORDINATOR_DATA, DSDN_NODE_DATA or DSDN_INGRESS_DATA"
     for role; do
         needs "$(data_of "$role")"
@@ -216,6 +222,11 @@ check() { # check ROLE...: ends the script when anything is wrong
             ;;
         esac
     done
+    exit_if_wrong
+}
+
+exit_if_wrong() {
+    local text
     [ ${#wrong[@]} = 0 ] && return
     for text in "${wrong[@]}"; do echo "$file: $text" >&2; done
     exit 1
@@ -299,11 +310,35 @@ stop() { # stop ROLE
     echo "$1: stopped"
 }
 
+# A network on this machine.  It ends when one of its processes does.
+run_together() {
+    local n ports=(45831 8082) options=(--env-file "$file")
+    check_values
+    needs DA_RPC_URL DA_NAMESPACE
+    exit_if_wrong
+    [ -z "${DA_AUTH_TOKEN:-}" ] || check_secret DA_AUTH_TOKEN "$file"
+    [ ${#wrong[@]} = 0 ] || echo "warning: ${wrong[0]}" >&2
+    case ${LOG_LEVEL:-info} in error) options+=(--quiet) ;; debug) options+=(--verbose) ;; esac
+    trap 'jobs -p | xargs -r kill 2>/dev/null || true; wait' EXIT
+    dsdn-coordinator serve "${options[@]}" &
+    until curl -s -m 5 -o /dev/null "$(url coordinator)/health"; do
+        kill -0 $! 2>/dev/null || exit 1
+        sleep 0.1
+    done
+    echo "coordinator: process $!"
+    case ${LOG_JSON:-} in 1 | true | yes) options+=(--log-format json) ;; esac
+    for n in 1 2; do
+        dsdn-node start "node-$n" env "data/node$n" "${ports[n - 1]}" --coordinator "$(url coordinator)" "${options[@]}" &
+        echo "node-$n: process $!"
+    done
+    wait -n || exit 1
+}
+
 # ---- the command ----
 
 command=${1:-}
 [ $# = 0 ] || shift
-case $command in check | run | start | status | logs | stop) ;; *) usage ;; esac
+case $command in check | run | start | status | logs | stop) ;; '') [ -e "$file" ] || usage ;; *) usage ;; esac
 read_file
 file=$(realpath "$file" 2>/dev/null || echo "$file")
 roles=("$@")
@@ -318,6 +353,10 @@ if [[ $command = @(status|logs|stop) ]]; then
     done
 fi
 case $command in
+'')
+    [ ${#roles[@]} = 0 ] || usage
+    run_together
+    ;;
 check)
     check "${roles[@]}"
     echo "$file: fine for ${roles[*]}"

@@ -2,6 +2,7 @@
 #include "apps/cli/daemon.h"
 #include "apps/cli/stream.h"
 #include "apps/coordinator/commands.h"
+#include "log/text/env_file.h"
 #include "roles/dsdn.h"
 #include "services/coordinator/ceremony.h"
 #include "services/coordinator/serving.h"
@@ -219,6 +220,23 @@ int command_faults(void *options, const struct cli_arguments *journals, struct d
     return rc;
 }
 
+static bool is_da_url(const void *self, const char *variable)
+{
+    (void)self;
+    return strcmp(variable, "DA_RPC_URL") == 0;
+}
+
+/* True also for an environment file that cannot be read, so that `serve` reports why. */
+static bool environment_has_da(void)
+{
+    const char *url = getenv("DA_RPC_URL"), *path = getenv("DSDN_ENV_FILE");
+    struct env_file *file = NULL;
+    if ((url && *url) || env_file_load_own(path && *path ? path : NULL, &(struct env_names){is_da_url, NULL}, &file, NULL)) return true;
+    bool found = env_file_value(file, "DA_RPC_URL") != NULL;
+    env_file_free(file);
+    return found;
+}
+
 int main(int argc, char **argv)
 {
     static struct settings s = {
@@ -234,5 +252,7 @@ int main(int argc, char **argv)
         .capacity_gb = 100,
         .size = UINT64_MAX,
         .copies = 3};
+    static char serve[] = "serve";
+    if (argc == 1 && environment_has_da()) return cli_main(&coordinator_cli, 2, (char *[]){argv[0], serve, NULL}, &s);
     return cli_main(&coordinator_cli, argc, argv, &s);
 }

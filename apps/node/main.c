@@ -1,5 +1,6 @@
 /* main.c: dsdn-node: its commands and options. */
 #include "apps/cli/daemon.h"
+#include "apps/node/start.h"
 #include "log/typed.h"
 #include "net/clock.h"
 #include "roles/dsdn.h"
@@ -12,7 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { INIT = 1, RUN = 2, ERRORS = 4, SCRUB = 8, COLLECT = 16, COMPUTE = 32, STATUS = 64, REPLACE = 128, SHED = 256 };
+enum { INIT = 1, RUN = 2, ERRORS = 4, SCRUB = 8, COLLECT = 16, COMPUTE = 32, STATUS = 64, REPLACE = 128, SHED = 256, START = 512 };
 enum { NO_PERCENT = 101, PROGRESS_MS = 5000 };
 
 struct options {
@@ -287,6 +288,11 @@ static const struct cli_command commands[] = {
      "Follows the log, and fetches, serves, proves and removes the chunks that it assigns to this node.\n"
      "Prints one line of JSON once it is listening.",
      .run = command_run},
+    {"start", RUN | START, START_ARGUMENTS, START_ARGUMENTS, "start NAME mock|env|URL DIR PORT",
+     "Creates a node in DIR if there is none, and runs it on one port. The word `start` may be left out.\n"
+     "`mock` joins the development network, and starts it if necessary. URL is a Celestia node, and `env` is DA_RPC_URL.\n"
+     "Both read .env.mainnet, and without --join or --genesis use the network of the coordinator on this machine.",
+     .run = command_start, .options = {start_options}, .own = &start_settings},
     {"status", STATUS, 0, 0, "status", "Prints the running node's status as JSON: whether it is ready, its chunks, disk, peers and pay.", .run = command_status},
     {"errors", ERRORS, 0, 0, "errors [--retry]",
      "Lists the running node's chunks that have an error, with the cause and the time of the next attempt.", .run = command_errors},
@@ -324,6 +330,7 @@ static const struct cli_scope scopes[] = {{RUN, "--compute-memory", "--compute -
                                           {RUN, "--da --coordinator --fallback --quota --compute --watch --zone --capacity --label", NULL, "--network"},
                                           {RUN, "--denied --follow-blocklist --erase-denied", NULL, "--network"},
                                           {INIT, "--coordinator", "--post", NULL},
+                                          {START, "--label --da --data --peers", NULL, "NAME+DA+DIR+PORT"},
                                           {.options = NULL}};
 
 static const struct cli_summary overview[] = {
@@ -334,6 +341,7 @@ static const struct cli_summary overview[] = {
     {"--env-file FILE", "Read settings from NAME=value lines"},
     {"Commands", NULL},
     {"run", "Run a node that has joined or was initialized"},
+    {"start", "Create and run a node: NAME mock|env|URL DIR PORT"},
     {"init", "Create a node's key, chunk store and registration"},
     {"status", "Print the running node's status"},
     {"wait", "Wait until the node is ready and has all its replicas"},
@@ -366,5 +374,5 @@ int main(int argc, char **argv)
                                         .nonce = 1},
                                .percent = NO_PERCENT};
     if (argc < 2) return cli_overview(&cli, stderr), dsdn_error_exit(DSDN_E_USAGE);
-    return cli_main(&cli, argc, argv, &o);
+    return start_main(&cli, argc, argv, &o);
 }

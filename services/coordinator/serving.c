@@ -14,18 +14,6 @@
 
 enum { MOCK_POLL_MS = 20, MOCK_DELAY_MS = 10 };
 
-static int make_dirs(char *path, struct dsdn_error *error)
-{
-    for (char *at = path + 1;; at++) {
-        char was = *at;
-        if (was && was != '/') continue;
-        *at = 0;
-        int rc = dsdn_private_dir_make(path, error);
-        *at = was;
-        if (rc || !was) return rc;
-    }
-}
-
 static int open_data(struct serving *s, struct dsdn_error *error)
 {
     struct coordinator_options *o = &s->options;
@@ -42,7 +30,7 @@ static int open_data(struct serving *s, struct dsdn_error *error)
     o->host.data = s->data;
     if (!o->host.genesis) o->host.genesis = s->genesis;
     if (!o->key) o->key = s->key;
-    return temporary ? DSDN_OK : make_dirs(s->data, error);
+    return temporary ? DSDN_OK : dsdn_private_dirs_make(s->data, error);
 }
 
 static int start_mock(struct serving *s, struct dsdn_error *error)

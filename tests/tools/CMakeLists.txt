@@ -39,7 +39,7 @@ add_dependencies(machine dsdn-guest)
 # For test_compute.sh: a node whose results are false.
 file(GLOB node_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/apps/node/*.c)
 add_executable(node_liar node_liar.c ${node_sources})
-target_link_libraries(node_liar PRIVATE dsdn_service_node dsdn_cli)
+target_link_libraries(node_liar PRIVATE dsdn_service_node dsdn_dev dsdn_cli)
 target_link_options(node_liar PRIVATE LINKER:--wrap=wasm_run,--wrap=dsdn_answer_head,--wrap=dsdn_product_check,--wrap=dsdn_vm_commit)
 # For test_released_upgrade.sh: another date and other ports.
 # For test_service.sh: a disk that fails.  For tests/e2e/jitter: a busy machine.  Sanitizers take the same calls, so these go without them.

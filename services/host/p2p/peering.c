@@ -158,6 +158,9 @@ static int take_role(struct peering *g, struct dsdn_error *error)
     if (c->role && strcmp(c->role, role) != 0)
         return dsdn_fail(error, DSDN_E_USAGE, "%.200s/dsdn.toml has role = \"%s\", but this program's role is \"%s\"", g->dir, c->role, role);
     if (key) return dsdn_fail(error, DSDN_E_USAGE, "%.200s/dsdn.toml sets %s, which does not apply to this program (role \"%s\")", g->dir, key, role);
+    /* The default class is accepted everywhere, so that one template serves all roles. */
+    if (g->program != PEERING_NODE && c->node_class && strcmp(c->node_class, peer_class_name(CLASS_DATACENTER)) == 0)
+        return dsdn_fail(error, DSDN_E_USAGE, "%.200s/dsdn.toml has node_class = \"datacenter\", but role \"%s\" has no class; remove that line", g->dir, role);
     return config_set(&c->role, role) ? DSDN_OK : no_memory(error);
 }
 
