@@ -393,7 +393,7 @@ static int rejoin(struct follower *f, struct dsdn_error *error)
 static int pass_expiry(struct follower *f, struct dsdn_error *error)
 {
     char dir[PATH_LEN];
-    bool refused = f->join.blocked && !f->join.pruned && f->join.refusal.code;
+    bool refused = f->join.blocked && !f->join.pruned && f->join.refusal.code && !join_lacks_room(f->join.refusal.code);
     if (!f->da->from_peers || (!refused && !f->options.p2p->expired_open)) return DSDN_OK;
     (void)snprintf(dir, sizeof dir, "%s/primary", f->options.dir);
     p2p_record_expired(f->options.p2p, dir);

@@ -58,7 +58,8 @@ static void ask_coordinators(struct join_job *job)
             job->refusal.code = DSDN_OK;
             break;
         }
-        if (!job->refusal.code || job->refusal.code == DSDN_E_IO || (!i && job->refusal.code == DSDN_E_INCOMPLETE))
+        if (!job->refusal.code || job->refusal.code == DSDN_E_IO || join_lacks_room(rc) ||
+            (!i && job->refusal.code == DSDN_E_INCOMPLETE))
             dsdn_fail(&job->refusal, rc, "coordinator %s: %.300s", job->shown, why.message);
     }
 }

@@ -229,6 +229,17 @@ static int take_header(const struct join_need *need, const struct offer *offer, 
     return DSDN_OK;
 }
 
+/* While the heights exist, a follower without room for the checkpoint can do with the header. */
+static int fetch_checkpoint_or_header(struct climb *c, const struct offer *offer, struct dsdn_error *error)
+{
+    struct join_found header = {.checkpoint = false};
+    int rc = fetch_checkpoint(c, offer, error);
+    if (!join_lacks_room(rc) || c->need->pruned || !offer->has_batch || take_header(c->need, offer, &header, NULL))
+        return rc;
+    *c->found = header;
+    return DSDN_OK;
+}
+
 static int choose(struct climb *c, const struct offer *offer, struct dsdn_error *error)
 {
     const struct join_need *need = c->need;
@@ -236,7 +247,7 @@ static int choose(struct climb *c, const struct offer *offer, struct dsdn_error 
     bool ahead = offer->cnt && newest->declared.sequence >= need->log_end;
     if (!dsdn_equal32(offer->genesis, need->signers.genesis))
         return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "it serves another network");
-    if (ahead && join_is_useful(need, newest->height, newest->time_ms)) return fetch_checkpoint(c, offer, error);
+    if (ahead && join_is_useful(need, newest->height, newest->time_ms)) return fetch_checkpoint_or_header(c, offer, error);
     if (!need->pruned && offer->has_batch) return take_header(need, offer, c->found, error);
     if (ahead) return stale(need, newest->declared.sequence, newest->time_ms, error);
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "it has no checkpoint that is newer than this log");

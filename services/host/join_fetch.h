@@ -39,6 +39,12 @@ int join_need_validators(struct join_need *need, const uint8_t (*keys)[32], uint
 /* join_is_useful: can the follower continue from a state whose Celestia origin is this? */
 bool join_is_useful(const struct join_need *need, uint64_t height, uint64_t time_ms);
 
+/* Such a failure is this machine's, and does not mean that nothing newer is offered. */
+static inline bool join_lacks_room(int code)
+{
+    return code == DSDN_E_NO_SPACE || code == DSDN_E_NO_MEMORY;
+}
+
 /* join_fetch leaves the checkpoint in `path`.  INCOMPLETE: nothing newer is offered; UNVERIFIED: it is stale or too
  * few declared it; CHAIN: it is of another history; others: it is forged or damaged, or the request failed. */
 int join_fetch(const struct offer_source *source, const struct join_need *need, const char *path,

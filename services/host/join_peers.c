@@ -183,7 +183,7 @@ static bool is_believed(const struct attempt *a)
     return a->source->outbound && (a->source->list.cnt || dsdn_zero32(a->need->pinned.root));
 }
 
-/* That somebody lied or was slow says more than that another peer has nothing. */
+/* That somebody lied or was slow says more than that another peer has nothing, and a lack of room says most. */
 static int ask_each(struct attempt *a, const char *path, struct join_found *found, struct dsdn_error *refusal)
 {
     struct join_round *r = a->round;
@@ -206,7 +206,9 @@ static int ask_each(struct attempt *a, const char *path, struct join_found *foun
         if (found->forged) (void)run(a, &(struct checkpoint_task){.why = why.message}, NULL);
         if (abandoned || (a->used_partial && (found->forged || rc == DSDN_E_NO_SPACE))) (void)unlink(r->partial);
         (void)unlink(path);
-        if (refusal->code == DSDN_E_INCOMPLETE || found->forged) dsdn_fail(refusal, rc, "%s: %.280s", r->shown, why.message);
+        if (join_lacks_room(refusal->code)) continue;
+        if (refusal->code == DSDN_E_INCOMPLETE || found->forged || join_lacks_room(rc))
+            dsdn_fail(refusal, rc, "%s: %.280s", r->shown, why.message);
     }
     return refusal->code;
 }

@@ -6,6 +6,7 @@ static struct join_found found;
 static void (*lie_in_offer)(struct offer *offer);
 static size_t flipped_declaration, flipped_file; /* from the end; 0: none */
 static unsigned downloads;
+static bool disk_is_full;
 static struct dsdn_buffer forged; /* served instead of the declarations, unless it is empty */
 
 /* ---- the requests ---- */
@@ -44,6 +45,7 @@ static int read_file(const struct offer_source *source, const struct offered_che
     struct dsdn_buffer file = {NULL, 0, 0};
     (void)source;
     downloads++;
+    if (disk_is_full) return dsdn_fail(why, DSDN_E_NO_SPACE, "the disk is full");
     int rc = served(checkpoint->declared.sequence, "checkpoint", flipped_file, &file, why);
     spew(path, rc ? (const uint8_t *)"" : file.bytes, file.len); /* the real one truncates the file first */
     dsdn_buffer_free(&file);
@@ -54,6 +56,7 @@ static int set_up(void **state)
 {
     (void)state;
     days_open();
+    disk_is_full = false;
     lie_in_offer = NULL;
     flipped_declaration = flipped_file = downloads = 0;
     return 0;
@@ -238,6 +241,19 @@ static void test_neither_back_nor_away(void **state)
     is_refused(DSDN_E_CHAIN, "does not continue the history");
 }
 
+static void test_header_in_place_of_a_checkpoint_that_does_not_fit(void **state)
+{
+    (void)state;
+    pass_day(2, 7, 7);
+    disk_is_full = true;
+    is_refused(DSDN_E_NO_SPACE, "the disk is full");
+    follower.pruned = false;
+    need(fetch());
+    assert_true(!found.checkpoint && found.header.height == START + 2 * EVERY + 9);
+    lie_in_offer = other_header;
+    is_refused(DSDN_E_NO_SPACE, "the disk is full");
+}
+
 static void test_header_alone(void **state)
 {
     (void)state;
@@ -406,7 +422,8 @@ int main(void)
                                        TEST(test_checkpoint_removed_between_two_steps),
                                        TEST(test_lies),
                                        TEST(test_neither_back_nor_away),
-                                       TEST(test_header_alone),
+                                       TEST(test_header_in_place_of_a_checkpoint_that_does_not_fit),
+        TEST(test_header_alone),
                                        TEST(test_pinned_root_and_named_validators),
                                        TEST(test_modest_store),
                                        TEST(test_modest_steps),

@@ -13,6 +13,7 @@ static struct {
     struct join_need need;
     uint64_t claimed, bytes;
     int verdict, task_error;
+    int calls, lying_call; /* counted from 1 */
     bool forged, cancels, declarations, downloads;
 } t;
 
@@ -28,8 +29,9 @@ INSTEAD(int, join_fetch,
     called("%d", (int)offer.checkpoints->declared.sequence);
     if (t.declarations) (void)source->requests->declarations(source, 0, NULL, why);
     if (t.downloads) (void)source->requests->download(source, offer.checkpoints, path, why);
-    found->forged = t.forged;
-    return t.verdict;
+    bool lies = ++t.calls == t.lying_call;
+    found->forged = t.forged || lies;
+    return lies ? DSDN_E_SIGNATURE : t.verdict;
 }
 
 static bool run(void *self, struct checkpoint_task *task)
@@ -97,6 +99,12 @@ static void a_cancellation_keeps_the_download_and_a_full_disk_does_not(void **un
     assert_false(ask("20 manifest 0 20 manifest 0") || t.round.unfinished);
 }
 
+static void a_liar_does_not_hide_a_full_disk(void **unused)
+{
+    t.verdict = DSDN_E_NO_SPACE;
+    for (t.lying_call = 1; t.lying_call <= 2; t.lying_call++, t.calls = 0) ask("20 20");
+}
+
 static void a_pinned_checkpoint_has_four_rounds_alone(void **unused)
 {
     t.need.pinned = (struct dsdn_declared){.sequence = 10, .root = {1}};
@@ -123,6 +131,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_refused_older_download_is_abandoned),
         TEST(a_cancellation_keeps_the_download_and_a_full_disk_does_not),
+        TEST(a_liar_does_not_hide_a_full_disk),
         TEST(a_pinned_checkpoint_has_four_rounds_alone),
         TEST(the_limits_double_up_to_three_hours_and_a_tebibyte),
     };

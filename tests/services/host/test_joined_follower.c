@@ -156,6 +156,16 @@ static void an_expired_header_is_accepted_from_peers_after_a_refusal(void **unus
     p2p.expired_open = false;
 }
 
+static void a_lack_of_room_is_no_reason_to_accept_an_expired_header(void **unused)
+{
+    t.da.from_peers = f.join.blocked = true;
+    for (int i = 0; i < 2; i++) {
+        f.join.refusal.code = i ? DSDN_E_NO_MEMORY : DSDN_E_NO_SPACE;
+        turn("read certified soft");
+        assert_true(f.join.blocked);
+    }
+}
+
 static void an_idle_archive_with_a_celestia_node_fills_its_gaps(void **unused)
 {
     for (int i = 0; i < 6; i++) {
@@ -171,6 +181,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(options_reach_the_log),
         TEST(nothing_is_read_before_the_start_is_chosen),
+        TEST(a_lack_of_room_is_no_reason_to_accept_an_expired_header),
         TEST(an_expired_header_is_accepted_from_peers_after_a_refusal),
         TEST(an_idle_archive_with_a_celestia_node_fills_its_gaps),
     };
