@@ -5,9 +5,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+enum { STALE_MS = 86400000 }; /* a transaction of this age may have outlived a lease */
+
 /* The last generation of this bucket that the writer saw.  Generations restart after the rent has run out, so
- * `base` may be that of an earlier bucket.  The journal does not say of which one, so for its transactions
- * the times decide. */
+ * `base` may be that of an earlier bucket.  If the record does not say of which one, the times decide. */
 static uint64_t seen_generation(const struct attempt *a, const struct transaction *t)
 {
     uint64_t created_ms = a->commit.settings.created_ms;
@@ -16,8 +17,18 @@ static uint64_t seen_generation(const struct attempt *a, const struct transactio
     return replaced ? 0 : t->header.base;
 }
 
-bool bucket_others_wrote_since(const struct bucket *b, uint64_t generation)
+/* Whether the transaction may bring back a bucket that the log has deleted.  That includes the one that first
+ * created it, which stays in the spool of a command that exits before settlement. */
+static bool may_revive(const struct bucket *b, const struct transaction *t)
 {
+    const struct bucket_commit *next = &b->attempt->commit;
+    return !b->commit.generation && next->settings.deleted &&
+           (t->header.base || t->header.time_ms + STALE_MS <= next->time_ms);
+}
+
+bool attempt_is_contested(const struct bucket *b, const struct transaction *t)
+{
+    const uint64_t generation = seen_generation(b->attempt, t);
     const struct bucket_commit *c = &b->commit;
     for (uint32_t i = 0; i < c->progress_cnt && c->progress[i].generation > generation; i++)
         if (i == BUCKET_PROGRESS_MAX - 1 || !space_has_origin(b->space, c->progress[i].origin)) return true;
@@ -203,15 +214,14 @@ static int judge_changes(struct bucket *b, struct transaction *t, bool contested
 static int judge(struct bucket *b, struct transaction *t, struct dsdn_error *error)
 {
     struct attempt *a = b->attempt;
-    bool contested = bucket_others_wrote_since(b, seen_generation(a, t)),
-         deletes = t->header.which & BUCKET_SET_DELETED;
+    bool contested = attempt_is_contested(b, t), deletes = t->header.which & BUCKET_SET_DELETED;
     t->loses = deletes && contested && !a->commit.settings.deleted;
     bool rescues = !(t->header.flags & BUCKET_KEEP_VERSION) &&
                    (t->was_published || !(t->header.flags & BUCKET_NO_RESCUE));
     int rc = judge_changes(b, t, contested, rescues, error);
     if (rc) return rc;
     bool upkeep = t->header.flags & (TRANSACTION_UPKEEP | TRANSACTION_MOVES);
-    bool revives = !b->commit.generation && t->header.base && a->commit.settings.deleted;
+    bool revives = may_revive(b, t);
     if (upkeep && !t->moves.len && a->commit.settings.deleted) t->loses = true;
     if (!upkeep && (!t->loses || (rescues && !deletes)) && !apply_settings(b, t))
         return dsdn_fail(

@@ -132,7 +132,7 @@ static bool collect_volume(struct bucket *b, const struct transaction *t)
 static bool collect_moves(struct bucket *b, const struct transaction *t)
 {
     const struct attempt *a = b->attempt;
-    bool may_remove = t->header.base <= b->commit.generation && !bucket_others_wrote_since(b, t->header.base);
+    bool may_remove = t->header.base <= b->commit.generation && !attempt_is_contested(b, t);
     a->map->rewrites |= moves_kind(t) == MOVES_REWRITE;
     for (uint32_t i = 0; i < moves_cnt(t); i++) {
         const struct map_move move = moves_at(t, i);

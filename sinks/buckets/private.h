@@ -335,7 +335,8 @@ void merge_clean(struct space *s);
 
 /* ---- build.c and build_judge.c ---- */
 
-bool bucket_others_wrote_since(const struct bucket *b, uint64_t generation);
+/* Whether another writer may have committed since the head that the transaction saw. */
+bool attempt_is_contested(const struct bucket *b, const struct transaction *t);
 void attempt_note_progress(struct bucket_commit *c, const struct transaction_header *h);
 /* `limit` is the serial of the last transaction that it may include, or UINT64_MAX. */
 int attempt_begin(struct bucket *b, uint64_t limit, struct dsdn_error *error);

@@ -164,6 +164,11 @@ static bool parse(struct transaction *t)
     h->which = dsdn_load16(p + 66);
     t->settings = (struct dsdn_view){t->record.bytes + HEADER_LEN, dsdn_load32(p + 68)};
     if (t->settings.len > t->record.len - HEADER_LEN || !settings_valid(t->settings, h->which)) return false;
+    if (h->which) {
+        struct bucket_settings given;
+        read_settings(t, &given);
+        t->bucket_created_ms = given.created_ms;
+    }
     p = t->settings.bytes + t->settings.len;
     for (uint32_t i = 0; i < t->cnt; i++) {
         if (end - p < CHANGE_LEN) return false;
@@ -176,6 +181,7 @@ static bool parse(struct transaction *t)
                                         .key = {p + CHANGE_LEN, key_len},
                                         .value = {p + CHANGE_LEN + key_len, value_len}};
         if (!read_role(p[0], &t->changes[i])) return false;
+        if (h->flags & TRANSACTION_DATED && !t->changes[i].conditional) t->bucket_created_ms = dsdn_load64(p + 1);
         p += CHANGE_LEN + key_len + value_len;
     }
     if (!(h->flags & TRANSACTION_MOVES)) return p == end;
@@ -260,7 +266,7 @@ int transaction_new(const struct transaction_header *header, const struct bucket
         const struct bucket_entry e = stamped(header, changes[i].entry);
         (void)bucket_entry_len(&e, &value_len, NULL);
         p[0] = changes[i].conditional;
-        dsdn_store64(p + 1, changes[i].expected.origin);
+        dsdn_store64(p + 1, changes[i].conditional ? changes[i].expected.origin : settings->created_ms);
         dsdn_store64(p + 9, changes[i].expected.serial);
         dsdn_store16(p + 17, (uint16_t)e.key.len);
         dsdn_store32(p + 19, (uint32_t)value_len);

@@ -15,6 +15,7 @@ enum {
 /* More bits beside enum bucket_flag. */
 enum {
     TRANSACTION_MOVES = 0x1000,     /* it changes the map, and nothing else */
+    TRANSACTION_DATED = 0x2000,     /* its unconditional changes record when the bucket was created */
     TRANSACTION_VERSIONED = 0x4000, /* its changes have roles */
     TRANSACTION_RESTORES = 0x8000,  /* its only change describes a restore */
     TRANSACTION_AS_GUEST = 0x10000, /* it is accepted whoever the bucket's writer is.  Not recorded */
@@ -66,7 +67,7 @@ struct transaction {
     struct dsdn_view moves; /* with TRANSACTION_MOVES; see map_moves.c */
     LIST_ENTRY(transaction) of_moves;
     struct transaction *next; /* of its bucket */
-    uint64_t bucket_created_ms; /* as its writer saw it; 0: it was read from the journal */
+    uint64_t bucket_created_ms; /* as its writer saw it; 0: its record does not say */
     size_t memory;
     uint64_t published_in; /* the log's sequence number when it was seen under the head */
     bool was_published;    /* even if that has been rolled back */

@@ -111,7 +111,7 @@ static int add(struct bucket *b, unsigned which, const struct bucket_settings *s
                uint32_t cnt, unsigned flags, uint64_t *serial, struct dsdn_error *error)
 {
     struct transaction *t;
-    const struct transaction_header header = next_header(b, which, flags);
+    const struct transaction_header header = next_header(b, which, flags | TRANSACTION_DATED);
     int rc = transaction_new(&header, settings, changes, cnt, &t, error);
     if (rc) return rc;
     if (roles) transaction_set_roles(t, roles);

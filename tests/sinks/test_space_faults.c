@@ -368,6 +368,52 @@ static void test_a_deletion_from_before_the_lease_ended_spares_the_new_bucket(vo
     rig_expect(b->bucket, "filler", "value");
 }
 
+/* The same holds for a gateway that goes on accepting writes while it is cut off from the log. */
+static void test_an_old_write_with_a_later_time_spares_the_new_bucket(void **state)
+{
+    for (int i = 0; i < 4; i++) {
+        const bool deletes = i & 1;
+        rig.net->format2 = i & 2;
+        struct side *a = side_start(0), *b = &rig.sides[1];
+        int rc;
+        commit_often(a, 3);
+        rig.net->time_ms += 2 * DAY;
+        pass(MINUTE);
+        if (deletes)
+            RIG_OK(bucket_configure(a->bucket, BUCKET_SET_DELETED, bucket_settings(a->bucket), NULL, &rig.error));
+        else
+            rig_put(a->bucket, "filler", "old");
+        side_stop(a);
+        rig.net->time_ms -= 2 * DAY;
+        end_the_lease();
+        commit_often(side_start(1), 1);
+        RIG_OK(side_try_start(a));
+        RIG_AWAIT(rc, reached(a));
+        assert_int_equal(rc, deletes ? DSDN_E_EXISTS : DSDN_OK);
+        rig_expect(b->bucket, "filler", "value");
+        rig_teardown(state);
+        rig_setup(state);
+    }
+}
+
+static void test_a_creation_that_is_published_again_makes_another_bucket(void **state)
+{
+    struct side *a = side_start(0), *b = &rig.sides[1];
+    (void)state;
+    side_flush(a);
+    const uint64_t created_ms = bucket_settings(a->bucket)->created_ms;
+    side_stop(a);
+    commit_often(side_start(1), 3);
+    rig_put(b->bucket, "written", "old");
+    side_stop(b);
+    end_the_lease();
+    rig_put(side_start(0)->bucket, "written", "new");
+    side_flush(a);
+    side_flush(side_start(1));
+    rig_expect(a->bucket, "written", "new");
+    assert_int_not_equal(bucket_settings(a->bucket)->created_ms, created_ms);
+}
+
 static void test_a_fast_clock_of_the_creator_causes_no_conflict(void **state)
 {
     struct side *a = &rig.sides[0], *b = &rig.sides[1];
@@ -600,6 +646,8 @@ int main(void)
         RIG_TEST(test_a_write_during_a_sync_waits_for_the_next),
         RIG_TEST(test_a_write_from_before_the_lease_ended_replaces_nothing_newer),
         RIG_TEST(test_a_deletion_from_before_the_lease_ended_spares_the_new_bucket),
+        RIG_TEST(test_an_old_write_with_a_later_time_spares_the_new_bucket),
+        RIG_TEST(test_a_creation_that_is_published_again_makes_another_bucket),
         RIG_TEST(test_a_fast_clock_of_the_creator_causes_no_conflict),
         RIG_TEST(test_a_rewritten_journal_keeps_what_is_not_settled),
         RIG_TEST(test_a_journal_with_an_unknown_record_is_refused),
