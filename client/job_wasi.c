@@ -36,6 +36,12 @@ static int link_program(struct job *j, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+static void tell_left_out(void *self, const char *path)
+{
+    const struct job *j = self;
+    client_notice(j->client, DSDN_NOTICE_INFO, TR(j, "leaving out the Python virtual environment %s"), path);
+}
+
 static int pack_input(struct job *j, const char *key_file, struct dsdn_error *error)
 {
     const struct dsdn_run_options *o = &j->options;
@@ -50,7 +56,9 @@ static int pack_input(struct job *j, const char *key_file, struct dsdn_error *er
                                   .files = &files,
                                   .with_data = o->data || o->store || o->store_bytes || o->store_wanted,
                                   .seed = o->seed,
-                                  .start_s = o->start_s};
+                                  .start_s = o->start_s,
+                                  .left_out = tell_left_out,
+                                  .self = j};
     uint8_t *envelope;
     size_t len;
     int rc = DSDN_OK;

@@ -266,6 +266,27 @@ static void a_folder_is_mounted_where_the_option_says(void **unused)
     assert_true(call.writable_root);
 }
 
+static void count_left_out(void *cnt, const char *path)
+{
+    assert_string_equal(path, "data/.env");
+    ++*(int *)cnt;
+}
+
+static void a_virtual_environment_is_left_out_except_from_data(void **unused)
+{
+    int told = 0;
+    struct dsdn_wasi_call call = {.files = &files, .left_out = count_left_out, .self = &told};
+    (void)unused;
+    assert_false(mkdir("data/.env", 0700) || symlink("lib", "data/.env/lib64"));
+    spew_private("data/.env/pyvenv.cfg", "");
+    assert_int_equal(dsdn_wasi_folder_mount(&call, "data::/", "key", &error), DSDN_OK);
+    assert_true(told == 1 && files.cnt == 1);
+    assert_string_equal(files.items[0].path, "old");
+    assert_int_equal(dsdn_wasi_folder_mount(&call, "data/.env", NULL, &error), DSDN_E_USAGE);
+    assert_int_equal(dsdn_wasi_folder_may_publish("data", "key", &error), DSDN_E_USAGE);
+    assert_int_equal(dsdn_wasi_folder_pack("data", &bytes, &len, &error), DSDN_E_USAGE);
+}
+
 static void keys_and_credentials_are_not_published(void **unused)
 {
     static const struct {
@@ -539,6 +560,7 @@ int main(void)
         TEST(only_a_canonical_image_is_read),
         TEST(bytes_and_entries_are_limited),
         TEST(a_folder_is_mounted_where_the_option_says),
+        TEST(a_virtual_environment_is_left_out_except_from_data),
         TEST(keys_and_credentials_are_not_published),
         TEST(a_failed_replacement_loses_no_file),
         TEST(only_directories_keep_special_permissions),

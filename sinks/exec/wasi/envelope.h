@@ -19,6 +19,9 @@ struct dsdn_wasi_call {
     bool with_data;                /* STORE is the image of /data */
     const char *seed;              /* any text; the random bytes depend only on it */
     uint64_t start_s;              /* of the clock, since 1970; default 2026-01-01 */
+    /* Told of each Python virtual environment that dsdn_wasi_folder_mount leaves out; may be NULL. */
+    void (*left_out)(void *self, const char *path);
+    void *self;
 };
 
 /* dsdn_wasi_envelope writes the envelope, which the caller frees.  USAGE: a variable has no name, or a file would hide /data or /tmp.

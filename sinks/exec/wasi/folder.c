@@ -32,6 +32,14 @@ static FTS *open_tree(const char *folder)
 
 /* ---- reading ---- */
 
+/* Its links and programs are of use only on this machine. */
+static bool skip_virtual_environment(FTS *tree, FTSENT *e)
+{
+    char path[PATH_MAX];
+    return e->fts_level && e->fts_info == FTS_D && snprintf(path, sizeof path, "%s/pyvenv.cfg", e->fts_path) < PATH_MAX &&
+           access(path, F_OK) == 0 && fts_set(tree, e, FTS_SKIP) == 0;
+}
+
 static int add_entry(struct dsdn_wasi_files *files, const FTSENT *e, const char *path, struct dsdn_error *error)
 {
     struct dsdn_wasi_file file = {.path = path, .is_directory = e->fts_info == FTS_D};
@@ -50,13 +58,19 @@ static int add_entry(struct dsdn_wasi_files *files, const FTSENT *e, const char 
     return rc;
 }
 
-int dsdn_wasi_folder_add(struct dsdn_wasi_files *files, const char *folder, const char *prefix, struct dsdn_error *error)
+/* Without `mount` nothing is left out, since the folder of /data is replaced after the run. */
+static int add_tree(struct dsdn_wasi_files *files, const char *folder, const char *prefix, const struct dsdn_wasi_call *mount,
+                    struct dsdn_error *error)
 {
     char path[DSDN_WASI_PATH_MAX + NAME_MAX + 2]; /* a longer one is refused before its children are read */
     FTS *tree = open_tree(folder);
     int rc = tree ? DSDN_OK : dsdn_fail_errno(error, errno, "reading %.300s", folder);
     for (FTSENT *e; !rc && (errno = 0, e = fts_read(tree));) {
         if (e->fts_info == FTS_DP) continue;
+        if (mount && skip_virtual_environment(tree, e)) {
+            if (mount->left_out) mount->left_out(mount->self, e->fts_path);
+            continue;
+        }
         size_t at = e->fts_level ? (size_t)e->fts_parent->fts_number : 0;
         snprintf(path + at, sizeof path - at, "%s%s", at ? "/" : "", e->fts_level ? e->fts_name : prefix);
         e->fts_number = (long)strlen(path);
@@ -66,6 +80,11 @@ int dsdn_wasi_folder_add(struct dsdn_wasi_files *files, const char *folder, cons
     if (tree) fts_close(tree);
     if (rc == DSDN_E_TOO_LARGE) dsdn_error_at(error, folder, DSDN_NO_OFFSET);
     return rc;
+}
+
+int dsdn_wasi_folder_add(struct dsdn_wasi_files *files, const char *folder, const char *prefix, struct dsdn_error *error)
+{
+    return add_tree(files, folder, prefix, NULL, error);
 }
 
 /* A key file of DSDN has 64 hex digits and a line end. */
@@ -106,7 +125,7 @@ static int open_exclusions(const char *folder, struct exclusions **exclusions, s
     return exclusions_open(&options, exclusions, error);
 }
 
-int dsdn_wasi_folder_may_publish(const char *folder, const char *private_file, struct dsdn_error *error)
+static int check_public(const char *folder, const char *private_file, bool is_mount, struct dsdn_error *error)
 {
     if (!private_file) return DSDN_OK;
     if (contains(folder, private_file))
@@ -115,12 +134,20 @@ int dsdn_wasi_folder_may_publish(const char *folder, const char *private_file, s
     char name[PATH_MAX];
     struct exclusions *exclusions;
     int rc = open_exclusions(folder, &exclusions, error);
-    size_t left = 2 * ((size_t)DSDN_WASI_ENTRIES_MAX + 1); /* a directory comes twice; a folder with more cannot be packed */
-    for (FTSENT *e; tree && !rc && left-- && (e = fts_read(tree));)
-        if (e->fts_level && e->fts_info != FTS_DP) rc = refuse_private_entry(exclusions, e, name, error);
+    size_t left = (size_t)DSDN_WASI_ENTRIES_MAX + 1; /* a folder with more cannot be packed */
+    for (FTSENT *e; tree && !rc && left && (e = fts_read(tree));) {
+        if (!e->fts_level || e->fts_info == FTS_DP || (is_mount && skip_virtual_environment(tree, e))) continue;
+        rc = refuse_private_entry(exclusions, e, name, error);
+        left--;
+    }
     exclusions_close(exclusions);
     if (tree) fts_close(tree);
     return rc;
+}
+
+int dsdn_wasi_folder_may_publish(const char *folder, const char *private_file, struct dsdn_error *error)
+{
+    return check_public(folder, private_file, false, error);
 }
 
 int dsdn_wasi_folder_mount(struct dsdn_wasi_call *call, const char *option, const char *private_file, struct dsdn_error *error)
@@ -134,8 +161,8 @@ int dsdn_wasi_folder_mount(struct dsdn_wasi_call *call, const char *option, cons
     if (separator) snprintf(prefix, sizeof prefix, "%s", separator + 3);
     for (len = strlen(prefix); len && prefix[len - 1] == '/';) prefix[--len] = 0;
     call->writable_root |= !len;
-    int rc = dsdn_wasi_folder_may_publish(folder, private_file, error);
-    return rc ? rc : dsdn_wasi_folder_add(call->files, folder, prefix, error);
+    int rc = check_public(folder, private_file, true, error);
+    return rc ? rc : add_tree(call->files, folder, prefix, call, error);
 }
 
 int dsdn_wasi_folder_pack(const char *folder, uint8_t **image, size_t *len, struct dsdn_error *error)
