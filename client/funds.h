@@ -16,8 +16,10 @@ void client_funds_tell(struct dsdn *a);
 /* ---- recent_fees.c ---- */
 
 void client_fees_note(const struct dsdn *a, uint64_t units);
-/* The daily average of this home in the last 30 days.  The most expensive day is left out, since it may not
- * recur. */
+/* The fees of one backup to this bucket.  They count for as long as the home has a schedule for it. */
+void client_fees_note_backup(const struct dsdn *a, const char *bucket, uint64_t units);
+/* The daily average of this home in the last 30 days, and at least the fees of its nightly backups.  The most
+ * expensive day is left out, since it may not recur. */
 uint64_t client_fees_per_day(const struct dsdn *a);
 
 #endif

@@ -8,6 +8,7 @@
 #include "client/backup/snapshots.h"
 #include "client/bucket_lock.h"
 #include "client/folders/backup.h"
+#include "client/funds.h"
 #include "client/lock.h"
 #include "roles/amount.h"
 #include "sinks/buckets/lock.h"
@@ -197,12 +198,14 @@ static int agree_to_first(struct backup *b, struct dsdn_error *error)
     return rc;
 }
 
-/* The forecast of the rent knows nothing of a schedule, whose fees can be far higher. */
+/* The fees of a schedule can be far higher than the rent. */
 static void tell_night_cost(const struct backup *b)
 {
     const struct visit *v = &b->visit;
     char tokens[CLI_TOKENS_LEN];
     uint64_t cost = backup_night_cost(v->space, v->place.bucket, b->lock_s != 0);
+    client_fees_note_backup(v->session.client, b->bucket.settings.name,
+                            backup_night_fees(v->space, b->lock_s != 0));
     if (!cost) return;
     uint64_t nights = backup_balance(v->space) / cost;
     cli_tokens_text(cost, tokens);

@@ -29,12 +29,16 @@ uint64_t backup_lock_fees(const struct client_space *s)
     return fees_of(s, SNAPSHOT_STEPS + LOCK_STEPS);
 }
 
+uint64_t backup_night_fees(const struct client_space *s, bool locks)
+{
+    return fees_of(s, UPLOAD_STEPS + SNAPSHOT_STEPS + (locks ? LOCK_STEPS : 0));
+}
+
 uint64_t backup_night_cost(struct client_space *s, const struct bucket *bucket, bool locks)
 {
     struct bucket_census census;
     client_bucket_census(s, bucket_id(bucket), &census);
-    return dsdn_capped_add(census.rent_per_day,
-                           fees_of(s, UPLOAD_STEPS + SNAPSHOT_STEPS + (locks ? LOCK_STEPS : 0)));
+    return dsdn_capped_add(census.rent_per_day, backup_night_fees(s, locks));
 }
 
 uint64_t backup_balance(const struct client_space *s)

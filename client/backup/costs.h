@@ -13,7 +13,8 @@ int backup_quote_first(struct client_space *s, const struct folders *f, const ch
 /* The fees and deposits of a locked snapshot, beyond its rent. */
 uint64_t backup_lock_fees(const struct client_space *s);
 
-/* A day's rent and the fees of one backup in which little has changed. */
+/* The fees of one backup in which little has changed; and those with a day's rent. */
+uint64_t backup_night_fees(const struct client_space *s, bool locks);
 uint64_t backup_night_cost(struct client_space *s, const struct bucket *bucket, bool locks);
 
 /* What the account and the space can spend together. */

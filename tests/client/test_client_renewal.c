@@ -202,6 +202,29 @@ static void fees_count_once_they_recur(void **unused)
     assert_int_equal(funds().fees_per_day, 0);
 }
 
+static void nightly_backups_count_from_the_first_day_until_they_are_stopped(void **unused)
+{
+    const struct path web = sub(&rig.home, "backups/web.sh"), mail = sub(&rig.home, "backups/mail.sh");
+    (void)unused;
+    open_with_files(6);
+    succeeds(dsdn_set_renewal(rig.client, true, no_error()));
+    leave_for_rent(100 * TOKEN);
+    assert_int_equal(mkdir(sub(&rig.home, "backups").text, 0700), 0);
+    spew(web.text, (const uint8_t *)"", 0);
+    spew(mail.text, (const uint8_t *)"", 0);
+    client_fees_note_backup(rig.client, "web", TOKEN / 4);
+    client_fees_note_backup(rig.client, "mail", 3 * TOKEN / 4);
+    client_fees_note_backup(rig.client, "once", TOKEN);
+    assert_in_range(funds().deletion_ms - chain.time_ms, 100 * DAY_MS, 135 * DAY_MS);
+    for (int day = 0; day < 3; day++, rig_pass(DAY_MS)) {
+        client_fees_note(rig.client, TOKEN);
+        assert_int_equal(funds().fees_per_day, TOKEN);
+    }
+    rig_pass(30 * DAY_MS);
+    assert_int_equal(unlink(mail.text), 0);
+    assert_int_equal(funds().fees_per_day, TOKEN / 4);
+}
+
 static void a_limit_is_warned_of_and_raised_for_own_data(void **unused)
 {
     enum { MONTHLY_RENT = 3 * 30 * DAILY_RENT };
@@ -234,6 +257,7 @@ int main(void)
         TEST(tokens_that_lie_in_a_space_are_pointed_out),
         TEST(a_transfer_that_brings_the_date_closer_says_so),
         TEST(fees_count_once_they_recur),
+        TEST(nightly_backups_count_from_the_first_day_until_they_are_stopped),
         TEST(a_limit_is_warned_of_and_raised_for_own_data),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
