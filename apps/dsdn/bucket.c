@@ -418,6 +418,20 @@ static int check_limits_apply(const struct options *o, const char *action, struc
     return DSDN_OK;
 }
 
+/* It reopens the space.  A bucket whose record cannot be read names no node to ask, and must stay deletable. */
+static int check_service_saved(struct call *c, const struct deploy_options *service, const struct client_space_options *how,
+                               struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct deployment d;
+    client_space_close(c->space);
+    c->space = NULL;
+    int rc = deploy_find(c->session.client, service, &d, &why);
+    if (rc == DSDN_E_INTERRUPTED) return client_fail(error, &why);
+    rc = !rc && d.service.place_cnt ? services_check_saved(c->session.client, service, error) : DSDN_OK;
+    return rc ? rc : client_space_open(c->session.client, how, &c->space, error);
+}
+
 static int command_bucket(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct call c = {.options = options};
@@ -442,6 +456,8 @@ static int command_bucket(void *options, const struct cli_arguments *arguments, 
     rc = session_open(&c.session, c.options, error);
     if (!rc) rc = client_space_open(c.session.client, &how, &c.space, error);
     bool even_if_lost = action->run == delete && c.options->force;
+    const struct deploy_options service = {.name = c.settings.name, .space = c.options->space};
+    if (!rc && even_if_lost && services_exists(c.session.client, &service)) rc = check_service_saved(&c, &service, &how, error);
     if (!rc && *c.settings.name && action->run != create && action->run != flush)
         CLIENT_SPACE_AWAIT(rc, c.space, error, (even_if_lost ? space_give_up : space_find)(c.space->space, c.settings.name, &c.bucket, error));
     if (rc == DSDN_E_NOT_FOUND && c.space) (void)seal_explain_missing(c.space->space, c.settings.name, error);
@@ -450,7 +466,6 @@ static int command_bucket(void *options, const struct cli_arguments *arguments, 
     if (!rc && action->run != status && c.bucket) client_describe_bucket(answer_details(), c.bucket);
     if (c.bucket) note_bucket(c.bucket);
     if (c.bucket) bucket_release(c.bucket);
-    const struct deploy_options service = {.name = c.settings.name, .space = c.options->space};
     bool had_service = !rc && action->run == delete && services_exists(c.session.client, &service);
     client_space_close(c.space);
     if (had_service) rc = services_retire(c.session.client, &service, error);

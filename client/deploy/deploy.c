@@ -127,6 +127,10 @@ static int upload(struct dsdn *client, const struct deploy_options *o, struct pr
     struct store s;
     deploy_stage(client, o, DEPLOY_UPLOADING);
     int rc = open_bucket(&s, client, o, old, d, error);
+    if (!rc && old->exists && old->deployment.service.place_cnt) {
+        if ((rc = store_close(&s, rc)) || (rc = services_check_saved(client, o, error))) return rc;
+        rc = open_bucket(&s, client, o, old, d, error);
+    }
     if (!rc) rc = publish_changes(&s, p, old, d, error);
     if (!rc && d->spec.site) { /* the only work for nodes is to store it */
         deploy_stage(client, o, DEPLOY_SCHEDULING);

@@ -41,6 +41,15 @@ static int find_at(struct store *s, const char *at, struct bucket **past, struct
     return rc;
 }
 
+/* *d is the current deployment, and becomes the one to restore. */
+static int find_target(struct store *s, const char *at, struct bucket_version *replaced, struct bucket **past, struct deployment *d,
+                       struct dsdn_error *error)
+{
+    int rc = store_version(s, replaced, error);
+    if (rc) return rc;
+    return at ? find_at(s, at, past, d, error) : find_previous(s, d->time_ms, past, d, error);
+}
+
 static int collect_changes(struct store *s, struct bucket *past, struct dsdn_error *error)
 {
     struct bucket_cursor *old_side = bucket_cursor_new(past), *new_side = bucket_cursor_new(s->bucket);
@@ -86,8 +95,15 @@ int deploy_rollback(struct dsdn *client, const struct deploy_options *options, c
     struct store s;
     int rc = store_find(&s, client, options, true, d, error);
     bool was_service = !rc && d->intent.type == INTENT_SERVICE;
-    if (!rc) rc = store_version(&s, &replaced, error);
-    if (!rc) rc = at ? find_at(&s, at, &past, d, error) : find_previous(&s, d->time_ms, &past, d, error);
+    bool runs = was_service && d->service.place_cnt;
+    if (!rc) rc = find_target(&s, at, &replaced, &past, d, error);
+    if (!rc && runs && d->intent.type != INTENT_SERVICE) {
+        bucket_release(past);
+        past = NULL;
+        if ((rc = store_close(&s, rc)) || (rc = services_check_saved(client, options, error))) return rc;
+        rc = store_find(&s, client, options, true, d, error);
+        if (!rc) rc = find_target(&s, at, &replaced, &past, d, error);
+    }
     if (!rc && d->intent.type == INTENT_SERVICE) return restore_service(&s, past, d, error);
     if (!rc) rc = collect_changes(&s, past, error);
     if (!rc) rc = client_space_fund(s.space, &(struct space_need){DEPLOY_RECORD_MAX, s.change_cnt + 1, 0, NULL}, error);

@@ -56,7 +56,9 @@ int services_renew(struct dsdn *client, const struct deploy_options *options, bo
 int services_start(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error);
 int services_stop(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error);
 int services_delete(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error);
-/* services_retire is due after a service's bucket has been deleted or has got another kind of deployment. */
+/* services_check_saved is due before a service's bucket is deleted or gets another kind of deployment, and
+ * services_retire afterwards.  INCOMPLETE: /data cannot be saved. */
+int services_check_saved(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error);
 int services_retire(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error);
 /* Within a call. */
 bool services_exists(struct dsdn *client, const struct deploy_options *options);

@@ -174,15 +174,17 @@ static int stop(struct owned *s, void *unused, struct dsdn_error *error)
     return rc ? rc : tell_data_end(s, error);
 }
 
-/* Once the server has stopped, `dsdn exec` can no longer remove what keeps /data from being saved. */
-static int check_saved(struct owned *s, struct dsdn_error *error)
+/* Once the server has stopped, `dsdn exec` can no longer remove what keeps /data from being saved.  That
+ * may have come after the last save, so only a new one shows it. */
+static int prepare_stop(struct owned *s, const struct condition *c, bool forced, struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
-    int rc = owned_save(s, &why);
+    if (c->is_busy || c->is_unsaved) (void)owned_fund_data(s, 0, &why); /* for the last save */
+    int rc = c->serves && !forced ? owned_save(s, &why) : DSDN_OK;
     if (rc != DSDN_E_IO) return rc ? client_fail(error, &why) : DSDN_OK;
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                     "%s keeps running, because /data cannot be saved: %.250s.  --force stops it anyway",
-                     s->name, why.message);
+                     "%s keeps running, because /data cannot be saved: %.160s.  `dsdn service stop %s --force` stops it anyway",
+                     s->name, why.message, s->name);
 }
 
 int services_stop(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error)
@@ -192,10 +194,17 @@ int services_stop(struct dsdn *client, const struct deploy_options *options, str
     int rc = owned_open(&s, client, options, true, error);
     if (!rc) rc = examine(&s, &c, error);
     if (!rc && !c.has_contracts) rc = owned_check_deployed(&s, error);
-    if (!rc && (c.is_busy || c.is_unsaved))
-        (void)owned_fund_data(&s, 0, &(struct dsdn_error){0}); /* for the last save */
-    if (!rc && c.is_unsaved && !options->force) rc = check_saved(&s, error);
+    if (!rc) rc = prepare_stop(&s, &c, options->force, error);
     return owned_close(&s, rc ? rc : owned_shielded(&s, stop, NULL, error));
+}
+
+int services_check_saved(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error)
+{
+    struct condition c = {0};
+    struct owned s;
+    int rc = owned_open(&s, client, options, true, error);
+    if (!rc) rc = examine(&s, &c, error);
+    return owned_close(&s, rc ? rc : prepare_stop(&s, &c, false, error));
 }
 
 int services_retire(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error)
