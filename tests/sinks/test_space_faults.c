@@ -373,7 +373,10 @@ static void test_an_old_write_with_a_later_time_spares_the_new_bucket(void **sta
 {
     for (int i = 0; i < 4; i++) {
         const bool deletes = i & 1;
-        rig.net->format2 = i & 2;
+        rig_teardown(state);
+        rig_volume_min = i & 2 ? 1 << 20 : 0;
+        rig_setup(state);
+        rig_volume_min = 0;
         struct side *a = side_start(0), *b = &rig.sides[1];
         int rc;
         commit_often(a, 3);
@@ -391,8 +394,6 @@ static void test_an_old_write_with_a_later_time_spares_the_new_bucket(void **sta
         RIG_AWAIT(rc, reached(a));
         assert_int_equal(rc, deletes ? DSDN_E_EXISTS : DSDN_OK);
         rig_expect(b->bucket, "filler", "value");
-        rig_teardown(state);
-        rig_setup(state);
     }
 }
 
