@@ -31,6 +31,13 @@ struct connection {
     bool used;         /* had an answer already */
 };
 
+/* A streamed JSON object within its envelope. */
+struct wrapped_stream {
+    struct dsdn_text opening;
+    dsdn_stream_read *read;
+    uint64_t len;
+};
+
 struct request {
     struct dsdn_request open; /* first: what handlers see */
     struct connection *connection;
@@ -53,6 +60,8 @@ struct request {
     struct MHD_Response *response;
     unsigned status;
     dsdn_stream_read *read;
+    struct wrapped_stream wrapped;
+    uint64_t begun_ms;
     struct dsdn_socket *socket; /* the answer makes it a WebSocket */
     uv_timer_t *timer;
     void (*then)(struct dsdn_request *r);
@@ -123,6 +132,12 @@ void handshake_resume(struct connection *c);
 /* route_find finds the row for method and path and reads its parameters into r->open.values, cutting r->path;
  * or says in r->refused why there is none. */
 void route_find(const struct dsdn_route *routes, struct request *r, const char *method);
+
+/* envelope/answer.c.  envelope_check follows route_find.  envelope_answer returns false if the caller is to send the plain response.
+ * envelope_stream may replace r->read, and returns the length of what that gives. */
+void envelope_check(struct request *r);
+bool envelope_answer(struct request *r, unsigned status, const char *type, const char *plain, size_t len);
+uint64_t envelope_stream(struct request *r, unsigned status, const char *type, uint64_t len);
 
 void request_refuse(struct request *r, unsigned status, const char *code, const char *format, ...)
     __attribute__((format(printf, 4, 5)));

@@ -36,6 +36,7 @@ void request_refuse(struct request *r, unsigned status, const char *code, const 
 static void answer_error(struct dsdn_request *r, unsigned status, const char *code, const char *message)
 {
     struct dsdn_text t;
+    if (r->envelope == DSDN_ENVELOPE_ERRORS) r->envelope = DSDN_ENVELOPE_ALL;
     dsdn_text_init(&t, 4096, 0);
     dsdn_text_open(&t, '{');
     dsdn_text_member_string(&t, "code", code);
@@ -198,6 +199,7 @@ bool body_has_room(const struct request *r, size_t more)
 static void choose_route(struct request *r, const struct dsdn_route *routes)
 {
     route_find(routes, r, r->method);
+    envelope_check(r);
     if (r->route && r->route->admin && !dsdn_request_is_admin(&r->open))
         request_refuse(r, 403, "NOT_LOCAL", "this route answers only direct requests from the server's own host; see --admin-from");
     const char *announced = dsdn_request_header(&r->open, "Content-Length");
@@ -380,6 +382,7 @@ void request_over(void *self, struct MHD_Connection *mhd, void **context, enum M
     if (r->timer) handle_close(s, (uv_handle_t *)r->timer);
     if (r->response) MHD_destroy_response(r->response);
     dsdn_text_free(&r->headers);
+    dsdn_text_free(&r->wrapped.opening);
     free(r->head);
     for (struct joined *next; r->joined; r->joined = next) {
         next = r->joined->next;
@@ -481,6 +484,7 @@ void request_answer(struct request *r, unsigned status, const char *type, struct
 void dsdn_answer(struct dsdn_request *r, unsigned status, const char *type, const void *bytes, size_t len)
 {
     void *copied = (void *)(uintptr_t)bytes; /* only read */
+    if (envelope_answer(of(r), status, type, bytes, len)) return;
     request_answer(of(r), status, type, MHD_create_response_from_buffer(len, copied, MHD_RESPMEM_MUST_COPY));
 }
 
@@ -489,6 +493,10 @@ void dsdn_answer_text(struct dsdn_request *r, unsigned status, const char *type,
     if (dsdn_text_status(text, NULL)) {
         dsdn_text_free(text);
         dsdn_answer_error(r, 503, "UNAVAILABLE", "no memory for the answer");
+        return;
+    }
+    if (envelope_answer(of(r), status, type, text->bytes, text->len)) {
+        dsdn_text_free(text);
         return;
     }
     struct MHD_Response *response =
@@ -525,6 +533,7 @@ void dsdn_answer_stream(struct dsdn_request *open, unsigned status, const char *
 {
     struct request *r = of(open);
     r->read = read;
+    len = envelope_stream(r, status, type, len);
     size_t piece = len && len < STREAM_PIECE ? (size_t)len : STREAM_PIECE;
     request_answer(r, status, type, MHD_create_response_from_callback(len, piece, on_read, r, NULL));
 }

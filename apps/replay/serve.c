@@ -3,6 +3,7 @@
 #include "apps/replay/commands.h"
 #include "audit/session.h"
 
+#include "net/envelope.h"
 #include "views/dashboard/dashboard.h"
 #include "net/loop.h"
 #include "services/host/openapi.h"
@@ -17,6 +18,7 @@ struct serve {
     bool fresh;             /* the input was opened and nobody has it yet */
     struct loop loop;
     struct dsdn_server *server;
+    uint8_t genesis[32]; /* a copy, because the dashboard's thread reopens the input */
     struct openapi openapi;
     struct dashboard *dashboard;
 };
@@ -70,6 +72,14 @@ static void on_dashboard(void *self, struct dsdn_request *r)
     dashboard_answer(s->dashboard, r);
 }
 
+static void write_provenance(void *self, const struct dsdn_envelope *e, struct dsdn_text *t)
+{
+    const struct serve *s = self;
+    dsdn_text_member_string(t, "service", "replay");
+    dsdn_text_member_hex(t, "genesis", s->genesis, 32);
+    if (e->position) dsdn_text_member_u64(t, "next", *e->position);
+}
+
 static const struct page pages[] = {DASHBOARD_PAGES(on_dashboard), {.id = NULL}};
 
 static int serve(struct serve *s, struct dsdn_error *error)
@@ -79,7 +89,9 @@ static int serve(struct serve *s, struct dsdn_error *error)
         .loop = &s->loop.uv,
         .network = s->input.genesis.event.network_id,
         .log = {.open = open_log, .close = close_log, .settled = settled, .self = s, .scratch = scratch && *scratch ? scratch : "/tmp"}};
-    struct dsdn_server_options server = {.loop = &s->loop.uv, .routes = openapi_routes(&s->openapi, "dsdn-replay serve", pages, NULL), .self = s};
+    struct dsdn_server_options server = {
+        .loop = &s->loop.uv, .routes = openapi_routes(&s->openapi, "dsdn-replay serve", pages, NULL), .self = s, .audit = write_provenance};
+    memcpy(s->genesis, s->input.genesis.hash, 32);
     int rc = dashboard_open(&dashboard, &s->dashboard, error);
     if (!rc) rc = page_server("--listen", address, &server, &s->server, error);
     if (rc) return rc;

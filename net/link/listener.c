@@ -72,6 +72,7 @@ struct listener {
         struct ip_port at;
     } http;
     const char *const *reason_code; /* NULL: readiness is not reported */
+    struct dsdn_envelope envelope;  /* of that report */
     struct {
         void (*take)(void *self, int fd, const struct ip_port *from);
         void *self;
@@ -161,7 +162,7 @@ static void serve_http(struct pending *p)
     int fd = p->stream.fd;
     struct ip_port to = local_address(fd);
     bool handled = l->http.take && (is_unspecified(&l->http.at) || memcmp(to.ip, l->http.at.ip, sizeof to.ip) == 0);
-    enum readiness_result check = handled || !l->reason_code ? READINESS_OTHER_REQUEST : readiness_answer(fd, *l->reason_code);
+    enum readiness_result check = handled || !l->reason_code ? READINESS_OTHER_REQUEST : readiness_answer(fd, *l->reason_code, l->envelope);
     p->undecided = check == READINESS_INCOMPLETE;
     if (p->undecided) {
         (void)uv_poll_stop(&p->poll);
@@ -598,6 +599,11 @@ void listener_handle_guests(struct listener *l, void (*take)(void *self, struct 
 void listener_report_readiness(struct listener *l, const char *const *code)
 {
     l->reason_code = code;
+}
+
+void listener_audit_readiness(struct listener *l, dsdn_envelope_audit *audit, void *self)
+{
+    l->envelope = (struct dsdn_envelope){.audit = audit, .self = self};
 }
 
 bool listener_serves_http_to_others(const struct listener *l)

@@ -233,7 +233,8 @@ static int open_peers(struct phantom_node *n, const char *listen, struct dsdn_er
 static int open_server(struct phantom_node *n, void (*announce)(const char *url), struct dsdn_error *error)
 {
     const struct phantom_node_options *o = n->options;
-    struct dsdn_server_options options = {.loop = &n->loop.uv, .routes = phantom_routes(&n->openapi), .self = n};
+    struct dsdn_server_options options = {
+        .loop = &n->loop.uv, .routes = phantom_routes(&n->openapi), .self = n, .audit = phantom_route_provenance};
     char line[PHANTOM_HOST_CAP + 16], path[PATH_MAX];
     int rc = page_server("--http", o->http, &options, &n->server, error);
     if (rc && strstr(o->http, PORT_OF_BOTH_NODES))

@@ -46,6 +46,24 @@ static void write_shard(struct phantom_replica *replica, struct dsdn_text *t)
     dsdn_text_close(t, '}');
 }
 
+static void write_shards(const struct phantom_node *n, struct dsdn_text *t)
+{
+    dsdn_text_key(t, "shards");
+    dsdn_text_open(t, '[');
+    for (size_t i = 0; i < PHANTOM_SHARDS_MAX; i++)
+        if (n->replicas[i]) write_shard(n->replicas[i], t);
+    dsdn_text_close(t, ']');
+}
+
+void phantom_route_provenance(void *self, const struct dsdn_envelope *e, struct dsdn_text *t)
+{
+    const struct phantom_node *n = self;
+    (void)e;
+    dsdn_text_member_string(t, "service", "dag-node");
+    dsdn_text_member_hex(t, "genesis", n->genesis.hash, 32);
+    write_shards(n, t);
+}
+
 static void route_status(void *self, struct dsdn_request *r)
 {
     struct phantom_node *n = self;
@@ -57,11 +75,7 @@ static void route_status(void *self, struct dsdn_request *r)
     dsdn_text_member_hex(&t, "attest_key", n->keys.attest.public_key, 32);
     if (n->address[0]) dsdn_text_member_string(&t, "address", n->address);
     dsdn_text_member_u64(&t, "peers", phantom_peers_count(n->peers));
-    dsdn_text_key(&t, "shards");
-    dsdn_text_open(&t, '[');
-    for (size_t i = 0; i < PHANTOM_SHARDS_MAX; i++)
-        if (n->replicas[i]) write_shard(n->replicas[i], &t);
-    dsdn_text_close(&t, ']');
+    write_shards(n, &t);
     phantom_route_finish(r, 200, &t);
 }
 

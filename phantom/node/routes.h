@@ -5,6 +5,8 @@
 #include "phantom/node/node.h"
 
 const struct dsdn_route *phantom_routes(struct openapi *openapi);
+/* The `audit` of three-part responses. */
+void phantom_route_provenance(void *self, const struct dsdn_envelope *e, struct dsdn_text *t);
 
 /* Responds to the requests whose events have become final. */
 void phantom_routes_wake(struct phantom_node *n);

@@ -209,24 +209,26 @@ static const struct page_input object_inputs[] = {{"download", "query", NULL},
 #define JSON "application/json"
 /* What is public in the network is open to web pages of any origin; what describes this process is not. */
 #define PUBLIC(verb, where, handler) .method = verb, .path = where, .answer = handler, .any_origin = true
+#define SITE(condition) .applies = condition, .envelope = DSDN_ENVELOPE_NONE
+#define CONTENT(where, handler) PUBLIC("GET", where, handler), .envelope = DSDN_ENVELOPE_ERRORS
 #define CLAIMS(list, key) \
     .schema = "{" list ":[{event:hex " key ":hex state:string}]?}", .failure = "{code:string? message:string?}"
 static const struct page pages[] = {
     /* These come first and take every request for a site's host, so no other route is in a site's origin. */
-    {.route = {SERVICE_PROXY_ROUTE(on_service), .applies = may_be_for_service}},
+    {.route = {SERVICE_PROXY_ROUTE(on_service), SITE(may_be_for_service)}},
     {.route = {.method = "*", .path = "/{path}", .answer = on_site, .params = {{"path", DSDN_PARAM_REST}}, .body_max = HANDLER_BODY_MAX,
-               .applies = is_for_handler}},
-    {.route = {.method = "GET", .path = LOGBOOK_PATH, .answer = on_site_log, .params = {{"from", DSDN_PARAM_U64}}, .applies = is_for_app_site}},
-    {.route = {.method = "GET", .path = "/{path}", .answer = on_site, .params = {{"path", DSDN_PARAM_REST}}, .applies = is_for_site}},
-    {.route = {.method = "*", .path = "*", .answer = serve_wrong_method, .applies = is_for_site}},
+               SITE(is_for_handler)}},
+    {.route = {.method = "GET", .path = LOGBOOK_PATH, .answer = on_site_log, .params = {{"from", DSDN_PARAM_U64}}, SITE(is_for_app_site)}},
+    {.route = {.method = "GET", .path = "/{path}", .answer = on_site, .params = {{"path", DSDN_PARAM_REST}}, SITE(is_for_site)}},
+    {.route = {.method = "*", .path = "*", .answer = serve_wrong_method, SITE(is_for_site)}},
 
-    {{PUBLIC("GET", "/object/{hash}", on_object), .params = {{"hash", DSDN_PARAM_ID}, {"owner", DSDN_PARAM_ID}}},
+    {{CONTENT("/object/{hash}", on_object), .params = {{"hash", DSDN_PARAM_ID}, {"owner", DSDN_PARAM_ID}}},
      "getObject",
      "A public file, or a range of it",
      "*/*",
      "200 206 301 304 400 403 404 410 412 416 429 451 502 503 504",
      .inputs = object_inputs},
-    {{PUBLIC("GET", "/object/{hash}/{path}", on_object_path), .params = {{"hash", DSDN_PARAM_ID}, {"path", DSDN_PARAM_REST}}},
+    {{CONTENT("/object/{hash}/{path}", on_object_path), .params = {{"hash", DSDN_PARAM_ID}, {"path", DSDN_PARAM_REST}}},
      "getSiteFile",
      "A file of a public bucket, or a range of it",
      "*/*",

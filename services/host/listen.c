@@ -4,6 +4,7 @@
 #include "adapters/p2p/dht.h"
 #include "net/link/covers.h"
 #include "net/networks.h"
+#include "services/host/provenance.h"
 
 #include <stdio.h>
 #include <unistd.h>
@@ -54,6 +55,7 @@ static struct dsdn_server_options server_options(struct host *h, const struct ds
                                           .proxy = proxy,
                                           .bulk = h->service->bulk,
                                           .admit = admit,
+                                          .audit = host_write_provenance,
                                           .admin_from = o->admin_from,
                                           .tls_cert = o->tls_cert,
                                           .tls_key = o->tls_key,

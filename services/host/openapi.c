@@ -1,5 +1,7 @@
 #include "services/host/openapi.h"
 
+#include "net/envelope.h"
+
 #include <assert.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -15,6 +17,9 @@ const struct page_input page_explorer_inputs[] = {{"id", "query", NULL}, {"q", "
 static const struct schema common_schemas[] = {
     {"Error", "{code:string message:string? message_en:string? message_id:string? detail:string|null?}"},
     {"Ready", "{ready:boolean reason:{code:string message:string advice:string for_ms:integer}|null}"},
+    {"Envelope", "{summary:{ok:boolean http_status:integer elapsed_ms:integer? error:{code:string? message:string?}|null counts:object?} "
+                 "details:object audit:{service:string? genesis:hex? next:integer? settled:integer? batch:object? settled_batch:object? "
+                 "state_root:hex? da_chain_id:string? da_namespace:string? shards:[object]?}}"},
     {NULL, NULL}};
 
 static void on_document(void *self, struct dsdn_request *r);
@@ -64,6 +69,10 @@ static void put_parameters(struct dsdn_text *t, const struct page *p)
     }
     for (const struct page_input *input = p->inputs; input && input->name; input++)
         put_parameter(t, input->name, input->in, input->type ? input->type : "string");
+    if (strcmp(p->type, JSON) == 0) {
+        put_parameter(t, "envelope", "query", "boolean");
+        put_parameter(t, "level", "query", "integer");
+    }
     dsdn_text_close(t, ']');
 }
 
@@ -169,6 +178,9 @@ static void on_document(void *self, struct dsdn_request *r)
     open_key(&t, "info", '{');
     dsdn_text_member_string(&t, "title", api->title);
     dsdn_text_member_string(&t, "version", DSDN_VERSION);
+    dsdn_text_member_string(&t, "description",
+                            "With ?envelope=true, ?level=0 to 3, or Accept: " JSON "; profile=" DSDN_ENVELOPE_PROFILE
+                            ", each JSON response has the schema Envelope instead, and its `details` hold the response that is described here.");
     dsdn_text_close(&t, '}');
     /* The server's URL is relative to this document, so it is right under any path prefix.  No route needs authentication. */
     dsdn_text_format(&t, ",\"servers\":[{\"url\":\".\"}],\"security\":[]");

@@ -1,8 +1,10 @@
 #include "services/host/vitals.h"
 
 #include "log/text/paths.h"
+#include "net/link/readiness.h"
 #include "roles/dsdn.h"
 #include "services/host/host.h"
+#include "services/host/provenance.h"
 
 enum { FRESH_MS = 200 }; /* requests are free, so the document is not made for each of them */
 
@@ -70,6 +72,7 @@ int vitals_serve_peers(struct host *h, struct dsdn_error *error)
     if (!h->p2p->listener) return DSDN_OK;
     h->vitals.server = (struct vitals_server){document, h};
     listener_report_readiness(h->p2p->listener, &h->health.code);
+    listener_audit_readiness(h->p2p->listener, host_write_provenance, h);
     return swarm_add(h->p2p->swarm, &vitals_server_protocol, &h->vitals.server, error);
 }
 

@@ -1,6 +1,7 @@
 /* answer.c: what a node tells by HTTP: whether it lives, whether it is ready, what it does and what fails. */
 #include "log/text/paths.h"
 #include "services/host/pages.h"
+#include "services/host/provenance.h"
 #include "services/node/images.h"
 #include "services/node/private.h"
 #include "services/node/service.h"
@@ -202,7 +203,8 @@ int node_listen(struct node_service *p, struct dsdn_error *error)
     int rc = host_listen(&p->host, "--http", p->options->http, routes, false, error);
     if (rc || !p->options->host.tls_cert) return rc;
     /* The certificate is for a public name, so the node's own commands could not verify it. */
-    const struct dsdn_server_options local = {.loop = &p->host.loop.uv, .host = "127.0.0.1", .routes = routes, .self = p};
+    const struct dsdn_server_options local = {
+        .loop = &p->host.loop.uv, .host = "127.0.0.1", .routes = routes, .self = p, .audit = host_write_provenance};
     return dsdn_server_new(&local, &p->local, error);
 }
 

@@ -232,6 +232,7 @@ int s3_daemon_listen(struct s3_daemon *d, struct dsdn_error *error)
     api.defaults.copies = (uint8_t)o->copies;
     d->routes[0] = s3_api_routes[0];
     d->routes[0].any_phase = true;
+    d->routes[0].envelope = DSDN_ENVELOPE_NONE;
     d->routes[0].begin = on_begin;
     d->routes[0].take = on_take;
     d->routes[0].answer = on_answer;

@@ -1,6 +1,7 @@
 /* daemon_status.c: health and metrics of the S3 gateway (docs/reference/metrics.md). */
 #include "services/s3/daemon_private.h"
 
+#include "net/envelope.h"
 #include "sinks/buckets/fill.h"
 #include "sinks/buckets/seal.h"
 
@@ -164,13 +165,26 @@ static void answer_metrics(struct s3_daemon *d, struct dsdn_request *r)
         dsdn_answer_error(r, 403, "NOT_LOCAL", "metrics are only for this host and the networks of --admin-from");
 }
 
+/* Any other parameter makes it a request for a bucket. */
+static bool asks_for(const struct dsdn_http_head *head, const char *path)
+{
+    return strcspn(head->target, "?") == strlen(path) && strncmp(head->target, path, strlen(path)) == 0 &&
+           !dsdn_envelope_choose(head->target, NULL).has_other_query;
+}
+
 /* An S3 client signs its requests, in a header or in the query, so buckets with these names stay reachable. */
 bool s3_daemon_monitor(struct s3_daemon *d, struct dsdn_request *r)
 {
     const struct dsdn_http_head *head = dsdn_request_header(r, "Authorization") ? NULL : dsdn_request_head(r);
     if (!head || (strcmp(head->method, "GET") != 0 && strcmp(head->method, "HEAD") != 0)) return false;
-    bool health = !strcmp(head->target, "/health"), ready = !strcmp(head->target, "/ready"), metrics = !strcmp(head->target, "/metrics");
+    bool health = asks_for(head, "/health"), ready = asks_for(head, "/ready"), metrics = asks_for(head, "/metrics");
     if (!(health || ready || metrics) || names_virtual_host(d, head)) return false;
+    const char *problem = dsdn_envelope_choose(head->target, NULL).problem;
+    if (problem) {
+        dsdn_answer_error(r, 400, "PARAMETER", problem);
+        return true;
+    }
+    r->envelope = DSDN_ENVELOPE_ALL;
     if (health) page_health(d, r);
     if (ready) answer_ready(d, r);
     if (metrics) answer_metrics(d, r);

@@ -133,6 +133,8 @@ static void finish(struct dashboard *d, struct question *q)
     struct dsdn_request *r = q->asker;
     if (r) {
         r->gone = NULL;
+        r->has_position = true;
+        r->position = q->position;
         dsdn_answer_header(r, "Cache-Control", "no-store");
         dsdn_answer_header(r, "X-Content-Type-Options", "nosniff");
         if (q->error.code && q->kind == QUESTION_EXPLORER) {

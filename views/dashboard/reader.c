@@ -163,6 +163,13 @@ static uint64_t batches_read(const struct reader *r)
     return r->history && r->history->point_cnt ? r->history->now.sequence + 1 : 0;
 }
 
+static uint64_t position_of(const struct reader *r, const struct question *q)
+{
+    uint32_t number;
+    bool is_newest = q->kind == QUESTION_EXPLORER || q->kind == QUESTION_COURSE || q->at >= batches_read(r);
+    return is_newest ? batches_read(r) : history_find(r->history, q->at, &number)->sequence + 1;
+}
+
 static void append(struct question **list, struct question *more)
 {
     while (*list) list = &(*list)->next;
@@ -200,6 +207,7 @@ static void run_job(struct work_item *item)
             continue;
         }
         *at = q->next;
+        q->position = position_of(r, q);
         answer(r, q);
         q->next = NULL;
         append(&r->made, q);

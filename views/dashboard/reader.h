@@ -58,6 +58,7 @@ struct question {
 
     struct dsdn_error error; /* the answer: code 0 and one JSON object, or why there is none */
     struct dsdn_text text;
+    uint64_t position; /* batches in the state that it describes */
 };
 
 struct reader {
