@@ -123,6 +123,7 @@ struct dsdn_put_options {
     size_t erasure_data, erasure_parity;
     const char *cipher; /* "xchacha20-poly1305", the default, or "aes-256-gcm" */
     uint64_t lock_s;    /* not 0: once the file is stored, it is locked for so many seconds, as by dsdn_lock_file */
+    const char *tier;   /* "gold", "silver" or "bronze": a service tier, which sets the default and the least redundancy */
 };
 
 /* dsdn_put_file returns once the log records every replica.  Repeating a call that failed resumes the upload; repeating one

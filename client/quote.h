@@ -31,6 +31,9 @@ struct quote {
 /* client_quote_prepare fills in the defaults of the options, and the size of the file at their path. */
 int client_quote_prepare(struct dsdn_put_options *put, struct dsdn_error *error);
 
+/* client_quote_tier is the part of that which applies put->tier.  USAGE. */
+int client_quote_tier(struct dsdn_put_options *put, struct dsdn_error *error);
+
 /* client_quote_cut computes only the bytes and chunks of an upload with prepared options. */
 int client_quote_cut(const struct dsdn *a, const struct dsdn_put_options *put, struct quote *q, struct dsdn_error *error);
 

@@ -15,6 +15,7 @@ struct options {
     const char *fallback; /* layers as in adapters/fallback/layer.h; NULL: those that the coordinator reports */
     const char *ticket;   /* not an option: the session's home joins with it */
     const char *erasure;  /* K+M; NULL: copies */
+    const char *tier;     /* of storage */
     const char *lock;     /* a duration */
     const char *keep;     /* likewise */
     struct {
@@ -78,7 +79,7 @@ extern const struct cli_option common_options[], key_option[], endpoint_options[
     days_option[], output_option[], copies_option[], exclude_options[], at_option[], cipher_option[],
     unsafe_option[], no_ignore_option[], public_option[], reserve_option[], data_folder_option[],
     gateway_option[], min_days_option[], single_file_options[], daemon_data_option[], follow_option[],
-    erasure_option[], overwrite_option[], refute_option[], workload_options[], program_options[];
+    erasure_option[], tier_option[], overwrite_option[], refute_option[], workload_options[], program_options[];
 
 /* For a command that reads the log, and for one that also submits transactions. */
 #define NETWORK_OPTIONS key_option, online_options, endpoint_options

@@ -31,6 +31,7 @@ struct bucket_features {
     struct bucket_erasure erasure;
     struct bucket_lock_rule lock;
     uint8_t versioning; /* enum bucket_versioning */
+    uint8_t tier;       /* enum storage_tier */
 };
 
 /* Says what is wrong with them, or returns NULL. */

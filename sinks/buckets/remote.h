@@ -151,6 +151,7 @@ struct remote_change {
     struct volume_code code;            /* DECLARE_VOLUME, which also has `enc`, and the `size` of one chunk */
     const struct volume_chunk *chunks;  /* DECLARE_VOLUME: valid until submit returns */
     uint64_t until_ms;                  /* LOCK */
+    uint8_t tier;                       /* MOVE: enum storage_tier */
 };
 
 enum { REMOTE_CHANGES_MAX = 64 };
@@ -206,6 +207,8 @@ struct bucket_remote {
     uint64_t (*read_price)(void *self, uint32_t size);
     /* How many operators have a node that takes new chunks. */
     unsigned (*operators)(void *self);
+    /* INCOMPLETE: the network cannot give this tier to data on so many nodes. */
+    int (*offers_tier)(void *self, uint8_t tier, uint32_t holders, struct dsdn_error *error);
 };
 
 #endif

@@ -104,7 +104,8 @@ enum bucket_setting {
     BUCKET_SET_VOLUME_SIZE = 2048,
     BUCKET_SET_VERSIONING = 4096, /* on or suspended */
     BUCKET_SET_LOCK = 8192,       /* it turns versioning on */
-    BUCKET_SET_FEATURES = BUCKET_SET_ERASURE | BUCKET_SET_VOLUME_SIZE | BUCKET_SET_VERSIONING | BUCKET_SET_LOCK,
+    BUCKET_SET_TIER = 16384,
+    BUCKET_SET_FEATURES = BUCKET_SET_ERASURE | BUCKET_SET_VOLUME_SIZE | BUCKET_SET_VERSIONING | BUCKET_SET_LOCK | BUCKET_SET_TIER,
 };
 /* bucket_configure changes the named settings, in a transaction like bucket_write's.  USAGE: the bucket or the network does not allow them. */
 int bucket_configure(struct bucket *bucket, unsigned which, const struct bucket_settings *settings, uint64_t *serial, struct dsdn_error *error);

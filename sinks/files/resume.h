@@ -11,6 +11,7 @@ struct dsdn_resume {
     uint8_t genesis[32], owner[32], object[32];
     struct dsdn_file file;
     uint8_t rf;
+    uint8_t tier; /* not in the journal */
     bool read; /* to its end: all chunks are known, and the file's hash */
     uint32_t head_len;
     uint8_t head[DSDN_FILE_HEAD_MAX]; /* of the manifest */

@@ -90,6 +90,7 @@ struct dsdn_upload_options {
     const char *name, *type;         /* as the manifest shall say; type may be NULL */
     uint8_t enc;                     /* enum dsdn_file_enc; DSDN_FILE_PLAIN: public */
     uint8_t rf;                      /* replicas, 1 to 16 */
+    uint8_t tier;                    /* enum storage_tier */
     struct dsdn_file_erasure erasure; /* zeros: none; otherwise rf is 1 and chunk_bytes is 0 */
     const uint8_t *readers;          /* further Ed25519 keys that can read a private file, 32 bytes each */
     uint32_t reader_cnt;             /* up to DSDN_FILE_READERS_MAX - 1 */
