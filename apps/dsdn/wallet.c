@@ -5,6 +5,7 @@
 #include "client/light.h"
 #include "client/space.h"
 #include "client/wallet/wallet.h"
+#include "views/address.h"
 #include "views/tokens.h"
 #include "views/wallet.h"
 
@@ -163,6 +164,22 @@ static int command_unbonding(void *options, const struct cli_arguments *argument
     return session_close(&s, rc ? rc : report_unbonding((struct report[]){session_account(&s)}, error));
 }
 
+/* The report of the delegations has their rewards. */
+static int command_query(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    static const struct cli_arguments none;
+    struct options *o = options;
+    const char *subject = arguments->items[0];
+    bool is_unbonding = !strcmp(subject, "unbonding");
+    uint8_t account[32];
+    if (!is_unbonding && strcmp(subject, "delegations") != 0 && strcmp(subject, "rewards") != 0)
+        return dsdn_fail(error, DSDN_E_USAGE, "`query` takes delegations, rewards or unbonding");
+    o->owner = arguments->cnt > 1 ? arguments->items[1] : NULL;
+    int rc = o->owner ? address_parse("the account", o->owner, account, error) : DSDN_OK;
+    if (rc) return rc;
+    return is_unbonding ? command_unbonding(o, &none, error) : command_delegations(o, &none, error);
+}
+
 static int command_tx(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct session s;
@@ -283,6 +300,16 @@ const struct cli_command unbonding_command = {
     .doc = "Lists the tokens that are on their way back, with their dates.",
     .options = {owner_option, NETWORK_OPTIONS},
     .run = command_unbonding,
+};
+
+const struct cli_command query_command = {
+    .name = "query",
+    .least = 1,
+    .most = 2,
+    .usage = "query delegations|rewards|unbonding [ADDRESS]",
+    .doc = "Lists an account's delegations with their rewards, or its unbonding tokens; by default your own.",
+    .options = {NETWORK_OPTIONS},
+    .run = command_query,
 };
 
 const struct cli_command vote_command = {
