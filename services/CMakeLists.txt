@@ -21,6 +21,8 @@ target_link_libraries(dsdn_service_host PUBLIC dsdn_build dsdn_views dsdn_adapte
 target_link_libraries(dsdn_service_host PRIVATE PkgConfig::TOML)
 dsdn_embed(dsdn_service_host host/openapi_docs.html openapi_docs_html)
 dsdn_embed(dsdn_service_host host/openapi_docs.js openapi_docs_js)
+pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
+target_link_libraries(dsdn_service_coordinator PRIVATE PkgConfig::YAML)
 target_link_libraries(dsdn_service_node PUBLIC dsdn_exec)
 target_link_libraries(dsdn_service_validator PUBLIC dsdn_exec)
 target_link_libraries(dsdn_service_gateway PUBLIC dsdn_handler)

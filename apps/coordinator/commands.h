@@ -23,6 +23,7 @@ struct settings {
     bool log_json;
     /* init, sample, ceremony */
     struct genesis_options network;
+    const char *description; /* --config */
     struct sample_options sample;
     bool da_is_avail;
     struct roster members;

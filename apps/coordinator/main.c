@@ -5,6 +5,7 @@
 #include "log/text/env_file.h"
 #include "roles/dsdn.h"
 #include "services/coordinator/ceremony.h"
+#include "services/coordinator/description.h"
 #include "services/coordinator/serving.h"
 #include "services/host/service.h"
 #include "sinks/committee/accuse.h"
@@ -130,7 +131,8 @@ int command_init(void *options, const struct cli_arguments *arguments, struct ds
     struct genesis_created created;
     char hash[65];
     (void)arguments;
-    int rc = genesis_create(network_options(s), &created, error);
+    int rc = s->description ? description_create(s->description, network_options(s), &created, error)
+                            : genesis_create(network_options(s), &created, error);
     if (rc) return rc;
     if (!s->network.chain_id && !s->run.host.quiet)
         (void)fprintf(stderr, "dsdn-coordinator: the node is on chain %s\n", created.chain_id);

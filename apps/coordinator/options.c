@@ -283,6 +283,8 @@ static const struct cli_option options[] = {
     /* a network to try */
     {"network", 0, CLI_READ, "NAME", 0, 0, 0, INIT, NULL, NULL, "name of the network, at most 16 bytes",
      read_network},
+    {"config", 0, CLI_TEXT, "FILE", AT(description), 0, 0, INIT, NULL, "FILE",
+     "a YAML file with the network's name, validators, parameters, bootstrap nodes and regions", NULL},
     {"protocol", 0, CLI_READ, "X.Y.Z", 0, 0, 0, INIT, NULL, NULL, "protocol version of the network (6.0.0)",
      read_protocol},
     {"feature-level", 0, CLI_NUMBER, "N", AT(network.level), 0, 2, INIT, NULL, NULL,
@@ -494,7 +496,7 @@ static const char *missing(const struct settings *s, uint64_t command)
         uint64_t commands;
         bool said;
         const char *name;
-    } needs[] = {{INIT, s->network.network, "--network"},
+    } needs[] = {{INIT, s->network.network || s->description, "--network"},
                  {FAULTS | (SAMPLE ^ publishes), o->host.genesis, "--genesis"},
                  {RUN, o->host.genesis || o->host.peering.join || peering_has_settings(o->host.data), "--genesis"},
                  {RUN | CEREMONY, o->key, "--key"},

@@ -245,7 +245,7 @@ static const struct cli_summary overview[] = {
 
 int main(int argc, char **argv)
 {
-    static const struct cli_alias aliases[] = {{"--fallback", "--others"}, {NULL, NULL}};
+    static const struct cli_alias aliases[] = {{"--fallback", "--others"}, {"--validator-key", "--key"}, {NULL, NULL}};
     static const struct cli cli = {.program = "dsdn-validator",
                                    .version = DSDN_VERSION,
                                    .catalogue = &dsdn_catalogue,

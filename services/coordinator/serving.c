@@ -1,18 +1,21 @@
 #include "services/coordinator/serving.h"
 
+#include "adapters/primary.h"
 #include "log/private_dir.h"
 #include "log/store/remove_tree.h"
 #include "services/coordinator/mock.h"
 #include "services/host/p2p/peering.h"
+#include "services/host/placeholder.h"
 #include "services/host/service.h"
 
 #include <errno.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { MOCK_POLL_MS = 20, MOCK_DELAY_MS = 10 };
+enum { MOCK_POLL_MS = 20, MOCK_DELAY_MS = 10, NAMESPACE_FREE_LEN = 10 };
 
 static int open_data(struct serving *s, struct dsdn_error *error)
 {
@@ -53,11 +56,22 @@ static void log_notice(void *lines, bool important, const char *text)
     dsdn_line(lines, important ? DSDN_WARN : DSDN_INFO, "genesis", "%s", text);
 }
 
+static const uint8_t *draw_namespace(uint8_t ns[DSDN_NAMESPACE_LEN], const struct dsdn_lines *lines)
+{
+    char hex[2 * DSDN_NAMESPACE_LEN + 1];
+    memset(ns, 0, DSDN_NAMESPACE_LEN);
+    randombytes_buf(ns + DSDN_NAMESPACE_LEN - NAMESPACE_FREE_LEN, NAMESPACE_FREE_LEN);
+    dsdn_hex_encode(ns, DSDN_NAMESPACE_LEN, hex);
+    dsdn_line(lines, DSDN_WARN, "genesis", "the given namespace is a placeholder that Celestia refuses, so the new network gets %s", hex);
+    return ns;
+}
+
 static int create_network(const struct serving *s, struct genesis_options network, struct dsdn_error *error)
 {
     const struct coordinator_options *o = &s->options;
     struct genesis_created created;
     struct dsdn_lines lines;
+    uint8_t drawn[DSDN_NAMESPACE_LEN];
     if (!o->ns) return dsdn_fail(error, DSDN_E_USAGE, "give --genesis, or a namespace for a new network: --da celestia:URL?namespace=HEX");
     network.network = o->api->mock ? "mock" : "dsdn";
     if (o->api->mock) network.chain_id = GENESIS_DEVNET_CHAIN;
@@ -68,11 +82,25 @@ static int create_network(const struct serving *s, struct genesis_options networ
     int rc = service_lines(&lines, o->host.log_format, o->host.quiet, false, error);
     network.notice = log_notice;
     network.self = &lines;
+    bool is_public = !network.chain_id || dsdn_namespace_public_chain(network.chain_id);
+    if (!rc && is_public && namespace_is_placeholder(o->ns)) network.ns = draw_namespace(drawn, &lines);
     if (!rc) rc = genesis_create(&network, &created, error);
+    if (!rc && (o->api->fallback || o->host.fallback))
+        dsdn_line(&lines, DSDN_WARN, "fallback",
+                  "the new network's genesis has no keys of fallback layers, so they cannot certify batches; see docs/how-to/set-up-fallback.md");
     if (!rc && !s->temporary)
         dsdn_line(&lines, DSDN_INFO, "coordinator",
                   "created a new network. Its nodes and users need %s; keep %s secret and back it up", s->genesis, o->key);
     return rc;
+}
+
+static int find_network(const struct serving *s, const struct coordinator_options *options, const struct genesis_options *network,
+                        struct dsdn_error *error)
+{
+    if (access(s->options.host.genesis, F_OK) == 0) return DSDN_OK;
+    if (options->host.genesis) return dsdn_fail(error, DSDN_E_NOT_FOUND, "there is no file %s", options->host.genesis);
+    if (options->host.peering.join || peering_has_settings(s->data)) return DSDN_OK; /* the genesis comes from peers */
+    return create_network(s, *network, error);
 }
 
 int serving_open(struct serving *s, const struct coordinator_options *options, const struct genesis_options *network,
@@ -81,10 +109,9 @@ int serving_open(struct serving *s, const struct coordinator_options *options, c
     s->options = *options;
     int rc = open_data(s, error);
     if (!rc && options->api->mock) rc = start_mock(s, error);
-    if (rc || access(s->options.host.genesis, F_OK) == 0) return rc;
-    if (options->host.genesis) return dsdn_fail(error, DSDN_E_NOT_FOUND, "there is no file %s", options->host.genesis);
-    if (options->host.peering.join || peering_has_settings(s->data)) return DSDN_OK; /* the genesis comes from peers */
-    return create_network(s, *network, error);
+    if (!rc) rc = find_network(s, options, network, error);
+    if (options->ns && namespace_is_placeholder(options->ns)) s->options.ns = NULL; /* the genesis has the real one */
+    return rc;
 }
 
 void serving_close(struct serving *s)

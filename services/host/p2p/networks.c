@@ -1,6 +1,7 @@
 #include "services/host/p2p/networks.h"
 
 #include "adapters/p2p/discovery.h"
+#include "services/host/p2p/multiaddr.h"
 
 #include <dirent.h>
 #include <stdio.h>
@@ -89,6 +90,7 @@ static int read_ticket(const char *text, struct config *network, struct dsdn_err
 int networks_read_join(const char *text, struct config *network, struct dsdn_error *error)
 {
     struct peer_name peer;
+    if (*text == '/' && strstr(text, "/tcp/")) return multiaddr_add_peer(&network->static_peers, text, error);
     if (ticket_is_meant(text)) return read_ticket(text, network, error);
     if (is_name(text, strlen(text)) && strcmp(text, "localhost") != 0) return read_name(text, network, error);
     if (peer_name_parse(text, &peer, NULL))
