@@ -11,6 +11,7 @@
 #include "roles/rules.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
+#include "sinks/node/checks.h"
 
 #include <stdlib.h>
 
@@ -20,7 +21,6 @@ enum {
     PAUSE_MS = 2000, /* doubled by each failure */
     LAST_WORD_MS = 60000, /* for a word to come into the log */
     PLAYS = 2,       /* runs for games, beside the others: a turn that is missed is lost */
-    CHECKS = 2,      /* likewise for benchmarks and for matrix products of others, which lapse without their keepers */
     STEPS_A_SECOND = 1000000000
 };
 
@@ -300,6 +300,17 @@ static int urgency(const struct errand *e)
     return e->drawn ? ERRAND_OWN : e->purpose;
 }
 
+static bool is_check(const struct errand *e)
+{
+    return e->purpose == ERRAND_CHECK || e->purpose == ERRAND_WATCH;
+}
+
+/* Games run in the order in which they are due, and workloads in that in which they came. */
+static bool precedes(const struct errand *a, const struct errand *b)
+{
+    return is_check(a) ? node_check_precedes(a, b) : a->due_ms < b->due_ms;
+}
+
 /* The next one to run, by purpose. */
 static struct errand *pick(struct dsdn_node *n, uint64_t now_ms)
 {
@@ -312,20 +323,26 @@ static struct errand *pick(struct dsdn_node *n, uint64_t now_ms)
     for (uint32_t i = 0; i < c->cnt; i++)
         unreserved += c->errands[i].step == STEP_WORK && c->errands[i].purpose >= ERRAND_OWN && !c->errands[i].reserved;
     for (int purpose = 0; purpose < ERRAND_PURPOSES; purpose++) {
-        bool room = purpose < ERRAND_OWN
-                        ? runs[purpose] < (purpose == ERRAND_PLAY ? PLAYS : CHECKS)
+        bool room = purpose < ERRAND_OWN /* benchmarks are few, and checks have slots of their own */
+                        ? purpose != ERRAND_PLAY || runs[purpose] < PLAYS
                         : others < (n->options.computes ? n->options.computes : n->options.watches != 0);
-        struct errand *first = NULL; /* of games the one that is due first, of others the one that came first */
+        struct errand *first = NULL;
         for (uint32_t i = 0; i < c->cnt && room; i++) {
             struct errand *e = &c->errands[i];
             if (purpose >= ERRAND_OWN && !e->reserved && unreserved >= open) continue;
             if (urgency(e) == purpose && e->due && e->step == STEP_REST && e->next_ms <= now_ms &&
-                (!first || e->due_ms < first->due_ms) && !running(n, e->workload))
+                (!first || precedes(e, first)) && !running(n, e->workload) && (purpose != ERRAND_CHECK || node_check_has_slot(n, e)))
                 first = e;
         }
         if (first) return first;
     }
     return NULL;
+}
+
+static void cease(struct compute *c, const struct errand *e, struct dsdn_node_out *out)
+{
+    memcpy(c->told, e->workload, 32);
+    *out = (struct dsdn_node_out){.what = DSDN_NODE_CEASE, .workload = c->told};
 }
 
 bool node_compute_next(struct dsdn_node *n, const struct dsdn_node_view *v, struct dsdn_node_out *out)
@@ -334,15 +351,19 @@ bool node_compute_next(struct dsdn_node *n, const struct dsdn_node_view *v, stru
     for (uint32_t i = 0; i < c->cnt; i++) {
         struct errand *e = &c->errands[i];
         if (e->step != STEP_WORK || e->due) continue;
-        memcpy(c->told, e->workload, 32);
-        *out = (struct dsdn_node_out){.what = DSDN_NODE_CEASE, .workload = c->told};
+        cease(c, e, out);
         node_errand_forget(e);
         *e = c->errands[--c->cnt];
         return true;
     }
     struct errand *e = pick(n, v->now_ms);
-    if (!e) return false;
+    if (!e) {
+        const struct errand *slow = node_check_interrupt(n, v);
+        if (slow) cease(c, slow, out);
+        return slow != NULL;
+    }
     e->step = STEP_WORK;
+    if (is_check(e)) node_check_started(n, e, v->now_ms);
     memcpy(c->told, e->workload, 32);
     *out = (struct dsdn_node_out){.what = e->purpose == ERRAND_PLAY ? DSDN_NODE_REPLAY : DSDN_NODE_COMPUTE,
                                   .workload = c->told,

@@ -5,6 +5,7 @@
 #include "roles/dsdn.h"
 #include "roles/matrix/queries.h"
 #include "roles/work/queries.h"
+#include "sinks/node/checks.h"
 
 #include <stdlib.h>
 
@@ -47,9 +48,8 @@ static void look_at_result(struct dsdn_node *n, const struct dsdn_node_view *v, 
 
     struct errand *e = node_errand(n, ERRAND_CHECK, task->workload);
     if (!confirms && !(e && e->proof) && dsdn_matrix_inputs_gone(s, task->workload)) return;
-    if (!e && !(e = node_errand_add(n, ERRAND_CHECK, task->workload))) return;
-    e->due = true;
-    e->due_ms = confirms ? task->due_ms : UINT64_MAX;
+    e = node_check_errand(n, ERRAND_CHECK, x, confirms ? task->due_ms : CHECK_NOT_AWAITED);
+    if (!e) return;
     if (e->step == STEP_SAID && heard) {
         e->step = STEP_READY;
         e->next_ms = v->now_ms + ERRAND_REFUSED_MS;
@@ -75,8 +75,7 @@ void node_matrix_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool 
             const struct dsdn_row_matrix_task *task = dsdn_matrix_task_at(s, row);
             if (!dsdn_table_live(tasks, row) || task->stage < DSDN_MATRIX_COPYING) continue;
             if (dsdn_matrix_keeper_due(task, n->options.key->public_key) != confirms || !dsdn_work_until(s, task->workload)) continue;
-            bool has_room = confirms || node_errand_count(n, ERRAND_CHECK) < ERRANDS_CHECK / 2;
-            if (has_room || node_errand(n, ERRAND_CHECK, task->workload)) look_at_result(n, v, task, heard);
+            look_at_result(n, v, task, heard);
         }
 }
 

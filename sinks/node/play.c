@@ -11,6 +11,7 @@
 #include "roles/gas/queries.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
+#include "sinks/node/checks.h"
 
 #include <stdlib.h>
 
@@ -110,9 +111,8 @@ static void look_at_result(struct dsdn_node *n, const struct dsdn_node_view *v, 
     uint64_t occasion = mark + v->rollbacks + w->assigned_ms;
     if (dsdn_game_find(s, game) != DSDN_NO_ROW) n->compute.passed[row].challenged = occasion;
     if (n->compute.passed[row].challenged == occasion) return;
-    struct errand *e = node_errand(n, ERRAND_WATCH, x->workload);
-    if (!e && !(e = node_errand_add(n, ERRAND_WATCH, x->workload))) return;
-    e->due = true;
+    struct errand *e = node_check_errand(n, ERRAND_WATCH, x, CHECK_NOT_AWAITED);
+    if (!e) return;
     if (e->step == STEP_READY && !dsdn_node_doubts(&e->result, x)) {
         n->compute.passed[row].watched = mark;
         e->due = false;

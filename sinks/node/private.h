@@ -234,7 +234,7 @@ struct errand {
     uint32_t proof_len;
     uint32_t rounds; /* CHECK: how often it was started again */
     uint8_t party[32];   /* CHECK and WATCH: the operator whose result it is (checks.h) ... */
-    uint64_t served_ms;  /* ... when a run for that operator last began, by our ticks; 0: never ... */
+    uint64_t served_ms;  /* ... when a run for that operator last began or gave way, by our ticks; 0: never ... */
     uint64_t started_ms; /* ... when this one did ... */
     uint8_t yields;      /* ... and how often it had to give way to others */
     uint8_t state; /* of its row, enum dsdn_work_state */

@@ -201,6 +201,8 @@ static void a_benchmark_is_answered_in_its_stage(void **unused)
     UNLESS(answers(e), ME[0], ME[0] ^ 1);
     UNLESS(answers(e), d->stage, DSDN_BENCH_DRAWN);
     assert_true(t.result.seed == d->seed && t.result.root == e->result.output_hash);
+    e->result.input_hash[0] = 4; /* the GPU benchmark */
+    assert_true(answers(e) && t.result.seed == e->result.input_hash);
 
     d->stage = DSDN_BENCH_DRAWN;
     e++;
@@ -221,7 +223,8 @@ static void a_benchmark_is_answered_in_its_stage(void **unused)
 static struct dsdn_row_matrix_task *product(uint8_t id, uint64_t due_ms)
 {
     ROW(workload, ID(id))->kind = DSDN_WORK_MATRIX;
-    ROW(execution, ID(id))->output_hash[0] = 9;
+    struct dsdn_row_execution *x = ROW(execution, ID(id));
+    x->output_hash[0] = 9, x->operator[0] = id;
     struct dsdn_row_matrix_task *task = ROW(matrix_task, ID(id));
     task->stage = DSDN_MATRIX_COPYING;
     task->due_ms = due_ms;
