@@ -8,6 +8,7 @@
 #define DSDN_ROLES_CHAIN_LEDGER_H
 
 #include "roles/amount.h"
+#include "roles/storage/weight.h"
 #include "roles/reducers.h"
 
 enum dsdn_pot { DSDN_POT_BALANCES, DSDN_POT_STAKED, DSDN_POT_UNBONDING, DSDN_POT_TREASURY, DSDN_POT_HELD, DSDN_POT_DELEGATED };
@@ -26,6 +27,7 @@ static inline struct dsdn_purse dsdn_purse_account(struct dsdn_state *s, uint32_
 
 static inline struct dsdn_purse dsdn_purse_stake(struct dsdn_state *s, uint32_t row)
 {
+    dsdn_weight_hold(s, row);
     return (struct dsdn_purse){DSDN_POT_STAKED, &dsdn_stake_edit(s, row)->amount, NULL};
 }
 

@@ -6,6 +6,7 @@
 #include "roles/storage/copies.h"
 #include "roles/storage/seniority.h"
 #include "roles/storage/stripe.h"
+#include "roles/storage/weight.h"
 #include "statemachine/partial.h"
 #include "statemachine/ring.h"
 
@@ -130,19 +131,25 @@ static uint32_t best_rival(const struct search *q, struct ranks *ranks, uint32_t
 {
     struct dsdn_ring_walk w;
     uint32_t rivals[DSDN_SPREAD_RIVALS], cnt = 0, best = DSDN_NO_ROW;
+    uint32_t cap = dsdn_weight_cap(q->s, q->parity);
+    struct dsdn_weighed nearest = {0, cap};
     *best_rank = NO_RANK;
     dsdn_ring_begin(&w, &q->s->tables[dsdn_TABLE_node], q->place);
     for (uint32_t node; places-- && (node = dsdn_ring_next(&w)) != DSDN_NO_ROW;) {
+        struct dsdn_weighed next = {dsdn_ring_place(&w) - q->place, cap};
+        if (*best_rank == lowest && !dsdn_weighed_nearer(next, nearest)) return best; /* no stake can win from here on */
         uint32_t rank = rank_of(q, ranks, node);
         if (!dsdn_spread_rivals(rank, lowest) || among(rivals, cnt, node)) continue;
         rivals[cnt++] = node;
-        if (rank < *best_rank) {
+        if (rank <= *best_rank) next.weight = dsdn_weight_of(q->s, node, cap);
+        if (rank < *best_rank || (rank == *best_rank && dsdn_weighed_nearer(next, nearest))) {
+            nearest = next;
             best = node;
             *best_rank = rank;
         }
-        if (rank == lowest || cnt == DSDN_SPREAD_RIVALS) return best;
+        if ((*best_rank == lowest && nearest.weight == cap) || cnt == DSDN_SPREAD_RIVALS) return best;
     }
-    return DSDN_NO_ROW;
+    return !w.left && *best_rank == lowest ? best : DSDN_NO_ROW;
 }
 
 /* Adds one node to the plan; false if none is free. */

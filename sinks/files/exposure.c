@@ -3,6 +3,7 @@
 #include "roles/chain/queries.h"
 #include "roles/storage/spread.h"
 #include "roles/storage/stripe.h"
+#include "roles/storage/weight.h"
 #include "statemachine/partial.h"
 
 #include <stdlib.h>
@@ -140,11 +141,16 @@ static uint32_t best_node(const struct dsdn_natural *n, const struct dsdn_state 
             if (at < cnt) rivals[at] = rivals[at - 1];
         if (at < cnt) rivals[at] = row;
     }
-    uint32_t best = DSDN_NO_ROW;
+    uint32_t best = DSDN_NO_ROW, cap = dsdn_weight_cap(s, parity);
+    struct dsdn_weighed nearest = {0, cap};
     lowest = UINT32_MAX;
     for (uint32_t i = 0; i < cnt; i++) {
         uint32_t rank = dsdn_spread_rank(s, parity, group->node, group->cnt, rivals[i]);
-        if (rank >= lowest) continue;
+        struct dsdn_weighed next = {n->nodes[rivals[i]].distance, cap};
+        if (rank > lowest || (rank == lowest && !dsdn_weighed_nearer(next, nearest))) continue;
+        next.weight = dsdn_weight_of(s, rivals[i], cap); /* only now, because a light client has to fetch the stake */
+        if (rank == lowest && !dsdn_weighed_nearer(next, nearest)) continue;
+        nearest = next;
         best = rivals[i];
         lowest = rank;
     }
