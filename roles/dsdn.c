@@ -1,5 +1,6 @@
 #include "roles/dsdn.h"
 
+#include "roles/attestation/effects.h"
 #include "roles/book/effects.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/ledger.h"
@@ -85,6 +86,7 @@ static const struct dsdn_migration migrations[] = {
     {DSDN_PROTOCOL(3, 0, 0), dsdn_storage_migrate_rows, dsdn_storage_migrate}, /* after those of rent and receipts */
     {DSDN_PROTOCOL(3, 0, 0), dsdn_work_migrate_rows, dsdn_work_migrate},
     {DSDN_PROTOCOL(6, 0, 0), dsdn_row_counts_rows, dsdn_row_counts_migrate},
+    {DSDN_PROTOCOL(6, 0, 0), NULL, dsdn_bench_migrate},
     {0, NULL, NULL},
 };
 

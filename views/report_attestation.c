@@ -2,6 +2,7 @@
 #include "views/market/market.h"
 
 #include "roles/attestation/queries.h"
+#include "roles/rules.h"
 #include "views/wallet.h"
 
 static const char *listed_text(const struct report *r, bool listed)
@@ -38,14 +39,33 @@ static void print_benchmark(const struct report *r, const struct dsdn_row_device
                      report_date(r->words, a->next_ms, date));
 }
 
+static void print_verdict(const struct report *r, const struct dsdn_row_device *a)
+{
+    const char *label = TR(r, "GPU claim");
+    unsigned long long ms = a->duration_ms;
+    if (!dsdn_state_rule(r->state, gpu_claims_are_measured))
+        report_field(r, label, "%s", TR(r, "not measured; it counts until protocol 6.0.0"));
+    else if (dsdn_attestation_gpu_supported(r->state, a, r->now_ms))
+        report_field(r, label, TR(r, "supported by a GPU benchmark of %llu ms"), ms);
+    else if (a->passed_until_ms <= r->now_ms || !a->passed_rounds)
+        report_field(r, label, "%s", TR(r, "not counted: there is no valid GPU benchmark"));
+    else if (!dsdn_attestation_listed(r->state, a->pci_device))
+        report_field(r, label, TR(r, "not counted: the model is not listed; its GPU benchmark took %llu ms"), ms);
+    else
+        report_field(r, label, TR(r, "not counted: a GPU benchmark of %llu ms is too slow"), ms);
+}
+
 void report_attestation(const struct report *r, const uint8_t node[32])
 {
     const struct dsdn_state *s = r->state;
     const struct dsdn_row_device *a = dsdn_attestation_of(s, node);
     report_line(r, "%s", "");
     if (a) {
+        report_line(r, "%s", TR(r, "The worker claims:"));
         print_device(r, a);
+        report_line(r, "%s", TR(r, "The network measured:"));
         print_benchmark(r, a);
+        if (a->device_len || a->pci_device) print_verdict(r, a);
     }
     report_field(r, TR(r, "score"), "%u%s", dsdn_attestation_score(s, node, r->now_ms), a ? "" : TR(r, "; the node has not attested"));
     if (dsdn_attestation_required(s))

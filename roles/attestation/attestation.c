@@ -3,8 +3,10 @@
 #include "roles/attestation/effects.h"
 #include "roles/attestation/queries.h"
 #include "roles/governance/effects.h"
+#include "roles/rules.h"
 
 enum { POINTS_DEVICE = 10, POINTS_DRIVER = 20, POINTS_PCI = 30, POINTS_BENCHMARK = 30, POINTS_SIGNATURE = 10 };
+enum { LISTED_TIME_FACTOR = 10 };
 
 /* ---- the list ---- */
 
@@ -110,29 +112,50 @@ bool dsdn_attestation_wanted(const struct dsdn_state *s)
     return dsdn_head(s)->version >= DSDN_PROTOCOL(5, 0, 0) && (dsdn_attestation_required(s) || DSDN_SETTING(s, miner_bps));
 }
 
+/* ---- the score ---- */
+
+uint64_t dsdn_attestation_listed_ms(const struct dsdn_state *s, const struct dsdn_row_device *a)
+{
+    const struct dsdn_row_listed_device *device = dsdn_attestation_listed(s, a->pci_device);
+    return device && device->bench_ms ? (uint64_t)LISTED_TIME_FACTOR * device->bench_ms : UINT64_MAX;
+}
+
+bool dsdn_attestation_gpu_supported(const struct dsdn_state *s, const struct dsdn_row_device *a, uint64_t time_ms)
+{
+    return a->passed_until_ms > time_ms && a->passed_rounds && dsdn_attestation_listed(s, a->pci_device) &&
+           a->duration_ms <= dsdn_attestation_listed_ms(s, a) && dsdn_attestation_mflops(a) >= dsdn_whole(DSDN_SETTING(s, gpu_mflops_min));
+}
+
+static bool claim_counts(const struct dsdn_state *s, const struct dsdn_row_device *a, uint64_t time_ms)
+{
+    return !dsdn_state_rule(s, gpu_claims_are_measured) || dsdn_attestation_gpu_supported(s, a, time_ms);
+}
+
 uint32_t dsdn_attestation_score(const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms)
 {
     const struct dsdn_row_device *a = dsdn_attestation_of(s, node);
     if (!a) return 0;
     uint32_t points = POINTS_SIGNATURE;
+    if (a->passed_until_ms > time_ms) points += POINTS_BENCHMARK;
+    if (!claim_counts(s, a, time_ms)) return points;
     if (a->device_len && a->vram_mb) points += POINTS_DEVICE;
     if (dsdn_listed_driver_find(s, a->driver) != DSDN_NO_ROW) points += POINTS_DRIVER;
     if (a->pci_device == a->pci_bus && dsdn_attestation_listed(s, a->pci_device)) points += POINTS_PCI;
-    if (a->passed_until_ms > time_ms) points += POINTS_BENCHMARK;
     return points;
 }
 
 uint64_t dsdn_attestation_mflops(const struct dsdn_row_device *a)
 {
-    uint64_t side = a->passed_side;
-    return 2 * side * side * side / 1000 / (a->duration_ms ? a->duration_ms : 1);
+    uint64_t side = a->passed_side, products = a->passed_rounds ? a->passed_rounds : 1;
+    return products * 2 * side * side * side / 1000 / (a->duration_ms ? a->duration_ms : 1);
 }
 
 dsdn_outcome dsdn_attestation_refusal(const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms)
 {
     if (!dsdn_attestation_required(s)) return DSDN_RESULT(OK);
     const struct dsdn_row_device *a = dsdn_attestation_of(s, node);
-    bool enough = a && a->passed_until_ms > time_ms && a->vram_mb >= DSDN_SETTING(s, worker_vram_mb_min) &&
+    uint32_t vram_mb = a && claim_counts(s, a, time_ms) ? a->vram_mb : 0;
+    bool enough = a && a->passed_until_ms > time_ms && vram_mb >= DSDN_SETTING(s, worker_vram_mb_min) &&
                   dsdn_attestation_mflops(a) >= dsdn_whole(DSDN_SETTING(s, worker_mflops_min)) &&
                   dsdn_attestation_score(s, node, time_ms) >= DSDN_SETTING(s, worker_score_min);
     return enough ? DSDN_RESULT(OK) : DSDN_UNMET(NOT_ATTESTED);

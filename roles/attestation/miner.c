@@ -39,7 +39,7 @@ uint64_t dsdn_miner_weight(const struct dsdn_state *s, const uint8_t node[32], u
         dsdn_attestation_refusal(s, node, time_ms))
         return 0;
     uint64_t side = a->passed_side, uptime_bps = 10000 * (HISTORY - ones(a->missed)) / HISTORY;
-    uint64_t factors = ones(a->history) * tier_of(s, a->duration_ms) * uptime_bps * dsdn_reputation(s, node, time_ms);
+    uint64_t factors = ones(a->history) * tier_of(s, dsdn_attestation_round_ms(a)) * uptime_bps * dsdn_reputation(s, node, time_ms);
     return dsdn_mul_div(factors, side * side * side, UINT64_C(1) << 30);
 }
 

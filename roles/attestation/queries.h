@@ -31,8 +31,8 @@ bool dsdn_attestation_said(const struct dsdn_state *s, const uint8_t node[32], c
 /* dsdn_attestation_listed returns the listed model with these PCI IDs, or NULL. */
 const struct dsdn_row_listed_device *dsdn_attestation_listed(const struct dsdn_state *s, uint32_t pci);
 
-/* dsdn_attestation_in_time: is the duration acceptable for the model that the worker claims?  Any is, unless its time is listed. */
-bool dsdn_attestation_in_time(const struct dsdn_state *s, const struct dsdn_row_device *a, uint64_t duration_ms);
+/* dsdn_attestation_listed_ms returns the longest benchmark that fits the claimed model, or UINT64_MAX if its time is not listed. */
+uint64_t dsdn_attestation_listed_ms(const struct dsdn_state *s, const struct dsdn_row_device *a);
 
 /* dsdn_attestation_gpu_supported: does a valid GPU benchmark show a speed that fits the claimed model, and is that model listed? */
 bool dsdn_attestation_gpu_supported(const struct dsdn_state *s, const struct dsdn_row_device *a, uint64_t time_ms);

@@ -47,7 +47,7 @@ static uint64_t free_term(uint64_t declared, uint64_t backed, uint32_t idle, uin
 static uint64_t latency_term(const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms)
 {
     const struct dsdn_row_device *a = s->tables[dsdn_TABLE_device].live_cnt ? dsdn_attestation_of(s, node) : NULL;
-    return a && a->passed_until_ms > time_ms ? dsdn_part_of(DSDN_SCORE_ONE, LATENCY_LEAST_MS, a->duration_ms) : 0;
+    return a && a->passed_until_ms > time_ms ? dsdn_part_of(DSDN_SCORE_ONE, LATENCY_LEAST_MS, dsdn_attestation_round_ms(a)) : 0;
 }
 
 /* A weight is below 2^17 and a term at most 2^41, so the sum fits. */

@@ -18,12 +18,16 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
 enum {
     TIDY_MS = 10000,
+    PATIENCE_LEAST_MS = 5000,
+    KEEPER_PATIENCE_PARTS = 64, /* of answer_ms: a keeper confirms without a factor, and checks later */
+    WATCHER_PATIENCE_PARTS = 8,
     ROOM_BYTES = 256 << 20, /* for the parts and results of a workload or two */
     PLACES =
         DSDN_NODE_COMPUTES_MAX + 12 /* runs for games, checks, benchmarks, and processes that are ending, have some of their own */
@@ -44,6 +48,8 @@ struct computing {
     bool at_hand;                       /* its parts are those that were kept */
     uint8_t objects[COMPUTE_PARTS][32]; /* zeros: none */
     int part;
+    uint64_t patience_ms; /* how long each input of another node's result may take to arrive; 0: no limit */
+    uint64_t asked_ms;    /* when the current part was asked for */
     struct dsdn_object_fetch object;
     struct matrix_fetch matrix;
     struct image_workload *image;
@@ -86,16 +92,22 @@ static bool may_play(const struct computing *c)
     return c->ours || (x != DSDN_NO_ROW && dsdn_node_doubts(&said, dsdn_execution_at(s, x)));
 }
 
+static void stop_matrix_fetch(struct computing *c)
+{
+    if (c->fetches) dsdn_client_stop(c->program->exchange.client, c->matrix.transfer);
+    matrix_fetch_abandon(&c->matrix);
+    c->fetches = false;
+}
+
 /* `failed`: then parts that were kept are fetched again the next time, over them. */
 static void over(struct computing *c, bool failed)
 {
     static const char *const results[] = {"answer", "after", "trace"};
-    if (c->fetches) dsdn_client_stop(c->program->exchange.client, c->matrix.transfer);
-    matrix_fetch_abandon(&c->matrix);
+    stop_matrix_fetch(c);
     dsdn_object_fetch_close(&c->object);
     image_workload_free(c->image);
     c->image = NULL;
-    c->used = c->fetches = false;
+    c->used = false;
     if (!may_play(c)) compute_remove_parts(c->folder);
     if (!c->served) compute_remove(c->folder, results, sizeof results / sizeof *results);
     compute_keep_give(&c->program->computer->keep, c->workload, failed && c->at_hand);
@@ -233,6 +245,16 @@ static void run(struct computing *c)
 
 /* ---- from the log to the process ---- */
 
+static uint64_t patience(const struct dsdn_state *s, uint64_t parts)
+{
+    return PATIENCE_LEAST_MS + (uint64_t)DSDN_SETTING(s, answer_ms) / parts;
+}
+
+static bool is_overdue(const struct computing *c)
+{
+    return c->patience_ms && clock_ticks() - c->asked_ms > c->patience_ms;
+}
+
 static int open_part(struct computing *c, struct dsdn_error *error)
 {
     char path[4096];
@@ -243,6 +265,7 @@ static int open_part(struct computing *c, struct dsdn_error *error)
                                                       .name = compute_files[c->part],
                                                       .path = path,
                                                       .most = compute_most(c->order.kind, (enum compute_part)c->part)};
+    c->asked_ms = clock_ticks();
     return dsdn_object_fetch_open(&c->object, &options, error);
 }
 
@@ -263,6 +286,7 @@ static void step_matrix(struct computing *c)
             return;
         }
         error = (struct dsdn_error)DSDN_ERROR_INIT;
+        c->asked_ms = clock_ticks();
         c->fetches = !matrix_fetch_begin(&c->matrix, c->program, c->workload, c->folder, sequence[c->part++], c, &error);
     }
 }
@@ -289,6 +313,7 @@ static void step(struct computing *c)
     }
     if (!c->object.download) rc = open_part(c, &error);
     if (!rc) rc = dsdn_object_fetch_step(&c->object, host_state(&c->program->host), clock_ticks(), &done, &error);
+    if (!rc && !done && is_overdue(c)) rc = dsdn_fail(&error, DSDN_E_IO, "its %s arrives too slowly", compute_files[c->part]);
     if (rc) {
         fail(c, DSDN_NODE_UNREADABLE, &error);
     } else if (done) {
@@ -357,6 +382,8 @@ static void order_program(struct computing *c, const struct dsdn_state *s, const
     c->ours = dsdn_equal32(w->node, p->key.public_key);
     c->withheld = dsdn_work_drawn(s, w) && w->state == DSDN_WORK_ASSIGNED;
     c->ours |= dsdn_work_awaits(w, p->key.public_key);
+    bool watches = !c->ours && !c->question.hi && w->state != DSDN_WORK_ASSIGNED;
+    if (watches) c->patience_ms = patience(s, WATCHER_PATIENCE_PARTS);
     c->served = c->ours || w->replicas > 1;
     memcpy(c->order.program, w->program, 32);
     memcpy(c->order.input_hash, w->input_hash, 32);
@@ -378,7 +405,21 @@ static void order_matrix(struct computing *c, const struct dsdn_state *s, const 
     memcpy(c->order.program, task->a_root, 32);
     memcpy(c->order.input_hash, task->b_root, 32);
     if (checks) memcpy(c->order.state_root, dsdn_execution_at(s, x)->output_hash, 32);
+    if (checks && dsdn_matrix_keeper_due(task, me)) c->patience_ms = patience(s, KEEPER_PATIENCE_PARTS);
     c->served = c->ours = !checks || dsdn_matrix_keeper_due(task, me) || dsdn_matrix_keeps(s, task, me);
+}
+
+/* A quarter of the time is left for starting, hashing and the delay of the log. */
+static void order_benchmark(struct computing *c, const struct dsdn_state *s, const struct dsdn_row_device *a)
+{
+    bool opens = dsdn_equal32(a->draw, c->workload);
+    uint64_t allowed_ms = MIN((uint64_t)DSDN_SETTING(s, bench_ms), dsdn_attestation_listed_ms(s, a));
+    c->order = (struct compute_order){.kind = COMPUTE_BENCHMARK,
+                                      .kernel = (uint8_t)c->program->kernel,
+                                      .sides = {a->side, a->side, a->side},
+                                      .gpu = {a->gpu_side, opens ? a->rounds : a->gpu_rounds, (uint32_t)(allowed_ms / 4 * 3)}};
+    memcpy(c->order.program, a->seed, 32);
+    if (opens) memcpy(c->order.state_root, a->draw, 32);
 }
 
 /* False: the log has no workload or benchmark with this key. */
@@ -391,9 +432,7 @@ static bool make_order(struct computing *c, const struct dsdn_state *s)
     if (row != DSDN_NO_ROW && !task) order_program(c, s, dsdn_workload_at(s, row));
     if (row != DSDN_NO_ROW) return true;
     if (!a || (!dsdn_equal32(a->seed, c->workload) && !dsdn_equal32(a->draw, c->workload))) return false;
-    c->order = (struct compute_order){.kind = COMPUTE_BENCHMARK, .kernel = (uint8_t)c->program->kernel, .sides = {a->side, a->side, a->side}};
-    memcpy(c->order.program, a->seed, 32);
-    if (dsdn_equal32(a->draw, c->workload)) memcpy(c->order.state_root, a->draw, 32);
+    order_benchmark(c, s, a);
     return true;
 }
 
@@ -455,6 +494,8 @@ void compute_step(struct node_service *p)
     images_step(p);
     for (uint32_t i = 0; i < PLACES; i++) {
         struct computing *c = &all->list[i];
+        bool fetches_factor = c->fetches && c->part > 1;
+        if (fetches_factor && is_overdue(c)) stop_matrix_fetch(c);
         if (!c->used || c->runs || c->fetches) continue;
         if (c->order.kind == DSDN_WORK_IMAGE)
             step_image(c);

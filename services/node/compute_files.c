@@ -63,6 +63,11 @@ int compute_order_write(const char *folder, const struct compute_order *order, s
     dsdn_store32(bytes + 116, order->sides.m);
     dsdn_store32(bytes + 124, order->sides.k);
     dsdn_store32(bytes + 132, order->sides.n);
+    if (order->kind == COMPUTE_BENCHMARK) { /* in the place of input_hash */
+        dsdn_store32(bytes + 32, order->gpu.side);
+        dsdn_store32(bytes + 36, order->gpu.rounds);
+        dsdn_store32(bytes + 40, order->gpu.allowed_ms);
+    }
     return write_all(folder, "order", bytes, sizeof bytes, error);
 }
 
@@ -81,6 +86,12 @@ int compute_order_read(const char *folder, struct compute_order *order, struct d
     order->processes = dsdn_load32(bytes + 112);
     order->processors = dsdn_load32(bytes + 120);
     order->memory_mb = dsdn_load32(bytes + 128);
+    memset(&order->gpu, 0, sizeof order->gpu);
+    if (order->kind != COMPUTE_BENCHMARK) return DSDN_OK;
+    memset(order->input_hash, 0, 32);
+    order->gpu.side = dsdn_load32(bytes + 32);
+    order->gpu.rounds = dsdn_load32(bytes + 36);
+    order->gpu.allowed_ms = dsdn_load32(bytes + 40);
     return DSDN_OK;
 }
 

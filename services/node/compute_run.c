@@ -35,7 +35,7 @@ enum { FILE_ROOM = 128 << 20, NICE = 10 };
 static int confine(const struct compute_order *order, struct dsdn_error *error)
 {
     /* An OpenCL driver reserves far more address space than it uses, and opens many devices. */
-    bool has_driver = order->kernel == DSDN_KERNEL_OPENCL;
+    bool has_driver = order->kernel == DSDN_KERNEL_OPENCL || order->gpu.rounds;
     const struct {
         int what;
         rlim_t most;

@@ -64,7 +64,8 @@ bool node_bench_put(const struct dsdn_node *n, struct errand *e, struct saying *
 {
     const struct dsdn_row_device *a = dsdn_attestation_of(s->v->state, n->options.key->public_key);
     if (a && !e->result.failed && a->stage == DSDN_BENCH_ISSUED && dsdn_equal32(a->seed, e->key)) {
-        node_put(s, dsdn_EVENT_bench_result_submitted, &(struct dsdn_ev_bench_result_submitted){a->seed, e->result.output_hash});
+        const uint8_t *seed = dsdn_zero32(e->result.input_hash) ? a->seed : e->result.input_hash; /* that of the GPU benchmark */
+        node_put(s, dsdn_EVENT_bench_result_submitted, &(struct dsdn_ev_bench_result_submitted){seed, e->result.output_hash});
         return true;
     }
     if (a && e->proof && a->stage == DSDN_BENCH_DRAWN && dsdn_equal32(a->draw, e->key)) {

@@ -1,5 +1,5 @@
 /* The matrix kernels against the definition of a product, and Freivalds' check. */
-#include "roles/matrix/proof.h"
+#include "roles/attestation/bench.h"
 #include "sinks/exec/matrix/matrix.h"
 
 #include <setjmp.h>
@@ -89,6 +89,25 @@ static void the_opencl_kernel_is_exact(void **unused)
     compare_edges(DSDN_KERNEL_OPENCL);
 }
 
+/* The side needs padding, and two bands. */
+static void the_rules_accept_the_rounds_of_the_opencl_kernel(void **unused)
+{
+    enum { SIDE = 601, ROUNDS = 3 };
+    static uint8_t a[SIDE * SIDE], bt[SIDE * SIDE], c[4 * SIDE * SIDE], masks[ROUNDS][SIDE], proof[DSDN_BENCH_OPENING_MAX];
+    uint8_t seed[32] = {1}, root[32];
+    (void)unused;
+    dsdn_bench_matrices(seed, SIDE, a, bt);
+    for (uint32_t round = 0; round < ROUNDS; round++) dsdn_bench_mask(seed, SIDE, round, masks[round]);
+    const struct dsdn_product p = {SIDE, SIDE, SIDE, {a, sizeof a}, {bt, sizeof bt}};
+    int rc = dsdn_product_rounds(&p, &(struct dsdn_rounds){{masks[0], sizeof masks}, 0}, c, NULL);
+    if (rc == DSDN_E_NOT_FOUND) skip();
+    assert_int_equal(rc, DSDN_OK);
+    dsdn_matrix_root(c, sizeof c, root);
+    const struct dsdn_view opening = {proof, dsdn_bench_opening_build(seed, SIDE, c, proof)};
+    assert_int_equal(dsdn_bench_rounds_judge(seed, seed, SIDE, ROUNDS, root, opening), DSDN_ENTRY_CORRECT);
+    assert_int_equal(dsdn_bench_rounds_judge(seed, seed, SIDE, ROUNDS + 1, root, opening), DSDN_ENTRY_WRONG);
+}
+
 static void every_changed_entry_is_found_and_refuted(void **unused)
 {
     (void)unused;
@@ -151,6 +170,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(the_c_kernels_are_exact),
                                        cmocka_unit_test(the_opencl_kernel_is_exact),
+        cmocka_unit_test(the_rules_accept_the_rounds_of_the_opencl_kernel),
                                        cmocka_unit_test(every_changed_entry_is_found_and_refuted),
                                        cmocka_unit_test(malformed_matrices_are_refused),
                                        cmocka_unit_test(a_matrix_with_surplus_bytes_is_refused)};

@@ -1,5 +1,5 @@
 /* attestation.c: docs/rules/attestation.md: attestation, benchmarks and miners. */
-#include "tests/twin/rules_v5.h"
+#include "tests/twin/rules_v6.h"
 
 enum { IDLE, ISSUED, DRAWING, DRAWN }; /* attestation.stage */
 enum { ENTRIES = 32 };
@@ -22,16 +22,31 @@ static struct fact *listed_device(struct twin *t, uint64_t pci)
     return facts_find(&t->facts, "listed_device", &k);
 }
 
+uint64_t round_time(const struct fact *device)
+{
+    uint64_t rounds = larger(get(device, "passed_rounds"), 1);
+    return get(device, "duration_ms") / rounds + (get(device, "duration_ms") % rounds != 0);
+}
+
+static bool claim_is_supported(struct twin *t, const struct fact *a, uint64_t mflops)
+{
+    const struct fact *model = listed_device(t, get(a, "pci_device"));
+    if (!model || !get(a, "passed_rounds") || mflops < setting(t, "gpu_mflops_min")) return false;
+    return !get(model, "bench_ms") || get(a, "duration_ms") <= 10 * get(model, "bench_ms");
+}
+
 static bool is_eligible(struct twin *t, const uint8_t *node)
 {
     const struct fact *a = row_of(t, "device", node);
-    uint64_t side = get(a, "passed_side"), mflops = 2 * side * side * side / 1000 / larger(get(a, "duration_ms"), 1), points = 40;
+    uint64_t side = get(a, "passed_side"), points = 40, vram_mb = get(a, "vram_mb");
+    uint64_t mflops = larger(get(a, "passed_rounds"), 1) * 2 * side * side * side / 1000 / larger(get(a, "duration_ms"), 1);
     if (get_len(a, "device") && get(a, "vram_mb")) points += 10;
     if (facts_by_id(&t->facts, "listed_driver", get_bytes(a, "driver"))) points += 20;
     if (listed_device(t, get(a, "pci_device")) && get(a, "pci_device") == get(a, "pci_bus")) points += 30;
+    if (v6(t) && !claim_is_supported(t, a, mflops)) points = 40, vram_mb = 0;
     if (!setting(t, "worker_score_min") && !setting(t, "worker_vram_mb_min") && !setting(t, "worker_mflops_min")) return true;
     return get(a, "passed_until_ms") > t->now && points >= setting(t, "worker_score_min") &&
-           get(a, "vram_mb") >= setting(t, "worker_vram_mb_min") && mflops >= setting(t, "worker_mflops_min");
+           vram_mb >= setting(t, "worker_vram_mb_min") && mflops >= setting(t, "worker_mflops_min");
 }
 
 bool is_attested_for(struct twin *t, const uint8_t *node, const struct fact *workload)
@@ -105,7 +120,7 @@ uint64_t twin_weight(struct twin *t, uint64_t now, const uint8_t node[32])
     uint64_t side = get(a, "passed_side"), tier = 1;
     t->now = now;
     if (get(a, "passed_until_ms") <= now || !get(row_of(t, "worker", node), "on_ring") || !is_eligible(t, node)) return 0;
-    while (tier < 4 && get(a, "duration_ms") <= setting(t, "bench_ms") >> tier) tier++;
+    while (tier < 4 && round_time(a) <= setting(t, "bench_ms") >> tier) tier++;
     uint64_t passes = (uint64_t)__builtin_popcountll(get(a, "history")), uptime = 1250 * (8 - (uint64_t)__builtin_popcountll(get(a, "missed")));
     return scaled(passes * tier * uptime * reputation_of(t, node), side * side * side, 1 << 30);
 }
@@ -206,11 +221,33 @@ static void bench_ends(struct twin *t, struct fact *a, enum sight ending)
         stops_mining(t, a->key.bytes);
         return;
     }
-    set(a, "flagged", get(a, "passed_side") == get(a, "side") && larger(elapsed, before) - smaller(elapsed, before) > before / 10);
+    bool alike = get(a, "passed_side") == get(a, "side") && get(a, "passed_rounds") == get(a, "rounds");
+    set(a, "flagged", alike && larger(elapsed, before) - smaller(elapsed, before) > before / 10);
     set(a, "passed_side", get(a, "side"));
+    set(a, "passed_rounds", get(a, "rounds"));
     set(a, "duration_ms", elapsed);
     set(a, "next_ms", larger(get(a, "next_ms"), later(get(a, "issued_ms"), setting(t, "bench_every_ms"))));
     set(a, "passed_until_ms", later(get(a, "next_ms"), setting(t, "bench_retry_ms")));
+    if (get(a, "rounds"))
+        saw(t, GPU_BENCH_PASSED);
+    else if (v6(t) && get(a, "pci_device"))
+        set(a, "next_ms", get(a, "gpu_rounds") ? later(get(a, "issued_ms"), setting(t, "bench_retry_ms")) : 0);
+}
+
+void claims_become_due(struct twin *t)
+{
+    const struct fact_table *devices = facts_table(&t->facts, "device");
+    for (uint32_t i = 0; i < devices->cnt; i++)
+        if (get(devices->rows[i], "pci_device")) set(devices->rows[i], "next_ms", 0);
+}
+
+static void gpu_offered(struct twin *t, struct fact *a)
+{
+    uint64_t work = 1000 * setting(t, "gpu_mflops_min") * setting(t, "bench_ms"), side = get(a, "side");
+    while (side < 4096 && work > 2048 * side * side * side) side = smaller(2 * side, 4096);
+    set(a, "gpu_side", get(a, "pci_device") ? side : 0);
+    set(a, "gpu_rounds", get(a, "pci_device") ? smaller((work - 1) / (2 * side * side * side) + 1, 4096) : 0);
+    set(a, "rounds", 0);
 }
 
 verdict bench_challenge_issued(struct twin *t)
@@ -224,6 +261,7 @@ verdict bench_challenge_issued(struct twin *t)
     dsdn_tagged("dsdn/bench/5", text, sizeof text, seed);
     put_bytes(a, "seed", seed, 32);
     set(a, "side", setting(t, "bench_side"));
+    if (v6(t)) gpu_offered(t, a);
     set(a, "issued_ms", t->now);
     set(a, "next_ms", later(t->now, setting(t, "bench_retry_ms")));
     put_zero(a, "root");
@@ -239,9 +277,23 @@ static struct fact *bench_in(struct twin *t, uint64_t stage)
     return a && get(a, "stage") == stage && same(get_bytes(a, "seed"), bytes(t, "seed")) ? a : NULL;
 }
 
+static struct fact *gpu_chosen(struct twin *t)
+{
+    struct fact *a = attestation_of(t, t->author);
+    uint8_t seed[32];
+    if (!a || get(a, "stage") != ISSUED || !get(a, "gpu_rounds")) return NULL;
+    dsdn_tagged("dsdn/bench-gpu/6", get_bytes(a, "seed"), 32, seed);
+    if (!same(seed, bytes(t, "seed"))) return NULL;
+    put_bytes(a, "seed", seed, 32);
+    set(a, "side", get(a, "gpu_side"));
+    set(a, "rounds", get(a, "gpu_rounds"));
+    return a;
+}
+
 verdict bench_result_submitted(struct twin *t)
 {
     struct fact *a = bench_in(t, ISSUED);
+    if (!a) a = gpu_chosen(t);
     if (!a) return unmet("BENCH_STAGE");
     uint64_t elapsed = t->now - get(a, "issued_ms"), usual = get(or_zeros(listed_device(t, get(a, "pci_device"))), "bench_ms");
     put_bytes(a, "root", bytes(t, "root"), 32);
@@ -275,12 +327,29 @@ static struct key streamed(struct key message, uint64_t counter)
     return hash;
 }
 
-static int64_t bench_entry(const struct fact *a, uint8_t matrix, uint64_t row, uint64_t column)
+static void bench_row(const struct fact *a, uint8_t matrix, uint64_t row, uint8_t out[4096])
 {
     struct key message = key_of(get_bytes(a, "seed"), 32);
     key_number(&message, matrix, 1);
     key_number(&message, __builtin_bswap32((uint32_t)row), 4);
-    return streamed(message, column / 32).bytes[column % 32] % 127 - 63;
+    for (uint64_t at = 0; at < get(a, "side"); at += 32) memcpy(out + at, streamed(message, at / 32).bytes, 32);
+}
+
+static uint32_t bench_entry(const struct fact *a, uint64_t index)
+{
+    uint64_t side = get(a, "side"), rounds = get(a, "rounds");
+    uint8_t row[4096] = {0}, column[4096] = {0}, mask[4096] = {0};
+    uint32_t value = 0;
+    bench_row(a, 0, index / side, row);
+    bench_row(a, 1, index % side, column);
+    for (uint64_t round = 0; round < larger(rounds, 1); round++) {
+        if (rounds) bench_row(a, 2, round, mask);
+        for (uint64_t at = 0; at < side; at++) value += (uint32_t)((int8_t)((row[at] % 127 - 63) ^ mask[at]) * (column[at] % 127 - 63));
+        if (!rounds) break;
+        value *= 2654435761u;
+        value ^= value / 32768;
+    }
+    return value;
 }
 
 verdict bench_opened(struct twin *t)
@@ -296,11 +365,7 @@ verdict bench_opened(struct twin *t)
         opening_wants(&c, 4 * drawn[i], 4);
     }
     if (!opened(&c, &proof, get_bytes(a, "root")) || proof.len) return unmet("PROOF_PATH");
-    for (uint64_t i = 0; i < ENTRIES; i++) {
-        int64_t sum = 0;
-        for (uint64_t at = 0; at < side; at++) sum += bench_entry(a, 0, drawn[i] / side, at) * bench_entry(a, 1, drawn[i] % side, at);
-        correct &= sum == (int32_t)dsdn_load32(c.bytes + 4 * drawn[i]);
-    }
+    for (uint64_t i = 0; i < ENTRIES && correct; i++) correct = bench_entry(a, drawn[i]) == dsdn_load32(c.bytes + 4 * drawn[i]);
     bench_ends(t, a, correct ? BENCH_PASSED : BENCH_WRONG);
     return OK;
 }

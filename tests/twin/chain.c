@@ -1,5 +1,5 @@
 /* chain.c: docs/rules/chain.md, "Accounts and stake". */
-#include "tests/twin/rules_v4.h"
+#include "tests/twin/rules_v6.h"
 
 #include <stdlib.h>
 
@@ -306,6 +306,7 @@ verdict stake_deposited(struct twin *t)
     struct key k = key_pair(beneficiary, staker), id = key_of(beneficiary, 32);
     stake = facts_make(&t->facts, "stake", &k);
     set(stake, "role", role);
+    stake_will_change(t, stake);
     set(stake, "amount", get(stake, "amount") + units);
     if (comes) set(facts_make(&t->facts, "validator", &id), "since_ms", t->now);
     if (comes && is_jailed(t, beneficiary)) set(facts_make(&t->facts, "validator", &id), "status", 2);
@@ -332,6 +333,7 @@ static void unbond(struct twin *t, struct fact *stake, uint64_t units)
 {
     uint64_t due = due_of(t, stake);
     struct key k = entry_key(stake, due);
+    stake_will_change(t, stake);
     set(stake, "amount", get(stake, "amount") - units);
     struct fact *entry = facts_make(&t->facts, "unbonding", &k);
     set(entry, "amount", get(entry, "amount") + units);
@@ -605,6 +607,7 @@ static uint64_t slash(struct twin *t, struct fact *stake, uint64_t bps, bool onl
 {
     const struct fact_table *entries = facts_table(&t->facts, "unbonding");
     uint64_t sum = 0;
+    if (!only_tell) stake_will_change(t, stake);
     for (uint32_t i = 0; i <= entries->cnt; i++) {
         struct fact *row = i < entries->cnt ? entries->rows[i] : stake;
         if (row != stake && !is_entry_of(row, stake)) continue;

@@ -47,6 +47,7 @@ void settle_rows(struct twin *t)
 
 void migrate_v6(struct twin *t)
 {
+    claims_become_due(t);
     const struct fact_table *objects = facts_table(&t->facts, "object");
     for (uint32_t i = 0; i < objects->cnt && work_is_paid(t); i++) {
         const uint8_t *owner = get_bytes(objects->rows[i], "owner");

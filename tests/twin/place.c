@@ -133,6 +133,15 @@ uint32_t ring_order(struct twin *t, uint64_t place, const struct fact *nodes[RIN
     return cnt;
 }
 
+uint64_t ring_distance(struct twin *t, uint64_t place, const struct fact *node)
+{
+    static struct place places[32 * NODES];
+    uint64_t least = UINT64_MAX;
+    for (uint32_t i = ring(t, "node", places); i--;)
+        if (places[i].node == node) least = smaller(least, places[i].at - place);
+    return least;
+}
+
 const struct fact *first_worker(struct twin *t, uint64_t place, suits *will_do, const struct fact *purpose)
 {
     static struct place places[32 * NODES];

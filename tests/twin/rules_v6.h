@@ -29,6 +29,13 @@ void deposit_returns(struct twin *t, const struct fact *row, const struct fact *
 void settle_rows(struct twin *t);
 void migrate_v6(struct twin *t);
 
+/* ---- stake weights (spread.c, place.c) and GPU benchmarks (attestation.c) ---- */
+
+void stake_will_change(struct twin *t, struct fact *stake);
+uint64_t ring_distance(struct twin *t, uint64_t place, const struct fact *node);
+uint64_t round_time(const struct fact *device);
+void claims_become_due(struct twin *t);
+
 /* ---- payers (payer.c, lease.c) ---- */
 
 /* Whether a settled copy of the lease is behind. */

@@ -1,5 +1,5 @@
 /* score.c: docs/rules/work.md: the score of a worker, and downgrades. */
-#include "tests/twin/rules_v5.h"
+#include "tests/twin/rules_v6.h"
 
 static const uint64_t one = 1ull << 32;
 
@@ -35,7 +35,7 @@ wide score_of(struct twin *t, const struct fact *node)
         {"schedule_cpu", scaled(smaller(get(worker, "cpu"), 8 * units), idle, slots)},
         {"schedule_memory", scaled(smaller(get(worker, "memory_mb"), 32768 * units), idle, 1024 * slots)},
         {"schedule_gpu", scaled(smaller(get(worker, "gpu"), units), idle, slots)},
-        {"schedule_latency", get(attestation, "passed_until_ms") > t->now ? one * 1000 / larger(1000, get(attestation, "duration_ms")) : 0},
+        {"schedule_latency", get(attestation, "passed_until_ms") > t->now ? one * 1000 / larger(1000, round_time(attestation)) : 0},
         {"schedule_io", one - smaller(one, scaled(get(node, "used_bytes"), one, get(node, "capacity_gb") << 30))},
         {"schedule_class", get(node, "node_class") == 1 && !downgraded ? one : 0},
         {"schedule_stake", logarithm(stake, minimum(t, node))},

@@ -1,5 +1,5 @@
 /* spread.c: placement by operator and zone under protocol 3.0.0, and stripes. */
-#include "tests/twin/rules_v3.h"
+#include "tests/twin/rules_v6.h"
 
 enum { STRIPE_MOST = 16, REPORTERS = 3, RIVALS = 8 };
 
@@ -163,6 +163,36 @@ verdict piece_rebuild_failed(struct twin *t)
     return OK;
 }
 
+/* ---- stake weights ---- */
+
+static bool stake_weighs(struct twin *t)
+{
+    return v6(t) && setting(t, "stake_weight_cap") >= 2 && setting(t, "stake_min_reguler");
+}
+
+void stake_will_change(struct twin *t, struct fact *stake)
+{
+    uint64_t next = get(head(t), "sequence") + 1;
+    if (!stake_weighs(t) || get(stake, "role") != 1 || get(stake, "weighs_from") == next) return;
+    set(stake, "weighs_from", next);
+    set(stake, "amount_before", get(stake, "amount"));
+}
+
+static wide weight_of(struct twin *t, const struct fact *node)
+{
+    const struct fact *stake = or_zeros(facts_by_pair(&t->facts, "stake", node->key.bytes, get_bytes(node, "operator")));
+    wide units = get(stake, "role") != 1 ? 0 : get(stake, get(stake, "weighs_from") > get(head(t), "sequence") ? "amount_before" : "amount");
+    wide weight = 256 * units / setting(t, "stake_min_reguler"), cap = 256 * setting(t, "stake_weight_cap");
+    return weight < 256 ? 256 : weight > cap ? cap : weight;
+}
+
+static bool outweighs(struct twin *t, uint64_t place, const struct fact *node, const struct fact *nearer)
+{
+    bool wins = stake_weighs(t) && ring_distance(t, place, node) * weight_of(t, nearer) < ring_distance(t, place, nearer) * weight_of(t, node);
+    if (wins) saw(t, STAKE_WON);
+    return wins;
+}
+
 /* ---- groups, ranks and plans ---- */
 
 struct group {
@@ -227,7 +257,7 @@ static bool is_free_of_stripe(struct twin *t, const struct fact *chunk, const st
 }
 
 /* The place of the next choice among the nodes that are not NULL, or cnt if there is none. */
-static uint32_t best_rival(struct twin *t, const struct group *g, const struct fact *const *nodes, uint32_t cnt)
+static uint32_t best_rival(struct twin *t, const struct group *g, uint64_t place, const struct fact *const *nodes, uint32_t cnt)
 {
     struct counts ranks[RING_NODES];
     uint32_t lowest = cnt, best = cnt;
@@ -240,8 +270,9 @@ static uint32_t best_rival(struct twin *t, const struct group *g, const struct f
         if (!nodes[i] || ranks[i].own != ranks[lowest].own || ranks[i].operator!= ranks[lowest].operator) continue;
         if (rivals++ && g->parity && ranks[i].zone < ranks[best].zone) saw(t, FATAL_ZONE_AVOIDED);
         if (best == cnt || ranks[i].zone < ranks[best].zone) best = i;
+        if (g->parity && ranks[i].zone == ranks[best].zone && outweighs(t, place, nodes[i], nodes[best])) best = i;
     }
-    if (best != lowest) saw(t, NO_RIVAL);
+    if (best != lowest && is_better(ranks[lowest], ranks[best])) saw(t, NO_RIVAL);
     return best;
 }
 
@@ -253,7 +284,7 @@ static uint32_t plan_against(struct twin *t, const struct fact *chunk, struct gr
     for (uint32_t i = 0; i < cnt; i++)
         if (!is_free(t, chunk->key.bytes, nodes[i]) || !is_free_of_stripe(t, chunk, nodes[i])) nodes[i] = NULL;
     for (; n < want; n++) {
-        uint32_t best = best_rival(t, &g, nodes, cnt);
+        uint32_t best = best_rival(t, &g, place_of_chunk(chunk), nodes, cnt);
         if (best == cnt) break;
         chosen[n] = g.nodes[g.cnt++] = nodes[best];
         nodes[best] = NULL;

@@ -264,6 +264,8 @@ enum {
     X(SKIPPED_5, "a network upgraded to 6.0.0 from an earlier version")                                      \
     X(ROWS_COUNTED, "the migration counted an object")                                                       \
     X(LARGE_CHUNK, "a chunk had more than 64 MiB")                                                           \
+    X(STAKE_WON, "a node with more stake got a piece before a nearer one")                                   \
+    X(GPU_BENCH_PASSED, "a GPU benchmark was passed")                                                        \
     X(NO_ROOM, "a node on the ring had no room for a chunk")                                                 \
     X(ASSIGNMENT_ENDED, "an assignment was withdrawn or declined")                                           \
     X(OBJECT_REFUNDED, "the deposit of an object returned")                                                  \

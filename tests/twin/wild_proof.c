@@ -1,5 +1,6 @@
 /* wild_proof.c: events of matrix products, attestation and benchmarks.  The engine's library builds the proofs. */
 #include "roles/attestation/bench.h"
+#include "tests/support/gpu_bench.h"
 #include "tests/twin/wild_v5.h"
 
 enum { BYTES_MOST = 16384, BENCH_SIDE_MOST = 64 };
@@ -156,6 +157,22 @@ void make_bench_challenge_issued(struct wild *w, struct draft *d)
     EVENT_OF(d, bench_challenge_issued)->node = a ? row_id(w, a->key.bytes) : some_node(w);
 }
 
+/* One in five leaves out a round. */
+static void gpu_product(const uint8_t seed[32], const struct fact *a, uint8_t *c)
+{
+    gpu_bench_result(seed, (uint32_t)get(a, "gpu_side"), (uint32_t)get(a, "gpu_rounds") - (seed[0] % 5 == 0), c);
+}
+
+static void answer_with_gpu(struct wild *w, struct draft *d, const struct fact *a)
+{
+    static uint8_t c[BYTES_MOST];
+    uint8_t *seed = room(w, 32), *root = room(w, 32);
+    dsdn_bench_gpu_seed(get_bytes(a, "seed"), seed);
+    gpu_product(seed, a, c);
+    dsdn_matrix_root(c, 4 * get(a, "gpu_side") * get(a, "gpu_side"), root);
+    *EVENT_OF(d, bench_result_submitted) = (struct dsdn_ev_bench_result_submitted){seed, root};
+}
+
 /* The product of a benchmark in this stage, whose node becomes the author; NULL if there is none.  One in five is wrong throughout. */
 static const uint8_t *bench_product(struct wild *w, struct draft *d, uint64_t stage, const struct fact **row)
 {
@@ -164,6 +181,10 @@ static const uint8_t *bench_product(struct wild *w, struct draft *d, uint64_t st
     d->author = who(*row ? (*row)->key.bytes : some_node(w));
     uint32_t side = *row ? (uint32_t)get(*row, "side") : 0;
     if (side == 0 || side > BENCH_SIDE_MOST) return NULL;
+    if (get(*row, "rounds")) {
+        gpu_product(get_bytes(*row, "seed"), *row, c);
+        return c;
+    }
     dsdn_bench_matrices(get_bytes(*row, "seed"), side, a, bt);
     multiply((struct dsdn_matrix_sides){side, side, side}, a, get_bytes(*row, "seed")[0] % 5 ? bt : a, c);
     return c;
@@ -177,6 +198,7 @@ void make_bench_result_submitted(struct wild *w, struct draft *d)
     if (!c) return;
     dsdn_matrix_root(c, 4 * get(a, "side") * get(a, "side"), root);
     *EVENT_OF(d, bench_result_submitted) = (struct dsdn_ev_bench_result_submitted){row_id(w, get_bytes(a, "seed")), root};
+    if (get(a, "stage") == 1 && get(a, "gpu_rounds") && get(a, "gpu_side") <= GPU_BENCH_SIDE_MAX && one_in(w, 2)) answer_with_gpu(w, d, a);
 }
 
 void make_bench_opened(struct wild *w, struct draft *d)

@@ -49,6 +49,8 @@ static const struct choice {
     {"row_deposit", {0, 7, 1000000, 1000000000}},
     {"subsidy_cap_bps", {1, 2800, 2800, 10000}},
     {"validator_absence_ms", {0, 1, 3000, 6000}},
+    {"gpu_mflops_min", {1, 1, 2, 3000000}},
+    {"stake_weight_cap", {0, 2, 4, 16}},
 };
 enum { CHOICES = sizeof choices / sizeof *choices };
 

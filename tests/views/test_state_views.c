@@ -482,15 +482,38 @@ static void workers_are_ranked_by_reputation(void **unused)
     writes("{'list':[{'id':'#A','success_bps':0,'eligible':false,'attestation':{'passed':false}}],'next':null}");
 }
 
+static void a_claim_is_shown_apart_from_what_was_measured(void **unused)
+{
+    (void)unused;
+    put_workers();
+    rig_head()->version = DSDN_PROTOCOL(6, 0, 0);
+    list(MARKET_WORKERS, 'A');
+    writes("{'list':[{'attestation':{'score':40,'gpu':'claimed','claimed':{'device':'RTX'},'measured':{'benchmark':'basic','mflops':4000}}}]}");
+    mentions("not counted: there is no valid GPU benchmark");
+    EDIT(device, 'A')->passed_rounds = 749;
+    list(MARKET_WORKERS, 'A');
+    mentions("not counted: the model is not listed");
+    PUT(listed_device, .pci = BE32(0x10de2204));
+    list(MARKET_WORKERS, 'A');
+    mentions("not counted: a GPU benchmark of 500 ms is too slow");
+    EDIT(device, 'A')->passed_rounds = 750;
+    list(MARKET_WORKERS, 'A');
+    writes("{'list':[{'attestation':{'score':80,'gpu':'measured','measured':{'benchmark':'gpu','mflops':3000000,'duration_ms':500}}}]}");
+    mentions("supported by a GPU benchmark of 500 ms");
+}
+
 static void an_attestation_is_set_beside_the_minimum(void **unused)
 {
     (void)unused;
     put_workers();
     list(MARKET_WORKERS, 'A');
-    mentions("GPU           RTX, 8192 MiB\n"
+    mentions("The worker claims:\n"
+             "GPU           RTX, 8192 MiB\n"
              "driver        #D, not listed\n"
              "PCI           10de:2204, not listed\n"
+             "The network measured:\n"
              "benchmark     passed with 4000 MFLOP/s, valid until 2027-01-15 08:00:00 UTC\n"
+             "GPU claim     not measured; it counts until protocol 6.0.0\n"
              "score         50\n"
              "Attestation does not keep this node from any workload.\n");
     PUT(listed_driver, .driver = ID('D'));
@@ -695,6 +718,7 @@ int main(void)
         VIEW_TEST(a_model_is_stored_while_its_file_is),
         VIEW_TEST(workers_are_ranked_by_reputation),
         VIEW_TEST(an_attestation_is_set_beside_the_minimum),
+        VIEW_TEST(a_claim_is_shown_apart_from_what_was_measured),
         VIEW_TEST(a_benchmark_that_is_not_valid_says_why),
         VIEW_TEST(the_figures_count_every_table),
         VIEW_TEST(a_lost_piece_says_whether_it_can_be_decoded),

@@ -20,8 +20,8 @@ const state = (word) => badge(capital(word), moods[word]);
 const terms = (x) => both(capital(x.tier), x.linux ? note(x.images ? 'with images' : 'with Linux') : null);
 
 /** @param {any} a */
-const attestation = (a) => (!a ? '–' : both(`${a.score} of 100`, note(a.passed ? `${count(a.mflops)} MFLOP/s` : 'no valid benchmark',
-  ...(a.device ? ['; claims ', foreign(a.device)] : []))));
+const attestation = (a) => (!a ? '–' : both(`${a.score} of 100`, note(a.passed ? `measured ${count(a.mflops)} MFLOP/s` : 'no valid benchmark',
+  ...(a.device ? ['; claims ', foreign(a.device), a.gpu === 'measured' ? ', which its speed supports' : ', which no benchmark supports'] : []))));
 
 /** Each list, with its route.  @type {{route: string, title: string, remark: string, empty: string, heads: string[], row: (x: any) => import('./parts.js').Child[]}[]} */
 const lists = [
@@ -38,7 +38,7 @@ const lists = [
     row: (k) => [idLink('market', k.id), both(state(k.state), k.breached && k.state === 'running' ? note('in breach') : null), accountLink(k.buyer, true),
       idLink('node', k.node), terms(k), both(count(k.slots), note('for ' + some(k.hours, 'hour'))), amount(k.price),
       both(`${count(k.failed)} of ${count(k.windows)}`, note(count(k.allowed) + ' allowed')), when(k.ends_ms)]},
-  {route: 'workers', title: 'Workers', remark: 'Ranked by reputation, from 0 to 10,000; a new worker has 5,000. Most of an attestation score is the worker’s own word, and it proves no GPU.',
+  {route: 'workers', title: 'Workers', remark: 'Ranked by reputation, from 0 to 10,000; a new worker has 5,000. A benchmark measures speed; the model of a GPU is the worker’s own word.',
     empty: 'No node computes.', heads: ['Node', 'Status', '#Slots', '#Reputation', '#Success', '#Results', '#Attestation'],
     row: (w) => [namedLink('node', w), state(w.status), both(count(w.slots), note(count(w.open_slots) + ' open')), count(w.reputation),
       w.success_bps === null ? '–' : percent(w.success_bps), both(count(w.results), note(count(w.timely) + ' on time')), attestation(w.attestation)]},

@@ -171,10 +171,38 @@ static bool worker_is_wanted(const struct market_query *q, uint32_t row)
     return node_of(q->state, w->node) && (!q->id || is_node_or_operator(q->state, w->node, q->id));
 }
 
+static void put_claim(struct dsdn_text *t, const struct dsdn_row_device *a)
+{
+    char pci[MARKET_PCI_LEN];
+    put_name(t, "device", a->device, a->device_len);
+    dsdn_text_member_u64(t, "vram_mb", a->vram_mb);
+    dsdn_text_member_hex(t, "driver", a->driver, 32);
+    dsdn_text_member_string(t, "pci", market_pci_text(a->pci_device, pci));
+}
+
+static void put_measurement(struct dsdn_text *t, const struct market_query *q, const struct dsdn_row_device *a)
+{
+    dsdn_text_key(t, "measured");
+    if (a->passed_until_ms <= q->now_ms) {
+        dsdn_text_null(t);
+        return;
+    }
+    dsdn_text_open(t, '{');
+    dsdn_text_member_string(t, "benchmark", a->passed_rounds ? "gpu" : "basic");
+    dsdn_text_member_u64(t, "mflops", dsdn_attestation_mflops(a));
+    dsdn_text_member_u64(t, "duration_ms", a->duration_ms);
+    dsdn_text_close(t, '}');
+}
+
+static const char *gpu_standing(const struct market_query *q, const struct dsdn_row_device *a)
+{
+    if (dsdn_attestation_gpu_supported(q->state, a, q->now_ms)) return "measured";
+    return a->device_len || a->pci_device ? "claimed" : "none";
+}
+
 static void put_attestation(struct dsdn_text *t, const struct market_query *q, const uint8_t node[32])
 {
     const struct dsdn_row_device *a = dsdn_attestation_of(q->state, node);
-    char pci[MARKET_PCI_LEN];
     put_flag(t, "eligible", !dsdn_attestation_refusal(q->state, node, q->now_ms));
     dsdn_text_key(t, "attestation");
     if (!a) {
@@ -186,10 +214,13 @@ static void put_attestation(struct dsdn_text *t, const struct market_query *q, c
     put_flag(t, "passed", a->passed_until_ms > q->now_ms);
     dsdn_text_member_u64(t, "mflops", dsdn_attestation_mflops(a));
     put_flag(t, "flagged", a->flagged);
-    put_name(t, "device", a->device, a->device_len);
-    dsdn_text_member_u64(t, "vram_mb", a->vram_mb);
-    dsdn_text_member_hex(t, "driver", a->driver, 32);
-    dsdn_text_member_string(t, "pci", market_pci_text(a->pci_device, pci));
+    put_claim(t, a); /* where earlier releases have it */
+    dsdn_text_member_string(t, "gpu", gpu_standing(q, a));
+    dsdn_text_key(t, "claimed");
+    dsdn_text_open(t, '{');
+    put_claim(t, a);
+    dsdn_text_close(t, '}');
+    put_measurement(t, q, a);
     dsdn_text_close(t, '}');
 }
 

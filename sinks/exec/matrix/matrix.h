@@ -47,6 +47,16 @@ const char *dsdn_kernel_name(enum dsdn_kernel kernel);
  * (no library or no device) or IO.  That kernel loads a driver into the process for good, so a daemon runs it in a child. */
 int dsdn_product_compute(const struct dsdn_product *p, enum dsdn_kernel kernel, uint8_t *c, struct dsdn_error *error);
 
+/* The rounds of a GPU benchmark (docs/formats/matrix.md). */
+struct dsdn_rounds {
+    struct dsdn_view masks; /* `inner` bytes for each round */
+    uint64_t allowed_ms;    /* 0: no limit */
+};
+
+/* dsdn_product_rounds computes them with the OpenCL kernel.  It also fails with IO, after about a tenth of the time allowed, if the
+ * device will not finish in that time. */
+int dsdn_product_rounds(const struct dsdn_product *p, const struct dsdn_rounds *rounds, uint8_t *c, struct dsdn_error *error);
+
 struct dsdn_wrong_entry {
     uint32_t row, column; /* from 0 */
     int32_t claimed, correct;

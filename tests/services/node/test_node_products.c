@@ -141,6 +141,23 @@ static void a_keeper_holds_the_product_even_without_a_factor(void **state)
     assert_int_equal(ordered_kernel(), DSDN_KERNEL_CPU);
 }
 
+static void a_keeper_does_not_wait_for_a_dripping_factor(void **state)
+{
+    const struct dsdn_row_matrix_task *task = assign_check(product);
+    (void)state;
+    begin(workload, whole);
+    t.ticks += 600000;
+    turns();
+    deliver(workload, product, sizeof product);
+    assert_int_equal(t.stops, 0);
+    t.ticks += 120000;
+    turns();
+    assert_int_equal(t.stops, 1);
+    deliver(task->b_chunk, matrix_b, sizeof matrix_b);
+    finish();
+    assert_true(t.result.failed == DSDN_NODE_UNREADABLE && !dsdn_zero32(t.result.output_hash));
+}
+
 static void a_keeper_that_has_confirmed_replaces_a_lost_copy(void **state)
 {
     struct dsdn_row_matrix_task *task = assign_check(product);
@@ -214,6 +231,7 @@ int main(void)
         TEST(a_product_needs_both_factors),
         TEST(a_keeper_holds_the_product_even_without_a_factor),
         TEST(a_keeper_that_has_confirmed_replaces_a_lost_copy),
+        TEST(a_keeper_does_not_wait_for_a_dripping_factor),
         TEST(a_wrong_product_is_refuted),
         TEST(a_benchmark_is_computed_and_then_opened),
         TEST(a_node_does_not_check_its_own_product),
