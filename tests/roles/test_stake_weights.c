@@ -1,6 +1,7 @@
 /* Stake weights in the placement of pieces: shares, the cap and the spread, on seeded networks. */
 #include "tests/support/placement_world.h"
 
+#include "roles/reducers.h"
 #include "roles/storage/spread.h"
 #include "roles/storage/weight.h"
 #include "sinks/files/exposure.h"
