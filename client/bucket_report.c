@@ -4,6 +4,7 @@
 #include "client/bucket_history.h"
 #include "client/bucket_lock.h"
 #include "client/describe.h"
+#include "client/tier.h"
 #include "sinks/buckets/lifecycle.h"
 #include "sinks/files/format.h"
 #include "sinks/s3/rules.h"
@@ -34,6 +35,7 @@ void client_bucket_line(const struct report *r, const struct bucket *bucket)
         fprintf(r->out, "%u+%u", b->features.erasure.data, b->features.erasure.parity);
     else
         fputs(TR_COUNTED(r, b->copies, "copy", "copies"), r->out);
+    if (b->features.tier) fprintf(r->out, "  %s", tier_terms[b->features.tier].name);
     if (*b->writer.name) fprintf(r->out, TR(r, "  written by %s"), b->writer.name);
     fputc('\n', r->out);
 }
@@ -207,8 +209,9 @@ int client_bucket_report(struct client_space *s, struct bucket *bucket, const st
     c.surveyed = !rc;
     space_status(s->space, bucket, &status);
     client_bucket_census(s, bucket_id(bucket), &c.log);
-    const struct report r = {.out = out, .words = s->client->words};
+    const struct report r = {.out = out, .words = s->client->words, .json = json};
     print_bucket(&r, bucket, &status, &c);
+    client_tier_report_bucket(&r, s, bucket, others);
     print_spool(&r, &status, others);
     client_describe_bucket(json, bucket);
     report_exposure(&r, s, bucket, json);

@@ -201,6 +201,18 @@ static void note_undo(struct restoration *r)
                    TR(a, "warning: the bucket keeps neither history nor versions, so this cannot be undone"));
 }
 
+/* The data matters more than a tier that the network can no longer give. */
+static int create_again(struct client_space *s, struct bucket_settings settings, struct dsdn_error *error)
+{
+    int rc;
+    if (settings.features.tier && space_check_features(s->space, &settings, NULL) == DSDN_E_INCOMPLETE) {
+        agent_warn(s->client, "%s", TR(s->client, "warning: the bucket returns without its tier, which the network cannot give now"));
+        settings.features.tier = 0;
+    }
+    CLIENT_SPACE_AWAIT(rc, s, error, space_create(s->space, &settings, NULL, NULL, error));
+    return rc;
+}
+
 /* `settings` are those that the bucket will have. */
 static int commit(struct restoration *r, const struct restore_request *request,
                   const struct bucket_settings *settings, uint64_t copied_bytes, struct dsdn_error *error)
@@ -212,7 +224,7 @@ static int commit(struct restoration *r, const struct restore_request *request,
     if (is_dry(r)) return DSDN_OK;
     int rc = fund(r, settings, copied_bytes, r->restored + r->deleted, error);
     if (!rc) rc = client_space_turn(s, error); /* the new versions are dated after `undo` */
-    if (!rc && creates) CLIENT_SPACE_AWAIT(rc, s, error, space_create(s->space, settings, NULL, NULL, error));
+    if (!rc && creates) rc = create_again(s, *settings, error);
     if (!rc) CLIENT_SPACE_AWAIT(rc, s, error, bucket_restore(r->bucket, request, copied_bytes, NULL, error));
     if (rc || (rc = publish(r, error)) != DSDN_E_EXISTS) return rc;
     return dsdn_fail(

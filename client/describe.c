@@ -5,6 +5,7 @@
 #include "client/explain.h"
 #include "client/folders/folders.h"
 #include "roles/dsdn.h"
+#include "roles/duties/tier.h"
 #include "roles/storage/chunk.h"
 #include "roles/work/queries.h"
 #include "sinks/files/format.h"
@@ -169,6 +170,7 @@ static void describe_features(struct dsdn_text *t, const struct bucket_features 
     dsdn_text_member_u64(t, "volume_size", f->volume_size ? f->volume_size : BUCKET_VOLUME_SIZE_MAX);
     dsdn_text_member_string(t, "versioning", versioning[f->versioning]);
     client_describe_bool(t, "object_lock", f->lock.enabled);
+    if (f->tier) dsdn_text_member_string(t, "tier", tier_terms[f->tier].name);
 }
 
 void client_describe_bucket(struct dsdn_text *t, const struct bucket *bucket)

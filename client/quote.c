@@ -7,6 +7,7 @@
 #include "roles/amount.h"
 #include "roles/chain/price.h"
 #include "roles/chain/queries.h"
+#include "roles/duties/tier.h"
 #include "roles/economy/queries.h"
 #include "roles/events.h"
 #include "roles/gas/queries.h"
@@ -78,11 +79,20 @@ uint8_t client_quote_enc(const struct dsdn_put_options *put)
     return enc;
 }
 
+int client_quote_tier(struct dsdn_put_options *put, struct dsdn_error *error)
+{
+    uint8_t tier;
+    int rc = tier_parse(put->tier, &tier, error);
+    if (rc || !tier) return rc;
+    if (!put->copies && !put->erasure_parity) put->copies = tier_copies(tier);
+    return tier_check_redundancy(tier, put->copies, (uint32_t)put->erasure_parity, error);
+}
+
 int client_quote_prepare(struct dsdn_put_options *put, struct dsdn_error *error)
 {
     struct stat st;
     uint8_t enc;
-    if (client_cipher(put->cipher, put->is_public, &enc, error)) return DSDN_E_USAGE;
+    if (client_cipher(put->cipher, put->is_public, &enc, error) || client_quote_tier(put, error)) return DSDN_E_USAGE;
     if (put->erasure_data || put->erasure_parity) {
         int rc = dsdn_file_erasure_check(put->erasure_data, put->erasure_parity, error);
         if (rc) return rc;

@@ -9,6 +9,7 @@
 #include "client/names.h"
 #include "client/rent.h"
 #include "client/spare.h"
+#include "client/tier.h"
 #include "client/upload_checks.h"
 #include "client/upload_obstacle.h"
 
@@ -245,6 +246,7 @@ static void hash_coding(struct dsdn_sha256 *hash, const struct dsdn_put_options 
     struct dsdn_file_erasure erasure = client_quote_erasure(o);
     if (erasure.data) dsdn_sha256_update(hash, &erasure, sizeof erasure);
     if (client_quote_enc(o) == DSDN_FILE_AES) dsdn_sha256_update(hash, "\0aes", 4);
+    if (client_tier_of(o)) dsdn_sha256_update(hash, (uint8_t[]){0, 't', client_tier_of(o)}, 3);
 }
 
 /* hash: of the file's bytes. */
@@ -306,6 +308,11 @@ static bool same_readers(const struct sending *s, const uint8_t object[32], cons
     return !o->reader_cnt || (!client_files_each(s->agent->options.home, is_earlier, &t, NULL) && t.found);
 }
 
+static bool has_other_tier(const struct sending *s, uint32_t row)
+{
+    return s->put.tier && tier_of_object(dsdn_object_at(follower_state(&s->agent->follower), row)) != client_tier_of(&s->put);
+}
+
 /* A private file gets a random object, so it is compared with the current version of its name.  If that cannot be determined or
  * read, the file is stored as a new version, which is never wrong. */
 static int find_current(struct sending *s, uint64_t size, struct dsdn_error *error)
@@ -322,7 +329,7 @@ static int find_current(struct sending *s, uint64_t size, struct dsdn_error *err
     if (!rc && newest) {
         const struct dsdn_state *state = follower_state(&a->follower);
         uint32_t row = dsdn_query_object(state, a->key.public_key, v->object);
-        s->alike = dsdn_object_replicated(state, row) && dsdn_object_at(state, row)->rf == s->put.copies &&
+        s->alike = dsdn_object_replicated(state, row) && dsdn_object_at(state, row)->rf == s->put.copies && !has_other_tier(s, row) &&
                    m.file.erasure.data == s->put.erasure_data && m.file.erasure.parity == s->put.erasure_parity &&
                    m.file.enc == client_quote_enc(&s->put) && strcmp(m.file.type, s->put.type ? s->put.type : "") == 0 && same_readers(s, v->object, &m);
     }
@@ -420,6 +427,9 @@ static int compare_versions(struct sending *s, const struct dsdn_upload_status *
     if (rc || superseded) return rc ? rc : declare_again(s, status->object, status->resumed, error);
     const struct dsdn_state *state = follower_state(&s->agent->follower);
     uint32_t row = dsdn_query_object(state, s->agent->key.public_key, status->object);
+    if (o->tier && client_quote_object(s->agent, status->object) != DSDN_NO_ROW && has_other_tier(s, row))
+        return dsdn_fail(error, DSDN_E_EXISTS, "%.200s is already stored with --tier %s; delete it first, or choose another --name", o->name,
+                         tier_terms[tier_of_object(dsdn_object_at(state, row))].name);
     s->known = o->is_public ? dsdn_object_replicated(state, row) &&
                                   (s->for_workload || dsdn_object_at(state, row)->rf == s->put.copies)
                             : read && row == DSDN_NO_ROW && !status->resumed &&
@@ -532,6 +542,7 @@ static int open_upload(struct sending *s, char journal[AGENT_PATH_LEN], struct d
                                                .type = s->put.type,
                                                .enc = client_quote_enc(&s->put),
                                                .rf = (uint8_t)s->put.copies,
+                                               .tier = client_tier_of(&s->put),
                                                .erasure = client_quote_erasure(&s->put),
                                                .readers = s->put.readers,
                                                .layout = s->quote.layout,
@@ -540,7 +551,7 @@ static int open_upload(struct sending *s, char journal[AGENT_PATH_LEN], struct d
     int rc = journal_path(s, true, own, error);
     if (!rc) rc = journal_path(s, false, journal, error);
     if (rc) return rc;
-    if (access(own, F_OK) != 0 && !upload.reader_cnt && access(journal, F_OK) == 0) {
+    if (access(own, F_OK) != 0 && !upload.reader_cnt && !upload.tier && access(journal, F_OK) == 0) {
         rc = dsdn_upload_open(&upload, &world, &s->upload, error);
         if (rc != DSDN_E_USAGE) return rc;
     }
@@ -639,6 +650,7 @@ static int store(struct sending *s, struct dsdn_error *error)
     struct dsdn *a = s->agent;
     char journal[AGENT_PATH_LEN];
     int rc = client_quote_check_erasure(a, &s->put, error);
+    if (!rc) rc = client_tier_offer_file(a, &s->put, error);
     if (!rc && !s->for_workload) client_upload_warn_if_hiding(a, &s->put);
     if (!rc) rc = find_alike(s, s->put.size, error);
     if (!rc) rc = agent_open_transfers(a, error);

@@ -49,6 +49,17 @@ int statement_month(struct statement *m, const char *text, uint64_t now_ms, stru
     return DSDN_OK;
 }
 
+int statement_period(struct statement *m, const char *from, const char *to, uint64_t now_ms, struct dsdn_error *error)
+{
+    char day[REPORT_DATE_LEN];
+    m->is_period = true;
+    m->end_ms = now_ms;
+    if (!dsdn_typed_time(from, &m->start_ms) || (to && !dsdn_typed_time(to, &m->end_ms)))
+        return dsdn_fail(error, DSDN_E_USAGE, "--from and --to take a time in UTC, such as 2026-12-15 or 2026-12-15T08:30:00");
+    (void)snprintf(m->month, sizeof m->month, "%.7s", report_date(NULL, m->start_ms, day));
+    return m->start_ms < m->end_ms ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "--from must be before %s", to ? "--to" : "the newest batch");
+}
+
 void statement_add(struct statement *m, const struct statement_line *line, uint64_t merges_from_ms)
 {
     struct statement_line added = *line;
@@ -148,12 +159,18 @@ static void tell_line(const struct report *r, const struct statement_line *line)
 
 static void tell_head(const struct report *r, const struct statement *m)
 {
-    char address[ADDRESS_TEXT_LEN], date[REPORT_DATE_LEN];
-    report_line(r, m->type == STATEMENT_INVOICE ? TR(r, "Invoice for %s (UTC) of %s") : TR(r, "Delegation rewards in %s (UTC) of %s"), m->month,
-                address_text(m->owner, address));
+    char address[ADDRESS_TEXT_LEN], date[REPORT_DATE_LEN], end[REPORT_DATE_LEN];
+    if (m->is_period)
+        report_line(r, TR(r, "Invoice from %s to %s of %s"), report_date(r->words, m->start_ms, date), report_date(r->words, m->end_ms, end),
+                    address_text(m->owner, address));
+    else
+        report_line(r, m->type == STATEMENT_INVOICE ? TR(r, "Invoice for %s (UTC) of %s") : TR(r, "Delegation rewards in %s (UTC) of %s"), m->month,
+                    address_text(m->owner, address));
     if (!m->final) report_line(r, TR(r, "Not final: it covers the log until %s."), report_date(r->words, m->until_ms, date));
     report_line(r, "%s", "");
     dsdn_text_member_string(r->json, "month", m->month);
+    if (m->is_period) dsdn_text_member_u64(r->json, "start_ms", m->start_ms);
+    if (m->is_period) dsdn_text_member_u64(r->json, "end_ms", m->end_ms);
     dsdn_text_member_u64(r->json, "until_ms", m->until_ms);
     dsdn_text_member_u64(r->json, "batches", m->batches);
     dsdn_text_key(r->json, "final");
@@ -185,6 +202,8 @@ void report_statement(const struct report *r, const struct statement *m)
     }
     dsdn_text_close(r->json, '}');
     if (stale) report_line(r, "%s", TR(r, "* The price was stale at that time."));
+    report_service_levels(r, m->levels);
+    service_levels_write(r->json, m->levels);
 }
 
 /* ---- CSV ---- */

@@ -4,6 +4,7 @@
 
 #include "views/address.h"
 #include "views/amounts.h"
+#include "views/service_level.h"
 
 enum statement_kind {
     STATEMENT_STORAGE, /* rent used in one day */
@@ -35,10 +36,15 @@ struct statement {
     bool failed;                /* memory ran out */
     struct statement_line *lines; /* by time; for free() */
     size_t cnt, cap;
+    bool is_period; /* it is not a calendar month, and begins in `month` */
+    struct service_level levels[TIER_END]; /* of an invoice */
 };
 
 /* statement_month sets the month, in UTC, from a text such as 2026-12; NULL: the month of now_ms.  USAGE. */
 int statement_month(struct statement *m, const char *text, uint64_t now_ms, struct dsdn_error *error);
+
+/* statement_period sets any other period, from two times in UTC.  to NULL: now_ms.  USAGE. */
+int statement_period(struct statement *m, const char *from, const char *to, uint64_t now_ms, struct dsdn_error *error);
 
 /* statement_add appends a line.  It takes the place and the amount of a line with the same kind and ID from merges_from_ms or later. */
 void statement_add(struct statement *m, const struct statement_line *line, uint64_t merges_from_ms);

@@ -10,6 +10,7 @@
 #include "client/folders/backup.h"
 #include "client/funds.h"
 #include "client/lock.h"
+#include "client/tier.h"
 #include "roles/amount.h"
 #include "sinks/buckets/lock.h"
 #include "sinks/buckets/seal.h"
@@ -290,11 +291,13 @@ static int check_bucket(struct backup *b, struct dsdn_error *error)
     struct bucket_settings wanted = b->bucket.settings;
     wanted.features.lock.enabled = b->lock_s != 0;
     int rc = folder_resolve(&v->folders, b->address, FOLDER_NEW, &v->place, error);
+    if (!rc) rc = client_tier_offer_bucket(v->space, v->place.bucket, b->bucket.which, &wanted, error);
     if (rc || !v->place.bucket) return rc ? rc : space_check_features(v->space->space, &wanted, error);
     if (folder_is_public(&v->place))
         return dsdn_fail(error, DSDN_E_USAGE, "bucket %s is public; a backup needs a private one",
                          v->place.name);
-    return bucket_check_features(v->place.bucket, b->bucket.which | (b->lock_s ? BUCKET_SET_LOCK : 0),
+    unsigned which = b->bucket.which & ~(unsigned)BUCKET_SET_TIER; /* an outage must not stop a backup that has its tier */
+    return bucket_check_features(v->place.bucket, which | (b->lock_s ? BUCKET_SET_LOCK : 0),
                                  &wanted.features, error);
 }
 
@@ -380,7 +383,7 @@ static const struct cli_option backup_options[] = {
 
 static const struct cli_scope backup_scopes[] = {
     {.options =
-         "--lock --keep --nightly --force --days --copies --erasure --exclude --exclude-from --yes --gas-price",
+         "--lock --keep --nightly --force --days --copies --erasure --tier --exclude --exclude-from --yes --gas-price",
      .not_with = "--check --stop"},
     {.options = "--dry-run", .not_with = "--check"},
     {.options = NULL}};
@@ -394,7 +397,7 @@ const struct cli_command backup_command = {
            "backup-HOSTNAME, and takes a snapshot.  It keeps their full paths, owners and extended\n"
            "attributes.  `dsdn sync dsdn://BUCKET FOLDER [--at SNAPSHOT]` restores them, and\n"
            "`dsdn bucket recover` does so after your key was stolen.",
-    .options = {backup_options, exclude_options, copies_option, erasure_option, yes_option, dry_run_option,
+    .options = {backup_options, exclude_options, copies_option, erasure_option, tier_option, yes_option, dry_run_option,
                 space_option, gas_price_option, NETWORK_OPTIONS},
     .scopes = backup_scopes,
     .own = &own,

@@ -7,6 +7,7 @@
 #include "client/deploy/service/service.h"
 #include "client/bucket_lock.h"
 #include "client/quote.h"
+#include "client/tier.h"
 #include "net/http.h"
 #include "sinks/buckets/versions.h"
 #include "sinks/files/format.h"
@@ -87,7 +88,8 @@ static int create(struct call *c, struct dsdn_error *error)
     if (rc) return rc;
     CLIENT_SPACE_AWAIT(rc, s, error, space_find(s->space, c->settings.name, &c->bucket, error));
     if (!rc) return dsdn_fail(error, DSDN_E_EXISTS, "bucket %s exists already", c->settings.name);
-    if (rc != DSDN_E_NOT_FOUND || (rc = client_space_fund(s, &(struct space_need){.copies = bucket_copies(&c->settings)}, error))) return rc;
+    if (rc != DSDN_E_NOT_FOUND || (rc = client_tier_offer_bucket(s, NULL, BUCKET_SET_TIER, &c->settings, error))) return rc;
+    if ((rc = client_space_fund(s, &(struct space_need){.copies = bucket_copies(&c->settings)}, error))) return rc;
     CLIENT_SPACE_AWAIT(rc, s, error, space_create(s->space, &c->settings, NULL, NULL, error));
     if (!rc) rc = client_space_flush(s, error);
     if (!rc) CLIENT_SPACE_AWAIT(rc, s, error, space_find(s->space, c->settings.name, &c->bucket, error));
@@ -132,6 +134,8 @@ static int set(struct call *c, struct dsdn_error *error)
     c->settings.features.lock = before.features.lock;
     int rc = options_for_lock_rule(c->options, &c->settings.features.lock, error);
     if (!rc) rc = check_shorter_keep(c, error);
+    if (!rc) rc = bucket_tier_complete(&before, &which, &c->settings, error);
+    if (!rc) rc = client_tier_offer_bucket(c->space, c->bucket, which, &c->settings, error);
     if (!rc) rc = configure(c, which, error);
     if (rc) return rc;
     if (before.format2 && which & (BUCKET_SET_COPIES | BUCKET_SET_ERASURE))
@@ -495,7 +499,7 @@ static const struct cli_option bucket_options[] = {
     {.name = NULL}};
 
 static const struct cli_scope bucket_scopes[] = {
-    {.options = "--copies --cipher --keep --public --erasure --volume-size --versioning --object-lock --lock-mode", .only_with = "create set"},
+    {.options = "--copies --cipher --keep --public --erasure --tier --volume-size --versioning --object-lock --lock-mode", .only_with = "create set"},
     {.options = "--lock", .only_with = "create set snapshot"},
     {.options = "--force", .only_with = "create set flush delete release recover"},
     {.options = "--endpoint", .only_with = "flush status take-over release"},
@@ -514,7 +518,7 @@ const struct cli_command bucket_command = {
     .name = "bucket",
     .least = 1,
     .most = 4,
-    .usage = "bucket create NAME [--copies N | --erasure K+M] [--public] [--keep TIME] [--versioning on] [--lock DURATION]\n"
+    .usage = "bucket create NAME [--tier TIER] [--copies N | --erasure K+M] [--public] [--keep TIME] [--versioning on] [--lock DURATION]\n"
              "bucket list [--deleted]\n"
              "bucket status [NAME]\n"
              "bucket flush [NAME] [--endpoint URL]\n"
@@ -555,7 +559,7 @@ const struct cli_command bucket_command = {
            "  purge             drop the history, and erase deleted data that no snapshot, version or lock keeps\n"
            "Paying (buckets belong to a space with its own balance, which commands top up as needed):\n"
            "  fund, withdraw    give the space more tokens, for a gateway, or take them back",
-    .options = {bucket_setting_options, erasure_option, bucket_options, no_ignore_option, cipher_option, at_option, exclude_options, copies_option,
+    .options = {bucket_setting_options, erasure_option, tier_option, bucket_options, no_ignore_option, cipher_option, at_option, exclude_options, copies_option,
                 space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = bucket_scopes,
     .own = &own,

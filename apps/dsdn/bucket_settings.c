@@ -4,6 +4,7 @@
 #include "client/lock.h"
 #include "client/space.h"
 #include "sinks/buckets/lock.h"
+#include "sinks/buckets/tier.h"
 
 #include <stdlib.h>
 #include <strings.h>
@@ -21,6 +22,14 @@ static int read_features(const struct options *o, struct bucket_features *f, str
     return f->versioning ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "--versioning must be on or suspended");
 }
 
+static int read_tier(const struct options *o, struct bucket_settings *settings, struct dsdn_error *error)
+{
+    int rc = tier_parse(o->tier, &settings->features.tier, error);
+    if (rc || !settings->features.tier) return rc;
+    if (!o->copies) settings->copies = tier_copies(settings->features.tier);
+    return bucket_tier_check(settings, error);
+}
+
 int options_for_bucket(const struct options *o, const char *text, struct bucket_settings *settings,
                        struct dsdn_error *error)
 {
@@ -31,7 +40,8 @@ int options_for_bucket(const struct options *o, const char *text, struct bucket_
     if (!rc && o->keep && !cli_duration(o->keep, &settings->keep_ms))
         return dsdn_fail(error, DSDN_E_USAGE, "--keep needs a time of at most %ud, such as 0, 30m, 24h or 7d",
                          CLI_DAYS_MAX);
-    return rc ? rc : read_features(o, &settings->features, error);
+    if (!rc) rc = read_features(o, &settings->features, error);
+    return rc ? rc : read_tier(o, settings, error);
 }
 
 unsigned options_bucket_changes(const struct options *o)
@@ -41,6 +51,7 @@ unsigned options_bucket_changes(const struct options *o)
     if (o->cipher) which |= BUCKET_SET_ENC;
     if (o->keep) which |= BUCKET_SET_KEEP;
     if (o->erasure) which |= BUCKET_SET_ERASURE;
+    if (o->tier) which |= BUCKET_SET_TIER;
     if (o->bucket.volume_size) which |= BUCKET_SET_VOLUME_SIZE;
     if (o->bucket.versioning) which |= BUCKET_SET_VERSIONING;
     return which;

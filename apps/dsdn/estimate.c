@@ -9,6 +9,7 @@
 #include "client/rent.h"
 #include "client/result.h"
 #include "client/space_quote.h"
+#include "client/tier.h"
 #include "roles/amount.h"
 #include "roles/rent/queries.h"
 #include "roles/work/queries.h"
@@ -85,6 +86,7 @@ static int tell_upload(const struct visit *v, const struct quote *q, const struc
     struct quote_placement plan;
     uint32_t copies = put->copies, pieces = (uint32_t)(put->erasure_data + put->erasure_parity);
     int rc = client_quote_check_erasure(a, put, error);
+    if (!rc) rc = client_tier_offer_file(a, put, error);
     if (!rc) rc = client_quote_placement(a, put, &plan, error);
     if (rc) return rc;
     say_line(is_folder(put->path) ? spoken("folder       %s") : spoken("file         %s"), SPOKEN_COUNTED(q->size, "byte", "bytes"));
@@ -102,6 +104,7 @@ static int tell_upload(const struct visit *v, const struct quote *q, const struc
     if (put->lock_s && (rc = tell_lock(v, q, put, error))) return rc;
     client_rent_tell_move(a, a->key.public_key, &q->keeper, q->after_ms);
     note_upload(q, &plan, copies);
+    if (put->tier) dsdn_text_member_string(answer_details(), "tier", tier_terms[client_tier_of(put)].name);
     if (!plan.copies)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "no node can take a copy now: %s",
                          plan.free_bytes
@@ -368,13 +371,13 @@ static const struct cli_scope estimate_scopes[] = {
 const struct cli_command estimate_command = {
     .name = "estimate",
     .most = CLI_ARGUMENTS_MAX,
-    .usage = "estimate FILE [--copies N | --erasure K+M] [--public]\n"
-             "estimate FOLDER [--copies N | --erasure K+M] [--public]\n"
+    .usage = "estimate FILE [--tier TIER] [--copies N | --erasure K+M] [--public]\n"
+             "estimate FOLDER [--tier TIER] [--copies N | --erasure K+M] [--public]\n"
              "estimate PROGRAM [--input FILE] [-- ARGUMENT...]",
     .doc = "Shows the size and cost of an upload, and whether the nodes have enough free space, without uploading.  For a program it\n"
            "also shows the maximum cost of `dsdn run`; a WebAssembly module is run locally to measure its steps, memory and I/O.",
     .options = {estimate_options, program_options, image_options, publisher_option, single_file_options, data_folder_option, reserve_option,
-                public_option, cipher_option, copies_option, days_option, space_option, gas_price_option,
+                public_option, cipher_option, copies_option, tier_option, days_option, space_option, gas_price_option,
                 NETWORK_OPTIONS},
     .scopes = estimate_scopes,
     .own = &own,

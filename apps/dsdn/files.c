@@ -41,8 +41,10 @@ int options_for_put(const struct options *o, const char *path, uint8_t readers[3
                                      .reader_cnt = o->is_public ? 0 : o->readers.cnt,
                                      .copies = (uint32_t)o->copies,
                                      .days = (uint32_t)o->days,
-                                     .cipher = o->cipher};
+                                     .cipher = o->cipher,
+                                     .tier = o->tier};
     if (o->erasure) rc = client_erasure_parse(o->erasure, put, error);
+    if (!rc) rc = client_quote_tier(put, error);
     if (!rc && o->lock) rc = client_lock_parse(o->lock, &put->lock_s, error);
     for (uint32_t i = 0; i < put->reader_cnt && !rc; i++)
         rc = address_parse("--reader", o->readers.items[i], readers + 32 * (size_t)i, error);
@@ -492,7 +494,7 @@ const struct cli_command upload_command = {
     .name = "upload",
     .least = 1,
     .most = CLI_ARGUMENTS_MAX,
-    .usage = "upload FILE... [--copies N | --erasure K+M] [--public]\n"
+    .usage = "upload FILE... [--tier TIER] [--copies N | --erasure K+M] [--public]\n"
              "upload FOLDER [--name BUCKET] [--public]\n"
              "upload - --name NAME\n"
              "upload FILE|FOLDER|-... dsdn://BUCKET[/KEY]",
@@ -503,7 +505,7 @@ const struct cli_command upload_command = {
            "A folder goes into a bucket of the same name.  With an address, everything goes there in one "
            "commit.  - is standard input.",
     .options = {encrypt_option, overwrite_option, single_file_options, public_option, no_ignore_option,
-                cipher_option, exclude_options, copies_option, days_option, dry_run_option, space_option,
+                cipher_option, exclude_options, copies_option, tier_option, days_option, dry_run_option, space_option,
                 yes_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = upload_scopes,
     .run = command_upload,
@@ -515,7 +517,7 @@ const struct cli_command put_command = {
     .most = 1,
     .usage = "put FILE [--copies N | --erasure K+M] [--public]",
     .doc = "Like `upload`, but prints the SHA-256 of each stored chunk.",
-    .options = {encrypt_option, single_file_options, public_option, cipher_option, copies_option, days_option,
+    .options = {encrypt_option, single_file_options, public_option, cipher_option, copies_option, tier_option, days_option,
                 yes_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = upload_scopes,
     .run = command_put,

@@ -3,6 +3,7 @@
 
 #include "apps/dsdn/bucket_settings.h"
 #include "apps/dsdn/excludes.h"
+#include "client/tier.h"
 #include "log/typed.h"
 #include "views/address.h"
 #include "sinks/buckets/seal.h"
@@ -36,6 +37,7 @@ static int send_sources(struct visit *v, const struct folder_source *sources, ui
     struct folder_bucket bucket = {.which = options_bucket_changes(o), .exclusive = exclusive};
     bool is_new = !v->place.bucket;
     int rc = options_for_bucket(o, v->place.name, &bucket.settings, error);
+    if (!rc) rc = client_tier_offer_bucket(v->space, v->place.bucket, bucket.which, &bucket.settings, error);
     if (!rc) rc = folder_send(&v->folders, sources, cnt, &v->place, &bucket, error);
     if (!rc && is_new) agent_info(v->session.client, o->is_public ? spoken("new public bucket: dsdn://%s") : spoken("new private bucket: dsdn://%s"), v->place.name);
     return rc;
@@ -116,6 +118,7 @@ static int command_sync(void *options, const struct cli_arguments *arguments, st
     if (o->is_public || o->copies || o->cipher || o->days)
         return dsdn_fail(error, DSDN_E_USAGE, "--public, --copies, --cipher and --days are for uploads");
     if (o->erasure) return dsdn_fail(error, DSDN_E_USAGE, "--erasure is for uploads");
+    if (o->tier) return dsdn_fail(error, DSDN_E_USAGE, "--tier is for uploads");
     int rc = visit_open(&v, o, false, error);
     v.folders.options.replaces = true;
     if (!rc) rc = folder_resolve(&v.folders, from, FOLDER_PREFIX, &v.place, error);
@@ -254,7 +257,7 @@ const struct cli_command sync_command = {
            "upload, status 0 means that the log records every copy.  Run it again to resume.  Both versions of a conflict are kept, and a\n"
            "warning says where.",
     .options = {sync_options, overwrite_option, public_option, no_ignore_option, cipher_option, at_option,
-                exclude_options, copies_option, erasure_option, days_option, dry_run_option, space_option, PAYMENT_OPTIONS,
+                exclude_options, copies_option, erasure_option, tier_option, days_option, dry_run_option, space_option, PAYMENT_OPTIONS,
                 NETWORK_OPTIONS},
     .run = command_sync,
 };

@@ -133,6 +133,11 @@ const struct cli_option erasure_option[] = {
      .doc = "store volumes as K data and M parity pieces, such as 8+4; needs K+M+2 operators"},
     {.name = NULL}};
 
+const struct cli_option tier_option[] = {
+    {"tier", 0, CLI_TEXT, "TIER", AT(tier), .words = "gold silver bronze none",
+     .doc = "gold, silver or bronze: 4, 3 or 2 copies, with an availability, RPO and RTO that `invoice` reports on"},
+    {.name = NULL}};
+
 const struct cli_option exclude_options[] = {
     {"exclude", 0, CLI_READ, "PATTERN", .read = read_exclude,
      .doc = "leave out a folder's files that match, such as '*.tmp' or .git/; up to 256 times"},

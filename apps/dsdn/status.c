@@ -6,6 +6,7 @@
 #include "client/names.h"
 #include "client/operator.h"
 #include "client/survey.h"
+#include "client/tier.h"
 #include "client/workloads.h"
 #include "roles/dsdn.h"
 #include "sinks/files/outlook.h"
@@ -70,7 +71,7 @@ static int check_file_days(const struct session *s, const struct dsdn_file_statu
     return check_min_days(s, false, error);
 }
 
-static int print_file(const struct session *s, const uint8_t object[32], struct dsdn_error *error)
+static int print_file(struct session *s, const uint8_t object[32], struct dsdn_error *error)
 {
     struct printing p = {.status.struct_size = sizeof p.status};
     char hex[65];
@@ -79,6 +80,7 @@ static int print_file(const struct session *s, const uint8_t object[32], struct 
     int rc = dsdn_get_status(s->client, &what, &p.status, error);
     print_summary(&p);
     if (p.status.wanted) note_status(s, &p.status, false);
+    if (p.status.wanted) client_tier_report_file(session_report(s), s->owner, &p.status);
     if (p.status.wanted) answer_list("replicas");
     return rc ? rc : check_file_days(s, &p.status, error);
 }

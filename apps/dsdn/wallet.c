@@ -14,7 +14,7 @@
 /* Options that only this file reads. */
 static struct {
     bool withdraw, csv;
-    const char *reference, *website, *description;
+    const char *reference, *website, *description, *from, *to;
 } own;
 
 /* ---- commands that sign ---- */
@@ -127,7 +127,8 @@ static int tell_month(const struct options *o, enum statement_type type, const c
     struct wallet_log log;
     struct statement m = {.type = type};
     int rc = begin_query(&s, o, type == STATEMENT_REWARDS ? "delegation" : NULL, error);
-    if (!rc) rc = statement_month(&m, month, dsdn_head(session_state(&s))->time_ms, error);
+    uint64_t now_ms = rc ? 0 : dsdn_head(session_state(&s))->time_ms;
+    if (!rc) rc = own.from ? statement_period(&m, own.from, own.to, now_ms, error) : statement_month(&m, month, now_ms, error);
     if (!rc) rc = wallet_log_open(s.client, &log, error);
     if (rc) return session_close(&s, rc);
     const struct report r = session_account(&s);
@@ -142,6 +143,7 @@ static int tell_month(const struct options *o, enum statement_type type, const c
 
 static int command_invoice(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
+    if (own.from ? arguments->cnt > 0 : own.to != NULL) return dsdn_fail(error, DSDN_E_USAGE, "give either a month, or --from with or without --to");
     return tell_month(options, STATEMENT_INVOICE, arguments->cnt ? arguments->items[0] : NULL, error);
 }
 
@@ -211,6 +213,11 @@ static const struct cli_option reference_option[] = {
 
 static const struct cli_option csv_option[] = {
     {"csv", 0, CLI_FLAG, NULL, CLI_OWN(own, csv), .doc = "print the lines as CSV"},
+    {.name = NULL}};
+
+static const struct cli_option period_options[] = {
+    {"from", 0, CLI_TEXT, "TIME", CLI_OWN(own, from), .doc = "in place of a month: the start of the period, in UTC"},
+    {"to", 0, CLI_TEXT, "TIME", CLI_OWN(own, to), .doc = "its end, which is not included (default: the newest batch)"},
     {.name = NULL}};
 
 static const struct cli_scope delegations_scopes[] = {
@@ -368,9 +375,10 @@ const struct cli_command bump_command = {
 const struct cli_command invoice_command = {
     .name = "invoice",
     .most = 1,
-    .usage = "invoice [YYYY-MM] [--owner ADDRESS] [--csv]",
-    .doc = "Lists what a month's storage, workloads and fees cost, at the token prices of that time.  It depends only on the log.",
-    .options = {csv_option, owner_option, NETWORK_OPTIONS},
+    .usage = "invoice [YYYY-MM | --from TIME [--to TIME]] [--owner ADDRESS] [--csv]",
+    .doc = "Lists what a month's storage, workloads and fees cost, at the token prices of that time.  It depends only on the log.\n"
+           "For data with a --tier it adds the availability, the incidents, whether the tier was met, and the credit.",
+    .options = {period_options, csv_option, owner_option, NETWORK_OPTIONS},
     .scopes = invoice_scopes,
     .own = &own,
     .run = command_invoice,

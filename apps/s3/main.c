@@ -1,6 +1,7 @@
 /* main.c: dsdn-s3: its options. */
 #include "apps/cli/daemon.h"
 #include "roles/dsdn.h"
+#include "roles/duties/tier.h"
 #include "services/host/read_payer.h"
 #include "services/host/s3_directory.h"
 #include "services/s3/daemon.h"
@@ -24,6 +25,11 @@ static bool read_ack(void *options, const char *text)
 static bool read_erasure(void *options, const char *text)
 {
     return !bucket_erasure_parse(text, &((struct s3_daemon_options *)options)->defaults.features.erasure, NULL);
+}
+
+static bool read_tier(void *options, const char *text)
+{
+    return !tier_parse(text, &((struct s3_daemon_options *)options)->defaults.features.tier, NULL);
 }
 
 static bool read_volume_size(void *options, const char *text)
@@ -99,6 +105,8 @@ static const struct cli_option rows[] = {
     {"copies", 0, CLI_SMALL, "N", AT(copies), 1, 16, CLI_ALL, "DSDN_S3_COPIES", NULL, "new buckets: number of nodes that store the data (3)", NULL},
     {"erasure", 0, CLI_READ, "K+M", 0, 0, 0, CLI_ALL, "DSDN_S3_ERASURE", NULL,
      "new buckets: store volumes as K data and M parity pieces, such as 8+4, instead of as copies", read_erasure},
+    {"tier", 0, CLI_READ, "gold|silver|bronze", 0, 0, 0, CLI_ALL, "DSDN_S3_TIER", "gold silver bronze",
+     "new buckets: the service tier, which sets the copies and limits how long a write is only on this machine", read_tier},
     {"volume-size", 0, CLI_READ, "SIZE", 0, 0, 0, CLI_ALL, "DSDN_S3_VOLUME_SIZE", NULL,
      "new buckets: size of a full volume, from 64MiB to 4GiB, or K times that with --erasure (4GiB)", read_volume_size},
     {"lock-max", 0, CLI_READ, "TIME", 0, 0, 0, CLI_ALL, "DSDN_S3_LOCK_MAX", NULL,
@@ -156,12 +164,26 @@ static const char *settings(const void *options)
     return data_file(options, S3_FILE_SETTINGS, path);
 }
 
+static int apply_tier(struct s3_daemon_options *o, struct dsdn_error *error)
+{
+    enum { USUAL_COPIES = 3 };
+    uint8_t tier = o->defaults.features.tier;
+    const struct tier_terms *terms = &tier_terms[tier];
+    if (!o->copies) o->copies = tier ? tier_copies(tier) : USUAL_COPIES;
+    if (tier && !terms->rpo_ms && (o->ack == S3_ACK_SPOOL || o->ack == S3_ACK_MIRROR))
+        return dsdn_fail(error, DSDN_E_USAGE, "the tier %s answers a write only once it is in the log; leave out --ack %s", terms->name, s3_ack_name(o->ack));
+    if (terms->rpo_ms && o->commit_every_s * 1000 >= terms->rpo_ms)
+        return dsdn_fail(error, DSDN_E_USAGE, "the tier %s has an RPO of %u seconds; lower --commit-every", terms->name, (unsigned)(terms->rpo_ms / 1000));
+    return tier_check_redundancy(tier, o->copies, o->defaults.features.erasure.parity, error);
+}
+
 static int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     char path[PATH_CAP];
     const char *fault = bucket_features_fault(&((struct s3_daemon_options *)options)->defaults.features);
     (void)arguments;
     if (fault) return dsdn_fail(error, DSDN_E_USAGE, "%s", fault);
+    if (apply_tier(options, error)) return DSDN_E_USAGE;
     if (!cli_ca_file() && data_file(options, S3_FILE_CA, path) && access(path, F_OK) == 0 && !cli_read_ca_file(options, path))
         return dsdn_fail(error, DSDN_E_USAGE, "%.300s cannot be read", path);
     return s3_daemon_run(options, error);
@@ -208,7 +230,6 @@ int main(int argc, char **argv)
     static struct s3_daemon_options o = {.host = DAEMON_DEFAULTS(NULL),
                                          .listen = S3_DEFAULT_LISTEN,
                                          .defaults = {.enc = DSDN_FILE_AES, .keep_ms = BUCKET_KEEP_DEFAULT},
-                                         .copies = 3,
                                          .cache_mib = 1024,
                                          .public_gib = 100,
                                          .flush_timeout_s = 60};

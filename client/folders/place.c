@@ -3,6 +3,7 @@
 
 #include "log/hash.h"
 #include "sinks/buckets/seal.h"
+#include "sinks/buckets/tier.h"
 #include "sinks/files/format.h"
 #include "sinks/files/unicode.h"
 
@@ -246,15 +247,19 @@ static unsigned take_changes(const struct bucket_settings *now, const struct fol
     if (want->which & BUCKET_SET_ENC) after->enc = want->settings.enc;
     if (want->which & BUCKET_SET_COPIES) after->copies = want->settings.copies;
     if (want->which & (BUCKET_SET_COPIES | BUCKET_SET_ERASURE)) after->features.erasure = want->settings.features.erasure;
+    if (want->which & BUCKET_SET_TIER) after->features.tier = want->settings.features.tier;
     return (now->enc != after->enc ? BUCKET_SET_ENC : 0u) | (now->copies != after->copies ? BUCKET_SET_COPIES : 0u) |
-           (memcmp(&now->features.erasure, code, sizeof *code) != 0 ? BUCKET_SET_ERASURE : 0u);
+           (memcmp(&now->features.erasure, code, sizeof *code) != 0 ? BUCKET_SET_ERASURE : 0u) |
+           (now->features.tier != after->features.tier ? BUCKET_SET_TIER : 0u);
 }
 
 int folder_prepare_bucket(struct folders *f, struct folder_place *place, const struct folder_bucket *want, const char *path, uint64_t bytes,
                           uint64_t files, struct dsdn_error *error)
 {
     struct bucket_settings settings = want->settings;
-    unsigned which = place->bucket ? take_changes(bucket_settings(place->bucket), want, &settings) : 0;
+    struct folder_bucket change = *want;
+    if (place->bucket && bucket_tier_complete(bucket_settings(place->bucket), &change.which, &change.settings, error)) return DSDN_E_USAGE;
+    unsigned which = place->bucket ? take_changes(bucket_settings(place->bucket), &change, &settings) : 0;
     if (place->bucket) seal_expect(place->bucket, bytes, files);
     if (place->bucket && !which && !files) return DSDN_OK;
     memcpy(settings.name, place->name, sizeof settings.name);

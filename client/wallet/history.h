@@ -38,6 +38,8 @@ struct wallet_watcher {
     bool (*before)(void *self, const struct dsdn_state *s, const struct dsdn_header *next);
     void (*step)(void *self, const struct wallet_step *step);
     void *self;
+    /* If set, it is called with the first state and NULL, and then after each batch.  The tables list their changed rows. */
+    void (*changed)(void *self, const struct dsdn_state *s, const struct dsdn_prepared *batch);
 };
 
 /* wallet_replay shows the watcher the batches from `from` on. */

@@ -20,6 +20,7 @@ struct leaving {
 
 struct collector {
     struct statement *statement;
+    struct service_meter *tiers; /* of an invoice */
     bool begun, pruned;
     uint64_t day_end_ms; /* of the day whose storage is being measured */
     uint64_t funded;     /* unused rent at its start, plus what was paid in and less what was withdrawn since */
@@ -160,6 +161,7 @@ static void bill_deadline(struct collector *c, const struct wallet_step *step)
 static void bill_step(void *self, const struct wallet_step *step)
 {
     struct collector *c = self;
+    if (!c->begun) return;
     if (step->fee) bill_fee(c, step);
     if (step->step->kind == DSDN_STEP_EVENT && step->step->outcome == DSDN_OUTCOME_OK) bill_event(c, step);
     if (step->step->kind == DSDN_STEP_DEADLINE) bill_deadline(c, step);
@@ -231,11 +233,19 @@ static void reward_step(void *self, const struct wallet_step *step)
 
 /* ---- the month ---- */
 
+static void meter_tiers(void *self, const struct dsdn_state *s, const struct dsdn_prepared *batch)
+{
+    struct collector *c = self;
+    c->statement->failed |= !service_meter_batch(c->tiers, s, batch);
+}
+
 static bool before_batch(void *self, const struct dsdn_state *s, const struct dsdn_header *next)
 {
     struct collector *c = self;
     struct statement *m = c->statement;
     uint64_t head_ms = dsdn_head(s)->time_ms, until_ms = next ? next->time_ms : head_ms;
+    if (c->tiers) service_meter_advance(c->tiers, s, until_ms);
+    if (until_ms < m->start_ms) return !m->failed;
     if (!c->begun) {
         c->pruned = dsdn_head(s)->sequence && head_ms >= m->start_ms;
         c->funded = unused_rent(c, s, m->start_ms);
@@ -247,20 +257,37 @@ static bool before_batch(void *self, const struct dsdn_state *s, const struct ds
     for (; m->type == STATEMENT_INVOICE && c->day_end_ms <= until_ms && c->day_end_ms <= m->end_ms; c->day_end_ms += DAY_MS)
         bill_storage(c, s, c->day_end_ms, c->day_end_ms - 1);
     if (m->type == STATEMENT_INVOICE && !next) bill_storage(c, s, head_ms, head_ms);
+    if (m->is_period && until_ms >= m->end_ms) bill_storage(c, s, m->end_ms, m->end_ms - 1);
     c->unused = unused_rent(c, s, until_ms);
     m->batches = dsdn_head(s)->sequence;
     m->until_ms = until_ms < m->end_ms ? until_ms : m->end_ms;
     return !c->pruned && !m->failed && until_ms < m->end_ms;
 }
 
+/* A repair may have begun before the period.  If that part of the log is pruned, the meter says what it cannot judge. */
+static int replay_invoice(const struct wallet_log *log, uint64_t first, struct collector *c, struct dsdn_error *error)
+{
+    struct statement *m = c->statement;
+    const struct wallet_watcher watcher = {m->owner, before_batch, bill_step, c, meter_tiers};
+    uint64_t earlier;
+    c->tiers = service_meter_new(m->owner, m->start_ms, m->end_ms);
+    if (!c->tiers) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an invoice");
+    int rc = wallet_log_find_time(log, dsdn_capped_sub(m->start_ms, SERVICE_LOOKBACK_MS), &earlier, error);
+    if (!rc) rc = wallet_replay(log, earlier, &watcher, error);
+    if (rc == DSDN_E_INCOMPLETE && !c->begun) rc = wallet_replay(log, first, &watcher, error);
+    if (!rc) service_meter_read(c->tiers, m->owner, false, m->levels);
+    service_meter_free(c->tiers);
+    return rc;
+}
+
 int wallet_statement(const struct wallet_log *log, struct statement *statement, struct dsdn_error *error)
 {
     struct collector c = {.statement = statement};
-    const struct wallet_watcher watcher = {statement->owner, before_batch, statement->type == STATEMENT_INVOICE ? bill_step : reward_step, &c};
+    const struct wallet_watcher rewards = {statement->owner, before_batch, reward_step, &c, NULL};
     uint64_t first;
     int rc = wallet_log_find_time(log, statement->start_ms, &first, error);
-    if (!rc && first == log->end) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log has not reached %s yet", statement->month);
-    if (!rc) rc = wallet_replay(log, first, &watcher, error);
+    if (!rc && first == log->end) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log has not reached %s yet", statement->is_period ? "--from" : statement->month);
+    if (!rc) rc = statement->type == STATEMENT_INVOICE ? replay_invoice(log, first, &c, error) : wallet_replay(log, first, &rewards, error);
     dsdn_buffer_free(&c.leaving);
     if (rc) return rc;
     if (c.pruned) return wallet_fail_pruned(log, error);

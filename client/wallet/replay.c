@@ -131,6 +131,12 @@ static int restore(const struct wallet_log *log, uint64_t latest, struct dsdn_en
     return rc ? rc : dsdn_engine_genesis(*engine, genesis.bytes, genesis.len, error);
 }
 
+static void tell_changes(const struct wallet_watcher *w, struct dsdn_engine *engine, const struct dsdn_prepared *batch)
+{
+    w->changed(w->self, dsdn_engine_state(engine), batch);
+    dsdn_engine_seen(engine);
+}
+
 /* The follower has judged and verified these batches already. */
 static int run(const struct wallet_log *log, uint64_t from, struct dsdn_engine *engine, struct replay *r, struct dsdn_buffer *buffer,
                struct dsdn_error *error)
@@ -141,6 +147,10 @@ static int run(const struct wallet_log *log, uint64_t from, struct dsdn_engine *
         struct dsdn_batch batch;
         int rc = wallet_log_read(log, sequence, buffer, &batch, error);
         if (rc) return rc;
+        if (sequence == from && w->changed) {
+            if ((rc = dsdn_engine_track(engine, error))) return rc;
+            tell_changes(w, engine, NULL);
+        }
         if (sequence >= from && !w->before(w->self, s, &batch.header)) return DSDN_OK;
         if (sequence == from) {
             r->meter = read_meter(s, w->account);
@@ -149,6 +159,7 @@ static int run(const struct wallet_log *log, uint64_t from, struct dsdn_engine *
         rc = dsdn_prepare(&r->batch, &dsdn_catalogue, dsdn_engine_seed(engine), batch.bytes, batch.len, error);
         if (!rc) rc = dsdn_engine_apply(engine, &r->batch, error);
         if (rc) return rc;
+        if (sequence >= from && w->changed) tell_changes(w, engine, &r->batch);
     }
     (void)w->before(w->self, s, NULL);
     return DSDN_OK;

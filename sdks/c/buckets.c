@@ -120,7 +120,9 @@ static void write_summary(const struct visit *v)
 int sdk_visit_finish(struct visit *v, struct dsdn_error *error)
 {
     const struct folder_totals *totals = &v->folders.totals;
-    bool flushes = v->call->options.flush;
+    /* A handle may be closed before its next commit, so nothing else would keep the RPO of a tier. */
+    bool has_tier = v->space->options.writes && v->place.bucket && bucket_settings(v->place.bucket)->features.tier;
+    bool flushes = v->call->options.flush || has_tier;
     int rc = !v->space->options.writes ? DSDN_OK : flushes ? folder_finish(&v->folders, error) : await_disk(v, error);
     if (rc) return rc;
     if (totals->conflicts && v->place.bucket && bucket_settings(v->place.bucket)->features.versioning)

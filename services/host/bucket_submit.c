@@ -11,6 +11,7 @@
 #include "roles/chain/price.h"
 #include "roles/codes.h"
 #include "roles/dsdn.h"
+#include "roles/duties/tier.h"
 #include "roles/storage/queries.h"
 #include "services/host/light.h"
 #include "sinks/buckets/volume.h"
@@ -182,8 +183,9 @@ static int lock_object(struct transaction *t, const struct remote_change *c, str
 
 static int move_head(struct transaction *t, const struct remote_change *c, struct dsdn_error *error)
 {
+    const struct dsdn_ev_object_declared head = {.object = c->bucket.head, .rf = tier_head_rf(c->tier), .manifest = c->root};
     int rc = find_object(t, c->bucket.head) ? delete_object(t, c->bucket.head, error) : DSDN_OK;
-    return rc ? rc : declare_object(t, (struct dsdn_ev_object_declared){.object = c->bucket.head, .rf = 1, .manifest = c->root}, c->enc, error);
+    return rc ? rc : declare_object(t, head, c->enc, error);
 }
 
 /* `c` is the last of the changes to its container, and they leave it without a pack. */

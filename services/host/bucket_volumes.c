@@ -1,6 +1,7 @@
 /* bucket_volumes.c: what the state says about a bucket's volumes and seals, and about room for new ones. */
 #include "services/host/bucket_remote_private.h"
 
+#include "roles/duties/tier.h"
 #include "roles/storage/chunk.h"
 #include "roles/storage/owned.h"
 #include "roles/storage/queries.h"
@@ -212,6 +213,11 @@ static unsigned count_operators(void *self)
     return dsdn_layout_operators(remote_state(self));
 }
 
+static int offers_tier(void *self, uint8_t tier, uint32_t holders, struct dsdn_error *error)
+{
+    return tier_check_network(remote_state(self), tier, holders, error);
+}
+
 void remote_volumes_open(struct remote *r)
 {
     r->calls.volume = read_volume;
@@ -221,4 +227,5 @@ void remote_volumes_open(struct remote *r)
     r->calls.empty_containers = list_empty_containers;
     r->calls.limits = read_limits;
     r->calls.operators = count_operators;
+    r->calls.offers_tier = offers_tier;
 }

@@ -96,9 +96,11 @@ static void check_defaults(struct s3_daemon *d)
 {
     struct bucket_settings settings = d->options->defaults;
     struct dsdn_error why = DSDN_ERROR_INIT;
+    settings.copies = (uint8_t)d->options->copies;
     d->checked_defaults = true;
     if (bucket_features_used(&settings.features) && space_check_features(d->space, &settings, &why))
-        dsdn_line(&d->host.lines, DSDN_WARN, "s3", "no bucket can be created with this --erasure or --volume-size: %s", why.message);
+        dsdn_line(&d->host.lines, DSDN_WARN, "s3", "no bucket can be created with this %s: %s",
+                  settings.features.tier ? "--tier, --erasure or --volume-size" : "--erasure or --volume-size", why.message);
 }
 
 static int on_duties(void *self, struct dsdn_error *error)

@@ -4,6 +4,7 @@
 #include "net/clock.h"
 #include "net/expendable.h"
 #include "sinks/buckets/mirror.h"
+#include "sinks/buckets/tier.h"
 #include "sinks/buckets/versions.h"
 
 #include <sodium.h>
@@ -156,12 +157,13 @@ struct dsdn_request *task_detach(struct task *t)
 
 /* ---- writes ---- */
 
-static enum bucket_level level_of(const struct task *t, enum task_write write)
+static enum bucket_level level_of(const struct task *t, const struct bucket *bucket, enum task_write write)
 {
     const struct s3_api_options *o = &t->tasks->options;
     enum bucket_level local = o->mirrored ? BUCKET_MIRROR : BUCKET_SPOOL;
     if (t->is_part) return local;
     if (o->ack == S3_ACK_SEALED) return BUCKET_SEALED;
+    if (bucket && bucket_tier_needs_log(bucket)) return BUCKET_LOG;
     return o->ack == S3_ACK_LOG || (o->ack == S3_ACK_AUTO && write == TASK_CONDITIONAL) ? BUCKET_LOG : local;
 }
 
@@ -190,15 +192,15 @@ int task_settle(struct task *t, struct bucket *bucket, uint64_t serial, enum tas
     t->target = bucket;
     t->serial = serial;
     t->write = write;
-    t->level = level_of(t, write);
+    t->level = level_of(t, bucket, write);
     t->then = then;
     return task_then(t, settle);
 }
 
 /* A client that learns that its write has lost does not need it kept among the conflicts. */
-static unsigned flags_of(const struct task *t, enum task_write write)
+static unsigned flags_of(const struct task *t, const struct bucket *bucket, enum task_write write)
 {
-    return write == TASK_CONDITIONAL && level_of(t, write) >= BUCKET_LOG ? BUCKET_NO_RESCUE : 0;
+    return write == TASK_CONDITIONAL && level_of(t, bucket, write) >= BUCKET_LOG ? BUCKET_NO_RESCUE : 0;
 }
 
 int task_write(struct task *t, struct bucket *bucket, const struct bucket_change *changes, uint32_t cnt, task_step *then)
@@ -207,7 +209,7 @@ int task_write(struct task *t, struct bucket *bucket, const struct bucket_change
     enum task_write write = cnt ? TASK_PLAIN : TASK_UNCHANGED;
     for (uint32_t i = 0; i < cnt; i++)
         if (changes[i].conditional) write = TASK_CONDITIONAL;
-    int rc = cnt ? bucket_write(bucket, changes, cnt, flags_of(t, write), &serial, &t->error) : DSDN_OK;
+    int rc = cnt ? bucket_write(bucket, changes, cnt, flags_of(t, bucket, write), &serial, &t->error) : DSDN_OK;
     return rc ? rc : task_settle(t, bucket, serial, write, then);
 }
 
@@ -218,7 +220,7 @@ int task_edit(struct task *t, struct bucket *bucket, struct version_edit *edits,
     enum task_write write = TASK_PLAIN;
     for (uint32_t i = 0; i < cnt; i++)
         if (edits[i].change.conditional) write = TASK_CONDITIONAL;
-    int rc = cnt ? versions_edit(bucket, edits, cnt, flags_of(t, write), NULL, &t->error) : DSDN_OK;
+    int rc = cnt ? versions_edit(bucket, edits, cnt, flags_of(t, bucket, write), NULL, &t->error) : DSDN_OK;
     return rc ? rc : task_settle(t, bucket, space_serial(space), space_serial(space) == before ? TASK_UNCHANGED : write, then);
 }
 

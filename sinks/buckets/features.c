@@ -1,11 +1,14 @@
 #include "sinks/buckets/features.h"
 
+#include "roles/duties/tier.h"
 #include "roles/storage/stripe.h"
 #include "sinks/buckets/bytes.h"
 #include "sinks/files/format.h"
 
 #include <stdlib.h>
 #include <strings.h>
+
+enum { TIER_UNIT = 16 }; /* the tier shares a byte with the state of versioning */
 
 static const char DIGITS[] = "0123456789";
 
@@ -28,13 +31,14 @@ const char *bucket_features_fault(const struct bucket_features *f)
         (f->volume_size < BUCKET_VOLUME_SIZE_MIN || f->volume_size > bucket_volume_size_max(f->erasure)))
         return "a volume has 64 MiB to 4 GiB, or up to 4 GiB for each data piece of an erasure code";
     if (f->versioning > BUCKET_VERSIONING_SUSPENDED) return "the state of versioning is unknown";
+    if (f->tier >= TIER_END) return "the tier is unknown";
     if (f->lock.enabled && f->versioning != BUCKET_VERSIONING_ON) return "object lock needs versioning";
     return lock_fault(&f->lock);
 }
 
 bool bucket_features_used(const struct bucket_features *f)
 {
-    return f->volume_size || f->erasure.data || f->versioning || f->lock.enabled;
+    return f->volume_size || f->erasure.data || f->versioning || f->lock.enabled || f->tier;
 }
 
 void bucket_features_encode(const struct bucket_features *f, uint8_t out[BUCKET_FEATURES_LEN])
@@ -42,7 +46,7 @@ void bucket_features_encode(const struct bucket_features *f, uint8_t out[BUCKET_
     bytes_put_number(&out, f->erasure.data, 1);
     bytes_put_number(&out, f->erasure.parity, 1);
     bytes_put_number(&out, f->volume_size, 8);
-    bytes_put_number(&out, f->versioning, 1);
+    bytes_put_number(&out, f->versioning + (uint64_t)TIER_UNIT * f->tier, 1);
     bytes_put_number(&out, f->lock.enabled, 1);
     bytes_put_number(&out, f->lock.mode, 1);
     bytes_put_number(&out, f->lock.days, 2);
@@ -55,7 +59,9 @@ bool bucket_features_decode(const uint8_t bytes[BUCKET_FEATURES_LEN], struct buc
     f->erasure.data = (uint8_t)bytes_get_number(&in, 1);
     f->erasure.parity = (uint8_t)bytes_get_number(&in, 1);
     f->volume_size = bytes_get_number(&in, 8);
-    f->versioning = (uint8_t)bytes_get_number(&in, 1);
+    uint8_t shared = (uint8_t)bytes_get_number(&in, 1);
+    f->versioning = shared % TIER_UNIT;
+    f->tier = shared / TIER_UNIT;
     uint64_t enabled = bytes_get_number(&in, 1);
     f->lock.enabled = enabled;
     f->lock.mode = (uint8_t)bytes_get_number(&in, 1);

@@ -1,6 +1,8 @@
 /* features_change.c: which settings of format 2 a bucket may get. */
 #include "sinks/buckets/private.h"
 
+#include "sinks/buckets/tier.h"
+
 static int check_network(const struct space *s, const char *wanted, struct dsdn_error *error)
 {
     if (space_log(s).has_locks) return DSDN_OK;
@@ -20,6 +22,13 @@ static int check_operators(const struct space *s, struct bucket_erasure code, st
         code.data, code.parity, needed, operators);
 }
 
+static int check_tier(const struct space *s, const struct bucket_settings *settings, struct dsdn_error *error)
+{
+    const struct bucket_remote *remote = s->options.remote;
+    uint8_t tier = settings->features.tier;
+    return tier ? remote->offers_tier(remote->self, tier, tier_copies(tier), error) : DSDN_OK;
+}
+
 static int check_format(const struct space *s, unsigned which, const struct bucket_settings *settings,
                         struct dsdn_error *error)
 {
@@ -28,6 +37,7 @@ static int check_format(const struct space *s, unsigned which, const struct buck
     if (which & BUCKET_SET_ERASURE) wanted = "erasure coding";
     if (which & BUCKET_SET_VERSIONING) wanted = "versioning";
     if (which & BUCKET_SET_LOCK) wanted = "object lock";
+    if (which & BUCKET_SET_TIER) wanted = "a tier";
     int rc = check_network(s, wanted, error);
     if (rc) return rc;
     return dsdn_fail(
@@ -62,6 +72,7 @@ int features_change(const struct space *s, unsigned which, const struct bucket_f
     const char *fault = fault_of_change(which, given, settings->features);
     if (fault) return dsdn_fail(error, DSDN_E_USAGE, "%s", fault);
     if (which & BUCKET_SET_LOCK && (rc = lock_check_rule(s, &given->lock, error))) return rc;
+    if (which & BUCKET_SET_TIER && (rc = check_tier(s, settings, error))) return rc;
     return which & BUCKET_SET_ERASURE ? check_operators(s, given->erasure, error) : DSDN_OK;
 }
 
@@ -73,8 +84,10 @@ int features_start(const struct space *s, const struct bucket_features *given,
     if (given->volume_size) which |= BUCKET_SET_VOLUME_SIZE;
     if (given->versioning) which |= BUCKET_SET_VERSIONING;
     if (given->lock.enabled) which |= BUCKET_SET_LOCK;
+    if (given->tier) which |= BUCKET_SET_TIER;
     settings->format2 = space_log(s).has_locks;
-    return features_change(s, which, given, settings, error);
+    int rc = features_change(s, which, given, settings, error);
+    return rc ? rc : bucket_tier_check(settings, error);
 }
 
 int space_check_features(const struct space *s, struct bucket_settings *settings, struct dsdn_error *error)

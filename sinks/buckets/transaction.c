@@ -85,6 +85,7 @@ static void set_reader(struct bucket_settings *s, const uint8_t key[32], bool re
 void transaction_set_features(unsigned which, const struct bucket_features *given, struct bucket_features *f)
 {
     if (which & BUCKET_SET_ERASURE) f->erasure = given->erasure;
+    if (which & BUCKET_SET_TIER) f->tier = given->tier;
     if (which & BUCKET_SET_VOLUME_SIZE) f->volume_size = given->volume_size;
     if (which & BUCKET_SET_VERSIONING && given->versioning) f->versioning = given->versioning;
     if (which & BUCKET_SET_LOCK && given->lock.enabled) f->lock = given->lock;

@@ -2,6 +2,7 @@
 #include "sinks/buckets/private.h"
 
 #include "sinks/buckets/packs_volumes.h"
+#include "sinks/buckets/tier.h"
 #include "sinks/buckets/versions_private.h"
 #include "sinks/buckets/mirror.h"
 #include "sinks/buckets/takeover.h"
@@ -221,6 +222,7 @@ int bucket_configure(struct bucket *b, unsigned which, const struct bucket_setti
         memcpy(settings.readers, given->readers, sizeof settings.readers);
     }
     if ((rc = features_change(b->space, which, &given->features, &settings, error))) return rc;
+    if (which & (BUCKET_SET_COPIES | BUCKET_SET_ERASURE | BUCKET_SET_TIER) && (rc = bucket_tier_check(&settings, error))) return rc;
     uint8_t copies = bucket_copies(&b->settings);
     rc = add(b, which, &settings, NULL, NULL, 0, 0, serial, error);
     if (!rc && copies != bucket_copies(&b->settings)) packs_new_container(b->space->packs, &b->id);

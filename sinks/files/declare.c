@@ -1,6 +1,7 @@
 #include "sinks/files/declare.h"
 
 #include "roles/dsdn.h"
+#include "roles/duties/tier.h"
 
 static int begin(struct dsdn_batch_builder *b, const struct dsdn_sign_key *key, uint64_t nonce,
                  struct dsdn_error *error)
@@ -38,13 +39,15 @@ int dsdn_declare(struct dsdn_batch_builder *b, const struct dsdn_resume *r, cons
 {
     int rc = begin(b, key, nonce, error);
     if (!rc && object) {
+        uint8_t manifest[32];
         const struct dsdn_ev_object_declared e = {.object = r->object,
                                             .owner = r->owner,
                                             .size = dsdn_file_stored(&r->file, r->head_len),
                                             .chunk_count = r->chunk_cnt,
                                             .rf = r->rf,
                                             .visibility = r->file.enc == DSDN_FILE_PLAIN,
-                                            .enc = r->file.enc};
+                                            .enc = r->file.enc,
+                                            .manifest = tier_manifest(r->tier, manifest)};
         rc = add(b, dsdn_EVENT_object_declared, 1, &e, error);
     }
     for (uint32_t i = 0; i < cnt && !rc; i++) {

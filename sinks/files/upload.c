@@ -621,6 +621,7 @@ int dsdn_upload_open(const struct dsdn_upload_options *o, const struct dsdn_uplo
              ? journal_take(u, o, error)
              : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an upload");
     if (rc) return dsdn_upload_free(u), rc;
+    u->r.tier = o->tier;
     if (!u->resumed) {
         u->r.file.enc = o->enc;
         u->r.file.erasure = o->erasure;

@@ -302,6 +302,11 @@ static inline void fake_limits(void *self, uint32_t holders, struct remote_limit
     *limits = ((struct fake_writer *)self)->net->limits;
 }
 
+static inline int fake_offers_tier(void *self, uint8_t tier, uint32_t holders, struct dsdn_error *error)
+{
+    return holders <= ((struct fake_writer *)self)->net->operators ? DSDN_OK : dsdn_fail(error, DSDN_E_INCOMPLETE, "too few nodes for tier %u", tier);
+}
+
 static inline unsigned fake_operators(void *self)
 {
     return ((struct fake_writer *)self)->net->operators;
@@ -468,7 +473,7 @@ static inline struct fake_writer *fake_join(struct fake_net *net, const uint8_t 
                                        .packs = fake_packs, .fetch = fake_fetch, .cancel_fetch = fake_cancel_fetch, .push = fake_push,
                                        .cancel_push = fake_cancel_push, .submit = fake_submit, .submitted = fake_submitted,
                                        .volume = fake_volume, .volumes = fake_volumes, .seal = fake_seal, .seals = fake_seals,
-                                       .empty_containers = fake_empty_containers, .limits = fake_limits, .operators = fake_operators,
+                                       .empty_containers = fake_empty_containers, .limits = fake_limits, .operators = fake_operators, .offers_tier = fake_offers_tier,
                                        .check = fake_check, .cancel_check = fake_cancel_check,
                                        .lock_price = fake_lock_price, .lock_volume_price = fake_lock_volume_price,
                                        .reserve = fake_reserve, .afford_lock = fake_afford_lock,

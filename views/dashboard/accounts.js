@@ -48,6 +48,19 @@ grid(['Epoch began (UTC)', 'Validators', '#Value at its end', '#Reward'], data.l
     both(...epoch.validators.flatMap((one, i) => [i ? ', ' : '', namedLink('validator', one.validator)])) : 'still pending',
     exact(String(epoch.validators.reduce((sum, one) => sum + BigInt(one.value), 0n))), signed(epoch.reward)]), ''), pager(visit, data.next, 'epochs'));
 
+/** @param {{month: string, tiers?: any[]}[]} months */
+const serviceLevels = (months) => {
+  const levels = months.flatMap(({month, tiers = []}) => tiers.map((level) => ({month, ...level})));
+  const events = (/** @type {any[]} */ list) => both(...list.flatMap((e, i) => [i ? ', ' : '', link('batch', String(e.sequence), e.type)]));
+  return card('Storage tiers', 'As on the invoice. Only an operator that sold the tier owes a credit; the network pays none. ' +
+    'The log sees a failed node only once it is quarantined, and sees neither slow reads nor the RPO.',
+  grid(['Month', 'Tier', 'Result', '#Available', '#Longest recovery', '#Incidents', '#Credit'], levels.map((l) => [l.month, l.tier, l.verdict,
+    both(`${l.availability_ppm / 10000}%`, note('target ' + percent(l.target_bps))), both(span(l.recovery_ms), note('RTO ' + span(l.rto_ms))),
+    count(l.incident_count), exact(l.credit)]), 'No data had a tier in this month or the last.'),
+  grid(['Incident began (UTC)', 'Ended', 'Tier', '#Unreadable', 'Events'], levels.flatMap((l) => l.incidents.map((/** @type {any} */ i) =>
+    [when(i.start_ms), i.end_ms ? when(i.end_ms) : '–', l.tier, span(i.unreadable_ms), events(i.events)])), 'There were no incidents.'));
+};
+
 /** @type {Page} */
 export const account = async (visit) => {
   const [a, earned] = await Promise.all([visit.get('account', {id: visit.id, cursor: visit.query.get('cursor')}),
@@ -67,6 +80,7 @@ export const account = async (visit) => {
       a.workload_fees === '0' ? null : ['Workload fees', tokens(a.workload_fees)], a.bonds === '0' ? null : ['Bonds', tokens(a.bonds)],
       a.row && a.row.vest_total !== '0' ? ['Vesting schedule', vesting(a.row)] : null,
       a.is_validator ? ['Validator', idLink('validator', id)] : null, a.is_node ? ['Node', idLink('node', id)] : null])),
+    a.service_levels ? serviceLevels(a.service_levels) : null,
     a.delegations.length ? delegations(a.delegations) : null, a.stakes.length ? stakes(a.stakes) : null, a.unbonding.length ? unbonding(a.unbonding) : null,
     historyCard(visit, a.history), earned.list.length ? rewards(visit, earned) : null, m.nodes.count ? earningsCard(visit, m) : null, receipts, workloads, ...market]};
 };

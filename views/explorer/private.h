@@ -49,6 +49,8 @@ struct explorer {
     uint64_t epoch_ms;        /* start of the current validator epoch */
     struct market_figures figures;
     uint64_t counted; /* the head's sequence at those figures, plus 1; 0: there are none */
+    struct service_meter *tiers; /* NULL before the first batch */
+    uint64_t month_end_ms;       /* of its period */
 
     /* while a batch is applied */
     const struct dsdn_prepared *batch;
@@ -85,6 +87,14 @@ void rewards_begin(struct explorer *e);
 void rewards_before(struct explorer *e, const struct dsdn_op *op);
 void rewards_after(struct explorer *e);
 void rewards_batch(struct explorer *e);
+
+/* ---- tiers.c ---- */
+
+/* tiers_before and tiers_after enclose a batch. */
+int tiers_before(struct explorer *e, uint64_t time_ms, struct dsdn_error *error);
+int tiers_after(struct explorer *e, struct dsdn_error *error);
+struct reply;
+void put_service_levels(const struct reply *r);
 
 /* ---- movements.c ---- */
 

@@ -9,6 +9,7 @@
 #include "roles/market/queries.h"
 #include "roles/storage/queries.h"
 #include "roles/work/queries.h"
+#include "views/service_level.h"
 
 #include <stdlib.h>
 
@@ -33,7 +34,8 @@ int explorer_new(const struct explorer_options *options, struct dsdn_engine *eng
     e->first = dsdn_head(e->state)->sequence;
     int rc = index_open(options->directory, INDEX_RUN_WRITES, &e->index, error);
     if (rc) {
-        free(e);
+        service_meter_free(e->tiers);
+    free(e);
         *explorer = NULL;
         return rc;
     }
@@ -258,6 +260,7 @@ static void begin_record(struct explorer *e, const struct dsdn_prepared *p)
 int explorer_apply(struct explorer *e, struct dsdn_prepared *batch, struct dsdn_error *error)
 {
     const struct batch_record before = e->last;
+    if (!e->log_only && tiers_before(e, batch->batch.header.time_ms, error)) return DSDN_E_NO_MEMORY;
     begin_record(e, batch);
     e->batch = batch;
     if (!e->log_only) {
@@ -279,6 +282,7 @@ int explorer_apply(struct explorer *e, struct dsdn_prepared *batch, struct dsdn_
         count_tokens(e);
         rc = count_nodes(e, error);
         if (!rc) rc = files_record(e, error);
+        if (!rc) rc = tiers_after(e, error);
     }
     index_add(e->index, INDEX_BATCH, batch->batch.hash, batch->batch.header.sequence);
     series_put(e->index, &batches, batch->batch.header.sequence, &e->last, sizeof e->last);
