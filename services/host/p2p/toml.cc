@@ -11,6 +11,7 @@ constexpr size_t DOTS_MAX = 128;
 struct Visitor {
     bool (*visit)(void *self, const toml_item *item);
     void *self;
+    bool nested;
 };
 
 std::string terminated(std::string_view view)
@@ -42,9 +43,10 @@ bool visit_node(const Visitor &v, const char *table, const toml::key &key, const
     const int64_t integer = node.is_integer() ? node.as_integer()->get() : 0;
     const toml_item item = {table, name.c_str(), is_element, type_of(node), string.c_str(), integer, place_of(key.source()), place_of(node.source())};
     if (!v.visit(v.self, &item)) return false;
-    if (!table && node.is_table())
+    const std::string path = table ? std::string(table) + "." + name : name;
+    if ((!table || v.nested) && node.is_table())
         for (const auto &[inner_key, inner] : *node.as_table())
-            if (!visit_node(v, name.c_str(), inner_key, inner, false)) return false;
+            if (!visit_node(v, path.c_str(), inner_key, inner, false)) return false;
     if (table && !is_element && node.is_array())
         for (const toml::node &element : *node.as_array())
             if (!visit_node(v, table, key, element, true)) return false;
@@ -79,15 +81,13 @@ void limit_dots(std::string_view text)
     }
 }
 
-} // namespace
-
-bool toml_read(const char *text, size_t len, bool (*visit)(void *self, const toml_item *item), void *self, toml_failure *failure)
+bool visit_text(const Visitor &v, const char *text, size_t len, toml_failure *failure)
 {
     try {
         limit_dots({text, len});
         const toml::table root = toml::parse(std::string_view(text, len));
         for (const auto &[key, node] : root)
-            if (!visit_node({visit, self}, nullptr, key, node, false)) break;
+            if (!visit_node(v, nullptr, key, node, false)) break;
         return true;
     } catch (const toml::parse_error &error) {
         failure->place = place_of(error.source());
@@ -96,4 +96,16 @@ bool toml_read(const char *text, size_t len, bool (*visit)(void *self, const tom
         *failure = {};
     }
     return false;
+}
+
+} // namespace
+
+bool toml_read(const char *text, size_t len, bool (*visit)(void *self, const toml_item *item), void *self, toml_failure *failure)
+{
+    return visit_text({visit, self, false}, text, len, failure);
+}
+
+bool toml_read_nested(const char *text, size_t len, bool (*visit)(void *self, const toml_item *item), void *self, toml_failure *failure)
+{
+    return visit_text({visit, self, true}, text, len, failure);
 }

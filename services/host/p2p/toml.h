@@ -36,6 +36,9 @@ struct toml_failure {
  * returns false.  False: the text is not TOML, and nothing was visited. */
 bool toml_read(const char *text, size_t len, bool (*visit)(void *self, const struct toml_item *item), void *self,
                struct toml_failure *failure);
+/* toml_read_nested also visits the keys of tables within tables.  `table` is then a dotted name. */
+bool toml_read_nested(const char *text, size_t len, bool (*visit)(void *self, const struct toml_item *item), void *self,
+                      struct toml_failure *failure);
 
 #ifdef __cplusplus
 }
