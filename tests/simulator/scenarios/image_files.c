@@ -4,11 +4,14 @@
 
 #include "client/catalog/publish.h"
 #include "client/deploy/service/owned.h"
+#include "log/io.h"
 #include "log/key_file.h"
 #include "roles/storage/chunk.h"
 #include "roles/storage/queries.h"
+#include "tests/simulator/platform/hosting.h"
 
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #define SUCCEEDS(call) SIM_CHECK(!(call), "%s: %s", #call, why.message)
 
@@ -233,5 +236,71 @@ SCENARIO(service_data_deletion, 1)
     USER_DOES(node, action_put, &file);
     dsdn_object_key(node->key.public_key, file.object, data.object);
     USER_DOES(owner, action_fail_and_delete, &data);
+    network_end();
+}
+
+/* ---- /data that cannot be saved ---- */
+
+static bool data_is_too_large;
+
+/* The node finds out only when it next tries to save. */
+static struct service_status answer_as_server(enum service_request kind)
+{
+    struct service_status status = {.probe.role = SERVICE_SERVING};
+    if (kind == SERVICE_SAVE && data_is_too_large)
+        (void)snprintf(status.save_failure, sizeof status.save_failure, "it is too large");
+    return status;
+}
+
+static void run_shop(struct dsdn *client)
+{
+    struct owned s;
+    (void)add_version(client, &shop, 1, true);
+    SUCCEEDS(owned_open(&s, client, &shop, true, &why));
+    s.deployment.service.place_cnt = 1;
+    s.deployment.service.places[0] = (struct service_place){.node = {1}, .contract = {1}};
+    SUCCEEDS(owned_close(&s, owned_commit(&s, &why)));
+}
+
+static void check_keeps_running(struct dsdn *client, int rc)
+{
+    struct deployment d;
+    SIM_CHECK(rc == DSDN_E_INCOMPLETE && strstr(why.message, "too large.  `dsdn service stop shop --force`"),
+              "%s: %s", dsdn_error_name(rc), why.message);
+    SUCCEEDS(deploy_find(client, &shop, &d, &why));
+    SIM_CHECK(d.service.place_cnt == 1, "the service was stopped");
+}
+
+static int action_replace_unsaved(struct dsdn *client, void *unused, struct dsdn_error *error)
+{
+    const struct deploy_options forced = {.name = shop.name, .is_public = true, .force = true};
+    struct deploy_run run;
+    struct deployment d;
+    (void)unused;
+    SUCCEEDS(mkdir("site", 0700) || dsdn_io_write_file(&dsdn_io_system, "site/index.html", "page", 4, &why));
+    SUCCEEDS(deploy_project(client, "site", &forced, &d, &run, &why));
+    run_shop(client);
+    data_is_too_large = true;
+    check_keeps_running(client, deploy_project(client, "site", &forced, &d, &run, &why));
+    check_keeps_running(client, deploy_rollback(client, &shop, NULL, &d, &why));
+    check_keeps_running(client, services_stop(client, &shop, &why));
+
+    data_is_too_large = false;
+    SUCCEEDS(deploy_rollback(client, &shop, NULL, &d, &why));
+    run_shop(client);
+    SUCCEEDS(deploy_project(client, "site", &forced, &d, &run, &why));
+
+    run_shop(client);
+    data_is_too_large = true;
+    SUCCEEDS(services_stop(client, &forced, &why));
+    return deploy_project(client, "site", &forced, &d, &run, error);
+}
+
+SCENARIO(service_unsaved, 1)
+{
+    start_network(seed);
+    hosting_answer = answer_as_server;
+    USER_DOES(network.users[0], action_replace_unsaved, NULL);
+    hosting_answer = NULL;
     network_end();
 }
