@@ -176,7 +176,7 @@ economy_options() { # for the genesis, one word on each line
     printf '%s\n' --profile devnet --faucet "$("$bin/dsdn" key "$dev/faucet.key")" --founder "$("$bin/dsdn" key "$dev/founder.key")"
     for name in $validators; do printf '%s\n' --account "$(account "$name")" --staked "$("$bin/dsdn" key "$dev/$name/key"),$name"; done
     # Votes decide, and last long enough to type them.  With days of a minute, the reward pool would be empty within a week.
-    for parameter in governance_start=3 vote_ms=60000 duty_ms=20000 day_ms=86400000 tariff_mode=0 stake_min_validator=5000000000000; do
+    for parameter in governance_start=3 vote_ms=60000 day_ms=86400000 tariff_mode=0 stake_min_validator=5000000000000; do
         [[ " ${DSDN_PARAMETERS:-}" == *" ${parameter%=*}="* ]] || printf '%s\n' --parameter "$parameter"
     done
 }

@@ -37,7 +37,7 @@ static const struct profile_setting testnet[] = {
 /* The other times are those of the column `devnet` in log/parameters.def. */
 static const struct profile_setting devnet[] = {
     SET(worker_score_min, 0), SET(worker_vram_mb_min, 0), SET(rotation, 0),
-    SET(duty_ms, 5000), SET(day_ms, 60000), SET(validator_epoch_ms, 10000), SET(vote_ms, 20000), END};
+    SET(duty_ms, 20000), SET(day_ms, 60000), SET(validator_epoch_ms, 10000), SET(vote_ms, 20000), END};
 
 enum { MAINNET, PILOT, COMPUTECHAIN, TESTNET, DEVNET, PROFILE_CNT };
 

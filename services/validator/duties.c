@@ -6,6 +6,7 @@
 #include "sinks/join/declare.h"
 
 enum { TURN_MS = 100 }; /* between two turns on the same state */
+enum { PAUSED_MS = 3000 }; /* without a turn: the machine was asleep or overloaded */
 
 /* The log records only the declarations of active validators. */
 static void declare_root(struct validator *p, const struct dsdn_state *s)
@@ -48,6 +49,7 @@ void validator_do_duties(struct validator *p, uint64_t now_ms)
     if (dsdn_head(s)->sequence == p->duties_next && now_ms - p->duties_ms < TURN_MS) return;
     if (dsdn_head(s)->sequence != p->duties_next) validator_watch_reports(p, s);
     p->duties_next = dsdn_head(s)->sequence;
+    if (p->duties_ms && now_ms - p->duties_ms >= PAUSED_MS) dsdn_outbox_resume(p->outbox, now_ms);
     p->duties_ms = now_ms;
     bool cut_off = post_cut_off(&p->urgent, now_ms) || (h->aside.submitter && post_cut_off(&h->aside, now_ms));
     dsdn_outbox_turn(p->outbox, &(struct dsdn_outbox_view){s, clock_time(), now_ms, cut_off});

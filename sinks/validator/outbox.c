@@ -8,6 +8,7 @@
 
 enum {
     REPEAT_MS = 5000,
+    RESUME_MS = 5000,
     VALID_MS = 3 * 3600000, /* longer than a sequencer can delay forced inclusion, and within what validators relay */
     FIRST_PAUSE_MS = 250,
     LAST_PAUSE_MS = 3600000,
@@ -29,6 +30,7 @@ struct pending {
     uint32_t used_cnt; /* nonces of this duty that the log has used */
     bool offered; /* a duty has claimed this place in this turn */
     bool forced;
+    bool postponed; /* by dsdn_outbox_resume */
 };
 
 /* A routine duty whose nonce was used. */
@@ -202,6 +204,14 @@ void dsdn_outbox_turn(struct dsdn_outbox *o, const struct dsdn_outbox_view *view
     }
 }
 
+void dsdn_outbox_resume(struct dsdn_outbox *o, uint64_t now_ms)
+{
+    struct pending *p = &o->places[DSDN_OUTBOX_URGENT];
+    if (p->postponed || p->force_ms >= now_ms + RESUME_MS) return;
+    p->force_ms = now_ms + RESUME_MS;
+    p->postponed = true;
+}
+
 static bool must_wait(struct dsdn_outbox *o, const struct dsdn_duty *duty)
 {
     const struct pause *pause = pause_of(o, duty);
@@ -220,6 +230,7 @@ bool dsdn_outbox_begin(struct dsdn_outbox *o, const struct dsdn_duty *duty)
         p->duty = *duty;
         p->force_ms = dsdn_capped_add(o->view.now_ms, duty->force_after_ms);
         p->used_cnt = 0;
+        p->postponed = false;
     }
     if (!same && duty->urgent) *copy = (struct pending){.bundle = copy->bundle};
     return begin_bundle(o, p);

@@ -56,6 +56,10 @@ void dsdn_outbox_free(struct dsdn_outbox *o);
 /* dsdn_outbox_turn begins a turn.  The state is the newest one, and must not change before the last dsdn_outbox_next. */
 void dsdn_outbox_turn(struct dsdn_outbox *o, const struct dsdn_outbox_view *view);
 
+/* dsdn_outbox_resume: this process has not run for a while, so the urgent transaction may be in a block that it has yet to read.  Its
+ * copy waits a few seconds, once for each duty. */
+void dsdn_outbox_resume(struct dsdn_outbox *o, uint64_t now_ms);
+
 /* dsdn_outbox_put offers a duty that is one event of type duty->event.  True: a new transaction was signed. */
 bool dsdn_outbox_put(struct dsdn_outbox *o, const struct dsdn_duty *duty, const void *fields);
 

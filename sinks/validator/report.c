@@ -8,6 +8,7 @@
 enum {
     PATIENCE_MS = 60000,     /* with the sequencer, for a report that is made late in its window */
     INCLUSION_MS = 5000,     /* that an honest sequencer may need on a devnet; an earlier copy would only be rejected as a repetition */
+    BUSY_MS = 10000,         /* the same on a busy machine; it gets that if as much is left for the copy */
     TOO_LATE_MS = 2000,      /* before the end of a window: the report would be rejected */
     TOO_LATE_PARTS = 10,     /* of a shorter window, the last tenth */
 };
@@ -30,7 +31,8 @@ bool dsdn_report_due(const struct dsdn_state *s, const uint8_t validator[32], ui
     if (due->left_ms < least(TOO_LATE_MS, length / TOO_LATE_PARTS)) return false;
     due->passed_ms = length - due->left_ms;
     uint64_t to_third = dsdn_capped_sub(length / 3, due->passed_ms), patience = least(PATIENCE_MS, due->left_ms / 4);
-    uint64_t inclusion = least(INCLUSION_MS, length * 3 / 5);
+    uint64_t inclusion = least(INCLUSION_MS, length * 3 / 5), busy = least(BUSY_MS, due->left_ms / 2);
+    if (patience < busy) patience = busy;
     if (patience < inclusion) patience = inclusion;
     due->duty = (struct dsdn_duty){.event = dsdn_EVENT_validator_reported,
                                    .subject = due->window_end,

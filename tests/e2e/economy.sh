@@ -82,6 +82,7 @@ write_genesis() { # VALIDATORS INIT_OPTION...
         options+=(--feature-level 2 --account "${key[reserve]}=100000000")
     else
         options+=(--profile "$profile" --no-recovery --account "${key[reserve]}=rest")
+        [[ $profile != devnet || $* == *duty_ms=* ]] || options+=(--parameter duty_ms=5000)
     fi
     if [ "$profile" = computechain ]; then
         add_key team supporters

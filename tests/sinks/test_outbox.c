@@ -97,6 +97,21 @@ static void the_sequencer_cannot_use_up_the_copy(void **unused)
     assert_string_equal(turn(1, &next, 1), "6!");
 }
 
+static void a_pause_of_the_validator_postpones_each_copy_once(void **unused)
+{
+    (void)unused;
+    open_with(NULL, 0);
+    for (uint64_t subject = 0; subject < 2; subject++) {
+        const struct dsdn_duty d = duty(subject, true);
+        assert_string_equal(turn(0, &d, 1), subject ? "3" : "1");
+        dsdn_outbox_resume(box, view.now_ms); /* too early to matter */
+        dsdn_outbox_resume(box, view.now_ms + 60000);
+        assert_null(strchr(turn(64999, &d, 1), '!'));
+        dsdn_outbox_resume(box, view.now_ms);
+        assert_string_equal(turn(1, &d, 1), subject ? "4!" : "2!");
+    }
+}
+
 static void a_refused_duty_makes_way(void **unused)
 {
     struct dsdn_duty d[] = {duty(1, false), duty(2, false), duty(3, true)};
@@ -303,6 +318,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_teardown(name, close_all)
     const struct CMUnitTest tests[] = {
         TEST(repeats_forces_and_expires),
+        TEST(a_pause_of_the_validator_postpones_each_copy_once),
         TEST(a_refused_duty_makes_way),
         TEST(rollbacks_and_other_programs),
         TEST(routine_duties_leave_the_gas),

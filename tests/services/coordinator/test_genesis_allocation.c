@@ -334,7 +334,7 @@ static void profiles_have_the_documented_parameters(void **state)
                 ROW(slash_burn_bps, UNSET, UNSET, 10000, UNSET, UNSET),
                 ROW(stake_min_validator, UNSET, UNSET, UNSET, 100000 * TOKEN, 100000 * TOKEN),
                 ROW(max_validators, UNSET, UNSET, UNSET, 100, 100),
-                ROW(duty_ms, 900000, 900000, 900000, 900000, 5000),
+                ROW(duty_ms, 900000, 900000, 900000, 900000, 20000),
                 ROW(uptime_min_bps, ALL(7500)),
                 ROW(governance_start, 1, 1, 3, 1, 1),
                 ROW(tariff_mode, 1, 0, UNSET, 1, 1),

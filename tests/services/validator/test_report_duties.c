@@ -112,7 +112,8 @@ static void a_report_is_forced_after_a_third_of_its_window(void **state)
 {
     static const uint64_t cases[][3] = {/* time of Celestia's block, end of the window, patience with the sequencer */
                                         {0, 1800000, 200000},       {1139999, 1800000, 60001}, {1140001, 1800000, 60000},
-                                        {1560000, 1800000, 60000}, {1760000, 1800000, 10000}, {1798000, 1800000, 5000}};
+                                        {1560000, 1800000, 60000}, {1760000, 1800000, 10000}, {1780000, 1800000, 10000},
+                                        {1786000, 1800000, 7000},  {1798000, 1800000, 5000}};
     struct dsdn_report_due due;
     (void)state;
     chain_set(&chain, "clock_step_ms", 10 * WINDOW_MS);
