@@ -316,6 +316,7 @@ run_together() {
     check_values
     needs DA_RPC_URL DA_NAMESPACE
     exit_if_wrong
+    echo "starting a coordinator and two nodes, which spend the TIA of the Celestia node at $DA_RPC_URL; Ctrl-C stops them" >&2
     [ -z "${DA_AUTH_TOKEN:-}" ] || check_secret DA_AUTH_TOKEN "$file"
     [ ${#wrong[@]} = 0 ] || echo "warning: ${wrong[0]}" >&2
     case ${LOG_LEVEL:-info} in error) options+=(--quiet) ;; debug) options+=(--verbose) ;; esac

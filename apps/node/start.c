@@ -5,6 +5,7 @@
 #include "log/private_dir.h"
 #include "services/host/offer.h"
 #include "services/host/p2p/peering.h"
+#include "services/host/placeholder.h"
 #include "services/host/service.h"
 #include "services/node/node.h"
 
@@ -103,7 +104,8 @@ static int check_namespace(const struct dsdn_genesis *genesis, const char *path,
     char hex[2 * DSDN_NAMESPACE_LEN + 1];
     if (!start_settings.da_namespace) return DSDN_OK;
     int rc = dsdn_namespace_parse(start_settings.da_namespace, ns, error);
-    if (rc || memcmp(ns, genesis->event.da_namespace, sizeof ns) == 0) return rc;
+    if (rc || namespace_is_placeholder(ns) || memcmp(ns, genesis->event.da_namespace, sizeof ns) == 0)
+        return rc;
     dsdn_hex_encode(genesis->event.da_namespace, sizeof ns, hex);
     return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "DA_NAMESPACE is not the namespace of %.150s, which is %s",
                      path, hex);

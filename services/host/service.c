@@ -9,7 +9,7 @@
 
 enum { ROOM_MIB = 8 /* a large batch, and what is noted of it */ };
 
-/* RUST_LOG is a list such as "warn,dsdn=debug".  Other programs read it too, so their entries are skipped. */
+/* RUST_LOG is a list such as "warn,dsdn=debug".  Other programs read it too, so only our own entry can hide warnings. */
 static enum dsdn_level default_level(void)
 {
     static const char own[] = "dsdn=";
@@ -26,6 +26,7 @@ static enum dsdn_level default_level(void)
         for (size_t i = 0; i < sizeof levels / sizeof *levels; i++)
             if (len == strlen(levels[i].name) && strncasecmp(at, levels[i].name, len) == 0) level = levels[i].level;
         if (is_own) break;
+        if (level < DSDN_WARN) level = DSDN_WARN;
         at += len;
     }
     return level;
