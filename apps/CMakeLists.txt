@@ -19,7 +19,7 @@ function(program name folder)
   target_link_libraries(${name} PRIVATE ${ARGN} dsdn_cli)
 endfunction()
 
-program(dsdn dsdn dsdn_playground dsdn_deploy dsdn_folders dsdn_wallet dsdn_client)
+program(dsdn dsdn dsdn_playground dsdn_arweave dsdn_deploy dsdn_folders dsdn_wallet dsdn_client)
 program(dsdn-coordinator coordinator dsdn_service_coordinator)
 program(dsdn-devnet devnet dsdn_adapters)
 program(dsdn-ingress ingress dsdn_service_gateway)

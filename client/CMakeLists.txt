@@ -32,6 +32,11 @@ file(GLOB folder_sources CONFIGURE_DEPENDS folders/*.c)
 add_library(dsdn_folders STATIC ${folder_sources})
 target_link_libraries(dsdn_folders PUBLIC dsdn_build dsdn_sinks PRIVATE OpenSSL::Crypto)
 
+# Import from Arweave and export to it.
+file(GLOB arweave_sources CONFIGURE_DEPENDS arweave/*.c)
+add_library(dsdn_arweave STATIC ${arweave_sources})
+target_link_libraries(dsdn_arweave PUBLIC dsdn_client dsdn_folders PRIVATE PkgConfig::JANSSON PkgConfig::SODIUM)
+
 # The wallet of `dsdn`.
 file(GLOB wallet_sources CONFIGURE_DEPENDS wallet/*.c)
 add_library(dsdn_wallet STATIC ${wallet_sources})

@@ -67,6 +67,11 @@ bool dsdn_secret_in_file(int fd, const char *name)
     return found;
 }
 
+bool dsdn_secret_in_copy(const char *name, struct dsdn_view text)
+{
+    return dsdn_secret_fits(text.len) && (looks_like_key_file(name, S_IRUSR, text) || dsdn_secret_in_text(text));
+}
+
 int dsdn_secret_refuse(const char *name, struct dsdn_error *error)
 {
     return dsdn_fail(

@@ -15,6 +15,8 @@ bool dsdn_secret_in_text(struct dsdn_view text);
 
 /* dsdn_secret_in_file also knows other keys, by their name, size and mode. */
 bool dsdn_secret_in_file(int fd, const char *name);
+/* dsdn_secret_in_copy does so for a stored file, whose mode is not known. */
+bool dsdn_secret_in_copy(const char *name, struct dsdn_view text);
 
 /* dsdn_secret_refuse fails with USAGE, and names the override. */
 int dsdn_secret_refuse(const char *name, struct dsdn_error *error);
