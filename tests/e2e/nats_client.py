@@ -1,6 +1,6 @@
 """A NATS client for tests and bench/nats, which shares nothing with dsdn-mirror.  It talks only to 127.0.0.1.
 
-dump PORT STREAM               prints the subject, id and body of each message
+dump PORT STREAM [SUBJECT]     prints the subject, id and body of each message
 check PORT STREAM LOG [NEXT]   the stream, less what it rolls back, has the log's events once and in order, and leads to its state
 kills PORT LOG COUNT           runs dsdn-mirror and nats-server, kills one or both COUNT times, and lets them finish
 bare PORT STREAM               publishes the bytes of STREAM again, to a new stream, and prints messages and milliseconds
@@ -45,8 +45,8 @@ class Client:
     def last(self, stream):
         return self.request(f'$JS.API.STREAM.INFO.{stream}').get('state', {}).get('last_seq', 0)
 
-    def messages(self, stream):
-        config = {'ack_policy': 'none', 'mem_storage': True}
+    def messages(self, stream, only=''):
+        config = {'ack_policy': 'none', 'mem_storage': True, 'filter_subject': only}
         made = self.request(f'$JS.API.CONSUMER.CREATE.{stream}', json.dumps({'stream_name': stream, 'config': config}))
         left = made['num_pending']
         while left:
@@ -185,8 +185,8 @@ def bare(port, stream):
     print(total, ms, sum(map(len, groups)))
 
 
-def dump(port, stream):
-    for subject, headers, body in Client(port).messages(stream):
+def dump(port, stream, only=''):
+    for subject, headers, body in Client(port).messages(stream, only):
         print(subject, id_of(headers), body.decode())
 
 

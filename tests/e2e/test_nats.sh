@@ -81,6 +81,11 @@ wait "${pid[second]}" || fail "the second publisher: $(cat second)"
 check both log.dsdn
 says "20 batches, 600 events, 0 omitted, 0 rollbacks"
 nats dump both >all
+# Older servers cannot filter a copy of the stream, so the manual has its consumer filter.
+api CREATE.copy '{"name":"copy","mirror":{"name":"both"}}'
+has_all_events() { nats dump copy 'both.event.>' | cmp -s - <(grep '^both\.event\.' all); }
+await has_all_events || fail "a JetStream mirror lacks events"
+api DELETE.copy
 refuses 2 "ahead of the log" "${once[@]}" --log short.dsdn --stream both
 request both.foreign hello
 refuses 4 "was not published by" "${once[@]}" --log log.dsdn --stream both
