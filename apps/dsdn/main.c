@@ -116,7 +116,7 @@ static const struct cli_summary overview[] = {
     {"mv, delete, lock, share", "Rename files; delete them; prevent that; let others read them"},
     {"status, verify, why", "Show where a file is; have nodes prove it; explain its placement"},
     {"estimate, rent", "Show what an upload or a run would cost; show and pay the rent"},
-    {"bucket, s3, car, arweave", "Manage buckets and the S3 gateway; import and export CAR and Arweave"},
+    {"bucket, s3, car, arweave", "Manage buckets and S3; import and export CAR and Arweave data"},
     {"Programs and sites", NULL},
     {"run, multiply", "Run a program on the network; have a node multiply matrices"},
     {"result, logs, cancel", "Get a workload's output; print its or a server's log; cancel it"},
