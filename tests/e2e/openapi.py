@@ -4,21 +4,26 @@ usage: openapi.py URL [RECORDING...]
 
 It requests every GET route that needs no argument.  Each response must have a status, a media type and a body that the description
 gives.  So must the recordings, which are files with the line `METHOD PATH STATUS` followed by a JSON body.
+Then it requests every route, with made-up arguments and an empty body, as a three-part response.
 """
+import contextlib
+import http.client
 import json
 import os
 import re
 import sys
 import urllib.error
+import urllib.parse
 import urllib.request
 
 TYPES = {'object': (dict,), 'array': (list,), 'string': (str,), 'integer': (int,), 'number': (int, float), 'boolean': (bool,)}
+PATIENCE = float(os.environ.get('DSDN_PATIENCE', 120))
 opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 def get(url):
     try:
-        return opener.open(url, timeout=float(os.environ.get('DSDN_PATIENCE', 120)))
+        return opener.open(url, timeout=PATIENCE)
     except urllib.error.HTTPError as refusal:
         return refusal
 
@@ -62,6 +67,41 @@ def check(api, method, target, status, media_type, read):
         yield from misfits(api, schemas[0], body, f'{what}: body')
 
 
+def plain_form(body):
+    """Has the members of the plain response, whether or not that has three parts itself."""
+    if list(body['details']) == ['items']:
+        return body['details']['items']
+    return body | body['details'] | {name: value for name, value in body['summary'].items() if name == 'reason'}
+
+
+def check_envelope(api, url, number, method, path, operation):
+    for parameter in operation['parameters']:
+        made_up = '0' if parameter['schema'].get('type') == 'integer' else '0' * 64
+        if parameter['name'] == 'part':
+            made_up = 'head' if 'explorer' in path else 'course'
+        path = path.replace('{' + parameter['name'] + '}', made_up)
+    query, headers = [('?envelope=true', {}), ('?level=3', {}), ('', {'Accept': 'application/json; profile=dsdn-envelope'})][number % 3]
+    # An address of its own has a whole allowance of requests.
+    with contextlib.closing(http.client.HTTPConnection(urllib.parse.urlsplit(url).netloc, timeout=PATIENCE,
+                                                       source_address=('127.0.0.60', 0))) as connection:
+        connection.request(method, path + query, headers=headers)
+        response = connection.getresponse()
+        media_type = response.headers.get_content_type()
+        body = json.load(response) if media_type == 'application/json' else None
+    what = f'{method} {path}{query} in three parts'
+    if body is not None:
+        if sorted(body) != ['audit', 'details', 'summary']:
+            yield f'{what}: the members are {sorted(body)}'
+            return
+        yield from misfits(api, {'$ref': 'Envelope'}, body, what)
+        good, summary = response.status < 400, body['summary']
+        if (summary['http_status'], summary['ok'], summary['error'] is None) != (response.status, good, good):
+            yield f'{what}: {response.status} with {summary}'
+        if 'service' not in body['audit'] or (response.headers['Vary'], response.headers['Cache-Control']) != ('Accept', 'no-store'):
+            yield f'{what}: {body["audit"]} with {response.headers}'
+    yield from check(api, method, path, str(response.status), media_type, lambda: json.dumps(plain_form(body)))
+
+
 def problems(url, recordings):
     api = json.load(get(url + '/openapi.json'))
     names = [operation['operationId'] for methods in api['paths'].values() for operation in methods.values()]
@@ -75,6 +115,9 @@ def problems(url, recordings):
         with open(name, 'rb') as recording:
             method, target, status = recording.readline().decode().split()
             yield from check(api, method, target, status, 'application/json', recording.read)
+    for number, (path, methods) in enumerate(api['paths'].items()):
+        for method, operation in methods.items():
+            yield from check_envelope(api, url, number, method.upper(), path, operation)
 
 
 if __name__ == '__main__':

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Every route of a gateway, a node, a validator and a coordinator of a primary: asked well, asked wrongly, and with text that would
 # like to be more than text.  (test_contract.sh does the same with those of `dsdn-coordinator serve`.)
-# usage: test_routes.sh DIRECTORY with dsdn, dsdn-coordinator, dsdn-devnet, dsdn-ingress, dsdn-node and dsdn-validator
+# usage: test_routes.sh DIRECTORY with dsdn, dsdn-coordinator, dsdn-devnet, dsdn-ingress, dsdn-node, dsdn-replay and dsdn-validator
 set -u
 shopt -s extglob
 # shellcheck source=tests/e2e/cli.sh
@@ -161,4 +161,12 @@ asks gateway GET /ready 200 '"ready":true' --interface 127.0.0.2
 asks gateway GET "/lease/$zero" 404 LEASE_UNKNOWN # another address
 check_json
 for name in coordinator node validator gateway; do check_openapi $name "${at[$name]}"; done
+
+# The audit part names a batch and a root that a replay confirms.
+has_settled() { fetch "${at[$1]}/health?envelope=1" >answer && jq -e '.audit.settled_batch.da_commitment' answer >/dev/null; }
+for name in coordinator node validator gateway; do
+    await has_settled $name || fail "the $name names no DA reference: $(cat answer)"
+    read -r sequence root < <(jq -r '.audit | "\(.batch.sequence) \(.state_root)"' answer)
+    await dsdn-replay --verify data/log --to "seq:$sequence" --expect-root "$root" >out 2>err || fail "the $name's root: $(cat answer err)"
+done
 exit $failed

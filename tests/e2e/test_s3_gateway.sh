@@ -66,6 +66,8 @@ s3 200 health
 says "<Key>first</Key>"
 answers 200 "$url/health"
 says '"alive":true'
+answers 200 "$url/health?envelope=1"
+says '"details":{"alive":true},"audit":{"service":'
 answers 403 "$url/metrics" -H "X-Forwarded-For: 192.0.2.1"
 answers 403 "$url/metrics" -H "Host: rebound.example"
 answers 200 "$url/ready" -H "X-Forwarded-For: 192.0.2.1"

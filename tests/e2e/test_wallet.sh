@@ -34,7 +34,7 @@ add_account alice 10000
 add_account vesting 500,vest=1000000,cliff=900000
 add_key bob
 start_devnet
-write_genesis 2 --parameter duty_ms=500 --parameter validator_epoch_ms=1000 --parameter jail_ms=3600000 --parameter gas_price_min=8 \
+write_genesis 2 --parameter attest_every=10 --parameter duty_ms=500 --parameter validator_epoch_ms=1000 --parameter jail_ms=3600000 --parameter gas_price_min=8 \
     --parameter unbonding_ms=3600000 --parameter vote_ms=3600000 --parameter price_stale_ms=3600000 --parameter uptime_min_bps=9000
 start_coordinator
 succeeds dsdn keys import alice.key
@@ -132,6 +132,13 @@ stop v1
 holds '.penalty == "1000000000"' dsdn validator unstake 100 --key v2.key --yes --json
 holds '.fee == "100000000000"' dsdn unjail --key v2.key --yes --json
 holds '.unbonding[0] | .kind == "stake" and .amount == "9000000000"' dsdn unbonding --owner "${key[v2]}" --json
+holds '.unbonding[0].amount == "9000000000"' dsdn query unbonding "${key[v2]}" --json
+holds '.delegations == []' dsdn query delegations "$bob" --json
+holds '.rewards | length == 1' dsdn query rewards --json
+refuses 1 "takes delegations, rewards or unbonding" dsdn query other
+await slowly has '.snapshots[0].root' dsdn snapshot list --json || fail "no snapshot: $(cat out err)"
+holds '.declarations | map([.sequence, .root]) | unique | length == 1' dsdn snapshot info --json
+refuses 2 "no snapshot of batch 999999" dsdn snapshot info 999999
 
 # ---- reports ----
 ends 0 dsdn balance --long

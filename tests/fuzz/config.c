@@ -1,8 +1,10 @@
 /* dsdn.toml, peers.toml and network files: a refusal has a printable message, and what is accepted can be written and read again.
- * The input is also read as an environment file. */
+ * The input is also read as an environment file, a network description, and a request and response for the envelope. */
 #include "tests/fuzz/directory.h"
 
 #include "log/text/env_file.h"
+#include "net/envelope.h"
+#include "services/coordinator/description.h"
 #include "services/host/p2p/config.h"
 
 /* A value is part of one line, and a refusal does not quote the file, which may hold secrets. */
@@ -20,6 +22,27 @@ static void fuzz_env_file(const uint8_t *data, size_t size)
     env_file_free(file);
 }
 
+static void fuzz_description(const uint8_t *data, size_t size)
+{
+    struct description d = {.region_cnt = 0};
+    struct genesis_options o = {.network = NULL};
+    if (!description_parse((struct dsdn_view){data, size}, "file", &d, &o, NULL)) CHECK(*d.name && !strpbrk(d.name, "./"));
+    config_free(&d.network);
+    accounts_free(&o.accounts);
+}
+
+static void fuzz_envelope(const uint8_t *data, size_t size)
+{
+    struct dsdn_text t;
+    char *text = strndup((const char *)data, size);
+    const struct dsdn_envelope_choice choice = dsdn_envelope_choose(text, text);
+    CHECK(!choice.wanted || choice.level <= DSDN_LEVEL_PROOFS);
+    dsdn_envelope_write(&(struct dsdn_envelope){.level = DSDN_LEVEL_PROOFS, .status = size % 2 ? 200 : 400}, (const char *)data, size, &t);
+    CHECK(!t.failed);
+    dsdn_text_free(&t);
+    free(text);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     for (enum config_file file = CONFIG_SETTINGS; file <= CONFIG_NETWORK; file *= 2) {
@@ -32,5 +55,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         config_free(&c);
     }
     fuzz_env_file(data, size);
+    fuzz_description(data, size);
+    fuzz_envelope(data, size);
     return 0;
 }

@@ -315,6 +315,9 @@ static void readiness_is_public_and_nothing_else(void **state)
         const char *code, *request, *status, *body;
     } cases[] = {{NULL, "GET /ready HTTP/1.1\r\nHost: a\r\n\r\n", "200", "{\"ready\":true,\"reason\":null}\n"},
                  {"DISK", "GET /ready?1 HTTP/1.0\n\n", "503", "{\"ready\":false,\"reason\":{\"code\":\"DISK\"}}\n"},
+                 {NULL, "GET /ready?level=0 HTTP/1.0\n\n", "200",
+                  "{\"summary\":{\"ok\":true,\"http_status\":200,\"error\":null,\"ready\":true,\"reason\":null},"
+                  "\"details\":{\"ready\":true,\"reason\":null},\"audit\":{}}\n"},
                  {"DISK", "HEAD /ready HTTP/1.1\r\n\r\n", "503", ""},
                  {NULL, "GET /ready/../status HTTP/1.1\r\n\r\n", "403", "HTTP is not served at this address.\n"}};
     static const char *code;

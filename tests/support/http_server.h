@@ -268,6 +268,7 @@ struct program {
 };
 
 static bool behind_proxy, catch_all; /* for the next start */
+static struct dsdn_server_options own_options; /* its routes and audit, likewise */
 
 static inline void serve(uint32_t connections_max, int out)
 {
@@ -282,7 +283,8 @@ static inline void serve(uint32_t connections_max, int out)
     uv_signal_start(&stop, on_stop, SIGTERM);
     struct dsdn_server_options options = {.loop = &loop,
                                           .host = "127.0.0.1",
-                                          .routes = catch_all ? any_routes : routes,
+                                          .routes = own_options.routes ? own_options.routes : catch_all ? any_routes : routes,
+                                          .audit = own_options.audit,
                                           .bulk = catch_all,
                                           .connections_max = connections_max,
                                           .proxy = behind_proxy,

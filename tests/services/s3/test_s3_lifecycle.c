@@ -531,6 +531,9 @@ static void readiness_names_the_funds_or_the_spool_only_to_an_admin(void)
     ASK(200, "", "HEAD /health");
     ASK(403, "AccessDenied", "PUT /health");
     ASK(403, "AccessDenied", "GET /health?location");
+    ASK(403, "AccessDenied", "GET /health?level=1&location");
+    ASK(200, "alive", "GET /health?level=1");
+    ASK(400, "level must be", "GET /health?level=4");
 }
 
 /* ---- stopping ---- */
