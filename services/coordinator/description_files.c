@@ -39,7 +39,7 @@ static int write_node(const char *parent, struct config settings, struct region 
                       struct dsdn_error *error)
 {
     char label[LABEL_CAP], dir[CONFIG_PATH_CAP], path[CONFIG_PATH_CAP];
-    (void)snprintf(label, sizeof label, "%s-%u", region->name, number);
+    (void)snprintf(label, sizeof label, "%.*s-%u", DESCRIPTION_ZONE_MAX, region->name, number);
     settings.zone = region->name;
     settings.label = label;
     int rc = config_path(parent, label, dir, error);

@@ -19,7 +19,7 @@ static const struct schema common_schemas[] = {
     {"Ready", "{ready:boolean reason:{code:string message:string advice:string for_ms:integer}|null}"},
     {"Envelope", "{summary:{ok:boolean http_status:integer elapsed_ms:integer? error:{code:string? message:string?}|null counts:object?} "
                  "details:object audit:{service:string? genesis:hex? next:integer? settled:integer? batch:object? settled_batch:object? "
-                 "state_root:hex? da_chain_id:string? da_namespace:string? shards:[object]?}}"},
+                 "checkpoint:object? state_root:hex? da_chain_id:string? da_namespace:string? shards:[object]?}}"},
     {NULL, NULL}};
 
 static void on_document(void *self, struct dsdn_request *r);

@@ -2,6 +2,8 @@
 
 #include "services/host/light_host.h"
 
+enum { HASHED_ROWS_MAX = 20000 }; /* for one request, which anybody may send: the loop waits meanwhile */
+
 static void put_reference(const struct follower *f, uint64_t sequence, struct dsdn_text *t)
 {
     struct dsdn_index *index = f->light ? NULL : dsdn_store_index(dsdn_follow_store(f->follow));
@@ -34,11 +36,32 @@ static void put_batch(const struct follower *f, const struct dsdn_follow_status 
     dsdn_text_close(t, '}');
 }
 
+static bool root_is_cheap(const struct dsdn_state *s)
+{
+    uint64_t rows = 0;
+    for (const struct dsdn_table *t = s->tables; t < s->tables + s->table_cnt; t++)
+        rows += t->tree ? t->dirty_cnt : t->live_cnt;
+    return rows <= HASHED_ROWS_MAX;
+}
+
+static void put_checkpoint(const struct follower *f, uint64_t next, struct dsdn_text *t)
+{
+    uint64_t sequence;
+    uint8_t root[32];
+    if (f->light || !dsdn_follow_attestable(f->follow, &sequence, root) || sequence >= next) return;
+    dsdn_text_key(t, "checkpoint");
+    dsdn_text_open(t, '{');
+    dsdn_text_member_u64(t, "sequence", sequence);
+    dsdn_text_member_hex(t, "root", root, 32);
+    dsdn_text_close(t, '}');
+}
+
 static void put_root(const struct follower *f, struct dsdn_text *t)
 {
     struct dsdn_roots roots;
     if (f->light && light_is_consistent(f)) dsdn_text_member_hex(t, "state_root", light_root(f->light), 32);
-    if (!f->light && !dsdn_engine_root(dsdn_follow_engine(f->follow), 1, &roots, NULL))
+    if (!f->light && root_is_cheap(follower_state(f)) &&
+        !dsdn_engine_root(dsdn_follow_engine(f->follow), 1, &roots, NULL))
         dsdn_text_member_hex(t, "state_root", roots.state, 32);
 }
 
@@ -70,6 +93,7 @@ void host_write_provenance(void *self, const struct dsdn_envelope *e, struct dsd
     if (!can_read) return;
     if (next) put_batch(f, &log, "batch", next - 1, t);
     if (settled) put_batch(f, &log, "settled_batch", settled - 1, t);
+    put_checkpoint(f, next, t);
     /* Keeping the trees up to date would slow down catching up. */
     if (e->level >= DSDN_LEVEL_PROOFS && next == newest && h->has_state) put_root(f, t);
 }
