@@ -3,7 +3,7 @@
 #include "client/describe.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/layout.h"
-#include "views/service_level.h"
+#include "views/tiers/level.h"
 #include "views/tokens.h"
 
 enum { GIB = 1 << 30, MONTH_S = 30 * 86400 };
@@ -66,14 +66,14 @@ static int offer(const struct dsdn *a, uint8_t tier, uint32_t holders, uint32_t 
                  struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
-    char terms[SERVICE_TERMS_LEN], price[CLI_TOKENS_LEN];
+    char terms[TIER_TERMS_LEN], price[CLI_TOKENS_LEN];
     int rc = tier_check_network(s, tier, holders, error);
     if (rc) return rc;
     uint64_t rent =
         dsdn_rent_known(s) ? dsdn_rent_cost(s, (uint64_t)GIB * holders / (data ? data : 1), MONTH_S) : 0;
     uint32_t operators = dsdn_layout_operators(s);
     agent_info(a, TR(a, "tier %s, on %u nodes: %s tokens a GiB for 30 days, plus fees"),
-               service_terms(a->words, tier, terms), holders, cli_tokens_text(rent, price));
+               tier_terms_text(a->words, tier, terms), holders, cli_tokens_text(rent, price));
     if (tier_nodes(s) == holders)
         agent_warn(
             a,
@@ -149,8 +149,8 @@ static const char *fault_of(const struct report *r, enum tier_standing standing)
 
 static void report_standing(const struct report *r, const char *label, uint8_t tier, const char *fault)
 {
-    char terms[SERVICE_TERMS_LEN];
-    report_line(r, "%s%s: %s%s", label, service_terms(r->words, tier, terms),
+    char terms[TIER_TERMS_LEN];
+    report_line(r, "%s%s: %s%s", label, tier_terms_text(r->words, tier, terms),
                 fault ? TR(r, "not met now: ") : TR(r, "met now"), fault ? fault : "");
     client_describe_bool(r->json, "tier_met", !fault);
 }

@@ -202,8 +202,8 @@ void report_statement(const struct report *r, const struct statement *m)
     }
     dsdn_text_close(r->json, '}');
     if (stale) report_line(r, "%s", TR(r, "* The price was stale at that time."));
-    report_service_levels(r, m->levels);
-    service_levels_write(r->json, m->levels);
+    report_tier_levels(r, m->levels);
+    tier_levels_write(r->json, m->levels);
 }
 
 /* ---- CSV ---- */

@@ -4,7 +4,7 @@
 
 #include "views/address.h"
 #include "views/amounts.h"
-#include "views/service_level.h"
+#include "views/tiers/level.h"
 
 enum statement_kind {
     STATEMENT_STORAGE, /* rent used in one day */
@@ -37,7 +37,7 @@ struct statement {
     struct statement_line *lines; /* by time; for free() */
     size_t cnt, cap;
     bool is_period; /* it is not a calendar month, and begins in `month` */
-    struct service_level levels[TIER_END]; /* of an invoice */
+    struct tier_level levels[TIER_END]; /* of an invoice */
 };
 
 /* statement_month sets the month, in UTC, from a text such as 2026-12; NULL: the month of now_ms.  USAGE. */

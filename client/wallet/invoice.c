@@ -20,7 +20,7 @@ struct leaving {
 
 struct collector {
     struct statement *statement;
-    struct service_meter *tiers; /* of an invoice */
+    struct tier_meter *tiers; /* of an invoice */
     bool begun, pruned;
     uint64_t day_end_ms; /* of the day whose storage is being measured */
     uint64_t funded;     /* unused rent at its start, plus what was paid in and less what was withdrawn since */
@@ -236,7 +236,7 @@ static void reward_step(void *self, const struct wallet_step *step)
 static void meter_tiers(void *self, const struct dsdn_state *s, const struct dsdn_prepared *batch)
 {
     struct collector *c = self;
-    c->statement->failed |= !service_meter_batch(c->tiers, s, batch);
+    c->statement->failed |= !tier_meter_batch(c->tiers, s, batch);
 }
 
 static bool before_batch(void *self, const struct dsdn_state *s, const struct dsdn_header *next)
@@ -244,7 +244,7 @@ static bool before_batch(void *self, const struct dsdn_state *s, const struct ds
     struct collector *c = self;
     struct statement *m = c->statement;
     uint64_t head_ms = dsdn_head(s)->time_ms, until_ms = next ? next->time_ms : head_ms;
-    if (c->tiers) service_meter_advance(c->tiers, s, until_ms);
+    if (c->tiers) tier_meter_advance(c->tiers, s, until_ms);
     if (until_ms < m->start_ms) return !m->failed;
     if (!c->begun) {
         c->pruned = dsdn_head(s)->sequence && head_ms >= m->start_ms;
@@ -270,13 +270,13 @@ static int replay_invoice(const struct wallet_log *log, uint64_t first, struct c
     struct statement *m = c->statement;
     const struct wallet_watcher watcher = {m->owner, before_batch, bill_step, c, meter_tiers};
     uint64_t earlier;
-    c->tiers = service_meter_new(m->owner, m->start_ms, m->end_ms);
+    c->tiers = tier_meter_new(m->owner, m->start_ms, m->end_ms);
     if (!c->tiers) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an invoice");
-    int rc = wallet_log_find_time(log, dsdn_capped_sub(m->start_ms, SERVICE_LOOKBACK_MS), &earlier, error);
+    int rc = wallet_log_find_time(log, dsdn_capped_sub(m->start_ms, TIER_LOOKBACK_MS), &earlier, error);
     if (!rc) rc = wallet_replay(log, earlier, &watcher, error);
     if (rc == DSDN_E_INCOMPLETE && !c->begun) rc = wallet_replay(log, first, &watcher, error);
-    if (!rc) service_meter_read(c->tiers, m->owner, false, m->levels);
-    service_meter_free(c->tiers);
+    if (!rc) tier_meter_read(c->tiers, m->owner, false, m->levels);
+    tier_meter_free(c->tiers);
     return rc;
 }
 

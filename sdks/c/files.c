@@ -39,7 +39,8 @@ int sdk_upload(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_erro
                                    .reader_cnt = (uint32_t)o->readers.cnt,
                                    .copies = (uint32_t)o->copies,
                                    .days = (uint32_t)o->days,
-                                   .cipher = o->cipher};
+                                   .cipher = o->cipher,
+                                   .tier = o->tier};
     sdk_stage(call, "uploading", 0, 95);
     int rc = read_readers(&o->readers, readers, error);
     if (!rc && o->erasure) rc = client_erasure_parse(o->erasure, &put, error);

@@ -51,6 +51,7 @@ static const struct option {
     {"readers", STRINGS, AT(readers), UPLOAD, 0, 0, 0},
     {"type", TEXT, AT(type), UPLOAD | PUT, 0, 0, 0},
     {"cipher", TEXT, AT(cipher), STORING, 0, 0, 0},
+    {"tier", TEXT, AT(tier), UPLOAD, 0, 0, 0},
     {"erasure", TEXT, AT(erasure), UPLOAD, 0, 0, 0},
     {"lock", TEXT, AT(lock), UPLOAD, 0, 0, 0},
     {"duration", TEXT, AT(lock), LOCK, LOCK, 0, 0},

@@ -46,7 +46,7 @@ struct sdk_strings {
 struct sdk_options {
     enum sdk_operation operation;
     const char *home, *join, *network, *key_file, *gateway;
-    const char *name, *path, *owner, *type, *cipher, *erasure, *lock;
+    const char *name, *path, *owner, *type, *cipher, *erasure, *lock, *tier;
     const char *bucket, *key, *prefix, *source, *destination;
     const char *program, *input_path, *seed, *priority, *workload, *file, *deployment;
     const char *exclude_from, *version_id, *state, *at;

@@ -114,7 +114,7 @@ export interface StoreOptions extends CallOptions {
   copies?: number;
   days?: number;
 }
-export interface UploadOptions extends StoreOptions { type?: string; readers?: string[]; erasure?: string; lock?: string }
+export interface UploadOptions extends StoreOptions { type?: string; readers?: string[]; erasure?: string; lock?: string; tier?: string }
 export interface PutOptions extends StoreOptions { type?: string; flush?: boolean; force?: boolean }
 export interface SyncOptions extends StoreOptions { delete?: boolean; checksum?: boolean; dryRun?: boolean; exclude?: string[]; excludeFrom?: string; noIgnore?: boolean; force?: boolean }
 export interface ReadOptions extends CallOptions { offset?: number; length?: number }

@@ -3,7 +3,7 @@
 
 #include "log/text/plural.h"
 #include "net/service.h"
-#include "views/service_level.h"
+#include "views/tiers/level.h"
 
 #define ON_DISK            "synced to this machine's disk, and survives the loss of that disk only after the next commit"
 #define MIRRORED           "synced to this machine's disk and to the mirror, or in the log while the mirror fails"
@@ -51,10 +51,10 @@ int s3_durability_begin(struct s3_daemon *d, struct dsdn_error *error)
     dsdn_line(&d->host.lines, DSDN_INFO, "s3", "a 200 means that the write is %s (--ack %s)%s",
               is_auto && o->mirror ? MIRRORED EXCEPT_CONDITIONAL : acks[o->ack].meaning, acks[o->ack].name,
               is_auto && !o->mirror ? "; with --mirror DIR or --ack log, every write survives the disk" : "");
-    char terms[SERVICE_TERMS_LEN];
+    char terms[TIER_TERMS_LEN];
     if (o->defaults.features.tier)
         dsdn_line(&d->host.lines, DSDN_INFO, "s3", "new buckets get the tier %s; their writes wait for the log where the RPO requires it",
-                  service_terms(NULL, o->defaults.features.tier, terms));
+                  tier_terms_text(NULL, o->defaults.features.tier, terms));
     return DSDN_OK;
 }
 

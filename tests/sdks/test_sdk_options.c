@@ -181,7 +181,7 @@ static void test_each_operation_takes_the_options_of_the_manual(void **state)
         {"connect", " home join key_file space timeout gateway gas_price "},
         {"balance", " owner "},
         {"send", " soft "},
-        {"upload", " name path public readers type cipher copies days erasure lock "},
+        {"upload", " name path public readers type cipher copies days erasure lock tier "},
         {"lock", " name duration max_fee dry_run "},
         {"download", " name owner path replace offset length "},
         {"put", " bucket key path public type cipher copies days flush force "},

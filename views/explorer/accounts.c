@@ -63,7 +63,7 @@ int route_account(struct reply *r)
     put_stakes(r);
     account_write_delegations(r->t, r->s, r->id);
     account_write_unbonding(r->t, r->s, r->id);
-    put_service_levels(r);
+    put_tier_levels(r);
     return put_history(r, r->id);
 }
 

@@ -49,7 +49,7 @@ struct explorer {
     uint64_t epoch_ms;        /* start of the current validator epoch */
     struct market_figures figures;
     uint64_t counted; /* the head's sequence at those figures, plus 1; 0: there are none */
-    struct service_meter *tiers; /* NULL before the first batch */
+    struct tier_meter *tiers; /* NULL before the first batch */
     uint64_t month_end_ms;       /* of its period */
 
     /* while a batch is applied */
@@ -94,7 +94,7 @@ void rewards_batch(struct explorer *e);
 int tiers_before(struct explorer *e, uint64_t time_ms, struct dsdn_error *error);
 int tiers_after(struct explorer *e, struct dsdn_error *error);
 struct reply;
-void put_service_levels(const struct reply *r);
+void put_tier_levels(const struct reply *r);
 
 /* ---- movements.c ---- */
 

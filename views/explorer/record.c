@@ -9,7 +9,7 @@
 #include "roles/market/queries.h"
 #include "roles/storage/queries.h"
 #include "roles/work/queries.h"
-#include "views/service_level.h"
+#include "views/tiers/level.h"
 
 #include <stdlib.h>
 
@@ -34,7 +34,7 @@ int explorer_new(const struct explorer_options *options, struct dsdn_engine *eng
     e->first = dsdn_head(e->state)->sequence;
     int rc = index_open(options->directory, INDEX_RUN_WRITES, &e->index, error);
     if (rc) {
-        service_meter_free(e->tiers);
+        tier_meter_free(e->tiers);
     free(e);
         *explorer = NULL;
         return rc;

@@ -7,7 +7,7 @@ set(patterns
     net/clock.c net/download.c net/http.c net/lines.c net/workers.c
     adapters/account.c adapters/da.c adapters/avail/*.c adapters/celestia/*.c adapters/days/*.c adapters/p2p/ticket.c adapters/p2p/word.c
     sinks/audit/*.c sinks/files/descriptor.c sinks/files/format.c sinks/files/output*.c sinks/patterns/*.c sinks/validator/outbox.c
-    services/host/p2p/proof_files.c views/*.c verifier/capsule_page.c
+    services/host/p2p/proof_files.c views/*.c views/tiers/*.c verifier/capsule_page.c
     audit/*.c audit/*/*.c apps/cli/*.c apps/replay/*.c)
 list(TRANSFORM patterns PREPEND ${PROJECT_SOURCE_DIR}/)
 file(GLOB sources CONFIGURE_DEPENDS ${patterns})

@@ -118,7 +118,7 @@ operations! {
     Connect { home: impl AsRef<Path> + Serialize, join: &str, network: &str, key_file: impl AsRef<Path> + Serialize, space: u32, timeout: u32, gas_price: u64, read_budget: u64, full: bool, gateway: &str }
     Balance { owner: &str }
     Events { soft: bool }
-    Upload { public: bool, cipher: &str, copies: u32, days: u32, r#type: &str, readers: &[&str], erasure: &str, lock: &str }
+    Upload { public: bool, cipher: &str, copies: u32, days: u32, r#type: &str, readers: &[&str], erasure: &str, lock: &str, tier: &str }
     Lock { max_fee: u64, dry_run: bool }
     Download { owner: &str, offset: u64, length: u64, replace: bool }
     Delete { all: bool }

@@ -43,7 +43,8 @@ static void gold_is_acknowledged_in_the_log(void **state)
     SEND(200, "x-dsdn-durability: log", "paid", "PUT /orders/1");
     assert_int_equal(unpublished(b), 0);
     bucket_release(b);
-    RIG_OK(space_find(side_start(1)->space, "orders", &b, &rig.error));
+    struct space *elsewhere = side_start(1)->space;
+    RIG_OK(space_find(elsewhere, "orders", &b, &rig.error));
     assert_int_equal(bucket_settings(b)->features.tier, TIER_GOLD);
     bucket_release(b);
 }

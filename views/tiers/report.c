@@ -1,5 +1,5 @@
-/* report_service.c: service levels as text and JSON. */
-#include "views/service_level.h"
+/* report.c: service levels as text and JSON. */
+#include "views/tiers/level.h"
 
 #include "roles/amount.h"
 #include "roles/events.h"
@@ -8,30 +8,30 @@
 
 enum { WHOLE_PPM = 1000000, PPM_PLACES = 4, BPS_PLACES = 2 }; /* places of a percentage */
 
-const char *service_terms(report_words *words, uint8_t tier, char out[SERVICE_TERMS_LEN])
+const char *tier_terms_text(report_words *words, uint8_t tier, char out[TIER_TERMS_LEN])
 {
     const struct tier_terms *terms = &tier_terms[tier];
     const struct report r = {.words = words};
     char percent[AMOUNT_TEXT_LEN], rpo[REPORT_DURATION_LEN], rto[REPORT_DURATION_LEN];
-    (void)snprintf(out, SERVICE_TERMS_LEN, TR(&r, "%s (%s %% available, RPO %s, RTO %s)"), terms->name,
+    (void)snprintf(out, TIER_TERMS_LEN, TR(&r, "%s (%s %% available, RPO %s, RTO %s)"), terms->name,
                    decimal_text(terms->availability_bps, BPS_PLACES, 0, percent),
                    terms->rpo_ms ? report_duration(words, terms->rpo_ms, rpo) : "0",
                    report_duration(words, terms->rto_ms, rto));
     return out;
 }
 
-static bool had_data(const struct service_level *l)
+static bool had_data(const struct tier_level *l)
 {
     return l->covered_ms || l->uncovered_bytes;
 }
 
-static bool any_had_data(const struct service_level levels[TIER_END])
+static bool any_had_data(const struct tier_level levels[TIER_END])
 {
     return had_data(&levels[TIER_GOLD]) || had_data(&levels[TIER_SILVER]) || had_data(&levels[TIER_BRONZE]);
 }
 
 /* Rounded down. */
-static uint64_t availability_ppm(const struct service_level *l)
+static uint64_t availability_ppm(const struct tier_level *l)
 {
     return l->covered_ms ? dsdn_mul_div(l->covered_ms - l->unreadable_ms, WHOLE_PPM, l->covered_ms) : 0;
 }
@@ -59,7 +59,7 @@ static void write_incident(struct dsdn_text *t, const struct incident *incident)
     dsdn_text_close(t, '}');
 }
 
-static void write_level(struct dsdn_text *t, const struct tier_terms *terms, const struct service_level *l)
+static void write_level(struct dsdn_text *t, const struct tier_terms *terms, const struct tier_level *l)
 {
     static const char *const verdicts[] = {"met", "breached", "open", "unknown"};
     dsdn_text_open(t, '{');
@@ -84,7 +84,7 @@ static void write_level(struct dsdn_text *t, const struct tier_terms *terms, con
     dsdn_text_close(t, '}');
 }
 
-void service_levels_write(struct dsdn_text *t, const struct service_level levels[TIER_END])
+void tier_levels_write(struct dsdn_text *t, const struct tier_level levels[TIER_END])
 {
     if (!any_had_data(levels)) return;
     dsdn_text_key(t, "tiers");
@@ -114,22 +114,22 @@ static void tell_incident(const struct report *r, const struct incident *inciden
     }
 }
 
-static const char *verdict_text(const struct report *r, const struct service_level *l)
+static const char *verdict_text(const struct report *r, const struct tier_level *l)
 {
-    if (l->verdict == SERVICE_MET) return TR(r, "met");
-    if (l->verdict == SERVICE_BREACHED) return TR(r, "breached");
-    if (l->verdict == SERVICE_OPEN) return TR(r, "open, because the period is not over");
+    if (l->verdict == LEVEL_MET) return TR(r, "met");
+    if (l->verdict == LEVEL_BREACHED) return TR(r, "breached");
+    if (l->verdict == LEVEL_OPEN) return TR(r, "open, because the period is not over");
     if (!l->covered_ms) return TR(r, "unknown, because no data was covered");
     if (l->lacks_history) return TR(r, "unknown, because this copy of the log begins too late");
     return TR(r, "unknown, because the log stood still for too long");
 }
 
-static void tell_level(const struct report *r, uint8_t tier, const struct service_level *l)
+static void tell_level(const struct report *r, uint8_t tier, const struct tier_level *l)
 {
-    char terms[SERVICE_TERMS_LEN], percent[AMOUNT_TEXT_LEN], times[2][REPORT_DURATION_LEN],
+    char terms[TIER_TERMS_LEN], percent[AMOUNT_TEXT_LEN], times[2][REPORT_DURATION_LEN],
         tokens[2][CLI_TOKENS_LEN];
     report_line(r, "%s", "");
-    report_line(r, TR(r, "Storage tier %s: %s"), service_terms(r->words, tier, terms), verdict_text(r, l));
+    report_line(r, TR(r, "Storage tier %s: %s"), tier_terms_text(r->words, tier, terms), verdict_text(r, l));
     report_line(r, TR(r, "  available         %s %% of %s; unreadable for %s"),
                 decimal_text(availability_ppm(l), PPM_PLACES, 0, percent),
                 report_duration(r->words, l->covered_ms, times[0]),
@@ -149,7 +149,7 @@ static void tell_level(const struct report *r, uint8_t tier, const struct servic
                     (unsigned long long)l->incident_cnt);
 }
 
-void report_service_levels(const struct report *r, const struct service_level levels[TIER_END])
+void report_tier_levels(const struct report *r, const struct tier_level levels[TIER_END])
 {
     if (!any_had_data(levels)) return;
     for (uint8_t tier = TIER_GOLD; tier; tier--)

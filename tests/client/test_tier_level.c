@@ -69,7 +69,7 @@ static void begin_with(uint64_t clock_step_ms, uint64_t rent)
     say("parameter clock_step_ms %lu\nparameter storage_price %u", clock_step_ms, COPY_RENT * 30 * 4096);
     say("parameter rent_grace_ms %lu\nparameter bring_ms %lu\naccount olga 10\naccount oscar 10", 10 * DAY,
         3 * DAY);
-    say("defaults NodeRegistered {'operator': '$olga', 'role': 1, 'zone': 'eu', 'address': 'node.example:1', 'capacity_gb': 100,"
+    say("defaults NodeRegistered {'operator': '$olga', 'role': 1, 'node_class': 0, 'zone': 'eu', 'address': 'node.example:1', 'capacity_gb': 100,"
         "'tls_fingerprint': '%%tls', 'tls_not_after': '@900d', 'binding_expiry': '@900d'}");
     say("defaults ObjectDeclared {'object': '%%film', 'owner': '$oscar'}");
     say("defaults ChunkDeclared {'object': '%%film', 'chunk': '%%part', 'size': 2000, 'leaf_size': 262144, 'leaf_root': '%%part.root'}");
@@ -230,7 +230,7 @@ static void compare_with(struct explorer *explorer, const json_t *tiers)
 
 static bool advance(void *meter, const struct dsdn_state *s, const struct dsdn_header *next)
 {
-    if (next) service_meter_advance(meter, s, next->time_ms);
+    if (next) tier_meter_advance(meter, s, next->time_ms);
     return next && next->time_ms < t.invoice.end_ms;
 }
 
@@ -241,22 +241,22 @@ static void skip_step(void *meter, const struct wallet_step *step)
 
 static void measure(void *meter, const struct dsdn_state *s, const struct dsdn_prepared *batch)
 {
-    assert_true(service_meter_batch(meter, s, batch));
+    assert_true(tier_meter_batch(meter, s, batch));
 }
 
 static void measure_pruned(const struct wallet_log *log)
 {
-    struct service_meter *meter = service_meter_new(t.invoice.owner, t.invoice.start_ms, t.invoice.end_ms);
+    struct tier_meter *meter = tier_meter_new(t.invoice.owner, t.invoice.start_ms, t.invoice.end_ms);
     uint64_t first;
     MUST(wallet_log_find_time(log, JANUARY + t.pruned_before_ms, &first, &error));
     MUST(wallet_replay(
         log, first, &(struct wallet_watcher){t.invoice.owner, advance, skip_step, meter, measure}, &error));
-    service_meter_read(meter, t.invoice.owner, false, t.invoice.levels);
-    service_meter_free(meter);
+    tier_meter_read(meter, t.invoice.owner, false, t.invoice.levels);
+    tier_meter_free(meter);
 }
 
 /* Ends the story.  Without `to`, `from` is a month. */
-static const struct service_level *invoice(uint64_t end_ms, const char *from, const char *to)
+static const struct tier_level *invoice(uint64_t end_ms, const char *from, const char *to)
 {
     struct wallet_log log;
     at(end_ms);
@@ -279,7 +279,7 @@ static const struct service_level *invoice(uint64_t end_ms, const char *from, co
     return t.invoice.levels;
 }
 
-static const struct service_level *january(unsigned tier)
+static const struct tier_level *january(unsigned tier)
 {
     return invoice(32 * DAY, "2026-01", NULL) + tier;
 }
@@ -302,8 +302,8 @@ static void availability_is_judged_to_the_millisecond(void **unused)
             outage(3 * DAY, 1000, tier + 1);
             outage(5 * DAY, 20 * HOUR, tier);
             outage(9 * DAY, allowed_ms[tier] - 1000 + over, tier + 1);
-            const struct service_level *l = january(tier);
-            assert_int_equal(l->verdict, over ? SERVICE_BREACHED : SERVICE_MET);
+            const struct tier_level *l = january(tier);
+            assert_int_equal(l->verdict, over ? LEVEL_BREACHED : LEVEL_MET);
             assert_int_equal(l->covered_ms, 30 * DAY);
             assert_int_equal(l->unreadable_ms, allowed_ms[tier] + over);
             assert_int_equal(l->recovery_ms, 20 * HOUR);
@@ -329,8 +329,8 @@ static void a_repair_is_timed_across_the_start_of_the_month(void **unused)
             store_file(tier);
             outage(27 * DAY, 10 * HOUR, tier + 1);
             repair(30 * DAY, rto_ms[tier] + over);
-            const struct service_level *l = invoice(60 * DAY, "2026-02", NULL) + tier;
-            assert_int_equal(l->verdict, over ? SERVICE_BREACHED : SERVICE_MET);
+            const struct tier_level *l = invoice(60 * DAY, "2026-02", NULL) + tier;
+            assert_int_equal(l->verdict, over ? LEVEL_BREACHED : LEVEL_MET);
             assert_int_equal(l->recovery_ms, rto_ms[tier] + over);
             assert_true(l->incident_cnt == 1 && !l->unreadable_ms &&
                         l->incidents->start_ms == JANUARY + 31 * DAY);
@@ -345,8 +345,8 @@ static void a_copy_that_never_comes_is_a_breach(void **unused)
     declare_file(TIER_GOLD, 1, 4);
     store_chunk("%film", 3);
     at(2 * DAY);
-    const struct service_level *l = invoice(40 * DAY, "2026-02", NULL) + TIER_GOLD;
-    assert_true(l->verdict == SERVICE_BREACHED && l->recovery_ms == 14 * DAY);
+    const struct tier_level *l = invoice(40 * DAY, "2026-02", NULL) + TIER_GOLD;
+    assert_true(l->verdict == LEVEL_BREACHED && l->recovery_ms == 14 * DAY);
     shows("to the end of this report");
 }
 
@@ -356,11 +356,11 @@ static void what_the_log_does_not_cover_is_not_met(void **unused)
     begin();
     store_file(TIER_GOLD);
     outage(DAY + HOUR, HOUR / 2, 4);
-    assert_int_equal(invoice(2 * DAY, "2026-01", NULL)[TIER_GOLD].verdict, SERVICE_OPEN);
+    assert_int_equal(invoice(2 * DAY, "2026-01", NULL)[TIER_GOLD].verdict, LEVEL_OPEN);
     for (uint64_t over = 0; over < 2; over++) {
         begin_with(30 * DAY - 2592000 - over, 100000000);
         store_file(TIER_GOLD);
-        assert_int_equal(january(TIER_GOLD)->verdict, over ? SERVICE_UNKNOWN : SERVICE_MET);
+        assert_int_equal(january(TIER_GOLD)->verdict, over ? LEVEL_UNKNOWN : LEVEL_MET);
     }
     shows("the log stood still for too long");
     for (uint64_t day = 31; day < 40; day += 8) {
@@ -368,7 +368,7 @@ static void what_the_log_does_not_cover_is_not_met(void **unused)
         store_file(TIER_GOLD);
         repair(30 * DAY, 2 * DAY);
         t.pruned_before_ms = day * DAY;
-        assert_int_equal(invoice(60 * DAY, "2026-02", NULL)[TIER_GOLD].verdict, SERVICE_UNKNOWN);
+        assert_int_equal(invoice(60 * DAY, "2026-02", NULL)[TIER_GOLD].verdict, LEVEL_UNKNOWN);
     }
 }
 
@@ -379,7 +379,7 @@ static void a_period_cuts_outages_and_rent(void **unused)
     store_file(TIER_BRONZE);
     outage(9 * DAY - HOUR, 3 * HOUR, 2);
     outage(9 * DAY + 11 * HOUR, 5 * HOUR, 2);
-    const struct service_level *l = invoice(20 * DAY, "2026-01-10", "2026-01-10T12:00:00") + TIER_BRONZE;
+    const struct tier_level *l = invoice(20 * DAY, "2026-01-10", "2026-01-10T12:00:00") + TIER_BRONZE;
     assert_true(l->covered_ms == 12 * HOUR && l->unreadable_ms == 3 * HOUR && l->rent == COPY_RENT);
     shows("total           0.00003 NUSA");
 }
@@ -393,8 +393,8 @@ static void the_owner_causes_no_breach(void **unused)
     by("oscar");
     say("event DeleteRequested {'target': '%%film'}");
     set_status(5 * DAY, 4, "Quarantined");
-    const struct service_level *l = january(TIER_GOLD);
-    assert_true(l->verdict == SERVICE_MET && l->covered_ms == 3 * DAY && !l->incident_cnt);
+    const struct tier_level *l = january(TIER_GOLD);
+    assert_true(l->verdict == LEVEL_MET && l->covered_ms == 3 * DAY && !l->incident_cnt);
 
     begin(); /* the second chunk is never sent */
     declare_file(TIER_GOLD, 2, 4);
@@ -409,7 +409,7 @@ static void the_owner_causes_no_breach(void **unused)
     say("run 12d every=1d");
     set_status(14 * DAY, 4, "Quarantined");
     l = january(TIER_GOLD);
-    assert_true(l->verdict == SERVICE_MET && !l->incident_cnt);
+    assert_true(l->verdict == LEVEL_MET && !l->incident_cnt);
     assert_in_range(l->covered_ms, 4 * DAY, 12 * DAY);
 }
 
@@ -426,7 +426,7 @@ static void a_stripe_is_readable_with_its_data_pieces(void **unused)
     }
     outage(3 * DAY, 5 * HOUR, 2);
     outage(4 * DAY, HOUR, 3);
-    const struct service_level *l = january(TIER_SILVER);
+    const struct tier_level *l = january(TIER_SILVER);
     assert_true(l->unreadable_ms == HOUR && l->recovery_ms == 5 * HOUR && l->rent == 30 * 4 * COPY_RENT);
 }
 
@@ -446,10 +446,10 @@ static void a_bucket_has_the_tier_of_its_head(void **unused)
             1 + tiers[i]);
         outage((2 + i) * DAY + HOUR, HOUR, 1);
     }
-    const struct service_level *l = january(TIER_NONE);
+    const struct tier_level *l = january(TIER_NONE);
     assert_true(l[TIER_SILVER].covered_ms == 2 * DAY && l[TIER_SILVER].incident_cnt == 2);
     assert_true(l[TIER_BRONZE].covered_ms == DAY && !l[TIER_BRONZE].incident_cnt);
-    assert_true(l[TIER_GOLD].verdict == SERVICE_UNKNOWN && l[TIER_GOLD].uncovered_bytes == 3 << 18);
+    assert_true(l[TIER_GOLD].verdict == LEVEL_UNKNOWN && l[TIER_GOLD].uncovered_bytes == 3 << 18);
 }
 
 static void the_worst_incidents_are_listed(void **unused)
@@ -458,7 +458,7 @@ static void the_worst_incidents_are_listed(void **unused)
     begin();
     store_file(TIER_BRONZE);
     for (uint64_t i = 1; i <= INCIDENTS_LISTED + 2; i++) outage(DAY + i * HOUR, i, i == 1 ? 2 : 1);
-    const struct service_level *l = january(TIER_BRONZE);
+    const struct tier_level *l = january(TIER_BRONZE);
     assert_true(l->incident_cnt == INCIDENTS_LISTED + 2 && l->incidents[0].unreadable_ms == 1 &&
                 l->incidents[1].recovery_ms == 4);
     shows("the worst of 52 incidents");

@@ -1,4 +1,4 @@
-#include "views/service_account.h"
+#include "views/tiers/account.h"
 
 #include "roles/amount.h"
 
@@ -8,9 +8,9 @@
 
 enum { WHOLE_BPS = 10000 };
 
-void service_settle(struct service_account *a, const struct service_clock *clock)
+void tier_account_settle(struct tier_account *a, const struct tier_clock *clock)
 {
-    const struct service_totals before = a->settled, now = clock->totals;
+    const struct tier_totals before = a->settled, now = clock->totals;
     uint64_t elapsed_ms = now.elapsed_ms - before.elapsed_ms;
     a->settled = now;
     if (!a->stock.bytes) return;
@@ -24,16 +24,16 @@ void service_settle(struct service_account *a, const struct service_clock *clock
 
 /* ---- incidents ---- */
 
-void service_note_recovery(struct service_account *a, const struct service_clock *clock, uint64_t since_ms)
+void tier_account_note_recovery(struct tier_account *a, const struct tier_clock *clock, uint64_t since_ms)
 {
-    uint64_t earliest_ms = dsdn_capped_sub(clock->start_ms, SERVICE_LOOKBACK_MS);
+    uint64_t earliest_ms = dsdn_capped_sub(clock->start_ms, TIER_LOOKBACK_MS);
     if (clock->now_ms < clock->start_ms) return;
     a->level.lacks_history |= since_ms == clock->first_ms && since_ms > earliest_ms;
     a->incident.recovery_ms = MAX(a->incident.recovery_ms, clock->now_ms - MAX(since_ms, earliest_ms));
 }
 
-void service_note_event(struct service_account *a, const struct service_clock *clock,
-                        struct incident_event event)
+void tier_account_note_event(struct tier_account *a, const struct tier_clock *clock,
+                             struct incident_event event)
 {
     struct incident *i = &a->incident;
     if (clock->now_ms < clock->start_ms) return;
@@ -49,7 +49,7 @@ static bool is_milder(const struct incident *a, const struct incident *b)
                                                 : a->recovery_ms < b->recovery_ms;
 }
 
-static void add_incident(struct service_level *l, const struct incident *incident)
+static void add_incident(struct tier_level *l, const struct incident *incident)
 {
     l->incident_cnt++;
     l->unreadable_ms += incident->unreadable_ms;
@@ -65,7 +65,7 @@ static void add_incident(struct service_level *l, const struct incident *inciden
     l->incidents[l->listed_cnt++] = *incident;
 }
 
-void service_review(struct service_account *a, const struct service_clock *clock)
+void tier_account_review(struct tier_account *a, const struct tier_clock *clock)
 {
     if (a->in_incident == (a->stock.failing != 0)) return;
     a->in_incident = !a->in_incident;
@@ -81,34 +81,33 @@ void service_review(struct service_account *a, const struct service_clock *clock
 /* ---- the period ---- */
 
 /* A period that goes on is breached only if the rest of it cannot make up for that. */
-static enum service_verdict judge(const struct service_level *l, const struct tier_terms *terms,
-                                  const struct service_clock *clock)
+static enum tier_verdict judge(const struct tier_level *l, const struct tier_terms *terms,
+                               const struct tier_clock *clock)
 {
     uint64_t rest_ms = clock->end_ms - clock->now_ms,
              missed_ms = dsdn_capped_sub(clock->first_ms, clock->start_ms);
     uint64_t allowed_ms =
         dsdn_bps_of(l->covered_ms + rest_ms + missed_ms, WHOLE_BPS - (uint64_t)terms->availability_bps);
-    if (l->unreadable_ms > allowed_ms || l->recovery_ms > terms->rto_ms) return SERVICE_BREACHED;
-    if (rest_ms) return SERVICE_OPEN;
-    return l->lacks_history || !l->covered_ms || l->unreadable_ms + l->unseen_ms > allowed_ms
-               ? SERVICE_UNKNOWN
-               : SERVICE_MET;
+    if (l->unreadable_ms > allowed_ms || l->recovery_ms > terms->rto_ms) return LEVEL_BREACHED;
+    if (rest_ms) return LEVEL_OPEN;
+    return l->lacks_history || !l->covered_ms || l->unreadable_ms + l->unseen_ms > allowed_ms ? LEVEL_UNKNOWN
+                                                                                              : LEVEL_MET;
 }
 
-void service_conclude(struct service_account *a, const struct service_clock *clock)
+void tier_account_conclude(struct tier_account *a, const struct tier_clock *clock)
 {
-    struct service_level *l = &a->level;
-    service_settle(a, clock);
+    struct tier_level *l = &a->level;
+    tier_account_settle(a, clock);
     if (a->in_incident) add_incident(l, &a->incident);
     l->lacks_history |= clock->first_ms > clock->start_ms;
     l->uncovered_bytes = a->stock.uncovered_bytes;
     l->rent = (uint64_t)MIN(a->byte_price_ms / GIB_MONTH_MS, UINT64_MAX);
     l->verdict = judge(l, &tier_terms[a->tier], clock);
-    l->credit = l->verdict == SERVICE_BREACHED ? dsdn_bps_of(l->rent, tier_terms[a->tier].credit_bps) : 0;
+    l->credit = l->verdict == LEVEL_BREACHED ? dsdn_bps_of(l->rent, tier_terms[a->tier].credit_bps) : 0;
 }
 
-void service_restart(struct service_account *a, const struct service_clock *clock)
+void tier_account_restart(struct tier_account *a, const struct tier_clock *clock)
 {
-    *a = (struct service_account){.tier = a->tier, .stock = a->stock, .settled = clock->totals};
-    service_review(a, clock);
+    *a = (struct tier_account){.tier = a->tier, .stock = a->stock, .settled = clock->totals};
+    tier_account_review(a, clock);
 }

@@ -1,6 +1,6 @@
-/* service_meter.c: follows the objects that have a tier through the changed rows of each batch.  Row numbers
+/* meter.c: follows the objects that have a tier through the changed rows of each batch.  Row numbers
  * differ between replays, so no result may depend on the order in which objects are looked at. */
-#include "views/service_account.h"
+#include "views/tiers/account.h"
 
 #include "log/bucket_objects.h"
 #include "roles/amount.h"
@@ -36,7 +36,7 @@ struct watched {
     uint8_t tier;
     bool is_head, is_queued, is_short;
     bool troubled; /* something of it was failing before or after this batch */
-    struct service_stock stock;
+    struct tier_stock stock;
     struct slot *slots;
     uint32_t slot_cnt;
     struct watched *next_queued;
@@ -49,15 +49,15 @@ struct customer {
     bool in_arrears;
     uint64_t queued_at; /* the head's sequence when all its objects were last queued */
     LIST_HEAD(, watched) heads, short_objects;
-    struct service_account *accounts[TIER_END];
-    struct service_level *previous[TIER_END];
+    struct tier_account *accounts[TIER_END];
+    struct tier_level *previous[TIER_END];
     struct customer *next;
 };
 
-struct service_meter {
+struct tier_meter {
     const uint8_t *only_owner;
     const struct dsdn_state *s;
-    struct service_clock clock;
+    struct tier_clock clock;
     uint64_t day;
     void *objects, *owners; /* trees of search.h */
     struct customer *customers;
@@ -77,20 +77,20 @@ static int by_owner(const void *a, const void *b)
     return memcmp(a, b, 32);
 }
 
-static struct watched *find_watched(const struct service_meter *m, uint32_t row)
+static struct watched *find_watched(const struct tier_meter *m, uint32_t row)
 {
     struct watched **found = (struct watched **)tfind(&row, &m->objects, by_row);
     return found ? *found : NULL;
 }
 
-static struct customer *find_customer(const struct service_meter *m, const uint8_t owner[32])
+static struct customer *find_customer(const struct tier_meter *m, const uint8_t owner[32])
 {
     struct customer **found = (struct customer **)tfind(owner, &m->owners, by_owner);
     return found ? *found : NULL;
 }
 
 /* Adds a copy of `item` to a tree. */
-static void *insert(struct service_meter *m, void **tree, int (*compare)(const void *, const void *),
+static void *insert(struct tier_meter *m, void **tree, int (*compare)(const void *, const void *),
                     const void *item, size_t size)
 {
     void *copy = malloc(size);
@@ -100,7 +100,7 @@ static void *insert(struct service_meter *m, void **tree, int (*compare)(const v
     return NULL;
 }
 
-static bool note_lease(const struct service_meter *m, struct customer *c)
+static bool note_lease(const struct tier_meter *m, struct customer *c)
 {
     uint32_t row = dsdn_lease_find(m->s, c->owner);
     if (row == DSDN_NO_ROW) return false;
@@ -111,7 +111,7 @@ static bool note_lease(const struct service_meter *m, struct customer *c)
     return changed;
 }
 
-static struct customer *need_customer(struct service_meter *m, const uint8_t owner[32])
+static struct customer *need_customer(struct tier_meter *m, const uint8_t owner[32])
 {
     struct customer *c = find_customer(m, owner), fresh = {.next = m->customers};
     if (c) return c;
@@ -121,7 +121,7 @@ static struct customer *need_customer(struct service_meter *m, const uint8_t own
     return c;
 }
 
-static struct service_account *need_account(struct service_meter *m, struct customer *c, uint8_t tier)
+static struct tier_account *need_account(struct tier_meter *m, struct customer *c, uint8_t tier)
 {
     if (!c->accounts[tier] && (c->accounts[tier] = calloc(1, sizeof *c->accounts[tier])))
         c->accounts[tier]->tier = tier;
@@ -145,15 +145,14 @@ static void free_customer(void *item)
     free(c);
 }
 
-struct service_meter *service_meter_new(const uint8_t *owner, uint64_t start_ms, uint64_t end_ms)
+struct tier_meter *tier_meter_new(const uint8_t *owner, uint64_t start_ms, uint64_t end_ms)
 {
-    struct service_meter *m = malloc(sizeof *m);
-    if (m)
-        *m = (struct service_meter){.only_owner = owner, .clock = {.start_ms = start_ms, .end_ms = end_ms}};
+    struct tier_meter *m = malloc(sizeof *m);
+    if (m) *m = (struct tier_meter){.only_owner = owner, .clock = {.start_ms = start_ms, .end_ms = end_ms}};
     return m;
 }
 
-void service_meter_free(struct service_meter *m)
+void tier_meter_free(struct tier_meter *m)
 {
     if (!m) return;
     tdestroy(m->objects, free_watched);
@@ -163,7 +162,7 @@ void service_meter_free(struct service_meter *m)
 
 /* ---- which objects a batch concerns ---- */
 
-static uint8_t tier_of_bucket(const struct service_meter *m, const struct customer *c, const uint8_t name[32])
+static uint8_t tier_of_bucket(const struct tier_meter *m, const struct customer *c, const uint8_t name[32])
 {
     uint8_t tier = TIER_NONE;
     for (const struct watched *head = c ? LIST_FIRST(&c->heads) : NULL; head; head = LIST_NEXT(head, link))
@@ -173,7 +172,7 @@ static uint8_t tier_of_bucket(const struct service_meter *m, const struct custom
 }
 
 /* Readers ignore `deleted` in the row of a head. */
-static uint8_t tier_in_row(const struct service_meter *m, uint32_t row)
+static uint8_t tier_in_row(const struct tier_meter *m, uint32_t row)
 {
     const struct dsdn_row_object *o = dsdn_object_at(m->s, row);
     if (!dsdn_table_live(&m->s->tables[dsdn_TABLE_object], row) ||
@@ -189,7 +188,7 @@ static uint8_t tier_in_row(const struct service_meter *m, uint32_t row)
                : tier;
 }
 
-static void enqueue(struct service_meter *m, struct watched *w)
+static void enqueue(struct tier_meter *m, struct watched *w)
 {
     if (!w || w->is_queued) return;
     w->is_queued = true;
@@ -198,7 +197,7 @@ static void enqueue(struct service_meter *m, struct watched *w)
 }
 
 /* It stays in the queue, which then takes it out of its account. */
-static void unwatch(struct service_meter *m, struct watched *w)
+static void unwatch(struct tier_meter *m, struct watched *w)
 {
     enqueue(m, w);
     if (w->is_head) LIST_REMOVE(w, link);
@@ -206,7 +205,7 @@ static void unwatch(struct service_meter *m, struct watched *w)
     w->row = DSDN_NO_ROW;
 }
 
-static void watch(struct service_meter *m, uint32_t row, uint8_t tier)
+static void watch(struct tier_meter *m, uint32_t row, uint8_t tier)
 {
     const struct dsdn_row_object *o = dsdn_object_at(m->s, row);
     struct watched fresh = {
@@ -220,7 +219,7 @@ static void watch(struct service_meter *m, uint32_t row, uint8_t tier)
 
 /* Data has the tier of its head, so heads are brought up to date first.  Only a head whose tier changes is
  * queued. */
-static void update_object(struct service_meter *m, uint32_t row, bool heads)
+static void update_object(struct tier_meter *m, uint32_t row, bool heads)
 {
     const struct dsdn_row_object *o = dsdn_object_at(m->s, row);
     struct watched *w = find_watched(m, row);
@@ -236,7 +235,7 @@ static void update_object(struct service_meter *m, uint32_t row, bool heads)
     if (tier) watch(m, row, tier);
 }
 
-static void update_customer(struct service_meter *m, struct customer *c)
+static void update_customer(struct tier_meter *m, struct customer *c)
 {
     struct dsdn_walk walk;
     if (c->queued_at == dsdn_head(m->s)->sequence) return;
@@ -247,14 +246,14 @@ static void update_customer(struct service_meter *m, struct customer *c)
     }
 }
 
-static struct watched *object_of_chunk(const struct service_meter *m, uint32_t chunk)
+static struct watched *object_of_chunk(const struct tier_meter *m, uint32_t chunk)
 {
     bool exists = chunk != DSDN_NO_ROW && dsdn_table_live(&m->s->tables[dsdn_TABLE_chunk], chunk);
     return exists ? find_watched(m, dsdn_chunk_at(m->s, chunk)->object) : NULL;
 }
 
 /* Begins a walk for next_held.  False: the node's status did not change at this time. */
-static bool walk_if_changed(const struct service_meter *m, uint32_t node, struct dsdn_walk *walk)
+static bool walk_if_changed(const struct tier_meter *m, uint32_t node, struct dsdn_walk *walk)
 {
     if (node == DSDN_NO_ROW || dsdn_node_at(m->s, node)->status_ms != m->clock.now_ms) return false;
     dsdn_walk_begin(walk, &m->s->tables[dsdn_TABLE_replica], REPLICAS_BY_NODE, dsdn_node_at(m->s, node)->id,
@@ -262,7 +261,7 @@ static bool walk_if_changed(const struct service_meter *m, uint32_t node, struct
     return true;
 }
 
-static struct watched *next_held(const struct service_meter *m, struct dsdn_walk *walk)
+static struct watched *next_held(const struct tier_meter *m, struct dsdn_walk *walk)
 {
     struct watched *w = NULL;
     for (uint32_t row; !w && (row = dsdn_walk_next(walk)) != DSDN_NO_ROW;)
@@ -270,7 +269,7 @@ static struct watched *next_held(const struct service_meter *m, struct dsdn_walk
     return w;
 }
 
-static void queue_by_objects(struct service_meter *m)
+static void queue_by_objects(struct tier_meter *m)
 {
     const struct dsdn_table *objects = &m->s->tables[dsdn_TABLE_object],
                             *leases = &m->s->tables[dsdn_TABLE_lease];
@@ -284,7 +283,7 @@ static void queue_by_objects(struct service_meter *m)
     for (uint32_t i = 0; i < objects->dirty_cnt; i++) update_object(m, objects->dirty_rows[i], false);
 }
 
-static void queue_by_copies(struct service_meter *m)
+static void queue_by_copies(struct tier_meter *m)
 {
     const struct dsdn_table *chunks = &m->s->tables[dsdn_TABLE_chunk],
                             *nodes = &m->s->tables[dsdn_TABLE_node];
@@ -302,7 +301,7 @@ static void queue_by_copies(struct service_meter *m)
 /* ---- judging an object ---- */
 
 /* How many of its positions count.  A file counts once its owner has delivered all of it. */
-static uint32_t covered_slots(const struct service_meter *m, const struct watched *w)
+static uint32_t covered_slots(const struct tier_meter *m, const struct watched *w)
 {
     if (w->row == DSDN_NO_ROW || w->is_head) return 0;
     const struct dsdn_row_object *o = dsdn_object_at(m->s, w->row);
@@ -329,14 +328,14 @@ static uint64_t paid_bytes(const struct dsdn_state *s, uint32_t object, uint32_t
     return dsdn_rent_size(k->size, 1) * MAX(k->ec_n, 1) * dsdn_object_at(s, object)->rf;
 }
 
-static void judge_slot(const struct service_meter *m, struct watched *w, uint32_t index,
+static void judge_slot(const struct tier_meter *m, struct watched *w, uint32_t index,
                        enum tier_standing standing)
 {
     struct slot *slot = &w->slots[index];
     uint64_t now_ms = m->clock.now_ms;
     bool is_short = standing >= TIER_DEGRADED;
     if (slot->failing && !is_short)
-        service_note_recovery(w->customer->accounts[w->tier], &m->clock, slot->short_since_ms);
+        tier_account_note_recovery(w->customer->accounts[w->tier], &m->clock, slot->short_since_ms);
     if (slot->standing < TIER_DEGRADED) slot->short_since_ms = now_ms;
     bool is_new = !slot->failing && slot->standing != TIER_MET && now_ms != m->clock.first_ms &&
                   now_ms - slot->short_since_ms < DAY_MS;
@@ -361,20 +360,20 @@ static bool grow_slots(struct watched *w, uint32_t cnt)
     return true;
 }
 
-static void judge_object(struct service_meter *m, struct watched *w)
+static void judge_object(struct tier_meter *m, struct watched *w)
 {
-    struct service_account *a = w->customer->accounts[w->tier];
-    const struct service_stock before = w->stock;
+    struct tier_account *a = w->customer->accounts[w->tier];
+    const struct tier_stock before = w->stock;
     uint32_t cnt = covered_slots(m, w);
     if (cnt > w->slot_cnt && !grow_slots(w, cnt)) m->no_memory = true;
     if (w->is_short) LIST_REMOVE(w, link);
     w->is_short = false;
-    w->stock = (struct service_stock){0};
+    w->stock = (struct tier_stock){0};
     for (uint32_t i = 0; i < w->slot_cnt; i++)
         judge_slot(m, w, i, i < cnt ? tier_standing_at(m->s, w->row, i, w->tier) : TIER_ABSENT);
     if (w->is_short) LIST_INSERT_HEAD(&w->customer->short_objects, w, link);
     w->troubled = before.failing || w->stock.failing;
-    service_settle(a, &m->clock);
+    tier_account_settle(a, &m->clock);
     a->stock.bytes += w->stock.bytes - before.bytes;
     a->stock.uncovered_bytes += w->stock.uncovered_bytes - before.uncovered_bytes;
     a->stock.failing += w->stock.failing - before.failing;
@@ -383,13 +382,13 @@ static void judge_object(struct service_meter *m, struct watched *w)
 
 /* ---- the events of incidents ---- */
 
-static void note_event(const struct service_meter *m, const struct watched *w, struct incident_event event)
+static void note_event(const struct tier_meter *m, const struct watched *w, struct incident_event event)
 {
-    if (w && w->troubled) service_note_event(w->customer->accounts[w->tier], &m->clock, event);
+    if (w && w->troubled) tier_account_note_event(w->customer->accounts[w->tier], &m->clock, event);
 }
 
 /* Events about a node or a replica begin with the key of the node or chunk. */
-static void note_events(const struct service_meter *m, const struct dsdn_prepared *batch)
+static void note_events(const struct tier_meter *m, const struct dsdn_prepared *batch)
 {
     struct dsdn_walk walk;
     for (uint32_t i = 0; i < batch->op_cnt; i++) {
@@ -407,9 +406,9 @@ static void note_events(const struct service_meter *m, const struct dsdn_prepare
 /* ---- time ---- */
 
 /* A gap of more than clock_step_ms between batches is an outage of the log. */
-void service_meter_advance(struct service_meter *m, const struct dsdn_state *s, uint64_t time_ms)
+void tier_meter_advance(struct tier_meter *m, const struct dsdn_state *s, uint64_t time_ms)
 {
-    struct service_clock *c = &m->clock;
+    struct tier_clock *c = &m->clock;
     uint64_t from_ms = MAX(c->now_ms, c->start_ms);
     uint64_t seen_until_ms =
         dsdn_capped_add(dsdn_head(s)->time_ms, dsdn_whole(DSDN_SETTING(s, clock_step_ms)));
@@ -420,8 +419,7 @@ void service_meter_advance(struct service_meter *m, const struct dsdn_state *s, 
     if (dsdn_rent_known(s)) c->totals.price_ms += (dsdn_u128)dsdn_storage_price(s) * (c->now_ms - from_ms);
 }
 
-bool service_meter_batch(struct service_meter *m, const struct dsdn_state *s,
-                         const struct dsdn_prepared *batch)
+bool tier_meter_batch(struct tier_meter *m, const struct dsdn_state *s, const struct dsdn_prepared *batch)
 {
     bool troubled = false;
     m->s = s;
@@ -436,7 +434,7 @@ bool service_meter_batch(struct service_meter *m, const struct dsdn_state *s,
     for (struct watched *w; (w = m->queue);) {
         m->queue = w->next_queued;
         w->is_queued = w->troubled = false;
-        service_review(w->customer->accounts[w->tier], &m->clock);
+        tier_account_review(w->customer->accounts[w->tier], &m->clock);
         if (w->row == DSDN_NO_ROW) free_watched(w);
     }
     return !m->no_memory;
@@ -444,20 +442,20 @@ bool service_meter_batch(struct service_meter *m, const struct dsdn_state *s,
 
 /* ---- results ---- */
 
-static void read_level(const struct service_meter *m, const struct customer *c, uint8_t tier,
-                       struct service_level *level)
+static void read_level(const struct tier_meter *m, const struct customer *c, uint8_t tier,
+                       struct tier_level *level)
 {
-    struct service_account a = *c->accounts[tier];
+    struct tier_account a = *c->accounts[tier];
     for (const struct watched *w = LIST_FIRST(&c->short_objects); w; w = LIST_NEXT(w, link))
         for (uint32_t i = 0; w->tier == tier && i < w->slot_cnt; i++)
-            if (w->slots[i].failing) service_note_recovery(&a, &m->clock, w->slots[i].short_since_ms);
-    service_conclude(&a, &m->clock);
+            if (w->slots[i].failing) tier_account_note_recovery(&a, &m->clock, w->slots[i].short_since_ms);
+    tier_account_conclude(&a, &m->clock);
     *level = a.level;
 }
 
-bool service_meter_renew(struct service_meter *m, uint64_t end_ms)
+bool tier_meter_renew(struct tier_meter *m, uint64_t end_ms)
 {
-    struct service_clock next = m->clock;
+    struct tier_clock next = m->clock;
     next.start_ms = m->clock.end_ms;
     next.end_ms = end_ms;
     for (struct customer *c = m->customers; c; c = c->next)
@@ -465,19 +463,19 @@ bool service_meter_renew(struct service_meter *m, uint64_t end_ms)
             if (!c->accounts[tier]) continue;
             if (!c->previous[tier] && !(c->previous[tier] = malloc(sizeof *c->previous[tier]))) return false;
             read_level(m, c, tier, c->previous[tier]);
-            service_restart(c->accounts[tier], &next);
+            tier_account_restart(c->accounts[tier], &next);
         }
     m->clock = next;
     return true;
 }
 
-bool service_meter_knows(const struct service_meter *m, const uint8_t owner[32])
+bool tier_meter_knows(const struct tier_meter *m, const uint8_t owner[32])
 {
     return find_customer(m, owner) != NULL;
 }
 
-void service_meter_read(const struct service_meter *m, const uint8_t owner[32], bool previous,
-                        struct service_level levels[TIER_END])
+void tier_meter_read(const struct tier_meter *m, const uint8_t owner[32], bool previous,
+                     struct tier_level levels[TIER_END])
 {
     const struct customer *c = find_customer(m, owner);
     memset(levels, 0, TIER_END * sizeof *levels);
