@@ -55,6 +55,7 @@ is_available() {
     lab) "$tests_folder/../scripts/lab" run true ;;
     browser) [ -d "$tests_folder/browser/node_modules" ] && type -P node && type -P "${CHROMIUM:-chromium}" ;;
     wasi) [ -e /usr/lib/wasm32-wasi/libc.a ] && type -P clang ;;
+    wallycore) cmp "$tests_folder/../examples/hidden-receipt/requirements.txt" "${XDG_CACHE_HOME:-$HOME/.cache}/dsdn/proofs/.from" ;;
     postgres) compgen -G '/usr/lib/postgresql/*/bin/postgres' ;;
     */*) [ -e "$1" ] ;;
     *) PATH=$PATH:/usr/sbin:/sbin type -P "$1" ;;
