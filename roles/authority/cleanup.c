@@ -11,6 +11,7 @@
 
 enum {
     REMOVE_WAIT_MS = 3600000, /* for a node to remove a deleted replica itself; leave_ms if that is less */
+    REMOVE_WAIT_MIN_MS = 60000, /* nodes await settlement, which on a devnet takes as long as leave_ms */
     ERASE_WAIT_MS = 7 * 86400000,
     ERASE_EVERY_MS = 600000, /* so that erasures share their batches */
     ERASED_OBJECTS = 256     /* in one look */
@@ -29,7 +30,8 @@ bool cleanup_chunk_due(const struct dsdn_state *s, uint64_t time_ms, uint32_t ch
     uint64_t gone_ms = dsdn_query_gone_since(s, chunk);
     if (!dsdn_chunk_held(dsdn_chunk_at(s, chunk)))
         return dsdn_rows_erasable(s) && erasure_due(gone_ms, time_ms);
-    return dsdn_time_after(gone_ms, MIN(DSDN_SETTING(s, leave_ms), REMOVE_WAIT_MS)) <= time_ms;
+    int64_t wait_ms = MIN(DSDN_SETTING(s, leave_ms), REMOVE_WAIT_MS);
+    return dsdn_time_after(gone_ms, MAX(wait_ms, REMOVE_WAIT_MIN_MS)) <= time_ms;
 }
 
 /* A bucket's head has no chunks, and is in use until its lease ends. */

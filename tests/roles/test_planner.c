@@ -421,6 +421,18 @@ static void delete_file(uint32_t object)
     dsdn_object_edit(s, object)->deleted = 1;
 }
 
+static void nodes_have_at_least_a_minute_to_remove_deleted_replicas(void **unused)
+{
+    (void)unused;
+    load_state((struct dsdn_bulk){.files = 1, .chunks = 1, .chunk_size = MIB});
+    s->parameters[DSDN_PARAMETER_leave_ms] = 10 * SECOND;
+    delete_file(0);
+    for (int i = 0; i < 59; i++) batch_after(SECOND);
+    assert_int_equal(SEEN(replica_removed), 0);
+    run(2 * MINUTE);
+    assert_int_equal(SEEN(replica_removed), 3);
+}
+
 static void rows_are_erased_a_week_after_they_are_gone(void **unused)
 {
     enum { DELETED, HEAD, KEPT };
@@ -478,6 +490,7 @@ int main(void)
         TEST(a_batch_does_not_overfill_a_node),
         TEST(an_owner_reserves_two_large_chunks_beside_small_ones),
         TEST(a_chunk_that_every_node_declines_is_offered_less_often),
+        TEST(nodes_have_at_least_a_minute_to_remove_deleted_replicas),
         TEST(rows_are_erased_a_week_after_they_are_gone),
         TEST(an_erased_row_returns_the_deposit_that_it_took),
     };
