@@ -204,11 +204,11 @@ static void fees_count_once_they_recur(void **unused)
 
 static void nightly_backups_count_from_the_first_day_until_they_are_stopped(void **unused)
 {
-    const struct path web = sub(&rig.home, "backups/web.sh"), mail = sub(&rig.home, "backups/mail.sh");
     (void)unused;
     open_with_files(6);
     succeeds(dsdn_set_renewal(rig.client, true, no_error()));
     leave_for_rent(100 * TOKEN);
+    const struct path web = sub(&rig.home, "backups/web.sh"), mail = sub(&rig.home, "backups/mail.sh");
     assert_int_equal(mkdir(sub(&rig.home, "backups").text, 0700), 0);
     spew(web.text, (const uint8_t *)"", 0);
     spew(mail.text, (const uint8_t *)"", 0);

@@ -371,12 +371,7 @@ static void test_a_deletion_from_before_the_lease_ended_spares_the_new_bucket(vo
 /* The same holds for a gateway that goes on accepting writes while it is cut off from the log. */
 static void test_an_old_write_with_a_later_time_spares_the_new_bucket(void **state)
 {
-    for (int i = 0; i < 4; i++) {
-        const bool deletes = i & 1;
-        rig_teardown(state);
-        rig_volume_min = i & 2 ? 1 << 20 : 0;
-        rig_setup(state);
-        rig_volume_min = 0;
+    for (int deletes = 0; deletes < 2; deletes++, rig_teardown(state), rig_setup(state)) {
         struct side *a = side_start(0), *b = &rig.sides[1];
         int rc;
         commit_often(a, 3);

@@ -33,7 +33,7 @@ WRAP(const char *, mux_link_failure, (const struct mux_link *link))
     return NULL;
 }
 
-WRAP(void, mux_link_close, (struct mux_link *link))
+WRAP(void, mux_link_close, (struct mux_link * link))
 {
     free(link);
 }
@@ -43,7 +43,7 @@ static void free_call(uv_handle_t *timer)
     free(timer);
 }
 
-WRAP(void, mux_call_cancel, (struct mux_call *call))
+WRAP(void, mux_call_cancel, (struct mux_call * call))
 {
     if (call) uv_close((uv_handle_t *)&call->timer, free_call);
 }
@@ -62,7 +62,7 @@ static void respond(uv_timer_t *timer)
 }
 
 WRAP(struct mux_call *, mux_call_start,
-     (struct mux_link *link, const struct mux_request *request,
+     (struct mux_link * link, const struct mux_request *request,
       void (*done)(void *self, const struct mux_response *response), void *self))
 {
     struct mux_call *call = malloc(sizeof *call);
