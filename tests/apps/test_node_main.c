@@ -42,6 +42,11 @@ INSTEAD(int, node_compute, (const struct node_options *o, const char *folder, co
 }
 
 static const struct field fields[] = {
+    OWN("da-rpc-url DA_RPC_URL", CLI_TEXT, 0, 0),
+    OWN("da-namespace DA_NAMESPACE", CLI_TEXT, 0, 0),
+    OWN("da-token-file DA_TOKEN_FILE", CLI_TEXT, 0, 0),
+    OWN("coordinator-data COORDINATOR_DATA", CLI_TEXT, 0, 0),
+    OWN("coordinator-port COORDINATOR_PORT", CLI_SMALL, 1, 65534),
     PLAIN("data -d DSDN_NODE_DATA", node.host.data),
     PLAIN("genesis -g DSDN_GENESIS", node.host.genesis),
     PLAIN("genesis-hash", node.genesis_hash),
