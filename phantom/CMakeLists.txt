@@ -20,6 +20,7 @@ part(rules phantom_crypto dsdn_statemachine)
 part(seat phantom_dag phantom_rules)
 part(duties phantom_seat)
 part(wallet phantom_rules PkgConfig::JANSSON)
+part(signer phantom_seat phantom_wallet dsdn_net)
 
 # The programs that read any log know Phantom's catalogue.
 add_library(phantom_views STATIC views/register.c)
@@ -33,7 +34,7 @@ foreach(program dsdn-replay dsdn-mirror dsdn-reference)
   target_compile_definitions(${program} PRIVATE DSDN_PHANTOM)
 endforeach()
 
-part(node phantom_duties phantom_wallet dsdn_service_host PkgConfig::LMDB)
+part(node phantom_duties phantom_signer dsdn_service_host PkgConfig::LMDB)
 target_link_libraries(dsdn-replay PRIVATE phantom_node) # for the source dag:DIR
 
 add_executable(dsdn-dag-node apps/node/main.c)
@@ -41,11 +42,17 @@ target_link_libraries(dsdn-dag-node PRIVATE phantom_node dsdn_cli)
 add_executable(dsdn-miner apps/miner/main.c)
 target_link_libraries(dsdn-miner PRIVATE phantom_node dsdn_cli)
 
-# dsdn-signer links neither the node nor its client.
 file(GLOB wallet_sources CONFIGURE_DEPENDS apps/wallet/*.c)
 add_library(phantom_keyring STATIC apps/keyring/keys.c apps/keyring/drafts.c)
 target_link_libraries(phantom_keyring PUBLIC phantom_wallet dsdn_cli PRIVATE dsdn_sinks)
 add_executable(dsdn-wallet ${wallet_sources})
 target_link_libraries(dsdn-wallet PRIVATE phantom_keyring phantom_node)
-add_executable(dsdn-signer apps/signer/main.c)
-target_link_libraries(dsdn-signer PRIVATE phantom_keyring)
+add_executable(dsdn-signer apps/signer/main.c apps/signer/serve.c)
+target_link_libraries(dsdn-signer PRIVATE phantom_keyring phantom_node) # of the node, only home.c
+
+# The programs also have the names phantom-node, phantom-miner and phantom-signer.
+foreach(program dsdn-dag-node dsdn-miner dsdn-signer)
+  string(REGEX REPLACE ".*-" "phantom-" link ${program})
+  add_custom_command(TARGET ${program} POST_BUILD
+                     COMMAND ${CMAKE_COMMAND} -E create_symlink ${program} $<TARGET_FILE_DIR:${program}>/${link})
+endforeach()

@@ -183,6 +183,10 @@ static void sign_alone(struct phantom_duties *d, struct phantom_session *s)
     struct phantom_musig_session musig;
     struct map alone = {0};
     add(&alone, (uint32_t)s->me);
+    if (d->signer) {
+        if (phantom_seat_sign(d->signer, phantom_attest_statement(s->network, &s->link), s->signature)) s->finished = alone;
+        return;
+    }
     if (make_nonce(d, s) && begin_musig(s, alone, s->nonce, keys, &group, &musig) && use_nonce(d, s, &musig, partial) &&
         phantom_musig_finish(s->signature, partial, 1, &musig, NULL))
         s->finished = alone;

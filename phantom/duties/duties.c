@@ -19,7 +19,12 @@ int phantom_duties_new(const struct phantom_duties_host *host, const struct phan
     d->retry_ms = options->retry_ms ? options->retry_ms : DEFAULT_RETRY_MS;
     d->has_key = options->key != NULL;
     if (options->key) d->key = *options->key;
-    if (options->attest_secret) {
+    d->signer = options->signer;
+    if (d->signer) {
+        d->host.send = NULL;
+        memcpy(d->attest_point + 1, d->signer->attest_key, 32);
+        d->attests = host->batch_hash != NULL;
+    } else if (options->attest_secret) {
         memcpy(d->attest_secret, options->attest_secret, 32);
         if (!phantom_point_even(d->attest_point, d->attest_secret)) {
             phantom_duties_free(d);
@@ -48,17 +53,26 @@ void phantom_duties_submit(struct phantom_duties *d, uint32_t shard, uint16_t ty
     if (!phantom_event_encode(type, event, payload, sizeof payload, &len, NULL)) d->host.submit(d->host.self, shard, type, payload, len);
 }
 
+static bool prove_ticket(struct phantom_duties *d, const uint8_t network[32])
+{
+    if (d->signer) return phantom_seat_sign(d->signer, phantom_seed_statement(PHANTOM_SIGN_TICKET, network, d->seed), d->proof);
+    phantom_ticket_prove(&d->key, network, d->seed, d->proof);
+    return true;
+}
+
 static void heartbeat(struct phantom_duties *d, const struct dsdn_state *hub, uint64_t now_ms)
 {
     const struct phantom_row_seat *seat = phantom_seat_row(hub, d->key.public_key);
     if (!seat || !phantom_seat_eligible(hub, seat) || phantom_ticket(hub, phantom_epoch(hub), seat->key)) return;
     if (!d->heartbeat_due_ms || !dsdn_equal32(d->seed, phantom_seating(hub)->seed)) {
         memcpy(d->seed, phantom_seating(hub)->seed, 32);
-        phantom_ticket_prove(&d->key, dsdn_head(hub)->genesis, d->seed, d->proof);
+        d->has_proof = false;
     } else if (now_ms < d->heartbeat_due_ms) {
         return;
     }
     d->heartbeat_due_ms = now_ms + d->retry_ms;
+    if (!d->has_proof) d->has_proof = prove_ticket(d, dsdn_head(hub)->genesis);
+    if (!d->has_proof) return;
     phantom_duties_submit(d, PHANTOM_HUB, PHANTOM_TYPE_seat_heartbeat,
                           &(struct phantom_ev_seat_heartbeat){d->key.public_key, d->seed, {d->proof, sizeof d->proof}});
 }

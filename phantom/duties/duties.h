@@ -29,6 +29,8 @@ struct phantom_duties_options {
     const struct dsdn_sign_key *key; /* the seat key, copied; NULL: only post evidence */
     const uint8_t *attest_secret;    /* 32 bytes, copied; NULL: do not attest */
     uint32_t retry_ms;               /* time after which an event or message counts as lost; 0 selects 2000 */
+    /* Borrowed.  It signs instead of both keys, and takes part in no MuSig2 session, so the seat attests alone. */
+    const struct phantom_seat_signer *signer;
 };
 
 struct phantom_duties;

@@ -22,10 +22,12 @@ struct phantom_duties {
     uint64_t retry_ms;
     bool has_key, attests;
     struct dsdn_sign_key key;
+    const struct phantom_seat_signer *signer;
     uint8_t attest_secret[32], attest_point[33]; /* the point has an even y */
 
     uint8_t seed[32], proof[DSDN_VRF_PROOF_LEN]; /* of the latest heartbeat */
     uint64_t heartbeat_due_ms;                   /* 0: there was none */
+    bool has_proof;
     struct {
         uint64_t payouts, due_ms; /* seating.payouts at the latest search, and the time of the next */
     } claims[PHANTOM_SHARDS_MAX];

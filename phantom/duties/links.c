@@ -161,15 +161,25 @@ static void offer(struct phantom_links *l, const struct dsdn_state *destination,
         l->host.submit(l->host.self, (uint32_t)phantom_profile(destination)->shard, type, l->event, len);
 }
 
+static bool make_signature(const struct phantom_links *l, const uint8_t genesis[32], struct phantom_link_name name,
+                           const uint8_t hash[32], uint8_t signature[64])
+{
+    uint8_t digest[32];
+    if (l->host.signer)
+        return phantom_seat_sign(l->host.signer, phantom_vote_statement(PHANTOM_SIGN_LINK, genesis, name.epoch, name.sequence, hash), signature);
+    phantom_signers_message(genesis, name, hash, digest);
+    dsdn_sign(&l->key, digest, signature);
+    return true;
+}
+
 static void sign(struct phantom_links *l, const struct dsdn_state *s, struct phantom_link_name name, const uint8_t hash[32],
                  struct attempt *attempt)
 {
-    uint8_t digest[32], signature[64];
+    uint8_t signature[64];
     uint32_t len;
     struct phantom_ev_link_signed e = {name.sequence, name.epoch, l->key.public_key, hash, signature};
     if (!l->has_key || phantom_link_signed_judge(s, &e) || !due(l, attempt, name.epoch)) return;
-    phantom_signers_message(dsdn_head(s)->genesis, name, hash, digest);
-    dsdn_sign(&l->key, digest, signature);
+    if (!make_signature(l, dsdn_head(s)->genesis, name, hash, signature)) return;
     if (phantom_event_encode(PHANTOM_TYPE_link_signed, &e, l->event, sizeof l->event, &len, NULL)) return;
     l->host.submit(l->host.self, (uint32_t)phantom_profile(s)->shard, PHANTOM_TYPE_link_signed, l->event, len);
 }

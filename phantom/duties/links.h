@@ -7,6 +7,7 @@
 #define PHANTOM_DUTIES_LINKS_H
 
 #include "phantom/rules/catalogue.h"
+#include "phantom/seat/statement.h"
 #include "statemachine/engine.h"
 
 struct phantom_links_host {
@@ -15,6 +16,7 @@ struct phantom_links_host {
     const struct dsdn_state *(*state)(void *self, uint32_t shard);
     /* Submits an event (version 1).  It may be lost.  It must not apply a batch before it returns. */
     void (*submit)(void *self, uint32_t shard, uint16_t type, const uint8_t *payload, uint32_t len);
+    const struct phantom_seat_signer *signer; /* NULL: the key signs */
 };
 
 struct phantom_links;

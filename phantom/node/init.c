@@ -1,7 +1,7 @@
 #include "phantom/node/init.h"
 
 #include "phantom/crypto/blake3.h"
-#include "phantom/node/home.h"
+#include "phantom/node/remote.h"
 #include "phantom/wallet/address.h"
 
 #include <sodium.h>
@@ -22,13 +22,28 @@ static int new_profile(const struct phantom_init *init, struct phantom_row_profi
     return DSDN_OK;
 }
 
+/* Only the public keys can be used afterwards. */
+static int open_keys(const struct phantom_init *init, const uint8_t network[32], struct phantom_home_keys *keys, struct dsdn_error *error)
+{
+    struct phantom_remote *remote;
+    if (!init->signer && !phantom_remote_is_used(init->dir)) return phantom_home_keys(init->dir, true, keys, error);
+    if (phantom_home_has(init->dir, "genesis.json"))
+        return dsdn_fail(error, DSDN_E_EXISTS, "%.200s already belongs to a network; `run --signer` changes its signer", init->dir);
+    if (!init->genesis)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "--signer needs --genesis; for a new network, first run `init` on the signer's directory, and use its genesis.json");
+    int rc = phantom_remote_open(init->dir, init->signer, network, keys, &remote, error);
+    phantom_remote_close(remote);
+    return rc;
+}
+
 int phantom_init(const struct phantom_init *init, uint8_t network[32], uint8_t seat[32], struct dsdn_error *error)
 {
     struct dsdn_genesis genesis = {0};
     struct phantom_row_profile profile;
     struct phantom_home_keys keys;
     int rc = init->genesis ? phantom_home_load_genesis(init->genesis, &genesis, &profile, error) : new_profile(init, &profile, error);
-    if (!rc) rc = phantom_home_keys(init->dir, true, &keys, error);
+    if (!rc) rc = open_keys(init, genesis.hash, &keys, error);
     if (!rc) memcpy(seat, keys.seat.public_key, 32);
     if (!rc && !init->genesis) rc = phantom_genesis_make(&genesis, &profile, seat, 1, error);
     if (!rc) rc = phantom_home_save_genesis(init->dir, &genesis, error);

@@ -7,6 +7,7 @@
 struct phantom_init {
     const char *dir;
     const char *genesis; /* the file of an existing network; NULL: a new one, in which this node has the only seat */
+    const char *signer;  /* socket of the signer that holds the keys; may be NULL */
     /* For a new network; each may be NULL. */
     const char *constants; /* for phantom_home_set_constants */
     const char *note;      /* a text, whose hash goes into the genesis */

@@ -174,8 +174,9 @@ static int open_duties(struct phantom_node *n, struct dsdn_error *error)
 {
     const struct phantom_duties_host host = {
         .self = n, .state = duty_state, .submit = duty_submit, .send = duty_send, .batch_hash = duty_batch_hash, .random = duty_random};
-    const struct phantom_duties_options options = {.key = &n->keys.seat, .attest_secret = n->keys.attest.secret};
-    const struct phantom_links_host links = {.self = n, .state = duty_state, .submit = duty_submit};
+    const struct phantom_seat_signer *signer = phantom_remote_signer(n->remote);
+    const struct phantom_duties_options options = {.key = &n->keys.seat, .attest_secret = n->keys.attest.secret, .signer = signer};
+    const struct phantom_links_host links = {.self = n, .state = duty_state, .submit = duty_submit, .signer = signer};
     int rc = phantom_duties_new(&host, &options, &n->duties, error);
     return rc ? rc : phantom_links_new(&links, &n->keys.seat, 0, &n->links, error);
 }
@@ -190,7 +191,10 @@ static int open_home(struct phantom_node *n, struct dsdn_error *error)
     if (!phantom_home_has(dir, "genesis.json"))
         return dsdn_fail(error, DSDN_E_NOT_FOUND, "%.200s is not a node's directory; create one with `dsdn-dag-node init`", dir);
     int rc = phantom_home_load_genesis(phantom_home_path(dir, "genesis.json", path), &n->genesis, &profile, error);
-    if (!rc) rc = phantom_home_keys(dir, false, &n->keys, error);
+    if (!rc) rc = phantom_remote_open(dir, n->options->signer, n->genesis.hash, &n->keys, &n->remote, error);
+    if (n->remote && phantom_home_has(dir, "seat.key"))
+        dsdn_line(&n->options->lines, DSDN_WARN, "signer", "the signer holds this seat's keys; remove seat.key and attest.key from %s", dir);
+    phantom_remote_tick(n->remote, &n->options->lines);
     return rc ? rc : phantom_home_mkdir(phantom_home_path(dir, "shards", path), error);
 }
 
@@ -266,6 +270,7 @@ static void close_node(struct phantom_node *n)
     if (n->duties) phantom_duties_free(n->duties);
     if (n->links) phantom_links_free(n->links);
     loop_close(&n->loop);
+    phantom_remote_close(n->remote);
     dsdn_genesis_free(&n->genesis);
     sodium_memzero(&n->keys, sizeof n->keys);
 }
@@ -310,6 +315,7 @@ static int serve(struct phantom_node *n, struct dsdn_error *error)
         }
         if (!is_due(&tick_ms, TICK_MS)) continue;
         uint64_t since_ns = phantom_clock_ns();
+        phantom_remote_tick(n->remote, &n->options->lines);
         if (is_due(&duties_ms, DUTIES_MS) && !is_catching_up(n, &applied)) {
             phantom_duties_tick(n->duties, clock_ticks());
             phantom_links_tick(n->links, clock_ticks());

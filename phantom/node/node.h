@@ -11,6 +11,7 @@
 #include "phantom/node/download.h"
 #include "phantom/node/home.h"
 #include "phantom/node/peers.h"
+#include "phantom/node/remote.h"
 #include "phantom/node/replica.h"
 #include "services/host/openapi.h"
 
@@ -32,6 +33,7 @@ struct phantom_node_options {
     const char *http, *listen; /* HOST:PORT of the routes, and for peers */
     const char *address;       /* at which others reach `listen`; NULL: the same */
     const char *join;          /* addresses of nodes, separated by commas; may be NULL */
+    const char *signer;        /* socket of the seat's signer; NULL: as the directory says */
     bool light, keep_vertices;
     uint32_t witness_ms; /* 0: 1000 in the hub and 250 in other shards */
     uint64_t checkpoint_every;
@@ -43,6 +45,7 @@ struct phantom_node {
     const struct phantom_node_options *options;
     struct dsdn_genesis genesis; /* of the hub */
     struct phantom_home_keys keys;
+    struct phantom_remote *remote; /* NULL: the keys are files */
     char address[PHANTOM_HOST_CAP];
     struct loop loop;
     struct phantom_peers *peers;

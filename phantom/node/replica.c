@@ -265,6 +265,7 @@ static int open_seat(struct phantom_replica *r, struct dsdn_error *error)
                                       .invalid = on_invalid,
                                       .admit = on_admit};
     struct phantom_seat_options options = {.key = &n->keys.seat, .witness_ms = n->options->witness_ms, .batches_only = n->options->light};
+    options.signer = phantom_remote_signer(n->remote);
     if (!options.witness_ms) options.witness_ms = r->shard == PHANTOM_HUB ? HUB_WITNESS_MS : SHARD_WITNESS_MS;
     if (n->options->keep_vertices) options.patience_ms = KEEPER_PATIENCE_MS;
     int rc = phantom_vertices_first_epoch(r->store, &options.first_epoch, error);
@@ -289,6 +290,7 @@ int phantom_replica_open(struct phantom_node *node, uint32_t shard, const struct
     r->catalogue = phantom_catalogue;
     r->catalogue.check = timed_check;
     int rc = open_files(r, genesis, error);
+    if (!rc) rc = phantom_remote_add_shard(node->remote, shard, genesis, error);
     if (!rc) rc = open_seat(r, error);
     if (!rc) dsdn_line(&node->options->lines, DSDN_INFO, "shards", "following shard %u from batch %" PRIu64, shard, r->log.next);
     if (rc) phantom_replica_close(r);
@@ -324,6 +326,7 @@ static void tell_stall(struct phantom_replica *r, uint64_t now_ms)
     uint64_t waited_ms = now_ms - r->grown_ms;
     if (!r->grown_ms || r->log.next != r->grown_to) {
         if (r->stalled) dsdn_line(&n->options->lines, DSDN_INFO, "shards", "shard %u continues after %" PRIu64 " s", r->shard, waited_ms / 1000);
+        r->has_grown = r->grown_ms != 0;
         r->grown_to = r->log.next;
         r->grown_ms = now_ms;
         r->stalled = false;

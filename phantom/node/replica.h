@@ -19,7 +19,7 @@ struct phantom_replica {
 
     uint64_t epoch, pruned_ms;
     uint64_t grown_to, grown_ms; /* the length of the log, and since when it has that */
-    bool stalled;
+    bool has_grown, stalled;
     struct dsdn_buffer bitmap;
     struct dsdn_buffer unfinished; /* what is counted in the metrics once its batch is on disk */
 };

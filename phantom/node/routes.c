@@ -1,5 +1,7 @@
 #include "phantom/node/routes.h"
 
+#include "phantom/rules/shards/shard.h"
+
 #include <inttypes.h>
 
 enum { RESPONSE_MAX = 64 << 20, BODY_MAX = 1 << 20, MINT_BODY_MAX = 4 << 10 };
@@ -89,6 +91,46 @@ static void route_genesis(void *self, struct dsdn_request *r)
     dsdn_answer_text(r, 200, "application/json", &t);
 }
 
+static void route_shard_genesis(void *self, struct dsdn_request *r)
+{
+    struct phantom_node *n = self;
+    const struct phantom_replica *replica = phantom_route_replica(n, r);
+    struct dsdn_genesis derived = {0};
+    struct dsdn_error error;
+    struct dsdn_text t;
+    if (!replica) return;
+    if (replica->shard != PHANTOM_HUB && phantom_shard_genesis(phantom_node_hub(n), replica->shard, &derived, &error)) {
+        dsdn_answer_error(r, 503, "BUSY", error.message);
+        return;
+    }
+    const struct dsdn_genesis *genesis = derived.bytes ? &derived : &n->genesis;
+    phantom_route_begin(&t);
+    dsdn_text_member_hex(&t, "hash", genesis->hash, 32);
+    dsdn_text_member_hex(&t, "payload", genesis->bytes, genesis->len);
+    phantom_route_finish(r, 200, &t);
+    dsdn_genesis_free(&derived);
+}
+
+/* NULL: the node is ready. */
+static const char *why_not_ready(const struct phantom_node *n)
+{
+    const struct phantom_replica *hub = n->replicas[PHANTOM_HUB];
+    const char *problem = phantom_remote_problem(n->remote);
+    if (problem) return problem;
+    return hub->has_grown && !hub->stalled ? NULL : "the node is waiting for the hub's next batch";
+}
+
+static void route_ready(void *self, struct dsdn_request *r)
+{
+    const char *problem = why_not_ready(self);
+    struct dsdn_text t;
+    phantom_route_begin(&t);
+    dsdn_text_key(&t, "ready");
+    dsdn_text_bool(&t, !problem);
+    if (problem) dsdn_text_member_string(&t, "reason", problem);
+    phantom_route_finish(r, problem ? 503 : 200, &t);
+}
+
 static void write_metric(struct dsdn_text *t, const char *name, bool is_counter, const char *help, double value)
 {
     dsdn_text_format(t, "# TYPE pc_node_%s %s\n# HELP pc_node_%s %s\npc_node_%s%s %.15g\n", name, is_counter ? "counter" : "gauge", name, help,
@@ -126,6 +168,7 @@ static void route_metrics(void *self, struct dsdn_request *r)
     write_metric(&t, "forking_seats", false, "Seats that are known to have forked in the current epochs.", (double)forkers);
     write_metric(&t, "peers", false, "Connected peers.", phantom_peers_count(n->peers));
     write_metric(&t, "verify_seconds", true, "Time spent in stateless checks.", (double)phantom_replica_check_ns() / 1e9);
+    write_metric(&t, "ready", false, "1 if the hub advances and the seat can sign.", !why_not_ready(n));
     write_stages(n, &t);
     phantom_histogram_write(&n->finality, "pc_node_finality_seconds", "Time from a submission at this node to its certificate.", &t);
     phantom_vertices_write_metrics(&n->reads, &t);
@@ -144,10 +187,14 @@ static void route_metrics(void *self, struct dsdn_request *r)
 
 static const struct page pages[] = {
     {{GET("/health", page_health)}, PAGE_HEALTH},
+    {{GET("/ready", route_ready)}, "getReady", "Whether the hub advances and the seat can sign", .type = "application/json",
+     .statuses = "200 503", .schema = "SeatReady", .failure = "SeatReady"},
     {{GET("/status", route_status)}, "getStatus", "The node's keys and peers, and where each of its shards stands",
      PAGE_JSON("{network:hex profile:string seat_key:hex attest_key:hex address:string? peers:integer shards:[{shard:integer genesis:hex "
                "first:decimal sequence:decimal certified:decimal index:decimal epoch:decimal state_root:hex? seats:integer seated:boolean}]}")},
     {{GET("/genesis", route_genesis)}, "getGenesis", "The hub's genesis file", PAGE_JSON(SCHEMA_EVENT)},
+    {{GET("/shards/{shard}/genesis", route_shard_genesis), .params = {SHARD}},
+     "getShardGenesis", "The encoded genesis of a shard", PAGE_JSON("{hash:hex payload:string}")},
     {{GET("/metrics", route_metrics)}, PAGE_METRICS},
     {{POST("/shards/{shard}/events", phantom_route_submit, BODY_MAX), .params = {SHARD, WAIT, {"type", DSDN_PARAM_TEXT}}},
      "submitEvent", "Submits an event; with `type`, the body is the payload's bytes instead", OUTCOME, .body = SCHEMA_EVENT},
@@ -177,6 +224,7 @@ static const struct page pages[] = {
 const struct dsdn_route *phantom_routes(struct openapi *openapi)
 {
     static const struct schema schemas[] = {
+        {"SeatReady", "{ready:boolean reason:string?}"},
         {"Outcome", "{id:hex status:string outcome:string? message:string? sequence:decimal? index:decimal?}"}, {NULL, NULL}};
     return openapi_routes(openapi, "dsdn-dag-node", pages, schemas);
 }

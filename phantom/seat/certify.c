@@ -15,6 +15,7 @@ struct tally {
     struct phantom_members members;
     uint8_t percent;
     int position;
+    bool voted;
     struct buffer batch; /* empty until it is derived */
     uint8_t hash[32];
     uint64_t derived_ms;
@@ -63,6 +64,34 @@ static void write_own(struct phantom_seat *seat, const struct tally *tally, uint
     phantom_out_add(seat, &tally->ballots[tally->position], sizeof(struct ballot));
 }
 
+static bool sign(struct phantom_seat *seat, const struct tally *tally, uint64_t sequence, uint8_t signature[64])
+{
+    const struct phantom_seat_signer *signer = seat->options.signer;
+    uint32_t epoch = (uint32_t)tally->epoch;
+    uint8_t message[32];
+    if (signer)
+        return phantom_seat_sign(signer, phantom_vote_statement(PHANTOM_SIGN_BATCH, seat->genesis, epoch, sequence, tally->hash), signature);
+    dsdn_certificate_message(seat->genesis, epoch, sequence, tally->hash, message);
+    if (!seat->options.skip_signatures) dsdn_sign(&seat->key, message, signature);
+    return true;
+}
+
+static bool vote(struct phantom_seat *seat, struct tally *tally, uint64_t sequence)
+{
+    struct ballot *own = &tally->ballots[tally->position];
+    if (seat->now_ms < seat->ballot_retry_ms) return false;
+    if (!sign(seat, tally, sequence, own->signature)) {
+        seat->ballot_retry_ms = seat->now_ms + seat->options.retry_ms;
+        return false;
+    }
+    memcpy(own->hash, tally->hash, 32);
+    tally->voted = true;
+    tally->signers |= position_bit(tally->position);
+    write_own(seat, tally, sequence);
+    phantom_out_broadcast(seat);
+    return true;
+}
+
 void phantom_certify_begin(struct phantom_seat *seat)
 {
     const struct dsdn_batch *batch = &seat->prepared.batch;
@@ -70,16 +99,17 @@ void phantom_certify_begin(struct phantom_seat *seat)
     if (!tally || !phantom_buffer_add(seat, &tally->batch, batch->bytes, batch->len)) return;
     memcpy(tally->hash, batch->hash, 32);
     tally->derived_ms = seat->now_ms;
-    if (tally->position < 0) return;
+    if (tally->position >= 0) vote(seat, tally, batch->header.sequence);
+}
 
-    struct ballot *own = &tally->ballots[tally->position];
-    uint8_t message[32];
-    memcpy(own->hash, batch->hash, 32);
-    dsdn_certificate_message(seat->genesis, (uint32_t)tally->epoch, batch->header.sequence, batch->hash, message);
-    if (!seat->options.skip_signatures) dsdn_sign(&seat->key, message, own->signature);
-    tally->signers |= position_bit(tally->position);
-    write_own(seat, tally, batch->header.sequence);
-    phantom_out_broadcast(seat);
+void phantom_certify_tick(struct phantom_seat *seat)
+{
+    bool voted = false;
+    for (uint64_t sequence = seat->certified; sequence < seat_applied(seat); sequence++) {
+        struct tally *tally = *slot_of(seat, sequence);
+        if (tally->position >= 0 && !tally->voted) voted |= vote(seat, tally, sequence);
+    }
+    if (voted) phantom_seat_settle(seat);
 }
 
 void phantom_certify_resend(struct phantom_seat *seat, uint32_t peer)
@@ -87,7 +117,7 @@ void phantom_certify_resend(struct phantom_seat *seat, uint32_t peer)
     uint64_t first = seat->peers[peer].certified > seat->certified ? seat->peers[peer].certified : seat->certified;
     for (uint64_t sequence = first; sequence < seat_applied(seat) && sequence - first < RESEND_MAX; sequence++) {
         const struct tally *tally = *slot_of(seat, sequence);
-        if (tally->position < 0 || seat->now_ms - tally->derived_ms < seat->options.retry_ms / 2 || !phantom_may_serve(seat, peer)) continue;
+        if (!tally->voted || seat->now_ms - tally->derived_ms < seat->options.retry_ms / 2 || !phantom_may_serve(seat, peer)) continue;
         write_own(seat, tally, sequence);
         phantom_serve(seat, peer);
     }

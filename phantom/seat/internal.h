@@ -121,6 +121,7 @@ struct phantom_seat {
     struct dsdn_error failure;
     bool started, auditing, unsynced;
     uint64_t now_ms, made_ms, witness_due_ms, status_due_ms, sync_due_ms, inserted_ms;
+    uint64_t vertex_retry_ms, ballot_retry_ms; /* the signer has failed, and is not asked again before these times */
 
     struct epoch epoch;
     struct pool pool;
@@ -190,6 +191,9 @@ bool phantom_store_vertex(struct phantom_seat *seat, uint64_t epoch, const uint8
 bool phantom_store_payload(struct phantom_seat *seat, const uint8_t id[32], struct dsdn_view *payload);
 void phantom_store_add(struct phantom_seat *seat, const struct phantom_vertex *v, struct dsdn_view payload,
                        const struct phantom_step *step);
+/* The latest vertex that went to the signer.  The first function syncs, and the second appends the payload. */
+void phantom_store_ask(struct phantom_seat *seat, const struct phantom_vertex *v, struct dsdn_view payload);
+bool phantom_store_asked(struct phantom_seat *seat, uint64_t number, struct phantom_vertex *v, struct buffer *payload);
 void phantom_store_sync(struct phantom_seat *seat);
 void phantom_store_damaged(struct phantom_seat *seat, const uint8_t id[32], const char *problem);
 
@@ -249,6 +253,8 @@ int phantom_derive_adopt(struct phantom_seat *seat, struct dsdn_view batch, cons
 /* certify.c */
 /* Keeps the batch in seat->prepared until it has a certificate, and signs it.  Call it before the batch changes the epoch. */
 void phantom_certify_begin(struct phantom_seat *seat);
+/* Signs the batches that the signer has missed. */
+void phantom_certify_tick(struct phantom_seat *seat);
 void phantom_certify_flush(struct phantom_seat *seat);
 void phantom_certify_resend(struct phantom_seat *seat, uint32_t peer);
 int phantom_on_signature(struct phantom_seat *seat, uint32_t peer, struct dsdn_view body, struct dsdn_error *error);

@@ -72,22 +72,54 @@ static void send_newest(struct phantom_seat *seat, uint32_t peer)
     else phantom_serve(seat, peer);
 }
 
-static void make(struct phantom_seat *seat, struct phantom_vertex *v)
+static struct dsdn_view own_payload(const struct phantom_seat *seat)
 {
+    return (struct dsdn_view){seat->scratch.bytes, seat->scratch.len};
+}
+
+/* Makes an unsigned vertex, if it is the time for one. */
+static bool compose(struct phantom_seat *seat, struct phantom_vertex *v, bool *witness)
+{
+    *v = (struct phantom_vertex){.epoch = seat->epoch.id};
+    if (!plan(seat, v, witness)) return false;
+    memcpy(v->genesis, seat->genesis, 32);
+    memcpy(v->seat, seat->key.public_key, 32);
     seat->scratch.len = 0;
     if (v->number || seat->epoch.members.cnt == 1) phantom_pool_take(seat, &seat->scratch);
-    struct dsdn_view payload = {seat->scratch.bytes, seat->scratch.len};
-    if (seat_stopped(seat) || phantom_payload_decode(payload.bytes, payload.len, &seat->payload, &seat->failure)) return;
+    struct dsdn_view payload = own_payload(seat);
+    if (seat_stopped(seat) || phantom_payload_decode(payload.bytes, payload.len, &seat->payload, &seat->failure)) return false;
     phantom_payload_root(&seat->payload, v->root);
     v->event_cnt = (uint16_t)seat->payload.cnt;
     v->coins = toss_coins(seat, v);
-    if (seat->options.skip_signatures) phantom_vertex_identify(v);
-    else phantom_vertex_sign(v, &seat->key);
+    if (seat->options.signer) phantom_store_ask(seat, v, payload);
+    return !seat_stopped(seat);
+}
 
+/* A signer whose response was lost may have signed.  So a number that went to it never gets another vertex, even after a crash. */
+static bool recall(struct phantom_seat *seat, struct phantom_vertex *v)
+{
+    const struct record *own = &seat->epoch.tips[seat->epoch.position];
+    seat->scratch.len = 0;
+    return seat->options.signer && phantom_store_asked(seat, own->step.len ? own->vertex.number + 1 : 0, v, &seat->scratch) &&
+           !phantom_insert_match(seat, v, own_payload(seat), &seat->failure);
+}
+
+static bool sign(struct phantom_seat *seat, struct phantom_vertex *v)
+{
+    const struct phantom_seat_signer *signer = seat->options.signer;
+    if (signer || seat->options.skip_signatures) phantom_vertex_identify(v);
+    else phantom_vertex_sign(v, &seat->key);
+    return !signer || phantom_seat_sign(signer, phantom_vertex_statement(v), v->signature);
+}
+
+static bool publish(struct phantom_seat *seat, const struct phantom_vertex *v)
+{
     struct dsdn_error error = DSDN_ERROR_INIT;
-    int rc = phantom_insert(seat, NO_PEER, 0, v, payload, &error);
+    int rc = phantom_insert(seat, NO_PEER, 0, v, own_payload(seat), &error);
+    if (rc == DSDN_E_AGAIN && seat->options.signer) return false; /* a recalled mint cannot always be checked */
     if (rc && !seat_stopped(seat)) dsdn_fail(&seat->failure, rc, "the seat cannot insert its own vertex: %s", error.message);
     if (!rc) send_newest(seat, NO_PEER);
+    return !rc;
 }
 
 void phantom_make_tick(struct phantom_seat *seat)
@@ -95,12 +127,14 @@ void phantom_make_tick(struct phantom_seat *seat)
     struct epoch *epoch = &seat->epoch;
     if (epoch->position < 0 || (epoch->shunned & position_bit(epoch->position))) return;
     if (seat_applied(seat) - seat->certified >= UNCERTIFIED_MAX / 2) return;
-    struct phantom_vertex v = {.epoch = epoch->id};
-    bool witness;
-    if (!plan(seat, &v, &witness)) return;
-    memcpy(v.genesis, seat->genesis, 32);
-    memcpy(v.seat, seat->key.public_key, 32);
-    make(seat, &v);
+    if (seat->now_ms < seat->vertex_retry_ms) return;
+    struct phantom_vertex v;
+    bool witness = true;
+    if (!recall(seat, &v) && !compose(seat, &v, &witness)) return;
+    if (!sign(seat, &v) || !publish(seat, &v)) {
+        seat->vertex_retry_ms = seat->now_ms + seat->options.retry_ms;
+        return;
+    }
 
     seat->counters.made++;
     seat->made_ms = seat->now_ms;

@@ -198,7 +198,8 @@ static bool wake(struct phantom_seat *seat, uint64_t now_ms)
 
 int phantom_seat_tick(struct phantom_seat *seat, uint64_t now_ms, struct dsdn_error *error)
 {
-    static void (*const jobs[])(struct phantom_seat *) = {phantom_pool_tick, phantom_make_tick, phantom_pull_tick, phantom_catch_up_tick};
+    static void (*const jobs[])(struct phantom_seat *) = {phantom_pool_tick, phantom_certify_tick, phantom_make_tick,
+                                                          phantom_pull_tick, phantom_catch_up_tick};
     wake(seat, now_ms);
     for (size_t i = 0; i < sizeof jobs / sizeof jobs[0] && !seat_stopped(seat); i++) jobs[i](seat);
     if (seat->now_ms >= seat->sync_due_ms) {

@@ -12,6 +12,7 @@
 #define PHANTOM_SEAT_SEAT_H
 
 #include "phantom/rules/vertex.h"
+#include "phantom/seat/statement.h"
 #include "statemachine/engine.h"
 
 #define PHANTOM_PEERS_MAX   256u                        /* the caller numbers its peers from 0 */
@@ -25,6 +26,7 @@
 enum phantom_store_kind {
     PHANTOM_STORE_HEADER = 'h',  /* by vertex id: the header, and what the commit rule computed for it */
     PHANTOM_STORE_PAYLOAD = 'p', /* by vertex id: the payload, if it has events */
+    PHANTOM_STORE_ASKED = 'a',   /* under 32 zeros: header and payload of the latest vertex that went to the signer */
     PHANTOM_STORE_ORDER = 'o'    /* by position in the order of insertion: the vertex id */
 };
 
@@ -85,6 +87,7 @@ struct phantom_seat_options {
     uint64_t first_epoch;            /* in earlier epochs it only follows, because the store has lost what it signed in them */
     bool batches_only;               /* while not in the committee, fetch certified batches and no vertices */
     bool skip_signatures;            /* for simulations: neither sign nor verify, and do not call `check` */
+    const struct phantom_seat_signer *signer; /* borrowed; NULL: `key` signs */
 };
 
 struct phantom_seat;

@@ -124,6 +124,27 @@ void phantom_store_add(struct phantom_seat *seat, const struct phantom_vertex *v
     put(seat, PHANTOM_STORE_HEADER, v->id, seat->stored.bytes, seat->stored.len);
 }
 
+static const uint8_t asked_name[32];
+
+void phantom_store_ask(struct phantom_seat *seat, const struct phantom_vertex *v, struct dsdn_view payload)
+{
+    uint8_t header[PHANTOM_VERTEX_HEADER_MAX];
+    seat->stored.len = 0;
+    phantom_buffer_add(seat, &seat->stored, header, phantom_vertex_encode(v, header));
+    phantom_buffer_add(seat, &seat->stored, payload.bytes, payload.len);
+    put(seat, PHANTOM_STORE_ASKED, asked_name, seat->stored.bytes, seat->stored.len);
+    phantom_store_sync(seat);
+}
+
+bool phantom_store_asked(struct phantom_seat *seat, uint64_t number, struct phantom_vertex *v, struct buffer *payload)
+{
+    struct dsdn_view value;
+    if (!get(seat, seat->epoch.id, PHANTOM_STORE_ASKED, asked_name, &value)) return false;
+    if (phantom_vertex_decode(value.bytes, value.len, v, &seat->failure) || v->number != number) return false;
+    size_t header_len = phantom_vertex_header_len(v);
+    return phantom_buffer_add(seat, payload, value.bytes + header_len, value.len - header_len) != NULL;
+}
+
 void phantom_store_sync(struct phantom_seat *seat)
 {
     if (!seat->unsynced || seat_stopped(seat)) return;

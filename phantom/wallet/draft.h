@@ -149,6 +149,14 @@ void phantom_draft_write(const struct phantom_draft *draft, struct dsdn_text *te
 /* phantom_draft_read includes phantom_draft_check. */
 int phantom_draft_read(struct phantom_draft *draft, const void *text, size_t len, struct dsdn_error *error);
 
+/* The same two for a value within other JSON. */
+void phantom_draft_to_json(const struct phantom_draft *draft, struct dsdn_text *text);
+int phantom_draft_from_json(struct phantom_draft *draft, const json_t *root, struct dsdn_error *error);
+
+/* phantom_draft_pays_back returns the path of an output's address if that derives from `keys`, and otherwise NULL. */
+const struct phantom_path *phantom_draft_pays_back(const struct phantom_draft *draft, const struct phantom_keys *keys,
+                                                   const struct phantom_address *to);
+
 /* phantom_draft_show describes for a person everything that a signature would authorize.  A key is shown as
  * the signer's own only if it derives from `keys`. */
 void phantom_draft_show(const struct phantom_draft *draft, const struct phantom_keys *keys, struct dsdn_text *text);

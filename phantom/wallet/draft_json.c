@@ -100,7 +100,7 @@ static void write_list(const struct phantom_draft *draft, struct dsdn_text *t, c
     dsdn_text_close(t, ']');
 }
 
-void phantom_draft_write(const struct phantom_draft *draft, struct dsdn_text *t)
+void phantom_draft_to_json(const struct phantom_draft *draft, struct dsdn_text *t)
 {
     uint8_t id[32];
     phantom_draft_id(draft, id);
@@ -121,6 +121,11 @@ void phantom_draft_write(const struct phantom_draft *draft, struct dsdn_text *t)
     write_list(draft, t, "musig", draft->policy.member_cnt, write_member);
     write_list(draft, t, "preimages", draft->preimage_cnt, write_preimage);
     dsdn_text_close(t, '}');
+}
+
+void phantom_draft_write(const struct phantom_draft *draft, struct dsdn_text *t)
+{
+    phantom_draft_to_json(draft, t);
     dsdn_text_line(t);
 }
 
@@ -248,23 +253,30 @@ static void read_members(struct phantom_fields *f, const json_t *root, struct ph
     read_list(f, root, draft, "preimages", PHANTOM_PREDICATE_LEAVES, "preimage", read_preimage);
 }
 
-int phantom_draft_read(struct phantom_draft *draft, const void *text, size_t len, struct dsdn_error *error)
+int phantom_draft_from_json(struct phantom_draft *draft, const json_t *root, struct dsdn_error *error)
 {
-    if (len > PHANTOM_DRAFT_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "a draft has at most 256 KiB");
-    struct dsdn_json_document document;
-    struct phantom_fields f = {"invalid draft", error, dsdn_json_load(&document, text, len, error)};
-    if (f.rc) return f.rc;
+    struct phantom_fields f = {"invalid draft", error, 0};
     uint8_t stated[32], id[32];
     memset(draft, 0, sizeof *draft);
-    const char *format = json_string_value(GET(document.root, "format"));
+    const char *format = json_string_value(GET(root, "format"));
     if (!format || strcmp(format, FORMAT) != 0)
         f.rc = dsdn_fail(error, DSDN_E_FORMAT, "this is not a Phantom draft: \"format\" is not " FORMAT);
-    read_members(&f, document.root, draft);
-    phantom_field_hex(&f, document.root, "id", stated, 32);
-    dsdn_json_unload(&document);
+    read_members(&f, root, draft);
+    phantom_field_hex(&f, root, "id", stated, 32);
     if (f.rc) return f.rc;
     phantom_draft_id(draft, id);
     if (!dsdn_equal32(id, stated))
         return dsdn_fail(error, DSDN_E_CHECKSUM, "the draft was changed or damaged: its contents do not match its id");
     return phantom_draft_check(draft, error);
+}
+
+int phantom_draft_read(struct phantom_draft *draft, const void *text, size_t len, struct dsdn_error *error)
+{
+    if (len > PHANTOM_DRAFT_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "a draft has at most 256 KiB");
+    struct dsdn_json_document document;
+    int rc = dsdn_json_load(&document, text, len, error);
+    if (rc) return rc;
+    rc = phantom_draft_from_json(draft, document.root, error);
+    dsdn_json_unload(&document);
+    return rc;
 }

@@ -20,6 +20,14 @@ static const struct phantom_path *own_path(const struct phantom_draft *draft, co
     return path && phantom_keys_point(keys, path, point) && dsdn_equal32(point + 1, key) ? path : NULL;
 }
 
+/* Only the chains that a restored wallet searches count as the signer's own. */
+const struct phantom_path *phantom_draft_pays_back(const struct phantom_draft *draft, const struct phantom_keys *keys,
+                                                   const struct phantom_address *to)
+{
+    const struct phantom_path *path = to->silent || to->kind ? NULL : own_path(draft, keys, to->lock);
+    return path && path->chain <= PHANTOM_CHAIN_PAYOUT ? path : NULL;
+}
+
 static void show_bond_key(const struct phantom_draft *draft, const struct phantom_keys *keys, const char *label,
                           const uint8_t key[32], enum phantom_chain chain, struct dsdn_text *t)
 {
@@ -71,10 +79,8 @@ static void show_output(const struct phantom_draft *draft, const struct phantom_
     else
         dsdn_text_format(t, "Pays       %s PC to %s", phantom_amount(output->value).text, address);
 
-    /* Only the chains that a restored wallet searches count as the signer's own. */
-    const struct phantom_path *path = to->silent || to->kind ? NULL : own_path(draft, keys, to->lock);
-    if (path && path->chain <= PHANTOM_CHAIN_PAYOUT)
-        dsdn_text_format(t, " (your %s key %u)", phantom_chain_names[path->chain], path->index);
+    const struct phantom_path *path = phantom_draft_pays_back(draft, keys, to);
+    if (path) dsdn_text_format(t, " (your %s key %u)", phantom_chain_names[path->chain], path->index);
     if (!to->silent && phantom_policy_locks(&draft->policy, to->kind, to->lock))
         dsdn_text_format(t, " (back to the same policy)");
     if (to->shard != draft->shard) dsdn_text_format(t, " in shard %u", to->shard);

@@ -39,7 +39,7 @@ static void watch_checksum(const struct phantom_keys *keys, uint8_t checksum[32]
     phantom_tagged_hash(checksum, "Phantom/watch", parts, sizeof parts / sizeof *parts);
 }
 
-void phantom_keys_write_watch(const struct phantom_keys *keys, struct dsdn_text *text)
+void phantom_keys_to_json(const struct phantom_keys *keys, struct dsdn_text *text)
 {
     dsdn_text_open(text, '{');
     dsdn_text_member_string(text, "format", WATCH_FORMAT);
@@ -55,7 +55,34 @@ void phantom_keys_write_watch(const struct phantom_keys *keys, struct dsdn_text 
     watch_checksum(keys, checksum);
     dsdn_text_member_hex(text, "checksum", checksum, 8);
     dsdn_text_close(text, '}');
+}
+
+void phantom_keys_write_watch(const struct phantom_keys *keys, struct dsdn_text *text)
+{
+    phantom_keys_to_json(keys, text);
     dsdn_text_line(text);
+}
+
+int phantom_keys_from_json(struct phantom_keys *keys, const json_t *root, struct dsdn_error *error)
+{
+    *keys = (struct phantom_keys){0};
+    uint8_t point[33], stated[8], checksum[32];
+    const char *format = json_string_value(json_object_get(root, "format"));
+    bool known = format && strcmp(format, WATCH_FORMAT) == 0;
+    bool valid = dsdn_json_hex(json_object_get(root, "scan_secret"), keys->scan_secret, 32) &&
+                 dsdn_json_hex(json_object_get(root, "checksum"), stated, 8) &&
+                 phantom_point_of(point, keys->scan_secret);
+    for (int role = 0; valid && role < PHANTOM_ROLE_CNT; role++) {
+        const json_t *account = json_object_get(root, phantom_role_names[role]);
+        valid = dsdn_json_hex(json_object_get(account, "key"), keys->accounts[role].point, 33) &&
+                dsdn_json_hex(json_object_get(account, "chain_code"), keys->accounts[role].chain_code, 32) &&
+                phantom_point_valid(keys->accounts[role].point);
+    }
+    watch_checksum(keys, checksum);
+    if (!known) return dsdn_fail(error, DSDN_E_FORMAT, "this is not the output of `dsdn-signer export`");
+    if (!valid || memcmp(stated, checksum, 8) != 0 || !phantom_keys_derive_chains(keys))
+        return dsdn_fail(error, DSDN_E_CHECKSUM, "the public keys are damaged; export or restore them again");
+    return 0;
 }
 
 int phantom_keys_read_watch(struct phantom_keys *keys, const void *text, size_t len, struct dsdn_error *error)
@@ -63,25 +90,9 @@ int phantom_keys_read_watch(struct phantom_keys *keys, const void *text, size_t 
     struct dsdn_json_document document;
     int rc = dsdn_json_load(&document, text, len, error);
     if (rc) return rc;
-    *keys = (struct phantom_keys){0};
-    uint8_t point[33], stated[8], checksum[32];
-    const char *format = json_string_value(json_object_get(document.root, "format"));
-    bool known = format && strcmp(format, WATCH_FORMAT) == 0;
-    bool valid = dsdn_json_hex(json_object_get(document.root, "scan_secret"), keys->scan_secret, 32) &&
-                 dsdn_json_hex(json_object_get(document.root, "checksum"), stated, 8) &&
-                 phantom_point_of(point, keys->scan_secret);
-    for (int role = 0; valid && role < PHANTOM_ROLE_CNT; role++) {
-        const json_t *account = json_object_get(document.root, phantom_role_names[role]);
-        valid = dsdn_json_hex(json_object_get(account, "key"), keys->accounts[role].point, 33) &&
-                dsdn_json_hex(json_object_get(account, "chain_code"), keys->accounts[role].chain_code, 32) &&
-                phantom_point_valid(keys->accounts[role].point);
-    }
+    rc = phantom_keys_from_json(keys, document.root, error);
     dsdn_json_unload(&document);
-    watch_checksum(keys, checksum);
-    if (!known) return dsdn_fail(error, DSDN_E_FORMAT, "this is not the output of `dsdn-signer export`");
-    if (!valid || memcmp(stated, checksum, 8) != 0 || !phantom_keys_derive_chains(keys))
-        return dsdn_fail(error, DSDN_E_CHECKSUM, "the public keys are damaged; export or restore them again");
-    return 0;
+    return rc;
 }
 
 static int cipher_key(uint8_t key[32], const struct secret_file *file, struct dsdn_view passphrase,
@@ -185,7 +196,7 @@ static int read_secret(struct secret_file *file, const char *path, struct dsdn_e
     int fd, rc = dsdn_io_open(&dsdn_io_system, path, O_RDONLY, 0, &fd, error);
     if (rc == DSDN_E_NOT_FOUND)
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "this wallet is watch-only; write a draft (`draft create`, or --draft FILE) and sign it with dsdn-signer");
+                         "this wallet is watch-only; write a draft (`draft create`, or --draft FILE) and sign it with dsdn-signer, or use --signer");
     if (rc) return rc;
     if (fstat(fd, &status) != 0 || status.st_mode & 077)
         rc = dsdn_fail(error, DSDN_E_USAGE, "other users have access to %s; run chmod 600 on it", path);

@@ -7,6 +7,7 @@
 #define PHANTOM_WALLET_KEYS_H
 
 #include "log/json.h"
+#include "log/json_value.h"
 #include "phantom/wallet/bip32.h"
 
 #define PHANTOM_SEED_TEXT_CAP 68u
@@ -65,7 +66,9 @@ bool phantom_keys_point(const struct phantom_keys *keys, const struct phantom_pa
 bool phantom_keys_secret(const struct phantom_keys *keys, const struct phantom_path *path,
                          const uint8_t key[32], uint8_t secret[32]);
 
-/* The contents of watch.json. */
+/* The contents of watch.json: as a value within other JSON, and as a whole text. */
+void phantom_keys_to_json(const struct phantom_keys *keys, struct dsdn_text *text);
+int phantom_keys_from_json(struct phantom_keys *keys, const json_t *root, struct dsdn_error *error);
 void phantom_keys_write_watch(const struct phantom_keys *keys, struct dsdn_text *text);
 int phantom_keys_read_watch(struct phantom_keys *keys, const void *text, size_t len, struct dsdn_error *error);
 int phantom_keys_import(struct phantom_keys *keys, const char *path, struct dsdn_error *error);

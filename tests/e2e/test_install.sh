@@ -30,6 +30,7 @@ for program in dsdn dsdn-agent storage-cli dsdn-node dsdn-ingress dsdn-s3 dsdn-m
         grep -q -- "$program" moved/share/$completion || fail "$completion completes nothing"
     done
 done
+for link in ${phantom[0]:+phantom-node phantom-miner phantom-signer}; do succeeds "moved/bin/$link" --version; done
 [ -x moved/libexec/dsdn/dsdn-guest ] || fail "dsdn-guest is not installed"
 [ ! -x "$build/bin/dsdn-lan" ] || [ -x moved/libexec/dsdn/dsdn-lan ] || fail "dsdn-lan is not installed"
 succeeds moved/bin/dsdn-replay generate --seed 1 --events 2000 -o log.dsdn

@@ -118,7 +118,7 @@ static void fuzz_session(uint32_t kind, struct seats_event changed)
     for (int i = 0; i < 2; i++) {
         const struct phantom_duties_host host = {attestors[i], linked_state, on_submit, on_send, on_batch_hash, on_random};
         const struct chain_account attest = chain_account(SEATS_ATTEST + attestors[i]->number);
-        CHECK(!phantom_duties_new(&host, &(struct phantom_duties_options){&attestors[i]->key, attest.secret, 0}, &duties[i], NULL));
+        CHECK(!phantom_duties_new(&host, &(struct phantom_duties_options){&attestors[i]->key, attest.secret, 0, NULL}, &duties[i], NULL));
         phantom_duties_tick(duties[i], 1);
     }
     if (changed.len > AT_SENDER + 64) {

@@ -47,7 +47,7 @@ target_link_libraries(test_phantom_payjoin_commands PRIVATE phantom_mocked_walle
 target_link_options(test_phantom_pow_keys PRIVATE
                     LINKER:--wrap=randomx_get_flags,--wrap=randomx_alloc_cache,--wrap=randomx_init_cache,--wrap=randomx_release_cache
                     LINKER:--wrap=randomx_create_vm,--wrap=randomx_destroy_vm,--wrap=randomx_calculate_hash)
-target_sources(test_phantom_signer PRIVATE ${PROJECT_SOURCE_DIR}/phantom/apps/signer/main.c)
+target_sources(test_phantom_signer PRIVATE ${PROJECT_SOURCE_DIR}/phantom/apps/signer/main.c ${PROJECT_SOURCE_DIR}/phantom/apps/signer/serve.c)
 target_link_libraries(test_phantom_signer PRIVATE phantom_keyring)
 target_link_options(test_phantom_signer PRIVATE LINKER:--wrap=main,--wrap=isatty)
 foreach(program node miner)

@@ -41,6 +41,18 @@ stop_devnet() {
     wait "$devnet" || fail "the devnet ended with status $?"
 }
 
+start_signer() { # ARGUMENT...: returns when it listens, and sets $signer
+    rm -f signer.log
+    phantom-signer "$@" 2>signer.log </dev/null &
+    signer=$!
+    pids+=("$signer")
+    await file_has listening signer.log || fail "the signer does not listen: $(<signer.log)"
+}
+
+kill_signer() {
+    { kill -9 "$signer" && wait "$signer"; } 2>/dev/null
+}
+
 wallet() { # NAME ARGUMENT...: it must succeed
     ends 0 dsdn-wallet "${@:2}" --wallet "$1"
 }

@@ -54,7 +54,7 @@ static inline void linked_submit(void *self, uint32_t shard, uint16_t type, cons
 static inline void linked_restart(struct linked *net)
 {
     for (struct linked_node *node = net->nodes; node < net->nodes + net->node_cnt; node++) {
-        struct phantom_links_host host = {node, linked_state, linked_submit};
+        struct phantom_links_host host = {node, linked_state, linked_submit, NULL};
         phantom_links_free(node->links);
         CHAIN_MUST(phantom_links_new(&host, &node->key, 2000, &node->links, &chain_error));
     }

@@ -180,6 +180,11 @@ static void test_a_wallet_changes_its_network_only_by_a_rescan(void **state)
     run(0, "spendable  10 PC", "balance");
     node->network = 2;
     run(3, "another network", "pay %s 1", payee(0));
+    run(3, "another network", "draft create d.json %s 1", payee(0));
+    run(3, "another network", "balance");
+    run(3, "another network", "history");
+    run(3, "another network", "unbond %064d", 1);
+    run(3, "another network", "receive 1 --listen 127.0.0.1:0");
     run(0, "spendable  10 PC", "balance --rescan");
     run(0, "Paid 1 PC", "pay %s 1", payee(0));
     assert_int_equal(node->applied.genesis[0], 2);

@@ -125,7 +125,7 @@ static bool nonce_file(char path[512])
     return entry != NULL;
 }
 
-#define NONCE_IS_GONE(draft) FAILS(try_sign(&alice, draft, 1, &dsdn_io_system), DSDN_E_NOT_FOUND, "already used")
+#define NONCE_IS_GONE(draft) FAILS(try_sign(&alice, draft, 1, &dsdn_io_system), DSDN_E_NOT_FOUND, "already used, or was lost in a restart or logout")
 
 static void test_a_restored_backup_does_not_bring_a_nonce_back(void **state)
 {

@@ -85,7 +85,7 @@ static void start(uint32_t n)
     const struct phantom_duties_host host = {&net->nodes[n], on_state, on_submit, on_send, on_batch_hash, on_random};
     const struct chain_account attest = chain_account(SEATS_ATTEST + n);
     phantom_duties_free(t.duties[n]);
-    CHAIN_MUST(phantom_duties_new(&host, &(struct phantom_duties_options){&net->nodes[n].key, attest.secret, RETRY_MS}, &t.duties[n], &chain_error));
+    CHAIN_MUST(phantom_duties_new(&host, &(struct phantom_duties_options){&net->nodes[n].key, attest.secret, RETRY_MS, NULL}, &t.duties[n], &chain_error));
 }
 
 static void step(void)
@@ -634,13 +634,13 @@ static void test_an_attestor_needs_its_key_and_the_log_but_no_peers(void **state
     struct linked_node *leader = &net->nodes[seats[0]];
     struct phantom_duties_host host = {leader, on_state, on_submit, NULL, NULL, NULL};
     assert_int_equal(
-        phantom_duties_new(&host, &(struct phantom_duties_options){&leader->key, zero, 0}, &d, NULL),
+        phantom_duties_new(&host, &(struct phantom_duties_options){&leader->key, zero, 0, NULL}, &d, NULL),
         DSDN_E_USAGE);
     host.random = on_random;
-    assert_int_equal(phantom_duties_new(&host, &(struct phantom_duties_options){NULL, zero, 0}, &d, NULL),
+    assert_int_equal(phantom_duties_new(&host, &(struct phantom_duties_options){NULL, zero, 0, NULL}, &d, NULL),
                      DSDN_E_USAGE);
     assert_int_equal(
-        phantom_duties_new(&host, &(struct phantom_duties_options){&leader->key, zero, 0}, &d, NULL),
+        phantom_duties_new(&host, &(struct phantom_duties_options){&leader->key, zero, 0, NULL}, &d, NULL),
         DSDN_E_MALFORMED);
     phantom_duties_tick(t.duties[seats[1]], net->now_ms);
     const struct message *offer = &t.messages[t.sent - 1];
@@ -649,7 +649,7 @@ static void test_an_attestor_needs_its_key_and_the_log_but_no_peers(void **state
         const uint64_t nonces = t.random;
         host.batch_hash = n == NO_LOG ? NULL : on_batch_hash;
         host.send = n == ALONE ? NULL : on_send;
-        CHAIN_MUST(phantom_duties_new(&host, &(struct phantom_duties_options){&leader->key, attest.secret, 0},
+        CHAIN_MUST(phantom_duties_new(&host, &(struct phantom_duties_options){&leader->key, attest.secret, 0, NULL},
                                       &d, &chain_error));
         phantom_duties_tick(d, net->now_ms);
         assert_int_equal(t.random - nonces, n == ALONE);

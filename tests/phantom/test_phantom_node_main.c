@@ -66,6 +66,18 @@ static const struct command_line lines[] = {
     {"cache-bench d --mode payloads", 0, "headers=0 payloads=1"},
     {"cache-bench d --mode both", 0, "headers=1 payloads=1"},
     {"cache-bench d --mode none", 1, "--mode"},
+    {"CacheBench --store_dir pc-data --mode headers --sample 1000 --iterations 5 --cache_hdr_cap 10000 "
+     "--cache_pl_cap 0",
+     0, "pc-data/shards/0 headers=1 payloads=0 1000x5 caches=10000,0"},
+    {"CacheBench d --mode payload", 0, "headers=0 payloads=1"},
+    {"run", 1, "directory once"},
+    {"run d --store_dir e", 1, "directory once"},
+    {"run .", 0, "caches=0,5000"},
+    {"run d --config node.toml --cache_pl_cap 7", 0, "caches=0,7"},
+    {"run d --config absent.toml", 2, "absent.toml"},
+    {"run d --config unknown.toml", 1, "line 2: unknown setting header_cap"},
+    {"run d --config negative.toml", 1, "from 0 to 1000000"},
+    {"run d --config broken.toml", 1, "line 1"},
     {"init n --genesis g --note text", 2, "--note has no effect"},
     {"init n --set seats=65", 1, "1 to 64"},
     {"init n", 0, "seat key"},
@@ -88,10 +100,23 @@ static const struct command_line lines[] = {
     {"NODE=c/nodes/1 devnet c --seats 2 --unbonded", 2, "first=2 shards=1 seats=2,2 least=2"},
 };
 
+static void write_configurations(const char *dir)
+{
+    static const char *const files[][2] = {{"node.toml", "[node.cache]\nheader_cap = 0\npayload_cap = 5_000"},
+                                           {"unknown.toml", "[cache]\nheader_cap = 1"},
+                                           {"negative.toml", "node.cache.header_cap = -1"},
+                                           {"broken.toml", "[node"}};
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++)
+        assert_int_equal(phantom_home_write_line(dir, files[i][0], files[i][1], NULL), 0);
+}
+
 static void command_lines_have_their_effect(void **unused)
 {
     (void)unused;
-    RUN_LINES(lines, NULL);
+    const struct path dir = scratch_make();
+    write_configurations(dir.text);
+    RUN_LINES(lines, dir.text);
+    scratch_remove(&dir);
 }
 
 int __wrap_main(void)

@@ -275,7 +275,7 @@ static bool supply_adds_up(void)
 
 static void start_process(struct process *process, const struct dsdn_sign_key *key)
 {
-    struct phantom_links_host links_host = {process, followed_state, submit};
+    struct phantom_links_host links_host = {process, followed_state, submit, NULL};
     struct phantom_duties_host duties_host = {.self = process, .state = followed_state, .submit = submit};
     if (key) process->key = *key;
     CHAIN_MUST(phantom_links_new(&links_host, key, 0, &process->links, &chain_error));

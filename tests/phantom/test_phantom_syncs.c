@@ -8,6 +8,7 @@
 #include "phantom/node/log.h"
 #include "phantom/node/node.h"
 #include "phantom/node/vertices.h"
+#include "phantom/signer/record.h"
 #include "phantom/wallet/keys.h"
 #include "phantom/wallet/nonces.h"
 #include "tests/phantom/chain.h"
@@ -196,7 +197,19 @@ static int take_nonce(void)
     return phantom_nonce_take(&dsdn_io_system, ".", &input, nonce, &secret, NULL);
 }
 
+static int record_a_statement(void)
+{
+    struct phantom_record record;
+    int rc = phantom_record_open(&record, &dsdn_io_system, ".", signer, NULL);
+    if (rc) return rc;
+    rc = phantom_record_claim(&record, PHANTOM_SIGN_VERTEX, 0, &(struct phantom_meaning){0}, NULL);
+    phantom_record_close(&record);
+    return rc;
+}
+
 static struct sync_case cases[] = {
+    {"record a statement", NULL, record_a_statement, "try signed, sync signed, sync ., sync signed", "signed",
+     0},
     {"make a node's keys", NULL, make_keys,
      "sync ., " WRITES_SECRET("n", "seat.key") ", " WRITES_SECRET("n", "attest.key"), "n/*", 0},
     {"create the vertex store", NULL, write_vertices, "sync vertices, sync .", "", 0},

@@ -133,6 +133,14 @@ static int add_preimage(struct phantom_draft *draft, const char *path, struct ds
     return rc ? rc : phantom_draft_add_preimage(draft, preimage, error);
 }
 
+int keyring_review(const struct keyring_options *o, const struct phantom_keys *keys, const char *path,
+                   struct phantom_draft *draft, struct dsdn_error *error)
+{
+    int rc = keyring_load_for_change(draft, path, error);
+    if (!rc && o->preimage_file) rc = add_preimage(draft, o->preimage_file, error);
+    return rc ? rc : confirm(o, draft, keys, error);
+}
+
 int keyring_sign(const struct keyring_options *o, const char *path, struct dsdn_error *error)
 {
     struct phantom_keys keys;
@@ -140,9 +148,7 @@ int keyring_sign(const struct keyring_options *o, const char *path, struct dsdn_
     struct phantom_signer signer = {&keys, &dsdn_io_system, o->dir};
     uint32_t added = 0;
     int rc = phantom_keys_open(&keys, o->dir, error);
-    if (!rc) rc = keyring_load_for_change(&draft, path, error);
-    if (!rc && o->preimage_file) rc = add_preimage(&draft, o->preimage_file, error);
-    if (!rc) rc = confirm(o, &draft, &keys, error);
+    if (!rc) rc = keyring_review(o, &keys, path, &draft, error);
     if (!rc) rc = keyring_unlock(o, &keys, o->roles ? o->roles : 1u << PHANTOM_ROLE_WALLET, error);
     if (!rc) rc = phantom_draft_sign(&draft, &signer, &added, error);
     phantom_keys_wipe(&keys);

@@ -19,16 +19,16 @@ struct keyring_options {
 #define KEYRING_AT(field) offsetof(struct keyring_options, field)
 
 /* Rows of the option table; the arguments are the commands that take them. */
-#define KEYRING_OPTIONS(unlocking, seeding, with_roles, signing, with_index)                                        \
+#define KEYRING_OPTIONS(unlocking, seeding, with_roles, signing, asking, with_index)                                \
     {"passphrase-file", 0, CLI_TEXT, "FILE", KEYRING_AT(passphrase_file), 0, 0, unlocking, NULL, "FILE",            \
      "file with the passphrase that encrypts the secret keys", NULL},                                               \
     {"seed-file", 0, CLI_TEXT, "FILE", KEYRING_AT(seed_file), 0, 0, seeding, NULL, "FILE",                          \
      "init: write the seed to this new file instead of printing it; restore: read it (standard input)", NULL},      \
     {"role", 'r', CLI_READ, "ROLE", 0, 0, 0, with_roles, NULL, "wallet bond payout",                                \
-     "wallet, bond or payout; may be repeated (signing: wallet; restore: all three)", keyring_read_role},           \
+     "wallet, bond or payout; may be repeated (sign: wallet; otherwise all three)", keyring_read_role},             \
     {"preimage-file", 0, CLI_TEXT, "FILE", KEYRING_AT(preimage_file), 0, 0, signing, NULL, "FILE",                  \
      "add this secret of a preimage() policy to the draft: 64 hexadecimal digits", NULL},                           \
-    {"yes", 'y', CLI_FLAG, NULL, KEYRING_AT(yes), 0, 0, signing, NULL, NULL, "sign without asking", NULL},          \
+    {"yes", 'y', CLI_FLAG, NULL, KEYRING_AT(yes), 0, 0, asking, NULL, NULL, "sign without asking", NULL},           \
     {"index", 0, CLI_SMALL, "N", KEYRING_AT(index), 0, PHANTOM_SHARED_KEYS - 1, with_index, NULL, NULL,             \
      "which of the 100 keys to print (0)", NULL},                                                                   \
     {"json", 0, CLI_FLAG, NULL, KEYRING_AT(json), 0, 0, CLI_ALL, NULL, NULL, "print the result as JSON", NULL}
@@ -62,6 +62,10 @@ int keyring_load_draft(struct phantom_draft *draft, const char *path, struct dsd
 /* keyring_load_for_change refuses a pipe, in which the changed draft would be lost. */
 int keyring_load_for_change(struct phantom_draft *draft, const char *path, struct dsdn_error *error);
 int keyring_save_draft(const struct phantom_draft *draft, const char *path, struct dsdn_error *error);
+
+/* keyring_review loads a draft that is to be signed, adds the preimage, describes it and asks. */
+int keyring_review(const struct keyring_options *o, const struct phantom_keys *keys, const char *path,
+                   struct phantom_draft *draft, struct dsdn_error *error);
 
 /* keyring_report_draft prints whether a draft is complete, after its description if `keys` is not NULL. */
 int keyring_report_draft(const struct keyring_options *o, const struct phantom_draft *draft,

@@ -1,6 +1,7 @@
 /* main.c: dsdn-dag-node: its commands and options. */
 #include "apps/cli/cli.h"
 #include "phantom/node/cache_bench.h"
+#include "phantom/node/config.h"
 #include "phantom/node/devnet.h"
 #include "phantom/node/init.h"
 
@@ -9,12 +10,14 @@ struct options {
     struct phantom_init init;
     struct phantom_devnet_shape shape;
     struct phantom_cache_bench bench;
+    const char *config;
     uint32_t shard;
     bool json_lines, verbose, quiet;
 };
 
 enum { INIT = 1, RUN = 2, DEVNET = 4, BENCH = 8, DAEMONS = RUN | DEVNET };
 
+#define NOT_GIVEN UINT32_MAX
 #define AT(field) offsetof(struct options, field)
 
 static bool read_join(void *options, const char *value)
@@ -37,7 +40,7 @@ static bool read_mode(void *options, const char *value)
     struct phantom_cache_bench *b = &((struct options *)options)->bench;
     bool both = strcmp(value, "both") == 0;
     b->headers = both || strcmp(value, "headers") == 0;
-    b->payloads = both || strcmp(value, "payloads") == 0;
+    b->payloads = both || strcmp(value, "payloads") == 0 || strcmp(value, "payload") == 0;
     return b->headers || b->payloads;
 }
 
@@ -49,6 +52,10 @@ static bool read_log_format(void *options, const char *value)
 }
 
 static const struct cli_option rows[] = {
+    {"store-dir", 0, CLI_TEXT, "DIR", AT(node.dir), 0, 0, CLI_ALL, NULL, "DIR", "the node's directory, instead of the argument", NULL},
+    {"config", 0, CLI_TEXT, "FILE", AT(config), 0, 0, RUN | BENCH, NULL, "FILE", "configuration in TOML (DIR/node.toml, if it exists)", NULL},
+    {"signer", 0, CLI_TEXT, "SOCKET", AT(node.signer), 0, 0, INIT | RUN, NULL, "FILE",
+     "socket of the external signer that holds the seat's keys; it is remembered", NULL},
     {"genesis", 'g', CLI_TEXT, "FILE", AT(init.genesis), 0, 0, INIT, NULL, "FILE", "genesis file of the network to join", NULL},
     {"note", 0, CLI_TEXT, "TEXT", AT(init.note), 0, 0, INIT, NULL, NULL, "genesis note of a new network; the genesis has its hash", NULL},
     {"pay-to", 0, CLI_TEXT, "ADDRESS", AT(init.address), 0, 0, INIT, NULL, NULL, "receives the fees that the first seat earns", NULL},
@@ -72,8 +79,8 @@ static const struct cli_option rows[] = {
     {"mode", 0, CLI_READ, "headers|payloads|both", 0, 0, 0, BENCH, NULL, "headers payloads both", "what is read (both)", read_mode},
     {"sample", 0, CLI_SMALL, "N", AT(bench.sample), 1, 1000000, BENCH, NULL, NULL, "vertices to read (1000)", NULL},
     {"iterations", 0, CLI_SMALL, "N", AT(bench.iterations), 1, 10000, BENCH, NULL, NULL, "times that each is read (5)", NULL},
-    {"header-cache", 0, CLI_SMALL, "N", AT(node.header_cache), 0, 1000000, RUN | BENCH, NULL, NULL, "cached headers of a shard; 0: none (10000)", NULL},
-    {"payload-cache", 0, CLI_SMALL, "N", AT(node.payload_cache), 0, 1000000, RUN | BENCH, NULL, NULL, "cached payloads of a shard; 0: none (2000)", NULL},
+    {"header-cache", 0, CLI_SMALL, "N", AT(node.header_cache), 0, PHANTOM_CACHE_MAX, RUN | BENCH, NULL, NULL, "cached headers of a shard; 0: none (10000)", NULL},
+    {"payload-cache", 0, CLI_SMALL, "N", AT(node.payload_cache), 0, PHANTOM_CACHE_MAX, RUN | BENCH, NULL, NULL, "cached payloads of a shard; 0: none (2000)", NULL},
     {"log-format", 0, CLI_READ, "text|json", 0, 0, 0, DAEMONS, NULL, "text json", "format of the log output on standard error (text)", read_log_format},
     {"verbose", 'v', CLI_FLAG, NULL, AT(verbose), 0, 0, DAEMONS, NULL, NULL, "also log epochs and refused messages", NULL},
     {"quiet", 'q', CLI_FLAG, NULL, AT(quiet), 0, 0, DAEMONS, NULL, NULL, "log errors only", NULL},
@@ -81,15 +88,37 @@ static const struct cli_option rows[] = {
 
 static const struct cli_scope scopes[] = {{INIT, "--set --note --pay-to", NULL, "--genesis"}, {.options = NULL}};
 
+static const struct cli_alias aliases[] = {{"CacheBench", "cache-bench"},
+                                           {"--store_dir", "--store-dir"},
+                                           {"--cache_hdr_cap", "--header-cache"},
+                                           {"--cache_pl_cap", "--payload-cache"},
+                                           {"--genesis_note", "--note"},
+                                           {NULL, NULL}};
+
+static int apply_config(struct options *o, struct dsdn_error *error)
+{
+    struct phantom_config config = {PHANTOM_HEADER_CACHE, PHANTOM_PAYLOAD_CACHE};
+    char usual[PATH_MAX];
+    const char *path = o->config;
+    if (!path && phantom_home_has(o->node.dir, "node.toml")) path = phantom_home_path(o->node.dir, "node.toml", usual);
+    int rc = path ? phantom_config_load(&config, path, error) : DSDN_OK;
+    if (o->node.header_cache == NOT_GIVEN) o->node.header_cache = config.header_cap;
+    if (o->node.payload_cache == NOT_GIVEN) o->node.payload_cache = config.payload_cap;
+    return rc;
+}
+
 static int prepare(void *options, const struct cli_command *command, struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct options *o = options;
-    (void)command;
-    o->node.dir = o->init.dir = arguments->items[0];
+    if (arguments->cnt != (o->node.dir ? 0 : 1))
+        return dsdn_fail(error, DSDN_E_USAGE, "name the node's directory once, as in `dsdn-dag-node %s DIR` or with --store-dir", command->name);
+    if (!o->node.dir) o->node.dir = arguments->items[0];
+    o->init.dir = o->node.dir;
+    o->init.signer = o->node.signer;
     o->init.constants = o->shape.constants;
     dsdn_lines_init(&o->node.lines, o->json_lines, o->quiet ? DSDN_ERROR_LINE : o->verbose ? DSDN_DEBUG : DSDN_INFO);
     if (!o->node.dir[0] || strlen(o->node.dir) > PHANTOM_DIR_MAX) return dsdn_fail(error, DSDN_E_USAGE, "the directory's name is empty or too long");
-    return DSDN_OK;
+    return apply_config(o, error);
 }
 
 static void announce(const char *url)
@@ -130,7 +159,8 @@ static int command_cache_bench(void *options, const struct cli_arguments *argume
     struct phantom_cache_bench bench = o->bench;
     struct dsdn_text report;
     char dir[PATH_MAX];
-    bench.log_dir = phantom_home_shard(arguments->items[0], o->shard, dir);
+    (void)arguments;
+    bench.log_dir = phantom_home_shard(o->node.dir, o->shard, dir);
     bench.header_cache = o->node.header_cache;
     bench.payload_cache = o->node.payload_cache;
     dsdn_text_init(&report, 1 << 20, 0);
@@ -155,18 +185,18 @@ static const struct cli_summary overview[] = {
 int main(int argc, char **argv)
 {
     static const struct cli_command commands[] = {
-        {"devnet", DEVNET, 1, 1, "devnet DIR [--seats N] [--shards N] [options]",
+        {"devnet", DEVNET, 0, 1, "devnet DIR [--seats N] [--shards N] [options]",
          "Starts a network on this machine.\n\n"
          "It has short times, and one process for each seat. Prints the URL of the first node once all committees are complete.\n"
          "DIR is that node's directory; with the same options, the network continues from it.",
          .run = command_devnet},
-        {"init", INIT, 1, 1, "init DIR --genesis FILE\ninit DIR [--set NAME=NUMBER,...] [--note TEXT] [--pay-to ADDRESS]",
+        {"init", INIT, 0, 1, "init DIR --genesis FILE [--signer SOCKET]\ninit DIR [--set NAME=NUMBER,...] [--note TEXT] [--pay-to ADDRESS]",
          "Creates a node's directory and keys.\n\nWithout --genesis it also creates a network, in which this node has the first seat.",
          .run = command_init},
-        {"run", RUN, 1, 1, "run DIR [--join HOST[:PORT],...] [options]",
+        {"run", RUN, 0, 1, "run DIR [--join HOST[:PORT],...] [options]",
          "Runs a node.\n\nIt follows the shards, and serves in every committee for which its key is drawn. Prints its URL once it listens.",
          .run = command_run},
-        {"cache-bench", BENCH, 1, 1, "cache-bench DIR [options]",
+        {"cache-bench", BENCH, 0, 1, "cache-bench DIR [options]",
          "Measures reads of a node's stored vertices.\n\nPrints hit rates, and the counters and histograms that /metrics also has.",
          .run = command_cache_bench},
         {.name = NULL}};
@@ -179,12 +209,13 @@ int main(int argc, char **argv)
                                    .commands = commands,
                                    .options = rows,
                                    .scopes = scopes,
+                                   .aliases = aliases,
                                    .prepare = prepare};
     static struct options o = {.node = {.http = "127.0.0.1:45840",
                                         .listen = "*:45841",
                                         .checkpoint_every = 1000,
-                                        .header_cache = PHANTOM_HEADER_CACHE,
-                                        .payload_cache = PHANTOM_PAYLOAD_CACHE},
+                                        .header_cache = NOT_GIVEN,
+                                        .payload_cache = NOT_GIVEN},
                                .bench = {.headers = true, .payloads = true, .sample = 1000, .iterations = 5}};
     return cli_main(&cli, argc, argv, &o);
 }

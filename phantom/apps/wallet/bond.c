@@ -4,6 +4,7 @@
 #include "log/typed.h"
 #include "phantom/node/home.h"
 #include "phantom/node/peers.h"
+#include "phantom/node/remote.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -148,7 +149,7 @@ static int enrol(struct wallet *w, const char *dir, const struct phantom_home_ke
     struct phantom_enrolment *e = &draft->enrolment;
     struct phantom_path operator_path = {.chain = PHANTOM_CHAIN_OPERATOR, .index = w->o->operator_index};
     struct wallet_seat seat;
-    uint8_t point[33] = {0}, message[32];
+    uint8_t point[33] = {0};
     char saved[PHANTOM_HOST_CAP];
     bool exists;
     phantom_keys_point(&w->keys, &operator_path, point);
@@ -171,6 +172,15 @@ static int enrol(struct wallet *w, const char *dir, const struct phantom_home_ke
     const char *address = w->o->address ? w->o->address : exists ? seat.keys.address : saved;
     if (!phantom_draft_set_seat_address(draft, address) || (!exists && !phantom_peers_address_valid(address)))
         return dsdn_fail(error, DSDN_E_USAGE, "a seat's address is HOST:PORT, in at most 128 printable ASCII characters");
+    return 0;
+}
+
+static int sign_as_seat(const struct wallet *w, const struct phantom_home_keys *node, struct phantom_remote *remote,
+                        struct phantom_enrolment *e, struct dsdn_error *error)
+{
+    const struct phantom_statement statement = phantom_enrolment_statement(w->book.network, e);
+    uint8_t message[32];
+    if (remote) return phantom_remote_sign(remote, &statement, e->seat_signature, error);
     phantom_enrolment_message(e, w->book.network, message);
     dsdn_sign(&node->seat, message, e->seat_signature);
     return 0;
@@ -183,13 +193,16 @@ int wallet_bond(struct wallet *w, const struct cli_arguments *arguments, struct 
     static const struct wallet_source own = {.role = PHANTOM_ROLE_WALLET};
     struct phantom_draft draft = {.type = PHANTOM_TYPE_bond_locked};
     struct phantom_home_keys node;
+    struct phantom_remote *remote;
     unsigned roles = 1u << PHANTOM_ROLE_WALLET | 1u << PHANTOM_ROLE_BOND;
-    int rc = phantom_home_keys(arguments->items[0], false, &node, error);
-    if (!rc && !w->o->draft) rc = keyring_unlock(&w->o->keyring, &w->keys, roles, error);
+    int rc = phantom_remote_open(arguments->items[0], NULL, w->book.network, &node, &remote, error);
+    if (!rc && !w->o->draft) rc = wallet_unlock(w, roles, error);
     if (!rc) rc = wallet_sync(w, error);
     if (!rc) rc = wallet_settle(w, error);
     if (!rc) rc = check_node_network(w, arguments->items[0], error);
     if (!rc) rc = enrol(w, arguments->items[0], &node, &draft, error);
+    if (!rc) rc = sign_as_seat(w, &node, remote, &draft.enrolment, error);
+    phantom_remote_close(remote);
     sodium_memzero(&node, sizeof node);
     if (rc) return rc;
 
@@ -222,7 +235,7 @@ int wallet_unbond(struct wallet *w, const struct cli_arguments *arguments, struc
     bool exists = false;
     const char *key = arguments->items[0];
     int rc = dsdn_typed_hex("the seat key", key, strlen(key), draft.enrolment.seat, 32, error);
-    if (!rc && !w->o->draft) rc = keyring_unlock(&w->o->keyring, &w->keys, 1u << PHANTOM_ROLE_BOND, error);
+    if (!rc && !w->o->draft) rc = wallet_unlock(w, 1u << PHANTOM_ROLE_BOND, error);
     if (!rc) rc = wallet_sync(w, error);
     if (!rc) rc = wallet_settle(w, error);
     if (!rc) rc = find_seat(w, draft.enrolment.seat, &seat, &exists, error);

@@ -21,6 +21,7 @@ static int show(const struct wallet_options *o, const struct cli_arguments *argu
 
 static int sign(const struct wallet_options *o, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
+    if (wallet_has_signer(o)) return wallet_run(o, arguments, wallet_sign_file, error);
     return keyring_sign(&o->keyring, arguments->items[1], error);
 }
 

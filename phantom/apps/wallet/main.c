@@ -29,6 +29,8 @@ static const struct cli_option rows[] = {
     {"wallet", 'w', CLI_TEXT, "DIR", AT(keyring.dir), 0, 0, CLI_ALL, "DSDN_PHANTOM_WALLET", "DIR", "directory of the wallet (./wallet)", NULL},
     {"node", 'n', CLI_TEXT, "URL", AT(node), 0, 0, ONLINE, "DSDN_PHANTOM_NODE", NULL, "the node (http://127.0.0.1:45840)", NULL},
     {"watch", 0, CLI_TEXT, "FILE", AT(watch), 0, 0, INIT, NULL, "FILE", "create a watch-only wallet from the output of `export`", NULL},
+    {"signer", 0, CLI_TEXT, "SOCKET", AT(signer), 0, 0, INIT | PAY | DRAFT | BOND | UNBOND, NULL, "FILE",
+     "socket of the external signer that holds the keys (the one given to init)", NULL},
     {"shard", 's', CLI_SMALL, "N", AT(shard), 0, PHANTOM_SHARDS_MAX - 1, ADDRESS | RECEIVE, NULL, NULL, "shard of the address (0)", NULL},
     {"silent", 0, CLI_FLAG, NULL, AT(silent), 0, 0, ADDRESS | RECEIVE, NULL, NULL,
      "use the silent address, which can be published and reused", NULL},
@@ -52,18 +54,18 @@ static const struct cli_option rows[] = {
     {"to", 0, CLI_TEXT, "ADDRESS", AT(to), 0, 0, UNBOND, NULL, NULL, "address that receives the bond (one of this wallet)", NULL},
     {"draft", 0, CLI_TEXT, "FILE", AT(draft), 0, 0, PAY | BOND | UNBOND, NULL, "FILE", "write an unsigned draft instead of sending", NULL},
     {"timeout", 0, CLI_SMALL, "SECONDS", AT(timeout_s), 1, 86400, SIGNING | BALANCE, NULL, NULL,
-     "longest wait for an outcome or for coins; receive: for the sender to finish (120)", NULL},
-    KEYRING_OPTIONS(INIT | RESTORE | SIGNING, INIT | RESTORE, RESTORE | DRAFT, DRAFT, KEY),
+     "longest wait for an outcome, coins or the signer; receive: for the sender to finish (120)", NULL},
+    KEYRING_OPTIONS(INIT | RESTORE | SIGNING, INIT | RESTORE, RESTORE | DRAFT, DRAFT, DRAFT, KEY),
     CLI_CA_FILE(ONLINE),
     {.name = NULL}};
 
 static const struct cli_scope scopes[] = {
-    {INIT, "--seed-file --passphrase-file", NULL, "--watch"},
-    {PAY | BOND | UNBOND, "--passphrase-file", NULL, "--draft"},
+    {INIT, "--seed-file --passphrase-file", NULL, "--watch --signer"},
+    {PAY | BOND | UNBOND, "--passphrase-file --signer", NULL, "--draft"},
     {RECEIVE, "--public-url --tls-cert --tls-key --passphrase-file --max-fee --timeout", "--listen", NULL},
     {DRAFT, "--from", "create", NULL},
     {DRAFT, "--max-fee", "create sign", NULL},
-    {DRAFT, "--role --yes --preimage-file --passphrase-file", "sign", NULL},
+    {DRAFT, "--role --yes --preimage-file --passphrase-file --signer", "sign", NULL},
     {DRAFT, "--output", "finish", NULL},
     {.options = NULL}};
 
@@ -71,6 +73,8 @@ static int command_init(void *options, const struct cli_arguments *arguments, st
 {
     const struct wallet_options *o = options;
     struct phantom_keys keys;
+    if (o->signer && o->watch) return dsdn_fail(error, DSDN_E_USAGE, "give either --watch or --signer");
+    if (o->signer) return wallet_init_with_signer(o, error);
     if (!o->watch) return keyring_init(options, arguments, error);
     int rc = phantom_keys_import(&keys, o->watch, error);
     if (!rc) rc = keyring_create(&o->keyring, &keys, NULL, error);
@@ -92,8 +96,9 @@ COMMAND(bond)
 COMMAND(unbond)
 
 static const struct cli_command commands[] = {
-    {"init", INIT, 0, 0, "init [options]\ninit --watch FILE [options]",
-     "Creates a wallet.\n\nIt prints the seed from which `restore` creates the same keys again.", .run = command_init},
+    {"init", INIT, 0, 0, "init [options]\ninit --watch FILE [options]\ninit --signer SOCKET [options]",
+     "Creates a wallet.\n\nIt prints the seed from which `restore` creates the same keys again.\n"
+     "With --watch or --signer, the wallet has no secret that can spend.", .run = command_init},
     {"restore", RESTORE, 0, 0, "restore [--seed-file FILE] [--role ROLE]... [options]",
      "Creates a wallet from its seed.\n\nThe next `balance` finds its coins. Shared addresses need `address --policy` again.", .run = keyring_restore},
     {"address", ADDRESS, 0, 0, "address [--shard N] [--silent | --policy POLICY] [options]",

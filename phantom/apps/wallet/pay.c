@@ -226,7 +226,8 @@ int wallet_pay(struct wallet *w, const struct cli_arguments *arguments, struct d
     struct payment p = {0};
     struct phantom_draft draft;
     int rc = read_payment(w, arguments, &p, error);
-    if (!rc && !w->o->draft) rc = keyring_unlock(&w->o->keyring, &w->keys, 1u << p.source.role, error);
+    if (!rc && !w->o->draft) rc = wallet_check_payee(w, &p.request.address, error);
+    if (!rc && !w->o->draft) rc = wallet_unlock(w, 1u << p.source.role, error);
     if (!rc) rc = wallet_sync(w, error);
     if (!rc) rc = wallet_settle(w, error);
     if (!rc) rc = fund(w, &p, &draft, error);

@@ -204,7 +204,10 @@ static int await_payment(struct receiver *receiver, struct dsdn_error *error)
     struct wallet *w = receiver->w;
     struct loop loop;
     if (!w->o->tls_cert != !w->o->tls_key) return dsdn_fail(error, DSDN_E_USAGE, "--tls-cert and --tls-key go together");
-    int rc = keyring_unlock(&w->o->keyring, &w->keys, 1u << PHANTOM_ROLE_WALLET, error);
+    if (wallet_has_signer(w->o))
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "receiving by PayJoin cannot go through an external signer, because it signs for strangers; omit --listen");
+    int rc = wallet_unlock(w, 1u << PHANTOM_ROLE_WALLET, error);
     if (!rc) rc = wallet_sync(w, error);
     if (!rc && !w->shards[w->o->shard].followed)
         rc = dsdn_fail(error, DSDN_E_AGAIN, "shard %u is not open or not followed by the node", w->o->shard);

@@ -125,9 +125,3 @@ int wallet_fund(struct wallet *w, struct phantom_draft *draft, const struct wall
     phantom_book_annotate(&w->book, draft);
     return wallet_save(w, error);
 }
-
-int wallet_sign(struct wallet *w, struct phantom_draft *draft, struct dsdn_error *error)
-{
-    uint32_t added;
-    return phantom_draft_sign(draft, &(struct phantom_signer){&w->keys, &dsdn_io_system, w->o->keyring.dir}, &added, error);
-}

@@ -11,7 +11,7 @@
 
 struct wallet_options {
     struct keyring_options keyring;
-    const char *node, *watch, *policy, *from, *to, *draft, *output, *address;
+    const char *node, *watch, *signer, *policy, *from, *to, *draft, *output, *address;
     const char *listen, *public_url, *tls_cert, *tls_key;
     uint64_t at_least;
     uint32_t shard, operator_index, timeout_s;
@@ -81,7 +81,21 @@ enum wallet_ages { WALLET_MATURE = 1, WALLET_IMMATURE = 2 };
 /* wallet_fund completes a draft that has its type, shard and outputs.  AGAIN if the coins do not suffice. */
 int wallet_fund(struct wallet *w, struct phantom_draft *draft, const struct wallet_source *source, unsigned ages,
                 bool sweep, struct dsdn_error *error);
+
+/* ---- sign.c ---- */
+
+bool wallet_has_signer(const struct wallet_options *o);
+int wallet_init_with_signer(const struct wallet_options *o, struct dsdn_error *error);
+
+/* wallet_check_payee fails for an address that the wallet's signer cannot pay. */
+int wallet_check_payee(const struct wallet *w, const struct phantom_address *to, struct dsdn_error *error);
+
+/* wallet_unlock comes before wallet_sign, which completes a draft. */
+int wallet_unlock(struct wallet *w, unsigned roles, struct dsdn_error *error);
 int wallet_sign(struct wallet *w, struct phantom_draft *draft, struct dsdn_error *error);
+
+/* wallet_sign_file is `draft sign FILE` for a wallet with an external signer. */
+int wallet_sign_file(struct wallet *w, const struct cli_arguments *arguments, struct dsdn_error *error);
 
 /* ---- sync.c ---- */
 

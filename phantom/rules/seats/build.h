@@ -29,7 +29,8 @@ int phantom_bond_begin(struct phantom_tx *tx, const struct phantom_enrolment *en
 /* What the bond key signs in a BondUnlocked; e->signature is not read.  Encode the event with phantom_event_encode. */
 void phantom_unlock_message(const struct phantom_ev_bond_unlocked *e, const uint8_t network[32], uint8_t out[32]);
 
-/* The proof of a SeatHeartbeat. */
+/* The input and the proof of a SeatHeartbeat. */
+void phantom_ticket_input(const uint8_t network[32], const uint8_t seed[32], uint8_t out[32]);
 void phantom_ticket_prove(const struct dsdn_sign_key *key, const uint8_t network[32], const uint8_t seed[32],
                           uint8_t proof[DSDN_VRF_PROOF_LEN]);
 

@@ -48,9 +48,6 @@ struct phantom_row_seat *phantom_seat_change(struct dsdn_state *s, const uint8_t
 void phantom_tickets_begin(struct dsdn_walk *walk, const struct dsdn_state *s, uint64_t epoch);
 const struct phantom_row_ticket *phantom_tickets_next(struct dsdn_walk *walk);
 
-/* build.c */
-void phantom_ticket_input(const uint8_t network[32], const uint8_t seed[32], uint8_t out[32]);
-
 /* fees.c */
 void phantom_fees_split(struct dsdn_context *c, const struct phantom_ev_anchor_finalized *e);
 void phantom_fees_pay(struct dsdn_context *c);
