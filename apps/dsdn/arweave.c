@@ -66,6 +66,7 @@ static int import_file(const struct options *o, const struct arweave_import *job
     int rc = options_for_put(o, NULL, readers, &put, error);
     if (rc) return rc;
     put.name = name;
+    say_unused("--force", o->force, spoken("folders and buckets"));
     rc = session_open(&s, o, error);
     if (!rc) rc = open_server(job->server, s.client, error);
     if (rc || (rc = arweave_import_file(job, put, object, error))) return session_close(&s, rc);
