@@ -147,13 +147,15 @@ static void preview(const struct options *o, const struct arweave_export *x)
     (void)fprintf(stderr, "Price: %s AR, from the wallet %s, which has %s AR.\n",
                   arweave_format_ar(x->price, price), x->wallet.address,
                   arweave_format_ar(x->balance, balance));
+    if (x->budget > x->price)
+        (void)fprintf(stderr, "If the price rises meanwhile, at most %s AR is paid.\n",
+                      arweave_format_ar(x->budget, price));
     (void)fprintf(stderr,
                   "This publishes %s on Arweave. Anyone can read it there, and it can never be deleted.\n",
                   x->is_private ? "PRIVATE data, unencrypted," : "the data");
 }
 
-static int approve(struct session *s, const struct arweave_export *x, arweave_winston limit,
-                   struct dsdn_error *error)
+static int approve(struct session *s, const struct arweave_export *x, struct dsdn_error *error)
 {
     char price[ARWEAVE_AMOUNT_CAP], other[ARWEAVE_AMOUNT_CAP];
     session_clear_line(s);
@@ -163,11 +165,11 @@ static int approve(struct session *s, const struct arweave_export *x, arweave_wi
     }
     preview(s->options, x);
     arweave_format_ar(x->price, price);
-    if (x->price > limit)
+    if (x->price > x->limit)
         return dsdn_fail(
             error, DSDN_E_USAGE,
             "the price of %s AR is above the limit of %s AR; compare it with another server's, and raise --max-price",
-            price, arweave_format_ar(limit, other));
+            price, arweave_format_ar(x->limit, other));
     if (x->price > x->balance)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the wallet %s has only %s AR, and the export costs %s AR",
                          x->wallet.address, arweave_format_ar(x->balance, other), price);
@@ -199,12 +201,11 @@ static enum arweave_state describe_export(const struct arweave_export *x)
     return least;
 }
 
-static int publish(struct session *s, struct arweave_export *x, arweave_winston limit,
-                   struct dsdn_error *error)
+static int publish(struct session *s, struct arweave_export *x, struct dsdn_error *error)
 {
     int rc = arweave_export_quote(x, error);
     if (rc) return rc;
-    rc = approve(s, x, limit, error);
+    rc = approve(s, x, error);
     if (!rc && !s->options->dry_run) rc = arweave_export_send(x, error);
     enum arweave_state state = describe_export(x);
     if (rc) return rc;
@@ -221,17 +222,17 @@ static int publish(struct session *s, struct arweave_export *x, arweave_winston 
 }
 
 static int export_file(const struct options *o, struct arweave_export *x, const char *file,
-                       const uint8_t *owner, arweave_winston limit, struct dsdn_error *error)
+                       const uint8_t *owner, struct dsdn_error *error)
 {
     struct session s;
     int rc = session_open(&s, o, error);
     if (!rc) rc = open_server(x->server, s.client, error);
     if (!rc) rc = arweave_export_add_file(x, file, owner, error);
-    return session_close(&s, rc ? rc : publish(&s, x, limit, error));
+    return session_close(&s, rc ? rc : publish(&s, x, error));
 }
 
 static int export_address(const struct options *o, struct arweave_export *x, const char *text,
-                          arweave_winston limit, struct dsdn_error *error)
+                          struct dsdn_error *error)
 {
     struct folder_address address;
     struct visit v;
@@ -240,13 +241,13 @@ static int export_address(const struct options *o, struct arweave_export *x, con
     if (rc) return rc;
     if (!*address.name && !*address.key && !bucket_is_head(address.id.head)) {
         dsdn_hex_encode(address.id.head, sizeof address.id.head, object);
-        return export_file(o, x, object, address.id.owner, limit, error);
+        return export_file(o, x, object, address.id.owner, error);
     }
     rc = visit_open(&v, o, false, error);
     if (!rc) rc = open_server(x->server, v.session.client, error);
     if (!rc) rc = folder_resolve(&v.folders, text, 0, &v.place, error);
     if (!rc) rc = arweave_export_add_place(x, &v.folders, &v.place, error);
-    return visit_close(&v, rc ? rc : publish(&v.session, x, limit, error));
+    return visit_close(&v, rc ? rc : publish(&v.session, x, error));
 }
 
 static int read_tag(const char *text, struct dsdn_buffer *tags, struct dsdn_error *error)
@@ -266,17 +267,16 @@ static int command_export(const struct options *o, const char *source, struct ds
                                .keep_tags = own.keep_tags,
                                .pay_again = own.pay_again,
                                .lock = -1};
-    arweave_winston limit;
     if (!own.wallet)
         return dsdn_fail(error, DSDN_E_USAGE, "an export needs --wallet FILE, the Arweave key that pays");
-    if (!arweave_parse_ar(own.max_price ? own.max_price : DEFAULT_MAX_PRICE, &limit))
+    if (!arweave_parse_ar(own.max_price ? own.max_price : DEFAULT_MAX_PRICE, &x.limit))
         return dsdn_fail(error, DSDN_E_USAGE,
                          "--max-price expects an amount of AR with at most 12 decimals, such as 0.25");
     int rc = arweave_wallet_read(&x.wallet, own.wallet, error);
     for (uint32_t i = 0; i < own.tags.cnt && !rc; i++) rc = read_tag(own.tags.items[i], &x.tags, error);
     if (!rc)
-        rc = folder_is_address(source) ? export_address(o, &x, source, limit, error)
-                                       : export_file(o, &x, source, NULL, limit, error);
+        rc = folder_is_address(source) ? export_address(o, &x, source, error)
+                                       : export_file(o, &x, source, NULL, error);
     arweave_export_free(&x);
     arweave_server_close(&server);
     return rc;

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { RECORD_MAX = 1 << 20, RECORD_PATH_CAP = AGENT_PATH_LEN + 80 };
+enum { MARGIN_PERCENT = 5, RECORD_MAX = 1 << 20, RECORD_PATH_CAP = AGENT_PATH_LEN + 80 };
 
 void arweave_export_free(struct arweave_export *x)
 {
@@ -215,7 +215,11 @@ int arweave_export_quote(struct arweave_export *x, struct dsdn_error *error)
         if (!rc && file->original == file) rc = quote_file(x, file, error);
     }
     json_decref(seen);
-    return rc ? rc : ask_balance(x, error);
+    if (!rc) rc = ask_balance(x, error);
+    x->budget = x->price + x->price * MARGIN_PERCENT / 100;
+    if (x->budget > x->limit) x->budget = x->limit;
+    if (x->budget > x->balance) x->budget = x->balance;
+    return rc;
 }
 
 /* ---- sending ---- */
@@ -228,14 +232,15 @@ static int sign_file(struct arweave_export *x, struct arweave_file *file, struct
     header.root.len = header.size ? sizeof file->root : 0;
     memcpy(header.root.bytes, file->root, header.root.len);
     if (!rc) rc = ask_price(x->server, header.size, &header.reward, error);
-    if (!rc && header.reward > file->price)
+    const arweave_winston total = x->price - file->price + header.reward;
+    if (!rc && total > x->budget)
         rc = dsdn_fail(error, DSDN_E_INCOMPLETE,
                        "the price has risen since it was shown; run the command again");
     if (!rc) rc = ask_anchor(x->server, &header.anchor, error);
     if (!rc) rc = arweave_sign(&header, &x->wallet, error);
     if (rc || (rc = write_record(x, file, &header, error))) return rc;
     arweave_id_of(arweave_field_view(&header.signature), file->id);
-    x->price -= file->price - header.reward;
+    x->price = total;
     file->price = header.reward;
     file->state = ARWEAVE_SIGNED;
     return DSDN_OK;

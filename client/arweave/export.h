@@ -39,12 +39,14 @@ struct arweave_export {
     struct dsdn_buffer tags; /* for every transaction */
     bool allow_private, keep_tags;
     bool pay_again; /* recorded transactions that the server does not know are replaced */
+    arweave_winston limit;
     int lock;
 
     struct arweave_file *files; /* the last one stands for the whole export */
     size_t cnt, cap;
     bool is_private, has_warned_of_tags, has_warned_of_chunks;
     arweave_winston price, balance;
+    arweave_winston budget; /* the price and a margin for its rise, within the limit and the balance */
     size_t unpaid_cnt;
 };
 
@@ -61,7 +63,7 @@ int arweave_export_add_place(struct arweave_export *x, struct folders *f, const 
 
 /* arweave_export_quote finds what earlier runs have done, the price of the rest, and the balance. */
 int arweave_export_quote(struct arweave_export *x, struct dsdn_error *error);
-/* arweave_export_send spends at most x->price.  It succeeds once the server has all data and reports every
+/* arweave_export_send spends at most x->budget.  It succeeds once the server has all data and reports every
  * transaction. */
 int arweave_export_send(struct arweave_export *x, struct dsdn_error *error);
 

@@ -317,6 +317,7 @@ static uint64_t quote(bool pay_again)
     arweave_export_free(&export);
     export = (struct arweave_export){.server = &server,
                                      .pay_again = pay_again,
+                                     .limit = 109,
                                      .lock = -1,
                                      .files = malloc(sizeof *export.files),
                                      .cnt = 1};
@@ -339,21 +340,22 @@ static void an_export_pays_once(void **state)
     answer("/price/262145 ", 200, "100");
     struct rule *post = answer("POST /tx ", 400, "Invalid anchor (last_tx)."),
                 *chunk = answer("POST /chunk", 200, "");
-    assert_true(quote(false) == 100 && export.balance == 5000);
-    answer("/price/", 200, "101");
+    assert_true(quote(false) == 100 && export.budget == 105 && export.balance == 5000);
+    answer("/price/", 200, "106");
     assert_true(arweave_export_send(&export, &error) == DSDN_E_INCOMPLETE && !post->hits);
 
     /* A server that refuses a transaction still has it, so it is replaced only on request. */
-    assert_int_equal(quote(false), 101);
+    assert_true(quote(false) == 106 && export.budget == 109);
+    answer("/price/", 200, "109");
     assert_true(arweave_export_send(&export, &error) && strstr(error.message, "--pay-again"));
     strcpy(id, export.files->id);
-    answer("/price/", 200, "102");
-    assert_int_equal(quote(false), 101);
+    answer("/price/", 200, "108");
+    assert_int_equal(quote(false), 109);
     assert_int_equal(arweave_export_send(&export, &error), DSDN_E_IO);
     assert_string_equal(export.files->id, id);
 
     /* Status 200 alone is no evidence. */
-    assert_int_equal(quote(true), 102);
+    assert_int_equal(quote(true), 108);
     post->status = 208;
     answer("/status", 200, "<html>")->first_status = 404;
     assert_true(arweave_export_send(&export, &error) == DSDN_E_IO && post->hits == 3 && chunk->hits == 2);

@@ -52,7 +52,7 @@ refuses 2 "--force replaces it" "${import[@]}" "$(ar page)" dsdn://from/site/old
 ends 0 "${import[@]}" "$(ar site)" dsdn://from/site/old --force --raw
 ends 0 dsdn get dsdn://from/site/old -o -
 says arweave/paths
-refuses 6 "11 files" "${import[@]}" "$(ar unsafe)" dsdn://unsafe
+refuses 6 "11 of the files failed" "${import[@]}" "$(ar unsafe)" dsdn://unsafe
 ! file_has $'\e' err || fail "a path's escape sequence was printed"
 [ "$(dsdn ls -r dsdn://unsafe | wc -l)" = 1 ] || fail "an unsafe path was stored"
 
