@@ -394,6 +394,7 @@ static void test_an_old_write_with_a_later_time_spares_the_new_bucket(void **sta
 
 static void test_a_creation_that_is_published_again_makes_another_bucket(void **state)
 {
+    rig.net->settle_lag = 20;
     struct side *a = side_start(0), *b = &rig.sides[1];
     (void)state;
     side_flush(a);
