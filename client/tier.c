@@ -1,10 +1,13 @@
 #include "client/tier.h"
 
 #include "client/describe.h"
+#include "client/probe.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/layout.h"
 #include "views/tiers/level.h"
 #include "views/tokens.h"
+
+#include <stdlib.h>
 
 enum { GIB = 1 << 30, MONTH_S = 30 * 86400 };
 
@@ -19,6 +22,7 @@ uint8_t client_tier_of(const struct dsdn_put_options *put)
 struct inspection {
     const struct dsdn_state *state;
     const struct bucket_id *id;
+    const struct tier_witness *witness;
     uint8_t tier;
     enum tier_standing worst;
     uint64_t below_bytes;
@@ -28,7 +32,7 @@ static void inspect(struct inspection *i, const uint8_t name[32], uint32_t index
 {
     uint32_t object = dsdn_query_object(i->state, i->id->owner, name);
     enum tier_standing standing =
-        object == DSDN_NO_ROW ? TIER_ABSENT : tier_standing_at(i->state, object, index, i->tier);
+        object == DSDN_NO_ROW ? TIER_ABSENT : tier_standing_at(i->state, object, index, i->tier, i->witness);
     if (standing > i->worst) i->worst = standing;
     if (standing == TIER_BELOW) i->below_bytes += size;
 }
@@ -49,11 +53,14 @@ static void inspect_volume(void *self, const struct remote_volume *volume)
     inspect(i, name, 0, volume->size);
 }
 
-static struct inspection inspect_bucket(struct client_space *s, const struct bucket *bucket, uint8_t tier)
+static struct inspection inspect_bucket(struct client_space *s, const struct bucket *bucket, uint8_t tier,
+                                        const struct tier_witness *witness)
 {
     const struct bucket_remote *remote = remote_calls(s->remote);
-    struct inspection i = {
-        .state = follower_state(&s->client->follower), .id = bucket_id(bucket), .tier = tier};
+    struct inspection i = {.state = follower_state(&s->client->follower),
+                           .id = bucket_id(bucket),
+                           .witness = witness,
+                           .tier = tier};
     remote->packs(remote->self, i.id, inspect_pack, &i);
     remote->volumes(remote->self, i.id, inspect_volume, &i);
     return i;
@@ -98,7 +105,7 @@ static void warn_of_stored(struct client_space *s, const struct bucket *bucket,
 {
     const struct dsdn *a = s->client;
     const struct bucket_settings *now = bucket_settings(bucket);
-    uint64_t below = inspect_bucket(s, bucket, after->features.tier).below_bytes;
+    uint64_t below = inspect_bucket(s, bucket, after->features.tier, NULL).below_bytes;
     if (below)
         agent_warn(
             a,
@@ -133,6 +140,48 @@ int client_tier_offer_bucket(struct client_space *s, const struct bucket *bucket
 }
 
 /* ---- status ---- */
+
+struct holders {
+    struct probe *probes; /* by node */
+    uint32_t cnt;
+    bool no_memory;
+};
+
+static int by_node(const void *node, const void *probe)
+{
+    return memcmp(node, ((const struct probe *)probe)->node, 32);
+}
+
+/* Adds a node that is not listed yet. */
+static bool holder_responds(void *self, const uint8_t node[32])
+{
+    struct holders *h = self;
+    const struct probe *known = h->cnt ? bsearch(node, h->probes, h->cnt, sizeof *known, by_node) : NULL;
+    if (known) return known->result != PROBE_UNREACHABLE;
+    struct probe *grown = reallocarray(h->probes, h->cnt + 1, sizeof *grown);
+    h->no_memory |= !grown;
+    if (!grown) return true;
+    uint32_t at = h->cnt++;
+    for (; at && by_node(node, &grown[at - 1]) < 0; at--) grown[at] = grown[at - 1];
+    grown[at] = (struct probe){.result = PROBE_UNKNOWN};
+    memcpy(grown[at].node, node, 32);
+    h->probes = grown;
+    return true;
+}
+
+/* The log has a node as Active for minutes after it has failed.  False: the nodes cannot be probed. */
+static bool probe_bucket(struct client_space *s, const struct bucket *bucket, uint8_t tier,
+                         enum tier_standing *standing)
+{
+    struct holders h = {.probes = NULL};
+    const struct tier_witness witness = {holder_responds, &h};
+    *standing = inspect_bucket(s, bucket, tier, &witness).worst;
+    bool probed = !h.no_memory && !client_probe_nodes(s->client, h.probes, h.cnt, 0, NULL), any_away = false;
+    for (uint32_t i = 0; i < h.cnt; i++) any_away |= h.probes[i].result == PROBE_UNREACHABLE;
+    if (any_away) *standing = inspect_bucket(s, bucket, tier, &witness).worst;
+    free(h.probes);
+    return probed;
+}
 
 /* NULL: there is none. */
 static const char *fault_of(const struct report *r, enum tier_standing standing)
@@ -174,7 +223,9 @@ void client_tier_report_bucket(const struct report *r, struct client_space *s, c
     uint8_t tier = bucket_settings(bucket)->features.tier;
     if (!tier) return;
     uint64_t rpo_ms = tier_terms[tier].rpo_ms; /* with 0, no unpublished write has been acknowledged */
-    const char *fault = fault_of(r, inspect_bucket(s, bucket, tier).worst);
+    enum tier_standing standing;
+    const char *fault = probe_bucket(s, bucket, tier, &standing) ? fault_of(r, standing)
+                                                                 : TR(r, "its nodes cannot be probed");
     if (!fault && rpo_ms && others->unpublished_age_ms > rpo_ms)
         fault = TR(r, "the gateway has writes that are older than the RPO");
     if (!fault && rpo_ms && others->unknown)

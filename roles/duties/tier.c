@@ -90,13 +90,14 @@ uint8_t tier_of_object(const struct dsdn_row_object *o)
 }
 
 /* A deregistered node serves its replicas until they are replaced. */
-static uint32_t served_copies(const struct dsdn_state *s, uint32_t chunk)
+static uint32_t served_copies(const struct dsdn_state *s, uint32_t chunk, const struct tier_witness *witness)
 {
     const struct dsdn_row_chunk k = *dsdn_chunk_at(s, chunk);
     uint32_t cnt = 0;
     for (uint32_t i = 0; i < k.holders_cnt; i++) {
         uint8_t status = dsdn_node_at(s, k.holders[i])->status;
         if (status != DSDN_NODE_ACTIVE && status != DSDN_NODE_CLOSED) continue;
+        if (witness && !witness->responds(witness->self, dsdn_node_at(s, k.holders[i])->id)) continue;
         uint32_t replica =
             k.live_cnt < k.holders_cnt ? dsdn_query_replica(s, chunk, k.holders[i]) : DSDN_NO_ROW;
         cnt += replica == DSDN_NO_ROW || dsdn_replica_at(s, replica)->state == DSDN_REPLICA_LIVE;
@@ -111,7 +112,8 @@ static bool is_blocked(const struct dsdn_state *s, uint32_t object, const struct
     return dsdn_object_blocked(s, dsdn_object_at(s, object));
 }
 
-enum tier_standing tier_standing_at(const struct dsdn_state *s, uint32_t object, uint32_t index, uint8_t tier)
+enum tier_standing tier_standing_at(const struct dsdn_state *s, uint32_t object, uint32_t index, uint8_t tier,
+                                    const struct tier_witness *witness)
 {
     uint32_t chunk = dsdn_query_chunk(s, object, index), served = 0;
     struct dsdn_stripe stripe;
@@ -120,7 +122,7 @@ enum tier_standing tier_standing_at(const struct dsdn_state *s, uint32_t object,
     if (!dsdn_stripe_of(s, chunk, &stripe)) stripe = (struct dsdn_stripe){.k = 1, .n = 1, .piece = {chunk}};
     for (uint32_t i = 0; i < stripe.n; i++) {
         if (stripe.piece[i] == DSDN_NO_ROW || dsdn_chunk_at(s, stripe.piece[i])->open_ms) return TIER_ABSENT;
-        served += served_copies(s, stripe.piece[i]);
+        served += served_copies(s, stripe.piece[i], witness);
     }
     uint32_t wanted = (uint32_t)stripe.k + tier_terms[tier].margin;
     if ((uint32_t)stripe.n * dsdn_object_at(s, object)->rf < wanted) return TIER_BELOW;

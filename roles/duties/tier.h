@@ -58,8 +58,15 @@ enum tier_standing {
     TIER_UNREADABLE,
 };
 
-/* Judges the chunk at a position of an object (a row), or the stripe that begins there. */
-enum tier_standing tier_standing_at(const struct dsdn_state *s, uint32_t object, uint32_t index,
-                                    uint8_t tier);
+/* Somebody who knows more about nodes than the log does. */
+struct tier_witness {
+    bool (*responds)(void *self, const uint8_t node[32]);
+    void *self;
+};
+
+/* Judges the chunk at a position of an object (a row), or the stripe that begins there.  witness may be NULL.
+ */
+enum tier_standing tier_standing_at(const struct dsdn_state *s, uint32_t object, uint32_t index, uint8_t tier,
+                                    const struct tier_witness *witness);
 
 #endif

@@ -32,8 +32,8 @@ type UploadOptions struct {
 	Type    string   `json:"type,omitempty"`
 	Readers []string `json:"readers,omitempty"`
 	Erasure string   `json:"erasure,omitempty"`
-	Tier    string   `json:"tier,omitempty"`
 	Lock    string   `json:"lock,omitempty"` // a duration, as for Lock
+	Tier    string   `json:"tier,omitempty"`
 }
 
 // LockOptions are the options of Lock.

@@ -11,6 +11,7 @@ export LC_ALL=C DSDN_BLOCK_MS=200 DSDN_PORTS=$port_range DSDN_BIN=$bin PATH=$bin
 trap '"$run" stop; clean_up' EXIT
 cd "$work" || exit 1
 
+export DSDN_PARAMETERS=liveness_timeout_ms=60000 # a quarantine after 45 seconds
 DSDN_ECONOMY=1 DSDN_S3=1 DSDN_S3_TIER=gold DSDN_IDLE_MS=2000 "$run" start >started 2>err || { cat err; exit 1; }
 is() { "${@:2}" --json >answer 2>err && jq -e ".details | $1" answer >/dev/null; } # CONDITION COMMAND...
 holds() { is "$@" || fail "${*:2}: not $1 in $(cat answer err)"; }
@@ -30,7 +31,7 @@ ends 0 dsdn upload b --name coded --tier bronze --erasure 2+1
 holds '.tier == "bronze" and .tier_met' dsdn status coded
 ends 0 dsdn upload b --name best --tier gold --public --quiet
 says "takes all 4 nodes" err
-fails 1 "already stored with --tier gold" dsdn upload b --name best --tier silver --copies 4 --public
+fails 2 "already stored with --tier gold" dsdn upload b --name best --tier silver --copies 4 --public
 
 # ---- buckets ----
 ends 0 dsdn backup folder dsdn://saved --tier bronze
@@ -58,8 +59,9 @@ space=$(dsdn bucket status --json 2>/dev/null | jq -r .details.key)
 # ---- a node fails ----
 "$run" kill 1 >/dev/null
 holds '.tier_met == false' dsdn status best
-fails 6 "" dsdn upload folder/a --copies 4 --timeout 3 # a waiting chunk hastens the quarantine
-await is '.tier_met == false' dsdn bucket status orders || fail "the bucket still has its tier: $(<answer)"
+holds '.tier_met == false' dsdn bucket status orders
+is_quarantined() { nap 2 && ! dsdn estimate b --tier gold >out 2>err && file_has "needs 4 nodes" err; }
+patience=$((patience + 60)) await is_quarantined || { fail "the node is not quarantined" && exit 1; }
 fails 6 "needs 4 nodes" dsdn bucket create more --tier gold
 "$run" again 1 >/dev/null
 recovered='.tiers[0] | .tier == "gold" and .verdict != "breached" and (.incidents[0] | .end_ms and .events[0].type == "NodeStatusSet")'

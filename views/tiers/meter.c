@@ -370,7 +370,7 @@ static void judge_object(struct tier_meter *m, struct watched *w)
     w->is_short = false;
     w->stock = (struct tier_stock){0};
     for (uint32_t i = 0; i < w->slot_cnt; i++)
-        judge_slot(m, w, i, i < cnt ? tier_standing_at(m->s, w->row, i, w->tier) : TIER_ABSENT);
+        judge_slot(m, w, i, i < cnt ? tier_standing_at(m->s, w->row, i, w->tier, NULL) : TIER_ABSENT);
     if (w->is_short) LIST_INSERT_HEAD(&w->customer->short_objects, w, link);
     w->troubled = before.failing || w->stock.failing;
     tier_account_settle(a, &m->clock);
