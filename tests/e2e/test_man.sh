@@ -30,7 +30,7 @@ for program in dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-mirror dsdn-validator ds
     } | grep -vx -- --name | sort -u >said
     sed -n '/^\.Nm$/{n;s/^\.Cm \([a-z]*\).*/\1/p}' "$man/$program.1" >commands
     # `--name value` shows how options are written.
-    { grep -oE 'Fl -[a-z][a-z-]*' "$man/$program.1" | sed 's/Fl /-/'; cat commands; } | grep -vx -- --name | sort -u >written
+    { grep -oE 'Fl -[a-z][a-z_-]*' "$man/$program.1" | sed 's/Fl /-/'; cat commands; } | grep -vx -- --name | sort -u >written
     diff said written >differ || { echo "FAIL: $program --help (<) and $program.1 (>) differ:"; grep '^[<>]' differ; failed=1; }
 done
 # No command loses an option.  Each line of the list has a program, commands that are joined by commas, and options.
