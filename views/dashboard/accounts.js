@@ -55,10 +55,10 @@ const serviceLevels = (months) => {
   return card('Storage tiers', 'As on the invoice. Only an operator that sold the tier owes a credit; the network pays none. ' +
     'The log sees a failed node only once it is quarantined, and sees neither slow reads nor the RPO.',
   grid(['Month', 'Tier', 'Result', '#Available', '#Longest recovery', '#Incidents', '#Credit'], levels.map((l) => [l.month, l.tier, l.verdict,
-    both(`${l.availability_ppm / 10000}%`, note('target ' + percent(l.target_bps))), both(span(l.recovery_ms), note('RTO ' + span(l.rto_ms))),
+    both(`${l.availability_ppm / 10000}%`, note('target ' + percent(l.target_bps))), both(l.recovery_ms ? span(l.recovery_ms) : '–', note('RTO ' + span(l.rto_ms))),
     count(l.incident_count), exact(l.credit)]), 'No data had a tier in this month or the last.'),
   grid(['Incident began (UTC)', 'Ended', 'Tier', '#Unreadable', 'Events'], levels.flatMap((l) => l.incidents.map((/** @type {any} */ i) =>
-    [when(i.start_ms), i.end_ms ? when(i.end_ms) : '–', l.tier, span(i.unreadable_ms), events(i.events)])), 'There were no incidents.'));
+    [when(i.start_ms), i.end_ms ? when(i.end_ms) : '–', l.tier, i.unreadable_ms ? span(i.unreadable_ms) : '–', events(i.events)])), 'There were no incidents.'));
 };
 
 /** @type {Page} */
