@@ -104,7 +104,7 @@ static void neither_a_claim_nor_a_basic_benchmark_makes_a_gpu(void **unused)
 static void the_gpu_benchmark_is_large_whatever_the_basic_one_is(void **unused)
 {
     static const uint32_t cases[][3] = {
-        {4096, 30000, 655}, {256, 30000, 655}, {3, 15000, 328}, {256, 600000, 4096}};
+        {4096, 30000, 655}, {256, 30000, 655}, {5, 15000, 328}, {256, 600000, 4096}};
     (void)unused;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         chain_set(&chain, "bench_side", cases[i][0]);
