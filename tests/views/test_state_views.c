@@ -536,7 +536,7 @@ static void a_benchmark_that_is_not_valid_says_why(void **unused)
     static const struct {
         struct dsdn_row_device device;
         const char *text;
-    } cases[] = {{{.issued_ms = 0}, "GPU           none\nbenchmark     pending\n"},
+    } cases[] = {{{.issued_ms = 0}, "GPU           none\nThe network measured:\nbenchmark     pending\n"},
                  {{.issued_ms = 1, .stage = 1}, "pending"},
                  {{.issued_ms = 1, .missed = 1, .history = 2, .next_ms = T(40)}, "not answered in time; the next is due on 2027-01-15 08:00:40 UTC"},
                  {{.issued_ms = 1, .missed = 2, .history = 1, .passed_until_ms = T(0)}, "no longer valid"},
