@@ -8,7 +8,7 @@
 #define DSDN_ROLES_CHAIN_LEDGER_H
 
 #include "roles/amount.h"
-#include "roles/storage/weight.h"
+#include "roles/storage/effects.h"
 #include "roles/reducers.h"
 
 enum dsdn_pot { DSDN_POT_BALANCES, DSDN_POT_STAKED, DSDN_POT_UNBONDING, DSDN_POT_TREASURY, DSDN_POT_HELD, DSDN_POT_DELEGATED };

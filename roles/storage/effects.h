@@ -36,4 +36,8 @@ void dsdn_replica_deadline(struct dsdn_context *c, uint32_t replica, uint64_t du
 void dsdn_storage_migrate_rows(const struct dsdn_state *s, uint32_t *rows);
 void dsdn_storage_migrate(struct dsdn_context *c);
 
+/* dsdn_weight_hold is called before the amount of a stake changes.  The weight then stays until the batch has
+ * ended, because the batch's assignments were planned before it. */
+void dsdn_weight_hold(struct dsdn_state *s, uint32_t stake);
+
 #endif

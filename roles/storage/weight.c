@@ -1,7 +1,7 @@
 #include "roles/storage/weight.h"
 
 #include "roles/chain/queries.h"
-#include "statemachine/catalogue.h"
+#include "roles/storage/effects.h"
 
 static bool weights_are_on(const struct dsdn_state *s)
 {
@@ -26,7 +26,7 @@ uint32_t dsdn_weight_of(const struct dsdn_state *s, uint32_t node, uint32_t cap)
     const struct dsdn_row_stake *stake = dsdn_chain_stake(s, n->id, n->operator);
     if (!stake || stake->role != DSDN_NODE_ROLE_STORAGE) return DSDN_WEIGHT_ONE;
     uint64_t amount = changed_in_this_batch(s, stake) ? stake->amount_before : stake->amount;
-    dsdn_u128 weight = (dsdn_u128)amount * DSDN_WEIGHT_ONE / (uint64_t)DSDN_SETTING(s, stake_min_reguler);
+    uint64_t weight = dsdn_mul_div(amount, DSDN_WEIGHT_ONE, dsdn_whole(DSDN_SETTING(s, stake_min_reguler)));
     if (weight < DSDN_WEIGHT_ONE) return DSDN_WEIGHT_ONE;
     return weight < cap ? (uint32_t)weight : cap;
 }

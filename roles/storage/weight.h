@@ -27,8 +27,4 @@ uint32_t dsdn_weight_cap(const struct dsdn_state *s, uint32_t parity);
  */
 uint32_t dsdn_weight_of(const struct dsdn_state *s, uint32_t node, uint32_t cap);
 
-/* dsdn_weight_hold is called before the amount of a stake changes.  The weight then stays until the batch has
- * ended, because the batch's assignments were planned before it. */
-void dsdn_weight_hold(struct dsdn_state *s, uint32_t stake);
-
 #endif

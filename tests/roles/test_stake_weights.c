@@ -1,9 +1,8 @@
 /* Stake weights in the placement of pieces: shares, the cap and the spread, on seeded networks. */
 #include "tests/support/placement_world.h"
 
-#include "roles/reducers.h"
+#include "roles/storage/effects.h"
 #include "roles/storage/spread.h"
-#include "roles/storage/weight.h"
 #include "sinks/files/exposure.h"
 
 enum { DATA = 8, PARITY = 4, PIECES = DATA + PARITY, UNIT = 1000, ZONES = 3, CLASSES = 4 };
