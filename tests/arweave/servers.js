@@ -64,7 +64,10 @@ function serveRaw(request, id) {
 async function answer(request, body) {
   const [, route, first, second] = request.url.split('/');
   if (route === 'control' && first === 'data') return download(second);
-  if (route === 'control') return ([fault, count] = [second, 0]) && [200, ''];
+  if (route === 'control') {
+    [fault, count] = [second, 0];
+    return [200, ''];
+  }
   if (fault === 'busy' && !count++) return [429, '', {'retry-after': 1}];
   if (route === 'raw') return [302, '', {location: `http://${fault === 'elsewhere' ? 'localhost' : host}:${gatewayPort}/sandbox/${first}`}];
   if (route === 'sandbox') return serveRaw(request, first);
