@@ -90,6 +90,8 @@ int description_create(const char *path, struct genesis_options *o, struct genes
     if (!rc) rc = genesis_create(o, created, error);
     if (!rc) memcpy(d.network.genesis, created->hash, 32);
     if (!rc) rc = write_outputs(&d, o, &out, error);
+    if (!rc && o->accounts.validator_cnt && !o->accounts.balance_cnt && !o->draft && o->notice)
+        o->notice(o->self, true, "warning: no account has tokens to spend; --account KEY=TOKENS gives some");
     config_free(&d.network);
     o->network = given_name;
     return rc;
