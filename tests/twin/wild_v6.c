@@ -19,10 +19,24 @@ static void plan_locks(struct wild *w)
     w->validator_cnt = 3;
 }
 
+static void plan_weighted_stripes(struct wild *w)
+{
+    w->theme = WILD_STRIPES;
+    w->reaches_5 = w->paid = w->gas = false;
+    w->first_version = 6;
+    w->course = WILD_BEGINS_AT_2;
+    w->unit = 100000000000;
+    w->validator_cnt = 3;
+}
+
 void wild_plan_v6(struct wild *w)
 {
     uint64_t kind = w->seed % 11; /* coprime with the cycles of the earlier themes */
     w->reaches_5 = kind >= 8;
+    if (kind == 7 && w->seed % 3) {
+        plan_weighted_stripes(w);
+        return;
+    }
     if (kind < 4) {
         plan_locks(w);
         return;
@@ -74,7 +88,10 @@ uint32_t wild_genesis_v6(struct wild *w, struct wild_setting *settings, uint32_t
          i++) /* the owners of other themes are not rich */
         cnt = wild_put(settings, cnt, choices[i].name,
                        choices[i].values[below(w, i == 0 && w->theme != WILD_LOCKS ? 3 : 4)]);
-    return cnt;
+    if (w->theme != WILD_STRIPES || w->first_version != 6) return cnt;
+    cnt = wild_put(settings, cnt, "stake_min_reguler", 1000);
+    cnt = wild_put(settings, cnt, "ring_wait_ms", 0);
+    return wild_put(settings, cnt, "stake_weight_cap", one_in(w, 2) ? 4 : 16);
 }
 
 static void make_change_v6(struct wild *w, struct draft *d)
@@ -134,8 +151,26 @@ static void follow_habit(struct wild *w, const struct habit *h)
     wild_say(w, &d);
 }
 
+static void raise_stake(struct wild *w)
+{
+    const struct fact *node = some_with(w, "node", "on_ring", 1);
+    struct draft d;
+    if (!node) return;
+    w->room_used = 0;
+    wild_empty(w, &d, dsdn_EVENT_stake_deposited);
+    struct dsdn_ev_stake_deposited *e = EVENT_OF(&d, stake_deposited);
+    d.author = who(get_bytes(node, "operator"));
+    e->staker = row_id(w, get_bytes(node, "operator"));
+    e->beneficiary = row_id(w, node->key.bytes);
+    e->role = 1;
+    e->amount.units = below(w, 4000);
+    wild_say(w, &d);
+}
+
 void wild_keep(struct wild *w)
 {
+    for (int i = 0; i < 3 && w->theme == WILD_STRIPES && at_6(w); i++) raise_stake(w);
+    if (w->event_target == UINT32_MAX) return; /* the script is still running */
     for (size_t i = 0; i < sizeof habits / sizeof *habits; i++) follow_habit(w, &habits[i]);
     if (w->theme != WILD_LOCKS) return;
     play_each(w, "object", scene_fill, 60);
