@@ -82,8 +82,7 @@ static int create_network(const struct serving *s, struct genesis_options networ
     int rc = service_lines(&lines, o->host.log_format, o->host.quiet, false, error);
     network.notice = log_notice;
     network.self = &lines;
-    bool is_public = !network.chain_id || dsdn_namespace_public_chain(network.chain_id);
-    if (!rc && is_public && namespace_is_placeholder(o->ns)) network.ns = draw_namespace(drawn, &lines);
+    if (!rc && namespace_is_placeholder(o->ns)) network.ns = draw_namespace(drawn, &lines);
     if (!rc) rc = genesis_create(&network, &created, error);
     if (!rc && (o->api->fallback || o->host.fallback))
         dsdn_line(&lines, DSDN_WARN, "fallback",

@@ -6,7 +6,7 @@
 #include "services/coordinator/mock.h"
 #include "services/coordinator/serving.h"
 
-static const uint8_t ns[DSDN_NAMESPACE_LEN];
+static const uint8_t ns[DSDN_NAMESPACE_LEN] = {[DSDN_NAMESPACE_LEN - 2] = 1};
 static struct path dir;
 static struct serving s;
 static struct coordinator_api api;
