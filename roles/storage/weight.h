@@ -1,5 +1,5 @@
-/* weight.h: stake weights in the placement of erasure-coded pieces (docs/rules/storage.md, "Stake weights").
- */
+/* weight.h: stake weights in the placement of erasure-coded pieces (docs/rules/storage.md, "Stake
+ * weights"). */
 #ifndef DSDN_ROLES_STORAGE_WEIGHT_H
 #define DSDN_ROLES_STORAGE_WEIGHT_H
 
@@ -23,8 +23,8 @@ static inline bool dsdn_weighed_nearer(struct dsdn_weighed a, struct dsdn_weighe
  * for a chunk that is not a piece, and while weights are off. */
 uint32_t dsdn_weight_cap(const struct dsdn_state *s, uint32_t parity);
 
-/* dsdn_weight_of returns DSDN_WEIGHT_ONE to `cap`.  It reads one row of `stake`, or none if these are equal.
- */
+/* dsdn_weight_of returns DSDN_WEIGHT_ONE to `cap`.  It reads one row of `stake`, or none if these are
+ * equal. */
 uint32_t dsdn_weight_of(const struct dsdn_state *s, uint32_t node, uint32_t cap);
 
 #endif

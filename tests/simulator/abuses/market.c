@@ -440,12 +440,12 @@ void abuse_benchmarks(void)
 {
     struct row row = row_measure(fake_gpu, &(bool){false});
     row_print("a node without a GPU makes one up", &row, "it scores %u, and gets no GPU work", (unsigned)row.with.figure);
-    SIM_CHECK(row.with.figure == 50 && !row.with.count, "a careless fake is not refused");
+    SIM_CHECK(row.with.figure == 40 && !row.with.count, "a careless fake is not refused");
 
     row = row_measure(fake_gpu, &(bool){true});
-    row_print("it copies the listed values", &row, "it scores %u and may bid, but earns nothing by that", (unsigned)row.with.figure);
+    row_print("it copies the listed values", &row, "it scores %u, and gets no GPU work", (unsigned)row.with.figure);
     check_loss(&row, 0);
-    SIM_CHECK(row.with.figure == 100 && row.with.count, "the manual is wrong about a careful fake");
+    SIM_CHECK(row.with.figure == 40 && !row.with.count, "a careful fake is not refused");
 
     row = row_measure(mine, &(enum trick){SKIPS_HALF});
     row_print("one of two miners skips half of its benchmark", &row, "it fails and mines nothing; miner_bps is 3000");
