@@ -319,9 +319,9 @@ run_together() {
     echo "starting a coordinator and two nodes, which spend the TIA of the Celestia node at $DA_RPC_URL; Ctrl-C stops them" >&2
     [ -z "${DA_AUTH_TOKEN:-}" ] || check_secret DA_AUTH_TOKEN "$file"
     [ ${#wrong[@]} = 0 ] || echo "warning: ${wrong[0]}" >&2
-    case ${LOG_LEVEL:-info} in error) options+=(--quiet) ;; debug) options+=(--verbose) ;; esac
+    [ "${LOG_LEVEL:-info}" = info ] || export RUST_LOG=dsdn=$LOG_LEVEL
     trap 'jobs -p | xargs -r kill 2>/dev/null || true; wait' EXIT
-    dsdn-coordinator serve "${options[@]}" &
+    DSDN_ENV_FILE=$file dsdn-coordinator & # without arguments, it checks that no other network is meant
     until curl -s -m 5 -o /dev/null "$(url coordinator)/health"; do
         kill -0 $! 2>/dev/null || exit 1
         sleep 0.1

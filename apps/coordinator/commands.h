@@ -21,6 +21,7 @@ struct settings {
     const char *da_namespace, *da_token, *da_network, *host;
     uint64_t da_timeout_ms, port;
     bool log_json;
+    bool is_implied; /* there were no arguments */
     /* init, sample, ceremony */
     struct genesis_options network;
     const char *description; /* --config */

@@ -6,6 +6,7 @@
 #include "roles/dsdn.h"
 #include "services/coordinator/ceremony.h"
 #include "services/coordinator/description.h"
+#include "services/coordinator/implied.h"
 #include "services/coordinator/serving.h"
 #include "services/host/service.h"
 #include "sinks/committee/accuse.h"
@@ -95,6 +96,16 @@ static void name_chain(struct genesis_options *network, const char *da_network)
         network->chain_id = strcmp(da_network, "mainnet") == 0 ? "celestia" : GENESIS_DEVNET_CHAIN;
 }
 
+static int begin_implied(const struct settings *s, struct dsdn_error *error)
+{
+    struct dsdn_lines lines;
+    int rc = implied_serve_check(&s->run, &s->network, error);
+    if (rc || (rc = service_lines(&lines, s->run.host.log_format, false, true, error))) return rc;
+    dsdn_line(&lines, DSDN_WARN, "coordinator",
+              "DA_RPC_URL is set, so this runs `serve`, which spends the TIA of that Celestia node; Ctrl-C stops it, and --help shows the usage");
+    return DSDN_OK;
+}
+
 int command_serve(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     static struct serving serving;
@@ -117,6 +128,7 @@ int command_serve(void *options, const struct cli_arguments *arguments, struct d
     if (!s->network.chain_id) name_chain(&s->network, s->da_network);
     int rc = s->da_token ? hide_token(s->da_token, error) : DSDN_OK;
     if (!rc && s->da_namespace) rc = dsdn_namespace_parse(s->da_namespace, s->ns, error);
+    if (!rc && s->is_implied && !s->api.mock) rc = begin_implied(s, error);
     if (!rc) rc = serving_open(&serving, o, network_options(s), error);
     if (!rc) rc = s->once ? run_once(serving.options, error) : run(&serving.options, error);
     serving_close(&serving);
@@ -255,6 +267,7 @@ int main(int argc, char **argv)
         .size = UINT64_MAX,
         .copies = 3};
     static char serve[] = "serve";
-    if (argc == 1 && environment_has_da()) return cli_main(&coordinator_cli, 2, (char *[]){argv[0], serve, NULL}, &s);
+    s.is_implied = argc == 1 && environment_has_da();
+    if (s.is_implied) return cli_main(&coordinator_cli, 2, (char *[]){argv[0], serve, NULL}, &s);
     return cli_main(&coordinator_cli, argc, argv, &s);
 }

@@ -24,7 +24,7 @@ static int open_data(struct serving *s, struct dsdn_error *error)
     bool temporary = o->api->mock && !o->host.data;
     int len = temporary      ? snprintf(s->data, sizeof s->data, "%s/dsdn-mock-XXXXXX", temp && *temp ? temp : "/tmp")
               : o->host.data ? snprintf(s->data, sizeof s->data, "%s", o->host.data)
-                             : snprintf(s->data, sizeof s->data, "%s/.dsdn/coordinator", home ? home : ".");
+                             : snprintf(s->data, sizeof s->data, "%s" SERVING_USUAL_DATA, home ? home : ".");
     if (len >= SERVING_PATH_CAP) return dsdn_fail(error, DSDN_E_USAGE, "the path of the data directory is too long");
     if (temporary && !mkdtemp(s->data)) return dsdn_fail_errno(error, errno, "creating a temporary directory");
     s->temporary = temporary;

@@ -8,6 +8,7 @@
 #include "services/coordinator/service.h"
 
 enum { SERVING_PATH_CAP = 4096 };
+#define SERVING_USUAL_DATA "/.dsdn/coordinator" /* after $HOME */
 
 struct serving {
     struct coordinator_options options; /* for coordinator_run */

@@ -111,6 +111,7 @@ printf '%s\n' DA_RPC_URL=$url "DA_AUTH_TOKEN=$(<token.admin)" DA_NAMESPACE=$name
 refuses 1 "start dsdn-coordinator on this machine first" dsdn-node node-1 env ./data/node1 45831
 launch co dsdn-coordinator
 ready_says 45831 '"ready":true'
+says "spends the TIA" co.log
 launch one dsdn-node node-1 $url ./data/node1 45831
 launch two env RUST_LOG=debug,dsdn=warn dsdn-node node-2 $url ./data/node2 8082
 until_says "this node listens on 45832" one.log
@@ -121,6 +122,8 @@ ends 0 dsdn init http://127.0.0.1:45831 --da $url --home operator
 ends 0 dsdn node adopt "$(<data/node1/adoption.code)" --home operator --yes
 ready_says 45832 Pending
 finish one two co
+! HOME=$work/other timeout "$patience" "$tests/../scripts/run-mainnet.sh" 2>err || fail "a second network was started"
+says "nothing was started" err
 
 launch all "$tests/../scripts/run-mainnet.sh"
 ready_says 45832 Pending
