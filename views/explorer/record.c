@@ -34,8 +34,7 @@ int explorer_new(const struct explorer_options *options, struct dsdn_engine *eng
     e->first = dsdn_head(e->state)->sequence;
     int rc = index_open(options->directory, INDEX_RUN_WRITES, &e->index, error);
     if (rc) {
-        tier_meter_free(e->tiers);
-    free(e);
+        free(e);
         *explorer = NULL;
         return rc;
     }
@@ -51,6 +50,7 @@ void explorer_free(struct explorer *e)
     index_close(e->index);
     dsdn_buffer_free(&e->nodes);
     dsdn_buffer_free(&e->files);
+    tier_meter_free(e->tiers);
     free(e);
 }
 
