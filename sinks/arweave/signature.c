@@ -136,6 +136,11 @@ static bool is_ed25519(const struct arweave_header *h)
            h->owner.len == crypto_sign_PUBLICKEYBYTES;
 }
 
+bool arweave_signs_lengths(const struct arweave_header *header)
+{
+    return !is_concatenated(header);
+}
+
 bool arweave_is_verifiable(const struct arweave_header *header)
 {
     enum { ECDSA_LEN = 65 };

@@ -13,6 +13,8 @@
 bool arweave_has_id(const struct arweave_header *header, const char *id);
 /* Whether the signature is of a type that fixes the data. */
 bool arweave_is_verifiable(const struct arweave_header *header);
+/* Whether it also fixes where the data begins and ends. */
+bool arweave_signs_lengths(const struct arweave_header *header);
 
 /* arweave_sign sets the owner and the signature of a transaction of format 2. */
 int arweave_sign(struct arweave_header *header, const struct arweave_wallet *wallet,

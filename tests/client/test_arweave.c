@@ -229,6 +229,26 @@ static void any_change_of_a_transaction_is_found(void **state)
     assert_int_equal(fetch("format1", "", true), DSDN_E_MALFORMED);
 }
 
+static void count_warning(void *cnt, enum dsdn_notice_level level, const char *text)
+{
+    *(int *)cnt += level == DSDN_NOTICE_WARNING && strstr(text, "cut or extend");
+}
+
+static void only_format_1_is_warned_of(void **state)
+{
+    static int cnt;
+    (void)state;
+    client.options.notice = count_warning;
+    client.options.self = &cnt;
+    offer_transaction("format2", "unknown", "");
+    OK(fetch("format2", "hello", false));
+    assert_int_equal(cnt, 0);
+    offer_transaction("format1", "unknown", "");
+    OK(fetch("format1", "hello", false));
+    assert_int_equal(cnt, 1);
+    client.options.notice = NULL;
+}
+
 static void data_comes_by_any_route(void **state)
 {
     char elsewhere[64];
@@ -383,6 +403,7 @@ int main(void)
         cmocka_unit_test(amounts_are_exact),
         cmocka_unit_test(a_tag_cannot_add_a_header),
         cmocka_unit_test(any_change_of_a_transaction_is_found),
+        cmocka_unit_test(only_format_1_is_warned_of),
         cmocka_unit_test(data_comes_by_any_route),
         cmocka_unit_test(data_items_are_verified_or_refused),
         cmocka_unit_test(an_export_pays_once),
