@@ -29,8 +29,7 @@ typedef void dsdn_envelope_audit(void *self, const struct dsdn_envelope *e, stru
 struct dsdn_envelope {
     unsigned level, status;
     uint64_t elapsed_ms;
-    const uint64_t
-        *position; /* batches in the state that the response is from; NULL: it is the newest state */
+    const uint64_t *position;   /* batches in the state that the response is from; NULL: the newest */
     dsdn_envelope_audit *audit; /* called from DSDN_LEVEL_REFERENCES on; may be NULL */
     void *self;
 };

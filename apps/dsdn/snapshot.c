@@ -24,8 +24,8 @@ static void show_declaration(const struct dsdn_sys_row_attestation *d, struct ds
     dsdn_text_close(t, '}');
 }
 
-/* Shows every declaration about one batch, or without `only` the first one about each.  Returns their number.
- */
+/* Shows every declaration about one batch, or without `only` the first one about each.  Returns
+ * their number. */
 static size_t show(const struct dsdn_state *s, const uint64_t *only)
 {
     struct dsdn_text *t = answer_details();

@@ -1,7 +1,8 @@
 /* export.h: publishes stored data on Arweave (docs/how-to/import-and-export-arweave.md).
  *
- *     arweave_export_add_place(&x, ...);   copies the data into the stage, so that what is priced is what is
- * sent arweave_export_quote(&x, error); arweave_export_send(&x, error);      once the user has agreed
+ *     arweave_export_add_place(&x, ...);   stages the data, so that what is priced is what is sent
+ *     arweave_export_quote(&x, error);
+ *     arweave_export_send(&x, error);      once the user has agreed
  *
  * Each file is a transaction of format 2, and a folder has one more for its manifest.  A transaction is
  * written to HOME/arweave/FINGERPRINT before it is sent.  A later export of the same data, tags and wallet
@@ -25,8 +26,7 @@ struct arweave_file {
     struct dsdn_buffer tags;
     uint8_t root[32];
     char fingerprint[65];
-    const struct arweave_file
-        *original; /* the first file with this fingerprint, which has the ID and the state */
+    const struct arweave_file *original; /* the first with this fingerprint; it has the ID and the state */
     char id[ARWEAVE_ID_CAP];
     enum arweave_state state;
     arweave_winston price; /* 0 if it is paid for */

@@ -1,5 +1,5 @@
-/* import.h: stores Arweave data as a single file or in a bucket (docs/how-to/import-and-export-arweave.md).
- */
+/* import.h: stores Arweave data as a single file or in a
+ * bucket (docs/how-to/import-and-export-arweave.md). */
 #ifndef DSDN_CLIENT_ARWEAVE_IMPORT_H
 #define DSDN_CLIENT_ARWEAVE_IMPORT_H
 

@@ -1,8 +1,8 @@
 /* server.h: requests to an Arweave node or gateway, one at a time.
  *
  * A request is repeated a few times after a broken connection or a status of 5xx, and until the timeout after
- * 429. Redirects may lead to the server's host and its subdomains.  Any other status is left to the caller.
- */
+ * 429. Redirects may lead to the server's host and its subdomains.  Any other status is left to
+ * the caller. */
 #ifndef DSDN_CLIENT_ARWEAVE_SERVER_H
 #define DSDN_CLIENT_ARWEAVE_SERVER_H
 

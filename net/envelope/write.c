@@ -98,8 +98,8 @@ static bool add_fact(struct dsdn_text *summary, struct json_member m)
            add(summary, m.key, m.value);
 }
 
-/* Adds an object's verdict, its first short values and the lengths of its lists.  False: it has none of them.
- */
+/* Adds an object's verdict, its first short values and the lengths of its lists.  False: it has none
+ * of them. */
 static bool add_facts(struct dsdn_text *summary, struct json_span object)
 {
     const struct json_span verdicts[] = {JSON_KEY("ready"), JSON_KEY("state"), JSON_KEY("status")};

@@ -12,8 +12,8 @@
 
 #define FILE_NAME "signer.json"
 
-/* A seat repeats a request within two seconds, so a signer that goes on refusing never counts as recovered.
- */
+/* A seat repeats a request within two seconds, so a signer that goes on refusing never counts
+ * as recovered. */
 enum { TIMEOUT_MS = 2000, SETUP_TIMEOUT_MS = 30000, PROBE_MS = 1000, RECOVERY_MS = 3000, FILE_MAX = 4096 };
 
 struct phantom_remote {
@@ -21,8 +21,7 @@ struct phantom_remote {
     struct phantom_seat_signer seat;
     struct phantom_signer_client client;
     uint8_t network[32];
-    uint8_t certificate_signature[64]; /* of the node's TLS certificate, so that it can start without the
-                                          signer */
+    uint8_t certificate_signature[64]; /* kept, so that the node can start without the signer */
     struct dsdn_genesis shards[PHANTOM_SHARDS_MAX];
 
     bool down, probing, healthy;

@@ -1,7 +1,7 @@
 /* statement.h: what a seat asks an external signer to sign (docs/formats/phantom-signer.md).
  *
- * A statement holds the bytes that are hashed, so the signer sees what it signs and computes the hash itself.
- */
+ * A statement holds the bytes that are hashed, so the signer sees what it signs and computes the
+ * hash itself. */
 #ifndef PHANTOM_SEAT_STATEMENT_H
 #define PHANTOM_SEAT_STATEMENT_H
 

@@ -22,8 +22,8 @@ int phantom_record_open(struct phantom_record *r, const struct dsdn_io *io, cons
                         const uint8_t network[32], struct dsdn_error *error);
 void phantom_record_close(struct phantom_record *r);
 
-/* Durably gives a place to an exclusive statement.  EQUIVOCATION if another one has it, or may have had it.
- */
+/* Durably gives a place to an exclusive statement.  EQUIVOCATION if another one has it, or may have
+ * had it. */
 int phantom_record_claim(struct phantom_record *r, enum phantom_sign_kind kind, uint32_t shard,
                          const struct phantom_meaning *meaning, struct dsdn_error *error);
 

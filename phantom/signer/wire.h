@@ -31,8 +31,8 @@ void phantom_wire_close(struct phantom_wire *w);
 /* These return 0 or a value of errno.  Deadlines are times of clock_ticks(). */
 int phantom_wire_connect(struct phantom_wire *w, const struct sockaddr_un *address);
 int phantom_wire_send(struct phantom_wire *w, const struct dsdn_text *line, uint64_t deadline_ms);
-/* The line is valid until the next call.  ETIMEDOUT keeps what has arrived; ECONNRESET at the end; EMSGSIZE.
- */
+/* The line is valid until the next call.  ETIMEDOUT keeps what has arrived; ECONNRESET at the
+ * end; EMSGSIZE. */
 int phantom_wire_receive(struct phantom_wire *w, uint64_t deadline_ms, struct dsdn_view *line);
 bool phantom_wire_has_line(const struct phantom_wire *w);
 

@@ -38,8 +38,8 @@ struct arweave_header {
 
 void arweave_header_free(struct arweave_header *header);
 
-/* The JSON of /tx.  arweave_header_to_json is for format 2, where `data` may be left empty.  NULL: no memory.
- */
+/* The JSON of /tx.  arweave_header_to_json is for format 2, where `data` may be left empty.  NULL:
+ * no memory. */
 int arweave_header_from_json(struct arweave_header *header, const json_t *json, struct dsdn_error *error);
 json_t *arweave_header_to_json(const struct arweave_header *header, struct dsdn_view data);
 

@@ -1,5 +1,5 @@
-/* What Arweave servers send: transactions, data items and manifests.  Accepted tags survive Avro unchanged.
- */
+/* What Arweave servers send: transactions, data items and manifests.  Accepted tags survive
+ * Avro unchanged. */
 #include "tests/fuzz/fuzz.h"
 
 #include "sinks/arweave/manifest.h"

@@ -1,4 +1,4 @@
-/* account.h: the sums and incidents of one owner's tier.  For tier_meter.c. */
+/* account.h: the sums and incidents of one owner's tier.  For meter.c. */
 #ifndef DSDN_VIEWS_TIERS_ACCOUNT_H
 #define DSDN_VIEWS_TIERS_ACCOUNT_H
 

@@ -72,8 +72,8 @@ void tier_meter_read(const struct tier_meter *m, const uint8_t owner[32], bool p
 enum { TIER_TERMS_LEN = 256 };
 const char *tier_terms_text(report_words *words, uint8_t tier, char out[TIER_TERMS_LEN]);
 
-/* Both leave out the tiers that had no data.  The first adds the member `tiers`, unless that would be empty.
- */
+/* Both leave out the tiers that had no data.  The first adds the member `tiers`, unless that would
+ * be empty. */
 void tier_levels_write(struct dsdn_text *t, const struct tier_level levels[TIER_END]);
 void report_tier_levels(const struct report *r, const struct tier_level levels[TIER_END]);
 

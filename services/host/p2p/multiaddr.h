@@ -4,8 +4,8 @@
 
 #include "services/host/p2p/config.h"
 
-/* multiaddr_add_peer adds a peer in that notation, or as [KEY@]HOST[:PORT], to a list in the latter.  USAGE.
- */
+/* multiaddr_add_peer adds a peer in that notation, or as [KEY@]HOST[:PORT], to a list in the
+ * latter.  USAGE. */
 int multiaddr_add_peer(struct config_list *peers, const char *text, struct dsdn_error *error);
 
 #endif

@@ -1,5 +1,5 @@
-/* A bucket's tier decides when a gateway commits and acknowledges, and what redundancy the bucket may have.
- */
+/* A bucket's tier decides when a gateway commits and acknowledges, and what redundancy the bucket
+ * may have. */
 #include "tests/support/s3_rig.h"
 
 #include "sinks/buckets/tier.h"
