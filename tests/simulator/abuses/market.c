@@ -410,7 +410,7 @@ static void abuse_results(void)
     check_loss(&row, FEE);
 
     row = row_measure(challenge, &(struct challenge){MY_BUYER, OTHER_NODE, PRICE, 1});
-    row_print("its Linux program, priced at 80, gives validators other output", &row, "an honest node with --bid-linux is slashed and not paid");
+    row_print("its Linux program, priced at 80, gives validators other output", &row, "an honest node with --bid-linux loses its bond and its pay");
     check_gain(&row, PRICE);
 
     row = row_measure(challenge, &(struct challenge){OTHER_BUYER, MY_NODE, PRICE, 0});
