@@ -18,7 +18,8 @@ static const struct profile_setting mainnet[] = {
     SET(worker_score_min, 70), SET(worker_vram_mb_min, 16384),
     SET(governance_start, 1), SET(tariff_mode, 1), SET(rotation, 1), END};
 
-static const struct profile_setting pilot[] = {SET(subsidy_pool, 0), SET(tariff_mode, 0), SET(gate_pilot, 1), END};
+static const struct profile_setting pilot[] = {
+    SET(subsidy_pool, 0), SET(tariff_mode, 0), SET(gate_pilot, 1), SET(challenge_ms, 14400000), END};
 
 static const struct profile_setting computechain[] = {
     SET(supply_cap, MILLIONS(1000)), SET(reward_pool, MILLIONS(500)),

@@ -26,7 +26,7 @@ for name in $(jq -r 'keys[]' log); do
 done
 holds mainnet.profile '.pools[0].units == "40000000000000000" and (.parameters | .reward_pool == "50000000000000000"
     and .subsidy_pool == "10000000000000000" and .supply_cap == "100000000000000000" and .tariff_mode == "1" and .gas_price_min == "8")'
-holds pilot.json '.payload.params | from_entries | .gate_pilot == "1" and .issue_model == "2" and .subsidy_pool == null and .tariff_mode == null'
+holds pilot.json '.payload.params | from_entries | .gate_pilot == "1" and .challenge_ms == "14400000" and .issue_model == "2" and .subsidy_pool == null and .tariff_mode == null'
 holds testnet.profile '.stake == "100000000000000" and (.parameters | .stake_min_validator == "10000000000000" and .max_validators == "100"
     and .validator_epoch_ms == "3600000" and .vote_ms == "86400000")'
 holds computechain.json '.payload | (.params | from_entries | [.batch_bundles, .batch_gas, .batch_interval_ms] == ["500", "50000000", "5000"])
