@@ -62,10 +62,15 @@ target_link_options(test_phantom_miner_main PRIVATE LINKER:--wrap=phantom_miner_
 # Golden fixtures.  The target phantom-fixtures records them again, with the catalogue's reference page.
 set(fixtures ${CMAKE_CURRENT_SOURCE_DIR}/fixtures)
 dsdn_test(fixture_phantom TARGETS dsdn-replay COMMAND dsdn-replay fixture check ${fixtures})
-add_executable(phantom-record-story record_story.c)
-target_link_libraries(phantom-record-story PRIVATE phantom_rules dsdn_roles)
-target_compile_options(phantom-record-story PRIVATE -O0)
+dsdn_test(check_phantom_fixtures COMMAND bash ${PROJECT_SOURCE_DIR}/tests/checks/check_phantom_fixtures.sh ${PROJECT_SOURCE_DIR})
+foreach(recorder story links)
+  add_executable(phantom-record-${recorder} record_${recorder}.c)
+  target_link_libraries(phantom-record-${recorder} PRIVATE phantom_libraries dsdn_roles)
+  target_compile_options(phantom-record-${recorder} PRIVATE -O0)
+endforeach()
 add_custom_target(phantom-fixtures
                   COMMAND phantom-record-story >${fixtures}/mine-bond-and-pay/story.txt
+                  COMMAND phantom-record-links hub >${fixtures}/linked-hub/story.txt
+                  COMMAND phantom-record-links shard >${fixtures}/linked-shard/story.txt
                   COMMAND dsdn-replay fixture bless ${fixtures}
                   COMMAND dsdn-reference phantom-catalogue >${PROJECT_SOURCE_DIR}/docs/reference/phantom-catalogue.md)
