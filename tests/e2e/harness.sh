@@ -55,6 +55,8 @@ is_available() {
     lab) "$tests_folder/../scripts/lab" run true ;;
     browser) [ -d "$tests_folder/browser/node_modules" ] && type -P node && type -P "${CHROMIUM:-chromium}" ;;
     wasi) [ -e /usr/lib/wasm32-wasi/libc.a ] && type -P clang ;;
+    go-wasi) go tool dist list | grep -x wasip1/wasm ;;
+    rust-wasi) compgen -G '/usr/lib/rustlib/wasm32-wasi*' || [ -d "$(rustc --print sysroot)/lib/rustlib/wasm32-wasip1" ] ;;
     wallycore) cmp "$tests_folder/../examples/hidden-receipt/requirements.txt" "${XDG_CACHE_HOME:-$HOME/.cache}/dsdn/proofs/.from" ;;
     postgres) compgen -G '/usr/lib/postgresql/*/bin/postgres' ;;
     */*) [ -e "$1" ] ;;
