@@ -154,7 +154,7 @@ static void put_frame(struct mux *m, struct frame f, const void *payload)
     }
     store32(to, f.type | (uint32_t)f.argument << 8 | (uint32_t)f.len << 16);
     store32(to + 4, f.id);
-    if (f.len) memcpy(to + HEADER_LEN, payload, f.len);
+    if (payload) memcpy(to + HEADER_LEN, payload, f.len);
     if (was_empty) wake(m);
 }
 
