@@ -225,6 +225,23 @@ static void test_pooled(void **unused)
     chain_close(&chain);
 }
 
+/* As after a checkpoint that was verified. */
+static void test_begins_after_a_root(void **unused)
+{
+    (void)unused;
+    struct history *h;
+    struct dsdn_roots roots;
+    rent_open(&chain, (struct chain_options){.version = 3});
+    gives(OK, rent_pay(&chain, BOB, BOB, TOKEN));
+    must(dsdn_engine_root(chain.log.engine, 1, &roots, &error));
+    must(history_new(&h, chain.log.engine, &error));
+    chain_at(&chain, chain.time_ms + 1);
+    look(h);
+    assert_int_equal(pots(&h->now.supply), h->now.supply.issued);
+    history_free(h);
+    chain_close(&chain);
+}
+
 static void test_why_back(void **unused)
 {
     (void)unused;
@@ -261,6 +278,7 @@ static void test_why_back(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_every_batch), cmocka_unit_test(test_bounded),
+                                       cmocka_unit_test(test_begins_after_a_root),
                                        cmocka_unit_test(test_why_back), cmocka_unit_test(test_pooled)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

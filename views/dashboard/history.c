@@ -28,6 +28,14 @@ const struct refused *history_refused(const struct history *h, size_t number)
     return (const struct refused *)h->refusals.start + number;
 }
 
+/* The history and the explorer learn of rows by their marks, which verifying a checkpoint has cleared. */
+static void mark_all_rows(struct dsdn_state *s)
+{
+    for (struct dsdn_table *t = s->tables; t < s->tables + s->table_cnt; t++)
+        for (uint32_t row = 0; t->tree && row < t->row_end; row++)
+            if (dsdn_table_live(t, row)) dsdn_table_mark(t, row);
+}
+
 int history_new(struct history **history, struct dsdn_engine *e, struct dsdn_error *error)
 {
     struct history *h = *history = calloc(1, sizeof *h);
@@ -42,7 +50,9 @@ int history_new(struct history **history, struct dsdn_engine *e, struct dsdn_err
     computing_init(&h->computing);
     money_init(&h->money);
     int rc = row_history_begin(&h->rows, e, catalogue_view(dsdn_engine_catalogue(e)), error);
-    return rc ? rc : dsdn_engine_track(e, error);
+    if (!rc) rc = dsdn_engine_track(e, error);
+    if (!rc) mark_all_rows(dsdn_engine_state_for_restore(e));
+    return rc;
 }
 
 void history_free(struct history *h)
