@@ -250,6 +250,7 @@ static const struct field fields[] = {
     PARSED("member"),
     RANGE("threshold", threshold, 1, 255),
     PARSED("network"),
+    PLAIN("config", description),
     PARSED("protocol"),
     RANGE("feature-level", network.level, 0, 2),
     PLAIN("profile", network.profile),
