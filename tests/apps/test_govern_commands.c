@@ -527,6 +527,14 @@ static void a_decision_is_a_minute_ahead_plus_the_notice_of_a_price(void **unuse
     options.height = 5000;
     succeeds(decide(CAROL, "upgrade 6.0.0"));
     assert_lacks(told, "validators do not report");
+    assert_lacks(told, "cancel-upgrade");
+    assert_status("", "Scheduled for height 5000: protocol becomes 6.0.0.\n");
+    assert_has(out, "Scheduled for height 730: storage_price becomes 6000000.\n");
+    options.json = true;
+    assert_status("", "\"scheduled\":[{\"height\":\"5000\",\"name\":\"protocol\",\"value\":\"6.0.0\"},{");
+    options.height = 4000;
+    fails(AUTHORITY, "would reject", decide(CAROL, "upgrade 6.0.0"));
+    assert_has(told, "height 5000; to move it, use cancel-upgrade first");
     fails(NOT_FOUND, "no upgrade", decide(CAROL, "cancel-upgrade 6.0.1"));
     fails(NOT_FOUND, "no upgrade", decide(CAROL, "cancel-upgrade 5.9.0"));
     succeeds(decide(CAROL, "cancel-upgrade 6.0.0"));

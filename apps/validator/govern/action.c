@@ -137,6 +137,18 @@ static int read_version(const char *text, uint64_t *version, struct dsdn_error *
     return dsdn_fail(error, DSDN_E_USAGE, "a protocol version looks like 4.1.0, not \"%.40s\"", text);
 }
 
+/* 0: the version is not scheduled. */
+static uint64_t scheduled_height(const struct dsdn_state *s, uint64_t version)
+{
+    struct dsdn_walk w;
+    dsdn_walk_begin(&w, &s->tables[dsdn_sys_TABLE_upgrade], 0, NULL, 0);
+    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) {
+        const struct dsdn_sys_row_upgrade *u = dsdn_sys_upgrade_at(s, row);
+        if (dsdn_load64_be(u->version) == version) return dsdn_load64_be(u->height);
+    }
+    return 0;
+}
+
 static int make_upgrade(const struct request *r, struct dsdn_error *error)
 {
     const char *hex = r->o->migration;
@@ -147,6 +159,8 @@ static int make_upgrade(const struct request *r, struct dsdn_error *error)
         rc = dsdn_fail(error, DSDN_E_USAGE, "an upgrade needs --height, --epoch or --delay, so that operators know when to be ready");
     if (!rc && hex) rc = dsdn_typed_hex("--migration", hex, strlen(hex), migration, 32, error);
     if (!rc) rc = choose_height(r, 0, &height, error);
+    uint64_t scheduled = rc ? 0 : scheduled_height(r->s, version);
+    if (scheduled) govern_tell("scheduled", "already, for height %" PRIu64 "; to move it, use cancel-upgrade first", scheduled);
     struct dsdn_ev_upgrade_scheduled e = {.major = (uint16_t)(version >> 32), .minor = (uint16_t)(version >> 16),
                                           .patch = (uint16_t)version, .height = height, .migration = migration};
     return rc ? rc : encode(r, dsdn_EVENT_upgrade_scheduled, &e, error);
@@ -154,17 +168,12 @@ static int make_upgrade(const struct request *r, struct dsdn_error *error)
 
 static int make_cancellation(const struct request *r, struct dsdn_error *error)
 {
-    struct dsdn_walk w;
     uint64_t version;
     int rc = read_version(r->words[0], &version, error);
     if (rc) return rc;
-    dsdn_walk_begin(&w, &r->s->tables[dsdn_sys_TABLE_upgrade], 0, NULL, 0);
-    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) {
-        const struct dsdn_sys_row_upgrade *u = dsdn_sys_upgrade_at(r->s, row);
-        struct dsdn_ev_upgrade_cancelled e = {.major = (uint16_t)(version >> 32), .minor = (uint16_t)(version >> 16),
-                                              .patch = (uint16_t)version, .height = dsdn_load64_be(u->height)};
-        if (dsdn_load64_be(u->version) == version) return encode(r, dsdn_EVENT_upgrade_cancelled, &e, error);
-    }
+    struct dsdn_ev_upgrade_cancelled e = {.major = (uint16_t)(version >> 32), .minor = (uint16_t)(version >> 16),
+                                          .patch = (uint16_t)version, .height = scheduled_height(r->s, version)};
+    if (e.height) return encode(r, dsdn_EVENT_upgrade_cancelled, &e, error);
     return dsdn_fail(error, DSDN_E_NOT_FOUND, "no upgrade to %.40s is scheduled", r->words[0]);
 }
 

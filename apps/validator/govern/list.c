@@ -6,7 +6,7 @@
 #include "roles/delegation/queries.h"
 #include "roles/economy/queries.h"
 
-enum { OUTPUT_MAX = 16 << 20 };
+enum { OUTPUT_MAX = 16 << 20, VALUE_TEXT_LEN = 32 };
 
 /* Appends somebody's text without the characters that a terminal would act on. */
 static void put_shown(struct dsdn_text *t, const uint8_t *bytes, size_t len)
@@ -209,6 +209,47 @@ int govern_show(struct govern *g, uint64_t number, struct dsdn_error *error)
     return show(g, number, false, error);
 }
 
+/* ---- what is decided, and waits for its height ---- */
+
+static const char *protocol_text(uint64_t version, char out[VALUE_TEXT_LEN])
+{
+    (void)snprintf(out, VALUE_TEXT_LEN, "%u.%u.%u", (unsigned)(version >> 32), (unsigned)(version >> 16 & 0xffff), (unsigned)(version & 0xffff));
+    return out;
+}
+
+static void put_change(struct dsdn_text *t, uint64_t height, const char *name, const char *value, bool json)
+{
+    if (!json) {
+        dsdn_text_format(t, "Scheduled for height %" PRIu64 ": %s becomes %s.\n", height, name, value);
+        return;
+    }
+    dsdn_text_open(t, '{');
+    dsdn_text_member_decimal(t, "height", height);
+    dsdn_text_member_string(t, "name", name);
+    dsdn_text_member_string(t, "value", value);
+    dsdn_text_close(t, '}');
+}
+
+static void put_scheduled(struct dsdn_text *t, const struct dsdn_state *s, bool json)
+{
+    char value[VALUE_TEXT_LEN];
+    struct dsdn_walk w;
+    dsdn_walk_begin(&w, &s->tables[dsdn_sys_TABLE_upgrade], 0, NULL, 0);
+    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) {
+        const struct dsdn_sys_row_upgrade *u = dsdn_sys_upgrade_at(s, row);
+        put_change(t, dsdn_load64_be(u->height), "protocol", protocol_text(dsdn_load64_be(u->version), value), json);
+    }
+    dsdn_walk_begin(&w, &s->tables[dsdn_sys_TABLE_pending_param], 0, NULL, 0);
+    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) {
+        const struct dsdn_sys_row_pending_param *p = dsdn_sys_pending_param_at(s, row);
+        char name[sizeof p->name + 1];
+        memcpy(name, p->name, p->name_len);
+        name[dsdn_shown(name, p->name_len)] = 0;
+        (void)snprintf(value, sizeof value, "%" PRId64, p->value);
+        put_change(t, dsdn_load64_be(p->effective), name, value, json);
+    }
+}
+
 /* ---- the list ---- */
 
 static void write_list(struct dsdn_text *t, const struct dsdn_state *s, const char *protocol, uint64_t epoch)
@@ -228,6 +269,10 @@ static void write_list(struct dsdn_text *t, const struct dsdn_state *s, const ch
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, ']');
+    dsdn_text_key(t, "scheduled");
+    dsdn_text_open(t, '[');
+    put_scheduled(t, s, true);
+    dsdn_text_close(t, ']');
     dsdn_text_close(t, '}');
     dsdn_text_line(t);
 }
@@ -238,6 +283,7 @@ static void put_list(struct dsdn_text *t, const struct dsdn_state *s, const char
     struct dsdn_walk w;
     dsdn_text_format(t, "Governance is in %s mode. Protocol %s, height %" PRIu64 ", epoch %" PRIu64 ".\n",
                      governance_mode_name(dsdn_governance_mode(s)), protocol, dsdn_height_latest(s), epoch);
+    put_scheduled(t, s, false);
     if (!s->tables[dsdn_TABLE_proposal].live_cnt) dsdn_text_format(t, "There are no proposals.\n");
     else dsdn_text_format(t, "\n%6s  %-9s  %8s  %8s  %s\n", "NUMBER", "STATUS", "YES", "AGAINST", "ACTION");
     dsdn_walk_begin(&w, &s->tables[dsdn_TABLE_proposal], 0, NULL, 0);
@@ -255,11 +301,10 @@ static int list(const struct govern *g, struct dsdn_error *error)
 {
     const struct dsdn_state *s = govern_state(g);
     uint64_t version = dsdn_head(s)->version, epoch = agent_now(g->client) / (uint64_t)DSDN_SETTING(s, validator_epoch_ms);
-    char protocol[32];
+    char protocol[VALUE_TEXT_LEN];
     struct dsdn_text t;
-    (void)snprintf(protocol, sizeof protocol, "%u.%u.%u", (unsigned)(version >> 32), (unsigned)(version >> 16 & 0xffff), (unsigned)(version & 0xffff));
     dsdn_text_init(&t, OUTPUT_MAX, 0);
-    (g->options->json ? write_list : put_list)(&t, s, protocol, epoch);
+    (g->options->json ? write_list : put_list)(&t, s, protocol_text(version, protocol), epoch);
     return govern_print(&t, error);
 }
 
