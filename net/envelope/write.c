@@ -77,17 +77,28 @@ static size_t count(struct json_span container)
 
 /* ---- the summary ---- */
 
-/* A readiness check has its code in `reason`. */
+/* A readiness check has its cause in `reason`, and a submission in the first item of `refused`. */
+static struct json_span cause_of(struct json_span plain)
+{
+    struct json_member first = {0};
+    const struct json_span reason = json_span_find(plain, JSON_KEY("reason"));
+    if (json_span_find(plain, JSON_KEY("code")).len) return plain;
+    if (reason.len) return reason;
+    return json_span_next(json_span_find(plain, JSON_KEY("refused")), &first) ? first.value : plain;
+}
+
+/* The error always has a code and a message. */
 static void add_error(struct dsdn_text *summary, struct json_span plain)
 {
     const struct json_span keys[] = {JSON_KEY("code"), JSON_KEY("message"), JSON_KEY("message_en"),
                                      JSON_KEY("message_id")};
-    struct json_span cause =
-        json_span_find(plain, keys[0]).len ? plain : json_span_find(plain, JSON_KEY("reason"));
+    const struct json_span cause = cause_of(plain);
     struct dsdn_text error = empty_object(summary->max);
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
         add(&error, keys[i], json_span_find(cause, keys[i]));
     add(&error, JSON_KEY("message"), json_span_find(cause, JSON_KEY("message_en")));
+    add(&error, JSON_KEY("code"), JSON_KEY("FAILED"));
+    add(&error, JSON_KEY("message"), json_span_is(cause, '"') ? cause : JSON_KEY("see details"));
     add_text(summary, JSON_KEY("error"), &error);
 }
 

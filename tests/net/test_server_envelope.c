@@ -74,7 +74,14 @@ static void the_parts_hold_the_whole_response(void **state)
         {503, "{'code':'C','message_en':'m'}",
          BAD "{'code':'C','message_en':'m','message':'m'}},'details':{'code':'C','message_en':'m'}" AUDIT},
         {503, "{'ready':false,'reason':{'code':'C'}}",
-         BAD "{'code':'C'},'ready':false},'details':{'ready':false,'reason':{'code':'C'}}" AUDIT}};
+         BAD "{'code':'C','message':'see details'},'ready':false},"
+             "'details':{'ready':false,'reason':{'code':'C'}}" AUDIT},
+        {503, "{'reason':'m'}",
+         BAD "{'code':'FAILED','message':'m'},'reason':'m'},'details':{'reason':'m'}" AUDIT},
+        {503, "{'refused':[{'code':'C','message':'m'}]}",
+         BAD "{'code':'C','message':'m'},'counts':{'refused':1}},"
+             "'details':{'refused':[{'code':'C','message':'m'}]}" AUDIT},
+        {503, "{}", BAD "{'code':'FAILED','message':'see details'}},'details':{}" AUDIT}};
     (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
         const struct dsdn_envelope e = {
