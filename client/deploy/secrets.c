@@ -10,6 +10,7 @@
 
 enum { SCAN_BYTES = 64 << 10 };
 #define PEM_KEY "PRIVATE KEY-----"
+#define JWK_KEY "\"qi\"" /* a member of a private RSA key, such as an Arweave wallet */
 
 static const struct secret {
     const char *name;
@@ -35,6 +36,9 @@ static const struct secret {
                {"*.keystore", "", false},
                {"*.json", "\"private_key\": \"-----BEGIN", false},
                {"*.json", "\"private_key\":\"-----BEGIN", false},
+               {"*wallet*.json", JWK_KEY, false},
+               {"arweave*.json", JWK_KEY, false},
+               {"*.jwk", JWK_KEY, false},
                {"*.env", "=", false},
                {"*.p12", "", false},
                {"*.pfx", "", false},

@@ -108,6 +108,7 @@ static void the_output_is_what_the_build_writes(void **state)
         {"f index.html; f a.sql; f b.txt; f b.css; f .gitignore 'b.*'", "", "index.html",
          "private: a.sql, b.txt (2 in all)"},
         {"f .gitignore dist; build 'f dist/index.html; f dist/a.txt'", "", "dist/index.html", NULL},
+        {"f index.html; f wallet.json '{\"kty\":\"RSA\",\"qi\":\"AQ\"}'", "", NULL, "it seems to hold keys"},
         {"f index.html; f secrets.yml 'a: b'", "", NULL, "it seems to hold keys"},
         {"f index.html; f tls.key.old 'PRIVATE KEY-----'", "", NULL, "it seems to hold keys"},
         {"f index.html; f prod.env A=1", "", NULL, "prod.env: it seems to hold keys"},
