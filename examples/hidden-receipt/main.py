@@ -87,6 +87,7 @@ def issue(options: argparse.Namespace) -> None:
 
 
 def verify(options: argparse.Namespace) -> None:
+    options.issuer = dsdn("address", options.issuer)["details"]["public_key"]
     path = Path(options.receipt)
     content, recorded = (read(path), None) if path.exists() else fetch(options.receipt, options.issuer)
     receipt = receipts.loads(content)
@@ -121,7 +122,7 @@ def main() -> None:
     command.add_argument("--openings", type=Path, required=True, help="a new file for the secrets that reveal the amounts")
     command = commands.add_parser("verify", help="check a receipt")
     command.add_argument("receipt", metavar="ID|FILE")
-    command.add_argument("--issuer", required=True, help="the issuer's public key")
+    command.add_argument("--issuer", required=True, help="the issuer's public key or address")
     command.add_argument("--payer", help="fail if the receipt has another payer")
     command.add_argument("--label", help="fail if the receipt has another label")
     command.add_argument("--openings", type=Path, help="also check and show the amounts in this file")

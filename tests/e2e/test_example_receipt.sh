@@ -29,6 +29,7 @@ says "power: 85.4"
 [ "$(stat -c %a secret.json)" = 600 ] || fail "others can read the openings"
 refuses 1 "File exists" dsdn dev shell -- bash -ec "$steps"
 
+ends 0 ./python.sh main.py verify receipt.json --issuer "$(dsdn address)"
 verify=(./python.sh main.py verify receipt.json --issuer "$(dsdn key "$DSDN_HOME/key")")
 refuses 1 "the receipt's label" "${verify[@]}" --label "invoice 3"
 sed -i 's/"85.4"/"85.5"/' power.json
