@@ -295,6 +295,8 @@ static int command_arweave(void *options, const struct cli_arguments *arguments,
     if (!own.server)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "name an Arweave gateway or node with --server URL; there is no default");
+    if (!strstr(own.server, "://"))
+        return dsdn_fail(error, DSDN_E_USAGE, "--server must begin with https:// or http://");
     int rc = dsdn_http_check(own.server, error);
     if (rc) return rc;
     return imports ? command_import(options, words[1], arguments->cnt > 2 ? words[2] : NULL, error)

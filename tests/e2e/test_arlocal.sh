@@ -36,6 +36,7 @@ before=$(balance)
 
 # ---- import ----
 refuses 1 "there is no default" dsdn arweave import "$(ar page)"
+refuses 1 "must begin with https://" dsdn arweave import "$(ar page)" --server "${arlocal#*//}"
 refuses 1 "is not an Arweave ID" "${import[@]}" ../info
 refuses 2 "does not have" "${import[@]}" "$(printf 'A%.0s' {1..43})"
 refuses 1 "is a folder" "${import[@]}" "$(ar site)"
