@@ -1,6 +1,8 @@
 #include "client/tier.h"
 
 #include "client/describe.h"
+#include "client/files.h"
+#include "client/names.h"
 #include "client/probe.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/layout.h"
@@ -15,6 +17,52 @@ uint8_t client_tier_of(const struct dsdn_put_options *put)
 {
     uint8_t tier;
     return tier_parse(put->tier, &tier, NULL) ? TIER_NONE : tier;
+}
+
+/* ---- what a file has ---- */
+
+static uint8_t tier_of_own(const struct dsdn *a, const uint8_t object[32])
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    uint32_t row = dsdn_query_object(s, a->key.public_key, object);
+    return row == DSDN_NO_ROW ? TIER_NONE : tier_of_object(dsdn_object_at(s, row));
+}
+
+struct search {
+    const struct dsdn *client;
+    const char *name;
+    bool found;
+};
+
+static bool seek_version_with_tier(void *self, const struct file_entry *e)
+{
+    struct search *s = self;
+    s->found = strcmp(e->name, s->name) == 0 && tier_of_own(s->client, e->object);
+    return !s->found;
+}
+
+uint8_t client_tier_left_out(struct dsdn *a, const struct dsdn_put_options *put)
+{
+    struct dsdn_error ignored = DSDN_ERROR_INIT; /* the result is only for a warning */
+    struct search search = {a, put->name, false};
+    struct dsdn_version *current = NULL;
+    struct names names;
+    if (put->tier || client_files_each(a->options.home, seek_version_with_tier, &search, &ignored) ||
+        !search.found)
+        return TIER_NONE;
+    int rc = client_names_open(&names, a, a->key.public_key, &ignored);
+    if (!rc) rc = client_names_current(&names, put->name, &current, &ignored);
+    uint8_t tier = !rc && current ? tier_of_own(a, current->object) : TIER_NONE;
+    client_names_close(&names);
+    return tier;
+}
+
+void client_tier_warn_if_lost(const struct dsdn *a, const char *name, const uint8_t object[32], uint8_t tier)
+{
+    if (tier_of_own(a, object)) return;
+    agent_warn(
+        a, TR(a, "warning: the new version of %s has no tier; to keep that of the last one, add --tier %s"),
+        name, tier_terms[tier].name);
 }
 
 /* ---- what a bucket has ---- */
@@ -117,11 +165,21 @@ static void warn_of_stored(struct client_space *s, const struct bucket *bucket,
                    bucket_copies(after));
 }
 
+/* An upload of one file can do this too. */
+static void warn_of_replaced_tier(const struct dsdn *a, const struct bucket_settings *now, uint8_t tier)
+{
+    if (!now->features.tier || now->features.tier == tier) return;
+    agent_warn(a, TR(a, "warning: this changes the tier of the whole bucket %s from %s to %s"), now->name,
+               tier_terms[now->features.tier].name, tier_terms[tier].name);
+}
+
 int client_tier_offer_bucket(struct client_space *s, const struct bucket *bucket, unsigned which,
                              const struct bucket_settings *change, struct dsdn_error *error)
 {
-    if (!(which & BUCKET_SET_TIER) || !change->features.tier) return DSDN_OK;
+    if (!(which & BUCKET_SET_TIER)) return DSDN_OK;
     const struct bucket_settings *now = bucket ? bucket_settings(bucket) : NULL;
+    if (now) warn_of_replaced_tier(s->client, now, change->features.tier);
+    if (!change->features.tier) return DSDN_OK;
     struct bucket_settings after = *change;
     uint8_t tier = after.features.tier;
     int rc = now ? bucket_tier_complete(now, &which, &after, error) : DSDN_OK;

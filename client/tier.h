@@ -18,6 +18,11 @@ int client_tier_offer_file(const struct dsdn *a, const struct dsdn_put_options *
 int client_tier_offer_bucket(struct client_space *s, const struct bucket *bucket, unsigned which,
                              const struct bucket_settings *change, struct dsdn_error *error);
 
+/* The tier of the name's current version, if `put` names none.  Only names in the cache are known. */
+uint8_t client_tier_left_out(struct dsdn *a, const struct dsdn_put_options *put);
+/* After the upload of `object`, with that tier. */
+void client_tier_warn_if_lost(const struct dsdn *a, const char *name, const uint8_t object[32], uint8_t tier);
+
 /* These print a line if there is a tier, and add `tier_met` to r->json. */
 void client_tier_report_file(const struct report *r, const uint8_t owner[32],
                              const struct dsdn_file_status *file);

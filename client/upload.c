@@ -653,6 +653,7 @@ static int store(struct sending *s, struct dsdn_error *error)
     if (!rc) rc = client_tier_offer_file(a, &s->put, error);
     if (!rc && !s->for_workload) client_upload_warn_if_hiding(a, &s->put);
     if (!rc) rc = find_alike(s, s->put.size, error);
+    uint8_t last_tier = rc || s->for_workload ? TIER_NONE : client_tier_left_out(a, &s->put);
     if (!rc) rc = agent_open_transfers(a, error);
     a->out = on_out;
     a->self = s;
@@ -663,6 +664,7 @@ static int store(struct sending *s, struct dsdn_error *error)
     if (!rc) rc = run(s, error);
     if (!rc && !s->for_workload) rc = client_audit_holders(a, s->noted, error);
     if (!rc && !s->known) show(s, true);
+    if (!rc && !s->known && last_tier) client_tier_warn_if_lost(a, s->put.name, s->noted, last_tier);
     if (!rc) rc = remember(s, journal, error);
     if (!rc && s->known && !s->paid && !a->as_work_account)
         rc = client_rent_keep_alive(a, a->key.public_key, 0, error);

@@ -506,7 +506,7 @@ const struct cli_command upload_command = {
            "commit.  - is standard input.",
     .options = {encrypt_option, overwrite_option, single_file_options, public_option, no_ignore_option,
                 cipher_option, exclude_options, copies_option, tier_option, days_option, dry_run_option, space_option,
-                yes_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+                gateway_option, yes_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = upload_scopes,
     .run = command_upload,
 };

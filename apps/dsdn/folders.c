@@ -257,8 +257,8 @@ const struct cli_command sync_command = {
            "upload, status 0 means that the log records every copy.  Run it again to resume.  Both versions of a conflict are kept, and a\n"
            "warning says where.",
     .options = {sync_options, overwrite_option, public_option, no_ignore_option, cipher_option, at_option,
-                exclude_options, copies_option, erasure_option, tier_option, days_option, dry_run_option, space_option, PAYMENT_OPTIONS,
-                NETWORK_OPTIONS},
+                exclude_options, copies_option, erasure_option, tier_option, days_option, dry_run_option, space_option, gateway_option,
+                PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .run = command_sync,
 };
 

@@ -1,5 +1,6 @@
 #include "apps/dsdn/places.h"
 
+#include "client/deploy/store.h"
 #include "client/key_backup.h"
 #include "client/folders/meter.h"
 #include "client/space_rent.h"
@@ -161,6 +162,17 @@ static void print_summary(const struct visit *v)
     dsdn_text_free(&line);
 }
 
+/* Standard output has the address at the default gateway, which scripts rely on. */
+static void tell_site_at_gateway(const struct visit *v, const uint8_t id[32], const char *default_url)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    char url[DEPLOY_URL_CAP];
+    if (store_site_url(v->session.options->ingress, id, url, &why))
+        agent_warn(v->session.client, "warning: %s", why.message);
+    else if (strcmp(url, default_url) != 0)
+        agent_info(v->session.client, spoken("on your gateway, the site is at %s"), url);
+}
+
 static void print_result(const struct visit *v, bool names)
 {
     char label[SITE_LABEL_LEN + 1], hex[65], url[SITE_LABEL_LEN + 32];
@@ -172,6 +184,7 @@ static void print_result(const struct visit *v, bool names)
     dsdn_hex_encode(id, 32, hex);
     (void)snprintf(url, sizeof url, "http://%s.localhost:%d/", label, SITE_PORT);
     if (names && !v->folders.options.dry_run) printf("%s %s%s\n", hex, is_site ? "" : FOLDER_SCHEME, is_site ? url : v->place.name);
+    if (names && is_site && !v->folders.options.dry_run) tell_site_at_gateway(v, id, url);
     answer_list("actions");
     client_describe_name(t, "name", v->place.name);
     client_describe_id(t, "id", v->place.bucket ? id : NULL);

@@ -163,7 +163,10 @@ static void print_space_rent(void *self, uint32_t number, const uint8_t key[32])
     uint64_t balance;
     if (dsdn_get_rent(a, key, &rent, NULL) || dsdn_get_balance(a, key, &balance, NULL)) return;
     printf(spoken("space %-6u %s tokens available, %s of unused rent"), number, cli_tokens_text(balance, spendable), cli_tokens_text(rent.unused, unused));
-    if (rent.bytes && !rent.used_up) printf(spoken("; %llu bytes last until %s"), (unsigned long long)rent.bytes, report_date(spoken, rent.deletion_ms, date));
+    if (rent.bytes && !rent.used_up && rent.deletion_ms == UINT64_MAX)
+        printf(spoken("; %llu bytes last indefinitely"), (unsigned long long)rent.bytes);
+    else if (rent.bytes && !rent.used_up)
+        printf(spoken("; %llu bytes last until %s"), (unsigned long long)rent.bytes, report_date(spoken, rent.deletion_ms, date));
     const struct dsdn_rent_view view = client_rent_view(a, key);
     const struct dsdn_renewal renewal = dsdn_renewal_of(&view);
     if (renewal.limited)

@@ -563,6 +563,8 @@ static void links_need_readers_and_local_links_are_not_followed(void **unused)
         {"EXISTS=1 READERS=1 share dsdn://abc CAROL", 0, "shared with CAROL\nfinish|dsdn://0{64}/0{64}\n"},
         {"EXISTS=1 PUBLIC=1 share dsdn://abc/k --json", 0, "0{64}/k\",\"public\":true|!shared"},
         {"EXISTS=1 PUBLIC=1 sync d dsdn://abc --public", 0, "localhost:45850/|!new public"},
+        {"EXISTS=1 PUBLIC=1 sync d dsdn://abc --public --gateway https://sites.test", 0, "the site is at https://|sites.test/|localhost:45850/"},
+        {"EXISTS=1 PUBLIC=1 sync d dsdn://abc --public --gateway sites", 0, "localhost:45850/|the gateway's URL must"},
         {"EXISTS=1 PUBLIC=1 sync d dsdn://abc --public -n", 0, "!localhost"},
         {"EXISTS=1 PUBLIC=1 sync d dsdn://abc --json", 0, "\"url\":\"http://|!\"id\":null"},
         {"EXISTS=1 sync d dsdn://abc --json", 0, "\"url\":null"},

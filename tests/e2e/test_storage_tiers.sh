@@ -27,6 +27,10 @@ ends 0 dsdn upload b
 ends 0 dsdn upload b --tier silver
 says "tokens a GiB" err
 holds '.tier == "silver" and .tier_met and .copies == 3' dsdn status b
+ends 0 dsdn upload b
+! file_has "has no tier" err || fail "an unchanged file is said to lose its tier"
+ends 0 dsdn upload folder/a --name b --public --quiet
+says "add --tier silver" err
 ends 0 dsdn upload b --name coded --tier bronze --erasure 2+1
 holds '.tier == "bronze" and .tier_met' dsdn status coded
 ends 0 dsdn upload b --name best --tier gold --public --quiet
@@ -37,6 +41,7 @@ fails 2 "already stored with --tier gold" dsdn upload b --name best --tier silve
 ends 0 dsdn backup folder dsdn://saved --tier bronze
 holds '.tier == "bronze" and .tier_met and .copies == 2' dsdn bucket status saved
 ends 0 dsdn bucket set saved --tier silver
+says "whole bucket saved from bronze to silver" err
 says "lack the tier's redundancy" err
 holds '.tier == "silver" and .tier_met == false and .copies == 3' dsdn bucket status saved --full
 fails 1 "needs at least 3 copies" dsdn bucket set saved --copies 2
