@@ -31,9 +31,9 @@ groups:
         for: 15m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} cannot write its audit log", runbook: "how-to/keep-an-audit-log.md#turn-it-on"}
-      # A new network has neither a price nor sources for one.
+      # A new network has no price sources, and at most the price of its genesis.
       - alert: DsdnPriceStale
-        expr: max(dsdn_token_price_stale) == 1 unless (max(dsdn_token_price_nano_usd) == 0 unless count(dsdn_price_source_failing))
+        expr: max(dsdn_token_price_stale) == 1 unless ((max(dsdn_token_price_nano_usd) == 0 or max(dsdn_token_price_reported) == 0) unless count(dsdn_price_source_failing))
         for: 5m
         labels: {severity: page}
         annotations: {summary: "validators have not agreed on a recent token price", runbook: "how-to/run-a-validator.md#report-a-price"}

@@ -48,3 +48,19 @@ tests:
       - expr: ALERTS{alertname="DsdnSelfDealingSuspected"} # an old suspicion is over
         eval_time: 300m
         exp_samples: []
+  - interval: 5m
+    input_series:
+      - {series: 'dsdn_token_price_stale', values: "1x30"}
+      - {series: 'dsdn_token_price_nano_usd', values: "50000000x30"}
+      - {series: 'dsdn_token_price_reported', values: "0x20 1x9"}
+      - {series: 'dsdn_price_source_failing', values: "_x10 0x5 stale"}
+    promql_expr_test:
+      - expr: ALERTS # a new network uses the price of its genesis
+        eval_time: 40m
+        exp_samples: []
+      - expr: ALERTS # too few validators have sources
+        eval_time: 70m
+        exp_samples: &stale [{labels: 'ALERTS{alertname="DsdnPriceStale", alertstate="firing", severity="page"}', value: 1}]
+      - expr: ALERTS # reports have stopped
+        eval_time: 140m
+        exp_samples: *stale

@@ -149,6 +149,7 @@ static void put_totals(const struct dsdn_state *s, const struct batch_pace *pace
         {"delegated", "base units delegated to validators", supply.delegated, false},
         {"treasury", "base units in the treasury", supply.treasury, false},
         {"token_price_nano_usd", "the network's token price; 0 if it has none", price, false},
+        {"token_price_reported", "1 if validators have ever agreed on a price", dsdn_tariff_of(s)->price != 0, false},
         {"token_price_stale", "1 if the tariff is on and validators have not agreed on a recent price",
          DSDN_SETTING(s, tariff_mode) && source != DSDN_PRICE_FRESH, false}};
     for (size_t i = 0; i < sizeof totals / sizeof *totals; i++) {

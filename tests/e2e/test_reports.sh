@@ -35,6 +35,7 @@ write_genesis 2 --parameter duty_ms=500 --parameter validator_epoch_ms=1000 --pa
 start_coordinator
 start_validator v1 --price-source "$good" --price-source "$outside/c#price=usd" --cost-storage 12000
 await metric_is 50000000 token_price_nano_usd || fail "the network has no price"
+metric_is 1 token_price_reported || fail "the price does not count as reported"
 await page_has v1 /health 'source 3 (' || fail "/health does not name the wrong source"
 until_says 'the response is not a JSON' v1.log
 page_has v1 /metrics 'dsdn_price_source_failing{source="3"} 1' || fail "no metric for the wrong source"

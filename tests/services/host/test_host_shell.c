@@ -669,7 +669,7 @@ static bool report_totals(int round)
 {
     static const char *const totals[][2] = {{"total_supply", "11"}, {"total_minted", "12"}, {"total_burned", "13"}, {"staked", "14"},
                                             {"delegated", "15"},    {"treasury", "16"},     {"tx_count", "17"},     {"epoch", "3"},
-                                            {"epoch_seconds", "30"}, {"token_price_stale", "0"}};
+                                            {"epoch_seconds", "30"}, {"token_price_stale", "0"}, {"token_price_reported", "0"}};
     struct dsdn_state *s = edit_state();
     need(dsdn_table_reserve(&s->tables[dsdn_TABLE_supply], 1, &error));
     if (dsdn_supply_find(s, "\0") == DSDN_NO_ROW) (void)dsdn_supply_insert(s, "\0");
