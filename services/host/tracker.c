@@ -2,6 +2,7 @@
 
 #include "log/hash.h"
 #include "roles/events.h"
+#include "roles/tables.h"
 #include "services/host/light.h"
 #include "statemachine/system.h"
 #include "views/reasons.h"
@@ -149,6 +150,12 @@ bool tracker_nonce_spent(const struct dsdn_state *state, const struct dsdn_bundl
 
 /* ---- sending ---- */
 
+/* A coordinator may read the batch that opens an account later than its owner does. */
+static bool is_coordinator_behind(const struct tracked *s, const struct dsdn_state *state)
+{
+    return strstr(s->submission.error.message, ": AUTHOR_UNKNOWN: ") && dsdn_account_find(state, s->bundle.author) != DSDN_NO_ROW;
+}
+
 static void take_response(struct tracker *t, struct tracked *s, enum submission_result response, uint64_t now_ms)
 {
     bool retry = response == SUBMISSION_UNAVAILABLE || response == SUBMISSION_BUSY;
@@ -184,6 +191,10 @@ static bool may_have_missed(const struct tracker *t, const struct tracked *s)
 static int advance(struct tracker *t, struct tracked *s, const struct dsdn_state *state, uint64_t now_ms, struct dsdn_error *error)
 {
     enum submission_result response = submission_is_open(&s->submission) ? submission_poll(&s->submission) : SUBMISSION_PENDING;
+    if (response == SUBMISSION_REFUSED && is_coordinator_behind(s, state)) {
+        response = SUBMISSION_BUSY;
+        dsdn_fail(&s->submission.error, DSDN_E_AGAIN, "the coordinator has not yet read the batch that opened this account");
+    }
     if (response != SUBMISSION_PENDING) take_response(t, s, response, now_ms);
     if (s->result.end) return DSDN_OK;
     const bool spent = tracker_nonce_spent(state, &s->bundle) && light_is_consistent(t->follower);

@@ -6,6 +6,8 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include "roles/dsdn.h"
+#include "roles/tables.h"
 #include "services/host/light.h"
 #include "services/host/tracker.h"
 #include "statemachine/system.h"
@@ -17,6 +19,7 @@ static struct dsdn_state state;
 static struct tracker tracker;
 static struct tracker_result last;
 static enum submission_result response;
+static struct dsdn_error why;
 static uint32_t sent_cnt, ended_cnt;
 
 int __wrap_submission_start(struct submission *s, struct coordinators *c, struct dsdn_view bundle, struct dsdn_error *error);
@@ -33,7 +36,7 @@ int __wrap_submission_start(struct submission *s, struct coordinators *c, struct
 
 enum submission_result __wrap_submission_poll(struct submission *s)
 {
-    dsdn_fail(&s->error, DSDN_E_AUTHORITY, "the response");
+    s->error = why;
     return response;
 }
 
@@ -59,13 +62,13 @@ static void on_ended(void *self, const struct tracker_result *result)
 
 static int set_up(void **unused)
 {
-    const struct dsdn_table_desc *descs[DSDN_SYSTEM_TABLES];
+    const struct dsdn_table_desc *descs[DSDN_STATE_TABLES_MAX];
     (void)unused;
-    for (uint32_t i = 0; i < DSDN_SYSTEM_TABLES; i++) descs[i] = &dsdn_sys_tables[i];
+    dsdn_fail(&why, DSDN_E_AUTHORITY, "the response");
     tracker = (struct tracker){.ended = on_ended};
     response = SUBMISSION_ACCEPTED;
     sent_cnt = ended_cnt = 0;
-    return dsdn_state_init(&state, descs, DSDN_SYSTEM_TABLES, 1, 4, NULL);
+    return dsdn_state_init(&state, descs, dsdn_catalogue_tables(&dsdn_catalogue, descs), 1, 4, NULL);
 }
 
 static int tear_down(void **unused)
@@ -195,6 +198,26 @@ static void refused_by_the_coordinator(void **unused)
     has_ended_as(TRACKER_REJECTED);
 }
 
+static void an_unknown_author_is_retried_only_if_it_has_an_account(void **unused)
+{
+    static const uint8_t body[] = "{\"refused\":[{\"code\":\"AUTHOR_UNKNOWN\"}]}";
+    const struct dsdn_http_answer answer = {.end = DSDN_HTTP_ANSWERED, .status = 403, .body = {body, sizeof body - 1}};
+    (void)unused;
+    response = submission_classify("http://127.0.0.1", &answer, &why);
+    assert_int_equal(submit(1, 'a'), 0);
+    turn(0);
+    assert_int_equal(last.end, TRACKER_REJECTED);
+
+    sent_cnt = ended_cnt = 0;
+    (void)dsdn_account_insert(&state, author);
+    assert_int_equal(submit(1, 'a'), 0);
+    turn(0);
+    turn(1000);
+    assert_true(sent_cnt == 2 && ended_cnt == 0);
+    apply(DSDN_BUNDLE_POOL, 1, 'a', DSDN_OUTCOME_OK, DSDN_OUTCOME_OK);
+    has_ended_as(TRACKER_APPLIED);
+}
+
 static void sent_again_until_it_times_out(void **unused)
 {
     static const struct {
@@ -237,9 +260,9 @@ static void only_unconfirmed_ones_are_limited(void **unused)
     assert_int_equal(ended_cnt, TRACKER_UNCONFIRMED_MAX + 1);
 }
 
-static void count_wait(void *cnt, const char *why)
+static void count_wait(void *cnt, const char *reason)
 {
-    assert_non_null(why);
+    assert_non_null(reason);
     ++*(int *)cnt;
 }
 
@@ -290,6 +313,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(overtaken_within_one_batch, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_higher_nonce_decides_nothing, set_up, tear_down),
         cmocka_unit_test_setup_teardown(refused_by_the_coordinator, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_unknown_author_is_retried_only_if_it_has_an_account, set_up, tear_down),
         cmocka_unit_test_setup_teardown(sent_again_until_it_times_out, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_oldest_and_the_newest_are_sent_again, set_up, tear_down),
         cmocka_unit_test_setup_teardown(only_unconfirmed_ones_are_limited, set_up, tear_down),
