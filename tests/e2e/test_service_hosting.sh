@@ -65,13 +65,19 @@ await save_failures 0 || fail "the save still fails"
 
 balance() { ends 0 dsdn balance --full --key data.key --json && text balance out; }
 is_idle() { before=$(balance) && await_save && await_save && [ "$(balance)" = "$before" ]; }
+# The node pays with the same key, so the balance and the nonce can change before the transfer is in the log.
+drain_to() { # TOKENS
+    local surplus
+    surplus=$(balance | awk -v left="$1" '{ printf "%.8f", $1 / 1e8 - left }')
+    dsdn transfer --key data.key "$(dsdn key "$DSDN_HOME/key")" "$surplus" >out 2>err </dev/null
+}
 await is_idle || fail "saves without a change cost tokens"
-ends 0 dsdn transfer --key data.key "$(dsdn key "$DSDN_HOME/key")" "$(balance | awk '{ printf "%.8f", $1 / 1e8 - 0.5 }')"
+await drain_to 0.5 || fail "cannot drain the space: $(<err)"
 await save_failures 1 || fail "periodic saves may spend the reserve"
 set_note reserve
 ends 0 dsdn service download notes -o reserve
 says reserve reserve/note
-ends 0 dsdn transfer --key data.key "$(dsdn key "$DSDN_HOME/key")" "$(balance | awk '{ printf "%.8f", $1 / 1e8 - 0.02 }')"
+await drain_to 0.02 || fail "cannot drain the space: $(<err)"
 set_note poor
 await save_failures 1 || fail "no metric for a save without tokens"
 dsdn service status notes >out 2>&1
