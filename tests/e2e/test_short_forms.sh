@@ -167,5 +167,7 @@ start bootstrap dsdn-node --data bootstrap
 start storage dsdn-node --data storage-compute
 prints "My role: Bootstrap" dsdn-agent peers roles --data bootstrap
 prints " validator " dsdn-agent peers list --data coordinator
-prints " datacenter " dsdn-agent peers list --data coordinator
+prints "My role: StorageCompute (DataCenter)" dsdn-agent peers roles --data storage-compute
+# The hub has no log, so it shows what the node claims.  Others show no class while they are connected to a node that is not Active.
+prints " datacenter " dsdn-agent peers list --data hub/node
 exit $failed
