@@ -261,7 +261,7 @@ int client_space_deposit(struct client_space *s, uint64_t units, struct dsdn_err
     return end_transfer(s, rc ? rc : transfer(s, units, 0, error), error);
 }
 
-int client_space_withdraw(struct client_space *s, uint64_t *units, struct dsdn_error *error)
+static int withdraw_once(struct client_space *s, uint64_t *units, bool *applied, struct dsdn_error *error)
 {
     const struct bucket_remote *remote = remote_calls(s->remote);
     struct remote_status before, after;
@@ -273,6 +273,19 @@ int client_space_withdraw(struct client_space *s, uint64_t *units, struct dsdn_e
     while ((rc = remote->submitted(remote->self, error)) == DSDN_E_AGAIN && !(rc = agent_turn(s->client, 100, error)))
         (void)remote_turn(s->remote, clock_ticks());
     remote_status(s->remote, &after);
-    if (rc || after.transactions > before.transactions) return rc;
+    *applied = after.transactions > before.transactions;
+    return rc;
+}
+
+/* A running gateway uses the same key.  A given amount is tried once, because an interrupted command may have withdrawn it. */
+int client_space_withdraw(struct client_space *s, uint64_t *units, struct dsdn_error *error)
+{
+    const uint64_t asked = *units;
+    for (uint32_t tries = asked ? 1 : TRIES; tries; tries--) {
+        bool applied = false;
+        *units = asked;
+        int rc = withdraw_once(s, units, &applied, error);
+        if (rc || applied) return rc;
+    }
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "another transaction of the space came first; nothing was withdrawn, so run the command again");
 }

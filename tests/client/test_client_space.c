@@ -105,9 +105,13 @@ INSTEAD(struct remote_quote, remote_quote, (const struct remote *r, uint64_t byt
     return (struct remote_quote){.rent = bytes * settings->copies, .fees = FEES, .spare = SPARE, .days = 20};
 }
 
+static uint32_t withdrawal_cnt;
+
 INSTEAD(int, remote_withdraw, (struct remote * r, const uint8_t to[32], uint64_t *units, ERROR))
 {
-    (void)r, (void)units;
+    (void)r;
+    withdrawal_cnt++;
+    if (!*units) *units = withdrawal_cnt; /* the balance differs each time */
     assert_memory_equal(to, rig_key(BOB), 32);
     return call_fails("remote_withdraw", why);
 }
@@ -469,7 +473,12 @@ static void an_overtaken_transfer_is_tried_three_times_and_a_withdrawal_once(voi
     assert_int_equal(t.overtake_cnt, 2);
     succeeds(FUND(0, .bytes = 1));
     assert_int_equal(space_balance(), 3 + FEES + SPARE);
+    withdrawal_cnt = 0;
     fails(INCOMPLETE, "nothing was withdrawn", client_space_withdraw(space, &units, no_error()));
+    assert_int_equal(withdrawal_cnt, 1);
+    units = 0; /* all of it, which is safe to repeat */
+    fails(INCOMPLETE, "nothing was withdrawn", client_space_withdraw(space, &units, no_error()));
+    assert_true(withdrawal_cnt == 1 + 3 && units == withdrawal_cnt);
     t.applies = true;
     t.pending_cnt = 2;
     succeeds(client_space_withdraw(space, &units, no_error()));

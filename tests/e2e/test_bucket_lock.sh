@@ -101,6 +101,8 @@ await dsdn ls dsdn://archive/late >out 2>err || fail "the gateway does not commi
 ends 0 dsdn rent auto off
 ends 0 dsdn bucket withdraw all
 ends 0 dsdn bucket fund 5
+is_poor() { fetch "$url/metrics" >out && grep -Eqx 'dsdn_s3_balance_units [0-5]?[0-9]{1,8}' out; } # under 6 tokens
+await is_poor || fail "the gateway does not see the withdrawal: $(grep ^dsdn_s3_balance out)"
 s3 403 PUT archive/later "${long[@]}"
 ends 0 dsdn bucket flush
 is_sealed archive/late || fail "a flush did not pay for the lock"
