@@ -49,6 +49,8 @@ foreach(source ${sources})
   set(own -Os)
   if(source MATCHES "^statemachine/(engine/(apply_genesis|direct|proof|replay|workers)|state/row_json)\\.c$")
     set(own -Oz) # these run once for a log or a batch, or not at all
+  elseif(source MATCHES "^(log/(ed25519/sign|hash/self_test|codec/(json|typed))|roles/events)\\.c$")
+    set(own -Oz) # a replay spends little time in these
   elseif(source MATCHES "^(log/(hash|ed25519|codec/batch)|statemachine|verifier)")
     set(own -O2)
   elseif(source MATCHES "^(audit|views|roles/(attestation|blocklist|book|committee|delegation|economy|fallback|governance|market|matrix))/"
