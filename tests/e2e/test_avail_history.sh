@@ -63,6 +63,7 @@ for name in n1 n2 n3; do
 done
 start gateway dsdn-ingress --genesis genesis.json --data gateway "${da[@]}" --poll 200 --listen "${gateway#*//}"
 succeeds dsdn init --genesis genesis.json "${da[@]}" --coordinator "$coordinator"
+for name in n1 n2 n3; do must shows "$coordinator/nodes" "$(dsdn key $name/key)"; done # --post does not wait for the log
 echo "[$(admission n1),$(admission n2),$(admission n3)]" >admit.json
 succeeds dsdn send admit.json --key key
 for name in n1 n2 n3; do must file_has "ready at height" $name.log; done
