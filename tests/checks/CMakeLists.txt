@@ -10,6 +10,7 @@ dsdn_test(check_site COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/check_site.py)
 dsdn_test(check_alerts COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/check_alerts.py)
 dsdn_test(check_secret_shares COMMAND env PYTHONPATH=${PROJECT_SOURCE_DIR}/examples/federated-averaging
                                       python3 -B ${PROJECT_SOURCE_DIR}/tests/examples/test_shares.py)
+dsdn_test(check_python_plan COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_python_plan.sh)
 dsdn_test(check_examples COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_examples.sh ${PROJECT_SOURCE_DIR})
 dsdn_test(check_tiers COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_tiers.sh ${PROJECT_SOURCE_DIR})
 dsdn_test(check_scripts_fail TARGETS programs test-tools COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_scripts_fail.sh $<TARGET_FILE_DIR:dsdn>)

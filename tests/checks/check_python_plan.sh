@@ -2,7 +2,7 @@
 # Which files of a script's folder are published, and which requirements are found.
 set -u
 # shellcheck source=tests/e2e/cli.sh
-. "$(dirname "$0")/cli.sh"
+. "$(dirname "$0")/../e2e/cli.sh"
 needs python3
 python=$(python3 -c 'import sys; print(sys.executable)')
 work=$(mktemp -d)
@@ -75,3 +75,4 @@ says "$(realpath p) #" plan/requirements-1.txt
 rm p/more/base.txt
 plan 1 wide.py
 says "more/base.txt: No such file" err
+exit $failed
