@@ -431,28 +431,39 @@ static uint32_t authority_speaks(struct dsdn_authority *a)
     return events;
 }
 
+/* Nodes have time to say that they removed what was deleted. */
+static void removes_after(int64_t leave_ms, uint64_t wait_ms)
+{
+    struct file f;
+    struct dsdn_authority *a = dsdn_authority_new(&(struct dsdn_authority_options){.assignment_ms = 100000});
+    open_work();
+    chain_set(&chain, "leave_ms", leave_ms);
+    file_store(&chain, &f, BOB, 2, 3);
+    authority_speaks(a);
+    gives(OK, file_delete(&chain, &f));
+    gives(OK, file_remove(&chain, &f, NODE_0, NODE_0, 0));
+    chain_at(&chain, chain.time_ms + wait_ms - 1);
+    assert_int_equal(authority_speaks(a), 0);
+    chain_at(&chain, chain.time_ms + 1);
+    assert_int_equal(authority_speaks(a), 2);
+    assert_int_equal(dsdn_chunk_find(chain_state(&chain), f.key), DSDN_NO_ROW);
+    dsdn_authority_free(a);
+    chain_close(&chain);
+}
+
 static void the_authority_sees_to_it(void **unused)
 {
     (void)unused;
-    struct file f;
+    removes_after(90000, 90000);
+    removes_after(3000, 60000); /* at least a minute */
     struct dsdn_authority *a = dsdn_authority_new(&(struct dsdn_authority_options){.assignment_ms = 5000});
     open_work();
-    chain_set(&chain, "leave_ms", 3000);
-    file_store(&chain, &f, BOB, 2, 3);
     authority_speaks(a);
     struct dsdn_ev_workload_submitted e = order();
     gives(OK, chain_event(&chain, CAROL, dsdn_EVENT_workload_submitted, &e));
     assert_int_equal(authority_speaks(a), 1);
     assert_int_equal(work()->state, DSDN_WORK_ASSIGNED);
     assert_int_equal(work()->due_ms, chain.time_ms + 5000);
-    /* Nodes have time to say that they removed what was deleted. */
-    gives(OK, file_delete(&chain, &f));
-    gives(OK, file_remove(&chain, &f, NODE_0, NODE_0, 0));
-    chain_at(&chain, chain.time_ms + 2999);
-    assert_int_equal(authority_speaks(a), 0);
-    chain_at(&chain, chain.time_ms + 1);
-    assert_int_equal(authority_speaks(a), 2);
-    assert_int_equal(dsdn_chunk_find(chain_state(&chain), f.key), DSDN_NO_ROW);
     dsdn_authority_free(a);
     chain_close(&chain);
 }
