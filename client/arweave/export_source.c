@@ -86,7 +86,7 @@ static int check_not_secret(const struct arweave_stage *stage, const struct arwe
     const struct dsdn_view text = {stage->chunk, (size_t)file->data.len};
     int rc = arweave_stage_read(stage, file->data, stage->chunk, error);
     if (rc) return rc;
-    return dsdn_secret_in_copy(file->name, text) || arweave_wallet_in_text(text)
+    return dsdn_secret_in_copy(file->name, text) || dsdn_secret_has_web_key(text)
                ? dsdn_secret_refuse(file->name, error)
                : DSDN_OK;
 }

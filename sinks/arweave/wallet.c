@@ -118,10 +118,3 @@ void arweave_wallet_free(struct arweave_wallet *wallet)
     EVP_PKEY_free(wallet->key);
     wallet->key = NULL;
 }
-
-bool arweave_wallet_in_text(struct dsdn_view text)
-{
-    static const char type[] = "\"kty\"", secret[] = "\"d\"";
-    return memmem(text.bytes, text.len, type, sizeof type - 1) &&
-           memmem(text.bytes, text.len, secret, sizeof secret - 1);
-}

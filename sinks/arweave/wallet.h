@@ -16,8 +16,6 @@ struct arweave_wallet {
  * too. */
 int arweave_wallet_read(struct arweave_wallet *wallet, const char *path, struct dsdn_error *error);
 void arweave_wallet_free(struct arweave_wallet *wallet);
-/* Whether a text looks like any private JSON Web Key. */
-bool arweave_wallet_in_text(struct dsdn_view text);
 
 bool arweave_wallet_sign(const struct arweave_wallet *wallet, const uint8_t digest[32],
                          uint8_t signature[ARWEAVE_RSA_LEN]);

@@ -30,10 +30,26 @@ static bool is_guarded_key(const uint8_t digits[KEY_DIGITS])
     return found;
 }
 
+bool dsdn_secret_has_web_key(struct dsdn_view text)
+{
+    static const char type[] = "\"kty\"", secret[] = "\"d\"";
+    return memmem(text.bytes, text.len, type, sizeof type - 1) &&
+           memmem(text.bytes, text.len, secret, sizeof secret - 1);
+}
+
+/* Scripts and pages may name the members of a key without holding one. */
+static bool starts_like_json(struct dsdn_view text)
+{
+    size_t at = 0;
+    while (at < text.len && !isgraph(text.bytes[at])) at++; /* white space, and a byte order mark */
+    return at < text.len && text.bytes[at] == '{';
+}
+
 bool dsdn_secret_in_text(struct dsdn_view text)
 {
     uint8_t share[DSDN_SHARE_LEN];
     if (!dsdn_secret_fits(text.len)) return false;
+    if (starts_like_json(text) && dsdn_secret_has_web_key(text)) return true;
     bool found = dsdn_share_read((const char *)text.bytes, text.len, share, NULL) == DSDN_OK;
     explicit_bzero(share, sizeof share);
     for (size_t at = 0, digits; at < text.len && !found; at += digits + 1) {

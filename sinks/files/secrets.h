@@ -1,4 +1,4 @@
-/* secrets.h: finds DSDN's own keys in what is about to be published. */
+/* secrets.h: finds the keys that DSDN uses in what is about to be published. */
 #ifndef DSDN_SINKS_FILES_SECRETS_H
 #define DSDN_SINKS_FILES_SECRETS_H
 
@@ -10,7 +10,10 @@ enum { DSDN_SECRET_FILE_MAX = 4096 };
 /* Only content of such a size is examined. */
 bool dsdn_secret_fits(uint64_t size);
 
-/* dsdn_secret_in_text finds a key that this process uses, or a share of any key. */
+/* Whether a text of any size and kind has the members of a private JSON Web Key, such as an Arweave wallet. */
+bool dsdn_secret_has_web_key(struct dsdn_view text);
+
+/* dsdn_secret_in_text finds a key that this process uses, a share of any key, and JSON with a private key. */
 bool dsdn_secret_in_text(struct dsdn_view text);
 
 /* dsdn_secret_in_file also knows other keys, by their name, size and mode. */

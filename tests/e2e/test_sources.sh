@@ -104,4 +104,9 @@ ends 0 dsdn sync dsdn://site published --delete --force --key published/mine
 cmp -s published/mine "$DSDN_HOME/key" || fail "the key is lost"
 ends 0 dsdn upload site/other.key
 DSDN_KEY_GUARD=off ends 0 dsdn upload site/other.key --public
+printf '\xef\xbb\xbf\r\n{"kty": "RSA", "e": "AQAB", "n": "%0683d", "d": "%0683d"}\r\n' 1 2 >arweave.json
+refuses 1 "holds a secret key" dsdn upload arweave.json --public
+printf '{"keys": [{"kty": "RSA", "e": "AQAB", "n": "%0683d"}]}\n' 1 >jwks.json
+echo 'export const isPrivateKey = (candidate) => "kty" in candidate && "d" in candidate;' >jwk.js
+for harmless in jwks.json jwk.js; do ends 0 dsdn upload $harmless --public; done
 exit $failed
