@@ -76,7 +76,7 @@ static char *put_encoded(char *out, const char *text, const char *kept)
 /* The location is relative, so it cannot name another host, and it is right under a proxy's prefix. */
 void site_redirect(struct site_answer *a, const char *path, const char *query)
 {
-    bool folder = site_path_is_folder(path);
+    bool folder = *path && site_path_is_folder(path);
     const char *slash = memrchr(path, '/', strlen(path) - folder), *name = slash ? slash + 1 : path;
     if (!query || strlen(query) > QUERY_MAX) query = "";
     if (!(a->location = malloc(3 * (strlen(name) + strlen(query)) + sizeof ".//?"))) {

@@ -18,7 +18,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         CHECK(!strncasecmp(text, again, SITE_LABEL_LEN));
     }
     site_redirect(&answer, text, strchr(text, '?'));
-    CHECK(answer.location && !strncmp(answer.location, "./", 2));
+    const char *start = *text && text[strlen(text) - 1] == '/' ? "../" : "./";
+    CHECK(answer.location && !strncmp(answer.location, start, strlen(start)));
     for (const char *c = answer.location; *c; c++) CHECK(*c > ' ' && *c <= '~' && *c != '\\' && *c != '#');
     free(answer.location);
     free(text);
