@@ -101,7 +101,7 @@ static void fuzz_seats(struct wallet *w)
     free(seats);
 }
 
-/* The record of a payment stays exactly as long as its outcome is unknown. */
+/* The record of a payment stays until the user has been told of its success, or until it is rejected. */
 static void fuzz_payjoin(struct wallet *w)
 {
     static struct phantom_draft draft;
@@ -111,7 +111,7 @@ static void fuzz_payjoin(struct wallet *w)
     int rc = wallet_payjoin(w, &draft, "http://receiver.invalid", &joined, &error);
     refused(rc);
     snprintf(record, sizeof record, "%s/pending.json", directory_get());
-    CHECK((unlink(record) == 0) == (rc == DSDN_E_AGAIN));
+    CHECK((unlink(record) == 0) == (rc == DSDN_OK || rc == DSDN_E_AGAIN));
     CHECK(draft.input_cnt == (joined ? 2 : 1) && phantom_draft_spends(&draft, &payment.inputs[0]));
 }
 
