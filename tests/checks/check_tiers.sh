@@ -1,5 +1,6 @@
 #!/bin/bash
-# Every row of tests/tiers.txt is well formed, and names a test, groups of packages and paths that exist.  Every script uses the harness.
+# Every row of tests/tiers.txt is well formed, and names a test, groups of packages and paths that exist.  Every script uses the harness,
+# and every fuzzer has a number of executions.
 # usage: check_tiers.sh SOURCE_DIRECTORY
 set -u
 cd "$1" || exit 1
@@ -35,5 +36,8 @@ for script in $(grep -LE '^\. .*/(harness|cli|lab|economy|devnet|reports|microvm
 done
 for script in $(grep -lE '^ *(fail|skip) *\(\)' tests/{e2e,phantom}/*.sh); do
     [ "$script" = tests/e2e/harness.sh ] || fail "$script replaces a function of the harness; define after_failure instead"
+done
+for corpus in tests/corpus/*; do
+    grep -q "^${corpus##*/} [0-9]" tests/fuzz/executions || fail "tests/fuzz/executions has no line for ${corpus##*/}"
 done
 exit $failed
