@@ -154,7 +154,8 @@ def make_plan(tests: list[Test], since: str | None) -> Plan:
                 reasons[job] = reason
                 spent += job.seconds
 
-    take(share_of_the_day(list(scores), head_time() // 86400), "rotation", BUDGET)
+    # Also beyond the budget: the larger a change is, the more it needs the sanitized build.
+    take(share_of_the_day(list(scores), head_time() // 86400), "rotation", math.inf)
     # The most relevant for their cost come first.  The slow tests get half of what is left, and then whatever the others leave.
     wanted = sorted((job for job in scores if scores[job]), key=lambda job: (-scores[job] / math.sqrt(job.seconds + 1), job.seconds))
     take((job for job in wanted if job.kind == "slow"), "changed", (spent + BUDGET) / 2)
