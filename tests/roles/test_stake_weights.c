@@ -3,6 +3,7 @@
 
 #include "roles/storage/effects.h"
 #include "roles/storage/spread.h"
+#include "roles/storage/weight.h"
 #include "sinks/files/exposure.h"
 
 enum { DATA = 8, PARITY = 4, PIECES = DATA + PARITY, UNIT = 1000, ZONES = 3, CLASSES = 4 };
@@ -87,6 +88,26 @@ static void shares_grow_with_stake_up_to_the_cap(void **unused)
     assert_in_range(100 * even / STRIPES, 90, 100);
 }
 
+static void a_weight_is_between_one_and_the_cap(void **unused)
+{
+    enum { ONE = DSDN_WEIGHT_ONE };
+    static const struct {
+        uint64_t stake, weight;
+    } cases[] = {{0, ONE},
+                 {UNIT - 1, ONE},
+                 {3 * UNIT / 2, 3 * ONE / 2},
+                 {4 * UNIT, 4 * ONE},
+                 {5 * UNIT, 4 * ONE},
+                 {(uint64_t)UNIT << 32, 4 * ONE},
+                 {UINT64_MAX, 4 * ONE}};
+    (void)unused;
+    network(1, 1, 4);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        dsdn_stake_edit(&s, 0)->amount = cases[i].stake;
+        assert_int_equal(dsdn_weight_of(&s, 0, dsdn_weight_cap(&s, PARITY)), cases[i].weight);
+    }
+}
+
 static void operators_and_nodes_come_before_stake(void **unused)
 {
     enum { OPERATORS = 6, EACH = 3 };
@@ -167,6 +188,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(shares_grow_with_stake_up_to_the_cap),
+        TEST(a_weight_is_between_one_and_the_cap),
         TEST(operators_and_nodes_come_before_stake),
         TEST(copies_and_equal_stakes_are_placed_as_without_weights),
         TEST(a_change_of_stake_counts_from_the_next_batch),
