@@ -897,7 +897,7 @@ static void door(void **unused)
     struct porter doors[HOSTS];
     const uint8_t *owner = w->owner[0].key.public_key, *stranger = w->owner[1].key.public_key;
     struct parcel p;
-    struct dsdn_have have;
+    struct dsdn_have have = {0};
     int stored = 0, open = -1, shut = -1;
     for (int i = 0; i < HOSTS; i++) active_node(w, i, zones[i % 3]);
     struct dsdn_ev_object_declared o = object_event(w, RF);

@@ -371,7 +371,7 @@ static void an_offer_waits_while_its_content_is_being_dropped(void **unused)
 {
     (void)unused;
     struct declared first, second;
-    struct dsdn_have have;
+    struct dsdn_have have = {0};
     describe(&first, CAROL, BIG, DSDN_LEAF_BYTES, file.root);
     describe(&second, BOB, BIG, DSDN_LEAF_BYTES, file.root);
     const struct dsdn_offer offer = {.object = second.name, .content = file.id, .size = BIG, .hashes = file.leaves[0]};
@@ -394,7 +394,7 @@ static void each_guard_refuses_an_offer(void **unused)
     static const uint8_t other[32 * DSDN_LEAVES_MAX] = {9};
     const struct dsdn_transfer_store *s = &door.store;
     const uint8_t *owner = key_bytes(&chain, BOB), *stranger = key_bytes(&chain, CAROL);
-    struct dsdn_have have;
+    struct dsdn_have have = {0};
     struct declared d;
     describe(&d, BOB, BIG, DSDN_LEAF_BYTES, file.root);
     const struct dsdn_offer good = {.object = d.name, .content = file.id, .size = BIG, .hashes = file.leaves[0]};
@@ -534,7 +534,7 @@ static int offer_file(const struct declared *d, uint32_t size)
 {
     const struct dsdn_offer offer = {
         .object = d->name, .content = file.id, .size = size, .hashes = file.leaves[0]};
-    struct dsdn_have have;
+    struct dsdn_have have = {0};
     return porter_offer(&door, key_bytes(&chain, d->owner), d->key, &offer, file.root, &have);
 }
 
@@ -714,7 +714,7 @@ static void only_a_node_that_cannot_make_room_says_that_it_is_full(void **state)
 {
     (void)state;
     const struct dsdn_offer offer = {.content = file.root, .size = BIG, .index = DSDN_OFFER_SPARE};
-    struct dsdn_have have;
+    struct dsdn_have have = {0};
     enum dsdn_chunk_place place;
     struct declared d;
     hold(&d, BIG, DSDN_LEAF_BYTES, file.root);

@@ -65,7 +65,7 @@ static int end(void **unused)
 /* size 0: every request gets the answer of the chunk store. */
 static void expect_served(const uint8_t key[32], uint32_t size)
 {
-    struct dsdn_have have;
+    struct dsdn_have have = {0};
     uint32_t cnt, len;
     uint8_t hash[32];
     assert_int_equal(results.store.have(&results, key, &have), chunk_code == DSDN_E_IO ? DSDN_E_IO : DSDN_OK);
@@ -129,7 +129,7 @@ static void a_result_has_at_least_one_byte_and_at_most_a_chunk(void **unused)
     static const uint32_t sizes[] = {0, 1, DSDN_CHUNK_MAX, DSDN_CHUNK_MAX + 1};
     (void)unused;
     for (size_t i = 0; i < 4; i++) {
-        struct dsdn_have have;
+        struct dsdn_have have = {0};
         uint8_t bytes[4];
         dsdn_store32(bytes, sizes[i]);
         assert_int_equal(dsdn_io_write_file(&dsdn_io_system, sub(&folder, "answer").text, bytes, 4, NULL),

@@ -98,7 +98,7 @@ static bool is_served(uint32_t number)
 {
     static const struct dsdn_transfer_store chunks = {.have = has_no_chunk};
     struct dsdn_results results;
-    struct dsdn_have have;
+    struct dsdn_have have = {0};
     dsdn_results_init(&results, keep.dir, &chunks);
     assert_int_equal(results.store.have(&results, key_for(number), &have), 0);
     return have.place == DSDN_HAVE_STORED;
