@@ -15,7 +15,7 @@ enum { LEAF = DSDN_LEAF_BYTES, TICK_MS = 100, HOSTS = 7, COPY_LEAVES = 40 };
 struct copy {
     struct copy *next;
     uint8_t key[32], content[32], hashes[COPY_LEAVES][32];
-    struct dsdn_have have = {0};
+    struct dsdn_have have;
     uint8_t bytes[];
 };
 
