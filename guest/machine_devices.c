@@ -28,6 +28,16 @@ static bool load_module(int fd)
     return syscall(SYS_finit_module, fd, "", plain ? 0 : COMPRESSED_MODULE) == 0;
 }
 
+/* Keeps the block driver from attaching all regions.  The kernel probes them in the background, and one that
+ * it has not reached by then would never get its namespace.  Reading wait_probe waits for that. */
+static bool stop_probing(void)
+{
+    char done[8];
+    if (access(MEMORY_BUS "/devices/ndbus0", F_OK) != 0) return true; /* it comes with a later module */
+    return read_text(MEMORY_BUS "/devices/ndbus0/wait_probe", done, sizeof done) &&
+           write_text(MEMORY_BUS "/drivers_autoprobe", "0");
+}
+
 bool guest_load_drivers(void)
 {
     for (unsigned i = 0;; i++) {
@@ -36,11 +46,7 @@ bool guest_load_drivers(void)
         int fd = open(path, O_RDONLY | O_CLOEXEC);
         if (fd < 0) return errno == ENOENT;
         bool loaded = load_module(fd);
-        if (close(fd) || !loaded || unlink(path)) return false;
-        /* Once the regions are known, keep the block driver from attaching all of them. */
-        if (access(MEMORY_BUS "/devices/ndbus0", F_OK) == 0 &&
-            !write_text(MEMORY_BUS "/drivers_autoprobe", "0"))
-            return false;
+        if (close(fd) || !loaded || unlink(path) || !stop_probing()) return false;
     }
 }
 
