@@ -49,13 +49,18 @@ static void gold_is_acknowledged_in_the_log(void **state)
     bucket_release(b);
 }
 
-static void keeps_rpo(uint8_t tier, uint64_t rpo_ms)
+static void leave_write_unpublished(const struct bucket *b)
 {
-    struct bucket *b = start_with(tier);
     while (!unpublished(b)) { /* the first few pauses cause a commit */
         SEND(200, "x-dsdn-durability: spool", "a", "PUT /orders/1");
         rig_turns(10);
     }
+}
+
+static void keeps_rpo(uint8_t tier, uint64_t rpo_ms)
+{
+    struct bucket *b = start_with(tier);
+    leave_write_unpublished(b);
     pass(rpo_ms / 5 - 30000);
     rig_turns(10);
     assert_int_equal(unpublished(b), 1);
@@ -80,6 +85,29 @@ static void bronze_keeps_its_rpo(void **state)
 {
     (void)state;
     keeps_rpo(TIER_BRONZE, 60 * MINUTE_MS);
+}
+
+static void a_write_ages_by(uint64_t *clock_ms)
+{
+    struct bucket *b = start_with(TIER_SILVER);
+    leave_write_unpublished(b);
+    *clock_ms += 5 * MINUTE_MS;
+    rig_step();
+    SEND(200, "x-dsdn-durability: log", "b", "PUT /orders/2");
+    bucket_release(b);
+}
+
+/* As it does while a machine is suspended or restarted. */
+static void the_rpo_holds_if_only_the_date_advances(void **state)
+{
+    (void)state;
+    a_write_ages_by(&rig.net->time_ms);
+}
+
+static void the_rpo_holds_if_the_date_is_set_back(void **state)
+{
+    (void)state;
+    a_write_ages_by(&rig.now_ms);
 }
 
 static int change(struct bucket *b, unsigned which, struct bucket_settings to)
@@ -109,7 +137,10 @@ static void settings_cannot_contradict_the_tier(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {GW_TEST(gold_is_acknowledged_in_the_log),
-                                       GW_TEST(silver_keeps_its_rpo), GW_TEST(bronze_keeps_its_rpo),
+                                       GW_TEST(silver_keeps_its_rpo),
+                                       GW_TEST(bronze_keeps_its_rpo),
+                                       GW_TEST(the_rpo_holds_if_only_the_date_advances),
+                                       GW_TEST(the_rpo_holds_if_the_date_is_set_back),
                                        GW_TEST(settings_cannot_contradict_the_tier)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

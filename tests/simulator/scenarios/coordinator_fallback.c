@@ -89,6 +89,8 @@ static void check_status_and_metrics(size_t waiting_bytes)
     SIM_CHECK(utia && age_ms > SECOND && age_ms < CELESTIA_BLOCK_MS && sim.now_ms - desk_number("uptime_ms") < 10 * SECOND, "%s", desk.response.body);
     GET(200, "/da/metrics");
     HAS("{'summary':{'submissions':%llu,'blob_bytes':%llu,'utia':%llu}}", ULL(posts.submissions), ULL(posts.bytes), ULL(utia));
+    HAS("{'audit':{'batch':{'sequence':%llu,'finality':'included'},'settled_batch':{'sequence':%llu,'finality':'settled'}}}",
+        ULL(log.settled), ULL(log.settled - 1));
     GET(200, "/metrics");
     METRIC("head_height", celestia.height);
     SIM_CHECK(desk_metric("head_age_seconds") - age_ms / 1000 <= 1 && desk_metric("node_silence_seconds") <= 1, "times are not in seconds");
