@@ -89,6 +89,7 @@ static void check_status_and_metrics(size_t waiting_bytes)
     SIM_CHECK(utia && age_ms > SECOND && age_ms < CELESTIA_BLOCK_MS && sim.now_ms - desk_number("uptime_ms") < 10 * SECOND, "%s", desk.response.body);
     GET(200, "/da/metrics");
     HAS("{'summary':{'submissions':%llu,'blob_bytes':%llu,'utia':%llu}}", ULL(posts.submissions), ULL(posts.bytes), ULL(utia));
+    GET(200, "/health?envelope=1");
     HAS("{'audit':{'batch':{'sequence':%llu,'finality':'included'},'settled_batch':{'sequence':%llu,'finality':'settled'}}}",
         ULL(log.settled), ULL(log.settled - 1));
     GET(200, "/metrics");
