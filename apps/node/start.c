@@ -191,7 +191,8 @@ static void set_listener(struct start *s)
 
 int command_start(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
-    struct start s = {.o = options};
+    static struct start s; /* the options outlive this call */
+    s.o = options;
     struct host_options *h = &s.o->host;
     const char *da = arguments->items[START_DA], *port = arguments->items[START_PORT];
     s.o->label = arguments->items[START_NAME];
@@ -206,9 +207,7 @@ int command_start(void *options, const struct cli_arguments *arguments, struct d
     if (!rc) rc = is_celestia(da) ? use_celestia(&s, da, error) : use_development_network(&s, error);
     if (!rc) rc = dsdn_private_dirs_make(h->data, error);
     set_listener(&s);
-    if (!rc) rc = node_run(s.o, error);
-    free(s.ticket);
-    return rc;
+    return rc ? rc : node_run(s.o, error);
 }
 
 static bool omits_start(const struct cli *cli, int argc, char **argv)

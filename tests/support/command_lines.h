@@ -141,6 +141,13 @@ static inline void print_fields(const uint8_t *options)
     }
 }
 
+/* The fields are read after the command has returned, so none may point into its stack. */
+const char *__asan_default_options(void);
+const char *__asan_default_options(void)
+{
+    return "detect_stack_use_after_return=1";
+}
+
 static bool prints_fields;
 
 static inline int inspect(const struct cli *cli, const void *options, int result)
