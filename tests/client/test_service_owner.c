@@ -4,7 +4,7 @@
  --wrap=dsdn_program_check_processor
  --wrap=dsdn_program_run --wrap=dsdn_program_end
  --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep --wrap=dsdn_engine_apply --wrap=follower_open
- --wrap=follower_close
+ --wrap=follower_close --wrap=follower_address
  --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status
  --wrap=dsdn_follow_sync
  --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
@@ -186,6 +186,14 @@ static void a_refund_leaves_the_data_and_its_rent_unless_it_is_to_delete_them(vo
 
 static struct service_description *received;
 static struct service_status reported;
+
+/* The link to the node is a pair of sockets. */
+__typeof__(follower_address) __wrap_follower_address;
+bool __wrap_follower_address(const struct follower *follower, const uint8_t node[32], char *address, size_t cap)
+{
+    (void)follower, (void)node;
+    return snprintf(address, cap, "node.invalid:1") > 0;
+}
 
 static void on_request(void *self, struct mux_stream *s)
 {

@@ -9,6 +9,7 @@
 #include "tests/support/running_clock.h"
 #include "tests/support/space_rig.h"
 
+#include <microhttpd.h>
 #include <netinet/tcp.h>
 
 enum { TEXT_CAP = 1 << 16, STREAMS_MAX = 128, CONNECTIONS = 32, LARGE = 3 << 20 };
@@ -360,7 +361,7 @@ static void uploads_flow_as_the_service_reads(void **state)
     (void)state;
     ask("POST / HTTP/1.1\r\nHost: app\r\nExpect: 100-continue\r\nTransfer-Encoding: chunked\r\n\r\n");
     AWAIT(sees("100 Continue") && gets(first, "Transfer-Encoding: chunked\r\n\r\n"));
-    ask("03;x=y\r\none\r\n");
+    ask("03\r\none\r\n");
     AWAIT(gets(first, "3\r\none\r\n"));
     EXCHANGE(first, "0\r\n\r\n", OK, "done");
 
@@ -387,6 +388,21 @@ static void uploads_flow_as_the_service_reads(void **state)
     IN_TIME(gets(first, "\r\n\r\n"));
     close(visit());
     AWAIT(mux_code(*t.stream) == MUX_FAILED);
+}
+
+static void chunk_extensions_do_not_reach_the_service(void **state)
+{
+    (void)state;
+    ask("POST / HTTP/1.1\r\nHost: app\r\nExpect: 100-continue\r\nTransfer-Encoding: chunked\r\n\r\n");
+    AWAIT(sees("100 Continue") && gets(first, "Transfer-Encoding: chunked\r\n\r\n"));
+    ask("03;x=y\r\none\r\n0\r\n\r\n");
+    if (strcmp(MHD_get_version(), "1.0.1") != 0) {
+        AWAIT(gets(first, "3\r\none\r\n0\r\n\r\n"));
+    } else { /* it refuses them; the service must not take the body for complete */
+        AWAIT(sees("HTTP/1.1 400") && mux_code(*t.stream) == MUX_FAILED);
+        assert_false(gets(first, "0\r\n\r\n"));
+    }
+    assert_false(gets(first, "x=y"));
 }
 
 static void ambiguous_messages_are_not_passed_on(void **state)
@@ -574,6 +590,7 @@ int main(void)
         TEST(requests_share_a_stream_and_a_lookup),
         TEST(events_are_not_buffered_and_may_be_slow),
         TEST(uploads_flow_as_the_service_reads),
+        TEST(chunk_extensions_do_not_reach_the_service),
         TEST(ambiguous_messages_are_not_passed_on),
         TEST(websockets_end_with_either_side_or_the_deny_list),
         TEST(only_harmless_requests_are_repeated),
