@@ -13,7 +13,6 @@ name=$1 lists=$2 source=${3:-}
 
 suite=trixie
 keyring=/usr/share/keyrings/debian-archive-keyring.gpg
-default_mirror=http://deb.debian.org/debian
 libraries=root/usr/lib/x86_64-linux-gnu
 common=(bash dash coreutils findutils grep sed mawk tar gzip ca-certificates tzdata tzdata-legacy libstdc++6 libc-bin netbase ncurses-base)
 # Only installation scripts and package managers need these.
@@ -32,17 +31,28 @@ host_mirror() { # LABEL SUFFIX
     } | sed -n '/^cdrom:/!p' | sed -n 1p
 }
 
+# apt has no default mirror, but debootstrap has one.
+default_mirror() {
+    local tool
+    tool=$(PATH=$PATH:/usr/sbin:/sbin command -v debootstrap) || return 0
+    sed -nE 's/^DEF_MIRROR="(.*)"$/\1/p' "$tool"
+}
+
 # The host's proxy and credentials apply, but not its sources, pins, hooks or exceptions from signatures.
 configure_apt() {
     local mirror security options="[arch=amd64 target=Packages signed-by=$keyring]"
     [ -r $keyring ] || fail "Debian's signing keys are missing; install the package debian-archive-keyring"
     mirror=$(host_mirror Debian updates) security=$(host_mirror Debian-Security security)
-    [ -n "$mirror" ] || security=$default_mirror-security
+    if [ -z "$mirror" ]; then
+        mirror=$(default_mirror)
+        [ -n "$mirror" ] || fail "apt knows no Debian mirror; on Debian run \`apt-get update\`, and elsewhere install debootstrap, whose default mirror is then used"
+        security=${security:-$mirror-security}
+    fi
     [ -n "$security" ] || echo "apt has no source of Debian's security updates, so the newest ones are missing" >&2
     mkdir -p "$lists/partial" apt/archives/partial apt/empty debs
     : >apt/status
     {
-        echo "deb $options ${mirror:-$default_mirror} $suite main"
+        echo "deb $options $mirror $suite main"
         [ -z "$security" ] || echo "deb $options $security $suite-security main"
     } >apt/sources.list
     printf '#clear %s;\n' APT::Update APT::Architectures APT::Default-Release AptCli DPkg >apt/apt.conf
@@ -156,10 +166,16 @@ make_llama() {
 }
 
 make_wasi() {
-    local needed file
+    local needed file libc
     install -D "$source" root/usr/bin/dsdn-wasi
     needed=$(needed_by "$source")
-    while read -r file; do [ -z "$file" ] || install -D "$file" "root$file"; done <<<"$needed"
+    libc=$(sed -n '/\/libc\.so/p' <<<"$needed")
+    while read -r file; do
+        case $file in
+        */../*) install -D "$file" "root${libc%/*}/${file##*/}" ;; # found by a relative run path, which leads elsewhere in the base
+        ?*) install -D "$file" "root$file" ;;
+        esac
+    done <<<"$needed"
 }
 
 make_kernel() { unpack 'linux-(image|binary|modules)-[0-9].*' linux-image-cloud-amd64; }
