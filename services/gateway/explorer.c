@@ -1,7 +1,10 @@
 /* explorer.c: the explorer's routes on a public gateway (docs/reference/dashboard.md).
  *
  * Routes that need only the state are answered on the loop.  The others need a second replay of the log and an index, which a
- * stranger's request must not be able to start, so the operator enables them with --explorer. */
+ * stranger's request must not be able to start, so the operator enables them with --explorer.
+ *
+ * A light gateway answers the former from rows that it fetches by proof, and keeps only in memory.  It asks for a route's tables
+ * beforehand, because a table that proves too large in the middle of an answer would make it restart with the whole log. */
 #include "services/gateway/private.h"
 #include "services/host/light.h"
 #include "views/dashboard/dashboard.h"
@@ -38,7 +41,7 @@ void gateway_explorer_close(struct gateway *p)
 
 static void refuse_as_light(struct dsdn_request *r)
 {
-    dsdn_answer_error(r, 501, "NO_INDEX", "this route needs the whole state, and the gateway was started without --full");
+    dsdn_answer_error(r, 501, "NO_INDEX", "this route needs a table that is too large to read by proof, and the gateway was started without --full");
 }
 
 bool gateway_has_table(const struct gateway *p, struct dsdn_request *r, uint32_t table)
@@ -52,17 +55,22 @@ bool gateway_has_table(const struct gateway *p, struct dsdn_request *r, uint32_t
     return !rc;
 }
 
+static void serve_state(const struct gateway *p, struct dsdn_request *r, const struct explorer_query *query)
+{
+    for (const uint32_t *table = explorer_tables(query); *table != EXPLORER_TABLES_END; table++)
+        if (!gateway_has_table(p, r, *table)) return;
+    explorer_serve_state(r, host_state(&p->host), query);
+}
+
 void gateway_explorer(void *self, struct dsdn_request *r)
 {
     const struct gateway *p = self;
     struct explorer_query query;
     if (!gateway_admit(p, r) || !explorer_read_request(r, &query)) return;
-    if (p->host.follower.light)
-        refuse_as_light(r);
-    else if (explorer_is_market(&query) && DSDN_SETTING(host_state(&p->host), market_listed))
+    if (explorer_is_market(&query) && DSDN_SETTING(host_state(&p->host), market_listed))
         dsdn_answer_error(r, 403, "MARKET_UNLISTED", "this network's market is for listed accounts, which read it with `dsdn market` or their own dashboard");
     else if (explorer_cost(&query) == EXPLORER_STATE)
-        explorer_serve_state(r, host_state(&p->host), &query);
+        serve_state(p, r, &query);
     else if (explorer_cost(&query) == EXPLORER_SCAN)
         dsdn_answer_error(r, 501, "NOT_PUBLIC", "a gateway does not serve this list; a coordinator or `dsdn-replay serve` does");
     else if (!p->index)

@@ -109,7 +109,19 @@ await answers 200 "$web/ready" || fail "the gateway is not ready: $(<out)"
 answers 200 "$web/object/$page" && cmp -s out page || fail "the gateway does not serve the file: $(<out)"
 answers 404 "$web/object/$user" || fail "an unknown file: $(<out)"
 for route in status metrics "lease/$user" "delegator/$user/delegations"; do answers 200 "$web/$route" || fail "$route: $(<out)"; done
-answers 501 "$web/explorer/validators" && says "without --full" || fail "the explorer answers from a partial state"
+start full dsdn-ingress --join "$first" --data full --listen 127.0.0.1:0 --peers 127.0.0.1:0 --full
+full=$(text listening full.out)
+await answers 200 "$full/ready" || fail "the full gateway is not ready: $(<out)"
+body() { fetch "$1" | jq -S 'del(.head, .audit) | walk(if type == "array" then sort else . end)' 2>&1; }
+agree() { body "$web/$1" >light.json && body "$full/$1" >full.json && [ -s full.json ] && cmp -s light.json full.json; }
+answers 200 "$web/explorer/nodes" && says '"count":3' || fail "the explorer: $(<out)"
+node=$(text id out)
+for route in explorer/{head,validators,nodes,subsidy,economy,proposals,committee,fallback,book,auctions,contracts,workers,models} \
+    explorer/{"validator?id=$(dsdn key 1.key)","node?id=$node",{delegations,rewards,unbonding}"?id=$user",batches,accounts} \
+    "node/$node/rewards" chain/{get_stake,get_node_role,get_node_class,check_slashing_status}/"$node"; do
+    await agree "$route" || fail "$route differs from that of a full gateway: $(diff light.json full.json)"
+done
+stop full
 mkdir site && echo welcome >site/index.html
 light 0 a deploy site --name site --public
 succeeds dsdn peers list --data ingress

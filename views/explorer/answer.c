@@ -20,47 +20,54 @@ static int route_head(struct reply *r)
 
 enum route_input { TAKES_NOTHING, TAKES_TEXT, TAKES_ID, MAY_TAKE_ID };
 
+#define WHOLE(...) (const uint32_t[]){__VA_ARGS__, EXPLORER_TABLES_END}
+
 static const struct explorer_route {
     const char *name;
     route_handler *answer;
     enum explorer_cost cost;
     enum route_input input;
+    const uint32_t *tables; /* see explorer_tables; NULL: none */
 } routes[] = {
-    {"head", route_head, EXPLORER_STATE, TAKES_NOTHING},
-    {"delegations", route_delegations, EXPLORER_STATE, TAKES_ID},
-    {"rewards", route_rewards, EXPLORER_STATE, TAKES_ID},
-    {"unbonding", route_unbonding, EXPLORER_STATE, TAKES_ID},
-    {"economy", route_economy, EXPLORER_STATE, TAKES_NOTHING},
-    {"validators", route_validators, EXPLORER_STATE, TAKES_NOTHING},
-    {"validator", route_validator, EXPLORER_STATE, TAKES_ID},
-    {"nodes", route_nodes, EXPLORER_STATE, TAKES_NOTHING},
-    {"node", route_node, EXPLORER_STATE, TAKES_ID},
-    {"subsidy", route_subsidy, EXPLORER_STATE, TAKES_NOTHING},
-    {"proposals", route_proposals, EXPLORER_STATE, TAKES_NOTHING},
-    {"committee", route_committee, EXPLORER_STATE, TAKES_NOTHING},
-    {"fallback", route_fallback, EXPLORER_STATE, TAKES_NOTHING},
-    {"book", route_market_list, EXPLORER_STATE, MAY_TAKE_ID},
-    {"auctions", route_market_list, EXPLORER_STATE, MAY_TAKE_ID},
-    {"contracts", route_market_list, EXPLORER_STATE, MAY_TAKE_ID},
-    {"workers", route_market_list, EXPLORER_STATE, MAY_TAKE_ID},
-    {"models", route_market_list, EXPLORER_STATE, MAY_TAKE_ID},
-    {"market", route_market, EXPLORER_INDEX, TAKES_NOTHING},
-    {"overview", route_overview, EXPLORER_INDEX, TAKES_NOTHING},
-    {"charts", route_charts, EXPLORER_INDEX, TAKES_TEXT},
-    {"search", route_search, EXPLORER_INDEX, TAKES_TEXT},
-    {"batches", route_batches, EXPLORER_INDEX, TAKES_NOTHING},
-    {"batch", route_batch, EXPLORER_INDEX, TAKES_TEXT},
-    {"transactions", route_transactions, EXPLORER_INDEX, TAKES_NOTHING},
-    {"transaction", route_transaction, EXPLORER_INDEX, TAKES_TEXT},
-    {"history", route_history, EXPLORER_INDEX, TAKES_ID},
-    {"account", route_account, EXPLORER_INDEX, TAKES_ID},
-    {"delegator_rewards", route_delegator_rewards, EXPLORER_INDEX, TAKES_ID},
-    {"validator_rewards", route_validator_rewards, EXPLORER_INDEX, TAKES_ID},
-    {"files", route_files, EXPLORER_INDEX, TAKES_NOTHING},
-    {"file", route_file, EXPLORER_INDEX, TAKES_ID},
-    {"workload", route_workload, EXPLORER_INDEX, TAKES_ID},
-    {"proposal", route_proposal, EXPLORER_INDEX, TAKES_TEXT},
-    {"accounts", route_accounts, EXPLORER_SCAN, TAKES_NOTHING},
+    {"head", route_head, EXPLORER_STATE, TAKES_NOTHING, NULL},
+    {"delegations", route_delegations, EXPLORER_STATE, TAKES_ID, WHOLE(dsdn_TABLE_delegation, dsdn_TABLE_delegation_pool)},
+    {"rewards", route_rewards, EXPLORER_STATE, TAKES_ID, WHOLE(dsdn_TABLE_delegation, dsdn_TABLE_delegation_pool)},
+    {"unbonding", route_unbonding, EXPLORER_STATE, TAKES_ID, WHOLE(dsdn_TABLE_undelegation, dsdn_TABLE_unbonding)},
+    {"economy", route_economy, EXPLORER_STATE, TAKES_NOTHING, NULL},
+    {"validators", route_validators, EXPLORER_STATE, TAKES_NOTHING, WHOLE(dsdn_TABLE_standing, dsdn_TABLE_delegation_pool)},
+    {"validator", route_validator, EXPLORER_STATE, TAKES_ID, NULL},
+    {"nodes", route_nodes, EXPLORER_STATE, TAKES_NOTHING, WHOLE(dsdn_TABLE_node, dsdn_TABLE_service)},
+    {"node", route_node, EXPLORER_STATE, TAKES_ID, NULL},
+    {"subsidy", route_subsidy, EXPLORER_STATE, TAKES_NOTHING, WHOLE(dsdn_TABLE_node, dsdn_TABLE_service, dsdn_TABLE_delegation_pool)},
+    {"proposals", route_proposals, EXPLORER_STATE, TAKES_NOTHING, WHOLE(dsdn_TABLE_proposal)},
+    {"committee", route_committee, EXPLORER_STATE, TAKES_NOTHING,
+     WHOLE(dsdn_sys_TABLE_committee, dsdn_TABLE_delegation_pool, dsdn_TABLE_node)},
+    {"fallback", route_fallback, EXPLORER_STATE, TAKES_NOTHING,
+     WHOLE(dsdn_TABLE_fallback, dsdn_TABLE_delegation_pool, dsdn_TABLE_node)},
+    {"book", route_market_list, EXPLORER_STATE, MAY_TAKE_ID, WHOLE(dsdn_TABLE_quote, dsdn_TABLE_node)},
+    {"auctions", route_market_list, EXPLORER_STATE, MAY_TAKE_ID,
+     WHOLE(dsdn_TABLE_auction, dsdn_TABLE_workload, dsdn_TABLE_node, dsdn_TABLE_task_dispute)},
+    {"contracts", route_market_list, EXPLORER_STATE, MAY_TAKE_ID, WHOLE(dsdn_TABLE_contract, dsdn_TABLE_node)},
+    {"workers", route_market_list, EXPLORER_STATE, MAY_TAKE_ID,
+     WHOLE(dsdn_TABLE_worker, dsdn_TABLE_node, dsdn_TABLE_reputation, dsdn_TABLE_seller, dsdn_TABLE_device)},
+    {"models", route_market_list, EXPLORER_STATE, MAY_TAKE_ID, WHOLE(dsdn_TABLE_model)},
+    {"market", route_market, EXPLORER_INDEX, TAKES_NOTHING, NULL},
+    {"overview", route_overview, EXPLORER_INDEX, TAKES_NOTHING, NULL},
+    {"charts", route_charts, EXPLORER_INDEX, TAKES_TEXT, NULL},
+    {"search", route_search, EXPLORER_INDEX, TAKES_TEXT, NULL},
+    {"batches", route_batches, EXPLORER_INDEX, TAKES_NOTHING, NULL},
+    {"batch", route_batch, EXPLORER_INDEX, TAKES_TEXT, NULL},
+    {"transactions", route_transactions, EXPLORER_INDEX, TAKES_NOTHING, NULL},
+    {"transaction", route_transaction, EXPLORER_INDEX, TAKES_TEXT, NULL},
+    {"history", route_history, EXPLORER_INDEX, TAKES_ID, NULL},
+    {"account", route_account, EXPLORER_INDEX, TAKES_ID, NULL},
+    {"delegator_rewards", route_delegator_rewards, EXPLORER_INDEX, TAKES_ID, NULL},
+    {"validator_rewards", route_validator_rewards, EXPLORER_INDEX, TAKES_ID, NULL},
+    {"files", route_files, EXPLORER_INDEX, TAKES_NOTHING, NULL},
+    {"file", route_file, EXPLORER_INDEX, TAKES_ID, NULL},
+    {"workload", route_workload, EXPLORER_INDEX, TAKES_ID, NULL},
+    {"proposal", route_proposal, EXPLORER_INDEX, TAKES_TEXT, NULL},
+    {"accounts", route_accounts, EXPLORER_SCAN, TAKES_NOTHING, NULL},
 };
 
 bool parse_decimal(const char *text, uint64_t *number)
@@ -91,6 +98,12 @@ int explorer_parse(struct explorer_query *query, const char *route, const char *
 enum explorer_cost explorer_cost(const struct explorer_query *query)
 {
     return query->route->cost;
+}
+
+const uint32_t *explorer_tables(const struct explorer_query *query)
+{
+    static const uint32_t none = EXPLORER_TABLES_END;
+    return query->route->tables ? query->route->tables : &none;
 }
 
 bool explorer_is_market(const struct explorer_query *query)
@@ -212,11 +225,12 @@ void close_page(struct dsdn_text *t, bool more, uint64_t next)
 void put_newest_rows(struct reply *r, uint32_t table, void (*put)(const struct reply *r, uint32_t row))
 {
     uint32_t end = r->s->tables[table].row_end, row = cursor_or(r, end) < end ? (uint32_t)r->query->cursor : end;
-    dsdn_text_member_u64(r->t, "count", end);
+    dsdn_text_member_u64(r->t, "count", r->s->tables[table].live_cnt);
     open_member(r->t, "list", '[');
     for (uint32_t cnt = 0; row && cnt < PAGE_ITEMS; cnt++) {
+        if (!dsdn_table_live(&r->s->tables[table], --row)) continue; /* a partial state keeps its numbers through a rollback */
         dsdn_text_open(r->t, '{');
-        put(r, --row);
+        put(r, row);
         dsdn_text_close(r->t, '}');
     }
     close_page(r->t, row > 0, row);

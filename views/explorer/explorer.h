@@ -33,7 +33,7 @@ enum explorer_cost {
     EXPLORER_SCAN,  /* a pass over a table that anybody can enlarge: not for the public */
 };
 
-enum { EXPLORER_TEXT_MAX = 256 };
+enum { EXPLORER_TEXT_MAX = 256, EXPLORER_TABLES_END = 0xffff };
 
 struct explorer_query {
     const struct explorer_route *route;
@@ -46,6 +46,9 @@ struct explorer_query {
 /* explorer_parse checks a request; text and cursor may be NULL.  NOT_FOUND: there is no such route.  USAGE. */
 int explorer_parse(struct explorer_query *query, const char *route, const char *text, const char *cursor, struct dsdn_error *error);
 enum explorer_cost explorer_cost(const struct explorer_query *query);
+/* explorer_tables lists, up to EXPLORER_TABLES_END, the tables that a route of cost EXPLORER_STATE passes over or looks up many rows of.
+ * On a partial state (statemachine/partial.h), the caller first makes them whole.  Those that such a state always has are left out. */
+const uint32_t *explorer_tables(const struct explorer_query *query);
 /* explorer_is_market: a public server refuses it while `market_listed` is 1. */
 bool explorer_is_market(const struct explorer_query *query);
 
