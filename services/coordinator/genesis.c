@@ -308,12 +308,21 @@ static int check(const struct genesis_options *o, const struct profile *profile,
     return o->chain_id ? dsdn_namespace_check(o->ns, o->chain_id, error) : DSDN_OK;
 }
 
+/* The named members of the quorum set, or else the keys that could become members. */
+static uint32_t quorum_size(const struct genesis_options *o, const struct dsdn_members *committee)
+{
+    if (o->validators.cnt) return o->validators.cnt;
+    uint32_t cnt = committee->cnt + o->accounts.validator_cnt;
+    for (uint32_t i = 0; i < o->accounts.validator_cnt; i++)
+        for (uint32_t m = 0; m < committee->cnt; m++) cnt -= dsdn_equal32(o->accounts.validators[i].key, committee->list[m].key);
+    return cnt;
+}
+
 int genesis_create(const struct genesis_options *o, struct genesis_created *created, struct dsdn_error *error)
 {
     struct genesis_primary primary = {.da = NULL};
     struct genesis_options on_chain = *o;
     on_chain.chain_id = primary.chain_id;
-    on_chain.accounts.equips_members = !o->no_recovery;
     if (catalogue_loaded(0)) on_chain.protocol = catalogue_loaded(0)->version;
     bool recovers = !o->draft && !catalogue_loaded(0); /* from the loss of a key */
     const struct profile *profile = NULL;
@@ -324,6 +333,9 @@ int genesis_create(const struct genesis_options *o, struct genesis_created *crea
     int rc = dsdn_catalogue_version(&dsdn_catalogue, o->protocol, error);
     if (!rc && o->profile) rc = profile_find(o->profile, &profile, error);
     if (!rc && o->committee) rc = roster_read(o->committee, &d->roster, error);
+    if (!rc && recovers && profile_is_public(profile) && quorum_size(o, &d->roster.members) < RESILIENCE_MEMBERS_MIN)
+        on_chain.no_recovery = true; /* rotation among so few would only add keys that must not be lost */
+    on_chain.accounts.equips_members = !on_chain.no_recovery;
     if (!rc) rc = check(o, profile, error);
     if (!rc) rc = genesis_open_primary(o, &primary, error);
     if (!rc) dsdn_da_close(primary.da);
@@ -332,8 +344,7 @@ int genesis_create(const struct genesis_options *o, struct genesis_created *crea
     if (!rc) rc = encode(&on_chain, profile, &primary.newest, d, &genesis, error);
     free(d);
     if (rc) return rc;
-    if (recovers) rc = resilience_complete(&genesis, o->no_recovery, error);
-    if (!rc && recovers && !o->no_recovery) rc = resilience_check(&genesis.event, profile, error);
+    if (recovers) rc = resilience_complete(&genesis, on_chain.no_recovery, error);
     if (!rc) rc = genesis_save(o->output, &genesis, o->draft ? profile : NULL, error);
     if (!rc && recovers) resilience_warn(&genesis.event, o);
     if (!rc && catalogue_loaded(0) && genesis.event.chain_profile != DSDN_PROFILE_DEVNET)

@@ -7,7 +7,6 @@
 #define GUIDE "docs/how-to/open-a-public-network.md"
 
 enum {
-    MEMBERS_MIN = 4,
     FOUNDERS_MIN = 3,
     DEFAULT_FOUNDERS_MAX = 7, /* a majority of them signs each decision by hand */
     QUORUM_PERCENT = 67
@@ -49,7 +48,7 @@ int resilience_complete(struct dsdn_genesis *genesis, bool no_recovery, struct d
     struct dsdn_genesis completed;
     if (g.chain_profile == DSDN_PROFILE_DEVNET) return DSDN_OK;
     const struct ranking ranking = rank_validators(&g.validators);
-    bool by_validators = !no_recovery && ranking.cnt >= MEMBERS_MIN;
+    bool by_validators = !no_recovery && ranking.cnt >= RESILIENCE_MEMBERS_MIN;
     if (by_validators && !g.quorum_members.count) {
         g.quorum_members = best_keys(&ranking, GENESIS_KEYS_MAX, &quorum);
         g.quorum_threshold_pct = QUORUM_PERCENT;
@@ -75,18 +74,6 @@ static bool has_few_founders(const struct dsdn_ev_genesis_declared *g)
     return g->founder_keys.count && g->founder_keys.count < FOUNDERS_MIN;
 }
 
-int resilience_check(const struct dsdn_ev_genesis_declared *g, const struct profile *profile, struct dsdn_error *error)
-{
-    if (!profile_is_public(profile)) return DSDN_OK;
-    const char *need = g->quorum_members.count < MEMBERS_MIN ? "a quorum set of at least four validators, which can replace a lost sequencer"
-                       : quorum_needs_all(g)                 ? "a --quorum-threshold that the set reaches without one of its members"
-                       : has_few_founders(g)                 ? "at least three founders; without --founder, the validators are the founders"
-                                                             : NULL;
-    if (!need) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_USAGE, "the profile %s needs %s. See " GUIDE ", or pass --no-recovery to accept that one key can end the network",
-                     profile->name, need);
-}
-
 static const char *sequencer_risk(const struct dsdn_ev_genesis_declared *g)
 {
     if (!g->coordinator)
@@ -99,7 +86,8 @@ static const char *sequencer_risk(const struct dsdn_ev_genesis_declared *g)
 static const char *quorum_risk(const struct dsdn_ev_genesis_declared *g)
 {
     if (!g->quorum_members.count)
-        return "warning: there is no quorum set: if the sequencer's key is lost, the network ends for good, with all balances. Back up that key";
+        return "warning: there is no quorum set: if the sequencer's key is lost, the network ends for good, with all balances. Back up that key, "
+               "or make the genesis again with at least four validators (" GUIDE ")";
     return quorum_needs_all(g) ? "warning: every member of the quorum set must sign, so one lost key disables it for good" : NULL;
 }
 

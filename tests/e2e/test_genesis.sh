@@ -16,8 +16,11 @@ succeeds dsdn-coordinator profile
 for name in $(jq -r 'keys[]' log); do
     pools=(--account "${key[alice]}=rest")
     [ "$name" != computechain ] || pools+=(--account "${key[bob]}=rest,pool=team" --account "${key[carol]}=rest,pool=supporters,cliff=60")
-    [ "$name" = devnet ] || refuses 1 "at least four validators" "${init[@]}" --profile "$name" --staked "${key[bob]}" "${pools[@]}" -o no
+    ends 0 "${init[@]}" --profile "$name" --staked "${key[bob]},Bob" "${pools[@]}" -o "$name.small"
+    [ "$name" = devnet ] || says "ends for good, with all balances" err
     succeeds "${init[@]}" --profile "$name" --no-recovery --staked "${key[bob]},Bob" "${pools[@]}" -o "$name.json"
+    jq -es 'map(.payload | del(.da_start, .da_start_hash, .genesis_time, .allocations[].vest_start)) | .[0] == .[1]' "$name".{small,json} >/dev/null ||
+        fail "a small $name differs from one with --no-recovery: $(diff "$name".{small,json})"
     dsdn-coordinator profile "$name" >"$name.profile"
     jq -e --slurpfile p "$name.profile" '.payload | (.params | from_entries) as $declared | .feature_level == 2
         and .validators[0].stake.units == $p[0].stake and ($p[0].parameters + $declared == $p[0].parameters)
@@ -44,6 +47,22 @@ refuses 1 "has no pool" "${init[@]}" --profile testnet --account "${key[bob]}=5,
 refuses 1 "more than supply_cap" "${init[@]}" --profile testnet --faucet "${key[bob]}" --parameter reward_pool=50000000000000001 -o no
 refuses 1 "only a network with --profile" "${init[@]}" --feature-level 1 --account "${key[bob]}=rest" -o no
 refuses 1 "protocol version 4" "${init[@]}" --profile testnet --protocol 3.0.0 -o no
+
+# ---- the example of release 0.1.0, with two validators ----
+mkdir mocha && cd mocha || exit 1
+launch mocha dsdn-devnet --listen 127.0.0.1:0 --chain-id mocha-4 --first-blocks 3 --token-file token
+DA="celestia:$(text url mocha.line)?${da#*\?}" V1=${key[alice]} V2=${key[bob]} TEAM=${key[carol]} FAUCET=$(dsdn key faucet.key)
+example=(dsdn-coordinator init --profile testnet --network my-testnet --key key --da "$DA" --chain-id mocha-4 --token-file token.write
+    --staked "$V1,Berlin" --staked "$V2=2000000,Jakarta" --account "$TEAM=1000000,vest=31536000" --faucet "$FAUCET" -o genesis.json)
+ends 0 "${example[@]}"
+says "ends for good, with all balances" err
+says "at least four validators" err
+holds genesis.json '.payload | (.validators | length) == 2 and .founder_keys == [.coordinator] and (.params | from_entries | .rotation) != "1"'
+rm genesis.json
+ends 0 "${example[@]}" --staked "$TEAM" --staked "$FAUCET" --founder "$V1"
+says "fewer than three founders" err
+holds genesis.json '.payload | (.quorum_members | length) == 4 and (.params | from_entries | .rotation) == "1"'
+cd .. || exit 1
 
 # ---- the ceremony ----
 succeeds "${init[@]}" --profile testnet --draft --account "${key[alice]}=7,vest=100" --parameter fork_window=3 -o draft
@@ -73,11 +92,15 @@ sed 's/"Validator 57"/"Validator 5"/' genesis.json >forged.json
 refuses 3 'has "name": "Validator 5" instead of "name": "Validator 57"' dsdn-coordinator genesis verify forged.json draft "${entries[@]}"
 refuses 3 "not the genesis of the draft" dsdn-coordinator genesis verify genesis.json draft "${entries[@]:1}"
 
+ends 0 dsdn-coordinator genesis assemble draft entries/{1,3,4,rest} -o small.json
+says "ends for good, with all balances" err
+ends 0 dsdn-coordinator genesis verify small.json draft entries/{1,3,4,rest}
+says "ends for good, with all balances" err
+
 rejects() { # STATUS TEXT ENTRY...
     refuses "$1" "$2" dsdn-coordinator genesis assemble draft entries/1 entries/rest "${@:3}" -o no
 }
 entry() { rm -f bad && succeeds sign "$@" -o bad; }
-rejects 1 "pass --no-recovery" entries/3 entries/4
 rejects 1 "entries/1 and entries/1 are entries of the same key" entries/1
 entry other --key bob.key --name Bob && rejects 3 "was signed for the draft" bad
 entry draft --key bob.key --name "Validator 1" && rejects 1 "two validators have the name" bad

@@ -679,31 +679,50 @@ static void an_entry_has_the_stake_of_the_profile_by_default(void **state)
     expect_validator(0, key_of(ALICE).public_key[31], MILLION, "alice");
 }
 
-static int check_recovery(const char *words, bool no_recovery)
+static char warnings[2048];
+
+static void note_warning(void *self, bool is_warning, const char *text)
+{
+    (void)self;
+    assert_true(is_warning);
+    snprintf(warnings + strlen(warnings), sizeof warnings - strlen(warnings), "%s\n", text);
+}
+
+static bool warns(const struct dsdn_ev_genesis_declared *g, const char *text)
+{
+    *warnings = 0;
+    resilience_warn(g, &(struct genesis_options){.notice = note_warning});
+    return strstr(warnings, text) != NULL;
+}
+
+static void complete_mainnet(const char *words, bool no_recovery)
 {
     accepted(declare("mainnet", words));
     accepted(resilience_complete(&genesis, no_recovery, &why));
-    return resilience_check(&genesis.event, profile("mainnet"), &why);
 }
 
 static void validators_become_the_quorum_set_and_the_founders(void **state)
 {
     const struct dsdn_ev_genesis_declared *g = &genesis.event;
     (void)state;
-    refused(check_recovery("1=rest +2 +3 +4", false), DSDN_E_USAGE, "--no-recovery");
-    refused(check_recovery("1=rest +2 +3 +4 +5", true), DSDN_E_USAGE, "at least four validators");
-    assert_true(!g->quorum_members.count && g->founder_m == 1 && dsdn_equal32(g->founder_keys.items, g->coordinator));
-    accepted(check_recovery("1=rest +2 +3 +4 +5", false));
+    for (int no_recovery = 0; no_recovery < 2; no_recovery++) {
+        complete_mainnet(no_recovery ? "1=rest +2 +3 +4 +5" : "1=rest +2 +3 +4", no_recovery);
+        assert_true(!g->quorum_members.count && g->founder_m == 1 && dsdn_equal32(g->founder_keys.items, g->coordinator));
+        assert_true(warns(g, "ends for good, with all balances") && warns(g, "at least four validators"));
+    }
+    complete_mainnet("1=rest +2 +3 +4 +5", false);
     assert_true(g->quorum_members.count == 4 && g->founder_keys.count == 4 && g->founder_m == 3);
-    accepted(check_recovery("1=rest +2=50000 +3 +4 +5 +6 +7 +8 +9", false));
+    assert_false(warns(g, "lost"));
+    complete_mainnet("1=rest +2=50000 +3 +4 +5 +6 +7 +8 +9", false);
     assert_true(g->quorum_members.count == 8 && g->founder_keys.count == 7 && g->founder_keys.items[0] == 0x33);
 
     struct dsdn_ev_genesis_declared named = *g;
+    named.founder_keys.count = 3;
+    assert_false(warns(&named, "lost"));
     named.founder_keys.count = 2;
-    refused(resilience_check(&named, profile("testnet"), &why), DSDN_E_USAGE, "three founders");
+    assert_true(warns(&named, "fewer than three founders"));
     named.quorum_threshold_pct = 100;
-    refused(resilience_check(&named, profile("testnet"), &why), DSDN_E_USAGE, "--quorum-threshold");
-    accepted(resilience_check(&named, NULL, &why));
+    assert_true(warns(&named, "every member of the quorum set must sign"));
 }
 
 int main(void)
