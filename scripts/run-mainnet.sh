@@ -8,6 +8,7 @@
 #   scripts/run-mainnet.sh logs ROLE          follows its log output
 #   scripts/run-mainnet.sh stop [ROLE...]
 #   scripts/run-mainnet.sh                    if the file names no role: a coordinator and two nodes, until interrupted
+#   scripts/run-mainnet.sh --help             shows this, and starts nothing
 #
 # ROLE is coordinator, node or gateway; the default is every role that has a data directory in the file.
 # The file is --env-file FILE (the first argument), DSDN_ENV_FILE, or .env.mainnet here.  Programs: DSDN_BIN, build/release/bin
@@ -316,7 +317,7 @@ run_together() {
     check_values
     needs DA_RPC_URL DA_NAMESPACE
     exit_if_wrong
-    echo "starting a coordinator and two nodes, which spend the TIA of the Celestia node at $DA_RPC_URL; Ctrl-C stops them" >&2
+    echo "starting a coordinator and two nodes, which spend the TIA of the Celestia node at $DA_RPC_URL; Ctrl-C stops them, and --help shows the usage" >&2
     [ -z "${DA_AUTH_TOKEN:-}" ] || check_secret DA_AUTH_TOKEN "$file"
     [ ${#wrong[@]} = 0 ] || echo "warning: ${wrong[0]}" >&2
     [ "${LOG_LEVEL:-info}" = info ] || export RUST_LOG=dsdn=$LOG_LEVEL

@@ -96,13 +96,18 @@ static void name_chain(struct genesis_options *network, const char *da_network)
         network->chain_id = strcmp(da_network, "mainnet") == 0 ? "celestia" : GENESIS_DEVNET_CHAIN;
 }
 
+/* Somebody who only wanted the usage gets time to read the warning.  A question would stop a script that runs in a terminal. */
 static int begin_implied(const struct settings *s, struct dsdn_error *error)
 {
+    enum { PAUSE_S = 5 };
     struct dsdn_lines lines;
     int rc = implied_serve_check(&s->run, &s->network, error);
     if (rc || (rc = service_lines(&lines, s->run.host.log_format, false, true, error))) return rc;
     dsdn_line(&lines, DSDN_WARN, "coordinator",
               "DA_RPC_URL is set, so this runs `serve`, which spends the TIA of that Celestia node; Ctrl-C stops it, and --help shows the usage");
+    if (!isatty(STDERR_FILENO)) return DSDN_OK;
+    dsdn_line(&lines, DSDN_WARN, "coordinator", "nothing is spent for %d seconds; `dsdn-coordinator serve` starts at once", PAUSE_S);
+    (void)sleep(PAUSE_S);
     return DSDN_OK;
 }
 

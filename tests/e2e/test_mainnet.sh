@@ -66,6 +66,39 @@ for name in $(grep -oh 'Ev [A-Z][A-Z_]*' "$root"/docs/man/dsdn-{coordinator,node
     case $name in DSDN_KEY | DSDN_ENV_FILE) ;; *) grep -qF "[$name]=" $run || fail "$run does not know $name" ;; esac
 done
 
+# ---- without arguments: the usage, unless the settings are those of a network on this machine ----
+refuses 1 "run-mainnet.sh start" $run
+mkdir bare && cd bare || exit 1
+refuses 1 "run-mainnet.sh start" "../$run"
+refuses 1 "--help" dsdn-coordinator
+printf '%s\n' "${good[@]:0:3}" "${good[6]}" >.env.mainnet
+HOME=$PWD refuses 1 "run-mainnet.sh start" "../$run" --help
+HOME=$PWD ends 0 dsdn-coordinator --help
+says serve
+# Types Ctrl-C at the warning.  If this test was held up for most of the pause, it tries again.
+cat >interrupt.py <<'END'
+import os, pty, sys, tempfile, time
+while True:
+    home, began, shown = tempfile.mkdtemp(dir=os.getcwd()), time.monotonic(), b""
+    child, terminal = pty.fork()
+    if not child:
+        os.execvp("env", ["env", "--default-signal=INT", f"HOME={home}", sys.argv[1]])
+    while b"starts at once" not in shown:
+        shown += os.read(terminal, 4096)
+    time.sleep(0.5)
+    os.write(terminal, b"\3")
+    os.waitpid(child, 0)
+    if not os.listdir(home) or time.monotonic() - began < 5:
+        print(shown.decode())
+        sys.exit(os.listdir(home) or 0)
+END
+for program in dsdn-coordinator "../$run"; do
+    ends 0 timeout "$patience" python3 interrupt.py "$program"
+    grep -q "TIA.*--help shows the usage" <(head -1 out) || fail "$program does not warn first: $(<out)"
+done
+[ ! -e .dsdn ] && [ ! -e data ] || fail "a network was started"
+cd .. || exit 1
+
 # ---- a coordinator and a node ----
 is() { $run status "$1" 2>&1 | grep -qF -- "$2"; }
 becomes() { await is "$1" "$2" || fail "$1 does not become \"$2\": $($run status "$1") $(tail -n 3 "$work/$1/run.log")"; }
