@@ -57,4 +57,26 @@ ends 0 dsdn bucket purge media
 s3 400 media/moved
 s3 200 "media/moved?$with_key"
 cmp -s out file || fail "the object differs after a restore, a move and a purge"
+
+# Older versions of rclone send the ACL `private` with every write.  Both ways out that the refusal names lead to the upload.
+ends 0 dsdn bucket create pages --public
+s3 400 pages/file -T file -H x-amz-acl:private
+says "rclone: --s3-acl public-read"
+says "start dsdn-s3 with --tolerate x-amz-acl."
+s3 200 pages/file -T file -H x-amz-acl:public-read
+if can_run "rclone in a public bucket" rclone; then
+    unset AWS_CA_BUNDLE
+    export RCLONE_CONFIG=$work/rclone.conf RCLONE_RETRIES=1 AWS_EC2_METADATA_DISABLED=true RCLONE_S3_ACL=private
+    mkdir photos && cp file photos/
+    succeeds rclone config create dsdn s3 provider=Other env_auth=true endpoint="$AWS_ENDPOINT_URL"
+    refuses 1 "--tolerate x-amz-acl" rclone sync photos/ dsdn:pages/2026
+    succeeds rclone sync photos/ dsdn:pages/2025 --s3-acl public-read
+fi
+"$run" kill s3
+DSDN_S3=1 DSDN_S3_TOLERATE=x-amz-acl succeeds "$run" start
+s3 200 pages/again -T file -H x-amz-acl:private
+if [ -d photos ]; then
+    succeeds rclone sync photos/ dsdn:pages/2026
+    succeeds rclone check photos/ dsdn:pages/2026
+fi
 exit $failed
