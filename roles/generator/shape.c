@@ -152,7 +152,8 @@ static void register_node(struct network *n, uint32_t i)
     send_draft(n, owner, true);
 
     dsdn_random_fill(&n->random, fingerprint, sizeof fingerprint);
-    int address_len = snprintf(address, sizeof address, "192.0.2.%u:45840", i + 1);
+    /* Daemons can follow a log on a DA layer, and then dial its nodes.  The others are only replayed, and their roots are released. */
+    int address_len = snprintf(address, sizeof address, n->options->primary ? "127.0.2.%u:1" : "192.0.2.%u:45840", i + 1);
     const struct dsdn_ev_node_registered e = {.node_id = id,
                                               .operator= owner->key.public_key,
                                               .role = DSDN_NODE_ROLE_STORAGE,

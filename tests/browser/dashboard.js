@@ -20,6 +20,7 @@ const patience = 300000; // ms: a crowded machine shows the same page, only late
 const open = (profile) => puppeteer.launch({
   executablePath: browserPath, userDataDir: profile, headless: true, timeout: patience, protocolTimeout: patience,
   args: ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync',
+    '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost, EXCLUDE *.localhost', '--no-proxy-server',
     ...(process.getuid() === 0 ? ['--no-sandbox'] : [])]});
 
 const text = (page, id) => page.$eval('#' + id, (node) => node.textContent);

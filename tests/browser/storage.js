@@ -41,6 +41,7 @@ const main = async () => {
   const browser = await puppeteer.launch({
     executablePath: browserPath, headless: true, timeout: patience, protocolTimeout: patience, acceptInsecureCerts: true,
     args: ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync',
+      '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost, EXCLUDE *.localhost', '--no-proxy-server',
       '--disable-site-isolation-trials', ...(process.getuid() === 0 ? ['--no-sandbox'] : [])]});
   try {
     const [page] = await browser.pages();

@@ -128,6 +128,7 @@ server.listen(0, '127.0.0.1', async () => {
     executablePath: process.env.CHROMIUM || execFileSync('sh', ['-c', 'command -v chromium'], {encoding: 'utf8'}).trim(),
     userDataDir: path.resolve('profile'), headless: true, timeout: patience, protocolTimeout: patience,
     args: ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update',
+      '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost, EXCLUDE *.localhost', '--no-proxy-server',
       '--disable-sync', ...(process.getuid() === 0 ? ['--no-sandbox'] : [])]});
   try {
     const [page] = await browser.pages(), errors = [];

@@ -281,6 +281,7 @@ run 0 report many.dsdn --json
 # DSDN_BROWSER=chromium also runs the page.
 if [ -n "${DSDN_BROWSER:-}" ]; then
     "$DSDN_BROWSER" --headless=new --no-sandbox --disable-gpu --user-data-dir="$work/browser" --dump-dom \
+        --host-resolver-rules='MAP * ~NOTFOUND' --no-proxy-server \
         "file://$work/page.html" >dom 2>/dev/null
     says '<strong>Valid</strong>' dom
     says 'role="slider"' dom

@@ -163,7 +163,7 @@ curl -sN -m "$patience" "$url/dashboard/live" >feed &
 feed=$!
 until_says : feed # who joins later hears nothing of what was before
 label='<img src=x onerror=alert(1)>'
-for i in 1 2 3 4; do say node register --id "$label$i" --zone "<b>zone-$i" --addr "10.0.0.$i:1" --capacity-gb 1; done
+for i in 1 2 3 4; do say node register --id "$label$i" --zone "<b>zone-$i" --addr "127.0.2.$i:1" --capacity-gb 1; done
 say object register --hash abc --size 1000000
 await shows '.state.files.count == 1 and .state.nodes.active == 4 and .state.files.lacking == 0 and .live.settled >= 0' ||
     fail "not what was said: $(head -c 900 out)"

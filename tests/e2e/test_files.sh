@@ -28,7 +28,7 @@ hashes tls
 batch name=one
   bundle author=olga nonce=1
     event NodeRegistered {"node_id": "\$node1", "node_sig": "sign:node1", "operator": "\$olga", "role": 4, "node_class": null,
-      "zone": "$2", "address": "node.example:4000", "capacity_gb": 0, "tls_fingerprint": "%tls", "tls_not_after": "@30d",
+      "zone": "$2", "address": "127.0.0.1:1", "capacity_gb": 0, "tls_fingerprint": "%tls", "tls_not_after": "@30d",
       "binding_expiry": "@60d", "label": "$3"}
 S
 }

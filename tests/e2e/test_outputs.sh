@@ -122,6 +122,7 @@ if can_run "the report in a browser" chromium; then
     succeeds dsdn-replay report log.dsdn -o report.html
     mkdir browser
     TMPDIR=$work/browser timeout "$patience" chromium --headless --no-sandbox --disable-gpu --disable-background-networking \
+        --host-resolver-rules='MAP * ~NOTFOUND' --no-proxy-server \
         --user-data-dir=browser --dump-dom "file://$work/report.html" >shown 2>err
     grep -q '<span>[^<]*Not proven at assurance level [^<]*authorised[^<]*left out' shown || fail "the report does not state its limits: $(tail -3 err)"
     says '>No problems were found in what was checked.<' shown
