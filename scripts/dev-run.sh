@@ -24,6 +24,7 @@
 #   DSDN_NODE_COMPUTE 1: the nodes run workloads (docs/reference/workloads.md).  DSDN_NODE_COMPUTE..., DSDN_NODE_WATCH,
 #                     DSDN_NODE_BID..., DSDN_NODE_OFFER... and DSDN_NODE_SERVICE... are remembered from `start`
 #   DSDN_FUND_NODES   1 at the first start: the nodes have tokens, which watchers and bidders need for their bonds
+#   DSDN_GATEWAY      0: no HTTP gateway.  `dsdn dev` always has one
 #   DSDN_S3           0: no S3 gateway.  Otherwise s3.port has its port, and s3.env the AWS_* variables for it
 #   DSDN_PLAYGROUND   1: also serve the playground (docs/reference/devnet.md)
 #   DSDN_PORTS        use free ports from this number upwards instead of random ones
@@ -116,10 +117,10 @@ launch() {
     setsid "$@" >"$dev/$name.out" 2>>"$dev/$name.log" </dev/null &
     pid=$!
     echo $pid >"$dev/$name.pid"
-    for _ in $(seq 1200); do
-        if grep -q '}' "$dev/$name.out"; then return 0; fi
+    for _ in $(seq 4000); do
+        if [[ $(<"$dev/$name.out") == *'}'* ]]; then return 0; fi
         alive $pid || break
-        sleep 0.1
+        sleep 0.03
     done
     if ! alive $pid && port=$(cat "$dev/$name.port" 2>/dev/null) && is_taken "$port"; then
         echo "$name needs port $port, which another program is using; stop that program, or remove the network with \`clean\`" >&2
@@ -375,7 +376,7 @@ start() {
     env | sed -n '/^DSDN_NODE_\(COMPUTE\|WATCH\|BID\|OFFER\|SERVICE\)[A-Z_]*=/p' >"$dev/computing"
     for name in $validators; do validator "$name"; done
     for n in $(seq $nodes); do node "$n"; done
-    gateway
+    [ "${DSDN_GATEWAY:-1}" = 0 ] || gateway
     [ "${DSDN_S3:-1}" = 0 ] || [ ! -x "$bin/dsdn-s3" ] || s3
     [ "${DSDN_PLAYGROUND:-0}" = 0 ] || playground
     for n in $(seq $nodes); do admitted "$n"; done
@@ -383,7 +384,7 @@ start() {
     [ -z "$validators" ] || invite
     cat <<END
 The network is running: a DA node at $url, a coordinator at $http, and $([ $nodes = 4 ] && echo four || echo $nodes) storage nodes in three zones.
-The dashboard is at $http/ and the gateway at $(said listening gateway).
+The dashboard is at $http/$(! running gateway || echo " and the gateway at $(said listening gateway)").
 To audit its log: dsdn-replay --verify celestia:$url --genesis $(printf %q "$dev/genesis.json")
 
   eval "\$(scripts/dev-run.sh env)"
@@ -392,8 +393,8 @@ To audit its log: dsdn-replay --verify celestia:$url --genesis $(printf %q "$dev
   dsdn get FILE -o copy       # the same bytes
   dsdn rent                   # the rent paid, and when it runs out
   dsdn rewards                # what the nodes have earned
-  dsdn upload --public FILE   # unencrypted: open $(said listening gateway)/object/HASH, with the HASH that it prints
 END
+    ! running gateway || echo "  dsdn upload --public FILE   # unencrypted: open $(said listening gateway)/object/HASH, with the HASH that it prints"
     if running playground; then printf '\nThe playground is at %s\n' "$(said url playground)"; fi
     running s3 || return 0
     cat <<END

@@ -14,6 +14,8 @@ ends 0 env DSDN_BIN="$bin" DSDN_PORTS=$port_range TMPDIR="$work" "$demo" 20000
 head -15 out >beginning
 says "verdict:      valid" beginning
 says "verdict: rejected with"
+says "2 of 3 copies"
+says "The repair took"
 says "note 42"
 says "What to try next"
 [ "$(wc -l <out)" -le 80 ] || fail "the demo prints $(wc -l <out) lines"
