@@ -1,0 +1,44 @@
+#!/bin/bash
+# A server is backed up on two nights, and then lost.  Another machine restores each night, with only the key.
+# usage: test_journey_backup.sh DIRECTORY with the programs
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+# shellcheck source=tests/e2e/scheduler.sh
+. "$(dirname "$0")/scheduler.sh"
+# shellcheck source=tests/e2e/journey.sh
+. "$(dirname "$0")/journey.sh"
+start_storage_journey "$1"
+private_scheduler "$work/cron"
+
+attributes() { (cd "$1" && find . -printf '%p %y %m' \( -type f -printf ' %Ts' -o -true \) -printf '\n' | sort); } # FOLDER
+restores() { # FOLDER [OPTION...]
+    ends 0 dsdn sync dsdn://web "$1.restored" --home laptop "${@:2}"
+    succeeds diff -r --no-dereference "$1" "$1.restored$work/server"
+    succeeds diff <(attributes "$1") <(attributes "$1.restored$work/server")
+}
+
+mkdir -p server/{empty,shop}
+head -c 1500000 /dev/urandom >server/shop/pictures
+echo "the confidential orders of Monday" >server/shop/orders
+echo old >server/obsolete
+echo true >server/tool && chmod 750 server/tool && touch -d 2020-02-02 server/tool && ln -s tool server/link
+cp -a server monday
+echo excluded >server/cache
+refuses 6 "no bucket named web" dsdn backup --check dsdn://web
+ends 0 dsdn backup server dsdn://web --exclude cache --nightly --json
+first=$(text snapshot out)
+
+# The second backup is made by the command that cron has.
+echo "and those of Tuesday" >>server/shop/orders
+echo new >server/added
+rm server/obsolete
+ends 0 env -i -C / /bin/sh -c "$(crontab -l | grep dsdn-web | cut -d' ' -f6-)"
+! grep -rqa "confidential orders" "$dev"/node-? "$dev/devnet" || fail "the network can read the backup"
+
+rm -r server/cache "$DSDN_HOME"
+mv server tuesday
+ends 0 dsdn backup --check dsdn://web --home laptop --json
+[[ $(text snapshot out) > $first ]] || fail "the check does not find the second backup: $(<out)"
+restores tuesday
+restores monday --at "$first"
