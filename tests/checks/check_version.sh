@@ -1,5 +1,6 @@
 #!/bin/bash
-# Checks that the SDKs and the newest section of the changelog have the version of the programs.
+# Checks that the SDKs and the newest section of the changelog have the version of the programs, and that the demo and the
+# manual's examples use the newest protocol.
 #
 #   tests/checks/check_version.sh [SOURCE_DIR]
 set -uo pipefail
@@ -20,4 +21,20 @@ check sdks/node/package.json '"version": "'
 check sdks/python/pyproject.toml '^version = "'
 check sdks/rust/Cargo.toml '^version = "'
 check sdks/rust/Cargo.lock '^name = "dsdn"\nversion = "'
+
+# Measurements and the pages about earlier protocols may name any.
+protocol=$(sed -n 's/^ *\.version = DSDN_PROTOCOL(\([0-9]*\), \([0-9]*\), \([0-9]*\)),$/\1.\2.\3/p' roles/dsdn.c)
+find README.md scripts/demo docs -type f \( -name '*.md' -o -name '*.1' -o -name demo \) \
+    -not \( -name 'benchmarks*' -o -name 'earlier*' -o -name 'upgrad*' -o -path 'docs/formats/*' \) \
+    -exec awk -v newest="${protocol:?roles/dsdn.c names no protocol}" '
+    function report(what) { print FILENAME ":" FNR ": " what ", but the newest is " newest; bad = 1 }
+    match($0, /(--protocol[ =]|DSDN_PROTOCOL=)[0-9]+\.[0-9]+\.[0-9]+|^protocol +[0-9]+\.[0-9]+\.[0-9]+$/) {
+        named = substr($0, RSTART, RLENGTH); sub(/.*[ =]/, "", named)
+        if (named != newest) report("this example uses protocol " named)
+        story = 0
+    }
+    /dsdn-replay generate -/ && !/--protocol|--shape/ { report("without --protocol this log has protocol 1.0.0") }
+    /story\.txt <</ { story = 1 }
+    story && /^batch/ { report("without a line `protocol` this story has protocol 1.0.0"); story = 0 }
+    END { exit bad }' {} + || failed=1
 exit $failed
