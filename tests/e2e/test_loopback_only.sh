@@ -9,7 +9,6 @@ needs bench-old-network
 work=$(in_memory)
 trap clean_up EXIT
 cd "$work" || exit 1
-export LC_ALL=C
 
 # ---- a coordinator dials the nodes of a generated network ----
 ends 0 bench-old-network net --heights 200 --validators 4
