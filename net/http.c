@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <strings.h>
 #include <time.h>
+#include <unistd.h>
 
 #define CONNECT_TIMEOUT_MS 10000
 
@@ -52,6 +53,21 @@ const char *dsdn_http_end_text(enum dsdn_http_end end)
     return (unsigned)end < DSDN_HTTP_END_CNT ? texts[end] : "?";
 }
 
+/* The file with the certificate authorities of this machine, or NULL. */
+static const char *host_authorities(void)
+{
+    static const char *const files[] = {
+        "/etc/ssl/certs/ca-certificates.crt",                /* Debian, Ubuntu, Arch, NixOS */
+        "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", /* Fedora, RHEL */
+        "/etc/pki/tls/certs/ca-bundle.crt",                  /* their older name */
+        "/etc/ssl/ca-bundle.pem",                            /* SUSE */
+        "/etc/ssl/cert.pem",                                 /* OpenSSL's own name */
+    };
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++)
+        if (access(files[i], R_OK) == 0) return files[i];
+    return NULL;
+}
+
 const char *dsdn_http_tls_advice(const struct dsdn_http_answer *answer)
 {
     if (answer->end != DSDN_HTTP_TLS || !answer->detail) return "";
@@ -60,7 +76,8 @@ const char *dsdn_http_tls_advice(const struct dsdn_http_answer *answer)
     if (strstr(answer->detail, "SSL_ERROR_SYSCALL") || strstr(answer->detail, "unexpected eof") || strstr(answer->detail, "reset"))
         return "; the server closed the connection during the handshake; if the port does not use TLS, write http://";
     if (strstr(answer->detail, "self") || strstr(answer->detail, "issuer"))
-        return "; for a private certificate, name its authority with --ca-file or SSL_CERT_FILE";
+        return host_authorities() ? "; for a private certificate, name its authority with --ca-file or SSL_CERT_FILE"
+                                  : "; for a private certificate, name its authority with --ca-file; else install ca-certificates";
     return "";
 }
 
@@ -161,6 +178,18 @@ bool dsdn_http_exposed(const char *url)
     return !is_https(url) && !is_loopback(url);
 }
 
+/* libcurl knows only the file of the distribution that built it, and the portable archive takes it to others.  On a machine without
+ * any file the setting is cleared, because a missing file would also keep libcurl from using a directory of authorities. */
+static CURLcode use_host_authorities(CURL *curl)
+{
+    char *built_in = NULL;
+    CURLcode code = curl_easy_getinfo(curl, CURLINFO_CAINFO, &built_in);
+    if (code || !built_in || access(built_in, R_OK) == 0) return code;
+    const char *file = host_authorities();
+    code = curl_easy_setopt(curl, CURLOPT_CAINFO, file);
+    return code ? code : curl_easy_setopt(curl, CURLOPT_PROXY_CAINFO, file);
+}
+
 bool dsdn_http_configure(void *curl, const char *url)
 {
     const char *file = getenv("SSL_CERT_FILE"), *dir = getenv("SSL_CERT_DIR");
@@ -170,6 +199,7 @@ bool dsdn_http_configure(void *curl, const char *url)
     if (!code && (!is_https(url) || is_loopback(url))) code = curl_easy_setopt(curl, CURLOPT_PROXY, "");
     if (code || !is_https(url)) return !code;
     code = curl_easy_setopt(curl, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+    if (!code) code = use_host_authorities(curl);
     if (!code && file && *file) code = curl_easy_setopt(curl, CURLOPT_CAINFO, file);
     if (!code && dir && *dir) code = curl_easy_setopt(curl, CURLOPT_CAPATH, dir);
     return !code;
