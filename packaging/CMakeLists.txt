@@ -1,5 +1,5 @@
 # What `cmake --install` puts where, and the Debian packages that `cpack` makes of it: dsdn has the programs, dsdn-dev the
-# engine as static libraries and the client as a shared one.
+# engine as static libraries and the client as a shared one.  `cpack` also makes the portable archive.
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 set(root ${PROJECT_SOURCE_DIR})
@@ -117,16 +117,41 @@ if(DSDN_PROGRAMS)
   install(FILES ${CMAKE_CURRENT_BINARY_DIR}/dsdn-sdk.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT development)
 endif()
 
+# Packages must not depend on the time or the umask (docs/how-to/reproduce-a-build.md).
+configure_file(reproducible.cmake.in reproducible.cmake @ONLY)
+
+# The portable archive (archive/pack).  Its programs are linked with a run path that leads nowhere, which their copies in the archive
+# overwrite and an installation removes.  It is a DT_RPATH, since a DT_RUNPATH would not apply to the libraries' own dependencies.
+if(DSDN_PROGRAMS AND NOT DSDN_SANITIZE)
+  set(portable bin/dsdn bin/dsdn-replay libexec/dsdn/dsdn-guest libexec/dsdn/dsdn-wasi)
+  if(TARGET dsdn-lan)
+    list(APPEND portable libexec/dsdn/dsdn-lan)
+  endif()
+  configure_file(archive/archive.cmake.in archive.cmake @ONLY)
+  set(CPACK_POST_BUILD_SCRIPTS ${CMAKE_CURRENT_BINARY_DIR}/archive.cmake)
+  add_custom_target(archive COMMAND ${CMAKE_COMMAND} -P ${CMAKE_CURRENT_BINARY_DIR}/archive.cmake
+                    WORKING_DIRECTORY ${PROJECT_BINARY_DIR} VERBATIM)
+  foreach(path ${portable})
+    get_filename_component(program ${path} NAME)
+    add_dependencies(archive ${program})
+    if(program STREQUAL "dsdn-guest") # static
+      continue()
+    endif()
+    target_link_options(${program} PRIVATE LINKER:--disable-new-dtags,-rpath,/nonexistent/dsdn-run-path)
+    if(NOT CMAKE_INSTALL_RPATH AND CMAKE_INSTALL_BINDIR STREQUAL "bin")
+      install(CODE "file(RPATH_REMOVE FILE \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/${path}\")" COMPONENT programs)
+    endif()
+  endforeach()
+endif()
+
 if(DSDN_PROGRAMS AND NOT TARGET dsdn-mirror)
   message(STATUS "Left out: the Debian packages, which must contain dsdn-mirror")
   return()
 endif()
 set(CPACK_GENERATOR DEB)
-# Packages must not depend on the time or the umask (docs/how-to/reproduce-a-build.md).
-configure_file(reproducible.cmake.in reproducible.cmake @ONLY)
 set(CPACK_PROJECT_CONFIG_FILE ${CMAKE_CURRENT_BINARY_DIR}/reproducible.cmake)
 set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_SOURCE_DIR}/debian/before.cmake)
-set(CPACK_POST_BUILD_SCRIPTS ${CMAKE_CURRENT_SOURCE_DIR}/debian/after.cmake)
+list(APPEND CPACK_POST_BUILD_SCRIPTS ${CMAKE_CURRENT_SOURCE_DIR}/debian/after.cmake)
 set(CPACK_DEBIAN_PROGRAMS_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_PACKAGE_CONTACT "The DSDN authors")

@@ -100,6 +100,8 @@ static int save_script(const struct schedule *s, const char *const *arguments, c
     char program[PATH_MAX], here[PATH_MAX];
     struct dsdn_text t;
     if (!realpath("/proc/self/exe", program)) return dsdn_fail_errno(error, errno, "finding this program");
+    if (strncmp(program, "/usr/", strlen("/usr/")) != 0) /* an unpacked archive or a build tree is easily tidied away */
+        agent_warn(s->client, "the timer fails if this program is moved or deleted: %s", program);
     dsdn_text_init(&t, TEXT_MAX, 0);
     dsdn_text_format(&t, "#!/bin/sh\n# Written by `dsdn %s`.\ncd", s->job->command);
     put_word(&t, getcwd(here, sizeof here) ? here : "/");

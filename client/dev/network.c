@@ -149,7 +149,9 @@ static int check_programs(const struct dev_network *n, struct dsdn_error *error)
     char path[FILE_CAP];
     for (size_t i = 0; i < COUNT(programs); i++)
         if (access(path_of(n->bin, programs[i], path), X_OK) != 0)
-            return dsdn_fail(error, DSDN_E_NOT_FOUND, "the development network needs %s beside dsdn, in %.200s", programs[i], n->bin);
+            return dsdn_fail(error, DSDN_E_NOT_FOUND,
+                             "the development network needs %s beside dsdn, in %.120s; the portable archive has no servers, so install the package or build them",
+                             programs[i], n->bin);
     return DSDN_OK;
 }
 

@@ -31,6 +31,7 @@ for program in dsdn dsdn-agent storage-cli dsdn-node dsdn-ingress dsdn-s3 dsdn-m
     done
 done
 for link in ${phantom[0]:+phantom-node phantom-miner phantom-signer}; do succeeds "moved/bin/$link" --version; done
+readelf -d moved/bin/* moved/libexec/dsdn/* | grep -E 'R(UN)?PATH' && fail "installed programs have a run path"
 [ -x moved/libexec/dsdn/dsdn-guest ] || fail "dsdn-guest is not installed"
 [ ! -x "$build/bin/dsdn-lan" ] || [ -x moved/libexec/dsdn/dsdn-lan ] || fail "dsdn-lan is not installed"
 succeeds moved/bin/dsdn-replay generate --seed 1 --events 2000 -o log.dsdn
@@ -80,6 +81,7 @@ done || fail "a header does not compile alone"
 # ---- Debian packages, in a root of their own
 if can_run "the Debian packages" dpkg-shlibdeps; then
     succeeds bash -c 'umask 077 && exec cpack "$@"' - --config "$build/CPackConfig.cmake" -B "$work/packages"
+    succeeds sh -c 'cd packages && sha256sum --check dsdn-*.tar.gz.sha256' # test_portable_archive.sh tries the archive
     mkdir -p debian/var/lib/dpkg/{info,updates}
     touch debian/var/lib/dpkg/status
     own() { dpkg --root="$work/debian" --log=/dev/null --force-not-root,depends,script-chrootless "$@"; }
