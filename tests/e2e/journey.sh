@@ -10,9 +10,10 @@ start_storage_journey() {
     work=$(realpath "$(in_memory)")
     dev=$work/dev
     export LC_ALL=C DSDN_DEV=$dev DSDN_HOME=$dev/user DSDN_PORTS=${port_range:?} DSDN_BLOCK_MS=100 DSDN_BIN=${PATH%%:*} DSDN_FAIL_FAST=1
-    trap '"${tests_folder:?}/../scripts/dev-run.sh" stop; clean_up' EXIT
+    dev_run=${tests_folder:?}/../scripts/dev-run.sh
+    trap '"$dev_run" stop; clean_up' EXIT
     cd "$work" || exit 1
-    DSDN_GATEWAY=0 DSDN_PARAMETERS="${no_missed_challenges:?} ${no_storage_receipts:?} $prices" ends 0 "${tests_folder:?}/../scripts/dev-run.sh" start
+    DSDN_GATEWAY=0 DSDN_PARAMETERS="${no_missed_challenges:?} ${no_storage_receipts:?} $prices" ends 0 "$dev_run" start
     mkdir -m 700 laptop && cp "$DSDN_HOME"/{network,genesis.json,key} laptop
 }
 
