@@ -4,6 +4,7 @@
 #include "client/light.h"
 #include "client/local.h"
 #include "client/names.h"
+#include "client/work_account.h"
 #include "client/probe.h"
 #include "client/rent.h"
 #include "roles/duties/former.h"
@@ -305,8 +306,9 @@ static int download(struct getting *g, const char *file, const uint8_t *owner, s
 {
     int rc = client_check_out(info, error);
     if (rc || (rc = agent_begin_light(g->agent, AGENT_READS, error))) return rc;
-    memcpy(g->owner, agent_owner(g->agent, owner), 32);
     rc = client_names_resolve(g->agent, owner, file, g->object, error);
+    if (rc == DSDN_E_NOT_FOUND) rc = client_work_find_file(g->agent, owner, file, g->object, error);
+    if (!rc) client_work_owner_of(g->agent, owner, g->object, g->owner);
     if (!rc) rc = open_download(g, error);
     if (!rc) rc = run(g, error);
     if (!rc) describe(g, info);

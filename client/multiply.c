@@ -129,6 +129,10 @@ static int check(struct multiplication *m, struct dsdn *a, struct dsdn_error *er
         all.files = dsdn_capped_add(all.files, bill.files);
     }
     if (rc || (rc = quote_factors(m, a, &all.days, error))) return rc;
+    if (client_work_make_room(a, all.most, dsdn_capped_add(all.files, m->funding.total))) {
+        if ((rc = quote_factors(m, a, &all.days, error))) return rc;
+        bill.spendable = dsdn_chain_spendable(follower_state(&a->follower), a->key.public_key, agent_now(a));
+    }
     all.files = dsdn_capped_add(all.files, m->funding.total);
     all.funding = m->funding;
     all.spendable = bill.spendable;
@@ -218,6 +222,7 @@ int client_multiply(struct dsdn *a, const struct multiply_options *o, uint8_t (*
     rc = check(&m, a, error);
     if (!rc) rc = submit(&m, a, workloads, cnt, error);
     if (!rc) client_work_tidy(a);
+    if (!rc) client_work_tell_stay(a, o->days);
     return close_multiplication(&m, agent_end(a, rc));
 }
 

@@ -59,6 +59,38 @@ int dsdn_list_files(struct dsdn *client, const uint8_t *owner, dsdn_entry_fn *ea
     return agent_end_light(client, failed ? failed : rc, error);
 }
 
+/* ---- the files of workloads ---- */
+
+static bool has_work_files(const struct dsdn *a, const uint8_t *owner, uint8_t account[32])
+{
+    return a->connected && !a->as_work_account && dsdn_equal32(agent_owner(a, owner), a->key.public_key) &&
+           client_work_account(a, account) && agent_next(a, account) > 1;
+}
+
+int client_work_find_file(struct dsdn *a, const uint8_t *owner, const char *text, uint8_t object[32], struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct work_visit visit;
+    uint8_t account[32];
+    if (!has_work_files(a, owner, account)) return DSDN_E_NOT_FOUND;
+    int rc = client_work_enter(a, 0, &visit, &why);
+    if (!rc) rc = client_names_resolve(a, NULL, text, object, &why);
+    if (!rc && client_quote_object(a, object) == DSDN_NO_ROW) rc = DSDN_E_NOT_FOUND;
+    if (error && rc != DSDN_E_NOT_FOUND) *error = why;
+    if (!rc && strlen(text) != 64) /* commands look up the ID that a name gave them */
+        agent_info(a, "%s", TR(a, "this is a temporary file of a workload; `run --days N` keeps such files"));
+    return client_work_leave(a, &visit, rc);
+}
+
+void client_work_owner_of(const struct dsdn *a, const uint8_t *owner, const uint8_t object[32], uint8_t out[32])
+{
+    uint8_t account[32];
+    memcpy(out, agent_owner(a, owner), 32);
+    if (!a->connected || dsdn_query_object(follower_state(&a->follower), out, object) != DSDN_NO_ROW) return;
+    if (has_work_files(a, owner, account) && dsdn_query_object(follower_state(&a->follower), account, object) != DSDN_NO_ROW)
+        memcpy(out, account, 32);
+}
+
 /* ---- deleting ---- */
 
 static int delete_object(struct dsdn *a, const struct dsdn_delete_options *o, bool dry_run, const uint8_t object[32], struct dsdn_error *error)
@@ -139,7 +171,7 @@ static int delete_of_workload(struct dsdn *a, const struct dsdn_delete_options *
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct work_visit visit;
     uint8_t account[32];
-    if (!client_work_account(a, account) || agent_next(a, account) == 1) return DSDN_E_NOT_FOUND;
+    if (!has_work_files(a, NULL, account)) return DSDN_E_NOT_FOUND;
     int rc = client_work_enter(a, 0, &visit, &why);
     if (!rc) rc = delete_own(a, o, dry_run, &why);
     if (error && rc != DSDN_E_NOT_FOUND) *error = why;

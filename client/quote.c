@@ -2,6 +2,7 @@
 #include "client/rent.h"
 
 #include "client/fee.h"
+#include "client/old_ids.h"
 #include "client/renewal.h"
 #include "client/work_account.h"
 #include "roles/amount.h"
@@ -124,7 +125,7 @@ int client_quote_cut(const struct dsdn *a, const struct dsdn_put_options *put, s
     file.erasure = client_quote_erasure(put);
     snprintf(file.name, sizeof file.name, "%s", put->name);
     snprintf(file.type, sizeof file.type, "%s", put->type ? put->type : "");
-    uint32_t layout = dsdn_layout_of_file(follower_state(&a->follower), owner, &file, put->copies);
+    uint32_t layout = client_ids_fix_layout(a, put) ? 0 : dsdn_layout_of_file(follower_state(&a->follower), owner, &file, put->copies);
     int rc = dsdn_file_cut_as(&file, layout, error);
     if (!rc) rc = manifest_len(put, &file, owner, &len, error);
     if (rc) return rc;

@@ -210,7 +210,8 @@ static int pay_towards(struct dsdn *a, const uint8_t owner[32], uint64_t needed,
 static int renew(struct dsdn *a, const uint8_t owner[32], uint64_t days, uint64_t limit, uint64_t *paid,
                  struct dsdn_error *error)
 {
-    if (dsdn_equal32(owner, a->key.public_key)) (void)client_work_settle(a, false);
+    const struct dsdn_rent_view before = client_rent_view(a, owner);
+    if (dsdn_equal32(owner, a->key.public_key)) client_work_settle(a, dsdn_rent_renewal(&before, days));
     const struct dsdn_rent_view view = client_rent_view(a, owner);
     return pay_towards(a, owner, dsdn_rent_renewal(&view, days), days, limit, paid, error);
 }
@@ -265,7 +266,7 @@ static uint64_t spare_after(const struct dsdn *a, uint64_t delay_ms)
 static int withdraw(struct dsdn *a, uint64_t units, struct dsdn_error *error)
 {
     char tokens[CLI_TOKENS_LEN];
-    bool settled = !units && client_work_settle(a, true);
+    bool settled = !units && client_work_clear(a);
     uint64_t most = spare_after(a, TRANSIT_MS);
     if (!most && settled) return DSDN_OK;
     if (!most) return dsdn_fail(error, DSDN_E_INCOMPLETE, "nothing can be withdrawn: the rent is used, or reserved for files that are still stored");

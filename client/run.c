@@ -55,19 +55,25 @@ int client_job_confirm(const struct dsdn *a, uint64_t fee, const struct job_bill
                      cli_tokens_text(needed - bill->spendable, lacks), key);
 }
 
+static int confirm(struct running *r, struct dsdn *a, uint64_t fee, struct dsdn_error *error)
+{
+    int rc = client_work_make_room(a, fee, r->bill.files) ? client_job_bill(&r->job, a, &r->bill, error) : DSDN_OK;
+    return rc ? rc : client_job_confirm(a, fee, &r->bill, error);
+}
+
 static int check_money(struct running *r, struct dsdn *a, struct dsdn_error *error)
 {
     char royalty[CLI_TOKENS_LEN];
     int rc = client_job_bill(&r->job, a, &r->bill, error);
     if (!rc && r->terms.privacy && r->terms.privacy->needs_contract) {
         r->fee = 0; /* --fee limits the price of the slot */
-        return client_job_confirm(a, r->terms.privacy->contract_price, &r->bill, error);
+        return confirm(r, a, r->terms.privacy->contract_price, error);
     }
     if (!rc) rc = client_terms_escrow(a, &r->terms, r->bill.least, r->bill.most, &r->fee, error);
     if (!rc && r->terms.royalty) agent_info(a, TR(a, "the fee includes the model's royalty of %s tokens"), cli_tokens_text(r->terms.royalty, royalty));
     if (!rc && r->job.image && !r->job.image->is_private)
         agent_info(a, TR(a, "this run is public: anybody can read its files, arguments and output; %s to upload"), TR_COUNTED(a, r->bill.bytes, "byte", "bytes"));
-    return rc ? rc : client_job_confirm(a, r->fee, &r->bill, error);
+    return rc ? rc : confirm(r, a, r->fee, error);
 }
 
 /* The first attempt allows about ten minutes for layers, the second twice that, and the third what is left of three hours. */
@@ -239,6 +245,7 @@ static int store_and_submit(struct running *r, struct dsdn *a, uint8_t key[32], 
         rc = submit(r, a, key, error);
     if (!rc && !r->terms.privacy) rc = restore_files(r, a, error); /* a private file would get a new key */
     if (!rc) client_work_tidy(a);
+    if (!rc && !r->terms.privacy) client_work_tell_stay(a, r->job.options.days);
     return rc;
 }
 

@@ -1,5 +1,6 @@
 /* status.c: where the replicas of a file are, and whether their nodes can serve them. */
 #include "client/names.h"
+#include "client/work_account.h"
 
 #include "client/light.h"
 #include "client/probe.h"
@@ -372,12 +373,18 @@ static int verify(struct asking *a, struct dsdn_error *error)
 int dsdn_get_status(struct dsdn *client, const struct dsdn_status_options *options, struct dsdn_file_status *status, struct dsdn_error *error)
 {
     struct asking a = {.agent = client};
+    uint8_t account[32];
     int rc = client_check_out(status, error);
     if (rc) return rc;
     client_copy_out(status, &a.status, sizeof a.status);
     rc = client_copy_in(&a.options, sizeof a.options, options, error);
     if (rc || (rc = agent_begin_light(client, AGENT_READS, error))) return rc;
     rc = client_names_find(client, a.options.owner, a.options.file, a.status.object, &a.row, error);
+    if (rc == DSDN_E_NOT_FOUND && !(rc = client_work_find_file(client, a.options.owner, a.options.file, a.status.object, error))) {
+        (void)client_work_account(client, account); /* it has the file */
+        a.options.owner = account;
+        a.row = dsdn_query_object(follower_state(&client->follower), account, a.status.object);
+    }
     if (!rc && bucket_is_object(dsdn_object_at(follower_state(&client->follower), a.row)->root))
         rc = dsdn_fail(error, DSDN_E_USAGE, "this object is a part of a bucket, not a file; see `dsdn bucket status`");
     if (!rc) rc = client_rent_check_object(client, a.row, error);

@@ -40,6 +40,13 @@ int client_work_fund(struct dsdn *a, const struct work_funding *funding, struct 
 /* client_work_copies lowers a number of copies (0: the default) to what the nodes can take. */
 uint32_t client_work_copies(const struct dsdn *a, uint32_t copies);
 
+/* ---- objects.c: a file that the user does not have may be a workload's.  `owner` may be NULL ---- */
+
+/* client_work_find_file is client_names_resolve in the account.  NOT_FOUND, also for another owner, leaves *error as it is. */
+int client_work_find_file(struct dsdn *a, const uint8_t *owner, const char *text, uint8_t object[32], struct dsdn_error *error);
+/* client_work_owner_of writes the account if only that has the user's object, and otherwise `owner`. */
+void client_work_owner_of(const struct dsdn *a, const uint8_t *owner, const uint8_t object[32], uint8_t out[32]);
+
 /* ---- work_layers.c: during a visit, by the row key of a layer or a manifest ---- */
 
 int client_work_note_use(const struct dsdn *a, const uint8_t object[32], uint64_t time_ms, struct dsdn_error *error);
@@ -49,10 +56,18 @@ void client_work_forget_use(const struct dsdn *a, const uint8_t object[32]);
 
 /* ---- work_cleanup.c: these need a call that writes, and only warn of a failure ---- */
 
-/* client_work_tidy deletes the files whose results are final, except those used within the last hour. */
+/* Public files stay for WORK_ACCOUNT_DAYS after their workload, unless the user is short of tokens, and layers for WORK_LAYER_DAYS
+ * after their last use.  Nothing is deleted before its results are final. */
+
+/* client_work_tidy deletes the files that are due, except those used within the last hour. */
 void client_work_tidy(struct dsdn *a);
-/* client_work_settle deletes all of them, and returns to the user what the account no longer needs.  False:
- * it was never used.  Layers stay for WORK_LAYER_DAYS after their last use, unless `with_layers`. */
-bool client_work_settle(struct dsdn *a, bool with_layers);
+/* client_work_tell_stay says how long the public files of a workload with these `days` stay. */
+void client_work_tell_stay(const struct dsdn *a, uint32_t days);
+/* client_work_make_room tidies up if the user cannot pay this fee and these files.  True: the files need a new quote. */
+bool client_work_make_room(struct dsdn *a, uint64_t fee, uint64_t files);
+/* client_work_settle deletes all that are due, and returns to the user, who is about to pay `needed`, what the account no longer needs. */
+void client_work_settle(struct dsdn *a, uint64_t needed);
+/* client_work_clear does so as if all files and layers were due.  False: the account was never used. */
+bool client_work_clear(struct dsdn *a);
 
 #endif

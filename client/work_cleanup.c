@@ -24,6 +24,7 @@ enum {
     UNCLAIMED_MS = DSDN_DAY_MS,   /* another machine may be about to submit the workload of a new file */
     PRODUCT_MS = 3 * DSDN_DAY_MS, /* nodes keep a product this long, and checking it takes its factors */
     TRANSIT_MS = 60000,           /* rent runs on while a withdrawal is on its way */
+    BALANCE_PARTS = 10,           /* finished files may tie up one such part of the user's balance */
     PAYLOAD_LEN = 120,            /* no event here is longer */
 };
 
@@ -33,6 +34,7 @@ struct cleanup {
     struct dsdn *client;
     uint8_t user[32];
     uint64_t idle_ms; /* files stay this long after their workload has ended */
+    uint64_t stay_ms; /* public ones at least this long */
     bool with_layers; /* also those that were used lately */
     bool layers_needed;
     uint64_t layers_until_ms; /* when the last layer that stays is due */
@@ -75,11 +77,12 @@ static void mark_uses(struct cleanup *c, const struct dsdn_state *s, uint8_t *us
         const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
         if (!dsdn_table_live(workloads, row) || !dsdn_equal32(w->submitter, c->user)) continue;
         const uint8_t *const files[] = {w->module, w->input, w->store};
-        bool needed = needs_files(c, s, w);
+        bool in_use = needs_files(c, s, w), is_recent = agent_now(c->client) < last_activity(s, w) + c->stay_ms;
         c->layers_needed |= may_need_any_layer(c, w);
         for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
             uint32_t object = dsdn_object_find(s, files[i]);
             if (object == DSDN_NO_ROW || uses[object] == NEEDED) continue;
+            bool needed = in_use || (is_recent && !dsdn_object_at(s, object)->enc);
             if (needed || dsdn_object_at(s, object)->declared_ms <= last_activity(s, w))
                 uses[object] = needed ? NEEDED : FINISHED;
         }
@@ -91,6 +94,7 @@ static bool keeps_unclaimed(struct cleanup *c, const struct dsdn_state *s, const
 {
     uint64_t now_ms = agent_now(c->client), used_ms = client_work_last_use(c->client, o->object);
     /* After claim_ms the log has forgotten the workload. */
+    if (!used_ms && !o->enc && now_ms < o->declared_ms + c->stay_ms) return true;
     if (!used_ms) return c->layers_needed || now_ms < o->declared_ms + MIN(UNCLAIMED_MS, dsdn_whole(DSDN_SETTING(s, claim_ms)));
     uint64_t until_ms = c->with_layers ? 0 : MAX(used_ms, o->declared_ms) + WORK_LAYER_DAYS * DSDN_DAY_MS;
     c->layers_until_ms = MAX(c->layers_until_ms, until_ms);
@@ -197,39 +201,79 @@ static bool was_used(const struct dsdn *a)
             dsdn_lease_find(follower_state(&a->follower), account) != DSDN_NO_ROW);
 }
 
-static void clean_up(struct dsdn *a, uint64_t idle_ms, bool refunds, bool with_layers)
+static uint64_t spendable(const struct dsdn *a)
 {
-    struct cleanup c = {.client = a, .idle_ms = idle_ms, .with_layers = with_layers};
+    return dsdn_chain_spendable(follower_state(&a->follower), a->key.public_key, agent_now(a));
+}
+
+/* A run has paid the lease for this time, but later runs could use that rent instead. */
+static uint64_t affordable_stay_ms(const struct dsdn *a, uint64_t needed)
+{
+    return client_work_holdings(a) <= dsdn_capped_sub(spendable(a), needed) / BALANCE_PARTS ? WORK_ACCOUNT_DAYS * DSDN_DAY_MS : 0;
+}
+
+enum refunds { NEVER, AFTER_DELETION, ALWAYS };
+
+/* Returns whether it has deleted a file. */
+static bool clean_up(struct cleanup c, enum refunds refunds)
+{
+    struct dsdn *a = c.client;
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct work_visit visit;
     char tokens[CLI_TOKENS_LEN];
     memcpy(c.user, a->key.public_key, 32);
     if (agent_need_log(a, &why)) { /* a file that no workload names is deleted, so all workloads must be known */
         agent_warn(a, TR(a, "warning: the files of finished workloads were not cleaned up: %s"), why.message);
-        return;
+        return false;
     }
     int rc = client_work_enter(a, 0, &visit, &why);
-    if (!rc && !with_layers) rc = adopt_layers(&c, &why);
+    if (!rc && !c.with_layers) rc = adopt_layers(&c, &why);
     for (uint32_t cnt = AGENT_EVENTS_MAX; !rc && cnt == AGENT_EVENTS_MAX;) rc = delete_some(&c, &cnt, &why);
-    if (!rc && refunds) rc = refund(&c, &why);
+    if (!rc && (refunds == ALWAYS || (refunds == AFTER_DELETION && c.deleted))) rc = refund(&c, &why);
     if (client_work_leave(a, &visit, rc))
         agent_warn(a, TR(a, "warning: the files of finished workloads were not cleaned up: %s"), why.message);
     if (c.deleted)
         agent_info(a, TR(a, "deleted %s of workloads whose results are final"),
                    TR_COUNTED(a, c.deleted, "file", "files"));
+    if (c.deleted && !c.stay_ms && !c.with_layers)
+        agent_info(a, "%s", TR(a, "they are not kept longer, because your balance is low; `run --days N` keeps such files"));
     if (c.refunded)
         agent_info(a, TR(a, "%s unused tokens came back from the files of workloads"),
                    cli_tokens_text(c.refunded, tokens));
+    return c.deleted != 0;
 }
 
 void client_work_tidy(struct dsdn *a)
 {
-    if (was_used(a)) clean_up(a, REUSE_MS, false, false);
+    if (was_used(a)) clean_up((struct cleanup){.client = a, .idle_ms = REUSE_MS, .stay_ms = affordable_stay_ms(a, 0)}, NEVER);
 }
 
-bool client_work_settle(struct dsdn *a, bool with_layers)
+void client_work_tell_stay(const struct dsdn *a, uint32_t days)
+{
+    if (days || !a->connected || !was_used(a)) return;
+    if (affordable_stay_ms(a, 0))
+        agent_info(a, TR(a, "its files stay for %u days after the result; with --days N they stay as your own, and `dsdn list` shows them"),
+                   (unsigned)WORK_ACCOUNT_DAYS);
+    else
+        agent_info(a, "%s", TR(a, "your balance is low, so its files stay only until the result is final; with --days N they stay as your own"));
+}
+
+bool client_work_make_room(struct dsdn *a, uint64_t fee, uint64_t files)
+{
+    uint64_t needed = dsdn_capped_add(fee, files);
+    if (needed <= spendable(a) || !was_used(a)) return false;
+    if (fee > spendable(a) + client_work_holdings(a)) return false; /* no deletion would help */
+    return clean_up((struct cleanup){.client = a, .idle_ms = REUSE_MS}, AFTER_DELETION);
+}
+
+void client_work_settle(struct dsdn *a, uint64_t needed)
+{
+    if (was_used(a)) clean_up((struct cleanup){.client = a, .stay_ms = affordable_stay_ms(a, needed)}, ALWAYS);
+}
+
+bool client_work_clear(struct dsdn *a)
 {
     if (!was_used(a)) return false;
-    clean_up(a, 0, true, with_layers);
+    clean_up((struct cleanup){.client = a, .with_layers = true}, ALWAYS);
     return true;
 }

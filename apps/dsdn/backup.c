@@ -240,7 +240,7 @@ static void tell_snapshot(const struct backup *b, const char *name, uint64_t loc
 static int name_snapshot(const struct backup *b, char name[BUCKET_SNAPSHOT_NAME_MAX + 1],
                          struct dsdn_error *error)
 {
-    const struct backup_label label = {b->keep_ms, !b->visit.folders.totals.failed};
+    const struct backup_label label = {b->keep_ms, !folder_check_complete(&b->visit.folders, NULL)};
     const struct bucket_past *same;
     struct bucket_history h = {0};
     uint64_t time_ms = agent_now(b->visit.session.client);

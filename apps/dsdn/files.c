@@ -10,6 +10,7 @@
 #include "client/lock.h"
 #include "client/names.h"
 #include "client/rent.h"
+#include "client/work_account.h"
 #include "log/typed.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/output.h"
@@ -230,6 +231,7 @@ static int get(struct session *s, const char *file, struct dsdn_error *error)
     const char *path = "-";
     uint8_t object[32];
     int rc = client_names_resolve(s->client, s->owner, file, object, error);
+    if (rc == DSDN_E_NOT_FOUND) rc = client_work_find_file(s->client, s->owner, file, object, error);
     if (rc) return rc;
     dsdn_hex_encode(object, 32, hex);
     bool by_object = strlen(file) >= NAMES_PREFIX_MIN && strncasecmp(file, hex, strlen(file)) == 0;
@@ -298,7 +300,7 @@ int share_file(const struct options *o, const char *file, struct dsdn_error *err
     char link[BUCKET_ADDRESS_CAP];
     int rc = session_open(&s, o, error);
     if (rc || (rc = dsdn_stat_file(s.client, file, NULL, &info, error))) return session_close(&s, rc);
-    memcpy(id.owner, s.owner, 32);
+    client_work_owner_of(s.client, s.owner, info.object, id.owner);
     memcpy(id.head, info.object, 32);
     if (!info.is_public) agent_warn(s.client, "%s", spoken("the file is private: only the keys that were given to `upload --reader` can use this link"));
     puts(client_bucket_address(&id, link));
@@ -468,6 +470,11 @@ static const struct cli_option delete_options[] = {
     {"all", 0, CLI_FLAG, NULL, AT(all), .doc = "every version of the name"},
     {.name = NULL}};
 
+static const struct cli_option allow_empty_option[] = {
+    {"allow-empty", 0, CLI_FLAG, NULL, AT(allow_empty), .variable = "DSDN_ALLOW_EMPTY",
+     .doc = "let an empty stream replace a key that has content"},
+    {.name = NULL}};
+
 static const struct cli_option encrypt_option[] = {
     {"encrypt", 0, CLI_FLAG, NULL, AT(encrypt), .doc = "encrypt the data, which is the default"},
     {.name = NULL}};
@@ -506,7 +513,7 @@ const struct cli_command upload_command = {
            "commit.  - is standard input.",
     .options = {encrypt_option, overwrite_option, single_file_options, public_option, no_ignore_option,
                 cipher_option, exclude_options, copies_option, tier_option, days_option, dry_run_option, space_option,
-                gateway_option, yes_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+                gateway_option, yes_option, allow_empty_option, ids_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = upload_scopes,
     .run = command_upload,
 };
@@ -518,7 +525,7 @@ const struct cli_command put_command = {
     .usage = "put FILE [--copies N | --erasure K+M] [--public]",
     .doc = "Like `upload`, but prints the SHA-256 of each stored chunk.",
     .options = {encrypt_option, single_file_options, public_option, cipher_option, copies_option, tier_option, days_option,
-                yes_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+                yes_option, ids_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = upload_scopes,
     .run = command_put,
 };

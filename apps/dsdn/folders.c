@@ -255,7 +255,7 @@ const struct cli_command sync_command = {
              "sync dsdn://BUCKET[/PREFIX] FOLDER [--delete] [--dry-run]",
     .doc = "Copies the files that are new or differ in size or time, with their times and modes.  A missing bucket is created.  After an\n"
            "upload, status 0 means that the log records every copy.  Run it again to resume.  Both versions of a conflict are kept, and a\n"
-           "warning says where.",
+           "warning says where.  With --delete, the status is 6 if another writer's changes stay; --force discards them.",
     .options = {sync_options, overwrite_option, public_option, no_ignore_option, cipher_option, at_option,
                 exclude_options, copies_option, erasure_option, tier_option, days_option, dry_run_option, space_option, gateway_option,
                 PAYMENT_OPTIONS, NETWORK_OPTIONS},

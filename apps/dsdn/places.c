@@ -128,6 +128,7 @@ int visit_open_as(struct visit *v, const struct options *o, struct client_space_
                     .exclude_from = o->exclude_from,
                     .replaces = o->force,
                     .force = o->force,
+                    .allow_empty = o->allow_empty,
                     .type = o->type,
                     .excludes = o->excludes.items,
                     .exclude_cnt = o->excludes.cnt}};

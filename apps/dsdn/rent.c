@@ -240,7 +240,7 @@ static void print_work_rent(const struct session *s)
         return;
     if (dsdn_get_rent(s->client, key, &rent, NULL) || dsdn_get_balance(s->client, key, &balance, NULL))
         return;
-    say_line(spoken("workloads    %s tokens are set aside for %llu bytes; `dsdn rent renew` frees them once the results are final"),
+    say_line(spoken("workloads    %s tokens are set aside for %llu bytes; `dsdn rent renew` frees them a week after the results"),
              cli_tokens_text(balance + rent.unused, tokens), (unsigned long long)rent.bytes);
     struct dsdn_text *t = answer_details();
     dsdn_text_key(t, "workload_files");

@@ -7,6 +7,7 @@
 #include "client/operator.h"
 #include "client/survey.h"
 #include "client/tier.h"
+#include "client/work_account.h"
 #include "client/workloads.h"
 #include "roles/dsdn.h"
 #include "sinks/files/outlook.h"
@@ -68,7 +69,10 @@ static int check_file_days(const struct session *s, const struct dsdn_file_statu
 {
     if (f->locked_ms && f->locked_ms >= agent_now(s->client) + s->options->min_days * DSDN_DAY_MS)
         return DSDN_OK;
-    return check_min_days(s, false, error);
+    struct session payer = *s;
+    client_work_owner_of(s->client, s->owner, f->object, payer.owner_key);
+    payer.owner = payer.owner_key;
+    return check_min_days(&payer, false, error);
 }
 
 static int print_file(struct session *s, const uint8_t object[32], struct dsdn_error *error)
@@ -117,7 +121,8 @@ static int command_status(void *options, const struct cli_arguments *arguments, 
     if (!rc) rc = name ? find_either(&s, name, id, &workload, error) : client_workloads_report_all(s.client, session_report(&s), error);
     if (rc == DSDN_E_NOT_FOUND && name && !s.options->owner) {
         rc = print_deployment_named(&s, name, error);
-        return session_close(&s, rc ? rc : check_min_days(&s, true, error));
+        if (rc != DSDN_E_NOT_FOUND) return session_close(&s, rc ? rc : check_min_days(&s, true, error));
+        rc = client_work_find_file(s.client, NULL, name, id, error);
     }
     if (!rc && name) dsdn_text_member_string(answer_details(), "type", workload ? "workload" : "file");
     if (!rc && workload) session_note_workload(&s, id);

@@ -152,6 +152,7 @@ static void skip_stale(const struct folder_plan *plan, struct folder_item *local
 {
     local->todo = FOLDER_TODO_NOTHING;
     local->stale = true;
+    plan->f->yielded++;
     folder_warn(plan->f, local->file.name,
                 "not uploaded, because the bucket has a newer version; sync the other way to get it, or use "
                 "--force to replace it");
@@ -177,6 +178,7 @@ static int judge_replacement(struct folder_plan *plan, struct folder_item *local
         plan->is_behind = local->set_aside = true;
     else
         displace(plan, remote, !history_suffices(plan, remote));
+    plan->f->yielded += local->set_aside;
     return DSDN_OK;
 }
 
@@ -188,6 +190,7 @@ static void judge_deletion(struct folder_plan *plan, struct folder_item *remote)
         return;
     }
     remote->todo = FOLDER_TODO_NOTHING;
+    plan->f->yielded++;
     folder_warn(plan->f, remote->file.name,
                 "not deleted, because another writer has added or changed it; sync the other way to get it, "
                 "or use --force to delete it");

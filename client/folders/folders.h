@@ -58,6 +58,7 @@ struct folder_options {
     bool replaces; /* a download or a move may overwrite; an upload always does */
     bool path_is_typed; /* the path of folder_get comes from the user, so it may be a link, a pipe or a device */
     bool force;    /* a plain mirror: no conflict copies, and no check for an empty stream or an unmounted source */
+    bool allow_empty; /* an empty stream may replace content */
     bool backup;   /* an upload keeps owners and makes no conflict copies, but checks its source */
     const char *type; /* of uploads; NULL: by the file's name */
     bool no_ignore;   /* no .dsdnignore is read */
@@ -78,6 +79,8 @@ struct folders {
     struct exclusions *exclusions; /* of the running operation (exclude.h) */
     uint64_t done, total; /* bytes */
     uint64_t work;        /* since the last turn */
+    uint64_t yielded;     /* names under which an upload has left another writer's version */
+    uint64_t old_conflicts; /* those of the totals that came before the first upload */
     uint64_t first_move;  /* the serial of the first move; 0: none */
     unsigned warned;      /* the warnings of sinks/files/output.h that were reported */
     char machine[17];     /* marks the entries that this home writes; "": unknown */
@@ -179,7 +182,7 @@ int folder_share(struct folders *f, const struct folder_place *place, const uint
 
 /* folder_finish waits until the log has all writes, and counts the conflicts, including moves that lost. */
 int folder_finish(struct folders *f, struct dsdn_error *error);
-/* INCOMPLETE if a file was reported as failed. */
+/* INCOMPLETE if a file was reported as failed, or if a backup or an upload that deletes has made no mirror. */
 int folder_check_complete(const struct folders *f, struct dsdn_error *error);
 
 #endif

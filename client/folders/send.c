@@ -187,6 +187,9 @@ int folder_send(struct folders *f, const struct folder_source *sources, uint32_t
     int rc = folder_check_bucket(f, place, want, origin, error);
     if (rc) return rc;
     struct sending s = {.f = f, .place = place, .trees = calloc(cnt, sizeof *s.trees), .tree_cnt = cnt, .piece = malloc(BUCKET_FEED_MAX)};
+    struct space_status status;
+    space_status(f->space, NULL, &status);
+    if (!f->sending) f->old_conflicts = status.conflicts;
     f->sending = true;
     s.is_public = want->settings.enc == DSDN_FILE_PLAIN;
     folder_plan_init(&s.plan, f, place, &s.local, &s.remote);

@@ -128,7 +128,7 @@ static int check_empty(struct sending *s, const struct input *in, const char *na
                        struct dsdn_error *error)
 {
     uint64_t size;
-    if (s->f->options.force) return DSDN_OK;
+    if (s->f->options.force || s->f->options.allow_empty) return DSDN_OK;
     int rc = stored_size(s, name, &size, error);
     if (rc) return rc;
     if (size <= in->len) {
@@ -138,7 +138,7 @@ static int check_empty(struct sending *s, const struct input *in, const char *na
     }
     return dsdn_fail(error, DSDN_E_EXISTS,
                      "%.100s is %s, and would replace the %" PRIu64
-                     " bytes of \"%.150s\"; use --force to do that",
+                     " bytes of \"%.150s\"; use --force, or --allow-empty to allow only that",
                      in->shown, in->len ? "an empty archive" : "empty", size, key);
 }
 

@@ -136,8 +136,9 @@ int sdk_visit_finish(struct visit *v, struct dsdn_error *error)
     if (totals->failed)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "%" PRIu64 " of the files failed, and the others are done; the first was %s", totals->failed,
                          v->first_failure.message);
-    write_summary(v);
-    return DSDN_OK;
+    rc = folder_check_complete(&v->folders, error);
+    if (!rc) write_summary(v);
+    return rc;
 }
 
 /* ---- put, sync, remove and flush ---- */

@@ -135,6 +135,8 @@ static const struct field fields[] = {
     RANGE("bytes", len, 1, UINT64_MAX - 1),
     RANGE("timeout", timeout_s, 1, 31536000),
     PLAIN("wait", wait),
+    PLAIN("allow-empty DSDN_ALLOW_EMPTY", allow_empty),
+    PARSED("ids DSDN_IDS"),
     PARSED("read-budget DSDN_READ_BUDGET"),
     RANGE("gas-price", gas_price, 1, 1000000000),
     OWN("zone", CLI_TEXT, 0, 0),

@@ -400,10 +400,58 @@ static void renew(void)
     succeeds(dsdn_renew_rent(rig.client, NULL, 0, 0, NULL, no_error()));
 }
 
-static void files_are_deleted_once_no_workload_needs_them(void **unused)
+static uint64_t spendable(void)
+{
+    return dsdn_chain_spendable(rig_state(), rig_key(BOB), chain.time_ms);
+}
+
+static void files_stay_for_a_week_after_their_last_workload(void **unused)
 {
     (void)unused;
     rent_workers(&chain);
+    succeeds(run(PROGRAM(succeeding, .input_bytes = "a", .input_len = 1)));
+    const struct dsdn_row_workload first = *workload();
+    succeeds(cancel());
+    rig_pass(7ull * DAY_MS - HOUR_MS);
+    succeeds(run(PROGRAM(succeeding, PLAIN)));
+    succeeds(cancel());
+    renew();
+    assert_true(is_stored(first.input));
+    rig_pass(2ull * HOUR_MS);
+    renew();
+    assert_true(!is_stored(first.input) && is_stored(first.module));
+    succeeds(dsdn_withdraw_rent(rig.client, 0, no_error()));
+    assert_false(is_stored(first.module));
+}
+
+static void kept_files_give_way_to_a_run_that_needs_their_tokens(void **unused)
+{
+    (void)unused;
+    rent_workers(&chain);
+    fund_work_account();
+    succeeds(run(PROGRAM(succeeding, .input_bytes = "a", .input_len = 1)));
+    const struct dsdn_row_workload first = *workload();
+    succeeds(cancel());
+    rig_pass(2ull * HOUR_MS);
+    fails(INCOMPLETE, "are missing", run(PROGRAM(succeeding, .max_fee = 2 * spendable())));
+    assert_true(is_stored(first.input));
+    succeeds(run(PROGRAM(succeeding, .max_fee = spendable() + TOKEN / 2)));
+    assert_true(!is_stored(first.input) && is_stored(workload()->module));
+}
+
+/* A renewal refunds them. */
+static void tie_up_tokens(void)
+{
+    uint8_t account[32];
+    assert_true(client_work_account(rig.client, account));
+    rig_transfer(BOB, account, spendable() / 10);
+}
+
+static void with_a_low_balance_files_are_deleted_once_no_workload_needs_them(void **unused)
+{
+    (void)unused;
+    rent_workers(&chain);
+    tie_up_tokens();
     succeeds(run(PROGRAM(succeeding, .input_bytes = "own", .input_len = 3, .days = 30)));
     const struct dsdn_row_workload own = *workload();
     succeeds(cancel());
@@ -418,15 +466,18 @@ static void files_are_deleted_once_no_workload_needs_them(void **unused)
 
     succeeds(cancel());
     rig_pass(HOUR_MS);
+    tie_up_tokens();
     succeeds(run(PROGRAM(succeeding, PLAIN)));
     assert_true(!is_stored(second.input) && is_stored(second.module));
     assign();
     renew();
     commit(
         (struct dsdn_ev_execution_committed){.output_hash = key, .state_root_after = key, .instructions = 3});
+    tie_up_tokens();
     renew();
     assert_true(is_stored(second.module)); /* the result can be disputed */
     rig_pass(DAY_MS);
+    tie_up_tokens();
     renew();
     assert_true(!is_stored(second.module) && is_stored(own.module) && is_stored(own.input));
 }
@@ -590,7 +641,9 @@ int main(void)
         TEST(the_default_fee_covers_the_limits_on_each_node),
         TEST(nothing_is_uploaded_before_the_price_is_accepted),
         TEST(the_log_gets_the_files_and_limits_of_the_workload),
-        TEST(files_are_deleted_once_no_workload_needs_them),
+        TEST(files_stay_for_a_week_after_their_last_workload),
+        TEST(kept_files_give_way_to_a_run_that_needs_their_tokens),
+        TEST(with_a_low_balance_files_are_deleted_once_no_workload_needs_them),
         TEST(a_file_that_is_cleaned_up_during_a_submission_is_stored_again),
         TEST(a_run_that_is_repeated_on_its_way_is_the_same_workload),
         TEST(an_auction_has_one_node_and_time_for_bids),

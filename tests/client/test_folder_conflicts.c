@@ -32,7 +32,7 @@ static int run(const char *folder, bool uploads)
 }
 
 /* Returns the events, which a dry run must have predicted. */
-static const char *sync_folder(const char *folder, bool uploads)
+static const char *sync_expecting(const char *folder, bool uploads, bool mirrors)
 {
     static char predicted[sizeof t.events];
     t.options.dry_run = true;
@@ -43,10 +43,16 @@ static const char *sync_folder(const char *folder, bool uploads)
     assert_int_equal(strlen(t.events), strlen(predicted));
     for (const char *event = strtok(predicted, " "); event; event = strtok(NULL, " "))
         assert_non_null(strstr(t.events, event));
-    assert_int_equal(rc, strstr(t.events, "F:") ? DSDN_E_INCOMPLETE : DSDN_OK);
+    assert_int_equal(rc, !mirrors || strstr(t.events, "F:") ? DSDN_E_INCOMPLETE : DSDN_OK);
     return t.events;
 }
 
+static const char *sync_folder(const char *folder, bool uploads)
+{
+    return sync_expecting(folder, uploads, true);
+}
+
+#define PUSH_NO_MIRROR(folder, events) assert_string_equal(sync_expecting(folder, true, false), events)
 #define PUSH(folder, events) assert_string_equal(sync_folder(folder, true), events)
 #define PULL(folder, events) assert_string_equal(sync_folder(folder, false), events)
 
@@ -125,7 +131,7 @@ static void an_old_copy_does_not_replace_a_newer_one_whatever_its_time(void **un
     PUSH("b", "U:f ");
     for (time_t seconds = 1000; seconds <= 3000; seconds += 1000) {
         set_time("a/f", seconds, 0);
-        PUSH("a", "W:f ");
+        PUSH_NO_MIRROR("a", "W:f ");
     }
     assert_string_equal(STORED("f"), "later");
     t.options.force = true;
@@ -143,8 +149,8 @@ static void of_two_edits_the_later_gets_the_name_and_both_authors_are_told(void 
     edit("b/f", "f of b", 2000);
     edit("b/g", "g of b", 3000);
     PUSH("b", "U:f U:g ");
-    assert_non_null(strstr(sync_folder("a", true), "W:f U:f W:g U:" BUCKET_CONFLICTS));
-    PUSH("a", "W:g ");
+    assert_non_null(strstr(sync_expecting("a", true, false), "W:f U:f W:g U:" BUCKET_CONFLICTS));
+    PUSH_NO_MIRROR("a", "W:g ");
     assert_string_equal(STORED("f"), "f of a");
     assert_string_equal(KEPT("f"), "f of b");
     assert_string_equal(STORED("g"), "g of b");
@@ -211,12 +217,12 @@ static void what_another_machine_added_or_changed_is_not_deleted(void **unused)
     put("b/new", "added");
     PUSH("b", "U:g U:new ");
     assert_int_equal(unlink("a/g"), 0);
-    PUSH("a", "W:g W:new ");
+    PUSH_NO_MIRROR("a", "W:g W:new ");
     PULL("a", "D:g D:new ");
     assert_int_equal(unlink("a/new"), 0);
     PUSH("a", "X:new ");
     PUSH("b", "U:new ");
-    PUSH("a", "W:new ");
+    PUSH_NO_MIRROR("a", "W:new ");
 }
 
 static void other_writer_changes_all(void)
@@ -233,7 +239,7 @@ static void a_write_between_the_plan_and_the_upload_stays(void **unused)
     put("a/f", "ours");
     assert_int_equal(rename("a/g", "a/h"), 0);
     t.on_fund = other_writer_changes_all;
-    RIG_OK(run("a", true));
+    assert_int_equal(run("a", true), DSDN_E_INCOMPLETE);
     assert_int_equal(t.f.totals.conflicts, 3);
     assert_string_equal(STORED("f"), "theirs");
     assert_string_equal(STORED("g"), "theirs");
@@ -249,7 +255,7 @@ static void without_a_state_all_that_differs_is_kept(void **unused)
     put("b/new", "added");
     PUSH("b", "U:f U:new ");
     erase("home-a");
-    (void)sync_folder("a", true);
+    (void)sync_expecting("a", true, false);
     assert_string_equal(STORED("f"), "later");
     assert_string_equal(KEPT("f"), "first");
     assert_string_equal(STORED("new"), "added"); /* the folder is evidently out of date */
@@ -307,7 +313,7 @@ static void an_old_file_does_not_come_back_beside_a_new_folder(void **unused)
     assert_int_equal(unlink("b/f"), 0);
     put("b/f/x", "inside");
     PUSH("b", "U:f/x X:f ");
-    PUSH("a", "W:f/x W:f ");
+    PUSH_NO_MIRROR("a", "W:f/x W:f ");
     PULL("a", "X:f D:f/x ");
 }
 
@@ -376,7 +382,7 @@ static void a_refused_time_is_not_a_change(void **unused)
     put("bare/f", "edited");
     PUSH("bare", "U:f ");
     edit("a/g", "OTHER", 2000);
-    PUSH("a", "W:f U:g ");
+    PUSH_NO_MIRROR("a", "W:f U:g ");
     PULL("bare", "D:g ");
 }
 

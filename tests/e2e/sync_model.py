@@ -120,7 +120,10 @@ class Model:
         settled = not any(m.has_spool for m in self.machines)
         predicted, plan = finish(start(machine.home, *command, "--dry-run"), (0, REFUSED, INCOMPLETE))
         began = time.monotonic()
-        status, details = finish(start(machine.home, *command), (0, REFUSED) if uploads else (0, REFUSED, INCOMPLETE))
+        deletes = "--delete" in command
+        status, details = finish(start(machine.home, *command), (0, REFUSED) if uploads and not deletes else (0, REFUSED, INCOMPLETE))
+        done = status == 0 or (uploads and status == INCOMPLETE)  # the latter has left the other machine's changes
+        assert not done or "failed" not in dict(actions(details)), details
         self.seconds[uploads] = time.monotonic() - began
         print("   ", status, ascii(actions(details)))
         self.check_nothing_lost()
@@ -132,17 +135,17 @@ class Model:
             untouched = name in local and name in old_remote and machine.synced.get(name) == local[name]
             if settled and (not uploads or excluded(name) or untouched):
                 assert remote.get(name) == old_remote.get(name), name
-            if status or excluded(name):
+            if not done or excluded(name):
                 continue
             if uploads and local.get(name) in self.wanted:
                 assert local[name] in self.stored, name
-            if settled and not uploads and (name in remote or "--delete" in command):
+            if settled and not status and (deletes or (not uploads and name in remote)):
                 assert local.get(name) == remote.get(name), name
             if settled and local.get(name) == remote.get(name):
                 machine.synced[name] = local.get(name)
-        if not settled or status == INCOMPLETE:
+        if not settled or (status == INCOMPLETE and not done):
             machine.synced = {}
-        machine.has_spool &= not (uploads and status == 0)
+        machine.has_spool &= not (uploads and done)
 
     def kill(self, machine, uploads):
         process = start(machine.home, *self.command(machine, uploads)[0])

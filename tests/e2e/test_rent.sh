@@ -63,7 +63,7 @@ file_cnt() { dsdn list 2>/dev/null | wc -l; }
 [ "$(file_cnt)" = 3 ] || fail "the runs have left files: $(dsdn list)"
 
 before=$(rent .balance)
-is_cleaned_up() { dsdn rent renew >/dev/null 2>>cleaned && [ "$(rent '.workload_files | .bytes | tonumber')" = 0 ]; }
+is_cleaned_up() { dsdn rent withdraw all >/dev/null 2>>cleaned && [ "$(rent '.workload_files | .bytes | tonumber')" = 0 ]; }
 await is_cleaned_up || fail "the files of the workloads stay: $(<cleaned)"
 says "came back" cleaned
 [[ $(rent .balance) -gt $before && $(file_cnt) = 3 ]] || fail "after cleaning up: $(dsdn rent) $(dsdn list)"

@@ -189,6 +189,9 @@ static void conflicts_are_reported_and_a_turn_can_stop_the_call(void **state)
     assert_true(renewed == 1 && progress_has("'uploading'"));
     reports(INTERRUPTED, "stopped", call_with("put", "{'bucket':'test','key':'b'}", "b"));
     assert_true(tidied == 1 && progress_has("'uploading','percent':95"));
+    w.turn_rc = DSDN_OK;
+    put("in/a", "one");
+    reports(INCOMPLETE, "no mirror", call("sync", "{'source':'in','destination':'dsdn://test','delete':true}"));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
