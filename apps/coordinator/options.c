@@ -294,7 +294,7 @@ static const struct cli_option options[] = {
     {"token-usd", 0, CLI_READ, "USD", 0, 0, 0, INIT, NULL, NULL, "the token price that a public profile's prices assume (0.05)", read_token_usd},
     {"draft", 0, CLI_FLAG, NULL, AT(network.draft), 0, 0, INIT, NULL, NULL, "write the draft of a genesis ceremony instead", NULL},
     {"no-recovery", 0, CLI_FLAG, NULL, AT(network.no_recovery), 0, 0, INIT | GENESIS, NULL, NULL,
-     "accept that one lost key can end the network: add no quorum set, further founders or rotation", NULL},
+     "accept that one lost key can end the network: add and require no quorum set, further founders or rotation", NULL},
     {"account", 0, CLI_READ, "KEY=TOKENS", 0, 0, 0, INIT, NULL, NULL,
      "an initial balance, or `rest` of a pool, optionally with ,pool=NAME ,vest=SECONDS ,cliff=SECONDS; may be repeated", read_account},
     {"faucet", 0, CLI_READ, "KEY[=TOKENS]", 0, 0, 0, INIT, NULL, NULL, "the faucet's balance (all that is left)", read_faucet},

@@ -199,6 +199,7 @@ int entries_assemble(const char *draft, const char *const *entries, uint32_t cnt
     struct assembly a = {.draft.profile = NULL};
     int rc = assembly_open(&a, draft, entries, cnt, error);
     if (!rc) rc = assemble(&a, o->no_recovery, error);
+    if (!rc && !o->no_recovery) rc = resilience_check(&a.genesis.event, a.draft.profile, error);
     if (!rc) rc = genesis_check_safety(o, &a.genesis.event, error);
     if (!rc) rc = genesis_save(output, &a.genesis, NULL, error);
     if (!rc) report(&a, cnt, o, out);

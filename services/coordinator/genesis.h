@@ -30,7 +30,7 @@ struct genesis_options {
     const char *profile; /* its name; NULL: none */
     bool draft;          /* write the draft of a genesis ceremony (entries.h) */
     bool faucet;         /* one of the accounts was given as a faucet */
-    bool no_recovery;    /* add no quorum set, further founders or rotation (resilience.h) */
+    bool no_recovery;    /* neither add nor require a quorum set, several founders and rotation (resilience.h) */
 
     /* The network starts at the newest block of this Celestia node. */
     const char *da, *token_file;

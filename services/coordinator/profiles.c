@@ -76,6 +76,11 @@ bool profile_setting(const struct profile *profile, uint32_t parameter, int64_t 
     return false;
 }
 
+bool profile_needs_recovery(const struct profile *profile)
+{
+    return profile == &profiles[MAINNET] || profile == &profiles[COMPUTECHAIN];
+}
+
 bool profile_is_public(const struct profile *profile)
 {
     return profile && profile->chain_profile != DSDN_PROFILE_DEVNET;

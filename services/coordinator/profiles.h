@@ -39,6 +39,9 @@ int profile_find(const char *name, const struct profile **profile, struct dsdn_e
 /* profile_setting returns false if the profile, which may be NULL, does not set this parameter. */
 bool profile_setting(const struct profile *profile, uint32_t parameter, int64_t *value);
 
+/* profile_needs_recovery is false for NULL and for the profiles of trials, whose networks may depend on one key. */
+bool profile_needs_recovery(const struct profile *profile);
+
 /* Both take NULL for a network without a profile.  profile_stake is the stake of a validator that names none: at least a tenth
  * above the minimum, so that one slash does not remove it. */
 bool profile_is_public(const struct profile *profile);

@@ -74,6 +74,18 @@ static bool has_few_founders(const struct dsdn_ev_genesis_declared *g)
     return g->founder_keys.count && g->founder_keys.count < FOUNDERS_MIN;
 }
 
+int resilience_check(const struct dsdn_ev_genesis_declared *g, const struct profile *profile, struct dsdn_error *error)
+{
+    if (!profile_needs_recovery(profile)) return DSDN_OK;
+    const char *need = g->quorum_members.count < RESILIENCE_MEMBERS_MIN ? "a quorum set of at least four validators, which can replace a lost sequencer"
+                       : quorum_needs_all(g)                            ? "a --quorum-threshold that the set reaches without one of its members"
+                       : has_few_founders(g)                            ? "at least three founders; without --founder, the validators are the founders"
+                                                                        : NULL;
+    if (!need) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "the profile %s needs %s. See " GUIDE ", or pass --no-recovery to accept that one key can end the network",
+                     profile->name, need);
+}
+
 static const char *sequencer_risk(const struct dsdn_ev_genesis_declared *g)
 {
     if (!g->coordinator)

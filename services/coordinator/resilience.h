@@ -10,6 +10,9 @@ enum { RESILIENCE_MEMBERS_MIN = 4 }; /* the smallest quorum set that can spare a
  * no_recovery, or too few of them, it gets no set, and the sequencer is the founder.  The caller frees *genesis in any case. */
 int resilience_complete(struct dsdn_genesis *genesis, bool no_recovery, struct dsdn_error *error);
 
+/* resilience_check fails with USAGE if one key decides in the quorum set or among the founders of a profile that needs recovery. */
+int resilience_check(const struct dsdn_ev_genesis_declared *g, const struct profile *profile, struct dsdn_error *error);
+
 /* resilience_warn reports each single point of failure to o->notice. */
 void resilience_warn(const struct dsdn_ev_genesis_declared *g, const struct genesis_options *o);
 

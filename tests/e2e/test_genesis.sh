@@ -16,11 +16,15 @@ succeeds dsdn-coordinator profile
 for name in $(jq -r 'keys[]' log); do
     pools=(--account "${key[alice]}=rest")
     [ "$name" != computechain ] || pools+=(--account "${key[bob]}=rest,pool=team" --account "${key[carol]}=rest,pool=supporters,cliff=60")
-    ends 0 "${init[@]}" --profile "$name" --staked "${key[bob]},Bob" "${pools[@]}" -o "$name.small"
-    [ "$name" = devnet ] || says "ends for good, with all balances" err
     succeeds "${init[@]}" --profile "$name" --no-recovery --staked "${key[bob]},Bob" "${pools[@]}" -o "$name.json"
-    jq -es 'map(.payload | del(.da_start, .da_start_hash, .genesis_time, .allocations[].vest_start)) | .[0] == .[1]' "$name".{small,json} >/dev/null ||
-        fail "a small $name differs from one with --no-recovery: $(diff "$name".{small,json})"
+    if [ "$name" = mainnet ] || [ "$name" = computechain ]; then
+        refuses 1 "at least four validators" "${init[@]}" --profile "$name" --staked "${key[bob]}" "${pools[@]}" -o no
+    else
+        ends 0 "${init[@]}" --profile "$name" --staked "${key[bob]},Bob" "${pools[@]}" -o "$name.small"
+        [ "$name" = devnet ] || says "ends for good, with all balances" err
+        jq -es 'map(.payload | del(.da_start, .da_start_hash, .genesis_time, .allocations[].vest_start)) | .[0] == .[1]' "$name".{small,json} >/dev/null ||
+            fail "a small $name differs from one with --no-recovery: $(diff "$name".{small,json})"
+    fi
     dsdn-coordinator profile "$name" >"$name.profile"
     jq -e --slurpfile p "$name.profile" '.payload | (.params | from_entries) as $declared | .feature_level == 2
         and .validators[0].stake.units == $p[0].stake and ($p[0].parameters + $declared == $p[0].parameters)
@@ -95,6 +99,13 @@ refuses 3 "not the genesis of the draft" dsdn-coordinator genesis verify genesis
 ends 0 dsdn-coordinator genesis assemble draft entries/{1,3,4,rest} -o small.json
 says "ends for good, with all balances" err
 ends 0 dsdn-coordinator genesis verify small.json draft entries/{1,3,4,rest}
+says "ends for good, with all balances" err
+
+succeeds "${init[@]}" --profile mainnet --draft -o mainnet.draft
+succeeds sign mainnet.draft --key alice.key --name alice --balance rest -o alice.entry
+for name in bob carol; do succeeds sign mainnet.draft --key "$name.key" --name "$name" -o "$name.entry"; done
+refuses 1 "pass --no-recovery" dsdn-coordinator genesis assemble mainnet.draft {alice,bob,carol}.entry -o no
+ends 0 dsdn-coordinator genesis assemble mainnet.draft {alice,bob,carol}.entry --no-recovery -o accepted.json
 says "ends for good, with all balances" err
 
 rejects() { # STATUS TEXT ENTRY...

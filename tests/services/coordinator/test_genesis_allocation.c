@@ -709,20 +709,29 @@ static void validators_become_the_quorum_set_and_the_founders(void **state)
         complete_mainnet(no_recovery ? "1=rest +2 +3 +4 +5" : "1=rest +2 +3 +4", no_recovery);
         assert_true(!g->quorum_members.count && g->founder_m == 1 && dsdn_equal32(g->founder_keys.items, g->coordinator));
         assert_true(warns(g, "ends for good, with all balances") && warns(g, "at least four validators"));
+        refused(resilience_check(g, profile("mainnet"), &why), DSDN_E_USAGE, "--no-recovery");
+        refused(resilience_check(g, profile("mainnet"), &why), DSDN_E_USAGE, "at least four validators");
+        accepted(resilience_check(g, profile("testnet"), &why));
+        accepted(resilience_check(g, profile("pilot"), &why));
     }
     complete_mainnet("1=rest +2 +3 +4 +5", false);
     assert_true(g->quorum_members.count == 4 && g->founder_keys.count == 4 && g->founder_m == 3);
     assert_false(warns(g, "lost"));
+    accepted(resilience_check(g, profile("mainnet"), &why));
     complete_mainnet("1=rest +2=50000 +3 +4 +5 +6 +7 +8 +9", false);
     assert_true(g->quorum_members.count == 8 && g->founder_keys.count == 7 && g->founder_keys.items[0] == 0x33);
+    accepted(resilience_check(g, profile("mainnet"), &why));
 
     struct dsdn_ev_genesis_declared named = *g;
     named.founder_keys.count = 3;
     assert_false(warns(&named, "lost"));
     named.founder_keys.count = 2;
     assert_true(warns(&named, "fewer than three founders"));
+    refused(resilience_check(&named, profile("mainnet"), &why), DSDN_E_USAGE, "three founders");
     named.quorum_threshold_pct = 100;
     assert_true(warns(&named, "every member of the quorum set must sign"));
+    refused(resilience_check(&named, profile("mainnet"), &why), DSDN_E_USAGE, "--quorum-threshold");
+    accepted(resilience_check(&named, NULL, &why));
 }
 
 int main(void)
