@@ -173,10 +173,27 @@ void dsdn_node_retry(struct dsdn_node *n)
 
 /* ---- what to do next ---- */
 
+/* Returns the place of this content in n->drops, or NULL. */
+static uint8_t *drop_of(struct dsdn_node *n, const uint8_t content[32])
+{
+    for (uint32_t i = 0; i < n->drop_cnt; i++)
+        if (dsdn_equal32(n->drops[i], content)) return n->drops[i];
+    return NULL;
+}
+
+static bool is_drop(enum work what)
+{
+    return what == WORK_PURGE || what == WORK_TRASH;
+}
+
+/* Jobs overtake each other.  A proof waits for a drop of its content, or the log would count a replica whose file is about to go. */
 static bool work(struct dsdn_node *n, struct task *t, enum work what, struct dsdn_node_out *out)
 {
+    if (what == WORK_PROVE && drop_of(n, t->content)) return false;
+    if (is_drop(what) && n->drop_cnt == DROPS_MAX) return false;
     struct dsdn_node_job *job = node_job(what, t, n->log_ms, 0);
     if (!job) return false;
+    if (is_drop(what)) memcpy(n->drops[n->drop_cnt++], t->content, 32);
     if (what != WORK_RESERVE) t->step = STEP_WORK;
     t->uploaded = false;
     n->jobs++;
@@ -397,6 +414,8 @@ void dsdn_node_done(struct dsdn_node *n, struct dsdn_node_job *job, uint64_t now
         node_leaf_done(n, job, now_ms);
     } else {
         n->jobs--;
+        uint8_t *drop = is_drop(job->work) ? drop_of(n, job->content) : NULL;
+        if (drop) memmove(drop, n->drops[--n->drop_cnt], 32);
         if (job->work == WORK_RESERVE) {
             node_reserved(n, job, now_ms);
         } else if (t && t->step == STEP_WORK) {

@@ -311,6 +311,8 @@ struct lost_file {
     bool waits; /* this look has no room for its task */
 };
 
+enum { DROPS_MAX = 16 };
+
 struct dsdn_node {
     struct dsdn_stripe_sources stripe; /* of the latest FETCH */
     struct dsdn_node_options options;
@@ -323,6 +325,8 @@ struct dsdn_node {
     uint64_t due_ms;
     struct slot slots[DSDN_NODE_FETCHES_MAX];
     uint32_t jobs, ready;
+    uint8_t drops[DROPS_MAX][32]; /* contents of the PURGE and TRASH jobs that are out */
+    uint32_t drop_cnt;
     uint64_t full_ms;   /* the disk was full: no fetch before */
     uint64_t declined_ms; /* when an assignment was last declined */
     uint64_t log_ms;    /* time of the newest batch */

@@ -4,6 +4,7 @@
 
 #include "tests/support/door_util.h"
 #include "sinks/node/holdback.h"
+#include "sinks/node/private.h"
 #include "sinks/node/results.h"
 
 #define log_open store_log_open /* both helpers have a function of this name */
@@ -730,6 +731,57 @@ static void only_a_node_that_cannot_make_room_says_that_it_is_full(void **state)
     }
 }
 
+/* Does all the node's work but a purge, which it returns as if a worker were slow with it. */
+static struct dsdn_node_job *work_except_purge(struct dsdn_node *n)
+{
+    const struct dsdn_node_view v = {.state = chain_state(&chain), .settled = UINT64_MAX, .time_ms = chain.time_ms, .now_ms = 1};
+    struct dsdn_node_job *purge = NULL;
+    struct dsdn_node_out out;
+    must(dsdn_node_look(n, &v, NULL));
+    while (dsdn_node_next(n, &v, &out)) {
+        if (out.what != DSDN_NODE_WORK) continue;
+        if (out.job->work == WORK_PURGE) {
+            purge = out.job;
+            continue;
+        }
+        dsdn_node_work(disk.s, out.job);
+        dsdn_node_done(n, out.job, v.now_ms);
+    }
+    return purge;
+}
+
+/* A promise costs nothing, so it does not hold up a deletion.  Its owner has to send the chunk again. */
+static void content_that_is_being_purged_is_not_proved_for_another_chunk(void **unused)
+{
+    struct declared deleted, fresh;
+    (void)unused;
+    struct dsdn_node *n = dsdn_node_new(&(struct dsdn_node_options){.genesis = chain.log.genesis.hash, .key = &chain.keys[NODE]});
+    hold(&deleted, file.size, DSDN_LEAF_BYTES, file.root);
+    upload(&deleted);
+    delete_chunk(&deleted);
+    describe(&fresh, ALICE, file.size, DSDN_LEAF_BYTES, file.root);
+    upload(&fresh);
+    struct dsdn_node_job *purge = work_except_purge(n);
+    assert_non_null(purge);
+
+    declare(&fresh);
+    assign(&fresh);
+    assert_null(work_except_purge(n));
+    dsdn_node_work(disk.s, purge);
+    dsdn_node_done(n, purge, 1);
+    assert_null(work_except_purge(n));
+    struct dsdn_chunk_have have;
+    must(dsdn_chunks_have(disk.s, file.id, &have, NULL));
+    assert_int_equal(have.place, DSDN_CHUNK_ABSENT);
+    assert_null(node_task(n, fresh.key)->proof);
+
+    upload(&fresh);
+    dsdn_node_stored(n, fresh.key);
+    assert_null(work_except_purge(n));
+    assert_non_null(node_task(n, fresh.key)->proof);
+    dsdn_node_free(n);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -746,6 +798,7 @@ int main(void)
         TEST(an_offer_that_ends_leaves_one_of_many_replicas),
         TEST(an_offer_that_ends_leaves_another_offer),
         TEST(an_offer_waits_while_its_content_is_being_dropped),
+        TEST(content_that_is_being_purged_is_not_proved_for_another_chunk),
         TEST(a_held_leaf_is_delayed_under_every_key),
         TEST(holds_are_bounded),
         TEST(only_the_owner_reads_a_live_chunk_from_the_trash),
