@@ -14,6 +14,7 @@ enum {
     DECLARE_MS = 60000, /* what the log does not have by then is declared again */
     RESEND_MS = 300000, /* what no node has live by then is sent again ... */
     RESUME_MS = 30000,  /* ... or by then, when an earlier process sent it to who knows whom */
+    PURGED_MS = 30000,  /* ... or so long after its assignment, if the node may have purged it before */
     RETRY_MS = 1000,    /* doubled each time that all nodes of a chunk failed ... */
     RETRY_STEPS = 6,    /* ... this often */
     UNASSIGNED_LARGE = 2,
@@ -114,6 +115,13 @@ static bool given_to_another(const struct progress *p, const struct dsdn_upload_
     return true;
 }
 
+/* A node has one file for each content.  Until a chunk is assigned, the deletion of an equal one erases that file.
+ * No other chunk is equal to a private one. */
+static bool may_be_purged(const struct dsdn_upload *u, const struct progress *p, const struct dsdn_upload_seen *seen)
+{
+    return !u->r.file.enc && p->promised && seen->assigned;
+}
+
 /* A piece's node depends on where the others go.  And nodes take only a few large chunks that the log has not
  * given them. */
 static bool awaits_assignment(const struct dsdn_upload *u, uint32_t index)
@@ -154,6 +162,7 @@ static int look(struct dsdn_upload *u, uint32_t index, struct dsdn_upload_seen *
     if (p->live) upload_leaves_trim(u, index);
     if (!u->r.sent[index] || p->live || p->busy) return DSDN_OK;
     if (!p->again_ms) p->again_ms = u->now_ms + RESUME_MS;
+    if (may_be_purged(u, p, seen) && p->again_ms > u->now_ms + PURGED_MS) p->again_ms = u->now_ms + PURGED_MS;
     if (p->again_ms > u->now_ms && !given_to_another(p, seen)) return DSDN_OK;
     u->r.sent[index] = 0;
     p->again_ms = 0;
@@ -291,6 +300,7 @@ static int slot_send(struct dsdn_upload *u, struct slot *s, struct dsdn_error *e
         return DSDN_OK;
     }
     s->nodes = seen.node_cnt;
+    if (!s->took_cnt) p->promised = at >= seen.assigned;
     if (p->leaves && p->tries < seen.node_cnt)
         p->leaves->sent = 0; /* another node starts from the beginning */
     memcpy(s->parcel.node, seen.node[at], 32);

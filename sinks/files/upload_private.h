@@ -36,6 +36,7 @@ struct progress {
     uint16_t tries;
     uint8_t live, zones, planned;
     bool declared, busy; /* busy: in a slot */
+    bool promised;       /* it was sent before the log assigned it */
     bool unplaced;       /* again_ms only waits for an assignment */
     struct leaf_list *leaves; /* of a streamed chunk; NULL: it takes a scan first */
 };

@@ -178,6 +178,22 @@ static void a_chunk_is_sent_again_at_once_if_the_log_assigns_it_to_others(void *
     assert_int_equal(answer(DSDN_OK), 2);
 }
 
+static void a_public_chunk_that_came_early_is_sent_again_soon_after_its_assignment(void **unused)
+{
+    for (int is_public = 0; is_public < 2; is_public++, end(unused), begin(unused)) {
+        if (is_public) t.options.enc = 0;
+        t.seen.node_cnt = 1;
+        start_small_upload();
+        answer(DSDN_OK);
+        after(MINUTE);
+        t.seen.object = t.seen.declared = true;
+        t.seen.assigned = 1;
+        expect_parcel_after(is_public ? 30 * SECOND : 4 * MINUTE, 0);
+        answer(DSDN_OK);
+        expect_parcel_after(5 * MINUTE, 0);
+    }
+}
+
 static void a_declaration_is_repeated_after_a_minute_until_the_log_has_it(void **unused)
 {
     (void)unused;
@@ -772,6 +788,7 @@ int main(void)
         TEST(the_last_node_that_may_answer_is_waited_for),
         TEST(a_chunk_that_does_not_go_live_is_sent_again_after_five_minutes),
         TEST(a_chunk_is_sent_again_at_once_if_the_log_assigns_it_to_others),
+        TEST(a_public_chunk_that_came_early_is_sent_again_soon_after_its_assignment),
         TEST(a_declaration_is_repeated_after_a_minute_until_the_log_has_it),
         TEST(a_file_is_stored_with_the_last_copy_of_its_own_chunk),
         TEST(an_object_that_differs_from_the_upload_ends_it),
