@@ -2,6 +2,7 @@
 #include "client/job.h"
 
 #include "client/old_ids.h"
+
 enum { SLICE = 1u << 22 }; /* steps between two looks at the clock */
 
 static int advance(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_wasm_image *now, struct dsdn_error *error)

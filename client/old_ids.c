@@ -2,16 +2,13 @@
 
 #include "sinks/exec/wasi/initialize.h"
 
-#include <stdlib.h>
-
 struct speaker {
     report_words *words;
 };
 
 bool client_ids_are_old(const struct dsdn_options *client)
 {
-    const char *release = client->use_environment ? getenv(IDS_VARIABLE) : NULL;
-    return release && strcmp(release, IDS_OLD) == 0;
+    return client->use_environment && ids_variable_is_old();
 }
 
 /* ---- files ---- */

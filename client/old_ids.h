@@ -7,10 +7,7 @@
 #define DSDN_CLIENT_OLD_IDS_H
 
 #include "client/quote.h"
-
-#define IDS_VARIABLE "DSDN_IDS"
-#define IDS_OLD      "0.1.0"
-#define IDS_NEW      "0.2.0"
+#include "services/host/ids_setting.h"
 
 /* Whether this upload must have layout 0.  client_ids_tell_of_file follows a successful one. */
 bool client_ids_fix_layout(const struct dsdn *a, const struct dsdn_put_options *put);
