@@ -38,7 +38,7 @@ const char *report_duration(report_words *words, uint64_t ms, char out[REPORT_DU
 {
     const struct report r = {.words = words};
     uint64_t seconds = ms / 1000;
-    (void)snprintf(out, REPORT_DURATION_LEN, "%s",
+    (void)snprintf(out, REPORT_DURATION_LEN, "%.*s", REPORT_DURATION_LEN - 1,
                    seconds < 120      ? TR_COUNTED(&r, seconds, "second", "seconds")
                    : seconds < 7200   ? TR_COUNTED(&r, seconds / 60, "minute", "minutes")
                    : seconds < 172800 ? TR_COUNTED(&r, seconds / 3600, "hour", "hours")

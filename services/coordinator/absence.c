@@ -45,7 +45,7 @@ void absence_turn(struct coordinator *c)
         dsdn_trouble_off(c->lines, &o->absence, "fallback");
         return;
     }
-    snprintf(text, sizeof text, "no response from %u of %s (%.100s: %.120s); %s", a.absent, COUNTED(a.members, "validator", "validators"),
+    snprintf(text, sizeof text, "no response from %u of %.40s (%.100s: %.120s); %s", a.absent, COUNTED(a.members, "validator", "validators"),
              a.address, a.why,
              a.certifies        ? "the others can still certify batches"
              : outage_routes(o) ? "too few are left to certify batches, so transactions wait"

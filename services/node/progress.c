@@ -78,7 +78,7 @@ void node_route_restoration(void *self, struct dsdn_request *r)
     dsdn_node_counts(p->node, &counts);
     if (h->code) {
         if (counts.checked) dsdn_text_member_u64(&t, "remaining", counts.missing);
-        (void)snprintf(text, sizeof text, "%s: %s (%s)", h->code, WITHOUT_PATHS(h->message), h->advice ? h->advice : "wait");
+        (void)snprintf(text, sizeof text, "%s: %.800s (%s)", h->code, WITHOUT_PATHS(h->message), h->advice ? h->advice : "wait");
         put_state(&t, "running", strcmp(h->code, "RESTORING") != 0 ? text : counts.troubles ? "`dsdn-node errors` lists those that fail" : "fetching and proving");
     } else if (!counts.checked || counts.missing) { /* the health check has not seen that yet */
         put_state(&t, "running", "comparing the stored files with the log");
