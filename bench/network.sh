@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# shellcheck disable=SC2154 # the script that sources this sets some of its variables
 # network.sh: for programs that measure a whole network on this machine.  Sourced from the project's folder, with $bin, $rounds
 # and $name (of the program); begins in a scratch folder $work in memory, which goes at the end with all that was launched.
 trap 'echo "$name: cannot measure (line $LINENO)" >&2; exit 2' ERR
@@ -74,6 +75,7 @@ over() { awk -v a="$1" -v b="$2" 'BEGIN { printf "%.2f", a / b }'; }
 row() { # row FIGURE OURS THEIRS UNIT RATIO COMPARISON TARGET
     local verdict=met
     awk -v a="$5" -v b="$7" "BEGIN { exit !(a $6 b) }" || verdict=missed
+    # shellcheck disable=SC2034
     [ $verdict = met ] || status=1
     printf '%-34s %10s %10s %-5s %6s  %s %-4s %s\n' "$1" "$2" "$3" "$4" "$5" "$6" "$7" $verdict
 }

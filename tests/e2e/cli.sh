@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# shellcheck disable=SC2154 # the script that sources this sets some of its variables
 # cli.sh: what the tests of programs share.  They source it before they go to a folder of their own, $work.
 
 # shellcheck source=tests/e2e/harness.sh
@@ -166,6 +167,7 @@ in_memory() {
 # Each test that runs has 30 ports of its own, by a lock that lasts as long as one of its processes.  (scripts/dev-run.sh draws from
 # 20000 on, and the system gives none away below 32768.)
 for ((port_range = 10000; port_range < 19970; port_range += 30)); do
+    # shellcheck disable=SC2174
     mkdir -p -m 755 "/tmp/dsdn-ports-$port_range" && exec {port_lock}<"/tmp/dsdn-ports-$port_range" || continue
     flock -n "$port_lock" && break
     exec {port_lock}<&-

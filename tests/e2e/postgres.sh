@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# shellcheck disable=SC2154 # the script that sources this sets some of its variables
 # postgres.sh: a PostgreSQL server of a test's own, in a folder below $work, on a socket there.  After cli.sh.
 #
 #     postgres_init [OPTION...]  makes an empty database `dsdn` and starts the server, with these options

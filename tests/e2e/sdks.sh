@@ -35,7 +35,7 @@ install_c() {
 }
 
 install_python() {
-    local program from=wheels/dsdn-*.whl pip=("$python_tools/bin/pip" --isolated --no-cache-dir --disable-pip-version-check)
+    local program from='wheels/dsdn-*.whl' pip=("$python_tools/bin/pip" --isolated --no-cache-dir --disable-pip-version-check)
     if [ -n "${repository:-}" ]; then
         from="git+file://$repository#subdirectory=sdks/python"
     else

@@ -2,6 +2,7 @@
  *
  * These functions return the code that they are given.  Without that it follows paths on which a failure counts as
  * success, and finds null pointers there. */
+#ifndef __cplusplus
 #include "log/error.h"
 
 #define dsdn_fail(error, code, ...)       ((dsdn_fail)(error, code, __VA_ARGS__), code)
@@ -16,4 +17,5 @@ void _fail(const char *file, int line) __attribute__((noreturn));
 #include <stddef.h>
 size_t __builtin_wasm_memory_size(int memory);
 size_t __builtin_wasm_memory_grow(int memory, size_t pages);
+#endif
 #endif

@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# shellcheck disable=SC2154 # the script that sources this sets some of its variables
 diff -r photos restored
 cmp photos/cat.jpg cat.jpg
 longer_checks

@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# shellcheck disable=SC2154 # the script that sources this sets some of its variables
 # tests/s3/run-clients runs this file, the commands of a client's page, and the client's file in this folder, as one script.  The working
 # directory has photos/.  The first command that fails ends the script.
 set -Eeo pipefail

@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# shellcheck disable=SC2154 # the script that sources this sets some of its variables
 cmp photos/film.mp4 film.mp4
 [ -n "$quick" ] || forget_local_data
 node "$root/tests/s3/clients/javascript.mjs"
