@@ -13,6 +13,7 @@ option(DSDN_FUZZ "build the fuzzers (needs clang)" OFF)
 option(DSDN_FUZZ_COMPARISONS "let the fuzzers see the operands of comparisons in the libraries" OFF)
 option(DSDN_QUIC "build QUIC and hole punching, if ngtcp2 0.12 or 1.x is installed" ON)
 option(DSDN_PHANTOM "build Phantom, if libsecp256k1 and RandomX are installed" ON)
+option(DSDN_PRECOMPILE "use precompiled headers with gcc; the optimised presets turn it on" OFF)
 option(DSDN_COVERAGE "instrument for gcov" OFF)
 option(DSDN_PROGRAMS "build the programs, and what only they need" ${PROJECT_IS_TOP_LEVEL})
 option(DSDN_REPLAY_ONLY "of the programs, build only a dsdn-replay that needs few libraries" OFF)
@@ -69,6 +70,12 @@ if(DSDN_SANITIZE MATCHES "address") # a hundred thousand relocations would slow 
   # No sanitizer here finds the use of an uninitialised variable.  With this, it holds garbage on every machine and in every run.
   add_compile_options(-ftrivial-auto-var-init=pattern)
 endif()
+# Views, daemons and clients spend their time in the layers below and in the kernel.  With -O1 they compile in little over half the time.
+if(DSDN_SANITIZE)
+  set(DSDN_UPPER_LAYER -O0)
+elseif(CMAKE_BUILD_TYPE STREQUAL "Release")
+  set(DSDN_UPPER_LAYER -O1)
+endif()
 if(DSDN_COVERAGE)
   add_compile_options(--coverage)
   add_link_options(--coverage)
@@ -95,6 +102,7 @@ function(dsdn_loads_catalogues)
     target_link_options(${program} PRIVATE LINKER:--dynamic-list=${PROJECT_SOURCE_DIR}/cmake/module-symbols.list)
   endforeach()
 endfunction()
+include(cmake/split.cmake)
 include(packaging/dsdn-catalogue.cmake)
 
 # One library a folder; these lines are the architecture (docs/explanation/architecture.md): a wrong arrow does not link.
@@ -123,6 +131,13 @@ endif()
 foreach(folder ${folders})
   add_subdirectory(${folder})
 endforeach()
+if(DSDN_PROGRAMS) # the demo forges a log with this tool, before the tests are configured
+  add_executable(archive_cut EXCLUDE_FROM_ALL tests/tools/archive_cut.c)
+  target_link_libraries(archive_cut PRIVATE dsdn_log)
+endif()
+if(DSDN_PRECOMPILE AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
+  include(cmake/precompiled.cmake)
+endif()
 
 # The engine goes by the same names in a tree that contains this one and in one that finds it installed.
 foreach(library log statemachine roles)

@@ -1,11 +1,10 @@
-if(DSDN_SANITIZE) # what takes time is in the layers below
-  add_compile_options(-O0)
-endif()
+add_compile_options(${DSDN_UPPER_LAYER})
 
 # The command line, which is the same for all programs.
 file(GLOB cli_sources CONFIGURE_DEPENDS cli/*.c)
 add_library(dsdn_cli STATIC ${cli_sources})
 target_link_libraries(dsdn_cli PUBLIC dsdn_build dsdn_views dsdn_sinks dsdn_adapters dsdn_log)
+dsdn_split(dsdn_cli EXCLUDE "cli/(confirm|daemon|request|stream)")
 
 # The governance commands of dsdn-validator.
 file(GLOB govern_sources CONFIGURE_DEPENDS validator/govern/*.c)
@@ -16,21 +15,21 @@ target_link_libraries(dsdn_govern PUBLIC dsdn_wallet dsdn_cli)
 function(program name folder)
   file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.c)
   add_executable(${name} ${sources})
-  target_link_libraries(${name} PRIVATE ${ARGN} dsdn_cli)
+  target_link_libraries(${name} PRIVATE ${ARGN})
 endfunction()
 
-program(dsdn dsdn dsdn_playground dsdn_arweave dsdn_deploy dsdn_folders dsdn_wallet dsdn_client)
-program(dsdn-coordinator coordinator dsdn_service_coordinator)
-program(dsdn-devnet devnet dsdn_adapters)
-program(dsdn-ingress ingress dsdn_service_gateway)
+program(dsdn dsdn dsdn_playground dsdn_arweave dsdn_deploy dsdn_folders dsdn_wallet dsdn_client dsdn_cli)
+program(dsdn-coordinator coordinator dsdn_service_coordinator dsdn_cli)
+program(dsdn-devnet devnet dsdn_adapters dsdn_cli)
+program(dsdn-ingress ingress dsdn_service_gateway dsdn_cli)
 if(TARGET dsdn_mirror)
-  program(dsdn-mirror mirror dsdn_service_mirror)
+  program(dsdn-mirror mirror dsdn_service_mirror dsdn_cli)
   dsdn_loads_catalogues(dsdn-mirror)
 endif()
-program(dsdn-node node dsdn_service_node dsdn_dev)
-program(dsdn-replay replay dsdn_audit)
-program(dsdn-s3 s3 dsdn_service_s3)
-program(dsdn-validator validator dsdn_govern dsdn_service_validator)
+program(dsdn-node node dsdn_service_node dsdn_dev dsdn_cli)
+program(dsdn-replay replay dsdn_audit dsdn_cli_core)
+program(dsdn-s3 s3 dsdn_service_s3 dsdn_cli)
+program(dsdn-validator validator dsdn_govern dsdn_service_validator dsdn_cli)
 dsdn_loads_catalogues(dsdn dsdn-coordinator dsdn-replay)
 
 # The interpreter in the base `wasi`, which `dsdn` builds.

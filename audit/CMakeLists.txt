@@ -5,4 +5,4 @@ endif()
 # What dsdn-replay does: verification, re-execution, explanations and outage proofs.
 file(GLOB sources CONFIGURE_DEPENDS *.c cache/*.c fixture/*.c heights/*.c record/*.c shard/*.c)
 add_library(dsdn_audit STATIC ${sources})
-target_link_libraries(dsdn_audit PUBLIC dsdn_service_host dsdn_exec PRIVATE dsdn_capsule_page PkgConfig::ZSTD)
+target_link_libraries(dsdn_audit PUBLIC dsdn_service_host_core dsdn_exec_core PRIVATE dsdn_capsule_page PkgConfig::ZSTD)

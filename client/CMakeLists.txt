@@ -1,6 +1,4 @@
-if(DSDN_SANITIZE) # what takes time is in the layers below
-  add_compile_options(-O0)
-endif()
+add_compile_options(${DSDN_UPPER_LAYER})
 
 # The client (dsdn.h).  `dsdn` and the simulator link it statically.
 file(GLOB sources CONFIGURE_DEPENDS *.c)

@@ -24,7 +24,7 @@ part(signer phantom_seat phantom_wallet dsdn_net)
 
 # The programs that read any log know Phantom's catalogue.
 add_library(phantom_views STATIC views/register.c)
-target_link_libraries(phantom_views PUBLIC phantom_rules dsdn_views)
+target_link_libraries(phantom_views PUBLIC phantom_rules dsdn_views_core)
 dsdn_embed(phantom_views views/page.js phantom_page_js)
 foreach(program dsdn-replay dsdn-mirror dsdn-reference)
   if(NOT TARGET ${program})
@@ -34,8 +34,10 @@ foreach(program dsdn-replay dsdn-mirror dsdn-reference)
   target_compile_definitions(${program} PRIVATE DSDN_PHANTOM)
 endforeach()
 
-part(node phantom_duties phantom_signer dsdn_service_host PkgConfig::LMDB)
-target_link_libraries(dsdn-replay PRIVATE phantom_node) # for the source dag:DIR
+part(node phantom_seat dsdn_service_host PkgConfig::LMDB)
+dsdn_split(phantom_node INCLUDE "node/(cache|derive|histogram|home|log|vertices)")
+target_link_libraries(phantom_node PUBLIC phantom_duties phantom_signer)
+target_link_libraries(dsdn-replay PRIVATE phantom_node_core) # for the source dag:DIR
 
 add_executable(dsdn-dag-node apps/node/main.c)
 target_link_libraries(dsdn-dag-node PRIVATE phantom_node dsdn_cli)

@@ -1,6 +1,4 @@
-if(DSDN_SANITIZE) # what takes time is in the layers below
-  add_compile_options(-O0)
-endif()
+add_compile_options(${DSDN_UPPER_LAYER})
 
 pkg_check_modules(TOML REQUIRED IMPORTED_TARGET tomlplusplus>=3.3)
 
@@ -19,8 +17,10 @@ endforeach()
 target_link_libraries(dsdn_service_host PUBLIC dsdn_build dsdn_views dsdn_adapters dsdn_sinks dsdn_roles dsdn_statemachine dsdn_net dsdn_log
                                                PkgConfig::JANSSON PkgConfig::SODIUM)
 target_link_libraries(dsdn_service_host PRIVATE PkgConfig::TOML)
-dsdn_embed(dsdn_service_host host/openapi_docs.html openapi_docs_html)
-dsdn_embed(dsdn_service_host host/openapi_docs.js openapi_docs_js)
+dsdn_split(dsdn_service_host INCLUDE "host/(light|p2p|checkpoints|declared_root|fallback|follower|health|height_cache|join(_fetch|_peers)?)"
+           "host/(log_damage|offer|openapi|pages|schema|submission|tracker)")
+dsdn_embed(dsdn_service_host_core host/openapi_docs.html openapi_docs_html)
+dsdn_embed(dsdn_service_host_core host/openapi_docs.js openapi_docs_js)
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 target_link_libraries(dsdn_service_coordinator PRIVATE PkgConfig::YAML)
 target_link_libraries(dsdn_service_node PUBLIC dsdn_exec)

@@ -23,7 +23,7 @@ foreach(folder ${folders})
   endforeach()
 endforeach()
 
-if(DSDN_FUZZ) # clang; one sanitized build serves the fuzzers and the tests
+if(DSDN_FUZZ OR NOT CMAKE_BUILD_TYPE STREQUAL "Debug") # one sanitized build serves the fuzzers and the tests
   add_subdirectory(fuzz)
 endif()
 

@@ -1,6 +1,4 @@
-if(DSDN_SANITIZE) # what takes time is in the layers below
-  add_compile_options(-O0)
-endif()
+add_compile_options(${DSDN_UPPER_LAYER})
 
 # State as JSON and text, for the command line, HTTP routes and the dashboard.
 pkg_check_modules(SQLITE REQUIRED IMPORTED_TARGET sqlite3)
@@ -15,3 +13,5 @@ dsdn_embed(dsdn_views dashboard/style.css dashboard_css)
 foreach(script script routes timeline parts widgets events behind charts overview log chain storage nodes computing market economy receipts accounts validators governance)
   dsdn_embed(dsdn_views dashboard/${script}.js dashboard_${script}_js)
 endforeach()
+dsdn_split(dsdn_views EXCLUDE chain_calls committee "network(_node|_vitals)?"
+           "report_(attestation|market|network|node_stats|placement|preview|trade|transaction|wallet)")

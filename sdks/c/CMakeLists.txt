@@ -1,6 +1,4 @@
-if(DSDN_SANITIZE) # what takes time is in the layers below
-  add_compile_options(-O0)
-endif()
+add_compile_options(${DSDN_UPPER_LAYER})
 
 # libdsdn-sdk.so.1 (dsdn_sdk.h).  Unit tests link the objects.
 file(GLOB sources CONFIGURE_DEPENDS *.c)

@@ -1,8 +1,8 @@
 # Programs and preloaded libraries that the scripts in tests/e2e use.
 
-# For test_cli_celestia.sh: archives with holes, and what an authority that leaves something out would sign.  For
+# For test_cli_celestia.sh: what an authority that leaves something out would sign.  For
 # test_audit.sh: a log directory that grows.  For test_mirror.sh: one that goes on on another branch.
-foreach(tool archive_cut batch_forge log_grow log_fork)
+foreach(tool batch_forge log_grow log_fork)
   add_executable(${tool} ${tool}.c)
   target_link_libraries(${tool} PRIVATE dsdn_build dsdn_log)
 endforeach()
@@ -65,8 +65,8 @@ endif()
 
 # All that the scripts use besides the programs.
 get_property(tools DIRECTORY PROPERTY BUILDSYSTEM_TARGETS)
-add_custom_target(test-tools)
-add_dependencies(test-tools ${tools} link-compare test_schema vm_guest wasm-compare wasm-official)
+add_custom_target(test-tools ALL)
+add_dependencies(test-tools ${tools} archive_cut link-compare test_schema vm_guest wasm-compare wasm-official)
 if(TARGET bench-old-network)
   add_dependencies(test-tools bench-old-network)
 endif()
