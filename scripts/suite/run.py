@@ -1,47 +1,178 @@
-"""Runs builds, ctest and other checks, and counts their results."""
+"""One run of the suite: it installs and builds what its jobs need, runs them, and counts the results.
+
+Every job that is given to a run ends as passed, skipped, flaky or failed, or is listed as not reached.  Only a deadline or a failure
+leaves a job unreached.
+"""
 
 from __future__ import annotations
 
+import math
 import os
 import re
 import subprocess
 import sys
+import textwrap
 import time
-from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
-from table import Test
+from history import History
+from jobs import Job, with_commands
+from pool import Result, children_cpu_seconds, end_group, run_jobs
 
-CORES = len(os.sched_getaffinity(0))
-RESULT = re.compile(r" *\d+/\d+ Test +#(\d+): (\S+) \.*(?:\*\*\*| +)(\w+)")
+# Scripts spend most of their time waiting, so there are more jobs than cores.
+WIDTH = min(2 * len(os.sched_getaffinity(0)) + 1, 32)
+ROUND_SECONDS = 200  # the queue is prepared in rounds, so that little is built for jobs that will not be reached
 NO_VECTORS = "no test vectors"
+
+
+def may_retry(result: Result) -> bool:
+    """Never under a sanitizer, whose report may be in the log of a daemon that the script does not show."""
+    return result.status == "Failed" and result.job.is_script and result.job.preset == "quick"
 
 
 class Run:
     """Each case of a C program counts as a test, and so does each script, fixture, scenario and check."""
 
-    def __init__(self, journal: Path | None = None) -> None:
+    def __init__(self, history: History, journal: Path | None = None) -> None:
         """What the journal lists has passed in an earlier run, and is not run again."""
+        self.history, self.journal = history, journal
+        self.start, self.deadline = time.monotonic(), math.inf
         self.passed = 0
         self.failures: list[str] = []
+        self.flaky: list[str] = []
         self.skips: dict[str, list[str]] = defaultdict(list)  # the tests, by reason
-        self.start = time.monotonic()
-        self.journal = journal
+        self.not_reached: dict[str, Job] = {}
+        self.installed: set[str] = set()
+        self.log = Path("build/tests.log")
+        self.log.parent.mkdir(exist_ok=True)
+        self.log.write_text("")
         self.earlier: dict[str, int] = {}
         if journal and journal.exists():
             self.earlier = {name: int(cases) for name, cases in re.findall(r"(.+)\t(\d+)\n", journal.read_text())}
             print(f"resuming: {len(self.earlier)} programs and checks have passed already; remove {journal} to start again")
 
-    def has_passed(self, name: str) -> bool:
-        self.passed += self.earlier.get(name, 0)
-        return name in self.earlier
+    def admit(self, jobs: list[Job]) -> list[Job]:
+        """Makes the jobs part of this run, and returns those that have yet to pass."""
+        self.passed += sum(self.earlier.get(job.name, 0) for job in jobs)
+        new = [job for job in jobs if job.name not in self.earlier]
+        self.not_reached.update({job.name: job for job in new})
+        return new
 
-    def count(self, name: str, status: str, output: str) -> None:
+    def fits(self, job: Job) -> bool:
+        return time.monotonic() + self.history.seconds(job) <= self.deadline
+
+    @contextmanager
+    def stage(self, title: str) -> Iterator[None]:
+        start, cpu, failures = time.monotonic(), children_cpu_seconds(), len(self.failures)
+        yield
+        verdict = "ok" if len(self.failures) == failures else "FAILED"
+        print(f"{title:<20} {verdict:<6} {time.monotonic() - start:5.0f} s  {children_cpu_seconds() - cpu:5.0f} s of CPU time")
+
+    def install(self, groups: Iterable[str]) -> bool:
+        missing = set(groups) - self.installed
+        if missing:
+            with self.stage("packages"):
+                if subprocess.run(["scripts/packages", *sorted(missing)], stdin=subprocess.DEVNULL).returncode:
+                    self.failures.append("packages")
+                    return False
+        self.installed |= missing
+        return True
+
+    def build(self, preset: str, targets: Iterable[str]) -> bool:
+        """The deadline stops a build.  The compiler cache keeps its work for the next run."""
+        command = ["scripts/build", preset, *sorted(set(targets))]
+        with self.stage(f"build {preset}"):
+            process = subprocess.Popen(command, stdin=subprocess.DEVNULL, start_new_session=True)
+            try:
+                if process.wait(self.deadline - time.monotonic()):
+                    self.failures.append(f"build {preset}")
+            except subprocess.TimeoutExpired:
+                print(f"build/{preset}: stopped at the deadline")
+            finally:
+                end_group(process)
+        return process.returncode == 0
+
+    def prepare_and_test(self, title: str, jobs: list[Job]) -> None:
+        ready = []
+        for preset in sorted({job.preset for job in jobs}):
+            own = [job for job in jobs if job.preset == preset and self.fits(job)]
+            if not own or f"build {preset}" in self.failures or not self.install(group for job in own for group in job.packages):
+                continue
+            if self.build(preset, (target for job in own for target in job.targets)):
+                ready += own
+            if self.deadline < math.inf:  # the next build may take all the time that is left
+                self.test(title, ready)
+                ready = []
+        self.test(title, ready)
+
+    def work_off(self, queue: list[Job]) -> None:
+        """Runs the jobs, roughly in their order, as far as they can end before the deadline."""
+        while queue := [job for job in queue if self.fits(job)]:
+            taken, seconds = [], 0.0
+            while queue and seconds < ROUND_SECONDS * WIDTH:
+                taken.append(queue.pop(0))
+                seconds += self.history.seconds(taken[-1])
+            self.prepare_and_test("queue", taken)
+
+    def test(self, title: str, jobs: list[Job]) -> None:
+        """Runs jobs that are built.  Scripts and long jobs start first, so that none is left to run alone at the end."""
+        if not jobs:
+            return
+        jobs = sorted(with_commands(jobs), key=lambda job: (not job.is_script, -self.history.seconds(job)))
+        doubtful: list[Result] = []
+        done, shown = 0, time.monotonic()
+
+        def report(result: Result) -> None:
+            nonlocal done, shown
+            del self.not_reached[result.job.name]
+            self.show(result)
+            if may_retry(result):
+                doubtful.append(result)
+            else:
+                self.count(result)
+            done += 1
+            if sys.stdout.isatty() or time.monotonic() - shown >= 30:
+                print(f"{title}: {done} of {len(jobs)} programs", end="\033[K\r" if sys.stdout.isatty() else "\n")
+                shown = time.monotonic()
+
+        with self.stage(title):
+            try:
+                run_jobs(filter(self.fits, jobs), WIDTH, report)
+                self.retry(doubtful)
+            finally:
+                self.history.save()
+
+    def retry(self, failed: list[Result]) -> None:
+        """Runs each script once more, alone.  After one has failed twice the run is lost, and the rest are not worth their time."""
+        again: list[Result] = []
+        for first in failed:
+            if not again or again[-1].status == "Passed":
+                print(f"running {first.job.name} once more, alone")
+                run_jobs([first.job], 1, again.append)
+                self.show(again[-1])
+            if again[-1].status == "Passed":
+                self.flaky.append(first.job.name)
+                self.passed += 1
+            else:
+                self.count(first)
+
+    def show(self, result: Result) -> None:
+        heading = f"---- {result.job.name}: {result.status} after {result.seconds:.1f} s, {result.cpu_seconds:.1f} s of CPU time ----"
+        with self.log.open("a") as log:
+            print(heading, result.output, sep="\n", file=log)
+        if result.status not in ("Passed", "Skipped"):
+            self.history.note_failure(result.job)
+            print("", heading, *result.output.splitlines()[-200:], sep="\n")
+
+    def count(self, result: Result) -> None:
+        name, status, output = result.job.name, result.status, result.output
         if status not in ("Passed", "Skipped"):
             self.failures.append(name)
-            print(f"\n---- {name}: {status} ----", *output.splitlines()[-200:], sep="\n")
             return
+        self.history.note_pass(result.job, result.seconds)  # a job that this machine skips must not stay at the head of the queue
         skips: dict[str, str] = {}
         for found in re.finditer(r"^\[  SKIPPED \] (?!(?:\w+: )?\d+ test)(.+?)(?:(?: \(|: )(.*?)\)?)?$", output, re.MULTILINE):
             said = output[: found.start()].rpartition("[ RUN ")[2]
@@ -56,85 +187,33 @@ class Run:
             with self.journal.open("a") as journal:
                 journal.write(f"{name}\t{cases}\n")
 
-    def timed(self, name: str, since: tuple[os.times_result, int]) -> None:
-        before, failures = since
-        now = os.times()
-        cpu = now.children_user + now.children_system - before.children_user - before.children_system
-        verdict = "ok" if len(self.failures) == failures else "FAILED"
-        print(f"{name:<20} {verdict:<6} {now.elapsed - before.elapsed:5.0f} s  {cpu:5.0f} s of CPU time")
-
-    def mark(self) -> tuple[os.times_result, int]:
-        return os.times(), len(self.failures)
-
-    def prepare(self, name: str, *command: str) -> bool:
-        """Runs a command that shows its own progress and errors, and that is no test."""
-        since = self.mark()
-        succeeded = subprocess.run(command, stdin=subprocess.DEVNULL).returncode == 0
-        if not succeeded:
-            self.failures.append(name)
-        self.timed(name, since)
-        return succeeded
-
-    def build(self, preset: str, targets: Iterable[str]) -> bool:
-        return self.prepare(f"build {preset}", "scripts/build", preset, *sorted(set(targets)))
-
-    def check(self, name: str, *command: str) -> None:
-        """Runs a command that counts as one test."""
-        if self.has_passed(name):
+    def list_not_reached(self) -> None:
+        listing = Path("build/not-reached.txt")
+        listing.write_text("".join(f"{name}\n" for name in self.not_reached))
+        if not self.not_reached:
             return
-        since = self.mark()
-        log = Path(f"build/{name}.log")
-        with log.open("w") as file:
-            status = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=file, stderr=file).returncode
-        self.count(name, "Failed" if status else "Passed", log.read_text(errors="replace"))
-        self.timed(name, since)
-
-    def ctest(self, title: str, preset: str, tests: Sequence[Test], prefix: Sequence[str] = ()) -> None:
-        """Runs the tests in one queue.  The output of all is in build/TITLE.log."""
-        tag = "" if preset == "quick" else f" ({preset})"
-        names = {test.name for test in tests if not self.has_passed(test.name + tag)}
-        if not names:
-            return
-        since = self.mark()
-        ctest = ["ctest", "--test-dir", f"build/{preset}"]
-        listing = subprocess.run([*ctest, "-N"], check=True, capture_output=True, text=True).stdout
-        numbers = [number for number, name in re.findall(r"Test +#(\d+): (\S+)", listing) if name in names]
-        # Scripts spend most of their time waiting, so there are more jobs than cores.
-        command = [*prefix, *ctest, "-V", "-j", str(min(2 * CORES + 1, 32)), "-I", ",".join(["0,0,0", *numbers])]
-        outputs: dict[str, list[str]] = defaultdict(list)
-        total, shown = len(names), time.monotonic()
-        with open(f"build/{title}.log", "w") as log, subprocess.Popen(
-            command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace"
-        ) as process:
-            for line in process.stdout or ():
-                number, colon, text = line.partition(": ")
-                if colon and number.isdigit():
-                    outputs[number].append(text)
-                elif result := RESULT.match(line):
-                    output = "".join(outputs.pop(result[1], ()))
-                    log.write(f"{line}{output}\n")
-                    names.discard(result[2])
-                    self.count(result[2] + tag, result[3], output)
-                    progress = f"{title}: {total - len(names)} of {total} programs"
-                    if sys.stdout.isatty():
-                        print(progress, end="\033[K\r")
-                    elif time.monotonic() - shown >= 30:
-                        print(progress)
-                        shown = time.monotonic()
-        self.failures += [f"{name}{tag}, which ctest did not run" for name in sorted(names)]
-        self.timed(title, since)
+        presets = Counter(job.preset for job in self.not_reached.values())
+        print(f"not reached ({listing}):", ", ".join(f"{count} in build/{preset}" for preset, count in sorted(presets.items())))
+        if presets["quick"] and not self.failures:
+            names = sorted(name for name, job in self.not_reached.items() if job.preset == "quick")
+            print(textwrap.indent(textwrap.fill(" ".join(names), 136), "    "))
 
     def finish(self) -> int:
         """Prints the summary, and returns the exit status."""
+        assert self.failures or not any(job.is_fixed or self.deadline == math.inf for job in self.not_reached.values())
+        self.history.save()
+        self.list_not_reached()
         for reason, names in sorted(self.skips.items()):
             if reason == NO_VECTORS:
                 folder = os.environ.get("DSDN_VECTORS", "../shared/vectors")
                 print(f"skipped: {len(names)} cases in {len(set(names))} programs, because their test vectors are not in {folder}")
             else:
                 print(f"skipped, in whole or part: {', '.join(sorted(set(names)))}: {reason}")
+        for name in self.flaky:
+            print(f"FLAKY: {name} failed, and then passed alone; fix it before a release")
         for name in self.failures:
             print(f"FAILED: {name}")
-        if self.journal and not self.failures:
+        if self.journal and not self.failures and not self.flaky:
             self.journal.unlink(missing_ok=True)
         print(f"suite: {time.monotonic() - self.start:.0f} s")
         print(f"{self.passed} passed, {len(self.failures)} failed, {sum(map(len, self.skips.values()))} skipped")

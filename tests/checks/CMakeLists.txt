@@ -12,6 +12,7 @@ dsdn_test(check_secret_shares COMMAND env PYTHONPATH=${PROJECT_SOURCE_DIR}/examp
                                       python3 -B ${PROJECT_SOURCE_DIR}/tests/examples/test_shares.py)
 dsdn_test(check_python_plan COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_python_plan.sh)
 dsdn_test(check_examples COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_examples.sh ${PROJECT_SOURCE_DIR})
+dsdn_test(check_suite COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/check_suite.py)
 dsdn_test(check_tiers COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_tiers.sh ${PROJECT_SOURCE_DIR})
 dsdn_test(check_scripts_fail TARGETS programs test-tools COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_scripts_fail.sh $<TARGET_FILE_DIR:dsdn>)
 if(NOT DSDN_SANITIZE AND NOT DSDN_COVERAGE)
@@ -46,16 +47,10 @@ dsdn_test(check_reference TARGETS dsdn-reference COMMAND ${CMAKE_COMMAND} -DPROG
                                       -P ${CMAKE_CURRENT_SOURCE_DIR}/check_reference.cmake)
 add_executable(example_embed ${PROJECT_SOURCE_DIR}/docs/examples/embed.c)
 target_link_libraries(example_embed PRIVATE dsdn_roles dsdn_statemachine dsdn_log)
-dsdn_test(example_embed TARGETS example_embed COMMAND example_embed)
-set_tests_properties(example_embed PROPERTIES PASS_REGULAR_EXPRESSION
-                     "root: dd515365bb48a3093278a54005dbdff76048946e7e4d10c79db50835740b1b16"
-                                               FAIL_REGULAR_EXPRESSION "Sanitizer;runtime error;embed:")
+dsdn_test(example_embed TARGETS example_embed COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/prints_root.sh $<TARGET_FILE:example_embed>)
 # The same example, with a catalogue of its own, as the first released version had them: a program outside of the tree.
 add_executable(released_embed ../released/outside/embed.c ../released/outside/roles/neutral/neutral.c)
 target_include_directories(released_embed BEFORE PRIVATE ../released/outside)
 target_compile_options(released_embed PRIVATE ${DSDN_INLINED_REDUCERS})
 target_link_libraries(released_embed PRIVATE dsdn_statemachine dsdn_log)
-dsdn_test(released_embed TARGETS released_embed COMMAND released_embed)
-set_tests_properties(released_embed PROPERTIES PASS_REGULAR_EXPRESSION
-                     "root: dd515365bb48a3093278a54005dbdff76048946e7e4d10c79db50835740b1b16"
-                                               FAIL_REGULAR_EXPRESSION "Sanitizer;runtime error;embed:")
+dsdn_test(released_embed TARGETS released_embed COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/prints_root.sh $<TARGET_FILE:released_embed>)

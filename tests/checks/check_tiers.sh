@@ -1,5 +1,5 @@
 #!/bin/bash
-# Every row of tests/tiers.txt is well formed, and names a test, groups of packages and paths that exist.  Every script uses the harness,
+# Every row of tests/tiers.txt is well formed, and names a test and groups of packages that exist.  Every script uses the harness,
 # and every fuzzer has a number of executions.
 # usage: check_tiers.sh SOURCE_DIRECTORY
 set -u
@@ -17,17 +17,14 @@ for name in $(find tests -name node_modules -prune -o \( -name 'test_*' -o -name
 done
 groups=" $(scripts/packages --groups) "
 
-while read -r name tier seconds builds packages covers more; do
+while read -r name tier seconds builds packages more; do
     where="tests/tiers.txt: $name"
-    [[ $tier =~ ^(default|short|slow)$ && $seconds =~ ^[0-9]+(\.[0-9]+)?$ && $builds =~ ^(all|plain|tsan)$ && $covers && ! $more ]] ||
-        fail "$where: expected a tier, seconds, builds, packages and covered paths"
+    [[ $tier =~ ^(default|short|slow|fixed)$ && $seconds =~ ^[0-9]+(\.[0-9]+)?$ && $builds =~ ^(all|plain|tsan)$ && $packages && ! $more ]] ||
+        fail "$where: expected a tier, seconds, builds and packages"
     [[ $name = *\** || ${known[$name]:-} = exists ]] || fail "$where: there is no such test, or it has two rows"
     known[$name]=listed
     for group in ${packages//,/ }; do
         [[ $group = - || $groups = *" $group "* ]] || fail "$where: scripts/packages has no group '$group'"
-    done
-    for path in ${covers//,/ }; do
-        [ "$path" = - ] || compgen -G "$path*" >/dev/null || fail "$where: no path begins with $path"
     done
 done < <(grep -v '^#\|^$' tests/tiers.txt)
 

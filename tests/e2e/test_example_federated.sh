@@ -1,6 +1,7 @@
 #!/bin/bash
 # examples/federated-averaging on a development network: the result, which keys can read a share or a run, and a node that is down.
 # Usage: test_example_federated.sh BIN
+# examples: federated-averaging
 set -u
 # shellcheck source=tests/e2e/images.sh
 . "$(dirname "$0")/images.sh"

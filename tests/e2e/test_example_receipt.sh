@@ -1,6 +1,7 @@
 #!/bin/bash
 # examples/hidden-receipt: forgeries without a network, then its script and the steps of its README on one.
 # Usage: test_example_receipt.sh BIN
+# examples: hidden-receipt
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The scripts of the examples that need a compiler or another tool.  An example whose tools are installed may not skip itself.
 # Usage: test_example_tools.sh BIN
+# examples: backup classifier data-pipeline false-result opentofu-state service timer upload-page web-app
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The examples that are quick, and `dsdn init --template`.  scripts/examples runs all examples.
 # Usage: test_examples.sh BIN
+# examples: static-site storage-only
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"

@@ -2,6 +2,7 @@
 # The template ai-inference with the real model and OpenAI's client, a model from a folder, and the royalty of a batch run.
 # It downloads the model and some packages, and keeps them in the user's cache.
 # usage: test_language_model.sh DIRECTORY with the programs
+# examples: ai-inference
 set -u
 # shellcheck source=tests/e2e/images.sh
 . "$(dirname "$0")/images.sh"

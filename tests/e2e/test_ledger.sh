@@ -2,6 +2,7 @@
 # With nothing but an installation: the tutorial "Build a ledger", and then a different ledger on dsdn-devnet, with crashes, wrong
 # modules, an upgrade, the explorer and a mirror.
 # Usage: test_ledger.sh BIN
+# examples: ledger
 set -u
 ulimit -c 0
 # shellcheck source=tests/e2e/cli.sh
