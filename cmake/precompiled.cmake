@@ -48,6 +48,7 @@ function(precompile target header)
     target_include_directories(${owner} SYSTEM PRIVATE ${UV_INCLUDE_DIRS} ${SODIUM_INCLUDE_DIRS})
     target_compile_options(${owner} PRIVATE ${level} --include=cmake/precompiled/${header}.h)
     target_precompile_headers(${owner} PRIVATE <cmake/precompiled/${header}.h>) # no path of this clone, for the compiler cache
+    set_property(TARGET ${owner} PROPERTY C_COMPILER_LAUNCHER ${PROJECT_SOURCE_DIR}/cmake/precompiled/with-checksum ${CMAKE_C_COMPILER_LAUNCHER})
   endif()
   target_precompile_headers(${target} REUSE_FROM ${owner})
   target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR})
