@@ -193,6 +193,12 @@ INSTEAD(uint64_t, clock_ticks, (void))
     return now_ms += 100;
 }
 
+/* The chain has fixed dates, and an audit warns of old blocks. */
+INSTEAD(uint64_t, clock_time, (void))
+{
+    return PEER_NET_EPOCH_MS;
+}
+
 /* ---- the chain ---- */
 
 static void begin_batch(struct log *l)
