@@ -173,6 +173,19 @@ class Suite(unittest.TestCase):
         self.ran("scripts/test all")
         self.assertEqual(self.trace.read_text().split(), ["test_once", "test_default"])
 
+    def test_a_step_starts_anew_when_an_uncommitted_file_is_edited_again(self):
+        self.add("test_broken", "slow 1 plain -", "exit 1")
+        self.write("new.c", "first")
+        self.ran("scripts/test release", 1)
+        self.assertEqual(self.ran("scripts/test release", 1), ["test_broken"])
+        self.write("new.c", "other")
+        self.assertEqual(self.ran("scripts/test release", 1), ["test_broken", "test_default"])
+
+    def test_what_a_passed_test_leaves_running_is_ended(self):
+        self.add("test_default", "default 1 plain -", 'exec 9<"$TRACE"; flock 9; while [ -e "$TRACE" ]; do sleep 1; done &')
+        self.ran("scripts/test")
+        self.assertEqual(subprocess.run(["flock", "--wait", "30", self.trace, "true"]).returncode, 0)
+
     def test_a_terminated_run_ends_its_tests(self):
         self.add("test_default", "default 1 plain -", 'exec 9<"$TRACE"; flock 9; sleep 600 & kill $PPID; wait')
         self.ran("scripts/test", 130)

@@ -439,6 +439,22 @@ static void kept_files_give_way_to_a_run_that_needs_their_tokens(void **unused)
     assert_true(!is_stored(first.input) && is_stored(workload()->module));
 }
 
+static void kept_files_give_way_to_a_renewal_that_needs_their_tokens(void **unused)
+{
+    (void)unused;
+    rent_workers(&chain);
+    succeeds(run(PROGRAM(succeeding, PLAIN)));
+    const struct dsdn_row_workload kept = *workload();
+    succeeds(cancel());
+    for (int needs_all = 0; needs_all < 2; needs_all++) {
+        fund_work_account();
+        succeeds(agent_begin(rig.client, AGENT_WRITES, no_error()));
+        client_work_settle(rig.client, needs_all ? spendable() : TOKEN);
+        succeeds(agent_end(rig.client, DSDN_OK));
+        assert_int_equal(is_stored(kept.module), !needs_all);
+    }
+}
+
 /* A renewal refunds them. */
 static void tie_up_tokens(void)
 {
@@ -643,6 +659,7 @@ int main(void)
         TEST(the_log_gets_the_files_and_limits_of_the_workload),
         TEST(files_stay_for_a_week_after_their_last_workload),
         TEST(kept_files_give_way_to_a_run_that_needs_their_tokens),
+        TEST(kept_files_give_way_to_a_renewal_that_needs_their_tokens),
         TEST(with_a_low_balance_files_are_deleted_once_no_workload_needs_them),
         TEST(a_file_that_is_cleaned_up_during_a_submission_is_stored_again),
         TEST(a_run_that_is_repeated_on_its_way_is_the_same_workload),

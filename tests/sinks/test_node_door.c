@@ -731,23 +731,23 @@ static void only_a_node_that_cannot_make_room_says_that_it_is_full(void **state)
     }
 }
 
-/* Does all the node's work but a purge, which it returns as if a worker were slow with it. */
-static struct dsdn_node_job *work_except_purge(struct dsdn_node *n)
+/* Does all the node's work but the drop of a file, which it returns as if a worker were slow with it. */
+static struct dsdn_node_job *work_except_drop(struct dsdn_node *n)
 {
     const struct dsdn_node_view v = {.state = chain_state(&chain), .settled = UINT64_MAX, .time_ms = chain.time_ms, .now_ms = 1};
-    struct dsdn_node_job *purge = NULL;
+    struct dsdn_node_job *drop = NULL;
     struct dsdn_node_out out;
     must(dsdn_node_look(n, &v, NULL));
     while (dsdn_node_next(n, &v, &out)) {
         if (out.what != DSDN_NODE_WORK) continue;
-        if (out.job->work == WORK_PURGE) {
-            purge = out.job;
+        if (out.job->work == WORK_PURGE || out.job->work == WORK_TRASH) {
+            drop = out.job;
             continue;
         }
         dsdn_node_work(disk.s, out.job);
         dsdn_node_done(n, out.job, v.now_ms);
     }
-    return purge;
+    return drop;
 }
 
 /* A promise costs nothing, so it does not hold up a deletion.  Its owner has to send the chunk again. */
@@ -761,15 +761,15 @@ static void content_that_is_being_purged_is_not_proved_for_another_chunk(void **
     delete_chunk(&deleted);
     describe(&fresh, ALICE, file.size, DSDN_LEAF_BYTES, file.root);
     upload(&fresh);
-    struct dsdn_node_job *purge = work_except_purge(n);
+    struct dsdn_node_job *purge = work_except_drop(n);
     assert_non_null(purge);
 
     declare(&fresh);
     assign(&fresh);
-    assert_null(work_except_purge(n));
+    assert_null(work_except_drop(n));
     dsdn_node_work(disk.s, purge);
     dsdn_node_done(n, purge, 1);
-    assert_null(work_except_purge(n));
+    assert_null(work_except_drop(n));
     struct dsdn_chunk_have have;
     must(dsdn_chunks_have(disk.s, file.id, &have, NULL));
     assert_int_equal(have.place, DSDN_CHUNK_ABSENT);
@@ -777,7 +777,37 @@ static void content_that_is_being_purged_is_not_proved_for_another_chunk(void **
 
     upload(&fresh);
     dsdn_node_stored(n, fresh.key);
-    assert_null(work_except_purge(n));
+    assert_null(work_except_drop(n));
+    assert_non_null(node_task(n, fresh.key)->proof);
+    dsdn_node_free(n);
+}
+
+static void content_on_its_way_to_the_trash_is_not_proved_either(void **unused)
+{
+    struct declared deleted, fresh;
+    (void)unused;
+    struct dsdn_node *n = dsdn_node_new(&(struct dsdn_node_options){.genesis = chain.log.genesis.hash, .key = &chain.keys[NODE]});
+    hold(&deleted, file.size, DSDN_LEAF_BYTES, file.root);
+    upload(&deleted);
+    delete_chunk(&deleted);
+    describe(&fresh, ALICE, file.size, DSDN_LEAF_BYTES, file.root);
+    upload(&fresh);
+    must(dsdn_node_look(n, &(struct dsdn_node_view){.state = chain_state(&chain), .time_ms = chain.time_ms, .now_ms = 1}, NULL));
+    node_task(n, deleted.key)->elsewhere = true;
+    struct dsdn_node_job *trash = work_except_drop(n);
+    assert_true(trash && trash->work == WORK_TRASH);
+
+    declare(&fresh);
+    assign(&fresh);
+    assert_null(work_except_drop(n));
+    assert_null(node_task(n, fresh.key)->proof);
+    dsdn_node_work(disk.s, trash);
+    dsdn_node_done(n, trash, 1);
+    assert_null(work_except_drop(n));
+
+    upload(&fresh);
+    dsdn_node_stored(n, fresh.key);
+    assert_null(work_except_drop(n));
     assert_non_null(node_task(n, fresh.key)->proof);
     dsdn_node_free(n);
 }
@@ -799,6 +829,7 @@ int main(void)
         TEST(an_offer_that_ends_leaves_another_offer),
         TEST(an_offer_waits_while_its_content_is_being_dropped),
         TEST(content_that_is_being_purged_is_not_proved_for_another_chunk),
+        TEST(content_on_its_way_to_the_trash_is_not_proved_either),
         TEST(a_held_leaf_is_delayed_under_every_key),
         TEST(holds_are_bounded),
         TEST(only_the_owner_reads_a_live_chunk_from_the_trash),

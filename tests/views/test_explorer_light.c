@@ -43,12 +43,14 @@ static struct dsdn_engine *engine;
 static struct dsdn_prepared batch;
 static struct rows_server server;
 static bool may_fetch_tables;
+static unsigned late_questions; /* asked in the middle of an answer */
 
 static int ask(void *self, struct dsdn_view question, rows_check *check, void *user, struct dsdn_error *error)
 {
     struct rows_out answer = {.failed = false};
     (void)self;
     assert_true(may_fetch_tables || *question.bytes == ROWS_KEYS);
+    late_questions += !may_fetch_tables;
     assert_int_equal(rows_server_answer(&server, dsdn_engine_state(engine), question, &answer, NULL), 0);
     int rc = check(user, rows_written(&answer), error);
     rows_free(&answer);
@@ -111,10 +113,13 @@ static void compare(struct route *route, const struct dsdn_roots *roots)
     for (const uint32_t *table = explorer_tables(&query); *table != EXPLORER_TABLES_END; table++)
         (void)dsdn_table_whole(&view.partial.state, *table);
     may_fetch_tables = false;
+    late_questions = 0;
 
     json_t *expected = read_pages(route, whole, query), *got = read_pages(route, &view.partial.state, query);
     if (!json_equal(got, expected))
         fail_msg("%s: %.400s\ninstead of %.400s", route->name, json_dumps(got, 0), json_dumps(expected, 0));
+    /* The ranking reads every worker, and each question is a round trip on a gateway's loop. */
+    if (strcmp(route->name, "workers") == 0) assert_in_range(late_questions, 0, 2);
     json_decref(expected);
     json_decref(got);
     rows_view_free(&view);

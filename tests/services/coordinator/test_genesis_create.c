@@ -104,6 +104,7 @@ static void a_stake_needs_tokens(void **unused)
 }
 
 static struct dsdn_ev_genesis_declared declared; /* its pointers are invalid */
+static bool equips_members;
 
 static void note_keys(const char *name, struct dsdn_list list)
 {
@@ -117,6 +118,7 @@ INSTEAD(int, accounts_declare,
          const struct dsdn_ev_genesis_declared *g, struct dsdn_genesis *genesis, ERROR))
 {
     declared = *g;
+    equips_members = added->equips_members;
     if (!options.quorum_threshold) return __real_accounts_declare(added, profile, complete, g, genesis, why);
     note_keys("founders", g->founder_keys);
     note_keys("quorum", g->quorum_members);
@@ -189,6 +191,30 @@ static void keys_are_sorted_and_a_majority_of_founders_decides(void **unused)
     scratch_remove(&dir);
 }
 
+static void a_staked_member_counts_once_towards_the_four_that_recovery_needs(void **unused)
+{
+    static struct roster r;
+    static struct path dir, file;
+    static struct genesis_validator staked;
+    struct genesis_created created;
+    dir = scratch_make(), file = sub(&dir, "committee");
+    assert_true(add_member(&r, 11, "a:1") && add_member(&r, 12, "b:2") && add_member(&r, 13, "c:3"));
+    r.members.threshold = 2;
+    memset(staked.key, 0x66, 32), staked.key[0] = 0x58; /* a stake needs a valid key: the base point of Ed25519 */
+    memcpy(r.members.list[2].key, staked.key, 32);
+    assert_int_equal(roster_write(file.text, &r, NULL), DSDN_OK);
+    options.committee = file.text, options.quorum_threshold = 70, options.profile = "testnet";
+    options.protocol = DSDN_PROTOCOL(6, 0, 0), options.level = 2, options.stake = 50;
+    options.accounts.validator_cnt = 1;
+    options.accounts.validators = &staked;
+    assert_int_equal(genesis_create(&options, &created, NULL), DSDN_E_INTERRUPTED);
+    assert_false(equips_members);
+    staked.key[31] ^= 0x80; /* its negative is not a member */
+    assert_int_equal(genesis_create(&options, &created, NULL), DSDN_E_INTERRUPTED);
+    assert_true(equips_members);
+    scratch_remove(&dir);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -197,6 +223,7 @@ int main(void)
         cmocka_unit_test_setup(a_stake_needs_tokens, begin),
         cmocka_unit_test_setup(the_chain_decides_the_profile_and_the_founders, begin),
         cmocka_unit_test_setup(keys_are_sorted_and_a_majority_of_founders_decides, begin),
+        cmocka_unit_test_setup(a_staked_member_counts_once_towards_the_four_that_recovery_needs, begin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
