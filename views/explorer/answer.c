@@ -36,7 +36,7 @@ static const struct explorer_route {
     {"economy", route_economy, EXPLORER_STATE, TAKES_NOTHING, NULL},
     {"validators", route_validators, EXPLORER_STATE, TAKES_NOTHING, WHOLE(dsdn_TABLE_standing, dsdn_TABLE_delegation_pool)},
     {"validator", route_validator, EXPLORER_STATE, TAKES_ID, NULL},
-    {"nodes", route_nodes, EXPLORER_STATE, TAKES_NOTHING, WHOLE(dsdn_TABLE_node, dsdn_TABLE_service)},
+    {"nodes", route_nodes, EXPLORER_STATE, TAKES_NOTHING, WHOLE(dsdn_TABLE_node, dsdn_TABLE_service, dsdn_TABLE_stake)},
     {"node", route_node, EXPLORER_STATE, TAKES_ID, NULL},
     {"subsidy", route_subsidy, EXPLORER_STATE, TAKES_NOTHING, WHOLE(dsdn_TABLE_node, dsdn_TABLE_service, dsdn_TABLE_delegation_pool)},
     {"proposals", route_proposals, EXPLORER_STATE, TAKES_NOTHING, WHOLE(dsdn_TABLE_proposal)},
