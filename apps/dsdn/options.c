@@ -224,7 +224,7 @@ static bool read_ids(void *options, const char *text)
 
 const struct cli_option ids_option[] = {
     {"ids", 0, CLI_READ, IDS_OLD "|" IDS_NEW, .variable = IDS_VARIABLE, .words = IDS_OLD " " IDS_NEW, .read = read_ids,
-     .doc = "give public files and WebAssembly programs the IDs that this release gave them (" IDS_NEW ")"},
+     .doc = "give public files and WebAssembly programs the IDs that the named release gave them (" IDS_NEW ")"},
     {.name = NULL}};
 
 const struct cli_option refute_option[] = {

@@ -97,8 +97,8 @@ static int check_mirror(const struct folders *f, struct dsdn_error *error)
 {
     uint64_t cnt = f->yielded + (f->totals.conflicts > f->old_conflicts ? f->totals.conflicts - f->old_conflicts : 0);
     if (!cnt || !f->sending || !(f->options.deletes || f->options.backup)) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the bucket %s no mirror of the folder, because it keeps another writer's version of %" PRIu64 " of the files; %s",
-                     f->options.dry_run ? "would be" : "is", cnt,
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the bucket %s a mirror of the folder, because it keeps another writer's version of %" PRIu64 " of the files; %s",
+                     f->options.dry_run ? "would not be" : "is not", cnt,
                      folder_mirrors(f) ? "run the command again" : "sync the other way to get them, or use --force to discard them");
 }
 

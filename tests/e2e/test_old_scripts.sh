@@ -20,10 +20,10 @@ mkdir -m 700 other && cp "$DSDN_HOME"/{key,network,genesis.json} other/
 mkdir site && echo right >site/page && echo wrong >page && echo stray >stray
 ends 0 dsdn sync site dsdn://site --delete
 ends 0 dsdn upload --home other page stray dsdn://site/
-refuses 6 "would be no mirror" dsdn sync site dsdn://site --delete --dry-run
+refuses 6 "would not be a mirror" dsdn sync site dsdn://site --delete --dry-run
 refuses 6 "2 of the files; sync the other way to get them, or use --force" dsdn sync site dsdn://site --delete
 ends 6 dsdn sync site dsdn://site --delete --json
-says "is no mirror"
+says "is not a mirror"
 says '"name":"stray"'
 ends 0 dsdn sync site dsdn://site
 ends 0 dsdn sync site dsdn://site --delete --force
