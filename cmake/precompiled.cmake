@@ -12,9 +12,6 @@ set(not_precompiled apps/replay/progress.c sinks/exec/workload.c)
 list(TRANSFORM not_precompiled PREPEND ${PROJECT_SOURCE_DIR}/)
 
 set(CMAKE_PCH_PROLOGUE "") # would make them system headers, without warnings
-# CMake would compile the header through a file of its own.  ccache would take the previous result beside that file for an input, so that
-# touching any header would make every file miss the cache.  Each owner below includes its header itself.
-set(CMAKE_C_COMPILE_OPTIONS_CREATE_PCH -x c-header)
 
 # A file must get the same code with the header as without it.  That is in doubt if it has flags of its own, or a macro before an include.
 function(skip_unsuitable_sources target)
@@ -46,7 +43,7 @@ function(precompile target header)
     add_library(${owner} OBJECT EXCLUDE_FROM_ALL ${PROJECT_BINARY_DIR}/precompiled.c)
     target_link_libraries(${owner} PRIVATE dsdn_build)
     target_include_directories(${owner} SYSTEM PRIVATE ${UV_INCLUDE_DIRS} ${SODIUM_INCLUDE_DIRS})
-    target_compile_options(${owner} PRIVATE ${level} --include=cmake/precompiled/${header}.h)
+    target_compile_options(${owner} PRIVATE ${level})
     target_precompile_headers(${owner} PRIVATE <cmake/precompiled/${header}.h>) # no path of this clone, for the compiler cache
     set_property(TARGET ${owner} PROPERTY C_COMPILER_LAUNCHER ${PROJECT_SOURCE_DIR}/cmake/precompiled/with-checksum ${CMAKE_C_COMPILER_LAUNCHER})
   endif()
