@@ -191,7 +191,7 @@ static void conflicts_are_reported_and_a_turn_can_stop_the_call(void **state)
     assert_true(tidied == 1 && progress_has("'uploading','percent':95"));
     w.turn_rc = DSDN_OK;
     put("in/a", "one");
-    reports(INCOMPLETE, "no mirror", call("sync", "{'source':'in','destination':'dsdn://test','delete':true}"));
+    reports(INCOMPLETE, "not a mirror", call("sync", "{'source':'in','destination':'dsdn://test','delete':true}"));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
