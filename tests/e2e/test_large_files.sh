@@ -36,6 +36,8 @@ says "has its whole copy" err
 holders=0
 for file in $(files_of "$(sed -n 2p out)"); do flip "$file" $((++holders * 1000000)); done
 [ $holders = 3 ] || fail "$holders nodes have the first chunk"
+# A node mends a leaf only once it has noticed the loss.  So two of these holders must outlive the others.
+survivors=$(files_of "$(sed -n 2p out)" | tail -2)
 reads piped
 dsdn --home network/operator get piped --owner "$owner" -o - | cmp - disk || fail "the reader got other bytes"
 
@@ -53,8 +55,9 @@ kill -9 $!
 ends 0 dsdn upload disk --name coded --public --erasure 2+2
 read -r object _ <out
 reads coded
-"$run" kill 1
-"$run" kill 2
+killed=0
+for n in 1 2 3 4; do [[ $survivors = *network/node-$n/* ]] || { "$run" kill $n && killed=$((killed + 1)); }; done
+[ $killed = 2 ] || fail "$killed nodes were killed"
 reads coded
 serves "$object"
 reads piped
