@@ -3,7 +3,8 @@
  * A function that can fail returns 0 or a code of this list and fills *error at the place that knows
  * what, where and why; callers pass it on and add nothing but a location that was not known below.
  * `error` may be NULL everywhere.  A code's class is the exit status of the command line:
- * 1 usage, 2 unavailable or I/O, 3 well-formed but false, 4 damaged bytes, 5 interrupted, 6 incomplete.
+ * 1 usage, 2 unavailable or I/O, 3 well-formed but false, 4 damaged bytes, 5 interrupted, 6 incomplete,
+ * 7 a valid log in which a validator signed a wrong root.
  * Codes are public (--json, fixtures, `dsdn-replay explain`): they are appended, never renamed. */
 #ifndef DSDN_LOG_ERROR_H
 #define DSDN_LOG_ERROR_H
@@ -72,6 +73,9 @@
     X(53, DIRECT, 3, "a batch does not start with the required forced-inclusion transactions",                     \
       "The message names the first missing or unexpected one (docs/rules/README.md, Direct bundles). The batch "  \
       "is invalid; a valid batch can still use its sequence number.")                                              \
+    X(54, INVARIANT, 3, "the state breaks an invariant of its catalogue",                                          \
+      "The batches are valid, but a rule has a bug: for example, it created tokens. Keep the log, and report the " \
+      "batch. `fixture extract` turns it into a test.")                                                            \
     X(60, INTERRUPTED, 5, "interrupted", "Progress was saved. Run the printed command to resume.")                 \
     X(70, INCOMPLETE, 6, "no errors were found, but something could not be checked",                               \
       "The message gives the reason: a pruned range, a missing proof or certificate, an empty log, or an import "  \
@@ -85,7 +89,10 @@
       "the last week.")                                                                                            \
     X(73, CATALOGUE, 6, "the log's catalogue is missing, or its module cannot be used",                            \
       "Pass the module with --catalogue FILE.so. It must have been built with the headers of this release (see "   \
-      "docs/reference/catalogues.md).")
+      "docs/reference/catalogues.md).")                                                                            \
+    X(80, MISCONDUCT, 7, "the log is valid, but a validator signed a wrong state root",                            \
+      "Tell the validator's operator: faulty memory or a modified program can cause this. To acknowledge it, put " \
+      "its ID in a file and pass --known FILE (see docs/how-to/audit-a-log.md).")
 
 enum dsdn_error_code {
     DSDN_OK = 0,
@@ -138,7 +145,7 @@ void dsdn_error_format(const struct dsdn_error *error, char *out, size_t cap);
 const char *dsdn_error_name(int code);   /* "CHECKSUM"; "OK" for 0; "UNKNOWN" for anything else */
 const char *dsdn_error_text(int code);   /* the one line of the list */
 const char *dsdn_error_advice(int code); /* the last column of the list */
-int dsdn_error_exit(int code);           /* 0..6 */
+int dsdn_error_exit(int code);           /* 0..7 */
 
 /* dsdn_error_find returns the code of a name ("CHECKSUM" or "checksum"), or -1. */
 int dsdn_error_find(const char *name);

@@ -142,6 +142,14 @@ struct dsdn_deadline_kind {
     struct dsdn_insert insert[2]; /* rows that firing may add; rows 0 = none */
 };
 
+/* Something that is true of the state after every batch, unless a rule has a bug.  `dsdn-replay --verify` checks it. */
+struct dsdn_invariant {
+    const char *name; /* "supply" */
+    const char *doc;  /* what is true, as a clause */
+    /* May read the whole state.  It may write a few words with figures to `detail`, which is "" at first, whatever it returns. */
+    bool (*holds)(const struct dsdn_state *s, char *detail, size_t cap);
+};
+
 /* A deadline that will soon be due. */
 struct dsdn_due {
     uint16_t kind;
@@ -231,6 +239,7 @@ struct dsdn_catalogue {
     /* It comes from a module, and the sequencer may run another build of that.  An event that it cannot decode therefore stops
      * the replay with UPGRADE_REQUIRED, instead of making the batch invalid. */
     bool loaded;
+    const struct dsdn_invariant *invariants; /* in the order in which they are checked, ended by a NULL name; NULL: none */
 };
 
 /* dsdn_catalogue_version: UPGRADE_REQUIRED when this program does not know a protocol version.  Versions are known by

@@ -22,6 +22,7 @@ struct dsdn_state {
      * writes such a row brings this up to date (the engine does). */
     int64_t parameters[DSDN_STATE_PARAMETERS_MAX];
     bool failed;        /* there was no memory for one of them; told when somebody asks */
+    struct dsdn_movements *movements; /* takes note of the value that rules move, outside the root; NULL: nobody asked */
 };
 
 /* What a row was when the batch first touched it.  A key that was erased and came back is there twice. */
