@@ -147,7 +147,7 @@ struct dsdn_invariant {
     const char *name; /* "supply" */
     const char *doc;  /* what is true, as a clause */
     /* May read the whole state.  It may write a few words with figures to `detail`, which is "" at first, whatever it returns. */
-    bool (*holds)(const struct dsdn_state *s, char *detail, size_t cap);
+    bool (*holds)(const struct dsdn_state *s, const struct dsdn_ev_genesis_declared *genesis, char *detail, size_t cap);
 };
 
 /* A deadline that will soon be due. */
