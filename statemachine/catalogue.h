@@ -44,6 +44,14 @@ struct dsdn_good_signatures {
     uint8_t hash[256][32]; /* SHA-256(key || digest || signature), at the place that its first byte says */
 };
 
+/* A signature inside a payload that no SIGNED_BY line can declare: an approval, or a piece of evidence. */
+struct dsdn_listed_signature {
+    const uint8_t *key, *signature; /* in the payload */
+    uint8_t digest[32];
+    uint8_t verdict; /* enum dsdn_embedded_verdict; the engine sets it */
+};
+#define DSDN_EVIDENCE_SIGNATURES 2u
+
 #define DSDN_LOOKED 288u
 
 /* What a reducer sees besides the state and its event: protocol.md, section 6.  Nothing else may influence
@@ -75,6 +83,8 @@ struct dsdn_context {
     /* Likewise: what they found out about the next events of a kind, to make the hashes of several side by side. */
     uint64_t looked[DSDN_LOOKED];
     uint64_t bundle_ordinal; /* ordinal of the first event of this bundle */
+    const struct dsdn_listed_signature *listed; /* those of the batch, in its order */
+    uint32_t listed_cnt;
 };
 
 /* An embedded signature as a SIGNED_BY line declares it. */
@@ -128,7 +138,7 @@ struct dsdn_reducer {
     bool (*prepare)(struct dsdn_op *op, const struct dsdn_hash_key *key, uint32_t *reserve);
     /* Reduce an event that `prepare` found canonical: the bytes are not checked again. */
     dsdn_outcome (*apply)(struct dsdn_context *c, const uint8_t *payload, uint32_t len, uint8_t version);
-    /* The SIGNED_BY line; NULL: none.  False: the payload is not canonical. */
+    /* The SIGNED_BY line; NULL: none.  False: the payload is not canonical, or leaves the signature out. */
     bool (*embedded)(const uint8_t *payload, uint32_t len, uint8_t version, struct dsdn_embedded *out);
     uint32_t gas; /* the GAS line */
     uint8_t duty; /* enum dsdn_gas_duty */
@@ -240,6 +250,9 @@ struct dsdn_catalogue {
      * the replay with UPGRADE_REQUIRED, instead of making the batch invalid. */
     bool loaded;
     const struct dsdn_invariant *invariants; /* in the order in which they are checked, ended by a NULL name; NULL: none */
+    /* Writes the signatures that the reducer of a canonical event may pass to dsdn_signature_valid, in the order of the payload, and
+     * returns how many.  Workers verify them ahead.  It runs on any thread, and affects only speed.  NULL: none. */
+    uint32_t (*evidence)(const uint8_t genesis[32], const struct dsdn_op *op, struct dsdn_listed_signature out[DSDN_EVIDENCE_SIGNATURES]);
 };
 
 /* dsdn_catalogue_version: UPGRADE_REQUIRED when this program does not know a protocol version.  Versions are known by
@@ -350,6 +363,9 @@ int dsdn_embedded_message(const struct dsdn_event_desc *desc, uint8_t version, c
 size_t dsdn_embedded_text(const struct dsdn_event_desc *desc, uint8_t version, const char *field,
                           const uint8_t genesis[32], const uint8_t author[32], uint64_t nonce, const uint8_t *payload,
                           uint32_t len, uint8_t *out, size_t cap);
+
+/* dsdn_approvals_valid is dsdn_embedded_valid for each of the first `cnt` entries of the event's field `approvals`. */
+bool dsdn_approvals_valid(const struct dsdn_context *c, const struct dsdn_list *approvals, uint32_t cnt);
 
 /* dsdn_founders_agree: the author and the approvals (LIST(approval, ...), sorted, each verified) are at least
  * founder_m distinct founders.  OK, NOT_AUTHORISED or BAD_SIGNATURE. */

@@ -93,6 +93,7 @@ __attribute__((pure)) bool dsdn_text_valid(const uint8_t *bytes, size_t len); /*
             !DSDN_EV(_decode_, id)(payload, payload + len, version, &e))                                     \
             return false;
 #define SIGNED_BY(field_name, signer)                                                                        \
+        if (!e.field_name) return false;                                                                     \
         *out = (struct dsdn_embedded){#field_name, e.signer, e.field_name};
 #define END_EVENT(id)                                                                                        \
         (void)out;                                                                                           \

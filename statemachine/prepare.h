@@ -44,6 +44,8 @@ struct dsdn_prepared {
     const struct dsdn_catalogue *catalogue;       /* the one that dsdn_prepare was given */
     struct dsdn_hint *hints;                      /* room for the hints of hint_cap ops */
     uint32_t hint_cap;
+    struct dsdn_listed_signature *listed;         /* approvals and evidence to verify ahead (statemachine/listed.h) */
+    uint32_t listed_cnt, listed_cap;
 };
 
 void dsdn_prepared_free(struct dsdn_prepared *p);
@@ -65,7 +67,7 @@ void dsdn_prepare_hints(struct dsdn_prepared *const *batches, uint32_t cnt);
 
 /* dsdn_prepared_signatures is how many numbers the signatures of a batch have: 0 is the batch's own, 1 + i
  * that of bundle i (those of kind 0 have none), and those inside payloads follow in the order of
- * p->embedded. */
+ * p->embedded and then p->listed. */
 uint32_t dsdn_prepared_signatures(const struct dsdn_prepared *p);
 
 /* dsdn_prepare_verify verifies signatures [from, to) side by side.  SIGNATURE names the first of batch or
