@@ -21,12 +21,9 @@ int derivation_open(struct derivation *d, const struct audit_options *o, unsigne
 {
     d->options = o;
     int rc = options_place("from", o->from, from_kinds, &d->from, error);
-    if (!rc) rc = options_place("to", o->to, PLACE_SEQUENCE | PLACE_HEIGHT, &d->to, error);
+    if (!rc) rc = options_place("to", o->to, PLACES_TO, &d->to, error);
     if (!rc) rc = input_open(&d->input, o->arguments.items[o->arguments.cnt - 1], o, error);
-    if (!rc) rc = input_place(&d->input, &d->from, false, error);
-    if (!rc) rc = input_place(&d->input, &d->to, true, error);
-    if (!rc && d->from.kind == PLACE_SEQUENCE && d->to.kind == PLACE_SEQUENCE && d->from.number > d->to.number)
-        rc = dsdn_fail(error, DSDN_E_USAGE, "--from is after --to");
+    if (!rc) rc = input_range(&d->input, &d->from, &d->to, error);
     return rc ? rc : read_settled(d, error);
 }
 
@@ -120,7 +117,7 @@ static int print(struct printing *p, const struct audit_options *o, struct dsdn_
     struct dsdn_audit_tip tip;
     struct dsdn_text text;
     int rc = read_types(o, &p->types, error);
-    if (!rc) rc = derivation_open(d, o, PLACE_GENESIS | PLACE_SEQUENCE | PLACE_HEIGHT | PLACE_CHECKPOINT, error);
+    if (!rc) rc = derivation_open(d, o, PLACES_FROM, error);
     uint64_t first = d->from.kind == PLACE_SEQUENCE ? d->from.number : 0;
     if (!rc) rc = derivation_begin(d, first, error);
     if (rc) return rc;
@@ -133,7 +130,16 @@ static int print(struct printing *p, const struct audit_options *o, struct dsdn_
     rc = dsdn_text_status(&text, error);
     if (!rc && !o->types) rc = put(o, text.bytes, text.len, error);
     dsdn_text_free(&text);
-    return rc ? rc : derivation_run(d, &tip, d->settled, print_line, error);
+    if (!rc) rc = derivation_run(d, &tip, d->settled, print_line, error);
+    if (rc) return rc;
+    const uint64_t next = session_next(&d->session);
+    if (next >= d->settled && d->to.kind == PLACE_SEQUENCE && next <= d->to.number)
+        fprintf(o->err, "dsdn-replay: warning: the records end before --to, because batch %llu is not final yet\n", (unsigned long long)next);
+    else if (next == d->first && (o->from || o->to))
+        fprintf(o->err, "dsdn-replay: warning: the range contains no batches\n");
+    else
+        input_warn_unless_covered(&d->input, d->first, next);
+    return DSDN_OK;
 }
 
 int audit_audit(const struct audit_options *o, struct dsdn_error *error)

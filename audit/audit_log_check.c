@@ -181,7 +181,7 @@ static int verdict(struct check *c, struct dsdn_error *error)
                          (unsigned long long)next, (unsigned long long)c->matched + 2);
     if (d->options->validator && !c->entries)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the records match, but the log has no entry by which this validator commits to them");
-    return DSDN_OK;
+    return input_covers(&c->derivation.input, d->first, next, error);
 }
 
 static void json_line(struct dsdn_text *t, const char *key, const struct kept *k)

@@ -339,7 +339,7 @@ static int work(struct bisection *b, struct dsdn_error *error)
     const struct audit_options *o = b->options;
     struct place to;
     struct half *h = b->halves;
-    int rc = options_place("to", o->to, PLACE_SEQUENCE, &to, error);
+    int rc = options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME, &to, error);
     for (int i = 0; !rc && i < 2; i++) rc = half_open(&h[i], o->arguments.items[i], o, error);
     if (rc) return rc;
     if (!dsdn_equal32(h[0].input.genesis.hash, h[1].input.genesis.hash))
@@ -352,7 +352,9 @@ static int work(struct bisection *b, struct dsdn_error *error)
         const struct dsdn_source *s = h[i].input.source;
         ends[i] = s->first + s->count - 1;
         if (s->first > b->first) b->first = s->first;
-        if (to.kind == PLACE_SEQUENCE && to.number < ends[i]) ends[i] = to.number;
+        struct place last = to;
+        if ((rc = input_place(&h[i].input, &last, true, error))) return rc;
+        if (last.kind == PLACE_SEQUENCE && last.number < ends[i]) ends[i] = last.number;
     }
     b->last = ends[0] < ends[1] ? ends[0] : ends[1];
     b->longer = ends[0] != ends[1];
@@ -363,6 +365,7 @@ static int work(struct bisection *b, struct dsdn_error *error)
     if (!rc && b->parts && b->first && b->found == b->first) rc = look_before_first(b, error);
     if (!rc && !b->parts && !b->roots) rc = read_whole(b, error);
     if (!rc) rc = report(b, error);
+    if (!rc && !b->parts && !b->longer) rc = input_covers(&h[0].input, b->first, b->last + 1, error);
     if (rc || (!b->parts && !b->longer)) return rc;
     const char *where = !b->earlier ? "at" : b->roots ? "at or before" : "before";
     int code = b->roots ? DSDN_E_ROOT : DSDN_E_CHAIN;

@@ -311,14 +311,16 @@ static int work(struct comparison *c, struct dsdn_error *error)
     if (strcmp(c->a.catalogue->name, c->b.catalogue->name) != 0)
         return dsdn_fail(error, DSDN_E_CATALOGUE, "the modules have different catalogues, %s and %s",
                          c->a.catalogue->name, c->b.catalogue->name);
-    int rc = options_place("to", o->to, PLACE_SEQUENCE, &to, error);
+    int rc = options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME, &to, error);
     if (!rc) rc = input_open(&c->input, o->arguments.items[0], o, error);
+    if (!rc) rc = input_place(&c->input, &to, true, error);
     if (!rc) rc = begin(c, &c->a, &roots[0], error);
     if (!rc) rc = begin(c, &c->b, &roots[1], error);
     if (!rc && !dsdn_equal32(roots[0].state, roots[1].state)) c->what = GENESIS;
     if (!rc) rc = compare_log(c, to.kind == PLACE_SEQUENCE ? to.number : UINT64_MAX, error);
     if (!rc) rc = report(c, error);
-    if (rc || c->what == SAME) return rc;
+    if (rc) return rc;
+    if (c->what == SAME) return input_covers(&c->input, c->a.session.begin, session_next(&c->a.session), error);
     rc = dsdn_fail(error, DSDN_E_ROOT, "the second module would change this history");
     return dsdn_error_in(error, c->sequence), rc;
 }

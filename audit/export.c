@@ -83,7 +83,8 @@ static uint32_t count_events(const struct dsdn_batch *batch, int *rc, struct dsd
         *rc = dsdn_bundle_next(batch->bytes, &p, end, &bundle, error);
         if (!*rc) events += bundle.event_count;
     }
-    if (!*rc && p != end) *rc = dsdn_fail(error, DSDN_E_MALFORMED, "unexpected bytes after the last transaction");
+    if (!*rc && p != end)
+        *rc = dsdn_fail(error, DSDN_E_MALFORMED, "unexpected bytes after the last transaction");
     return events;
 }
 
@@ -99,11 +100,6 @@ static int next_batch(struct copy *c, struct dsdn_record *record, struct dsdn_ba
     if (!rc) return DSDN_OK;
     dsdn_error_in(error, record->sequence);
     return dsdn_error_at(error, record->file, record->offset), rc;
-}
-
-static bool past_end(const struct copy *c, const struct dsdn_record *record, const struct dsdn_batch *batch)
-{
-    return record->sequence >= c->end || (c->to.kind == PLACE_TIME && batch->header.time_ms > c->to.number);
 }
 
 static int not_there(struct copy *c, uint64_t sequence, struct dsdn_error *error)
@@ -208,7 +204,7 @@ static int copy_log(struct copy *c, struct dsdn_error *error)
     while (!rc) {
         rc = next_batch(c, &record, &batch, &events, error);
         if (rc == DSDN_E_AGAIN) return takes_blobs(c) ? copy_blobs(c, UINT64_MAX, error) : DSDN_OK;
-        if (rc || past_end(c, &record, &batch)) return rc;
+        if (rc || record.sequence >= c->end) return rc;
         if (!c->opened) rc = open_output(c, batch.header.prev, event, error);
         if (!rc) rc = check_chain(c, &batch, error);
         if (!rc) rc = copy_blobs_of(c, &record, error);
@@ -232,10 +228,13 @@ static int copy_kept_proofs(struct copy *c, struct dsdn_error *error)
     struct proof_stream *stream = NULL;
     struct stored_proof p;
     char dir[INPUT_DIR_MAX];
-    if (!c->out.archive || c->from.kind > PLACE_GENESIS || c->options->to || !input_proofs_dir(&c->input, dir)) return DSDN_OK;
+    if (!c->out.archive || c->from.kind > PLACE_GENESIS || c->options->to ||
+        !input_proofs_dir(&c->input, dir))
+        return DSDN_OK;
     int rc = store_stream_open(dir, start, 0, &stream, error);
     if (rc) return rc;
-    progress_start(&c->progress, c->options, "copying proofs", stream->last >= start ? stream->last + 1 - start : 0);
+    progress_start(&c->progress, c->options, "copying proofs",
+                   stream->last >= start ? stream->last + 1 - start : 0);
     while (!rc && !(rc = stream->ops->next(stream, &p, error)) && (c->proofs || p.height <= start)) {
         rc = archive_keep_proof(c->out.archive, &p, error);
         progress_at(&c->progress, ++c->proofs, c->out.events);
@@ -256,6 +255,7 @@ static int export_log(struct copy *c, struct dsdn_error *error)
     if (!rc && c->end != UINT64_MAX && c->out.next < c->end) rc = not_there(c, c->end - 1, error);
     bool keep = rc == DSDN_E_INTERRUPTED && c->out.archive && !c->out.spool.target;
     rc = log_output_close(&c->out, rc, keep, error);
+    if (!rc) input_warn_unless_covered(&c->input, c->first, c->out.next);
     if (keep) {
         char command[8192];
         options_resume(c->options, command, sizeof command);
@@ -265,7 +265,8 @@ static int export_log(struct copy *c, struct dsdn_error *error)
         fprintf(c->options->err, "%s: batches %llu to %llu\n", c->out.path, (unsigned long long)c->first,
                 (unsigned long long)c->out.next - 1);
     if (!rc && c->proofs && !c->options->quiet)
-        fprintf(c->options->err, "%s: Celestia proofs of %s\n", c->out.path, COUNTED(c->proofs, "height", "heights"));
+        fprintf(c->options->err, "%s: Celestia proofs of %s\n", c->out.path,
+                COUNTED(c->proofs, "height", "heights"));
     return rc;
 }
 
@@ -298,7 +299,9 @@ static int export_events(struct copy *c, struct output *out, struct dsdn_prepare
         memcpy(c->prev, p->batch.hash, 32);
         progress_at(&c->progress, next + 1, *ordinal);
     }
-    return rc ? rc : dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; nothing was saved, so run the command again");
+    return rc ? rc
+              : dsdn_fail(error, DSDN_E_INTERRUPTED,
+                          "interrupted; nothing was saved, so run the command again");
 }
 
 static int export_bench(struct copy *c, struct dsdn_error *error)
@@ -308,8 +311,9 @@ static int export_bench(struct copy *c, struct dsdn_error *error)
     struct output out;
     uint64_t ordinal = 0;
     if (c->from.kind || c->to.kind)
-        return dsdn_fail(error, DSDN_E_USAGE, "--from and --to cannot be used for a bench file, which contains the "
-                                              "whole log");
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "--from and --to cannot be used for a bench file, which contains the "
+                         "whole log");
     int rc = neutral_export_header(&c->input.genesis, header, error);
     if (!rc) rc = output_open(&out, c->options->out, c->options->output, c->options->force, error);
     if (rc) return rc;
@@ -334,21 +338,17 @@ static bool ends_in(const char *text, const char *end)
 int audit_export(const struct audit_options *o, struct dsdn_error *error)
 {
     struct copy c = {.options = o, .end = UINT64_MAX};
-    if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "export requires -o ARCHIVE, -o DIR/ or -o FILE.bin");
-    int rc = options_place("from", o->from, PLACE_SEQUENCE | PLACE_GENESIS | PLACE_HEIGHT | PLACE_CHECKPOINT, &c.from, error);
-    if (!rc) rc = options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &c.to, error);
+    if (!o->output)
+        return dsdn_fail(error, DSDN_E_USAGE, "export requires -o ARCHIVE, -o DIR/ or -o FILE.bin");
+    int rc = options_place("from", o->from, PLACES_FROM, &c.from, error);
+    if (!rc) rc = options_place("to", o->to, PLACES_TO, &c.to, error);
     if (!rc) rc = input_open(&c.input, o->arguments.items[0], o, error);
     if (rc) return rc;
     rc = checkpoint_place(&c.input, &c.from, error);
-    if (!rc) rc = input_place(&c.input, &c.from, false, error);
-    if (!rc) rc = input_place(&c.input, &c.to, true, error);
-    if (!rc && c.input.kind != INPUT_STREAM) {
-        rc = dsdn_source_seek(c.input.source, c.input.source->first, error);
-        if (rc == DSDN_E_NOT_FOUND) rc = DSDN_OK; /* no batches: said below */
-    }
+    if (!rc) rc = input_range(&c.input, &c.from, &c.to, error);
+    if (rc == DSDN_E_INCOMPLETE)
+        rc = dsdn_fail(error, rc, "there is nothing to export: the range contains no batches");
     if (!rc && c.to.kind == PLACE_SEQUENCE) c.end = c.to.number + 1;
-    if (!rc && c.from.kind == PLACE_SEQUENCE && c.from.number >= c.end)
-        rc = dsdn_fail(error, DSDN_E_USAGE, "--from is after --to");
     if (rc) {
         input_close(&c.input);
         return rc;

@@ -14,6 +14,7 @@ static inline void warn_ignored(const struct audit_options *o, const char *optio
 static inline void warn_source_options(const struct audit_options *o)
 {
     if (o->from) warn_ignored(o, "--from", "this command");
+    if (o->at) warn_ignored(o, "--at", "this command");
     if (o->genesis) warn_ignored(o, "--genesis", "this command");
     if (o->trusted_header) warn_ignored(o, "--trusted-header", "this command");
     if (o->trusted_state) warn_ignored(o, "--trusted-state", "this command");

@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-#define TEXT_MAX  ((size_t)8 << 20) /* JSON of one event: a payload of 512 KiB as hex, and room */
+#define TEXT_MAX ((size_t)8 << 20) /* JSON of one event: a payload of 512 KiB as hex, and room */
 
 struct listing {
     const struct audit_options *options;
@@ -19,7 +19,7 @@ struct listing {
     struct event_filter filter;
     struct dsdn_text text; /* of the cells of an event */
     uint64_t first, seen;
-    bool any; /* a batch of the span */
+    uint64_t listed, next; /* how many batches of the range were listed, and the one after them */
 };
 
 static int show(struct listing *l, const struct shown *e, struct dsdn_error *error)
@@ -38,13 +38,15 @@ static int show(struct listing *l, const struct shown *e, struct dsdn_error *err
     return rc ? rc : ended;
 }
 
-static int show_batch(struct listing *l, const struct dsdn_prepared *p, uint64_t ordinal, struct dsdn_error *error)
+static int show_batch(struct listing *l, const struct dsdn_prepared *p, uint64_t ordinal,
+                      struct dsdn_error *error)
 {
     uint64_t sequence = p->batch.header.sequence;
     struct shown e;
     int rc = DSDN_OK;
     l->seen += p->op_cnt;
-    l->any |= sequence >= l->first;
+    l->listed += sequence >= l->first;
+    l->next = sequence + 1;
     progress_at(&l->progress, sequence + 1 - l->session.begin, l->seen);
     for (uint32_t op = 0; !rc && op < p->op_cnt && sequence >= l->first; op++) {
         event_show(&e, l->input.catalogue, p, op, ordinal);
@@ -95,12 +97,12 @@ static int list_replayed(struct listing *l, uint64_t end, struct dsdn_error *err
 static int list_cached(struct listing *l, struct cache *cache, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
-    for (uint64_t next = l->first > cache_begin(cache) ? l->first : cache_begin(cache); !rc && next < cache_end(cache); next++) {
+    for (uint64_t next = l->first > cache_begin(cache) ? l->first : cache_begin(cache);
+         !rc && next < cache_end(cache); next++) {
         const struct dsdn_prepared *p;
         uint64_t ordinal;
         rc = cache_batch(cache, next, &p, &ordinal, error);
-        if (rc || (l->to.kind == PLACE_TIME && l->to.number && p->batch.header.time_ms > l->to.number)) break;
-        rc = show_batch(l, p, ordinal, error);
+        if (!rc) rc = show_batch(l, p, ordinal, error);
     }
     return rc;
 }
@@ -117,7 +119,7 @@ static int list_events(struct listing *l, struct dsdn_error *error)
     struct cache *cache = l->options->follow ? NULL : cache_open(&l->input, &need);
     int rc = cache ? list_cached(l, cache, error) : list_replayed(l, end, error);
     cache_close(cache);
-    if (!rc && !l->any && (l->options->from || l->options->to))
+    if (!rc && !l->listed && (l->options->from || l->options->to))
         rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the range contains no batches");
     return rc;
 }
@@ -126,15 +128,11 @@ static int list(struct listing *l, struct dsdn_error *error)
 {
     const struct audit_options *o = l->options;
     bool people = l->format == FORMAT_TABLE;
-    int rc = options_place("from", o->from, PLACE_GENESIS | PLACE_SEQUENCE | PLACE_CHECKPOINT | PLACE_HEIGHT,
-                           &l->from, error);
-    if (!rc) rc = options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &l->to, error);
+    int rc = options_place("from", o->from, PLACES_FROM, &l->from, error);
+    if (!rc) rc = options_place("to", o->to, PLACES_TO, &l->to, error);
     if (!rc) rc = input_open(&l->input, o->arguments.items[0], o, error);
     if (!rc && o->follow) rc = input_grows(&l->input, o, error);
-    if (!rc) rc = input_place(&l->input, &l->from, false, error);
-    if (!rc) rc = input_place(&l->input, &l->to, true, error);
-    if (!rc && l->from.kind == PLACE_SEQUENCE && l->to.kind == PLACE_SEQUENCE && l->from.number > l->to.number)
-        rc = dsdn_fail(error, DSDN_E_USAGE, "--from is after --to");
+    if (!rc) rc = input_range(&l->input, &l->from, &l->to, error);
     if (!rc && o->where) rc = compile(l, error);
     if (rc) return rc;
     uint64_t count = l->input.source->count;
@@ -142,12 +140,15 @@ static int list(struct listing *l, struct dsdn_error *error)
     if (output_is_standard(o->output))
         l->progress.options = o->force_progress ? l->progress.options : NULL; /* lines would mix */
     if (!rc)
-        rc = records_open(&l->records, o->out, o->output, o->force, l->format, "events", people ? event_table_fields : event_fields,
+        rc = records_open(&l->records, o->out, o->output, o->force, l->format, "events",
+                          people ? event_table_fields : event_fields,
                           people ? EVENT_TABLE_FIELDS : EVENT_FIELDS, error);
     if (rc) return rc;
     rc = list_events(l, error);
     progress_hide(&l->progress);
-    return records_close(&l->records, rc, error);
+    rc = records_close(&l->records, rc, error);
+    if (!rc) input_warn_unless_covered(&l->input, l->next - l->listed, l->next);
+    return rc;
 }
 
 int audit_inspect(const struct audit_options *options, struct dsdn_error *error)

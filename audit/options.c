@@ -4,7 +4,12 @@
 #include "log/text/number.h"
 #include "log/typed.h"
 
+#include <strings.h>
 #include <unistd.h>
+
+#define DIGITS "0123456789"
+
+enum { DATE_LEN = 10, SECONDS_LEN = 19, DAY_MS = 86400000 };
 
 static void write_command(const struct audit_options *options, const char *suffix, char *out, size_t cap)
 {
@@ -29,6 +34,41 @@ int options_hex32(const char *name, const char *text, uint8_t out[32], struct ds
     return dsdn_typed_hex(what, text, strlen(text), out, 32, error);
 }
 
+/* Nothing, Z, UTC, +07, +0700 or +07:00. */
+static bool read_zone(const char *text, int64_t *ahead_ms)
+{
+    char clock[32];
+    uint64_t ms = 0;
+    text += *text == ' ';
+    *ahead_ms = 0;
+    if (!*text || strcasecmp(text, "Z") == 0 || strcasecmp(text, "UTC") == 0) return true;
+    if ((*text != '+' && *text != '-') || strspn(text + 1, DIGITS) < 2) return false;
+    const char *minutes = !text[3] ? "00" : text + 3 + (text[3] == ':');
+    snprintf(clock, sizeof clock, "1970-01-01T%.2s:%.2s", text + 1, minutes);
+    if (strlen(minutes) != 2 || !dsdn_typed_time(clock, &ms)) return false;
+    *ahead_ms = *text == '+' ? (int64_t)ms : -(int64_t)ms;
+    return true;
+}
+
+/* A date, which stands for `into_day_ms` after its midnight, or a time of ISO 8601. */
+static bool read_time(const char *text, uint64_t into_day_ms, uint64_t *ms)
+{
+    char plain[SECONDS_LEN + 1] = "";
+    int64_t ahead_ms;
+    if (strlen(text) <= DATE_LEN + 1) return dsdn_typed_time(text, ms) && (*ms += into_day_ms, true);
+    const size_t len = DATE_LEN + 1 + strspn(text + DATE_LEN + 1, DIGITS ":");
+    if (len > SECONDS_LEN || !strchr("Tt ", text[DATE_LEN])) return false;
+    memcpy(plain, text, len);
+    plain[DATE_LEN] = 'T';
+    if (!dsdn_typed_time(plain, ms)) return false;
+    text += len;
+    if (len == SECONDS_LEN && (*text == '.' || *text == ',') && strspn(text + 1, DIGITS))
+        for (uint64_t unit = 100; *++text >= '0' && *text <= '9'; unit /= 10) *ms += unit * (uint64_t)(*text - '0');
+    if (!read_zone(text, &ahead_ms) || ahead_ms > (int64_t)*ms) return false;
+    *ms -= (uint64_t)ahead_ms;
+    return true;
+}
+
 int options_place(const char *name, const char *text, unsigned allowed, struct place *place,
                   struct dsdn_error *error)
 {
@@ -39,10 +79,12 @@ int options_place(const char *name, const char *text, unsigned allowed, struct p
                  {PLACE_TIP, "tip", "tip"},
                  {PLACE_SEQUENCE, "seq:", "seq:N"},
                  {PLACE_HEIGHT, "height:", "height:N"},
-                 {PLACE_TIME, "time:", "time:2023-11-14T22:13:21Z or time:MILLISECONDS"},
+                 {PLACE_TIME, "", "a date (2026-03-01) or a time (2026-03-01T14:30+07:00)"},
+                 {PLACE_TIME, "time:", "time:MILLISECONDS"},
                  {PLACE_CHECKPOINT, "checkpoint:", "checkpoint:FILE"}};
     char forms[192] = "";
     size_t len = 0;
+    const bool starts = strcmp(name, "from") == 0;
     *place = (struct place){PLACE_NONE, 0, NULL};
     if (!text) return DSDN_OK;
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
@@ -53,11 +95,11 @@ int options_place(const char *name, const char *text, unsigned allowed, struct p
         const char *rest = text + prefix;
         bool good = kinds[i].kind & (PLACE_GENESIS | PLACE_TIP) ? !*rest
                     : kinds[i].kind == PLACE_CHECKPOINT         ? *rest != 0
-                                                                : text_number(rest, &place->number);
-        if (!good && kinds[i].kind == PLACE_TIME) good = dsdn_typed_time(rest, &place->number);
+                                                                : prefix && text_number(rest, &place->number);
+        if (!good && kinds[i].kind == PLACE_TIME) good = read_time(rest, prefix || starts ? 0 : DAY_MS - 1, &place->number);
         /* The largest sequence is kept free: spans end at sequence + 1. */
         if (!good || (kinds[i].kind != PLACE_CHECKPOINT && place->number == UINT64_MAX)) continue;
-        if (kinds[i].kind == PLACE_TIME && !place->number)
+        if (kinds[i].kind == PLACE_TIME && !place->number && !starts)
             place->number = 1; /* as early; 0 is no end at all */
         place->kind = kinds[i].kind;
         place->path = rest;

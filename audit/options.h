@@ -103,7 +103,13 @@ struct place {
     const char *path; /* of the checkpoint */
 };
 
-/* options_place reads a place of one of the kinds in the mask `allowed`; text NULL is NONE. */
+/* What the three options usually allow. */
+#define PLACES_FROM (PLACE_GENESIS | PLACE_SEQUENCE | PLACE_CHECKPOINT | PLACE_TIME | PLACE_HEIGHT)
+#define PLACES_TO   (PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT)
+#define PLACES_AT   (PLACE_SEQUENCE | PLACE_TIME | PLACE_TIP)
+
+/* options_place reads a place of one of the kinds in the mask `allowed`; text NULL is NONE.  A bare date is the first
+ * millisecond of that UTC day if `name` is "from", and otherwise its last. */
 int options_place(const char *name, const char *text, unsigned allowed, struct place *place,
                   struct dsdn_error *error);
 

@@ -49,7 +49,6 @@ static int read_fraction(const char *name, const char *text, uint32_t *fraction,
 static int read_options(struct sample *s, struct dsdn_error *error)
 {
     const struct audit_options *o = s->options;
-    struct place from, to;
     if (o->sample && o->confidence)
         return dsdn_fail(error, DSDN_E_USAGE, "--sample and --confidence both set the size of the sample; give only one");
     if (!o->verify || (!o->sample && !o->confidence))
@@ -64,9 +63,16 @@ static int read_options(struct sample *s, struct dsdn_error *error)
     s->of = OF_DEFAULT;
     int rc = read_fraction("of", o->of, &s->of, error);
     if (!rc) rc = read_fraction("confidence", o->confidence, &s->confidence, error);
-    if (!rc) rc = options_place("from", o->from, PLACE_GENESIS | PLACE_SEQUENCE, &from, error);
-    if (!rc) rc = options_place("to", o->to, PLACE_SEQUENCE, &to, error);
-    if (!rc && o->expect_root) rc = options_hex32("expect-root", o->expect_root, s->expected, error);
+    return rc || !o->expect_root ? rc : options_hex32("expect-root", o->expect_root, s->expected, error);
+}
+
+static int find_range(struct sample *s, struct dsdn_error *error)
+{
+    struct place from, to;
+    int rc = options_place("from", s->options->from, PLACE_GENESIS | PLACE_SEQUENCE | PLACE_TIME, &from, error);
+    if (!rc) rc = options_place("to", s->options->to, PLACE_SEQUENCE | PLACE_TIME, &to, error);
+    if (!rc) rc = input_place(&s->input, &from, false, error);
+    if (!rc) rc = input_place(&s->input, &to, true, error);
     if (rc) return rc;
     s->from = from.number;
     s->end = to.kind == PLACE_SEQUENCE ? to.number + 1 : UINT64_MAX;
@@ -89,6 +95,7 @@ static int open_source(struct sample *s, struct audit_options *reading, struct d
     int len = o->checkpoints ? snprintf(s->dir, sizeof s->dir, "%s", o->checkpoints)
                              : snprintf(s->dir, sizeof s->dir, "%s/checkpoints", s->input.dir);
     if ((size_t)len >= sizeof s->dir) return dsdn_fail(error, DSDN_E_USAGE, "--checkpoints is too long");
+    if ((rc = find_range(s, error))) return rc;
     const struct dsdn_source *source = s->input.source;
     uint64_t end = source->first + source->count;
     if (s->end == UINT64_MAX) s->end = end;

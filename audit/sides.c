@@ -23,9 +23,10 @@ int event_place_read(const char *option, const char *text, struct event_place *p
         p = end + (*end == '.');
     }
     if (!*text || !good || *p || numbers[0] >= UINT64_MAX - 1)
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "--%s expects an event position as `inspect` shows it, such as 32.0.1, not \"%.80s\"",
-                         option, text);
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "--%s expects an event position as `inspect` shows it, such as 32.0.1, not \"%.80s\"", option,
+            text);
     *place = (struct event_place){numbers[0], (uint32_t)numbers[1], (uint32_t)numbers[2]};
     return DSDN_OK;
 }
@@ -71,31 +72,48 @@ static void leave_out(struct side *s)
 
 /* ---- one side -------------------------------------------------------------------------------- */
 
+/* A file may be named like backup@2026-03-01. */
+static bool is_place(const char *argument, const char *suffix)
+{
+    struct place time;
+    if (strncmp(suffix, "seq:", 4) == 0) return true;
+    return !options_place("at", suffix, PLACE_TIME, &time, NULL) && !is_regular(argument) &&
+           !is_directory(argument);
+}
+
 int side_open_input(struct side *s, const struct audit_options *o, uint64_t end, struct dsdn_error *error)
 {
-    struct place place = {0};
+    struct place ends[2] = {0};
     size_t len = strlen(s->argument);
     const char *at = strrchr(s->argument, '@');
-    int rc = DSDN_OK;
+    int rc = options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME, &ends[0], error);
     s->end = end;
-    if (at && strncmp(at, "@seq:", 5) == 0) {
-        rc = options_place("at", at + 1, PLACE_SEQUENCE, &place, error);
+    if (!rc && at && is_place(s->argument, at + 1)) {
+        rc = options_place("at", at + 1, PLACE_SEQUENCE | PLACE_TIME, &ends[1], error);
         len = (size_t)(at - s->argument);
-        if (!rc && place.number + 1 < end) s->end = place.number + 1;
     }
     if (!rc && len >= sizeof s->name) rc = dsdn_fail(error, DSDN_E_USAGE, "the source name is too long");
     if (rc) return rc;
     memcpy(s->name, s->argument, len);
     s->name[len] = 0;
-    return input_open(&s->input, s->name, o, error);
+    rc = input_open(&s->input, s->name, o, error);
+    for (size_t i = 0; !rc && i < 2; i++) {
+        rc = input_place(&s->input, &ends[i], true, error);
+        if (rc)
+            input_close(&s->input);
+        else if (ends[i].kind && ends[i].number < s->end)
+            s->end = ends[i].number + 1;
+    }
+    return rc;
 }
 
-int side_open(struct side *s, const struct audit_options *o, uint64_t end, struct dsdn_error *error)
+int side_open(struct side *s, const struct audit_options *o, struct dsdn_error *error)
 {
     struct conditions conditions = conditions_make(o);
     conditions.fingerprint = true;
-    int rc = side_open_input(s, o, end, error);
-    return rc ? rc : session_begin(&s->session, &s->input, &conditions, NULL, 0, error);
+    int rc = side_open_input(s, o, UINT64_MAX, error);
+    if (!rc) rc = session_begin(&s->session, &s->input, &conditions, NULL, 0, error);
+    return rc ? rc : session_reaches(&s->session, s->end, error);
 }
 
 void side_close(struct side *s)

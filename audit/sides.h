@@ -38,10 +38,9 @@ struct side {
     uint64_t left_out;     /* so far */
 };
 
-/* side_open opens SOURCE or SOURCE@seq:N and stands before its first batch; `end`: stop before this sequence.
- */
-int side_open(struct side *s, const struct audit_options *o, uint64_t end, struct dsdn_error *error);
-/* side_open_input leaves it to the caller to begin the session. */
+/* side_open opens SOURCE, SOURCE@seq:N or SOURCE@TIME, and stands before its first batch.  It ends there or at --to. */
+int side_open(struct side *s, const struct audit_options *o, struct dsdn_error *error);
+/* side_open_input leaves it to the caller to begin the session; `end`: also stop before this sequence. */
 int side_open_input(struct side *s, const struct audit_options *o, uint64_t end, struct dsdn_error *error);
 void side_close(struct side *s);
 

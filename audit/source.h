@@ -42,8 +42,9 @@ struct input {
     bool continued, bookmarked;   /* has found an interrupted run's follower there, has left its own */
 };
 
-/* A derivation computes a log again from whatever ordered it, and verifies that.  It creates the log in `directory`, which is
- * empty; the batches need no certificates.  input_add_derivation makes PREFIX + argument a source, whose assurance is canonical. */
+/* A derivation computes a log again from whatever ordered it, and verifies that.  It creates the log in
+ * `directory`, which is empty; the batches need no certificates.  input_add_derivation makes PREFIX +
+ * argument a source, whose assurance is canonical. */
 typedef int input_derivation(const char *argument, const char *directory, struct dsdn_error *error);
 void input_add_derivation(const char *prefix, input_derivation *derive);
 
@@ -60,11 +61,12 @@ int input_open_watched(struct input *in, const char *argument, const struct audi
 void input_drop_followed(struct input *in);
 void input_close(struct input *in);
 
-/* input_log_dir finds the log directory in a daemon's data directory, a client's home or the directory of `dsdn dev`.
- * Any other name is returned as it is. */
+/* input_log_dir finds the log directory in a daemon's data directory, a client's home or the directory of
+ * `dsdn dev`. Any other name is returned as it is. */
 void input_log_dir(const char *name, char dir[INPUT_DIR_MAX]);
 
-/* input_proofs_dir finds the Celestia proofs beside such a log.  False: there are none, or the log directory itself was named. */
+/* input_proofs_dir finds the Celestia proofs beside such a log.  False: there are none, or the log directory
+ * itself was named. */
 bool input_proofs_dir(const struct input *in, char dir[INPUT_DIR_MAX]);
 
 /* input_grows: USAGE for a source that --follow cannot wait for.  input_more waits a moment and looks for
@@ -80,12 +82,23 @@ int input_check(struct input *in, struct dsdn_error *error);
 /* input_batch_hash reads one batch for its hash.  The source stands anywhere afterwards. */
 int input_batch_hash(struct input *in, uint64_t sequence, uint8_t hash[32], struct dsdn_error *error);
 
-/* input_height finds the first batch whose da_origin is at `height` or above.  NOT_FOUND when there is none;
- * USAGE for a stream.  The source stands anywhere afterwards. */
-int input_height(struct input *in, uint64_t height, uint64_t *sequence, struct dsdn_error *error);
+/* ---- place.c ---- */
 
-/* input_place turns height:N into the sequence it stands for: of --from the first batch at N or above, of
- * --to the last one at N or below (DA layers: that height N leads to).  Other places stay as they are. */
+/* input_place turns a time or a height into a sequence: the first batch at or after it, or with `end` the
+ * last one at or before it (DA layers: that the height leads to).  Other places stay as they are, and so does
+ * a time that --follow has yet to reach.  It fails if there is no such batch, and with INCOMPLETE if the
+ * source does not cover the place.  Call it before any batch is read. */
 int input_place(struct input *in, struct place *place, bool end, struct dsdn_error *error);
+
+/* input_range does that for both ends, and checks their order.  It takes as much of the range as the source
+ * has, so the caller must ask input_covers afterwards. */
+int input_range(struct input *in, struct place *from, struct place *to, struct dsdn_error *error);
+
+/* input_covers fails with INCOMPLETE unless the batches [first, next) are all that --from and --to ask for.
+ * A time or a height is covered if the neighbouring batch lies beyond it, or if proven Celestia heights reach
+ * past it.  The source stands anywhere afterwards.  A command that only copies or lists batches warns
+ * instead, even with --quiet. */
+int input_covers(struct input *in, uint64_t first, uint64_t next, struct dsdn_error *error);
+void input_warn_unless_covered(struct input *in, uint64_t first, uint64_t next);
 
 #endif

@@ -3,7 +3,7 @@
 #ifndef DSDN_AUDIT_SPOOL_H
 #define DSDN_AUDIT_SPOOL_H
 
-#include "log/error.h"
+#include "audit/options.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -20,5 +20,8 @@ int spool_open(struct spool *spool, FILE *standard, const char *target, struct d
 
 /* Copies the file to the target if rc is 0, and removes it.  Returns rc or the failure. */
 int spool_close(struct spool *spool, int rc, struct dsdn_error *error);
+
+/* The other direction: copies all that a pipe gives into a new file. */
+int spool_input(int fd, const char *path, const struct audit_options *options, struct dsdn_error *error);
 
 #endif

@@ -196,20 +196,18 @@ static int set_parameter(struct side *side, const char *text, struct dsdn_error 
 static int work(struct whatif *w, struct dsdn_error *error)
 {
     const struct audit_options *o = w->options;
-    struct place to;
     if (!o->without.cnt && !o->set.cnt) return dsdn_fail(error, DSDN_E_USAGE, "whatif requires --without PLACE or --set NAME=VALUE");
-    int rc = options_place("to", o->to, PLACE_SEQUENCE, &to, error);
-    uint64_t end = to.kind == PLACE_SEQUENCE ? to.number + 1 : UINT64_MAX;
+    int rc = DSDN_OK;
     for (uint32_t i = 0; !rc && i < o->without.cnt; i++)
         rc = event_place_read("without", o->without.items[i], &w->places[i], error);
     w->as_is.argument = w->without.argument = o->arguments.items[0];
     w->without.without = w->places;
     w->without.without_cnt = o->without.cnt;
-    if (!rc) rc = side_open(&w->as_is, o, end, error);
+    if (!rc) rc = side_open(&w->as_is, o, error);
     if (!rc && w->as_is.input.kind == INPUT_STREAM)
         rc = dsdn_fail(error, DSDN_E_USAGE,
                        "whatif reads the log twice, so it cannot use a pipe; save the log to a file");
-    if (!rc) rc = side_open(&w->without, o, end, error);
+    if (!rc) rc = side_open(&w->without, o, error);
     for (uint32_t i = 0; !rc && i < o->set.cnt; i++) rc = set_parameter(&w->without, o->set.items[i], error);
     if (rc) return rc;
     uint64_t count = w->as_is.input.source->count;

@@ -10,13 +10,17 @@ static int command_audit(void *self, const struct cli_arguments *arguments, stru
         uint64_t bit;
         int (*run)(const struct audit_options *options, struct dsdn_error *error);
     } functions[] = {
-        {COMMAND_COSIGN, audit_cosign}, {COMMAND_CAPSULE, audit_capsule}, {COMMAND_AUDIT, audit_audit}, {COMMAND_SNAPSHOT, audit_snapshot},
-        {COMMAND_REPLAY, audit_replay}, {COMMAND_GENERATE, audit_generate}, {COMMAND_IMPORT, audit_import},
-        {COMMAND_EXPORT, audit_export}, {COMMAND_INSPECT, audit_inspect}, {COMMAND_CHECKPOINT, audit_checkpoint},
-        {COMMAND_PROVE, audit_prove}, {COMMAND_QUERY, audit_query}, {COMMAND_WHY, audit_why},
-        {COMMAND_DIFF, audit_diff}, {COMMAND_RECORD, audit_record}, {COMMAND_DOCTOR, audit_doctor},
-        {COMMAND_BISECT, audit_bisect}, {COMMAND_WHATIF, audit_whatif}, {COMMAND_OUTAGE, audit_outage},
-        {COMMAND_EXEC, audit_exec}, {COMMAND_REPORT, audit_report}, {COMMAND_SHARD, audit_shard},
+        {COMMAND_COSIGN, audit_cosign},   {COMMAND_CAPSULE, audit_capsule},
+        {COMMAND_AUDIT, audit_audit},     {COMMAND_SNAPSHOT, audit_snapshot},
+        {COMMAND_REPLAY, audit_replay},   {COMMAND_GENERATE, audit_generate},
+        {COMMAND_IMPORT, audit_import},   {COMMAND_EXPORT, audit_export},
+        {COMMAND_INSPECT, audit_inspect}, {COMMAND_CHECKPOINT, audit_checkpoint},
+        {COMMAND_PROVE, audit_prove},     {COMMAND_QUERY, audit_query},
+        {COMMAND_WHY, audit_why},         {COMMAND_DIFF, audit_diff},
+        {COMMAND_RECORD, audit_record},   {COMMAND_DOCTOR, audit_doctor},
+        {COMMAND_BISECT, audit_bisect},   {COMMAND_WHATIF, audit_whatif},
+        {COMMAND_OUTAGE, audit_outage},   {COMMAND_EXEC, audit_exec},
+        {COMMAND_REPORT, audit_report},   {COMMAND_SHARD, audit_shard},
     };
     const struct options *options = self;
     (void)arguments;
@@ -45,17 +49,17 @@ const struct cli_command replay_commands[] = {
      "Verifies a log and writes a self-contained HTML report: verdict, findings, timeline, finality,\n"
      "rejected events and growth.  --json writes the report's data instead.  Exits like --verify.",
      .run = command_audit},
-    {"capsule", COMMAND_CAPSULE, 1, 1, "capsule SOURCE -o FILE.html [--to seq:N] [options]",
+    {"capsule", COMMAND_CAPSULE, 1, 1, "capsule SOURCE -o FILE.html [--to PLACE] [options]",
      "Writes one HTML file with the report, the log and a verifier.  Opened in a browser, it verifies the log\n"
      "offline and compares the result with the report.  Exits like --verify.",
      .run = command_audit},
-    {"cosign", COMMAND_COSIGN, 1, 1, "cosign SOURCE --key FILE -o FILE [--to seq:N] [options]",
+    {"cosign", COMMAND_COSIGN, 1, 1, "cosign SOURCE --key FILE -o FILE [--to PLACE] [options]",
      "Verifies a log from its genesis and, only if that succeeds, signs the genesis hash, the last sequence\n"
      "number, the state root and the assurance.  Others require such signatures with --cosigners.",
      .run = command_audit},
     {"audit", COMMAND_AUDIT, 1, 2,
-     "audit FILE SOURCE [--validator KEY] [--to seq:N] [--json]\n"
-     "audit SOURCE [--type TYPE,...] [--from seq:N] [--to seq:N]",
+     "audit FILE SOURCE [--validator KEY] [--to PLACE] [--json]\n"
+     "audit SOURCE [--type TYPE,...] [--from PLACE] [--to PLACE]",
      "Checks a validator's audit log against the records that a log yields, and against their mirror in the log.\n"
      "Names the first record that is missing, altered, added or cut off, and then exits with status 3.\n"
      "Without FILE, prints the records as JSON lines.  It checks no signatures; use --verify for that.",
@@ -71,7 +75,7 @@ const struct cli_command replay_commands[] = {
     {"import", COMMAND_IMPORT, 1, 1, "import BENCHFILE -o ARCHIVE|DIR/ [options]",
      "Converts a neutral bench file to a log.  `export` restores the file byte for byte.",
      .run = command_audit},
-    {"export", COMMAND_EXPORT, 1, 1, "export SOURCE -o ARCHIVE|DIR/|FILE.bin [--from seq:N] [--to seq:N]",
+    {"export", COMMAND_EXPORT, 1, 1, "export SOURCE -o ARCHIVE|DIR/|FILE.bin [--from PLACE] [--to PLACE]",
      "Copies a log, or a range of it, to an archive or a log directory.  Checks the hash chain, but not\n"
      "signatures.  A log imported from a bench file can also be exported to FILE.bin.\n"
      "An archive is written in format 2 unless --archive-format says otherwise, so this also converts it.\n"
@@ -120,8 +124,8 @@ const struct cli_command replay_commands[] = {
      "payload.FIELD using == != < <= > >= =~, combined with && || ! and parentheses.",
      .run = command_audit},
     {"query", COMMAND_QUERY, 1, 1,
-     "query SOURCE --table T [--key K] [--at seq:N] [--format table|json|ndjson|csv|sqlite] [-o FILE]\n"
-     "query SOURCE --view NAME [--key K] [--at seq:N] [--format table|json|ndjson|csv|sqlite] [-o FILE]",
+     "query SOURCE --table T [--key K] [--at PLACE] [--format table|json|ndjson|csv|sqlite] [-o FILE]\n"
+     "query SOURCE --view NAME [--key K] [--at PLACE] [--format table|json|ndjson|csv|sqlite] [-o FILE]",
      "Lists the rows of a table in key order, or the row with key K.  K is the key columns in declared\n"
      "order, joined by `/`, with ids in hex and strings percent-encoded.\n"
      "A view is computed from several tables, as of the latest batch:\n"
@@ -136,33 +140,33 @@ const struct cli_command replay_commands[] = {
      "  parameters                   the value of every parameter in force",
      .run = command_audit},
     {"why", COMMAND_WHY, 1, 1,
-     "why SOURCE --table T --key K [--at seq:N] [--format story|ndjson|json] [-o FILE] [--batches DIR]\n"
+     "why SOURCE --table T --key K [--at PLACE] [--format story|ndjson|json] [-o FILE] [--batches DIR]\n"
      "why SOURCE --event BATCH.BUNDLE.EVENT [--format story|ndjson|json] [-o FILE]",
      "Shows the history of a row: every event, nonce, deadline and scheduled change that modified it, with\n"
      "the new value and a proof of inclusion.  --batches also saves those batches.\n"
      "--event explains why an event was rejected: the value that blocked it, and the event that set it.",
      .run = command_audit},
-    {"diff", COMMAND_DIFF, 2, 2, "diff A[@seq:N] B[@seq:N] [--to seq:N] [--json]",
+    {"diff", COMMAND_DIFF, 2, 2, "diff A[@PLACE] B[@PLACE] [--to PLACE] [--json]",
      "Replays two sources and reports the first batch whose bytes, outcomes or row changes differ, with the\n"
-     "differing rows.  If one source ends earlier, compares the final rows.  @seq:N ends a source after\n"
-     "batch N.  Exits with status 3 if the sources differ.",
+     "differing rows.  If one source ends earlier, compares the final rows.  @seq:N or @DATE ends a source\n"
+     "there.  Exits with status 3 if the sources differ.",
      .run = command_audit},
     {"bisect", COMMAND_BISECT, 1, 2,
-     "bisect A[@engine=PATH] B[@engine=PATH] [--to seq:N] [--json]\n"
-     "bisect SOURCE --catalogue OLD.so --catalogue NEW.so [--to seq:N] [--json]",
+     "bisect A[@engine=PATH] B[@engine=PATH] [--to PLACE] [--json]\n"
+     "bisect SOURCE --catalogue OLD.so --catalogue NEW.so [--to PLACE] [--json]",
      "Finds the first batch at which two logs diverge, by binary search over batch hashes.  With @engine,\n"
      "compares the state roots of the dsdn-replay program at PATH instead.  Exits with status 3 if they\n"
      "diverge; use `diff` for details.  With two builds of a catalogue, names the first event of SOURCE\n"
      "that gets another outcome or writes other rows.",
      .run = command_audit},
     {"whatif", COMMAND_WHATIF, 1, 1,
-     "whatif SOURCE [--without PLACE...] [--set NAME=VALUE...] [--to seq:N] [--json]",
+     "whatif SOURCE [--without PLACE...] [--set NAME=VALUE...] [--to seq:N|DATE] [--json]",
      "Replays a log as it is, and again without some events or with other parameters, and reports which\n"
      "outcomes and which final rows change.  PLACE is BATCH, BATCH.BUNDLE or BATCH.BUNDLE.EVENT, as\n"
      "`inspect` shows it.",
      .run = command_audit},
     {"checkpoint", COMMAND_CHECKPOINT, 2, 3,
-     "checkpoint create SOURCE [--at seq:N] -o FILE\n"
+     "checkpoint create SOURCE [--at PLACE] -o FILE\n"
      "checkpoint import FILE DIR [--expect-root HEX]\n"
      "checkpoint list DIR\n"
      "checkpoint info FILE",
@@ -175,14 +179,14 @@ const struct cli_command replay_commands[] = {
      "row against the checksums and the root, and exits with status 4 if the file is invalid.",
      .run = command_audit},
     {"prove", COMMAND_PROVE, 0, 1,
-     "prove SOURCE --table T --key K [--at seq:N] -o FILE\n"
+     "prove SOURCE --table T --key K [--at PLACE] -o FILE\n"
      "prove --check FILE --root HEX",
      "Creates or checks a proof that a row is, or is not, in the state with a given root.  K is the key\n"
      "columns in declared order, joined by `/`, with ids in hex and strings percent-encoded.",
      .run = command_audit},
     {"fixture", COMMAND_FIXTURE, 2, CLI_ARGUMENTS_MAX,
      "fixture check DIR... [--junit FILE]\nfixture record DIR...\nfixture bless DIR...\nfixture coverage DIR...\n"
-     "fixture extract SOURCE --from seq:N --to seq:N [--where EXPR] -o DIR\nfixture minimize DIR... [--where EXPR] [-o DIR]",
+     "fixture extract SOURCE --from PLACE --to PLACE [--where EXPR] -o DIR\nfixture minimize DIR... [--where EXPR] [-o DIR]",
      "Runs replay tests: folders with a story.txt.\n"
      "  check     plays every story in DIR and its subfolders, and compares the result with expect.txt\n"
      "  record    creates expect.txt; `bless` replaces it after an intended change\n"

@@ -27,6 +27,7 @@ enum mode { CREATE, RESUME, EXTEND };
 /* What one attempt tells the next. */
 struct plan {
     uint64_t to;   /* the last height at most */
+    uint64_t past_ms; /* of --to TIME: `to` becomes the first signed height after it; 0: none */
     uint64_t keep; /* batches of the existing archive at most */
     bool from_genesis;
     bool again;
@@ -172,6 +173,17 @@ static int get_new(void *self, uint64_t height, struct dsdn_da_height *out, stru
     return r->origin.heights->ops->get(r->origin.heights, height, out, error);
 }
 
+/* Ends the recording at its newest height, if that is signed and after the time of --to. */
+static int end_if_due(struct recording *r, struct dsdn_error *error)
+{
+    const struct dsdn_origin *last = &r->headers->last;
+    if (!r->plan->past_ms || last->time_ms <= r->plan->past_ms) return DSDN_OK;
+    if (last->height == r->genesis->event.da_start) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log starts after --to");
+    int rc = dsdn_recorder_end(r->recorder, r->out.archive, error);
+    if (!rc && r->headers->proven.height == last->height) r->feed.to = r->plan->to = last->height;
+    return rc;
+}
+
 static int on_new(void *self, const struct dsdn_da_height *h, struct dsdn_error *error)
 {
     struct recording *r = self;
@@ -184,6 +196,7 @@ static int on_new(void *self, const struct dsdn_da_height *h, struct dsdn_error 
         r->empty_bytes += h->proof.len;
     }
     int rc = dsdn_recorder_add(r->recorder, r->out.archive, h, error);
+    if (!rc) rc = end_if_due(r, error);
     if (!rc) rc = put_final_batches(r, error);
     if (!rc && r->mode != EXTEND && r->recorded % SYNC_EVERY == 0) rc = dsdn_archive_sync(r->out.archive, NULL, error);
     return rc;
@@ -224,7 +237,7 @@ static int check_source_end(const struct recording *r, struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "the source has no proof of height %" PRIu64 "; use a coordinator's data directory or days, a ticket, or an archival node", next);
     if (!r->recorded && *r->facts.gap) return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s", r->facts.gap);
-    if (!last || (r->options->to && read.end <= r->plan->to))
+    if (!last || (r->options->to && !r->plan->past_ms && read.end <= r->plan->to))
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the source ends below height %" PRIu64, last ? r->plan->to : next);
     if (read.end > last) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "the source ends at height %" PRIu64 ", but the archive already has height %" PRIu64, read.end - 1, last);
@@ -247,10 +260,13 @@ static int check_archive_end(struct recording *r, uint64_t trusted_end, struct d
 static int record_heights(struct recording *r, struct dsdn_error *error)
 {
     uint64_t trusted_end;
-    int rc = follow_source(r, &trusted_end, error);
+    int rc = end_if_due(r, error);
+    if (!rc) rc = follow_source(r, &trusted_end, error);
     if (!rc) rc = check_source_end(r, error);
     if (!rc) rc = dsdn_recorder_end(r->recorder, r->out.archive, error);
     if (!rc) rc = check_archive_end(r, trusted_end, error);
+    if (!rc && r->plan->past_ms && r->headers->proven.time_ms <= r->plan->past_ms)
+        rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the source ends at height %" PRIu64 ", before --to", r->headers->proven.height);
     if (!rc && r->recorded && r->origin.is_stored) rc = trust_witness_last(r->options, &r->facts, true, error);
     if (!rc && r->recorded) trust_warn_of_expiry(r->options, &r->facts);
     return rc ? rc : put_batches(r, r->facts.next, error); /* what is canonical now, final or not */
@@ -452,11 +468,11 @@ int audit_record(const struct audit_options *given, struct dsdn_error *error)
     if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "record requires -o ARCHIVE");
     if (log_output_is_directory(o->output))
         return dsdn_fail(error, DSDN_E_USAGE, "record writes an archive; use `export` to convert it to a log directory");
-    rc = options_place("to", o->to, PLACE_HEIGHT, &to, error);
+    rc = options_place("to", o->to, PLACE_HEIGHT | PLACE_TIME, &to, error);
     if (!rc && o->state) rc = output_check_state(o->state, error);
     if (rc) return rc;
     options.resume = o->resume || has_unfinished(o);
-    struct plan plan = {.to = to.kind == PLACE_HEIGHT ? to.number : UINT64_MAX, .keep = UINT64_MAX};
+    struct plan plan = {.to = to.kind == PLACE_HEIGHT ? to.number : UINT64_MAX, .past_ms = to.kind == PLACE_TIME ? to.number : 0, .keep = UINT64_MAX};
     do {
         if (error) *error = (struct dsdn_error)DSDN_ERROR_INIT;
         plan.again = false;

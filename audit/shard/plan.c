@@ -163,12 +163,14 @@ static int first_height(struct planner *p, struct celestia *node, uint64_t *firs
     return rc;
 }
 
-static int verify_top(struct planner *p, struct celestia *node, uint64_t last, struct dsdn_error *error)
+static int verify_top(struct planner *p, struct celestia *node, uint64_t last, const struct place *to, struct dsdn_error *error)
 {
     struct feed_reader source = {.options = p->options, .timeout_ms = node->timeout_ms};
     struct dsdn_da_height top;
     int rc = celestia_reader(node, last, last, false, NULL, &source.reader, error);
     if (!rc) rc = feed_from_reader(&source, last, &top, error);
+    if (!rc && to->kind == PLACE_TIME && top.time_ms <= to->number)
+        rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the node ends at height %llu, before --to", (unsigned long long)last);
     if (!rc) {
         memcpy(p->plan.top, top.hash, 32);
         p->plan.anchor = dsdn_reader_anchor(source.reader);
@@ -210,12 +212,14 @@ static int plan_heights(struct planner *p, struct celestia *node, struct dsdn_er
     const char *scheme = strstr(node->url, "://"), *host = scheme ? scheme + 3 : node->url, *rest = host + strcspn(host, "/@#");
     p->plan.mode = SHARD_HEIGHTS;
     p->plan.source = !*rest || strcmp(rest, "/") == 0 ? p->options->arguments.items[1] : NULL;
-    int rc = options_place("to", p->options->to, PLACE_HEIGHT, &to, error);
+    int rc = options_place("to", p->options->to, PLACE_HEIGHT | PLACE_TIME, &to, error);
     if (!rc) rc = celestia_end(node, &last, error);
     if (!rc) rc = first_height(p, node, &first, error);
     if (!rc && first > last)
         rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "there are no heights to read up to height %llu", (unsigned long long)last);
-    if (!rc) rc = verify_top(p, node, last, error);
+    if (!rc && to.kind == PLACE_TIME) rc = celestia_height_after(node, to.number, first, &last, error);
+    if (!rc) rc = verify_top(p, node, last, &to, error);
+    if (!rc && to.kind == PLACE_TIME && last == first) rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the log starts after --to");
     return rc ? rc : weigh_heights(p, node, first, last + 1, error);
 }
 

@@ -17,6 +17,7 @@ int main(void)
     failed += test_questions();
     failed += test_cache();
     failed += test_ranges();
+    failed += test_dates();
     failed += test_programs();
     failed += test_shards();
     failed += test_histories();

@@ -214,6 +214,13 @@ for seed in 1 2 3; do
 done
 plain 0 "$da" --genesis genesis.json
 says '"assurance":"canonical"'
+first_ms=$(dsdn-replay query "$da" --genesis genesis.json --table head --at seq:0 --format ndjson | grep -o '"time_ms":"\?[0-9]*' | tr -dc 0-9)
+succeeds dsdn-replay record "$da" --genesis genesis.json --to "time:$first_ms" -o dated.dsdn
+recorded=$(sed -n 's/.*heights \([0-9]*\) to \([0-9]*\) proven.*/\1..\2/p' err)
+plan p "$da" --genesis genesis.json --shards 1 --to "time:$first_ms"
+grep -qx "heights: *$recorded" out || fail "the plan does not have the recording's heights $recorded: $(cat out)"
+refuses 6 "before --to" dsdn-replay shard plan "$da" --genesis genesis.json --shards 2 --to 9999-01-01 -o never
+refuses 6 "starts after --to" dsdn-replay shard plan "$da" --genesis genesis.json --shards 2 --to 1999-01-01 -o never
 for shards in 1 7; do sharded "$da" --genesis genesis.json --shards $shards; done
 ! grep -rqF "$DA_AUTH_TOKEN" p || fail "the token is in the plan"
 merges p --source celestia:http://127.0.0.1:"$(free_port)" # the merge needs no node

@@ -14,6 +14,7 @@ int test_copies(void);
 int test_questions(void);
 int test_cache(void);
 int test_ranges(void);
+int test_dates(void);
 int test_programs(void);
 int test_shards(void);
 int test_histories(void);

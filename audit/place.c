@@ -1,0 +1,194 @@
+/* place.c: from the places that --from, --to and --at name to batches (source.h).
+ *
+ * Neither the time nor the origin height of a batch ever decreases, so a binary search finds the border of a
+ * range.  A border is a sequence number: the first batch of the range, or the first one after it.  The range
+ * covers a place only if something beyond its border shows that no batch is missing. */
+#include "audit/celestia.h"
+#include "audit/source.h"
+#include "views/events.h"
+
+#include <inttypes.h>
+
+static bool needs_search(const struct place *place)
+{
+    return place->kind == PLACE_TIME || place->kind == PLACE_HEIGHT;
+}
+
+static uint64_t source_end(const struct input *in)
+{
+    return in->source->first + in->source->count;
+}
+
+/* As the end of a range, a height then means what had been posted by it, and not an origin. */
+static bool was_followed(const struct input *in)
+{
+    return in->da && !in->kept_proofs;
+}
+
+/* Reads the time or the origin height of a batch. */
+static int read_mark(struct input *in, uint64_t sequence, enum place_kind kind, uint64_t *mark,
+                     struct dsdn_error *error)
+{
+    struct dsdn_buffer buffer = {NULL, 0, 0};
+    struct dsdn_record record;
+    struct dsdn_header header;
+    int rc = dsdn_source_seek(in->source, sequence, error);
+    if (!rc) rc = dsdn_source_next(in->source, &buffer, &record, error);
+    if (!rc) rc = dsdn_record_check(&record, error);
+    if (!rc) rc = dsdn_header_decode(record.batch, record.len, &header, error);
+    if (!rc) *mark = kind == PLACE_TIME ? header.time_ms : header.origin.height;
+    dsdn_buffer_free(&buffer);
+    return rc;
+}
+
+/* ---- coverage ---- */
+
+static bool proofs_reach_past(const struct input *in, const struct place *to, uint64_t next)
+{
+    const struct da_facts *da = in->da;
+    if (!da || da->complete == DSDN_HEIGHT_NONE || next < da->next) return false;
+    return to->kind == PLACE_TIME ? da->time_ms > to->number : da->complete >= to->number;
+}
+
+static bool covers_end(struct input *in, const struct place *to, uint64_t next)
+{
+    uint64_t mark;
+    if (!needs_search(to)) return to->kind != PLACE_SEQUENCE || next > to->number;
+    if (proofs_reach_past(in, to, next)) return true;
+    if (to->kind == PLACE_HEIGHT && was_followed(in)) return false;
+    return !read_mark(in, next, to->kind, &mark, NULL) && mark > to->number;
+}
+
+static bool covers_start(struct input *in, const struct place *from, uint64_t first)
+{
+    uint64_t mark;
+    if (!first || from->kind == PLACE_NONE || from->kind == PLACE_CHECKPOINT) return true;
+    if (!needs_search(from)) return first <= from->number;
+    return !read_mark(in, first - 1, from->kind, &mark, NULL) && mark < from->number;
+}
+
+static int check_border(struct input *in, const struct place *place, bool end, uint64_t border,
+                        struct dsdn_error *error)
+{
+    char time[48], when[80] = "";
+    uint64_t mark;
+    if (end ? covers_end(in, place, border) : covers_start(in, place, border)) return DSDN_OK;
+    if (!border) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the range contains no batches");
+    const uint64_t outermost = end ? border - 1 : border;
+    if (needs_search(place) && !read_mark(in, outermost, place->kind, &mark, NULL)) {
+        event_batch_time(in->catalogue, mark, time, sizeof time);
+        if (place->kind == PLACE_TIME)
+            (void)snprintf(when, sizeof when, " (%s)", time);
+        else
+            (void)snprintf(when, sizeof when, " (origin height %" PRIu64 ")", mark);
+    }
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the source %s batch %" PRIu64 "%s, %s %s",
+                     end ? "ends after" : "starts at", outermost, when,
+                     needs_search(place) ? end ? "and may lack batches up to" : "and may lack batches since"
+                     : end               ? "before"
+                                         : "after",
+                     !end              ? "--from"
+                     : in->options->at ? "--at; omit --at for its newest state"
+                                       : "--to");
+}
+
+int input_covers(struct input *in, uint64_t first, uint64_t next, struct dsdn_error *error)
+{
+    struct place from, to;
+    int rc = options_place("from", in->options->from, PLACES_FROM, &from, error);
+    if (!rc) rc = options_place("to", in->options->to, PLACES_TO, &to, error);
+    if (!rc) rc = check_border(in, &from, false, first, error);
+    return rc ? rc : check_border(in, &to, true, next, error);
+}
+
+void input_warn_unless_covered(struct input *in, uint64_t first, uint64_t next)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (input_covers(in, first, next, &why))
+        (void)fprintf(in->options->err, "dsdn-replay: warning: %s\n", why.message);
+}
+
+/* ---- finding a place ---- */
+
+/* A damaged batch counts as late, so that damage after a range does not concern it.  *damage describes the
+ * batch at the border, if that is damaged. */
+static int search(struct input *in, enum place_kind kind, uint64_t least, uint64_t *border,
+                  struct dsdn_error *damage, struct dsdn_error *error)
+{
+    uint64_t low = in->source->first, high = source_end(in);
+    while (low < high) {
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        uint64_t middle = low + (high - low) / 2, mark = UINT64_MAX;
+        int rc = read_mark(in, middle, kind, &mark, &why);
+        if (rc && dsdn_error_exit(rc) != 4) {
+            if (error) *error = why;
+            return rc;
+        }
+        if (mark < least) {
+            low = middle + 1;
+        } else {
+            high = middle;
+            *damage = why;
+        }
+    }
+    *border = low;
+    return DSDN_OK;
+}
+
+static int no_batches(const struct input *in, const struct place *place, bool end, struct dsdn_error *error)
+{
+    char time[48];
+    if (place->kind == PLACE_HEIGHT)
+        return dsdn_fail_at(error, DSDN_E_NOT_FOUND, in->name, DSDN_NO_OFFSET,
+                            "no batch has an origin at height %" PRIu64 " or %s", place->number,
+                            end ? "below" : "above");
+    event_batch_time(in->catalogue, place->number, time, sizeof time);
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "the range contains no batches: the source has none at %s or %s", time,
+                     end ? "earlier" : "later");
+}
+
+static int resolve(struct input *in, struct place *place, bool end, bool must_cover, struct dsdn_error *error)
+{
+    struct dsdn_error damage = DSDN_ERROR_INIT;
+    uint64_t border = 0;
+    if (!needs_search(place)) return DSDN_OK;
+    if (end && place->kind == PLACE_HEIGHT && was_followed(in)) {
+        *place = (struct place){in->da->next ? PLACE_SEQUENCE : PLACE_NONE, in->da->next - 1, NULL};
+        return DSDN_OK;
+    }
+    if (in->source->count == UINT64_MAX)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "%s cannot be used with standard input, which can be read only once",
+                         place->kind == PLACE_HEIGHT ? "height:N" : "@TIME");
+    const uint64_t first = in->source->first, next = source_end(in);
+    int rc = search(in, place->kind, place->number + end, &border, &damage, error);
+    if (rc) return rc;
+    if (end && damage.code) { /* it may belong to the range, so the command must meet it */
+        *place = (struct place){PLACE_SEQUENCE, border, NULL};
+    } else if (end && border == next && in->options->follow && !covers_end(in, place, border)) {
+        if (place->kind == PLACE_HEIGHT) place->kind = PLACE_NONE;
+    } else {
+        if (border == (end ? first : next)) return no_batches(in, place, end, error);
+        if (must_cover) rc = check_border(in, place, end, border, error);
+        *place = (struct place){PLACE_SEQUENCE, border - end, NULL};
+    }
+    return rc || first == next ? rc : dsdn_source_seek(in->source, first, error);
+}
+
+int input_place(struct input *in, struct place *place, bool end, struct dsdn_error *error)
+{
+    return resolve(in, place, end, place->kind == PLACE_TIME, error);
+}
+
+int input_range(struct input *in, struct place *from, struct place *to, struct dsdn_error *error)
+{
+    const bool is_period = from->kind == PLACE_TIME && to->kind == PLACE_TIME;
+    if (is_period && from->number > to->number) return dsdn_fail(error, DSDN_E_USAGE, "--from is after --to");
+    int rc = resolve(in, from, false, false, error);
+    if (!rc) rc = resolve(in, to, true, false, error);
+    if (rc || from->kind != PLACE_SEQUENCE || to->kind != PLACE_SEQUENCE || from->number <= to->number)
+        return rc;
+    return is_period ? dsdn_fail(error, DSDN_E_INCOMPLETE, "the range contains no batches")
+                     : dsdn_fail(error, DSDN_E_USAGE, "--from is after --to");
+}
