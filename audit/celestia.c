@@ -34,8 +34,7 @@ static int parse(struct celestia *c, const char *source, const char **ns, struct
     if (query) {
         if (strncmp(query, "?namespace=", 11) != 0 || strchr(query, '&'))
             return dsdn_fail(error, DSDN_E_USAGE,
-                             "a Celestia source has the form celestia:URL?namespace=HEX, not \"...%.80s\"",
-                             query);
+                             "a Celestia source has the form celestia:URL?namespace=HEX, not \"...%.80s\"", query);
         *ns = query + 11;
     }
     return dsdn_primary_check_url(c->url, error);
@@ -52,8 +51,7 @@ int celestia_pin(const struct audit_options *options, const struct dsdn_genesis 
     if (strcmp(text, "node") == 0) return DSDN_OK;
     if (!dsdn_primary_read_pin(text, height, hash))
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "--trusted-header expects HEIGHT:HASH (64 hex digits) or node, not \"%.100s\"",
-                         text);
+                         "--trusted-header expects HEIGHT:HASH (64 hex digits) or node, not \"%.100s\"", text);
     return DSDN_OK;
 }
 
@@ -78,12 +76,9 @@ static void endpoint_options(const struct celestia *c, const char *url, struct d
     *out = (struct dsdn_endpoint_options){
         .url = url,
         .token_file = c->options->token_file,
-        .timeout_ms = dsdn_endpoint_env_or("DA_TIMEOUT_MS", each < 1000    ? 1000
-                                                            : each > 30000 ? 30000
-                                                                           : each),
+        .timeout_ms = dsdn_endpoint_env_or("DA_TIMEOUT_MS", each < 1000 ? 1000 : each > 30000 ? 30000 : each),
         .data_ms = c->timeout_ms > DSDN_ENDPOINT_DATA_MS ? c->timeout_ms : DSDN_ENDPOINT_DATA_MS,
-        .retry_delay_ms =
-            dsdn_endpoint_env_or("DA_RETRY_DELAY_MS", c->timeout_ms / 60 < 1000 ? c->timeout_ms / 60 : 1000),
+        .retry_delay_ms = dsdn_endpoint_env_or("DA_RETRY_DELAY_MS", c->timeout_ms / 60 < 1000 ? c->timeout_ms / 60 : 1000),
     };
 }
 
@@ -95,7 +90,8 @@ int celestia_bind(struct celestia *c, const char *source, const struct audit_opt
     c->timeout_ms = celestia_timeout_ms(options);
     int rc = parse(c, source, &ns, error);
     if (!rc && !options->genesis)
-        rc = dsdn_fail(error, DSDN_E_USAGE, "a Celestia source requires --genesis FILE to identify the log");
+        rc = dsdn_fail(error, DSDN_E_USAGE,
+                       "a Celestia source requires --genesis FILE to identify the log");
     if (!rc) rc = dsdn_genesis_load(&c->genesis, &dsdn_io_system, options->genesis, error);
     if (rc) return rc;
     struct dsdn_view id = c->genesis.event.da_chain_id;
@@ -106,8 +102,7 @@ int celestia_bind(struct celestia *c, const char *source, const struct audit_opt
         return dsdn_fail_at(error, DSDN_E_USAGE, options->genesis, DSDN_NO_OFFSET,
                             "this network is on Avail, not on Celestia; its log can be read from avail:URL");
     if (id.len >= sizeof c->chain_id)
-        return dsdn_fail(error, DSDN_E_USAGE, "the chain id in the genesis is too long (%zu characters)",
-                         id.len);
+        return dsdn_fail(error, DSDN_E_USAGE, "the chain id in the genesis is too long (%zu characters)", id.len);
     memcpy(c->chain_id, id.bytes, id.len);
     rc = bind_namespace(c, ns, error);
     if (!rc) rc = celestia_pin(options, &c->genesis, &c->pin_height, c->pin_hash, error);
@@ -179,8 +174,8 @@ int celestia_head(const struct celestia *c, uint64_t *head, struct dsdn_error *e
 }
 
 /* *call has a result if this succeeds, and must be ended in any case. */
-static int ask_height(struct dsdn_rpc *rpc, struct dsdn_endpoint *endpoint, uint64_t height,
-                      const uint8_t *ns, struct dsdn_rpc_call **call, struct dsdn_error *error)
+static int ask_height(struct dsdn_rpc *rpc, struct dsdn_endpoint *endpoint, uint64_t height, const uint8_t *ns,
+                      struct dsdn_rpc_call **call, struct dsdn_error *error)
 {
     char params[96], text[DSDN_BASE64_LEN(DSDN_NAMESPACE_LEN) + 1] = "";
     if (ns) dsdn_base64_encode(ns, DSDN_NAMESPACE_LEN, text);
@@ -248,8 +243,8 @@ int celestia_height_after(const struct celestia *c, uint64_t time_ms, uint64_t l
     return DSDN_OK;
 }
 
-int celestia_witness_header(const struct audit_options *options, const char *url, uint64_t height,
-                            uint8_t hash[32], enum dsdn_da_answer *answer, struct dsdn_error *error)
+int celestia_witness_header(const struct audit_options *options, const char *url, uint64_t height, uint8_t hash[32],
+                            enum dsdn_da_answer *answer, struct dsdn_error *error)
 {
     struct celestia c = {.options = options, .timeout_ms = celestia_timeout_ms(options)};
     endpoint_options(&c, url, &c.endpoint);
@@ -257,8 +252,7 @@ int celestia_witness_header(const struct audit_options *options, const char *url
     return ask_header(&c, height, hash, NULL, answer, error);
 }
 
-static int add_size(struct dsdn_rpc *rpc, struct dsdn_endpoint *endpoint, uint64_t height, const uint8_t *ns,
-                    uint64_t *size)
+static int add_size(struct dsdn_rpc *rpc, struct dsdn_endpoint *endpoint, uint64_t height, const uint8_t *ns, uint64_t *size)
 {
     struct dsdn_rpc_call *call = NULL;
     int rc = ask_height(rpc, endpoint, height, ns, &call, NULL);
@@ -296,8 +290,7 @@ int celestia_end(const struct celestia *c, uint64_t *to, struct dsdn_error *erro
     if (rc) return rc;
     *to = place.kind == PLACE_HEIGHT ? place.number : head;
     if (*to < c->genesis.event.da_start)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "the log starts at height %llu, above the last height to read, %llu",
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log starts at height %llu, above the last height to read, %llu",
                          (unsigned long long)c->genesis.event.da_start, (unsigned long long)*to);
     if (*to > head)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the node's head is height %llu, below --to height:%llu",

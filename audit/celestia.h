@@ -14,8 +14,8 @@
 #include "adapters/celestia/reader.h"
 #include "statemachine/follow.h"
 
-#define CELESTIA_PREFIX  "celestia:"
-#define CELESTIA_TIMEOUT 150u /* default of --timeout: seconds in which nothing moves */
+#define CELESTIA_PREFIX    "celestia:"
+#define CELESTIA_TIMEOUT   150u         /* default of --timeout: seconds in which nothing moves */
 
 static inline uint32_t celestia_timeout_ms(const struct audit_options *options)
 {
@@ -40,17 +40,16 @@ struct da_facts {
     uint64_t equal_end; /* of an archive or a data directory: its batches below are the canonical ones */
     struct dsdn_error differs; /* of a data directory: batch equal_end is not; code 0: that is not known */
     bool from_directory;       /* only the data directory or the folder of days names the genesis */
-    uint64_t to_height;        /* of an archive: N of --to height:N, or 0 */
-    bool anchored;             /* the headers follow from one that the caller trusts, or from a prior run's */
+    uint64_t to_height; /* of an archive: N of --to height:N, or 0 */
+    bool anchored; /* the headers follow from one that the caller trusts, or from a prior run's */
     enum dsdn_anchor_source source;
     uint64_t header_height; /* of the trusted header */
     uint8_t header_hash[32];
     uint64_t header_time_ms; /* 0: not known, or the source has refused an expired header itself */
     bool from_ticket;        /* the trusted header is a ticket's */
     uint8_t hash[32];        /* of the header of `complete` */
-    uint64_t lag_ms; /* by which the source is normally behind the chain, for the warning about an old head */
-    uint64_t
-        witnessed; /* the highest header that a node of --witness has confirmed (heights/trust.h); 0: none */
+    uint64_t lag_ms;         /* by which the source is normally behind the chain, for the warning about an old head */
+    uint64_t witnessed;      /* the highest header that a node of --witness has confirmed (heights/trust.h); 0: none */
     char warnings[DA_WARNINGS_MAX][DA_WARNING_CAP];
     uint32_t warning_cnt;
     char gap[160]; /* "": none; else why the heights behind `complete` are not proved */
@@ -70,7 +69,7 @@ struct celestia {
     uint8_t pin_hash[32];
     bool any_age; /* no trusting period, because the caller does not trust the pinned header anyway */
     bool without_witnesses, own_steps; /* own_steps: as in struct dsdn_reader_options */
-    uint16_t ahead;                    /* heights to fetch ahead; 0: the reader's default */
+    uint16_t ahead; /* heights to fetch ahead; 0: the reader's default */
     uint32_t timeout_ms;
     struct dsdn_endpoint_options endpoint, witnesses[AUDIT_LIST_MAX];
 };
@@ -101,8 +100,8 @@ int celestia_head(const struct celestia *c, uint64_t *head, struct dsdn_error *e
 int celestia_header(const struct celestia *c, uint64_t height, uint8_t hash[32], struct dsdn_error *error);
 
 /* The same from a node of --witness, without the rest of struct celestia.  *answer says why there is none. */
-int celestia_witness_header(const struct audit_options *options, const char *url, uint64_t height,
-                            uint8_t hash[32], enum dsdn_da_answer *answer, struct dsdn_error *error);
+int celestia_witness_header(const struct audit_options *options, const char *url, uint64_t height, uint8_t hash[32],
+                            enum dsdn_da_answer *answer, struct dsdn_error *error);
 
 /* Lowers *high to the first height from `low` on whose header is later than time_ms, if there is one. Nothing
  * is verified. */
@@ -160,8 +159,7 @@ struct given_heights {
     uint64_t to;
     struct dsdn_reader_anchor anchor;
     /* As in struct feed.  The node is contacted only if this function reads from `node`. */
-    int (*get)(void *self, struct feed_reader *node, uint64_t height, struct dsdn_da_height *out,
-               struct dsdn_error *error);
+    int (*get)(void *self, struct feed_reader *node, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *error);
     void *self;
 };
 
@@ -173,10 +171,9 @@ void feed_anchor(struct da_facts *facts, struct dsdn_reader_anchor anchor);
 /* celestia_open follows the primary and makes in->source and in->store the log that came out. */
 int celestia_open(struct input *in, const struct audit_options *options, struct dsdn_error *error);
 
-/* stored_audit follows the proofs that the archive or data directory in *in has, compares its batches with
- * the log that comes out, and fills in->da; without proofs it does nothing.  With --state it leaves what
- * --resume needs, until stored_forget.  A daemon's proofs, also in an export, are followed only if kept_too.
- */
+/* stored_audit follows the proofs that the archive or data directory in *in has, compares its batches with the log that comes
+ * out, and fills in->da; without proofs it does nothing.  With --state it leaves what --resume needs, until
+ * stored_forget.  A daemon's proofs, also in an export, are followed only if kept_too. */
 int stored_audit(struct input *in, bool kept_too, struct dsdn_error *error);
 void stored_forget(const struct input *in);
 
@@ -185,7 +182,7 @@ int input_facts(struct input *in, const struct dsdn_genesis *genesis, struct dsd
 
 /* A follower in a directory.  trusted: ROOT:FILE, behind whose state a new one begins; NULL: at genesis. */
 int feed_follow(const char *dir, const struct dsdn_genesis *genesis, const struct audit_options *options,
-                const char *trusted, struct dsdn_follow **follow, struct dsdn_error *error);
+                  const char *trusted, struct dsdn_follow **follow, struct dsdn_error *error);
 
 /* Makes in->dir the directory `state`, or without one a directory that goes with the input. */
 int log_directory(struct input *in, const char *state, struct dsdn_error *error);

@@ -42,8 +42,7 @@ static int compare_batch(struct comparison *c, struct dsdn_error *error)
     int rc = dsdn_engine_fingerprint(c->a.session.engine, a, error);
     if (!rc) rc = dsdn_engine_fingerprint(c->b.session.engine, b, error);
     if (rc) return rc;
-    const struct dsdn_batch *x = &c->a.prepared.batch,
-                            *y = &c->b.prepared.batch; /* their headers are equal */
+    const struct dsdn_batch *x = &c->a.prepared.batch, *y = &c->b.prepared.batch; /* their headers are equal */
     if (!dsdn_equal32(a, b))
         c->difference = ROWS;
     else if (x->header.body_len && memcmp(x->body, y->body, x->header.body_len) != 0)
@@ -204,7 +203,7 @@ static int compare(struct comparison *c, struct dsdn_error *error)
     if (!dsdn_equal32(c->a.input.genesis.hash, c->b.input.genesis.hash))
         return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the two sources belong to different networks");
     progress_start(&c->progress, o, "comparing",
-                   c->a.input.source->count == UINT64_MAX ? 0 : c->a.input.source->count);
+                        c->a.input.source->count == UINT64_MAX ? 0 : c->a.input.source->count);
     if (!rc) rc = compare_logs(c, error);
     progress_hide(&c->progress);
     for (int k = 0; !rc && k < 2; k++) {

@@ -83,8 +83,7 @@ static uint32_t count_events(const struct dsdn_batch *batch, int *rc, struct dsd
         *rc = dsdn_bundle_next(batch->bytes, &p, end, &bundle, error);
         if (!*rc) events += bundle.event_count;
     }
-    if (!*rc && p != end)
-        *rc = dsdn_fail(error, DSDN_E_MALFORMED, "unexpected bytes after the last transaction");
+    if (!*rc && p != end) *rc = dsdn_fail(error, DSDN_E_MALFORMED, "unexpected bytes after the last transaction");
     return events;
 }
 
@@ -228,13 +227,10 @@ static int copy_kept_proofs(struct copy *c, struct dsdn_error *error)
     struct proof_stream *stream = NULL;
     struct stored_proof p;
     char dir[INPUT_DIR_MAX];
-    if (!c->out.archive || c->from.kind > PLACE_GENESIS || c->options->to ||
-        !input_proofs_dir(&c->input, dir))
-        return DSDN_OK;
+    if (!c->out.archive || c->from.kind > PLACE_GENESIS || c->options->to || !input_proofs_dir(&c->input, dir)) return DSDN_OK;
     int rc = store_stream_open(dir, start, 0, &stream, error);
     if (rc) return rc;
-    progress_start(&c->progress, c->options, "copying proofs",
-                   stream->last >= start ? stream->last + 1 - start : 0);
+    progress_start(&c->progress, c->options, "copying proofs", stream->last >= start ? stream->last + 1 - start : 0);
     while (!rc && !(rc = stream->ops->next(stream, &p, error)) && (c->proofs || p.height <= start)) {
         rc = archive_keep_proof(c->out.archive, &p, error);
         progress_at(&c->progress, ++c->proofs, c->out.events);
@@ -265,8 +261,7 @@ static int export_log(struct copy *c, struct dsdn_error *error)
         fprintf(c->options->err, "%s: batches %llu to %llu\n", c->out.path, (unsigned long long)c->first,
                 (unsigned long long)c->out.next - 1);
     if (!rc && c->proofs && !c->options->quiet)
-        fprintf(c->options->err, "%s: Celestia proofs of %s\n", c->out.path,
-                COUNTED(c->proofs, "height", "heights"));
+        fprintf(c->options->err, "%s: Celestia proofs of %s\n", c->out.path, COUNTED(c->proofs, "height", "heights"));
     return rc;
 }
 
@@ -299,9 +294,7 @@ static int export_events(struct copy *c, struct output *out, struct dsdn_prepare
         memcpy(c->prev, p->batch.hash, 32);
         progress_at(&c->progress, next + 1, *ordinal);
     }
-    return rc ? rc
-              : dsdn_fail(error, DSDN_E_INTERRUPTED,
-                          "interrupted; nothing was saved, so run the command again");
+    return rc ? rc : dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; nothing was saved, so run the command again");
 }
 
 static int export_bench(struct copy *c, struct dsdn_error *error)
@@ -311,9 +304,8 @@ static int export_bench(struct copy *c, struct dsdn_error *error)
     struct output out;
     uint64_t ordinal = 0;
     if (c->from.kind || c->to.kind)
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "--from and --to cannot be used for a bench file, which contains the "
-                         "whole log");
+        return dsdn_fail(error, DSDN_E_USAGE, "--from and --to cannot be used for a bench file, which contains the "
+                                              "whole log");
     int rc = neutral_export_header(&c->input.genesis, header, error);
     if (!rc) rc = output_open(&out, c->options->out, c->options->output, c->options->force, error);
     if (rc) return rc;

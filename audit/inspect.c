@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-#define TEXT_MAX ((size_t)8 << 20) /* JSON of one event: a payload of 512 KiB as hex, and room */
+#define TEXT_MAX  ((size_t)8 << 20) /* JSON of one event: a payload of 512 KiB as hex, and room */
 
 struct listing {
     const struct audit_options *options;
@@ -38,8 +38,7 @@ static int show(struct listing *l, const struct shown *e, struct dsdn_error *err
     return rc ? rc : ended;
 }
 
-static int show_batch(struct listing *l, const struct dsdn_prepared *p, uint64_t ordinal,
-                      struct dsdn_error *error)
+static int show_batch(struct listing *l, const struct dsdn_prepared *p, uint64_t ordinal, struct dsdn_error *error)
 {
     uint64_t sequence = p->batch.header.sequence;
     struct shown e;
@@ -97,8 +96,7 @@ static int list_replayed(struct listing *l, uint64_t end, struct dsdn_error *err
 static int list_cached(struct listing *l, struct cache *cache, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
-    for (uint64_t next = l->first > cache_begin(cache) ? l->first : cache_begin(cache);
-         !rc && next < cache_end(cache); next++) {
+    for (uint64_t next = l->first > cache_begin(cache) ? l->first : cache_begin(cache); !rc && next < cache_end(cache); next++) {
         const struct dsdn_prepared *p;
         uint64_t ordinal;
         rc = cache_batch(cache, next, &p, &ordinal, error);
@@ -140,8 +138,7 @@ static int list(struct listing *l, struct dsdn_error *error)
     if (output_is_standard(o->output))
         l->progress.options = o->force_progress ? l->progress.options : NULL; /* lines would mix */
     if (!rc)
-        rc = records_open(&l->records, o->out, o->output, o->force, l->format, "events",
-                          people ? event_table_fields : event_fields,
+        rc = records_open(&l->records, o->out, o->output, o->force, l->format, "events", people ? event_table_fields : event_fields,
                           people ? EVENT_TABLE_FIELDS : EVENT_FIELDS, error);
     if (rc) return rc;
     rc = list_events(l, error);

@@ -17,13 +17,13 @@ static const struct {
     enum field_type type;
     unsigned width;
 } kinds[] = {
-    [DSDN_COLUMN_u8] = {FIELD_NUMBER, 5},     [DSDN_COLUMN_u16] = {FIELD_NUMBER, 5},
-    [DSDN_COLUMN_u32] = {FIELD_NUMBER, 10},   [DSDN_COLUMN_u64] = {FIELD_LONG, 20},
-    [DSDN_COLUMN_i64] = {FIELD_LONG, 20},     [DSDN_COLUMN_time] = {FIELD_LONG, 20},
-    [DSDN_COLUMN_height] = {FIELD_LONG, 20},  [DSDN_COLUMN_id] = {FIELD_TEXT, 16},
-    [DSDN_COLUMN_hash] = {FIELD_TEXT, 16},    [DSDN_COLUMN_addr] = {FIELD_TEXT, 16},
-    [DSDN_COLUMN_ns] = {FIELD_TEXT, 16},      [DSDN_COLUMN_str] = {FIELD_TEXT, 24},
-    [DSDN_COLUMN_bytes] = {FIELD_TEXT, 16},   [DSDN_COLUMN_ref] = {FIELD_TEXT, 16},
+    [DSDN_COLUMN_u8] = {FIELD_NUMBER, 5},    [DSDN_COLUMN_u16] = {FIELD_NUMBER, 5},
+    [DSDN_COLUMN_u32] = {FIELD_NUMBER, 10},  [DSDN_COLUMN_u64] = {FIELD_LONG, 20},
+    [DSDN_COLUMN_i64] = {FIELD_LONG, 20},    [DSDN_COLUMN_time] = {FIELD_LONG, 20},
+    [DSDN_COLUMN_height] = {FIELD_LONG, 20}, [DSDN_COLUMN_id] = {FIELD_TEXT, 16},
+    [DSDN_COLUMN_hash] = {FIELD_TEXT, 16},   [DSDN_COLUMN_addr] = {FIELD_TEXT, 16},
+    [DSDN_COLUMN_ns] = {FIELD_TEXT, 16},     [DSDN_COLUMN_str] = {FIELD_TEXT, 24},
+    [DSDN_COLUMN_bytes] = {FIELD_TEXT, 16},  [DSDN_COLUMN_ref] = {FIELD_TEXT, 16},
     [DSDN_COLUMN_opt_ref] = {FIELD_TEXT, 16}, [DSDN_COLUMN_refs] = {FIELD_TEXT, 32},
 };
 
@@ -89,8 +89,7 @@ static int show(struct query *q, const uint8_t *key, struct dsdn_view value, str
 
 static struct dsdn_view encode(struct query *q, const struct dsdn_table *t, uint32_t row)
 {
-    return (struct dsdn_view){q->value,
-                              t->desc->encode(t->state, dsdn_row_at(t, row, t->row_size), q->value, NULL)};
+    return (struct dsdn_view){q->value, t->desc->encode(t->state, dsdn_row_at(t, row, t->row_size), q->value, NULL)};
 }
 
 static int list(struct query *q, struct dsdn_error *error)
@@ -99,9 +98,8 @@ static int list(struct query *q, struct dsdn_error *error)
     uint32_t *rows = NULL;
     int rc = dsdn_table_sorted(t, &rows, error);
     for (uint32_t i = 0; !rc && i < t->live_cnt; i++)
-        rc = options_stopped(q->options)
-                 ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted")
-                 : show(q, dsdn_row_at(t, rows[i], t->row_size), encode(q, t, rows[i]), error);
+        rc = options_stopped(q->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted")
+                                         : show(q, dsdn_row_at(t, rows[i], t->row_size), encode(q, t, rows[i]), error);
     free(rows);
     return rc;
 }
@@ -114,8 +112,7 @@ static int find(struct query *q, struct dsdn_view *value, struct dsdn_error *err
     int rc = session_reach(&q->session, &q->input, q->end, "replaying", error);
     if (rc) return rc;
     const struct dsdn_table *t = &dsdn_engine_state(q->session.engine)->tables[q->table];
-    uint32_t len = t->desc->key_len, row = dsdn_table_find(t, q->key, len, t->row_size,
-                                                           dsdn_key_hash(&t->state->hash_key, q->key, len));
+    uint32_t len = t->desc->key_len, row = dsdn_table_find(t, q->key, len, t->row_size, dsdn_key_hash(&t->state->hash_key, q->key, len));
     if (row != DSDN_NO_ROW) *value = encode(q, t, row);
     return DSDN_OK;
 }
@@ -131,10 +128,8 @@ static int answer(struct query *q, struct dsdn_error *error)
     if (rc) return rc;
     const struct dsdn_table_desc *desc = q->tables[q->table];
     if (o->key && !value.bytes)
-        return dsdn_fail(error, DSDN_E_NOT_FOUND, "table %s has no row with the key %.200s%s", desc->name,
-                         o->key, session_key_hint(o));
-    rc = records_open(&q->records, o->out, o->output, o->force, q->format, desc->name, fields,
-                      fields_of(desc, fields), error);
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "table %s has no row with the key %.200s%s", desc->name, o->key, session_key_hint(o));
+    rc = records_open(&q->records, o->out, o->output, o->force, q->format, desc->name, fields, fields_of(desc, fields), error);
     if (rc) return rc;
     rc = o->key ? show(q, q->key, value, error) : list(q, error);
     return records_close(&q->records, rc, error);
@@ -147,20 +142,14 @@ static int answer_view(struct query *q, const struct view *view, struct dsdn_err
     const struct audit_options *o = q->options;
     uint32_t fields = 0;
     if (!catalogue_has(q->input.catalogue, CATALOGUE_STORAGE))
-        return dsdn_fail(error, DSDN_E_USAGE, "views require a DSDN log; this log has catalogue %s",
-                         q->input.catalogue->name);
+        return dsdn_fail(error, DSDN_E_USAGE, "views require a DSDN log; this log has catalogue %s", q->input.catalogue->name);
     int rc = reach_state(q, error);
     if (rc) return rc;
     const struct dsdn_state *state = dsdn_engine_state(q->session.engine);
     while (view->fields[fields].name) fields++;
-    struct view_list list = {.view = view,
-                             .s = state,
-                             .time_ms = dsdn_head(state)->time_ms,
-                             .stop = o->stop,
-                             .records = &q->records,
-                             .text = &q->text};
-    rc = records_open(&q->records, o->out, o->output, o->force, q->format, view->name, view->fields, fields,
-                      error);
+    struct view_list list = {
+        .view = view, .s = state, .time_ms = dsdn_head(state)->time_ms, .stop = o->stop, .records = &q->records, .text = &q->text};
+    rc = records_open(&q->records, o->out, o->output, o->force, q->format, view->name, view->fields, fields, error);
     if (rc) return rc;
     rc = view->list(&list, o->key, error);
     return records_close(&q->records, rc, error);

@@ -67,10 +67,8 @@ static int begin_genesis(struct session *s, const struct dsdn_engine_options *op
     return rc ? rc : dsdn_engine_genesis(s->engine, s->input->genesis.bytes, s->input->genesis.len, error);
 }
 
-/* Callers report a checkpoint as unverified for the batches before it.  One before batch 0 has none, so it is
- * checked here. */
-static int check_genesis_state(struct session *s, const struct dsdn_engine_options *options,
-                               struct dsdn_error *error)
+/* Callers report a checkpoint as unverified for the batches before it.  One before batch 0 has none, so it is checked here. */
+static int check_genesis_state(struct session *s, const struct dsdn_engine_options *options, struct dsdn_error *error)
 {
     struct dsdn_roots roots;
     session_end(s);
@@ -111,25 +109,21 @@ static struct dsdn_engine_options engine_options(const struct conditions *condit
 const char *session_checkpoint_option(const struct audit_options *options)
 {
     struct place from;
-    return options->from && !options_place("from", options->from, PLACE_CHECKPOINT, &from, NULL) ? from.path
-                                                                                                 : NULL;
+    return options->from && !options_place("from", options->from, PLACE_CHECKPOINT, &from, NULL) ? from.path : NULL;
 }
 
 int session_begin(struct session *s, struct input *input, const struct conditions *conditions,
                   const struct place *from, uint64_t latest, struct dsdn_error *error)
 {
     struct dsdn_engine_options options = engine_options(conditions);
-    const char *checkpoint = !from                            ? session_checkpoint_option(input->options)
-                             : from->kind == PLACE_CHECKPOINT ? from->path
-                                                              : NULL;
+    const char *checkpoint = !from ? session_checkpoint_option(input->options) : from->kind == PLACE_CHECKPOINT ? from->path : NULL;
     *s = (struct session){.input = input};
     int rc;
     if (latest < input->source->first) latest = input->source->first; /* genesis does not lead there */
     if (checkpoint)
         rc = begin_checkpoint(s, &options, conditions->jobs, checkpoint, error);
     else if (input_has_state(input))
-        rc = begin_checkpoint(s, &options, conditions->jobs, DSDN_FILE_IN(input->name, DSDN_EXTRACTED_STATE),
-                              error);
+        rc = begin_checkpoint(s, &options, conditions->jobs, DSDN_FILE_IN(input->name, DSDN_EXTRACTED_STATE), error);
     else if ((rc = begin_nearest(s, &options, conditions->jobs, latest)) == DSDN_E_NO_SPACE)
         dsdn_fail(error, rc, "no room for a checkpoint's state in the state directory");
     else if (rc)
@@ -143,22 +137,19 @@ int session_begin(struct session *s, struct input *input, const struct condition
     return rc;
 }
 
-int session_begin_cached(struct session *s, struct input *input, const struct conditions *conditions,
-                         const char *path, const uint8_t batch_hash[32], struct dsdn_error *error)
+int session_begin_cached(struct session *s, struct input *input, const struct conditions *conditions, const char *path,
+                         const uint8_t batch_hash[32], struct dsdn_error *error)
 {
     struct dsdn_engine_options options = engine_options(conditions);
-    struct dsdn_checkpoint_options restore = {.engine = &options,
-                                              .threads = conditions->jobs > 16 ? 16 : conditions->jobs};
+    struct dsdn_checkpoint_options restore = {.engine = &options, .threads = conditions->jobs > 16 ? 16 : conditions->jobs};
     struct dsdn_checkpoint_info info;
     *s = (struct session){.input = input};
-    int rc =
-        dsdn_checkpoint_restore(input->catalogue, &restore, &dsdn_io_system, path, &s->engine, &info, error);
+    int rc = dsdn_checkpoint_restore(input->catalogue, &restore, &dsdn_io_system, path, &s->engine, &info, error);
     if (rc) return rc;
     s->begin = info.sequence;
     rc = dsdn_equal32(info.batch_hash, batch_hash)
              ? seek(s, error)
-             : dsdn_fail_at(error, DSDN_E_CHAIN, path, DSDN_NO_OFFSET,
-                            "the checkpoint does not belong to this log");
+             : dsdn_fail_at(error, DSDN_E_CHAIN, path, DSDN_NO_OFFSET, "the checkpoint does not belong to this log");
     if (rc) session_end(s);
     return rc;
 }
@@ -201,8 +192,8 @@ int session_reaches(const struct session *s, uint64_t end, struct dsdn_error *er
     if (s->begin <= end) return DSDN_OK;
     if (s->unverified)
         return dsdn_fail_at(error, DSDN_E_NOT_FOUND, s->checkpoint, DSDN_NO_OFFSET,
-                            "batch %llu is before the checkpoint, which has the state after batch %llu",
-                            (unsigned long long)(end - 1), (unsigned long long)(s->begin - 1));
+                            "batch %llu is before the checkpoint, which has the state after batch %llu", (unsigned long long)(end - 1),
+                            (unsigned long long)(s->begin - 1));
     return dsdn_fail_at(error, DSDN_E_NOT_FOUND, s->input->name, DSDN_NO_OFFSET,
                         "batch %llu is not in the source, which starts at batch %llu",
                         (unsigned long long)(end - 1), (unsigned long long)s->begin);
@@ -249,7 +240,8 @@ static int no_table(const struct dsdn_table_desc *const *tables, uint32_t cnt, c
         else
             unlisted++;
     }
-    if (best) return dsdn_fail(error, DSDN_E_USAGE, "unknown table \"%.80s\"; did you mean %s?", typed, best);
+    if (best)
+        return dsdn_fail(error, DSDN_E_USAGE, "unknown table \"%.80s\"; did you mean %s?", typed, best);
     if (unlisted)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "unknown table \"%.80s\"; the tables are %s and %u more, which the manual lists",
@@ -274,16 +266,12 @@ const char *session_key_hint(const struct audit_options *options)
     return "; `dsdn` prints the column root, not the key: `query --table object --format ndjson` shows both";
 }
 
-int session_reach(struct session *s, struct input *input, uint64_t end, const char *verb,
-                  struct dsdn_error *error)
+int session_reach(struct session *s, struct input *input, uint64_t end, const char *verb, struct dsdn_error *error)
 {
     struct progress progress;
     struct conditions conditions = conditions_make(input->options);
     uint64_t count = input->source->count;
-    progress_start(&progress, input->options, verb,
-                   end != UINT64_MAX     ? end
-                   : count == UINT64_MAX ? 0
-                                         : input->source->first + count);
+    progress_start(&progress, input->options, verb, end != UINT64_MAX ? end : count == UINT64_MAX ? 0 : input->source->first + count);
     int rc = s->engine ? DSDN_OK : session_begin(s, input, &conditions, NULL, end, error);
     if (!rc) rc = session_forward(s, conditions.jobs, 0, end, &progress, error);
     if (rc) session_end(s);
@@ -291,8 +279,8 @@ int session_reach(struct session *s, struct input *input, uint64_t end, const ch
     return rc;
 }
 
-int session_open(struct session *s, struct input *input, const struct audit_options *options,
-                 const char *verb, struct dsdn_error *error)
+int session_open(struct session *s, struct input *input, const struct audit_options *options, const char *verb,
+                 struct dsdn_error *error)
 {
     struct place at;
     *input = (struct input){0};

@@ -23,10 +23,9 @@ int event_place_read(const char *option, const char *text, struct event_place *p
         p = end + (*end == '.');
     }
     if (!*text || !good || *p || numbers[0] >= UINT64_MAX - 1)
-        return dsdn_fail(
-            error, DSDN_E_USAGE,
-            "--%s expects an event position as `inspect` shows it, such as 32.0.1, not \"%.80s\"", option,
-            text);
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "--%s expects an event position as `inspect` shows it, such as 32.0.1, not \"%.80s\"",
+                         option, text);
     *place = (struct event_place){numbers[0], (uint32_t)numbers[1], (uint32_t)numbers[2]};
     return DSDN_OK;
 }

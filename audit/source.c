@@ -22,16 +22,13 @@ static void remark(const struct input *in, const struct dsdn_store_report *r)
 {
     const char *name = in->name;
     if (r->slot_damaged)
-        fprintf(in->options->err, "dsdn-replay: %s: one durable slot is damaged; using the other one\n",
-                name);
-    if (r->index_reason[0])
-        fprintf(in->options->err, "dsdn-replay: %s: not using the index: %s\n", name, r->index_reason);
+        fprintf(in->options->err, "dsdn-replay: %s: one durable slot is damaged; using the other one\n", name);
+    if (r->index_reason[0]) fprintf(in->options->err, "dsdn-replay: %s: not using the index: %s\n", name, r->index_reason);
 }
 
 void input_log_dir(const char *name, char dir[INPUT_DIR_MAX])
 {
-    static const char *const inside[] = {"log", "follow/log",
-                                         "coordinator/log"}; /* a daemon, a home, `dsdn dev` */
+    static const char *const inside[] = {"log", "follow/log", "coordinator/log"}; /* a daemon, a home, `dsdn dev` */
     char genesis[INPUT_DIR_MAX + 16];
     for (size_t i = 0; i < sizeof inside / sizeof *inside; i++) {
         snprintf(dir, INPUT_DIR_MAX, "%.4000s/%s", name, inside[i]);
@@ -102,8 +99,7 @@ static int open_file(struct input *in, bool verify, struct dsdn_error *error)
         const char *magic, *advice;
     } others[] = {
         {"DSDNBEV1", "this is a bench file; convert it to a log with `import`"},
-        {"DSDNCKP",
-         "this is a checkpoint, not a log; use `checkpoint info FILE`, or --from checkpoint:FILE with a log"},
+        {"DSDNCKP", "this is a checkpoint, not a log; use `checkpoint info FILE`, or --from checkpoint:FILE with a log"},
         {"DSDNPRF", "this is a proof, not a log; use `prove --check FILE --root HEX`"},
         {"dsdntick", "this file contains a ticket; pass the ticket itself, for example as \"$(cat FILE)\""},
         {"{", "this looks like JSON, not a log; a genesis file goes after --genesis"},
@@ -119,13 +115,10 @@ static int open_file(struct input *in, bool verify, struct dsdn_error *error)
     ssize_t n = pread(fd, magic, sizeof magic, 0);
     close(fd);
     /* An archive with one damaged byte is not another kind of file. */
-    for (size_t i = 0;
-         n == 8 && memcmp(magic + 1, &DSDN_ARCHIVE_MAGIC[1], 7) != 0 && i < sizeof others / sizeof *others;
-         i++)
+    for (size_t i = 0; n == 8 && memcmp(magic + 1, &DSDN_ARCHIVE_MAGIC[1], 7) != 0 && i < sizeof others / sizeof *others; i++)
         if (memcmp(magic, others[i].magic, strlen(others[i].magic)) == 0)
             return dsdn_fail_at(error, DSDN_E_FORMAT, in->name, 0, "%s", others[i].advice);
-    return dsdn_archive_open(&dsdn_io_system, in->name, verify ? DSDN_ARCHIVE_CHECKED : 0, &in->source,
-                             error);
+    return dsdn_archive_open(&dsdn_io_system, in->name, verify ? DSDN_ARCHIVE_CHECKED : 0, &in->source, error);
 }
 
 static bool is_time(const char *text)
@@ -160,16 +153,14 @@ static int no_such_source(const char *name, struct dsdn_error *error)
 {
     static const char *const networks[] = {"mainnet", "testnet", "mocha", "devnet", "celestia"};
     if (strstr(name, "://"))
-        return dsdn_fail(
-            error, DSDN_E_NOT_FOUND,
-            "a URL is not a source by itself unless it is the http or https URL of a folder of days; for a Celestia node, write "
-            "celestia:URL and add --genesis FILE");
+        return dsdn_fail(error, DSDN_E_NOT_FOUND,
+                         "a URL is not a source by itself unless it is the http or https URL of a folder of days; for a Celestia node, write "
+                         "celestia:URL and add --genesis FILE");
     for (size_t i = 0; i < sizeof networks / sizeof *networks; i++)
         if (strcasecmp(name, networks[i]) == 0)
-            return dsdn_fail(
-                error, DSDN_E_NOT_FOUND,
-                "there is no such file, and no network of that name is installed; use a ticket, or write "
-                "celestia:URL --genesis FILE with the URL of a Celestia node");
+            return dsdn_fail(error, DSDN_E_NOT_FOUND,
+                             "there is no such file, and no network of that name is installed; use a ticket, or write "
+                             "celestia:URL --genesis FILE with the URL of a Celestia node");
     return DSDN_OK;
 }
 
@@ -184,8 +175,7 @@ static int open_container(struct input *in, const struct audit_options *options,
     if (options->mirror.cnt) warn_ignored(options, "--mirror", "a source other than a folder of days");
     if (exists) {
         if (options->trusted_state) warn_ignored(options, "--trusted-state", in->name);
-        if (options->witness.cnt && !options->seed_from && !options->verify)
-            warn_ignored(options, "--witness", in->name);
+        if (options->witness.cnt && !options->seed_from && !options->verify) warn_ignored(options, "--witness", in->name);
         if (options->timeout && !options->seed_from) warn_ignored(options, "--timeout", in->name);
         if (S_ISDIR(st.st_mode))
             return is_fixture(in->name) ? open_fixture(in, error) : open_log(in, quiet, error);
@@ -197,8 +187,7 @@ static int open_container(struct input *in, const struct audit_options *options,
     if (peers_named(in->name)) return peers_open(in, options, error);
     if (avail_named(in->name)) return avail_open(in, options, error);
     if (witnesses_named(in->name)) return witnesses_open(in, options, error);
-    if (derivation.prefix && strncmp(in->name, derivation.prefix, strlen(derivation.prefix)) == 0)
-        return open_derived(in, error);
+    if (derivation.prefix && strncmp(in->name, derivation.prefix, strlen(derivation.prefix)) == 0) return open_derived(in, error);
     int rc = reason == ENOENT ? no_such_source(in->name, error) : DSDN_OK;
     if (!rc) rc = dsdn_fail_errno(error, reason, "cannot open the source");
     return dsdn_error_at(error, in->name, DSDN_NO_OFFSET), rc;
@@ -213,9 +202,7 @@ static int open_genesis(struct input *in, const char *path, struct dsdn_error *e
     in->untouched = rc != DSDN_OK;
     if (rc == DSDN_E_NOT_FOUND && strlen(path) == 64 && strspn(path, "0123456789abcdefABCDEF") == 64) {
         *error = (struct dsdn_error)DSDN_ERROR_INIT;
-        dsdn_fail(
-            error, rc,
-            "--genesis takes the genesis file, not its hash; compare the hash with the report's line \"genesis:\"");
+        dsdn_fail(error, rc, "--genesis takes the genesis file, not its hash; compare the hash with the report's line \"genesis:\"");
     }
     if (!rc && !own.len && !path)
         rc = dsdn_fail_at(error, DSDN_E_NOT_FOUND, in->name, DSDN_NO_OFFSET,
@@ -239,8 +226,7 @@ static int check_known(const struct input *in, struct dsdn_error *error)
 {
     static const char phantom[] = "phantom1";
     struct dsdn_view profile = in->genesis.event.profile;
-    if (in->catalogue != catalogue_default() || profile.len < strlen(phantom) ||
-        memcmp(profile.bytes, phantom, strlen(phantom)) != 0)
+    if (in->catalogue != catalogue_default() || profile.len < strlen(phantom) || memcmp(profile.bytes, phantom, strlen(phantom)) != 0)
         return DSDN_OK;
     return dsdn_fail_at(error, DSDN_E_UPGRADE_REQUIRED, in->name, DSDN_NO_OFFSET,
                         "this is a Phantom log, and this program was built without Phantom");

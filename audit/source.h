@@ -42,9 +42,8 @@ struct input {
     bool continued, bookmarked;   /* has found an interrupted run's follower there, has left its own */
 };
 
-/* A derivation computes a log again from whatever ordered it, and verifies that.  It creates the log in
- * `directory`, which is empty; the batches need no certificates.  input_add_derivation makes PREFIX +
- * argument a source, whose assurance is canonical. */
+/* A derivation computes a log again from whatever ordered it, and verifies that.  It creates the log in `directory`, which is
+ * empty; the batches need no certificates.  input_add_derivation makes PREFIX + argument a source, whose assurance is canonical. */
 typedef int input_derivation(const char *argument, const char *directory, struct dsdn_error *error);
 void input_add_derivation(const char *prefix, input_derivation *derive);
 
@@ -61,12 +60,11 @@ int input_open_watched(struct input *in, const char *argument, const struct audi
 void input_drop_followed(struct input *in);
 void input_close(struct input *in);
 
-/* input_log_dir finds the log directory in a daemon's data directory, a client's home or the directory of
- * `dsdn dev`. Any other name is returned as it is. */
+/* input_log_dir finds the log directory in a daemon's data directory, a client's home or the directory of `dsdn dev`.
+ * Any other name is returned as it is. */
 void input_log_dir(const char *name, char dir[INPUT_DIR_MAX]);
 
-/* input_proofs_dir finds the Celestia proofs beside such a log.  False: there are none, or the log directory
- * itself was named. */
+/* input_proofs_dir finds the Celestia proofs beside such a log.  False: there are none, or the log directory itself was named. */
 bool input_proofs_dir(const struct input *in, char dir[INPUT_DIR_MAX]);
 
 /* input_grows: USAGE for a source that --follow cannot wait for.  input_more waits a moment and looks for

@@ -23,7 +23,7 @@ struct change {
     uint32_t number;
     uint8_t key[dsdn_sys_KEY_LEN_deadline]; /* of a deadline */
     bool present;
-    size_t at, len;          /* the value from then on, in `values` */
+    size_t at, len; /* the value from then on, in `values` */
     size_t words, words_len; /* what that means, in `words` */
 };
 
@@ -33,7 +33,7 @@ struct why {
     struct session session;
     struct progress progress;
     struct records records;
-    size_t record_at;     /* where the open record starts in their text */
+    size_t record_at; /* where the open record starts in their text */
     struct answer answer; /* the records, each followed by a zero byte */
     struct cache *cache;
     uint64_t begin, end; /* the batches in question; `end` may be UINT64_MAX */
@@ -50,13 +50,13 @@ struct why {
     uint64_t sequence;      /* of that batch, when they come from the index */
     size_t change_cnt, change_cap;
     struct dsdn_buffer values;
-    bool no_memory;          /* a change was lost */
-    bool people;             /* a story for people, in place of JSON */
-    bool about_money;        /* that story also explains amounts, from the rest of the state */
+    bool no_memory; /* a change was lost */
+    bool people;    /* a story for people, in place of JSON */
+    bool about_money; /* that story also explains amounts, from the rest of the state */
     struct dsdn_text before; /* the row as the story left it, as JSON; empty: none */
     struct why_money money;
     struct dsdn_text words;
-    uint64_t seen; /* events */
+    uint64_t seen;  /* events */
 };
 
 /* ---- watching the row ------------------------------------------------------------------------ */
@@ -82,12 +82,8 @@ static bool remember(struct why *w, const struct dsdn_step *step)
         dsdn_buffer_reserve(&w->values, 2 * (w->values.len + w->value_len), NULL))
         return false;
     struct change *c = &w->changes[w->change_cnt++];
-    *c = (struct change){.kind = step->kind,
-                         .number = step->number,
-                         .present = w->present,
-                         .at = w->values.len,
-                         .len = w->value_len,
-                         .words = w->words.len};
+    *c = (struct change){
+        .kind = step->kind, .number = step->number, .present = w->present, .at = w->values.len, .len = w->value_len, .words = w->words.len};
     if (step->key) memcpy(c->key, step->key, sizeof c->key);
     if (w->value_len) memcpy(w->values.bytes + w->values.len, w->value, w->value_len);
     w->values.len += w->value_len;
@@ -97,8 +93,7 @@ static bool remember(struct why *w, const struct dsdn_step *step)
 /* Returns whether the row differs from what it was. */
 static bool take_value(struct why *w, bool present, const uint8_t *value, uint32_t len)
 {
-    if (present == w->present && len == w->value_len && (!present || memcmp(value, w->value, len) == 0))
-        return false;
+    if (present == w->present && len == w->value_len && (!present || memcmp(value, w->value, len) == 0)) return false;
     if (present) memcpy(w->value, value, len);
     w->value_len = len;
     w->present = present;
@@ -138,10 +133,8 @@ static int end_record(struct why *w, struct dsdn_error *error)
     return records_end(&w->records, error);
 }
 
-static const char *const kind_names[] = {[DSDN_STEP_SCHEDULE] = "schedule",
-                                         [DSDN_STEP_NONCE] = "nonce",
-                                         [DSDN_STEP_EVENT] = "event",
-                                         [DSDN_STEP_DEADLINE] = "deadline",
+static const char *const kind_names[] = {[DSDN_STEP_SCHEDULE] = "schedule", [DSDN_STEP_NONCE] = "nonce",
+                                         [DSDN_STEP_EVENT] = "event",       [DSDN_STEP_DEADLINE] = "deadline",
                                          [DSDN_STEP_HEAD] = "head"};
 
 static const char *deadline_name(const struct why *w, uint32_t kind)
@@ -257,8 +250,7 @@ static int tell_row(struct why *w, struct dsdn_text *t, bool present, const uint
 }
 
 /* Money comes from somewhere: a payment from a receipt, a receipt from what a node keeps. */
-static void tell_source(const struct why *w, struct dsdn_text *t, const struct dsdn_prepared *p,
-                        const struct change *c)
+static void tell_source(const struct why *w, struct dsdn_text *t, const struct dsdn_prepared *p, const struct change *c)
 {
     enum { SUBJECT_AT = 11 }; /* in the key of a deadline */
     const struct audit_options *o = w->options;
@@ -272,17 +264,13 @@ static void tell_source(const struct why *w, struct dsdn_text *t, const struct d
         const uint8_t *receipt = event ? op->payload : c->key + SUBJECT_AT;
         why_money_receipt(dsdn_engine_state(w->session.engine), receipt, t);
         dsdn_hex_encode(receipt, 32, hex);
-        dsdn_text_format(t, "    for this receipt:  dsdn-replay why '%s' --table receipt --key %s\n",
-                         o->arguments.items[0], hex);
-    } else if (event &&
-               (op->event == dsdn_EVENT_rent_collected || op->event == dsdn_EVENT_reward_collected) &&
+        dsdn_text_format(t, "    for this receipt:  dsdn-replay why '%s' --table receipt --key %s\n", o->arguments.items[0], hex);
+    } else if (event && (op->event == dsdn_EVENT_rent_collected || op->event == dsdn_EVENT_reward_collected) &&
                w->table == dsdn_TABLE_receipt) {
         dsdn_prepared_position(p, c->number, &bundle, &index);
         dsdn_hex_encode(p->bundles[bundle].bundle.author, 32, hex);
-        dsdn_text_format(
-            t,
-            "    earned by these:   dsdn-replay inspect '%s' --where 'type == ReplicaAdded && author == %s'\n",
-            o->arguments.items[0], hex);
+        dsdn_text_format(t, "    earned by these:   dsdn-replay inspect '%s' --where 'type == ReplicaAdded && author == %s'\n",
+                         o->arguments.items[0], hex);
     }
 }
 
@@ -293,8 +281,7 @@ static int tell(struct why *w, const struct dsdn_prepared *p, const struct chang
     if (p)
         tell_what(w, t, p, c, first);
     else if (w->begin)
-        dsdn_text_format(
-            t, "The log starts at batch %llu, and the row already existed:", (unsigned long long)w->begin);
+        dsdn_text_format(t, "The log starts at batch %llu, and the row already existed:", (unsigned long long)w->begin);
     else
         dsdn_text_format(t, "The genesis created the row:");
     int rc = tell_row(w, t, p ? c->present : true, p ? w->values.bytes + c->at : w->value,
@@ -357,8 +344,7 @@ static int keep_batch(const struct why *w, const struct dsdn_prepared *p, struct
 }
 
 /* Refused events about money, and what to do. */
-static int tell_refused(struct why *w, const struct dsdn_prepared *p, uint64_t first,
-                        struct dsdn_error *error)
+static int tell_refused(struct why *w, const struct dsdn_prepared *p, uint64_t first, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
     if (!w->about_money) return rc;
@@ -400,8 +386,7 @@ static int tell_now(struct why *w, struct dsdn_error *error)
 
 static int show_batch(struct why *w, const struct dsdn_prepared *p, uint64_t first, struct dsdn_error *error)
 {
-    int rc =
-        w->no_memory ? dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the changes of one batch") : 0;
+    int rc = w->no_memory ? dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the changes of one batch") : 0;
     w->seen += p->op_cnt;
     progress_at(&w->progress, p->batch.header.sequence + 1, w->seen);
     for (size_t i = 0; !rc && i < w->change_cnt; i++) rc = show(w, p, &w->changes[i], first, error);
@@ -428,8 +413,7 @@ static void watch(struct why *w)
     look(w, s, w->value, &w->value_len, &w->present);
     if (w->about_money) {
         /* A trimmed log can start with the row, and the first change is told relative to that. */
-        why_money_step(&w->money, s, w->table, w->key, &(struct dsdn_step){.kind = DSDN_STEP_HEAD},
-                       &w->words);
+        why_money_step(&w->money, s, w->table, w->key, &(struct dsdn_step){.kind = DSDN_STEP_HEAD}, &w->words);
         dsdn_text_clear(&w->words);
     }
     dsdn_engine_observe(w->session.engine, stepped, w);
@@ -440,21 +424,16 @@ static int show_replayed(struct why *w, struct dsdn_error *error)
 {
     struct conditions conditions = conditions_make(w->options);
     struct dsdn_replay_result result;
-    struct dsdn_replay_options options = {.jobs = conditions.jobs,
-                                          .end = w->end,
-                                          .interrupted = w->options->stop,
-                                          .applied = applied,
-                                          .self = w};
+    struct dsdn_replay_options options = {
+        .jobs = conditions.jobs, .end = w->end, .interrupted = w->options->stop, .applied = applied, .self = w};
     int rc = session_begin(&w->session, &w->input, &conditions, NULL, 0, error);
     if (!rc) rc = session_reaches(&w->session, w->end, error);
     if (rc) return rc;
     w->begin = w->session.begin;
     watch(w);
     if (w->present) rc = show_genesis(w, error);
-    if (!rc && !w->session.exhausted)
-        rc = dsdn_replay(w->session.engine, w->input.source, &options, &result, error);
-    w->answer.wanted &=
-        session_next(&w->session) == w->answer.label.end; /* a log directory may have grown meanwhile */
+    if (!rc && !w->session.exhausted) rc = dsdn_replay(w->session.engine, w->input.source, &options, &result, error);
+    w->answer.wanted &= session_next(&w->session) == w->answer.label.end; /* a log directory may have grown meanwhile */
     if (!rc && w->end != UINT64_MAX && session_next(&w->session) < w->end)
         rc = dsdn_fail_at(error, DSDN_E_NOT_FOUND, w->input.name, DSDN_NO_OFFSET,
                           "batch %llu is not in the source, which ends before batch %llu",
@@ -521,15 +500,12 @@ int why_format(const struct audit_options *o, enum format *format, bool *people,
 static int show_history(struct why *w, struct dsdn_error *error)
 {
     struct cache_need need = {.end = w->end, .table = w->table, .key = w->key, .batches = true};
-    if (!w->options->batches && answer_find(&w->answer, &w->input, w->end, w->people))
-        return show_saved(w, error);
+    if (!w->options->batches && answer_find(&w->answer, &w->input, w->end, w->people)) return show_saved(w, error);
     w->cache = w->about_money ? NULL : cache_open(&w->input, &need);
     int rc = w->cache ? show_indexed(w, error) : show_replayed(w, error);
     if (!rc && !w->records.cnt && w->begin)
-        rc = dsdn_fail(error, DSDN_E_NOT_FOUND,
-                       "table %s has had no row with the key %.200s since batch %llu, where the log starts%s",
-                       w->options->table, w->options->key, (unsigned long long)w->begin,
-                       session_key_hint(w->options));
+        rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "table %s has had no row with the key %.200s since batch %llu, where the log starts%s",
+                       w->options->table, w->options->key, (unsigned long long)w->begin, session_key_hint(w->options));
     if (!rc && !w->records.cnt)
         rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "table %s never had a row with the key %.200s%s",
                        w->options->table, w->options->key, session_key_hint(w->options));
@@ -549,14 +525,10 @@ static int explain(struct why *w, struct dsdn_error *error)
     if (!rc) rc = session_row(&w->session, o, &w->table, w->key, error);
     if (rc) return rc;
     dsdn_catalogue_tables(w->input.catalogue, w->tables);
-    w->about_money =
-        w->people && catalogue_has(w->input.catalogue, CATALOGUE_MONEY) && why_money_covers(w->table);
+    w->about_money = w->people && catalogue_has(w->input.catalogue, CATALOGUE_MONEY) && why_money_covers(w->table);
     w->end = at.kind == PLACE_SEQUENCE ? at.number + 1 : UINT64_MAX;
     uint64_t count = w->input.source->count;
-    progress_start(&w->progress, o, "replaying",
-                   w->end != UINT64_MAX  ? w->end
-                   : count == UINT64_MAX ? 0
-                                         : count);
+    progress_start(&w->progress, o, "replaying", w->end != UINT64_MAX ? w->end : count == UINT64_MAX ? 0 : count);
     if (output_is_standard(o->output))
         w->progress.options = o->force_progress ? w->progress.options : NULL; /* lines would mix */
     if (!rc) rc = records_open(&w->records, o->out, o->output, o->force, format, NULL, NULL, 0, error);

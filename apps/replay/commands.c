@@ -10,17 +10,13 @@ static int command_audit(void *self, const struct cli_arguments *arguments, stru
         uint64_t bit;
         int (*run)(const struct audit_options *options, struct dsdn_error *error);
     } functions[] = {
-        {COMMAND_COSIGN, audit_cosign},   {COMMAND_CAPSULE, audit_capsule},
-        {COMMAND_AUDIT, audit_audit},     {COMMAND_SNAPSHOT, audit_snapshot},
-        {COMMAND_REPLAY, audit_replay},   {COMMAND_GENERATE, audit_generate},
-        {COMMAND_IMPORT, audit_import},   {COMMAND_EXPORT, audit_export},
-        {COMMAND_INSPECT, audit_inspect}, {COMMAND_CHECKPOINT, audit_checkpoint},
-        {COMMAND_PROVE, audit_prove},     {COMMAND_QUERY, audit_query},
-        {COMMAND_WHY, audit_why},         {COMMAND_DIFF, audit_diff},
-        {COMMAND_RECORD, audit_record},   {COMMAND_DOCTOR, audit_doctor},
-        {COMMAND_BISECT, audit_bisect},   {COMMAND_WHATIF, audit_whatif},
-        {COMMAND_OUTAGE, audit_outage},   {COMMAND_EXEC, audit_exec},
-        {COMMAND_REPORT, audit_report},   {COMMAND_SHARD, audit_shard},
+        {COMMAND_COSIGN, audit_cosign}, {COMMAND_CAPSULE, audit_capsule}, {COMMAND_AUDIT, audit_audit}, {COMMAND_SNAPSHOT, audit_snapshot},
+        {COMMAND_REPLAY, audit_replay}, {COMMAND_GENERATE, audit_generate}, {COMMAND_IMPORT, audit_import},
+        {COMMAND_EXPORT, audit_export}, {COMMAND_INSPECT, audit_inspect}, {COMMAND_CHECKPOINT, audit_checkpoint},
+        {COMMAND_PROVE, audit_prove}, {COMMAND_QUERY, audit_query}, {COMMAND_WHY, audit_why},
+        {COMMAND_DIFF, audit_diff}, {COMMAND_RECORD, audit_record}, {COMMAND_DOCTOR, audit_doctor},
+        {COMMAND_BISECT, audit_bisect}, {COMMAND_WHATIF, audit_whatif}, {COMMAND_OUTAGE, audit_outage},
+        {COMMAND_EXEC, audit_exec}, {COMMAND_REPORT, audit_report}, {COMMAND_SHARD, audit_shard},
     };
     const struct options *options = self;
     (void)arguments;
