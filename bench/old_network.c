@@ -2,6 +2,7 @@
  *
  *     DIR/genesis.json, DIR/key, DIR/data    for dsdn-coordinator
  *     DIR/devnet                             for dsdn-devnet --home
+ *     DIR/days                               with --days: the folder of days that the coordinator would publish
  *     DIR/network.json                       what was written; it is written last
  *
  * The generator makes the batches, a devnet's chain includes them, and a follower reads them. */
@@ -24,13 +25,15 @@
 
 enum { SEED = 1, WEEK_MS = 169 * 3600000, DAY_MS = 86400000, PROGRESS_HEIGHTS = 1000000 };
 enum { QUIET_STEP_MAX_MS = 60000 }; /* on a much slower chain, uploads miss their deadlines */
+enum { MAINNET_STEP_MS = 2600, FORK_WINDOW_MS = 2000 * MAINNET_STEP_MS }; /* batches take as long to become final on a slower chain */
 
 static const uint8_t ns[DSDN_NAMESPACE_LEN] = {[DSDN_NAMESPACE_LEN - 10] = 'd', 's', 'd', 'n', '-', 'm', 'a', 'i', 'n', '1'};
 
 struct options {
     const char *shape;
     uint64_t heights, age_ms, stopped_ms, keep_ms, events;
-    uint32_t step_ms, validator_cnt, rotate_every, foreign_k;
+    uint32_t step_ms, validator_cnt, rotate_every, foreign_k, days;
+    bool committee;
 };
 
 struct network {
@@ -162,7 +165,8 @@ static int open_chain(struct network *n, const struct options *o, struct dsdn_er
     struct dsdn_devnet_config c;
     dsdn_devnet_config_default(&c);
     strcpy(c.chain_id, "celestia");
-    c.genesis_time = dsdn_celestia_time_of(clock_time() - o->stopped_ms - n->last * o->step_ms);
+    const uint64_t start_ms = clock_time() - o->stopped_ms - n->last * o->step_ms;
+    c.genesis_time = dsdn_celestia_time_of(o->days ? start_ms - start_ms % DAY_MS : start_ms);
     c.step_ms = o->step_ms;
     c.validator_cnt = o->validator_cnt;
     c.rotate_every = o->rotate_every != UINT32_MAX ? o->rotate_every : DAY_MS / o->step_ms;
@@ -184,7 +188,8 @@ static int write_log(struct network *n, const struct options *o, struct dsdn_err
     const struct dsdn_shape_primary primary = {n->chain->config.chain_id, ns, head_of(n), on_origin};
     const char *usual = o->step_ms <= QUIET_STEP_MAX_MS ? "quiet" : "idle";
     const struct dsdn_shape_options shape = {
-        .shape = o->shape ? o->shape : usual, .seed = SEED, .events = o->events, .primary = &primary, .emit = on_batch, .self = n};
+        .shape = o->shape ? o->shape : usual, .seed = SEED, .events = o->events, .primary = &primary, .emit = on_batch, .self = n,
+        .committee = o->committee, .fork_window = o->step_ms > MAINNET_STEP_MS ? FORK_WINDOW_MS / o->step_ms + 1 : 0};
     dsdn_shape_sequencer(SEED, &n->key);
     int rc = dsdn_shape_genesis(&shape, &n->genesis, error);
     if (!rc) rc = genesis_save(path_of(n, "genesis.json", path), &n->genesis, NULL, error);
@@ -228,16 +233,20 @@ static int run(void *self, const struct cli_arguments *arguments, struct dsdn_er
     static struct network n;
     const struct options *o = self;
     struct old_data_totals totals;
+    char path[OLD_PATH_CAP];
     n = (struct network){.dir = arguments->items[0], .io = dsdn_io_system, .last = o->heights + o->age_ms / o->step_ms, .home.fd = -1};
     n.io.fsync = skip_sync;
     n.io.sync_dir = skip_sync_dir;
-    if (!o->heights == !o->age_ms || n.last < 2) return dsdn_fail(error, DSDN_E_USAGE, "give either --heights or --age, for two blocks or more");
+    if (o->days) n.last = ((uint64_t)o->days * DAY_MS + o->step_ms - 1) / o->step_ms + 1; /* the first height of the next date ends a day */
+    if (!o->heights + !o->age_ms + !o->days != 2 || n.last < 2)
+        return dsdn_fail(error, DSDN_E_USAGE, "give one of --heights, --age and --days, for two blocks or more");
     if (strlen(n.dir) > OLD_PATH_CAP / 2) return dsdn_fail(error, DSDN_E_USAGE, "the path of the directory is too long");
     int rc = open_chain(&n, o, error);
     if (!rc) rc = write_log(&n, o, error);
     if (!rc) rc = old_data_finish(n.data, &totals, error);
     if (!rc && totals.batches != n.batches)
         rc = dsdn_fail(error, DSDN_E_CHAIN, "the follower applied %" PRIu64 " of %" PRIu64 " batches", totals.batches, n.batches);
+    if (!rc && o->days) rc = old_data_write_days(n.data, path_of(&n, "days", path), &n.io, error);
     if (!rc) rc = write_summary(&n, &totals, error);
     network_close(&n);
     return rc;
@@ -264,6 +273,9 @@ static bool read_keep_for(void *self, const char *text)
 static const struct cli_option options[] = {
     {"heights", 0, CLI_NUMBER, "N", AT(heights), 2, 1000000000, CLI_ALL, NULL, NULL, "length of the chain", NULL},
     {"age", 0, CLI_READ, "DURATION", 0, 0, 0, CLI_ALL, NULL, NULL, "the same as a time, such as 400d", read_age},
+    {"days", 0, CLI_SMALL, "N", AT(days), 1, 36500, CLI_ALL, NULL, NULL, "the same in whole days, which are also written to DIR/days", NULL},
+    {"committee", 0, CLI_FLAG, NULL, AT(committee), 0, 0, CLI_ALL, NULL, NULL,
+     "the newest protocol, the profile mainnet and a rotating committee; DIR/key cannot continue this log", NULL},
     {"stopped", 0, CLI_READ, "DURATION", 0, 0, 0, CLI_ALL, NULL, NULL, "age of the newest block (0)", read_stopped},
     {"time-step", 0, CLI_SMALL, "MS", AT(step_ms), 1, DAY_MS, CLI_ALL, NULL, NULL, "time between blocks (2600)", NULL},
     {"validators", 0, CLI_SMALL, "N", AT(validator_cnt), 1, DSDN_DEVNET_VALIDATORS_MAX, CLI_ALL, NULL, NULL, "Celestia's validators (100)", NULL},
@@ -283,7 +295,7 @@ int main(int argc, char **argv)
         {"", 1, 1, 1, "[options] DIR", "Creates DIR with genesis.json, key and data for a coordinator, and devnet for dsdn-devnet --home.", .run = run},
         {.name = NULL}};
     struct options o = {
-        .keep_ms = WEEK_MS, .events = UINT64_MAX, .step_ms = 2600, .validator_cnt = 100, .rotate_every = UINT32_MAX, .foreign_k = 8};
+        .keep_ms = WEEK_MS, .events = UINT64_MAX, .step_ms = MAINNET_STEP_MS, .validator_cnt = 100, .rotate_every = UINT32_MAX, .foreign_k = 8};
     const struct cli cli = {.program = "bench-old-network",
                             .version = DSDN_VERSION,
                             .usage = commands->usage,

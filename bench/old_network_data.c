@@ -2,6 +2,7 @@
 
 #include "adapters/celestia/chain.h"
 #include "adapters/celestia/step.h"
+#include "adapters/days/writer.h"
 #include "log/private_dir.h"
 #include "roles/dsdn.h"
 #include "services/host/checkpoints.h"
@@ -158,6 +159,17 @@ static int keep_proof(struct old_data *d, const struct dsdn_devnet_chain *chain,
     d->totals.steps++;
     d->totals.step_bytes += d->stored.len;
     return DSDN_OK;
+}
+
+int old_data_write_days(struct old_data *d, const char *dir, const struct dsdn_io *io, struct dsdn_error *error)
+{
+    const struct days_writer_options options = {.dir = dir, .genesis = d->checkpoints.genesis, .io = io};
+    struct days_writer *writer = NULL;
+    const struct day *written;
+    int rc = days_writer_new(&options, &writer, error);
+    while (!rc && !(rc = days_writer_take(writer, d->proofs, error))) rc = days_writer_put(writer, &written, error);
+    days_writer_free(writer);
+    return rc == DSDN_E_AGAIN ? DSDN_OK : rc;
 }
 
 /* ---- the log ---- */

@@ -2,13 +2,17 @@
  *
  * Like the real programs, they decide what to send from the state after the newest batch.  An engine applies each batch before it
  * is emitted, and a rejected event is an error. */
+#include "roles/authority/rotation.h"
 #include "roles/committee/queries.h"
-#include "roles/dsdn.h"
+#include "roles/committee/rotation.h"
+#include "roles/duties/dealer.h"
+#include "roles/duty/queries.h"
 #include "roles/gas/queries.h"
 #include "roles/generator/shape_model.h"
 #include "roles/rent/queries.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/copies.h"
+#include "statemachine/clock.h"
 #include "statemachine/gas.h"
 
 #include <stdio.h>
@@ -24,7 +28,7 @@ enum {
     STEP_MS = 3900,  /* between batches, while there is something to publish */
     IDLE_MS = 60000, /* and while there is not */
     BEAT_MS = 3 * HOUR_MS,
-    PAYLOAD_MAX = 2048,
+    PAYLOAD_MAX = DSDN_ROTATION_PAYLOAD,
     BUNDLE_EVENTS_MAX = SHAPE_USERS_MAX * REPLICAS
 };
 
@@ -74,10 +78,15 @@ struct network {
     bool has_root, root_due;
 
     struct dsdn_sign_key sequencer;
-    struct author validators[SHAPE_VALIDATORS], operators[SHAPE_NODES_MAX], nodes[SHAPE_NODES_MAX]; /* nodes by row */
+    struct author validators[SHAPE_VALIDATORS_MAX], operators[SHAPE_NODES_MAX], nodes[SHAPE_NODES_MAX]; /* nodes by row */
     uint32_t registered;
     uint64_t open_ms; /* when the newest node joins the ring */
     struct user users[SHAPE_USERS_MAX];
+
+    struct author coordinators[SHAPE_VALIDATORS_MAX];
+    uint32_t seated;                                  /* those that are registered */
+    struct dsdn_frost_secret_share group, next_group; /* id 0: `sequencer` still signs */
+    struct dsdn_buffer signed_batch;
 };
 
 static bool chance(struct network *n, uint32_t percent)
@@ -87,19 +96,28 @@ static bool chance(struct network *n, uint32_t percent)
 
 /* ---- bundles ---- */
 
-static uint8_t version(const struct dsdn_event_desc *desc)
+static uint8_t version(const struct network *n, const struct dsdn_event_desc *desc)
 {
-    return dsdn_event_newest(desc, DSDN_SHAPE_PROTOCOL);
+    return dsdn_event_newest(desc, shape_protocol(n->options));
 }
 
 static void draft_add(struct network *n, int event, const void *fields)
 {
     struct draft *d = &n->draft;
     const struct dsdn_event_desc *desc = &dsdn_event_table.events[event];
-    if (!n->rc) n->rc = dsdn_event_encode(desc, version(desc), fields, d->events[d->cnt].payload, PAYLOAD_MAX, &d->events[d->cnt].len, n->error);
+    if (!n->rc) n->rc = dsdn_event_encode(desc, version(n, desc), fields, d->events[d->cnt].payload, PAYLOAD_MAX, &d->events[d->cnt].len, n->error);
     if (n->rc) return;
     d->gas += dsdn_frame_gas(&dsdn_catalogue.reducers[event], d->events[d->cnt].len);
     d->events[d->cnt++].desc = desc;
+}
+
+static void draft_add_encoded(struct network *n, int event, const uint8_t *payload, uint32_t len)
+{
+    struct draft *d = &n->draft;
+    memcpy(d->events[d->cnt].payload, payload, len);
+    d->events[d->cnt].len = len;
+    d->gas += dsdn_frame_gas(&dsdn_catalogue.reducers[event], len);
+    d->events[d->cnt++].desc = &dsdn_event_table.events[event];
 }
 
 /* Events past the end of the log are dropped. */
@@ -107,7 +125,7 @@ static void write_event(struct network *n, uint32_t i)
 {
     const struct dsdn_event_desc *desc = n->draft.events[i].desc;
     if (n->rc || n->events == n->options->events) return;
-    n->rc = dsdn_batch_builder_event(n->builder, desc->type, version(desc), n->draft.events[i].payload, n->draft.events[i].len, n->error);
+    n->rc = dsdn_batch_builder_event(n->builder, desc->type, version(n, desc), n->draft.events[i].payload, n->draft.events[i].len, n->error);
     n->events++;
 }
 
@@ -135,11 +153,13 @@ static void send_draft(struct network *n, struct author *author, bool pays)
 
 /* ---- operators and validators ---- */
 
-static void register_node(struct network *n, uint32_t i)
+static void register_node(struct network *n, uint8_t role, uint32_t i)
 {
     const struct dsdn_event_desc *desc = &dsdn_event_table.events[dsdn_EVENT_node_registered];
-    struct author *owner = &n->operators[i];
-    const uint8_t *id = n->nodes[i].key.public_key;
+    const bool stores = role == DSDN_NODE_ROLE_STORAGE;
+    struct author *owner = stores ? &n->operators[i] : &n->validators[i];
+    const struct dsdn_sign_key *key = stores ? &n->nodes[i].key : &n->coordinators[i].key;
+    const uint8_t *id = key->public_key;
     uint64_t expiry = n->header.time_ms + 100 * 365 * 24 * HOUR_MS;
     uint8_t fingerprint[32], signature[64] = {0}, payload[PAYLOAD_MAX], digest[32];
     uint32_t len;
@@ -148,7 +168,7 @@ static void register_node(struct network *n, uint32_t i)
                                                   .beneficiary = id,
                                                   .role = DSDN_NODE_ROLE_STORAGE,
                                                   .amount = {0, 2 * (uint64_t)DSDN_SETTING(n->state, stake_min_datacenter)}};
-    draft_add(n, dsdn_EVENT_stake_deposited, &stake);
+    if (stores) draft_add(n, dsdn_EVENT_stake_deposited, &stake);
     send_draft(n, owner, true);
 
     dsdn_random_fill(&n->random, fingerprint, sizeof fingerprint);
@@ -156,21 +176,21 @@ static void register_node(struct network *n, uint32_t i)
     int address_len = snprintf(address, sizeof address, n->options->primary ? "127.0.2.%u:1" : "192.0.2.%u:45840", i + 1);
     const struct dsdn_ev_node_registered e = {.node_id = id,
                                               .operator= owner->key.public_key,
-                                              .role = DSDN_NODE_ROLE_STORAGE,
-                                              .node_class = 1,
+                                              .role = role,
+                                              .node_class = stores ? 1 : -1,
                                               .zone = zone_name(i),
                                               .address = {(const uint8_t *)address, (size_t)address_len},
-                                              .capacity_gb = 1u << 20,
+                                              .capacity_gb = stores ? 1u << 20 : 0,
                                               .tls_fingerprint = fingerprint,
                                               .tls_not_after = expiry,
                                               .binding_expiry = expiry,
                                               .node_sig = signature};
-    if (!n->rc) n->rc = dsdn_event_encode(desc, version(desc), &e, payload, sizeof payload, &len, n->error);
+    if (!n->rc) n->rc = dsdn_event_encode(desc, version(n, desc), &e, payload, sizeof payload, &len, n->error);
     if (!n->rc)
-        n->rc = dsdn_embedded_message(desc, version(desc), "node_sig", n->genesis.hash, owner->key.public_key, owner->nonce + 1,
+        n->rc = dsdn_embedded_message(desc, version(n, desc), "node_sig", n->genesis.hash, owner->key.public_key, owner->nonce + 1,
                                       payload, len, digest, n->error);
     if (n->rc) return;
-    dsdn_sign(&n->nodes[i].key, digest, signature);
+    dsdn_sign(key, digest, signature);
     draft_add(n, dsdn_EVENT_node_registered, &e);
     send_draft(n, owner, true);
 }
@@ -178,12 +198,75 @@ static void register_node(struct network *n, uint32_t i)
 static void declare_root(struct network *n)
 {
     const struct dsdn_ev_checkpoint_declared e = {n->root_sequence, n->root};
-    for (uint32_t i = 0; i <= SHAPE_VALIDATORS; i++) {
+    for (uint32_t i = 0; i <= shape_validators(n->options); i++) {
         if (i && !dsdn_validator_active(n->state, n->validators[i - 1].key.public_key)) continue; /* jailed: they send no reports */
         draft_add(n, dsdn_EVENT_checkpoint_declared, &e);
         send_draft(n, i ? &n->validators[i - 1] : NULL, false);
     }
     n->root_due = false;
+}
+
+static void report(struct network *n, struct author *validator)
+{
+    const struct dsdn_row_standing *standing = dsdn_standing_of(n->state, validator->key.public_key);
+    const struct dsdn_ev_validator_reported e = {.window_end = dsdn_window_end(n->state, dsdn_clock_at(n->state, n->header.time_ms)),
+                                                 .sequence = n->root_sequence,
+                                                 .root = n->root,
+                                                 .version = shape_protocol(n->options)};
+    if (!dsdn_validator_active(n->state, validator->key.public_key) || (standing && standing->window_end > dsdn_clock_latest(n->state))) return;
+    draft_add(n, dsdn_EVENT_validator_reported, &e);
+    send_draft(n, validator, false);
+}
+
+/* ---- the committee ---- */
+
+static uint8_t ceremony_state(const struct network *n)
+{
+    const struct dsdn_row_ceremony *ceremony = dsdn_committee_ceremony(n->state);
+    return ceremony ? ceremony->state : 0;
+}
+
+static void deal(struct network *n, struct author *member)
+{
+    struct dsdn_dealing dealing;
+    uint8_t secret[32];
+    if (ceremony_state(n) != DSDN_CEREMONY_PACKAGES && ceremony_state(n) != DSDN_CEREMONY_SHARES) return;
+    shape_dealer_secret(n->options->seed, member->key.public_key, secret);
+    if (dsdn_dealing_look(n->state, &member->key, secret, &dealing) != DSDN_DEALING_SAYS) return;
+    draft_add_encoded(n, dealing.event, dealing.payload, dealing.len);
+    send_draft(n, member, false);
+}
+
+/* A real sequencer abandons a call after a minute without a block.  This one does not, so that slow chains rotate too. */
+static void rotate(struct network *n)
+{
+    struct dsdn_rotation plan;
+    const struct dsdn_sys_row_head *head = dsdn_head(n->state);
+    if (!dsdn_zero32(head->next_authority) && n->header.time_ms >= head->next_from) {
+        n->group = n->next_group;
+        n->header.committee_epoch = head->next_epoch;
+        memcpy(n->header.publisher, head->next_authority, 32);
+    } else if (ceremony_state(n) == DSDN_CEREMONY_CALLED) {
+        draft_add(n, dsdn_EVENT_dkg_started, &(struct dsdn_ev_dkg_started){.epoch = head->authority_epoch + 1});
+    } else if (dsdn_rotation_plan(n->state, n->header.time_ms, &plan)) {
+        draft_add_encoded(n, plan.event, plan.payload, plan.len);
+        if (plan.event == dsdn_EVENT_committee_formed && !shape_group_secret(n->options->seed, n->state, &n->next_group))
+            n->rc = dsdn_fail(n->error, DSDN_E_SIGNATURE, "the generated ceremony made an unknown key");
+    }
+    send_draft(n, NULL, false);
+}
+
+static void committee_turn(struct network *n)
+{
+    if (n->seated < SHAPE_VALIDATORS_MAX) {
+        while (n->seated < SHAPE_VALIDATORS_MAX) register_node(n, DSDN_NODE_ROLE_COORDINATOR, n->seated++);
+        return;
+    }
+    rotate(n);
+    for (uint32_t i = 0; i < SHAPE_VALIDATORS_MAX; i++) {
+        deal(n, &n->coordinators[i]);
+        report(n, &n->validators[i]);
+    }
 }
 
 /* ---- storage nodes ---- */
@@ -215,7 +298,8 @@ static void node_turn(struct network *n, uint32_t i)
 {
     const uint8_t *id = n->nodes[i].key.public_key;
     uint64_t seen_ms = dsdn_node_at(n->state, i)->last_seen_ms;
-    if (!chance(n, n->shape->node_odds)) return;
+    bool had_time = n->options->committee && n->header.time_ms - dsdn_head(n->state)->time_ms > 2 * IDLE_MS; /* on a slow chain */
+    if (!had_time && !chance(n, n->shape->node_odds)) return;
     if (n->has_root && (!n->nodes[i].nonce || n->header.time_ms - seen_ms >= BEAT_MS))
         draft_add(n, dsdn_EVENT_node_heartbeat, &(struct dsdn_ev_node_heartbeat){id, n->root_sequence, n->root});
     for (struct user *u = n->users; u < n->users + n->shape->users; u++) {
@@ -339,9 +423,10 @@ static void fill_batch(struct network *n)
 {
     const struct shape *shape = n->shape;
     if (n->registered < shape->nodes) {
-        register_node(n, n->registered++);
+        register_node(n, DSDN_NODE_ROLE_STORAGE, n->registered++);
         n->open_ms = n->header.time_ms + (uint64_t)DSDN_SETTING(n->state, ring_wait_ms);
     }
+    if (n->options->committee && n->registered == shape->nodes) committee_turn(n);
     if (!is_open(n)) return;
     for (uint32_t i = 0; i < shape->users; i++) user_look(n, &n->users[i]);
     for (uint32_t i = 0; i < shape->nodes; i++) node_turn(n, i);
@@ -373,10 +458,21 @@ static int apply_batch(struct network *n, struct dsdn_view bytes)
     return DSDN_OK;
 }
 
+static int sign_batch(struct network *n, struct dsdn_view *bytes)
+{
+    int rc = dsdn_batch_builder_finish(n->builder, &n->header, n->group.id ? NULL : &n->sequencer, bytes, n->error);
+    if (rc || !n->group.id) return rc;
+    n->signed_batch.len = 0;
+    rc = dsdn_buffer_add(&n->signed_batch, bytes->bytes, bytes->len, n->error);
+    bytes->bytes = n->signed_batch.bytes;
+    if (rc || shape_group_sign(&n->group, n->signed_batch.bytes)) return rc;
+    return dsdn_fail(n->error, DSDN_E_SIGNATURE, "the generated committee cannot sign");
+}
+
 static int publish_batch(struct network *n)
 {
     struct dsdn_view bytes;
-    int rc = dsdn_batch_builder_finish(n->builder, &n->header, &n->sequencer, &bytes, n->error);
+    int rc = sign_batch(n, &bytes);
     if (!rc) rc = apply_batch(n, bytes);
     if (rc) return rc;
     const struct dsdn_generated_batch batch = {bytes.bytes, bytes.len, n->header.sequence++, n->prepared.op_cnt};
@@ -388,7 +484,7 @@ static bool is_idle(const struct network *n)
 {
     for (uint32_t i = 0; i < n->shape->users; i++)
         if (n->users[i].stage != VISIT) return false;
-    return n->registered == n->shape->nodes;
+    return n->registered == n->shape->nodes && ceremony_state(n) != DSDN_CEREMONY_CALLED;
 }
 
 static int run(struct network *n)
@@ -417,7 +513,10 @@ static int network_init(struct network *n)
     if (!n->builder) return dsdn_fail(n->error, DSDN_E_NO_MEMORY, "no memory for a generator");
     dsdn_random_seed(&n->random, o->seed);
     dsdn_shape_sequencer(o->seed, &n->sequencer);
-    for (uint32_t i = 0; i < SHAPE_VALIDATORS; i++) generator_key(o->seed, KEY_VALIDATOR, i, &n->validators[i].key);
+    for (uint32_t i = 0; i < SHAPE_VALIDATORS_MAX; i++) {
+        generator_key(o->seed, KEY_VALIDATOR, i, &n->validators[i].key);
+        generator_key(o->seed, KEY_SEAT, i, &n->coordinators[i].key);
+    }
     for (uint32_t i = 0; i < n->shape->users; i++) generator_key(o->seed, KEY_OWNER, i, &n->users[i].author.key);
     for (uint32_t i = 0; i < n->shape->nodes; i++) {
         generator_key(o->seed, KEY_OPERATOR, i, &n->operators[i].key);
@@ -439,6 +538,7 @@ int dsdn_shape_generate(const struct dsdn_shape_options *options, struct dsdn_er
     int rc = network_init(n);
     if (!rc) rc = run(n);
     dsdn_batch_builder_free(n->builder);
+    dsdn_buffer_free(&n->signed_batch);
     dsdn_prepared_free(&n->prepared);
     dsdn_engine_free(n->engine);
     dsdn_genesis_free(&n->genesis);

@@ -8,6 +8,9 @@
  *     quiet   12     15 an hour               2 (60 % are empty)     0.9                   550
  *     busy    6      32 users without pause   30                     0.3                   410
  *
+ * With `committee`, it is a public network of the newest protocol, with the parameters of the profile mainnet.  Four validators report
+ * in every window, and their coordinators make a new key for the sequencer every six hours.
+ *
  * The same options and the same headers of the primary give the same bytes.  All keys follow from the seed. */
 #ifndef DSDN_ROLES_GENERATOR_SHAPE_H
 #define DSDN_ROLES_GENERATOR_SHAPE_H
@@ -15,7 +18,7 @@
 #include "log/batch.h"
 #include "roles/generator/generator.h"
 
-#define DSDN_SHAPE_PROTOCOL DSDN_PROTOCOL(5, 0, 0) /* released programs read it too, so their speed can be compared */
+#define DSDN_SHAPE_PROTOCOL DSDN_PROTOCOL(5, 0, 0) /* without `committee`; the roots of these logs are released */
 
 /* The DA layer on which the log is published. */
 struct dsdn_shape_primary {
@@ -35,12 +38,14 @@ struct dsdn_shape_options {
     /* Takes each batch, in order.  An error from this or from `origin` stops the generator, which returns it. */
     int (*emit)(void *self, const struct dsdn_generated_batch *batch, struct dsdn_error *error);
     void *self; /* for both functions */
+    bool committee;
+    uint64_t fork_window; /* with a committee: heights until a batch is final; 0: the default */
 };
 
 /* dsdn_shape_genesis makes the genesis of the log; the caller frees it.  USAGE for an unknown shape. */
 int dsdn_shape_genesis(const struct dsdn_shape_options *options, struct dsdn_genesis *genesis, struct dsdn_error *error);
 
-/* dsdn_shape_sequencer gives the key that signs the batches, with which a coordinator can continue the log. */
+/* dsdn_shape_sequencer gives the key that signs the first batch.  Without a committee, a coordinator can continue the log with it. */
 void dsdn_shape_sequencer(uint64_t seed, struct dsdn_sign_key *key);
 
 int dsdn_shape_generate(const struct dsdn_shape_options *options, struct dsdn_error *error);

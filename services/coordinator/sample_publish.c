@@ -63,7 +63,8 @@ int sample_publish(const struct sample_options *options, const struct genesis_op
     int rc = genesis_open_primary(&eager, &p.primary, error);
     if (rc) return rc;
     const struct dsdn_shape_primary primary = {p.primary.chain_id, node->ns, p.primary.newest, newest_header};
-    const struct dsdn_shape_options make = {options->shape, options->seed, options->events, &primary, publish, &p};
+    const struct dsdn_shape_options make = {
+        .shape = options->shape, .seed = options->seed, .events = options->events, .primary = &primary, .emit = publish, .self = &p};
     rc = dsdn_shape_genesis(&make, &genesis, error);
     if (!rc) rc = genesis_save(node->output, &genesis, NULL, error);
     if (!rc) rc = p.primary.da->ops->post_open(p.primary.da, &(struct dsdn_da_post_options){.ns = NULL}, &p.post, error);
