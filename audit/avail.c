@@ -59,7 +59,7 @@ int avail_open(struct input *in, const struct audit_options *options, struct dsd
     struct dsdn_genesis genesis;
     struct da_facts facts = {.da_start = 0};
     struct reading r = {.options = options};
-    r.feed = (struct feed){.options = options, .to = UINT64_MAX, .settle = UINT64_MAX, .get = get_height, .self = &r, .facts = &facts};
+    r.feed = (struct feed){.options = options, .to = UINT64_MAX, .settle = UINT64_MAX, .get = get_height, .self = &r, .facts = &facts, .conduct = &in->conduct};
     if (!options->genesis) return dsdn_fail(error, DSDN_E_USAGE, "an Avail source requires --genesis FILE to identify the log");
     int rc = dsdn_genesis_load(&genesis, &dsdn_io_system, options->genesis, error);
     if (rc) return rc;
@@ -72,9 +72,9 @@ int avail_open(struct input *in, const struct audit_options *options, struct dsd
     dsdn_follow_close(r.feed.follow);
     dsdn_da_close(r.da);
     dsdn_genesis_free(&genesis);
-    if (!rc && facts.found_cnt) {
-        if (error) *error = facts.found[0];
-        return facts.found[0].code;
+    if (!rc && facts.alarm.code) {
+        if (error) *error = facts.alarm;
+        return facts.alarm.code;
     }
     if (!rc) rc = dsdn_store_open(in->dir, NULL, &in->store, NULL, error);
     return rc ? rc : dsdn_store_source(in->store, &in->source, error);

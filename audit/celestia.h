@@ -9,6 +9,7 @@
 #include "audit/options.h"
 #include "audit/progress.h"
 #include "audit/source.h"
+#include "audit/verdict/proven.h"
 
 #include "adapters/celestia/proof.h"
 #include "adapters/celestia/reader.h"
@@ -21,41 +22,6 @@ static inline uint32_t celestia_timeout_ms(const struct audit_options *options)
 {
     return (uint32_t)(options->timeout ? options->timeout : CELESTIA_TIMEOUT) * 1000;
 }
-
-/* ---- facts ---- */
-
-#define DA_FOUND_MAX    16u
-#define DA_WARNINGS_MAX 4u
-#define DA_WARNING_CAP  480u
-
-struct da_facts {
-    uint64_t da_start;
-    uint64_t start, complete;         /* namespace data is proved complete in [start, complete]; complete is
-                                         DSDN_HEIGHT_NONE when nothing is */
-    uint64_t time_ms;                 /* header time of `complete` */
-    uint64_t heights;                 /* proved in this run: less than that with --state */
-    uint64_t next, included, settled; /* batches below: canonical, on the primary, settled */
-    uint8_t root[32];                 /* state root behind batch next - 1, as the follower has it */
-    uint64_t rollbacks, refused;
-    uint64_t equal_end; /* of an archive or a data directory: its batches below are the canonical ones */
-    struct dsdn_error differs; /* of a data directory: batch equal_end is not; code 0: that is not known */
-    bool from_directory;       /* only the data directory or the folder of days names the genesis */
-    uint64_t to_height; /* of an archive: N of --to height:N, or 0 */
-    bool anchored; /* the headers follow from one that the caller trusts, or from a prior run's */
-    enum dsdn_anchor_source source;
-    uint64_t header_height; /* of the trusted header */
-    uint8_t header_hash[32];
-    uint64_t header_time_ms; /* 0: not known, or the source has refused an expired header itself */
-    bool from_ticket;        /* the trusted header is a ticket's */
-    uint8_t hash[32];        /* of the header of `complete` */
-    uint64_t lag_ms;         /* by which the source is normally behind the chain, for the warning about an old head */
-    uint64_t witnessed;      /* the highest header that a node of --witness has confirmed (heights/trust.h); 0: none */
-    char warnings[DA_WARNINGS_MAX][DA_WARNING_CAP];
-    uint32_t warning_cnt;
-    char gap[160]; /* "": none; else why the heights behind `complete` are not proved */
-    struct dsdn_error found[DA_FOUND_MAX]; /* evidence and alarms: what is false in the log itself */
-    uint32_t found_cnt;
-};
 
 /* ---- celestia.c: SOURCE, genesis and options ---- */
 
@@ -137,6 +103,7 @@ struct feed {
     struct progress *progress; /* may be NULL */
     uint64_t first, events;    /* for the bar */
     struct da_facts *facts;
+    struct conduct *conduct; /* gets the follower's evidence; may be NULL */
     bool without_root; /* leave facts->root zero, because computing it hashes every row */
 };
 

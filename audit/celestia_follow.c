@@ -3,13 +3,14 @@
 
 /* ---- events ---------------------------------------------------------------------------------- */
 
-static void note(struct da_facts *facts, const struct dsdn_error *found, uint64_t height)
+static int note(struct feed *f, const struct dsdn_follow_event *e, uint64_t height, struct dsdn_error *error)
 {
-    if (facts->found_cnt == DA_FOUND_MAX) return; /* one is enough for the verdict */
-    struct dsdn_error *f = &facts->found[facts->found_cnt++];
-    *f = *found;
-    size_t len = strlen(f->message);
-    snprintf(f->message + len, sizeof f->message - len, " (seen at height %llu)", (unsigned long long)height);
+    struct misconduct m;
+    if (e->kind == DSDN_FOLLOW_ALARM && e->error.code != DSDN_E_EQUIVOCATION && !f->facts->alarm.code) /* that has evidence too */
+        f->facts->alarm = e->error;
+    if (e->kind != DSDN_FOLLOW_EVIDENCE || !f->conduct) return DSDN_OK;
+    int rc = misconduct_of_event(&m, e, height, error);
+    return rc ? rc : conduct_add(f->conduct, &m, NULL, error);
 }
 
 /* A failed checkpoint and a full tree are news about this machine, not about the log. */
@@ -25,8 +26,7 @@ static int take_events(struct feed *f, uint64_t height, struct dsdn_error *error
     int rc = DSDN_OK;
     while (dsdn_follow_event(f->follow, &e)) {
         if (e.kind == DSDN_FOLLOW_APPLIED) f->events += e.events;
-        if ((e.kind == DSDN_FOLLOW_EVIDENCE || e.kind == DSDN_FOLLOW_ALARM) && about_the_log(e.error.code))
-            note(f->facts, &e.error, height);
+        if (!rc && e.error.code && about_the_log(e.error.code)) rc = note(f, &e, height, error);
         if (!rc && f->event) rc = f->event(f->listener, &e, error);
         if (!rc && e.kind == DSDN_FOLLOW_HALTED) {
             if (error) *error = e.error;

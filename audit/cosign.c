@@ -31,21 +31,16 @@ int cosign_prepare(struct run *run, struct dsdn_error *error)
     return rc ? rc : dsdn_key_file_load(o->key, &run->signer, error);
 }
 
-int cosign_require(struct run *run, struct dsdn_error *error)
+void cosign_require(struct run *run)
 {
     struct cosigners *c = run->cosigners;
     const struct session *s = &run->session;
     const uint8_t *genesis = run->input.genesis.hash;
-    int rc = cosigners_check(c, genesis, run->next - 1, run->roots.state, error);
+    int rc = cosigners_check(c, genesis, run->done.next - 1, run->roots.state, &run->cosigned);
     /* The first state will do instead, unless a cosigner contradicts what this run made of it. */
-    if (rc == DSDN_E_UNVERIFIED && s->begin) rc = cosigners_check(c, genesis, s->begin - 1, s->root, error);
+    if (rc == DSDN_E_UNVERIFIED && s->begin) rc = cosigners_check(c, genesis, s->begin - 1, s->root, &run->cosigned);
+    run->cosigned.code = rc;
     run->cosigners_checked = true;
-    if (rc && s->unverified && s->begin && !run->has_expected)
-        run_gap(run, 0, s->begin - 1, "too few cosigners confirmed the checkpoint's root");
-    if (rc != DSDN_E_ROOT) return rc;
-    struct dsdn_error found = *error;
-    int added = finding_add(run, &found, error);
-    return added ? added : rc;
 }
 
 /* A cosignature does not say where the run started, so only a run that took no state on trust may give one. */
@@ -60,7 +55,7 @@ int cosign_from_genesis(const struct run *run, struct dsdn_error *error)
 int cosign_write(struct run *run, struct dsdn_error *error)
 {
     const struct audit_options *o = run->options;
-    struct cosignature c = {.sequence = run->next - 1, .assurance = run_assurance(run)};
+    struct cosignature c = {.sequence = run->done.next - 1, .assurance = run->verdict.assurance};
     char line[COSIGNATURE_LINE_MAX], key[65];
     struct output out;
     memcpy(c.genesis, run->input.genesis.hash, 32);

@@ -3,7 +3,7 @@
 #ifndef DSDN_AUDIT_COSIGNATURE_H
 #define DSDN_AUDIT_COSIGNATURE_H
 
-#include "audit/assurance.h"
+#include "audit/verdict/assurance.h"
 #include "audit/options.h"
 #include "log/json.h"
 #include "log/sign.h"

@@ -2,7 +2,7 @@
 #include "audit/audit.h"
 #include "audit/doctor.h"
 
-#include "audit/verdict.h"
+#include "audit/verdict/words.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,4 +1,5 @@
 /* findings.c: what is wrong with a log: kept for the report, written as it is found. */
+#include "audit/conduct_text.h"
 #include "audit/run.h"
 #include "audit/scan.h"
 
@@ -124,9 +125,31 @@ void finding_write(struct dsdn_text *t, const struct dsdn_error *found)
     dsdn_text_close(t, '}');
 }
 
-int finding_add(struct run *run, const struct dsdn_error *found, struct dsdn_error *error)
+/* `m` is NULL unless the finding is somebody's misconduct. */
+static int put_finding(struct run *run, const struct dsdn_error *found, const struct misconduct *m, struct dsdn_error *error)
 {
     struct dsdn_text text;
+    if (run->events_fd < 0) return DSDN_OK;
+    dsdn_text_init(&text, LINE_BYTES, 0);
+    dsdn_text_open(&text, '{');
+    dsdn_text_key(&text, "kind");
+    dsdn_text_string(&text, "finding");
+    dsdn_text_key(&text, "finding");
+    finding_write(&text, found);
+    if (m) dsdn_text_key(&text, "misconduct");
+    if (m) misconduct_write(&text, m, &run->known);
+    dsdn_text_close(&text, '}');
+    return put_line(run, &text, error);
+}
+
+static void announce(struct run *run, const struct dsdn_error *found)
+{
+    progress_hide(&run->progress);
+    if (run->options->problem) run->options->problem(run->options->self, found);
+}
+
+static int keep(struct run *run, const struct dsdn_error *found, struct dsdn_error *error)
+{
     if (run->finding_cnt == run->finding_cap) {
         size_t cap = run->finding_cap ? run->finding_cap * 2 : 4;
         struct dsdn_error *grown = realloc(run->findings, cap * sizeof *grown);
@@ -135,17 +158,47 @@ int finding_add(struct run *run, const struct dsdn_error *found, struct dsdn_err
         run->finding_cap = cap;
     }
     run->findings[run->finding_cnt++] = *found;
-    progress_hide(&run->progress);
-    if (run->options->problem) run->options->problem(run->options->self, found);
-    if (run->events_fd < 0) return DSDN_OK;
-    dsdn_text_init(&text, LINE_BYTES, 0);
-    dsdn_text_open(&text, '{');
-    dsdn_text_key(&text, "kind");
-    dsdn_text_string(&text, "finding");
-    dsdn_text_key(&text, "finding");
-    finding_write(&text, found);
-    dsdn_text_close(&text, '}');
-    return put_line(run, &text, error);
+    announce(run, found);
+    return DSDN_OK;
+}
+
+int finding_add(struct run *run, const struct dsdn_error *found, struct dsdn_error *error)
+{
+    int rc = keep(run, found, error);
+    return rc ? rc : put_finding(run, found, NULL, error);
+}
+
+/* ---- misconduct ------------------------------------------------------------------------------ */
+
+enum { ANNOUNCED_MAX = 10 }; /* by a run that ends with a report */
+
+static int gather(struct run *run, const struct misconduct *m, struct dsdn_error *error)
+{
+    bool is_news;
+    int rc = conduct_add(&run->conduct, m, &is_news, error);
+    if (rc || !is_news || misconduct_is_known(m, &run->known)) return rc;
+    const struct dsdn_error found = misconduct_error(m);
+    if (m->decisive && run->finding_cnt < run->options->max_errors)
+        rc = keep(run, &found, error);
+    else if (run->options->follow || (!m->decisive && run->announced++ < ANNOUNCED_MAX))
+        announce(run, &found);
+    return rc ? rc : put_finding(run, &found, m, error);
+}
+
+int findings_gather(struct run *run, struct dsdn_error *error)
+{
+    const struct conduct *evidence = &run->input.conduct;
+    int rc = DSDN_OK;
+    for (size_t i = 0; !rc && evidence->cnt != run->evidence_gathered && i < evidence->cnt; i++)
+        rc = gather(run, &evidence->list[i], error);
+    run->evidence_gathered = evidence->cnt;
+    while (!rc && run->wrong_gathered < run->done.wrong.cnt) {
+        const struct claim *wrong = &run->done.wrong.list[run->wrong_gathered++];
+        struct misconduct m;
+        misconduct_of_claim(&m, wrong, audited_root(&run->done, wrong->sequence));
+        rc = gather(run, &m, error);
+    }
+    return rc;
 }
 
 /* ---- further faults -------------------------------------------------------------------------- */
@@ -186,7 +239,7 @@ int findings_scan(struct run *run, uint64_t sequence, struct dsdn_error *error)
             dsdn_error_in(&found, sequence);
             rc = finding_add(run, &found, error);
         }
-        progress_at(&run->progress, sequence, run->events);
+        progress_at(&run->progress, sequence, run->done.events);
     }
     scan_close(&s);
     return rc;

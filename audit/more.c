@@ -37,8 +37,9 @@ static int read_on(struct input *in, const struct audit_options *options, struct
     free(quietly);
     if (rc) return rc;
     *in->da = *again.da;
+    for (size_t i = 0; !rc && i < again.conduct.cnt; i++) rc = conduct_add(&in->conduct, &again.conduct.list[i], NULL, error);
     input_close(&again);
-    return DSDN_OK;
+    return rc;
 }
 
 int input_more(struct input *in, const struct audit_options *options, struct dsdn_error *error)

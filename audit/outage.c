@@ -12,7 +12,7 @@
 #include "audit/celestia.h"
 #include "audit/heights/proof_source.h"
 #include "views/output.h"
-#include "audit/verdict.h"
+#include "audit/verdict/words.h"
 
 #include "sinks/audit/quorum_set.h"
 #include "log/hash.h"

@@ -7,7 +7,6 @@
 struct ranging {
     const struct range_request *request;
     struct range *range;
-    size_t earlier_cap, reported_cap;
 };
 
 void range_digest(uint8_t digest[32], const struct dsdn_record *record)
@@ -38,7 +37,8 @@ static int begin(void *self, struct run *run, struct dsdn_error *error)
     rc = dsdn_engine_root(run->session.engine, 1, &roots, error);
     if (rc) return rc;
     if (!r->range->started) {
-        r->range->first = r->range->next = request->first;
+        r->range->done = (struct audited){.begin = request->first, .defers = true, .first = request->first, .next = request->first,
+                                          .sound_next = request->first};
         memcpy(r->range->first_root, roots.state, 32);
     } else if (!dsdn_equal32(roots.state, r->range->last_root)) {
         return dsdn_fail_at(error, DSDN_E_UNVERIFIED, request->checkpoint, DSDN_NO_OFFSET,
@@ -46,6 +46,7 @@ static int begin(void *self, struct run *run, struct dsdn_error *error)
     }
     r->range->started = true;
     run_enter_span(run);
+    run->done = r->range->done; /* until verify hands it back */
     return DSDN_OK;
 }
 
@@ -53,50 +54,6 @@ static int applied(void *self, const struct dsdn_record *record, struct dsdn_err
 {
     (void)error;
     range_digest(((struct ranging *)self)->range->digest, record);
-    return DSDN_OK;
-}
-
-static int append(struct declared **list, size_t *cnt, size_t *cap, const struct declared *item,
-                  struct dsdn_error *error)
-{
-    if (*cnt >= *cap) {
-        size_t more = 2 * *cnt + 16;
-        struct declared *grown = realloc(*list, more * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu declared roots", more);
-        *list = grown;
-        *cap = more;
-    }
-    (*list)[(*cnt)++] = *item;
-    return DSDN_OK;
-}
-
-static int earlier(void *self, const struct declared *declared, struct dsdn_error *error)
-{
-    struct ranging *r = self;
-    return append(&r->range->earlier, &r->range->earlier_cnt, &r->earlier_cap, declared, error);
-}
-
-static int reported(void *self, const struct declared *report, struct dsdn_error *error)
-{
-    struct ranging *r = self;
-    if (report->sequence >= r->request->first) return DSDN_OK; /* a full run does not have that root either */
-    return append(&r->range->reported, &r->range->reported_cnt, &r->reported_cap, report, error);
-}
-
-static int collect(struct range *range, const struct run *run, struct dsdn_error *error)
-{
-    struct rooted *grown = realloc(range->rooted, (range->rooted_cnt + run->rooted_cnt + 1) * sizeof *grown);
-    if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu roots", run->rooted_cnt);
-    range->rooted = grown;
-    for (size_t i = 0; i < run->rooted_cnt; i++) range->rooted[range->rooted_cnt++] = run->rooted[i];
-    for (uint32_t i = 0; i < run->gap_cnt && range->gap_cnt < GAPS_MAX; i++) range->gaps[range->gap_cnt++] = run->gaps[i];
-    for (int i = 0; i < 32; i++) range->event_id_sum[i] ^= run->event_id_sum[i];
-    memcpy(range->last_root, run->roots.state, 32);
-    range->next = run->next;
-    range->events += run->events;
-    range->bytes += run->bytes;
-    range->signatures += run->signatures;
-    range->attestations += run->attestations;
     return DSDN_OK;
 }
 
@@ -113,12 +70,15 @@ static int verify(struct run *run, const struct range_request *request, struct r
     int rc = run_span(run, error);
     progress_hide(&run->progress);
     if (!run->started) return rc;
-    int failed = collect(range, run, error);
-    if (!failed && rc == DSDN_E_INTERRUPTED) failed = save(run, request->save_interrupted, error);
+    range->done = run->done;
+    run->done = (struct audited){0};
+    memcpy(range->last_root, run->roots.state, 32);
+    int failed = rc == DSDN_E_INTERRUPTED ? save(run, request->save_interrupted, error) : DSDN_OK;
+    if (!failed && rc != DSDN_E_INTERRUPTED && run->finding_cnt) return *error = run->findings[0], error->code;
     if (failed || rc) return failed ? failed : rc;
-    if (run->next < request->end)
+    if (range->done.next < request->end)
         return dsdn_fail_at(error, DSDN_E_INCOMPLETE, run->input.name, DSDN_NO_OFFSET, "the source ends before batch %llu",
-                            (unsigned long long)run->next);
+                            (unsigned long long)range->done.next);
     return save(run, request->save, error);
 }
 
@@ -127,19 +87,19 @@ int range_verify(struct input *input, const struct audit_options *o, const struc
 {
     struct audit_options options = {AUDIT_DEFAULTS, .out = o->out, .err = o->err, .stop = o->stop, .progress = o->progress,
                                     .self = o->self, .quiet = o->quiet, .jobs = o->jobs, .verify = true};
-    struct ranging ranging = {request, range, range->earlier_cnt, range->reported_cnt};
+    struct ranging ranging = {request, range};
     struct run *run = calloc(1, sizeof *run);
     if (!run) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     run->options = &options;
     run->conditions = conditions_make(&options);
     run->input = *input;
     run->input.da = NULL; /* signatures are checked here even if a DA layer proved the batches */
+    run->input.conduct = (struct conduct){0};
     run->events_fd = -1;
     run->end = request->end;
     run->checks = DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES;
-    run->attesting = dsdn_event_named(input->catalogue->events, "checkpoint_declared") >= 0;
-    run->hooks = (struct run_hooks){
-        .self = &ranging, .begin = begin, .applied = applied, .earlier = earlier, .reported = reported};
+    run_choose_checks(run, input->catalogue, &input->genesis);
+    run->hooks = (struct run_hooks){.self = &ranging, .begin = begin, .applied = applied};
     progress_start(&run->progress, &options, "verifying", request->end - request->first);
     int rc = verify(run, request, range, error);
     run->input = (struct input){.fd = -1}; /* it stays the caller's */
@@ -150,8 +110,6 @@ int range_verify(struct input *input, const struct audit_options *o, const struc
 
 void range_free(struct range *range)
 {
-    free(range->rooted);
-    free(range->earlier);
-    free(range->reported);
+    audited_free(&range->done);
     *range = (struct range){0};
 }

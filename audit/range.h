@@ -7,7 +7,7 @@
  * The root is recomputed from the checkpoint's rows, and the rows determine everything else in the file:
  * position, batch hash, protocol version and genesis.  Three things are outside the root and are left to the
  * caller:
- *   - roots that are declared or reported in the range for batches before it (`earlier`, `reported`);
+ *   - roots that are declared or reported in the range for batches before it (done.earlier);
  *   - the container around the batches (input_check);
  *   - that the source still has the same bytes later (`digest`). */
 #ifndef DSDN_AUDIT_RANGE_H
@@ -23,18 +23,10 @@ struct range_request {
 };
 
 struct range {
-    uint64_t first, next; /* batches [first, next) were applied */
-    bool started;         /* false: the checkpoint could not be used, and the log was not looked at */
-    uint8_t first_root[32], last_root[32]; /* before `first` and before `next` */
-    uint64_t events, bytes, signatures, attestations;
-    uint8_t event_id_sum[32];
-    uint8_t digest[32];     /* range_digest of the batches */
-    struct rooted *rooted;  /* roots after the multiples of attest_every */
-    struct declared *earlier; /* not compared, and not counted in `attestations` */
-    struct declared *reported; /* by ValidatorReported; not compared */
-    size_t rooted_cnt, earlier_cnt, reported_cnt;
-    struct gap gaps[GAPS_MAX]; /* what could not be checked */
-    uint32_t gap_cnt;
+    struct audited done; /* it defers */
+    bool started;        /* false: the checkpoint could not be used, and the log was not looked at */
+    uint8_t first_root[32], last_root[32]; /* before done.first and before done.next */
+    uint8_t digest[32];                    /* range_digest of the batches */
 };
 
 /* range_verify makes the checks of --verify, container aside, and stops at the first fault.  *range is zeroed by the

@@ -1,5 +1,6 @@
 /* replay.c: `dsdn-replay [--verify] SOURCE`, and `report`. */
 #include "audit/audit.h"
+#include "audit/conduct_text.h"
 #include "audit/heights/network.h"
 #include "audit/heights/trust.h"
 #include "views/output.h"
@@ -81,7 +82,8 @@ static int read_options(struct run *run, const struct audit_options *o, struct d
     if (o->keep_checkpoints && !o->verify) return dsdn_fail(error, DSDN_E_USAGE, "--keep-checkpoints requires --verify");
     if (o->keep_checkpoints && !is_directory(o->keep_checkpoints) && mkdir(o->keep_checkpoints, 0777) != 0)
         return dsdn_fail_errno(error, errno, "cannot create --keep-checkpoints %.200s", o->keep_checkpoints);
-    return cosign_prepare(run, error);
+    rc = o->known ? known_load(&run->known, o->known, error) : DSDN_OK;
+    return rc ? rc : cosign_prepare(run, error);
 }
 
 static int check_options(const struct run *run, struct dsdn_error *error)
@@ -103,19 +105,12 @@ static int check_options(const struct run *run, struct dsdn_error *error)
 /* What depends on what the source is. */
 static int read_places(struct run *run, struct dsdn_error *error)
 {
-    const struct audit_options *o = run->options;
     int rc = input_place(&run->input, &run->from, false, error);
     if (!rc) rc = input_place(&run->input, &run->to, true, error);
     if (rc) return rc;
     if (run->to.kind == PLACE_SEQUENCE) run->end = run->to.number + 1;
     if (run->from.kind == PLACE_SEQUENCE && run->from.number >= run->end)
         return dsdn_fail(error, DSDN_E_USAGE, "--from is after --to");
-    bool begun =
-        run->input.kind == INPUT_DA && run->input.source->first; /* more than included cannot be shown */
-    if (o->verify && !o->require)
-        run->required = !run->input.da || run->input.kept_proofs ? ASSURANCE_AUTHORISED
-                        : begun                                  ? ASSURANCE_INCLUDED
-                                                                 : ASSURANCE_CANONICAL;
     return DSDN_OK;
 }
 
@@ -160,7 +155,7 @@ static int repeat(struct run *run, struct dsdn_error *error)
     struct dsdn_roots first;
     uint8_t transcript[32];
     int rc = run_span(run, error);
-    if (rc) return rc;
+    if (rc || run->finding_cnt) return rc;
     first = run->roots;
     memcpy(transcript, dsdn_head(dsdn_engine_state(run->session.engine))->transcript, 32);
     for (uint64_t i = 2; !rc && i <= run->options->repeat; i++) {
@@ -171,7 +166,7 @@ static int repeat(struct run *run, struct dsdn_error *error)
         rc = moved ? run_span(run, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
         free(moved);
         if (rc) break;
-        rc = compare(&first, &run->roots, i, run->next ? run->next - 1 : 0, error);
+        rc = compare(&first, &run->roots, i, run->done.next ? run->done.next - 1 : 0, error);
         if (!rc && !dsdn_equal32(transcript, dsdn_head(dsdn_engine_state(run->session.engine))->transcript))
             rc = dsdn_fail(error, DSDN_E_TRANSCRIPT, "repetition %llu produced a different outcome transcript",
                            (unsigned long long)i);
@@ -184,99 +179,16 @@ static int repeat(struct run *run, struct dsdn_error *error)
     return rc;
 }
 
-/* ---- the verdict ----------------------------------------------------------------------------- */
+/* ---- the run --------------------------------------------------------------------------------- */
 
-/* The follower's state was made batch by batch, with rollbacks; the replay's in one go. */
-static int compare_follower(struct run *run, struct dsdn_error *error)
+/* What is false or damaged becomes a finding. */
+static int note_fault(struct run *run, int rc, struct dsdn_error *error)
 {
-    const struct da_facts *da = run->input.da;
-    if (!run_proved(run) || !run->batches) return DSDN_OK;
-    if (run->next != da->next) {
-        if (run->session.unverified && run->session.begin && !run->has_expected && !run->cosigners)
-            run_gap(run, 0, run->session.begin - 1,
-                    "the checkpoint's root is not linked to a trusted root before batch %llu (--expect-root)",
-                    (unsigned long long)da->next - 1);
-        return DSDN_OK;
-    }
-    if (dsdn_equal32(da->root, run->roots.state)) return DSDN_OK;
-    dsdn_fail(error, DSDN_E_ROOT, "the state root differs from the one computed while following Celestia");
-    dsdn_error_in(error, run->next - 1);
-    struct dsdn_error found = *error;
-    int rc = finding_add(run, &found, error);
-    return rc ? rc : DSDN_E_ROOT;
-}
-
-/* Why the assurance is not higher, for the message; "" when nobody knows. */
-static const char *reason(const struct run *run)
-{
-    const struct da_facts *da = run->input.da;
-    if (da && run_assurance(run) == ASSURANCE_INCLUDED)
-        return "; the log starts from a trusted state, not from genesis";
-    if (!da || run_assurance(run) != ASSURANCE_AUTHORISED) return "";
-    if (run->input.kind == INPUT_LOG && !da->anchored) return "; no header is trusted (--trusted-header HEIGHT:HASH)";
-    if (da->anchored && run->input.kind == INPUT_DA && run->options->state)
-        return "; --state has batches that this source does not reach, so use a newer source or an empty directory";
-    if (da->anchored) return "; the latest batches are not on Celestia";
-    return run->input.kind == INPUT_DA
-               ? "; the trusted header was taken from the node itself (--trusted-header HEIGHT:HASH)"
-               : "; only the archive itself identifies its network (--genesis FILE)";
-}
-
-/* Nothing was wrong with the log: was what was asked for there, and what was expected? */
-static int judge(struct run *run, struct dsdn_error *error)
-{
-    if (run->has_expected && !dsdn_equal32(run->expected, run->roots.state)) {
-        char computed[65];
-        dsdn_hex_encode(run->roots.state, 32, computed);
-        dsdn_fail(error, DSDN_E_ROOT, "the state root is %s, not the expected one", computed);
-        if (run->next) dsdn_error_in(error, run->next - 1);
-        struct dsdn_error found = *error;
-        int rc = finding_add(run, &found, error);
-        return rc ? rc : DSDN_E_ROOT;
-    }
-    if (!run->batches)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "nothing was checked: the range contains no batches");
-    if (run->end != UINT64_MAX && run->next < run->end)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the source ends after batch %llu, before --to",
-                         (unsigned long long)run->next - 1);
-    const struct da_facts *da = run->input.da;
-    if (da && da->complete < da->to_height)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "the archive is proven up to height %llu, below --to height:%llu",
-                         (unsigned long long)da->complete, (unsigned long long)da->to_height);
-    int cosigned = run->cosigners ? cosign_require(run, error) : DSDN_OK;
-    if (cosigned) return cosigned;
-    if (run->voucher_cnt && run->agree_cnt * UINT64_C(3) <= run->voucher_cnt * UINT64_C(2))
-        return dsdn_fail(
-            error, DSDN_E_INCOMPLETE,
-            "only %u of %s confirmed the state after batch %llu; more than two thirds are required",
-            run->agree_cnt, COUNTED(run->voucher_cnt, "validator", "validators"), (unsigned long long)run->input.source->first - 1);
-    if (run->options->verify && run->gap_cnt)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "batches %llu to %llu are unverified: %s",
-                         (unsigned long long)run->gaps[0].from, (unsigned long long)run->gaps[0].to,
-                         run->gaps[0].why);
-    if (run_assurance(run) < run->required && run_unproved(run))
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "assurance is %s, below the required %s: batches from %llu on are not proven: %s",
-                         assurance_name(run_assurance(run)), assurance_name(run->required),
-                         (unsigned long long)run_canonical_end(run), run_unproved(run));
-    if (run_assurance(run) < run->required)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "assurance is %s, below the required %s%s",
-                         assurance_name(run_assurance(run)), assurance_name(run->required), reason(run));
-    return DSDN_OK;
-}
-
-/* What is false before a single batch is replayed: a lying node, a log that breaks its rules. */
-static int note_found(struct run *run, int rc, struct dsdn_error *error)
-{
-    const struct da_facts *da = run->input.da;
     int class = dsdn_error_exit(rc);
+    if (class < 3 || class > 4) return rc;
     struct dsdn_error found = *error;
-    if (class == 3 || class == 4) {
-        int added = finding_add(run, &found, error);
-        return added ? added : rc;
-    }
-    for (uint32_t i = 0; !rc && da && i < da->found_cnt; i++) rc = finding_add(run, &da->found[i], error);
-    return rc;
+    int added = finding_add(run, &found, error);
+    return added ? added : rc;
 }
 
 /* A daemon's proofs cover all of its log, which is too much work for a part of it unless that is required. */
@@ -297,50 +209,15 @@ static int open_source(struct run *run, struct dsdn_error *error)
     if (!rc && (run->input.da || o->witness.cnt)) rc = trust_review(&run->input, error);
     if (rc == DSDN_E_INTERRUPTED && o->state && (celestia_named(o->arguments.items[0]) || peers_named(o->arguments.items[0])))
         options_again(o, run->resume, sizeof run->resume); /* the log in the directory goes on by itself */
-    return note_found(run, rc, error);
-}
-
-/* The verdict of a run in which nothing failed. */
-static int verdict(struct run *run, struct dsdn_error *error)
-{
-    const struct da_facts *da = run->input.da;
-    uint64_t have = da && da->next > run->first ? da->next : run->first;
-    if (run->input.source->unverified && run->batches)
-        run_gap(run, run->first, run->next - 1, "%s", run->input.source->unverified);
-    if (da && da->gap[0] && have < run->next && !run->input.kept_proofs) run_gap(run, have, run->next - 1, "%s", da->gap);
-    if (da && da->differs.code && da->equal_end < run->next) {
-        int added = finding_add(run, &da->differs, error);
-        if (!added && error) *error = da->differs;
-        return added ? added : da->differs.code;
-    }
-    int rc = compare_follower(run, error);
-    if (rc) return rc;
-    if (da && da->found_cnt) {
-        if (error) *error = da->found[0];
-        return da->found[0].code;
-    }
-    return judge(run, error);
+    if (dsdn_error_exit(rc) == 6) (void)findings_gather(run, NULL); /* withholding a later part hides no evidence */
+    return note_fault(run, rc, error);
 }
 
 /* Behind the batches, which name their damage better. */
 static int check_container(struct run *run, struct dsdn_error *error)
 {
     if (run->adopted && run->input.kind == INPUT_DA && !run->options->follow) return DSDN_OK; /* nothing was read from it */
-    int rc = input_check(&run->input, error), class = dsdn_error_exit(rc);
-    if (class < 3 || class > 4) return rc;
-    struct dsdn_error found = *error;
-    int added = finding_add(run, &found, error);
-    return added ? added : rc;
-}
-
-/* The log is what it should be, or `rc` says what of it could not be checked: a false result is worse. */
-static int check_results(struct run *run, int rc, struct dsdn_error *error)
-{
-    struct dsdn_error found = DSDN_ERROR_INIT;
-    int results = reexecution_run(run->results, run->options, &found);
-    if (!results || (rc && dsdn_error_exit(results) == 6)) return rc;
-    if (error) *error = found;
-    return results;
+    return note_fault(run, input_check(&run->input, error), error);
 }
 
 /* Saves what can be saved, and says so. */
@@ -361,7 +238,7 @@ static int interrupted_following(struct run *run, struct dsdn_error *error)
 {
     options_resume(run->options, run->resume, sizeof run->resume);
     if (!run->options->resume) resume_forget(run); /* of another run */
-    if (!run->adopted || !run->batches) return DSDN_E_INTERRUPTED;
+    if (!run->adopted || !audited_batches(&run->done)) return DSDN_E_INTERRUPTED;
     run->started = true;
     int rc = findings_release(run, error);
     return rc ? rc : interrupted(run, error);
@@ -383,15 +260,31 @@ static int work(struct run *run, struct dsdn_error *error)
         progress_start(&run->progress, o, o->verify ? "verifying" : "replaying", expected_batches(run));
     if (rc && run->adopted) run_forget(run);
     if (rc) return rc;
-    run_choose_checks(run, run->input.catalogue);
+    run_choose_checks(run, run->input.catalogue, &run->input.genesis);
     rc = repeat(run, error);
-    run->whole = !rc;
-    if (!rc && o->verify) rc = check_container(run, error);
-    if (!rc) rc = verdict(run, error);
-    if (!rc && run->signature_out) rc = cosign_write(run, error);
-    if (rc == DSDN_E_INTERRUPTED) return interrupted(run, error);
-    if (!rc && o->resume) resume_forget(run);
-    return run->results && (!rc || dsdn_error_exit(rc) == 6) ? check_results(run, rc, error) : rc;
+    run->whole = !rc && !run->finding_cnt;
+    if (run->whole && o->verify) rc = check_container(run, error);
+    if (!rc) rc = findings_gather(run, error);
+    if (!rc && run->whole && run->cosigners && audited_batches(&run->done)) cosign_require(run);
+    return rc == DSDN_E_INTERRUPTED ? interrupted(run, error) : rc;
+}
+
+/* Gets the verdict, and does what depends on it.  `rc` is how the work ended. */
+static int conclude(struct run *run, int rc, struct dsdn_error *error)
+{
+    const struct verdict *v = &run->verdict;
+    int status = run_decide(run, rc, error);
+    if (!rc && run->results && (!v->log.code || dsdn_error_exit(v->log.code) == 6)) {
+        run->reexecuted.code = reexecution_run(run->results, run->options, &run->reexecuted);
+        status = run_decide(run, rc, error);
+    }
+    rc = v->new_fault ? finding_add(run, &v->log, error) : DSDN_OK;
+    /* One validator must not keep auditors from signing a valid log. */
+    if (!rc && run->signature_out && (!status || status == DSDN_E_MISCONDUCT)) rc = cosign_write(run, error);
+    if (rc) return run_decide(run, rc, error);
+    if (!v->log.code && run->options->resume) resume_forget(run);
+    if (status) *error = v->status;
+    return status;
 }
 
 /* What became of the run, to whoever asked: a page, an object or lines. */
@@ -403,7 +296,7 @@ static int tell(struct run *run, int rc, const struct dsdn_error *failure, struc
     if (o->json) return report_json(run, rc, failure, error);
     int printed = class == 0 || run->started ? report_text(run, run->whole, error) : DSDN_OK;
     bool said = run->started || o->verify || class > 2;
-    return printed || class == 1 || !said ? printed : report_verdict(run, rc, failure, error);
+    return printed || class == 1 || !said ? printed : report_verdict(run, error);
 }
 
 static int replay_and_tell(const struct audit_options *options, struct picture *picture, FILE *signature_out,
@@ -417,6 +310,7 @@ static int replay_and_tell(const struct audit_options *options, struct picture *
     run->signature_out = signature_out;
     int rc = read_options(run, options, error);
     if (!rc) rc = work(run, error);
+    rc = conclude(run, rc, error);
     if (rc != DSDN_E_INTERRUPTED && run->input.bookmarked) stored_forget(&run->input);
     progress_hide(&run->progress);
     int printed = tell(run, rc, error, &late);

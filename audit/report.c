@@ -2,8 +2,10 @@
  * as lines. */
 #include "statemachine/workers.h"
 #include "views/output.h"
+#include "audit/conduct_text.h"
 #include "audit/run.h"
-#include "audit/verdict.h"
+#include "audit/verdict/invariants.h"
+#include "audit/verdict/words.h"
 
 #include "log/filter.h"
 #include "log/typed.h"
@@ -172,17 +174,17 @@ static const char *not_proven(const struct run *run)
         [ASSURANCE_INCLUDED] = "that the state before the first batch is correct, or that nothing was left out",
         [ASSURANCE_CANONICAL] = NULL,
     };
-    if (run_assurance(run) == ASSURANCE_AUTHORISED && run->input.catalogue->certified)
+    if (run->verdict.assurance == ASSURANCE_AUTHORISED && run->input.catalogue->certified)
         return "that the certifiers kept to the agreed order, or that the log is complete";
-    return missing[run_assurance(run)];
+    return missing[run->verdict.assurance];
 }
 
 /* The time up to which the verdict holds: that of the last proven block if the run came so far, or else of its last batch.  0: none. */
 static uint64_t verdict_time(const struct run *run)
 {
     const struct da_facts *da = run->input.da;
-    if (!run->started || !run->batches) return 0;
-    if (run_proved(run) && da->time_ms && run->next == da->next) return da->time_ms;
+    if (!run->started || !audited_batches(&run->done)) return 0;
+    if (run_proved(run) && da->time_ms && run->done.next == da->next) return da->time_ms;
     return dsdn_head(dsdn_engine_state(run->session.engine))->time_ms;
 }
 
@@ -213,15 +215,15 @@ static void shown_good(const struct run *run, char *out, size_t cap)
     char span[80];
     uint8_t root[32];
     uint64_t from = holds_from(run, root);
-    unsigned long long first = run->first, last = run->next ? run->next - 1 : 0;
+    unsigned long long first = run->done.first, last = run->done.next ? run->done.next - 1 : 0;
     if (first == last)
         snprintf(span, sizeof span, "the contents of batch %llu", first);
     else
         snprintf(span, sizeof span, "batches %llu to %llu", first, last);
     uint64_t missing = missing_batches(run);
-    int len = missing && run_assurance(run) == ASSURANCE_CANONICAL
+    int len = missing && run->verdict.assurance == ASSURANCE_CANONICAL
                   ? snprintf(out, cap, "valid: %s are part of the network's canonical log, in order", span)
-                  : snprintf(out, cap, means[run_assurance(run)], span);
+                  : snprintf(out, cap, means[run->verdict.assurance], span);
     if (missing)
         len += snprintf(out + len, cap - (size_t)len, "; the proofs show %s that the %s lacks",
                         COUNTED(missing, "further batch", "further batches"), container(run));
@@ -246,13 +248,29 @@ static void shown_good(const struct run *run, char *out, size_t cap)
         snprintf(out + strlen(out), cap - strlen(out), "; as of %s", verdict_date(verdict_time(run), (char[VERDICT_DATE_CAP]){0}));
 }
 
-int report_verdict(const struct run *run, int rc, const struct dsdn_error *failure, struct dsdn_error *error)
+static const char *sentence(const struct run *run, char out[VERDICT_MAX])
 {
     char good[VERDICT_MAX];
-    struct dsdn_text text;
     shown_good(run, good, sizeof good);
+    if (run->input.untouched)
+        verdict_write(out, DSDN_E_IO, &run->verdict.log, good);
+    else
+        verdict_sentence(out, &run->verdict.log, good, &run->conduct, &run->known);
+    return out;
+}
+
+/* The invariants that the report shows for the last state, ended by a NULL name. */
+static const struct dsdn_invariant *invariants_shown(const struct run *run)
+{
+    static const struct dsdn_invariant none;
+    return run->genesis && run->has_roots ? run->input.catalogue->invariants : &none;
+}
+
+int report_verdict(const struct run *run, struct dsdn_error *error)
+{
+    struct dsdn_text text;
     dsdn_text_init(&text, REPORT_MAX, 0);
-    verdict_line(&text, run->input.untouched ? DSDN_E_IO : rc, failure, good);
+    dsdn_text_format(&text, "%-13s %s\n", "verdict:", sentence(run, (char[VERDICT_MAX]){0}));
     int failed = print(run, &text, error);
     dsdn_text_free(&text);
     return failed;
@@ -272,17 +290,17 @@ static void put_hex(struct dsdn_text *t, const char *key, const uint8_t hash[32]
 static void put_span(struct dsdn_text *t, const struct run *run)
 {
     dsdn_text_key(t, "first_seq");
-    if (run->batches)
-        dsdn_text_u64(t, run->first);
+    if (audited_batches(&run->done))
+        dsdn_text_u64(t, run->done.first);
     else
         dsdn_text_null(t);
     dsdn_text_key(t, "last_seq");
-    if (run->batches)
-        dsdn_text_u64(t, run->next - 1);
+    if (audited_batches(&run->done))
+        dsdn_text_u64(t, run->done.next - 1);
     else
         dsdn_text_null(t);
-    dsdn_text_member_u64(t, "batches", run->batches);
-    dsdn_text_member_u64(t, "events", run->events);
+    dsdn_text_member_u64(t, "batches", audited_batches(&run->done));
+    dsdn_text_member_u64(t, "events", run->done.events);
 }
 
 static void put_rejected(struct dsdn_text *t, const struct run *run)
@@ -314,17 +332,17 @@ static void put_roots(struct dsdn_text *t, const struct run *run)
     if (run->options->root_every) {
         dsdn_text_key(t, "roots");
         dsdn_text_open(t, '[');
-        for (size_t i = 0; i < run->rooted_cnt; i++) {
+        for (size_t i = 0; i < run->done.rooted_cnt; i++) {
             dsdn_text_open(t, '{');
-            dsdn_text_member_u64(t, "seq", run->rooted[i].sequence);
-            put_hex(t, "root", run->rooted[i].root, true);
+            dsdn_text_member_u64(t, "seq", run->done.rooted[i].sequence);
+            put_hex(t, "root", run->done.rooted[i].root, true);
             dsdn_text_close(t, '}');
         }
         dsdn_text_close(t, ']');
     }
     if (run->has_digest) put_hex(t, "digest", run->digest, true);
-    if (run->options->fingerprint) put_hex(t, "fingerprint", run->fingerprint, run->batches > 0);
-    if (run->checks & DSDN_CHECK_EVENT_IDS) put_hex(t, "event_id_sum", run->event_id_sum, true);
+    if (run->options->fingerprint) put_hex(t, "fingerprint", run->fingerprint, audited_batches(&run->done) > 0);
+    if (run->checks & DSDN_CHECK_EVENT_IDS) put_hex(t, "event_id_sum", run->done.event_id_sum, true);
 }
 
 /* Heights whose namespace data is proved complete, those of earlier runs with the same --state among them. */
@@ -448,32 +466,64 @@ static void put_holds_from(struct dsdn_text *t, const struct run *run)
     dsdn_text_close(t, '}');
 }
 
+static void put_invariants(struct dsdn_text *t, const struct run *run)
+{
+    char detail[INVARIANT_DETAIL_CAP];
+    dsdn_text_key(t, "invariants");
+    dsdn_text_open(t, '[');
+    for (const struct dsdn_invariant *i = invariants_shown(run); i->name; i++) {
+        dsdn_text_open(t, '{');
+        dsdn_text_member_string(t, "name", i->name);
+        dsdn_text_key(t, "holds");
+        dsdn_text_bool(t, invariant_holds(i, dsdn_engine_state(run->session.engine), run->genesis, detail));
+        dsdn_text_member_string(t, "detail", *detail ? detail : i->doc);
+        dsdn_text_close(t, '}');
+    }
+    dsdn_text_close(t, ']');
+}
+
+/* The faults of the log, and then the first cases of other misconduct that is not acknowledged. */
+static void put_findings(struct dsdn_text *t, const struct run *run)
+{
+    size_t room = 16;
+    dsdn_text_key(t, "findings");
+    dsdn_text_open(t, '[');
+    for (size_t i = 0; i < run->finding_cnt; i++) finding_write(t, &run->findings[i]);
+    for (enum gravity gravity = GRAVITY_BATCH; gravity > GRAVITY_KNOWN; gravity--)
+        for (size_t i = 0; room && i < run->conduct.cnt; i++) {
+            if (misconduct_gravity(&run->conduct.list[i], &run->known) != gravity) continue;
+            const struct dsdn_error found = misconduct_error(&run->conduct.list[i]);
+            finding_write(t, &found);
+            room--;
+        }
+    dsdn_text_close(t, ']');
+}
+
 static void put_verified(struct dsdn_text *t, const struct run *run)
 {
     dsdn_text_key(t, "verified");
     dsdn_text_open(t, '{');
     dsdn_text_member_u64(t, "da", proved_heights(run));
-    dsdn_text_member_u64(t, "chain", run->batches);
-    dsdn_text_member_u64(t, "signatures", run->signatures);
-    dsdn_text_member_u64(t, "attestations", run->attestations);
+    dsdn_text_member_u64(t, "chain", audited_batches(&run->done));
+    dsdn_text_member_u64(t, "signatures", run->done.signatures);
+    dsdn_text_member_u64(t, "attestations", run->done.attestations);
     dsdn_text_close(t, '}');
     dsdn_text_key(t, "unverified");
     dsdn_text_open(t, '[');
-    for (uint32_t i = 0; i < run->gap_cnt; i++) {
+    for (uint32_t i = 0; i < run->verdict.gaps.cnt; i++) {
         dsdn_text_open(t, '{');
-        dsdn_text_member_u64(t, "from", run->gaps[i].from);
-        dsdn_text_member_u64(t, "to", run->gaps[i].to);
+        dsdn_text_member_u64(t, "from", run->verdict.gaps.list[i].from);
+        dsdn_text_member_u64(t, "to", run->verdict.gaps.list[i].to);
         dsdn_text_key(t, "why");
-        dsdn_text_string(t, run->gaps[i].why);
+        dsdn_text_string(t, run->verdict.gaps.list[i].why);
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, ']');
-    dsdn_text_key(t, "findings");
-    dsdn_text_open(t, '[');
-    for (size_t i = 0; i < run->finding_cnt; i++) finding_write(t, &run->findings[i]);
-    dsdn_text_close(t, ']');
+    put_invariants(t, run);
+    put_findings(t, run);
+    conduct_member(t, &run->conduct, &run->known);
     dsdn_text_key(t, "assurance");
-    dsdn_text_string(t, assurance_name(run_assurance(run)));
+    dsdn_text_string(t, assurance_name(run->verdict.assurance));
     dsdn_text_key(t, "not_proven");
     if (not_proven(run))
         dsdn_text_string(t, not_proven(run));
@@ -508,8 +558,10 @@ static void put_report(struct dsdn_text *t, const struct run *run, int rc, const
     dsdn_text_open(t, '{');
     dsdn_text_key(t, "ok");
     dsdn_text_bool(t, !rc);
+    dsdn_text_key(t, "valid");
+    dsdn_text_bool(t, run->options->verify && !run->verdict.log.code);
     dsdn_text_key(t, "complete");
-    dsdn_text_bool(t, !rc && !run->gap_cnt && !missing_batches(run));
+    dsdn_text_bool(t, !run->verdict.log.code && !run->verdict.gaps.cnt && !missing_batches(run));
     put_network(t, run);
     put_span(t, run);
     put_rejected(t, run);
@@ -521,8 +573,8 @@ static void put_report(struct dsdn_text *t, const struct run *run, int rc, const
     if (run->results) reexecution_json(run->results, t);
     dsdn_text_key(t, "seconds");
     dsdn_text_milli(t, ms);
-    dsdn_text_member_u64(t, "events_per_second", per_second(run->events, ms));
-    dsdn_text_member_u64(t, "bytes", run->bytes);
+    dsdn_text_member_u64(t, "events_per_second", per_second(run->done.events, ms));
+    dsdn_text_member_u64(t, "bytes", run->done.bytes);
     if (run->options->verbose) dsdn_text_member_u64(t, "batches_applied", run->input.applied + run->replayed);
     dsdn_text_member_u64(t, "peak_rss_bytes", peak_rss());
     dsdn_text_key(t, "apply_cpu_seconds");
@@ -531,9 +583,7 @@ static void put_report(struct dsdn_text *t, const struct run *run, int rc, const
         dsdn_text_key(t, "resume");
         dsdn_text_string(t, run->resume);
     }
-    char good[VERDICT_MAX];
-    shown_good(run, good, sizeof good);
-    verdict_member(t, run->input.untouched ? DSDN_E_IO : rc, failure, good);
+    dsdn_text_member_string(t, "verdict", sentence(run, (char[VERDICT_MAX]){0}));
     dsdn_text_key(t, "error");
     if (rc)
         finding_write(t, failure);
@@ -623,10 +673,10 @@ static void lines_rejected(struct dsdn_text *t, const struct run *run)
 static void lines_roots(struct dsdn_text *t, const struct run *run, bool whole)
 {
     const struct audit_options *o = run->options;
-    for (size_t i = 0; run->options->root_every && i < run->rooted_cnt; i++) {
+    for (size_t i = 0; run->options->root_every && i < run->done.rooted_cnt; i++) {
         char key[40];
-        snprintf(key, sizeof key, "root@%llu:", (unsigned long long)run->rooted[i].sequence);
-        line_hex(t, key, run->rooted[i].root);
+        snprintf(key, sizeof key, "root@%llu:", (unsigned long long)run->done.rooted[i].sequence);
+        line_hex(t, key, run->done.rooted[i].root);
     }
     if (!run->has_roots) return;
     bool all_hashes = o->verbose || o->all_hashes;
@@ -638,9 +688,9 @@ static void lines_roots(struct dsdn_text *t, const struct run *run, bool whole)
     }
     if (all_hashes) line_hex(t, "transcript:", dsdn_head(dsdn_engine_state(run->session.engine))->transcript);
     if (run->has_digest) line_hex(t, "digest:", run->digest);
-    if (run->options->fingerprint && run->batches) line_hex(t, "fingerprint:", run->fingerprint);
+    if (run->options->fingerprint && audited_batches(&run->done)) line_hex(t, "fingerprint:", run->fingerprint);
     if (run->checks & DSDN_CHECK_EVENT_IDS && (all_hashes || o->hashes))
-        line_hex(t, "event ids:", run->event_id_sum);
+        line_hex(t, "event ids:", run->done.event_id_sum);
     /* Of a run that stopped early nobody may take the root for the result. */
     if (whole) line_hex(t, "root:", run->roots.state);
 }
@@ -688,10 +738,20 @@ static void lines_trusted(struct dsdn_text *t, const struct run *run)
                          "on trust:", (unsigned long long)first - 1, hex);
 }
 
+static void lines_invariants(struct dsdn_text *t, const struct run *run)
+{
+    char detail[INVARIANT_DETAIL_CAP];
+    for (const struct dsdn_invariant *i = invariants_shown(run); i->name; i++) {
+        bool holds = invariant_holds(i, dsdn_engine_state(run->session.engine), run->genesis, detail);
+        dsdn_text_format(t, "%-13s %s %s: %s\n", i == invariants_shown(run) ? "invariants:" : "", i->name, holds ? "ok" : "BROKEN",
+                         *detail ? detail : i->doc);
+    }
+}
+
 int report_text(struct run *run, bool whole, struct dsdn_error *error)
 {
     struct dsdn_text text, *t = &text;
-    uint64_t ms = elapsed_ms(run), mib10 = run->bytes * 10 >> 20;
+    uint64_t ms = elapsed_ms(run), mib10 = run->done.bytes * 10 >> 20;
     if (!run->started) return DSDN_OK;
     dsdn_text_init(t, REPORT_MAX, 0);
     char network[64];
@@ -699,36 +759,38 @@ int report_text(struct run *run, bool whole, struct dsdn_error *error)
                        (const char *)run->input.genesis.event.network_id.bytes);
     dsdn_text_format(t, "%-13s %.*s\n", "network:", (int)dsdn_shown(network, (size_t)len), network);
     line_hex(t, "genesis:", run->input.genesis.hash);
-    if (run->batches)
-        dsdn_text_format(t, "%-13s %llu (%llu..%llu)\n", "batches:", (unsigned long long)run->batches,
-                         (unsigned long long)run->first, (unsigned long long)run->next - 1);
+    if (audited_batches(&run->done))
+        dsdn_text_format(t, "%-13s %llu (%llu..%llu)\n", "batches:", (unsigned long long)audited_batches(&run->done),
+                         (unsigned long long)run->done.first, (unsigned long long)run->done.next - 1);
     else
         dsdn_text_format(t, "%-13s 0\n", "batches:");
-    dsdn_text_format(t, "%-13s %llu\n", "events:", (unsigned long long)run->events);
+    dsdn_text_format(t, "%-13s %llu\n", "events:", (unsigned long long)run->done.events);
     lines_rejected(t, run);
     if (run->receipts) receipts_lines(run->receipts, &text);
     if (run->results) reexecution_lines(run->results, &text);
-    if (run->checks & DSDN_CHECK_SIGNATURES && run->input.catalogue->certified && !run->gap_cnt)
+    if (run->checks & DSDN_CHECK_SIGNATURES && run->input.catalogue->certified && !run->verdict.gaps.cnt)
         dsdn_text_format(t, "%-13s the %s of %s, and the stateless checks of %s\n", "verified:",
-                         run->input.derived ? "order" : "certificates", COUNTED(run->batches, "batch", "batches"),
-                         COUNTED(run->events, "event", "events"));
+                         run->input.derived ? "order" : "certificates", COUNTED(audited_batches(&run->done), "batch", "batches"),
+                         COUNTED(run->done.events, "event", "events"));
     else if (run->checks & DSDN_CHECK_SIGNATURES || run_proved(run))
         dsdn_text_format(t, "%-13s %s, %s\n",
-                         "verified:", COUNTED(run->signatures, "signature", "signatures"),
-                         COUNTED(run->attestations, "declared root", "declared roots"));
+                         "verified:", COUNTED(run->done.signatures, "signature", "signatures"),
+                         COUNTED(run->done.attestations, "declared root", "declared roots"));
+    lines_invariants(t, run);
+    conduct_lines(t, &run->conduct, &run->known, run->options->verbose);
     lines_primary(t, run);
     if (run_unproved(run))
         dsdn_text_format(t, "%-13s from batch %llu on: %s\n", "unproven:", (unsigned long long)run_canonical_end(run), run_unproved(run));
-    for (uint32_t i = 0; i < run->gap_cnt; i++)
-        dsdn_text_format(t, "%-13s %llu..%llu: %s\n", "unverified:", (unsigned long long)run->gaps[i].from,
-                         (unsigned long long)run->gaps[i].to, run->gaps[i].why);
-    dsdn_text_format(t, "%-13s %s\n", "assurance:", assurance_name(run_assurance(run)));
+    for (uint32_t i = 0; i < run->verdict.gaps.cnt; i++)
+        dsdn_text_format(t, "%-13s %llu..%llu: %s\n", "unverified:", (unsigned long long)run->verdict.gaps.list[i].from,
+                         (unsigned long long)run->verdict.gaps.list[i].to, run->verdict.gaps.list[i].why);
+    dsdn_text_format(t, "%-13s %s\n", "assurance:", assurance_name(run->verdict.assurance));
     if (whole && not_proven(run)) dsdn_text_format(t, "%-13s %s\n", "not proven:", not_proven(run));
     lines_trusted(t, run);
     if (run->cosigners_checked) cosigners_line(run->cosigners, 13, t);
     dsdn_text_format(t, "%-13s %llu.%03llu s, %llu events/s, %llu.%llu MiB\n",
                      "time:", (unsigned long long)ms / 1000, (unsigned long long)ms % 1000,
-                     (unsigned long long)per_second(run->events, ms), (unsigned long long)mib10 / 10,
+                     (unsigned long long)per_second(run->done.events, ms), (unsigned long long)mib10 / 10,
                      (unsigned long long)mib10 % 10);
     lines_roots(t, run, whole);
     int rc = print(run, t, error);

@@ -2,7 +2,7 @@
  * counted. */
 #include "audit/run.h"
 
-#include "log/json_value.h"
+#include "audit/audited_json.h"
 #include "statemachine/checkpoint.h"
 #include "net/clock.h"
 
@@ -13,10 +13,7 @@
 
 #define PROGRESS_MAX  ((size_t)256 << 20)
 #define RESUME_PATH   4096u
-#define RESUME_FORMAT 1
-
-/* Numbers of the run, by name in the file. */
-#define COUNTERS(X) X(first) X(batches) X(events) X(bytes) X(signatures) X(attestations)
+#define RESUME_FORMAT 2
 
 static bool folder(const struct run *run, char *out)
 {
@@ -35,7 +32,7 @@ static void file_names(const char *dir, char *json, char *state)
 
 /* ---- saving ---------------------------------------------------------------------------------- */
 
-static void write_lists(struct dsdn_text *t, const struct run *run)
+static void write_before(struct dsdn_text *t, const struct run *run)
 {
     dsdn_text_key(t, "before");
     dsdn_text_open(t, '[');
@@ -43,21 +40,6 @@ static void write_lists(struct dsdn_text *t, const struct run *run)
         const struct tally *b = &run->before.list[i];
         dsdn_text_decimal(t, (uint64_t)b->outcome << 16 | b->code, false);
         dsdn_text_decimal(t, b->count, false);
-    }
-    dsdn_text_close(t, ']');
-    dsdn_text_key(t, "roots");
-    dsdn_text_open(t, '[');
-    for (size_t i = 0; i < run->rooted_cnt; i++) {
-        dsdn_text_decimal(t, run->rooted[i].sequence, false);
-        dsdn_text_hex(t, run->rooted[i].root, 32);
-    }
-    dsdn_text_close(t, ']');
-    dsdn_text_key(t, "unverified");
-    dsdn_text_open(t, '[');
-    for (uint32_t i = 0; i < run->gap_cnt; i++) {
-        dsdn_text_decimal(t, run->gaps[i].from, false);
-        dsdn_text_decimal(t, run->gaps[i].to, false);
-        dsdn_text_string(t, run->gaps[i].why);
     }
     dsdn_text_close(t, ']');
 }
@@ -81,12 +63,8 @@ static int write_progress(const struct run *run, const char *path, const uint8_t
     dsdn_text_member_decimal(t, "begin_unverified", run->session.unverified);
     dsdn_text_member_decimal(t, "root_every", run->options->root_every);
     dsdn_text_member_decimal(t, "milliseconds", clock_ticks() - run->begun + run->seconds_before_ms);
-#define X(name) dsdn_text_member_decimal(t, #name, run->name);
-    COUNTERS(X)
-#undef X
-    dsdn_text_key(t, "event_id_sum");
-    dsdn_text_hex(t, run->event_id_sum, 32);
-    write_lists(t, run);
+    audited_write(t, &run->done);
+    write_before(t, run);
     dsdn_text_close(t, '}');
     dsdn_text_line(t);
     int rc = dsdn_text_status(t, error);
@@ -100,7 +78,7 @@ int resume_save(struct run *run, struct dsdn_error *error)
     char dir[RESUME_PATH], json[RESUME_PATH], state[RESUME_PATH];
     struct dsdn_checkpoint_info info;
     struct dsdn_view genesis = {run->input.genesis.bytes, run->input.genesis.len};
-    if (!run->started || !run->batches || run->options->repeat > 1 || !folder(run, dir)) return DSDN_OK;
+    if (!run->started || !audited_batches(&run->done) || run->options->repeat > 1 || !folder(run, dir)) return DSDN_OK;
     if (mkdir(dir, 0777) != 0 && errno != EEXIST) {
         int rc = dsdn_fail_errno(error, errno, "cannot create the directory for saved progress");
         return dsdn_error_at(error, dir, DSDN_NO_OFFSET), rc;
@@ -152,39 +130,28 @@ static bool read_before(struct run *run, json_t *object)
     return true;
 }
 
-static bool read_roots(struct run *run, json_t *object)
+/* Format 1 has flat lists, and counts the gap before a checkpoint among those of the batches. */
+static bool read_format_1(struct audited *a, json_t *object)
 {
     json_t *list;
     size_t items;
-    if (!get_list(object, "roots", 2, &list, &items)) return false;
-    free(run->rooted);
-    run->rooted = calloc(items / 2 + 1, sizeof *run->rooted);
-    run->rooted_cnt = 0;
-    run->rooted_cap = run->rooted ? items / 2 + 1 : 0;
-    if (!run->rooted) return false;
-    for (size_t i = 0; i < items; i += 2) {
-        struct rooted *r = &run->rooted[run->rooted_cnt++];
-        if (!dsdn_json_decimal(json_array_get(list, i), false, &r->sequence) ||
-            !dsdn_json_hex(json_array_get(list, i + 1), r->root, 32))
-            return false;
-    }
-    return true;
-}
-
-static bool read_gaps(struct run *run, json_t *object)
-{
-    json_t *list;
-    size_t items;
-    if (!get_list(object, "unverified", 3, &list, &items)) return false;
-    for (size_t i = 0; i < items; i += 3) {
-        uint64_t from, to;
+    uint64_t batches, from, to;
+    uint8_t root[32];
+    bool good = get(object, "first", &a->first) && get(object, "batches", &batches) && get(object, "events", &a->events) &&
+                get(object, "bytes", &a->bytes) && get(object, "signatures", &a->signatures) &&
+                get(object, "attestations", &a->attestations) && get_hash(object, "event_id_sum", a->event_id_sum) &&
+                !__builtin_add_overflow(a->first, batches, &a->next) && get_list(object, "roots", 2, &list, &items);
+    a->sound_next = a->begin;
+    for (size_t i = 0; good && i < items; i += 2)
+        good = dsdn_json_decimal(json_array_get(list, i), false, &to) && dsdn_json_hex(json_array_get(list, i + 1), root, 32) &&
+               to < a->next && (!i || to > a->rooted[a->rooted_cnt - 1].sequence) && !audited_add_root(a, to, root, NULL);
+    good = good && get_list(object, "unverified", 3, &list, &items);
+    for (size_t i = 0; good && i < items; i += 3) {
         const char *why = json_string_value(json_array_get(list, i + 2));
-        if (!dsdn_json_decimal(json_array_get(list, i), false, &from) ||
-            !dsdn_json_decimal(json_array_get(list, i + 1), false, &to) || !why)
-            return false;
-        run_gap(run, from, to, "%s", why);
+        good = dsdn_json_decimal(json_array_get(list, i), false, &from) && dsdn_json_decimal(json_array_get(list, i + 1), false, &to) && why;
+        if (good && to >= a->begin) gaps_add(&a->gaps, from, to, "%s", why);
     }
-    return true;
+    return good;
 }
 
 /* Where the interrupted run began. */
@@ -214,15 +181,14 @@ static int read_progress(struct run *run, const char *path, json_t *object, uint
 {
     uint64_t format, checks, every;
     uint8_t genesis[32];
-    bool good = get(object, "format", &format) && format == RESUME_FORMAT &&
+    bool good = get(object, "format", &format) && format >= 1 && format <= RESUME_FORMAT &&
                 get_hash(object, "genesis", genesis) && get_hash(object, "root", root) &&
                 get(object, "checks", &checks) && read_origin(object, origin) &&
                 get(object, "root_every", &every) && get(object, "milliseconds", &run->seconds_before_ms) &&
-                get_hash(object, "event_id_sum", run->event_id_sum);
-#define X(name) good = good && get(object, #name, &run->name);
-    COUNTERS(X)
-#undef X
-    good = good && read_before(run, object) && read_roots(run, object) && read_gaps(run, object);
+                read_before(run, object);
+    run->done.begin = origin->begin;
+    memcpy(run->done.begin_root, origin->root, 32);
+    good = good && (format == 1 ? read_format_1(&run->done, object) : audited_read(&run->done, object));
     if (!good)
         return dsdn_fail_at(error, DSDN_E_MALFORMED, path, DSDN_NO_OFFSET,
                             "the saved progress is incomplete or damaged");
@@ -270,9 +236,8 @@ int resume_load(struct run *run, struct dsdn_error *error)
     struct place from = {PLACE_CHECKPOINT, 0, state};
     rc = session_begin(&run->session, &run->input, &run->conditions, &from, 0, error);
     if (rc) return rc;
-    run->next = session_next(&run->session);
     run->in_span = true;
-    if (!dsdn_equal32(root, run->session.root) || run->first + run->batches != run->next)
+    if (!dsdn_equal32(root, run->session.root) || run->done.next != session_next(&run->session))
         return dsdn_fail_at(error, DSDN_E_ROOT, json, DSDN_NO_OFFSET,
                             "the saved progress belongs to another checkpoint");
     /* From here on, the session describes the whole run, not its second half. */

@@ -10,6 +10,7 @@
 #include "audit/receipts.h"
 #include "audit/reexecute.h"
 #include "audit/session.h"
+#include "audit/verdict/verdict.h"
 
 #include "log/json.h"
 
@@ -25,25 +26,6 @@ struct tallies {
     uint32_t cnt;
 };
 
-struct rooted {
-    uint64_t sequence;
-    uint8_t root[32];
-};
-
-/* A part of the log that was not checked, and why. */
-struct gap {
-    uint64_t from, to; /* inclusive */
-    char why[160];
-};
-#define GAPS_MAX 16u
-
-/* A state root that the log declares. */
-struct declared {
-    uint64_t sequence;
-    uint8_t signer[32]; /* zero: the sequencer */
-    uint8_t root[32];
-};
-
 /* For runs that are one part of a larger verification.  Each function may be NULL. */
 struct run;
 struct run_hooks {
@@ -53,10 +35,6 @@ struct run_hooks {
     /* Begins the session and the span, in place of --from and --resume. */
     int (*begin)(void *self, struct run *run, struct dsdn_error *error);
     int (*applied)(void *self, const struct dsdn_record *record, struct dsdn_error *error);
-    /* Takes the roots that are declared for batches before the session, which are then not compared. */
-    int (*earlier)(void *self, const struct declared *declared, struct dsdn_error *error);
-    /* Takes the roots that validators report for batches whose roots were not computed. */
-    int (*reported)(void *self, const struct declared *report, struct dsdn_error *error);
     /* Gets and may replace the outcome of the replay. */
     int (*ended)(void *self, struct run *run, int rc, struct dsdn_error *error);
     void (*json)(void *self, struct dsdn_text *text); /* adds members to the report */
@@ -85,10 +63,12 @@ struct run {
     uint64_t end;    /* stop before this sequence; UINT64_MAX = none */
     uint32_t checks; /* DSDN_CHECK_* */
     uint64_t checked_below; /* as in struct dsdn_replay_options */
-    enum assurance required;
+    enum assurance required; /* by --require */
+    struct known known;
     uint8_t expected[32];
     bool has_expected;
     bool attesting; /* compare declared roots */
+    const struct dsdn_genesis *genesis; /* for checking the catalogue's invariants; NULL: they are not checked */
     struct {        /* --trusted-validators */
         uint8_t key[32];
         bool agrees; /* declared a root that came out here */
@@ -102,14 +82,10 @@ struct run {
     /* done; with a resumed run the earlier part is in it */
     bool whole;           /* the replay came to the end of the span */
     bool started;         /* a first batch of the span may come: the fields below are valid */
-    uint64_t first, next; /* batches [first, next) */
-    uint64_t batches, events, bytes, signatures, attestations;
-    uint8_t event_id_sum[32];
+    struct audited done;
     uint8_t fingerprint[32]; /* of the newest batch */
     struct tallies before;   /* outcomes before the span */
-    struct rooted *rooted;   /* roots on the way: of --root-every and for attestations */
-    size_t rooted_cnt, rooted_cap;
-    uint64_t told;              /* --follow: run->next when people were told last */
+    uint64_t told;              /* --follow: done.next when people were told last */
     bool in_span;               /* the batches that come now are of the span */
     uint64_t events_seen;       /* with those before the span: for the bar */
     uint64_t replayed;          /* batches that this process has applied without a follower */
@@ -121,10 +97,13 @@ struct run {
     bool has_roots;
     uint8_t digest[32];
     bool has_digest;
-    struct dsdn_error *findings;
+    struct dsdn_error *findings; /* faults of the log */
     size_t finding_cnt, finding_cap;
-    struct gap gaps[GAPS_MAX];
-    uint32_t gap_cnt;
+    struct conduct conduct;                    /* of done.wrong and input.conduct, */
+    size_t wrong_gathered, evidence_gathered;  /* when they had so many entries */
+    size_t announced;                          /* cases that were passed to options->problem */
+    struct dsdn_error cosigned, uncovered, reexecuted; /* as in struct found */
+    struct verdict verdict;                    /* by run_decide */
     int events_fd;     /* --events-out; -1: none */
     struct dsdn_buffer held; /* lines for it about batches that a follower may still take back */
     bool saved;        /* the progress of an interrupted run */
@@ -134,22 +113,24 @@ struct run {
 /* ---- run.c ---- */
 
 /* run_span replays the span with the run's conditions, from reading the start to the final roots.  Returns 0
- * or the code of *error, which is also a finding unless it is INTERRUPTED. */
+ * or the code of *error, which is also a finding if the log is at fault.  Misconduct does not stop it. */
 int run_span(struct run *run, struct dsdn_error *error);
 
 /* run_enter_span starts counting at the session's state. */
 void run_enter_span(struct run *run);
 
 /* run_choose_checks sets what depends on the log's catalogue. */
-void run_choose_checks(struct run *run, const struct dsdn_catalogue *catalogue);
+void run_choose_checks(struct run *run, const struct dsdn_catalogue *catalogue, const struct dsdn_genesis *genesis);
 
 /* run_count_batch counts and checks a batch that a follower has applied to the session's engine. */
 int run_count_batch(struct run *run, const struct dsdn_prepared *p, struct dsdn_error *error);
 
-/* Keeps the root after a batch; sequences must rise. */
-int run_remember_root(struct run *run, uint64_t sequence, const uint8_t root[32], struct dsdn_error *error);
-/* The root after a batch of the span, or after the one before it; NULL if it was not computed. */
-const uint8_t *run_computed_root(const struct run *run, uint64_t sequence);
+/* run_begin_audit notes where the session began.  It comes before the first batch. */
+void run_begin_audit(struct run *run);
+
+/* run_decide hands the facts to verdict_decide.  rc and failure are how the run has ended, or 0 if it came to its end.  It may
+ * be called again when more is known.  Returns the code of run->verdict.status. */
+int run_decide(struct run *run, int rc, const struct dsdn_error *failure);
 
 /* run_reset forgets what was done and found, for the next repetition. */
 void run_reset(struct run *run);
@@ -157,24 +138,18 @@ void run_reset(struct run *run);
 void run_forget(struct run *run);
 void run_free(struct run *run);
 
-/* run_gap notes what was not checked. */
-void run_gap(struct run *run, uint64_t from, uint64_t to, const char *format, ...)
-    __attribute__((format(printf, 4, 5)));
-
-/* run_proved says whether a DA layer makes every batch of the source canonical: then its signatures were
- * checked on the way in, takeovers with their certificates. */
+/* The functions of verdict/proven.h, for the run's source. */
 bool run_proved(const struct run *run);
-
-/* run_unproved says why a data directory's proofs end before the batches that were replayed; NULL: they do not.  The
- * batches below run_canonical_end are canonical. */
 const char *run_unproved(const struct run *run);
 uint64_t run_canonical_end(const struct run *run);
 
-/* run_assurance is what the run has shown. */
-enum assurance run_assurance(const struct run *run);
-
 /* tallies_read copies the outcome counters of a state. */
 void tallies_read(struct tallies *tallies, const struct dsdn_state *state);
+
+/* ---- breach.c ---- */
+
+/* breach_locate narrows an INVARIANT error down to one batch, if the source can be read again.  The source then stands anywhere. */
+void breach_locate(struct run *run, struct dsdn_error *breach);
 
 /* ---- watch.c ---- */
 
@@ -195,6 +170,8 @@ int replay_hooked(const struct audit_options *options, const struct run_hooks *h
 int findings_open(struct run *run, struct dsdn_error *error);
 /* finding_add takes a failure: keeps it and writes it to --events-out and to stderr.  NO_MEMORY. */
 int finding_add(struct run *run, const struct dsdn_error *found, struct dsdn_error *error);
+/* findings_gather brings run->conduct up to date, and announces new cases.  Decisive ones are findings too, up to --max-errors. */
+int findings_gather(struct run *run, struct dsdn_error *error);
 /* finding_root and finding_fingerprint write a line to --events-out. */
 int finding_root(struct run *run, uint64_t sequence, const uint8_t root[32], struct dsdn_error *error);
 int finding_fingerprint(struct run *run, uint64_t sequence, const uint8_t hash[32], struct dsdn_error *error);
@@ -215,7 +192,7 @@ int report_page(struct run *run, int rc, const struct dsdn_error *failure, struc
 /* report_text prints the same for people; `whole`: the replay came to its end. */
 int report_text(struct run *run, bool whole, struct dsdn_error *error);
 /* report_verdict prints the last line of a report: what it comes to, in words. */
-int report_verdict(const struct run *run, int rc, const struct dsdn_error *failure, struct dsdn_error *error);
+int report_verdict(const struct run *run, struct dsdn_error *error);
 /* report_roles checks the names of --roles. */
 int report_roles(const struct run *run, struct dsdn_error *error);
 
@@ -223,8 +200,8 @@ int report_roles(const struct run *run, struct dsdn_error *error);
 
 /* Reads the cosigners, the cosignatures and the signer's key, so that a mistake shows before the long part. */
 int cosign_prepare(struct run *run, struct dsdn_error *error);
-/* After the replay: enough cosigners must have signed its last state or its first. */
-int cosign_require(struct run *run, struct dsdn_error *error);
+/* After the replay: sets run->cosigned unless enough cosigners have signed its last state or its first. */
+void cosign_require(struct run *run);
 /* INCOMPLETE unless the run starts at the genesis. */
 int cosign_from_genesis(const struct run *run, struct dsdn_error *error);
 /* Signs the last state of a run that succeeded. */

@@ -111,16 +111,16 @@ static int open_source(struct sample *s, struct audit_options *reading, struct d
 
 static int gap_of(const struct range *range, struct dsdn_error *error)
 {
-    if (!range->gap_cnt) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_INCOMPLETE, "batches %llu to %llu are unverified: %s", (unsigned long long)range->gaps[0].from,
-                     (unsigned long long)range->gaps[0].to, range->gaps[0].why);
+    if (!range->done.gaps.cnt) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "batches %llu to %llu are unverified: %s", (unsigned long long)range->done.gaps.list[0].from,
+                     (unsigned long long)range->done.gaps.list[0].to, range->done.gaps.list[0].why);
 }
 
 static int judge_tail(struct sample *s, struct dsdn_error *error)
 {
     char computed[65];
-    s->batches = s->end - s->tail.first;
-    s->events = s->tail.events;
+    s->batches = s->end - s->tail.done.first;
+    s->events = s->tail.done.events;
     if (!s->options->expect_root || dsdn_equal32(s->expected, s->tail.last_root)) return gap_of(&s->tail, error);
     dsdn_hex_encode(s->tail.last_root, 32, computed);
     dsdn_fail(error, DSDN_E_ROOT, "the state root is %s, not the expected one", computed);
@@ -157,7 +157,7 @@ static int draw(struct sample *s, uint64_t **chosen, struct dsdn_error *error)
 
 static int judge_range(const struct sample *s, size_t number, const struct range *range, struct dsdn_error *error)
 {
-    const struct declared *last = &s->roots[number];
+    const struct claim *last = &s->roots[number];
     if (!dsdn_equal32(range->last_root, last->root)) {
         dsdn_fail(error, DSDN_E_ROOT, "the state root after batch %llu differs from the declared one", (unsigned long long)last->sequence);
         return dsdn_error_in(error, last->sequence), DSDN_E_ROOT;
@@ -185,7 +185,7 @@ static int verify_range(struct sample *s, size_t number, struct sampled *drawn, 
         int class = dsdn_error_exit(rc);
         drawn->result = !rc ? SAMPLE_PASSED : class == 3 || class == 4 ? SAMPLE_FAILED : SAMPLE_INCOMPLETE;
     }
-    if (!rc) s->batches += range.next - range.first, s->events += range.events;
+    if (!rc) s->batches += range.done.next - range.done.first, s->events += range.done.events;
     range_free(&range);
     return rc;
 }

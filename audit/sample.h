@@ -26,7 +26,7 @@ struct sample {
     uint64_t begun_ms;
 
     /* Range i ends with the batch of roots[i] and starts after that of roots[i - 1].  The tail follows the last. */
-    struct declared *roots;
+    struct claim *roots;
     size_t root_cnt;
     size_t skipped; /* ranges that start before `from` */
     struct range tail;

@@ -1,7 +1,7 @@
 /* sample_report.c: the result of a sample, as lines or as JSON.  The bound is stated only if every drawn range passed. */
 #include "audit/sample.h"
 
-#include "audit/verdict.h"
+#include "audit/verdict/words.h"
 #include "log/text/plural.h"
 #include "log/typed.h"
 #include "net/clock.h"
@@ -28,7 +28,7 @@ static void good_verdict(const struct sample *s, char *out, size_t cap)
              "sampled: no fault in %llu of the %s in batches %llu to %llu, or in the batches after them; if at least %llu of "
              "the ranges (a share of %s) were wrong, this would have found one with probability %s; %s%s",
              (unsigned long long)s->drawn, COUNTED(s->total, "range", "ranges"), (unsigned long long)s->from,
-             (unsigned long long)s->tail.first - 1, (unsigned long long)s->wrong, draw_format(s->of, of),
+             (unsigned long long)s->tail.done.first - 1, (unsigned long long)s->wrong, draw_format(s->of, of),
              draw_format(draw_chance(s->total, s->wrong, s->drawn), chance), miss ? single : "every range was drawn",
              miss && s->seed_source == SEED_FROM_OPTION ? "; this holds only if the log's author could not know --seed" : "");
 }
@@ -60,8 +60,8 @@ static void put_lines(struct dsdn_text *t, const struct sample *s, int rc)
     dsdn_hex_encode(s->input.genesis.hash, 32, hex);
     dsdn_text_format(t, "%-13s %s\n", "genesis:", hex);
     dsdn_text_format(t, "%-13s %llu of %llu, in batches %llu..%llu\n", "ranges:", (unsigned long long)s->drawn,
-                     (unsigned long long)s->total, (unsigned long long)s->from, (unsigned long long)s->tail.first - 1);
-    dsdn_text_format(t, "%-13s %llu..%llu, verified in full\n", "tail:", (unsigned long long)s->tail.first, (unsigned long long)s->end - 1);
+                     (unsigned long long)s->total, (unsigned long long)s->from, (unsigned long long)s->tail.done.first - 1);
+    dsdn_text_format(t, "%-13s %llu..%llu, verified in full\n", "tail:", (unsigned long long)s->tail.done.first, (unsigned long long)s->end - 1);
     put_seed_line(t, s);
     for (const struct sampled *r = s->ranges; r < s->ranges + s->drawn; r++) {
         if (s->options->verbose)
@@ -91,7 +91,7 @@ static void put_sample(struct dsdn_text *t, const struct sample *s)
 {
     dsdn_text_open(t, '{');
     dsdn_text_member_u64(t, "first_seq", s->from);
-    dsdn_text_member_u64(t, "tail_seq", s->tail.first);
+    dsdn_text_member_u64(t, "tail_seq", s->tail.done.first);
     dsdn_text_member_u64(t, "last_seq", s->end - 1);
     dsdn_text_member_hex(t, "claimed_root", s->tail.last_root, 32);
     dsdn_text_member_u64(t, "ranges", s->total);

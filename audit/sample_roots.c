@@ -38,13 +38,13 @@ static int newest_file(const struct sample *s, uint64_t *newest, struct dsdn_err
 
 static int by_sequence(const void *a, const void *b)
 {
-    const struct declared *x = a, *y = b;
+    const struct claim *x = a, *y = b;
     return (x->sequence > y->sequence) - (x->sequence < y->sequence);
 }
 
-static const struct declared *find(const struct sample *s, uint64_t sequence)
+static const struct claim *find(const struct sample *s, uint64_t sequence)
 {
-    struct declared key = {.sequence = sequence};
+    struct claim key = {.sequence = sequence};
     return bsearch(&key, s->roots, s->root_cnt, sizeof key, by_sequence);
 }
 
@@ -64,20 +64,21 @@ static int read_roots(struct sample *s, const char *path, struct dsdn_error *err
     const struct dsdn_table *t = &state->tables[dsdn_sys_TABLE_attestation];
     free(s->roots);
     s->root_cnt = 0;
-    s->roots = calloc(t->row_end + s->tail.earlier_cnt + 1, sizeof *s->roots);
+    s->roots = calloc(t->row_end + s->tail.done.earlier.cnt + 1, sizeof *s->roots);
     for (uint32_t row = 0; s->roots && row < t->row_end; row++) {
         if (!dsdn_table_live(t, row)) continue;
         const struct dsdn_sys_row_attestation *a = dsdn_sys_attestation_at(state, row);
         s->roots[s->root_cnt].sequence = dsdn_load64_be(a->sequence);
         memcpy(s->roots[s->root_cnt].signer, a->signer, 32);
         memcpy(s->roots[s->root_cnt].root, a->root, 32);
-        s->root_cnt += s->roots[s->root_cnt].sequence < s->tail.first - 1; /* no true state has a later one */
+        s->root_cnt += s->roots[s->root_cnt].sequence < s->tail.done.first - 1; /* no true state has a later one */
     }
     dsdn_engine_free(engine);
     if (!s->roots) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for declared roots");
-    for (size_t i = 0; i < s->tail.earlier_cnt; i++) s->roots[s->root_cnt++] = s->tail.earlier[i];
+    for (size_t i = 0; i < s->tail.done.earlier.cnt; i++)
+        if (!s->tail.done.earlier.list[i].reported) s->roots[s->root_cnt++] = s->tail.done.earlier.list[i];
     qsort(s->roots, s->root_cnt, sizeof *s->roots, by_sequence);
-    s->log_events = info.event_count + s->tail.events;
+    s->log_events = info.event_count + s->tail.done.events;
     return DSDN_OK;
 }
 
@@ -86,7 +87,7 @@ static int merge_roots(struct sample *s, struct dsdn_error *error)
 {
     size_t kept = 1;
     for (size_t i = 1; i < s->root_cnt; i++) {
-        const struct declared *last = &s->roots[kept - 1];
+        const struct claim *last = &s->roots[kept - 1];
         if (s->roots[i].sequence != last->sequence) {
             s->roots[kept++] = s->roots[i];
         } else if (!dsdn_equal32(s->roots[i].root, last->root)) {
@@ -110,9 +111,9 @@ static int verify_tail(struct sample *s, uint64_t sequence, bool *declared, stru
     range_free(&s->tail);
     int rc = range_verify(&s->input, s->options, &request, &s->tail, &why);
     *declared = false;
-    for (size_t i = 0; i < s->tail.earlier_cnt; i++) {
-        if (s->tail.earlier[i].sequence != sequence || !dsdn_zero32(s->tail.earlier[i].signer)) continue;
-        *(dsdn_equal32(s->tail.earlier[i].root, s->tail.first_root) ? declared : &other) = true;
+    for (size_t i = 0; i < s->tail.done.earlier.cnt; i++) {
+        if (s->tail.done.earlier.list[i].sequence != sequence || !dsdn_zero32(s->tail.done.earlier.list[i].signer)) continue;
+        *(dsdn_equal32(s->tail.done.earlier.list[i].root, s->tail.first_root) ? declared : &other) = true;
     }
     if (rc && !s->tail.started && rc != DSDN_E_NO_MEMORY && rc != DSDN_E_NO_SPACE)
         return dsdn_fail_at(error, DSDN_E_UNVERIFIED, path, DSDN_NO_OFFSET,
@@ -127,15 +128,15 @@ static int verify_tail(struct sample *s, uint64_t sequence, bool *declared, stru
     if (rc || !doubtful) return rc;
     return dsdn_fail_at(error, DSDN_E_UNVERIFIED, path, DSDN_NO_OFFSET,
                         "batch %llu does not follow from the checkpoint (%.200s); a full --verify shows which is wrong",
-                        (unsigned long long)s->tail.next, why.message);
+                        (unsigned long long)s->tail.done.next, why.message);
 }
 
 static int compare_reports(const struct sample *s, const struct range *range, struct dsdn_error *error)
 {
-    for (size_t i = 0; i < range->reported_cnt; i++) {
-        const struct declared *report = &range->reported[i], *listed = find(s, report->sequence);
+    for (size_t i = 0; i < range->done.earlier.cnt; i++) {
+        const struct claim *report = &range->done.earlier.list[i], *listed = find(s, report->sequence);
         char signer[65];
-        if (!listed || dsdn_equal32(listed->root, report->root)) continue;
+        if (!report->reported || !listed || dsdn_equal32(listed->root, report->root)) continue;
         dsdn_hex_encode(report->signer, 32, signer);
         dsdn_fail(error, DSDN_E_ROOT,
                   "the declared state root after batch %llu differs from the one that %s reported",
@@ -166,11 +167,11 @@ int sample_roots(struct sample *s, struct dsdn_error *error)
 
 int sample_compare(const struct sample *s, const struct range *range, struct dsdn_error *error)
 {
-    for (size_t i = 0; i < range->earlier_cnt; i++) {
-        const struct declared *d = &range->earlier[i], *listed = find(s, d->sequence);
-        if (listed && dsdn_equal32(listed->root, d->root)) continue;
+    for (size_t i = 0; i < range->done.earlier.cnt; i++) {
+        const struct claim *d = &range->done.earlier.list[i], *listed = find(s, d->sequence);
+        if (d->reported || (listed && dsdn_equal32(listed->root, d->root))) continue;
         dsdn_fail(error, DSDN_E_ROOT, "batches %llu to %llu declare a root for batch %llu that the later state does not record",
-                  (unsigned long long)range->first, (unsigned long long)range->next - 1, (unsigned long long)d->sequence);
+                  (unsigned long long)range->done.first, (unsigned long long)range->done.next - 1, (unsigned long long)d->sequence);
         return dsdn_error_in(error, d->sequence), DSDN_E_ROOT;
     }
     return compare_reports(s, range, error);

@@ -276,6 +276,7 @@ void input_close(struct input *in)
     if (in->fd >= 0) close(in->fd);
     if (in->temporary) temporary_remove(in->dir);
     free(in->da);
+    conduct_free(&in->conduct);
     *in = (struct input){.fd = -1};
 }
 

@@ -4,6 +4,7 @@
 #define DSDN_AUDIT_SOURCE_H
 
 #include "audit/options.h"
+#include "audit/verdict/conduct.h"
 #include "log/genesis.h"
 #include "log/source.h"
 #include "log/store.h"
@@ -29,6 +30,7 @@ struct input {
     bool temporary;           /* which goes when the input is closed */
     bool derived;             /* the log was made here by a derivation (input_add_derivation) */
     struct da_facts *da;      /* what a DA layer shows about the log (celestia.h); NULL: nothing */
+    struct conduct conduct;   /* the evidence that following it has brought */
     int fd;                   /* of a pipe that was opened here; -1 otherwise */
     struct dsdn_genesis genesis;
     const struct dsdn_catalogue *catalogue;

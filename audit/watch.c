@@ -11,10 +11,9 @@ enum { UNDO_MAX = 4096 }; /* batches that a rollback may take back */
 
 /* What the run had counted before a batch. */
 struct mark {
-    uint64_t events, bytes, signatures, attestations;
-    size_t rooted_cnt, held_len;
-    uint32_t gap_cnt;
-    uint8_t event_id_sum[32], fingerprint[32];
+    struct audited_mark done;
+    size_t held_len;
+    uint8_t fingerprint[32];
 };
 
 struct watch {
@@ -29,17 +28,10 @@ struct watch {
 static void mark(struct watch *w)
 {
     const struct run *run = w->run;
-    struct mark *m = &w->marks[run->next % UNDO_MAX];
-    *m = (struct mark){.events = run->events,
-                       .bytes = run->bytes,
-                       .signatures = run->signatures,
-                       .attestations = run->attestations,
-                       .rooted_cnt = run->rooted_cnt,
-                       .held_len = run->held.len,
-                       .gap_cnt = run->gap_cnt};
-    memcpy(m->event_id_sum, run->event_id_sum, 32);
+    struct mark *m = &w->marks[run->done.next % UNDO_MAX];
+    *m = (struct mark){.done = audited_mark(&run->done), .held_len = run->held.len};
     memcpy(m->fingerprint, run->fingerprint, 32);
-    if (run->next > w->marked) w->marked = run->next;
+    if (run->done.next > w->marked) w->marked = run->done.next;
 }
 
 /* Makes `next` the batch that the run waits for.  False: that cannot be done. */
@@ -47,23 +39,17 @@ static bool go_back(struct watch *w, uint64_t next)
 {
     struct run *run = w->run;
     const struct mark *m = &w->marks[next % UNDO_MAX];
-    if (next == run->next) return true;
-    if (next > run->next || w->marked - next >= UNDO_MAX) return false;
+    if (next == run->done.next) return true;
+    if (next > run->done.next || w->marked - next >= UNDO_MAX) return false;
     if (run->picture || run->receipts || run->results) return false; /* these cannot take a batch back */
-    run->next = run->batches = next;
-    run->events = run->events_seen = m->events;
-    run->bytes = m->bytes;
-    run->signatures = m->signatures;
-    run->attestations = m->attestations;
-    run->rooted_cnt = m->rooted_cnt;
+    audited_rewind(&run->done, &m->done);
+    run->events_seen = run->done.events;
     run->held.len = m->held_len;
-    run->gap_cnt = m->gap_cnt;
-    memcpy(run->event_id_sum, m->event_id_sum, 32);
     memcpy(run->fingerprint, m->fingerprint, 32);
     return true;
 }
 
-static void opening(struct watcher *watcher, struct dsdn_follow_options *follow)
+static void opening(struct watcher *watcher, const struct dsdn_genesis *genesis, struct dsdn_follow_options *follow)
 {
     struct watch *w = (struct watch *)watcher;
     struct run *run = w->run;
@@ -76,7 +62,7 @@ static void opening(struct watcher *watcher, struct dsdn_follow_options *follow)
     w->looking = w->marks && !catalogue->certified && (!o->receipts || catalogue_has(catalogue, CATALOGUE_MONEY)) &&
                  (!o->reexecute || catalogue_has(catalogue, CATALOGUE_COMPUTING));
     if (!w->looking) return;
-    run_choose_checks(run, catalogue);
+    run_choose_checks(run, catalogue, genesis);
     follow->changes = run->conditions.changes;
     follow->fingerprint = run->conditions.fingerprint;
     follow->event_ids = (run->checks & DSDN_CHECK_EVENT_IDS) != 0;
@@ -130,6 +116,7 @@ int watch_end(struct run *run, bool wanted, struct dsdn_error *error)
     if (good && !run_proved(run)) good = run->options->verify && !w->takeover;
     in->watcher = NULL;
     run->watch = NULL;
+    run->genesis = NULL; /* it was the follower's */
     free(w->marks);
     free(w);
     if (good) {

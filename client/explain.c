@@ -87,6 +87,14 @@ static const struct {
             "Ask the network's operators for a recent ticket or header, and give it to `dsdn init --force`.",
             "Riwayat jaringan tidak dapat dihubungkan ke titik yang Anda percayai.",
             "Minta tiket atau header terbaru kepada operator jaringan, lalu berikan kepada `dsdn init --force`."),
+    EXPLAIN(INVARIANT, "The network's records do not add up, because one of its rules has a bug.",
+            "Send the message to the network's operators, and make no payments until they answer.",
+            "Catatan jaringan tidak cocok, karena salah satu aturannya memiliki bug.",
+            "Kirim pesannya kepada operator jaringan, dan jangan melakukan pembayaran sampai mereka menjawab."),
+    EXPLAIN(MISCONDUCT, "The network's history is valid, but a validator signed a wrong summary of it.",
+            "Send the message to the network's operators.",
+            "Riwayat jaringan sah, tetapi sebuah validator menandatangani ringkasan yang salah.",
+            "Kirim pesannya kepada operator jaringan."),
 #undef EXPLAIN
 };
 

@@ -1,5 +1,6 @@
 #include "roles/dsdn.h"
 
+#include "roles/invariants.h"
 #include "roles/attestation/effects.h"
 #include "roles/book/effects.h"
 #include "roles/chain/effects.h"
@@ -130,5 +131,6 @@ const struct dsdn_catalogue dsdn_catalogue = {
     .answers = dsdn_system_answers,
     .migrations = migrations,
     .fees = &fees,
+    .invariants = dsdn_invariants,
     .hint = dsdn_storage_hint,
 };

@@ -32,7 +32,8 @@ list(FILTER sources EXCLUDE REGEX "^log/(store/|fork_choice/|cpu_start|private_d
 list(FILTER sources EXCLUDE REGEX "^log/codec/(json_value|json_read|lines|filter|random_event|key_file|key_guard|batch_builder)|/(avx|neon|shani|armv8)")
 list(FILTER sources EXCLUDE REGEX "^statemachine/(follow/|state/memory|engine/(checkpoint|excerpt|reducer_check|nearest|restored))")
 list(FILTER sources EXCLUDE REGEX "^roles/(fixture|generator|authority|duties)/|/stories.c|capsule_page.c")
-foreach(name findings more options place progress prove replay report run session source verdict)
+foreach(name breach conduct_text findings more options place progress prove replay report run session source
+             verdict/audited verdict/claims verdict/conduct verdict/invariants verdict/verdict verdict/words)
   list(APPEND sources audit/${name}.c)
 endforeach()
 foreach(name catalogues event names picture recovery)

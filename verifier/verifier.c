@@ -4,7 +4,7 @@
 
 #include "audit/audit.h"
 #include "audit/run.h"
-#include "audit/verdict.h"
+#include "audit/verdict/words.h"
 #include "log/archive.h"
 #include "log/typed.h"
 

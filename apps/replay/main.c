@@ -166,7 +166,7 @@ static const struct cli_scope scopes[] = {{COMMAND_CHECKPOINT, "--at --from --ou
                                           {COMMAND_SHARD, "--shards --checkpoints --output", "plan", NULL},
                                           {COMMAND_SHARD, "--worker-key", "run", NULL},
                                           {COMMAND_PROVE, "--root --expect-root", "--check", NULL},
-                                          {COMMAND_SHARD, "--workers --json --roles --expect-root --max-errors --require --verbose", "merge", NULL},
+                                          {COMMAND_SHARD, "--workers --json --roles --expect-root --max-errors --known --require --verbose", "merge", NULL},
                                           {COMMAND_SHARD, "--source --jobs --progress --state-dir", "run merge", NULL},
                                           {COMMAND_SHARD, "--force", "plan run", NULL},
                                           {COMMAND_FIXTURE, "--from --to --jobs --progress --state --state-dir --genesis", "extract", NULL},
@@ -216,7 +216,7 @@ static const struct cli cli = {
     .about = "dsdn-replay replays, verifies and inspects DSDN logs.\n"
              "SOURCE is an archive, a directory, a ticket, celestia:URL or avail:URL (experimental), among others.",
     .after = "Exit status: 0 success, 1 usage error, 2 unavailable or I/O error, 3 verification failed,\n"
-             "4 damaged data, 5 interrupted, 6 incomplete.",
+             "4 damaged data, 5 interrupted, 6 incomplete, 7 valid, but a validator signed a wrong root.",
     .commands = replay_commands,
     .options = replay_options,
     .scopes = scopes,

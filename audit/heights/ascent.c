@@ -37,7 +37,7 @@ static void encode_record(const struct ascent *a, uint8_t out[RECORD_LEN])
 {
     store_header(out, &a->top);
     store_header(out + REACHED_AT, &a->reached);
-    dsdn_store32(out + FOUND_AT, a->facts && *a->facts ? (*a->facts)->found_cnt : 0);
+    dsdn_store32(out + FOUND_AT, a->conduct ? (uint32_t)a->conduct->cnt : 0);
     dsdn_store32(out + CRC_AT, dsdn_crc32c(0, out, CRC_AT));
 }
 

@@ -9,7 +9,7 @@
 #include "audit/celestia.h"
 #include "audit/heights/source.h"
 
-/* Zeroed, but for `anchor`, `source` and `facts`, before ascent_begin. */
+/* Zeroed, but for `anchor`, `source` and `conduct`, before ascent_begin. */
 struct ascent {
     struct dsdn_origin anchor; /* the trusted header; its time is filled in when it is passed */
     enum dsdn_anchor_source source;
@@ -19,7 +19,7 @@ struct ascent {
     uint64_t goal;              /* heights up to it must be read before the verdict; 0: none */
     uint64_t next;              /* above all heights of this run */
     uint64_t synced_ms;
-    struct da_facts *const *facts; /* where the problems that the follower finds will be; may be NULL */
+    const struct conduct *conduct; /* what the follower finds; may be NULL */
     const char *dir; /* NULL: nothing is recorded */
     int fd;
 };

@@ -38,10 +38,10 @@ static void compare(struct comparison *c, const struct dsdn_batch *batch)
     dsdn_error_in(&c->fault, sequence);
 }
 
-static void opening(struct watcher *w, struct dsdn_follow_options *options)
+static void opening(struct watcher *w, const struct dsdn_genesis *genesis, struct dsdn_follow_options *options)
 {
     struct comparison *c = (struct comparison *)w;
-    if (c->inner) c->inner->opening(c->inner, options);
+    if (c->inner) c->inner->opening(c->inner, genesis, options);
 }
 
 static void opened(struct watcher *w, struct dsdn_engine *engine)

@@ -104,7 +104,7 @@ static int choose_ends(struct days_source *d, struct dsdn_error *error)
 int days_open(struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
     static const struct height_source_ops ops = {.begin = begin, .get = get, .conclude = conclude};
-    struct days_source d = {.base.ops = &ops, .options = options, .ascent = {.source = DSDN_ANCHOR_PINNED, .facts = &in->da}, .dir = in->dir};
+    struct days_source d = {.base.ops = &ops, .options = options, .ascent = {.source = DSDN_ANCHOR_PINNED, .conduct = &in->conduct}, .dir = in->dir};
     if (options->follow) return dsdn_fail(error, DSDN_E_USAGE, "a folder of days cannot be followed; run the command once a day with --state DIR");
     in->kind = INPUT_DA;
     int rc = days_stream_open(in->name, options, &d.genesis, &d.stream, error);

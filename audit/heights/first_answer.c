@@ -5,7 +5,7 @@
 #include "adapters/p2p/log_exchange.h"
 #include "audit/heights/peers.h"
 #include "audit/run.h"
-#include "audit/verdict.h"
+#include "audit/verdict/words.h"
 #include "net/clock.h"
 
 #include <stdlib.h>

@@ -100,6 +100,7 @@ static void applied(void *self, const struct dsdn_engine *engine, const struct d
 
 int input_facts(struct input *in, const struct dsdn_genesis *genesis, struct dsdn_error *error)
 {
+    conduct_free(&in->conduct);
     if (!in->da) in->da = malloc(sizeof *in->da);
     if (!in->da) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     *in->da = (struct da_facts){
@@ -128,7 +129,7 @@ static int open_pass(struct pass *p, struct dsdn_error *error)
     struct watcher *watcher = in->watcher;
     struct dsdn_follow_options o = {.catalogue = catalogue_of_genesis(p->genesis), .dir = in->dir, .scratch = scratch(in), .applied = applied, .self = p};
     o.short_lived = is_short_lived(in);
-    if (watcher) watcher->opening(watcher, &o);
+    if (watcher) watcher->opening(watcher, p->genesis, &o);
     int rc = open_follower(o, p->genesis, in->options, in->options->trusted_state, &p->feed.follow, error);
     if (!rc && watcher) watcher->opened(watcher, dsdn_follow_engine(p->feed.follow));
     return rc || !p->source->ops->begin ? rc : p->source->ops->begin(p->source, p->feed.follow, error);
@@ -142,7 +143,8 @@ static int follow_to(struct pass *p, uint64_t last, struct dsdn_error *error)
     struct place place = {PLACE_NONE, 0, NULL};
     int rc = input_facts(in, p->genesis, error);
     struct feed *feed = &p->feed;
-    *feed = (struct feed){.options = o, .to = last, .settle = UINT64_MAX, .get = get_height, .self = p, .progress = &progress, .facts = in->da};
+    *feed = (struct feed){.options = o, .to = last, .settle = UINT64_MAX, .get = get_height, .self = p, .progress = &progress, .facts = in->da,
+                          .conduct = &in->conduct};
     if (o->to) (void)options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &place, NULL);
     /* The report on a recording tells how far all its proofs go. */
     if (place.kind == PLACE_SEQUENCE && (!in->source || in->kept_proofs)) feed->settle = place.number + 1;

@@ -211,7 +211,7 @@ int celestia_open(struct input *in, const struct audit_options *options, struct 
         memcpy(anchor.hash, n->celestia.pin_hash, 32);
         n->celestia.own_steps = false; /* nor proofs */
         n->dir = in->dir;
-        n->ascent.facts = &in->da;
+        n->ascent.conduct = &in->conduct;
         rc = saved_follow(in, genesis, source, "node", &anchor, error);
     }
     height_source_close(source);

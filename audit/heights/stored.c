@@ -66,7 +66,7 @@ static void close_directory(struct audit *a, int rc)
     const struct da_facts *da = in->da;
     uint64_t followed = a->bookmark.followed;
     if (da && da->complete != DSDN_HEIGHT_NONE && da->complete > followed) followed = da->complete;
-    bool sound = (!rc || rc == DSDN_E_INTERRUPTED) && da && !da->found_cnt && a->comparison.equal_end >= da->settled;
+    bool sound = (!rc || rc == DSDN_E_INTERRUPTED) && da && !da->alarm.code && !in->conduct.cnt && a->comparison.equal_end >= da->settled;
     in->bookmarked = sound && followed && !bookmark_leave(a->derived.dir, followed, a->proofs, NULL);
     if (!in->bookmarked) stored_forget(in);
 }
@@ -178,6 +178,8 @@ static int follow(struct audit *a, struct dsdn_error *error)
     comparison_begin(&a->comparison, in->source, in->watcher);
     rc = heights_follow(derived, &in->genesis, a->proofs, error);
     in->da = derived->da;
+    conduct_free(&in->conduct);
+    in->conduct = derived->conduct;
     in->followed = derived->followed;
     in->applied += derived->applied;
     if (!rc && recorded) rc = judge_recording(a, error);

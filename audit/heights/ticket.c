@@ -161,7 +161,7 @@ int peers_open(struct input *in, const struct audit_options *options, struct dsd
     if (!rc) {
         struct ticket_source *t = (struct ticket_source *)source;
         t->dir = in->dir;
-        t->ascent.facts = &in->da;
+        t->ascent.conduct = &in->conduct;
         rc = saved_follow(in, genesis, source, "peers", &t->ascent.anchor, error);
     }
     height_source_close(source);

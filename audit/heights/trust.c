@@ -2,7 +2,7 @@
 
 #include "audit/heights/network.h"
 #include "audit/ignored.h"
-#include "audit/verdict.h"
+#include "audit/verdict/words.h"
 #include "log/text/plural.h"
 #include "net/clock.h"
 

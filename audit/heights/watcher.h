@@ -8,7 +8,7 @@
 struct watcher {
     /* A follower is about to be opened, and the watcher sets the options that it needs.  What an earlier
      * follower showed is void. */
-    void (*opening)(struct watcher *w, struct dsdn_follow_options *options);
+    void (*opening)(struct watcher *w, const struct dsdn_genesis *genesis, struct dsdn_follow_options *options);
     /* Its state before the first height, which is that of the genesis unless the log was begun earlier. */
     void (*opened)(struct watcher *w, struct dsdn_engine *engine);
     /* After each batch.  A sequence that was shown before means a rollback, and another engine.  A rollback

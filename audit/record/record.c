@@ -46,6 +46,7 @@ struct recording {
     const struct dsdn_recorder_status *headers;
     struct feed feed;
     struct da_facts facts;
+    struct conduct conduct;
     struct progress progress;
     struct dsdn_buffer batch;
     uint64_t old_last, old_settled; /* the last height of the existing archive, and the batches that were final there */
@@ -137,7 +138,8 @@ static int check_trusted_header(struct recording *r, struct dsdn_error *error)
 
 static int open_follower(struct recording *r, const char *trusted, struct dsdn_error *error)
 {
-    r->feed = (struct feed){.options = r->options, .settle = UINT64_MAX, .self = r, .listener = r, .progress = &r->progress, .facts = &r->facts};
+    r->feed = (struct feed){.options = r->options, .settle = UINT64_MAX, .self = r, .listener = r, .progress = &r->progress, .facts = &r->facts,
+                            .conduct = &r->conduct};
     int rc = dsdn_recorder_new(r->genesis->hash, &r->recorder, error);
     if (!rc) r->headers = dsdn_recorder_status(r->recorder);
     if (!rc) rc = temporary_directory(r->dir, sizeof r->dir, error);
@@ -416,9 +418,10 @@ static void remark(const struct recording *r)
             r->out.path, COUNTED(r->out.next, "batch", "batches"), r->genesis->event.da_start, r->headers->last.height, r->recorded, r->proof_bytes);
     if (r->empty_cnt) fprintf(o->err, " (%" PRIu64 " per empty height)", r->empty_bytes / r->empty_cnt);
     fputc('\n', o->err);
-    for (uint32_t i = 0; i < r->facts.found_cnt; i++) {
+    for (size_t i = 0; i < r->conduct.cnt + (r->facts.alarm.code != 0); i++) {
+        const struct dsdn_error problem = i < r->conduct.cnt ? misconduct_error(&r->conduct.list[i]) : r->facts.alarm;
         char text[1024];
-        dsdn_error_format(&r->facts.found[i], text, sizeof text);
+        dsdn_error_format(&problem, text, sizeof text);
         fprintf(o->err, "dsdn-replay: recorded despite this problem: %s\n", text);
     }
     if (r->recorded && o->trusted_header && strcmp(o->trusted_header, "node") == 0)
@@ -446,6 +449,7 @@ static int attempt(const struct audit_options *o, struct plan *plan, struct dsdn
     origin_close(&r->origin);
     earlier_close(&r->earlier);
     dsdn_buffer_free(&r->batch);
+    conduct_free(&r->conduct);
     free(r);
     return rc;
 }

@@ -111,16 +111,16 @@ int heights_add(struct heights *all, const struct plan *plan, const struct resul
     char path[SHARD_PATH];
     uint8_t digest[32] = {0};
     const struct range *range = &result->range;
-    struct heights_block block = {.task = (uint32_t)result->task, .first = range->first};
+    struct heights_block block = {.task = (uint32_t)result->task, .first = range->done.first};
     if (!is_regular(task_path(plan, block.task, "heights", path)))
         return dsdn_fail(error, DSDN_E_NOT_FOUND, "%.200s is missing or is not a regular file", path);
     FILE *file = fopen(path, "rbe");
     if (!file) return dsdn_fail_errno(error, errno, "cannot open %.200s", path);
     int rc = DSDN_OK;
     all->rest.len = all->loaded.len = 0;
-    for (uint64_t height = range->first; !rc && height < range->next; height++) {
+    for (uint64_t height = range->done.first; !rc && height < range->done.next; height++) {
         rc = read_record(file, &all->loaded, digest, error);
-        if (rc || (all->loaded.len < BLOCK_BYTES && height + 1 < range->next)) continue;
+        if (rc || (all->loaded.len < BLOCK_BYTES && height + 1 < range->done.next)) continue;
         block.len = all->loaded.len;
         rc = add_block(all, block, error);
         block.first = height + 1;
@@ -128,7 +128,7 @@ int heights_add(struct heights *all, const struct plan *plan, const struct resul
         all->loaded.len = 0;
     }
     fclose(file);
-    if (rc == DSDN_E_CHECKSUM || (!rc && (block.offset != range->bytes || !dsdn_equal32(digest, range->digest))))
+    if (rc == DSDN_E_CHECKSUM || (!rc && (block.offset != range->done.bytes || !dsdn_equal32(digest, range->digest))))
         return dsdn_fail(error, DSDN_E_CHECKSUM, "%.200s is not the file that the task wrote", path);
     return rc;
 }

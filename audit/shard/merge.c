@@ -41,7 +41,7 @@ static int read_result(struct merge *m, uint32_t task, struct dsdn_error *error)
     for (uint32_t i = 0; i < m->worker_cnt; i++) listed |= !dsdn_zero32(r->worker) && dsdn_equal32(m->workers[i], r->worker);
     if (!listed) return dsdn_fail(error, DSDN_E_UNVERIFIED, "the result is not signed by a key of --workers");
     if (r->faulty) return DSDN_OK;
-    if (r->range.next < r->end) return dsdn_fail(error, DSDN_E_INCOMPLETE, "it has not finished");
+    if (r->range.done.next < r->end) return dsdn_fail(error, DSDN_E_INCOMPLETE, "it has not finished");
     return m->plan->mode == SHARD_HEIGHTS ? heights_add(&m->heights, m->plan, r, error) : result_check_state(m->plan, r, error);
 }
 

@@ -9,7 +9,7 @@
 
 static void add_sum(struct run *run, const uint8_t sum[32])
 {
-    for (int i = 0; i < 32; i++) run->event_id_sum[i] ^= sum[i];
+    for (int i = 0; i < 32; i++) run->done.event_id_sum[i] ^= sum[i];
 }
 
 /* Starts where a plain --verify does.  A log that has grown is verified as far as it was planned. */
@@ -23,19 +23,21 @@ static int begin_plain(struct merge *m, struct run *run, struct dsdn_error *erro
     if (run->session.begin != m->plan->tasks[0].first)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log now starts at batch %llu; make a new plan",
                          (unsigned long long)run->session.begin);
+    m->run = run;
+    run_begin_audit(run);
     run_enter_span(run);
     return DSDN_OK;
 }
 
 static bool past_doubted(const struct merge *m, uint64_t sequence)
 {
-    return m->doubted < m->plan->task_cnt && !m->only_gaps && sequence >= m->plan->tasks[m->doubted].end;
+    return m->doubted < m->plan->task_cnt && !m->only_gaps && !m->run->finding_cnt && sequence >= m->plan->tasks[m->doubted].end;
 }
 
 static int ended(void *self, struct run *run, int rc, struct dsdn_error *error)
 {
     struct merge *m = self;
-    return !rc && past_doubted(m, run->next) ? merge_repeat(m, m->doubted, NO_FAULT, error) : rc;
+    return !rc && past_doubted(m, run->done.next) ? merge_repeat(m, m->doubted, NO_FAULT, error) : rc;
 }
 
 static int stop_past_doubted(void *self, const struct dsdn_record *record, struct dsdn_error *error)
@@ -46,8 +48,7 @@ static int stop_past_doubted(void *self, const struct dsdn_record *record, struc
 
 /* ---- with checkpoints ---- */
 
-/* Whether a ValidatorReported contradicts a root of an earlier task, which the batch's own task could not
- * know. */
+/* For a result that lists no reports: whether a ValidatorReported contradicts a root of an earlier task. */
 static bool reports_other_root(const struct run *run, const struct dsdn_record *record)
 {
     const struct dsdn_event_desc *desc = &dsdn_event_table.events[dsdn_EVENT_validator_reported];
@@ -62,7 +63,7 @@ static bool reports_other_root(const struct run *run, const struct dsdn_record *
             if (frame.type != desc->type ||
                 dsdn_event_decode(desc, frame.version, frame.payload, frame.len, &e, NULL))
                 continue;
-            const uint8_t *computed = e.sequence ? run_computed_root(run, e.sequence) : NULL;
+            const uint8_t *computed = e.sequence ? audited_root(&run->done, e.sequence) : NULL;
             if (computed && !dsdn_equal32(computed, e.root)) return true;
         }
     }
@@ -75,54 +76,24 @@ static bool has_same_bytes(struct run *run, const struct range *range, struct ds
 {
     uint8_t digest[32] = {0};
     struct dsdn_record record;
-    for (uint64_t sequence = range->first; sequence < range->next; sequence++) {
+    for (uint64_t sequence = range->done.first; sequence < range->done.next; sequence++) {
         if (options_stopped(run->options) || dsdn_source_next(run->input.source, buffer, &record, NULL) ||
             dsdn_record_check(&record, NULL))
             return false;
         range_digest(digest, &record);
         if (disputed && reports_other_root(run, &record)) *disputed = true;
-        progress_at(&run->progress, sequence + 1 - run->first, run->events);
+        progress_at(&run->progress, sequence + 1 - run->done.first, run->done.events);
     }
     return dsdn_equal32(digest, range->digest);
-}
-
-/* Compares the roots that a range declares for batches before it.  False: the plain verifier has something to report. */
-static bool compare_earlier(struct merge *m, const struct run *run, const struct range *range, uint64_t *compared)
-{
-    for (size_t i = 0; i < range->earlier_cnt; i++) {
-        const struct declared *declared = &range->earlier[i];
-        const uint8_t *computed = run_computed_root(run, declared->sequence);
-        if (!computed && declared->sequence < run->session.begin) continue;
-        m->only_gaps = !computed;
-        if (!computed || !dsdn_equal32(computed, declared->root)) return false;
-        ++*compared;
-    }
-    return true;
 }
 
 /* Adds a range to the run, as if the run had verified it. */
 static int adopt(struct merge *m, struct run *run, const struct range *range, bool *adopted, struct dsdn_error *error)
 {
-    size_t rooted_cnt = run->rooted_cnt;
-    uint64_t compared = 0;
-    int rc = DSDN_OK;
-    for (size_t i = 0; !rc && i < range->rooted_cnt; i++)
-        rc = run_remember_root(run, range->rooted[i].sequence, range->rooted[i].root, error);
-    m->only_gaps = range->gap_cnt && run_proved(run); /* an archive's proofs may close them */
-    *adopted = !rc && !m->only_gaps && compare_earlier(m, run, range, &compared);
-    if (!*adopted) {
-        run->rooted_cnt = rooted_cnt;
-        return rc;
-    }
-    for (uint32_t i = 0; i < range->gap_cnt; i++) run_gap(run, range->gaps[i].from, range->gaps[i].to, "%s", range->gaps[i].why);
-    add_sum(run, range->event_id_sum);
-    run->next = range->next;
-    run->batches += range->next - range->first;
-    run->events += range->events;
-    run->bytes += range->bytes;
-    run->signatures += range->signatures;
-    run->attestations += range->attestations + compared;
-    return DSDN_OK;
+    *adopted = !range->done.gaps.cnt || !run_proved(run); /* an archive's proofs may close the gaps */
+    int rc = *adopted ? audited_join(&run->done, &range->done, adopted, error) : DSDN_OK;
+    m->only_gaps = !*adopted;
+    return rc;
 }
 
 /* Moves the session to the state before the doubted task, or after the last one, whose root must be `root`. */
@@ -135,7 +106,7 @@ static int jump(struct merge *m, struct run *run, const uint8_t root[32], struct
                          m->doubted > last ? task_path(m->plan, last, "state", state) : m->plan->tasks[m->doubted].checkpoint};
     struct session there;
     int rc = session_begin(&there, &run->input, &run->conditions, &from, 0, &why);
-    if (!rc && (there.begin != run->next || !dsdn_equal32(there.root, root))) {
+    if (!rc && (there.begin != run->done.next || !dsdn_equal32(there.root, root))) {
         rc = dsdn_fail(&why, DSDN_E_ROOT, "it is not the state that the log leads to");
         session_end(&there);
     }
@@ -145,7 +116,7 @@ static int jump(struct merge *m, struct run *run, const uint8_t root[32], struct
         m->repeat[m->doubted] = true;
         return dsdn_fail_at(error, DSDN_E_UNVERIFIED, from.path, DSDN_NO_OFFSET,
                             "the checkpoint after batch %llu is wrong, not the log: %.200s; replace it and repeat task %u",
-                            (unsigned long long)run->next - 1, why.message, m->doubted);
+                            (unsigned long long)run->done.next - 1, why.message, m->doubted);
     }
     session_end(&run->session);
     run->session.engine = there.engine;
@@ -165,7 +136,7 @@ static int begin_checkpoints(void *self, struct run *run, struct dsdn_error *err
         const struct result *r = &m->results[m->doubted];
         bool disputed = false;
         bool fits = !r->faulty && dsdn_equal32(r->range.first_root, root) &&
-                    has_same_bytes(run, &r->range, &buffer, &disputed);
+                    has_same_bytes(run, &r->range, &buffer, r->lists_reports ? NULL : &disputed);
         m->only_gaps = fits && disputed; /* only a replay shows whether the report was accepted */
         if (m->only_gaps) break;
         if (fits) rc = adopt(m, run, &r->range, &fits, error);
@@ -176,7 +147,7 @@ static int begin_checkpoints(void *self, struct run *run, struct dsdn_error *err
     if (rc) return rc;
     if (options_stopped(run->options)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted");
     if (m->doubted) return jump(m, run, root, error);
-    return run->session.exhausted ? DSDN_OK : dsdn_source_seek(run->input.source, run->next, error);
+    return run->session.exhausted ? DSDN_OK : dsdn_source_seek(run->input.source, run->done.next, error);
 }
 
 /* ---- without checkpoints ---- */
@@ -185,7 +156,6 @@ static int begin_signatures(void *self, struct run *run, struct dsdn_error *erro
 {
     struct merge *m = self;
     run->checked_below = m->doubted ? m->plan->tasks[m->doubted - 1].end : 0;
-    m->run = run;
     return begin_plain(m, run, error);
 }
 
@@ -196,9 +166,9 @@ static int applied_signatures(void *self, const struct dsdn_record *record, stru
     if (m->current == m->doubted) return stop_past_doubted(m, record, error);
     const struct range *range = &m->results[m->current].range;
     range_digest(m->digest, record);
-    if (record->sequence + 1 < range->next) return DSDN_OK;
+    if (record->sequence + 1 < range->done.next) return DSDN_OK;
     if (!dsdn_equal32(m->digest, range->digest)) return merge_repeat(m, m->current, OTHER_BYTES, error);
-    add_sum(m->run, range->event_id_sum);
+    add_sum(m->run, range->done.event_id_sum);
     memset(m->digest, 0, 32);
     m->current++;
     return DSDN_OK;
@@ -211,7 +181,7 @@ static int confirm_failure(struct merge *m, struct run *run, int rc, struct dsdn
     const struct range *range = &m->results[m->current].range;
     struct dsdn_buffer buffer = {NULL, 0, 0};
     bool same =
-        !dsdn_source_seek(run->input.source, range->first, NULL) && has_same_bytes(run, range, &buffer, NULL);
+        !dsdn_source_seek(run->input.source, range->done.first, NULL) && has_same_bytes(run, range, &buffer, NULL);
     dsdn_buffer_free(&buffer);
     progress_hide(&run->progress);
     if (same) return rc;
@@ -230,7 +200,7 @@ static int ended_signatures(void *self, struct run *run, int rc, struct dsdn_err
     uint64_t sequence = m->plan->tasks[m->current].first;
     int failed = scan_open(&scan, &run->input, DSDN_CHECK_EVENT_IDS, run->options, NULL);
     if (!failed) failed = dsdn_source_seek(run->input.source, sequence, NULL);
-    for (; !failed && sequence < run->next && !scan_next(&scan, &record, NULL); sequence++)
+    for (; !failed && sequence < run->done.next && !scan_next(&scan, &record, NULL); sequence++)
         add_sum(run, scan.prepared.event_id_sum);
     scan_close(&scan);
     return dsdn_error_exit(rc) == 3 ? confirm_failure(m, run, rc, error) : rc;

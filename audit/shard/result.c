@@ -1,6 +1,7 @@
 /* result.c: DIR/TASK.result. */
 #include "audit/shard/shard.h"
 
+#include "audit/audited_json.h"
 #include "log/hash.h"
 
 #include <errno.h>
@@ -11,41 +12,7 @@
 
 #define TAG "dsdn/shard-result/1"
 
-#define NUMBERS(X) X(first) X(next) X(events) X(bytes) X(signatures) X(attestations)
-#define HASHES(X)  X(first_root) X(last_root) X(event_id_sum) X(digest)
-
-static void write_lists(struct dsdn_text *t, const struct range *range)
-{
-    dsdn_text_key(t, "roots");
-    dsdn_text_open(t, '[');
-    for (size_t i = 0; i < range->rooted_cnt; i++) {
-        dsdn_text_open(t, '{');
-        dsdn_text_member_decimal(t, "seq", range->rooted[i].sequence);
-        dsdn_text_member_hex(t, "root", range->rooted[i].root, 32);
-        dsdn_text_close(t, '}');
-    }
-    dsdn_text_close(t, ']');
-    dsdn_text_key(t, "earlier");
-    dsdn_text_open(t, '[');
-    for (size_t i = 0; i < range->earlier_cnt; i++) {
-        dsdn_text_open(t, '{');
-        dsdn_text_member_decimal(t, "seq", range->earlier[i].sequence);
-        dsdn_text_member_hex(t, "signer", range->earlier[i].signer, 32);
-        dsdn_text_member_hex(t, "root", range->earlier[i].root, 32);
-        dsdn_text_close(t, '}');
-    }
-    dsdn_text_close(t, ']');
-    dsdn_text_key(t, "unverified");
-    dsdn_text_open(t, '[');
-    for (uint32_t i = 0; i < range->gap_cnt; i++) {
-        dsdn_text_open(t, '{');
-        dsdn_text_member_decimal(t, "from", range->gaps[i].from);
-        dsdn_text_member_decimal(t, "to", range->gaps[i].to);
-        dsdn_text_member_string(t, "why", range->gaps[i].why);
-        dsdn_text_close(t, '}');
-    }
-    dsdn_text_close(t, ']');
-}
+#define HASHES(X) X(first_root) X(last_root) X(digest)
 
 int result_write(const struct plan *plan, const struct result *r, const struct dsdn_sign_key *key, struct dsdn_error *error)
 {
@@ -59,84 +26,34 @@ int result_write(const struct plan *plan, const struct result *r, const struct d
     dsdn_text_member_string(t, "program", SHARD_PROGRAM);
     dsdn_text_member_decimal(t, "task", r->task);
     dsdn_text_member_decimal(t, "end", r->end);
-#define X(name) dsdn_text_member_decimal(t, #name, r->range.name);
-    NUMBERS(X)
-#undef X
 #define X(name) dsdn_text_member_hex(t, #name, r->range.name, 32);
     HASHES(X)
 #undef X
     dsdn_text_member_hex(t, "state", r->state, 32);
     dsdn_text_key(t, "faulty");
     dsdn_text_bool(t, r->faulty);
-    write_lists(t, &r->range);
+    audited_write(t, &r->range.done);
     return sealed_write(task_path(plan, (uint32_t)r->task, "result", path), TAG, t, key, checksum, error);
-}
-
-/* Roots are those of the range, in ascending order. */
-static bool read_roots(struct range *range, const json_t *list)
-{
-    for (uint64_t least = range->first; range->rooted_cnt < json_array_size(list); range->rooted_cnt++) {
-        const json_t *item = json_array_get(list, range->rooted_cnt);
-        struct rooted *r = &range->rooted[range->rooted_cnt];
-        if (!member_number(item, "seq", &r->sequence) || !member_hash(item, "root", r->root) || r->sequence < least ||
-            r->sequence >= range->next)
-            return false;
-        least = r->sequence + 1;
-    }
-    return json_is_array(list);
-}
-
-static bool read_earlier(struct range *range, const json_t *list)
-{
-    for (; range->earlier_cnt < json_array_size(list); range->earlier_cnt++) {
-        const json_t *item = json_array_get(list, range->earlier_cnt);
-        struct declared *d = &range->earlier[range->earlier_cnt];
-        if (!member_number(item, "seq", &d->sequence) || !member_hash(item, "signer", d->signer) ||
-            !member_hash(item, "root", d->root))
-            return false;
-    }
-    return json_is_array(list);
-}
-
-static bool read_gaps(struct range *range, const json_t *list)
-{
-    if (json_array_size(list) > GAPS_MAX) return false;
-    for (; range->gap_cnt < json_array_size(list); range->gap_cnt++) {
-        const json_t *item = json_array_get(list, range->gap_cnt);
-        const char *why = json_string_value(json_object_get(item, "why"));
-        struct gap *gap = &range->gaps[range->gap_cnt];
-        if (!member_number(item, "from", &gap->from) || !member_number(item, "to", &gap->to) || !why) return false;
-        snprintf(gap->why, sizeof gap->why, "%s", why);
-        for (const char *c = why; *c; c++) /* it goes into reports as it is */
-            if (*c < ' ' || *c > '~') return false;
-    }
-    return json_is_array(list);
 }
 
 static int read_members(struct result *r, const json_t *object, struct dsdn_error *error)
 {
     struct range *range = &r->range;
-    const json_t *roots = json_object_get(object, "roots"), *earlier = json_object_get(object, "earlier");
     const json_t *faulty = json_object_get(object, "faulty");
     const char *program = json_string_value(json_object_get(object, "program"));
-    range->rooted = calloc(json_array_size(roots) + 1, sizeof *range->rooted);
-    range->earlier = calloc(json_array_size(earlier) + 1, sizeof *range->earlier);
-    if (!range->rooted || !range->earlier) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a task's result");
+    range->done.defers = true;
     bool good = program && json_is_boolean(faulty) && member_hash(object, "plan", r->plan) &&
                 member_number(object, "task", &r->task) && member_number(object, "end", &r->end) &&
-                member_hash(object, "state", r->state);
-#define X(name) good = good && member_number(object, #name, &range->name);
-    NUMBERS(X)
-#undef X
+                member_hash(object, "state", r->state) && member_number(object, "first", &range->done.begin);
 #define X(name) good = good && member_hash(object, #name, range->name);
     HASHES(X)
 #undef X
-    if (!good || range->first > range->next || range->next > r->end || !read_roots(range, roots) ||
-        !read_earlier(range, earlier) || !read_gaps(range, json_object_get(object, "unverified")))
+    if (!good || !audited_read(&range->done, object) || range->done.next > r->end)
         return dsdn_fail(error, DSDN_E_MALFORMED, "this is not a valid result");
     snprintf(r->program, sizeof r->program, "%s", program);
     r->faulty = json_is_true(faulty);
-    range->started = range->next > range->first;
+    r->lists_reports = json_object_get(object, "wrong") != NULL;
+    range->started = range->done.next > range->done.first;
     return DSDN_OK;
 }
 
@@ -166,7 +83,7 @@ int result_read(const struct plan *plan, uint32_t task, struct result *r, struct
     free(bytes);
     if (rc) return rc;
     if (!dsdn_equal32(r->plan, plan->id)) return dsdn_fail(error, DSDN_E_UNVERIFIED, "the result is of another plan");
-    if (r->task != task || r->range.first != plan->tasks[task].first || r->end != plan->tasks[task].end)
+    if (r->task != task || r->range.done.first != plan->tasks[task].first || r->end != plan->tasks[task].end)
         return dsdn_fail(error, DSDN_E_UNVERIFIED, "the result is of another task");
     if (strcmp(r->program, SHARD_PROGRAM) != 0 && strcmp(r->program, EQUIVALENT_PROGRAM) != 0)
         return dsdn_fail(error, DSDN_E_UNVERIFIED, "the result was not written by " SHARD_PROGRAM);
@@ -192,7 +109,7 @@ int result_check_state(const struct plan *plan, const struct result *r, struct d
 {
     char path[SHARD_PATH];
     uint8_t hash[32];
-    if (plan->mode != SHARD_CHECKPOINTS || r->task + 1 < plan->task_cnt || r->faulty || r->range.next < r->end) return DSDN_OK;
+    if (plan->mode != SHARD_CHECKPOINTS || r->task + 1 < plan->task_cnt || r->faulty || r->range.done.next < r->end) return DSDN_OK;
     int rc = file_sha256(task_path(plan, (uint32_t)r->task, "state", path), hash, error);
     if (rc || dsdn_equal32(hash, r->state)) return rc;
     return dsdn_fail(error, DSDN_E_CHECKSUM, "%.200s is not the file that the task wrote", path);

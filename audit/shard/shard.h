@@ -83,6 +83,7 @@ struct result {
     /* For heights, the roots are header hashes, and `bytes` and `digest` are those of TASK.heights. */
     struct range range;
     bool faulty;       /* the task stopped at something that the merge has to look at */
+    bool lists_reports; /* among the deferred claims; release 0.2.0 left them out */
     uint8_t state[32]; /* SHA-256 of TASK.state, which the last task writes for SHARD_CHECKPOINTS */
     uint8_t worker[32];
 };

@@ -37,7 +37,7 @@ static bool save_due(struct worker *w)
 static void start_over(struct worker *w)
 {
     range_free(&w->result.range);
-    w->result = (struct result){.task = w->number, .end = w->task->end, .range = {.first = w->task->first, .next = w->task->first}};
+    w->result = (struct result){.task = w->number, .end = w->task->end, .range.done = {.first = w->task->first, .next = w->task->first}};
 }
 
 static bool is_false_or_damaged(int rc)
@@ -56,7 +56,7 @@ struct heights_out {
 static int flush(struct worker *w, struct heights_out *out, bool durable, struct dsdn_error *error)
 {
     int rc = dsdn_io_write_at(&dsdn_io_system, out->fd, out->pending.bytes, out->pending.len,
-                              w->result.range.bytes - out->pending.len, out->path, error);
+                              w->result.range.done.bytes - out->pending.len, out->path, error);
     if (!rc) out->pending.len = 0;
     return rc || !durable ? rc : dsdn_io_sync(&dsdn_io_system, out->fd, out->path, error);
 }
@@ -66,7 +66,7 @@ static int add_height(struct range *range, const struct dsdn_da_height *h, const
                       struct dsdn_buffer *pending, struct dsdn_error *error)
 {
     size_t start = pending->len;
-    if (range->next == range->first)
+    if (range->done.next == range->done.first)
         memcpy(range->first_root, parent, 32);
     else if (!dsdn_equal32(parent, range->last_root))
         return dsdn_fail(error, DSDN_E_CHAIN, "height %llu: the header does not link to the one before it",
@@ -75,8 +75,8 @@ static int add_height(struct range *range, const struct dsdn_da_height *h, const
     if (rc) return rc;
     range_digest(range->digest, &(struct dsdn_record){.batch = pending->bytes + start, .len = pending->len - start});
     memcpy(range->last_root, h->hash, 32);
-    range->bytes += pending->len - start;
-    range->next++;
+    range->done.bytes += pending->len - start;
+    range->done.next++;
     return DSDN_OK;
 }
 
@@ -85,19 +85,19 @@ static int read_heights(struct worker *w, struct celestia *node, struct heights_
     struct range *range = &w->result.range;
     struct feed_reader source = {.options = &w->options, .timeout_ms = node->timeout_ms};
     /* The node's word is only where reading starts; trust comes from above, in the merge. */
-    node->pin_height = range->next;
+    node->pin_height = range->done.next;
     node->any_age = true;
-    if (w->task->end - range->next < SHORT_TASK) node->ahead = SHORT_AHEAD;
+    if (w->task->end - range->done.next < SHORT_TASK) node->ahead = SHORT_AHEAD;
     int rc = celestia_header(node, node->pin_height, node->pin_hash, error);
-    if (!rc) rc = celestia_reader(node, range->next, w->task->end - 1, false, NULL, &source.reader, error);
-    while (!rc && range->next < w->task->end) {
+    if (!rc) rc = celestia_reader(node, range->done.next, w->task->end - 1, false, NULL, &source.reader, error);
+    while (!rc && range->done.next < w->task->end) {
         struct dsdn_da_height height;
         rc = options_stopped(&w->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted")
-                                          : feed_from_reader(&source, range->next, &height, error);
+                                          : feed_from_reader(&source, range->done.next, &height, error);
         if (!rc) rc = add_height(range, &height, dsdn_reader_parent(source.reader), &out->pending, error);
         if (!rc && out->pending.len >= FLUSH_BYTES) rc = flush(w, out, false, error);
         if (!rc && save_due(w) && !(rc = flush(w, out, true, error))) rc = result_write(w->plan, &w->result, w->key, error);
-        progress_at(&w->progress, range->next - range->first, 0);
+        progress_at(&w->progress, range->done.next - range->done.first, 0);
     }
     dsdn_reader_free(source.reader);
     return rc;
@@ -111,7 +111,7 @@ static int run_heights(struct worker *w, struct dsdn_error *error)
     int rc = celestia_bind(node, w->options.arguments.items[0], &w->options, error);
     if (!rc) rc = plan_check_genesis(w->plan, &node->genesis, error);
     if (!rc) rc = dsdn_io_open(&dsdn_io_system, task_path(w->plan, w->number, "heights", out.path), O_RDWR | O_CREAT, 0666, &out.fd, error);
-    if (!rc) rc = dsdn_io_truncate(&dsdn_io_system, out.fd, w->result.range.bytes, out.path, error);
+    if (!rc) rc = dsdn_io_truncate(&dsdn_io_system, out.fd, w->result.range.done.bytes, out.path, error);
     if (!rc) {
         progress_start(&w->progress, &w->options, "reading", w->task->end - w->task->first);
         rc = read_heights(w, node, &out, error);
@@ -134,20 +134,20 @@ static int run_signatures(struct worker *w, struct input *input, struct dsdn_err
     struct range *range = &w->result.range;
     struct scan scan;
     int rc = scan_open(&scan, input, DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES, &w->options, error);
-    if (!rc) rc = dsdn_source_seek(input->source, range->next, error);
+    if (!rc) rc = dsdn_source_seek(input->source, range->done.next, error);
     progress_start(&w->progress, &w->options, "verifying", w->task->end - w->task->first);
-    while (!rc && range->next < w->task->end) {
+    while (!rc && range->done.next < w->task->end) {
         struct dsdn_record record;
         rc = scan_next(&scan, &record, error);
         if (rc) break;
         range_digest(range->digest, &record);
-        for (int i = 0; i < 32; i++) range->event_id_sum[i] ^= scan.prepared.event_id_sum[i];
-        range->events += scan.prepared.op_cnt;
-        range->bytes += record.len;
-        range->next++;
+        for (int i = 0; i < 32; i++) range->done.event_id_sum[i] ^= scan.prepared.event_id_sum[i];
+        range->done.events += scan.prepared.op_cnt;
+        range->done.bytes += record.len;
+        range->done.next++;
         if (save_due(w)) rc = result_write(w->plan, &w->result, w->key, error);
-        if (!rc && options_stopped(&w->options) && range->next < w->task->end) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted");
-        progress_at(&w->progress, range->next - range->first, range->events);
+        if (!rc && options_stopped(&w->options) && range->done.next < w->task->end) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted");
+        progress_at(&w->progress, range->done.next - range->done.first, range->done.events);
     }
     scan_close(&scan);
     w->result.faulty = is_false_or_damaged(rc) || dsdn_error_exit(rc) == 6;
@@ -160,14 +160,14 @@ static int run_checkpoints(struct worker *w, struct input *input, struct dsdn_er
     struct range *range = &w->result.range;
     bool last = w->number + 1 == w->plan->task_cnt, resumed = range->started;
     task_path(w->plan, w->number, "state", state);
-    struct range_request request = {resumed ? state : w->task->checkpoint, range->next, w->task->end, last ? state : NULL, state};
+    struct range_request request = {resumed ? state : w->task->checkpoint, range->done.next, w->task->end, last ? state : NULL, state};
     int rc = range_verify(input, &w->options, &request, range, error);
     if (rc == DSDN_E_NO_SPACE) return rc;
-    if (rc && rc != DSDN_E_INTERRUPTED && resumed && range->next == request.first) { /* the saved state is unusable */
+    if (rc && rc != DSDN_E_INTERRUPTED && resumed && range->done.next == request.first) { /* the saved state is unusable */
         start_over(w);
         return run_checkpoints(w, input, error);
     }
-    if (rc == DSDN_E_INTERRUPTED && range->next == w->task->end) rc = DSDN_OK; /* the state was saved all the same */
+    if (rc == DSDN_E_INTERRUPTED && range->done.next == w->task->end) rc = DSDN_OK; /* the state was saved all the same */
     w->result.faulty = is_false_or_damaged(rc) || dsdn_error_exit(rc) == 6 || (rc == DSDN_E_NOT_FOUND && !range->started);
     if (!rc && last) rc = file_sha256(state, w->result.state, error);
     if (!rc && !last) unlink(state);
@@ -195,6 +195,7 @@ static bool load_earlier(struct worker *w)
     struct dsdn_checkpoint_info info;
     struct heights heights = {0};
     if (w->options.force || result_read(w->plan, w->number, r, NULL) || r->faulty || !r->range.started) return false;
+    if (w->plan->mode == SHARD_CHECKPOINTS && !r->lists_reports && r->range.done.next < r->end) return false;
     if (w->key && !dsdn_equal32(w->key->public_key, r->worker)) return false;
     if (w->task->checkpoint && (dsdn_checkpoint_info(&dsdn_io_system, w->task->checkpoint, &info, NULL) ||
                                 !dsdn_equal32(info.roots.state, r->range.first_root)))
@@ -216,8 +217,8 @@ static int work(struct worker *w, struct dsdn_error *error)
     struct dsdn_error late = DSDN_ERROR_INIT;
     struct range *range = &w->result.range;
     if (!load_earlier(w)) start_over(w);
-    if (range->next == w->task->end) return note(w, "already has a result for", range->first), DSDN_OK;
-    if (range->started) note(w, "resuming with", range->next);
+    if (range->done.next == w->task->end) return note(w, "already has a result for", range->done.first), DSDN_OK;
+    if (range->started) note(w, "resuming with", range->done.next);
     w->saved_ms = clock_ticks();
     int rc = w->plan->mode == SHARD_HEIGHTS ? run_heights(w, error) : run_batches(w, error);
     progress_hide(&w->progress);
@@ -225,7 +226,7 @@ static int work(struct worker *w, struct dsdn_error *error)
     int unwritten = result_write(w->plan, &w->result, w->key, &late);
     if (unwritten) return *error = late, unwritten;
     if (rc == DSDN_E_INTERRUPTED) return dsdn_fail(error, rc, "task %u was interrupted; run it again to continue", w->number);
-    if (!rc) note(w, "wrote the result for", range->first);
+    if (!rc) note(w, "wrote the result for", range->done.first);
     if (w->result.faulty && !w->options.quiet)
         fprintf(w->options.err, "task %u: stopped at a problem; `shard merge` decides whether the log is at fault\n", w->number);
     return rc;

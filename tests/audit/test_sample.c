@@ -251,10 +251,10 @@ static void test_a_range_resumes_only_from_its_own_state(void **state)
     assert_int_equal(range_verify(&input, &o, &(struct range_request){.end = 3}, &range, &error), DSDN_OK);
     struct range_request rest = {.checkpoint = "twin.d/000000000002.checkpoint", .first = 3, .end = 5};
     assert_int_equal(range_verify(&input, &o, &rest, &range, &error), DSDN_E_UNVERIFIED);
-    assert_int_equal(range.next, 3);
+    assert_int_equal(range.done.next, 3);
     rest.checkpoint = "honest.d/000000000002.checkpoint";
     assert_int_equal(range_verify(&input, &o, &rest, &range, &error), DSDN_OK);
-    assert_true(range.first == 0 && range.next == 5);
+    assert_true(range.done.first == 0 && range.done.next == 5);
     range_free(&range);
     input_close(&input);
 }

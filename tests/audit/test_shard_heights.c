@@ -20,15 +20,15 @@ static void write_task(uint32_t task, uint8_t salt, struct result *result)
     char path[SHARD_PATH];
     struct dsdn_buffer file = {0};
     struct range *range = &result->range;
-    *result = (struct result){.task = task, .range.first = FIRST + task * PER_TASK};
-    for (range->next = range->first; range->next < range->first + PER_TASK; range->next++) {
+    *result = (struct result){.task = task, .range.done.first = FIRST + task * PER_TASK};
+    for (range->done.next = range->done.first; range->done.next < range->done.first + PER_TASK; range->done.next++) {
         const struct dsdn_da_blob blobs[] = {{0, NULL, 0, {1}}, {1, bytes, 0, {2}}, {2, bytes, BLOB_BYTES, {3}}};
-        struct dsdn_da_height h = {.height = range->next, .time_ms = 7 * range->next, .hash = {(uint8_t)range->next, salt},
-                                   .blobs = blobs, .blob_cnt = range->next % 3 ? 0 : 3};
-        bytes[BLOB_BYTES - 1] = (uint8_t)range->next;
+        struct dsdn_da_height h = {.height = range->done.next, .time_ms = 7 * range->done.next, .hash = {(uint8_t)range->done.next, salt},
+                                   .blobs = blobs, .blob_cnt = range->done.next % 3 ? 0 : 3};
+        bytes[BLOB_BYTES - 1] = (uint8_t)range->done.next;
         assert_int_equal(height_encode(&h, &file, NULL), 0);
-        range_digest(range->digest, &(struct dsdn_record){.batch = file.bytes + range->bytes, .len = file.len - range->bytes});
-        range->bytes = file.len;
+        range_digest(range->digest, &(struct dsdn_record){.batch = file.bytes + range->done.bytes, .len = file.len - range->done.bytes});
+        range->done.bytes = file.len;
     }
     assert_int_equal(dsdn_io_write_file(&dsdn_io_system, task_path(&plan, task, "heights", path), file.bytes, file.len, NULL), 0);
     dsdn_buffer_free(&file);
@@ -84,11 +84,11 @@ static void a_file_must_match_its_result(void **state)
     for (uint64_t i = 0; i < 2; i++) {
         struct heights all = {0};
         struct result shifted = result, resized = result;
-        shifted.range.first = FIRST - 1 + 2 * i;
-        shifted.range.next = shifted.range.first + PER_TASK;
-        resized.range.bytes = result.range.bytes - 1 + 2 * i;
+        shifted.range.done.first = FIRST - 1 + 2 * i;
+        shifted.range.done.next = shifted.range.done.first + PER_TASK;
+        resized.range.done.bytes = result.range.done.bytes - 1 + 2 * i;
         assert_int_equal(heights_add(&all, &plan, &shifted, NULL), 0);
-        assert_int_equal(heights_get(&all, &plan, shifted.range.first, &h, NULL), DSDN_E_MALFORMED);
+        assert_int_equal(heights_get(&all, &plan, shifted.range.done.first, &h, NULL), DSDN_E_MALFORMED);
         assert_int_equal(heights_add(&all, &plan, &resized, NULL), DSDN_E_CHECKSUM);
         heights_release(&all);
     }

@@ -15,7 +15,7 @@ static void decode(struct dsdn_view file)
         for (uint32_t i = 0; i < plan.task_cnt; i++)
             CHECK(plan.tasks[i].first < plan.tasks[i].end && (!i || plan.tasks[i].first == plan.tasks[i - 1].end));
     dsdn_json_unload(&plan.document);
-    if (!result_decode(&result, file, NULL)) CHECK(result.range.first <= result.range.next && result.range.next <= result.end);
+    if (!result_decode(&result, file, NULL)) CHECK(result.range.done.first <= result.range.done.next && result.range.done.next <= result.end);
     range_free(&result.range);
 }
 

@@ -100,12 +100,8 @@ static void record_checks_its_arguments_before_it_asks_a_node(void **state)
 static int find_evidence(void *self, const struct dsdn_record *record, struct dsdn_error *error)
 {
     struct input *input = *(struct input **)self;
-    (void)error;
-    if (record->sequence != BATCHES - 1) return DSDN_OK;
-    assert_non_null(input->da = malloc(sizeof *input->da));
-    *input->da = (struct da_facts){.complete = DSDN_HEIGHT_NONE, .found = {DSDN_ERROR_INIT}, .found_cnt = 1};
-    dsdn_fail(input->da->found, DSDN_E_EQUIVOCATION, "two headers");
-    return DSDN_OK;
+    const struct misconduct twice = {.kind = MISCONDUCT_DOUBLE_SIGNATURE, .code = DSDN_E_EQUIVOCATION, .message = "two headers"};
+    return record->sequence == BATCHES - 1 ? conduct_add(&input->conduct, &twice, NULL, error) : DSDN_OK;
 }
 
 static int keep_input(void *self, struct run *opened, struct dsdn_error *error)
@@ -130,7 +126,7 @@ static void evidence_that_appears_while_following_is_a_finding(void **state)
           DSDN_E_EQUIVOCATION, "two headers");
     assert_null(strstr(last.err, "no problems"));
     has_string("findings.0.code", "EQUIVOCATION");
-    has_string("assurance", "none");
+    has_string("assurance", "authorised");
 }
 
 struct reporting {
@@ -383,7 +379,7 @@ static int report_sample(const struct audit_options *o, struct dsdn_error *error
     static struct sampled range = {.last = 4, .result = SAMPLE_PASSED};
     const struct sample s = {.options = o,
                              .end = 9,
-                             .tail.first = 5,
+                             .tail.done.first = 5,
                              .total = 1,
                              .wrong = 1,
                              .drawn = 1,
@@ -406,16 +402,16 @@ static void a_sample_names_the_header_of_its_seed(void **state)
 
 static void a_range_may_declare_only_roots_that_the_later_state_has(void **state)
 {
-    struct declared roots[] = {{.sequence = 0, .root = {1}},
+    struct claim roots[] = {{.sequence = 0, .root = {1}},
                                {.sequence = 4, .root = {2}},
                                {.sequence = 4, .root = {1}},
                                {.sequence = 2, .root = {1}}};
     const struct sample s = {.roots = roots, .root_cnt = 2};
     (void)state;
     for (size_t i = 0; i < COUNT(roots); i++) {
-        struct declared found[] = {roots[0], roots[i]};
+        struct claim found[] = {roots[0], roots[i]};
         struct dsdn_error error = DSDN_ERROR_INIT;
-        assert_int_equal(sample_compare(&s, &(struct range){.earlier = found, .earlier_cnt = 2}, &error),
+        assert_int_equal(sample_compare(&s, &(struct range){.done.earlier = {found, 2, 2}}, &error),
                          i < 2 ? DSDN_OK : DSDN_E_ROOT);
         assert_true(i < 2 || error.sequence == roots[i].sequence);
     }

@@ -4,7 +4,7 @@
 
 #include "audit/progress.h"
 #include "audit/source.h"
-#include "audit/verdict.h"
+#include "audit/verdict/words.h"
 
 /* ---- levels ---- */
 

@@ -1,5 +1,7 @@
-#include "audit/verdict.h"
+#include "audit/verdict/words.h"
 
+#include "audit/verdict/verdict.h"
+#include "log/text/plural.h"
 #include "views/catalogues.h"
 
 #include <stdio.h>
@@ -36,6 +38,23 @@ void verdict_write(char out[VERDICT_MAX], int rc, const struct dsdn_error *failu
         if (entry->module && rc == DSDN_E_ROOT) unless = "; the likely cause is the module: check that --catalogue has the sequencer's rules";
     snprintf(out, VERDICT_MAX, "%s: %.900s%s", class >= 2 && class <= 6 ? means[class] : "NOT CHECKED",
              strncmp(why, same, strlen(same)) == 0 ? why + strlen(same) : why, unless);
+}
+
+void verdict_sentence(char out[VERDICT_MAX], const struct dsdn_error *log, const char *good, const struct conduct *conduct,
+                      const struct known *known)
+{
+    const struct dsdn_error status = verdict_status(log, conduct, known);
+    char about_log[VERDICT_MAX], deed[512];
+    verdict_write(about_log, log->code, log, good);
+    dsdn_error_format(&status, deed, sizeof deed);
+    if (status.code == DSDN_E_MISCONDUCT)
+        (void)snprintf(out, VERDICT_MAX, "%.1400s; MISCONDUCT: %s", about_log, status.message);
+    else if (status.code != log->code)
+        (void)snprintf(out, VERDICT_MAX, "FAILED: misconduct: %s; apart from that, %.1400s", deed, about_log);
+    else if (!log->code && conduct->cnt)
+        (void)snprintf(out, VERDICT_MAX, "%.1400s; %s of misconduct", about_log, COUNTED(conduct->cnt, "acknowledged case", "acknowledged cases"));
+    else
+        memcpy(out, about_log, strlen(about_log) + 1);
 }
 
 void verdict_line(struct dsdn_text *t, int rc, const struct dsdn_error *failure, const char *good)

@@ -1,0 +1,76 @@
+/* conduct.h: what participants did wrong, with the evidence.
+ *
+ * Misconduct stops no run, and only a decisive wrong root (claims.h) makes the log false: fork choice settles
+ * double signatures and passes over invalid batches.  An ID depends only on what was signed, so a deed has
+ * the same ID in every run and from every source, and it can be added to a list any number of times. */
+#ifndef DSDN_AUDIT_VERDICT_CONDUCT_H
+#define DSDN_AUDIT_VERDICT_CONDUCT_H
+
+#include "audit/verdict/claims.h"
+#include "statemachine/follow.h"
+
+/* The numbers are part of the ID. */
+enum misconduct_kind {
+    MISCONDUCT_WRONG_ROOT,
+    MISCONDUCT_INVALID_BATCH,
+    MISCONDUCT_DOUBLE_SIGNATURE,
+    MISCONDUCT_DOUBLE_CERTIFICATE,
+    MISCONDUCT_KINDS
+};
+const char *misconduct_kind_name(enum misconduct_kind kind);
+
+struct misconduct {
+    uint8_t id[32];
+    enum misconduct_kind kind;
+    uint64_t sequence;  /* the batch that it is about */
+    uint8_t signer[32]; /* zero: the sequencer for a root, and the quorum otherwise */
+    uint64_t seen_at;   /* the batch that contains a wrong root; otherwise a height of the DA layer */
+    bool decisive;
+    int code; /* with which the audit ends unless this is acknowledged */
+    char message[256];
+    union {
+        struct {
+            uint8_t claimed[32], computed[32];
+        } root;
+        uint8_t
+            headers[2][DSDN_BATCH_FIXED_LEN]; /* with their signatures; an invalid batch has only the first */
+    } evidence;
+};
+
+void misconduct_of_claim(struct misconduct *m, const struct claim *wrong, const uint8_t truth[32]);
+/* From a follower's event of kind EVIDENCE.  NO_MEMORY if the follower could not copy the headers. */
+int misconduct_of_event(struct misconduct *m, const struct dsdn_follow_event *event, uint64_t height,
+                        struct dsdn_error *error);
+struct dsdn_error misconduct_error(const struct misconduct *m);
+
+/* A set, ordered by sequence and ID.  Zero it first. */
+struct conduct {
+    struct misconduct *list;
+    size_t cnt, cap;
+};
+
+/* Of two entries with one ID, a decisive one stays, or else the one that was seen earlier.  `is_news` may be
+ * NULL. */
+int conduct_add(struct conduct *conduct, const struct misconduct *m, bool *is_news, struct dsdn_error *error);
+void conduct_free(struct conduct *conduct); /* leaves it zeroed */
+
+/* What the auditor has acknowledged with --known: IDs, and keys of validators, which stand for all their
+ * wrong roots. */
+struct known {
+    uint8_t (*sorted)[32];
+    size_t cnt;
+};
+int known_order(const void *a, const void *b);
+
+/* A decisive root cannot be acknowledged. */
+bool misconduct_is_known(const struct misconduct *m, const struct known *known);
+
+size_t conduct_known_cnt(const struct conduct *conduct, const struct known *known);
+
+enum gravity { GRAVITY_KNOWN, GRAVITY_WRONG_ROOT, GRAVITY_BATCH, GRAVITY_DECISIVE };
+enum gravity misconduct_gravity(const struct misconduct *m, const struct known *known);
+
+/* The gravest entry that is not acknowledged, and the first of those; NULL if there is none. */
+const struct misconduct *conduct_worst(const struct conduct *conduct, const struct known *known);
+
+#endif

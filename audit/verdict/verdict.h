@@ -1,0 +1,67 @@
+/* verdict.h: the one place that decides an audit's verdict, assurance and exit status.
+ *
+ * This folder reads no file, clock or option.  The rest of audit/ gathers facts, and prints what is decided
+ * here.
+ *
+ *   claims.h       signed state roots, and when a wrong one makes the log false
+ *   invariants.h   the catalogue's invariants
+ *   audited.h      what the batches have shown
+ *   proven.h       what Celestia's proofs have shown
+ *   conduct.h      what participants did wrong
+ *   verdict.h      the decision
+ *   words.h        the decision as a sentence
+ *
+ * The exit status is that of the first of these that applies: the run failed, or the log is false or damaged;
+ * a double signature or an invalid batch is not acknowledged; less was shown than was asked; a wrong root is
+ * not acknowledged. */
+#ifndef DSDN_AUDIT_VERDICT_VERDICT_H
+#define DSDN_AUDIT_VERDICT_VERDICT_H
+
+#include "audit/verdict/assurance.h"
+#include "audit/verdict/audited.h"
+#include "audit/verdict/conduct.h"
+#include "audit/verdict/proven.h"
+
+/* What the auditor asked for, and trusts. */
+struct asked {
+    bool verify;
+    uint32_t checks;              /* DSDN_CHECK_* */
+    enum assurance required;      /* NONE: with `verify`, what such a source should show */
+    uint64_t end;                 /* the batches below must be there; UINT64_MAX: as many as there are */
+    const uint8_t *expected_root; /* or NULL */
+    bool cosigners;               /* they must confirm the first state or the last */
+    uint32_t validators;          /* over two thirds of this many must confirm the first state */
+    const struct known *known;
+};
+
+/* What the run found.  An error with code 0 is none. */
+struct found {
+    struct dsdn_error failure; /* why the run ended early */
+    bool faulty;               /* it has reported a fault of the log */
+    const struct audited *audited;
+    const struct conduct *conduct;
+    const uint8_t *root;  /* after the last batch */
+    bool from_checkpoint; /* it began at one that nothing vouches for */
+    uint32_t agreeing;    /* of the validators that were asked for */
+    bool cosigners_checked;
+    struct dsdn_error cosigned;   /* the result of that */
+    struct dsdn_error uncovered;  /* the source ends before the time that was asked for */
+    struct dsdn_error reexecuted; /* the result of --reexecute */
+};
+
+struct verdict {
+    struct dsdn_error log;    /* code 0: the log is valid, and all that was asked has been shown */
+    struct dsdn_error status; /* the same, unless misconduct comes first */
+    bool new_fault;           /* `log` is a fault that only this decision found */
+    enum assurance assurance;
+    struct gaps gaps;
+};
+
+void verdict_decide(const struct asked *asked, const struct proven *source, const struct found *found,
+                    struct verdict *verdict);
+
+/* The last step of that, for a sample: how a command ends whose result for the log is `log`. */
+struct dsdn_error verdict_status(const struct dsdn_error *log, const struct conduct *conduct,
+                                 const struct known *known);
+
+#endif

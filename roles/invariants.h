@@ -1,0 +1,12 @@
+/* invariants.h: what `dsdn-replay --verify` checks of DSDN's state, under every protocol version.
+ *
+ * Each invariant adds up rows and compares the sum with a figure that the rules keep elsewhere.  No reducer
+ * calls these, so they change no outcome. */
+#ifndef DSDN_ROLES_INVARIANTS_H
+#define DSDN_ROLES_INVARIANTS_H
+
+#include "statemachine/catalogue.h"
+
+extern const struct dsdn_invariant dsdn_invariants[];
+
+#endif
