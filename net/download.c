@@ -1,6 +1,7 @@
 #include "net/download.h"
 
 #include "log/source.h"
+#include "log/text/number.h"
 #include "net/clock.h"
 #include "net/http.h"
 
@@ -18,6 +19,8 @@ enum {
     PAGE_MAX = 64 << 10, /* of an error page */
 };
 
+#define UNKNOWN UINT64_MAX
+
 struct download {
     struct download_server *server;
     struct dsdn_http *http;
@@ -25,6 +28,16 @@ struct download {
     char *url;
     struct dsdn_buffer ahead; /* the bytes from `taken` on are unread */
     size_t taken;
+    uint64_t len; /* that the caller expects; the limit of a whole download */
+    bool whole;
+    struct dsdn_buffer longest; /* of a whole download: the longest response that had no marked end */
+    uint64_t stated;            /* the file's length by the newest response, or UNKNOWN */
+    char version[160];          /* ETag or Last-Modified of the first response */
+    bool encoded;               /* the newest response is compressed */
+    bool no_ranges;             /* the next request asks for the whole file */
+    bool joined;
+    const char *doubt;
+    uint64_t before;   /* `received` when the call began */
     uint64_t received; /* bytes of the file */
     uint64_t from;     /* what the call asked for */
     uint64_t streamed; /* bytes of its response */
@@ -34,15 +47,32 @@ struct download {
     struct dsdn_error end;
 };
 
-int download_new(struct download_server *server, const char *url, struct download **out, struct dsdn_error *error)
+int download_new(struct download_server *server, const char *url, uint64_t len, struct download **out, struct dsdn_error *error)
 {
     struct download *d = calloc(1, sizeof *d);
     *out = NULL;
-    if (d) *d = (struct download){.server = server, .url = strdup(url), .end = DSDN_ERROR_INIT};
+    if (d) *d = (struct download){.server = server, .url = strdup(url), .len = len, .stated = UNKNOWN, .end = DSDN_ERROR_INIT};
     int rc = d && d->url ? dsdn_http_new(1, &d->http, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a download");
     if (rc) return download_free(d), rc;
     *out = d;
     return DSDN_OK;
+}
+
+int download_new_whole(struct download_server *server, const char *url, size_t most, struct download **out, struct dsdn_error *error)
+{
+    int rc = download_new(server, url, most, out, error);
+    if (*out) (*out)->whole = true;
+    return rc;
+}
+
+bool download_is_joined(const struct download *d)
+{
+    return d->joined;
+}
+
+const char *download_doubt(const struct download *d)
+{
+    return d->doubt;
 }
 
 static void end_call(struct download *d)
@@ -57,17 +87,59 @@ void download_free(struct download *d)
     end_call(d);
     dsdn_http_free(d->http);
     dsdn_buffer_free(&d->ahead);
+    dsdn_buffer_free(&d->longest);
     free(d->url);
     free(d);
+}
+
+/* ---- one response ---- */
+
+static const char *header(const struct download *d, const char *name)
+{
+    return dsdn_http_header(d->call, name);
+}
+
+/* Lengths and ranges of a compressed response count compressed bytes. */
+static uint64_t stated_length(const struct download *d, bool of_range)
+{
+    uint64_t len;
+    if (d->encoded || (!of_range && *header(d, "Transfer-Encoding"))) return UNKNOWN;
+    const char *text = of_range ? strchr(header(d, "Content-Range"), '/') : header(d, "Content-Length");
+    return text && text_number(text + of_range, &len) ? len : UNKNOWN;
+}
+
+/* Servers behind one name may give the same file different versions, so a change only raises a doubt. */
+static void read_headers(struct download *d, bool of_range)
+{
+    const char *coding = header(d, "Content-Encoding");
+    d->encoded = *coding && strcasecmp(coding, "identity") != 0;
+    const uint64_t stated = stated_length(d, of_range);
+    const bool resized = stated != UNKNOWN && (stated < d->received || (d->stated != UNKNOWN && stated != d->stated));
+    const char *version = header(d, *header(d, "ETag") ? "ETag" : "Last-Modified");
+    if (!d->received)
+        (void)snprintf(d->version, sizeof d->version, "%s", version);
+    else if (resized || (*version && strncmp(version, d->version, sizeof d->version - 1) != 0))
+        d->doubt = "the file changed during the transfer";
+    if (!d->whole && stated != UNKNOWN && stated > d->len) d->doubt = "the file is longer than listed, so the list may be stale";
+    d->joined |= d->received != 0;
+    d->stated = stated;
 }
 
 static bool receive(void *self, const uint8_t *bytes, size_t len)
 {
     struct download *d = self;
-    const uint64_t at = (dsdn_http_is_partial(d->call) ? d->from : 0) + d->streamed;
+    const bool partial = dsdn_http_is_partial(d->call);
+    const uint64_t at = (partial ? d->from : 0) + d->streamed;
     const size_t known = d->received - at < len ? (size_t)(d->received - at) : len;
+    if (!d->streamed) read_headers(d, partial);
+    if (!at && strchr("<\r\n ", *bytes) && memchr(bytes, '<', len) && strncasecmp(header(d, "Content-Type"), "text/html", 9) == 0)
+        return !dsdn_fail(&d->end, DSDN_E_NOT_FOUND, "the server sends a web page in place of the file");
+    if (d->whole && at + len > d->len)
+        return !dsdn_fail(&d->end, DSDN_E_TOO_LARGE, "the file has more than %llu bytes", (unsigned long long)d->len);
+    /* What one turn reads may unpack to any size. */
+    if (d->encoded && (partial || d->ahead.len > 2 * (size_t)DOWNLOAD_AHEAD)) return false;
     d->streamed += len;
-    if (known < len) d->fruitless = d->failures = d->redirects = 0;
+    if (known < len && !d->whole) d->fruitless = d->failures = d->redirects = 0;
     if (d->fruitless <= REPEATS_MAX) d->waiting_ms = 0;
     d->received += len - known;
     return known == len || !dsdn_buffer_add(&d->ahead, bytes + known, len - known, &d->end);
@@ -75,11 +147,16 @@ static bool receive(void *self, const uint8_t *bytes, size_t len)
 
 static void start_call(struct download *d, const char *url)
 {
-    const struct dsdn_http_request request = {.url = url, .get = true, .from = d->received, .answer_max = PAGE_MAX, .stream = receive, .self = d};
-    d->from = d->received;
+    if (d->whole) d->received = d->ahead.len = 0;
+    d->before = d->received;
+    d->from = d->no_ranges ? 0 : d->received;
     d->streamed = 0;
+    const struct dsdn_http_request request = {
+        .url = url, .get = true, .from = d->from, .plain = true, .fresh = d->whole, .answer_max = PAGE_MAX, .stream = receive, .self = d};
     (void)dsdn_http_start(d->http, &request, &d->call, &d->end);
 }
+
+/* ---- after a response ---- */
 
 static void try_later(struct download *d, bool slow_down, uint64_t after_ms)
 {
@@ -108,25 +185,62 @@ static void redirect(struct download *d, const char *location)
     dsdn_http_end_call(d->http, redirected);
 }
 
+static void end_file(struct download *d)
+{
+    dsdn_fail(&d->end, DSDN_E_TRUNCATED, "the file ends after %llu bytes", (unsigned long long)d->received);
+}
+
+static void conclude_whole(struct download *d)
+{
+    const struct dsdn_buffer earlier = d->longest;
+    if (d->received == d->stated || (!dsdn_http_is_partial(d->call) && (*header(d, "Content-Length") || *header(d, "Transfer-Encoding")))) {
+        end_file(d);
+    } else if (d->stated == UNKNOWN && earlier.len && earlier.len == d->ahead.len && memcmp(earlier.bytes, d->ahead.bytes, earlier.len) == 0) {
+        d->doubt = "the server states no length, so the transfer may have broken";
+        end_file(d);
+    } else {
+        if (d->ahead.len >= earlier.len) d->longest = d->ahead, d->ahead = earlier;
+        if (earlier.len || !d->received) try_later(d, false, 0);
+    }
+}
+
+/* After status 200, 206 or 416. */
+static void conclude_file(struct download *d, const struct dsdn_http_answer *a)
+{
+    const bool answered = a->end == DSDN_HTTP_ANSWERED, grew = d->received > d->before;
+    if (!d->streamed) read_headers(d, a->status != 200);
+    d->no_ranges = d->encoded || (a->status != 200 && !grew && d->from);
+    if (answered) (void)snprintf(d->trouble, sizeof d->trouble, "the transfer stops after %llu bytes", (unsigned long long)d->received);
+    if (d->encoded && a->end == DSDN_HTTP_PROTOCOL) (void)snprintf(d->trouble, sizeof d->trouble, "the server's compression cannot be undone");
+    if (d->whole && answered)
+        conclude_whole(d);
+    else if (!d->whole && (d->received >= d->len || d->received >= d->stated))
+        end_file(d);
+    else if (!answered || !grew || a->status != 206) /* a short range is no failure */
+        try_later(d, false, 0);
+}
+
 static void conclude(struct download *d, const struct dsdn_http_answer *a)
 {
-    const bool has_file = a->status == 200 || (a->status == 206 && d->from);
+    const bool has_file = a->status == 200 || a->status == 206 || (a->status == 416 && d->from);
     if (a->status >= 300 && !has_file)
         (void)snprintf(d->trouble, sizeof d->trouble, "HTTP status %ld", a->status);
     else
         (void)snprintf(d->trouble, sizeof d->trouble, "%s%s%.100s%s", dsdn_http_end_text(a->end), *a->detail ? ": " : "", a->detail,
                        dsdn_http_tls_advice(a));
-    if ((has_file && a->end == DSDN_HTTP_ANSWERED) || a->status == 416)
-        dsdn_fail(&d->end, DSDN_E_TRUNCATED, "the file ends after %llu bytes", (unsigned long long)d->received);
+    if (has_file)
+        conclude_file(d, a);
     else if (a->status == 404 || a->status == 410)
         dsdn_fail(&d->end, DSDN_E_NOT_FOUND, "the file is missing (%s)", d->trouble);
-    else if (has_file || !a->status || a->status == 408 || a->status == 429 || a->status >= 500)
+    else if (!a->status || a->status == 408 || a->status == 429 || a->status >= 500)
         try_later(d, a->status == 429 || a->retry_after_s, (uint64_t)a->retry_after_s * 1000);
     else
         dsdn_fail(&d->end, DSDN_E_IO, "the server answers with HTTP status %ld", a->status);
     if (a->end == DSDN_HTTP_TLS) dsdn_fail(&d->end, DSDN_E_IO, "%s", d->trouble);
     end_call(d);
 }
+
+/* ---- reading ---- */
 
 static void turn(struct download *d, uint32_t wait_ms)
 {
@@ -154,14 +268,19 @@ void download_turn(struct download *d)
     turn(d, 0);
 }
 
+static size_t readable(const struct download *d)
+{
+    return d->whole && d->end.code != DSDN_E_TRUNCATED ? 0 : d->ahead.len - d->taken;
+}
+
 int download_read(struct download *d, uint8_t *bytes, size_t cap, size_t *len, struct dsdn_error *error)
 {
-    if (d->taken == d->ahead.len) {
-        d->taken = d->ahead.len = 0;
+    if (!readable(d)) {
+        if (!d->whole) d->taken = d->ahead.len = 0;
         if (!d->waiting_ms) d->waiting_ms = clock_ticks();
         turn(d, WAIT_MS);
     }
-    *len = d->ahead.len - d->taken < cap ? d->ahead.len - d->taken : cap;
+    *len = readable(d) < cap ? readable(d) : cap;
     if (*len) {
         memcpy(bytes, d->ahead.bytes + d->taken, *len);
         d->taken += *len;

@@ -1,7 +1,10 @@
 /* download.h: one file from a web server, fetched ahead of its reader in bounded memory.
  *
  * A broken transfer goes on where it ended, also if the server knows no ranges.  It pauses after a failure and for as long as
- * Retry-After says, and follows a few redirects to http or https. */
+ * Retry-After says, and follows a few redirects to http or https.
+ *
+ * The end of a response is not the end of the file: a range may be short, and a response without a length looks the same whether it
+ * is complete or broken.  So a file ends only at the length that the caller expects or the server states. */
 #ifndef DSDN_NET_DOWNLOAD_H
 #define DSDN_NET_DOWNLOAD_H
 
@@ -19,7 +22,11 @@ struct download_server {
     uint64_t resume_ms;  /* by clock_ticks: no request begins earlier */
 };
 
-int download_new(struct download_server *server, const char *url, struct download **out, struct dsdn_error *error);
+/* download_new is for a file that never changes, and should have `len` bytes. */
+int download_new(struct download_server *server, const char *url, uint64_t len, struct download **out, struct dsdn_error *error);
+/* download_new_whole is for a small file that may change.  It comes from a single response, which no cache should have answered.  If that
+ * has no marked end, a second one must agree with it.  Reading fails with TOO_LARGE above `most` bytes, which is below DOWNLOAD_AHEAD. */
+int download_new_whole(struct download_server *server, const char *url, size_t most, struct download **out, struct dsdn_error *error);
 void download_free(struct download *d);
 
 /* download_turn moves it on without waiting. */
@@ -28,5 +35,10 @@ void download_turn(struct download *d);
 /* download_read takes up to cap bytes, and waits a few milliseconds if there are none; *len may then be 0.  TRUNCATED: the file has no
  * more.  NOT_FOUND: the server has no such file.  AGAIN: it has failed too often, or for too long.  IO: it refuses. */
 int download_read(struct download *d, uint8_t *bytes, size_t cap, size_t *len, struct dsdn_error *error);
+
+/* For a reader that finds the bytes wrong.  download_is_joined: they came from several responses, so a new download may give others.
+ * download_doubt: why they may not be those of the expected file; NULL: there is no such reason. */
+bool download_is_joined(const struct download *d);
+const char *download_doubt(const struct download *d);
 
 #endif

@@ -26,8 +26,9 @@ struct dsdn_http_call {
     size_t len, cap, max;
     bool (*stream)(void *self, const uint8_t *bytes, size_t len);
     void *self;
-    enum dsdn_http_end refused; /* why the answer was not taken: TOO_LARGE, NO_MEMORY; else ANSWERED */
-    bool done, ranged;
+    enum dsdn_http_end refused; /* why the answer was not taken: TOO_LARGE, NO_MEMORY, DROPPED; else ANSWERED */
+    bool done, streaming;
+    uint64_t from, unwanted; /* the offset that was asked for, and how many bytes before it are still to come */
     uint64_t moved_ms; /* when it got its connection, or DSDN_HTTP_PROGRESS more bytes; 0: it has no connection yet */
     struct dsdn_http_answer answer;
     char why[CURL_ERROR_SIZE];
@@ -225,7 +226,28 @@ static int connected(void *self, char *remote, char *local, int remote_port, int
 bool dsdn_http_is_partial(const struct dsdn_http_call *call)
 {
     long status = 0;
-    return call->ranged && !curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &status) && status == 206;
+    return (call->from || call->stream) && !curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &status) && status == 206;
+}
+
+const char *dsdn_http_header(const struct dsdn_http_call *call, const char *name)
+{
+    struct curl_header *header;
+    return curl_easy_header(call->easy, name, 0, CURLH_HEADER, -1, &header) ? "" : header->value;
+}
+
+/* A cache may begin a range earlier than was asked, at one of its blocks.  A range that begins later is of no use. */
+static bool pass_on(struct dsdn_http_call *c, const uint8_t *bytes, size_t len)
+{
+    if (!c->streaming && dsdn_http_is_partial(c)) {
+        const char *range = dsdn_http_header(c, "Content-Range");
+        const uint64_t first = strncasecmp(range, "bytes ", 6) == 0 ? strtoull(range + 6, NULL, 10) : c->from;
+        if (first > c->from) return false;
+        c->unwanted = c->from - first;
+    }
+    c->streaming = true;
+    const size_t skipped = c->unwanted < len ? (size_t)c->unwanted : len;
+    c->unwanted -= skipped;
+    return skipped == len || c->stream(c->self, bytes + skipped, len - skipped);
 }
 
 static size_t take(char *bytes, size_t size, size_t cnt, void *self)
@@ -235,7 +257,7 @@ static size_t take(char *bytes, size_t size, size_t cnt, void *self)
     long status = 0;
     if (c->stream && !curl_easy_getinfo(c->easy, CURLINFO_RESPONSE_CODE, &status) && (status == 200 || dsdn_http_is_partial(c))) {
         c->moved_ms = now_ms();
-        if (c->stream(c->self, (const uint8_t *)bytes, len)) return len;
+        if (pass_on(c, (const uint8_t *)bytes, len)) return len;
         c->refused = DSDN_HTTP_DROPPED;
         return CURL_WRITEFUNC_ERROR;
     }
@@ -294,7 +316,8 @@ static CURLcode set_options(struct dsdn_http_call *c, const struct dsdn_http_req
     if (!code) code = curl_easy_setopt(c->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)r->body.len);
     if (!code) code = curl_easy_setopt(c->easy, CURLOPT_POSTFIELDS, r->body.bytes);
     if (!code && r->get) code = curl_easy_setopt(c->easy, CURLOPT_HTTPGET, 1L);
-    if (!code && c->ranged) {
+    if (!code && r->plain) code = curl_easy_setopt(c->easy, CURLOPT_ACCEPT_ENCODING, "identity");
+    if (!code && c->from) {
         char range[24];
         (void)snprintf(range, sizeof range, "%llu-", (unsigned long long)r->from);
         code = curl_easy_setopt(c->easy, CURLOPT_RANGE, range);
@@ -323,13 +346,14 @@ int dsdn_http_start(struct dsdn_http *http, const struct dsdn_http_request *requ
     c->http = http;
     c->stream = request->stream;
     c->self = request->self;
-    c->ranged = request->from != 0;
+    c->from = request->from;
     c->max = request->answer_max ? request->answer_max : DSDN_HTTP_BODY_MAX;
     c->easy = curl_easy_init();
     /* "Expect" empty: no round trip before a body */
     if (!c->easy || !add_header(&c->headers, request->binary ? "Content-Type: application/octet-stream"
                                                                    : "Content-Type: application/json") ||
         !add_header(&c->headers, "Expect:") ||
+        (request->fresh && !add_header(&c->headers, "Cache-Control: no-cache")) ||
         (request->authorization && !add_header(&c->headers, request->authorization)) ||
         set_options(c, request) || curl_multi_add_handle(http->multi, c->easy)) {
         release(c);

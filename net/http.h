@@ -79,6 +79,8 @@ struct dsdn_http_request {
     bool (*stream)(void *self, const uint8_t *bytes, size_t len);
     void *self;
     uint64_t from; /* with `get` and `stream`: asks for the bytes from this offset on; see dsdn_http_is_partial */
+    bool plain;    /* asks for no compression, and undoes it if the server compresses anyway */
+    bool fresh;    /* asks caches to check their copy with the server */
 };
 
 /* dsdn_http_start begins a request.  NO_MEMORY. */
@@ -105,7 +107,10 @@ const char *dsdn_http_tls_advice(const struct dsdn_http_answer *answer);
 /* dsdn_http_done says whether a call ended, and describes the end. */
 bool dsdn_http_done(const struct dsdn_http_call *call, struct dsdn_http_answer *answer);
 
-/* Whether the response begins at the request's `from`.  A server may send the whole file instead. */
+/* A header of the response, or "".  It lives until the next call on `call`. */
+const char *dsdn_http_header(const struct dsdn_http_call *call, const char *name);
+
+/* Whether what is streamed begins at the request's `from`; it may end before the file does.  A server may send the whole file instead. */
 bool dsdn_http_is_partial(const struct dsdn_http_call *call);
 
 /* dsdn_http_silent_ms is how long the server has taken for the next DSDN_HTTP_PROGRESS bytes of its response, so a

@@ -60,9 +60,11 @@ static bool take_line(struct dsdn_view *text, char line[LINE_CAP])
     const uint8_t *end = text->len ? memchr(text->bytes, '\n', text->len < LINE_CAP ? text->len : LINE_CAP) : NULL;
     if (!end) return false;
     size_t len = (size_t)(end - text->bytes);
+    const struct dsdn_view rest = {end + 1, text->len - len - 1};
+    if (len && end[-1] == '\r') len--;
     memcpy(line, text->bytes, len);
     line[len] = 0;
-    *text = (struct dsdn_view){end + 1, text->len - len - 1};
+    *text = rest;
     return strlen(line) == len;
 }
 
@@ -81,12 +83,15 @@ int days_index_parse(struct dsdn_view text, struct days_index *index, struct dsd
     char line[LINE_CAP];
     const size_t words = strlen(FIRST_WORDS);
     if (text.len > DAYS_INDEX_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "the index has more than %u bytes", DAYS_INDEX_MAX);
+    if (text.len >= 3 && memcmp(text.bytes, "\xef\xbb\xbf", 3) == 0) text = (struct dsdn_view){text.bytes + 3, text.len - 3};
     if (!take_line(&text, line) || strlen(line) != words + 64 || strncmp(line, FIRST_WORDS, words) != 0 ||
         !dsdn_hex_decode(line + words, 32, index->genesis))
         return dsdn_fail(error, DSDN_E_FORMAT, "not an index of days: it does not begin with \"" FIRST_WORDS "\" and a genesis hash");
     int rc = DSDN_OK;
     while (!rc && text.len) {
         struct day day;
+        if (!memchr(text.bytes, '\n', text.len))
+            return dsdn_fail(error, DSDN_E_MALFORMED, "line %zu of the index has no line end, so the index may be cut off", index->cnt + 2);
         if (!take_line(&text, line) || !read_day(line, &day))
             return dsdn_fail(error, DSDN_E_MALFORMED, "line %zu of the index is not DATE FIRST LAST BYTES", index->cnt + 2);
         rc = days_index_add(index, &day, error);

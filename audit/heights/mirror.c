@@ -1,13 +1,16 @@
 #include "audit/heights/mirror.h"
 
 #include "audit/celestia.h"
+#include "log/archive.h"
+#include "log/typed.h"
 #include "net/http.h"
 
 #include <errno.h>
 #include <strings.h>
 #include <sys/stat.h>
+#include <time.h>
 
-enum { ATTEMPTS = 3, PIECE = 64 << 10 };
+enum { ATTEMPTS = 3, PIECE = 64 << 10, PROBE_MS = 5000, DAY_S = 86400 };
 
 bool mirror_is_url(const char *name)
 {
@@ -16,11 +19,16 @@ bool mirror_is_url(const char *name)
 
 /* ---- files ---- */
 
-int mirror_file_open(struct mirror_file *f, struct mirror *m, const char *name, const char *suffix, struct dsdn_error *error)
+static void name_file(struct mirror_file *f, const struct mirror *m, const char *name, const char *suffix)
 {
     *f = (struct mirror_file){.file = NULL};
     (void)snprintf(f->name, sizeof f->name, "%s%s%s%s", m->name, m->name[strlen(m->name) - 1] == '/' ? "" : "/", name, suffix);
-    return mirror_is_url(m->name) ? download_new(&m->server, f->name, &f->download, error) : DSDN_OK;
+}
+
+int mirror_file_open(struct mirror_file *f, struct mirror *m, const struct day *day, struct dsdn_error *error)
+{
+    name_file(f, m, day->date, DAYS_SUFFIX);
+    return mirror_is_url(m->name) ? download_new(&m->server, f->name, day->bytes, &f->download, error) : DSDN_OK;
 }
 
 int mirror_file_read(struct mirror_file *f, uint8_t *bytes, size_t cap, size_t *len, struct dsdn_error *error)
@@ -33,6 +41,14 @@ int mirror_file_read(struct mirror_file *f, uint8_t *bytes, size_t cap, size_t *
     if (*len) return DSDN_OK;
     if (ferror(f->file)) return dsdn_fail_errno(error, errno, "cannot read the file");
     return dsdn_fail(error, DSDN_E_TRUNCATED, "the file ends after %lld bytes", (long long)ftello(f->file));
+}
+
+int mirror_file_blame(const struct mirror_file *f, struct dsdn_error *fault)
+{
+    const struct dsdn_error found = *fault;
+    const char *doubt = f->download ? download_doubt(f->download) : NULL;
+    const int class = dsdn_error_exit(found.code);
+    return doubt && (class == 3 || class == 4) ? dsdn_fail(fault, DSDN_E_IO, "%s (%.300s)", doubt, found.message) : found.code;
 }
 
 void mirror_file_close(struct mirror_file *f)
@@ -55,19 +71,69 @@ static int read_whole(struct mirror_file *f, size_t most, const struct audit_opt
 }
 
 /* Reads the genesis, or with NULL the index. */
-static int load(struct mirror *m, const struct audit_options *options, struct dsdn_genesis *genesis, struct dsdn_error *error)
+static int load(struct mirror *m, const char *query, const struct audit_options *options, struct dsdn_genesis *genesis, struct dsdn_error *error)
 {
     struct mirror_file f;
     struct dsdn_buffer text = {0};
-    int rc = mirror_file_open(&f, m, genesis ? DAYS_GENESIS : DAYS_INDEX, "", error);
-    if (!rc) rc = read_whole(&f, genesis ? DSDN_GENESIS_MAX : DAYS_INDEX_MAX, options, &text, error);
+    const size_t most = genesis ? DSDN_GENESIS_MAX : DAYS_INDEX_MAX;
+    name_file(&f, m, genesis ? DAYS_GENESIS : DAYS_INDEX, query);
+    int rc = mirror_is_url(m->name) ? download_new_whole(&m->server, f.name, most, &f.download, error) : DSDN_OK;
+    if (!rc) rc = read_whole(&f, most, options, &text, error);
+    if (!rc && genesis) rc = dsdn_typed_plain(&text.bytes, &text.len, error);
     if (!rc && genesis) rc = dsdn_genesis_parse(genesis, text.bytes, text.len, error);
     if (!rc && !genesis) rc = days_index_parse((struct dsdn_view){text.bytes, text.len}, &m->index, error);
+    if (rc && error) rc = mirror_file_blame(&f, error);
     if (rc) dsdn_error_at(error, f.name, DSDN_NO_OFFSET);
     mirror_file_close(&f);
     dsdn_buffer_free(&text);
     return rc;
 }
+
+/* ---- an index that is stale or cut off ---- */
+
+/* For requests whose failure does not matter. */
+static struct mirror impatient(const struct mirror *m)
+{
+    const uint32_t timeout_ms = m->server.timeout_ms < PROBE_MS ? m->server.timeout_ms : PROBE_MS;
+    return (struct mirror){.name = m->name, .server = {.timeout_ms = timeout_ms, .attempts = 1}};
+}
+
+static bool find_unlisted(struct mirror *m, const struct audit_options *options)
+{
+    struct mirror probe = impatient(m);
+    struct mirror_file f;
+    struct tm date;
+    uint8_t magic[8];
+    struct day day = {.bytes = sizeof magic};
+    uint64_t last_ms;
+    size_t got = 0, len;
+    m->unlisted = day;
+    if (!m->index.cnt || !dsdn_typed_time(m->index.days[m->index.cnt - 1].date, &last_ms)) return false;
+    const time_t next = (time_t)(last_ms / 1000 + DAY_S);
+    if (!gmtime_r(&next, &date) || !strftime(day.date, sizeof day.date, "%Y-%m-%d", &date) || mirror_file_open(&f, &probe, &day, NULL)) return false;
+    while (got < sizeof magic && !options_stopped(options) && !mirror_file_read(&f, magic + got, sizeof magic - got, &len, NULL)) got += len;
+    mirror_file_close(&f);
+    if (got == sizeof magic && memcmp(magic, DSDN_ARCHIVE_MAGIC, sizeof magic) == 0) m->unlisted = day;
+    return *m->unlisted.date;
+}
+
+/* Many caches ignore a client's Cache-Control, but keep URLs with different queries apart. */
+static void refresh_index(struct mirror *m, const struct audit_options *options)
+{
+    struct mirror again = impatient(m);
+    char query[DAY_DATE_LEN + 2];
+    if (!find_unlisted(m, options) || !mirror_is_url(m->name)) return;
+    (void)snprintf(query, sizeof query, "?%s", m->unlisted.date);
+    if (!load(&again, query, options, NULL, NULL) && days_index_last(&again.index) > days_index_last(&m->index)) {
+        const struct days_index stale = m->index;
+        m->index = again.index;
+        again.index = stale;
+        (void)find_unlisted(m, options);
+    }
+    mirror_close(&again);
+}
+
+/* ---- opening ---- */
 
 int mirror_open(struct mirror *m, const char *name, bool alone, const struct audit_options *options, struct dsdn_genesis *genesis,
                 struct dsdn_error *error)
@@ -77,13 +143,14 @@ int mirror_open(struct mirror *m, const char *name, bool alone, const struct aud
     if (!*name || strlen(name) > MIRROR_NAME_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "the URL or path of a folder of days must have 1 to %d characters", MIRROR_NAME_MAX);
     int rc = strstr(name, "://") ? dsdn_http_check(name, error) : DSDN_OK;
-    if (!rc) rc = load(m, options, NULL, error);
+    if (!rc) rc = load(m, "", options, NULL, error);
+    if (!rc) refresh_index(m, options);
     if (alone && mirror_is_url(name) && (rc == DSDN_E_NOT_FOUND || rc == DSDN_E_IO || rc == DSDN_E_FORMAT) && error) {
         const size_t len = strlen(error->message);
         (void)snprintf(error->message + len, sizeof error->message - len, "; if this is a Celestia node, write celestia:%.200s and add --genesis FILE",
                        name);
     }
-    if (!rc && takes_genesis) rc = load(m, options, genesis, error);
+    if (!rc && takes_genesis) rc = load(m, "", options, genesis, error);
     if (alone) m->server.attempts = 0;
     if (rc || dsdn_equal32(m->index.genesis, genesis->hash)) return rc;
     if (takes_genesis) dsdn_genesis_free(genesis);

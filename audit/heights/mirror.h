@@ -13,6 +13,7 @@ struct mirror {
     const char *name; /* URL or path, as typed */
     struct download_server server;
     struct days_index index;
+    struct day unlisted; /* the day after the last of the index, if the copy has it; else its date is "" */
 };
 
 struct mirror_file {
@@ -30,8 +31,10 @@ int mirror_open(struct mirror *m, const char *name, bool alone, const struct aud
 void mirror_close(struct mirror *m);
 
 /* A file that cannot be opened fails when it is read.  mirror_file_read is as download_read. */
-int mirror_file_open(struct mirror_file *f, struct mirror *m, const char *name, const char *suffix, struct dsdn_error *error);
+int mirror_file_open(struct mirror_file *f, struct mirror *m, const struct day *day, struct dsdn_error *error);
 int mirror_file_read(struct mirror_file *f, uint8_t *bytes, size_t cap, size_t *len, struct dsdn_error *error);
+/* A fault of the bytes that the transfer may have caused becomes IO.  Returns the code of *fault. */
+int mirror_file_blame(const struct mirror_file *f, struct dsdn_error *fault);
 void mirror_file_close(struct mirror_file *f);
 
 #endif

@@ -37,6 +37,7 @@ struct days {
     struct transfer transfers[TRANSFERS]; /* a ring: the day that is being read, and those after it */
     uint32_t head, transfer_cnt;
     uint64_t turned_ms;
+    const struct day *repeated; /* the last one that was downloaded a second time */
     uint64_t start;  /* the first height of the stream */
     uint64_t wanted; /* the height that `next` gives */
 
@@ -121,7 +122,7 @@ static int begin_transfers(struct days *s, struct dsdn_error *error)
         if (!c) break;
         struct transfer *t = transfer_at(s, s->transfer_cnt);
         *t = (struct transfer){.copy = c, .day = day_with(c, height)};
-        rc = mirror_file_open(&t->file, &c->mirror, t->day->date, DAYS_SUFFIX, error);
+        rc = mirror_file_open(&t->file, &c->mirror, t->day, error);
         s->transfer_cnt += !rc;
     }
     return rc;
@@ -229,6 +230,17 @@ static int explain_end(struct days *s, struct dsdn_error *error)
 
 /* ---- the stream ---- */
 
+/* The file may have been replaced between two parts of its transfer, so it gets a second one. */
+static void fail_transfer(struct days *s, const struct transfer *t, struct dsdn_error *why)
+{
+    if (t->file.download && download_is_joined(t->file.download) && dsdn_error_exit(why->code) != 2 && s->repeated != t->day) {
+        s->repeated = t->day;
+        return;
+    }
+    (void)mirror_file_blame(&t->file, why); /* the code stays in *why */
+    give_up(s, t->copy, t->day, s->wanted, why);
+}
+
 static int next(struct proof_stream *stream, struct stored_proof *out, struct dsdn_error *error)
 {
     struct days *s = (struct days *)stream;
@@ -240,7 +252,7 @@ static int next(struct proof_stream *stream, struct stored_proof *out, struct ds
         if (!rc) return s->wanted++, DSDN_OK;
         const struct transfer *t = transfer_at(s, 0);
         const bool is_ours = rc == DSDN_E_INTERRUPTED || rc == DSDN_E_NO_MEMORY;
-        if (!is_ours) give_up(s, t->copy, t->day, s->wanted, &why);
+        if (!is_ours) fail_transfer(s, t, &why);
         end_transfers(s);
         if (is_ours) break;
     }
@@ -314,6 +326,17 @@ static int add_copies(struct days *s, const char *name, struct dsdn_genesis *gen
     return DSDN_OK;
 }
 
+static void warn_of_unlisted_days(const struct days *s)
+{
+    for (uint32_t i = 0; i < s->copy_cnt; i++) {
+        const struct mirror *m = &s->copies[i].mirror;
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        if (!*m->unlisted.date || days_index_last(&m->index) < s->base.last) continue;
+        dsdn_fail(&why, DSDN_E_INCOMPLETE, "%.200s has day %s, but its index ends before it", m->name, m->unlisted.date);
+        warn(s, &why, "the index is stale or cut off, and only the days that it lists are read");
+    }
+}
+
 /* The last height of a day is signed. */
 void days_stream_skip(struct proof_stream *stream, uint64_t height)
 {
@@ -339,6 +362,7 @@ int days_stream_open(const char *name, const struct audit_options *options, stru
     int rc = options->genesis ? dsdn_genesis_load(genesis, &dsdn_io_system, options->genesis, error) : DSDN_OK;
     if (!rc) rc = add_copies(s, name, genesis, error);
     if (rc) return close_days(&s->base), dsdn_genesis_free(genesis), rc;
+    warn_of_unlisted_days(s);
     memcpy(s->genesis, genesis->hash, 32);
     s->wanted = s->start = genesis->event.da_start;
     *out = &s->base;

@@ -1,3 +1,4 @@
+/* link: --wrap=clock_ticks --wrap=clock_sleep */
 /* Folders of days and recordings that grow, on a chain with real headers and proofs: writing, copies that are wrong, and `record`. */
 #define log_open store_log_open /* the rig has another one */
 #include "tests/support/io_fault.h"
@@ -6,10 +7,12 @@
 #include "tests/support/proof_chain.h"
 
 #include "tests/audit/commands/rig.h"
+#include "tests/audit/odd_mirror.h"
 
 #include "adapters/celestia/keep.h"
 #include "adapters/celestia/recorder.h"
 #include "adapters/days/writer.h"
+#include "net/clock.h"
 
 /* A day has 72 heights.  Every tenth height has a step, and every fifth a batch.  From RIVALS on, the batch of every tenth is replaced
  * one height later. */
@@ -318,6 +321,55 @@ static void a_copy_that_ends_early_gives_an_earlier_verdict(void **state)
     is_canonical_up_to(days_index_last(&days));
 }
 
+/* ---- web servers ---- */
+
+/* Pauses take no real time, and a slow machine causes no timeout. */
+static _Atomic uint64_t ticks_us = 1000;
+__typeof__(clock_ticks) __wrap_clock_ticks;
+__typeof__(clock_sleep) __wrap_clock_sleep;
+
+uint64_t __wrap_clock_ticks(void)
+{
+    return (ticks_us += 250) / 1000;
+}
+
+void __wrap_clock_sleep(uint32_t ms)
+{
+    ticks_us += UINT64_C(1000) * ms;
+}
+
+static void intact_days_are_read_from_any_web_server(void **state)
+{
+    static const char *const habits[] = {"unsized+breaks", "unsized+breaks+rangeless", "breaks+short+early+retags", "breaks+late", "breaks+refuses",
+                                         "compresses", "compresses+unsized+breaks", "breaks+replaced", "windows", "proxy", "cdn"};
+    (void)state;
+    for (size_t i = 0; i < COUNT(habits); i++) {
+        if (run(audit_replay, VERIFYING(odd_url(habits[i]), .quiet = true))) fail_msg("%s: %s", habits[i], last.error.message);
+        is_canonical_up_to(days_index_last(&days));
+        assert_null(strstr(last.err, "stale"));
+    }
+    succeeds(audit_replay, VERIFYING(odd_url("stale"), .quiet = true));
+    is_canonical_up_to(days.days[days.cnt - 2].last);
+    notes(formatted("has day %s, but its index ends before it", days.days[days.cnt - 1].date));
+}
+
+static void only_a_damaged_file_is_called_damaged(void **state)
+{
+    static const struct {
+        const char *habits, *message;
+        int status;
+    } rows[] = {
+        {"unsized+rangeless+cutsdays", "the transfer stops after", 2}, {"unsized+cutstext", "the server states no length", 2},
+        {"cutsdays+replaced+retags", "the file changed during the transfer", 2}, {"portal", "a web page in place of the file", 6},
+        {"truncated", "the file ends after", 4}, {"unsized+truncated", "the file ends after", 4}, {"cutsdays+damaged", "day 20", 4},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        int status = dsdn_error_exit(run(audit_replay, VERIFYING(odd_url(rows[i].habits), .quiet = true)));
+        if (status != rows[i].status || !strstr(last.error.message, rows[i].message)) fail_msg("%s: %d, %s", rows[i].habits, status, last.error.message);
+    }
+}
+
 /* ---- recording ---- */
 
 static struct dsdn_archive_info info_of(const char *path)
@@ -351,6 +403,31 @@ static void a_recording_grows_by_each_day(void **state)
     write_up_to("behind", days.days[0].last);
     fails(audit_record, ON("behind", .output = "grown2"), DSDN_E_INCOMPLETE, "");
     assert_true(same_files("grown2", "before"));
+}
+
+static void a_recording_up_to_a_date_covers_that_date(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < 4; i++) { /* every other run finds nothing to add */
+        const struct day *d = &days.days[i / 2];
+        succeeds(audit_record, ON("honest", .output = "dated", .to = d->date));
+        notes(formatted("heights 2 to %llu proven", (unsigned long long)d->last));
+        succeeds(audit_replay, VERIFYING("dated", .genesis = "genesis", .to = d->date));
+        fails(audit_replay, VERIFYING("dated", .genesis = "genesis", .to = d[1].date), DSDN_E_INCOMPLETE, "may lack batches up to --to");
+    }
+    fails(audit_record, ON("honest", .output = "dated", .to = "9999-01-01"), DSDN_E_INCOMPLETE, "before --to");
+    fails(audit_record, ON("honest", .output = "too-early", .to = "1999-01-01"), DSDN_E_INCOMPLETE, "starts after --to");
+}
+
+/* The last batch has the time of the height before the last. */
+static void proven_heights_cover_a_time_after_the_last_batch(void **state)
+{
+    const unsigned long long end_ms = proof_chain_at(chain, days_index_last(&days))->time_ms;
+    (void)state;
+    succeeds(audit_replay, VERIFYING("honest", .to = formatted("time:%llu", end_ms - 1)));
+    has_number("batches", days_index_last(&days) / 5);
+    succeeds(audit_query, ON("honest", .table = "head", .at = formatted("time:%llu", end_ms - 1)));
+    fails(audit_replay, VERIFYING("honest", .to = formatted("time:%llu", end_ms)), DSDN_E_INCOMPLETE, "may lack batches");
 }
 
 /* Damage in the old part shows whether it is read. */
@@ -502,7 +579,11 @@ int main(void)
         cmocka_unit_test(saved_progress_needs_no_earlier_days),
         cmocka_unit_test(a_wrong_day_is_named_and_taken_from_the_next_mirror),
         cmocka_unit_test(a_copy_that_ends_early_gives_an_earlier_verdict),
+        cmocka_unit_test_setup_teardown(intact_days_are_read_from_any_web_server, odd_mirror_start, odd_mirror_stop),
+        cmocka_unit_test_setup_teardown(only_a_damaged_file_is_called_damaged, odd_mirror_start, odd_mirror_stop),
         cmocka_unit_test(a_recording_grows_by_each_day),
+        cmocka_unit_test(a_recording_up_to_a_date_covers_that_date),
+        cmocka_unit_test(proven_heights_cover_a_time_after_the_last_batch),
         cmocka_unit_test(with_its_state_a_run_does_not_read_the_old_part),
         cmocka_unit_test(replaced_batches_are_taken_back),
         cmocka_unit_test(what_is_no_recording_of_the_network_is_left_alone),

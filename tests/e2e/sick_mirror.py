@@ -24,6 +24,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         _, mode, name = self.path.split('/')
         start = int(self.headers.get('Range', 'bytes=0-')[6:-1])
         os.write(1, f'{self.path} {start}\n'.encode())  # one write, so that the lines of two threads do not mix
+        if not os.path.exists(os.path.join(sys.argv[2], name)):
+            return self.answer(404)
         with open(os.path.join(sys.argv[2], name), 'rb') as file:
             body = file.read()
         is_day = name.endswith('.dsdn')
