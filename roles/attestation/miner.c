@@ -87,7 +87,7 @@ static void pay_and_set(struct dsdn_state *s, struct dsdn_row_miner *miner, uint
     uint64_t purse = 0;
     dsdn_miners_mint(s, &purse, dsdn_miner_owed(s, miner));
     miner->minted = dsdn_capped_add(miner->minted, purse);
-    dsdn_units_free(s, &purse, miner->payee, purse);
+    dsdn_units_free(s, &purse, miner->payee, purse, DSDN_MOVE_mining_reward);
     struct dsdn_row_mining *mining = dsdn_mining_edit(s, row);
     mining->weight = dsdn_capped_add(dsdn_capped_sub(mining->weight, miner->weight), weight);
     miner->weight = weight;

@@ -63,8 +63,7 @@ void dsdn_contract_begin(struct dsdn_context *c, struct dsdn_row_quote *offer, s
     k->price = price;
     k->window_ms = dsdn_whole(DSDN_SETTING(s, contract_hour_ms)) / DSDN_CONTRACT_WINDOWS;
     k->begun_ms = dsdn_clock(c);
-    k->escrow = dsdn_book_least(price_of_hours(k, k->hours), order->escrow);
-    order->escrow -= k->escrow;
+    dsdn_units_pass(s, &order->escrow, &k->escrow, dsdn_book_least(price_of_hours(k, k->hours), order->escrow), DSDN_MOVE_escrow);
     order->slots -= slots;
     offer->slots -= slots;
     dsdn_seller_add(s, k->node, k->programs, -slots, slots);
@@ -109,7 +108,7 @@ static bool shorten(struct dsdn_context *c, uint32_t row)
 
     struct dsdn_row_contract *k = dsdn_contract_edit(s, row);
     dsdn_deadline_clear(c, DSDN_CLOCK_OBJECTION, dsdn_contract_ends(k), DSDN_DEADLINE_contract_end, k->contract, 32);
-    dsdn_units_free(s, &k->escrow, k->buyer, dsdn_book_least(price_of_hours(k, k->hours - hours), k->escrow));
+    dsdn_units_free(s, &k->escrow, k->buyer, dsdn_book_least(price_of_hours(k, k->hours - hours), k->escrow), DSDN_MOVE_refund);
     k->hours = (uint16_t)hours;
     dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, dsdn_contract_ends(k), DSDN_DEADLINE_contract_end, k->contract, 32);
     return true;
@@ -146,7 +145,7 @@ void dsdn_fire_contract_end(struct dsdn_context *c, const uint8_t subject[72])
     const struct dsdn_contract_standing standing = dsdn_contract_standing(k, UINT64_MAX);
     k->state = standing.breached ? DSDN_CONTRACT_BREACHED : DSDN_CONTRACT_FULFILLED;
     if (standing.breached) dsdn_reputation_failed(c, k->node, price_of_hours(k, standing.failed) / DSDN_CONTRACT_WINDOWS);
-    dsdn_units_free(s, &k->escrow, k->buyer, k->escrow - dsdn_contract_standing(k, UINT64_MAX).due);
+    dsdn_units_free(s, &k->escrow, k->buyer, k->escrow - dsdn_contract_standing(k, UINT64_MAX).due, DSDN_MOVE_refund);
     dsdn_seller_add(s, k->node, k->programs, 0, -k->slots);
     dsdn_deadline_set(c, DSDN_CLOCK_TIME, dsdn_time_after(c->time_ms, DSDN_SETTING(s, claim_ms)), DSDN_DEADLINE_contract_gone, subject, 32);
 }
@@ -156,6 +155,6 @@ void dsdn_fire_contract_gone(struct dsdn_context *c, const uint8_t subject[72])
     uint32_t row = dsdn_contract_find(c->state, subject);
     if (row == DSDN_NO_ROW) return;
     struct dsdn_row_contract *k = dsdn_contract_edit(c->state, row);
-    dsdn_units_free(c->state, &k->escrow, k->buyer, k->escrow);
+    dsdn_units_free(c->state, &k->escrow, k->buyer, k->escrow, DSDN_MOVE_refund);
     dsdn_contract_erase(c->state, row);
 }

@@ -92,7 +92,7 @@ dsdn_outcome dsdn_order_refusal(const struct dsdn_state *s, const uint8_t buyer[
 static void release(struct dsdn_state *s, struct dsdn_row_quote *q)
 {
     if (q->side == DSDN_QUOTE_OFFER && q->slots) dsdn_seller_add(s, q->owner, q->programs, -q->slots, 0);
-    if (q->escrow) dsdn_units_free(s, &q->escrow, q->owner, q->escrow);
+    if (q->escrow) dsdn_units_free(s, &q->escrow, q->owner, q->escrow, DSDN_MOVE_refund);
 }
 
 static void remove_quote(struct dsdn_context *c, uint32_t row)
@@ -132,10 +132,13 @@ static void trade(struct dsdn_context *c, struct dsdn_row_quote *q, const struct
         return;
     }
     uint64_t saved = dsdn_capped_sub(q->escrow, escrow_needed(q)); /* on offers below its price */
-    if (saved) dsdn_units_free(s, &q->escrow, q->owner, saved);
+    if (saved) dsdn_units_free(s, &q->escrow, q->owner, saved, DSDN_MOVE_refund);
     q->ordinal = c->ordinal;
     dsdn_quote_sort(q);
-    *dsdn_quote_edit_indexed(s, dsdn_quote_insert(s, q->quote)) = *q;
+    struct dsdn_row_quote *kept = dsdn_quote_edit_indexed(s, dsdn_quote_insert(s, q->quote));
+    *kept = *q;
+    kept->escrow = 0;
+    dsdn_units_pass(s, &q->escrow, &kept->escrow, q->escrow, DSDN_MOVE_escrow);
     dsdn_deadline_set(c, DSDN_CLOCK_TIME, q->expiry, DSDN_DEADLINE_quote_end, q->quote, 32);
 }
 
@@ -169,7 +172,7 @@ dsdn_outcome dsdn_reduce_order_posted(struct dsdn_context *c, const struct dsdn_
     if (!matches.cnt && !q.expiry) return DSDN_RESULT(NO_EFFECT);
 
     dsdn_price(c, e->slots); /* the balance covers it */
-    dsdn_units_hold(s, c->author, &q.escrow, escrow_needed(&q));
+    dsdn_units_hold(s, c->author, &q.escrow, escrow_needed(&q), DSDN_MOVE_escrow);
     trade(c, &q, &matches);
     return DSDN_RESULT(OK);
 }

@@ -1,10 +1,12 @@
 /* effects.h: what rows cost (docs/rules/README.md, "Price"), money that is promised, and slashes.
  *
- * A promise is supply.shared or a column of escrow.def.  Their sum is supply.held, so moving units from one
- * to another needs nothing more; the functions here move them in and out. */
+ * A promise is supply.shared or a column of escrow.def.  Their sum is supply.held.  Only the functions here
+ * move units into, out of and between them, so that the books (books.h) see every movement. */
 #ifndef DSDN_ROLES_CHAIN_EFFECTS_H
 #define DSDN_ROLES_CHAIN_EFFECTS_H
 
+#include "roles/amount.h"
+#include "roles/chain/books.h"
 #include "roles/reducers.h"
 
 /* dsdn_price_of: what the author of this event pays for `rows` permanent rows: dsdn_row_price (price.h), or
@@ -17,19 +19,30 @@ dsdn_outcome dsdn_price(struct dsdn_context *c, uint32_t rows);
 
 /* dsdn_chain_charge moves units of an account to the treasury: the fee of a direct bundle, a bond that is lost.  The caller saw that they
  * are there. */
-void dsdn_chain_charge(struct dsdn_state *s, const uint8_t account[32], uint64_t units);
+void dsdn_chain_charge(struct dsdn_state *s, const uint8_t account[32], uint64_t units, enum dsdn_move_reason reason);
+
+/* The catalogue's `charge`. */
+void dsdn_chain_charge_direct(struct dsdn_state *s, const uint8_t account[32], uint64_t units);
+
+/* dsdn_units_pass moves units from one promise to another.  The caller has checked that they are there. */
+static inline void dsdn_units_pass(struct dsdn_state *s, uint64_t *from, uint64_t *to, uint64_t units, enum dsdn_move_reason reason)
+{
+    *from -= units;
+    *to = dsdn_capped_add(*to, units);
+    if (s->movements) dsdn_books_record(s, from, to, units, reason);
+}
 
 /* dsdn_units_hold moves units of an account into a promise.  The caller saw that they are there. */
-void dsdn_units_hold(struct dsdn_state *s, const uint8_t account[32], uint64_t *promise, uint64_t units);
+void dsdn_units_hold(struct dsdn_state *s, const uint8_t account[32], uint64_t *promise, uint64_t units, enum dsdn_move_reason reason);
 
 /* dsdn_units_free moves units of a promise to an account; to the treasury when there is no such account. */
-void dsdn_units_free(struct dsdn_state *s, uint64_t *promise, const uint8_t account[32], uint64_t units);
+void dsdn_units_free(struct dsdn_state *s, uint64_t *promise, const uint8_t account[32], uint64_t units, enum dsdn_move_reason reason);
 
 /* dsdn_units_forfeit moves units of a promise to the treasury. */
-void dsdn_units_forfeit(struct dsdn_state *s, uint64_t *promise, uint64_t units);
+void dsdn_units_forfeit(struct dsdn_state *s, uint64_t *promise, uint64_t units, enum dsdn_move_reason reason);
 
 /* dsdn_units_share sets units of a promise aside for the validators.  Needs room for 1 deadline. */
-void dsdn_units_share(struct dsdn_context *c, uint64_t *promise, uint64_t units);
+void dsdn_units_share(struct dsdn_context *c, uint64_t *promise, uint64_t units, enum dsdn_move_reason reason);
 
 /* dsdn_units_reward pays out all of a promise: 70 percent to an account, 20 to the validators with their next epoch, the
  * rest to the sequencer (publisher_reward_bps) and the treasury.  Returns what the account got.  Needs room for 1 deadline. */
@@ -63,7 +76,7 @@ uint64_t dsdn_worker_slash(struct dsdn_context *c, const uint8_t node[32], const
 uint64_t dsdn_operator_charge(struct dsdn_context *c, const uint8_t node[32], const uint8_t operator[32], uint64_t bps);
 
 /* dsdn_units_award moves units of the treasury to an account; without such an account nothing happens. */
-void dsdn_units_award(struct dsdn_state *s, const uint8_t account[32], uint64_t units);
+void dsdn_units_award(struct dsdn_state *s, const uint8_t account[32], uint64_t units, enum dsdn_move_reason reason);
 
 /* dsdn_units_mint creates units in a promise, which may be a local variable that the caller pays out at once. */
 void dsdn_units_mint(struct dsdn_state *s, uint64_t *promise, uint64_t units);

@@ -33,18 +33,24 @@ static inline void purse_put(struct dsdn_row_supply *supply, struct dsdn_purse p
     if (total) *total = dsdn_capped_add(*total, units);
 }
 
-void dsdn_units_move(struct dsdn_state *s, struct dsdn_purse from, struct dsdn_purse to, uint64_t units)
+void dsdn_units_move(struct dsdn_state *s, struct dsdn_purse from, struct dsdn_purse to, uint64_t units, enum dsdn_move_reason reason)
 {
     uint32_t row = dsdn_supply_find(s, "\0");
     struct dsdn_row_supply *supply = row == DSDN_NO_ROW ? NULL : dsdn_supply_edit(s, row);
     purse_take(supply, from, units);
     purse_put(supply, to, units);
+    if (s->movements) dsdn_books_record(s, from.units, to.units, units, reason);
 }
 
-void dsdn_chain_charge(struct dsdn_state *s, const uint8_t account[32], uint64_t units)
+void dsdn_chain_charge(struct dsdn_state *s, const uint8_t account[32], uint64_t units, enum dsdn_move_reason reason)
 {
     uint32_t row = dsdn_account_find(s, account);
-    if (row != DSDN_NO_ROW) dsdn_units_move(s, dsdn_purse_account(s, row), dsdn_purse_treasury(), units);
+    if (row != DSDN_NO_ROW) dsdn_units_move(s, dsdn_purse_account(s, row), dsdn_purse_treasury(), units, reason);
+}
+
+void dsdn_chain_charge_direct(struct dsdn_state *s, const uint8_t account[32], uint64_t units)
+{
+    dsdn_chain_charge(s, account, units, DSDN_MOVE_inclusion_fee);
 }
 
 void dsdn_units_mint(struct dsdn_state *s, uint64_t *promise, uint64_t units)
@@ -55,6 +61,7 @@ void dsdn_units_mint(struct dsdn_state *s, uint64_t *promise, uint64_t units)
     purse_put(supply, dsdn_purse_held(promise), units);
     supply->issued = dsdn_capped_add(supply->issued, units);
     supply->minted = dsdn_capped_add(supply->minted, units);
+    if (s->movements) dsdn_books_record(s, NULL, promise, units, DSDN_MOVE_mint);
 }
 
 void dsdn_units_burn(struct dsdn_state *s, uint64_t units)
@@ -65,6 +72,7 @@ void dsdn_units_burn(struct dsdn_state *s, uint64_t units)
     purse_take(supply, dsdn_purse_treasury(), units);
     supply->issued = dsdn_capped_sub(supply->issued, units);
     supply->burned = dsdn_capped_add(supply->burned, units);
+    if (s->movements) dsdn_books_record(s, NULL, NULL, units, DSDN_MOVE_burn);
 }
 
 void dsdn_penalty_burn(struct dsdn_state *s, uint64_t units)

@@ -8,6 +8,7 @@
 #define DSDN_ROLES_CHAIN_LEDGER_H
 
 #include "roles/amount.h"
+#include "roles/chain/reasons.h"
 #include "roles/storage/effects.h"
 #include "roles/reducers.h"
 
@@ -54,7 +55,7 @@ bool dsdn_units_promised(const struct dsdn_state *s, uint64_t *sum);
 
 /* dsdn_units_move moves units from one purse to another and keeps the sums.  The caller checked that they are
  * there.  A sum that is wrong, as in a state nobody verified, stops at 0 or 2^64 - 1. */
-void dsdn_units_move(struct dsdn_state *s, struct dsdn_purse from, struct dsdn_purse to, uint64_t units);
+void dsdn_units_move(struct dsdn_state *s, struct dsdn_purse from, struct dsdn_purse to, uint64_t units, enum dsdn_move_reason reason);
 
 /* dsdn_stake_held: something is staked or unbonds there.  `row` may be DSDN_NO_ROW. */
 static inline bool dsdn_stake_held(const struct dsdn_state *s, uint32_t row)

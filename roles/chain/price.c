@@ -27,6 +27,6 @@ dsdn_outcome dsdn_price(struct dsdn_context *c, uint32_t rows)
     uint64_t price = dsdn_price_of(c, rows);
     if (!price) return DSDN_RESULT(OK);
     if (price > dsdn_chain_spendable(c->state, c->author, c->time_ms)) return DSDN_UNMET(BALANCE_TOO_LOW);
-    dsdn_chain_charge(c->state, c->author, price);
+    dsdn_chain_charge(c->state, c->author, price, DSDN_MOVE_row_fee);
     return DSDN_RESULT(OK);
 }

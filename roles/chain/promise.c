@@ -5,36 +5,35 @@
 #include "roles/chain/queries.h"
 #include "roles/gas/effects.h"
 
-void dsdn_units_hold(struct dsdn_state *s, const uint8_t account[32], uint64_t *promise, uint64_t units)
+void dsdn_units_hold(struct dsdn_state *s, const uint8_t account[32], uint64_t *promise, uint64_t units, enum dsdn_move_reason reason)
 {
     uint32_t row = dsdn_account_find(s, account);
-    if (row != DSDN_NO_ROW) dsdn_units_move(s, dsdn_purse_account(s, row), dsdn_purse_held(promise), units);
+    if (row != DSDN_NO_ROW) dsdn_units_move(s, dsdn_purse_account(s, row), dsdn_purse_held(promise), units, reason);
 }
 
-void dsdn_units_free(struct dsdn_state *s, uint64_t *promise, const uint8_t account[32], uint64_t units)
+void dsdn_units_free(struct dsdn_state *s, uint64_t *promise, const uint8_t account[32], uint64_t units, enum dsdn_move_reason reason)
 {
     uint32_t row = dsdn_account_find(s, account);
     dsdn_units_move(s, dsdn_purse_held(promise),
-                    row == DSDN_NO_ROW ? dsdn_purse_treasury() : dsdn_purse_account(s, row), units);
+                    row == DSDN_NO_ROW ? dsdn_purse_treasury() : dsdn_purse_account(s, row), units, reason);
 }
 
-void dsdn_units_forfeit(struct dsdn_state *s, uint64_t *promise, uint64_t units)
+void dsdn_units_forfeit(struct dsdn_state *s, uint64_t *promise, uint64_t units, enum dsdn_move_reason reason)
 {
-    dsdn_units_move(s, dsdn_purse_held(promise), dsdn_purse_treasury(), units);
+    dsdn_units_move(s, dsdn_purse_held(promise), dsdn_purse_treasury(), units, reason);
 }
 
-void dsdn_units_award(struct dsdn_state *s, const uint8_t account[32], uint64_t units)
+void dsdn_units_award(struct dsdn_state *s, const uint8_t account[32], uint64_t units, enum dsdn_move_reason reason)
 {
     uint32_t row = dsdn_account_find(s, account);
-    if (row != DSDN_NO_ROW) dsdn_units_move(s, dsdn_purse_treasury(), dsdn_purse_account(s, row), units);
+    if (row != DSDN_NO_ROW) dsdn_units_move(s, dsdn_purse_treasury(), dsdn_purse_account(s, row), units, reason);
 }
 
-void dsdn_units_share(struct dsdn_context *c, uint64_t *promise, uint64_t units)
+void dsdn_units_share(struct dsdn_context *c, uint64_t *promise, uint64_t units, enum dsdn_move_reason reason)
 {
     uint32_t supply = dsdn_supply_find(c->state, "\0");
     if (supply == DSDN_NO_ROW) return;
-    *promise -= units; /* from one promise to another */
-    dsdn_supply_edit(c->state, supply)->shared += units;
+    dsdn_units_pass(c->state, promise, &dsdn_supply_edit(c->state, supply)->shared, units, reason);
     dsdn_epoch_due(c);
 }
 
@@ -51,10 +50,10 @@ uint64_t dsdn_units_reward(struct dsdn_context *c, uint64_t *promise, const uint
     struct dsdn_state *s = c->state;
     struct dsdn_reward_split split = dsdn_reward_split(*promise);
     uint64_t reward = *promise;
-    dsdn_units_free(s, promise, account, split.node);
-    dsdn_units_share(c, promise, split.validators);
+    dsdn_units_free(s, promise, account, split.node, DSDN_MOVE_reward);
+    dsdn_units_share(c, promise, split.validators, DSDN_MOVE_reward_share);
     dsdn_publisher_reward(c, promise, reward);
-    dsdn_units_forfeit(s, promise, *promise);
+    dsdn_units_forfeit(s, promise, *promise, DSDN_MOVE_reward_share);
     return split.node;
 }
 

@@ -230,7 +230,7 @@ static void fault_id(const uint8_t target[32], uint8_t kind, const struct fault 
 static uint64_t slash_purse(struct dsdn_state *s, struct dsdn_purse purse, uint64_t bps)
 {
     uint64_t units = dsdn_bps_of(*purse.units, bps);
-    dsdn_units_move(s, purse, dsdn_purse_treasury(), units);
+    dsdn_units_move(s, purse, dsdn_purse_treasury(), units, DSDN_MOVE_slash);
     return units;
 }
 

@@ -98,8 +98,8 @@ dsdn_outcome dsdn_reduce_stake_deposited(struct dsdn_context *c, const struct ds
 
     if (row == DSDN_NO_ROW) row = dsdn_stake_insert_hashed(s, key, c->hash[0]);
     dsdn_stake_edit(s, row)->role = e->role;
-    dsdn_units_move(s, dsdn_purse_account(s, account), dsdn_purse_stake(s, row), e->amount.units);
-    dsdn_units_move(s, dsdn_purse_account(s, account), dsdn_purse_treasury(), price);
+    dsdn_units_move(s, dsdn_purse_account(s, account), dsdn_purse_stake(s, row), e->amount.units, DSDN_MOVE_stake);
+    dsdn_units_move(s, dsdn_purse_account(s, account), dsdn_purse_treasury(), price, DSDN_MOVE_row_fee);
     if (validator) {
         struct dsdn_sys_row_validator *made = dsdn_sys_validator_edit(s, dsdn_sys_validator_insert(s, e->beneficiary));
         made->status = dsdn_validator_jailed(s, e->beneficiary) ? DSDN_VALIDATOR_JAILED : DSDN_VALIDATOR_CANDIDATE;
@@ -146,7 +146,7 @@ void dsdn_stake_unbond(struct dsdn_context *c, uint32_t row, uint64_t units)
         dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, unbonding_due(c, stake), DSDN_DEADLINE_unbonding_end, key,
                           sizeof key);
     }
-    dsdn_units_move(s, dsdn_purse_stake(s, row), dsdn_purse_unbonding(s, entry, row), units);
+    dsdn_units_move(s, dsdn_purse_stake(s, row), dsdn_purse_unbonding(s, entry, row), units, DSDN_MOVE_unbonding);
 }
 
 /* A node that returns to service proves its replicas without gas, so its operator must not take it out and back at will. */
@@ -175,7 +175,7 @@ static uint64_t take_jail_penalty(struct dsdn_state *s, uint32_t row, uint64_t u
 {
     uint64_t penalty = dsdn_withdrawal_penalty(s, dsdn_stake_at(s, row), units);
     if (!penalty) return 0;
-    dsdn_units_move(s, dsdn_purse_stake(s, row), dsdn_purse_treasury(), penalty);
+    dsdn_units_move(s, dsdn_purse_stake(s, row), dsdn_purse_treasury(), penalty, DSDN_MOVE_penalty);
     dsdn_penalty_burn(s, penalty);
     return penalty;
 }
@@ -232,7 +232,7 @@ void dsdn_fire_unbonding_end(struct dsdn_context *c, const uint8_t subject[72])
     if (payable)
         dsdn_units_move(s, dsdn_purse_unbonding(s, entry, row),
                         account == DSDN_NO_ROW ? dsdn_purse_treasury() : dsdn_purse_account(s, account),
-                        payable < u->amount ? payable : u->amount);
+                        payable < u->amount ? payable : u->amount, DSDN_MOVE_withdrawal);
     if (wait_ms) {
         dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, dsdn_time_after(dsdn_clock(c), wait_ms), DSDN_DEADLINE_unbonding_end, subject,
                           dsdn_KEY_LEN_unbonding);

@@ -94,8 +94,10 @@ dsdn_outcome dsdn_reduce_transfer(struct dsdn_context *c, const struct dsdn_ev_t
 
     if (to == DSDN_NO_ROW) to = dsdn_account_insert_hashed(s, e->to, c->hash[0]);
     uint32_t from = dsdn_account_find(s, c->author);
-    dsdn_units_move(s, dsdn_purse_account(s, from), dsdn_purse_account(s, to), units);
-    dsdn_units_move(s, dsdn_purse_account(s, from), dsdn_purse_treasury(), fee);
+    dsdn_units_move(s, dsdn_purse_account(s, from), dsdn_purse_account(s, to), units, DSDN_MOVE_transfer);
+    uint64_t flat = dsdn_whole(DSDN_SETTING(s, transfer_fee));
+    dsdn_units_move(s, dsdn_purse_account(s, from), dsdn_purse_treasury(), flat, DSDN_MOVE_transfer_fee);
+    if (fee > flat) dsdn_units_move(s, dsdn_purse_account(s, from), dsdn_purse_treasury(), fee - flat, DSDN_MOVE_row_fee);
     if (dsdn_transfer_links(s, units)) link_wallets(c, c->author, e->to);
     return DSDN_RESULT(OK);
 }

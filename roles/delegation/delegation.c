@@ -105,7 +105,7 @@ dsdn_outcome dsdn_reduce_delegated(struct dsdn_context *c, const struct dsdn_ev_
         d->created_ms = c->time_ms;
         pool->delegators++;
     }
-    dsdn_chain_charge(s, c->author, price);
+    dsdn_chain_charge(s, c->author, price, DSDN_MOVE_row_fee);
     dsdn_units_delegate(s, c->author, &pool->pending, units);
     d->pending += units;
     d->deposited = dsdn_capped_add(d->deposited, units);

@@ -16,7 +16,7 @@ uint64_t dsdn_validator_reward(struct dsdn_context *c, uint64_t *promise, const 
         net = dsdn_bps_of(gross, dsdn_capped_sub(BPS_ALL, pool->commission));
     }
     if (net) dsdn_units_compound(s, promise, &dsdn_pool_write(s, validator)->bonded, net);
-    if (units > net) dsdn_units_free(s, promise, validator, units - net);
+    if (units > net) dsdn_units_free(s, promise, validator, units - net, DSDN_MOVE_validator_reward);
     return net;
 }
 

@@ -166,7 +166,7 @@ static dsdn_outcome accuse(struct dsdn_context *c, const struct dsdn_ev_dispute_
     int64_t bps = a.kind == DSDN_DISPUTE_BATCHES ? DSDN_SETTING(s, slash_double_sign_bps)
                                                  : DSDN_SETTING(s, slash_ceremony_bps);
     if (!proven) {
-        dsdn_chain_charge(s, c->author, bond);
+        dsdn_chain_charge(s, c->author, bond, DSDN_MOVE_penalty);
     } else if (a.seat.validator) {
         memcpy(row->validator, a.seat.validator, 32);
         bool closes = a.kind == DSDN_DISPUTE_BATCHES; /* a member can repeat the other faults at will, so delegators are spared */

@@ -84,7 +84,7 @@ dsdn_outcome dsdn_reduce_unjail_requested(struct dsdn_context *c, const struct d
     if (fee > e->max_fee.units) return DSDN_UNMET(FEE_ABOVE_MAX);
     if (fee > dsdn_chain_spendable(s, c->author, c->time_ms)) return DSDN_UNMET(BALANCE_TOO_LOW);
 
-    dsdn_chain_charge(s, c->author, fee);
+    dsdn_chain_charge(s, c->author, fee, DSDN_MOVE_unjail_fee);
     dsdn_penalty_burn(s, fee);
     dsdn_standing_write(s, c->author)->jailed_until = 0;
     set_status(c, c->author, DSDN_VALIDATOR_CANDIDATE);

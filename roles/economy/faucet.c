@@ -46,14 +46,16 @@ dsdn_outcome dsdn_reduce_faucet_dispensed(struct dsdn_context *c, const struct d
     if (e->amount.units > faucet->limit) return DSDN_UNMET(EXCEEDS_LIMIT);
     if (dsdn_faucet_grant_find(s, key) != DSDN_NO_ROW) return DSDN_UNMET(COOLDOWN_ACTIVE);
     bool new_account = dsdn_account_find(s, e->to) == DSDN_NO_ROW;
-    uint64_t fee = dsdn_capped_add(dsdn_whole(DSDN_SETTING(s, transfer_fee)), dsdn_price_of(c, (uint32_t)new_account + (faucet->cooldown_ms != 0)));
+    uint64_t flat = dsdn_whole(DSDN_SETTING(s, transfer_fee));
+    uint64_t fee = dsdn_capped_add(flat, dsdn_price_of(c, (uint32_t)new_account + (faucet->cooldown_ms != 0)));
     uint64_t spendable = dsdn_chain_spendable(s, c->author, c->time_ms), held = 0;
     if (fee > spendable || e->amount.units > spendable - fee) return DSDN_UNMET(FAUCET_EMPTY);
 
     if (new_account) dsdn_account_insert(s, e->to);
-    dsdn_chain_charge(s, c->author, fee);
-    dsdn_units_hold(s, c->author, &held, e->amount.units);
-    dsdn_units_free(s, &held, e->to, held);
+    dsdn_chain_charge(s, c->author, flat, DSDN_MOVE_transfer_fee);
+    dsdn_chain_charge(s, c->author, fee - flat, DSDN_MOVE_row_fee);
+    dsdn_units_hold(s, c->author, &held, e->amount.units, DSDN_MOVE_faucet);
+    dsdn_units_free(s, &held, e->to, held, DSDN_MOVE_faucet);
     if (faucet->cooldown_ms) begin_cooldown(c, key, faucet->cooldown_ms);
     return DSDN_RESULT(OK);
 }

@@ -165,7 +165,7 @@ void dsdn_fire_subsidy_due(struct dsdn_context *c, const uint8_t subject[72])
     struct dsdn_row_service *service = dsdn_service_edit(s, row);
     uint64_t units = dsdn_smaller(dsdn_part_of(service->claim, economy->budget, economy->claimed), pool_left(s)), minted = 0;
     dsdn_units_mint(s, &minted, units);
-    dsdn_units_free(s, &minted, service->payee, minted);
+    dsdn_units_free(s, &minted, service->payee, minted, DSDN_MOVE_subsidy);
     economy->subsidy_minted += units;
     economy->claims_unpaid--;
     service->claim = 0;

@@ -40,7 +40,7 @@ static dsdn_outcome grant(struct dsdn_context *c, const struct dsdn_ev_treasury_
     economy->grants = before + e->amount.units;
     uint32_t row = dsdn_account_find(s, e->to);
     if (row == DSDN_NO_ROW) row = dsdn_account_insert(s, e->to);
-    dsdn_units_award(s, e->to, e->amount.units);
+    dsdn_units_award(s, e->to, e->amount.units, DSDN_MOVE_grant);
     if (!e->vest_len_s) return DSDN_RESULT(OK);
     struct dsdn_row_account *account = dsdn_account_edit(s, row);
     account->vest_total = e->amount.units;

@@ -73,7 +73,7 @@ static void defence_begins(struct dsdn_context *c, struct dsdn_row_game *g, cons
 static void game_ends(struct dsdn_context *c, uint32_t row)
 {
     struct dsdn_row_game *g = dsdn_game_edit(c->state, row);
-    dsdn_units_free(c->state, &g->bond, g->challenger, g->bond);
+    dsdn_units_free(c->state, &g->bond, g->challenger, g->bond, DSDN_MOVE_refund);
     dsdn_worker_games(c->state, g->node, -1);
     pending_set(c->state, g, 0);
     dsdn_game_erase(c->state, row);
@@ -108,7 +108,7 @@ static void challenger_loses(struct dsdn_context *c, uint32_t row)
     struct dsdn_row_game *g = dsdn_game_edit(c->state, row);
     uint64_t costs = costs_of(c, g);
     costs -= dsdn_fee_deduct(c, &g->bond, GAME_GAS, costs);
-    dsdn_units_free(c->state, &g->bond, g->operator, costs);
+    dsdn_units_free(c->state, &g->bond, g->operator, costs, DSDN_MOVE_award);
     game_ends(c, row);
 }
 
@@ -118,7 +118,7 @@ static void defender_loses(struct dsdn_context *c, uint32_t row)
     uint64_t costs = costs_of(c, g);
     uint64_t taken =
         dsdn_worker_slash(c, g->node, g->operator, dsdn_whole(DSDN_SETTING(c->state, slash_fraud_bps)));
-    dsdn_units_award(c->state, g->challenger, costs < taken ? costs : taken);
+    dsdn_units_award(c->state, g->challenger, costs < taken ? costs : taken, DSDN_MOVE_award);
     dsdn_work_lost(c, g->workload, g->seat);
     defence_ends(c, row);
 }
@@ -201,7 +201,7 @@ dsdn_outcome dsdn_reduce_challenge_opened(struct dsdn_context *c, const struct d
     struct dsdn_row_game *g = dsdn_game_edit_indexed(s, dsdn_game_insert(s, key));
     memcpy(g->workload, e->workload, 32);
     memcpy(g->challenger, c->author, 32);
-    dsdn_units_hold(s, c->author, &g->bond, e->bond.units);
+    dsdn_units_hold(s, c->author, &g->bond, e->bond.units, DSDN_MOVE_bond);
     if (dsdn_workload_at(s, work)->pricing == DSDN_PRICING_AUCTION) dsdn_workload_edit(s, work)->challenged = 1;
     defence_begins(c, g, dsdn_workload_at(s, work), dsdn_execution_at(s, execution));
     return DSDN_RESULT(OK);

@@ -36,14 +36,14 @@ static struct dsdn_row_fee_total *edit_totals(struct dsdn_state *s)
 }
 
 /* Pays equal parts of `units` out of a promise.  Returns what was paid; the remainder of the division stays in the promise. */
-static uint64_t pay_publishers(struct dsdn_state *s, uint64_t *promise, uint64_t units)
+static uint64_t pay_publishers(struct dsdn_state *s, uint64_t *promise, uint64_t units, enum dsdn_move_reason reason)
 {
     const uint8_t *accounts[DSDN_PUBLISHERS_MAX];
     uint32_t cnt = dsdn_publishers(s, accounts);
     uint64_t part = units / cnt;
     for (uint32_t i = 0; part && i < cnt; i++) {
         if (dsdn_account_find(s, accounts[i]) == DSDN_NO_ROW) dsdn_account_insert(s, accounts[i]);
-        dsdn_units_free(s, promise, accounts[i], part);
+        dsdn_units_free(s, promise, accounts[i], part, reason);
     }
     return part * cnt;
 }
@@ -51,7 +51,7 @@ static uint64_t pay_publishers(struct dsdn_state *s, uint64_t *promise, uint64_t
 /* Gives the treasury what is left of a fee, of which the sequencer got `paid`. */
 static void close_fee(struct dsdn_state *s, uint64_t *held, uint64_t fee, uint64_t paid)
 {
-    dsdn_units_forfeit(s, held, *held);
+    dsdn_units_forfeit(s, held, *held, DSDN_MOVE_fee_share);
     struct dsdn_row_fee_total *totals = edit_totals(s);
     totals->fees = dsdn_capped_add(totals->fees, fee);
     totals->publisher_fees = dsdn_capped_add(totals->publisher_fees, paid);
@@ -61,8 +61,8 @@ static void close_fee(struct dsdn_state *s, uint64_t *held, uint64_t fee, uint64
 static void divide_fee(struct dsdn_context *c, uint64_t fee)
 {
     uint64_t held = fee;
-    uint64_t paid = pay_publishers(c->state, &held, dsdn_bps_of(fee, PUBLISHER_BPS));
-    dsdn_units_share(c, &held, dsdn_bps_of(fee, VALIDATORS_BPS));
+    uint64_t paid = pay_publishers(c->state, &held, dsdn_bps_of(fee, PUBLISHER_BPS), DSDN_MOVE_fee_share);
+    dsdn_units_share(c, &held, dsdn_bps_of(fee, VALIDATORS_BPS), DSDN_MOVE_fee_share);
     uint64_t rest = held;
     close_fee(c->state, &held, fee, paid);
     if (DSDN_SETTING(c->state, fee_model)) dsdn_units_burn(c->state, rest);
@@ -71,15 +71,15 @@ static void divide_fee(struct dsdn_context *c, uint64_t fee)
 void dsdn_publisher_pay(struct dsdn_context *c, uint64_t fee)
 {
     uint64_t held = 0;
-    dsdn_units_hold(c->state, c->author, &held, fee);
-    uint64_t paid = pay_publishers(c->state, &held, fee);
+    dsdn_units_hold(c->state, c->author, &held, fee, DSDN_MOVE_proof_fee);
+    uint64_t paid = pay_publishers(c->state, &held, fee, DSDN_MOVE_fee_share);
     close_fee(c->state, &held, fee, paid);
 }
 
 void dsdn_fee_pay(struct dsdn_context *c, uint64_t fee)
 {
     uint64_t held = 0;
-    dsdn_units_hold(c->state, c->author, &held, fee);
+    dsdn_units_hold(c->state, c->author, &held, fee, DSDN_MOVE_gas);
     divide_fee(c, held);
 }
 
@@ -88,15 +88,16 @@ uint64_t dsdn_fee_deduct(struct dsdn_context *c, uint64_t *promise, uint64_t gas
     uint64_t fee = dsdn_capped_mul(gas, dsdn_gas_price(c->state));
     if (fee > most) fee = most;
     if (!fee) return 0;
-    *promise -= fee;
-    divide_fee(c, fee);
+    uint64_t held = 0;
+    dsdn_units_pass(c->state, promise, &held, fee, DSDN_MOVE_gas);
+    divide_fee(c, held);
     return fee;
 }
 
 void dsdn_publisher_reward(struct dsdn_context *c, uint64_t *promise, uint64_t reward)
 {
     uint64_t share = dsdn_v3(c) ? dsdn_bps_of(reward, dsdn_whole(DSDN_SETTING(c->state, publisher_reward_bps))) : 0;
-    uint64_t paid = share ? pay_publishers(c->state, promise, share) : 0;
+    uint64_t paid = share ? pay_publishers(c->state, promise, share, DSDN_MOVE_reward_share) : 0;
     if (!paid) return;
     struct dsdn_row_fee_total *totals = edit_totals(c->state);
     totals->publisher_rewards = dsdn_capped_add(totals->publisher_rewards, paid);

@@ -139,7 +139,7 @@ dsdn_outcome dsdn_reduce_proposal_submitted(struct dsdn_context *c, const struct
     p->created_ms = c->time_ms;
     p->vote_end = dsdn_time_after(dsdn_clock(c), DSDN_SETTING(s, vote_ms));
     p->total = issue_ballots(s, number);
-    dsdn_units_hold(s, c->author, &p->deposit, dsdn_whole(DSDN_SETTING(s, proposal_deposit)));
+    dsdn_units_hold(s, c->author, &p->deposit, dsdn_whole(DSDN_SETTING(s, proposal_deposit)), DSDN_MOVE_bond);
     due_set(c, p);
     return DSDN_RESULT(OK);
 }
@@ -147,8 +147,8 @@ dsdn_outcome dsdn_reduce_proposal_submitted(struct dsdn_context *c, const struct
 /* No vote can change the proposal any more. */
 static void release(struct dsdn_context *c, struct dsdn_row_proposal *p, bool forfeit)
 {
-    if (forfeit) dsdn_units_forfeit(c->state, &p->deposit, p->deposit);
-    else dsdn_units_free(c->state, &p->deposit, p->proposer, p->deposit);
+    if (forfeit) dsdn_units_forfeit(c->state, &p->deposit, p->deposit, DSDN_MOVE_forfeit);
+    else dsdn_units_free(c->state, &p->deposit, p->proposer, p->deposit, DSDN_MOVE_refund);
     dsdn_ballots_remove_later(c, p->number);
 }
 

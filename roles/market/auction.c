@@ -110,9 +110,9 @@ dsdn_outcome dsdn_reduce_bid_placed(struct dsdn_context *c, const struct dsdn_ev
     uint64_t escrow = dsdn_workload_at(s, dsdn_workload_find(s, e->workload))->escrow;
     uint32_t reputation = dsdn_reputation(s, c->author, c->time_ms);
     lead_ends(c, a);
-    dsdn_units_free(s, &a->bond, a->bidder, a->bond);
-    dsdn_units_hold(s, c->author, &a->bond, dsdn_bid_bond(escrow, reputation));
+    dsdn_units_free(s, &a->bond, a->bidder, a->bond, DSDN_MOVE_refund);
     memcpy(a->bidder, c->author, 32);
+    dsdn_units_hold(s, c->author, &a->bond, dsdn_bid_bond(escrow, reputation), DSDN_MOVE_bond);
     a->price = e->price.units;
     a->score = dsdn_bid_score(a->price, reputation);
     a->needed_ms = e->needed_ms;
@@ -200,11 +200,11 @@ void dsdn_auction_defaulted(struct dsdn_context *c, struct dsdn_row_workload *w,
     uint32_t row = auction_row(s, w);
     if (row == DSDN_NO_ROW) return;
     struct dsdn_row_auction *a = dsdn_auction_edit(s, row);
-    if (excused || blame == DSDN_BLAME_EITHER) dsdn_units_forfeit(s, &w->escrow, a->bond < w->escrow ? a->bond : w->escrow);
+    if (excused || blame == DSDN_BLAME_EITHER) dsdn_units_forfeit(s, &w->escrow, a->bond < w->escrow ? a->bond : w->escrow, DSDN_MOVE_forfeit);
     if (excused)
-        dsdn_units_free(s, &a->bond, a->bidder, a->bond);
+        dsdn_units_free(s, &a->bond, a->bidder, a->bond, DSDN_MOVE_refund);
     else
-        dsdn_units_forfeit(s, &a->bond, a->bond);
+        dsdn_units_forfeit(s, &a->bond, a->bond, DSDN_MOVE_forfeit);
 }
 
 void dsdn_auction_end(struct dsdn_context *c, const struct dsdn_row_workload *w)
@@ -216,6 +216,6 @@ void dsdn_auction_end(struct dsdn_context *c, const struct dsdn_row_workload *w)
         lead_ends(c, a);
         dsdn_deadline_clear(c, DSDN_CLOCK_OBJECTION, a->closes_ms, DSDN_DEADLINE_auction_close, a->workload, 32);
     }
-    dsdn_units_free(c->state, &a->bond, a->bidder, a->bond);
+    dsdn_units_free(c->state, &a->bond, a->bidder, a->bond, DSDN_MOVE_refund);
     dsdn_auction_erase(c->state, row);
 }

@@ -70,8 +70,8 @@ void dsdn_model_pay(struct dsdn_context *c, const struct dsdn_row_receipt *r)
     struct dsdn_row_workload *w = dsdn_workload_edit(s, row);
     struct dsdn_row_model *m = dsdn_model_edit(s, model);
     uint64_t royalty = m->royalty < w->escrow ? m->royalty : w->escrow;
-    dsdn_units_free(s, &w->escrow, m->publisher, royalty);
+    dsdn_units_free(s, &w->escrow, m->publisher, royalty, DSDN_MOVE_royalty);
     m->inferences++;
     m->earned = dsdn_capped_add(m->earned, royalty);
-    dsdn_units_free(s, &w->escrow, w->submitter, w->escrow);
+    dsdn_units_free(s, &w->escrow, w->submitter, w->escrow, DSDN_MOVE_refund);
 }

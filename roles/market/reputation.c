@@ -69,9 +69,9 @@ uint64_t dsdn_market_pay(struct dsdn_context *c, struct dsdn_row_receipt *r)
     struct dsdn_market_split split = dsdn_market_split(r->reward);
     struct dsdn_row_reputation *record = dsdn_reputation_touch(c, r->node);
     if (record) record->good = dsdn_capped_add(record->good, r->reward);
-    dsdn_units_free(s, &r->reward, r->payee, split.node);
-    dsdn_units_share(c, &r->reward, split.validators);
-    dsdn_units_forfeit(s, &r->reward, split.burnt);
+    dsdn_units_free(s, &r->reward, r->payee, split.node, DSDN_MOVE_reward);
+    dsdn_units_share(c, &r->reward, split.validators, DSDN_MOVE_reward_share);
+    dsdn_units_forfeit(s, &r->reward, split.burnt, DSDN_MOVE_reward_share);
     dsdn_units_burn(s, split.burnt);
     return split.node;
 }

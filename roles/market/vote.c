@@ -70,7 +70,7 @@ dsdn_outcome dsdn_reduce_task_challenged(struct dsdn_context *c, const struct ds
     struct dsdn_row_workload *w = dsdn_workload_edit(s, dsdn_workload_find_hashed(s, e->workload, c->hash[0]));
     w->challenged = 1;
     struct dsdn_row_task_dispute *d = dsdn_task_dispute_edit(s, dsdn_task_dispute_insert(s, e->workload));
-    dsdn_units_hold(s, c->author, &d->bond, dsdn_whole(DSDN_SETTING(s, challenge_bond)));
+    dsdn_units_hold(s, c->author, &d->bond, dsdn_whole(DSDN_SETTING(s, challenge_bond)), DSDN_MOVE_bond);
     d->power = voters_of(s, c->time_ms).power;
     d->opened_ms = c->time_ms;
     d->closes_ms = dsdn_time_after(dsdn_clock(c), DSDN_SETTING(s, task_vote_ms));
@@ -141,10 +141,10 @@ void dsdn_fire_task_vote_end(struct dsdn_context *c, const uint8_t subject[72])
     bool refuted = quorum && d->wrong > d->right;
 
     if (quorum && d->right > d->wrong)
-        dsdn_units_free(s, &d->bond, operator, dsdn_bps_of(d->bond, dsdn_whole(DSDN_SETTING(s, slash_accusation_bps))));
+        dsdn_units_free(s, &d->bond, operator, dsdn_bps_of(d->bond, dsdn_whole(DSDN_SETTING(s, slash_accusation_bps))), DSDN_MOVE_award);
     uint64_t fee = refuted ? 0 : dsdn_task_vote_fee(s, d->opened_ms);
-    if (fee && d->bond) dsdn_units_share(c, &d->bond, fee < d->bond ? fee : d->bond);
-    dsdn_units_free(s, &d->bond, w->submitter, d->bond);
+    if (fee && d->bond) dsdn_units_share(c, &d->bond, fee < d->bond ? fee : d->bond, DSDN_MOVE_vote_fee);
+    dsdn_units_free(s, &d->bond, w->submitter, d->bond, DSDN_MOVE_refund);
     dsdn_task_dispute_erase(s, row);
     erase_votes(s, subject);
     if (refuted) {

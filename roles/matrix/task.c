@@ -89,7 +89,7 @@ static void reward_refuter(struct dsdn_context *c, uint64_t units)
     uint32_t node = dsdn_node_find(s, c->author);
     const uint8_t *payee = node == DSDN_NO_ROW ? c->author : dsdn_node_owner(dsdn_node_at(s, node));
     if (units && dsdn_account_find(s, payee) == DSDN_NO_ROW) dsdn_account_insert(s, payee);
-    dsdn_units_award(s, payee, units);
+    dsdn_units_award(s, payee, units, DSDN_MOVE_award);
 }
 
 static void punish(struct dsdn_context *c, const uint8_t node[32], const uint8_t operator[32])

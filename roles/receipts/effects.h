@@ -2,6 +2,7 @@
 #ifndef DSDN_ROLES_RECEIPTS_EFFECTS_H
 #define DSDN_ROLES_RECEIPTS_EFFECTS_H
 
+#include "roles/chain/effects.h"
 #include "roles/receipts/queries.h"
 #include "roles/reducers.h"
 #include "roles/storage/effects.h"
@@ -60,7 +61,7 @@ void dsdn_pot_restore(struct dsdn_context *c, const struct dsdn_replica_rows *ro
 void dsdn_draw_proven(struct dsdn_context *c, const struct dsdn_replica_rows *rows);
 
 /* Moves units of a promise to a node's pot, or to the treasury if the node is Closed. */
-void dsdn_pot_credit(struct dsdn_state *s, const uint8_t node[32], uint64_t *promise, uint64_t units);
+void dsdn_pot_credit(struct dsdn_state *s, const uint8_t node[32], uint64_t *promise, uint64_t units, enum dsdn_move_reason reason);
 
 /* The migration to 3.0.0: every node with a holding gets a pot. */
 void dsdn_pots_rows(const struct dsdn_state *s, uint32_t *rows);

@@ -104,16 +104,14 @@ void dsdn_pot_restore(struct dsdn_context *c, const struct dsdn_replica_rows *ro
 
 /* ---- money ---- */
 
-void dsdn_pot_credit(struct dsdn_state *s, const uint8_t node[32], uint64_t *promise, uint64_t units)
+void dsdn_pot_credit(struct dsdn_state *s, const uint8_t node[32], uint64_t *promise, uint64_t units, enum dsdn_move_reason reason)
 {
     uint32_t row = dsdn_pot_find(s, node), known = dsdn_node_find(s, node);
     if (row == DSDN_NO_ROW || known == DSDN_NO_ROW || dsdn_node_at(s, known)->status == DSDN_NODE_CLOSED) {
-        dsdn_units_forfeit(s, promise, units);
+        dsdn_units_forfeit(s, promise, units, DSDN_MOVE_forfeit);
         return;
     }
-    struct dsdn_row_pot *pot = dsdn_pot_edit(s, row);
-    pot->funds = dsdn_capped_add(pot->funds, units);
-    *promise -= units;
+    dsdn_units_pass(s, promise, &dsdn_pot_edit(s, row)->funds, units, reason);
 }
 
 static void become_idle(struct dsdn_row_pot *pot)
@@ -128,7 +126,7 @@ static void become_idle(struct dsdn_row_pot *pot)
 static void forfeit(struct dsdn_state *s, struct dsdn_row_pot *pot, struct dsdn_row_receipt *r, uint64_t units)
 {
     pot->forfeited = dsdn_capped_add(pot->forfeited, units);
-    dsdn_units_forfeit(s, &r->reward, units);
+    dsdn_units_forfeit(s, &r->reward, units, DSDN_MOVE_forfeit);
 }
 
 /* A node collects when it is ready for challenges.  If the signature comes much later, the sequencer has chosen their time, perhaps
@@ -143,7 +141,7 @@ static void deduct(struct dsdn_state *s, struct dsdn_row_pot *pot, struct dsdn_r
     if (pot->dropped) forfeit(s, pot, r, dsdn_part_of(r->reward, pot->dropped, dsdn_capped_add(pot->dropped, pot->kept)));
     uint64_t unmissed = dsdn_capped_sub(pot->draws, pot->missed), voided = pot->voided < unmissed ? pot->voided : unmissed;
     pot->fine = dsdn_capped_add(pot->fine, dsdn_capped_mul(miss_factor(s, pot, r), dsdn_part_of(r->reward, pot->missed, pot->draws)));
-    dsdn_pot_credit(s, pot->node, &r->reward, dsdn_part_of(r->reward, voided, pot->draws));
+    dsdn_pot_credit(s, pot->node, &r->reward, dsdn_part_of(r->reward, voided, pot->draws), DSDN_MOVE_refund);
     uint64_t repaid = pot->fine < r->reward ? pot->fine : r->reward;
     pot->fine -= repaid;
     forfeit(s, pot, r, repaid);
@@ -174,7 +172,7 @@ void dsdn_pot_close(struct dsdn_state *s, struct dsdn_row_pot *pot)
 void dsdn_pot_expired(struct dsdn_state *s, struct dsdn_row_receipt *r)
 {
     uint32_t row = dsdn_pot_find(s, r->node);
-    dsdn_pot_credit(s, r->node, &r->reward, r->reward);
+    dsdn_pot_credit(s, r->node, &r->reward, r->reward, DSDN_MOVE_refund);
     if (row == DSDN_NO_ROW || !dsdn_equal32(dsdn_pot_at(s, row)->receipt, r->receipt)) return;
     /* Nobody signed it, so the next receipt covers its period too. */
     struct dsdn_row_pot *pot = dsdn_pot_edit(s, row);

@@ -44,8 +44,7 @@ void dsdn_receipt_make(struct dsdn_context *c, const struct dsdn_receipt_place *
     r->market = made->market;
     r->made_ms = c->time_ms;
     r->made_outage_ms = dsdn_head(c->state)->outage_ms;
-    r->reward = made->reward;
-    *promise -= made->reward;
+    dsdn_units_pass(c->state, promise, &r->reward, made->reward, DSDN_MOVE_receipt);
     r->end_ms = place->end_ms;
     dsdn_deadline_put(c, &place->end);
 }
@@ -58,7 +57,7 @@ void dsdn_receipt_give_back(struct dsdn_context *c, uint32_t receipt)
     else if (r->kind == DSDN_RECEIPT_STORAGE)
         dsdn_rent_return(c, r->payer, &r->reward);
     else
-        dsdn_units_free(c->state, &r->reward, r->payer, r->reward);
+        dsdn_units_free(c->state, &r->reward, r->payer, r->reward, DSDN_MOVE_refund);
     dsdn_receipt_erase(c->state, receipt);
 }
 

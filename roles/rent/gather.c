@@ -1,4 +1,5 @@
 /* gather.c: moves what holdings have earned from their leases to the nodes' pots (protocol 3.0.0). */
+#include "roles/chain/effects.h"
 #include "roles/receipts/effects.h"
 #include "roles/rent/effects.h"
 #include "roles/rent/rent.h"
@@ -40,8 +41,7 @@ static void gather(struct dsdn_context *c, struct dsdn_row_lease *lease, uint32_
     if (ends || insolvent(lease)) taken = used;
     dsdn_rent_use(holding, used - taken);
     dsdn_lease_take(lease, taken);
-    lease->funds -= units;
-    *promise = dsdn_capped_add(*promise, units);
+    dsdn_units_pass(c->state, &lease->funds, promise, units, DSDN_MOVE_rent);
     holding->paid_ms = c->time_ms;
     if (!ends) return;
     lease->holdings -= lease->holdings != 0;
@@ -63,5 +63,5 @@ void dsdn_holding_expire(struct dsdn_context *c, struct dsdn_row_lease *lease, u
     uint64_t units = 0;
     memcpy(node, dsdn_holding_at(c->state, held)->node, 32);
     gather(c, lease, held, true, &units);
-    dsdn_pot_credit(c->state, node, &units, units);
+    dsdn_pot_credit(c->state, node, &units, units, DSDN_MOVE_rent);
 }

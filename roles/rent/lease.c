@@ -36,7 +36,7 @@ dsdn_outcome dsdn_reduce_rent_paid(struct dsdn_context *c, const struct dsdn_ev_
     dsdn_lease_settle(s, lease, c->time_ms);
     if (dsdn_rule(c, payment_restarts_lease)) lease->over = 0;
     dsdn_lease_settle(s, lease, c->time_ms); /* from now on it has a price */
-    dsdn_units_hold(s, c->author, &lease->funds, e->amount.units);
+    dsdn_units_hold(s, c->author, &lease->funds, e->amount.units, DSDN_MOVE_rent_prepayment);
     dsdn_lease_wake(c, row);
     return DSDN_RESULT(OK);
 }
@@ -57,7 +57,7 @@ dsdn_outcome dsdn_reduce_rent_withdrawn(struct dsdn_context *c, const struct dsd
     *lease = now;
     const uint8_t *payee = dsdn_lease_sponsored(lease) ? lease->payer : c->author;
     if (dsdn_account_find(s, payee) == DSDN_NO_ROW) dsdn_account_insert(s, payee); /* others paid for him */
-    dsdn_units_free(s, &lease->funds, payee, e->amount.units);
+    dsdn_units_free(s, &lease->funds, payee, e->amount.units, DSDN_MOVE_refund);
     if (dsdn_rule(c, lease_is_reviewed_when_due)) dsdn_lease_schedule(c, row);
     return DSDN_RESULT(OK);
 }
@@ -66,12 +66,11 @@ void dsdn_rent_return(struct dsdn_context *c, const uint8_t owner[32], uint64_t 
 {
     uint32_t row = dsdn_lease_find(c->state, owner);
     if (row == DSDN_NO_ROW) { /* a checkpoint made the receipt up: leases stay */
-        dsdn_units_free(c->state, promise, owner, *promise);
+        dsdn_units_free(c->state, promise, owner, *promise, DSDN_MOVE_refund);
         return;
     }
     struct dsdn_row_lease *lease = dsdn_lease_edit(c->state, row);
-    lease->funds = dsdn_capped_add(lease->funds, *promise);
-    *promise = 0;
+    dsdn_units_pass(c->state, promise, &lease->funds, *promise, DSDN_MOVE_refund);
     dsdn_lease_wake(c, row);
 }
 

@@ -166,10 +166,13 @@ static void lock(struct dsdn_context *c, uint32_t object, uint64_t until_ms, uin
     uint32_t own = dsdn_lease_find(s, o->owner), row = dsdn_lease_find(s, key);
     if (row == DSDN_NO_ROW) row = dsdn_lease_insert(s, key);
     struct dsdn_row_lease *fixed = edit_settled(c, row);
+    uint64_t prepaid = 0; /* anybody can have paid rent to this key, and in the books that changes its owner now */
+    dsdn_units_pass(s, &fixed->funds, &prepaid, fixed->funds, DSDN_MOVE_rent_prepayment);
     memcpy(fixed->fixed_for, o->owner, 32);
+    dsdn_units_pass(s, &prepaid, &fixed->funds, prepaid, DSDN_MOVE_rent_prepayment);
     fixed->over = 0;
     fixed->price = dsdn_storage_price(s);
-    dsdn_units_hold(s, o->owner, &fixed->funds, rent);
+    dsdn_units_hold(s, o->owner, &fixed->funds, rent, DSDN_MOVE_rent_prepayment);
     if (!o->locked_ms) {
         struct dsdn_row_lease *from = edit_settled(c, own);
         move_object(c, object, from, fixed);
@@ -214,10 +217,9 @@ static bool prepare_holdings(struct dsdn_context *c, uint32_t object, struct dsd
     return true;
 }
 
-static void return_funds(struct dsdn_row_lease *fixed, struct dsdn_row_lease *own, uint64_t units)
+static void return_funds(struct dsdn_state *s, struct dsdn_row_lease *fixed, struct dsdn_row_lease *own, uint64_t units)
 {
-    fixed->funds -= units;
-    own->funds = dsdn_capped_add(own->funds, units);
+    dsdn_units_pass(s, &fixed->funds, &own->funds, units, DSDN_MOVE_refund);
 }
 
 void dsdn_fire_retention_end(struct dsdn_context *c, const uint8_t subject[72])
@@ -236,7 +238,7 @@ void dsdn_fire_retention_end(struct dsdn_context *c, const uint8_t subject[72])
     }
     move_object(c, object, fixed, own);
     own->locked = dsdn_capped_sub(own->locked, o->declared_bytes);
-    return_funds(fixed, own, dsdn_rent_units(dsdn_lease_left(fixed), false));
+    return_funds(s, fixed, own, dsdn_rent_units(dsdn_lease_left(fixed), false));
     fixed->over = 1;
     fixed->price = fixed->notice_ms = 0;
     o->locked_ms = 0;
@@ -251,7 +253,7 @@ bool dsdn_fixed_lease_erase(struct dsdn_context *c, uint32_t row)
     if (!dsdn_lease_fixed(fixed) || !fixed->over || fixed->holdings) return false;
     uint32_t own = dsdn_lease_find(s, fixed->fixed_for);
     if (own == DSDN_NO_ROW || own == row) return false; /* only in an unverified checkpoint */
-    return_funds(fixed, dsdn_lease_edit(s, own), fixed->funds);
+    return_funds(s, fixed, dsdn_lease_edit(s, own), fixed->funds);
     dsdn_lease_erase(s, row);
     dsdn_lease_schedule(c, own);
     return true;

@@ -50,7 +50,7 @@ static uint64_t take_rent(struct dsdn_context *c, struct dsdn_row_lease *lease, 
                           uint64_t needed)
 {
     uint64_t available = dsdn_payer_available(c->state, account, c->time_ms);
-    if (available) dsdn_units_hold(c->state, account, &lease->funds, needed < available ? needed : available);
+    if (available) dsdn_units_hold(c->state, account, &lease->funds, needed < available ? needed : available, DSDN_MOVE_rent_prepayment);
     return dsdn_capped_sub(needed, available);
 }
 
@@ -78,7 +78,7 @@ static bool may_set(const struct dsdn_context *c, const struct dsdn_row_lease *l
 static void refund_payer(struct dsdn_state *s, struct dsdn_row_lease *lease)
 {
     dsdn_lease_reprice(s, lease);
-    dsdn_units_free(s, &lease->funds, lease->payer, dsdn_lease_spare(s, lease));
+    dsdn_units_free(s, &lease->funds, lease->payer, dsdn_lease_spare(s, lease), DSDN_MOVE_refund);
 }
 
 /* Never later than it was due, or an owner could put off the end of its lease for ever. */
@@ -135,7 +135,7 @@ dsdn_outcome dsdn_reduce_funds_drawn(struct dsdn_context *c, const struct dsdn_e
     if (period_is_over(lease, c->time_ms)) begin_period(lease, c->time_ms);
     lease->drawn += e->amount.units;
     if (dsdn_account_find(s, c->author) == DSDN_NO_ROW) dsdn_account_insert(s, c->author);
-    dsdn_units_hold(s, lease->payer, &moving, e->amount.units);
-    dsdn_units_free(s, &moving, c->author, moving);
+    dsdn_units_hold(s, lease->payer, &moving, e->amount.units, DSDN_MOVE_sponsorship);
+    dsdn_units_free(s, &moving, c->author, moving, DSDN_MOVE_sponsorship);
     return DSDN_RESULT(OK);
 }

@@ -49,12 +49,12 @@ static struct dsdn_row_lease *owners_lease(struct dsdn_state *s, uint32_t object
 
 static void take_deposit(struct dsdn_state *s, struct dsdn_row_lease *lease, uint64_t deposit)
 {
-    if (deposit) dsdn_units_hold(s, lease->owner, &lease->deposits, deposit);
+    if (deposit) dsdn_units_hold(s, lease->owner, &lease->deposits, deposit, DSDN_MOVE_row_deposit);
 }
 
 static void return_deposit(struct dsdn_state *s, struct dsdn_row_lease *lease, uint64_t deposit)
 {
-    if (deposit) dsdn_units_free(s, &lease->deposits, lease->owner, deposit);
+    if (deposit) dsdn_units_free(s, &lease->deposits, lease->owner, deposit, DSDN_MOVE_refund);
 }
 
 void dsdn_object_row_added(struct dsdn_state *s, uint32_t object, uint64_t deposit)

@@ -122,7 +122,7 @@ dsdn_outcome dsdn_reduce_workload_submitted(struct dsdn_context *c, const struct
     struct dsdn_row_workload *w = dsdn_workload_edit_indexed(s, dsdn_workload_insert(s, key));
     memcpy(w->submitter, c->author, 32);
     workload_write(w, e);
-    dsdn_units_hold(s, c->author, &w->escrow, e->max_fee.units);
+    dsdn_units_hold(s, c->author, &w->escrow, e->max_fee.units, DSDN_MOVE_escrow);
     dsdn_work_ends_later(c, w);
     if (dsdn_work_drawn(s, w) || w->pricing == DSDN_PRICING_AUCTION) w->submitted_ms = c->time_ms;
     dsdn_auction_submitted(c, w);
@@ -190,8 +190,8 @@ static void in_vain(struct dsdn_context *c, struct dsdn_row_workload *w, enum ds
     struct dsdn_state *s = c->state;
     dsdn_auction_end(c, w);
     uint64_t worth = w->kind == DSDN_WORK_WASM || w->kind == DSDN_WORK_MATRIX ? 0 : dsdn_work_worth(s, w);
-    dsdn_units_forfeit(s, &w->escrow, dsdn_part_of(worth < w->escrow ? worth : w->escrow, w->tries, DSDN_WORK_TRIES));
-    dsdn_units_free(s, &w->escrow, w->submitter, w->escrow);
+    dsdn_units_forfeit(s, &w->escrow, dsdn_part_of(worth < w->escrow ? worth : w->escrow, w->tries, DSDN_WORK_TRIES), DSDN_MOVE_forfeit);
+    dsdn_units_free(s, &w->escrow, w->submitter, w->escrow, DSDN_MOVE_refund);
     w->state = (uint8_t)state;
 }
 
@@ -283,7 +283,7 @@ bool dsdn_work_depends_on(const struct dsdn_state *s, const struct dsdn_row_work
 void dsdn_work_refund_surplus(struct dsdn_state *s, struct dsdn_row_workload *w)
 {
     uint64_t owed = dsdn_capped_add(dsdn_model_royalty(s, w->model), dsdn_zero32(w->receipt) ? w->price : 0);
-    dsdn_units_free(s, &w->escrow, w->submitter, dsdn_capped_sub(w->escrow, owed));
+    dsdn_units_free(s, &w->escrow, w->submitter, dsdn_capped_sub(w->escrow, owed), DSDN_MOVE_refund);
 }
 
 void dsdn_work_final(struct dsdn_context *c, const uint8_t workload[32])
@@ -317,7 +317,7 @@ void dsdn_work_void(struct dsdn_context *c, const uint8_t workload[32])
     if (w->state == DSDN_WORK_DONE) dsdn_auction_defaulted(c, w, DSDN_BLAME_WINNER);
     dsdn_auction_end(c, w);
     w->state = DSDN_WORK_FAILED;
-    dsdn_units_free(s, &w->escrow, w->submitter, w->escrow);
+    dsdn_units_free(s, &w->escrow, w->submitter, w->escrow, DSDN_MOVE_refund);
 }
 
 /* Opens the auction of a void result again.  Not for WebAssembly, whose other disputes may go on. */
@@ -329,7 +329,7 @@ static bool auction_again(struct dsdn_context *c, uint32_t row, enum dsdn_blame 
     struct dsdn_row_workload *w = dsdn_workload_edit(s, row);
     uint64_t balance = dsdn_chain_balance(s, w->submitter);
     dsdn_receipt_cancel(c, w->receipt);
-    dsdn_units_hold(s, w->submitter, &w->escrow, dsdn_chain_balance(s, w->submitter) - balance);
+    dsdn_units_hold(s, w->submitter, &w->escrow, dsdn_chain_balance(s, w->submitter) - balance, DSDN_MOVE_escrow);
     memset(w->receipt, 0, 32);
     dsdn_auction_defaulted(c, w, blame);
     w->state = DSDN_WORK_QUEUED;
@@ -403,7 +403,7 @@ void dsdn_fire_workload_end(struct dsdn_context *c, const uint8_t subject[72])
     dsdn_work_not_due(c, w);
     if (w->state != DSDN_WORK_DONE) in_vain(c, w, DSDN_WORK_FAILED);
     dsdn_auction_end(c, w);
-    dsdn_units_free(s, &w->escrow, w->submitter, w->escrow);
+    dsdn_units_free(s, &w->escrow, w->submitter, w->escrow, DSDN_MOVE_refund);
     if (w->kind == DSDN_WORK_MATRIX) dsdn_matrix_forget(c, subject);
     dsdn_workload_erase(s, row);
     if (execution != DSDN_NO_ROW) dsdn_execution_erase(s, execution);

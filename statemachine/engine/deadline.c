@@ -220,6 +220,7 @@ void dsdn_deadlines_drain(struct dsdn_engine *e, struct dsdn_context *c, const s
             dsdn_sys_deadline_erase(s, row);
             for (const struct dsdn_deadline_kind *k = e->catalogue->deadlines; k && k->name; k++)
                 if (k->kind == number) k->fire(c, fired.subject);
+            dsdn_moved_by(s, DSDN_CAUSE_DEADLINE, number);
             dsdn_state_settle(s);
             dsdn_engine_tell(e, DSDN_STEP_DEADLINE, number, (const uint8_t *)&fired);
         }

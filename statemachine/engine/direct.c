@@ -243,6 +243,7 @@ void dsdn_direct_charge(struct dsdn_engine *e, const struct dsdn_prepared *p, ui
         if (nothing || !fee || !e->catalogue->charge) continue;
         uint64_t units = spendable(e, b->author, time_ms);
         e->catalogue->charge(&e->state, b->author, fee < units ? fee : units);
+        dsdn_moved_by(&e->state, DSDN_CAUSE_TRANSACTION, i);
     }
 }
 

@@ -64,6 +64,7 @@ void dsdn_engine_free(struct dsdn_engine *e)
     dsdn_state_free(&e->state);
     dsdn_key_cache_free(e->keys);
     free(e->transcript);
+    free(e->movements.list);
     free(e);
 }
 
@@ -267,6 +268,7 @@ static void run_ops(struct run *r, const struct dsdn_prepared_bundle *b, uint32_
             c->op = op;
             outcome = reducers[op->event].apply(c, op->payload, op->len, op->version);
             if (s->settling) dsdn_state_settle_event(s);
+            dsdn_moved_by(s, DSDN_CAUSE_EVENT, i);
         }
         r->p->outcomes[i] = outcome;
         if (DSDN_OUTCOME_NUMBER(outcome) == DSDN_OUTCOME_OK) r->ok++;
@@ -342,6 +344,7 @@ static void run_bundle(struct run *r, const struct dsdn_prepared_bundle *b)
     if (b->bundle.kind != DSDN_BUNDLE_AUTHORITY) {
         c->author = b->bundle.author;
         fixed = admit(r, &b->bundle, ops, &exempt);
+        dsdn_moved_by(c->state, DSDN_CAUSE_TRANSACTION, (uint32_t)(b - r->p->bundles));
     } else if (dsdn_v3(c) && r->p->batch.header.committee_epoch != dsdn_head(c->state)->authority_epoch &&
                !r->e->catalogue->certified) {
         fixed = DSDN_OUTCOME_NOT_AUTHORISED; /* dismissed earlier in this batch: it must not appoint its successor */
@@ -349,6 +352,7 @@ static void run_bundle(struct run *r, const struct dsdn_prepared_bundle *b)
     if (r->e->observer) run_observed(r, b, fixed);
     else run_ops(r, b, b->first_op, b->first_op + b->op_cnt, fixed);
     if (r->fees) r->fees->account(c, &b->bundle, ops, r->p->outcomes + b->first_op, exempt);
+    dsdn_moved_by(c->state, DSDN_CAUSE_TRANSACTION, (uint32_t)(b - r->p->bundles));
 }
 
 static void count_outcome(struct dsdn_state *s, dsdn_outcome outcome, uint64_t cnt)
@@ -437,6 +441,7 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
     int rc = reserve(e, p, &tick, budget, error);
     if (rc) return dsdn_error_in(error, h->sequence), rc;
     if (s->changes) dsdn_changes_forget(s);
+    if (s->movements) e->movements = (struct dsdn_movements){.list = e->movements.list, .cap = e->movements.cap};
     read_ahead(e, p);
     for (uint32_t k = 0; k < AHEAD_SLOTS && k < p->op_cnt; k++) prefetch_slots(s, &p->ops[k]);
 
@@ -458,6 +463,7 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
     for (const struct dsdn_migration *m = e->catalogue->migrations; m && m->to; m++)
         if (migrates(m, version_before, r.context.version)) {
             m->run(&r.context);
+            dsdn_moved_by(s, DSDN_CAUSE_MIGRATION, 0);
             dsdn_state_settle(s);
         }
     dsdn_engine_tell(e, DSDN_STEP_SCHEDULE, 0, NULL);

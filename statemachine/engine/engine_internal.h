@@ -4,6 +4,7 @@
 
 #include "statemachine/engine.h"
 #include "statemachine/engine/excerpt.h"
+#include "statemachine/movements.h"
 #include "statemachine/partial.h"
 
 /* The most rows that one deadline can add to a table. */
@@ -42,7 +43,16 @@ struct dsdn_engine {
     dsdn_miss_observer *missed;
     void *missed_self;
     const struct dsdn_bundle_place *places; /* NULL unless the batch is abridged */
+    struct dsdn_movements movements;        /* empty unless the state points here */
 };
+
+void dsdn_movements_attribute(struct dsdn_movements *m, enum dsdn_cause cause, uint32_t number);
+
+/* Names the cause of the movements since the last call. */
+static inline void dsdn_moved_by(const struct dsdn_state *s, enum dsdn_cause cause, uint32_t number)
+{
+    if (s->movements) dsdn_movements_attribute(s->movements, cause, number);
+}
 
 /* dsdn_engine_tell tells the observer, if there is one. */
 static inline void dsdn_engine_tell(const struct dsdn_engine *e, enum dsdn_step_kind kind, uint32_t number,

@@ -109,7 +109,7 @@ static void step(struct run *r)
     } else {
         r->slashes[validator - V0]++;
         slash(c, validator, below(r, 20) ? below(r, 1000) : 10000);
-        dsdn_units_award(chain_state(c), key_bytes(c, person), chain_supply(c)->treasury); /* keeps the users in funds */
+        dsdn_units_award(chain_state(c), key_bytes(c, person), chain_supply(c)->treasury, DSDN_MOVE_grant); /* keeps the users in funds */
     }
 }
 

@@ -83,7 +83,7 @@ static uint64_t burnt_in_a_year(int64_t phase, int64_t mode, uint64_t volume)
     chain_set(&chain, "tariff_mode", mode);
     money_windows(&chain, 1, 0);
     for (int day = 0; day < 365; day++) {
-        dsdn_chain_charge(chain_state(&chain), key_bytes(&chain, WHALE), volume / 3650);
+        dsdn_chain_charge(chain_state(&chain), key_bytes(&chain, WHALE), volume / 3650, DSDN_MOVE_transfer_fee);
         dsdn_service_paid(chain_state(&chain), key_bytes(&chain, NODE_0), volume / 365, 0);
         money_windows(&chain, 1, 0);
     }
@@ -111,7 +111,7 @@ static void skipped_days_burn_once_and_the_floor_stays(void **unused)
     begin(MONEY_DAY_MS);
     chain_set(&chain, "burn_phase", 1);
     chain_set(&chain, "tariff_mode", 2);
-    dsdn_chain_charge(chain_state(&chain), key_bytes(&chain, WHALE), 35 * MILLION);
+    dsdn_chain_charge(chain_state(&chain), key_bytes(&chain, WHALE), 35 * MILLION, DSDN_MOVE_transfer_fee);
     money_windows(&chain, 1, 0);
     chain_at(&chain, chain.time_ms + 100 * MONEY_DAY_MS);
     money_windows(&chain, 1, 0);

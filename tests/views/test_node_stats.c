@@ -46,7 +46,7 @@ static uint32_t pay_receipt(int node, uint8_t kind, uint8_t market, uint64_t rew
     r->market = market;
     r->state = DSDN_RECEIPT_READY;
     memcpy(r->node, key_bytes(&chain, node), 32);
-    dsdn_units_hold(s, key_bytes(&chain, WHALE), &r->reward, reward);
+    dsdn_units_hold(s, key_bytes(&chain, WHALE), &r->reward, reward, DSDN_MOVE_receipt);
     dsdn_state_settle(s);
     gives(OK, receipt_claim(&chain, node, row, NULL));
     gives(NO(RECEIPT_CLAIMED), receipt_claim(&chain, node, row, NULL));
