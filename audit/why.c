@@ -11,6 +11,7 @@
 #include "views/why_money.h"
 #include "roles/dsdn.h"
 #include "audit/refusal.h"
+#include "statemachine/movements.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -23,6 +24,7 @@ struct change {
     uint32_t number;
     uint8_t key[dsdn_sys_KEY_LEN_deadline]; /* of a deadline */
     bool present;
+    bool fee; /* a transaction paid one in this step */
     size_t at, len; /* the value from then on, in `values` */
     size_t words, words_len; /* what that means, in `words` */
 };
@@ -55,6 +57,7 @@ struct why {
     bool about_money; /* that story also explains amounts, from the rest of the state */
     struct dsdn_text before; /* the row as the story left it, as JSON; empty: none */
     struct why_money money;
+    size_t moved; /* movements of the batch in earlier steps */
     struct dsdn_text words;
     uint64_t seen;  /* events */
 };
@@ -106,11 +109,18 @@ static void stepped(void *self, const struct dsdn_state *s, const struct dsdn_st
     uint8_t value[DSDN_VALUE_MAX];
     uint32_t len;
     bool present;
+    const struct dsdn_movement *movements = NULL;
+    size_t first = step->kind == DSDN_STEP_SCHEDULE ? 0 : w->moved;
+    if (w->about_money && dsdn_engine_movements(w->session.engine, &movements, &w->moved, NULL)) w->no_memory = true;
     look(w, s, value, &len, &present);
     if (!take_value(w, present, value, len)) return;
     if (!remember(w, step)) {
         w->no_memory = true;
     } else if (w->about_money) {
+        for (size_t i = first; i < w->moved; i++) {
+            w->changes[w->change_cnt - 1].fee |= movements[i].cause == DSDN_CAUSE_TRANSACTION;
+            why_money_moved(w->table, w->key, &movements[i], &w->words);
+        }
         why_money_step(&w->money, s, w->table, w->key, step, &w->words);
         w->changes[w->change_cnt - 1].words_len = w->words.len - w->changes[w->change_cnt - 1].words;
     }
@@ -220,7 +230,11 @@ static void tell_what(const struct why *w, struct dsdn_text *t, const struct dsd
     }
     story_time(t, w->input.catalogue, p->batch.header.time_ms);
     dsdn_text_format(t, "  %llu", (unsigned long long)p->batch.header.sequence);
-    if (c->kind == DSDN_STEP_NONCE)
+    if (c->kind == DSDN_STEP_SCHEDULE && c->fee && (w->table == dsdn_TABLE_account || w->table == dsdn_TABLE_supply))
+        dsdn_text_format(t, "  forced-inclusion fees were charged");
+    else if (c->kind == DSDN_STEP_NONCE && w->table != dsdn_sys_TABLE_nonce)
+        dsdn_text_format(t, ".%u  %s", c->number, c->fee ? "the transaction's gas fee was charged" : "gas was accounted for");
+    else if (c->kind == DSDN_STEP_NONCE)
         dsdn_text_format(t, ".%u  the transaction's nonce %llu was recorded", c->number,
                          (unsigned long long)p->bundles[c->number].bundle.nonce);
     else if (c->kind == DSDN_STEP_DEADLINE)
@@ -257,8 +271,9 @@ static void tell_source(const struct why *w, struct dsdn_text *t, const struct d
     char hex[65];
     uint32_t bundle, index;
     bool event = c && c->kind == DSDN_STEP_EVENT, deadline = c && c->kind == DSDN_STEP_DEADLINE;
-    if (!p || (!event && !deadline) || !w->about_money) return;
+    if (!p || !w->about_money || (!event && !deadline && w->table != dsdn_TABLE_account)) return;
     if (c->words_len) dsdn_text_put(t, w->words.bytes + c->words, c->words_len);
+    if (w->table == dsdn_TABLE_account) return;
     const struct dsdn_op *op = event ? &p->ops[c->number] : NULL;
     if ((deadline || op->event == dsdn_EVENT_claim_submitted) && w->table == dsdn_TABLE_earning) {
         const uint8_t *receipt = event ? op->payload : c->key + SUBJECT_AT;
@@ -412,6 +427,7 @@ static void watch(struct why *w)
     w->hash = dsdn_key_hash(&s->hash_key, w->key, s->tables[w->table].desc->key_len);
     look(w, s, w->value, &w->value_len, &w->present);
     if (w->about_money) {
+        dsdn_engine_record_movements(w->session.engine);
         /* A trimmed log can start with the row, and the first change is told relative to that. */
         why_money_step(&w->money, s, w->table, w->key, &(struct dsdn_step){.kind = DSDN_STEP_HEAD}, &w->words);
         dsdn_text_clear(&w->words);

@@ -36,7 +36,7 @@ foreach(name breach conduct_text findings more options place progress prove repl
              verdict/audited verdict/claims verdict/conduct verdict/invariants verdict/verdict verdict/words)
   list(APPEND sources audit/${name}.c)
 endforeach()
-foreach(name catalogues event names picture recovery)
+foreach(name catalogues event flows names picture recovery)
   list(APPEND sources views/${name}.c)
 endforeach()
 list(APPEND sources log/store/signer_lock.c sinks/files/format.c)
@@ -48,14 +48,14 @@ set(flags -std=gnu11 -I${CMAKE_CURRENT_SOURCE_DIR}/include -I${root} -include ${
 foreach(source ${sources})
   string(REGEX REPLACE "/" "-" object ${source}.o)
   set(own -Os)
-  if(source MATCHES "^statemachine/(engine/(apply_genesis|direct|proof|replay|workers)|state/row_json)\\.c$")
+  if(source MATCHES "^statemachine/(engine/(apply_genesis|direct|movements|proof|replay|workers)|state/row_json)\\.c$")
     set(own -Oz) # these run once for a log or a batch, or not at all
   elseif(source MATCHES "^(log/(ed25519/sign|hash/self_test|codec/(json|typed))|roles/events)\\.c$")
     set(own -Oz) # a replay spends little time in these
   elseif(source MATCHES "^(log/(hash|ed25519|codec/batch)|statemachine|verifier)")
     set(own -O2)
   elseif(source MATCHES "^(audit|views|roles/(attestation|blocklist|book|committee|delegation|economy|fallback|governance|market|matrix))/"
-         OR source MATCHES "^(log/(codec/genesis|schnorr/dkg)|roles/(disputes|game|neutral|rent/(lock|payer)|system|wasm))")
+         OR source MATCHES "^(log/(codec/genesis|schnorr/dkg)|roles/(chain/books|disputes|game|neutral|rent/(lock|payer)|system|wasm))")
     set(own -Oz) # few events of a log reach these
   endif()
   if(source STREQUAL "verifier/simd.c")

@@ -2,6 +2,7 @@
 
 #include "views/catalogues.h"
 #include "views/event.h"
+#include "views/flows.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,6 +32,8 @@ struct picture {
     size_t refusal_cnt, refusal_cap;
     const struct dsdn_table_desc *tables[DSDN_STATE_TABLES_MAX];
     uint32_t table_cnt;
+    bool has_tokens;
+    struct flows *flows;
 };
 
 struct picture *picture_new(void)
@@ -42,6 +45,7 @@ struct picture *picture_new(void)
 
 void picture_clear(struct picture *p)
 {
+    flows_free(p->flows);
     free(p->refusals);
     memset(p, 0, sizeof *p);
     p->width = 1;
@@ -50,6 +54,7 @@ void picture_clear(struct picture *p)
 void picture_free(struct picture *p)
 {
     if (!p) return;
+    flows_free(p->flows);
     free(p->refusals);
     free(p);
 }
@@ -117,12 +122,20 @@ static int refused(struct picture *p, const struct dsdn_prepared *batch, uint32_
     return DSDN_OK;
 }
 
+void picture_begin(struct picture *p, struct dsdn_engine *e)
+{
+    flows_free(p->flows);
+    p->has_tokens = catalogue_has(dsdn_engine_catalogue(e), CATALOGUE_MONEY);
+    p->flows = p->has_tokens ? flows_begin(e) : NULL;
+}
+
 int picture_batch(struct picture *p, const struct dsdn_engine *e, const struct dsdn_prepared *batch,
                   size_t len, struct dsdn_error *error)
 {
     const struct dsdn_state *s = dsdn_engine_state(e);
     const struct dsdn_header *h = &batch->batch.header;
     int rc = DSDN_OK;
+    if (p->has_tokens) rc = p->flows ? flows_batch(p->flows, e, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     if (!p->span_cnt || p->spans[p->span_cnt - 1].batches == p->width) {
         if (p->span_cnt == PICTURE_SPANS) halve(p);
         p->spans[p->span_cnt++] = (struct span){.first = h->sequence, .from_ms = h->time_ms};
@@ -309,6 +322,7 @@ void picture_members(const struct picture *p, struct dsdn_text *t, const struct 
     if (catalogue_time_unit(catalogue)) dsdn_text_member_string(t, "time_unit", catalogue_time_unit(catalogue));
     put_spans(p, t);
     put_tables(p, t);
+    if (p->flows) flows_member(p->flows, t);
     if (!list || !groups) t->failed = DSDN_E_NO_MEMORY;
     for (size_t i = 0; list && i < p->refusal_cap; i++)
         if (p->refusals[i].outcome) list[cnt++] = p->refusals[i];

@@ -17,11 +17,14 @@ void picture_free(struct picture *p);
 /* picture_clear makes it empty again. */
 void picture_clear(struct picture *p);
 
+/* picture_begin comes before the first batch, if the picture is to show where the tokens went. */
+void picture_begin(struct picture *p, struct dsdn_engine *e);
+
 /* picture_batch adds an applied batch.  NO_MEMORY. */
 int picture_batch(struct picture *p, const struct dsdn_engine *e, const struct dsdn_prepared *batch,
                   size_t len, struct dsdn_error *error);
 
-/* picture_members writes it as members of the object that is open: spans, tables, refusals, authors. */
+/* picture_members writes it as members of the object that is open: spans, tables, refusals, authors, tokens. */
 void picture_members(const struct picture *p, struct dsdn_text *t, const struct dsdn_catalogue *catalogue);
 
 /* page_write writes the page that shows a report (report_page.html) with its data, the JSON of one object, in it. */

@@ -1,8 +1,10 @@
 #include "views/why_money.h"
 
+#include "roles/chain/books.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/receipts/queries.h"
+#include "views/movements.h"
 #include "views/tokens.h"
 
 static void put(const struct money_story *m, struct dsdn_text *t)
@@ -18,7 +20,21 @@ static uint64_t due_of(const struct dsdn_step *step)
 
 bool why_money_covers(uint32_t table)
 {
-    return table == dsdn_TABLE_receipt || table == dsdn_TABLE_earning || table == dsdn_TABLE_lease || table == dsdn_TABLE_supply;
+    return table == dsdn_TABLE_account || table == dsdn_TABLE_receipt || table == dsdn_TABLE_earning || table == dsdn_TABLE_lease ||
+           table == dsdn_TABLE_supply;
+}
+
+void why_money_moved(uint32_t table, const uint8_t *key, const struct dsdn_movement *m, struct dsdn_text *t)
+{
+    char tokens[CLI_TOKENS_LEN];
+    struct dsdn_holder account = {.kind = &dsdn_books_account};
+    if (table != dsdn_TABLE_account) return;
+    memcpy(account.owner, key, 32);
+    bool paid = dsdn_holder_equal(&m->from, &account);
+    if (!paid && !dsdn_holder_equal(&m->to, &account)) return;
+    dsdn_text_format(t, "    %s: %s tokens %s ", m->reason, cli_tokens_text(m->amount, tokens), paid ? "to" : "from");
+    holder_words(t, paid ? &m->to : &m->from);
+    dsdn_text_put(t, "\n", 1);
 }
 
 void why_money_step(struct why_money *w, const struct dsdn_state *s, uint32_t table, const uint8_t *key,

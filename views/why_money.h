@@ -31,4 +31,8 @@ bool why_money_refused(uint32_t table, const uint8_t *key, const struct dsdn_pre
 /* why_money_now writes how the row stands at the end, and what comes next. */
 void why_money_now(const struct dsdn_state *s, uint32_t table, const uint8_t *key, struct dsdn_text *t);
 
+/* why_money_moved gives the reason, amount and counterparty of a movement, if the row is an account that it touches. */
+struct dsdn_movement;
+void why_money_moved(uint32_t table, const uint8_t *key, const struct dsdn_movement *m, struct dsdn_text *t);
+
 #endif

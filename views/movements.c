@@ -1,0 +1,95 @@
+#include "views/movements.h"
+
+#include "views/cells.h"
+#include "views/tokens.h"
+
+struct movement_place movement_start(const struct dsdn_state *s)
+{
+    return (struct movement_place){"start", MOVEMENT_NONE, MOVEMENT_NONE, MOVEMENT_NONE,
+                                   dsdn_head(s)->time_ms};
+}
+
+struct movement_place movement_place(const struct dsdn_prepared *batch, const struct dsdn_movement *m)
+{
+    const struct dsdn_header *header = &batch->batch.header;
+    struct movement_place place = {"migration", (int64_t)header->sequence, MOVEMENT_NONE, MOVEMENT_NONE,
+                                   header->time_ms};
+    if (m->cause == DSDN_CAUSE_TRANSACTION) {
+        place.cause = "transaction";
+        place.bundle = m->number;
+    } else if (m->cause == DSDN_CAUSE_EVENT) {
+        uint32_t bundle, event;
+        dsdn_prepared_position(batch, m->number, &bundle, &event);
+        place.cause = batch->catalogue->events->events[batch->ops[m->number].event].name;
+        place.bundle = bundle;
+        place.event = event;
+    } else if (m->cause == DSDN_CAUSE_DEADLINE) {
+        for (const struct dsdn_deadline_kind *kind = batch->catalogue->deadlines; kind->name; kind++)
+            if (kind->kind == m->number) place.cause = kind->name;
+    }
+    return place;
+}
+
+/* NULL for zero bytes. */
+static const char *key_text(const uint8_t key[32], bool numbered, char out[65])
+{
+    if (dsdn_zero32(key)) return NULL;
+    if (numbered)
+        (void)snprintf(out, 65, "%llu", (unsigned long long)dsdn_load64_be(key));
+    else
+        dsdn_hex_encode(key, 32, out);
+    return out;
+}
+
+void holder_words(struct dsdn_text *text, const struct dsdn_holder *holder)
+{
+    char key[65];
+    dsdn_text_format(text, "%s", holder->kind->name);
+    if (key_text(holder->owner, false, key))
+        dsdn_text_format(text, "%s %s", strcmp(holder->kind->name, "account") != 0 ? " of" : "", key);
+    if (key_text(holder->subject, holder->kind->numbered, key)) dsdn_text_format(text, " (%s)", key);
+}
+
+void holder_cells(struct dsdn_text *text, const struct dsdn_holder *holder,
+                  struct dsdn_cell cells[HOLDER_CELLS])
+{
+    char key[65];
+    cells[0] = cell_of_text(text, holder->kind->name);
+    cells[1] = cell_of_text(text, key_text(holder->owner, false, key));
+    cells[2] = cell_of_text(text, key_text(holder->subject, holder->kind->numbered, key));
+}
+
+void place_cells(struct dsdn_text *text, const struct movement_place *place, struct dsdn_cell cells[4])
+{
+    const int64_t numbers[] = {place->sequence, place->bundle, place->event};
+    for (int i = 0; i < 3; i++)
+        cells[i] = numbers[i] == MOVEMENT_NONE ? (struct dsdn_cell){.kind = DSDN_CELL_NULL}
+                                               : cell_of_number((uint64_t)numbers[i]);
+    cells[3] = cell_of_text(text, place->cause);
+}
+
+const struct field movement_fields[MOVEMENT_FIELDS] = {
+    {"id", FIELD_NUMBER, true, 0},        {"seq", FIELD_LONG, false, 0},
+    {"bundle", FIELD_NUMBER, false, 0},   {"event", FIELD_NUMBER, false, 0},
+    {"cause", FIELD_TEXT, false, 0},      {"time_ms", FIELD_LONG, false, 0},
+    {"reason", FIELD_TEXT, false, 0},     {"from_kind", FIELD_TEXT, false, 0},
+    {"from_owner", FIELD_TEXT, false, 0}, {"from_subject", FIELD_TEXT, false, 0},
+    {"to_kind", FIELD_TEXT, false, 0},    {"to_owner", FIELD_TEXT, false, 0},
+    {"to_subject", FIELD_TEXT, false, 0}, {"units", FIELD_LONG, false, 0},
+    {"tokens", FIELD_TEXT, false, 0},
+};
+
+void movement_cells(struct dsdn_text *text, uint64_t id, const struct movement_place *place,
+                    const struct dsdn_movement *m, struct dsdn_cell cells[MOVEMENT_FIELDS])
+{
+    char tokens[CLI_TOKENS_LEN];
+    dsdn_text_clear(text);
+    cells[0] = cell_of_number(id);
+    place_cells(text, place, cells + 1);
+    cells[5] = cell_of_number(place->time_ms);
+    cells[6] = cell_of_text(text, m->reason);
+    holder_cells(text, &m->from, cells + 7);
+    holder_cells(text, &m->to, cells + 10);
+    cells[13] = cell_of_number(m->amount);
+    cells[14] = cell_of_text(text, cli_tokens_text(m->amount, tokens));
+}

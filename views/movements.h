@@ -1,0 +1,35 @@
+/* movements.h: a movement (statemachine/movements.h) in words and as cells. */
+#ifndef DSDN_VIEWS_MOVEMENTS_H
+#define DSDN_VIEWS_MOVEMENTS_H
+
+#include "statemachine/movements.h"
+#include "views/records.h"
+
+enum { MOVEMENT_NONE = -1, MOVEMENT_FIELDS = 15, HOLDER_CELLS = 3 };
+
+/* Where in the log a movement happened. */
+struct movement_place {
+    const char
+        *cause; /* the type of the event, the kind of the deadline, "transaction", "migration" or "start" */
+    int64_t sequence, bundle, event; /* each may be MOVEMENT_NONE */
+    uint64_t time_ms;
+};
+
+struct movement_place movement_place(const struct dsdn_prepared *batch, const struct dsdn_movement *m);
+/* The place of the balances that dsdn_books_open shows. */
+struct movement_place movement_start(const struct dsdn_state *s);
+
+/* Writes "treasury", "account KEY" or "stake of OWNER (SUBJECT)". */
+void holder_words(struct dsdn_text *text, const struct dsdn_holder *holder);
+/* Its kind, owner and subject. */
+void holder_cells(struct dsdn_text *text, const struct dsdn_holder *holder,
+                  struct dsdn_cell cells[HOLDER_CELLS]);
+/* Sequence, bundle, event and cause. */
+void place_cells(struct dsdn_text *text, const struct movement_place *place, struct dsdn_cell cells[4]);
+
+/* A movement as the row `id` of a table.  `text` is replaced. */
+extern const struct field movement_fields[MOVEMENT_FIELDS];
+void movement_cells(struct dsdn_text *text, uint64_t id, const struct movement_place *place,
+                    const struct dsdn_movement *m, struct dsdn_cell cells[MOVEMENT_FIELDS]);
+
+#endif
