@@ -178,7 +178,7 @@ static int resolve(struct input *in, struct place *place, bool end, bool must_co
 
 int input_place(struct input *in, struct place *place, bool end, struct dsdn_error *error)
 {
-    return resolve(in, place, end, place->kind == PLACE_TIME, error);
+    return resolve(in, place, end, true, error);
 }
 
 int input_range(struct input *in, struct place *from, struct place *to, struct dsdn_error *error)

@@ -6,6 +6,7 @@
 #include "views/output.h"
 #include "audit/run.h"
 #include "audit/sample.h"
+#include "audit/scan.h"
 
 #include "log/typed.h"
 #include "roles/neutral/neutral.h"
@@ -49,9 +50,8 @@ static int read_options(struct run *run, const struct audit_options *o, struct d
     run->checks = o->verify   ? DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES
                   : o->hashes ? DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS
                               : 0;
-    int rc = options_place("from", o->from, PLACE_GENESIS | PLACE_SEQUENCE | PLACE_CHECKPOINT | PLACE_HEIGHT,
-                           &run->from, error);
-    if (!rc) rc = options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &run->to, error);
+    int rc = options_place("from", o->from, PLACES_FROM, &run->from, error);
+    if (!rc) rc = options_place("to", o->to, PLACES_TO, &run->to, error);
     if (!rc && o->expect_root) rc = options_hex32("expect-root", o->expect_root, run->expected, error);
     if (rc) return rc;
     run->has_expected = o->expect_root != NULL;
@@ -105,13 +105,9 @@ static int check_options(const struct run *run, struct dsdn_error *error)
 /* What depends on what the source is. */
 static int read_places(struct run *run, struct dsdn_error *error)
 {
-    int rc = input_place(&run->input, &run->from, false, error);
-    if (!rc) rc = input_place(&run->input, &run->to, true, error);
-    if (rc) return rc;
-    if (run->to.kind == PLACE_SEQUENCE) run->end = run->to.number + 1;
-    if (run->from.kind == PLACE_SEQUENCE && run->from.number >= run->end)
-        return dsdn_fail(error, DSDN_E_USAGE, "--from is after --to");
-    return DSDN_OK;
+    int rc = input_range(&run->input, &run->from, &run->to, error);
+    if (!rc && run->to.kind == PLACE_SEQUENCE) run->end = run->to.number + 1;
+    return rc;
 }
 
 /* Batches to come, for the bar; 0 when nobody knows. */
@@ -220,6 +216,25 @@ static int check_container(struct run *run, struct dsdn_error *error)
     return note_fault(run, input_check(&run->input, error), error);
 }
 
+/* The batch after a time or a height is the evidence that none is missing, so it must be genuine too. */
+static int check_coverage(struct run *run, struct dsdn_error *error)
+{
+    struct input *in = &run->input;
+    struct place to;
+    const uint64_t first = run->done.first, next = run->done.next;
+    const bool proven = in->kind == INPUT_DA || in->derived || (in->da && next < in->da->equal_end);
+    int rc = options_place("to", run->options->to, PLACES_TO, &to, error);
+    const bool by_origin = to.kind == PLACE_HEIGHT && (!in->da || in->kept_proofs);
+    if (!rc && run->options->verify && !proven && (to.kind == PLACE_TIME || by_origin))
+        rc = note_fault(run, scan_successor(in, run->session.engine, error), error);
+    if (rc) return rc;
+    if (by_origin) /* origins lag behind the chain, also in a log that is complete */
+        input_warn_unless_covered(in, first, next);
+    else
+        run->uncovered.code = input_covers(in, first, next, &run->uncovered);
+    return DSDN_OK;
+}
+
 /* Saves what can be saved, and says so. */
 static int interrupted(struct run *run, struct dsdn_error *error)
 {
@@ -264,6 +279,7 @@ static int work(struct run *run, struct dsdn_error *error)
     rc = repeat(run, error);
     run->whole = !rc && !run->finding_cnt;
     if (run->whole && o->verify) rc = check_container(run, error);
+    if (!rc && run->whole && audited_batches(&run->done)) rc = check_coverage(run, error);
     if (!rc) rc = findings_gather(run, error);
     if (!rc && run->whole && run->cosigners && audited_batches(&run->done)) cosign_require(run);
     return rc == DSDN_E_INTERRUPTED ? interrupted(run, error) : rc;

@@ -42,3 +42,31 @@ int scan_next(struct scan *s, struct dsdn_record *record, struct dsdn_error *err
     if (rc == DSDN_E_AGAIN) return dsdn_fail_at(error, DSDN_E_INCOMPLETE, s->input->name, DSDN_NO_OFFSET, "the source ends early");
     return rc ? rc : scan_check(s, record, error);
 }
+
+/* Anybody may have posted certificates, so one that verifies is enough. */
+static int judge(const struct dsdn_engine *engine, const struct dsdn_prepared *p, struct dsdn_view rest, struct dsdn_error *error)
+{
+    struct dsdn_certificate certificate;
+    if (!dsdn_zero32(p->batch.header.publisher)) return dsdn_engine_judge(engine, p, NULL, error);
+    while (rest.len && !dsdn_certificate_decode(rest.bytes, rest.len, &certificate, NULL)) {
+        if (!dsdn_engine_judge(engine, p, &certificate, NULL)) return DSDN_OK;
+        rest = (struct dsdn_view){rest.bytes + certificate.len, rest.len - certificate.len};
+    }
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "batch %llu, the first after --to, has no valid quorum certificate",
+                     (unsigned long long)p->batch.header.sequence);
+}
+
+int scan_successor(struct input *input, const struct dsdn_engine *engine, struct dsdn_error *error)
+{
+    struct scan s;
+    struct dsdn_record record;
+    int rc = scan_open(&s, input, DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES, input->options, error);
+    s.hash_seed = dsdn_engine_seed(engine);
+    if (!rc && !dsdn_source_seek(input->source, dsdn_head(dsdn_engine_state(engine))->sequence, NULL) &&
+        !dsdn_source_next(input->source, &s.buffer, &record, NULL)) {
+        rc = scan_check(&s, &record, error);
+        if (!rc) rc = judge(engine, &s.prepared, record.certificate, error);
+    }
+    scan_close(&s);
+    return rc;
+}

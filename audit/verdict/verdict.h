@@ -45,7 +45,7 @@ struct found {
     uint32_t agreeing;    /* of the validators that were asked for */
     bool cosigners_checked;
     struct dsdn_error cosigned;   /* the result of that */
-    struct dsdn_error uncovered;  /* the source ends before the time that was asked for */
+    struct dsdn_error uncovered;  /* the source lacks a part of --from and --to */
     struct dsdn_error reexecuted; /* the result of --reexecute */
 };
 

@@ -140,6 +140,40 @@ static void a_place_beyond_the_source_is_no_bare_success(void **state)
     fails(audit_inspect, ON("log", .from = LATER, .to = SECOND(12)), DSDN_E_USAGE, "--from is after --to");
 }
 
+static void a_verdict_needs_the_whole_period(void **state)
+{
+    (void)state;
+    succeeds(audit_replay,
+             ON(piped("log"), .verify = true, .json = true, .from = SECOND(13), .to = SECOND(17)));
+    has_number("first_seq", 3);
+    has_string("root", honest.roots[7]);
+    fails(audit_replay, ON("log", .verify = true, .json = true, .to = LATER), DSDN_E_INCOMPLETE,
+          "ends after batch 11");
+    has_number("batches", BATCHES);
+    succeeds(audit_replay, ON("log", .verify = true, .quiet = true, .to = "height:999"));
+    notes("warning: the source ends after batch 11 (origin height 150)");
+    succeeds(audit_replay, ON("log", .verify = true, .json = true, .sample = 9, .checkpoints = "log.d",
+                              .from = SECOND(11), .to = SECOND(20)));
+    says("\"last_seq\":10");
+    make_trimmed("late");
+    make_log("forged", (struct flaws){.signature = 1 << 8});
+    const struct refused rows[] = {
+        {ON("late", .verify = true, .from = "genesis"), DSDN_E_INCOMPLETE, "starts at batch 5"},
+        {ON("late", .verify = true, .from = "seq:4"), DSDN_E_INCOMPLETE, "starts at batch 5"},
+        {ON("late", .verify = true, .from = "height:110"), DSDN_E_INCOMPLETE, "starts at batch 5"},
+        {ON("late", .verify = true, .from = "1970-01-01"), DSDN_E_INCOMPLETE, "starts at batch 5"},
+        {ON("late", .verify = true, .from = SECOND(16)), DSDN_OK, ""},
+        {ON("log", .verify = true, .from = LATER), DSDN_E_INCOMPLETE, "no batches"},
+        {ON("log", .verify = true, .sample = 9, .checkpoints = "log.d", .to = LATER), DSDN_E_INCOMPLETE,
+         "ends after batch 11"},
+        {ON("forged", .verify = true, .to = LATER), DSDN_E_SIGNATURE, ""},
+        {ON("forged", .verify = true, .to = SECOND(17)), DSDN_E_SIGNATURE,
+         ""}, /* only batch 8 says that the period is over */
+        {ON("forged", .verify = true, .to = SECOND(16)), DSDN_OK, ""},
+    };
+    all_fail(audit_replay, rows);
+}
+
 /* ---- the search ---- */
 
 static const struct dsdn_source_ops *archive_ops;
@@ -179,6 +213,7 @@ int test_dates(void)
         cmocka_unit_test(times_are_read_as_people_type_them),
         cmocka_unit_test(a_time_gives_what_its_batch_gives),
         cmocka_unit_test(a_place_beyond_the_source_is_no_bare_success),
+        cmocka_unit_test(a_verdict_needs_the_whole_period),
         cmocka_unit_test(the_search_is_binary_and_stops_at_damage),
         cmocka_unit_test(no_temporary_file_is_left),
     };
