@@ -1,5 +1,6 @@
 /* export.c: `export`: a log, or a span of it, copied; or turned back into the bench file it came from. */
 #include "audit/audit.h"
+#include "audit/books/database.h"
 #include "audit/checkpoint.h"
 #include "audit/heights/proof_source.h"
 #include "audit/log_output.h"
@@ -331,7 +332,10 @@ int audit_export(const struct audit_options *o, struct dsdn_error *error)
 {
     struct copy c = {.options = o, .end = UINT64_MAX};
     if (!o->output)
-        return dsdn_fail(error, DSDN_E_USAGE, "export requires -o ARCHIVE, -o DIR/ or -o FILE.bin");
+        return dsdn_fail(error, DSDN_E_USAGE, "export requires -o ARCHIVE, -o DIR/, -o FILE.db or -o FILE.bin");
+    if (export_is_database(o)) return export_database(o, error);
+    if (o->format && strcmp(o->format, "archive") != 0)
+        return dsdn_fail(error, DSDN_E_USAGE, "export supports the formats archive and sqlite, not \"%.40s\"", o->format);
     int rc = options_place("from", o->from, PLACES_FROM, &c.from, error);
     if (!rc) rc = options_place("to", o->to, PLACES_TO, &c.to, error);
     if (!rc) rc = input_open(&c.input, o->arguments.items[0], o, error);
@@ -347,7 +351,7 @@ int audit_export(const struct audit_options *o, struct dsdn_error *error)
     }
     uint64_t count = c.input.source->count;
     progress_start(&c.progress, o, "exporting", count == UINT64_MAX ? 0 : count);
-    bool bench = ends_in(o->output, ".bin") && c.input.catalogue != NULL &&
+    bool bench = !o->format && ends_in(o->output, ".bin") && c.input.catalogue != NULL &&
                  strcmp(c.input.catalogue->name, "neutral") == 0;
     if (!rc) rc = bench ? export_bench(&c, error) : export_log(&c, error);
     progress_hide(&c.progress);

@@ -12,36 +12,6 @@
 
 #define TEXT_MAX ((size_t)1 << 20) /* texts of one row */
 
-/* What a column is in CSV and SQLite, and how wide in a table for people. */
-static const struct {
-    enum field_type type;
-    unsigned width;
-} kinds[] = {
-    [DSDN_COLUMN_u8] = {FIELD_NUMBER, 5},    [DSDN_COLUMN_u16] = {FIELD_NUMBER, 5},
-    [DSDN_COLUMN_u32] = {FIELD_NUMBER, 10},  [DSDN_COLUMN_u64] = {FIELD_LONG, 20},
-    [DSDN_COLUMN_i64] = {FIELD_LONG, 20},    [DSDN_COLUMN_time] = {FIELD_LONG, 20},
-    [DSDN_COLUMN_height] = {FIELD_LONG, 20}, [DSDN_COLUMN_id] = {FIELD_TEXT, 16},
-    [DSDN_COLUMN_hash] = {FIELD_TEXT, 16},   [DSDN_COLUMN_addr] = {FIELD_TEXT, 16},
-    [DSDN_COLUMN_ns] = {FIELD_TEXT, 16},     [DSDN_COLUMN_str] = {FIELD_TEXT, 24},
-    [DSDN_COLUMN_bytes] = {FIELD_TEXT, 16},  [DSDN_COLUMN_ref] = {FIELD_TEXT, 16},
-    [DSDN_COLUMN_opt_ref] = {FIELD_TEXT, 16}, [DSDN_COLUMN_refs] = {FIELD_TEXT, 32},
-};
-
-static uint32_t fields_of(const struct dsdn_table_desc *desc, struct field fields[DSDN_CELLS_MAX])
-{
-    uint32_t cnt = 0;
-    for (const struct dsdn_column *c = desc->columns(); c->name && cnt < DSDN_CELLS_MAX; c++) {
-        unsigned width = kinds[c->kind].width, name = (unsigned)strlen(c->name);
-        struct dsdn_view is;
-        for (uint32_t i = 0; i < 256; i++) /* as wide as the widest name of a number */
-            if (dsdn_choice_name(c->doc, i, &is) && is.len > width) width = (unsigned)is.len;
-        fields[cnt++] = (struct field){c->name, kinds[c->kind].type, c->key, width > name ? width : name};
-        if (c->key && kinds[c->kind].type == FIELD_TEXT && c->kind != DSDN_COLUMN_str)
-            fields[cnt - 1].width = 2u * c->max; /* in full: it is what --key wants */
-    }
-    return cnt;
-}
-
 struct query {
     const struct audit_options *options;
     struct input input;
@@ -129,7 +99,7 @@ static int answer(struct query *q, struct dsdn_error *error)
     const struct dsdn_table_desc *desc = q->tables[q->table];
     if (o->key && !value.bytes)
         return dsdn_fail(error, DSDN_E_NOT_FOUND, "table %s has no row with the key %.200s%s", desc->name, o->key, session_key_hint(o));
-    rc = records_open(&q->records, o->out, o->output, o->force, q->format, desc->name, fields, fields_of(desc, fields), error);
+    rc = records_open(&q->records, o->out, o->output, o->force, q->format, desc->name, fields, records_fields(desc, fields), error);
     if (rc) return rc;
     rc = o->key ? show(q, q->key, value, error) : list(q, error);
     return records_close(&q->records, rc, error);

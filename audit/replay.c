@@ -191,7 +191,7 @@ static int note_fault(struct run *run, int rc, struct dsdn_error *error)
 static bool wants_kept_proofs(const struct run *run)
 {
     bool whole = run->from.kind <= PLACE_GENESIS && !run->to.kind;
-    return !run->options->follow && !run->hooks.self && (whole || run->required > ASSURANCE_AUTHORISED);
+    return !run->options->follow && (!run->hooks.self || run->hooks.onlooker) && (whole || run->required > ASSURANCE_AUTHORISED);
 }
 
 static int open_source(struct run *run, struct dsdn_error *error)
@@ -329,7 +329,8 @@ static int replay_and_tell(const struct audit_options *options, struct picture *
     rc = conclude(run, rc, error);
     if (rc != DSDN_E_INTERRUPTED && run->input.bookmarked) stored_forget(&run->input);
     progress_hide(&run->progress);
-    int printed = tell(run, rc, error, &late);
+    int printed = run->hooks.decided ? run->hooks.decided(run->hooks.self, run, rc, error, &late) : DSDN_OK;
+    if (!printed) printed = tell(run, rc, error, &late);
     if (run->resume[0]) fprintf(options->err, "resume with: %s\n", run->resume);
     if (run->events_fd >= 0 && close(run->events_fd) != 0 && !rc)
         rc = dsdn_fail(error, DSDN_E_IO, "cannot write findings");

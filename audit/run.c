@@ -153,6 +153,8 @@ void run_enter_span(struct run *run)
     run->done.first = run->done.next = dsdn_head(state)->sequence;
     tallies_read(&run->before, state);
     run->in_span = true;
+    if (run->picture) picture_begin(run->picture, run->session.engine);
+    if (run->hooks.entered) run->hooks.entered(run->hooks.self, run->session.engine);
 }
 
 static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *p,
@@ -164,6 +166,7 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
     progress_at(&run->progress, record->sequence + 1 - run->session.begin, run->events_seen);
     if (run->in_span) audited_count(&run->done, p, run->checks & DSDN_CHECK_SIGNATURES || run->watch || run_proved(run));
     int rc = run->picture && run->in_span ? picture_batch(run->picture, e, p, record->len, error) : DSDN_OK;
+    if (!rc && run->hooks.batch && run->in_span) rc = run->hooks.batch(run->hooks.self, e, p, error);
     if (!rc && run->conditions.changes && run->in_span) rc = recovery_batch(&run->recovery, e, error);
     if (!rc && run->options->receipts && run->in_span)
         rc = run->receipts ? receipts_batch(run->receipts, p, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for receipts");

@@ -38,6 +38,11 @@ struct run_hooks {
     /* Gets and may replace the outcome of the replay. */
     int (*ended)(void *self, struct run *run, int rc, struct dsdn_error *error);
     void (*json)(void *self, struct dsdn_text *text); /* adds members to the report */
+    /* The span begins at this state; one of its batches was applied; the verdict is known, and has not been printed. */
+    void (*entered)(void *self, struct dsdn_engine *engine);
+    int (*batch)(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *batch, struct dsdn_error *error);
+    int (*decided)(void *self, struct run *run, int rc, const struct dsdn_error *failure, struct dsdn_error *error);
+    bool onlooker;                                    /* the run is a whole verification, with the verdict of --verify */
     const char *caveat;                               /* added to a good verdict */
 };
 

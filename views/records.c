@@ -1,6 +1,7 @@
 #include "views/records.h"
 
 #include "log/typed.h"
+#include "views/names.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -13,8 +14,7 @@
 
 static const char *const names[] = {"table", "json", "ndjson", "csv", "sqlite"};
 
-/* What programs that open the file will expect. */
-static enum format format_of_file(const char *path)
+enum format records_format_of_file(const char *path)
 {
     static const struct {
         const char *end;
@@ -47,7 +47,7 @@ int records_format(const char *given, const char *output, bool force, enum forma
                          end);
     char path[OUTPUT_PATH_MAX];
     bool file = !output_is_stream(output); /* SQLite cannot write to a pipe or a device */
-    const char *name = given ? given : names[format_of_file(output ? output : "-")];
+    const char *name = given ? given : names[records_format_of_file(output ? output : "-")];
     size_t i = 0;
     while (i < sizeof names / sizeof names[0] && strcmp(name, names[i]) != 0) i++;
     if (i == sizeof names / sizeof names[0])
@@ -58,6 +58,36 @@ int records_format(const char *given, const char *output, bool force, enum forma
         return dsdn_fail(error, DSDN_E_USAGE, "--format sqlite requires -o FILE");
     return *format == FORMAT_SQLITE ? output_file(output, force, path, error)
                                     : output_taken(output, force, error);
+}
+
+/* What a column is in CSV and SQLite, and how wide in a table for people. */
+static const struct {
+    enum field_type type;
+    unsigned width;
+} kinds[] = {
+    [DSDN_COLUMN_u8] = {FIELD_NUMBER, 5},    [DSDN_COLUMN_u16] = {FIELD_NUMBER, 5},
+    [DSDN_COLUMN_u32] = {FIELD_NUMBER, 10},  [DSDN_COLUMN_u64] = {FIELD_LONG, 20},
+    [DSDN_COLUMN_i64] = {FIELD_LONG, 20},    [DSDN_COLUMN_time] = {FIELD_LONG, 20},
+    [DSDN_COLUMN_height] = {FIELD_LONG, 20}, [DSDN_COLUMN_id] = {FIELD_TEXT, 16},
+    [DSDN_COLUMN_hash] = {FIELD_TEXT, 16},   [DSDN_COLUMN_addr] = {FIELD_TEXT, 16},
+    [DSDN_COLUMN_ns] = {FIELD_TEXT, 16},     [DSDN_COLUMN_str] = {FIELD_TEXT, 24},
+    [DSDN_COLUMN_bytes] = {FIELD_TEXT, 16},  [DSDN_COLUMN_ref] = {FIELD_TEXT, 16},
+    [DSDN_COLUMN_opt_ref] = {FIELD_TEXT, 16}, [DSDN_COLUMN_refs] = {FIELD_TEXT, 32},
+};
+
+uint32_t records_fields(const struct dsdn_table_desc *desc, struct field fields[DSDN_CELLS_MAX])
+{
+    uint32_t cnt = 0;
+    for (const struct dsdn_column *c = desc->columns(); c->name && cnt < DSDN_CELLS_MAX; c++) {
+        unsigned width = kinds[c->kind].width, name = (unsigned)strlen(c->name);
+        struct dsdn_view is;
+        for (uint32_t i = 0; i < 256; i++) /* as wide as the widest name of a number */
+            if (dsdn_choice_name(c->doc, i, &is) && is.len > width) width = (unsigned)is.len;
+        fields[cnt++] = (struct field){c->name, kinds[c->kind].type, c->key, width > name ? width : name};
+        if (c->key && kinds[c->kind].type == FIELD_TEXT && c->kind != DSDN_COLUMN_str)
+            fields[cnt - 1].width = 2u * c->max; /* in full: it is what --key wants */
+    }
+    return cnt;
 }
 
 /* ---- fields of one line ---------------------------------------------------------------------- */

@@ -22,6 +22,9 @@ enum format { FORMAT_TABLE, FORMAT_JSON, FORMAT_NDJSON, FORMAT_CSV, FORMAT_SQLIT
 int records_format(const char *given, const char *output, bool force, enum format *format,
                    struct dsdn_error *error);
 
+/* What programs will expect in a file of this name. */
+enum format records_format_of_file(const char *path);
+
 enum field_type { FIELD_TEXT, FIELD_NUMBER, FIELD_LONG };
 struct field {
     const char *name;
@@ -29,6 +32,9 @@ struct field {
     bool key;       /* part of the primary key of a SQLite table */
     unsigned width; /* in a table for people; 0: to the end of the line, cut when it is long */
 };
+
+/* The fields of a table of the state; returns their number. */
+uint32_t records_fields(const struct dsdn_table_desc *desc, struct field fields[DSDN_CELLS_MAX]);
 
 struct database;
 
@@ -66,10 +72,15 @@ int records_flush(struct records *r, struct dsdn_error *error);
  * its name only when rc is 0.  Returns rc, or what went wrong here. */
 int records_close(struct records *r, int rc, struct dsdn_error *error);
 
-/* ---- sqlite.c: one table of a new database, written in one transaction ---- */
+/* ---- sqlite.c: tables of a new database, written in one transaction ---- */
 
 int database_open(struct database **database, const char *path, const char *name, const struct field *fields,
                   uint32_t field_cnt, struct dsdn_error *error);
+/* database_add makes another table in the file of `first`.  Close it before `first`, which alone commits. */
+int database_add(struct database *first, struct database **table, const char *name, const struct field *fields, uint32_t field_cnt,
+                 struct dsdn_error *error);
+/* database_run executes one statement; `text` is its parameter, or NULL. */
+int database_run(struct database *d, const char *sql, const char *text, struct dsdn_error *error);
 int database_row(struct database *d, const struct dsdn_text *text, const struct dsdn_cell *cells,
                  struct dsdn_error *error);
 /* database_close commits when rc is 0, and frees in any case. */

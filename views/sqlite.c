@@ -1,4 +1,4 @@
-/* sqlite.c: a list of records as one table of a new SQLite database. */
+/* sqlite.c: lists of records as tables of a new SQLite database. */
 #include "views/records.h"
 
 #include <limits.h>
@@ -11,6 +11,7 @@ struct database {
     sqlite3 *handle;
     sqlite3_stmt *insert;
     uint32_t field_cnt;
+    bool added; /* the handle is another table's */
 };
 
 static int failed(const struct database *d, const char *what, struct dsdn_error *error)
@@ -64,7 +65,7 @@ static int prepare(struct database *d, const char *name, const struct field *fie
 {
     struct dsdn_text statement;
     /* Until it is whole the file has another name: no journal is needed, and it is synced once, at the end. */
-    if (sqlite3_exec(d->handle, "PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF; BEGIN", NULL, NULL, NULL))
+    if (!d->added && sqlite3_exec(d->handle, "PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF; BEGIN", NULL, NULL, NULL))
         return failed(d, "start", error);
     dsdn_text_init(&statement, STATEMENT_MAX, 0);
     create_statement(&statement, name, fields, d->field_cnt);
@@ -98,6 +99,28 @@ int database_open(struct database **database, const char *path, const char *name
     return rc;
 }
 
+int database_add(struct database *first, struct database **table, const char *name, const struct field *fields, uint32_t field_cnt,
+                 struct dsdn_error *error)
+{
+    struct database *d = malloc(sizeof *d);
+    if (!d) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a database");
+    *d = (struct database){.handle = first->handle, .field_cnt = field_cnt, .added = true};
+    int rc = prepare(d, name, fields, error);
+    if (rc) return database_close(d, rc, NULL);
+    *table = d;
+    return DSDN_OK;
+}
+
+int database_run(struct database *d, const char *sql, const char *text, struct dsdn_error *error)
+{
+    sqlite3_stmt *statement = NULL;
+    bool done = !sqlite3_prepare_v2(d->handle, sql, -1, &statement, NULL) && (!text || !sqlite3_bind_text(statement, 1, text, -1, SQLITE_STATIC)) &&
+                sqlite3_step(statement) == SQLITE_DONE;
+    int rc = done ? DSDN_OK : failed(d, "write", error);
+    sqlite3_finalize(statement);
+    return rc;
+}
+
 static int bind(struct database *d, int place, const struct dsdn_text *text, const struct dsdn_cell *cell)
 {
     char digits[24];
@@ -118,6 +141,8 @@ static int bind(struct database *d, int place, const struct dsdn_text *text, con
 int database_row(struct database *d, const struct dsdn_text *text, const struct dsdn_cell *cells,
                  struct dsdn_error *error)
 {
+    int rc = dsdn_text_status(text, error);
+    if (rc) return rc;
     for (uint32_t i = 0; i < d->field_cnt; i++)
         if (bind(d, (int)i + 1, text, &cells[i])) return failed(d, "write", error);
     if (sqlite3_step(d->insert) != SQLITE_DONE || sqlite3_reset(d->insert)) return failed(d, "write", error);
@@ -127,8 +152,8 @@ int database_row(struct database *d, const struct dsdn_text *text, const struct 
 int database_close(struct database *d, int rc, struct dsdn_error *error)
 {
     sqlite3_finalize(d->insert);
-    if (!rc && sqlite3_exec(d->handle, "COMMIT", NULL, NULL, NULL)) rc = failed(d, "finish", error);
-    sqlite3_close(d->handle);
+    if (!rc && !d->added && sqlite3_exec(d->handle, "COMMIT", NULL, NULL, NULL)) rc = failed(d, "finish", error);
+    if (!d->added) sqlite3_close(d->handle);
     free(d);
     return rc;
 }

@@ -17,6 +17,7 @@ static int command_audit(void *self, const struct cli_arguments *arguments, stru
         {COMMAND_DIFF, audit_diff}, {COMMAND_RECORD, audit_record}, {COMMAND_DOCTOR, audit_doctor},
         {COMMAND_BISECT, audit_bisect}, {COMMAND_WHATIF, audit_whatif}, {COMMAND_OUTAGE, audit_outage},
         {COMMAND_EXEC, audit_exec}, {COMMAND_REPORT, audit_report}, {COMMAND_SHARD, audit_shard},
+        {COMMAND_STATEMENT, audit_statement},
     };
     const struct options *options = self;
     (void)arguments;
@@ -43,7 +44,7 @@ const struct cli_command replay_commands[] = {
      .run = command_audit},
     {"report", COMMAND_REPORT, 1, 1, "report SOURCE -o FILE.html [options]",
      "Verifies a log and writes a self-contained HTML report: verdict, findings, timeline, finality,\n"
-     "rejected events and growth.  --json writes the report's data instead.  Exits like --verify.",
+     "tokens, rejected events and growth.  --json writes the report's data instead.  Exits like --verify.",
      .run = command_audit},
     {"capsule", COMMAND_CAPSULE, 1, 1, "capsule SOURCE -o FILE.html [--to PLACE] [options]",
      "Writes one HTML file with the report, the log and a verifier.  Opened in a browser, it verifies the log\n"
@@ -71,11 +72,13 @@ const struct cli_command replay_commands[] = {
     {"import", COMMAND_IMPORT, 1, 1, "import BENCHFILE -o ARCHIVE|DIR/ [options]",
      "Converts a neutral bench file to a log.  `export` restores the file byte for byte.",
      .run = command_audit},
-    {"export", COMMAND_EXPORT, 1, 1, "export SOURCE -o ARCHIVE|DIR/|FILE.bin [--from PLACE] [--to PLACE]",
+    {"export", COMMAND_EXPORT, 1, 1, "export SOURCE -o ARCHIVE|DIR/|FILE.db|FILE.bin [--from PLACE] [--to PLACE]",
      "Copies a log, or a range of it, to an archive or a log directory.  Checks the hash chain, but not\n"
      "signatures.  A log imported from a bench file can also be exported to FILE.bin.\n"
      "An archive is written in format 2 unless --archive-format says otherwise, so this also converts it.\n"
-     "Use --resume to continue an interrupted export to an archive.",
+     "Use --resume to continue an interrupted export to an archive.\n"
+     "With -o FILE.db or --format sqlite, verifies the log instead, and writes one SQLite file with its events,\n"
+     "movements of tokens, tables and verdict.  It then exits like --verify.",
      .run = command_audit},
     {"record", COMMAND_RECORD, 1, 1,
      "record celestia:URL[?namespace=HEX] --genesis FILE -o ARCHIVE [options]\n"
@@ -141,6 +144,12 @@ const struct cli_command replay_commands[] = {
      "Shows the history of a row: every event, nonce, deadline and scheduled change that modified it, with\n"
      "the new value and a proof of inclusion.  --batches also saves those batches.\n"
      "--event explains why an event was rejected: the value that blocked it, and the event that set it.",
+     .run = command_audit},
+    {"statement", COMMAND_STATEMENT, 1, 1,
+     "statement SOURCE --account KEY|treasury [--from PLACE] [--to PLACE] [--format text|csv|json] [-o FILE]",
+     "Prints an account's opening balance, each movement with its reason and counterparty, and its closing\n"
+     "balance, in tokens.  Exits with status 3 if they do not add up, and with 6 if the source covers only\n"
+     "part of the period.  It checks no signatures; use --verify for that.",
      .run = command_audit},
     {"diff", COMMAND_DIFF, 2, 2, "diff A[@PLACE] B[@PLACE] [--to PLACE] [--json]",
      "Replays two sources and reports the first batch whose bytes, outcomes or row changes differ, with the\n"

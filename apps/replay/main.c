@@ -1,6 +1,7 @@
 /* main.c: dsdn-replay: signals, and how it tells what went wrong. */
 #include "apps/cli/catalogue.h"
 #include "apps/replay/commands.h"
+#include "audit/books/database.h"
 #include "roles/dsdn.h"
 #include "views/output.h"
 
@@ -139,10 +140,12 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     o->wasi.folders = list_of(options->folders.items, options->folders.cnt);
     o->wasi.arguments = arguments->items;
     o->wasi.argument_cnt = arguments->cnt;
-    if (o->json && command->bit & (COMMAND_INSPECT | COMMAND_QUERY | COMMAND_WHY)) {
+    if (o->json && command->bit & (COMMAND_INSPECT | COMMAND_QUERY | COMMAND_WHY | COMMAND_STATEMENT)) {
         if (o->format && strcmp(o->format, "json") != 0) return dsdn_fail(error, DSDN_E_USAGE, "--json contradicts --format %s", o->format);
         o->format = "json";
     }
+    if (command->bit == COMMAND_EXPORT && !export_is_database(o) && (o->expect_root || o->require || o->known || o->json || o->jobs || options->state_dir))
+        return dsdn_fail(error, DSDN_E_USAGE, "export takes --expect-root, --require, --known, --json, --jobs and --state-dir only for a database (-o FILE.db)");
     if (o->verbose && !o->quiet && getenv("DSDN_CPU")) tell_features();
     interrupt_catch();
     int rc = progress_connect(options, error);
@@ -192,6 +195,7 @@ static const struct cli_summary overview[] = {
     {"Investigating", NULL},
     {"inspect, query", "List a log's events; list the rows of a table"},
     {"why", "Show the history of a row, or why an event was rejected"},
+    {"statement", "List the tokens that an account paid and received"},
     {"diff, bisect", "Show how two logs differ; find the batch where they diverge"},
     {"whatif", "Replay without some events, or with other parameters"},
     {"serve", "Browse a log in the dashboard"},
@@ -199,7 +203,7 @@ static const struct cli_summary overview[] = {
     {"explain", "Explain an error, outcome, event, table or parameter"},
     {"Logs and tests", NULL},
     {"record", "Archive a network's log with its Celestia proofs"},
-    {"export, import", "Copy or convert a log; make one from a bench file"},
+    {"export, import", "Copy a log, or audit it into SQLite; make one from a bench file"},
     {"checkpoint", "Create, import or list checkpoints of the state"},
     {"snapshot", "List checkpoints, or check every row of one"},
     {"generate", "Generate a log of random, realistic events"},

@@ -8,14 +8,14 @@
 #define READING                                                                                              \
     (COMMAND_REPLAY | COMMAND_EXPORT | COMMAND_INSPECT | COMMAND_CHECKPOINT | COMMAND_PROVE |                \
      COMMAND_QUERY | COMMAND_WHY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_REPORT |         \
-     COMMAND_SERVE | COMMAND_AUDIT | COMMAND_FIXTURE)
+     COMMAND_SERVE | COMMAND_AUDIT | COMMAND_FIXTURE | COMMAND_STATEMENT)
 #define STATEFUL                                                                                             \
     (COMMAND_REPLAY | COMMAND_INSPECT | COMMAND_CHECKPOINT | COMMAND_PROVE | COMMAND_QUERY | COMMAND_WHY |   \
-     COMMAND_REPORT | COMMAND_AUDIT)
+     COMMAND_REPORT | COMMAND_AUDIT | COMMAND_STATEMENT | COMMAND_EXPORT)
 #define LISTING (COMMAND_INSPECT | COMMAND_QUERY | COMMAND_WHY)
 #define WRITING                                                                                              \
     (COMMAND_GENERATE | COMMAND_IMPORT | COMMAND_EXPORT | COMMAND_CHECKPOINT | COMMAND_PROVE |               \
-     COMMAND_REPORT | COMMAND_CAPSULE | LISTING)
+     COMMAND_REPORT | COMMAND_CAPSULE | COMMAND_STATEMENT | LISTING)
 #define LONG    (COMMAND_COSIGN | COMMAND_REPLAY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_RECORD | COMMAND_AUDIT | WRITING)
 #define LAYERED (READING | COMMAND_RECORD | COMMAND_DOCTOR | COMMAND_COSIGN)
 
@@ -40,13 +40,13 @@ const struct cli_option replay_options[] = {
     {"hashes", 0, CLI_FLAG, NULL, AT(audit.hashes), 0, 0, COMMAND_REPLAY, NULL, NULL,
      "also check body hashes and compute event ids, but skip signatures", NULL},
     {"from", 0, CLI_TEXT, "PLACE", AT(audit.from), 0, 0,
-     COMMAND_REPORT | COMMAND_REPLAY | COMMAND_INSPECT | COMMAND_AUDIT | COMMAND_EXPORT | COMMAND_FIXTURE,
+     COMMAND_REPORT | COMMAND_STATEMENT | COMMAND_REPLAY | COMMAND_INSPECT | COMMAND_AUDIT | COMMAND_EXPORT | COMMAND_FIXTURE,
      NULL, NULL, "start at a date or time, genesis, seq:N, height:N or checkpoint:FILE", NULL},
     {"from", 0, CLI_READ, "checkpoint:FILE", 0, 0, 0,
      COMMAND_CHECKPOINT | COMMAND_PROVE | COMMAND_QUERY | COMMAND_WHY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_SERVE,
      NULL, NULL, "start from this state, which is trusted", read_checkpoint},
     {"to", 0, CLI_TEXT, "PLACE", AT(audit.to), 0, 0,
-     COMMAND_REPORT | COMMAND_REPLAY | COMMAND_EXPORT | COMMAND_INSPECT | COMMAND_AUDIT | COMMAND_COSIGN |
+     COMMAND_REPORT | COMMAND_STATEMENT | COMMAND_REPLAY | COMMAND_EXPORT | COMMAND_INSPECT | COMMAND_AUDIT | COMMAND_COSIGN |
          COMMAND_CAPSULE | COMMAND_FIXTURE,
      NULL, NULL, "stop after a date (2026-03-01, UTC), an ISO 8601 time, seq:N or height:N", NULL},
     {"to", 0, CLI_TEXT, "PLACE", AT(audit.to), 0, 0, COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF, NULL,
@@ -88,9 +88,9 @@ const struct cli_option replay_options[] = {
     {"timeout", 0, CLI_NUMBER, "SECONDS", AT(audit.timeout), 1, 86400, COMMAND_SHARD | LAYERED, NULL, NULL,
      "give up when nothing has arrived for this long (default 150)", NULL},
     {"expect-root", 0, CLI_TEXT, "HEX", AT(audit.expect_root), 0, 0,
-     COMMAND_SHARD | COMMAND_REPORT | COMMAND_REPLAY | COMMAND_CHECKPOINT | COMMAND_COSIGN, NULL, NULL,
+     COMMAND_SHARD | COMMAND_REPORT | COMMAND_EXPORT | COMMAND_REPLAY | COMMAND_CHECKPOINT | COMMAND_COSIGN, NULL, NULL,
      "exit with status 3 unless this is the state root", NULL},
-    {"known", 0, CLI_TEXT, "FILE", AT(audit.known), 0, 1, COMMAND_SHARD | COMMAND_REPORT | COMMAND_REPLAY | COMMAND_COSIGN, NULL, "FILE",
+    {"known", 0, CLI_TEXT, "FILE", AT(audit.known), 0, 1, COMMAND_SHARD | COMMAND_REPORT | COMMAND_EXPORT | COMMAND_REPLAY | COMMAND_COSIGN, NULL, "FILE",
      "acknowledge the misconduct whose IDs are listed in FILE; it is still reported", NULL},
     {"cosigners", 0, CLI_TEXT, "FILE", AT(audit.cosigners), 0, 1, COMMAND_REPLAY | COMMAND_CHECKPOINT, NULL, "FILE",
      "require cosignatures from enough of the auditors listed in FILE", NULL},
@@ -132,7 +132,7 @@ const struct cli_option replay_options[] = {
      "replay the range N times; all roots must match", NULL},
     {"perturb", 0, CLI_FLAG, NULL, AT(audit.perturb), 0, 0, COMMAND_REPLAY, NULL, NULL,
      "with --repeat: vary threads, table capacities, hash seeds and memory addresses", NULL},
-    {"require", 0, CLI_TEXT, "LEVEL", AT(audit.require), 0, 0, COMMAND_SHARD | COMMAND_REPORT | COMMAND_REPLAY | COMMAND_COSIGN, NULL,
+    {"require", 0, CLI_TEXT, "LEVEL", AT(audit.require), 0, 0, COMMAND_SHARD | COMMAND_REPORT | COMMAND_EXPORT | COMMAND_REPLAY | COMMAND_COSIGN, NULL,
      "consistent authorised included canonical",
      "exit with status 6 below this assurance: consistent, authorised, included or canonical",
      NULL},
@@ -147,7 +147,7 @@ const struct cli_option replay_options[] = {
     {"no-cache", 0, CLI_FLAG, NULL, AT(audit.no_cache), 0, 0, LISTING, "DSDN_NO_CACHE", NULL,
      "replay the log; neither read nor write an index", NULL},
     {"state-dir", 0, CLI_TEXT, "DIR", AT(state_dir), 0, 0,
-     (READING & ~(uint64_t)COMMAND_EXPORT) | COMMAND_COSIGN | COMMAND_SHARD, NULL, "DIR",
+     READING | COMMAND_COSIGN | COMMAND_SHARD, NULL, "DIR",
      "keep the state in scratch files in DIR, so that it can exceed the memory; saves no progress", NULL},
     {"data", 0, CLI_TEXT, "DIR", AT(audit.state), 0, 0, COMMAND_DOCTOR, NULL, "DIR",
      "also test the next heights needed by the daemon with this data directory", NULL},
@@ -196,6 +196,12 @@ const struct cli_option replay_options[] = {
     {"format", 0, CLI_TEXT, "FORMAT", AT(audit.format), 0, 0, LISTING, NULL, "table json ndjson csv sqlite story",
      "table (default), json, ndjson, csv or sqlite; why: story (default on a terminal), ndjson or json",
      NULL},
+    {"format", 0, CLI_TEXT, "FORMAT", AT(audit.format), 0, 0, COMMAND_STATEMENT, NULL, "text csv json",
+     "text, csv or json (default: by the output's extension, otherwise text)", NULL},
+    {"format", 0, CLI_TEXT, "FORMAT", AT(audit.format), 0, 0, COMMAND_EXPORT, NULL, "archive sqlite",
+     "archive, or sqlite (the default for .db, .sqlite and .sqlite3)", NULL},
+    {"account", 0, CLI_TEXT, "KEY", AT(audit.key), 0, 1, COMMAND_STATEMENT, NULL, NULL,
+     "an address, a public key in hex, or `treasury`", NULL},
     {"table", 0, CLI_TEXT, "T", AT(audit.table), 0, 0, COMMAND_PROVE | COMMAND_QUERY | COMMAND_WHY, NULL, NULL,
      "table name", NULL},
     {"view", 0, CLI_TEXT, "NAME", AT(audit.view), 0, 0, COMMAND_QUERY, NULL,
@@ -241,10 +247,10 @@ const struct cli_option replay_options[] = {
     {"force", 0, CLI_FLAG, NULL, AT(audit.force), 0, 0, WRITING | COMMAND_REPLAY | COMMAND_RECORD | COMMAND_COSIGN, NULL, NULL,
      "overwrite an existing output file", NULL},
     {"json", 0, CLI_FLAG, NULL, AT(audit.json), 0, 0,
-     COMMAND_SHARD | COMMAND_REPORT | COMMAND_REPLAY | COMMAND_CHECKPOINT | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF |
+     COMMAND_SHARD | COMMAND_REPORT | COMMAND_EXPORT | COMMAND_REPLAY | COMMAND_CHECKPOINT | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF |
          COMMAND_DOCTOR | COMMAND_OUTAGE | COMMAND_COSIGN | COMMAND_AUDIT | COMMAND_SNAPSHOT,
      NULL, NULL, "print one JSON object on standard output", NULL},
-    {"json", 0, CLI_FLAG, NULL, AT(audit.json), 0, 0, LISTING, NULL, NULL, "the same as --format json", NULL},
+    {"json", 0, CLI_FLAG, NULL, AT(audit.json), 0, 0, LISTING | COMMAND_STATEMENT, NULL, NULL, "the same as --format json", NULL},
     {"json", 0, CLI_FLAG, NULL, AT(audit.json), 0, 0, COMMAND_PROVE, NULL, NULL, "print JSON, which is also the default", NULL},
     {"progress", 0, CLI_TEXT, "WHEN", AT(progress), 0, 0, COMMAND_SHARD | LONG | COMMAND_FIXTURE, NULL, "auto always never",
      "show progress: auto (default: a bar on a terminal, otherwise a line every 30 s), always or never", NULL},

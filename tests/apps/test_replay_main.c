@@ -121,6 +121,7 @@ static const struct field fields[] = {
     PLAIN("listen", listen),
     PLAIN("where", audit.where),
     PLAIN("format", audit.format),
+    ONCE("account", audit.key),
     PLAIN("table", audit.table),
     PLAIN("view", audit.view),
     PLAIN("key", audit.key),

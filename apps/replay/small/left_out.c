@@ -71,6 +71,17 @@ int database_open(struct database **database, const char *path, const char *name
     return left_out("SQLite output", error);
 }
 
+int database_add(struct database *first, struct database **table, const char *name, const struct field *fields, uint32_t field_cnt,
+                 struct dsdn_error *error)
+{
+    return database_open(table, NULL, name, fields, field_cnt, error);
+}
+
+int database_run(struct database *d, const char *sql, const char *text, struct dsdn_error *error)
+{
+    return left_out("SQLite output", error);
+}
+
 int database_row(struct database *d, const struct dsdn_text *text, const struct dsdn_cell *cells, struct dsdn_error *error)
 {
     return left_out("SQLite output", error);

@@ -1,0 +1,218 @@
+/* database.c: rows are written as their batches are verified, so memory does not grow with the log.  A run
+ * with hooks replays the log only after its follower has finished, and therefore never sees a batch that was
+ * rolled back.  The file gets its name last. */
+#include "audit/books/database.h"
+
+#include "audit/run.h"
+#include "roles/chain/books.h"
+#include "views/events.h"
+#include "views/movements.h"
+
+#include <stdlib.h>
+#include <strings.h>
+
+#define TEXT_MAX ((size_t)8 << 20) /* the cells of one event */
+
+struct audit_file {
+    const struct audit_options *options;
+    struct output out;
+    struct database *events, *movements; /* the first owns the file; NULL once that is closed */
+    struct dsdn_text text;
+    struct movement_place place; /* of the next movement */
+    uint64_t movement_cnt;
+    struct dsdn_error failure; /* of a hook that cannot return it */
+};
+
+static const char *const indexes[] = {
+    "CREATE INDEX events_by_author ON events (author)",
+    "CREATE INDEX events_by_type ON events (type, outcome)",
+    "CREATE INDEX events_by_time ON events (time_ms)",
+    "CREATE INDEX movements_by_sender ON movements (from_owner, from_kind)",
+    "CREATE INDEX movements_by_receiver ON movements (to_owner, to_kind)",
+    "CREATE INDEX movements_by_reason ON movements (reason)",
+    "CREATE INDEX movements_by_event ON movements (seq, bundle, event)",
+    "CREATE INDEX movements_by_time ON movements (time_ms)",
+};
+
+bool export_is_database(const struct audit_options *o)
+{
+    if (o->format) return strcmp(o->format, "sqlite") == 0;
+    return o->output && !o->archive_format && !o->resume && !is_directory(o->output) &&
+           records_format_of_file(o->output) == FORMAT_SQLITE;
+}
+
+static int check_stop(const struct audit_file *f, struct dsdn_error *error)
+{
+    return options_stopped(f->options)
+               ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again")
+               : DSDN_OK;
+}
+
+static int put_movement(void *self, const struct dsdn_movement *m, struct dsdn_error *error)
+{
+    struct audit_file *f = self;
+    struct dsdn_cell cells[MOVEMENT_FIELDS];
+    movement_cells(&f->text, ++f->movement_cnt, &f->place, m, cells);
+    return database_row(f->movements, &f->text, cells, error);
+}
+
+static void entered(void *self, struct dsdn_engine *e)
+{
+    struct audit_file *f = self;
+    dsdn_engine_record_movements(e);
+    f->place = movement_start(dsdn_engine_state(e));
+    if (catalogue_has(dsdn_engine_catalogue(e), CATALOGUE_MONEY))
+        f->failure.code = dsdn_books_open(dsdn_engine_state(e), put_movement, f, &f->failure);
+}
+
+static int check_entered(const struct audit_file *f, struct dsdn_error *error)
+{
+    if (f->failure.code && error) *error = f->failure;
+    return f->failure.code;
+}
+
+static int put_batch(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *batch,
+                     struct dsdn_error *error)
+{
+    struct audit_file *f = self;
+    const uint64_t first = dsdn_head(dsdn_engine_state(e))->event_count - batch->op_cnt;
+    const struct dsdn_movement *list;
+    size_t cnt;
+    int rc = check_entered(f, error);
+    for (uint32_t op = 0; !rc && op < batch->op_cnt; op++) {
+        struct dsdn_cell cells[EVENT_FIELDS];
+        struct shown event;
+        event_show(&event, batch->catalogue, batch, op, first);
+        rc = event_cells(&f->text, &event, false, cells, error);
+        if (!rc) rc = database_row(f->events, &f->text, cells, error);
+    }
+    if (!rc) rc = dsdn_engine_movements(e, &list, &cnt, error);
+    for (size_t i = 0; !rc && i < cnt; i++) {
+        f->place = movement_place(batch, &list[i]);
+        rc = put_movement(f, &list[i], error);
+    }
+    return rc;
+}
+
+/* A user's catalogue can have any names. */
+static bool name_is_taken(const struct dsdn_state *s, uint32_t table)
+{
+    static const char *const prefixes[] = {"events", "movements", "verdict", "sqlite_"};
+    const char *name = s->tables[table].desc->name;
+    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
+        if (strncasecmp(name, prefixes[i], strlen(prefixes[i])) == 0) return true;
+    for (uint32_t i = 0; i < table; i++)
+        if (strcasecmp(name, s->tables[i].desc->name) == 0) return true;
+    return false;
+}
+
+static int put_table(struct audit_file *f, const struct dsdn_state *s, uint32_t number,
+                     struct dsdn_error *error)
+{
+    const struct dsdn_table *t = &s->tables[number];
+    struct field fields[DSDN_CELLS_MAX];
+    struct dsdn_cell cells[DSDN_CELLS_MAX];
+    struct database *table;
+    uint32_t *rows = NULL;
+    char qualified[256];
+    (void)snprintf(qualified, sizeof qualified, "%s.%s", t->desc->role_name, t->desc->name);
+    int rc = database_add(f->events, &table, name_is_taken(s, number) ? qualified : t->desc->name, fields,
+                          records_fields(t->desc, fields), error);
+    if (rc) return rc;
+    rc = dsdn_table_sorted(t, &rows, error);
+    for (uint32_t i = 0; !rc && i < t->live_cnt; i++) {
+        dsdn_row_cells(&f->text, s, number, rows[i], cells);
+        rc = database_row(table, &f->text, cells, error);
+        if (!rc) rc = check_stop(f, error);
+    }
+    free(rows);
+    return database_close(table, rc, error);
+}
+
+/* The object of --json, which the caller frees. */
+static int capture_report(struct run *run, int outcome, const struct dsdn_error *failure, char **report,
+                          struct dsdn_error *error)
+{
+    const struct audit_options *given = run->options;
+    struct audit_options redirected = *given;
+    size_t len;
+    redirected.out = open_memstream(report, &len);
+    if (!redirected.out) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the verdict");
+    run->options = &redirected;
+    int rc = report_json(run, outcome, failure, error);
+    run->options = given;
+    if (fclose(redirected.out) != 0 && !rc)
+        rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the verdict");
+    return rc;
+}
+
+static int put_verdict(struct audit_file *f, struct run *run, int outcome, const struct dsdn_error *failure,
+                       struct dsdn_error *error)
+{
+    static const char *const members[] = {"ok",       "complete", "verdict", "assurance",
+                                          "network",  "genesis",  "root",    "first_seq",
+                                          "last_seq", "batches",  "events",  "verdict_time"};
+    char *report = NULL;
+    dsdn_text_clear(&f->text);
+    dsdn_text_format(&f->text, "CREATE TABLE verdict AS SELECT %d AS status", dsdn_error_exit(outcome));
+    for (size_t i = 0; i < sizeof members / sizeof *members; i++)
+        dsdn_text_format(&f->text, ", json_extract(?1, '$.%s') AS %s", members[i], members[i]);
+    dsdn_text_format(&f->text, ", json_extract(?1, '$.error.code') AS error, ?1 AS report");
+    int rc = dsdn_text_status(&f->text, error);
+    if (!rc) rc = capture_report(run, outcome, failure, &report, error);
+    if (!rc) rc = database_run(f->events, f->text.bytes, report, error);
+    free(report);
+    return rc;
+}
+
+/* Keeps the file if rc is 0. */
+static int close_file(struct audit_file *f, int rc, struct dsdn_error *error)
+{
+    if (f->movements) rc = database_close(f->movements, rc, error);
+    if (f->events) rc = database_close(f->events, rc, error);
+    f->events = f->movements = NULL;
+    return output_close(&f->out, rc, error);
+}
+
+static int decided(void *self, struct run *run, int outcome, const struct dsdn_error *failure,
+                   struct dsdn_error *error)
+{
+    struct audit_file *f = self;
+    const int status = dsdn_error_exit(outcome);
+    if (status == 1 || status == 2 || outcome == DSDN_E_INTERRUPTED || run->input.untouched)
+        return DSDN_OK; /* no verdict on the log */
+    const struct dsdn_state *s = run->started ? dsdn_engine_state(run->session.engine) : NULL;
+    int rc = check_entered(f, error);
+    if (!rc) rc = put_verdict(f, run, outcome, failure, error);
+    for (uint32_t table = 0; !rc && s && table < s->table_cnt; table++) rc = put_table(f, s, table, error);
+    for (size_t i = 0; !rc && i < sizeof indexes / sizeof *indexes; i++) {
+        rc = database_run(f->events, indexes[i], NULL, error);
+        if (!rc) rc = check_stop(f, error);
+    }
+    rc = close_file(f, rc, error);
+    if (rc && outcome)
+        (void)fprintf(f->options->err, "dsdn-replay: the database was not written: %s\n", error->message);
+    return rc;
+}
+
+int export_database(const struct audit_options *o, struct dsdn_error *error)
+{
+    struct audit_options verifying = *o;
+    struct audit_file f = {.options = o};
+    const struct run_hooks hooks = {
+        .self = &f, .entered = entered, .batch = put_batch, .decided = decided, .onlooker = true};
+    enum format format;
+    if (o->resume || o->archive_format)
+        return dsdn_fail(error, DSDN_E_USAGE, "--resume and --archive-format do not apply to a database");
+    int rc = records_format("sqlite", o->output, o->force, &format, error);
+    if (!rc) rc = output_open(&f.out, o->out, o->output, o->force, error);
+    if (rc) return rc;
+    rc = database_open(&f.events, f.out.part, "events", event_fields, EVENT_FIELDS, error);
+    if (!rc) rc = database_add(f.events, &f.movements, "movements", movement_fields, MOVEMENT_FIELDS, error);
+    if (rc) return close_file(&f, rc, error);
+    verifying.verify = true;
+    dsdn_text_init(&f.text, TEXT_MAX, 0);
+    rc = replay_hooked(&verifying, &hooks, error);
+    dsdn_text_free(&f.text);
+    return f.events ? close_file(&f, rc, error) : rc;
+}

@@ -1,0 +1,37 @@
+/* statement_sheet.h: writes a statement as text, CSV or JSON, one line at a time. */
+#ifndef DSDN_AUDIT_BOOKS_STATEMENT_SHEET_H
+#define DSDN_AUDIT_BOOKS_STATEMENT_SHEET_H
+
+#include "audit/source.h"
+#include "views/movements.h"
+
+struct sheet {
+    enum format format;
+    struct dsdn_holder holder;
+    struct records records;
+    struct dsdn_text cells;
+    uint64_t movements;
+};
+
+/* A balance between two batches. */
+struct sheet_balance {
+    uint64_t units;
+    uint64_t next;    /* the batch after it */
+    uint64_t time_ms; /* of the batch before it, or of the genesis */
+};
+
+/* Sets the format, and checks that the output can be written.  USAGE, EXISTS. */
+int sheet_choose(struct sheet *s, const struct audit_options *options, struct dsdn_error *error);
+
+/* After a failure there is nothing to close. */
+int sheet_open(struct sheet *s, const struct input *input, const struct sheet_balance *opening,
+               struct dsdn_error *error);
+int sheet_movement(struct sheet *s, const struct movement_place *place, const struct dsdn_movement *m,
+                   uint64_t balance, struct dsdn_error *error);
+/* `incomplete` says why the statement covers less than was asked for, or is NULL. */
+int sheet_finish(struct sheet *s, const struct sheet_balance *closing, const char *incomplete,
+                 struct dsdn_error *error);
+/* Keeps a file only if rc is 0.  Returns rc, or what failed here. */
+int sheet_close(struct sheet *s, int rc, struct dsdn_error *error);
+
+#endif

@@ -1,0 +1,166 @@
+"""The cases of test_statement.sh.  usage: statement.py DSDN-REPLAY"""
+
+import csv
+import json
+import os
+import sqlite3
+import subprocess
+import sys
+import tempfile
+import unittest
+from collections import Counter
+from contextlib import closing
+from pathlib import Path
+
+REPLAY = sys.argv.pop(1)
+FIXTURES = Path(__file__).resolve().parents[2] / "replay-fixtures"
+STORY = """title Ada pays Bert on three days
+why Amounts above 2^63 stay exact.
+protocol 6.0.0
+level 1
+keys ada bert
+parameter gas_price_min 10
+parameter transfer_fee 7
+parameter row_fee 500
+parameter affinity_transfer_min 9000000000000000000
+account ada 18000000000000000000u
+defaults Transfer {"to": "$bert", "amount": "150000000u", "memo_hash": null, "max_fee": "5000u"}
+""" + "".join(f"batch time={day * 86400}s\n  bundle author=ada nonce={day}\n    event Transfer {{}}\n" for day in (1, 2, 3))
+
+
+def run(line, status=0, data=b"", error=""):
+    done = subprocess.run([REPLAY, *line.split()], input=data, capture_output=True, check=False)
+    assert done.returncode == status and error in done.stderr.decode(), (line, done.returncode, done.stderr)
+    return done.stdout.decode()
+
+
+def statement(account, options="", status=0, source="log.dsdn"):
+    return json.loads(run(f"statement {source} --account {account} --json {options}", status))
+
+
+def sql(path, query):
+    with closing(sqlite3.connect(f"file:{path}?mode=ro", uri=True)) as database:
+        return database.execute(query).fetchall()
+
+
+def units(tokens):
+    return int((tokens or "0").replace(".", ""))
+
+
+class Books(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        os.mkdir("story")
+        os.symlink(FIXTURES, "fixtures")
+        Path("story/story.txt").write_text(STORY)
+        run("export story -o log.dsdn")
+        first = json.loads(run("inspect log.dsdn --json"))[0]
+        cls.ada, cls.bert = first["author"], first["payload"]["to"]
+
+    def test_a_transfer_is_apart_from_its_fees(self):
+        sheet = statement(self.ada)
+        lines = sheet["movements"]
+        self.assertEqual(
+            [(m["reason"], m["counterparty_kind"], m["counterparty"], m["paid"], m["cause"]) for m in lines[:5]],
+            [
+                ("genesis", "issuance", None, None, "start"),
+                ("gas", "fees", None, "0.00288000", "transaction"),
+                ("transfer", "account", self.bert, "1.50000000", "Transfer"),
+                ("transfer_fee", "treasury", None, "0.00000007", "Transfer"),
+                ("row_fee", "treasury", None, "0.00000500", "Transfer"),
+            ],
+        )
+        balance = units(sheet["opening_balance"]["balance"])
+        for m in lines:
+            balance += units(m["received"]) - units(m["paid"])
+            self.assertEqual(units(m["balance"]), balance)
+        (row,) = json.loads(run(f"query log.dsdn --table account --key {self.ada} --json"))
+        self.assertEqual([int(row["balance"]), units(sheet["closing_balance"]["balance"])], [balance] * 2)
+
+    def test_formats_and_sources_agree(self):
+        lines = statement("treasury")["movements"]
+        run("statement - --account treasury -o treasury.csv", data=Path("log.dsdn").read_bytes())
+        rows = list(csv.DictReader(Path("treasury.csv").read_text().splitlines()))
+        self.assertEqual(rows[1:-1], [{k: "" if v is None else str(v) for k, v in m.items()} for m in lines])
+        (supply,) = json.loads(run("query log.dsdn --table supply --json"))
+        self.assertEqual(units(rows[-1]["balance"]), int(supply["treasury"]))
+        self.assertRegex(run(f"statement story --account {self.bert}"), rf"1\.0\.0 +transfer +\+1\.50000000 +3\.00000000  account {self.ada}\n")
+
+    def test_a_period(self):
+        second = statement(self.bert)["movements"][1]
+        day = second["time"][:10]
+        run("checkpoint create log.dsdn --at seq:0 -o first")
+        for period in (f"--from {day} --to {day}", "--from seq:1 --to seq:1", "--from checkpoint:first --to seq:1"):
+            sheet = statement(self.bert, period)
+            self.assertEqual((sheet["opening_balance"]["balance"], sheet["movements"], sheet["complete"]), ("1.50000000", [second], True))
+        for end in ("seq:3", "2200-01-01"):
+            sheet = statement(self.bert, f"--to {end}", 6)
+            self.assertEqual((sheet["closing_balance"]["balance"], sheet["complete"]), ("4.50000000", False))
+
+    def test_mistakes_are_explained(self):
+        self.assertEqual(run(f"statement log.dsdn --account {'ab' * 32}", 2, error="never held tokens"), "")
+        run("statement log.dsdn --account treasury --from seq:3", 6, error="before --from")
+        run("statement log.dsdn", 1, error="--account")
+        run("statement log.dsdn --account treasury -o a.db", 1, error="text, csv and json")
+        os.mkdir("free")
+        Path("free/story.txt").write_text("title Free\nwhy No tokens.\nlevel 0\nbatch\n")
+        run("statement free --account treasury", 1, error="no tokens")
+
+    def assert_balanced(self, path):
+        sums = Counter()
+        for amount, *ends in sql(path, "SELECT units, from_kind, from_owner, to_kind, to_owner FROM movements"):
+            sums[tuple(ends[:2])] -= int(amount)
+            sums[tuple(ends[2:])] += int(amount)
+        accounts = sql(path, "SELECT account, balance FROM account")
+        self.assertTrue(accounts)
+        self.assertEqual([sums["account", key] for key, _ in accounts], [int(balance) for _, balance in accounts])
+        self.assertEqual(sql(path, "SELECT count(*) FROM events"), sql(path, "SELECT events FROM verdict"))
+
+    def test_the_database_has_the_whole_audit(self):
+        for i, source in enumerate(("log.dsdn", "log.dsdn --from seq:1 --to seq:1", "fixtures/v6-lock")):
+            report = json.loads(run(f"--verify {source} --json"))
+            run(f"export {source} -o {i}.db")
+            self.assert_balanced(f"{i}.db")
+            self.assertEqual(sql(f"{i}.db", "SELECT status, verdict, root, json_extract(report, '$.assurance') FROM verdict"),
+                [(0, report["verdict"], report["root"], report["assurance"])])
+        joined = "SELECT type, outcome, tokens FROM movements JOIN events USING (seq, bundle, event) WHERE reason = 'transfer'"
+        self.assertEqual(sql("0.db", joined), [("Transfer", "OK", "1.50000000")] * 3)
+
+    def test_a_bad_verdict_is_kept_and_no_verdict_leaves_the_old_file(self):
+        run(f"export log.dsdn --format sqlite -o bad --expect-root {'00' * 32}", 3)
+        run("export log.dsdn --format sqlite -o bad", 2)
+        run("export missing --format sqlite -o bad --force", 2)
+        self.assertEqual(sql("bad", "SELECT status, ok, error FROM verdict"), [(3, 0, "ROOT")])
+        self.assertEqual(list(Path().glob("bad?*")), [])
+        Path("junk").write_bytes(b"x" * 1000)
+        run("export junk -o junk.db", 4)
+        self.assertEqual(sql("junk.db", "SELECT status FROM verdict"), [(4,)])
+
+    def test_export_still_copies(self):
+        for option in ("--format archive", "--archive-format 2"):
+            run(f"export log.dsdn -o copy.db --force {option}")
+            self.assertEqual(Path("copy.db").read_bytes(), Path("log.dsdn").read_bytes())
+        run("export log.dsdn -o copy.dsdn --require canonical", 1, error="database")
+
+    def test_the_report_shows_the_flows(self):
+        tokens = json.loads(run("report log.dsdn --json --from seq:1"))["tokens"]
+        self.assertEqual(tokens["reasons"][0], {"reason": "transfer", "movements": 2, "units": "300000000"})
+        self.assertEqual(tokens["receivers"][0], {"account": self.bert, "units": "300000000"})
+        self.assertEqual(tokens["senders"], [{"account": self.ada, "units": str(2 * (150000000 + 288000 + 7))}])
+        issued = int(tokens["closing"].pop("issued"))
+        self.assertEqual(sum(map(int, tokens["closing"].values())), issued)
+
+    def test_why_names_fees_and_counterparties(self):
+        story = run(f"why log.dsdn --table account --key {self.ada} --format story")
+        self.assertNotIn("nonce", story)
+        self.assertEqual(story.count("gas fee was charged"), 3)
+        self.assertEqual(story.count(f"transfer: 1.50000000 tokens to account {self.bert}"), 3)
+        payer = json.loads(run("inspect fixtures/v3-gas-forced --json"))[0]["author"]
+        story = run(f"why fixtures/v3-gas-forced --table account --key {payer} --format story")
+        self.assertIn("forced-inclusion fees were charged", story)
+        self.assertEqual(story.count("inclusion_fee: 0.00001000 tokens to treasury"), 2)
+
+
+with tempfile.TemporaryDirectory() as work:
+    os.chdir(work)
+    unittest.main()
