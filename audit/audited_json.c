@@ -128,7 +128,7 @@ bool audited_read(struct audited *a, const json_t *object)
 #undef X
     a->sound_next = a->begin;
     if (good && wrong) good = number(object, "sound_next", &a->sound_next) && read_claims(&a->wrong, wrong);
-    return good && a->begin <= a->first && a->first <= a->next && a->sound_next <= a->next &&
+    return good && a->begin <= a->first && a->first <= a->next &&
            read_roots(a, json_object_get(object, "roots")) &&
            read_claims(&a->earlier, json_object_get(object, "earlier")) &&
            read_gaps(&a->gaps, json_object_get(object, "unverified")) && are_all_wrong(a);

@@ -6,8 +6,10 @@
 static int note(struct feed *f, const struct dsdn_follow_event *e, uint64_t height, struct dsdn_error *error)
 {
     struct misconduct m;
-    if (e->kind == DSDN_FOLLOW_ALARM && e->error.code != DSDN_E_EQUIVOCATION && !f->facts->alarm.code) /* that has evidence too */
+    if (e->kind == DSDN_FOLLOW_ALARM && e->error.code != DSDN_E_EQUIVOCATION && !f->facts->alarm.code) { /* that has evidence too */
         f->facts->alarm = e->error;
+        snprintf(f->facts->alarm.message, sizeof e->error.message, "%.340s (seen at height %llu)", e->error.message, (unsigned long long)height);
+    }
     if (e->kind != DSDN_FOLLOW_EVIDENCE || !f->conduct) return DSDN_OK;
     int rc = misconduct_of_event(&m, e, height, error);
     return rc ? rc : conduct_add(f->conduct, &m, NULL, error);

@@ -280,7 +280,6 @@ static int work(struct run *run, struct dsdn_error *error)
     run->whole = !rc && !run->finding_cnt;
     if (run->whole && o->verify) rc = check_container(run, error);
     if (!rc && run->whole && audited_batches(&run->done)) rc = check_coverage(run, error);
-    if (!rc) rc = findings_gather(run, error);
     if (!rc && run->whole && run->cosigners && audited_batches(&run->done)) cosign_require(run);
     return rc == DSDN_E_INTERRUPTED ? interrupted(run, error) : rc;
 }

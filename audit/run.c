@@ -101,7 +101,10 @@ static int compare_claims(struct run *run, const struct dsdn_prepared *p, struct
         if (truth && dsdn_equal32(truth, claim.root)) vouch(run, claim.signer);
         rc = audited_compare(&run->done, run->session.engine, claim, error);
     }
-    return rc || run->watch ? rc : findings_gather(run, error); /* a follower may still take the batch back */
+    if (rc || !run->done.wrong.cnt) return rc;
+    /* A follower may still take the batch back, so only a replay can write the line of --events-out in its place. */
+    if (run->watch) return run->events_fd < 0 ? DSDN_OK : DSDN_E_AGAIN;
+    return run->checked_below ? DSDN_OK : findings_gather(run, error); /* whose batch it is, hooks.ended knows */
 }
 
 static int check_invariants(struct run *run, struct dsdn_error *error)
@@ -277,11 +280,11 @@ static int followed(void *self, struct dsdn_error *error)
 int run_span(struct run *run, struct dsdn_error *error)
 {
     struct dsdn_error late = DSDN_ERROR_INIT;
-    int rc = begin(run, error);
+    int rc = findings_gather(run, error);
+    if (!rc) rc = begin(run, error);
     if (rc) return rc;
     run->started = true;
-    rc = findings_gather(run, error);
-    if (!rc && run->attesting) rc = dsdn_engine_track(run->session.engine, error);
+    if (run->attesting) rc = dsdn_engine_track(run->session.engine, error);
     struct dsdn_replay_options options = {
         .jobs = run->conditions.jobs,
         .checks = run_proved(run) ? run->checks & ~(uint32_t)DSDN_CHECK_SIGNATURES : run->checks,
@@ -303,7 +306,8 @@ int run_span(struct run *run, struct dsdn_error *error)
     progress_hide(&run->progress);
     if (!rc && run->genesis && !run->done.defers) rc = check_invariants(run, error); /* a range is not the end */
     if (run->hooks.ended) rc = run->hooks.ended(run->hooks.self, run, rc, error);
-    rc = note(run, rc, error);
+    int gathered = findings_gather(run, rc ? &late : error);
+    rc = note(run, rc ? rc : gathered, error);
     if (!run->in_span) run_enter_span(run); /* an empty one, behind the end */
     int last = finish(run, rc ? &late : error);
     return rc ? rc : last;

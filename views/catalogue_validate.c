@@ -158,6 +158,8 @@ int catalogue_validate(const struct dsdn_catalogue *c, struct dsdn_error *error)
     if (!rc) rc = check_events(c, error);
     if (!rc) rc = check_codes(c, error);
     if (!rc) rc = check_deadlines(c, error);
+    for (const struct dsdn_invariant *i = c->invariants; !rc && i && i->name; i++)
+        if (!i->doc || !i->holds) rc = WRONG("the invariant %s needs a .doc and a .holds", i->name);
     for (uint32_t i = 0; !rc && i < c->table_cnt; i++) rc = check_columns(&c->tables[i], error);
     return rc ? rc : check_tables(c, error);
 }

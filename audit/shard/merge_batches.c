@@ -87,12 +87,22 @@ static bool has_same_bytes(struct run *run, const struct range *range, struct ds
     return dsdn_equal32(digest, range->digest);
 }
 
+/* That needs no weighing, so a replay must confirm it. */
+static bool accuses_sequencer(const struct run *run, const struct claims *earlier)
+{
+    for (size_t i = 0; i < earlier->cnt; i++) {
+        const uint8_t *truth = audited_root(&run->done, earlier->list[i].sequence);
+        if (truth && dsdn_zero32(earlier->list[i].signer) && !dsdn_equal32(truth, earlier->list[i].root)) return true;
+    }
+    return false;
+}
+
 /* Adds a range to the run, as if the run had verified it. */
 static int adopt(struct merge *m, struct run *run, const struct range *range, bool *adopted, struct dsdn_error *error)
 {
     *adopted = !range->done.gaps.cnt || !run_proved(run); /* an archive's proofs may close the gaps */
     int rc = *adopted ? audited_join(&run->done, &range->done, adopted, error) : DSDN_OK;
-    m->only_gaps = !*adopted;
+    m->only_gaps = !*adopted && !accuses_sequencer(run, &range->done.earlier);
     return rc;
 }
 
@@ -190,7 +200,7 @@ static int confirm_failure(struct merge *m, struct run *run, int rc, struct dsdn
 }
 
 /* If the state refused a batch in the middle of a task, the report needs the event ids of the batches before it. */
-static int ended_signatures(void *self, struct run *run, int rc, struct dsdn_error *error)
+static int end_signatures(void *self, struct run *run, int rc, struct dsdn_error *error)
 {
     struct merge *m = self;
     struct scan scan;
@@ -204,6 +214,17 @@ static int ended_signatures(void *self, struct run *run, int rc, struct dsdn_err
         add_sum(run, scan.prepared.event_id_sum);
     scan_close(&scan);
     return dsdn_error_exit(rc) == 3 ? confirm_failure(m, run, rc, error) : rc;
+}
+
+/* Nobody is blamed for a root in a batch whose signatures may not have been checked. */
+static int ended_signatures(void *self, struct run *run, int rc, struct dsdn_error *error)
+{
+    const struct merge *m = self;
+    struct claims *wrong = &run->done.wrong;
+    rc = end_signatures(self, run, rc, error);
+    bool confirmed = m->current == m->doubted || dsdn_error_exit(rc) == 3;
+    while (!confirmed && wrong->cnt && wrong->list[wrong->cnt - 1].batch >= m->plan->tasks[m->current].first) wrong->cnt--;
+    return rc;
 }
 
 void merge_batches_hook(struct merge *m, struct run_hooks *hooks)

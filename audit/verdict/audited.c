@@ -96,6 +96,12 @@ static const uint8_t *truth_of(const struct audited *a, const struct claim *clai
     return is_deferred(a, claim) ? NULL : audited_root(a, claim->sequence);
 }
 
+/* A report may name any batch.  A minor claim could not change the verdict, so it must not leave it open. */
+static bool must_be_compared(const struct audited *a, const struct claim *claim)
+{
+    return !claim->reported && !claim->minor && claim->sequence >= a->begin;
+}
+
 /* Unless it is right, the claim has been weighed. */
 static int record_claim(struct audited *a, const struct claim *claim, const uint8_t *truth,
                         struct dsdn_error *error)
@@ -105,9 +111,7 @@ static int record_claim(struct audited *a, const struct claim *claim, const uint
         a->attestations += !claim->reported;
         return dsdn_equal32(truth, claim->root) ? DSDN_OK : claims_add(&a->wrong, claim, error);
     }
-    /* A report may name any batch.  A minor claim could not change the verdict, so it must not leave it open.
-     */
-    if (!claim->reported && !claim->minor && claim->sequence >= a->begin)
+    if (must_be_compared(a, claim))
         gaps_add(&a->gaps, claim->sequence, claim->sequence,
                  "a declared root was not computed, because attest_every changed");
     return DSDN_OK;
@@ -162,6 +166,7 @@ static bool needs_replay(const struct audited *a, const struct claims *deferred)
     for (size_t i = 0; i < deferred->cnt; i++) {
         const struct claim *claim = &deferred->list[i];
         const uint8_t *truth = truth_of(a, claim);
+        if (!truth && must_be_compared(a, claim)) return true;
         if (truth && !dsdn_equal32(truth, claim->root) && claim_is_decisive(claim, truth)) return true;
     }
     return false;

@@ -147,6 +147,7 @@ INSTEAD(bool, dsdn_follow_event, (struct dsdn_follow * f, struct dsdn_follow_eve
     if (!node.event_cnt) return __real_dsdn_follow_event(f, event);
     node.event_cnt--;
     *event = node.event;
+    event->sequence += node.event_cnt; /* so that they are not all one deed */
     return true;
 }
 

@@ -157,6 +157,9 @@ static void only_news_about_the_log_are_findings(void **state)
         node = (struct script){
             .head = 4, .event = {.kind = rows[i].kind, .error = DSDN_ERROR_INIT}, .event_cnt = rows[i].cnt};
         dsdn_fail(&node.event.error, rows[i].code, "news");
+        uint8_t header[DSDN_BATCH_FIXED_LEN] = {0};
+        dsdn_header_encode(&(struct dsdn_header){.sequence = 0}, header);
+        node.event.bytes = node.event.second = (struct dsdn_view){header, sizeof header};
         fails(audit_replay, VERIFYING(NODE, .quiet = true), rows[i].result,
               rows[i].findings ? "news (seen at height 2)"
               : rows[i].result ? "news"

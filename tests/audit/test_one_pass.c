@@ -344,7 +344,7 @@ static void faults_are_those_of_a_replay(void **state)
         {{0}, {.lacking = 3}, 0, DSDN_OK, "", 0},
         {{0}, {.last = 12}, 12, DSDN_E_INCOMPLETE, "10 to 21 are unverified: the proofs cover heights 2 to 12", LENGTH},
         {{0}, {.last = 12, .resigned = 15}, 12, DSDN_E_SIGNATURE, "", 15},
-        {{.false_root = 14}, {.last = 12}, 12, DSDN_E_ROOT, "after batch 12 differs", 15},
+        {{.false_root = 14}, {.last = 12}, 12, DSDN_E_ROOT, "after batch 12 differs", LENGTH},
         {{0}, {0}, 12, DSDN_E_INCOMPLETE, "10 to 21 are unverified: heights 13 to", 0},
         {{0}, {.false_proof = 15}, 12, DSDN_E_INCOMPLETE, "10 to 21 are unverified: heights 13 to", 0},
         {{0}, {.without = 12}, 0, DSDN_E_INCOMPLETE, "0 to 21 are unverified: height 12 has no proof", 0},

@@ -18,7 +18,7 @@ dsdn_test(check_scripts_fail TARGETS programs test-tools COMMAND bash ${CMAKE_CU
 if(NOT DSDN_SANITIZE AND NOT DSDN_COVERAGE)
   # The reducers, and the threshold signatures and the VRF, which they may check.
   set(objects "$<TARGET_OBJECTS:dsdn_roles>$<SEMICOLON>$<FILTER:$<TARGET_OBJECTS:dsdn_log>,INCLUDE,/schnorr/>")
-  set(others "dsdn_roles.dir/(./)?(generator|authority|fixture|duties/dealer|duties/tier|neutral/bench_file|neutral/digest|.*/stories)")
+  set(others "dsdn_roles.dir/(./)?(generator|invariants|authority|fixture|duties/dealer|duties/tier|neutral/bench_file|neutral/digest|.*/stories)")
   set(purity env NM=${CMAKE_NM} bash ${CMAKE_CURRENT_SOURCE_DIR}/check_purity.sh)
   dsdn_test(check_purity TARGETS dsdn_roles COMMAND ${purity} "$<FILTER:${objects},EXCLUDE,${others}>")
   if(TARGET phantom_libraries)

@@ -393,7 +393,7 @@ static void resume_with(const json_t *saved, const char *key, const char *value,
 static void every_member_of_saved_progress_is_checked(void **state)
 {
     static const char *const malformed[][2] = {
-        {"format", "\"2\""},
+        {"format", "\"3\""},
         {"before", "[\"1\"]"},
         {"before", "[null,\"1\"]"},
         {"before", "[\"1\",null]"},
@@ -414,6 +414,9 @@ static void every_member_of_saved_progress_is_checked(void **state)
           "progress is saved");
     json_t *saved = json_load_file("progress/progress.json", 0, NULL);
     json_object_foreach(saved, key, value) resume_with(saved, key, "null", DSDN_E_MALFORMED);
+    resume_with(saved, "next", "\"1\"", DSDN_E_ROOT);
+    /* Format 1 has these two members, and flat lists. */
+    assert_false(json_object_set_new(saved, "format", json_string("1")) || json_object_set(saved, "batches", json_object_get(saved, "next")));
     for (size_t i = 0; i < COUNT(malformed); i++)
         resume_with(saved, malformed[i][0], malformed[i][1], DSDN_E_MALFORMED);
     resume_with(saved, "checks", "\"0\"", DSDN_E_USAGE);

@@ -1,0 +1,260 @@
+/* link: --wrap=dsdn_reduce_transfer --wrap=clock_ticks */
+/* Wrong roots, --known and invariants, through --verify. */
+#include "tests/audit/commands/rig.h"
+
+#include "roles/reducers.h"
+
+/* Progress is reported after every batch. */
+uint64_t __wrap_clock_ticks(void);
+uint64_t __wrap_clock_ticks(void)
+{
+    static _Atomic uint64_t now;
+    return now += DEFAULT_TICK_MS;
+}
+
+#define VERIFYING(source, ...) ON(source, .verify = true, .json = true, __VA_ARGS__)
+#define START                                                                                                \
+    "title t\nwhy w\nprotocol 6.0.0\nlevel 1\nkeys a b c d payee\nhashes wrong other\nvalidators a b c d\n"  \
+    "account a 100\nparameter duty_ms 60000\n"
+#define DECLARES(who, nonce, sequence, root)                                                                 \
+    "batch\nbundle author=" who " nonce=" #nonce "\nevent CheckpointDeclared {\"sequence\": " #sequence      \
+    ", \"root\": \"%" root "\"}\n"
+#define REPORTS(who, nonce, sequence, root)                                                                  \
+    "batch\nbundle author=" who " nonce=" #nonce                                                             \
+    "\nevent ValidatorReported {\"window_end\": \"1767225660000\", \"sequence\": " #sequence                 \
+    ", \"root\": \"%" root "\"}\n"
+#define BY_SEQUENCER "batch\nauthority\nevent CheckpointDeclared {\"sequence\": 2, \"root\": \"%wrong\"}\n"
+
+/* Three empty batches, the deeds, and two more.  Validators b, c and d have 120,000 tokens each. */
+static void make_deeds(const char *name, unsigned stake_of_a, const char *deeds)
+{
+    make_story(name, START "parameter attest_every 2\nstake b 120000\nstake c 120000\nstake d 120000\n",
+               formatted("stake a %u\nbatch\nbatch\nbatch\n%sbatch\nbatch\n", stake_of_a, deeds));
+}
+
+static void a_wrong_root_is_decisive_only_from_the_sequencer_or_over_a_third(void **state)
+{
+    static const struct {
+        unsigned stake_of_a, cases;
+        int code;
+        const char *deeds;
+    } rows[] = {
+        {120000, 1, DSDN_E_MISCONDUCT, DECLARES("a", 1, 2, "wrong")},
+        {120000, 1, DSDN_E_MISCONDUCT, REPORTS("a", 1, 2, "wrong")},
+        {120000, 1, DSDN_E_MISCONDUCT, DECLARES("a", 1, 2, "wrong") REPORTS("a", 2, 2, "wrong")},
+        {120000, 2, DSDN_E_MISCONDUCT, DECLARES("a", 1, 2, "wrong") REPORTS("a", 2, 2, "other")},
+        {120000, 2, DSDN_E_MISCONDUCT, DECLARES("a", 1, 0, "wrong") DECLARES("b", 1, 2, "wrong")},
+        {120000, 1, DSDN_E_MISCONDUCT, REPORTS("a", 1, 0, "wrong") DECLARES("b", 1, 0, "wrong")},
+        {180000, 1, DSDN_E_MISCONDUCT, DECLARES("a", 1, 2, "wrong")},
+        {900000, 2, DSDN_E_MISCONDUCT, DECLARES("b", 1, 2, "wrong") DECLARES("c", 1, 2, "wrong")},
+        {180001, 1, DSDN_E_ROOT, DECLARES("a", 1, 2, "wrong")},
+        {120000, 2, DSDN_E_ROOT, DECLARES("a", 1, 2, "wrong") DECLARES("b", 1, 2, "wrong")},
+        {120000, 2, DSDN_E_ROOT, DECLARES("a", 1, 2, "wrong") REPORTS("b", 1, 2, "other")},
+        {120000, 2, DSDN_E_ROOT, REPORTS("a", 1, 2, "wrong") DECLARES("b", 1, 2, "other")},
+        {120000, 1, DSDN_E_ROOT, BY_SEQUENCER},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        char name[16], root[65];
+        const bool valid = rows[i].code == DSDN_E_MISCONDUCT;
+        snprintf(name, sizeof name, "deeds%zu", i);
+        make_deeds(name, rows[i].stake_of_a, rows[i].deeds);
+        succeeds(audit_replay, ON(name, .json = true));
+        has("rejected", "{}");
+        snprintf(root, sizeof root, "%s", json_string_value(member("root")));
+        fails(audit_replay, VERIFYING(name, .jobs = 1 + i % 2), rows[i].code, "differs from the one that");
+        has_string("root", root);
+        has("valid", "%s", valid ? "true" : "false");
+        has_string("assurance", valid ? "authorised" : "none");
+        has_number("misconduct.total", rows[i].cases);
+        has("misconduct.cases.0.decisive", "%s", valid ? "false" : "true");
+        has_string("findings.0.code", dsdn_error_name(rows[i].code));
+        says(valid ? "\"verdict\":\"valid: " : "\"verdict\":\"FAILED: false: ROOT");
+    }
+    assert_int_equal(dsdn_error_exit(DSDN_E_MISCONDUCT), 7);
+}
+
+static void a_case_has_its_evidence(void **state)
+{
+    (void)state;
+    make_deeds("one", 120000, DECLARES("d", 1, 2, "wrong"));
+    succeeds(audit_inspect, ON("one", .format = "json"));
+    json_t *event = json_incref(member("0"));
+    succeeds(audit_replay, VERIFYING("one", .to = "seq:2"));
+    json_t *truth = json_incref(member("root"));
+    fails(audit_replay, VERIFYING("one", .events_out = "lines"), DSDN_E_MISCONDUCT, "");
+    has_string("misconduct.cases.0.signer", json_string_value(json_object_get(event, "author")));
+    has("misconduct.cases.0.evidence", "{'batch':3,'claimed':'%s','computed':'%s'}",
+        json_string_value(json_object_get(json_object_get(event, "payload"), "root")),
+        json_string_value(truth));
+    assert_int_equal(count_of(file_text("lines"), json_string_value(member("misconduct.cases.0.id"))), 1);
+    json_decref(event);
+    json_decref(truth);
+}
+
+/* Copies an archive, with a false signature under its last batch. */
+static void forge_end(const char *from, const char *to)
+{
+    struct dsdn_source *source;
+    struct dsdn_archive_writer *w;
+    struct dsdn_buffer buffer = {0}, copy = {0};
+    struct dsdn_record record;
+    assert_int_equal(dsdn_archive_open(&dsdn_io_system, from, 0, &source, NULL), DSDN_OK);
+    const struct dsdn_archive_options options = {.genesis = source->genesis, .version = DSDN_ARCHIVE_VERSION};
+    assert_int_equal(dsdn_archive_create(&dsdn_io_system, to, &options, &w, NULL), DSDN_OK);
+    for (; !dsdn_source_next(source, &buffer, &record, NULL); copy.len = 0) {
+        assert_int_equal(dsdn_buffer_add(&copy, record.batch, record.len, NULL), DSDN_OK);
+        copy.bytes[DSDN_HEADER_LEN] ^= record.sequence + 1 == source->count;
+        assert_int_equal(dsdn_archive_append(w, copy.bytes, copy.len, NULL), DSDN_OK);
+    }
+    assert_int_equal(dsdn_archive_finish(w, NULL, NULL), DSDN_OK);
+    dsdn_archive_writer_close(w);
+    dsdn_source_close(source);
+    dsdn_buffer_free(&buffer);
+    dsdn_buffer_free(&copy);
+}
+
+static void a_wrong_root_hides_nothing_worse(void **state)
+{
+    (void)state;
+    make_deeds("minor", 120000, DECLARES("d", 1, 2, "wrong"));
+    forge_end("minor", "forged");
+    fails(audit_replay, VERIFYING("forged", .quiet = true), DSDN_E_SIGNATURE, "");
+    has_number("error.position.seq", 5);
+    has_number("misconduct.total", 1);
+    has_string("assurance", "none");
+    fails(audit_replay, VERIFYING("minor", .expect_root = ZEROS), DSDN_E_ROOT, "not the expected one");
+    fails(audit_replay, VERIFYING("minor", .to = "seq:6"), DSDN_E_INCOMPLETE, "before --to");
+    has("valid", "false");
+    fails(audit_replay, VERIFYING("minor", .require = "canonical"), DSDN_E_INCOMPLETE, "below the required");
+
+    make_deeds("decisive", 120000, BY_SEQUENCER);
+    forge_end("decisive", "both");
+    fails(audit_replay, VERIFYING("both", .quiet = true), DSDN_E_ROOT, "the sequencer");
+    has_string("findings.1.code", "SIGNATURE");
+}
+
+static void write_known(const char *text)
+{
+    spew("known", (const uint8_t *)text, strlen(text));
+}
+
+static const char *of_case(unsigned number, const char *key)
+{
+    return json_string_value(member(formatted("misconduct.cases.%u.%s", number, key)));
+}
+
+static void only_what_is_listed_is_acknowledged(void **state)
+{
+    const struct audit_options o = VERIFYING("twice", .known = "known");
+    (void)state;
+    make_deeds("twice", 120000, DECLARES("d", 1, 0, "wrong") DECLARES("d", 2, 2, "wrong"));
+    write_known("");
+    fails(audit_replay, o, DSDN_E_MISCONDUCT, "after batch 0");
+    write_known(of_case(0, "id"));
+    fails(audit_replay, o, DSDN_E_MISCONDUCT, "after batch 2");
+    has("misconduct.cases.1.known", "true");
+    write_known(formatted("\xef\xbb\xbf# reviewed\r\n\r\n  %s bad memory\r\n\"%s\"# again", of_case(0, "id"),
+                          of_case(1, "id")));
+    succeeds(audit_replay, o);
+    has_number("misconduct.known", 2);
+    has("findings", "[]");
+    says("; 2 acknowledged cases of misconduct");
+    write_known(of_case(0, "signer"));
+    succeeds(audit_replay, o);
+    write_known("\nabc\n");
+    fails(audit_replay, o, DSDN_E_USAGE, "line 2 of --known");
+    fails(audit_replay, VERIFYING("twice", .known = "log"), DSDN_E_USAGE, "cannot read --known");
+
+    make_deeds("half", 120000, DECLARES("c", 1, 2, "wrong") DECLARES("d", 1, 2, "wrong"));
+    fails(audit_replay, VERIFYING("half", .quiet = true), DSDN_E_ROOT, "over a third");
+    write_known(formatted("%s\n%s\n%s\n", of_case(0, "id"), of_case(1, "id"), of_case(0, "signer")));
+    fails(audit_replay, VERIFYING("half", .known = "known"), DSDN_E_ROOT, "over a third");
+}
+
+static void a_resumed_run_remembers_wrong_roots(void **state)
+{
+    (void)state;
+    make_deeds("resumed", 120000, DECLARES("c", 1, 2, "wrong") DECLARES("d", 1, 2, "wrong"));
+    fails(audit_replay, VERIFYING("resumed", .quiet = true), DSDN_E_ROOT, "");
+    json_t *whole = steady_report();
+    for (unsigned batches = 3; batches < 7; batches++) {
+        stop_after = batches;
+        fails(audit_replay, VERIFYING("resumed", .state = "saved"), DSDN_E_INTERRUPTED, "progress is saved");
+        fails(audit_replay, VERIFYING("resumed", .state = "saved", .resume = true), DSDN_E_ROOT, "");
+        reports_the_same(whole);
+    }
+    json_decref(whole);
+}
+
+static void one_validator_cannot_prevent_a_cosignature(void **state)
+{
+    (void)state;
+    spew_private("key", "0101010101010101010101010101010101010101010101010101010101010101\n");
+    make_deeds("signed", 120000, DECLARES("d", 1, 2, "wrong"));
+    fails(audit_cosign, ON("signed", .key = "key", .output = "yes"), DSDN_E_MISCONDUCT, "");
+    assert_non_null(strstr(file_text("yes"), "authorised"));
+    make_deeds("unsigned", 120000, BY_SEQUENCER);
+    fails(audit_cosign, ON("unsigned", .key = "key", .output = "no"), DSDN_E_ROOT, "");
+    assert_false(exists("no"));
+}
+
+/* ---- invariants ---- */
+
+static enum { NO_BUG, CREATES_UNIT, DESTROYS_UNIT, CREATES_AND_BOOKS } bug;
+
+dsdn_outcome __real_dsdn_reduce_transfer(struct dsdn_context *c, const struct dsdn_ev_transfer *e);
+dsdn_outcome __wrap_dsdn_reduce_transfer(struct dsdn_context *c, const struct dsdn_ev_transfer *e);
+dsdn_outcome __wrap_dsdn_reduce_transfer(struct dsdn_context *c, const struct dsdn_ev_transfer *e)
+{
+    dsdn_outcome outcome = __real_dsdn_reduce_transfer(c, e);
+    if (bug == NO_BUG) return outcome;
+    dsdn_account_edit(c->state, dsdn_account_find(c->state, e->to))->balance +=
+        bug == DESTROYS_UNIT ? UINT64_MAX : 1;
+    struct dsdn_row_supply *supply = dsdn_supply_edit(c->state, dsdn_supply_find(c->state, "\0"));
+    supply->balances += bug == CREATES_AND_BOOKS;
+    supply->issued += bug == CREATES_AND_BOOKS;
+    return outcome;
+}
+
+static void one_base_unit_is_reported_with_its_batch(void **state)
+{
+    static const char batches[] = "batch\nbatch\nbatch\nbatch\nbatch\nbatch\nbatch\nbatch\n";
+    (void)state;
+    for (int at = 0; at < 7; at++) {
+        char name[16];
+        snprintf(name, sizeof name, "paid%d", at);
+        bug = NO_BUG;
+        make_story(
+            name, START "parameter attest_every 4\n",
+            formatted(
+                "%.*sbundle author=a nonce=1\nevent Transfer {\"to\": \"$payee\", \"amount\": \"10t\", \"max_fee\": \"2t\"}\n%s",
+                6 * (at + 1), batches, batches + 6 * (at + 1)));
+        succeeds(audit_replay, ON(name, .verify = true));
+        says("invariants:   supply ok: ");
+        bug = 1 + at % 3;
+        fails(audit_replay, VERIFYING(name, .quiet = true), DSDN_E_INVARIANT,
+              formatted("batch %d breaks the invariant \"supply\"", at));
+        has_number("error.position.seq", at);
+        has("invariants.0.holds", "false");
+        has_string("assurance", "none");
+    }
+    fails(audit_replay, VERIFYING(piped("paid2"), .quiet = true), DSDN_E_INVARIANT,
+          "one of the batches 1 to 4 breaks");
+    bug = NO_BUG;
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_wrong_root_is_decisive_only_from_the_sequencer_or_over_a_third),
+        cmocka_unit_test(a_case_has_its_evidence),
+        cmocka_unit_test(a_wrong_root_hides_nothing_worse),
+        cmocka_unit_test(only_what_is_listed_is_acknowledged),
+        cmocka_unit_test(a_resumed_run_remembers_wrong_roots),
+        cmocka_unit_test(one_validator_cannot_prevent_a_cosignature),
+        cmocka_unit_test(one_base_unit_is_reported_with_its_batch),
+        cmocka_unit_test(no_temporary_file_is_left),
+    };
+    return cmocka_run_group_tests(tests, rig_open, rig_close);
+}
