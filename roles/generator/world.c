@@ -42,6 +42,7 @@ void world_event(struct generator *g, const struct author *author, int event, co
     world(g);
     if (!g->rc && !reducer->prepare(&op, &s->hash_key, rows))
         g->rc = dsdn_fail(g->error, DSDN_E_MALFORMED, "a generated %s is not canonical", desc->name);
+    dsdn_catalogue.fees->rows(s, 0, 1, rows); /* what no INSERTS line declares, such as the contracts of an offer */
     for (uint32_t t = 0; !g->rc && t < s->table_cnt; t++)
         if (rows[t]) g->rc = dsdn_table_reserve(&s->tables[t], rows[t], g->error);
     if (g->rc) return;
