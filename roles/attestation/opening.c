@@ -2,30 +2,27 @@
 #include "log/chunk_tree.h"
 #include "roles/attestation/bench.h"
 
+#include <sys/param.h>
+
 enum factor { FACTOR_A, FACTOR_BT, FACTOR_MASKS };
 
-/* Each row is a stream of its own, so that a check derives only the rows that it needs. */
-static void derive_bytes(const uint8_t seed[32], enum factor factor, uint32_t index, uint32_t side, uint8_t *bytes)
+/* Each row is a stream of its own, so that a check derives only the rows that it needs.  `from` is a multiple of 32. */
+static void derive_bytes(const uint8_t seed[32], enum factor factor, uint32_t index, uint32_t from, uint32_t len, uint8_t *bytes)
 {
     uint8_t message[41] = {0}, unused_sum[32] = {0}, stream[DSDN_MATRIX_SIDE_MAX];
     memcpy(message, seed, 32);
     message[32] = (uint8_t)factor;
     dsdn_store32(message + 33, index);
-    dsdn_sha256_counted(message, sizeof message, 0, (side + 31) / 32, unused_sum, stream);
-    memcpy(bytes, stream, side);
-}
-
-static void derive_row(const uint8_t seed[32], enum factor factor, uint32_t index, uint32_t side, uint8_t *row)
-{
-    derive_bytes(seed, factor, index, side, row);
-    for (uint32_t t = 0; t < side; t++) row[t] = (uint8_t)(row[t] % 127 - 63);
+    dsdn_sha256_counted(message, sizeof message, from / 32, (len + 31) / 32, unused_sum, stream);
+    for (uint32_t t = 0; factor != FACTOR_MASKS && t < len; t++) stream[t] = (uint8_t)(stream[t] % 127 - 63);
+    memcpy(bytes, stream, len);
 }
 
 void dsdn_bench_matrices(const uint8_t seed[32], uint32_t side, uint8_t *a, uint8_t *bt)
 {
     for (uint32_t i = 0; i < side; i++) {
-        derive_row(seed, FACTOR_A, i, side, a + (size_t)i * side);
-        derive_row(seed, FACTOR_BT, i, side, bt + (size_t)i * side);
+        derive_bytes(seed, FACTOR_A, i, 0, side, a + (size_t)i * side);
+        derive_bytes(seed, FACTOR_BT, i, 0, side, bt + (size_t)i * side);
     }
 }
 
@@ -36,7 +33,7 @@ void dsdn_bench_gpu_seed(const uint8_t seed[32], uint8_t gpu_seed[32])
 
 void dsdn_bench_mask(const uint8_t seed[32], uint32_t side, uint32_t round, uint8_t *mask)
 {
-    derive_bytes(seed, FACTOR_MASKS, round, side, mask);
+    derive_bytes(seed, FACTOR_MASKS, round, 0, side, mask);
 }
 
 /* The drawn entries, as offsets in entries from the start of the product, and the blocks that contain them.  Both are ascending. */
@@ -75,35 +72,61 @@ uint32_t dsdn_bench_opening_build(const uint8_t draw[32], uint32_t side, const u
 
 /* ---- the check ---- */
 
-/* So many entries share the derivation of each mask.  Compilers vectorize a loop of a fixed number of LANES. */
-enum { ENTRIES_AT_ONCE = 8, LANES = 128 };
+/* The check goes through rows and columns in slices, so that all entries share each mask within 200 KB of stack.  Compilers vectorize
+ * a loop of fixed length, and every vector unit multiplies 16-bit numbers. */
+enum { SLICE = 512, ROUNDS_AT_ONCE = 1024 };
 
-/* The row and the column of one entry, padded with zeros. */
-struct lines {
-    uint8_t row[DSDN_MATRIX_SIDE_MAX], column[DSDN_MATRIX_SIDE_MAX];
-};
-
-static int32_t masked_entry(const struct lines *lines, const uint8_t *mask, uint32_t side)
+/* It is padded with zeros. */
+static void derive_slice(const uint8_t seed[32], enum factor factor, uint32_t index, uint32_t from, uint32_t side, int16_t slice[SLICE])
 {
-    int32_t sum = 0;
-    for (size_t at = 0; at < side; at += LANES)
-        for (size_t t = 0; t < LANES; t++) sum += (int8_t)(lines->row[at + t] ^ mask[at + t]) * (int8_t)lines->column[at + t];
-    return sum;
+    uint8_t bytes[SLICE] = {0};
+    derive_bytes(seed, factor, index, from, MIN(side - from, SLICE), bytes);
+    for (size_t t = 0; t < SLICE; t++) slice[t] = (int16_t)((bytes[t] ^ 128) - 128);
 }
 
-static void compute_entries(const uint8_t seed[32], uint32_t side, uint32_t rounds, const uint32_t entries[ENTRIES_AT_ONCE],
-                            uint32_t values[ENTRIES_AT_ONCE])
+/* Adds the products of four entries, which share the loads of the mask. */
+static void add_four(int16_t rows[4][SLICE], const int16_t mask[SLICE], int16_t columns[4][SLICE], int32_t sums[4])
 {
-    struct lines lines[ENTRIES_AT_ONCE] = {0};
-    uint8_t mask[DSDN_MATRIX_SIDE_MAX] = {0};
-    for (uint32_t i = 0; i < ENTRIES_AT_ONCE; i++) {
-        derive_row(seed, FACTOR_A, entries[i] / side, side, lines[i].row);
-        derive_row(seed, FACTOR_BT, entries[i] % side, side, lines[i].column);
-        values[i] = rounds ? 0 : (uint32_t)dsdn_matrix_entry(lines[i].row, lines[i].column, side);
+    int32_t a = 0, b = 0, c = 0, d = 0;
+    for (size_t t = 0; t < SLICE; t++) {
+        a += (int16_t)(rows[0][t] ^ mask[t]) * columns[0][t];
+        b += (int16_t)(rows[1][t] ^ mask[t]) * columns[1][t];
+        c += (int16_t)(rows[2][t] ^ mask[t]) * columns[2][t];
+        d += (int16_t)(rows[3][t] ^ mask[t]) * columns[3][t];
     }
-    for (uint32_t round = 0; round < rounds; round++) {
-        dsdn_bench_mask(seed, side, round, mask);
-        for (uint32_t i = 0; i < ENTRIES_AT_ONCE; i++) values[i] = dsdn_bench_fold(values[i], masked_entry(&lines[i], mask, side));
+    sums[0] += a, sums[1] += b, sums[2] += c, sums[3] += d;
+}
+
+/* Computes the drawn entries of `cnt` rounds from `first` on, or with a cnt of 0 those of the product without a mask. */
+static void compute_rounds(const uint8_t seed[32], uint32_t side, const uint32_t entries[DSDN_BENCH_ENTRIES], uint32_t first, uint32_t cnt,
+                           int32_t sums[][DSDN_BENCH_ENTRIES])
+{
+    int16_t rows[DSDN_BENCH_ENTRIES][SLICE], columns[DSDN_BENCH_ENTRIES][SLICE], mask[SLICE] = {0};
+    const uint32_t products = MAX(cnt, 1);
+    memset(sums, 0, products * sizeof *sums);
+    for (uint32_t from = 0; from < side; from += SLICE) {
+        for (uint32_t i = 0; i < DSDN_BENCH_ENTRIES; i++) {
+            derive_slice(seed, FACTOR_A, entries[i] / side, from, side, rows[i]);
+            derive_slice(seed, FACTOR_BT, entries[i] % side, from, side, columns[i]);
+        }
+        for (uint32_t round = 0; round < products; round++) {
+            if (cnt) derive_slice(seed, FACTOR_MASKS, first + round, from, side, mask);
+            for (uint32_t i = 0; i < DSDN_BENCH_ENTRIES; i += 4) add_four(rows + i, mask, columns + i, sums[round] + i);
+        }
+    }
+}
+
+static void compute_entries(const uint8_t seed[32], uint32_t side, uint32_t rounds, const uint32_t entries[DSDN_BENCH_ENTRIES],
+                            uint32_t values[DSDN_BENCH_ENTRIES])
+{
+    int32_t sums[ROUNDS_AT_ONCE][DSDN_BENCH_ENTRIES];
+    if (!rounds) compute_rounds(seed, side, entries, 0, 0, sums);
+    for (uint32_t i = 0; i < DSDN_BENCH_ENTRIES; i++) values[i] = rounds ? 0 : (uint32_t)sums[0][i];
+    for (uint32_t first = 0; first < rounds; first += ROUNDS_AT_ONCE) {
+        uint32_t cnt = MIN(rounds - first, ROUNDS_AT_ONCE);
+        compute_rounds(seed, side, entries, first, cnt, sums);
+        for (uint32_t round = 0; round < cnt; round++)
+            for (uint32_t i = 0; i < DSDN_BENCH_ENTRIES; i++) values[i] = dsdn_bench_fold(values[i], sums[round][i]);
     }
 }
 
@@ -116,10 +139,10 @@ enum dsdn_entry_verdict dsdn_bench_rounds_judge(const uint8_t seed[32], const ui
     if (!side || side > DSDN_MATRIX_SIDE_MAX || rounds > DSDN_BENCH_ROUNDS_MAX) return DSDN_ENTRY_UNPROVEN;
     sample_draw(&sample, draw, side);
     if (!dsdn_opening_read(&sample.opening, root, &proof, shown) || proof.len) return DSDN_ENTRY_UNPROVEN;
+    compute_entries(seed, side, rounds, sample.entries, values);
     for (uint32_t i = 0, block = 0; i < DSDN_BENCH_ENTRIES; i++) {
         uint32_t entry = sample.entries[i];
         if (sample.blocks[block] != block_of(entry)) block++;
-        if (i % ENTRIES_AT_ONCE == 0) compute_entries(seed, side, rounds, sample.entries + i, values + i);
         if (dsdn_load32(shown[block] + 4 * entry % DSDN_TREE_BLOCK) != values[i]) return DSDN_ENTRY_WRONG;
     }
     return DSDN_ENTRY_CORRECT;

@@ -156,6 +156,33 @@ static void one_skipped_round_fails(void **unused)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+/* The check works in slices of rows and in groups of rounds.  Only the drawn entries are computed here. */
+static void long_rows_and_many_rounds_are_checked_exactly(void **unused)
+{
+    enum { LONG = 545, ROUNDS = 1030 };
+    static uint8_t a[LONG][LONG], bt[LONG][LONG], c[LONG * LONG][4], masks[ROUNDS][LONG], proof[DSDN_BENCH_OPENING_MAX];
+    uint8_t seed[32] = {1}, draw[36] = {2}, hash[32], row[LONG];
+    (void)unused;
+    dsdn_bench_matrices(seed, LONG, (uint8_t *)a, (uint8_t *)bt);
+    for (uint32_t round = 0; round < ROUNDS; round++) dsdn_bench_mask(seed, LONG, round, masks[round]);
+    for (uint32_t rounds = 0; rounds <= ROUNDS; rounds += ROUNDS) {
+        for (draw[32] = 0; draw[32] < DSDN_BENCH_ENTRIES; draw[32]++) {
+            dsdn_sha256(draw, sizeof draw, hash);
+            size_t entry = dsdn_load64(hash) % sizeof a, i = entry / LONG, j = entry % LONG;
+            uint32_t value = rounds ? 0 : (uint32_t)dsdn_matrix_entry(a[i], bt[j], LONG);
+            for (uint32_t round = 0; round < rounds; round++) {
+                for (size_t t = 0; t < LONG; t++) row[t] = a[i][t] ^ masks[round][t];
+                value = dsdn_bench_fold(value, dsdn_matrix_entry(row, bt[j], LONG));
+            }
+            dsdn_store32(c[entry], value);
+        }
+        dsdn_matrix_root((uint8_t *)c, sizeof c, hash);
+        const struct dsdn_view opening = {proof, dsdn_bench_opening_build(draw, LONG, (uint8_t *)c, proof)};
+        assert_int_equal(dsdn_bench_rounds_judge(seed, draw, LONG, rounds, hash, opening), DSDN_ENTRY_CORRECT);
+        assert_int_equal(dsdn_bench_rounds_judge(seed, draw, LONG, rounds + 1, hash, opening), DSDN_ENTRY_WRONG);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -164,6 +191,7 @@ int main(void)
         TEST(a_gpu_counts_while_its_benchmark_fits_the_listed_model),
         TEST(a_pass_does_not_carry_over_from_an_unlisted_model),
         TEST(one_skipped_round_fails),
+        cmocka_unit_test(long_rows_and_many_rounds_are_checked_exactly),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
