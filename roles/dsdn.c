@@ -4,6 +4,7 @@
 #include "roles/attestation/effects.h"
 #include "roles/book/effects.h"
 #include "roles/chain/effects.h"
+#include "roles/chain/evidence.h"
 #include "roles/chain/ledger.h"
 #include "roles/chain/queries.h"
 #include "roles/duty/effects.h"
@@ -129,6 +130,7 @@ const struct dsdn_catalogue dsdn_catalogue = {
     .events_ahead = events_ahead,
     .deadlines_ahead = dsdn_receipts_deadlines_ahead,
     .answers = dsdn_system_answers,
+    .evidence = dsdn_chain_evidence,
     .migrations = migrations,
     .fees = &fees,
     .invariants = dsdn_invariants,

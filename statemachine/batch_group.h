@@ -5,7 +5,7 @@
 #ifndef DSDN_STATEMACHINE_BATCH_GROUP_H
 #define DSDN_STATEMACHINE_BATCH_GROUP_H
 
-#include "statemachine/prepare.h"
+#include "statemachine/listed.h"
 #include "statemachine/workers.h"
 
 #define DSDN_BATCH_GROUP_MAX 128u
@@ -34,6 +34,7 @@ struct dsdn_batch_group {
     /* Anybody may have made these batches.  The batch signature is checked first and the body hash next, so that only a publisher can
      * cause further work.  Of several faults, another one may then be named. */
     bool strangers;
+    struct dsdn_approvers approvers; /* whose approvals are verified; the owner updates it while the group is empty */
     /* What it holds. */
     uint32_t cnt, signature_cnt;
     uint32_t used; /* slots that have ever been filled; the memory of the others is untouched */

@@ -6,6 +6,7 @@
 #include "log/batch.h"
 #include "log/hash.h"
 #include "roles/chain/effects.h"
+#include "roles/chain/evidence.h"
 #include "roles/chain/queries.h"
 #include "roles/delegation/effects.h"
 #include "roles/duty/effects.h"
@@ -79,17 +80,22 @@ static dsdn_outcome look_corruption(const struct claim *claim, struct fault *fau
     return DSDN_RESULT(OK);
 }
 
+static void served_digest(const uint8_t genesis[32], const uint8_t *evidence, uint8_t digest[32])
+{
+    struct dsdn_sha256 sum;
+    dsdn_tag_init(&sum, "dsdn/served/1");
+    dsdn_sha256_update(&sum, genesis, 32);
+    dsdn_sha256_update(&sum, evidence, AT_SERVED_SIG);
+    dsdn_sha256_final(&sum, digest);
+}
+
 static dsdn_outcome prove_corruption(const struct claim *claim)
 {
     const struct dsdn_state *s = claim->c->state;
     const uint8_t *p = claim->evidence.bytes;
     uint32_t hashes = (uint32_t)(claim->evidence.len - AT_PATH) / 32;
-    struct dsdn_sha256 sum;
     uint8_t digest[32];
-    dsdn_tag_init(&sum, "dsdn/served/1");
-    dsdn_sha256_update(&sum, claim->c->genesis, 32);
-    dsdn_sha256_update(&sum, p, AT_SERVED_SIG);
-    dsdn_sha256_final(&sum, digest);
+    served_digest(claim->c->genesis, p, digest);
     if (!dsdn_signature_valid(claim->c, claim->target, digest, p + AT_SERVED_SIG)) return DSDN_RESULT(BAD_SIGNATURE);
     const struct dsdn_row_chunk *chunk = dsdn_chunk_at(s, dsdn_chunk_find(s, p));
     const struct dsdn_list path = {p + AT_PATH, hashes, hashes * 32};
@@ -153,13 +159,13 @@ static bool read_hashes(struct dsdn_view v, struct signed_twice *out)
 /* Of a header only these count here (log/batch.h). */
 enum { OF_GENESIS = 5, OF_SEQUENCE = 37, OF_PUBLISHER = 153 };
 
-static bool read_headers(const struct dsdn_context *c, struct dsdn_view v, struct signed_twice *out)
+static bool read_headers(const uint8_t genesis[32], struct dsdn_view v, struct signed_twice *out)
 {
     if (v.len != HEADERS_LEN) return false;
     for (int i = 0; i < 2; i++) {
         const uint8_t *at = v.bytes + AT_HEADERS + i * HEADER_AND_SIG;
         uint64_t sequence = dsdn_load64(at + OF_SEQUENCE);
-        if (memcmp(at, "DSDB\1", OF_GENESIS) != 0 || !dsdn_equal32(at + OF_GENESIS, c->genesis)) return false;
+        if (memcmp(at, "DSDB\1", OF_GENESIS) != 0 || !dsdn_equal32(at + OF_GENESIS, genesis)) return false;
         if (i && sequence != out->sequence) return false;
         out->sequence = sequence;
         dsdn_batch_hash(at, out->hash[i]);
@@ -169,12 +175,17 @@ static bool read_headers(const struct dsdn_context *c, struct dsdn_view v, struc
     return true;
 }
 
-static bool read_signed(const struct claim *claim, struct signed_twice *out)
+static bool read_form(const uint8_t genesis[32], bool headers, struct dsdn_view v, struct signed_twice *out)
 {
     *out = (struct signed_twice){.set = 0};
-    if (!(dsdn_v2(claim->c) ? read_headers(claim->c, claim->evidence, out) : read_hashes(claim->evidence, out))) return false;
-    out->set = dsdn_load32(claim->evidence.bytes + AT_SET);
+    if (!(headers ? read_headers(genesis, v, out) : read_hashes(v, out))) return false;
+    out->set = dsdn_load32(v.bytes + AT_SET);
     return memcmp(out->hash[0], out->hash[1], 32) < 0;
+}
+
+static bool read_signed(const struct claim *claim, struct signed_twice *out)
+{
+    return read_form(claim->c->genesis, dsdn_v2(claim->c), claim->evidence, out);
 }
 
 static dsdn_outcome look_double_sign(const struct claim *claim, struct fault *fault)
@@ -204,6 +215,27 @@ static dsdn_outcome prove_double_sign(const struct claim *claim)
         if (!dsdn_signature_valid(claim->c, claim->target, message, both.signature[i])) return DSDN_RESULT(BAD_SIGNATURE);
     }
     return DSDN_RESULT(OK);
+}
+
+/* The protocol version is not known here, so the length tells the form of a double signature. */
+uint32_t dsdn_chain_evidence(const uint8_t genesis[32], const struct dsdn_op *op, struct dsdn_listed_signature out[DSDN_EVIDENCE_SIGNATURES])
+{
+    struct dsdn_ev_slash_evidence_submitted e;
+    struct signed_twice both;
+    if (op->event != dsdn_EVENT_slash_evidence_submitted ||
+        !dsdn_decode_slash_evidence_submitted(op->payload, op->payload + op->len, op->version, &e))
+        return 0;
+    if (e.kind == CORRUPTION && e.evidence.len > AT_PATH) {
+        out[0] = (struct dsdn_listed_signature){.key = e.target, .signature = e.evidence.bytes + AT_SERVED_SIG};
+        served_digest(genesis, e.evidence.bytes, out[0].digest);
+        return 1;
+    }
+    if (e.kind != DOUBLE_SIGN || !read_form(genesis, e.evidence.len == HEADERS_LEN, e.evidence, &both)) return 0;
+    for (int i = 0; i < 2; i++) {
+        out[i] = (struct dsdn_listed_signature){.key = e.target, .signature = both.signature[i]};
+        dsdn_certificate_message(genesis, both.set, both.sequence, both.hash[i], out[i].digest);
+    }
+    return 2;
 }
 
 static const struct {

@@ -23,18 +23,19 @@ dsdn_outcome dsdn_quorum_agrees(const struct dsdn_context *c, const struct dsdn_
         author |= dsdn_equal32(dsdn_sys_quorum_member_at(s, row)->member, c->author);
     if (!author) return DSDN_RESULT(NOT_AUTHORISED);
 
-    /* Members and approvals both ascend: one walk meets them all. */
+    /* Members and approvals both ascend: one walk meets them all.  The first faulty approval decides the outcome. */
     set_begin(&w, s);
-    for (uint32_t i = 0; i < approvals->count; i++) {
+    uint32_t i = 0;
+    for (; i < approvals->count; i++) {
         const uint8_t *id = approvals->items + (size_t)i * APPROVAL_LEN;
-        if ((i && memcmp(id - APPROVAL_LEN, id, 32) >= 0) || dsdn_equal32(id, c->author))
-            return DSDN_RESULT(NOT_AUTHORISED);
+        if ((i && memcmp(id - APPROVAL_LEN, id, 32) >= 0) || dsdn_equal32(id, c->author)) break;
         int order = -1;
         for (uint32_t row; order < 0 && (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;)
             order = memcmp(dsdn_sys_quorum_member_at(s, row)->member, id, 32);
-        if (order) return DSDN_RESULT(NOT_AUTHORISED);
-        if (!dsdn_embedded_valid(c, "approvals", id, id + 32)) return DSDN_RESULT(BAD_SIGNATURE);
+        if (order) break;
     }
+    if (!dsdn_approvals_valid(c, approvals, i)) return DSDN_RESULT(BAD_SIGNATURE);
+    if (i < approvals->count) return DSDN_RESULT(NOT_AUTHORISED);
     return approvals->count + 1 >= dsdn_quorum_needed(members, dsdn_head(s)->quorum_pct)
                ? DSDN_RESULT(OK)
                : DSDN_RESULT(NOT_AUTHORISED);

@@ -195,6 +195,8 @@ static void prepare(struct dsdn_task *task, struct dsdn_key_cache *cache)
     decode_headers(g);
     if (g->strangers) verify_publishers(g, cache);
     decode_bodies(g);
+    for (uint32_t i = 0; i < g->cnt; i++)
+        if (!g->slots[i].rc) dsdn_prepare_list(&g->slots[i].prepared, &g->approvers);
     verify(g, cache);
     for (uint32_t i = 0; i < g->cnt; i++)
         if (!g->slots[i].rc) good[n++] = &g->slots[i].prepared;
@@ -281,7 +283,7 @@ static size_t kept_bytes(const struct dsdn_batch_group *g)
 {
     size_t bytes = 0;
     for (const struct dsdn_batch_slot *s = g->slots; s < g->slots + g->used; s++)
-        bytes += s->buffer.cap + s->prepared.op_cap * sizeof *s->prepared.ops;
+        bytes += s->buffer.cap + s->prepared.op_cap * sizeof *s->prepared.ops + s->prepared.listed_cap * sizeof *s->prepared.listed;
     return bytes;
 }
 

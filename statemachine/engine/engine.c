@@ -425,6 +425,8 @@ static void begin_context(struct run *r)
     c->reducers = r->e->catalogue->reducers;
     c->keys = r->e->keys;
     c->good = &r->e->good;
+    c->listed = r->p->listed;
+    c->listed_cnt = r->p->listed_cnt;
     c->op_end = r->p->op_cnt ? r->p->ops + r->p->op_cnt : NULL;
     c->author = nobody;
     c->bundle_kind = DSDN_BUNDLE_AUTHORITY;

@@ -9,6 +9,7 @@ void dsdn_prepared_free(struct dsdn_prepared *p)
     free(p->embedded);
     free(p->outcomes);
     free(p->hints);
+    free(p->listed);
     *p = (struct dsdn_prepared){0};
 }
 
@@ -140,7 +141,7 @@ int dsdn_prepare_body(struct dsdn_prepared *p, const struct dsdn_catalogue *c, u
                          c->events->event_cnt, DSDN_EVENTS_MAX);
     int rc = reserve_bundles(p, p->batch.header.bundle_count, error);
     if (rc) return rc;
-    p->bundle_cnt = p->op_cnt = p->embedded_cnt = p->signed_cnt = p->takeover_cnt = p->checked = 0;
+    p->bundle_cnt = p->op_cnt = p->embedded_cnt = p->listed_cnt = p->signed_cnt = p->takeover_cnt = p->checked = 0;
     p->catalogue = c;
     p->unknown_type = false;
     p->signatures = 0;
@@ -306,6 +307,13 @@ static struct dsdn_op *embedded_op(const struct dsdn_prepared *p, uint32_t numbe
     return &p->ops[p->embedded[number - 1 - p->bundle_cnt]];
 }
 
+/* NULL if the signature with this number is not one of p->listed. */
+static struct dsdn_listed_signature *listed_at(const struct dsdn_prepared *p, uint32_t number)
+{
+    uint32_t first = 1 + p->bundle_cnt + p->embedded_cnt;
+    return number < first ? NULL : &p->listed[number - first];
+}
+
 /* What the embedded signature of an op signs; false when the payload has none that could be good. */
 static bool embedded_signature(struct together *t, const struct dsdn_prepared *p, const struct dsdn_catalogue *c,
                                uint32_t number, struct dsdn_signature *out, uint8_t digest[32])
@@ -338,6 +346,7 @@ static void gather(struct together *t, struct dsdn_signature_span *span, uint32_
     const struct dsdn_prepared *p = span->p;
     struct dsdn_signature *item = &t->items[t->cnt];
     uint8_t *digest = t->digests[t->cnt];
+    const struct dsdn_listed_signature *listed = listed_at(p, number);
     if (number == 0) {
         if (p->catalogue->certified) return;
         t->jobs[t->job_cnt++] = (struct dsdn_sha256_job){batch_tag, p->batch.bytes, sizeof batch_tag - 1, DSDN_HEADER_LEN, digest};
@@ -346,6 +355,8 @@ static void gather(struct together *t, struct dsdn_signature_span *span, uint32_
         const struct dsdn_prepared_bundle *b = &p->bundles[number - 1];
         if (b->bundle.kind == DSDN_BUNDLE_AUTHORITY) return;
         *item = (struct dsdn_signature){b->bundle.author, b->bundle.signature, b->message, 32};
+    } else if (listed) {
+        *item = (struct dsdn_signature){listed->key, listed->signature, listed->digest, 32};
     } else if (!embedded_signature(t, p, span->catalogue, number, item, digest)) {
         embedded_op(p, number)->embedded = DSDN_EMBEDDED_BAD;
         return;
@@ -362,8 +373,12 @@ static void settle(struct together *t, struct dsdn_key_cache *cache)
     dsdn_verify_many(cache, t->items, t->cnt, good);
     for (uint32_t i = 0; i < t->cnt; i++) {
         struct dsdn_signature_span *span = t->spans[i];
-        if (t->numbers[i] > span->p->bundle_cnt)
-            embedded_op(span->p, t->numbers[i])->embedded = good[i] ? DSDN_EMBEDDED_GOOD : DSDN_EMBEDDED_BAD;
+        struct dsdn_listed_signature *listed = listed_at(span->p, t->numbers[i]);
+        uint8_t verdict = good[i] ? DSDN_EMBEDDED_GOOD : DSDN_EMBEDDED_BAD;
+        if (listed)
+            listed->verdict = verdict;
+        else if (t->numbers[i] > span->p->bundle_cnt)
+            embedded_op(span->p, t->numbers[i])->embedded = verdict;
         else if (!good[i] && t->numbers[i] < span->bad)
             span->bad = t->numbers[i];
     }
@@ -414,7 +429,7 @@ static int check_bundles(const struct dsdn_prepared *p, uint32_t from, uint32_t 
 
 uint32_t dsdn_prepared_signatures(const struct dsdn_prepared *p)
 {
-    return 1 + p->bundle_cnt + p->embedded_cnt;
+    return 1 + p->bundle_cnt + p->embedded_cnt + p->listed_cnt;
 }
 
 int dsdn_prepare_verify(struct dsdn_prepared *p, const struct dsdn_catalogue *c, uint32_t from, uint32_t to,

@@ -197,9 +197,15 @@ static int apply_slot(struct ring *r, uint32_t at, struct dsdn_replay_result *re
     return rc;
 }
 
+static void start_stage(struct ring *r, struct stage *stage)
+{
+    dsdn_approvers_read(&stage->group.approvers, dsdn_engine_state(r->engine));
+    dsdn_workers_add(r->workers, &stage->read);
+}
+
 static int apply_all(struct ring *r, struct dsdn_replay_result *result, struct dsdn_error *error)
 {
-    for (unsigned i = 0; i < r->stage_cnt; i++) dsdn_workers_add(r->workers, &r->stages[i].read);
+    for (unsigned i = 0; i < r->stage_cnt; i++) start_stage(r, &r->stages[i]);
     for (bool done = false;; r->head++) {
         struct stage *stage = stage_at(r, r->head);
         dsdn_workers_wait(r->workers, &stage->read);
@@ -210,7 +216,7 @@ static int apply_all(struct ring *r, struct dsdn_replay_result *result, struct d
         }
         if (stage->last) return DSDN_OK;
         dsdn_batch_group_clear(&stage->group);
-        dsdn_workers_add(r->workers, &stage->read);
+        start_stage(r, stage);
     }
 }
 

@@ -5,6 +5,7 @@
 #include "log/hash.h"
 #include "log/sign.h"
 #include "statemachine/ledger.h"
+#include "statemachine/listed.h"
 
 #include <stdio.h>
 #include <strings.h>
@@ -235,6 +236,8 @@ bool dsdn_signature_valid(const struct dsdn_context *c, const uint8_t key[32], c
                           const uint8_t signature[64])
 {
     uint8_t all[128], hash[32];
+    enum dsdn_embedded_verdict verdict = dsdn_listed_verdict(c, key, digest, signature);
+    if (verdict != DSDN_EMBEDDED_UNCHECKED) return verdict == DSDN_EMBEDDED_GOOD;
     if (!c->good) return dsdn_verify(c->keys, key, digest, signature);
     memcpy(all, key, 32);
     memcpy(all + 32, digest, 32);
@@ -247,17 +250,37 @@ bool dsdn_signature_valid(const struct dsdn_context *c, const uint8_t key[32], c
     return true;
 }
 
+/* All approvals sign the same digest.  Those that no worker has verified are verified side by side. */
+bool dsdn_approvals_valid(const struct dsdn_context *c, const struct dsdn_list *approvals, uint32_t cnt)
+{
+    struct dsdn_signature open[16];
+    uint8_t digest[32];
+    if (cnt && dsdn_embedded_message(c->event, c->event_version, "approvals", c->genesis, c->author, c->nonce, c->payload,
+                                     c->payload_len, digest, NULL))
+        return false;
+    for (uint32_t i = 0; i < cnt;) {
+        size_t n = 0;
+        for (; i < cnt && n < sizeof open / sizeof *open; i++) {
+            const uint8_t *id = approvals->items + (size_t)i * 96;
+            enum dsdn_embedded_verdict verdict = dsdn_listed_verdict(c, id, digest, id + 32);
+            if (verdict == DSDN_EMBEDDED_BAD) return false;
+            if (verdict == DSDN_EMBEDDED_UNCHECKED) open[n++] = (struct dsdn_signature){id, id + 32, digest, 32};
+        }
+        if (n && dsdn_verify_many(c->keys, open, n, NULL) < n) return false;
+    }
+    return true;
+}
+
+/* The first faulty approval decides the outcome. */
 dsdn_outcome dsdn_founders_agree(const struct dsdn_context *c, const struct dsdn_list *approvals)
 {
-    const struct dsdn_sys_row_head *head = dsdn_head(c->state);
-    uint32_t agreed = dsdn_sys_founder_find(c->state, c->author) != DSDN_NO_ROW;
-    if (!agreed) return DSDN_OUTCOME_NOT_AUTHORISED;
-    for (uint32_t i = 0; i < approvals->count; i++) {
+    uint32_t i = 0;
+    if (dsdn_sys_founder_find(c->state, c->author) == DSDN_NO_ROW) return DSDN_OUTCOME_NOT_AUTHORISED;
+    for (; i < approvals->count; i++) {
         const uint8_t *id = approvals->items + (size_t)i * 96;
         bool again = (i && memcmp(id - 96, id, 32) >= 0) || dsdn_equal32(id, c->author);
-        if (again || dsdn_sys_founder_find(c->state, id) == DSDN_NO_ROW) return DSDN_OUTCOME_NOT_AUTHORISED;
-        if (!dsdn_embedded_valid(c, "approvals", id, id + 32)) return DSDN_OUTCOME_BAD_SIGNATURE;
-        agreed++;
+        if (again || dsdn_sys_founder_find(c->state, id) == DSDN_NO_ROW) break;
     }
-    return agreed >= head->founder_m ? DSDN_OUTCOME_OK : DSDN_OUTCOME_NOT_AUTHORISED;
+    if (!dsdn_approvals_valid(c, approvals, i)) return DSDN_OUTCOME_BAD_SIGNATURE;
+    return i == approvals->count && 1 + i >= dsdn_head(c->state)->founder_m ? DSDN_OUTCOME_OK : DSDN_OUTCOME_NOT_AUTHORISED;
 }

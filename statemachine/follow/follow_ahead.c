@@ -68,6 +68,7 @@ static void fill_groups(struct dsdn_follow *f)
         const struct dsdn_da_blob *blob = &h->blobs[a->scan.blob_index++];
         if (!is_new_batch(f, blob, &sequence)) continue;
         struct dsdn_batch_group *g = group_at(a, a->tail);
+        if (!g->cnt) dsdn_approvers_read(&g->approvers, dsdn_engine_state(f->engine));
         struct dsdn_batch_slot *s = dsdn_batch_group_slot(g);
         s->record = (struct dsdn_record){.sequence = sequence, .batch = blob->bytes, .len = blob->len, .offset = h->height};
         s->hashes = s->signatures = true;

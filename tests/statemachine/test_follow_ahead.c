@@ -27,7 +27,7 @@ static void post_damaged(int node, size_t at)
 
 static struct {
     struct dsdn_sha256 all; /* of every event and applied batch */
-    unsigned applied, by_workers;
+    unsigned applied, by_workers, approvals;
 } heard;
 
 static void hear_event(struct fol *f, const struct dsdn_follow_event *e)
@@ -46,6 +46,7 @@ static void hear_batch(void *self, const struct dsdn_engine *e, const struct dsd
     dsdn_sha256_update(&heard.all, p->outcomes, p->op_cnt * sizeof *p->outcomes);
     dsdn_sha256_update(&heard.all, p->event_id_sum, 32);
     assert_int_equal(dsdn_zero32(p->event_id_sum), !p->op_cnt);
+    for (uint32_t i = 0; i < p->listed_cnt; i++) heard.approvals += p->listed[i].verdict == DSDN_EMBEDDED_GOOD;
     heard.applied++;
     heard.by_workers += (p->checked & DSDN_CHECK_BODY) != 0; /* otherwise the sequencer compares the body */
 }
@@ -241,6 +242,17 @@ static uint64_t heights_taken(size_t blob_len)
     return cnt;
 }
 
+static void test_workers_verify_approvals(void **unused)
+{
+    (void)unused;
+    net_open(&net, true, NULL);
+    post_at(START + 1, MAKE(.parent = GENESIS, .origin = START, .fill = net_declare_set), false);
+    open_follower((struct dsdn_follow_options){.jobs = 2});
+    read_until(net.now, 1000, false);
+    assert_int_equal(heard.approvals, 1);
+    end();
+}
+
 static void test_the_window_is_bounded(void **unused)
 {
     (void)unused;
@@ -257,6 +269,7 @@ int main(void)
         cmocka_unit_test(test_followers_agree_however_far_they_read_ahead),
         cmocka_unit_test(test_each_batch_is_decoded_once_and_no_forgery_is),
         cmocka_unit_test(test_the_window_is_bounded),
+        cmocka_unit_test(test_workers_verify_approvals),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

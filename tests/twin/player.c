@@ -2,6 +2,7 @@
 
 #include "roles/dsdn.h"
 #include "statemachine/clock.h"
+#include "statemachine/listed.h"
 #include "statemachine/row_json.h"
 
 #include <stdarg.h>
@@ -484,8 +485,11 @@ static bool checked_ahead(struct player *p, const struct played_batch *b, const 
     struct dsdn_prepared *one = &p->prepared;
     bool of_batch =
         (b->publisher == BY_AUTHORITY || b->publisher == BY_NEXT) && person_of(batch->header.publisher);
-    dsdn_prepare_embedded(one, &dsdn_catalogue, 0, UINT32_MAX, p->keys);
-    return dsdn_prepare_hashes(&one, 1, DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES,
+    struct dsdn_approvers approvers = {0};
+    dsdn_approvers_read(&approvers, dsdn_engine_state(p->engine));
+    dsdn_prepare_list(one, &approvers);
+    return dsdn_prepare_verify(one, &dsdn_catalogue, 1 + one->bundle_cnt, UINT32_MAX, p->keys, error) == 0 &&
+           dsdn_prepare_hashes(&one, 1, DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES,
                                error) == 0 &&
            dsdn_prepare_signatures(one, of_batch, 0, UINT32_MAX, p->keys, error) == 0;
 }
