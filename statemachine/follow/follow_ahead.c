@@ -2,7 +2,10 @@
  *
  * A blob that looks like a new batch of the sequencer goes into a ring of groups (batch_group.h).  When the follower comes to that blob,
  * it gets the prepared batch if everything in it is good.  Any other blob it examines by itself, as if nothing had been read ahead.  So
- * neither timing nor the number of waiting heights changes anything but the speed. */
+ * neither timing nor the number of waiting heights changes anything but the speed.
+ *
+ * The waiting heights may reach past a change of committee.  Batches under a key that the state does not know yet are passed over, like
+ * those of any stranger, and looked at again when it learns a new key.  No blob goes into a group twice. */
 #include "statemachine/batch_group.h"
 #include "statemachine/follow/follow_internal.h"
 
@@ -22,6 +25,8 @@ struct follow_ahead {
     bool lent; /* `first` was handed out */
     size_t bytes;
     struct dsdn_cursor scan; /* blobs before this position are in a group, or were passed over */
+    struct dsdn_cursor grouped; /* no blob from this position on is in a group */
+    uint8_t newest_key[32];     /* that the scan has known */
     uint64_t recent[RECENT]; /* by sequence: the start of the signature that went into a group last */
     /* Groups [head, tail) were started, and `tail` is being filled; group i is at i % group_cnt. */
     uint64_t head, tail;
@@ -67,6 +72,7 @@ static void fill_groups(struct dsdn_follow *f)
         }
         const struct dsdn_da_blob *blob = &h->blobs[a->scan.blob_index++];
         if (!is_new_batch(f, blob, &sequence)) continue;
+        a->grouped = a->scan;
         struct dsdn_batch_group *g = group_at(a, a->tail);
         if (!g->cnt) dsdn_approvers_read(&g->approvers, dsdn_engine_state(f->engine));
         struct dsdn_batch_slot *s = dsdn_batch_group_slot(g);
@@ -74,6 +80,18 @@ static void fill_groups(struct dsdn_follow *f)
         s->hashes = s->signatures = true;
         if (dsdn_batch_group_add(g)) dsdn_batch_group_start(group_at(a, a->tail++));
     }
+}
+
+/* Called between heights. */
+static void rescan_for_new_key(struct dsdn_follow *f)
+{
+    struct follow_ahead *a = f->ahead;
+    const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(f->engine));
+    const uint8_t *key = dsdn_zero32(head->next_authority) ? head->authority : head->next_authority;
+    if (dsdn_equal32(key, a->newest_key)) return;
+    memcpy(a->newest_key, key, 32);
+    a->scan = a->grouped.height < a->first ? (struct dsdn_cursor){a->first, 0} : a->grouped;
+    fill_groups(f);
 }
 
 /* ---- taking batches ---- */
@@ -203,7 +221,7 @@ bool dsdn_follow_ahead(struct dsdn_follow *f, const struct dsdn_da_height *h)
     struct follow_ahead *a = f->ahead;
     if (a->first == a->end) {
         a->first = a->end = h->height;
-        a->scan = (struct dsdn_cursor){h->height, 0};
+        a->scan = a->grouped = (struct dsdn_cursor){h->height, 0};
     }
     struct waiting *w = &a->heights[h->height % HEIGHTS_MAX];
     if (!copy_height(w, h)) return false;
@@ -218,6 +236,7 @@ const struct dsdn_da_height *dsdn_follow_next_ahead(struct dsdn_follow *f)
     struct follow_ahead *a = f->ahead;
     if (a) drop_passed(f);
     if (!a || a->first == a->end || a->first != dsdn_follow_want(f)) return NULL;
+    rescan_for_new_key(f);
     a->lent = true;
     return &a->heights[a->first % HEIGHTS_MAX].height;
 }
