@@ -143,6 +143,7 @@ static void encode_fields(const struct dsdn_celestia_header *h, struct header_tr
 
 static bool same_leaf(const struct dsdn_sha256_job *a, const struct dsdn_sha256_job *b)
 {
+    if (a->body_len == 32 && b->body_len == 32) return dsdn_equal32(a->body, b->body);
     return a->body_len == b->body_len && (!a->body_len || memcmp(a->body, b->body, a->body_len) == 0);
 }
 

@@ -31,7 +31,12 @@ extern const uint8_t dsdn_namespace_parity[DSDN_NAMESPACE_LEN];
 
 static inline int dsdn_namespace_compare(const uint8_t *a, const uint8_t *b)
 {
-    return memcmp(a, b, DSDN_NAMESPACE_LEN);
+#pragma GCC unroll 4
+    for (size_t i = 0; i < 4; i++) { /* the last word overlaps the one before it */
+        const size_t at = i < 3 ? 8 * i : DSDN_NAMESPACE_LEN - 8;
+        if (dsdn_load64(a + at) != dsdn_load64(b + at)) return dsdn_load64_be(a + at) < dsdn_load64_be(b + at) ? -1 : 1;
+    }
+    return 0;
 }
 
 /* dsdn_namespace_parse reads exactly 58 hex digits of either case (zero-terminated, nothing behind them).

@@ -43,13 +43,13 @@ static bool children_valid(const struct dsdn_nmt_node *left, const struct dsdn_n
 /* The parent of pair[0] and pair[1], which it may replace or follow. */
 static void parent_put(const struct dsdn_nmt_node *pair, const uint8_t digest[32], struct dsdn_nmt_node *out)
 {
-    struct dsdn_nmt_node parent;
     bool right_is_parity = dsdn_namespace_compare(dsdn_nmt_min(&pair[1]), dsdn_namespace_parity) == 0;
-    memcpy(parent.bytes, dsdn_nmt_min(&pair[0]), DSDN_NAMESPACE_LEN);
-    memcpy(parent.bytes + DSDN_NAMESPACE_LEN, dsdn_nmt_max(&pair[right_is_parity ? 0 : 1]),
-           DSDN_NAMESPACE_LEN);
-    memcpy(parent.bytes + DIGEST_AT, digest, 32);
-    *out = parent;
+    uint8_t min[32], max[32]; /* whole vectors; each copy below overwrites the excess of the one before */
+    memcpy(min, dsdn_nmt_min(&pair[0]), 32);
+    memcpy(max, dsdn_nmt_max(&pair[right_is_parity ? 0 : 1]), 32);
+    memcpy(out->bytes, min, 32);
+    memcpy(out->bytes + DSDN_NAMESPACE_LEN, max, 32);
+    memcpy(out->bytes + DIGEST_AT, digest, 32);
 }
 
 /* dsdn_nmt_level; out may also be in + 1: parent i is written to a place at or before those of the children

@@ -5,19 +5,6 @@
 
 enum { GROUP = 32 }; /* proofs whose hashes share lanes */
 
-static void check_steps(struct dsdn_proof_check *c, struct proof_parts parts, struct dsdn_key_cache *keys)
-{
-    struct proof_block decoded;
-    struct dsdn_view beside = c->step;
-    uint32_t cnt = parts.step_cnt + (beside.len != 0);
-    c->steps = calloc(cnt, sizeof *c->steps);
-    for (uint32_t i = 0; c->steps && i < cnt; i++) {
-        if (proof_step(i < parts.step_cnt ? &parts.steps : &beside, &decoded, NULL)) return;
-        c->steps[i].verified = !dsdn_celestia_verify_contents(&decoded.block, NULL, NULL) &&
-                               !dsdn_celestia_verify_quorum(&decoded.block, keys, c->steps[i].counts, NULL, NULL);
-    }
-}
-
 /* The proofs of a group that could be read. */
 struct group {
     size_t cnt;
@@ -74,11 +61,12 @@ void dsdn_celestia_proofs_check(struct dsdn_proof_check *checks, size_t cnt, con
 {
     struct group g;
     for (size_t at = 0; at < cnt; at += GROUP) {
+        for (size_t i = at + GROUP; i < cnt && i < at + 2 * GROUP; i++) __builtin_prefetch(checks[i].proof.bytes);
         check_headers(&g, checks + at, cnt - at < GROUP ? cnt - at : GROUP);
         bool all_proved = check_data(&g, ns);
         for (size_t i = 0; i < g.cnt; i++) {
             struct dsdn_proof_check *c = g.checks[i];
-            if (g.parts[i].step_cnt || c->step.len) check_steps(c, g.parts[i], keys);
+            if (g.parts[i].step_cnt || c->step.len) c->steps = calloc(g.parts[i].step_cnt + (c->step.len != 0), sizeof *c->steps);
             if (!c->wants_blobs) continue;
             if (all_proved)
                 proof_name_blobs(&c->blobs, c->proof, &c->header, c->hash);
@@ -87,6 +75,7 @@ void dsdn_celestia_proofs_check(struct dsdn_proof_check *checks, size_t cnt, con
             c->proved = all_proved || !dsdn_celestia_proof_verify(c->proof, ns, c->hash, &c->blobs, NULL);
         }
     }
+    proof_check_steps(checks, cnt, keys);
 }
 
 void dsdn_proof_check_free(struct dsdn_proof_check *check)

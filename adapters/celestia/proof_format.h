@@ -62,4 +62,7 @@ struct proof_block {
 /* Takes one step from the front of *steps. */
 int proof_step(struct dsdn_view *steps, struct proof_block *out, struct dsdn_error *error);
 
+/* Fills in `steps` of the checks that have room for them.  Their headers have been read and hashed. */
+void proof_check_steps(struct dsdn_proof_check *checks, size_t cnt, struct dsdn_key_cache *keys);
+
 #endif

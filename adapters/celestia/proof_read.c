@@ -99,6 +99,15 @@ static bool read_version(struct dsdn_view message, struct dsdn_celestia_header *
     return got == 0;
 }
 
+/* A short cut for fields 6 to 13, as far as they are hashes in their usual order. */
+static void take_hashes(struct dsdn_view *rest, struct dsdn_view *const fields[8])
+{
+    const uint8_t *p = rest->bytes, *end = p + rest->len;
+    for (uint32_t i = 0; i < 8 && end - p >= 34 && p[0] == ((6 + i) << 3 | DSDN_PROTO_BYTES) && p[1] == 32; i++, p += 34)
+        *fields[i] = (struct dsdn_view){p + 2, 32};
+    *rest = (struct dsdn_view){p, (size_t)(end - p)};
+}
+
 /* What a header is does not depend on how it is encoded: its hash is made of its values. */
 int proof_header(struct dsdn_view bytes, struct dsdn_celestia_header *h, struct dsdn_error *error)
 {
@@ -123,6 +132,7 @@ int proof_header(struct dsdn_view bytes, struct dsdn_celestia_header *h, struct 
         case 5: ok = read_block_id(f.bytes, &h->last_block_id); break;
         default: *plain[f.number - 6] = f.bytes;
         }
+        if (f.number == 5) take_hashes(&bytes, plain);
     }
     if (!ok || got < 0) return bad(error, "header");
     return dsdn_celestia_header_shape(h, error);

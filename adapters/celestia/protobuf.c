@@ -1,6 +1,6 @@
 #include "adapters/celestia/protobuf.h"
 
-static void put(struct dsdn_proto *p, const void *bytes, size_t len)
+static inline void put(struct dsdn_proto *p, const void *bytes, size_t len)
 {
     if (len > p->cap - p->len) {
         p->overflow = true;
@@ -10,12 +10,15 @@ static void put(struct dsdn_proto *p, const void *bytes, size_t len)
     p->len += len;
 }
 
-void dsdn_proto_varint(struct dsdn_proto *p, uint64_t value)
+static inline void varint(struct dsdn_proto *p, uint64_t value)
 {
     uint8_t bytes[10];
     size_t len = 0;
-    if (value < 0x80 && p->len < p->cap) {
-        p->bytes[p->len++] = (uint8_t)value;
+    if (p->cap - p->len >= sizeof bytes) {
+        uint8_t *at = p->bytes + p->len;
+        for (; value >= 0x80; value >>= 7) at[len++] = (uint8_t)(value | 0x80);
+        at[len] = (uint8_t)value;
+        p->len += len + 1;
         return;
     }
     while (value >= 0x80) {
@@ -26,6 +29,11 @@ void dsdn_proto_varint(struct dsdn_proto *p, uint64_t value)
     put(p, bytes, len);
 }
 
+void dsdn_proto_varint(struct dsdn_proto *p, uint64_t value)
+{
+    varint(p, value);
+}
+
 uint32_t dsdn_proto_varint_len(uint64_t value)
 {
     uint32_t len = 1;
@@ -33,16 +41,16 @@ uint32_t dsdn_proto_varint_len(uint64_t value)
     return len;
 }
 
-static void tag(struct dsdn_proto *p, uint32_t field, enum dsdn_proto_wire wire)
+static inline void tag(struct dsdn_proto *p, uint32_t field, enum dsdn_proto_wire wire)
 {
-    dsdn_proto_varint(p, field << 3 | (uint32_t)wire);
+    varint(p, field << 3 | (uint32_t)wire);
 }
 
 void dsdn_proto_uint(struct dsdn_proto *p, uint32_t field, uint64_t value)
 {
     if (!value) return;
     tag(p, field, DSDN_PROTO_VARINT);
-    dsdn_proto_varint(p, value);
+    varint(p, value);
 }
 
 void dsdn_proto_fixed(struct dsdn_proto *p, uint32_t field, int64_t value)
@@ -55,7 +63,7 @@ void dsdn_proto_fixed(struct dsdn_proto *p, uint32_t field, int64_t value)
 void dsdn_proto_message(struct dsdn_proto *p, uint32_t field, const void *bytes, size_t len)
 {
     tag(p, field, DSDN_PROTO_BYTES);
-    dsdn_proto_varint(p, len);
+    varint(p, len);
     put(p, bytes, len);
 }
 

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 enum {
-    WINDOW_BYTES = 512 << 10,      /* a window is full from here on */
-    KEPT_BYTES = 4 * WINDOW_BYTES, /* a larger buffer is not used again */
+    WINDOW_BYTES = 2 << 20,        /* a window is full from here on */
+    KEPT_BYTES = 2 * WINDOW_BYTES, /* a larger buffer is not used again */
     AHEAD_BYTES = 32 << 20,
 };
 
