@@ -72,7 +72,7 @@ OUTLINE void plan_wide(digit out[WIDE_COMBS][WIDE_COLUMNS], const void *const sc
     for (size_t i = 0; i < WIDE_COMBS; i++) {
         const words word[4] = {w[i], ALL(0), ALL(0), ALL(0)};
         digits(word, WIDE_TEETH, WIDE_COLUMNS, *combs + ALL(i * WIDE_ENTRIES * sizeof(dsdn_ed25519_entry)), out[i]);
-        for (int column = 0; column < WIDE_COLUMNS; column++) fetch(&out[i][column]);
+        fetch(&out[i][WIDE_COLUMNS - 1]);
     }
 }
 
@@ -144,7 +144,10 @@ OUTLINE void multiply_wide(struct result *result, const struct plan *plan)
     struct point p = identity();
     for (int i = WIDE_COLUMNS - 1; i >= 0; i--) {
         if (i < WIDE_COLUMNS - 1) twice(&p, true);
-        for (int comb = 0; comb < 2 * WIDE_COMBS; comb++) add_column(&p, &plan->wide[comb][i], comb < 2 * WIDE_COMBS - 1);
+        for (int comb = 0; comb < 2 * WIDE_COMBS; comb++) {
+            if (i) fetch(&plan->wide[comb][i - 1]); /* a few at a time: the processor drops a long burst of prefetches */
+            add_column(&p, &plan->wide[comb][i], comb < 2 * WIDE_COMBS - 1);
+        }
     }
     result->x = carry(p.x);
     result->y = carry(p.y);
