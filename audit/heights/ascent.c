@@ -9,7 +9,7 @@
 
 /* The record: two headers, each as height u64, time u64 and hash; the number of problems found, u32; the CRC32C of all that. */
 enum { HEADER_LEN = 48, REACHED_AT = HEADER_LEN, FOUND_AT = 2 * HEADER_LEN, CRC_AT = FOUND_AT + 4, RECORD_LEN = CRC_AT + 4 };
-enum { PATH_CAP = INPUT_DIR_MAX + 16, SYNC_MS = 2000 };
+enum { PATH_CAP = INPUT_DIR_MAX + 16, SYNC_MS = 2000, EMPTY_HEIGHTS = 256 };
 
 /* ---- the record ---- */
 
@@ -150,7 +150,8 @@ int ascent_pass(struct ascent *a, const struct dsdn_da_height *h, struct dsdn_er
     } else if (!arrives) {
         return DSDN_OK;
     }
-    return a->dir ? write_record(a, error) : DSDN_OK;
+    /* A height without blobs adds no batch to the log, and a later run reads it again. */
+    return a->dir && (arrives || h->blob_cnt || height % EMPTY_HEIGHTS == 0) ? write_record(a, error) : DSDN_OK;
 }
 
 int ascent_finish(struct ascent *a, struct height_source *source, const struct audit_options *options, struct dsdn_error *error)

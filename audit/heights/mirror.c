@@ -6,6 +6,7 @@
 #include "net/http.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <strings.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -36,7 +37,10 @@ int mirror_file_read(struct mirror_file *f, uint8_t *bytes, size_t cap, size_t *
     struct stat status;
     if (f->download) return download_read(f->download, bytes, cap, len, error);
     if (!f->file && stat(f->name, &status) == 0 && !S_ISREG(status.st_mode)) return dsdn_fail(error, DSDN_E_IO, "it is not a regular file");
-    if (!f->file && !(f->file = fopen(f->name, "rbe"))) return dsdn_fail_errno(error, errno, "cannot open the file");
+    if (!f->file) {
+        if (!(f->file = fopen(f->name, "rbe"))) return dsdn_fail_errno(error, errno, "cannot open the file");
+        if ((f->buffer = malloc(PIECE))) (void)setvbuf(f->file, f->buffer, _IOFBF, PIECE);
+    }
     *len = fread(bytes, 1, cap, f->file);
     if (*len) return DSDN_OK;
     if (ferror(f->file)) return dsdn_fail_errno(error, errno, "cannot read the file");
@@ -55,6 +59,7 @@ void mirror_file_close(struct mirror_file *f)
 {
     download_free(f->download);
     if (f->file) (void)fclose(f->file);
+    free(f->buffer);
 }
 
 /* ---- index and genesis ---- */

@@ -20,6 +20,7 @@ struct mirror_file {
     char name[MIRROR_NAME_MAX + 32];
     struct download *download;
     FILE *file;
+    char *buffer; /* of `file` */
 };
 
 bool mirror_is_url(const char *name);

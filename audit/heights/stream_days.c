@@ -6,6 +6,7 @@
 
 #include "adapters/celestia/keep.h"
 #include "audit/heights/mirror.h"
+#include "log/archive_unhashed.h"
 #include "net/clock.h"
 
 #include <inttypes.h>
@@ -166,6 +167,7 @@ static int open_day(struct days *s, struct transfer *t, struct dsdn_error *error
     s->height = t->day->first;
     *state_of(t->copy, t->day) = READ;
     int rc = dsdn_archive_scan_open(pull, s, t->file.name, genesis, &s->scan, error);
+    if (!rc) dsdn_archive_scan_skip_hashes(s->scan); /* Celestia's headers authenticate the proofs and their order */
     return rc || dsdn_equal32(genesis, s->genesis) ? rc : dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the file belongs to another network");
 }
 

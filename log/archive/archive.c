@@ -402,42 +402,73 @@ static void add_content_head(struct dsdn_archive_state *state, const struct dsdn
     dsdn_sha256_update(&state->content, head, sizeof head);
 }
 
+static void add_digest(struct dsdn_archive_state *state, const struct dsdn_archive_section *s, const uint8_t *head, const uint8_t digest[32])
+{
+    struct dsdn_sha256 chain;
+    add_content_head(state, s);
+    dsdn_sha256_update(&state->content, digest, 32);
+    dsdn_tag_init(&chain, DSDN_ARCHIVE_TAG);
+    dsdn_sha256_update(&chain, head, DSDN_ARCHIVE_SECTION_LEN);
+    dsdn_sha256_update(&chain, digest, 32);
+    dsdn_sha256_final(&chain, state->chain);
+}
+
+static void count_frame(struct dsdn_archive_state *state, const struct dsdn_archive_section *s, const struct dsdn_archive_batches *batches,
+                        struct dsdn_archive_entry *entry)
+{
+    struct dsdn_archive_entry e = {state->offset, s->key, state->events, s->stored_len, s->count};
+    uint8_t encoded[DSDN_ARCHIVE_ENTRY_LEN];
+    dsdn_archive_entry_encode(&e, encoded);
+    dsdn_sha256_update(&state->table, encoded, sizeof encoded);
+    if (entry) *entry = e;
+    state->follow = s->follow;
+    state->frames++;
+    state->batches += batches->count;
+    state->events += batches->events;
+    state->bytes += batches->bytes;
+}
+
 void dsdn_archive_state_add(struct dsdn_archive_state *state, const struct dsdn_archive_section *s,
                             const uint8_t *bytes, const uint8_t *content,
                             const struct dsdn_archive_batches *batches, struct dsdn_archive_entry *entry)
 {
-    struct dsdn_sha256 chain;
     const size_t len = DSDN_ARCHIVE_SECTION_LEN + s->stored_len;
-    dsdn_tag_init(&chain, DSDN_ARCHIVE_TAG);
     if (s->kind == DSDN_ARCHIVE_TABLE) {
         state->table_offset = state->offset;
-        dsdn_sha256_update(&chain, bytes, len);
-    } else {
+        dsdn_tagged(DSDN_ARCHIVE_TAG, bytes, len, state->chain);
+    } else if (state->version == 1) {
+        struct dsdn_sha256 chain;
+        dsdn_tag_init(&chain, DSDN_ARCHIVE_TAG);
         add_content_head(state, s);
-        if (state->version == 1) {
-            dsdn_sha256_update_two(&state->content, content, s->content_len, &chain, bytes, len);
-        } else {
-            uint8_t digest[32];
-            section_digest(s, content, batches, digest);
-            dsdn_sha256_update(&state->content, digest, sizeof digest);
-            dsdn_sha256_update(&chain, bytes, DSDN_ARCHIVE_SECTION_LEN);
-            dsdn_sha256_update(&chain, digest, sizeof digest);
-        }
+        dsdn_sha256_update_two(&state->content, content, s->content_len, &chain, bytes, len);
+        dsdn_sha256_final(&chain, state->chain);
+    } else {
+        uint8_t digest[32];
+        section_digest(s, content, batches, digest);
+        add_digest(state, s, bytes, digest);
     }
-    dsdn_sha256_final(&chain, state->chain);
     if (s->kind == DSDN_ARCHIVE_FRAME) {
-        struct dsdn_archive_entry e = {state->offset, s->key, state->events, s->stored_len, s->count};
-        uint8_t encoded[DSDN_ARCHIVE_ENTRY_LEN];
-        dsdn_archive_entry_encode(&e, encoded);
-        dsdn_sha256_update(&state->table, encoded, sizeof encoded);
-        if (entry) *entry = e;
-        state->follow = s->follow;
-        state->frames++;
-        state->batches += batches->count;
-        state->events += batches->events;
-        state->bytes += batches->bytes;
+        count_frame(state, s, batches, entry);
         dsdn_batch_hash(batches->last, state->last);
     }
+    dsdn_archive_state_step(state, s);
+}
+
+void dsdn_archive_summarise(struct dsdn_archive_summary *summary, const struct dsdn_archive_section *s, const uint8_t *bytes,
+                            const uint8_t *content, const struct dsdn_archive_batches *batches)
+{
+    memcpy(summary->head, bytes, sizeof summary->head);
+    section_digest(s, content, batches, summary->digest);
+    dsdn_batch_hash(batches->last, summary->last);
+    summary->bytes = batches->bytes;
+}
+
+void dsdn_archive_state_add_summary(struct dsdn_archive_state *state, const struct dsdn_archive_section *s,
+                                    const struct dsdn_archive_summary *summary, struct dsdn_archive_entry *entry)
+{
+    add_digest(state, s, summary->head, summary->digest);
+    count_frame(state, s, &(struct dsdn_archive_batches){.count = s->count, .events = s->events, .bytes = summary->bytes}, entry);
+    memcpy(state->last, summary->last, 32);
     dsdn_archive_state_step(state, s);
 }
 

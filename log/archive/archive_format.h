@@ -69,6 +69,14 @@ struct dsdn_archive_batches {
     const uint8_t *last; /* the last one */
 };
 
+/* All that a walk needs of a frame of version 2.  A reader that has loaded and checked the frame leaves this for a walk that comes
+ * later, perhaps on another thread. */
+struct dsdn_archive_summary {
+    uint64_t offset; /* of the frame; 0: it was not loaded.  Atomic: it is set last, and nothing changes afterwards */
+    uint8_t head[DSDN_ARCHIVE_SECTION_LEN], digest[32], last[32];
+    uint64_t bytes;
+};
+
 #define DSDN_ARCHIVE_WAITING_MAX 64u
 
 struct dsdn_archive_walk {
@@ -90,6 +98,9 @@ struct dsdn_archive_walk {
     bool in_lanes;
     struct dsdn_buffer waiting; /* for each blob, its section header and its content */
     uint32_t waiting_cnt, waiting_lens[DSDN_ARCHIVE_WAITING_MAX];
+    bool unhashed; /* neither the chain nor the content hash is checked */
+    const struct dsdn_archive_summary *summaries; /* by frame; one that has a summary is not read, and leaves `content` empty */
+    uint64_t summary_cnt;
 };
 
 /* File header.  encode fills header->len bytes including genesis; decode checks the first 96 bytes apart from
@@ -137,6 +148,11 @@ void dsdn_archive_state_start(struct dsdn_archive_state *state, const struct dsd
 void dsdn_archive_state_add(struct dsdn_archive_state *state, const struct dsdn_archive_section *section,
                             const uint8_t *bytes, const uint8_t *content,
                             const struct dsdn_archive_batches *batches, struct dsdn_archive_entry *entry);
+/* _summarise takes the same arguments, and fills all but `offset`.  _add_summary then does what _add would. */
+void dsdn_archive_summarise(struct dsdn_archive_summary *summary, const struct dsdn_archive_section *section, const uint8_t *bytes,
+                            const uint8_t *content, const struct dsdn_archive_batches *batches);
+void dsdn_archive_state_add_summary(struct dsdn_archive_state *state, const struct dsdn_archive_section *section,
+                                    const struct dsdn_archive_summary *summary, struct dsdn_archive_entry *entry);
 /* _step does the counting of _add for a blob. */
 void dsdn_archive_state_step(struct dsdn_archive_state *state, const struct dsdn_archive_section *section);
 /* _add_blobs does the hashing of _add for blobs of version 2, laid out as a walk's `waiting`.  False: one of them does

@@ -30,6 +30,7 @@ struct archive {
     uint64_t group, group_end; /* offsets of the frame that last needed a certificate, and of the end of its group */
     struct dsdn_buffer places; /* struct certificate_place, sorted; made when the first certificate is needed */
     uint64_t indexed;          /* `places` covers the sections below this offset */
+    struct dsdn_archive_summary *summaries; /* one for each frame, while a reader of blobs has the walk; may be NULL */
 };
 
 static const struct dsdn_source_ops archive_ops;
@@ -127,6 +128,10 @@ static int frame_load(struct archive *a, uint64_t frame, struct dsdn_error *erro
         return dsdn_fail_at(error, DSDN_E_MALFORMED, a->path, e.offset,
                             "the seek table lists a frame of %" PRIu32 " batches from %" PRIu64 ", but it is not at this offset",
                             e.count, e.first);
+    if (a->summaries && !a->summaries[frame].offset) {
+        dsdn_archive_summarise(&a->summaries[frame], &s, a->stored.bytes, a->content.bytes, &batches);
+        __atomic_store_n(&a->summaries[frame].offset, e.offset, __ATOMIC_RELEASE);
+    }
     a->frame = frame;
     a->at_sequence = e.first;
     a->at = 0;
@@ -582,6 +587,10 @@ int dsdn_archive_blobs_open(struct dsdn_source *source, struct dsdn_archive_blob
                               .table = a->table, .dctx = dctx, .walk = a->walk, .end = a->end};
     b->own.walk.io = &b->io;
     b->own.walk.in_lanes = true; /* after a fault, dsdn_archive_check starts again and finds its place */
+    if (a->walk.read && a->info.version == 2 && a->info.frames) { /* a recording has its batches after their proofs */
+        b->own.walk.summaries = a->summaries = calloc((size_t)a->info.frames, sizeof *a->summaries);
+        b->own.walk.summary_cnt = a->summaries ? a->info.frames : 0;
+    }
     a->walk = (struct dsdn_archive_walk){.read = NULL};
     *out = b;
     return DSDN_OK;
@@ -655,6 +664,11 @@ void dsdn_archive_blobs_close(struct dsdn_archive_blobs *b)
     if (b->own.walk.read && dsdn_archive_walk_settle(&b->own.walk, NULL)) {
         dsdn_archive_walk_free(&b->own.walk);
         b->own.walk.read = NULL;
+    }
+    if (b->own.walk.summary_cnt) {
+        free(b->lender->summaries);
+        b->own.walk.summaries = b->lender->summaries = NULL;
+        b->own.walk.summary_cnt = 0;
     }
     b->own.walk.in_lanes = false;
     b->lender->walk = b->own.walk;

@@ -1,4 +1,5 @@
 #include "log/archive/archive_format.h"
+#include "log/archive_unhashed.h"
 
 #include <stdlib.h>
 
@@ -28,6 +29,11 @@ int dsdn_archive_scan_open(dsdn_archive_pull *pull, void *self, const char *name
     memcpy(genesis, scan->walk.info.genesis, 32);
     *out = scan;
     return DSDN_OK;
+}
+
+void dsdn_archive_scan_skip_hashes(struct dsdn_archive_scan *scan)
+{
+    scan->walk.unhashed = true;
 }
 
 int dsdn_archive_scan_next(struct dsdn_archive_scan *scan, struct dsdn_archive_blob *blob, struct dsdn_error *error)

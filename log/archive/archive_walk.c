@@ -57,6 +57,7 @@ static int walk_footer(struct dsdn_archive_walk *w, struct dsdn_error *error)
     if (!rc) rc = dsdn_archive_footer_decode(bytes, &footer, w->path, at, error);
     if (rc) return rc;
     dsdn_archive_footer_encode(&w->state, &ours, expected);
+    if (w->unhashed) memcpy(expected + 88, footer.content, 32);
     static const struct {
         uint8_t from, len;
         const char *name;
@@ -77,7 +78,7 @@ static int check_place(const struct dsdn_archive_walk *w, struct dsdn_error *err
 {
     const struct dsdn_archive_section *s = &w->section;
     const struct dsdn_archive_state *state = &w->state;
-    if (!dsdn_equal32(s->chain, state->chain))
+    if (!w->unhashed && !dsdn_equal32(s->chain, state->chain))
         return dsdn_fail(error, DSDN_E_CHAIN, "a section does not continue the archive's hash chain");
     if (state->follow && (s->kind == DSDN_ARCHIVE_FRAME || s->kind == DSDN_ARCHIVE_TABLE))
         return dsdn_fail(error, DSDN_E_MALFORMED, "%" PRIu32 " blob sections of the last frame are missing",
@@ -115,6 +116,19 @@ static int let_wait(struct dsdn_archive_walk *w, struct dsdn_error *error)
     return full ? dsdn_archive_walk_settle(w, error) : DSDN_OK;
 }
 
+static int pass_summary(struct dsdn_archive_walk *w, const struct dsdn_archive_summary *summary, struct dsdn_archive_entry *entry,
+                        struct dsdn_error *error)
+{
+    int rc = dsdn_archive_section_decode(summary->head, &w->section, w->path, w->state.offset, error);
+    if (!rc) rc = dsdn_archive_walk_settle(w, error);
+    if (!rc) rc = check_place(w, error);
+    if (rc) return dsdn_error_at(error, w->path, w->state.offset), rc;
+    w->content.len = 0;
+    dsdn_archive_state_add_summary(&w->state, &w->section, summary, entry);
+    dsdn_archive_state_info(&w->state, NULL, &w->info);
+    return DSDN_OK;
+}
+
 int dsdn_archive_walk_next(struct dsdn_archive_walk *w, struct dsdn_archive_entry *entry,
                            struct dsdn_error *error)
 {
@@ -129,6 +143,8 @@ int dsdn_archive_walk_next(struct dsdn_archive_walk *w, struct dsdn_archive_entr
                             footer ? "a footer without a seek table before it"
                                    : "something other than a footer follows the seek table");
     if (footer) return walk_footer(w, error);
+    if (w->state.frames < w->summary_cnt && __atomic_load_n(&w->summaries[w->state.frames].offset, __ATOMIC_ACQUIRE) == at)
+        return pass_summary(w, &w->summaries[w->state.frames], entry, error);
 
     rc = dsdn_archive_section_decode(w->stored.bytes, s, w->path, at, error);
     if (rc) return rc;
@@ -142,7 +158,7 @@ int dsdn_archive_walk_next(struct dsdn_archive_walk *w, struct dsdn_archive_entr
                      at + DSDN_ARCHIVE_SECTION_LEN, error);
     if (!rc) rc = dsdn_archive_section_check(w->stored.bytes, s, w->path, at, error);
     if (rc) return rc;
-    bool waits = w->in_lanes && w->state.version == 2 && s->kind != DSDN_ARCHIVE_FRAME && s->kind != DSDN_ARCHIVE_TABLE;
+    bool blob = s->kind != DSDN_ARCHIVE_FRAME && s->kind != DSDN_ARCHIVE_TABLE, waits = blob && w->in_lanes && w->state.version == 2;
     if (!waits) rc = dsdn_archive_walk_settle(w, error);
     if (!waits && !rc) rc = check_place(w, error);
     if (rc) return dsdn_error_at(error, w->path, at), rc;
@@ -160,7 +176,10 @@ int dsdn_archive_walk_next(struct dsdn_archive_walk *w, struct dsdn_archive_entr
                             "a frame does not hold the %" PRIu32 " batches and %" PRIu32
                             " events of its header",
                             s->count, s->events);
-    dsdn_archive_state_add(&w->state, s, w->stored.bytes, w->content.bytes, &batches, entry);
+    if (blob && w->unhashed)
+        dsdn_archive_state_step(&w->state, s);
+    else
+        dsdn_archive_state_add(&w->state, s, w->stored.bytes, w->content.bytes, &batches, entry);
     dsdn_archive_state_info(&w->state, NULL, &w->info);
     return DSDN_OK;
 }
