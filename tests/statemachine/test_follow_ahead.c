@@ -1,5 +1,6 @@
 /* Reading ahead, threads, back ends and a scratch directory change nothing that a follower says or applies.  DSDN_SEEDS=n plays n
  * worlds. */
+#include "roles/generator/shape.h"
 #include "tests/support/back_ends.h"
 #include "tests/support/follow_one.h"
 #include "tests/support/random.h"
@@ -228,6 +229,93 @@ static void test_each_batch_is_decoded_once_and_no_forgery_is(void **unused)
     net_close(&net);
 }
 
+/* A generated network with a block every half hour.  Each block has a batch, after a copy that a stranger has signed. */
+enum { ROTATING_HEIGHTS = 120, HALF_HOUR_MS = 1800000 };
+static struct dsdn_da_blob rotating[ROTATING_HEIGHTS + 1][2];
+static uint64_t rotating_head = 1;
+
+static struct dsdn_origin rotating_header(uint64_t height)
+{
+    return (struct dsdn_origin){.height = height, .time_ms = (1000000 + height) * HALF_HOUR_MS, .hash = {(uint8_t)height}};
+}
+
+static int newest_header(void *self, uint64_t time_ms, struct dsdn_origin *origin, struct dsdn_error *why)
+{
+    (void)self, (void)time_ms, (void)why;
+    *origin = rotating_header(rotating_head);
+    return rotating_head < ROTATING_HEIGHTS ? DSDN_OK : DSDN_E_INTERRUPTED;
+}
+
+static int include_batch(void *stranger, const struct dsdn_generated_batch *batch, struct dsdn_error *why)
+{
+    const struct dsdn_sign_key *key = stranger;
+    uint8_t *real = memcpy(malloc(batch->len), batch->bytes, batch->len), *copy = memcpy(malloc(batch->len), real, batch->len), message[32];
+    struct dsdn_header header;
+    need(dsdn_header_decode(real, batch->len, &header, why));
+    memcpy(header.publisher, key->public_key, 32);
+    header.committee_epoch++;
+    dsdn_header_encode(&header, copy);
+    dsdn_batch_message(copy, message);
+    dsdn_sign(key, message, copy + DSDN_HEADER_LEN);
+    rotating[++rotating_head][0] = (struct dsdn_da_blob){.bytes = copy, .len = batch->len};
+    rotating[rotating_head][1] = (struct dsdn_da_blob){.bytes = real, .len = batch->len, .index = 1};
+    return DSDN_OK;
+}
+
+static bool count_report(struct dsdn_op *op, const struct dsdn_hash_key *key, uint32_t *reserve)
+{
+    __atomic_add_fetch(&decoded, 1, __ATOMIC_RELAXED);
+    return dsdn_catalogue.reducers[dsdn_EVENT_validator_reported].prepare(op, key, reserve);
+}
+
+static void hear_reports(void *cnt, const struct dsdn_engine *e, const struct dsdn_prepared *p)
+{
+    hear_batch(NULL, e, p);
+    for (uint32_t i = 0; i < p->op_cnt; i++) *(unsigned *)cnt += p->ops[i].event == dsdn_EVENT_validator_reported;
+}
+
+static void test_no_batch_is_verified_alone_when_the_committee_changes(void **unused)
+{
+    static struct dsdn_reducer reducers[DSDN_EVENTS_MAX];
+    static const uint8_t ns[29] = {[20] = 1};
+    struct dsdn_catalogue counting = dsdn_catalogue;
+    struct dsdn_sign_key stranger;
+    struct dsdn_genesis genesis;
+    struct dsdn_follow *f;
+    char dir[4200];
+    unsigned reports = 0;
+    const struct dsdn_shape_primary primary = {"celestia", ns, rotating_header(1), newest_header};
+    const struct dsdn_shape_options shape = {
+        .shape = "idle", .events = UINT64_MAX, .primary = &primary, .emit = include_batch, .self = &stranger, .committee = true};
+    (void)unused;
+    begin(NULL);
+    memcpy(reducers, counting.reducers, counting.events->event_cnt * sizeof *reducers);
+    reducers[dsdn_EVENT_validator_reported].prepare = count_report;
+    counting.reducers = reducers;
+    key_make(&stranger, 77);
+    need(dsdn_shape_genesis(&shape, &genesis, &error));
+    assert_int_equal(dsdn_shape_generate(&shape, &error), DSDN_E_INTERRUPTED);
+    (void)snprintf(dir, sizeof dir, "%s/rotating", fol.options.dir);
+    const struct dsdn_follow_options options = {.catalogue = &counting, .dir = dir, .genesis = {genesis.bytes, genesis.len}, .jobs = 2,
+                                                .scratch = DSDN_FOLLOW_SCRATCH_STATE, .event_ids = true, .applied = hear_reports, .self = &reports};
+    need(dsdn_follow_open(&options, &f, NULL, &error));
+    dsdn_sha256_init(&heard.all);
+    heard.applied = heard.by_workers = decoded = 0;
+    for (uint64_t h = 1; h <= ROTATING_HEIGHTS; h++)
+        assert_true(dsdn_follow_ahead(f, &(struct dsdn_da_height){.height = h, .time_ms = rotating_header(h).time_ms, .hash = {(uint8_t)h},
+                                                                  .blobs = rotating[h], .blob_cnt = h > 1 ? 2 : 0}));
+    for (const struct dsdn_da_height *h; (h = dsdn_follow_next_ahead(f));) need(dsdn_follow_height(f, h, &error));
+    assert_true(dsdn_head(dsdn_engine_state(dsdn_follow_engine(f)))->authority_epoch >= 4);
+    assert_int_equal(heard.applied, ROTATING_HEIGHTS - 1);
+    assert_int_equal(heard.by_workers, heard.applied);
+    assert_true(reports > 0);
+    assert_int_equal(decoded, reports); /* none twice, and none of the stranger's */
+    dsdn_follow_close(f);
+    dsdn_genesis_free(&genesis);
+    for (size_t i = 0; i < 2 * (ROTATING_HEIGHTS + 1); i++) free((void *)(uintptr_t)rotating[i / 2][i % 2].bytes);
+    end();
+}
+
 static uint64_t heights_taken(size_t blob_len)
 {
     struct dsdn_da_blob blob = {.bytes = calloc(1, blob_len + 1), .len = blob_len};
@@ -268,6 +356,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_followers_agree_however_far_they_read_ahead),
         cmocka_unit_test(test_each_batch_is_decoded_once_and_no_forgery_is),
+        cmocka_unit_test(test_no_batch_is_verified_alone_when_the_committee_changes),
         cmocka_unit_test(test_the_window_is_bounded),
         cmocka_unit_test(test_workers_verify_approvals),
     };
