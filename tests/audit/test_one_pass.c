@@ -6,6 +6,8 @@
 #include "services/host/p2p/proof_files.h"
 #include "statemachine/follow.h"
 
+#include <sqlite3.h>
+
 enum { START = 2, LENGTH = 22, WINDOW = 6, ATTEST_EVERY = 4, AFTERWARDS = WINDOW + 2 };
 
 /* ---- a network ---- */
@@ -274,6 +276,23 @@ static void is_canonical(void)
     has_number("batches", net.history.length);
 }
 
+/* The database has the events of the canonical log, and no others. */
+static void exports_canonical(struct audit_options o)
+{
+    sqlite3 *database;
+    sqlite3_stmt *count;
+    o.output = "audit.db";
+    o.force = true;
+    succeeds(audit_export, o);
+    is_canonical();
+    assert_int_equal(sqlite3_open(o.output, &database), SQLITE_OK);
+    assert_int_equal(sqlite3_prepare_v2(database, "SELECT count(*) FROM events", -1, &count, NULL), SQLITE_OK);
+    assert_int_equal(sqlite3_step(count), SQLITE_ROW);
+    assert_int_equal(sqlite3_column_int64(count, 0), json_integer_value(member("events")));
+    sqlite3_finalize(count);
+    sqlite3_close(database);
+}
+
 /* ---- archives ---- */
 
 static void each_batch_is_applied_once(void **state)
@@ -320,6 +339,7 @@ static void what_was_rolled_back_is_not_reported(void **state)
         assert_int_equal(applications(), net.history.length + forks[i].lost);
         assert_int_equal(both_ways(audit_replay, ARCHIVE(.receipts = true)), DSDN_OK);
         assert_int_equal(both_ways(audit_report, ARCHIVE(.quiet = true)), DSDN_OK);
+        exports_canonical(ARCHIVE(.quiet = true));
     }
     open_network((struct history){.failover = 7, .lost = 5, .lost_false_root = true});
     write_archive("archive", (struct kept){0});
@@ -369,6 +389,7 @@ static void a_directory_is_canonical_and_names_what_that_rests_on(void **state)
     open_network((struct history){.failover = 7, .lost = 2});
     write_directory((struct kept){0});
     assert_int_equal(both_ways(audit_replay, DIRECTORY(.require = "canonical")), DSDN_OK);
+    exports_canonical(DIRECTORY(.quiet = true));
     succeeds(audit_replay, DIRECTORY(.quiet = true));
     is_canonical();
     assert_int_equal(applications(), LENGTH + 2);

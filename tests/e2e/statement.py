@@ -84,7 +84,9 @@ class Books(unittest.TestCase):
         self.assertEqual(rows[1:-1], [{k: "" if v is None else str(v) for k, v in m.items()} for m in lines])
         (supply,) = json.loads(run("query log.dsdn --table supply --json"))
         self.assertEqual(units(rows[-1]["balance"]), int(supply["treasury"]))
-        self.assertRegex(run(f"statement story --account {self.bert}"), rf"1\.0\.0 +transfer +\+1\.50000000 +3\.00000000  account {self.ada}\n")
+        self.assertRegex(
+            run(f"statement story --account {self.bert}"), rf"1\.0\.0 +transfer +\+1\.50000000 +3\.00000000  account {self.ada}\n"
+        )
 
     def test_a_period(self):
         second = statement(self.bert)["movements"][1]
@@ -121,8 +123,10 @@ class Books(unittest.TestCase):
             report = json.loads(run(f"--verify {source} --json"))
             run(f"export {source} -o {i}.db")
             self.assert_balanced(f"{i}.db")
-            self.assertEqual(sql(f"{i}.db", "SELECT status, verdict, root, json_extract(report, '$.assurance') FROM verdict"),
-                [(0, report["verdict"], report["root"], report["assurance"])])
+            self.assertEqual(
+                sql(f"{i}.db", "SELECT status, verdict, root, json_extract(report, '$.assurance') FROM verdict"),
+                [(0, report["verdict"], report["root"], report["assurance"])],
+            )
         joined = "SELECT type, outcome, tokens FROM movements JOIN events USING (seq, bundle, event) WHERE reason = 'transfer'"
         self.assertEqual(sql("0.db", joined), [("Transfer", "OK", "1.50000000")] * 3)
 
