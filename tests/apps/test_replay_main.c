@@ -76,6 +76,7 @@ static const struct field fields[] = {
     PLAIN("expect-root", audit.expect_root),
     ONCE("cosigners", audit.cosigners),
     ONCE("cosignatures", audit.cosignatures),
+    ONCE("known", audit.known),
     RANGE("sample", audit.sample, 1, UINT32_MAX),
     PLAIN("confidence", audit.confidence),
     PLAIN("of", audit.of),
