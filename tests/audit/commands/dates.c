@@ -119,7 +119,7 @@ static void is_no_bare_success(const struct use *use, const char *source, const 
 static void a_place_beyond_the_source_is_no_bare_success(void **state)
 {
     static const char *const outside[] = {"seq:12",     "height:151", LATER,    "seq:2",
-                                          "height:100", SECOND(12),   "time:1", "genesis"};
+                                          "height:100", "time:12000", "time:1", "genesis"};
     (void)state;
     make_trimmed("trimmed");
     for (const struct use *use = uses; use < uses + COUNT(uses); use++) {
