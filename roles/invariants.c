@@ -5,9 +5,20 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define TOKEN            UINT64_C(100000000)
-#define TOKENS           "%" PRIu64 ".%08" PRIu64
-#define IN_TOKENS(units) (units) / TOKEN, (units) % TOKEN
+struct amount_text {
+    char text[24];
+};
+
+/* Without trailing zeros, so that four amounts fit in a line. */
+static struct amount_text in_tokens(uint64_t units)
+{
+    enum { TOKEN = 100000000 };
+    struct amount_text out;
+    int len = snprintf(out.text, sizeof out.text, "%" PRIu64 ".%08" PRIu64, units / TOKEN, units % TOKEN);
+    while (out.text[len - 1] == '0') len--;
+    out.text[len - (out.text[len - 1] == '.')] = 0;
+    return out;
+}
 
 /* The sum fits, because the genesis was checked. */
 static uint64_t genesis_supply(const struct dsdn_ev_genesis_declared *genesis)
@@ -43,10 +54,9 @@ static bool supply_holds(const struct dsdn_state *s, const struct dsdn_ev_genesi
     const struct dsdn_row_supply *supply = dsdn_supply_at(s, row);
     uint64_t first = genesis_supply(genesis);
     bool conserved = (dsdn_u128)supply->issued + supply->burned == (dsdn_u128)first + supply->minted;
-    (void)snprintf(detail, cap,
-                   TOKENS " tokens %s " TOKENS " at the genesis + " TOKENS " minted - " TOKENS " burnt",
-                   IN_TOKENS(supply->issued), conserved ? "=" : "are not", IN_TOKENS(first),
-                   IN_TOKENS(supply->minted), IN_TOKENS(supply->burned));
+    (void)snprintf(detail, cap, "%s %s %s at genesis + %s minted - %s burnt", in_tokens(supply->issued).text,
+                   conserved ? "=" : "is not", in_tokens(first).text, in_tokens(supply->minted).text,
+                   in_tokens(supply->burned).text);
     return conserved;
 }
 

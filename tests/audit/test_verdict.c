@@ -232,6 +232,7 @@ static void one_base_unit_is_reported_with_its_batch(void **state)
                 6 * (at + 1), batches, batches + 6 * (at + 1)));
         succeeds(audit_replay, ON(name, .verify = true));
         says("invariants:   supply ok: ");
+        says("100 at genesis + 0 minted - 0 burnt\n");
         bug = 1 + at % 3;
         fails(audit_replay, VERIFYING(name, .quiet = true), DSDN_E_INVARIANT,
               formatted("batch %d breaks the invariant \"supply\"", at));
