@@ -41,17 +41,17 @@ static int refuse(const struct dsdn_celestia_block *b, enum dsdn_celestia_check 
         dsdn_fail(error, code, "height %lld: %s", (long long)b->header.height, check_texts[value]));
 }
 
-static bool address_of(const struct dsdn_celestia_validator *v)
+void dsdn_celestia_key_hashes(const struct dsdn_celestia_validator *validators, uint32_t cnt, uint8_t (*out)[32])
 {
-    uint8_t hash[32];
-    dsdn_sha256(v->key.bytes, v->key.len, hash);
-    return memcmp(v->address.bytes, hash, DSDN_CELESTIA_ADDRESS_LEN) == 0;
+    struct dsdn_sha256_job jobs[DSDN_CELESTIA_VALIDATORS_MAX];
+    for (uint32_t i = 0; i < cnt; i++) jobs[i] = (struct dsdn_sha256_job){validators[i].key.bytes, NULL, validators[i].key.len, 0, out[i]};
+    if (cnt) dsdn_sha256_many(jobs, cnt);
 }
 
 int dsdn_celestia_verify_contents(const struct dsdn_celestia_block *b, enum dsdn_celestia_check *check,
                                   struct dsdn_error *error)
 {
-    uint8_t hash[32];
+    uint8_t hash[32], addresses[DSDN_CELESTIA_VALIDATORS_MAX][32];
     int rc = dsdn_celestia_shape(b, error);
     if (rc) return verdict(check, DSDN_CELESTIA_BAD_SHAPE, rc);
     if (!b->without_dah) {
@@ -66,7 +66,9 @@ int dsdn_celestia_verify_contents(const struct dsdn_celestia_block *b, enum dsdn
         return refuse(b, check, DSDN_CELESTIA_BAD_HASH, DSDN_E_CHAIN, error);
     dsdn_celestia_validators_hash(b->validators, b->validator_cnt, hash);
     bool known = dsdn_equal32(hash, b->header.validators_hash.bytes);
-    for (uint32_t i = 0; known && i < b->validator_cnt; i++) known = address_of(b->validators + i);
+    dsdn_celestia_key_hashes(b->validators, b->validator_cnt, addresses);
+    for (uint32_t i = 0; known && i < b->validator_cnt; i++)
+        known = memcmp(b->validators[i].address.bytes, addresses[i], DSDN_CELESTIA_ADDRESS_LEN) == 0;
     if (!known) return refuse(b, check, DSDN_CELESTIA_BAD_VALIDATORS, DSDN_E_PROOF, error);
     return verdict(check, DSDN_CELESTIA_OK, 0);
 }

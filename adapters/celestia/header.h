@@ -157,4 +157,7 @@ int dsdn_celestia_verify_contents(const struct dsdn_celestia_block *block, enum 
 int dsdn_celestia_verify(const struct dsdn_celestia_block *block, struct dsdn_key_cache *cache,
                          enum dsdn_celestia_check *check, struct dsdn_error *error);
 
+/* The SHA-256 of the keys of a set.  A validator's address is the beginning of that. */
+void dsdn_celestia_key_hashes(const struct dsdn_celestia_validator *validators, uint32_t cnt, uint8_t (*out)[32]);
+
 #endif

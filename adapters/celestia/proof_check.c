@@ -12,12 +12,22 @@ struct group {
     struct proof_parts parts[GROUP];
 };
 
+/* Many proofs do not fit the processor's cache.  This asks for a check, and for its proof as far as that of an empty height goes.
+ * Unless it is inlined first, gcc removes a function that only prefetches. */
+static inline __attribute__((always_inline)) void prefetch(const struct dsdn_proof_check *c)
+{
+    for (size_t at = 0; at < c->proof.len && at < 1536; at += 64) __builtin_prefetch(c->proof.bytes + at);
+    for (size_t at = 64; at <= sizeof *c; at += 64) __builtin_prefetch((const uint8_t *)c + at);
+}
+
+/* Takes the first GROUP of cnt. */
 static void check_headers(struct group *g, struct dsdn_proof_check *checks, size_t cnt)
 {
     const struct dsdn_celestia_header *headers[GROUP];
     uint8_t *hashes[GROUP];
     g->cnt = 0;
-    for (struct dsdn_proof_check *c = checks; c < checks + cnt; c++) {
+    for (struct dsdn_proof_check *c = checks; c < checks + (cnt < GROUP ? cnt : GROUP); c++) {
+        if (checks + cnt - c > 3) prefetch(c + 3);
         c->readable = !proof_split(c->proof, &g->parts[g->cnt], NULL) && !proof_header(g->parts[g->cnt].header, &c->header, NULL);
         if (!c->readable) continue;
         headers[g->cnt] = &c->header;
@@ -61,8 +71,7 @@ void dsdn_celestia_proofs_check(struct dsdn_proof_check *checks, size_t cnt, con
 {
     struct group g;
     for (size_t at = 0; at < cnt; at += GROUP) {
-        for (size_t i = at + GROUP; i < cnt && i < at + 2 * GROUP; i++) __builtin_prefetch(checks[i].proof.bytes);
-        check_headers(&g, checks + at, cnt - at < GROUP ? cnt - at : GROUP);
+        check_headers(&g, checks + at, cnt - at);
         bool all_proved = check_data(&g, ns);
         for (size_t i = 0; i < g.cnt; i++) {
             struct dsdn_proof_check *c = g.checks[i];

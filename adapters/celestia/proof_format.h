@@ -56,7 +56,7 @@ struct proof_block {
     struct dsdn_celestia_block block;
     struct dsdn_celestia_validator validators[DSDN_CELESTIA_VALIDATORS_MAX];
     struct dsdn_celestia_vote votes[DSDN_CELESTIA_VALIDATORS_MAX];
-    uint8_t addresses[DSDN_CELESTIA_VALIDATORS_MAX][DSDN_CELESTIA_ADDRESS_LEN];
+    uint8_t addresses[DSDN_CELESTIA_VALIDATORS_MAX][32];
 };
 
 /* Takes one step from the front of *steps. */

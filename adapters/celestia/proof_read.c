@@ -153,10 +153,7 @@ static bool read_validator(struct dsdn_view *rest, struct proof_block *out, uint
     struct dsdn_celestia_validator *validator = &out->validators[i];
     struct dsdn_celestia_vote *vote = &out->votes[i];
     struct dsdn_view fixed, signed_part;
-    uint8_t digest[32];
     if (!cut(rest, VALIDATOR_FIXED, &fixed)) return false;
-    dsdn_sha256(fixed.bytes, 32, digest);
-    memcpy(out->addresses[i], digest, DSDN_CELESTIA_ADDRESS_LEN);
     *validator = (struct dsdn_celestia_validator){.address = {out->addresses[i], DSDN_CELESTIA_ADDRESS_LEN},
                                                   .key = {fixed.bytes, 32},
                                                   .power = (int64_t)dsdn_load64(fixed.bytes + 32)};
@@ -193,5 +190,6 @@ int proof_step(struct dsdn_view *steps, struct proof_block *out, struct dsdn_err
         .vote_cnt = b->validator_cnt};
     for (uint32_t i = 0; i < b->validator_cnt; i++)
         if (!read_validator(&step, out, i)) return bad(error, "validator");
+    dsdn_celestia_key_hashes(out->validators, b->validator_cnt, out->addresses);
     return step.len ? bad(error, "length of a step") : DSDN_OK;
 }

@@ -260,6 +260,13 @@ static int scan_proof(struct proof_source *s, uint64_t height, const struct dsdn
     return rc || !s->stream->ops->replace ? rc : cover(s, c, error);
 }
 
+/* The scan reads all of a check, and the beginning of its proof. */
+static inline __attribute__((always_inline)) void window_prefetch(const struct dsdn_proof_check *soon, const struct dsdn_proof_check *later)
+{
+    for (size_t at = 0; at <= 128 && at < soon->proof.len; at += 64) __builtin_prefetch(soon->proof.bytes + at);
+    for (size_t at = 0; at < sizeof *later; at += 64) __builtin_prefetch((const uint8_t *)later + at);
+}
+
 /* Takes one step of the scan.  A fault of the proofs ends it and is kept in s->fault; only our own failures are returned. */
 static int scan(struct proof_source *s, uint64_t wanted, struct dsdn_error *error)
 {
@@ -270,6 +277,7 @@ static int scan(struct proof_source *s, uint64_t wanted, struct dsdn_error *erro
     int rc = w->end.code;
     if (s->scanned < w->cnt) {
         const uint32_t at = s->scanned++;
+        if (at + 8 < w->cnt) window_prefetch(&w->checks[at + 4], &w->checks[at + 8]);
         rc = blame(scan_proof(s, w->first + at, &w->checks[at], &s->fault), w->file, &s->fault);
     } else if (rc == DSDN_E_NOT_FOUND) {
         end_scan(s);

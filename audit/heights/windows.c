@@ -5,8 +5,11 @@
 #include <stdlib.h>
 
 enum {
-    WINDOW_BYTES = 2 << 20,        /* a window is full from here on */
-    KEPT_BYTES = 2 * WINDOW_BYTES, /* a larger buffer is not used again */
+    /* A window is full at WINDOW_BYTES plus HEIGHT_BYTES for each height.  So large proofs stay in the processor's cache, and many
+     * small ones share a commit. */
+    WINDOW_BYTES = 512 << 10,
+    HEIGHT_BYTES = 1536,
+    KEPT_BYTES = 6 << 20, /* a larger buffer is not used again */
     AHEAD_BYTES = 32 << 20,
 };
 
@@ -64,6 +67,11 @@ static int add_proof(struct windows *w, struct window *window, struct dsdn_error
     }
     window->checks[window->cnt++] =
         (struct dsdn_proof_check){.proof.len = p->proof.len, .step.len = p->step.len, .wants_blobs = p->height >= window->blobs_from};
+    /* The memory for the next proof arrives while that is decompressed. */
+    for (size_t at = window->bytes.len; at < window->bytes.cap && at < window->bytes.len + HEIGHT_BYTES; at += 64)
+        __builtin_prefetch(window->bytes.bytes + at, 1);
+    for (size_t at = 0; window->cnt < WINDOW_HEIGHTS && at < sizeof *window->checks; at += 64)
+        __builtin_prefetch((const uint8_t *)&window->checks[window->cnt] + at, 1);
     w->ended = w->has_read && p->height != w->next;
     w->next = p->height + 1;
     w->has_read = true;
@@ -74,7 +82,7 @@ static int add_proof(struct windows *w, struct window *window, struct dsdn_error
 static void fill(struct windows *w, struct window *window)
 {
     int rc = w->ended ? dsdn_fail(&window->end, DSDN_E_NOT_FOUND, "no more proofs") : DSDN_OK;
-    while (!rc && !w->ended && window->cnt < WINDOW_HEIGHTS && window->bytes.len < WINDOW_BYTES) {
+    while (!rc && !w->ended && window->cnt < WINDOW_HEIGHTS && window->bytes.len < WINDOW_BYTES + (size_t)window->cnt * HEIGHT_BYTES) {
         rc = read_proof(w, &window->end);
         if (!rc && window->cnt && !fits(window, &w->proof)) break;
         if (!rc) rc = add_proof(w, window, &window->end);

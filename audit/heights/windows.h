@@ -7,7 +7,7 @@
 #include "audit/heights/stream.h"
 #include "statemachine/workers.h"
 
-enum { WINDOW_HEIGHTS = 1024 }; /* the votes of one commit usually suffice for a window */
+enum { WINDOW_HEIGHTS = 2048 }; /* the votes of one commit usually suffice for a window */
 
 struct window {
     struct window *next; /* for its owner's list */
