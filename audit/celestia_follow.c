@@ -99,7 +99,7 @@ static int feed_heights(struct feed *f, struct dsdn_error *error)
         int told = take_events(f, want, rc ? NULL : error);
         if (rc || told) return rc ? rc : told;
         f->facts->heights++;
-        if (f->progress) progress_at(f->progress, want + 1 - f->first, f->events);
+        if (f->progress && (h.blob_cnt || want + 1 >= r.resume)) progress_at(f->progress, want + 1 - f->first, f->events);
     }
 }
 

@@ -150,8 +150,8 @@ int ascent_pass(struct ascent *a, const struct dsdn_da_height *h, struct dsdn_er
     } else if (!arrives) {
         return DSDN_OK;
     }
-    /* A height without blobs adds no batch to the log, and a later run reads it again. */
-    return a->dir && (arrives || h->blob_cnt || height % EMPTY_HEIGHTS == 0) ? write_record(a, error) : DSDN_OK;
+    /* The record may lag behind trusted heights without blobs.  Even an empty one can make a batch final, so the untrusted ones cannot wait. */
+    return a->dir && (arrives || a->goal || h->blob_cnt || height % EMPTY_HEIGHTS == 0) ? write_record(a, error) : DSDN_OK;
 }
 
 int ascent_finish(struct ascent *a, struct height_source *source, const struct audit_options *options, struct dsdn_error *error)

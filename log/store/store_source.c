@@ -192,7 +192,7 @@ static int source_seek(struct dsdn_source *base, uint64_t sequence, struct dsdn_
     }
     if ((rc = enter(s, dsdn_segments_find(&s->segments, sequence), error))) return explain(s, rc, error);
     if (sequence < s->segments.durable.next_sequence && jump(s, sequence)) return DSDN_OK;
-    jump_to_mark(s, sequence);
+    if (sequence == s->cursor.sequence || !jump(s, sequence - 1)) jump_to_mark(s, sequence); /* the end has no row in the index */
     while (!rc && s->cursor.sequence < sequence) {
         struct dsdn_segment_record record;
         rc = dsdn_segment_hop(s->segments.io, s->fd, here(s)->path, here(s)->bytes, &s->cursor, &record,

@@ -24,7 +24,7 @@ static const struct parameter {
     {"turn_ms", 10800000},
 };
 
-/* The same with --profile mainnet. */
+/* What it declares with --profile mainnet and protocol 6.0.0. */
 static const struct parameter mainnet[] = {
     {"attest_every", 4000},
     {"challenge_ms", 10800000},

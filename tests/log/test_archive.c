@@ -917,6 +917,52 @@ static void a_reader_of_blobs_checks_their_chain(void **state)
     memory_free(&m);
 }
 
+/* Once the batches have been read, their frames are overwritten, which a second reading would notice. */
+static void a_reader_of_blobs_reuses_frames_and_checks_their_chain(void **state)
+{
+    enum { FRAMES = 3 };
+    struct memory m;
+    struct script s;
+    struct dsdn_buffer buffer = {0};
+    (void)state;
+    memory_init(&m, 1u << 20);
+    script_init(&s, 0);
+    for (uint64_t i = 0; i < FRAMES; i++) {
+        script_batch(&s, 3u << 20, false);
+        script_blob(&s, DSDN_ARCHIVE_PROOF, i, 50);
+    }
+    for (unsigned broken = 0; broken <= FRAMES; broken++) {
+        struct dsdn_archive_info info;
+        struct dsdn_archive_section section;
+        struct dsdn_archive_blobs *blobs;
+        struct dsdn_archive_blob blob;
+        struct dsdn_record record;
+        uint64_t cursor = 0;
+        memory_write(&m, &s, 1, &info);
+        assert_int_equal(info.frames, FRAMES);
+        for (uint8_t *at = m.bytes + DSDN_ARCHIVE_HEADER_LEN + sizeof fixture_genesis; *at != DSDN_ARCHIVE_TABLE;
+             at += DSDN_ARCHIVE_SECTION_LEN + section.stored_len) {
+            assert_int_equal(dsdn_archive_section_decode(at, &section, "", 0, NULL), 0);
+            section.chain[0] ^= section.kind == DSDN_ARCHIVE_FRAME && section.key == broken;
+            dsdn_archive_section_encode(&section, at);
+        }
+        struct dsdn_source *source = open_archive(&m, DSDN_ARCHIVE_CHECKED);
+        assert_int_equal(dsdn_archive_blobs_open(source, &blobs, NULL), 0);
+        for (unsigned i = 0; i < FRAMES; i++) {
+            assert_int_equal(dsdn_source_next(source, &buffer, &record, NULL), 0);
+            if (broken == FRAMES) m.bytes[record.offset + DSDN_ARCHIVE_SECTION_LEN] ^= 1;
+        }
+        for (unsigned i = 0; i < FRAMES; i++)
+            assert_int_equal(dsdn_archive_blobs_next(blobs, &cursor, 1u << DSDN_ARCHIVE_PROOF, &buffer, &blob, NULL), 0);
+        dsdn_archive_blobs_close(blobs);
+        assert_int_equal(dsdn_archive_check(source, NULL), broken < FRAMES ? DSDN_E_CHAIN : 0);
+        dsdn_source_close(source);
+    }
+    dsdn_buffer_free(&buffer);
+    script_free(&s);
+    memory_free(&m);
+}
+
 /* ---- the two versions ---- */
 
 /* Computes chain and content hash as the format page defines them, without the library's archive code. */
@@ -1041,6 +1087,7 @@ int main(void)
         cmocka_unit_test(hostile_headers),
         cmocka_unit_test(reserved_kinds_and_missing_blobs),
         cmocka_unit_test(a_reader_of_blobs_checks_their_chain),
+        cmocka_unit_test(a_reader_of_blobs_reuses_frames_and_checks_their_chain),
         cmocka_unit_test(versions_hash_as_documented),
         cmocka_unit_test(changes_under_a_good_checksum),
     };
