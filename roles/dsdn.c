@@ -37,12 +37,15 @@ enum {
 #define DSDN_EVENTS_PREFIX dsdn
 #include "statemachine/declare_reducers.h"
 
-/* Apart from further deadlines, only the end of a lock inserts a row. */
-#define HOLDING_OF(number) {(uint8_t)DSDN_TABLE_NUMBER(holding), (number) == DSDN_DEADLINE_retention_end}
+/* Apart from further deadlines, the end of a lock inserts a holding, and a renewal a contract. */
+#define BUYS(number) ((number) == DSDN_DEADLINE_contract_end || (number) == DSDN_DEADLINE_renewal_review)
+#define ROW_OF(number)                                                                                       \
+    {(uint8_t)(BUYS(number) ? DSDN_TABLE_NUMBER(contract) : DSDN_TABLE_NUMBER(holding)),                     \
+     BUYS(number) || (number) == DSDN_DEADLINE_retention_end}
 
 static const struct dsdn_deadline_kind deadlines[] = {
 #define DEADLINE(number, name, rows, doc)                                                                    \
-    {(number), #name, doc, dsdn_fire_##name, {{(uint8_t)DSDN_TABLE_NUMBER(deadline), (rows)}, HOLDING_OF(number)}},
+    {(number), #name, doc, dsdn_fire_##name, {{(uint8_t)DSDN_TABLE_NUMBER(deadline), (rows)}, ROW_OF(number)}},
 #define DSDN_LIST deadlines.def
 #include "roles/modules.def"
 #undef DEADLINE
@@ -79,7 +82,8 @@ static const uint16_t form_1[] = {0x0101, 0x0102, 0x0201, 0x0202, 0x0203, 0x0204
                                   0x0802, 0x0803, 0x0804, 0x0805, 0x0806, 0x0807, 0x0C01, 0};
 
 static const uint64_t versions[] = {DSDN_PROTOCOL(1, 0, 0), DSDN_PROTOCOL(2, 0, 0), DSDN_PROTOCOL(3, 0, 0),
-                                    DSDN_PROTOCOL(4, 0, 0), DSDN_PROTOCOL(5, 0, 0), DSDN_PROTOCOL(6, 0, 0), 0};
+                                    DSDN_PROTOCOL(4, 0, 0), DSDN_PROTOCOL(5, 0, 0), DSDN_PROTOCOL(6, 0, 0),
+                                    DSDN_PROTOCOL(7, 0, 0), 0};
 
 static const struct dsdn_migration migrations[] = {
     {DSDN_PROTOCOL(3, 0, 0), dsdn_rent_migration_rows, dsdn_rent_migrate}, /* first: it decides which objects are gone */
@@ -118,7 +122,7 @@ const struct dsdn_catalogue dsdn_catalogue = {
     .form_1 = form_1,
     .deadlines = deadlines,
     .codes = codes,
-    .version = DSDN_PROTOCOL(6, 0, 0),
+    .version = DSDN_PROTOCOL(7, 0, 0),
     .versions = versions,
     .level = level_of,
     .genesis = dsdn_chain_genesis,

@@ -24,6 +24,15 @@
 /* ---- system ---- */
 
 DSDN_RULE_SINCE(6, declared_roots_expire)
+DSDN_RULE_SINCE(7, founders_can_change)
+
+/* ---- committee ---- */
+
+DSDN_RULE_SINCE(7, ceremonies_can_be_early)
+
+/* ---- book ---- */
+
+DSDN_RULE_SINCE(7, contracts_can_renew)
 
 /* ---- duty ---- */
 
@@ -74,6 +83,8 @@ DSDN_RULE_SINCE(6, assignments_can_be_withdrawn)
 DSDN_RULE_SINCE(6, absent_holder_has_no_rest) /* the sequencer may challenge it within proof_rest_ms */
 DSDN_RULE_SINCE(6, rows_are_erasable)
 DSDN_RULE_SINCE(6, blocked_content_may_be_dropped)
+DSDN_RULE_SINCE(7, displaced_replica_keeps_rent)
+DSDN_RULE_SINCE(7, refused_chunk_asks_in_turn)
 
 /* ---- work ---- */
 

@@ -18,7 +18,7 @@ struct dsdn_approvers {
     uint64_t prefixes[64 + DSDN_QUORUM_MEMBER_MAX]; /* the first eight bytes of each key, ascending */
 };
 
-/* Brings the copy up to date.  This costs nothing unless the quorum set has changed. */
+/* Brings the copy up to date.  This costs little unless the founders or the quorum set have changed. */
 void dsdn_approvers_read(struct dsdn_approvers *approvers, const struct dsdn_state *s);
 
 /* Fills p->listed for a batch that was prepared without an error; dsdn_prepare_verify then verifies these

@@ -24,6 +24,7 @@ enum {
 static bool outranked(const struct dsdn_state *s, uint32_t chunk, const struct dsdn_placement *plan,
                       uint32_t i, uint32_t kept, const uint32_t *avoided, uint32_t avoided_cnt)
 {
+    if (dsdn_spread_in_turn(dsdn_chunk_at(s, chunk))) return avoided_cnt;
     uint32_t group[DSDN_SPREAD_GROUP + DSDN_PLACEMENT_MAX],
         cnt = avoided_cnt ? dsdn_spread_group(s, chunk, group) : 0;
     uint32_t parity = dsdn_spread_parity(s, chunk);

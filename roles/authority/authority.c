@@ -164,8 +164,9 @@ static void plan_decisions(struct dsdn_authority *a, const struct dsdn_state *s)
 {
     uint16_t event;
     const void *fields;
-    if (a->options.upgrade && !dsdn_state_v6(s) && !s->tables[dsdn_sys_TABLE_upgrade].live_cnt)
-        planner_add(&a->planned, dsdn_EVENT_upgrade_adopted, &(struct dsdn_ev_upgrade_adopted){.major = 6});
+    if (a->options.upgrade && dsdn_head(s)->version < DSDN_PROTOCOL(7, 0, 0) &&
+        !s->tables[dsdn_sys_TABLE_upgrade].live_cnt)
+        planner_add(&a->planned, dsdn_EVENT_upgrade_adopted, &(struct dsdn_ev_upgrade_adopted){.major = 7});
     if (a->options.also && a->options.also(a->options.self, s, &event, &fields))
         planner_add(&a->planned, event, fields);
     if (a->options.admit && !dsdn_head(s)->feature_level) admit_nodes(a, s);

@@ -36,7 +36,7 @@ struct dsdn_authority_options {
     void *signer;
     /* The results of probing the nodes (liveness.h); it outlives the authority.  NULL: every node is taken to be healthy. */
     struct dsdn_liveness *liveness;
-    bool upgrade;        /* on a network without founders: adopt protocol 6.0.0 */
+    bool upgrade;        /* on a network without founders: adopt protocol 7.0.0 */
     uint32_t heal_bytes; /* a copy counts against heals_node once for each heal_bytes of its size; 0: once */
 };
 

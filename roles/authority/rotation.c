@@ -100,7 +100,8 @@ bool dsdn_rotation_plan(const struct dsdn_state *s, uint64_t time_ms, struct dsd
                !(next && dsdn_equal32(next->group_public, ceremony->group_public)) &&
                !awaits_fourth_member(s, ceremony, time_ms) && say_formed(s, ceremony, time_ms, out);
     struct dsdn_ev_dkg_started e = {.epoch = epoch + 1};
-    return time_ms >= dsdn_committee_epoch_end(s) && !lapsed(s, ceremony, time_ms) &&
+    bool early = ceremony && ceremony->epoch == epoch + 1 && ceremony->early;
+    return (early || time_ms >= dsdn_committee_epoch_end(s)) && !lapsed(s, ceremony, time_ms) &&
            say(out, dsdn_EVENT_dkg_started, &e);
 }
 

@@ -41,18 +41,12 @@ static uint64_t price_of_hours(const struct dsdn_row_contract *k, uint32_t hours
     return dsdn_capped_mul((uint64_t)k->slots * hours, k->price);
 }
 
-void dsdn_contract_begin(struct dsdn_context *c, struct dsdn_row_quote *offer, struct dsdn_row_quote *order, uint8_t slots, uint64_t price)
+struct dsdn_row_contract *dsdn_contract_open(struct dsdn_context *c, const uint8_t key[32], const uint8_t node[32],
+                                             const struct dsdn_row_quote *order, uint8_t slots, uint64_t price)
 {
     struct dsdn_state *s = c->state;
-    uint8_t message[72], key[32];
-    memcpy(message, offer->quote, 32);
-    memcpy(message + 32, order->quote, 32);
-    dsdn_store64(message + 64, c->ordinal);
-    dsdn_tagged("dsdn/contract/5", message, sizeof message, key);
-    if (dsdn_contract_find(s, key) != DSDN_NO_ROW) return; /* a checkpoint made it up */
-
     struct dsdn_row_contract *k = dsdn_contract_edit_indexed(s, dsdn_contract_insert(s, key));
-    memcpy(k->node, offer->owner, 32);
+    memcpy(k->node, node, 32);
     memcpy(k->buyer, order->owner, 32);
     memcpy(k->order_key, order->quote, 32);
     k->programs = order->programs;
@@ -63,11 +57,25 @@ void dsdn_contract_begin(struct dsdn_context *c, struct dsdn_row_quote *offer, s
     k->price = price;
     k->window_ms = dsdn_whole(DSDN_SETTING(s, contract_hour_ms)) / DSDN_CONTRACT_WINDOWS;
     k->begun_ms = dsdn_clock(c);
+    dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, dsdn_contract_ends(k), DSDN_DEADLINE_contract_end, key, 32);
+    return k;
+}
+
+void dsdn_contract_begin(struct dsdn_context *c, struct dsdn_row_quote *offer, struct dsdn_row_quote *order, uint8_t slots, uint64_t price)
+{
+    struct dsdn_state *s = c->state;
+    uint8_t message[72], key[32];
+    memcpy(message, offer->quote, 32);
+    memcpy(message + 32, order->quote, 32);
+    dsdn_store64(message + 64, c->ordinal);
+    dsdn_tagged("dsdn/contract/5", message, sizeof message, key);
+    if (dsdn_contract_find(s, key) != DSDN_NO_ROW) return; /* a checkpoint made it up */
+
+    struct dsdn_row_contract *k = dsdn_contract_open(c, key, offer->owner, order, slots, price);
     dsdn_units_pass(s, &order->escrow, &k->escrow, dsdn_book_least(price_of_hours(k, k->hours), order->escrow), DSDN_MOVE_escrow);
     order->slots -= slots;
     offer->slots -= slots;
     dsdn_seller_add(s, k->node, k->programs, -slots, slots);
-    dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, dsdn_contract_ends(k), DSDN_DEADLINE_contract_end, key, 32);
 }
 
 dsdn_outcome dsdn_reduce_contract_collected(struct dsdn_context *c, const struct dsdn_ev_contract_collected *e)
@@ -98,9 +106,8 @@ dsdn_outcome dsdn_reduce_contract_collected(struct dsdn_context *c, const struct
     return DSDN_RESULT(OK);
 }
 
-/* Makes the current hour the last one, and returns false if it is already.  Column allowed stays as it is: otherwise a buyer could
- * turn the failures so far into a breach. */
-static bool shorten(struct dsdn_context *c, uint32_t row)
+/* Column allowed stays as it is: otherwise a buyer could turn the failures so far into a breach. */
+bool dsdn_contract_shorten(struct dsdn_context *c, uint32_t row)
 {
     struct dsdn_state *s = c->state;
     uint32_t hours = dsdn_contract_elapsed(dsdn_contract_at(s, row), dsdn_clock(c)) / DSDN_CONTRACT_WINDOWS + 1;
@@ -108,7 +115,13 @@ static bool shorten(struct dsdn_context *c, uint32_t row)
 
     struct dsdn_row_contract *k = dsdn_contract_edit(s, row);
     dsdn_deadline_clear(c, DSDN_CLOCK_OBJECTION, dsdn_contract_ends(k), DSDN_DEADLINE_contract_end, k->contract, 32);
-    dsdn_units_free(s, &k->escrow, k->buyer, dsdn_book_least(price_of_hours(k, k->hours - hours), k->escrow), DSDN_MOVE_refund);
+    uint64_t refund = dsdn_book_least(price_of_hours(k, k->hours - hours), k->escrow);
+    dsdn_units_free(s, &k->escrow, k->buyer, refund, DSDN_MOVE_refund);
+    uint32_t renewal = dsdn_renewal_of(s, k);
+    if (renewal != DSDN_NO_ROW) {
+        struct dsdn_row_renewal *r = dsdn_renewal_edit(s, renewal);
+        r->spent = dsdn_capped_sub(r->spent, refund);
+    }
     k->hours = (uint16_t)hours;
     dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, dsdn_contract_ends(k), DSDN_DEADLINE_contract_end, k->contract, 32);
     return true;
@@ -121,7 +134,9 @@ dsdn_outcome dsdn_reduce_contract_cancelled(struct dsdn_context *c, const struct
     const struct dsdn_row_contract *known = dsdn_contract_at(c->state, row);
     if (!dsdn_equal32(c->author, known->buyer)) return DSDN_RESULT(NOT_AUTHORISED);
     if (known->state != DSDN_CONTRACT_RUNNING) return DSDN_UNMET(CONTRACT_ENDED);
-    return shorten(c, row) ? DSDN_RESULT(OK) : DSDN_RESULT(NO_EFFECT);
+    uint32_t renewal = dsdn_renewal_of(c->state, known);
+    if (renewal != DSDN_NO_ROW) dsdn_renewal_end(c, renewal);
+    return dsdn_contract_shorten(c, row) || renewal != DSDN_NO_ROW ? DSDN_RESULT(OK) : DSDN_RESULT(NO_EFFECT);
 }
 
 /* The log cannot tell a node that refuses work from a workload that cannot be done.  So no window fails, and the buyer gets only what
@@ -131,7 +146,10 @@ void dsdn_contract_unserved(struct dsdn_context *c, const struct dsdn_row_worklo
     const struct dsdn_state *s = c->state;
     if (w->pricing != DSDN_PRICING_CONTRACT || !dsdn_contract_running(s, w->contract)) return;
     bool had_time = w->due_ms - w->assigned_ms >= dsdn_whole(DSDN_SETTING(s, answer_ms)) / 30;
-    if (dsdn_programs_needed(w->kind) == DSDN_PROGRAMS_WASM && had_time && !dsdn_work_inputs_gone(s, w)) shorten(c, dsdn_contract_find(s, w->contract));
+    if (dsdn_programs_needed(w->kind) != DSDN_PROGRAMS_WASM || !had_time || dsdn_work_inputs_gone(s, w)) return;
+    uint32_t row = dsdn_contract_find(s, w->contract), renewal = dsdn_renewal_of(s, dsdn_contract_at(s, row));
+    dsdn_contract_shorten(c, row);
+    if (renewal != DSDN_NO_ROW) dsdn_renewal_edit(c->state, renewal)->term = 0; /* this node gets no further contract */
 }
 
 void dsdn_fire_contract_end(struct dsdn_context *c, const uint8_t subject[72])
@@ -146,6 +164,7 @@ void dsdn_fire_contract_end(struct dsdn_context *c, const uint8_t subject[72])
     k->state = standing.breached ? DSDN_CONTRACT_BREACHED : DSDN_CONTRACT_FULFILLED;
     if (standing.breached) dsdn_reputation_failed(c, k->node, price_of_hours(k, standing.failed) / DSDN_CONTRACT_WINDOWS);
     dsdn_units_free(s, &k->escrow, k->buyer, k->escrow - dsdn_contract_standing(k, UINT64_MAX).due, DSDN_MOVE_refund);
+    dsdn_renewal_continue(c, k);
     dsdn_seller_add(s, k->node, k->programs, 0, -k->slots);
     dsdn_deadline_set(c, DSDN_CLOCK_TIME, dsdn_time_after(c->time_ms, DSDN_SETTING(s, claim_ms)), DSDN_DEADLINE_contract_gone, subject, 32);
 }

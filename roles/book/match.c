@@ -141,6 +141,71 @@ void dsdn_book_match(const struct dsdn_state *s, const struct dsdn_row_quote *q,
     }
 }
 
+/* ---- offers for a renewal ---- */
+
+static bool among(const uint32_t *rows, uint32_t cnt, uint32_t row)
+{
+    for (uint32_t i = 0; i < cnt; i++)
+        if (rows[i] == row) return true;
+    return false;
+}
+
+bool dsdn_renewal_accepts(const struct dsdn_state *s, const struct dsdn_row_renewal *r, const uint8_t node[32], uint64_t time_ms)
+{
+    uint32_t row = dsdn_worker_find(s, node);
+    if (row == DSDN_NO_ROW || dsdn_worker_at(s, row)->cpu < r->cpu || dsdn_worker_at(s, row)->memory_mb < r->memory_mb) return false;
+    return (!r->nodes_cnt || among(r->nodes, r->nodes_cnt, dsdn_node_find(s, node))) && can_trade(s, node, r->buyer, time_ms);
+}
+
+struct vacancy {
+    const struct dsdn_row_renewal *renewal;
+    uint64_t time_ms;
+    uint32_t others[DSDN_RENEWAL_PLACES], other_cnt; /* the nodes of the order's other renewals */
+};
+
+static bool fills(const struct dsdn_state *s, const struct vacancy *v, const struct dsdn_row_quote *offer)
+{
+    const struct dsdn_row_renewal *r = v->renewal;
+    if (offer->slots < r->slots || offer->expiry <= v->time_ms || !dsdn_renewal_accepts(s, r, offer->owner, v->time_ms)) return false;
+    uint32_t node = dsdn_node_find(s, offer->owner);
+    for (uint32_t i = 0; r->apart && i < v->other_cnt; i++)
+        if (dsdn_equal32(dsdn_node_at(s, v->others[i])->operator, dsdn_node_at(s, node)->operator)) return false;
+    return !among(v->others, v->other_cnt, node) && !among(r->avoided, r->avoided_cnt, node);
+}
+
+static uint32_t first_to_fill(struct heads *h, const struct dsdn_state *s, const struct vacancy *v)
+{
+    for (uint32_t left = DSDN_BOOK_ROWS * DSDN_BOOK_ROWS, row; left && (row = take_best(h, s)) != DSDN_NO_ROW; left--) {
+        if (dsdn_quote_at(s, row)->price > v->renewal->price) break;
+        if (fills(s, v, dsdn_quote_at(s, row))) return row;
+    }
+    return DSDN_NO_ROW;
+}
+
+uint32_t dsdn_renewal_offer(const struct dsdn_state *s, const struct dsdn_row_renewal *r, uint64_t time_ms)
+{
+    const struct dsdn_row_quote order = {.side = DSDN_QUOTE_ORDER, .programs = r->programs, .tier = r->tier, .hours = r->hours};
+    struct vacancy v = {.renewal = r, .time_ms = time_ms};
+    struct heads heads;
+    for (uint8_t place = 0; place < DSDN_RENEWAL_PLACES; place++) {
+        uint32_t other = dsdn_renewal_row(s, r->order_key, place);
+        const struct dsdn_row_contract *k = other == DSDN_NO_ROW ? NULL : dsdn_contract_running(s, dsdn_renewal_at(s, other)->contract);
+        uint32_t node = k ? dsdn_node_find(s, k->node) : DSDN_NO_ROW;
+        if (node != DSDN_NO_ROW) v.others[v.other_cnt++] = node;
+    }
+    if (!r->nodes_cnt) {
+        heads_of_shelves(&heads, s, &order);
+        return first_to_fill(&heads, s, &v);
+    }
+    uint32_t best = DSDN_NO_ROW;
+    for (uint32_t i = 0; i < r->nodes_cnt; i++) {
+        heads_of_node(&heads, s, &order, dsdn_node_at(s, r->nodes[i])->id);
+        uint32_t row = first_to_fill(&heads, s, &v);
+        if (row != DSDN_NO_ROW && (best == DSDN_NO_ROW || precedes(dsdn_quote_at(s, row), dsdn_quote_at(s, best)))) best = row;
+    }
+    return best;
+}
+
 void dsdn_book_rows(const struct dsdn_state *s, uint32_t events, uint32_t *rows)
 {
     uint32_t contracts = (uint32_t)dsdn_book_least(s->tables[dsdn_TABLE_quote].live_cnt, (uint64_t)events * DSDN_BOOK_ROWS);

@@ -102,6 +102,19 @@ uint64_t dsdn_book_heartbeat_due(const struct dsdn_state *s, const uint8_t node[
 /* dsdn_book_awaits_heartbeat: the current window of one of its contracts has none. */
 bool dsdn_book_awaits_heartbeat(const struct dsdn_state *s, const uint8_t node[32], uint64_t reading);
 
+/* ---- renewals ---- */
+
+#define DSDN_RENEWAL_PLACES 8u /* of one order */
+
+/* dsdn_renewal_row returns the row `renewal` at a place of an order, or DSDN_NO_ROW.  Unlike its contract, it keeps its key. */
+uint32_t dsdn_renewal_row(const struct dsdn_state *s, const uint8_t order_key[32], uint8_t place);
+
+/* dsdn_renewal_of returns the row `renewal` whose current contract this is, or DSDN_NO_ROW. */
+uint32_t dsdn_renewal_of(const struct dsdn_state *s, const struct dsdn_row_contract *k);
+
+/* dsdn_renewal_budget: the base units that its limit and its buyer's account allow it to spend at a batch time. */
+uint64_t dsdn_renewal_budget(const struct dsdn_state *s, const struct dsdn_row_renewal *r, uint64_t time_ms);
+
 /* ---- workloads in a contract ---- */
 
 /* dsdn_contract_refusal: why this workload cannot be submitted to this contract, or OK. */

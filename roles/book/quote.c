@@ -95,7 +95,7 @@ static void release(struct dsdn_state *s, struct dsdn_row_quote *q)
     if (q->escrow) dsdn_units_free(s, &q->escrow, q->owner, q->escrow, DSDN_MOVE_refund);
 }
 
-static void remove_quote(struct dsdn_context *c, uint32_t row)
+void dsdn_quote_remove(struct dsdn_context *c, uint32_t row)
 {
     struct dsdn_row_quote *q = dsdn_quote_edit(c->state, row);
     dsdn_deadline_clear(c, DSDN_CLOCK_TIME, q->expiry, DSDN_DEADLINE_quote_end, q->quote, 32);
@@ -125,7 +125,7 @@ static void trade(struct dsdn_context *c, struct dsdn_row_quote *q, const struct
         struct dsdn_row_quote *rests = dsdn_quote_edit(s, matches->list[i].row);
         uint8_t slots = matches->list[i].slots;
         if (slots) dsdn_contract_begin(c, order ? rests : q, order ? q : rests, slots, rests->price);
-        if (!slots || !rests->slots) remove_quote(c, matches->list[i].row);
+        if (!slots || !rests->slots) dsdn_quote_remove(c, matches->list[i].row);
     }
     if (!q->slots || !q->expiry || matches->more) {
         release(s, q);
@@ -183,7 +183,7 @@ dsdn_outcome dsdn_reduce_quote_cancelled(struct dsdn_context *c, const struct ds
     if (row == DSDN_NO_ROW) return DSDN_UNMET(QUOTE_UNKNOWN);
     if (!dsdn_equal32(c->author, dsdn_quote_at(c->state, row)->owner)) return DSDN_RESULT(NOT_AUTHORISED);
 
-    remove_quote(c, row);
+    dsdn_quote_remove(c, row);
     return DSDN_RESULT(OK);
 }
 

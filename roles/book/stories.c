@@ -1,6 +1,7 @@
 /* stories.c: offers and orders that meet, and contracts that are served, collected and cancelled. */
 #include "roles/book/queries.h"
 #include "roles/generator/model.h"
+#include "roles/rules.h"
 
 static const uint8_t zero[32];
 
@@ -72,7 +73,24 @@ static bool tend_contract(struct generator *g)
     return put(g, author_of(g, k.buyer), dsdn_EVENT_contract_cancelled, &(struct dsdn_ev_contract_cancelled){k.contract});
 }
 
+static bool renew(struct generator *g)
+{
+    struct author *a = &g->owners[below(g, OWNER_CNT)];
+    uint64_t price = dsdn_book_least_price(world(g)) + 1500;
+    const struct dsdn_ev_renewal_set e = {.id = zero, .limit = {0, 1000 * price}, .price = {0, price}, .slots = 1, .hours = 1, .contract = zero};
+    return below(g, 4) || !can_pay(g, a, 0, 1) || put(g, a, dsdn_EVENT_renewal_set, &e);
+}
+
+static void decline(struct generator *g)
+{
+    uint32_t row = any_row(g, dsdn_TABLE_contract);
+    if (row == DSDN_NO_ROW) return;
+    const struct dsdn_row_contract k = *dsdn_contract_at(world(g), row);
+    const struct dsdn_ev_renewal_declined e = {k.contract, {0, below(g, 2) ? k.price + 1 : 0}};
+    if (k.state == DSDN_CONTRACT_RUNNING && !k.declined) put(g, author_of(g, k.node), dsdn_EVENT_renewal_declined, &e);
+}
+
 void story_book(struct generator *g)
 {
-    if (offer(g) && order(g) && withdraw(g)) tend_contract(g);
+    if (offer(g) && order(g) && withdraw(g) && tend_contract(g) && dsdn_state_rule(world(g), contracts_can_renew) && renew(g)) decline(g);
 }

@@ -4,6 +4,7 @@
 #include "roles/amount.h"
 #include "roles/chain/effects.h"
 #include "roles/committee/committee.h"
+#include "roles/committee/early.h"
 #include "roles/committee/queries.h"
 #include "roles/committee/rotation.h"
 #include "statemachine/clock.h"
@@ -86,6 +87,7 @@ const uint8_t *dsdn_committee_sealed(const struct dsdn_state *s, uint16_t from, 
 uint64_t dsdn_committee_epoch_end(const struct dsdn_state *s)
 {
     uint32_t row = dsdn_committee_find(s, dsdn_head(s)->authority_epoch);
+    if (row != DSDN_NO_ROW && dsdn_sys_committee_at(s, row)->ends_ms) return dsdn_sys_committee_at(s, row)->ends_ms;
     return row == DSDN_NO_ROW ? 0
                               : dsdn_time_after(dsdn_sys_committee_at(s, row)->handoff_start,
                                                 DSDN_SETTING(s, committee_epoch_ms));
@@ -150,6 +152,8 @@ void dsdn_committee_until(struct dsdn_context *c, enum dsdn_ceremony_state state
 {
     struct dsdn_row_ceremony *ceremony = edit(c->state);
     deadline_clear(c, ceremony->due_ms);
+    bool is_round = state > DSDN_CEREMONY_CALLED && state < DSDN_CEREMONY_DONE;
+    if (ceremony->early && is_round && ms > DSDN_EARLY_ROUND_MS) ms = DSDN_EARLY_ROUND_MS;
     ceremony->state = (uint8_t)state;
     ceremony->due_ms = dsdn_time_after(dsdn_clock(c), ms);
     dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, ceremony->due_ms, DSDN_DEADLINE_ceremony_end, "", 0);
@@ -259,8 +263,9 @@ static void draw(struct dsdn_context *c)
     memcpy(from + 72, dsdn_head(s)->authority, 32);
     dsdn_tagged("dsdn/seed/1", from, sizeof from, ceremony->seed);
     memcpy(ceremony->session, ceremony->seed, 32);
-    uint32_t cnt =
-        dsdn_committee_draw(s, ceremony->seed, c->has_primary ? c->origin.time_ms : c->time_ms, drawn);
+    uint64_t before_ms = c->has_primary ? c->origin.time_ms : c->time_ms;
+    uint32_t cnt = ceremony->early ? dsdn_early_draw(s, ceremony->seed, before_ms, drawn)
+                                   : dsdn_committee_draw(s, ceremony->seed, before_ms, drawn);
     for (uint32_t i = 0; i < cnt; i++) {
         const uint8_t key[2] = {0, (uint8_t)i};
         struct dsdn_row_dealer *d = dsdn_dealer_edit(s, dsdn_dealer_insert(s, key));
@@ -270,24 +275,38 @@ static void draw(struct dsdn_context *c)
     attempt(c);
 }
 
+static void begin(struct dsdn_context *c, bool early)
+{
+    struct dsdn_state *s = c->state;
+    const struct dsdn_row_ceremony *known = dsdn_committee_ceremony(s);
+    if (known) deadline_clear(c, known->due_ms);
+    clear_all(s);
+    clear(s, dsdn_TABLE_ceremony);
+    struct dsdn_row_ceremony *ceremony = dsdn_ceremony_edit(s, dsdn_ceremony_insert(s, "\0"));
+    ceremony->epoch = dsdn_head(s)->authority_epoch + 1;
+    ceremony->height = c->origin.height;
+    ceremony->early = early;
+}
+
+void dsdn_early_call(struct dsdn_context *c)
+{
+    begin(c, true);
+    dsdn_committee_until(c, DSDN_CEREMONY_CALLED, DSDN_SETTING(c->state, ceremony_ms));
+}
+
 dsdn_outcome dsdn_reduce_dkg_started(struct dsdn_context *c, const struct dsdn_ev_dkg_started *e)
 {
     struct dsdn_state *s = c->state;
     if (!DSDN_SETTING(s, rotation)) return DSDN_UNMET(ROTATION_OFF);
     if (e->epoch != dsdn_head(s)->authority_epoch + 1) return DSDN_UNMET(COMMITTEE_EPOCH);
-    if (c->time_ms < dsdn_committee_epoch_end(s)) return DSDN_UNMET(EPOCH_LASTS);
     const struct dsdn_row_ceremony *known = dsdn_committee_ceremony(s);
-    bool called = known && known->epoch == e->epoch;
-    if (called && (known->state != DSDN_CEREMONY_CALLED || known->height == c->origin.height))
+    bool called = known && known->epoch == e->epoch, early = called && known->early;
+    if (!early && c->time_ms < dsdn_committee_epoch_end(s)) return DSDN_UNMET(EPOCH_LASTS);
+    if (called && (known->state != DSDN_CEREMONY_CALLED || (c->has_primary && known->height == c->origin.height)))
         return DSDN_UNMET(CEREMONY_OPEN);
     bool near = called && c->origin.height <= dsdn_capped_add(known->height, NEAR);
 
-    if (known) deadline_clear(c, known->due_ms);
-    clear_all(s);
-    clear(s, dsdn_TABLE_ceremony);
-    struct dsdn_row_ceremony *ceremony = dsdn_ceremony_edit(s, dsdn_ceremony_insert(s, "\0"));
-    ceremony->epoch = e->epoch;
-    ceremony->height = c->origin.height;
+    begin(c, early);
     if (c->has_primary && !near)
         dsdn_committee_until(c, DSDN_CEREMONY_CALLED, DSDN_SETTING(s, ceremony_ms));
     else

@@ -53,6 +53,11 @@ dsdn_outcome dsdn_reduce_committee_formed(struct dsdn_context *c, const struct d
     row->epoch_start = e->epoch_start;
     row->duration_s = e->duration_s;
     memcpy(row->seed, e->seed, 32);
+    uint32_t current = dsdn_committee_find(s, e->epoch - 1);
+    if (e->method == METHOD_ROTATION && dsdn_committee_ceremony(s)->early && current != DSDN_NO_ROW) {
+        row->ends_ms = dsdn_committee_epoch_end(s);
+        row->called_ms = dsdn_sys_committee_at(s, current)->called_ms;
+    }
     next_clear(s);
     return DSDN_RESULT(OK);
 }

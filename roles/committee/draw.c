@@ -6,7 +6,7 @@
  * 2006).  Unlike numbers drawn from a common sum, nobody's place depends on who else takes part. */
 #include "log/hash.h"
 #include "roles/amount.h"
-#include "roles/committee/rotation.h"
+#include "roles/committee/early.h"
 
 enum { FRACTION = 32 }; /* bits of a logarithm behind the point */
 
@@ -56,8 +56,17 @@ static uint32_t enter(struct dsdn_drawn *first, uint32_t cnt, const struct dsdn_
     return cnt;
 }
 
-uint32_t dsdn_committee_draw(const struct dsdn_state *s, const uint8_t seed[32], uint64_t before_ms,
-                             struct dsdn_drawn out[DSDN_DEALERS_MOST])
+static bool has_seat(const struct dsdn_state *s, const uint8_t validator[32])
+{
+    struct dsdn_walk w;
+    dsdn_current_seats(&w, s);
+    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;)
+        if (dsdn_equal32(dsdn_sys_committee_member_at(s, row)->validator_id, validator)) return true;
+    return false;
+}
+
+static uint32_t draw(const struct dsdn_state *s, const uint8_t seed[32], uint64_t before_ms, bool early,
+                     struct dsdn_drawn out[DSDN_DEALERS_MOST])
 {
     const struct dsdn_table *nodes = &s->tables[dsdn_TABLE_node];
     uint32_t cnt = 0;
@@ -71,7 +80,20 @@ uint32_t dsdn_committee_draw(const struct dsdn_state *s, const uint8_t seed[32],
         const struct dsdn_sys_row_validator *v = dsdn_sys_validator_at(s, row);
         if (v->status != DSDN_VALIDATOR_ACTIVE || v->since_ms >= before_ms) continue;
         struct dsdn_drawn new = {v->id, n->id, delay_of(seed, v->id), v->stake ? v->stake : 1};
+        if (early && has_seat(s, v->id)) new.delay = 0;
         cnt = enter(out, cnt, &new);
     }
     return cnt;
+}
+
+uint32_t dsdn_committee_draw(const struct dsdn_state *s, const uint8_t seed[32], uint64_t before_ms,
+                             struct dsdn_drawn out[DSDN_DEALERS_MOST])
+{
+    return draw(s, seed, before_ms, false, out);
+}
+
+uint32_t dsdn_early_draw(const struct dsdn_state *s, const uint8_t seed[32], uint64_t before_ms,
+                         struct dsdn_drawn out[DSDN_DEALERS_MOST])
+{
+    return draw(s, seed, before_ms, true, out);
 }

@@ -50,6 +50,9 @@ void dsdn_pot_begin(struct dsdn_context *c, const struct dsdn_replica_rows *rows
 /* It stops earning.  Unless its chunk is to go, its part of the period's rent is forfeited and a draw of it is missed. */
 void dsdn_pot_end(struct dsdn_context *c, const struct dsdn_replica_rows *rows, uint64_t size, bool lost);
 
+/* The same for a replica that another has displaced.  It forfeits nothing, like one of a deleted chunk. */
+void dsdn_pot_displace(struct dsdn_context *c, const struct dsdn_replica_rows *rows, uint64_t size);
+
 /* When the weight of a replica in its node's current period begins, or 0 if it does not earn.  A suspect replica keeps this in
  * earns_ms. */
 uint64_t dsdn_pot_weight_start(const struct dsdn_state *s, uint32_t replica);

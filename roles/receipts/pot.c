@@ -66,18 +66,27 @@ static void end_pending(struct dsdn_state *s, struct dsdn_row_pot *pot, const st
     }
 }
 
-void dsdn_pot_end(struct dsdn_context *c, const struct dsdn_replica_rows *rows, uint64_t size, bool lost)
+static void end_replica(struct dsdn_context *c, const struct dsdn_replica_rows *rows, uint64_t size, enum end end)
 {
     struct dsdn_row_replica *r = dsdn_replica_edit(c->state, rows->replica);
     uint32_t row = dsdn_pot_find(c->state, r->node);
     if (row != DSDN_NO_ROW) {
         struct dsdn_row_pot *pot = dsdn_pot_edit(c->state, row);
         pot->bytes = dsdn_capped_sub(pot->bytes, size);
-        enum end end = end_of(c->state, rows->chunk, lost);
         if (end != DELETED) add_weight(&pot->lost, size, dsdn_pot_seconds(r, pot->collected_ms, c->time_ms));
         if (pot->stage != DSDN_POT_IDLE) end_pending(c->state, pot, r, size, end);
     }
     r->earns_ms = 0;
+}
+
+void dsdn_pot_end(struct dsdn_context *c, const struct dsdn_replica_rows *rows, uint64_t size, bool lost)
+{
+    end_replica(c, rows, size, end_of(c->state, rows->chunk, lost));
+}
+
+void dsdn_pot_displace(struct dsdn_context *c, const struct dsdn_replica_rows *rows, uint64_t size)
+{
+    end_replica(c, rows, size, DELETED);
 }
 
 uint64_t dsdn_pot_weight_start(const struct dsdn_state *s, uint32_t replica)

@@ -19,6 +19,9 @@ static inline void dsdn_rent_end(struct dsdn_context *c, const struct dsdn_repli
     if (dsdn_rent_known(c->state)) dsdn_holding_end(c, rows, lost);
 }
 
+/* dsdn_rent_displace: it earns no more, through no fault of its node, which keeps the rent so far. */
+void dsdn_rent_displace(struct dsdn_context *c, const struct dsdn_replica_rows *rows);
+
 /* dsdn_rent_return moves units from another promise into the lease they came from.  Needs room for 1 deadline. */
 void dsdn_rent_return(struct dsdn_context *c, const uint8_t owner[32], uint64_t *promise);
 

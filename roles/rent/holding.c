@@ -84,7 +84,9 @@ static dsdn_u128 unproven(const struct dsdn_context *c, const struct dsdn_row_le
     return earned < dsdn_rent_used(holding) ? earned : dsdn_rent_used(holding);
 }
 
-void dsdn_holding_end(struct dsdn_context *c, const struct dsdn_replica_rows *rows, bool lost)
+enum end { CLOSED, LOST, DISPLACED };
+
+static void stop_earning(struct dsdn_context *c, const struct dsdn_replica_rows *rows, enum end end)
 {
     struct dsdn_state *s = c->state;
     const struct dsdn_row_replica *replica = dsdn_replica_at(s, rows->replica);
@@ -99,7 +101,10 @@ void dsdn_holding_end(struct dsdn_context *c, const struct dsdn_replica_rows *ro
     uint64_t size = paid_size(s, rows->chunk);
     dsdn_lease_settle(s, lease, c->time_ms);
     dsdn_holding_settle(holding, lease);
-    if (dsdn_rule(c, rent_is_pooled)) {
+    bool lost = end == LOST;
+    if (end == DISPLACED) {
+        dsdn_pot_displace(c, rows, size);
+    } else if (dsdn_rule(c, rent_is_pooled)) {
         dsdn_pot_end(c, rows, size, lost);
     } else if (lost) {
         dsdn_u128 back = unproven(c, lease, holding, replica->since_ms, size);
@@ -108,4 +113,14 @@ void dsdn_holding_end(struct dsdn_context *c, const struct dsdn_replica_rows *ro
     }
     if (lost) holding->lost_ms = c->time_ms;
     dsdn_holding_shrink(c, lease, held, size);
+}
+
+void dsdn_holding_end(struct dsdn_context *c, const struct dsdn_replica_rows *rows, bool lost)
+{
+    stop_earning(c, rows, lost ? LOST : CLOSED);
+}
+
+void dsdn_rent_displace(struct dsdn_context *c, const struct dsdn_replica_rows *rows)
+{
+    stop_earning(c, rows, DISPLACED);
 }

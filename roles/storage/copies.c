@@ -4,6 +4,7 @@
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/gas/effects.h"
+#include "roles/rent/effects.h"
 #include "roles/storage/queries.h"
 #include "roles/storage/seniority.h"
 #include "roles/storage/stripe.h"
@@ -163,6 +164,9 @@ static void trim_suspects(struct dsdn_context *c, uint32_t chunk, bool closes)
 static void drop_surplus(struct dsdn_context *c, const struct dsdn_replica_rows *at)
 {
     const struct dsdn_row_chunk *k = dsdn_chunk_at(c->state, at->chunk);
+    if (dsdn_rule(c, displaced_replica_keeps_rent) && !dsdn_replica_leaving(c->state, at->replica) &&
+        !dsdn_replica_at(c->state, at->replica)->deadline_ms)
+        dsdn_rent_displace(c, at);
     bool kept = dsdn_replica_at(c->state, at->replica)->leaving && dsdn_replica_protected(c->state, at->chunk, at->node);
     if (kept && k->suspects_cnt == DSDN_SUSPECT_MAX) trim_suspects(c, at->chunk, true);
     if (kept && k->suspects_cnt < DSDN_SUSPECT_MAX) /* still full only if a checkpoint made up the rows */

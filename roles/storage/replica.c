@@ -106,6 +106,11 @@ static void replica_move(struct dsdn_context *c, struct dsdn_row_replica *r, uin
     r->state_ordinal = c->ordinal;
 }
 
+static bool has_all_copies(const struct dsdn_state *s, uint32_t chunk)
+{
+    return dsdn_copies_staying(s, chunk) >= dsdn_object_at(s, dsdn_chunk_at(s, chunk)->object)->rf;
+}
+
 /* An assigned or suspect replica, whose deadline is gone, becomes live. */
 static void replica_live(struct dsdn_context *c, const struct dsdn_replica_rows *rows)
 {
@@ -126,8 +131,10 @@ static void replica_live(struct dsdn_context *c, const struct dsdn_replica_rows 
     if (dsdn_rule(c, log_manages_copies)) {
         if (!r->seniority && !r->leaving) r->seniority = c->ordinal;
         dsdn_copies_trim(c, rows->chunk);
-        if (!dsdn_zero32(k->declined) && dsdn_copies_staying(c->state, rows->chunk) >= dsdn_object_at(c->state, k->object)->rf)
+        if ((k->refusals || !dsdn_zero32(k->declined)) && has_all_copies(c->state, rows->chunk)) {
             memset(k->declined, 0, 32);
+            k->turn = k->refusals = 0;
+        }
         if (dsdn_query_replica(c->state, rows->chunk, rows->node) == DSDN_NO_ROW) return; /* it was the surplus one */
     }
     dsdn_rent_begin(c, rows);
@@ -256,6 +263,10 @@ static dsdn_outcome assign(struct dsdn_context *c, const struct plan *plan)
     } else if (!dsdn_placement_has(c, plan->chunk, plan->node))
         return zone_taken(s, known, node->zone) ? DSDN_UNMET(ZONE_TAKEN) : DSDN_UNMET(NOT_PLANNED);
 
+    if (dsdn_spread_in_turn(known)) {
+        uint32_t turn = dsdn_spread_next_turn(s, c->time_ms, plan->chunk);
+        dsdn_chunk_edit(s, plan->chunk)->turn = turn;
+    }
     struct dsdn_row_replica *r = dsdn_replica_edit(s, dsdn_replica_insert_hashed(s, plan->key, plan->hash));
     replica_move(c, r, DSDN_REPLICA_ASSIGNED);
     r->heal_from = plan->from;
@@ -341,8 +352,26 @@ static void chunk_lapse(struct dsdn_context *c, uint32_t chunk)
         k->place = dsdn_chunk_place_next(k);
 }
 
-static void end_assignment(struct dsdn_context *c, const struct dsdn_replica_rows *f)
+static bool had_time(const struct dsdn_context *c, const struct dsdn_replica_rows *f)
 {
+    enum { LEAST_MS = 60000 };
+    return dsdn_time_after(dsdn_replica_at(c->state, f->replica)->since_ms, LEAST_MS) <= c->time_ms;
+}
+
+/* A node is not to blame for an upload that never came. */
+static void note_refusal(struct dsdn_context *c, const struct dsdn_replica_rows *f, bool by_node)
+{
+    struct dsdn_row_chunk *k = dsdn_chunk_edit(c->state, f->chunk);
+    bool counts = dsdn_rule(c, refused_chunk_asks_in_turn) && (by_node || (!k->open_ms && had_time(c, f))) &&
+                  !has_all_copies(c->state, f->chunk);
+    if (by_node || counts) memcpy(k->declined, dsdn_node_at(c->state, f->node)->id, 32);
+    if (counts && !dsdn_spread_in_turn(k)) k->refusals++;
+    if (dsdn_spread_in_turn(k)) memset(k->declined, 0, 32);
+}
+
+static void end_assignment(struct dsdn_context *c, const struct dsdn_replica_rows *f, bool by_node)
+{
+    note_refusal(c, f, by_node);
     bool stays = !dsdn_chunk_to_go(c->state, f->chunk);
     dsdn_replica_close(c, f);
     if (dsdn_rule(c, expired_assignment_moves_chunk) && stays) chunk_lapse(c, f->chunk);
@@ -351,11 +380,9 @@ static void end_assignment(struct dsdn_context *c, const struct dsdn_replica_row
 /* If every withdrawal moved the chunk, the sequencer could draw positions until it liked one, all in one batch. */
 static void withdraw_assignment(struct dsdn_context *c, const struct dsdn_replica_rows *f)
 {
-    enum { MOVES_AFTER_MS = 60000 };
     bool by_node = !dsdn_from_authority(c);
-    if (by_node) memcpy(dsdn_chunk_edit(c->state, f->chunk)->declined, c->author, 32);
-    if (by_node || dsdn_time_after(dsdn_replica_at(c->state, f->replica)->since_ms, MOVES_AFTER_MS) <= c->time_ms)
-        end_assignment(c, f);
+    if (by_node || had_time(c, f))
+        end_assignment(c, f, by_node);
     else
         dsdn_replica_close(c, f);
 }
@@ -363,7 +390,7 @@ static void withdraw_assignment(struct dsdn_context *c, const struct dsdn_replic
 void dsdn_fire_assignment_end(struct dsdn_context *c, const uint8_t subject[72])
 {
     struct dsdn_replica_rows f;
-    if (find_due(c->state, subject, DSDN_REPLICA_ASSIGNED, &f)) end_assignment(c, &f);
+    if (find_due(c->state, subject, DSDN_REPLICA_ASSIGNED, &f)) end_assignment(c, &f, false);
 }
 
 void dsdn_fire_answer_end(struct dsdn_context *c, const uint8_t subject[72])

@@ -18,7 +18,7 @@ struct search {
     uint64_t time_ms, place;
     const struct dsdn_row_chunk *chunk; /* NULL: no node has a replica */
     bool anew;                          /* its holders are free too */
-    uint32_t parity;
+    uint32_t parity, turn;
     uint32_t group[DSDN_SPREAD_GROUP + 2 * DSDN_PLACEMENT_MAX], group_cnt;
     uint32_t barred[DSDN_STRIPE_NODES + DSDN_PLACEMENT_MAX], barred_cnt; /* by the stripe of a piece */
     struct dsdn_placement *out;
@@ -152,14 +152,50 @@ static uint32_t best_rival(const struct search *q, struct ranks *ranks, uint32_t
     return !w.left && *best_rank == lowest ? best : DSDN_NO_ROW;
 }
 
+/* A node's position in the first round, below 2^31.  With the ring's salt, a node cannot choose it. */
+static uint32_t turn_of(const struct dsdn_row_chunk *k, const struct dsdn_row_node *n)
+{
+    uint64_t mixed = dsdn_load64(k->chunk) ^ dsdn_load64(n->id) ^ dsdn_load64(n->salt);
+    return (uint32_t)(mixed * UINT64_C(0x9E3779B97F4A7C15) >> 33);
+}
+
+/* Turns go round a circle.  Its first half has the nodes that spread the chunk best over operators, and its second half has all. */
+static uint32_t next_in_turn(struct search *q, struct ranks *ranks, uint32_t *next_rank)
+{
+    const struct dsdn_table *t = dsdn_table_whole(q->s, dsdn_TABLE_node);
+    uint32_t lowest = lowest_rank(q, ranks), next = DSDN_NO_ROW, least = UINT32_MAX;
+    for (uint32_t first = 0; first < t->row_end; first += 64)
+        for (uint64_t bits = t->on_ring[first / 64]; bits; bits &= bits - 1) {
+            uint32_t node = first + (uint32_t)__builtin_ctzll(bits);
+            const struct dsdn_row_node *n = dsdn_node_at(q->s, node);
+            uint32_t to_first = turn_of(q->chunk, n) - q->turn, wait = to_first + (1u << 31);
+            uint32_t rank = to_first <= least || wait <= least ? rank_of(q, ranks, node) : NO_RANK;
+            if (dsdn_spread_rivals(rank, lowest) && to_first < wait) wait = to_first;
+            if (rank == NO_RANK || wait > least) continue;
+            if (wait == least && next != DSDN_NO_ROW && memcmp(n->id, dsdn_node_at(q->s, next)->id, 32) > 0) continue;
+            next = node;
+            least = wait;
+            *next_rank = rank;
+        }
+    q->turn += least + 1;
+    return next;
+}
+
+static uint32_t best_ranked(const struct search *q, struct ranks *ranks, uint32_t *rank)
+{
+    bool few = dsdn_table_whole(q->s, dsdn_TABLE_node)->row_end <= FEW_NODES;
+    uint32_t lowest, node = few ? DSDN_NO_ROW : best_rival(q, ranks, 0, WALK_SHORT, rank);
+    if (node == DSDN_NO_ROW && (lowest = lowest_rank(q, ranks)) != NO_RANK) node = best_rival(q, ranks, lowest, UINT32_MAX, rank);
+    return node;
+}
+
 /* Adds one node to the plan; false if none is free. */
 static bool choose(struct search *q)
 {
     struct ranks ranks;
     ranks.known = 0;
-    bool few = dsdn_table_whole(q->s, dsdn_TABLE_node)->row_end <= FEW_NODES;
-    uint32_t rank, lowest, node = few ? DSDN_NO_ROW : best_rival(q, &ranks, 0, WALK_SHORT, &rank);
-    if (node == DSDN_NO_ROW && (lowest = lowest_rank(q, &ranks)) != NO_RANK) node = best_rival(q, &ranks, lowest, UINT32_MAX, &rank);
+    bool in_turn = q->chunk && dsdn_spread_in_turn(q->chunk);
+    uint32_t rank = NO_RANK, node = in_turn ? next_in_turn(q, &ranks, &rank) : best_ranked(q, &ranks, &rank);
     if (node == DSDN_NO_ROW) return false;
     q->out->rule[q->out->cnt] = operator_count(rank) ? DSDN_PLACEMENT_OPERATOR : rank ? DSDN_PLACEMENT_AGAIN : DSDN_PLACEMENT_RING;
     q->out->node[q->out->cnt++] = node;
@@ -180,6 +216,7 @@ static void begin(struct search *q, const struct dsdn_state *s, uint64_t time_ms
     q->chunk = dsdn_chunk_at(s, chunk);
     q->place = dsdn_chunk_place(q->chunk);
     q->anew = false;
+    q->turn = q->chunk->turn;
     q->parity = dsdn_spread_parity(s, chunk);
     q->group_cnt = dsdn_spread_group(s, chunk, q->group);
     struct dsdn_stripe stripe;
@@ -225,6 +262,7 @@ dsdn_outcome dsdn_spread_check(const struct dsdn_state *s, uint64_t time_ms, uin
     uint32_t held = q.group_cnt;
     if (!choose(&q)) return DSDN_UNMET(NOT_PLANNED);
     if (out.node[0] == node) return DSDN_RESULT(OK);
+    if (dsdn_spread_in_turn(q.chunk)) return DSDN_UNMET(NOT_PLANNED);
     uint32_t rank = dsdn_spread_rank(s, q.parity, q.group, held, node);
     uint32_t best = dsdn_spread_rank(s, q.parity, q.group, held, out.node[0]);
     if (operator_count(rank) > operator_count(best)) return DSDN_UNMET(OPERATOR_TAKEN);
@@ -232,6 +270,15 @@ dsdn_outcome dsdn_spread_check(const struct dsdn_state *s, uint64_t time_ms, uin
     for (uint32_t want = dsdn_placement_want(s, chunk); out.node[out.cnt - 1] != node;)
         if (out.cnt >= want || !choose(&q)) return DSDN_UNMET(NOT_PLANNED);
     return DSDN_RESULT(OK);
+}
+
+uint32_t dsdn_spread_next_turn(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk)
+{
+    struct search q;
+    struct dsdn_placement out;
+    begin(&q, s, time_ms, chunk, &out);
+    choose(&q);
+    return q.turn;
 }
 
 /* ---- replacing a holder ---- */

@@ -5,6 +5,8 @@
  * the first few free nodes on the chunk's walk around the ring that are best by the first two counts, picks the first of them
  * with the lowest zone count, adds it to the group, and repeats.  Nodes choose their zones, so a zone must not carry a node far.
  *
+ * Nodes that rank well and refuse would be chosen for ever.  So after a few refusals, a chunk asks all free nodes in turn.
+ *
  * Most callers use placement.h, which works under every version.  Nothing here allocates or writes. */
 #ifndef DSDN_ROLES_STORAGE_SPREAD_H
 #define DSDN_ROLES_STORAGE_SPREAD_H
@@ -13,6 +15,17 @@
 
 #define DSDN_SPREAD_GROUP  64u
 #define DSDN_SPREAD_RIVALS 8u /* nodes that compete by zone for one replica */
+
+#define DSDN_SPREAD_REFUSALS 3u
+
+/* dsdn_spread_in_turn: the chunk asks nodes in turn, so only the first node of its plan can be assigned next. */
+static inline bool dsdn_spread_in_turn(const struct dsdn_row_chunk *k)
+{
+    return k->refusals >= DSDN_SPREAD_REFUSALS;
+}
+
+/* dsdn_spread_next_turn returns the column `turn` of such a chunk after its next assignment. */
+uint32_t dsdn_spread_next_turn(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk);
 
 /* dsdn_spread_group writes the group of a chunk and returns its length. */
 uint32_t dsdn_spread_group(const struct dsdn_state *s, uint32_t chunk, uint32_t nodes[DSDN_SPREAD_GROUP]);

@@ -1,5 +1,6 @@
 /* stories.c: what the generator tells about declared roots and protocol versions. */
 #include "roles/generator/model.h"
+#include "roles/rules.h"
 
 void story_checkpoint(struct generator *g)
 {
@@ -9,6 +10,17 @@ void story_checkpoint(struct generator *g)
     if (!put(g, NULL, dsdn_EVENT_checkpoint_declared, &e) || !speaks(g)) return;
     for (uint32_t i = 0; i < VALIDATOR_CNT; i++)
         if (!put(g, &g->validators[i], dsdn_EVENT_checkpoint_declared, &e)) return;
+}
+
+static bool set_threshold(struct generator *g, uint8_t threshold)
+{
+    static const uint8_t nobody[32];
+    const struct author *others[] = {&g->founders[1], &g->founders[2]};
+    uint8_t bytes[96 * SEAL_MAX];
+    struct seal seals[SEAL_MAX];
+    struct dsdn_ev_founder_changed e = {
+        .old_key = nobody, .new_key = nobody, .threshold = threshold, .approvals = approvals_make(others, 2, bytes, seals)};
+    return put_sealed(g, &g->founders[0], dsdn_EVENT_founder_changed, &e, "approvals", seals, 2);
 }
 
 /* Versions are scheduled far ahead and withdrawn again, so that no program ever has to know them. */
@@ -42,4 +54,6 @@ void story_upgrade(struct generator *g)
                           : put_sealed(g, one, dsdn_EVENT_upgrade_cancelled, &cancel, "approvals", seals, 1);
         if (!put_it) return;
     }
+    /* The other stories have two founders sign. */
+    if (dsdn_state_rule(world(g), founders_can_change) && set_threshold(g, 3)) set_threshold(g, 2);
 }

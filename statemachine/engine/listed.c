@@ -41,7 +41,10 @@ void dsdn_approvers_read(struct dsdn_approvers *approvers, const struct dsdn_sta
 {
     const struct dsdn_table *founders = &s->tables[dsdn_sys_TABLE_founder];
     uint8_t members[DSDN_QUORUM_MEMBER_MAX * 32];
-    if (approvers->cnt && approvers->quorum_set == dsdn_head(s)->quorum_set) return;
+    bool current = approvers->cnt && approvers->quorum_set == dsdn_head(s)->quorum_set;
+    for (uint32_t row = 0; current && row < founders->row_end; row++)
+        current = !dsdn_table_live(founders, row) || is_approver(approvers, dsdn_sys_founder_at(s, row)->key);
+    if (current) return;
     approvers->cnt = 0;
     approvers->quorum_set = dsdn_head(s)->quorum_set;
     for (uint32_t row = 0; row < founders->row_end; row++)

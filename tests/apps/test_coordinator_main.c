@@ -139,7 +139,7 @@ INSTEAD(int, request_json,
     if (!slept_ms) TRACE("%s %s%s %s", body ? "POST" : "GET", url, path, body ? body->bytes : "-");
     int len = snprintf(text, sizeof text,
                        "{\"code\":\"%s\",\"summary\":{\"mock_da\":%s,\"event_id\":\"e\",\"state\":\"%s\"},"
-                       "\"details\":{\"genesis\":\"%064d\",\"protocol\":\"6.0.0\"}}",
+                       "\"details\":{\"genesis\":\"%064d\",\"protocol\":\"7.0.0\"}}",
                        busy ? "CATCHING_UP" : "OTHER", scripted("REAL") ? "false" : "true", state, 1);
     *r = (struct response){.status = busy ? 503 : scripted("STATUS") ? scripted("STATUS") : 200};
     if (getenv("ROUTE") && !strstr(path, getenv("ROUTE")))
@@ -376,7 +376,7 @@ static const struct command_line lines[] = {
     {FALLBACK "quorum --fallback f", 0, ".api.fallback=0|--enable-fallback has no"},
     {INIT " --token-file t", 0,
      "output=o da=http://d token=t key=k committee=- "
-     "quorum=67|{\"genesis\":\"0{64}\",\"da_start\":7}|remark|.network.protocol=25769803776"},
+     "quorum=67|{\"genesis\":\"0{64}\",\"da_start\":7}|remark|.network.protocol=30064771072"},
     {INIT " -q --draft --committee m --stake 2 --protocol 1.0.0", 0,
      "committee=m|{\"draft\"|!remark|caution|.network.stake=200000000|.network.protocol=4294967296|--key has "
      "no"},

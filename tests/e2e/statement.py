@@ -16,7 +16,7 @@ REPLAY = sys.argv.pop(1)
 FIXTURES = Path(__file__).resolve().parents[2] / "replay-fixtures"
 STORY = """title Ada pays Bert on three days
 why Amounts above 2^63 stay exact.
-protocol 6.0.0
+protocol 7.0.0
 level 1
 keys ada bert
 parameter gas_price_min 10

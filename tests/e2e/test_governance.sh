@@ -1,15 +1,15 @@
 #!/bin/bash
-# A network goes from protocol 2.0.0 to 6.0.0, from Bootstrap to Full mode, and by vote to 6.1.0.
+# A network goes from protocol 2.0.0 to 7.0.0, from Bootstrap to Full mode, and by vote to 7.1.0.
 #
-# There is no real 6.1.0, and votes need 4.0.0.  So the founders decide the first upgrade, and the second uses the programs in next/,
-# which are the same except that they know 6.1.0 (tests/tools/next_release.c).  The programs of this release play the old ones.
+# There is no real 7.1.0, and votes need 4.0.0.  So the founders decide the first upgrade, and the second uses the programs in next/,
+# which are the same except that they know 7.1.0 (tests/tools/next_release.c).  The programs of this release play the old ones.
 # usage: test_governance.sh DIRECTORY with the programs
 set -u
 bin=$(realpath "$1")
 # shellcheck source=tests/e2e/economy.sh
 . "$(dirname "$0")/economy.sh" "$1"
 
-V6=25769803776 V6_1=25769869312 TOKEN=100000000
+V7=30064771072 V7_1=30064836608 TOKEN=100000000
 profile="" block_ms=250 stakes=(500000 50000 50000 50000 50000)
 validator_options=(--audit file --poll 250)
 add_account ann 10
@@ -98,19 +98,19 @@ head -c 100000 /dev/urandom >file
 succeeds as owner upload file --copies 1
 stop node # its receipts would move tokens
 
-# ---- the founders activate 6.0.0, which moves no tokens ----
+# ---- the founders activate 7.0.0, which moves no tokens ----
 gov_refuses "need protocol 4.0.0" v1 propose text --title "too early"
-gov_refuses "2 founders must agree" ann decide upgrade 6.0.0 --delay 1h
-gov_refuses NOT_AUTHORISED v1 decide upgrade 6.0.0 --delay 1h
-unconfirmed=1 gov_refuses "Add --yes to sign" ann decide upgrade 6.0.0 --delay 1h --with ben.key
-gov_refuses "named twice" ann decide upgrade 6.0.0 --delay 1h --with ben.key --approver "${key[ben]}" -o draft.json
-gov_refuses "needs -o FILE" ann decide upgrade 6.0.0 --delay 1h --approver "${key[ben]}"
-gov_refuses "is not a founder's" ann decide upgrade 6.0.0 --delay 1h --approver "${key[owner]}" -o draft.json
-succeeds gov ann decide upgrade 6.0.0 --delay 1h --approver "${key[ben]}" -o draft.json
+gov_refuses "2 founders must agree" ann decide upgrade 7.0.0 --delay 1h
+gov_refuses NOT_AUTHORISED v1 decide upgrade 7.0.0 --delay 1h
+unconfirmed=1 gov_refuses "Add --yes to sign" ann decide upgrade 7.0.0 --delay 1h --with ben.key
+gov_refuses "named twice" ann decide upgrade 7.0.0 --delay 1h --with ben.key --approver "${key[ben]}" -o draft.json
+gov_refuses "needs -o FILE" ann decide upgrade 7.0.0 --delay 1h --approver "${key[ben]}"
+gov_refuses "is not a founder's" ann decide upgrade 7.0.0 --delay 1h --approver "${key[owner]}" -o draft.json
+succeeds gov ann decide upgrade 7.0.0 --delay 1h --approver "${key[ben]}" -o draft.json
 says "${key[ben]}" draft.json
-decide upgrade 6.0.0
-await row_is head ".version == \"$V6\"" || fail "6.0.0 is not activated"
-batch=$(first_batch_of $V6 coordinator/log)
+decide upgrade 7.0.0
+await row_is head ".version == \"$V7\"" || fail "7.0.0 is not activated"
+batch=$(first_batch_of $V7 coordinator/log)
 for at in $((batch - 1)) "$batch"; do
     for table in account stake supply; do dsdn-replay query coordinator/log --at "seq:$at" --table $table --format ndjson --quiet; done >"money.$at"
 done
@@ -180,9 +180,9 @@ carry v4 v1 parameter slash_first_bps 600
 slash=$number
 says "time lock of 60 minutes" plan
 epoch=$(gov v1 proposals --json | jq -r '.epoch | tonumber + 1800')
-ends 0 gov v1 propose upgrade 6.1.0 --epoch "$epoch" --dry-run
+ends 0 gov v1 propose upgrade 7.1.0 --epoch "$epoch" --dry-run
 says "expected at $(date -ud "@$((2 * epoch))" '+%F %T')" err
-carry v1 "v1 v2 v3 v4 v5" upgrade 6.1.0 --delay "$((vote_ms + 5000))ms"
+carry v1 "v1 v2 v3 v4 v5" upgrade 7.1.0 --delay "$((vote_ms + 5000))ms"
 upgrade=$number
 reaches "$slash" locked
 gov_refuses PROPOSAL_LOCKED v4 execute "$slash"
@@ -200,19 +200,19 @@ for name in v4 v3 v2; do stop $name && start_validator $name; done
 stop coordinator && start_coordinator
 stop v1 && start_validator v1
 reaches "$upgrade" executed
-await row_is head ".version == \"$V6_1\"" || fail "6.1.0 is not activated"
+await row_is head ".version == \"$V7_1\"" || fail "7.1.0 is not activated"
 until_says UPGRADE_REQUIRED v5.log
 PATH=$old_path refuses 6 UPGRADE_REQUIRED dsdn-replay --verify coordinator/log
 
 # The runbook: install the new release, and start it on the same data.  `finish` checks the roots that the validators report.
 stop v5 2>/dev/null
 start_validator v5
-batch=$(first_batch_of $V6_1 coordinator/log)
+batch=$(first_batch_of $V7_1 coordinator/log)
 for name in "${validators[@]}"; do
-    await row_is standing ".validator == \"${key[$name]}\" and (.sequence | tonumber) > $batch" || fail "$name reports no root of 6.1.0"
+    await row_is standing ".validator == \"${key[$name]}\" and (.sequence | tonumber) > $batch" || fail "$name reports no root of 7.1.0"
     stop "$name"
     dsdn-replay query "$name/log" --at "seq:$batch" --table head --format ndjson --quiet >"head.$name"
-    says "\"version\":\"$V6_1\"" "head.$name"
+    says "\"version\":\"$V7_1\"" "head.$name"
     cmp head.v1 "head.$name" || fail "$name has another batch $batch"
 done
 

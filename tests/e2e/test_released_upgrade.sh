@@ -1,5 +1,5 @@
 #!/bin/bash
-# A network that the programs of protocol 2.0.0 wrote moves to 6.0.0: no balance or stake changes, every file can be read, and
+# A network that the programs of protocol 2.0.0 wrote moves to 7.0.0: no balance or stake changes, every file can be read, and
 # new files can be stored.  tests/released/network-2.0.0.tar.gz has its devnet, coordinator, three nodes and a user, with test keys.
 # usage: test_released_upgrade.sh DIRECTORY with the programs and stored_network.so
 set -u
@@ -26,7 +26,7 @@ launch() { # NAME COMMAND...
 }
 ready() { stored curl -sf -m "$patience" -o answer "$1/ready"; }
 table() { dsdn-replay query coordinator/log --genesis genesis.json --table "$1" --format json --quiet; }
-upgraded() { table head 2>err | grep -q '"version": *"\?25769803776'; }
+upgraded() { table head 2>err | grep -q '"version": *"\?30064771072'; }
 
 { table account && table stake; } >before 2>err || fail "the stored log: $(cat err)"
 [ "$(grep -c '"balance"\|"amount"' before)" -ge 5 ] || fail "too few accounts and stakes: $(cat before)"
@@ -36,7 +36,7 @@ launch devnet dsdn-devnet --listen 127.0.0.1:23100 --home devnet --blocks every=
 wait_line devnet.out
 launch coordinator dsdn-coordinator --genesis genesis.json --key authority.key --data coordinator --da "celestia:$da" \
     --listen 127.0.0.1:23101 --poll 50 --delay 50 --idle 500 --upgrade
-await upgraded || { fail "6.0.0 is not activated: $(tail -3 coordinator.err)"; exit 1; }
+await upgraded || { fail "7.0.0 is not activated: $(tail -3 coordinator.err)"; exit 1; }
 { table account && table stake; } >after 2>err
 diff before after || fail "the upgrade changed balances or stakes"
 

@@ -314,7 +314,7 @@ static void paid_work_leaves_a_part_of_each_batch_to_repairs(void **unused)
     file('G', 2, "K");
     SAYS("sA sC fA fB fC xB xC hG", .events_max = 9, .sign = sign_unless_b);
     rig_head()->feature_level = 1;
-    rig_head()->version = DSDN_PROTOCOL(6, 0, 0);
+    rig_head()->version = DSDN_PROTOCOL(7, 0, 0);
     EDIT(node, 'O')->status = DSDN_NODE_PENDING;
     SAYS("hG", .sign = sign_unless_b, .admit = true, .upgrade = true);
 }
@@ -367,7 +367,7 @@ static void an_upgrade_is_adopted_once_and_only_on_request(void **unused)
     (void)unused;
     rig_head()->version = DSDN_PROTOCOL(4, 0, 0);
     SAYS("", DEFAULTS);
-    SAYS("?\6", .upgrade = true);
+    SAYS("?\7", .upgrade = true);
     assert_int_equal(events.version, dsdn_event_table.events[dsdn_EVENT_upgrade_adopted].version);
     PUT_SYS(upgrade, .version = BE64(DSDN_PROTOCOL(5, 0, 0)));
     SAYS("", .upgrade = true);

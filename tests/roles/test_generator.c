@@ -451,7 +451,8 @@ static void expect_paid_events(uint32_t major, const int *events, size_t cnt)
                                              .signed_percent = 10,
                                              .events_per_batch = 100,
                                              .protocol = DSDN_PROTOCOL(major, 0, 0),
-                                             .families = DSDN_GENERATE_CHUNK | DSDN_GENERATE_PAID};
+                                             .families = DSDN_GENERATE_CHUNK | DSDN_GENERATE_PAID |
+                                                         (major >= 7 ? DSDN_GENERATE_UPGRADE : 0)};
     uint8_t hash[32];
     struct sink *s = generate(o, true, false, hash);
     for (size_t i = 0; i < cnt; i++)
@@ -466,6 +467,14 @@ static void test_slots_are_traded(void **unused)
                                  dsdn_EVENT_quote_cancelled};
     (void)unused;
     expect_paid_events(5, events, sizeof events / sizeof *events);
+}
+
+static void test_renewals_and_changes_of_founders_occur(void **unused)
+{
+    static const int events[] = {dsdn_EVENT_renewal_set, dsdn_EVENT_renewal_declined,
+                                 dsdn_EVENT_founder_changed};
+    (void)unused;
+    expect_paid_events(7, events, sizeof events / sizeof *events);
 }
 
 static void test_payers_locks_and_erasures_occur(void **unused)
@@ -524,6 +533,7 @@ int main(void)
         cmocka_unit_test(test_emit_stops),
         cmocka_unit_test(test_no_story_clears_a_failure),
         cmocka_unit_test(test_slots_are_traded),
+        cmocka_unit_test(test_renewals_and_changes_of_founders_occur),
         cmocka_unit_test(test_payers_locks_and_erasures_occur),
         cmocka_unit_test(test_recorded_logs),
     };

@@ -1,4 +1,4 @@
-/* next_release.c: linked with --wrap=dsdn_catalogue, it makes a program know protocol 6.1.0, whose rules are those of 6.0.0. */
+/* next_release.c: linked with --wrap=dsdn_catalogue, it makes a program know protocol 7.1.0, whose rules are those of 7.0.0. */
 #include "statemachine/catalogue.h"
 
 extern const struct dsdn_catalogue __real_dsdn_catalogue; /* NOLINT: the linker's name */
@@ -9,7 +9,7 @@ __attribute__((constructor)) static void add_version(void)
     static uint64_t versions[16];
     size_t cnt = 0;
     for (; __real_dsdn_catalogue.versions[cnt]; cnt++) versions[cnt] = __real_dsdn_catalogue.versions[cnt];
-    versions[cnt] = DSDN_PROTOCOL(6, 1, 0);
+    versions[cnt] = DSDN_PROTOCOL(7, 1, 0);
     __wrap_dsdn_catalogue = __real_dsdn_catalogue;
     __wrap_dsdn_catalogue.version = versions[cnt];
     __wrap_dsdn_catalogue.versions = versions;
