@@ -14,6 +14,11 @@
 #error "DSDN reads little-endian formats with plain loads; a big-endian build needs byte swaps here"
 #endif
 
+/* Text that only explanations and the reference show.  The browser verifier leaves it out, for a smaller download. */
+#ifndef DSDN_PROSE
+#define DSDN_PROSE(text) text
+#endif
+
 /* Bytes owned by somebody else; the owner is named where a view is handed out. */
 struct dsdn_view {
     const uint8_t *bytes;

@@ -133,11 +133,11 @@ extern const struct dsdn_event_table DSDN_EVT(_event_, table);
     _Static_assert(sizeof(struct DSDN_EV(_ev_, id)) <= DSDN_EVENT_STRUCT_MAX, "event struct too large");     \
     _Static_assert((type) >> 8 < DSDN_TYPE_SLOTS / 64 && ((type)&0xff) < 64, "type outside the slot table"); \
     DSDN_FIELDS_BEGIN(_ev_, id)
-#define FIELD(kind, name, max, doc) {#name, DSDN_K_##kind, offsetof(self, name), 1, (max), NULL, doc},
+#define FIELD(kind, name, max, doc) {#name, DSDN_K_##kind, offsetof(self, name), 1, (max), NULL, DSDN_PROSE(doc)},
 #define FIELD_SINCE(since, kind, name, max, doc)                                                             \
-    {#name, DSDN_K_##kind, offsetof(self, name), (since), (max), NULL, doc},
+    {#name, DSDN_K_##kind, offsetof(self, name), (since), (max), NULL, DSDN_PROSE(doc)},
 #define LIST(record, name, max, doc)                                                                         \
-    {#name, DSDN_K_list, offsetof(self, name), 1, (max), &DSDN_PASTE(record_, record, _desc), doc},
+    {#name, DSDN_K_list, offsetof(self, name), 1, (max), &DSDN_PASTE(record_, record, _desc), DSDN_PROSE(doc)},
 #define END_EVENT(id) DSDN_FIELDS_END
 #include "log/each_event.h"
 
@@ -150,15 +150,15 @@ extern const struct dsdn_event_table DSDN_EVT(_event_, table);
 
 /* Pass 6: the tables themselves. */
 #define EVENT(type, ver, id, title, family, author, author_doc, since_v, doc)                                \
-    {(type), (ver), (author), (since_v), #title, #id, #family, author_doc, doc,                              \
+    {(type), (ver), (author), (since_v), #title, #id, #family, DSDN_PROSE(author_doc), DSDN_PROSE(doc),      \
      DSDN_PASTE(fields, _ev_, id), sizeof(struct DSDN_EV(_ev_, id)), DSDN_PASTE(decode_, id, _any), ""
-#define TOUCH(table, field)         "uses `" #table "` at `" #field "`; "
-#define TOUCH2(table, field, other) "uses `" #table "` at (`" #field "`, `" #other "`); "
+#define TOUCH(table, field)         DSDN_PROSE("uses `" #table "` at `" #field "`; ")
+#define TOUCH2(table, field, other) DSDN_PROSE("uses `" #table "` at (`" #field "`, `" #other "`); ")
 #define EACH(list)                  one for each of list
-#define INSERTS(table, rows)        "may add " DSDN_STRING(rows) " to `" #table "`; "
-#define SIGNED_BY(field, signer)    "`" #field "` is verified ahead under `" #signer "`; "
-#define GAS(units)                  "costs " #units " gas; "
-#define DUTY(kind)                  "is a duty of kind " #kind "; "
+#define INSERTS(table, rows)        DSDN_PROSE("may add " DSDN_STRING(rows) " to `" #table "`; ")
+#define SIGNED_BY(field, signer)    DSDN_PROSE("`" #field "` is verified ahead under `" #signer "`; ")
+#define GAS(units)                  DSDN_PROSE("costs " #units " gas; ")
+#define DUTY(kind)                  DSDN_PROSE("is a duty of kind " #kind "; ")
 #define END_EVENT(id)               , DSDN_PASTE(versions_of_, id, _)},
 static const struct dsdn_event_desc DSDN_EVT(_event_, list)[] = {
 #include "log/each_event.h"

@@ -13,7 +13,7 @@ static const struct {
     const char *name, *text, *advice;
 } errors[] = {
     {0, 0, "OK", "no error", "Nothing to do."},
-#define X(code, name, exit_status, text, advice) {code, exit_status, #name, text, advice},
+#define X(code, name, exit_status, text, advice) {code, exit_status, #name, text, DSDN_PROSE(advice)},
     DSDN_ERROR_LIST(X)
 #undef X
 };

@@ -416,7 +416,7 @@ enum {
 
 /* Pass 11: descriptors. */
 #define TABLE(table_id, table, role, role_id, doc)                                                           \
-    {(table_id), (role_id), #table, #role, doc, sizeof(struct DSDN_TB(_row_, table)),                        \
+    {(table_id), (role_id), #table, #role, DSDN_PROSE(doc), sizeof(struct DSDN_TB(_row_, table)),            \
      DSDN_TB(_KEY_LEN_, table),                                                                              \
      DSDN_TB(_VALUE_MAX_, table), DSDN_TBF(table, _columns), {
 #define INDEX(name, ...) {#name, __VA_ARGS__, sizeof((uint8_t[])__VA_ARGS__), false, false},

@@ -25,7 +25,7 @@ NEXT(member)
 /* ---- parameters ------------------------------------------------------------------------------ */
 
 const struct dsdn_parameter_desc dsdn_parameters[DSDN_PARAMETER_CNT] = {
-#define SINCE(since, name, value, devnet, least, most, unit, doc) {#name, value, devnet, least, most, unit, doc, since},
+#define SINCE(since, name, value, devnet, least, most, unit, doc) {#name, value, devnet, least, most, unit, DSDN_PROSE(doc), since},
 #define PARAMETER(...) SINCE(DSDN_PROTOCOL(1, 0, 0), __VA_ARGS__)
 #undef PARAMETER_SINCE
 #define PARAMETER_SINCE(...) SINCE(__VA_ARGS__)

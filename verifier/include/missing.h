@@ -2,6 +2,8 @@
 #ifndef DSDN_VERIFIER_MISSING_H
 #define DSDN_VERIFIER_MISSING_H
 
+#define DSDN_PROSE(text) "" /* log/base.h */
+
 #define MFD_CLOEXEC 0
 int memfd_create(const char *name, unsigned flags);
 int fchmod(int fd, unsigned mode);
