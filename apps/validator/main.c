@@ -78,6 +78,9 @@ static const struct cli_option rows[] = {
     {"cost-bandwidth", 0, CLI_SMALL, "BPS", AT(bandwidth), 0, 20000, RUN | PRICE, "DSDN_VALIDATOR_COST_BANDWIDTH", NULL, "the same for bandwidth", NULL},
     {"audit", 0, CLI_READ, "MODE", 0, 0, 0, RUN, "DSDN_VALIDATOR_AUDIT", "auto off file mirror",
      "file: write DATA/audit.jsonl; mirror: also post its hash to the log; off; auto: mirror if validators report (auto)", validator_read_audit},
+    {"quorum-set", 0, CLI_READ, "MODE", 0, 0, 0, RUN, "DSDN_VALIDATOR_QUORUM_SET", "auto follow fixed",
+     "follow: keep the quorum set equal to the large active validators; fixed; auto: follow unless it was chosen by hand (auto)",
+     validator_read_quorum_set},
     {"authority", 0, CLI_TEXT, "KEY", AT(authority), 0, 0, TAKEOVER | AGREE, NULL, NULL,
      "public key of the next sequencer, 64 hex digits", NULL},
     {"member", 0, CLI_READ, "KEY", 0, 0, 0, AGREE | DECLARE, NULL, NULL,
@@ -192,9 +195,9 @@ static const struct cli_command commands[] = {
      "Approves the members of the next quorum set, or the next sequencer, for the validator that runs in --data.\n"
      "An earlier approval that is not repeated is withdrawn.",
      .run = command_agree},
-    {"declare", DECLARE, 0, 0, "declare --genesis FILE --da URL --others quorum:HOST:PORT,... --member KEY --member KEY ... -o FILE",
-     "Collects the current members' signatures for a quorum set that their operators approved, and writes the\n"
-     "transaction. Submit it to a coordinator within minutes, before it expires.",
+    {"declare", DECLARE, 0, 0, "declare --genesis FILE --da URL --others quorum:HOST:PORT,... --member KEY --member KEY ... [-o FILE]",
+     "Collects the current members' signatures for a quorum set that their operators approved, submits the transaction,\n"
+     "and waits until the log has the set. With -o it only writes the transaction, which expires within minutes.",
      .run = command_declare},
     {"propose", PROPOSE, 1, 8,
      "propose parameter NAME VALUE\npropose upgrade VERSION --height N|--epoch N|--delay DURATION\npropose cancel-upgrade VERSION\n"
@@ -237,7 +240,7 @@ static const struct cli_summary overview[] = {
     {"agree", "Approve the next sequencer or quorum set"},
     {"takeover", "Replace a silent sequencer"},
     {"dismiss", "Replace a sequencer that still publishes after its term"},
-    {"declare", "Collect the signatures for a new quorum set"},
+    {"declare", "Change the quorum set by hand"},
     {"Other commands", NULL},
     {"price", "Print the token price that the validator would report"},
     {"rerun", "Run a challenged program (the validator starts this itself)"},

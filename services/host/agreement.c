@@ -20,6 +20,23 @@ static int compare(const void *a, const void *b)
     return memcmp(a, b, 32);
 }
 
+static void circulate(struct agreement *a, struct fallback *f)
+{
+    a->asking = true;
+    a->begun_ms = clock_ticks();
+    fallback_petition(f, &a->petition);
+}
+
+int agreement_sound_out(struct agreement *a, struct fallback *f, uint32_t event, void *fields, const uint8_t key[32],
+                        struct dsdn_error *error)
+{
+    uint8_t signers[2 * 32] = {0};
+    memcpy(signers + 32, key, 32);
+    int rc = dsdn_petition_begin(&a->petition, f->genesis, event, fields, 1, 0, signers, 2, error);
+    if (!rc) circulate(a, f);
+    return rc;
+}
+
 int agreement_ask(struct agreement *a, struct fallback *f, uint32_t event, void *fields,
                   struct dsdn_error *error)
 {
@@ -29,6 +46,8 @@ int agreement_ask(struct agreement *a, struct fallback *f, uint32_t event, void 
     uint32_t id, cnt = fallback_members(f, present, DSDN_PETITION_SIGNERS);
     if (!dsdn_follow_signers(f->follow, DSDN_SET_QUORUM, &id, &set))
         return dsdn_fail(error, DSDN_E_AUTHORITY, "the network has no quorum set");
+    if (a->own && bsearch(a->own, set.members, set.count, 32, compare) && !bsearch(a->own, present, cnt, 32, compare))
+        memcpy(present[cnt++], a->own, 32);
     uint32_t needed = dsdn_quorum_needed(set.count, set.percent);
     if (cnt < needed)
         return dsdn_fail(error, DSDN_E_AUTHORITY, "too few quorum members responded: %u, and %u must agree",
@@ -41,9 +60,7 @@ int agreement_ask(struct agreement *a, struct fallback *f, uint32_t event, void 
                                  dismissal ? 0 : clock_time() + DSDN_APPROVAL_MS / 2, signers[0], needed, error);
     if (rc) return rc;
     a->attempts++;
-    a->asking = true;
-    a->begun_ms = clock_ticks();
-    fallback_petition(f, &a->petition);
+    circulate(a, f);
     return DSDN_OK;
 }
 

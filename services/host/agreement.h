@@ -13,6 +13,7 @@ struct agreement {
     bool asking;
     uint64_t begun_ms;
     uint32_t attempts;
+    const uint8_t *own; /* a key for which the caller signs; NULL: none */
 };
 
 enum agreement_state {
@@ -25,6 +26,10 @@ enum agreement_state {
  * answer, or there are none. */
 int agreement_ask(struct agreement *a, struct fallback *f, uint32_t event, void *fields,
                   struct dsdn_error *error);
+/* agreement_sound_out asks whether one validator, which need not be a member, would sign the event.  It has once the petition
+ * neither wants its key nor is refused.  The transaction has no author, so that signature is good for nothing else. */
+int agreement_sound_out(struct agreement *a, struct fallback *f, uint32_t event, void *fields, const uint8_t key[32],
+                        struct dsdn_error *error);
 enum agreement_state agreement_look(const struct agreement *a, struct dsdn_error *why);
 void agreement_end(struct agreement *a, struct fallback *f);
 

@@ -35,6 +35,13 @@ bool members_agreed(void *self, const struct dsdn_list *members)
     return same;
 }
 
+bool members_chosen(const struct validator_options *o)
+{
+    char path[4096];
+    path_of(o, "agreed", path);
+    return access(path, F_OK) == 0;
+}
+
 bool heir_agreed(void *self, uint8_t key[32])
 {
     char path[4096];

@@ -27,6 +27,7 @@ static void (*const duties[])(struct validator *p, const struct dsdn_state *s) =
     declare_root,
     disputes_vote,
     validator_execute,
+    evidence_submit,
     validator_mirror_audit,
 };
 

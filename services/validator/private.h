@@ -7,9 +7,11 @@
 #include "services/host/openapi.h"
 #include "services/host/relays.h"
 #include "services/validator/disputes.h"
+#include "services/validator/evidence.h"
 #include "services/validator/prices.h"
 #include "services/validator/relay.h"
 #include "services/validator/stall.h"
+#include "services/validator/succession.h"
 #include "services/validator/validator.h"
 #include "sinks/audit/mirror.h"
 #include "sinks/fallback/witness.h"
@@ -41,6 +43,9 @@ struct validator {
     struct prices prices;
     struct stall stall;
     struct disputes disputes;
+    struct succession succession;
+    struct evidence evidence;
+    char command_data[4096]; /* of a one-time command beside a running validator */
     struct {
         uint64_t priced_window, wait_until_ms; /* the window for which the sources were asked, and how long its report waits */
         uint64_t made;
@@ -79,12 +84,13 @@ uint64_t validator_audit_needs(const void *self);
 uint32_t validator_audit_figures(const struct validator *p, struct figure *out);
 
 /* members.c: asks the quorum to sign an event until enough members have, for up to a minute. */
-struct agreement;
 int validator_gather(struct validator *p, struct agreement *a, uint32_t event, void *fields, struct dsdn_error *error);
 
 /* agreed.c: whether the operator approved exactly these members; and which sequencer, if any.  self: the options. */
 bool members_agreed(void *self, const struct dsdn_list *members);
 bool heir_agreed(void *self, uint8_t key[32]);
+/* Whether the operator has approved any members. */
+bool members_chosen(const struct validator_options *o);
 /* members_sort sorts the members of the options.  USAGE: one is named twice. */
 int members_sort(struct validator_options *o, struct dsdn_error *error);
 

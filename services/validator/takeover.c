@@ -79,7 +79,7 @@ int validator_take_over(const struct validator_options *o, uint64_t *sequence, u
         return dsdn_fail(error, DSDN_E_USAGE, "%s is missing", o->authority ? "--others" : "--authority");
     int rc = dsdn_typed_hex("--authority", o->authority, strlen(o->authority), authority, 32, error);
     if (!rc) rc = validator_begin(&p, o, error);
-    snprintf(path, sizeof path, "%.4000s/certificates", o->host.data);
+    snprintf(path, sizeof path, "%.4000s/certificates", p.options->host.data);
     if (!rc) rc = dsdn_shelf_open(&dsdn_io_system, path, p.host.follower.genesis.hash, &p.shelf, error);
     p.host.follower.fallback.shelf = p.shelf;
     struct dsdn_batch_builder *builder = dsdn_batch_builder_new();

@@ -19,7 +19,8 @@ enum {
 
 static void on_event(void *self, const struct dsdn_follow_event *e)
 {
-    const struct validator *p = self;
+    struct validator *p = self;
+    if (p->witness) evidence_on_event(p, e);
     if (p->witness && e->kind == DSDN_FOLLOW_APPLIED) dsdn_witness_applied(p->witness, e->sequence, e->hash);
 }
 
@@ -27,6 +28,7 @@ static void on_height(void *self, const struct dsdn_da_height *height)
 {
     struct validator *p = self;
     relay_saw(&p->relay, height);
+    if (p->witness) evidence_saw(p, height);
     for (uint32_t i = 0; p->witness && i < height->blob_cnt; i++)
         if (height->blobs[i].bytes) dsdn_witness_saw(p->witness, height->blobs[i].bytes, height->blobs[i].len);
 }
@@ -105,6 +107,7 @@ static int on_duties(void *self, struct dsdn_error *error)
     (void)error;
     dsdn_witness_current(p->witness);
     validator_do_duties(p, now);
+    succession_turn(p, now);
     post_relayed(p, now);
     stall_turn(&p->stall, &p->host, p->key.public_key, now);
     return DSDN_OK;
@@ -160,6 +163,17 @@ static int open_signer(struct validator *p, struct dsdn_error *error)
     return rc;
 }
 
+static bool agrees_to_members(void *self, const struct dsdn_list *members)
+{
+    struct validator *p = self;
+    return members_agreed(&p->resolved, members) || succession_wants(p, members);
+}
+
+static bool agrees_to_heir(void *self, uint8_t key[32])
+{
+    return heir_agreed(&((struct validator *)self)->resolved, key);
+}
+
 /* What was signed and what certifies it lie beside the log. */
 static int open_witness(struct validator *p, struct dsdn_error *error)
 {
@@ -185,9 +199,9 @@ static int open_witness(struct validator *p, struct dsdn_error *error)
                                            .shelf = p->shelf,
                                            .signer = p->signer,
                                            .key = &p->key,
-                                           .agreed = members_agreed,
-                                           .heir = heir_agreed,
-                                           .self = (void *)(uintptr_t)p->options};
+                                           .agreed = agrees_to_members,
+                                           .heir = agrees_to_heir,
+                                           .self = p};
     if (!rc && !(p->witness = dsdn_witness_new(&witness)))
         rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a witness");
     return rc;
@@ -239,6 +253,8 @@ static void on_close(void *self)
 {
     struct validator *p = self;
     stall_close(&p->stall, &p->host);
+    succession_close(p);
+    evidence_free(&p->evidence);
     disputes_close(p);
     loop_watch_end(&p->host.loop);
     dsdn_carry_free(p->carrier);
@@ -283,11 +299,25 @@ int validator_run(const struct validator_options *options, struct dsdn_error *er
     return rc;
 }
 
+/* The running validator has the log in --data, so the command reads a copy of its own. */
+static int open_log_beside(struct validator *p, struct dsdn_error *error)
+{
+    follower_close(&p->host.follower);
+    (void)snprintf(p->command_data, sizeof p->command_data, "%.4000s/command", p->options->host.data);
+    p->resolved = *p->options;
+    p->resolved.host.data = p->command_data;
+    p->options = &p->resolved;
+    p->host.options = &p->resolved.host;
+    *error = (struct dsdn_error)DSDN_ERROR_INIT;
+    return open_log(p, error);
+}
+
 int validator_begin(struct validator *p, const struct validator_options *options, struct dsdn_error *error)
 {
     p->options = options;
     int rc = host_begin(&service, &p->host, &options->host, error);
     if (!rc) rc = open_log(p, error);
+    if (rc == DSDN_E_LOCKED) rc = open_log_beside(p, error);
     if (!rc) health_warn_of_clear_text(&p->host.lines, p->host.follower.da);
     return rc ? rc : follower_catch_up(&p->host.follower, CATCH_UP_MS, error);
 }

@@ -17,6 +17,9 @@ enum { VALIDATOR_PRICE_OPTIONS = 9 };    /* one more than is allowed, so that to
 /* AUTO: MIRROR on a network whose validators report (duty_ms), otherwise OFF. */
 enum validator_audit { VALIDATOR_AUDIT_AUTO, VALIDATOR_AUDIT_OFF, VALIDATOR_AUDIT_FILE, VALIDATOR_AUDIT_MIRROR };
 
+/* Whether the quorum set follows the active validators.  AUTO: unless it may have been chosen on purpose (succession.c). */
+enum validator_quorum { VALIDATOR_QUORUM_AUTO, VALIDATOR_QUORUM_FOLLOW, VALIDATOR_QUORUM_FIXED };
+
 struct validator_options {
     struct host_options host; /* fallback: the other members; data also records what the key has signed */
     const char *key;          /* file */
@@ -26,6 +29,7 @@ struct validator_options {
     uint64_t relay_budget;    /* units of forced inclusion a day for others (services/host/budget.h) */
     uint64_t rerun_mb;        /* the most memory that a challenged program may ask for; 0: none is run */
     enum validator_audit audit;
+    enum validator_quorum quorum_set;
     bool moved;               /* the data directory was moved here, not copied */
     const char *price_sources[VALIDATOR_PRICE_OPTIONS]; /* each has one or more, separated by white space (sinks/validator/quote.h) */
     uint32_t price_source_cnt;
@@ -38,6 +42,8 @@ struct validator_options {
 
 /* validator_read_audit reads the value of --audit into a struct validator_options. */
 bool validator_read_audit(void *options, const char *text);
+/* The same for --quorum-set. */
+bool validator_read_quorum_set(void *options, const char *text);
 
 /* validator_run returns when the validator is stopped or fails. */
 int validator_run(const struct validator_options *options, struct dsdn_error *error);
@@ -51,7 +57,8 @@ int validator_price(const struct validator_options *options, FILE *out, struct d
 /* validator_agree records the operator's approval of `members` and `authority`, and withdraws any earlier one. */
 int validator_agree(struct validator_options *options, struct dsdn_error *error);
 
-/* validator_declare collects the current members' signatures for the next quorum set and writes the transaction. */
+/* validator_declare collects the current members' signatures for the next quorum set, and submits the transaction until the log has
+ * that set.  With `output` it only writes the transaction. */
 int validator_declare(struct validator_options *options, struct dsdn_error *error);
 
 /* validator_take_over replaces a silent sequencer.  It returns the batch that does so and its Celestia height. */

@@ -10,7 +10,7 @@
 #include "statemachine/system.h"
 #include "roles/committee/queries.h"
 
-enum { ENTRY_LEN = 32 + 64 };
+enum { ENTRY_LEN = 32 + 64, TWO_THIRDS = 67 };
 enum { NEAR = 30 /* heights that two readers of one chain may be apart */, CLOSED = 0 };
 
 static enum dsdn_witness_answer refuse(struct dsdn_error *why, const char *text)
@@ -83,7 +83,7 @@ static enum dsdn_witness_answer judge_deactivated(const struct dsdn_approver *a,
 }
 
 /* What an operator agreed to is not to be had a second time. */
-static bool is_present_set(const struct dsdn_state *s, const struct dsdn_list *members)
+bool dsdn_is_present_set(const struct dsdn_state *s, const struct dsdn_list *members)
 {
     uint8_t prefix[4];
     uint32_t cnt = 0;
@@ -102,7 +102,9 @@ static enum dsdn_witness_answer judge_set(const struct dsdn_approver *a,
                                           struct dsdn_error *why)
 {
     if (e->set_id != dsdn_head(a->state)->quorum_set + 1) return refuse(why, "it is not the next quorum set");
-    if (is_present_set(a->state, &e->members)) return refuse(why, "the quorum set already has these members");
+    if (dsdn_is_present_set(a->state, &e->members)) return refuse(why, "the quorum set already has these members");
+    /* Anybody can ask, and at 100 % each member would have a veto. */
+    if (e->threshold_pct != TWO_THIRDS && e->threshold_pct != dsdn_head(a->state)->quorum_pct) return refuse(why, "it sets another threshold");
     return a->agreed && a->agreed(a->self, &e->members)
                ? DSDN_ANSWER_SIGNED
                : refuse(why, "the validator's operator has not agreed to these members (dsdn-validator agree)");

@@ -1,6 +1,6 @@
 /* approve.h: what a validator signs beside batches: events that the quorum has to agree to (petition.h).  It
  * signs only what it sees itself: that the primary is silent, or back, by its own reading; and a new quorum
- * set only when its operator named the very same members.
+ * set only when its operator named the very same members, or it wants them itself.
  *
  * Nothing is written down before an answer, because nothing can be signed twice to somebody's harm: these
  * events decide nothing but the set, of which the log takes one for each number, and every signature is good
@@ -42,6 +42,9 @@ struct dsdn_approver {
     bool (*heir)(void *self, uint8_t key[32]); /* the sequencer that the operator agreed to; false, or NULL: none */
     void *self;
 };
+
+/* Whether the quorum set has exactly these members (ascending). */
+bool dsdn_is_present_set(const struct dsdn_state *s, const struct dsdn_list *members);
 
 /* dsdn_approve: SIGNED, with the signature that the bundle lacks of this key; WAITS or REFUSED, with the
  * reason. */

@@ -1,6 +1,6 @@
 #include "sinks/fallback/past.h"
 
-static const uint8_t *signature_of(const struct dsdn_certificate *c, uint32_t member)
+const uint8_t *dsdn_signature_of(const struct dsdn_certificate *c, uint32_t member)
 {
     const uint8_t *at = c->signatures;
     if (member >= c->member_count || !(c->bitmap[member / 8] >> member % 8 & 1)) return NULL;
@@ -20,7 +20,7 @@ static bool is_own(const struct dsdn_past *p, uint64_t sequence, const uint8_t h
         if (!dsdn_follow_signers_of(p->follow, sequence, kinds[k], &id, &set) || id != c->set_id) continue;
         uint32_t i = 0;
         while (i < set.count && !dsdn_equal32(set.members + 32 * (size_t)i, p->key->public_key)) i++;
-        const uint8_t *signature = i < set.count ? signature_of(c, i) : NULL;
+        const uint8_t *signature = i < set.count ? dsdn_signature_of(c, i) : NULL;
         dsdn_certificate_message(p->genesis, id, sequence, hash, digest);
         if (signature && dsdn_verify(NULL, p->key->public_key, digest, signature)) return true;
     }

@@ -21,6 +21,9 @@ struct dsdn_past {
     struct dsdn_error why;
 };
 
+/* The signature of the member at this position; NULL: it did not sign. */
+const uint8_t *dsdn_signature_of(const struct dsdn_certificate *c, uint32_t member);
+
 /* dsdn_past_saw: somebody has this certificate of a batch that the follower applied or that comes next. */
 void dsdn_past_saw(struct dsdn_past *p, uint64_t sequence, const uint8_t hash[32],
                    const struct dsdn_certificate *certificate);

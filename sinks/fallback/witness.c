@@ -259,8 +259,8 @@ static enum dsdn_witness_answer sign(struct dsdn_witness *w, struct dsdn_view bo
 }
 
 /* What the quorum has to agree to beside batches. */
-static enum dsdn_witness_answer approve(struct dsdn_witness *w, struct dsdn_view body, uint64_t time_ms, uint8_t signature[64],
-                                        struct dsdn_error *why)
+enum dsdn_witness_answer dsdn_witness_approve(struct dsdn_witness *w, struct dsdn_view body, uint64_t time_ms, uint8_t signature[64],
+                                              struct dsdn_error *why)
 {
     const struct dsdn_sys_row_head *head = dsdn_head(state_of(w));
     struct dsdn_follow_status log;
@@ -416,7 +416,7 @@ int dsdn_witness_answer(struct dsdn_witness *w, uint64_t from, const uint8_t *fr
     if (asked.ask == DSDN_ASK_SIGN) {
         a.answer = sign(w, asked.body, time_ms, &a, signature, &rc, &why);
     } else if (asked.ask == DSDN_ASK_APPROVE) {
-        a.answer = approve(w, asked.body, time_ms, signature, &why);
+        a.answer = dsdn_witness_approve(w, asked.body, time_ms, signature, &why);
     } else if (asked.ask == DSDN_ASK_KEEP) {
         a.answer = keep(w, asked.body, &rc, &why);
     } else if (asked.ask == DSDN_ASK_READ) {

@@ -41,6 +41,10 @@ void dsdn_witness_free(struct dsdn_witness *w);
 int dsdn_witness_answer(struct dsdn_witness *w, uint64_t from, const uint8_t *frame, size_t len, uint64_t time_ms,
                         struct dsdn_buffer *out, struct dsdn_error *error);
 
+/* dsdn_witness_approve is dsdn_approve with what this witness knows. */
+enum dsdn_witness_answer dsdn_witness_approve(struct dsdn_witness *w, struct dsdn_view body, uint64_t time_ms, uint8_t signature[64],
+                                              struct dsdn_error *why);
+
 /* dsdn_witness_turn forgets what is settled, and looks how long the authority has been silent: call it whenever the
  * follower was fed.  away: the primary cannot be read now. */
 int dsdn_witness_turn(struct dsdn_witness *w, uint64_t time_ms, bool away, struct dsdn_error *error);

@@ -117,8 +117,9 @@ static void expect(__typeof__(validator_dismiss) command, int code, const char *
 
 static void a_missing_option_is_named(void **unused)
 {
+    t.options.member_cnt = 0;
     assert_int_equal(validator_declare(&t.options, &error), DSDN_E_USAGE);
-    assert_string_equal(error.message, "-o is missing");
+    assert_string_equal(error.message, "--member is missing");
     t.options.host.fallback = NULL, t.options.output = "/dev/null/file", ticks_ms = 0;
     assert_int_equal(validator_declare(&t.options, &error), DSDN_E_USAGE);
     assert_string_equal(error.message, "--others is missing");

@@ -134,8 +134,7 @@ static void the_signer_and_the_home_are_checked_before_the_log_is_opened(void **
     assert_calls("dsdn_key_file_load dsdn_private_dir_make /dev/null/certificates /dev/null/signed "
                  "home_check log post_open_beside rpc validator_listen host_announce");
     assert_true(t.signer.witness && t.signer.genesis[31] == 7 && t.witness.shelf == v.shelf);
-    assert_true(t.witness.agreed == members_agreed && t.witness.heir == heir_agreed &&
-                t.witness.self == v.options);
+    assert_true(t.witness.agreed && t.witness.heir && t.witness.self == &v);
     assert_true(t.carrier.message_max == DSDN_WITNESS_FRAME_MAX && t.carrier.requests == 16 &&
                 t.carrier.halves_max == 64 << 20);
     assert_true(v.relay.budget.daily == 4000 && v.relay.budget.share == 4000 / RELAY_SHARES);

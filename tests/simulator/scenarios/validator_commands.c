@@ -210,7 +210,6 @@ SCENARIO(validator_declares_a_quorum, 1)
     struct daemon *fourth = daemon_new(DAEMON_VALIDATOR, "fourth");
     struct machine *m = begin_wish();
     network_start();
-    REFUSED(m, declare, &wish, DSDN_E_USAGE, "-o is missing");
     wish.output = "bundle";
     REFUSED(m, declare, &wish, DSDN_E_USAGE, "--member is missing");
     memcpy(wish.members[wish.member_cnt++], fourth->key.public_key, 32);
@@ -228,6 +227,26 @@ SCENARIO(validator_declares_a_quorum, 1)
     SIM_CHECK(head()->quorum_pct == 67, "the threshold is %u", head()->quorum_pct);
     desk_open(fourth);
     SIM_AWAIT(desk_shows("/status", "{'ready':true,'set':1}"), MINUTE);
+    network_end();
+}
+
+/* The members report so often that the nonce is usually taken. */
+SCENARIO(validator_submits_a_quorum, 3)
+{
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    network_create(seed, (struct network_plan){.profile = "mainnet", .validators = 4, .staked_quorum = true, .parameters = "duty_ms=20000"});
+    begin_wish();
+    wish.host.data = network.validators[0]->data;
+    network_start();
+    for (uint32_t cnt = 3; cnt <= 4; cnt++) {
+        sim_run(sim_between(MINUTE, 2 * MINUTE));
+        for (wish.member_cnt = 0; wish.member_cnt < cnt; wish.member_cnt++)
+            memcpy(wish.members[wish.member_cnt], network.validators[wish.member_cnt]->key.public_key, 32);
+        for (uint32_t i = 0; i < 3; i++) agrees(i);
+        for (int run = 0; run < 2; run++) SIM_CHECK(!process_run(network.validators[0]->machine, declare, &wish, &error), "%s", error.message);
+        SIM_AWAIT(head()->quorum_set == cnt - 2, 3 * SECOND);
+        wish.host.coordinator = NULL; /* the second change goes through Celestia */
+    }
     network_end();
 }
 

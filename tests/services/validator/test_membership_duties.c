@@ -1,0 +1,113 @@
+/* link: --wrap=clock_ticks --wrap=clock_time */
+/* Which quorum set a validator wants next, and when it reports a third fault. */
+#include "tests/support/chain_util.h"
+
+#include "services/validator/private.h"
+#include "statemachine/clock.h"
+#include "tests/services/stubs.h"
+
+static struct chain chain;
+
+static void add_validator(struct dsdn_state *s, const uint8_t key[32], bool active, uint64_t power)
+{
+    struct dsdn_sys_row_validator *v = ADD_ROW(s, dsdn_sys, validator, key);
+    v->status = active ? DSDN_VALIDATOR_ACTIVE : DSDN_VALIDATOR_CANDIDATE;
+    v->stake = power;
+    dsdn_state_settle(s);
+}
+
+static bool answers(void *kinds, const uint8_t key[32])
+{
+    return !strchr("sd", ((const char *)kinds)[*key - '1']);
+}
+
+/* Keys are '1', '2' and so on.  A: active, large, reporting and answering.  Otherwise s: silent; i: inactive;
+ * d: both; p: just too poor; q: has not reported; u: has never staked. */
+static void expect_next(const char *members, const char *others, uint8_t percent, const char *expected)
+{
+    struct dsdn_succession next;
+    char kinds[16], planned[16] = "";
+    chain_open(&chain, &(struct chain_options){.version = 4});
+    struct dsdn_state *s = chain_state(&chain);
+    (void)snprintf(kinds, sizeof kinds, "%s%s", members, others);
+    dsdn_sys_head_edit(s, 0)->quorum_pct = percent;
+    for (uint8_t i = 0; kinds[i]; i++) {
+        const uint8_t key[32] = {(uint8_t)('1' + i)}, position[6] = {[5] = i};
+        if (i < strlen(members)) memcpy(ADD_ROW(s, dsdn_sys, quorum_member, position)->member, key, 32);
+        if (!strchr("qu", kinds[i])) ADD_ROW(s, dsdn, standing, key)->window_end = dsdn_clock_latest(s) + 1;
+        dsdn_state_settle(s);
+        if (kinds[i] != 'u')
+            add_validator(s, key, !strchr("id", kinds[i]),
+                          dsdn_supply_at(s, 0)->issued / 100 - (kinds[i] == 'p'));
+    }
+    assert_int_equal(dsdn_succession_plan(s, answers, kinds, &next), *expected != 0);
+    for (uint32_t i = 0; i < next.cnt; i++) planned[i] = (char)next.members[i][0];
+    assert_string_equal(planned, expected);
+    chain_close(&chain);
+}
+
+static void one_large_live_validator_enters_at_a_time(void **unused)
+{
+    expect_next("AAAA", "", 67, "");
+    expect_next("AAAA", "AA", 67, "12345");
+    expect_next("dAAA", "pqsi", 67, "");
+    expect_next("dAAA", "pqA", 67, "2347");
+    expect_next("isAA", "A", 67, "1345");
+    expect_next("AAiA", "A", 67, "1245");
+}
+
+static void a_member_leaves_alone_only_if_the_set_can_spare_it(void **unused)
+{
+    expect_next("AAAAd", "", 67, "1234");
+    expect_next("AAAAs", "", 67, "");
+    expect_next("AAAd", "", 67, "");
+    expect_next("iAAAAA", "", 67, "23456");
+    expect_next("isAAAA", "", 67, "");
+}
+
+static void a_set_that_was_chosen_by_hand_stays(void **unused)
+{
+    expect_next("AAAu", "A", 67, "");
+    expect_next("AAAd", "A", 75, "");
+    expect_next("", "AAAA", 0, "");
+}
+
+static void only_three_recent_faults_are_reported(void **unused)
+{
+    enum { TWO, OLD, BANNED, THREE };
+    static struct validator v;
+    const uint8_t node[32] = {9};
+    struct dsdn_outgoing out;
+    chain_open(&chain, &(struct chain_options){.version = 4});
+    struct dsdn_state *s = chain_state(&chain);
+    uint64_t window_ms = (uint64_t)DSDN_SETTING(s, fault_window_ms);
+    v.key = chain.keys[BOB];
+    v.outbox = dsdn_outbox_new(&v.key);
+    dsdn_lines_init(&v.host.lines, false, DSDN_ERROR_LINE);
+    add_validator(s, v.key.public_key, true, 1);
+    struct dsdn_row_node *n = ADD_ROW(s, dsdn, node, node);
+    for (int kind = TWO; kind <= THREE; kind++) {
+        uint64_t now_ms = dsdn_sys_head_edit(s, 0)->time_ms += 2 * window_ms;
+        n->status = kind == BANNED ? DSDN_NODE_BANNED : DSDN_NODE_ACTIVE;
+        n->fault1_ms = n->fault2_ms = now_ms;
+        n->fault3_ms = kind == TWO ? 0 : now_ms - window_ms - (kind == OLD);
+        dsdn_outbox_turn(v.outbox, &(struct dsdn_outbox_view){s, now_ms, now_ms, false});
+        evidence_submit(&v, s);
+        assert_int_equal(dsdn_outbox_next(v.outbox, &out), kind == THREE);
+    }
+    const uint8_t payload[34] = {9, [32] = 3}; /* the node, the kind, and no evidence */
+    assert_memory_equal(out.bundle.bytes + out.bundle.len - sizeof payload, payload, sizeof payload);
+    dsdn_outbox_free(v.outbox);
+    chain_close(&chain);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(one_large_live_validator_enters_at_a_time),
+        cmocka_unit_test(a_member_leaves_alone_only_if_the_set_can_spare_it),
+        cmocka_unit_test(a_set_that_was_chosen_by_hand_stays),
+        cmocka_unit_test(only_three_recent_faults_are_reported),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
