@@ -294,12 +294,42 @@ static bool admitted(struct request *r)
     return r->route->any_phase || !o->admit || o->admit(o->self, &r->open);
 }
 
+static void begin_again(struct dsdn_request *open);
+
 static void begin(struct request *r)
 {
-    if (r->refused.status || r->preflight || !r->route->begin) return;
+    enum { HOLD_STEP_MS = 20 };
+    const struct dsdn_server_options *o = &r->connection->server->options;
+    if (r->refused.status || r->preflight) return;
+    const bool waits = o->holds && !r->route->any_phase && o->holds(o->self, &r->open);
+    if (!waits && !r->response && !r->route->begin) return;
     r->beginning = r->held = true;
     connection_phase(r->connection, PHASE_ANSWER);
-    if (admitted(r) && r->route->begin(r->connection->server->options.self, &r->open)) r->held = false;
+    if (r->response) return;
+    if (waits)
+        dsdn_request_after(&r->open, HOLD_STEP_MS, begin_again);
+    else if (admitted(r) && r->route->begin(o->self, &r->open))
+        r->held = false;
+}
+
+static void begin_again(struct dsdn_request *open)
+{
+    struct request *r = (struct request *)open;
+    r->held = false;
+    begin(r);
+    if (!r->held) request_resume(r);
+}
+
+static enum MHD_Result queue_response(struct request *r)
+{
+    if (r->status == 404 && r->open.outdated) {
+        MHD_destroy_response(r->response);
+        r->response = NULL;
+        r->headers.len = 0;
+        dsdn_answer_header(&r->open, "Retry-After", "5");
+        answer_error(&r->open, 503, "CATCHING_UP", "it may be in a batch that this server has not read yet");
+    }
+    return r->response ? MHD_queue_response(r->connection->mhd, r->status, r->response) : MHD_NO;
 }
 
 /* The body of a request that is answered already is not worth waiting for: the client has not sent it, or it is too long to drop. */
@@ -321,7 +351,7 @@ static enum MHD_Result leave_head(struct request *r)
         return MHD_YES;
     }
     r->beginning = false;
-    if (r->response && skips_body(r)) return MHD_queue_response(r->connection->mhd, r->status, r->response);
+    if (r->response && skips_body(r)) return queue_response(r);
     connection_phase(r->connection, PHASE_BODY);
     return MHD_YES;
 }
@@ -364,7 +394,7 @@ enum MHD_Result request_step(void *self, struct MHD_Connection *mhd, const char 
     }
     if (!r->asked) ask(r);
     if (r->dropped) return MHD_NO;
-    if (r->response) return MHD_queue_response(mhd, r->status, r->response);
+    if (r->response) return queue_response(r);
     suspend(r);
     return MHD_YES;
 }

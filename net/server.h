@@ -105,6 +105,9 @@ struct dsdn_request {
     /* Set by a handler that answers from another state than the server's newest: the number of batches in that state. */
     bool has_position;
     uint64_t position;
+    /* For whoever makes it wait for a newer state: since when, and for how many batches. */
+    uint64_t held_ms, awaited;
+    bool outdated; /* it is answered from a state that lacks batches, so the server sends 503 in place of 404 */
 };
 
 struct dsdn_server_options {
@@ -120,6 +123,8 @@ struct dsdn_server_options {
     bool proxy;               /* every request comes through a reverse proxy that appends to X-Forwarded-For */
     /* Called before the handler of a route without `any_phase`; false: it has answered instead.  May be NULL. */
     bool (*admit)(void *self, struct dsdn_request *r);
+    /* Called for the same routes when the head is there, and again every few ms while it returns true.  It may answer.  May be NULL. */
+    bool (*holds)(void *self, struct dsdn_request *r);
     /* Who may use `admin` routes besides this host: a list for net/networks.h, or "any".  NULL: nobody. */
     const char *admin_from;
     /* PEM files with a certificate chain and its key: the server speaks HTTPS only.  They are read again when they change. */
