@@ -77,6 +77,9 @@ int discovery_add_static(struct discovery *d, const char *text, struct dsdn_erro
 int discovery_add_seed(struct discovery *d, const char *text, struct dsdn_error *error);
 /* NULL after the last. */
 const struct discovery_source *discovery_source(const struct discovery *d, uint32_t index);
+/* discovery_source_links writes, for each static peer and seed that is no bootstrap node, the id of an outbound link to it, or 0.
+ * Those with one key or one name count once.  Returns their number. */
+uint32_t discovery_source_links(const struct discovery *d, uint64_t *ids, uint32_t cap);
 /* Ports are ignored.  failure: why there is no address. */
 void discovery_resolved(struct discovery *d, uint32_t lookup, const struct ip_port *addresses, uint32_t cnt, const char *failure);
 

@@ -94,6 +94,36 @@ const struct discovery_source *discovery_source(const struct discovery *d, uint3
     return index < d->source_cnt ? &d->sources[index]->shown : NULL;
 }
 
+static bool is_repeated(const struct discovery *d, const struct source *s)
+{
+    for (struct source **earlier = d->sources; *earlier != s; earlier++) {
+        const struct peer_name *name = &(*earlier)->name;
+        if (!dsdn_zero32(s->key) && dsdn_equal32((*earlier)->key, s->key)) return true;
+        if (strcmp(name->host, s->name.host) == 0 && ip_equal(&name->address, &s->name.address)) return true;
+    }
+    return false;
+}
+
+/* A name may have moved to a host with another key. */
+static bool leads_to(const struct source *s, const struct swarm_peer *peer)
+{
+    for (uint32_t i = 0; (!s->name.numeric || dsdn_zero32(s->name.key)) && i < s->address_cnt; i++)
+        if (ip_equal(&s->addresses[i], &peer->address)) return true;
+    return dsdn_equal32(s->key, peer->key);
+}
+
+uint32_t discovery_source_links(const struct discovery *d, uint64_t *ids, uint32_t cap)
+{
+    uint32_t cnt = 0;
+    for (uint32_t i = 0; i < d->source_cnt && cnt < cap; i++) {
+        if (d->sources[i]->is_bootstrap || is_repeated(d, d->sources[i])) continue;
+        const struct swarm_peer *peer = swarm_next(d->swarm, NULL);
+        while (peer && !(peer->outbound && leads_to(d->sources[i], peer))) peer = swarm_next(d->swarm, peer);
+        ids[cnt++] = peer ? peer->id : 0;
+    }
+    return cnt;
+}
+
 struct source *sources_seed(const struct discovery *d, uint32_t nth, uint32_t *seed_cnt)
 {
     *seed_cnt = 0;

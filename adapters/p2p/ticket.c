@@ -5,13 +5,16 @@
 enum {
     HAS_HEADER = 1,
     HAS_CHECKPOINT = 2,
+    HAS_SIGNERS = 4,
+    SIGNERS_HEAD = 8 + 8 + 1,
+    SIGNER_LEN = 32 + 2,
     CONTENT_MAX = 32 + NETWORK_NAME_CAP + 1 + 48 + 40 + 1 + TICKET_PEERS * (32 + TICKET_ADDRESS_CAP),
     LABEL_MAX = 63, /* of a DNS name */
 };
 
 static const struct word_kind kind = {"dsdnticket", "ticket"};
 
-_Static_assert((int)CONTENT_MAX <= (int)WORD_CONTENT_MAX, "the longest ticket fits");
+_Static_assert((int)CONTENT_MAX <= (int)WORD_CONTENT_MAX, "the longest ticket without signers fits");
 
 static bool is_printable(char c)
 {
@@ -37,7 +40,7 @@ static size_t encode(const struct ticket *t, uint8_t bytes[CONTENT_MAX])
     bool has_checkpoint = !dsdn_zero32(t->checkpoint.root);
     uint8_t *at = word_put_text(word_put(bytes, t->genesis, 32), t->name, sizeof t->name);
     for (uint8_t *c = bytes + 33; c < at; c++) *c = is_printable((char)*c) ? *c : '?';
-    *at++ = (uint8_t)((t->header.height ? HAS_HEADER : 0) | (has_checkpoint ? HAS_CHECKPOINT : 0));
+    *at++ = (uint8_t)((t->header.height ? HAS_HEADER : 0) | (has_checkpoint ? HAS_CHECKPOINT : 0) | (t->signers.cnt ? HAS_SIGNERS : 0));
     if (t->header.height) at = word_put_number(word_put(word_put_number(at, t->header.height, 8), t->header.hash, 32), t->header.time_ms, 8);
     if (has_checkpoint) at = word_put(word_put_number(at, t->checkpoint.sequence, 8), t->checkpoint.root, 32);
     *at++ = (uint8_t)t->peer_cnt;
@@ -45,19 +48,51 @@ static size_t encode(const struct ticket *t, uint8_t bytes[CONTENT_MAX])
     return (size_t)(at - bytes);
 }
 
-int ticket_format(const struct ticket *t, char out[TICKET_TEXT_CAP], struct dsdn_error *error)
+/* They come last, where release 0.2.0 ignores them. */
+static uint8_t *put_signers(uint8_t *at, const struct ticket_signers *s)
+{
+    if (s->cnt) at = word_put_number(word_put_number(word_put_number(at, s->batches, 8), s->time_ms, 8), s->cnt, 1);
+    for (uint32_t i = 0; i < s->cnt; i++) at = word_put_number(word_put(at, s->list[i].key, 32), s->list[i].weight, 2);
+    return at;
+}
+
+uint32_t ticket_signers_max(const struct ticket *t)
 {
     uint8_t bytes[CONTENT_MAX];
+    const size_t used = encode(t, bytes) + SIGNERS_HEAD;
+    const size_t cnt = used < WORD_CONTENT_MAX ? (WORD_CONTENT_MAX - used) / SIGNER_LEN : 0;
+    return cnt < TICKET_SIGNERS ? (uint32_t)cnt : TICKET_SIGNERS;
+}
+
+int ticket_format(const struct ticket *t, char out[TICKET_TEXT_CAP], struct dsdn_error *error)
+{
+    uint8_t bytes[WORD_CONTENT_MAX];
     if (dsdn_zero32(t->genesis) || !t->peer_cnt || t->peer_cnt > TICKET_PEERS)
         return dsdn_fail(error, DSDN_E_USAGE, "a ticket needs a genesis hash and 1 to %d peers", TICKET_PEERS);
     for (uint32_t i = 0; i < t->peer_cnt; i++)
         if (!ticket_address_valid(t->peers[i].address))
             return dsdn_fail(error, DSDN_E_USAGE, "\"%.100s\" is not an address that others can connect to", t->peers[i].address);
-    word_format(&kind, (struct dsdn_view){bytes, encode(t, bytes)}, out);
+    if (t->signers.cnt > ticket_signers_max(t))
+        return dsdn_fail(error, DSDN_E_USAGE, "%u validators do not fit into the ticket", t->signers.cnt);
+    const uint8_t *end = put_signers(bytes + encode(t, bytes), &t->signers);
+    word_format(&kind, (struct dsdn_view){bytes, (size_t)(end - bytes)}, out);
     return DSDN_OK;
 }
 
 /* ---- reading ---- */
+
+static void take_signers(struct word_reader *r, struct ticket_signers *s)
+{
+    s->batches = word_take_number(r, 8);
+    s->time_ms = word_take_number(r, 8);
+    s->cnt = (uint32_t)word_take_number(r, 1);
+    r->failed |= !s->cnt || s->cnt > TICKET_SIGNERS;
+    for (uint32_t i = 0; i < s->cnt && !r->failed; i++) {
+        word_take(r, s->list[i].key, 32);
+        s->list[i].weight = (uint16_t)word_take_number(r, 2);
+        r->failed |= !s->list[i].weight || dsdn_zero32(s->list[i].key);
+    }
+}
 
 static bool decode(const uint8_t *bytes, size_t len, struct ticket *t)
 {
@@ -84,6 +119,7 @@ static bool decode(const uint8_t *bytes, size_t len, struct ticket *t)
         word_take_text(&r, t->peers[i].address, TICKET_ADDRESS_CAP);
         r.failed |= !ticket_address_valid(t->peers[i].address);
     }
+    if (flags & HAS_SIGNERS) take_signers(&r, &t->signers);
     return !r.failed && !dsdn_zero32(t->genesis);
 }
 

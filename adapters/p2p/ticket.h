@@ -6,7 +6,7 @@
 #include "adapters/p2p/frame.h"
 #include "adapters/p2p/word.h"
 
-enum { TICKET_PEERS = 4, TICKET_ADDRESS_CAP = 256, TICKET_TEXT_CAP = WORD_TEXT_CAP };
+enum { TICKET_PEERS = 4, TICKET_SIGNERS = 24, TICKET_ADDRESS_CAP = 256, TICKET_TEXT_CAP = WORD_TEXT_CAP };
 
 struct ticket_header {
     uint64_t height; /* 0: none */
@@ -24,6 +24,18 @@ struct ticket_peer {
     char address[TICKET_ADDRESS_CAP]; /* HOST:PORT */
 };
 
+struct ticket_signer {
+    uint8_t key[32];
+    uint16_t weight; /* relative to the others; at least 1 */
+};
+
+/* The validators that sign the roots of one state, or the largest of them. */
+struct ticket_signers {
+    uint64_t batches, time_ms; /* of that state */
+    uint32_t cnt;              /* 0: none */
+    struct ticket_signer list[TICKET_SIGNERS];
+};
+
 struct ticket {
     uint8_t genesis[32];
     char name[NETWORK_NAME_CAP];
@@ -31,9 +43,12 @@ struct ticket {
     struct ticket_checkpoint checkpoint;
     struct ticket_peer peers[TICKET_PEERS];
     uint32_t peer_cnt; /* at least 1 */
+    struct ticket_signers signers;
 };
 
-/* USAGE: it has no genesis hash or no peer, or an address is not valid. */
+/* ticket_signers_max: how many signers fit beside the other fields. */
+uint32_t ticket_signers_max(const struct ticket *t);
+/* USAGE: it has no genesis hash, no peer or too many signers, or an address is not valid. */
 int ticket_format(const struct ticket *t, char out[TICKET_TEXT_CAP], struct dsdn_error *error);
 /* White space and case do not matter.  USAGE, with what is wrong. */
 int ticket_parse(const char *text, struct ticket *t, struct dsdn_error *error);

@@ -163,6 +163,7 @@ int committee_add_peers(struct coordinator *c, struct dsdn_error *error)
     struct peering *peering = &c->host.peering;
     char key[65], peer[sizeof key + ROSTER_ADDRESS];
     if (!m || !peering->joined || strcmp(port_of(peering->listen), port_of(m->address)) != 0) return DSDN_OK;
+    peering->seat = m->address;
     for (uint32_t i = 0; i < m->roster.members.cnt; i++) {
         if (dsdn_equal32(m->roster.members.list[i].key, m->key.public_key)) continue;
         dsdn_hex_encode(m->roster.members.list[i].key, 32, key);

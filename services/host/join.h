@@ -12,6 +12,7 @@
 
 struct join_job;
 struct p2p;
+struct ticket_signers;
 
 /* Where an empty log of a joined process begins.  Zeroed: at the newest declared checkpoint, or else at the genesis. */
 struct join_start {
@@ -19,6 +20,7 @@ struct join_start {
     const uint8_t (*validators)[32]; /* whose declarations count, in place of those in the genesis; must outlive the follower */
     uint32_t validator_cnt;
     bool whole_history; /* at the genesis, unless nobody has its heights any more */
+    const struct ticket_signers *signers; /* whose roots a light follower accepts at first; may be NULL */
 };
 
 /* Zeroed, with the first six set. */

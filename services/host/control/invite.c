@@ -4,10 +4,12 @@
 #include "adapters/p2p/discovery.h"
 #include "adapters/p2p/heights.h"
 #include "services/host/p2p/pipes.h"
+#include "sinks/rows/votes.h"
 
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 enum family { FAMILY_V4 = 1, FAMILY_V6 = 2, FAMILY_ANY = FAMILY_V4 | FAMILY_V6 };
 
@@ -147,6 +149,71 @@ static void add_other_family(const struct host *h, struct ticket *ticket)
     }
 }
 
+/* ---- DNS names ---- */
+
+/* NULL: a bootstrap node. */
+static const struct dsdn_state *state_of(const struct host *h)
+{
+    return h->follower.light ? host_state(h) : p2p_state(h->p2p);
+}
+
+/* Replaces the peer's IP address if `text` names the same port.  A name without a dot means nothing elsewhere. */
+static bool take_name(struct ticket_peer *peer, const char *text)
+{
+    struct peer_name name;
+    struct ip_port at;
+    if (!text || !ticket_address_valid(text) || peer_name_parse(text, &name, NULL) || !strchr(name.host, '.')) return false;
+    if (!ip_parse(peer->address, P2P_PORT, &at) || ip_scope(&at) == IP_LOOPBACK || at.port != name.address.port) return false;
+    (void)snprintf(peer->address, sizeof peer->address, "%s", text);
+    return true;
+}
+
+/* A name outlasts an address.  It comes from the settings, the committee's file or the log. */
+static void prefer_name(const struct host *h, struct ticket_peer *peer)
+{
+    const struct config_list *dialed = &h->peering.dialed.static_peers;
+    const struct dsdn_state *s = state_of(h);
+    char logged[TICKET_ADDRESS_CAP] = "";
+    struct peer_name name;
+    if (dsdn_equal32(peer->key, h->p2p->options.key->public_key) && (h->p2p->options.address || take_name(peer, h->peering.seat))) return;
+    const uint32_t row = s && rows_offered(s) ? dsdn_node_find(s, peer->key) : DSDN_NO_ROW;
+    if (row != DSDN_NO_ROW) memcpy(logged, dsdn_node_at(s, row)->address, dsdn_node_at(s, row)->address_len);
+    if (take_name(peer, logged)) return;
+    for (uint32_t i = 0; i < dialed->cnt; i++) {
+        const char *at = strchr(dialed->items[i], '@');
+        if (at && !peer_name_parse(dialed->items[i], &name, NULL) && dsdn_equal32(name.key, peer->key) && take_name(peer, at + 1)) return;
+    }
+}
+
+/* ---- validators ---- */
+
+static int by_weight(const void *a, const void *b)
+{
+    const struct dsdn_weighted_key *x = a, *y = b;
+    return x->weight == y->weight ? memcmp(x->key, y->key, 32) : x->weight < y->weight ? 1 : -1;
+}
+
+/* If only the largest fit, they must have half of the stake, so that a false root still needs over a third of it. */
+static void add_signers(const struct dsdn_state *s, struct ticket *ticket)
+{
+    struct dsdn_signers all;
+    uint64_t named = 0, others = 0;
+    if (!s || !rows_offered(s) || !dsdn_head(s)->sequence || dsdn_signers_of(s, &all, NULL)) return;
+    qsort(all.validators, all.cnt, sizeof *all.validators, by_weight);
+    const uint64_t unit = all.validators->weight / UINT16_MAX + 1;
+    const uint32_t most = ticket_signers_max(ticket);
+    struct ticket_signers chosen = {.batches = dsdn_head(s)->sequence, .time_ms = dsdn_head(s)->time_ms};
+    for (const struct dsdn_weighted_key *v = all.validators; v < all.validators + all.cnt; v++) {
+        const bool fits = chosen.cnt < most && v->weight >= unit;
+        *(fits ? &named : &others) += v->weight;
+        if (!fits) continue;
+        memcpy(chosen.list[chosen.cnt].key, v->key, 32);
+        chosen.list[chosen.cnt++].weight = (uint16_t)(v->weight / unit);
+    }
+    if (named >= others) ticket->signers = chosen;
+    dsdn_signers_free(&all);
+}
+
 /* ---- the ticket ---- */
 
 /* A header that descends from an expired one is only the word of peers, and a ticket would pass it off as trusted. */
@@ -178,8 +245,10 @@ int peers_write_invitation(const struct host *h, struct dsdn_text *t, struct dsd
     add_other_peers(h->p2p, &ticket);
     if (!ticket.peer_cnt)
         return dsdn_fail(error, DSDN_E_USAGE, "this %s knows no address to put into a ticket: restart it with --address HOST", h->service->name);
+    for (uint32_t i = 0; i < ticket.peer_cnt; i++) prefer_name(h, &ticket.peers[i]);
     add_other_family(h, &ticket);
     add_trust(h, &ticket);
+    if (ticket.header.height || h->follower.light) add_signers(state_of(h), &ticket);
     int rc = ticket_format(&ticket, text, error);
     if (rc) return rc;
     dsdn_text_member_string(t, "ticket", text);

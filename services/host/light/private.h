@@ -60,7 +60,7 @@ struct light {
     bool is_lost; /* atomic: `io` is used by other threads */
 
     struct trust trust;
-    bool remembered;           /* the trust is from an earlier run */
+    bool remembered;           /* the trust is from an earlier run, or from a ticket */
     struct rows_signed root;   /* of the view, if it has facts */
     struct position fetching;  /* the root of its facts */
     struct dsdn_error refusal; /* of the last root that was offered */

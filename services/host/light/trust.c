@@ -4,6 +4,7 @@
  * signers, and the SHA-256 of all that. */
 #include "services/host/light/private.h"
 
+#include "adapters/p2p/ticket.h"
 #include "log/hash.h"
 #include "services/host/join_fetch.h"
 
@@ -96,11 +97,30 @@ bool light_suits(const struct follower_options *o, const char *dir)
            (light_is_remembered(dir) || access(path_of(o->dir, "log", path), F_OK) != 0);
 }
 
+static int trust_ticket(struct light *l, const struct ticket_signers *named, struct dsdn_error *error)
+{
+    struct dsdn_weighted_key *all = calloc(named->cnt, sizeof *all);
+    if (!all) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u validators", named->cnt);
+    for (uint32_t i = 0; i < named->cnt; i++) {
+        memcpy(all[i].key, named->list[i].key, 32);
+        all[i].weight = named->list[i].weight;
+    }
+    qsort(all, named->cnt, sizeof *all, rows_by_id);
+    dsdn_signers_free(&l->trust.signers);
+    l->trust.signers = (struct dsdn_signers){.validators = all, .cnt = named->cnt};
+    memcpy(l->trust.signers.genesis, l->follower->genesis.hash, 32);
+    l->trust.at = (struct position){named->time_ms, named->batches};
+    l->remembered = true;
+    return DSDN_OK;
+}
+
 int trust_open(struct light *l, struct dsdn_error *error)
 {
     const struct join_start *start = &l->follower->options.start;
     struct join_need need = {.log_end = 0};
     l->remembered = load(l->options.dir, l->follower->genesis.hash, &l->trust);
+    if (start->signers && (!l->remembered || l->trust.at.time_ms < start->signers->time_ms))
+        return trust_ticket(l, start->signers, error);
     if (l->remembered) return DSDN_OK;
     int rc = dsdn_signers_of(dsdn_engine_state(l->genesis), &need.signers, error);
     if (!rc && start->validator_cnt)

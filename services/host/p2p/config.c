@@ -16,7 +16,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-enum kind { TEXT, WORD, NUMBER, LIST, WORDS, KEYS, DAYS, RATE, HASH, HEADER, TIME, CHECKPOINT };
+enum kind { TEXT, WORD, NUMBER, LIST, WORDS, KEYS, DAYS, RATE, HASH, HEADER, TIME, CHECKPOINT, SIGNERS };
 
 enum { SETTINGS = CONFIG_SETTINGS, SHARED = CONFIG_SETTINGS | CONFIG_NETWORK, ALL = SHARED | CONFIG_ADDED };
 
@@ -48,6 +48,9 @@ static const struct key {
     {"network", "trusted_header_time_ms", SHARED, TIME, AT(header.time_ms), 0, "a Unix time in milliseconds", NULL},
     {"network", "checkpoint", SHARED, CHECKPOINT, AT(checkpoint), 0, "\"SEQUENCE:ROOT\"", NULL},
     {"network", "validators", SHARED, KEYS, AT(validators), 0, "an array of public keys, each a string of 64 hex digits", NULL},
+    {"network", "signers", SHARED, SIGNERS, AT(signers), 0, "an array of at most 24 strings \"WEIGHT:KEY\", with weights from 1 to 65535", NULL},
+    {"network", "signers_batches", SHARED, TIME, AT(signers.batches), 0, "a number of batches", NULL},
+    {"network", "signers_time_ms", SHARED, TIME, AT(signers.time_ms), 0, "a Unix time in milliseconds", NULL},
     {"peers", "host", SETTINGS, TEXT, AT(host), 255, NULL, "\"*\""},
     {"peers", "address", SETTINGS, TEXT, AT(address), TICKET_ADDRESS_CAP - 1, NULL, NULL},
     {"peers", "transports", SETTINGS, WORDS, AT(transports), 0, "an array of \"tcp\", \"quic\", \"websocket\" or \"relay\"",
@@ -143,12 +146,20 @@ static bool read_hash(const char *text, uint8_t hash[32])
     return strlen(text) == 64 && dsdn_hex_decode(text, 32, hash) && !dsdn_zero32(hash);
 }
 
-static bool read_checkpoint(const char *text, struct ticket_checkpoint *checkpoint)
+static bool read_numbered_hash(const char *text, uint64_t *number, uint8_t hash[32])
 {
     char digits[24] = "";
     size_t len = strcspn(text, ":");
     if (!text[len] || len >= sizeof digits) return false;
-    return text_number(memcpy(digits, text, len), &checkpoint->sequence) && read_hash(text + len + 1, checkpoint->root);
+    return text_number(memcpy(digits, text, len), number) && read_hash(text + len + 1, hash);
+}
+
+static bool read_signer(const char *text, struct ticket_signers *s)
+{
+    uint64_t weight = 0;
+    if (s->cnt == TICKET_SIGNERS || !read_numbered_hash(text, &weight, s->list[s->cnt].key)) return false;
+    s->list[s->cnt++].weight = (uint16_t)weight;
+    return weight && weight <= UINT16_MAX;
 }
 
 static bool is_text(const char *text, size_t most)
@@ -169,6 +180,7 @@ static bool read_value(const struct key *k, const struct toml_item *item, void *
 {
     uint8_t key[32];
     struct ticket_header *header = field;
+    struct ticket_checkpoint *checkpoint = field;
     bool string = item->type == TOML_IS_STRING, positive = item->type == TOML_IS_INTEGER && item->integer > 0;
     if (k->kind == DAYS && string && strcmp(item->string, "all") == 0) return *(uint32_t *)field = P2P_HISTORY_ALL, true;
     if (k->kind == RATE && string && strcmp(item->string, "off") == 0) return *(uint32_t *)field = CONFIG_RATE_OFF, true;
@@ -180,7 +192,8 @@ static bool read_value(const struct key *k, const struct toml_item *item, void *
     case KEYS: return item->is_element ? string && read_hash(item->string, key) : item->type == TOML_IS_ARRAY;
     case HASH: return string && read_hash(item->string, field);
     case HEADER: return string && dsdn_primary_read_pin(item->string, &header->height, header->hash) && header->height;
-    case CHECKPOINT: return string && read_checkpoint(item->string, field);
+    case CHECKPOINT: return string && read_numbered_hash(item->string, &checkpoint->sequence, checkpoint->root);
+    case SIGNERS: return item->is_element ? string && read_signer(item->string, field) : item->type == TOML_IS_ARRAY;
     case TIME: *(uint64_t *)field = (uint64_t)item->integer; return positive;
     default: *(uint32_t *)field = (uint32_t)item->integer; return positive && item->integer <= k->most;
     }
@@ -195,7 +208,7 @@ static bool read_key(struct reading *r, const struct key *k, const struct toml_i
         return refuse(r, item->place, "%s must be a string of 1 to %u bytes without control characters", k->name, k->most);
     }
     if ((k->kind == TEXT || k->kind == WORD) && !config_set(field, item->string)) return no_memory(r);
-    return !item->is_element || config_list_add(field, item->string) || no_memory(r);
+    return !item->is_element || k->kind == SIGNERS || config_list_add(field, item->string) || no_memory(r);
 }
 
 static bool refuse_unknown(struct reading *r, const struct toml_item *item)
@@ -274,6 +287,17 @@ static void write_hash(FILE *out, const uint64_t *number, const uint8_t hash[32]
     (void)(number ? fprintf(out, "\"%llu:%s\"", (unsigned long long)*number, hex) : fprintf(out, "\"%s\"", hex));
 }
 
+static void write_signers(FILE *out, const struct ticket_signers *s)
+{
+    (void)fputs("[\n", out);
+    for (uint32_t i = 0; i < s->cnt; i++) {
+        (void)fputs("  ", out);
+        write_hash(out, &(uint64_t){s->list[i].weight}, s->list[i].key);
+        (void)fputs(",\n", out);
+    }
+    (void)fputc(']', out);
+}
+
 static bool is_set(const struct key *k, const struct config *c)
 {
     const void *field = (const char *)c + k->offset;
@@ -285,7 +309,8 @@ static bool is_set(const struct key *k, const struct config *c)
     case KEYS: return ((const struct config_list *)field)->cnt;
     case HASH: return !dsdn_zero32(field);
     case HEADER: return c->header.height;
-    case TIME: return c->header.time_ms;
+    case TIME: return *(const uint64_t *)field;
+    case SIGNERS: return c->signers.cnt;
     case CHECKPOINT: return !dsdn_zero32(c->checkpoint.root);
     default: return *(const uint32_t *)field;
     }
@@ -303,7 +328,8 @@ static void write_value(FILE *out, const struct key *k, const struct config *c)
     case HASH: write_hash(out, NULL, field); break;
     case HEADER: write_hash(out, &c->header.height, c->header.hash); break;
     case CHECKPOINT: write_hash(out, &c->checkpoint.sequence, c->checkpoint.root); break;
-    case TIME: (void)fprintf(out, "%llu", (unsigned long long)c->header.time_ms); break;
+    case TIME: (void)fprintf(out, "%llu", (unsigned long long)*(const uint64_t *)field); break;
+    case SIGNERS: write_signers(out, field); break;
     default:
         if (k->kind == RATE && *(const uint32_t *)field == CONFIG_RATE_OFF)
             write_string(out, "off");

@@ -30,6 +30,7 @@ struct config {
     struct ticket_header header;
     struct ticket_checkpoint checkpoint;
     struct config_list validators; /* keys in hex */
+    struct ticket_signers signers;
     /* [peers] */
     char *host, *address;
     char *mdns, *port_mapping;

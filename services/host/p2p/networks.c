@@ -78,11 +78,15 @@ static int read_ticket(const char *text, struct config *network, struct dsdn_err
     memcpy(network->genesis, t.genesis, 32);
     network->header = t.header;
     network->checkpoint = t.checkpoint;
+    network->signers = t.signers;
     for (uint32_t i = 0; i < t.peer_cnt; i++) {
         char key[65], entry[sizeof key + TICKET_ADDRESS_CAP];
         dsdn_hex_encode(t.peers[i].key, 32, key);
         (void)snprintf(entry, sizeof entry, "%s@%s", key, t.peers[i].address);
-        if (!config_list_add(&network->static_peers, entry)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+        struct peer_name name; /* it may move to a host with another key, so it is a seed too */
+        const bool is_named = !peer_name_parse(entry, &name, NULL) && !name.numeric;
+        if (!config_list_add(&network->static_peers, entry) || (is_named && !config_list_add(&network->dns_seeds, t.peers[i].address)))
+            return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     }
     return DSDN_OK;
 }

@@ -72,7 +72,7 @@ static int refuse_network(const struct peering *g, const char *source, const uin
                      source, other, g->dir, ours, strcmp(source, g->own_genesis) == 0 ? ", or remove the file if it is damaged" : "");
 }
 
-/* Of two trusted headers or checkpoints, the newer one is used. */
+/* Of two trusted headers, checkpoints or sets of signers, the newer one is used. */
 static int add_network(struct peering *g, const char *source, struct config *network, struct dsdn_error *error)
 {
     struct config *c = &g->config;
@@ -82,6 +82,8 @@ static int add_network(struct peering *g, const char *source, struct config *net
     }
     if (network->header.height >= c->header.height) c->header = network->header;
     if (!dsdn_zero32(network->checkpoint.root) && network->checkpoint.sequence >= c->checkpoint.sequence) c->checkpoint = network->checkpoint;
+    if (network->signers.cnt ? network->signers.time_ms >= c->signers.time_ms : network->validators.cnt && network->header.time_ms > c->signers.time_ms)
+        c->signers = network->signers;
     if (network->validators.cnt) {
         struct config_list former = c->validators;
         c->validators = network->validators;
@@ -381,6 +383,7 @@ void peering_trust(const struct peering *g, struct follower_options *follower)
     follower->start = (struct join_start){.pinned.sequence = c->checkpoint.sequence,
                                           .validators = (const uint8_t(*)[32])g->validators,
                                           .validator_cnt = c->validators.cnt,
+                                          .signers = c->signers.cnt ? &c->signers : NULL,
                                           .whole_history = peering_p2p_options(g, NULL).history_days == P2P_HISTORY_ALL};
     memcpy(follower->start.pinned.root, c->checkpoint.root, 32);
     if (follower->pin_height || (follower->url && c->header.time_ms + HEADER_FRESH_MS < clock_time())) return;

@@ -26,6 +26,7 @@ struct peering {
     struct config config; /* dsdn.toml with the options applied, which peering_save writes */
     struct config dialed; /* its peers and seeds, and those of peers.toml */
     char listen[TICKET_ADDRESS_CAP + 8];
+    const char *seat; /* HOST:PORT at which its committee reaches the peer port; may be NULL */
 
     const char *genesis_file;          /* NULL: a bootstrap node that has none */
     char own_genesis[CONFIG_PATH_CAP]; /* DATA/genesis.json */

@@ -152,6 +152,35 @@ static void refuses_malformed_content_with_a_valid_checksum(void **state)
     expect_refusal(text, "malformed");
 }
 
+static void names_as_many_validators_as_fit_behind_the_older_fields(void **state)
+{
+    struct ticket t = example();
+    char text[TICKET_TEXT_CAP];
+    uint8_t plain[WORD_CONTENT_MAX], content[WORD_CONTENT_MAX];
+    size_t plain_len = 0, len = 0;
+    (void)state;
+    assert_false(ticket_format(&t, text, NULL) || word_parse(&kind, text, plain, &plain_len, NULL));
+    t.signers.batches = 5;
+    t.signers.time_ms = 6;
+    for (uint8_t i = 1; i <= TICKET_SIGNERS; i++) {
+        t.signers.list[t.signers.cnt++] = (struct ticket_signer){{i}, i};
+        expect_round_trip(&t);
+    }
+    assert_false(ticket_format(&t, text, NULL) || word_parse(&kind, text, content, &len, NULL));
+    plain[40] |= 4;
+    assert_memory_equal(content, plain, plain_len);
+    word_format(&kind, (struct dsdn_view){content, len - 1}, text);
+    expect_refusal(text, "malformed");
+    content[len - 2] = 0;
+    word_format(&kind, (struct dsdn_view){content, len}, text);
+    expect_refusal(text, "malformed");
+    for (; t.peer_cnt < TICKET_PEERS; t.peer_cnt++) memset(t.peers[t.peer_cnt].address, 'h', 200);
+    t.signers.cnt = ticket_signers_max(&t);
+    assert_int_equal(ticket_format(&t, text, NULL), 0);
+    t.signers.cnt++;
+    assert_int_equal(ticket_format(&t, text, NULL), DSDN_E_USAGE);
+}
+
 static void writes_only_what_can_be_read(void **state)
 {
     (void)state;
@@ -202,6 +231,7 @@ int main(void)
         cmocka_unit_test(survives_line_wraps_and_capitals),
         cmocka_unit_test(tells_addresses_from_the_rest),
         cmocka_unit_test(refuses_malformed_content_with_a_valid_checksum),
+        cmocka_unit_test(names_as_many_validators_as_fit_behind_the_older_fields),
         cmocka_unit_test(writes_only_what_can_be_read),
         cmocka_unit_test(a_word_has_1_to_1344_bytes_and_texts_without_control_characters)};
     return cmocka_run_group_tests(tests, NULL, NULL);

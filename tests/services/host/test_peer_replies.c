@@ -412,6 +412,13 @@ static void a_ticket_names_dialled_peers_that_are_no_more_local(void **unused)
     mock.relayed = &mock.peers[3];
     assert_has(ask("invite"), "['10.0.0.9:9','10.0.0.3:9','10.0.0.5:9','10.0.0.6:9']");
     mock.relayed = NULL;
+    char named[3][100], *dialed[] = {named[0], named[1], named[2]};
+    (void)snprintf(named[0], sizeof *named, "%s@four.invalid:9", KEY(4));
+    (void)snprintf(named[1], sizeof *named, "%s@other-port.invalid:8", KEY(3));
+    (void)snprintf(named[2], sizeof *named, "%s@local:9", KEY(5));
+    host.peering = (struct peering){.seat = "own.invalid:9", .dialed.static_peers = {dialed, 3}};
+    assert_has(ask("invite"), "['own.invalid:9','four.invalid:9','10.0.0.3:9','10.0.0.5:9']");
+    host.peering = (struct peering){.seat = NULL};
     host.p2p->options.address = "10.0.0.8";
     assert_has(ask("invite"), "['10.0.0.8:%u',", host_peer_port(&host));
     host.p2p->options.address = "node.invalid";
