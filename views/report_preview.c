@@ -159,6 +159,19 @@ static void note_node(const struct report *r, const struct preview *p)
     report_note(r, "unbonding_period", TR(r, "Getting the tokens back takes %s."), DURATION(r, SETTING(r, unbonding_ms)));
 }
 
+/* False: with this own stake the key gets a place among the active validators. */
+static bool note_no_place(const struct report *r, const struct account_validator *v, uint64_t own)
+{
+    const struct dsdn_sys_row_validator *active[DSDN_ACTIVE_MAX];
+    uint32_t cnt = dsdn_chain_validators(r->state, active, DSDN_ACTIVE_MAX);
+    uint64_t places = SETTING(r, max_validators);
+    if (v->status == VALIDATOR_ACTIVE || !places || cnt < places || own + v->pool->bonded + v->pool->pending > active[places - 1]->stake) return false;
+    report_note(r, "no_place",
+                TR(r, "All places for validators are taken.  To be active and earn, this key needs over %s with delegations (dsdn delegate), or a higher max_validators."),
+                AMOUNT(r, active[places - 1]->stake));
+    return true;
+}
+
 static void note_own_stake(const struct report *r, const struct preview *p)
 {
     const struct account_validator v = account_validator(r->state, r->user);
@@ -166,7 +179,7 @@ static void note_own_stake(const struct report *r, const struct preview *p)
     if (after < least)
         report_note(r, "below_minimum", TR(r, "Below an own stake of %s this key is no validator, and its delegators earn nothing."), AMOUNT(r, least));
     if (p->kind != PREVIEW_STAKE) return;
-    if (after >= least && v.status == VALIDATOR_NONE)
+    if (after >= least && !note_no_place(r, &v, after) && v.status == VALIDATOR_NONE)
         report_note(r, "candidate", "%s", TR(r, "This key becomes a candidate, and can be active from the next epoch.  Run dsdn-validator with it by then."));
     if (dsdn_state_v4(r->state) && SETTING(r, duty_ms) && SETTING(r, uptime_min_bps))
         report_note(r, "jail_risk", TR(r, "Missing too many reports means jail, and costs %s, %s and %s of the stake.  The third time closes the key for good."),
@@ -182,7 +195,7 @@ static void note_unjail(const struct report *r, const struct preview *p)
     if (v.own < SETTING(r, stake_min_validator))
         report_note(r, "below_minimum", TR(r, "Below an own stake of %s this key is no validator, and its delegators earn nothing."),
                     AMOUNT(r, SETTING(r, stake_min_validator)));
-    else
+    else if (!note_no_place(r, &v, v.own))
         report_note(r, "candidate", "%s", TR(r, "This key becomes a candidate, and can be active from the next epoch.  Run dsdn-validator with it by then."));
 }
 

@@ -216,6 +216,8 @@ static int plan_stake(const struct job *j)
     if (role == DSDN_NODE_ROLE_COORDINATOR)
         return REFUSE(
             j, "that node is a coordinator and takes no stake; it is drawn by the stake of its validator");
+    if (role == DSDN_NODE_ROLE_VALIDATOR && SETTING(j, stake_min_validator) == INT64_MAX)
+        return REFUSE(j, "this network admits no validators yet; its founders open it with `dsdn-validator decide parameter stake_min_validator 5000000000000`");
     int rc = take_amount(j, 0);
     if (rc) return rc;
     if (stake && (stake->amount | stake->unbonding) && stake->role != role) return wallet_refuse(DSDN_UNMET(STAKE_ROLE), j->error);

@@ -9,11 +9,13 @@
 enum { BALANCE_LEN = 66, VALIDATOR_LEN = 42 };
 
 #define MEMBER_BALANCE UINT64_C(10000000000) /* 100 tokens */
+#define LARGE_STAKE    UINT64_C(1000000000000000) /* 10 million tokens */
 
 struct allocation {
     struct accounts all; /* those of the base, then the added ones */
     const struct profile *profile;
     const struct dsdn_ev_genesis_declared *base;
+    uint32_t usual_cnt; /* validators that named no stake */
     struct dsdn_error *error;
 };
 
@@ -73,6 +75,7 @@ static int add_validator(struct allocation *a, struct genesis_validator v)
 {
     uint64_t least = parameter(a, DSDN_PARAMETER_stake_min_validator);
     struct genesis_validator *same = NULL;
+    a->usual_cnt += !v.units;
     if (!v.units) v.units = profile_stake(a->profile, a->base);
     if (v.units < least)
         return REFUSE(a, "%.120s: a stake of %s tokens is below the minimum of %s (stake_min_validator)", v.source, tokens(v.units).text,
@@ -172,6 +175,7 @@ static int equip_members(struct allocation *a)
     for (uint32_t i = 0; !rc && i < a->all.validator_cnt; i++) {
         struct genesis_validator *v = &a->all.validators[i];
         if (!memmem(seats->items, seats->len, v->key, sizeof v->key)) continue;
+        a->usual_cnt += !v->units;
         if (!v->units) v->units = profile_stake(a->profile, a->base);
         rc = fund_member(a, v->key);
     }
@@ -179,6 +183,19 @@ static int equip_members(struct allocation *a)
 }
 
 /* ---- pools ---- */
+
+/* Above five validators, power_max_bps refuses the large delegations that would make their places costly.  So unless a stake
+ * was named, they get large stakes, out of at most half of the rest. */
+static void enlarge_stakes(struct allocation *a, struct genesis_account *rest)
+{
+    uint32_t cnt = a->all.validator_cnt;
+    uint64_t usual = profile_stake(a->profile, a->base);
+    if (!profile_is_public(a->profile) || dsdn_genesis_version(a->base) < PROFILE_PROTOCOL_GUARDED) return;
+    if (cnt <= 5 || a->usual_cnt != cnt || usual >= LARGE_STAKE) return;
+    uint64_t most = rest->units / 2 / cnt, more = LARGE_STAKE - usual < most ? LARGE_STAKE - usual : most;
+    for (uint32_t i = 0; i < cnt; i++) a->all.validators[i].units += more;
+    rest->units -= more * cnt;
+}
 
 static int settle_pool(struct allocation *a, uint32_t index, bool complete)
 {
@@ -204,6 +221,7 @@ static int settle_pool(struct allocation *a, uint32_t index, bool complete)
                       rest->source);
     if (rest && used == pool->units) return REFUSE(a, "%.120s: nothing is left of the pool %s", rest->source, pool->name);
     if (rest) rest->units = pool->units - used;
+    if (rest && index == 0) enlarge_stakes(a, rest);
     if (rest || !complete || used == pool->units) return DSDN_OK;
     return REFUSE(a, "the allocations do not add up: %s of the %s tokens of the pool %s are left; give one account the balance rest,pool=%s",
                   tokens(pool->units - used).text, tokens(pool->units).text, pool->name, pool->name);

@@ -175,7 +175,8 @@ static int assemble(struct assembly *a, bool no_recovery, struct dsdn_error *err
     if (rc) return rc;
     dsdn_genesis_free(&a->genesis);
     a->genesis = made;
-    return resilience_complete(&a->genesis, no_recovery, error);
+    rc = resilience_complete(&a->genesis, no_recovery, error);
+    return rc ? rc : resilience_guard(&a->genesis, a->draft.profile, false, error);
 }
 
 static void report(const struct assembly *a, uint32_t entry_cnt, const struct genesis_options *o, struct dsdn_text *out)

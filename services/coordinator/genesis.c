@@ -345,6 +345,7 @@ int genesis_create(const struct genesis_options *o, struct genesis_created *crea
     free(d);
     if (rc) return rc;
     if (recovers) rc = resilience_complete(&genesis, on_chain.no_recovery, error);
+    if (!rc && recovers) rc = resilience_guard(&genesis, profile, o->parameters.chosen[DSDN_PARAMETER_stake_min_validator], error);
     if (!rc && recovers && !o->no_recovery) rc = resilience_check(&genesis.event, profile, error);
     if (!rc) rc = genesis_save(o->output, &genesis, o->draft ? profile : NULL, error);
     if (!rc && recovers) resilience_warn(&genesis.event, o);

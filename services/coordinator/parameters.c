@@ -82,11 +82,22 @@ static void follow_tariff(const struct parameters *p, int64_t values[DSDN_PARAME
     for (size_t i = 0; i < DSDN_TARIFF_PRICES; i++) values[targets[i].fixed] = (int64_t)targets[i].price;
 }
 
+/* These bound what a batch adds to the state and to the time of every later audit. */
+static void limit_costs(const struct profile *profile, int64_t values[DSDN_PARAMETER_CNT])
+{
+    enum { BATCH_GAS = 50000000 };
+    values[DSDN_PARAMETER_row_fee] = values[DSDN_PARAMETER_row_deposit] = ROW_PRICE;
+    if (!profile) return;
+    values[DSDN_PARAMETER_batch_gas] = BATCH_GAS;
+    values[DSDN_PARAMETER_bench_every_ms] = 28 * DAY_MS;
+}
+
 static void resolve(const struct parameters *p, const struct profile *profile, uint64_t protocol, bool devnet,
                     int64_t values[DSDN_PARAMETER_CNT])
 {
     for (uint32_t i = 0; i < DSDN_PARAMETER_CNT; i++)
         if (!profile_setting(profile, i, &values[i])) values[i] = recommended(&dsdn_parameters[i], protocol, devnet);
+    if (!devnet && protocol >= PROFILE_PROTOCOL_GUARDED) limit_costs(profile, values);
     if (parameters_follow_tariff(profile, protocol)) follow_tariff(p, values);
     override(p, values);
 }
@@ -109,7 +120,8 @@ struct dsdn_list parameters_list(struct parameters *p, const struct profile *pro
     for (uint32_t i = 0; i < DSDN_PARAMETER_CNT; i++) {
         const struct dsdn_parameter_desc *rule = &dsdn_parameters[i];
         int64_t value = values[i];
-        if (value == rule->value || (rule->since > protocol && !p->chosen[i])) continue;
+        bool is_pinned = i == DSDN_PARAMETER_max_validators && p->chosen[i] && protocol >= PROFILE_PROTOCOL_GUARDED;
+        if ((value == rule->value && !is_pinned) || (rule->since > protocol && !p->chosen[i])) continue;
         size_t len = strlen(rule->name);
         *at++ = (uint8_t)len;
         memcpy(at, rule->name, len);

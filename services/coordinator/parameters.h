@@ -22,7 +22,8 @@ bool parameters_follow_tariff(const struct profile *profile, uint64_t protocol);
 /* parameters_initial is the value of a parameter that the command line does not set; profile may be NULL. */
 int64_t parameters_initial(uint32_t index, const struct profile *profile, uint64_t protocol, bool devnet);
 
-/* parameters_list is the field `params` of a genesis with this protocol version; it points into *p. */
+/* parameters_list is the field `params` of a genesis with this protocol version; it points into *p.  It leaves out default values, except a
+ * chosen max_validators: a draft must show that resilience_guard is not to set it. */
 struct dsdn_list parameters_list(struct parameters *p, const struct profile *profile, uint64_t protocol, bool devnet);
 
 #endif

@@ -1,5 +1,6 @@
 #include "services/coordinator/resilience.h"
 
+#include "roles/governance/queries.h"
 #include "statemachine/catalogue.h"
 
 #include <stdlib.h>
@@ -16,7 +17,8 @@ enum {
 struct ranking {
     struct dsdn_rec_validator_entry best[GENESIS_KEYS_MAX + 1]; /* the last place is scratch */
     uint32_t cnt;
-    uint64_t total; /* stake of all validators */
+    uint32_t staked; /* all validators with stake, */
+    uint64_t total;  /* and its sum */
 };
 
 static struct ranking rank_validators(const struct dsdn_list *validators)
@@ -30,6 +32,7 @@ static struct ranking rank_validators(const struct dsdn_list *validators)
         for (; place && r.best[place - 1].stake.units < v.stake.units; place--) r.best[place] = r.best[place - 1];
         r.best[place] = v;
         r.cnt += r.cnt < GENESIS_KEYS_MAX;
+        r.staked++;
         r.total += v.stake.units;
     }
     return r;
@@ -41,11 +44,20 @@ static struct dsdn_list best_keys(const struct ranking *r, uint32_t most, struct
     return genesis_keys_sorted(k);
 }
 
+static int replace(struct dsdn_genesis *genesis, const struct dsdn_ev_genesis_declared *g, struct dsdn_error *error)
+{
+    struct dsdn_genesis changed;
+    int rc = dsdn_genesis_encode(&changed, g, error);
+    if (rc) return rc;
+    dsdn_genesis_free(genesis);
+    *genesis = changed;
+    return DSDN_OK;
+}
+
 int resilience_complete(struct dsdn_genesis *genesis, bool no_recovery, struct dsdn_error *error)
 {
     struct dsdn_ev_genesis_declared g = genesis->event;
     struct genesis_keys quorum, founders;
-    struct dsdn_genesis completed;
     if (g.chain_profile == DSDN_PROFILE_DEVNET) return DSDN_OK;
     const struct ranking ranking = rank_validators(&g.validators);
     bool by_validators = !no_recovery && ranking.cnt >= RESILIENCE_MEMBERS_MIN;
@@ -57,11 +69,41 @@ int resilience_complete(struct dsdn_genesis *genesis, bool no_recovery, struct d
         g.founder_keys = by_validators ? best_keys(&ranking, DEFAULT_FOUNDERS_MAX, &founders) : (struct dsdn_list){g.coordinator, 1, 32};
         g.founder_m = (uint8_t)(g.founder_keys.count / 2 + 1);
     }
-    int rc = dsdn_genesis_encode(&completed, &g, error);
-    if (rc) return rc;
-    dsdn_genesis_free(genesis);
-    *genesis = completed;
-    return DSDN_OK;
+    return replace(genesis, &g, error);
+}
+
+static bool lists_limit(const struct dsdn_ev_genesis_declared *g)
+{
+    const uint8_t *at = g->params.items;
+    for (uint32_t i = 0; i < g->params.count; i++, at += 1 + *at + 8)
+        if (dsdn_parameter_find(at + 1, *at) == &dsdn_parameters[DSDN_PARAMETER_max_validators]) return true;
+    return false;
+}
+
+/* Only founders who decide alone can open it again. */
+static bool can_close_staking(const struct dsdn_ev_genesis_declared *g, const struct profile *profile)
+{
+    int64_t usual = parameters_initial(DSDN_PARAMETER_stake_min_validator, profile, dsdn_genesis_version(g), false);
+    return !g->validators.count && g->founder_m && dsdn_genesis_parameter(g, DSDN_PARAMETER_governance_start) == DSDN_MODE_BOOTSTRAP &&
+           dsdn_genesis_parameter(g, DSDN_PARAMETER_stake_min_validator) == usual;
+}
+
+int resilience_guard(struct dsdn_genesis *genesis, const struct profile *profile, bool keeps_minimum, struct dsdn_error *error)
+{
+    struct dsdn_ev_genesis_declared g = genesis->event;
+    struct parameters p = {.token_nano_usd = 0};
+    if (g.chain_profile == DSDN_PROFILE_DEVNET || !g.feature_level || dsdn_genesis_version(&g) < PROFILE_PROTOCOL_GUARDED) return DSDN_OK;
+    bool closes = !keeps_minimum && can_close_staking(&g, profile);
+    if (!closes && !profile) return DSDN_OK;
+    for (uint32_t i = 0; i < DSDN_PARAMETER_CNT; i++) {
+        p.chosen[i] = true;
+        p.value[i] = dsdn_genesis_parameter(&g, i);
+    }
+    uint32_t staked = rank_validators(&g.validators).staked;
+    if (!lists_limit(&g)) p.value[DSDN_PARAMETER_max_validators] = staked > RESILIENCE_MEMBERS_MIN ? staked : RESILIENCE_MEMBERS_MIN;
+    if (closes) p.value[DSDN_PARAMETER_stake_min_validator] = INT64_MAX;
+    g.params = parameters_list(&p, profile, dsdn_genesis_version(&g), false);
+    return replace(genesis, &g, error);
 }
 
 static bool quorum_needs_all(const struct dsdn_ev_genesis_declared *g)

@@ -10,6 +10,10 @@ enum { RESILIENCE_MEMBERS_MIN = 4 }; /* the smallest quorum set that can spare a
  * no_recovery, or too few of them, it gets no set, and the sequencer is the founder.  The caller frees *genesis in any case. */
 int resilience_complete(struct dsdn_genesis *genesis, bool no_recovery, struct dsdn_error *error);
 
+/* resilience_guard keeps small stakes out of a public network: it leaves no free place for a validator, or closes staking if there is none.
+ * Values that the genesis has chosen stay; keeps_minimum says so of a stake_min_validator that looks like a default.  The profile may be NULL. */
+int resilience_guard(struct dsdn_genesis *genesis, const struct profile *profile, bool keeps_minimum, struct dsdn_error *error);
+
 /* resilience_check fails with USAGE if one key decides in the quorum set or among the founders of a profile that needs recovery. */
 int resilience_check(const struct dsdn_ev_genesis_declared *g, const struct profile *profile, struct dsdn_error *error);
 

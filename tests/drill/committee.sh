@@ -16,7 +16,7 @@ set_up() {
     done
     wait "${ceremonies[@]}"
     must v1 "dsdn-coordinator init --network drill --profile mainnet --committee committee.json --account $wallet=rest \
-        --da '$da' --parameter ceremony_ms=40000 --parameter handoff_ms=20000 --parameter validator_epoch_ms=10000 --parameter complaint_ms=5000 ${short_waits[*]} -o /shared/genesis.json" DSDN_UNSAFE=1
+        --da '$da' --parameter max_validators=5 --parameter ceremony_ms=40000 --parameter handoff_ms=20000 --parameter validator_epoch_ms=10000 --parameter complaint_ms=5000 ${short_waits[*]} -o /shared/genesis.json" DSDN_UNSAFE=1
     for name in "${members[@]}"; do
         must "$name" 'cp /shared/{genesis.json,token.write} .'
         install_as a-validator-host "$name" QUORUM="quorum:${quorum#,}" CELESTIA="$url"

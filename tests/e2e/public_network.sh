@@ -17,7 +17,7 @@ patience=300
 hosts=(celestia coordinator v{1..5} node{1..3} laptop stranger)
 "$lab" host "${hosts[@]}" && mkdir bin "${hosts[@]}" || exit 1
 unset DA_AUTH_TOKEN
-export PATH=$work/bin:$1:$PATH LANG=C CELESTIA NS DA QUORUM KEY NEW HOST TICKET
+export PATH=$work/bin:$1:$PATH LANG=C CELESTIA NS DA QUORUM KEY NEW HOST TICKET POWER=10000000
 for n in 1 2 3 4; do "$lab" name "h$n.lab" "v$n" && export "H$n=h$n.lab"; done
 eval "$(grep '^QUORUM=' "$root/docs/how-to/open-a-public-network.md")"
 CELESTIA=http://$("$lab" address celestia):26658 NS=$(printf '%038d' 0)6473646e2d64656d6f31

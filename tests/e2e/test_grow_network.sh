@@ -25,6 +25,12 @@ head -c 100000 /dev/urandom >laptop/notes.txt
 follow open-a-network "Store a file"
 until_shows coordinator 45831/metrics '^dsdn_quorum_set_members 0$'
 
+POWER=100000
+admits_validators() { sleep 2 && on laptop dsdn validator stake 55000 --dry-run >preview 2>&1; }
+! admits_validators || fail "anybody can become the only validator"
+says 'admits no validators yet' preview
+follow open-a-public-network "Admit validators to a small network"
+await admits_validators || give_up "$(<preview)"
 for n in 1 2 3 4; do HOST=h$n.lab follow open-a-public-network "Add a validator" v$n; done
 until_shows v1 45861/metrics '^dsdn_validator_count 4$'
 follow open-a-public-network "Grow a small network"

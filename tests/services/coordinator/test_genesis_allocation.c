@@ -734,11 +734,61 @@ static void validators_become_the_quorum_set_and_the_founders(void **state)
     accepted(resilience_check(&named, NULL, &why));
 }
 
+/* Makes `genesis` as `init` does, with at most one --parameter, and returns its max_validators. */
+static int64_t guard(uint16_t major, const char *name, const char *words, const char *parameter)
+{
+    struct parameters chosen = {.token_nano_usd = 0};
+    struct dsdn_ev_genesis_declared base = base_of(profile(name));
+    assert_true(!parameter || parameters_add(&chosen, parameter));
+    base.version_major = major;
+    base.params = parameters_list(&chosen, profile(name), DSDN_PROTOCOL(major, 0, 0), false);
+    accepted(declare_on(&base, profile(name), true, words));
+    accepted(resilience_complete(&genesis, false, &why));
+    accepted(resilience_guard(&genesis, profile(name), chosen.chosen[DSDN_PARAMETER_stake_min_validator], &why));
+    return dsdn_genesis_parameter(&genesis.event, DSDN_PARAMETER_max_validators);
+}
+
+#define DECLARES(name, value) assert_int_equal(dsdn_genesis_parameter(&genesis.event, DSDN_PARAMETER_##name), value)
+
+static void a_public_genesis_keeps_small_stakes_out(void **state)
+{
+    const uint64_t token = 100000000;
+    (void)state;
+    assert_int_equal(guard(7, "mainnet", "1=rest +2 +3 +4 +5 +6", NULL), 5);
+    expect_validator(0, 0x22, 55000 * token, "");
+    DECLARES(stake_min_validator, 50000 * token);
+    DECLARES(batch_gas, 50000000);
+    DECLARES(bench_every_ms, 2419200000);
+    assert_int_equal(guard(7, "mainnet", "1=rest +2 +3 +4 +5", "max_validators=100"), 100);
+    assert_int_equal(guard(7, "testnet", "1=rest +2", NULL), 4);
+
+    assert_int_equal(guard(7, "mainnet", "1=rest +2 +3 +4 +5 +6 +7", NULL), 6);
+    expect_validator(5, 0x77, 10000000 * token, "");
+    expect_balance(0, 0x11, 340000000 * token, 1, 0, 0);
+    guard(7, "mainnet", "1=rest 8=399669988 +2 +3 +4 +5 +6 +7", NULL);
+    expect_validator(5, 0x77, 55001 * token, "");
+    guard(7, "mainnet", "1=rest +2=60000 +3 +4 +5 +6 +7", NULL);
+    expect_validator(5, 0x77, 55000 * token, "");
+    assert_int_equal(guard(6, "mainnet", "1=rest +2 +3 +4 +5 +6 +7", NULL), 100);
+    expect_validator(5, 0x77, 55000 * token, "");
+    DECLARES(batch_gas, 0);
+
+    assert_int_equal(guard(7, NULL, "1=1000000", NULL), 4);
+    DECLARES(stake_min_validator, INT64_MAX);
+    DECLARES(row_fee, token / 100);
+    DECLARES(row_deposit, token / 100);
+    guard(7, NULL, "1=1000000", "stake_min_validator=5000000000000");
+    DECLARES(stake_min_validator, 50000 * token);
+    guard(7, NULL, "1=1000000", "governance_start=3"); /* nobody could lower it */
+    DECLARES(stake_min_validator, 50000 * token);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
     const struct CMUnitTest tests[] = {TEST(a_balance_has_tokens_and_terms),
                                        TEST(a_name_is_short_and_printable),
+                                       TEST(a_public_genesis_keeps_small_stakes_out),
                                        TEST(validators_become_the_quorum_set_and_the_founders),
                                        TEST(options_begin_with_a_key),
                                        TEST(a_genesis_has_limited_room),

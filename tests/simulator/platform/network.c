@@ -318,7 +318,9 @@ static void add_committee(struct genesis_options *genesis)
 static void add_parameters(struct genesis_options *genesis)
 {
     char list[1024], *rest = list;
-    (void)snprintf(list, sizeof list, "%s", network.plan.parameters ? network.plan.parameters : "");
+    /* Scenarios without a profile compute with the protocol's default prices. */
+    const char *prices = !genesis->profile && genesis->protocol >= PROFILE_PROTOCOL_GUARDED ? "row_fee=10000 row_deposit=0" : "";
+    (void)snprintf(list, sizeof list, "%s %s", prices, network.plan.parameters ? network.plan.parameters : "");
     for (const char *word; (word = strsep(&rest, " "));)
         SIM_CHECK(!*word || parameters_add(&genesis->parameters, word), "\"%s\" is not a parameter with a valid value", word);
 }
