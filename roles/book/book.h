@@ -36,8 +36,8 @@ dsdn_outcome dsdn_seller_refusal(const struct dsdn_state *s, const uint8_t node[
 /* dsdn_renewal_accepts: the node can trade with the buyer, and meets its terms. */
 bool dsdn_renewal_accepts(const struct dsdn_state *s, const struct dsdn_row_renewal *r, const uint8_t node[32], uint64_t time_ms);
 
-/* dsdn_renewal_offer returns the best offer for a vacant renewal, or DSDN_NO_ROW.  It looks at no more than 256. */
-uint32_t dsdn_renewal_offer(const struct dsdn_state *s, const struct dsdn_row_renewal *r, uint64_t time_ms);
+/* dsdn_contract_renewalfer returns the best offer for a vacant renewal, or DSDN_NO_ROW.  It looks at no more than 256. */
+uint32_t dsdn_contract_renewalfer(const struct dsdn_state *s, const struct dsdn_row_renewal *r, uint64_t time_ms);
 
 /* ---- quote.c ---- */
 

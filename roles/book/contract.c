@@ -117,7 +117,7 @@ bool dsdn_contract_shorten(struct dsdn_context *c, uint32_t row)
     dsdn_deadline_clear(c, DSDN_CLOCK_OBJECTION, dsdn_contract_ends(k), DSDN_DEADLINE_contract_end, k->contract, 32);
     uint64_t refund = dsdn_book_least(price_of_hours(k, k->hours - hours), k->escrow);
     dsdn_units_free(s, &k->escrow, k->buyer, refund, DSDN_MOVE_refund);
-    uint32_t renewal = dsdn_renewal_of(s, k);
+    uint32_t renewal = dsdn_contract_renewal(s, k);
     if (renewal != DSDN_NO_ROW) {
         struct dsdn_row_renewal *r = dsdn_renewal_edit(s, renewal);
         r->spent = dsdn_capped_sub(r->spent, refund);
@@ -134,7 +134,7 @@ dsdn_outcome dsdn_reduce_contract_cancelled(struct dsdn_context *c, const struct
     const struct dsdn_row_contract *known = dsdn_contract_at(c->state, row);
     if (!dsdn_equal32(c->author, known->buyer)) return DSDN_RESULT(NOT_AUTHORISED);
     if (known->state != DSDN_CONTRACT_RUNNING) return DSDN_UNMET(CONTRACT_ENDED);
-    uint32_t renewal = dsdn_renewal_of(c->state, known);
+    uint32_t renewal = dsdn_contract_renewal(c->state, known);
     if (renewal != DSDN_NO_ROW) dsdn_renewal_end(c, renewal);
     return dsdn_contract_shorten(c, row) || renewal != DSDN_NO_ROW ? DSDN_RESULT(OK) : DSDN_RESULT(NO_EFFECT);
 }
@@ -147,7 +147,7 @@ void dsdn_contract_unserved(struct dsdn_context *c, const struct dsdn_row_worklo
     if (w->pricing != DSDN_PRICING_CONTRACT || !dsdn_contract_running(s, w->contract)) return;
     bool had_time = w->due_ms - w->assigned_ms >= dsdn_whole(DSDN_SETTING(s, answer_ms)) / 30;
     if (dsdn_programs_needed(w->kind) != DSDN_PROGRAMS_WASM || !had_time || dsdn_work_inputs_gone(s, w)) return;
-    uint32_t row = dsdn_contract_find(s, w->contract), renewal = dsdn_renewal_of(s, dsdn_contract_at(s, row));
+    uint32_t row = dsdn_contract_find(s, w->contract), renewal = dsdn_contract_renewal(s, dsdn_contract_at(s, row));
     dsdn_contract_shorten(c, row);
     if (renewal != DSDN_NO_ROW) dsdn_renewal_edit(c->state, renewal)->term = 0; /* this node gets no further contract */
 }

@@ -182,7 +182,7 @@ static uint32_t first_to_fill(struct heads *h, const struct dsdn_state *s, const
     return DSDN_NO_ROW;
 }
 
-uint32_t dsdn_renewal_offer(const struct dsdn_state *s, const struct dsdn_row_renewal *r, uint64_t time_ms)
+uint32_t dsdn_contract_renewalfer(const struct dsdn_state *s, const struct dsdn_row_renewal *r, uint64_t time_ms)
 {
     const struct dsdn_row_quote order = {.side = DSDN_QUOTE_ORDER, .programs = r->programs, .tier = r->tier, .hours = r->hours};
     struct vacancy v = {.renewal = r, .time_ms = time_ms};

@@ -109,8 +109,8 @@ bool dsdn_book_awaits_heartbeat(const struct dsdn_state *s, const uint8_t node[3
 /* dsdn_renewal_row returns the row `renewal` at a place of an order, or DSDN_NO_ROW.  Unlike its contract, it keeps its key. */
 uint32_t dsdn_renewal_row(const struct dsdn_state *s, const uint8_t order_key[32], uint8_t place);
 
-/* dsdn_renewal_of returns the row `renewal` whose current contract this is, or DSDN_NO_ROW. */
-uint32_t dsdn_renewal_of(const struct dsdn_state *s, const struct dsdn_row_contract *k);
+/* dsdn_contract_renewal returns the row `renewal` whose current contract this is, or DSDN_NO_ROW. */
+uint32_t dsdn_contract_renewal(const struct dsdn_state *s, const struct dsdn_row_contract *k);
 
 /* dsdn_renewal_budget: the base units that its limit and its buyer's account allow it to spend at a batch time. */
 uint64_t dsdn_renewal_budget(const struct dsdn_state *s, const struct dsdn_row_renewal *r, uint64_t time_ms);

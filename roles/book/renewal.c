@@ -25,7 +25,7 @@ uint32_t dsdn_renewal_row(const struct dsdn_state *s, const uint8_t order_key[32
     return dsdn_renewal_find(s, key);
 }
 
-uint32_t dsdn_renewal_of(const struct dsdn_state *s, const struct dsdn_row_contract *k)
+uint32_t dsdn_contract_renewal(const struct dsdn_state *s, const struct dsdn_row_contract *k)
 {
     for (uint8_t place = 0; place < DSDN_RENEWAL_PLACES; place++) {
         uint32_t row = dsdn_renewal_row(s, k->order_key, place);
@@ -171,7 +171,7 @@ static bool buy(struct dsdn_context *c, struct dsdn_row_renewal *r, const uint8_
 
 void dsdn_renewal_continue(struct dsdn_context *c, const struct dsdn_row_contract *k)
 {
-    uint32_t row = dsdn_renewal_of(c->state, k);
+    uint32_t row = dsdn_contract_renewal(c->state, k);
     if (row == DSDN_NO_ROW) return;
     struct dsdn_row_renewal *r = dsdn_renewal_edit(c->state, row);
     if (!stays(c, r, k, dsdn_contract_ends(k)))
@@ -187,7 +187,7 @@ void dsdn_renewal_continue(struct dsdn_context *c, const struct dsdn_row_contrac
 static bool take_offer(struct dsdn_context *c, struct dsdn_row_renewal *r)
 {
     struct dsdn_state *s = c->state;
-    uint32_t row = r->avoided_cnt < AVOIDED_MAX ? dsdn_renewal_offer(s, r, c->time_ms) : DSDN_NO_ROW;
+    uint32_t row = r->avoided_cnt < AVOIDED_MAX ? dsdn_contract_renewalfer(s, r, c->time_ms) : DSDN_NO_ROW;
     if (row == DSDN_NO_ROW) return false;
     const struct dsdn_row_quote *offer = dsdn_quote_at(s, row);
     if (!buy(c, r, offer->owner, offer->price, offer->hours)) return false;
@@ -248,7 +248,7 @@ static dsdn_outcome adoption_refusal(const struct dsdn_state *s, const uint8_t c
     const struct dsdn_row_contract *k = dsdn_contract_at(s, row);
     if (!dsdn_equal32(k->order_key, order_key)) return DSDN_RESULT(NOT_AUTHORISED);
     if (k->state != DSDN_CONTRACT_RUNNING) return DSDN_UNMET(CONTRACT_ENDED);
-    uint32_t other = dsdn_renewal_of(s, k);
+    uint32_t other = dsdn_contract_renewal(s, k);
     bool taken = other == DSDN_NO_ROW ? k->declined : other != renewal;
     return taken ? DSDN_RESULT(CONFLICT) : DSDN_RESULT(OK);
 }
@@ -314,7 +314,7 @@ dsdn_outcome dsdn_reduce_renewal_declined(struct dsdn_context *c, const struct d
     if (!dsdn_equal32(c->author, k->node)) return DSDN_RESULT(NOT_AUTHORISED);
     if (e->price.asset) return DSDN_UNMET(ASSET_UNKNOWN);
     if (k->state != DSDN_CONTRACT_RUNNING) return DSDN_UNMET(CONTRACT_ENDED);
-    uint32_t row = dsdn_renewal_of(s, k);
+    uint32_t row = dsdn_contract_renewal(s, k);
     if (k->declined && (row == DSDN_NO_ROW || e->price.units == dsdn_renewal_at(s, row)->asked))
         return DSDN_RESULT(NO_EFFECT);
 
