@@ -2,6 +2,7 @@
 
 #include "log/hash.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 struct ranging {
@@ -22,12 +23,18 @@ void range_digest(uint8_t digest[32], const struct dsdn_record *record)
     dsdn_sha256_final(&hash, digest);
 }
 
+struct audited range_nothing_done(uint64_t first)
+{
+    return (struct audited){.begin = first, .defers = true, .first = first, .next = first, .sound_next = first};
+}
+
 static int begin(void *self, struct run *run, struct dsdn_error *error)
 {
     struct ranging *r = self;
     const struct range_request *request = r->request;
     struct place from = {request->checkpoint ? PLACE_CHECKPOINT : PLACE_NONE, 0, request->checkpoint};
     struct dsdn_roots roots;
+    if (run->started) return dsdn_source_seek(run->input.source, run->done.next, error); /* the guide has raised the end */
     int rc = session_begin(&run->session, &run->input, &run->conditions, &from, 0, error);
     if (rc) return rc;
     if (run->session.begin != request->first)
@@ -37,8 +44,7 @@ static int begin(void *self, struct run *run, struct dsdn_error *error)
     rc = dsdn_engine_root(run->session.engine, 1, &roots, error);
     if (rc) return rc;
     if (!r->range->started) {
-        r->range->done = (struct audited){.begin = request->first, .defers = true, .first = request->first, .next = request->first,
-                                          .sound_next = request->first};
+        r->range->done = range_nothing_done(request->first);
         memcpy(r->range->first_root, roots.state, 32);
     } else if (!dsdn_equal32(roots.state, r->range->last_root)) {
         return dsdn_fail_at(error, DSDN_E_UNVERIFIED, request->checkpoint, DSDN_NO_OFFSET,
@@ -57,6 +63,27 @@ static int applied(void *self, const struct dsdn_record *record, struct dsdn_err
     return DSDN_OK;
 }
 
+static int show(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *batch, struct dsdn_error *error)
+{
+    const struct range_guide *guide = ((struct ranging *)self)->request->guide;
+    (void)batch, (void)error;
+    guide->applied(guide->self, engine);
+    return DSDN_OK;
+}
+
+static int replay(struct run *run, const struct range_guide *guide, struct range *range, struct dsdn_error *error)
+{
+    for (;;) {
+        int rc = run_span(run, error);
+        if (!run->started) return rc;
+        range->done = run->done;
+        memcpy(range->last_root, run->roots.state, 32);
+        if (rc || !guide || run->finding_cnt || run->done.next < run->end) return rc;
+        rc = guide->reached(guide->self, range, &run->end, error);
+        if (rc || run->done.next == run->end) return rc;
+    }
+}
+
 static int save(struct run *run, const char *path, struct dsdn_error *error)
 {
     struct dsdn_view genesis = {run->input.genesis.bytes, run->input.genesis.len};
@@ -67,19 +94,29 @@ static int save(struct run *run, const char *path, struct dsdn_error *error)
 
 static int verify(struct run *run, const struct range_request *request, struct range *range, struct dsdn_error *error)
 {
-    int rc = run_span(run, error);
+    int rc = replay(run, request->guide, range, error);
     progress_hide(&run->progress);
     if (!run->started) return rc;
-    range->done = run->done;
     run->done = (struct audited){0};
-    memcpy(range->last_root, run->roots.state, 32);
     int failed = rc == DSDN_E_INTERRUPTED ? save(run, request->save_interrupted, error) : DSDN_OK;
     if (!failed && rc != DSDN_E_INTERRUPTED && run->finding_cnt) return *error = run->findings[0], error->code;
     if (failed || rc) return failed ? failed : rc;
-    if (range->done.next < request->end)
+    if (range->done.next < run->end)
         return dsdn_fail_at(error, DSDN_E_INCOMPLETE, run->input.name, DSDN_NO_OFFSET, "the source ends before batch %llu",
                             (unsigned long long)range->done.next);
     return save(run, request->save, error);
+}
+
+void range_prepare_run(struct run *run, const struct input *input, const struct audit_options *options)
+{
+    run->options = options;
+    run->conditions = conditions_make(options);
+    run->input = *input;
+    run->input.da = NULL; /* signatures are checked here even if a DA layer proved the batches */
+    run->input.conduct = (struct conduct){0};
+    run->events_fd = -1;
+    run->checks = DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES;
+    run_choose_checks(run, input->catalogue, &input->genesis);
 }
 
 int range_verify(struct input *input, const struct audit_options *o, const struct range_request *request,
@@ -90,16 +127,9 @@ int range_verify(struct input *input, const struct audit_options *o, const struc
     struct ranging ranging = {request, range};
     struct run *run = calloc(1, sizeof *run);
     if (!run) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    run->options = &options;
-    run->conditions = conditions_make(&options);
-    run->input = *input;
-    run->input.da = NULL; /* signatures are checked here even if a DA layer proved the batches */
-    run->input.conduct = (struct conduct){0};
-    run->events_fd = -1;
+    range_prepare_run(run, input, &options);
     run->end = request->end;
-    run->checks = DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES;
-    run_choose_checks(run, input->catalogue, &input->genesis);
-    run->hooks = (struct run_hooks){.self = &ranging, .begin = begin, .applied = applied};
+    run->hooks = (struct run_hooks){.self = &ranging, .begin = begin, .applied = request->guide ? NULL : applied, .batch = request->guide ? show : NULL};
     progress_start(&run->progress, &options, "verifying", request->end - request->first);
     int rc = verify(run, request, range, error);
     run->input = (struct input){.fd = -1}; /* it stays the caller's */
@@ -111,5 +141,48 @@ int range_verify(struct input *input, const struct audit_options *o, const struc
 void range_free(struct range *range)
 {
     audited_free(&range->done);
+    conduct_free(&range->evidence);
     *range = (struct range){0};
+}
+
+/* ---- joining ---- */
+
+bool range_meets(const struct range *range, const struct range *next)
+{
+    return range->done.next == next->done.first && dsdn_equal32(range->last_root, next->first_root) &&
+           dsdn_equal32(range->last_joint, next->first_joint);
+}
+
+int range_join(struct range *range, const struct range *next, struct dsdn_error *error)
+{
+    bool joined;
+    assert(!range->started || range_meets(range, next));
+    if (!range->started) {
+        *range = (struct range){.done = range_nothing_done(next->done.first), .started = true};
+        memcpy(range->first_root, next->first_root, 32);
+        memcpy(range->first_joint, next->first_joint, 32);
+    }
+    int rc = audited_join(&range->done, &next->done, &joined, error);
+    if (!rc && !joined) return dsdn_fail(error, DSDN_E_ROOT, "a wrong root was signed for a batch of an earlier range");
+    for (size_t i = 0; !rc && i < next->evidence.cnt; i++) rc = conduct_add(&range->evidence, &next->evidence.list[i], NULL, error);
+    memcpy(range->last_root, next->last_root, 32);
+    memcpy(range->last_joint, next->last_joint, 32);
+    if (next->anchor_time_ms) range->anchor_time_ms = next->anchor_time_ms;
+    range->has_failover |= next->has_failover;
+    return rc;
+}
+
+int range_move_session(struct run *run, const char *checkpoint, const uint8_t root[32], struct dsdn_error *error)
+{
+    struct session there;
+    int rc = session_begin(&there, &run->input, &run->conditions, &(struct place){PLACE_CHECKPOINT, 0, checkpoint}, 0, error);
+    if (rc) return rc;
+    if (there.begin != run->done.next || !dsdn_equal32(there.root, root)) {
+        session_end(&there);
+        return dsdn_fail(error, DSDN_E_ROOT, "it is not the state that the log leads to");
+    }
+    session_end(&run->session);
+    run->session.engine = there.engine;
+    run->session.exhausted = there.exhausted;
+    return DSDN_OK;
 }

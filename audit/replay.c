@@ -4,7 +4,7 @@
 #include "audit/heights/network.h"
 #include "audit/heights/trust.h"
 #include "views/output.h"
-#include "audit/run.h"
+#include "audit/parallel/parallel.h"
 #include "audit/sample.h"
 #include "audit/scan.h"
 
@@ -197,8 +197,10 @@ static bool wants_kept_proofs(const struct run *run)
 static int open_source(struct run *run, struct dsdn_error *error)
 {
     const struct audit_options *o = run->options;
-    int rc = input_open_watched(&run->input, o->arguments.items[0], o, watch_begin(run), error);
-    if (!rc && o->verify) rc = stored_audit(&run->input, wants_kept_proofs(run), error);
+    int rc = parallel_considered(run) ? parallel_open(run, error) : DSDN_OK;
+    if (rc) return rc;
+    if (!run->adopted) rc = input_open_watched(&run->input, o->arguments.items[0], o, watch_begin(run), error);
+    if (!rc && o->verify && !run->adopted) rc = stored_audit(&run->input, wants_kept_proofs(run), error);
     int ended = watch_end(run, !rc || (rc == DSDN_E_INTERRUPTED && run->input.bookmarked), error);
     if (!rc) rc = ended;
     if (run->input.untouched) return rc;
@@ -278,7 +280,7 @@ static int work(struct run *run, struct dsdn_error *error)
     run_choose_checks(run, run->input.catalogue, &run->input.genesis);
     rc = repeat(run, error);
     run->whole = !rc && !run->finding_cnt;
-    if (run->whole && o->verify) rc = check_container(run, error);
+    if (run->whole && o->verify && !run->container_checked) rc = check_container(run, error);
     if (!rc && run->whole && audited_batches(&run->done)) rc = check_coverage(run, error);
     if (!rc && run->whole && run->cosigners && audited_batches(&run->done)) cosign_require(run);
     return rc == DSDN_E_INTERRUPTED ? interrupted(run, error) : rc;

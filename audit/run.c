@@ -3,6 +3,7 @@
 
 #include "audit/fixture/input.h"
 #include "audit/conduct_text.h"
+#include "audit/parallel/parallel.h"
 #include "audit/verdict/invariants.h"
 #include "roles/neutral/neutral.h"
 #include "statemachine/clock.h"
@@ -114,17 +115,6 @@ static int check_invariants(struct run *run, struct dsdn_error *error)
     return rc;
 }
 
-static int keep_checkpoint(struct run *run, uint64_t sequence, struct dsdn_error *error)
-{
-    const char *dir = run->options->keep_checkpoints;
-    char path[DSDN_CHECKPOINT_PATH];
-    struct dsdn_view genesis = {run->input.genesis.bytes, run->input.genesis.len};
-    if ((size_t)snprintf(path, sizeof path, "%s/%012llu.checkpoint", dir, (unsigned long long)sequence) >= sizeof path)
-        return dsdn_fail(error, DSDN_E_USAGE, "--keep-checkpoints is too long");
-    return dsdn_checkpoint_write(run->session.engine, genesis, run->conditions.jobs, &dsdn_io_system, path,
-                                 NULL, error);
-}
-
 static int attest(struct run *run, uint64_t sequence, struct dsdn_error *error)
 {
     const struct dsdn_state *state = dsdn_engine_state(run->session.engine);
@@ -133,7 +123,7 @@ static int attest(struct run *run, uint64_t sequence, struct dsdn_error *error)
         struct dsdn_roots roots;
         int rc = dsdn_engine_root(run->session.engine, run->conditions.jobs, &roots, error);
         if (!rc) rc = audited_add_root(&run->done, sequence, roots.state, error);
-        if (!rc && run->options->keep_checkpoints) rc = keep_checkpoint(run, sequence, error);
+        if (!rc && run->options->keep_checkpoints) rc = checkpoint_keep(run, error);
         if (rc) return rc;
     }
     return DSDN_OK;
@@ -228,7 +218,7 @@ static int begin(struct run *run, struct dsdn_error *error)
     uint64_t latest = run->from.kind == PLACE_SEQUENCE ? run->from.number : 0;
     if (run->adopted) return findings_release(run, error);
     if (run->hooks.begin) return run->hooks.begin(run->hooks.self, run, error);
-    if (run->options->resume && resume_due(run)) return resume_load(run, error);
+    if (run->options->resume && !run->resumed_ranges && resume_due(run)) return resume_load(run, error);
     int rc = session_begin(&run->session, &run->input, &run->conditions, &run->from, latest, error);
     if (rc) return rc;
     run_begin_audit(run);

@@ -28,6 +28,7 @@ struct tallies {
 
 /* For runs that are one part of a larger verification.  Each function may be NULL. */
 struct run;
+struct range;
 struct run_hooks {
     void *self;
     int (*before)(void *self, struct dsdn_error *error);                  /* before the source is opened */
@@ -42,6 +43,8 @@ struct run_hooks {
     void (*entered)(void *self, struct dsdn_engine *engine);
     int (*batch)(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *batch, struct dsdn_error *error);
     int (*decided)(void *self, struct run *run, int rc, const struct dsdn_error *failure, struct dsdn_error *error);
+    /* Lists ranges that were verified elsewhere, for parallel_open; NULL after the last. */
+    const struct range *(*ranges)(void *self, size_t number);
     bool onlooker;                                    /* the run is a whole verification, with the verdict of --verify */
     const char *caveat;                               /* added to a good verdict */
 };
@@ -56,7 +59,8 @@ struct run {
     struct session session;
     struct progress progress;
     struct watch *watch; /* watch.c; NULL: the batches are applied by the replay */
-    bool adopted;        /* the session goes on from a follower's state */
+    bool adopted;        /* the session goes on from the state of a follower, or of ranges */
+    bool resumed_ranges, container_checked; /* by parallel_open */
 
     struct picture *picture; /* what `report` shows; NULL: nobody asked */
     struct recovery recovery; /* for `report`, if conditions.changes */

@@ -9,7 +9,7 @@
 
 bool sample_asked(const struct audit_options *o)
 {
-    return o->sample || o->confidence || o->of || o->checkpoints || o->seed_from || o->seed != SEED_NONE;
+    return o->sample || o->confidence || o->of || (o->checkpoints && !o->verify) || o->seed_from || o->seed != SEED_NONE;
 }
 
 /* ---- what is asked for ---- */

@@ -38,7 +38,7 @@ struct options {
 
 struct network {
     const char *dir;
-    char data_dir[OLD_PATH_CAP];
+    char data_dir[OLD_PATH_CAP], days_dir[OLD_PATH_CAP]; /* the second is empty without --days */
     struct dsdn_io io;
     uint64_t last, first_kept; /* heights */
     struct dsdn_devnet_chain *chain;
@@ -88,6 +88,7 @@ static int read_head(struct network *n, bool has_batches, struct dsdn_error *err
     read.height.proof = (struct dsdn_view){n->proof.bytes, n->proof.len};
     if (!rc && has_batches) rc = dsdn_celestia_proof_verify(read.height.proof, ns, head.hash, &read, error);
     if (!rc) rc = old_data_add(n->data, n->chain, &read.height, error);
+    if (!rc && *n->days_dir) rc = old_data_offer_checkpoint(n->data, n->days_dir, &n->io, error);
     dsdn_height_blobs_free(&read);
     return rc;
 }
@@ -233,10 +234,10 @@ static int run(void *self, const struct cli_arguments *arguments, struct dsdn_er
     static struct network n;
     const struct options *o = self;
     struct old_data_totals totals;
-    char path[OLD_PATH_CAP];
     n = (struct network){.dir = arguments->items[0], .io = dsdn_io_system, .last = o->heights + o->age_ms / o->step_ms, .home.fd = -1};
     n.io.fsync = skip_sync;
     n.io.sync_dir = skip_sync_dir;
+    if (o->days) (void)path_of(&n, "days", n.days_dir);
     if (o->days) n.last = ((uint64_t)o->days * DAY_MS + o->step_ms - 1) / o->step_ms + 1; /* the first height of the next date ends a day */
     if (!o->heights + !o->age_ms + !o->days != 2 || n.last < 2)
         return dsdn_fail(error, DSDN_E_USAGE, "give one of --heights, --age and --days, for two blocks or more");
@@ -246,7 +247,7 @@ static int run(void *self, const struct cli_arguments *arguments, struct dsdn_er
     if (!rc) rc = old_data_finish(n.data, &totals, error);
     if (!rc && totals.batches != n.batches)
         rc = dsdn_fail(error, DSDN_E_CHAIN, "the follower applied %" PRIu64 " of %" PRIu64 " batches", totals.batches, n.batches);
-    if (!rc && o->days) rc = old_data_write_days(n.data, path_of(&n, "days", path), &n.io, error);
+    if (!rc && o->days) rc = old_data_write_days(n.data, n.days_dir, &n.io, error);
     if (!rc) rc = write_summary(&n, &totals, error);
     network_close(&n);
     return rc;

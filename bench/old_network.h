@@ -29,6 +29,8 @@ struct old_data_totals {
 int old_data_finish(struct old_data *data, struct old_data_totals *totals, struct dsdn_error *error);
 /* Writes every complete day into a folder of days. */
 int old_data_write_days(struct old_data *data, const char *dir, const struct dsdn_io *io, struct dsdn_error *error);
+/* Publishes the newest final checkpoint there, when a coordinator would. */
+int old_data_offer_checkpoint(struct old_data *data, const char *dir, const struct dsdn_io *io, struct dsdn_error *error);
 /* NULL is fine. */
 void old_data_close(struct old_data *data);
 

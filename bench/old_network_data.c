@@ -8,6 +8,7 @@
 #include "services/host/checkpoints.h"
 #include "services/host/height_cache.h"
 #include "services/host/p2p/proof_files.h"
+#include "services/host/published.h"
 #include "sinks/publish/signer.h"
 #include "statemachine/follow.h"
 
@@ -24,7 +25,7 @@ enum {
 };
 
 struct old_data {
-    uint64_t last;
+    uint64_t last, offered;
     struct dsdn_lines lines;
     struct dsdn_follow *follow;
     struct checkpoints checkpoints;
@@ -169,6 +170,20 @@ int old_data_write_days(struct old_data *d, const char *dir, const struct dsdn_i
     int rc = days_writer_new(&options, &writer, error);
     while (!rc && !(rc = days_writer_take(writer, d->proofs, error))) rc = days_writer_put(writer, &written, error);
     days_writer_free(writer);
+    return rc == DSDN_E_AGAIN ? DSDN_OK : rc;
+}
+
+int old_data_offer_checkpoint(struct old_data *d, const char *dir, const struct dsdn_io *io, struct dsdn_error *error)
+{
+    const struct days_folder folder = {.io = io, .dir = dir, .genesis = d->checkpoints.genesis->hash};
+    char path[OLD_PATH_CAP];
+    uint64_t sequence;
+    uint8_t root[32];
+    if (!dsdn_follow_attestable(d->follow, &sequence, root) || sequence == d->offered) return DSDN_OK;
+    d->offered = sequence;
+    (void)snprintf(path, sizeof path, "%s/log/checkpoints/%012" PRIu64 ".checkpoint", d->checkpoints.data, sequence);
+    int rc = old_data_write_days(d, dir, io, error);
+    if (!rc) rc = published_offer(&folder, path, error);
     return rc == DSDN_E_AGAIN ? DSDN_OK : rc;
 }
 

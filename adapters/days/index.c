@@ -1,15 +1,12 @@
 #include "adapters/days/index.h"
 
+#include "adapters/days/lines.h"
 #include "log/text/number.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #define FIRST_WORDS "dsdn-days 1 "
-
-enum { LINE_CAP = 160 };
 
 bool day_is_date(const char *text)
 {
@@ -55,19 +52,6 @@ const struct day *days_index_find(const struct days_index *index, uint64_t heigh
 
 /* ---- reading ---- */
 
-static bool take_line(struct dsdn_view *text, char line[LINE_CAP])
-{
-    const uint8_t *end = text->len ? memchr(text->bytes, '\n', text->len < LINE_CAP ? text->len : LINE_CAP) : NULL;
-    if (!end) return false;
-    size_t len = (size_t)(end - text->bytes);
-    const struct dsdn_view rest = {end + 1, text->len - len - 1};
-    if (len && end[-1] == '\r') len--;
-    memcpy(line, text->bytes, len);
-    line[len] = 0;
-    *text = rest;
-    return strlen(line) == len;
-}
-
 static bool read_day(char *line, struct day *day)
 {
     uint64_t *const numbers[] = {&day->first, &day->last, &day->bytes};
@@ -81,11 +65,8 @@ static bool read_day(char *line, struct day *day)
 int days_index_parse(struct dsdn_view text, struct days_index *index, struct dsdn_error *error)
 {
     char line[LINE_CAP];
-    const size_t words = strlen(FIRST_WORDS);
     if (text.len > DAYS_INDEX_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "the index has more than %u bytes", DAYS_INDEX_MAX);
-    if (text.len >= 3 && memcmp(text.bytes, "\xef\xbb\xbf", 3) == 0) text = (struct dsdn_view){text.bytes + 3, text.len - 3};
-    if (!take_line(&text, line) || strlen(line) != words + 64 || strncmp(line, FIRST_WORDS, words) != 0 ||
-        !dsdn_hex_decode(line + words, 32, index->genesis))
+    if (!take_heading(&text, FIRST_WORDS, index->genesis))
         return dsdn_fail(error, DSDN_E_FORMAT, "not an index of days: it does not begin with \"" FIRST_WORDS "\" and a genesis hash");
     int rc = DSDN_OK;
     while (!rc && text.len) {
@@ -101,16 +82,6 @@ int days_index_parse(struct dsdn_view text, struct days_index *index, struct dsd
 
 /* ---- writing ---- */
 
-__attribute__((format(printf, 3, 4))) static int put_line(struct dsdn_buffer *out, struct dsdn_error *error, const char *format, ...)
-{
-    char line[2 * LINE_CAP];
-    va_list args;
-    va_start(args, format);
-    (void)vsnprintf(line, sizeof line, format, args);
-    va_end(args);
-    return dsdn_buffer_add(out, (const uint8_t *)line, strlen(line), error);
-}
-
 int days_index_write(const struct days_index *index, struct dsdn_buffer *out, struct dsdn_error *error)
 {
     char hex[65];
@@ -121,15 +92,4 @@ int days_index_write(const struct days_index *index, struct dsdn_buffer *out, st
         rc = put_line(out, error, "%s %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", d->date, d->first, d->last, d->bytes);
     }
     return rc;
-}
-
-int days_index_write_page(const struct days_index *index, struct dsdn_buffer *out, struct dsdn_error *error)
-{
-    static const char link[] = "<li><a href=\"%s%s\">%s%s</a>\n";
-    int rc = put_line(out, error, "<!DOCTYPE html>\n<title>DSDN history</title>\n<p>Audit this folder with <code>dsdn-replay --verify URL</code>.\n<ul>\n");
-    if (!rc) rc = put_line(out, error, link, DAYS_GENESIS, "", DAYS_GENESIS, "");
-    for (size_t i = 0; !rc && i < index->cnt; i++)
-        rc = put_line(out, error, link, index->days[i].date, DAYS_SUFFIX, index->days[i].date, DAYS_SUFFIX);
-    if (!rc) rc = put_line(out, error, link, DAYS_INDEX, "", DAYS_INDEX, "");
-    return rc ? rc : put_line(out, error, "</ul>\n");
 }

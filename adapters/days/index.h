@@ -30,9 +30,8 @@ bool day_is_date(const char *text);
 int days_index_parse(struct dsdn_view text, struct days_index *index, struct dsdn_error *error);
 /* MALFORMED: the day does not come after the last one. */
 int days_index_add(struct days_index *index, const struct day *day, struct dsdn_error *error);
-/* These append the index, and a page with links to all files. */
+/* Appends the index. */
 int days_index_write(const struct days_index *index, struct dsdn_buffer *out, struct dsdn_error *error);
-int days_index_write_page(const struct days_index *index, struct dsdn_buffer *out, struct dsdn_error *error);
 void days_index_free(struct days_index *index);
 
 /* The first day that ends at or above a height; NULL: none. */

@@ -2,6 +2,7 @@
 
 #include "adapters/celestia/keep.h"
 #include "adapters/celestia/step.h"
+#include "adapters/days/checkpoints.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -184,8 +185,8 @@ static int put_file(struct days_writer *w, const char *name, const void *bytes, 
 static int put_index(struct days_writer *w, struct dsdn_error *error)
 {
     struct dsdn_buffer text = {0};
-    int rc = days_index_write_page(&w->index, &text, error);
-    if (!rc) rc = put_file(w, "index.html", text.bytes, text.len, error);
+    int rc = days_write_page(w->options.io, w->dir, &w->index, &text, error);
+    if (!rc) rc = put_file(w, DAYS_PAGE, text.bytes, text.len, error);
     text.len = 0;
     if (!rc) rc = days_index_write(&w->index, &text, error);
     if (!rc) rc = put_file(w, DAYS_INDEX, text.bytes, text.len, error);

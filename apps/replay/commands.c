@@ -93,7 +93,7 @@ const struct cli_command replay_commands[] = {
      "shard run DIR TASK [--expect-plan HEX [--worker-key FILE]] [options]\n"
      "shard merge DIR [--expect-plan HEX [--workers KEY,...]] [--json] [options]",
      "Divides --verify into independent tasks for GNU parallel, Slurm or Kubernetes.\n"
-     "  plan   divides an archive, a log directory or celestia:URL, and writes job descriptions to DIR\n"
+     "  plan   divides an archive, a log directory, days or celestia:URL, and writes job descriptions to DIR\n"
      "  run    does or continues one task, numbered from 0; running it again is harmless\n"
      "  merge  reports like --verify, or names the tasks to repeat.  It trusts the workers",
      .run = command_audit},

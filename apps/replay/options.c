@@ -103,7 +103,7 @@ const struct cli_option replay_options[] = {
     {"of", 0, CLI_TEXT, "SHARE", AT(audit.of), 0, 0, COMMAND_REPLAY, NULL, NULL,
      "for a sample: assume that this share of the ranges is wrong (default 0.01)", NULL},
     {"checkpoints", 0, CLI_TEXT, "DIR", AT(audit.checkpoints), 0, 1, COMMAND_REPLAY, NULL, "DIR",
-     "for a sample: the checkpoints of the declared roots (default: those of a log directory)", NULL},
+     "verify in parallel between these untrusted checkpoints; for a sample, those of the declared roots", NULL},
     {"seed", 0, CLI_NUMBER, "N", AT(audit.seed), 0, SEED_NONE - 1, COMMAND_REPLAY, NULL, NULL,
      "repeat the sample that had this seed (default: system randomness)", NULL},
     {"seed-from", 0, CLI_TEXT, "celestia:URL", AT(audit.seed_from), 0, 0, COMMAND_REPLAY, NULL, NULL,

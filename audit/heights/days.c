@@ -7,8 +7,6 @@
 
 #include <inttypes.h>
 
-#define LAG_MS (2 * UINT64_C(86400000)) /* a day appears when it is over, and takes time to be copied */
-
 struct days_source {
     struct height_source base;
     const struct audit_options *options;
@@ -80,7 +78,7 @@ static int conclude(struct height_source *source, int rc, struct da_facts *facts
     facts->header_height = a->anchor.height;
     facts->header_time_ms = a->anchor.time_ms ? a->anchor.time_ms : 1; /* one of unknown age counts as expired */
     memcpy(facts->header_hash, a->anchor.hash, 32);
-    facts->lag_ms = LAG_MS;
+    facts->lag_ms = DAYS_LAG_MS;
     return rc;
 }
 

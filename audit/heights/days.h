@@ -5,6 +5,8 @@
 #include "audit/heights/stream.h"
 #include "audit/source.h"
 
+#define DAYS_LAG_MS (2 * UINT64_C(86400000)) /* a day appears when it is over, and takes time to be copied */
+
 /* Whether a SOURCE argument is an http or https URL, or a folder with an index of days. */
 bool days_named(const char *name);
 

@@ -103,6 +103,18 @@ static struct mirror impatient(const struct mirror *m)
     return (struct mirror){.name = m->name, .server = {.timeout_ms = timeout_ms, .attempts = 1}};
 }
 
+bool mirror_read_optional(const char *name, const char *file, const struct audit_options *options, struct dsdn_buffer *out)
+{
+    struct mirror m = impatient(&(struct mirror){.name = name, .server.timeout_ms = celestia_timeout_ms(options)});
+    struct mirror_file f;
+    if (!*name || strlen(name) > MIRROR_NAME_MAX || (strstr(name, "://") && dsdn_http_check(name, NULL))) return false;
+    name_file(&f, &m, file, "");
+    int rc = mirror_is_url(name) ? download_new_whole(&m.server, f.name, DAYS_INDEX_MAX, &f.download, NULL) : DSDN_OK;
+    if (!rc) rc = read_whole(&f, DAYS_INDEX_MAX, options, out, NULL);
+    mirror_file_close(&f);
+    return !rc;
+}
+
 static bool find_unlisted(struct mirror *m, const struct audit_options *options)
 {
     struct mirror probe = impatient(m);

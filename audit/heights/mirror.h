@@ -31,6 +31,9 @@ int mirror_open(struct mirror *m, const char *name, bool alone, const struct aud
                 struct dsdn_error *error);
 void mirror_close(struct mirror *m);
 
+/* Appends a small file that the copy at `name` need not have, and does not wait long for it. */
+bool mirror_read_optional(const char *name, const char *file, const struct audit_options *options, struct dsdn_buffer *out);
+
 /* A file that cannot be opened fails when it is read.  mirror_file_read is as download_read. */
 int mirror_file_open(struct mirror_file *f, struct mirror *m, const struct day *day, struct dsdn_error *error);
 int mirror_file_read(struct mirror_file *f, uint8_t *bytes, size_t cap, size_t *len, struct dsdn_error *error);

@@ -193,7 +193,7 @@ static int cover(struct proof_source *s, const struct dsdn_proof_check *c, struc
     if (height == s->start) {
         if (!dsdn_equal32(c->hash, s->start_hash))
             return dsdn_fail(error, DSDN_E_CHAIN, "height %llu: the header is not the one that the genesis names", (unsigned long long)height);
-        s->from_start = s->seen.signed_end != 0;
+        s->from_start = s->seen.signed_end != 0 || s->options.midway;
     }
     if (s->seen.trusted_end != s->seen.end && (!s->from_start || s->seen.signed_end != s->seen.end)) return DSDN_OK;
     const struct dsdn_view state = dsdn_celestia_audit_state(s->audit);
@@ -405,8 +405,13 @@ void proof_source_explain(const struct height_source *source, uint64_t proved, s
                        "heights %llu to %llu are not linked to the trusted header; look up the last one and pass --trusted-header %llu:HASH",
                        untrusted, last, last);
     else
-        (void)snprintf(facts->gap, sizeof facts->gap, "the proofs cover heights %llu to %llu, which contain only %s", first, last,
-                       COUNTED(proved, "batch", "batches"));
+        proofs_fall_short(first, last, proved, facts);
+}
+
+void proofs_fall_short(uint64_t first, uint64_t last, uint64_t proved, struct da_facts *facts)
+{
+    (void)snprintf(facts->gap, sizeof facts->gap, "the proofs cover heights %llu to %llu, which contain only %s", (unsigned long long)first,
+                   (unsigned long long)last, COUNTED(proved, "batch", "batches"));
 }
 
 /* ---- saving: the audit's state | the marks | u8 from_start | a hash of these and of what the source was opened with ---- */

@@ -18,6 +18,7 @@ struct proof_source_options {
     uint64_t pin_height; /* the trusted header; 0: the first step stands for it */
     uint8_t pin_hash[32];
     const struct dsdn_origin *start; /* a known header that stands in for the genesis' one, if the stream skips what is below; may be NULL */
+    bool midway;            /* the caller confirms the steps later, so none is needed at or below `start` */
     bool stops_early;       /* `conclude` stops as soon as the heights that were given are trusted */
     struct dsdn_view saved; /* by proof_source_save; it is ignored unless it is intact and has the same genesis and trusted header */
 };
@@ -44,6 +45,8 @@ void proof_source_result(const struct height_source *source, struct proofs_read 
 /* `conclude` fills facts->gap if some heights are not trusted.  This fills it in any case, for a log of which the proofs contain
  * only `proved` batches. */
 void proof_source_explain(const struct height_source *source, uint64_t proved, struct da_facts *facts);
+/* The same for proofs that are all trusted. */
+void proofs_fall_short(uint64_t first, uint64_t last, uint64_t proved, struct da_facts *facts);
 
 /* Appends what a later source needs to go on without reading the earlier proofs: 20 KB, and 100 KB for a year of heights.  That source
  * believes it, so keep it where the follower's state is kept.  NO_MEMORY. */

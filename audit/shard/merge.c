@@ -150,6 +150,14 @@ static int give_height(void *self, struct feed_reader *node, uint64_t height, st
     return DSDN_OK;
 }
 
+/* ---- by days ---- */
+
+static const struct range *give_range(void *self, size_t task)
+{
+    const struct merge *m = self;
+    return task < m->plan->task_cnt ? &m->results[task].range : NULL;
+}
+
 /* ---- the command ---- */
 
 static int opened(void *self, struct run *run, struct dsdn_error *error)
@@ -186,6 +194,8 @@ static int merge(struct merge *m, struct dsdn_error *error)
     m->given = (struct given_heights){plan->tasks[plan->task_cnt - 1].end - 1, plan->anchor, give_height, m};
     if (plan->mode == SHARD_HEIGHTS)
         m->options.given = &m->given;
+    else if (plan->mode == SHARD_DAYS)
+        hooks.ranges = give_range;
     else
         merge_batches_hook(m, &hooks);
     int rc = replay_hooked(&m->options, &hooks, error);

@@ -112,25 +112,16 @@ static int jump(struct merge *m, struct run *run, const uint8_t root[32], struct
     char state[SHARD_PATH];
     uint32_t last = m->plan->task_cnt - 1;
     struct dsdn_error why = DSDN_ERROR_INIT;
-    struct place from = {PLACE_CHECKPOINT, 0,
-                         m->doubted > last ? task_path(m->plan, last, "state", state) : m->plan->tasks[m->doubted].checkpoint};
-    struct session there;
-    int rc = session_begin(&there, &run->input, &run->conditions, &from, 0, &why);
-    if (!rc && (there.begin != run->done.next || !dsdn_equal32(there.root, root))) {
-        rc = dsdn_fail(&why, DSDN_E_ROOT, "it is not the state that the log leads to");
-        session_end(&there);
-    }
+    const char *path = m->doubted > last ? task_path(m->plan, last, "state", state) : m->plan->tasks[m->doubted].checkpoint;
+    int rc = range_move_session(run, path, root, &why);
     if (rc == DSDN_E_NO_MEMORY || rc == DSDN_E_NO_SPACE) return *error = why, rc;
     if (rc && m->doubted > last) return merge_repeat(m, last, why.message, error);
     if (rc) {
         m->repeat[m->doubted] = true;
-        return dsdn_fail_at(error, DSDN_E_UNVERIFIED, from.path, DSDN_NO_OFFSET,
+        return dsdn_fail_at(error, DSDN_E_UNVERIFIED, path, DSDN_NO_OFFSET,
                             "the checkpoint after batch %llu is wrong, not the log: %.200s; replace it and repeat task %u",
                             (unsigned long long)run->done.next - 1, why.message, m->doubted);
     }
-    session_end(&run->session);
-    run->session.engine = there.engine;
-    run->session.exhausted = there.exhausted;
     return DSDN_OK;
 }
 

@@ -2,10 +2,12 @@
 #include "audit/audit.h"
 #include "audit/shard/shard.h"
 
+#include "audit/heights/days.h"
+#include "audit/heights/mirror.h"
+#include "audit/parallel/division.h"
 #include "log/text/plural.h"
 #include "views/catalogue_load.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <libgen.h>
 #include <stdlib.h>
@@ -64,38 +66,19 @@ static int absolute(const char *path, char out[PATH_MAX], struct dsdn_error *err
 
 /* ---- by batches ---- */
 
-static int by_position(const void *a, const void *b)
-{
-    const struct border *x = a, *y = b;
-    if (x->at != y->at) return x->at < y->at ? -1 : 1;
-    return strcmp(x->checkpoint, y->checkpoint);
-}
-
 /* Adds a border for each checkpoint of this network that lies strictly inside the log. */
 static int add_checkpoints(struct planner *p, uint64_t first, uint64_t end, struct dsdn_error *error)
 {
-    char path[PATH_MAX + 256];
-    struct dsdn_checkpoint_info info;
-    size_t start = p->border_cnt, kept = start;
+    struct points all = {0};
+    const size_t start = p->border_cnt;
     int rc = absolute(p->options->checkpoints, p->checkpoints, error);
-    DIR *dir = rc ? NULL : opendir(p->checkpoints);
-    if (!dir) return rc ? rc : dsdn_fail_errno(error, errno, "cannot list %.200s", p->checkpoints);
-    for (struct dirent *entry; !rc && (entry = readdir(dir));) {
-        snprintf(path, sizeof path, "%s/%s", p->checkpoints, entry->d_name);
-        if (is_regular(path) && !dsdn_checkpoint_info(&dsdn_io_system, path, &info, NULL) &&
-            dsdn_equal32(info.genesis, p->plan.genesis) && info.sequence > first && info.sequence < end)
-            rc = add_border(p, info.sequence, 0, path, error);
+    if (!rc) rc = points_scan(&all, p->checkpoints, p->plan.genesis, p->options->err, error);
+    for (size_t i = 0; !rc && i < all.cnt; i++) {
+        const uint64_t at = all.list[i].claimed.next;
+        if (at > first && at < end) rc = add_border(p, at, 0, all.list[i].path, error);
     }
-    closedir(dir);
-    qsort(p->borders + start, p->border_cnt - start, sizeof *p->borders, by_position);
-    for (size_t i = start; i < p->border_cnt; i++) {
-        if (p->borders[i].at == p->borders[kept - 1].at)
-            free(p->borders[i].checkpoint);
-        else
-            p->borders[kept++] = p->borders[i];
-    }
-    p->border_cnt = kept;
-    if (rc || kept > start || p->options->shards == 1) return rc;
+    points_free(&all);
+    if (rc || p->border_cnt > start || p->options->shards == 1) return rc;
     return dsdn_fail_at(error, DSDN_E_NOT_FOUND, p->checkpoints, DSDN_NO_OFFSET,
                         "the directory has no checkpoint of this network between the log's first and last batch; "
                         "write some with `--verify --keep-checkpoints DIR`, or plan without --checkpoints");
@@ -223,6 +206,37 @@ static int plan_heights(struct planner *p, struct celestia *node, struct dsdn_er
     return rc ? rc : weigh_heights(p, node, first, last + 1, error);
 }
 
+/* ---- by days ---- */
+
+/* The last task ends at the newest checkpoint, and the merge verifies the rest. */
+static int plan_days(struct planner *p, const char *source, struct dsdn_error *error)
+{
+    const struct audit_options *o = p->options;
+    struct division d;
+    if (o->to || o->trusted_state || o->witness.cnt)
+        return dsdn_fail(error, DSDN_E_USAGE, "--to, --trusted-state and --witness are for a Celestia node");
+    int rc = division_open(&d, source, o, error);
+    division_tell(&d, o->err);
+    for (size_t i = 0; !rc && i < d.points.cnt; i++)
+        rc = add_border(p, d.points.list[i].claimed.next, (uint64_t)division_work_before(&d, i), NULL, error);
+    if (!rc && !mirror_is_url(source)) rc = absolute(source, p->source, error);
+    p->plan.mode = SHARD_DAYS;
+    p->plan.source = *p->source ? p->source : strchr(source, '@') ? NULL : source;
+    p->plan.anchor = (struct dsdn_reader_anchor){.source = DSDN_ANCHOR_PINNED, .height = d.pin.height};
+    memcpy(p->plan.anchor.hash, d.pin.hash, 32);
+    memcpy(p->plan.genesis, d.input.genesis.hash, 32);
+    division_close(&d);
+    return rc;
+}
+
+static bool has_published_checkpoints(const char *source, const struct audit_options *o)
+{
+    struct dsdn_buffer list = {0};
+    const bool found = !o->checkpoints && days_named(source) && points_load_list(source, o, &list);
+    dsdn_buffer_free(&list);
+    return found;
+}
+
 /* ---- the command ---- */
 
 static int copy_genesis(const struct planner *p, struct dsdn_error *error)
@@ -288,13 +302,14 @@ static void show(const struct planner *p)
         fprintf(o->err, "dsdn-replay: the URL may contain a secret, so it is not in the plan; give --source to run and merge\n");
 }
 
-static int plan(struct planner *p, struct input *input, struct celestia *node, struct dsdn_error *error)
+static int plan_log(struct planner *p, struct input *input, struct celestia *node, struct dsdn_error *error)
 {
     const struct audit_options *o = p->options;
     const char *source = o->arguments.items[1];
     bool heights = celestia_named(source);
     if (!heights && strstr(source, "://") && !is_directory(source) && !is_regular(source))
-        return dsdn_fail(error, DSDN_E_USAGE, "a URL is not a source by itself; for a Celestia node, write celestia:URL");
+        return dsdn_fail(error, DSDN_E_USAGE, "a URL is not a source by itself; for a Celestia node, write celestia:URL; a folder of days needs "
+                                              "its " DAYS_CHECKPOINTS);
     if (heights ? o->checkpoints != NULL : o->to || o->trusted_state || o->trusted_header || o->witness.cnt)
         return dsdn_fail(error, DSDN_E_USAGE, "--checkpoints is for an archive or a log directory; --to, --trusted-header, "
                                               "--trusted-state and --witness are for a Celestia node");
@@ -305,8 +320,15 @@ static int plan(struct planner *p, struct input *input, struct celestia *node, s
     if (rc) return rc;
     const struct dsdn_genesis *genesis = heights ? &node->genesis : &input->genesis;
     memcpy(p->plan.genesis, genesis->hash, 32);
-    p->plan.pinned = o->genesis != NULL;
-    rc = heights ? plan_heights(p, node, error) : plan_batches(p, input, error);
+    return heights ? plan_heights(p, node, error) : plan_batches(p, input, error);
+}
+
+static int plan(struct planner *p, struct input *input, struct celestia *node, struct dsdn_error *error)
+{
+    const char *source = p->options->arguments.items[1];
+    p->plan.pinned = p->options->genesis != NULL;
+    int rc = has_published_checkpoints(source, p->options) ? plan_days(p, source, error) : plan_log(p, input, node, error);
+    if (rc == DSDN_E_NOT_FOUND && p->plan.mode == SHARD_DAYS && is_directory(source)) rc = plan_log(p, input, node, error); /* all are too new */
     if (!rc) divide(p);
     if (!rc) rc = write_files(p, error);
     if (!rc) show(p);

@@ -1,11 +1,13 @@
 /* plan_file.c: DIR/plan. */
 #include "audit/shard/shard.h"
 
+#include "audit/heights/days.h"
+
 #include <stdlib.h>
 
 #define TAG "dsdn/shard-plan/1"
 
-static const char *const modes[] = {"heights", "checkpoints", "signatures"};
+static const char *const modes[] = {"heights", "checkpoints", "signatures", "days"};
 
 const char *shard_mode_name(enum shard_mode mode)
 {
@@ -31,7 +33,7 @@ int plan_write(struct plan *plan, struct dsdn_error *error)
     dsdn_text_key(t, "pinned");
     dsdn_text_bool(t, plan->pinned);
     if (plan->trusted_state) dsdn_text_member_string(t, "trusted_state", plan->trusted_state);
-    if (plan->mode == SHARD_HEIGHTS) {
+    if (plan_has_anchor(plan)) {
         dsdn_text_key(t, "anchored");
         dsdn_text_bool(t, plan->anchor.source != DSDN_ANCHOR_NODE);
         dsdn_text_member_decimal(t, "anchor_height", plan->anchor.height);
@@ -73,14 +75,14 @@ static bool read_members(struct plan *plan, const json_t *object)
 {
     const char *mode = json_string_value(json_object_get(object, "mode"));
     for (plan->mode = SHARD_HEIGHTS; !mode || strcmp(mode, modes[plan->mode]) != 0; plan->mode++)
-        if (plan->mode == SHARD_SIGNATURES) return false;
+        if (plan->mode == SHARD_DAYS) return false;
     plan->source = json_string_value(json_object_get(object, "source"));
     plan->trusted_state = json_string_value(json_object_get(object, "trusted_state"));
     plan->pinned = json_is_true(json_object_get(object, "pinned"));
     if (!member_hash(object, "genesis", plan->genesis) || !read_tasks(plan, json_object_get(object, "tasks"))) return false;
-    if (plan->mode != SHARD_HEIGHTS) return true;
+    if (!plan_has_anchor(plan)) return true;
     plan->anchor.source = json_is_true(json_object_get(object, "anchored")) ? DSDN_ANCHOR_PINNED : DSDN_ANCHOR_NODE;
-    return plan->tasks[0].first && member_number(object, "anchor_height", &plan->anchor.height) &&
+    return (plan->tasks[0].first || plan->mode == SHARD_DAYS) && member_number(object, "anchor_height", &plan->anchor.height) &&
            member_hash(object, "anchor_hash", plan->anchor.hash) && member_hash(object, "top", plan->top);
 }
 
@@ -115,11 +117,13 @@ static int bind_options(struct plan *plan, const struct audit_options *o, struct
     const char *source = o->source ? o->source : plan->source;
     if (o->trusted_header || o->trusted_state || o->witness.cnt || o->to)
         return dsdn_fail(error, DSDN_E_USAGE, "--trusted-header, --trusted-state, --witness and --to belong to `shard plan`");
+    if (plan->mode == SHARD_DAYS && (!source || !days_named(source)))
+        return dsdn_fail(error, DSDN_E_USAGE, "this plan needs a folder of days; pass its URL or path with --source");
     if (!source)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "the plan does not contain the node's URL, because it may contain a secret; add --source celestia:URL");
     if (celestia_named(source) != (plan->mode == SHARD_HEIGHTS) ||
-        (plan->mode != SHARD_HEIGHTS && !is_directory(source) && !is_regular(source)))
+        (!plan_has_anchor(plan) && !is_directory(source) && !is_regular(source)))
         return o->source ? dsdn_fail(error, DSDN_E_USAGE, "for this plan, --source must be %s",
                                      plan->mode == SHARD_HEIGHTS ? "celestia:URL" : "an existing archive or log directory")
                          : dsdn_fail(error, DSDN_E_NOT_FOUND, "the plan's log is not at %.200s; use --source to say where it is", source);
@@ -129,7 +133,7 @@ static int bind_options(struct plan *plan, const struct audit_options *o, struct
     bound->arguments = (struct audit_list){{source}, 1};
     if (!o->genesis && plan->pinned) bound->genesis = plan->genesis_path;
     bound->trusted_state = plan->trusted_state;
-    bound->trusted_header = plan->mode == SHARD_HEIGHTS ? plan->trusted_header : NULL;
+    bound->trusted_header = plan_has_anchor(plan) ? plan->trusted_header : NULL;
     return DSDN_OK;
 }
 

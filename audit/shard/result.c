@@ -1,18 +1,19 @@
 /* result.c: DIR/TASK.result. */
 #include "audit/shard/shard.h"
 
-#include "audit/audited_json.h"
+#include "audit/range_json.h"
 #include "log/hash.h"
 
 #include <errno.h>
 #include <stdlib.h>
 
-/* An earlier release whose tasks make the same checks, so that its results still count. */
-#define EQUIVALENT_PROGRAM "dsdn-replay 0.1.0"
+/* Results of earlier releases still count.  Their tasks did not check the invariants, but the merge does for the last state. */
+static bool is_accepted(const char *program)
+{
+    return strcmp(program, SHARD_PROGRAM) == 0 || strcmp(program, "dsdn-replay 0.2.0") == 0 || strcmp(program, "dsdn-replay 0.1.0") == 0;
+}
 
 #define TAG "dsdn/shard-result/1"
-
-#define HASHES(X) X(first_root) X(last_root) X(digest)
 
 int result_write(const struct plan *plan, const struct result *r, const struct dsdn_sign_key *key, struct dsdn_error *error)
 {
@@ -26,13 +27,10 @@ int result_write(const struct plan *plan, const struct result *r, const struct d
     dsdn_text_member_string(t, "program", SHARD_PROGRAM);
     dsdn_text_member_decimal(t, "task", r->task);
     dsdn_text_member_decimal(t, "end", r->end);
-#define X(name) dsdn_text_member_hex(t, #name, r->range.name, 32);
-    HASHES(X)
-#undef X
     dsdn_text_member_hex(t, "state", r->state, 32);
     dsdn_text_key(t, "faulty");
     dsdn_text_bool(t, r->faulty);
-    audited_write(t, &r->range.done);
+    range_write(t, &r->range);
     return sealed_write(task_path(plan, (uint32_t)r->task, "result", path), TAG, t, key, checksum, error);
 }
 
@@ -41,19 +39,14 @@ static int read_members(struct result *r, const json_t *object, struct dsdn_erro
     struct range *range = &r->range;
     const json_t *faulty = json_object_get(object, "faulty");
     const char *program = json_string_value(json_object_get(object, "program"));
-    range->done.defers = true;
     bool good = program && json_is_boolean(faulty) && member_hash(object, "plan", r->plan) &&
                 member_number(object, "task", &r->task) && member_number(object, "end", &r->end) &&
-                member_hash(object, "state", r->state) && member_number(object, "first", &range->done.begin);
-#define X(name) good = good && member_hash(object, #name, range->name);
-    HASHES(X)
-#undef X
-    if (!good || !audited_read(&range->done, object) || range->done.next > r->end)
+                member_hash(object, "state", r->state);
+    if (!good || !range_read(range, object) || range->done.next > r->end)
         return dsdn_fail(error, DSDN_E_MALFORMED, "this is not a valid result");
     snprintf(r->program, sizeof r->program, "%s", program);
     r->faulty = json_is_true(faulty);
     r->lists_reports = json_object_get(object, "wrong") != NULL;
-    range->started = range->done.next > range->done.first;
     return DSDN_OK;
 }
 
@@ -85,7 +78,7 @@ int result_read(const struct plan *plan, uint32_t task, struct result *r, struct
     if (!dsdn_equal32(r->plan, plan->id)) return dsdn_fail(error, DSDN_E_UNVERIFIED, "the result is of another plan");
     if (r->task != task || r->range.done.first != plan->tasks[task].first || r->end != plan->tasks[task].end)
         return dsdn_fail(error, DSDN_E_UNVERIFIED, "the result is of another task");
-    if (strcmp(r->program, SHARD_PROGRAM) != 0 && strcmp(r->program, EQUIVALENT_PROGRAM) != 0)
+    if (!is_accepted(r->program))
         return dsdn_fail(error, DSDN_E_UNVERIFIED, "the result was not written by " SHARD_PROGRAM);
     return DSDN_OK;
 }

@@ -92,7 +92,7 @@ static void put_command(struct dsdn_text *t, const struct plan *plan)
         put_path(t, plan->module);
     }
     dsdn_text_close(t, ']');
-    if (plan->mode != SHARD_HEIGHTS) return;
+    if (plan->mode != SHARD_HEIGHTS && plan->source) return;
     open_member(t, "env", '[');
     put_secret(t, "DA_AUTH_TOKEN", "token", true);
     if (!plan->source) put_secret(t, "SOURCE", "source", false);

@@ -33,7 +33,7 @@ bool member_hash(const json_t *object, const char *key, uint8_t hash[32]);
 
 /* ---- plan_file.c ---- */
 
-enum shard_mode { SHARD_HEIGHTS, SHARD_CHECKPOINTS, SHARD_SIGNATURES };
+enum shard_mode { SHARD_HEIGHTS, SHARD_CHECKPOINTS, SHARD_SIGNATURES, SHARD_DAYS };
 const char *shard_mode_name(enum shard_mode mode);
 
 struct task {
@@ -51,7 +51,7 @@ struct plan {
     const char *trusted_state; /* or NULL */
     const char
         *module; /* of --catalogue, or NULL; only for the scripts, since a plan must not name code to run */
-    /* SHARD_HEIGHTS: the trusted header, and the hash of the last height as verified from it */
+    /* SHARD_HEIGHTS and SHARD_DAYS: the trusted header; for the first also the hash of the last height as verified from it */
     struct dsdn_reader_anchor anchor;
     uint8_t top[32];
     struct task tasks[SHARD_TASKS_MAX];
@@ -60,6 +60,11 @@ struct plan {
     struct dsdn_json_document document; /* owns the strings of a plan that was read */
     char genesis_path[SHARD_PATH], trusted_header[96];
 };
+
+static inline bool plan_has_anchor(const struct plan *plan)
+{
+    return plan->mode == SHARD_HEIGHTS || plan->mode == SHARD_DAYS;
+}
 
 /* Sets plan->id. */
 int plan_write(struct plan *plan, struct dsdn_error *error);

@@ -2,6 +2,7 @@
  * checksum and signature as a finished one. */
 #include "audit/shard/shard.h"
 
+#include "audit/parallel/schedule.h"
 #include "audit/scan.h"
 #include "log/key_file.h"
 #include "log/text/number.h"
@@ -160,7 +161,7 @@ static int run_checkpoints(struct worker *w, struct input *input, struct dsdn_er
     struct range *range = &w->result.range;
     bool last = w->number + 1 == w->plan->task_cnt, resumed = range->started;
     task_path(w->plan, w->number, "state", state);
-    struct range_request request = {resumed ? state : w->task->checkpoint, range->done.next, w->task->end, last ? state : NULL, state};
+    struct range_request request = {resumed ? state : w->task->checkpoint, range->done.next, w->task->end, last ? state : NULL, state, NULL};
     int rc = range_verify(input, &w->options, &request, range, error);
     if (rc == DSDN_E_NO_SPACE) return rc;
     if (rc && rc != DSDN_E_INTERRUPTED && resumed && range->done.next == request.first) { /* the saved state is unusable */
@@ -183,6 +184,41 @@ static int run_batches(struct worker *w, struct dsdn_error *error)
     rc = plan_check_genesis(w->plan, &input.genesis, error);
     if (!rc) rc = w->plan->mode == SHARD_CHECKPOINTS ? run_checkpoints(w, &input, error) : run_signatures(w, &input, error);
     input_close(&input);
+    return rc;
+}
+
+/* ---- by days ---- */
+
+static int run_schedule(struct worker *w, struct schedule *s, struct dsdn_error *error)
+{
+    struct range *range = &w->result.range;
+    size_t cnt;
+    schedule_add(s, range);
+    int rc = schedule_run(s, error);
+    start_over(w);
+    int unjoined = schedule_join(s, range, &cnt, rc ? NULL : error);
+    if (unjoined) start_over(w);
+    if (!rc) rc = unjoined;
+    if (!rc && range->done.next < w->task->end)
+        rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the range does not end at the checkpoint after batch %llu", (unsigned long long)w->task->end - 1);
+    w->result.faulty = rc && rc != DSDN_E_INTERRUPTED; /* the merge verifies what is left */
+    return rc;
+}
+
+static int run_days(struct worker *w, struct dsdn_error *error)
+{
+    struct division d;
+    struct schedule s = {0};
+    int rc = division_open(&d, w->options.arguments.items[0], &w->options, error);
+    const size_t first = division_find(&d, w->task->first), last = division_find(&d, w->task->end);
+    if (!rc) rc = plan_check_genesis(w->plan, &d.input.genesis, error);
+    if (!rc && (first == d.points.cnt || last == d.points.cnt))
+        rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the folder does not list the checkpoints of this task; use another copy, or make a new plan");
+    if (!rc) rc = schedule_open(&s, &d, &w->options, first, last, error);
+    if (!rc) rc = run_schedule(w, &s, error);
+    division_tell(&d, w->options.err);
+    schedule_close(&s);
+    division_close(&d);
     return rc;
 }
 
@@ -220,7 +256,7 @@ static int work(struct worker *w, struct dsdn_error *error)
     if (range->done.next == w->task->end) return note(w, "already has a result for", range->done.first), DSDN_OK;
     if (range->started) note(w, "resuming with", range->done.next);
     w->saved_ms = clock_ticks();
-    int rc = w->plan->mode == SHARD_HEIGHTS ? run_heights(w, error) : run_batches(w, error);
+    int rc = w->plan->mode == SHARD_HEIGHTS ? run_heights(w, error) : w->plan->mode == SHARD_DAYS ? run_days(w, error) : run_batches(w, error);
     progress_hide(&w->progress);
     if (rc == DSDN_E_NO_SPACE && w->plan->mode == SHARD_CHECKPOINTS) return rc; /* what an earlier run saved stays valid */
     int unwritten = result_write(w->plan, &w->result, w->key, &late);

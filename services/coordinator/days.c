@@ -3,6 +3,7 @@
 #include "adapters/days/writer.h"
 #include "services/coordinator/coordinator.h"
 #include "services/host/p2p/p2p.h"
+#include "services/host/published.h"
 
 #include <inttypes.h>
 
@@ -32,15 +33,46 @@ static void put_done(struct work_item *job)
     if (d->why.code) fail(d);
     if (!d->written) return;
     d->failing = false;
+    d->offered = 0;
     dsdn_line(d->coordinator->lines, DSDN_INFO, "days", "wrote %s" DAYS_SUFFIX ": heights %" PRIu64 " to %" PRIu64 ", %" PRIu64 " bytes",
               d->written->date, d->written->first, d->written->last, d->written->bytes);
 }
 
+/* The follower has written the file already, so the sequencer does not wait. */
+static void offer(struct work_item *job)
+{
+    struct days *d = (struct days *)job;
+    const struct days_folder folder = {&dsdn_io_system, d->dir, d->coordinator->genesis.hash, RESERVE};
+    char path[4200];
+    (void)snprintf(path, sizeof path, "%s/checkpoints/%012" PRIu64 ".checkpoint", d->coordinator->follow_dir, d->offered);
+    d->why.code = published_offer(&folder, path, &d->why);
+}
+
+static void offer_done(struct work_item *job)
+{
+    struct days *d = (struct days *)job;
+    d->working = false;
+    if (!d->why.code)
+        dsdn_line(d->coordinator->lines, DSDN_INFO, "days", "published the checkpoint after batch %" PRIu64, d->offered);
+    else if (d->why.code != DSDN_E_AGAIN && d->why.code != DSDN_E_NOT_FOUND) /* the log may have moved on */
+        dsdn_line(d->coordinator->lines, DSDN_WARN, "days", "the checkpoint after batch %" PRIu64 " was not published: %s", d->offered, d->why.message);
+}
+
+static void offer_newest(struct days *d)
+{
+    uint64_t sequence;
+    uint8_t root[32];
+    if (!dsdn_follow_attestable(d->coordinator->follow, &sequence, root) || sequence == d->offered) return;
+    d->offered = sequence;
+    d->working = true;
+    d->job = (struct work_item){.run = offer, .done = offer_done};
+    workers_add(d->coordinator->host.jobs, WORK_SCRUB, &d->job);
+}
+
 static int open_writer(struct days *d, const char *data)
 {
-    char dir[4200];
-    (void)snprintf(dir, sizeof dir, "%s/days", data);
-    const struct days_writer_options options = {.dir = dir, .genesis = &d->coordinator->genesis, .reserve = RESERVE, .io = &dsdn_io_system};
+    (void)snprintf(d->dir, sizeof d->dir, "%s/days", data);
+    const struct days_writer_options options = {.dir = d->dir, .genesis = &d->coordinator->genesis, .reserve = RESERVE, .io = &dsdn_io_system};
     return days_writer_new(&options, &d->writer, &d->why);
 }
 
@@ -54,6 +86,7 @@ void days_turn(struct coordinator *c)
     if (!rc) rc = days_writer_take(d->writer, p->proofs, &d->why);
     if (rc == DSDN_E_AGAIN) {
         d->resume_ms = clock_ticks() + LOOK_MS;
+        offer_newest(d);
     } else if (rc) {
         fail(d);
     } else {

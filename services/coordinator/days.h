@@ -13,6 +13,8 @@ struct days {
     struct days_writer *writer;
     const struct day *written; /* by the job */
     struct dsdn_error why;     /* of the job */
+    char dir[4200];
+    uint64_t offered; /* the batch whose checkpoint was offered last; 0: none since the last day */
     uint64_t resume_ms;
     bool working, failing;
 };

@@ -32,6 +32,36 @@ static void make_deeds(const char *name, unsigned stake_of_a, const char *deeds)
                formatted("stake a %u\nbatch\nbatch\nbatch\n%sbatch\nbatch\n", stake_of_a, deeds));
 }
 
+/* Ranges and shards between the checkpoints in "kept" give the report of one pass.  Returns whether the
+ * ranges needed none. */
+static bool is_the_same_when_divided(const char *name)
+{
+    const unsigned tasks = (unsigned)scratch_count("kept") + 1;
+    const int code = run(audit_replay, VERIFYING(name, .quiet = true));
+    json_t *whole = steady_report();
+    fails(audit_replay, VERIFYING(name, .checkpoints = "kept", .jobs = tasks), code, "");
+    reports_the_same(whole);
+    const bool joined = strstr(last.err, "joined ");
+    succeeds(audit_shard, OPTIONS(.arguments = {{"plan", name}, 2}, .shards = tasks, .checkpoints = "kept",
+                                  .output = "plan", .force = true));
+    for (unsigned task = 0; task < tasks; task++)
+        run(audit_shard, OPTIONS(.arguments = {{"run", "plan", formatted("%u", task)}, 3}, .force = true));
+    fails(audit_shard, OPTIONS(.arguments = {{"merge", "plan"}, 2}, .json = true), code, "");
+    json_object_del(last.json, "shards");
+    if (json_is_true(member("valid")))
+        json_object_set(last.json, "verdict", json_object_get(whole, "verdict")); /* it names the workers */
+    reports_the_same(whole);
+    json_decref(whole);
+    return joined;
+}
+
+static void keep_checkpoints_of(const char *name)
+{
+    const struct path kept = sub(&work, "kept");
+    if (exists("kept")) scratch_remove(&kept);
+    run(audit_replay, VERIFYING(name, .keep_checkpoints = "kept"));
+}
+
 static void a_wrong_root_is_decisive_only_from_the_sequencer_or_over_a_third(void **state)
 {
     static const struct {
@@ -70,6 +100,11 @@ static void a_wrong_root_is_decisive_only_from_the_sequencer_or_over_a_third(voi
         has("misconduct.cases.0.decisive", "%s", valid ? "false" : "true");
         has_string("findings.0.code", dsdn_error_name(rows[i].code));
         says(valid ? "\"verdict\":\"valid: " : "\"verdict\":\"FAILED: false: ROOT");
+        keep_checkpoints_of(
+            name); /* with the one after batch 2, a joint lies between that root and its claims */
+        assert_int_equal(is_the_same_when_divided(name), valid);
+        assert_int_equal(unlink("kept/000000000002.checkpoint"), 0);
+        assert_int_equal(is_the_same_when_divided(name), valid);
     }
     assert_int_equal(dsdn_error_exit(DSDN_E_MISCONDUCT), 7);
 }
@@ -233,7 +268,9 @@ static void one_base_unit_is_reported_with_its_batch(void **state)
         succeeds(audit_replay, ON(name, .verify = true));
         says("invariants:   supply ok: ");
         says("100 at genesis + 0 minted - 0 burnt\n");
+        keep_checkpoints_of(name);
         bug = 1 + at % 3;
+        (void)is_the_same_when_divided(name);
         fails(audit_replay, VERIFYING(name, .quiet = true), DSDN_E_INVARIANT,
               formatted("batch %d breaks the invariant \"supply\"", at));
         has_number("error.position.seq", at);

@@ -1,0 +1,220 @@
+#include "audit/parallel/division.h"
+
+#include "audit/heights/days.h"
+#include "audit/heights/proof_source.h"
+
+#include <stdlib.h>
+
+enum {
+    LISTED_MAX = 8192, /* one a day for 22 years */
+    SCANNED_MAX = 1024,
+    BATCH_WORK = 3, /* a batch costs about three events, and a height one */
+};
+
+static int indivisible(struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_NOT_FOUND, "this source can only be verified in one pass");
+}
+
+/* ---- days: the workers derive the log, and keep none of it ---- */
+
+static int no_next(struct dsdn_source *source, struct dsdn_buffer *buffer, struct dsdn_record *record,
+                   struct dsdn_error *error)
+{
+    (void)source, (void)buffer, (void)record;
+    return dsdn_fail(error, DSDN_E_AGAIN, "the batches were not kept");
+}
+
+static int no_seek(struct dsdn_source *source, uint64_t sequence, struct dsdn_error *error)
+{
+    (void)source, (void)sequence;
+    return dsdn_fail(error, DSDN_E_NOT_FOUND, "the batches were not kept");
+}
+
+static void close_source(struct dsdn_source *source)
+{
+    free(source);
+}
+
+static int open_days(struct division *d, const char *name, struct dsdn_error *error)
+{
+    static const struct dsdn_source_ops ops = {no_next, no_seek, close_source};
+    struct input *in = &d->input;
+    d->kind = DIVISION_DAYS;
+    *in = (struct input){.options = &d->options, .kind = INPUT_DA, .name = name, .fd = -1};
+    int rc = days_stream_open(name, &d->options, &in->genesis, &d->days, error);
+    if (!rc) rc = catalogue_check(&in->genesis, error);
+    if (!rc) rc = celestia_pin(&d->options, &in->genesis, &d->pin.height, d->pin.hash, error);
+    if (rc) return rc;
+    in->catalogue = catalogue_of_genesis(&in->genesis);
+    d->first_height = in->genesis.event.da_start;
+    d->last_height = d->days->last;
+    in->source = malloc(sizeof *in->source);
+    if (!in->source) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    *in->source =
+        (struct dsdn_source){.ops = &ops, .kind = "log", .genesis = {in->genesis.bytes, in->genesis.len}};
+    return DSDN_OK;
+}
+
+/* ---- archives and log directories ---- */
+
+int division_stored_proofs(const struct division *d, const struct input *in, struct proof_stream **stream,
+                           struct dsdn_error *error)
+{
+    char dir[INPUT_DIR_MAX];
+    *stream = NULL;
+    if (in->kind == INPUT_ARCHIVE) return archive_stream_open(in->source, stream, error);
+    return input_proofs_dir(in, dir)
+               ? store_stream_open(dir, in->genesis.event.da_start, d->pin.height, stream, error)
+               : DSDN_OK;
+}
+
+static int open_stored(struct division *d, const char *name, struct dsdn_error *error)
+{
+    struct input *in = &d->input;
+    struct proof_stream *stream = NULL;
+    struct stored_proof first = {0};
+    if (strcmp(name, "-") == 0 || (!is_regular(name) && !is_directory(name))) return indivisible(error);
+    int rc = input_open(in, name, &d->options, error);
+    if (!rc && in->kind != INPUT_ARCHIVE && in->kind != INPUT_LOG) rc = indivisible(error);
+    if (!rc) rc = celestia_pin(&d->options, &in->genesis, &d->pin.height, d->pin.hash, error);
+    if (!rc) rc = division_stored_proofs(d, in, &stream, error);
+    if (rc) return rc;
+    rc = stream ? stream->ops->next(stream, &first, error) : DSDN_E_NOT_FOUND;
+    d->first_height = first.height;
+    d->last_height = stream ? stream->last : 0;
+    proof_stream_close(stream);
+    in->kept_proofs = in->kind == INPUT_LOG || archive_has_kept_proofs(in->source);
+    const bool pruned = !rc && first.height > in->genesis.event.da_start;
+    if (rc == DSDN_E_NOT_FOUND || (pruned && in->kept_proofs))
+        return stored_audit(in, true, error); /* it notes why nothing is proven */
+    d->kind = DIVISION_STORED;
+    return !rc && (pruned || in->source->first) ? indivisible(error) : rc;
+}
+
+/* ---- checkpoints ---- */
+
+/* Two ranges meet only after the checkpoint has become final. */
+static bool is_inside(const struct division *d, const struct days_checkpoint *c)
+{
+    const struct dsdn_source *source = d->input.source;
+    const struct days_checkpoint *before = &d->points.list[d->points.cnt - 1].claimed;
+    if (c->next <= before->next || (d->kind != DIVISION_DAYS && c->next >= source->first + source->count))
+        return false;
+    return d->kind == DIVISION_BATCHES || (c->height > before->height && c->height < d->last_height &&
+                                           (d->last_height - c->height) / 2 > d->fork_window);
+}
+
+static int add_scanned(struct division *d, FILE *err, struct dsdn_error *error)
+{
+    struct points all = {0};
+    int rc = points_scan(&all, d->options.checkpoints, d->input.genesis.hash, err, error);
+    for (size_t i = 0; !rc && i < all.cnt; i += 1 + all.cnt / SCANNED_MAX)
+        if (is_inside(d, &all.list[i].claimed))
+            rc = points_add(&d->points, &all.list[i].claimed, all.list[i].path, error);
+    points_free(&all);
+    return rc;
+}
+
+static int add_listed(struct division *d, const struct dsdn_buffer *text, FILE *err, struct dsdn_error *error)
+{
+    struct days_checkpoints all = {0};
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = DSDN_OK;
+    if (days_checkpoints_parse((struct dsdn_view){text->bytes, text->len}, d->input.genesis.hash, &all, &why))
+        (void)fprintf(err, "dsdn-replay: warning: " DAYS_CHECKPOINTS ": %s; that costs only time\n",
+                      why.message);
+    for (size_t i = 0; !rc && i < all.cnt && i < LISTED_MAX; i++)
+        if (is_inside(d, &all.list[i])) rc = points_add(&d->points, &all.list[i], NULL, error);
+    days_checkpoints_free(&all);
+    return rc;
+}
+
+static int add_points(struct division *d, const struct dsdn_buffer *list, FILE *err, struct dsdn_error *error)
+{
+    const struct dsdn_ev_genesis_declared *g = &d->input.genesis.event;
+    const struct days_checkpoint start = {.next = d->input.source->first, .height = g->da_start};
+    d->fork_window = (uint64_t)dsdn_genesis_parameter(g, DSDN_PARAMETER_fork_window);
+    if (d->kind != DIVISION_BATCHES && (d->input.catalogue->certified || !d->pin.height ||
+                                        d->pin.height < g->da_start || d->pin.height > d->last_height))
+        return indivisible(error);
+    int rc = points_add(&d->points, &start, NULL, error);
+    if (!rc) rc = d->options.checkpoints ? add_scanned(d, err, error) : add_listed(d, list, err, error);
+    return rc || d->points.cnt > 1
+               ? rc
+               : dsdn_fail(error, DSDN_E_NOT_FOUND, "no checkpoint of this network lies inside the log");
+}
+
+/* ---- the division ---- */
+
+int division_open(struct division *d, const char *source, const struct audit_options *options,
+                  struct dsdn_error *error)
+{
+    struct dsdn_buffer list = {0};
+    const bool days = days_named(source);
+    int rc = DSDN_OK;
+    *d = (struct division){.options = *options};
+    d->options.err = open_memstream(&d->warnings, &d->warnings_len);
+    if (!d->options.err) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    if (!options->checkpoints && !(days && points_load_list(source, options, &list)))
+        rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "the source has no " DAYS_CHECKPOINTS);
+    if (!rc) rc = days ? open_days(d, source, error) : open_stored(d, source, error);
+    if (!rc) rc = add_points(d, &list, options->err, error);
+    dsdn_buffer_free(&list);
+    return rc;
+}
+
+void division_close(struct division *d)
+{
+    proof_stream_close(d->days);
+    input_close(&d->input);
+    points_free(&d->points);
+    if (d->options.err) (void)fclose(d->options.err);
+    free(d->warnings);
+}
+
+void division_tell(struct division *d, FILE *err)
+{
+    if (!d->options.err || fflush(d->options.err) != 0) return;
+    for (const char *line = d->warnings, *end; (end = strchr(line, '\n')); line = end + 1) {
+        const size_t len = (size_t)(end + 1 - line);
+        if (!memmem(d->warnings, (size_t)(line - d->warnings), line, len)) (void)fwrite(line, 1, len, err);
+    }
+}
+
+double division_work(const struct division *d, const struct days_checkpoint *state)
+{
+    const double heights =
+        d->kind == DIVISION_BATCHES ? 0 : (double)state->height - (double)d->points.list->claimed.height;
+    return (double)state->events + BATCH_WORK * (double)state->next + heights;
+}
+
+/* Beyond the outermost checkpoints, the log is assumed to be as dense as on average. */
+double division_work_before(const struct division *d, size_t point)
+{
+    const struct days_checkpoint *start = &d->points.list->claimed,
+                                 *near =
+                                     &d->points.list[point == d->points.cnt ? point - 1
+                                                     : point                ? point
+                                                                            : 1]
+                                          .claimed;
+    const double work = division_work(d, near);
+    if (!point) return work * (double)start->next / (double)near->next;
+    if (point < d->points.cnt) return work;
+    if (d->kind == DIVISION_BATCHES)
+        return work * (double)(start->next + d->input.source->count) / (double)near->next;
+    return work * (double)(d->last_height - start->height) / (double)(near->height - start->height);
+}
+
+size_t division_find(const struct division *d, uint64_t next)
+{
+    size_t low = 0;
+    for (size_t high = d->points.cnt; low < high;) {
+        const size_t middle = low + (high - low) / 2;
+        if (d->points.list[middle].claimed.next < next)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low < d->points.cnt && d->points.list[low].claimed.next == next ? low : d->points.cnt;
+}

@@ -1,0 +1,226 @@
+#include "audit/parallel/parallel.h"
+
+#include "audit/cache/directory.h"
+#include "audit/heights/days.h"
+#include "audit/heights/proof_source.h"
+#include "audit/parallel/schedule.h"
+#include "log/text/plural.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+struct attempt {
+    struct run *run;
+    struct division division;
+    struct schedule schedule;
+    struct range whole;
+    size_t range_cnt;
+    char saved[INPUT_DIR_MAX + 64];
+    bool made_state;
+};
+
+/* What needs to see every batch in order, or only a part of the log; NULL: nothing does. */
+static const char *needs_one_pass(const struct run *run)
+{
+    const struct audit_options *o = run->options;
+    const bool days = days_named(o->arguments.items[0]);
+    const struct {
+        const char *name;
+        bool given;
+    } reasons[] = {
+        {"this command", run->picture || (run->hooks.self && !run->hooks.ranges)},
+        {"one thread", options_jobs(o) == 1 && !o->resume && !run->hooks.ranges},
+        {"--from", run->from.kind > PLACE_GENESIS},
+        {"--to", o->to},
+        {"--follow", o->follow},
+        {"--repeat", o->repeat > 1},
+        {"--receipts", o->receipts},
+        {"--reexecute", o->reexecute},
+        {"--fingerprint", o->fingerprint},
+        {"--root-every", o->root_every},
+        {"--keep-checkpoints", o->keep_checkpoints},
+        {"--state", days && o->state},
+        {"--resume", days && o->resume},
+    };
+    for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++)
+        if (reasons[i].given) return reasons[i].name;
+    return NULL;
+}
+
+/* ---- saved progress ---- */
+
+static void choose_saved(struct attempt *a)
+{
+    const struct run *run = a->run;
+    const char *state = run->options->state;
+    char dir[INPUT_DIR_MAX], network[17];
+    if (run->signature_out || run->cosigners || run->hooks.self) return; /* it would be taken on trust */
+    if (!state && !cache_home_make(dir, "ranges")) return;
+    a->made_state = state && mkdir(state, 0777) == 0;
+    dsdn_hex_encode(a->division.input.genesis.hash, 8, network);
+    (void)snprintf(a->saved, sizeof a->saved, "%.4095s/%s-%s.ranges", state ? state : dir, network,
+                   a->division.days ? "days" : "log");
+    a->schedule.saved = a->saved;
+}
+
+/* As for one pass, an audit of days continues by itself, and any other with --resume. */
+static int load_earlier(struct attempt *a, struct dsdn_error *error)
+{
+    struct run *run = a->run;
+    const struct audit_options *o = run->options;
+    const struct range *range;
+    for (size_t i = 0; run->hooks.ranges && (range = run->hooks.ranges(run->hooks.self, i)); i++)
+        schedule_add(&a->schedule, range);
+    choose_saved(a);
+    run->resumed_ranges = (o->resume || a->division.days) && schedule_load(&a->schedule);
+    if (run->resumed_ranges && !o->quiet) (void)fprintf(o->err, "dsdn-replay: continuing an earlier run\n");
+    return o->resume && !run->resumed_ranges
+               ? dsdn_fail(error, DSDN_E_NOT_FOUND, "--resume finds no ranges of this audit")
+               : DSDN_OK;
+}
+
+/* A source that failed may work later.  A log that is false or damaged is not built upon. */
+static bool save_or_forget(struct attempt *a, int rc)
+{
+    const struct audit_options *o = a->run->options;
+    const int class = dsdn_error_exit(rc);
+    if (rc == DSDN_E_INTERRUPTED || (a->division.days && (class == 2 || class == 6)))
+        return schedule_save(&a->schedule);
+    if (a->schedule.saved) (void)unlink(a->saved);
+    if (o->state && (a->made_state || o->resume)) (void)rmdir(o->state); /* if nothing else is in it */
+    return false;
+}
+
+/* ---- handing the result to the run ---- */
+
+/* The last worker knows where the log ends.  The chain makes that true from the genesis and the trusted
+ * header. */
+static int take_facts(struct attempt *a, const struct da_facts *last, struct dsdn_error *error)
+{
+    const struct division *d = &a->division;
+    struct input *in = &a->run->input;
+    int rc = input_facts(in, &in->genesis, error);
+    if (rc) return rc;
+    struct da_facts *da = in->da;
+    *da = *last;
+    da->da_start = da->start = in->genesis.event.da_start;
+    da->header_height = d->pin.height;
+    da->header_time_ms = a->whole.anchor_time_ms;
+    memcpy(da->header_hash, d->pin.hash, 32);
+    memcpy(da->root, a->whole.last_root, 32);
+    da->from_directory = in->kind != INPUT_ARCHIVE && !in->options->genesis;
+    da->anchored = da->from_directory || in->options->genesis;
+    da->source = da->anchored ? DSDN_ANCHOR_PINNED : DSDN_ANCHOR_NODE;
+    in->conduct = a->whole.evidence;
+    a->whole.evidence = (struct conduct){0};
+    if (d->days) {
+        da->lag_ms = DAYS_LAG_MS;
+        in->source->count = da->next;
+        return DSDN_OK;
+    }
+    da->equal_end = da->next;
+    if (da->next == in->source->count) return DSDN_OK;
+    proofs_fall_short(d->first_height, d->last_height, da->next, da);
+    /* Without proofs for all, a replay wants the certificate of a failover from the source itself. */
+    return da->next < in->source->count && !a->whole.has_failover
+               ? DSDN_OK
+               : dsdn_fail(error, DSDN_E_INCOMPLETE, "the log and its proofs end at different batches");
+}
+
+static int take_batches(struct attempt *a, const char *state, struct dsdn_error *error)
+{
+    struct run *run = a->run;
+    struct dsdn_roots start;
+    bool joined = false;
+    int rc = session_begin(&run->session, &run->input, &run->conditions, NULL, 0, error);
+    if (!rc) rc = dsdn_engine_root(run->session.engine, run->conditions.jobs, &start, error);
+    if (rc) return rc;
+    run_begin_audit(run);
+    run_enter_span(run);
+    if (run->done.next == a->whole.done.first && dsdn_equal32(start.state, a->whole.first_root))
+        rc = audited_join(&run->done, &a->whole.done, &joined, error);
+    if (!rc && !joined) rc = dsdn_fail(error, DSDN_E_ROOT, "the ranges do not fit the first state");
+    return rc ? rc : range_move_session(run, state, a->whole.last_root, error);
+}
+
+static int adopt(struct attempt *a, struct dsdn_error *error)
+{
+    struct run *run = a->run;
+    const struct slot *last = &a->schedule.slots[a->schedule.front];
+    char state[DSDN_CHECKPOINT_PATH];
+    assert(last->outcome && last->outcome->kind == NEWS_FINISHED);
+    run->input = a->division.input;
+    run->input.options = run->options;
+    run->input.applied = audited_batches(&a->whole.done);
+    a->division.input = (struct input){0};
+    int rc = a->division.kind == DIVISION_BATCHES ? DSDN_OK : take_facts(a, &last->outcome->facts, error);
+    if (!rc) rc = take_batches(a, worker_file(&last->worker, "state", state), error);
+    if (rc) {
+        run_forget(run);
+        input_close(&run->input);
+        return rc;
+    }
+    run->adopted = true;
+    run->container_checked = a->schedule.container_intact;
+    return DSDN_OK;
+}
+
+/* ---- the attempt ---- */
+
+static void say_how_to_continue(struct attempt *a)
+{
+    struct run *run = a->run;
+    if (a->division.days)
+        (void)fprintf(run->options->err,
+                      "dsdn-replay: the progress is saved in %s; run the same command to continue\n",
+                      a->saved);
+    else
+        options_resume(run->options, run->resume, sizeof run->resume);
+}
+
+static int verify(struct attempt *a, struct dsdn_error *error)
+{
+    const struct audit_options *o = a->run->options;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = schedule_run(&a->schedule, &why);
+    const struct news *outcome = a->schedule.slots[a->schedule.front].outcome;
+    const bool ends_run = rc == DSDN_E_INTERRUPTED ||
+                          (outcome && outcome->kind == NEWS_UNREACHABLE && dsdn_error_exit(rc) == 2);
+    const bool saved = save_or_forget(a, rc);
+    const int unjoined = schedule_join(&a->schedule, &a->whole, &a->range_cnt, rc ? NULL : &why);
+    if (!rc) rc = unjoined ? unjoined : adopt(a, &why);
+    if (!rc || ends_run) division_tell(&a->division, o->err);
+    if (ends_run && saved) say_how_to_continue(a);
+    if (ends_run) return *error = why, rc;
+    if (rc && !o->quiet)
+        (void)fprintf(o->err, "dsdn-replay: verifying again in one pass, because a range stopped early: %s\n",
+                      why.message);
+    if (!rc && !o->quiet)
+        (void)fprintf(o->err, "dsdn-replay: joined %s\n", COUNTED(a->range_cnt, "range", "ranges"));
+    return DSDN_OK;
+}
+
+int parallel_open(struct run *run, struct dsdn_error *error)
+{
+    const struct audit_options *o = run->options;
+    const char *reason = needs_one_pass(run);
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (reason && o->checkpoints)
+        (void)fprintf(o->err, "dsdn-replay: warning: --checkpoints has no effect with %s\n", reason);
+    struct attempt *a = reason ? NULL : calloc(1, sizeof *a);
+    if (!a) return DSDN_OK;
+    a->run = run;
+    int unfit = division_open(&a->division, o->arguments.items[0], o, &why);
+    if (!unfit) unfit = schedule_open(&a->schedule, &a->division, o, 0, a->division.points.cnt, &why);
+    if (!unfit) unfit = load_earlier(a, &why);
+    if (unfit && (o->checkpoints || run->hooks.ranges))
+        (void)fprintf(o->err, "dsdn-replay: warning: no checkpoint is used: %s\n", why.message);
+    int rc = unfit ? DSDN_OK : verify(a, error);
+    range_free(&a->whole);
+    schedule_close(&a->schedule);
+    division_close(&a->division);
+    free(a);
+    return rc;
+}

@@ -1,0 +1,28 @@
+/* parallel.h: --verify in ranges between checkpoints (docs/how-to/audit-in-parallel.md).
+ *
+ * It is only a short cut.  If the ranges join from the start of the log to its end, the run gets what one
+ * pass would have found.  After a fault it gets nothing, so every fault is found and reported by the one
+ * pass.
+ *
+ *   division.h   the source and its checkpoints
+ *   worker.h     one range, in a process of its own
+ *   schedule.h   which ranges run, and how they join */
+#ifndef DSDN_AUDIT_PARALLEL_PARALLEL_H
+#define DSDN_AUDIT_PARALLEL_PARALLEL_H
+
+#include "audit/run.h"
+
+static inline bool parallel_considered(const struct run *run)
+{
+    return run->options->verify &&
+           (options_jobs(run->options) > 1 || run->options->checkpoints || run->hooks.ranges);
+}
+
+/* If it sets run->adopted, the input is open and the session stands after the ranges.  Otherwise the input is
+ * closed.  It fails only after an interruption, or if no mirror answers. */
+int parallel_open(struct run *run, struct dsdn_error *error);
+
+/* keep.c: --keep-checkpoints, for the session's state. */
+int checkpoint_keep(struct run *run, struct dsdn_error *error);
+
+#endif

@@ -1,0 +1,79 @@
+/* schedule.h: runs workers until their ranges join.
+ *
+ * The chain is the range from the first point, the one that meets its end, and so on.  Only the chain counts,
+ * and its last worker, the front, is always running.  A worker stops at a point only if the range from there
+ * meets it.  So a checkpoint that is missing or false is simply passed.  A free processor takes half of the
+ * longest stretch that is left. */
+#ifndef DSDN_AUDIT_PARALLEL_SCHEDULE_H
+#define DSDN_AUDIT_PARALLEL_SCHEDULE_H
+
+#include "audit/parallel/worker.h"
+
+/* What is known about the range from one point. */
+struct slot {
+    struct worker_process worker;
+    bool tried;   /* no worker is started here on speculation */
+    bool awaited; /* the worker before it may wait a little for its first joint */
+    bool entered; /* `range` is valid, and ends at the point `end` */
+    struct range range;
+    size_t end, passed; /* its worker has gone on from `passed` */
+    bool waiting;       /* at `end`, since `waiting_ms` */
+    uint64_t waiting_ms;
+    struct days_checkpoint at;
+    size_t refuted,
+        refuted_cnt; /* the first point that claims another root than its worker has found; their number */
+    struct news *outcome; /* NULL: it has neither finished nor failed */
+};
+
+struct schedule {
+    struct division *division;
+    const struct audit_options *options;
+    size_t first, last; /* points; division->points.cnt is the end of the log */
+    const char *saved;  /* NULL, or a file for the progress */
+
+    struct slot *slots;
+    size_t front;
+    size_t running[JOBS_MAX + 1];
+    unsigned running_cnt, at_once, wasted; /* wasted: workers that led to nothing */
+    uint64_t memory;
+    char home[INPUT_DIR_MAX];
+    struct worker_process container;
+    bool container_intact;
+};
+
+/* schedule_close may follow in any case. */
+int schedule_open(struct schedule *s, struct division *d, const struct audit_options *options, size_t first,
+                  size_t last, struct dsdn_error *error);
+void schedule_close(struct schedule *s);
+
+/* Copies a range that was verified earlier, if it leads from one point to another. */
+void schedule_add(struct schedule *s, const struct range *range);
+
+/* Returns when the chain has reached or passed the last point, or with the front's failure.  No worker runs
+ * afterwards. */
+int schedule_run(struct schedule *s, struct dsdn_error *error);
+
+/* Joins the chain into a zeroed range, as far as it goes, and counts its parts.  The workers' warnings go to
+ * the division. */
+int schedule_join(struct schedule *s, struct range *whole, size_t *cnt, struct dsdn_error *error);
+
+/* ---- choose.c: where workers start ---- */
+
+struct choice {
+    size_t point;
+    unsigned jobs;
+};
+
+/* Divides all the work evenly, and returns the number of parts. */
+unsigned choose_evenly(struct schedule *s, struct choice parts[JOBS_MAX]);
+/* False: no further worker would save time, or fit into the memory. */
+bool choose_another(struct schedule *s, struct choice *choice);
+/* Warns, and never tries the point again. */
+void choose_never(struct schedule *s, size_t point, const char *why);
+
+/* ---- saved.c: s->saved ---- */
+
+bool schedule_save(const struct schedule *s);
+bool schedule_load(struct schedule *s);
+
+#endif

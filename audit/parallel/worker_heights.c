@@ -1,0 +1,293 @@
+/* worker_heights.c: a range that checks Celestia's proofs, and runs fork choice on them.
+ *
+ * A checkpoint has neither the state of fork choice nor that of the light client.  So two ranges overlap:
+ * both follow the heights from the checkpoint up to their joint, where the batch after the checkpoint is
+ * final.  If their followers and light clients are equal there, the second goes on as the first would have.
+ * Batches are divided at the checkpoint, and evidence at the joint. */
+#include "audit/heights/compare.h"
+#include "audit/heights/proof_source.h"
+#include "audit/parallel/worker.h"
+#include "audit/verdict/invariants.h"
+#include "log/hash.h"
+#include "statemachine/follow_digest.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+enum {
+    UNDO_MAX = 1 << 16,    /* batches that a rollback may take back */
+    TRIES_PER_WINDOW = 16, /* heights at which a joint may lie */
+};
+
+struct passed {
+    struct audited_mark mark;
+    uint8_t root[32];
+};
+
+struct following {
+    struct range_worker *worker;
+    const struct division *division;
+    struct range *range;
+    struct run run;
+    struct feed feed;
+    struct height_source *proofs;
+    bool assumes_trust;                  /* the trusted header lies below its heights */
+    struct comparison comparison;        /* DIVISION_STORED */
+    struct dsdn_error fault;             /* of a batch that the follower has applied */
+    uint64_t marked;                     /* the highest batch that has had a mark */
+    struct audited_mark marks[UNDO_MAX]; /* before each batch, by its sequence modulo UNDO_MAX */
+    struct passed passed[];              /* by point */
+};
+
+static int left_to_one_pass(const char *why, struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_USAGE, "%s", why);
+}
+
+/* ---- batches ---- */
+
+static int go_back(struct following *f, uint64_t next, struct dsdn_error *error)
+{
+    assert(next >= f->run.done.first && next <= f->run.done.next);
+    if (next == f->run.done.next) return DSDN_OK;
+    if (f->marked - next >= UNDO_MAX) return left_to_one_pass("a rollback is too deep for a range", error);
+    audited_rewind(&f->run.done, &f->marks[next % UNDO_MAX]);
+    return DSDN_OK;
+}
+
+static int note_state(struct following *f, struct dsdn_error *error)
+{
+    const size_t point = division_find(f->division, f->run.done.next);
+    struct dsdn_roots roots;
+    if (point == f->division->points.cnt) return DSDN_OK;
+    int rc = dsdn_engine_root(f->run.session.engine, f->run.conditions.jobs, &roots, error);
+    f->passed[point].mark = audited_mark(&f->run.done);
+    if (!rc) memcpy(f->passed[point].root, roots.state, 32);
+    return rc;
+}
+
+static int count_batch(struct following *f, const struct dsdn_prepared *batch, struct dsdn_error *error)
+{
+    const uint64_t sequence = batch->batch.header.sequence;
+    int rc = go_back(f, sequence, error);
+    if (rc) return rc;
+    f->marks[sequence % UNDO_MAX] = audited_mark(&f->run.done);
+    if (sequence > f->marked) f->marked = sequence;
+    f->range->has_failover |= dsdn_zero32(batch->batch.header.publisher);
+    rc = run_count_batch(&f->run, batch, error);
+    return rc ? rc : note_state(f, error);
+}
+
+static void applied(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *batch)
+{
+    struct following *f = self;
+    f->run.session.engine = dsdn_follow_engine(f->feed.follow); /* a rollback replaces it */
+    if (f->comparison.source) f->comparison.base.applied(&f->comparison.base, f->run.session.engine, batch);
+    if (!f->fault.code) f->fault.code = count_batch(f, batch, &f->fault);
+    worker_progress(f->worker, engine);
+}
+
+/* ---- heights ---- */
+
+static int get_height(void *self, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *error)
+{
+    struct following *f = self;
+    if (f->fault.code) return *error = f->fault, error->code;
+    int rc = f->proofs->ops->get(f->proofs, height, out, error);
+    if (f->division->days && (rc == DSDN_E_IO || rc == DSDN_E_AGAIN)) f->worker->failure = NEWS_UNREACHABLE;
+    if (!rc && height == f->division->pin.height) f->range->anchor_time_ms = out->time_ms;
+    return rc;
+}
+
+static int follow_to(struct following *f, uint64_t height, struct dsdn_error *error)
+{
+    const struct da_facts *facts = f->feed.facts;
+    f->feed.to = height;
+    int rc = feed_run(&f->feed, error);
+    if (rc) return rc;
+    if (f->fault.code || facts->alarm.code)
+        return *error = f->fault.code ? f->fault : facts->alarm, error->code;
+    if (facts->complete != height) return left_to_one_pass("the proofs end early", error);
+    if (f->comparison.source && f->comparison.equal_end < facts->settled)
+        return left_to_one_pass("the source lacks a final batch, or has another", error);
+    return DSDN_OK;
+}
+
+/* ---- joints ---- */
+
+/* Both ranges must find the same height, so the rule uses nothing that lies before the checkpoint. */
+static int follow_to_joint(struct following *f, const struct days_checkpoint *c, bool *found,
+                           struct dsdn_error *error)
+{
+    const uint64_t window = f->division->fork_window, stride = window / TRIES_PER_WINDOW + 1;
+    uint64_t height = (c->height + window + stride) / stride * stride;
+    struct proofs_read read;
+    int rc = DSDN_OK;
+    if (height < f->feed.to) height = f->feed.to;
+    for (*found = false; !rc && !*found && height < f->division->last_height; height += stride) {
+        rc = follow_to(f, height, error);
+        proof_source_result(f->proofs, &read);
+        *found = !rc && f->feed.facts->settled > c->next && read.step_height > c->height;
+    }
+    return rc;
+}
+
+/* The newest signed header determines the light client.  Whether that follows from the trusted one is passed
+ * up from range to range. */
+static void hash_joint(const struct following *f, uint8_t joint[32])
+{
+    struct proofs_read read;
+    uint8_t parts[65];
+    proof_source_result(f->proofs, &read);
+    memcpy(parts + 32, read.step_hash, 32);
+    parts[64] = f->assumes_trust || read.step_trusted;
+    memset(joint, 0, 32);
+    if (dsdn_follow_digest(f->feed.follow, parts)) dsdn_tagged("dsdn/joint/1", parts, sizeof parts, joint);
+}
+
+static int arrive(struct following *f, size_t point, struct dsdn_error *error)
+{
+    struct range *range = f->range;
+    if (point) hash_joint(f, range->last_joint);
+    memcpy(range->last_root, f->passed[point].root, 32);
+    if (point == f->worker->process.point) {
+        memcpy(range->first_joint, range->last_joint, 32);
+        memcpy(range->first_root, range->last_root, 32);
+        conduct_free(&range->evidence);
+    }
+    struct range so_far = *range;
+    so_far.done = f->run.done;
+    audited_rewind(&so_far.done, &f->passed[point].mark);
+    return worker_arrive(f->worker, point, &so_far, error);
+}
+
+static int pass_points(struct following *f, struct dsdn_error *error)
+{
+    const struct points *points = &f->division->points;
+    const size_t own = f->worker->process.point;
+    bool found = true;
+    int rc = DSDN_OK;
+    for (size_t point = own; !rc && found && point < points->cnt; point++) {
+        if (point) rc = follow_to_joint(f, &points->list[point].claimed, &found, error);
+        if (found) rc = arrive(f, point, error);
+        if (!rc && !found && point == own)
+            rc = left_to_one_pass("the checkpoint does not become final", error);
+    }
+    return rc;
+}
+
+/* ---- beginning and end ---- */
+
+static int open_follower(struct following *f, struct dsdn_error *error)
+{
+    struct range_worker *w = f->worker;
+    const struct input *in = &w->input;
+    const struct days_checkpoint *start = &f->division->points.list[w->process.point].claimed;
+    char dir[DSDN_CHECKPOINT_PATH + 8];
+    (void)snprintf(dir, sizeof dir, "%s/log", w->scratch);
+    range_prepare_run(&f->run, in, &f->division->options);
+    const struct dsdn_follow_options options = {.catalogue = in->catalogue,
+                                                .dir = dir,
+                                                .genesis = {in->genesis.bytes, in->genesis.len},
+                                                .jobs = f->run.conditions.jobs,
+                                                .hash_seed = f->run.conditions.hash_seed,
+                                                .trusted = w->checkpoint,
+                                                .trusted_root = start->root,
+                                                .applied = applied,
+                                                .self = f,
+                                                .scratch = DSDN_FOLLOW_SCRATCH_STATE,
+                                                .event_ids = true};
+    int rc = dsdn_follow_open(&options, &f->feed.follow, NULL, error);
+    if (rc) return rc;
+    w->failure = NEWS_FAILED;
+    f->run.session.engine = dsdn_follow_engine(f->feed.follow);
+    f->run.done = range_nothing_done(start->next);
+    run_enter_span(&f->run);
+    if (f->division->kind == DIVISION_STORED) {
+        comparison_begin(&f->comparison, in->source, NULL);
+        f->comparison.base.opened(&f->comparison.base, f->run.session.engine);
+    }
+    rc = dsdn_engine_track(f->run.session.engine, error);
+    return rc ? rc : note_state(f, error);
+}
+
+static int open_proofs(struct following *f, struct dsdn_error *error)
+{
+    const struct division *d = f->division;
+    const bool midway = f->worker->checkpoint != NULL;
+    struct proof_stream *stream = d->days;
+    struct dsdn_origin start = {0};
+    dsdn_follow_anchor(f->feed.follow, &start.height, start.hash);
+    const uint64_t wanted = dsdn_follow_want(f->feed.follow),
+                   lowest = wanted < start.height ? wanted : start.height;
+    f->assumes_trust = midway && d->pin.height < lowest;
+    struct proof_source_options options = {.options = &d->options,
+                                           .genesis = &d->input.genesis,
+                                           .pin_height = f->assumes_trust ? 0 : d->pin.height,
+                                           .start = &start,
+                                           .midway = midway,
+                                           .stops_early = d->days != NULL};
+    memcpy(options.pin_hash, d->pin.hash, 32);
+    int rc = stream ? DSDN_OK : division_stored_proofs(d, &f->worker->input, &stream, error);
+    if (!rc && stream && midway) rc = stream->ops->seek(stream, lowest, error);
+    if (!rc && stream) rc = proof_source_open(&options, stream, &f->proofs, error);
+    return rc || f->proofs ? rc : left_to_one_pass("there are no proofs", error);
+}
+
+static int check_end(struct following *f, struct dsdn_error *error)
+{
+    struct da_facts *facts = f->feed.facts;
+    struct proofs_read read;
+    uint64_t trusted_end = 0;
+    int rc = f->proofs->ops->conclude(f->proofs, DSDN_OK, facts, &trusted_end, error);
+    if (!rc && f->comparison.source) rc = comparison_end(&f->comparison, facts->next, error);
+    if (rc) return rc;
+    proof_source_result(f->proofs, &read);
+    if (trusted_end <= facts->complete || read.hole || *facts->gap)
+        return left_to_one_pass("some heights are not linked to the trusted header", error);
+    if (f->comparison.source && f->comparison.equal_end != facts->next)
+        return left_to_one_pass("the source ends before its proofs do", error);
+    rc = go_back(f, facts->next, error);
+    return rc || !f->run.genesis ? rc
+                                 : invariants_check(dsdn_follow_engine(f->feed.follow), f->run.genesis,
+                                                    f->run.done.sound_next, error);
+}
+
+static int finish(struct following *f, const char *state, struct dsdn_error *error)
+{
+    const struct dsdn_genesis *genesis = &f->division->input.genesis;
+    struct dsdn_checkpoint_info info;
+    int rc = follow_to(f, f->division->last_height, error);
+    if (!rc) rc = check_end(f, error);
+    if (!rc)
+        rc = dsdn_checkpoint_write(dsdn_follow_engine(f->feed.follow),
+                                   (struct dsdn_view){genesis->bytes, genesis->len}, f->run.conditions.jobs,
+                                   &dsdn_io_system, state, &info, error);
+    if (rc) return rc;
+    f->range->done = f->run.done;
+    memcpy(f->range->last_root, info.roots.state, 32);
+    return DSDN_OK;
+}
+
+/* The process ends afterwards, so the follower and the proofs are not closed. */
+int worker_follow(struct range_worker *w, struct range *range, const char *state, struct dsdn_error *error)
+{
+    struct following *f = calloc(1, sizeof *f + w->division->points.cnt * sizeof *f->passed);
+    if (!f) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    f->worker = w;
+    f->division = w->division;
+    f->range = range;
+    f->feed = (struct feed){.options = &w->division->options,
+                            .settle = UINT64_MAX,
+                            .get = get_height,
+                            .self = f,
+                            .facts = &w->news.facts,
+                            .conduct = &range->evidence,
+                            .without_root = true};
+    int rc = open_follower(f, error);
+    if (!rc) rc = open_proofs(f, error);
+    if (!rc) rc = pass_points(f, error);
+    if (!rc) rc = finish(f, state, error);
+    free(f);
+    return rc;
+}

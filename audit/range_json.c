@@ -1,0 +1,73 @@
+#include "audit/range_json.h"
+
+#include "audit/shard/shard.h"
+#include "log/typed.h"
+
+static void write_evidence(struct dsdn_text *t, const struct misconduct *m)
+{
+    dsdn_text_open(t, '{');
+    dsdn_text_member_hex(t, "id", m->id, 32);
+    dsdn_text_member_decimal(t, "kind", m->kind);
+    dsdn_text_member_decimal(t, "seq", m->sequence);
+    dsdn_text_member_hex(t, "signer", m->signer, 32);
+    dsdn_text_member_decimal(t, "seen_at", m->seen_at);
+    dsdn_text_member_decimal(t, "code", (uint64_t)m->code);
+    dsdn_text_member_string(t, "message", m->message);
+    dsdn_text_member_hex(t, "headers", (const uint8_t *)m->evidence.headers, sizeof m->evidence.headers);
+    dsdn_text_close(t, '}');
+}
+
+void range_write(struct dsdn_text *t, const struct range *range)
+{
+    dsdn_text_member_hex(t, "first_root", range->first_root, 32);
+    dsdn_text_member_hex(t, "last_root", range->last_root, 32);
+    dsdn_text_member_hex(t, "digest", range->digest, 32);
+    audited_write(t, &range->done);
+    dsdn_text_member_hex(t, "first_joint", range->first_joint, 32);
+    dsdn_text_member_hex(t, "last_joint", range->last_joint, 32);
+    dsdn_text_member_decimal(t, "anchor_time", range->anchor_time_ms);
+    dsdn_text_key(t, "failover");
+    dsdn_text_bool(t, range->has_failover);
+    dsdn_text_key(t, "evidence");
+    dsdn_text_open(t, '[');
+    for (size_t i = 0; i < range->evidence.cnt; i++) write_evidence(t, &range->evidence.list[i]);
+    dsdn_text_close(t, ']');
+}
+
+static bool read_evidence(struct conduct *evidence, const json_t *object)
+{
+    const char *message = json_string_value(json_object_get(object, "message"));
+    struct misconduct m = {0};
+    uint64_t kind, code;
+    if (!message || !member_hash(object, "id", m.id) || !member_number(object, "kind", &kind) ||
+        !member_number(object, "seq", &m.sequence) || !member_hash(object, "signer", m.signer) ||
+        !member_number(object, "seen_at", &m.seen_at) || !member_number(object, "code", &code) ||
+        !dsdn_json_hex(json_object_get(object, "headers"), (uint8_t *)m.evidence.headers,
+                       sizeof m.evidence.headers))
+        return false;
+    if (kind == MISCONDUCT_WRONG_ROOT || kind >= MISCONDUCT_KINDS || !code || code > INT16_MAX) return false;
+    m.kind = (enum misconduct_kind)kind;
+    m.code = (int)code;
+    (void)snprintf(m.message, sizeof m.message, "%s", message);
+    m.message[dsdn_shown(m.message, strlen(m.message))] = 0;
+    return !conduct_add(evidence, &m, NULL, NULL);
+}
+
+bool range_read(struct range *range, const json_t *object)
+{
+    const json_t *evidence = json_object_get(object, "evidence");
+    range->done.defers = true;
+    bool good = member_hash(object, "first_root", range->first_root) &&
+                member_hash(object, "last_root", range->last_root) &&
+                member_hash(object, "digest", range->digest) &&
+                member_number(object, "first", &range->done.begin) && audited_read(&range->done, object);
+    range->started = range->done.next > range->done.first;
+    if (!evidence) return good; /* release 0.2.0 wrote no more */
+    range->has_failover = json_is_true(json_object_get(object, "failover"));
+    good = good && json_is_array(evidence) && member_hash(object, "first_joint", range->first_joint) &&
+           member_hash(object, "last_joint", range->last_joint) &&
+           member_number(object, "anchor_time", &range->anchor_time_ms);
+    for (size_t i = 0; good && i < json_array_size(evidence); i++)
+        good = read_evidence(&range->evidence, json_array_get(evidence, i));
+    return good;
+}
