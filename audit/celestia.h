@@ -95,6 +95,9 @@ struct feed {
     uint64_t settle; /* stop when the batches below are settled; UINT64_MAX: never */
     /* Gives the height that is wanted; it lives until the next call.  NOT_FOUND: there are no more. */
     int (*get)(void *self, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *error);
+    /* Optional: called after each height, once the follower's events have been taken. */
+    int (*fed)(void *self, struct dsdn_error *error);
+    bool torn; /* it failed within a height, so evidence may not have been taken */
     void *self;
     /* Optional: told of every height before it is fed, of every event behind it. */
     int (*height)(void *self, const struct dsdn_da_height *height, struct dsdn_error *error);
@@ -156,6 +159,9 @@ int log_directory(struct input *in, const char *state, struct dsdn_error *error)
 
 /* Removes the log from such a directory, and nothing else. */
 void log_directory_clear(const char *dir);
+
+/* Replaces the log in `to` with that in `from`, and removes `from`.  After a crash it must be called again. */
+int log_directory_move(const char *from, const char *to, struct dsdn_error *error);
 
 /* A directory in TMPDIR, and its removal with all that is in it. */
 int temporary_directory(char *path, size_t cap, struct dsdn_error *error);

@@ -97,7 +97,9 @@ static int feed_heights(struct feed *f, struct dsdn_error *error)
         if (f->height) rc = f->height(f->listener, &h, error);
         if (!rc) rc = dsdn_follow_height(f->follow, &h, error);
         int told = take_events(f, want, rc ? NULL : error);
+        f->torn = rc || told;
         if (rc || told) return rc ? rc : told;
+        if (f->fed && (rc = f->fed(f->self, error))) return rc;
         f->facts->heights++;
         if (f->progress && (h.blob_cnt || want + 1 >= r.resume)) progress_at(f->progress, want + 1 - f->first, f->events);
     }

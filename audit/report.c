@@ -378,7 +378,7 @@ static const char *anchor_source(const struct run *run)
     const struct da_facts *da = run->input.da;
     if (run->input.kind == INPUT_LOG && da && !da->anchored) da = NULL;
     if (run->input.kept_proofs && da && da->complete == DSDN_HEIGHT_NONE) da = NULL;
-    if (da && da->from_directory && !run->options->trusted_header) return "directory";
+    if (da && da->from_directory && !run->options->trusted_header && da->source != DSDN_ANCHOR_PRIOR) return "directory";
     if (da && !da->anchored) return run->input.kind == INPUT_DA ? "node" : "archive";
     if (da && da->from_ticket) return "ticket";
     if (da) return da->source == DSDN_ANCHOR_PRIOR ? "prior" : "pinned";

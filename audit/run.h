@@ -218,6 +218,18 @@ int cosign_write(struct run *run, struct dsdn_error *error);
 
 /* ---- resume.c ---- */
 
+/* What a saved state depends on, besides the batches. */
+struct rules {
+    const struct dsdn_genesis *genesis;
+    const struct dsdn_catalogue *catalogue;
+};
+
+/* snapshot_write saves a state as STEM.checkpoint, and what the run has counted up to it as STEM.json. */
+int snapshot_write(const struct run *run, const struct rules *rules, struct dsdn_engine *engine, const char *stem, struct dsdn_error *error);
+/* snapshot_read loads STEM.json into the run, and gives the root of its state.  False: it is damaged, or from another release, other rules
+ * or other checks; run->done must then be freed. */
+bool snapshot_read(struct run *run, const struct rules *rules, const char *stem, uint8_t root[32]);
+
 /* resume_save keeps the state and the counters of an interrupted run, and composes run->resume.  Without a
  * place to keep them nothing happens. */
 int resume_save(struct run *run, struct dsdn_error *error);

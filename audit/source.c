@@ -241,7 +241,11 @@ static int open_input(struct input *in, struct dsdn_error *error)
     if (!rc && !in->catalogue) in->catalogue = catalogue_of_genesis(&in->genesis);
     if (!rc) rc = check_known(in, error);
     bool untouched = in->untouched || rc == DSDN_E_CATALOGUE;
+    struct conduct evidence = in->conduct;
+    bool keeps_evidence = !in->without_root; /* an audit reports it, whatever has failed */
+    if (keeps_evidence) in->conduct = (struct conduct){0};
     if (rc) input_close(in);
+    if (keeps_evidence) in->conduct = evidence;
     in->untouched = untouched;
     return rc;
 }
@@ -268,6 +272,7 @@ void input_drop_followed(struct input *in)
 
 void input_close(struct input *in)
 {
+    conduct_free(&in->conduct);
     if (!in->name) return;
     input_drop_followed(in);
     dsdn_genesis_free(&in->genesis);
@@ -276,7 +281,6 @@ void input_close(struct input *in)
     if (in->fd >= 0) close(in->fd);
     if (in->temporary) temporary_remove(in->dir);
     free(in->da);
-    conduct_free(&in->conduct);
     *in = (struct input){.fd = -1};
 }
 

@@ -13,6 +13,7 @@
 #include "views/output.h"
 
 struct da_facts;
+struct detour;
 struct dsdn_engine;
 struct watcher;
 
@@ -36,6 +37,7 @@ struct input {
     const struct dsdn_catalogue *catalogue;
     bool untouched; /* input_open failed for the file of --genesis: that says nothing about the log */
     struct watcher *watcher;      /* of the follower that derives the log (heights/watcher.h); may be NULL */
+    struct detour *detour;        /* while a source on the network is opened (heights/detour.h) */
     struct dsdn_engine *followed; /* the last state that it saw, for it to take; may be NULL */
     uint64_t applied;             /* batches that followers have applied for it, also those taken back */
     bool without_root;            /* da->root stays zero; only input_open_watched computes it */

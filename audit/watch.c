@@ -3,7 +3,7 @@
  * It is only a short cut.  After a fault, or anything else that it cannot follow, it looks away, and the run
  * replays the log as if nobody had watched.  So every fault is found and reported by the replay. */
 #include "audit/heights/watcher.h"
-#include "audit/run.h"
+#include "audit/reaudit.h"
 
 #include <stdlib.h>
 
@@ -19,6 +19,7 @@ struct mark {
 struct watch {
     struct watcher base;
     struct run *run;
+    struct reaudit saved;
     bool looking;
     bool takeover;      /* one of the batches was a failover */
     uint64_t marked;    /* the highest sequence that has had a mark */
@@ -42,6 +43,7 @@ static bool go_back(struct watch *w, uint64_t next)
     if (next == run->done.next) return true;
     if (next > run->done.next || w->marked - next >= UNDO_MAX) return false;
     if (run->picture || run->receipts || run->results) return false; /* these cannot take a batch back */
+    if (next < w->saved.pending) w->saved.pending = w->saved.saved_bytes = 0;
     audited_rewind(&run->done, &m->done);
     run->events_seen = run->done.events;
     run->held.len = m->held_len;
@@ -59,6 +61,7 @@ static void opening(struct watcher *watcher, const struct dsdn_genesis *genesis,
     if (!w->marks) w->marks = malloc(UNDO_MAX * sizeof *w->marks);
     w->takeover = false;
     w->marked = 0;
+    w->saved = (struct reaudit){.run = run, .rules = {genesis, catalogue}};
     w->looking = w->marks && !catalogue->certified && (!o->receipts || catalogue_has(catalogue, CATALOGUE_MONEY)) &&
                  (!o->reexecute || catalogue_has(catalogue, CATALOGUE_COMPUTING));
     if (!w->looking) return;
@@ -73,9 +76,9 @@ static void opened(struct watcher *watcher, struct dsdn_engine *engine)
     struct watch *w = (struct watch *)watcher;
     struct run *run = w->run;
     const struct dsdn_state *state = dsdn_engine_state(engine);
-    w->looking = w->looking && !dsdn_head(state)->sequence;
+    w->looking = w->looking && dsdn_head(state)->sequence == run->done.next;
     if (w->looking && (run->attesting || run->options->root_every)) w->looking = !dsdn_engine_track(engine, NULL);
-    if (!w->looking) return;
+    if (!w->looking || run->in_span) return;
     run->session.engine = engine; /* lent for this call */
     run_enter_span(run);
     run->session.engine = NULL;
@@ -95,6 +98,80 @@ static void applied(struct watcher *watcher, struct dsdn_engine *engine, const s
     run->session.engine = NULL;
 }
 
+/* ---- a log that earlier runs have begun ---- */
+
+/* The others need every batch, and a cosigner takes no saved count on trust. */
+static bool uses_snapshots(const struct run *run)
+{
+    const struct audit_options *o = run->options;
+    return o->verify && !run->picture && !o->receipts && !o->reexecute && !o->events_out && !o->fingerprint && !run->signature_out && !run->cosigners;
+}
+
+struct catch_up {
+    struct watch *watch;
+    struct dsdn_engine *engine;
+    struct progress progress;
+};
+
+static int caught_up(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *batch, const struct dsdn_record *record,
+                     struct dsdn_error *error)
+{
+    struct catch_up *c = self;
+    struct run *run = c->watch->run;
+    (void)engine;
+    run->replayed++;
+    applied(&c->watch->base, c->engine, batch);
+    progress_at(&c->progress, record->sequence + 1, run->done.events);
+    return c->watch->looking ? DSDN_OK : dsdn_fail(error, DSDN_E_AGAIN, "the log must be replayed");
+}
+
+/* Audits the final batches that the follower will not show again.  It has checked their signatures. */
+static bool catch_up(struct watch *w, struct dsdn_engine *engine, struct dsdn_store *log, uint64_t settled)
+{
+    struct run *run = w->run;
+    struct catch_up c = {.watch = w, .engine = engine};
+    const struct dsdn_replay_options options = {.jobs = run->conditions.jobs, .checks = run->checks & ~(uint32_t)DSDN_CHECK_SIGNATURES,
+                                                .end = settled, .interrupted = run->options->stop, .applied = caught_up, .self = &c};
+    struct dsdn_replay_result result;
+    struct dsdn_error ignored = DSDN_ERROR_INIT;
+    struct dsdn_source *source = NULL;
+    opened(&w->base, engine);
+    if (!w->looking || run->done.next == settled) return w->looking;
+    progress_start(&c.progress, run->options, "verifying", settled);
+    bool good = !dsdn_store_source(log, &source, &ignored) && !dsdn_source_seek(source, run->done.next, &ignored) &&
+                !dsdn_replay(engine, source, &options, &result, &ignored);
+    progress_hide(&c.progress);
+    dsdn_source_close(source);
+    return good && run->done.next == settled;
+}
+
+static struct dsdn_engine *restore(struct watcher *watcher, struct dsdn_store *log, uint64_t settled, const struct dsdn_engine_options *options)
+{
+    struct watch *w = (struct watch *)watcher;
+    struct run *run = w->run;
+    const struct rules *rules = &w->saved.rules;
+    if (!w->looking || !settled || !uses_snapshots(run)) return NULL;
+    run_forget(run);
+    struct dsdn_engine *engine = reaudit_restore(&w->saved, log, settled, options);
+    run->in_span = engine != NULL;
+    run->events_seen = run->done.events;
+    w->looking = engine || (!dsdn_engine_new(rules->catalogue, options, &engine, NULL) &&
+                            !dsdn_engine_genesis(engine, rules->genesis->bytes, rules->genesis->len, NULL));
+    w->looking = w->looking && catch_up(w, engine, log, settled);
+    if (w->looking) return engine;
+    dsdn_engine_free(engine);
+    return NULL;
+}
+
+static void between(struct watcher *watcher, struct dsdn_follow *follow, uint64_t heights_left)
+{
+    struct watch *w = (struct watch *)watcher;
+    w->looking = w->looking && go_back(w, dsdn_head(dsdn_engine_state(dsdn_follow_engine(follow)))->sequence);
+    if (w->looking && uses_snapshots(w->run)) reaudit_save(&w->saved, follow, heights_left);
+}
+
+/* ---- the run ---- */
+
 struct watcher *watch_begin(struct run *run)
 {
     const struct audit_options *o = run->options;
@@ -102,7 +179,7 @@ struct watcher *watch_begin(struct run *run)
     if (!whole || run->hooks.self || o->resume || o->repeat > 1 || o->keep_checkpoints) return NULL;
     run->watch = malloc(sizeof *run->watch);
     if (!run->watch) return NULL;
-    *run->watch = (struct watch){.base = {opening, opened, applied}, .run = run};
+    *run->watch = (struct watch){.base = {opening, opened, applied, restore, between}, .run = run};
     return &run->watch->base;
 }
 

@@ -1,15 +1,15 @@
 #include "audit/heights/ascent.h"
 
 #include "log/hash.h"
-#include "net/clock.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-/* The record: two headers, each as height u64, time u64 and hash; the number of problems found, u32; the CRC32C of all that. */
-enum { HEADER_LEN = 48, REACHED_AT = HEADER_LEN, FOUND_AT = 2 * HEADER_LEN, CRC_AT = FOUND_AT + 4, RECORD_LEN = CRC_AT + 4 };
-enum { PATH_CAP = INPUT_DIR_MAX + 16, SYNC_MS = 2000, EMPTY_HEIGHTS = 256 };
+/* The record: two headers, each as height u64, time u64 and hash; u32 1, without which release 0.2.0 would continue a
+ * cached run and miss its evidence; the CRC32C of all that. */
+enum { HEADER_LEN = 48, REACHED_AT = HEADER_LEN, FLAG_AT = 2 * HEADER_LEN, CRC_AT = FLAG_AT + 4, RECORD_LEN = CRC_AT + 4 };
+enum { PATH_CAP = INPUT_DIR_MAX + 16, EMPTY_HEIGHTS = 256 };
 
 /* ---- the record ---- */
 
@@ -37,11 +37,11 @@ static void encode_record(const struct ascent *a, uint8_t out[RECORD_LEN])
 {
     store_header(out, &a->top);
     store_header(out + REACHED_AT, &a->reached);
-    dsdn_store32(out + FOUND_AT, a->conduct ? (uint32_t)a->conduct->cnt : 0);
+    dsdn_store32(out + FLAG_AT, 1);
     dsdn_store32(out + CRC_AT, dsdn_crc32c(0, out, CRC_AT));
 }
 
-static bool read_record(const char *dir, struct dsdn_origin *top, struct dsdn_origin *reached, uint32_t *found_cnt)
+bool ascent_recall(const char *dir, struct dsdn_origin *top, struct dsdn_origin *reached)
 {
     char path[PATH_CAP];
     uint8_t *bytes = NULL;
@@ -51,16 +51,9 @@ static bool read_record(const char *dir, struct dsdn_origin *top, struct dsdn_or
     if (intact) {
         load_header(bytes, top);
         load_header(bytes + REACHED_AT, reached);
-        *found_cnt = dsdn_load32(bytes + FOUND_AT);
     }
     free(bytes);
     return intact;
-}
-
-bool ascent_recall(const char *dir, struct dsdn_origin *top, struct dsdn_origin *reached)
-{
-    uint32_t found_cnt;
-    return read_record(dir, top, reached, &found_cnt) && !found_cnt;
 }
 
 /* The record is durable before the first height is followed, or a later run would take those heights for verified. */
@@ -79,17 +72,21 @@ static int write_record(struct ascent *a, struct dsdn_error *error)
 {
     uint8_t record[RECORD_LEN];
     encode_record(a, record);
-    int rc = dsdn_io_write_at(&dsdn_io_system, a->fd, record, sizeof record, 0, a->dir, error);
-    if (rc || clock_ticks() - a->synced_ms < SYNC_MS) return rc;
-    a->synced_ms = clock_ticks();
-    return dsdn_io_sync(&dsdn_io_system, a->fd, a->dir, error);
+    return dsdn_io_write_at(&dsdn_io_system, a->fd, record, sizeof record, 0, a->dir, error);
+}
+
+int ascent_sync(struct ascent *a, struct dsdn_error *error)
+{
+    if (!a->dir) return DSDN_OK;
+    int rc = write_record(a, error);
+    return rc ? rc : dsdn_io_sync(&dsdn_io_system, a->fd, a->dir, error);
 }
 
 void ascent_close(struct ascent *a)
 {
     if (!a->dir) return;
-    a->synced_ms = 0;
-    (void)write_record(a, NULL);
+    if (!a->reached.height) a->reached = a->before; /* a mistyped header has added nothing */
+    (void)ascent_sync(a, NULL);
     (void)close(a->fd);
     a->dir = NULL;
 }
@@ -101,13 +98,17 @@ static bool is_same(const struct dsdn_origin *a, const struct dsdn_origin *b)
     return a->height == b->height && dsdn_equal32(a->hash, b->hash);
 }
 
+static int not_trusted(const struct ascent *a, struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_CHAIN, "height %llu: the header is not the trusted one", (unsigned long long)a->anchor.height);
+}
+
 /* A log without a record was verified as it was read. */
 static int recall(struct ascent *a, const char *dir, struct dsdn_error *error)
 {
     char path[PATH_CAP];
-    uint32_t unused;
     a->top = a->reached = a->start;
-    if (!dir || access(record_path(dir, path), F_OK) != 0 || read_record(dir, &a->top, &a->reached, &unused)) return DSDN_OK;
+    if (!dir || access(record_path(dir, path), F_OK) != 0 || ascent_recall(dir, &a->top, &a->reached)) return DSDN_OK;
     return dsdn_fail_at(error, DSDN_E_CHECKSUM, path, DSDN_NO_OFFSET, "the record of the saved progress is damaged; use an empty directory");
 }
 
@@ -117,6 +118,9 @@ int ascent_begin(struct ascent *a, struct dsdn_follow *follow, const char *dir, 
     a->next = dsdn_follow_want(follow);
     int rc = recall(a, dir, error);
     if (rc) return rc;
+    a->before = a->reached;
+    a->was_unreached = !a->reached.height;
+    if (a->anchor.height == a->start.height && a->anchor.height < a->next && !is_same(&a->anchor, &a->start)) return not_trusted(a, error);
     bool was_reached = is_same(&a->anchor, &a->reached);
     if (was_reached) a->anchor.time_ms = a->reached.time_ms;
     if (a->anchor.height >= a->next && !is_same(&a->anchor, &a->start)) {
@@ -129,15 +133,15 @@ int ascent_begin(struct ascent *a, struct dsdn_follow *follow, const char *dir, 
                             "--trusted-header HEIGHT:HASH or in a ticket",
                             (unsigned long long)a->top.height);
     }
+    a->behind = a->anchor.height < a->next && !was_reached;
     return dir ? open_record(a, dir, error) : DSDN_OK;
 }
 
 int ascent_pass(struct ascent *a, const struct dsdn_da_height *h, struct dsdn_error *error)
 {
     unsigned long long height = h->height;
-    if (height == a->anchor.height && !dsdn_equal32(h->hash, a->anchor.hash))
-        return dsdn_fail(error, DSDN_E_CHAIN, "height %llu: the header is not the trusted one", height);
-    if (height == a->top.height && !dsdn_equal32(h->hash, a->top.hash))
+    if (height == a->anchor.height && !dsdn_equal32(h->hash, a->anchor.hash)) return not_trusted(a, error);
+    if ((height == a->top.height && !dsdn_equal32(h->hash, a->top.hash)) || (height == a->start.height && height < a->next && !dsdn_equal32(h->hash, a->start.hash)))
         return dsdn_fail(error, DSDN_E_CHAIN, "height %llu: the header differs from the one that was read before", height);
     bool arrives = height == a->goal;
     if (height == a->anchor.height) a->anchor.time_ms = h->time_ms;
@@ -145,6 +149,7 @@ int ascent_pass(struct ascent *a, const struct dsdn_da_height *h, struct dsdn_er
     if (arrives) a->goal = 0;
     if (height >= a->next) a->next = height + 1;
     if (height > a->top.height) {
+        a->before.height = 0;
         a->top = (struct dsdn_origin){.height = height, .time_ms = h->time_ms};
         memcpy(a->top.hash, h->hash, 32);
     } else if (!arrives) {
@@ -152,6 +157,24 @@ int ascent_pass(struct ascent *a, const struct dsdn_da_height *h, struct dsdn_er
     }
     /* The record may lag behind trusted heights without blobs.  Even an empty one can make a batch final, so the untrusted ones cannot wait. */
     return a->dir && (arrives || a->goal || h->blob_cnt || height % EMPTY_HEIGHTS == 0) ? write_record(a, error) : DSDN_OK;
+}
+
+int ascent_look_back(struct ascent *a, struct height_source *source, struct dsdn_error *error)
+{
+    struct dsdn_da_height unused;
+    int rc = source->ops->get(source, a->anchor.height, &unused, error);
+    if (!rc && a->start.height > a->anchor.height) rc = source->ops->get(source, a->start.height, &unused, error);
+    if (rc) return rc;
+    a->behind = false;
+    a->reached = a->anchor;
+    return DSDN_OK;
+}
+
+void ascent_rest_on_prior(struct ascent *a, const struct dsdn_genesis *genesis)
+{
+    a->behind = false;
+    a->anchor = a->reached;
+    a->source = a->reached.height > genesis->event.da_start ? DSDN_ANCHOR_PRIOR : DSDN_ANCHOR_PINNED;
 }
 
 int ascent_finish(struct ascent *a, struct height_source *source, const struct audit_options *options, struct dsdn_error *error)

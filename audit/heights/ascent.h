@@ -9,7 +9,7 @@
 #include "audit/celestia.h"
 #include "audit/heights/source.h"
 
-/* Zeroed, but for `anchor`, `source` and `conduct`, before ascent_begin. */
+/* Zeroed, but for `anchor` and `source`, before ascent_begin. */
 struct ascent {
     struct dsdn_origin anchor; /* the trusted header; its time is filled in when it is passed */
     enum dsdn_anchor_source source;
@@ -18,8 +18,9 @@ struct ascent {
     struct dsdn_origin reached; /* the trusted header that the heights have led to; height 0: none yet */
     uint64_t goal;              /* heights up to it must be read before the verdict; 0: none */
     uint64_t next;              /* above all heights of this run */
-    uint64_t synced_ms;
-    const struct conduct *conduct; /* what the follower finds; may be NULL */
+    struct dsdn_origin before;  /* `reached` of the earlier runs, until a height above theirs is read */
+    bool was_unreached;         /* the earlier runs had reached no trusted header */
+    bool behind;                /* the trusted header lies below the heights of this run, and has not been compared */
     const char *dir; /* NULL: nothing is recorded */
     int fd;
 };
@@ -31,21 +32,27 @@ int ascent_begin(struct ascent *a, struct dsdn_follow *follow, const char *dir, 
 /* Takes each height before it is followed.  CHAIN: it is not the trusted header, or not the one that an earlier run has read. */
 int ascent_pass(struct ascent *a, const struct dsdn_da_height *height, struct dsdn_error *error);
 
+/* Reads the height of a trusted header that is `behind`.  The source must link it to the header `start`. */
+int ascent_look_back(struct ascent *a, struct height_source *source, struct dsdn_error *error);
+
+/* Gives up a trusted header that is `behind` for the one that the earlier runs have reached. */
+void ascent_rest_on_prior(struct ascent *a, const struct dsdn_genesis *genesis);
+
 /* Reads the heights that remain up to the goal, when following has ended below it. */
 int ascent_finish(struct ascent *a, struct height_source *source, const struct audit_options *options, struct dsdn_error *error);
 
-/* Makes the record durable. */
+/* Both make the record durable, as it must be before the follower's record moves. */
+int ascent_sync(struct ascent *a, struct dsdn_error *error);
 void ascent_close(struct ascent *a);
 
 /* ---- saved.c: where the log is kept meanwhile ---- */
 
-/* Reads the record of a directory.  False: it has none, or a damaged one, or the run found a problem in the log, which a run
- * that went on from there would not see again. */
+/* Reads the record of a directory.  False: it has none, or a damaged one. */
 bool ascent_recall(const char *dir, struct dsdn_origin *top, struct dsdn_origin *reached);
 
 /* Follows a source into --state.  Without that option, a long verification uses the user's cache directory, so that the same
  * command goes on after an interruption; any other run uses TMPDIR.  kind: a word for the source, "node" or "peers". */
 int saved_follow(struct input *in, const struct dsdn_genesis *genesis, struct height_source *source, const char *kind,
-                 const struct dsdn_origin *anchor, struct dsdn_error *error);
+                 struct ascent *ascent, struct dsdn_error *error);
 
 #endif

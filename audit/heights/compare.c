@@ -61,7 +61,7 @@ static void applied(struct watcher *w, struct dsdn_engine *engine, const struct 
 
 void comparison_begin(struct comparison *c, struct dsdn_source *source, struct watcher *inner)
 {
-    *c = (struct comparison){.base = {opening, opened, applied},
+    *c = (struct comparison){.base = {.opening = opening, .opened = opened, .applied = applied},
                              .inner = inner,
                              .source = source,
                              .at = UINT64_MAX,

@@ -2,6 +2,7 @@
 #include "audit/heights/days.h"
 
 #include "audit/heights/ascent.h"
+#include "audit/heights/detour.h"
 #include "audit/heights/mirror.h"
 #include "audit/heights/proof_source.h"
 
@@ -29,7 +30,7 @@ static int ends_below(uint64_t last, const char *what, uint64_t height, struct d
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "the days end at height %" PRIu64 ", below %s %" PRIu64, last, what, height);
 }
 
-/* To the proofs, the log begins at the header that the follower's state rests on. */
+/* To the proofs, the log begins at the header that the follower's state rests on, or at a lower one that must be compared. */
 static int begin(struct height_source *source, struct dsdn_follow *follow, struct dsdn_error *error)
 {
     struct days_source *d = (struct days_source *)source;
@@ -37,13 +38,16 @@ static int begin(struct height_source *source, struct dsdn_follow *follow, struc
     int rc = ascent_begin(&d->ascent, follow, d->dir, error);
     if (rc) return rc;
     if (a->start.height > d->stream->last) return ends_below(d->stream->last, "the saved progress at height", a->start.height, error);
-    const struct dsdn_origin *pin = a->anchor.height > a->start.height ? &a->anchor : &a->start;
+    if (a->behind && !d->options->trusted_header) ascent_rest_on_prior(&d->ascent, &d->genesis);
+    const struct dsdn_origin *pin = a->behind || (a->goal && a->anchor.height > a->start.height) ? &a->anchor : &a->start;
     struct proof_source_options options = {
         .options = d->options, .genesis = &d->genesis, .pin_height = pin->height, .start = &a->start, .stops_early = true};
     memcpy(options.pin_hash, pin->hash, 32);
-    days_stream_skip(d->stream, a->next < a->start.height ? a->next : a->start.height);
+    if (pin->height < a->start.height) options.start = pin;
+    days_stream_skip(d->stream, a->next < options.start->height ? a->next : options.start->height);
     rc = proof_source_open(&options, d->stream, &d->proofs, error);
     d->stream = NULL;
+    if (!rc && d->proofs && a->behind) return ascent_look_back(&d->ascent, source, error);
     return rc || d->proofs ? rc : dsdn_fail(error, DSDN_E_INCOMPLETE, "no day with height %" PRIu64 " could be read", a->start.height);
 }
 
@@ -92,6 +96,8 @@ static int choose_ends(struct days_source *d, struct dsdn_error *error)
     if (rc) return rc;
     if (!anchor->height) return dsdn_fail(error, DSDN_E_USAGE, "--trusted-header node requires a Celestia source");
     if (!last) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the folder has no day yet");
+    if (anchor->height < d->genesis.event.da_start)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the days start at height %" PRIu64 ", above the trusted header; pass a later one", d->genesis.event.da_start);
     if (anchor->height > last)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the days end below the trusted header; look up height %" PRIu64 " and pass --trusted-header %" PRIu64 ":HASH",
                          last, last);
@@ -99,18 +105,24 @@ static int choose_ends(struct days_source *d, struct dsdn_error *error)
     return d->to > last ? ends_below(last, "--to height", d->to, error) : DSDN_OK;
 }
 
-int days_open(struct input *in, const struct audit_options *options, struct dsdn_error *error)
+static int follow_source(struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
     static const struct height_source_ops ops = {.begin = begin, .get = get, .conclude = conclude};
-    struct days_source d = {.base.ops = &ops, .options = options, .ascent = {.source = DSDN_ANCHOR_PINNED, .conduct = &in->conduct}, .dir = in->dir};
+    struct days_source d = {.base.ops = &ops, .options = options, .ascent = {.source = DSDN_ANCHOR_PINNED}, .dir = in->dir};
     if (options->follow) return dsdn_fail(error, DSDN_E_USAGE, "a folder of days cannot be followed; run the command once a day with --state DIR");
     in->kind = INPUT_DA;
     int rc = days_stream_open(in->name, options, &d.genesis, &d.stream, error);
     if (!rc) rc = choose_ends(&d, error);
-    if (!rc) rc = saved_follow(in, &d.genesis, &d.base, "days", &d.ascent.anchor, error);
+    if (!rc) rc = saved_follow(in, &d.genesis, &d.base, "days", &d.ascent, error);
     ascent_close(&d.ascent);
     height_source_close(d.proofs);
     proof_stream_close(d.stream);
     dsdn_genesis_free(&d.genesis);
     return rc;
+}
+
+int days_open(struct input *in, const struct audit_options *options, struct dsdn_error *error)
+{
+    in->options = options;
+    return detour_open(in, follow_source, error);
 }

@@ -41,13 +41,35 @@ int log_directory(struct input *in, const char *state, struct dsdn_error *error)
     return dsdn_error_at(error, in->dir, DSDN_NO_OFFSET), rc;
 }
 
+/* Without the first two there is no log, whatever a crash leaves of the rest. */
+static const char *const parts[] = {"follow",   "durable", "genesis.bin", "segments", "index", "checkpoints",
+                                    "evidence", "ascent",  "headers",     "module",   "audited"};
+
 void log_directory_clear(const char *dir)
 {
-    /* Without the first two there is no log, whatever a crash leaves of the rest. */
-    static const char *const parts[] = {"follow", "durable", "genesis.bin", "segments", "index", "checkpoints"};
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
-        char path[INPUT_DIR_MAX + 16];
+        char path[INPUT_DIR_MAX + 32];
         (void)snprintf(path, sizeof path, "%s/%s", dir, parts[i]);
         temporary_remove(path);
     }
+}
+
+/* As long as `from` has its lock file, nothing has been moved. */
+int log_directory_move(const char *from, const char *to, struct dsdn_error *error)
+{
+    const struct dsdn_io *io = &dsdn_io_system;
+    char source[INPUT_DIR_MAX + 32], target[INPUT_DIR_MAX + 32];
+    (void)snprintf(source, sizeof source, "%s/lock", from);
+    if (access(source, F_OK) == 0) log_directory_clear(to);
+    int rc = dsdn_io_sync_dir(io, to, error);
+    if (!rc && unlink(source) != 0 && errno != ENOENT) rc = dsdn_fail_errno(error, errno, "cannot remove %.200s", source);
+    if (!rc) rc = dsdn_io_sync_dir(io, from, error);
+    for (size_t i = sizeof parts / sizeof *parts; !rc && i-- > 0;) {
+        (void)snprintf(source, sizeof source, "%s/%s", from, parts[i]);
+        (void)snprintf(target, sizeof target, "%s/%s", to, parts[i]);
+        if (rename(source, target) != 0 && errno != ENOENT) rc = dsdn_fail_errno(error, errno, "cannot move %.200s", source);
+    }
+    if (!rc) rc = dsdn_io_sync_dir(io, to, error);
+    if (!rc) temporary_remove(from);
+    return rc;
 }

@@ -1,11 +1,13 @@
 /* follow.c: a source of heights through a follower. */
 #include "audit/celestia.h"
+#include "audit/heights/detour.h"
 #include "audit/heights/source.h"
 #include "audit/heights/watcher.h"
 
 #include "log/typed.h"
 #include "net/clock.h"
 #include "statemachine/checkpoint.h"
+#include "statemachine/follow_guided.h"
 #include "statemachine/follow_module.h"
 #include "statemachine/settled.h"
 
@@ -39,8 +41,8 @@ static int trusted_root(const struct audit_options *options, const char *trusted
     return rc;
 }
 
-/* *o has the directory, and whatever else only the caller knows. */
-static int open_follower(struct dsdn_follow_options o, const struct dsdn_genesis *genesis,
+/* *o has the directory, and whatever else only the caller knows.  `guide` may be NULL. */
+static int open_follower(struct dsdn_follow_options o, const struct dsdn_follow_guide *guide, const struct dsdn_genesis *genesis,
                          const struct audit_options *options, const char *trusted, struct dsdn_follow **follow,
                          struct dsdn_error *error)
 {
@@ -55,8 +57,9 @@ static int open_follower(struct dsdn_follow_options o, const struct dsdn_genesis
     if (getrandom(&o.hash_seed, sizeof o.hash_seed, GRND_NONBLOCK) != sizeof o.hash_seed)
         o.hash_seed = clock_ticks();
     const struct catalogue_module *module = catalogue_module(o.catalogue);
-    rc = module ? dsdn_follow_open_module(&o, module->hash, follow, &report, error)
-                : dsdn_follow_open(&o, follow, &report, error);
+    rc = guide    ? dsdn_follow_open_guided(&o, guide, follow, &report, error)
+         : module ? dsdn_follow_open_module(&o, module->hash, follow, &report, error)
+                  : dsdn_follow_open(&o, follow, &report, error);
     if (!rc && report.record_lost && !options->quiet)
         (void)fprintf(options->err,
                       "dsdn-replay: %s: the record of the last final batch is damaged; reading all heights again\n",
@@ -67,16 +70,20 @@ static int open_follower(struct dsdn_follow_options o, const struct dsdn_genesis
 int feed_follow(const char *dir, const struct dsdn_genesis *genesis, const struct audit_options *options,
                 const char *trusted, struct dsdn_follow **follow, struct dsdn_error *error)
 {
-    return open_follower((struct dsdn_follow_options){.dir = dir}, genesis, options, trusted, follow, error);
+    return open_follower((struct dsdn_follow_options){.dir = dir}, NULL, genesis, options, trusted, follow, error);
 }
 
 /* ---- one pass ---- */
+
+enum { COMMIT_MS = 1000 }; /* of work that a crash may cost */
 
 struct pass {
     struct input *in;
     const struct dsdn_genesis *genesis;
     struct height_source *source;
     struct feed feed;
+    struct evidence_file evidence; /* unless the log is temporary */
+    uint64_t committed_ms;
     uint64_t asked_end;   /* the follower got or failed at no height from here on */
     uint64_t trusted_end; /* as the source concluded */
 };
@@ -97,6 +104,75 @@ static void applied(void *self, const struct dsdn_engine *engine, const struct d
     p->in->applied++;
     if (watcher) watcher->applied(watcher, dsdn_follow_engine(p->feed.follow), batch);
 }
+
+/* ---- a log that outlives the run ---- */
+
+static struct dsdn_engine *restore(void *self, struct dsdn_store *log, uint64_t settled, const struct dsdn_engine_options *options)
+{
+    struct watcher *watcher = ((struct pass *)self)->in->watcher;
+    return watcher && watcher->restore ? watcher->restore(watcher, log, settled, options) : NULL;
+}
+
+/* The record stays below whatever has not been saved, so that the next run meets it again. */
+static int commit(struct pass *p, struct dsdn_error *error)
+{
+    int rc;
+    if (p->feed.torn || p->in->da->alarm.code) {
+        rc = dsdn_follow_sync(p->feed.follow, error);
+    } else {
+        rc = evidence_save(&p->evidence, p->feed.follow, error);
+        if (!rc && p->in->detour) rc = ascent_sync(p->in->detour->ascent, error);
+        if (!rc) rc = dsdn_follow_commit(p->feed.follow, error);
+    }
+    p->committed_ms = clock_ticks();
+    return rc;
+}
+
+static int between_heights(void *self, struct dsdn_error *error)
+{
+    struct pass *p = self;
+    struct watcher *watcher = p->in->watcher;
+    const uint64_t want = dsdn_follow_want(p->feed.follow);
+    if (watcher && watcher->between) watcher->between(watcher, p->feed.follow, want > p->feed.to ? 0 : p->feed.to - want + 1);
+    return clock_ticks() - p->committed_ms < COMMIT_MS ? DSDN_OK : commit(p, error);
+}
+
+static int open_saved(struct pass *p, struct dsdn_follow_options o, struct dsdn_error *error)
+{
+    struct input *in = p->in;
+    const struct catalogue_module *module = catalogue_module(o.catalogue);
+    const struct dsdn_follow_guide guide = {.module = module ? module->hash : NULL, .restore = restore};
+    p->evidence = (struct evidence_file){.dir = in->dir, .conduct = &in->conduct};
+    memcpy(p->evidence.genesis, p->genesis->hash, 32);
+    if (module) memcpy(p->evidence.module, module->hash, 32);
+    int rc = open_follower(o, &guide, p->genesis, in->options, in->options->trusted_state, &p->feed.follow, error);
+    if (!rc) rc = evidence_load(&p->evidence, p->feed.follow, error);
+    return rc ? rc : detour_check(in, p->feed.follow, &p->evidence, p->feed.to, error);
+}
+
+/* An earlier run may have read on beyond --to. */
+static void drop_later_evidence(struct input *in)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < in->conduct.cnt; i++) {
+        const struct misconduct *m = &in->conduct.list[i];
+        if (m->seen_at <= in->da->complete || m->sequence < in->da->settled) in->conduct.list[kept++] = *m;
+    }
+    in->conduct.cnt = kept;
+}
+
+static int feed_saved(struct pass *p, struct dsdn_error *error)
+{
+    p->feed.fed = between_heights;
+    p->committed_ms = clock_ticks();
+    int rc = between_heights(p, error);
+    if (!rc) rc = feed_run(&p->feed, error);
+    int committed = commit(p, rc ? NULL : error);
+    if (p->in->options->to) drop_later_evidence(p->in);
+    return rc ? rc : committed;
+}
+
+/* ---- following ---- */
 
 int input_facts(struct input *in, const struct dsdn_genesis *genesis, struct dsdn_error *error)
 {
@@ -130,7 +206,7 @@ static int open_pass(struct pass *p, struct dsdn_error *error)
     struct dsdn_follow_options o = {.catalogue = catalogue_of_genesis(p->genesis), .dir = in->dir, .scratch = scratch(in), .applied = applied, .self = p};
     o.short_lived = is_short_lived(in);
     if (watcher) watcher->opening(watcher, p->genesis, &o);
-    int rc = open_follower(o, p->genesis, in->options, in->options->trusted_state, &p->feed.follow, error);
+    int rc = in->temporary ? open_follower(o, NULL, p->genesis, in->options, in->options->trusted_state, &p->feed.follow, error) : open_saved(p, o, error);
     if (!rc && watcher) watcher->opened(watcher, dsdn_follow_engine(p->feed.follow));
     return rc || !p->source->ops->begin ? rc : p->source->ops->begin(p->source, p->feed.follow, error);
 }
@@ -156,7 +232,8 @@ static int follow_to(struct pass *p, uint64_t last, struct dsdn_error *error)
         feed->first = dsdn_follow_want(feed->follow);
         progress_start(&progress, o, in->source ? "auditing" : "following",
                        feed->first <= last && last != UINT64_MAX ? last + 1 - feed->first : 0);
-        rc = p->source->ops->conclude(p->source, feed_run(feed, error), in->da, &p->trusted_end, error);
+        rc = in->temporary ? feed_run(feed, error) : feed_saved(p, error);
+        rc = p->source->ops->conclude(p->source, rc, in->da, &p->trusted_end, error);
     }
     if (!rc && is_short_lived(in)) rc = dsdn_settled_save(feed->follow, error);
     if (in->watcher && (!rc || rc == DSDN_E_INTERRUPTED) && feed->follow) in->followed = dsdn_follow_take_engine(feed->follow);
@@ -178,7 +255,5 @@ int heights_follow(struct input *in, const struct dsdn_genesis *genesis, struct 
     } else if (rc && error) {
         *error = first;
     }
-    if (rc || in->source) return rc;
-    rc = dsdn_store_open(in->dir, NULL, &in->store, NULL, error);
-    return rc ? rc : dsdn_store_source(in->store, &in->source, error);
+    return rc;
 }

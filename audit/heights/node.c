@@ -3,7 +3,9 @@
  * Up to the trusted header, a reader climbs from the start of the log, however old that is, and hash links tie its heights to the
  * trusted header.  Above it, a second reader follows the signatures of Celestia's validators, within the trusting period. */
 #include "audit/heights/ascent.h"
+#include "audit/heights/detour.h"
 #include "audit/heights/network.h"
+#include "audit/heights/trust.h"
 
 #include <stdlib.h>
 
@@ -116,9 +118,12 @@ static int check_link(struct node_source *n, const struct dsdn_da_height *h, str
 static int choose_anchor(struct node_source *n, struct dsdn_follow *follow, struct dsdn_error *error)
 {
     struct celestia *c = &n->celestia;
+    struct dsdn_follow_status log;
     int rc = DSDN_OK;
+    dsdn_follow_status(follow, &log);
     n->ascent.source = c->pin_height ? DSDN_ANCHOR_PINNED : DSDN_ANCHOR_NODE;
     if (!c->options->trusted_header) dsdn_follow_anchor(follow, &c->pin_height, c->pin_hash);
+    if (!c->options->trusted_header && log.settled > (c->options->trusted_state ? log.first : 0)) n->ascent.source = DSDN_ANCHOR_PRIOR;
     if (!c->pin_height) {
         c->pin_height = n->base.last;
         rc = celestia_header(c, c->pin_height, c->pin_hash, error);
@@ -163,13 +168,24 @@ static struct dsdn_reader_anchor anchor_of(const struct node_source *n)
     struct dsdn_reader_anchor anchor = {.source = a->source, .height = a->anchor.height};
     memcpy(anchor.hash, a->anchor.hash, 32);
     if (n->celestia.options->given) return n->celestia.options->given->anchor;
-    return n->climbs || a->source == DSDN_ANCHOR_NODE || !n->reading.reader ? anchor : dsdn_reader_anchor(n->reading.reader);
+    return anchor;
+}
+
+/* The reader compares the trusted header only on its way to a height, and none was read. */
+static int check_unread_anchor(struct node_source *n, struct dsdn_error *error)
+{
+    struct dsdn_da_height header = {.height = n->ascent.anchor.height};
+    int rc = celestia_header(&n->celestia, header.height, header.hash, NULL) ? DSDN_OK : ascent_pass(&n->ascent, &header, error);
+    ascent_rest_on_prior(&n->ascent, &n->celestia.genesis); /* the node's word proves nothing */
+    return rc;
 }
 
 static int conclude(struct height_source *source, int rc, struct da_facts *facts, uint64_t *trusted_end, struct dsdn_error *error)
 {
     struct node_source *n = (struct node_source *)source;
     if (!rc) rc = ascent_finish(&n->ascent, source, n->celestia.options, error);
+    if (!rc && !facts->heights && n->ascent.behind && n->celestia.options->trusted_header) rc = check_unread_anchor(n, error);
+    if (!rc && !facts->heights && n->ascent.start.height) rc = trust_witness_first(n->celestia.options, &n->ascent.start, &facts->witnessed, error);
     ascent_close(&n->ascent);
     *trusted_end = UINT64_MAX;
     feed_anchor(facts, anchor_of(n));
@@ -199,7 +215,7 @@ int node_source_open(const char *name, const struct audit_options *options, stru
     return rc || options->given ? rc : celestia_end(&n->celestia, &n->base.last, error);
 }
 
-int celestia_open(struct input *in, const struct audit_options *options, struct dsdn_error *error)
+static int follow_source(struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
     struct height_source *source;
     const struct dsdn_genesis *genesis;
@@ -207,13 +223,18 @@ int celestia_open(struct input *in, const struct audit_options *options, struct 
     int rc = node_source_open(in->name, options, &source, &genesis, error);
     if (!rc) {
         struct node_source *n = (struct node_source *)source;
-        struct dsdn_origin anchor = {.height = n->celestia.pin_height};
-        memcpy(anchor.hash, n->celestia.pin_hash, 32);
+        n->ascent.anchor.height = n->celestia.pin_height;
+        memcpy(n->ascent.anchor.hash, n->celestia.pin_hash, 32);
         n->celestia.own_steps = false; /* nor proofs */
         n->dir = in->dir;
-        n->ascent.conduct = &in->conduct;
-        rc = saved_follow(in, genesis, source, "node", &anchor, error);
+        rc = saved_follow(in, genesis, source, "node", &n->ascent, error);
     }
     height_source_close(source);
     return rc;
+}
+
+int celestia_open(struct input *in, const struct audit_options *options, struct dsdn_error *error)
+{
+    in->options = options;
+    return detour_open(in, follow_source, error);
 }

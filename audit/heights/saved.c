@@ -2,6 +2,7 @@
 #include "audit/heights/ascent.h"
 
 #include "audit/cache/directory.h"
+#include "audit/heights/detour.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -68,12 +69,18 @@ static bool can_continue(const struct input *in, const struct dsdn_genesis *gene
 }
 
 int saved_follow(struct input *in, const struct dsdn_genesis *genesis, struct height_source *source, const char *kind,
-                 const struct dsdn_origin *anchor, struct dsdn_error *error)
+                 struct ascent *ascent, struct dsdn_error *error)
 {
+    const struct dsdn_origin *anchor = &ascent->anchor;
     const struct audit_options *o = in->options;
     bool cached = is_worth_saving(o, genesis, source->last) && open_cache(in, genesis, kind, anchor, source->last);
-    int rc = cached ? DSDN_OK : log_directory(in, o->state, error);
+    int rc = cached ? DSDN_OK : detour_directory(in, error);
+    in->detour->ascent = ascent;
     if (!rc) rc = heights_follow(in, genesis, source, error);
+    if (rc == DSDN_E_CHAIN && in->detour->route == ROUTE_SAVED && ascent->was_unreached) {
+        in->detour->next = o->to ? ROUTE_ASIDE : ROUTE_REBUILD;
+        in->detour->why = "has not reached its trusted header";
+    }
     if (!cached) return rc;
     in->temporary = !can_continue(in, genesis, rc);
     if (!in->temporary) (void)fprintf(o->err, "dsdn-replay: the progress is saved in %s; run the same command to continue\n", in->dir);

@@ -31,7 +31,7 @@ static inline void height_source_close(struct height_source *s)
     if (s) s->ops->close(s);
 }
 
-/* heights_follow derives the log from a source in in->dir, fills in->da, and makes in->store and in->source that log.
+/* heights_follow derives the log from a source in in->dir, and fills in->da and in->conduct.
  * If in->source is open already, the derived log is not kept, and only in->watcher sees it. */
 int heights_follow(struct input *in, const struct dsdn_genesis *genesis, struct height_source *source, struct dsdn_error *error);
 

@@ -55,7 +55,6 @@ void stored_forget(const struct input *in)
     if (in->made_state || in->options->resume) (void)rmdir(in->options->state); /* if nothing else is in it */
 }
 
-/* Evidence against the log is not saved, so a run that has seen any must start again. */
 static void close_directory(struct audit *a, int rc)
 {
     struct input *in = a->in;
@@ -66,7 +65,7 @@ static void close_directory(struct audit *a, int rc)
     const struct da_facts *da = in->da;
     uint64_t followed = a->bookmark.followed;
     if (da && da->complete != DSDN_HEIGHT_NONE && da->complete > followed) followed = da->complete;
-    bool sound = (!rc || rc == DSDN_E_INTERRUPTED) && da && !da->alarm.code && !in->conduct.cnt && a->comparison.equal_end >= da->settled;
+    bool sound = (!rc || rc == DSDN_E_INTERRUPTED) && da && a->comparison.equal_end >= da->settled;
     in->bookmarked = sound && followed && !bookmark_leave(a->derived.dir, followed, a->proofs, NULL);
     if (!in->bookmarked) stored_forget(in);
 }

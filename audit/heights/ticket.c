@@ -2,6 +2,7 @@
  * trusted header.  Its checkpoint is not used: the log is derived from the genesis. */
 #include "adapters/p2p/ticket.h"
 #include "audit/heights/ascent.h"
+#include "audit/heights/detour.h"
 #include "audit/heights/network.h"
 #include "audit/heights/peers.h"
 #include "audit/heights/trust.h"
@@ -37,14 +38,23 @@ uint64_t peers_header_height(const char *name)
 
 /* ---- the source ---- */
 
-/* A trusted header below the follower's state says nothing about what is read now. */
-static void rest_on_earlier_run(struct ticket_source *t)
+/* A header below the follower's state is compared, unless it is only the default, or the ticket's and the peers no longer have it.
+ * A recording has no directory here, and compares the header with its own proofs. */
+static int look_back(struct ticket_source *t, struct dsdn_error *error)
 {
     struct ascent *a = &t->ascent;
-    if (a->goal || a->anchor.height == a->reached.height) return;
-    a->anchor = a->reached;
-    a->source = a->reached.height > t->peers.genesis.event.da_start ? DSDN_ANCHOR_PRIOR : DSDN_ANCHOR_PINNED;
+    const bool stated = t->peers.options->trusted_header;
+    if (t->dir && (stated || a->anchor.height > t->peers.genesis.event.da_start)) {
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        int rc = peers_read_from(&t->peers, &a->start, a->anchor.height, &why);
+        if (!rc) rc = ascent_look_back(a, &t->base, &why);
+        if (!rc) return DSDN_OK;
+        if (stated || dsdn_error_exit(rc) != 6) return *error = why, rc;
+    }
+    ascent_rest_on_prior(a, &t->peers.genesis);
     t->from_ticket = false;
+    t->witnessed = 0;
+    return DSDN_OK;
 }
 
 static int begin(struct height_source *source, struct dsdn_follow *follow, struct dsdn_error *error)
@@ -54,8 +64,11 @@ static int begin(struct height_source *source, struct dsdn_follow *follow, struc
     const struct audit_options *o = t->peers.options;
     int rc = ascent_begin(a, follow, t->dir, error);
     if (rc) return rc;
-    if (!a->goal && o->trusted_header && a->anchor.height > a->start.height) a->start = a->reached = a->anchor;
-    rest_on_earlier_run(t);
+    if (!o->to && !o->follow && t->dir && source->last + 1 < a->next)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the peers are behind: their newest height is %llu, and --state has already read %llu",
+                         (unsigned long long)source->last, (unsigned long long)a->next - 1);
+    if (a->behind && !t->dir && o->trusted_header && a->anchor.height > a->start.height) a->start = a->reached = a->anchor;
+    if (a->behind && (rc = look_back(t, error))) return rc;
     if (a->goal > t->required) t->required = a->goal;
     bool is_new = a->top.height == t->peers.genesis.event.da_start;
     if (is_new && o->verify && !o->quiet && !o->to) rc = first_answer(&t->peers, &a->anchor, error);
@@ -151,7 +164,7 @@ int peers_source_open(const char *name, const struct audit_options *options, str
     return rc ? rc : choose_end(t, error);
 }
 
-int peers_open(struct input *in, const struct audit_options *options, struct dsdn_error *error)
+static int follow_source(struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
     struct height_source *source;
     const struct dsdn_genesis *genesis;
@@ -161,9 +174,14 @@ int peers_open(struct input *in, const struct audit_options *options, struct dsd
     if (!rc) {
         struct ticket_source *t = (struct ticket_source *)source;
         t->dir = in->dir;
-        t->ascent.conduct = &in->conduct;
-        rc = saved_follow(in, genesis, source, "peers", &t->ascent.anchor, error);
+        rc = saved_follow(in, genesis, source, "peers", &t->ascent, error);
     }
     height_source_close(source);
     return rc;
+}
+
+int peers_open(struct input *in, const struct audit_options *options, struct dsdn_error *error)
+{
+    in->options = options;
+    return detour_open(in, follow_source, error);
 }

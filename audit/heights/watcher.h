@@ -14,6 +14,10 @@ struct watcher {
     /* After each batch.  A sequence that was shown before means a rollback, and another engine.  A rollback
      * after the last batch shows only in the last state. */
     void (*applied)(struct watcher *w, struct dsdn_engine *engine, const struct dsdn_prepared *batch);
+    /* These two are called only for a log that outlives the run, and may be NULL.  The first comes before `opened`, and is that of
+     * struct dsdn_follow_guide.  The second comes before the first height and after each. */
+    struct dsdn_engine *(*restore)(struct watcher *w, struct dsdn_store *log, uint64_t settled, const struct dsdn_engine_options *options);
+    void (*between)(struct watcher *w, struct dsdn_follow *follow, uint64_t heights_left);
 };
 
 #endif

@@ -191,8 +191,14 @@ static int source_seek(struct dsdn_source *base, uint64_t sequence, struct dsdn_
         return dsdn_error_in(error, sequence), DSDN_E_NOT_FOUND;
     }
     if ((rc = enter(s, dsdn_segments_find(&s->segments, sequence), error))) return explain(s, rc, error);
-    if (sequence < s->segments.durable.next_sequence && jump(s, sequence)) return DSDN_OK;
-    if (sequence == s->cursor.sequence || !jump(s, sequence - 1)) jump_to_mark(s, sequence); /* the end has no row in the index */
+    if (sequence == s->segments.durable.next_sequence) { /* the end has no row in the index */
+        s->cursor = (struct dsdn_segment_cursor){
+            .offset = here(s)->bytes, .sequence = sequence, .event = s->segments.durable.next_event};
+        memcpy(s->cursor.head, s->segments.durable.head, 32);
+        return DSDN_OK;
+    }
+    if (jump(s, sequence)) return DSDN_OK;
+    if (sequence == s->cursor.sequence || !jump(s, sequence - 1)) jump_to_mark(s, sequence);
     while (!rc && s->cursor.sequence < sequence) {
         struct dsdn_segment_record record;
         rc = dsdn_segment_hop(s->segments.io, s->fd, here(s)->path, here(s)->bytes, &s->cursor, &record,

@@ -139,7 +139,7 @@ int dsdn_follow_resume(struct dsdn_follow *f, struct dsdn_error *error)
     return dsdn_follow_act(f, error);
 }
 
-int dsdn_follow_sync(struct dsdn_follow *f, struct dsdn_error *error)
+static int make_durable(struct dsdn_follow *f, bool record, struct dsdn_error *error)
 {
     struct dsdn_index *index;
     int rc = dsdn_store_sync(f->store, error);
@@ -148,12 +148,22 @@ int dsdn_follow_sync(struct dsdn_follow *f, struct dsdn_error *error)
     f->unsynced_bytes = 0;
     if ((index = dsdn_store_index(f->store)))
         dsdn_index_sync(index, NULL); /* derived: damage costs time only */
-    if ((rc = dsdn_follow_record(f, error))) return rc;
+    if (record && (rc = dsdn_follow_record(f, error))) return rc;
     struct dsdn_store_info info;
     dsdn_store_info(f->store, &info);
     return f->primary && f->recorded.next > info.sealed_next
                ? dsdn_store_seal(f->store, f->recorded.next, error)
                : DSDN_OK;
+}
+
+int dsdn_follow_sync(struct dsdn_follow *f, struct dsdn_error *error)
+{
+    return make_durable(f, !f->guided, error);
+}
+
+int dsdn_follow_commit(struct dsdn_follow *f, struct dsdn_error *error)
+{
+    return make_durable(f, true, error);
 }
 
 /* ---- events ---- */

@@ -230,7 +230,7 @@ static int apply(struct dsdn_follow *f, const struct dsdn_action *a, struct dsdn
         return rc;
     }
     bool sync = f->unsynced_batches >= FOLLOW_SYNC_BATCHES || f->unsynced_bytes >= FOLLOW_SYNC_BYTES;
-    return sync && !f->options.scratch ? dsdn_follow_sync(f, error) : DSDN_OK;
+    return sync && !f->options.scratch && !f->guided ? dsdn_follow_sync(f, error) : DSDN_OK;
 }
 
 /* Batches that the primary does not hold may be in no log any more once everybody has gone back, and the

@@ -6,7 +6,7 @@
 
 #include "log/genesis.h"
 #include "statemachine/engine.h"
-#include "statemachine/follow.h"
+#include "statemachine/follow_guided.h"
 #include "statemachine/retention.h"
 #include "statemachine/workers.h"
 
@@ -75,6 +75,8 @@ struct follow_seen {
 
 struct dsdn_follow {
     struct dsdn_follow_options options;
+    struct dsdn_follow_guide guide;
+    bool guided;
     char dir[FOLLOW_PATH];
     const struct dsdn_io *io;
     struct dsdn_genesis genesis;
@@ -170,6 +172,9 @@ int dsdn_follow_restore(struct dsdn_follow *f, const struct follow_checkpoint *c
 /* Write DIR/follow if the settled point moved. */
 int dsdn_follow_record(struct dsdn_follow *f, struct dsdn_error *error);
 
+/* dsdn_follow_open; the guide may be NULL, and its module is not looked at. */
+int dsdn_follow_new(const struct dsdn_follow_options *options, const struct dsdn_follow_guide *guide,
+                    struct dsdn_follow **out, struct dsdn_follow_report *report, struct dsdn_error *error);
 /* Open in zeroed memory; release everything but that memory. */
 int dsdn_follow_init(struct dsdn_follow *f, const struct dsdn_follow_options *options,
                      struct dsdn_follow_report *report, struct dsdn_error *error);

@@ -25,13 +25,12 @@ static int delete_checkpoints(struct dsdn_follow *f, struct dsdn_error *error)
 }
 
 /* The first opening locks the directory, and finds the checkpoints. */
-int dsdn_follow_open_module(const struct dsdn_follow_options *options, const uint8_t module[32],
-                            struct dsdn_follow **out, struct dsdn_follow_report *report,
-                            struct dsdn_error *error)
+static int open_module(const struct dsdn_follow_options *options, const struct dsdn_follow_guide *guide, const uint8_t *module,
+                       struct dsdn_follow **out, struct dsdn_follow_report *report, struct dsdn_error *error)
 {
     char path[FOLLOW_PATH + 64];
-    int rc = dsdn_follow_open(options, out, report, error);
-    if (rc || options->scratch != DSDN_FOLLOW_DURABLE) return rc;
+    int rc = dsdn_follow_new(options, guide, out, report, error);
+    if (rc || !module || options->scratch != DSDN_FOLLOW_DURABLE) return rc;
     struct dsdn_follow *f = *out;
     (void)snprintf(path, sizeof path, "%s/module", f->dir);
     if (is_recorded(f, path, module)) return DSDN_OK;
@@ -41,5 +40,19 @@ int dsdn_follow_open_module(const struct dsdn_follow_options *options, const uin
     if (!rc && !stale) return DSDN_OK;
     dsdn_follow_close(f);
     *out = NULL;
-    return rc ? rc : dsdn_follow_open(options, out, report, error);
+    return rc ? rc : dsdn_follow_new(options, guide, out, report, error);
+}
+
+int dsdn_follow_open_module(const struct dsdn_follow_options *options, const uint8_t module[32],
+                            struct dsdn_follow **out, struct dsdn_follow_report *report,
+                            struct dsdn_error *error)
+{
+    return open_module(options, NULL, module, out, report, error);
+}
+
+int dsdn_follow_open_guided(const struct dsdn_follow_options *options, const struct dsdn_follow_guide *guide,
+                            struct dsdn_follow **out, struct dsdn_follow_report *report,
+                            struct dsdn_error *error)
+{
+    return open_module(options, guide, guide->module, out, report, error);
 }

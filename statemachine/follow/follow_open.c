@@ -474,8 +474,9 @@ static int load_state(struct dsdn_follow *f, struct dsdn_follow_report *report, 
         return DSDN_OK;
     }
     dsdn_engine_free(f->engine);
-    f->engine = NULL;
-    return dsdn_follow_state_at(f, f->root.next, &f->engine, report, error);
+    struct dsdn_engine_options options = dsdn_follow_engine_options(f);
+    f->engine = f->guide.restore ? f->guide.restore(f->options.self, f->store, f->root.next, &options) : NULL;
+    return f->engine ? DSDN_OK : dsdn_follow_state_at(f, f->root.next, &f->engine, report, error);
 }
 
 static int start(struct dsdn_follow *f, struct dsdn_follow_report *report, struct dsdn_error *error)
@@ -551,8 +552,16 @@ int dsdn_follow_init(struct dsdn_follow *f, const struct dsdn_follow_options *op
 int dsdn_follow_open(const struct dsdn_follow_options *options, struct dsdn_follow **out,
                      struct dsdn_follow_report *report, struct dsdn_error *error)
 {
+    return dsdn_follow_new(options, NULL, out, report, error);
+}
+
+int dsdn_follow_new(const struct dsdn_follow_options *options, const struct dsdn_follow_guide *guide,
+                    struct dsdn_follow **out, struct dsdn_follow_report *report, struct dsdn_error *error)
+{
     struct dsdn_follow *f = calloc(1, sizeof *f);
     if (!f) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a follower");
+    f->guided = guide != NULL;
+    if (guide) f->guide = *guide;
     int rc = dsdn_follow_init(f, options, report, error);
     if (!rc && f->outdated) rc = dsdn_follow_switch(f, options->trusted, options->trusted_root, error);
     if (rc)

@@ -63,7 +63,7 @@ static void the_follower_confirms_a_checkpoint_only_at_the_end(void **state)
     struct audit_options part =
         VERIFYING(NODE, .from = "checkpoint:after4", .state = "confirmed", .to = "seq:7");
     fails(audit_replay, part, DSDN_E_INCOMPLETE,
-          "0 to 4 are unverified: the checkpoint's root is not linked to a trusted root before batch 11");
+          "0 to 4 are unverified: the checkpoint's root is not linked to a trusted root before batch 8");
     part.expect_root = roots[7];
     succeeds(audit_replay, part);
 }

@@ -1,0 +1,192 @@
+#include "audit/heights/detour.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+enum { PATH_CAP = INPUT_DIR_MAX + 16 };
+
+static const char *path_in(const char *dir, const char *name, char out[PATH_CAP])
+{
+    (void)snprintf(out, PATH_CAP, "%s/%s", dir, name);
+    return out;
+}
+
+/* ---- does the saved progress fit? ---- */
+
+static bool starts_from(struct dsdn_follow *follow, uint64_t first, const char *trusted_state)
+{
+    struct dsdn_index *index = dsdn_store_index(dsdn_follow_store(follow));
+    struct dsdn_checkpoint_row row;
+    uint8_t root[32];
+    const char *file;
+    return first && index && dsdn_follow_read_trusted(trusted_state, root, &file) &&
+           !dsdn_index_checkpoint_at_or_below(index, first - 1, &row, NULL) && dsdn_equal32(row.root, root);
+}
+
+static void turn(struct detour *d, enum route next, const char *why)
+{
+    d->next = next;
+    d->why = why;
+}
+
+/* The source itself refuses this, after it has ruled out another chain. */
+static bool is_source_behind(const struct input *in, const struct dsdn_follow *follow, uint64_t last)
+{
+    struct dsdn_origin top, reached;
+    return !in->options->to && !in->options->follow && last + 1 < dsdn_follow_want(follow) &&
+           ascent_recall(in->dir, &top, &reached) && reached.height;
+}
+
+static void choose_route(const struct input *in, struct dsdn_follow *follow,
+                         const struct evidence_file *evidence, uint64_t last)
+{
+    const struct audit_options *o = in->options;
+    struct detour *d = in->detour;
+    struct dsdn_origin top = {0}, reached = {0};
+    struct dsdn_follow_status log;
+    struct place to = {PLACE_NONE, 0, NULL};
+    char path[PATH_CAP];
+    dsdn_follow_status(follow, &log);
+    (void)options_place("to", o->to, PLACES_TO, &to, NULL);
+    const bool recalled = ascent_recall(in->dir, &top, &reached);
+    const bool had_record = evidence->followed || access(path_in(in->dir, "ascent", path), F_OK) == 0;
+    const bool audits_once = o->verify && !o->follow;
+    const uint64_t followed = evidence->followed ? evidence->followed : top.height;
+    const uint64_t anchor = d->ascent->anchor.height;
+    const enum route anew = o->to ? ROUTE_ASIDE : ROUTE_REBUILD;
+
+    d->has_last_resort = to.kind != PLACE_HEIGHT || last + 1 >= log.want;
+    if (!o->follow && to.kind == PLACE_HEIGHT && (last < followed || !d->has_last_resort))
+        turn(d, ROUTE_ASIDE, "goes beyond --to");
+    else if (audits_once && to.kind == PLACE_SEQUENCE && to.number < log.settled && log.settled > log.first)
+        turn(d, ROUTE_ASIDE, "goes beyond the batch of --to");
+    else if (audits_once && o->trusted_state && !starts_from(follow, log.first, o->trusted_state))
+        turn(d, ROUTE_ASIDE, "does not start from this --trusted-state");
+    else if (!recalled && had_record)
+        turn(d, anew, "has lost its record of the trusted header");
+    else if (recalled && !reached.height &&
+             (anchor <= log.start || anchor < log.want || (!o->to && last < top.height)))
+        turn(d, anew, "has not reached its trusted header");
+    else if (audits_once && to.kind != PLACE_HEIGHT && (last < top.height || last < followed))
+        turn(d, ROUTE_ASIDE, "goes beyond the end of this source");
+    else if (o->verify && evidence->quality != EVIDENCE_EXACT)
+        turn(d, anew, "lacks a full record of misconduct");
+    else if (audits_once && log.first && !o->trusted_state)
+        turn(d, anew, "starts from a state that this command does not trust");
+}
+
+int detour_check(struct input *in, struct dsdn_follow *follow, struct evidence_file *evidence, uint64_t last,
+                 struct dsdn_error *error)
+{
+    struct detour *d = in->detour;
+    if (d && d->route == ROUTE_SAVED && !in->options->given) {
+        if (is_source_behind(in, follow, last)) return DSDN_OK;
+        choose_route(in, follow, evidence, last);
+        if (d->why) return dsdn_fail(error, DSDN_E_USAGE, "the saved progress %s", d->why);
+    }
+    if (!in->options->verify) return DSDN_OK;
+    if (d && evidence->quality == EVIDENCE_INEXACT) evidence->quality = EVIDENCE_EXACT; /* none is better */
+    if (evidence->quality == EVIDENCE_EXACT) return DSDN_OK;
+    return dsdn_fail_at(
+        error, DSDN_E_INCOMPLETE, in->dir, DSDN_NO_OFFSET,
+        "the saved record of misconduct is lost; run the command once with a source that has all "
+        "heights, such as a ticket or a folder of days");
+}
+
+/* ---- the attempts ---- */
+
+int detour_directory(struct input *in, struct dsdn_error *error)
+{
+    char path[PATH_CAP];
+    const char *state = in->detour->route == ROUTE_ASIDE ? NULL : in->options->state;
+    if (state && in->detour->route == ROUTE_REBUILD) state = path_in(state, "rebuild", path);
+    return log_directory(in, state, error);
+}
+
+static void end_attempt(struct input *in)
+{
+    input_drop_followed(in);
+    if (in->temporary) temporary_remove(in->dir);
+    if (in->fd >= 0) (void)close(in->fd);
+    in->temporary = false;
+    in->fd = -1;
+}
+
+/* Keeps other runs out of --state, as its follower would. */
+static int lock_state(const char *state, int *fd, struct dsdn_error *error)
+{
+    char path[PATH_CAP];
+    int rc = dsdn_io_open(&dsdn_io_system, path_in(state, "lock", path), O_RDWR | O_CREAT, 0666, fd, error);
+    return rc ? rc : dsdn_io_lock(&dsdn_io_system, *fd, path, error);
+}
+
+/* DIR/rebuilt is a complete log that is being moved into DIR.  After a crash, the next run finishes that. */
+static int finish_rebuild(const char *state, struct dsdn_error *error)
+{
+    char rebuilt[PATH_CAP];
+    int lock = -1;
+    if (!is_directory(path_in(state, "rebuilt", rebuilt))) return DSDN_OK;
+    int rc = lock_state(state, &lock, error);
+    if (!rc) rc = log_directory_move(rebuilt, state, error);
+    if (lock >= 0) (void)close(lock);
+    return rc;
+}
+
+static int rebuild(struct input *in, source_opener *open, struct dsdn_error *error)
+{
+    const char *state = in->options->state;
+    char partial[PATH_CAP], rebuilt[PATH_CAP];
+    int lock = -1, rc = lock_state(state, &lock, error);
+    if (!rc) {
+        temporary_remove(path_in(state, "rebuild", partial));
+        rc = open(in, in->options, error);
+        if (!rc && rename(partial, path_in(state, "rebuilt", rebuilt)) != 0)
+            rc = dsdn_fail_errno(error, errno, "cannot rename %.200s", partial);
+        if (!rc) rc = dsdn_io_sync_dir(&dsdn_io_system, state, error);
+        if (!rc) rc = log_directory_move(rebuilt, state, error);
+        temporary_remove(partial);
+    }
+    if (lock >= 0) (void)close(lock);
+    return rc ? rc : log_directory(in, state, error);
+}
+
+static int take_detour(struct input *in, source_opener *open, struct dsdn_error *error)
+{
+    const struct audit_options *o = in->options;
+    struct detour *d = in->detour;
+    if (!o->quiet)
+        (void)fprintf(o->err, "dsdn-replay: the saved progress %s; reading the log from its start\n", d->why);
+    end_attempt(in);
+    d->route = d->next;
+    *error = (struct dsdn_error)DSDN_ERROR_INIT;
+    int rc = d->route == ROUTE_REBUILD && o->state ? rebuild(in, open, error) : open(in, o, error);
+    if (dsdn_error_exit(rc) != 6 || !d->has_last_resort || !o->state) return rc;
+    (void)fprintf(o->err, "dsdn-replay: warning: continuing the saved progress, although it %s: %s\n", d->why,
+                  error->message);
+    end_attempt(in);
+    d->route = ROUTE_LAST_RESORT;
+    *error = (struct dsdn_error)DSDN_ERROR_INIT;
+    return open(in, o, error);
+}
+
+/* Opening the index reads all of it, and an audit that has watched the follower needs none. */
+static int open_log(struct input *in, struct dsdn_error *error)
+{
+    const struct dsdn_store_options options = {.no_index = in->followed && !in->options->follow &&
+                                                           !in->options->to && !in->options->trusted_state &&
+                                                           in->da->start <= in->da->da_start};
+    int rc = dsdn_store_open(in->dir, &options, &in->store, NULL, error);
+    return rc ? rc : dsdn_store_source(in->store, &in->source, error);
+}
+
+int detour_open(struct input *in, source_opener *open, struct dsdn_error *error)
+{
+    struct detour d = {.route = ROUTE_SAVED};
+    in->detour = &d;
+    int rc = in->options->state ? finish_rebuild(in->options->state, error) : DSDN_OK;
+    if (!rc) rc = open(in, in->options, error);
+    if (rc && d.why) rc = take_detour(in, open, error);
+    in->detour = NULL;
+    return rc ? rc : open_log(in, error);
+}

@@ -1,0 +1,161 @@
+#include "audit/heights/evidence.h"
+
+#include "audit/source.h"
+#include "log/hash.h"
+
+#include <stdlib.h>
+
+enum { GENESIS_AT = 8, MODULE_AT = 40, SETTLED_AT = 72, FOLLOWED_AT = 80, HEAD_LEN = 88, CRC_LEN = 4 };
+enum { CODE_AT = 1, SEQUENCE_AT = 5, SEEN_AT = 13, MESSAGE_AT = 21, MESSAGE_LEN = 256 };
+enum { HEADERS_AT = MESSAGE_AT + MESSAGE_LEN, CASE_LEN = HEADERS_AT + 2 * DSDN_BATCH_FIXED_LEN };
+enum { FILE_MAX = 1 << 30, PATH_CAP = INPUT_DIR_MAX + 16 };
+
+static const char magic[8] = {'D', 'S', 'D', 'N', 'E', 'V', 'D', '1'};
+
+static const char *path_of(const struct evidence_file *e, char out[PATH_CAP])
+{
+    (void)snprintf(out, PATH_CAP, "%s/evidence", e->dir);
+    return out;
+}
+
+/* `kind` is an enum dsdn_evidence. */
+static bool make_case(struct misconduct *m, uint8_t kind, uint64_t sequence, struct dsdn_view headers)
+{
+    const size_t cnt = kind == DSDN_EVIDENCE_INVALID ? 1 : 2;
+    if (!kind || kind > DSDN_EVIDENCE_CERTIFICATES || headers.len < cnt * DSDN_BATCH_FIXED_LEN) return false;
+    const struct dsdn_follow_event event = {
+        .kind = DSDN_FOLLOW_EVIDENCE,
+        .evidence = kind,
+        .sequence = sequence,
+        .bytes = {headers.bytes, DSDN_BATCH_FIXED_LEN},
+        .second = {headers.bytes + DSDN_BATCH_FIXED_LEN, (cnt - 1) * DSDN_BATCH_FIXED_LEN}};
+    return misconduct_of_event(m, &event, 0, NULL) == DSDN_OK;
+}
+
+/* ---- the file ---- */
+
+static void encode_case(const struct misconduct *m, uint8_t out[CASE_LEN])
+{
+    memset(out, 0, CASE_LEN);
+    out[0] = m->kind == MISCONDUCT_INVALID_BATCH      ? DSDN_EVIDENCE_INVALID
+             : m->kind == MISCONDUCT_DOUBLE_SIGNATURE ? DSDN_EVIDENCE_EQUIVOCATION
+                                                      : DSDN_EVIDENCE_CERTIFICATES;
+    dsdn_store32(out + CODE_AT, (uint32_t)m->code);
+    dsdn_store64(out + SEQUENCE_AT, m->sequence);
+    dsdn_store64(out + SEEN_AT, m->seen_at);
+    memcpy(out + MESSAGE_AT, m->message, strnlen(m->message, MESSAGE_LEN - 1));
+    memcpy(out + HEADERS_AT, m->evidence.headers, sizeof m->evidence.headers);
+}
+
+static bool decode_case(const uint8_t bytes[CASE_LEN], struct misconduct *m)
+{
+    const struct dsdn_view headers = {bytes + HEADERS_AT, CASE_LEN - HEADERS_AT};
+    if (!make_case(m, bytes[0], dsdn_load64(bytes + SEQUENCE_AT), headers)) return false;
+    m->code = (int)dsdn_load32(bytes + CODE_AT);
+    m->seen_at = dsdn_load64(bytes + SEEN_AT);
+    (void)snprintf(m->message, sizeof m->message, "%.*s", MESSAGE_LEN - 1, (const char *)bytes + MESSAGE_AT);
+    return m->code != 0;
+}
+
+int evidence_save(struct evidence_file *e, const struct dsdn_follow *follow, struct dsdn_error *error)
+{
+    char path[PATH_CAP];
+    struct dsdn_follow_status now;
+    dsdn_follow_status(follow, &now);
+    const bool further = now.complete != DSDN_HEIGHT_NONE && now.complete > e->followed;
+    const size_t cnt = e->conduct->cnt, len = HEAD_LEN + cnt * CASE_LEN;
+    if (e->quality != EVIDENCE_EXACT) return DSDN_OK;
+    if (!further && now.settled <= e->settled && cnt == e->saved_cnt) return DSDN_OK;
+    const uint64_t followed = further ? now.complete : e->followed;
+    uint8_t *bytes = malloc(len + CRC_LEN);
+    if (!bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu cases of misconduct", cnt);
+    memcpy(bytes, magic, sizeof magic);
+    memcpy(bytes + GENESIS_AT, e->genesis, 32);
+    memcpy(bytes + MODULE_AT, e->module, 32);
+    dsdn_store64(bytes + SETTLED_AT, now.settled);
+    dsdn_store64(bytes + FOLLOWED_AT, followed);
+    for (size_t i = 0; i < cnt; i++) encode_case(&e->conduct->list[i], bytes + HEAD_LEN + i * CASE_LEN);
+    dsdn_store32(bytes + len, dsdn_crc32c(0, bytes, len));
+    int rc = dsdn_io_write_file(&dsdn_io_system, path_of(e, path), bytes, len + CRC_LEN, error);
+    free(bytes);
+    if (rc) return rc;
+    e->settled = now.settled;
+    e->followed = followed;
+    e->saved_cnt = cnt;
+    return DSDN_OK;
+}
+
+/* A damaged file covers no batch. */
+static int decode_file(struct evidence_file *e, const uint8_t *bytes, size_t len, struct dsdn_error *error)
+{
+    if (len % CASE_LEN != HEAD_LEN + CRC_LEN || memcmp(bytes, magic, sizeof magic) != 0 ||
+        dsdn_load32(bytes + len - CRC_LEN) != dsdn_crc32c(0, bytes, len - CRC_LEN) ||
+        !dsdn_equal32(bytes + GENESIS_AT, e->genesis))
+        return DSDN_OK;
+    for (size_t at = HEAD_LEN; at + CRC_LEN < len; at += CASE_LEN) {
+        struct misconduct m;
+        if (!decode_case(bytes + at, &m)) return DSDN_OK;
+        if (m.kind == MISCONDUCT_INVALID_BATCH && !dsdn_equal32(bytes + MODULE_AT, e->module))
+            e->quality = EVIDENCE_INEXACT;
+        int rc = conduct_add(e->conduct, &m, NULL, error);
+        if (rc) return rc;
+    }
+    e->settled = dsdn_load64(bytes + SETTLED_AT);
+    e->followed = dsdn_load64(bytes + FOLLOWED_AT);
+    e->saved_cnt = e->conduct->cnt;
+    return DSDN_OK;
+}
+
+/* ---- the index ---- */
+
+static int import_case(struct evidence_file *e, struct misconduct *m, struct dsdn_error *error)
+{
+    for (size_t i = 0; i < e->conduct->cnt; i++)
+        if (dsdn_equal32(e->conduct->list[i].id, m->id)) return DSDN_OK;
+    m->code = m->kind == MISCONDUCT_INVALID_BATCH ? DSDN_E_CHAIN : DSDN_E_EQUIVOCATION;
+    (void)snprintf(m->message, sizeof m->message, "%s (seen by an earlier run)",
+                   m->kind == MISCONDUCT_INVALID_BATCH ? "the batch is not valid after its predecessor"
+                   : m->kind == MISCONDUCT_DOUBLE_SIGNATURE
+                       ? "one key signed two headers for one sequence"
+                       : "two quorum certificates exist for one sequence");
+    e->quality = EVIDENCE_INEXACT;
+    return conduct_add(e->conduct, m, NULL, error);
+}
+
+/* An index that was rebuilt after the batch became final has lost that fact together with the evidence. */
+static int import_sequence(struct evidence_file *e, struct dsdn_index *index, uint64_t sequence,
+                           struct dsdn_buffer *row, struct dsdn_error *error)
+{
+    enum dsdn_finality level;
+    bool intact =
+        index && !dsdn_index_finality(index, sequence, &level, NULL) && level == DSDN_FINALITY_SETTLED;
+    for (uint8_t slot = 0, kind; intact && slot < DSDN_EVIDENCE_MAX; slot++) {
+        struct misconduct m;
+        int rc = dsdn_index_evidence(index, sequence, slot, &kind, row, NULL);
+        if (rc == DSDN_E_NOT_FOUND) return DSDN_OK;
+        intact = !rc && make_case(&m, kind, sequence, (struct dsdn_view){row->bytes, row->len});
+        rc = intact ? import_case(e, &m, error) : DSDN_OK;
+        if (rc) return rc;
+    }
+    e->quality = EVIDENCE_LOST; /* also if all slots are used, because further cases were dropped */
+    return DSDN_OK;
+}
+
+int evidence_load(struct evidence_file *e, struct dsdn_follow *follow, struct dsdn_error *error)
+{
+    char path[PATH_CAP];
+    struct dsdn_follow_status log;
+    struct dsdn_buffer row = {0};
+    uint8_t *bytes = NULL;
+    size_t len = 0;
+    const bool readable = !dsdn_io_read_file(&dsdn_io_system, path_of(e, path), FILE_MAX, &bytes, &len, NULL);
+    int rc = readable ? decode_file(e, bytes, len, error) : DSDN_OK;
+    free(bytes);
+    dsdn_follow_status(follow, &log);
+    uint64_t sequence = e->settled > log.first ? e->settled : log.first;
+    if (sequence < log.settled) e->followed = 0;
+    for (; !rc && e->quality != EVIDENCE_LOST && sequence < log.settled; sequence++)
+        rc = import_sequence(e, dsdn_store_index(dsdn_follow_store(follow)), sequence, &row, error);
+    dsdn_buffer_free(&row);
+    return rc;
+}

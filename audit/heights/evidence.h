@@ -1,0 +1,35 @@
+/* evidence.h: the misconduct that following has revealed, kept beside the log (docs/formats/audit-state.md).
+ *
+ * The file says up to which final batch it is complete, and it is durable before the follower's record passes
+ * that batch.  So a follower that is further ahead shows that the file is missing, damaged, or was not kept
+ * up by an older release.  The index then fills the gap, if it has survived since. */
+#ifndef DSDN_AUDIT_HEIGHTS_EVIDENCE_H
+#define DSDN_AUDIT_HEIGHTS_EVIDENCE_H
+
+#include "audit/verdict/conduct.h"
+
+enum evidence_quality {
+    EVIDENCE_EXACT,
+    EVIDENCE_INEXACT, /* no case is missing, but one lacks its height and reason, or other rules judged it */
+    EVIDENCE_LOST
+};
+
+struct evidence_file {
+    const char *dir;
+    uint8_t genesis[32], module[32]; /* zero: the rules are built in */
+    struct conduct *conduct;
+
+    /* Set by evidence_load. */
+    enum evidence_quality quality; /* only exact evidence is saved */
+    uint64_t followed;             /* the highest height that a run has followed; 0: not known */
+    uint64_t settled;
+    size_t saved_cnt;
+};
+
+/* Adds what earlier runs have found to e->conduct.  It fails only for lack of memory. */
+int evidence_load(struct evidence_file *e, struct dsdn_follow *follow, struct dsdn_error *error);
+
+/* All of the follower's events must have been taken. */
+int evidence_save(struct evidence_file *e, const struct dsdn_follow *follow, struct dsdn_error *error);
+
+#endif
