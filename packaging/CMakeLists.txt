@@ -6,7 +6,7 @@ set(root ${PROJECT_SOURCE_DIR})
 set(doc ${CMAKE_INSTALL_DATAROOTDIR}/doc)
 
 if(DSDN_PROGRAMS)
-  set(programs dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-validator dsdn-replay dsdn-coordinator dsdn-devnet)
+  set(programs dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-validator dsdn-host dsdn-replay dsdn-coordinator dsdn-devnet)
   set(not_installed "")
   foreach(program dsdn-mirror dsdn-dag-node dsdn-miner dsdn-wallet dsdn-signer) # these are optional
     if(TARGET ${program})

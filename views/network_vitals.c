@@ -64,11 +64,16 @@ static void read_vitals(struct network_view *v, struct network_member *m, const 
     read_contacts(v, vitals);
 }
 
+static bool has_role(const json_t *vitals, const char *role)
+{
+    return strcmp(string_of(vitals, "service"), role) == 0 || strcmp(string_of(vitals, "companion"), role) == 0;
+}
+
 static void read_answer(struct network_view *v, struct network_member *m, const json_t *vitals)
 {
     uint8_t genesis[32];
     bool is_vitals = read_id(vitals, "genesis", genesis) && json_is_boolean(json_object_get(vitals, "ready"));
-    if (is_vitals && (!dsdn_equal32(genesis, v->genesis) || strcmp(string_of(vitals, "service"), network_role_name(m->role)) != 0)) {
+    if (is_vitals && (!dsdn_equal32(genesis, v->genesis) || !has_role(vitals, network_role_name(m->role)))) {
         network_member_set(m, HEALTH_UNKNOWN, "another program answered with its key");
         return;
     }

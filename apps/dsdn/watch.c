@@ -30,7 +30,7 @@ const char *options_daemon_dir(const struct options *o)
     const char *const usual[] = {getenv("DSDN_NODE_DATA"), ".", "node", "validator", "ingress", "mirror",
                                  options_home(o, "coordinator", coordinator, sizeof coordinator) ? coordinator : NULL,
                                  "/var/lib/dsdn-node", "/var/lib/dsdn-coordinator", "/var/lib/dsdn-ingress", "/var/lib/dsdn-mirror",
-                                 "/var/lib/dsdn-validator", "data"};
+                                 "/var/lib/dsdn-validator", "/var/lib/dsdn-host", "data"};
     const char *const marks[] = {CONTROL_SOCKET, PEERS_FILE};
     for (size_t m = 0; m < sizeof marks / sizeof *marks; m++)
         for (size_t i = 0; i < sizeof usual / sizeof *usual; i++) {

@@ -109,6 +109,8 @@ static const struct cli_option rows[] = {
     DAEMON_KEEP_LOG(RUN),
     DAEMON_STATE_DIR(RUN),
     DAEMON_LOG_OPTIONS(RUN),
+    {"invitation", 0, CLI_TEXT, "WORD", AT(invitation), 0, 0, RUN, "DSDN_NODE_INVITATION", NULL,
+     "let the wallet that printed this with `dsdn-host adopt` register the node", NULL},
     {"zone", 'z', CLI_TEXT, "NAME", AT(zone), 0, 0, INIT | RUN, NULL, NULL,
      "failure domain, such as a room, a city or a provider (with --join: named after the address)", NULL},
     {"address", 'a', CLI_TEXT, "HOST:PORT", AT(address), 0, 0, INIT, NULL, NULL, "public address at which others reach --listen", NULL},

@@ -1,5 +1,6 @@
 /* main.c: dsdn-validator: its commands and options. */
 #include "apps/cli/daemon.h"
+#include "apps/validator/duty_options.h"
 #include "apps/validator/govern/govern.h"
 #include "log/typed.h"
 #include "roles/dsdn.h"
@@ -23,13 +24,6 @@ static bool read_member(void *options, const char *text)
     struct validator_options *o = options;
     return o->member_cnt < VALIDATOR_MEMBERS &&
            dsdn_typed_hex("", text, strlen(text), o->members[o->member_cnt++], 32, NULL) == DSDN_OK;
-}
-
-static bool read_price_source(void *options, const char *text)
-{
-    struct validator_options *o = options;
-    if (o->price_source_cnt < VALIDATOR_PRICE_OPTIONS) o->price_sources[o->price_source_cnt++] = text;
-    return true; /* the validator checks it, and does not print a key in its URL */
 }
 
 #define AT(field)  offsetof(struct validator_options, field)
@@ -66,21 +60,7 @@ static const struct cli_option rows[] = {
      "--http is behind a reverse proxy: take the client's address from the end of X-Forwarded-For", NULL},
     {"coordinator", 0, CLI_TEXT, "URLS", AT(host.coordinator), 0, 0, FOLLOWS | GOVERNS, "DSDN_COORDINATOR_URL", NULL,
      "coordinators, separated by commas; without one, reports and state roots are posted to Celestia for a fee", NULL},
-    {"relay-budget", 0, CLI_NUMBER, "UNITS", AT(relay_budget), 0, 100000, RUN, "DSDN_VALIDATOR_RELAY_BUDGET", NULL,
-     "daily limit on what is posted to Celestia for censored nodes, in units of 16 KiB; 0: nothing (4000)", NULL},
-    {"rerun-memory", 0, CLI_NUMBER, "MIB", AT(rerun_mb), 0, 1 << 20, RUN, "DSDN_VALIDATOR_RERUN_MEMORY", NULL,
-     "memory limit for running a challenged Linux program again; 0: run none, and abstain (512)", NULL},
-    {"price-source", 0, CLI_READ, "SOURCE", 0, 0, 0, RUN | PRICE, "DSDN_VALIDATOR_PRICE_SOURCES", NULL,
-     "JSON with the token's price in USD: URL#price=PATH[,time=PATH][,exponent=PATH]; up to 8", read_price_source},
-    {"cost-electricity", 0, CLI_SMALL, "BPS", AT(electricity), 0, 20000, RUN | PRICE, "DSDN_VALIDATOR_COST_ELECTRICITY", NULL,
-     "cost of electricity to report: 5000 to 20000, where 10000 is its base (0: none)", NULL},
-    {"cost-storage", 0, CLI_SMALL, "BPS", AT(storage), 0, 20000, RUN | PRICE, "DSDN_VALIDATOR_COST_STORAGE", NULL, "the same for storage", NULL},
-    {"cost-bandwidth", 0, CLI_SMALL, "BPS", AT(bandwidth), 0, 20000, RUN | PRICE, "DSDN_VALIDATOR_COST_BANDWIDTH", NULL, "the same for bandwidth", NULL},
-    {"audit", 0, CLI_READ, "MODE", 0, 0, 0, RUN, "DSDN_VALIDATOR_AUDIT", "auto off file mirror",
-     "file: write DATA/audit.jsonl; mirror: also post its hash to the log; off; auto: mirror if validators report (auto)", validator_read_audit},
-    {"quorum-set", 0, CLI_READ, "MODE", 0, 0, 0, RUN, "DSDN_VALIDATOR_QUORUM_SET", "auto follow fixed",
-     "follow: keep the quorum set equal to the large active validators; fixed; auto: follow unless it was chosen by hand (auto)",
-     validator_read_quorum_set},
+    VALIDATOR_DUTY_OPTIONS(RUN, RUN | PRICE),
     {"authority", 0, CLI_TEXT, "KEY", AT(authority), 0, 0, TAKEOVER | AGREE, NULL, NULL,
      "public key of the next sequencer, 64 hex digits", NULL},
     {"member", 0, CLI_READ, "KEY", 0, 0, 0, AGREE | DECLARE, NULL, NULL,

@@ -99,7 +99,7 @@ static void tell_waiting(struct making *m, const char *for_whom)
 /* Goes round until all is done, or failed, and the others know. */
 static int go_round(struct making *m, struct dsdn_error *error)
 {
-    uint64_t end_ms = 0;
+    uint64_t end_ms = 0, begun_ms = clock_ticks();
     int said = DSDN_E_AGAIN;
     while (!m->loop.stopped) {
         struct dsdn_error why = DSDN_ERROR_INIT;
@@ -108,6 +108,8 @@ static int go_round(struct making *m, struct dsdn_error *error)
         if (rc) return rc;
         if (said == DSDN_E_AGAIN) {
             said = dsdn_ceremony_step(m->ceremony, &why);
+            if (said == DSDN_E_AGAIN && m->o->timeout_ms && now - begun_ms > m->o->timeout_ms)
+                return dsdn_fail(error, said, "%s", why.message);
             if (said == DSDN_E_AGAIN)
                 tell_waiting(m, why.message);
             else if (error)

@@ -12,6 +12,7 @@ struct ceremony_options {
     uint16_t threshold;           /* 0: more than two thirds */
     bool tls_only;                /* refuse plain TCP */
     bool quiet;
+    uint32_t timeout_ms; /* after which it fails with AGAIN; 0: it waits for ever */
 };
 
 /* *roster lists the members and their addresses, and receives the result.  *share_index: this member's. */

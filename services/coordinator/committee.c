@@ -145,6 +145,10 @@ int committee_open(struct coordinator *c, struct dsdn_error *error)
                                                .address = may_register(m) ? m->address : NULL,
                                                .keyring = m->keyring,
                                                .seats = m->seats};
+    if (c->options->validator) {
+        applicant.nonce = c->options->validator->nonce;
+        applicant.self = c->options->validator->self;
+    }
     m->applicant = dsdn_applicant_new(&applicant);
     if (!m->applicant) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a key ceremony");
     committee_look(c);
@@ -183,7 +187,12 @@ int committee_listen(struct coordinator *c, struct dsdn_error *error)
                                          .requests = COMMITTEE_REQUESTS,
                                          .halves_max = COMMITTEE_HALVES,
                                          .refusals = true};
-    return host_listen_rpc(&c->host, &m->key, c->options->seat ? c->options->seat : m->address, carrier, &m->carrier, NULL, error);
+    const char *address = c->options->seat ? c->options->seat : m->address;
+    if (c->options->validator) {
+        address = c->host.shared_listen;
+        if (carrier.message_max < DSDN_WITNESS_FRAME_MAX) carrier.message_max = DSDN_WITNESS_FRAME_MAX;
+    }
+    return host_listen_rpc(&c->host, &m->key, address, carrier, &m->carrier, NULL, error);
 }
 
 void committee_close(struct committee *m)

@@ -151,6 +151,7 @@ int committee_hear(struct committee *m, bool *any, struct dsdn_error *error)
     struct dsdn_carry_in in;
     int rc = DSDN_OK;
     for (*any = false; !rc && dsdn_carry_next(m->carrier, &in); *any = true) {
+        if (validating_take(m->c, &in)) continue;
         bool about_url = peers_handle(m, &in);
         if (in.what != DSDN_CARRY_REQUEST)
             take_answer(m, &in);

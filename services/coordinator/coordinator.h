@@ -21,6 +21,7 @@
 #include "services/coordinator/rival.h"
 #include "services/coordinator/serve.h"
 #include "services/coordinator/service.h"
+#include "services/coordinator/validating.h"
 #include "services/host/host.h"
 #include "sinks/publish/publisher.h"
 
@@ -56,6 +57,7 @@ struct coordinator {
     struct joining joining;
     struct prober prober;
     struct faucet faucet;
+    struct validating validating;
     const struct dsdn_catalogue *catalogue;
     struct ledger *ledger; /* NULL: the catalogue is the storage network's (ledger.h) */
     struct dsdn_celestia_account account;

@@ -112,6 +112,18 @@ int genesis_open_primary(const struct genesis_options *o, struct genesis_primary
     return DSDN_OK;
 }
 
+static int find_start(const struct genesis_options *o, struct genesis_primary *p, struct dsdn_error *error)
+{
+    if (o->start) {
+        p->newest = *o->start;
+        (void)snprintf(p->chain_id, sizeof p->chain_id, "%s", o->chain_id);
+        return DSDN_OK;
+    }
+    int rc = genesis_open_primary(o, p, error);
+    if (!rc) dsdn_da_close(p->da);
+    return rc;
+}
+
 static int compare_keys(const void *a, const void *b)
 {
     return memcmp(a, b, 32);
@@ -337,8 +349,7 @@ int genesis_create(const struct genesis_options *o, struct genesis_created *crea
         on_chain.no_recovery = true; /* rotation among so few would only add keys that must not be lost */
     on_chain.accounts.equips_members = !on_chain.no_recovery;
     if (!rc) rc = check(o, profile, error);
-    if (!rc) rc = genesis_open_primary(o, &primary, error);
-    if (!rc) dsdn_da_close(primary.da);
+    if (!rc) rc = find_start(o, &primary, error);
     if (!rc && !o->chain_id) rc = check(&on_chain, profile, error);
     if (!rc && !o->committee) rc = key_of_file(o->key, d->sequencer, error);
     if (!rc) rc = encode(&on_chain, profile, &primary.newest, d, &genesis, error);

@@ -38,6 +38,7 @@ struct genesis_options {
     const char *chain_prefix; /* which must begin with this, unless it is NULL too */
     const uint8_t *ns;
     uint32_t timeout_ms, poll_ms; /* 0: the default */
+    const struct dsdn_origin *start; /* instead of a node: a header of chain_id; may be NULL */
 
     const char *key;       /* file with the sequencer's key; created if it does not exist */
     const char *committee; /* instead of `key`: the file that a key ceremony wrote */

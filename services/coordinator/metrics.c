@@ -26,7 +26,11 @@ static void put_log(const struct coordinator *c, struct dsdn_text *t)
     uint64_t now = clock_ticks();
     dsdn_follow_status(c->follow, &log);
     uint32_t cnt = host_figures(&c->host, common);
-    if (!c->ledger) cnt += host_sequencer_figures(&c->host, common + cnt);
+    const struct companion *v = c->validating.validator;
+    if (v)
+        cnt += v->service.figures(v->self, common + cnt); /* with those of the sequencer */
+    else if (!c->ledger)
+        cnt += host_sequencer_figures(&c->host, common + cnt);
     page_write_metrics(&c->host.health, c->host.service->ready_help, common, cnt, t);
     put(t, GAUGE, "head_height", "height of the newest known Celestia block", c->host.health.head);
     put(t, GAUGE, "head_age_seconds", "time since that block was first seen",
@@ -119,7 +123,11 @@ void coordinator_metrics(const struct coordinator *c, struct dsdn_text *t)
     committee_metrics(c->committee, t);
     put(t, GAUGE, "http_connections", "open HTTP connections", http.connections);
     put(t, COUNTER, "http_requests", "HTTP requests served", http.requests);
-    host_write_chain_metrics(&c->host, t);
+    const struct companion *v = c->validating.validator;
+    if (v)
+        v->service.metrics(v->self, t); /* with those of the chain */
+    else
+        host_write_chain_metrics(&c->host, t);
     host_write_peer_metrics(&c->host, t);
     dsdn_text_format(t, "# EOF\n");
 }

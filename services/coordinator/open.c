@@ -234,6 +234,7 @@ int coordinator_open(struct coordinator *c, struct dsdn_error *error)
     if (!rc) rc = check_genesis(c, error);
     if (!rc) rc = make_paths(c, o->host.data, error);
     if (!rc && c->catalogue->loaded) rc = ledger_open(c, error);
+    if (!rc) rc = validating_attach(c, error);
     if (!rc) rc = committee_add_peers(c, error);
     if (!rc) rc = host_join(&c->host, c->committee ? committee_member_key(c->committee) : &c->key, error);
     if (!rc) rc = joining_open(c, error);

@@ -99,6 +99,7 @@ void outlook_vitals(const void *self, struct dsdn_text *t)
     uint32_t room = CONTACTS_MAX;
     dsdn_text_member_hex(t, "key", (c->committee ? committee_member_key(c->committee) : &c->key)->public_key, 32);
     if (posts_to_celestia(c)) write_account(&c->account.spending, t);
+    if (c->validating.validator) dsdn_text_member_string(t, "companion", "validator");
     write_validators(c, t);
     dsdn_text_key(t, "contacts_s");
     dsdn_text_open(t, '{');

@@ -24,6 +24,7 @@ static int on_open(void *self, struct dsdn_error *error)
         rc = dsdn_fail(error, DSDN_E_USAGE, "--tls-cert and --tls-key need --listen");
     if (!rc && o->listen) rc = serve_open(c, error);
     if (!rc) rc = faucet_serve_peers(c, error);
+    if (!rc) rc = validating_open(c, error);
     if (rc) return rc;
     intake_from_peers(c, true);
     if (o->listen)
@@ -36,6 +37,8 @@ static int on_open(void *self, struct dsdn_error *error)
 static void on_cancel(void *self)
 {
     struct coordinator *c = self;
+    const struct companion *v = c->validating.validator;
+    if (v) v->service.cancel(v->self);
     recovery_cancel(c->recovery.work);
 }
 
@@ -43,6 +46,7 @@ static void on_close(void *self)
 {
     struct coordinator *c = self;
     c->joining.header = c->host.follower.join.header;
+    validating_close(c);
     intake_from_peers(c, false);
     faucet_leave_peers(c);
     serve_close(c);
@@ -59,6 +63,8 @@ static void on_close(void *self)
 static void on_height(void *self, const struct dsdn_da_height *height)
 {
     struct coordinator *c = self;
+    const struct companion *v = c->validating.validator;
+    if (v) v->service.height(v->self, height);
     publish_saw(c, height);
     if (c->ledger) return;
     drills_saw(c, height);
@@ -68,6 +74,8 @@ static void on_height(void *self, const struct dsdn_da_height *height)
 static void on_event(void *self, const struct dsdn_follow_event *e)
 {
     struct coordinator *c = self;
+    const struct companion *v = c->validating.validator;
+    if (v) v->service.event(v->self, e);
     rival_look(c, e);
     if (c->ledger && e->kind == DSDN_FOLLOW_HALTED) c->ledger->failure = e->error;
     c->evidence += e->kind == DSDN_FOLLOW_EVIDENCE;
@@ -95,8 +103,10 @@ static bool on_lags(const void *self)
 static int on_duties(void *self, struct dsdn_error *error)
 {
     struct coordinator *c = self;
-    joining_declare(c);
+    const struct companion *v = c->validating.validator;
+    if (!v) joining_declare(c); /* otherwise that is a duty of the validator */
     faucet_turn(c);
+    if (v) return v->service.duties(v->self, error);
     return c->api && c->api->mock ? mock_turn(c->api->mock, error) : DSDN_OK;
 }
 
@@ -106,7 +116,8 @@ static int on_tick(void *self, struct dsdn_error *error)
     handoff_turn(c);
     if (c->host.reopen) return DSDN_OK;
     joining_turn(c);
-    int rc = outage_turn(c, error);
+    int rc = validating_tick(c, error);
+    if (!rc) rc = outage_turn(c, error);
     absence_turn(c);
     recovery_turn(c);
     if (!rc) rc = markers_turn(c, error);
@@ -135,7 +146,9 @@ static int on_io(void *self, struct dsdn_error *error)
 
 static void on_health(void *self, struct health *health, bool reading)
 {
+    const struct companion *v = ((struct coordinator *)self)->validating.validator;
     if (reading) coordinator_health(self, health);
+    if (v && !health->code) v->service.health(v->self, health, reading);
 }
 
 static const struct service service = {.name = "coordinator",

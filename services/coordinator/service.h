@@ -60,6 +60,8 @@ struct coordinator_options {
     /* Committee membership (committee.h); all NULL for a single sequencer */
     const char *committee, *share, *passphrase; /* files */
     const char *seat;                           /* HOST:PORT for the other members */
+    /* A validator with this member's key (services/host/companion.h); NULL: none.  `seat` is then only announced. */
+    const struct companion *validator;
 
     const char *bundles; /* a file of transactions to publish, or "-"; NULL: none */
     /* Not NULL: stop once all of `bundles` is in the log, and write the status here as one JSON object. */

@@ -146,6 +146,7 @@ void coordinator_status(const struct coordinator *c, struct dsdn_text *t)
     dsdn_text_string(t, DSDN_VERSION);
     dsdn_text_member_u64(t, "uptime_ms", clock_ticks() - c->host.health.begun_ms);
     health_write(&c->host.health, clock_ticks(), t);
+    validating_status(c, t);
     host_write_peers(&c->host, t);
     status_follow(c, t);
     status_pool(c, t);

@@ -1,6 +1,7 @@
 #include "services/host/fallback.h"
 
 #include "net/clock.h"
+#include "services/host/companion.h"
 #include "sinks/fallback/admit.h"
 #include "sinks/fallback/petition.h"
 #include "sinks/publish/genuine.h"
@@ -250,15 +251,27 @@ static bool earlier(void *self, uint64_t sequence, struct dsdn_buffer *out)
     return f->shelf && !dsdn_shelf_blob(f->shelf, store_of(f), sequence, out, NULL);
 }
 
-int fallback_open(struct fallback *f, struct dsdn_router *router, const char *layers, const uint8_t *genesis,
-                  struct dsdn_follow *follow, struct dsdn_shelf *shelf, struct dsdn_error *error)
+static int open_layers(struct fallback *f, const char *layers, struct dsdn_error *error)
 {
-    struct dsdn_fallback_log log = {.genesis = genesis, .signers = signers, .earlier = earlier, .other = on_batch, .self = f};
-    *f = (struct fallback){.router = router, .genesis = genesis, .follow = follow, .shelf = shelf};
+    struct dsdn_router *router = f->router;
+    struct dsdn_fallback_log log = {.genesis = f->genesis, .signers = signers, .earlier = earlier, .other = on_batch, .self = f};
     int rc = dsdn_router_open_fallback(router, layers, &log, error);
     if (rc) dsdn_router_close_fallback(router);
     f->cnt = (uint32_t)(router->layers[DSDN_DA_QUORUM] != NULL) + (router->layers[DSDN_DA_EMERGENCY] != NULL);
     return rc;
+}
+
+int fallback_open(struct fallback *f, struct dsdn_router *router, const char *layers, const uint8_t *genesis,
+                  struct dsdn_follow *follow, struct dsdn_shelf *shelf, struct dsdn_error *error)
+{
+    *f = (struct fallback){.router = router, .genesis = genesis, .follow = follow, .shelf = shelf};
+    return open_layers(f, layers, error);
+}
+
+int fallback_replace_layers(struct fallback *f, const char *layers, struct dsdn_error *error)
+{
+    dsdn_router_close_fallback(f->router);
+    return open_layers(f, layers, error);
 }
 
 void fallback_close(struct fallback *f)

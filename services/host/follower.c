@@ -4,6 +4,7 @@
 #include "log/private_dir.h"
 #include "net/clock.h"
 #include "roles/tables.h"
+#include "services/host/companion.h"
 #include "services/host/declared_root.h"
 #include "services/host/light.h"
 #include "services/host/log_damage.h"
@@ -220,6 +221,11 @@ static int tell_events(struct follower *f, struct dsdn_error *error)
     }
     if (p) p2p_update_soft(p, f);
     return rc;
+}
+
+int follower_tell_events(struct follower *f, struct dsdn_error *error)
+{
+    return tell_events(f, error);
 }
 
 /* Nodes that answer falsely, late or not at all may be other ones tomorrow. */

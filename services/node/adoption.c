@@ -113,6 +113,38 @@ void adoption_withdraw(struct node_service *p)
     a->withdrawn = !remove_file(p, code_file, NULL) && !remove_file(p, operator_file, NULL);
 }
 
+/* ---- an invitation ---- */
+
+/* A service keeps the option, so only the first start refuses one that has expired. */
+int adoption_accept(struct node_service *p, struct dsdn_error *error)
+{
+    struct invitation *i = &p->adoption.invitation;
+    struct peering *g = &p->host.peering;
+    if (!g->joined) return dsdn_fail(error, DSDN_E_USAGE, "--invitation needs --join TICKET");
+    int rc = invitation_parse(p->options->invitation, INVITED_NODE, i, error);
+    if (!rc && g->is_first) rc = invitation_check_time(i, clock_time(), error);
+    if (rc || g->config.address || config_set(&g->config.address, i->address)) return rc;
+    return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+}
+
+bool adoption_take_request(struct node_service *p, struct dsdn_carry_in *in)
+{
+    const struct adoption *a = &p->adoption;
+    struct dsdn_buffer answer = {NULL, 0, 0};
+    struct dsdn_view body;
+    if (!a->adoptee.open || clock_time() >= a->invitation.expires_ms) return false;
+    unsigned step = invitation_read_request(&a->invitation, in->bytes, &body);
+    if (step != INVITATION_HELLO && step != INVITATION_CODE) return false;
+    body = step == INVITATION_HELLO ? (struct dsdn_view){p->key.public_key, 32} : (struct dsdn_view){(const uint8_t *)a->code, strlen(a->code)};
+    dsdn_carry_release(p->carrier, in);
+    if (invitation_write_answer(&a->invitation, step, body, &answer, NULL))
+        dsdn_carry_reply(p->carrier, in->slot, 0);
+    else
+        dsdn_carry_answer(p->carrier, in->slot, (struct dsdn_view){answer.bytes, answer.len});
+    dsdn_buffer_free(&answer);
+    return true;
+}
+
 /* ---- requests ---- */
 
 static int on_terms(void *self, struct adoption_terms *t, struct dsdn_error *error)

@@ -6,7 +6,9 @@
 #define DSDN_SERVICES_NODE_ADOPTION_H
 
 #include "adapters/p2p/adoption.h"
+#include "services/host/invitation.h"
 
+struct dsdn_carry_in;
 struct node_service;
 
 /* Zeroed before the first use. */
@@ -14,7 +16,13 @@ struct adoption {
     struct adoptee adoptee;
     char code[WORD_TEXT_CAP]; /* while adoptee.open */
     bool withdrawn;           /* the files are gone */
+    struct invitation invitation; /* its wallet is told the code; zeroed: there is none */
 };
+
+/* adoption_accept reads --invitation, whose address is the default of --address.  It comes before the node joins. */
+int adoption_accept(struct node_service *p, struct dsdn_error *error);
+/* adoption_take_request answers and releases a request of the inviting wallet.  False: it is something else. */
+bool adoption_take_request(struct node_service *p, struct dsdn_carry_in *in);
 
 /* These two do nothing without a peer network. */
 int adoption_open(struct node_service *p, struct dsdn_error *error);

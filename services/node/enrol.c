@@ -63,6 +63,8 @@ int enrol_prepare(struct node_service *p, struct dsdn_error *error)
     struct config *c = &p->host.peering.config;
     const char *unused = o->zone ? "zone" : o->label ? "label" : o->capacity_gb ? "capacity" : o->datacenter ? "datacenter" : NULL;
     if (!p->host.peering.joined && unused) dsdn_line(&p->host.lines, DSDN_WARN, "node", "--%s has no effect without --join", unused);
+    int refused = o->invitation ? adoption_accept(p, error) : DSDN_OK;
+    if (refused) return refused;
     if (!p->host.peering.joined) return DSDN_OK;
     if (!config_set(&c->zone, o->zone) || !config_set(&c->label, o->label)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     if (o->capacity_gb) c->capacity_gb = (uint32_t)o->capacity_gb;
@@ -254,7 +256,8 @@ static void report_node(const struct node_service *p, const struct dsdn_row_node
 {
     const struct enrol *e = &p->enrol;
     char text[512 + WORD_TEXT_CAP], id[9];
-    bool has_code = p->adoption.adoptee.open;
+    bool is_invited = p->options->invitation && clock_time() < p->adoption.invitation.expires_ms;
+    bool has_code = p->adoption.adoptee.open && !is_invited;
     dsdn_hex_encode(p->key.public_key, 4, id);
     if (row)
         (void)snprintf(text, sizeof text, "%s, %llu GiB; registered at %.*s", id, (unsigned long long)row->capacity_gb, (int)row->address_len,
@@ -262,6 +265,7 @@ static void report_node(const struct node_service *p, const struct dsdn_row_node
     else
         (void)snprintf(text, sizeof text, "%s, zone %s, %llu GiB; %s%s", id, *e->zone ? e->zone : "not known yet", (unsigned long long)e->capacity_gb,
                        is_own_operator(p) ? "registering itself, because this is a development network"
+                       : is_invited       ? "waiting for the wallet that invited it"
                        : has_code         ? "not registered yet. Where your wallet is, run: dsdn node adopt "
                        : *e->address      ? "not registered yet"
                                           : "not registered yet. If its address stays unknown, restart it with --address",

@@ -42,6 +42,7 @@ struct node_options {
     bool attests;                  /* take benchmarks even if the network does not ask for them */
     uint64_t watches;              /* one in so many results of other nodes is re-executed; 0: none */
 
+    const char *invitation; /* services/host/invitation.h; NULL: none */
     /* node_init; a node that has joined also uses zone, label, capacity_gb and datacenter (enrol.h) */
     const char *genesis_hash; /* the expected hash of the genesis; may be NULL */
     const char *operator_key, *operator_id, *zone, *address, *label, *output;

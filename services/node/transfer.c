@@ -43,6 +43,7 @@ void node_request_serve(struct request *r, enum work_kind kind)
 static void request_take(struct node_service *p, struct dsdn_carry_in *in)
 {
     if (vitals_take_request(&p->host, p->carrier, in)) return;
+    if (adoption_take_request(p, in)) return;
     struct request *r = &p->requests[in->slot];
     *r = (struct request){.item = {.run = request_run, .done = request_done},
                           .program = p,

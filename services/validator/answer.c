@@ -30,7 +30,7 @@ uint32_t validator_figures(const void *self, struct figure *out)
                                  {"witness", "read", "responses to readers of the log", true, witness.read},
                                  {"reports", "made", "reports signed", true, p->reports.made},
                                  {"reports", "direct", "times that a report or a request to leave jail was posted to Celestia", true,
-                                  p->host.post.direct},
+                                  p->host->post.direct},
                                  {"disputes", "right", "challenged results that this validator found right", true, p->disputes.right},
                                  {"disputes", "wrong", "challenged results that it found wrong", true, p->disputes.wrong},
                                  {"disputes", "abstained", "disputes in which it abstained", true, p->disputes.abstained},
@@ -42,7 +42,27 @@ uint32_t validator_figures(const void *self, struct figure *out)
     memcpy(out, all, sizeof all);
     uint32_t cnt = sizeof all / sizeof *all;
     cnt += validator_audit_figures(p, out + cnt);
-    return cnt + host_sequencer_figures(&p->host, out + cnt);
+    return cnt + host_sequencer_figures(p->host, out + cnt);
+}
+
+static void write_set(const struct validator *p, struct dsdn_text *t)
+{
+    uint32_t set;
+    dsdn_text_key(t, "set");
+    if (dsdn_witness_member(p->witness, &set))
+        dsdn_text_u64(t, set);
+    else
+        dsdn_text_null(t);
+}
+
+void validator_write_status(const void *self, struct dsdn_text *t)
+{
+    const struct validator *p = self;
+    struct figure f[HOST_SERVICE_FIGURES];
+    dsdn_text_member_hex(t, "key", p->key.public_key, 32);
+    write_set(p, t);
+    validator_write_warnings(p, t);
+    page_figures(f, validator_figures(p, f), t);
 }
 
 static void on_status(void *self, struct dsdn_request *r)
@@ -51,28 +71,23 @@ static void on_status(void *self, struct dsdn_request *r)
     struct figure f[HOST_FIGURES];
     struct dsdn_witness_stats witness;
     struct dsdn_text t;
-    uint32_t set;
     dsdn_witness_stats(p->witness, &witness);
     dsdn_text_init(&t, 1 << 20, 0);
     dsdn_text_open(&t, '{');
     dsdn_text_key(&t, "validator");
     dsdn_text_hex(&t, p->key.public_key, 32);
-    dsdn_text_key(&t, "set");
-    if (dsdn_witness_member(p->witness, &set))
-        dsdn_text_u64(&t, set);
-    else
-        dsdn_text_null(&t);
-    health_write(&p->host.health, clock_ticks(), &t);
+    write_set(p, &t);
+    health_write(&p->host->health, clock_ticks(), &t);
     validator_write_warnings(p, &t);
-    host_write_peers(&p->host, &t);
-    page_figures(f, host_figures(&p->host, f), &t);
+    host_write_peers(p->host, &t);
+    page_figures(f, host_figures(p->host, f), &t);
     dsdn_text_key(&t, "refusal");
     if (witness.refusal.code)
         dsdn_text_string(&t, WITHOUT_PATHS(witness.refusal.message));
     else
         dsdn_text_null(&t);
     dsdn_text_key(&t, "others");
-    fallback_write(&p->host.follower.fallback, &t);
+    fallback_write(&p->host->follower.fallback, &t);
     dsdn_text_close(&t, '}');
     dsdn_text_line(&t);
     dsdn_answer_text(r, 200, "application/json", &t);
@@ -122,12 +137,12 @@ static bool lend(struct validator *p, uint64_t from, struct dsdn_request *r)
 /* A validator that cannot post still takes the transaction and keeps trying, but says so, so that the node warns its operator. */
 static enum dsdn_witness_answer take_for_relay(struct validator *p, struct dsdn_view bundle, struct dsdn_error *why)
 {
-    if (p->host.phase == HOST_STALLED || !p->host.has_state) {
+    if (p->host->phase == HOST_STALLED || !p->host->has_state) {
         dsdn_fail(why, DSDN_E_AGAIN, "this validator is not following the log at the moment");
         return DSDN_ANSWER_WAITS;
     }
-    enum dsdn_witness_answer answer = relay_take(&p->relay, host_state(&p->host), bundle, clock_time(), clock_ticks(), why);
-    if (answer != DSDN_ANSWER_KEPT || !p->host.post.primary.on) return answer;
+    enum dsdn_witness_answer answer = relay_take(&p->relay, host_state(p->host), bundle, clock_time(), clock_ticks(), why);
+    if (answer != DSDN_ANSWER_KEPT || !p->host->post.primary.on) return answer;
     dsdn_fail(why, DSDN_E_AGAIN, "this validator's last attempt to post to Celestia failed");
     return DSDN_ANSWER_WAITS;
 }
@@ -139,7 +154,7 @@ int validator_answer(struct validator *p, uint64_t from, struct dsdn_view frame,
     uint8_t head[DSDN_WITNESS_ANSWER_LEN];
     if (dsdn_asked_decode(frame.bytes, frame.len, &asked, NULL) || asked.ask != DSDN_ASK_RELAY || !dsdn_equal32(asked.genesis, p->genesis))
         return dsdn_witness_answer(p->witness, from, frame.bytes, frame.len, clock_time(), &p->answer, error);
-    struct dsdn_answered a = {.answer = take_for_relay(p, asked.body, &why), .next = p->host.log.next, .height = p->host.log.complete};
+    struct dsdn_answered a = {.answer = take_for_relay(p, asked.body, &why), .next = p->host->log.next, .height = p->host->log.complete};
     memcpy(a.witness, p->key.public_key, 32);
     dsdn_answered_encode(&a, head);
     p->answer.len = 0;
@@ -176,5 +191,5 @@ int validator_listen(struct validator *p, struct dsdn_error *error)
          "askWitness", "Answers one binary frame of the witness protocol", PAGE_OF("application/octet-stream")},
         {.id = NULL}};
     const struct dsdn_route *routes = openapi_routes(&p->openapi, "dsdn-validator", pages, NULL);
-    return host_listen(&p->host, "--http", p->options->http, routes, p->options->proxy, error);
+    return host_listen(p->host, "--http", p->options->http, routes, p->options->proxy, error);
 }

@@ -21,7 +21,7 @@ bool validator_read_audit(void *options, const char *text)
 
 static enum validator_audit mode_of(const struct validator *p)
 {
-    const struct dsdn_state *s = host_state(&p->host);
+    const struct dsdn_state *s = host_state(p->host);
     if (p->options->audit != VALIDATOR_AUDIT_AUTO) return p->options->audit;
     return dsdn_state_v4(s) && DSDN_SETTING(s, duty_ms) ? VALIDATOR_AUDIT_MIRROR : VALIDATOR_AUDIT_OFF;
 }
@@ -29,12 +29,12 @@ static enum validator_audit mode_of(const struct validator *p)
 static void warn(void *self, const char *message)
 {
     struct validator *p = self;
-    dsdn_line(&p->host.lines, DSDN_WARN, "audit", "%s", message);
+    dsdn_line(&p->host->lines, DSDN_WARN, "audit", "%s", message);
 }
 
 static int step(struct validator *p, struct dsdn_error *error)
 {
-    struct dsdn_follow *follow = p->host.follower.follow;
+    struct dsdn_follow *follow = p->host->follower.follow;
     struct dsdn_follow_status log;
     if (!p->audit.writer) {
         char path[4096], dir[4096];
@@ -64,12 +64,12 @@ void validator_write_audit(struct validator *p, uint64_t now_ms)
         a->retry_ms = now_ms + a->pause_ms;
         int len = snprintf(text, sizeof text, "the audit log cannot be written: ");
         dsdn_error_format(&why, text + len, sizeof text - (size_t)len);
-        dsdn_trouble_on(&p->host.lines, &a->trouble, "audit", text, "fix the cause; the audit log then catches up by itself");
+        dsdn_trouble_on(&p->host->lines, &a->trouble, "audit", text, "fix the cause; the audit log then catches up by itself");
         return;
     }
     if (a->writer && !dsdn_audit_writer_progress(a->writer)->current) return;
     a->pause_ms = 0;
-    dsdn_trouble_off(&p->host.lines, &a->trouble, "audit");
+    dsdn_trouble_off(&p->host->lines, &a->trouble, "audit");
 }
 
 void validator_mirror_audit(struct validator *p, const struct dsdn_state *s)

@@ -13,7 +13,7 @@ enum { PATIENCE_MS = 120000, WAIT_MS = 100 };
 static int await_inclusion(struct validator *p, const uint8_t heir[32], uint64_t height, struct dsdn_error *error)
 {
     for (uint64_t begun = clock_ticks();;) {
-        const struct dsdn_sys_row_head *head = dsdn_head(host_state(&p->host));
+        const struct dsdn_sys_row_head *head = dsdn_head(host_state(p->host));
         if (dsdn_equal32(head->authority, heir)) return DSDN_OK;
         if (head->cursor_height > height)
             return dsdn_fail(error, DSDN_E_AUTHORITY, "the dismissal at height %llu had no effect; the sequencer is now in epoch %llu",
@@ -23,14 +23,14 @@ static int await_inclusion(struct validator *p, const uint8_t heir[32], uint64_t
                              "the dismissal is at height %llu, but not in the log yet. The sequencer must include it within "
                              "origin_lag_max heights; if it falls silent instead, use takeover",
                              (unsigned long long)height);
-        int rc = follower_turn(&p->host.follower, WAIT_MS, error);
+        int rc = follower_turn(&p->host->follower, WAIT_MS, error);
         if (rc && rc != DSDN_E_AGAIN) return rc;
     }
 }
 
 static int dismiss(struct validator *p, const uint8_t heir[32], uint64_t *height, struct dsdn_error *error)
 {
-    const struct dsdn_state *s = host_state(&p->host);
+    const struct dsdn_state *s = host_state(p->host);
     struct dsdn_ev_sequencer_dismissed e = {.epoch = dsdn_head(s)->authority_epoch, .publisher = heir};
     struct agreement a = {.asking = false};
     if (dsdn_equal32(dsdn_head(s)->authority, heir)) return DSDN_OK;
@@ -39,8 +39,8 @@ static int dismiss(struct validator *p, const uint8_t heir[32], uint64_t *height
                          "the sequencer cannot be dismissed: that needs protocol 3.0.0, and an overdue epoch or a resigned seat. "
                          "An epoch ends only while the parameter rotation is 1; see docs/how-to/rotate-keys.md");
     int rc = validator_gather(p, &a, dsdn_EVENT_sequencer_dismissed, &e, error);
-    if (!rc) rc = direct_post_bundle(&p->host.follower, (struct dsdn_view){a.petition.bundle.bytes, a.petition.bundle.len}, height, error);
-    agreement_end(&a, &p->host.follower.fallback);
+    if (!rc) rc = direct_post_bundle(&p->host->follower, (struct dsdn_view){a.petition.bundle.bytes, a.petition.bundle.len}, height, error);
+    agreement_end(&a, &p->host->follower.fallback);
     return rc ? rc : await_inclusion(p, heir, *height, error);
 }
 
@@ -53,7 +53,7 @@ int validator_dismiss(const struct validator_options *o, uint64_t *epoch, uint64
     int rc = dsdn_typed_hex("--authority", o->authority, strlen(o->authority), heir, 32, error);
     if (!rc) rc = validator_begin(&p, o, error);
     if (!rc) rc = dismiss(&p, heir, height, error);
-    if (!rc) *epoch = dsdn_head(host_state(&p.host))->authority_epoch;
-    host_end(&p.host);
+    if (!rc) *epoch = dsdn_head(host_state(&p.own))->authority_epoch;
+    host_end(&p.own);
     return rc;
 }

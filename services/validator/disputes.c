@@ -21,7 +21,7 @@ static void tell(struct validator *p, enum dsdn_level level, const struct disput
 {
     char hex[65];
     dsdn_hex_encode(c->workload, 32, hex);
-    dsdn_line(&p->host.lines, level, "dispute", "workload %.16s: %s: %s", hex, what, why);
+    dsdn_line(&p->host->lines, level, "dispute", "workload %.16s: %s: %s", hex, what, why);
 }
 
 static void abstain(struct validator *p, struct dispute_case *c, const char *why)
@@ -56,7 +56,7 @@ static void fail_current(struct validator *p, const struct dsdn_error *error, ui
     uint64_t pause_ms = (uint64_t)PAUSE_MS << c->tries;
     end_current(&p->disputes);
     c->next_ms = clock_ticks() + pause_ms;
-    bool too_late = p->host.has_state && dsdn_clock_latest(host_state(&p->host)) + pause_ms >= c->end_ms;
+    bool too_late = p->host->has_state && dsdn_clock_latest(host_state(p->host)) + pause_ms >= c->end_ms;
     if (++c->tries >= tries || too_late) abstain(p, c, error->message);
 }
 
@@ -100,7 +100,7 @@ static int spawn(struct validator *p, struct dsdn_error *error)
         .exit_cb = on_exit_of, .file = "/proc/self/exe", .args = arguments, .env = environment, .stdio = stdio, .stdio_count = 3};
     d->process.data = p;
     d->running = true;
-    int rc = uv_spawn(&p->host.loop.uv, &d->process, &options);
+    int rc = uv_spawn(&p->host->loop.uv, &d->process, &options);
     if (!rc) return DSDN_OK;
     uv_close((uv_handle_t *)&d->process, on_closed);
     return dsdn_fail(error, DSDN_E_IO, "cannot start its process: %s", uv_strerror(rc));
@@ -119,7 +119,7 @@ static int advance(struct validator *p, struct dsdn_error *error)
                                                    .path = path,
                                                    .most = d->part == RERUN_IMAGE ? DSDN_PROGRAM_IMAGE_MAX : DSDN_PROGRAM_INPUT_MAX};
     int rc = d->fetch.download ? DSDN_OK : dsdn_object_fetch_open(&d->fetch, &part, error);
-    if (!rc) rc = dsdn_object_fetch_step(&d->fetch, host_state(&p->host), clock_ticks(), &done, error);
+    if (!rc) rc = dsdn_object_fetch_step(&d->fetch, host_state(p->host), clock_ticks(), &done, error);
     if (!done) return rc;
     dsdn_object_fetch_close(&d->fetch);
     d->part++;
@@ -130,7 +130,7 @@ void disputes_step(struct validator *p)
 {
     struct disputes *d = &p->disputes;
     struct dsdn_error error = DSDN_ERROR_INIT;
-    if (d->current && !d->running && p->host.has_state && advance(p, &error)) fail_current(p, &error, FETCH_TRIES);
+    if (d->current && !d->running && p->host->has_state && advance(p, &error)) fail_current(p, &error, FETCH_TRIES);
     if (d->exchange.client) dsdn_exchange_step(&d->exchange, clock_ticks());
 }
 
@@ -217,13 +217,13 @@ void disputes_vote(struct validator *p, const struct dsdn_state *s)
 static struct pin find_pin(void *self, const uint8_t node[32])
 {
     const struct validator *p = self;
-    return pin_of(host_state(&p->host), node);
+    return pin_of(host_state(p->host), node);
 }
 
 static bool find_address(void *self, const uint8_t node[32], char *out, size_t cap)
 {
     const struct validator *p = self;
-    return follower_address(&p->host.follower, node, out, cap);
+    return follower_address(&p->host->follower, node, out, cap);
 }
 
 static void take(void *self, const struct dsdn_client_out *out)

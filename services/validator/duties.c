@@ -12,7 +12,7 @@ enum { PAUSED_MS = 3000 }; /* without a turn: the machine was asleep or overload
 static void declare_root(struct validator *p, const struct dsdn_state *s)
 {
     struct dsdn_declared due;
-    if (!dsdn_declare_due(p->host.follower.follow, s, p->key.public_key, &due)) return;
+    if (!dsdn_declare_due(p->host->follower.follow, s, p->key.public_key, &due)) return;
     struct dsdn_duty duty = {.event = dsdn_EVENT_checkpoint_declared,
                              .subject = due.sequence,
                              .force_after_ms = DSDN_DUTY_FORCE_MS,
@@ -34,17 +34,17 @@ static void (*const duties[])(struct validator *p, const struct dsdn_state *s) =
 static void submit(struct validator *p, const struct dsdn_outgoing *out, uint64_t now_ms)
 {
     if (out->place == DSDN_OUTBOX_COPY) {
-        post_force(&p->host.post, out->bundle, now_ms);
-        relays_ask(&p->relays, &p->host, now_ms);
+        post_force(&p->host->post, out->bundle, now_ms);
+        relays_ask(&p->relays, p->host, now_ms);
         return;
     }
-    struct post *post = out->place == DSDN_OUTBOX_URGENT ? &p->urgent : host_aside(&p->host);
+    struct post *post = out->place == DSDN_OUTBOX_URGENT ? &p->urgent : host_aside(p->host);
     if (post) post_send(post, out->bundle, out->forced, now_ms);
 }
 
 void validator_do_duties(struct validator *p, uint64_t now_ms)
 {
-    struct host *h = &p->host;
+    struct host *h = p->host;
     const struct dsdn_state *s = host_state(h);
     struct dsdn_outgoing out;
     if (dsdn_head(s)->sequence == p->duties_next && now_ms - p->duties_ms < TURN_MS) return;

@@ -46,7 +46,7 @@ static void compare(struct validator *p, const struct signed_header *a, const st
     struct dsdn_signer_set set;
     uint32_t id;
     if (!conflict(a, b) ||
-        !dsdn_follow_signers_of(p->host.follower.follow, a->header.sequence, DSDN_SET_QUORUM, &id, &set) ||
+        !dsdn_follow_signers_of(p->host->follower.follow, a->header.sequence, DSDN_SET_QUORUM, &id, &set) ||
         id != a->certificate.set_id)
         return;
     bool ascending = memcmp(a->hash, b->hash, 32) < 0;
@@ -104,7 +104,7 @@ static void note_rival_in_log(struct validator *p, const struct dsdn_batch *seen
 {
     struct dsdn_buffer buffer = {NULL, 0, 0};
     struct dsdn_record own;
-    if (!dsdn_store_read(dsdn_follow_store(p->host.follower.follow), seen->header.sequence, &buffer, &own,
+    if (!dsdn_store_read(dsdn_follow_store(p->host->follower.follow), seen->header.sequence, &buffer, &own,
                          NULL) &&
         memcmp(own.batch, seen->bytes, DSDN_HEADER_LEN) != 0) {
         note(p, own.batch, own.certificate);
@@ -121,7 +121,7 @@ void evidence_saw(struct validator *p, const struct dsdn_da_height *height)
         const struct dsdn_da_blob *blob = &height->blobs[i];
         if (!blob->bytes || dsdn_certified_decode(blob->bytes, blob->len, &certificate, &batch, NULL) ||
             !dsdn_equal32(batch.header.genesis, p->genesis) ||
-            !dsdn_genuine_certificate(p->host.follower.follow, &certificate, &batch))
+            !dsdn_genuine_certificate(p->host->follower.follow, &certificate, &batch))
             continue;
         note_rival_in_log(p, &batch);
         note(p, batch.bytes, (struct dsdn_view){batch.bytes - certificate.len, certificate.len});
@@ -188,7 +188,7 @@ void evidence_submit(struct validator *p, const struct dsdn_state *s)
             .evidence = {a->pair, a->kind == REPEATED ? 0 : sizeof a->pair}};
         if (!dsdn_outbox_put(p->outbox, &duty, &e)) continue;
         dsdn_hex_encode(a->target, 32, target);
-        dsdn_line(&p->host.lines, DSDN_WARN, "evidence", "reporting %s, which %s", target,
+        dsdn_line(&p->host->lines, DSDN_WARN, "evidence", "reporting %s, which %s", target,
                   a->kind == REPEATED ? "has three faults" : "certified two batches for one sequence number");
     }
 }

@@ -48,7 +48,7 @@ void validator_execute(struct validator *p, const struct dsdn_state *s)
         if (!dsdn_outbox_begin(p->outbox, &duty)) continue;
         (void)dsdn_outbox_add_payload(p->outbox, duty.event, action.version, action.payload);
         if (dsdn_outbox_end(p->outbox))
-            dsdn_line(&p->host.lines, DSDN_INFO, "governance", "submitting %s for proposal %llu", dsdn_event_table.events[event].name,
+            dsdn_line(&p->host->lines, DSDN_INFO, "governance", "submitting %s for proposal %llu", dsdn_event_table.events[event].name,
                       (unsigned long long)duty.subject);
     }
 }

@@ -25,7 +25,8 @@ struct validator_audit_log {
 };
 
 struct validator {
-    struct host host;
+    struct host own;   /* unused in a companion */
+    struct host *host; /* `own`, or the coordinator's */
     struct openapi openapi;
     const struct validator_options *options;
     struct validator_options resolved; /* what `options` points to in validator_run: with the default addresses */
@@ -101,6 +102,8 @@ int home_check(const struct validator_options *o, struct dsdn_error *error);
 int validator_answer(struct validator *p, uint64_t from, struct dsdn_view frame, struct dsdn_error *error);
 /* answer.c: HTTP. */
 int validator_listen(struct validator *p, struct dsdn_error *error);
+/* Writes a companion's part of /status. */
+void validator_write_status(const void *self, struct dsdn_text *t);
 uint32_t validator_figures(const void *self, struct figure *out);
 
 #endif

@@ -12,7 +12,7 @@ enum { TIMEOUT_MIN_MS = 1000, TIMEOUT_PARTS = 6 /* the sources may take this par
 static struct dsdn_declared own_root(const struct validator *p)
 {
     struct dsdn_declared own = {.sequence = 0};
-    (void)dsdn_follow_attestable(p->host.follower.follow, &own.sequence, own.root);
+    (void)dsdn_follow_attestable(p->host->follower.follow, &own.sequence, own.root);
     return own;
 }
 
@@ -33,7 +33,7 @@ void validator_report(struct validator *p, const struct dsdn_state *s)
 {
     struct dsdn_report_due due;
     char usd[AMOUNT_TEXT_LEN];
-    if (!dsdn_report_due(s, p->key.public_key, p->host.log.newest.time_ms, &due)) return;
+    if (!dsdn_report_due(s, p->key.public_key, p->host->log.newest.time_ms, &due)) return;
     if (awaits_prices(p, &due, clock_ticks())) return;
     struct dsdn_declared own = own_root(p);
     struct dsdn_ev_validator_reported e = {.window_end = due.window_end,
@@ -46,7 +46,7 @@ void validator_report(struct validator *p, const struct dsdn_state *s)
     e.price = dsdn_quote_median(p->prices.latest.quotes, p->prices.cnt, clock_time(), &e.sources);
     if (!dsdn_outbox_put(p->outbox, &due.duty, &e)) return;
     p->reports.made++;
-    dsdn_line(&p->host.lines, DSDN_DEBUG, "report", "reporting for the window that ends in %llu s, with %s%s",
+    dsdn_line(&p->host->lines, DSDN_DEBUG, "report", "reporting for the window that ends in %llu s, with %s%s",
               (unsigned long long)due.left_ms / 1000, e.price ? "a price of $" : "no price", e.price ? decimal_text(e.price, 9, 2, usd) : "");
 }
 
@@ -54,7 +54,7 @@ void validator_unjail(struct validator *p, const struct dsdn_state *s)
 {
     struct dsdn_duty duty;
     if (dsdn_unjail_due(s, p->key.public_key, &duty) && dsdn_outbox_put(p->outbox, &duty, &(struct dsdn_ev_unjail_requested){.max_fee = 0}))
-        dsdn_line(&p->host.lines, DSDN_INFO, "report", "the time in jail is over; asking to be released");
+        dsdn_line(&p->host->lines, DSDN_INFO, "report", "the time in jail is over; asking to be released");
 }
 
 static void compare_roots(struct validator *p, const struct dsdn_state *s)
@@ -67,24 +67,24 @@ static void compare_roots(struct validator *p, const struct dsdn_state *s)
         if (dsdn_table_live(table, row) && dsdn_report_contradicts(s, dsdn_sys_validator_at(s, row)->id, &own) && !cnt++)
             dsdn_hex_encode(dsdn_sys_validator_at(s, row)->id, 32, id);
     if (!cnt) {
-        dsdn_trouble_off(&p->host.lines, &p->reports.other_roots, "report");
+        dsdn_trouble_off(&p->host->lines, &p->reports.other_roots, "report");
         return;
     }
     (void)snprintf(text, sizeof text, "the state root after batch %llu differs from the one that %s reported (validators that differ: %u)",
                    (unsigned long long)own.sequence, id, cnt);
-    dsdn_trouble_on(&p->host.lines, &p->reports.other_roots, "report", text, "replay the log with `dsdn-replay --verify` to see which is right");
+    dsdn_trouble_on(&p->host->lines, &p->reports.other_roots, "report", text, "replay the log with `dsdn-replay --verify` to see which is right");
 }
 
 static void count_misses(struct validator *p, const struct dsdn_row_standing *standing)
 {
     char text[120];
     if (!standing || !(standing->misses & 1)) {
-        dsdn_trouble_off(&p->host.lines, &p->reports.missing, "report");
+        dsdn_trouble_off(&p->host->lines, &p->reports.missing, "report");
         return;
     }
     (void)snprintf(text, sizeof text, "this validator missed the latest reporting window, and %d of the last 64",
                    __builtin_popcountll(standing->misses));
-    dsdn_trouble_on(&p->host.lines, &p->reports.missing, "report", text, "if it was running, check --coordinator and the Celestia account");
+    dsdn_trouble_on(&p->host->lines, &p->reports.missing, "report", text, "if it was running, check --coordinator and the Celestia account");
 }
 
 void validator_watch_reports(struct validator *p, const struct dsdn_state *s)
@@ -95,7 +95,7 @@ void validator_watch_reports(struct validator *p, const struct dsdn_state *s)
 
 bool validator_jail_health(const struct validator *p, struct health *h)
 {
-    const struct dsdn_state *s = host_state(&p->host);
+    const struct dsdn_state *s = host_state(p->host);
     const struct dsdn_row_standing *standing = dsdn_standing_of(s, p->key.public_key);
     if (!standing || dsdn_sys_validator_find(s, p->key.public_key) == DSDN_NO_ROW) return false;
     uint64_t now = dsdn_clock_latest(s), minutes = standing->jailed_until > now ? (standing->jailed_until - now - 1) / 60000 + 1 : 0;

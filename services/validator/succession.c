@@ -7,6 +7,14 @@ enum {
     TURN_MS = 30000
 };
 
+/* The periods shrink on a network whose epochs take less than a minute. */
+static uint64_t scaled(const struct validator *p, uint64_t ms)
+{
+    enum { FULL_MS = 60000, LEAST_MS = 6000 };
+    uint64_t epoch_ms = (uint64_t)DSDN_SETTING(host_state(p->host), validator_epoch_ms);
+    return epoch_ms >= FULL_MS ? ms : ms * (epoch_ms > LEAST_MS ? epoch_ms : LEAST_MS) / FULL_MS;
+}
+
 bool validator_read_quorum_set(void *options, const char *text)
 {
     static const char *const names[] = {[VALIDATOR_QUORUM_AUTO] = "auto", "follow", "fixed"};
@@ -23,7 +31,7 @@ bool validator_read_quorum_set(void *options, const char *text)
 /* Unless told to, it leaves a set that may have been chosen on purpose. */
 static bool follows(const struct validator *p)
 {
-    const struct dsdn_ev_genesis_declared *g = &p->host.follower.genesis.event;
+    const struct dsdn_ev_genesis_declared *g = &p->host->follower.genesis.event;
     if (p->options->quorum_set != VALIDATOR_QUORUM_AUTO)
         return p->options->quorum_set == VALIDATOR_QUORUM_FOLLOW;
     bool is_selection = g->quorum_members.count && g->quorum_members.count < g->validators.count;
@@ -34,7 +42,7 @@ static bool answers(void *validator, const uint8_t key[32])
 {
     const struct validator *p = validator;
     return dsdn_equal32(key, p->key.public_key) ||
-           dsdn_fallback_is_up(fallback_quorum(&p->host.follower.fallback), key);
+           dsdn_fallback_is_up(fallback_quorum(&p->host->follower.fallback), key);
 }
 
 /* The set does not change during an outage, while its members hold the only copies of batches. */
@@ -42,22 +50,22 @@ static void look(struct validator *p, uint64_t now_ms)
 {
     struct succession *c = &p->succession;
     struct dsdn_succession next;
-    c->look_ms = now_ms + LOOK_MS;
-    if (dsdn_succession_plan(host_state(&p->host), answers, p, &next) &&
-        (follower_away(&p->host.follower) || !follows(p)))
+    c->look_ms = now_ms + scaled(p, LOOK_MS);
+    if (dsdn_succession_plan(host_state(p->host), answers, p, &next) &&
+        (follower_away(&p->host->follower) || !follows(p)))
         memset(&next, 0, sizeof next);
     if (memcmp(&next, &c->next, sizeof next) == 0) return;
     c->next = next;
     c->since_ms = now_ms;
-    if (c->agreement.asking) agreement_end(&c->agreement, &p->host.follower.fallback);
-    dsdn_trouble_off(&p->host.lines, &c->refused, "quorum");
+    if (c->agreement.asking) agreement_end(&c->agreement, &p->host->follower.fallback);
+    dsdn_trouble_off(&p->host->lines, &c->refused, "quorum");
 }
 
 static bool is_steady(const struct validator *p, uint64_t for_ms)
 {
     const struct succession *c = &p->succession;
-    return c->next.cnt && c->next.set_id == dsdn_head(host_state(&p->host))->quorum_set + 1 &&
-           clock_ticks() - c->since_ms >= for_ms && clock_ticks() < c->look_ms + STEADY_MS;
+    return c->next.cnt && c->next.set_id == dsdn_head(host_state(p->host))->quorum_set + 1 &&
+           clock_ticks() - c->since_ms >= scaled(p, for_ms) && clock_ticks() < c->look_ms + STEADY_MS;
 }
 
 bool succession_wants(const struct validator *p, const struct dsdn_list *members)
@@ -72,7 +80,7 @@ bool succession_wants(const struct validator *p, const struct dsdn_list *members
 static int ask(struct validator *p, bool entrant, struct dsdn_error *why)
 {
     struct succession *c = &p->succession;
-    struct fallback *f = &p->host.follower.fallback;
+    struct fallback *f = &p->host->follower.fallback;
     const uint32_t event = dsdn_EVENT_quorum_validator_set_declared;
     struct dsdn_ev_quorum_validator_set_declared e = {
         .set_id = c->next.set_id,
@@ -103,14 +111,14 @@ static int submit(struct validator *p, uint64_t now_ms, struct dsdn_error *why)
     struct succession *c = &p->succession;
     const struct dsdn_buffer *bundle = &c->agreement.petition.bundle;
     char entrant[65] = "nobody", leaver[65] = "nobody";
-    int rc = c->post.submitter ? DSDN_OK : post_open_beside(&c->post, &p->host.post, why);
+    int rc = c->post.submitter ? DSDN_OK : post_open_beside(&c->post, &p->host->post, why);
     if (rc) return rc;
     if (!dsdn_zero32(c->next.entrant)) dsdn_hex_encode(c->next.entrant, 32, entrant);
     if (!dsdn_zero32(c->next.leaver)) dsdn_hex_encode(c->next.leaver, 32, leaver);
-    dsdn_line(&p->host.lines, DSDN_INFO, "quorum", "submitting quorum set %u: %s enters, and %s leaves",
+    dsdn_line(&p->host->lines, DSDN_INFO, "quorum", "submitting quorum set %u: %s enters, and %s leaves",
               c->next.set_id, entrant, leaver);
     post_send(&c->post, (struct dsdn_view){bundle->bytes, bundle->len}, false, now_ms);
-    agreement_end(&c->agreement, &p->host.follower.fallback);
+    agreement_end(&c->agreement, &p->host->follower.fallback);
     return DSDN_OK;
 }
 
@@ -118,7 +126,7 @@ static int propose(struct validator *p, uint64_t now_ms, struct dsdn_error *why)
 {
     struct succession *c = &p->succession;
     if (!c->agreement.asking) {
-        uint64_t turn = clock_time() / TURN_MS;
+        uint64_t turn = clock_time() / scaled(p, TURN_MS);
         if (!is_steady(p, STEADY_MS + SKEW_MS) || turn == c->proposed_turn ||
             !dsdn_equal32(c->next.members[turn % c->next.cnt], p->key.public_key))
             return DSDN_OK;
@@ -138,20 +146,20 @@ void succession_turn(struct validator *p, uint64_t now_ms)
     struct succession *c = &p->succession;
     struct dsdn_error why = DSDN_ERROR_INIT;
     char text[400];
-    if (!fallback_quorum(&p->host.follower.fallback)) return;
+    if (!fallback_quorum(&p->host->follower.fallback)) return;
     if (c->post.submitter) post_step(&c->post, 0, now_ms);
     if (now_ms >= c->look_ms) look(p, now_ms);
     if (!propose(p, now_ms, &why)) return;
-    agreement_end(&c->agreement, &p->host.follower.fallback);
+    agreement_end(&c->agreement, &p->host->follower.fallback);
     (void)snprintf(text, sizeof text, "the quorum set does not follow the active validators yet: %.300s",
                    why.message);
     dsdn_trouble_on(
-        &p->host.lines, &c->refused, "quorum", text,
+        &p->host->lines, &c->refused, "quorum", text,
         "if this lasts, check that the validators reach each other, and run with --quorum-set follow");
 }
 
 void succession_close(struct validator *p)
 {
-    if (p->succession.agreement.asking) agreement_end(&p->succession.agreement, &p->host.follower.fallback);
+    if (p->succession.agreement.asking) agreement_end(&p->succession.agreement, &p->host->follower.fallback);
     post_close(&p->succession.post);
 }

@@ -48,6 +48,10 @@ bool validator_read_quorum_set(void *options, const char *text);
 /* validator_run returns when the validator is stopped or fails. */
 int validator_run(const struct validator_options *options, struct dsdn_error *error);
 
+/* validator_accompany makes a validator for a coordinator to run (services/host/companion.h).  Free out->self afterwards. */
+struct companion;
+int validator_accompany(const struct validator_options *options, struct companion *out, struct dsdn_error *error);
+
 /* validator_rerun runs the challenged program in `dir`, and writes its finding there (rerun.h). */
 int validator_rerun(const char *dir, struct dsdn_error *error);
 

@@ -29,6 +29,7 @@ struct dsdn_applicant {
     struct dsdn_applicant_options options;
     struct dsdn_batch_builder *builder;
     struct dsdn_buffer blob;
+    uint64_t reserved; /* from options.nonce */
     uint8_t said[32];                     /* SHA-256 of the newest blob that was handed on ... */
     uint64_t said_height, applied_height; /* when it was said; of a registration */
     uint64_t lacks;
@@ -112,8 +113,20 @@ static int put_blob(struct dsdn_applicant *c, struct dsdn_error *error)
     return dsdn_direct_blob(&c->blob, c->options.genesis, bundle, error);
 }
 
-static uint64_t next_nonce(const struct dsdn_applicant *c, const struct dsdn_state *s)
+/* A word stays the same while others use later nonces, until its own is used or half way out of the window. */
+static uint64_t reserved_nonce(struct dsdn_applicant *c, const struct dsdn_state *s)
 {
+    enum { BEHIND_MAX = 32 };
+    uint32_t row = dsdn_sys_nonce_find(s, c->options.key->public_key);
+    const struct dsdn_sys_row_nonce *n = row == DSDN_NO_ROW ? NULL : dsdn_sys_nonce_at(s, row);
+    bool spent = n && c->reserved <= n->highest && (n->highest - c->reserved >= BEHIND_MAX || n->window >> (n->highest - c->reserved) & 1);
+    if (!c->reserved || spent) c->reserved = c->options.nonce(c->options.self);
+    return c->reserved;
+}
+
+static uint64_t next_nonce(struct dsdn_applicant *c, const struct dsdn_state *s)
+{
+    if (c->options.nonce) return reserved_nonce(c, s);
     uint32_t row = dsdn_sys_nonce_find(s, c->options.key->public_key);
     return row == DSDN_NO_ROW ? 1 : dsdn_sys_nonce_at(s, row)->highest + 1;
 }

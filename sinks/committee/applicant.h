@@ -22,6 +22,8 @@ struct dsdn_applicant_options {
     const char *address; /* HOST:PORT where other members reach it; NULL: it does not register itself */
     struct dsdn_keyring *keyring;
     struct dsdn_seats *seats; /* get its shares */
+    uint64_t (*nonce)(void *self); /* reserves one, if others sign with this key too; NULL: it takes the next one */
+    void *self;
 };
 
 struct dsdn_applicant;

@@ -283,7 +283,10 @@ enum dsdn_witness_answer dsdn_witness_approve(struct dsdn_witness *w, struct dsd
                               .agreed = w->options.agreed,
                               .heir = w->options.heir,
                               .self = w->options.self};
-    return dsdn_approve(&a, body, signature, why);
+    enum dsdn_witness_answer answer = dsdn_approve(&a, body, signature, why);
+    if (answer == DSDN_ANSWER_SIGNED && w->options.authored && dsdn_equal32(body.bytes + DSDN_BUNDLE_AT_AUTHOR, a.key->public_key))
+        w->options.authored(w->options.self);
+    return answer;
 }
 
 /* ---- keeping ---- */

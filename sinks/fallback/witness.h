@@ -24,6 +24,8 @@ struct dsdn_witness_options {
     bool (*agreed)(void *self, const struct dsdn_list *members);
     /* Whom the operator wants in place of a lost authority (takeover.h); false, or NULL: nobody. */
     bool (*heir)(void *self, uint8_t key[32]);
+    /* It has signed a transaction of the quorum as its author, which takes the key's next nonce.  May be NULL. */
+    void (*authored)(void *self);
     void *self;
     /* Bytes that readers get at once, all together, before they are slowed down; one gets no more of it than stays for all
      * others.  0: 64 MiB. */

@@ -131,6 +131,19 @@ static void pause_duty(struct dsdn_outbox *o, const struct dsdn_duty *duty)
 
 /* ---- signing ---- */
 
+void dsdn_outbox_skip(struct dsdn_outbox *o, const struct dsdn_state *s)
+{
+    o->view.state = s;
+    if (o->last_nonce <= nonces_of(o).highest) o->last_nonce = nonces_of(o).highest + 1;
+}
+
+uint64_t dsdn_outbox_reserve(struct dsdn_outbox *o, const struct dsdn_state *s)
+{
+    o->last_nonce++;
+    dsdn_outbox_skip(o, s);
+    return o->last_nonce;
+}
+
 /* A transaction that is no longer repeated may still be in the sequencer's pool, so its nonce is not used again. */
 static bool begin_bundle(struct dsdn_outbox *o, struct pending *p)
 {

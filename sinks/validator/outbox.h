@@ -53,6 +53,11 @@ struct dsdn_outbox;
 struct dsdn_outbox *dsdn_outbox_new(const struct dsdn_sign_key *key);
 void dsdn_outbox_free(struct dsdn_outbox *o);
 
+/* For other transactions of the key, between turns.  dsdn_outbox_reserve returns a nonce that the outbox has not used and will not
+ * use.  After dsdn_outbox_skip it does not take the next nonce of this state. */
+uint64_t dsdn_outbox_reserve(struct dsdn_outbox *o, const struct dsdn_state *s);
+void dsdn_outbox_skip(struct dsdn_outbox *o, const struct dsdn_state *s);
+
 /* dsdn_outbox_turn begins a turn.  The state is the newest one, and must not change before the last dsdn_outbox_next. */
 void dsdn_outbox_turn(struct dsdn_outbox *o, const struct dsdn_outbox_view *view);
 

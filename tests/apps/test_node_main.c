@@ -97,6 +97,7 @@ static const struct field fields[] = {
     RANGE("keep-log", node.host.keep_log_days, 0, 36500),
     PLAIN("state-dir DSDN_STATE_DIR", node.host.state_dir),
     LOG_FIELDS(node.host),
+    PLAIN("invitation DSDN_NODE_INVITATION", node.invitation),
     PLAIN("zone -z", node.zone),
     PLAIN("address -a", node.address),
     RANGE("capacity -c", node.capacity_gb, 1, 1 << 24),

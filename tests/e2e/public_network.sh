@@ -14,12 +14,12 @@ declare -A pids
 trap 'kill -9 ${pids[*]} 2>/dev/null; clean_up' EXIT # other processes end with the lab
 cd "$work" || exit 1
 patience=300
-hosts=(celestia coordinator v{1..5} node{1..3} laptop stranger)
+[ -v hosts ] || hosts=(celestia coordinator v{1..5} node{1..3} laptop stranger)
 "$lab" host "${hosts[@]}" && mkdir bin "${hosts[@]}" || exit 1
 unset DA_AUTH_TOKEN
 export PATH=$work/bin:$1:$PATH LANG=C CELESTIA NS DA QUORUM KEY NEW HOST TICKET POWER=10000000
 for n in 1 2 3 4; do "$lab" name "h$n.lab" "v$n" && export "H$n=h$n.lab"; done
-eval "$(grep '^QUORUM=' "$root/docs/how-to/open-a-public-network.md")"
+eval "$(grep '^QUORUM=' "$root/docs/how-to/open-a-public-network-by-hand.md")"
 CELESTIA=http://$("$lab" address celestia):26658 NS=$(printf '%038d' 0)6473646e2d64656d6f31
 DA="celestia:$CELESTIA?namespace=$NS"
 
@@ -49,9 +49,10 @@ take_result() { # HOST COMMAND
     case $2 in
     *"keys make"*) KEY=$(<"$1.out") ;;
     "dsdn key "*) NEW=$(<"$1.out") && export "K${1#v}=$NEW" ;;
-    *invite*) TICKET=$(<"$1.out") ;;
+    *"peers invite"*) TICKET=$(<"$1.out") ;;
     *"-o genesis.json" | *"-o draft") publish "$1/${2##* }" ;;
     *"genesis sign"*) publish "$1/${1/laptop/wallet}.entry" ;;
+    *--invitation*) ;;
     dsdn-node*)
         until_says 'dsdn node adopt' "$1.log"
         export "CODE${1#node}=$(sed -n 's/.*run: dsdn node adopt //p' "$1.log" | tail -1)"
@@ -82,9 +83,13 @@ run_step() { # COMMAND HOST...: on all of them at once
     done
 }
 
+steps_of() { # PAGE SECTION
+    sed -n "/^## $2\$/,/^## /p" "$root/docs/how-to/$1.md" | grep -E '^[a-z0-9,]+\$ '
+}
+
 follow() { # PAGE SECTION [THE HOST "new"]
     local step steps prompt machines
-    mapfile -t steps < <(sed -n "/^## $2\$/,/^## /p" "$root/docs/how-to/$1.md" | grep -E '^[a-z0-9,]+\$ ')
+    mapfile -t steps < <(steps_of "$1" "$2")
     ((${#steps[@]})) || give_up "$1 has no commands under \"$2\""
     echo "$SECONDS s: $2"
     for step in "${steps[@]}"; do
@@ -129,8 +134,8 @@ pay_and_upload() { # LABEL
 replace_v1() {
     "$lab" name h1.lab v5
     HOST=h1.lab
-    follow open-a-public-network "Add a validator" v5
-    follow open-a-public-network "Replace a lost member"
+    follow open-a-public-network-by-hand "Add a validator" v5
+    follow open-a-public-network-by-hand "Replace a lost member"
 }
 
 verify_log() {

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Grows the network of docs/how-to/open-a-network.md into one with a committee, and replaces a lost member, by the commands of
-# open-a-public-network.md.  Epochs take seconds instead of hours.
+# open-a-public-network-by-hand.md.  Epochs take seconds instead of hours.
 # usage: test_grow_network.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/harness.sh
@@ -29,11 +29,11 @@ POWER=100000
 admits_validators() { sleep 2 && on laptop dsdn validator stake 55000 --dry-run >preview 2>&1; }
 ! admits_validators || fail "anybody can become the only validator"
 says 'admits no validators yet' preview
-follow open-a-public-network "Admit validators to a small network"
+follow open-a-public-network-by-hand "Admit validators to a small network"
 await admits_validators || give_up "$(<preview)"
-for n in 1 2 3 4; do HOST=h$n.lab follow open-a-public-network "Add a validator" v$n; done
+for n in 1 2 3 4; do HOST=h$n.lab follow open-a-public-network-by-hand "Add a validator" v$n; done
 until_shows v1 45861/metrics '^dsdn_validator_count 4$'
-follow open-a-public-network "Grow a small network"
+follow open-a-public-network-by-hand "Grow a small network"
 until_shows v1 45831/metrics '^dsdn_members_spare 1$'
 until_shows v1 45861/metrics '^dsdn_quorum_set_members 4$'
 run_step "dsdn peers invite --data data" v1

@@ -23,7 +23,7 @@ grep -rlF -e "$source_dir" -e "$build" -e "$work" moved && fail "these files nam
 # ---- programs
 phantom=()
 [ ! -x "$build/bin/dsdn-dag-node" ] || phantom=(dsdn-dag-node dsdn-miner dsdn-wallet dsdn-signer)
-for program in dsdn dsdn-agent storage-cli dsdn-node dsdn-ingress dsdn-s3 dsdn-mirror dsdn-validator dsdn-replay dsdn-coordinator dsdn-devnet "${phantom[@]}"; do
+for program in dsdn dsdn-agent storage-cli dsdn-node dsdn-ingress dsdn-s3 dsdn-mirror dsdn-validator dsdn-host dsdn-replay dsdn-coordinator dsdn-devnet "${phantom[@]}"; do
     moved/bin/$program --version | grep -q "^$program [0-9]" || fail "$program --version"
     [ -s moved/share/man/man1/$program.1 ] || fail "$program has no man page"
     for completion in bash-completion/completions/$program zsh/site-functions/_$program fish/vendor_completions.d/$program.fish; do

@@ -11,7 +11,7 @@ trap 'rm -rf "$work"' EXIT
 cd "$work" || exit 1
 phantom=()
 [ ! -x "$bin/dsdn-dag-node" ] || phantom=(dsdn-dag-node dsdn-miner dsdn-wallet dsdn-signer)
-for program in dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-mirror dsdn-validator dsdn-replay dsdn-coordinator dsdn-devnet "${phantom[@]}"; do
+for program in dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-mirror dsdn-validator dsdn-host dsdn-replay dsdn-coordinator dsdn-devnet "${phantom[@]}"; do
     "$bin/$program" --help >help || { echo "FAIL: $program --help"; failed=1; }
     [ "$(wc -l <help)" -le 50 ] && [ "$(wc -L <help)" -le 100 ] || fail "$program --help exceeds 50 lines of 100 columns"
     "$bin/$program" help --man >pairs

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Follows docs/how-to/open-a-public-network.md with mainnet's parameters and block time, and loses each validator's host in turn.
+# Follows docs/how-to/open-a-public-network-by-hand.md with mainnet's parameters and block time, and loses each validator's host in turn.
 # usage: test_public_network.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/harness.sh
@@ -10,14 +10,14 @@ start_celestia 2600
 
 # Both ways give the same network, apart from the validators' names and the first block.
 essence() { jq -c '.payload | del(.validators[].name, .da_start, .da_start_hash, .genesis_time)' v1/genesis.json; }
-follow open-a-public-network "Create the genesis"
+follow open-a-public-network-by-hand "Create the genesis"
 ! grep -E 'warning: (the log|there|every|one)' v1.err || fail "init names a risk"
 by_init=$(essence)
 rm ./*/genesis.json
-follow open-a-public-network "Hold a genesis ceremony"
+follow open-a-public-network-by-hand "Hold a genesis ceremony"
 [ "$(essence)" = "${by_init:-none}" ] || fail "the ceremony gives $(essence), and init $by_init"
 
-follow open-a-public-network "Start the network"
+follow open-a-public-network-by-hand "Start the network"
 follow open-a-network "Add the nodes"
 pay_and_upload with-all
 await on laptop dsdn network status >view 2>&1 || give_up "the view has problems: $(<view)"

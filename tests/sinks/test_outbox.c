@@ -77,6 +77,23 @@ static void repeats_forces_and_expires(void **unused)
     assert_string_equal(turn(0, &d, 1), "2!");
 }
 
+static void shares_the_nonces_of_its_key(void **unused)
+{
+    const struct dsdn_duty d[] = {duty(1, false), duty(2, false), duty(3, false)};
+    (void)unused;
+    open_with(NULL, 0);
+    assert_int_equal(dsdn_outbox_reserve(box, state(w)), 1);
+    assert_string_equal(turn(0, d, 1), "2");
+    assert_int_equal(dsdn_outbox_reserve(box, state(w)), 3);
+    use(7);
+    assert_int_equal(dsdn_outbox_reserve(box, state(w)), 8);
+    assert_string_equal(turn(0, d + 1, 1), "9");
+    use(9);
+    dsdn_outbox_skip(box, state(w));
+    dsdn_outbox_skip(box, state(w));
+    assert_string_equal(turn(0, d + 2, 1), "11");
+}
+
 static void the_sequencer_cannot_use_up_the_copy(void **unused)
 {
     struct dsdn_duty d = duty(1, true), next = duty(2, true);
@@ -320,6 +337,7 @@ int main(void)
         TEST(repeats_forces_and_expires),
         TEST(a_pause_of_the_validator_postpones_each_copy_once),
         TEST(a_refused_duty_makes_way),
+        TEST(shares_the_nonces_of_its_key),
         TEST(rollbacks_and_other_programs),
         TEST(routine_duties_leave_the_gas),
         TEST(routine_duties_leave_forced_inclusion),

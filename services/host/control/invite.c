@@ -194,7 +194,7 @@ static int by_weight(const void *a, const void *b)
 }
 
 /* If only the largest fit, they must have half of the stake, so that a false root still needs over a third of it. */
-static void add_signers(const struct dsdn_state *s, struct ticket *ticket)
+void ticket_add_signers(const struct dsdn_state *s, struct ticket *ticket)
 {
     struct dsdn_signers all;
     uint64_t named = 0, others = 0;
@@ -248,7 +248,7 @@ int peers_write_invitation(const struct host *h, struct dsdn_text *t, struct dsd
     for (uint32_t i = 0; i < ticket.peer_cnt; i++) prefer_name(h, &ticket.peers[i]);
     add_other_family(h, &ticket);
     add_trust(h, &ticket);
-    if (ticket.header.height || h->follower.light) add_signers(state_of(h), &ticket);
+    if (ticket.header.height || h->follower.light) ticket_add_signers(state_of(h), &ticket);
     int rc = ticket_format(&ticket, text, error);
     if (rc) return rc;
     dsdn_text_member_string(t, "ticket", text);

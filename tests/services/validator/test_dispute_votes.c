@@ -176,14 +176,15 @@ static int begin(void **state)
     chain_open(&chain, NULL);
     dir = scratch_make();
     memset(&validator, 0, sizeof validator);
+    validator.host = &validator.own;
     memset(&world, 0, sizeof world);
     memset(&seen, 0, sizeof seen);
     *lines = 0;
     now_ms = 1000;
     options = (struct validator_options){.rerun_mb = MEMORY_MB};
     validator.options = &options;
-    validator.host.has_state = true;
-    validator.host.lines = (struct dsdn_lines){.most = DSDN_ERROR_LINE, .also = note_line};
+    validator.own.has_state = true;
+    validator.own.lines = (struct dsdn_lines){.most = DSDN_ERROR_LINE, .also = note_line};
     (void)snprintf(validator.disputes.dir, sizeof validator.disputes.dir, "%.4000s/rerun", dir.text);
     return 0;
 }
@@ -446,10 +447,10 @@ static void closing_kills_a_rerun(void **state)
     (void)state;
     dispute(1, 86400000);
     disputes_vote(&validator, chain_state(&chain));
-    validator.host.has_state = false; /* after a switch to a checkpoint */
+    validator.own.has_state = false; /* after a switch to a checkpoint */
     disputes_step(&validator);
     assert_int_equal(seen.fetches, 0);
-    validator.host.has_state = true;
+    validator.own.has_state = true;
     turn();
     disputes_close(&validator);
     assert_true(seen.spawns == 1 && seen.kills == 1);

@@ -137,11 +137,12 @@ static int begin(void **unused)
 {
     (void)unused;
     memset(&v, 0, sizeof v);
+    v.host = &v.own;
     memset(&mock, 0, sizeof mock);
     options = (struct validator_options){.host.data = "unused"};
     v.options = &options;
     v.key = key_of(ALICE);
-    v.host.lines = *noted_lines();
+    v.own.lines = *noted_lines();
     const struct dsdn_rec_validator_entry entry = {.id = v.key.public_key, .stake = {0, 50000 * TOKEN}};
     chain_open(&chain, &(struct chain_options){.version = 4, .validator_cnt = 1, .validators = &entry});
     return 0;
@@ -186,8 +187,8 @@ static void either_post_shows_that_it_is_cut_off(void **unused)
     (void)unused;
     for (unsigned i = 0; i < 4; i++) {
         v.urgent.coordinators.cnt = i != 2;
-        v.host.aside.coordinators.cnt = i == 1 || i == 2;
-        v.host.aside.submitter = i ? (void *)&v : NULL;
+        v.own.aside.coordinators.cnt = i == 1 || i == 2;
+        v.own.aside.submitter = i ? (void *)&v : NULL;
         validator_do_duties(&v, v.duties_ms + 100);
         assert_int_equal(mock.view.cut_off, i >= 2);
     }
@@ -199,12 +200,12 @@ static void each_place_has_its_own_post(void **unused)
         enum dsdn_outbox_place place;
         bool forced;
         const struct post *post;
-    } cases[] = {{DSDN_OUTBOX_ROUTINE, false, &v.host.aside},
-                 {DSDN_OUTBOX_ROUTINE, true, &v.host.aside},
+    } cases[] = {{DSDN_OUTBOX_ROUTINE, false, &v.own.aside},
+                 {DSDN_OUTBOX_ROUTINE, true, &v.own.aside},
                  {DSDN_OUTBOX_URGENT, false, &v.urgent},
-                 {DSDN_OUTBOX_COPY, true, &v.host.post}};
+                 {DSDN_OUTBOX_COPY, true, &v.own.post}};
     (void)unused;
-    v.host.aside.submitter = (void *)&v;
+    v.own.aside.submitter = (void *)&v;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         mock.outgoing =
             (struct dsdn_outgoing){.bundle.len = 1, .place = cases[i].place, .forced = cases[i].forced};

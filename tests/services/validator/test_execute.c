@@ -10,7 +10,7 @@
 enum { VOTE_MS = 10000, LOCK_MS = 60000, TURN_MS = 5000, TURNS_FOR_MS = 600000, VALIDATORS = 3, STRANGER = 15 };
 
 static struct chain chain;
-static struct validator validator;
+static struct validator validator = {.host = &validator.own};
 static uint64_t now_ms;
 static bool offered;
 

@@ -75,7 +75,7 @@ static void a_set_that_was_chosen_by_hand_stays(void **unused)
 static void only_three_recent_faults_are_reported(void **unused)
 {
     enum { TWO, OLD, BANNED, THREE };
-    static struct validator v;
+    static struct validator v = {.host = &v.own};
     const uint8_t node[32] = {9};
     struct dsdn_outgoing out;
     chain_open(&chain, &(struct chain_options){.version = 4});
@@ -83,7 +83,7 @@ static void only_three_recent_faults_are_reported(void **unused)
     uint64_t window_ms = (uint64_t)DSDN_SETTING(s, fault_window_ms);
     v.key = chain.keys[BOB];
     v.outbox = dsdn_outbox_new(&v.key);
-    dsdn_lines_init(&v.host.lines, false, DSDN_ERROR_LINE);
+    dsdn_lines_init(&v.own.lines, false, DSDN_ERROR_LINE);
     add_validator(s, v.key.public_key, true, 1);
     struct dsdn_row_node *n = ADD_ROW(s, dsdn, node, node);
     for (int kind = TWO; kind <= THREE; kind++) {

@@ -34,7 +34,7 @@ static struct {
 } t;
 
 STUB(int, validator_begin, (struct validator * p, const struct validator_options *o, ERROR),
-     p->host.lines = *noted_lines(), ticks_ms = 0, DSDN_OK)
+     p->host = &p->own, p->own.lines = *noted_lines(), ticks_ms = 0, DSDN_OK)
 STUB(const struct dsdn_state *, follower_state, (const struct follower *f), chain_state(&chain))
 STUB(int, follower_turn, (struct follower * f, uint32_t ms, ERROR), ticks_ms += 1000,
      call_fails("turn", why) ? why->code : DSDN_E_AGAIN)
@@ -166,11 +166,11 @@ static void an_upgrade_is_submitted_once_its_version_is_known(void **unused)
                  {0x0D01, 9, NO(BALANCE_TOO_LOW), ""},
                  {0xFFFF, 9, OK, ""},
                  {0x0102, 8, OK, "NodeUpdated 1 8 end"}};
-    static struct validator validator;
+    static struct validator validator = {.host = &validator.own};
     struct dsdn_row_proposal *p = ADD_ROW(chain_state(&chain), dsdn, proposal, ((uint8_t[8]){[7] = 3}));
     p->status = DSDN_PROPOSAL_PASSED, p->action_version = 1;
     dsdn_state_settle(chain_state(&chain));
-    validator.key = chain.keys[BOB], validator.host.lines = *noted_lines();
+    validator.key = chain.keys[BOB], validator.own.lines = *noted_lines();
     for (size_t i = 0; i < COUNT(cases); i++) {
         const struct dsdn_ev_upgrade_scheduled e = {
             .major = cases[i].major, .minor = 2, .patch = 1, .migration = heir};

@@ -79,11 +79,12 @@ static int begin(void **state)
     }
     chain_open(&chain, &(struct chain_options){.version = 4, .parameters = {{"duty_ms", WINDOW_MS}}, .validator_cnt = 3, .validators = entries});
     memset(&validator, 0, sizeof validator);
+    validator.host = &validator.own;
     memset(&offered, 0, sizeof offered);
     options = (struct validator_options){.electricity = 5001, .storage = 5002, .bandwidth = 5003};
     validator.options = &options;
     validator.key = keys[0];
-    validator.prices.host = &validator.host;
+    validator.prices.host = &validator.own;
     price_job = NULL;
     now_ms = 1000;
     return 0;
@@ -171,8 +172,8 @@ static void a_report_does_not_wait_long_for_prices(void **state)
     chain_set(&chain, "clock_step_ms", 10 * WINDOW_MS);
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         chain_set(&chain, "duty_ms", (int64_t)cases[i][0]);
-        validator.host.log.newest.time_ms = cases[i][1];
-        validator.prices = (struct prices){.host = &validator.host, .cnt = 1};
+        validator.own.log.newest.time_ms = cases[i][1];
+        validator.prices = (struct prices){.host = &validator.own, .cnt = 1};
         validator.reports.priced_window = 0;
         price_job = NULL;
         assert_false(reports_at(1000) || reports_at(1000 + cases[i][3] - 1));
@@ -384,16 +385,16 @@ static void expect_relay(enum dsdn_witness_answer answer, const char *reason)
 static void a_relay_says_when_it_cannot_help(void **state)
 {
     (void)state;
-    validator.host.log = (struct dsdn_follow_status){.next = 5, .complete = 6};
+    validator.own.log = (struct dsdn_follow_status){.next = 5, .complete = 6};
     http.relayed = DSDN_ANSWER_KEPT;
     expect_relay(DSDN_ANSWER_WAITS, "this validator is not following the log at the moment");
-    validator.host.has_state = true;
+    validator.own.has_state = true;
     expect_relay(DSDN_ANSWER_KEPT, "");
-    validator.host.post.primary.on = true;
+    validator.own.post.primary.on = true;
     expect_relay(DSDN_ANSWER_WAITS, "this validator's last attempt to post to Celestia failed");
     http.relayed = DSDN_ANSWER_REFUSED;
     expect_relay(DSDN_ANSWER_REFUSED, "only duties");
-    validator.host.phase = HOST_STALLED;
+    validator.own.phase = HOST_STALLED;
     expect_relay(DSDN_ANSWER_WAITS, "this validator is not following the log at the moment");
     http.answer_len = 1;
     assert_true(!ask_to_relay(1) && validator.answer.len == 1); /* the witness refuses another network */

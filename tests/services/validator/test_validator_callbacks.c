@@ -112,9 +112,10 @@ static int set_up(void **unused)
     reset_stubs();
     memset(&t, 0, sizeof t);
     memset(&v, 0, sizeof v);
+    v.host = &v.own;
     v.resolved = (struct validator_options){
         .host.data = "/dev/null", .key = "key", .listen = "rpc", .relay_budget = 4000};
-    v.options = &v.resolved, v.host.lines = *noted_lines();
+    v.options = &v.resolved, v.own.lines = *noted_lines();
     return validator_run(v.options, NULL);
 }
 
@@ -139,13 +140,13 @@ static void the_signer_and_the_home_are_checked_before_the_log_is_opened(void **
                 t.carrier.halves_max == 64 << 20);
     assert_true(v.relay.budget.daily == 4000 && v.relay.budget.share == 4000 / RELAY_SHARES);
     assert_true(hooks.attests && hooks.oldest_unread == validator_audit_needs &&
-                v.host.follower.hold_fallback);
+                v.own.follower.hold_fallback);
     assert_true(v.disputes.exchange.pin && v.disputes.exchange.address);
     v.disputes.exchange.take(v.disputes.exchange.self, NULL);
     disputes_step(&v);
     assert_calls("dsdn_object_fetch_take dsdn_exchange_step");
     v.resolved.host.fallback = "others";
-    assert_false(hooks.open(&v, NULL) || v.host.follower.hold_fallback);
+    assert_false(hooks.open(&v, NULL) || v.own.follower.hold_fallback);
     hooks.cancel(&v);
     assert_true(v.prices.cancelled);
 }
@@ -160,7 +161,7 @@ static void a_full_disk_pauses_the_witness_and_the_audit_log(void **unused)
     t.full = true;
     assert_int_equal(hooks.tick(&v, NULL), 0);
     assert_calls("post_step relays_step prices_ask");
-    t.stats.past.code = DSDN_E_CHAIN, v.host.full.advice = hooks.disk_advice;
+    t.stats.past.code = DSDN_E_CHAIN, v.own.full.advice = hooks.disk_advice;
     for (int full = 0; full < 2; full++) {
         t.stats.full = full;
         hooks.health(&v, &h, false);
@@ -176,7 +177,7 @@ static void relayed_transactions_are_posted_when_celestia_can_take_them(void **u
         assert_int_equal(hooks.duties(&v, NULL), 0);
         assert_calls(i < 3 ? "dsdn_witness_current validator_do_duties relay_turn"
                            : "dsdn_witness_current validator_do_duties relay_turn post 2");
-        assert_true(v.host.post.primary.on == (i == 4) &&
+        assert_true(v.own.post.primary.on == (i == 4) &&
                     count_in(said, "posting 2 transactions") == (i >= 3));
     }
 }

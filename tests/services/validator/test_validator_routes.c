@@ -96,6 +96,7 @@ static int begin(void **unused)
     (void)unused;
     chain_open(&chain, NULL);
     memset(&v, 0, sizeof v);
+    v.host = &v.own;
     v.options = &options;
     return validator_listen(&v, NULL);
 }
@@ -124,7 +125,7 @@ static void the_status_has_each_counter_and_no_local_path(void **unused)
     member = true;
     stats = (struct dsdn_witness_stats){.signed_cnt = 1, .kept = 2, .waited = 3, .refused = 4, .read = 5};
     dsdn_fail(&stats.refusal, DSDN_E_IO, "writing /srv/dsdn/signer");
-    v.reports.made = 6, v.host.post.direct = 7;
+    v.reports.made = 6, v.own.post.direct = 7;
     v.disputes.right = 8, v.disputes.wrong = 9, v.disputes.abstained = 10;
     v.relay.taken = 11, v.relay.refused = 12, v.relay.posted = 13;
     v.reports.missing = (struct dsdn_trouble){.on = true, .message = "reading /srv/dsdn/prices"};

@@ -67,6 +67,7 @@ static int set_up(void **unused)
 {
     reset_stubs();
     memset(&v, 0, sizeof v);
+    v.host = &v.own;
     memset(&t, 0, sizeof t);
     chain_open(&chain, &(struct chain_options){.version = 4});
     dir = scratch_make(), key = sub(&dir, "key");
@@ -124,7 +125,7 @@ static void metrics_leave_out_removed_validators(void **unused)
     dsdn_sys_validator_erase(s, 0);
     chain_set(&chain, "validator_epoch_ms", 0);
     chain_set(&chain, "tariff_mode", 1);
-    v.host.has_state = true;
+    v.own.has_state = true;
     service->metrics(&v, text);
     assert_has(text->bytes, "\ndsdn_validator_count 1\n");
     assert_has(text->bytes, "\ndsdn_epoch 0\n");

@@ -1,0 +1,204 @@
+#include "apps/host/invitee.h"
+
+#include "adapters/p2p/vitals_exchange.h"
+#include "log/private_dir.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+enum {
+    CALL_MS = 10000,
+    TURN_MS = 50,
+    PAUSE_MS = 1000,
+    QUIET_MS = 20000, /* before the reason for a wait is shown */
+    AT_LOST = 65,     /* the file has three lines: the key, the lost key and the invitation */
+    AT_WORD = 130
+};
+
+/* ---- the file ---- */
+
+static int load(struct invitee *v, enum invitation_role role, struct dsdn_error *error)
+{
+    char text[AT_WORD + WORD_TEXT_CAP] = "";
+    uint8_t *bytes;
+    size_t len;
+    int rc = dsdn_io_read_file(&dsdn_io_system, v->path, sizeof text - 1, &bytes, &len, error);
+    if (rc) return rc;
+    memcpy(text, bytes, len);
+    free(bytes);
+    v->is_resumed = true;
+    if (dsdn_hex_decode(text, 32, v->key) && dsdn_hex_decode(text + AT_LOST, 32, v->lost) &&
+        !invitation_parse(text + AT_WORD, role, &v->invitation, NULL))
+        return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE,
+                     "%.200s is damaged, or belongs to another command; finish that, or remove the file",
+                     v->path);
+}
+
+/* Its directory is private. */
+static int save(const struct invitee *v, struct dsdn_error *error)
+{
+    char text[AT_WORD + WORD_TEXT_CAP];
+    dsdn_hex_encode(v->key, 32, text);
+    dsdn_hex_encode(v->lost, 32, text + AT_LOST);
+    text[AT_LOST - 1] = text[AT_WORD - 1] = '\n';
+    invitation_format(&v->invitation, text + AT_WORD);
+    return dsdn_io_write_file(&dsdn_io_system, v->path, text, strlen(text), error);
+}
+
+int invitee_open(struct invitee *v, struct organizer *g, const char *address, enum invitation_role role,
+                 struct dsdn_error *error)
+{
+    char dir[PATH_MAX];
+    *v = (struct invitee){.organizer = g, .invitation.role = (uint8_t)role};
+    int rc = read_address(address, v->invitation.address, error);
+    if (!rc) rc = client_path(g->home, "invitations", dir, error);
+    if (!rc) rc = dsdn_private_dir_make(dir, error);
+    if (!rc) rc = client_path(dir, v->invitation.address, v->path, error);
+    return rc || !exists(v->path) ? rc : load(v, role, error);
+}
+
+int invitees_open(struct invitee *list, struct organizer *g, const char *const *addresses, uint32_t cnt,
+                  enum invitation_role role, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (uint32_t i = 0; !rc && i < cnt; i++) {
+        rc = invitee_open(&list[i], g, addresses[i], role, error);
+        for (uint32_t k = 0; !rc && k < i; k++)
+            if (strcasecmp(list[k].invitation.address, list[i].invitation.address) == 0)
+                rc = dsdn_fail(error, DSDN_E_USAGE, "%s is named twice", list[i].invitation.address);
+    }
+    return rc;
+}
+
+void invitee_close(struct invitee *v, bool is_done)
+{
+    if (is_done) (void)unlink(v->path);
+    dsdn_buffer_free(&v->answer);
+}
+
+int invitee_invite(struct invitee *v, struct dsdn_error *error)
+{
+    struct invitation *i = &v->invitation;
+    char word[WORD_TEXT_CAP];
+    if (clock_time() >= i->expires_ms) {
+        memcpy(i->wallet, v->organizer->key.public_key, 32);
+        randombytes_buf(i->secret, sizeof i->secret);
+        i->expires_ms = clock_time() + v->organizer->options->expires_ms;
+    }
+    invitation_format(i, word);
+    int rc = save(v, error);
+    return rc ? rc : print_word(i->address, word, error);
+}
+
+/* ---- requests ---- */
+
+static int await_answer(struct invitee *v, struct dsdn_carry *carrier)
+{
+    struct dsdn *client = v->organizer->client;
+    struct dsdn_carry_in in;
+    for (uint64_t end_ms = clock_ticks() + CALL_MS; !dsdn_carry_next(carrier, &in);) {
+        if (clock_ticks() > end_ms) return dsdn_fail(&v->why, DSDN_E_AGAIN, "no response");
+        if (client && agent_turn(client, 0, &v->why)) return v->why.code;
+        dsdn_carry_wait(carrier, TURN_MS);
+    }
+    int rc = in.what == DSDN_CARRY_ANSWER ? DSDN_OK : dsdn_fail(&v->why, DSDN_E_AGAIN, "%s", in.why);
+    if (!rc && in.bytes.len) rc = dsdn_buffer_add(&v->answer, in.bytes.bytes, in.bytes.len, &v->why);
+    dsdn_carry_release(carrier, &in);
+    return rc;
+}
+
+/* On a new connection, because the name may have moved to another machine. */
+static bool call(struct invitee *v, struct dsdn_view request)
+{
+    struct dsdn_carry_expect expect = {.plain = false};
+    struct dsdn_carry *carrier = NULL;
+    memcpy(expect.key, v->key, 32);
+    v->answer.len = 0;
+    int rc = dsdn_carry_new(&(struct dsdn_carry_options){.refusals = true, .requests = 1, .pipes = 1},
+                            &carrier, &v->why);
+    if (!rc)
+        rc = dsdn_carry_ask_expecting(carrier, v->invitation.address, &expect, 1, request,
+                                      (struct dsdn_view){NULL, 0}, &v->why);
+    if (!rc) rc = await_answer(v, carrier);
+    dsdn_carry_free(carrier);
+    return !rc;
+}
+
+bool invitee_runs(struct invitee *v)
+{
+    return call(v, VITALS_REQUEST) && v->answer.len && *v->answer.bytes == '{';
+}
+
+bool invitee_try(struct invitee *v, enum invitation_step step, struct dsdn_view body)
+{
+    struct dsdn_buffer request = {NULL, 0, 0};
+    bool answered =
+        !invitation_write_request(&v->invitation, &v->organizer->key, step, body, &request, &v->why) &&
+        call(v, (struct dsdn_view){request.bytes, request.len});
+    dsdn_buffer_free(&request);
+    if (!answered) return false;
+    if (!invitation_read_answer(&v->invitation, step, (struct dsdn_view){v->answer.bytes, v->answer.len},
+                                &body)) {
+        dsdn_fail(&v->why, DSDN_E_SIGNATURE, "the program there does not have this invitation");
+        return false;
+    }
+    memmove(v->answer.bytes, body.bytes, body.len);
+    v->answer.len = body.len;
+    return true;
+}
+
+struct patience {
+    uint64_t begun_ms;
+    struct dsdn_error told;
+};
+
+static int pause_after_failure(struct invitee *v, struct patience *p, struct dsdn_error *error)
+{
+    if (clock_ticks() - p->begun_ms > QUIET_MS && strcmp(p->told.message, v->why.message) != 0) {
+        say("waiting for %s: %s", v->invitation.address, v->why.message);
+        if (!p->told.code && !dsdn_zero32(v->key))
+            say("if the machine that used this invitation is gone, remove %s and start again", v->path);
+        p->told = v->why;
+    }
+    int rc = DSDN_OK;
+    for (uint64_t end_ms = clock_ticks() + PAUSE_MS; !rc && clock_ticks() < end_ms;)
+        rc = organizer_wait(v->organizer, error);
+    return rc ? rc : invitation_check_time(&v->invitation, clock_time(), error);
+}
+
+int invitee_ask(struct invitee *v, enum invitation_step step, struct dsdn_view body, struct dsdn_error *error)
+{
+    struct patience p = {clock_ticks(), DSDN_ERROR_INIT};
+    int rc = invitation_check_time(&v->invitation, clock_time(), error);
+    while (!rc && !invitee_try(v, step, body)) rc = pause_after_failure(v, &p, error);
+    return rc;
+}
+
+int invitee_start(struct invitee *v, enum invitation_step step, struct dsdn_view body,
+                  struct dsdn_error *error)
+{
+    struct patience p = {clock_ticks(), DSDN_ERROR_INIT};
+    int rc = DSDN_OK;
+    for (; !rc && !invitee_runs(v); rc = pause_after_failure(v, &p, error))
+        v->is_told = v->is_told || invitee_try(v, step, body);
+    return rc;
+}
+
+int invitee_greet(struct invitee *v, struct dsdn_error *error)
+{
+    const struct dsdn_view nothing = {NULL, 0};
+    char key[65];
+    if (!dsdn_zero32(v->key)) return DSDN_OK;
+    int rc = invitee_ask(v, INVITATION_HELLO, nothing, error);
+    if (rc) return rc;
+    if (v->answer.len != 32 || !dsdn_key_valid(v->answer.bytes))
+        return dsdn_fail(error, DSDN_E_MALFORMED, "%s did not answer with a public key",
+                         v->invitation.address);
+    memcpy(v->key, v->answer.bytes, 32);
+    rc = invitee_ask(v, INVITATION_HELLO, nothing, error); /* now TLS proves that it has this key */
+    dsdn_hex_encode(v->key, 32, key);
+    if (!rc) say("%s has the key %s", v->invitation.address, key);
+    return rc ? rc : save(v, error);
+}

@@ -1,0 +1,167 @@
+#include "apps/host/organizer.h"
+
+#include "log/key_file.h"
+#include "log/private_dir.h"
+#include "roles/delegation/queries.h"
+#include "services/host/control/peer_requests.h"
+#include "sinks/committee/members.h"
+
+#include <stdlib.h>
+
+enum { WAIT_MS = 200 };
+
+void say_notice(void *self, enum dsdn_notice_level level, const char *text)
+{
+    (void)self;
+    if (level == DSDN_NOTICE_WARNING) say("%s", text);
+}
+
+int print_word(const char *label, const char *word, struct dsdn_error *error)
+{
+    if (printf("%s %s\n", label, word) > 0 && fflush(stdout) == 0) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_IO, "cannot write to standard output");
+}
+
+int organizer_open(struct organizer *g, const struct options *o, bool is_new, struct dsdn_error *error)
+{
+    const char *user = getenv("HOME");
+    char path[PATH_MAX];
+    *g = (struct organizer){.options = o};
+    if (!o->home && !user) return dsdn_fail(error, DSDN_E_USAGE, "HOME is not set; give --home");
+    (void)snprintf(g->home, sizeof g->home, "%s%s", o->home ? o->home : user, o->home ? "" : "/.dsdn");
+    int rc = client_path(g->home, "key", path, error);
+    if (!rc && is_new) rc = dsdn_private_dirs_make(g->home, error);
+    if (!rc && !is_new && !exists(path))
+        rc = dsdn_fail(error, DSDN_E_USAGE, "%.200s has no key; run this command where your wallet is",
+                       g->home);
+    return rc ? rc : load_or_make_key(path, &g->key, error);
+}
+
+int organizer_close(struct organizer *g, int rc)
+{
+    if (g->client && g->client->depth) rc = agent_end(g->client, rc);
+    dsdn_close(g->client);
+    dsdn_sign_wipe(&g->key);
+    return rc;
+}
+
+int organizer_connect(struct organizer *g, const char *ticket, struct dsdn_error *error)
+{
+    const struct dsdn_options o = {.struct_size = sizeof o,
+                                   .home = g->home,
+                                   .join = ticket,
+                                   .full = true,
+                                   .use_environment = true,
+                                   .notice = say_notice};
+    int rc = dsdn_open(&o, &g->client, error);
+    return rc ? rc : agent_begin(g->client, AGENT_READS, error);
+}
+
+int organizer_wait(struct organizer *g, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    if (!g->client) clock_sleep(WAIT_MS);
+    for (uint64_t end_ms = clock_ticks() + WAIT_MS; g->client && !rc && clock_ticks() < end_ms;)
+        rc = agent_turn(g->client, WAIT_MS, error);
+    return rc;
+}
+
+static int change_use(struct organizer *g, enum agent_use use, struct dsdn_error *error)
+{
+    int rc = agent_end(g->client, DSDN_OK);
+    return rc ? rc : agent_begin(g->client, use, error);
+}
+
+/* The transaction of an interrupted run has the same nonce, so at most one of the two is applied. */
+int organizer_write(struct organizer *g, organizer_step *step, void *self, struct dsdn_error *error)
+{
+    int rc;
+    do {
+        rc = change_use(g, AGENT_WRITES, error);
+        if (!rc) rc = step(g, self, error);
+    } while (rc && g->client->sent.end == TRACKER_OVERTAKEN);
+    return rc ? rc : change_use(g, AGENT_READS, error);
+}
+
+/* ---- power ---- */
+
+uint64_t power_of(const struct dsdn_state *s, const uint8_t validator[32])
+{
+    uint32_t row = dsdn_sys_validator_find(s, validator);
+    return row == DSDN_NO_ROW ? 0 : dsdn_sys_validator_at(s, row)->stake;
+}
+
+static int send_delegation(struct organizer *g, void *self, struct dsdn_error *error)
+{
+    const struct dsdn_ev_delegated *e = self;
+    if (dsdn_delegation_of(organizer_state(g), g->key.public_key, e->validator)) return DSDN_OK;
+    return agent_do(g->client, dsdn_EVENT_delegated, e, error);
+}
+
+int organizer_delegate(struct organizer *g, const uint8_t validator[32], struct dsdn_error *error)
+{
+    struct dsdn_ev_delegated e = {.validator = validator, .amount.units = g->options->power};
+    return organizer_write(g, send_delegation, &e, error);
+}
+
+/* Rewards raise a delegation's value between two epochs, so the power is compared with half of it. */
+int organizer_await_power(struct organizer *g, const uint8_t validator[32], struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (bool told = false; !rc; told = true) {
+        const struct dsdn_state *s = organizer_state(g);
+        const struct dsdn_row_delegation *d = dsdn_delegation_of(s, g->key.public_key, validator);
+        if (!d) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the delegation is gone; run this command again");
+        if (!d->pending &&
+            power_of(s, validator) >= own_stake(s, validator) + dsdn_delegation_value(s, d) / 2)
+            break;
+        if (!told)
+            say("waiting for the delegation to count, for about %lld s",
+                2 * (long long)DSDN_SETTING(s, validator_epoch_ms) / 1000);
+        rc = organizer_wait(g, error);
+    }
+    return rc;
+}
+
+/* ---- tickets ---- */
+
+int organizer_ticket(const struct organizer *g, char text[TICKET_TEXT_CAP], struct dsdn_error *error)
+{
+    const struct follower *f = &g->client->follower;
+    const struct dsdn_view name = f->genesis.event.network_id;
+    const struct dsdn_state *s = organizer_state(g);
+    struct dsdn_members members = {.cnt = 0};
+    struct dsdn_follow_status log;
+    follower_status(f, &log);
+    struct ticket t = {.header = {.height = log.newest.height, .time_ms = log.newest.time_ms}};
+    memcpy(t.header.hash, log.newest.hash, 32);
+    memcpy(t.genesis, f->genesis.hash, 32);
+    (void)snprintf(t.name, sizeof t.name, "%.*s", (int)name.len, (const char *)name.bytes);
+    (void)dsdn_members_of(s, dsdn_head(s)->authority_epoch, &members);
+    for (uint32_t i = 0; i < members.cnt && t.peer_cnt < TICKET_PEERS; i++) {
+        struct ticket_peer *peer = &t.peers[t.peer_cnt];
+        memcpy(peer->key, members.list[i].key, 32);
+        t.peer_cnt += follower_address(f, peer->key, peer->address, sizeof peer->address) &&
+                      ticket_address_valid(peer->address);
+    }
+    if (!t.peer_cnt)
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "this network has no rotating committee; see docs/how-to/open-a-public-network-by-hand.md");
+    ticket_add_signers(s, &t);
+    return ticket_format(&t, text, error);
+}
+
+int organizer_print_ticket(struct organizer *g, struct dsdn_error *error)
+{
+    struct peering home = {.joined = false};
+    char ticket[TICKET_TEXT_CAP];
+    int rc = organizer_ticket(g, ticket, error);
+    if (!rc)
+        rc =
+            peering_resolve(&home, &(struct peering_options){.join = ticket}, PEERING_CLIENT, g->home, error);
+    home.is_first = peering_has_settings(g->home); /* a home that uses URLs stays as it is */
+    if (!rc) rc = peering_save(&home, 0, error);
+    peering_free(&home);
+    return rc ? rc : print_word("ticket", ticket, error);
+}
