@@ -102,12 +102,13 @@ struct dsdn_view dsdn_declarer_next(struct dsdn_declarer *d, struct dsdn_follow 
 bool dsdn_declared_newest(const struct dsdn_state *s, struct dsdn_declared *newest)
 {
     const struct dsdn_table *table = &s->tables[dsdn_sys_TABLE_attestation];
-    bool found = false;
+    bool found = false, of_sequencer = false;
     for (uint32_t i = 0; i < table->row_end; i++) {
         if (!dsdn_table_live(table, i)) continue;
         const struct dsdn_sys_row_attestation *row = dsdn_sys_attestation_at(s, i);
         uint64_t sequence = dsdn_load64_be(row->sequence);
-        if (found && sequence < newest->sequence + !dsdn_zero32(row->signer)) continue;
+        if (found && (dsdn_zero32(row->signer) == of_sequencer ? sequence <= newest->sequence : of_sequencer)) continue;
+        of_sequencer = dsdn_zero32(row->signer);
         newest->sequence = sequence;
         memcpy(newest->root, row->root, 32);
         found = true;
@@ -122,7 +123,10 @@ enum dsdn_recorded dsdn_declared_find(const struct dsdn_state *s, const struct d
     uint8_t prefix[8];
     dsdn_store64_be(prefix, declared->sequence);
     dsdn_walk_begin(&walk, &s->tables[dsdn_sys_TABLE_attestation], 0, prefix, sizeof prefix);
-    for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW; found = DSDN_RECORDED_OTHER)
-        if (dsdn_equal32(dsdn_sys_attestation_at(s, row)->root, declared->root)) return DSDN_RECORDED_SAME;
+    for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) {
+        const struct dsdn_sys_row_attestation *recorded = dsdn_sys_attestation_at(s, row);
+        if (dsdn_equal32(recorded->root, declared->root)) return DSDN_RECORDED_SAME;
+        if (dsdn_zero32(recorded->signer)) found = DSDN_RECORDED_OTHER;
+    }
     return found;
 }

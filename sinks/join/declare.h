@@ -30,11 +30,12 @@ struct dsdn_declarer {
 struct dsdn_view dsdn_declarer_next(struct dsdn_declarer *d, struct dsdn_follow *follow,
                                     const struct dsdn_sign_key *key, uint64_t now_ms);
 
-/* dsdn_declared_newest finds the newest declaration that a state records, preferably the sequencer's. */
+/* dsdn_declared_newest finds the sequencer's newest declaration in a state, and only without any a validator's.  That may be wrong, and
+ * it expires, so later states need not have it. */
 bool dsdn_declared_newest(const struct dsdn_state *s, struct dsdn_declared *newest);
 
 enum dsdn_recorded { DSDN_RECORDED_NONE, DSDN_RECORDED_SAME, DSDN_RECORDED_OTHER };
-/* dsdn_declared_find: does a state record this root for that sequence, only other roots, or none? */
+/* dsdn_declared_find: does a state record this root for that sequence, or else another one from the sequencer? */
 enum dsdn_recorded dsdn_declared_find(const struct dsdn_state *s, const struct dsdn_declared *declared);
 
 #endif

@@ -203,10 +203,12 @@ static void the_newest_recorded_root_is_preferably_that_of_the_sequencer(void **
     struct dsdn_declared newest;
     (void)unused;
     assert_false(dsdn_declared_newest(s, &newest));
-    record(10, NULL, 1);
     record(256, key_of(0), 2);
-    record(255, NULL, 3);
     assert_true(dsdn_declared_newest(s, &newest) && newest.sequence == 256 && newest.root[0] == 2);
+    record(255, NULL, 3);
+    record(10, NULL, 1);
+    assert_true(dsdn_declared_newest(s, &newest) && newest.sequence == 255 && newest.root[0] == 3);
+    assert_int_equal(dsdn_declared_find(s, &(struct dsdn_declared){256, {4}}), DSDN_RECORDED_NONE);
     record(256, NULL, 4);
     record(256, key_of(1), 5);
     assert_true(dsdn_declared_newest(s, &newest) && newest.sequence == 256 && newest.root[0] == 4);
