@@ -19,7 +19,7 @@ def objects(*arguments: str) -> Iterator[dict[str, Any]]:
         assert process.stdout
         for line in process.stdout:
             yield json.loads(line)
-    if process.returncode:
+    if process.returncode not in (0, 7):  # with 7 the log is valid, and a validator has been named
         sys.exit(process.returncode)
 
 

@@ -112,7 +112,7 @@ static int verify(struct first *f)
     }
     if (nowhere) (void)fclose(nowhere);
     free(inner);
-    return rc;
+    return rc == DSDN_E_MISCONDUCT ? DSDN_OK : rc; /* the batches are valid, and the verdict names the validator */
 }
 
 /* ---- the proofs of the last day ---- */

@@ -30,7 +30,7 @@ async function fixtures(verifier) {
 
 /** Returns the names of archives that are whole, cut short, changed in one bit, or inputs of the archive fuzzer. */
 function writeArchives() {
-  const names = ['forged.dsdn', 'format-1.dsdn', 'format-2.dsdn', 'neutral.dsdn', 'range.dsdn', 'bench.bin',
+  const names = ['wrong-1.dsdn', 'wrong-2.dsdn', 'forged.dsdn', 'format-1.dsdn', 'format-2.dsdn', 'neutral.dsdn', 'range.dsdn', 'bench.bin',
     path.join(root, 'tests/released/log.dsdn'), path.join(root, 'tests/released/log-2.dsdn')];
   const add = (bytes) => {
     names.push(`damaged-${names.length}`);
@@ -54,6 +54,17 @@ async function archives(verifier) {
   }
   for (const code of ['OK', 'CHECKSUM', 'TRUNCATED', 'FORMAT', 'SIGNATURE', 'INCOMPLETE']) assert.ok(codes.has(code), `no ${code} in ${[...codes]}`);
   console.log(`ok ${names.length} archives: ${[...codes].join(' ')}`);
+}
+
+async function misconduct(verifier) {
+  const summary = async (name) => {
+    const log = await verifier.verifyLog(fs.readFileSync(name));
+    assert.ok(log.invariants.find((invariant) => invariant.name === 'supply').holds);
+    return [log.valid, log.error.code, log.assurance, log.batches, log.misconduct.total];
+  };
+  assert.deepEqual(await summary('wrong-1.dsdn'), [true, 'MISCONDUCT', 'authorised', 3, 1]);
+  assert.deepEqual(await summary('wrong-2.dsdn'), [false, 'ROOT', 'none', 3, 2]);
+  console.log('ok wrong roots of one and of two validators');
 }
 
 async function expectations(verifier) {
@@ -98,5 +109,5 @@ async function files(verifier) {
   const size = ['verifier.wasm', 'index.js'].reduce((sum, name) => sum + gzipSync(fs.readFileSync(path.join(dist, name))).length, 0);
   assert.ok(size <= 400000, `the verifier has ${size} bytes when compressed`);
   await assert.rejects(load(new Uint8Array(8)), {code: 'UNSUPPORTED'});
-  for (const test of [fixtures, archives, expectations, files]) await test(verifier);
+  for (const test of [fixtures, archives, misconduct, expectations, files]) await test(verifier);
 })().catch((error) => { console.error(error); process.exitCode = 1; });

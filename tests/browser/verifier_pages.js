@@ -45,6 +45,7 @@ async function verifierPage(page, dist, server) {
 
   await page.goto(fileUrl(path.join(dist, 'verifier.html')));
   assert.match(await submit(), /^Not checkedChoose a file/);
+  assert.match(await choose('wrong-1.dsdn'), /^Valid, with misconduct.*MisconductBatch 0.*State root.*InvariantssupplyHolds/);
   const native = nativeReport('format-2.dsdn'), said = await choose('format-2.dsdn');
   for (const part of [native.verdict.replace('valid: b', 'ValidB'), native.genesis, native.root, 'authorised']) assert.ok(said.includes(part), said);
   await looks(page, 'page-valid', ['light', 360]);
@@ -100,6 +101,16 @@ async function capsules(page) {
 
   assert.match(await open('forged.html'), /the log is not valid/);
   assert.match(await open('proof.html'), /the log is not valid/);
+
+  for (const name of ['wrong-1.html', 'known.html']) {
+    assert.match(await open(name), /^Checked in this browser: valid, with misconduct/);
+    assert.match(await text(page, '#verdict'), /^Valid, with misconduct/);
+    assert.match(await text(page, '#report'), new RegExp(`Misconductwrong_root.*${fs.readFileSync('known.txt', 'utf8').trim()}Invariants.*supply`));
+  }
+  await looks(page, 'capsule-misconduct', ['light', 360]);
+  assert.match(await open('wrong-2.html'), /the log is not valid/);
+  const hidden = fs.readFileSync('known.html', 'utf8').replace(/"misconduct":\{"total".*?\]\}/, '"misconduct":{"total":0,"known":0,"cases":[]}');
+  assert.match(await open('hidden.html', hidden), /^The claim does not hold.* in the wrong roots\./);
 
   // A valid report, with the archive of a forged log.
   const archive = /<script type="application\/octet-stream" class="archive">.*/, valid = fs.readFileSync('long.html', 'utf8');

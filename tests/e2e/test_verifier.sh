@@ -26,8 +26,23 @@ bench_file 100 >bench.bin
 succeeds dsdn-replay import bench.bin -o neutral.dsdn
 node=$(dsdn-replay query format-2.dsdn --table node --format ndjson | jq -rs '.[0].id')
 succeeds dsdn-replay prove format-2.dsdn --table node --key "$node" -o row.proof
+for liars in 1 2; do
+    mkdir wrong-$liars
+    {
+        printf '%s\n' 'title Wrong roots' 'why Some of four validators sign one.' 'protocol 6.0.0' 'level 1' 'keys v1 v2 v3 v4' 'hashes wrong' \
+            'validators v1 v2 v3 v4' batch batch
+        for v in $(seq $liars); do printf '  bundle author=v%s nonce=1\n    event CheckpointDeclared {"sequence": 0, "root": "%%wrong"}\n' "$v"; done
+        echo batch
+    } >wrong-$liars/story.txt
+    succeeds dsdn-replay export wrong-$liars -o wrong-$liars.dsdn
+done
 
 # ---- capsules
+refuses 7 MISCONDUCT dsdn-replay capsule wrong-1.dsdn -o wrong-1.html
+refuses 3 ROOT dsdn-replay capsule wrong-2.dsdn -o wrong-2.html
+ends 7 dsdn-replay --verify wrong-1.dsdn --json
+jq -r '.misconduct.cases[].id' out >known.txt
+succeeds dsdn-replay capsule wrong-1.dsdn --known known.txt -o known.html
 succeeds dsdn-replay capsule long.dsdn -o long.html
 succeeds dsdn-replay capsule "$tests/released/recorded.dsdn" -o recorded.html
 refuses 3 SIGNATURE dsdn-replay capsule forged.dsdn -o forged.html

@@ -4,9 +4,19 @@ import {element, embedded, embeddedVerifier, find, messageOf, outcomeBox, showPr
 
 /** @typedef {import('../../sdks/node/browser/index.js').Report} Report */
 
-/** What must agree.  The other parts of a report depend on the machine, or on Celestia proofs. @param {Report} report */
+/** The cases that only Celestia proofs show. @param {Report['run']} run */
+const provenElsewhere = (run) => run.misconduct?.cases.filter(({kind}) => kind !== 'wrong_root') ?? [];
+
+/** Their IDs, or their number if the list may have been cut. @param {Report['run']} run */
+function wrongRoots(run) {
+  const cnt = (run.misconduct?.total ?? 0) - provenElsewhere(run).length;
+  return cnt > 1000 ? cnt : run.misconduct?.cases.filter(({kind}) => kind === 'wrong_root').map(({id}) => id).sort();
+}
+
+/** What must agree.  The other parts of a report depend on the machine, on Celestia proofs, or on --known. @param {Report} report */
 const essentials = ({run, spans, tables, refusals, authors}) => ({
-  'the verdict': [run.ok, run.error?.code], 'the network': [run.network, run.genesis], 'the state root': run.root,
+  'the verdict': run.valid || run.error?.code, 'the wrong roots': wrongRoots(run), 'the invariants': run.invariants,
+  'the network': [run.network, run.genesis], 'the state root': run.root,
   'the outcomes': [run.transcript, run.rejected, refusals ?? [], authors ?? []], 'the number of batches or events': [run.batches, run.events],
   'the timeline': [spans ?? [], tables ?? []]});
 
@@ -22,9 +32,14 @@ function comparison(claim, own) {
   if (different.length)
     return outcomeBox('bad', 'The claim does not hold', `The sender's report differs from the check in ${different.join(', ')}.`,
       `The sender claimed: ${claim.run.verdict}.`, replaced);
-  return own.run.ok ? outcomeBox('good', 'Checked in this browser', `${replaced} It agrees with the sender's.`,
-    'Anyone can make a valid log of a network of their own. Compare the genesis hash below with one that you trust.')
-    : outcomeBox('wait', 'Checked in this browser: the log is not valid', `${replaced} The sender reported the same problem.`);
+  const unchecked = provenElsewhere(claim.run).map(({seq, message}) =>
+    `The sender also reports misconduct at batch ${seq}, which only dsdn-replay can check: ${message}.`);
+  if (!own.run.valid)
+    return outcomeBox('wait', 'Checked in this browser: the log is not valid', `${replaced} The sender reported the same problem.`, ...unchecked);
+  const clean = own.run.ok && !unchecked.length, known = claim.run.misconduct?.known;
+  return outcomeBox(clean ? 'good' : 'wait', `Checked in this browser${clean ? '' : ': valid, with misconduct'}`,
+    `${replaced} It agrees with the sender's.${known ? ` The sender has acknowledged ${known} of the cases.` : ''}`, ...unchecked,
+    'Anyone can make a valid log of a network of their own. Compare the genesis hash below with one that you trust.');
 }
 
 async function checkCapsule() {

@@ -16,9 +16,9 @@ let savedUrl = '';
 
 /* ---- results ---- */
 
-/** The verdict in the words of dsdn-replay, with its first word as the title. @param {Result} result @param {...string} notes */
-function verdictBox({ok, verdict}, ...notes) {
-  const at = verdict.indexOf(': '), title = verdict.slice(0, at).toLowerCase();
+/** The verdict in the words of dsdn-replay, with its first word as the title. @param {Result & {valid?: boolean}} result @param {...string} notes */
+function verdictBox({ok, valid, verdict}, ...notes) {
+  const at = verdict.indexOf(': '), title = valid && !ok ? 'valid, with misconduct' : verdict.slice(0, at).toLowerCase();
   const capital = (/** @type {string} */ text) => text.charAt(0).toUpperCase() + text.slice(1);
   return outcomeBox(ok ? 'good' : title === 'failed' ? 'bad' : 'wait', capital(title), `${capital(verdict.slice(at + 2))}.`, ...notes);
 }
@@ -29,6 +29,13 @@ const hashText = (/** @type {string | null | undefined} */ hex) => hex && elemen
 function details(title, rows) {
   const list = rows.flatMap(([name, value]) => (value ? [element('div', '', element('dt', '', name), element('dd', '', value))] : []));
   return list.length ? [element('section', '', element('h2', '', title), element('dl', 'rows', ...list))] : [];
+}
+
+/** @param {import('../../sdks/node/browser/index.js').LogResult} log */
+function misconduct({misconduct: {total, cases} = {total: 0, known: 0, cases: []}}) {
+  const listed = cases.slice(0, 100);
+  return details(total > listed.length ? `Misconduct: ${listed.length} of ${counted(total)} cases` : 'Misconduct',
+    listed.map(({seq, message, id}) => [`Batch ${counted(seq)}`, `${message} (ID ${id})`]));
 }
 
 /** @param {File} file */
@@ -45,18 +52,18 @@ function saveLink(file) {
 const checks = {
   async log(verifier, source, options) {
     const log = await verifier.verifyLog(source, {...options, genesis: typed('genesis'), expectRoot: typed('root')});
-    const notes = !log.ok ? [] : [`Not proven: ${log.not_proven}.`];
-    if (log.ok && !typed('genesis') && !typed('root'))
+    const notes = !log.valid ? [] : [`Not proven: ${log.not_proven}.`];
+    if (log.valid && !typed('genesis') && !typed('root'))
       notes.push('Anyone can make a valid log of a network of their own. Compare the genesis hash below with one that you trust.');
-    const rejected = Object.values(log.rejected ?? {}).reduce((sum, n) => sum + n, 0), whole = log.ok && log.verified;
-    return [verdictBox(log, ...notes), ...details('The log', [
+    const rejected = Object.values(log.rejected ?? {}).reduce((sum, n) => sum + n, 0), whole = log.valid && log.verified;
+    return [verdictBox(log, ...notes), ...misconduct(log), ...details('The log', [
       ['Network', log.network && element('bdi', '', log.network)],
       ['Genesis hash', hashText(log.genesis)],
-      ['State root', log.ok && hashText(log.root)],
-      ['Assurance', log.ok && log.assurance],
+      ['State root', log.valid && hashText(log.root)],
+      ['Assurance', log.valid && log.assurance],
       ['Contents', whole && `${counted(log.batches ?? 0)} batches, ${counted(log.events ?? 0)} events, ${counted(rejected)} of them rejected`],
       ['Verified', whole && `${counted(whole.signatures)} signatures and ${counted(whole.attestations)} declared roots, in ${log.seconds} s`],
-    ])];
+    ]), ...details('Invariants', (log.invariants ?? []).map(({name, holds, detail}) => [name, `${holds ? 'Holds' : 'Broken'}: ${detail}`]))];
   },
   async proof(verifier, source, options) {
     const proof = await verifier.checkProof(source, typed('root'), options);

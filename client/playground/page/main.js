@@ -254,7 +254,7 @@ async function verify() {
     const [verifier, log] = await Promise.all([import(address).then(({load}) => load()), request('log').then((response) => response.blob())]);
     const report = await verifier.verifyLog(log);
     say('verdict', report.verdict, report.ok ? 'good' : 'bad');
-    if (!report.ok) return;
+    if (!report.valid) return;
     showFacts('report', [
       ['Batches', count(report.batches)],
       ['Events', count(report.events)],

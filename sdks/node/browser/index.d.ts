@@ -41,6 +41,18 @@ export interface Finding {
   position: {seq: number | null; bundle: number | null; event: number | null; file: string | null; offset: number | null};
 }
 
+/** Something that a participant signed and should not have. Without Celestia proofs, only wrong roots show. */
+export interface Misconduct {
+  id: string;
+  kind: 'wrong_root' | 'invalid_batch' | 'double_signature' | 'double_certificate';
+  seq: number;
+  /** Null for the sequencer's root. */
+  signer: string | null;
+  message: string;
+  /** It makes the log false. */
+  decisive: boolean;
+}
+
 export interface Result {
   ok: boolean;
   /** One sentence. It starts with "valid", "proven", "FAILED", "INCOMPLETE" or "NOT CHECKED". */
@@ -50,9 +62,13 @@ export interface Result {
 
 /** The object of `dsdn-replay --verify --json`; these are its main members. After a usage error it has only those of `Result`. */
 export interface LogResult extends Result {
+  /** True also if `ok` is false only because of misconduct. */
+  valid?: boolean;
+  misconduct?: {total: number; known: number; cases: Misconduct[]};
+  invariants?: {name: string; holds: boolean; detail: string}[];
   network?: string | null;
   genesis?: string | null;
-  /** The final root only if `ok`; after a failure, the root of the batches before it. */
+  /** The final root only if `valid`; after a failure, the root of the batches before it. */
   root?: string | null;
   transcript?: string | null;
   batches?: number;
