@@ -83,7 +83,7 @@ static void write_evidence(struct dsdn_text *t, const struct misconduct *m)
     dsdn_text_key(t, "evidence");
     dsdn_text_open(t, '{');
     if (m->kind == MISCONDUCT_WRONG_ROOT) {
-        dsdn_text_member_u64(t, "batch", m->seen_at);
+        if (m->seen_at) dsdn_text_member_u64(t, "batch", m->seen_at);
         dsdn_text_member_hex(t, "claimed", m->evidence.root.claimed, 32);
         dsdn_text_member_hex(t, "computed", m->evidence.root.computed, 32);
     } else {
@@ -137,7 +137,9 @@ static void write_lines(struct dsdn_text *t, const struct misconduct *m, const s
     char hex[65];
     dsdn_text_format(t, "%-13s ", "misconduct:");
     if (m->kind == MISCONDUCT_WRONG_ROOT) {
-        dsdn_text_format(t, "in batch %llu: %s\n", (unsigned long long)m->seen_at, m->message);
+        if (m->seen_at) /* a sample may know the claim only from a checkpoint */
+            dsdn_text_format(t, "in batch %llu: ", (unsigned long long)m->seen_at);
+        dsdn_text_format(t, "%s\n", m->message);
     } else {
         dsdn_hex_encode(m->signer, 32, hex);
         dsdn_text_format(t, "%s at batch %llu, by %s: %s\n", dsdn_error_name(m->code),

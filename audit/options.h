@@ -36,6 +36,8 @@ struct audit_step {
 };
 #define AUDIT_NO_EVENTS UINT64_MAX
 
+struct audit_standing;
+
 /* All strings are borrowed.  Fields without a comment are the options of dsdn-replay with the same name. */
 struct audit_options {
     FILE *out; /* reports and lists; also what the output path "-" means */
@@ -45,6 +47,7 @@ struct audit_options {
     const volatile sig_atomic_t *stop; /* non-zero ends the function with INTERRUPTED, or ends `follow` */
     void (*progress)(void *self, const struct audit_step *step); /* NULL step: other output follows, or it ended */
     void (*problem)(void *self, const struct dsdn_error *found); /* called as soon as one is found */
+    void (*observe)(void *self, const struct audit_standing *now);     /* with `follow`, after each look and at the end */
     void *self;
     const char *command_line; /* quoted for a shell and without --resume; shown after an interruption */
     bool progress_lines;      /* without `progress`, a long step writes a line to `err` now and then */

@@ -84,6 +84,11 @@ static int replay(struct run *run, const struct range_guide *guide, struct range
     }
 }
 
+static int ended(void *self, struct run *run, int rc, struct dsdn_error *error)
+{
+    return !rc && ((struct ranging *)self)->request->is_last && run->genesis ? run_check_invariants(run, error) : rc;
+}
+
 static int save(struct run *run, const char *path, struct dsdn_error *error)
 {
     struct dsdn_view genesis = {run->input.genesis.bytes, run->input.genesis.len};
@@ -129,7 +134,8 @@ int range_verify(struct input *input, const struct audit_options *o, const struc
     if (!run) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     range_prepare_run(run, input, &options);
     run->end = request->end;
-    run->hooks = (struct run_hooks){.self = &ranging, .begin = begin, .applied = request->guide ? NULL : applied, .batch = request->guide ? show : NULL};
+    run->hooks = (struct run_hooks){.self = &ranging, .begin = begin, .applied = request->guide ? NULL : applied, .batch = request->guide ? show : NULL,
+                                    .ended = ended};
     progress_start(&run->progress, &options, "verifying", request->end - request->first);
     int rc = verify(run, request, range, error);
     run->input = (struct input){.fd = -1}; /* it stays the caller's */

@@ -28,6 +28,7 @@ struct range_request {
     const char *save;       /* NULL, or a file for the state after the range */
     const char *save_interrupted; /* NULL, or a file for the state after an interruption */
     const struct range_guide *guide; /* or NULL */
+    bool is_last;                    /* the invariants are also checked after it */
 };
 
 struct range {

@@ -4,6 +4,7 @@
 #include "audit/heights/network.h"
 #include "audit/heights/trust.h"
 #include "views/output.h"
+#include "audit/monitor.h"
 #include "audit/parallel/parallel.h"
 #include "audit/sample.h"
 #include "audit/scan.h"
@@ -264,8 +265,7 @@ static int interrupted_following(struct run *run, struct dsdn_error *error)
 static int work(struct run *run, struct dsdn_error *error)
 {
     const struct audit_options *o = run->options;
-    int rc = findings_open(run, error);
-    if (!rc && run->hooks.before) rc = run->hooks.before(run->hooks.self, error);
+    int rc = run->hooks.before ? run->hooks.before(run->hooks.self, error) : DSDN_OK;
     if (!rc) rc = open_source(run, error);
     if (rc == DSDN_E_INTERRUPTED && run->input.bookmarked) return interrupted_following(run, error);
     if (!rc && run->hooks.opened) rc = run->hooks.opened(run->hooks.self, run, error);
@@ -326,7 +326,8 @@ static int replay_and_tell(const struct audit_options *options, struct picture *
     if (hooks) run->hooks = *hooks;
     run->signature_out = signature_out;
     int rc = read_options(run, options, error);
-    if (!rc) rc = work(run, error);
+    if (!rc) rc = findings_open(run, error);
+    if (!rc) rc = options->follow ? monitor_run(run, work, error) : work(run, error);
     rc = conclude(run, rc, error);
     if (rc != DSDN_E_INTERRUPTED && run->input.bookmarked) stored_forget(&run->input);
     progress_hide(&run->progress);

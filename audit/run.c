@@ -3,11 +3,11 @@
 
 #include "audit/fixture/input.h"
 #include "audit/conduct_text.h"
+#include "audit/monitor.h"
 #include "audit/parallel/parallel.h"
 #include "audit/verdict/invariants.h"
 #include "roles/neutral/neutral.h"
 #include "statemachine/clock.h"
-#include "log/text/plural.h"
 
 #include <stdlib.h>
 
@@ -108,7 +108,7 @@ static int compare_claims(struct run *run, const struct dsdn_prepared *p, struct
     return run->checked_below ? DSDN_OK : findings_gather(run, error); /* whose batch it is, hooks.ended knows */
 }
 
-static int check_invariants(struct run *run, struct dsdn_error *error)
+int run_check_invariants(struct run *run, struct dsdn_error *error)
 {
     int rc = invariants_check(run->session.engine, run->genesis, run->done.sound_next, error);
     if (!rc) run->done.sound_next = session_next(&run->session);
@@ -172,7 +172,7 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
     if (!rc && run->hooks.applied) rc = run->hooks.applied(run->hooks.self, record, error);
     if (!rc && run->attesting) rc = attest(run, record->sequence, error);
     if (!rc && run->attesting) rc = compare_claims(run, p, error);
-    if (!rc && run->genesis && invariants_due(dsdn_engine_state(e))) rc = check_invariants(run, error);
+    if (!rc && run->genesis && invariants_due(dsdn_engine_state(e))) rc = run_check_invariants(run, error);
     /* --from names a place without a state: batches before it are replayed and checked, and not counted. */
     if (!run->in_span && record->sequence + 1 == run->from.number) run_enter_span(run);
     return rc;
@@ -252,21 +252,6 @@ static int note(struct run *run, int rc, struct dsdn_error *error)
     return added ? added : rc;
 }
 
-/* --follow: tells people how far it is, whenever there was more. */
-static int followed(void *self, struct dsdn_error *error)
-{
-    struct run *run = self;
-    const struct da_facts *da = run->input.da;
-    if (da && da->alarm.code) return *error = da->alarm, error->code; /* the next look at the node replaces it */
-    int rc = findings_gather(run, error);
-    if (rc || run->done.next == run->told || run->options->quiet) return rc;
-    progress_hide(&run->progress);
-    fprintf(run->options->err, "batch %llu: %s so far, %s\n", (unsigned long long)run->done.next - 1, COUNTED(run->done.events, "event", "events"),
-            run->conduct.cnt ? COUNTED(run->conduct.cnt, "case of misconduct", "cases of misconduct") : "no problems");
-    run->told = run->done.next;
-    return DSDN_OK;
-}
-
 int run_span(struct run *run, struct dsdn_error *error)
 {
     struct dsdn_error late = DSDN_ERROR_INIT;
@@ -292,9 +277,9 @@ int run_span(struct run *run, struct dsdn_error *error)
     /* A running daemon's log grows beyond the batches that were proved, and whose signatures can be skipped. */
     if (run->input.kept_proofs && run_proved(run) && run->input.da->equal_end < options.end)
         options.end = run->input.da->equal_end;
-    if (!rc) rc = session_replay(&run->session, &options, run->options, followed, error);
+    if (!rc) rc = session_replay(&run->session, &options, run->options, monitor_idle, error);
     progress_hide(&run->progress);
-    if (!rc && run->genesis && !run->done.defers) rc = check_invariants(run, error); /* a range is not the end */
+    if (!rc && run->genesis && !run->done.defers) rc = run_check_invariants(run, error); /* a range is not the end */
     if (run->hooks.ended) rc = run->hooks.ended(run->hooks.self, run, rc, error);
     int gathered = findings_gather(run, rc ? &late : error);
     rc = note(run, rc ? rc : gathered, error);

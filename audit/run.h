@@ -94,7 +94,7 @@ struct run {
     struct audited done;
     uint8_t fingerprint[32]; /* of the newest batch */
     struct tallies before;   /* outcomes before the span */
-    uint64_t told;              /* --follow: done.next when people were told last */
+    struct monitor *monitor;    /* of --follow */
     bool in_span;               /* the batches that come now are of the span */
     uint64_t events_seen;       /* with those before the span: for the bar */
     uint64_t replayed;          /* batches that this process has applied without a follower */
@@ -140,6 +140,9 @@ void run_begin_audit(struct run *run);
 /* run_decide hands the facts to verdict_decide.  rc and failure are how the run has ended, or 0 if it came to its end.  It may
  * be called again when more is known.  Returns the code of run->verdict.status. */
 int run_decide(struct run *run, int rc, const struct dsdn_error *failure);
+
+/* run_check_invariants checks the session's state.  It needs run->genesis. */
+int run_check_invariants(struct run *run, struct dsdn_error *error);
 
 /* run_reset forgets what was done and found, for the next repetition. */
 void run_reset(struct run *run);

@@ -1,5 +1,6 @@
 #include "audit/sample.h"
 
+#include "audit/conduct_text.h"
 #include "audit/witnesses.h"
 #include "net/clock.h"
 
@@ -63,6 +64,7 @@ static int read_options(struct sample *s, struct dsdn_error *error)
     s->of = OF_DEFAULT;
     int rc = read_fraction("of", o->of, &s->of, error);
     if (!rc) rc = read_fraction("confidence", o->confidence, &s->confidence, error);
+    if (!rc && o->known) rc = known_load(&s->known, o->known, error);
     return rc || !o->expect_root ? rc : options_hex32("expect-root", o->expect_root, s->expected, error);
 }
 
@@ -132,6 +134,11 @@ static uint64_t first_of(const struct sample *s, size_t range)
     return range ? s->roots[range - 1].sequence + 1 : 0;
 }
 
+struct sampled sample_span(const struct sample *s, size_t first, size_t last)
+{
+    return (struct sampled){first_of(s, first), last < s->root_cnt ? s->roots[last].sequence : s->end - 1, SAMPLE_NOT_REACHED};
+}
+
 /* *chosen (malloc) counts from the first range in scope. */
 static int draw(struct sample *s, uint64_t **chosen, struct dsdn_error *error)
 {
@@ -150,54 +157,45 @@ static int draw(struct sample *s, uint64_t **chosen, struct dsdn_error *error)
     draw_choose(s->seed, s->total, s->drawn, *chosen);
     for (uint64_t i = 0; i < s->drawn; i++) {
         size_t range = s->skipped + (*chosen)[i];
-        s->ranges[i] = (struct sampled){first_of(s, range), s->roots[range].sequence, SAMPLE_NOT_REACHED};
+        s->ranges[i] = sample_span(s, range, range);
     }
     return DSDN_OK;
 }
 
-static int judge_range(const struct sample *s, size_t number, const struct range *range, struct dsdn_error *error)
+int sample_verify(struct sample *s, struct sampled *span, bool is_drawn, struct dsdn_error *error)
 {
-    const struct claim *last = &s->roots[number];
-    if (!dsdn_equal32(range->last_root, last->root)) {
-        dsdn_fail(error, DSDN_E_ROOT, "the state root after batch %llu differs from the declared one", (unsigned long long)last->sequence);
-        return dsdn_error_in(error, last->sequence), DSDN_E_ROOT;
-    }
-    int rc = sample_compare(s, range, error);
-    return rc ? rc : gap_of(range, error);
-}
-
-static int verify_range(struct sample *s, size_t number, struct sampled *drawn, struct dsdn_error *error)
-{
+    const size_t number = sample_range_of(s, span->first);
     char path[DSDN_CHECKPOINT_PATH + 64];
     struct range range = {0};
-    struct range_request request = {.checkpoint = number ? path : NULL, .first = drawn->first, .end = drawn->last + 1};
-    if (number) sample_checkpoint(s, drawn->first - 1, path);
+    struct range_request request = {.checkpoint = number ? path : NULL, .first = span->first, .end = span->last + 1};
+    if (number) sample_checkpoint(s, span->first - 1, path);
     int rc = range_verify(&s->input, s->options, &request, &range, error);
     bool other_root = number && range.started && !dsdn_equal32(range.first_root, s->roots[number - 1].root);
     if (number && rc != DSDN_E_INTERRUPTED && rc != DSDN_E_NO_MEMORY && rc != DSDN_E_NO_SPACE && (!range.started || other_root)) {
         struct dsdn_error why = *error;
-        drawn->result = SAMPLE_NO_CHECKPOINT;
+        span->result = SAMPLE_NO_CHECKPOINT;
         rc = dsdn_fail_at(error, DSDN_E_UNVERIFIED, path, DSDN_NO_OFFSET,
-                          "a drawn range has no usable checkpoint (%.160s), so the sample proves nothing; get the file and "
-                          "repeat with the same seed", other_root ? "its root is not the declared one" : why.message);
+                          "a %s range has no usable checkpoint (%.160s), so the sample proves nothing; get the file and "
+                          "repeat with the same seed", is_drawn ? "drawn" : "disputed", other_root ? "its root is not the declared one" : why.message);
     } else {
-        if (!rc) rc = judge_range(s, number, &range, error);
+        rc = sample_collect(s, &range, rc ? rc : sample_compare(s, &range, error), error);
+        if (!rc) rc = gap_of(&range, error);
         int class = dsdn_error_exit(rc);
-        drawn->result = !rc ? SAMPLE_PASSED : class == 3 || class == 4 ? SAMPLE_FAILED : SAMPLE_INCOMPLETE;
+        span->result = !rc ? SAMPLE_PASSED : class == 3 || class == 4 ? SAMPLE_FAILED : SAMPLE_INCOMPLETE;
     }
-    if (!rc) s->batches += range.done.next - range.done.first, s->events += range.done.events;
+    if (!rc && is_drawn) s->batches += range.done.next - range.done.first, s->events += range.done.events;
     range_free(&range);
     return rc;
 }
 
 /* A range that cannot be checked does not end the run: a later one may show a fault, and the report lists every
  * checkpoint that is needed. */
-static int verify_ranges(struct sample *s, const uint64_t *chosen, struct dsdn_error *error)
+static int verify_ranges(struct sample *s, struct dsdn_error *error)
 {
     int result = DSDN_OK;
-    for (uint64_t i = 0; i < s->drawn; i++) {
+    for (uint64_t i = 0; i <= s->drawn; i++) {
         struct dsdn_error why = DSDN_ERROR_INIT;
-        int rc = verify_range(s, s->skipped + chosen[i], &s->ranges[i], &why);
+        int rc = i < s->drawn ? sample_verify(s, &s->ranges[i], true, &why) : sample_settle(s, &why);
         bool incomplete = dsdn_error_exit(rc) == 6;
         if (rc && !(result && incomplete)) result = rc, *error = why;
         if (rc && !incomplete) break;
@@ -219,12 +217,19 @@ int sample_audit(const struct audit_options *options, struct dsdn_error *error)
     if (!rc) rc = sample_roots(s, error);
     if (!rc) rc = judge_tail(s, error);
     if (!rc) rc = draw(s, &chosen, error);
-    if (!rc) rc = verify_ranges(s, chosen, error);
+    if (!rc) rc = verify_ranges(s, error);
     if (rc == DSDN_E_INTERRUPTED) dsdn_fail(error, rc, "interrupted; nothing was saved, so run the command again");
-    int printed = sample_report(s, rc, error, &late);
+    error->code = rc;
+    int printed = sample_report(s, error, &late);
+    *error = verdict_status(error, &s->conduct, &s->known);
+    rc = error->code;
     if (printed && !rc) rc = printed, *error = late;
     input_close(&s->input);
     range_free(&s->tail);
+    known_free(&s->known);
+    conduct_free(&s->conduct);
+    conduct_free(&s->disputes);
+    free(s->disputed);
     free(chosen);
     free(s->ranges);
     free(s->roots);

@@ -1,6 +1,7 @@
 /* sample_report.c: the result of a sample, as lines or as JSON.  The bound is stated only if every drawn range passed. */
 #include "audit/sample.h"
 
+#include "audit/conduct_text.h"
 #include "audit/verdict/words.h"
 #include "log/text/plural.h"
 #include "log/typed.h"
@@ -53,9 +54,19 @@ static void put_seed_line(struct dsdn_text *t, const struct sample *s)
         dsdn_text_format(t, "(%s)\n", s->seed_source == SEED_FROM_OPTION ? "--seed" : "system randomness");
 }
 
+/* Without a label, only a missing checkpoint is shown. */
+static void put_span_lines(struct dsdn_text *t, const struct sample *s, const struct sampled *r, const char *label)
+{
+    char path[DSDN_CHECKPOINT_PATH + 64];
+    if (label) dsdn_text_format(t, "%-13s %llu..%llu %s\n", label, (unsigned long long)r->first, (unsigned long long)r->last, results[r->result]);
+    if (r->result != SAMPLE_NO_CHECKPOINT) return;
+    sample_checkpoint(s, r->first - 1, path);
+    dsdn_text_format(t, "%-13s %s\n", "needs:", path);
+}
+
 static void put_lines(struct dsdn_text *t, const struct sample *s, int rc)
 {
-    char hex[65], path[DSDN_CHECKPOINT_PATH + 64];
+    char hex[65];
     uint64_t ms = clock_ticks() - s->begun_ms;
     dsdn_hex_encode(s->input.genesis.hash, 32, hex);
     dsdn_text_format(t, "%-13s %s\n", "genesis:", hex);
@@ -63,13 +74,8 @@ static void put_lines(struct dsdn_text *t, const struct sample *s, int rc)
                      (unsigned long long)s->total, (unsigned long long)s->from, (unsigned long long)s->tail.done.first - 1);
     dsdn_text_format(t, "%-13s %llu..%llu, verified in full\n", "tail:", (unsigned long long)s->tail.done.first, (unsigned long long)s->end - 1);
     put_seed_line(t, s);
-    for (const struct sampled *r = s->ranges; r < s->ranges + s->drawn; r++) {
-        if (s->options->verbose)
-            dsdn_text_format(t, "%-13s %llu..%llu %s\n", "range:", (unsigned long long)r->first, (unsigned long long)r->last, results[r->result]);
-        if (r->result != SAMPLE_NO_CHECKPOINT) continue;
-        sample_checkpoint(s, r->first - 1, path);
-        dsdn_text_format(t, "%-13s %s\n", "needs:", path);
-    }
+    for (size_t i = 0; i < s->drawn; i++) put_span_lines(t, s, &s->ranges[i], s->options->verbose ? "range:" : NULL);
+    for (size_t i = 0; i < s->disputed_cnt; i++) put_span_lines(t, s, &s->disputed[i], "disputed:");
     dsdn_text_format(t, "%-13s %llu of %s, %llu of %s\n", "covered:", (unsigned long long)s->batches, COUNTED(s->end, "batch", "batches"),
                      (unsigned long long)s->events, COUNTED(s->log_events, "event", "events"));
     dsdn_text_format(t, "%-13s %s\n", "assurance:", assurance_name(ASSURANCE_NONE));
@@ -87,6 +93,20 @@ static void put_seed(struct dsdn_text *t, const struct sample *s)
     dsdn_text_member_hex(t, "seed_header", s->seed_header, 32);
 }
 
+static void put_spans(struct dsdn_text *t, const char *key, const struct sampled *spans, size_t cnt)
+{
+    dsdn_text_key(t, key);
+    dsdn_text_open(t, '[');
+    for (const struct sampled *r = spans; r < spans + cnt; r++) {
+        dsdn_text_open(t, '{');
+        dsdn_text_member_u64(t, "from", r->first);
+        dsdn_text_member_u64(t, "to", r->last);
+        dsdn_text_member_string(t, "result", results[r->result]);
+        dsdn_text_close(t, '}');
+    }
+    dsdn_text_close(t, ']');
+}
+
 static void put_sample(struct dsdn_text *t, const struct sample *s)
 {
     dsdn_text_open(t, '{');
@@ -99,16 +119,8 @@ static void put_sample(struct dsdn_text *t, const struct sample *s)
     dsdn_text_member_u64(t, "batches", s->batches);
     dsdn_text_member_u64(t, "events", s->events);
     dsdn_text_member_u64(t, "log_events", s->log_events);
-    dsdn_text_key(t, "drawn");
-    dsdn_text_open(t, '[');
-    for (const struct sampled *r = s->ranges; r < s->ranges + s->drawn; r++) {
-        dsdn_text_open(t, '{');
-        dsdn_text_member_u64(t, "from", r->first);
-        dsdn_text_member_u64(t, "to", r->last);
-        dsdn_text_member_string(t, "result", results[r->result]);
-        dsdn_text_close(t, '}');
-    }
-    dsdn_text_close(t, ']');
+    put_spans(t, "drawn", s->ranges, s->drawn);
+    if (s->disputed_cnt) put_spans(t, "disputed", s->disputed, s->disputed_cnt);
     dsdn_text_close(t, '}');
 }
 
@@ -129,39 +141,47 @@ static bool member(struct dsdn_text *t, const char *key, bool known)
     return known;
 }
 
-static void put_json(struct dsdn_text *t, const struct sample *s, int rc, const struct dsdn_error *failure, const char *good)
+static void put_json(struct dsdn_text *t, const struct sample *s, const struct dsdn_error *log, const char *verdict)
 {
+    const struct dsdn_error status = verdict_status(log, &s->conduct, &s->known);
     dsdn_text_open(t, '{');
     dsdn_text_key(t, "ok");
-    dsdn_text_bool(t, !rc);
+    dsdn_text_bool(t, !status.code);
     dsdn_text_key(t, "complete");
     dsdn_text_bool(t, false);
     dsdn_text_member_string(t, "assurance", assurance_name(ASSURANCE_NONE));
     if (member(t, "genesis", s->input.genesis.bytes)) dsdn_text_hex(t, s->input.genesis.hash, 32);
     if (member(t, "sample", s->ranges)) put_sample(t, s);
-    if (member(t, "bound", !rc)) put_bound(t, s);
+    if (member(t, "bound", !log->code)) put_bound(t, s);
+    conduct_member(t, &s->conduct, &s->known);
     dsdn_text_member_string(t, "not_proven", not_proven);
     dsdn_text_key(t, "seconds");
     dsdn_text_milli(t, clock_ticks() - s->begun_ms);
-    verdict_member(t, s->input.untouched ? DSDN_E_IO : rc, failure, good);
-    if (member(t, "error", rc)) finding_write(t, failure);
+    dsdn_text_member_string(t, "verdict", verdict);
+    if (member(t, "error", status.code)) finding_write(t, &status);
     dsdn_text_close(t, '}');
     dsdn_text_line(t);
 }
 
-int sample_report(const struct sample *s, int rc, const struct dsdn_error *failure, struct dsdn_error *error)
+int sample_report(const struct sample *s, const struct dsdn_error *log, struct dsdn_error *error)
 {
     const struct audit_options *o = s->options;
-    char good[640] = "";
+    const int rc = log->code;
+    char good[640] = "", verdict[VERDICT_MAX];
     struct dsdn_text text;
     if (rc == DSDN_E_USAGE && !o->json) return DSDN_OK;
     if (!rc) good_verdict(s, good, sizeof good);
+    if (s->input.untouched)
+        verdict_write(verdict, DSDN_E_IO, log, good);
+    else
+        verdict_sentence(verdict, log, good, &s->conduct, &s->known);
     dsdn_text_init(&text, REPORT_MAX, 0);
     if (o->json) {
-        put_json(&text, s, rc, failure, good);
+        put_json(&text, s, log, verdict);
     } else {
         if (s->ranges) put_lines(&text, s, rc);
-        verdict_line(&text, s->input.untouched ? DSDN_E_IO : rc, failure, good);
+        conduct_lines(&text, &s->conduct, &s->known, o->verbose);
+        dsdn_text_format(&text, "%-13s %s\n", "verdict:", verdict);
     }
     int failed = dsdn_text_status(&text, error);
     if (!failed && (fwrite(text.bytes, 1, text.len, o->out) != text.len || fflush(o->out) != 0))

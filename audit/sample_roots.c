@@ -42,15 +42,70 @@ static int by_sequence(const void *a, const void *b)
     return (x->sequence > y->sequence) - (x->sequence < y->sequence);
 }
 
-static const struct claim *find(const struct sample *s, uint64_t sequence)
+size_t sample_range_of(const struct sample *s, uint64_t sequence)
 {
-    struct claim key = {.sequence = sequence};
-    return bsearch(&key, s->roots, s->root_cnt, sizeof key, by_sequence);
+    size_t low = 0, high = s->root_cnt;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (s->roots[middle].sequence < sequence)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
 }
 
-/* The declarations in the tail's checkpoint and in the tail, in order.  The file must still have the root that the tail
+const struct claim *sample_listed(const struct sample *s, uint64_t sequence)
+{
+    size_t at = sample_range_of(s, sequence);
+    return at < s->root_cnt && s->roots[at].sequence == sequence ? &s->roots[at] : NULL;
+}
+
+/* A row does not say which batch contains its claim. */
+static bool read_row(const struct sample *s, const struct dsdn_state *state, uint32_t row, struct claim *claim)
+{
+    if (!dsdn_table_live(&state->tables[dsdn_sys_TABLE_attestation], row)) return false;
+    const struct dsdn_sys_row_attestation *a = dsdn_sys_attestation_at(state, row);
+    *claim = (struct claim){.sequence = dsdn_load64_be(a->sequence)};
+    memcpy(claim->signer, a->signer, 32);
+    memcpy(claim->root, a->root, 32);
+    return claim->sequence < s->tail.done.first - 1; /* no true state has a later one */
+}
+
+static int list_roots(struct sample *s, const struct dsdn_state *state, struct dsdn_error *error)
+{
+    const uint32_t rows = state->tables[dsdn_sys_TABLE_attestation].row_end;
+    const struct claims *in_tail = &s->tail.done.earlier;
+    struct claim claim;
+    free(s->roots);
+    s->root_cnt = 0;
+    s->roots = calloc(rows + in_tail->cnt + 1, sizeof *s->roots);
+    if (!s->roots) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for declared roots");
+    for (uint32_t row = 0; row < rows; row++)
+        if (read_row(s, state, row, &claim) && dsdn_zero32(claim.signer)) s->roots[s->root_cnt++] = claim;
+    for (size_t i = 0; i < in_tail->cnt; i++)
+        if (dsdn_zero32(in_tail->list[i].signer)) s->roots[s->root_cnt++] = in_tail->list[i];
+    qsort(s->roots, s->root_cnt, sizeof *s->roots, by_sequence);
+    return DSDN_OK;
+}
+
+static int hear_validators(struct sample *s, const struct dsdn_engine *engine, struct dsdn_error *error)
+{
+    const struct dsdn_state *state = dsdn_engine_state(engine);
+    int rc = DSDN_OK;
+    for (uint32_t row = 0; !rc && row < state->tables[dsdn_sys_TABLE_attestation].row_end; row++) {
+        struct claim claim;
+        const struct claim *listed = read_row(s, state, row, &claim) ? sample_listed(s, claim.sequence) : NULL;
+        if (!listed || dsdn_equal32(listed->root, claim.root)) continue;
+        claim_weigh(&claim, engine, listed->root);
+        rc = sample_hear(s, &claim, error);
+    }
+    return rc;
+}
+
+/* Reads the declarations in the tail's checkpoint and in the tail.  The file must still have the root that the tail
  * started from. */
-static int read_roots(struct sample *s, const char *path, struct dsdn_error *error)
+static int read_roots(struct sample *s, const char *path, bool declared, struct dsdn_error *error)
 {
     struct dsdn_engine *engine;
     struct dsdn_checkpoint_info info;
@@ -60,26 +115,11 @@ static int read_roots(struct sample *s, const char *path, struct dsdn_error *err
         .engine = &seeded, .expect_root = s->tail.first_root, .verify = true, .threads = jobs > 16 ? 16 : jobs};
     int rc = dsdn_checkpoint_restore(s->input.catalogue, &restore, &dsdn_io_system, path, &engine, &info, error);
     if (rc) return rc;
-    const struct dsdn_state *state = dsdn_engine_state(engine);
-    const struct dsdn_table *t = &state->tables[dsdn_sys_TABLE_attestation];
-    free(s->roots);
-    s->root_cnt = 0;
-    s->roots = calloc(t->row_end + s->tail.done.earlier.cnt + 1, sizeof *s->roots);
-    for (uint32_t row = 0; s->roots && row < t->row_end; row++) {
-        if (!dsdn_table_live(t, row)) continue;
-        const struct dsdn_sys_row_attestation *a = dsdn_sys_attestation_at(state, row);
-        s->roots[s->root_cnt].sequence = dsdn_load64_be(a->sequence);
-        memcpy(s->roots[s->root_cnt].signer, a->signer, 32);
-        memcpy(s->roots[s->root_cnt].root, a->root, 32);
-        s->root_cnt += s->roots[s->root_cnt].sequence < s->tail.done.first - 1; /* no true state has a later one */
-    }
+    rc = list_roots(s, dsdn_engine_state(engine), error);
+    if (!rc && declared) rc = hear_validators(s, engine, error);
     dsdn_engine_free(engine);
-    if (!s->roots) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for declared roots");
-    for (size_t i = 0; i < s->tail.done.earlier.cnt; i++)
-        if (!s->tail.done.earlier.list[i].reported) s->roots[s->root_cnt++] = s->tail.done.earlier.list[i];
-    qsort(s->roots, s->root_cnt, sizeof *s->roots, by_sequence);
     s->log_events = info.event_count + s->tail.done.events;
-    return DSDN_OK;
+    return rc;
 }
 
 /* Leaves one root for each sequence.  Of two different ones at least one is false, whichever ranges are drawn. */
@@ -105,7 +145,7 @@ static int verify_tail(struct sample *s, uint64_t sequence, bool *declared, stru
 {
     char path[DSDN_CHECKPOINT_PATH + 64];
     struct dsdn_error why = DSDN_ERROR_INIT;
-    struct range_request request = {.checkpoint = path, .first = sequence + 1, .end = s->end};
+    struct range_request request = {.checkpoint = path, .first = sequence + 1, .end = s->end, .is_last = true};
     bool other = false;
     sample_checkpoint(s, sequence, path);
     range_free(&s->tail);
@@ -124,26 +164,11 @@ static int verify_tail(struct sample *s, uint64_t sequence, bool *declared, stru
                             "shows which is wrong", (unsigned long long)sequence);
     bool doubtful = dsdn_error_exit(rc) == 3 && !*declared; /* a false checkpoint must not make a valid log look false */
     if (rc && !doubtful) return *error = why, rc;
-    rc = read_roots(s, path, error);
+    rc = read_roots(s, path, *declared, error);
     if (rc || !doubtful) return rc;
     return dsdn_fail_at(error, DSDN_E_UNVERIFIED, path, DSDN_NO_OFFSET,
                         "batch %llu does not follow from the checkpoint (%.200s); a full --verify shows which is wrong",
                         (unsigned long long)s->tail.done.next, why.message);
-}
-
-static int compare_reports(const struct sample *s, const struct range *range, struct dsdn_error *error)
-{
-    for (size_t i = 0; i < range->done.earlier.cnt; i++) {
-        const struct claim *report = &range->done.earlier.list[i], *listed = find(s, report->sequence);
-        char signer[65];
-        if (!report->reported || !listed || dsdn_equal32(listed->root, report->root)) continue;
-        dsdn_hex_encode(report->signer, 32, signer);
-        dsdn_fail(error, DSDN_E_ROOT,
-                  "the declared state root after batch %llu differs from the one that %s reported",
-                  (unsigned long long)report->sequence, signer);
-        return dsdn_error_in(error, report->sequence), DSDN_E_ROOT;
-    }
-    return DSDN_OK;
 }
 
 int sample_roots(struct sample *s, struct dsdn_error *error)
@@ -153,26 +178,33 @@ int sample_roots(struct sample *s, struct dsdn_error *error)
     int rc = newest_file(s, &sequence, error);
     if (!rc) rc = verify_tail(s, sequence, &declared, error);
     /* A root is declared only when its batch is final, so the newest checkpoint is often too new. */
-    size_t newest = s->root_cnt;
-    while (newest && !dsdn_zero32(s->roots[newest - 1].signer)) newest--;
-    if ((!rc || rc == DSDN_E_UNVERIFIED) && !declared && newest) rc = verify_tail(s, s->roots[newest - 1].sequence, &declared, error);
-    if (rc) return rc;
+    if ((!rc || rc == DSDN_E_UNVERIFIED) && !declared && s->root_cnt) rc = verify_tail(s, s->roots[s->root_cnt - 1].sequence, &declared, error);
+    if (rc) return declared ? sample_collect(s, &s->tail, rc, error) : rc;
     if (!declared)
         return dsdn_fail_at(error, DSDN_E_INCOMPLETE, s->dir, DSDN_NO_OFFSET,
                             "the sequencer does not declare the root of the newest checkpoint, so there are no ranges to sample; "
                             "use a full --verify");
-    rc = merge_roots(s, error);
-    return rc ? rc : compare_reports(s, &s->tail, error);
+    return sample_collect(s, &s->tail, merge_roots(s, error), error);
 }
 
-int sample_compare(const struct sample *s, const struct range *range, struct dsdn_error *error)
+int sample_compare(struct sample *s, const struct range *range, struct dsdn_error *error)
 {
+    for (size_t i = sample_range_of(s, range->done.first); i < s->root_cnt && s->roots[i].sequence < range->done.next; i++) {
+        const struct claim *listed = &s->roots[i];
+        const uint8_t *computed = listed->sequence + 1 == range->done.next ? range->last_root : audited_root(&range->done, listed->sequence);
+        struct misconduct m;
+        if (!computed || dsdn_equal32(computed, listed->root)) continue;
+        misconduct_of_claim(&m, listed, computed);
+        if (conduct_add(&s->conduct, &m, NULL, error)) return DSDN_E_NO_MEMORY;
+        dsdn_fail(error, DSDN_E_ROOT, "the state root after batch %llu differs from the declared one", (unsigned long long)listed->sequence);
+        return dsdn_error_in(error, listed->sequence), DSDN_E_ROOT;
+    }
     for (size_t i = 0; i < range->done.earlier.cnt; i++) {
-        const struct claim *d = &range->done.earlier.list[i], *listed = find(s, d->sequence);
-        if (d->reported || (listed && dsdn_equal32(listed->root, d->root))) continue;
+        const struct claim *d = &range->done.earlier.list[i], *listed = sample_listed(s, d->sequence);
+        if (!dsdn_zero32(d->signer) || (listed && dsdn_equal32(listed->root, d->root))) continue;
         dsdn_fail(error, DSDN_E_ROOT, "batches %llu to %llu declare a root for batch %llu that the later state does not record",
                   (unsigned long long)range->done.first, (unsigned long long)range->done.next - 1, (unsigned long long)d->sequence);
         return dsdn_error_in(error, d->sequence), DSDN_E_ROOT;
     }
-    return compare_reports(s, range, error);
+    return DSDN_OK;
 }

@@ -35,6 +35,9 @@ struct input {
     int fd;                   /* of a pipe that was opened here; -1 otherwise */
     struct dsdn_genesis genesis;
     const struct dsdn_catalogue *catalogue;
+    int unanswered;        /* --follow: the code with which the last look failed, or 0; */
+    uint64_t look_cost_ms; /* its CPU time; */
+    bool rolled_back;      /* the source has been cut, and must be opened again */
     bool untouched; /* input_open failed for the file of --genesis: that says nothing about the log */
     struct watcher *watcher;      /* of the follower that derives the log (heights/watcher.h); may be NULL */
     struct detour *detour;        /* while a source on the network is opened (heights/detour.h) */
@@ -73,7 +76,8 @@ bool input_proofs_dir(const struct input *in, char dir[INPUT_DIR_MAX]);
 
 /* input_grows: USAGE for a source that --follow cannot wait for.  input_more waits a moment and looks for
  * what is new: a primary is read on.  Then, or on a signal, it returns; the source goes on with what is
- * there. */
+ * there.  An error that may pass (input_may_recover) only sets in->unanswered. */
+bool input_may_recover(int code);
 int input_grows(const struct input *in, const struct audit_options *options, struct dsdn_error *error);
 int input_more(struct input *in, const struct audit_options *options, struct dsdn_error *error);
 

@@ -21,6 +21,7 @@ static int command_audit(void *self, const struct cli_arguments *arguments, stru
     };
     const struct options *options = self;
     (void)arguments;
+    if (options->http) return exporter_run(options, error);
     for (size_t i = 0; i < sizeof functions / sizeof *functions; i++)
         if (functions[i].bit == options->command) return functions[i].run(&options->audit, error);
     return dsdn_fail(error, DSDN_E_USAGE, "unknown command");

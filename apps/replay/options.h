@@ -12,7 +12,7 @@ struct options {
     struct audit_options audit; /* most options are read straight into it */
     uint64_t command;           /* its bit in commands.h */
     bool quiet, no_color;
-    const char *progress, *listen, *state_dir, *junit;
+    const char *progress, *listen, *http, *state_dir, *junit;
     struct cli_list witness, mirror, without, inputs, folders, set;
 };
 

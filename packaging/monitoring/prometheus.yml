@@ -10,4 +10,6 @@ scrape_configs:
       # - {targets: ["127.0.0.1:45861"], labels: {role: validator}} # 45831 if it has joined a peer network
       # - {targets: ["127.0.0.1:45855"], labels: {role: mirror}}
       # - {targets: ["127.0.0.1:45875"], labels: {role: s3}}
+  # - job_name: dsdn-auditor
+  #   static_configs: [{targets: ["127.0.0.1:45833"]}]
 rule_files: ["*.rules.yml"]

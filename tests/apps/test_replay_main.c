@@ -104,6 +104,7 @@ static const struct field fields[] = {
     PLAIN("resume", audit.resume),
     RANGE("archive-format", audit.archive_format, 1, 2),
     PLAIN("follow", audit.follow),
+    PLAIN("http", http),
     RANGE("shards", audit.shards, 1, 1000),
     PLAIN("source", audit.source),
     PLAIN("expect-plan", audit.expect_plan),

@@ -5,6 +5,8 @@
    --wrap=clock_ticks --wrap=clock_time --wrap=dsdn_io_sync --wrap=heights_get */
 /* Verifying, following, recording and sharding a log on a DA layer. */
 #include "tests/audit/celestia_rig.h"
+
+#include "audit/standing.h"
 #include "audit/heights/proof_source.h"
 #include "audit/shard/shard.h"
 #include "log/key_file.h"
@@ -196,6 +198,99 @@ static void following_outlasts_an_absent_node(void **state)
     succeeds(audit_replay, o);
     node.sleeps = lying;
     fails(audit_replay, o, DSDN_E_PROOF, "no head");
+}
+
+/* Posts the certified batch with which the quorum replaces the sequencer. */
+static void post_takeover(struct log *l, const struct dsdn_sign_key members[3])
+{
+    struct dsdn_view batch;
+    uint8_t hash[32], digest[32], signatures[3][64], blob[2048] = "DSDC";
+    const struct dsdn_cursor unmoved = l->next.cursor;
+    begin_batch(l);
+    memset(l->next.publisher, 0, 32);
+    l->next.cursor = unmoved;
+    log_bundle(l, DSDN_BUNDLE_AUTHORITY, NULL, 0, 0);
+    log_event(l, dsdn_EVENT_authority_replaced, 1, &(struct dsdn_ev_authority_replaced){.publisher = members[0].public_key});
+    log_end(l);
+    log_must(l, dsdn_batch_builder_finish(l->builder, &l->next, NULL, &batch, &l->error));
+    dsdn_batch_hash(batch.bytes, hash);
+    dsdn_certificate_message(l->genesis.hash, 0, l->next.sequence, hash, digest);
+    for (unsigned i = 0; i < 3; i++) dsdn_sign(&members[i], digest, signatures[i]);
+    size_t len = 4 + dsdn_certificate_encode(0, (const uint8_t *[]){signatures[0], signatures[1], signatures[2]}, 3, blob + 4, 1024);
+    memcpy(blob + len, batch.bytes, batch.len);
+    proof_chain_submit(chain, (struct dsdn_view){blob, len + batch.len});
+}
+
+/* Makes `chain` one on which a takeover at height START + 4 displaces batches 1 and 2, and with them a false root. */
+static void make_forked_chain(void)
+{
+    struct dsdn_devnet_config config = proof_chain_config();
+    struct dsdn_genesis forked;
+    struct log model, lost, kept;
+    chain = proof_chain_new(NULL, &config, TOP);
+    proof_chain_grow(chain, START, 0, 0);
+    log_open(&model, &(struct log_options){.catalogue = &dsdn_catalogue, .members = 3, .parameters = {{"fork_window", 6}}});
+    struct dsdn_ev_genesis_declared g = genesis.event;
+    g.params = model.genesis.event.params;
+    g.da_start_hash = proof_chain_at(chain, START)->hash;
+    log_must(&model, dsdn_genesis_encode(&forked, &g, &model.error));
+    write_genesis(&forked, "forked");
+    log_open(&lost, &(struct log_options){.catalogue = &dsdn_catalogue, .genesis = &forked});
+    log_open(&kept, &(struct log_options){.catalogue = &dsdn_catalogue, .genesis = &forked});
+    begin_batch(&kept);
+    log_apply(&kept);
+    for (unsigned s = 0; s < 3; s++) {
+        begin_batch(&lost);
+        if (s == 1) add_declaration(&lost, 0, hex(forked.hash));
+        log_apply(&lost);
+        proof_chain_submit(chain, (struct dsdn_view){lost.batch, lost.batch_len});
+        proof_chain_produce(chain);
+    }
+    post_takeover(&kept, model.members);
+    proof_chain_grow(chain, HEAD, 0, 0);
+    log_close(&model);
+    log_close(&lost);
+    log_close(&kept);
+    dsdn_genesis_free(&forked);
+}
+
+static void note_standing(void *self, const struct audit_standing *now)
+{
+    char *notes = self;
+    (void)sprintf(notes + strlen(notes), "%u:%d:%u ", (unsigned)now->next, now->exit_status, (unsigned)now->rollbacks);
+}
+
+static void following_outlasts_a_rollback(void **state)
+{
+    static const int heads[] = {START + 3, START + 4, HEAD, 0}, idle[] = {HEAD, HEAD, 0}, at_once[] = {0};
+    struct proof_chain *usual = chain;
+    char notes[256] = "";
+    struct audit_options o = ON(NODE, .genesis = "forked", .verify = true, .json = true);
+    (void)state;
+    make_forked_chain();
+    succeeds(audit_replay, o);
+    json_t *root = json_incref(member("root"));
+    o.follow = true;
+    o.state = "forked.d";
+    o.observe = note_standing;
+    o.self = notes;
+    node = (struct script){.head = START + 1, .sleeps = heads};
+    succeeds(audit_replay, o);
+    assert_string_equal(notes, "1:0:0 3:3:0 2:0:1 2:0:1 2:0:1 2:0:1 ");
+    has_string("root", json_string_value(root));
+    has_string("assurance", "canonical");
+    has_number("misconduct.total", 0);
+    json_decref(root);
+
+    /* Without a new block, a look reads nothing. */
+    node = (struct script){.head = HEAD, .sleeps = at_once};
+    succeeds(audit_replay, o);
+    const uint64_t first_look = node.reads;
+    node = (struct script){.head = HEAD, .sleeps = idle};
+    succeeds(audit_replay, o);
+    assert_int_equal(node.reads, first_look);
+    proof_chain_free(chain);
+    chain = usual;
 }
 
 static void avail_is_read_up_to_its_head(void **state)
@@ -680,6 +775,7 @@ int main(void)
         TEST(a_state_directory_is_continued_and_compared_with_the_node),
         TEST(only_news_about_the_log_are_findings),
         TEST(following_outlasts_an_absent_node),
+        TEST(following_outlasts_a_rollback),
         TEST(avail_is_read_up_to_its_head),
         TEST(a_recording_verifies_like_the_node),
         TEST(an_interrupted_audit_of_an_archive_goes_on),

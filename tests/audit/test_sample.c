@@ -24,6 +24,9 @@ struct lies { /* bit i: in range i */
     unsigned root;      /* a root is declared that no state has */
     bool rival;         /* a validator's row disagrees with the sequencer's */
     bool outsider;      /* the log is valid, but the newest checkpoint makes a validator of somebody who declares its root */
+    unsigned voters;    /* so many of four validators declare each root, */
+    unsigned dissent;   /* but the first of them declares another one, */
+    unsigned silence;   /* or none */
     bool start;         /* the state is changed before batch 0; NAME.start is the checkpoint there */
 };
 
@@ -56,13 +59,40 @@ static void forge_and_declare(struct log *l, const char *path)
     log_end(l);
 }
 
+static void open_log(struct log *l, bool with_validators)
+{
+    struct dsdn_genesis genesis;
+    uint8_t entries[4][32 + 9 + 1] = {{0}}; /* key, stake and an empty name */
+    log_open(l, &(struct log_options){.catalogue = &dsdn_catalogue, .members = with_validators ? 4 : 0, .parameters = {{"attest_every", 2}}});
+    if (!with_validators) return;
+    struct dsdn_ev_genesis_declared g = l->genesis.event;
+    for (size_t i = 0; i < 4; i++) memcpy(entries[i], l->members[i].public_key, 32);
+    g.validators = (struct dsdn_list){entries[0], 4, sizeof entries};
+    log_must(l, dsdn_genesis_encode(&genesis, &g, &l->error));
+    log_close(l);
+    log_open(l, &(struct log_options){.catalogue = &dsdn_catalogue, .genesis = &genesis});
+    dsdn_genesis_free(&genesis);
+}
+
+static void vote(struct log *l, struct lies lies, unsigned sequence, const uint8_t root[32])
+{
+    const unsigned range = 1u << sequence / 2;
+    for (unsigned i = lies.silence & range ? 1 : 0; i < lies.voters; i++) {
+        struct dsdn_sign_key key = key_of((uint8_t)(100 + i));
+        log_bundle(l, DSDN_BUNDLE_POOL, &key, sequence + 1, 0);
+        log_event(l, dsdn_EVENT_checkpoint_declared, 1,
+                  &(struct dsdn_ev_checkpoint_declared){sequence, !i && lies.dissent & range ? l->genesis.hash : root});
+        log_end(l);
+    }
+}
+
 static void make_log(const char *name, struct lies lies)
 {
     struct log l;
     struct dsdn_archive_writer *w;
     struct dsdn_checkpoint_info info;
     char path[64];
-    log_open(&l, &(struct log_options){.catalogue = &dsdn_catalogue, .parameters = {{"attest_every", 2}}});
+    open_log(&l, lies.voters > 0);
     struct dsdn_state *state = dsdn_engine_state_for_restore(l.engine);
     struct dsdn_view genesis = {l.genesis.bytes, l.genesis.len};
     struct dsdn_archive_options archive = {.genesis = genesis, .version = DSDN_ARCHIVE_VERSION};
@@ -84,6 +114,7 @@ static void make_log(const char *name, struct lies lies)
         bool first = sequence % 2;
         if (first && lies.root & range >> 1) info.roots.state[0] ^= 1;
         if (first && sequence <= TAIL) declare(&l, sequence - 1, info.roots.state);
+        if (first) vote(&l, lies, sequence - 1, info.roots.state);
         if (lies.outsider && sequence == BATCHES - 1) forge_and_declare(&l, path);
         log_apply(&l);
         if (first && lies.signature & range) l.batch[DSDN_HEADER_LEN] ^= 1;
@@ -214,9 +245,70 @@ static void test_lies_that_no_seed_misses(void **state)
     assert_int_equal(unlink("unsure.d/000000000016.checkpoint"), 0);
     gives(audit_replay, sampling("unsure", 1), DSDN_E_UNVERIFIED, "cannot use the checkpoint");
     make_log("rival", (struct lies){.rival = true});
-    gives(audit_replay, sampling("rival", 1), DSDN_E_ROOT, "two different state roots are declared for batch 2");
+    gives(audit_replay, sampling("rival", 1), DSDN_E_ROOT, "after batch 0 differs from the one that the sequencer");
     make_log("newest", (struct lies){.root = 1 << (RANGES - 1)});
     gives(audit_replay, sampling("newest", 1), DSDN_E_UNVERIFIED, "does not have the root that the log declares for batch 18");
+}
+
+/* The member "misconduct" of the report, as text. */
+static char *conduct_of(struct audit_options o, int code)
+{
+    o.json = true;
+    gives(audit_replay, o, code, "");
+    json_t *report = json_loads(printed, 0, NULL);
+    char *text = json_dumps(json_object_get(report, "misconduct"), 0);
+    json_decref(report);
+    assert_non_null(text);
+    return text;
+}
+
+static void test_one_validator_spoils_no_sample(void **state)
+{
+    static const struct lies rows[] = {
+        {.voters = 4, .dissent = 1 << 4},
+        {.voters = 2, .dissent = 1 << 0 | 1 << 9},           /* as many agree as disagree */
+        {.voters = 4, .dissent = 1 << RANGES},               /* the sequencer does not declare that root */
+        {.voters = 1, .dissent = ~0u << 7, .silence = 7 << 4},
+    };
+    char name[16], key[65];
+    (void)state;
+    dsdn_hex_encode(key_of(100).public_key, 32, key);
+    spew_private("known", key);
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        (void)snprintf(name, sizeof name, "dissent%zu", i);
+        make_log(name, rows[i]);
+        char *whole = conduct_of(verifying(name), DSDN_E_MISCONDUCT);
+        struct audit_options o = sampling(name, 1);
+        for (; o.sample <= RANGES; o.sample += 3, o.seed++) {
+            char *sampled = conduct_of(o, DSDN_E_MISCONDUCT);
+            assert_string_equal(sampled, whole);
+            assert_non_null(strstr(printed, "found_ppm"));
+            free(sampled);
+        }
+        free(whole);
+        o.known = "known";
+        gives(audit_replay, o, DSDN_OK, "acknowledged case");
+    }
+}
+
+/* The validator is absent when the sequencer lies, so the range of its first dissent follows from its checkpoint. */
+static void test_an_honest_dissenter_exposes_the_sequencer(void **state)
+{
+    struct audit_options o = sampling("exposed", 1);
+    char key[65];
+    (void)state;
+    dsdn_hex_encode(key_of(100).public_key, 32, key);
+    make_log("exposed", (struct lies){.state = 1 << 4, .voters = 4, .silence = 3 << 4, .dissent = ~0u << 6});
+    for (o.seed = 0; o.seed < 5; o.seed++) {
+        gives(audit_replay, o, DSDN_E_ROOT, "after batch 8 differs");
+        assert_null(strstr(printed, key));
+    }
+    o.from = "seq:9";
+    gives(audit_replay, o, DSDN_E_INCOMPLETE, "only earlier batches can show who is wrong");
+    o.from = NULL;
+    assert_false(unlink("exposed.d/000000000004.checkpoint") || unlink("exposed.d/000000000006.checkpoint"));
+    gives(audit_replay, o, DSDN_E_UNVERIFIED, "no_checkpoint\nneeds:        exposed.d/000000000004.checkpoint");
+    assert_null(strstr(printed, key));
 }
 
 static void test_checkpoints_are_not_trusted(void **state)
@@ -474,6 +566,8 @@ int main(void)
         cmocka_unit_test(test_every_subset_is_equally_likely),
         cmocka_unit_test(test_faults_are_found_at_the_stated_rate),
         cmocka_unit_test(test_lies_that_no_seed_misses),
+        cmocka_unit_test(test_one_validator_spoils_no_sample),
+        cmocka_unit_test(test_an_honest_dissenter_exposes_the_sequencer),
         cmocka_unit_test(test_checkpoints_are_not_trusted),
         cmocka_unit_test(test_a_range_resumes_only_from_its_own_state),
         cmocka_unit_test(test_a_checkpoint_cannot_confirm_itself),

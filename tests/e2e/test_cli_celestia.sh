@@ -469,7 +469,7 @@ call devnet.Clear '[0]' >/dev/null
 run 3 --verify $source
 says "EQUIVOCATION: one key signed two headers for one sequence (seen at height" err
 # shellcheck disable=SC2086
-run 3 --verify $source --state equivocal --follow
+run 3 --verify $source --state equivocal
 says "EQUIVOCATION" err
 # shellcheck disable=SC2086
 run 0 record $source -o twice.dsdn

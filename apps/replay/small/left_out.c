@@ -20,6 +20,11 @@ int command_serve(void *options, const struct cli_arguments *arguments, struct d
     return left_out("`serve`", error);
 }
 
+int exporter_run(const struct options *options, struct dsdn_error *error)
+{
+    return left_out("the server for --http", error);
+}
+
 /* ---- sources ---- */
 
 bool peers_named(const char *name)

@@ -545,8 +545,12 @@ static void a_rollback_while_following_is_not_a_broken_chain(void **state)
     succeeds(audit_export, ON("log", .output = "growing/", .to = "seq:3"));
     grown_to = 4;
     rolls_back = true;
-    fails(audit_replay, ON("growing", .follow = true), DSDN_E_AGAIN, "the latest batches were rolled back");
-    fails(audit_replay, ON("growing", .follow = true, .verify = true), DSDN_E_AGAIN, "the latest batches were rolled back");
+    fails(audit_inspect, ON("growing", .follow = true), DSDN_E_AGAIN, "the latest batches were rolled back");
+    succeeds(audit_replay, ON("growing", .follow = true, .verify = true, .json = true, .events_out = "rollbacks.ndjson"));
+    assert_non_null(strstr(last.err, "rolled back; following the new ones"));
+    has_string("root", honest.roots[BATCHES - 1]);
+    has_number("batches", BATCHES);
+    has_number("events", 16);
     rolls_back = false;
 }
 
