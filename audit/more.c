@@ -40,13 +40,27 @@ static int look_ahead(struct session *s, uint64_t end_ms, bool *past, struct dsd
     return dsdn_source_seek(source, session_next(s), error);
 }
 
+/* Reads a log that was cut from a new source.  True if it still has the session's last batch, as when a follower is opened again
+ * and repeats a fork that is not settled yet. */
+static bool rejoin(struct session *s)
+{
+    struct input *in = s->input;
+    struct dsdn_source *source;
+    uint8_t hash[32];
+    if (!session_next(s) || dsdn_store_source(in->store, &source, NULL)) return false;
+    dsdn_source_close(in->source);
+    in->source = source;
+    s->exhausted = true; /* so that it seeks */
+    return !input_batch_hash(in, session_next(s) - 1, hash, NULL) && dsdn_equal32(hash, dsdn_head(dsdn_engine_state(s->engine))->batch_hash);
+}
+
 int session_replay(struct session *s, const struct dsdn_replay_options *replay, const struct audit_options *options,
                    int (*idle)(void *self, struct dsdn_error *error), struct dsdn_error *error)
 {
     struct input *in = s->input;
     struct dsdn_replay_options pass = *replay;
     if (!options->follow) return replay_once(s, replay, error);
-    for (bool first = true;; first = false) {
+    for (bool first = true;;) {
         /* A look that failed may have stored batches that in->da does not cover. */
         int rc = in->unanswered ? DSDN_OK : replay_once(s, &pass, error);
         bool past = session_next(s) >= replay->end;
@@ -54,8 +68,12 @@ int session_replay(struct session *s, const struct dsdn_replay_options *replay, 
         /* A signal is the normal end, but not for an audit that has yet to catch up. */
         if (rc == DSDN_E_INTERRUPTED && !(first && options->verify)) return DSDN_OK;
         /* Nothing is wrong with a log whose unsettled end gave way to another. */
-        in->rolled_back = rc == DSDN_E_CHAIN && strstr(error->message, "rolled back");
-        if (in->rolled_back) return dsdn_fail(error, DSDN_E_AGAIN, "the latest batches were rolled back; run the command again");
+        if (rc == DSDN_E_CHAIN && strstr(error->message, "rolled back")) {
+            in->rolled_back = !rejoin(s);
+            if (!in->rolled_back) continue;
+            return dsdn_fail(error, DSDN_E_AGAIN, "the latest batches were rolled back; run the command again");
+        }
+        first = false;
         if (!rc) rc = idle(replay->self, error);
         if (rc || options_stopped(options) || past) return rc;
         if ((rc = input_more(in, options, error))) return rc;

@@ -284,10 +284,22 @@ void input_close(struct input *in)
     *in = (struct input){.fd = -1};
 }
 
+/* A store knows only the part of the log that was there when it was opened. */
+static int check_grown(const struct input *in, struct dsdn_error *error)
+{
+    struct dsdn_store *now;
+    uint64_t records;
+    int rc = dsdn_store_open(in->dir, &(struct dsdn_store_options){.no_index = true}, &now, NULL, error);
+    if (rc) return rc;
+    rc = dsdn_store_verify(now, &records, error);
+    dsdn_store_close(now);
+    return rc;
+}
+
 int input_check(struct input *in, struct dsdn_error *error)
 {
     uint64_t records;
-    if (in->store) return dsdn_store_verify(in->store, &records, error);
+    if (in->store) return in->options->follow ? check_grown(in, error) : dsdn_store_verify(in->store, &records, error);
     return in->kind == INPUT_ARCHIVE || (in->kind == INPUT_STREAM && in->temporary)
                ? dsdn_archive_check(in->source, error)
                : DSDN_OK;

@@ -37,7 +37,7 @@ struct input {
     const struct dsdn_catalogue *catalogue;
     int unanswered;        /* --follow: the code with which the last look failed, or 0; */
     uint64_t look_cost_ms; /* its CPU time; */
-    bool rolled_back;      /* the source has been cut, and must be opened again */
+    bool rolled_back;      /* the source no longer has a batch that was applied */
     bool untouched; /* input_open failed for the file of --genesis: that says nothing about the log */
     struct watcher *watcher;      /* of the follower that derives the log (heights/watcher.h); may be NULL */
     struct detour *detour;        /* while a source on the network is opened (heights/detour.h) */

@@ -388,7 +388,7 @@ static int report_sample(const struct audit_options *o, struct dsdn_error *error
                              .seed_height = 7,
                              .seed_header = {0xab},
                              .seed_source = SEED_FROM_CELESTIA};
-    return sample_report(&s, DSDN_OK, NULL, error);
+    return sample_report(&s, &(struct dsdn_error)DSDN_ERROR_INIT, error);
 }
 
 static void a_sample_names_the_header_of_its_seed(void **state)
@@ -406,7 +406,7 @@ static void a_range_may_declare_only_roots_that_the_later_state_has(void **state
                                {.sequence = 4, .root = {2}},
                                {.sequence = 4, .root = {1}},
                                {.sequence = 2, .root = {1}}};
-    const struct sample s = {.roots = roots, .root_cnt = 2};
+    struct sample s = {.roots = roots, .root_cnt = 2};
     (void)state;
     for (size_t i = 0; i < COUNT(roots); i++) {
         struct claim found[] = {roots[0], roots[i]};

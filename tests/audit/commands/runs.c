@@ -491,6 +491,7 @@ static void an_interruption_without_a_command_line_still_says_that_it_saved(void
 static uint64_t grown_to; /* batches that the directory "growing" has */
 static unsigned pause_cnt;
 static bool rolls_back; /* the last batch is replaced when the next ones come */
+static bool shrinks; /* nothing follows the next rollback */
 
 /* Every second pause brings three batches, and the first one after the last batch a signal. */
 void __wrap_clock_sleep(uint32_t ms);
@@ -509,12 +510,13 @@ void __wrap_clock_sleep(uint32_t ms)
     if (rolls_back) assert_int_equal(dsdn_store_cut(store, --grown_to, NULL), DSDN_OK);
     assert_int_equal(dsdn_archive_open(&dsdn_io_system, "log", 0, &source, NULL), DSDN_OK);
     assert_int_equal(dsdn_source_seek(source, grown_to, NULL), DSDN_OK);
-    for (int i = 0; i < 3; i++, grown_to++) {
+    for (int i = 0; i < 3 && !shrinks; i++, grown_to++) {
         assert_int_equal(dsdn_source_next(source, &buffer, &record, NULL), DSDN_OK);
         dsdn_batch_hash(record.batch, hash);
         uint32_t events = grown_to % 4 == 2 || grown_to == 7 ? 2 : 1;
         assert_int_equal(dsdn_store_append_certified(store, record.certificate, record.batch, record.len, grown_to, hash, events, 0, NULL), DSDN_OK);
     }
+    shrinks = false;
     assert_int_equal(dsdn_store_sync(store, NULL), DSDN_OK);
     dsdn_store_close(store);
     dsdn_source_close(source);
@@ -544,10 +546,12 @@ static void a_rollback_while_following_is_not_a_broken_chain(void **state)
     scratch_remove(&dir);
     succeeds(audit_export, ON("log", .output = "growing/", .to = "seq:3"));
     grown_to = 4;
-    rolls_back = true;
+    rolls_back = shrinks = true;
     fails(audit_inspect, ON("growing", .follow = true), DSDN_E_AGAIN, "the latest batches were rolled back");
+    shrinks = true;
     succeeds(audit_replay, ON("growing", .follow = true, .verify = true, .json = true, .events_out = "rollbacks.ndjson"));
-    assert_non_null(strstr(last.err, "rolled back; following the new ones"));
+    const char *told = strstr(last.err, "rolled back; following the new ones");
+    assert_true(told && !strstr(told + 1, "rolled back")); /* the later cuts bring the same batch again */
     has_string("root", honest.roots[BATCHES - 1]);
     has_number("batches", BATCHES);
     has_number("events", 16);
