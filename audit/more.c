@@ -1,5 +1,6 @@
 /* more.c: --follow: a source that grows. */
 #include "audit/session.h"
+#include "audit/verdict/proven.h"
 
 int input_grows(const struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
@@ -73,6 +74,8 @@ int session_replay(struct session *s, const struct dsdn_replay_options *replay, 
             if (!in->rolled_back) continue;
             return dsdn_fail(error, DSDN_E_AGAIN, "the latest batches were rolled back; run the command again");
         }
+        in->rolled_back = !rc && !first && !past && !in->unanswered && in->da && session_next(s) < in->da->next;
+        if (in->rolled_back) return dsdn_fail(error, DSDN_E_AGAIN, "the log in --state was replaced; run the command again");
         first = false;
         if (!rc) rc = idle(replay->self, error);
         if (rc || options_stopped(options) || past) return rc;

@@ -88,6 +88,11 @@ ends 3 dsdn-replay --verify "${log[@]}" --json
 shows "height $(chain_head)" "batch $(number last_seq out)" "invariants_batch $(number last_seq out)" 'exit_status 3'
 [ "$(grep -c EQUIVOCATION told)" = 1 ] || fail "the case is not reported once: $(cat told)"
 
+# ---- it does not go on reading a log that was replaced
+mv state lost
+publish 4
+shows "batch $(dsdn-replay data --json | jq .last_seq)" "height $(chain_head)" 'exit_status 3'
+
 # ---- it is acknowledged without a restart
 echo 'no ID' >known.txt
 until_says 'the earlier list stays in use' told
@@ -95,11 +100,12 @@ jq -r .misconduct.id events >known.txt
 shows 'misconduct{kind="double_signature",known="true"} 1' 'misconduct{kind="double_signature",known="false"} 0' 'exit_status 0'
 stop_auditor 0
 ends 0 dsdn-replay --verify "${log[@]}" --json
-results() { jq 'del(.seconds, .events_per_second, .peak_rss_bytes, .apply_cpu_seconds)' "$1"; }
+# Since it started again, it names a header of its saved progress as trusted.
+results() { jq 'del(.anchor, .seconds, .events_per_second, .peak_rss_bytes, .apply_cpu_seconds)' "$1"; }
 diff <(results report) <(results out) || fail "a fresh audit has another report"
 
 # ---- the verdict on a forged log stays visible
-succeeds dsdn-replay generate --events 200 --events-per-batch 50 -o honest.dsdn
+succeeds dsdn-replay generate --seed 7 --protocol 4.0.0 --events 200 --events-per-batch 50 -o honest.dsdn
 succeeds archive_cut honest.dsdn forged.dsdn 0 0 2
 succeeds dsdn-replay export forged.dsdn -o forged/
 start_auditor forged
