@@ -88,6 +88,7 @@ add_custom_target(verifier ALL DEPENDS dist/verifier.html)
 add_dependencies(dsdn_capsule_page verifier)
 target_compile_definitions(dsdn_capsule_page PRIVATE CAPSULE_PAGE="${CMAKE_CURRENT_BINARY_DIR}/capsule.html")
 set_property(SOURCE capsule_page.c PROPERTY OBJECT_DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/capsule.html)
+set_property(TARGET dsdn_capsule_page PROPERTY C_COMPILER_LAUNCHER "") # ccache does not see the included page
 
 include(GNUInstallDirs)
 install(DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/dist/ DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn/verifier COMPONENT programs)
