@@ -2,7 +2,7 @@
  *
  * A log directory is only waited for.  A source on the network is followed again into the directory of
  * --state, which the caller reads.  That restores a state, so it is done only if the node has a new block,
- * and at most a tenth of the time. */
+ * and, if it is costly, at most a tenth of the time. */
 #include "audit/celestia.h"
 #include "audit/heights/trust.h"
 #include "net/clock.h"
@@ -76,10 +76,10 @@ static int look(struct input *in, const struct audit_options *options, struct ds
     return rc;
 }
 
-/* INCOMPLETE comes from a node that is syncing again, or that refuses the token. */
+/* IO comes from peers that are away; INCOMPLETE from a node that syncs again or refuses the token. */
 bool input_may_recover(int code)
 {
-    return code == DSDN_E_AGAIN || code == DSDN_E_LOCKED || code == DSDN_E_NO_SPACE ||
+    return code == DSDN_E_AGAIN || code == DSDN_E_IO || code == DSDN_E_LOCKED || code == DSDN_E_NO_SPACE ||
            code == DSDN_E_INCOMPLETE;
 }
 
@@ -97,7 +97,8 @@ int input_more(struct input *in, const struct audit_options *options, struct dsd
     in->look_cost_ms = cpu_ms() - begun_ms;
     if (rc && rc != DSDN_E_INTERRUPTED && !input_may_recover(rc)) return *error = why, rc;
     if (!rc && in->unanswered)
-        (void)fprintf(options->err, "dsdn-replay: the Celestia node is responding again\n");
+        (void)fprintf(options->err, "dsdn-replay: the %s responding again\n",
+                      celestia_named(in->name) ? "Celestia node is" : "peers are");
     if (input_may_recover(rc) && rc != in->unanswered && options->problem)
         options->problem(options->self, &why);
     in->unanswered = rc;

@@ -1,6 +1,7 @@
 #include "audit/monitor.h"
 
 #include "audit/conduct_text.h"
+#include "audit/heights/network.h"
 #include "audit/standing.h"
 #include "log/text/plural.h"
 #include "net/clock.h"
@@ -132,8 +133,9 @@ static bool goes_on(struct run *run, int rc, const struct dsdn_error *why, int *
         return true;
     }
     /* Before the first answer, the other errors are more likely a mistake in the command. */
-    if (run->started || !(run->monitor->answered_ms ? input_may_recover(rc) : rc == DSDN_E_AGAIN && o->state))
-        return false;
+    const bool is_away =
+        o->state && (rc == DSDN_E_AGAIN || (rc == DSDN_E_IO && peers_named(o->arguments.items[0])));
+    if (run->started || !(run->monitor->answered_ms ? input_may_recover(rc) : is_away)) return false;
     if (rc != *told && o->problem) o->problem(o->self, why);
     *told = rc;
     clock_sleep(RETRY_MS);

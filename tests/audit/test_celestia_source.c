@@ -179,7 +179,7 @@ static void count_problem(void *self, const struct dsdn_error *found)
 static void following_outlasts_an_absent_node(void **state)
 {
     static const int away[] = {6, -DSDN_E_AGAIN, -DSDN_E_AGAIN, HEAD, 0}, lying[] = {-DSDN_E_PROOF},
-                     gone[] = {-DSDN_E_AGAIN, 0};
+                     gone[] = {-DSDN_E_AGAIN, -DSDN_E_IO, -DSDN_E_INCOMPLETE, 0};
     unsigned problems = 0;
     struct audit_options o =
         VERIFYING(NODE, .follow = true, .state = "followed", .problem = count_problem, .self = &problems);
