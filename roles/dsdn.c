@@ -45,7 +45,7 @@ enum {
 
 static const struct dsdn_deadline_kind deadlines[] = {
 #define DEADLINE(number, name, rows, doc)                                                                    \
-    {(number), #name, doc, dsdn_fire_##name, {{(uint8_t)DSDN_TABLE_NUMBER(deadline), (rows)}, ROW_OF(number)}},
+    {(number), #name, DSDN_PROSE(doc), dsdn_fire_##name, {{(uint8_t)DSDN_TABLE_NUMBER(deadline), (rows)}, ROW_OF(number)}},
 #define DSDN_LIST deadlines.def
 #include "roles/modules.def"
 #undef DEADLINE

@@ -90,7 +90,8 @@ struct dsdn_error misconduct_error(const struct misconduct *m)
 
 static int order(const struct misconduct *a, const struct misconduct *b)
 {
-    return a->sequence == b->sequence ? memcmp(a->id, b->id, 32) : a->sequence < b->sequence ? -1 : 1;
+    if (a->sequence != b->sequence) return a->sequence < b->sequence ? -1 : 1;
+    return a->kind != b->kind ? (int)a->kind - (int)b->kind : memcmp(a->id, b->id, 32);
 }
 
 static size_t place_of(const struct conduct *conduct, const struct misconduct *m)

@@ -43,7 +43,7 @@ int misconduct_of_event(struct misconduct *m, const struct dsdn_follow_event *ev
                         struct dsdn_error *error);
 struct dsdn_error misconduct_error(const struct misconduct *m);
 
-/* A set, ordered by sequence and ID.  Zero it first. */
+/* A set, ordered by sequence, kind and ID.  Zero it first. */
 struct conduct {
     struct misconduct *list;
     size_t cnt, cap;
