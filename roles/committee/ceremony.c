@@ -172,6 +172,7 @@ static void attempt(struct dsdn_context *c)
     uint64_t seats = dsdn_whole(DSDN_SETTING(s, committee_seats)), members = 0;
     struct dsdn_sha256 sum;
     uint8_t now[8];
+    if (dsdn_committee_ceremony(s)->early) seats = dsdn_early_seats(s);
     dsdn_store64(now, c->time_ms);
     dsdn_tag_init(&sum, "dsdn/dkg/session/1");
     dsdn_sha256_update(&sum, dsdn_committee_ceremony(s)->session, 32);

@@ -65,10 +65,26 @@ static bool has_seat(const struct dsdn_state *s, const uint8_t validator[32])
     return false;
 }
 
+/* More power first, then the lower validator, then its lower coordinator. */
+static void keep_stronger(struct dsdn_drawn *best, struct dsdn_drawn other)
+{
+    int order = !best->validator || other.stake > best->stake ? -1 : other.stake < best->stake;
+    if (!order) order = memcmp(other.validator, best->validator, 32);
+    if (!order) order = memcmp(other.coordinator, best->coordinator, 32);
+    if (order < 0) *best = other;
+}
+
+uint32_t dsdn_early_seats(const struct dsdn_state *s)
+{
+    int64_t seats = DSDN_SETTING(s, committee_seats), places = DSDN_SETTING(s, max_validators);
+    return (uint32_t)(places < seats ? places : seats);
+}
+
 static uint32_t draw(const struct dsdn_state *s, const uint8_t seed[32], uint64_t before_ms, bool early,
                      struct dsdn_drawn out[DSDN_DEALERS_MOST])
 {
     const struct dsdn_table *nodes = &s->tables[dsdn_TABLE_node];
+    struct dsdn_drawn standby = {.validator = NULL};
     uint32_t cnt = 0;
     for (uint32_t i = 0; i < nodes->row_end; i++) {
         const struct dsdn_row_node *n = dsdn_node_at(s, i);
@@ -78,11 +94,15 @@ static uint32_t draw(const struct dsdn_state *s, const uint8_t seed[32], uint64_
         uint32_t row = dsdn_sys_validator_find(s, n->operator);
         if (row == DSDN_NO_ROW) continue;
         const struct dsdn_sys_row_validator *v = dsdn_sys_validator_at(s, row);
+        if (early && v->status == DSDN_VALIDATOR_CANDIDATE)
+            keep_stronger(&standby, (struct dsdn_drawn){v->id, n->id, 0, v->stake});
         if (v->status != DSDN_VALIDATOR_ACTIVE || v->since_ms >= before_ms) continue;
         struct dsdn_drawn new = {v->id, n->id, delay_of(seed, v->id), v->stake ? v->stake : 1};
         if (early && has_seat(s, v->id)) new.delay = 0;
         cnt = enter(out, cnt, &new);
     }
+    uint32_t seats = dsdn_early_seats(s);
+    if (standby.validator && seats >= DSDN_TOLERANT_SEATS && cnt + 1 >= seats && cnt < DSDN_DEALERS_MOST) out[cnt++] = standby;
     return cnt;
 }
 

@@ -4,7 +4,7 @@
 #include "roles/committee/queries.h"
 #include "roles/rules.h"
 
-enum { STATE_PENDING = 0, TOLERANT_SEATS = 4 };
+enum { STATE_PENDING = 0 };
 
 void dsdn_current_seats(struct dsdn_walk *w, const struct dsdn_state *s)
 {
@@ -88,10 +88,10 @@ bool dsdn_early_useful(const struct dsdn_state *s, const uint8_t coordinator[32]
     for (uint32_t i = 0; i < cnt; i++) {
         bool sits = seat_of(s, drawn[i].coordinator) != DSDN_NO_ROW;
         seated += sits;
-        if (members == DSDN_SETTING(s, committee_seats) || !responds(self, drawn[i].coordinator)) continue;
+        if (members == dsdn_early_seats(s) || !responds(self, drawn[i].coordinator)) continue;
         members++;
         newcomers += !sits;
     }
     dsdn_committee_signs(s, head->authority_epoch, time_ms, &current);
-    return newcomers ? members >= DSDN_SEATS_LEAST : seated < current.seats && members >= TOLERANT_SEATS;
+    return newcomers ? members >= DSDN_SEATS_LEAST : seated < current.seats && members >= DSDN_TOLERANT_SEATS;
 }

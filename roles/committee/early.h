@@ -9,6 +9,7 @@
 #include "roles/committee/rotation.h"
 
 enum { DSDN_EARLY_ROUND_MS = 120000 }; /* the longest round, and so the longest wait for a dead candidate */
+enum { DSDN_TOLERANT_SEATS = 4 };      /* the smallest committee in which no member has a veto */
 
 /* Why the log would refuse CeremonyRequested for the next epoch from this coordinator, or OK. */
 dsdn_outcome dsdn_early_refusal(const struct dsdn_state *s, const uint8_t coordinator[32], uint64_t time_ms);
@@ -22,7 +23,11 @@ typedef bool dsdn_responds_fn(void *self, const uint8_t coordinator[32]);
 bool dsdn_early_useful(const struct dsdn_state *s, const uint8_t coordinator[32], uint64_t time_ms,
                        dsdn_responds_fn *responds, void *self);
 
-/* dsdn_committee_draw for an early ceremony: validators with a seat come first. */
+/* The most members of an early ceremony. */
+uint32_t dsdn_early_seats(const struct dsdn_state *s);
+
+/* dsdn_committee_draw for an early ceremony: validators with a seat come first.  The strongest validator that
+ * is not active can come last, because a dead one keeps its place among the active for hours. */
 uint32_t dsdn_early_draw(const struct dsdn_state *s, const uint8_t seed[32], uint64_t before_ms,
                          struct dsdn_drawn out[DSDN_DEALERS_MOST]);
 

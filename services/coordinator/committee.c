@@ -378,6 +378,7 @@ int committee_turn(struct coordinator *c, struct dsdn_error *error)
     committee_look(c);
     committee_give_up_late(m, clock_ticks());
     committee_name(m, clock_ticks());
+    vacancy_turn(m, clock_ticks());
     int rc = forget_old(m, error);
     if (!rc) rc = committee_hear(m, &any, error);
     /* What is asked goes out when the carrier is asked what came, and answers lead to more questions. */

@@ -6,6 +6,7 @@
 #include "services/coordinator/committee.h"
 #include "services/coordinator/coordinator.h"
 #include "services/coordinator/roster.h"
+#include "services/coordinator/vacancy.h"
 #include "sinks/committee/applicant.h"
 #include "sinks/committee/keyring.h"
 #include "sinks/committee/record.h"
@@ -27,6 +28,8 @@ struct committee {
     struct dsdn_seats *seats;
     struct dsdn_applicant *applicant;
     struct dsdn_member_record *record;
+    struct vacancy vacancy;
+    bool lacks_share; /* the log gives it a seat, but it cannot sign */
     int failed; /* the keyring could not keep a secret */
     struct dsdn_error failure;
 

@@ -137,7 +137,9 @@ static void take_answer(struct committee *m, const struct dsdn_carry_in *in)
     while (ask < m->asks + COMMITTEE_ASKS && (!ask->late_ms || ask->tag != in->tag)) ask++;
     if (ask < m->asks + COMMITTEE_ASKS) {
         ask->late_ms = 0;
-        heard_of(m, ask->key)->ms = heard ? now : 0;
+        bool as_member = (in->tag & PEERS_TAG) != PEERS_TAG; /* a coordinator without a share also tells its URL */
+        if (as_member) heard_of(m, ask->key)->ms = heard ? now : 0;
+        if (heard && (as_member || (uint16_t)in->tag == PEERS_PING)) vacancy_heard(&m->vacancy, ask->key, now);
     }
     if (in->tag & BUNDLES_TAG) return;
     if (heard)
@@ -204,7 +206,7 @@ static size_t next_bundles(const struct committee *m)
 static void tell_members(struct committee *m, const struct dsdn_members *to, const struct dsdn_members *told,
                          size_t len)
 {
-    uint32_t self = dsdn_members_by_key(to, m->key.public_key);
+    uint32_t self = m->lacks_share ? DSDN_NO_MEMBER : dsdn_members_by_key(to, m->key.public_key);
     uint8_t head[DSDN_MEMBER_HEAD_LEN];
     struct dsdn_member_message say = {.kind = DSDN_MEMBER_BUNDLES, .about = {.epoch = to->epoch}};
     m->message.len = 0;
@@ -216,7 +218,7 @@ static void tell_members(struct committee *m, const struct dsdn_members *to, con
     memcpy(say.genesis, m->c->genesis.hash, 32);
     dsdn_member_write(&say, &m->key, head);
     for (uint32_t i = 0; i < to->cnt; i++)
-        if (i != self && dsdn_members_by_key(told, to->list[i].key) == DSDN_NO_MEMBER)
+        if (!dsdn_equal32(to->list[i].key, m->key.public_key) && dsdn_members_by_key(told, to->list[i].key) == DSDN_NO_MEMBER)
             (void)committee_ask(m, to->list[i].key, BUNDLES_TAG | (uint64_t)++m->tells << 16 | i,
                                 (struct dsdn_view){head, sizeof head}, say.body);
 }

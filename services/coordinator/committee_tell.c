@@ -3,6 +3,8 @@
 #include "sinks/committee/stand.h"
 #include "views/committee.h"
 
+#define TAKEOVER_ADVICE "use `dsdn-validator takeover` (docs/how-to/rotate-keys.md)"
+
 static const struct dsdn_state *state_of(const struct committee *m)
 {
     return dsdn_engine_state(dsdn_follow_engine(m->c->follow));
@@ -39,10 +41,15 @@ void committee_health(const struct committee *m, struct health *h)
             "this coordinator is neither a member of the committee nor a candidate");
         return;
     }
+    if (m->lacks_share) {
+        health_because(h, "NO_SEAT", "check --share; with rotation, wait for the next ceremony. If the log has stopped, " TAKEOVER_ADVICE,
+                       "this member has no share of the committee's key");
+        return;
+    }
     uint32_t cnt = committee_present(m, &members),
              needed = dsdn_stand_needed(&members, dsdn_head(state_of(m))->sequence);
     const char *advice = dsdn_head(state_of(m))->sequence
-                             ? "start the missing members, or check the network between the members"
+                             ? "start the missing members, or check the network between the members. If their disks are lost, " TAKEOVER_ADVICE
                              : "start the missing members. If one is lost, repeat `ceremony` and `init` in new directories: the log is still empty";
     if (cnt < needed)
         health_because(h, "MEMBERS_AWAY", advice, "%u of %u members are reachable, and the %s batch needs %u", cnt, members.cnt,

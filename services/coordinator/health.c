@@ -11,6 +11,8 @@ static const char *advice_for(enum dsdn_publisher_state state)
 static void judge_publishing(struct health *h, const struct coordinator *c, enum dsdn_publisher_state state)
 {
     const struct dsdn_submitter_trouble *posting = dsdn_submitter_trouble(c->submitter);
+    /* Without a share there is nothing to wait for: the next one is of a new key, and ends the wait (dsdn_seats_begin). */
+    if (state == DSDN_PUBLISHER_FRESH_LOCK && c->committee && dsdn_zero32(c->key.public_key)) return;
     if (state == DSDN_PUBLISHER_NO_AUTHORITY && committee_forwards(coordinator_members(c))) return; /* others publish for it */
     if (state != DSDN_PUBLISHER_PUBLISHING && state != DSDN_PUBLISHER_FULL && state != DSDN_PUBLISHER_NEEDS_DIRECT)
         health_because(h, dsdn_publisher_state_name(state), advice_for(state), "%s",

@@ -45,6 +45,9 @@ enum { PUBLIC_SEATS = 13 };
  * must not use up the time for challenging a result, or a challenger's turn in the dispute. */
 enum { PUBLIC_CHALLENGE_MS = 3 * 3600000 };
 
+/* The delegation to a validator that replaces a lost one counts after up to two epochs. */
+enum { PUBLIC_EPOCH_MS = 300000 };
+
 static int64_t recommended(const struct dsdn_parameter_desc *rule, uint64_t protocol, bool devnet)
 {
     if (devnet) return rule->devnet;
@@ -53,6 +56,7 @@ static int64_t recommended(const struct dsdn_parameter_desc *rule, uint64_t prot
     if (rule == &dsdn_parameters[DSDN_PARAMETER_committee_seats] && protocol >= DSDN_PROTOCOL(3, 0, 0)) return PUBLIC_SEATS;
     bool disputes = rule == &dsdn_parameters[DSDN_PARAMETER_challenge_ms] || rule == &dsdn_parameters[DSDN_PARAMETER_turn_ms];
     if (disputes && protocol >= DSDN_PROTOCOL(3, 0, 0)) return PUBLIC_CHALLENGE_MS;
+    if (rule == &dsdn_parameters[DSDN_PARAMETER_validator_epoch_ms] && protocol >= DSDN_PROTOCOL(7, 0, 0)) return PUBLIC_EPOCH_MS;
     if (rule == &dsdn_parameters[DSDN_PARAMETER_leave_ms]) return protocol >= DSDN_PROTOCOL(6, 0, 0) ? DAY_MS : EAGER_LEAVE_MS;
     if (rule == &dsdn_parameters[DSDN_PARAMETER_subsidy_cap_bps] && protocol >= rule->since) return SUBSIDY_CAP_BPS;
     return rule->value;

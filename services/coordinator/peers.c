@@ -44,6 +44,17 @@ static bool current_members(const struct committee *m, struct dsdn_members *memb
     return dsdn_members_of(s, dsdn_head(s)->authority_epoch, members);
 }
 
+static void ask(struct committee *m, const uint8_t key[32], uint32_t place, const uint8_t about[32])
+{
+    (void)committee_ask(m, key, PEERS_TAG | (uint64_t)++m->tells << 16 | place,
+                        (struct dsdn_view){(const uint8_t *)magic, MAGIC_LEN}, (struct dsdn_view){about, 32});
+}
+
+void peers_ping(struct committee *m, const uint8_t key[32])
+{
+    ask(m, key, PEERS_PING, key);
+}
+
 void peers_ask(struct committee *m, uint64_t now_ms)
 {
     struct dsdn_members members;
@@ -58,8 +69,7 @@ void peers_ask(struct committee *m, uint64_t now_ms)
         if (now_ms < p->due_ms || dsdn_equal32(p->key, m->key.public_key)) continue;
         p->due_ms = now_ms + p->interval_ms;
         p->interval_ms = 2 * p->interval_ms < INTERVAL_MAX_MS ? 2 * p->interval_ms : INTERVAL_MAX_MS;
-        (void)committee_ask(m, p->key, PEERS_TAG | (uint64_t)++m->tells << 16 | i,
-                            (struct dsdn_view){(const uint8_t *)magic, MAGIC_LEN}, (struct dsdn_view){m->c->genesis.hash, 32});
+        ask(m, p->key, i, m->c->genesis.hash);
     }
 }
 
@@ -78,10 +88,10 @@ bool peers_handle(struct committee *m, const struct dsdn_carry_in *in)
     struct dsdn_view rest = {in->bytes.bytes + MAGIC_LEN, in->bytes.len - MAGIC_LEN};
     if (in->what == DSDN_CARRY_ANSWER) {
         if ((in->tag & PEERS_TAG) != PEERS_TAG) return false;
-        take_url(&m->peers[(uint16_t)in->tag], rest);
+        if ((uint16_t)in->tag != PEERS_PING) take_url(&m->peers[(uint16_t)in->tag], rest);
         return true;
     }
-    if (rest.len != 32 || !dsdn_equal32(rest.bytes, m->c->genesis.hash)) return false;
+    if (rest.len != 32 || !(dsdn_equal32(rest.bytes, m->c->genesis.hash) || dsdn_equal32(rest.bytes, m->key.public_key))) return false;
     memcpy(response, magic, MAGIC_LEN);
     memcpy(response + MAGIC_LEN, m->c->url, PEER_URL_CAP);
     dsdn_carry_answer(m->carrier, in->slot, (struct dsdn_view){response, MAGIC_LEN + strlen(m->c->url)});

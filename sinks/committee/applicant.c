@@ -4,6 +4,7 @@
 #include "roles/authority/receipts.h"
 #include "roles/chain/price.h"
 #include "roles/chain/queries.h"
+#include "roles/committee/early.h"
 #include "roles/committee/queries.h"
 #include "roles/committee/rotation.h"
 #include "roles/disputes/queries.h"
@@ -11,6 +12,7 @@
 #include "roles/duties/dealer.h"
 #include "roles/receipts/queries.h"
 #include "roles/rent/queries.h"
+#include "roles/rules.h"
 #include "roles/tables.h"
 #include "sinks/publish/direct_blob.h"
 #include "sinks/publish/registration.h"
@@ -33,6 +35,7 @@ struct dsdn_applicant {
     uint8_t said[32];                     /* SHA-256 of the newest blob that was handed on ... */
     uint64_t said_height, applied_height; /* when it was said; of a registration */
     uint64_t lacks;
+    uint64_t requested_epoch;
     bool applies; /* the word is a registration */
     uint64_t vouches_ms, vouched_ms; /* time of the log, if the word is about receipts; of the last such that was said */
     /* The newest look: it costs as much as a signature or two, and is the same until the log or the primary
@@ -228,16 +231,37 @@ static int register_itself(struct dsdn_applicant *c, const struct dsdn_state *s,
     return rc;
 }
 
+static bool may_be_drawn(const struct dsdn_state *s, const uint8_t key[32])
+{
+    uint32_t row = dsdn_sys_validator_find(s, key);
+    bool stands_by = row != DSDN_NO_ROW && dsdn_sys_validator_at(s, row)->status == DSDN_VALIDATOR_CANDIDATE;
+    return dsdn_validator_active(s, key) || (stands_by && dsdn_state_rule(s, ceremonies_can_be_early));
+}
+
 /* What it takes to sit in the next committee. */
 static int stand(struct dsdn_applicant *c, const struct dsdn_state *s, uint64_t height, uint64_t time_ms,
                  struct dsdn_error *error)
 {
     if (deals(c, s) && dsdn_committee_ceremony(s)->state != DSDN_CEREMONY_DONE) return deal(c, s, error);
-    if (!c->options.address || !dsdn_validator_active(s, c->options.key->public_key) || registered(c, s))
+    if (!c->options.address || !may_be_drawn(s, c->options.key->public_key) || registered(c, s))
         return DSDN_OK;
     c->lacks = lacks(c, s, time_ms);
     c->applies = !c->lacks && (!c->applied_height || height >= c->applied_height + REST_APPLIED);
     return c->applies ? register_itself(c, s, time_ms, error) : DSDN_OK;
+}
+
+static int request(struct dsdn_applicant *c, const struct dsdn_state *s, struct dsdn_error *error)
+{
+    uint8_t payload[8];
+    if (c->requested_epoch != dsdn_head(s)->authority_epoch + 1 || dsdn_early_refusal(s, c->options.key->public_key, dsdn_head(s)->time_ms))
+        return DSDN_OK;
+    dsdn_store64(payload, c->requested_epoch);
+    return put_event(c, s, dsdn_EVENT_ceremony_requested, 1, payload, sizeof payload, error);
+}
+
+void dsdn_applicant_request(struct dsdn_applicant *c, uint64_t epoch)
+{
+    c->requested_epoch = epoch;
 }
 
 int dsdn_applicant_word(struct dsdn_applicant *c, const struct dsdn_state *s, uint64_t height,
@@ -256,6 +280,7 @@ int dsdn_applicant_word(struct dsdn_applicant *c, const struct dsdn_state *s, ui
     c->applies = false;
     c->vouches_ms = 0;
     if (DSDN_SETTING(s, rotation)) rc = stand(c, s, height, time_ms, error);
+    if (!rc && !c->blob.len) rc = request(c, s, error);
     if (!rc && !c->blob.len) rc = vouch(c, s, error);
     if (rc || !c->blob.len) return rc;
     dsdn_sha256(c->blob.bytes, c->blob.len, hash);

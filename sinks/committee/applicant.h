@@ -6,7 +6,7 @@
  * words go to the primary as direct bundles: no authority can leave them out, and the deadlines of a ceremony
  * wait for them.
  *
- * It also registers itself, where its key is that of an active validator who has no coordinator yet.  And
+ * It also registers itself, where its key is that of a validator that can be drawn and has no coordinator yet.  And
  * while it has a seat it vouches for receipts that it would sign and the committee leaves open
  * (OptimisticReceiptPublished): at most once in direct_free_ms, so that its room stays free for a ceremony. */
 #ifndef DSDN_SINKS_COMMITTEE_APPLICANT_H
@@ -40,6 +40,8 @@ int dsdn_applicant_applied(struct dsdn_applicant *c, const struct dsdn_state *s,
  * time_ms: Unix time. */
 int dsdn_applicant_word(struct dsdn_applicant *c, const struct dsdn_state *s, uint64_t height,
                         uint64_t time_ms, struct dsdn_view *blob, struct dsdn_error *error);
+/* dsdn_applicant_request: it asks for an early ceremony for this epoch whenever the log would accept that; 0: for none. */
+void dsdn_applicant_request(struct dsdn_applicant *c, uint64_t epoch);
 /* dsdn_applicant_lacks: base units that its account lacks for the registration; 0: none, as of the newest
  * look for a word. */
 uint64_t dsdn_applicant_lacks(const struct dsdn_applicant *c);

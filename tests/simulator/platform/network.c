@@ -361,6 +361,7 @@ void network_create(uint64_t seed, struct network_plan plan)
     add_parameters(&genesis);
     network.operator= user_new(machine_new("operator"), &genesis);
     for (uint32_t i = 0; i < plan.users; i++) network.users[i] = user_new(machine_new("user-%u", i), &genesis);
+    for (uint32_t i = 0; i < plan.founders; i++) memcpy(genesis.founders.keys[genesis.founders.cnt++], network.users[i]->key.public_key, 32);
     if (plan.gateway) network.gateway = daemon_new(DAEMON_GATEWAY, "gateway");
     SIM_CHECK(!process_run(network.coordinator->machine, write_genesis, &genesis, NULL), "cannot create the genesis");
     accounts_free(&genesis.accounts);

@@ -57,6 +57,7 @@ struct network_plan {
     bool gateway;
     bool staked;            /* the members of the committee have the stake and the tokens that rotation needs */
     bool recovery;          /* the genesis is written without --no-recovery */
+    uint32_t founders;      /* the first users are the founders; 0: the default */
     uint32_t committee;     /* coordinators that share the sequencer's key; 0: a single sequencer */
     uint32_t version;       /* major protocol version; 0: the newest */
     uint32_t keep_log_days; /* of nodes and the gateway; 0: the default */
