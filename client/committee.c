@@ -1,5 +1,6 @@
 #include "client/committee.h"
 
+#include "client/survey.h"
 #include "client/workloads.h"
 #include "log/json_value.h"
 #include "log/typed.h"
@@ -88,6 +89,22 @@ static int read_members(struct dsdn *a, void *self, struct dsdn_view body, struc
     return dsdn_fail(error, DSDN_E_IO, "the coordinator is not in touch with this network's committee");
 }
 
+static bool is_silent(const void *view, const uint8_t key[32])
+{
+    const struct network_member *m = network_view_find(view, MEMBER_COORDINATOR, key);
+    return m && !m->answered;
+}
+
+static int report_by_peers(struct dsdn *a, struct report r, struct dsdn_error *error)
+{
+    struct network_view view;
+    int rc = client_survey_committee(a, &view, error);
+    r.state = follower_state(&a->follower);
+    if (!rc) report_committee(&r, (struct committee_presence){is_silent, &view});
+    network_view_close(&view);
+    return rc;
+}
+
 int client_committee_report(struct dsdn *a, const struct report *r, struct dsdn_error *error)
 {
     struct dsdn_json_document seen = {.root = NULL};
@@ -95,6 +112,7 @@ int client_committee_report(struct dsdn *a, const struct report *r, struct dsdn_
     bool has_members = r->state->tables[dsdn_sys_TABLE_committee_member].row_end;
     int rc = has_members ? ask(a, "/committee", read_members, &seen, &why) : DSDN_E_NOT_FOUND;
     if (rc == DSDN_E_INTERRUPTED) return client_fail(error, &why);
+    if (rc && has_members && a->peers.p2p) return report_by_peers(a, *r, error);
     if (rc && has_members) agent_warn(a, TR(a, "cannot tell which members are offline: %s"), why.message);
     struct report now = *r;
     now.state = follower_state(&a->follower); /* the log was read meanwhile */

@@ -257,14 +257,27 @@ static bool is_current(const struct dsdn *a)
     return (!a->outage.reported || fallback_current(&f->fallback)) && agent_now(a) < dsdn_head(follower_state(f))->time_ms + STALE_MS;
 }
 
-int client_survey(struct dsdn *a, const uint8_t *node, struct network_view *view, struct dsdn_error *error)
+static int ask_members(struct dsdn *a, struct network_view *view, struct dsdn_error *error)
 {
     struct survey s = {.client = a, .view = view, .p2p = a->peers.p2p, .call_cnt = calls_at_once()};
     struct vitals_client peers = {on_answered, on_failed, on_awaits, &s};
-    int rc = network_view_open(view, follower_state(&a->follower), node, agent_now(a), error);
     view->is_current = is_current(a);
-    if (!rc && s.p2p) rc = swarm_add(s.p2p->swarm, &vitals_client_protocol, &peers, error);
+    view->is_devnet = a->follower.genesis.event.chain_profile == DSDN_PROFILE_DEVNET;
+    int rc = s.p2p ? swarm_add(s.p2p->swarm, &vitals_client_protocol, &peers, error) : DSDN_OK;
     if (!rc) rc = run(&s, error);
     if (s.p2p) swarm_remove(s.p2p->swarm, &vitals_client_protocol);
     return rc;
+}
+
+int client_survey(struct dsdn *a, const uint8_t *node, struct network_view *view, struct dsdn_error *error)
+{
+    int rc = network_view_open(view, follower_state(&a->follower), node, agent_now(a), error);
+    return rc ? rc : ask_members(a, view, error);
+}
+
+int client_survey_committee(struct dsdn *a, struct network_view *view, struct dsdn_error *error)
+{
+    int rc = network_view_open(view, follower_state(&a->follower), NULL, agent_now(a), error);
+    for (uint32_t i = 0; i < view->cnt; i++) view->members[i].expected = view->members[i].role == MEMBER_COORDINATOR;
+    return rc ? rc : ask_members(a, view, error);
 }

@@ -114,6 +114,26 @@ struct network_member *network_view_find(const struct network_view *v, enum memb
     return bsearch(&wanted, v->members, v->cnt, sizeof wanted, by_role_and_key);
 }
 
+static enum dsdn_presence presence_of(const struct network_member *m)
+{
+    return !m ? DSDN_UNCHECKED : m->answered ? DSDN_PRESENT : DSDN_ABSENT;
+}
+
+static enum dsdn_presence coordinator_presence(const void *v, const uint8_t key[32])
+{
+    return presence_of(network_view_find(v, MEMBER_COORDINATOR, key));
+}
+
+static enum dsdn_presence validator_presence(const void *v, const uint8_t key[32])
+{
+    return presence_of(network_view_find(v, MEMBER_VALIDATOR, key));
+}
+
+struct dsdn_observer network_view_observer(const struct network_view *v)
+{
+    return (struct dsdn_observer){coordinator_presence, validator_presence, v, v->is_devnet};
+}
+
 /* ---- the totals ---- */
 
 /* The live replicas of a chunk. */
@@ -196,6 +216,8 @@ int network_view_total(struct network_view *v, const struct dsdn_state *s, struc
         v->health[m->role][m->health] += m->expected;
     }
     if (allocated) total_chunks(v, s, by_row, reachable);
+    const struct dsdn_observer observer = network_view_observer(v);
+    if (v->is_whole) v->margins = dsdn_margins(s, &observer);
     free(by_row);
     free(reachable);
     return allocated ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to count the repairs");
@@ -211,6 +233,9 @@ static void judge_totals(const struct network_view *v, struct dsdn_text *t)
         low |= m->runway_s < NETWORK_RUNWAY_LOW_S;
         unknown |= m->has_account && m->runway_s == NETWORK_UNKNOWN;
     }
+    for (enum dsdn_function f = 0; v->margins.is_redundant && f < DSDN_FUNCTIONS; f++)
+        if (dsdn_margin_lacks(&v->margins, f))
+            dsdn_text_format(t, "; %s for %s", v->margins.of[f].spare ? "too few are left" : "no margin", margin_names[f]);
     if (v->repairs) dsdn_text_format(t, "; %s repair", COUNTED(v->repairs, "chunk needs", "chunks need"));
     if (!v->free_bytes) dsdn_text_format(t, "; no node %s take new chunks", v->health[MEMBER_NODE][HEALTH_UNKNOWN] ? "is known to" : "can");
     if (!v->free_bytes && has_new) dsdn_text_format(t, " yet: new nodes get chunks shortly after their registration");

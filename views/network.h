@@ -7,6 +7,7 @@
 #ifndef DSDN_VIEWS_NETWORK_H
 #define DSDN_VIEWS_NETWORK_H
 
+#include "views/margins.h"
 #include "views/network_node.h"
 #include "views/report.h"
 
@@ -43,13 +44,15 @@ struct network_view {
     struct network_member *members; /* by role, then by key */
     uint32_t cnt;
     bool is_whole;   /* it is not limited to one node */
-    bool is_current; /* the state is the newest; set by the caller */
+    bool is_current; /* the state is the newest; set by the caller, */
+    bool is_devnet;  /* as is this */
 
     uint32_t health[MEMBER_ROLES][HEALTH_KINDS]; /* of the expected members */
     uint64_t capacity_bytes, used_bytes, free_bytes;
     uint64_t repairs, repair_bytes; /* chunks that lack live replicas in the log, and the size of those replicas */
     uint64_t at_risk;               /* other chunks with a replica on a node that is silent or not ready */
     uint64_t unavailable;           /* chunks that can be neither read nor decoded without silent nodes */
+    struct dsdn_margins margins;
 };
 
 /* ---- network.c ---- */
@@ -63,6 +66,9 @@ int network_view_open(struct network_view *v, const struct dsdn_state *s, const 
 void network_view_close(struct network_view *v);
 /* NULL: there is none. */
 struct network_member *network_view_find(const struct network_view *v, enum member_role role, const uint8_t key[32]);
+
+/* The members that have answered are present, and the others absent. */
+struct dsdn_observer network_view_observer(const struct network_view *v);
 
 /* network_view_total is called once.  NO_MEMORY. */
 int network_view_total(struct network_view *v, const struct dsdn_state *s, struct dsdn_error *error);

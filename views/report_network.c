@@ -82,6 +82,8 @@ static void put_view(const struct report *r, const struct network_view *v)
     put_figure(t, "repair_bytes", v->repair_bytes);
     put_figure(t, "at_risk", v->at_risk);
     put_figure(t, "unavailable", v->unavailable);
+    dsdn_text_key(t, "margins");
+    margins_write(t, &v->margins);
 }
 
 /* ---- the table ---- */
@@ -177,6 +179,10 @@ void report_network(const struct report *r, const struct network_view *v)
     print_storage(r->out, v);
     for (uint32_t i = 0; i < v->cnt; i++)
         if (v->members[i].has_account) print_account(r->out, &v->members[i]);
+    const struct dsdn_observer observer = network_view_observer(v);
+    fputc('\n', r->out);
+    margins_print(r->out, &v->margins);
+    margins_advise(r, &v->margins, &observer);
 }
 
 void report_member_health(const struct report *r, const struct network_member *m)

@@ -91,7 +91,8 @@ const struct cli_command network_command = {
     .most = 2,
     .usage = "network status [NODE]",
     .doc = "Shows the health, fill, version and last contact of each node.  It also shows coordinators and validators, the repairs that\n"
-           "remain, free capacity, and how long the Celestia account lasts.  The exit status is 6 unless all is known to be well.",
+           "remain, free capacity, how long the Celestia account lasts, how many hosts or keys the network can still lose, and the least\n"
+           "stake that could stop it.  The exit status is 6 unless all is known to be well.",
     .options = {network_options, NETWORK_OPTIONS},
     .run = command_network,
 };

@@ -63,6 +63,16 @@ groups:
         for: 10m
         labels: {severity: page}
         annotations: {summary: "the log stops if {{ $labels.instance }} loses one more committee member", runbook: committee-members-are-unavailable}
+      - alert: DsdnNoMargin
+        expr: dsdn_margin_lacking == 1
+        for: 15m
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }} sees no host or key to spare for {{ $labels.function }}", runbook: the-network-has-no-margin}
+      - alert: DsdnStakeTooCheap
+        expr: dsdn_least_stake_cheap == 1
+        for: 30m
+        labels: {severity: ticket}
+        annotations: {summary: "under 2 % of the supply could stop the committee or roots", runbook: a-small-stake-could-stop-the-network}
       - alert: DsdnLogStalled
         expr: dsdn_unready{reason="LOG_STALLED"} == 1
         for: 2m

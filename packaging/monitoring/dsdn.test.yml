@@ -16,6 +16,8 @@ tests:
       - {series: 'dsdn_celestia_runway_seconds{instance="poor"}', values: "500000x120"}
       - {series: 'dsdn_network_free_bytes{instance="a"}', values: "1e14x120"}
       - {series: 'dsdn_network_capacity_bytes{instance="a"}', values: "1e15x120"}
+      - {series: 'dsdn_margin_lacking{instance="three founders", function="governance"}', values: "1x120"}
+      - {series: 'dsdn_least_stake_cheap{instance="free places"}', values: "1x120"}
       - {series: 'dsdn_members_spare{instance="three of four"}', values: "0x120"}
       - {series: 'dsdn_members_present{instance="three of four"}', values: "3x120"}
       - {series: 'dsdn_members_seats{instance="three of four"}', values: "4x120"}
@@ -66,6 +68,8 @@ tests:
           - {labels: '{alertname="DsdnDiskFull", instance="full gateway"}', value: 1}
           - {labels: '{alertname="DsdnCelestiaFundsLow", instance="poor"}', value: 1}
           - {labels: '{alertname="DsdnNetworkFillsUp"}', value: 1}
+          - {labels: '{alertname="DsdnNoMargin", instance="three founders"}', value: 1}
+          - {labels: '{alertname="DsdnStakeTooCheap", instance="free places"}', value: 1}
           - {labels: '{alertname="DsdnNoSpareMember", instance="three of four"}', value: 1}
           - {labels: '{alertname="DsdnDown", instance="down"}', value: 1}
           - {labels: '{alertname="DsdnPrimaryAway", instance="silent"}', value: 1}
@@ -101,6 +105,8 @@ tests:
     interval: 1m
     input_series:
       - {series: 'up{job="dsdn", instance="a"}', values: "1x20 0 1x99"}
+      - {series: 'dsdn_margin_lacking{instance="a", function="roots"}', values: "0x20 1x10 0x89"}
+      - {series: 'dsdn_least_stake_cheap{instance="a"}', values: "1x20 0x99"}
       - {series: 'dsdn_ready{instance="a"}', values: "0x52 1x67"}
       - {series: 'dsdn_celestia_runway_seconds{instance="a"}', values: "700000x120"}
       - {series: 'dsdn_network_free_bytes{instance="a"}', values: "2e14x120"}

@@ -2,6 +2,7 @@
 
 #include "adapters/avail.h"
 #include "adapters/fallback/layer.h"
+#include "services/coordinator/committee_private.h"
 #include "services/coordinator/node_health.h"
 #include "views/network.h"
 
@@ -20,6 +21,48 @@ void outlook_turn(struct coordinator *c)
     const struct follower_options *o = &c->host.follower.options;
     const struct dsdn_primary_options node = {.url = o->url, .token_file = o->token_file, .without_token = o->without_token};
     if (posts_to_celestia(c)) dsdn_celestia_account_turn(&c->account, &node, clock_ticks());
+}
+
+/* ---- margins ---- */
+
+/* Members do not answer a coordinator that takes no part. */
+static enum dsdn_presence coordinator_presence(const void *self, const uint8_t key[32])
+{
+    const struct coordinator *c = self;
+    const struct committee *m = coordinator_members(c);
+    if (committee_forwards(m)) return committee_is_present(m, key) ? DSDN_PRESENT : DSDN_ABSENT;
+    return dsdn_equal32(key, (m ? committee_member_key(m) : &c->key)->public_key) ? DSDN_PRESENT : DSDN_UNCHECKED;
+}
+
+/* With --fallback, a coordinator is in touch with the quorum set. */
+static enum dsdn_presence validator_presence(const void *self, const uint8_t key[32])
+{
+    const struct coordinator *c = self;
+    const struct dsdn_da *quorum = c->host.follower.router.layers[DSDN_DA_QUORUM];
+    struct dsdn_signer_set set;
+    uint32_t id;
+    if (!quorum || !dsdn_follow_signers(c->follow, DSDN_SET_QUORUM, &id, &set)) return DSDN_UNCHECKED;
+    if (dsdn_fallback_is_up(quorum, key)) return DSDN_PRESENT;
+    for (size_t i = 0; i < set.count; i++)
+        if (dsdn_equal32(set.members + 32 * i, key)) return DSDN_ABSENT;
+    return DSDN_UNCHECKED;
+}
+
+static struct dsdn_margins margins_of(const struct coordinator *c)
+{
+    const struct dsdn_observer observer = {coordinator_presence, validator_presence, c, c->genesis.event.chain_profile == DSDN_PROFILE_DEVNET};
+    return dsdn_margins(host_state(&c->host), &observer);
+}
+
+void outlook_margins(void *self, struct dsdn_text *t)
+{
+    const struct coordinator *c = self;
+    if (c->host.has_state) {
+        const struct dsdn_margins margins = margins_of(c);
+        margins_write(t, &margins);
+    } else {
+        dsdn_text_null(t);
+    }
 }
 
 /* ---- metrics ---- */
@@ -43,7 +86,11 @@ static void put_capacity(const struct coordinator *c, struct dsdn_text *t)
 void outlook_metrics(const struct coordinator *c, struct dsdn_text *t)
 {
     const struct dsdn_spending *spending = &c->account.spending;
-    if (c->host.has_state && !c->ledger) put_capacity(c, t);
+    if (c->host.has_state && !c->ledger) {
+        const struct dsdn_margins margins = margins_of(c);
+        put_capacity(c, t);
+        margins_metrics(t, &margins);
+    }
     if (!dsdn_spending_known(spending, clock_ticks())) return;
     metrics_gauge(t, "celestia_balance_utia", "balance of the Celestia node's account", spending->balance_utia);
     metrics_gauge(t, "celestia_runway_seconds", "time for which that balance lasts at the recent rate of spending", dsdn_spending_runway_s(spending));

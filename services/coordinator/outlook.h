@@ -8,5 +8,7 @@ void outlook_turn(struct coordinator *c);
 void outlook_metrics(const struct coordinator *c, struct dsdn_text *t);
 /* outlook_vitals is service.vitals. */
 void outlook_vitals(const void *self, struct dsdn_text *t);
+/* outlook_margins writes one JSON value, for the dashboard. */
+void outlook_margins(void *self, struct dsdn_text *t);
 
 #endif

@@ -5,6 +5,7 @@
 #include "services/coordinator/api.h"
 #include "services/coordinator/ledger.h"
 #include "services/coordinator/node_health.h"
+#include "services/coordinator/outlook.h"
 #include "views/explorer/http.h"
 
 #include <stdlib.h>
@@ -186,6 +187,7 @@ static int open_dashboard(struct coordinator *c, struct dsdn_error *error)
                                         .log = directory_log(&c->serve.log),
                                         .live = on_live,
                                         .nodes = c->ledger ? NULL : on_nodes,
+                                        .margins = c->ledger ? NULL : outlook_margins,
                                         .self = c};
     return dashboard_open(&options, &c->serve.dashboard, error);
 }

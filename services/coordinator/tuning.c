@@ -1,6 +1,7 @@
 #include "services/coordinator/tuning.h"
 
 #include "roles/amount.h"
+#include "roles/duties/margin.h"
 #include "roles/rent/queries.h"
 #include "services/coordinator/coordinator.h"
 #include "services/coordinator/parameters.h"
@@ -57,6 +58,14 @@ static void advise_delay(const struct coordinator *c, const struct dsdn_state *s
                   "10000 makes fewer, and a commit then takes about 30 s");
 }
 
+static void advise_stake(const struct coordinator *c, const struct dsdn_state *s)
+{
+    const struct dsdn_stake_prices prices = dsdn_stake_prices(s, s->parameters);
+    if (prices.is_cheap)
+        dsdn_line(c->lines, DSDN_WARN, "margins", "a stake under 2%% of the supply could %s; `dsdn network status` prints the commands that prevent it",
+                  dsdn_attack_words(prices.cheapest));
+}
+
 void tuning_turn(struct coordinator *c)
 {
     const struct dsdn_ev_genesis_declared *g = &c->genesis.event;
@@ -65,5 +74,6 @@ void tuning_turn(struct coordinator *c)
     if (!dsdn_state_v6(s) || publish_lags(c)) return;
     c->advised = true;
     if (dsdn_genesis_version(g) < DSDN_PROTOCOL(6, 0, 0)) advise_parameters(c, s);
+    if (dsdn_genesis_version(g) < PROFILE_PROTOCOL_GUARDED) advise_stake(c, s);
     if (g->chain_profile == DSDN_PROFILE_MAINNET) advise_delay(c, s);
 }

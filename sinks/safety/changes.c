@@ -105,6 +105,8 @@ static int check_notice(const struct safety *check, const struct configuration *
                         struct dsdn_error *error)
 {
     if (!check->state || !raises_stake(from, c)) return DSDN_OK;
+    bool closes_staking = c->parameter == PARAM(stake_min_validator) && c->value == INT64_MAX;
+    if (closes_staking && !check->state->tables[dsdn_sys_TABLE_validator].live_cnt) return DSDN_OK;
     uint64_t needed = dsdn_whole(from->values[PARAM(unbonding_ms)]);
     uint64_t given = dsdn_capped_add(age_of(check->state, c), time_until(check, c->height));
     if (MAX(given, c->vote_ms) >= needed) return DSDN_OK;
@@ -237,6 +239,19 @@ static int check_each(const struct timeline *t, struct dsdn_error *error)
     return rc;
 }
 
+/* It comes last, so that its warning hides no refusal. */
+static int check_seats(const struct timeline *t, struct dsdn_error *error)
+{
+    struct configuration without = t->now, with = t->now;
+    int rc = DSDN_OK;
+    for (const struct entry *e = t->entries, *end = e + t->cnt; !rc && e < end; e++) {
+        if (e->without) without.values[e->change.parameter] = e->change.value;
+        if (e->with) with.values[e->change.parameter] = e->change.value;
+        if (e + 1 == end || e[1].change.height != e->change.height) rc = seats_check(t->check->state, &without, &with, error);
+    }
+    return rc;
+}
+
 static int name_unchecked(const struct timeline *t, struct dsdn_error *error)
 {
     for (uint32_t i = 0; i < t->cnt; i++) {
@@ -263,7 +278,7 @@ int changes_check(const struct safety *check, const struct change *changes, uint
     int rc = compare_futures(&t, &t.now, error);
     if (!rc) rc = compare_after_proposals(&t, error);
     if (!rc) rc = check_each(&t, error);
-    if (!rc && !s) rc = name_unchecked(&t, error);
+    if (!rc) rc = s ? check_seats(&t, error) : name_unchecked(&t, error);
     free(t.entries);
     return rc;
 }

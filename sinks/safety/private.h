@@ -27,6 +27,12 @@ bool limits_improved(const struct configuration *before, const struct configurat
 /* limits_check_tariff checks the configuration with which the tariff goes live.  `s` may be NULL. */
 int limits_check_tariff(const struct configuration *c, const struct dsdn_state *s, struct dsdn_error *error);
 
+/* ---- seats.c ---- */
+
+/* seats_check fails if `after` makes an attack cheaper than any before, and too cheap.  INCOMPLETE: only a warning. */
+int seats_check(const struct dsdn_state *s, const struct configuration *before, const struct configuration *after,
+                struct dsdn_error *error);
+
 /* ---- changes.c ---- */
 
 struct change {

@@ -25,6 +25,7 @@ set_up() {
     join_wallet v1
     pay
     for name in "${members[@]}"; do
+        must laptop "dsdn delegate $(at "$name" 'dsdn key validator.key') 10000000 --yes"
         must "$name" 'sed -i "s/--fallback/--idle 5000 &/" /etc/dsdn/coordinator.env'
         watch "$name.coordinator"
         watch "$name.validator" "DSDN_COORDINATOR_URL=http://${instance[$name.coordinator]}"
@@ -43,6 +44,22 @@ event_committee_members_are_unavailable() {
     play 2 v4
     resolved v1.coordinator
     pay
+}
+
+event_the_network_has_no_margin() {
+    must v3 'systemctl stop dsdn-validator'
+    alerts DsdnNoMargin v1.coordinator
+    consult 1 laptop 'can lose no host'
+    must v3 'systemctl start dsdn-validator'
+    resolved v1.coordinator
+}
+
+event_a_small_stake_could_stop_the_network() {
+    must laptop "dsdn undelegate $(at v4 'dsdn key validator.key') all --yes"
+    alerts DsdnStakeTooCheap v1.coordinator
+    consult 1 laptop 'dsdn delegate'
+    must laptop "$(grep -m1 'dsdn delegate' out) --yes"
+    resolved v1.coordinator
 }
 
 event_fallback_is_at_risk() {

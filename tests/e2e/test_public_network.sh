@@ -22,6 +22,7 @@ follow open-a-network "Add the nodes"
 pay_and_upload with-all
 await on laptop dsdn network status >view 2>&1 || give_up "the view has problems: $(<view)"
 says "validators    4 of 4 ready" view
+(($(grep -c "can lose 1 more" view) == 4)) || fail "the margins are wrong: $(<view)"
 
 until_it_leads() { # HOST
     until_shows "$1" 45831/metrics '^dsdn_members_spare 1$'
@@ -42,6 +43,10 @@ destroy v1
 pay_and_upload without-v1
 views_the_loss() { on laptop dsdn network status >view 2>&1; (($(grep -c " 3 of 4 ready" view) == 2)); }
 await views_the_loss || fail "the view hides the lost host: $(<view)"
+says "no margin for ordering" view
+run_step "dsdn committee" laptop
+(($(grep -c offline laptop.out) == 1)) || fail "the committee hides the lost host: $(<laptop.out)"
+until_shows v2 45831/metrics '^dsdn_margin_lacking.function="fallback". 1$'
 run_step "dsdn init --join $TICKET >&2 && dsdn keys" stranger
 run_step "dsdn transfer $(<stranger.out) 10" laptop
 run_step "dsdn upload genesis.json" stranger

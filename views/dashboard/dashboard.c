@@ -103,6 +103,10 @@ static void open_live(struct dashboard *d, bool nodes, struct dsdn_text *t)
         d->options.nodes(d->options.self, t);
     else
         dsdn_text_null(t);
+    if (d->options.margins && nodes) {
+        dsdn_text_key(t, "margins");
+        d->options.margins(d->options.self, t);
+    }
     dsdn_text_close(t, '}');
 }
 

@@ -38,6 +38,8 @@ struct dashboard_options {
     /* Writes the health of the nodes as one JSON value.  On the loop; NULL: the program does not probe nodes. */
     void (*nodes)(void *self, struct dsdn_text *t);
     void *self;
+    /* Writes the network's margins (views/margins.h) in the same way. */
+    void (*margins)(void *self, struct dsdn_text *t);
 };
 
 struct dashboard;

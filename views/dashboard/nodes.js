@@ -16,10 +16,12 @@ import {accountLink, amount, badge, beside, both, card, facts, filter, foreign, 
  * @typedef {import('./receipts.js').Money} Money
  */
 
+const STORAGE = 1, ACTIVE = 1; // a role and a status
 const earners = filter('find-node', 'Find a node’s earnings', 'name, key prefix or operator');
 
 /** @param {any} n a row of the table node */
-const nodeStatus = (n) => badge(n.names.status + (n.retiring ? ', retiring' : ''), ['warn', 'good', 'warn', 'bad', ''][n.status]);
+const nodeStatus = (n) => (n.role !== STORAGE && n.status === ACTIVE ? badge('registered as ' + n.names.role) : // the log has no sign of life of those
+  badge(n.names.status + (n.retiring ? ', retiring' : ''), ['warn', 'good', 'warn', 'bad', ''][n.status]));
 /** @param {any} n */
 const capacity = (n) => n.capacity_gb * 2 ** 30;
 
@@ -93,7 +95,7 @@ export const nodesVerdict = ({nodes: n}, probes) => {
   if (failing(probes).length) return [are(Math.max(failing(probes).length, probes?.unreachable ?? 0)) + ' failing', 'bad'];
   if (n.full) return [are(n.full) + ' out of space', 'no'];
   if (n.quarantined) return [are(n.quarantined) + ' quarantined', 'no'];
-  return probes?.reachable && !probes.unknown ? ['All nodes are reachable', 'good'] : [are(n.active) + ' active in the log', ''];
+  return probes?.reachable && !probes.unknown ? ['All storage nodes are reachable', 'good'] : [are(n.active) + ' active in the log', ''];
 };
 
 /** @type {Page} */

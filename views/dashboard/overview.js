@@ -8,7 +8,7 @@ import {logVerdict} from './log.js';
 import {nodesVerdict} from './nodes.js';
 import {brief, capital, count, make, size, some, tokens} from './parts.js';
 import {storageVerdict} from './storage.js';
-import {batchLink, beside, both, card, cardLink, facts, foreign, grid, heading, href, link, nanoUsd, tiles, transactionLink, usd,
+import {batchLink, beside, both, card, cardLink, facts, foreign, grid, heading, href, link, nanoUsd, share, tiles, transactionLink, usd,
   whole} from './widgets.js';
 /**
  * @typedef {import('./widgets.js').Page} Page
@@ -17,10 +17,10 @@ import {batchLink, beside, both, card, cardLink, facts, foreign, grid, heading, 
 
 const ACTIVITY_ROWS = 5;
 
-/** @param {any} totals @param {import('./storage.js').State} s */
-const figures = (totals, s) => tiles([
+/** @param {any} totals @param {import('./storage.js').State} s @param {import('./parts.js').Health | null} probes */
+const figures = (totals, s, probes) => tiles([
   ['Stored data', link('storage', undefined, size(totals.stored)), 'in ' + some(s.files.count, 'file')],
-  ['Active nodes', link('nodes', undefined, count(totals.nodes_active)), `of ${count(totals.nodes)} registered`],
+  ['Storage nodes', link('nodes', undefined, count(totals.nodes_active)), probes ? `active; ${count(probes.reachable)} reachable` : 'active in the log'],
   ['Token supply', link('economy', undefined, tokens(totals.issued)), totals.head.price ? `1 NUSA is ${usd(nanoUsd(totals.head))}` : some(totals.accounts, 'account')],
   ['Active validators', link('validators', undefined, count(totals.validators.active)), `of ${count(totals.validators.count)} with stake`],
   ['Transactions', link('log', undefined, count(totals.transactions)), totals.first ? `since batch ${count(totals.first)}` : some(totals.events, 'event')],
@@ -29,6 +29,29 @@ const figures = (totals, s) => tiles([
 /** @param {Record<string, import('./widgets.js').Verdict>} verdicts by tab */
 const statusCard = (verdicts) => card('Status', null, facts(Object.entries(verdicts).map(([tab, [text, mood]]) =>
   [capital(tab), link(tab, undefined, make('span', {class: mood}, text))])));
+
+const FUNCTIONS = ['ordering', 'roots', 'fallback', 'governance'];
+const ATTACKS = [['stop_committee', 'Stop the committee'], ['stop_roots', 'Stop roots'], ['sign_root', 'Sign a root']];
+
+/** @param {string} name @param {any} m */
+const marginRow = (name, m) => [capital(name),
+  make('span', {class: m.lacking ? 'bad' : ''}, m.works ? some(m.can_lose, name === 'governance' ? 'key' : 'host') : 'too few are left'),
+  `${count(m.absent)} of ${count(m.members)}` + (m.unchecked ? `; ${count(m.unchecked)} not checked` : '')];
+
+/** @param {any} m the margins, as in `dsdn network status --json` */
+const marginCards = (m) => beside(
+  card('Margins', 'As seen by this coordinator.',
+    grid(['Function', 'Can still lose', 'Absent'], FUNCTIONS.filter((name) => m[name]).map((name) => marginRow(name, m[name])), '')),
+  card('Least stake', m.cheap ? make('span', {class: 'bad'}, 'Under 2 % of the supply. Run dsdn network status for the remedy.') : 'What an outsider would need.',
+    grid(['To', '#Stake', '#Of the supply'], ATTACKS.filter(([key]) => m[key]).map(([key, words]) => [words, tokens(m[key]), share(m[key], m.supply)]),
+      'No stake could stop the committee or roots.')));
+
+/** @param {any} m @returns {import('./widgets.js').Verdict | undefined} */
+const marginVerdict = (m) => {
+  const lacking = FUNCTIONS.filter((name) => m?.[name]?.lacking);
+  if (lacking.length) return ['No margin for ' + lacking.join(', '), 'bad'];
+  return m?.cheap ? ['A small stake could stop the network', 'bad'] : undefined;
+};
 
 /** @param {import('./chain.js').Transaction[]} list */
 const activityCard = (list) => card('Latest activity', null, make('ul', {class: 'activity'}, ...list.slice(0, ACTIVITY_ROWS).map((t) =>
@@ -40,7 +63,9 @@ export const overview = async (visit) => {
     visit.state('state'), visit.state('money'), visit.state('computing')]);
   const verdicts = {storage: storageVerdict(s, visit.live.nodes), nodes: nodesVerdict(s, visit.live.nodes), computing: computingVerdict(c), economy: economyVerdict(m),
     log: logVerdict(s)};
-  return {title: 'Overview', parts: [totals && figures(totals, s), beside(statusCard(verdicts), recent && activityCard(recent.list)), ...charts]};
+  const {margins, nodes: probes} = visit.live;
+  return {title: 'Overview', verdict: marginVerdict(margins), parts: [totals && figures(totals, s, probes),
+    beside(statusCard(verdicts), recent && activityCard(recent.list)), margins ? marginCards(margins) : null, ...charts]};
 };
 
 /** The only result is opened at once.  A validator or a node also has an account, which its page links to. @type {Page} */

@@ -10,7 +10,7 @@ struct seen_node {
     uint64_t used;
     uint32_t zone;
     uint8_t status;
-    bool seen;
+    bool seen, counted;
 };
 
 int history_zone(struct history *h, const struct dsdn_state *s, uint32_t row, struct dsdn_error *error)
@@ -52,9 +52,10 @@ int history_node(struct history *h, const struct dsdn_state *s, uint32_t row, st
     uint64_t *used = h->used.start;
     used[before] -= known->used;
     used[n->zone] += n->used_bytes;
-    if (known->seen) h->now.nodes[known->status % STATUS_CNT]--;
-    h->now.nodes[n->status % STATUS_CNT]++;
-    *known = (struct seen_node){n->used_bytes, n->zone, n->status, true};
+    bool counted = n->role == DSDN_NODE_ROLE_STORAGE;
+    if (known->counted) h->now.nodes[known->status % STATUS_CNT]--;
+    if (counted) h->now.nodes[n->status % STATUS_CNT]++;
+    *known = (struct seen_node){n->used_bytes, n->zone, n->status, true, counted};
     int rc = history_zone(h, s, n->zone, error);
     if (!rc && before != n->zone) rc = history_zone(h, s, before, error);
     return rc ? rc : look_at_fullness(h, n, row, error);

@@ -216,7 +216,8 @@ static int count_nodes(struct explorer *e, struct dsdn_error *error)
     for (uint32_t i = 0; i < nodes->dirty_cnt; i++) {
         const struct dsdn_row_node *n = dsdn_node_at(e->state, nodes->dirty_rows[i]);
         struct node_seen *before = (struct node_seen *)(void *)e->nodes.bytes + nodes->dirty_rows[i];
-        struct node_seen now = {n->used_bytes, n->status == DSDN_NODE_ACTIVE, n->status == DSDN_NODE_QUARANTINED};
+        bool stores = n->role == DSDN_NODE_ROLE_STORAGE;
+        struct node_seen now = {n->used_bytes, stores && n->status == DSDN_NODE_ACTIVE, stores && n->status == DSDN_NODE_QUARANTINED};
         e->last.stored += now.stored - before->stored;
         e->last.nodes_active += now.active - before->active;
         e->last.nodes_quarantined += now.quarantined - before->quarantined;

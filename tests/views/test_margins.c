@@ -1,0 +1,180 @@
+/* The margins of the public guide's network: in the status, the metrics and the check of parameter changes.
+ */
+#include "tests/support/view_rig.h"
+
+#include "sinks/safety/safety.h"
+#include "views/network.h"
+
+static struct network_view view;
+
+static void add_validator(uint8_t id, uint64_t tokens)
+{
+    PUT_SYS(validator, .id = ID(id), .stake = tokens * TOKEN, .status = DSDN_VALIDATOR_ACTIVE);
+    PUT(stake, .beneficiary = ID(id), .staker = ID(id), .amount = tokens * TOKEN,
+        .role = DSDN_NODE_ROLE_VALIDATOR);
+    PUT(node, .id = ID(id), .operator= ID(id), .role = DSDN_NODE_ROLE_COORDINATOR,
+        .status = DSDN_NODE_ACTIVE);
+}
+
+/* The hosts are A to D, and three founders must agree. */
+static void open_network(uint16_t protocol, uint64_t tokens, int64_t places, const char *founders)
+{
+    rig_node('N', 'O');
+    PUT(node, .id = ID('N'), .role = DSDN_NODE_ROLE_STORAGE, .status = DSDN_NODE_ACTIVE, .on_ring = 1,
+        .capacity_gb = 4);
+    PUT(supply, .issued = 400000000 * TOKEN);
+    PUT_SYS(committee, .threshold = 3, .state = 1);
+    for (uint8_t id = 'A'; id <= 'D'; id++) {
+        add_validator(id, tokens);
+        PUT_SYS(committee_member, .position = {0, (uint8_t)(id - 'A')}, .coordinator_id = ID(id));
+        PUT_SYS(quorum_member, .member = ID(id));
+    }
+    for (; *founders; founders++) PUT_SYS(founder, .key = ID((uint8_t)*founders));
+    rig_head()->founder_m = 3;
+    rig_head()->quorum_pct = 67;
+    rig_head()->version = DSDN_PROTOCOL(protocol, 0, 0);
+    setting("rotation", 1);
+    setting("committee_seats", 13);
+    setting("duty_ms", 900000);
+    setting("max_validators", places);
+}
+
+static int status(const char *silent)
+{
+    succeeds(network_view_open(&view, rig.s, NULL, T(0), NULL));
+    view.is_current = true;
+    for (struct network_member *m = view.members; m < view.members + view.cnt; m++) {
+        m->answered = !strchr(silent, m->key[0]);
+        m->health = m->answered ? HEALTH_READY : HEALTH_SILENT;
+        m->has_account = false;
+    }
+    succeeds(network_view_total(&view, rig.s, NULL));
+    report_network(report(), &view);
+    int rc = network_view_judge(&view, &rig.error);
+    network_view_close(&view);
+    return rc;
+}
+
+static void each_loss_takes_a_margin(void **unused)
+{
+    (void)unused;
+    open_network(7, 10055000, 4, "VWXYZ");
+    succeeds(status(""));
+    mentions("ordering      can lose 1 more host (4 in all)\n"
+             "roots         can lose 1 more host (4 in all)\n"
+             "fallback      can lose 1 more host (4 in all)\n"
+             "governance    can lose 2 more keys (5 in all, 5 not checked)\n"
+             "least stake   20110000 tokens (5.027% of the supply) could stop the committee\n"
+             "              15082500 tokens (3.77% of the supply) could stop roots\n"
+             "              30165000 tokens (7.541% of the supply) could sign a root\n");
+    writes("{'margins':{'redundant':true,'cheap':false,'stop_roots':'1508250000000000'},'advice':[]}");
+    fails(DSDN_E_INCOMPLETE, status("A"),
+          "no margin for ordering; no margin for roots; no margin for fallback");
+    fails(DSDN_E_INCOMPLETE, status("AB"), "too few are left for ordering");
+    writes("{'margins':{'roots':{'absent':2,'can_lose':0,'works':false},'governance':{'lacking':false}}}");
+    margins_metrics(object(), &view.margins);
+    dsdn_text_put(&rig.json, "", 1);
+    text_has(rig.json.bytes, "dsdn_margin{function=\"roots\"} -1\n");
+    text_has(rig.json.bytes, "dsdn_margin_lacking{function=\"roots\"} 1\n");
+}
+
+static void an_older_network_is_told_what_to_run(void **unused)
+{
+    (void)unused;
+    open_network(6, 55000, 100, "ABCD");
+    succeeds(status(""));
+    mentions("100000 tokens (0.025% of the supply) could stop the committee");
+    mentions("dsdn delegate #D 9945000\n");
+    mentions("dsdn-validator decide parameter max_validators 4\n");
+    mentions("dsdn-validator decide upgrade 7.0.0 --delay 7d\n");
+    mentions("#A founder1.key\n");
+    writes("{'margins':{'cheap':true,'sign_root':'44000000000001'}}");
+
+    add_validator('H', 120000);
+    fails(DSDN_E_INCOMPLETE, status(""), "too few are left for roots");
+    omits("delegate #H");
+    PUT(standing, .validator = ID('H'), .window_end = T(-900));
+    fails(DSDN_E_INCOMPLETE, status(""), "no margin for roots");
+}
+
+static void a_replaced_host_is_a_lost_founder(void **unused)
+{
+    (void)unused;
+    open_network(7, 10055000, 4, "ABCL");
+    PUT(standing, .validator = ID('L'), .window_end = T(-9000));
+    fails(DSDN_E_INCOMPLETE, status(""), "no margin for governance");
+    setting("governance_start", 2);
+    fails(DSDN_E_INCOMPLETE, status(""), "no margin for governance");
+    setting("governance_start", 3);
+    succeeds(status(""));
+    writes("{'margins':{'governance':{'can_lose':2}},'advice':[]}");
+}
+
+static bool warned;
+
+static void on_warning(void *self, const char *text)
+{
+    (void)self;
+    text_has(text, "under 2 % of the supply");
+    warned = true;
+}
+
+static int change(const char *name, int64_t value, bool unsafe)
+{
+    const struct dsdn_ev_genesis_declared genesis = {.da_chain_id = VIEW_OF("celestia"),
+                                                     .chain_profile = DSDN_PROFILE_MAINNET};
+    struct dsdn_draft draft = {.catalogue = &dsdn_catalogue};
+    char json[256];
+    (void)snprintf(
+        json, sizeof json,
+        "{\"type\":\"ParamChanged\",\"payload\":{\"key\":\"%s\",\"old_value\":0,\"new_value\":\"%lld\",\"effective\":9,\"approvals\":[]}}",
+        name, (long long)value);
+    succeeds(dsdn_draft_read(&draft, rig_head()->version, (const uint8_t *)json, strlen(json), &rig.error));
+    warned = false;
+    int rc = safety_check_draft(
+        &(struct safety){.genesis = &genesis, .state = rig.s, .unsafe = unsafe, .warn = on_warning}, &draft,
+        &rig.error);
+    dsdn_draft_free(&draft);
+    return rc;
+}
+
+static void places_open_only_while_a_veto_stays_costly(void **unused)
+{
+    (void)unused;
+    open_network(6, 10055000, 4, "VWXYZ");
+    assert_true(!change("max_validators", 6, false) && warned);
+    rig_head()->version = DSDN_PROTOCOL(7, 0, 0);
+    assert_true(!change("max_validators", 5, false) && !warned);
+    fails(DSDN_E_USAGE, change("max_validators", 6, false), "a stake of 100000 tokens");
+    assert_true(!change("max_validators", 6, true) && warned);
+    setting("max_validators", 100);
+    assert_true(!change("max_validators", 6, false) && !warned);
+    setting("max_validators", 4);
+    for (uint8_t id = 'E'; id <= 'M'; id++) add_validator(id, 10000000);
+    assert_true(!change("max_validators", 100, false) && !warned);
+}
+
+static void a_network_without_validators_can_close_staking(void **unused)
+{
+    (void)unused;
+    PUT(supply, .issued = 400000000 * TOKEN);
+    rig_head()->founder_m = 1;
+    (void)status("");
+    text_lacks(rig.error.message, "margin");
+    mentions("decide parameter stake_min_validator 9223372036854775807\n");
+    succeeds(change("stake_min_validator", INT64_MAX, false));
+    setting("stake_min_validator", INT64_MAX);
+    (void)status("");
+    mentions("no stake could stop");
+    rig_head()->version = DSDN_PROTOCOL(7, 0, 0);
+    assert_true(!change("stake_min_validator", 50000 * TOKEN, false) && warned);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        VIEW_TEST(each_loss_takes_a_margin), VIEW_TEST(an_older_network_is_told_what_to_run),
+        VIEW_TEST(a_replaced_host_is_a_lost_founder), VIEW_TEST(places_open_only_while_a_veto_stays_costly),
+        VIEW_TEST(a_network_without_validators_can_close_staking)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
