@@ -156,8 +156,8 @@ static inline void share_fees(struct chain *c, uint64_t units)
 {
     struct dsdn_context context = effect_context(c);
     uint64_t held = 0;
-    dsdn_units_hold(context.state, key_bytes(c, DAVE), &held, units);
-    dsdn_units_share(&context, &held, units);
+    dsdn_units_hold(context.state, key_bytes(c, DAVE), &held, units, DSDN_MOVE_fee_share);
+    dsdn_units_share(&context, &held, units, DSDN_MOVE_fee_share);
     dsdn_state_settle(context.state);
 }
 
