@@ -27,7 +27,7 @@ static void open_network(uint16_t protocol, uint64_t tokens, int64_t places, con
     for (uint8_t id = 'A'; id <= 'D'; id++) {
         add_validator(id, tokens);
         PUT_SYS(committee_member, .position = {0, (uint8_t)(id - 'A')}, .coordinator_id = ID(id));
-        PUT_SYS(quorum_member, .member = ID(id));
+        PUT_SYS(quorum_member, .position = {0, (uint8_t)(id - 'A')}, .member = ID(id));
     }
     for (; *founders; founders++) PUT_SYS(founder, .key = ID((uint8_t)*founders));
     rig_head()->founder_m = 3;
@@ -125,10 +125,10 @@ static int change(const char *name, int64_t value, bool unsafe)
                                                      .chain_profile = DSDN_PROFILE_MAINNET};
     struct dsdn_draft draft = {.catalogue = &dsdn_catalogue};
     char json[256];
-    (void)snprintf(
-        json, sizeof json,
-        "{\"type\":\"ParamChanged\",\"payload\":{\"key\":\"%s\",\"old_value\":0,\"new_value\":\"%lld\",\"effective\":9,\"approvals\":[]}}",
-        name, (long long)value);
+    (void)snprintf(json, sizeof json,
+                   "{\"type\":\"ParamChanged\",\"payload\":{\"key\":\"%s\",\"old_value\":\"0\","
+                   "\"new_value\":\"%lld\",\"effective\":\"9\",\"approvals\":[]}}",
+                   name, (long long)value);
     succeeds(dsdn_draft_read(&draft, rig_head()->version, (const uint8_t *)json, strlen(json), &rig.error));
     warned = false;
     int rc = safety_check_draft(
