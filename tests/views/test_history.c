@@ -55,7 +55,7 @@ static struct sum sum_of_state(const struct dsdn_state *s)
         const struct dsdn_row_node *n = dsdn_node_at(s, i);
         uint64_t capacity = (uint64_t)n->capacity_gb << 30;
         sum.used += n->used_bytes * (1 + n->zone);
-        sum.nodes += n->status == DSDN_NODE_ACTIVE;
+        sum.nodes += n->role == DSDN_NODE_ROLE_STORAGE && n->status == DSDN_NODE_ACTIVE;
         sum.full += n->status == DSDN_NODE_ACTIVE && n->role == DSDN_NODE_ROLE_STORAGE && capacity &&
                     capacity - n->used_bytes < (64u << 20);
     }

@@ -567,6 +567,14 @@ static void an_own_stake_is_compared_with_the_minimum(void **unused)
     text_is(notes(), "candidate jail_risk slash_risk unbonding_period");
     mentions("costs 4 %, 5 % and 6 % of the stake.");
     mentions("Signing twice costs 2 % of the stake.\n- Getting the tokens back takes 2 hours.");
+    PUT_SYS(validator, .id = ID('V'), .stake = 60 * TOKEN, .status = DSDN_VALIDATOR_ACTIVE);
+    setting("max_validators", 1);
+    PREVIEW(.kind = PREVIEW_STAKE, .amount = 20 * TOKEN);
+    text_is(notes(), "no_place jail_risk slash_risk unbonding_period");
+    mentions("needs over 60 NUSA");
+    PREVIEW(.kind = PREVIEW_STAKE, .amount = 20 * TOKEN + 1);
+    text_has(notes(), "candidate");
+    setting("max_validators", 100);
     PUT_SYS(validator, .id = ID('U'));
     setting("uptime_min_bps", 0);
     PREVIEW(.kind = PREVIEW_STAKE, .amount = 20 * TOKEN);
