@@ -108,7 +108,8 @@ void margins_advise(const struct report *r, const struct dsdn_margins *m, const 
     report_open_list(r, "advice");
     if (m->prices.is_cheap) advise_stake(&a, o, m->prices.supply);
     if (m->is_redundant && !o->is_devnet) {
-        if (dsdn_head(r->state)->version < DSDN_PROTOCOL(7, 0, 0))
+        if (dsdn_head(r->state)->version < DSDN_PROTOCOL(7, 0, 0) &&
+            !r->state->tables[dsdn_sys_TABLE_upgrade].live_cnt)
             advise(
                 &a,
                 "This protocol replaces a lost member only after hours, and a founder never. Once all programs are up to date, upgrade",

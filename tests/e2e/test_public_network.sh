@@ -24,7 +24,7 @@ await on laptop dsdn network status >view 2>&1 || give_up "the view has problems
 says "validators    4 of 4 ready" view
 (($(grep -c "can lose 1 more" view) == 4)) || fail "the margins are wrong: $(<view)"
 says "dsdn delegate $K1 " view
-follow open-a-public-network "Delegate to the validators"
+follow open-a-public-network-by-hand "Delegate to the validators"
 
 until_it_leads() { # HOST
     until_shows "$1" 45831/metrics '^dsdn_members_spare 1$'
