@@ -242,10 +242,10 @@ static int check_table(void *user, struct dsdn_view answer, struct dsdn_error *e
     return rc;
 }
 
-static int update_copy(const struct rows_facts *f, uint32_t table, struct dsdn_error *error)
+static int update_copy(const struct rows_facts *f, uint32_t table, bool if_lean, struct dsdn_error *error)
 {
     struct rows_copy *copy = &f->source->copies[table];
-    uint8_t details[2 + 32];
+    uint8_t details[2 + 32 + 1] = {[2 + 32] = if_lean};
     if (dsdn_equal32(copy->table_root, f->roots.tables[table])) {
         memcpy(copy->state_root, f->roots.state, 32);
         return DSDN_OK;
@@ -259,11 +259,11 @@ static int update_copy(const struct rows_facts *f, uint32_t table, struct dsdn_e
                                   : rc;
 }
 
-int rows_facts_fetch_table(struct rows_facts *f, uint32_t table, struct dsdn_error *error)
+static int fetch_table(struct rows_facts *f, uint32_t table, bool if_lean, struct dsdn_error *error)
 {
     struct rows_entry entry;
     if (!f->whole[table]) {
-        int rc = update_copy(f, table, error);
+        int rc = update_copy(f, table, if_lean, error);
         if (rc) return rc;
         for (struct bytes_in in = rows_in(rows_written(&f->source->copies[table].rows));
              rows_get_entry(&in, table, &entry);)
@@ -271,4 +271,14 @@ int rows_facts_fetch_table(struct rows_facts *f, uint32_t table, struct dsdn_err
         f->whole[table] = true;
     }
     return rows_facts_fetch(f, error);
+}
+
+int rows_facts_fetch_table(struct rows_facts *f, uint32_t table, struct dsdn_error *error)
+{
+    return fetch_table(f, table, false, error);
+}
+
+int rows_facts_fetch_lean_nodes(struct rows_facts *f, struct dsdn_error *error)
+{
+    return fetch_table(f, dsdn_TABLE_node, true, error);
 }

@@ -23,6 +23,7 @@ struct rows_source {
                struct dsdn_error *error);
     void *self;
     uint64_t seed; /* random */
+    bool lists_nodes; /* the servers have done so in place of sending the table */
     struct rows_copy copies[dsdn_TABLE_END];
 };
 
@@ -53,6 +54,7 @@ struct rows_facts {
     struct rows_fact *unproven; /* none before it is */
     size_t cnt, slot_cnt;
     bool whole[dsdn_TABLE_END];
+    bool nodes_listed;
     struct rows_out names; /* prefixes whose namesakes were asked for */
     bool failed;           /* for lack of memory */
 };
@@ -75,6 +77,8 @@ bool rows_facts_read(const struct rows_facts *f, uint32_t table, const uint8_t *
 void rows_facts_want(struct rows_facts *f, uint32_t table, const uint8_t *key);
 int rows_facts_fetch(struct rows_facts *f, struct dsdn_error *error);
 int rows_facts_fetch_table(struct rows_facts *f, uint32_t table, struct dsdn_error *error);
+/* The same for the table of nodes, but TOO_LARGE also if it is mostly nodes without stake. */
+int rows_facts_fetch_lean_nodes(struct rows_facts *f, struct dsdn_error *error);
 
 /* rows_facts_ask asks a question about this root. */
 int rows_facts_ask(const struct rows_facts *f, enum rows_question kind, struct dsdn_view details,
@@ -85,6 +89,9 @@ int rows_facts_ask(const struct rows_facts *f, enum rows_question kind, struct d
 int rows_facts_fetch_objects(struct rows_facts *f, const uint8_t owner[32], struct dsdn_error *error);
 int rows_facts_fetch_chunks(struct rows_facts *f, const uint8_t owner[32], struct dsdn_error *error);
 int rows_facts_fetch_slots(struct rows_facts *f, const uint8_t object[32], struct dsdn_error *error);
+/* At least the nodes that have had stake.  The zones count those on the ring; for the others, several servers
+ * are asked. */
+int rows_facts_fetch_nodes(struct rows_facts *f, struct dsdn_error *error);
 /* No count proves this list complete, so it is taken from several servers. */
 int rows_facts_fetch_namesakes(struct rows_facts *f, const uint8_t prefix[ROWS_NAME_PREFIX],
                                struct dsdn_error *error);

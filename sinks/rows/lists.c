@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-enum { READ_AHEAD_FIRST = 8, CHUNKS_AT_ONCE = 16384, NAMESAKE_SERVERS = 3 };
+enum { READ_AHEAD_FIRST = 8, CHUNKS_AT_ONCE = 16384, SERVERS_ASKED = 3 };
 
 struct list_question {
     struct rows_facts *facts;
@@ -155,7 +155,7 @@ static int check_namesakes(void *user, struct dsdn_view keys, struct dsdn_error 
     for (size_t at = 0; at + 32 <= keys.len; at += 32)
         want_slot(q->facts, keys.bytes + at, 0); /* it is read next */
     int rc = fetch_listed(q->facts, dsdn_TABLE_object, keys, error);
-    return rc || ++q->cnt == NAMESAKE_SERVERS
+    return rc || ++q->cnt == SERVERS_ASKED
                ? rc
                : dsdn_fail(error, DSDN_E_INCOMPLETE, "other peers may know more objects");
 }
@@ -171,5 +171,50 @@ int rows_facts_fetch_namesakes(struct rows_facts *f, const uint8_t prefix[ROWS_N
     if (rc == DSDN_E_TOO_LARGE) return dsdn_fail(error, DSDN_E_AGAIN, "the peers refuse to list objects");
     if (rc && rc != DSDN_E_INCOMPLETE) return rc;
     rows_put(&f->names, prefix, ROWS_NAME_PREFIX);
+    return DSDN_OK;
+}
+
+/* ---- the nodes that have had stake ---- */
+
+static uint32_t any_row(void *user, uint32_t table, const uint8_t *key)
+{
+    (void)user, (void)table, (void)key;
+    return 0;
+}
+
+static bool is_on_ring(struct rows_entry node)
+{
+    struct dsdn_row_node row;
+    return rows_decode(dsdn_TABLE_node, node, any_row, NULL, &row) && row.on_ring;
+}
+
+static int check_nodes(void *user, struct dsdn_view keys, struct dsdn_error *error)
+{
+    struct list_question *q = user;
+    struct dsdn_row_zone zone;
+    uint64_t proven = 0, counted = 0;
+    if (keys.len / 32 > ROWS_TABLE_MAX) return dsdn_fail(error, DSDN_E_PROOF, "it lists too many nodes");
+    int rc = fetch_listed(q->facts, dsdn_TABLE_node, keys, error);
+    if (rc) return rc;
+    for (const struct rows_fact *fact = q->facts->first; fact; fact = fact->next) {
+        proven += fact->table == dsdn_TABLE_node && is_on_ring(fact->entry);
+        if (fact->table == dsdn_TABLE_zone && rows_decode(fact->table, fact->entry, NULL, NULL, &zone))
+            counted += zone.ring_cnt;
+    }
+    if (proven != counted) return dsdn_fail(error, DSDN_E_PROOF, "it leaves out a node that is on the ring");
+    return ++q->cnt == SERVERS_ASKED ? DSDN_OK : dsdn_fail(error, DSDN_E_INCOMPLETE, "other peers may know more nodes");
+}
+
+/* The whole table is preferred, because later roots then cost only its changes. */
+int rows_facts_fetch_nodes(struct rows_facts *f, struct dsdn_error *error)
+{
+    if (f->nodes_listed) return rows_facts_fetch(f, error);
+    int rc = f->source->lists_nodes ? DSDN_E_TOO_LARGE : rows_facts_fetch_lean_nodes(f, error);
+    if (rc != DSDN_E_TOO_LARGE || (rc = rows_facts_fetch_table(f, dsdn_TABLE_zone, error))) return rc;
+    rc = rows_facts_ask(f, ROWS_NODES, (struct dsdn_view){f->roots.state, 0}, check_nodes, &(struct list_question){.facts = f}, error);
+    if (rc == DSDN_E_AGAIN && !f->source->lists_nodes)
+        return rows_facts_fetch_table(f, dsdn_TABLE_node, error); /* release 0.2.0 has no such list */
+    if (rc && rc != DSDN_E_INCOMPLETE) return rc;
+    f->nodes_listed = f->source->lists_nodes = true;
     return DSDN_OK;
 }

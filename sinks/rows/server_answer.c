@@ -1,12 +1,13 @@
 /* server_answer.c: answers about the state as it was at a recent root. */
 #include "sinks/rows/server.h"
 
+#include "roles/registry/tenure.h"
 #include "roles/storage/owned.h"
 #include "roles/storage/queries.h"
 
 #include <stdlib.h>
 
-enum { AUTHORS_MAX = 64 };
+enum { AUTHORS_MAX = 64, SCANNED_PER_UNDONE = 8 /* rows that are as much work */ };
 
 struct answer {
     struct rows_server *server;
@@ -111,11 +112,27 @@ static void put_rows(struct answer *a, const struct dsdn_table *t)
     rows_free(&changes);
 }
 
+/* It has been admitted at some time, which needs stake.  Registering costs only a fee. */
+static bool was_staked(const struct dsdn_table *nodes, uint32_t row)
+{
+    const struct dsdn_row_node *n = dsdn_node_at(nodes->state, row);
+    return dsdn_table_live(nodes, row) && n->role == DSDN_NODE_ROLE_STORAGE && n->unplaced != DSDN_UNPLACED_NEW;
+}
+
+static bool is_mostly_unstaked(struct answer *a, const struct dsdn_table *t)
+{
+    uint32_t staked = 0;
+    if (t->number != dsdn_TABLE_node || t->live_cnt <= ROWS_UNSTAKED_MAX) return false;
+    for (uint32_t row = 0; row < t->row_end; row++) staked += was_staked(t, row);
+    a->server->undone_cnt += t->row_end / SCANNED_PER_UNDONE;
+    return t->live_cnt - staked > staked + ROWS_UNSTAKED_MAX;
+}
+
 static void answer_table(struct answer *a)
 {
     const struct dsdn_table *t = read_table(a);
     const uint8_t *known = bytes_take(&a->in, 32);
-    a->too_large = t->live_cnt > ROWS_TABLE_MAX;
+    a->too_large = t->live_cnt > ROWS_TABLE_MAX || (rows_more(&a->in) && *a->in.at && is_mostly_unstaked(a, t));
     if (!known || a->too_large) return;
     const struct rows_root *base = rows_server_find(a->server, known);
     bool as_changes = base && base <= a->root;
@@ -167,6 +184,16 @@ static void answer_list(struct answer *a, uint32_t table)
     }
     if (keys->len) qsort(keys->bytes, keys->len / 32, 32, rows_by_id);
     free(undone.items);
+}
+
+/* No node ever leaves this list, so the current one serves earlier roots too. */
+static void answer_nodes(struct answer *a)
+{
+    const struct dsdn_table *t = &a->state->tables[dsdn_TABLE_node];
+    for (uint32_t row = 0; row < t->row_end; row++)
+        if (was_staked(t, row)) rows_put(a->out, dsdn_node_at(a->state, row)->id, 32);
+    a->server->undone_cnt += t->row_end / SCANNED_PER_UNDONE;
+    a->too_large = a->out->buffer.len / 32 > ROWS_TABLE_MAX;
 }
 
 static void answer_namesakes(struct answer *a)
@@ -236,6 +263,7 @@ int rows_server_answer(struct rows_server *server, const struct dsdn_state *s, s
     case ROWS_OWNED: answer_list(&a, dsdn_TABLE_object); break;
     case ROWS_CHUNKS: answer_list(&a, dsdn_TABLE_chunk); break;
     case ROWS_NAMESAKES: answer_namesakes(&a); break;
+    case ROWS_NODES: answer_nodes(&a); break;
     case ROWS_OUTCOMES: rc = answer_outcomes(&a, error); break;
     default: a.in.failed = true;
     }

@@ -200,6 +200,7 @@ static int fetch_range(struct rows_facts *f, uint32_t table, uint32_t index, str
                        struct dsdn_error *error)
 {
     if (f->whole[table]) return rows_facts_fetch(f, error);
+    if (table == dsdn_TABLE_node) return rows_facts_fetch_nodes(f, error);
     if (table == dsdn_TABLE_object && index == DSDN_OBJECTS_BY_OWNER && prefix.len >= 32)
         return rows_facts_fetch_objects(f, prefix.bytes, error);
     if (table == dsdn_TABLE_object && index == DSDN_OBJECTS_BY_ROOT && prefix.len >= ROWS_NAME_PREFIX)

@@ -2,7 +2,10 @@
  * proven, and waits for that.
  *
  * If the wait is given up, the view is lost for good: lookups then find nothing, and the owner must let
- * nothing act on them. */
+ * nothing act on them.
+ *
+ * Anybody can add rows to the table of nodes, so a loop over it may miss those that never had stake, unless the
+ * owner has called rows_facts_fetch_table. */
 #ifndef DSDN_SINKS_ROWS_VIEW_H
 #define DSDN_SINKS_ROWS_VIEW_H
 

@@ -13,7 +13,8 @@ enum rows_question {
     ROWS_NAMESAKES,
     ROWS_OUTCOMES,
     ROWS_CHECKPOINT,
-    ROWS_CHUNKS
+    ROWS_CHUNKS,
+    ROWS_NODES
 };
 
 enum {
@@ -21,6 +22,7 @@ enum {
     ROWS_QUESTION_MAX = 56 << 10,
     ROWS_ANSWER_MAX = 32 << 20,
     ROWS_TABLE_MAX = 1 << 16, /* rows of a table that is served whole */
+    ROWS_UNSTAKED_MAX = 1024, /* nodes beyond the number of staked ones, in a table that a writer gets whole */
     ROWS_NAMESAKES_MAX = 64,
     ROWS_NAME_PREFIX = 8,
     ROWS_BASE_TABLES = 5

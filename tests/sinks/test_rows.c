@@ -1,7 +1,9 @@
 /* A light client's view against a server whose state moves on, over a generated log. */
 #include "roles/dsdn.h"
 #include "roles/generator/generator.h"
+#include "roles/registry/tenure.h"
 #include "roles/storage/owned.h"
+#include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 #include "sinks/rows/evidence.h"
 #include "sinks/rows/server.h"
@@ -27,7 +29,7 @@ static struct world {
     struct rows_view view;
     void (*lie)(uint8_t question, struct dsdn_buffer *answer); /* of a server that is asked first */
     uint32_t lies, caught;
-    bool down;
+    bool down, may_refuse;
 } w;
 
 static int emit(void *self, const struct dsdn_generated_batch *batch, struct dsdn_error *error)
@@ -52,8 +54,9 @@ static int ask(void *self, struct dsdn_view question, rows_check *check, void *u
     for (int honest = !w.lie; rc == DSDN_E_PROOF; honest++) {
         struct rows_out answer = {.failed = false};
         assert_true(honest < 2);
-        assert_int_equal(rows_server_answer(&w.server, dsdn_engine_state(w.ahead), question, &answer, NULL),
-                         0);
+        rc = rows_server_answer(&w.server, dsdn_engine_state(w.ahead), question, &answer, error);
+        if (rc == DSDN_E_TOO_LARGE && w.may_refuse) break;
+        assert_int_equal(rc, 0);
         if (!honest && answer.buffer.len) w.lie(*question.bytes, &answer.buffer);
         rc = check(user, rows_written(&answer), error);
         w.caught += rc == DSDN_E_PROOF;
@@ -215,6 +218,59 @@ static void test_false_and_partial_answers_are_refused(void **state)
     assert_true(w.caught > 100);
 }
 
+static void hide_a_node_of_the_ring(uint8_t question, struct dsdn_buffer *answer)
+{
+    const struct dsdn_state *s = dsdn_engine_state(w.ahead);
+    if (question != ROWS_NODES) return;
+    do answer->len -= 32;
+    while (!dsdn_node_at(s, dsdn_node_find(s, answer->bytes + answer->len))->on_ring);
+}
+
+static void add_unstaked_nodes(uint32_t total)
+{
+    struct dsdn_state *s = dsdn_engine_state_for_restore(w.ahead);
+    struct dsdn_table *nodes = &s->tables[dsdn_TABLE_node];
+    struct dsdn_roots roots;
+    assert_int_equal(dsdn_table_reserve(nodes, total, NULL), 0);
+    for (uint8_t key[32] = {0}; nodes->live_cnt < total; dsdn_state_settle(s)) {
+        dsdn_store32(key, nodes->live_cnt);
+        struct dsdn_row_node *n = dsdn_node_edit_indexed(s, dsdn_node_insert(s, key));
+        n->role = *key % 2 ? DSDN_NODE_ROLE_STORAGE : 4;
+        n->unplaced = DSDN_UNPLACED_NEW;
+    }
+    assert_false(rows_server_advance(&w.server, w.ahead, NULL, NULL) || dsdn_engine_root(w.ahead, 1, &roots, NULL));
+    struct rows_facts *facts = rows_facts_new(&w.source, &roots);
+    rows_view_free(&w.view);
+    assert_false(rows_view_prepare(&w.view, facts, NULL) || rows_view_switch(&w.view, facts, NULL));
+}
+
+static void test_nodes_without_stake_are_not_fetched(void **state)
+{
+    (void)state;
+    assert_true(advance(batch_cnt - LAG));
+    const struct dsdn_state *s = dsdn_engine_state(w.ahead), *seen = &w.view.partial.state;
+    const uint32_t real_cnt = s->tables[dsdn_TABLE_node].live_cnt, totals[] = {2000, ROWS_TABLE_MAX + 1};
+    w.may_refuse = true;
+    w.lie = hide_a_node_of_the_ring;
+    for (uint32_t round = 0; round < 2; round++) {
+        uint32_t planned = 0;
+        add_unstaked_nodes(totals[round]);
+        assert_in_range(dsdn_table_whole(seen, dsdn_TABLE_node)->live_cnt, 1, real_cnt);
+        assert_int_equal(w.caught, round + 1);
+        for (uint32_t row = 0; row < s->tables[dsdn_TABLE_chunk].row_end; row++) {
+            struct dsdn_placement full = {.cnt = 0}, light = full;
+            if (!dsdn_table_live(&s->tables[dsdn_TABLE_chunk], row)) continue;
+            dsdn_placement_plan(s, dsdn_head(s)->time_ms, row, 2, &full);
+            dsdn_placement_plan(seen, dsdn_head(s)->time_ms, dsdn_chunk_find(seen, dsdn_chunk_at(s, row)->chunk), 2, &light);
+            assert_int_equal(light.cnt, full.cnt);
+            for (uint32_t i = 0; i < full.cnt; i++, planned++)
+                assert_memory_equal(dsdn_node_at(seen, light.node[i])->id, dsdn_node_at(s, full.node[i])->id, 32);
+        }
+        assert_true(planned > 10 && !w.view.lost.code);
+        assert_int_not_equal(dsdn_node_find(seen, dsdn_node_at(s, real_cnt)->id), DSDN_NO_ROW);
+    }
+}
+
 /* Each of these has the right root. */
 static void test_a_row_cannot_be_hidden_in_a_hash(void **state)
 {
@@ -349,7 +405,8 @@ int main(void)
         TEST(test_rows_and_lists_are_those_of_the_root),  TEST(test_rows_keep_their_numbers_and_addresses),
         TEST(test_false_and_partial_answers_are_refused), TEST(test_a_row_cannot_be_hidden_in_a_hash),
         TEST(test_a_failed_lookup_loses_the_view),        TEST(test_outcomes_are_proven),
-        TEST(test_a_root_needs_more_than_two_thirds),     TEST(test_a_rollback_drops_the_roots)};
+        TEST(test_a_root_needs_more_than_two_thirds),     TEST(test_a_rollback_drops_the_roots),
+        TEST(test_nodes_without_stake_are_not_fetched)};
     if (dsdn_generator_genesis_of(&options, &genesis, NULL) || dsdn_generate(&options, NULL)) return 1;
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
