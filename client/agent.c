@@ -314,19 +314,29 @@ int agent_need_log(struct dsdn *a, struct dsdn_error *error)
     return rc || !a->follower.light ? rc : switch_to_log(a, TR(a, "this command cannot work with proven rows"), error);
 }
 
+static int switch_until_signed(struct dsdn *a, const char *reason, struct dsdn_error *error)
+{
+    struct light *light = a->follower.light;
+    int rc = switch_to_log(a, reason, error);
+    if (!a->follower.light) light_step_aside(light);
+    return rc;
+}
+
 int agent_need_votes(struct dsdn *a, struct dsdn_error *error)
 {
     int rc = light_check(&a->follower, error);
-    if (rc || light_votes(&a->follower) != LIGHT_VOTES_MISSING) return rc;
-    return switch_to_log(a, TR(a, "too few validators sign"), error);
+    return rc || !light_votes_missing(&a->follower) ? rc : switch_until_signed(a, TR(a, "too few validators sign"), error);
 }
 
-int agent_prepare_writing(struct dsdn *a, struct dsdn_error *error)
+/* What an older root lacks would pass for absent. */
+static int await_known_batches(struct dsdn *a, struct dsdn_error *error)
 {
-    int rc = DSDN_OK;
-    while (!rc && light_votes(&a->follower) == LIGHT_VOTES_LATE) rc = agent_turn(a, BEAT_MS, error);
-    if (!rc) rc = agent_need_votes(a, error);
-    return rc ? rc : light_check_writing(&a->follower, error);
+    int rc = agent_need_votes(a, error);
+    for (const uint64_t known = light_known(&a->follower); !rc && light_lacks(&a->follower, known);) {
+        rc = agent_turn(a, BEAT_MS, error);
+        if (!rc) rc = agent_need_votes(a, error);
+    }
+    return rc;
 }
 
 static int catch_up(struct dsdn *a, struct dsdn_error *error)
@@ -335,12 +345,13 @@ static int catch_up(struct dsdn *a, struct dsdn_error *error)
     const bool was_connected = a->connected;
     int rc = was_connected ? agent_turn(a, 1, error) : follower_catch_up(&a->follower, patience_of(a), error);
     if (!a->follower.light) return rc;
-    if (!rc && light_declined(&a->follower)) return switch_to_log(a, light_declined(&a->follower), error);
+    if (!rc && light_declined(&a->follower)) return switch_until_signed(a, light_declined(&a->follower), error);
     a->followed_ms = clock_ticks();
     a->connected = !rc;
-    if (!rc) client_light_report(a);
+    if (!rc) rc = await_known_batches(a, error);
+    if (!rc && a->follower.light) client_light_report(a);
     if (!rc && !was_connected) rc = agent_need_owner(a, a->key.public_key, error);
-    return rc || a->use == AGENT_READS ? rc : agent_prepare_writing(a, error);
+    return rc || a->use == AGENT_READS ? rc : light_check_writing(&a->follower, error);
 }
 
 uint64_t agent_now(const struct dsdn *a)
@@ -433,7 +444,7 @@ static int begin(struct dsdn *a, enum agent_use use, bool light, struct dsdn_err
     a->refused = (struct dsdn_error)DSDN_ERROR_INIT;
     int rc = use == AGENT_WRITES ? agent_lock_home(a, false, error) : DSDN_OK;
     if (!rc && (light_check(&a->follower, NULL) || a->missed_writes || clock_ticks() - a->followed_ms > IDLE_MS || peek_counter(a) != a->writes_seen)) agent_disconnect(a);
-    if (!rc && !light && a->follower.light) agent_disconnect(a);
+    if (!rc && (light ? light_may_return(&a->follower) : a->follower.light != NULL)) agent_disconnect(a);
     if (!rc && !light && !a->connected && client_light_is_usual(a)) tell_of_log(a, TR(a, "this command cannot work with proven rows"));
     if (!rc && !a->connected) rc = connect_follower(a, light, error);
     if (!rc) rc = catch_up(a, error);
@@ -473,7 +484,8 @@ static int turn_follower(struct dsdn *a, struct dsdn_error *error)
     if (has_log) {
         client_log_copy_leave(&a->copy);
         client_outage_turn(a);
-    } else {
+        (void)light_may_return(&a->follower); /* the next call does */
+    } else if (a->told_trust) {
         client_light_report(a);
     }
     a->followed_ms = clock_ticks();

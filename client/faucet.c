@@ -246,7 +246,7 @@ int client_faucet(struct dsdn *a, const uint8_t address[32], uint64_t units, str
     int rc = a->peers.p2p ? swarm_add(a->peers.p2p->swarm, &faucet_client_protocol, &q.call, error) : DSDN_OK;
     if (!rc) rc = ask(&q, error);
     if (a->peers.p2p) swarm_remove(a->peers.p2p->swarm, &faucet_client_protocol);
-    for (q.deadline_ms = clock_ticks() + a->timeout_ms; !rc && !q.decided;)
+    for (q.deadline_ms = clock_ticks() + a->timeout_ms; !rc && !(rc = agent_need_votes(a, error)) && !q.decided;)
         rc = clock_ticks() < q.deadline_ms ? agent_turn(a, 1000, error)
                                            : dsdn_fail(error, DSDN_E_AGAIN,
                                                        "the faucet accepted the request, but the payment is "

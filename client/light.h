@@ -19,10 +19,9 @@ int agent_end_light(struct dsdn *a, int rc, struct dsdn_error *error);
 /* agent_need_log replaces a light follower by a full one, during a call.  Row numbers change, as in a
  * rollback. */
 int agent_need_log(struct dsdn *a, struct dsdn_error *error);
-/* A writer has to see its changes.  agent_need_votes goes on with the log if the validators have stopped
- * signing.  agent_prepare_writing first waits for late votes, and fails if the rows are too old. */
+/* agent_need_votes goes on with the log if the validators have stopped signing.  Every call begins with it, and
+ * agent_turn repeats it for writers.  A reader that waits for new batches calls it itself. */
 int agent_need_votes(struct dsdn *a, struct dsdn_error *error);
-int agent_prepare_writing(struct dsdn *a, struct dsdn_error *error);
 /* agent_need_holdings fetches the tables in which an account can have tokens (views/account.h), or else calls
  * agent_need_log. */
 int agent_need_holdings(struct dsdn *a, struct dsdn_error *error);

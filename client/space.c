@@ -98,7 +98,7 @@ static int open_remote(struct client_space *s, struct dsdn_error *error)
     int rc = agent_begin_light(a, AGENT_READS, error);
     if (rc) return rc;
     s->loop->begun = true;
-    if (s->options.writes && (rc = agent_prepare_writing(a, error))) return rc;
+    if (s->options.writes && (rc = light_check_writing(&a->follower, error))) return rc;
     agent_close_transfers(a); /* an outer call's have another key */
     if ((rc = agent_open_transfers_as(a, &s->key, true, error))) return rc;
     const struct remote_options options = {.follower = &a->follower,
@@ -233,7 +233,7 @@ static bool nap(const struct client_space *s)
 static int turn(struct client_space *s, bool idle, bool *changed, struct dsdn_error *error)
 {
     int rc = agent_turn(s->client, idle, error);
-    if (!rc && s->options.writes) rc = agent_need_votes(s->client, error);
+    if (!rc) rc = agent_need_votes(s->client, error);
     if (rc) return rc;
     workers_done(s->jobs);
     *changed = remote_turn(s->remote, clock_ticks());

@@ -354,7 +354,9 @@ static void on_ended(void *self, const struct tracker_result *result)
     r->transactions += result->end == TRACKER_APPLIED;
     if (result->end == TRACKER_APPLIED) remote_rent_paid(r);
     if (r->purpose == FOR_DOUBTS) return; /* the next check that fails asks again */
-    if (result->end == TRACKER_APPLIED || result->end == TRACKER_OVERTAKEN) {
+    /* After a switch from proofs to the log, only the state may show what became of it. */
+    const bool is_unseen = result->end == TRACKER_TIMED_OUT && light_is_aside(r->options.follower) && remote_nonce(r) >= result->nonce;
+    if (result->end == TRACKER_APPLIED || result->end == TRACKER_OVERTAKEN || is_unseen) {
         if (r->purpose == FOR_SPACE) why->code = DSDN_OK;
         return;
     }

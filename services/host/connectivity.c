@@ -66,10 +66,10 @@ void host_check_connectivity(struct host *h)
     if (counters->pex_requests != r->pex_cnt) r->pex_ms = now;
     r->dns_cnt = counters->dns_successes;
     r->pex_cnt = counters->pex_requests;
-    if (h->p2p->follower)
+    if (h->p2p->follower && !h->follower.light)
         detect(h, &links, now);
     else
-        r->partition.state = PARTITION_CONNECTED; /* a bootstrap node needs nobody */
+        r->partition = (struct partition){.state = PARTITION_CONNECTED}; /* without a log it needs nobody in particular */
     log_alarm(h);
     feed_add_peers(h->feed, links.roles);
     feed_add_partition(h->feed, &r->partition);

@@ -206,6 +206,20 @@ void follower_close(struct follower *f)
     *f = (struct follower){.da = NULL};
 }
 
+/* Only the fallback layers and the p2p point into a follower. */
+void follower_move(struct follower *to, struct follower *from)
+{
+    const struct fallback before = from->fallback;
+    fallback_close(&from->fallback);
+    *to = *from;
+    *from = (struct follower){.da = NULL};
+    to->fallback.shelf = before.shelf;
+    *to->layers = 0;
+    (void)open_layers(to, NULL, NULL); /* the next turn adds the layers, and only they can fail */
+    to->fallback.peers_current = before.peers_current;
+    if (to->options.p2p) to->options.p2p->follower = to;
+}
+
 static int tell_events(struct follower *f, struct dsdn_error *error)
 {
     struct dsdn_follow_event e;

@@ -248,6 +248,7 @@ static int tick(struct host *h, struct dsdn_error *error)
     if (!h->follower.follow && !h->follower.light) h->phase = HOST_LIVE; /* the service reads a log of its own */
     bool reads = h->follower.follow && !full_rests(&h->full);
     int rc = reads ? follow(h, &why) : h->follower.light ? host_follow_light(h, &why) : DSDN_OK;
+    if (!rc && host_is_light(h)) rc = host_light_standby(h, &why);
     if (!rc && !h->reopen && h->service->tick) rc = h->service->tick(h, &why);
     if ((reads || rc || h->follower.light) && !h->service->needs_disk) rc = full_bear(&h->full, &h->lines, h->options->data, rc, &why);
     if (rc && error) *error = why;
@@ -267,7 +268,7 @@ static int run_loop(struct host *h, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
     while (!rc && (!h->loop.stopped || (h->service->draining && h->service->draining(h)))) {
-        bool behind = h->follower.follow && !h->full.on && follower_behind(&h->follower);
+        bool behind = h->follower.light ? standby_is_busy(h->follower.light) : h->follower.follow && !h->full.on && follower_behind(&h->follower);
         if (h->loop.ticked || behind) {
             h->loop.ticked = false;
             rc = tick(h, error);
@@ -394,6 +395,7 @@ int host_begin(const struct service *service, struct host *h, const struct host_
 void host_end(struct host *h)
 {
     if (h->has_state && h->p2p && light_is_remembered(h->options->data)) light_remember(&h->follower, h->options->data);
+    if (h->follower.light) standby_close(h->follower.light);
     post_close(&h->aside);
     post_close(&h->post);
     follower_close(&h->follower);

@@ -29,8 +29,8 @@ bool light_suits(const struct follower_options *options, const char *dir);
  * have turned yet. */
 int light_open(struct follower *f, const struct follower_options *options, const struct light_options *own,
                struct dsdn_error *error);
-/* light_declined says why the owner should close the follower and call follower_open; "": the network has no
- * signed roots.  NULL: go on. */
+/* light_declined says why there is no first root, so that the owner should read the log; "": the network has
+ * no signed roots.  NULL: go on. */
 const char *light_declined(const struct follower *f);
 
 /* light_remember records the validators and the position of any follower's state, for later light followers.
@@ -63,6 +63,20 @@ bool light_missed(const struct follower *f, const struct dsdn_bundle *bundle);
 /* light_try_table makes a table whole, if that is possible without waiting for peers to return. */
 int light_try_table(const struct follower *f, uint32_t table, struct dsdn_error *error);
 
+/* ---- votes that are late; any follower may be asked ---- */
+
+/* light_known is the number of batches that half of the servers have applied.  A reader notes it when a
+ * request arrives, and gives no answer while light_lacks that many. */
+uint64_t light_known(const struct follower *f);
+bool light_lacks(const struct follower *f, uint64_t batch_cnt);
+/* light_votes_missing: a batch has been unsigned for so long that the owner should read the log. */
+bool light_votes_missing(const struct follower *f);
+/* light_step_aside follows the owner's switch to the log.  light_may_return is then due at every turn, and
+ * tells whether the validators have been signing in time for long enough. */
+void light_step_aside(struct light *l);
+bool light_is_aside(const struct follower *f);
+bool light_may_return(const struct follower *f);
+
 /* ---- of a light follower that is not behind ---- */
 
 const uint8_t *light_root(const struct light *l);
@@ -72,10 +86,8 @@ struct light_trust {
     unsigned long long batch;
 };
 struct light_trust light_trust(const struct light *l);
-/* light_votes tells whether the validators sign the batches that most servers have applied.  LATE ends within
- * seconds.  Any follower may be asked. */
-enum light_votes { LIGHT_VOTES_TIMELY, LIGHT_VOTES_LATE, LIGHT_VOTES_MISSING };
-enum light_votes light_votes(const struct follower *f);
+/* light_unsigned_ms: for how long it has been waiting for the votes on a batch. */
+uint64_t light_unsigned_ms(const struct light *l);
 /* light_warning writes why the rows may be out of date.  NULL: there is no such sign. */
 const char *light_warning(const struct light *l, char text[LIGHT_TEXT_CAP]);
 /* light_is_served: a peer that serves rows is connected. */
@@ -85,6 +97,8 @@ bool light_is_served(const struct light *l);
 
 int light_turn(struct light *l, uint32_t wait_ms, struct dsdn_error *error);
 int light_catch_up(struct light *l, uint32_t patience_ms, struct dsdn_error *error);
+/* light_is_used: its owner reads the partial state, and not that of a log. */
+bool light_is_used(const struct light *l);
 bool light_behind(const struct light *l);
 const struct dsdn_state *light_state(const struct light *l);
 void light_status(const struct light *l, struct dsdn_follow_status *status);
@@ -92,6 +106,9 @@ uint64_t light_settled_ms(const struct light *l);
 void light_free(struct light *l);
 
 /* ---- follower.c ---- */
+
+/* follower_move moves a follower with a log over one that holds nothing, and leaves `from` closed. */
+void follower_move(struct follower *to, struct follower *from);
 
 /* follower_settled_ms is the log's time at the newest settled batch, or an earlier one.  It may read the
  * disk. */

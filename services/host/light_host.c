@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-enum { UNSERVED_MS = 1000, SERVED_MS = 10000, REMEMBER_BATCHES = 100 };
+enum { UNSERVED_MS = 1000, SERVED_MS = 10000, REMEMBER_BATCHES = 100, OUTDATED_MS = 25000, HOLD_MS = 50000 };
 
 /* A lookup never returns without its proof, and the loop stands still meanwhile.  Only a new start leaves it
  * with nothing derived from a missing row; the daemon then answers 503 until it has peers.  Every daemon
@@ -24,7 +24,7 @@ static bool keeps_waiting(void *self, struct dsdn_error *why, uint64_t waited_ms
 {
     struct host *h = self;
     if (why->code != DSDN_E_AGAIN ||
-        waited_ms >= (light_is_served(h->follower.light) ? SERVED_MS : UNSERVED_MS)) {
+        waited_ms >= (light_is_served(h->p2p->light) ? SERVED_MS : UNSERVED_MS)) {
         if (h->loop.stopped) _Exit(dsdn_error_exit(DSDN_E_INCOMPLETE));
         start_anew(h, why);
     }
@@ -61,10 +61,10 @@ int host_open_light(struct host *h, struct dsdn_error *error)
     return light_declined(&h->follower) ? host_follow_light(h, error) : host_save_network(h, error);
 }
 
-static int switch_to_log(struct host *h, const char *reason, struct dsdn_error *error)
+static int switch_to_log(struct host *h, struct dsdn_error *error)
 {
     struct follower light = h->follower;
-    if (*reason) dsdn_line(&h->lines, DSDN_WARN, "log", "%s; reading the log and the whole state", reason);
+    standby_close(light.light);
     h->follower = (struct follower){.da = NULL};
     post_close(&h->post);
     int rc = host_open_log(h, NULL, error);
@@ -81,20 +81,52 @@ int host_follow_light(struct host *h, struct dsdn_error *error)
 {
     struct follower *f = &h->follower;
     const uint64_t before = dsdn_head(host_state(h))->sequence;
-    if (light_declined(f)) return switch_to_log(h, light_declined(f), error);
+    if (light_declined(f) && !*light_declined(f)) return switch_to_log(h, error);
     int rc = follower_turn(f, 0, error);
     if (rc && rc != DSDN_E_AGAIN) return rc;
-    if (h->post.coordinators.cnt) (void)coordinators_turn(&h->post.coordinators, 0, clock_ticks(), NULL);
     if (follower_behind(f)) return DSDN_OK;
     const struct light_trust t = light_trust(f->light);
     if (!before)
         dsdn_line(&h->lines, DSDN_INFO, "log", "trusting %u of %u validators; --full verifies the log",
                   t.vote_cnt, t.signer_cnt);
-    if (!before || before / REMEMBER_BATCHES != dsdn_head(host_state(h))->sequence / REMEMBER_BATCHES)
-        light_remember(f, h->options->data);
     h->has_state = !follower_away(f); /* requests are refused, since they would have to wait for rows */
     h->phase = h->has_state && !light_check_writing(f, NULL) ? HOST_LIVE : HOST_STALLED;
+    if (light_votes_missing(f)) h->phase = HOST_CATCHING_UP;
     return h->phase == HOST_LIVE && h->service->duties ? h->service->duties(h, error) : DSDN_OK;
+}
+
+bool host_is_light(const struct host *h)
+{
+    return h->follower.light || light_is_aside(&h->follower);
+}
+
+int host_light_standby(struct host *h, struct dsdn_error *error)
+{
+    const struct follower *f = &h->follower;
+    const bool was_light = f->light, had_state = h->has_state;
+    const enum host_phase phase = h->phase;
+    if (h->post.coordinators.cnt) (void)coordinators_turn(&h->post.coordinators, 0, clock_ticks(), NULL);
+    int rc = standby_turn(h->p2p->light, &h->lines, error);
+    const bool switched = was_light != (f->light != NULL);
+    h->has_state = had_state || switched; /* whatever checkpoint the other log has switched to */
+    h->phase = phase;
+    h->generation += switched;
+    const uint64_t before = h->log.next, now = dsdn_head(host_state(h))->sequence;
+    if (switched || !before || before / REMEMBER_BATCHES != now / REMEMBER_BATCHES) light_remember(f, h->options->data);
+    return rc;
+}
+
+enum host_admission host_light_admission(const struct host *h, struct dsdn_request *r, bool is_for_one_file)
+{
+    const struct follower *f = &h->follower;
+    if (!f->light) return HOST_ADMITS;
+    if (!r->awaited) {
+        r->awaited = light_known(f);
+        r->held_ms = clock_ticks();
+    }
+    if (!light_lacks(f, r->awaited)) return HOST_ADMITS;
+    r->outdated = is_for_one_file && h->has_state && light_unsigned_ms(f->light) >= OUTDATED_MS;
+    return r->outdated ? HOST_ADMITS : clock_ticks() - r->held_ms < HOLD_MS ? HOST_HOLDS : HOST_REFUSES;
 }
 
 bool host_light_health(struct host *h)

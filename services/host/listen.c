@@ -4,6 +4,7 @@
 #include "adapters/p2p/dht.h"
 #include "net/link/covers.h"
 #include "net/networks.h"
+#include "services/host/light_host.h"
 #include "services/host/provenance.h"
 
 #include <stdio.h>
@@ -16,13 +17,26 @@ static bool is_shared(const struct host *h, const char *address, struct ip_port 
 
 /* ---- HTTP ---- */
 
+static void refuse(const struct host *h, struct dsdn_request *r)
+{
+    dsdn_answer_header(r, "Retry-After", "5");
+    if (!h->service->refuse || !h->service->refuse(r))
+        dsdn_answer_error(r, 503, "CATCHING_UP", "the network's log is still being read");
+}
+
+/* The routes without envelopes serve users' files. */
+static bool holds(void *self, struct dsdn_request *r)
+{
+    const enum host_admission admission = host_light_admission(self, r, r->route->envelope != DSDN_ENVELOPE_ALL);
+    if (admission == HOST_REFUSES) refuse(self, r);
+    return admission == HOST_HOLDS;
+}
+
 static bool admit(void *self, struct dsdn_request *r)
 {
     const struct host *h = self;
     if (h->has_state && !h->calling) return true;
-    dsdn_answer_header(r, "Retry-After", "5");
-    if (!h->service->refuse || !h->service->refuse(r))
-        dsdn_answer_error(r, 503, "CATCHING_UP", "the network's log is still being read");
+    refuse(h, r);
     return false;
 }
 
@@ -55,6 +69,7 @@ static struct dsdn_server_options server_options(struct host *h, const struct ds
                                           .proxy = proxy,
                                           .bulk = h->service->bulk,
                                           .admit = admit,
+                                          .holds = holds,
                                           .audit = host_write_provenance,
                                           .admin_from = o->admin_from,
                                           .tls_cert = o->tls_cert,

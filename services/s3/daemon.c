@@ -5,6 +5,7 @@
 #include "net/service.h"
 #include "services/host/bucket_writer.h"
 #include "services/host/control/space_requests.h"
+#include "services/host/light_host.h"
 #include "sinks/buckets/seal.h"
 
 #include <stdio.h>
@@ -139,7 +140,7 @@ static int on_tick(void *self, struct dsdn_error *error)
     (void)error;
     if (d->host.phase != HOST_STALLED) d->answered_ms = now;
     /* A switch to a checkpoint replaces the state on disk. */
-    if (!d->host.follower.light && (d->host.has_state ? !d->was_current : d->was_current && d->host.generation)) mark_current(d);
+    if (!host_is_light(&d->host) && (d->host.has_state ? !d->was_current : d->was_current && d->host.generation)) mark_current(d);
     d->uses_disk_state = d->was_current && (d->uses_disk_state || is_stalled_for(d, OUTAGE_MS));
     if (d->funds_ms && now - d->funds_ms < FUNDS_MS) return DSDN_OK;
     d->funds_ms = now;

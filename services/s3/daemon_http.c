@@ -4,6 +4,7 @@
 #include "net/expendable.h"
 #include "net/link/ip.h"
 #include "services/host/control/space_http.h"
+#include "services/host/light_host.h"
 #include "services/s3/registry.h"
 #include "sinks/buckets/names.h"
 
@@ -103,15 +104,27 @@ static void on_held(struct dsdn_request *r)
     if (pass_on(d, r)) dsdn_request_more(r);
 }
 
+/* Its answer shows absence only as 404.  A path with one part may name a bucket. */
+static bool is_for_one_object(const struct s3_daemon *d, struct dsdn_request *r)
+{
+    const struct dsdn_http_head *head = light_votes_missing(&d->host.follower) ? dsdn_request_head(r) : NULL;
+    if (!head || *head->target != '/' || is_for_registry(d, r)) return false;
+    const char *key = head->target + 1 + strcspn(head->target + 1, "/?");
+    const bool reads = r->head || strcmp(head->method, "GET") == 0;
+    const bool is_conditional = dsdn_request_header(r, "If-None-Match") || dsdn_request_header(r, "If-Match");
+    return *key == '/' && strcspn(key + 1, "?") && (reads || (!is_conditional && strcmp(head->method, "DELETE") != 0));
+}
+
 /* A client that starts together with the gateway waits, instead of using up its retries. */
 static bool pass_on(struct s3_daemon *d, struct dsdn_request *r)
 {
+    const enum host_admission admission = host_light_admission(&d->host, r, is_for_one_object(d, r));
     if (d->host.loop.stopped) {
         answer_unavailable(d, r, "The gateway is stopping.");
-    } else if (s3_daemon_serves(d)) {
+    } else if (admission == HOST_ADMITS && s3_daemon_serves(d)) {
         const char *bucket = d->options->registry_bucket ? d->options->registry_bucket : "registry";
         return is_for_registry(d, r) ? registry_begin(d->api, bucket, r) : s3_api_routes[0].begin(d->api, r);
-    } else if (clock_ticks() - d->opened_ms < HOLD_MS) {
+    } else if (admission == HOST_HOLDS || clock_ticks() - d->opened_ms < HOLD_MS) {
         r->state = d;
         dsdn_request_after(r, HOLD_STEP_MS, on_held);
     } else {

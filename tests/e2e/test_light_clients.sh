@@ -179,6 +179,15 @@ reads b
 ! file_has "minutes old" err || fail "a home went back to an older root"
 stop old
 
+# ---- former validators sign another state ----
+server forger honest -3600 0
+new_home away "$first"
+succeeds dsdn peers add "$at" --data away
+sed -i "/^\[network\]/a signers = [\"1:$(dsdn key 1.key)\"]\nsigners_time_ms = 1" away/dsdn.toml
+disagree() { rm -f away/validators; ! dsdn ls --home away --timeout 3 >out 2>err && file_has "1 of 2 configured peers agree" err; }
+await disagree || fail "a home believes validators that may have left: $(<err)"
+stop forger
+
 # ---- a large network ----
 declare -A bytes
 large=${LIGHT_TERABYTES:-100}
@@ -213,23 +222,26 @@ for home in late b; do
     says "trusting 1 of 2 validators" err
 done
 
-# ---- no validator signs ----
-stop v2
-is_warned() { reads late && file_has "too few validators have signed" err; }
-await is_warned || fail "no warning"
-ends 0 dsdn transfer "$(dsdn key 1.key)" 1 --home a
-says "too few validators sign; reading the log" err
-ends 0 dsdn bucket create unsigned --home b
-says "too few validators sign; reading the log" err
-
 # ---- the peers freeze during a lookup, and come back ----
-peers=("${pid[coordinator]}" "${pid[n1]}" "${pid[n2]}" "${pid[n3]}")
+peers=("${pid[coordinator]}" "${pid[n1]}" "${pid[n2]}" "${pid[n3]}" "${pid[v2]}")
 kill -STOP "${peers[@]}"
 answers 404 "$s3/backup/b" "${sigv4[@]}" &
 pid[request]=$!
 ! answers 404 "$web/object/$second" && ! wait "${pid[request]}" || fail "a row that was not fetched counts as absent"
 await answers 503 "$web/object/$page" || fail "a gateway without peers does not answer 503: $(<out)"
 kill -CONT "${peers[@]}"
-validator 2
 await answers 200 "$web/object/$page" && await answers 200 "$s3/photos/d" -T page "${sigv4[@]}" || fail "a gateway does not recover: $(<out)"
+
+# ---- no validator signs, and the log begins at a checkpoint ----
+stop v2
+dsdn transfer "$(dsdn key 1.key)" 1 --home a >/dev/null 2>transfer.err &
+pid[transfer]=$!
+curl -fsS -m "$patience" "$s3/photos/e" -T page "${sigv4[@]}" &
+pid[request]=$!
+ends 0 dsdn bucket create unsigned --home b
+says "too few validators sign; reading the log" err
+wait "${pid[transfer]}" || fail "the payment fails: $(<transfer.err)"
+says "too few validators sign; reading the log" transfer.err
+wait "${pid[request]}" || fail "S3 does not write without signed roots: $(<s3.err)"
+answers 200 "$web/object/$page" || fail "the gateway does not read without signed roots: $(<out)"
 exit $failed

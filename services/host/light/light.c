@@ -16,17 +16,10 @@ enum {
     SECOND_OPINION_MS = 1000, /* at the start, for a second server's offer */
     SIGNING_MS = 3000,        /* for the votes on a batch that the servers have applied */
     SEARCH_MS = 10000,        /* for a server, in a network that had some */
-    UNSIGNED_MS = 30000,
-    LATE_MS = 10000,   /* after that, until the votes count as missing */
     QUIET_MS = 150000, /* an idle sequencer publishes a batch every minute */
 };
 
 /* ---- lookups that fail ---- */
-
-static void pause_for(const struct light *l, uint64_t ms)
-{
-    for (uint64_t until_ms = clock_ticks() + ms; clock_ticks() < until_ms;) (void)p2p_turn(l->p2p, TURN_MS);
-}
 
 /* Servers keep a root for some batches only, and the owner may not have turned for longer. */
 static bool continue_at_later_root(struct light *l)
@@ -54,7 +47,7 @@ static bool on_failure(void *self, struct dsdn_error *why)
     }
     if (continue_at_later_root(l)) return true;
     servers_look_further(l);
-    pause_for(l, RETRY_MS);
+    servers_pause(l, RETRY_MS);
     return true;
 }
 
@@ -67,16 +60,6 @@ int light_try_table(const struct follower *f, uint32_t table, struct dsdn_error 
 }
 
 /* ---- roots ---- */
-
-static int trust_signers_of_view(struct light *l, struct dsdn_error *error)
-{
-    struct trust next = {.at = position_of(&l->root.head)};
-    int rc = dsdn_signers_of(&l->view.partial.state, &next.signers, error);
-    if (rc) return rc;
-    dsdn_signers_free(&l->trust.signers);
-    l->trust = next;
-    return DSDN_OK;
-}
 
 /* Everything that can fail for want of a peer comes before the switch. */
 static int adopt(struct light *l, const struct rows_signed *root, struct dsdn_error *error)
@@ -94,27 +77,42 @@ static int adopt(struct light *l, const struct rows_signed *root, struct dsdn_er
     l->fetching = position_of(&root->head);
     l->refusal.code = DSDN_OK;
     l->timeout_ms -= l->timeout_ms / 8; /* back to the usual one, after an outage */
-    l->unsigned_ms = 0;
     int rc = rows_view_switch(&l->view, facts, error);
-    if (!rc) rc = trust_signers_of_view(l, error);
+    if (!rc) rc = trust_state(l, &l->view.partial.state, error);
     if (!rc) rc = writing_report(l, rows_written(&outcomes), error);
     rows_free(&outcomes);
     return rc;
 }
 
+int light_resume(struct light *l, struct dsdn_error *error)
+{
+    const struct dsdn_state *s = follower_state(l->follower);
+    const struct position at = position_of(dsdn_head(s));
+    struct rows_signed root;
+    if (clock_ticks() < l->retry_ms || servers_progress(l).signed_cnt < at.sequence) return DSDN_OK;
+    int rc = trust_state(l, s, error);
+    if (rc || !trust_find_root(l, (struct position){at.time_ms, at.sequence - 1}, &root)) return rc;
+    /* The log has shown the outcomes up to here. */
+    l->root = (struct rows_signed){.head = *dsdn_head(s), .finality.settled = at.sequence};
+    rc = adopt(l, &root, error);
+    if (rc || !l->root.vote_cnt) return rc;
+    l->current = true;
+    l->is_aside = false;
+    return writing_report(l, (struct dsdn_view){NULL, 0}, error);
+}
+
 struct census {
-    uint32_t followers, ready, not_offered, ahead;
+    uint32_t followers, ready, not_offered;
 };
 
 static struct census count_peers(const struct light *l)
 {
-    struct census c = {0, 0, 0, 0};
+    struct census c = {0, 0, 0};
     for (const struct swarm_peer *peer = NULL; (peer = swarm_next(l->p2p->swarm, peer));) {
         const struct rows_offer *offer = &server_of(peer)->offer;
         c.followers += peer->hello.role != ROLE_BOOTSTRAP;
         c.ready += offer->readiness == ROWS_READY;
         c.not_offered += offer->readiness == ROWS_NOT_OFFERED;
-        c.ahead += offer->readiness == ROWS_READY && offer->applied > l->root.head.sequence;
     }
     return c;
 }
@@ -136,27 +134,32 @@ static int start(struct light *l, const struct census *c, struct dsdn_error *err
     const bool has_root = l->root.head.sequence > 0, awaits_votes = l->root.head.sequence < l->goal;
     const bool may_hear_more =
         c->ready < 2 && waited_ms < SECOND_OPINION_MS && discovery_expects_links(l->p2p->discovery);
+    if (!has_root && trust_is_doubted(l)) {
+        l->linked_ms = clock_ticks(); /* the wait for a root begins when the doubt ends */
+        return DSDN_OK;
+    }
     if (!has_root &&
         ((c->not_offered && !c->ready) || waited_ms >= (l->remembered && !c->ready ? SEARCH_MS : SIGNING_MS)))
         decline(l, c);
     if (!has_root || may_hear_more || (awaits_votes && waited_ms < SIGNING_MS)) return DSDN_OK;
     l->current = true;
-    if (awaits_votes) l->unsigned_ms = clock_ticks() - UNSIGNED_MS;
-    promises_part.close(l->p2p); /* it would download every batch */
+    l->declined = false;
+    if (!l->p2p->follower) promises_part.close(l->p2p); /* it would download every batch */
     return writing_report(l, (struct dsdn_view){NULL, 0}, error);
 }
 
 static void watch_servers(struct light *l, const struct census *c)
 {
     struct follower *f = l->follower;
-    if (2 * c->ahead <= c->ready)
-        l->unsigned_ms = 0;
-    else if (!l->unsigned_ms)
-        l->unsigned_ms = clock_ticks();
+    votes_watch(l, light_is_served(l) ? l->root.head.sequence : 0);
     f->why.code = DSDN_OK;
     if (!light_is_served(l))
         dsdn_fail(&f->why, DSDN_E_AGAIN, "%s",
                   c->followers ? "no peer has a signed root" : "no peer is connected");
+    if (l->doubt.code) {
+        dsdn_fail(&f->why, DSDN_E_AGAIN, "%s", l->doubt.message);
+        discovery_retry(l->p2p->discovery);
+    }
     if (l->current && (f->why.code || clock_time() > l->root.head.time_ms + QUIET_MS))
         servers_look_further(l);
 }
@@ -166,7 +169,7 @@ int light_turn(struct light *l, uint32_t wait_ms, struct dsdn_error *error)
     struct follower *f = l->follower;
     struct rows_signed root;
     int rc = light_check(f, error);
-    if (rc || l->declined) return rc;
+    if (rc) return rc;
     l->waiting_ms = 0;
     (void)p2p_turn(l->p2p, l->current ? 0 : wait_ms);
     if (clock_ticks() >= l->retry_ms && trust_find_root(l, position_of(&l->root.head), &root))
@@ -186,6 +189,8 @@ int light_catch_up(struct light *l, uint32_t patience_ms, struct dsdn_error *err
         int rc = follower_turn(l->follower, TURN_MS, error);
         if (rc && (rc != DSDN_E_AGAIN || (!l->linked_ms && clock_ticks() - begun_ms > patience_ms)))
             return rc;
+        if (l->doubt.code && clock_ticks() - begun_ms > (patience_ms < SEARCH_MS ? patience_ms : SEARCH_MS))
+            return dsdn_fail(error, l->doubt.code, "%s", l->doubt.message);
         if (f->options.catching_up) (void)f->options.catching_up(f->options.self);
     }
     return light_check(f, error);
@@ -196,6 +201,11 @@ int light_catch_up(struct light *l, uint32_t patience_ms, struct dsdn_error *err
 const char *light_declined(const struct follower *f)
 {
     return f->light && f->light->declined ? f->light->refusal.message : NULL;
+}
+
+bool light_is_used(const struct light *l)
+{
+    return l->follower->light == l;
 }
 
 bool light_behind(const struct light *l)
@@ -236,17 +246,6 @@ struct light_trust light_trust(const struct light *l)
     return (struct light_trust){l->root.vote_cnt, l->root.signer_cnt, l->root.head.sequence - 1};
 }
 
-static bool is_unsigned_for(const struct light *l, uint64_t ms)
-{
-    return l->unsigned_ms && clock_ticks() - l->unsigned_ms >= ms;
-}
-
-enum light_votes light_votes(const struct follower *f)
-{
-    if (!f->light || !is_unsigned_for(f->light, UNSIGNED_MS)) return LIGHT_VOTES_TIMELY;
-    return is_unsigned_for(f->light, UNSIGNED_MS + LATE_MS) ? LIGHT_VOTES_MISSING : LIGHT_VOTES_LATE;
-}
-
 const char *light_warning(const struct light *l, char text[LIGHT_TEXT_CAP])
 {
     const uint64_t now_ms = clock_time(),
@@ -256,7 +255,7 @@ const char *light_warning(const struct light *l, char text[LIGHT_TEXT_CAP])
                        "the newest signed root is %llu minutes old, so later changes are missing and nothing "
                        "is written; --full reads the log",
                        (unsigned long long)(age_ms / 60000));
-    else if (is_unsigned_for(l, UNSIGNED_MS))
+    else if (l->is_overdue)
         (void)snprintf(text, LIGHT_TEXT_CAP,
                        "too few validators have signed the batches after %llu, so their changes are missing; "
                        "--full reads the log",
@@ -283,7 +282,7 @@ int light_open(struct follower *f, const struct follower_options *options, const
     l->options = *own;
     l->follower = f;
     l->p2p = options->p2p;
-    l->looked_ms = clock_ticks();
+    l->opened_ms = l->looked_ms = clock_ticks();
     l->source.ask = servers_ask;
     l->source.self = l->view.self = l;
     l->view.holding = own->holding;

@@ -29,6 +29,7 @@ static inline struct position position_of(const struct dsdn_sys_row_head *head)
 struct trust {
     struct position at;
     struct dsdn_signers signers;
+    uint64_t unbonding_ms; /* of that state; 0: not known */
 };
 
 struct server {
@@ -67,9 +68,21 @@ struct light {
     bool current, declined;
     uint64_t goal;      /* batches that the peers had applied when they were first heard */
     uint64_t linked_ms; /* since when it has had a peer with a log; 0: it has none */
-    uint64_t unsigned_ms,
-        waiting_ms; /* since when all servers are ahead of the root, and a lookup is failing; or 0 */
-    uint64_t looked_ms, retry_ms;
+    uint64_t waiting_ms; /* since when a lookup is failing, or 0 */
+    uint64_t opened_ms, looked_ms, retry_ms;
+    struct dsdn_error doubt; /* why expired validators are not believed; code 0: no reason */
+
+    uint64_t awaited, awaited_ms; /* batches whose root is not signed yet, and since when; 0 ms: none */
+    bool is_overdue;
+    uint64_t signed_cnt, timely_cnt; /* batches of the last root; roots in a row that were not overdue */
+    uint32_t returns;                /* from the log to proofs */
+    bool is_aside;                   /* the owner follows the log for now, so it is not `current` */
+    struct {
+        struct follower *log; /* while it catches up */
+        char dir[4200];
+        uint64_t retry_ms;
+        bool is_removed;
+    } standby;
 
     struct author authors[LIGHT_AUTHORS];
     uint32_t author_cnt; /* all that were ever added; the oldest are replaced */
@@ -86,7 +99,30 @@ struct light {
     uint64_t preferred; /* the id of the peer that answered last */
 };
 
+static inline struct light *light_aside(const struct follower *f)
+{
+    struct light *l = f && f->follow && f->options.p2p ? f->options.p2p->light : NULL;
+    return l && l->is_aside ? l : NULL;
+}
+
+/* ---- light.c ---- */
+
+/* light_resume makes a follower that is aside `current`, if a peer has a signed root that is no older than the
+ * owner's log. */
+int light_resume(struct light *l, struct dsdn_error *error);
+
+/* ---- votes.c ---- */
+
+void votes_watch(struct light *l, uint64_t signed_cnt);
+bool votes_are_steady(const struct light *l);
+
 /* ---- servers.c ---- */
+
+/* The batches that at least half of the ready servers claim. */
+struct progress {
+    uint64_t applied, signed_cnt;
+};
+struct progress servers_progress(const struct light *l);
 
 extern const struct swarm_protocol light_protocol;
 
@@ -97,6 +133,7 @@ int servers_ask(void *light, struct dsdn_view question, rows_check *check, void 
                 struct dsdn_error *error);
 int servers_ask_one(struct light *l, uint64_t id, struct dsdn_view question, rows_check *check, void *user,
                     struct dsdn_error *error);
+void servers_pause(const struct light *l, uint64_t ms);
 void servers_rest(const struct light *l, uint64_t id);
 /* servers_look_further has discovery try another peer, every few seconds at most. */
 void servers_look_further(struct light *l);
@@ -106,6 +143,11 @@ void servers_look_further(struct light *l);
 /* trust_open begins with the validators that were remembered, or else with those of the network's settings or
  * its genesis. */
 int trust_open(struct light *l, struct dsdn_error *error);
+/* trust_state goes on with the validators of a state that was accepted. */
+int trust_state(struct light *l, const struct dsdn_state *s, struct dsdn_error *error);
+/* trust_is_doubted: the validators may have withdrawn their stake, and the peers of the settings do not vouch for
+ * the network.  `doubt` then says so. */
+bool trust_is_doubted(struct light *l);
 /* trust_find_root gets a signed root that is later than `after`.  False: no peer has one that the trusted
  * validators have signed. */
 bool trust_find_root(struct light *l, struct position after, struct rows_signed *root);
@@ -120,6 +162,8 @@ int writing_prepare(struct light *l, const struct rows_signed *root, struct rows
                     struct rows_out *outcomes, struct dsdn_error *error);
 /* writing_report follows the switch to that root. */
 int writing_report(struct light *l, struct dsdn_view outcomes, struct dsdn_error *error);
+/* writing_follow_log forgets the transactions that the owner's log has decided. */
+void writing_follow_log(struct light *l);
 void writing_open_io(struct light *l);
 
 #endif

@@ -59,6 +59,30 @@ bool light_is_served(const struct light *l)
     return false;
 }
 
+static void insert_descending(uint64_t *numbers, uint32_t cnt, uint64_t number)
+{
+    for (; cnt && numbers[cnt - 1] < number; cnt--) numbers[cnt] = numbers[cnt - 1];
+    numbers[cnt] = number;
+}
+
+struct progress servers_progress(const struct light *l)
+{
+    uint64_t applied[ASKED_MAX], signed_cnts[ASKED_MAX];
+    uint32_t cnt = 0;
+    for (const struct swarm_peer *peer = NULL; cnt < ASKED_MAX && (peer = swarm_next(l->p2p->swarm, peer));) {
+        const struct rows_offer *offer = &server_of(peer)->offer;
+        if (offer->readiness != ROWS_READY) continue;
+        insert_descending(applied, cnt, offer->applied);
+        insert_descending(signed_cnts, cnt++, offer->sequence);
+    }
+    return cnt ? (struct progress){applied[(cnt - 1) / 2], signed_cnts[(cnt - 1) / 2]} : (struct progress){0, 0};
+}
+
+void servers_pause(const struct light *l, uint64_t ms)
+{
+    for (uint64_t until_ms = clock_ticks() + ms; clock_ticks() <= until_ms;) (void)p2p_turn(l->p2p, TURN_MS);
+}
+
 void servers_rest(const struct light *l, uint64_t id)
 {
     const struct swarm_peer *peer = swarm_find_id(l->p2p->swarm, id);
@@ -91,8 +115,7 @@ static enum swarm_status call_when_free(struct light *l, uint64_t id, struct dsd
 {
     const uint64_t end_ms = clock_ticks() + BUSY_MAX_MS;
     while (call(l, id, request) == SWARM_BUSY && clock_ticks() + l->call.retry_ms < end_ms)
-        for (uint64_t until_ms = clock_ticks() + l->call.retry_ms; clock_ticks() <= until_ms;)
-            (void)p2p_turn(l->p2p, TURN_MS);
+        servers_pause(l, l->call.retry_ms);
     return l->call.status;
 }
 

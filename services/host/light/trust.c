@@ -1,9 +1,10 @@
 /* trust.c: whose signatures count, and the search for a root that has them.
  *
  * DIR/validators holds the genesis hash, the time and sequence of a state, the key and weight of each of its
- * signers, and the SHA-256 of all that. */
+ * signers, its unbonding_ms (except from release 0.2.0), and the SHA-256 of all that. */
 #include "services/host/light/private.h"
 
+#include "adapters/p2p/discovery.h"
 #include "adapters/p2p/ticket.h"
 #include "log/hash.h"
 #include "services/host/join_fetch.h"
@@ -12,7 +13,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { PATH_CAP = 4200, FILE_MAX = 1 << 20, CLIMB_MS = 10000, TRIES_MAX = 16 };
+enum { PATH_CAP = 4200, FILE_MAX = 1 << 20, CLIMB_MS = 10000, TRIES_MAX = 16, WITNESSES_MAX = 64, DOUBT_MS = 250, CONFIRM_MS = 2000 };
 
 /* ---- the file ---- */
 
@@ -37,6 +38,7 @@ static bool decode(struct dsdn_view file, const uint8_t genesis[32], struct trus
     t->signers.validators = calloc(t->signers.cnt, sizeof *t->signers.validators);
     if (t->signers.validators)
         bytes_get(&in, t->signers.validators, t->signers.cnt * sizeof *t->signers.validators);
+    if (rows_more(&in)) t->unbonding_ms = bytes_get_number(&in, 8);
     return t->signers.validators != NULL;
 }
 
@@ -63,6 +65,7 @@ static void save(const char *dir, const struct trust *t)
     rows_put(&out, t->signers.genesis, 32);
     rows_put(&out, &t->at, sizeof t->at);
     rows_put(&out, t->signers.validators, t->signers.cnt * sizeof *t->signers.validators);
+    rows_put_number(&out, t->unbonding_ms, 8);
     dsdn_sha256(out.buffer.bytes, out.buffer.len, hash);
     rows_put(&out, hash, sizeof hash);
     if (!out.failed)
@@ -71,13 +74,30 @@ static void save(const char *dir, const struct trust *t)
     rows_free(&out);
 }
 
+static int trust_of(const struct dsdn_state *s, struct trust *t, struct dsdn_error *error)
+{
+    *t = (struct trust){.at = position_of(dsdn_head(s)), .unbonding_ms = (uint64_t)DSDN_SETTING(s, unbonding_ms)};
+    return dsdn_signers_of(s, &t->signers, error);
+}
+
+int trust_state(struct light *l, const struct dsdn_state *s, struct dsdn_error *error)
+{
+    struct trust next;
+    int rc = trust_of(s, &next, error);
+    if (rc) return rc;
+    dsdn_signers_free(&l->trust.signers);
+    l->trust = next;
+    l->doubt.code = DSDN_OK;
+    return DSDN_OK;
+}
+
 void light_remember(const struct follower *f, const char *dir)
 {
     if (!f->options.p2p || (f->light ? light_behind(f->light) : !f->follow) || light_check(f, NULL)) return;
     const struct dsdn_state *s = follower_state(f);
     struct trust now = {.at = position_of(dsdn_head(s))}, saved = {.at = {0, 0}};
     if (rows_offered(s) && (!load(dir, f->genesis.hash, &saved) || is_before(saved.at, now.at)) &&
-        !dsdn_signers_of(s, &now.signers, NULL))
+        !trust_of(s, &now, NULL))
         save(dir, &now);
     dsdn_signers_free(&now.signers);
     dsdn_signers_free(&saved.signers);
@@ -160,6 +180,91 @@ static bool climb(struct light *l, uint64_t id)
     return l->trust.at.sequence != before;
 }
 
+/* ---- validators that may have withdrawn their stake ---- */
+
+/* A development network unbonds within a minute, which is no longer than between two idle batches. */
+static bool has_expired(const struct light *l)
+{
+    uint64_t period_ms = l->trust.unbonding_ms;
+    if (!period_ms) period_ms = (uint64_t)DSDN_SETTING(dsdn_engine_state(l->genesis), unbonding_ms);
+    return l->trust.at.time_ms && clock_time() > l->trust.at.time_ms + (period_ms > LIGHT_STALE_MS ? period_ms : LIGHT_STALE_MS);
+}
+
+struct witnesses {
+    uint64_t ids[WITNESSES_MAX]; /* of those that answer */
+    uint32_t cnt, absent_cnt;
+};
+
+/* The static peers and seeds that keep a state.  Bootstrap nodes answer through the servers that they introduce. */
+static struct witnesses find_witnesses(const struct light *l)
+{
+    struct witnesses w = {.cnt = 0};
+    const struct swarm_peer *peer;
+    for (uint32_t i = 0, cnt = discovery_source_links(l->p2p->discovery, w.ids, WITNESSES_MAX); i < cnt; i++) {
+        peer = w.ids[i] ? swarm_find_id(l->p2p->swarm, w.ids[i]) : NULL;
+        if (peer && server_of(peer)->offer.readiness != ROWS_CATCHING_UP)
+            w.ids[w.cnt++] = peer->id;
+        else
+            w.absent_cnt += !peer || peer->hello.role != ROLE_NONE;
+    }
+    if (w.cnt || w.absent_cnt) return w;
+    for (peer = NULL; w.cnt < WITNESSES_MAX && (peer = swarm_next(l->p2p->swarm, peer));)
+        if (server_of(peer)->offer.readiness != ROWS_CATCHING_UP) w.ids[w.cnt++] = peer->id;
+    return w;
+}
+
+static void doubt(struct light *l, int code, uint32_t cnt, uint32_t all, const char *verb)
+{
+    dsdn_fail(&l->doubt, code,
+              "the known validators may have withdrawn their stake by now, and only %u of %u configured peers %s; "
+              "get a new ticket, and run `dsdn init --force --join TICKET`, or restart a gateway with --join TICKET",
+              cnt, all, verb);
+}
+
+/* A disagreement stands until a root is confirmed. */
+bool trust_is_doubted(struct light *l)
+{
+    if (!has_expired(l) || l->doubt.code == DSDN_E_UNVERIFIED) return l->doubt.code != DSDN_OK;
+    const struct witnesses w = find_witnesses(l);
+    l->doubt.code = DSDN_OK;
+    if (w.cnt <= w.absent_cnt) doubt(l, DSDN_E_INCOMPLETE, w.cnt, w.cnt + w.absent_cnt, "answer");
+    return l->doubt.code != DSDN_OK;
+}
+
+/* Otherwise the fastest majority would decide. */
+static void await_witnesses(const struct light *l)
+{
+    while (find_witnesses(l).absent_cnt && clock_ticks() - l->opened_ms < CONFIRM_MS) servers_pause(l, DOUBT_MS / 5);
+}
+
+static int take_any(void *user, struct dsdn_view answer, struct dsdn_error *error)
+{
+    (void)user, (void)answer, (void)error;
+    return DSDN_OK;
+}
+
+/* A server answers a question without keys only about a root that it has computed itself. */
+static bool is_confirmed(struct light *l, const struct rows_signed *root)
+{
+    uint8_t question[1 + 32] = {ROWS_KEYS};
+    uint32_t agreed = 0;
+    if (!has_expired(l)) return true;
+    await_witnesses(l);
+    l->doubt.code = DSDN_OK;
+    if (trust_is_doubted(l)) return false;
+    const struct witnesses w = find_witnesses(l);
+    memcpy(question + 1, root->roots.state, 32);
+    /* Some may be a moment behind, and in a busy network always those. */
+    for (const uint64_t end_ms = clock_ticks() + CONFIRM_MS; agreed < w.cnt && clock_ticks() < end_ms;) {
+        agreed = 0;
+        for (uint32_t i = 0; i < w.cnt; i++)
+            agreed += !servers_ask_one(l, w.ids[i], (struct dsdn_view){question, sizeof question}, take_any, NULL, NULL);
+        if (agreed < w.cnt) servers_pause(l, DOUBT_MS);
+    }
+    if (agreed < w.cnt) doubt(l, DSDN_E_UNVERIFIED, agreed, w.cnt + w.absent_cnt, "agree on the state");
+    return agreed == w.cnt;
+}
+
 /* ---- roots ---- */
 
 struct root_question {
@@ -229,7 +334,10 @@ static bool try_offer(struct light *l, const struct swarm_peer *peer, struct row
 bool trust_find_root(struct light *l, struct position after, struct rows_signed *root)
 {
     const struct swarm_peer *peer;
-    for (int i = 0; i < TRIES_MAX && (peer = best_offer(l, after)); i++)
-        if (try_offer(l, peer, root)) return true;
+    bool found = false;
+    for (int i = 0; !found && i < TRIES_MAX && (peer = best_offer(l, after)); i++) found = try_offer(l, peer, root);
+    if (!found || is_confirmed(l, root)) return found;
+    trust_forget_offers(l);
+    l->retry_ms = clock_ticks() + DOUBT_MS;
     return false;
 }

@@ -110,7 +110,8 @@ static const struct author *keep(struct light *l, const uint8_t key[32])
 
 void light_keep(const struct follower *f, const uint8_t author[32])
 {
-    if (light_of(f)) (void)keep(f->light, author);
+    struct light *l = light_of(f) ? f->light : light_aside(f);
+    if (l) (void)keep(l, author);
 }
 
 /* ---- expected transactions ---- */
@@ -135,12 +136,12 @@ static int add_expected(struct light *l, const uint8_t author[32], struct expect
 int light_expect(const struct follower *f, const struct dsdn_bundle *bundle, uint64_t deadline_ms,
                  struct dsdn_error *error)
 {
-    struct light *l = light_of(f);
+    struct light *l = light_of(f) ? f->light : light_aside(f); /* it may return before the outcome is known */
     if (!l) return DSDN_OK;
     const uint64_t first_read = keep(l, bundle->author)->highest;
     const bool is_oldest_row = first_read == read_highest(l, bundle->author);
     int rc = light_check_writing(f, error);
-    if (!rc && !is_oldest_row && l->view.mixed)
+    if (!rc && !is_oldest_row && !light_is_consistent(f))
         rc = dsdn_fail(error, DSDN_E_AGAIN,
                        "the state changed while the transaction was made; it was not sent");
     if (rc || tracker_nonce_spent(light_state(l), bundle)) return rc;
@@ -247,6 +248,16 @@ static void drop_ended(struct light *l)
     for (size_t i = 0; i < expected_count(l); i++)
         if (!expected_at(l, i)->ended) *expected_at(l, kept++) = *expected_at(l, i);
     l->expected.buffer.len = kept * sizeof(struct expected);
+}
+
+void writing_follow_log(struct light *l)
+{
+    for (size_t i = 0; i < expected_count(l); i++) {
+        struct expected *e = expected_at(l, i);
+        const struct dsdn_bundle bundle = {.author = e->author, .nonce = e->nonce};
+        e->ended = clock_ticks() > e->deadline_ms || (!e->any_nonce && tracker_nonce_spent(follower_state(l->follower), &bundle));
+    }
+    drop_ended(l);
 }
 
 int writing_prepare(struct light *l, const struct rows_signed *root, struct rows_facts *facts,

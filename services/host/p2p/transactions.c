@@ -12,7 +12,7 @@ enum { NONCE_WINDOW = 64 };
 
 static const struct dsdn_state *state_of(const struct p2p *p)
 {
-    return p->follower || !p->light ? p2p_state(p) : light_state(p->light);
+    return p->light && light_is_used(p->light) ? light_state(p->light) : p2p_state(p);
 }
 
 /* ---- beacons ---- */
