@@ -186,18 +186,22 @@ static void damage_a_file(const struct audit_options *o)
 /* Runs some command, which may be cut short.  True: it asks for --resume. */
 static bool disturb(struct audit_options o)
 {
-    static command *const commands[] = {audit_replay, audit_replay, audit_replay,
-                                        audit_query,  audit_report, audit_inspect};
+    static command *const commands[] = {audit_replay, audit_replay,  audit_replay, audit_query,
+                                        audit_report, audit_inspect, audit_record};
     command *function = commands[roll(COUNT(commands))];
     const unsigned fate = roll(3), moment = 1 + roll(fate ? 24 : 60);
     o.verify = function == audit_replay;
     o.force_progress = true;
     o.command_line = "again";
+    if (function == audit_record) o.output = "recorded";
+    remove_all("recorded");
+    remove_all("recorded.partial");
     if (function == audit_query) o.table = "node";
     tell(formatted("%s, fate %u at %u:", o.verify ? "verify" : "other", fate, moment), &o);
     if (fate == 0) return run_and_kill(function, o, moment), false;
     if (fate == 1) stop_after = moment;
-    return run(function, o) == DSDN_E_INTERRUPTED && strstr(last.err, "again --resume");
+    return run(function, o) == DSDN_E_INTERRUPTED && function != audit_record &&
+           strstr(last.err, "again --resume");
 }
 
 /* A source that ends below the final batches of an earlier run is refused, and so is --resume for other
@@ -377,6 +381,23 @@ static void a_header_that_cannot_be_compared_is_not_the_anchor(void **state)
     has_number("anchor.header.height", 28);
 }
 
+static void a_run_gets_neither_more_nor_less_than_it_asks_for(void **state)
+{
+    (void)state;
+    begin_story((struct history){DOUBLE_SIGNATURE, 18, 39});
+    const char *node = offer(NODE, 24);
+    is_like_fresh(VERIFYING(node, .trusted_state = net.trusted_state));
+    has_string("assurance", "included");
+    assert_int_equal(is_like_fresh(VERIFYING(node, .trusted_state = ZEROS ":after4")), DSDN_E_ROOT);
+    assert_int_equal(is_like_fresh(VERIFYING(node, .jobs = 1)), DSDN_E_EQUIVOCATION);
+    has_string("assurance", "canonical");
+    assert_int_equal(is_like_fresh(VERIFYING(node, .to = "seq:5")), DSDN_OK);
+    assert_int_equal(is_like_fresh(VERIFYING(node, .to = "height:21")), DSDN_OK);
+    assert_int_equal(is_like_fresh(VERIFYING(offer(PEERS, 21), .jobs = 1)), DSDN_OK);
+    flip("state/follow", 20); /* the evidence is now ahead of the follower */
+    assert_int_equal(is_like_fresh(VERIFYING(offer(PEERS, 24), .to = "seq:5")), DSDN_OK);
+}
+
 static int set_up(void **state)
 {
     return rig_open(state) || odd_mirror_start(state);
@@ -397,6 +418,7 @@ int main(void)
         cmocka_unit_test(missing_evidence_is_not_taken_for_none),
         cmocka_unit_test(a_rebuild_survives_a_kill_at_any_moment),
         cmocka_unit_test(a_header_that_cannot_be_compared_is_not_the_anchor),
+        cmocka_unit_test(a_run_gets_neither_more_nor_less_than_it_asks_for),
         cmocka_unit_test(any_story_ends_like_a_fresh_audit),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
