@@ -169,6 +169,17 @@ static void told_applied(struct dsdn_follow *f, const struct dsdn_action *a, con
     e->known = known;
 }
 
+/* An audit lasts for a day's batches, so it cannot count their bytes since the last checkpoint.  It goes by their mean size. */
+static bool outweighs_state(struct dsdn_follow *f, uint64_t next)
+{
+    struct dsdn_store_info log;
+    uint64_t stride = f->options.checkpoint_every;
+    dsdn_store_info(f->store, &log);
+    const uint64_t mean = log.bytes / (log.next_sequence - log.first_sequence) + 1;
+    while (stride < 2 * dsdn_checkpoint_least_bytes(f->engine) / mean) stride *= 2;
+    return next % stride == 0;
+}
+
 /* Writing a checkpoint stops everything for as long as its size takes, and saves the replay of what the log
  * has grown by since the one before.  So the first is never dearer than the second, however large the state.
  */
@@ -178,6 +189,7 @@ static bool checkpoint_due(struct dsdn_follow *f, uint64_t next)
     bool declared = f->options.attested && at % (uint64_t)DSDN_SETTING(dsdn_engine_state(f->engine), attest_every) == 0;
     if (f->options.scratch && !f->looked_back) return dsdn_follow_scratch_due(f);
     if (!at || (!declared && at % f->options.checkpoint_every)) return false;
+    if (f->guided && !f->options.short_lived) return outweighs_state(f, next);
     /* The first one is estimated once, so it is written even if the state grows faster than the log. */
     if (!f->checkpoint_bytes) f->checkpoint_bytes = dsdn_checkpoint_least_bytes(f->engine);
     return (declared && f->options.attests) ||
