@@ -51,7 +51,7 @@ web_port=$(free_port) sick_port=$(free_port) peer_port=$(free_port)
 export DA_RPC_URL=$url DSDN_GENESIS=genesis.json DA_TOKEN_FILE=token.read COORDINATOR_DATA=data WEB_ROOT=www HISTORY_URL=http://127.0.0.1:$web_port/history
 call devnet.CatchUp "[$((6 * day + 7200))]" >/dev/null
 succeeds dsdn-coordinator init --network test --key key --da "celestia:$url?namespace=$(printf '%038d' 0)6473646e2d7465737439" --token-file token.read \
-    --chain-id devnet-1 -o genesis.json
+    --chain-id devnet-1 --parameter attest_every=1 --parameter fork_window=20 -o genesis.json
 node=("celestia:$url" --genesis genesis.json --token-file token.read)
 
 # ---- a backup that outlives what the node keeps ----
@@ -90,6 +90,7 @@ holds_up_to $((old_end + 60)) killed.dsdn --genesis genesis.json
 coordinate >coordinator.out 2>coordinator.err &
 coordinator=$!
 until_says "$(date -u -d '-2 days' +%F) " data/days/index.txt
+until_says checkpoints.txt data/days/index.html
 cp stale.dsdn from-ticket.dsdn
 cp stale.dsdn from-days.dsdn
 cp stale.dsdn log.dsdn
@@ -127,6 +128,25 @@ if can_run "the mirror" wget; then
     runbook 0 '--verify "$HISTORY_URL"'
     says canonical
 fi
+
+# ---- its checkpoints ----
+run 0 --verify data --keep-checkpoints kept
+for file in data/days/*.checkpoint; do cmp "$file" "kept/${file##*/}" || fail "the coordinator has published another state"; done
+rm www/history/*checkpoint*
+cp -r www/history www/divided
+run 0 --verify www/divided --keep-checkpoints www/divided
+holds_up_to "$end" "${HISTORY_URL%/*}/divided" --jobs 2
+grep -q 'joined [0-9]* ranges' err || fail "the days were not divided: $(cat err)"
+for source in data exported.dsdn log.dsdn; do
+    for jobs in 1 3; do
+        run 0 --verify $source --genesis genesis.json --checkpoints kept --jobs $jobs --json
+        sed 's/"seconds":.*"verdict":/"verdict":/' out >report.$jobs
+    done
+    grep -q 'joined [0-9]* ranges' err || fail "$source was not divided: $(cat err)"
+    diff report.1 report.3 || fail "the ranges of $source give another report"
+done
+
+# ---- its days ----
 holds_up_to "$end" "$HISTORY_URL"
 run 0 record "$HISTORY_URL" -o from-days.dsdn
 holds_up_to "$end" from-days.dsdn --genesis genesis.json
