@@ -193,6 +193,8 @@ static int verify(struct attempt *a, struct dsdn_error *error)
     if (!rc) rc = unjoined ? unjoined : adopt(a, &why);
     if (!rc || ends_run) division_tell(&a->division, o->err);
     if (ends_run && saved) say_how_to_continue(a);
+    if (rc == DSDN_E_INTERRUPTED)
+        dsdn_fail(&why, rc, "interrupted; %s", saved ? "progress is saved" : "run the command again");
     if (ends_run) return *error = why, rc;
     if (rc && !o->quiet)
         (void)fprintf(o->err, "dsdn-replay: verifying again in one pass, because a range stopped early: %s\n",

@@ -5,6 +5,7 @@
 #include "audit/shard/shard.h"
 #include "log/hash.h"
 
+#include <limits.h>
 #include <stdlib.h>
 
 #define TAG "dsdn/ranges/1"

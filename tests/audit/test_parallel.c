@@ -26,7 +26,8 @@ uint64_t __wrap_clock_ticks(void);
 uint64_t __wrap_clock_ticks(void)
 {
     static _Atomic uint64_t now;
-    return now += clock_runs ? 100 : 0;
+    if (clock_runs) now += 100;
+    return now;
 }
 
 uint64_t __real_memory_of_process(pid_t pid);
