@@ -45,6 +45,11 @@ list(APPEND sources log/store/signer_lock.c sinks/files/format.c)
 set(flags -std=gnu11 -I${CMAKE_CURRENT_SOURCE_DIR}/include -I${root} -include ${CMAKE_CURRENT_SOURCE_DIR}/include/missing.h -D_GNU_SOURCE
           -D_WASI_EMULATED_SIGNAL "-DDSDN_VERSION=\"${PROJECT_VERSION}\"" -fno-strict-aliasing -ftls-model=local-exec
           -Werror=implicit-function-declaration -Werror=incompatible-pointer-types)
+# Functions that absent.c or absent.txt replaces, in files that the module needs.  Under another name, the linker drops them.
+list(APPEND replaced_in_audit/report.c report_text report_verdict)
+list(APPEND replaced_in_statemachine/engine/proof.c dsdn_proof_make)
+list(APPEND replaced_in_roles/storage/ahead.c dsdn_storage_events_ahead)
+list(APPEND replaced_in_roles/receipts/ahead.c dsdn_receipts_events_ahead dsdn_receipts_deadlines_ahead)
 foreach(source ${sources})
   string(REGEX REPLACE "/" "-" object ${source}.o)
   set(own -Os)
@@ -58,6 +63,9 @@ foreach(source ${sources})
          OR source MATCHES "^(log/(codec/genesis|schnorr/dkg)|roles/(chain/books|disputes|game|neutral|rent/(lock|payer)|system|wasm))")
     set(own -Oz) # few events of a log reach these
   endif()
+  foreach(name ${replaced_in_${source}})
+    list(APPEND own -D${name}=unused_${name})
+  endforeach()
   if(source STREQUAL "verifier/simd.c")
     list(APPEND own -msimd128)
   endif()

@@ -27,6 +27,16 @@ int dsdn_checkpoint_nearest(const struct dsdn_catalogue *catalogue, const struct
     return DSDN_E_NOT_FOUND;
 }
 
+/* WebAssembly has no prefetch instruction. */
+#define NO_PREFETCH(name, item)                                                                              \
+    void name(const struct dsdn_state *s, const struct item *items, uint32_t cnt)                            \
+    {                                                                                                        \
+        (void)s, (void)items, (void)cnt;                                                                     \
+    }
+NO_PREFETCH(dsdn_storage_events_ahead, dsdn_op)
+NO_PREFETCH(dsdn_receipts_events_ahead, dsdn_op)
+NO_PREFETCH(dsdn_receipts_deadlines_ahead, dsdn_due)
+
 /* The only output is the standard one. */
 int output_open(struct output *out, FILE *standard, const char *path, bool force, struct dsdn_error *error)
 {
