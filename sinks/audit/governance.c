@@ -10,6 +10,7 @@ static bool needs_decision(uint32_t event)
     case dsdn_EVENT_upgrade_scheduled:
     case dsdn_EVENT_upgrade_cancelled:
     case dsdn_EVENT_upgrade_adopted:
+    case dsdn_EVENT_founder_changed:
     case dsdn_EVENT_dispute_resolved:
     case dsdn_EVENT_treasury_spent:
     case dsdn_EVENT_subsidy_extended:

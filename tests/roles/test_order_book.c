@@ -390,6 +390,27 @@ static void a_contract_takes_only_workloads_that_suit_it(void **unused)
     assert_int_equal(dsdn_book_heartbeat_due(s, k.node, k.begun_ms + HOUR_MS), UINT64_MAX);
 }
 
+static void a_renewal_outlives_its_nodes_without_its_buyer(void **unused)
+{
+    enum { MONTH = 4 * 720, HOURLY = TOKEN / 10 };
+    const struct dsdn_ev_renewal_set e = {.id = zero, .limit = {0, 80 * TOKEN}, .price = {0, HOURLY}, .tier = DSDN_TIER_GOLD,
+                                          .slots = 1, .hours = 168, .contract = zero};
+    uint32_t unserved = 0;
+    (void)unused;
+    dsdn_sys_head_edit(chain_state(&chain), 0)->version = DSDN_PROTOCOL(7, 0, 0);
+    gives(OK, chain_event(&chain, BOB, dsdn_EVENT_renewal_set, &e));
+    for (int node = NODE_0; node <= NODE_2; node++) {
+        const struct dsdn_ev_node_heartbeat alive = {key_bytes(&chain, node), 0, zero};
+        gives(OK, offer(node, 1, 168, HOURLY));
+        for (int window = 0; window < MONTH + 100; window++) {
+            gives(OK, chain_event(&chain, node, dsdn_EVENT_node_heartbeat, &alive));
+            unserved += !contract_at(node) || contract_at(node)->state != DSDN_CONTRACT_RUNNING;
+            chain_at(&chain, chain.time_ms + WINDOW_MS);
+        }
+    }
+    assert_in_range(unserved, 4, 7); /* two or three windows for each death */
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -409,6 +430,7 @@ int main(void)
         TEST(an_offer_suits_only_its_class_tier_term_and_price),
         TEST(an_order_may_reach_each_limit),
         TEST(a_seller_needs_a_processor_and_256_mib_and_must_not_retire),
+        TEST(a_renewal_outlives_its_nodes_without_its_buyer),
         TEST(a_contract_takes_only_workloads_that_suit_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -28,7 +28,7 @@ static uint64_t setting(const char *name, uint64_t otherwise)
 struct seen {
     uint64_t disputes[5][4]; /* by kind and result */
     uint64_t ceremonies[7];  /* by state */
-    uint64_t rotated, slashed, unpaid, held;
+    uint64_t rotated, repaired, slashed, unpaid, held;
 };
 
 /* Rows as they are after a batch. */
@@ -47,6 +47,8 @@ static void look(struct twin *t, struct seen *seen)
     if (ceremonies->cnt) seen->ceremonies[get(ceremonies->rows[0], "state")]++;
     for (uint32_t i = 0; i < committees->cnt; i++)
         seen->rotated += get(committees->rows[i], "method") == 2 && get(committees->rows[i], "state") == 1;
+    for (uint32_t i = 0; i < committees->cnt; i++)
+        seen->repaired += get(committees->rows[i], "ends_ms") && get(committees->rows[i], "state") == 1;
     for (uint32_t i = 0; i < entries->cnt; i++)
         seen->held += dsdn_load64_be(entries->rows[i]->key.bytes + 64) < now;
 }
@@ -107,6 +109,7 @@ static bool covered(const struct coverage *c, const struct seen *seen)
         lacks += missing(seen->ceremonies[state], "a ceremony in state", text);
     }
     lacks += missing(seen->rotated, "a committee that was drawn", "and signs");
+    lacks += missing(seen->repaired, "a committee from an early ceremony", "that signs");
     lacks += missing(seen->slashed, "a member", "that paid");
     lacks += missing(seen->unpaid, "a member", "for whom nobody answered");
     lacks += missing(seen->held, "stake", "that had to stay");
@@ -141,6 +144,7 @@ static void engine_and_twin_agree(void **state)
     uint64_t wrong = play_all(first, logs, &sum, &seen);
     wrong += play_all(first_seed_v3 + first, logs / 5, &sum, &seen);
     wrong += play_all(first_seed_v4 + first, logs / 10, &sum, &seen);
+    wrong += play_all(first_seed_v7 + first, logs / 5, &sum, &seen);
     printf("%llu logs, %llu batches, %llu events, %llu takeovers, %llu changes of epoch\n",
            (unsigned long long)sum.logs, (unsigned long long)sum.batches, (unsigned long long)sum.events,
            (unsigned long long)sum.takeovers, (unsigned long long)sum.next_epochs);

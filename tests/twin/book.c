@@ -1,5 +1,6 @@
 /* book.c: docs/rules/book.md: offers, orders, contracts and service levels. */
 #include "tests/twin/rules_v5.h"
+#include "tests/twin/rules_v7.h"
 
 enum { OFFER, ORDER };
 enum { RUNNING, FULFILLED, BREACHED };
@@ -104,6 +105,15 @@ static uint64_t owed(struct twin *t, const struct fact *contract)
     return earned - get(contract, "collected");
 }
 
+void contract_starts(struct twin *t, struct fact *contract)
+{
+    set(contract, "allowed", basis_points(WINDOWS * get(contract, "hours"), failures_bps[get(contract, "tier")]));
+    set(contract, "escrow", get(contract, "slots") * get(contract, "hours") * get(contract, "price"));
+    set(contract, "window_ms", setting(t, "contract_hour_ms") / WINDOWS);
+    set(contract, "begun_ms", clock_now(t));
+    deadline_set(t, CLOCK_OBJECTION, end_of(contract), CONTRACT_END, contract->key.bytes, 32);
+}
+
 static void contract_begins(struct twin *t, struct fact *offer, struct fact *order, uint64_t price)
 {
     uint64_t slots = smaller(get(offer, "slots"), get(order, "slots")), hours = get(order, "hours");
@@ -120,15 +130,11 @@ static void contract_begins(struct twin *t, struct fact *offer, struct fact *ord
     set(contract, "tier", get(order, "tier"));
     set(contract, "slots", slots);
     set(contract, "hours", hours);
-    set(contract, "allowed", basis_points(WINDOWS * hours, failures_bps[get(order, "tier")]));
     set(contract, "price", price);
-    set(contract, "escrow", slots * hours * price);
-    set(contract, "window_ms", setting(t, "contract_hour_ms") / WINDOWS);
-    set(contract, "begun_ms", clock_now(t));
     less(order, "escrow", slots * hours * price);
     less(order, "slots", slots);
     less(offer, "slots", slots);
-    deadline_set(t, CLOCK_OBJECTION, end_of(contract), CONTRACT_END, key, 32);
+    contract_starts(t, contract);
 }
 
 /* The number of the current window, counted from 1; 0 after the last. */
@@ -229,12 +235,15 @@ verdict contract_collected(struct twin *t)
     return OK;
 }
 
-static verdict ends_this_hour(struct twin *t, struct fact *contract)
+verdict ends_this_hour(struct twin *t, struct fact *contract)
 {
     uint64_t hours = windows_over(t, contract) / WINDOWS + 1;
     if (hours >= get(contract, "hours")) return NO_EFFECT;
     deadline_drop(t, CLOCK_OBJECTION, end_of(contract), CONTRACT_END, contract->key.bytes, 32);
-    refund(t, contract, "buyer", (get(contract, "hours") - hours) * get(contract, "slots") * get(contract, "price"));
+    uint64_t back = (get(contract, "hours") - hours) * get(contract, "slots") * get(contract, "price");
+    struct fact *renewal = renewal_of(t, contract);
+    refund(t, contract, "buyer", back);
+    if (renewal) set(renewal, "spent", minus(get(renewal, "spent"), back));
     set(contract, "hours", hours);
     deadline_set(t, CLOCK_OBJECTION, end_of(contract), CONTRACT_END, contract->key.bytes, 32);
     return OK;
@@ -246,13 +255,18 @@ verdict contract_cancelled(struct twin *t)
     if (!contract) return unmet("CONTRACT_UNKNOWN");
     if (!same(t->author, get_bytes(contract, "buyer"))) return NOT_AUTHORISED;
     if (get(contract, "state") != RUNNING) return unmet("CONTRACT_ENDED");
-    return ends_this_hour(t, contract);
+    if (!renewal_of(t, contract)) return ends_this_hour(t, contract);
+    renewal_ends(t, renewal_of(t, contract));
+    ends_this_hour(t, contract);
+    return OK;
 }
 
 void contract_unserved(struct twin *t, const struct fact *workload)
 {
     if (!running_contract(t, workload) || class_needed(get(workload, "kind")) || input_is_gone(t, workload)) return;
     if (get(workload, "due_ms") - get(workload, "assigned_ms") < setting(t, "answer_ms") / 30) return;
+    struct fact *renewal = renewal_of(t, running_contract(t, workload));
+    if (renewal) set(renewal, "term", 0);
     ends_this_hour(t, facts_by_id(&t->facts, "contract", get_bytes(workload, "contract")));
 }
 
@@ -267,6 +281,7 @@ void contract_end(struct twin *t, const uint8_t *subject)
     saw(t, breached ? CONTRACT_BREACHED : CONTRACT_FULFILLED);
     refund(t, contract, "buyer", get(contract, "escrow") - owed(t, contract));
     deadline_set(t, CLOCK_TIME, later(t->now, setting(t, "claim_ms")), CONTRACT_GONE, subject, 32);
+    renewal_goes_on(t, contract);
 }
 
 void contract_gone(struct twin *t, const uint8_t *subject)
@@ -278,7 +293,7 @@ void contract_gone(struct twin *t, const uint8_t *subject)
 
 /* ---- the book ---- */
 
-static void quote_goes(struct twin *t, struct fact *quote)
+void quote_goes(struct twin *t, struct fact *quote)
 {
     deadline_drop(t, CLOCK_TIME, get(quote, "expiry"), QUOTE_END, quote->key.bytes, 32);
     refund(t, quote, "owner", get(quote, "escrow"));
@@ -302,14 +317,14 @@ static struct fact *best_match(struct twin *t, uint64_t side)
     return best;
 }
 
-static bool can_trade(struct twin *t, const struct fact *offer, const struct fact *order)
+bool sells_to(struct twin *t, const uint8_t *id, const uint8_t *buyer)
 {
-    const struct fact *node = node_of(t, get_bytes(offer, "owner"));
-    const uint8_t *operator= get_bytes(node, "operator"), *buyer = get_bytes(order, "owner");
+    const struct fact *node = node_of(t, id);
+    const uint8_t *operator= get_bytes(node, "operator");
     return may_sell(t, node) == OK && is_admitted(t, buyer) && !same(operator, buyer) && !(affinity_of(t, operator, buyer) & 1);
 }
 
-static struct key quote_key(struct twin *t)
+struct key quote_key(struct twin *t)
 {
     struct key name = key_pair(t->author, bytes(t, "id")), k = {.len = 32};
     dsdn_tagged("dsdn/quote/5", name.bytes, name.len, k.bytes);
@@ -345,7 +360,7 @@ static verdict trade(struct twin *t, uint64_t side, uint64_t escrow)
     set(quote, "shelf", 128 * side + 16 * class_named(t) + 4 * number(t, "tier") + term_of(number(t, "hours")));
     for (unsigned met = 0; met < ROWS_MOST && get(quote, "slots") && (other = best_match(t, side)); met++) {
         struct fact *offer = side == OFFER ? quote : other, *order = side == OFFER ? other : quote;
-        bool trades = get(other, "expiry") > t->now && can_trade(t, offer, order);
+        bool trades = get(other, "expiry") > t->now && sells_to(t, get_bytes(offer, "owner"), get_bytes(order, "owner"));
         saw(t, !trades ? QUOTE_REMOVED : side == OFFER ? OFFER_MATCHED : ORDER_MATCHED);
         if (trades) contract_begins(t, offer, order, get(other, "price"));
         if (!trades || get(other, "slots") == 0) quote_goes(t, other);

@@ -1,5 +1,6 @@
 /* ceremony.c: how one committee follows another: docs/rules/committee.md. */
 #include "tests/twin/rules_v3.h"
+#include "tests/twin/rules_v7.h"
 
 #include "log/dkg.h"
 
@@ -98,6 +99,8 @@ static void until(struct twin *t, uint64_t state, const char *time)
     deadline_goes(t);
     set(ceremony(t), "state", state);
     set(ceremony(t), "due_ms", clock_after(t, time));
+    if (get(ceremony(t), "early") && (state == PACKAGES || state == SHARES || state == OBJECTIONS))
+        set(ceremony(t), "due_ms", smaller(clock_after(t, time), later(clock_now(t), 120000)));
     deadline_set(t, CLOCK_OBJECTION, get(ceremony(t), "due_ms"), CEREMONY_END, "", 0);
 }
 
@@ -210,6 +213,19 @@ static const uint8_t *coordinator_of(struct twin *t, const uint8_t *validator)
     return NULL;
 }
 
+static bool sits_now(struct twin *t, const struct fact *seat)
+{
+    return dsdn_load64_be(seat->key.bytes) == get(head(t), "authority_epoch");
+}
+
+static struct fact *seat_with(struct twin *t, const char *column, const uint8_t *key)
+{
+    const struct fact_table *seats = facts_table(&t->facts, "committee_member");
+    for (uint32_t i = 0; i < seats->cnt; i++)
+        if (sits_now(t, seats->rows[i]) && same(get_bytes(seats->rows[i], column), key)) return seats->rows[i];
+    return NULL;
+}
+
 static void draw(struct twin *t)
 {
     uint8_t text[32 + 8 + 32 + 32], seed[32], x[32];
@@ -232,6 +248,7 @@ static void draw(struct twin *t)
         uint64_t stake = get(v, "stake");
         struct candidate c = {v->key.bytes, coordinator, (1ull << 38) - logarithm(dsdn_load64(x) | 1),
                               stake ? stake : 1};
+        if (get(ceremony(t), "early") && seat_with(t, "validator_id", c.validator)) c.delay = 0;
         uint32_t at = n++;
         for (; at && before(&c, &drawn[at - 1]); at--) drawn[at] = drawn[at - 1];
         drawn[at] = c;
@@ -248,24 +265,65 @@ static void draw(struct twin *t)
     attempt(t);
 }
 
-verdict dkg_started(struct twin *t)
+static void ceremony_begins(struct twin *t, bool early)
 {
-    uint64_t epoch = number(t, "epoch"), present = get(head(t), "authority_epoch"), height = t->origin.height;
-    const struct fact *committee = committee_of(t, present), *old = ceremony(t);
-    if (!setting(t, "rotation")) return unmet("ROTATION_OFF");
-    if (epoch != present + 1) return unmet("COMMITTEE_EPOCH");
-    if (committee && t->now < later(get(committee, "handoff_start"), setting(t, "committee_epoch_ms")))
-        return unmet("EPOCH_LASTS");
-    bool known = old && get(old, "epoch") == epoch, called = known && get(old, "state") == CALLED;
-    if (known && !(called && get(old, "height") != height)) return unmet("CEREMONY_OPEN");
-    bool near = called && height <= later(get(old, "height"), 8);
     deadline_goes(t);
     clear(t);
     all_go(t, "ceremony");
     static const struct key zero = {{0}, 1};
     struct fact *row = facts_make(&t->facts, "ceremony", &zero);
-    set(row, "epoch", epoch);
-    set(row, "height", height);
+    set(row, "epoch", number(t, "epoch"));
+    set(row, "height", t->origin.height);
+    set(row, "early", early);
+}
+
+uint64_t epoch_end(struct twin *t)
+{
+    const struct fact *committee = committee_of(t, get(head(t), "authority_epoch"));
+    if (!committee) return 0;
+    return get(committee, "ends_ms") ? get(committee, "ends_ms") : later(get(committee, "handoff_start"), setting(t, "committee_epoch_ms"));
+}
+
+static bool recent(struct twin *t, const struct fact *row, const char *column)
+{
+    return get(row, column) != 0 && t->now < later(get(row, column), setting(t, "ceremony_ms") / 2);
+}
+
+verdict ceremony_requested(struct twin *t)
+{
+    uint64_t epoch = number(t, "epoch"), agreeing = 0;
+    struct fact *seat = seat_with(t, "coordinator_id", t->author), *old = ceremony(t);
+    struct fact *current = committee_of(t, epoch - 1), *next = committee_of(t, epoch);
+    if (epoch != get(head(t), "authority_epoch") + 1) return unmet("COMMITTEE_EPOCH");
+    if (!setting(t, "rotation")) return unmet("ROTATION_OFF");
+    if (!seat) return NOT_AUTHORISED;
+    if (old && get(old, "epoch") == epoch && (!get(old, "early") || (get(old, "state") >= PACKAGES && get(old, "state") <= OBJECTIONS)))
+        return unmet("CEREMONY_OPEN");
+    if (next && (get(next, "state") == 0 || get(next, "handoff_end") > t->now)) return unmet("HANDOFF_OPEN");
+    if (recent(t, current, "called_ms")) return LIMIT;
+    if (recent(t, seat, "requested_ms")) return NO_EFFECT;
+    set(seat, "requested_ms", t->now);
+    const struct fact_table *seats = facts_table(&t->facts, "committee_member");
+    for (uint32_t i = 0; i < seats->cnt; i++) agreeing += sits_now(t, seats->rows[i]) && recent(t, seats->rows[i], "requested_ms");
+    if (agreeing < get(current, "threshold")) return OK;
+    set(current, "called_ms", t->now);
+    ceremony_begins(t, true);
+    until(t, CALLED, "ceremony_ms");
+    return OK;
+}
+
+verdict dkg_started(struct twin *t)
+{
+    uint64_t epoch = number(t, "epoch"), present = get(head(t), "authority_epoch"), height = t->origin.height;
+    const struct fact *old = ceremony(t);
+    bool early = old && get(old, "epoch") == epoch && get(old, "early");
+    if (!setting(t, "rotation")) return unmet("ROTATION_OFF");
+    if (epoch != present + 1) return unmet("COMMITTEE_EPOCH");
+    if (t->now < epoch_end(t) && !early) return unmet("EPOCH_LASTS");
+    bool known = old && get(old, "epoch") == epoch, called = known && get(old, "state") == CALLED;
+    if (known && !(called && (get(old, "height") != height || !get(head(t), "has_primary")))) return unmet("CEREMONY_OPEN");
+    bool near = called && height <= later(get(old, "height"), 8);
+    ceremony_begins(t, early);
     if (get(head(t), "has_primary") && !near)
         until(t, CALLED, "ceremony_ms");
     else

@@ -1,5 +1,6 @@
 /* committee.c: authority, committees, hand-off, fallback: docs/rules/committee.md, "System" and "Fallback". */
 #include "tests/twin/rules_v4.h"
+#include "tests/twin/rules_v7.h"
 
 static const uint8_t nobody[32];
 
@@ -132,13 +133,12 @@ static bool is_overdue(struct twin *t)
 {
     const struct fact_table *seats = facts_table(&t->facts, "committee_member");
     uint64_t epoch = get(head(t), "authority_epoch");
-    const struct fact *committee = committee_of(t, epoch);
     for (uint32_t i = 0; i < seats->cnt && committee_answers(t, epoch); i++) {
         const uint8_t *validator = get_bytes(seats->rows[i], "validator_id");
         if (dsdn_load64_be(seats->rows[i]->key.bytes) == epoch && stake_of(t, validator, validator, 2) < setting(t, "stake_min_validator"))
             return true;
     }
-    uint64_t end = committee ? later(get(committee, "handoff_start"), setting(t, "committee_epoch_ms")) : 0;
+    uint64_t end = epoch_end(t);
     return setting(t, "rotation") == 1 && t->now >= later(end, setting(t, "authority_timeout_ms"));
 }
 
@@ -206,6 +206,10 @@ verdict committee_formed(struct twin *t)
     set(row, "epoch_start", number(t, "epoch_start"));
     set(row, "duration_s", number(t, "duration_s"));
     put_bytes(row, "seed", bytes(t, "seed"), 32);
+    if (rotation && get(facts_table(&t->facts, "ceremony")->rows[0], "early")) {
+        set(row, "ends_ms", epoch_end(t));
+        set(row, "called_ms", get(committee_of(t, epoch - 1), "called_ms"));
+    }
     members_come(t, "members", epoch);
     no_next(t);
     return OK;

@@ -19,10 +19,12 @@ static const char *const routines[] = {"AuditRecordPosted", "WormSegmentSealed",
                                        "DisputeOpened", "DisputeResolved", "FallbackActivated", "FallbackDeactivated",
                                        "NodeTlsRotated", "NodeHeartbeat", "NodeStatusSet", "ReplicaMissingReported",
                                        "WorkerDeclared", "RewardCollected", "SequencerDismissed", "OfferPosted", "QuoteCancelled",
-                                       "BidPlaced", "AttestationSubmitted", "MinerWeightSubmitted", NULL};
+                                       "BidPlaced", "AttestationSubmitted", "MinerWeightSubmitted", "CeremonyRequested",
+                                       "RenewalDeclined", NULL};
 static const char *const governance[] = {"ParamChanged", "UpgradeScheduled", "UpgradeCancelled", "ProposalSubmitted",
                                          "VoteCast", "ProposalVetoed", "GovernanceModeChanged", "EmergencyActionTaken",
-                                         "TreasurySpent", "SubsidyExtended", "PointerBlocked", "PointerUnblocked", "WhitelistUpdated", NULL};
+                                         "TreasurySpent", "SubsidyExtended", "PointerBlocked", "PointerUnblocked", "WhitelistUpdated",
+                                         "FounderChanged", NULL};
 static const char *const costly[] = {"OfferPosted", "OrderPosted", "ManifestDeclared", "PointerBlocked", "PointerUnblocked",
                                      "EntryRefuted", NULL};
 
@@ -55,6 +57,7 @@ static bool next_event(const struct dsdn_bundle *bundle, struct framed *e)
     e->gas = is(e, "FeeOffered") ? 0 : is(e, "ReplicaMissingReported") ? 27000 : is(e, "ProposalSubmitted") ? 50000 : 5000;
     if (is(e, "PayerSet")) e->gas = 8000;
     if (is(e, "ObjectLocked")) e->gas = 50000;
+    if (is(e, "RenewalSet")) e->gas = 100000;
     if (is_among(e, costly)) e->gas = 20000;
     if (is(e, "TaskChallenged") || is(e, "BenchOpened")) e->gas = 200000;
     e->gas += BYTE_GAS * (uint64_t)(e->next - start);

@@ -396,7 +396,7 @@ void invariants_check(void *self, const struct dsdn_state *s, const struct dsdn_
     if (step->kind == DSDN_STEP_SCHEDULE) v->version = dsdn_head(s)->version;
     if (activated && v->balances && !v->charged && v->balances != digest_of_balances(s))
         announced = BROKEN(v, "the activation of 4.0.0 or later moved tokens");
-    if (step->kind == DSDN_STEP_HEAD && !dsdn_state_v6(s)) v->balances = digest_of_balances(s);
+    if (step->kind == DSDN_STEP_HEAD && dsdn_head(s)->version < DSDN_PROTOCOL(7, 0, 0)) v->balances = digest_of_balances(s);
     migrated |= activated;
     if (announced && (v->broken[0] || (step->kind != DSDN_STEP_EVENT && step->kind != DSDN_STEP_DEADLINE && !migrated)))
         return;
@@ -404,6 +404,7 @@ void invariants_check(void *self, const struct dsdn_state *s, const struct dsdn_
         replicas_have_deadlines(v, s) && chunks_fine(v, s) && zones_fine(v, s) && leases_fine(v, s) &&
         paid_work_has_deadlines(v, s) && (!dsdn_state_v4(s) || invariants_v4(v, s, step)) &&
         (!dsdn_state_v5(s) || invariants_v5(v, s, step)) && (!dsdn_state_v6(s) || invariants_v6(v, s, step)) &&
+        (dsdn_head(s)->version < DSDN_PROTOCOL(7, 0, 0) || invariants_v7(v, s)) &&
         (dsdn_state_v3(s) ? invariants_v3(v, s, step)
                           : step->kind != DSDN_STEP_EVENT || spread(v, s, v->first_ordinal + step->number)))
         return;

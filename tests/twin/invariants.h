@@ -28,6 +28,8 @@ bool invariants_v4(struct invariants *v, const struct dsdn_state *s, const struc
 bool invariants_v5(struct invariants *v, const struct dsdn_state *s, const struct dsdn_step *step);
 /* invariants_v6 checks the counts of rows, deposits, bars and locks. */
 bool invariants_v6(struct invariants *v, const struct dsdn_state *s, const struct dsdn_step *step);
+/* invariants_v7 checks founders and renewals. */
+bool invariants_v7(struct invariants *v, const struct dsdn_state *s);
 /* Whether this is the key of the lease that pays for the object. */
 bool pays_for(const uint8_t lease[32], const struct dsdn_row_object *o);
 /* The escrow and bonds in the tables that 5.0.0 brought. */

@@ -141,6 +141,7 @@ static bool operators_spread(struct invariants *v, const struct dsdn_state *s, u
         const struct dsdn_row_replica *r = dsdn_replica_at(s, row);
         if (r->assigned_ordinal != ordinal) continue;
         const struct dsdn_row_chunk *c = dsdn_chunk_at(s, dsdn_chunk_find(s, r->chunk));
+        if (c->refusals == 3 && (c->turn - 1) >> 31) continue; /* every node has a second turn */
         if (c->ec_n || !operator_holds(s, c, dsdn_node_at(s, dsdn_node_find(s, r->node)))) continue;
         for (EACH(s, dsdn_TABLE_node, other)) {
             const struct dsdn_row_node *n = dsdn_node_at(s, other);

@@ -1,5 +1,6 @@
 /* leaving.c: nodes that join and leave, and replicas that are handed over or lost, under protocol 3.0.0. */
 #include "tests/twin/rules_v6.h"
+#include "tests/twin/rules_v7.h"
 
 /* ---- nodes ---- */
 
@@ -111,6 +112,12 @@ static void trim_one(struct twin *t, const struct fact *chunk)
     struct fact *replica = first_surplus(t, chunk, LIVE_REPLICAS);
     saw(t, TRIMMED);
     if (!is_leaving(t, replica)) saw(t, is_doubled(t, replica) ? DOUBLE_TRIMMED : JUNIOR_TRIMMED);
+    if (v7(t) && !is_leaving(t, replica) && get(replica, "deadline_ms") == 0) {
+        if (get(replica, "earns")) saw(t, RENT_KEPT);
+        t->displacing = true;
+        earning_ends(t, replica, false);
+        t->displacing = false;
+    }
     if (!is_protected(t, replica) || get(replica, "leaving") == STAYS) {
         close_replica(t, replica);
         return;
@@ -152,7 +159,11 @@ void replica_proved(struct twin *t, const struct found *f)
         if (!get(f->replica, "seniority") && get(f->replica, "leaving") == STAYS) set(f->replica, "seniority", t->ordinal);
         set(f->chunk, "open_ms", 0);
         trim(t, f->chunk);
-        if (staying(t, f->chunk, false) >= rf_of(t, f->chunk)) put_bytes(f->chunk, "declined", (const uint8_t[32]){0}, 32);
+        if (staying(t, f->chunk, false) >= rf_of(t, f->chunk)) {
+            put_bytes(f->chunk, "declined", (const uint8_t[32]){0}, 32);
+            set(f->chunk, "refusals", 0);
+            set(f->chunk, "turn", 0);
+        }
     }
     struct fact *replica = facts_find(&t->facts, "replica", &k);
     if (replica && displaces) saw(t, SENIOR_RETURNED);
@@ -361,7 +372,7 @@ verdict replica_removed_v3(struct twin *t)
         if (t->from_authority && t->now - get(f.replica, "since_ms") < 60000)
             close_replica(t, f.replica);
         else
-            assignment_end(t, k.bytes);
+            assignment_ends(t, k.bytes, !t->from_authority);
         saw(t, ASSIGNMENT_ENDED);
         return OK;
     }

@@ -76,6 +76,8 @@ static const uint64_t first_seed_v4 = 1ull << 33;
 static const uint64_t first_seed_v5 = 1ull << 34;
 /* And 6.0.0. */
 static const uint64_t first_seed_v6 = 1ull << 35;
+/* And 7.0.0. */
+static const uint64_t first_seed_v7 = 1ull << 36;
 
 /* How often each thing occurred, over many logs. */
 struct coverage {
@@ -87,7 +89,7 @@ struct coverage {
     uint64_t takeovers, next_epochs;
     uint64_t events_v4;  /* of batches under 4.0.0 or later */
     uint64_t events_v5;  /* under 5.0.0 or later */
-    uint64_t events_v6;
+    uint64_t events_v6, events_v7;
     uint64_t begun_at_2; /* logs */
     uint64_t sights[SIGHTS];
 };
@@ -132,12 +134,13 @@ struct watched_lock {
     uint64_t chunks; /* a sum of their keys */
     uint32_t replicas, live;
 };
-enum { PROTECTED_MOST = 512, LOCKS_WATCHED = 64, PROPOSALS_WATCHED = 1024 };
+enum { PROTECTED_MOST = 512, LOCKS_WATCHED = 64, PROPOSALS_WATCHED = 1024, RENEWALS_WATCHED = 64 };
 
 struct invariants {
     uint64_t now;
     const struct dsdn_prepared *batch;    /* being applied */
     uint32_t rows[DSDN_STATE_TABLES_MAX]; /* of each table after the step before */
+    uint64_t bought[RENEWALS_WATCHED];    /* by each renewal, likewise */
     bool counted;
     bool was_v3;    /* the state has been checked at the start of protocol 3.0.0 */
     uint64_t clock; /* the fair clock's reading at the previous check */

@@ -154,7 +154,7 @@ void pot_loses(struct twin *t, struct fact *replica, bool lost)
 {
     struct fact *pot = pot_of(t, replica->key.bytes + 32);
     const struct fact *chunk = chunk_of(t, replica->key.bytes);
-    bool deleted = is_to_go(t, chunk);
+    bool deleted = is_to_go(t, chunk) || t->displacing;
     uint64_t pages = pages_of(t, replica), stage = get(pot, "stage");
     if (!deleted) add(pot, "lost", pages * seconds(replica, get(pot, "collected_ms"), t->now));
     uint32_t asked = erase_draws(t, pot, chunk->key.bytes);

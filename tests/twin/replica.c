@@ -1,5 +1,6 @@
 /* replica.c: docs/rules/storage.md, "Replicas": their life, and the sweep of a node that is not Active. */
 #include "tests/twin/rules_v6.h"
+#include "tests/twin/rules_v7.h"
 
 static const uint8_t nobody[32];
 enum { BLOCK = 1024, ASK_MS = 500 };
@@ -74,6 +75,7 @@ static verdict assign(struct twin *t, struct fact *chunk, struct fact *node, con
         return unmet("CAPACITY_FULL");
     verdict v = v3(t) ? placement_check(t, chunk, node) : in_plan(t, chunk, node);
     if (v) return v;
+    turn_taken(t, chunk);
     struct key k = key_pair(chunk->key.bytes, node->key.bytes);
     replica = facts_make(&t->facts, "replica", &k);
     if (source) put_bytes(replica, "heal_from", source, 32);
@@ -372,8 +374,14 @@ verdict replica_healed(struct twin *t)
 
 void assignment_end(struct twin *t, const uint8_t *subject)
 {
+    assignment_ends(t, subject, false);
+}
+
+void assignment_ends(struct twin *t, const uint8_t *subject, bool declined)
+{
     struct fact *replica = facts_by_pair(&t->facts, "replica", subject, subject + 32), *chunk;
     if (!replica || get(replica, "state") != ASSIGNED) return;
+    if (v7(t)) refusal_noted(t, replica, declined);
     close_replica(t, replica);
     if (!v2(t) || !(chunk = chunk_of(t, subject)) || is_to_go(t, chunk)) return;
     uint64_t open = get(chunk, "open_ms");

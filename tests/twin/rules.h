@@ -32,6 +32,7 @@ struct twin {
     struct dsdn_key_cache *keys;
     uint32_t fired;
     uint64_t sights[SIGHTS];
+    bool displacing; /* the replica that stops earning keeps its rent */
     /* the batch */
     uint64_t now;
     struct dsdn_origin origin;
@@ -155,6 +156,7 @@ enum deadline_kind {
     QUOTE_END = 0x0E28,
     CONTRACT_END,
     CONTRACT_GONE,
+    RENEWAL_REVIEW,
     KEEPERS_DRAW = 0x0E30,
     KEEPERS_DUE,
     BENCH_STEP = 0x0E38,

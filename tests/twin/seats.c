@@ -86,6 +86,11 @@ static struct dsdn_list list_of(const struct bytes *b)
     return (struct dsdn_list){b->at, b->cnt, b->len};
 }
 
+static uint16_t last_version(const struct seats *g)
+{
+    return g->seed >= first_seed_v7 ? 7 : g->seed >= first_seed_v4 ? 4 : 3;
+}
+
 /* Short times, so that every end is reached; sorted by name. */
 static void put_parameters(struct seats *g, uint16_t major, struct bytes *b)
 {
@@ -94,10 +99,10 @@ static void put_parameters(struct seats *g, uint16_t major, struct bytes *b)
         int64_t value;
     } all[] = {{"answer_ms", 1000},
                {"authority_timeout_ms", 30000},
-               {"ceremony_ms", once_in(g, 2) ? 1000 : 20000},
+               {"ceremony_ms", major == 7 && once_in(g, 6) ? 130000 : once_in(g, major == 7 ? 6 : 2) ? 1000 : 20000},
                {"claim_ms", 60000},
                {"clock_step_ms", 2000},
-               {"committee_epoch_ms", once_in(g, 2) ? 1000 : 10000},
+               {"committee_epoch_ms", major == 7 && g->seed % 4 ? 1100000 : once_in(g, 2) ? 1000 : 10000},
                {"committee_seats", 3 + (int64_t)any(g, 3)},
                {"complaint_ms", once_in(g, 4) ? 20000 : 1000},
                {"delegation_min", 100000000},
@@ -159,7 +164,7 @@ void seats_begin(struct seats *g, uint64_t seed, struct played_log *log)
     g->last_event = -1;
     for (uint32_t i = 0; i < SEATED_VALIDATORS; i++) g->habits[i] = (uint8_t)(once_in(g, 3) ? any(g, 9) : 0);
     if (seed >= first_seed_v3 && seed % 3 == 0) g->upgrade_at = 2 + (uint32_t)any(g, 50);
-    uint16_t major = seed >= first_seed_v3 && !g->upgrade_at ? (seed >= first_seed_v4 ? 4 : 3) : 2;
+    uint16_t major = seed >= first_seed_v3 && !g->upgrade_at ? last_version(g) : 2;
     put_parameters(g, major, &parameters);
     const uint32_t rich[] = {SEATED_FOUNDER,  SEATED_NODE, SEATED_PAYER,
                              SEATED_STRANGER, SEATED_KEYS, SEATED_KEYS + 1};
@@ -337,7 +342,7 @@ static void delegate(struct seats *g)
 static void upgrade(struct seats *g)
 {
     uint64_t height = seats_head(g, "has_primary") ? g->batch->origin.height : seats_head(g, "sequence");
-    struct dsdn_ev_upgrade_scheduled e = {.major = g->seed >= first_seed_v4 ? 4 : 3, .height = height + 1, .migration = key_of_person(1)};
+    struct dsdn_ev_upgrade_scheduled e = {.major = last_version(g), .height = height + 1, .migration = key_of_person(1)};
     seats_say(g, SEATED_FOUNDER, dsdn_EVENT_upgrade_scheduled, &e, -1);
 }
 
@@ -346,6 +351,14 @@ static void dismiss(struct seats *g)
     struct dsdn_ev_sequencer_dismissed e = {.epoch = seats_head(g, "authority_epoch") + once_in(g, 8),
                                             .publisher = key_of_person((uint32_t)any(g, 4))};
     seats_say(g, SEATED_QUORUM, dsdn_EVENT_sequencer_dismissed, &e, -1);
+}
+
+static void request_ceremony(struct seats *g)
+{
+    for (uint32_t i = 0; i < SEATED_VALIDATORS; i++) {
+        struct dsdn_ev_ceremony_requested e = {seats_head(g, "authority_epoch") + 1 + once_in(g, 30)};
+        if (!once_in(g, 5)) seats_say(g, (int)(SEATED_KEYS + i), dsdn_EVENT_ceremony_requested, &e, -1);
+    }
 }
 
 /* ---- batches ---- */
@@ -427,6 +440,7 @@ bool seats_next(struct seats *g, struct played_batch *b)
     if (g->batches == g->upgrade_at) upgrade(g);
     if (seats_head(g, "version") >= DSDN_PROTOCOL(3, 0, 0) && (g->seed % 2 || g->batches > 50) && once_in(g, 16)) dismiss(g);
     if (seats_head(g, "version") >= DSDN_PROTOCOL(4, 0, 0) && once_in(g, 2)) delegate(g);
+    if (seats_head(g, "version") >= DSDN_PROTOCOL(7, 0, 0) && once_in(g, 3)) request_ceremony(g);
     for (uint64_t events = any(g, 5); events--;) {
         uint64_t what = any(g, 12);
         if (what < 6)

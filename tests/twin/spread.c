@@ -1,5 +1,6 @@
 /* spread.c: placement by operator and zone under protocol 3.0.0, and stripes. */
 #include "tests/twin/rules_v6.h"
+#include "tests/twin/rules_v7.h"
 
 enum { STRIPE_MOST = 16, REPORTERS = 3, RIVALS = 8 };
 
@@ -276,9 +277,37 @@ static uint32_t best_rival(struct twin *t, const struct group *g, uint64_t place
     return best;
 }
 
-static uint32_t plan_against(struct twin *t, const struct fact *chunk, struct group g, uint32_t want,
-                             const struct fact *chosen[HOLDERS])
+static bool asks_in_turn(const struct fact *chunk)
 {
+    return get(chunk, "refusals") == 3;
+}
+
+/* As best_rival, for such a chunk.  `rival` is any node that step 1 keeps. */
+static uint32_t whose_turn(const struct fact *chunk, const struct group *g, const struct fact *const *nodes, uint32_t cnt, uint32_t rival,
+                           uint32_t *from)
+{
+    struct counts kept = rank_of(g, nodes[rival]);
+    uint32_t best = cnt, best_turn = 0;
+    for (uint32_t half = 0; half < 2; half++)
+        for (uint32_t i = 0; i < cnt; i++) {
+            if (!nodes[i]) continue;
+            if (half == 0 && (rank_of(g, nodes[i]).own != kept.own || rank_of(g, nodes[i]).operator!= kept.operator)) continue;
+            uint64_t x = dsdn_load64(chunk->key.bytes) ^ dsdn_load64(nodes[i]->key.bytes) ^ dsdn_load64(get_bytes(nodes[i], "salt"));
+            uint32_t turn = (uint32_t)(x * 0x9E3779B97F4A7C15u / (1ull << 33)) + (half << 31);
+            if (best == cnt || turn - *from < best_turn - *from ||
+                (turn == best_turn && memcmp(nodes[i]->key.bytes, nodes[best]->key.bytes, 32) < 0)) {
+                best = i;
+                best_turn = turn;
+            }
+        }
+    *from = best_turn + 1;
+    return best;
+}
+
+static uint32_t plan_from(struct twin *t, const struct fact *chunk, struct group g, uint32_t want, const struct fact *chosen[HOLDERS],
+                          uint32_t *turn)
+{
+    *turn = (uint32_t)get(chunk, "turn");
     const struct fact *nodes[RING_NODES];
     uint32_t cnt = want ? ring_order(t, place_of_chunk(chunk), nodes) : 0, n = 0;
     for (uint32_t i = 0; i < cnt; i++)
@@ -286,10 +315,40 @@ static uint32_t plan_against(struct twin *t, const struct fact *chunk, struct gr
     for (; n < want; n++) {
         uint32_t best = best_rival(t, &g, place_of_chunk(chunk), nodes, cnt);
         if (best == cnt) break;
+        if (asks_in_turn(chunk)) best = whose_turn(chunk, &g, nodes, cnt, best, turn);
         chosen[n] = g.nodes[g.cnt++] = nodes[best];
         nodes[best] = NULL;
     }
     return n;
+}
+
+static uint32_t plan_against(struct twin *t, const struct fact *chunk, struct group g, uint32_t want,
+                             const struct fact *chosen[HOLDERS])
+{
+    uint32_t turn;
+    return plan_from(t, chunk, g, want, chosen, &turn);
+}
+
+void turn_taken(struct twin *t, struct fact *chunk)
+{
+    const struct fact *chosen[HOLDERS];
+    uint32_t turn;
+    if (!asks_in_turn(chunk)) return;
+    plan_from(t, chunk, group_of(t, chunk), 1, chosen, &turn);
+    set(chunk, "turn", turn);
+    saw(t, turn >> 31 ? SECOND_TURN : FIRST_TURN);
+}
+
+void refusal_noted(struct twin *t, const struct fact *replica, bool declined)
+{
+    struct fact *chunk = chunk_of(t, replica->key.bytes);
+    bool undone = get(chunk, "open_ms") == 0 && later(get(replica, "since_ms"), 60000) <= t->now;
+    if (staying(t, chunk, false) < rf_of(t, chunk) && (declined || undone)) {
+        put_bytes(chunk, "declined", replica->key.bytes + 32, 32);
+        set(chunk, "refusals", smaller(get(chunk, "refusals") + 1, 3));
+        if (!declined) saw(t, EXPIRY_COUNTED);
+    }
+    if (asks_in_turn(chunk)) put_bytes(chunk, "declined", (const uint8_t[32]){0}, 32);
 }
 
 static uint32_t want_of(struct twin *t, const struct fact *chunk)
@@ -308,7 +367,7 @@ verdict placement_check(struct twin *t, const struct fact *chunk, const struct f
     const struct fact *chosen[HOLDERS];
     if (want_of(t, chunk) == 0) return unmet("REPLICAS_ENOUGH");
     uint32_t n = plan_v3(t, chunk, chosen);
-    if (n == 0) return unmet("NOT_PLANNED");
+    if (n == 0 || (asks_in_turn(chunk) && chosen[0] != node)) return unmet("NOT_PLANNED");
     struct group g = group_of(t, chunk);
     struct counts own = rank_of(&g, node), best = rank_of(&g, chosen[0]);
     if (own.operator> best.operator) return unmet("OPERATOR_TAKEN");

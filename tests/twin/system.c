@@ -1,5 +1,6 @@
 /* system.c: genesis, who agrees, parameters, checkpoints, upgrades: docs/rules/system.md, "Founders" and "System". */
 #include "tests/twin/rules_v6.h"
+#include "tests/twin/rules_v7.h"
 
 #include "log/genesis.h"
 
@@ -380,5 +381,33 @@ verdict worm_segment_sealed(struct twin *t)
     set(row, "segments", segments + 1);
     set(row, "sealed", last + 1);
     put_bytes(row, "sealed_root", bytes(t, "root"), 32);
+    return OK;
+}
+
+static bool position_taken(struct twin *t, uint64_t position)
+{
+    const struct fact_table *founders = facts_table(&t->facts, "founder");
+    for (uint32_t i = 0; i < founders->cnt; i++)
+        if (get(founders->rows[i], "position") == position) return true;
+    return false;
+}
+
+verdict founder_changed(struct twin *t)
+{
+    const uint8_t *goes = bytes(t, "old_key"), *comes = bytes(t, "new_key");
+    uint64_t n = facts_table(&t->facts, "founder")->cnt + is_zero(goes) - is_zero(comes), m = number(t, "threshold"), position = 0;
+    verdict agreed = founders_agree(t);
+    if (agreed) return agreed;
+    if (quorum_size(t) == 0) return unmet("QUORUM_EMPTY");
+    if (!is_zero(goes) && !is_founder(t, goes)) return CONFLICT;
+    if (!is_zero(comes) && is_founder(t, comes)) return CONFLICT;
+    if (n > 64 || 2 * m <= n || m > n) return LIMIT;
+    if (is_zero(goes) && is_zero(comes) && m == get(head(t), "founder_m")) return NO_EFFECT;
+    if (!is_zero(comes) && (!given(t, "new_sig") || !embedded_verifies(t, "new_sig", comes, bytes(t, "new_sig")))) return BAD_SIGNATURE;
+    if (!is_zero(goes)) facts_drop(&t->facts, "founder", facts_by_id(&t->facts, "founder", goes));
+    while (position_taken(t, position)) position++;
+    if (!is_zero(comes)) set(row_made(t, "founder", comes), "position", position);
+    if (!is_zero(goes) && !is_zero(comes)) saw(t, FOUNDER_REPLACED);
+    set(head(t), "founder_m", m);
     return OK;
 }

@@ -1,5 +1,6 @@
 /* twin.c: what happens to a batch around its events: docs/rules/README.md, "Applying a batch". */
 #include "tests/twin/rules_v6.h"
+#include "tests/twin/rules_v7.h"
 
 #include "roles/events.h"
 #include "log/genesis.h"
@@ -119,6 +120,10 @@ static const struct {
     {"FundsDrawn", funds_drawn},
     {"ObjectLocked", object_locked},
     {"RowErased", row_erased},
+    {"FounderChanged", founder_changed},
+    {"CeremonyRequested", ceremony_requested},
+    {"RenewalSet", renewal_set},
+    {"RenewalDeclined", renewal_declined},
 };
 
 static effect *const effects[DEADLINE_KINDS] = {
@@ -166,6 +171,7 @@ static effect *const effects[DEADLINE_KINDS] = {
     [QUOTE_END] = quote_end,
     [CONTRACT_END] = contract_end,
     [CONTRACT_GONE] = contract_gone,
+    [RENEWAL_REVIEW] = renewal_review,
     [BLOCK_END] = block_end,
     [RETENTION_END] = retention_end,
     [BAR_END] = bar_end,
@@ -346,7 +352,7 @@ bool twin_valid(struct twin *t, const struct dsdn_batch *batch, const struct dsd
         return false;
     if (batch->len > setting(t, "batch_max")) return false;
     uint64_t version = version_for(t, b);
-    if (version > version_6 || version != DSDN_PROTOCOL(version >> 32, 0, 0)) return false;
+    if (version > DSDN_PROTOCOL(7, 0, 0) || version != DSDN_PROTOCOL(version >> 32, 0, 0)) return false;
     if (same(b->publisher, nobody)) {
         if (!takeover_valid(t, batch, certificate)) return false;
     } else if (!next_epoch(t, b) && (!same(b->publisher, get_bytes(h, "authority")) ||
@@ -648,6 +654,7 @@ uint32_t twin_apply(struct twin *t, const struct dsdn_batch *batch, verdict *ver
         saw(t, version == version_5 ? FROM_5 : SKIPPED_5);
         migrate_v6(t);
     }
+    if (v7(t) && version == version_6) saw(t, FROM_6);
     if (v3(t) && version != get(head(t), "version")) settle(t);
     if (v2(t) && !v3(t) && b->time_ms - get(head(t), "time_ms") >= silence) {
         set(head(t), "resumed_ms", b->time_ms);

@@ -289,9 +289,23 @@ enum {
     X(SUBSIDY_CAPPED, "a claim was capped by the earnings")                                                  \
     X(LEASE_INSERTED, "the migration inserted a lease")                                                      \
     X(REFUSAL_EXCUSED, "the loss of blocked content was not slashed")
+/* The same for protocol 7.0.0. */
+#define TWIN_SIGHTS_V7(X)                                                                                    \
+    X(FROM_6, "a network upgraded from 6.0.0 to 7.0.0")                                                      \
+    X(FOUNDER_REPLACED, "a founder was replaced")                                                            \
+    X(RENT_KEPT, "a displaced replica kept its rent")                                                        \
+    X(EXPIRY_COUNTED, "an assignment that was left undone counted as a refusal")                             \
+    X(FIRST_TURN, "a node was asked in its first turn")                                                      \
+    X(SECOND_TURN, "a node was asked in its second turn")                                                    \
+    X(CONTRACT_ADOPTED, "a renewal adopted a contract")                                                      \
+    X(CONTRACT_CONTINUED, "a contract was renewed with its node")                                            \
+    X(CONTRACT_MOVED, "a renewal left a node and bought from another")                                       \
+    X(BUDGET_SHORT, "the budget allowed fewer hours than wanted")                                            \
+    X(SIBLING_AVOIDED, "an offer was passed over for the order's other renewal")                             \
+    X(VACANCY_ENDED, "a renewal ended because it stayed vacant")
 enum sight {
 #define X(name, doc) name,
-    TWIN_SIGHTS(X) TWIN_SIGHTS_V3(X) TWIN_SIGHTS_V4(X) TWIN_SIGHTS_V5(X) TWIN_SIGHTS_V6(X)
+    TWIN_SIGHTS(X) TWIN_SIGHTS_V3(X) TWIN_SIGHTS_V4(X) TWIN_SIGHTS_V5(X) TWIN_SIGHTS_V6(X) TWIN_SIGHTS_V7(X)
 #undef X
     SIGHTS,
     FIRST_SIGHT_V3 = FROM_1,
@@ -300,7 +314,8 @@ enum sight {
     FIRST_SIGHT_V5 = FROM_4,
     FIRST_RARE_SIGHT_V5 = VOTED_RIGHT,
     FIRST_SIGHT_V6 = FROM_5,
-    FIRST_RARE_SIGHT_V6 = LEASE_INSERTED
+    FIRST_RARE_SIGHT_V6 = LEASE_INSERTED,
+    FIRST_SIGHT_V7 = FROM_6
 };
 
 struct twin;

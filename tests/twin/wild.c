@@ -1,5 +1,6 @@
 /* wild.c: batches and bundles of wild logs. */
 #include "tests/twin/wild_v6.h"
+#include "tests/twin/wild_v7.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -82,6 +83,7 @@ static void sign_payload(struct wild *w, const struct draft *d, uint64_t nonce, 
         const uint8_t *at = NULL;
         if (f->kind == DSDN_K_id && strcmp(f->name, "node_id") == 0) signer = dsdn_field_pointer(f, &decoded);
         if (f->kind == DSDN_K_id && strcmp(f->name, "group") == 0) signer = dsdn_field_pointer(f, &decoded);
+        if (f->kind == DSDN_K_id && strcmp(f->name, "new_key") == 0) signer = dsdn_field_pointer(f, &decoded);
         if (f->kind == DSDN_K_addr && strcmp(f->name, "b") == 0) signer = dsdn_field_pointer(f, &decoded);
         if (f->kind == DSDN_K_addr && strcmp(f->name, "owner") == 0) signer = dsdn_field_pointer(f, &decoded);
         if (f->kind == DSDN_K_sig || f->kind == DSDN_K_opt_sig) at = dsdn_field_pointer(f, &decoded);
@@ -419,6 +421,7 @@ bool wild_next(struct wild *w, struct played_batch *b)
     change_terms(w);
     if (at_4(w)) wild_act(w);
     if (w->reaches_5 && at_5(w) && w->event_target != UINT32_MAX) wild_trade(w);
+    if (w->reaches_7) wild_replace(w);
     if (w->reaches_6) wild_keep(w);
     if (one_in(w, parameter(w, "gas_price_min") ? 150 : 300)) say_much(w);
     for (uint32_t i = 0; i < (scripted ? 24 : events); i++) {

@@ -127,6 +127,7 @@ struct wild {
     uint32_t absent;        /* the validator that seldom reports; 0: none */
     bool reaches_5;         /* wild_v5.h */
     uint32_t tuned_v5;      /* as tuned_v3 */
+    bool reaches_7;         /* wild_v7.h; reaches_6 is then set too */
     bool reaches_6;         /* wild_v6.h; reaches_5 is then set only with a theme of 5.0.0 */
     struct twin *twin; /* of the player; set before the first batch */
     uint32_t event_cnt, event_target;

@@ -10,7 +10,7 @@ bool at_3(struct wild *w)
 
 uint16_t last_major(const struct wild *w)
 {
-    return w->reaches_6 ? 6 : w->reaches_5 ? 5 : w->reaches_4 ? 4 : w->reaches_3 ? 3 : w->course == WILD_STAYS ? 1 : 2;
+    return w->reaches_7 ? 7 : w->reaches_6 ? 6 : w->reaches_5 ? 5 : w->reaches_4 ? 4 : w->reaches_3 ? 3 : w->course == WILD_STAYS ? 1 : 2;
 }
 
 uint64_t wild_height(struct wild *w)

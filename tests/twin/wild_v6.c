@@ -84,11 +84,11 @@ uint32_t wild_genesis_v6(struct wild *w, struct wild_setting *settings, uint32_t
         if (dsdn_parameter_find(locks[i].name, strlen(locks[i].name))->since <=
             DSDN_PROTOCOL(w->first_version, 0, 0))
             cnt = wild_put(settings, cnt, locks[i].name, locks[i].value);
-    for (size_t i = 0; i < CHOICES && w->first_version == 6;
+    for (size_t i = 0; i < CHOICES && w->first_version >= 6;
          i++) /* the owners of other themes are not rich */
         cnt = wild_put(settings, cnt, choices[i].name,
                        choices[i].values[below(w, i == 0 && w->theme != WILD_LOCKS ? 3 : 4)]);
-    if (w->theme != WILD_STRIPES || w->first_version != 6) return cnt;
+    if (w->theme != WILD_STRIPES || w->first_version < 6) return cnt;
     cnt = wild_put(settings, cnt, "stake_min_reguler", 1000);
     cnt = wild_put(settings, cnt, "ring_wait_ms", 0);
     return wild_put(settings, cnt, "stake_weight_cap", one_in(w, 2) ? 4 : 16);

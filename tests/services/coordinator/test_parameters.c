@@ -85,6 +85,8 @@ static void public_profiles_start_at_the_tariff(void **state)
     assert_int_equal(listed("network_price", v6, false), 20000000);
     assert_int_equal(listed("row_deposit", v6, false), 1000000);
     assert_int_equal(listed("subsidy_cap_bps", v6, false), 2800);
+    assert_int_equal(listed("validator_epoch_ms", v6, false), -1);
+    assert_int_equal(listed("validator_epoch_ms", DSDN_PROTOCOL(7, 0, 0), false), 300000);
     p.token_nano_usd = 100000000;
     assert_true(add("usd_network", 30000000) && add("cycle_price", 7));
     assert_int_equal(listed("price_emergency", v6, false), 100000000);
