@@ -6,6 +6,7 @@
 #include "roles/authority/planner.h"
 
 #include "roles/storage/queries.h"
+#include "roles/storage/spread.h"
 #include "roles/storage/stripe.h"
 
 #include <stdlib.h>
@@ -41,11 +42,15 @@ static void note_declines(struct backoff *b, const struct dsdn_row_chunk *k, uin
         *b = (struct backoff){.key = dsdn_load32(k->chunk), .live_cnt = k->live_cnt};
     } else if (b->place != (uint32_t)k->place && b->offered &&
                now_s - b->since_s < ASSIGNMENT_LEAST_MS / 1000) {
-        if (b->declines < DECLINES_MAX) b->declines++;
+        /* A repair does not slow down until every node has had its turns. */
+        bool asking = dsdn_spread_in_turn(k) && !k->open_ms && !b->circled;
+        if (!asking && b->declines < DECLINES_MAX) b->declines++;
         b->since_s = now_s;
         b->offered = false;
     }
     b->place = (uint32_t)k->place;
+    b->circled |= b->second_turns && !(k->turn >> 31);
+    b->second_turns = k->turn >> 31;
 }
 
 bool backlog_offer(struct backlog *backlog, const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk)

@@ -42,6 +42,7 @@ struct backlog {
         uint32_t since_s;    /* when it was last ready to be assigned, or declined */
         uint8_t declines, live_cnt;
         bool offered;
+        bool second_turns, circled; /* chunk.turn is in its second half; it has gone round since */
     } * backoffs; /* by chunk */
     uint32_t backoff_cap;
     uint32_t slice[PLANNER_SLICE_MAX];

@@ -78,7 +78,7 @@ static bool renew(struct generator *g)
     struct author *a = &g->owners[below(g, OWNER_CNT)];
     uint64_t price = dsdn_book_least_price(world(g)) + 1500;
     const struct dsdn_ev_renewal_set e = {.id = zero, .limit = {0, 1000 * price}, .price = {0, price}, .slots = 1, .hours = 1, .contract = zero};
-    return below(g, 4) || !can_pay(g, a, 0, 1) || put(g, a, dsdn_EVENT_renewal_set, &e);
+    return !can_pay(g, a, 0, 1) || put(g, a, dsdn_EVENT_renewal_set, &e);
 }
 
 static void decline(struct generator *g)
