@@ -73,6 +73,15 @@ static bool tend_contract(struct generator *g)
     return put(g, author_of(g, k.buyer), dsdn_EVENT_contract_cancelled, &(struct dsdn_ev_contract_cancelled){k.contract});
 }
 
+/* Renewals need more offers than the few workers of the other stories make. */
+static bool add_worker(struct generator *g)
+{
+    struct node *n = active_node(g);
+    if (!n || dsdn_worker_find(world(g), n->author.key.public_key) != DSDN_NO_ROW) return true;
+    const struct dsdn_ev_worker_declared e = {.node_id = n->author.key.public_key, .slots = 4, .programs = 1, .cpu = 4, .memory_mb = 2048};
+    return put(g, &n->author, dsdn_EVENT_worker_declared, &e);
+}
+
 static bool renew(struct generator *g)
 {
     struct author *a = &g->owners[below(g, OWNER_CNT)];
@@ -92,5 +101,6 @@ static void decline(struct generator *g)
 
 void story_book(struct generator *g)
 {
-    if (offer(g) && order(g) && withdraw(g) && tend_contract(g) && dsdn_state_rule(world(g), contracts_can_renew) && renew(g)) decline(g);
+    if (offer(g) && order(g) && withdraw(g) && tend_contract(g) && dsdn_state_rule(world(g), contracts_can_renew) && add_worker(g) && renew(g))
+        decline(g);
 }

@@ -446,13 +446,13 @@ static void test_no_story_clears_a_failure(void **unused)
 
 static void expect_paid_events(uint32_t major, const int *events, size_t cnt)
 {
+    uint32_t others = major >= 7 ? DSDN_GENERATE_NODE | DSDN_GENERATE_UPGRADE : DSDN_GENERATE_CHUNK;
     const struct dsdn_generator_options o = {.seed = 4,
                                              .events = 10000,
                                              .signed_percent = 10,
                                              .events_per_batch = 100,
                                              .protocol = DSDN_PROTOCOL(major, 0, 0),
-                                             .families = DSDN_GENERATE_CHUNK | DSDN_GENERATE_PAID |
-                                                         (major >= 7 ? DSDN_GENERATE_UPGRADE : 0)};
+                                             .families = DSDN_GENERATE_PAID | others};
     uint8_t hash[32];
     struct sink *s = generate(o, true, false, hash);
     for (size_t i = 0; i < cnt; i++)
