@@ -94,6 +94,12 @@ int detour_check(struct input *in, struct dsdn_follow *follow, struct evidence_f
         "heights, such as a ticket or a folder of days");
 }
 
+void detour_renew(struct input *in, const char *why)
+{
+    if (!in->detour || in->detour->route != ROUTE_SAVED || in->options->given) return;
+    turn(in->detour, in->options->to ? ROUTE_ASIDE : ROUTE_REBUILD, why);
+}
+
 /* ---- the attempts ---- */
 
 int detour_directory(struct input *in, struct dsdn_error *error)
@@ -182,7 +188,7 @@ static int open_log(struct input *in, struct dsdn_error *error)
 
 int detour_open(struct input *in, source_opener *open, struct dsdn_error *error)
 {
-    struct detour d = {.route = ROUTE_SAVED};
+    struct detour d = {.route = ROUTE_SAVED, .has_last_resort = true};
     in->detour = &d;
     int rc = in->options->state ? finish_rebuild(in->options->state, error) : DSDN_OK;
     if (!rc) rc = open(in, in->options, error);

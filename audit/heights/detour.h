@@ -33,4 +33,7 @@ int detour_directory(struct input *in, struct dsdn_error *error);
 int detour_check(struct input *in, struct dsdn_follow *follow, struct evidence_file *evidence, uint64_t last,
                  struct dsdn_error *error);
 
+/* Asks for a new log in place of the saved one, if this failed attempt is the first. */
+void detour_renew(struct input *in, const char *why);
+
 #endif

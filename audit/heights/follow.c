@@ -146,6 +146,7 @@ static int open_saved(struct pass *p, struct dsdn_follow_options o, struct dsdn_
     memcpy(p->evidence.genesis, p->genesis->hash, 32);
     if (module) memcpy(p->evidence.module, module->hash, 32);
     int rc = open_follower(o, &guide, p->genesis, in->options, in->options->trusted_state, &p->feed.follow, error);
+    if (rc == DSDN_E_INCOMPLETE && in->options->verify && !in->options->trusted_state) detour_renew(in, "has lost the state that it starts from");
     if (!rc) rc = evidence_load(&p->evidence, p->feed.follow, error);
     return rc ? rc : detour_check(in, p->feed.follow, &p->evidence, p->feed.to, error);
 }

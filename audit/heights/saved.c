@@ -77,10 +77,7 @@ int saved_follow(struct input *in, const struct dsdn_genesis *genesis, struct he
     int rc = cached ? DSDN_OK : detour_directory(in, error);
     in->detour->ascent = ascent;
     if (!rc) rc = heights_follow(in, genesis, source, error);
-    if (rc == DSDN_E_CHAIN && in->detour->route == ROUTE_SAVED && ascent->was_unreached) {
-        in->detour->next = o->to ? ROUTE_ASIDE : ROUTE_REBUILD;
-        in->detour->why = "has not reached its trusted header";
-    }
+    if (rc == DSDN_E_CHAIN && ascent->was_unreached) detour_renew(in, "has not reached its trusted header");
     if (!cached) return rc;
     in->temporary = !can_continue(in, genesis, rc);
     if (!in->temporary) (void)fprintf(o->err, "dsdn-replay: the progress is saved in %s; run the same command to continue\n", in->dir);

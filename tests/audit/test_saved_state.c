@@ -396,6 +396,10 @@ static void a_run_gets_neither_more_nor_less_than_it_asks_for(void **state)
     assert_int_equal(is_like_fresh(VERIFYING(offer(PEERS, 21), .jobs = 1)), DSDN_OK);
     flip("state/follow", 20); /* the evidence is now ahead of the follower */
     assert_int_equal(is_like_fresh(VERIFYING(offer(PEERS, 24), .to = "seq:5")), DSDN_OK);
+    remove_all("state");
+    is_like_fresh(VERIFYING(offer(NODE, 16), .trusted_state = net.trusted_state));
+    remove_all("state/index"); /* which vouched for that state */
+    assert_int_equal(is_like_fresh(VERIFYING(offer(PEERS, 16), .jobs = 1)), DSDN_OK);
 }
 
 static int set_up(void **state)
