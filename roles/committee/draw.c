@@ -94,9 +94,10 @@ static uint32_t draw(const struct dsdn_state *s, const uint8_t seed[32], uint64_
         uint32_t row = dsdn_sys_validator_find(s, n->operator);
         if (row == DSDN_NO_ROW) continue;
         const struct dsdn_sys_row_validator *v = dsdn_sys_validator_at(s, row);
-        if (early && v->status == DSDN_VALIDATOR_CANDIDATE)
+        bool is_candidate = v->status == DSDN_VALIDATOR_ACTIVE && v->since_ms < before_ms;
+        if (early && !is_candidate && v->status != DSDN_VALIDATOR_JAILED)
             keep_stronger(&standby, (struct dsdn_drawn){v->id, n->id, 0, v->stake});
-        if (v->status != DSDN_VALIDATOR_ACTIVE || v->since_ms >= before_ms) continue;
+        if (!is_candidate) continue;
         struct dsdn_drawn new = {v->id, n->id, delay_of(seed, v->id), v->stake ? v->stake : 1};
         if (early && has_seat(s, v->id)) new.delay = 0;
         cnt = enter(out, cnt, &new);

@@ -10,7 +10,7 @@
 
 enum {
     LOOKS_PER_ROUND = 90, /* in ceremony_ms: one in 20 s by default */
-    LOOK_MIN_MS = 1500,
+    LOOK_MIN_MS = 1000,
     LOOK_MAX_MS = 20000,
     SILENT_LOOKS = 6 /* a restart is shorter */
 };
@@ -87,6 +87,18 @@ static bool shareless_member_asks(struct committee *m, const struct dsdn_state *
     return false;
 }
 
+/* The log would let a request undo a call, or a result that is about to become the next committee. */
+static bool is_under_way(const struct dsdn_state *s)
+{
+    const struct dsdn_row_ceremony *ceremony = dsdn_committee_ceremony(s);
+    struct dsdn_dealers members;
+    if (!ceremony || ceremony->epoch != dsdn_head(s)->authority_epoch + 1) return false;
+    dsdn_committee_dealers(s, &members);
+    return ceremony->state == DSDN_CEREMONY_CALLED ||
+           (ceremony->state == DSDN_CEREMONY_DONE &&
+            members.cnt >= MIN(dsdn_early_seats(s), DSDN_TOLERANT_SEATS));
+}
+
 /* NULL: there is no reason to ask now. */
 static const char *reason(struct committee *m, const struct dsdn_state *s)
 {
@@ -94,14 +106,17 @@ static const char *reason(struct committee *m, const struct dsdn_state *s)
     const struct dsdn_sys_row_head *head = dsdn_head(s);
     const char *why = NULL;
     uint8_t responding[32];
-    if (dsdn_early_refusal(s, m->key.public_key, head->time_ms)) return NULL;
+    if (dsdn_early_refusal(s, m->key.public_key, head->time_ms) || is_under_way(s)) return NULL;
     uint64_t called_ms = dsdn_sys_committee_at(s, dsdn_committee_find(s, head->authority_epoch))->called_ms;
-    if (called_ms != v->called_ms) memcpy(v->called_with, v->asked_with, 32);
+    if (called_ms != v->called_ms) {
+        v->repeated = dsdn_equal32(v->called_with, v->asked_with);
+        memcpy(v->called_with, v->asked_with, 32);
+    }
     v->called_ms = called_ms;
     if (count_responding(m, responding) < DSDN_SEATS_LEAST) return NULL;
     /* A stopped log takes no request, and each attempt costs a fee. */
     if (clock_time() > head->time_ms + (uint64_t)DSDN_SETTING(s, clock_step_ms)) return NULL;
-    if (dsdn_equal32(responding, v->called_with) &&
+    if (v->repeated && dsdn_equal32(responding, v->called_with) &&
         head->time_ms < called_ms + 2 * (uint64_t)DSDN_SETTING(s, ceremony_ms))
         return NULL;
 

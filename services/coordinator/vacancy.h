@@ -4,7 +4,7 @@
  * one that answers would get a seat.  A member that has lost its share asks too, and the others second that.
  *
  * A coordinator can answer pings and stay out of the ceremony, or pretend to have no share.  So a ceremony is
- * repeated for the same coordinators only after twice ceremony_ms. */
+ * repeated for the same coordinators once, and then only after twice ceremony_ms. */
 #ifndef DSDN_SERVICES_COORDINATOR_VACANCY_H
 #define DSDN_SERVICES_COORDINATOR_VACANCY_H
 
@@ -20,6 +20,7 @@ struct vacancy {
     uint64_t look_ms;
     uint8_t asked_with[32], called_with[32]; /* who answered at its last request, and before the last call */
     uint64_t called_ms;                      /* of that call, in the log */
+    bool repeated;                           /* the call before it had the same coordinators */
     bool asks;
 };
 

@@ -104,6 +104,12 @@ static void until(struct twin *t, uint64_t state, const char *time)
     deadline_set(t, CLOCK_OBJECTION, get(ceremony(t), "due_ms"), CEREMONY_END, "", 0);
 }
 
+static uint64_t seats_of_attempt(struct twin *t)
+{
+    uint64_t seats = setting(t, "committee_seats"), places = setting(t, "max_validators");
+    return get(ceremony(t), "early") && places < seats ? places : seats;
+}
+
 static void attempt(struct twin *t)
 {
     const struct fact_table *dealers = facts_table(&t->facts, "dealer");
@@ -118,7 +124,7 @@ static void attempt(struct twin *t)
         set(dealer, "state", WAITS);
         put_bytes(dealer, "one_time_key", nobody, 32);
         put_bytes(dealer, "proof", "", 0);
-        if (n == setting(t, "committee_seats")) continue;
+        if (n == seats_of_attempt(t)) continue;
         set(dealer, "state", MEMBER);
         memcpy(text + 40 + 32 * n++, get_bytes(dealer, "coordinator_id"), 32);
     }
@@ -231,7 +237,7 @@ static void draw(struct twin *t)
     uint8_t text[32 + 8 + 32 + 32], seed[32], x[32];
     const struct fact_table *validators = facts_table(&t->facts, "validator");
     uint64_t since = get(head(t), "has_primary") ? t->origin.time_ms : t->now;
-    struct candidate drawn[256];
+    struct candidate drawn[256], standby = {.validator = NULL};
     uint32_t n = 0;
     memcpy(text, t->genesis, 32);
     dsdn_store64(text + 32, get(ceremony(t), "epoch"));
@@ -241,7 +247,12 @@ static void draw(struct twin *t)
     for (uint32_t i = 0; i < validators->cnt && n < 256; i++) {
         const struct fact *v = validators->rows[i];
         const uint8_t *coordinator = coordinator_of(t, v->key.bytes);
-        if (get(v, "status") != 1 || get(v, "since_ms") >= since || !coordinator) continue;
+        if (!coordinator || get(v, "status") == 2) continue;
+        if (get(v, "status") != 1 || get(v, "since_ms") >= since) {
+            if (!standby.validator || get(v, "stake") > standby.stake)
+                standby = (struct candidate){v->key.bytes, coordinator, 0, get(v, "stake")};
+            continue;
+        }
         memcpy(text, seed, 32);
         memcpy(text + 32, v->key.bytes, 32);
         dsdn_tagged("dsdn/seat/1", text, 64, x);
@@ -253,6 +264,8 @@ static void draw(struct twin *t)
         for (; at && before(&c, &drawn[at - 1]); at--) drawn[at] = drawn[at - 1];
         drawn[at] = c;
     }
+    if (get(ceremony(t), "early") && standby.validator && seats_of_attempt(t) >= 4 && n >= seats_of_attempt(t) - 1 && n <= 63)
+        drawn[n++] = standby;
     for (uint32_t i = 0; i < n && i < DRAWN_MOST; i++) {
         struct key k = {.len = 0};
         key_number(&k, i, 2);

@@ -110,6 +110,7 @@ static void put_parameters(struct seats *g, uint16_t major, struct bytes *b)
                {"dispute_bond", 300},
                {"handoff_ms", once_in(g, 4) ? 20000 : 1000},
                {"liveness_timeout_ms", 31536000000},
+               {"max_validators", major == 7 && g->seed % 2 ? 4 + (int64_t)(g->seed / 2 % 2) : 100},
                {"origin_lag_max", 5},
                {"power_max_bps", 10000},
                {"receipt_min", 0},
@@ -126,6 +127,7 @@ static void put_parameters(struct seats *g, uint16_t major, struct bytes *b)
     for (size_t i = 0; i < sizeof all / sizeof *all; i++) {
         uint8_t len = (uint8_t)strlen(all[i].name);
         if (dsdn_parameter_find(all[i].name, len)->since > DSDN_PROTOCOL(major, 0, 0)) continue;
+        if (major < 7 && strcmp(all[i].name, "max_validators") == 0) continue;
         b->cnt++;
         put(b, &len, 1);
         put(b, all[i].name, len);

@@ -299,13 +299,16 @@ SCENARIO(membership_renews_a_share, 1)
     sim_run(MINUTE);
     check_membership();
 
-    const struct dsdn_sys_row_head before = *dsdn_head(state());
-    daemon_stop(network.members[3]);
-    machine_remove(network.members[3]->machine, "data/keyring.journal");
-    daemon_start(network.members[3]);
-    sim_run(40 * MINUTE);
-    SIM_CHECK(dsdn_head(state())->authority_epoch == 2, "one member can have ceremonies repeated");
-    SIM_AWAIT(!dsdn_equal32(dsdn_head(state())->authority, before.authority), 30 * MINUTE);
+    for (int theft = 0; theft < 2; theft++) {
+        const struct dsdn_sys_row_head before = *dsdn_head(state());
+        daemon_stop(network.members[3]);
+        machine_remove(network.members[3]->machine, "data/keyring.journal");
+        daemon_start(network.members[3]);
+        if (theft) sim_run(45 * MINUTE);
+        SIM_CHECK(dsdn_head(state())->authority_epoch == before.authority_epoch,
+                  "one member can have ceremonies repeated at will");
+        SIM_AWAIT(!dsdn_equal32(dsdn_head(state())->authority, before.authority), 20 * MINUTE);
+    }
     destroy_host(0);
     work_until(sim.now_ms + MINUTE);
     network_end();
