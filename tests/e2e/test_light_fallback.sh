@@ -95,9 +95,9 @@ reads get dsdn get page -o - --home get
 reads ls dsdn ls --home ls
 reads balance dsdn balance --key friend.key --home balance
 reads bucket dsdn ls dsdn://other --home bucket
-reads web curl -sm "$patience" "$web/object/$page"
-reads object curl -sm "$patience" "${sigv4[@]}" "$s3/other/page"
-reads list curl -sm "$patience" "${sigv4[@]}" "$s3/"
+reads web curl --retry 20 -sm "$patience" "$web/object/$page"
+reads object curl --retry 20 -sm "$patience" "${sigv4[@]}" "$s3/other/page"
+reads list curl --retry 20 -sm "$patience" "${sigv4[@]}" "$s3/"
 wait "${readers[@]}"
 for wanted in get:text ls:page balance:7.00000000 bucket:page web:text object:text list:other; do
     file_has "${wanted#*:}" "${wanted%:*}.got" || fail "${wanted%:*} lacks what was written: $(cat "${wanted%:*}".{got,said})"

@@ -8,6 +8,7 @@
    --wrap=swarm_clear_bans */
 /* What a daemon reports about its peers: replies to `dsdn peers`, tickets, metrics and readiness.  The p2p
  * never turns, so it connects to none of these addresses. */
+#include "services/host/p2p/networks.h"
 #include "services/host/p2p/pipes.h"
 #include "tests/support/chain_util.h"
 #include "tests/services/stubs.h"
@@ -453,6 +454,45 @@ static void a_ticket_holds_only_what_was_verified(void **unused)
     assert_has(ask("invite"), "'code':'AGAIN'");
 }
 
+static struct ticket_signers signers_after_adding(uint32_t cnt, uint64_t stake)
+{
+    struct dsdn_state *s = chain_state(&chain);
+    struct dsdn_table *table = &s->tables[dsdn_sys_TABLE_validator];
+    struct config network = {.role = NULL};
+    char text[TICKET_TEXT_CAP];
+    assert_int_equal(dsdn_table_reserve(table, cnt, NULL), 0);
+    for (; cnt--; dsdn_state_settle(s)) {
+        const uint8_t key[32] = {1, (uint8_t)table->live_cnt};
+        struct dsdn_sys_row_validator *v = dsdn_sys_validator_edit_indexed(s, dsdn_sys_validator_insert(s, key));
+        v->status = DSDN_VALIDATOR_ACTIVE;
+        v->stake = stake;
+    }
+    assert_int_equal(sscanf(strstr(ask("invite"), "dsdnticket"), "%2199[a-z2-7]", text), 1);
+    assert_int_equal(networks_read_join(text, &network, NULL), 0);
+    assert_true(network.dns_seeds.cnt == 1 && !strcmp(*network.dns_seeds.items, "node.invalid:5"));
+    const struct ticket_signers signers = network.signers;
+    config_free(&network);
+    return signers;
+}
+
+static void a_ticket_names_the_largest_validators_if_they_have_half_of_the_stake(void **unused)
+{
+    const uint64_t stake = UINT64_C(1) << 52;
+    struct dsdn_sys_row_head *head = dsdn_sys_head_edit(chain_state(&chain), 0);
+    (void)unused;
+    head->version = DSDN_PROTOCOL(7, 0, 0);
+    head->feature_level = 2;
+    head->sequence = 9;
+    host.p2p->options.address = "node.invalid:5";
+    mock.heights.newest.height = 5;
+    assert_int_equal(signers_after_adding(4, stake).cnt, 4);
+    assert_int_equal(signers_after_adding(43, stake).cnt, TICKET_SIGNERS);
+    assert_int_equal(signers_after_adding(2, stake).cnt, 0);
+    const struct ticket_signers named = signers_after_adding(1, 10 * stake);
+    assert_true(named.cnt == TICKET_SIGNERS && named.batches == 9 && named.time_ms == head->time_ms);
+    assert_int_equal(named.list[0].weight / named.list[1].weight, 10);
+}
+
 /* ---- status and metrics ---- */
 
 static void the_status_has_heights_and_soft_batches(void **unused)
@@ -780,6 +820,7 @@ int main(void)
         TEST(a_lookup_is_polled_until_it_is_done),
         TEST(a_ticket_names_dialled_peers_that_are_no_more_local),
         TEST(a_ticket_holds_only_what_was_verified),
+        TEST(a_ticket_names_the_largest_validators_if_they_have_half_of_the_stake),
         TEST(the_status_has_heights_and_soft_batches),
         TEST(each_metric_has_its_own_counter),
         TEST(the_detector_gets_a_view_every_second),
