@@ -11,7 +11,12 @@
 #include <stdarg.h>
 #include <sys/param.h>
 
-enum { TOKEN = 100000000, PLACES_LEAST = 4, POWER_BPS = 250 /* of the supply, for each validator */ };
+enum {
+    TOKEN = 100000000,
+    PLACES_LEAST = 4,
+    FOUNDERS_LEAST = 3,
+    POWER_BPS = 250 /* of the supply, for each validator */
+};
 
 struct advisor {
     const struct report *r;
@@ -91,14 +96,20 @@ static void advise_founders(struct advisor *a)
     const struct dsdn_state *s = a->r->state;
     const struct dsdn_table *t = &s->tables[dsdn_sys_TABLE_founder];
     char hex[65];
-    for (uint32_t row = 0, number = 0; row < t->row_end; row++) {
+    uint32_t number = 0;
+    for (uint32_t row = 0; row < t->row_end; row++) {
         if (!dsdn_table_live(t, row) || !dsdn_key_is_online(s, dsdn_sys_founder_at(s, row)->key)) continue;
         dsdn_hex_encode(dsdn_sys_founder_at(s, row)->key, 32, hex);
         advise(
             a,
-            "These founders' keys are lost or stolen with their hosts. Under protocol 7.0.0, replace each with an offline key",
+            "These founders' keys are lost or stolen with their hosts. Under protocol 7.0.0, replace each with an offline key from `dsdn key FILE`",
             "dsdn-validator decide founder %s founder%u.key", hex, ++number);
     }
+    for (uint32_t cnt = t->live_cnt; cnt && cnt < FOUNDERS_LEAST; cnt++)
+        advise(
+            a,
+            "Fewer than three founders cannot spare a key. Under protocol 7.0.0, add offline keys from `dsdn key FILE`",
+            "dsdn-validator decide founder none founder%u.key", ++number);
 }
 
 void margins_advise(const struct report *r, const struct dsdn_margins *m, const struct dsdn_observer *o)

@@ -27,7 +27,8 @@ for name in $(jq -r 'keys[]' log); do
     fi
     dsdn-coordinator profile "$name" >"$name.profile"
     jq -e --slurpfile p "$name.profile" '.payload | (.params | from_entries) as $declared | .feature_level == 2
-        and .validators[0].stake.units == $p[0].stake and ($p[0].parameters + $declared == $p[0].parameters)
+        and .validators[0].stake.units == $p[0].stake and ($p[0].parameters + ($declared | del(.max_validators)) == $p[0].parameters)
+        and $declared.max_validators == (if $p[0].name == "devnet" then null else "4" end)
         and ([.allocations[].amount, .validators[].stake | .units[:-8] | tonumber] | add) == ([$p[0].pools[].units[:-8] | tonumber] | add)' \
         "$name.json" >/dev/null || fail "the genesis of $name differs from its profile"
 done

@@ -110,6 +110,15 @@ static void a_replaced_host_is_a_lost_founder(void **unused)
     writes("{'margins':{'governance':{'can_lose':2}},'advice':[]}");
 }
 
+static void a_grown_network_needs_more_founders(void **unused)
+{
+    (void)unused;
+    open_network(7, 10055000, 4, "V");
+    rig_head()->founder_m = 1;
+    fails(DSDN_E_INCOMPLETE, status(""), "no margin for governance");
+    mentions("founder none founder2.key\n\n");
+}
+
 static bool warned;
 
 static void on_warning(void *self, const char *text)
@@ -172,9 +181,11 @@ static void a_network_without_validators_can_close_staking(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        VIEW_TEST(each_loss_takes_a_margin), VIEW_TEST(an_older_network_is_told_what_to_run),
-        VIEW_TEST(a_replaced_host_is_a_lost_founder), VIEW_TEST(places_open_only_while_a_veto_stays_costly),
-        VIEW_TEST(a_network_without_validators_can_close_staking)};
+    const struct CMUnitTest tests[] = {VIEW_TEST(each_loss_takes_a_margin),
+                                       VIEW_TEST(an_older_network_is_told_what_to_run),
+                                       VIEW_TEST(a_grown_network_needs_more_founders),
+                                       VIEW_TEST(a_replaced_host_is_a_lost_founder),
+                                       VIEW_TEST(places_open_only_while_a_veto_stays_costly),
+                                       VIEW_TEST(a_network_without_validators_can_close_staking)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -73,7 +73,7 @@ const render = (chart, {points}) => {
 const charts = {
   events: (series) => ({title: 'Events', unit: counted('per ' + (series.step_ms === 1000 ? 'second' : span(series.step_ms))), bars: true, lines: [['events', 'All'], ['rejected', 'Rejected']]}),
   stored: () => ({title: 'Stored data', unit: bytes, lines: [['stored', 'All replicas']]}),
-  nodes: () => ({title: 'Nodes online', unit: counted('nodes, by status in the log'), lines: [['nodes_active', 'Active'], ['nodes_quarantined', 'Quarantined']]}),
+  nodes: () => ({title: 'Storage nodes', unit: counted('nodes, by status in the log'), lines: [['nodes_active', 'Active'], ['nodes_quarantined', 'Quarantined']]}),
   supply: () => ({title: 'Token supply', unit: nusa, lines: [['issued', 'Issued'], ['bonded', 'Staked or delegated']]}),
   treasury: () => ({title: 'Treasury', unit: nusa, lines: [['treasury', 'Balance']]}),
   price: () => ({title: 'Token price', unit: dollars, gaps: true, lines: [['price', 'Median of the validators']]}),
