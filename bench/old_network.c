@@ -32,7 +32,7 @@ static const uint8_t ns[DSDN_NAMESPACE_LEN] = {[DSDN_NAMESPACE_LEN - 10] = 'd', 
 struct options {
     const char *shape;
     uint64_t heights, age_ms, stopped_ms, keep_ms, events;
-    uint32_t step_ms, validator_cnt, rotate_every, foreign_k, days;
+    uint32_t step_ms, validator_cnt, rotate_every, foreign_k, days, protocol;
     bool committee;
 };
 
@@ -190,7 +190,8 @@ static int write_log(struct network *n, const struct options *o, struct dsdn_err
     const char *usual = o->step_ms <= QUIET_STEP_MAX_MS ? "quiet" : "idle";
     const struct dsdn_shape_options shape = {
         .shape = o->shape ? o->shape : usual, .seed = SEED, .events = o->events, .primary = &primary, .emit = on_batch, .self = n,
-        .committee = o->committee, .fork_window = o->step_ms > MAINNET_STEP_MS ? FORK_WINDOW_MS / o->step_ms + 1 : 0};
+        .committee = o->committee || o->protocol, .protocol = DSDN_PROTOCOL(o->protocol, 0, 0),
+        .fork_window = o->step_ms > MAINNET_STEP_MS ? FORK_WINDOW_MS / o->step_ms + 1 : 0};
     dsdn_shape_sequencer(SEED, &n->key);
     int rc = dsdn_shape_genesis(&shape, &n->genesis, error);
     if (!rc) rc = genesis_save(path_of(n, "genesis.json", path), &n->genesis, NULL, error);
@@ -277,6 +278,7 @@ static const struct cli_option options[] = {
     {"days", 0, CLI_SMALL, "N", AT(days), 1, 36500, CLI_ALL, NULL, NULL, "the same in whole days, which are also written to DIR/days", NULL},
     {"committee", 0, CLI_FLAG, NULL, AT(committee), 0, 0, CLI_ALL, NULL, NULL,
      "the newest protocol, the profile mainnet and a rotating committee; DIR/key cannot continue this log", NULL},
+    {"protocol", 0, CLI_SMALL, "N", AT(protocol), 6, 255, CLI_ALL, NULL, NULL, "like --committee, with protocol N.0.0", NULL},
     {"stopped", 0, CLI_READ, "DURATION", 0, 0, 0, CLI_ALL, NULL, NULL, "age of the newest block (0)", read_stopped},
     {"time-step", 0, CLI_SMALL, "MS", AT(step_ms), 1, DAY_MS, CLI_ALL, NULL, NULL, "time between blocks (2600)", NULL},
     {"validators", 0, CLI_SMALL, "N", AT(validator_cnt), 1, DSDN_DEVNET_VALIDATORS_MAX, CLI_ALL, NULL, NULL, "Celestia's validators (100)", NULL},

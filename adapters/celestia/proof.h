@@ -126,5 +126,7 @@ bool dsdn_celestia_audit_restore(struct dsdn_celestia_audit *audit, struct dsdn_
 
 /* dsdn_celestia_proof_height is the height a proof is about, unverified; 0 for bytes that are none. */
 uint64_t dsdn_celestia_proof_height(struct dsdn_view proof);
+/* Whether its first step is for its own height.  Nothing is verified. */
+bool dsdn_celestia_proof_has_own_step(struct dsdn_view proof);
 
 #endif

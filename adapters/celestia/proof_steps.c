@@ -89,3 +89,11 @@ void proof_check_steps(struct dsdn_proof_check *checks, size_t cnt, struct dsdn_
         }
     }
 }
+
+bool dsdn_celestia_proof_has_own_step(struct dsdn_view proof)
+{
+    struct proof_block step;
+    struct proof_parts parts;
+    return !proof_split(proof, &parts, NULL) && parts.step_cnt && !proof_step(&parts.steps, &step, NULL) &&
+           (uint64_t)step.block.header.height == dsdn_celestia_proof_height(proof);
+}

@@ -5,6 +5,7 @@
 #include "audit/heights/days.h"
 
 #include "adapters/celestia/keep.h"
+#include "adapters/celestia/proof.h"
 #include "audit/heights/mirror.h"
 #include "log/archive_unhashed.h"
 #include "net/clock.h"
@@ -41,6 +42,7 @@ struct days {
     const struct day *repeated; /* the last one that was downloaded a second time */
     uint64_t start;  /* the first height of the stream */
     uint64_t wanted; /* the height that `next` gives */
+    struct stored_proof probed; /* of height `start`, which days_stream_skip has read; height 0: none */
 
     /* The day that is being read. */
     struct dsdn_archive_scan *scan;
@@ -248,6 +250,9 @@ static int next(struct proof_stream *stream, struct stored_proof *out, struct ds
     struct days *s = (struct days *)stream;
     struct dsdn_error why = DSDN_ERROR_INIT;
     int rc;
+    *out = s->probed;
+    s->probed.height = 0;
+    if (out->height) return DSDN_OK;
     if (s->transfer_cnt && s->wanted > transfer_at(s, 0)->day->last) end_transfer(s);
     while (!(rc = begin_transfers(s, &why)) && s->transfer_cnt) {
         rc = read_wanted(s, out, &why);
@@ -267,6 +272,7 @@ static int seek(struct proof_stream *stream, uint64_t height, struct dsdn_error 
 {
     struct days *s = (struct days *)stream;
     (void)error;
+    s->probed.height = 0;
     if (s->transfer_cnt && height != s->wanted && (height < s->wanted || height > transfer_at(s, 0)->day->last)) end_transfers(s);
     s->wanted = height > s->start ? height : s->start;
     return DSDN_OK;
@@ -339,11 +345,30 @@ static void warn_of_unlisted_days(const struct days *s)
     }
 }
 
+/* Looks for a signed height shortly below this one, which saves reading the day before.  Other copies may have signed other heights. */
+static bool start_within_day(struct days *s, uint64_t height)
+{
+    enum { BELOW = 512 }; /* twice the distance between a coordinator's steps */
+    const struct day *day = s->copy_cnt == 1 ? day_with(s->copies, height) : NULL;
+    struct stored_proof proof;
+    if (!day || day->last == height || height <= s->start) return false;
+    (void)seek(&s->base, height - day->first > BELOW ? height - BELOW : day->first, NULL);
+    while (s->wanted <= height && !next(&s->base, &proof, NULL)) {
+        if (!dsdn_celestia_proof_has_own_step(proof.proof)) continue;
+        s->probed = proof;
+        s->start = proof.height;
+        return true;
+    }
+    (void)seek(&s->base, s->start, NULL);
+    return false;
+}
+
 /* The last height of a day is signed. */
 void days_stream_skip(struct proof_stream *stream, uint64_t height)
 {
     struct days *s = (struct days *)stream;
     uint64_t found = height;
+    if (start_within_day(s, height)) return;
     for (uint32_t i = 0; i < s->copy_cnt; i++) {
         const struct day *day = day_with(&s->copies[i], height);
         if (day && day->last > height && day->first <= found) found = day->first - 1;

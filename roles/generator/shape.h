@@ -39,6 +39,7 @@ struct dsdn_shape_options {
     int (*emit)(void *self, const struct dsdn_generated_batch *batch, struct dsdn_error *error);
     void *self; /* for both functions */
     bool committee;
+    uint64_t protocol;    /* with a committee: 6.0.0 or later; 0: the newest */
     uint64_t fork_window; /* with a committee: heights until a batch is final; 0: the default */
 };
 

@@ -242,7 +242,7 @@ static void saved_progress_needs_no_earlier_days(void **state)
     write_up_to("daily", days.days[days.cnt - 2].last);
     succeeds(audit_replay, VERIFYING("daily", .state = "progress"));
     write_up_to("daily", RIVALS - 1);
-    spew_private(day_in("daily", 0), "not read again");
+    for (size_t day = 0; day + 2 < days.cnt; day++) spew_private(day_in("daily", day), "not read again");
     succeeds(audit_replay, VERIFYING("daily", .state = "progress"));
     is_canonical_up_to(days_index_last(&days));
 }
