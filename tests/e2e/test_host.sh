@@ -106,7 +106,14 @@ await_wallet
 [ "$(count Transfer OK) $(count Delegated OK) $(count StakeDeposited OK)" = "$((transfers + 1)) 6 2" ] || fail "something was paid twice"
 audit
 
-# shellcheck disable=SC2086
-kill ${pids[v1]}
-until_says stopped v1.log
+# A service starts with its invitation each time, also after the committee has changed.
+for restart in "v1 ${joins[1]}" "v7 $join"; do
+    host=${restart%% *}
+    # shellcheck disable=SC2086
+    kill ${pids[$host]}
+    until_says "coordinator: stopped" "$host.log"
+    run_step "${restart#* }" "$host"
+    until_shows "$host" 45831/ready '"ready":true'
+    until_shows "$host" 45831/metrics '^dsdn_members_spare 1$'
+done
 exit $failed
