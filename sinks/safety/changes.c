@@ -72,7 +72,7 @@ static int check_step(const struct configuration *from, const struct change *c, 
 }
 
 /* At the average pace of blocks since the genesis. */
-static uint64_t time_until(const struct safety *check, uint64_t height)
+uint64_t safety_time_until(const struct safety *check, uint64_t height)
 {
     const struct dsdn_sys_row_head *head = dsdn_head(check->state);
     uint64_t ahead = dsdn_capped_sub(height, head->origin_height);
@@ -108,7 +108,7 @@ static int check_notice(const struct safety *check, const struct configuration *
     bool closes_staking = c->parameter == PARAM(stake_min_validator) && c->value == INT64_MAX;
     if (closes_staking && !check->state->tables[dsdn_sys_TABLE_validator].live_cnt) return DSDN_OK;
     uint64_t needed = dsdn_whole(from->values[PARAM(unbonding_ms)]);
-    uint64_t given = dsdn_capped_add(age_of(check->state, c), time_until(check, c->height));
+    uint64_t given = dsdn_capped_add(age_of(check->state, c), safety_time_until(check, c->height));
     if (MAX(given, c->vote_ms) >= needed) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE,
                      "%s %" PRId64 " is unsafe at such short notice: whoever has staked less is taken out of "

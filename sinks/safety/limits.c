@@ -80,6 +80,7 @@ static const struct limit limits[] = {
     AT_LEAST(leave_ms, 5 * MINUTE, "a node loses its replicas during a restart"),
     AT_LEAST(bring_ms, 6 * HOUR, "chunks expire while they are being uploaded"),
     AT_MOST(stake_weight_cap, 4, "a few rich nodes get so many pieces that their failure loses files"),
+    AT_LEAST(storage_price, 1, "anybody can lock data for ten years, for which nodes are never paid"),
     AT_LEAST(rent_grace_ms, DAY, "files are deleted before their owner can pay"),
     AT_LEAST(rent_review_ms, DAY, "the reviews of leases crowd out other deadlines"),
     AT_LEAST(price_notice, DAY_HEIGHTS, "rent can rise, and prepaid files expire, before their owners notice"),

@@ -48,7 +48,14 @@ void safety_configuration(const struct safety *check, struct configuration *c);
 int changes_check(const struct safety *check, const struct change *changes, uint32_t cnt,
                   struct dsdn_error *error);
 
+uint64_t safety_time_until(const struct safety *check, uint64_t height);
+
 /* False: the event changes no listed parameter. */
 bool change_read(struct dsdn_proposed event, struct change *change);
+
+/* ---- upgrades.c ---- */
+
+/* Any other event than an upgrade passes.  INCOMPLETE: its notice needs the log. */
+int safety_check_upgrade(const struct safety *check, struct dsdn_proposed event, bool needs_vote, struct dsdn_error *error);
 
 #endif

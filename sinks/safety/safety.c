@@ -89,11 +89,20 @@ static bool find_change(const struct dsdn_state *s, const struct dsdn_frame *f, 
     return true;
 }
 
+static int judge_upgrade(const struct safety *check, const struct dsdn_frame *f, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct dsdn_proposed action = {f->type, f->version, {f->payload, f->len}};
+    bool needs_vote = supported_action(check->state, f, &action);
+    return conclude(check, safety_check_upgrade(check, action, needs_vote, &why), &why, error);
+}
+
 static int collect(const struct safety *check, const struct dsdn_frame *f, struct dsdn_buffer *changes,
                    struct dsdn_error *error)
 {
     struct change change;
-    if (is_exempt(check->genesis) || !find_change(check->state, f, &change)) return DSDN_OK;
+    if (is_exempt(check->genesis)) return DSDN_OK;
+    if (!find_change(check->state, f, &change)) return judge_upgrade(check, f, error);
     return dsdn_buffer_add(changes, (const uint8_t *)&change, sizeof change, error);
 }
 

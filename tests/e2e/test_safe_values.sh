@@ -18,7 +18,7 @@ refuses 1 "no token price" "${init[@]}" --profile mainnet --draft --parameter ta
 succeeds "${init[@]}" --profile mainnet --draft --parameter tariff_mode=2 --token-usd 0.2 -o live.draft
 grep -q 16666666 live.draft || fail "storage_price does not follow --token-usd"
 refuses 1 "token-usd needs a --profile" "${init[@]}" --token-usd 0.2 -o draft
-for unsafe in subsidy_cap_bps=0 subsidy_cap_bps=4001 validator_absence_ms=86400000; do
+for unsafe in storage_price=0 subsidy_cap_bps=0 subsidy_cap_bps=4001 validator_absence_ms=86400000; do
     refuses 1 "${unsafe/=/ } is unsafe" "${init[@]}" --profile mainnet --draft --parameter "$unsafe" -o draft
 done
 
