@@ -21,6 +21,7 @@ enum {
     CHANGES_MAX = 24, /* in one transaction */
     PAYLOAD_MAX = 128,
     LIMIT_MARGIN = 2, /* a new limit is at least this many times the rent */
+    LEAST_RISE_SHARE = 100, /* a limit that still suffices rises by over a hundredth, or not at all */
 };
 
 struct change {
@@ -36,6 +37,7 @@ struct plan {
     enum goal { WHERE_UNSET, ALL_ON, ALL_OFF } goal;
     struct change changes[CHANGES_MAX];
     uint32_t cnt;
+    uint64_t spare_bytes; /* of the write */
 };
 
 /* ---- what has to change ---- */
@@ -64,6 +66,18 @@ static void add_change(struct plan *p, uint32_t space, const uint8_t owner[32], 
     memcpy(c->owner, owner, 32);
 }
 
+/* The rest of the rent may be a thief's, so only the part of these bytes can raise the limit. */
+static uint64_t raised_limit(const struct dsdn_rent_view *view, uint64_t limit, uint64_t bytes, uint64_t spare_bytes)
+{
+    uint64_t rent = dsdn_renewal_monthly_rent(view, bytes);
+    uint64_t needed = dsdn_renewal_monthly_rent(view, dsdn_capped_add(bytes, spare_bytes));
+    uint64_t rise = dsdn_capped_mul(dsdn_capped_sub(rent, dsdn_renewal_monthly_rent(view, 0)), LIMIT_MARGIN);
+    uint64_t raised = MIN(dsdn_capped_mul(needed, LIMIT_MARGIN), dsdn_capped_add(limit, rise));
+    if (rent <= dsdn_mul_div(limit, DSDN_LIMIT_WARN_PERCENT, 100)) return limit;
+    bool helps = needed > limit ? needed <= raised : rise > limit / LEAST_RISE_SHARE;
+    return helps ? raised : limit;
+}
+
 static void plan_lease(struct plan *p, uint32_t space, const uint8_t owner[32], uint64_t bytes)
 {
     const struct dsdn *a = p->client;
@@ -76,8 +90,9 @@ static void plan_lease(struct plan *p, uint32_t space, const uint8_t owner[32], 
         if (!now.turned_off) add_change(p, space, owner, 0);
     } else if (p->goal == ALL_ON ? !ours : unset) {
         add_change(p, space, owner, MAX(USUAL_LIMIT, ample));
-    } else if (ours && now.limited && bytes && rent > dsdn_mul_div(now.limit, DSDN_LIMIT_WARN_PERCENT, 100)) {
-        add_change(p, space, owner, ample);
+    } else if (ours && now.limited && bytes) {
+        uint64_t raised = raised_limit(&view, now.limit, bytes, p->spare_bytes);
+        if (raised > now.limit) add_change(p, space, owner, raised);
     }
 }
 
@@ -89,7 +104,7 @@ static void plan_existing(void *self, uint32_t space, const uint8_t owner[32])
 
 static struct plan make_plan(const struct dsdn *a, enum goal goal, const struct renewal_write *write)
 {
-    struct plan p = {.client = a, .goal = goal};
+    struct plan p = {.client = a, .goal = goal, .spare_bytes = write->spare_bytes};
     if (a->as_work_account || !dsdn_rent_renews(follower_state(&a->follower))) return p;
     if (write->owner)
         plan_lease(&p, write->owner == &a->key ? MAIN_LEASE : write->space, write->owner->public_key,

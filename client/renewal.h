@@ -10,6 +10,7 @@ struct renewal_write {
     const struct dsdn_sign_key *owner; /* our key or that of a space; NULL: nothing is stored */
     uint32_t space;
     uint64_t bytes;             /* that the space's limit must allow, over all copies */
+    uint64_t spare_bytes; /* that it must allow beyond those, as room for deletions */
     struct agent_event payment; /* goes first in the same transaction; fields NULL: none */
     uint64_t reserved; /* of the balance; the payers are left alone if the rest does not pay their fee */
 };

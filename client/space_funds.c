@@ -94,22 +94,23 @@ static uint64_t fees_of_transfer(const struct client_space *s, uint64_t units)
 }
 
 /* Where storage is free, a write needs no payer. */
-static struct renewal_write renewal_for(const struct client_space *s, uint64_t bytes)
+static struct renewal_write renewal_for(const struct client_space *s, uint64_t bytes, const struct bucket_settings *settings)
 {
     bool rented = dsdn_storage_price(follower_state(&s->client->follower)) > 0;
     return (struct renewal_write){
-        .owner = rented ? &s->key : NULL, .space = s->options.number, .bytes = bytes};
+        .owner = rented ? &s->key : NULL, .space = s->options.number, .bytes = bytes,
+        .spare_bytes = settings ? (uint64_t)BUCKET_PACK_MAX * bucket_copies(settings) : 0};
 }
 
 /* The same transaction sets missing payers, and a limit that allows `bytes` more. */
-static int transfer(struct client_space *s, uint64_t units, uint64_t bytes, struct dsdn_error *error)
+static int transfer(struct client_space *s, uint64_t units, uint64_t bytes, const struct bucket_settings *settings, struct dsdn_error *error)
 {
     struct dsdn *a = s->client;
     const struct payer payer = client_payer(a);
     const struct dsdn_ev_transfer e = {.to = s->key.public_key,
                                        .amount = {0, units},
                                        .max_fee = {0, payer_transfer_fees(&payer, s->key.public_key, units)}};
-    struct renewal_write write = renewal_for(s, bytes);
+    struct renewal_write write = renewal_for(s, bytes, settings);
     if (!units) return client_renewal_send(a, &write, error);
     write.payment = (struct agent_event){dsdn_EVENT_transfer, &e};
     write.reserved = dsdn_capped_add(units, fees_of_transfer(s, units));
@@ -153,7 +154,7 @@ int client_space_quote(const struct client_space *s, uint64_t bytes, uint64_t fi
     q->keeper = s->keeper;
     q->after_ms = dsdn_rent_paid_until(&view, q->paid * put->copies, q->pay);
     q->fee = dsdn_capped_add(quote.fees - quote.reserve, lacks ? fees_of_transfer(s, lacks) : 0);
-    const struct renewal_write write = renewal_for(s, quote.bytes);
+    const struct renewal_write write = renewal_for(s, quote.bytes, &settings);
     q->fee = dsdn_capped_add(q->fee, client_renewal_fee(s->client, &write));
     q->spendable = balance_of(s->client, s->client->key.public_key);
     return DSDN_OK;
@@ -169,7 +170,7 @@ static int fund(struct client_space *s, uint64_t bytes, uint64_t ahead, const st
     uint64_t lacks = shortfall(s, bytes, settings, &quote), balance = balance_of(a, a->key.public_key);
     uint64_t units = dsdn_capped_add(MAX(wanted, lacks), quote.spare);
     a->sent.end = TRACKER_PENDING;
-    if (!lacks) return transfer(s, 0, quote.bytes, error);
+    if (!lacks) return transfer(s, 0, quote.bytes, settings, error);
     if (dsdn_capped_add(units, fees_of_transfer(s, units)) > balance) units = lacks;
     uint64_t all = dsdn_capped_add(units, fees_of_transfer(s, units));
     if (all > balance) {
@@ -181,11 +182,11 @@ static int fund(struct client_space *s, uint64_t bytes, uint64_t ahead, const st
     }
     agent_info(a, TR(a, "moving %s tokens to space %u, for fees and the rent of %s"), cli_tokens_text(units, tokens[0]), s->options.number,
                TR_COUNTED(a, quote.days, "day", "days"));
-    const struct renewal_write write = renewal_for(s, quote.bytes);
+    const struct renewal_write write = renewal_for(s, quote.bytes, settings);
     int rc = agent_confirm(
         a, &(struct dsdn_price){MIN(all + client_renewal_fee(a, &write), balance), balance, quote.days, 0},
         error);
-    return rc ? rc : transfer(s, units, quote.bytes, error);
+    return rc ? rc : transfer(s, units, quote.bytes, settings, error);
 }
 
 /* Only a write that `adds` data can be refused. */
@@ -244,7 +245,7 @@ int client_space_fund_ahead(struct client_space *s, const struct space_need *nee
     uint64_t balance = balance_of(s->client, s->client->key.public_key) + balance_of(s->client, s->key.public_key);
     if (need->files && (rc = client_locks_announce(s, balance, error))) return rc;
     uint64_t lacks = shortfall(s, bytes, settings, &quote);
-    const struct renewal_write write = renewal_for(s, quote.bytes);
+    const struct renewal_write write = renewal_for(s, quote.bytes, settings);
     if (!lacks && !client_renewal_is_due(s->client, &write)) return DSDN_OK;
     if ((rc = begin_transfer(s, error))) return end_transfer(s, rc, error);
     do rc = fund(s, bytes, ahead, settings, error);
@@ -258,7 +259,7 @@ int client_space_fund_ahead(struct client_space *s, const struct space_need *nee
 int client_space_deposit(struct client_space *s, uint64_t units, struct dsdn_error *error)
 {
     int rc = begin_transfer(s, error);
-    return end_transfer(s, rc ? rc : transfer(s, units, 0, error), error);
+    return end_transfer(s, rc ? rc : transfer(s, units, 0, NULL, error), error);
 }
 
 static int withdraw_once(struct client_space *s, uint64_t *units, bool *applied, struct dsdn_error *error)

@@ -237,9 +237,15 @@ static void a_limit_is_warned_of_and_raised_for_own_data(void **unused)
     succeeds(client_renewal_set_limit(rig.client, 0, MONTHLY_RENT / 81 * 100, no_error()));
     client_rent_warn(rig.client);
     assert_has(rig.notices, "space 0 is near or at its limit");
+    const uint64_t limit = lease_of(SPACE)->limit;
+    const struct renewal_write note = {.owner = &chain.keys[SPACE], .bytes = 5};
+    succeeds(client_renewal_send(rig.client, &note, no_error()));
+    assert_int_equal(lease_of(SPACE)->limit, limit);
     const struct renewal_write write = {.owner = &chain.keys[SPACE], .bytes = lease_of(SPACE)->declared};
     succeeds(client_renewal_send(rig.client, &write, no_error()));
-    assert_int_equal(lease_of(SPACE)->limit, 4 * MONTHLY_RENT);
+    assert_int_equal(lease_of(SPACE)->limit, limit + UINT64_C(2) * MONTHLY_RENT);
+    succeeds(client_renewal_set_limit(rig.client, 0, MONTHLY_RENT / 2, no_error()));
+    assert_false(client_renewal_is_due(rig.client, &note));
 }
 
 #define TEST(name) cmocka_unit_test_teardown(name, rig_end)

@@ -64,6 +64,8 @@ has_seen_limit() { curl -s --noproxy '*' "$AWS_ENDPOINT_URL/metrics" | grep -q '
 await has_seen_limit || fail "the gateway does not report its limit"
 commits second && fail "the gateway has exceeded its limit"
 says "dsdn rent limit" answer
+refuses 6 "its limit of 0.02000000" dsdn sync album dsdn://album # twice its own rent would not make room
+ends 0 dsdn rent limit 0.035
 ends 0 dsdn sync album dsdn://album
 says "raised the limit of space 0" err
 ends 0 dsdn rent limit 100
