@@ -108,6 +108,11 @@ groups:
         for: 30m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} is still reading the log or checking its files ({{ $labels.reason }})", runbook: a-program-is-behind}
+      - alert: DsdnStateOutgrown
+        expr: dsdn_state_outgrown == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "the state of {{ $labels.instance }} has passed half of its memory", runbook: a-program-is-behind}
       - alert: DsdnClock
         expr: dsdn_clock_differs == 1 or max without (reason) (dsdn_unready{reason="CLOCK"}) == 1
         for: 2m

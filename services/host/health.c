@@ -2,6 +2,7 @@
 
 #include "log/text/paths.h"
 #include "net/service.h"
+#include "statemachine/state_spill.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -208,6 +209,10 @@ void health_figures(const struct health *h, const char *ready, struct dsdn_text 
                      "# TYPE dsdn_clock_differs gauge\n# HELP dsdn_clock_differs 1 while this clock and the "
                      "blocks differ by more than a minute\ndsdn_clock_differs %d\n",
                      h->clock.on);
+    dsdn_text_format(t,
+                     "# TYPE dsdn_state_outgrown gauge\n# HELP dsdn_state_outgrown 1 once the state has passed "
+                     "half of the memory without --state-dir\ndsdn_state_outgrown %d\n",
+                     dsdn_pages_outgrown());
 }
 
 void health_write(const struct health *h, uint64_t now_ms, struct dsdn_text *t)

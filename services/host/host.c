@@ -9,9 +9,11 @@
 #include "services/host/control/feed.h"
 #include "services/host/light_host.h"
 #include "services/host/log_damage.h"
+#include "services/host/memory_limit.h"
 #include "services/host/p2p/rows.h"
 #include "services/host/service.h"
 #include "statemachine/state_dir.h"
+#include "statemachine/state_spill.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -242,6 +244,16 @@ static void tick_control(struct host *h)
     if (h->control) h->options->control->tick(h);
 }
 
+static void tell_outgrown(const struct host *h)
+{
+    static bool told; /* the budget is the process's */
+    if (told || !dsdn_pages_outgrown()) return;
+    told = true;
+    dsdn_line(&h->lines, DSDN_WARN, "state",
+              "the state has passed half of the %llu MiB of memory, and moves to files in --data where that is possible. "
+              "To do: add memory, or choose a fast disk with --state-dir", (unsigned long long)(memory_limit_bytes() >> 20));
+}
+
 static int tick(struct host *h, struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
@@ -260,6 +272,7 @@ static int tick(struct host *h, struct dsdn_error *error)
     host_check_health(h);
     tick_control(h);
     notify_watchdog(h, now);
+    tell_outgrown(h);
     return DSDN_OK;
 }
 
@@ -389,6 +402,7 @@ int host_begin(const struct service *service, struct host *h, const struct host_
     h->full.advice = service->disk_advice;
     int rc = service_lines(&h->lines, o->log_format, o->quiet, o->verbose, error);
     if (!rc) log_signer(&h->lines);
+    if (!o->state_dir && o->data) dsdn_pages_spill_to(o->data, memory_limit_bytes() / 2);
     return rc || !o->state_dir ? rc : dsdn_pages_use_files(o->state_dir, DSDN_PAGES_FILES_FROM, error);
 }
 

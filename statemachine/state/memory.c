@@ -18,6 +18,14 @@ static bool from_heap(const struct dsdn_pages *p)
     return p->range && p->range < FILL_FROM && !dsdn_pages_in_files(p);
 }
 
+static void release(const struct dsdn_pages *p)
+{
+    if (from_heap(p))
+        free(p->start);
+    else if (p->range)
+        munmap(p->start, p->range);
+}
+
 /* Most arrays of a new state hold a few words.  A page for each would be megabytes to clear. */
 static size_t rounded(size_t len)
 {
@@ -87,7 +95,7 @@ static bool copy_to(struct dsdn_pages *p, struct dsdn_pages grown)
 {
     if (!grown.start) return false;
     if (p->len) memcpy(grown.start, p->start, p->len);
-    dsdn_pages_free(p);
+    release(p);
     *p = grown;
     return true;
 }
@@ -131,18 +139,22 @@ static int grow_in_memory(struct dsdn_pages *p, size_t want, bool sparse, const 
 {
     if (want <= p->len) return DSDN_OK;
     want = rounded(want);
+    int64_t more = (int64_t)(want - p->len);
+    dsdn_pages_count(more);
     if (want <= p->range) {
         p->len = want;
         return DSDN_OK;
     }
     struct dsdn_pages range = ample_range(want);
     if ((range.start && grow_into(p, range, sparse)) || grow_exactly(p, want, sparse)) return DSDN_OK;
+    dsdn_pages_count(-more);
     return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %zu bytes of %s", want, what);
 }
 
 int dsdn_pages_make_room(struct dsdn_pages *p, size_t want, bool sparse, const char *what, struct dsdn_error *error)
 {
     if (want > p->len && dsdn_pages_wants_files(p, want)) return dsdn_pages_grow_in_files(p, want, what, error);
+    if (dsdn_pages_spill(p, want, sparse)) return DSDN_OK;
     return grow_in_memory(p, want, sparse, what, error);
 }
 
@@ -158,9 +170,7 @@ int dsdn_pages_grow(struct dsdn_pages *p, size_t want, const char *what, struct 
 
 void dsdn_pages_free(struct dsdn_pages *p)
 {
-    if (from_heap(p))
-        free(p->start);
-    else if (p->range)
-        munmap(p->start, p->range);
+    if (p->len && !dsdn_pages_in_files(p)) dsdn_pages_count(-(int64_t)p->len);
+    release(p);
     *p = (struct dsdn_pages){0};
 }

@@ -6,6 +6,8 @@
  * end of the process, however it ends. */
 #include "statemachine/state/memory_files.h"
 
+#include "statemachine/state_spill.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -27,6 +29,9 @@ static struct {
     char dir[PATH_MAX]; /* empty: files are not used */
     size_t from, page;
     uint64_t refusals; /* atomic */
+    uint64_t budget;   /* not 0: files are used only beyond it */
+    int64_t in_memory; /* atomic; bytes of all other arrays */
+    bool outgrown;     /* atomic */
 } files;
 
 static _Thread_local bool avoiding_files;
@@ -119,7 +124,7 @@ static struct dsdn_pages reserve_range(size_t want)
 
 bool dsdn_pages_wants_files(const struct dsdn_pages *p, size_t want)
 {
-    return dsdn_pages_in_files(p) || (files.dir[0] && want >= files.from && !avoiding_files);
+    return dsdn_pages_in_files(p) || (files.dir[0] && !files.budget && want >= files.from && !avoiding_files);
 }
 
 void dsdn_pages_avoid_files(bool avoid)
@@ -147,6 +152,8 @@ int dsdn_pages_grow_in_files(struct dsdn_pages *p, size_t want, const char *what
 int dsdn_pages_use_files(const char *dir, size_t from, struct dsdn_error *error)
 {
     char path[PATH_MAX];
+    files.budget = 0;
+    files.outgrown = false;
     if (!dir) {
         files.dir[0] = 0;
         return DSDN_OK;
@@ -168,6 +175,43 @@ uint64_t dsdn_pages_refusals(void)
     return __atomic_load_n(&files.refusals, __ATOMIC_RELAXED);
 }
 
+/* ---- beyond a budget ---- */
+
+void dsdn_pages_spill_to(const char *dir, uint64_t budget_bytes)
+{
+    if (files.dir[0] || strlen(dir) >= sizeof files.dir) return;
+    files.page = (size_t)sysconf(_SC_PAGESIZE);
+    files.from = DSDN_PAGES_FILES_FROM;
+    files.budget = budget_bytes;
+    memcpy(files.dir, dir, strlen(dir) + 1);
+}
+
+bool dsdn_pages_outgrown(void)
+{
+    return __atomic_load_n(&files.outgrown, __ATOMIC_RELAXED);
+}
+
+void dsdn_pages_count(int64_t bytes)
+{
+    __atomic_fetch_add(&files.in_memory, bytes, __ATOMIC_RELAXED);
+}
+
+/* Much of a small state's room is never touched, so the kernel's figure has to agree. */
+static bool passes_budget(size_t more, bool sparse)
+{
+    struct rusage usage;
+    if (__atomic_load_n(&files.in_memory, __ATOMIC_RELAXED) + (int64_t)more <= (int64_t)files.budget) return false;
+    return getrusage(RUSAGE_SELF, &usage) != 0 || (uint64_t)usage.ru_maxrss * 1024 + (sparse ? 0 : more) > files.budget;
+}
+
+bool dsdn_pages_spill(struct dsdn_pages *p, size_t want, bool sparse)
+{
+    if (!files.budget || want <= p->len || want < files.from || avoiding_files) return false;
+    if (!dsdn_pages_outgrown() && !passes_budget(want - p->len, sparse)) return false;
+    __atomic_store_n(&files.outgrown, true, __ATOMIC_RELAXED);
+    return dsdn_pages_grow_in_files(p, want, "the state", NULL) == DSDN_OK;
+}
+
 /* ---- read-ahead ---- */
 
 void dsdn_pages_expect(const struct dsdn_pages *p, bool scattered)
@@ -186,5 +230,6 @@ void dsdn_pages_read_ahead(const struct dsdn_pages *p, size_t at, size_t len)
 uint64_t dsdn_pages_blocks_read(void)
 {
     struct rusage usage;
+    if (files.budget && !dsdn_pages_outgrown()) return 0;
     return files.dir[0] && getrusage(RUSAGE_THREAD, &usage) == 0 ? (uint64_t)usage.ru_inblock : 0;
 }

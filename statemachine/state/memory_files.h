@@ -12,6 +12,10 @@ bool dsdn_pages_addresses_limited(void);
 
 /* Whether p belongs in files once it is `want` bytes long. */
 bool dsdn_pages_wants_files(const struct dsdn_pages *p, size_t want);
+/* dsdn_pages_count notes that the arrays in memory have grown or shrunk.  dsdn_pages_spill grows p into files if they are past
+ * their budget (state_spill.h); false: it is unchanged. */
+void dsdn_pages_count(int64_t bytes);
+bool dsdn_pages_spill(struct dsdn_pages *p, size_t want, bool sparse);
 /* While set, the calling thread moves no array to files. */
 void dsdn_pages_avoid_files(bool avoid);
 /* dsdn_pages_grow for such an array; want > p->len. */

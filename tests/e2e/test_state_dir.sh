@@ -92,4 +92,19 @@ used || fail "the gateway has no state in files"
 kill -KILL "${pid[gate]}"
 wait "${pid[gate]}" 2>/dev/null
 used && fail "scratch files outlive a killed daemon"
+
+# ---- without the option, a state that passes half of a cgroup's limit moves to the data directory ----
+outgrown_is() {
+    dsdn-ingress --data "disk/gate$1" --listen 127.0.0.1:0 --poll 50 >"line.$1" 2>"log.$1" </dev/null &
+    pid[gate$1]=$!
+    wait_line "line.$1"
+    until_says "ready at height" "log.$1"
+    fetch "$(text listening "line.$1")/metrics" | grep -qx "dsdn_state_outgrown $1" || fail "dsdn_state_outgrown is not $1"
+}
+outgrown_is 0
+mount -t tmpfs tmpfs /sys/fs/cgroup && mkdir /sys/fs/cgroup/memory || exit 1
+echo 1048576 | tee /sys/fs/cgroup/memory.max >/sys/fs/cgroup/memory/memory.limit_in_bytes
+outgrown_is 1
+until_says "passed half of the 1 MiB" log.1
+grep -q "disk/gate1/.*(deleted)" "/proc/${pid[gate1]}/maps" || fail "no array is in a file"
 exit $failed

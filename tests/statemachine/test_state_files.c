@@ -7,6 +7,7 @@
 #include "roles/tables.h"
 #include "statemachine/checkpoint.h"
 #include "statemachine/state_dir.h"
+#include "statemachine/state_spill.h"
 #include "tests/support/scale.h"
 
 #include <dirent.h>
@@ -98,6 +99,31 @@ static void same_files(const char *a, const char *b)
 }
 
 /* ---- arrays ---- */
+
+static void test_arrays_move_to_files_beyond_a_budget(void **state)
+{
+    struct dsdn_pages a = {0}, b = {0};
+    (void)state;
+    use_files(0);
+    dsdn_pages_spill_to(state_dir.text, 8 << 20);
+    for (int round = 0; round < 5; round++) { /* what is freed does not count */
+        dsdn_pages_free(&a);
+        for (size_t want = 6 << 10; want <= 6 << 20; want *= 2) need(dsdn_pages_grow(&a, want, "a", &error));
+        memset(a.start, 7, a.len);
+    }
+    assert_false(dsdn_pages_outgrown() || dsdn_pages_in_files(&a));
+    need(dsdn_pages_grow(&b, 3 << 20, "b", &error));
+    assert_true(dsdn_pages_outgrown() && dsdn_pages_in_files(&b));
+    full_from = 1;
+    need(dsdn_pages_grow(&a, 7 << 20, "a", &error));
+    assert_false(dsdn_pages_in_files(&a));
+    full_from = 0;
+    need(dsdn_pages_grow(&a, 8 << 20, "a", &error));
+    assert_true(dsdn_pages_in_files(&a) && ((uint8_t *)a.start)[(6 << 20) - 1] == 7);
+    dsdn_pages_free(&a);
+    dsdn_pages_free(&b);
+    need(dsdn_pages_use_files(NULL, 0, &error));
+}
 
 static void test_an_array_grows_in_place(void **state)
 {
@@ -479,6 +505,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_an_array_grows_in_place),
+        cmocka_unit_test(test_arrays_move_to_files_beyond_a_budget),
         cmocka_unit_test(test_unfit_directories_are_refused),
         cmocka_unit_test(test_a_directory_that_fails_later),
         cmocka_unit_test(test_fixtures_play_alike),
