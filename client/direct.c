@@ -42,11 +42,14 @@ static int await_outcome(struct dsdn *a, uint64_t height, struct dsdn_error *err
     return a->sent.end == TRACKER_APPLIED ? DSDN_OK : client_fail(error, &a->sent.error);
 }
 
-static int post_and_wait(struct dsdn *a, struct dsdn_view bundle, struct dsdn_error *error)
+int client_send_direct_signed(struct dsdn *a, struct dsdn_view bundle, struct dsdn_error *error)
 {
     struct watch watch = {.result = &a->sent};
     const uint8_t *at = bundle.bytes;
     uint64_t height = 0;
+    if (!a->options.da)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "--direct needs a Celestia node with funds: give --da, and its write token with --token-file");
     int rc = dsdn_bundle_next(bundle.bytes, &at, at + bundle.len, &watch.bundle, error);
     if (!rc) rc = direct_post_bundle(&a->follower, bundle, &height, error);
     if (rc) return rc;
@@ -62,13 +65,10 @@ int client_send_direct(struct dsdn *a, const struct dsdn_draft *draft, struct ds
 {
     struct dsdn_view bundle;
     a->sent = (struct tracker_result){.nonce = draft->nonce, .event_cnt = draft->event_cnt};
-    if (!a->options.da)
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "--direct needs a Celestia node with funds: give --da, and its write token with --token-file");
     struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
     if (!builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
     int rc = dsdn_draft_seal(draft, &a->key, builder, &bundle, error);
-    if (!rc) rc = post_and_wait(a, bundle, error);
+    if (!rc) rc = client_send_direct_signed(a, bundle, error);
     dsdn_batch_builder_free(builder);
     return rc;
 }

@@ -23,5 +23,6 @@ int client_submit_events(struct dsdn *a, struct dsdn_view json, struct send_opti
 
 /* client_send_direct is agent_send by way of the DA layer, where the sequencer cannot leave it out. */
 int client_send_direct(struct dsdn *a, const struct dsdn_draft *draft, struct dsdn_error *error);
+int client_send_direct_signed(struct dsdn *a, struct dsdn_view bundle, struct dsdn_error *error);
 
 #endif

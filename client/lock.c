@@ -7,6 +7,7 @@
 #include "log/bucket_objects.h"
 #include "log/text/duration.h"
 #include "roles/amount.h"
+#include "roles/chain/price.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/storage/chunk.h"
@@ -240,6 +241,21 @@ static int find_terms(struct locking *l, struct dsdn_error *error)
     return rc;
 }
 
+/* An extension also buys the time that is already locked at today's price. */
+static void tell_repricing(const struct locking *l)
+{
+    const struct dsdn *a = l->agent;
+    const struct dsdn_state *s = follower_state(&a->follower);
+    char repricing[CLI_TOKENS_LEN], added[CLI_TOKENS_LEN];
+    uint64_t price, end_ms = client_lock_end(a, l->info.object);
+    uint32_t row = own_row(a, l->info.object);
+    if (dsdn_lock_price(s, row, end_ms + 1, agent_now(a), &price)) return; /* no lock is running */
+    price = dsdn_capped_sub(price, dsdn_row_price(s, 1));
+    if (price <= dsdn_rent_cost(s, dsdn_object_at(s, row)->declared_bytes, SKEW_S)) return;
+    agent_warn(a, TR(a, "warning: repricing the time that is already locked costs %s tokens; the added time and fees cost up to %s"),
+               cli_tokens_text(price, repricing), cli_tokens_text(dsdn_capped_sub(l->info.cost, price), added));
+}
+
 static int lock(struct locking *l, struct dsdn_error *error)
 {
     struct dsdn *a = l->agent;
@@ -254,6 +270,7 @@ static int lock(struct locking *l, struct dsdn_error *error)
     }
     if (!l->dry_run) rc = erase_earlier_chunks(a, l->info.object, error);
     if (!rc) rc = find_terms(l, error);
+    if (!rc) tell_repricing(l);
     if (!rc) rc = announce(l, 0, error);
     if (rc || l->dry_run) return rc;
     const struct dsdn_ev_object_locked e = {

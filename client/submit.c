@@ -5,6 +5,7 @@
 #include "client/fee.h"
 #include "client/funds.h"
 #include "roles/dsdn.h"
+#include "sinks/publish/signing_request.h"
 #include "statemachine/clock.h"
 
 enum { SILENCE_MS = 30000 }; /* five blocks; after this the user is told what the command waits for */
@@ -193,11 +194,38 @@ static bool unsafe_by_variable(const struct dsdn *a)
     return a->options.use_environment && safety_variable_is_set();
 }
 
+static int send_request(struct dsdn *a, const struct signing_request *r, struct send_options options, struct dsdn_error *error)
+{
+    const struct dsdn_view bundle = {r->bundle.bytes, r->bundle.len};
+    const struct safety safety = client_safety(a, options.unsafe);
+    const uint8_t *missing = signing_request_next(r);
+    char hex[65];
+    if (!dsdn_equal32(r->genesis.hash, a->follower.genesis.hash)) return dsdn_fail(error, DSDN_E_USAGE, "the request is for another network");
+    if (missing) {
+        dsdn_hex_encode(missing, 32, hex);
+        return dsdn_fail(error, DSDN_E_SIGNATURE, "the request lacks the signature of %s, whose holder adds it with `dsdn approve`", hex);
+    }
+    int rc = safety_check_bundle(&safety, bundle, error);
+    if (rc) return rc;
+    a->sent = (struct tracker_result){.nonce = r->draft.nonce, .event_cnt = r->draft.event_cnt};
+    return options.direct ? client_send_direct_signed(a, bundle, error) : agent_send_signed(a, bundle, error);
+}
+
+static int submit_request(struct dsdn *a, struct dsdn_view json, struct send_options options, struct dsdn_error *error)
+{
+    struct signing_request r;
+    int rc = signing_request_read(&r, json, error);
+    if (!rc) rc = send_request(a, &r, options, error);
+    signing_request_free(&r);
+    return rc;
+}
+
 int client_submit_events(struct dsdn *a, struct dsdn_view json, struct send_options options,
                          struct dsdn_submitted *submitted, struct dsdn_error *error)
 {
     int rc = begin_submission(a, AGENT_WRITES, submitted, error);
     if (rc) return rc;
+    if (signing_request_is(json)) return end_submission(a, submit_request(a, json, options, error), submitted);
     const struct safety safety = client_safety(a, options.unsafe);
     struct dsdn_draft draft = {.catalogue = &dsdn_catalogue, .nonce = agent_nonce(a)};
     memcpy(draft.genesis, a->follower.genesis.hash, 32);

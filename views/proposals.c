@@ -98,6 +98,16 @@ static void put_gpu_list(struct dsdn_text *t, const struct dsdn_ev_whitelist_upd
     }
 }
 
+static void put_founder(struct dsdn_text *t, const struct dsdn_ev_founder_changed *e)
+{
+    char old_key[65], new_key[65];
+    dsdn_hex_encode(e->old_key, 32, old_key);
+    dsdn_hex_encode(e->new_key, 32, new_key);
+    if (!dsdn_zero32(e->old_key)) dsdn_text_format(t, "remove the founder %s, ", old_key);
+    if (!dsdn_zero32(e->new_key)) dsdn_text_format(t, "add the founder %s, ", new_key);
+    dsdn_text_format(t, "let any %u of the founders decide", e->threshold);
+}
+
 static void put_action(struct dsdn_text *t, struct dsdn_proposed action)
 {
     union {
@@ -109,6 +119,7 @@ static void put_action(struct dsdn_text *t, struct dsdn_proposed action)
         struct dsdn_ev_governance_mode_changed mode;
         struct dsdn_ev_emergency_action_taken pause;
         struct dsdn_ev_whitelist_updated gpus;
+        struct dsdn_ev_founder_changed founder;
         uint8_t any[DSDN_EVENT_STRUCT_MAX];
     } e;
     int event = action.type ? dsdn_event_find(&dsdn_event_table, action.type) : -1;
@@ -119,6 +130,7 @@ static void put_action(struct dsdn_text *t, struct dsdn_proposed action)
     }
     switch (event) {
     case dsdn_EVENT_param_changed: put_parameter(t, &e.parameter); break;
+    case dsdn_EVENT_founder_changed: put_founder(t, &e.founder); break;
     case dsdn_EVENT_treasury_spent: put_grant(t, &e.grant); break;
     case dsdn_EVENT_emergency_action_taken: put_pause(t, &e.pause); break;
     case dsdn_EVENT_whitelist_updated: put_gpu_list(t, &e.gpus); break;

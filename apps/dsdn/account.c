@@ -130,9 +130,10 @@ const struct cli_command send_command = {
     .name = "send",
     .least = 1,
     .most = 1,
-    .usage = "send EVENTS\nsend EVENTS --catalogue FILE.so --coordinator URL [--key FILE]",
+    .usage = "send EVENTS|REQUEST\nsend EVENTS --catalogue FILE.so --coordinator URL [--key FILE]",
     .doc = "Signs events with your key, submits them and waits for the outcome.  EVENTS is a JSON file with one event or an array of\n"
-           "events (docs/reference/events.md).  With --catalogue, they are events of your own ledger, and its sequencer reports the outcome.",
+           "events (docs/reference/events.md).  With --catalogue, they are events of your own ledger, and its sequencer reports the outcome.\n"
+           "A REQUEST that all have signed with `dsdn approve` is submitted as it is, at no cost to you.",
     .options = {send_options, catalogue_option, unsafe_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = send_scopes,
     .own = &own,

@@ -108,7 +108,7 @@ static void tell_readers(struct session *s)
     const struct dsdn *a = s->client;
     uint8_t usual[32] = {0};
     char key[65];
-    if (dsdn_catalog_default_publisher(&a->follower.genesis, usual))
+    if (dsdn_catalog_default_publisher(&a->follower.genesis, follower_state(&a->follower), usual))
         (void)dsdn_catalog_follow(session_state(s), usual, dsdn_catalog_delegation, usual);
     dsdn_hex_encode(s->owner, 32, key);
     if (!dsdn_equal32(usual, s->owner))
@@ -142,19 +142,23 @@ static int publish(struct session *s, struct image_source *source, const struct 
     return tell_catalog(source, s->owner, error);
 }
 
+static struct {
+    const char *llama_folder, *request, *approver;
+} own;
+
 static int delegate(struct session *s, const char *text, struct dsdn_error *error)
 {
     uint8_t key[32];
+    struct catalog_signer signer = {.request = own.request};
+    if (!own.request != !own.approver) return dsdn_fail(error, DSDN_E_USAGE, "--request and --approver belong together");
     int rc = address_parse("the publisher", text, key, error);
-    if (rc || (rc = catalog_delegate(s->client, key, error))) return rc;
+    if (!rc && own.request) rc = address_parse("--approver", own.approver, signer.key, error);
+    if (rc || (rc = catalog_delegate(s->client, own.request ? &signer : NULL, key, error))) return rc;
     client_describe_id(answer_details(), "publisher", key);
-    say_line(spoken("publisher      %s"), text);
+    if (own.request) say_line("%s", spoken("wrote the request; sign it with `dsdn approve`, and submit it with `dsdn send`"));
+else     say_line(spoken("publisher      %s"), text);
     return DSDN_OK;
 }
-
-static struct {
-    const char *llama_folder;
-} own;
 
 static int command_image(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
@@ -185,10 +189,13 @@ static const struct cli_option build_options[] = {
     {"llama", 0, CLI_TEXT, "DIR", CLI_OWN(own, llama_folder), .words = "DIR",
      .doc = "make the base llama from this build of llama.cpp (default: conda-forge's)"},
     {"local", 0, CLI_FLAG, NULL, AT(local), .doc = "export the base of your cache, not the network's"},
+    {"request", 0, CLI_TEXT, "FILE", CLI_OWN(own, request), .words = "FILE", .doc = "write a request that --approver signs offline with `dsdn approve`"},
+    {"approver", 0, CLI_TEXT, "KEY", CLI_OWN(own, approver), .doc = "public key of the account that delegates"},
     {.name = NULL}};
 
 static const struct cli_scope image_scopes[] = {
     {.options = "--refresh", .only_with = "build publish"},
+    {.options = "--request --approver", .only_with = "delegate"},
     {.options = "--llama", .only_with = "build"},
     {.options = "--local", .only_with = "build export"},
     {.options = "--copies --days", .only_with = "publish"},
@@ -204,7 +211,7 @@ const struct cli_command image_command = {
              "image export NAME IMAGE [--local]\n"
              "image publish [NAME...]\n"
              "image publish NAME docker://IMAGE\n"
-             "image delegate KEY",
+             "image delegate KEY [--request FILE --approver KEY]",
     .doc =
         "Manages the bases that scripts and images build on, and the machines of exact runs.  `list` shows the network's catalog, and\n"
         "fails if a file of it is unavailable.  `publish` builds them, stores them as your public files, and adds them to your own\n"

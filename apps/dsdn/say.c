@@ -1,6 +1,8 @@
 /* say.c: writing events, having them signed, and making the bundle (docs/how-to/submit-events.md). */
 #include "apps/dsdn/ledger.h"
 
+#include "apps/cli/confirm.h"
+#include "apps/dsdn/approval.h"
 #include "log/genesis.h"
 #include "log/key_file.h"
 #include "log/typed.h"
@@ -74,11 +76,9 @@ static int check_safety(const struct options *o, const struct dsdn_genesis *give
 }
 
 /* What is to be signed: a draft, or events for which the options say the rest. */
-static int read_events(const struct options *o, const struct dsdn_genesis *genesis, const uint8_t *author,
-                       struct dsdn_draft *d, struct dsdn_error *error)
+static int parse_events(const struct options *o, const struct dsdn_genesis *genesis, const uint8_t *author,
+                        struct dsdn_view text, struct dsdn_draft *d, struct dsdn_error *error)
 {
-    char *text;
-    size_t len = 0;
     uint64_t version = DSDN_PROTOCOL(1, 0, 0);
     *d = (struct dsdn_draft){.catalogue = catalogue_loaded(0) ? catalogue_loaded(0) : &dsdn_catalogue,
                              .nonce = own.nonce, .valid_until = own.valid_until};
@@ -89,14 +89,23 @@ static int read_events(const struct options *o, const struct dsdn_genesis *genes
     if (d->catalogue->loaded) version = d->catalogue->version;
     if (own.protocol) version = own.protocol;
     if (author) memcpy(d->author, author, 32);
-    int rc = read_all(o->input, DSDN_DRAFT_TEXT_MAX, &text, &len, error);
-    if (rc) return rc;
-    rc = dsdn_draft_read(d, version, text, len, error);
+    if (signing_request_is(text)) return dsdn_fail(error, DSDN_E_USAGE, "%s is a request; sign it with `dsdn approve`", o->input);
+    int rc = dsdn_draft_read(d, version, text.bytes, text.len, error);
     if (rc) dsdn_error_at(error, o->input, DSDN_NO_OFFSET);
-    free(text);
     if (!rc && dsdn_zero32(d->genesis))
         rc = dsdn_fail(error, DSDN_E_USAGE, "%s contains events, not a draft, so --genesis is needed", o->input);
     return rc || d->catalogue->loaded ? rc : check_safety(o, genesis, d, error);
+}
+
+static int read_events(const struct options *o, const struct dsdn_genesis *genesis, const uint8_t *author,
+                       struct dsdn_draft *d, struct dsdn_error *error)
+{
+    char *text = NULL;
+    size_t len = 0;
+    int rc = read_all(o->input, DSDN_DRAFT_TEXT_MAX, &text, &len, error);
+    if (!rc) rc = parse_events(o, genesis, author, (struct dsdn_view){(const uint8_t *)text, len}, d, error);
+    free(text);
+    return rc;
 }
 
 static int read_draft(const struct options *o, const uint8_t *author, struct dsdn_draft *d,
@@ -142,19 +151,64 @@ static int say_draft(const struct options *o, struct dsdn_draft *d, struct dsdn_
     return rc ? rc : write_draft(o, d, error);
 }
 
+#define APPROVAL_QUESTION "Sign this? [y/N] "
+
+/* Scripts approve drafts without --yes. */
+static int approve_draft(const struct options *o, struct dsdn_view text, const struct dsdn_sign_key *key, struct dsdn_draft *d,
+                         struct dsdn_error *error)
+{
+    char hex[65];
+    int rc = parse_events(o, NULL, NULL, text, d, error);
+    if (!rc) rc = approval_show(d, NULL, error);
+    if (!rc && o->dry_run) note_draft(d);
+    if (rc || o->dry_run) return rc;
+    if (!o->yes && cli_can_ask() && (rc = cli_ask(APPROVAL_QUESTION, error))) return rc;
+    if (dsdn_draft_approve(d, key)) return write_draft(o, d, error);
+    dsdn_hex_encode(key->public_key, 32, hex);
+    return dsdn_fail(error, DSDN_E_AUTHORITY, "no event needs a signature of %s", hex);
+}
+
+static int sign_request(const struct options *o, struct signing_request *r, const struct dsdn_sign_key *key, struct dsdn_error *error)
+{
+    struct dsdn_text t;
+    int rc = signing_request_check_signer(r, key->public_key, error);
+    if (!rc && !o->yes) rc = cli_ask(APPROVAL_QUESTION, error);
+    if (rc || (rc = signing_request_sign(r, key, error))) return rc;
+    dsdn_text_init(&t, DSDN_DRAFT_TEXT_MAX, 2);
+    signing_request_write(r, &t);
+    rc = dsdn_text_status(&t, error);
+    if (!rc) rc = answer_output("draft", o->output ? o->output : o->input, t.bytes, t.len, error);
+    dsdn_text_free(&t);
+    return rc;
+}
+
+static int approve_request(const struct options *o, struct dsdn_view text, const struct dsdn_sign_key *key, struct dsdn_error *error)
+{
+    struct signing_request r;
+    int rc = signing_request_read(&r, text, error);
+    if (rc) dsdn_error_at(error, o->input, DSDN_NO_OFFSET);
+    if (!rc) rc = approval_show(&r.draft, &r.genesis, error);
+    if (!rc) rc = check_safety(o, &r.genesis, &r.draft, error);
+    if (!rc && !o->dry_run) rc = sign_request(o, &r, key, error);
+    if (!rc) note_draft(&r.draft);
+    if (!rc) approval_show_next(&r);
+    signing_request_free(&r);
+    return rc;
+}
+
 static int say_approve(const struct options *o, struct dsdn_draft *d, struct dsdn_error *error)
 {
     struct dsdn_sign_key key;
-    int rc = read_key(o->key, &key, error);
+    char *bytes = NULL;
+    size_t len = 0;
+    int rc = o->dry_run ? DSDN_OK : read_key(o->key, &key, error);
     if (rc) return rc;
-    rc = read_draft(o, NULL, d, error);
-    if (!rc && !dsdn_draft_approve(d, &key)) {
-        char hex[65];
-        dsdn_hex_encode(key.public_key, 32, hex);
-        rc = dsdn_fail(error, DSDN_E_AUTHORITY, "no event needs a signature of %s", hex);
-    }
-    dsdn_sign_wipe(&key);
-    return rc ? rc : write_draft(o, d, error);
+    rc = read_all(o->input, DSDN_DRAFT_TEXT_MAX, &bytes, &len, error);
+    const struct dsdn_view text = {(const uint8_t *)bytes, len};
+    if (!rc) rc = signing_request_is(text) ? approve_request(o, text, &key, error) : approve_draft(o, text, &key, d, error);
+    if (!o->dry_run) dsdn_sign_wipe(&key);
+    free(bytes);
+    return rc;
 }
 
 static int say_sign(const struct options *o, struct dsdn_draft *d, struct dsdn_error *error)
@@ -286,9 +340,10 @@ const struct cli_command approve_command = {
     .name = "approve",
     .least = 1,
     .most = 1,
-    .usage = "approve DRAFT --key FILE [-o DRAFT]",
-    .doc = "Adds a signature to the events that need it.",
-    .options = {signing_key_option, protocol_option, catalogue_option, unsafe_option, output_option},
+    .usage = "approve REQUEST --key FILE\napprove DRAFT --key FILE [-o DRAFT]",
+    .doc = "Shows what a transaction does, asks, and adds your signature.  It needs no network and no home.  A request, such as\n"
+           "`dsdn-validator decide --request` writes, is changed in place; once all have signed, anybody can `dsdn send` it.",
+    .options = {signing_key_option, yes_option, dry_run_option, protocol_option, catalogue_option, unsafe_option, output_option},
     .run = command_approve,
 };
 

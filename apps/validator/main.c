@@ -85,7 +85,11 @@ static const struct cli_option rows[] = {
     {"cliff", 0, CLI_READ, "DURATION", 0, 0, 0, PROPOSE | DECIDE, NULL, NULL, "time in which nothing of a grant vests, such as 90d", read_cliff},
     {"community", 0, CLI_FLAG, NULL, GOV(community), 0, 0, VOTE, NULL, NULL, "cast the advisory vote of a delegator", NULL},
     {"with", 0, CLI_READ, "FILE", 0, 0, 0, FOUNDERS, NULL, "FILE", "secret key of a further founder; may be repeated", read_with},
-    {"approver", 0, CLI_READ, "KEY", 0, 0, 0, FOUNDERS, NULL, NULL, "public key of a further founder who will sign the draft; may be repeated", read_approver},
+    {"approver", 0, CLI_READ, "KEY", 0, 0, 0, FOUNDERS, NULL, NULL, "public key of a founder who will sign the request or draft; may be repeated", read_approver},
+    {"request", 0, CLI_TEXT, "FILE", GOV(request), 0, 0, FOUNDERS, NULL, "FILE",
+     "write a request that each --approver signs offline with `dsdn approve`; this needs no founder's key", NULL},
+    {"threshold", 0, CLI_NUMBER, "N", GOV(threshold), 1, GOVERN_FOUNDERS_MAX, DECIDE, NULL, NULL,
+     "number of founders that must agree after `decide founder` (as before, and at least a majority)", NULL},
     DAEMON_KEEP_ALL_LOG(RUN),
     DAEMON_STATE_DIR(FOLLOWS),
     DAEMON_LOG_OPTIONS(FOLLOWS),
@@ -190,10 +194,12 @@ static const struct cli_command commands[] = {
     {"vote", VOTE, 2, 2, "vote NUMBER yes|no|abstain|veto [--community]",
      "Casts or changes a vote. In Full mode, over a third of the power can still veto during the time lock.", .run = command_vote},
     {"proposals", PROPOSALS, 0, 1, "proposals [NUMBER] [--json]", "Lists the proposals, or shows one with its description and ballots.", .run = command_proposals},
-    {"decide", DECIDE, 1, 8, "decide KIND ARGUMENT... [--with FILE ...] [--approver KEY ... -o FILE]\ndecide quorum KEY...",
+    {"decide", DECIDE, 1, 8, "decide KIND ARGUMENT... [--with FILE ...] [--approver KEY ... -o FILE]\n"
+     "decide KIND ARGUMENT... --request FILE --approver KEY ...\ndecide quorum KEY...\ndecide founder OLD|none NEW|none [--threshold N]",
      "Submits an event as the founders, without a vote. It takes the kinds of `propose`. That is possible in Bootstrap mode, and\n"
      "for urgent events in Transition mode. In Bootstrap mode one validator can simulate `block` and `unblock`.\n"
-     "`quorum` names the first quorum set of a network that has none, in any mode.",
+     "`quorum` names the first quorum set of a network that has none, and `founder` replaces, adds or removes a founder, both\n"
+     "in any mode. OLD is a public key, and NEW a public key or a key file.",
      .run = command_decide},
     {"execute", EXECUTE, 1, 1, "execute NUMBER [--with FILE ...] [--approver KEY ... -o FILE]",
      "Submits the event of a proposal whose time lock has ended. Before Full mode that needs the founders; in Full mode running\n"

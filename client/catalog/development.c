@@ -71,7 +71,7 @@ bool catalog_is_automatic(const struct image_source *source, const uint8_t publi
     const struct dsdn *a = source->client;
     char dir[DEV_PATH_CAP], key_name[KEY_NAME_CAP];
     uint8_t account[32];
-    if (!dsdn_catalog_default_publisher(&a->follower.genesis, account) || !dsdn_equal32(account, publisher))
+    if (!dsdn_catalog_default_publisher(&a->follower.genesis, follower_state(&a->follower), account) || !dsdn_equal32(account, publisher))
         return false;
     (void)dsdn_catalog_follow(follower_state(&a->follower), publisher, dsdn_catalog_delegation, account);
     return dsdn_equal32(account, publisher) && find_publisher(a, publisher, dir, key_name);
@@ -138,7 +138,7 @@ int catalog_publish_automatically(struct image_source *source, const struct cata
     char dir[DEV_PATH_CAP], key_name[KEY_NAME_CAP];
     uint8_t publisher[32];
     uint64_t sequence = 0;
-    if (!dsdn_catalog_default_publisher(&a->follower.genesis, publisher) ||
+    if (!dsdn_catalog_default_publisher(&a->follower.genesis, follower_state(&a->follower), publisher) ||
         !find_publisher(a, publisher, dir, key_name))
         return dsdn_fail(error, DSDN_E_AGAIN, DEV_NOT_RUNNING);
     if (entry && entry->base)

@@ -9,6 +9,7 @@
 #include "roles/storage/chunk.h"
 #include "roles/work/queries.h"
 #include "sinks/exec/qemu/machine.h"
+#include "sinks/publish/signing_request.h"
 #include "statemachine/partial.h"
 
 #include <stdlib.h>
@@ -38,23 +39,42 @@ static int store_bytes(struct dsdn *a, const char *name, struct dsdn_view bytes,
                             : dsdn_put_file(a, &put, object, error);
 }
 
+enum { POINTER_EVENTS = 3, POINTER_PAYLOAD_MAX = 256 };
+
+static int write_request(const struct dsdn *a, const struct catalog_signer *signer, const struct agent_event *events, uint32_t cnt, struct dsdn_error *error)
+{
+    uint8_t payloads[POINTER_EVENTS][POINTER_PAYLOAD_MAX];
+    struct dsdn_draft_event encoded[POINTER_EVENTS];
+    struct dsdn_draft draft = {.catalogue = &dsdn_catalogue, .nonce = agent_next(a, signer->key), .events = encoded, .event_cnt = cnt};
+    int rc = DSDN_OK;
+    memcpy(draft.genesis, a->follower.genesis.hash, 32);
+    memcpy(draft.author, signer->key, 32);
+    for (uint32_t i = 0; !rc && i < cnt; i++) {
+        const struct dsdn_event_desc *desc = &dsdn_event_table.events[events[i].event];
+        uint8_t version = dsdn_event_newest(desc, dsdn_head(follower_state(&a->follower))->version);
+        encoded[i] = (struct dsdn_draft_event){events[i].event, version, payloads[i], 0};
+        rc = dsdn_event_encode(desc, version, events[i].fields, payloads[i], POINTER_PAYLOAD_MAX, &encoded[i].len, error);
+    }
+    return rc ? rc : signing_request_create(signer->request, &a->follower.genesis, &draft, error);
+}
+
 /* One transaction deletes and declares it, so that no reader finds it missing.  Events fail one by one, so
  * the declaration must be sure to pass: even an empty object needs a funded lease. */
-static int point(struct dsdn *a, const uint8_t pointer[32], const uint8_t target[32],
+static int point(struct dsdn *a, const struct catalog_signer *signer, const uint8_t pointer[32], const uint8_t target[32],
                  struct dsdn_error *error)
 {
-    const struct dsdn_rent_view view = client_rent_view(a, a->key.public_key);
+    const struct dsdn_rent_view view = client_rent_view(a, signer ? signer->key : a->key.public_key);
     const struct dsdn_ev_rent_paid rent = {view.owner,
                                            {0, dsdn_rent_needed(&view, 0, DSDN_DAY_MS / 1000) + 1}};
     const struct dsdn_ev_delete_requested deleted = {.target = pointer};
     const struct dsdn_ev_object_declared declared = {
         .object = pointer, .owner = view.owner, .rf = 1, .visibility = 1, .manifest = target};
-    struct agent_event events[3];
+    struct agent_event events[POINTER_EVENTS];
     uint32_t cnt = 0;
     uint8_t old[32];
     bool exists = dsdn_catalog_follow(view.state, view.owner, pointer, old);
     bool rented = dsdn_rent_known(view.state) && dsdn_storage_price(view.state);
-    if (exists && dsdn_equal32(old, target)) return DSDN_OK;
+    if (exists && dsdn_equal32(old, target) && !signer) return DSDN_OK;
     if (rented && dsdn_tariff_refusal(view.state, view.now_ms))
         return dsdn_fail(
             error, DSDN_E_INCOMPLETE,
@@ -65,20 +85,20 @@ static int point(struct dsdn *a, const uint8_t pointer[32], const uint8_t target
     if (rented) events[cnt++] = (struct agent_event){dsdn_EVENT_rent_paid, &rent};
     if (exists) events[cnt++] = (struct agent_event){dsdn_EVENT_delete_requested, &deleted};
     events[cnt++] = (struct agent_event){dsdn_EVENT_object_declared, &declared};
-    return agent_do_all(a, events, cnt, error);
+    return signer ? write_request(a, signer, events, cnt, error) : agent_do_all(a, events, cnt, error);
 }
 
-int catalog_delegate(struct dsdn *a, const uint8_t delegate[32], struct dsdn_error *error)
+int catalog_delegate(struct dsdn *a, const struct catalog_signer *signer, const uint8_t delegate[32], struct dsdn_error *error)
 {
     uint8_t catalog[32];
     int rc = agent_begin_light(a, AGENT_WRITES, error);
     if (rc) return rc;
-    if (!dsdn_equal32(delegate, a->key.public_key) &&
+    if (!dsdn_equal32(delegate, signer ? signer->key : a->key.public_key) &&
         !dsdn_catalog_follow(follower_state(&a->follower), delegate, dsdn_catalog_pointer, catalog))
         rc = dsdn_fail(
             error, DSDN_E_USAGE,
             "that account has no catalog, so nodes would stop taking images; run `dsdn image publish` with its key first");
-    return agent_end_light(a, rc ? rc : point(a, dsdn_catalog_delegation, delegate, error), error);
+    return agent_end_light(a, rc ? rc : point(a, signer, dsdn_catalog_delegation, delegate, error), error);
 }
 
 /* ---- entries ---- */
@@ -175,7 +195,7 @@ static int store_catalog(const struct publishing *p, struct dsdn_error *error)
     dsdn_text_free(&text);
     if (rc) return rc;
     dsdn_object_key(a->key.public_key, object, key);
-    return point(a, dsdn_catalog_pointer, key, error);
+    return point(a, NULL, dsdn_catalog_pointer, key, error);
 }
 
 static int read_own(struct image_source *source, struct dsdn_error *error)

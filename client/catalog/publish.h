@@ -20,9 +20,15 @@ struct catalog_entry {
 int catalog_publish(struct image_source *source, const struct catalog_entry *entries, size_t cnt,
                     const struct layer_terms *terms, struct dsdn_error *error);
 
+/* An offline key, for which the transaction is written to the file `request`. */
+struct catalog_signer {
+    uint8_t key[32];
+    const char *request;
+};
+
 /* catalog_delegate sends the readers of the client's catalog to that of another account, or with the client's
- * own key back again. */
-int catalog_delegate(struct dsdn *a, const uint8_t delegate[32], struct dsdn_error *error);
+ * own key back again.  `signer` takes the place of the client, unless it is NULL. */
+int catalog_delegate(struct dsdn *a, const struct catalog_signer *signer, const uint8_t delegate[32], struct dsdn_error *error);
 
 /* catalog_store_model stores the layers and the manifest of an image, and writes the ID of the manifest's
  * file, which `market publish` takes. */

@@ -25,7 +25,7 @@ int image_source_publisher(const struct image_source *source, uint8_t publisher[
     const char *named =
         source->settings.publisher ? source->settings.publisher : getenv(DSDN_CATALOG_VARIABLE);
     if (named && *named) return address_parse("--image-publisher", named, publisher, error);
-    if (dsdn_catalog_default_publisher(&source->client->follower.genesis, publisher)) return DSDN_OK;
+    if (dsdn_catalog_default_publisher(&source->client->follower.genesis, follower_state(&source->client->follower), publisher)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE,
                      "this network has no default publisher of images; name one with --image-publisher");
 }
@@ -217,7 +217,7 @@ static int enable(struct image_source *source, struct dsdn_error *error)
     struct dsdn *a = source->client;
     uint8_t publisher[32], catalog[32] = {0};
     int rc = image_source_allowed(a, error);
-    if (rc || !dsdn_catalog_default_publisher(&a->follower.genesis, publisher) ||
+    if (rc || !dsdn_catalog_default_publisher(&a->follower.genesis, follower_state(&a->follower), publisher) ||
         !catalog_is_automatic(source, publisher))
         return rc;
     if (!dsdn_catalog_locate(follower_state(&a->follower), publisher, catalog)) {

@@ -29,7 +29,7 @@ struct machines {
 
 struct images {
     struct node_service *program;
-    uint8_t publisher[32];
+    uint8_t publisher[32]; /* of --image-publisher */
     enum dsdn_isolation isolation;
     bool is_public_network;
     uint64_t memory_mb, services_mb;
@@ -63,7 +63,11 @@ static void release_machines(struct machines *m)
 
 static void locate_catalog(const struct images *im, uint8_t object[32])
 {
-    if (!dsdn_catalog_locate(host_state(&im->program->host), im->publisher, object)) memset(object, 0, 32);
+    const struct host *h = &im->program->host;
+    uint8_t publisher[32];
+    memcpy(publisher, im->publisher, 32);
+    bool known = im->program->options->image_publisher || dsdn_catalog_default_publisher(&h->follower.genesis, host_state(h), publisher);
+    if (!known || !dsdn_catalog_locate(host_state(h), publisher, object)) memset(object, 0, 32);
 }
 
 /* ---- a round ---- */
@@ -360,8 +364,7 @@ static uint64_t shared_memory_mb(struct node_service *p)
 static int choose_publisher(struct images *im, struct dsdn_error *error)
 {
     const char *key = im->program->options->image_publisher;
-    if (key ? strlen(key) == 64 && dsdn_hex_decode(key, 32, im->publisher)
-            : dsdn_catalog_default_publisher(&im->program->host.follower.genesis, im->publisher))
+    if (!key || (strlen(key) == 64 && dsdn_hex_decode(key, 32, im->publisher)))
         return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE,
                      "--image-publisher must be the public key of an account, as 64 hex digits");

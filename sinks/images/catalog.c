@@ -2,22 +2,57 @@
 
 #include "log/json_value.h"
 #include "roles/storage/queries.h"
+#include "statemachine/partial.h"
 
 #include <string.h>
 
-enum { VERSION = 1 };
+enum { VERSION = 1, FOUNDERS_MAX = 64 };
 
 const uint8_t dsdn_catalog_pointer[32] = "DSDNLINK catalog",
               dsdn_catalog_delegation[32] = "DSDNLINK publisher";
 
 /* ---- where it is ---- */
 
-bool dsdn_catalog_default_publisher(const struct dsdn_genesis *genesis, uint8_t publisher[32])
+struct choice {
+    uint8_t founder[32], publisher[32];
+    bool present, made;
+};
+
+/* By position. */
+static void read_choices(const struct dsdn_state *s, struct choice choices[FOUNDERS_MAX])
+{
+    const struct dsdn_table *t = dsdn_table_whole(s, dsdn_sys_TABLE_founder);
+    for (uint32_t row = 0; row < t->row_end; row++) {
+        if (!dsdn_table_live(t, row)) continue;
+        struct choice *c = &choices[dsdn_sys_founder_at(s, row)->position % FOUNDERS_MAX];
+        memcpy(c->founder, dsdn_sys_founder_at(s, row)->key, 32);
+        c->present = true;
+        c->made = dsdn_catalog_follow(s, c->founder, dsdn_catalog_delegation, c->publisher);
+    }
+}
+
+static const uint8_t *deciding_founder(const struct choice choices[FOUNDERS_MAX], uint32_t needed)
+{
+    const struct choice *end = choices + FOUNDERS_MAX;
+    const uint8_t *first = NULL;
+    for (const struct choice *c = choices; c < end; c++) {
+        uint32_t agreeing = 0;
+        if (!first && c->present) first = c->founder;
+        if (!c->made) continue;
+        for (const struct choice *other = c; other < end; other++)
+            agreeing += other->made && dsdn_equal32(other->publisher, c->publisher);
+        if (agreeing >= needed) return c->founder;
+    }
+    return first;
+}
+
+bool dsdn_catalog_default_publisher(const struct dsdn_genesis *genesis, const struct dsdn_state *s, uint8_t publisher[32])
 {
     const struct dsdn_ev_genesis_declared *g = &genesis->event;
-    const uint8_t *key = g->founder_keys.count ? g->founder_keys.items
-                         : g->committee.count  ? g->committee.items /* a member begins with its key */
-                                               : g->coordinator;
+    struct choice choices[FOUNDERS_MAX] = {0};
+    read_choices(s, choices);
+    const uint8_t *key = deciding_founder(choices, dsdn_head(s)->founder_m);
+    if (!key) key = g->committee.count ? g->committee.items : g->coordinator; /* a member begins with its key */
     if (key) memcpy(publisher, key, 32);
     return key != NULL;
 }

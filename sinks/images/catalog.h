@@ -56,8 +56,10 @@ static inline bool dsdn_catalog_is_pointer(const uint8_t name[32])
     return dsdn_equal32(name, dsdn_catalog_pointer) || dsdn_equal32(name, dsdn_catalog_delegation);
 }
 
-/* The first founder of the genesis, or else its coordinator or first member.  False: it has none. */
-bool dsdn_catalog_default_publisher(const struct dsdn_genesis *genesis, uint8_t publisher[32]);
+/* The account at which the search for the network's catalog begins: one of `founder_m` current founders that
+ * delegate alike, or else the first current founder, or else the coordinator or first member of the genesis.
+ * False: there is none. */
+bool dsdn_catalog_default_publisher(const struct dsdn_genesis *genesis, const struct dsdn_state *s, uint8_t publisher[32]);
 
 /* dsdn_catalog_follow reads one of the two pointers.  False, and `target` is unchanged: there is none. */
 bool dsdn_catalog_follow(const struct dsdn_state *s, const uint8_t owner[32], const uint8_t pointer[32],

@@ -21,12 +21,12 @@ static const struct dsdn_event_desc *desc_of(const struct dsdn_draft *d, const s
     return &d->catalogue->events->events[e->event];
 }
 
-/* The key that signs field X_sig: field X or X_id. */
+/* The key that signs field X_sig: field X, X_id or X_key. */
 static const uint8_t *signer_of(const struct dsdn_field *fields, const struct dsdn_field *sig, const void *event)
 {
     size_t stem = strlen(sig->name) - strlen("_sig");
     for (const struct dsdn_field *f = fields; f->name; f++)
-        if (strncmp(f->name, sig->name, stem) == 0 && (!f->name[stem] || strcmp(f->name + stem, "_id") == 0))
+        if (strncmp(f->name, sig->name, stem) == 0 && (!f->name[stem] || strcmp(f->name + stem, "_id") == 0 || strcmp(f->name + stem, "_key") == 0))
             return dsdn_field_pointer(f, event);
     return NULL;
 }
@@ -67,6 +67,7 @@ struct signing {
     const struct dsdn_draft_event *event;
     const struct dsdn_sign_key *key;
     uint32_t places;
+    const uint8_t *signer;
     struct dsdn_error *error;
 };
 
@@ -108,6 +109,35 @@ static bool check_place(void *self, const struct place *place)
     dsdn_fail(s->error, DSDN_E_SIGNATURE, "event %u (%s): the signature of %s (%s) is missing or does not match",
               (unsigned)(s->event - s->draft->events), desc_of(s->draft, s->event)->name, hex, place->field);
     return false;
+}
+
+static bool is_another_signer(void *self, const struct place *place)
+{
+    const struct signing *s = self;
+    return !dsdn_equal32(place->signer, s->signer);
+}
+
+bool dsdn_draft_names(const struct dsdn_draft *d, const uint8_t key[32])
+{
+    for (uint32_t i = 0; i < d->event_cnt; i++)
+        if (!each_place(d, &d->events[i], is_another_signer, &(struct signing){.signer = key})) return true;
+    return false;
+}
+
+static bool is_settled(void *self, const struct place *place)
+{
+    struct signing *s = self;
+    s->signer = place->signer;
+    return dsdn_equal32(place->signer, s->draft->author) || check_place(s, place);
+}
+
+const uint8_t *dsdn_draft_missing(const struct dsdn_draft *d)
+{
+    for (uint32_t i = 0; i < d->event_cnt; i++) {
+        struct signing s = {.draft = d, .event = &d->events[i]};
+        if (!each_place(d, s.event, is_settled, &s)) return s.signer;
+    }
+    return NULL;
 }
 
 int dsdn_draft_seal(const struct dsdn_draft *d, const struct dsdn_sign_key *key, struct dsdn_batch_builder *builder,
@@ -316,7 +346,7 @@ void dsdn_draft_free(struct dsdn_draft *d)
     d->event_cnt = 0;
 }
 
-void dsdn_draft_write(const struct dsdn_draft *d, struct dsdn_text *t)
+void dsdn_draft_write_object(const struct dsdn_draft *d, struct dsdn_text *t)
 {
     dsdn_text_open(t, '{');
     dsdn_text_key(t, "genesis");
@@ -334,5 +364,10 @@ void dsdn_draft_write(const struct dsdn_draft *d, struct dsdn_text *t)
                                     NULL);
     dsdn_text_close(t, ']');
     dsdn_text_close(t, '}');
+}
+
+void dsdn_draft_write(const struct dsdn_draft *d, struct dsdn_text *t)
+{
+    dsdn_draft_write_object(d, t);
     dsdn_text_line(t);
 }

@@ -39,9 +39,16 @@ struct dsdn_draft {
 int dsdn_draft_read(struct dsdn_draft *draft, uint64_t protocol, const void *text, size_t len, struct dsdn_error *error);
 void dsdn_draft_free(struct dsdn_draft *draft);
 void dsdn_draft_write(const struct dsdn_draft *draft, struct dsdn_text *out);
+/* The same without the end of the line, as a member of another object. */
+void dsdn_draft_write_object(const struct dsdn_draft *draft, struct dsdn_text *out);
+
+/* dsdn_draft_names: an event has a place for this key's signature.  dsdn_draft_missing is the first key, other than the author's,
+ * whose signature is absent or wrong; NULL: none. */
+bool dsdn_draft_names(const struct dsdn_draft *draft, const uint8_t key[32]);
+const uint8_t *dsdn_draft_missing(const struct dsdn_draft *draft);
 
 /* dsdn_draft_approve signs everywhere where this key's signature belongs into an event: its entry of a list of approvals, and
- * field X_sig when field X or X_id holds the key.  Returns how many places there are. */
+ * field X_sig when field X, X_id or X_key holds the key.  Returns how many places there are. */
 uint32_t dsdn_draft_approve(struct dsdn_draft *draft, const struct dsdn_sign_key *key);
 
 /* dsdn_draft_seal makes the bundle of kind 1 under the author's key: SIGNATURE, naming event and signer, as long as an embedded

@@ -181,6 +181,8 @@ static const struct field fields[] = {
     OWN("linux", CLI_FLAG, 0, 0),
     OWN("images", CLI_FLAG, 0, 0),
     OWN("llama", CLI_TEXT, 0, 0),
+    OWN("request", CLI_TEXT, 0, 0),
+    OWN("approver", CLI_TEXT, 0, 0),
     OWN("private", CLI_FLAG, 0, 0),
     OWN("on", CLI_LIST, 0, 0),
     OWN("repeat", CLI_TEXT, 0, 0),

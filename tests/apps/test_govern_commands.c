@@ -904,6 +904,26 @@ static void a_refusal_names_the_nearest_safe_value(void **unused)
     assert_has(told, "origin_lag_max 1 is unsafe");
 }
 
+static void an_upgrade_needs_a_known_version_and_a_day(void **unused)
+{
+    (void)unused;
+    open_public_network(1, DSDN_MODE_BOOTSTRAP);
+    options.delay_ms = 2 * DAY_MS;
+    fails(USAGE, "version 6.1.0 is unsafe", decide(CAROL, "upgrade 6.1.0"));
+    options.delay_ms = 2 * DAY_MS;
+    fails(USAGE, "version 99.0.0 is unsafe", propose("upgrade 99.0.0"));
+    options.delay_ms = DAY_MS - 60000;
+    fails(USAGE, "a day's notice", decide(CAROL, "upgrade 7.0.0"));
+    assert_int_equal(rig.submitted_cnt, 0);
+    options.height = 300; /* the vote and the time lock take two days */
+    succeeds(preview("upgrade 7.0.0"));
+    options.delay_ms = DAY_MS;
+    succeeds(decide(CAROL, "upgrade 7.0.0"));
+    options = (struct govern_options){.yes = true, .unsafe = true, .delay_ms = 2 * DAY_MS};
+    succeeds(decide(CAROL, "upgrade 99.0.0"));
+    fails(USAGE, "from protocol 7.0.0", decide(CAROL, "founder none none"));
+}
+
 static void scheduled_changes_count_at_their_heights(void **unused)
 {
     (void)unused;
@@ -1023,6 +1043,7 @@ int main(void)
         TEST(a_preview_follows_the_state),
         TEST(output_that_cannot_be_written_is_a_failure),
         TEST(a_refusal_names_the_nearest_safe_value),
+        TEST(an_upgrade_needs_a_known_version_and_a_day),
         TEST(scheduled_changes_count_at_their_heights),
         TEST(an_unsafe_network_may_become_safer),
         TEST(a_higher_stake_needs_notice_and_the_tariff_a_near_target),

@@ -102,6 +102,8 @@ static const struct field fields[] = {
     PLAIN("migration", govern.migration),
     PARSED("vest"),
     PARSED("cliff"),
+    PLAIN("request", govern.request),
+    RANGE("threshold", govern.threshold, 1, 64),
     PLAIN("community", govern.community),
     PARSED("with"),
     PARSED("approver"),

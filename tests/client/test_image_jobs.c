@@ -299,16 +299,16 @@ static void a_delegation_leads_to_the_catalog_of_another_account(void **unused)
     static const uint8_t catalog[32] = {7};
     uint8_t found[32];
     (void)unused;
-    fails(USAGE, "has no catalog", catalog_delegate(rig.client, rig_key(CAROL), no_error()));
+    fails(USAGE, "has no catalog", catalog_delegate(rig.client, NULL, rig_key(CAROL), no_error()));
     rig_event(CAROL, dsdn_EVENT_object_declared,
               &(struct dsdn_ev_object_declared){
                   .object = dsdn_catalog_pointer, .owner = rig_key(CAROL), .rf = 1, .manifest = catalog});
     assert_false(dsdn_catalog_locate(rig_state(), rig_key(BOB), found));
     chain_set(&chain, "storage_price", 1000000);
-    succeeds(catalog_delegate(rig.client, rig_key(CAROL), no_error()));
+    succeeds(catalog_delegate(rig.client, NULL, rig_key(CAROL), no_error()));
     for (int days = 0; days < 400; days += 10) rig_pass(10 * DAY_MS); /* it needs no rent */
     assert_true(dsdn_catalog_locate(rig_state(), rig_key(BOB), found) && dsdn_equal32(found, catalog));
-    succeeds(catalog_delegate(rig.client, rig_key(BOB), no_error()));
+    succeeds(catalog_delegate(rig.client, NULL, rig_key(BOB), no_error()));
     assert_false(dsdn_catalog_locate(rig_state(), rig_key(BOB), found));
 }
 

@@ -24,7 +24,7 @@ enum {
 };
 
 struct request {
-    const struct govern *g;
+    struct govern *g;
     const struct govern_options *o;
     const struct dsdn_state *s;
     const char *const *words; /* after the kind */
@@ -92,7 +92,7 @@ static int choose_height(const struct request *r, uint64_t notice, uint64_t *hei
         uint64_t soon = 0;
         (void)height_at(r, now + FOUNDERS_LEAD_MS, &soon);
         if (o->direct) notice += dsdn_whole(DSDN_SETTING(r->s, origin_lag_max)); /* by which the sequencer can delay it */
-        if (o->output) return dsdn_fail(error, DSDN_E_USAGE, "a draft needs --height, --epoch or --delay, late enough to collect its signatures");
+        if (o->output || o->request) return dsdn_fail(error, DSDN_E_USAGE, "a draft needs --height, --epoch or --delay, late enough to collect its signatures");
         *height = dsdn_capped_add(soon > latest + FOUNDERS_LEAD_LEAST ? soon : latest + FOUNDERS_LEAD_LEAST, notice);
     }
     if (*height && *height <= latest)
@@ -308,6 +308,12 @@ static int make_quorum(const struct request *r, struct dsdn_error *error)
     return encode(r, dsdn_EVENT_quorum_validator_set_declared, &e, error);
 }
 
+static int make_founder(const struct request *r, struct dsdn_error *error)
+{
+    if (!r->by_founders) return dsdn_fail(error, DSDN_E_USAGE, "only the founders change the founders, with `decide`");
+    return govern_founder_change(r->g, r->words[0], r->words[1], r->action, error);
+}
+
 static int make_text(const struct request *r, struct dsdn_error *error)
 {
     r->action->event = (struct dsdn_proposed){.payload = {r->action->payload, 0}};
@@ -334,7 +340,7 @@ static int read_event(const struct request *r, struct dsdn_error *error)
     return rc;
 }
 
-enum { WHEN = 1, MIGRATION = 2, VESTING = 4, TARGETS = 8 }; /* what only some kinds take */
+enum { WHEN = 1, MIGRATION = 2, VESTING = 4, TARGETS = 8, THRESHOLD = 16 }; /* what only some kinds take */
 
 static const struct kind {
     const char *name, *arguments;
@@ -353,6 +359,7 @@ static const struct kind {
     {"list-gpu", " DRIVER|PCI[=DURATION]...", GPU_ENTRIES_MAX, TARGETS, make_gpu_listing},
     {"unlist-gpu", " DRIVER|PCI...", GPU_ENTRIES_MAX, TARGETS, make_gpu_removal},
     {"quorum", " KEY...", QUORUM_MEMBERS_MAX, TARGETS, make_quorum},
+    {"founder", " OLD|none NEW|none", 2, THRESHOLD, make_founder},
     {"text", "", 0, 0, make_text},
     {"event", " FILE", 1, 0, read_event},
 };
@@ -360,11 +367,12 @@ static const struct kind {
 static const char *unused_option(const struct govern_options *o, const struct kind *k)
 {
     if (!(k->takes & WHEN) && (o->height || o->epoch || o->delay_ms)) return "--height, --epoch or --delay";
+    if (!(k->takes & THRESHOLD) && o->threshold) return "--threshold";
     if (!(k->takes & MIGRATION) && o->migration) return "--migration";
     return !(k->takes & VESTING) && (o->vest_ms || o->cliff_ms) ? "--vest or --cliff" : NULL;
 }
 
-int govern_action(const struct govern *g, const char *const *words, uint32_t cnt, bool by_founders, struct action *action,
+int govern_action(struct govern *g, const char *const *words, uint32_t cnt, bool by_founders, struct action *action,
                   struct dsdn_error *error)
 {
     const struct request r = {g, g->options, govern_state(g), words + 1, cnt - 1, by_founders, action};
@@ -381,7 +389,7 @@ int govern_action(const struct govern *g, const char *const *words, uint32_t cnt
     }
     return dsdn_fail(error, DSDN_E_USAGE,
                      "unknown kind \"%.40s\"; choose parameter, upgrade, cancel-upgrade, treasury, subsidy, mode, pause, block, unblock, "
-                     "list-gpu, unlist-gpu, quorum, text or event",
+                     "list-gpu, unlist-gpu, quorum, founder, text or event",
                      words[0]);
 }
 

@@ -16,7 +16,7 @@ typedef int step(struct govern *g, const char *const *words, uint32_t cnt, struc
 static int run(step *work, const struct govern_options *o, const char *const *words, uint32_t cnt, struct dsdn_error *error)
 {
     struct govern g;
-    int rc = govern_open(&g, o, AGENT_WRITES, error);
+    int rc = govern_open(&g, o, o->request ? AGENT_READS : AGENT_WRITES, error);
     return govern_close(&g, rc ? rc : work(&g, words, cnt, error));
 }
 
@@ -218,7 +218,8 @@ static int decide(struct govern *g, const char *const *words, uint32_t cnt, stru
     bool applied = false;
     int rc = govern_action(g, words, cnt, true, &action, error);
     if (rc) return rc;
-    bool is_governed = action.event.type != dsdn_event_table.events[dsdn_EVENT_quorum_validator_set_declared].type;
+    bool is_governed = action.event.type != dsdn_event_table.events[dsdn_EVENT_quorum_validator_set_declared].type &&
+                       action.event.type != dsdn_event_table.events[dsdn_EVENT_founder_changed].type;
     if (is_governed && (mode == DSDN_MODE_FULL || (mode == DSDN_MODE_TRANSITION && !dsdn_action_urgent(action.event))))
         return dsdn_fail(error, DSDN_E_AUTHORITY, "PROPOSAL_NEEDED: in %s mode the founders cannot decide this alone; a validator must propose it",
                          governance_mode_name(mode));
@@ -231,7 +232,8 @@ static int decide(struct govern *g, const char *const *words, uint32_t cnt, stru
     tell_action(g, action.event);
     bool simulated = is_simulation(g, action.event);
     if (simulated) govern_tell("effect", "none: in bootstrap mode blocks are simulated; each target that is added costs row_fee");
-    bool by_founders = !simulated || dsdn_sys_validator_find(s, g->client->key.public_key) == DSDN_NO_ROW || g->options->with.cnt || g->options->output;
+    bool by_founders = !simulated || dsdn_sys_validator_find(s, g->client->key.public_key) == DSDN_NO_ROW || g->options->with.cnt || g->options->output ||
+                       g->options->request;
     rc = govern_submit(g, action.event, by_founders, &applied, error);
     return rc || !applied ? rc : print_decision(g, action.event, error);
 }

@@ -28,10 +28,12 @@ struct govern_options {
     const char *migration;
     uint64_t vest_ms, cliff_ms;
     bool community;
+    uint64_t threshold; /* of the founders after a change */
 
     struct govern_list with;      /* key files of further founders */
     struct govern_list approvers; /* public keys of further founders, who sign the draft that is written to ... */
     const char *output;           /* ... this file */
+    const char *request;          /* or to this one, if no founder is here; the last approver is then the author */
 };
 
 /* `words` are the command's arguments. */

@@ -17,6 +17,8 @@ struct govern {
     const struct govern_options *options;
     struct dsdn *client;
     uint64_t spent; /* what the event takes from the balance, without gas */
+    bool has_entrant; /* a new founder whose secret key is here */
+    struct dsdn_sign_key entrant;
     char home[AGENT_PATH_LEN];
 };
 
@@ -62,11 +64,16 @@ int govern_encode(uint32_t event, const void *fields, uint8_t *out, size_t cap, 
 
 /* govern_action makes the event that KIND ARGUMENT... describes.  Without --height, --epoch or --delay, a proposal gets the height 0,
  * and the founders get the first one that they can expect to be accepted. */
-int govern_action(const struct govern *g, const char *const *words, uint32_t cnt, bool by_founders, struct action *action,
+int govern_action(struct govern *g, const char *const *words, uint32_t cnt, bool by_founders, struct action *action,
                   struct dsdn_error *error);
 
 /* govern_warn prints what a voter or founder should know about an event, beyond its summary. */
 void govern_warn(const struct govern *g, struct dsdn_proposed event);
+
+/* ---- founder.c ---- */
+
+int govern_founder_change(struct govern *g, const char *old_word, const char *new_word, struct action *action, struct dsdn_error *error);
+void govern_tell_founders(const struct dsdn_state *s);
 
 /* ---- list.c ---- */
 

@@ -12,6 +12,7 @@
 #include "roles/dsdn.h"
 #include "roles/gas/queries.h"
 #include "sinks/files/output.h"
+#include "sinks/publish/signing_request.h"
 #include "views/address.h"
 #include "views/preview.h"
 #include "views/reasons.h"
@@ -70,6 +71,7 @@ int govern_open(struct govern *g, const struct govern_options *o, enum agent_use
 
 int govern_close(struct govern *g, int rc)
 {
+    if (g->has_entrant) dsdn_sign_wipe(&g->entrant);
     dsdn_close(g->client);
     return rc;
 }
@@ -148,17 +150,30 @@ static int require_founder(const struct dsdn_state *s, const uint8_t id[32], str
     return dsdn_fail(error, DSDN_E_AUTHORITY, "NOT_AUTHORISED: the key %s is not a founder's; nothing was signed", hex);
 }
 
-static int read_founders(const struct govern *g, struct founders *f, struct dsdn_error *error)
+static int read_request_author(const struct govern *g, uint8_t author[32], struct dsdn_error *error)
 {
     const struct govern_options *o = g->options;
     const struct dsdn_state *s = govern_state(g);
-    const uint8_t *author = g->client->key.public_key;
-    int rc = require_founder(s, author, error);
+    if (o->output || o->with.cnt || o->direct)
+        return dsdn_fail(error, DSDN_E_USAGE, "--request neither signs nor submits; leave out -o, --with and --direct");
+    if (o->approvers.cnt && o->approvers.cnt >= dsdn_head(s)->founder_m)
+        return address_parse("--approver", o->approvers.items[o->approvers.cnt - 1], author, error);
+    govern_tell_founders(s);
+    return dsdn_fail(error, DSDN_E_USAGE, "%u of these founders must agree: name each with --approver KEY", dsdn_head(s)->founder_m);
+}
+
+static int read_founders(const struct govern *g, uint8_t author[32], struct founders *f, struct dsdn_error *error)
+{
+    const struct govern_options *o = g->options;
+    const struct dsdn_state *s = govern_state(g);
+    int rc = o->request ? read_request_author(g, author, error) : DSDN_OK;
+    if (!rc) rc = require_founder(s, author, error);
     for (; !rc && f->key_cnt < o->with.cnt; f->key_cnt++) {
         rc = dsdn_key_file_load(o->with.items[f->key_cnt], &f->keys[f->key_cnt], error);
         memcpy(f->ids[f->cnt++], f->keys[f->key_cnt].public_key, 32);
     }
-    for (uint32_t i = 0; !rc && i < o->approvers.cnt; i++) rc = address_parse("--approver", o->approvers.items[i], f->ids[f->cnt++], error);
+    for (uint32_t i = 0; !rc && i + (o->request != NULL) < o->approvers.cnt; i++)
+        rc = address_parse("--approver", o->approvers.items[i], f->ids[f->cnt++], error);
     qsort(f->ids, f->cnt, 32, compare_ids);
     for (uint32_t i = 0; !rc && i < f->cnt; i++)
         rc = dsdn_equal32(f->ids[i], author) || (i && dsdn_equal32(f->ids[i], f->ids[i - 1]))
@@ -166,9 +181,9 @@ static int read_founders(const struct govern *g, struct founders *f, struct dsdn
                  : require_founder(s, f->ids[i], error);
     if (rc) return rc;
     if (f->cnt > GOVERN_FOUNDERS_MAX) return dsdn_fail(error, DSDN_E_USAGE, "an event has room for %d further founders", GOVERN_FOUNDERS_MAX);
-    if (o->approvers.cnt && !o->output) return dsdn_fail(error, DSDN_E_USAGE, "--approver needs -o FILE for the draft that they will sign");
+    if (o->approvers.cnt && !o->output && !o->request) return dsdn_fail(error, DSDN_E_USAGE, "--approver needs -o FILE for the draft that they will sign");
     if (f->cnt + 1 >= dsdn_head(s)->founder_m) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_USAGE, "%u founders must agree: name the others with --with KEY_FILE, or with --approver KEY and -o DRAFT",
+    return dsdn_fail(error, DSDN_E_USAGE, "%u founders must agree: name the others with --with KEY_FILE, or write a --request FILE for them",
                      dsdn_head(s)->founder_m);
 }
 
@@ -206,6 +221,7 @@ static void approve(struct govern *g, struct dsdn_draft *draft, const struct fou
 {
     draft->nonce = agent_next(g->client, draft->author) + lead;
     for (uint32_t i = 0; i < f->key_cnt; i++) dsdn_draft_approve(draft, &f->keys[i]);
+    if (g->has_entrant) dsdn_draft_approve(draft, &g->entrant);
 }
 
 static int write_draft(const struct govern *g, const struct dsdn_draft *draft, struct dsdn_error *error)
@@ -217,6 +233,15 @@ static int write_draft(const struct govern *g, const struct dsdn_draft *draft, s
     if (!rc) rc = dsdn_output_write_file(g->options->output, (const uint8_t *)t.bytes, t.len, error);
     dsdn_text_free(&t);
     if (!rc) govern_tell("next", "each --approver runs `dsdn approve`, and then you run `dsdn send%s`", g->options->direct ? " --direct" : "");
+    return rc;
+}
+
+static int write_request(const struct govern *g, const struct dsdn_draft *draft, struct dsdn_error *error)
+{
+    char hex[65];
+    int rc = signing_request_create(g->options->request, &g->client->follower.genesis, draft, error);
+    dsdn_hex_encode(draft->author, 32, hex);
+    if (!rc) govern_tell("next", "each signer runs `dsdn approve` on the file, %.16s last; then anybody runs `dsdn send`", hex);
     return rc;
 }
 
@@ -245,9 +270,9 @@ int govern_submit(struct govern *g, struct dsdn_proposed event, bool by_founders
     memcpy(draft.genesis, g->client->follower.genesis.hash, 32);
     memcpy(draft.author, g->client->key.public_key, 32);
     *applied = false;
-    if (!by_founders && (o->with.cnt || o->approvers.cnt || o->output))
-        return dsdn_fail(error, DSDN_E_USAGE, "this needs no founders; leave out --with, --approver and -o");
-    int rc = by_founders ? read_founders(g, &f, error) : DSDN_OK;
+    if (!by_founders && (o->with.cnt || o->approvers.cnt || o->output || o->request))
+        return dsdn_fail(error, DSDN_E_USAGE, "this needs no founders; leave out --with, --approver, --request and -o");
+    int rc = by_founders ? read_founders(g, draft.author, &f, error) : DSDN_OK;
     if (!rc) rc = add_approvals(event, &f, &e, error);
     const struct safety safety = client_safety(g->client, o->unsafe);
     const struct report report = {stderr, govern_state(g), agent_now(g->client), .user = draft.author};
@@ -255,9 +280,9 @@ int govern_submit(struct govern *g, struct dsdn_proposed event, bool by_founders
     if (!rc) tell_cost(g, &report, &e);
     if (!rc && o->dry_run) {
         (void)fputs("This is a dry run; nothing was signed.\n", stderr);
-    } else if (!rc && o->output) {
+    } else if (!rc && (o->output || o->request)) {
         approve(g, &draft, &f, 0);
-        rc = write_draft(g, &draft, error);
+        rc = o->request ? write_request(g, &draft, error) : write_draft(g, &draft, error);
     } else if (!rc) {
         rc = o->yes ? DSDN_OK : cli_confirm(&report, error);
         if (!rc) rc = send_draft(g, &draft, &f, error);
