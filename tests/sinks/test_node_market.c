@@ -104,6 +104,67 @@ static void a_change_of_any_one_term_replaces_the_offer(void **unused)
     policy.price = 0, offer_after_restart(policy);
 }
 
+/* ---- renewals ---- */
+
+static const uint8_t no_key[32];
+
+/* The price of the node's running contract after an hour with this --offer-price, or 0 if it has none. */
+static uint64_t price_an_hour_later(uint64_t offered)
+{
+    struct dsdn_walk walk;
+    host.options.offer.price = offered;
+    restart(&host);
+    for (int i = 0; i < 12; i++) {
+        run_until_idle();
+        chain_event(&chain, NODE_0, dsdn_EVENT_node_heartbeat, &(struct dsdn_ev_node_heartbeat){key_bytes(&chain, NODE_0), 0, no_key});
+        matrix_pass(300000);
+    }
+    dsdn_contracts_of_node(&walk, chain_state(&chain), key_bytes(&chain, NODE_0));
+    const struct dsdn_row_contract *k = dsdn_contract_at(chain_state(&chain), dsdn_walk_next(&walk));
+    return k->state == DSDN_CONTRACT_RUNNING ? k->price : 0;
+}
+
+static void sell_one_slot(void)
+{
+    dsdn_sys_head_edit(chain_state(&chain), 0)->version = DSDN_PROTOCOL(7, 0, 0);
+    open_node(NODE_0);
+    offer_after_restart((struct dsdn_node_offer){.price = TOKEN, .hours = 1, .slots = 1});
+}
+
+static dsdn_outcome renew(const uint8_t contract[32])
+{
+    const struct dsdn_ev_renewal_set e = {
+        .id = no_key, .limit = {0, 50 * TOKEN}, .price = {0, 3 * TOKEN}, .slots = 1, .hours = 1, .contract = contract};
+    return chain_event(&chain, BOB, dsdn_EVENT_renewal_set, &e);
+}
+
+static void a_renewal_follows_the_price_and_ends_with_the_offer(void **unused)
+{
+    (void)unused;
+    sell_one_slot();
+    gives(OK, renew(no_key));
+    assert_int_equal(price_an_hour_later(TOKEN), TOKEN);
+    assert_int_equal(price_an_hour_later(2 * TOKEN), 2 * TOKEN);
+    assert_int_equal(price_an_hour_later(0), 0);
+    assert_int_equal(dsdn_renewal_at(chain_state(&chain), 0)->bought, 3);
+}
+
+static void a_contract_at_an_old_price_cannot_get_a_renewal(void **unused)
+{
+    (void)unused;
+    uint8_t contract[32];
+    const struct dsdn_ev_order_posted order = {.id = no_key, .slots = 1, .hours = 1, .price = {0, TOKEN}, .node = no_key};
+    sell_one_slot();
+    gives(OK, chain_event(&chain, BOB, dsdn_EVENT_order_posted, &order));
+    run_until_idle();
+    assert_false(dsdn_contract_at(chain_state(&chain), 0)->declined);
+    host.options.offer.price++;
+    restart(&host);
+    run_until_idle();
+    memcpy(contract, dsdn_contract_at(chain_state(&chain), 0)->contract, 32);
+    gives(DSDN_RESULT(CONFLICT), renew(contract));
+}
+
 /* ---- matrix results ---- */
 
 enum { WRONG_ROW = 2, WRONG_COLUMN = 5 }; /* off the diagonal, so that the two cannot be confused */
@@ -154,6 +215,8 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {TEST(a_change_of_any_one_term_replaces_the_offer), TEST(a_keeper_confirms_a_right_result),
                                        TEST(a_keeper_refutes_the_entry_that_it_found),
+                                       TEST(a_renewal_follows_the_price_and_ends_with_the_offer),
+                                       TEST(a_contract_at_an_old_price_cannot_get_a_renewal),
                                        TEST(images_are_offered_from_protocol_6_on_while_the_self_test_passes)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
