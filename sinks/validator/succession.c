@@ -47,13 +47,26 @@ static bool has_reported(const struct dsdn_state *s, const uint8_t validator[32]
            standing->window_end + (uint64_t)DSDN_SETTING(s, duty_ms) >= dsdn_clock_latest(s);
 }
 
+static bool is_large(const struct dsdn_state *s, const uint8_t validator[32])
+{
+    uint32_t supply = dsdn_supply_find(s, "\0"), row = dsdn_sys_validator_find(s, validator);
+    return supply != DSDN_NO_ROW && row != DSDN_NO_ROW &&
+           dsdn_sys_validator_at(s, row)->stake >= dsdn_supply_at(s, supply)->issued / SUPPLY_PARTS;
+}
+
+/* Otherwise one delegation could move from key to key, and leave a member behind each time. */
+static bool can_grow(const struct planner *p)
+{
+    for (uint32_t i = 0; i < p->set.cnt; i++)
+        if (!is_large(p->s, p->set.members[i])) return false;
+    return p->set.cnt < DSDN_SUCCESSION_MEMBERS_MAX;
+}
+
 static const uint8_t *strongest_entrant(const struct planner *p)
 {
     const struct dsdn_sys_row_validator *ranked[SUPPLY_PARTS];
-    uint32_t supply = dsdn_supply_find(p->s, "\0"), cnt = dsdn_chain_validators(p->s, ranked, SUPPLY_PARTS);
-    if (supply == DSDN_NO_ROW) return NULL;
-    for (uint32_t i = 0; i < cnt && ranked[i]->stake >= dsdn_supply_at(p->s, supply)->issued / SUPPLY_PARTS;
-         i++) {
+    uint32_t cnt = dsdn_chain_validators(p->s, ranked, SUPPLY_PARTS);
+    for (uint32_t i = 0; i < cnt && is_large(p->s, ranked[i]->id); i++) {
         const uint8_t *key = ranked[i]->id;
         if (!bsearch(key, p->set.members, p->set.cnt, 32, compare) && has_reported(p->s, key) &&
             p->answers(p->self, key))
@@ -95,7 +108,7 @@ bool dsdn_succession_plan(const struct dsdn_state *s, dsdn_answers_fn *answers, 
     const uint8_t *entrant = strongest_entrant(&p);
     int margin_before = margin(&p);
     if (entrant || p.set.cnt > TOLERANT_MEMBERS) remove_worst(&p, entrant ? INACTIVE | SILENT : INACTIVE);
-    if (entrant && p.set.cnt < DSDN_SUCCESSION_MEMBERS_MAX) {
+    if (entrant && (!dsdn_zero32(p.set.leaver) || can_grow(&p))) {
         memcpy(p.set.entrant, entrant, 32);
         memcpy(p.set.members[p.set.cnt++], entrant, 32);
     } else if (dsdn_zero32(p.set.leaver) || (margin(&p) < 1 && margin(&p) < margin_before)) {

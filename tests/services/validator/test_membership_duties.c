@@ -56,6 +56,12 @@ static void one_large_live_validator_enters_at_a_time(void **unused)
     expect_next("AAiA", "A", 67, "1245");
 }
 
+static void a_stake_that_moves_on_adds_no_second_member(void **unused)
+{
+    expect_next("AAAAp", "A", 67, "");
+    expect_next("dAAAp", "A", 67, "23456");
+}
+
 static void a_member_leaves_alone_only_if_the_set_can_spare_it(void **unused)
 {
     expect_next("AAAAd", "", 67, "1234");
@@ -105,6 +111,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_large_live_validator_enters_at_a_time),
+        cmocka_unit_test(a_stake_that_moves_on_adds_no_second_member),
         cmocka_unit_test(a_member_leaves_alone_only_if_the_set_can_spare_it),
         cmocka_unit_test(a_set_that_was_chosen_by_hand_stays),
         cmocka_unit_test(only_three_recent_faults_are_reported),
