@@ -165,6 +165,26 @@ static void fail(struct dsdn_context *c)
     dsdn_committee_until(c, DSDN_CEREMONY_FAILED, DSDN_SETTING(c->state, ceremony_ms));
 }
 
+static bool is_out(const struct dsdn_state *s, const uint8_t validator[32])
+{
+    for (uint32_t place = 0, row; (row = dealer_row(s, place)) != DSDN_NO_ROW; place++)
+        if (dsdn_equal32(dsdn_dealer_at(s, row)->validator_id, validator))
+            return dsdn_dealer_at(s, row)->state == DSDN_DEALER_OUT;
+    return false;
+}
+
+/* Early rounds are short.  Whoever delays the members' blobs for one must gain neither the committee nor a veto. */
+static bool weakens_committee(const struct dsdn_state *s, uint64_t members)
+{
+    struct dsdn_walk w;
+    uint32_t seats = 0, kept = 0;
+    if (members < DSDN_TOLERANT_SEATS && members < dsdn_early_seats(s)) return true;
+    dsdn_current_seats(&w, s);
+    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW; seats++)
+        kept += !is_out(s, dsdn_sys_committee_member_at(s, row)->validator_id);
+    return kept < dsdn_committee_threshold(seats);
+}
+
 /* Whoever is not out begins anew, under another session: the first ones are members. */
 static void attempt(struct dsdn_context *c)
 {
@@ -189,7 +209,7 @@ static void attempt(struct dsdn_context *c)
         dsdn_sha256_update(&sum, d->coordinator_id, 32);
         members++;
     }
-    if (members < DSDN_SEATS_LEAST) {
+    if (members < DSDN_SEATS_LEAST || (dsdn_committee_ceremony(s)->early && weakens_committee(s, members))) {
         fail(c);
         return;
     }

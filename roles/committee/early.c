@@ -48,6 +48,8 @@ dsdn_outcome dsdn_early_refusal(const struct dsdn_state *s, const uint8_t coordi
     const struct dsdn_sys_row_committee *next = row == DSDN_NO_ROW ? NULL : dsdn_sys_committee_at(s, row);
     if (next && (next->state == STATE_PENDING || next->handoff_end > time_ms))
         return DSDN_UNMET(HANDOFF_OPEN);
+    /* Otherwise each early ceremony could follow the last, and the regular draw would never come. */
+    if (time_ms >= dsdn_committee_epoch_end(s)) return DSDN_RESULT(LIMIT);
     if (is_recent(s, dsdn_sys_committee_at(s, current)->called_ms, time_ms)) return DSDN_RESULT(LIMIT);
     if (is_recent(s, dsdn_sys_committee_member_at(s, seat)->requested_ms, time_ms))
         return DSDN_RESULT(NO_EFFECT);
@@ -93,5 +95,6 @@ bool dsdn_early_useful(const struct dsdn_state *s, const uint8_t coordinator[32]
         newcomers += !sits;
     }
     dsdn_committee_signs(s, head->authority_epoch, time_ms, &current);
-    return newcomers ? members >= DSDN_SEATS_LEAST : seated < current.seats && members >= DSDN_TOLERANT_SEATS;
+    if (members >= DSDN_TOLERANT_SEATS) return newcomers || seated < current.seats;
+    return newcomers && members >= DSDN_SEATS_LEAST && members == dsdn_early_seats(s);
 }

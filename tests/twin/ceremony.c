@@ -110,6 +110,25 @@ static uint64_t seats_of_attempt(struct twin *t)
     return get(ceremony(t), "early") && places < seats ? places : seats;
 }
 
+static bool sits_now(struct twin *t, const struct fact *seat)
+{
+    return dsdn_load64_be(seat->key.bytes) == get(head(t), "authority_epoch");
+}
+
+static bool keeps_threshold(struct twin *t)
+{
+    const struct fact_table *seats = facts_table(&t->facts, "committee_member"), *dealers = facts_table(&t->facts, "dealer");
+    uint64_t left = 0;
+    for (uint32_t i = 0; i < seats->cnt; i++) {
+        if (!sits_now(t, seats->rows[i])) continue;
+        left++;
+        for (uint32_t k = 0; k < dealers->cnt; k++)
+            left -= get(dealers->rows[k], "state") == OUT &&
+                    same(get_bytes(dealers->rows[k], "validator_id"), get_bytes(seats->rows[i], "validator_id"));
+    }
+    return left >= get(committee_of(t, get(head(t), "authority_epoch")), "threshold");
+}
+
 static void attempt(struct twin *t)
 {
     const struct fact_table *dealers = facts_table(&t->facts, "dealer");
@@ -128,7 +147,7 @@ static void attempt(struct twin *t)
         set(dealer, "state", MEMBER);
         memcpy(text + 40 + 32 * n++, get_bytes(dealer, "coordinator_id"), 32);
     }
-    if (n < 3) {
+    if (n < 3 || (get(ceremony(t), "early") && (n < smaller(4, seats_of_attempt(t)) || !keeps_threshold(t)))) {
         clear(t);
         until(t, FAILED, "ceremony_ms");
         return;
@@ -217,11 +236,6 @@ static const uint8_t *coordinator_of(struct twin *t, const uint8_t *validator)
             same(get_bytes(nodes->rows[i], "operator"), validator))
             return nodes->rows[i]->key.bytes;
     return NULL;
-}
-
-static bool sits_now(struct twin *t, const struct fact *seat)
-{
-    return dsdn_load64_be(seat->key.bytes) == get(head(t), "authority_epoch");
 }
 
 static struct fact *seat_with(struct twin *t, const char *column, const uint8_t *key)
@@ -313,7 +327,7 @@ verdict ceremony_requested(struct twin *t)
     if (old && get(old, "epoch") == epoch && (!get(old, "early") || (get(old, "state") >= PACKAGES && get(old, "state") <= OBJECTIONS)))
         return unmet("CEREMONY_OPEN");
     if (next && (get(next, "state") == 0 || get(next, "handoff_end") > t->now)) return unmet("HANDOFF_OPEN");
-    if (recent(t, current, "called_ms")) return LIMIT;
+    if (t->now >= epoch_end(t) || recent(t, current, "called_ms")) return LIMIT;
     if (recent(t, seat, "requested_ms")) return NO_EFFECT;
     set(seat, "requested_ms", t->now);
     const struct fact_table *seats = facts_table(&t->facts, "committee_member");
