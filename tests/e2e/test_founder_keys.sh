@@ -10,7 +10,7 @@ profile=""
 devnet_options=(--chain-id celestia)
 mkdir founders
 add_key f{1..5} n{1..6} coordinator quorum nobody
-init_options=()
+init_options=(--parameter ring_wait_ms=0)
 for name in f{1..5}; do init_options+=(--founder "${key[$name]}"); done
 for name in owner first second; do add_account $name 10000; done
 start_devnet
