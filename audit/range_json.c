@@ -1,20 +1,13 @@
 #include "audit/range_json.h"
 
+#include "audit/heights/evidence.h"
 #include "audit/shard/shard.h"
-#include "log/typed.h"
 
 static void write_evidence(struct dsdn_text *t, const struct misconduct *m)
 {
-    dsdn_text_open(t, '{');
-    dsdn_text_member_hex(t, "id", m->id, 32);
-    dsdn_text_member_decimal(t, "kind", m->kind);
-    dsdn_text_member_decimal(t, "seq", m->sequence);
-    dsdn_text_member_hex(t, "signer", m->signer, 32);
-    dsdn_text_member_decimal(t, "seen_at", m->seen_at);
-    dsdn_text_member_decimal(t, "code", (uint64_t)m->code);
-    dsdn_text_member_string(t, "message", m->message);
-    dsdn_text_member_hex(t, "headers", (const uint8_t *)m->evidence.headers, sizeof m->evidence.headers);
-    dsdn_text_close(t, '}');
+    uint8_t bytes[EVIDENCE_CASE_LEN];
+    evidence_encode(m, bytes);
+    dsdn_text_hex(t, bytes, sizeof bytes);
 }
 
 void range_write(struct dsdn_text *t, const struct range *range)
@@ -34,23 +27,12 @@ void range_write(struct dsdn_text *t, const struct range *range)
     dsdn_text_close(t, ']');
 }
 
-static bool read_evidence(struct conduct *evidence, const json_t *object)
+static bool read_evidence(struct conduct *evidence, const json_t *hex)
 {
-    const char *message = json_string_value(json_object_get(object, "message"));
-    struct misconduct m = {0};
-    uint64_t kind, code;
-    if (!message || !member_hash(object, "id", m.id) || !member_number(object, "kind", &kind) ||
-        !member_number(object, "seq", &m.sequence) || !member_hash(object, "signer", m.signer) ||
-        !member_number(object, "seen_at", &m.seen_at) || !member_number(object, "code", &code) ||
-        !dsdn_json_hex(json_object_get(object, "headers"), (uint8_t *)m.evidence.headers,
-                       sizeof m.evidence.headers))
-        return false;
-    if (kind == MISCONDUCT_WRONG_ROOT || kind >= MISCONDUCT_KINDS || !code || code > INT16_MAX) return false;
-    m.kind = (enum misconduct_kind)kind;
-    m.code = (int)code;
-    (void)snprintf(m.message, sizeof m.message, "%s", message);
-    m.message[dsdn_shown(m.message, strlen(m.message))] = 0;
-    return !conduct_add(evidence, &m, NULL, NULL);
+    uint8_t bytes[EVIDENCE_CASE_LEN];
+    struct misconduct m;
+    return dsdn_json_hex(hex, bytes, sizeof bytes) && evidence_decode(bytes, &m) &&
+           !conduct_add(evidence, &m, NULL, NULL);
 }
 
 bool range_read(struct range *range, const json_t *object)

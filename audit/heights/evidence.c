@@ -2,12 +2,14 @@
 
 #include "audit/source.h"
 #include "log/hash.h"
+#include "log/typed.h"
 
 #include <stdlib.h>
 
 enum { GENESIS_AT = 8, MODULE_AT = 40, SETTLED_AT = 72, FOLLOWED_AT = 80, HEAD_LEN = 88, CRC_LEN = 4 };
 enum { CODE_AT = 1, SEQUENCE_AT = 5, SEEN_AT = 13, MESSAGE_AT = 21, MESSAGE_LEN = 256 };
 enum { HEADERS_AT = MESSAGE_AT + MESSAGE_LEN, CASE_LEN = HEADERS_AT + 2 * DSDN_BATCH_FIXED_LEN };
+_Static_assert(CASE_LEN == EVIDENCE_CASE_LEN, "the fields fill a case");
 enum { FILE_MAX = 1 << 30, PATH_CAP = INPUT_DIR_MAX + 16 };
 
 static const char magic[8] = {'D', 'S', 'D', 'N', 'E', 'V', 'D', '1'};
@@ -34,7 +36,7 @@ static bool make_case(struct misconduct *m, uint8_t kind, uint64_t sequence, str
 
 /* ---- the file ---- */
 
-static void encode_case(const struct misconduct *m, uint8_t out[CASE_LEN])
+void evidence_encode(const struct misconduct *m, uint8_t out[EVIDENCE_CASE_LEN])
 {
     memset(out, 0, CASE_LEN);
     out[0] = m->kind == MISCONDUCT_INVALID_BATCH      ? DSDN_EVIDENCE_INVALID
@@ -47,14 +49,15 @@ static void encode_case(const struct misconduct *m, uint8_t out[CASE_LEN])
     memcpy(out + HEADERS_AT, m->evidence.headers, sizeof m->evidence.headers);
 }
 
-static bool decode_case(const uint8_t bytes[CASE_LEN], struct misconduct *m)
+bool evidence_decode(const uint8_t bytes[EVIDENCE_CASE_LEN], struct misconduct *m)
 {
     const struct dsdn_view headers = {bytes + HEADERS_AT, CASE_LEN - HEADERS_AT};
     if (!make_case(m, bytes[0], dsdn_load64(bytes + SEQUENCE_AT), headers)) return false;
     m->code = (int)dsdn_load32(bytes + CODE_AT);
     m->seen_at = dsdn_load64(bytes + SEEN_AT);
     (void)snprintf(m->message, sizeof m->message, "%.*s", MESSAGE_LEN - 1, (const char *)bytes + MESSAGE_AT);
-    return m->code != 0;
+    m->message[dsdn_shown(m->message, strlen(m->message))] = 0;
+    return m->code > 0 && m->code <= INT16_MAX;
 }
 
 int evidence_save(struct evidence_file *e, const struct dsdn_follow *follow, struct dsdn_error *error)
@@ -74,7 +77,7 @@ int evidence_save(struct evidence_file *e, const struct dsdn_follow *follow, str
     memcpy(bytes + MODULE_AT, e->module, 32);
     dsdn_store64(bytes + SETTLED_AT, now.settled);
     dsdn_store64(bytes + FOLLOWED_AT, followed);
-    for (size_t i = 0; i < cnt; i++) encode_case(&e->conduct->list[i], bytes + HEAD_LEN + i * CASE_LEN);
+    for (size_t i = 0; i < cnt; i++) evidence_encode(&e->conduct->list[i], bytes + HEAD_LEN + i * CASE_LEN);
     dsdn_store32(bytes + len, dsdn_crc32c(0, bytes, len));
     int rc = dsdn_io_write_file(&dsdn_io_system, path_of(e, path), bytes, len + CRC_LEN, error);
     free(bytes);
@@ -94,7 +97,7 @@ static int decode_file(struct evidence_file *e, const uint8_t *bytes, size_t len
         return DSDN_OK;
     for (size_t at = HEAD_LEN; at + CRC_LEN < len; at += CASE_LEN) {
         struct misconduct m;
-        if (!decode_case(bytes + at, &m)) return DSDN_OK;
+        if (!evidence_decode(bytes + at, &m)) return DSDN_OK;
         if (m.kind == MISCONDUCT_INVALID_BATCH && !dsdn_equal32(bytes + MODULE_AT, e->module))
             e->quality = EVIDENCE_INEXACT;
         int rc = conduct_add(e->conduct, &m, NULL, error);

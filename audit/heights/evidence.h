@@ -8,6 +8,12 @@
 
 #include "audit/verdict/conduct.h"
 
+/* The stored form of a case other than a wrong root, also in the result of a range.  Its ID and its signer
+ * are computed again from the headers. */
+#define EVIDENCE_CASE_LEN (277 + 2 * DSDN_BATCH_FIXED_LEN)
+void evidence_encode(const struct misconduct *m, uint8_t out[EVIDENCE_CASE_LEN]);
+bool evidence_decode(const uint8_t bytes[EVIDENCE_CASE_LEN], struct misconduct *m);
+
 enum evidence_quality {
     EVIDENCE_EXACT,
     EVIDENCE_INEXACT, /* no case is missing, but one lacks its height and reason, or other rules judged it */
