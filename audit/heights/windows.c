@@ -86,6 +86,7 @@ static void fill(struct windows *w, struct window *window)
         rc = read_proof(w, &window->end);
         if (!rc && window->cnt && !fits(window, &w->proof)) break;
         if (!rc) rc = add_proof(w, window, &window->end);
+        if (w->next % WINDOW_HEIGHTS == 0) break;
     }
     window->end.code = rc;
     w->ended = w->ended || rc;

@@ -1,7 +1,6 @@
 /* link: --wrap=dsdn_verify_many */
 /* The votes of a step are skipped only where its own validators have signed a descendant. */
-#include "adapters/celestia/proof_format.h"
-#include "tests/support/proof_chain.h"
+#include "tests/support/spoil_votes.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -31,16 +30,6 @@ static struct proof_chain *make_chain(uint32_t rotate_every, uint64_t blob_every
     struct proof_chain *c = proof_chain_new(NULL, &config, HEIGHTS);
     proof_chain_grow(c, HEIGHTS, blob_every, 100);
     return c;
-}
-
-static void spoil_votes(struct proof_chain *c, uint64_t height)
-{
-    static struct proof_block step;
-    struct dsdn_view rest = proof_chain_at(c, height)->step;
-    uint8_t *bytes = c->heights[height - 1].step.bytes;
-    assert_int_equal(proof_step(&rest, &step, NULL), DSDN_OK);
-    for (size_t i = 0; i < VALIDATORS; i++)
-        if (step.votes[i].signature.len) bytes[step.votes[i].signature.bytes - bytes] ^= 1;
 }
 
 /* Checks the chain with a step at every tenth height.  The steps up to `steps_to` and the proofs up to
@@ -103,12 +92,29 @@ static void test_other_validators_prove_nothing(void **unused)
     }
 }
 
+/* The powers are two to one, and the keys change in turn. */
+static void test_exactly_two_thirds_prove_nothing(void **state)
+{
+    struct dsdn_devnet_config config = proof_chain_config();
+    (void)state;
+    config.validator_cnt = 2;
+    config.rotate_every = 10;
+    for (uint64_t height = 20; height <= 30; height += 10) {
+        chain = proof_chain_new(NULL, &config, HEIGHTS);
+        proof_chain_grow(chain, HEIGHTS, 0, 0);
+        spoil_votes(chain, height);
+        assert_string_equal(verdicts(NULL, 0, 0), height == 20 ? "+-++" : "++-+");
+        proof_chain_free(chain);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_one_commit_proves_the_steps_below_it),
         cmocka_unit_test(test_a_commit_proves_nothing_of_a_fork),
         cmocka_unit_test(test_other_validators_prove_nothing),
+        cmocka_unit_test(test_exactly_two_thirds_prove_nothing),
     };
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }

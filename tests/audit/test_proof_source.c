@@ -5,7 +5,7 @@
 #include "adapters/celestia/keep.h"
 #include "log/archive.h"
 #include "services/host/p2p/proof_files.h"
-#include "tests/support/proof_chain.h"
+#include "tests/support/spoil_votes.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -37,6 +37,7 @@ struct memory_stream {
     struct proof_stream base;
     const struct copy *copy, *other;
     size_t at, reads;
+    bool one_file;
     char file[32];
     struct dsdn_error replaced; /* why */
 };
@@ -47,7 +48,7 @@ static int memory_next(struct proof_stream *stream, struct stored_proof *out, st
     if (s->at == s->copy->cnt) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the end");
     const struct entry *e = &s->copy->entries[s->at++];
     (void)snprintf(s->file, sizeof s->file, "file-%u", (unsigned)((e->height - 1) / FILE_HEIGHTS));
-    *out = (struct stored_proof){e->height, {e->proof.bytes, e->proof.len}, e->step, s->file};
+    *out = (struct stored_proof){e->height, {e->proof.bytes, e->proof.len}, e->step, s->one_file ? NULL : s->file};
     s->reads++;
     return DSDN_OK;
 }
@@ -320,6 +321,27 @@ static void each_proof_is_read_once(void **state)
     copy_free(&copy);
 }
 
+static void the_commits_that_are_checked_do_not_depend_on_the_start(void **state)
+{
+    static const struct {
+        uint64_t spoilt;
+        bool needed;
+    } rows[] = {{2040, true}, {3040, false}};
+    struct copy copy = copy_of(long_chain);
+    (void)state;
+    for (size_t i = 0; i < 4; i++) {
+        const uint64_t first = i % 2 ? 1000 : START;
+        const struct copy part = {copy.entries + (first - START), 3201 - first};
+        struct memory_stream stream = {.base.ops = &single, .copy = &part, .one_file = true};
+        struct outcome o = {.error = DSDN_ERROR_INIT};
+        spoil_votes(long_chain, rows[i / 2].spoilt);
+        finish(open_source(long_chain, &stream.base, first, 1, nothing, &o.error), long_chain, first, &o);
+        spoil_votes(long_chain, rows[i / 2].spoilt);
+        assert_int_equal(dsdn_error_exit(o.rc), rows[i / 2].needed ? 3 : 0);
+    }
+    copy_free(&copy);
+}
+
 static void a_height_that_is_read_again_must_be_the_same(void **state)
 {
     static const uint64_t order[] = {START, 300, 299, 301, 8800, 10, 11, 4098, 4099, 8801, 8500, START};
@@ -482,6 +504,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_proof_is_read_once),
+        cmocka_unit_test(the_commits_that_are_checked_do_not_depend_on_the_start),
         cmocka_unit_test(damaged_heights_are_never_trusted),
         cmocka_unit_test(a_false_copy_never_reaches_the_follower),
         cmocka_unit_test(a_mirror_with_a_chain_of_its_own_is_replaced),
