@@ -43,18 +43,19 @@ static int read_mark(struct input *in, uint64_t sequence, enum place_kind kind, 
 
 /* ---- coverage ---- */
 
-static bool proofs_reach_past(const struct input *in, const struct place *to, uint64_t next)
+/* Proofs cover no time: a batch reaches the chain after its own time, and after an outage much later. */
+static bool proofs_reach(const struct input *in, const struct place *to, uint64_t next)
 {
     const struct da_facts *da = in->da;
     if (!da || da->complete == DSDN_HEIGHT_NONE || next < da->next) return false;
-    return to->kind == PLACE_TIME ? da->time_ms > to->number : da->complete >= to->number;
+    return to->kind == PLACE_HEIGHT && da->complete >= to->number;
 }
 
 static bool covers_end(struct input *in, const struct place *to, uint64_t next)
 {
     uint64_t mark;
     if (!needs_search(to)) return to->kind != PLACE_SEQUENCE || next > to->number;
-    if (proofs_reach_past(in, to, next)) return true;
+    if (proofs_reach(in, to, next)) return true;
     if (to->kind == PLACE_HEIGHT && was_followed(in)) return false;
     return !read_mark(in, next, to->kind, &mark, NULL) && mark > to->number;
 }
@@ -181,14 +182,24 @@ int input_place(struct input *in, struct place *place, bool end, struct dsdn_err
     return resolve(in, place, end, true, error);
 }
 
-int input_range(struct input *in, struct place *from, struct place *to, struct dsdn_error *error)
+static bool is_empty(const struct place *from, const struct place *to)
+{
+    return from->kind == PLACE_SEQUENCE && to->kind == PLACE_SEQUENCE && from->number > to->number;
+}
+
+int input_period(struct input *in, struct place *from, struct place *to, struct dsdn_error *error)
 {
     const bool is_period = from->kind == PLACE_TIME && to->kind == PLACE_TIME;
     if (is_period && from->number > to->number) return dsdn_fail(error, DSDN_E_USAGE, "--from is after --to");
     int rc = resolve(in, from, false, false, error);
     if (!rc) rc = resolve(in, to, true, false, error);
-    if (rc || from->kind != PLACE_SEQUENCE || to->kind != PLACE_SEQUENCE || from->number <= to->number)
-        return rc;
-    return is_period ? dsdn_fail(error, DSDN_E_INCOMPLETE, "the range contains no batches")
-                     : dsdn_fail(error, DSDN_E_USAGE, "--from is after --to");
+    if (rc || is_period || !is_empty(from, to)) return rc;
+    return dsdn_fail(error, DSDN_E_USAGE, "--from is after --to");
+}
+
+int input_range(struct input *in, struct place *from, struct place *to, struct dsdn_error *error)
+{
+    int rc = input_period(in, from, to, error);
+    if (rc || !is_empty(from, to)) return rc;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the range contains no batches");
 }

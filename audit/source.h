@@ -99,10 +99,12 @@ int input_place(struct input *in, struct place *place, bool end, struct dsdn_err
 /* input_range does that for both ends, and checks their order.  It takes as much of the range as the source
  * has, so the caller must ask input_covers afterwards. */
 int input_range(struct input *in, struct place *from, struct place *to, struct dsdn_error *error);
+/* input_period also accepts two times with no batch between them.  `from` is then the batch after `to`. */
+int input_period(struct input *in, struct place *from, struct place *to, struct dsdn_error *error);
 
 /* input_covers fails with INCOMPLETE unless the batches [first, next) are all that --from and --to ask for.
- * A time or a height is covered if the neighbouring batch lies beyond it, or if proven Celestia heights reach
- * past it.  The source stands anywhere afterwards.  A command that only copies or lists batches warns
+ * A time or a height is covered if the neighbouring batch lies beyond it, and a height also if the proofs
+ * reach it.  The source stands anywhere afterwards.  A command that only copies or lists batches warns
  * instead, even with --quiet. */
 int input_covers(struct input *in, uint64_t first, uint64_t next, struct dsdn_error *error);
 void input_warn_unless_covered(struct input *in, uint64_t first, uint64_t next);

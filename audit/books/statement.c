@@ -131,7 +131,7 @@ static int write_period(struct account_statement *st, struct place from, struct 
     const struct audit_options *o = st->input.options;
     const struct dsdn_source *source = st->input.source;
     const uint64_t since_ms = from.kind == PLACE_TIME ? from.number : 0;
-    int rc = input_range(&st->input, &from, &to, error);
+    int rc = input_period(&st->input, &from, &to, error);
     if (rc) return rc;
     const struct dsdn_replay_options replay = {.jobs = options_jobs(o),
                                                .checks = DSDN_CHECK_BODY,
@@ -150,7 +150,7 @@ static int write_period(struct account_statement *st, struct place from, struct 
         rc = dsdn_books_open(dsdn_engine_state(st->session.engine), post_genesis, st, error);
     }
     if (!rc) rc = session_replay(&st->session, &replay, o, NULL, error);
-    if (!rc && st->first && session_next(&st->session) <= st->first)
+    if (!rc && st->first && replay.end != st->first && session_next(&st->session) <= st->first)
         rc = dsdn_fail(error, DSDN_E_INCOMPLETE,
                        "the range contains no batches: the source ends before --from");
     if (!rc) rc = check_known(st, error);

@@ -74,6 +74,11 @@ static void odd_answer(struct odd_request *r, FILE *out)
                       does(r, "portal") ? 200 : 404);
         return;
     }
+    if (r->is_index && does(r, "endless")) {
+        (void)fputs("HTTP/1.0 200\r\n\r\n", out);
+        while (!ferror(out)) (void)fprintf(out, "%04000d\n", 0);
+        return;
+    }
     load_body(r, path);
     size_t first = 0, end = r->len;
     if (!r->from || does(r, "rangeless")) {

@@ -368,6 +368,7 @@ static void only_a_damaged_file_is_called_damaged(void **state)
         int status = dsdn_error_exit(run(audit_replay, VERIFYING(odd_url(rows[i].habits), .quiet = true)));
         if (status != rows[i].status || !strstr(last.error.message, rows[i].message)) fail_msg("%s: %d, %s", rows[i].habits, status, last.error.message);
     }
+    fails(audit_replay, VERIFYING(odd_url("endless"), .quiet = true), DSDN_E_TOO_LARGE, "more than");
 }
 
 /* ---- recording ---- */
@@ -420,13 +421,13 @@ static void a_recording_up_to_a_date_covers_that_date(void **state)
 }
 
 /* The last batch has the time of the height before the last. */
-static void proven_heights_cover_a_time_after_the_last_batch(void **state)
+static void proven_heights_cover_no_time_after_the_last_batch(void **state)
 {
     const unsigned long long end_ms = proof_chain_at(chain, days_index_last(&days))->time_ms;
     (void)state;
-    succeeds(audit_replay, VERIFYING("honest", .to = formatted("time:%llu", end_ms - 1)));
+    fails(audit_replay, VERIFYING("honest", .to = formatted("time:%llu", end_ms - 1)), DSDN_E_INCOMPLETE, "may lack batches");
     has_number("batches", days_index_last(&days) / 5);
-    succeeds(audit_query, ON("honest", .table = "head", .at = formatted("time:%llu", end_ms - 1)));
+    fails(audit_query, ON("honest", .table = "head", .at = formatted("time:%llu", end_ms - 1)), DSDN_E_INCOMPLETE, "may lack batches");
     fails(audit_replay, VERIFYING("honest", .to = formatted("time:%llu", end_ms)), DSDN_E_INCOMPLETE, "may lack batches");
 }
 
@@ -583,7 +584,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(only_a_damaged_file_is_called_damaged, odd_mirror_start, odd_mirror_stop),
         cmocka_unit_test(a_recording_grows_by_each_day),
         cmocka_unit_test(a_recording_up_to_a_date_covers_that_date),
-        cmocka_unit_test(proven_heights_cover_a_time_after_the_last_batch),
+        cmocka_unit_test(proven_heights_cover_no_time_after_the_last_batch),
         cmocka_unit_test(with_its_state_a_run_does_not_read_the_old_part),
         cmocka_unit_test(replaced_batches_are_taken_back),
         cmocka_unit_test(what_is_no_recording_of_the_network_is_left_alone),

@@ -99,6 +99,17 @@ class Books(unittest.TestCase):
             sheet = statement(self.bert, f"--to {end}", 6)
             self.assertEqual((sheet["closing_balance"]["balance"], sheet["complete"]), ("4.50000000", False))
 
+    def test_a_period_without_batches_has_its_balances(self):
+        day = statement(self.bert)["movements"][1]["time"][:10]
+        sheet = statement(self.bert, f"--from {day}T06:00 --to {day}T18:00")
+        self.assertEqual(sheet["opening_balance"], sheet["closing_balance"])
+        self.assertEqual((sheet["closing_balance"]["balance"], sheet["movements"], sheet["complete"]), ("3.00000000", [], True))
+
+    def test_a_genesis_before_the_period_is_in_the_opening_balance(self):
+        genesis, *later = statement(self.ada)["movements"]
+        sheet = statement(self.ada, f"--from {later[0]['time'][:10]}")
+        self.assertEqual((sheet["opening_balance"]["balance"], sheet["movements"]), (genesis["balance"], later))
+
     def test_mistakes_are_explained(self):
         self.assertEqual(run(f"statement log.dsdn --account {'ab' * 32}", 2, error="never held tokens"), "")
         run("statement log.dsdn --account treasury --from seq:3", 6, error="before --from")
