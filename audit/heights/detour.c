@@ -1,5 +1,7 @@
 #include "audit/heights/detour.h"
 
+#include "statemachine/checkpoint.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
@@ -22,6 +24,22 @@ static bool starts_from(struct dsdn_follow *follow, uint64_t first, const char *
     const char *file;
     return first && index && dsdn_follow_read_trusted(trusted_state, root, &file) &&
            !dsdn_index_checkpoint_at_or_below(index, first - 1, &row, NULL) && dsdn_equal32(row.root, root);
+}
+
+/* Whether a run that takes no detour would rest on an earlier run's trusted state in place of its own.  With
+ * --follow, the option may name a later state of the saved log. */
+static bool ignores_trusted_state(const struct audit_options *o, struct dsdn_follow *follow)
+{
+    struct dsdn_follow_status log;
+    struct dsdn_checkpoint_info given;
+    uint8_t root[32];
+    const char *file;
+    dsdn_follow_status(follow, &log);
+    if (!o->trusted_state || o->given || !log.first || starts_from(follow, log.first, o->trusted_state))
+        return false;
+    return !o->follow ||
+           (dsdn_follow_read_trusted(o->trusted_state, root, &file) &&
+            !dsdn_checkpoint_info(&dsdn_io_system, file, &given, NULL) && given.sequence == log.first);
 }
 
 static void turn(struct detour *d, enum route next, const char *why)
@@ -86,6 +104,10 @@ int detour_check(struct input *in, struct dsdn_follow *follow, struct evidence_f
         if (d->why) return dsdn_fail(error, DSDN_E_USAGE, "the saved progress %s", d->why);
     }
     if (!in->options->verify) return DSDN_OK;
+    if (d && ignores_trusted_state(in->options, follow))
+        return dsdn_fail_at(error, DSDN_E_INCOMPLETE, in->dir, DSDN_NO_OFFSET,
+                            "the saved log starts from another state than --trusted-state; use an empty "
+                            "directory, or omit the option to rely on the earlier state");
     if (d && evidence->quality == EVIDENCE_INEXACT) evidence->quality = EVIDENCE_EXACT; /* none is better */
     if (evidence->quality == EVIDENCE_EXACT) return DSDN_OK;
     return dsdn_fail_at(

@@ -137,6 +137,13 @@ static int between_heights(void *self, struct dsdn_error *error)
     return clock_ticks() - p->committed_ms < COMMIT_MS ? DSDN_OK : commit(p, error);
 }
 
+/* Without --genesis, it may be the source that has changed its network. */
+static int refuse_other_network(const struct input *in, struct dsdn_error *error)
+{
+    return dsdn_fail_at(error, in->options->genesis ? DSDN_E_USAGE : DSDN_E_WRONG_GENESIS, in->dir, DSDN_NO_OFFSET,
+                        "the source belongs to another network than the earlier runs with this --state; give each network its own directory");
+}
+
 static int open_saved(struct pass *p, struct dsdn_follow_options o, struct dsdn_error *error)
 {
     struct input *in = p->in;
@@ -146,6 +153,7 @@ static int open_saved(struct pass *p, struct dsdn_follow_options o, struct dsdn_
     memcpy(p->evidence.genesis, p->genesis->hash, 32);
     if (module) memcpy(p->evidence.module, module->hash, 32);
     int rc = open_follower(o, &guide, p->genesis, in->options, in->options->trusted_state, &p->feed.follow, error);
+    if (rc == DSDN_E_WRONG_GENESIS && in->detour && in->options->verify && error && strcmp(error->file, in->dir) == 0) return refuse_other_network(in, error);
     if (rc == DSDN_E_INCOMPLETE && in->options->verify && !in->options->trusted_state) detour_renew(in, "has lost the state that it starts from");
     if (!rc) rc = evidence_load(&p->evidence, p->feed.follow, error);
     return rc ? rc : detour_check(in, p->feed.follow, &p->evidence, p->feed.to, error);

@@ -26,6 +26,8 @@ struct history {
     unsigned failover; /* this one, which is 3 modulo ATTEST_EVERY */
 };
 
+static unsigned posting_delay; /* heights that a batch takes to reach the chain, besides the usual one */
+
 static struct {
     struct history history;
     struct proof_chain *chain;
@@ -55,7 +57,9 @@ static void remove_all(const char *name)
 
 static void begin_batch(struct log *l)
 {
-    l->next.origin = proof_chain_origin(net.chain, net.chain->chain->head);
+    const uint64_t head = net.chain->chain->head;
+    l->next.origin =
+        proof_chain_origin(net.chain, head < START + posting_delay ? START : head - posting_delay);
     l->next.time_ms = l->next.origin.time_ms;
     l->next.cursor = (struct dsdn_cursor){l->next.origin.height, DSDN_CURSOR_END};
 }

@@ -272,6 +272,69 @@ static void each_flaw_has_its_status(void **state)
     }
 }
 
+static void other_rules_judge_an_invalid_batch_again(void **state)
+{
+    static const struct catalogue_module module = {"rules.so", {1}};
+    struct catalogue_entry entry = catalogues[0];
+    (void)state;
+    begin_story((struct history){INVALID_BATCH, 6, 39});
+    struct audit_options o = VERIFYING(offer(NODE, 20), .jobs = 1);
+    o.quiet = false;
+    json_t *first = outcome(run(audit_replay, o), &o);
+    entry.module = &module;
+    assert_true(catalogue_add(&entry));
+    (void)run(audit_replay, o);
+    entry.module = NULL;
+    assert_true(catalogue_add(&entry));
+    notes("reading the log from its start");
+    expect(first, run(audit_replay, o), &o);
+    json_decref(first);
+}
+
+static void the_state_of_another_network_makes_no_log_false(void **state)
+{
+    (void)state;
+    begin_story((struct history){HONEST, 2, 39});
+    succeeds(audit_export, ON("log", .output = "state/"));
+    fails(audit_replay, VERIFYING(offer(DAYS, 30), .jobs = 1), DSDN_E_USAGE, "its own directory");
+    fails(audit_replay, ON("honest", .verify = true, .state = "state"), DSDN_E_WRONG_GENESIS, "earlier runs");
+}
+
+/* Two histories of one network differ in batch 2. */
+static void an_earlier_trusted_state_does_not_replace_the_given_one(void **state)
+{
+    char other[80];
+    (void)state;
+    begin_story((struct history){HONEST, 2, 39});
+    succeeds(audit_checkpoint,
+             OPTIONS(.arguments = {{"create", offer(ARCHIVE, 9)}, 2}, .at = "seq:4", .output = "other4"));
+    (void)snprintf(other, sizeof other, "%.64s:other4", hex(net.roots[4]));
+    begin_story((struct history){VALIDATOR_ROOT, 2, 39});
+    succeeds(audit_replay, VERIFYING(offer(NODE, 24), .trusted_state = net.trusted_state));
+    net.pruned = 12;
+    const char *node = offer(NODE, 26);
+    fails(audit_replay, VERIFYING(node, .trusted_state = other), DSDN_E_INCOMPLETE, "");
+    fails(audit_replay, VERIFYING(node, .trusted_state = other, .follow = true, .to = "seq:20"),
+          DSDN_E_INCOMPLETE, "another state");
+    succeeds(audit_replay, VERIFYING(node, .trusted_state = net.trusted_state));
+}
+
+/* The last batch of the period reaches the chain at height 15. */
+static void a_period_that_was_complete_never_grows(void **state)
+{
+    char to[32];
+    (void)state;
+    posting_delay = 2;
+    begin_story((struct history){HONEST, 2, 39});
+    posting_delay = 0;
+    (void)snprintf(to, sizeof to, "time:%llu", (unsigned long long)proof_chain_at(net.chain, 12)->time_ms);
+    for (unsigned head = 13; head <= 16; head++) {
+        fails(audit_replay, VERIFYING(offer(PEERS, head), .to = to), head < 16 ? DSDN_E_INCOMPLETE : DSDN_OK,
+              "");
+        has_number("batches", head < 15 ? head - START : 15 - START);
+    }
+}
+
 static void applies_at_most(unsigned batches)
 {
     assert_in_range(json_integer_value(member("batches_applied")), 1, batches);
@@ -417,6 +480,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_flaw_has_its_status),
+        cmocka_unit_test(other_rules_judge_an_invalid_batch_again),
+        cmocka_unit_test(the_state_of_another_network_makes_no_log_false),
+        cmocka_unit_test(an_earlier_trusted_state_does_not_replace_the_given_one),
+        cmocka_unit_test(a_period_that_was_complete_never_grows),
         cmocka_unit_test(the_next_audit_applies_only_what_is_new),
         cmocka_unit_test(evidence_survives_a_kill_at_any_moment),
         cmocka_unit_test(missing_evidence_is_not_taken_for_none),
