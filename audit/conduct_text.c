@@ -22,6 +22,8 @@ static int parse_known(struct known *known, const char *text, size_t len, struct
         char what[64];
         uint8_t value[32];
         while (text < end && is_among(*text, " \t")) text++;
+        if (end - text > 3 && memcmp(text, "ID ", 3) == 0 && !is_among(text[3], " \t\n#,;"))
+            text += 3; /* a line that was copied from a report */
         const char *word = text;
         while (text < end && !is_among(*text, " \t\n#,;")) text++;
         if (text > word) {

@@ -102,6 +102,7 @@ static int open_file(struct input *in, bool verify, struct dsdn_error *error)
         {"DSDNCKP", "this is a checkpoint, not a log; use `checkpoint info FILE`, or --from checkpoint:FILE with a log"},
         {"DSDNPRF", "this is a proof, not a log; use `prove --check FILE --root HEX`"},
         {"dsdntick", "this file contains a ticket; pass the ticket itself, for example as \"$(cat FILE)\""},
+        {"dsdn-day", "this is the index of a folder of days; pass the folder"},
         {"{", "this looks like JSON, not a log; a genesis file goes after --genesis"},
         {"\x1f\x8b", "this file is compressed with gzip; unpack it first"},
         {"\x28\xb5\x2f\xfd", "this file is compressed with zstd; unpack it first"},

@@ -510,6 +510,20 @@ static void an_interrupted_audit_continues(void **state)
     }
 }
 
+static void saved_ranges_do_not_vouch_for_another_trusted_header(void **state)
+{
+    (void)state;
+    make_network(HONEST, 0);
+    clock_runs = true;
+    stop_after = 5000;
+    fails(audit_replay,
+          VERIFYING("days", .jobs = 2,
+                    .trusted_header = formatted("6:%s", hex(proof_chain_at(chain, 6)->hash))),
+          DSDN_E_INTERRUPTED, "progress is saved");
+    fails(audit_replay, VERIFYING("days", .jobs = 2, .trusted_header = "6:" ZEROS), DSDN_E_CHAIN, "");
+    assert_null(strstr(last.err, "continuing"));
+}
+
 static void ranges_give_way_when_memory_is_short(void **state)
 {
     (void)state;
@@ -542,6 +556,7 @@ int main(void)
         cmocka_unit_test(a_wrong_checkpoint_costs_only_time),
         cmocka_unit_test(a_fault_is_reported_as_by_one_pass),
         cmocka_unit_test(an_interrupted_audit_continues),
+        cmocka_unit_test(saved_ranges_do_not_vouch_for_another_trusted_header),
         cmocka_unit_test(ranges_give_way_when_memory_is_short),
         cmocka_unit_test(no_temporary_file_is_left),
     };

@@ -23,6 +23,9 @@ uint64_t __wrap_clock_ticks(void)
     "batch\nbundle author=" who " nonce=" #nonce                                                             \
     "\nevent ValidatorReported {\"window_end\": \"1767225660000\", \"sequence\": " #sequence                 \
     ", \"root\": \"%" root "\"}\n"
+#define CANDIDATE                                                                                                     \
+    "batch\nbundle author=payee nonce=1\nevent StakeDeposited {\"staker\": \"$payee\", \"beneficiary\": \"$payee\", " \
+    "\"role\": 2, \"amount\": \"50000t\", \"proof\": null}\n"
 #define BY_SEQUENCER "batch\nauthority\nevent CheckpointDeclared {\"sequence\": 2, \"root\": \"%wrong\"}\n"
 
 /* Three empty batches, the deeds, and two more.  Validators b, c and d have 120,000 tokens each. */
@@ -127,6 +130,17 @@ static void a_case_has_its_evidence(void **state)
     json_decref(truth);
 }
 
+static void a_candidate_has_no_power(void **state)
+{
+    (void)state;
+    make_story("diluted",
+               START "parameter max_validators 4\nparameter validator_epoch_ms 1000\n"
+                     "account payee 60000\nstake a 180001\nstake b 120000\nstake c 120000\nstake d 120000\n",
+               "batch\n" CANDIDATE "batch\nbatch\n" DECLARES("a", 1, 0, "wrong"));
+    fails(audit_replay, VERIFYING("diluted", .quiet = true), DSDN_E_ROOT, "over a third");
+    has("rejected", "{}");
+}
+
 /* Copies an archive, with a false signature under its last batch. */
 static void forge_end(const char *from, const char *to)
 {
@@ -197,6 +211,8 @@ static void only_what_is_listed_is_acknowledged(void **state)
     says("; 2 acknowledged cases of misconduct");
     write_known(of_case(0, "signer"));
     succeeds(audit_replay, o);
+    write_known(formatted("    ID %s (as in the report)\nID %s\n", of_case(0, "id"), of_case(1, "id")));
+    succeeds(audit_replay, o);
     write_known("\nabc\n");
     fails(audit_replay, o, DSDN_E_USAGE, "line 2 of --known");
     fails(audit_replay, VERIFYING("twice", .known = "log"), DSDN_E_USAGE, "cannot read --known");
@@ -236,14 +252,16 @@ static void one_validator_cannot_prevent_a_cosignature(void **state)
 
 /* ---- invariants ---- */
 
-static enum { NO_BUG, CREATES_UNIT, DESTROYS_UNIT, CREATES_AND_BOOKS } bug;
+static enum { NO_BUG, CREATES_UNIT, DESTROYS_UNIT, CREATES_AND_BOOKS, INVENTS_HOLDER } bug;
 
 dsdn_outcome __real_dsdn_reduce_transfer(struct dsdn_context *c, const struct dsdn_ev_transfer *e);
 dsdn_outcome __wrap_dsdn_reduce_transfer(struct dsdn_context *c, const struct dsdn_ev_transfer *e);
 dsdn_outcome __wrap_dsdn_reduce_transfer(struct dsdn_context *c, const struct dsdn_ev_transfer *e)
 {
     dsdn_outcome outcome = __real_dsdn_reduce_transfer(c, e);
-    if (bug == NO_BUG) return outcome;
+    if (bug == INVENTS_HOLDER)
+        dsdn_chunk_edit(c->state, dsdn_chunk_insert(c->state, (uint8_t[64]){1}))->holders_cnt = 1;
+    if (bug == NO_BUG || bug == INVENTS_HOLDER) return outcome;
     dsdn_account_edit(c->state, dsdn_account_find(c->state, e->to))->balance +=
         bug == DESTROYS_UNIT ? UINT64_MAX : 1;
     struct dsdn_row_supply *supply = dsdn_supply_edit(c->state, dsdn_supply_find(c->state, "\0"));
@@ -282,16 +300,28 @@ static void one_base_unit_is_reported_with_its_batch(void **state)
     bug = NO_BUG;
 }
 
+static void a_holder_without_a_replica_is_reported(void **state)
+{
+    (void)state;
+    make_story("held", START "batch\nbundle author=a nonce=1\n",
+               "event Transfer {\"to\": \"$payee\", \"amount\": \"10t\", \"max_fee\": \"2t\"}\n");
+    bug = INVENTS_HOLDER;
+    fails(audit_replay, VERIFYING("held", .quiet = true), DSDN_E_INVARIANT, "nodes count 0 and chunks 1");
+    bug = NO_BUG;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_wrong_root_is_decisive_only_from_the_sequencer_or_over_a_third),
         cmocka_unit_test(a_case_has_its_evidence),
+        cmocka_unit_test(a_candidate_has_no_power),
         cmocka_unit_test(a_wrong_root_hides_nothing_worse),
         cmocka_unit_test(only_what_is_listed_is_acknowledged),
         cmocka_unit_test(a_resumed_run_remembers_wrong_roots),
         cmocka_unit_test(one_validator_cannot_prevent_a_cosignature),
         cmocka_unit_test(one_base_unit_is_reported_with_its_batch),
+        cmocka_unit_test(a_holder_without_a_replica_is_reported),
         cmocka_unit_test(no_temporary_file_is_left),
     };
     return cmocka_run_group_tests(tests, rig_open, rig_close);
