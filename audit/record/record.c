@@ -27,7 +27,7 @@ enum mode { CREATE, RESUME, EXTEND };
 /* What one attempt tells the next. */
 struct plan {
     uint64_t to;   /* the last height at most */
-    uint64_t past_ms; /* of --to TIME: `to` becomes the first signed height after it; 0: none */
+    uint64_t past_ms; /* of --to TIME: `to` becomes the first signed height after a later batch; 0: none */
     uint64_t keep; /* batches of the existing archive at most */
     bool from_genesis;
     bool again;
@@ -175,12 +175,19 @@ static int get_new(void *self, uint64_t height, struct dsdn_da_height *out, stru
     return r->origin.heights->ops->get(r->origin.heights, height, out, error);
 }
 
-/* Ends the recording at its newest height, if that is signed and after the time of --to. */
+/* Only that shows that no batch up to the time of --to is still on its way. */
+static bool has_later_batch(const struct recording *r)
+{
+    return dsdn_head(dsdn_engine_state(dsdn_follow_engine(r->feed.follow)))->time_ms > r->plan->past_ms;
+}
+
+/* Ends the recording at its newest height, if that is signed and the time of --to is covered. */
 static int end_if_due(struct recording *r, struct dsdn_error *error)
 {
     const struct dsdn_origin *last = &r->headers->last;
     if (!r->plan->past_ms || last->time_ms <= r->plan->past_ms) return DSDN_OK;
     if (last->height == r->genesis->event.da_start) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log starts after --to");
+    if (!has_later_batch(r)) return DSDN_OK;
     int rc = dsdn_recorder_end(r->recorder, r->out.archive, error);
     if (!rc && r->headers->proven.height == last->height) r->feed.to = r->plan->to = last->height;
     return rc;
@@ -269,6 +276,8 @@ static int record_heights(struct recording *r, struct dsdn_error *error)
     if (!rc) rc = check_archive_end(r, trusted_end, error);
     if (!rc && r->plan->past_ms && r->headers->proven.time_ms <= r->plan->past_ms)
         rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the source ends at height %" PRIu64 ", before --to", r->headers->proven.height);
+    if (!rc && r->plan->past_ms && !has_later_batch(r))
+        rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the source has no batch after --to, so it may lack earlier ones; omit --to to record all that it has");
     if (!rc && r->recorded && r->origin.is_stored) rc = trust_witness_last(r->options, &r->facts, true, error);
     if (!rc && r->recorded) trust_warn_of_expiry(r->options, &r->facts);
     return rc ? rc : put_batches(r, r->facts.next, error); /* what is canonical now, final or not */

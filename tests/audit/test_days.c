@@ -412,8 +412,9 @@ static void a_recording_up_to_a_date_covers_that_date(void **state)
     for (size_t i = 0; i < 4; i++) { /* every other run finds nothing to add */
         const struct day *d = &days.days[i / 2];
         succeeds(audit_record, ON("honest", .output = "dated", .to = d->date));
-        notes(formatted("heights 2 to %llu proven", (unsigned long long)d->last));
+        if (i % 2) notes(", 0 recorded in this run");
         succeeds(audit_replay, VERIFYING("dated", .genesis = "genesis", .to = d->date));
+        assert_in_range(json_integer_value(member("last_header.height")), d->last, d[1].last - 1);
         fails(audit_replay, VERIFYING("dated", .genesis = "genesis", .to = d[1].date), DSDN_E_INCOMPLETE, "may lack batches up to --to");
     }
     fails(audit_record, ON("honest", .output = "dated", .to = "9999-01-01"), DSDN_E_INCOMPLETE, "before --to");

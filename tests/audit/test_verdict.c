@@ -9,7 +9,8 @@ uint64_t __wrap_clock_ticks(void);
 uint64_t __wrap_clock_ticks(void)
 {
     static _Atomic uint64_t now;
-    return now += DEFAULT_TICK_MS;
+    now += DEFAULT_TICK_MS;
+    return now;
 }
 
 #define VERIFYING(source, ...) ON(source, .verify = true, .json = true, __VA_ARGS__)

@@ -214,8 +214,8 @@ for seed in 1 2 3; do
 done
 plain 0 "$da" --genesis genesis.json
 says '"assurance":"canonical"'
-first_ms=$(dsdn-replay query "$da" --genesis genesis.json --table head --at seq:0 --format ndjson | grep -o '"time_ms":"\?[0-9]*' | tr -dc 0-9)
-succeeds dsdn-replay record "$da" --genesis genesis.json --to "time:$first_ms" -o dated.dsdn
+first_ms=$(($(date -d "$began" +%s) * 1000 + 2000)) # within the chain, and before the time of any batch
+ends 0 dsdn-replay record "$da" --genesis genesis.json --to "time:$first_ms" -o dated.dsdn
 recorded=$(sed -n 's/.*heights \([0-9]*\) to \([0-9]*\) proven.*/\1..\2/p' err)
 plan p "$da" --genesis genesis.json --shards 1 --to "time:$first_ms"
 grep -qx "heights: *$recorded" out || fail "the plan does not have the recording's heights $recorded: $(cat out)"
