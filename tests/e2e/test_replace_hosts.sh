@@ -70,5 +70,6 @@ run_step "dsdn-validator decide parameter vote_ms 90000001 --key founders/3.key 
 is_changed() { sleep 2 && dsdn-replay query v5/data/log --table parameter | grep -qw 90000001; }
 await is_changed || fail "the parameter does not change"
 until_shows v8 45831/metrics '^dsdn_members_spare 1$'
+await on laptop dsdn network status >view 2>&1 || fail "the view has problems: $(tail -n 40 view)"
 audit
 exit $failed
