@@ -1,5 +1,6 @@
 #include "adapters/submit.h"
 
+#include "log/timing/block_time.h"
 #include "net/backoff.h"
 #include "net/clock.h"
 
@@ -9,6 +10,7 @@
 enum {
     PAUSE_MIN_MS = 3000, /* at least a block */
     PAUSE_MAX_MS = 60000,
+    SPAN = 16, /* heights over which the block time is taken */
     HEAD_AGAIN_MS = 60000 /* a head that cannot be reached may have been a false one */
 };
 
@@ -21,6 +23,8 @@ struct dsdn_submitter {
     uint64_t head_ms;        /* the next question for the head */
     uint64_t at_risk;        /* fees of submissions that were given up early and may still land ... */
     uint64_t at_risk_until;  /* ... up to this height */
+    struct dsdn_da_head span; /* where the present span began */
+    uint64_t block_ms;        /* of the last one */
     struct dsdn_submitter_trouble trouble;
     struct dsdn_submitter_spent spent;
     uint64_t random;
@@ -94,6 +98,23 @@ int dsdn_submitter_post(struct dsdn_submitter *s, const struct dsdn_view *blobs,
     return rc;
 }
 
+/* A mempool keeps a transaction for about the same time, and so for more blocks if they are faster. */
+static uint32_t full_window(const struct dsdn_submitter *s)
+{
+    uint64_t heights = block_time_scale(DSDN_SUBMIT_WINDOW, block_time_nominal(s->block_ms));
+    return heights > DSDN_SUBMIT_WINDOW ? (uint32_t)heights : DSDN_SUBMIT_WINDOW;
+}
+
+static void follow_block_time(struct dsdn_submitter *s, const struct dsdn_da_height *h)
+{
+    if (h->height >= s->span.height + SPAN) {
+        if (s->span.height) s->block_ms = (h->time_ms - s->span.time_ms) / (h->height - s->span.height);
+        s->span = (struct dsdn_da_head){h->height, h->time_ms};
+    }
+    bool waits_in_full = !s->options.window && s->state.window >= DSDN_SUBMIT_WINDOW;
+    if (waits_in_full && s->state.window < full_window(s)) s->state.window = full_window(s);
+}
+
 static void shorten(struct dsdn_submitter *s)
 {
     if (s->options.window && s->state.window > s->options.window) s->state.window = s->options.window;
@@ -102,7 +123,7 @@ static void shorten(struct dsdn_submitter *s)
     if (s->state.meaning.outcome != DSDN_OUTCOME_UNKNOWN || !s->state.fee || s->state.fee > s->options.repost_fee_max - s->at_risk)
         return;
     s->at_risk += s->state.fee;
-    s->at_risk_until = s->state.read_to + DSDN_SUBMIT_WINDOW;
+    s->at_risk_until = s->state.read_to + full_window(s);
     s->state.window = DSDN_SUBMIT_WINDOW_SHORT;
 }
 
@@ -228,6 +249,7 @@ static void count_spent(struct dsdn_submitter *s, const struct dsdn_da_height *h
 
 void dsdn_submitter_saw(struct dsdn_submitter *s, const struct dsdn_da_height *height)
 {
+    follow_block_time(s, height);
     if (!is_open(s)) return;
     dsdn_submit_saw(&s->state, height);
     note_false_height(s);

@@ -7,6 +7,7 @@
 #include "adapters/celestia/chain.h"
 #include "adapters/celestia/cost.h"
 #include "adapters/celestia/json_objects.h"
+#include "adapters/outdated.h"
 #include "audit/progress.h"
 #include "log/json_value.h"
 #include "log/typed.h"
@@ -207,7 +208,7 @@ static void check_clock(struct doctor *d, int64_t seconds)
             (long long)-age);
     else if (age > HEAD_OLD_S)
         doctor_say(d, "clock", DOCTOR_WARNING,
-            "the head is %lld s old: the node is stalled, or the local clock is wrong", (long long)age);
+            "the head is %lld s old: the node is stalled, or the local clock is wrong; if Celestia goes on, " CELESTIA_OUTDATED_ADVICE, (long long)age);
     else
         doctor_say(d, "clock", DOCTOR_FINE, "the head is %lld s old", (long long)age);
 }
@@ -247,6 +248,8 @@ static void check_sync(struct doctor *d)
     const struct dsdn_rpc_end *end = ask(d, &d->endpoint, DSDN_CELESTIA_SYNC_STATE, "[]", &call);
     if (!present(end) || dsdn_json_read_sync_state(end->result, &state, NULL))
         doctor_say(d, "sync", DOCTOR_WARNING, "not reported: %s", why(end));
+    else if (celestia_says_outdated(state.error))
+        doctor_say(d, "sync", DOCTOR_WARNING, "the node is outdated, at height %llu; " CELESTIA_OUTDATED_ADVICE, (unsigned long long)state.height);
     else if (state.to_height > state.height)
         doctor_say(d, "sync", DOCTOR_WARNING, "at height %llu of %llu%s%s", (unsigned long long)state.height,
             (unsigned long long)state.to_height, state.error[0] ? ": " : "", state.error);

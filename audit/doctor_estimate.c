@@ -2,10 +2,11 @@
  * from this node would take. */
 #include "audit/doctor.h"
 
+#include "log/timing/block_time.h"
 #include "net/clock.h"
 
 enum {
-    PACE_HEIGHTS = 10000, /* over which the block time is averaged */
+    PACE_HEIGHTS = 10000, /* over which the block time is averaged if it cannot be measured */
     SAMPLE_HEIGHTS = 64,  /* one response of header.GetRangeByHeight */
     SAMPLE_MS = 20000
 };
@@ -48,13 +49,23 @@ static struct words lasts(const struct doctor *d, uint32_t parameter, double blo
     return duration(block_s * (double)dsdn_genesis_parameter(&d->node.genesis.event, parameter));
 }
 
+static bool header_time(void *self, uint64_t height, uint64_t *time_ms)
+{
+    struct doctor *d = self;
+    int64_t seconds = d->head_seconds;
+    if (height != d->head && ((d->has_tail && height < d->tail) || !doctor_header_time(d, height, &seconds))) return false;
+    *time_ms = (uint64_t)seconds * 1000;
+    return true;
+}
+
 void doctor_estimate_pace(struct doctor *d)
 {
     uint64_t first = d->head > PACE_HEIGHTS ? d->head - PACE_HEIGHTS : 1;
     int64_t seconds;
     if (d->has_tail && first < d->tail) first = d->tail;
     if (first >= d->head || !doctor_header_time(d, first, &seconds) || seconds >= d->head_seconds) return;
-    double block_s = (double)(d->head_seconds - seconds) / (double)(d->head - first);
+    uint64_t block_ms = block_time_measure(d->head, header_time, d);
+    double block_s = block_ms ? (double)block_ms / 1000 : (double)(d->head_seconds - seconds) / (double)(d->head - first);
     bool has_notice = dsdn_genesis_version(&d->node.genesis.event) >= dsdn_parameters[DSDN_PARAMETER_price_notice].since;
     doctor_say(d, "blocks", DOCTOR_NOTE, "one every %s, so the genesis's fork_window lasts %s, origin_lag_max %s%s%s", duration(block_s).text,
                lasts(d, DSDN_PARAMETER_fork_window, block_s).text, lasts(d, DSDN_PARAMETER_origin_lag_max, block_s).text,

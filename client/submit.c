@@ -5,6 +5,7 @@
 #include "client/fee.h"
 #include "client/funds.h"
 #include "roles/dsdn.h"
+#include "services/host/block_time.h"
 #include "sinks/publish/signing_request.h"
 #include "statemachine/clock.h"
 
@@ -186,7 +187,7 @@ static void on_unsafe(void *self, const char *text)
 
 struct safety client_safety(struct dsdn *a, bool unsafe)
 {
-    return (struct safety){&a->follower.genesis.event, follower_state(&a->follower), unsafe, on_unsafe, a};
+    return (struct safety){&a->follower.genesis.event, follower_state(&a->follower), unsafe, on_unsafe, a, follower_block_time(&a->follower)};
 }
 
 static bool unsafe_by_variable(const struct dsdn *a)

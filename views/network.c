@@ -236,6 +236,7 @@ static void judge_totals(const struct network_view *v, struct dsdn_text *t)
     for (enum dsdn_function f = 0; v->margins.is_redundant && f < DSDN_FUNCTIONS; f++)
         if (dsdn_margin_lacks(&v->margins, f))
             dsdn_text_format(t, "; %s for %s", v->margins.of[f].spare ? "too few are left" : "no margin", margin_names[f]);
+    if (v->has_drifted) dsdn_text_format(t, "; the block time has changed");
     if (v->repairs) dsdn_text_format(t, "; %s repair", COUNTED(v->repairs, "chunk needs", "chunks need"));
     if (!v->free_bytes) dsdn_text_format(t, "; no node %s take new chunks", v->health[MEMBER_NODE][HEALTH_UNKNOWN] ? "is known to" : "can");
     if (!v->free_bytes && has_new) dsdn_text_format(t, " yet: new nodes get chunks shortly after their registration");

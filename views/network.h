@@ -13,7 +13,7 @@
 
 #define NETWORK_UNKNOWN UINT64_MAX /* any figure below */
 
-enum { NETWORK_NAME_LEN = 17, NETWORK_RUNWAY_LOW_S = 7 * 86400 };
+enum { NETWORK_NAME_LEN = 17, NETWORK_PLANS_MAX = 32, NETWORK_RUNWAY_LOW_S = 7 * 86400 };
 
 enum member_role { MEMBER_COORDINATOR, MEMBER_VALIDATOR, MEMBER_NODE, MEMBER_ROLES };
 enum member_health { HEALTH_UNKNOWN, HEALTH_SILENT, HEALTH_NOT_READY, HEALTH_READY, HEALTH_KINDS };
@@ -53,6 +53,11 @@ struct network_view {
     uint64_t at_risk;               /* other chunks with a replica on a node that is silent or not ready */
     uint64_t unavailable;           /* chunks that can be neither read nor decoded without silent nodes */
     struct dsdn_margins margins;
+    struct network_plan {
+        uint64_t height, time_ms; /* of scheduled changes; the latest time at which a coordinator first expected it */
+    } plans[NETWORK_PLANS_MAX];
+    uint32_t plan_cnt;
+    bool has_drifted; /* with the block time; set by the caller */
 };
 
 /* ---- network.c ---- */

@@ -46,6 +46,18 @@ static void read_contacts(struct network_view *v, const json_t *vitals)
     }
 }
 
+static void read_plans(struct network_view *v, const json_t *planned)
+{
+    for (size_t i = 0; i < json_array_size(planned); i++) {
+        const struct network_plan p = {number_of(json_array_get(planned, i), "height"), number_of(json_array_get(planned, i), "time_ms")};
+        uint32_t at = 0;
+        while (at < v->plan_cnt && v->plans[at].height != p.height) at++;
+        if (at == NETWORK_PLANS_MAX || p.time_ms == NETWORK_UNKNOWN) continue;
+        if (at == v->plan_cnt || p.time_ms > v->plans[at].time_ms) v->plans[at] = p;
+        v->plan_cnt += at == v->plan_cnt;
+    }
+}
+
 static void read_vitals(struct network_view *v, struct network_member *m, const json_t *vitals)
 {
     const json_t *account = json_object_get(vitals, "account");
@@ -62,6 +74,7 @@ static void read_vitals(struct network_view *v, struct network_member *m, const 
     m->daily_utia = number_of(account, "daily_utia");
     m->runway_s = number_of(account, "runway_s");
     read_contacts(v, vitals);
+    read_plans(v, json_object_get(vitals, "planned"));
 }
 
 static bool has_role(const json_t *vitals, const char *role)

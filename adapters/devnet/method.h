@@ -106,6 +106,7 @@ enum method_outcome das_sampling_stats(struct dsdn_devnet_call *call);
 enum method_outcome done_at_once(struct dsdn_devnet_call *call);
 enum method_outcome devnet_produce(struct dsdn_devnet_call *call);
 enum method_outcome devnet_catch_up(struct dsdn_devnet_call *call);
+enum method_outcome devnet_time_step(struct dsdn_devnet_call *call);
 enum method_outcome devnet_counters(struct dsdn_devnet_call *call);
 enum method_outcome devnet_fault(struct dsdn_devnet_call *call);
 enum method_outcome devnet_faults(struct dsdn_devnet_call *call);

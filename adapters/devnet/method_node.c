@@ -287,3 +287,16 @@ enum method_outcome xrpc_cancel(struct dsdn_devnet_call *call)
     call->answer.channel = DSDN_DEVNET_CANCEL;
     return METHOD_DONE;
 }
+
+enum method_outcome devnet_time_step(struct dsdn_devnet_call *call)
+{
+    struct dsdn_devnet_chain *chain = call->node->chain;
+    uint64_t step_ms;
+    if (chain->config.aged || !chain->config.step_ms) return call_fail(call, "devnet: this needs virtual time, and no --age");
+    if (!dsdn_span_u64(call->request.params[0], 86400000, &step_ms) || !step_ms)
+        return call_fail(call, "devnet: the parameter is the time between blocks, from 1 to 86400000 ms");
+    chain->config.step_ms = (uint32_t)step_ms;
+    struct dsdn_text *t = call_result(call);
+    if (t) dsdn_text_u64(t, chain->head);
+    return METHOD_DONE;
+}

@@ -95,6 +95,7 @@ static const struct method {
     {"devnet.Post", 1, DSDN_DEVNET_ADMIN, 0, devnet_post},
     {"devnet.Produce", 1, DSDN_DEVNET_ADMIN, 0, devnet_produce},
     {"devnet.Restart", 1, DSDN_DEVNET_ADMIN, 0, devnet_restart},
+    {"devnet.TimeStep", 1, DSDN_DEVNET_ADMIN, 0, devnet_time_step},
     {"xrpc.cancel", 1, DSDN_DEVNET_PUBLIC, CHANNEL, xrpc_cancel},
 };
 

@@ -15,6 +15,8 @@ static void print(const struct response *a)
 {
     json_dumpf(a->json.root, stdout, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
     putchar('\n');
+    if (json_is_true(json_object_get(json_object_get(a->json.root, "audit"), "stale")))
+        fputs("dsdn-coordinator: warning: the coordinator cannot follow the log, so this may be out of date\n", stderr);
 }
 
 /* A coordinator that has just started reads its log first. */

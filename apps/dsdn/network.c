@@ -2,6 +2,7 @@
 #include "apps/dsdn/session.h"
 
 #include "client/deploy/tool.h"
+#include "client/drift_report.h"
 #include "client/operator.h"
 #include "client/survey.h"
 #include "net/channel.h"
@@ -27,7 +28,9 @@ static int print_status(struct session *s, const char *node, struct dsdn_error *
     if (!rc) rc = client_survey(s->client, node ? id : NULL, &view, error);
     if (!rc) rc = network_view_total(&view, session_state(s), error);
     if (!rc) {
-        report_network(session_report(s), &view);
+        const struct report *r = session_report(s);
+        report_network(r, &view);
+        view.has_drifted = !node && drift_report(r, &s->client->follower, &view);
         fflush(stdout);
         rc = network_view_judge(&view, error);
     }

@@ -23,6 +23,7 @@ struct creation {
     char genesis[PATH_MAX];
     struct progress {
         struct dsdn_origin head;
+        uint64_t block_ms;
         char chain_id[GENESIS_CHAIN_ID_CAP];
         struct dsdn_view committee; /* the result of its last ceremony, in its answer; may be empty */
     } progress[HOSTS_MAX];
@@ -41,6 +42,7 @@ static int ask_progress(struct creation *c, uint32_t i, struct dsdn_error *error
     p->head.time_ms = word_take_number(&r, 8);
     word_take(&r, p->head.hash, 32);
     word_take_text(&r, p->chain_id, sizeof p->chain_id);
+    p->block_ms = word_take_number(&r, 8);
     p->committee = (struct dsdn_view){r.at, (size_t)(r.end - r.at)};
     if (r.failed)
         return dsdn_fail(error, DSDN_E_MALFORMED, "%s sent a malformed answer", v->invitation.address);
@@ -140,6 +142,7 @@ static int write_genesis(struct creation *c, struct dsdn_error *error)
     n.output = c->genesis;
     n.network = c->name;
     n.start = &median->head;
+    n.parameters.block_ms = median->block_ms;
     n.chain_id = median->chain_id;
     n.ns = ns;
     n.committee = committee;

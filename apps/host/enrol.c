@@ -46,12 +46,13 @@ static int read_head(const struct host_options *h, struct genesis_primary *prima
 static int write_progress(struct enrolment *e, struct dsdn_error *error)
 {
     struct genesis_primary p;
-    uint8_t head[48 + GENESIS_CHAIN_ID_CAP], *committee = NULL;
+    uint8_t head[56 + GENESIS_CHAIN_ID_CAP], *committee = NULL;
     size_t len = 0;
     int rc = read_head(e->host, &p, error);
     if (rc) return rc;
     uint8_t *at = word_put_number(word_put_number(head, p.newest.height, 8), p.newest.time_ms, 8);
     at = word_put_text(word_put(at, p.newest.hash, 32), p.chain_id, sizeof p.chain_id);
+    at = word_put_number(at, p.block_ms, 8);
     rc = dsdn_buffer_add(&e->body, head, (size_t)(at - head), error);
     if (!rc && exists(e->files->committee))
         rc = dsdn_io_read_file(&dsdn_io_system, e->files->committee, COMMITTEE_MAX, &committee, &len, error);

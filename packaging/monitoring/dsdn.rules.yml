@@ -73,6 +73,11 @@ groups:
         for: 30m
         labels: {severity: ticket}
         annotations: {summary: "under 2 % of the supply could stop the committee or roots", runbook: a-small-stake-could-stop-the-network}
+      - alert: DsdnBlockTimeChanged
+        expr: dsdn_block_time_drift > 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations: {summary: "periods in heights no longer fit Celestia's block time; `dsdn network status` prints the corrections", runbook: "how-to/watch-a-network.md#the-block-time-has-changed"}
       - alert: DsdnLogStalled
         expr: dsdn_unready{reason="LOG_STALLED"} == 1
         for: 2m

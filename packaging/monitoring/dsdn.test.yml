@@ -18,6 +18,7 @@ tests:
       - {series: 'dsdn_network_capacity_bytes{instance="a"}', values: "1e15x120"}
       - {series: 'dsdn_margin_lacking{instance="three founders", function="governance"}', values: "1x120"}
       - {series: 'dsdn_least_stake_cheap{instance="free places"}', values: "1x120"}
+      - {series: 'dsdn_block_time_drift{instance="fast blocks"}', values: "3x120"}
       - {series: 'dsdn_members_spare{instance="three of four"}', values: "0x120"}
       - {series: 'dsdn_members_present{instance="three of four"}', values: "3x120"}
       - {series: 'dsdn_members_seats{instance="three of four"}', values: "4x120"}
@@ -72,6 +73,7 @@ tests:
           - {labels: '{alertname="DsdnNetworkFillsUp"}', value: 1}
           - {labels: '{alertname="DsdnNoMargin", instance="three founders"}', value: 1}
           - {labels: '{alertname="DsdnStakeTooCheap", instance="free places"}', value: 1}
+          - {labels: '{alertname="DsdnBlockTimeChanged", instance="fast blocks"}', value: 1}
           - {labels: '{alertname="DsdnNoSpareMember", instance="three of four"}', value: 1}
           - {labels: '{alertname="DsdnDown", instance="down"}', value: 1}
           - {labels: '{alertname="DsdnPrimaryAway", instance="silent"}', value: 1}

@@ -146,6 +146,7 @@ static void put_audit(struct api *a, struct dsdn_text *t)
     dsdn_text_open(t, '{');
     api_put(t, "next", status.next);
     api_put(t, "settled", status.settled);
+    if (a->c->host.phase == HOST_STALLED) api_put_bool(t, "stale", true);
     dsdn_text_key(t, "events");
     dsdn_text_open(t, '[');
     for (uint32_t i = 0; i < a->behind_cnt; i++) {

@@ -1,7 +1,10 @@
 #include "services/coordinator/genesis.h"
 
+#include "adapters/avail.h"
+#include "adapters/block_time.h"
 #include "adapters/primary.h"
 #include "log/key_file.h"
+#include "log/timing/block_time.h"
 #include "roles/dsdn.h"
 #include "services/coordinator/entries.h"
 #include "services/coordinator/resilience.h"
@@ -109,6 +112,11 @@ int genesis_open_primary(const struct genesis_options *o, struct genesis_primary
     }
     p->newest = (struct dsdn_origin){.height = height.height, .time_ms = height.time_ms};
     memcpy(p->newest.hash, height.hash, 32);
+    p->block_ms = dsdn_avail_chain(p->chain_id) ? 0 : celestia_block_time(&options, height.height);
+    if (p->block_ms == UINT64_MAX) {
+        notify(o, true, "warning: the node gives no older headers, so a block time of %d ms is assumed", BLOCK_TIME_USUAL);
+        p->block_ms = 0;
+    }
     return DSDN_OK;
 }
 
@@ -230,7 +238,7 @@ static void warn_of_value(void *self, const char *text)
 
 int genesis_check_safety(const struct genesis_options *o, const struct dsdn_ev_genesis_declared *g, struct dsdn_error *error)
 {
-    return safety_check_genesis(&(struct safety){g, .unsafe = o->unsafe, .warn = warn_of_value, .self = (void *)&o}, error);
+    return safety_check_genesis(&(struct safety){g, .unsafe = o->unsafe, .warn = warn_of_value, .self = (void *)&o, .block_ms = o->parameters.block_ms}, error);
 }
 
 /* A ledger has only a sequencer, and starts at its catalogue's newest rules. */
@@ -350,6 +358,7 @@ int genesis_create(const struct genesis_options *o, struct genesis_created *crea
     on_chain.accounts.equips_members = !on_chain.no_recovery;
     if (!rc) rc = check(o, profile, error);
     if (!rc) rc = find_start(o, &primary, error);
+    if (!o->start) on_chain.parameters.block_ms = primary.block_ms;
     if (!rc && !o->chain_id) rc = check(&on_chain, profile, error);
     if (!rc && !o->committee) rc = key_of_file(o->key, d->sequencer, error);
     if (!rc) rc = encode(&on_chain, profile, &primary.newest, d, &genesis, error);

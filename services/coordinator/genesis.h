@@ -65,6 +65,7 @@ struct genesis_created {
 struct genesis_primary {
     struct dsdn_da *da; /* the caller closes it, unless opening failed */
     struct dsdn_origin newest;
+    uint64_t block_ms; /* 0: not known */
     char chain_id[GENESIS_CHAIN_ID_CAP];
 };
 

@@ -4,9 +4,10 @@
 #include "services/coordinator/coordinator.h"
 #include "roles/dsdn.h"
 #include "roles/governance/queries.h"
+#include "sinks/fallback/activations.h"
 #include "sinks/fallback/approve.h"
 
-enum { AGAIN_MS = 2000 /* before members are asked again */ };
+enum { AGAIN_MS = 2000 /* before members are asked again */, CLOCK_GRAIN_MS = 10 };
 
 bool markers_say(void *self, const struct dsdn_state *s, uint16_t *event, const void **fields)
 {
@@ -68,7 +69,14 @@ static void prove_manual(struct coordinator *c, const struct dsdn_ev_fallback_ac
 {
     uint8_t digest[32];
     dsdn_manual_message(c->genesis.hash, e->activation_id, e->activated_at, digest);
-    dsdn_sign(&c->key, digest, c->markers.agreement.petition.bundle.bytes + DSDN_BUNDLE_AT_SIGNATURE);
+    dsdn_sign(c->committee ? committee_member_key(c->committee) : &c->key, digest, c->markers.agreement.petition.bundle.bytes + DSDN_BUNDLE_AT_SIGNATURE);
+}
+
+/* Members that have not entered close the activation, so one that has must not open another each time. */
+static bool is_entry_recorded(const struct coordinator *c)
+{
+    uint64_t entered_ms = clock_time() - (clock_ticks() - c->outage.rules.monitor.since_ms);
+    return c->committee && dsdn_activations_since(dsdn_engine_state(dsdn_follow_engine(c->follow)), entered_ms - CLOCK_GRAIN_MS);
 }
 
 static int ask(struct coordinator *c, struct dsdn_marker *due, struct dsdn_error *error)
@@ -78,6 +86,7 @@ static int ask(struct coordinator *c, struct dsdn_marker *due, struct dsdn_error
     m->event = due->event;
     m->again_ms = clock_ticks() + AGAIN_MS;
     bool manual = due->event == dsdn_EVENT_fallback_activated && outage_is_manual(c);
+    if (manual && is_entry_recorded(c)) return DSDN_OK;
     if (manual) due->fields.activated.reason = (struct dsdn_view){(const uint8_t *)DSDN_REASON_MANUAL, strlen(DSDN_REASON_MANUAL)};
     int rc = agreement_ask(&m->agreement, &c->host.follower.fallback, due->event, &due->fields, &why);
     if (!rc && manual) prove_manual(c, &due->fields.activated);

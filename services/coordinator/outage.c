@@ -2,6 +2,7 @@
 
 #include "adapters/avail.h"
 #include "log/text/plural.h"
+#include "roles/committee/queries.h"
 #include "services/coordinator/coordinator.h"
 
 #include <stdio.h>
@@ -157,6 +158,13 @@ bool outage_is_manual(const struct coordinator *c)
     return c->outage.rules.monitor.forced >= 0 && !drills_on(c);
 }
 
+static bool orders_batches(const struct coordinator *c)
+{
+    const struct dsdn_state *s = host_state(&c->host);
+    if (!c->committee) return dsdn_equal32(c->key.public_key, dsdn_head(s)->authority);
+    return dsdn_committee_seated(s, dsdn_head(s)->authority_epoch, committee_member_key(c->committee)->public_key);
+}
+
 const char *outage_set_manual(struct coordinator *c, bool manual)
 {
     if (manual == outage_is_manual(c)) return NULL;
@@ -164,8 +172,8 @@ const char *outage_set_manual(struct coordinator *c, bool manual)
     if (manual && !fallback_works(&c->host.follower.fallback, true) && !fallback_works(&c->host.follower.fallback, false))
         return "too few validators respond to certify batches, so the log would stop; they are asked every 30 s";
     if (manual && drills_on(c)) return "a failover test is running; try again in a moment";
-    if (manual && (c->committee || !dsdn_equal32(c->key.public_key, dsdn_head(host_state(&c->host))->authority)))
-        return "only a single sequencer can enter fallback manually, and this coordinator is none";
+    if (manual && !orders_batches(c))
+        return "only a single sequencer or a member of the committee can enter fallback manually, and this coordinator is neither";
     dsdn_monitor_force(&c->outage.rules.monitor, manual ? DSDN_PRIMARY_DEGRADED : -1, clock_ticks());
     dsdn_line(c->lines, DSDN_WARN, "fallback",
               manual ? "entered manually; batches go to the fallback layers until `dsdn-coordinator fallback leave`"

@@ -4,6 +4,7 @@
 #include "adapters/fallback/layer.h"
 #include "services/coordinator/committee_private.h"
 #include "services/coordinator/node_health.h"
+#include "services/coordinator/timetable.h"
 #include "views/network.h"
 
 enum { CONTACTS_MAX = 1200, VALIDATORS_LISTED = 100 }; /* together they fit into VITALS_MAX */
@@ -90,6 +91,7 @@ void outlook_metrics(const struct coordinator *c, struct dsdn_text *t)
         const struct dsdn_margins margins = margins_of(c);
         put_capacity(c, t);
         margins_metrics(t, &margins);
+        timetable_metrics(&c->host, t);
     }
     if (!dsdn_spending_known(spending, clock_ticks())) return;
     metrics_gauge(t, "celestia_balance_utia", "balance of the Celestia node's account", spending->balance_utia);
@@ -148,6 +150,7 @@ void outlook_vitals(const void *self, struct dsdn_text *t)
     if (posts_to_celestia(c)) write_account(&c->account.spending, t);
     if (c->validating.validator) dsdn_text_member_string(t, "companion", "validator");
     write_validators(c, t);
+    timetable_write(&c->host, t);
     dsdn_text_key(t, "contacts_s");
     dsdn_text_open(t, '{');
     write_contacts(&c->prober.liveness, true, &room, t);

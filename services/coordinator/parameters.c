@@ -1,6 +1,7 @@
 #include "services/coordinator/parameters.h"
 
 #include "log/base.h"
+#include "log/timing/block_time.h"
 #include "roles/economy/tariff.h"
 #include "roles/gas/queries.h"
 
@@ -96,6 +97,17 @@ static void limit_costs(const struct profile *profile, int64_t values[DSDN_PARAM
     values[DSDN_PARAMETER_bench_every_ms] = 28 * DAY_MS;
 }
 
+/* A scaled default gives way to a chosen value, because fork_window must cover origin_lag_max. */
+static void follow_block_time(const struct parameters *p, int64_t values[DSDN_PARAMETER_CNT])
+{
+    const uint32_t lag = DSDN_PARAMETER_origin_lag_max, window = DSDN_PARAMETER_fork_window;
+    bool was_covered = values[lag] <= values[window];
+    for (uint32_t i = 0; i < DSDN_PARAMETER_CNT; i++)
+        if (!p->chosen[i] && strcmp(dsdn_parameters[i].unit, "heights") == 0)
+            values[i] = (int64_t)block_time_scale((uint64_t)values[i], block_time_nominal(p->block_ms));
+    if (was_covered && values[lag] > values[window]) values[lag] = values[window] = values[p->chosen[lag] ? lag : window];
+}
+
 static void resolve(const struct parameters *p, const struct profile *profile, uint64_t protocol, bool devnet,
                     int64_t values[DSDN_PARAMETER_CNT])
 {
@@ -104,6 +116,7 @@ static void resolve(const struct parameters *p, const struct profile *profile, u
     if (!devnet && protocol >= PROFILE_PROTOCOL_GUARDED) limit_costs(profile, values);
     if (parameters_follow_tariff(profile, protocol)) follow_tariff(p, values);
     override(p, values);
+    if (!devnet) follow_block_time(p, values);
 }
 
 int64_t parameters_initial(uint32_t index, const struct profile *profile, uint64_t protocol, bool devnet)

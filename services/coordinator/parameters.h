@@ -10,6 +10,7 @@ struct parameters {
     bool chosen[DSDN_PARAMETER_CNT];
     int64_t value[DSDN_PARAMETER_CNT];
     int64_t token_nano_usd;                 /* for the prices of a public profile; 0: $0.05 */
+    uint64_t block_ms;                      /* as measured, for the periods in heights; 0: the usual */
     uint8_t bytes[DSDN_PARAMETER_CNT * 64]; /* of the list */
 };
 

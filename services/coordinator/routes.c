@@ -25,7 +25,7 @@
 #define WEIGHTS   "w_cpu:number? w_ram:number? w_gpu:number? w_latency:number? w_io:number?"
 
 static const struct schema schemas[] = {
-    {"Answer", "{summary:object details:object audit:{next:integer settled:integer events:[{sequence:integer ordinal:integer type:string|null?}]}}"},
+    {"Answer", "{summary:object details:object audit:{next:integer settled:integer stale:boolean? events:[{sequence:integer ordinal:integer type:string|null?}]}}"},
     {"Write", "Answer&{summary:{event_id:hex state:string} details:{see:string author:hex nonce:integer}}"},
     {"Node", "{" NODE "}"},
     {"Checkpoint", "{sequence:decimal root:hex bytes:decimal height:decimal time_ms:decimal complete:boolean}"},

@@ -1,9 +1,11 @@
 /* service.c: the coordinator as a service of the host. */
+#include "adapters/outdated.h"
 #include "services/coordinator/absence.h"
 #include "services/coordinator/api.h"
 #include "services/coordinator/ledger.h"
 #include "services/coordinator/outlook.h"
 #include "services/coordinator/receipts.h"
+#include "services/coordinator/timetable.h"
 #include "services/coordinator/tuning.h"
 #include "views/catalogue_load.h"
 
@@ -68,6 +70,7 @@ static void on_height(void *self, const struct dsdn_da_height *height)
     publish_saw(c, height);
     if (c->ledger) return;
     drills_saw(c, height);
+    timetable_saw(&c->host, height);
     recovery_look(c);
 }
 
@@ -144,8 +147,19 @@ static int on_io(void *self, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+/* The chain has gone on without the node if a blob was included above its head. */
+static void name_outdated_node(const struct coordinator *c, struct health *h)
+{
+    if (!c->submitter || !h->code || strcmp(h->code, "NO_NEW_BLOCKS") != 0) return;
+    uint64_t posted = dsdn_submitter_state(c->submitter)->returned;
+    if (posted > h->head)
+        health_because(h, "NO_NEW_BLOCKS", CELESTIA_OUTDATED_ADVICE, "the Celestia node is probably outdated: it posted at height %llu, but has no block above %llu",
+                       (unsigned long long)posted, (unsigned long long)h->head);
+}
+
 static void on_health(void *self, struct health *health, bool reading)
 {
+    name_outdated_node(self, health);
     const struct companion *v = ((struct coordinator *)self)->validating.validator;
     if (reading) coordinator_health(self, health);
     if (v && !health->code) v->service.health(v->self, health, reading);

@@ -1,5 +1,6 @@
 #include "services/host/health.h"
 
+#include "adapters/outdated.h"
 #include "log/text/paths.h"
 #include "net/service.h"
 #include "statemachine/state_spill.h"
@@ -150,6 +151,8 @@ static const struct source_texts of_peers = {
     "the peers have had",
     "check this host's network connection, whether Celestia makes blocks, and whether the coordinator's Celestia node is in sync"};
 
+static const char frozen_advice[] = "if Celestia makes blocks, check that the node is in sync, and " CELESTIA_OUTDATED_ADVICE;
+
 bool health_reads(struct health *h, const struct health_view *v)
 {
     const struct source_texts *t = v->da->from_peers ? &of_peers : &of_node;
@@ -157,7 +160,9 @@ bool health_reads(struct health *h, const struct health_view *v)
     bool near = v->read + BEHIND_MAX >= h->head; /* further away nobody asks for a newer head */
     bool too_old = dsdn_da_health(v->da).too_old; /* the node answers, but with errors, or is not asked at all */
     const char *advice = too_old ? t->too_old_advice : t->failing_advice;
-    if (silent > SILENT_MS && silent > polls && !too_old)
+    if (v->reading->on && celestia_says_outdated(v->reading->message))
+        health_because(h, "READING", CELESTIA_OUTDATED_ADVICE, "the Celestia node is outdated: %s", v->reading->message);
+    else if (silent > SILENT_MS && silent > polls && !too_old)
         health_because(h, "NODE_SILENT", t->silent_advice, "%s for %llu s%s%s", t->silent, (unsigned long long)(silent / 1000),
                        v->reading->on ? ": " : "", v->reading->on ? v->reading->message : "");
     else if (v->reading->on && v->now_ms - v->reading->since_ms > SILENT_MS)
@@ -166,7 +171,7 @@ bool health_reads(struct health *h, const struct health_view *v)
         health_because(h, "NODE_BEHIND", t->still_advice, "%s %llu, but this log has been read up to %llu", t->behind,
                        (unsigned long long)h->head, (unsigned long long)v->read);
     else if (h->head && near && v->now_ms - h->head_ms > still_after(h, v->da->from_peers))
-        health_because(h, "NO_NEW_BLOCKS", t->still_advice, "%s no block above %llu for %llu s", t->still,
+        health_because(h, "NO_NEW_BLOCKS", v->da->from_peers ? t->still_advice : frozen_advice, "%s no block above %llu for %llu s", t->still,
                        (unsigned long long)h->head, (unsigned long long)((v->now_ms - h->head_ms) / 1000));
     else if (!v->caught_up || !near)
         health_because(h, "CATCHING_UP", "wait", "the log is being read: height %llu of %llu",

@@ -32,9 +32,31 @@ static bool holds(void *self, struct dsdn_request *r)
     return admission == HOST_HOLDS;
 }
 
+static bool is_stale_read(const struct host *h, const struct dsdn_request *r)
+{
+    return h->phase == HOST_STALLED && h->follower.follow && !h->calling && strcmp(h->service->name, "coordinator") == 0 &&
+           strcmp(r->route->method, "GET") == 0;
+}
+
+/* After a start without any DA layer.  The whole stored log must be applied, so that no answer is older than one from before the
+ * restart.  That log cannot tell what Celestia lacks, and nothing is signed on its basis. */
+static bool stored_log_answers(const struct host *h, const char *path)
+{
+    struct dsdn_store_info stored;
+    if (!h->health.code || strcmp(h->health.code, "CATCHING_UP") == 0 || strstr(path, "/fallback/") || strstr(path, "/optimistic")) return false;
+    dsdn_store_info(dsdn_follow_store(h->follower.follow), &stored);
+    return h->log.next && h->log.next >= stored.next_sequence;
+}
+
 static bool admit(void *self, struct dsdn_request *r)
 {
     const struct host *h = self;
+    if (is_stale_read(h, r) && (h->has_state || stored_log_answers(h, r->route->path))) {
+        char time_ms[24];
+        (void)snprintf(time_ms, sizeof time_ms, "%llu", (unsigned long long)dsdn_head(follower_state(&h->follower))->time_ms);
+        dsdn_answer_header(r, "x-dsdn-stale", time_ms);
+        return true;
+    }
     if (h->has_state && !h->calling) return true;
     refuse(h, r);
     return false;

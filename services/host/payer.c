@@ -6,6 +6,7 @@
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/gas/queries.h"
+#include "services/host/block_time.h"
 
 enum { OFFER_LEN = 16, VALID_MS = 3600000 };
 
@@ -20,11 +21,13 @@ struct dsdn_rent_view payer_rent_view(const struct follower *f, const uint8_t ow
     const struct dsdn_state *s = follower_state(f);
     const struct dsdn_ev_genesis_declared *genesis = &f->genesis.event;
     uint64_t height = dsdn_head(s)->origin_height, time_ms = dsdn_head(s)->origin_time;
-    bool measured = height > genesis->da_start && time_ms > genesis->genesis_time;
+    uint64_t block_ms = s->tables[dsdn_sys_TABLE_pending_param].live_cnt ? follower_block_time(f) : 0;
+    if (!block_ms && height > genesis->da_start && time_ms > genesis->genesis_time)
+        block_ms = (time_ms - genesis->genesis_time) / (height - genesis->da_start);
     return (struct dsdn_rent_view){.state = s,
                                    .owner = owner,
                                    .now_ms = payer_now(f),
-                                   .block_ms = measured ? (time_ms - genesis->genesis_time) / (height - genesis->da_start) : 0};
+                                   .block_ms = block_ms};
 }
 
 static uint64_t price_of(const struct payer *p)

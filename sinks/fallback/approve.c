@@ -5,6 +5,7 @@
 #include "log/kind.h"
 #include "roles/events.h"
 #include "roles/tables.h"
+#include "sinks/fallback/activations.h"
 #include "sinks/fallback/petition.h"
 #include "statemachine/catalogue.h"
 #include "statemachine/system.h"
@@ -38,6 +39,20 @@ static bool has_reason(const struct dsdn_ev_fallback_activated *e, const char *r
     return e->reason.len == strlen(reason) && memcmp(e->reason.bytes, reason, e->reason.len) == 0;
 }
 
+/* One member's word is enough for a record, but must not fill the state. */
+static bool member_asks(const struct dsdn_approver *a, const uint8_t digest[32], const uint8_t *signature)
+{
+    enum { DAY_MS = 86400000, DAILY_MAX = 32 };
+    uint8_t epoch[8];
+    struct dsdn_walk w;
+    if (dsdn_activations_since(a->state, a->time_ms - DAY_MS) >= DAILY_MAX) return false;
+    dsdn_store64(epoch, __builtin_bswap64(dsdn_head(a->state)->authority_epoch));
+    dsdn_walk_begin(&w, &a->state->tables[dsdn_sys_TABLE_committee_member], 0, epoch, sizeof epoch);
+    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;)
+        if (dsdn_verify(NULL, dsdn_sys_committee_member_at(a->state, row)->coordinator_id, digest, signature)) return true;
+    return false;
+}
+
 static enum dsdn_witness_answer judge_activated(const struct dsdn_approver *a, const struct dsdn_bundle *b,
                                                 const struct dsdn_ev_fallback_activated *e,
                                                 struct dsdn_error *why)
@@ -45,7 +60,7 @@ static enum dsdn_witness_answer judge_activated(const struct dsdn_approver *a, c
     uint8_t digest[32];
     if (has_reason(e, DSDN_REASON_MANUAL)) {
         dsdn_manual_message(a->genesis, e->activation_id, e->activated_at, digest);
-        if (!dsdn_verify(NULL, dsdn_head(a->state)->authority, digest, b->signature))
+        if (!dsdn_verify(NULL, dsdn_head(a->state)->authority, digest, b->signature) && !member_asks(a, digest, b->signature))
             return refuse(why, "the sequencer has not asked for a manual fallback");
         if (dsdn_fallback_find(a->state, e->activation_id) != DSDN_NO_ROW) return refuse(why, "the log already has this activation");
     } else if (!a->away) {

@@ -39,6 +39,7 @@ static const struct dsdn_row_proposal *open_proposal(const struct dsdn_state *s,
 void safety_configuration(const struct safety *check, struct configuration *c)
 {
     c->protocol = check->state ? dsdn_head(check->state)->version : UINT64_MAX;
+    c->block_ms = check->genesis && !check->block_ms ? block_time_of_genesis(check->genesis) : block_time_nominal(check->block_ms);
     for (uint32_t i = 0; i < DSDN_PARAMETER_CNT; i++)
         c->values[i] = check->state     ? dsdn_parameter(check->state, i)
                        : check->genesis ? dsdn_genesis_parameter(check->genesis, i)
@@ -71,14 +72,15 @@ static int check_step(const struct configuration *from, const struct change *c, 
                      value > old ? 2 * old : (old + 1) / 2);
 }
 
-/* At the average pace of blocks since the genesis. */
+/* At the measured block time, or else at the average since the genesis. */
 uint64_t safety_time_until(const struct safety *check, uint64_t height)
 {
     const struct dsdn_sys_row_head *head = dsdn_head(check->state);
     uint64_t ahead = dsdn_capped_sub(height, head->origin_height);
+    if (check->block_ms) return dsdn_capped_mul(ahead, check->block_ms);
     uint64_t blocks = dsdn_capped_sub(head->origin_height, check->genesis->da_start);
     uint64_t ms = dsdn_capped_sub(head->origin_time, check->genesis->genesis_time);
-    return blocks && ms ? dsdn_mul_div(ahead, ms, blocks) : dsdn_capped_mul(ahead, SAFETY_BLOCK_MS);
+    return blocks && ms ? dsdn_mul_div(ahead, ms, blocks) : dsdn_capped_mul(ahead, BLOCK_TIME_USUAL);
 }
 
 /* For how long a change has been proposed. */
@@ -223,13 +225,21 @@ static int compare_after_proposals(const struct timeline *t, struct dsdn_error *
     return DSDN_OK;
 }
 
+/* The block time has made the step, and this change takes it back. */
+static bool corrects_drift(const struct timeline *t, const struct change *c)
+{
+    if (strcmp(dsdn_parameters[c->parameter].unit, "heights") != 0) return false;
+    uint64_t meant = drift_meant_heights(t->check, c->parameter);
+    return c->value > t->now.values[c->parameter] && dsdn_whole(c->value) <= meant + meant / 4;
+}
+
 /* Steps count from the value in force too, so that they cannot be stacked. */
 static int check_each(const struct timeline *t, struct dsdn_error *error)
 {
     struct configuration then = t->now;
     int rc = DSDN_OK;
     for (const struct entry *e = t->entries; !rc && e < t->entries + t->cnt; e++) {
-        if (!e->without) {
+        if (!e->without && !corrects_drift(t, &e->change)) {
             rc = check_step(&t->now, &e->change, error);
             if (!rc) rc = check_step(&then, &e->change, error);
             if (!rc) rc = check_notice(t->check, &t->now, &e->change, error);

@@ -29,7 +29,7 @@ struct limit {
 #define AT_MOST(name, number, harm)         {PARAM(name), MOST, number, PARAM(name), harm}
 #define COVERS(name, times, other, harm)    {PARAM(name), MULTIPLE, times, PARAM(other), harm}
 /* A sequencer can hold the fair clock back by origin_lag_max blocks, and then run it forward at once. */
-#define COVERS_LAG(name, harm)              {PARAM(name), MULTIPLE_SINCE_V3, SAFETY_BLOCK_MS, PARAM(origin_lag_max), harm}
+#define COVERS_LAG(name, harm)              {PARAM(name), MULTIPLE_SINCE_V3, BLOCK_TIME_USUAL, PARAM(origin_lag_max), harm}
 
 static const struct limit limits[] = {
     /* The log */
@@ -109,9 +109,17 @@ static bool applies(const struct limit *l, const struct configuration *c)
            dsdn_parameters[l->other].since <= c->protocol;
 }
 
+/* The table is written for the usual block time. */
+static uint64_t number_of(const struct limit *l, const struct configuration *c)
+{
+    if (l->kind == MULTIPLE_SINCE_V3) return c->block_ms;
+    bool is_heights = l->other == l->parameter && strcmp(dsdn_parameters[l->parameter].unit, "heights") == 0;
+    return is_heights ? block_time_scale((uint64_t)l->number, c->block_ms) : (uint64_t)l->number;
+}
+
 static uint64_t bound_of(const struct limit *l, const struct configuration *c)
 {
-    return dsdn_capped_mul((uint64_t)l->number, l->other == l->parameter ? 1 : dsdn_whole(c->values[l->other]));
+    return dsdn_capped_mul(number_of(l, c), l->other == l->parameter ? 1 : dsdn_whole(c->values[l->other]));
 }
 
 /* By how much the limit is missed. */
@@ -137,7 +145,7 @@ static struct range safe_range(const struct configuration *c, uint32_t parameter
         else if (l->parameter == parameter)
             r.least = MAX(r.least, bound_of(l, c));
         else if (l->other == parameter)
-            r.most = MIN(r.most, dsdn_whole(c->values[l->parameter] / l->number));
+            r.most = MIN(r.most, dsdn_whole(c->values[l->parameter]) / number_of(l, c));
     }
     return r;
 }

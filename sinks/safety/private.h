@@ -2,17 +2,17 @@
 #ifndef DSDN_SINKS_SAFETY_PRIVATE_H
 #define DSDN_SINKS_SAFETY_PRIVATE_H
 
+#include "log/timing/block_time.h"
 #include "roles/governance/queries.h"
 #include "sinks/safety/safety.h"
 
 #define PARAM(name) DSDN_PARAMETER_##name
 
-enum { SAFETY_BLOCK_MS = 2600 }; /* of Celestia */
-
 /* All parameters at one height, and what else the limits depend on. */
 struct configuration {
     int64_t values[DSDN_PARAMETER_CNT];
     uint64_t protocol;
+    uint64_t block_ms; /* nominal */
 };
 
 /* ---- limits.c ---- */
@@ -26,6 +26,11 @@ bool limits_improved(const struct configuration *before, const struct configurat
 
 /* limits_check_tariff checks the configuration with which the tariff goes live.  `s` may be NULL. */
 int limits_check_tariff(const struct configuration *c, const struct dsdn_state *s, struct dsdn_error *error);
+
+/* ---- drift.c ---- */
+
+/* The heights that last as long as the period did at the genesis; 0: blocks have not become faster. */
+uint64_t drift_meant_heights(const struct safety *check, uint32_t parameter);
 
 /* ---- seats.c ---- */
 

@@ -53,6 +53,8 @@ int safety_check_genesis(const struct safety *check, struct dsdn_error *error)
     safety_configuration(check, &c);
     c.protocol = dsdn_genesis_version(check->genesis);
     int rc = limits_check(NULL, &c, &why);
+    c.block_ms = BLOCK_TIME_USUAL; /* values that are safe at that block time get only a warning */
+    if (rc && !limits_check(NULL, &c, NULL)) rc = conclude(check, DSDN_E_INCOMPLETE, &why, error);
     if (!rc && c.values[PARAM(tariff_mode)] == DSDN_TARIFF_LIVE) rc = limits_check_tariff(&c, NULL, &why);
     return conclude(check, rc, &why, error);
 }
@@ -111,7 +113,13 @@ static int judge(const struct safety *check, const struct dsdn_buffer *changes, 
     struct dsdn_error why = DSDN_ERROR_INIT;
     uint32_t cnt = (uint32_t)(changes->len / sizeof(struct change));
     if (!cnt) return DSDN_OK;
-    return conclude(check, changes_check(check, (const void *)changes->bytes, cnt, &why), &why, error);
+    struct dsdn_error other = DSDN_ERROR_INIT;
+    struct safety unmeasured = *check; /* what only a new block time makes unsafe gets a warning */
+    unmeasured.block_ms = 0;
+    const struct change *all = (const void *)changes->bytes;
+    int rc = changes_check(check, all, cnt, &why);
+    if (rc == DSDN_E_USAGE && check->block_ms && !changes_check(&unmeasured, all, cnt, &other)) rc = DSDN_E_INCOMPLETE;
+    return conclude(check, rc, &why, error);
 }
 
 int safety_check_draft(const struct safety *check, const struct dsdn_draft *draft, struct dsdn_error *error)

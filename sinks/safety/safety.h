@@ -15,6 +15,7 @@ struct safety {
     bool unsafe;                                    /* only warn */
     void (*warn)(void *self, const char *text);     /* may be NULL */
     void *self;
+    uint64_t block_ms; /* as measured; 0: the one that the genesis was made for is assumed */
 };
 
 /* These fail with USAGE, and say what would break and which values are safe.  A transaction is refused only

@@ -274,6 +274,24 @@ static void only_an_unknown_outcome_shortens_the_window(void **state)
     assert_int_equal(submission->window, 0);
 }
 
+static void faster_blocks_lengthen_the_window(void **state)
+{
+    static const uint32_t cases[][2] = {{2600, 44}, {800, 143}, {6000, 44}, {100, 44}}; /* ms, heights */
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        uint32_t cnt = 0;
+        reopen_with(NULL, (struct dsdn_submitter_options){.window = 0});
+        http_fail(send_blob(), DSDN_HTTP_TIMEOUT);
+        run();
+        give_head(height);
+        for (; submission->phase == DSDN_SUBMIT_LOOKING && cnt < 1000; cnt++) {
+            height++;
+            dsdn_submitter_saw(submitter, &(struct dsdn_da_height){.height = height, .time_ms = height * cases[i][0]});
+        }
+        assert_int_equal(cnt, cases[i][1]);
+    }
+}
+
 /* A caller may post again before it runs the submitter. */
 static void a_false_height_is_trouble_as_soon_as_it_is_known(void **state)
 {
@@ -439,6 +457,7 @@ int main(void)
         TEST(price_timeout_and_namespace_reach_the_node_and_the_accounts),
         TEST(a_result_that_is_no_height_is_an_unknown_outcome),
         TEST(only_an_unknown_outcome_shortens_the_window),
+        TEST(faster_blocks_lengthen_the_window),
         TEST(a_false_height_is_trouble_as_soon_as_it_is_known),
         TEST(the_head_of_an_earlier_submission_does_not_count_on_avail),
         TEST(messages_that_avail_shares_do_not_name_celestia),

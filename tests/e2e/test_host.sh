@@ -58,6 +58,13 @@ count() { dsdn-replay inspect v1/data/log --where "type == $1" | grep -c " $2 ";
 refused "already has a network" laptop "$create"
 refused "a daemon is running" laptop "dsdn-host replace h1.lab"
 refused "no validator is at" laptop "dsdn-host replace v8.lab"
+
+fallback() { on "$1" dsdn-coordinator fallback "$2" >out 2>err; } # HOST COMMAND
+fallback_is() { fallback v1 status && [ "$(jq -r .details.markers.state out)" = "$1" ]; }
+for step in enter:open leave:closed; do
+    for n in 1 2 3 4; do await fallback v$n "${step%:*}" || fail "v$n cannot ${step%:*} fallback: $(cat err)"; done
+    await fallback_is "${step#*:}" || fail "the fallback is not ${step#*:}: $(cat out)"
+done
 follow_guide "Back up the keys"
 
 until_shows v1 45831/metrics '^dsdn_reports_made_total [1-9]'

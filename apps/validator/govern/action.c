@@ -9,6 +9,7 @@
 #include "roles/dsdn.h"
 #include "roles/duty/queries.h"
 #include "roles/system/notice.h"
+#include "services/host/block_time.h"
 #include "views/account.h"
 #include "views/address.h"
 
@@ -60,12 +61,14 @@ static struct dsdn_view view_of(const char *text)
 
 /* ---- heights ---- */
 
-/* Estimates the DA height at a time from the average pace since the genesis.  False: the log does not show a pace. */
+/* Estimates the DA height at a time from the measured block time, or else the average since the genesis.  False: there is neither. */
 static bool height_at(const struct request *r, uint64_t time_ms, uint64_t *height)
 {
     const struct dsdn_ev_genesis_declared *genesis = &r->g->client->follower.genesis.event;
     const struct dsdn_sys_row_head *head = dsdn_head(r->s);
     uint64_t blocks = dsdn_capped_sub(head->origin_height, genesis->da_start), ms = dsdn_capped_sub(head->origin_time, genesis->genesis_time);
+    uint64_t block_ms = follower_block_time(&r->g->client->follower);
+    if (block_ms) blocks = 1, ms = block_ms;
     if (!head->has_primary || !blocks || !ms) return false;
     *height = dsdn_capped_add(head->origin_height, dsdn_mul_div_up(dsdn_capped_sub(time_ms, head->origin_time), blocks, ms));
     return true;
@@ -87,7 +90,7 @@ static int choose_height(const struct request *r, uint64_t notice, uint64_t *hei
             return dsdn_fail(error, DSDN_E_USAGE, "epoch %" PRIu64 " has begun; the current one is %" PRIu64, o->epoch, now / epoch_ms);
         if (!height_at(r, time_ms, height))
             return dsdn_fail(error, DSDN_E_USAGE, "this log has no DA blocks from which to estimate a height; use --height");
-        govern_tell("height", "%" PRIu64 ", expected at %s if blocks keep their average pace", *height, report_date(NULL, time_ms, date));
+        govern_tell("height", "%" PRIu64 ", expected at %s if blocks keep their pace", *height, report_date(NULL, time_ms, date));
     } else if (!o->height && r->by_founders) {
         uint64_t soon = 0;
         (void)height_at(r, now + FOUNDERS_LEAD_MS, &soon);

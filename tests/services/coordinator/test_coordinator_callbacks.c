@@ -7,7 +7,7 @@
    --wrap=joining_declare --wrap=faucet_turn --wrap=mock_turn --wrap=joining_turn --wrap=outage_turn
    --wrap=absence_turn --wrap=recovery_turn --wrap=markers_turn --wrap=rival_turn --wrap=prober_turn
    --wrap=publish_turn --wrap=trail_turn --wrap=committee_turn --wrap=coordinator_status --wrap=host_stop
-   --wrap=coordinator_health --wrap=clock_ticks --wrap=clock_time */
+   --wrap=coordinator_health --wrap=clock_ticks --wrap=clock_time --wrap=dsdn_submitter_state */
 /* Which parts of the coordinator each callback of its service calls, and in which order. */
 #include "tests/services/stubs.h"
 
@@ -123,6 +123,22 @@ static void every_part_is_opened_run_and_closed(void **unused)
     assert_int_equal(hooks.open(&c, NULL), DSDN_E_USAGE);
 }
 
+static const struct dsdn_submit included = {.returned = 101};
+
+STUB(const struct dsdn_submit *, dsdn_submitter_state, (const struct dsdn_submitter *s), &included)
+
+static void a_node_that_posts_above_its_frozen_head_is_outdated(void **unused)
+{
+    struct health h = {.code = "NO_NEW_BLOCKS", .head = 101};
+    c.submitter = (void *)&t;
+    hooks.health(&c, &h, false);
+    assert_null(h.advice);
+    h.head = 100;
+    hooks.health(&c, &h, false);
+    assert_non_null(strstr(h.message, "outdated: it posted at height 101"));
+    assert_non_null(strstr(h.advice, "update celestia-node"));
+}
+
 static void the_log_reaches_the_parts_that_are_open(void **unused)
 {
     hooks.height(&c, NULL);
@@ -158,6 +174,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(every_part_is_opened_run_and_closed),
         TEST(the_log_reaches_the_parts_that_are_open),
+        TEST(a_node_that_posts_above_its_frozen_head_is_outdated),
         TEST(a_single_run_ends_when_its_input_is_published),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

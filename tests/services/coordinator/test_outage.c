@@ -159,6 +159,13 @@ void fallback_recall(struct fallback *f, struct dsdn_view batch)
     world.recalled = batch.len;
 }
 
+const struct dsdn_sign_key *committee_member_key(const struct committee *m)
+{
+    (void)m;
+    fail_msg("no case has a committee");
+    return NULL;
+}
+
 const struct dsdn_state *follower_state(const struct follower *f)
 {
     (void)f;

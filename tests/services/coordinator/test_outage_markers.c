@@ -46,6 +46,11 @@ uint64_t outage_pending(const struct coordinator *of)
     return (void)of, pending;
 }
 
+const struct dsdn_sign_key *committee_member_key(const struct committee *m)
+{
+    return (void)m, &c.key;
+}
+
 bool outage_is_manual(const struct coordinator *of)
 {
     return (void)of, false;

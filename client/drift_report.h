@@ -1,0 +1,12 @@
+/* drift_report.h: the part of `dsdn network status` about Celestia's block time. */
+#ifndef DSDN_CLIENT_DRIFT_REPORT_H
+#define DSDN_CLIENT_DRIFT_REPORT_H
+
+#include "services/host/follower.h"
+#include "views/network.h"
+
+/* Reports what has drifted (sinks/safety/drift.h), with the commands that correct it.  True: something has.
+ */
+bool drift_report(const struct report *r, const struct follower *f, const struct network_view *v);
+
+#endif
