@@ -31,7 +31,7 @@ static void give(struct advice *a)
     *a->command = 0;
 }
 
-static void advise_early(struct advice *a, const struct network_plan *plan)
+static void advise_early(struct advice *a, const struct planned_change *plan)
 {
     const struct dsdn_state *s = a->check.state;
     const struct dsdn_table *changes = &s->tables[dsdn_sys_TABLE_pending_param],
@@ -93,7 +93,7 @@ bool drift_report(const struct report *r, const struct follower *f, const struct
     fprintf(r->out, "\nblock time    %" PRIu64 " ms\n", a.check.block_ms);
     dsdn_text_member_u64(r->json, "block_ms", a.check.block_ms);
     report_open_list(r, "drift");
-    for (const struct network_plan *p = v->plans; p < v->plans + v->plan_cnt; p++)
+    for (const struct planned_change *p = v->plans; p < v->plans + v->plan_cnt; p++)
         if (drift_is_early(&a.check, p->height, p->time_ms)) advise_early(&a, p);
     for (uint32_t i = 0, cnt = drift_periods(&a.check, periods); i < cnt; i++) advise_period(&a, &periods[i]);
     dsdn_text_close(r->json, ']');

@@ -53,7 +53,7 @@ struct network_view {
     uint64_t at_risk;               /* other chunks with a replica on a node that is silent or not ready */
     uint64_t unavailable;           /* chunks that can be neither read nor decoded without silent nodes */
     struct dsdn_margins margins;
-    struct network_plan {
+    struct planned_change {
         uint64_t height, time_ms; /* of scheduled changes; the latest time at which a coordinator first expected it */
     } plans[NETWORK_PLANS_MAX];
     uint32_t plan_cnt;

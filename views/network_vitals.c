@@ -49,7 +49,7 @@ static void read_contacts(struct network_view *v, const json_t *vitals)
 static void read_plans(struct network_view *v, const json_t *planned)
 {
     for (size_t i = 0; i < json_array_size(planned); i++) {
-        const struct network_plan p = {number_of(json_array_get(planned, i), "height"), number_of(json_array_get(planned, i), "time_ms")};
+        const struct planned_change p = {number_of(json_array_get(planned, i), "height"), number_of(json_array_get(planned, i), "time_ms")};
         uint32_t at = 0;
         while (at < v->plan_cnt && v->plans[at].height != p.height) at++;
         if (at == NETWORK_PLANS_MAX || p.time_ms == NETWORK_UNKNOWN) continue;
