@@ -75,6 +75,7 @@ void validator_write_audit(struct validator *p, uint64_t now_ms)
 void validator_mirror_audit(struct validator *p, const struct dsdn_state *s)
 {
     if (!p->audit.writer || mode_of(p) != VALIDATOR_AUDIT_MIRROR) return;
+    p->audit.mirror.is_devnet = p->host->follower.genesis.event.chain_profile == DSDN_PROFILE_DEVNET;
     dsdn_audit_mirror_offer(&p->audit.mirror, p->outbox, s, p->key.public_key, dsdn_audit_writer_progress(p->audit.writer));
 }
 

@@ -7,6 +7,8 @@
 #define REF_TAG "dsdnaud1"
 enum { AT_FIRST_BATCH = 8, AT_RECORDS = 16, AT_BATCH = 24 };
 
+enum { PUBLIC_PERIOD_MIN_MS = 3600000 };
+
 static void offer_entry(struct dsdn_outbox *outbox, const struct dsdn_row_audit_chain *chain, const struct dsdn_audit_entry *entry)
 {
     uint8_t ref[32];
@@ -33,14 +35,21 @@ static bool has_news(const struct dsdn_audit_mirror *m, const struct dsdn_audit_
     return file->current && file->notable > (m->entry.first_batch == file->last.first_batch ? m->entry.tip.records : 0);
 }
 
+/* Periods begin in the same batch for all validators, so their entries share the next one. */
+static uint64_t period_of(const struct dsdn_audit_mirror *m, const struct dsdn_state *s)
+{
+    uint64_t length_ms = (uint64_t)DSDN_SETTING(s, validator_epoch_ms);
+    if (!m->is_devnet && length_ms < PUBLIC_PERIOD_MIN_MS) length_ms = PUBLIC_PERIOD_MIN_MS;
+    return dsdn_head(s)->time_ms / length_ms + 1;
+}
+
 void dsdn_audit_mirror_offer(struct dsdn_audit_mirror *m, struct dsdn_outbox *outbox, const struct dsdn_state *s, const uint8_t key[32],
                              const struct dsdn_audit_progress *file)
 {
     static const struct dsdn_row_audit_chain none;
     uint32_t row = dsdn_audit_chain_find(s, key);
     const struct dsdn_row_audit_chain *chain = row == DSDN_NO_ROW ? &none : dsdn_audit_chain_at(s, row);
-    /* Epochs begin in the same batch for all validators, so their entries share the next one. */
-    uint64_t epoch = dsdn_head(s)->time_ms / (uint64_t)DSDN_SETTING(s, validator_epoch_ms) + 1;
+    uint64_t period = period_of(m, s);
     bool landed = chain->next_seq >= m->entry_cnt;
     if (landed) m->mirrored = m->entry.tip.records;
     if (!dsdn_validator_active(s, key) || !dsdn_gas_to_spare(s, key)) return;
@@ -48,10 +57,10 @@ void dsdn_audit_mirror_offer(struct dsdn_audit_mirror *m, struct dsdn_outbox *ou
         offer_seal(outbox, chain);
         return;
     }
-    if (landed && (epoch == m->epoch || !has_news(m, file))) return;
+    if (landed && (period == m->period || !has_news(m, file))) return;
     if (landed) {
         m->entry = file->last;
-        m->epoch = epoch;
+        m->period = period;
     }
     m->entry_cnt = chain->next_seq + 1; /* also after a rollback */
     offer_entry(outbox, chain, &m->entry);

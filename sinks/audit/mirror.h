@@ -12,8 +12,9 @@
 struct dsdn_audit_mirror {
     struct dsdn_audit_entry entry; /* the latest that was chosen */
     uint64_t entry_cnt;            /* the validator has this many entries once the log has that one */
-    uint64_t epoch;                /* the validator epoch in which it was chosen, counted from 1 */
+    uint64_t period;               /* the period in which it was chosen, counted from 1 */
     uint64_t mirrored;             /* records that the latest entry in the log covers */
+    bool is_devnet;                /* set by the caller: a period is a validator epoch even if that is under an hour */
 };
 
 /* dsdn_audit_mirror_offer offers the next entry or seal to the outbox, if one is due. */

@@ -124,6 +124,29 @@ static void test_entries_follow_the_epochs_whenever_the_validator_started(void *
     rig_close(&r);
 }
 
+static uint64_t entries_in_four_hours(int64_t epoch_minutes, bool is_devnet)
+{
+    struct rig r;
+    rig_open(&r);
+    r.mirror.is_devnet = is_devnet;
+    state(r.w)->parameters[DSDN_PARAMETER_validator_epoch_ms] = epoch_minutes * MINUTE_MS;
+    pass(r.w, 120 * MINUTE_MS - r.w->time_ms % (120 * MINUTE_MS));
+    for (int minutes = 0; minutes < 4 * 60; minutes += 20) {
+        add_records(&r, DSDN_AUDIT_STAKE, 1);
+        turn(&r, 20 * MINUTE_MS);
+    }
+    rig_close(&r);
+    return r.entries;
+}
+
+static void test_only_a_devnet_posts_more_than_hourly(void **unused)
+{
+    (void)unused;
+    assert_int_equal(entries_in_four_hours(5, false), 4);
+    assert_int_equal(entries_in_four_hours(5, true), 12);
+    assert_int_equal(entries_in_four_hours(120, false), 2);
+}
+
 static void test_restarts_leave_half_of_the_allowance(void **unused)
 {
     struct rig r;
@@ -211,7 +234,7 @@ int main(void)
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_day_of_many_deletes), cmocka_unit_test(test_entries_do_not_cause_entries),
                                        cmocka_unit_test(test_entries_follow_the_epochs_whenever_the_validator_started),
                                        cmocka_unit_test(test_restarts_leave_half_of_the_allowance), cmocka_unit_test(test_users_text_stays_text),
-                                       cmocka_unit_test(test_lost_entry_is_posted_again),
+                                       cmocka_unit_test(test_lost_entry_is_posted_again), cmocka_unit_test(test_only_a_devnet_posts_more_than_hourly),
                                        cmocka_unit_test(test_only_a_current_file_is_posted_and_a_new_one_counts_anew)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
