@@ -453,8 +453,11 @@ SCENARIO(coordinator_reports_its_committee, 1)
     sim_run(5 * SECOND);
     EXPECT_FINALITY(1, "primary");
     check_committee_of_three();
-    POST(409, "/fallback/enter", "%s", "");
-    HAS("{'detail':'~only a single sequencer'}");
+    POST(200, "/fallback/enter", "%s", "");
+    HAS("{'summary':{'status':'Degraded','fallback_active':true,'manual':true}}");
+    POST(200, "/fallback/leave", "%s", "");
+    HAS("{'summary':{'manual':false}}");
+    await_status("Healthy", 5 * MINUTE);
 
     daemon_kill(network.members[2]);
     sim_run(11 * SECOND);
