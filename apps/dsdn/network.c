@@ -2,7 +2,7 @@
 #include "apps/dsdn/session.h"
 
 #include "client/deploy/tool.h"
-#include "client/drift_report.h"
+#include "apps/dsdn/drift_report.h"
 #include "client/operator.h"
 #include "client/survey.h"
 #include "net/channel.h"

@@ -72,7 +72,7 @@ static int load_earlier(struct attempt *a, struct dsdn_error *error)
     const struct audit_options *o = run->options;
     const struct range *range;
     for (size_t i = 0; run->hooks.ranges && (range = run->hooks.ranges(run->hooks.self, i)); i++)
-        schedule_add(&a->schedule, range);
+        schedule_add_range(&a->schedule, range);
     choose_saved(a);
     run->resumed_ranges = (o->resume || a->division.days) && schedule_load(&a->schedule);
     if (run->resumed_ranges && !o->quiet) (void)fprintf(o->err, "dsdn-replay: continuing an earlier run\n");
@@ -215,13 +215,13 @@ int parallel_open(struct run *run, struct dsdn_error *error)
     if (!a) return DSDN_OK;
     a->run = run;
     int unfit = division_open(&a->division, o->arguments.items[0], o, &why);
-    if (!unfit) unfit = schedule_open(&a->schedule, &a->division, o, 0, a->division.points.cnt, &why);
+    if (!unfit) unfit = schedule_begin(&a->schedule, &a->division, o, 0, a->division.points.cnt, &why);
     if (!unfit) unfit = load_earlier(a, &why);
     if (unfit && (o->checkpoints || run->hooks.ranges))
         (void)fprintf(o->err, "dsdn-replay: warning: no checkpoint is used: %s\n", why.message);
     int rc = unfit ? DSDN_OK : verify(a, error);
     range_free(&a->whole);
-    schedule_close(&a->schedule);
+    schedule_end(&a->schedule);
     division_close(&a->division);
     free(a);
     return rc;

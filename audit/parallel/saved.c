@@ -65,7 +65,7 @@ bool schedule_load(struct schedule *s)
     const json_t *list = json_object_get(document.root, "ranges");
     for (size_t i = 0; fits && i < json_array_size(list); i++) {
         struct range range = {0};
-        if (range_read(&range, json_array_get(list, i))) schedule_add(s, &range);
+        if (range_read(&range, json_array_get(list, i))) schedule_add_range(s, &range);
         range_free(&range);
     }
     dsdn_json_unload(&document);

@@ -308,8 +308,8 @@ int schedule_join(struct schedule *s, struct range *whole, size_t *cnt, struct d
 
 /* ---- opening ---- */
 
-int schedule_open(struct schedule *s, struct division *d, const struct audit_options *options, size_t first,
-                  size_t last, struct dsdn_error *error)
+int schedule_begin(struct schedule *s, struct division *d, const struct audit_options *options, size_t first,
+                   size_t last, struct dsdn_error *error)
 {
     assert(first < last && last <= d->points.cnt);
     *s = (struct schedule){.division = d,
@@ -326,7 +326,7 @@ int schedule_open(struct schedule *s, struct division *d, const struct audit_opt
     return temporary_directory(s->home, sizeof s->home, error);
 }
 
-void schedule_add(struct schedule *s, const struct range *range)
+void schedule_add_range(struct schedule *s, const struct range *range)
 {
     const size_t from = division_find(s->division, range->done.first),
                  to = division_find(s->division, range->done.next);
@@ -342,7 +342,7 @@ void schedule_add(struct schedule *s, const struct range *range)
     if (range_join(&slot->range, range, NULL)) discard(s, from);
 }
 
-void schedule_close(struct schedule *s)
+void schedule_end(struct schedule *s)
 {
     for (size_t point = s->first; s->slots && point < s->last; point++) discard(s, point);
     free(s->slots);

@@ -41,13 +41,13 @@ struct schedule {
     bool container_intact;
 };
 
-/* schedule_close may follow in any case. */
-int schedule_open(struct schedule *s, struct division *d, const struct audit_options *options, size_t first,
-                  size_t last, struct dsdn_error *error);
-void schedule_close(struct schedule *s);
+/* schedule_end may follow in any case. */
+int schedule_begin(struct schedule *s, struct division *d, const struct audit_options *options, size_t first,
+                   size_t last, struct dsdn_error *error);
+void schedule_end(struct schedule *s);
 
 /* Copies a range that was verified earlier, if it leads from one point to another. */
-void schedule_add(struct schedule *s, const struct range *range);
+void schedule_add_range(struct schedule *s, const struct range *range);
 
 /* Returns when the chain has reached or passed the last point, or with the front's failure.  No worker runs
  * afterwards. */

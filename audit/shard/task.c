@@ -193,7 +193,7 @@ static int run_schedule(struct worker *w, struct schedule *s, struct dsdn_error 
 {
     struct range *range = &w->result.range;
     size_t cnt;
-    schedule_add(s, range);
+    schedule_add_range(s, range);
     int rc = schedule_run(s, error);
     start_over(w);
     int unjoined = schedule_join(s, range, &cnt, rc ? NULL : error);
@@ -214,10 +214,10 @@ static int run_days(struct worker *w, struct dsdn_error *error)
     if (!rc) rc = plan_check_genesis(w->plan, &d.input.genesis, error);
     if (!rc && (first == d.points.cnt || last == d.points.cnt))
         rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the folder does not list the checkpoints of this task; use another copy, or make a new plan");
-    if (!rc) rc = schedule_open(&s, &d, &w->options, first, last, error);
+    if (!rc) rc = schedule_begin(&s, &d, &w->options, first, last, error);
     if (!rc) rc = run_schedule(w, &s, error);
     division_tell(&d, w->options.err);
-    schedule_close(&s);
+    schedule_end(&s);
     division_close(&d);
     return rc;
 }

@@ -7,6 +7,7 @@
 #include "roles/dsdn.h"
 #include "roles/gas/queries.h"
 #include "services/host/block_time.h"
+#include "statemachine/partial.h"
 
 enum { OFFER_LEN = 16, VALID_MS = 3600000 };
 
@@ -21,7 +22,7 @@ struct dsdn_rent_view payer_rent_view(const struct follower *f, const uint8_t ow
     const struct dsdn_state *s = follower_state(f);
     const struct dsdn_ev_genesis_declared *genesis = &f->genesis.event;
     uint64_t height = dsdn_head(s)->origin_height, time_ms = dsdn_head(s)->origin_time;
-    uint64_t block_ms = s->tables[dsdn_sys_TABLE_pending_param].live_cnt ? follower_block_time(f) : 0;
+    uint64_t block_ms = f->follow && dsdn_table_whole(s, dsdn_sys_TABLE_pending_param)->live_cnt ? follower_block_time(f) : 0;
     if (!block_ms && height > genesis->da_start && time_ms > genesis->genesis_time)
         block_ms = (time_ms - genesis->genesis_time) / (height - genesis->da_start);
     return (struct dsdn_rent_view){.state = s,

@@ -56,7 +56,7 @@ static void an_early_ceremony_is_useful_only_if_it_improves_the_committee(void *
     (void)unused;
     setting("rotation", 1);
     setting("committee_seats", 4);
-    PUT_SYS(committee, .threshold = 3, .state = 1);
+    PUT_SYS(committee, .threshold = 3, .state = 1, .handoff_start = T(0));
     for (int i = 0; i < 4; i++) {
         uint8_t id = (uint8_t)('A' + i);
         add_candidate(id);
@@ -69,7 +69,9 @@ static void an_early_ceremony_is_useful_only_if_it_improves_the_committee(void *
     assert_false(USEFUL(""));
     assert_false(USEFUL("DE"));
     assert_true(USEFUL("D"));
-    WITH(EDIT(sys_validator, 'E')->status, DSDN_VALIDATOR_CANDIDATE, USEFUL("D"), false);
+    WITH(EDIT(sys_validator, 'E')->status, DSDN_VALIDATOR_CANDIDATE, USEFUL("D"), true); /* a standby */
+    WITH(EDIT(sys_validator, 'E')->status, DSDN_VALIDATOR_JAILED, USEFUL("D"), false);
+    WITH(dsdn_sys_committee_edit(rig.s, 0)->ends_ms, T(0), USEFUL("D"), false);
     WITH(EDIT(sys_validator, 'D')->status, DSDN_VALIDATOR_CANDIDATE, USEFUL(""), true);
     WITH(EDIT(sys_validator, 'D')->status, DSDN_VALIDATOR_CANDIDATE, USEFUL("E"), false);
     WITH(rig_head()->version, DSDN_PROTOCOL(6, 0, 0), USEFUL("D"), false);

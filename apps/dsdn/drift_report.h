@@ -1,6 +1,6 @@
 /* drift_report.h: the part of `dsdn network status` about Celestia's block time. */
-#ifndef DSDN_CLIENT_DRIFT_REPORT_H
-#define DSDN_CLIENT_DRIFT_REPORT_H
+#ifndef DSDN_APPS_DSDN_DRIFT_REPORT_H
+#define DSDN_APPS_DSDN_DRIFT_REPORT_H
 
 #include "services/host/follower.h"
 #include "views/network.h"

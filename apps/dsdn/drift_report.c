@@ -1,4 +1,4 @@
-#include "client/drift_report.h"
+#include "apps/dsdn/drift_report.h"
 
 #include "roles/amount.h"
 #include "roles/governance/queries.h"
@@ -6,6 +6,7 @@
 #include "services/host/block_time.h"
 #include "sinks/safety/drift.h"
 #include "statemachine/clock.h"
+#include "statemachine/partial.h"
 
 #include <inttypes.h>
 
@@ -34,8 +35,8 @@ static void give(struct advice *a)
 static void advise_early(struct advice *a, const struct planned_change *plan)
 {
     const struct dsdn_state *s = a->check.state;
-    const struct dsdn_table *changes = &s->tables[dsdn_sys_TABLE_pending_param],
-                            *upgrades = &s->tables[dsdn_sys_TABLE_upgrade];
+    const struct dsdn_table *changes = dsdn_table_whole(s, dsdn_sys_TABLE_pending_param),
+                            *upgrades = dsdn_table_whole(s, dsdn_sys_TABLE_upgrade);
     char early[REPORT_DURATION_LEN], version[24];
     uint64_t hours = dsdn_capped_sub(plan->time_ms, a->r->now_ms) / HOUR_MS + 1;
     (void)report_duration(NULL, plan->time_ms - drift_arrival_ms(&a->check, plan->height), early);
