@@ -151,7 +151,7 @@ static const struct source_texts of_peers = {
     "the peers have had",
     "check this host's network connection, whether Celestia makes blocks, and whether the coordinator's Celestia node is in sync"};
 
-static const char frozen_advice[] = "if Celestia makes blocks, check that the node is in sync, and " CELESTIA_OUTDATED_ADVICE;
+static const char frozen_advice[] = "unless the chain was reset, check that the node is in sync, and " CELESTIA_OUTDATED_ADVICE;
 
 bool health_reads(struct health *h, const struct health_view *v)
 {

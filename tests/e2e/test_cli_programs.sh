@@ -31,7 +31,7 @@ refuses 1 'lists them' "$bin/dsdn" cp
 refuses 1 'too few arguments: dsdn get' "$bin/dsdn" download
 refuses 1 'did you mean `dsdn bucket unshare`' "$bin/dsdn" unshare
 ends 0 "$bin/dsdn-replay" export --help
-says 'start at genesis, seq:N, height:N or checkpoint:FILE' out
+says 'start at a date or time, genesis, seq:N, height:N or checkpoint:FILE' out
 
 # What a released version took without using it is still taken.
 ends 0 "$bin/dsdn-coordinator" estimate --poll 100 --quiet
