@@ -140,12 +140,15 @@ static struct run drain_faucet(bool abuse, const void *terms)
  * is also the sequencer.  Figure: the gas fees. */
 static struct run fill_batches(bool abuse, const void *terms)
 {
-    enum { TRANSFER_BYTES = 195, HEADER_ROOM = 1024 };
+    enum { TRANSFER_BYTES = 195, TRANSFER_GAS = 29120, HEADER_ROOM = 1024 };
     struct stage_plan plan = stage_share(POWER, THIRD, NULL);
     plan.player_sequences = *(const bool *)terms;
     stage_begin(plan);
     const uint64_t balance = dsdn_chain_balance(stage_state(), key_of(PLAYER + WALLET));
-    const int64_t transfers = abuse ? (DSDN_SETTING(stage_state(), batch_max) - HEADER_ROOM) / TRANSFER_BYTES : 0;
+    const int64_t by_bytes = (DSDN_SETTING(stage_state(), batch_max) - HEADER_ROOM) / TRANSFER_BYTES;
+    const int64_t by_gas = DSDN_SETTING(stage_state(), batch_gas) / TRANSFER_GAS;
+    SIM_CHECK(by_gas && by_gas <= by_bytes, "batch_gas is not what limits a batch of transfers");
+    const int64_t transfers = abuse ? by_gas : 0;
     for (int batch = 0; batch < 10; batch++) {
         for (int64_t i = 0; i < transfers; i++) {
             stage_open(PLAYER + WALLET);

@@ -99,7 +99,7 @@ static void section(uint64_t seed, const char *title, void (*play)(void))
 
 static void report(uint64_t seed, bool complete)
 {
-    puts("Each row compares a run with the abuse and a run without it, under the profile mainnet.  Amounts are NUSA.\n"
+    puts("Each row compares a run with the abuse and a run without it, under the profile mainnet with hourly validator epochs.  Amounts are NUSA.\n"
          "Cost and gain are the player's.  \"Others\" is the change for everybody else, without the treasury.\n"
          "An abuse that \"is free\" loses less than 1 NUSA.");
     section(seed, "GOVERNANCE, IN FULL MODE", abuse_governance);

@@ -95,7 +95,8 @@ static void make_genesis(const struct stage_plan *plan)
     char list[256], *rest = list;
     MUST(profile_find("mainnet", &profile, &error));
     memset(&parameters, 0, sizeof parameters);
-    (void)snprintf(list, sizeof list, "%s", plan->parameters ? plan->parameters : "");
+    /* Time passes in whole windows here, so validators and delegators must join and leave where a window ends. */
+    (void)snprintf(list, sizeof list, "validator_epoch_ms=3600000 %s", plan->parameters ? plan->parameters : "");
     for (const char *word; (word = strsep(&rest, " "));) SIM_CHECK(!*word || parameters_add(&parameters, word), "\"%s\" is invalid", word);
     add_validators(&accounts, PLAYER + VALIDATOR, plan->validators, plan->stakes[SIDE_PLAYER]);
     add_validators(&accounts, OTHER + VALIDATOR, OTHER_VALIDATORS, plan->stakes[SIDE_OTHERS]);
