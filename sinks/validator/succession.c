@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 enum { SUPPLY_PARTS = 100, TOLERANT_MEMBERS = 4 };
-enum { INACTIVE = 1, SILENT = 2 }; /* the member with the highest sum leaves first */
+enum reason { STAYS, INACTIVE, SILENT, SMALL, GONE }; /* the member with the highest leaves first */
 
 struct planner {
     const struct dsdn_state *s;
@@ -54,12 +54,17 @@ static bool is_large(const struct dsdn_state *s, const uint8_t validator[32])
            dsdn_sys_validator_at(s, row)->stake >= dsdn_supply_at(s, supply)->issued / SUPPLY_PARTS;
 }
 
+static uint32_t count_large(const struct planner *p)
+{
+    uint32_t cnt = 0;
+    for (uint32_t i = 0; i < p->set.cnt; i++) cnt += is_large(p->s, p->set.members[i]);
+    return cnt;
+}
+
 /* Otherwise one delegation could move from key to key, and leave a member behind each time. */
 static bool can_grow(const struct planner *p)
 {
-    for (uint32_t i = 0; i < p->set.cnt; i++)
-        if (!is_large(p->s, p->set.members[i])) return false;
-    return p->set.cnt < DSDN_SUCCESSION_MEMBERS_MAX;
+    return count_large(p) == p->set.cnt && p->set.cnt < DSDN_SUCCESSION_MEMBERS_MAX;
 }
 
 static const uint8_t *strongest_entrant(const struct planner *p)
@@ -75,26 +80,34 @@ static const uint8_t *strongest_entrant(const struct planner *p)
     return NULL;
 }
 
-static int defects(const struct planner *p, uint32_t place)
+/* A small member leaves before a silent one, or a delegation that moves on would gain a place with every
+ * outage.  It stays if the large ones are no quorum, or that delegation could displace all the small ones. */
+static enum reason reason_to_leave(const struct planner *p, uint32_t place, bool has_entrant)
 {
     const uint8_t *key = p->set.members[place];
-    return (dsdn_validator_active(p->s, key) ? 0 : INACTIVE) + (p->answers(p->self, key) ? 0 : SILENT);
+    bool is_active = dsdn_validator_active(p->s, key), answers = p->answers(p->self, key);
+    bool yields = has_entrant && !is_large(p->s, key) &&
+                  count_large(p) >= dsdn_quorum_needed(p->set.cnt, DSDN_SUCCESSION_PERCENT);
+    if (!answers && (!is_active || yields)) return GONE;
+    if (yields) return SMALL;
+    if (!is_active) return INACTIVE;
+    return has_entrant && !answers ? SILENT : STAYS;
 }
 
 /* How many more members can be lost. */
 static int margin(const struct planner *p)
 {
     int answering = 0;
-    for (uint32_t i = 0; i < p->set.cnt; i++) answering += !(defects(p, i) & SILENT);
+    for (uint32_t i = 0; i < p->set.cnt; i++) answering += p->answers(p->self, p->set.members[i]);
     return answering - (int)dsdn_quorum_needed(p->set.cnt, DSDN_SUCCESSION_PERCENT);
 }
 
-static void remove_worst(struct planner *p, int reasons)
+static void remove_worst(struct planner *p, bool has_entrant)
 {
-    uint32_t worst = p->set.cnt;
-    for (uint32_t i = 0; i < p->set.cnt; i++)
-        if (defects(p, i) & reasons && (worst == p->set.cnt || defects(p, i) > defects(p, worst))) worst = i;
-    if (worst == p->set.cnt) return;
+    uint32_t worst = 0;
+    for (uint32_t i = 1; i < p->set.cnt; i++)
+        if (reason_to_leave(p, i, has_entrant) > reason_to_leave(p, worst, has_entrant)) worst = i;
+    if (reason_to_leave(p, worst, has_entrant) == STAYS) return;
     memcpy(p->set.leaver, p->set.members[worst], 32);
     memmove(p->set.members[worst], p->set.members[--p->set.cnt], 32);
 }
@@ -107,7 +120,7 @@ bool dsdn_succession_plan(const struct dsdn_state *s, dsdn_answers_fn *answers, 
     if (!read_set(&p)) return false;
     const uint8_t *entrant = strongest_entrant(&p);
     int margin_before = margin(&p);
-    if (entrant || p.set.cnt > TOLERANT_MEMBERS) remove_worst(&p, entrant ? INACTIVE | SILENT : INACTIVE);
+    if (entrant || p.set.cnt > TOLERANT_MEMBERS) remove_worst(&p, entrant != NULL);
     if (entrant && (!dsdn_zero32(p.set.leaver) || can_grow(&p))) {
         memcpy(p.set.entrant, entrant, 32);
         memcpy(p.set.members[p.set.cnt++], entrant, 32);

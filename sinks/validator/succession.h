@@ -2,7 +2,7 @@
  *
  * The set follows the active validators in steps: at most one member enters, and at most one leaves.  Members
  * have equal votes, so an entrant must have a hundredth of the supply as its power.  It must also report and
- * answer.  It takes the place of a member that is silent or no longer active, if there is one.  Without an
+ * answer.  It takes the place of a member that is silent, inactive or too small, if any.  Without an
  * entrant, only an inactive member leaves, and only if four remain and as many losses are tolerated as before
  * or at least one. */
 #ifndef DSDN_SINKS_VALIDATOR_SUCCESSION_H

@@ -58,7 +58,10 @@ static void one_large_live_validator_enters_at_a_time(void **unused)
 
 static void a_stake_that_moves_on_adds_no_second_member(void **unused)
 {
-    expect_next("AAAAp", "A", 67, "");
+    expect_next("AAAAp", "A", 67, "12346");
+    expect_next("sAAAp", "A", 67, "12346");
+    expect_next("AAAAp", "", 67, "");
+    expect_next("AAApp", "A", 67, "");
     expect_next("dAAAp", "A", 67, "23456");
 }
 
