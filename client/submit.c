@@ -86,6 +86,17 @@ static bool tell_waiting(const struct dsdn *a, struct dsdn_view bytes)
     return true;
 }
 
+/* The state does not say which transaction used a nonce, and a signed one may have been sent before. */
+static int check_unsent(const struct dsdn *a, struct dsdn_view bytes, struct dsdn_error *error)
+{
+    const uint8_t *at = bytes.bytes;
+    struct dsdn_bundle b;
+    if (dsdn_bundle_next(bytes.bytes, &at, at + bytes.len, &b, NULL) || !tracker_nonce_spent(follower_state(&a->follower), &b)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "its author has already used nonce %llu. If this transaction was sent before, it may have been applied: "
+                     "check that before you sign another", (unsigned long long)b.nonce);
+}
+
 static int send_and_wait(struct dsdn *a, struct dsdn_view bundle, bool own, struct dsdn_error *error)
 {
     a->sent = (struct tracker_result){.end = TRACKER_PENDING};
@@ -93,6 +104,8 @@ static int send_and_wait(struct dsdn *a, struct dsdn_view bundle, bool own, stru
     struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
     if (!builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
     int rc = own ? offer_fee(a, builder, &bundle, error) : DSDN_OK;
+    struct dsdn_error repeated = DSDN_ERROR_INIT;
+    const bool may_repeat = !rc && check_unsent(a, bundle, &repeated);
     if (!rc) rc = track(a, bundle, error);
     const uint64_t begun = clock_ticks();
     bool told = !own; /* whoever signed it does that */
@@ -102,6 +115,7 @@ static int send_and_wait(struct dsdn *a, struct dsdn_view bundle, bool own, stru
         if (!rc && a->soft.suffices && a->sent.end == TRACKER_PENDING) rc = client_soft_check(a, bundle, error);
     }
     dsdn_batch_builder_free(builder);
+    if (may_repeat && a->sent.end == TRACKER_OVERTAKEN) a->sent.error = repeated;
     return rc || a->sent.end == TRACKER_APPLIED || a->soft.promise.held ? rc : client_fail(error, &a->sent.error);
 }
 
@@ -206,7 +220,8 @@ static int send_request(struct dsdn *a, const struct signing_request *r, struct 
         dsdn_hex_encode(missing, 32, hex);
         return dsdn_fail(error, DSDN_E_SIGNATURE, "the request lacks the signature of %s, whose holder adds it with `dsdn approve`", hex);
     }
-    int rc = safety_check_bundle(&safety, bundle, error);
+    int rc = check_unsent(a, bundle, error);
+    if (!rc) rc = safety_check_bundle(&safety, bundle, error);
     if (rc) return rc;
     a->sent = (struct tracker_result){.nonce = r->draft.nonce, .event_cnt = r->draft.event_cnt};
     return options.direct ? client_send_direct_signed(a, bundle, error) : agent_send_signed(a, bundle, error);

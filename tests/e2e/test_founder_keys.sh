@@ -75,6 +75,8 @@ succeeds approve f3 --yes
 alter '.transaction.events[0].payload.length_ms = "7200000"'
 refuses 4 "altered after it was signed" dsdn send altered.json
 succeeds dsdn send request.json --direct --token-file token.write
+refuses 6 "may have been applied" dsdn send request.json
+refuses 6 "may have been applied" dsdn send request.json --direct --token-file token.write
 
 request upgrade 99.0.0 --delay 7d --unsafe
 ends 1 approve f1 --yes
