@@ -3,10 +3,10 @@
 #include "audit/doctor.h"
 
 #include "adapters/account.h"
-#include "adapters/celestia/base64.h"
 #include "adapters/celestia/chain.h"
 #include "adapters/celestia/cost.h"
 #include "adapters/celestia/json_objects.h"
+#include "adapters/celestia/token_claims.h"
 #include "adapters/outdated.h"
 #include "audit/progress.h"
 #include "log/json_value.h"
@@ -65,22 +65,6 @@ static const char *why(const struct dsdn_rpc_end *end)
 
 /* ---- the token ------------------------------------------------------------------------------- */
 
-/* The middle part of a JWT, base64url without padding, as text. */
-static bool decode_claims(const char *token, char *out, size_t cap)
-{
-    char text[DSDN_TOKEN_MAX + 4];
-    const char *begin = strchr(token, '.'), *end = begin ? strchr(begin + 1, '.') : NULL;
-    size_t len = 0;
-    if (!end || (size_t)(end - begin) >= sizeof text - 4) return false;
-    for (const char *c = begin + 1; c < end; c++)
-        text[len++] = (char)(*c == '-' ? '+' : *c == '_' ? '/' : *c);
-    while (len % 4) text[len++] = '=';
-    if (DSDN_BASE64_BYTES_MAX(len) >= cap) return false;
-    if (!dsdn_base64_decode(text, len, (uint8_t *)out, &len)) return false;
-    out[len] = 0;
-    return true;
-}
-
 static void say_claims(struct doctor *d, const char *claims)
 {
     struct dsdn_json_document json;
@@ -111,9 +95,8 @@ static void check_transport(struct doctor *d, const struct dsdn_endpoint *endpoi
 
 static void check_token(struct doctor *d)
 {
-    char header[DSDN_TOKEN_HEADER_MAX], claims[DSDN_TOKEN_MAX + 4];
-    static const char prefix[] = "Authorization: Bearer ";
-    if (!d->endpoint.token || !dsdn_token_header(d->endpoint.token, header)) {
+    char claims[DSDN_TOKEN_CLAIMS_CAP];
+    if (!dsdn_token_present(d->endpoint.token)) {
         doctor_say(d, "token", DOCTOR_NOTE,
             "none (DA_AUTH_TOKEN, --token-file): works only if the node runs with --rpc.skip-auth");
         return;
@@ -121,11 +104,10 @@ static void check_token(struct doctor *d)
     if (d->endpoint.token_open)
         doctor_say(d, "token-file", DOCTOR_WARNING, "readable by other users; run chmod 600 on it");
     check_transport(d, &d->endpoint);
-    if (decode_claims(header + sizeof prefix - 1, claims, sizeof claims))
+    if (dsdn_token_claims(d->endpoint.token, claims))
         say_claims(d, claims);
     else
         doctor_say(d, "token", DOCTOR_WARNING, "not a Celestia node token");
-    explicit_bzero(header, sizeof header);
     explicit_bzero(claims, sizeof claims);
 }
 

@@ -27,7 +27,6 @@ static int load(struct invitee *v, enum invitation_role role, struct dsdn_error 
     if (rc) return rc;
     memcpy(text, bytes, len);
     free(bytes);
-    v->is_resumed = true;
     if (dsdn_hex_decode(text, 32, v->key) && dsdn_hex_decode(text + AT_LOST, 32, v->lost) &&
         !invitation_parse(text + AT_WORD, role, &v->invitation, NULL))
         return DSDN_OK;

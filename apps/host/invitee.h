@@ -12,7 +12,6 @@ struct invitee {
     struct invitation invitation;
     uint8_t key[32];  /* zero: nobody has answered */
     uint8_t lost[32]; /* the validator that it replaces; zero: none */
-    bool is_resumed;  /* an earlier run has invited it */
     bool is_told;     /* it has acknowledged its network */
     char path[PATH_MAX];
     struct dsdn_buffer answer; /* to the latest request */

@@ -116,7 +116,8 @@ int organizer_await_power(struct organizer *g, const uint8_t validator[32], stru
             power_of(s, validator) >= own_stake(s, validator) + dsdn_delegation_value(s, d) / 2)
             break;
         if (!told)
-            say("waiting for the delegation to count, for about %lld s",
+            say("waiting for the delegation to count, for about %lld to %lld s",
+                (long long)DSDN_SETTING(s, validator_epoch_ms) / 1000,
                 2 * (long long)DSDN_SETTING(s, validator_epoch_ms) / 1000);
         rc = organizer_wait(g, error);
     }

@@ -67,14 +67,32 @@ static int find_by_address(const struct organizer *g, const char *host, const ui
                      cnt ? "several validators are" : "no validator is", wanted);
 }
 
+/* Names of hosts often differ in one digit, and a withdrawn delegation is locked for weeks. */
+static int check_lost(const struct invitee *v, const char *host, struct dsdn_error *error)
+{
+    struct invitee lost = {.organizer = v->organizer};
+    char key[65];
+    memcpy(lost.key, v->lost, 32);
+    dsdn_hex_encode(v->lost, 32, key);
+    int rc = read_address(host, lost.invitation.address, error);
+    if (!rc && invitee_runs(&lost))
+        rc = dsdn_fail(error, DSDN_E_EXISTS,
+                       "a daemon is running at %s, so it is not lost; to replace it anyway, name it as %s",
+                       lost.invitation.address, key);
+    invitee_close(&lost, false);
+    return rc;
+}
+
 static int find_lost(struct invitee *v, const char *text, struct dsdn_error *error)
 {
     uint8_t key[32] = {0};
     bool is_key = strlen(text) >= 8 && !strpbrk(text, ".:");
     int rc = is_key ? wallet_find_validator(organizer_state(v->organizer), text, key, error)
                     : find_by_address(v->organizer, text, v->key, key, error);
-    if (!v->is_resumed) memcpy(v->lost, key, 32);
-    if (!v->is_resumed) return rc;
+    if (dsdn_zero32(v->key)) { /* until a host has used the invitation, the choice can be corrected */
+        memcpy(v->lost, key, 32);
+        return rc || is_key ? rc : check_lost(v, text, error);
+    }
     if (rc ? !dsdn_zero32(v->lost) : dsdn_equal32(key, v->lost)) return DSDN_OK; /* it may have left by now */
     return dsdn_fail(error, DSDN_E_USAGE,
                      "%.200s belongs to another command; finish that, or remove the file", v->path);

@@ -30,6 +30,7 @@ interrupt_at() { # TEXT COMMAND
 refused "named twice" laptop "dsdn-host create my-network h1.lab h2.lab h3.lab h1.lab:45831"
 refused "has expired" laptop "$create --expires 1s"
 refused "has expired" v1 "dsdn-host join $(sed -n '1s/.* //p' out) $node"
+refused "cannot publish" v1 "dsdn-host run --da $CELESTIA --token-file ../celestia/token.read"
 refused "has not joined" v1 "dsdn-host run $node"
 
 start_wallet "$create"
@@ -58,6 +59,9 @@ count() { dsdn-replay inspect v1/data/log --where "type == $1" | grep -c " $2 ";
 refused "already has a network" laptop "$create"
 refused "a daemon is running" laptop "dsdn-host replace h1.lab"
 refused "no validator is at" laptop "dsdn-host replace v8.lab"
+refused "it is not lost" laptop "dsdn-host replace h1.lab v7.lab"
+refused "has expired" laptop "dsdn-host replace $(dsdn key v1/data/key) v7.lab --expires 1s"
+refused "no validator is at" laptop "dsdn-host replace v8.lab v7.lab" # the unused invitation has not fixed who is lost
 
 fallback() { on "$1" dsdn-coordinator fallback "$2" >out 2>err; } # HOST COMMAND
 fallback_is() { fallback v1 status && [ "$(jq -r .details.markers.state out)" = "$1" ]; }
