@@ -2,6 +2,7 @@
  */
 #include "tests/support/view_rig.h"
 
+#include "roles/governance/queries.h"
 #include "sinks/safety/safety.h"
 #include "views/network.h"
 
@@ -119,6 +120,28 @@ static void a_grown_network_needs_more_founders(void **unused)
     mentions("founder none founder2.key\n\n");
 }
 
+static void exactly_two_thirds_sign_no_root(void **unused)
+{
+    (void)unused;
+    open_network(7, 10055000, 6, "VWXYZ");
+    add_validator('E', 10055000);
+    add_validator('F', 10055000);
+    PUT(standing, .validator = ID('E'), .window_end = T(1));
+    PUT(standing, .validator = ID('F'), .window_end = T(1));
+    succeeds(status(""));
+    mentions("roots         can lose 1 more host (6 in all)\n");
+}
+
+static void a_jailed_validator_guards_no_place(void **unused)
+{
+    (void)unused;
+    open_network(7, 10055000, 4, "VWXYZ");
+    PUT_SYS(validator, .id = ID('D'), .stake = 10055000 * TOKEN, .status = DSDN_VALIDATOR_JAILED);
+    PUT_SYS(validator, .id = ID('C'), .stake = 10055000 * TOKEN, .status = DSDN_VALIDATOR_JAILED);
+    (void)status("");
+    mentions("least stake   50000 tokens");
+}
+
 static bool warned;
 
 static void on_warning(void *self, const char *text)
@@ -179,12 +202,47 @@ static void a_network_without_validators_can_close_staking(void **unused)
     assert_true(!change("stake_min_validator", 50000 * TOKEN, false) && warned);
 }
 
+static void read_upgrade(struct dsdn_draft *draft, int height)
+{
+    char json[256];
+    (void)snprintf(json, sizeof json,
+                   "{\"type\":\"UpgradeScheduled\",\"payload\":{\"major\":7,\"minor\":0,\"patch\":0,"
+                   "\"height\":\"%d\",\"migration\":\"%064d\",\"approvals\":[]}}",
+                   height, 0);
+    *draft = (struct dsdn_draft){.catalogue = &dsdn_catalogue};
+    succeeds(dsdn_draft_read(draft, rig_head()->version, json, strlen(json), &rig.error));
+}
+
+static void a_proposal_gives_notice_only_of_its_own_height(void **unused)
+{
+    (void)unused;
+    const struct dsdn_ev_genesis_declared genesis = {.da_chain_id = VIEW_OF("celestia"),
+                                                     .chain_profile = DSDN_PROFILE_MAINNET};
+    const struct safety check = {.genesis = &genesis, .state = rig.s, .block_ms = 2600};
+    struct dsdn_draft proposed, sooner;
+    open_network(6, 10055000, 4, "VWXYZ");
+    read_upgrade(&proposed, 9000);
+    read_upgrade(&sooner, 9);
+    rig_head()->time_ms = T(86400);
+    PUT(proposal, .status = DSDN_PROPOSAL_PASSED, .created_ms = T(0),
+        .action_type = dsdn_event_table.events[dsdn_EVENT_upgrade_scheduled].type,
+        .action_version = proposed.events->version, .action_len = (uint8_t)proposed.events->len);
+    memcpy(dsdn_proposal_edit(rig.s, 0)->action, proposed.events->payload, proposed.events->len);
+    succeeds(safety_check_draft(&check, &proposed, &rig.error));
+    fails(DSDN_E_USAGE, safety_check_draft(&check, &sooner, &rig.error), "a day's notice");
+    dsdn_draft_free(&proposed);
+    dsdn_draft_free(&sooner);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {VIEW_TEST(each_loss_takes_a_margin),
                                        VIEW_TEST(an_older_network_is_told_what_to_run),
                                        VIEW_TEST(a_grown_network_needs_more_founders),
                                        VIEW_TEST(a_replaced_host_is_a_lost_founder),
+                                       VIEW_TEST(exactly_two_thirds_sign_no_root),
+                                       VIEW_TEST(a_jailed_validator_guards_no_place),
+                                       VIEW_TEST(a_proposal_gives_notice_only_of_its_own_height),
                                        VIEW_TEST(places_open_only_while_a_veto_stays_costly),
                                        VIEW_TEST(a_network_without_validators_can_close_staking)};
     return cmocka_run_group_tests(tests, NULL, NULL);
