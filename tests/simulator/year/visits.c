@@ -91,7 +91,7 @@ static int tend_file(struct dsdn *client, struct visitor *v, uint32_t slot, stru
 static int visit(struct dsdn *client, void *visitor, struct dsdn_error *error)
 {
     struct visitor *v = visitor;
-    int rc = DSDN_OK;
+    int rc = v->habit == HABIT_ONCE ? dsdn_set_renewal(client, false, error) : DSDN_OK;
     for (uint32_t slot = 0; slot < FILES_MAX && !rc; slot++) rc = tend_file(client, v, slot, error);
     if (rc || v->habit == HABIT_ONCE) return rc;
     if (v->has_bucket) rc = test_bucket_renew(client, days_to_pay(v), error);

@@ -8,6 +8,8 @@
 #define LONG_DUTIES "duty_ms=14400000"
 /* Late timers make so few batches that Celestia would prune before mainnet's first checkpoint. */
 #define TIMELY_CHECKPOINTS "attest_every=1000"
+/* Unpaid files must expire within a fortnight. */
+#define WEEK_OF_GRACE "rent_grace_ms=604800000"
 /* The network starts with the previous protocol, and upgrades when every user has stored files. */
 #define UPGRADE_MS (36 * HOUR)
 
@@ -41,7 +43,7 @@ static void live(uint64_t seed, uint64_t span_ms, uint32_t keep_log_days)
     char hex[65];
     network_create(seed, (struct network_plan){.version = newest_version() - 1,
                                                .profile = "mainnet",
-                                               .parameters = LONG_DUTIES " " TIMELY_CHECKPOINTS,
+                                               .parameters = LONG_DUTIES " " TIMELY_CHECKPOINTS " " WEEK_OF_GRACE,
                                                .validators = 4,
                                                .staked_quorum = true,
                                                .nodes = YEAR_NODES,
