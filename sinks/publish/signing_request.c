@@ -2,7 +2,6 @@
 
 #include "log/json_value.h"
 #include "roles/dsdn.h"
-#include "sinks/files/output.h"
 
 #include <stdlib.h>
 
@@ -111,18 +110,6 @@ void signing_request_write(const struct signing_request *r, struct dsdn_text *t)
     dsdn_text_hex(t, r->genesis.bytes, r->genesis.len);
     dsdn_text_close(t, '}');
     dsdn_text_line(t);
-}
-
-int signing_request_create(const char *path, const struct dsdn_genesis *genesis,
-                           const struct dsdn_draft *draft, struct dsdn_error *error)
-{
-    struct dsdn_text t;
-    dsdn_text_init(&t, DSDN_DRAFT_TEXT_MAX, 2);
-    signing_request_write(&(struct signing_request){.genesis = *genesis, .draft = *draft}, &t);
-    int rc = dsdn_text_status(&t, error);
-    if (!rc) rc = dsdn_output_write_file(path, t.bytes, t.len, error);
-    dsdn_text_free(&t);
-    return rc;
 }
 
 /* ---- signing ---- */
