@@ -9,6 +9,7 @@
 #include "roles/dsdn.h"
 #include "roles/duty/queries.h"
 #include "roles/system/notice.h"
+#include "log/timing/block_time.h"
 #include "services/host/block_time.h"
 #include "views/account.h"
 #include "views/address.h"
@@ -66,11 +67,16 @@ static bool height_at(const struct request *r, uint64_t time_ms, uint64_t *heigh
 {
     const struct dsdn_ev_genesis_declared *genesis = &r->g->client->follower.genesis.event;
     const struct dsdn_sys_row_head *head = dsdn_head(r->s);
-    uint64_t blocks = dsdn_capped_sub(head->origin_height, genesis->da_start), ms = dsdn_capped_sub(head->origin_time, genesis->genesis_time);
-    uint64_t block_ms = follower_block_time(&r->g->client->follower);
+    const struct follower *f = &r->g->client->follower;
+    struct dsdn_follow_status log = {.newest = {.height = head->origin_height, .time_ms = head->origin_time}};
+    if (!head->sequence && f->follow) dsdn_follow_status(f->follow, &log); /* no batch names a header yet */
+    uint64_t blocks = dsdn_capped_sub(log.newest.height, genesis->da_start), ms = dsdn_capped_sub(log.newest.time_ms, genesis->genesis_time);
+    uint64_t block_ms = follower_block_time(f);
+    bool is_new = head->sequence <= 1 && log.newest.height == genesis->da_start && log.newest.time_ms;
+    if (is_new) block_ms = block_time_of_genesis(genesis);
     if (block_ms) blocks = 1, ms = block_ms;
     if (!head->has_primary || !blocks || !ms) return false;
-    *height = dsdn_capped_add(head->origin_height, dsdn_mul_div_up(dsdn_capped_sub(time_ms, head->origin_time), blocks, ms));
+    *height = dsdn_capped_add(log.newest.height, dsdn_mul_div_up(dsdn_capped_sub(time_ms, log.newest.time_ms), blocks, ms));
     return true;
 }
 
