@@ -19,7 +19,7 @@ set_up() {
         --da '$da' --parameter max_validators=5 --parameter ceremony_ms=40000 --parameter handoff_ms=20000 --parameter validator_epoch_ms=10000 --parameter complaint_ms=5000 ${short_waits[*]} -o /shared/genesis.json" DSDN_UNSAFE=1
     for name in "${members[@]}"; do
         must "$name" 'cp /shared/{genesis.json,token.write} .'
-        install_as a-validator-host "$name" QUORUM="quorum:${quorum#,}" CELESTIA="$url"
+        install_as with-two-daemons "$name" QUORUM="quorum:${quorum#,}" CELESTIA="$url"
         must "$name" 'rm /etc/dsdn/token'
     done
     join_wallet v1

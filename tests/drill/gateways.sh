@@ -92,7 +92,7 @@ event_an_s3_gateway_cannot_commit() {
     reaches web.s3 dsdn_ready 1
     must web ". /shared/access; $put ${instance[web.s3]}/photos"
     must laptop 'dsdn rent auto off' # or the gateway would draw what it lacks from this account
-    configure web s3 DSDN_S3_GAS_PRICE=2000
+    configure web s3 DSDN_S3_GAS_PRICE=20000
     reaches web.s3 dsdn_s3_serving 1
     writes() { at web ". /shared/access; $put -d text ${instance[web.s3]}/photos/a" >out 2>&1; }
     ! writes || fail "the space can pay"
