@@ -157,7 +157,8 @@ static const struct habit {
 static void follow_habit(struct wild *w, const struct habit *h)
 {
     struct draft d;
-    if (!one_in(w, h->themes & THEME(w->theme) && some(w, h->about) ? h->odds : 200)) return;
+    const bool is_themed = w->theme >= WILD_AUCTIONS && (h->themes & THEME(w->theme));
+    if (!one_in(w, is_themed && some(w, h->about) ? h->odds : 200)) return;
     w->room_used = 0;
     wild_empty(w, &d, h->event);
     h->make(w, &d);
