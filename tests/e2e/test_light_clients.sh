@@ -187,7 +187,7 @@ sed -i "/^\[network\]/a signers = [\"1:$(dsdn key 1.key)\"]\nsigners_time_ms = 1
 disagree() { rm -f away/validators; ! dsdn ls --home away --timeout 3 >out 2>err && file_has "1 of 2 configured peers agree" err; }
 await disagree || fail "a home believes validators that may have left: $(<err)"
 stop forger
-half_answer() { rm -f away/validators; ! dsdn ls --home away --timeout 3 >out 2>err && file_has "1 of 2 configured peers answer" err; }
+half_answer() { rm -f away/validators; ! dsdn rent --home away --timeout 3 >out 2>err && file_has "1 of 2 configured peers answer" err; }
 await half_answer || fail "a home believes half of its peers: $(<err)"
 
 # ---- a large network ----
