@@ -37,7 +37,8 @@ static void write_deflated(FILE *out, const uint8_t *bytes, size_t len)
     (void)fputs("\x78\x01", out);
     for (size_t at = 0; at < len; at++) {
         const unsigned left = len - at < 255 ? (unsigned)(len - at) : 255;
-        if (at % 255 == 0) (void)fprintf(out, "%c%c%c%c%c", at + left == len ? 1 : 0, left, 0, 255 - left, 255);
+        if (at % 255 == 0)
+            (void)fprintf(out, "%c%c%c%c%c", at + left == len ? 1 : 0, left, 0, 255 - left, 255);
         (void)fputc(bytes[at], out);
         a = (a + bytes[at]) % 65521;
         b = (b + a) % 65521;
