@@ -1,7 +1,9 @@
 /* signing_request_file.c: writes a request where the user says.  That may be standard output, so the client
  * library must not link this file. */
-#include "sinks/files/output.h"
+#include "sinks/files/output_private.h"
 #include "sinks/publish/signing_request.h"
+
+#include <string.h>
 
 int signing_request_create(const char *path, const struct dsdn_genesis *genesis,
                            const struct dsdn_draft *draft, struct dsdn_error *error)
@@ -10,7 +12,10 @@ int signing_request_create(const char *path, const struct dsdn_genesis *genesis,
     dsdn_text_init(&t, DSDN_DRAFT_TEXT_MAX, 2);
     signing_request_write(&(struct signing_request){.genesis = *genesis, .draft = *draft}, &t);
     int rc = dsdn_text_status(&t, error);
-    if (!rc) rc = dsdn_output_write_file(path, t.bytes, t.len, error);
+    /* The SDK links this, and must not use the streams of stdio. */
+    const char *target = !path || strcmp(path, "-") == 0 ? "/dev/stdout" : path;
+    const struct dsdn_view content = {(const uint8_t *)t.bytes, t.len};
+    if (!rc) rc = dsdn_output_whole(target, DSDN_OUTPUT_TYPED, content, NULL, error);
     dsdn_text_free(&t);
     return rc;
 }
