@@ -159,4 +159,7 @@ bool dsdn_da_counter(const struct dsdn_da *da, uint32_t index, struct dsdn_da_co
 void dsdn_da_write(const struct dsdn_da *da, struct dsdn_text *t);
 void dsdn_da_close(struct dsdn_da *da);
 
+/* Whether the token that dsdn_token_new reads from `path` lists its permissions, and `write` is not one. */
+bool dsdn_token_is_read_only(const char *path);
+
 #endif

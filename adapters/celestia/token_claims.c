@@ -1,5 +1,6 @@
 #include "adapters/celestia/token_claims.h"
 
+#include "adapters/da.h"
 #include "adapters/celestia/base64.h"
 #include "log/json_value.h"
 

@@ -1,7 +1,7 @@
 /* run.c: `join` and `run`. */
 #include "apps/host/commands.h"
 
-#include "adapters/celestia/token_claims.h"
+#include "adapters/da.h"
 #include "client/agent.h"
 #include "log/private_dir.h"
 #include "services/host/companion.h"
@@ -84,7 +84,7 @@ int command_run(void *options, const struct cli_arguments *arguments, struct dsd
     if (dsdn_token_is_read_only(h->token_file)) /* it would look healthy until its turn to publish */
         return dsdn_fail(error, DSDN_E_USAGE,
                          "the Celestia token in %.200s cannot publish; use one that allows `write`",
-                         h->token_file ? h->token_file : DSDN_TOKEN_VARIABLE);
+                         h->token_file ? h->token_file : "DA_AUTH_TOKEN");
     h->peering.join = is_invited ? NULL : word;
     int rc = is_invited ? invitation_parse(word, INVITED_VALIDATOR, &l.invitation, error) : DSDN_OK;
     if (!rc) rc = name_files(&o->validator, &l.files, error);

@@ -1,5 +1,4 @@
-/* signing_request_file.c: writes a request where the user says.  That may be standard output, so the client
- * library must not link this file. */
+/* signing_request_file.c: writes a request where the user says.  That may be standard output. */
 #include "sinks/files/output_private.h"
 #include "sinks/publish/signing_request.h"
 
