@@ -43,7 +43,7 @@ list(APPEND sources log/store/signer_lock.c sinks/files/format.c)
 
 # include/ comes first, and replaces the libraries and the parts of POSIX that WASI lacks.
 set(flags -std=gnu11 -I${CMAKE_CURRENT_SOURCE_DIR}/include -I${root} -include ${CMAKE_CURRENT_SOURCE_DIR}/include/missing.h -D_GNU_SOURCE
-          -D_WASI_EMULATED_SIGNAL "-DDSDN_VERSION=\"${PROJECT_VERSION}\"" -fno-strict-aliasing -ftls-model=local-exec
+          -D_WASI_EMULATED_SIGNAL "-DDSDN_VERSION=\"${PROJECT_VERSION}\"" -fno-strict-aliasing -ftls-model=local-exec -ffile-prefix-map=${root}=.
           -Werror=implicit-function-declaration -Werror=incompatible-pointer-types)
 # Functions that absent.c or absent.txt replaces, in files that the module needs.  Under another name, the linker drops them.
 list(APPEND replaced_in_audit/report.c report_text report_verdict)
