@@ -253,6 +253,8 @@ struct dsdn_catalogue {
     /* Writes the signatures that the reducer of a canonical event may pass to dsdn_signature_valid, in the order of the payload, and
      * returns how many.  Workers verify them ahead.  It runs on any thread, and affects only speed.  NULL: none. */
     uint32_t (*evidence)(const uint8_t genesis[32], const struct dsdn_op *op, struct dsdn_listed_signature out[DSDN_EVIDENCE_SIGNATURES]);
+    const struct dsdn_bookkeeping *bookkeeping; /* what holds value, for statements (movements.h); NULL: nothing does */
+    const struct dsdn_rules *rules;             /* which code a ledger's catalogue is (rules.h); NULL for other catalogues */
 };
 
 /* dsdn_catalogue_version: UPGRADE_REQUIRED when this program does not know a protocol version.  Versions are known by

@@ -23,6 +23,7 @@ struct dsdn_state {
     int64_t parameters[DSDN_STATE_PARAMETERS_MAX];
     bool failed;        /* there was no memory for one of them; told when somebody asks */
     struct dsdn_movements *movements; /* takes note of the value that rules move, outside the root; NULL: nobody asked */
+    struct dsdn_undo *undo;           /* what a ledger's event has changed so far (undo.h); NULL: nothing is ever undone */
 };
 
 /* What a row was when the batch first touched it.  A key that was erased and came back is there twice. */
