@@ -10,6 +10,7 @@
 #include "roles/neutral/bench_file.h"
 #include "statemachine/prepare.h"
 #include "log/text/plural.h"
+#include "views/records.h"
 
 struct copy {
     const struct audit_options *options;
@@ -332,10 +333,12 @@ int audit_export(const struct audit_options *o, struct dsdn_error *error)
 {
     struct copy c = {.options = o, .end = UINT64_MAX};
     if (!o->output)
-        return dsdn_fail(error, DSDN_E_USAGE, "export requires -o ARCHIVE, -o DIR/, -o FILE.db or -o FILE.bin");
+        return dsdn_fail(error, DSDN_E_USAGE, "export requires -o ARCHIVE, -o DIR/ or -o FILE.bin");
     if (export_is_database(o)) return export_database(o, error);
     if (o->format && strcmp(o->format, "archive") != 0)
         return dsdn_fail(error, DSDN_E_USAGE, "export supports the formats archive and sqlite, not \"%.40s\"", o->format);
+    if (!o->format && records_format_of_file(o->output) == FORMAT_SQLITE)
+        fputs("dsdn-replay: warning: this writes a copy of the log; for a database, add --format sqlite\n", o->err);
     int rc = options_place("from", o->from, PLACES_FROM, &c.from, error);
     if (!rc) rc = options_place("to", o->to, PLACES_TO, &c.to, error);
     if (!rc) rc = input_open(&c.input, o->arguments.items[0], o, error);

@@ -73,12 +73,12 @@ const struct cli_command replay_commands[] = {
     {"import", COMMAND_IMPORT, 1, 1, "import BENCHFILE -o ARCHIVE|DIR/ [options]",
      "Converts a neutral bench file to a log.  `export` restores the file byte for byte.",
      .run = command_audit},
-    {"export", COMMAND_EXPORT, 1, 1, "export SOURCE -o ARCHIVE|DIR/|FILE.db|FILE.bin [--from PLACE] [--to PLACE]",
+    {"export", COMMAND_EXPORT, 1, 1, "export SOURCE -o ARCHIVE|DIR/|FILE.bin [--from PLACE] [--to PLACE]",
      "Copies a log, or a range of it, to an archive or a log directory.  Checks the hash chain, but not\n"
      "signatures.  A log imported from a bench file can also be exported to FILE.bin.\n"
      "An archive is written in format 2 unless --archive-format says otherwise, so this also converts it.\n"
      "Use --resume to continue an interrupted export to an archive.\n"
-     "With -o FILE.db or --format sqlite, verifies the log instead, and writes one SQLite file with its events,\n"
+     "With --format sqlite, verifies the log instead, and writes one SQLite file with its events,\n"
      "movements of tokens, tables and verdict.  It then exits like --verify.",
      .run = command_audit},
     {"record", COMMAND_RECORD, 1, 1,

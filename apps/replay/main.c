@@ -20,6 +20,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 volatile sig_atomic_t interrupted;
@@ -124,6 +125,21 @@ static int keep_checkpoint(struct audit_options *o, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+/* Only a copy of a log may take its place, and the output of a program that of its input. */
+static int protect_sources(const struct options *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const struct audit_options *o = &options->audit;
+    struct stat output, source;
+    if (options->command & (COMMAND_IMPORT | COMMAND_RECORD | COMMAND_EXEC)) return DSDN_OK;
+    if (options->command == COMMAND_EXPORT && !export_is_database(o)) return DSDN_OK;
+    if (!o->output || !o->force || stat(o->output, &output) != 0 || !S_ISREG(output.st_mode)) return DSDN_OK;
+    uint32_t first = options->command & (COMMAND_CHECKPOINT | COMMAND_SNAPSHOT | COMMAND_SHARD) ? 1 : 0; /* after the subcommand */
+    for (uint32_t i = first; i < arguments->cnt; i++)
+        if (stat(arguments->items[i], &source) == 0 && source.st_dev == output.st_dev && source.st_ino == output.st_ino)
+            return dsdn_fail(error, DSDN_E_USAGE, "--output %.200s would replace the file that this command reads", o->output);
+    return DSDN_OK;
+}
+
 /* Files that are read more than once, or in any order, may be pipes. */
 static int prepare(void *self, const struct cli_command *command, struct cli_arguments *arguments,
                    struct dsdn_error *error)
@@ -145,10 +161,11 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
         o->format = "json";
     }
     if (command->bit == COMMAND_EXPORT && !export_is_database(o) && (o->expect_root || o->require || o->known || o->json || o->jobs || options->state_dir))
-        return dsdn_fail(error, DSDN_E_USAGE, "export takes --expect-root, --require, --known, --json, --jobs and --state-dir only for a database (-o FILE.db)");
+        return dsdn_fail(error, DSDN_E_USAGE, "export takes --expect-root, --require, --known, --json, --jobs and --state-dir only for a database (--format sqlite)");
     if (o->verbose && !o->quiet && getenv("DSDN_CPU")) tell_features();
     interrupt_catch();
-    int rc = progress_connect(options, error);
+    int rc = protect_sources(options, arguments, error);
+    if (!rc) rc = progress_connect(options, error);
     if (!rc) rc = cli_load_catalogues(command->bit == COMMAND_BISECT ? 2 : 1, error);
     if (!rc && command->bit == COMMAND_BISECT && arguments->cnt < 2 && !catalogue_loaded(1))
         rc = dsdn_fail(error, DSDN_E_USAGE, "too few arguments: bisect needs two sources, or one source and --catalogue twice");

@@ -201,7 +201,7 @@ const struct cli_option replay_options[] = {
     {"format", 0, CLI_TEXT, "FORMAT", AT(audit.format), 0, 0, COMMAND_STATEMENT, NULL, "text csv json",
      "text, csv or json (default: by the output's extension, otherwise text)", NULL},
     {"format", 0, CLI_TEXT, "FORMAT", AT(audit.format), 0, 0, COMMAND_EXPORT, NULL, "archive sqlite",
-     "archive, or sqlite (the default for .db, .sqlite and .sqlite3)", NULL},
+     "archive (default) or sqlite", NULL},
     {"account", 0, CLI_TEXT, "KEY", AT(audit.key), 0, 1, COMMAND_STATEMENT, NULL, NULL,
      "an address, a public key in hex, or `treasury`", NULL},
     {"table", 0, CLI_TEXT, "T", AT(audit.table), 0, 0, COMMAND_PROVE | COMMAND_QUERY | COMMAND_WHY, NULL, NULL,

@@ -36,9 +36,7 @@ static const char *const indexes[] = {
 
 bool export_is_database(const struct audit_options *o)
 {
-    if (o->format) return strcmp(o->format, "sqlite") == 0;
-    return o->output && !o->archive_format && !o->resume && !is_directory(o->output) &&
-           records_format_of_file(o->output) == FORMAT_SQLITE;
+    return o->format && strcmp(o->format, "sqlite") == 0;
 }
 
 static int check_stop(const struct audit_file *f, struct dsdn_error *error)

@@ -32,7 +32,7 @@ int sheet_choose(struct sheet *s, const struct audit_options *o, struct dsdn_err
     if (rc == DSDN_E_USAGE || (!rc && (s->format == FORMAT_NDJSON || s->format == FORMAT_SQLITE)))
         return dsdn_fail(
             error, DSDN_E_USAGE,
-            "statement supports the formats text, csv and json; `export -o FILE.db` writes a database");
+            "statement supports the formats text, csv and json; `export --format sqlite` writes a database");
     return rc;
 }
 

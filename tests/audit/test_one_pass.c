@@ -282,6 +282,7 @@ static void exports_canonical(struct audit_options o)
     sqlite3 *database;
     sqlite3_stmt *count;
     o.output = "audit.db";
+    o.format = "sqlite";
     o.force = true;
     succeeds(audit_export, o);
     is_canonical();

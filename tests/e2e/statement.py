@@ -132,7 +132,7 @@ class Books(unittest.TestCase):
     def test_the_database_has_the_whole_audit(self):
         for i, source in enumerate(("log.dsdn", "log.dsdn --from seq:1 --to seq:1", "fixtures/v6-lock")):
             report = json.loads(run(f"--verify {source} --json"))
-            run(f"export {source} -o {i}.db")
+            run(f"export {source} --format sqlite -o {i}.db")
             self.assert_balanced(f"{i}.db")
             self.assertEqual(
                 sql(f"{i}.db", "SELECT status, verdict, root, json_extract(report, '$.assurance') FROM verdict"),
@@ -148,14 +148,21 @@ class Books(unittest.TestCase):
         self.assertEqual(sql("bad", "SELECT status, ok, error FROM verdict"), [(3, 0, "ROOT")])
         self.assertEqual(list(Path().glob("bad?*")), [])
         Path("junk").write_bytes(b"x" * 1000)
-        run("export junk -o junk.db", 4)
+        run("export junk --format sqlite -o junk.db", 4)
         self.assertEqual(sql("junk.db", "SELECT status FROM verdict"), [(4,)])
 
     def test_export_still_copies(self):
-        for option in ("--format archive", "--archive-format 2"):
-            run(f"export log.dsdn -o copy.db --force {option}")
+        for option, warning in (("", "add --format sqlite"), ("--format archive", ""), ("--archive-format 2", "")):
+            run(f"export log.dsdn -o copy.db --force {option}", error=warning)
             self.assertEqual(Path("copy.db").read_bytes(), Path("log.dsdn").read_bytes())
         run("export log.dsdn -o copy.dsdn --require canonical", 1, error="database")
+
+    def test_no_result_replaces_its_log(self):
+        log = Path("log.dsdn").read_bytes()
+        Path("own.dsdn").write_bytes(log)
+        for command in ("export --format sqlite", "inspect", "report", "statement --account treasury", "checkpoint create"):
+            run(f"{command} own.dsdn -o ./own.dsdn --force", 1, error="would replace")
+            self.assertEqual(Path("own.dsdn").read_bytes(), log)
 
     def test_the_report_shows_the_flows(self):
         tokens = json.loads(run("report log.dsdn --json --from seq:1"))["tokens"]
