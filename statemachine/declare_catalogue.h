@@ -39,7 +39,7 @@ enum {
 #undef DSDN_TABLES_DEF
 
 #define DSDN_TABLES_DEFINE
-#define DSDN_TABLES_DEF    DSDN_CATALOGUE_TABLES
+#define DSDN_TABLES_DEF    "statemachine/ledger_tables.def"
 #define DSDN_TABLES_PREFIX DSDN_CATALOGUE
 #define DSDN_TABLES_BASE   DSDN_SYSTEM_TABLES
 #include "statemachine/declare_tables.h"
@@ -48,16 +48,17 @@ enum {
     static dsdn_outcome DSDN_OWN(_reduce_, id)(struct dsdn_context *, const struct DSDN_OWN(_ev_, id) *);
 #include "log/each_event.h"
 
-static dsdn_outcome DSDN_OWN(_reduce_, checkpoint_declared)(struct dsdn_context *c,
-                                                            const struct DSDN_OWN(_ev_, checkpoint_declared) * e)
-{
-    return dsdn_ledger_declare_root(c->state, e->sequence, e->root);
-}
-
-static dsdn_outcome DSDN_OWN(_reduce_, rules_adopted)(struct dsdn_context *c, const struct DSDN_OWN(_ev_, rules_adopted) * e)
-{
-    return dsdn_ledger_adopt(c->state, e->rules);
-}
+#define DSDN_BUILT_IN(id)                                                                                    \
+    static dsdn_outcome DSDN_OWN(_reduce_, id)(struct dsdn_context * c, const struct DSDN_OWN(_ev_, id) * e) \
+    {                                                                                                        \
+        (void)e;                                                                                             \
+        return dsdn_ledger_reduce(c);                                                                        \
+    }
+DSDN_BUILT_IN(checkpoint_declared)
+DSDN_BUILT_IN(rules_adopted)
+DSDN_BUILT_IN(dsdn_rules_published)
+DSDN_BUILT_IN(dsdn_sequencer_changed)
+DSDN_BUILT_IN(dsdn_atomic)
 
 #define DSDN_TABLE_NUMBER(name) DSDN_OWN(_TABLE_, name)
 #include "statemachine/declare_reducers.h"

@@ -1,4 +1,4 @@
-/* ledger.h: what all catalogues of declare_catalogue.h have in common: numbered rules, and two events of the sequencer. */
+/* ledger.h: what all catalogues of declare_catalogue.h have in common: numbered rules, and the built-in events and tables. */
 #ifndef DSDN_STATEMACHINE_LEDGER_H
 #define DSDN_STATEMACHINE_LEDGER_H
 
@@ -10,7 +10,19 @@
 #define DSDN_RULES_NUMBER(version) ((uint16_t)((version) >> 16))
 
 #define DSDN_TYPE_CHECKPOINT_DECLARED 0x0003
+#define DSDN_TYPE_ATOMIC              0x003C
+#define DSDN_TYPE_SEQUENCER_CHANGED   0x003D
+#define DSDN_TYPE_RULES_PUBLISHED     0x003E
 #define DSDN_TYPE_RULES_ADOPTED       0x003F
+
+/* The numbers of a ledger's first own event and table. */
+#define DSDN_LEDGER_EVENTS 5u
+#define DSDN_LEDGER_TABLES (DSDN_SYSTEM_TABLES + 2u)
+
+/* A WebAssembly module fits in one event, and the state has it in pieces. */
+#define DSDN_RULES_MODULE_MAX  500000u
+#define DSDN_RULES_PIECE       255u
+#define DSDN_RULES_PIECES(len) (((len) + DSDN_RULES_PIECE - 1) / DSDN_RULES_PIECE)
 
 static inline bool dsdn_is_ledger(const struct dsdn_catalogue *catalogue)
 {
@@ -38,5 +50,8 @@ static inline dsdn_outcome dsdn_ledger_adopt(struct dsdn_state *s, uint16_t rule
     dsdn_sys_upgrade_insert(s, key);
     return DSDN_OUTCOME_OK;
 }
+
+/* The reducer of all built-in events. */
+dsdn_outcome dsdn_ledger_reduce(struct dsdn_context *c);
 
 #endif

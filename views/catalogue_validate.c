@@ -137,12 +137,13 @@ static int check_ledger(const struct dsdn_catalogue *c, struct dsdn_error *error
     if (!DSDN_RULES_NUMBER(c->version) || c->version != DSDN_RULES(DSDN_RULES_NUMBER(c->version)))
         return WRONG("DSDN_DEFINE_CATALOGUE needs .version = DSDN_RULES(N), with N from 1 on");
     for (const struct dsdn_event_desc *e = all; e < all + c->events->event_cnt; e++) {
-        bool built_in = e->type == DSDN_TYPE_CHECKPOINT_DECLARED || e->type == DSDN_TYPE_RULES_ADOPTED;
+        bool built_in = e < all + DSDN_LEDGER_EVENTS;
         if (!built_in && (e->type >> 8 == FAMILY_SYSTEM || e->type >> 8 == FAMILY_UPGRADE))
             return WRONG("the type 0x%04X of the event %s is reserved; use one from 0x1E01 to 0x1E3F",
                          e->type, e->name);
     }
-    for (const struct dsdn_table_desc *t = c->tables; t < c->tables + c->table_cnt; t++)
+    const struct dsdn_table_desc *own = c->tables + (DSDN_LEDGER_TABLES - DSDN_SYSTEM_TABLES);
+    for (const struct dsdn_table_desc *t = own; t < c->tables + c->table_cnt; t++)
         if (t->id < FIRST_OWN_TABLE || !t->role)
             return WRONG("the table %s needs an id from 0x%04X on, and a role id above 0", t->name,
                          FIRST_OWN_TABLE);

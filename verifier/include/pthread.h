@@ -12,6 +12,8 @@
 #define pthread_once_t    bool
 #define PTHREAD_ONCE_INIT false
 
+#define PTHREAD_MUTEX_INITIALIZER 0
+
 #define pthread_create(thread, attributes, function, argument) ((void)(thread), (void)(function), (void)(argument), EAGAIN)
 #define pthread_join(thread, result)                           ((void)&(thread), __builtin_trap())
 #define pthread_once(done, function)                           (*(done) ? (void)0 : (*(done) = true, (function)()))
