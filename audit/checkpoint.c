@@ -13,6 +13,7 @@
 #include "statemachine/checkpoint.h"
 #include "audit/spool.h"
 #include "log/text/plural.h"
+#include "views/saved_state.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -251,6 +252,7 @@ static int import(const struct audit_options *o, struct dsdn_error *error)
     if (!rc)
         rc = dsdn_checkpoint_restore(catalogue_of_genesis(&genesis), &restore, &dsdn_io_system, o->arguments.items[1],
                                      &engine, &found, error);
+    if (!rc) saved_state_accept(catalogue_of_genesis(&genesis), engine, o->arguments.items[1]);
     dsdn_engine_free(engine);
     if (!rc && !dsdn_equal32(found.genesis, genesis.hash))
         rc = dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, o->arguments.items[1], DSDN_NO_OFFSET,
@@ -260,6 +262,7 @@ static int import(const struct audit_options *o, struct dsdn_error *error)
                        "the checkpoint contains only the genesis state, so there is nothing to import");
     if (!rc) rc = compare_chain(store, &found, error);
     if (!rc) rc = cosigned(o, &found, error);
+    if (!rc && dsdn_store_index(store)) rc = saved_state_import(catalogue_of_genesis(&genesis), dir, dsdn_store_index(store), error);
     if (!rc) rc = adopt(o, dir, store, &found, o->expect_root || o->cosigners, error);
     if (!rc) rc = show(o, o->arguments.items[1], &found, o->out, error);
     if (!rc && !o->expect_root && !o->cosigners)

@@ -8,6 +8,7 @@
 #include "audit/named_rows.h"
 #include "audit/refusal.h"
 #include "views/story.h"
+#include "statemachine/engine/guard.h"
 
 #include <stdlib.h>
 
@@ -138,6 +139,7 @@ static void look(void *self, const struct dsdn_state *s, const struct dsdn_step 
     if (!here(r, &r->place, step)) return;
     const struct dsdn_op *op = &r->side.prepared.ops[r->op];
     const struct dsdn_bundle *bundle = &r->side.prepared.bundles[r->place.bundle].bundle;
+    if (dsdn_guard_fault(s, step)) r->fault = *dsdn_guard_fault(s, step);
     write_event(r, s, r->op, &r->event_line, &r->event_object);
     if (r->event_object.failed) r->failed = r->event_object.failed;
     if (r->failed) return;
@@ -326,10 +328,7 @@ static void explain_outcome(struct refusal *r)
 {
     const struct dsdn_catalogue *catalogue = r->catalogue = r->side.input.catalogue;
     uint16_t code = DSDN_OUTCOME_CODE(r->outcome);
-    const char *doc = dsdn_outcome_doc(DSDN_OUTCOME_NUMBER(r->outcome));
-    for (const struct dsdn_code_name *c = catalogue->codes; code && c->name; c++)
-        if (c->code == code) doc = c->doc;
-    snprintf(r->meaning, sizeof r->meaning, "%s", doc);
+    snprintf(r->meaning, sizeof r->meaning, "%s", event_meaning(catalogue, r->outcome));
     snprintf(r->may, sizeof r->may, "%s",
              catalogue->events->events[r->side.prepared.ops[r->op].event].author_doc);
     if (code)
@@ -340,6 +339,22 @@ static void explain_outcome(struct refusal *r)
         snprintf(r->words, sizeof r->words, "highest"); /* of the author's nonces */
 }
 
+/* False: the reducer itself rejected the event, so the cause is in the state. */
+static bool explain_undo(struct refusal *r)
+{
+    const struct dsdn_prepared *p = &r->side.prepared;
+    const struct dsdn_prepared_bundle *b = &p->bundles[r->place.bundle];
+    const uint32_t rejected = dsdn_first_rejected(p->outcomes + b->first_op, b->op_cnt);
+    if (r->fault.code)
+        dsdn_rule_fault_text(&r->fault, r->cause);
+    else if (r->outcome == DSDN_PRECONDITION(DSDN_RULE_UNDONE) && rejected != r->place.event)
+        snprintf(r->cause, sizeof r->cause, "its transaction is atomic, and event %llu.%u.%u (%s) was rejected",
+                 (unsigned long long)r->place.sequence, r->place.bundle, rejected,
+                 p->catalogue->events->events[p->ops[b->first_op + rejected].event].name);
+    if (r->cause[0]) r->fact_cnt = r->missing_cnt = 0;
+    return r->cause[0];
+}
+
 static int find_reason(struct refusal *r, struct event_place *found, bool *any, struct dsdn_error *error)
 {
     int rc = replay(r, &r->place, NULL, look, false, error);
@@ -348,7 +363,7 @@ static int find_reason(struct refusal *r, struct event_place *found, bool *any, 
         dsdn_catalogue_tables(r->side.input.catalogue, r->descs);
     }
     bool stream = r->side.input.kind == INPUT_STREAM;
-    if (rc || r->outcome == DSDN_OUTCOME_OK) return rc;
+    if (rc || r->outcome == DSDN_OUTCOME_OK || explain_undo(r)) return rc;
     if (stream)
         return dsdn_fail(
             error, DSDN_E_USAGE,

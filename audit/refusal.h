@@ -7,6 +7,7 @@
 
 #include "statemachine/row_json.h"
 #include "views/records.h"
+#include "statemachine/undo.h"
 
 #define FACTS_MAX  24u
 #define IDS_MAX    24u
@@ -61,6 +62,8 @@ struct refusal {
     uint64_t highest; /* the author's highest accepted nonce */
     bool too_far;     /* LIMIT, and the bundle's nonce was not accepted */
     bool reached;     /* the rows are as the event met them; later steps are ignored */
+    struct dsdn_rule_fault fault; /* its code is 0 unless the reducer failed */
+    char cause[DSDN_RULE_FAULT_TEXT]; /* that failure, or the event that undid this one; otherwise empty */
     const struct dsdn_catalogue *catalogue;
     const struct dsdn_table_desc *descs[DSDN_STATE_TABLES_MAX];
     int failed; /* inside the observer */

@@ -257,7 +257,7 @@ static void put_verdict(const struct refusal *r, const struct event_place *found
                      (unsigned long long)one->since.sequence, one->since.bundle, one->since.event);
         dsdn_text_free(&value);
     }
-    snprintf(out, cap, "rejected with %s: %s", outcome, why);
+    snprintf(out, cap, "rejected with %s: %s", outcome, r->cause[0] ? r->cause : why);
 }
 
 static void answer_people(const struct refusal *r, struct dsdn_text *t, const struct event_place *found)
@@ -326,6 +326,7 @@ static void answer_json(const struct refusal *r, struct dsdn_text *t, const stru
         dsdn_text_null(t);
     }
     put_verdict(r, found, &one, verdict, sizeof verdict);
+    if (r->fault.code) dsdn_text_member_string(t, "function", r->fault.function);
     dsdn_text_key(t, "verdict");
     dsdn_text_string(t, verdict);
     dsdn_text_close(t, '}');

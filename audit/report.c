@@ -259,11 +259,18 @@ static const char *sentence(const struct run *run, char out[VERDICT_MAX])
     return out;
 }
 
-/* The invariants that the report shows for the last state, ended by a NULL name. */
-static const struct dsdn_invariant *invariants_shown(const struct run *run)
+/* The invariants that the report shows for the last state, numbered from 0; NULL: there are no more. */
+static const struct dsdn_invariant *invariant_shown(const struct run *run, size_t number, bool *holds, char detail[INVARIANT_DETAIL_CAP])
 {
-    static const struct dsdn_invariant none;
-    return run->genesis && run->has_roots ? run->input.catalogue->invariants : &none;
+    static const struct dsdn_invariant movements = {.name = "movements", .doc = "they explain every change of a balance"};
+    if (!run->genesis || !run->has_roots) return NULL;
+    const struct dsdn_catalogue *catalogue = dsdn_engine_catalogue(run->session.engine);
+    *holds = !run->unbalanced;
+    *detail = 0;
+    if (catalogue->bookkeeping && number-- == 0) return &movements;
+    if (!catalogue->invariants || !catalogue->invariants[number].name) return NULL;
+    *holds = invariant_holds(&catalogue->invariants[number], dsdn_engine_state(run->session.engine), run->genesis, detail);
+    return &catalogue->invariants[number];
 }
 
 int report_verdict(const struct run *run, struct dsdn_error *error)
@@ -471,11 +478,13 @@ static void put_invariants(struct dsdn_text *t, const struct run *run)
     char detail[INVARIANT_DETAIL_CAP];
     dsdn_text_key(t, "invariants");
     dsdn_text_open(t, '[');
-    for (const struct dsdn_invariant *i = invariants_shown(run); i->name; i++) {
+    const struct dsdn_invariant *i;
+    bool holds;
+    for (size_t n = 0; (i = invariant_shown(run, n, &holds, detail)); n++) {
         dsdn_text_open(t, '{');
         dsdn_text_member_string(t, "name", i->name);
         dsdn_text_key(t, "holds");
-        dsdn_text_bool(t, invariant_holds(i, dsdn_engine_state(run->session.engine), run->genesis, detail));
+        dsdn_text_bool(t, holds);
         dsdn_text_member_string(t, "detail", *detail ? detail : i->doc);
         dsdn_text_close(t, '}');
     }
@@ -741,9 +750,10 @@ static void lines_trusted(struct dsdn_text *t, const struct run *run)
 static void lines_invariants(struct dsdn_text *t, const struct run *run)
 {
     char detail[INVARIANT_DETAIL_CAP];
-    for (const struct dsdn_invariant *i = invariants_shown(run); i->name; i++) {
-        bool holds = invariant_holds(i, dsdn_engine_state(run->session.engine), run->genesis, detail);
-        dsdn_text_format(t, "%-13s %s %s: %s\n", i == invariants_shown(run) ? "invariants:" : "", i->name, holds ? "ok" : "BROKEN",
+    const struct dsdn_invariant *i;
+    bool holds;
+    for (size_t n = 0; (i = invariant_shown(run, n, &holds, detail)); n++) {
+        dsdn_text_format(t, "%-13s %s %s: %s\n", !n ? "invariants:" : "", i->name, holds ? "ok" : "BROKEN",
                          *detail ? detail : i->doc);
     }
 }

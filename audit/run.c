@@ -8,6 +8,7 @@
 #include "audit/verdict/invariants.h"
 #include "roles/neutral/neutral.h"
 #include "statemachine/clock.h"
+#include "statemachine/engine/guard.h"
 
 #include <stdlib.h>
 
@@ -115,6 +116,28 @@ int run_check_invariants(struct run *run, struct dsdn_error *error)
     return rc;
 }
 
+/* The log stays valid, but no outcome tells of these.  A browser has only the stream of the report. */
+static void warn_of_faults(struct run *run, const struct dsdn_state *s, const struct dsdn_prepared *p)
+{
+    enum { TOLD_MAX = 10 };
+    char rule[DSDN_RULE_NAME_TEXT], failure[DSDN_RULE_FAULT_TEXT];
+    uint32_t cnt;
+    const struct dsdn_rule_fault *faults = dsdn_rule_faults(s, &cnt);
+    for (uint32_t i = 0; i < cnt && run->faults_told < TOLD_MAX && run->options->err != run->options->out; i++)
+        if (faults[i].step != DSDN_STEP_EVENT)
+            fprintf(run->options->err, "dsdn-replay: warning: batch %llu: %s failed, and was undone: %s%s\n",
+                    (unsigned long long)p->batch.header.sequence, dsdn_rule_name(p, faults[i].step, faults[i].number, rule),
+                    dsdn_rule_fault_text(&faults[i], failure), ++run->faults_told < TOLD_MAX ? "" : "; later ones are not shown");
+}
+
+static int check_ledger(struct run *run, const struct dsdn_engine *e, const struct dsdn_prepared *p, struct dsdn_error *error)
+{
+    warn_of_faults(run, dsdn_engine_state(e), p);
+    const int rc = run->options->verify ? invariants_check_movements(e, p, error) : DSDN_OK;
+    run->unbalanced = rc == DSDN_E_INVARIANT;
+    return rc;
+}
+
 static int attest(struct run *run, uint64_t sequence, struct dsdn_error *error)
 {
     const struct dsdn_state *state = dsdn_engine_state(run->session.engine);
@@ -169,6 +192,7 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
         rc = dsdn_engine_fingerprint(e, run->fingerprint, error);
         if (!rc) rc = finding_fingerprint(run, record->sequence, run->fingerprint, error);
     }
+    if (!rc && p->catalogue->loaded) rc = check_ledger(run, e, p, error);
     if (!rc && run->hooks.applied) rc = run->hooks.applied(run->hooks.self, record, error);
     if (!rc && run->attesting) rc = attest(run, record->sequence, error);
     if (!rc && run->attesting) rc = compare_claims(run, p, error);
@@ -210,7 +234,7 @@ void run_choose_checks(struct run *run, const struct dsdn_catalogue *catalogue, 
     bool has_all_rows = !input_is_partial(&run->input);
     run->conditions.changes = run->picture && catalogue_has(catalogue, CATALOGUE_STORAGE);
     run->attesting = (o->verify || o->root_every || o->trusted_validators) && has_all_rows && claims_exist(catalogue);
-    run->genesis = o->verify && has_all_rows && catalogue->invariants ? genesis : NULL;
+    run->genesis = o->verify && has_all_rows && (catalogue->invariants || catalogue->rules) ? genesis : NULL;
 }
 
 static int begin(struct run *run, struct dsdn_error *error)

@@ -78,6 +78,8 @@ struct run {
     bool has_expected;
     bool attesting; /* compare declared roots */
     const struct dsdn_genesis *genesis; /* for checking the catalogue's invariants; NULL: they are not checked */
+    bool unbalanced;      /* the last batch has an unexplained movement */
+    uint32_t faults_told; /* warnings of failed deadlines and migrations */
     struct {        /* --trusted-validators */
         uint8_t key[32];
         bool agrees; /* declared a root that came out here */

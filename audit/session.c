@@ -5,6 +5,7 @@
 #include "log/typed.h"
 #include "statemachine/row_json.h"
 #include "net/clock.h"
+#include "views/saved_state.h"
 
 #include <sys/random.h>
 
@@ -42,6 +43,8 @@ static int begin_checkpoint(struct session *s, const struct dsdn_engine_options 
     snprintf(s->checkpoint, sizeof s->checkpoint, "%s", path);
     memcpy(s->root, info.roots.state, 32);
     s->unverified = true;
+    const char *given = session_checkpoint_option(s->input->options);
+    if (given && strcmp(given, path) == 0 && info.sequence) saved_state_accept(s->input->catalogue, s->engine, path);
     return DSDN_OK;
 }
 
@@ -51,7 +54,7 @@ static int begin_nearest(struct session *s, const struct dsdn_engine_options *op
     struct dsdn_checkpoint_options restore = {
         .engine = options, .verify = true, .threads = jobs > 16 ? 16 : jobs};
     struct dsdn_checkpoint_info info;
-    int rc = dsdn_checkpoint_nearest(s->input->catalogue, &restore, s->input->store, s->input->dir, latest,
+    int rc = saved_state_nearest(s->input->catalogue, &restore, s->input->store, s->input->dir, latest,
                                      &s->engine, &info, s->checkpoint);
     if (rc)
         s->checkpoint[0] = 0;

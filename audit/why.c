@@ -12,6 +12,7 @@
 #include "roles/dsdn.h"
 #include "audit/refusal.h"
 #include "statemachine/movements.h"
+#include "statemachine/engine/guard.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -24,6 +25,8 @@ struct change {
     uint32_t number;
     uint8_t key[dsdn_sys_KEY_LEN_deadline]; /* of a deadline */
     bool present;
+    uint32_t fault; /* 1 + its place in dsdn_rule_faults; 0: the rule did not fail */
+    bool same;      /* the row is as before, since the rule failed */
     bool fee; /* a transaction paid one in this step */
     size_t at, len; /* the value from then on, in `values` */
     size_t words, words_len; /* what that means, in `words` */
@@ -103,6 +106,22 @@ static bool take_value(struct why *w, bool present, const uint8_t *value, uint32
     return true;
 }
 
+/* A failed deadline or migration has no outcome to ask about, so it is shown with the rows that it was about. */
+static bool concerns_row(const struct why *w, const struct dsdn_state *s, const struct dsdn_step *step)
+{
+    const struct dsdn_sys_row_deadline *due = (const void *)step->key;
+    const uint32_t len = w->tables[w->table]->key_len;
+    if (w->table < DSDN_SYSTEM_TABLES || w->table >= s->table_cnt) return false;
+    if (dsdn_guard_wrote(s, w->table, w->key)) return true;
+    return w->present && (!due || (len <= sizeof due->subject && memcmp(due->subject, w->key, len) == 0));
+}
+
+static const struct dsdn_rule_fault *fault_of(const struct why *w, const struct change *c)
+{
+    uint32_t cnt;
+    return c && c->fault ? &dsdn_rule_faults(dsdn_engine_state(w->session.engine), &cnt)[c->fault - 1] : NULL;
+}
+
 static void stepped(void *self, const struct dsdn_state *s, const struct dsdn_step *step)
 {
     struct why *w = self;
@@ -113,9 +132,14 @@ static void stepped(void *self, const struct dsdn_state *s, const struct dsdn_st
     size_t first = step->kind == DSDN_STEP_SCHEDULE ? 0 : w->moved;
     if (w->about_money && dsdn_engine_movements(w->session.engine, &movements, &w->moved, NULL)) w->no_memory = true;
     look(w, s, value, &len, &present);
-    if (!take_value(w, present, value, len)) return;
+    const bool failed = step->kind != DSDN_STEP_EVENT && dsdn_guard_fault(s, step);
+    const bool same = !take_value(w, present, value, len);
+    if (same && !(failed && concerns_row(w, s, step))) return;
     if (!remember(w, step)) {
         w->no_memory = true;
+    } else if (failed) {
+        dsdn_rule_faults(s, &w->changes[w->change_cnt - 1].fault); /* it is the last so far */
+        w->changes[w->change_cnt - 1].same = same;
     } else if (w->about_money) {
         for (size_t i = first; i < w->moved; i++) {
             w->changes[w->change_cnt - 1].fee |= movements[i].cause == DSDN_CAUSE_TRANSACTION;
@@ -175,6 +199,11 @@ static int what_json(const struct why *w, struct dsdn_text *t, const struct dsdn
         dsdn_text_member_string(t, "kind", deadline_name(w, c->number));
         dsdn_text_member_hex(t, "deadline", c->key, sizeof c->key);
     }
+    if (c->fault) {
+        char text[DSDN_RULE_FAULT_TEXT];
+        dsdn_text_member_string(t, "function", fault_of(w, c)->function);
+        dsdn_text_member_string(t, "failure", dsdn_rule_fault_text(fault_of(w, c), text));
+    }
     return DSDN_OK;
 }
 
@@ -230,7 +259,11 @@ static void tell_what(const struct why *w, struct dsdn_text *t, const struct dsd
     }
     story_time(t, w->input.catalogue, p->batch.header.time_ms);
     dsdn_text_format(t, "  %llu", (unsigned long long)p->batch.header.sequence);
-    if (c->kind == DSDN_STEP_SCHEDULE && c->fee && (w->table == dsdn_TABLE_account || w->table == dsdn_TABLE_supply))
+    char rule[DSDN_RULE_NAME_TEXT], failure[DSDN_RULE_FAULT_TEXT];
+    if (c->fault)
+        dsdn_text_format(t, "  %s failed, and was undone: %s", dsdn_rule_name(p, c->kind, c->number, rule),
+                         dsdn_rule_fault_text(fault_of(w, c), failure));
+    else if (c->kind == DSDN_STEP_SCHEDULE && c->fee && (w->table == dsdn_TABLE_account || w->table == dsdn_TABLE_supply))
         dsdn_text_format(t, "  forced-inclusion fees were charged");
     else if (c->kind == DSDN_STEP_NONCE && w->table != dsdn_sys_TABLE_nonce)
         dsdn_text_format(t, ".%u  %s", c->number, c->fee ? "the transaction's gas fee was charged" : "gas was accounted for");
@@ -299,6 +332,10 @@ static int tell(struct why *w, const struct dsdn_prepared *p, const struct chang
         dsdn_text_format(t, "The log starts at batch %llu, and the row already existed:", (unsigned long long)w->begin);
     else
         dsdn_text_format(t, "The genesis created the row:");
+    if (p && c->same) {
+        dsdn_text_format(t, "\n    nothing changed\n");
+        return end_record(w, error);
+    }
     int rc = tell_row(w, t, p ? c->present : true, p ? w->values.bytes + c->at : w->value,
                       p ? c->len : w->value_len, error);
     if (!rc) tell_source(w, t, p, c);
@@ -517,7 +554,8 @@ static int show_history(struct why *w, struct dsdn_error *error)
 {
     struct cache_need need = {.end = w->end, .table = w->table, .key = w->key, .batches = true};
     if (!w->options->batches && answer_find(&w->answer, &w->input, w->end, w->people)) return show_saved(w, error);
-    w->cache = w->about_money ? NULL : cache_open(&w->input, &need);
+    const bool needs_replay = w->about_money || (w->input.catalogue->rules && !cache_is_faultless(&w->input, w->end));
+    w->cache = needs_replay ? NULL : cache_open(&w->input, &need);
     int rc = w->cache ? show_indexed(w, error) : show_replayed(w, error);
     if (!rc && !w->records.cnt && w->begin)
         rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "table %s has had no row with the key %.200s since batch %llu, where the log starts%s",

@@ -19,6 +19,7 @@
 #define DSDN_CATALOGUE_TABLES "tables.def"
 #endif
 
+#include "statemachine/bookkeeping.h"
 #include "statemachine/ledger.h"
 #include "statemachine/module.h"
 #include "statemachine/ordered.h"

@@ -10,4 +10,9 @@ int dsdn_follow_open_module(const struct dsdn_follow_options *options, const uin
                             struct dsdn_follow **out, struct dsdn_follow_report *report,
                             struct dsdn_error *error);
 
+/* Read and write that file. */
+bool dsdn_follow_module_is(const struct dsdn_io *io, const char *dir, const uint8_t module[32]);
+int dsdn_follow_module_set(const struct dsdn_io *io, const char *dir, const uint8_t module[32],
+                           struct dsdn_error *error);
+
 #endif

@@ -36,7 +36,7 @@ foreach(name breach conduct_text findings more options place progress prove repl
              verdict/audited verdict/claims verdict/conduct verdict/invariants verdict/verdict verdict/words)
   list(APPEND sources audit/${name}.c)
 endforeach()
-foreach(name catalogues event flows names picture recovery)
+foreach(name catalogues event flows ledger_flows names picture recovery)
   list(APPEND sources views/${name}.c)
 endforeach()
 list(APPEND sources log/store/signer_lock.c sinks/files/format.c)
@@ -53,7 +53,7 @@ list(APPEND replaced_in_roles/receipts/ahead.c dsdn_receipts_events_ahead dsdn_r
 foreach(source ${sources})
   string(REGEX REPLACE "/" "-" object ${source}.o)
   set(own -Os)
-  if(source MATCHES "^statemachine/(engine/(apply_genesis|direct|movements|proof|replay|workers)|state/row_json)\\.c$")
+  if(source MATCHES "^statemachine/(engine/(apply_genesis|books|direct|movements|proof|replay|workers)|state/row_json)\\.c$")
     set(own -Oz) # these run once for a log or a batch, or not at all
   elseif(source MATCHES "^(log/(ed25519/sign|hash/self_test|codec/(json|typed))|roles/events)\\.c$")
     set(own -Oz) # a replay spends little time in these

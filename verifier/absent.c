@@ -1,5 +1,6 @@
 /* absent.c: what dsdn-replay calls in every run, for features that the module lacks.  absent.txt lists what it never calls here. */
 #include "audit/run.h"
+#include "views/saved_state.h"
 
 struct watcher *watch_begin(struct run *run)
 {
@@ -19,7 +20,7 @@ int stored_audit(struct input *in, bool kept_too, struct dsdn_error *error)
     return DSDN_OK; /* verifier.c adds to the verdict that Celestia proofs were not checked */
 }
 
-int dsdn_checkpoint_nearest(const struct dsdn_catalogue *catalogue, const struct dsdn_checkpoint_options *options,
+int saved_state_nearest(const struct dsdn_catalogue *catalogue, const struct dsdn_checkpoint_options *options,
                             struct dsdn_store *store, const char *dir, uint64_t latest, struct dsdn_engine **engine,
                             struct dsdn_checkpoint_info *info, char path[DSDN_CHECKPOINT_PATH])
 {

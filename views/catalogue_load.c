@@ -5,9 +5,9 @@
 #include "statemachine/catalogue_name.h"
 #include "statemachine/ledger.h"
 #include "statemachine/module.h"
+#include "views/module_imports.h"
 
 #include <dlfcn.h>
-#include <elf.h>
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -28,22 +28,6 @@ static uint32_t loaded_cnt;
 const struct dsdn_catalogue *catalogue_loaded(uint32_t number)
 {
     return number < loaded_cnt ? &loaded[number].catalogue : NULL;
-}
-
-/* The dynamic loader would die of SIGBUS in a file that was cut short.  Linkers write the section headers
- * last. */
-static int check_whole(struct dsdn_view file, struct dsdn_error *error)
-{
-    Elf64_Ehdr header;
-    if (file.len < sizeof header || memcmp(file.bytes, ELFMAG, SELFMAG) != 0 ||
-        file.bytes[EI_CLASS] != ELFCLASS64)
-        return dsdn_fail(error, DSDN_E_CATALOGUE,
-                         "--catalogue needs a module, as dsdn_add_catalogue builds it; this is not a 64-bit "
-                         "shared object");
-    memcpy(&header, file.bytes, sizeof header);
-    if (header.e_shoff > file.len || (size_t)header.e_shnum * header.e_shentsize > file.len - header.e_shoff)
-        return dsdn_fail(error, DSDN_E_CATALOGUE, "the module is truncated; copy or build it again");
-    return DSDN_OK;
 }
 
 /* A private copy has the bytes that were hashed, whatever is written over the file while the program runs.
@@ -97,7 +81,7 @@ static int load(struct loaded *l, struct dsdn_view file, struct dsdn_error *erro
     static const struct dsdn_code_name no_codes[1];
     static const struct dsdn_deadline_kind no_deadlines[1];
     void *handle = NULL;
-    int rc = check_whole(file, error);
+    int rc = module_imports_check(l->module.path, file, stderr, error);
     if (!rc) rc = open_module(l->module.path, file, &handle, error);
     if (rc) return rc;
     const struct dsdn_module *module = dlsym(handle, "dsdn_module");

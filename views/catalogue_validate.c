@@ -2,6 +2,7 @@
  * log. */
 #include "views/catalogue_load.h"
 
+#include "statemachine/bookkeeping.h"
 #include "statemachine/catalogue_name.h"
 #include "statemachine/ledger.h"
 
@@ -162,5 +163,6 @@ int catalogue_validate(const struct dsdn_catalogue *c, struct dsdn_error *error)
     for (const struct dsdn_invariant *i = c->invariants; !rc && i && i->name; i++)
         if (!i->doc || !i->holds) rc = WRONG("the invariant %s needs a .doc and a .holds", i->name);
     for (uint32_t i = 0; !rc && i < c->table_cnt; i++) rc = check_columns(&c->tables[i], error);
+    if (!rc) rc = dsdn_bookkeeping_validate(c, error);
     return rc ? rc : check_tables(c, error);
 }

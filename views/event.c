@@ -1,6 +1,7 @@
 #include "views/event.h"
 
 #include "views/names.h"
+#include "statemachine/undo.h"
 
 void event_show(struct shown *e, const struct dsdn_catalogue *catalogue, const struct dsdn_prepared *batch,
                 uint32_t op, uint64_t first)
@@ -64,7 +65,7 @@ int event_json(struct dsdn_text *t, const struct shown *e, struct dsdn_error *er
 const char *event_meaning(const struct dsdn_catalogue *catalogue, dsdn_outcome outcome)
 {
     uint16_t code = DSDN_OUTCOME_CODE(outcome);
-    for (const struct dsdn_code_name *c = catalogue->codes; code && c->name; c++)
+    for (const struct dsdn_code_name *c = NULL; code && (c = dsdn_code_next(catalogue, c));)
         if (c->code == code) return c->doc;
     return dsdn_outcome_doc(DSDN_OUTCOME_NUMBER(outcome));
 }
@@ -75,7 +76,7 @@ int event_filter_open(struct event_filter *f, const struct dsdn_catalogue *catal
     struct dsdn_filter_names names = {f->outcomes, f->codes, DSDN_OUTCOME_CNT, 0};
     for (uint32_t i = 0; i < DSDN_OUTCOME_CNT; i++)
         f->outcomes[i] = (struct dsdn_filter_name){i, dsdn_outcome_name((uint8_t)i)};
-    for (const struct dsdn_code_name *c = catalogue->codes; c->name && names.code_cnt < EVENT_CODES_MAX; c++)
+    for (const struct dsdn_code_name *c = NULL; names.code_cnt < EVENT_CODES_MAX && (c = dsdn_code_next(catalogue, c));)
         f->codes[names.code_cnt++] = (struct dsdn_filter_name){c->code, c->name};
     f->filter = NULL;
     return dsdn_filter_compile(text, catalogue->events, &names, &f->filter, error);

@@ -97,14 +97,14 @@ int flows_batch(struct flows *f, const struct dsdn_engine *e, struct dsdn_error 
     return DSDN_OK;
 }
 
-static void put_units(struct dsdn_text *t, dsdn_u128 units)
+void flows_put_units(struct dsdn_text *t, const char *name, dsdn_u128 units)
 {
     char digits[40] = "", *first = digits + sizeof digits - 1;
     do {
         *--first = (char)('0' + units % 10);
         units /= 10;
     } while (units);
-    dsdn_text_member_string(t, "units", first);
+    dsdn_text_member_string(t, name, first);
 }
 
 static void put_supply(struct dsdn_text *t, const char *name, const struct dsdn_row_supply *supply)
@@ -143,7 +143,7 @@ static void put_largest(struct dsdn_text *t, const char *name, const struct flow
         if (!next) break;
         dsdn_text_open(t, '{');
         dsdn_text_member_hex(t, "account", next->account, 32);
-        put_units(t, next->units[side]);
+        flows_put_units(t, "units", next->units[side]);
         dsdn_text_close(t, '}');
         last = next;
     }
@@ -163,7 +163,7 @@ void flows_member(const struct flows *f, struct dsdn_text *t)
         dsdn_text_open(t, '{');
         dsdn_text_member_string(t, "reason", flow->reason);
         dsdn_text_member_u64(t, "movements", flow->movements);
-        put_units(t, flow->units);
+        flows_put_units(t, "units", flow->units);
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, ']');

@@ -5,6 +5,7 @@
 #define DSDN_VIEWS_FLOWS_H
 
 #include "log/json.h"
+#include "roles/amount.h"
 #include "statemachine/engine.h"
 
 struct flows;
@@ -18,5 +19,8 @@ int flows_batch(struct flows *f, const struct dsdn_engine *e, struct dsdn_error 
 
 /* Writes the member "tokens" of an open object, unless the network has none. */
 void flows_member(const struct flows *f, struct dsdn_text *t);
+
+/* Writes a member with a decimal string. */
+void flows_put_units(struct dsdn_text *t, const char *name, dsdn_u128 units);
 
 #endif

@@ -1,5 +1,6 @@
 #include "views/movements.h"
 
+#include "statemachine/engine/books.h"
 #include "views/cells.h"
 #include "views/tokens.h"
 
@@ -41,20 +42,58 @@ static const char *key_text(const uint8_t key[32], bool numbered, char out[65])
     return out;
 }
 
-void holder_words(struct dsdn_text *text, const struct dsdn_holder *holder)
+const char *movement_amount(const struct dsdn_catalogue *catalogue, uint64_t units, char out[CLI_TOKENS_LEN])
+{
+    if (!catalogue->bookkeeping) return cli_tokens_text(units, out);
+    const uint8_t decimals = catalogue->bookkeeping->decimals;
+    const int len = snprintf(out, CLI_TOKENS_LEN, "%0*llu", decimals + 1, (unsigned long long)units);
+    if (!decimals) return out;
+    char *point = out + len - decimals;
+    memmove(point + 1, point, decimals + 1u);
+    *point = '.';
+    return out;
+}
+
+/* The table of a ledger's holder; NULL for any other holder. */
+static const struct dsdn_table_desc *table_of(const struct dsdn_catalogue *catalogue,
+                                              const struct dsdn_holder *holder)
+{
+    struct dsdn_ledger_books books;
+    if (dsdn_ledger_books_init(&books, catalogue, NULL)) return NULL;
+    for (uint32_t i = 0; i < books.cnt; i++)
+        if (strcmp(books.columns[i].kind->name, holder->kind->name) == 0) return books.columns[i].desc;
+    return NULL;
+}
+
+void holder_words(struct dsdn_text *text, const struct dsdn_catalogue *catalogue,
+                  const struct dsdn_holder *holder)
 {
     char key[65];
     dsdn_text_format(text, "%s", holder->kind->name);
+    const struct dsdn_table_desc *table = table_of(catalogue, holder);
+    if (table) {
+        dsdn_text_put(text, ":", 1);
+        dsdn_key_text(text, table, dsdn_holder_key(holder));
+        return;
+    }
     if (key_text(holder->owner, false, key))
         dsdn_text_format(text, "%s %s", strcmp(holder->kind->name, "account") != 0 ? " of" : "", key);
     if (key_text(holder->subject, holder->kind->numbered, key)) dsdn_text_format(text, " (%s)", key);
 }
 
-void holder_cells(struct dsdn_text *text, const struct dsdn_holder *holder,
-                  struct dsdn_cell cells[HOLDER_CELLS])
+void holder_cells(struct dsdn_text *text, const struct dsdn_catalogue *catalogue,
+                  const struct dsdn_holder *holder, struct dsdn_cell cells[HOLDER_CELLS])
 {
     char key[65];
     cells[0] = cell_of_text(text, holder->kind->name);
+    const struct dsdn_table_desc *table = table_of(catalogue, holder);
+    if (table) {
+        cells[1] = cell_of_text(text, "");
+        dsdn_key_text(text, table, dsdn_holder_key(holder));
+        cells[1].len = text->len - cells[1].at;
+        cells[2] = cell_of_text(text, NULL);
+        return;
+    }
     cells[1] = cell_of_text(text, key_text(holder->owner, false, key));
     cells[2] = cell_of_text(text, key_text(holder->subject, holder->kind->numbered, key));
 }
@@ -79,8 +118,9 @@ const struct field movement_fields[MOVEMENT_FIELDS] = {
     {"tokens", FIELD_TEXT, false, 0},
 };
 
-void movement_cells(struct dsdn_text *text, uint64_t id, const struct movement_place *place,
-                    const struct dsdn_movement *m, struct dsdn_cell cells[MOVEMENT_FIELDS])
+void movement_cells(struct dsdn_text *text, const struct dsdn_catalogue *catalogue, uint64_t id,
+                    const struct movement_place *place, const struct dsdn_movement *m,
+                    struct dsdn_cell cells[MOVEMENT_FIELDS])
 {
     char tokens[CLI_TOKENS_LEN];
     dsdn_text_clear(text);
@@ -88,8 +128,8 @@ void movement_cells(struct dsdn_text *text, uint64_t id, const struct movement_p
     place_cells(text, place, cells + 1);
     cells[5] = cell_of_number(place->time_ms);
     cells[6] = cell_of_text(text, m->reason);
-    holder_cells(text, &m->from, cells + 7);
-    holder_cells(text, &m->to, cells + 10);
+    holder_cells(text, catalogue, &m->from, cells + 7);
+    holder_cells(text, catalogue, &m->to, cells + 10);
     cells[13] = cell_of_number(m->amount);
-    cells[14] = cell_of_text(text, cli_tokens_text(m->amount, tokens));
+    cells[14] = cell_of_text(text, movement_amount(catalogue, m->amount, tokens));
 }

@@ -4,6 +4,7 @@
 
 #include "statemachine/movements.h"
 #include "views/records.h"
+#include "views/tokens.h"
 
 enum { MOVEMENT_NONE = -1, MOVEMENT_FIELDS = 15, HOLDER_CELLS = 3 };
 
@@ -19,17 +20,22 @@ struct movement_place movement_place(const struct dsdn_prepared *batch, const st
 /* The place of the balances that dsdn_books_open shows. */
 struct movement_place movement_start(const struct dsdn_state *s);
 
-/* Writes "treasury", "account KEY" or "stake of OWNER (SUBJECT)". */
-void holder_words(struct dsdn_text *text, const struct dsdn_holder *holder);
+/* Writes base units with the catalogue's decimals, and returns `out`. */
+const char *movement_amount(const struct dsdn_catalogue *catalogue, uint64_t units, char out[CLI_TOKENS_LEN]);
+
+/* Writes "treasury", "account KEY", "stake of OWNER (SUBJECT)", or for a ledger "TABLE.COLUMN:KEY". */
+void holder_words(struct dsdn_text *text, const struct dsdn_catalogue *catalogue,
+                  const struct dsdn_holder *holder);
 /* Its kind, owner and subject. */
-void holder_cells(struct dsdn_text *text, const struct dsdn_holder *holder,
-                  struct dsdn_cell cells[HOLDER_CELLS]);
+void holder_cells(struct dsdn_text *text, const struct dsdn_catalogue *catalogue,
+                  const struct dsdn_holder *holder, struct dsdn_cell cells[HOLDER_CELLS]);
 /* Sequence, bundle, event and cause. */
 void place_cells(struct dsdn_text *text, const struct movement_place *place, struct dsdn_cell cells[4]);
 
 /* A movement as the row `id` of a table.  `text` is replaced. */
 extern const struct field movement_fields[MOVEMENT_FIELDS];
-void movement_cells(struct dsdn_text *text, uint64_t id, const struct movement_place *place,
-                    const struct dsdn_movement *m, struct dsdn_cell cells[MOVEMENT_FIELDS]);
+void movement_cells(struct dsdn_text *text, const struct dsdn_catalogue *catalogue, uint64_t id,
+                    const struct movement_place *place, const struct dsdn_movement *m,
+                    struct dsdn_cell cells[MOVEMENT_FIELDS]);
 
 #endif

@@ -3,6 +3,7 @@
 #include "views/catalogues.h"
 #include "views/event.h"
 #include "views/flows.h"
+#include "views/ledger_flows.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -34,6 +35,7 @@ struct picture {
     uint32_t table_cnt;
     bool has_tokens;
     struct flows *flows;
+    struct ledger_flows *ledger_flows;
 };
 
 struct picture *picture_new(void)
@@ -46,6 +48,7 @@ struct picture *picture_new(void)
 void picture_clear(struct picture *p)
 {
     flows_free(p->flows);
+    free(p->ledger_flows);
     free(p->refusals);
     memset(p, 0, sizeof *p);
     p->width = 1;
@@ -55,6 +58,7 @@ void picture_free(struct picture *p)
 {
     if (!p) return;
     flows_free(p->flows);
+    free(p->ledger_flows);
     free(p->refusals);
     free(p);
 }
@@ -134,7 +138,7 @@ int picture_batch(struct picture *p, const struct dsdn_engine *e, const struct d
 {
     const struct dsdn_state *s = dsdn_engine_state(e);
     const struct dsdn_header *h = &batch->batch.header;
-    int rc = DSDN_OK;
+    int rc = ledger_flows_batch(&p->ledger_flows, e, error);
     if (p->has_tokens) rc = p->flows ? flows_batch(p->flows, e, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     if (!p->span_cnt || p->spans[p->span_cnt - 1].batches == p->width) {
         if (p->span_cnt == PICTURE_SPANS) halve(p);
@@ -323,6 +327,7 @@ void picture_members(const struct picture *p, struct dsdn_text *t, const struct 
     put_spans(p, t);
     put_tables(p, t);
     if (p->flows) flows_member(p->flows, t);
+    ledger_flows_member(p->ledger_flows, t);
     if (!list || !groups) t->failed = DSDN_E_NO_MEMORY;
     for (size_t i = 0; list && i < p->refusal_cap; i++)
         if (p->refusals[i].outcome) list[cnt++] = p->refusals[i];

@@ -17,7 +17,7 @@
 
 /* Options that only this file reads. */
 static struct {
-    bool direct;
+    bool direct, atomic;
 } own;
 
 static void tell_space_balance(void *self, uint32_t number, const uint8_t key[32])
@@ -83,7 +83,8 @@ static int command_send(void *options, const struct cli_arguments *arguments, st
     uint8_t *text = NULL;
     size_t len;
     if (catalogue_loaded(0) && own.direct) return dsdn_fail(error, DSDN_E_USAGE, "--direct is not available with --catalogue");
-    if (catalogue_loaded(0)) return ledger_send(options, path, error);
+    if (catalogue_loaded(0)) return ledger_send(options, path, own.atomic, error);
+    if (own.atomic) return dsdn_fail(error, DSDN_E_USAGE, "--atomic is only for a ledger; pass its module with --catalogue");
     int rc = session_begin(&s, options, AGENT_WRITES, error);
     if (rc == DSDN_E_USAGE && s.options->coordinator && !s.options->da)
         (void)fputs("note: to send to a ledger of your own, pass its module with --catalogue FILE.so\n",
@@ -108,6 +109,7 @@ static const struct cli_option balance_options[] = {
     {.name = NULL}};
 
 static const struct cli_option send_options[] = {
+    {"atomic", 0, CLI_FLAG, NULL, CLI_OWN(own, atomic), .doc = "on a ledger: apply all of the events, or none"},
     {"direct", 0, CLI_FLAG, NULL, CLI_OWN(own, direct),
      .doc = "post it to Celestia through --da, so that the sequencer cannot leave it out"},
     {.name = NULL}};

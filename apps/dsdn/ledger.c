@@ -242,7 +242,8 @@ static int report(const struct sending *s, bool known, struct dsdn_error *error)
             bundle, event,
             event < d->event_cnt ? d->catalogue->events->events[d->events[event].event].name : "?",
             text_of(s->response.json.root, "code"), text_of(s->response.json.root, "message"),
-            sent.rejected_cnt < sent.event_cnt ? "; other events of the transaction were applied" : "");
+            sent.rejected_cnt < sent.event_cnt ? "; other events of the transaction were applied"
+            : sent.event_cnt > 1               ? "; no event of the transaction was applied" : "");
     printf("in the log: %s, nonce %llu\n", COUNTED(sent.event_cnt, "event", "events"), nonce);
     return DSDN_OK;
 }
@@ -259,7 +260,7 @@ static int load_key(const struct options *o, struct dsdn_sign_key *key, struct d
     return rc;
 }
 
-int ledger_send(const struct options *o, const char *path, struct dsdn_error *error)
+int ledger_send(const struct options *o, const char *path, bool atomic, struct dsdn_error *error)
 {
     struct sending s = {.options = o,
                         .draft.catalogue = catalogue_loaded(0),
@@ -270,6 +271,7 @@ int ledger_send(const struct options *o, const char *path, struct dsdn_error *er
     int rc = load_key(o, &s.key, error);
     if (!rc) rc = ask_ledger(&s, error);
     if (!rc) rc = read_events(&s, path, error);
+    if (!rc && atomic) rc = dsdn_draft_make_atomic(&s.draft, error);
     if (!rc) rc = submit(&s, error);
     dsdn_sign_wipe(&s.key);
     if (!rc) rc = report(&s, await_outcome(&s), error);

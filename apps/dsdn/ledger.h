@@ -8,6 +8,6 @@
 extern const struct cli_option catalogue_option[];
 
 /* `send --catalogue`: signs the events of a file, submits them to the sequencer, and reports the outcome on its word. */
-int ledger_send(const struct options *o, const char *path, struct dsdn_error *error);
+int ledger_send(const struct options *o, const char *path, bool atomic, struct dsdn_error *error);
 
 #endif

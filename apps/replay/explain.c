@@ -7,6 +7,7 @@
 #include "statemachine/system.h"
 #include "views/catalogues.h"
 #include "views/column_kinds.h"
+#include "statemachine/undo.h"
 
 #include <strings.h>
 
@@ -45,7 +46,7 @@ static bool explain_code(const char *name)
 {
     bool any = false;
     for (size_t c = 0; catalogues[c].catalogue; c++)
-        for (const struct dsdn_code_name *code = catalogues[c].catalogue->codes; code->name; code++) {
+        for (const struct dsdn_code_name *code = NULL; (code = dsdn_code_next(catalogues[c].catalogue, code));) {
             if (strcasecmp(code->name, name) != 0) continue;
             printf("%s: code %u of outcome PRECONDITION, catalogue %s\n  %s\n", code->name, code->code,
                    catalogues[c].catalogue->name, code->doc);

@@ -5,6 +5,7 @@
 
 #include "audit/run.h"
 #include "roles/chain/books.h"
+#include "statemachine/engine/books.h"
 #include "views/events.h"
 #include "views/movements.h"
 
@@ -16,6 +17,7 @@
 struct audit_file {
     const struct audit_options *options;
     struct output out;
+    const struct dsdn_catalogue *catalogue;
     struct database *events, *movements; /* the first owns the file; NULL once that is closed */
     struct dsdn_text text;
     struct movement_place place; /* of the next movement */
@@ -50,7 +52,7 @@ static int put_movement(void *self, const struct dsdn_movement *m, struct dsdn_e
 {
     struct audit_file *f = self;
     struct dsdn_cell cells[MOVEMENT_FIELDS];
-    movement_cells(&f->text, ++f->movement_cnt, &f->place, m, cells);
+    movement_cells(&f->text, f->catalogue, ++f->movement_cnt, &f->place, m, cells);
     return database_row(f->movements, &f->text, cells, error);
 }
 
@@ -58,9 +60,12 @@ static void entered(void *self, struct dsdn_engine *e)
 {
     struct audit_file *f = self;
     dsdn_engine_record_movements(e);
+    f->catalogue = dsdn_engine_books(e);
     f->place = movement_start(dsdn_engine_state(e));
     if (catalogue_has(dsdn_engine_catalogue(e), CATALOGUE_MONEY))
         f->failure.code = dsdn_books_open(dsdn_engine_state(e), put_movement, f, &f->failure);
+    else
+        f->failure.code = dsdn_ledger_books_open(e, put_movement, f, &f->failure);
 }
 
 static int check_entered(const struct audit_file *f, struct dsdn_error *error)
@@ -84,6 +89,7 @@ static int put_batch(void *self, const struct dsdn_engine *e, const struct dsdn_
         rc = event_cells(&f->text, &event, false, cells, error);
         if (!rc) rc = database_row(f->events, &f->text, cells, error);
     }
+    f->catalogue = dsdn_engine_books(e);
     if (!rc) rc = dsdn_engine_movements(e, &list, &cnt, error);
     for (size_t i = 0; !rc && i < cnt; i++) {
         f->place = movement_place(batch, &list[i]);

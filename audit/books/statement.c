@@ -1,4 +1,5 @@
-/* statement.c: `statement`: the movements of one account, or of the treasury, between two balances.
+/* statement.c: `statement`: the movements of an account, the treasury or a ledger's row, between two
+ * balances.
  *
  * The running balance comes from the movements alone, and is compared with the state's after every batch.
  * Nothing is written before the account is known to exist. */
@@ -8,6 +9,8 @@
 #include "roles/chain/books.h"
 #include "roles/chain/queries.h"
 #include "roles/registry/queries.h"
+#include "statemachine/engine/books.h"
+#include "statemachine/engine/reducer_check.h"
 #include "views/address.h"
 #include "views/tokens.h"
 
@@ -19,6 +22,7 @@ struct account_statement {
     struct session session;
     struct progress progress;
     struct sheet sheet;
+    struct dsdn_balance_column column; /* of a ledger; otherwise zero */
     bool sheet_is_open;
     struct sheet_balance opening;
     uint64_t first; /* batch of the period */
@@ -29,7 +33,9 @@ static struct sheet_balance balance_now(const struct account_statement *st)
 {
     const struct dsdn_state *s = dsdn_engine_state(st->session.engine);
     struct sheet_balance now = {.next = dsdn_head(s)->sequence, .time_ms = dsdn_head(s)->time_ms};
-    if (st->sheet.holder.kind == &dsdn_books_account)
+    if (st->column.kind)
+        now.units = dsdn_balance_units(s, &st->column, &st->sheet.holder);
+    else if (st->sheet.holder.kind == &dsdn_books_account)
         now.units = dsdn_chain_balance(s, st->sheet.holder.owner);
     else
         now.units = dsdn_supply_at(s, dsdn_supply_find(s, "\0"))->treasury;
@@ -55,8 +61,8 @@ static int open_sheet(struct account_statement *st, struct dsdn_error *error)
 static int post(struct account_statement *st, const struct dsdn_prepared *batch,
                 const struct dsdn_movement *m, struct dsdn_error *error)
 {
-    const bool paid = dsdn_holder_equal(&m->from, &st->sheet.holder);
-    if (!paid && !dsdn_holder_equal(&m->to, &st->sheet.holder)) return DSDN_OK;
+    const bool paid = sheet_is_about(&st->sheet, &m->from);
+    if (!paid && !sheet_is_about(&st->sheet, &m->to)) return DSDN_OK;
     const struct movement_place place =
         batch ? movement_place(batch, m) : movement_start(dsdn_engine_state(st->session.engine));
     st->running = paid ? st->running - m->amount : st->running + m->amount;
@@ -86,7 +92,8 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
     for (size_t i = 0; !rc && i < cnt; i++) rc = post(st, batch, &list[i], error);
     if (rc || st->running == balance_now(st).units) return rc;
     rc = dsdn_fail(error, DSDN_E_INVARIANT, "the movements add up to %s tokens, but the balance is %s",
-                   cli_tokens_text(st->running, sum), cli_tokens_text(balance_now(st).units, balance));
+                   movement_amount(st->sheet.catalogue, st->running, sum),
+                   movement_amount(st->sheet.catalogue, balance_now(st).units, balance));
     dsdn_error_in(error, record->sequence);
     return rc;
 }
@@ -98,10 +105,23 @@ static int begin(struct account_statement *st, const struct place *from, uint64_
     st->first = from->kind == PLACE_SEQUENCE ? from->number : 0;
     int rc = session_begin(&st->session, &st->input, &conditions, from, st->first, error);
     if (rc) return rc;
-    if (dsdn_supply_find(dsdn_engine_state(st->session.engine), "\0") == DSDN_NO_ROW)
+    if (!st->column.kind && dsdn_supply_find(dsdn_engine_state(st->session.engine), "\0") == DSDN_NO_ROW)
         return dsdn_fail(error, DSDN_E_USAGE, "this network has no tokens: its genesis has feature level 0");
     take_opening(st);
     return session_reaches(&st->session, end, error);
+}
+
+/* A ledger's row may have been erased since its last movement. */
+static int check_row_known(const struct account_statement *st, struct dsdn_error *error)
+{
+    const struct dsdn_state *s = dsdn_engine_state(st->session.engine);
+    if (st->sheet_is_open ||
+        dsdn_state_row_of(s, st->column.table, dsdn_holder_key(&st->sheet.holder)) != DSDN_NO_ROW)
+        return DSDN_OK;
+    return dsdn_fail(
+        error, DSDN_E_NOT_FOUND,
+        "%s has no such row, and no movements of one in this period; `query --table %s` lists the rows",
+        st->column.kind->name, st->column.desc->name);
 }
 
 static int check_known(const struct account_statement *st, struct dsdn_error *error)
@@ -147,13 +167,15 @@ static int write_period(struct account_statement *st, struct place from, struct 
     if (rc) return rc;
     if (!st->first && !st->opening.next && since_ms <= st->opening.time_ms) {
         st->running = st->opening.units = 0;
-        rc = dsdn_books_open(dsdn_engine_state(st->session.engine), post_genesis, st, error);
+        rc = st->column.kind
+                 ? dsdn_ledger_books_open(st->session.engine, post_genesis, st, error)
+                 : dsdn_books_open(dsdn_engine_state(st->session.engine), post_genesis, st, error);
     }
     if (!rc) rc = session_replay(&st->session, &replay, o, NULL, error);
     if (!rc && st->first && replay.end != st->first && session_next(&st->session) <= st->first)
         rc = dsdn_fail(error, DSDN_E_INCOMPLETE,
                        "the range contains no batches: the source ends before --from");
-    if (!rc) rc = check_known(st, error);
+    if (!rc) rc = st->column.kind ? check_row_known(st, error) : check_known(st, error);
     if (!rc) rc = open_sheet(st, error);
     if (rc) return rc;
     const struct sheet_balance closing = balance_now(st);
@@ -161,10 +183,42 @@ static int write_period(struct account_statement *st, struct place from, struct 
     return sheet_finish(&st->sheet, &closing, covered ? NULL : shortfall->message, error);
 }
 
-static int read_account(const char *text, struct dsdn_holder *holder, struct dsdn_error *error)
+/* Returns what follows "NAME:", or NULL. */
+static const char *after_name(const char *text, const char *name)
 {
-    if (!text)
-        return dsdn_fail(error, DSDN_E_USAGE, "statement requires --account KEY or --account treasury");
+    const size_t len = strlen(name);
+    return strncmp(text, name, len) == 0 && text[len] == ':' ? text + len + 1 : NULL;
+}
+
+/* TABLE.COLUMN:KEY, TABLE:KEY, or the KEY of the first balance. */
+static int read_row(struct account_statement *st, const char *text, struct dsdn_error *error)
+{
+    struct dsdn_ledger_books books;
+    uint8_t key[DSDN_KEY_MAX];
+    const char *rest = NULL;
+    int rc = dsdn_ledger_books_init(&books, st->input.catalogue, error);
+    if (rc) return rc;
+    for (uint32_t i = 0; !rest && i < books.cnt; i++) {
+        st->column = books.columns[i];
+        rest = after_name(text, st->column.kind->name);
+        if (!rest) rest = after_name(text, st->column.desc->name);
+    }
+    if (!rest) st->column = books.columns[0];
+    rc = dsdn_key_parse(st->column.desc, rest ? rest : text, key, error);
+    if (!rc) st->sheet.holder = dsdn_balance_holder(&st->column, key);
+    return rc;
+}
+
+static int read_account(struct account_statement *st, const char *text, struct dsdn_error *error)
+{
+    struct dsdn_holder *holder = &st->sheet.holder;
+    st->sheet.catalogue = st->input.catalogue;
+    if (st->input.catalogue->bookkeeping) return read_row(st, text, error);
+    if (!catalogue_has(st->input.catalogue, CATALOGUE_MONEY))
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "catalogue %s has no accounts with DSDN tokens, and declares no bookkeeping; `why` shows the history of a row",
+            st->input.catalogue->name);
     holder->kind = strcmp(text, "treasury") == 0 ? &dsdn_books_treasury : &dsdn_books_account;
     return holder->kind == &dsdn_books_account ? address_parse("--account", text, holder->owner, error)
                                                : DSDN_OK;
@@ -174,17 +228,15 @@ int audit_statement(const struct audit_options *o, struct dsdn_error *error)
 {
     struct dsdn_error shortfall = DSDN_ERROR_INIT;
     struct place from, to;
+    if (!o->key)
+        return dsdn_fail(error, DSDN_E_USAGE, "statement requires --account KEY or --account treasury");
     struct account_statement *st = calloc(1, sizeof *st);
     if (!st) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    int rc = read_account(o->key, &st->sheet.holder, error);
-    if (!rc) rc = sheet_choose(&st->sheet, o, error);
+    int rc = sheet_choose(&st->sheet, o, error);
     if (!rc) rc = options_place("from", o->from, PLACES_FROM, &from, error);
     if (!rc) rc = options_place("to", o->to, PLACES_TO, &to, error);
     if (!rc) rc = input_open(&st->input, o->arguments.items[0], o, error);
-    if (!rc && !catalogue_has(st->input.catalogue, CATALOGUE_MONEY))
-        rc = dsdn_fail(error, DSDN_E_USAGE,
-                       "catalogue %s has no accounts with DSDN tokens; `why` shows the history of a row",
-                       st->input.catalogue->name);
+    if (!rc) rc = read_account(st, o->key, error);
     if (!rc) rc = write_period(st, from, to, &shortfall, error);
     progress_hide(&st->progress);
     if (st->sheet_is_open) rc = sheet_close(&st->sheet, rc, error);

@@ -1,5 +1,6 @@
 #include "audit/books/statement_sheet.h"
 
+#include "statemachine/bookkeeping.h"
 #include "views/cells.h"
 #include "views/events.h"
 #include "views/tokens.h"
@@ -41,7 +42,7 @@ static int put_balance(struct sheet *s, const char *name, const struct sheet_bal
 {
     char time[TIME_CAP], tokens[CLI_TOKENS_LEN], place[32] = "genesis";
     event_time(balance->time_ms, time, sizeof time);
-    cli_tokens_text(balance->units, tokens);
+    movement_amount(s->catalogue, balance->units, tokens);
     if (s->format == FORMAT_CSV) {
         struct dsdn_cell cells[FIELDS] = {0};
         dsdn_text_clear(&s->cells);
@@ -66,14 +67,19 @@ static int put_balance(struct sheet *s, const char *name, const struct sheet_bal
 static int put_title(struct sheet *s, const struct input *input, struct dsdn_error *error)
 {
     struct dsdn_text *t = records_begin(&s->records);
-    char genesis[65], account[65] = "treasury";
+    const struct dsdn_bookkeeping *books = s->catalogue->bookkeeping;
+    char genesis[65], key[65];
     dsdn_hex_encode(input->genesis.hash, 32, genesis);
-    if (strcmp(s->holder.kind->name, account) != 0) dsdn_hex_encode(s->holder.owner, 32, account);
+    dsdn_hex_encode(s->holder.owner, 32, key);
+    holder_words(&s->cells, s->catalogue, &s->holder);
+    int rc = dsdn_text_status(&s->cells, error);
+    if (rc) return rc;
+    const char *account = strcmp(s->holder.kind->name, "account") == 0 ? key : s->cells.bytes;
     if (s->format == FORMAT_JSON)
         dsdn_text_format(t, "{\"account\":\"%s\",\"genesis\":\"%s\",", account, genesis);
     else
         dsdn_text_format(t, "account  %s\ngenesis  %s\n\n" TEXT_COLUMNS "  counterparty", account, genesis,
-                         "time", "place", "reason", "tokens", "balance");
+                         "time", "place", "reason", books ? books->unit : "tokens", "balance");
     return records_end(&s->records, error);
 }
 
@@ -115,20 +121,22 @@ static int put_object(struct sheet *s, const struct dsdn_cell cells[FIELDS], str
 int sheet_movement(struct sheet *s, const struct movement_place *place, const struct dsdn_movement *m,
                    uint64_t balance, struct dsdn_error *error)
 {
-    const bool paid = dsdn_holder_equal(&m->from, &s->holder);
+    const bool paid = sheet_is_about(s, &m->from);
     const struct dsdn_holder *counterparty = paid ? &m->to : &m->from;
     char time[TIME_CAP], amount[1 + CLI_TOKENS_LEN] = {paid ? '-' : '+'}, left[CLI_TOKENS_LEN];
     event_time(place->time_ms, time, sizeof time);
-    cli_tokens_text(m->amount, amount + 1);
-    cli_tokens_text(balance, left);
+    movement_amount(s->catalogue, m->amount, amount + 1);
+    movement_amount(s->catalogue, balance, left);
     if (s->format == FORMAT_TABLE) {
         const int64_t parts[] = {place->sequence, place->bundle, place->event};
+        const char *reason =
+            strcmp(m->reason, "transfer") == 0 && s->catalogue->bookkeeping ? place->cause : m->reason;
         char where[64] = "genesis";
         for (size_t i = 0, len = 0; i < 3 && parts[i] != MOVEMENT_NONE; i++)
             len += (size_t)snprintf(where + len, sizeof where - len, "%s%" PRId64, i ? "." : "", parts[i]);
         struct dsdn_text *t = records_begin(&s->records);
-        dsdn_text_format(t, TEXT_COLUMNS "  ", time, where, m->reason, amount, left);
-        holder_words(t, counterparty);
+        dsdn_text_format(t, TEXT_COLUMNS "  ", time, where, reason, amount, left);
+        holder_words(t, s->catalogue, counterparty);
         return records_end(&s->records, error);
     }
     struct dsdn_cell cells[FIELDS] = {0};
@@ -136,7 +144,7 @@ int sheet_movement(struct sheet *s, const struct movement_place *place, const st
     cells[TIME] = cell_of_text(&s->cells, time);
     place_cells(&s->cells, place, &cells[SEQ]);
     cells[REASON] = cell_of_text(&s->cells, m->reason);
-    holder_cells(&s->cells, counterparty, &cells[KIND]);
+    holder_cells(&s->cells, s->catalogue, counterparty, &cells[KIND]);
     cells[paid ? PAID : RECEIVED] = cell_of_text(&s->cells, amount + 1);
     cells[BALANCE] = cell_of_text(&s->cells, left);
     return s->format == FORMAT_CSV ? records_row(&s->records, &s->cells, cells, error)

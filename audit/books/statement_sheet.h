@@ -7,6 +7,7 @@
 
 struct sheet {
     enum format format;
+    const struct dsdn_catalogue *catalogue;
     struct dsdn_holder holder;
     struct records records;
     struct dsdn_text cells;
@@ -19,6 +20,13 @@ struct sheet_balance {
     uint64_t next;    /* the batch after it */
     uint64_t time_ms; /* of the batch before it, or of the genesis */
 };
+
+/* Kinds are compared by name, because each upgrade of a ledger has its own copy. */
+static inline bool sheet_is_about(const struct sheet *s, const struct dsdn_holder *holder)
+{
+    return dsdn_equal32(holder->owner, s->holder.owner) && dsdn_equal32(holder->subject, s->holder.subject) &&
+           strcmp(holder->kind->name, s->holder.kind->name) == 0;
+}
 
 /* Sets the format, and checks that the output can be written.  USAGE, EXISTS. */
 int sheet_choose(struct sheet *s, const struct audit_options *options, struct dsdn_error *error);

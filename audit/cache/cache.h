@@ -26,6 +26,9 @@ struct cache;
 struct cache *cache_open(struct input *input, const struct cache_need *need);
 void cache_close(struct cache *c);
 
+/* True if there is an index, and no deadline or migration failed before batch `end`.  It does not keep how. */
+bool cache_is_faultless(struct input *input, uint64_t end);
+
 /* The batches [begin, end) can be read. */
 uint64_t cache_begin(const struct cache *c);
 uint64_t cache_end(const struct cache *c);

@@ -116,6 +116,21 @@ void cache_close(struct cache *c)
     free(c);
 }
 
+static int stop_at_first(void *self, const struct row_version *version, struct dsdn_error *error)
+{
+    (void)self, (void)version, (void)error;
+    return DSDN_E_EXISTS;
+}
+
+bool cache_is_faultless(struct input *input, uint64_t end)
+{
+    const struct cache_need need = {.end = end, .table = dsdn_sys_TABLE_deadline, .key = FAULT_KEY};
+    struct cache *c = cache_open(input, &need);
+    const bool faultless = c && cache_history(c, stop_at_first, NULL, NULL) == DSDN_OK;
+    cache_close(c);
+    return faultless;
+}
+
 uint64_t cache_begin(const struct cache *c)
 {
     return c->directory.begin;

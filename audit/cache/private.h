@@ -26,6 +26,10 @@ struct stored_version {
     uint8_t kind; /* enum dsdn_step_kind, or STEP_INITIAL */
 };
 
+/* No deadline has this key, because its clock does not exist.  It gets a version for each rule that fails
+ * without an outcome. */
+#define FAULT_KEY ((const uint8_t[dsdn_sys_KEY_LEN_deadline]){UINT8_MAX})
+
 /* Followed by the outcomes. */
 struct stored_batch {
     uint8_t hash[32];

@@ -10,6 +10,7 @@
 #include "statemachine/follow_guided.h"
 #include "statemachine/follow_module.h"
 #include "statemachine/settled.h"
+#include "views/saved_state.h"
 
 #include <stdlib.h>
 #include <sys/random.h>
@@ -60,6 +61,7 @@ static int open_follower(struct dsdn_follow_options o, const struct dsdn_follow_
     rc = guide    ? dsdn_follow_open_guided(&o, guide, follow, &report, error)
          : module ? dsdn_follow_open_module(&o, module->hash, follow, &report, error)
                   : dsdn_follow_open(&o, follow, &report, error);
+    if (!rc && o.trusted) saved_state_accept(o.catalogue, dsdn_follow_engine(*follow), o.trusted);
     if (!rc && report.record_lost && !options->quiet)
         (void)fprintf(options->err,
                       "dsdn-replay: %s: the record of the last final batch is damaged; reading all heights again\n",

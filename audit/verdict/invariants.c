@@ -1,6 +1,7 @@
 #include "audit/verdict/invariants.h"
 
 #include "log/typed.h"
+#include "statemachine/engine/books.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -25,6 +26,22 @@ bool invariant_holds(const struct dsdn_invariant *invariant, const struct dsdn_s
     bool holds = invariant->holds(state, &genesis->event, detail, INVARIANT_DETAIL_CAP);
     detail[dsdn_shown(detail, strnlen(detail, INVARIANT_DETAIL_CAP - 1))] = 0;
     return holds;
+}
+
+int invariants_check_movements(const struct dsdn_engine *engine, const struct dsdn_prepared *batch,
+                               struct dsdn_error *error)
+{
+    const uint64_t sequence = batch->batch.header.sequence;
+    const struct dsdn_movement *list;
+    char what[sizeof error->message];
+    size_t cnt;
+    if (!dsdn_engine_books(engine)->bookkeeping) return DSDN_OK;
+    int rc = dsdn_engine_movements(engine, &list, &cnt, error);
+    if (rc || !dsdn_ledger_books_unexplained(engine, batch, what, sizeof what)) return rc;
+    rc = dsdn_fail(error, DSDN_E_INVARIANT, "batch %" PRIu64 " breaks the invariant \"movements\": %s",
+                   sequence, what);
+    dsdn_error_in(error, sequence);
+    return rc;
 }
 
 int invariants_check(const struct dsdn_engine *engine, const struct dsdn_genesis *genesis, uint64_t suspect,

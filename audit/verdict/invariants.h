@@ -21,4 +21,8 @@ bool invariant_holds(const struct dsdn_invariant *invariant, const struct dsdn_s
 int invariants_check(const struct dsdn_engine *engine, const struct dsdn_genesis *genesis, uint64_t suspect,
                      struct dsdn_error *error);
 
+/* INVARIANT: in the batch that was just applied, a ledger's movements do not explain its balances. */
+int invariants_check_movements(const struct dsdn_engine *engine, const struct dsdn_prepared *batch,
+                               struct dsdn_error *error);
+
 #endif

@@ -16,6 +16,7 @@
 #include "statemachine/state_dir.h"
 #include "views/catalogues.h"
 #include "statemachine/settled.h"
+#include "views/saved_state.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -58,6 +59,8 @@ static int open_log(struct follower *f, const char *dir, struct dsdn_error *erro
     const struct catalogue_module *module = follow.keep_direct ? NULL : catalogue_module(follow.catalogue);
     int rc = module ? dsdn_follow_open_module(&follow, module->hash, &f->follow, &f->report, error)
                     : dsdn_follow_open(&follow, &f->follow, &f->report, error);
+    if (!rc && follow.keep_direct) rc = saved_state_claim(follow.catalogue, follow.dir, error);
+    if (!rc && trusted && module) saved_state_accept(follow.catalogue, dsdn_follow_engine(f->follow), follow.trusted);
     return rc ? rc : dsdn_follow_retain(f->follow, f->options.retention, error);
 }
 

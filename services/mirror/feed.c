@@ -4,6 +4,7 @@
 #include "log/batch.h"
 #include "statemachine/checkpoint.h"
 #include "views/catalogues.h"
+#include "views/saved_state.h"
 
 #include <errno.h>
 #include <sys/random.h>
@@ -112,7 +113,7 @@ int feed_seek(struct feed *f, uint64_t next, struct dsdn_error *error)
     const struct dsdn_catalogue *catalogue = catalogue_of_genesis(&f->genesis);
     struct dsdn_store *indexed = f->other ? f->other->store : f->store, *opened = NULL;
     if (f->store && !indexed && !dsdn_store_open(f->path, NULL, &opened, NULL, NULL)) indexed = opened;
-    int rc = dsdn_checkpoint_nearest(catalogue, &restore, indexed, f->path, next, &f->engine, &info, path);
+    int rc = saved_state_nearest(catalogue, &restore, indexed, f->path, next, &f->engine, &info, path);
     if (opened) dsdn_store_close(opened);
     if (rc == DSDN_E_NO_SPACE) return dsdn_fail(error, rc, "no room for a checkpoint's state in the state directory");
     if (rc && f->source->first)

@@ -2,6 +2,7 @@
 
 #include "log/json_value.h"
 #include "log/kind.h"
+#include "statemachine/ledger.h"
 
 #include <stdlib.h>
 
@@ -159,6 +160,23 @@ int dsdn_draft_seal(const struct dsdn_draft *d, const struct dsdn_sign_key *key,
     if (rc) return rc;
     bundle->bytes += DSDN_BATCH_FIXED_LEN;
     bundle->len -= DSDN_BATCH_FIXED_LEN;
+    return DSDN_OK;
+}
+
+int dsdn_draft_make_atomic(struct dsdn_draft *d, struct dsdn_error *error)
+{
+    const int marker = dsdn_event_find(d->catalogue->events, DSDN_TYPE_ATOMIC);
+    if (marker < 0 || !dsdn_is_ledger(d->catalogue))
+        return dsdn_fail(error, DSDN_E_USAGE, "only the transactions of a ledger can be atomic, and catalogue %s is none", d->catalogue->name);
+    for (uint32_t i = 0; i < d->event_cnt; i++)
+        if (d->events[i].event == (uint32_t)marker) return DSDN_OK;
+    if (d->event_cnt >= DSDN_DRAFT_EVENTS_MAX)
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "an atomic transaction can have at most %u events", DSDN_DRAFT_EVENTS_MAX - 1);
+    struct dsdn_draft_event *events = realloc(d->events, (d->event_cnt + 1) * sizeof *events);
+    if (events) d->events = events;
+    uint8_t *payload = events ? calloc(1, 1) : NULL;
+    if (!payload) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an event");
+    d->events[d->event_cnt++] = (struct dsdn_draft_event){.event = (uint32_t)marker, .version = 1, .payload = payload, .len = 1};
     return DSDN_OK;
 }
 

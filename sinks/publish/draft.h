@@ -42,6 +42,9 @@ void dsdn_draft_write(const struct dsdn_draft *draft, struct dsdn_text *out);
 /* The same without the end of the line, as a member of another object. */
 void dsdn_draft_write_object(const struct dsdn_draft *draft, struct dsdn_text *out);
 
+/* dsdn_draft_make_atomic appends a ledger's event Atomic, unless the draft has it.  USAGE for other catalogues. */
+int dsdn_draft_make_atomic(struct dsdn_draft *draft, struct dsdn_error *error);
+
 /* dsdn_draft_names: an event has a place for this key's signature.  dsdn_draft_missing is the first key, other than the author's,
  * whose signature is absent or wrong; NULL: none. */
 bool dsdn_draft_names(const struct dsdn_draft *draft, const uint8_t key[32]);

@@ -1,5 +1,6 @@
 /* deadline.c: deadlines and height schedules (protocol.md, sections 10 and 11). */
 #include "statemachine/engine/engine_internal.h"
+#include "statemachine/engine/guard.h"
 #include "statemachine/state/sparse.h"
 
 #define SUBJECT_LEN 72u
@@ -205,6 +206,17 @@ static uint32_t tell_ahead(const struct dsdn_engine *e, uint8_t clock, uint64_t 
     return cnt;
 }
 
+static void fire(struct dsdn_context *c, const struct dsdn_deadline_kind *kind, const struct dsdn_sys_row_deadline *due)
+{
+    if (!c->state->undo) {
+        kind->fire(c, due->subject);
+        return;
+    }
+    dsdn_guard_begin(c, DSDN_STEP_DEADLINE, kind->kind, (const uint8_t *)due);
+    if (!c->state->undo->lost) kind->fire(c, due->subject);
+    dsdn_guard_end(c, DSDN_OUTCOME_OK);
+}
+
 void dsdn_deadlines_drain(struct dsdn_engine *e, struct dsdn_context *c, const struct dsdn_tick *tick,
                           uint32_t budget)
 {
@@ -219,7 +231,7 @@ void dsdn_deadlines_drain(struct dsdn_engine *e, struct dsdn_context *c, const s
             uint16_t number = (uint16_t)(fired.kind[0] << 8 | fired.kind[1]);
             dsdn_sys_deadline_erase(s, row);
             for (const struct dsdn_deadline_kind *k = e->catalogue->deadlines; k && k->name; k++)
-                if (k->kind == number) k->fire(c, fired.subject);
+                if (k->kind == number) fire(c, k, &fired);
             dsdn_moved_by(s, DSDN_CAUSE_DEADLINE, number);
             dsdn_state_settle(s);
             dsdn_engine_tell(e, DSDN_STEP_DEADLINE, number, (const uint8_t *)&fired);

@@ -2,6 +2,9 @@
 
 #include "log/hash.h"
 #include "log/sign.h"
+#include "statemachine/engine/guard.h"
+#include "statemachine/ledger.h"
+#include "statemachine/rules.h"
 #include "statemachine/state/sparse.h"
 #include "statemachine/step_fingerprint.h"
 
@@ -61,6 +64,7 @@ int dsdn_engine_new(const struct dsdn_catalogue *catalogue, const struct dsdn_en
 void dsdn_engine_free(struct dsdn_engine *e)
 {
     if (!e) return;
+    dsdn_guard_free(&e->state);
     dsdn_state_free(&e->state);
     dsdn_key_cache_free(e->keys);
     free(e->transcript);
@@ -165,6 +169,7 @@ struct run {
     uint64_t ok;
     uint8_t *transcript;
     const struct dsdn_fees *fees; /* NULL: the batch's version has none */
+    bool stepwise;                /* there is an observer or a guard */
     uint32_t ahead; /* first op that the catalogue was not told of yet (events_ahead) */
 };
 
@@ -313,15 +318,65 @@ static dsdn_outcome admit(struct run *r, const struct dsdn_bundle *b, const stru
     return outcome;
 }
 
-static void run_observed(struct run *r, const struct dsdn_prepared_bundle *b, dsdn_outcome fixed)
+static void run_step(struct run *r, const struct dsdn_prepared_bundle *b, uint32_t op, dsdn_outcome fixed)
+{
+    struct dsdn_state *s = &r->e->state;
+    if (s->undo && s->undo->lost) return;
+    dsdn_guard_begin(&r->context, DSDN_STEP_EVENT, op, NULL);
+    run_ops(r, b, op, op + 1, fixed);
+    dsdn_guard_end(&r->context, r->p->outcomes[op]);
+    dsdn_moved_by(s, DSDN_CAUSE_EVENT, op);
+    if (r->e->observer || (s->undo && dsdn_guard_of(s)->undoes)) dsdn_state_settle(s);
+    if (r->e->observer) r->e->observer(r->e->observer_self, s, &(struct dsdn_step){DSDN_STEP_EVENT, op, NULL, r->p->outcomes[op]});
+}
+
+static bool is_atomic(const struct run *r, const struct dsdn_prepared_bundle *b)
+{
+    if (!r->e->catalogue->rules) return false;
+    for (uint32_t op = b->first_op; op < b->first_op + b->op_cnt; op++)
+        if (r->e->catalogue->events->events[r->p->ops[op].event].type == DSDN_TYPE_ATOMIC) return true;
+    return false;
+}
+
+/* Runs the bundle's events as one rule of the guard, up to the first that is not OK.  Returns that, or the bundle's end. */
+static uint32_t try_events(struct run *r, const struct dsdn_prepared_bundle *b)
+{
+    uint32_t op = b->first_op;
+    dsdn_guard_begin(&r->context, DSDN_STEP_EVENT, op, NULL);
+    for (; op < b->first_op + b->op_cnt; op++) {
+        dsdn_guard_of(&r->e->state)->step.number = op;
+        run_ops(r, b, op, op + 1, DSDN_OUTCOME_OK);
+        dsdn_state_settle(&r->e->state);
+        if (DSDN_OUTCOME_NUMBER(r->p->outcomes[op])) break;
+    }
+    return op;
+}
+
+/* Observers and the books must see each event alone, and only what lasts.  So for them a transaction that has passed runs again. */
+static void run_atomic(struct run *r, const struct dsdn_prepared_bundle *b)
+{
+    const uint64_t ok = r->ok;
+    uint8_t *const transcript = r->transcript;
+    const uint32_t end = b->first_op + b->op_cnt, rejected = try_events(r, b);
+    if (rejected == end && !r->e->observer && !r->e->state.movements) {
+        dsdn_guard_end(&r->context, DSDN_OUTCOME_OK);
+        return;
+    }
+    dsdn_guard_roll_back(&r->context);
+    r->ok = ok;
+    r->transcript = transcript;
+    r->context.ordinal = r->context.bundle_ordinal;
+    const dsdn_outcome others = rejected == end ? DSDN_OUTCOME_OK : DSDN_PRECONDITION(DSDN_RULE_UNDONE);
+    for (uint32_t op = b->first_op; op < end; op++) run_step(r, b, op, op == rejected ? r->p->outcomes[op] : others);
+}
+
+__attribute__((noinline)) static void run_stepwise(struct run *r, const struct dsdn_prepared_bundle *b, dsdn_outcome fixed)
 {
     dsdn_engine_tell(r->e, DSDN_STEP_NONCE, (uint32_t)(b - r->p->bundles), NULL);
-    for (uint32_t i = b->first_op; i < b->first_op + b->op_cnt; i++) {
-        run_ops(r, b, i, i + 1, fixed);
-        dsdn_state_settle(r->context.state);
-        struct dsdn_step step = {DSDN_STEP_EVENT, i, NULL, r->p->outcomes[i]};
-        r->e->observer(r->e->observer_self, &r->e->state, &step);
-    }
+    if (!fixed && is_atomic(r, b) && !r->e->state.undo->lost)
+        run_atomic(r, b);
+    else
+        for (uint32_t op = b->first_op; op < b->first_op + b->op_cnt; op++) run_step(r, b, op, fixed);
 }
 
 static void skip_removed_events(struct run *r, size_t bundle)
@@ -349,7 +404,7 @@ static void run_bundle(struct run *r, const struct dsdn_prepared_bundle *b)
                !r->e->catalogue->certified) {
         fixed = DSDN_OUTCOME_NOT_AUTHORISED; /* dismissed earlier in this batch: it must not appoint its successor */
     }
-    if (r->e->observer) run_observed(r, b, fixed);
+    if (r->stepwise) run_stepwise(r, b, fixed);
     else run_ops(r, b, b->first_op, b->first_op + b->op_cnt, fixed);
     if (r->fees) r->fees->account(c, &b->bundle, ops, r->p->outcomes + b->first_op, exempt);
     dsdn_moved_by(c->state, DSDN_CAUSE_TRANSACTION, (uint32_t)(b - r->p->bundles));
@@ -432,6 +487,13 @@ static void begin_context(struct run *r)
     c->bundle_kind = DSDN_BUNDLE_AUTHORITY;
 }
 
+/* A story's genesis records no rules, but a WebAssembly module on trial behaves as it would in its own ledger. */
+static bool undoes(const struct dsdn_engine *e)
+{
+    const struct dsdn_rules *rules = e->catalogue->rules;
+    return dsdn_rules_recorded(e->catalogue, &e->state) || (rules && rules->role == DSDN_RULES_TRIAL && rules->module.len);
+}
+
 int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsdn_error *error)
 {
     struct dsdn_state *s = &e->state;
@@ -441,6 +503,7 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
     for (uint32_t k = 0; k < AHEAD_SLOTS && k < p->op_cnt; k++) __builtin_prefetch(&p->ops[k].hint);
     for (uint32_t k = 0; k < AHEAD_NONCE_SLOTS && k < p->bundle_cnt; k++) __builtin_prefetch(&p->bundles[k]);
     int rc = reserve(e, p, &tick, budget, error);
+    if (!rc && (e->catalogue->rules || e->catalogue->bookkeeping)) rc = dsdn_guard_prepare(e, error);
     if (rc) return dsdn_error_in(error, h->sequence), rc;
     if (s->changes) dsdn_changes_forget(s);
     if (s->movements) e->movements = (struct dsdn_movements){.list = e->movements.list, .cap = e->movements.cap};
@@ -459,12 +522,15 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
     bool version_2 = dsdn_head(s)->version >= DSDN_PROTOCOL(2, 0, 0) && dsdn_head(s)->version < DSDN_PROTOCOL(3, 0, 0);
     if (version_2 && h->time_ms - dsdn_head(s)->time_ms >= silence)
         dsdn_sys_head_edit(s, 0)->resumed_ms = h->time_ms; /* nobody could be heard meanwhile */
-    struct run r = {.e = e, .p = p, .transcript = e->transcript + 64};
+    struct run r = {.e = e, .p = p, .transcript = e->transcript + 64, .stepwise = e->observer || s->undo};
+    if (s->undo) dsdn_guard_of(s)->undoes = undoes(e);
     begin_context(&r);
     if (dsdn_v3(&r.context)) r.fees = e->catalogue->fees;
     for (const struct dsdn_migration *m = e->catalogue->migrations; m && m->to; m++)
         if (migrates(m, version_before, r.context.version)) {
+            dsdn_guard_begin(&r.context, DSDN_STEP_SCHEDULE, 0, NULL);
             m->run(&r.context);
+            dsdn_guard_end(&r.context, DSDN_OUTCOME_OK);
             dsdn_moved_by(s, DSDN_CAUSE_MIGRATION, 0);
             dsdn_state_settle(s);
         }
@@ -482,6 +548,7 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
     for (; i < p->bundle_cnt; i++) run_bundle(&r, &p->bundles[i]);
     skip_removed_events(&r, p->bundle_cnt);
     e->places = NULL;
+    if (s->undo && (rc = dsdn_guard_status(s, error))) return dsdn_error_in(error, h->sequence), rc;
     count_outcomes(&r, e->transcript + 64);
     write_head(&r);
     dsdn_state_settle(s);

@@ -1,5 +1,6 @@
 #include "statemachine/engine/reducer_check.h"
 
+#include "statemachine/engine/books.h"
 #include "statemachine/engine/engine_internal.h"
 #include "statemachine/ledger.h"
 #include "statemachine/ordered.h"
@@ -203,6 +204,13 @@ static void on_step(void *self, const struct dsdn_state *s, const struct dsdn_st
     keep_spare_rows(c);
 }
 
+static void check_books(struct check *c)
+{
+    const struct dsdn_movement *m =
+        dsdn_ledger_books_unexplained(c->e, c->p, c->fault->message, sizeof c->fault->message);
+    if (m && m->cause == DSDN_CAUSE_EVENT) c->fault->op = m->number;
+}
+
 int dsdn_engine_apply_checked(struct dsdn_engine *e, struct dsdn_prepared *p,
                               struct dsdn_reducer_fault *fault, struct dsdn_error *error)
 {
@@ -213,7 +221,8 @@ int dsdn_engine_apply_checked(struct dsdn_engine *e, struct dsdn_prepared *p,
     dsdn_engine_observe(e, on_step, &c);
     int rc = dsdn_engine_apply(e, p, error);
     dsdn_engine_observe(e, NULL, NULL);
-    if (!rc && (c.no_memory || e->state.failed))
+    if (!rc && !fault->message[0]) check_books(&c);
+    if (!rc && (c.no_memory || e->state.failed || e->movements.lost))
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for checking the reducers");
     return rc;
 }

@@ -1,6 +1,7 @@
 /* roots.c: table roots, role roots, state root; and the row-change hash of a batch (protocol.md, section
  * 11). */
 #include "statemachine/engine/engine_internal.h"
+#include "statemachine/engine/guard.h"
 #include "statemachine/state/fork_join.h"
 #include "statemachine/state/sparse.h"
 
@@ -235,7 +236,8 @@ static int all_roots(struct waiting *w, struct dsdn_error *error)
 int dsdn_engine_root(struct dsdn_engine *e, unsigned threads, struct dsdn_roots *roots,
                      struct dsdn_error *error)
 {
-    int rc = dsdn_engine_track(e, error);
+    int rc = dsdn_guard_status(&e->state, error);
+    if (!rc) rc = dsdn_engine_track(e, error);
     if (!rc) rc = all_roots(&(struct waiting){.engine = e, .roots = roots, .threads = threads}, error);
     if (rc) return rc;
     const struct dsdn_table_desc *committed[DSDN_STATE_TABLES_MAX] = {NULL};

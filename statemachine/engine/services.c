@@ -6,6 +6,7 @@
 #include "log/sign.h"
 #include "statemachine/ledger.h"
 #include "statemachine/listed.h"
+#include "statemachine/undo.h"
 
 #include <stdio.h>
 #include <strings.h>
@@ -34,9 +35,22 @@ int dsdn_outcome_find(const char *name)
     return -1;
 }
 
+const struct dsdn_code_name *dsdn_code_next(const struct dsdn_catalogue *catalogue, const struct dsdn_code_name *previous)
+{
+    static const struct dsdn_code_name shared[] = {
+        {DSDN_RULE_TRAPPED, "TRAPPED", "the ledger's rule crashed, and its writes were undone"},
+        {DSDN_RULE_OUT_OF_FUEL, "OUT_OF_FUEL", "the ledger's rule ran for too long, and its writes were undone"},
+        {DSDN_RULE_OUT_OF_ROOM, "OUT_OF_ROOM", "the ledger's rule needed too much memory or too many rows, and its writes were undone"},
+        {DSDN_RULE_UNDONE, "UNDONE", "another event of this atomic transaction was rejected"}};
+    const struct dsdn_code_name *next = previous ? previous + 1 : catalogue->codes;
+    if (previous == &shared[sizeof shared / sizeof *shared - 1]) return NULL;
+    if (next && next->name) return next;
+    return catalogue->rules ? shared : NULL;
+}
+
 const char *dsdn_code_name(const struct dsdn_catalogue *catalogue, uint16_t code)
 {
-    for (const struct dsdn_code_name *c = catalogue->codes; c && c->name; c++)
+    for (const struct dsdn_code_name *c = NULL; (c = dsdn_code_next(catalogue, c));)
         if (c->code == code) return c->name;
     return "?";
 }

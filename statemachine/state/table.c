@@ -10,6 +10,7 @@
 #include "statemachine/state/sparse.h"
 #include "statemachine/state.h"
 #include "statemachine/state/tree_layout.h"
+#include "statemachine/state/undo_log.h"
 #include "statemachine/tree.h"
 
 #ifndef __wasm__
@@ -500,29 +501,31 @@ void dsdn_table_record(struct dsdn_table *t, const struct dsdn_recorder *recorde
     t->recorded = true;
 }
 
-__attribute__((noinline, cold)) static void record(const struct dsdn_table *t, uint32_t row, bool existed)
+__attribute__((noinline, cold)) static void record(struct dsdn_table *t, uint32_t row, enum dsdn_write_kind kind)
 {
-    const struct dsdn_recorder *r = t->tree->recorder;
-    if (!existed || !bit_test(t->dirty, row)) r->changing(r->self, t, row, existed);
+    const struct dsdn_recorder *r = t->tree ? t->tree->recorder : NULL;
+    const bool existed = kind != DSDN_WRITE_INSERT;
+    if (r && (!existed || !bit_test(t->dirty, row))) r->changing(r->self, t, row, existed);
+    if (t->state->undo) dsdn_undo_note(t, row, kind);
 }
 
-static inline void mark(struct dsdn_table *t, uint32_t row, bool existed)
+static inline void mark(struct dsdn_table *t, uint32_t row, enum dsdn_write_kind kind)
 {
-    if (t->recorded) record(t, row, existed);
+    if (t->recorded) record(t, row, kind);
     if (!bit_test(t->dirty, row)) {
         bit_set(t->dirty, row);
         t->dirty_rows[t->dirty_cnt++] = row;
     }
-    if (t->state->changes) remember(t, row, existed);
+    if (t->state->changes) remember(t, row, kind != DSDN_WRITE_INSERT);
     struct dsdn_journal *journal = dsdn_table_tracking(t)->journal;
     if (journal) journal->rows[journal->written++ % DSDN_JOURNAL_ROWS] = row;
 }
 
-void dsdn_table_mark(struct dsdn_table *t, uint32_t row) { mark(t, row, true); }
+void dsdn_table_mark(struct dsdn_table *t, uint32_t row) { mark(t, row, DSDN_WRITE_EDIT); }
 
 void *dsdn_table_edit_indexed(struct dsdn_table *t, uint32_t row)
 {
-    if (t->track) mark(t, row, true);
+    if (t->track) mark(t, row, DSDN_WRITE_EDIT_INDEXED);
     if (t->indexed && !unsettled(t, row)) {
         index_remove(t, row);
         unsettle(t, row);
@@ -564,7 +567,7 @@ uint32_t dsdn_table_insert(struct dsdn_table *t, const uint8_t *key, uint64_t ha
     slot_put(t->slots, t->slot_mask, hash << 32 | (row + 1));
     bit_set(t->live, row);
     t->live_cnt++;
-    if (t->track) mark(t, row, false);
+    if (t->track) mark(t, row, DSDN_WRITE_INSERT);
     if (t->indexed) unsettle(t, row);
     if (t->group) dsdn_group_enter(t, row);
     return row;
@@ -589,7 +592,7 @@ void dsdn_table_erase_hashed(struct dsdn_table *t, uint32_t row, uint64_t hash)
         }
     }
     t->slots[at] = 0;
-    if (t->track) mark(t, row, true);
+    if (t->track) mark(t, row, DSDN_WRITE_ERASE);
     if (t->state->changes) bit_clear(t->touched, row); /* the number may get another key in this batch */
     if (t->tree) dsdn_tree_remove(t->tree, row);
     if (t->ring) dsdn_ring_leave(t, row);

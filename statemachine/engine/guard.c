@@ -1,0 +1,159 @@
+#include "statemachine/engine/guard.h"
+
+#include "log/typed.h"
+#include "statemachine/engine/engine_internal.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+int dsdn_guard_prepare(struct dsdn_engine *e, struct dsdn_error *error)
+{
+    int rc = dsdn_guard_status(&e->state, error);
+    if (!rc) rc = dsdn_engine_track(e, error);
+    if (rc) return rc;
+    struct dsdn_guard *guard = e->state.undo ? dsdn_guard_of(&e->state) : calloc(1, sizeof *guard);
+    if (!guard) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for undoing events");
+    dsdn_undo_attach(&e->state, &guard->log);
+    guard->faults.len = 0;
+    if (dsdn_engine_books(e)->bookkeeping) dsdn_engine_record_movements(e);
+    return dsdn_ledger_books_init(&guard->books, dsdn_engine_books(e), error);
+}
+
+int dsdn_guard_status(const struct dsdn_state *s, struct dsdn_error *error)
+{
+    if (!s->undo || !s->undo->lost) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_NO_MEMORY,
+                     "memory ran out in the middle of a batch; start the program again with more");
+}
+
+void dsdn_guard_free(struct dsdn_state *s)
+{
+    struct dsdn_guard *guard = dsdn_guard_of(s);
+    if (!guard) return;
+    dsdn_undo_free(&guard->log);
+    dsdn_buffer_free(&guard->faults);
+    dsdn_buffer_free(&guard->terms);
+    free(guard);
+    s->undo = NULL;
+}
+
+void dsdn_guard_begin(struct dsdn_context *c, enum dsdn_step_kind kind, uint32_t number, const uint8_t *key)
+{
+    struct dsdn_guard *guard = dsdn_guard_of(c->state);
+    if (!guard) return;
+    guard->step = (struct dsdn_step){kind, number, key, 0};
+    guard->has_failed = false;
+    guard->first_movement = c->state->movements ? c->state->movements->cnt : 0;
+    dsdn_undo_begin(c->state);
+}
+
+void dsdn_guard_roll_back(struct dsdn_context *c)
+{
+    struct dsdn_movements *m = c->state->movements;
+    dsdn_undo_roll_back(c->state);
+    if (m) m->cnt = m->attributed = dsdn_guard_of(c->state)->first_movement;
+    memset(c->carried, 0, sizeof c->carried); /* both may describe rows that are gone */
+    memset(c->looked, 0, sizeof c->looked);
+}
+
+void dsdn_guard_end(struct dsdn_context *c, dsdn_outcome outcome)
+{
+    const struct dsdn_guard *guard = dsdn_guard_of(c->state);
+    if (!guard) return;
+    const bool failed =
+        guard->step.kind == DSDN_STEP_EVENT ? DSDN_OUTCOME_NUMBER(outcome) : guard->has_failed;
+    if (failed && guard->undoes) {
+        dsdn_guard_roll_back(c);
+        return;
+    }
+    dsdn_undo_commit(c->state);
+    if (guard->books.cnt) dsdn_ledger_books_reconcile(c->state);
+}
+
+const struct dsdn_rule_fault *dsdn_guard_fault(const struct dsdn_state *s, const struct dsdn_step *step)
+{
+    uint32_t cnt;
+    const struct dsdn_rule_fault *faults = dsdn_rule_faults(s, &cnt), *last = cnt ? &faults[cnt - 1] : NULL;
+    if (!last || last->step != step->kind || last->number != step->number) return NULL;
+    return step->kind != DSDN_STEP_DEADLINE || dsdn_guard_of(s)->has_failed ? last : NULL;
+}
+
+bool dsdn_guard_wrote(const struct dsdn_state *s, uint32_t table, const uint8_t *key)
+{
+    size_t cnt;
+    const struct dsdn_table *t = &s->tables[table];
+    const struct dsdn_write *writes = dsdn_undo_writes(s->undo, &cnt);
+    for (size_t i = 0; i < cnt; i++)
+        if (writes[i].table == t &&
+            memcmp(s->undo->rows.bytes + writes[i].before, key, t->desc->key_len) == 0)
+            return true;
+    return false;
+}
+
+/* ---- faults ---- */
+
+static void copy_shown(char *out, size_t cap, const char *text)
+{
+    (void)snprintf(out, cap, "%s", text ? text : "");
+    out[dsdn_shown(out, strlen(out))] = 0;
+}
+
+dsdn_outcome dsdn_rule_fail(struct dsdn_context *c, enum dsdn_rule_code code, const char *function,
+                            const char *detail)
+{
+    struct dsdn_guard *guard = dsdn_guard_of(c->state);
+    if (!guard || !guard->log.is_open || guard->has_failed) return DSDN_PRECONDITION(code);
+    struct dsdn_rule_fault fault = {.step = guard->step.kind, .number = guard->step.number, .code = code};
+    if (guard->step.key) memcpy(fault.deadline, guard->step.key, sizeof fault.deadline);
+    copy_shown(fault.function, sizeof fault.function, function);
+    copy_shown(fault.detail, sizeof fault.detail, detail);
+    guard->has_failed = true;
+    if (dsdn_buffer_add(&guard->faults, (const uint8_t *)&fault, sizeof fault, NULL)) dsdn_rule_abandon(c);
+    return DSDN_PRECONDITION(code);
+}
+
+void dsdn_rule_abandon(struct dsdn_context *c)
+{
+    if (c->state->undo) c->state->undo->lost = true;
+}
+
+const struct dsdn_rule_fault *dsdn_rule_faults(const struct dsdn_state *s, uint32_t *cnt)
+{
+    const struct dsdn_guard *guard = dsdn_guard_of(s);
+    *cnt = guard ? (uint32_t)(guard->faults.len / sizeof(struct dsdn_rule_fault)) : 0;
+    return guard ? (const void *)guard->faults.bytes : NULL;
+}
+
+const char *dsdn_rule_fault_text(const struct dsdn_rule_fault *fault, char out[DSDN_RULE_FAULT_TEXT])
+{
+    const char *what = fault->code == DSDN_RULE_OUT_OF_FUEL   ? "ran out of fuel"
+                       : fault->code == DSDN_RULE_OUT_OF_ROOM ? "ran out of room"
+                                                              : "trapped";
+    (void)snprintf(out, DSDN_RULE_FAULT_TEXT, "function %s %s%s%s", fault->function, what,
+                   fault->detail[0] ? ": " : "", fault->detail);
+    return out;
+}
+
+const char *dsdn_rule_name(const struct dsdn_prepared *batch, enum dsdn_step_kind kind, uint32_t number,
+                           char out[DSDN_RULE_NAME_TEXT])
+{
+    const struct dsdn_catalogue *catalogue = batch->catalogue;
+    (void)snprintf(out, DSDN_RULE_NAME_TEXT, "a migration");
+    if (kind == DSDN_STEP_EVENT)
+        (void)snprintf(out, DSDN_RULE_NAME_TEXT, "event %s",
+                       catalogue->events->events[batch->ops[number].event].name);
+    if (kind != DSDN_STEP_DEADLINE) return out;
+    for (const struct dsdn_deadline_kind *k = catalogue->deadlines; k->name; k++)
+        if (k->kind == number) (void)snprintf(out, DSDN_RULE_NAME_TEXT, "deadline %s", k->name);
+    return out;
+}
+
+uint32_t dsdn_first_rejected(const dsdn_outcome *outcomes, uint32_t cnt)
+{
+    uint32_t undone = cnt; /* an older catalogue may have that number as a code of its own */
+    for (uint32_t i = 0; i < cnt; i++) {
+        if (outcomes[i] && outcomes[i] != DSDN_PRECONDITION(DSDN_RULE_UNDONE)) return i;
+        if (outcomes[i] && undone == cnt) undone = i;
+    }
+    return undone;
+}

@@ -1,0 +1,50 @@
+/* guard.h: what the engine does around each rule of a ledger: it undoes a failed one (undo.h), and compares
+ * the balances that another one wrote with its movements (bookkeeping.h).
+ *
+ * The state's `undo` points into the guard.  Other catalogues have none, and pay nothing for it. */
+#ifndef DSDN_STATEMACHINE_ENGINE_GUARD_H
+#define DSDN_STATEMACHINE_ENGINE_GUARD_H
+
+#include "statemachine/engine/books.h"
+#include "statemachine/state/undo_log.h"
+#include "statemachine/undo.h"
+
+struct dsdn_guard {
+    struct dsdn_undo log;
+    bool undoes;               /* false: the ledger does not record its rules */
+    struct dsdn_step step;     /* the rule that is running */
+    bool has_failed;           /* it called dsdn_rule_fail */
+    size_t first_movement;     /* of that rule */
+    struct dsdn_buffer faults; /* of the batch */
+    struct dsdn_ledger_books books;
+    struct dsdn_buffer terms; /* for dsdn_ledger_books_reconcile */
+};
+
+static inline struct dsdn_guard *dsdn_guard_of(const struct dsdn_state *s)
+{
+    return (struct dsdn_guard *)s->undo;
+}
+
+/* Before each batch of a ledger.  NO_MEMORY. */
+int dsdn_guard_prepare(struct dsdn_engine *e, struct dsdn_error *error);
+/* NO_MEMORY if a batch was abandoned. */
+int dsdn_guard_status(const struct dsdn_state *s, struct dsdn_error *error);
+void dsdn_guard_free(struct dsdn_state *s);
+
+/* Around one rule; they do nothing without a guard.  `outcome` is OK for a deadline or a migration. */
+void dsdn_guard_begin(struct dsdn_context *c, enum dsdn_step_kind kind, uint32_t number, const uint8_t *key);
+void dsdn_guard_end(struct dsdn_context *c, dsdn_outcome outcome);
+/* Ends like a failure, even if the ledger does not record its rules. */
+void dsdn_guard_roll_back(struct dsdn_context *c);
+
+/* For an observer: how the rule of this step failed, or NULL. */
+const struct dsdn_rule_fault *dsdn_guard_fault(const struct dsdn_state *s, const struct dsdn_step *step);
+/* Whether the last rule wrote this row, even if that was undone. */
+bool dsdn_guard_wrote(const struct dsdn_state *s, uint32_t table, const uint8_t *key);
+
+/* Writes "event Paid", "deadline instalment" or "a migration", and returns `out`. */
+enum { DSDN_RULE_NAME_TEXT = 80 };
+const char *dsdn_rule_name(const struct dsdn_prepared *batch, enum dsdn_step_kind kind, uint32_t number,
+                           char out[DSDN_RULE_NAME_TEXT]);
+
+#endif

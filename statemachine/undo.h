@@ -1,0 +1,52 @@
+/* undo.h: all or nothing, for ledgers that record their rules (rules.h).
+ *
+ * The engine takes back every write of an event that is not OK, and of a deadline or migration that fails.
+ * Rules do nothing for that.  A deadline that failed does not fire again.  In an atomic transaction, the
+ * first event that is not OK keeps its outcome, and all others are UNDONE. */
+#ifndef DSDN_STATEMACHINE_UNDO_H
+#define DSDN_STATEMACHINE_UNDO_H
+
+#include "statemachine/engine.h"
+
+/* Precondition codes that every ledger has.  The numbers are public and never change. */
+enum dsdn_rule_code {
+    DSDN_RULE_CODES = 0xFF00, /* a catalogue's own are below */
+    DSDN_RULE_TRAPPED = DSDN_RULE_CODES,
+    DSDN_RULE_OUT_OF_FUEL,
+    DSDN_RULE_OUT_OF_ROOM, /* memory, stack, or the rows that the rule declared */
+    DSDN_RULE_UNDONE
+};
+
+/* Walks the catalogue's codes, and then those above if it is a ledger's.  NULL begins and ends the walk. */
+const struct dsdn_code_name *dsdn_code_next(const struct dsdn_catalogue *catalogue,
+                                            const struct dsdn_code_name *previous);
+
+/* Fails the running event, deadline or migration, and returns the outcome.  Both texts are copied, cut and
+ * made printable.  They are for people, and no part of the state. */
+dsdn_outcome dsdn_rule_fail(struct dsdn_context *c, enum dsdn_rule_code code, const char *function,
+                            const char *detail);
+
+/* The machine has no memory to run the rule, which must not become an outcome.  dsdn_engine_apply fails with
+ * NO_MEMORY, and the engine refuses all further batches and roots. */
+void dsdn_rule_abandon(struct dsdn_context *c);
+
+struct dsdn_rule_fault {
+    enum dsdn_step_kind step;                    /* EVENT, DEADLINE, or SCHEDULE for a migration */
+    uint32_t number;                             /* as in struct dsdn_step */
+    uint8_t deadline[dsdn_sys_KEY_LEN_deadline]; /* its key */
+    enum dsdn_rule_code code;
+    char function[96], detail[160];
+};
+
+/* The calls of dsdn_rule_fail in the newest batch, in their order, valid until the engine runs another rule.
+ */
+const struct dsdn_rule_fault *dsdn_rule_faults(const struct dsdn_state *s, uint32_t *cnt);
+
+/* Writes "function pay trapped: division by zero", and returns `out`. */
+enum { DSDN_RULE_FAULT_TEXT = 320 };
+const char *dsdn_rule_fault_text(const struct dsdn_rule_fault *fault, char out[DSDN_RULE_FAULT_TEXT]);
+
+/* Of the outcomes of a transaction, the first that is neither OK nor UNDONE; `cnt` if all are OK. */
+uint32_t dsdn_first_rejected(const dsdn_outcome *outcomes, uint32_t cnt);
+
+#endif
