@@ -104,6 +104,9 @@ int dsdn_rules_vary(const struct dsdn_catalogue **catalogue, const char *name,
 
 /* The catalogue whose code ran the newest batch.  That of dsdn_engine_catalogue may be newer. */
 const struct dsdn_catalogue *dsdn_engine_rules(const struct dsdn_engine *e);
+/* CATALOGUE: says why a batch of this version cannot publish these rules. */
+int dsdn_rules_check_next(const struct dsdn_engine *e, uint64_t version, const struct dsdn_rules_record *next,
+                          struct dsdn_error *error);
 /* Restores nothing but the records of a checkpoint, without checking its root.  The caller frees the engine.
  */
 int dsdn_checkpoint_rules(const struct dsdn_io *io, const char *path, struct dsdn_engine **records,

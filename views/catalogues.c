@@ -5,6 +5,7 @@
 #include "roles/neutral/bench_file.h"
 #include "roles/neutral/neutral.h"
 #include "statemachine/catalogue_name.h"
+#include "views/ledger_rules.h"
 
 enum { CATALOGUES_MAX = 8 };
 enum { PROOF_TABLE_AT = 8 }; /* docs/formats/proof.md */
@@ -34,7 +35,7 @@ static bool name_in(struct dsdn_view profile, char name[DSDN_CATALOGUE_NAME_MAX 
     if (!starts_with(profile, DSDN_CATALOGUE_PREFIX)) return false;
     for (size_t at = strlen(DSDN_CATALOGUE_PREFIX); at < profile.len && len <= DSDN_CATALOGUE_NAME_MAX; at++) {
         uint8_t c = profile.bytes[at];
-        if (c == '\n') break;
+        if (c == '\n' || !c) break;
         name[len++] = (char)(c > ' ' && c <= '~' ? c : '?');
     }
     name[len] = 0;
@@ -58,9 +59,24 @@ const struct catalogue_entry *catalogue_choose(const struct catalogue_entry *lis
     return list;
 }
 
-const struct dsdn_catalogue *catalogue_of_genesis(const struct dsdn_genesis *genesis)
+/* The catalogue of a ledger that began with WebAssembly rules; NULL for other logs. */
+static int open_first_rules(const struct dsdn_rules_record *first, const char *name, const struct dsdn_catalogue **found, struct dsdn_error *error)
 {
-    return catalogue_choose(catalogues, genesis)->catalogue;
+    *found = NULL;
+    if (!first->identity || (first->number && !first->size)) return DSDN_OK;
+    *found = &dsdn_ledger_catalogue;
+    int rc = first->size ? dsdn_rules_open((struct dsdn_view){first->module, first->size}, found, error) : DSDN_OK;
+    return rc ? rc : dsdn_rules_vary(found, name, NULL, false, error);
+}
+
+/* A newer module is compared when the log reaches its number. */
+static int check_given(const struct dsdn_catalogue *given, const struct dsdn_rules_record *first, struct dsdn_error *error)
+{
+    if (!first->identity) return DSDN_OK;
+    if (!given->rules && !dsdn_is_ledger(given))
+        return dsdn_fail(error, DSDN_E_CATALOGUE, "this log is a ledger's, but this program's catalogue %s is not", given->name);
+    bool wrong_kind = given->rules && !given->rules->module.len && (first->size || !first->number);
+    return wrong_kind || given->version == DSDN_RULES(first->number) ? dsdn_rules_match(given, first, error) : DSDN_OK;
 }
 
 /* Returns the row that ends the list if there is none. */
@@ -71,18 +87,41 @@ static const struct catalogue_entry *first_loaded(void)
     return entry;
 }
 
-int catalogue_check(const struct dsdn_genesis *genesis, struct dsdn_error *error)
+/* Sets *catalogue also if it fails. */
+static int find(const struct dsdn_genesis *genesis, const struct dsdn_catalogue **catalogue, struct dsdn_error *error)
 {
     const struct catalogue_entry *chosen = catalogue_choose(catalogues, genesis), *loaded = first_loaded();
+    const struct dsdn_catalogue *published;
+    struct dsdn_rules_record first;
     char name[DSDN_CATALOGUE_NAME_MAX + 2];
     bool missing = name_in(genesis->event.profile, name) && strcmp(name, chosen->catalogue->name) != 0;
+    *catalogue = chosen->catalogue;
     if (loaded->module && !chosen->module)
         return dsdn_fail(error, missing ? DSDN_E_CATALOGUE : DSDN_E_USAGE, "this log uses the catalogue %s, but --catalogue %s has %s",
                          missing ? name : chosen->catalogue->name, loaded->module->path, loaded->catalogue->name);
-    if (missing)
+    int rc = dsdn_rules_of_genesis(&genesis->event, &first, error);
+    if (rc) return rc;
+    if (!missing) return check_given(chosen->catalogue, &first, error);
+    rc = open_first_rules(&first, name, &published, error);
+    if (rc) return rc;
+    if (!published)
         return dsdn_fail(error, DSDN_E_CATALOGUE,
                          "this log uses the catalogue %s, which is not built in; pass its module with --catalogue FILE.so", name);
+    *catalogue = published;
     return DSDN_OK;
+}
+
+const struct dsdn_catalogue *catalogue_of_genesis(const struct dsdn_genesis *genesis)
+{
+    const struct dsdn_catalogue *catalogue;
+    (void)find(genesis, &catalogue, NULL);
+    return catalogue;
+}
+
+int catalogue_check(const struct dsdn_genesis *genesis, struct dsdn_error *error)
+{
+    const struct dsdn_catalogue *catalogue;
+    return find(genesis, &catalogue, error);
 }
 
 const struct dsdn_catalogue *catalogue_of_proof(const uint8_t *proof, size_t len)
@@ -105,11 +144,17 @@ const struct dsdn_catalogue *catalogue_of_story(const char *directory)
     return first_loaded()->module ? first_loaded()->catalogue : catalogue_default();
 }
 
+/* See dsdn_rules_vary. */
+static bool is_variant(const struct dsdn_catalogue *catalogue, const struct dsdn_catalogue *of)
+{
+    return catalogue == of || (catalogue && catalogue->rules && catalogue->rules->role == DSDN_RULES_GIVEN && catalogue->reducers == of->reducers);
+}
+
 /* Returns the row that ends the list if there is none. */
 static const struct catalogue_entry *entry_of(const struct dsdn_catalogue *catalogue)
 {
     const struct catalogue_entry *entry = catalogues;
-    while (entry->catalogue && entry->catalogue != catalogue) entry++;
+    while (entry->catalogue && !is_variant(catalogue, entry->catalogue)) entry++;
     return entry;
 }
 
@@ -122,7 +167,7 @@ bool catalogue_add(const struct catalogue_entry *entry)
 
 bool catalogue_has(const struct dsdn_catalogue *catalogue, enum catalogue_page page)
 {
-    return entry_of(catalogue)->pages & page;
+    return (catalogue && catalogue->rules ? CATALOGUE_EXPLORER : entry_of(catalogue)->pages) & page;
 }
 
 const char *catalogue_time_unit(const struct dsdn_catalogue *catalogue)

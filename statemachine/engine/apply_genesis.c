@@ -117,12 +117,14 @@ static int reserve_all(struct dsdn_engine *e, const struct dsdn_ev_genesis_decla
 int dsdn_engine_genesis(struct dsdn_engine *e, const uint8_t *bytes, size_t len, struct dsdn_error *error)
 {
     struct dsdn_genesis genesis;
+    struct dsdn_buffer profile = {0};
     struct dsdn_state *s = &e->state;
     if (s->tables[dsdn_sys_TABLE_head].live_cnt)
         return dsdn_fail(error, DSDN_E_USAGE, "the engine already has a genesis");
     int rc = dsdn_genesis_decode(&genesis, bytes, len, error);
     if (rc) return rc;
     if (e->catalogue->certified) rc = check_certified(&genesis.event, error);
+    if (!rc && e->is_ledger) rc = dsdn_rules_begin(e, &genesis.event, &profile, error);
     if (!rc) rc = reserve_all(e, &genesis.event, error);
     if (!rc) {
         put_head(s, &genesis);
@@ -148,6 +150,7 @@ int dsdn_engine_genesis(struct dsdn_engine *e, const uint8_t *bytes, size_t len,
             if (s->tables[t].touched)
                 memset(s->tables[t].touched, 0, s->tables[t].pages[DSDN_PAGES_TOUCHED].len);
     }
+    dsdn_buffer_free(&profile);
     dsdn_genesis_free(&genesis);
     return rc;
 }

@@ -5,6 +5,7 @@
 #include "statemachine/engine/engine_internal.h"
 
 #include "log/hash.h"
+#include "statemachine/rules.h"
 
 #include <fcntl.h>
 #include <pthread.h>
@@ -22,7 +23,10 @@ struct block {
 };
 
 struct restore {
-    struct ckp_header header;
+    struct ckp_header header;       /* with the tables to restore; */
+    const struct ckp_header *whole; /* with all of the file, */
+    uint32_t skipped_blocks;        /* which has this much before them */
+    uint64_t skipped_bytes;
     struct dsdn_engine *engine;
     struct dsdn_state *state;
     struct block *blocks;
@@ -94,10 +98,10 @@ static int do_block(struct worker *w, uint32_t number)
 {
     struct restore *r = w->restore;
     const struct block *b = &r->blocks[number];
-    uint32_t len = ckp_block_len(&r->header, number);
+    uint32_t len = ckp_block_len(r->whole, r->skipped_blocks + number);
     int rc = dsdn_io_read_at(r->io, r->fd, w->bytes, len, b->offset, r->path, &w->error);
     if (rc) return rc;
-    if (dsdn_crc32c(0, w->bytes, len) != ckp_block_crc(&r->header, number))
+    if (dsdn_crc32c(0, w->bytes, len) != ckp_block_crc(r->whole, r->skipped_blocks + number))
         return dsdn_fail_at(&w->error, DSDN_E_CHECKSUM, r->path, b->offset,
                             "a block of table %s does not match its checksum",
                             r->state->tables[b->table].desc->name);
@@ -207,7 +211,7 @@ static int match_tables(struct restore *r, struct dsdn_error *error)
         struct ckp_rows bounds = dsdn_ckp_rows(desc, r->added[r->tables[i]]);
         for (uint32_t k = 0; !rc && k < t->blocks; k++, block++) {
             uint64_t rows = k + 1 < t->blocks ? t->rows_per_block : t->rows - k * t->rows_per_block;
-            uint64_t len = ckp_block_len(&r->header, block);
+            uint64_t len = ckp_block_len(r->whole, r->skipped_blocks + block);
             if (len < rows * bounds.least || len > rows * bounds.most)
                 rc = dsdn_fail_at(error, DSDN_E_MALFORMED, r->path, DSDN_NO_OFFSET,
                                   "%llu rows of table %s cannot have %llu bytes", (unsigned long long)rows,
@@ -220,7 +224,7 @@ static int match_tables(struct restore *r, struct dsdn_error *error)
 static int lay_out(struct restore *r, struct dsdn_error *error)
 {
     const struct dsdn_checkpoint_info *info = &r->header.info;
-    uint64_t offset = r->header.len;
+    uint64_t offset = r->header.len + r->skipped_bytes;
     uint32_t number = 0;
     r->blocks = malloc(((size_t)info->block_cnt + 1) * sizeof *r->blocks);
     if (!r->blocks) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to plan %u blocks", info->block_cnt);
@@ -233,7 +237,7 @@ static int lay_out(struct restore *r, struct dsdn_error *error)
             uint32_t left = t->rows - first;
             r->blocks[number] = (struct block){
                 offset, first, left < t->rows_per_block ? left : t->rows_per_block, r->tables[i]};
-            offset += ckp_block_len(&r->header, number);
+            offset += ckp_block_len(r->whole, r->skipped_blocks + number);
         }
     }
     return DSDN_OK;
@@ -342,6 +346,69 @@ static int expect(const struct restore *r, const uint8_t *root, struct dsdn_erro
                         has, wanted);
 }
 
+/* ---- a ledger's rules, which say what its other tables are ---- */
+
+/* Makes the header describe only the tables of dsdn_ledger_catalogue, which are neighbours in a file. */
+static void narrow_to_records(struct restore *r)
+{
+    const struct dsdn_table_desc *wanted = dsdn_ledger_catalogue.tables;
+    struct dsdn_checkpoint_info *info = &r->header.info;
+    uint32_t first = 0, cnt = 0;
+    for (; first < info->table_cnt && info->tables[first].id < wanted[0].id; first++) {
+        r->skipped_blocks += info->tables[first].blocks;
+        r->skipped_bytes += info->tables[first].bytes;
+    }
+    info->block_cnt = 0;
+    for (; cnt < dsdn_ledger_catalogue.table_cnt && first + cnt < info->table_cnt && info->tables[first + cnt].id == wanted[cnt].id; cnt++) {
+        info->tables[cnt] = info->tables[first + cnt];
+        info->block_cnt += info->tables[cnt].blocks;
+    }
+    info->table_cnt = cnt;
+}
+
+static int restore_records(const struct restore *whole, struct dsdn_engine **records, struct dsdn_error *error)
+{
+    struct restore r = {.header = whole->header, .whole = &whole->header, .io = whole->io, .path = whole->path, .fd = whole->fd};
+    int rc = dsdn_engine_new(&dsdn_ledger_catalogue, NULL, &r.engine, error);
+    if (rc) return rc;
+    r.state = &r.engine->state;
+    narrow_to_records(&r);
+    rc = match_tables(&r, error);
+    if (!rc) rc = lay_out(&r, error);
+    if (!rc) rc = run(&r, 1, error);
+    free(r.blocks);
+    if (rc)
+        dsdn_engine_free(r.engine);
+    else
+        *records = r.engine;
+    return rc;
+}
+
+int dsdn_checkpoint_rules(const struct dsdn_io *io, const char *path, struct dsdn_engine **records, struct dsdn_error *error)
+{
+    struct restore r = {.io = io, .path = path};
+    int rc = dsdn_io_open(io, path, O_RDONLY, 0, &r.fd, error);
+    if (rc) return rc;
+    rc = dsdn_ckp_read(&r.header, NULL, io, r.fd, path, error);
+    if (!rc) rc = restore_records(&r, records, error);
+    dsdn_ckp_free(&r.header);
+    io->close(io->self, r.fd);
+    return rc;
+}
+
+static int adopt_rules(struct restore *r, struct dsdn_error *error)
+{
+    struct dsdn_engine *records = NULL;
+    int rc = restore_records(r, &records, error);
+    if (rc) return rc;
+    rc = dsdn_rules_adopt(r->engine, &records->state, r->header.info.version, error);
+    if (rc) dsdn_error_at(error, r->path, DSDN_NO_OFFSET);
+    dsdn_engine_free(records);
+    return rc;
+}
+
+/* ---- the whole state ---- */
+
 static int restore_rows(struct restore *r, const struct dsdn_checkpoint_options *options, unsigned threads,
                         struct dsdn_error *error)
 {
@@ -351,6 +418,7 @@ static int restore_rows(struct restore *r, const struct dsdn_checkpoint_options 
                             "a checkpoint of catalogue \"%s\", not of \"%s\"", r->header.info.catalogue,
                             catalogue->name);
     int rc = expect(r, options->expect_root, error);
+    if (!rc && r->engine->is_ledger) rc = adopt_rules(r, error);
     if (!rc) rc = match_tables(r, error);
     if (!rc) rc = lay_out(r, error);
     if (!rc) rc = run(r, threads, error);
@@ -367,13 +435,13 @@ int dsdn_checkpoint_restore(const struct dsdn_catalogue *catalogue,
                             const char *path, struct dsdn_engine **engine, struct dsdn_checkpoint_info *info,
                             struct dsdn_error *error)
 {
-    struct restore r = {.io = io, .path = path, .verify = options->verify};
+    struct restore r = {.io = io, .whole = &r.header, .path = path, .verify = options->verify};
     unsigned threads = options->threads ? options->threads : 1;
     if (threads > THREADS_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "%u threads; at most %u", threads, THREADS_MAX);
     int rc = dsdn_io_open(io, path, O_RDONLY, 0, &r.fd, error);
     if (rc) return rc;
-    rc = dsdn_ckp_read(&r.header, catalogue, io, r.fd, path, error);
+    rc = dsdn_ckp_read(&r.header, catalogue->rules ? NULL : catalogue, io, r.fd, path, error);
     if (!rc) {
         if (info) *info = r.header.info;
         rc = dsdn_engine_new(catalogue, options->engine, &r.engine, error);

@@ -3,6 +3,7 @@
 
 #include "log/hash.h"
 #include "statemachine/engine/engine_internal.h"
+#include "statemachine/rules.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -69,10 +70,13 @@ void dsdn_direct_queue_drop(struct dsdn_direct_queue *q, const struct dsdn_curso
     shrink(q);
 }
 
+/* The `since` of a ledger's bundle.  The rules that decide it may not be published yet, so the entry keeps its bytes. */
+#define UNREAD UINT64_MAX
+
 void dsdn_direct_queue_release(struct dsdn_direct_queue *q, const struct dsdn_cursor *cursor)
 {
     uint32_t end = first_behind(q, cursor->height, cursor->blob_index);
-    for (uint32_t i = end; q->bundle_bytes && i-- > 0;) entry_free(q, &q->entries[i]);
+    for (uint32_t i = end; q->bundle_bytes && i-- > 0 && q->entries[i].since != UNREAD;) entry_free(q, &q->entries[i]);
 }
 
 void dsdn_direct_queue_cut(struct dsdn_direct_queue *q, uint64_t height)
@@ -82,8 +86,9 @@ void dsdn_direct_queue_cut(struct dsdn_direct_queue *q, uint64_t height)
 }
 
 /* Every event must be one that this program knows, in canonical form: what is not could not stand in a valid
- * batch (docs/rules/README.md, Direct bundles).  *since: the version that enables them all. */
-static int read_events(const struct dsdn_catalogue *c, const struct dsdn_bundle *b, uint64_t *since,
+ * batch (docs/rules/README.md, Direct bundles).  *since: the version that enables them all.
+ * unrecorded: the ledger does not record its rules, so its log may have passed over today's built-in events as unknown. */
+static int read_events(const struct dsdn_catalogue *c, const struct dsdn_bundle *b, bool unrecorded, uint64_t *since,
                        struct dsdn_error *error)
 {
     static const struct dsdn_hash_key any; /* it is about the encoding alone: nothing is looked up ... */
@@ -96,6 +101,7 @@ static int read_events(const struct dsdn_catalogue *c, const struct dsdn_bundle 
         int rc = dsdn_frame_next(b->events, &at, end, &frame, error);
         if (rc) return rc;
         int event = dsdn_event_find(c->events, frame.type);
+        if (unrecorded && frame.type >= DSDN_TYPE_ATOMIC && frame.type <= DSDN_TYPE_RULES_PUBLISHED) event = -1;
         if (event < 0 || !frame.version || frame.version > c->events->events[event].version)
             return dsdn_fail(error, DSDN_E_TYPE_DISABLED, "event type 0x%04x version %u is not known",
                              frame.type, frame.version);
@@ -155,7 +161,8 @@ int dsdn_direct_queue_add(struct dsdn_direct_queue *q, const struct dsdn_catalog
         return keep && !have->bundle ? keep_bundle(q, have, bytes, error) : DSDN_OK;
     }
     if (at != q->cnt) return dsdn_fail(error, DSDN_E_USAGE, "direct blobs must be added in DA order");
-    if ((rc = read_events(c, &b, &d.since, error))) return rc;
+    d.since = UNREAD;
+    if (!c->rules && (rc = read_events(c, &b, false, &d.since, error))) return rc;
     dsdn_bundle_message(genesis, &b, message);
     if (!dsdn_verify(cache, b.author, message, b.signature))
         return dsdn_fail(error, DSDN_E_SIGNATURE,
@@ -164,7 +171,7 @@ int dsdn_direct_queue_add(struct dsdn_direct_queue *q, const struct dsdn_catalog
     d.valid_until = b.valid_until;
     memcpy(d.author, b.author, 32);
     if ((rc = reserve_one(q, error))) return rc;
-    if (keep && (rc = keep_bundle(q, &d, bytes, error))) return rc;
+    if ((keep || c->rules) && (rc = keep_bundle(q, &d, bytes, error))) return rc;
     q->entries[q->cnt++] = d;
     return DSDN_OK;
 }
@@ -316,8 +323,21 @@ static int take(struct dsdn_direct_selection *out, const struct dsdn_direct *d, 
 struct choice {
     const struct dsdn_engine *e;
     uint64_t time_ms, version;             /* of the batch */
+    const struct dsdn_catalogue *rules;    /* of a ledger at that version */
     struct tally nonces, heights, authors; /* of (author, nonce), (author, height), author */
 };
+
+static bool is_enabled(const struct choice *c, const struct dsdn_direct *d)
+{
+    struct dsdn_rules_record record;
+    struct dsdn_bundle b;
+    const uint8_t *at = d->bundle;
+    uint64_t since = d->since;
+    if (since != UNREAD) return since <= c->version;
+    bool recorded = dsdn_rules_find(&c->e->state, DSDN_RULES_NUMBER(c->version), &record);
+    return !dsdn_bundle_next(d->bundle, &at, at + d->len - DSDN_DIRECT_PREFIX, &b, NULL) &&
+           !read_events(c->rules, &b, !recorded, &since, NULL) && since <= c->version;
+}
 
 /* Size, types and nonce: what a blob has by itself. */
 static bool sound(const struct choice *c, const struct dsdn_direct *d)
@@ -325,7 +345,7 @@ static bool sound(const struct choice *c, const struct dsdn_direct *d)
     const struct dsdn_state *s = &c->e->state;
     const struct dsdn_bundle b = {.author = d->author, .nonce = d->nonce, .valid_until = d->valid_until};
     uint32_t row;
-    return d->len <= (uint64_t)DSDN_SETTING(s, direct_max) && d->since <= c->version &&
+    return d->len <= (uint64_t)DSDN_SETTING(s, direct_max) && is_enabled(c, d) &&
            dsdn_nonce_judge(s, &b, c->time_ms, &row) == DSDN_OUTCOME_OK;
 }
 
@@ -398,7 +418,7 @@ static int choose(const struct dsdn_engine *e, const struct dsdn_direct_queue *q
         c.version >= DSDN_PROTOCOL(2, 0, 0) ? place_v2 : place_v1;
     uint64_t budget = (uint64_t)DSDN_SETTING(s, direct_budget);
     bool full = false;
-    int rc = DSDN_OK;
+    int rc = e->is_ledger && q->cnt ? dsdn_rules_choose(e, s, c.version, &c.rules, error) : DSDN_OK;
     for (uint32_t i = first_behind(q, h.cursor.height, h.cursor.blob_index);
          !rc && !full && i < q->cnt && q->entries[i].height <= origin->height; i++) {
         const struct dsdn_direct *d = &q->entries[i];

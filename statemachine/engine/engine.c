@@ -3,6 +3,7 @@
 #include "log/hash.h"
 #include "log/sign.h"
 #include "statemachine/engine/guard.h"
+#include "statemachine/engine/prepare_parts.h"
 #include "statemachine/ledger.h"
 #include "statemachine/rules.h"
 #include "statemachine/state/sparse.h"
@@ -40,7 +41,8 @@ int dsdn_engine_new(const struct dsdn_catalogue *catalogue, const struct dsdn_en
 {
     struct dsdn_engine *e = calloc(1, sizeof *e);
     if (!e) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for an engine");
-    e->catalogue = catalogue;
+    e->catalogue = e->schema = e->given = catalogue;
+    e->is_ledger = catalogue->events && dsdn_is_ledger(catalogue);
     if (options) e->options = *options;
     e->table_cnt = DSDN_SYSTEM_TABLES + catalogue->table_cnt;
     dsdn_catalogue_tables(catalogue, e->descs);
@@ -82,7 +84,7 @@ struct dsdn_state *dsdn_engine_state_for_restore(struct dsdn_engine *e)
 }
 const struct dsdn_catalogue *dsdn_engine_catalogue(const struct dsdn_engine *e)
 {
-    return e->catalogue;
+    return e->schema;
 }
 uint64_t dsdn_engine_seed(const struct dsdn_engine *e)
 {
@@ -502,7 +504,9 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
     uint32_t budget = dsdn_deadline_budget(s, &tick);
     for (uint32_t k = 0; k < AHEAD_SLOTS && k < p->op_cnt; k++) __builtin_prefetch(&p->ops[k].hint);
     for (uint32_t k = 0; k < AHEAD_NONCE_SLOTS && k < p->bundle_cnt; k++) __builtin_prefetch(&p->bundles[k]);
-    int rc = reserve(e, p, &tick, budget, error);
+    int rc = e->is_ledger ? dsdn_rules_adopt(e, s, dsdn_version_at(s, &tick), error) : DSDN_OK;
+    if (!rc && e->is_ledger) rc = dsdn_prepare_again(p, e->catalogue, s->seed, error);
+    if (!rc) rc = reserve(e, p, &tick, budget, error);
     if (!rc && (e->catalogue->rules || e->catalogue->bookkeeping)) rc = dsdn_guard_prepare(e, error);
     if (rc) return dsdn_error_in(error, h->sequence), rc;
     if (s->changes) dsdn_changes_forget(s);

@@ -13,7 +13,9 @@ struct dsdn_deadline_insert {
 };
 
 struct dsdn_engine {
-    const struct dsdn_catalogue *catalogue;
+    /* Whose code runs, whose tables the state has, and what the engine was made with.  They differ only for a ledger. */
+    const struct dsdn_catalogue *catalogue, *schema, *given;
+    bool is_ledger;
     struct dsdn_engine_options options;
     union {
         struct dsdn_state state;
@@ -70,6 +72,21 @@ static inline unsigned dsdn_engine_form(const struct dsdn_engine *e)
 /* dsdn_engine_committed lists the tables that the present state commits to, in its form: their numbers in the order of
  * checkpoints.  Returns how many. */
 uint32_t dsdn_engine_committed(const struct dsdn_engine *e, uint8_t numbers[DSDN_STATE_TABLES_MAX]);
+
+/* ---- change_rules.c, for ledgers.  `records` is the engine's state, or a part of the one that it will get. ---- */
+
+/* Finds the code for the batches of a version. */
+int dsdn_rules_choose(const struct dsdn_engine *e, const struct dsdn_state *records, uint64_t version, const struct dsdn_catalogue **c,
+                      struct dsdn_error *error);
+/* Makes it the engine's, and widens the tables for it. */
+int dsdn_rules_adopt(struct dsdn_engine *e, const struct dsdn_state *records, uint64_t version, struct dsdn_error *error);
+/* Moves the record of a genesis into the state, and adopts its rules.  `profile` then holds the rest of its profile. */
+int dsdn_rules_begin(struct dsdn_engine *e, struct dsdn_ev_genesis_declared *genesis, struct dsdn_buffer *profile, struct dsdn_error *error);
+/* Chooses the code, and prepares the batch for it.  UPGRADE_REQUIRED: this reader lacks it. */
+int dsdn_rules_bind(const struct dsdn_engine *e, struct dsdn_prepared *p, uint64_t version, const struct dsdn_catalogue **c,
+                    struct dsdn_error *error);
+/* TYPE_DISABLED: the batch publishes rules that cannot follow those of its version. */
+int dsdn_rules_judge(const struct dsdn_engine *e, const struct dsdn_prepared *p, uint64_t version, struct dsdn_error *error);
 
 /* The clock a batch gives to deadlines and schedules. */
 struct dsdn_tick {

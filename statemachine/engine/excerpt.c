@@ -70,7 +70,7 @@ int dsdn_engine_excerpt(const struct dsdn_engine *whole, const struct dsdn_row_s
                         struct dsdn_engine **excerpt, struct dsdn_error *error)
 {
     *excerpt = NULL;
-    int rc = dsdn_engine_new(whole->catalogue, &whole->options, excerpt, error);
+    int rc = dsdn_engine_new(whole->schema, &whole->options, excerpt, error);
     if (rc) return rc;
     struct dsdn_table *tables = (*excerpt)->state.tables;
     for (uint32_t t = 0; !rc && t < whole->table_cnt; t++)

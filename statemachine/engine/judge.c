@@ -4,6 +4,7 @@
 
 #include "statemachine/gas.h"
 #include "statemachine/quorum.h"
+#include "statemachine/rules.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -133,32 +134,43 @@ static const struct dsdn_op *first_too_early(const struct dsdn_engine *e, const 
 {
     enum { TYPE_UPGRADE_ADOPTED = 0x0D03 };
     for (uint32_t i = 0; p->since > version && i < p->op_cnt; i++) {
-        const struct dsdn_event_desc *desc = &e->catalogue->events->events[p->ops[i].event];
+        const struct dsdn_event_desc *desc = &p->catalogue->events->events[p->ops[i].event];
         bool adopts = desc->type == TYPE_UPGRADE_ADOPTED && !dsdn_head(&e->state)->founder_m;
         if (!adopts && dsdn_event_since(desc, p->ops[i].version) > version) return &p->ops[i];
     }
     return NULL;
 }
 
+/* With the log's own module, an event that cannot be read is the batch's fault, unless a later release may have it built in. */
+static bool knows_all_events(const struct dsdn_engine *e, const struct dsdn_catalogue *rules, const struct dsdn_prepared *p)
+{
+    struct dsdn_rules_record record;
+    if (p->unknown_type && p->unknown_code >> 8 == 0) return false;
+    return rules->rules && dsdn_rules_find(&e->state, DSDN_RULES_NUMBER(rules->version), &record) && record.size &&
+           dsdn_equal32(record.identity, rules->rules->identity);
+}
+
 static int judge_types(const struct dsdn_engine *e, const struct dsdn_prepared *p, uint64_t version,
                        struct dsdn_error *error)
 {
     uint64_t sequence = p->batch.header.sequence;
-    int rc = dsdn_catalogue_version(e->catalogue, version, error);
+    const struct dsdn_catalogue *rules = e->catalogue;
+    /* Only the state knows a ledger's rules, so its batch may have been prepared for others.  It remains the same batch. */
+    int rc = e->is_ledger ? dsdn_rules_bind(e, (struct dsdn_prepared *)p, version, &rules, error) : dsdn_catalogue_version(rules, version, error);
     if (rc) return dsdn_error_in(error, sequence), rc;
     uint32_t bundle = p->unknown_bundle, index = p->unknown_index;
     const struct dsdn_op *op = p->unknown_type ? NULL : first_too_early(e, p, version);
-    if (e->catalogue->loaded && (p->unknown_type || op)) {
+    if ((p->unknown_type || op) && rules->loaded && !knows_all_events(e, rules, p)) {
         if (op) dsdn_prepared_position(p, (uint32_t)(op - p->ops), &bundle, &index);
         rc = refuse(error, sequence, DSDN_E_UPGRADE_REQUIRED,
                     "this build of the catalogue %s cannot read an event of type 0x%04X here; use the module that the sequencer runs",
-                    e->catalogue->name, op ? e->catalogue->events->events[op->event].type : p->unknown_code);
+                    e->catalogue->name, op ? p->catalogue->events->events[op->event].type : p->unknown_code);
     } else if (p->unknown_type)
         rc = refuse(error, sequence, DSDN_E_TYPE_DISABLED,
                     "event type 0x%04x version %u is not known to the protocol", p->unknown_code,
                     p->unknown_version);
     else if (op) {
-        const struct dsdn_event_desc *events = e->catalogue->events->events;
+        const struct dsdn_event_desc *events = p->catalogue->events->events;
         uint64_t since = dsdn_event_since(&events[op->event], op->version);
         dsdn_prepared_position(p, (uint32_t)(op - p->ops), &bundle, &index);
         rc = refuse(error, sequence, DSDN_E_TYPE_DISABLED, "%s v%u requires protocol version %u.%u.%u",
@@ -220,7 +232,7 @@ static bool only_governs(const struct dsdn_engine *e, const struct dsdn_prepared
 {
     for (const struct dsdn_prepared_bundle *b = p->bundles; b < p->bundles + p->bundle_cnt; b++)
         if (b->bundle.kind != DSDN_BUNDLE_POOL || !dsdn_backlog_admits(&e->state, b->bundle.author) ||
-            !dsdn_weigh(e->catalogue->reducers, &b->bundle, p->ops + b->first_op).governance)
+            !dsdn_weigh(p->catalogue->reducers, &b->bundle, p->ops + b->first_op).governance)
             return false;
     return true;
 }
@@ -234,7 +246,7 @@ static int judge_gas(const struct dsdn_engine *e, const struct dsdn_prepared *p,
         const struct dsdn_prepared_bundle *b = &p->bundles[i];
         if (b->bundle.kind != DSDN_BUNDLE_POOL) continue;
         bundles++;
-        gas += dsdn_weigh(e->catalogue->reducers, &b->bundle, p->ops + b->first_op).gas;
+        gas += dsdn_weigh(p->catalogue->reducers, &b->bundle, p->ops + b->first_op).gas;
     }
     if (dsdn_batch_holds(s, bundles, gas)) return DSDN_OK;
     return refuse(error, p->batch.header.sequence, DSDN_E_TOO_LARGE,
@@ -289,5 +301,6 @@ int dsdn_engine_judge(const struct dsdn_engine *e, const struct dsdn_prepared *p
     if (!rc) rc = judge_time(dsdn_head(s), h, error);
     if (!rc) rc = judge_bundles(e, p, &tick, error);
     if (!rc) rc = judge_gas(e, p, error);
+    if (!rc && e->is_ledger) rc = dsdn_rules_judge(e, p, dsdn_version_at(s, &tick), error);
     return rc;
 }

@@ -165,6 +165,19 @@ int dsdn_prepare_body(struct dsdn_prepared *p, const struct dsdn_catalogue *c, u
     return DSDN_OK;
 }
 
+int dsdn_prepare_again(struct dsdn_prepared *p, const struct dsdn_catalogue *c, uint64_t seed, struct dsdn_error *error)
+{
+    if (p->catalogue->reducers == c->reducers) return DSDN_OK;
+    const struct dsdn_prepared before = *p;
+    for (uint32_t i = 0; i < p->op_cnt; i++) p->outcomes[i] = p->ops[i].left_out; /* they are not in use yet */
+    int rc = dsdn_prepare_body(p, c, seed, error);
+    for (uint32_t i = 0; i < p->op_cnt; i++) p->ops[i].left_out = p->outcomes[i];
+    p->checked = before.checked;
+    p->signatures = before.signatures;
+    memcpy(p->event_id_sum, before.event_id_sum, 32);
+    return rc;
+}
+
 /* Messages that are hashed side by side, whatever they are. */
 struct hashing {
     uint32_t cnt;

@@ -8,6 +8,9 @@
 /* dsdn_prepare for a batch that is in p->batch already. */
 int dsdn_prepare_body(struct dsdn_prepared *p, const struct dsdn_catalogue *catalogue, uint64_t seed, struct dsdn_error *error);
 
+/* Decodes a prepared batch for other rules of its ledger, unless it has them.  Hashes, and the checks of batch and bundles, stay. */
+int dsdn_prepare_again(struct dsdn_prepared *p, const struct dsdn_catalogue *catalogue, uint64_t seed, struct dsdn_error *error);
+
 /* dsdn_body_hash as a job, and the error for a body with another hash. */
 struct dsdn_sha256_job dsdn_prepare_body_job(const struct dsdn_batch *batch, uint8_t out[32]);
 int dsdn_prepare_bad_body(const struct dsdn_batch *batch, struct dsdn_error *error);

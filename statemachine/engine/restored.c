@@ -35,6 +35,7 @@ int dsdn_engine_restored(struct dsdn_engine *e, struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_MALFORMED, "a checkpoint must have exactly one head row, with key 0");
     dsdn_parameters_read(&e->state);
     int rc = check_parameters(&e->state, error);
+    if (!rc && e->is_ledger) rc = dsdn_rules_adopt(e, &e->state, dsdn_head(&e->state)->version, error);
     for (uint32_t t = 0; !rc && t < e->table_cnt; t++) rc = dsdn_table_index_all(&e->state.tables[t], error);
     return rc;
 }

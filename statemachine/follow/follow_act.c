@@ -205,7 +205,7 @@ static int prepare(struct dsdn_follow *f, const struct dsdn_action *a, struct ds
     *p = &f->prepared;
     if (!rc && f->options.event_ids && !((*p)->checked & DSDN_CHECK_EVENT_IDS)) rc = dsdn_prepare_hashes(p, 1, DSDN_CHECK_EVENT_IDS, error);
     if (rc) return rc;
-    dsdn_prepare_embedded(*p, f->options.catalogue, 0, UINT32_MAX, f->keys);
+    dsdn_prepare_embedded(*p, (*p)->catalogue, 0, UINT32_MAX, f->keys);
     dsdn_prepare_hints(p, 1);
     return DSDN_OK;
 }

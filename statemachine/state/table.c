@@ -4,6 +4,7 @@
 #include "statemachine/history.h"
 #include "statemachine/ordered.h"
 #include "statemachine/partial.h"
+#include "statemachine/state/reshape.h"
 #include "statemachine/state/ring_internal.h"
 #include "statemachine/state/journal_layout.h"
 #include "statemachine/state/memory_files.h"
@@ -454,22 +455,28 @@ void dsdn_table_unmark(struct dsdn_table *t)
     t->dirty_cnt = 0;
 }
 
+static void describe_indexes(struct dsdn_table *t)
+{
+    const struct dsdn_table_desc *desc = t->desc;
+    t->asked = desc->indexes[0].asked; /* all indexes of a table are, or none */
+    t->late = t->asked || desc->indexes[0].late;
+    for (uint32_t i = 0; i < index_count(desc); i++)
+        t->index_form[i] = (uint8_t)((index_leads(t, i) ? INDEX_LEADS : 0) |
+                                     (index_folds(t, i, index_key_len(t, i)) ? INDEX_FOLDS : 0));
+}
+
 int dsdn_table_init(struct dsdn_table *t, struct dsdn_state *s, uint32_t number,
                     const struct dsdn_table_desc *desc, uint32_t rows, struct dsdn_error *error)
 {
     *t = (struct dsdn_table){.desc = desc, .state = s, .number = number, .row_size = desc->row_size};
     t->ring_points = desc->ring()->points;
     t->ring_offset = desc->ring()->offset;
-    t->asked = desc->indexes[0].asked; /* all indexes of a table are, or none */
-    t->late = t->asked || desc->indexes[0].late;
     if (desc->group()->there) t->group = desc->group();
     for (uint32_t i = 0; i < s->table_cnt; i++) {
         const struct dsdn_group_desc *group = s->tables[i].desc->group();
         t->owner |= group->there && group->owner == number;
     }
-    for (uint32_t i = 0; i < index_count(desc); i++)
-        t->index_form[i] = (uint8_t)((index_leads(t, i) ? INDEX_LEADS : 0) |
-                                     (index_folds(t, i, index_key_len(t, i)) ? INDEX_FOLDS : 0));
+    describe_indexes(t);
     if (t->ring_points && !(t->ring = dsdn_ring_new()))
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the ring of table %s", desc->name);
     t->indexed = t->ring != NULL;
@@ -606,4 +613,63 @@ void dsdn_table_erase_hashed(struct dsdn_table *t, uint32_t row, uint64_t hash)
     dsdn_store32(dsdn_row_at(t, row, t->desc->row_size), t->free_row);
     t->free_row = row;
     t->free_cnt++;
+}
+
+/* ---- a wider schema ---- */
+
+static int widen_rows(struct dsdn_table *t, uint32_t row_size, struct dsdn_error *error)
+{
+    if (row_size == t->row_size) return DSDN_OK;
+    if ((uint64_t)t->row_cap * row_size > SIZE_MAX / 2) return dsdn_fail(error, DSDN_E_NO_MEMORY, "table %s is full", t->desc->name);
+    int rc = grow(t, DSDN_PAGES_ROWS, (size_t)t->row_cap * row_size, false, error);
+    if (rc) return rc;
+    for (uint32_t row = t->row_end; row-- > 0;) {
+        uint8_t *to = memmove(dsdn_row_at(t, row, row_size), dsdn_row_at(t, row, t->row_size), t->row_size);
+        memset(to + t->row_size, 0, row_size - t->row_size);
+    }
+    t->row_size = row_size;
+    return DSDN_OK;
+}
+
+/* New columns may lie in the padding of the old rows, into which native code may have copied anything. */
+static void clear_new_columns(struct dsdn_table *t, const struct dsdn_table_desc *desc)
+{
+    const struct dsdn_column *first = desc->columns();
+    for (const struct dsdn_column *c = t->desc->columns(); c->name; c++) first++;
+    if (!first->name) return;
+    uint32_t from = first->count_offset && first->count_offset < first->offset ? first->count_offset : first->offset;
+    for (uint32_t row = 0; row < t->row_end; row++)
+        if (dsdn_table_live(t, row)) memset(dsdn_row_at(t, row, t->row_size) + from, 0, t->row_size - from);
+}
+
+static int reshape(struct dsdn_table *t, const struct dsdn_table_desc *desc, struct dsdn_error *error)
+{
+    int rc = widen_rows(t, desc->row_size, error);
+    if (rc) return rc;
+    clear_new_columns(t, desc);
+    t->desc = desc;
+    describe_indexes(t);
+    if (!index_count(desc) || t->index[index_count(desc) - 1]) return DSDN_OK;
+    for (uint32_t i = 0; i < DSDN_INDEX_MAX; i++) {
+        dsdn_ordered_free(t->index[i]);
+        t->index[i] = NULL;
+    }
+    rc = make_indexes(t);
+    return rc ? dsdn_fail(error, rc, "no memory for an index of table %s", desc->name) : DSDN_OK;
+}
+
+int dsdn_state_reshape(struct dsdn_state *s, const struct dsdn_table_desc *const *descs, uint32_t table_cnt, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (uint32_t i = 0; !rc && i < s->table_cnt; i++) rc = reshape(&s->tables[i], descs[i], error);
+    while (!rc && s->table_cnt < table_cnt) {
+        struct dsdn_table *t = &s->tables[s->table_cnt];
+        rc = dsdn_table_init(t, s, s->table_cnt, descs[s->table_cnt], 0, error);
+        if (!rc && s->tables[0].track) rc = dsdn_table_track(t, error);
+        if (rc)
+            dsdn_table_free(t);
+        else
+            s->table_cnt++;
+    }
+    return rc;
 }
