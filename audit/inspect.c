@@ -57,8 +57,15 @@ static int show_batch(struct listing *l, const struct dsdn_prepared *p, uint64_t
 static int applied(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *p,
                    const struct dsdn_record *record, struct dsdn_error *error)
 {
+    struct listing *l = self;
     (void)record;
-    return show_batch(self, p, dsdn_head(dsdn_engine_state(engine))->event_count - p->op_cnt, error);
+    if (l->input.catalogue != dsdn_engine_catalogue(engine)) { /* --follow has met an upgrade */
+        l->input.catalogue = dsdn_engine_catalogue(engine);
+        event_filter_close(&l->filter);
+        int rc = l->options->where ? event_filter_open(&l->filter, l->input.catalogue, l->options->where, error) : DSDN_OK;
+        if (rc) return rc;
+    }
+    return show_batch(l, p, dsdn_head(dsdn_engine_state(engine))->event_count - p->op_cnt, error);
 }
 
 static int compile(struct listing *l, struct dsdn_error *error)

@@ -1,5 +1,7 @@
 /* report.c: what a run has shown, as the JSON object that scripts rely on (docs/man/dsdn-replay.1) and
  * as lines. */
+#include "audit/verdict/modules.h"
+#include "statemachine/rules.h"
 #include "statemachine/workers.h"
 #include "views/output.h"
 #include "audit/conduct_text.h"
@@ -34,6 +36,11 @@ static bool listed(const char *list, const char *name)
 static bool wanted(const struct run *run, const char *role)
 {
     return !run->options->roles || listed(run->options->roles, role);
+}
+
+static const struct dsdn_catalogue *newest_catalogue(const struct run *run)
+{
+    return run->session.engine ? dsdn_engine_catalogue(run->session.engine) : run->input.catalogue;
 }
 
 int report_roles(const struct run *run, struct dsdn_error *error)
@@ -104,7 +111,7 @@ static void tally_name(const struct run *run, const struct tally *t, char *out, 
 {
     if (t->code)
         snprintf(out, cap, "%s:%s", dsdn_outcome_name(t->outcome),
-                 dsdn_code_name(run->input.catalogue, t->code));
+                 dsdn_code_name(newest_catalogue(run), t->code));
     else
         snprintf(out, cap, "%s", dsdn_outcome_name(t->outcome));
 }
@@ -241,6 +248,7 @@ static void shown_good(const struct run *run, char *out, size_t cap)
     else if (from && !run->cosigners_checked)
         snprintf(out + len, cap - (size_t)len, "; the state after batch %llu is trusted, not verified",
                  (unsigned long long)from - 1);
+    modules_clause(run->session.engine, out, cap);
     add_directory(run, out, cap);
     add_ticket_header(run, out, cap);
     if (run->hooks.caveat) snprintf(out + strlen(out), cap - strlen(out), "; %s", run->hooks.caveat);
@@ -264,7 +272,7 @@ static const struct dsdn_invariant *invariant_shown(const struct run *run, size_
 {
     static const struct dsdn_invariant movements = {.name = "movements", .doc = "they explain every change of a balance"};
     if (!run->genesis || !run->has_roots) return NULL;
-    const struct dsdn_catalogue *catalogue = dsdn_engine_catalogue(run->session.engine);
+    const struct dsdn_catalogue *catalogue = dsdn_engine_rules(run->session.engine);
     *holds = !run->unbalanced;
     *detail = 0;
     if (catalogue->bookkeeping && number-- == 0) return &movements;
@@ -528,6 +536,7 @@ static void put_verified(struct dsdn_text *t, const struct run *run)
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, ']');
+    modules_members(run->session.engine, t);
     put_invariants(t, run);
     put_findings(t, run);
     conduct_member(t, &run->conduct, &run->known);
@@ -625,7 +634,7 @@ int report_page(struct run *run, int rc, const struct dsdn_error *failure, struc
     dsdn_text_string(t, "dsdn-replay " DSDN_VERSION);
     dsdn_text_key(t, "run");
     put_report(t, run, rc, failure);
-    picture_members(run->picture, t, run->input.catalogue);
+    picture_members(run->picture, t, newest_catalogue(run));
     recovery_member(&run->recovery, run->session.engine, t);
     dsdn_text_close(t, '}');
     dsdn_text_line(t);
@@ -786,6 +795,7 @@ int report_text(struct run *run, bool whole, struct dsdn_error *error)
         dsdn_text_format(t, "%-13s %s, %s\n",
                          "verified:", COUNTED(run->done.signatures, "signature", "signatures"),
                          COUNTED(run->done.attestations, "declared root", "declared roots"));
+    modules_lines(run->session.engine, t);
     lines_invariants(t, run);
     conduct_lines(t, &run->conduct, &run->known, run->options->verbose);
     lines_primary(t, run);

@@ -6,6 +6,7 @@
 #include "audit/monitor.h"
 #include "audit/parallel/parallel.h"
 #include "audit/verdict/invariants.h"
+#include "audit/verdict/modules.h"
 #include "roles/neutral/neutral.h"
 #include "statemachine/clock.h"
 #include "statemachine/engine/guard.h"
@@ -68,6 +69,7 @@ int run_decide(struct run *run, int rc, const struct dsdn_error *failure)
     if (rc) found.failure = *failure;
     found.failure.code = rc;
     verdict_decide(&asked, &source, &found, &run->verdict);
+    if (asked.verify) modules_review(run->session.engine, run->options->follow ? NULL : run->input.source, &run->verdict);
     return run->verdict.status.code;
 }
 

@@ -5,11 +5,13 @@
 #include "audit/heights/days.h"
 #include "audit/heights/network.h"
 #include "audit/ignored.h"
+#include "audit/session.h"
 #include "audit/spool.h"
 #include "audit/witnesses.h"
 #include "log/archive.h"
 #include "log/batch.h"
 #include "roles/fixture/fixture.h"
+#include "views/ledger_rules.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -233,13 +235,36 @@ static int check_known(const struct input *in, struct dsdn_error *error)
                         "this is a Phantom log, and this program was built without Phantom");
 }
 
+static void search_rules(struct input *in, struct ledger_rules *found)
+{
+    const struct audit_options *o = in->options;
+    bool skips = !o->verify || in->source->first;
+    if (in->source->first && session_checkpoint_option(o)) (void)ledger_rules_of_checkpoint(found, session_checkpoint_option(o));
+    ledger_rules_of_source(found, in->source, skips ? ledger_rules_of_store(found, in->store, in->dir) : 0);
+}
+
+/* A replay learns a ledger's upgrades as it goes.  The other commands need its newest schema from the start.  And a ledger that has
+ * moved to WebAssembly has published a module for its native past. */
+static int choose_catalogue(struct input *in, struct dsdn_error *error)
+{
+    struct ledger_rules found = {.given = catalogue_given()};
+    struct dsdn_error missing = DSDN_ERROR_INIT;
+    int rc = catalogue_check(&in->genesis, &missing);
+    in->catalogue = catalogue_of_genesis(&in->genesis);
+    if (!rc && !(in->catalogue->rules && (in->without_root || in->options->roles))) return DSDN_OK;
+    if (!rc || !found.given) search_rules(in, &found);
+    const struct dsdn_error *failure = rc && !found.newest ? &missing : &found.contradicted;
+    if (!failure->code) return ledger_rules_catalogue(&found, in->without_root && !in->options->follow, &in->catalogue, error);
+    if (error) *error = *failure;
+    return failure->code;
+}
+
 static int open_input(struct input *in, struct dsdn_error *error)
 {
     const struct audit_options *options = in->options;
     int rc = open_container(in, options, error);
     if (!rc) rc = open_genesis(in, options->genesis, error);
-    if (!rc && !in->catalogue) rc = catalogue_check(&in->genesis, error);
-    if (!rc && !in->catalogue) in->catalogue = catalogue_of_genesis(&in->genesis);
+    if (!rc && !in->catalogue) rc = choose_catalogue(in, error);
     if (!rc) rc = check_known(in, error);
     bool untouched = in->untouched || rc == DSDN_E_CATALOGUE;
     struct conduct evidence = in->conduct;

@@ -33,10 +33,10 @@ list(FILTER sources EXCLUDE REGEX "^log/codec/(json_value|json_read|lines|filter
 list(FILTER sources EXCLUDE REGEX "^statemachine/(follow/|state/memory|engine/(checkpoint|excerpt|reducer_check|nearest|restored))")
 list(FILTER sources EXCLUDE REGEX "^roles/(fixture|generator|authority|duties)/|/stories.c|capsule_page.c")
 foreach(name breach conduct_text findings more options place progress prove replay report run session source
-             verdict/audited verdict/claims verdict/conduct verdict/invariants verdict/verdict verdict/words)
+             verdict/audited verdict/claims verdict/conduct verdict/invariants verdict/modules verdict/verdict verdict/words)
   list(APPEND sources audit/${name}.c)
 endforeach()
-foreach(name catalogues event flows ledger_flows names picture recovery)
+foreach(name catalogues event flows ledger_flows ledger_rules names picture recovery)
   list(APPEND sources views/${name}.c)
 endforeach()
 list(APPEND sources log/store/signer_lock.c sinks/files/format.c)

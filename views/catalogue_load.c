@@ -2,10 +2,13 @@
 
 #include "log/hash.h"
 #include "log/io.h"
+#include "log/typed.h"
 #include "statemachine/catalogue_name.h"
 #include "statemachine/ledger.h"
 #include "statemachine/module.h"
+#include "statemachine/rules.h"
 #include "views/module_imports.h"
+#include "views/native_identity.h"
 
 #include <dlfcn.h>
 #include <errno.h>
@@ -22,6 +25,8 @@ enum { MODULES_MAX = 2, MODULE_BYTES_MAX = 256 << 20 };
 static struct loaded {
     struct dsdn_catalogue catalogue;
     struct catalogue_module module;
+    struct dsdn_rules rules;
+    char file[PATH_MAX];
 } loaded[MODULES_MAX];
 static uint32_t loaded_cnt;
 
@@ -58,6 +63,17 @@ static int open_module(const char *path, struct dsdn_view file, void **handle, s
                      symbol && strstr(symbol, ": dsdn_") ? "; if it is for another release, " REBUILD : "");
 }
 
+/* A hash of the sources outlasts compilers and releases, but only a build system can supply it. */
+static void identify(struct loaded *l, struct dsdn_view file, void *handle, const struct dsdn_module *module)
+{
+    const struct dsdn_view stamp = {(const uint8_t *)module, offsetof(struct dsdn_module, layout)};
+    const char *sources = dlsym(handle, "dsdn_module_sources");
+    if (sources)
+        dsdn_sha256(sources, strlen(sources), l->rules.identity);
+    else
+        native_identity(file, stamp, l->rules.identity);
+}
+
 static int check_build(const struct dsdn_module *m, struct dsdn_error *error)
 {
     static const struct dsdn_module own = {DSDN_RELEASE, DSDN_RELEASE_HEADERS, DSDN_MODULE_LAYOUT, NULL};
@@ -76,7 +92,7 @@ static int check_build(const struct dsdn_module *m, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-static int load(struct loaded *l, struct dsdn_view file, struct dsdn_error *error)
+static int load_native(struct loaded *l, struct dsdn_view file, struct dsdn_error *error)
 {
     static const struct dsdn_code_name no_codes[1];
     static const struct dsdn_deadline_kind no_deadlines[1];
@@ -95,8 +111,58 @@ static int load(struct loaded *l, struct dsdn_view file, struct dsdn_error *erro
     l->catalogue.loaded = true;
     if (!l->catalogue.codes) l->catalogue.codes = no_codes;
     if (!l->catalogue.deadlines) l->catalogue.deadlines = no_deadlines;
+    identify(l, file, handle, module);
+    return DSDN_OK;
+}
+
+static int load_webassembly(struct loaded *l, struct dsdn_view file, struct dsdn_error *error)
+{
+    const struct dsdn_catalogue *catalogue = NULL;
+    int rc = dsdn_rules_open(file, &catalogue, error);
+    if (rc) return rc;
+    l->catalogue = *catalogue;
+    l->rules.module = catalogue->rules->module;
+    memcpy(l->rules.identity, catalogue->rules->identity, 32);
+    return DSDN_OK;
+}
+
+static bool ends_in(const char *text, const char *end)
+{
+    return strlen(text) >= strlen(end) && strcmp(text + strlen(text) - strlen(end), end) == 0;
+}
+
+/* Whoever passes FILE.wasm expects that no native code is run, whatever the file contains. */
+static int load(struct loaded *l, struct dsdn_view file, struct dsdn_error *error)
+{
+    bool sandboxed = ends_in(l->file, ".wasm") || (file.len >= 4 && memcmp(file.bytes, "\0asm", 4) == 0);
+    int rc = sandboxed ? load_webassembly(l, file, error) : load_native(l, file, error);
+    if (!rc) rc = catalogue_validate(&l->catalogue, error);
+    if (rc) return rc;
     dsdn_sha256(file.bytes, file.len, l->module.hash);
-    return catalogue_validate(&l->catalogue, error);
+    l->catalogue.rules = dsdn_is_ledger(&l->catalogue) ? &l->rules : NULL;
+    return DSDN_OK;
+}
+
+/* FILE or FILE@IDENTITY */
+static void read_argument(struct loaded *l, const char *argument)
+{
+    uint8_t identity[32];
+    *l = (struct loaded){.module.path = l->file, .rules.role = DSDN_RULES_GIVEN};
+    (void)snprintf(l->file, sizeof l->file, "%s", argument);
+    char *at = strrchr(l->file, '@');
+    if (!at || access(argument, F_OK) == 0 || dsdn_typed_hex("identity", at + 1, strlen(at + 1), identity, 32, NULL)) return;
+    memcpy(l->rules.stands_for, identity, 32);
+    *at = 0;
+}
+
+void catalogue_use_for_trials(void)
+{
+    for (uint32_t i = 0; i < loaded_cnt; i++) loaded[i].rules.role = DSDN_RULES_TRIAL;
+}
+
+void catalogue_use_for_sequencer(void)
+{
+    loaded[0].rules.fixed = true;
 }
 
 int catalogue_load(const char *path, struct dsdn_error *error)
@@ -105,7 +171,8 @@ int catalogue_load(const char *path, struct dsdn_error *error)
     size_t len;
     if (loaded_cnt == MODULES_MAX) return dsdn_fail(error, DSDN_E_USAGE, "too many catalogues");
     struct loaded *l = &loaded[loaded_cnt];
-    l->module.path = path;
+    read_argument(l, path);
+    path = l->file;
     int rc = dsdn_io_read_file(&dsdn_io_system, path, MODULE_BYTES_MAX, &bytes, &len, error);
     if (rc) return rc;
     rc = load(l, (struct dsdn_view){bytes, len}, error);

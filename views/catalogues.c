@@ -87,6 +87,11 @@ static const struct catalogue_entry *first_loaded(void)
     return entry;
 }
 
+const struct dsdn_catalogue *catalogue_given(void)
+{
+    return first_loaded()->catalogue;
+}
+
 /* Sets *catalogue also if it fails. */
 static int find(const struct dsdn_genesis *genesis, const struct dsdn_catalogue **catalogue, struct dsdn_error *error)
 {
@@ -141,7 +146,11 @@ const struct dsdn_catalogue *catalogue_of_story(const char *directory)
     dsdn_fixture_catalogue(directory, name);
     for (const struct catalogue_entry *entry = catalogues; entry->catalogue; entry++)
         if (strcmp(entry->catalogue->name, name) == 0) return entry->catalogue;
-    return first_loaded()->module ? first_loaded()->catalogue : catalogue_default();
+    if (first_loaded()->module) return first_loaded()->catalogue;
+    const struct dsdn_catalogue *catalogue = catalogue_default();
+    struct ledger_rules found = {0};
+    ledger_rules_of_story(&found, directory);
+    return found.newest && !ledger_rules_catalogue(&found, true, &catalogue, NULL) ? catalogue : catalogue_default();
 }
 
 /* See dsdn_rules_vary. */

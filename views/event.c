@@ -8,6 +8,7 @@ void event_show(struct shown *e, const struct dsdn_catalogue *catalogue, const s
 {
     static const uint8_t nobody[32];
     const struct dsdn_op *o = &batch->ops[op];
+    if (catalogue->rules && batch->catalogue->version > catalogue->version) catalogue = batch->catalogue; /* after an upgrade */
     *e = (struct shown){.catalogue = catalogue, .batch = batch, .ordinal = first + op};
     dsdn_prepared_position(batch, op, &e->bundle, &e->index);
     const struct dsdn_bundle *bundle = &batch->bundles[e->bundle].bundle;

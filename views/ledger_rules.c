@@ -5,18 +5,21 @@
 #include <stdio.h>
 
 /* module: NULL for native rules. */
-static void add(struct ledger_rules *r, const struct dsdn_rules_record *record, const struct dsdn_catalogue *module)
+static void add(struct ledger_rules *r, const struct dsdn_rules_record *record,
+                const struct dsdn_catalogue *module)
 {
     struct dsdn_error other = DSDN_ERROR_INIT;
     if (record->number <= r->number || (module && module->version != DSDN_RULES(record->number))) return;
-    if (r->newest && (!module || strcmp(module->name, r->newest->name) != 0 || dsdn_rules_extend(r->newest, module, NULL))) return;
+    if (r->newest &&
+        (!module || strcmp(module->name, r->newest->name) != 0 || dsdn_rules_extend(r->newest, module, NULL)))
+        return;
     r->number = record->number;
     r->newest = module;
     if (!r->first) r->first = module;
     if (!r->given || r->given->version < DSDN_RULES(record->number)) return;
     int differs = dsdn_rules_match(r->given, record, &other);
     if (r->given->version == DSDN_RULES(record->number)) r->contradicted = other;
-    if (!module || (!differs && module == r->first)) r->unconfirmed = other;
+    if (!module || !differs) r->unconfirmed = other;
 }
 
 static void add_published(struct ledger_rules *r, const struct dsdn_rules_record *record)
@@ -48,7 +51,8 @@ uint64_t ledger_rules_of_store(struct ledger_rules *r, struct dsdn_store *store,
     struct dsdn_index *index = store ? dsdn_store_index(store) : NULL;
     struct dsdn_checkpoint_row row;
     char path[DSDN_CHECKPOINT_PATH];
-    if (!index || dsdn_index_checkpoint_at_or_below(index, UINT64_MAX - 1, &row, NULL) || !row.verified || strchr(row.name, '/'))
+    if (!index || dsdn_index_checkpoint_at_or_below(index, UINT64_MAX - 1, &row, NULL) || !row.verified ||
+        strchr(row.name, '/'))
         return 0;
     if ((size_t)snprintf(path, sizeof path, "%s/checkpoints/%s", dir, row.name) >= sizeof path) return 0;
     return ledger_rules_of_checkpoint(r, path);
@@ -61,15 +65,16 @@ static void search_bundle(struct ledger_rules *r, const struct dsdn_bundle *bund
     const uint8_t *at = bundle->events;
     const uint8_t *end = at + bundle->events_len;
     while (at < end && !dsdn_frame_next(bundle->events, &at, end, &frame, NULL))
-        if (frame.type == DSDN_TYPE_RULES_PUBLISHED && dsdn_rules_decode((struct dsdn_view){frame.payload, frame.len}, &record))
+        if (frame.type == DSDN_TYPE_RULES_PUBLISHED &&
+            dsdn_rules_decode((struct dsdn_view){frame.payload, frame.len}, &record))
             add_published(r, &record);
 }
 
-static void search_batch(struct ledger_rules *r, const struct dsdn_record *record)
+void ledger_rules_of_batch(struct ledger_rules *r, const uint8_t *bytes, size_t len)
 {
     struct dsdn_batch batch;
     struct dsdn_bundle bundle;
-    if (dsdn_batch_decode(record->batch, record->len, &batch, NULL)) return;
+    if (dsdn_batch_decode(bytes, len, &batch, NULL)) return;
     const uint8_t *at = batch.body;
     const uint8_t *end = at + batch.header.body_len;
     while (at < end && !dsdn_bundle_next(batch.bytes, &at, end, &bundle, NULL))
@@ -83,20 +88,25 @@ void ledger_rules_of_source(struct ledger_rules *r, struct dsdn_source *source, 
     struct dsdn_rules_record first;
     struct dsdn_buffer buffer = {0};
     struct dsdn_record record;
-    if (source->genesis.len && !dsdn_genesis_decode(&genesis, source->genesis.bytes, source->genesis.len, &ignored)) {
+    if (source->genesis.len &&
+        !dsdn_genesis_decode(&genesis, source->genesis.bytes, source->genesis.len, &ignored)) {
         if (!dsdn_rules_of_genesis(&genesis.event, &first, NULL) && first.identity) add_published(r, &first);
         dsdn_genesis_free(&genesis);
     }
-    if (strcmp(source->kind, "stream") == 0 || dsdn_source_seek(source, from > source->first ? from : source->first, &ignored)) return;
-    while (!dsdn_source_next(source, &buffer, &record, &ignored)) search_batch(r, &record);
+    if (strcmp(source->kind, "stream") == 0 ||
+        dsdn_source_seek(source, from > source->first ? from : source->first, &ignored))
+        return;
+    while (!dsdn_source_next(source, &buffer, &record, &ignored))
+        ledger_rules_of_batch(r, record.batch, record.len);
     dsdn_buffer_free(&buffer);
     (void)dsdn_source_seek(source, source->first, &ignored);
 }
 
 /* The first WebAssembly module of a ledger also replays its native past; the sequencer has checked that. */
-int ledger_rules_catalogue(const struct ledger_rules *r, bool fixed, const struct dsdn_catalogue **catalogue, struct dsdn_error *error)
+int ledger_rules_catalogue(const struct ledger_rules *r, bool fixed, const struct dsdn_catalogue **catalogue,
+                           struct dsdn_error *error)
 {
-    if (r->given && r->given->rules->role == DSDN_RULES_TRIAL) return DSDN_OK;
+    if (r->given && r->given->rules && r->given->rules->role == DSDN_RULES_TRIAL) return DSDN_OK;
     if (r->newest) *catalogue = r->newest;
     return dsdn_rules_vary(catalogue, (*catalogue)->name, r->first, fixed, error);
 }

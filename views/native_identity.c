@@ -22,7 +22,8 @@ void native_identity(struct dsdn_view file, struct dsdn_view stamp, uint8_t iden
     memcpy(&header, file.bytes, sizeof header);
     for (size_t i = 0; header.e_shentsize == sizeof section && i < header.e_shnum; i++) {
         memcpy(&section, file.bytes + header.e_shoff + i * sizeof section, sizeof section);
-        if (!(section.sh_flags & SHF_ALLOC) || section.sh_type == SHT_NOTE || section.sh_type == SHT_NOBITS) continue;
+        if (!(section.sh_flags & SHF_ALLOC) || section.sh_type == SHT_NOTE || section.sh_type == SHT_NOBITS)
+            continue;
         if (section.sh_offset > file.len || section.sh_size > file.len - section.sh_offset) continue;
         add_without(&sum, (struct dsdn_view){file.bytes + section.sh_offset, section.sh_size}, stamp);
         has_code |= (section.sh_flags & SHF_EXECINSTR) != 0;

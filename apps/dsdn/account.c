@@ -83,9 +83,11 @@ static int command_send(void *options, const struct cli_arguments *arguments, st
     uint8_t *text = NULL;
     size_t len;
     if (catalogue_loaded(0) && own.direct) return dsdn_fail(error, DSDN_E_USAGE, "--direct is not available with --catalogue");
-    if (catalogue_loaded(0)) return ledger_send(options, path, own.atomic, error);
+    const struct dsdn_catalogue *ledger = NULL;
+    int rc = own.direct ? DSDN_OK : ledger_find(options, &ledger, error);
+    if (rc || ledger) return rc ? rc : ledger_send(options, ledger, path, own.atomic, error);
     if (own.atomic) return dsdn_fail(error, DSDN_E_USAGE, "--atomic is only for a ledger; pass its module with --catalogue");
-    int rc = session_begin(&s, options, AGENT_WRITES, error);
+    rc = session_begin(&s, options, AGENT_WRITES, error);
     if (rc == DSDN_E_USAGE && s.options->coordinator && !s.options->da)
         (void)fputs("note: to send to a ledger of your own, pass its module with --catalogue FILE.so\n",
                     stderr);

@@ -6,6 +6,8 @@
 #include "log/typed.h"
 #include "net/clock.h"
 #include "sinks/publish/draft.h"
+#include "statemachine/catalogue_name.h"
+#include "statemachine/rules.h"
 
 #include <limits.h>
 #include <sodium.h>
@@ -95,16 +97,28 @@ static bool nonce_is_gone(const struct sending *s)
 
 /* ---- the transaction ---- */
 
+static bool load_joined(const struct options *o, char path[PATH_MAX], struct dsdn_genesis *joined)
+{
+    return options_home(o, "genesis.json", path, PATH_MAX) && !dsdn_genesis_load(joined, &dsdn_io_system, path, NULL);
+}
+
+/* Whether the genesis is of a ledger with this catalogue, or with any if `name` is empty. */
+static bool names_catalogue(const struct dsdn_genesis *genesis, const char *name)
+{
+    const struct dsdn_view profile = genesis->event.profile;
+    char start[sizeof DSDN_CATALOGUE_PREFIX + DSDN_CATALOGUE_NAME_MAX];
+    size_t len = (size_t)snprintf(start, sizeof start, DSDN_CATALOGUE_PREFIX "%s", name);
+    if (profile.len < len || memcmp(profile.bytes, start, len) != 0) return false;
+    return !*name || profile.len == len || !profile.bytes[len] || profile.bytes[len] == '\n';
+}
+
 /* A home that has joined a ledger of this catalogue signs for no other. */
 static int check_home(const struct sending *s, struct dsdn_error *error)
 {
     struct dsdn_genesis joined;
     char path[PATH_MAX];
-    if (!options_home(s->options, "genesis.json", path, sizeof path) ||
-        dsdn_genesis_load(&joined, &dsdn_io_system, path, NULL))
-        return DSDN_OK;
-    bool other = joined.event.profile.len && catalogue_of_genesis(&joined) == s->draft.catalogue &&
-                 !dsdn_equal32(joined.hash, s->draft.genesis);
+    if (!load_joined(s->options, path, &joined)) return DSDN_OK;
+    bool other = names_catalogue(&joined, catalogue_loaded(0) ? s->draft.catalogue->name : "") && !dsdn_equal32(joined.hash, s->draft.genesis);
     dsdn_genesis_free(&joined);
     if (!other) return DSDN_OK;
     return dsdn_fail_at(
@@ -260,10 +274,46 @@ static int load_key(const struct options *o, struct dsdn_sign_key *key, struct d
     return rc;
 }
 
-int ledger_send(const struct options *o, const char *path, bool atomic, struct dsdn_error *error)
+/* ---- without --catalogue ---- */
+
+/* A user of a storage network has joined it, or names a DA layer. */
+static bool may_be_ledger(const struct options *o)
+{
+    struct dsdn_genesis joined;
+    char path[PATH_MAX];
+    if (!load_joined(o, path, &joined)) return !o->da;
+    bool is_ledger = names_catalogue(&joined, "");
+    dsdn_genesis_free(&joined);
+    return is_ledger;
+}
+
+static int open_module(const char *hex, const struct dsdn_catalogue **catalogue, struct dsdn_error *error)
+{
+    size_t len = strlen(hex) / 2;
+    uint8_t *module = malloc(len + 1);
+    if (!module) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the ledger's module");
+    int rc = dsdn_typed_hex("the sequencer's module", hex, strlen(hex), module, len, error);
+    if (!rc) rc = dsdn_rules_open((struct dsdn_view){module, len}, catalogue, error);
+    free(module);
+    return rc;
+}
+
+int ledger_find(const struct options *o, const struct dsdn_catalogue **catalogue, struct dsdn_error *error)
+{
+    struct sending s = {.options = o, .end_ms = clock_ticks() + 1000 * o->timeout_s, .silent_end_ms = clock_ticks() + SILENT_MS};
+    *catalogue = catalogue_loaded(0);
+    if (*catalogue || !o->coordinator || !may_be_ledger(o)) return DSDN_OK;
+    int rc = ask(&s, "/module", "", NULL, error);
+    if (!rc) *error = (struct dsdn_error)DSDN_ERROR_INIT; /* of a request that was repeated */
+    if (!rc && s.response.status == HTTP_OK) rc = open_module(text_of(s.response.json.root, "webassembly"), catalogue, error);
+    response_free(&s.response);
+    return rc;
+}
+
+int ledger_send(const struct options *o, const struct dsdn_catalogue *catalogue, const char *path, bool atomic, struct dsdn_error *error)
 {
     struct sending s = {.options = o,
-                        .draft.catalogue = catalogue_loaded(0),
+                        .draft.catalogue = catalogue,
                         .end_ms = clock_ticks() + 1000 * o->timeout_s,
                         .silent_end_ms = clock_ticks() + SILENT_MS};
     if (!o->coordinator)

@@ -7,7 +7,10 @@
 
 extern const struct cli_option catalogue_option[];
 
-/* `send --catalogue`: signs the events of a file, submits them to the sequencer, and reports the outcome on its word. */
-int ledger_send(const struct options *o, const char *path, bool atomic, struct dsdn_error *error);
+/* The catalogue of --catalogue, or else that of the sequencer's WebAssembly module.  NULL: there is neither. */
+int ledger_find(const struct options *o, const struct dsdn_catalogue **catalogue, struct dsdn_error *error);
+
+/* `send` to a ledger: signs the events of a file, submits them to the sequencer, and reports the outcome on its word. */
+int ledger_send(const struct options *o, const struct dsdn_catalogue *catalogue, const char *path, bool atomic, struct dsdn_error *error);
 
 #endif

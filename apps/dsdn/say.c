@@ -86,6 +86,7 @@ static int parse_events(const struct options *o, const struct dsdn_genesis *gene
     if (genesis) {
         version = dsdn_genesis_version(&genesis->event);
         memcpy(d->genesis, genesis->hash, 32);
+        if (catalogue_of_genesis(genesis)->loaded) d->catalogue = catalogue_of_genesis(genesis);
     }
     if (d->catalogue->loaded) version = d->catalogue->version;
     if (own.protocol) version = own.protocol;

@@ -167,6 +167,8 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     int rc = protect_sources(options, arguments, error);
     if (!rc) rc = progress_connect(options, error);
     if (!rc) rc = cli_load_catalogues(command->bit == COMMAND_BISECT ? 2 : 1, error);
+    bool plays_stories = command->bit == COMMAND_FIXTURE && !(arguments->cnt && strcmp(arguments->items[0], "extract") == 0);
+    if (plays_stories || catalogue_loaded(1)) catalogue_use_for_trials();
     if (!rc && command->bit == COMMAND_BISECT && arguments->cnt < 2 && !catalogue_loaded(1))
         rc = dsdn_fail(error, DSDN_E_USAGE, "too few arguments: bisect needs two sources, or one source and --catalogue twice");
     if (!rc) rc = dsdn_pages_use_files(options->state_dir, DSDN_PAGES_FILES_FROM, error);

@@ -4,6 +4,7 @@
 #include "log/hash.h"
 #include "log/private_dir.h"
 #include "log/store/remove_tree.h"
+#include "statemachine/rules.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -59,6 +60,7 @@ static void add_catalogue(struct dsdn_sha256 *name, const struct dsdn_catalogue 
     const struct catalogue_module *module = catalogue_module(catalogue);
     dsdn_sha256_update(name, catalogue->name, strlen(catalogue->name) + 1);
     if (module) dsdn_sha256_update(name, module->hash, sizeof module->hash);
+    if (catalogue->rules) dsdn_sha256_update(name, catalogue->rules->identity, sizeof catalogue->rules->identity);
 }
 
 static bool add_start(struct dsdn_sha256 *name, const struct input *in, uint64_t *begin)

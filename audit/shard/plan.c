@@ -6,6 +6,7 @@
 #include "audit/heights/mirror.h"
 #include "audit/parallel/division.h"
 #include "log/text/plural.h"
+#include "statemachine/rules.h"
 #include "views/catalogue_load.h"
 
 #include <errno.h>
@@ -273,6 +274,12 @@ static int write_files(struct planner *p, struct dsdn_error *error)
     if (!rc && catalogue_loaded(0)) {
         rc = absolute(catalogue_module(catalogue_loaded(0))->path, p->module, error);
         p->plan.module = p->module;
+        const struct dsdn_rules *rules = catalogue_loaded(0)->rules;
+        char identity[65];
+        if (!rc && rules && !dsdn_zero32(rules->stands_for)) {
+            dsdn_hex_encode(rules->stands_for, 32, identity);
+            (void)snprintf(p->module + strlen(p->module), sizeof p->module - strlen(p->module), "@%s", identity);
+        }
     }
     const char *paths[] = {p->dir, p->source, p->trusted_state, p->module};
     const uint32_t path_cnt = sizeof paths / sizeof *paths;

@@ -2,6 +2,7 @@
 
 #include "log/typed.h"
 #include "statemachine/engine/books.h"
+#include "statemachine/rules.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -50,7 +51,7 @@ int invariants_check(const struct dsdn_engine *engine, const struct dsdn_genesis
     const struct dsdn_state *state = dsdn_engine_state(engine);
     const uint64_t next = dsdn_head(state)->sequence;
     char detail[INVARIANT_DETAIL_CAP];
-    const struct dsdn_invariant *broken = dsdn_engine_catalogue(engine)->invariants;
+    const struct dsdn_invariant *broken = dsdn_engine_rules(engine)->invariants;
     while (broken && broken->name && invariant_holds(broken, state, genesis, detail)) broken++;
     if (!broken || !broken->name) return DSDN_OK;
 

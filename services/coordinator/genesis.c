@@ -11,6 +11,7 @@
 #include "services/coordinator/roster.h"
 #include "sinks/safety/safety.h"
 #include "statemachine/catalogue_name.h"
+#include "statemachine/rules.h"
 #include "views/catalogue_load.h"
 
 #include <stdarg.h>
@@ -254,8 +255,12 @@ static int encode_ledger(const struct genesis_options *o, struct dsdn_ev_genesis
     /* Even a short trial should have declared roots. */
     if (devnet && !d->parameters.chosen[DSDN_PARAMETER_attest_every]) (void)parameters_add(&d->parameters, "attest_every=10");
     g->params = parameters_list(&d->parameters, NULL, o->protocol, devnet);
+    struct dsdn_buffer with_rules = {0};
     int rc = genesis_check_safety(o, g, error);
-    return rc ? rc : dsdn_genesis_encode(genesis, g, error);
+    if (!rc && catalogue_loaded(0)->rules) rc = dsdn_rules_found(catalogue_loaded(0), g, &with_rules, error);
+    if (!rc) rc = dsdn_genesis_encode(genesis, g, error);
+    dsdn_buffer_free(&with_rules);
+    return rc;
 }
 
 static int encode(const struct genesis_options *o, const struct profile *profile, const struct dsdn_origin *start,

@@ -1,5 +1,6 @@
 #include "services/coordinator/ledger.h"
 
+#include "services/coordinator/ledger_upgrade.h"
 #include "services/coordinator/outlook.h"
 #include "statemachine/catalogue_name.h"
 #include "statemachine/ledger.h"
@@ -63,7 +64,7 @@ static void tell_rules(struct coordinator *c)
     if (!c->host.has_state || !dsdn_is_ledger(c->catalogue) ||
         c->ledger->told_version == dsdn_head(s)->version)
         return;
-    bool unused = has_newer_rules(c, s) && !c->options->upgrade;
+    bool unused = has_newer_rules(c, s) && !ledger_upgrade_wanted(c, s);
     c->ledger->told_version = dsdn_head(s)->version;
     dsdn_line(c->lines, unused ? DSDN_WARN : DSDN_INFO, "catalogue", "%s has rules %u%s", c->catalogue->name,
               DSDN_RULES_NUMBER(dsdn_head(s)->version),
@@ -81,11 +82,6 @@ struct own_event {
 static bool find_event(const struct coordinator *c, const struct dsdn_state *s, struct own_event *e)
 {
     struct dsdn_declared due;
-    if (c->options->upgrade && has_newer_rules(c, s)) {
-        *e = (struct own_event){.type = DSDN_TYPE_RULES_ADOPTED, .len = sizeof(uint16_t)};
-        dsdn_store16(e->payload, DSDN_RULES_NUMBER(c->catalogue->version));
-        return true;
-    }
     if (!dsdn_declare_due(c->follow, s, NULL, &due)) return false;
     *e = (struct own_event){.type = DSDN_TYPE_CHECKPOINT_DECLARED, .len = sizeof e->payload};
     dsdn_store64(e->payload, due.sequence);
@@ -98,13 +94,14 @@ static bool on_due(void *self, const struct dsdn_state *s)
 {
     const struct coordinator *c = self;
     struct own_event e;
-    return dsdn_is_ledger(c->catalogue) && (upgrade_waits(s) || find_event(c, s, &e));
+    return dsdn_is_ledger(c->catalogue) && (upgrade_waits(s) || ledger_upgrade_due(c, s) || find_event(c, s, &e));
 }
 
 static int on_add(void *self, const struct dsdn_state *s, struct dsdn_batch_builder *builder,
                   struct dsdn_error *error)
 {
     struct own_event e;
+    if (ledger_upgrade_due(self, s)) return ledger_upgrade_add(self, builder, error);
     if (!find_event(self, s, &e)) return DSDN_OK;
     int rc = dsdn_batch_builder_begin(builder, DSDN_BUNDLE_AUTHORITY, NULL, 0, 0, error);
     if (!rc) rc = dsdn_batch_builder_event(builder, e.type, 1, e.payload, e.len, error);
@@ -118,7 +115,7 @@ static int on_made(void *self, const struct dsdn_engine *e, struct dsdn_error *e
     return rc ? rc : ledger_history_sync(history, error);
 }
 
-const struct dsdn_ledger_hooks ledger_hooks = {on_due, on_add, ledger_crashes_apply, on_made};
+const struct dsdn_ledger_hooks ledger_hooks = {on_due, ledger_upgrade_room, on_add, ledger_crashes_apply, on_made};
 
 /* ---- following the log ---- */
 
@@ -133,6 +130,7 @@ int ledger_tick(void *self, struct dsdn_error *error)
     struct coordinator *c = self;
     if (c->ledger->failure.code) return *error = c->ledger->failure, error->code;
     int rc = ledger_history_sync(&c->ledger->history, error);
+    if (!rc) rc = ledger_upgrade_check(c, error);
     if (!rc) rc = outage_turn(c, error);
     if (rc) return rc;
     tell_rules(c);
@@ -143,6 +141,5 @@ int ledger_tick(void *self, struct dsdn_error *error)
 
 bool ledger_upgrades(const struct coordinator *c)
 {
-    return c->ledger && c->options->upgrade &&
-           dsdn_head(host_state(&c->host))->version < c->catalogue->version;
+    return c->ledger && ledger_upgrade_wanted(c, host_state(&c->host));
 }

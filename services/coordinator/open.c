@@ -222,6 +222,7 @@ int coordinator_open(struct coordinator *c, struct dsdn_error *error)
     const struct coordinator_options *o = c->options;
     c->lines = &c->host.lines;
     c->drills.rules.every_ms = 1000 * o->drill_s;
+    catalogue_use_for_sequencer();
     c->catalogue = catalogue_loaded(0) ? catalogue_loaded(0) : catalogue_default();
     int rc = c->catalogue->loaded ? ledger_check_options(o, error) : DSDN_OK;
     if (!rc) rc = load_key(o->key, &c->key, error);
@@ -231,6 +232,8 @@ int coordinator_open(struct coordinator *c, struct dsdn_error *error)
     if (!rc) rc = host_find_network(&c->host, PEERING_COORDINATOR, error);
     if (!rc) rc = dsdn_genesis_load(&c->genesis, &dsdn_io_system, host_genesis(&c->host), error);
     if (!rc) rc = catalogue_check(&c->genesis, error);
+    if (!rc && !c->catalogue->loaded && catalogue_of_genesis(&c->genesis)->loaded)
+        rc = dsdn_fail(error, DSDN_E_CATALOGUE, "this genesis is of a ledger; pass its newest module with --catalogue FILE.wasm");
     if (!rc) rc = check_genesis(c, error);
     if (!rc) rc = make_paths(c, o->host.data, error);
     if (!rc && c->catalogue->loaded) rc = ledger_open(c, error);

@@ -1,6 +1,7 @@
 /* routes.c: every route of the coordinator, with its description for /openapi.json. */
 #include "services/coordinator/api.h"
 #include "services/coordinator/ledger.h"
+#include "services/coordinator/ledger_upgrade.h"
 #include "services/coordinator/receipts.h"
 
 #define JSON   "application/json"
@@ -199,6 +200,8 @@ const struct dsdn_route *serve_routes(struct openapi *openapi, bool api, bool mo
 static const struct page ledger_pages[] = {
     {{GET("/ledger", ledger_serve)}, "getLedger", "The ledger's catalogue and protocol version, and the SHA-256 of the sequencer's module",
      PAGE_JSON("{genesis:hex catalogue:string module:hex protocol:string}")},
+    {{GET("/module", ledger_serve_module)}, "getLedgerModule", "The WebAssembly module of the ledger's rules, in hex",
+     PAGE_JSON("{rules:integer webassembly:string}")},
     {{GET("/transaction/{id}", ledger_serve_transaction), KEY("id")},
      "getLedgerTransaction", "The position of a recent transaction, and its first rejected event",
      PAGE_JSON("{state:string sequence:integer bundle:integer rejected_events:integer event:integer? code:string? message:string?}")}};

@@ -172,9 +172,10 @@ int follower_open(struct follower *f, const struct follower_options *options, st
     f->join.start = options->start;
     int rc = dsdn_genesis_load(&f->genesis, &dsdn_io_system, options->genesis, error);
     if (!rc) rc = catalogue_check(&f->genesis, error);
-    if (rc == DSDN_E_CATALOGUE && !options->any_catalogue)
-        return dsdn_fail(error, rc, "this genesis is of a ledger with its own catalogue, not of a storage network; submit to it with "
-                                    "`dsdn send --catalogue FILE.so`, and read it with `dsdn-replay --catalogue FILE.so`");
+    bool is_ledger = rc ? rc == DSDN_E_CATALOGUE || rc == DSDN_E_UPGRADE_REQUIRED : catalogue_of_genesis(&f->genesis)->rules != NULL;
+    if (is_ledger && !options->any_catalogue)
+        return dsdn_fail(error, DSDN_E_CATALOGUE, "this genesis is of a ledger with its own catalogue, not of a storage network; submit to it "
+                                                  "with `dsdn send`, and read it with `dsdn-replay`. Native rules need --catalogue FILE.so");
     if (rc) return rc;
     if (!f->genesis.event.da_chain_id.len)
         return dsdn_fail(error, DSDN_E_USAGE, "the network of this genesis has no DA layer to follow");

@@ -110,7 +110,7 @@ int feed_seek(struct feed *f, uint64_t next, struct dsdn_error *error)
         return dsdn_fail_errno(error, errno, "random bytes");
     dsdn_engine_free(f->engine);
     f->engine = NULL;
-    const struct dsdn_catalogue *catalogue = catalogue_of_genesis(&f->genesis);
+    const struct dsdn_catalogue *catalogue = f->catalogue ? f->catalogue : catalogue_of_genesis(&f->genesis);
     struct dsdn_store *indexed = f->other ? f->other->store : f->store, *opened = NULL;
     if (f->store && !indexed && !dsdn_store_open(f->path, NULL, &opened, NULL, NULL)) indexed = opened;
     int rc = saved_state_nearest(catalogue, &restore, indexed, f->path, next, &f->engine, &info, path);

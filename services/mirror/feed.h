@@ -16,6 +16,7 @@ struct feed {
     struct dsdn_source *source;
     struct dsdn_genesis genesis;
     struct dsdn_engine *engine; /* NULL until feed_seek */
+    const struct dsdn_catalogue *catalogue; /* for feed_seek; NULL: that of the genesis */
     const volatile sig_atomic_t *stopped;
     const struct feed *other; /* see feed_reopen */
 };

@@ -276,6 +276,7 @@ static int on_open(void *self, struct dsdn_error *error)
     (void)snprintf(p->dir, sizeof p->dir, "%s/log", o->host.data);
     int unreadable = find_catalogue(p, &tables.catalogue, &no_log);
     const struct catalogue_module *module = catalogue_module(tables.catalogue);
+    p->catalogue = tables.catalogue;
     tables.module = module ? module->hash : NULL;
     p->has_database = o->to || !o->nats.urls;
     int rc = p->has_database ? dsdn_mirror_new(&tables, &p->mirror, error) : DSDN_OK; /* a usage error comes first */

@@ -58,6 +58,7 @@ struct mirror {
 
     /* A running step's, and otherwise the loop's. */
     struct dsdn_mirror *mirror;
+    const struct dsdn_catalogue *catalogue; /* of the tables */
     struct feed feed;   /* open until the tables have reached the follower ... */
     bool live;          /* ... and from then on they follow its state */
     uint64_t live_next; /* the batch that comes next; any other means a rollback */

@@ -1,6 +1,8 @@
 /* step.c: brings the tables to the end of the log.  All of it runs as a job. */
 #include "services/mirror/private.h"
 
+#include "views/ledger_rules.h"
+
 enum { REPORT_MS = 1000 };
 
 /* ---- where log and tables agree ---- */
@@ -42,15 +44,42 @@ static int fork_of(struct mirror *p, uint64_t most, uint64_t *next, struct dsdn_
     return DSDN_OK;
 }
 
+/* The tables get a ledger's newest schema at once: that of the follower, whose state they will share, or else of the log. */
+static int find_schema(struct mirror *p, struct dsdn_error *error)
+{
+    struct dsdn_follow *follow = p->host.follower.follow;
+    struct ledger_rules found = {0};
+    int rc = follow ? DSDN_OK : feed_open(&p->feed, p->options->log, NULL, &p->stopped, error);
+    if (rc) return rc;
+    if (follow) {
+        p->catalogue = dsdn_engine_catalogue(dsdn_follow_engine(follow));
+    } else {
+        p->catalogue = catalogue_of_genesis(&p->feed.genesis);
+        ledger_rules_of_source(&found, p->feed.source, ledger_rules_of_store(&found, p->feed.store, p->feed.path));
+        rc = ledger_rules_catalogue(&found, false, &p->catalogue, error);
+        feed_close(&p->feed);
+    }
+    return rc ? rc : dsdn_mirror_describe(p->mirror, p->catalogue, error);
+}
+
+/* AGAIN makes the mirror begin again, and so add tables and columns. */
+static int take_batch(struct mirror *p, const struct dsdn_engine *e, const struct dsdn_prepared *batch, struct dsdn_error *error)
+{
+    if (dsdn_engine_catalogue(e)->tables != p->catalogue->tables) return dsdn_fail(error, DSDN_E_AGAIN, "the ledger has new rules");
+    return dsdn_mirror_batch(p->mirror, e, batch, error);
+}
+
 static int begin(struct mirror *p, struct dsdn_error *error)
 {
     struct dsdn_mirror_position at;
     uint64_t next, end;
     bool is = false;
     struct dsdn_store *store = p->host.follower.follow ? dsdn_follow_store(p->host.follower.follow) : NULL;
-    int rc = dsdn_mirror_open(p->mirror, &at, error);
+    int rc = p->catalogue->rules ? find_schema(p, error) : DSDN_OK;
+    if (!rc) rc = dsdn_mirror_open(p->mirror, &at, error);
     if (!rc) rc = feed_open(&p->feed, store ? p->dir : p->options->log, store, &p->stopped, error);
     if (rc) return rc;
+    p->feed.catalogue = p->catalogue;
     feed_span(&p->feed, &next, &end);
     bool anew = !at.there || (p->options->events && !at.events);
     if (!anew) rc = same(p, at.next, at.hash, &is, error);
@@ -99,7 +128,7 @@ static int on_batch(void *self, const struct dsdn_engine *e, const struct dsdn_p
 {
     struct mirror *p = self;
     (void)record;
-    int rc = dsdn_mirror_batch(p->mirror, e, prepared, error);
+    int rc = take_batch(p, e, prepared, error);
     if (!rc && dsdn_mirror_due(p->mirror)) rc = commit(p, error);
     if (clock_ticks() - p->reported_ms > REPORT_MS) mirror_report(p, NULL);
     return rc;
@@ -140,7 +169,7 @@ void mirror_advance(void *self)
 void mirror_take_batch(void *self)
 {
     struct mirror *p = self;
-    p->failed.code = dsdn_mirror_batch(p->mirror, p->engine, p->batch, &p->failed);
+    p->failed.code = take_batch(p, p->engine, p->batch, &p->failed);
 }
 
 void mirror_disconnect(struct mirror *p)

@@ -15,11 +15,31 @@ enum {
 
 /* ---- a mirror ---- */
 
+int dsdn_mirror_describe(struct dsdn_mirror *m, const struct dsdn_catalogue *catalogue, struct dsdn_error *error)
+{
+    uint8_t hash[32];
+    m->options.catalogue = catalogue;
+    dsdn_mirror_tables_free(&m->tables);
+    int rc = dsdn_mirror_tables_make(&m->tables, catalogue, error);
+    if (rc) return rc;
+    dsdn_text_clear(&m->statement);
+    for (uint32_t i = 0; i < DSDN_SCHEMA_OWN + m->tables.cnt; i++) {
+        struct dsdn_schema_layout table = dsdn_schema_layout(&m->tables, i);
+        dsdn_schema_create(&m->statement, m->options.schema, &table);
+    }
+    /* Another module may compute other rows for the same columns. */
+    if (m->options.module) dsdn_text_put(&m->statement, (const char *)m->options.module, 32);
+    rc = dsdn_text_status(&m->statement, error);
+    if (rc) return rc;
+    dsdn_sha256(m->statement.bytes, m->statement.len, hash);
+    dsdn_hex_encode(hash, 32, m->made);
+    return DSDN_OK;
+}
+
 int dsdn_mirror_new(const struct dsdn_mirror_options *options, struct dsdn_mirror **mirror,
                     struct dsdn_error *error)
 {
     size_t len = strlen(options->schema);
-    uint8_t hash[32];
     if (!len || len > 63 || !dsdn_text_valid((const uint8_t *)options->schema, len))
         return dsdn_fail(error, DSDN_E_USAGE, "a schema name must have 1 to 63 bytes of UTF-8");
     int rc = dsdn_postgres_check(options->to, error);
@@ -30,22 +50,11 @@ int dsdn_mirror_new(const struct dsdn_mirror_options *options, struct dsdn_mirro
     m->server = (struct dsdn_postgres){.waiting = mirror_waiting, .self = m};
     struct dsdn_text *const texts[] = {&m->statement, &m->batches, &m->events, &m->rows};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) dsdn_text_init(texts[i], ROWS_MAX, 0);
-    rc = dsdn_mirror_tables_make(&m->tables, options->catalogue, error);
-    if (!rc) {
-        for (uint32_t i = 0; i < DSDN_SCHEMA_OWN + m->tables.cnt; i++) {
-            struct dsdn_schema_layout table = dsdn_schema_layout(&m->tables, i);
-            dsdn_schema_create(&m->statement, options->schema, &table);
-        }
-        /* Another module may compute other rows for the same columns. */
-        if (options->module) dsdn_text_put(&m->statement, (const char *)options->module, 32);
-        rc = dsdn_text_status(&m->statement, error);
-    }
+    rc = dsdn_mirror_describe(m, options->catalogue, error);
     if (rc) {
         dsdn_mirror_free(m);
         return rc;
     }
-    dsdn_sha256(m->statement.bytes, m->statement.len, hash);
-    dsdn_hex_encode(hash, 32, m->made);
     *mirror = m;
     return DSDN_OK;
 }

@@ -64,6 +64,8 @@ struct dsdn_mirror;
 int dsdn_mirror_new(const struct dsdn_mirror_options *options, struct dsdn_mirror **mirror,
                     struct dsdn_error *error);
 void dsdn_mirror_free(struct dsdn_mirror *m);
+/* Gives a mirror that is not open the tables of a ledger's other rules. */
+int dsdn_mirror_describe(struct dsdn_mirror *m, const struct dsdn_catalogue *catalogue, struct dsdn_error *error);
 
 /* dsdn_mirror_open connects, makes what is missing, and reads the position.  WRONG_GENESIS when the schema
  * holds another network; USAGE when it has a table that the mirror needs and did not create. */

@@ -4,11 +4,13 @@
 
 #include "sinks/publish/publisher.h"
 
-#define DSDN_LEDGER_BUNDLE_MAX 256u /* bytes */
+#define DSDN_LEDGER_BUNDLE_MAX 256u /* bytes, apart from a module */
 
 struct dsdn_ledger_hooks {
     /* Whether the sequencer itself needs a batch after this state. */
     bool (*due)(void *self, const struct dsdn_state *s);
+    /* The most bytes that its bundle has then; they fit in a batch. */
+    size_t (*room)(void *self, const struct dsdn_state *s);
     /* Adds the sequencer's bundle to that batch, if it has one. */
     int (*add)(void *self, const struct dsdn_state *s, struct dsdn_batch_builder *builder, struct dsdn_error *error);
     /* Stands for dsdn_engine_apply, before the batch is signed: one that crashes a reducer must not bind the sequencer. */

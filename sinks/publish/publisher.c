@@ -359,7 +359,7 @@ int publisher_make(struct dsdn_publisher *p, const struct dsdn_publisher_view *v
         return DSDN_OK;
     }
     struct dsdn_batcher_limits limits = o->limits;
-    size_t others_max = facts.bytes_limit - DSDN_LEDGER_BUNDLE_MAX;
+    size_t others_max = facts.bytes_limit - (p->ledger ? p->ledger->room(o->self, s) : 0);
     if (p->ledger && own && (!limits.bytes_max || limits.bytes_max > others_max)) limits.bytes_max = others_max;
     rc = dsdn_batcher_build(&limits, o->pool, o->authority, p->ahead, &p->selection, &origin, time_ms, p->builder,
                             &header, &filled, error);

@@ -26,14 +26,20 @@ const struct dsdn_catalogue *dsdn_engine_rules(const struct dsdn_engine *e)
 
 /* ---- choosing ---- */
 
-static int check_label(const struct dsdn_engine *e, const struct dsdn_rules_record *record, const struct dsdn_catalogue *c, struct dsdn_error *error)
+static int check_label(const struct dsdn_engine *e, const struct dsdn_rules_record *record,
+                       const struct dsdn_catalogue *c, struct dsdn_error *error)
 {
-    if (dsdn_equal32(c->rules->identity, record->identity) && c->version == DSDN_RULES(record->number) && strcmp(c->name, e->given->name) == 0)
+    if (dsdn_equal32(c->rules->identity, record->identity) && c->version == DSDN_RULES(record->number) &&
+        strcmp(c->name, e->given->name) == 0)
         return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_CATALOGUE, "the module for rules %u of %s has another hash, name or number", record->number, e->given->name);
+    return dsdn_fail(error, DSDN_E_CATALOGUE,
+                     "the module for rules %u of %s has another hash, name or number", record->number,
+                     e->given->name);
 }
 
-static int load_recorded(const struct dsdn_engine *e, const struct dsdn_state *records, const struct dsdn_rules_record *record, const struct dsdn_catalogue **c, struct dsdn_error *error)
+static int load_recorded(const struct dsdn_engine *e, const struct dsdn_state *records,
+                         const struct dsdn_rules_record *record, const struct dsdn_catalogue **c,
+                         struct dsdn_error *error)
 {
     int rc = DSDN_OK;
     *c = e->catalogue;
@@ -42,7 +48,8 @@ static int load_recorded(const struct dsdn_engine *e, const struct dsdn_state *r
     return rc ? rc : check_label(e, record, *c, error);
 }
 
-int dsdn_rules_choose(const struct dsdn_engine *e, const struct dsdn_state *records, uint64_t version, const struct dsdn_catalogue **c, struct dsdn_error *error)
+int dsdn_rules_choose(const struct dsdn_engine *e, const struct dsdn_state *records, uint64_t version,
+                      const struct dsdn_catalogue **c, struct dsdn_error *error)
 {
     const struct dsdn_rules *given = e->given->rules;
     struct dsdn_rules_record record;
@@ -50,9 +57,13 @@ int dsdn_rules_choose(const struct dsdn_engine *e, const struct dsdn_state *reco
     *c = given && given->past ? given->past : e->given;
     if (recorded && !record.number) *c = &dsdn_ledger_catalogue;
     if (!recorded || !record.size || is_trial(e)) return dsdn_catalogue_version(*c, version, error);
-    if (!given || !given->fixed || version <= e->given->version) return load_recorded(e, records, &record, c, error);
+    if (!given || !given->fixed || version <= e->given->version)
+        return load_recorded(e, records, &record, c, error);
     if (given->role == DSDN_RULES_GIVEN) return dsdn_catalogue_version(e->given, version, error);
-    return dsdn_fail(error, DSDN_E_UPGRADE_REQUIRED, "the ledger moves to rules %u, which were not known when the source was opened; run the command again, and not on a pipe", record.number);
+    return dsdn_fail(
+        error, DSDN_E_UPGRADE_REQUIRED,
+        "the ledger moves to rules %u, which were not known when the source was opened; run the command again, and not on a pipe",
+        record.number);
 }
 
 /* ---- adopting ---- */
@@ -74,12 +85,17 @@ static int fit_tables(struct dsdn_engine *e, const struct dsdn_catalogue *c, str
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     if (!is_webassembly(c) || c->tables == e->schema->tables) return DSDN_OK;
-    if (is_webassembly(e->schema) && e->schema->version > c->version && !dsdn_rules_extend(c, e->schema, &why)) return DSDN_OK;
+    if (is_webassembly(e->schema) && e->schema->version > c->version &&
+        !dsdn_rules_extend(c, e->schema, &why))
+        return DSDN_OK;
     if (!why.code && !dsdn_rules_extend(e->schema, c, &why)) return reshape(e, c, error);
-    return dsdn_fail(error, DSDN_E_UPGRADE_REQUIRED, "this reader's module for rules %u does not fit the ledger's rules %u: %.250s", DSDN_RULES_NUMBER(e->schema->version), DSDN_RULES_NUMBER(c->version), why.message);
+    return dsdn_fail(error, DSDN_E_UPGRADE_REQUIRED,
+                     "this reader's module for rules %u does not fit the ledger's rules %u: %.250s",
+                     DSDN_RULES_NUMBER(e->schema->version), DSDN_RULES_NUMBER(c->version), why.message);
 }
 
-int dsdn_rules_adopt(struct dsdn_engine *e, const struct dsdn_state *records, uint64_t version, struct dsdn_error *error)
+int dsdn_rules_adopt(struct dsdn_engine *e, const struct dsdn_state *records, uint64_t version,
+                     struct dsdn_error *error)
 {
     const struct dsdn_catalogue *c = NULL;
     int rc = dsdn_rules_choose(e, records, version, &c, error);
@@ -93,7 +109,8 @@ int dsdn_rules_adopt(struct dsdn_engine *e, const struct dsdn_state *records, ui
     return DSDN_OK;
 }
 
-int dsdn_rules_begin(struct dsdn_engine *e, struct dsdn_ev_genesis_declared *genesis, struct dsdn_buffer *profile, struct dsdn_error *error)
+int dsdn_rules_begin(struct dsdn_engine *e, struct dsdn_ev_genesis_declared *genesis,
+                     struct dsdn_buffer *profile, struct dsdn_error *error)
 {
     struct dsdn_rules_record record;
     int rc = dsdn_rules_of_genesis(genesis, &record, error);
@@ -117,28 +134,33 @@ static int refusal_as(int code, int rc, struct dsdn_error *error)
     return code;
 }
 
-int dsdn_rules_bind(const struct dsdn_engine *e, struct dsdn_prepared *p, uint64_t version, const struct dsdn_catalogue **c, struct dsdn_error *error)
+int dsdn_rules_bind(const struct dsdn_engine *e, struct dsdn_prepared *p, uint64_t version,
+                    const struct dsdn_catalogue **c, struct dsdn_error *error)
 {
     struct dsdn_rules_record record;
     int rc = dsdn_rules_choose(e, &e->state, version, c, error);
-    if (!rc && e->given->version == version && dsdn_rules_find(&e->state, DSDN_RULES_NUMBER(version), &record))
+    if (!rc && e->given->version == version &&
+        dsdn_rules_find(&e->state, DSDN_RULES_NUMBER(version), &record))
         rc = dsdn_rules_match(e->given, &record, error);
     if (rc) return refusal_as(DSDN_E_UPGRADE_REQUIRED, rc, error);
     return dsdn_prepare_again(p, *c, e->state.seed, error);
 }
 
-int dsdn_rules_check_next(const struct dsdn_engine *e, uint64_t version, const struct dsdn_rules_record *next, struct dsdn_error *error)
+int dsdn_rules_check_next(const struct dsdn_engine *e, uint64_t version, const struct dsdn_rules_record *next,
+                          struct dsdn_error *error)
 {
     struct dsdn_rules_record now = {0};
     const struct dsdn_catalogue *older = NULL;
     const struct dsdn_catalogue *newer = NULL;
     bool awaits_first = dsdn_rules_find(&e->state, DSDN_RULES_NUMBER(version), &now) && !now.number;
     if (DSDN_RULES(next->number) <= version)
-        return dsdn_fail(error, DSDN_E_CATALOGUE, "new rules need a number above %u", DSDN_RULES_NUMBER(version));
+        return dsdn_fail(error, DSDN_E_CATALOGUE, "new rules need a number above %u",
+                         DSDN_RULES_NUMBER(version));
     if (awaits_first && !(next->size && dsdn_equal32(now.identity, next->identity)))
         return dsdn_fail(error, DSDN_E_CATALOGUE, "the first module must be the one that the genesis names");
     if (now.size && !next->size)
-        return dsdn_fail(error, DSDN_E_CATALOGUE, "a ledger with WebAssembly rules cannot move to a native module");
+        return dsdn_fail(error, DSDN_E_CATALOGUE,
+                         "a ledger with WebAssembly rules cannot move to a native module");
     if (!next->size) return DSDN_OK;
     int rc = dsdn_rules_open((struct dsdn_view){next->module, next->size}, &newer, error);
     if (!rc) rc = check_label(e, next, newer, error);
@@ -148,7 +170,8 @@ int dsdn_rules_check_next(const struct dsdn_engine *e, uint64_t version, const s
 }
 
 /* So in a valid batch, the sequencer's RulesPublished always takes effect. */
-int dsdn_rules_judge(const struct dsdn_engine *e, const struct dsdn_prepared *p, uint64_t version, struct dsdn_error *error)
+int dsdn_rules_judge(const struct dsdn_engine *e, const struct dsdn_prepared *p, uint64_t version,
+                     struct dsdn_error *error)
 {
     struct dsdn_rules_record next = {0};
     uint32_t changes = 0;
@@ -157,7 +180,8 @@ int dsdn_rules_judge(const struct dsdn_engine *e, const struct dsdn_prepared *p,
             const struct dsdn_op *op = &p->ops[b->first_op + i];
             uint16_t type = p->catalogue->events->events[op->event].type;
             changes += type == DSDN_TYPE_RULES_PUBLISHED || type == DSDN_TYPE_RULES_ADOPTED;
-            if (type == DSDN_TYPE_RULES_PUBLISHED) (void)dsdn_rules_decode((struct dsdn_view){op->payload, op->len}, &next);
+            if (type == DSDN_TYPE_RULES_PUBLISHED)
+                (void)dsdn_rules_decode((struct dsdn_view){op->payload, op->len}, &next);
         }
     if (!next.identity) return DSDN_OK;
     int rc = changes > 1 ? dsdn_fail(error, DSDN_E_CATALOGUE, "a batch can change the rules only once")

@@ -489,11 +489,13 @@ static void begin_context(struct run *r)
     c->bundle_kind = DSDN_BUNDLE_AUTHORITY;
 }
 
-/* A story's genesis records no rules, but a WebAssembly module on trial behaves as it would in its own ledger. */
+/* A story's genesis records no rules, but a WebAssembly module behaves there as it would in its own ledger.
+ * Where it replays the native past of a real ledger, it must undo as little as that did. */
 static bool undoes(const struct dsdn_engine *e)
 {
     const struct dsdn_rules *rules = e->catalogue->rules;
-    return dsdn_rules_recorded(e->catalogue, &e->state) || (rules && rules->role == DSDN_RULES_TRIAL && rules->module.len);
+    if (dsdn_rules_recorded(e->catalogue, &e->state)) return true;
+    return rules && rules->module.len && (rules->role == DSDN_RULES_TRIAL || !dsdn_head(&e->state)->has_primary);
 }
 
 int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsdn_error *error)

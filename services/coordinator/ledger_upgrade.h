@@ -1,0 +1,25 @@
+/* ledger_upgrade.h: how a sequencer publishes its module (statemachine/rules.h).
+ *
+ * One event carries the whole module, and whether it is due follows from the state alone.  So a crash leaves
+ * nothing half done: a batch that was signed is posted again, and otherwise the next start decides anew. */
+#ifndef DSDN_SERVICES_COORDINATOR_LEDGER_UPGRADE_H
+#define DSDN_SERVICES_COORDINATOR_LEDGER_UPGRADE_H
+
+#include "services/coordinator/coordinator.h"
+
+/* Whether the sequencer is to move this state to its module's rules, and whether it has yet to publish them.
+ */
+bool ledger_upgrade_wanted(const struct coordinator *c, const struct dsdn_state *s);
+bool ledger_upgrade_due(const struct coordinator *c, const struct dsdn_state *s);
+/* The most bytes of the sequencer's bundle after this state. */
+size_t ledger_upgrade_room(void *self, const struct dsdn_state *s);
+int ledger_upgrade_add(const struct coordinator *c, struct dsdn_batch_builder *builder,
+                       struct dsdn_error *error);
+
+/* Fails if the module cannot run the ledger's newest rules, or cannot be published. */
+int ledger_upgrade_check(struct coordinator *c, struct dsdn_error *error);
+
+/* GET /module */
+void ledger_serve_module(void *self, struct dsdn_request *r);
+
+#endif
