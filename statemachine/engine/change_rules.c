@@ -88,6 +88,8 @@ static int fit_tables(struct dsdn_engine *e, const struct dsdn_catalogue *c, str
     if (is_webassembly(e->schema) && e->schema->version > c->version &&
         !dsdn_rules_extend(c, e->schema, &why))
         return DSDN_OK;
+    if (!why.code && e->given->rules && e->given->rules->fixed)
+        dsdn_fail(&why, DSDN_E_CATALOGUE, "the ledger has recorded another module");
     if (!why.code && !dsdn_rules_extend(e->schema, c, &why)) return reshape(e, c, error);
     return dsdn_fail(error, DSDN_E_UPGRADE_REQUIRED,
                      "this reader's module for rules %u does not fit the ledger's rules %u: %.250s",

@@ -96,6 +96,8 @@ static int keep_table(const struct dsdn_table_desc *older, const struct dsdn_tab
         if (!same_column(a, b))
             return REFUSE("the column %s of the table %s must keep its name, kind, size and place", a->name,
                           older->name);
+    if (newer->row_size < older->row_size)
+        return REFUSE("the rows of the table %s cannot shrink", older->name);
     if (b->name && !b->added)
         return REFUSE("the column %s of the table %s is new, so it must be declared as added (COL_ADDED)",
                       b->name, older->name);
