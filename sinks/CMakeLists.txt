@@ -3,13 +3,14 @@ find_package(wabt CONFIG REQUIRED) # its version file matches exact versions onl
 if(wabt_VERSION VERSION_LESS 1.0.32)
   message(FATAL_ERROR "wabt 1.0.32 or later is required; found ${wabt_VERSION}")
 endif()
-file(GLOB exec_sources CONFIGURE_DEPENDS exec/*.c exec/wasm/*.c exec/wasm/*.cc exec/wasi/*.c exec/vm/*.c exec/qemu/*.c exec/image/*.c exec/matrix/*.c)
+file(GLOB exec_sources CONFIGURE_DEPENDS exec/*.c exec/wasm/*.c exec/wasm/*.cc exec/ledger/*.c exec/wasi/*.c exec/vm/*.c exec/qemu/*.c exec/image/*.c exec/matrix/*.c)
 add_library(dsdn_exec STATIC ${exec_sources})
 dsdn_embed(dsdn_exec exec/wasi/adapter.wasm dsdn_wasi_adapter_module)
 target_link_libraries(dsdn_exec PUBLIC dsdn_build dsdn_roles dsdn_log PRIVATE wabt::wabt PkgConfig::JANSSON PkgConfig::ZSTD Threads::Threads m ${CMAKE_DL_LIBS})
 # Floats are rounded after each operation and never joined; fast.c needs calls in tail position to be jumps, in every build.
 set_source_files_properties(exec/wasm/exact.c exec/wasm/fast.c PROPERTIES COMPILE_OPTIONS
                             "-O2;-ffp-contract=off;-fno-fast-math;-fno-math-errno;-foptimize-sibling-calls")
+set_source_files_properties(exec/ledger/pools.c PROPERTIES COMPILE_OPTIONS "-O0;-g0;-fno-sanitize=all") # thousands of functions of one call
 set_source_files_properties(exec/matrix/avx2.c exec/matrix/portable.c PROPERTIES COMPILE_OPTIONS -O3)
 set_source_files_properties(exec/wasm/decode.cc PROPERTIES COMPILE_OPTIONS "-Wno-shadow;-Wno-conversion;-Wno-unused-parameter")
 if(DSDN_REPLAY_ONLY)

@@ -2,6 +2,7 @@
 
 #include "roles/wasm/machine.h"
 #include "sinks/exec/wasi/format.h"
+#include "sinks/exec/wasm/traps.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -56,16 +57,6 @@ void dsdn_answer_store_key(const uint8_t workload[32], uint8_t key[32])
 
 const char *dsdn_answer_word(uint8_t status, uint32_t code, char out[DSDN_ANSWER_WORD])
 {
-    static const char *const traps[] = {"?",
-                                        "unreachable code",
-                                        "division by zero",
-                                        "integer overflow in a division",
-                                        "invalid conversion to integer",
-                                        "out-of-bounds memory access",
-                                        "out-of-bounds table access",
-                                        "call of an uninitialized table entry",
-                                        "indirect call type mismatch",
-                                        "stack overflow"};
     static const char *const wasi_aborts[] = {"its standard output exceeds 16 MiB",
                                               "it passed an invalid address to a system call",
                                               "its input envelope is damaged or has an unknown version",
@@ -83,7 +74,7 @@ const char *dsdn_answer_word(uint8_t status, uint32_t code, char out[DSDN_ANSWER
     switch (status) {
     case DSDN_WASM_RETURNED: snprintf(out, DSDN_ANSWER_WORD, "returned %d", (int)code); break;
     case DSDN_WASM_TRAPPED:
-        snprintf(out, DSDN_ANSWER_WORD, "trapped: %s", traps[code < sizeof traps / sizeof *traps ? code : 0]);
+        snprintf(out, DSDN_ANSWER_WORD, "trapped: %s", wasm_trap_text(code));
         break;
     case DSDN_WASM_USED_UP:
         snprintf(out, DSDN_ANSWER_WORD, "used up its %s", code == DSDN_ANSWER_TIME ? "time" : "steps");

@@ -1,9 +1,11 @@
 #include "sinks/exec/wasm/machine.h"
 
 #include <fenv.h>
-#include <sys/mman.h>
 
 #include "sinks/exec/wasm/translate.h"
+
+#ifndef __wasm__
+#include <sys/mman.h>
 
 uint8_t *wasm_room_new(void)
 {
@@ -16,6 +18,7 @@ void wasm_room_free(uint8_t *room)
 {
     if (room) munmap(room - WASM_MARKS, WASM_MARKS + DSDN_WASM_MEMORY_MAX);
 }
+#endif
 
 bool wasm_run(struct wasm_machine *m, uint64_t until, bool exactly)
 {
@@ -30,10 +33,10 @@ bool wasm_run(struct wasm_machine *m, uint64_t until, bool exactly)
         m->at.step = 1;
     }
     while (known && !m->at.status && !m->no_memory && m->at.step < until) {
-        if (!exactly && until - m->at.step >= m->code->longest && m->code->entries.at[m->at.pc].at)
+        if (WASM_HAS_FAST && !exactly && until - m->at.step >= m->code->longest && m->code->entries.at[m->at.pc].at)
             wasm_fast(m, until);
         if (m->at.status || m->no_memory) break;
-        known = wasm_exact(m, until, exactly);
+        known = wasm_exact(m, until, exactly || !WASM_HAS_FAST) || (m->host && m->host(m));
     }
     fesetenv(&before);
     return known;

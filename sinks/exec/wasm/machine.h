@@ -21,6 +21,14 @@ static inline uint8_t *wasm_marks(uint8_t *room)
 
 struct wasm_code; /* translate.h */
 
+enum { WASM_HOST = 0x1F0 }; /* a cell that no workload has; it leaves the height of the stack alone */
+
+#ifdef __wasm__ /* the browser verifier has no tail calls, and so neither fast.c nor translate.c */
+#define WASM_HAS_FAST false
+#else
+#define WASM_HAS_FAST true
+#endif
+
 struct wasm_machine {
     struct dsdn_wasm_image at; /* len of STACK holds when no loop runs */
     const struct wasm_code *code;
@@ -32,6 +40,8 @@ struct wasm_machine {
     bool vars_written; /* besides globals */
     void (*log)(void *user, uint32_t level, const uint8_t *text, size_t len);
     void *user;
+    /* Carries out a cell WASM_HOST and steps past it; false stops the machine.  NULL: there are none. */
+    bool (*host)(struct wasm_machine *m);
 };
 
 static inline uint64_t *wasm_slots(const struct wasm_machine *m, enum dsdn_wasm_area area)

@@ -1,0 +1,27 @@
+/* rows.h: converts a row between the engine's layout, its encoding, and the form in a module's memory. */
+#ifndef DSDN_SINKS_EXEC_LEDGER_ROWS_H
+#define DSDN_SINKS_EXEC_LEDGER_ROWS_H
+
+#include "sinks/exec/ledger/schema.h"
+
+enum { LEDGER_POSITION_MAX = 2 * DSDN_KEY_MAX, LEDGER_FOLDED_LEN = 40 };
+
+/* Whether the column has a length byte, and its bytes without that. */
+bool ledger_column_counted(const struct dsdn_column *c);
+uint32_t ledger_column_width(const struct dsdn_column *c);
+
+/* The functions of struct dsdn_table_desc. */
+uint32_t ledger_row_encode(const struct ledger_table *t, const uint8_t *row, uint8_t *out);
+const uint8_t *ledger_row_restore(const struct ledger_table *t, const uint8_t *p, const uint8_t *end, uint8_t *row, uint32_t added);
+uint32_t ledger_row_added(const struct ledger_table *t, const uint8_t *row);
+
+/* `row` may have further columns of a newer schema, which these leave alone. */
+void ledger_row_to_guest(const struct ledger_table *t, const uint8_t *row, uint8_t *guest);
+void ledger_row_from_guest(const struct ledger_table *t, const uint8_t *guest, uint8_t *row);
+
+/* The first column whose length byte exceeds its size, or NULL.  The other functions need NULL. */
+const struct dsdn_column *ledger_row_overlong(const struct ledger_table *t, const uint8_t *guest);
+/* A bit for each column that differs. */
+uint64_t ledger_row_changes(const struct ledger_table *t, const uint8_t *guest, const uint8_t *row);
+
+#endif
