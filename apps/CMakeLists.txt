@@ -3,7 +3,7 @@ add_compile_options(${DSDN_UPPER_LAYER})
 # The command line, which is the same for all programs.
 file(GLOB cli_sources CONFIGURE_DEPENDS cli/*.c)
 add_library(dsdn_cli STATIC ${cli_sources})
-target_link_libraries(dsdn_cli PUBLIC dsdn_build dsdn_views dsdn_sinks dsdn_adapters dsdn_log)
+target_link_libraries(dsdn_cli PUBLIC dsdn_build dsdn_exec dsdn_views dsdn_sinks dsdn_adapters dsdn_log)
 dsdn_split(dsdn_cli EXCLUDE "cli/(confirm|daemon|request|stream)")
 
 # The governance commands of dsdn-validator.

@@ -97,6 +97,14 @@ file(RELATIVE_PATH includedir ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INS
 configure_file(dsdn.pc.in dsdn.pc @ONLY)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/dsdn.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT development)
 
+# A ledger's rules as WebAssembly: dsdn_add_catalogue with WASM, or dsdn-wasm for pkg-config.
+install(DIRECTORY ${root}/sdks/ledger/c/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/dsdn/wasm COMPONENT development)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${root}/sdks/ledger/c/flags.txt)
+file(STRINGS ${root}/sdks/ledger/c/flags.txt wasm_flags)
+list(JOIN wasm_flags " " wasm_flags)
+configure_file(dsdn-wasm.pc.in dsdn-wasm.pc @ONLY)
+install(FILES ${CMAKE_CURRENT_BINARY_DIR}/dsdn-wasm.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT development)
+
 # The client library: dsdn::client, or dsdn-client for pkg-config.
 if(DSDN_PROGRAMS)
   install(TARGETS dsdn_client_shared EXPORT dsdn LIBRARY COMPONENT development INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/dsdn)

@@ -1,5 +1,8 @@
 #include "apps/cli/catalogue.h"
 
+#include "sinks/exec/ledger_module.h"
+#include "statemachine/rules.h"
+
 #include <signal.h>
 #include <unistd.h>
 
@@ -42,6 +45,7 @@ int cli_load_catalogues(uint32_t most, struct dsdn_error *error)
     uint32_t cnt = paths.cnt;
     int rc = DSDN_OK;
     paths.cnt = 0;
+    dsdn_rules_use(dsdn_ledger_module_load);
     if (cnt > most)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "give --catalogue once; only `dsdn-replay bisect` compares two modules");

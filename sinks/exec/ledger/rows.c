@@ -74,7 +74,7 @@ uint32_t ledger_row_added(const struct ledger_table *t, const uint8_t *row)
 /* No checkpoint has the bytes behind a text, so no rule may see them. */
 static void copy_column(const struct dsdn_column *c, const uint8_t *from, uint8_t *to)
 {
-    const uint32_t used = used_of(c, from);
+    const uint32_t used = used_of(c, from) < room_of(c) ? used_of(c, from) : room_of(c); /* native rules can store any length */
     memmove(to, from, used);
     if (used < room_of(c)) memset(to + used, 0, room_of(c) - used);
 }

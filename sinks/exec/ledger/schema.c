@@ -150,7 +150,7 @@ static const struct line_kind {
     {"invariant", 0, "pp", NULL, read_invariant},
     {"migration", 1, "", NULL, read_migration},
     {"hook", 1, "", NULL, read_hook},
-    {"books", 2, "n", NULL, ledger_read_books},
+    {"books", 2, "p", NULL, ledger_read_books},
     {"balance", 0, "nn", "books", ledger_read_balance},
 };
 

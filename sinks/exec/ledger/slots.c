@@ -92,7 +92,7 @@ static bool bind_hooks(struct ledger_module *m)
     if (s->has_admits) m->catalogue.admits = ledger_hook_functions[slot].admits;
     if (s->has_genesis) m->catalogue.genesis = ledger_hook_functions[slot].genesis;
     for (uint32_t i = 0; i < s->migration_cnt; i++) {
-        s->migrations[i].rows = ledger_hook_functions[slot].migration_rows;
+        if (s->migrations[i].to != s->migrations[i + 1].to) s->migrations[i].rows = ledger_hook_functions[slot].migration_rows;
         s->migrations[i].run = ledger_migration_functions[i];
     }
     return true;

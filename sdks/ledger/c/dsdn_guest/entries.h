@@ -81,9 +81,13 @@ static uint32_t dsdn_guest_enter(struct dsdn_context *c, enum dsdn_entry entry, 
     }
 }
 
+/* Unless the module calls this, the linker wraps each call in the start and the end of a C program. */
+void __wasm_call_ctors(void);
+
 __attribute__((export_name("dsdn_call"))) uint32_t dsdn_call(enum dsdn_entry entry, uint32_t number, uint32_t input_len);
 uint32_t dsdn_call(enum dsdn_entry entry, uint32_t number, uint32_t input_len)
 {
+    __wasm_call_ctors();
     if (entry == DSDN_ENTRY_SCHEMA) {
         dsdn_guest_describe(&dsdn_guest_catalogue);
         return 0;

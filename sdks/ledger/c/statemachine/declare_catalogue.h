@@ -1,5 +1,7 @@
 /* declare_catalogue.h: takes the place of the engine's header of this name, so that the same source becomes a WebAssembly module.  This
- * folder comes before the engine's headers on the include path. */
+ * folder comes before the engine's headers on the include path.
+ *
+ * flags.txt has clang's options.  With a plain -O2, clang would also run wasm-opt if that is installed, which drops the functions' names. */
 #ifndef DSDN_CATALOGUE
 #error "define DSDN_CATALOGUE as the catalogue's name before including this header"
 #endif
