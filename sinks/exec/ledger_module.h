@@ -1,7 +1,8 @@
 /* ledger_module.h: makes a catalogue of a ledger's WebAssembly module (docs/formats/ledger-module.md).
  *
  * The module may be a stranger's.  Its events and tables follow those of dsdn_ledger_catalogue, and its rules
- * also run on the tables of a schema that extends its own.  Any thread may load modules and run their rules. */
+ * also run on the tables of a schema that extends its own.  Any thread may load modules and run their rules.
+ */
 #ifndef DSDN_SINKS_EXEC_LEDGER_MODULE_H
 #define DSDN_SINKS_EXEC_LEDGER_MODULE_H
 

@@ -13,6 +13,7 @@
 #define PTHREAD_ONCE_INIT false
 
 #define PTHREAD_MUTEX_INITIALIZER 0
+#define PTHREAD_COND_INITIALIZER  0
 
 #define pthread_create(thread, attributes, function, argument) ((void)(thread), (void)(function), (void)(argument), EAGAIN)
 #define pthread_join(thread, result)                           ((void)&(thread), __builtin_trap())

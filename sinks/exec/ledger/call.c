@@ -9,7 +9,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { FUEL_SHORT = 2000000, FUEL_LONG = 100000000, FUEL_LONG_PER_ROW = 20000, FUEL_HOST = 50, BYTES_PER_FUEL = 8 };
+enum {
+    FUEL_SHORT = 2000000,
+    FUEL_LONG = 100000000,
+    FUEL_LONG_PER_ROW = 20000,
+    FUEL_HOST = 50,
+    BYTES_PER_FUEL = 8
+};
 
 bool ledger_fail(struct ledger_call *call, enum dsdn_rule_code code, const char *format, ...)
 {
@@ -34,7 +40,8 @@ bool ledger_fail_host(struct ledger_call *call)
 
 static bool fail_without_fuel(struct ledger_call *call)
 {
-    return ledger_fail(call, DSDN_RULE_OUT_OF_FUEL, "the limit is %llu", (unsigned long long)call->last_step - 1);
+    return ledger_fail(call, DSDN_RULE_OUT_OF_FUEL, "the limit is %llu",
+                       (unsigned long long)call->last_step - 1);
 }
 
 bool ledger_charge(struct ledger_call *call, uint64_t fuel)
@@ -55,7 +62,8 @@ uint8_t *ledger_writable(struct ledger_call *call, uint64_t at, uint64_t len)
 {
     uint8_t *memory = call->machine.at.bytes[DSDN_WASM_MEMORY];
     if (!ledger_readable(call, at, len)) return NULL;
-    for (uint64_t page = at / DSDN_WASM_PAGE; page * DSDN_WASM_PAGE < at + len; page++) wasm_marks(memory)[page] = 1;
+    for (uint64_t page = at / DSDN_WASM_PAGE; page * DSDN_WASM_PAGE < at + len; page++)
+        wasm_marks(memory)[page] = 1;
     return memory + at;
 }
 
@@ -102,7 +110,8 @@ uint64_t ledger_row_total(const struct ledger_schema *schema, const struct dsdn_
 
 static uint64_t fuel_of(const struct ledger_call *call)
 {
-    if (call->entry == LEDGER_EVENT || call->entry == LEDGER_DEADLINE || call->entry == LEDGER_ADMITS) return FUEL_SHORT;
+    if (call->entry == LEDGER_EVENT || call->entry == LEDGER_DEADLINE || call->entry == LEDGER_ADMITS)
+        return FUEL_SHORT;
     return FUEL_LONG + FUEL_LONG_PER_ROW * ledger_row_total(call->schema, call->state);
 }
 
@@ -110,7 +119,8 @@ static bool is_result(enum ledger_entry entry, uint32_t result)
 {
     if (entry == LEDGER_INVARIANT || entry == LEDGER_GENESIS) return true;
     if (entry != LEDGER_EVENT && entry != LEDGER_ADMITS) return !result;
-    if (DSDN_OUTCOME_NUMBER(result) == DSDN_OUTCOME_PRECONDITION) return result < DSDN_PRECONDITION(DSDN_RULE_CODES);
+    if (DSDN_OUTCOME_NUMBER(result) == DSDN_OUTCOME_PRECONDITION)
+        return result < DSDN_PRECONDITION(DSDN_RULE_CODES);
     return result <= DSDN_OUTCOME_NO_EFFECT;
 }
 
@@ -122,9 +132,12 @@ static bool judge_end(struct ledger_call *call)
     if (m->no_memory) return ledger_fail(call, DSDN_RULE_TRAPPED, "this machine has no memory to say why");
     if (m->at.status == DSDN_WASM_RUNNING) return fail_without_fuel(call);
     if (m->at.status == DSDN_WASM_TRAPPED)
-        return ledger_fail(call, m->at.code == DSDN_WASM_TRAP_STACK ? DSDN_RULE_OUT_OF_ROOM : DSDN_RULE_TRAPPED, "%s", wasm_trap_text(m->at.code));
+        return ledger_fail(call,
+                           m->at.code == DSDN_WASM_TRAP_STACK ? DSDN_RULE_OUT_OF_ROOM : DSDN_RULE_TRAPPED,
+                           "%s", wasm_trap_text(m->at.code));
     call->result = m->at.code;
-    return is_result(call->entry, call->result) || ledger_fail(call, DSDN_RULE_TRAPPED, "it returned the invalid result %u", call->result);
+    return is_result(call->entry, call->result) ||
+           ledger_fail(call, DSDN_RULE_TRAPPED, "it returned the invalid result %u", call->result);
 }
 
 bool ledger_call_run(struct ledger_call *call)

@@ -1,7 +1,7 @@
 /* call.h: one call of a module, and the host functions that it can call in turn.
  *
- * What a call sees and costs depends only on keys and values: never on row numbers, on what is cached or recorded, or on the columns,
- * indexes and tables that the state has beyond the module's schema. */
+ * What a call sees and costs depends only on keys and values: never on row numbers, on what is cached or
+ * recorded, or on the columns, indexes and tables that the state has beyond the module's schema. */
 #ifndef DSDN_SINKS_EXEC_LEDGER_CALL_H
 #define DSDN_SINKS_EXEC_LEDGER_CALL_H
 
@@ -19,10 +19,10 @@ struct ledger_call {
     uint32_t number;
     const char *name; /* for messages, if the module names no function */
     struct dsdn_view input;
-    const struct dsdn_state *state; /* NULL: it may not read rows */
-    struct dsdn_context *context;   /* NULL: it may not write them */
+    const struct dsdn_state *state;     /* NULL: it may not read rows */
+    struct dsdn_context *context;       /* NULL: it may not write them */
     uint32_t room[LEDGER_STATE_TABLES]; /* rows that it may still add */
-    void *output;                   /* gets the first output_cap bytes */
+    void *output;                       /* gets the first output_cap bytes */
     size_t output_cap;
 
     size_t output_len;
@@ -46,7 +46,8 @@ uint64_t ledger_row_total(const struct ledger_schema *schema, const struct dsdn_
 
 /* ---- for host functions.  The first failure stays, and after it these return false or NULL. ---- */
 
-bool ledger_fail(struct ledger_call *call, enum dsdn_rule_code code, const char *format, ...) __attribute__((format(printf, 3, 4)));
+bool ledger_fail(struct ledger_call *call, enum dsdn_rule_code code, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 bool ledger_fail_host(struct ledger_call *call);
 bool ledger_charge(struct ledger_call *call, uint64_t fuel);
 /* A piece of the module's memory, which is charged for.  Pieces may overlap. */
@@ -60,12 +61,19 @@ typedef uint32_t ledger_host_body(struct ledger_call *call, const uint64_t *argu
 struct ledger_host_function {
     const char *name;
     const char *params; /* a letter for each: i is i32, and I is i64 */
-    enum ledger_need { LEDGER_NEEDS_NOTHING, LEDGER_NEEDS_SCHEMA, LEDGER_NEEDS_READING, LEDGER_NEEDS_WRITING, LEDGER_NEEDS_EVENT } needs;
+    enum ledger_need {
+        LEDGER_NEEDS_NOTHING,
+        LEDGER_NEEDS_SCHEMA,
+        LEDGER_NEEDS_READING,
+        LEDGER_NEEDS_WRITING,
+        LEDGER_NEEDS_EVENT
+    } needs;
     uint32_t fuel;
     ledger_host_body *run;
 };
 extern const struct ledger_host_function ledger_host_functions[]; /* ended by a NULL name */
 
-ledger_host_body ledger_row_get, ledger_row_put, ledger_row_erase, ledger_index_next, ledger_scan_begin, ledger_scan_row;
+ledger_host_body ledger_row_get, ledger_row_put, ledger_row_erase, ledger_index_next, ledger_scan_begin,
+    ledger_scan_row;
 
 #endif

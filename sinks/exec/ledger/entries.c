@@ -1,4 +1,5 @@
-/* entries.c: turns the engine's calls of a catalogue into calls of its module, and their failures into what the engine expects. */
+/* entries.c: turns the engine's calls of a catalogue into calls of its module, and their failures into what
+ * the engine expects. */
 #include "sinks/exec/ledger/call.h"
 #include "sinks/exec/ledger/loaded.h"
 #include "sinks/exec/ledger/payloads.h"
@@ -15,7 +16,8 @@ enum { SUBJECT_LEN = 72, ROOM_BASE = 262144, ROOM_PER_ROW = 4, GENESIS_FIXED_MAX
 
 static const struct ledger_module *module_of(const struct dsdn_context *c)
 {
-    const struct ledger_module *m = (const void *)((const char *)c->reducers - offsetof(struct ledger_module, reducers));
+    const struct ledger_module *m =
+        (const void *)((const char *)c->reducers - offsetof(struct ledger_module, reducers));
     assert(m->catalogue.reducers == c->reducers);
     return m;
 }
@@ -33,7 +35,8 @@ static const char *failure_text(const struct ledger_call *call, char out[DSDN_RU
 static int fail_with_error(const struct ledger_call *call, const char *what, struct dsdn_error *error)
 {
     char text[DSDN_RULE_FAULT_TEXT];
-    return dsdn_fail(error, call->no_memory ? DSDN_E_NO_MEMORY : DSDN_E_CATALOGUE, "%s: %s", what, failure_text(call, text));
+    return dsdn_fail(error, call->no_memory ? DSDN_E_NO_MEMORY : DSDN_E_CATALOGUE, "%s: %s", what,
+                     failure_text(call, text));
 }
 
 static void abandon_without_memory(const struct ledger_call *call)
@@ -61,7 +64,8 @@ int ledger_ask_schema(struct ledger_module *m, struct dsdn_error *error)
 {
     m->schema_bytes = malloc(LEDGER_OUTPUT_MAX);
     if (!m->schema_bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the module's schema");
-    struct ledger_call call = CALL_OF(m, .entry = LEDGER_SCHEMA, .name = "dsdn_call", .output = m->schema_bytes, .output_cap = LEDGER_OUTPUT_MAX);
+    struct ledger_call call = CALL_OF(m, .entry = LEDGER_SCHEMA, .name = "dsdn_call",
+                                      .output = m->schema_bytes, .output_cap = LEDGER_OUTPUT_MAX);
     if (!ledger_call_run(&call)) return fail_with_error(&call, "the module gives no schema", error);
     return ledger_schema_read(&m->schema, (struct dsdn_view){m->schema_bytes, call.output_len}, error);
 }
@@ -72,9 +76,11 @@ dsdn_outcome ledger_apply(struct dsdn_context *c, const uint8_t *payload, uint32
     const int place = dsdn_event_find(&m->event_table, c->event->type) - (int)DSDN_LEDGER_EVENTS;
     assert(place >= 0);
     const struct ledger_event *e = &m->schema.events[place];
-    struct ledger_call call = CALL_OF(m, .entry = LEDGER_EVENT, .number = e->desc.type, .name = e->desc.id, .input = {payload, len}, .state = c->state, .context = c);
+    struct ledger_call call = CALL_OF(m, .entry = LEDGER_EVENT, .number = e->desc.type, .name = e->desc.id,
+                                      .input = {payload, len}, .state = c->state, .context = c);
     union ledger_value values[LEDGER_FIELDS_MAX];
-    if (e->insert_cnt && ledger_event_decode(e, payload, payload + len, version, values)) ledger_event_inserts(e, values, call.room);
+    if (e->insert_cnt && ledger_event_decode(e, payload, payload + len, version, values))
+        ledger_event_inserts(e, values, call.room);
     return ledger_call_run(&call) ? call.result : fail_rule(&call, c);
 }
 
@@ -82,14 +88,18 @@ void ledger_fire(struct dsdn_context *c, const uint8_t subject[72], uint32_t pla
 {
     const struct ledger_module *m = module_of(c);
     const struct dsdn_deadline_kind *d = &m->schema.deadlines[place];
-    struct ledger_call call = CALL_OF(m, .entry = LEDGER_DEADLINE, .number = d->kind, .name = d->name, .input = {subject, SUBJECT_LEN}, .state = c->state, .context = c);
-    for (size_t i = 0; i < sizeof d->insert / sizeof *d->insert; i++) call.room[d->insert[i].table] += d->insert[i].rows;
+    struct ledger_call call = CALL_OF(m, .entry = LEDGER_DEADLINE, .number = d->kind, .name = d->name,
+                                      .input = {subject, SUBJECT_LEN}, .state = c->state, .context = c);
+    for (size_t i = 0; i < sizeof d->insert / sizeof *d->insert; i++)
+        call.room[d->insert[i].table] += d->insert[i].rows;
     if (!ledger_call_run(&call)) fail_rule(&call, c);
 }
 
-dsdn_outcome ledger_admits(const struct ledger_module *m, const struct dsdn_state *s, const uint8_t author[32])
+dsdn_outcome ledger_admits(const struct ledger_module *m, const struct dsdn_state *s,
+                           const uint8_t author[32])
 {
-    struct ledger_call call = CALL_OF(m, .entry = LEDGER_ADMITS, .name = "admits", .input = {author, 32}, .state = s);
+    struct ledger_call call =
+        CALL_OF(m, .entry = LEDGER_ADMITS, .name = "admits", .input = {author, 32}, .state = s);
     if (ledger_call_run(&call)) return call.result;
     abandon_without_memory(&call);
     return DSDN_PRECONDITION(call.failure);
@@ -109,19 +119,22 @@ static bool ask_room(struct ledger_call *call, uint32_t *rows)
     call->output = NULL;
     if (!answered) return false;
     for (uint32_t i = 0; i <= call->schema->table_cnt; i++) total += asked[i];
-    if (total > most) return ledger_fail(call, DSDN_RULE_OUT_OF_ROOM, "it asks for %llu rows; the limit is %llu", total, most);
+    if (total > most)
+        return ledger_fail(call, DSDN_RULE_OUT_OF_ROOM, "it asks for %llu rows; the limit is %llu", total,
+                           most);
     rows[dsdn_sys_TABLE_deadline] += asked[0];
     for (uint32_t i = 0; i < call->schema->table_cnt; i++) rows[DSDN_LEDGER_TABLES + i] += asked[1 + i];
     return true;
 }
 
-/* The room is asked for right before the call, because an earlier migration of the batch can change the answer.  The rows that are
- * spare now may be meant for the batch's events, so they stay spare. */
+/* The room is asked for right before the call, because an earlier migration of the batch can change the
+ * answer.  The rows that are spare now may be meant for the batch's events, so they stay spare. */
 static bool reserve_room(struct ledger_call *call)
 {
     for (uint32_t i = 0; i < LEDGER_STATE_TABLES; i++) {
         struct dsdn_table *t = &call->context->state->tables[i];
-        if (call->room[i] && dsdn_table_reserve(t, t->row_cap - t->live_cnt + call->room[i], NULL) != DSDN_OK) return ledger_fail_host(call);
+        if (call->room[i] && dsdn_table_reserve(t, t->row_cap - t->live_cnt + call->room[i], NULL) != DSDN_OK)
+            return ledger_fail_host(call);
     }
     return true;
 }
@@ -129,7 +142,8 @@ static bool reserve_room(struct ledger_call *call)
 void ledger_migration_rows(const struct ledger_module *m, const struct dsdn_state *s, uint32_t *rows)
 {
     for (uint32_t place = 0; place < m->schema.migration_cnt; place++) {
-        struct ledger_call room = CALL_OF(m, .entry = LEDGER_MIGRATION_ROOM, .number = place, .name = "migration", .state = s);
+        struct ledger_call room =
+            CALL_OF(m, .entry = LEDGER_MIGRATION_ROOM, .number = place, .name = "migration", .state = s);
         if (m->schema.migrations[place].to > dsdn_head(s)->version) ask_room(&room, rows);
     }
 }
@@ -137,8 +151,10 @@ void ledger_migration_rows(const struct ledger_module *m, const struct dsdn_stat
 void ledger_migrate(struct dsdn_context *c, uint32_t place)
 {
     const struct ledger_module *m = module_of(c);
-    struct ledger_call room = CALL_OF(m, .entry = LEDGER_MIGRATION_ROOM, .number = place, .name = "migration", .state = c->state);
-    struct ledger_call call = CALL_OF(m, .entry = LEDGER_MIGRATION, .number = place, .name = "migration", .state = c->state, .context = c);
+    struct ledger_call room =
+        CALL_OF(m, .entry = LEDGER_MIGRATION_ROOM, .number = place, .name = "migration", .state = c->state);
+    struct ledger_call call = CALL_OF(m, .entry = LEDGER_MIGRATION, .number = place, .name = "migration",
+                                      .state = c->state, .context = c);
     if (!ask_room(&room, call.room))
         fail_rule(&room, c);
     else if (!reserve_room(&call) || !ledger_call_run(&call))
@@ -148,28 +164,33 @@ void ledger_migrate(struct dsdn_context *c, uint32_t place)
 /* The caller frees the bytes, which are NULL without memory. */
 static struct dsdn_view encode_genesis(const struct dsdn_ev_genesis_declared *g)
 {
-    const size_t cap = GENESIS_FIXED_MAX + g->profile.len + g->quorum_members.len + g->params.len + g->allocations.len + g->founder_keys.len +
-                       g->validators.len + g->committee.len;
+    const size_t cap = GENESIS_FIXED_MAX + g->profile.len + g->quorum_members.len + g->params.len +
+                       g->allocations.len + g->founder_keys.len + g->validators.len + g->committee.len;
     uint8_t *bytes = malloc(cap);
     uint32_t len = 0;
     /* What was decoded can be encoded. */
-    if (bytes) (void)dsdn_event_encode(&dsdn_log_event_table.events[dsdn_log_EVENT_genesis_declared], 1, g, bytes, cap, &len, NULL);
+    if (bytes)
+        (void)dsdn_event_encode(&dsdn_log_event_table.events[dsdn_log_EVENT_genesis_declared], 1, g, bytes,
+                                cap, &len, NULL);
     return (struct dsdn_view){bytes, len};
 }
 
-static int run_genesis(const struct ledger_module *m, struct dsdn_context *c, struct dsdn_view genesis, struct dsdn_error *error)
+static int run_genesis(const struct ledger_module *m, struct dsdn_context *c, struct dsdn_view genesis,
+                       struct dsdn_error *error)
 {
     static const char refused[] = "the rules refuse the genesis";
     char why[256];
     struct ledger_call room = CALL_OF(m, .entry = LEDGER_GENESIS_ROOM, .name = "genesis", .input = genesis);
-    struct ledger_call call = CALL_OF(m, .entry = LEDGER_GENESIS, .name = "genesis", .input = genesis, .state = c->state, .context = c,
-                                      .output = why, .output_cap = sizeof why - 1);
+    struct ledger_call call =
+        CALL_OF(m, .entry = LEDGER_GENESIS, .name = "genesis", .input = genesis, .state = c->state,
+                .context = c, .output = why, .output_cap = sizeof why - 1);
     if (!ask_room(&room, call.room)) return fail_with_error(&room, refused, error);
     if (!reserve_room(&call) || !ledger_call_run(&call)) return fail_with_error(&call, refused, error);
     return call.result ? dsdn_fail(error, DSDN_E_CATALOGUE, "%s: %s", refused, output_text(&call)) : DSDN_OK;
 }
 
-int ledger_genesis(const struct ledger_module *m, struct dsdn_context *c, const struct dsdn_ev_genesis_declared *genesis, struct dsdn_error *error)
+int ledger_genesis(const struct ledger_module *m, struct dsdn_context *c,
+                   const struct dsdn_ev_genesis_declared *genesis, struct dsdn_error *error)
 {
     const struct dsdn_view encoded = encode_genesis(genesis);
     if (!encoded.bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a copy of the genesis");
@@ -180,12 +201,14 @@ int ledger_genesis(const struct ledger_module *m, struct dsdn_context *c, const 
 
 /* ---- invariants ---- */
 
-bool ledger_holds(const struct ledger_module *m, const struct dsdn_invariant *invariant, const struct dsdn_state *s,
-                  const struct dsdn_ev_genesis_declared *genesis, char *detail, size_t cap)
+bool ledger_holds(const struct ledger_module *m, const struct dsdn_invariant *invariant,
+                  const struct dsdn_state *s, const struct dsdn_ev_genesis_declared *genesis, char *detail,
+                  size_t cap)
 {
     char text[DSDN_RULE_FAULT_TEXT];
-    struct ledger_call call = CALL_OF(m, .entry = LEDGER_INVARIANT, .number = (uint32_t)(invariant - m->schema.invariants), .name = invariant->name,
-                                      .state = s, .output = text, .output_cap = sizeof text - 1);
+    struct ledger_call call =
+        CALL_OF(m, .entry = LEDGER_INVARIANT, .number = (uint32_t)(invariant - m->schema.invariants),
+                .name = invariant->name, .state = s, .output = text, .output_cap = sizeof text - 1);
     if (genesis) call.input = encode_genesis(genesis);
     const bool ran = genesis && !call.input.bytes ? ledger_fail_host(&call) : ledger_call_run(&call);
     free((void *)call.input.bytes);

@@ -25,7 +25,8 @@ static uint32_t context(struct ledger_call *call, const uint64_t *arguments)
     memset(to, 0, len);
     if (!call->state) return 0;
     to->rules = DSDN_RULES_NUMBER(c ? c->version : dsdn_head(call->state)->version);
-    for (uint32_t i = 0; i < call->schema->table_cnt; i++) to->row_cnts[i] = call->state->tables[DSDN_LEDGER_TABLES + i].live_cnt;
+    for (uint32_t i = 0; i < call->schema->table_cnt; i++)
+        to->row_cnts[i] = call->state->tables[DSDN_LEDGER_TABLES + i].live_cnt;
     if (!c) return 0;
     to->time_ms = c->time_ms;
     to->origin_height = c->origin.height;
@@ -53,8 +54,10 @@ static uint32_t output(struct ledger_call *call, const uint64_t *arguments)
     const size_t len = (size_t)arguments[1], at = call->output_len;
     const uint8_t *from = ledger_readable(call, arguments[0], len);
     if (!from) return 0;
-    if (at + len > LEDGER_OUTPUT_MAX) return ledger_fail(call, DSDN_RULE_OUT_OF_ROOM, "its output exceeds 256 KiB");
-    if (at < call->output_cap) memcpy((uint8_t *)call->output + at, from, len < call->output_cap - at ? len : call->output_cap - at);
+    if (at + len > LEDGER_OUTPUT_MAX)
+        return ledger_fail(call, DSDN_RULE_OUT_OF_ROOM, "its output exceeds 256 KiB");
+    if (at < call->output_cap)
+        memcpy((uint8_t *)call->output + at, from, len < call->output_cap - at ? len : call->output_cap - at);
     call->output_len += len;
     return 0;
 }
@@ -68,21 +71,28 @@ static uint32_t abort_call(struct ledger_call *call, const uint64_t *arguments)
 
 static bool make_deadline(struct ledger_call *call, const uint64_t *arguments, struct dsdn_deadline *out)
 {
-    const uint32_t clock = (uint32_t)arguments[0], kind = (uint32_t)arguments[2], len = (uint32_t)arguments[4];
+    const uint32_t clock = (uint32_t)arguments[0], kind = (uint32_t)arguments[2],
+                   len = (uint32_t)arguments[4];
     const struct dsdn_deadline_kind *declared = call->schema->deadlines;
     while (declared->name && declared->kind != kind) declared++;
-    if (!declared->name) ledger_fail(call, DSDN_RULE_TRAPPED, "the deadline kind 0x%04X is not declared", kind);
+    if (!declared->name)
+        ledger_fail(call, DSDN_RULE_TRAPPED, "the deadline kind 0x%04X is not declared", kind);
     if (clock > DSDN_CLOCK_TIME) ledger_fail(call, DSDN_RULE_TRAPPED, "there is no clock %u", clock);
-    if (len > SUBJECT_MAX) ledger_fail(call, DSDN_RULE_TRAPPED, "a deadline's subject has %u bytes; the limit is %d", len, SUBJECT_MAX);
+    if (len > SUBJECT_MAX)
+        ledger_fail(call, DSDN_RULE_TRAPPED, "a deadline's subject has %u bytes; the limit is %d", len,
+                    SUBJECT_MAX);
     const uint8_t *subject = ledger_readable(call, arguments[3], len);
-    if (subject) dsdn_deadline_make(call->context, (enum dsdn_clock)clock, arguments[1], declared->kind, subject, len, out);
+    if (subject)
+        dsdn_deadline_make(call->context, (enum dsdn_clock)clock, arguments[1], declared->kind, subject, len,
+                           out);
     return subject;
 }
 
 static uint32_t deadline_set(struct ledger_call *call, const uint64_t *arguments)
 {
     struct dsdn_deadline deadline;
-    if (make_deadline(call, arguments, &deadline) && dsdn_sys_deadline_find_hashed(call->state, deadline.key, deadline.hash) == DSDN_NO_ROW &&
+    if (make_deadline(call, arguments, &deadline) &&
+        dsdn_sys_deadline_find_hashed(call->state, deadline.key, deadline.hash) == DSDN_NO_ROW &&
         ledger_use_room(call, dsdn_sys_TABLE_deadline))
         dsdn_deadline_put(call->context, &deadline);
     return 0;
@@ -98,7 +108,8 @@ static uint32_t deadline_clear(struct ledger_call *call, const uint64_t *argumen
 
 static const uint8_t *key_of_balance(struct ledger_call *call, uint32_t balance, uint64_t at)
 {
-    if (balance < call->schema->balance_cnt) return ledger_readable(call, at, call->schema->balance_key_lens[balance]);
+    if (balance < call->schema->balance_cnt)
+        return ledger_readable(call, at, call->schema->balance_key_lens[balance]);
     if (balance != DSDN_OUTSIDE) ledger_fail(call, DSDN_RULE_TRAPPED, "there is no balance %u", balance);
     return NULL;
 }
@@ -139,7 +150,8 @@ static uint32_t embedded_valid(struct ledger_call *call, const uint64_t *argumen
     if (!ledger_charge(call, (uint64_t)FUEL_PER_HASHED_BYTE * call->input.len)) return 0;
     for (const struct dsdn_field *f = call->context->event->fields(); f->name; f++)
         if (wasm_named(name, f->name)) return dsdn_embedded_valid(call->context, f->name, key, signature);
-    return ledger_fail(call, DSDN_RULE_TRAPPED, "it checks a signature in a field that the event does not have");
+    return ledger_fail(call, DSDN_RULE_TRAPPED,
+                       "it checks a signature in a field that the event does not have");
 }
 
 const struct ledger_host_function ledger_host_functions[] = {

@@ -20,7 +20,8 @@ static bool open_table(struct ledger_call *call, uint64_t number, struct table *
     }
     t->schema = &call->schema->tables[number];
     t->rows = (struct dsdn_table *)&call->state->tables[DSDN_LEDGER_TABLES + number];
-    assert(t->rows->desc->key_len == t->schema->desc.key_len && t->rows->row_size >= t->schema->desc.row_size);
+    assert(t->rows->desc->key_len == t->schema->desc.key_len &&
+           t->rows->row_size >= t->schema->desc.row_size);
     return true;
 }
 
@@ -52,7 +53,8 @@ uint32_t ledger_row_get(struct ledger_call *call, const uint64_t *arguments)
 static bool moves_in_an_index(const struct table *t, uint32_t row, const uint8_t *guest)
 {
     if (!t->rows->indexed) return false;
-    const uint64_t changes = ledger_row_changes(t->schema, guest, dsdn_row_at(t->rows, row, t->rows->row_size));
+    const uint64_t changes =
+        ledger_row_changes(t->schema, guest, dsdn_row_at(t->rows, row, t->rows->row_size));
     for (const struct dsdn_index_desc *index = t->rows->desc->indexes; index->name; index++)
         for (uint32_t i = 0; i < index->column_cnt; i++)
             if (index->columns[i] < t->schema->column_cnt && changes >> index->columns[i] & 1) return true;
@@ -63,7 +65,8 @@ static bool may_insert(struct ledger_call *call, const struct table *t)
 {
     const struct dsdn_table_desc *desc = &t->schema->desc;
     if (desc->most && t->rows->live_cnt >= desc->most)
-        return ledger_fail(call, DSDN_RULE_OUT_OF_ROOM, "table %s can have at most %u rows", desc->name, desc->most);
+        return ledger_fail(call, DSDN_RULE_OUT_OF_ROOM, "table %s can have at most %u rows", desc->name,
+                           desc->most);
     return ledger_use_room(call, t->rows->number);
 }
 
@@ -75,14 +78,16 @@ uint32_t ledger_row_put(struct ledger_call *call, const uint64_t *arguments)
     if (!guest) return 0;
     const struct dsdn_column *overlong = ledger_row_overlong(t.schema, guest);
     if (overlong)
-        return ledger_fail(call, DSDN_RULE_TRAPPED, "the length of %s.%s exceeds %u", t.schema->desc.name, overlong->name, overlong->max);
+        return ledger_fail(call, DSDN_RULE_TRAPPED, "the length of %s.%s exceeds %u", t.schema->desc.name,
+                           overlong->name, overlong->max);
     uint32_t row = find(t.rows, guest);
     const bool existed = row != DSDN_NO_ROW;
     if (!existed) {
         if (!may_insert(call, &t)) return 0;
         row = dsdn_table_insert(t.rows, guest, hash_of(t.rows, guest));
     }
-    uint8_t *bytes = moves_in_an_index(&t, row, guest) ? dsdn_table_edit_indexed(t.rows, row) : dsdn_table_edit(t.rows, row, t.rows->row_size);
+    uint8_t *bytes = moves_in_an_index(&t, row, guest) ? dsdn_table_edit_indexed(t.rows, row)
+                                                       : dsdn_table_edit(t.rows, row, t.rows->row_size);
     ledger_row_from_guest(t.schema, guest, bytes);
     return existed;
 }
@@ -112,11 +117,14 @@ static void position_of(const struct table *t, uint32_t index, uint32_t row, uin
     memcpy(out + LEDGER_FOLDED_LEN - FOLD, moved, FOLD);
 }
 
-/* In a folded index, other rows can lie between those with the prefix.  They are skipped here, where that costs fuel. */
-static uint32_t advance(struct ledger_call *call, const struct table *t, uint32_t index, uint8_t *position, uint32_t prefix_len, bool after)
+/* In a folded index, other rows can lie between those with the prefix.  They are skipped here, where that
+ * costs fuel. */
+static uint32_t advance(struct ledger_call *call, const struct table *t, uint32_t index, uint8_t *position,
+                        uint32_t prefix_len, bool after)
 {
     const uint32_t len = t->schema->indexes[index].position_len;
-    const bool scattered = t->schema->indexes[index].folded && prefix_len > FOLD && prefix_len < LEDGER_FOLDED_LEN;
+    const bool scattered =
+        t->schema->indexes[index].folded && prefix_len > FOLD && prefix_len < LEDGER_FOLDED_LEN;
     struct dsdn_walk walk;
     uint8_t found[LEDGER_POSITION_MAX];
     if (t->rows->unsettled_cnt) dsdn_state_settle(t->rows->state);
@@ -138,10 +146,12 @@ uint32_t ledger_index_next(struct ledger_call *call, const uint64_t *arguments)
     const uint32_t index = (uint32_t)arguments[1], prefix_len = (uint32_t)arguments[3];
     struct table t;
     if (!open_table(call, arguments[0], &t)) return 0;
-    if (index >= t.schema->index_cnt) return ledger_fail(call, DSDN_RULE_TRAPPED, "table %s has no index %u", t.schema->desc.name, index);
+    if (index >= t.schema->index_cnt)
+        return ledger_fail(call, DSDN_RULE_TRAPPED, "table %s has no index %u", t.schema->desc.name, index);
     const uint32_t len = t.schema->indexes[index].position_len;
     if (prefix_len > len || prefix_len > DSDN_KEY_MAX)
-        return ledger_fail(call, DSDN_RULE_TRAPPED, "a prefix of %u bytes is too long for the index %s", prefix_len, t.schema->desc.indexes[index].name);
+        return ledger_fail(call, DSDN_RULE_TRAPPED, "a prefix of %u bytes is too long for the index %s",
+                           prefix_len, t.schema->desc.indexes[index].name);
     uint8_t *position = ledger_writable(call, arguments[2], len);
     uint8_t *guest = ledger_writable(call, arguments[5], t.schema->guest_len);
     return guest && hand_over(&t, advance(call, &t, index, position, prefix_len, arguments[4]), guest);
@@ -156,7 +166,8 @@ static bool list_keys(const struct dsdn_table *t, struct ledger_scan *scan)
     free(scan->keys);
     *scan = (struct ledger_scan){malloc(t->live_cnt * key_len + 1), t->live_cnt};
     if (!scan->keys || dsdn_table_sorted(t, &rows, NULL) != DSDN_OK) return false;
-    for (uint32_t i = 0; i < scan->cnt; i++) memcpy(scan->keys + i * key_len, dsdn_row_at(t, rows[i], t->row_size), key_len);
+    for (uint32_t i = 0; i < scan->cnt; i++)
+        memcpy(scan->keys + i * key_len, dsdn_row_at(t, rows[i], t->row_size), key_len);
     free(rows);
     return true;
 }
@@ -164,7 +175,9 @@ static bool list_keys(const struct dsdn_table *t, struct ledger_scan *scan)
 uint32_t ledger_scan_begin(struct ledger_call *call, const uint64_t *arguments)
 {
     struct table t;
-    if (!open_table(call, arguments[0], &t) || !ledger_charge(call, (uint64_t)FUEL_LISTED_ROW * t.rows->live_cnt)) return 0;
+    if (!open_table(call, arguments[0], &t) ||
+        !ledger_charge(call, (uint64_t)FUEL_LISTED_ROW * t.rows->live_cnt))
+        return 0;
     if (!call->scans) call->scans = calloc(call->schema->table_cnt, sizeof *call->scans);
     if (!call->scans || !list_keys(t.rows, &call->scans[arguments[0]])) return ledger_fail_host(call);
     return t.rows->live_cnt;

@@ -83,7 +83,8 @@ static void reset_memory(const struct ledger_program *p, const struct wasm_machi
     }
 }
 
-void ledger_instance_return(struct ledger_instance *instance, const struct ledger_program *p, const struct wasm_machine *m)
+void ledger_instance_return(struct ledger_instance *instance, const struct ledger_program *p,
+                            const struct wasm_machine *m)
 {
     reset_memory(p, m);
     reset_vars(instance, p, m->vars_written ? p->world.vars.cnt : p->global_cnt);

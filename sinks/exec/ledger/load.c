@@ -1,4 +1,5 @@
-/* load.c: links a module's code, asks it for its schema, and puts that behind the built-in events and tables. */
+/* load.c: links a module's code, asks it for its schema, and puts that behind the built-in events and tables.
+ */
 #include "sinks/exec/ledger_module.h"
 
 #include "sinks/exec/ledger/instance.h"
@@ -12,7 +13,8 @@ static void list_events(struct ledger_module *m)
     const uint32_t cnt = DSDN_LEDGER_EVENTS + m->schema.event_cnt;
     memcpy(m->events, dsdn_ledger_catalogue.events->events, DSDN_LEDGER_EVENTS * sizeof *m->events);
     memcpy(m->reducers, dsdn_ledger_catalogue.reducers, DSDN_LEDGER_EVENTS * sizeof *m->reducers);
-    for (uint32_t i = 0; i < m->schema.event_cnt; i++) m->events[DSDN_LEDGER_EVENTS + i] = m->schema.events[i].desc;
+    for (uint32_t i = 0; i < m->schema.event_cnt; i++)
+        m->events[DSDN_LEDGER_EVENTS + i] = m->schema.events[i].desc;
     for (uint32_t i = 0; i < cnt; i++) m->by_slot[DSDN_TYPE_SLOT(m->events[i].type)] = (uint16_t)(i + 1);
     m->event_table = (struct dsdn_event_table){m->schema.name, m->events, cnt, m->by_slot};
 }
@@ -37,7 +39,8 @@ static void fill_catalogue(struct ledger_module *m)
     c->bookkeeping = s->books.unit ? &s->books : NULL;
 }
 
-int dsdn_ledger_module_load(const uint8_t *bytes, size_t len, const struct dsdn_catalogue **catalogue, struct dsdn_error *error)
+int dsdn_ledger_module_load(const uint8_t *bytes, size_t len, const struct dsdn_catalogue **catalogue,
+                            struct dsdn_error *error)
 {
     *catalogue = NULL;
     struct ledger_module *m = ledger_instance_reserve() ? calloc(1, sizeof *m) : NULL;

@@ -16,7 +16,8 @@ struct ledger_module {
     struct dsdn_table_desc tables[LEDGER_BUILT_IN_TABLES + LEDGER_TABLES_MAX];
 
     /* Those of slots.c: */
-    struct ledger_slot *slots[2 * LEDGER_EVENTS_MAX + LEDGER_RECORDS_MAX + LEDGER_TABLES_MAX + LEDGER_INVARIANTS_MAX + 1];
+    struct ledger_slot
+        *slots[2 * LEDGER_EVENTS_MAX + LEDGER_RECORDS_MAX + LEDGER_TABLES_MAX + LEDGER_INVARIANTS_MAX + 1];
     uint32_t slot_cnt;
     uint32_t references; /* its loader, and the slots that point into it */
 
@@ -35,9 +36,12 @@ void ledger_migrate(struct dsdn_context *c, uint32_t place);
 
 /* The rows of all migrations that the state has yet to run. */
 void ledger_migration_rows(const struct ledger_module *m, const struct dsdn_state *s, uint32_t *rows);
-int ledger_genesis(const struct ledger_module *m, struct dsdn_context *c, const struct dsdn_ev_genesis_declared *genesis, struct dsdn_error *error);
-dsdn_outcome ledger_admits(const struct ledger_module *m, const struct dsdn_state *s, const uint8_t author[32]);
-bool ledger_holds(const struct ledger_module *m, const struct dsdn_invariant *invariant, const struct dsdn_state *s,
-                  const struct dsdn_ev_genesis_declared *genesis, char *detail, size_t cap);
+int ledger_genesis(const struct ledger_module *m, struct dsdn_context *c,
+                   const struct dsdn_ev_genesis_declared *genesis, struct dsdn_error *error);
+dsdn_outcome ledger_admits(const struct ledger_module *m, const struct dsdn_state *s,
+                           const uint8_t author[32]);
+bool ledger_holds(const struct ledger_module *m, const struct dsdn_invariant *invariant,
+                  const struct dsdn_state *s, const struct dsdn_ev_genesis_declared *genesis, char *detail,
+                  size_t cap);
 
 #endif

@@ -4,7 +4,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { HEADER_LEN = 8, CUSTOM_SECTION = 0, FUNCTION_NAMES = 1, OWN_FUNCTIONS = 2, FRAMES_MAX = 64, RUST_HASH_LEN = 17 };
+enum {
+    HEADER_LEN = 8,
+    CUSTOM_SECTION = 0,
+    FUNCTION_NAMES = 1,
+    OWN_FUNCTIONS = 2,
+    FRAMES_MAX = 64,
+    RUST_HASH_LEN = 17
+};
 
 /* Past the end, these take nothing. */
 static struct dsdn_view take(struct dsdn_view *from, size_t len)
@@ -85,8 +92,9 @@ static void write_name(struct dsdn_view name, char out[LEDGER_FUNCTION_NAME])
 
 static bool is_authors(const char *name)
 {
-    static const char *const libraries[] = {"dsdn", "_", "<", "core::", "alloc::", "std::", "rust_", "compiler_builtins::", "abort",
-                                            "memcmp", "memcpy", "memmove", "memset", "strlen"};
+    static const char *const libraries[] = {
+        "dsdn",  "_",      "<",      "core::",  "alloc::", "std::", "rust_", "compiler_builtins::",
+        "abort", "memcmp", "memcpy", "memmove", "memset",  "strlen"};
     for (size_t i = 0; i < sizeof libraries / sizeof *libraries; i++)
         if (begins_with(name, libraries[i])) return false;
     return *name;
@@ -105,7 +113,8 @@ static uint32_t function_of(const struct wasm_world *w, uint32_t cell)
     return low;
 }
 
-bool ledger_names_find(const struct ledger_program *p, const struct wasm_machine *m, char out[LEDGER_FUNCTION_NAME])
+bool ledger_names_find(const struct ledger_program *p, const struct wasm_machine *m,
+                       char out[LEDGER_FUNCTION_NAME])
 {
     const struct wasm_world *w = &p->world;
     uint32_t pc = m->at.pc, fp = m->at.fp;

@@ -1,6 +1,7 @@
 #include "sinks/exec/ledger/payloads.h"
 
-static const uint8_t *get_list(const struct dsdn_field *f, const uint8_t *p, const uint8_t *end, struct dsdn_list *list)
+static const uint8_t *get_list(const struct dsdn_field *f, const uint8_t *p, const uint8_t *end,
+                               struct dsdn_list *list)
 {
     union ledger_value item[LEDGER_FIELDS_MAX];
     p = dsdn_varint_get(p, end, &list->count);
@@ -24,7 +25,8 @@ static const uint8_t *get_field(const struct dsdn_field *f, const uint8_t *p, co
     /* clang-format on */
 }
 
-static const uint8_t *get_fields(const struct ledger_fields *fields, const uint8_t *p, const uint8_t *end, uint8_t version, union ledger_value *values)
+static const uint8_t *get_fields(const struct ledger_fields *fields, const uint8_t *p, const uint8_t *end,
+                                 uint8_t version, union ledger_value *values)
 {
     for (const struct dsdn_field *f = fields->list; p && f->name; f++, values++) {
         memset(values, f->kind == DSDN_K_opt_u8 ? 0xFF : 0, sizeof *values); /* absent */
@@ -33,12 +35,14 @@ static const uint8_t *get_fields(const struct ledger_fields *fields, const uint8
     return p;
 }
 
-const uint8_t *ledger_record_decode(const struct ledger_record *r, const uint8_t *p, const uint8_t *end, union ledger_value *values)
+const uint8_t *ledger_record_decode(const struct ledger_record *r, const uint8_t *p, const uint8_t *end,
+                                    union ledger_value *values)
 {
     return get_fields(&r->fields, p, end, 1, values);
 }
 
-bool ledger_event_decode(const struct ledger_event *e, const uint8_t *p, const uint8_t *end, uint8_t version, union ledger_value *values)
+bool ledger_event_decode(const struct ledger_event *e, const uint8_t *p, const uint8_t *end, uint8_t version,
+                         union ledger_value *values)
 {
     return p != end && get_fields(&e->fields, p, end, version, values) == end;
 }
@@ -51,7 +55,8 @@ void ledger_event_inserts(const struct ledger_event *e, const union ledger_value
     }
 }
 
-bool ledger_event_prepare(const struct ledger_event *e, struct dsdn_op *op, const struct dsdn_hash_key *key, uint32_t *reserve)
+bool ledger_event_prepare(const struct ledger_event *e, struct dsdn_op *op, const struct dsdn_hash_key *key,
+                          uint32_t *reserve)
 {
     union ledger_value values[LEDGER_FIELDS_MAX];
     if (!ledger_event_decode(e, op->payload, op->payload + op->len, op->version, values)) return false;
@@ -61,15 +66,18 @@ bool ledger_event_prepare(const struct ledger_event *e, struct dsdn_op *op, cons
         const struct ledger_touch *touch = &e->touches[i];
         const uint8_t *first = values[touch->first].bytes;
         op->table[i] = touch->table;
-        op->hash[i] = touch->pair ? dsdn_key_hash_pair(key, first, values[touch->second].bytes) : dsdn_key_hash(key, first, 32);
+        op->hash[i] = touch->pair ? dsdn_key_hash_pair(key, first, values[touch->second].bytes)
+                                  : dsdn_key_hash(key, first, 32);
     }
     return true;
 }
 
-bool ledger_event_embedded(const struct ledger_event *e, const uint8_t *payload, uint32_t len, uint8_t version, struct dsdn_embedded *out)
+bool ledger_event_embedded(const struct ledger_event *e, const uint8_t *payload, uint32_t len,
+                           uint8_t version, struct dsdn_embedded *out)
 {
     union ledger_value values[LEDGER_FIELDS_MAX];
     if (!ledger_event_decode(e, payload, payload + len, version, values)) return false;
-    *out = (struct dsdn_embedded){e->fields.list[e->signature].name, values[e->signer].bytes, values[e->signature].bytes};
+    *out = (struct dsdn_embedded){e->fields.list[e->signature].name, values[e->signer].bytes,
+                                  values[e->signature].bytes};
     return out->signature;
 }

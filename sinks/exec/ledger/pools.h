@@ -40,7 +40,8 @@ extern const struct ledger_hook_functions {
 } ledger_hook_functions[];
 
 extern bool (*const ledger_signature_functions[])(const uint8_t *, uint32_t, uint8_t, struct dsdn_embedded *);
-extern bool (*const ledger_invariant_functions[])(const struct dsdn_state *, const struct dsdn_ev_genesis_declared *, char *, size_t);
+extern bool (*const ledger_invariant_functions[])(const struct dsdn_state *,
+                                                  const struct dsdn_ev_genesis_declared *, char *, size_t);
 
 /* These need no slot, and are listed by their place in a schema. */
 extern void (*const ledger_deadline_functions[LEDGER_DEADLINES_MAX])(struct dsdn_context *, const uint8_t *);

@@ -36,13 +36,16 @@ static int check_interface(const struct wasm_module *m, struct dsdn_error *error
     for (uint32_t i = 0; i < m->imports.cnt; i++) {
         const struct ledger_host_function *f = host_function(&m->imports.at[i]);
         if (!f)
-            return REFUSE("the module imports %s; rules can call only the functions of dsdn_ledger, and have no clock, random numbers or files",
-                          wasm_import_name(&m->imports.at[i], name));
-        if (!has_type(m, i, f->params)) return REFUSE("the module imports dsdn_ledger.%s with the wrong type", f->name);
+            return REFUSE(
+                "the module imports %s; rules can call only the functions of dsdn_ledger, and have no clock, random numbers or files",
+                wasm_import_name(&m->imports.at[i], name));
+        if (!has_type(m, i, f->params))
+            return REFUSE("the module imports dsdn_ledger.%s with the wrong type", f->name);
     }
     const uint32_t entry = wasm_exported_function(m, "dsdn_call");
     if (entry == WASM_NONE || !has_type(m, entry, "iii"))
-        return REFUSE("the module has no ledger's rules: it exports no function dsdn_call(i32, i32, i32) -> i32");
+        return REFUSE(
+            "the module has no ledger's rules: it exports no function dsdn_call(i32, i32, i32) -> i32");
     if (m->start != WASM_NONE) return REFUSE("the module must not have a start function");
     if (m->externref) return REFUSE("the type externref %s", wasm_advice(WASM_FEATURE_EXTERNREF));
     return m->memories.cnt == 1 ? DSDN_OK : REFUSE("the module must have one memory");
@@ -59,11 +62,13 @@ static int apply_limits(struct wasm_module *m, struct dsdn_error *error)
     }
     if (memory->most > LEDGER_PAGES_MAX) memory->most = LEDGER_PAGES_MAX;
     if (memory->least > LEDGER_PAGES_MAX)
-        return REFUSE("the module has %u pages of memory; the limit is %d (16 MiB)", memory->least, LEDGER_PAGES_MAX);
+        return REFUSE("the module has %u pages of memory; the limit is %d (16 MiB)", memory->least,
+                      LEDGER_PAGES_MAX);
     if (m->globals.cnt > LEDGER_GLOBALS_MAX)
         return REFUSE("the module has %u globals; the limit is %d", m->globals.cnt, LEDGER_GLOBALS_MAX);
     if (slots > LEDGER_SLOTS_MAX)
-        return REFUSE("the module has %llu segments, tables and table entries; the limit is %d", slots, LEDGER_SLOTS_MAX);
+        return REFUSE("the module has %llu segments, tables and table entries; the limit is %d", slots,
+                      LEDGER_SLOTS_MAX);
     return DSDN_OK;
 }
 
@@ -87,10 +92,12 @@ static bool add_function(struct wasm_world *w, const struct dsdn_wasm_cell *cell
     return ok;
 }
 
-/* Cell 0 is nobody's, and a call begins at cell 1.  Then each import gets a function, whose constant the host replaces by its result. */
+/* Cell 0 is nobody's, and a call begins at cell 1.  Then each import gets a function, whose constant the host
+ * replaces by its result. */
 static bool add_own_functions(struct wasm_world *w, const struct wasm_module *m, struct wasm_place *imports)
 {
-    static const struct dsdn_wasm_cell nobody[1], start[] = {{.op = DSDN_WASM_call, .n = LEDGER_CALL_PARAMS}, {.op = DSDN_WASM_exit}};
+    static const struct dsdn_wasm_cell nobody[1],
+        start[] = {{.op = DSDN_WASM_call, .n = LEDGER_CALL_PARAMS}, {.op = DSDN_WASM_exit}};
     bool ok = add_function(w, nobody, 1) && add_function(w, start, 2);
     for (uint32_t i = 0; ok && i < m->imports.cnt; i++) {
         const struct wasm_type *type = &m->types.at[m->functions.at[i].type];
@@ -127,8 +134,9 @@ static int link_module(struct ledger_program *p, const struct wasm_module *m, st
 int ledger_program_load(struct ledger_program *p, struct dsdn_view module, struct dsdn_error *error)
 {
     if (module.len > DSDN_RULES_MODULE_MAX)
-        return REFUSE("the module has %zu bytes; the limit is %u. Build it with optimization and without debugging information",
-                      module.len, DSDN_RULES_MODULE_MAX);
+        return REFUSE(
+            "the module has %zu bytes; the limit is %u. Build it with optimization and without debugging information",
+            module.len, DSDN_RULES_MODULE_MAX);
     struct wasm_module *m = malloc(sizeof *m);
     if (!m) return no_memory(error);
     wasm_module_init(m, error);

@@ -29,7 +29,9 @@ void ledger_program_free(struct ledger_program *p);
 
 /* Reads as much of the `name` section of a valid module as is well-formed.  False without memory. */
 bool ledger_names_read(struct ledger_program *p, struct dsdn_view module);
-/* Writes the innermost function of a stopped machine that the ledger's author wrote.  False: none is known. */
-bool ledger_names_find(const struct ledger_program *p, const struct wasm_machine *m, char out[LEDGER_FUNCTION_NAME]);
+/* Writes the innermost function of a stopped machine that the ledger's author wrote.  False: none is known.
+ */
+bool ledger_names_find(const struct ledger_program *p, const struct wasm_machine *m,
+                       char out[LEDGER_FUNCTION_NAME]);
 
 #endif

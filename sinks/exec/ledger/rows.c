@@ -7,9 +7,10 @@ bool ledger_column_counted(const struct dsdn_column *c)
 
 uint32_t ledger_column_width(const struct dsdn_column *c)
 {
-    static const uint8_t widths[] = {[DSDN_COLUMN_u8] = 1, [DSDN_COLUMN_u16] = 2, [DSDN_COLUMN_u32] = 4, [DSDN_COLUMN_u64] = 8,
-        [DSDN_COLUMN_i64] = 8, [DSDN_COLUMN_time] = 8, [DSDN_COLUMN_height] = 8, [DSDN_COLUMN_id] = 32, [DSDN_COLUMN_hash] = 32,
-        [DSDN_COLUMN_addr] = 32, [DSDN_COLUMN_ns] = 29};
+    static const uint8_t widths[] = {
+        [DSDN_COLUMN_u8] = 1,    [DSDN_COLUMN_u16] = 2,   [DSDN_COLUMN_u32] = 4,    [DSDN_COLUMN_u64] = 8,
+        [DSDN_COLUMN_i64] = 8,   [DSDN_COLUMN_time] = 8,  [DSDN_COLUMN_height] = 8, [DSDN_COLUMN_id] = 32,
+        [DSDN_COLUMN_hash] = 32, [DSDN_COLUMN_addr] = 32, [DSDN_COLUMN_ns] = 29};
     return c->max ? c->max : widths[c->kind];
 }
 
@@ -48,7 +49,8 @@ uint32_t ledger_row_encode(const struct ledger_table *t, const uint8_t *row, uin
     return len;
 }
 
-const uint8_t *ledger_row_restore(const struct ledger_table *t, const uint8_t *p, const uint8_t *end, uint8_t *row, uint32_t added)
+const uint8_t *ledger_row_restore(const struct ledger_table *t, const uint8_t *p, const uint8_t *end,
+                                  uint8_t *row, uint32_t added)
 {
     for (const struct dsdn_column *c = t->columns; c->name && (!c->added || added); c++) {
         if (p == end) return NULL;
@@ -74,19 +76,22 @@ uint32_t ledger_row_added(const struct ledger_table *t, const uint8_t *row)
 /* No checkpoint has the bytes behind a text, so no rule may see them. */
 static void copy_column(const struct dsdn_column *c, const uint8_t *from, uint8_t *to)
 {
-    const uint32_t used = used_of(c, from) < room_of(c) ? used_of(c, from) : room_of(c); /* native rules can store any length */
+    const uint32_t used =
+        used_of(c, from) < room_of(c) ? used_of(c, from) : room_of(c); /* native rules can store any length */
     memmove(to, from, used);
     if (used < room_of(c)) memset(to + used, 0, room_of(c) - used);
 }
 
 void ledger_row_to_guest(const struct ledger_table *t, const uint8_t *row, uint8_t *guest)
 {
-    for (const struct dsdn_column *c = t->columns; c->name; guest += room_of(c), c++) copy_column(c, row + start_of(c), guest);
+    for (const struct dsdn_column *c = t->columns; c->name; guest += room_of(c), c++)
+        copy_column(c, row + start_of(c), guest);
 }
 
 void ledger_row_from_guest(const struct ledger_table *t, const uint8_t *guest, uint8_t *row)
 {
-    for (const struct dsdn_column *c = t->columns; c->name; guest += room_of(c), c++) copy_column(c, guest, row + start_of(c));
+    for (const struct dsdn_column *c = t->columns; c->name; guest += room_of(c), c++)
+        copy_column(c, guest, row + start_of(c));
 }
 
 const struct dsdn_column *ledger_row_overlong(const struct ledger_table *t, const uint8_t *guest)

@@ -52,10 +52,12 @@ void ledger_digest_add(uint8_t digest[32], const uint8_t *bytes, size_t len)
 static bool read_ledger(struct ledger_line *l)
 {
     if (l->numbers[0] != INTERFACE)
-        return ledger_refuse(l, "it has interface %u, and this release runs interface %d", l->numbers[0], INTERFACE);
+        return ledger_refuse(l, "it has interface %u, and this release runs interface %d", l->numbers[0],
+                             INTERFACE);
     l->schema->name = l->texts[0];
     l->schema->rules = (uint16_t)l->numbers[1];
-    return ledger_in_range(l, "the length of the name", (uint32_t)strlen(l->texts[0]), 1, DSDN_CATALOGUE_NAME_MAX) &&
+    return ledger_in_range(l, "the length of the name", (uint32_t)strlen(l->texts[0]), 1,
+                           DSDN_CATALOGUE_NAME_MAX) &&
            ledger_in_range(l, "the number of the rules", l->numbers[1], 1, UINT16_MAX);
 }
 
@@ -71,7 +73,8 @@ static bool read_deadline(struct ledger_line *l)
         if (!ledger_names_differ(l, l->texts[0], other->name)) return false;
     }
     l->owner.deadline = &s->deadlines[s->deadline_cnt++];
-    *l->owner.deadline = (struct dsdn_deadline_kind){.kind = (uint16_t)kind, .name = l->texts[0], .doc = l->texts[1]};
+    *l->owner.deadline =
+        (struct dsdn_deadline_kind){.kind = (uint16_t)kind, .name = l->texts[0], .doc = l->texts[1]};
     return true;
 }
 
@@ -176,9 +179,11 @@ static bool check_text(struct ledger_line *l, char letter, const char *text, siz
     (void)snprintf(shown, sizeof shown, "%s", text);
     shown[dsdn_shown(shown, strlen(shown))] = 0;
     if (letter == 'n')
-        return ledger_refuse(l, "the name \"%s\" must be 1 to %d letters, digits or _, and not begin with a digit", shown,
-                             LEDGER_NAME_MAX);
-    return ledger_refuse(l, "the text \"%s\" must be at most %d bytes of UTF-8 without control characters", shown, PROSE_MAX);
+        return ledger_refuse(
+            l, "the name \"%s\" must be 1 to %d letters, digits or _, and not begin with a digit", shown,
+            LEDGER_NAME_MAX);
+    return ledger_refuse(l, "the text \"%s\" must be at most %d bytes of UTF-8 without control characters",
+                         shown, PROSE_MAX);
 }
 
 /* Takes the numbers and texts of a line from *at. */
@@ -208,7 +213,8 @@ static bool end_owner(struct ledger_line *l)
 static bool read_line(struct ledger_line *l, const uint8_t **at, const uint8_t *end)
 {
     const uint8_t *start = (*at)++;
-    if (!ledger_in_range(l, "the tag of the next line", *start, 1, sizeof kinds / sizeof *kinds)) return false;
+    if (!ledger_in_range(l, "the tag of the next line", *start, 1, sizeof kinds / sizeof *kinds))
+        return false;
     const struct line_kind *kind = &kinds[*start - 1];
     if ((kind->read == read_ledger) != !l->schema->name)
         return ledger_refuse(l, "the first line, and no other, must be `ledger`");

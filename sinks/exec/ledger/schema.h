@@ -90,7 +90,8 @@ struct ledger_schema {
     const char *name;
     uint16_t rules;
     bool has_admits, has_genesis;
-    uint32_t table_cnt, record_cnt, event_cnt, deadline_cnt, code_cnt, invariant_cnt, migration_cnt, balance_cnt;
+    uint32_t table_cnt, record_cnt, event_cnt, deadline_cnt, code_cnt, invariant_cnt, migration_cnt,
+        balance_cnt;
     struct dsdn_bookkeeping books; /* its unit is NULL without a `books` line */
     struct dsdn_balance balances[DSDN_BALANCES_MAX + 1];
     uint32_t balance_key_lens[DSDN_BALANCES_MAX];

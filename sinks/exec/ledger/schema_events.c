@@ -9,13 +9,14 @@ enum { FAMILY_UPGRADE = 0x0D, FAMILY_LAST = 0x1F, FAMILY_SIZE = 64, ARGUMENT_MAX
 
 #define DEADLINES UINT32_MAX /* in place of a table */
 
-#define KIND(name)  (1u << DSDN_K_##name)
+#define KIND(name) (1u << DSDN_K_##name)
 #define KEYS       (KIND(id) | KIND(hash) | KIND(addr))
 #define SIGNATURES (KIND(sig) | KIND(opt_sig))
 #define LISTS      (KIND(set_id) | KIND(list_hash) | KIND(list))
 
 _Static_assert(DSDN_K_list == 25, "the interface has these numbers");
-_Static_assert(LEDGER_FIELDS_MAX * sizeof(union ledger_value) <= DSDN_EVENT_STRUCT_MAX, "a decoded event fits");
+_Static_assert(LEDGER_FIELDS_MAX * sizeof(union ledger_value) <= DSDN_EVENT_STRUCT_MAX,
+               "a decoded event fits");
 
 bool ledger_read_record(struct ledger_line *l)
 {
@@ -30,7 +31,8 @@ bool ledger_read_record(struct ledger_line *l)
 }
 
 /* dsdn_event_named takes either name. */
-static bool events_differ(struct ledger_line *l, const struct dsdn_event_desc *e, const struct dsdn_event_desc *other)
+static bool events_differ(struct ledger_line *l, const struct dsdn_event_desc *e,
+                          const struct dsdn_event_desc *other)
 {
     if (e->type == other->type) return ledger_refuse(l, "%s has the same type", other->name);
     return ledger_names_differ(l, e->name, other->name) && ledger_names_differ(l, e->name, other->id) &&
@@ -70,9 +72,11 @@ bool ledger_read_event(struct ledger_line *l)
 
 static bool link_record(struct ledger_line *l, struct dsdn_field *f, uint32_t number)
 {
-    if (f->kind != DSDN_K_list) return !number || ledger_refuse(l, "the field %s has a record, but is no list", f->name);
+    if (f->kind != DSDN_K_list)
+        return !number || ledger_refuse(l, "the field %s has a record, but is no list", f->name);
     if (!l->owner.event) return ledger_refuse(l, "the field %s is a list within a record", f->name);
-    if (number >= l->schema->record_cnt) return ledger_refuse(l, "the list %s has an unknown record", f->name);
+    if (number >= l->schema->record_cnt)
+        return ledger_refuse(l, "the list %s has an unknown record", f->name);
     const struct ledger_record *record = &l->schema->records[number];
     f->record = &record->desc;
     ledger_digest_add(l->owner.digest, record->fields.digest, sizeof record->fields.digest);
@@ -113,7 +117,8 @@ bool ledger_end_fields(struct ledger_line *l)
     }
     l->schema->records[l->schema->record_cnt - 1].desc.struct_size = size;
     /* The engine finds the signatures in a list of this record by their offsets. */
-    const bool key_and_signature = fields->cnt == 2 && fields->list[0].kind == DSDN_K_id && fields->list[1].kind == DSDN_K_sig;
+    const bool key_and_signature =
+        fields->cnt == 2 && fields->list[0].kind == DSDN_K_id && fields->list[1].kind == DSDN_K_sig;
     return key_and_signature || strcmp(l->owner_name, "approval") != 0 ||
            ledger_refuse(l, "a record of this name must be an id and a sig");
 }
@@ -121,24 +126,30 @@ bool ledger_end_fields(struct ledger_line *l)
 bool ledger_read_version(struct ledger_line *l)
 {
     struct ledger_event *e = l->owner.event;
-    const struct dsdn_event_version last = e->version_cnt ? e->versions[e->version_cnt - 1] : (struct dsdn_event_version){1, e->desc.since};
+    const struct dsdn_event_version last =
+        e->version_cnt ? e->versions[e->version_cnt - 1] : (struct dsdn_event_version){1, e->desc.since};
     if (!ledger_has_room(l, "versions", e->version_cnt, LEDGER_VERSIONS_MAX) ||
         !ledger_in_range(l, "the next version", l->numbers[0], last.version + 1u, e->desc.version) ||
-        !ledger_in_range(l, "the number of a version's first rules", l->numbers[1], DSDN_RULES_NUMBER(last.since), l->schema->rules))
+        !ledger_in_range(l, "the number of a version's first rules", l->numbers[1],
+                         DSDN_RULES_NUMBER(last.since), l->schema->rules))
         return false;
-    e->versions[e->version_cnt++] = (struct dsdn_event_version){(uint8_t)l->numbers[0], DSDN_RULES(l->numbers[1])};
+    e->versions[e->version_cnt++] =
+        (struct dsdn_event_version){(uint8_t)l->numbers[0], DSDN_RULES(l->numbers[1])};
     return true;
 }
 
 /* Finds a field of one of these kinds that `version` of the event has. */
-static bool find_field(struct ledger_line *l, const char *name, uint32_t kinds, uint8_t version, uint8_t *place)
+static bool find_field(struct ledger_line *l, const char *name, uint32_t kinds, uint8_t version,
+                       uint8_t *place)
 {
     const struct dsdn_field *list = l->owner.fields->list;
     for (*place = 0; list[*place].name; ++*place) {
         const struct dsdn_field *f = &list[*place];
         if (strcmp(f->name, name) != 0) continue;
-        if (!(kinds >> f->kind & 1)) return ledger_refuse(l, "the field %s has the wrong kind for its use", name);
-        return f->since <= version || ledger_refuse(l, "version %u needs the field %s, but lacks it", version, name);
+        if (!(kinds >> f->kind & 1))
+            return ledger_refuse(l, "the field %s has the wrong kind for its use", name);
+        return f->since <= version ||
+               ledger_refuse(l, "version %u needs the field %s, but lacks it", version, name);
     }
     return ledger_refuse(l, "it has no field \"%.48s\"", name);
 }
@@ -170,7 +181,8 @@ static bool add_to_event(struct ledger_line *l, const struct ledger_insert *inse
         per_item += e->inserts[i].per_item;
     }
     if (rows > UINT8_MAX || per_item > PER_ITEM_MAX)
-        return ledger_refuse(l, "it may insert at most %d rows into one table, and %d for each item", UINT8_MAX, PER_ITEM_MAX);
+        return ledger_refuse(l, "it may insert at most %d rows into one table, and %d for each item",
+                             UINT8_MAX, PER_ITEM_MAX);
     const char *table = l->numbers[0] == DEADLINES ? "deadline" : l->schema->tables[l->numbers[0]].desc.name;
     const size_t len = strlen(e->rows_doc);
     (void)snprintf(e->rows_doc + len, sizeof e->rows_doc - len, "may add %u%s%s to `%s`; ", insert->rows,
@@ -180,12 +192,14 @@ static bool add_to_event(struct ledger_line *l, const struct ledger_insert *inse
 
 bool ledger_read_inserts(struct ledger_line *l)
 {
-    struct ledger_insert insert = {dsdn_sys_TABLE_deadline, (uint8_t)l->numbers[1], (uint8_t)l->numbers[2], 0};
+    struct ledger_insert insert = {dsdn_sys_TABLE_deadline, (uint8_t)l->numbers[1], (uint8_t)l->numbers[2],
+                                   0};
     const bool has_list = *l->texts[0];
     if (has_list && !l->owner.event) return ledger_refuse(l, "a deadline has no lists");
     if ((l->numbers[0] != DEADLINES && !find_table(l, l->numbers[0], &insert.table)) ||
         !ledger_in_range(l, "the number of inserted rows", l->numbers[1], 0, UINT8_MAX) ||
-        !ledger_in_range(l, "the number of rows for each item", l->numbers[2], has_list, has_list ? PER_ITEM_MAX : 0) ||
+        !ledger_in_range(l, "the number of rows for each item", l->numbers[2], has_list,
+                         has_list ? PER_ITEM_MAX : 0) ||
         (has_list && !find_field(l, l->texts[0], LISTS, UINT8_MAX, &insert.list)))
         return false;
     return l->owner.event ? add_to_event(l, &insert) : add_to_deadline(l, &insert);
@@ -206,6 +220,7 @@ bool ledger_read_touch(struct ledger_line *l)
     if (!ledger_has_room(l, "`touch` lines", e->touch_cnt, DSDN_EVENT_KEYS_MAX)) return false;
     struct ledger_touch *touch = &e->touches[e->touch_cnt++];
     touch->pair = *l->texts[1];
-    return find_table(l, l->numbers[0], &touch->table) && find_field(l, l->texts[0], KEYS, 1, &touch->first) &&
+    return find_table(l, l->numbers[0], &touch->table) &&
+           find_field(l, l->texts[0], KEYS, 1, &touch->first) &&
            (!touch->pair || find_field(l, l->texts[1], KEYS, 1, &touch->second));
 }

@@ -13,10 +13,12 @@ enum place { KEY, VALUE, ADDED };
 _Static_assert(ROW_MAX + 8 * LEDGER_COLUMNS_MAX <= DSDN_VALUE_MAX, "a row fits with its padding");
 _Static_assert(DSDN_COLUMN_height == 11 && DSDN_COLUMN_bytes == 15, "the interface has these numbers");
 
-static bool tables_differ(struct ledger_line *l, const struct dsdn_table_desc *t, const struct dsdn_table_desc *other)
+static bool tables_differ(struct ledger_line *l, const struct dsdn_table_desc *t,
+                          const struct dsdn_table_desc *other)
 {
     if (t->id == other->id) return ledger_refuse(l, "%s has the same id", other->name);
-    if (t->role == other->role ? strcmp(t->role_name, other->role_name) != 0 : strcasecmp(t->role_name, other->role_name) == 0)
+    if (t->role == other->role ? strcmp(t->role_name, other->role_name) != 0
+                               : strcasecmp(t->role_name, other->role_name) == 0)
         return ledger_refuse(l, "its role and role id must both be those of %s, or both differ", other->name);
     return ledger_names_differ(l, t->name, other->name);
 }
@@ -79,20 +81,22 @@ bool ledger_read_column(struct ledger_line *l)
     const char *name = l->texts[0];
     const bool sized = kind == DSDN_COLUMN_str || kind == DSDN_COLUMN_bytes;
     if (!ledger_has_room(l, "columns", t->column_cnt, LEDGER_COLUMNS_MAX)) return false;
-    if (kind > DSDN_COLUMN_height && !sized) return ledger_refuse(l, "the column %s has the unknown kind %u", name, kind);
+    if (kind > DSDN_COLUMN_height && !sized)
+        return ledger_refuse(l, "the column %s has the unknown kind %u", name, kind);
     if (sized ? !size || size > UINT8_MAX : size != 0)
-        return ledger_refuse(l, "the column %s needs a size of %s, not %u", name, sized ? "1 to 255" : "0", size);
+        return ledger_refuse(l, "the column %s needs a size of %s, not %u", name, sized ? "1 to 255" : "0",
+                             size);
     if (place > ADDED || (t->column_cnt && place < place_of(&t->columns[t->column_cnt - 1])))
-        return ledger_refuse(l, "the column %s is out of order: keys come first, and added columns last", name);
+        return ledger_refuse(l, "the column %s is out of order: keys come first, and added columns last",
+                             name);
     for (const struct dsdn_column *other = t->columns; other->name; other++)
         if (!ledger_names_differ(l, name, other->name)) return false;
     struct dsdn_column *c = &t->columns[t->column_cnt++];
-    *c = (struct dsdn_column){.name = name,
-                              .kind = (enum dsdn_column_kind)kind,
-                              .key = place == KEY,
-                              .max = (uint16_t)size,
-                              .doc = l->texts[1],
-                              .added = place == ADDED};
+    *c = (struct dsdn_column)
+    {
+        .name = name, .kind = (enum dsdn_column_kind)kind, .key = place == KEY
+        , .max = (uint16_t)size, .doc = l->texts[1], .added = place == ADDED
+    };
     lay_out(t, c);
     return true;
 }
@@ -105,7 +109,8 @@ bool ledger_read_index(struct ledger_line *l)
         !ledger_in_range(l, "the number of an index's columns", l->numbers[0], 1, sizeof index.columns))
         return false;
     for (uint32_t i = 0; i < sizeof index.columns; i++) {
-        if (!ledger_in_range(l, "a column of an index", l->numbers[1 + i], 0, i < index.column_cnt ? LEDGER_COLUMNS_MAX - 1 : 0))
+        if (!ledger_in_range(l, "a column of an index", l->numbers[1 + i], 0,
+                             i < index.column_cnt ? LEDGER_COLUMNS_MAX - 1 : 0))
             return false;
         index.columns[i] = (uint8_t)l->numbers[1 + i];
     }
@@ -115,13 +120,15 @@ bool ledger_read_index(struct ledger_line *l)
     return true;
 }
 
-static bool measure_index(struct ledger_line *l, const struct dsdn_index_desc *index, struct ledger_index *out)
+static bool measure_index(struct ledger_line *l, const struct dsdn_index_desc *index,
+                          struct ledger_index *out)
 {
     const struct ledger_table *t = l->owner.table;
     uint32_t len = t->desc.key_len;
     bool leads = true;
     for (uint32_t i = 0; i < index->column_cnt; i++) {
-        if (!ledger_in_range(l, "a column of an index", index->columns[i], 0, t->column_cnt - 1)) return false;
+        if (!ledger_in_range(l, "a column of an index", index->columns[i], 0, t->column_cnt - 1))
+            return false;
         len += ledger_column_width(&t->columns[index->columns[i]]);
         leads = leads && index->columns[i] == i && t->columns[i].key;
     }
@@ -139,7 +146,8 @@ bool ledger_end_table(struct ledger_line *l)
         !ledger_in_range(l, "the length of a row", t->guest_len, 1, ROW_MAX))
         return false;
     if (t->desc.row_size < ROW_SIZE_LEAST) t->desc.row_size = ROW_SIZE_LEAST;
-    for (const struct dsdn_column *c = t->columns; c->name; c++) t->desc.row_size = aligned_for(c, t->desc.row_size);
+    for (const struct dsdn_column *c = t->columns; c->name; c++)
+        t->desc.row_size = aligned_for(c, t->desc.row_size);
     for (uint32_t i = 0; i < t->index_cnt; i++)
         if (!measure_index(l, &t->desc.indexes[i], &t->indexes[i])) return false;
     return true;

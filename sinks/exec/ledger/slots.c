@@ -9,7 +9,8 @@
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
 /* Returns the number of the slot, or -1 if the pool is used up. */
-static int take(struct ledger_module *m, struct ledger_slot *pool, size_t cnt, const void *target, const uint8_t *digest)
+static int take(struct ledger_module *m, struct ledger_slot *pool, size_t cnt, const void *target,
+                const uint8_t *digest)
 {
     struct ledger_slot *found = NULL;
     for (struct ledger_slot *slot = pool; slot < pool + cnt; slot++) {
@@ -25,7 +26,8 @@ static int take(struct ledger_module *m, struct ledger_slot *pool, size_t cnt, c
     m->slots[m->slot_cnt++] = found;
     return (int)(found - pool);
 }
-#define TAKE(m, pool, target, digest) take(m, ledger_pools.pool, sizeof ledger_pools.pool / sizeof(struct ledger_slot), target, digest)
+#define TAKE(m, pool, target, digest)                                                                        \
+    take(m, ledger_pools.pool, sizeof ledger_pools.pool / sizeof(struct ledger_slot), target, digest)
 
 static bool bind_record(struct ledger_module *m, struct ledger_record *r)
 {
@@ -43,10 +45,11 @@ static bool bind_event(struct ledger_module *m, struct ledger_event *e, struct d
     if (slot < 0 || signature < 0) return false;
     e->desc.fields = ledger_event_functions[slot].fields;
     e->desc.decode = ledger_event_functions[slot].decode;
-    *reducer = (struct dsdn_reducer){.prepare = ledger_event_functions[slot].prepare,
-                                     .apply = ledger_apply,
-                                     .embedded = e->has_signature ? ledger_signature_functions[signature] : NULL,
-                                     .gas = DSDN_GAS_EVENT};
+    *reducer =
+        (struct dsdn_reducer){.prepare = ledger_event_functions[slot].prepare,
+                              .apply = ledger_apply,
+                              .embedded = e->has_signature ? ledger_signature_functions[signature] : NULL,
+                              .gas = DSDN_GAS_EVENT};
     return true;
 }
 
@@ -92,7 +95,8 @@ static bool bind_hooks(struct ledger_module *m)
     if (s->has_admits) m->catalogue.admits = ledger_hook_functions[slot].admits;
     if (s->has_genesis) m->catalogue.genesis = ledger_hook_functions[slot].genesis;
     for (uint32_t i = 0; i < s->migration_cnt; i++) {
-        if (s->migrations[i].to != s->migrations[i + 1].to) s->migrations[i].rows = ledger_hook_functions[slot].migration_rows;
+        if (s->migrations[i].to != s->migrations[i + 1].to)
+            s->migrations[i].rows = ledger_hook_functions[slot].migration_rows;
         s->migrations[i].run = ledger_migration_functions[i];
     }
     return true;
@@ -105,12 +109,15 @@ int ledger_slots_bind(struct ledger_module *m, struct dsdn_error *error)
     pthread_mutex_lock(&lock);
     bool ok = bind_hooks(m);
     for (uint32_t i = 0; ok && i < s->record_cnt; i++) ok = bind_record(m, &s->records[i]);
-    for (uint32_t i = 0; ok && i < s->event_cnt; i++) ok = bind_event(m, &s->events[i], &m->reducers[DSDN_LEDGER_EVENTS + i]);
+    for (uint32_t i = 0; ok && i < s->event_cnt; i++)
+        ok = bind_event(m, &s->events[i], &m->reducers[DSDN_LEDGER_EVENTS + i]);
     for (uint32_t i = 0; ok && i < s->table_cnt; i++) ok = bind_table(m, &s->tables[i]);
     for (uint32_t i = 0; ok && i < s->invariant_cnt; i++) ok = bind_invariant(m, &s->invariants[i]);
     pthread_mutex_unlock(&lock);
     if (ok) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_NO_MEMORY, "no room for rules %u of %s: this process has loaded too many different modules", s->rules, s->name);
+    return dsdn_fail(error, DSDN_E_NO_MEMORY,
+                     "no room for rules %u of %s: this process has loaded too many different modules",
+                     s->rules, s->name);
 }
 
 static void drop_reference(struct ledger_module *m)

@@ -1,8 +1,9 @@
 /* slots.h: gives a module's descriptors their functions.
  *
- * The functions of a descriptor have no argument that says whose they are.  So there are pools of compiled functions, each of which passes
- * on what one slot points at.  Modules share the slots of equal events, records and tables, so an upgrade takes slots only for what it
- * changes, and for its hooks and invariants.  A slot keeps the schema that it points into alive. */
+ * The functions of a descriptor have no argument that says whose they are.  So there are pools of compiled
+ * functions, each of which passes on what one slot points at.  Modules share the slots of equal events,
+ * records and tables, so an upgrade takes slots only for what it changes, and for its hooks and invariants.
+ * A slot keeps the schema that it points into alive. */
 #ifndef DSDN_SINKS_EXEC_LEDGER_SLOTS_H
 #define DSDN_SINKS_EXEC_LEDGER_SLOTS_H
 

@@ -1,8 +1,9 @@
 /* copies.h: the rows that a call has looked at.
  *
- * Rules in C keep row numbers and write through pointers, while the host knows only keys.  So each key gets one copy of its row, and the
- * edited copies are written back when the call ends.  The first half of the copies stay until then.  A call that needs more than all of
- * them reuses the second half in turn, and a number whose copy is gone traps. */
+ * Rules in C keep row numbers and write through pointers, while the host knows only keys.  So each key gets
+ * one copy of its row, and the edited copies are written back when the call ends.  The first half of the
+ * copies stay until then.  A call that needs more than all of them reuses the second half in turn, and a
+ * number whose copy is gone traps. */
 #ifndef DSDN_GUEST_COPIES_H
 #define DSDN_GUEST_COPIES_H
 
@@ -58,7 +59,8 @@ static void dsdn_guest_write_back(const struct dsdn_guest_copy *copy)
 
 static void dsdn_guest_write_all_back(void)
 {
-    for (uint32_t i = 0; i < dsdn_guest.made && i < 2 * DSDN_GUEST_HALF; i++) dsdn_guest_write_back(&dsdn_guest.copies[i]);
+    for (uint32_t i = 0; i < dsdn_guest.made && i < 2 * DSDN_GUEST_HALF; i++)
+        dsdn_guest_write_back(&dsdn_guest.copies[i]);
 }
 
 __attribute__((noinline)) static void dsdn_guest_evict(struct dsdn_guest_copy *copy)

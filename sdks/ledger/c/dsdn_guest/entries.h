@@ -13,11 +13,11 @@ static uint8_t dsdn_guest_long_input[5 << 20]; /* the largest genesis fits */
 static dsdn_outcome dsdn_guest_reduce(struct dsdn_context *c, uint32_t number)
 {
     switch (number) {
-#define EVENT(type, version, id, title, family, author, author_doc, since, doc) \
-    case type: { \
-        struct DSDN_OWN(_ev_, id) e; \
-        if (!DSDN_OWN(_decode_, id)(c->payload, c->payload + c->payload_len, c->event_version, &e)) break; \
-        return DSDN_OWN(_reduce_, id)(c, &e); \
+#define EVENT(type, version, id, title, family, author, author_doc, since, doc)                              \
+    case type: {                                                                                             \
+        struct DSDN_OWN(_ev_, id) e;                                                                         \
+        if (!DSDN_OWN(_decode_, id)(c->payload, c->payload + c->payload_len, c->event_version, &e)) break;   \
+        return DSDN_OWN(_reduce_, id)(c, &e);                                                                \
     }
 #include "log/each_event.h"
     }
@@ -34,13 +34,15 @@ static uint32_t dsdn_guest_fire(struct dsdn_context *c, uint32_t kind)
 static const struct dsdn_ev_genesis_declared *dsdn_guest_genesis(const struct dsdn_context *c)
 {
     static struct dsdn_ev_genesis_declared genesis;
-    return dsdn_decode_genesis_declared(c->payload, c->payload + c->payload_len, 1, &genesis) ? &genesis : NULL;
+    return dsdn_decode_genesis_declared(c->payload, c->payload + c->payload_len, 1, &genesis) ? &genesis
+                                                                                              : NULL;
 }
 
 static uint32_t dsdn_guest_check(const struct dsdn_context *c, const struct dsdn_invariant *invariant)
 {
     char detail[256] = "";
-    const bool holds = DSDN_NOT_INLINED(invariant->holds)(c->state, dsdn_guest_genesis(c), detail, sizeof detail);
+    const bool holds =
+        DSDN_NOT_INLINED(invariant->holds)(c->state, dsdn_guest_genesis(c), detail, sizeof detail);
     dsdn_host_output(detail, strlen(detail));
     return !holds;
 }
@@ -58,7 +60,8 @@ static uint32_t dsdn_guest_room(const struct dsdn_context *c, const struct dsdn_
 {
     static uint32_t rows[dsdn_sys_TABLE_deadline + 1];
     if (migration && migration->rows) migration->rows(c->state, rows);
-    if (!migration && dsdn_guest_catalogue.genesis_rows) dsdn_guest_catalogue.genesis_rows(dsdn_guest_genesis(c), rows);
+    if (!migration && dsdn_guest_catalogue.genesis_rows)
+        dsdn_guest_catalogue.genesis_rows(dsdn_guest_genesis(c), rows);
     dsdn_host_output(&rows[dsdn_sys_TABLE_deadline], sizeof *rows);
     return dsdn_host_output(rows, DSDN_GUEST_TABLES * sizeof *rows);
 }
@@ -84,7 +87,8 @@ static uint32_t dsdn_guest_enter(struct dsdn_context *c, enum dsdn_entry entry, 
 /* Unless the module calls this, the linker wraps each call in the start and the end of a C program. */
 void __wasm_call_ctors(void);
 
-__attribute__((export_name("dsdn_call"))) uint32_t dsdn_call(enum dsdn_entry entry, uint32_t number, uint32_t input_len);
+__attribute__((export_name("dsdn_call"))) uint32_t dsdn_call(enum dsdn_entry entry, uint32_t number,
+                                                             uint32_t input_len);
 uint32_t dsdn_call(enum dsdn_entry entry, uint32_t number, uint32_t input_len)
 {
     __wasm_call_ctors();
@@ -98,7 +102,8 @@ uint32_t dsdn_call(enum dsdn_entry entry, uint32_t number, uint32_t input_len)
     dsdn_host_context(&given);
     dsdn_host_input(input);
     s->head.version = DSDN_RULES(given.rules);
-    for (uint32_t i = 0; i != DSDN_GUEST_TABLES; i++) s->tables[i].row_end = s->tables[i].live_cnt = given.row_cnts[i];
+    for (uint32_t i = 0; i != DSDN_GUEST_TABLES; i++)
+        s->tables[i].row_end = s->tables[i].live_cnt = given.row_cnts[i];
     struct dsdn_context c = {.state = s,
                              .time_ms = given.time_ms,
                              .version = s->head.version,

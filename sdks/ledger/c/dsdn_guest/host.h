@@ -37,7 +37,8 @@ struct dsdn_host_context {
     uint32_t row_cnts[DSDN_HOST_TABLES_MAX];
 };
 
-#define DSDN_HOST(name, ...) __attribute__((import_module("dsdn_ledger"), import_name(#name))) uint32_t dsdn_host_##name(__VA_ARGS__)
+#define DSDN_HOST(name, ...)                                                                                 \
+    __attribute__((import_module("dsdn_ledger"), import_name(#name))) uint32_t dsdn_host_##name(__VA_ARGS__)
 
 DSDN_HOST(context, struct dsdn_host_context *to);
 DSDN_HOST(input, void *to);
@@ -46,7 +47,8 @@ DSDN_HOST(abort, const char *text, size_t len);
 DSDN_HOST(row_get, uint32_t table, void *row);
 DSDN_HOST(row_put, uint32_t table, const void *row);
 DSDN_HOST(row_erase, uint32_t table, const void *key);
-DSDN_HOST(index_next, uint32_t table, uint32_t index, void *position, uint32_t prefix_len, uint32_t after, void *row);
+DSDN_HOST(index_next, uint32_t table, uint32_t index, void *position, uint32_t prefix_len, uint32_t after,
+          void *row);
 DSDN_HOST(scan_begin, uint32_t table);
 DSDN_HOST(scan_row, uint32_t table, uint32_t rank, void *row);
 DSDN_HOST(deadline_set, uint32_t clock, uint64_t due, uint32_t kind, const void *subject, uint32_t len);

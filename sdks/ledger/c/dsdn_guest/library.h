@@ -1,4 +1,5 @@
-/* library.h: functions of the engine and of the C library that rules may link to.  The linker drops those that they do not use. */
+/* library.h: functions of the engine and of the C library that rules may link to.  The linker drops those
+ * that they do not use. */
 #ifndef DSDN_GUEST_LIBRARY_H
 #define DSDN_GUEST_LIBRARY_H
 
@@ -33,10 +34,10 @@ _Noreturn void __assert_fail(const char *condition, const char *file, int line, 
 }
 
 /* snprintf refers to the standard streams, which would make the module import these. */
-#define DSDN_NO_STREAMS(name, ...) \
-    int32_t __imported_wasi_snapshot_preview1_##name(__VA_ARGS__) \
-    { \
-        dsdn_guest_abort("rules cannot print"); \
+#define DSDN_NO_STREAMS(name, ...)                                                                           \
+    int32_t __imported_wasi_snapshot_preview1_##name(__VA_ARGS__)                                            \
+    {                                                                                                        \
+        dsdn_guest_abort("rules cannot print");                                                              \
     }
 DSDN_NO_STREAMS(fd_close, int32_t fd)
 DSDN_NO_STREAMS(fd_seek, int32_t fd, int64_t offset, int32_t whence, int32_t result)

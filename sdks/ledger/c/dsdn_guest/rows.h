@@ -4,7 +4,8 @@
 
 #include "dsdn_guest/copies.h"
 
-/* A loop from 0 to row_end meets the rows in the order of their keys.  One that starts anew also meets those inserted since. */
+/* A loop from 0 to row_end meets the rows in the order of their keys.  One that starts anew also meets those
+ * inserted since. */
 static inline bool dsdn_guest_scan(uint32_t table, uint32_t place, bool starts, union dsdn_guest_row *row)
 {
     struct dsdn_table *t = &dsdn_guest.state.tables[table];
@@ -20,7 +21,8 @@ __attribute__((noinline)) static struct dsdn_guest_copy *dsdn_guest_scanned(uint
 {
     union dsdn_guest_row row;
     if (number == DSDN_NO_ROW) dsdn_guest_abort("it used DSDN_NO_ROW as a row");
-    if (number >= DSDN_GUEST_FIRST_COPY) dsdn_guest_abort("it used a row number of another table, or one from too many rows ago");
+    if (number >= DSDN_GUEST_FIRST_COPY)
+        dsdn_guest_abort("it used a row number of another table, or one from too many rows ago");
     if (!dsdn_guest_scan(table, number, false, &row)) dsdn_guest_abort("it used a row that does not exist");
     return dsdn_guest_copy_of(table, &row);
 }
@@ -28,7 +30,8 @@ __attribute__((noinline)) static struct dsdn_guest_copy *dsdn_guest_scanned(uint
 static inline struct dsdn_guest_copy *dsdn_guest_numbered(uint32_t table, uint32_t number)
 {
     struct dsdn_guest_copy *copy = dsdn_guest_place(number - DSDN_GUEST_FIRST_COPY);
-    return number && copy->number == number && copy->table == table ? copy : dsdn_guest_scanned(table, number);
+    return number && copy->number == number && copy->table == table ? copy
+                                                                    : dsdn_guest_scanned(table, number);
 }
 
 static inline uint32_t dsdn_guest_find(uint32_t table, const void *key)
@@ -108,8 +111,9 @@ struct dsdn_walk {
     uint8_t position[DSDN_HOST_POSITION_MAX];
 };
 
-static inline void dsdn_walk_seek(struct dsdn_walk *w, const struct dsdn_table *t, uint32_t index, const uint8_t *prefix, uint32_t prefix_len,
-                                  const uint8_t *from, uint32_t from_len)
+static inline void dsdn_walk_seek(struct dsdn_walk *w, const struct dsdn_table *t, uint32_t index,
+                                  const uint8_t *prefix, uint32_t prefix_len, const uint8_t *from,
+                                  uint32_t from_len)
 {
     if (from_len > sizeof w->position) dsdn_guest_abort("it began a walk at a position that is too long");
     if (from_len < prefix_len || (from != prefix && memcmp(from, prefix, prefix_len) != 0))
@@ -118,7 +122,8 @@ static inline void dsdn_walk_seek(struct dsdn_walk *w, const struct dsdn_table *
     if (from_len) memcpy(w->position, from, from_len);
 }
 
-static inline void dsdn_walk_begin(struct dsdn_walk *w, const struct dsdn_table *t, uint32_t index, const uint8_t *prefix, uint32_t prefix_len)
+static inline void dsdn_walk_begin(struct dsdn_walk *w, const struct dsdn_table *t, uint32_t index,
+                                   const uint8_t *prefix, uint32_t prefix_len)
 {
     dsdn_walk_seek(w, t, index, prefix, prefix_len, prefix, prefix_len);
 }

@@ -1,4 +1,5 @@
-/* tables.h: makes the structs and numbers of a catalogue's tables.  A struct is packed, so that it is the host's form of a row. */
+/* tables.h: makes the structs and numbers of a catalogue's tables.  A struct is packed, so that it is the
+ * host's form of a row. */
 #ifndef DSDN_GUEST_TABLES_H
 #define DSDN_GUEST_TABLES_H
 
@@ -76,10 +77,11 @@ union dsdn_guest_row {
 };
 
 /* Each case copies a constant length, which is several times faster. */
-__attribute__((always_inline)) static inline struct dsdn_guest_key dsdn_guest_key_of(uint32_t table, const void *bytes)
+__attribute__((always_inline)) static inline struct dsdn_guest_key dsdn_guest_key_of(uint32_t table,
+                                                                                     const void *bytes)
 {
     struct dsdn_guest_key key = {0};
-#define END_TABLE(name) \
+#define END_TABLE(name)                                                                                      \
     if (table == DSDN_OWN(_TABLE_, name)) memcpy(&key, bytes, DSDN_OWN(_KEY_LEN_, name));
 #include "statemachine/each_table.h"
     return key;

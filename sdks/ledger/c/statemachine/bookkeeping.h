@@ -18,7 +18,8 @@ struct dsdn_bookkeeping {
 
 #define DSDN_OUTSIDE UINT32_MAX
 
-static inline void dsdn_moved(struct dsdn_context *c, uint32_t from, const void *from_key, uint32_t to, const void *to_key, uint64_t amount)
+static inline void dsdn_moved(struct dsdn_context *c, uint32_t from, const void *from_key, uint32_t to,
+                              const void *to_key, uint64_t amount)
 {
     (void)c;
     dsdn_host_moved(from, from_key, to, to_key, amount);

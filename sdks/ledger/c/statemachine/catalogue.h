@@ -1,5 +1,5 @@
-/* catalogue.h: the part of the engine's header of this name that WebAssembly rules have, with the same meanings.  The rest is left out, so
- * that a source which uses it does not compile. */
+/* catalogue.h: the part of the engine's header of this name that WebAssembly rules have, with the same
+ * meanings.  The rest is left out, so that a source which uses it does not compile. */
 #ifndef DSDN_GUEST_CATALOGUE_H
 #define DSDN_GUEST_CATALOGUE_H
 
@@ -81,7 +81,8 @@ struct dsdn_deadline_kind {
 
 struct dsdn_invariant {
     const char *name, *doc;
-    bool (*holds)(const struct dsdn_state *s, const struct dsdn_ev_genesis_declared *genesis, char *detail, size_t cap);
+    bool (*holds)(const struct dsdn_state *s, const struct dsdn_ev_genesis_declared *genesis, char *detail,
+                  size_t cap);
 };
 
 struct dsdn_code_name {
@@ -103,38 +104,44 @@ struct dsdn_catalogue_for_webassembly {
     const struct dsdn_migration *migrations;
     const struct dsdn_invariant *invariants;
     const struct dsdn_bookkeeping *bookkeeping;
-    int (*genesis)(struct dsdn_context *c, const struct dsdn_ev_genesis_declared *genesis, struct dsdn_error *error);
+    int (*genesis)(struct dsdn_context *c, const struct dsdn_ev_genesis_declared *genesis,
+                   struct dsdn_error *error);
     void (*genesis_rows)(const struct dsdn_ev_genesis_declared *genesis, uint32_t *rows);
     dsdn_outcome (*admits)(const struct dsdn_state *s, const uint8_t author[32]);
 };
 
 enum dsdn_clock { DSDN_CLOCK_OBJECTION, DSDN_CLOCK_HEIGHT, DSDN_CLOCK_TIME };
 
-static inline void dsdn_deadline_set(struct dsdn_context *c, enum dsdn_clock clock, uint64_t due, uint16_t kind, const void *subject, uint32_t subject_len)
+static inline void dsdn_deadline_set(struct dsdn_context *c, enum dsdn_clock clock, uint64_t due,
+                                     uint16_t kind, const void *subject, uint32_t subject_len)
 {
     (void)c;
     dsdn_host_deadline_set(clock, due, kind, subject, subject_len);
 }
 
-static inline bool dsdn_deadline_clear(struct dsdn_context *c, enum dsdn_clock clock, uint64_t due, uint16_t kind, const void *subject, uint32_t subject_len)
+static inline bool dsdn_deadline_clear(struct dsdn_context *c, enum dsdn_clock clock, uint64_t due,
+                                       uint16_t kind, const void *subject, uint32_t subject_len)
 {
     (void)c;
     return dsdn_host_deadline_clear(clock, due, kind, subject, subject_len);
 }
 
-static inline bool dsdn_signature_valid(const struct dsdn_context *c, const uint8_t key[32], const uint8_t digest[32], const uint8_t signature[64])
+static inline bool dsdn_signature_valid(const struct dsdn_context *c, const uint8_t key[32],
+                                        const uint8_t digest[32], const uint8_t signature[64])
 {
     (void)c;
     return dsdn_host_signature_valid(key, digest, signature);
 }
 
-static inline bool dsdn_embedded_valid(const struct dsdn_context *c, const char *field, const uint8_t key[32], const uint8_t signature[64])
+static inline bool dsdn_embedded_valid(const struct dsdn_context *c, const char *field, const uint8_t key[32],
+                                       const uint8_t signature[64])
 {
     (void)c;
     return dsdn_host_embedded_valid(field, strlen(field), key, signature);
 }
 
-static inline bool dsdn_approvals_valid(const struct dsdn_context *c, const struct dsdn_list *approvals, uint32_t cnt)
+static inline bool dsdn_approvals_valid(const struct dsdn_context *c, const struct dsdn_list *approvals,
+                                        uint32_t cnt)
 {
     for (const uint8_t *key = approvals->items; cnt; cnt--, key += 32 + 64)
         if (!dsdn_embedded_valid(c, "approvals", key, key + 32)) return false;

@@ -1,7 +1,8 @@
-/* declare_catalogue.h: takes the place of the engine's header of this name, so that the same source becomes a WebAssembly module.  This
- * folder comes before the engine's headers on the include path.
+/* declare_catalogue.h: takes the place of the engine's header of this name, so that the same source becomes a
+ * WebAssembly module.  This folder comes before the engine's headers on the include path.
  *
- * flags.txt has clang's options.  With a plain -O2, clang would also run wasm-opt if that is installed, which drops the functions' names. */
+ * flags.txt has clang's options.  With a plain -O2, clang would also run wasm-opt if that is installed, which
+ * drops the functions' names. */
 #ifndef DSDN_CATALOGUE
 #error "define DSDN_CATALOGUE as the catalogue's name before including this header"
 #endif
@@ -26,15 +27,17 @@
 #undef dsdn_get_str
 
 /* A reducer is not inlined, so that a trap can name it. */
-#define EVENT(type, version, id, title, family, author, author_doc, since, doc) \
-    __attribute__((noinline)) static dsdn_outcome DSDN_OWN(_reduce_, id)(struct dsdn_context *, const struct DSDN_OWN(_ev_, id) *);
+#define EVENT(type, version, id, title, family, author, author_doc, since, doc)                              \
+    __attribute__((noinline)) static dsdn_outcome DSDN_OWN(_reduce_, id)(struct dsdn_context *,              \
+                                                                         const struct DSDN_OWN(_ev_, id) *);
 #define FAMILY(number, level) DSDN_NATIVE_ONLY("feature levels")
 #define GAS(units)            DSDN_NATIVE_ONLY("gas")
 #define DUTY(kind)            DSDN_NATIVE_ONLY("gas")
 #include "log/each_event.h"
 
 extern const struct dsdn_catalogue_for_webassembly dsdn_guest_catalogue;
-#define DSDN_DEFINE_CATALOGUE(...) const struct dsdn_catalogue_for_webassembly dsdn_guest_catalogue = {__VA_ARGS__}
+#define DSDN_DEFINE_CATALOGUE(...)                                                                           \
+    const struct dsdn_catalogue_for_webassembly dsdn_guest_catalogue = {__VA_ARGS__}
 
 #include "dsdn_guest/entries.h"
 #include "dsdn_guest/library.h"
