@@ -21,6 +21,7 @@ dsdn_split(dsdn_service_host INCLUDE "host/(light|p2p|checkpoints|declared_root|
            "host/(log_damage|offer|openapi|pages|schema|submission|tracker)")
 dsdn_embed(dsdn_service_host_core host/openapi_docs.html openapi_docs_html)
 dsdn_embed(dsdn_service_host_core host/openapi_docs.js openapi_docs_js)
+dsdn_embed(dsdn_service_coordinator ../sdks/node/ledger.js ledger_client_js)
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 target_link_libraries(dsdn_service_coordinator PRIVATE PkgConfig::YAML)
 target_link_libraries(dsdn_service_node PUBLIC dsdn_exec)

@@ -115,6 +115,7 @@ void heights_announce(struct heights *h)
     if (!grown && !changed) return;
     memcpy(s->spans, spans, sizeof spans);
     s->span_cnt = cnt;
+    if (!h->swarm) return;
     for (struct swarm_peer *peer = swarm_next(h->swarm, NULL); peer; peer = swarm_next(h->swarm, peer)) {
         struct heights_peer *p = heights_peer_of(peer);
         p->owes_spans |= changed;
@@ -246,7 +247,7 @@ int heights_new(struct swarm *s, const struct heights_options *options, struct h
     h->options = *options;
     keep_open(h);
     h->status.span_cnt = collect_spans(h, h->status.spans);
-    int rc = swarm_add(s, &heights_protocol, h, error);
+    int rc = s ? swarm_add(s, &heights_protocol, h, error) : DSDN_OK;
     if (!rc) return DSDN_OK;
     heights_free(h);
     *heights = NULL;
@@ -256,7 +257,7 @@ int heights_new(struct swarm *s, const struct heights_options *options, struct h
 void heights_free(struct heights *h)
 {
     if (!h) return;
-    swarm_remove(h->swarm, &heights_protocol);
+    if (h->swarm) swarm_remove(h->swarm, &heights_protocol);
     keep_close(h);
     dsdn_buffer_free(&h->stored.bytes);
     dsdn_buffer_free(&h->announced.bytes);

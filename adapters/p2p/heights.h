@@ -29,6 +29,7 @@ struct heights_options {
     void *self;
 };
 
+/* Without a swarm it only keeps what a Celestia node delivers. */
 int heights_new(struct swarm *s, const struct heights_options *options, struct heights **heights, struct dsdn_error *error);
 /* After its layer is closed.  NULL is fine. */
 void heights_free(struct heights *h);
@@ -84,6 +85,8 @@ struct heights_status {
 };
 
 void heights_status(const struct heights *h, struct heights_status *out);
+/* The step of status.newest, until the next height is read.  Empty: there is none. */
+struct dsdn_view heights_newest_step(const struct heights *h);
 /* The newest block whose signatures a reader of peers has verified, for judging the local clock: also one that it cannot use
  * because of that clock.  Zeros while it is catching up. */
 struct dsdn_da_head heights_tip(const struct heights *h);

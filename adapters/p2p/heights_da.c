@@ -148,7 +148,7 @@ static int next(struct dsdn_da *da, uint32_t wait_ms, struct dsdn_da_height *hei
         d->too_old = rc && (*answer == DSDN_DA_PRUNED || rc == DSDN_E_UNVERIFIED);
         d->unreachable = rc && (*answer == DSDN_DA_UNAVAILABLE || *answer == DSDN_DA_TIMEOUT);
         if (rc) return rc;
-        if (!d->refill_ms) d->refill_ms = swarm_now(d->heights->swarm);
+        if (!d->node && !d->refill_ms) d->refill_ms = swarm_now(d->heights->swarm);
         if (height->height < d->wanted) continue;
         d->refill_ms = 0;
         d->wanted++;

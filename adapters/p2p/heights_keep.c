@@ -125,7 +125,7 @@ static bool take_step(struct heights *h, const struct dsdn_da_height *height, bo
     if (moved) store_step(h, verify_candidate(h) ? &h->candidate : &h->announced);
     if (!step_set(&h->candidate, height->step)) return false;
     h->candidate_verified = verified;
-    h->candidate_ms = swarm_now(h->swarm);
+    if (h->swarm) h->candidate_ms = swarm_now(h->swarm);
     bool needed = begins || moved || height->height - h->stored.height >= STORE_HEIGHTS ||
                   h->unsigned_bytes + height->proof.len >= STORE_BYTES || height->time_ms - h->stored.time_ms >= STORE_MS;
     return needed && verify_candidate(h);
@@ -143,6 +143,11 @@ void keep_height(struct heights *h, const struct dsdn_da_height *height, bool st
              height->height - h->announced.height >= ANNOUNCE_HEIGHTS;
     h->end_time_ms = height->time_ms;
     if (stores_step || (height->step.len && step_verified)) announce_candidate(h);
+}
+
+struct dsdn_view heights_newest_step(const struct heights *h)
+{
+    return step_view(&h->announced);
 }
 
 void keep_flush(struct heights *h)

@@ -67,6 +67,15 @@ static bool read_listen(void *self, const char *text)
     return colon && colon != text && colon - text < 64 && cli_number(colon + 1, &port) && port <= UINT16_MAX;
 }
 
+static bool read_standby(void *self, const char *text)
+{
+    struct settings *s = self;
+    memset(s->standby, 0, sizeof s->standby);
+    s->run.standby = s->standby;
+    if (strcmp(text, "none") == 0) return true;
+    return !dsdn_typed_hex("--standby", text, strlen(text), s->standby, sizeof s->standby, NULL) && dsdn_key_valid(s->standby);
+}
+
 /* "0.004" utia per gas, at most nine digits behind the point. */
 static bool read_gas_price(void *self, const char *text)
 {
@@ -214,6 +223,10 @@ static const struct cli_option options[] = {
      "KiB per second that one account may publish without paying gas, after its first 32 MiB (1)", NULL},
     {"upgrade", 0, CLI_FLAG, NULL, AT(run.upgrade), 0, 0, RUN | SERVE, NULL, NULL,
      "move a network that has no founders, such as a devnet, to protocol 7.0.0, or a ledger to its newest rules; upgrade all programs first", NULL},
+    {"standby", 0, CLI_READ, "PUBLIC_KEY|none", 0, 0, 0, RUN | SERVE, NULL, NULL,
+     "announce the key that may replace a ledger's sequencer, or withdraw it", read_standby},
+    {"take-over", 0, CLI_NUMBER, "EPOCH", AT(run.take_over), 1, UINT32_MAX, RUN | SERVE, NULL, NULL,
+     "as a ledger's standby, replace its sequencer; the log output names the epoch", NULL},
     {"delay", 0, CLI_SMALL, "MS", AT(run.delay_ms), 1, 3600000, SERVE | RUN, NULL, NULL,
      "maximum time to wait for more transactions before publishing a batch (1000)", NULL},
     {"idle", 0, CLI_SMALL, "MS", AT(run.idle_ms), 1, 86400000, SERVE | RUN, NULL, NULL,
@@ -223,7 +236,7 @@ static const struct cli_option options[] = {
     {"subscribe", 0, CLI_FLAG, NULL, AT(run.subscribe), 0, 0, SERVE | RUN, NULL, NULL,
      "also listen for new blocks on a WebSocket, to see them sooner", NULL},
     {"no-days", 0, CLI_FLAG, NULL, AT(run.no_days), 0, 0, SERVE | RUN, NULL, NULL,
-     "in a peer network, do not write the daily files of proofs for web mirrors, DIR/days", NULL},
+     "in a peer network or for a ledger, do not write the daily files of proofs for web mirrors, DIR/days", NULL},
     {"fallback", 0, CLI_TEXT, "LAYERS", AT(run.host.fallback), 0, 0, RUN, "DSDN_FALLBACK", NULL, FALLBACK_HELP, NULL},
     /* Without the variable, which a shared env file may set for the nodes alone. */
     {"fallback", 0, CLI_TEXT, "LAYERS", AT(run.host.fallback), 0, 0, SERVE, NULL, NULL, FALLBACK_HELP, NULL},

@@ -75,6 +75,17 @@ static int read_whole(struct mirror_file *f, size_t most, const struct audit_opt
     return dsdn_fail(error, DSDN_E_TOO_LARGE, "the file has more than %zu bytes", most);
 }
 
+int mirror_read(struct mirror *m, const char *file, size_t most, const struct audit_options *options, struct dsdn_buffer *out,
+                struct dsdn_error *error)
+{
+    struct mirror_file f;
+    name_file(&f, m, file, "");
+    int rc = mirror_is_url(m->name) ? download_new_whole(&m->server, f.name, most, &f.download, error) : DSDN_OK;
+    if (!rc) rc = read_whole(&f, most, options, out, error);
+    mirror_file_close(&f);
+    return rc;
+}
+
 /* Reads the genesis, or with NULL the index. */
 static int load(struct mirror *m, const char *query, const struct audit_options *options, struct dsdn_genesis *genesis, struct dsdn_error *error)
 {
@@ -106,13 +117,8 @@ static struct mirror impatient(const struct mirror *m)
 bool mirror_read_optional(const char *name, const char *file, const struct audit_options *options, struct dsdn_buffer *out)
 {
     struct mirror m = impatient(&(struct mirror){.name = name, .server.timeout_ms = celestia_timeout_ms(options)});
-    struct mirror_file f;
     if (!*name || strlen(name) > MIRROR_NAME_MAX || (strstr(name, "://") && dsdn_http_check(name, NULL))) return false;
-    name_file(&f, &m, file, "");
-    int rc = mirror_is_url(name) ? download_new_whole(&m.server, f.name, DAYS_INDEX_MAX, &f.download, NULL) : DSDN_OK;
-    if (!rc) rc = read_whole(&f, DAYS_INDEX_MAX, options, out, NULL);
-    mirror_file_close(&f);
-    return !rc;
+    return !mirror_read(&m, file, DAYS_INDEX_MAX, options, out, NULL);
 }
 
 static bool find_unlisted(struct mirror *m, const struct audit_options *options)

@@ -31,6 +31,9 @@ int mirror_open(struct mirror *m, const char *name, bool alone, const struct aud
                 struct dsdn_error *error);
 void mirror_close(struct mirror *m);
 
+/* Appends a file of at most `most` bytes. */
+int mirror_read(struct mirror *m, const char *file, size_t most, const struct audit_options *options, struct dsdn_buffer *out,
+                struct dsdn_error *error);
 /* Appends a small file that the copy at `name` need not have, and does not wait long for it. */
 bool mirror_read_optional(const char *name, const char *file, const struct audit_options *options, struct dsdn_buffer *out);
 

@@ -1,14 +1,16 @@
 /* stream_days.c: the proofs in a folder of days and its mirrors.
  *
  * Each height is read from the first copy that lists it and has not failed for that day, so the longest copy decides where the stream
- * ends.  A copy that fails becomes the last.  Copies may divide the heights into days differently. */
+ * ends.  A copy that fails becomes the last.  Copies may divide the heights into days differently.  A ledger's sequencer also has
+ * the heights after its last day. */
 #include "audit/heights/days.h"
 
 #include "adapters/celestia/keep.h"
 #include "adapters/celestia/proof.h"
-#include "audit/heights/mirror.h"
+#include "audit/heights/recent.h"
 #include "log/archive_unhashed.h"
 #include "net/clock.h"
+#include "statemachine/catalogue_name.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -36,6 +38,8 @@ struct days {
     uint8_t genesis[32];
     struct copy copies[COPIES_MAX], *order[COPIES_MAX];
     uint32_t copy_cnt;
+    uint64_t days_last; /* the last height of the last day */
+    struct recent recent;
     struct transfer transfers[TRANSFERS]; /* a ring: the day that is being read, and those after it */
     uint32_t head, transfer_cnt;
     uint64_t turned_ms;
@@ -254,6 +258,11 @@ static int next(struct proof_stream *stream, struct stored_proof *out, struct ds
     s->probed.height = 0;
     if (out->height) return DSDN_OK;
     if (s->transfer_cnt && s->wanted > transfer_at(s, 0)->day->last) end_transfer(s);
+    if (s->wanted > s->days_last && s->wanted <= s->recent.last) {
+        rc = recent_read(&s->recent, s->wanted, out, error);
+        s->wanted += !rc;
+        return rc;
+    }
     while (!(rc = begin_transfers(s, &why)) && s->transfer_cnt) {
         rc = read_wanted(s, out, &why);
         if (!rc) return s->wanted++, DSDN_OK;
@@ -301,6 +310,7 @@ static void close_days(struct proof_stream *stream)
         mirror_close(&s->copies[i].mirror);
         free(s->copies[i].states);
     }
+    recent_close(&s->recent);
     dsdn_buffer_free(&s->joined);
     free(s);
 }
@@ -345,6 +355,15 @@ static void warn_of_unlisted_days(const struct days *s)
     }
 }
 
+static void add_recent(struct days *s, struct dsdn_view profile)
+{
+    const size_t len = strlen(DSDN_CATALOGUE_PREFIX);
+    const bool is_ledger = profile.len >= len && memcmp(profile.bytes, DSDN_CATALOGUE_PREFIX, len) == 0;
+    s->days_last = s->base.last;
+    for (uint32_t i = 0; is_ledger && i < s->copy_cnt && !s->recent.last; i++)
+        if (recent_open(&s->recent, &s->copies[i].mirror, s->options, s->days_last)) s->base.last = s->recent.last;
+}
+
 /* Looks for a signed height shortly below this one, which saves reading the day before.  Other copies may have signed other heights. */
 static bool start_within_day(struct days *s, uint64_t height)
 {
@@ -367,7 +386,7 @@ static bool start_within_day(struct days *s, uint64_t height)
 void days_stream_skip(struct proof_stream *stream, uint64_t height)
 {
     struct days *s = (struct days *)stream;
-    uint64_t found = height;
+    uint64_t found = s->recent.last && height > s->days_last ? s->days_last : height;
     if (start_within_day(s, height)) return;
     for (uint32_t i = 0; i < s->copy_cnt; i++) {
         const struct day *day = day_with(&s->copies[i], height);
@@ -390,6 +409,7 @@ int days_stream_open(const char *name, const struct audit_options *options, stru
     if (!rc) rc = add_copies(s, name, genesis, error);
     if (rc) return close_days(&s->base), dsdn_genesis_free(genesis), rc;
     warn_of_unlisted_days(s);
+    add_recent(s, genesis->event.profile);
     memcpy(s->genesis, genesis->hash, 32);
     s->wanted = s->start = genesis->event.da_start;
     *out = &s->base;

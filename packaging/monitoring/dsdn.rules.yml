@@ -14,7 +14,7 @@ groups:
         annotations: {summary: "{{ $labels.role }} {{ $labels.instance }} keeps stopping and starting", runbook: a-program-is-down}
       # The rules for single reasons start anew whenever the reason changes.  An hour is longer than the wait of FRESH_LOCK.
       - alert: DsdnNotReady
-        expr: dsdn_ready == 0
+        expr: dsdn_ready == 0 unless on (instance) dsdn_unready{reason="STANDBY"} == 1
         for: 1h
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.role }} {{ $labels.instance }} has not been ready for an hour", runbook: a-program-is-down}

@@ -30,7 +30,7 @@ function addVerifier() {
 
 function compileAddon() {
   const libdir = pkgConfig('--variable=libdir');
-  if (!libdir) fail('pkg-config does not find dsdn-sdk. Install DSDN, or set PKG_CONFIG_PATH. For dsdn/browser alone, use --ignore-scripts.');
+  if (!libdir) fail('pkg-config does not find dsdn-sdk. Install DSDN, or set PKG_CONFIG_PATH. For dsdn/browser or dsdn/ledger alone, use --ignore-scripts.');
   const headers = path.resolve(process.env.npm_config_nodedir ?? `${process.execPath}/../..`, 'include/node');
   if (!existsSync(`${headers}/node_api.h`)) fail(`${headers}/node_api.h is missing. Install the headers of Node (Debian: libnode-dev).`);
   const flags = (pkgConfig('--cflags', '--libs') ?? '').split(/(?<!\\)\s+/).map((flag) => flag.replace(/\\(.)/g, '$1'));

@@ -76,10 +76,9 @@ static int open_writer(struct days *d, const char *data)
     return days_writer_new(&options, &d->writer, &d->why);
 }
 
-void days_turn(struct coordinator *c)
+void days_turn(struct coordinator *c, const struct p2p *p)
 {
     struct days *d = &c->days;
-    const struct p2p *p = c->host.p2p;
     if (c->options->no_days || !p || !p->proofs || d->working || clock_ticks() < d->resume_ms) return;
     d->coordinator = c;
     int rc = d->writer ? DSDN_OK : open_writer(d, p->options.dir);

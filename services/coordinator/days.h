@@ -6,6 +6,7 @@
 #include "net/workers.h"
 
 struct coordinator;
+struct p2p;
 
 struct days {
     struct work_item job; /* first */
@@ -19,7 +20,8 @@ struct days {
     bool working, failing;
 };
 
-void days_turn(struct coordinator *c);
+/* p has the store of proofs, and may be NULL. */
+void days_turn(struct coordinator *c, const struct p2p *p);
 /* No job may be left. */
 void days_close(struct days *d);
 

@@ -1,5 +1,5 @@
 /* health.c: whether a transaction that is submitted now will be published soon. */
-#include "services/coordinator/coordinator.h"
+#include "services/coordinator/ledger.h"
 
 static const char *advice_for(enum dsdn_publisher_state state)
 {
@@ -14,7 +14,9 @@ static void judge_publishing(struct health *h, const struct coordinator *c, enum
     /* Without a share there is nothing to wait for: the next one is of a new key, and ends the wait (dsdn_seats_begin). */
     if (state == DSDN_PUBLISHER_FRESH_LOCK && c->committee && dsdn_zero32(c->key.public_key)) return;
     if (state == DSDN_PUBLISHER_NO_AUTHORITY && committee_forwards(coordinator_members(c))) return; /* others publish for it */
-    if (state != DSDN_PUBLISHER_PUBLISHING && state != DSDN_PUBLISHER_FULL && state != DSDN_PUBLISHER_NEEDS_DIRECT)
+    if (state == DSDN_PUBLISHER_NO_AUTHORITY && c->ledger && c->ledger->keys.role == LEDGER_STANDBY)
+        health_because(h, "STANDBY", "submit to the sequencer", "this is the standby, which reads the log and signs nothing");
+    else if (state != DSDN_PUBLISHER_PUBLISHING && state != DSDN_PUBLISHER_FULL && state != DSDN_PUBLISHER_NEEDS_DIRECT)
         health_because(h, dsdn_publisher_state_name(state), advice_for(state), "%s",
                        dsdn_publisher_state_text(state));
     else if (posting->cnt > DSDN_OUTAGE_REFUSALS || (posting->cnt && posting->meaning.outcome == DSDN_OUTCOME_REFUSED))

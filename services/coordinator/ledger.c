@@ -4,6 +4,7 @@
 #include "services/coordinator/outlook.h"
 #include "statemachine/catalogue_name.h"
 #include "statemachine/ledger.h"
+#include "statemachine/undo.h"
 
 #include <stdlib.h>
 
@@ -43,7 +44,10 @@ int ledger_open(struct coordinator *c, struct dsdn_error *error)
 
 void ledger_close(struct coordinator *c)
 {
-    if (c->ledger) ledger_history_close(&c->ledger->history);
+    if (!c->ledger) return;
+    ledger_proofs_close(c);
+    ledger_forget_orders(c->ledger);
+    ledger_history_close(&c->ledger->history);
     free(c->ledger);
     c->ledger = NULL;
 }
@@ -82,6 +86,12 @@ struct own_event {
 static bool find_event(const struct coordinator *c, const struct dsdn_state *s, struct own_event *e)
 {
     struct dsdn_declared due;
+    const uint8_t *standby = ledger_keys_due(c, s);
+    if (standby) {
+        *e = (struct own_event){.type = DSDN_TYPE_SEQUENCER_CHANGED, .len = 32};
+        memcpy(e->payload, standby, 32);
+        return true;
+    }
     if (!dsdn_declare_due(c->follow, s, NULL, &due)) return false;
     *e = (struct own_event){.type = DSDN_TYPE_CHECKPOINT_DECLARED, .len = sizeof e->payload};
     dsdn_store64(e->payload, due.sequence);
@@ -115,14 +125,32 @@ static int on_made(void *self, const struct dsdn_engine *e, struct dsdn_error *e
     return rc ? rc : ledger_history_sync(history, error);
 }
 
-const struct dsdn_ledger_hooks ledger_hooks = {on_due, ledger_upgrade_room, on_add, ledger_crashes_apply, on_made};
+const struct dsdn_ledger_hooks ledger_hooks = {on_due, ledger_upgrade_room, on_add, ledger_crashes_apply, on_made, ledger_keys_may_sign};
 
 /* ---- following the log ---- */
 
+/* One line for a batch, since anybody can make a faulty rule fail. */
+static void tell_faults(const struct coordinator *c, const struct dsdn_state *s)
+{
+    char text[DSDN_RULE_FAULT_TEXT];
+    uint32_t cnt;
+    const struct dsdn_rule_fault *faults = dsdn_rule_faults(s, &cnt);
+    if (!cnt || !c->host.has_state) return;
+    dsdn_line(c->lines, DSDN_WARN, "catalogue", "in batch %llu, %s. It was undone%s",
+              (unsigned long long)(dsdn_head(s)->sequence - 1), dsdn_rule_fault_text(faults, text),
+              cnt > 1 ? ", and so were further failures" : "");
+}
+
 void ledger_applied(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
 {
-    struct ledger *l = ((struct coordinator *)self)->ledger;
-    if (!l->failure.code && !ledger_history_note(&l->history, e, &l->failure)) ledger_keep_results(l, batch);
+    struct coordinator *c = self;
+    struct ledger *l = c->ledger;
+    if (l->failure.code || ledger_history_note(&l->history, e, &l->failure)) return;
+    if (c->pool) dsdn_pool_applied(c->pool, e, batch);
+    ledger_keep_results(l, batch);
+    ledger_changes_add(c, e, batch);
+    ledger_keys_note(c, dsdn_engine_state(e));
+    tell_faults(c, dsdn_engine_state(e));
 }
 
 int ledger_tick(void *self, struct dsdn_error *error)
@@ -132,7 +160,10 @@ int ledger_tick(void *self, struct dsdn_error *error)
     int rc = ledger_history_sync(&c->ledger->history, error);
     if (!rc) rc = ledger_upgrade_check(c, error);
     if (!rc) rc = outage_turn(c, error);
+    if (!rc) rc = ledger_keys_turn(c, error);
     if (rc) return rc;
+    ledger_changes_turn(c);
+    ledger_proofs_turn(c);
     tell_rules(c);
     rival_turn(c);
     outlook_turn(c);

@@ -4,8 +4,11 @@
 #define DSDN_SERVICES_COORDINATOR_LEDGER_H
 
 #include "services/coordinator/coordinator.h"
+#include "services/coordinator/ledger_changes.h"
 #include "services/coordinator/ledger_crashes.h"
 #include "services/coordinator/ledger_history.h"
+#include "services/coordinator/ledger_keys.h"
+#include "services/coordinator/ledger_proofs.h"
 #include "sinks/publish/ledger_hooks.h"
 
 enum { LEDGER_RESULTS = 1 << 16 };
@@ -24,6 +27,11 @@ struct ledger {
     struct dsdn_error failure;                    /* found while a batch was applied; it ends the next turn */
     struct ledger_result results[LEDGER_RESULTS]; /* a ring of the newest */
     uint64_t result_first, result_end;
+    struct ledger_keys keys;
+    struct ledger_changes changes;
+    struct p2p *keeper;                      /* of proofs; it has no peers */
+    uint32_t *orders[DSDN_STATE_TABLES_MAX]; /* the rows of each table by key; NULL: not asked for ... */
+    uint64_t orders_next, orders_rollbacks;  /* ... since the log got here */
     struct page pages[OPENAPI_ROUTES_MAX];
     uint64_t told_version; /* in the log output */
 };
@@ -49,6 +57,34 @@ int ledger_tick(void *self, struct dsdn_error *error);
 void ledger_keep_results(struct ledger *l, const struct dsdn_prepared *batch);
 void ledger_serve(void *self, struct dsdn_request *r);
 void ledger_serve_transaction(void *self, struct dsdn_request *r);
+void ledger_serve_script(void *self, struct dsdn_request *r);
+
+/* These answer the request if they return false or NULL. */
+bool ledger_has_its_rules(const struct coordinator *c, struct dsdn_request *r);
+bool ledger_read_flag(struct dsdn_request *r, uint32_t parameter, bool *flag);
+/* Gives the request a zeroed state, which `gone` frees. */
+void *ledger_request_state(struct dsdn_request *r, size_t size, void (*gone)(struct dsdn_request *r));
+
+/* The members of a response's object go between these two. */
+void ledger_begin_answer(struct dsdn_text *t);
+void ledger_end_answer(struct dsdn_request *r, struct dsdn_text *t);
+
+/* ---- ledger_schema.c ---- */
+
+/* An event that only ledgers with recorded rules may use; NULL: this state may not. */
+const struct dsdn_event_desc *ledger_builtin(const struct coordinator *c, const struct dsdn_state *s, uint16_t type);
+bool ledger_is_own_table(const struct dsdn_state *s, uint32_t table);
+void ledger_write_rules(struct dsdn_text *t, const struct dsdn_state *s);
+void ledger_serve_schema(void *self, struct dsdn_request *r);
+
+/* ---- ledger_rows.c ---- */
+
+uint32_t ledger_find_row(const struct dsdn_state *s, uint32_t table, const uint8_t *key);
+/* Writes the members `table`, `key` and `row`, which is null for an absent key. */
+void ledger_write_row(struct dsdn_text *t, const struct dsdn_state *s, uint32_t table, const uint8_t *key);
+void ledger_forget_orders(struct ledger *l);
+void ledger_serve_row(void *self, struct dsdn_request *r);
+void ledger_serve_rows(void *self, struct dsdn_request *r);
 
 /* ---- routes.c ---- */
 

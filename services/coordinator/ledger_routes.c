@@ -1,10 +1,59 @@
-/* ledger_routes.c: what `dsdn send` asks a ledger's sequencer. */
+/* ledger_routes.c: what a client that submits asks a ledger's sequencer, and what all of its routes share. */
 #include "services/coordinator/ledger.h"
 
 #include "views/catalogues.h"
 #include "views/event.h"
 
-enum { ANSWER_MAX = 1 << 16 };
+#include <stdlib.h>
+
+enum { ANSWER_MAX = 16 << 20 };
+
+extern const char ledger_client_js[]; /* embedded by the build */
+
+/* ---- requests and responses ---- */
+
+bool ledger_has_its_rules(const struct coordinator *c, struct dsdn_request *r)
+{
+    if (!ledger_upgrades(c)) return true; /* else a client would encode its events for the old rules */
+    dsdn_answer_error(r, 503, "UNAVAILABLE", "the sequencer is adopting new rules");
+    return false;
+}
+
+bool ledger_read_flag(struct dsdn_request *r, uint32_t parameter, bool *flag)
+{
+    const char *text = r->values[parameter].given ? r->values[parameter].text : "false";
+    char message[64];
+    *flag = strcmp(text, "true") == 0;
+    if (*flag || strcmp(text, "false") == 0) return true;
+    (void)snprintf(message, sizeof message, "%s must be true or false", r->route->params[parameter].name);
+    dsdn_answer_error(r, 400, "PARAMETER", message);
+    return false;
+}
+
+void *ledger_request_state(struct dsdn_request *r, size_t size, void (*gone)(struct dsdn_request *r))
+{
+    void *state = r->state = calloc(1, size);
+    if (state)
+        r->gone = gone;
+    else
+        dsdn_answer_error(r, 503, "UNAVAILABLE", "out of memory");
+    return state;
+}
+
+void ledger_begin_answer(struct dsdn_text *t)
+{
+    dsdn_text_init(t, ANSWER_MAX, 0);
+    dsdn_text_open(t, '{');
+}
+
+void ledger_end_answer(struct dsdn_request *r, struct dsdn_text *t)
+{
+    dsdn_text_close(t, '}');
+    dsdn_text_line(t);
+    dsdn_answer_text(r, 200, "application/json", t);
+}
+
+/* ---- transactions ---- */
 
 static struct ledger_result *result_at(struct ledger *l, uint64_t number)
 {
@@ -18,13 +67,9 @@ static void keep_result(struct ledger *l, const struct dsdn_prepared *batch, uin
     if (l->result_end - l->result_first > LEDGER_RESULTS) l->result_first++;
     *r = (struct ledger_result){.sequence = batch->batch.header.sequence, .bundle = bundle};
     dsdn_bundle_message(batch->batch.header.genesis, &b->bundle, r->id);
-    for (uint32_t i = 0; i < b->op_cnt; i++) {
-        dsdn_outcome outcome = batch->outcomes[b->first_op + i];
-        uint8_t number = DSDN_OUTCOME_NUMBER(outcome);
-        if (number == DSDN_OUTCOME_OK || number == DSDN_OUTCOME_NO_EFFECT || r->rejected_cnt++) continue;
-        r->event = i;
-        r->outcome = outcome;
-    }
+    const dsdn_outcome *outcomes = batch->outcomes + b->first_op;
+    r->rejected_cnt = dsdn_ledger_rejections(outcomes, b->op_cnt, &r->event);
+    if (r->rejected_cnt) r->outcome = outcomes[r->event];
 }
 
 void ledger_keep_results(struct ledger *l, const struct dsdn_prepared *batch)
@@ -50,13 +95,6 @@ static const struct ledger_result *find_result(struct ledger *l, const uint8_t i
     return NULL;
 }
 
-static void answer_object(struct dsdn_request *r, struct dsdn_text *t)
-{
-    dsdn_text_close(t, '}');
-    dsdn_text_line(t);
-    dsdn_answer_text(r, 200, "application/json", t);
-}
-
 void ledger_serve_transaction(void *self, struct dsdn_request *r)
 {
     const struct coordinator *c = self;
@@ -68,8 +106,7 @@ void ledger_serve_transaction(void *self, struct dsdn_request *r)
         dsdn_answer_error(r, 404, "NOT_FOUND", "the transaction is not among the newest on Celestia");
         return;
     }
-    dsdn_text_init(&t, ANSWER_MAX, 0);
-    dsdn_text_open(&t, '{');
+    ledger_begin_answer(&t);
     dsdn_text_member_string(&t, "state", found->sequence < log.settled ? "final" : "included");
     dsdn_text_member_u64(&t, "sequence", found->sequence);
     dsdn_text_member_u64(&t, "bundle", found->bundle);
@@ -82,7 +119,20 @@ void ledger_serve_transaction(void *self, struct dsdn_request *r)
                                      : dsdn_outcome_name(DSDN_OUTCOME_NUMBER(found->outcome)));
         dsdn_text_member_string(&t, "message", event_meaning(c->catalogue, found->outcome));
     }
-    answer_object(r, &t);
+    ledger_end_answer(r, &t);
+}
+
+/* ---- the ledger ---- */
+
+static void write_keys(struct dsdn_text *t, const struct dsdn_sys_row_head *head)
+{
+    dsdn_text_member_u64(t, "epoch", head->authority_epoch);
+    dsdn_text_member_hex(t, "sequencer", head->authority, 32);
+    dsdn_text_key(t, "standby");
+    if (dsdn_zero32(head->next_authority))
+        dsdn_text_null(t);
+    else
+        dsdn_text_hex(t, head->next_authority, 32);
 }
 
 void ledger_serve(void *self, struct dsdn_request *r)
@@ -91,17 +141,22 @@ void ledger_serve(void *self, struct dsdn_request *r)
     uint64_t version = dsdn_head(host_state(&c->host))->version;
     char protocol[32];
     struct dsdn_text t;
-    if (ledger_upgrades(c)) { /* a client would encode its events for the old rules */
-        dsdn_answer_error(r, 503, "UNAVAILABLE", "the sequencer is adopting new rules");
-        return;
-    }
+    if (!ledger_has_its_rules(c, r)) return;
     (void)snprintf(protocol, sizeof protocol, "%u.%u.%u", (uint16_t)(version >> 32),
                    (uint16_t)(version >> 16), (uint16_t)version);
-    dsdn_text_init(&t, ANSWER_MAX, 0);
-    dsdn_text_open(&t, '{');
+    ledger_begin_answer(&t);
     dsdn_text_member_hex(&t, "genesis", c->genesis.hash, 32);
     dsdn_text_member_string(&t, "catalogue", c->catalogue->name);
     dsdn_text_member_hex(&t, "module", catalogue_module(c->catalogue)->hash, 32);
     dsdn_text_member_string(&t, "protocol", protocol);
-    answer_object(r, &t);
+    write_keys(&t, dsdn_head(host_state(&c->host)));
+    ledger_write_position(c, &t);
+    dsdn_text_member_u64(&t, "final", dsdn_follow_settled(c->follow));
+    ledger_end_answer(r, &t);
+}
+
+void ledger_serve_script(void *self, struct dsdn_request *r)
+{
+    (void)self;
+    dsdn_answer(r, 200, "text/javascript; charset=utf-8", ledger_client_js, strlen(ledger_client_js));
 }

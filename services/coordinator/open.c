@@ -191,7 +191,9 @@ static int open_log(struct coordinator *c, struct dsdn_error *error)
     options.subscribe = c->options->subscribe;
     options.timeout_ms = c->options->timeout_ms;
     int rc = follower_open(f, &options, error);
+    if (!rc && c->ledger) rc = ledger_proofs_open(c, error);
     if (rc) return rc;
+    if (c->ledger) ledger_keys_note(c, host_state(&c->host));
     c->follow = f->follow;
     c->da = f->da;
     c->origin_lag = (uint64_t)DSDN_SETTING(host_state(&c->host), origin_lag_max);
@@ -237,6 +239,9 @@ int coordinator_open(struct coordinator *c, struct dsdn_error *error)
     if (!rc) rc = check_genesis(c, error);
     if (!rc) rc = make_paths(c, o->host.data, error);
     if (!rc && c->catalogue->loaded) rc = ledger_open(c, error);
+    if (!rc && !c->ledger && (o->standby || o->take_over))
+        rc = dsdn_fail(error, DSDN_E_USAGE, "--standby and --take-over are for a ledger; a storage network has `dsdn-coordinator rotate-key`");
+    if (!rc && c->ledger) rc = ledger_changes_open(c, error);
     if (!rc) rc = validating_attach(c, error);
     if (!rc) rc = committee_add_peers(c, error);
     if (!rc) rc = host_join(&c->host, c->committee ? committee_member_key(c->committee) : &c->key, error);

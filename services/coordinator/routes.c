@@ -1,4 +1,5 @@
 /* routes.c: every route of the coordinator, with its description for /openapi.json. */
+#include "adapters/days/recent.h"
 #include "services/coordinator/api.h"
 #include "services/coordinator/ledger.h"
 #include "services/coordinator/ledger_upgrade.h"
@@ -197,11 +198,31 @@ const struct dsdn_route *serve_routes(struct openapi *openapi, bool api, bool mo
 
 /* ---- a user's catalogue ---- */
 
+#define POSITION  "cursor:string next:integer"
+#define ROW_ENTRY "table:string key:string row:object|null proof:string?"
+
+static const struct page_input changes_inputs[] = {{"Last-Event-ID", "header", NULL}, {NULL, NULL, NULL}};
+
 static const struct page ledger_pages[] = {
     {{GET("/ledger", ledger_serve)}, "getLedger", "The ledger's catalogue and protocol version, and the SHA-256 of the sequencer's module",
-     PAGE_JSON("{genesis:hex catalogue:string module:hex protocol:string}")},
+     PAGE_JSON("{genesis:hex catalogue:string module:hex protocol:string epoch:integer sequencer:hex standby:hex|null final:integer " POSITION "}")},
     {{GET("/module", ledger_serve_module)}, "getLedgerModule", "The WebAssembly module of the ledger's rules, in hex",
      PAGE_JSON("{rules:integer webassembly:string}")},
+    {{GET("/schema", ledger_serve_schema)}, "getLedgerSchema", "The events, tables and codes of the rules in force",
+     PAGE_JSON("{genesis:hex catalogue:string rules:integer events:[object] atomic:object|null tables:[object] codes:[object]}")},
+    {{GET("/row/{table}", ledger_serve_row), .params = {{"table", DSDN_PARAM_TEXT}, {"key", DSDN_PARAM_TEXT}, {"proof", DSDN_PARAM_TEXT}}},
+     "getLedgerRow", "The row with a key, or null; with proof=true also its proof", PAGE_JSON("{" POSITION " root:hex? " ROW_ENTRY "}")},
+    {{GET("/rows/{table}", ledger_serve_rows),
+      .params = {{"table", DSDN_PARAM_TEXT}, {"after", DSDN_PARAM_TEXT}, {"proof", DSDN_PARAM_TEXT}, {"limit", DSDN_PARAM_U64}}},
+     "getLedgerRows", "A page of a table, in the order of its keys", PAGE_JSON("{" POSITION " root:hex? rows:[{" ROW_ENTRY "}] more:boolean}")},
+    {{GET("/changes", ledger_serve_changes), .params = {{"cursor", DSDN_PARAM_TEXT}, {"final", DSDN_PARAM_TEXT}}},
+     "getLedgerChanges", "The outcomes and row changes of each batch after a cursor, and rollbacks, as server-sent events",
+     PAGE_OF("text/event-stream"), .inputs = changes_inputs},
+    {{GET("/ledger.js", ledger_serve_script), ALWAYS}, "getLedgerClient", "The JavaScript client, as a module", PAGE_OF("text/javascript")},
+    {{GET("/" RECENT_STEP, ledger_serve_step), ALWAYS}, "getNewestStep", "The newest signed Celestia header, for audits", PAGE_OF(BINARY)},
+    {{GET("/" RECENT_PROOFS "{height}", ledger_serve_proofs), ALWAYS, .params = {{"height", DSDN_PARAM_U64}}},
+     "getProofs", "The proofs of Celestia's heights from that one on, for audits", PAGE_OF(BINARY)},
+    {{GET("/{file}", ledger_serve_days), NAME("file"), ALWAYS, .applies = ledger_asks_for_days}, .id = NULL},
     {{GET("/transaction/{id}", ledger_serve_transaction), KEY("id")},
      "getLedgerTransaction", "The position of a recent transaction, and its first rejected event",
      PAGE_JSON("{state:string sequence:integer bundle:integer rejected_events:integer event:integer? code:string? message:string?}")}};
@@ -218,9 +239,14 @@ static bool serves_any_catalogue(const struct page *page)
 
 const struct dsdn_route *ledger_routes(struct coordinator *c)
 {
-    size_t cnt = sizeof ledger_pages / sizeof *ledger_pages;
+    const size_t own_cnt = sizeof ledger_pages / sizeof *ledger_pages;
+    size_t cnt = own_cnt;
     memcpy(c->ledger->pages, ledger_pages, sizeof ledger_pages);
     for (const struct page *page = pages; page->route.method; page++)
         if (serves_any_catalogue(page)) c->ledger->pages[cnt++] = *page;
+    for (size_t i = 0; i < cnt; i++) { /* what a web client needs is public, or signed */
+        struct dsdn_route *route = &c->ledger->pages[i].route;
+        route->any_origin = i < own_cnt || route->answer == serve_bundles || route->answer == serve_nonce;
+    }
     return openapi_first_routes(&c->serve.openapi, "dsdn-coordinator", c->ledger->pages, cnt, schemas);
 }

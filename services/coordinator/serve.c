@@ -18,6 +18,7 @@ static enum dsdn_publisher_state publisher_state(const struct coordinator *c)
     dsdn_publisher_status(c->publisher, &publisher);
     bool waits = publisher.state == DSDN_PUBLISHER_CATCHING_UP || publisher.state == DSDN_PUBLISHER_FRESH_LOCK;
     bool named = dsdn_equal32(c->key.public_key, head->authority) || dsdn_equal32(c->key.public_key, head->next_authority);
+    if (c->ledger) named = ledger_keys_may_sign(c);
     return waits && !named ? DSDN_PUBLISHER_NO_AUTHORITY : publisher.state;
 }
 

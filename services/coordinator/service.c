@@ -68,7 +68,10 @@ static void on_height(void *self, const struct dsdn_da_height *height)
     const struct companion *v = c->validating.validator;
     if (v) v->service.height(v->self, height);
     publish_saw(c, height);
-    if (c->ledger) return;
+    if (c->ledger) {
+        ledger_keys_saw(c, height);
+        return;
+    }
     drills_saw(c, height);
     timetable_saw(&c->host, height);
     recovery_look(c);
@@ -127,7 +130,7 @@ static int on_tick(void *self, struct dsdn_error *error)
     rival_turn(c);
     prober_turn(c);
     if (!rc) rc = publish_turn(c, error);
-    days_turn(c);
+    days_turn(c, c->host.p2p);
     tuning_turn(c);
     outlook_turn(c);
     return rc || !c->api ? rc : trail_turn(c->api->trail, error);
@@ -189,6 +192,7 @@ static struct service ledger_service(void)
 {
     struct service s = service;
     s.any_catalogue = true;
+    s.changes = true;
     s.applied = ledger_applied;
     s.tick = ledger_tick;
     s.duties = NULL;

@@ -30,6 +30,10 @@ struct coordinator_options {
     bool subscribe;           /* also listen for new blocks on a WebSocket */
     bool no_days;             /* do not write DATA/days */
 
+    /* A ledger's keys (ledger_keys.h) */
+    const uint8_t *standby; /* the public key to announce; zero: withdraw it; NULL: leave it as it is */
+    uint64_t take_over;     /* the epoch that this standby may begin; 0: none */
+
     /* HTTP */
     const char *listen;                /* HOST:PORT; NULL: no server */
     bool proxy;                        /* dsdn_server_options.proxy */

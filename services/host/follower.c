@@ -123,7 +123,7 @@ static struct dsdn_primary_options node_options(const struct follower *f, char c
     return primary;
 }
 
-static int open_primary(struct follower *f, const char *dir, struct dsdn_error *error)
+static int open_primary(struct follower *f, struct p2p *p2p, const char *dir, struct dsdn_error *error)
 {
     const struct follower_options *o = &f->options;
     char chain_id[64];
@@ -135,9 +135,18 @@ static int open_primary(struct follower *f, const char *dir, struct dsdn_error *
     primary.state_dir = dir;
     primary.pin.height = o->pin_height;
     memcpy(primary.pin.hash, o->pin_hash, 32);
-    int rc = o->p2p ? p2p_open_primary(o->p2p, &primary, &f->da, error) : dsdn_primary_open(&primary, &f->da, error);
+    int rc = p2p ? p2p_open_primary(p2p, &primary, &f->da, error) : dsdn_primary_open(&primary, &f->da, error);
     f->router.layers[DSDN_DA_PRIMARY] = f->da;
     return rc;
+}
+
+int follower_keep_proofs(struct follower *f, struct p2p *keeper, struct dsdn_error *error)
+{
+    char dir[PATH_LEN];
+    (void)snprintf(dir, sizeof dir, "%s/primary", f->options.dir);
+    dsdn_da_close(f->da);
+    f->da = NULL;
+    return open_primary(f, keeper, dir, error);
 }
 
 static int open_layers(struct follower *f, const char *layers, struct dsdn_error *error)
@@ -186,7 +195,7 @@ int follower_open(struct follower *f, const struct follower_options *options, st
     if (!rc) rc = make_dir(log, options->dir, "/log", error);
     if (!rc) rc = make_dir(primary, options->dir, "/primary", error);
     if (!rc) rc = open_or_replace_log(f, log, error);
-    if (!rc) rc = open_primary(f, primary, error);
+    if (!rc) rc = open_primary(f, options->p2p, primary, error);
     if (!rc) f->cache = height_cache_open(dir, f->genesis.hash, HEIGHT_CACHE_BYTES);
     if (!rc) join_begin(&f->join, f->follow, options->url);
     f->fallback.shelf = options->shelf;
@@ -428,13 +437,12 @@ static int pass_expiry(struct follower *f, struct dsdn_error *error)
 }
 
 /* The log comes first: only a follower that has nothing to read does this. */
-static void read_for_peers(const struct follower *f)
+void follower_fill_proofs(const struct follower *f, struct p2p *keeper)
 {
     char chain_id[64];
-    struct p2p *p = f->options.p2p;
-    if (!p || !f->options.url || !p2p_keeps_all_history(p) || f->why.code || follower_behind(f)) return;
+    if (!keeper || !f->options.url || !p2p_keeps_all_history(keeper) || f->why.code || follower_behind(f)) return;
     const struct dsdn_primary_options node = node_options(f, chain_id);
-    if (!dsdn_avail_chain(chain_id)) proof_gaps_turn(p, &node, f->genesis.event.da_start);
+    if (!dsdn_avail_chain(chain_id)) proof_gaps_turn(keeper, &node, f->genesis.event.da_start);
 }
 
 static int turn_log(struct follower *f, uint32_t wait_ms, struct dsdn_error *error)
@@ -453,7 +461,7 @@ static int turn_log(struct follower *f, uint32_t wait_ms, struct dsdn_error *err
     }
     if (rc) return mark_damage(f, rc, error);
     judge(f);
-    read_for_peers(f);
+    follower_fill_proofs(f, f->options.p2p);
     return DSDN_OK;
 }
 

@@ -183,7 +183,7 @@ bool health_reads(struct health *h, const struct health_view *v)
  * see it. */
 static bool is_news(const char *code)
 {
-    static const char *const others[] = {"CATCHING_UP", "READING", "POSTING", "DISK", "DATABASE", "KEY_IN_USE", "CLOCK", "CHECKING"};
+    static const char *const others[] = {"CATCHING_UP", "READING", "POSTING", "DISK", "DATABASE", "KEY_IN_USE", "CLOCK", "CHECKING", "STANDBY"};
     for (size_t i = 0; code && i < sizeof others / sizeof *others; i++)
         if (strcmp(code, others[i]) == 0) return false;
     return code != NULL;

@@ -17,10 +17,16 @@ struct dsdn_ledger_hooks {
     int (*apply)(struct dsdn_engine *e, struct dsdn_prepared *batch, struct dsdn_error *error);
     /* Called when a batch is signed and applied, before it is posted.  The engine has its fingerprint. */
     int (*made)(void *self, const struct dsdn_engine *e, struct dsdn_error *error);
+    /* Whether this process may sign now.  A standby may not, although the log would accept its batches. */
+    bool (*may_sign)(const void *self);
 };
 
 /* The hooks outlive the publisher, and get dsdn_publisher_options.self. */
 void dsdn_publisher_set_ledger(struct dsdn_publisher *p, const struct dsdn_ledger_hooks *hooks);
+
+/* Counts the rejected events of a transaction, and finds the first that was not merely undone.  NO_EFFECT is a rejection only if it
+ * has undone others. */
+uint32_t dsdn_ledger_rejections(const dsdn_outcome *outcomes, uint32_t cnt, uint32_t *first);
 
 /* Drops a transaction that has crashed a reducer, and refuses it from now on. */
 int dsdn_pool_bar(struct dsdn_pool *pool, const uint8_t id[32], struct dsdn_error *error);

@@ -250,7 +250,7 @@ static enum dsdn_pool_answer offer(struct dsdn_pool *pool, const struct dsdn_eng
     bool lapsed = same && !same->taken && pool_expired(same->valid_until, now_ms); /* nobody looked at it since */
     if (lapsed && !priced) {
         pool->expired++;
-        pool_entries_drop(&pool->entries, same);
+        pool_drop(pool, same, "EXPIRED");
         same = NULL;
     }
     if (same && !lapsed && dsdn_equal32(same->id, id)) return DSDN_POOL_KNOWN;
@@ -318,7 +318,7 @@ static void put_aside(struct dsdn_pool *pool, uint64_t time_ms, uint64_t next)
     for (struct pool_entry *entry; (entry = pool_entries_spent(&pool->entries));)
         if (pool_expired(entry->valid_until, time_ms)) {
             pool->expired++;
-            pool_entries_drop(&pool->entries, entry);
+            pool_drop(pool, entry, "EXPIRED");
         } else
             pool_entries_take(&pool->entries, entry, next);
 }

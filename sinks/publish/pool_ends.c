@@ -1,10 +1,12 @@
 /* pool_ends.c: how bundles leave the pool, each with one report.
  *
- * Under protocol 3.0.0 an end is written to the journal before it is reported, so that a restart neither revives the bundle nor
+ * Under protocol 3.0.0, and for a ledger, an end is written to the journal before it is reported, so that a restart neither revives the bundle nor
  * reports it again.  The record is: 0xFF, author[32], nonce u64, id[32]. */
 #include "sinks/publish/pool_private.h"
 
+#include "sinks/publish/ledger_hooks.h"
 #include "statemachine/clock.h"
+#include "statemachine/undo.h"
 
 enum { END_MARK = 0xFF, END_AUTHOR = 1, END_NONCE = 33, END_ID = 41, END_LEN = 73 };
 
@@ -16,7 +18,7 @@ const char *dsdn_pool_end_name(enum dsdn_pool_end_kind kind)
 
 static void finish(struct dsdn_pool *pool, struct pool_entry *entry, enum dsdn_pool_end_kind kind, const char *reason)
 {
-    if (pool->priced) {
+    if (pool->priced || pool->options.catalogue->loaded) {
         uint8_t record[END_LEN] = {END_MARK};
         struct dsdn_pool_end end = {kind, entry->id, entry->author->key, entry->nonce, entry->decided, reason};
         memcpy(record + END_AUTHOR, end.author, 32);
@@ -112,6 +114,29 @@ static void forget_outcomes(struct dsdn_pool *pool, uint64_t sequence)
         if (entry->decided > sequence) entry->decided = 0;
 }
 
+uint32_t dsdn_ledger_rejections(const dsdn_outcome *outcomes, uint32_t cnt, uint32_t *first)
+{
+    uint32_t rejected_cnt = 0;
+    for (uint32_t i = 0; i < cnt; i++) {
+        const uint8_t number = DSDN_OUTCOME_NUMBER(outcomes[i]);
+        if (outcomes[i] == DSDN_PRECONDITION(DSDN_RULE_UNDONE)) {
+            const uint32_t cause = dsdn_first_rejected(outcomes, cnt);
+            *first = cause < cnt ? cause : i; /* an old ledger may have this code as its own */
+            return cnt;
+        }
+        if (number != DSDN_OUTCOME_OK && number != DSDN_OUTCOME_NO_EFFECT && !rejected_cnt++) *first = i;
+    }
+    return rejected_cnt;
+}
+
+static dsdn_outcome first_failure(const struct dsdn_pool *pool, const dsdn_outcome *outcomes, uint32_t cnt)
+{
+    uint32_t first = 0;
+    if (pool->options.catalogue->loaded) return dsdn_ledger_rejections(outcomes, cnt, &first) ? outcomes[first] : DSDN_OUTCOME_OK;
+    while (first + 1 < cnt && outcomes[first] == DSDN_OUTCOME_OK) first++;
+    return outcomes[first];
+}
+
 static void note_outcome(struct dsdn_pool *pool, const struct dsdn_state *s, const struct dsdn_prepared *batch,
                          const struct dsdn_prepared_bundle *b)
 {
@@ -123,8 +148,7 @@ static void note_outcome(struct dsdn_pool *pool, const struct dsdn_state *s, con
     uint8_t first = DSDN_OUTCOME_NUMBER(batch->outcomes[b->first_op]);
     if (!same && first == DSDN_OUTCOME_EXPIRED) return; /* that one did not use the nonce */
     entry->decided = dsdn_head(s)->sequence;
-    entry->outcome = same ? DSDN_OUTCOME_OK : DSDN_OUTCOME_DUPLICATE;
-    for (uint32_t i = 0; i < b->op_cnt && !entry->outcome; i++) entry->outcome = batch->outcomes[b->first_op + i];
+    entry->outcome = same ? first_failure(pool, batch->outcomes + b->first_op, b->op_cnt) : DSDN_OUTCOME_DUPLICATE;
     if (!entry->taken) pool_entries_take(&pool->entries, entry, entry->decided);
 }
 
@@ -148,10 +172,10 @@ void dsdn_pool_applied(struct dsdn_pool *pool, const struct dsdn_engine *e, cons
 {
     const struct dsdn_state *s = dsdn_engine_state(e);
     uint64_t sequence = batch->batch.header.sequence;
-    if (!pool_priced(pool, s)) return;
+    if (!pool_priced(pool, s) && !pool->options.catalogue->loaded) return;
     if (sequence < pool->applied) forget_outcomes(pool, sequence);
     pool->applied = sequence + 1;
     for (uint32_t i = 0; i < batch->bundle_cnt; i++)
         if (batch->bundles[i].bundle.kind != DSDN_BUNDLE_AUTHORITY) note_outcome(pool, s, batch, &batch->bundles[i]);
-    pool_expire(pool, s);
+    if (pool->priced) pool_expire(pool, s);
 }

@@ -381,6 +381,11 @@ static void set_clock(struct dsdn_publisher *p, uint64_t now_ms)
     if (p->waiting_ms != UINT64_MAX && p->waiting_ms > now_ms) p->waiting_ms = now_ms;
 }
 
+static bool takes_over_ledger(const struct dsdn_publisher *p, const struct dsdn_publisher_view *view)
+{
+    return p->ledger && dsdn_equal32(p->options.key->public_key, dsdn_head(dsdn_engine_state(view->engine))->next_authority);
+}
+
 static int make_all(struct dsdn_publisher *p, const struct dsdn_publisher_view *view,
                     struct dsdn_error *error)
 {
@@ -395,6 +400,8 @@ static int make_all(struct dsdn_publisher *p, const struct dsdn_publisher_view *
             p->state = DSDN_PUBLISHER_LOCKED;
             return DSDN_OK;
         }
+        /* The first batch may lose to the old key's, and any behind it would keep their sequences locked. */
+        if (p->flight_cnt && takes_over_ledger(p, view)) return DSDN_OK;
         rc = publisher_make(p, view, &made, error);
     }
     return rc;
@@ -405,7 +412,8 @@ static int look_at_lock(struct dsdn_publisher *p, const struct dsdn_publisher_vi
 {
     *fresh = false;
     if (!p->fresh_lock || (p->options.group && !dsdn_signer_fresh(p->options.signer))) return DSDN_OK;
-    if (!p->not_before && dsdn_head(dsdn_engine_state(view->engine))->sequence)
+    /* As at the genesis, a key whose epoch has no batch yet does not wait. */
+    if (!p->not_before && dsdn_head(dsdn_engine_state(view->engine))->sequence && !takes_over_ledger(p, view))
         p->not_before = publisher_last_countable(view->head_height, publisher_lag(view->engine));
     *fresh = view->newest.height < p->not_before;
     if (*fresh) return DSDN_OK;
@@ -431,6 +439,10 @@ int dsdn_publisher_step(struct dsdn_publisher *p, const struct dsdn_publisher_vi
     if (!view->newest.height ||
         (!view->certified && (view->once ? view->read : view->newest.height) + CAUGHT_UP < view->head_height)) {
         p->state = DSDN_PUBLISHER_CATCHING_UP;
+        return DSDN_OK;
+    }
+    if (p->ledger && !p->ledger->may_sign(o->self)) {
+        p->state = DSDN_PUBLISHER_NO_AUTHORITY;
         return DSDN_OK;
     }
     bool fresh;

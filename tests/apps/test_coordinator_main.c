@@ -214,6 +214,8 @@ static const struct field fields[] = {
     RANGE("batch-bytes", run.batch_bytes, 1024, 4194304),
     RANGE("author-rate DSDN_AUTHOR_RATE", run.author_rate_kib, 1, 1048576),
     PLAIN("upgrade", run.upgrade),
+    PARSED("standby"),
+    RANGE("take-over", run.take_over, 1, UINT32_MAX),
     RANGE("delay", run.delay_ms, 1, 3600000),
     RANGE("idle", run.idle_ms, 1, 86400000),
     RANGE("poll", run.host.poll_ms, 10, 600000),

@@ -12,6 +12,11 @@ bool p2p_keeps_all_history(const struct p2p *p);
 /* As dsdn_primary_open, but what is read is also served to peers.  Without a url it is read from them. */
 int p2p_open_primary(struct p2p *p, const struct dsdn_primary_options *options, struct dsdn_da **da, struct dsdn_error *error);
 
+/* follower.c: a follower without peers keeps proofs in a p2p that has only its options, its lines and heights_part.  Call the first
+ * before anything is read, and the second at every turn, for heights that the store lacks. */
+int follower_keep_proofs(struct follower *f, struct p2p *keeper, struct dsdn_error *error);
+void follower_fill_proofs(const struct follower *f, struct p2p *keeper);
+
 /* p2p_accept_expired lets the layer go on from an expired header.  state_dir keeps a record of that, until the layer is opened with
  * a pin above the headers that it had to take on trust. */
 int p2p_accept_expired(struct p2p *p, const char *state_dir, struct dsdn_error *error);

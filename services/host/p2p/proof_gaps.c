@@ -1,6 +1,7 @@
 #include "services/host/p2p/proof_gaps.h"
 
 #include "adapters/p2p/heights.h"
+#include "net/clock.h"
 #include "services/host/p2p/proof_files.h"
 
 #include <stdlib.h>
@@ -17,6 +18,11 @@ struct proof_gaps {
     uint64_t resume_ms;
     bool begun, warned;
 };
+
+static uint64_t now_ms(const struct p2p *p)
+{
+    return p->swarm ? swarm_now(p->swarm) : clock_ticks();
+}
 
 static void end_range(struct p2p *p)
 {
@@ -36,7 +42,7 @@ static int begin_range(struct p2p *p, const struct dsdn_primary_options *node, u
     struct dsdn_primary_options options = *node;
     if (!heights_find_gap(p->heights, start, RANGE_HEIGHTS, &options.from, &options.trusted)) {
         if (b->begun) dsdn_line(p->lines, DSDN_INFO, "peers", "the history for peers is complete");
-        *b = (struct proof_gaps){.resume_ms = swarm_now(p->swarm) + LOOK_MS};
+        *b = (struct proof_gaps){.resume_ms = now_ms(p) + LOOK_MS};
         return DSDN_OK;
     }
     options.pin.height = 0;
@@ -75,13 +81,13 @@ void proof_gaps_turn(struct p2p *p, const struct dsdn_primary_options *node, uin
     enum dsdn_da_answer answer = DSDN_DA_UNAVAILABLE;
     if (!p->proof_gaps) p->proof_gaps = calloc(1, sizeof *p->proof_gaps);
     struct proof_gaps *b = p->proof_gaps;
-    if (!b || swarm_now(p->swarm) < b->resume_ms) return;
+    if (!b || now_ms(p) < b->resume_ms) return;
     int rc = b->da ? DSDN_OK : begin_range(p, node, start, &why);
     if (!rc) rc = read_range(p, &answer, &why);
     if (!rc) return;
     end_range(p);
     bool pruned = answer == DSDN_DA_PRUNED;
-    b->resume_ms = pruned ? UINT64_MAX : swarm_now(p->swarm) + RETRY_MS;
+    b->resume_ms = pruned ? UINT64_MAX : now_ms(p) + RETRY_MS;
     if (pruned || !b->warned)
         dsdn_line(p->lines, DSDN_WARN, "peers", "cannot serve Celestia heights up to %llu, so a newcomer needs a later checkpoint or another peer: %.200s. %s",
                   (unsigned long long)b->last, why.message, pruned ? "To do: restart once with an archival Celestia node" : "Trying again every minute");

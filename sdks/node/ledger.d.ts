@@ -1,0 +1,92 @@
+// A client of a ledger's sequencer, for Node 20 and for browsers.  See docs/reference/ledger-api.md.
+
+/** Integers of 64 bits are decimal strings, and keys and bytes are hex digits. */
+export type Row = Record<string, string | number | string[] | null>;
+export type KeyColumn = string | number | bigint | Uint8Array;
+
+export interface Field {
+  name: string;
+  doc: string;
+  kind: string;
+  form: 'integer' | 'hex' | 'amount' | 'text' | 'bytes' | 'hashes' | 'records';
+  width: number;
+  signed: boolean;
+  optional: boolean;
+  max?: number;
+  fields?: Field[];
+}
+export interface EventType { name: string; doc: string; type: number; version: number; fields: Field[] }
+export interface Column { name: string; doc: string; kind: string; max: number; key: boolean; added: boolean }
+export interface Schema {
+  genesis: string;
+  catalogue: string;
+  rules: number;
+  events: EventType[];
+  atomic: EventType | null;
+  tables: {name: string; doc: string; id: number; role: number; columns: Column[]}[];
+  codes: {name: string; doc: string; code: number}[];
+}
+
+export interface Event { type: string; payload: Record<string, unknown> }
+export interface Outcome extends Event { transaction: string; author: string; outcome: string; code: string | null }
+export interface Transaction { id: string; bytes: Uint8Array }
+export interface Sent { id: string; sequence: number }
+export interface Entry { table: string; key: string; row: Row | null }
+/** A state of the ledger; `next` is the number of its batches. */
+export interface Position { cursor: string; next: number }
+export interface Proven extends Entry, Position { root: string; proof: string }
+export interface Batch extends Position {
+  type: 'batch';
+  sequence: number;
+  time_ms: number;
+  rules: number;
+  events: Outcome[];
+  changes: Entry[];
+}
+/** The batches from `next` on no longer count. */
+export interface Rollback extends Position { type: 'rollback' }
+
+export interface ConnectOptions {
+  /** The hash that the ledger's genesis must have. */
+  genesis?: string;
+  /** Seconds to wait for a server or an outcome; 120 by default. */
+  timeout?: number;
+}
+export interface SubscribeOptions { cursor?: string; final?: boolean; signal?: AbortSignal }
+
+export class LedgerError extends Error {
+  code: string;
+  /** Of the transaction, if it is or may be in the log. */
+  id?: string;
+  /** The index of the rejected event. */
+  event?: number;
+}
+
+export class Key {
+  private constructor();
+  static generate(): Promise<Key>;
+  /** From 64 hex digits, as in the file of `dsdn key`. */
+  static fromSeed(seed: string | Uint8Array): Promise<Key>;
+  readonly publicKey: string;
+  /** The secret. */
+  readonly seed: string;
+  sign(digest: Uint8Array): Promise<Uint8Array>;
+}
+
+export interface Ledger {
+  schema: Schema;
+  /** Signs one transaction, submits it, and waits until it is on Celestia. */
+  send(key: Key, events: Event | Event[], options?: {atomic?: boolean}): Promise<Sent>;
+  /** Makes the bytes for POST /bundles, without a request. */
+  sign(key: Key, events: Event | Event[], terms: {nonce: number; validUntil?: number; atomic?: boolean}): Promise<Transaction>;
+  row(table: string, key: KeyColumn | KeyColumn[]): Promise<Row | null>;
+  prove(table: string, key: KeyColumn | KeyColumn[]): Promise<Proven>;
+  /** All rows, from one state. */
+  rows(table: string): Promise<Row[]>;
+  /** All rows, now and whenever they have changed. */
+  watch(table: string, options?: {signal?: AbortSignal}): AsyncGenerator<Row[], void>;
+  subscribe(options?: SubscribeOptions): AsyncGenerator<Batch | Rollback, void>;
+}
+
+/** With the URLs of both the sequencer and its standby, the client uses whichever works. */
+export function connect(urls: string | string[], options?: ConnectOptions): Promise<Ledger>;
