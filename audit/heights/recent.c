@@ -39,7 +39,7 @@ static int load_page(struct recent *r, uint64_t height, struct dsdn_error *error
     char name[32];
     (void)snprintf(name, sizeof name, RECENT_PROOFS "%" PRIu64, height);
     r->page.len = r->at = 0;
-    r->height = height;
+    r->first = r->height = height;
     int rc = mirror_read(r->mirror, name, PAGE_MAX, r->options, &r->page, &why);
     if (!rc) return DSDN_OK;
     r->page.len = 0;
@@ -62,10 +62,22 @@ static bool take_entry(struct recent *r, struct dsdn_view *step, struct dsdn_vie
     return true;
 }
 
+static bool find_in_page(struct recent *r, uint64_t height)
+{
+    struct dsdn_view step, proof;
+    if (height < r->height) {
+        r->height = r->first;
+        r->at = 0;
+    }
+    while (r->height < height)
+        if (!take_entry(r, &step, &proof)) return false;
+    return r->height == height && r->at < r->page.len;
+}
+
 int recent_read(struct recent *r, uint64_t height, struct stored_proof *out, struct dsdn_error *error)
 {
     struct dsdn_view step, proof;
-    int rc = height == r->height && r->at < r->page.len ? DSDN_OK : load_page(r, height, error);
+    int rc = find_in_page(r, height) ? DSDN_OK : load_page(r, height, error);
     if (rc) return rc;
     if (!take_entry(r, &step, &proof))
         return dsdn_fail(error, DSDN_E_TRUNCATED, "the proof of height %" PRIu64 ", from %.120s, is cut off",

@@ -12,6 +12,7 @@ struct recent {
     uint64_t last;           /* 0: the copy offers none */
     struct dsdn_buffer step; /* of `last` */
     struct dsdn_buffer page, joined;
+    uint64_t first;  /* the height at which the page begins */
     size_t at;       /* of the next entry in the page */
     uint64_t height; /* of that entry */
 };
