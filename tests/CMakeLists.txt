@@ -215,6 +215,9 @@ add_dependencies(test_vm vm_guest)
 include(${PROJECT_SOURCE_DIR}/packaging/dsdn-catalogue.cmake)
 dsdn_add_catalogue(catalogue_tickets ${PROJECT_SOURCE_DIR}/examples/ledger/tickets.c)
 dsdn_add_catalogue(catalogue_library e2e/library/library.c)
+dsdn_add_catalogue(catalogue_club e2e/club/club.c)
+set_target_properties(catalogue_club PROPERTIES EXCLUDE_FROM_ALL ON)
+target_link_libraries(test_undo PRIVATE dsdn_module)
 set_target_properties(catalogue_tickets catalogue_library PROPERTIES EXCLUDE_FROM_ALL ON)
 
 # Every folder of replay-fixtures/ is a test of its own, so that a failure is named after its story.

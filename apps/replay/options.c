@@ -203,7 +203,7 @@ const struct cli_option replay_options[] = {
     {"format", 0, CLI_TEXT, "FORMAT", AT(audit.format), 0, 0, COMMAND_EXPORT, NULL, "archive sqlite",
      "archive (default) or sqlite", NULL},
     {"account", 0, CLI_TEXT, "KEY", AT(audit.key), 0, 1, COMMAND_STATEMENT, NULL, NULL,
-     "an address, a public key in hex, or `treasury`", NULL},
+     "an address, a public key in hex, or `treasury`; on a ledger, [TABLE.COLUMN:]KEY", NULL},
     {"table", 0, CLI_TEXT, "T", AT(audit.table), 0, 0, COMMAND_PROVE | COMMAND_QUERY | COMMAND_WHY, NULL, NULL,
      "table name", NULL},
     {"view", 0, CLI_TEXT, "NAME", AT(audit.view), 0, 0, COMMAND_QUERY, NULL,
