@@ -4,10 +4,12 @@
 #include "statemachine/partial.h"
 #include "views/flows.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
-enum { KINDS_MAX = DSDN_BALANCES_MAX + 3 }; /* and issuance, burned and unknown */
+enum { KINDS_MAX = DSDN_BALANCES_MAX + 4 }; /* and issuance, burned, unknown and `other` */
+
+/* Native code can add any number of kinds with dsdn_movement_add. */
+static const struct dsdn_holder_kind other = {.name = "other"};
 
 struct ledger_flows {
     const struct dsdn_bookkeeping *declared;
@@ -25,8 +27,8 @@ static uint32_t number_of(struct ledger_flows *f, const struct dsdn_holder_kind 
 {
     for (uint32_t i = 0; i < f->kind_cnt; i++)
         if (strcmp(f->kinds[i]->name, kind->name) == 0) return i;
-    assert(f->kind_cnt < KINDS_MAX);
-    f->kinds[f->kind_cnt] = kind;
+    if (f->kind_cnt == KINDS_MAX) return KINDS_MAX - 1;
+    f->kinds[f->kind_cnt] = f->kind_cnt + 1 < KINDS_MAX ? kind : &other;
     return f->kind_cnt++;
 }
 

@@ -5,6 +5,9 @@
 #ifndef GIFT
 #define GIFT 1000
 #endif
+#ifndef RULES
+#define RULES 1
+#endif
 enum { NO_MEMBER = 1 };
 enum { SAVING = 0x1E01 };
 enum { CASH, SAVED };
@@ -54,6 +57,13 @@ static dsdn_outcome club_reduce_counted(struct dsdn_context *c, const struct clu
         if (club_member_find(c->state, &number) == DSDN_NO_ROW) return DSDN_OUTCOME_OK;
 }
 
+/* It assumes that there are nine members. */
+static void round_down(struct dsdn_context *c)
+{
+    for (uint8_t number = 1; number <= 9; number++)
+        club_member_edit(c->state, club_member_find(c->state, &number))->cash &= ~(uint64_t)15;
+}
+
 static bool has_no_thirteen(const struct dsdn_state *s, const struct dsdn_ev_genesis_declared *genesis,
                             char *detail, size_t cap)
 {
@@ -64,10 +74,12 @@ static bool has_no_thirteen(const struct dsdn_state *s, const struct dsdn_ev_gen
 
 static const struct dsdn_deadline_kind deadlines[] = {
     {.kind = SAVING, .name = "saving", .doc = "a pledge is due", .fire = save_a_part}, {0}};
+static const struct dsdn_migration migrations[] = {{.to = DSDN_RULES(2), .run = round_down}, {0}};
 static const struct dsdn_code_name codes[] = {{NO_MEMBER, "NO_MEMBER", "there is no such member"}, {0}};
 static const struct dsdn_invariant invariants[] = {{"luck", "nobody has number 13", has_no_thirteen}, {0}};
 static const struct dsdn_balance balances[] = {DSDN_BALANCE(member, cash), DSDN_BALANCE(member, saved), {0}};
 static const struct dsdn_bookkeeping books = {.unit = "euros", .decimals = 2, .balances = balances};
 
-DSDN_DEFINE_CATALOGUE(.version = DSDN_RULES(1), .deadlines = deadlines, .codes = codes,
-                      .invariants = invariants, .bookkeeping = &books);
+DSDN_DEFINE_CATALOGUE(.version = DSDN_RULES(RULES), .migrations = RULES > 1 ? migrations : NULL,
+                      .deadlines = deadlines, .codes = codes, .invariants = invariants,
+                      .bookkeeping = &books);
