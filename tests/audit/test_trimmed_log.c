@@ -2,6 +2,8 @@
 #include "tests/support/follow_retention.h"
 
 #include "audit/audit.h"
+#include "views/catalogues.h"
+#include "views/saved_state.h"
 
 static void prints(int (*command)(const struct audit_options *, struct dsdn_error *), struct audit_options o, int code,
                    const char *part)
@@ -45,9 +47,49 @@ static void test_verify_and_why(void **state)
     fol_close(&f);
 }
 
+/* Returns the batch at which a reader begins.  `warning` gets what it writes to standard error. */
+static uint64_t start_of(const char *dir, char warning[512])
+{
+    struct dsdn_store *store;
+    struct dsdn_engine *engine;
+    struct dsdn_checkpoint_info info;
+    char path[DSDN_CHECKPOINT_PATH];
+    FILE *const real = stderr;
+    need(dsdn_store_open(dir, NULL, &store, NULL, &error));
+    stderr = fmemopen(warning, 512, "w+");
+    int rc = saved_state_nearest(catalogue_default(), &(struct dsdn_checkpoint_options){0}, store, dir, UINT64_MAX, &engine, &info, path);
+    fclose(stderr);
+    stderr = real;
+    assert_int_equal(rc, DSDN_OK);
+    dsdn_engine_free(engine);
+    dsdn_store_close(store);
+    return info.sequence;
+}
+
+static void another_module_uses_only_the_first_checkpoint(void **state)
+{
+    struct catalogue_module module = {.path = "rules.so", .hash = {1}};
+    const struct catalogue_entry built_in = catalogues[0];
+    char warning[512];
+    struct fol f;
+    (void)state;
+    open_with(&f, retention);
+    need(turn(&f, LAST));
+    fol_stop(&f);
+    catalogue_add(&(struct catalogue_entry){.catalogue = built_in.catalogue, .profile = "", .module = &module});
+    need(saved_state_claim(built_in.catalogue, f.dir.text, &error));
+    assert_true(start_of(f.dir.text, warning) > 84);
+    assert_string_equal(warning, "");
+    module.hash[0]++;
+    assert_int_equal(start_of(f.dir.text, warning), 84);
+    assert_non_null(strstr(warning, "another module than rules.so"));
+    catalogue_add(&built_in);
+    fol_close(&f);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_verify_and_why)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_verify_and_why), cmocka_unit_test(another_module_uses_only_the_first_checkpoint)};
     make_chain();
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     net_close(&net);

@@ -45,11 +45,13 @@ import() { # SEQUENCE
 module=club.so
 ends 0 replay export "$club/story" -o kept/
 no_warning
+cp -r kept adopted
 import 0
-ends 0 replay --verify kept --from seq:1
-says "000.checkpoint"
-no_warning
+first_root=$(replay checkpoint info saved0 --json | jq -r .root)
 module=mean.so
+ends 0 replay checkpoint import saved0 adopted --expect-root "$first_root"
+says "another module than mean.so" err
+has_cash adopted 1 1000 --no-cache
 has_cash kept 1 7 --no-cache
 has_cash kept 1 1000 --from checkpoint:saved0
 says "saved0 may have been computed by another module than mean.so" err
