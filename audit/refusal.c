@@ -8,7 +8,6 @@
 #include "audit/named_rows.h"
 #include "audit/refusal.h"
 #include "views/story.h"
-#include "statemachine/engine/guard.h"
 
 #include <stdlib.h>
 
@@ -139,7 +138,7 @@ static void look(void *self, const struct dsdn_state *s, const struct dsdn_step 
     if (!here(r, &r->place, step)) return;
     const struct dsdn_op *op = &r->side.prepared.ops[r->op];
     const struct dsdn_bundle *bundle = &r->side.prepared.bundles[r->place.bundle].bundle;
-    if (dsdn_guard_fault(s, step)) r->fault = *dsdn_guard_fault(s, step);
+    if (dsdn_rule_failure(s, step)) r->fault = *dsdn_rule_failure(s, step);
     write_event(r, s, r->op, &r->event_line, &r->event_object);
     if (r->event_object.failed) r->failed = r->event_object.failed;
     if (r->failed) return;

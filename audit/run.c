@@ -9,7 +9,7 @@
 #include "audit/verdict/modules.h"
 #include "roles/neutral/neutral.h"
 #include "statemachine/clock.h"
-#include "statemachine/engine/guard.h"
+#include "statemachine/undo.h"
 
 #include <stdlib.h>
 

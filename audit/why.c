@@ -12,7 +12,7 @@
 #include "roles/dsdn.h"
 #include "audit/refusal.h"
 #include "statemachine/movements.h"
-#include "statemachine/engine/guard.h"
+#include "statemachine/undo.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -112,7 +112,7 @@ static bool concerns_row(const struct why *w, const struct dsdn_state *s, const 
     const struct dsdn_sys_row_deadline *due = (const void *)step->key;
     const uint32_t len = w->tables[w->table]->key_len;
     if (w->table < DSDN_SYSTEM_TABLES || w->table >= s->table_cnt) return false;
-    if (dsdn_guard_wrote(s, w->table, w->key)) return true;
+    if (dsdn_rule_wrote(s, w->table, w->key)) return true;
     return w->present && (!due || (len <= sizeof due->subject && memcmp(due->subject, w->key, len) == 0));
 }
 
@@ -132,7 +132,7 @@ static void stepped(void *self, const struct dsdn_state *s, const struct dsdn_st
     size_t first = step->kind == DSDN_STEP_SCHEDULE ? 0 : w->moved;
     if (w->about_money && dsdn_engine_movements(w->session.engine, &movements, &w->moved, NULL)) w->no_memory = true;
     look(w, s, value, &len, &present);
-    const bool failed = step->kind != DSDN_STEP_EVENT && dsdn_guard_fault(s, step);
+    const bool failed = step->kind != DSDN_STEP_EVENT && dsdn_rule_failure(s, step);
     const bool same = !take_value(w, present, value, len);
     if (same && !(failed && concerns_row(w, s, step))) return;
     if (!remember(w, step)) {

@@ -46,6 +46,16 @@ const struct dsdn_rule_fault *dsdn_rule_faults(const struct dsdn_state *s, uint3
 enum { DSDN_RULE_FAULT_TEXT = 320 };
 const char *dsdn_rule_fault_text(const struct dsdn_rule_fault *fault, char out[DSDN_RULE_FAULT_TEXT]);
 
+/* For an observer: how the rule of this step failed, or NULL. */
+const struct dsdn_rule_fault *dsdn_rule_failure(const struct dsdn_state *s, const struct dsdn_step *step);
+/* Whether the last rule wrote this row, even if that was undone. */
+bool dsdn_rule_wrote(const struct dsdn_state *s, uint32_t table, const uint8_t *key);
+
+/* Writes "event Paid", "deadline instalment" or "a migration", and returns `out`. */
+enum { DSDN_RULE_NAME_TEXT = 80 };
+const char *dsdn_rule_name(const struct dsdn_prepared *batch, enum dsdn_step_kind kind, uint32_t number,
+                           char out[DSDN_RULE_NAME_TEXT]);
+
 /* Of the outcomes of a transaction, the first that is neither OK nor UNDONE; `cnt` if all are OK. */
 uint32_t dsdn_first_rejected(const dsdn_outcome *outcomes, uint32_t cnt);
 

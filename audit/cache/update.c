@@ -1,6 +1,6 @@
 /* update.c: writes an index while it replays the batches that the index lacks. */
 #include "audit/cache/private.h"
-#include "statemachine/engine/guard.h"
+#include "statemachine/undo.h"
 
 #include <dirent.h>
 #include <stdlib.h>
@@ -135,7 +135,7 @@ static void stepped(void *self, const struct dsdn_state *s, const struct dsdn_st
             row = dsdn_table_find(t, key, key_len, t->row_size, dsdn_key_hash(&s->hash_key, key, key_len));
         add_version(u, t, key, row, step);
     }
-    if (s->undo && step->kind != DSDN_STEP_EVENT && dsdn_guard_fault(s, step))
+    if (s->undo && step->kind != DSDN_STEP_EVENT && dsdn_rule_failure(s, step))
         add_version(u, &s->tables[dsdn_sys_TABLE_deadline], FAULT_KEY, DSDN_NO_ROW, step);
     dsdn_engine_forget_changes(u->session.engine);
 }

@@ -70,7 +70,7 @@ void dsdn_guard_end(struct dsdn_context *c, dsdn_outcome outcome)
     if (guard->books.cnt) dsdn_ledger_books_reconcile(c->state);
 }
 
-const struct dsdn_rule_fault *dsdn_guard_fault(const struct dsdn_state *s, const struct dsdn_step *step)
+const struct dsdn_rule_fault *dsdn_rule_failure(const struct dsdn_state *s, const struct dsdn_step *step)
 {
     uint32_t cnt;
     const struct dsdn_rule_fault *faults = dsdn_rule_faults(s, &cnt), *last = cnt ? &faults[cnt - 1] : NULL;
@@ -78,7 +78,7 @@ const struct dsdn_rule_fault *dsdn_guard_fault(const struct dsdn_state *s, const
     return step->kind != DSDN_STEP_DEADLINE || dsdn_guard_of(s)->has_failed ? last : NULL;
 }
 
-bool dsdn_guard_wrote(const struct dsdn_state *s, uint32_t table, const uint8_t *key)
+bool dsdn_rule_wrote(const struct dsdn_state *s, uint32_t table, const uint8_t *key)
 {
     size_t cnt;
     const struct dsdn_table *t = &s->tables[table];

@@ -37,14 +37,4 @@ void dsdn_guard_end(struct dsdn_context *c, dsdn_outcome outcome);
 /* Ends like a failure, even if the ledger does not record its rules. */
 void dsdn_guard_roll_back(struct dsdn_context *c);
 
-/* For an observer: how the rule of this step failed, or NULL. */
-const struct dsdn_rule_fault *dsdn_guard_fault(const struct dsdn_state *s, const struct dsdn_step *step);
-/* Whether the last rule wrote this row, even if that was undone. */
-bool dsdn_guard_wrote(const struct dsdn_state *s, uint32_t table, const uint8_t *key);
-
-/* Writes "event Paid", "deadline instalment" or "a migration", and returns `out`. */
-enum { DSDN_RULE_NAME_TEXT = 80 };
-const char *dsdn_rule_name(const struct dsdn_prepared *batch, enum dsdn_step_kind kind, uint32_t number,
-                           char out[DSDN_RULE_NAME_TEXT]);
-
 #endif
