@@ -89,7 +89,7 @@ install(TARGETS dsdn_build dsdn_module dsdn_log dsdn_statemachine dsdn_roles EXP
         INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/dsdn)
 install(EXPORT dsdn NAMESPACE dsdn:: FILE dsdn-targets.cmake DESTINATION ${cmake_dir} COMPONENT development)
 write_basic_package_version_file(dsdn-config-version.cmake COMPATIBILITY SameMajorVersion) # a release keeps what earlier ones installed
-install(FILES dsdn-config.cmake dsdn-catalogue.cmake dsdn-stories.cmake stories.c ${CMAKE_CURRENT_BINARY_DIR}/dsdn-config-version.cmake DESTINATION ${cmake_dir}
+install(FILES dsdn-config.cmake dsdn-catalogue.cmake dsdn-sources.cmake dsdn-stories.cmake stories.c ${CMAKE_CURRENT_BINARY_DIR}/dsdn-config-version.cmake DESTINATION ${cmake_dir}
         COMPONENT development)
 
 # pkg-config: paths are relative to dsdn.pc, so that an installation can be moved.

@@ -27,6 +27,8 @@ DSDN_MODULE(${arg_CATALOGUE});\n")
   target_link_libraries(${name} PRIVATE dsdn::module)
   set_target_properties(${name} PROPERTIES PREFIX "" C_VISIBILITY_PRESET hidden)
   target_compile_options(${name} PRIVATE -fno-strict-aliasing -fno-plt $<$<CONFIG:>:-O2>)
+  include(${CMAKE_CURRENT_FUNCTION_LIST_DIR}/dsdn-sources.cmake)
+  dsdn_identify_by_sources(${name})
 endfunction()
 
 # The project's compiler makes native code, so this calls clang itself.  DSDN_WASI_CLANG may name another, such as that of wasi-sdk.

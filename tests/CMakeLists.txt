@@ -189,7 +189,7 @@ foreach(name test_accused test_node_beat test_node_bid test_node_crew test_node_
   add_dependencies(${name} wasm_modules)
 endforeach()
 
-foreach(name large_modules wasi_initialize wasi_link wasi_refusals wasi_dispute workload handler_requests replay_commands)
+foreach(name large_modules wasi_initialize wasi_link wasi_refusals wasi_dispute workload handler_requests replay_commands rules)
   target_compile_definitions(test_${name} PRIVATE DSDN_WAT2WASM="${WAT2WASM}")
 endforeach()
 

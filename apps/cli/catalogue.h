@@ -9,8 +9,8 @@
 bool cli_read_catalogue(void *options, const char *path);
 #define CLI_CATALOGUE(commands)                                                                              \
     {                                                                                                        \
-        "catalogue", 0, CLI_READ, "FILE.so", 0, 0, 0, (commands), NULL, "FILE",                              \
-            "module with the events and rules of your own ledger; its code is run", cli_read_catalogue       \
+        "catalogue", 0, CLI_READ, "FILE", 0, 0, 0, (commands), NULL, "FILE",                                 \
+            "the rules of your own ledger: FILE.wasm, or FILE.so with native code", cli_read_catalogue       \
     }
 
 /* Loads the modules that the option named.  USAGE: there are more than `most`. */

@@ -89,7 +89,7 @@ static int command_send(void *options, const struct cli_arguments *arguments, st
     if (own.atomic) return dsdn_fail(error, DSDN_E_USAGE, "--atomic is only for a ledger; pass its module with --catalogue");
     rc = session_begin(&s, options, AGENT_WRITES, error);
     if (rc == DSDN_E_USAGE && s.options->coordinator && !s.options->da)
-        (void)fputs("note: to send to a ledger of your own, pass its module with --catalogue FILE.so\n",
+        (void)fputs("note: to send to a ledger with native rules, pass its module with --catalogue FILE.so\n",
                     stderr);
     if (!rc) rc = client_read_input(&s.client->options, client_input_path(path), DSDN_DRAFT_TEXT_MAX, &text, &len, error);
     if (!rc) rc = dsdn_typed_plain(&text, &len, error);
@@ -134,9 +134,9 @@ const struct cli_command send_command = {
     .name = "send",
     .least = 1,
     .most = 1,
-    .usage = "send EVENTS|REQUEST\nsend EVENTS --catalogue FILE.so --coordinator URL [--key FILE]",
+    .usage = "send EVENTS|REQUEST\nsend EVENTS --coordinator URL [--catalogue FILE] [--key FILE]",
     .doc = "Signs events with your key, submits them and waits for the outcome.  EVENTS is a JSON file with one event or an array of\n"
-           "events (docs/reference/events.md).  With --catalogue, they are events of your own ledger, and its sequencer reports the outcome.\n"
+           "events (docs/reference/events.md).  A ledger's sequencer reports the outcome itself; native rules need --catalogue.\n"
            "A REQUEST that all have signed with `dsdn approve` is submitted as it is, at no cost to you.",
     .options = {send_options, catalogue_option, unsafe_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = send_scopes,

@@ -202,7 +202,7 @@ static const struct cli_summary overview[] = {
     {"--verify", "Also check all hashes, signatures and declared roots"},
     {"--genesis FILE", "The network that SOURCE must belong to"},
     {"--expect-root HEX", "Fail unless the replay ends with this state root"},
-    {"--catalogue FILE.so", "The rules of your own ledger"},
+    {"--catalogue FILE.so", "The rules of a native ledger"},
     {"Verifying", NULL},
     {"report, capsule", "Write an HTML report; write one that verifies the log in a browser"},
     {"cosign", "Verify a log and sign its state root"},

@@ -120,7 +120,7 @@ int dsdn_rules_match(const struct dsdn_catalogue *catalogue, const struct dsdn_r
             recorded, has);
     return dsdn_fail(
         error, DSDN_E_CATALOGUE,
-        "--catalogue has the identity %.16s, which is not that of the ledger's rules %u. Use the sequencer's module. If you know that yours has the same rules, pass it as FILE@%s",
+        "--catalogue has the identity %.16s, not that of the ledger's rules %u. It may have other rules, which would fork the ledger. Use the sequencer's module, or vouch for yours by passing it as FILE@%s",
         has, record->number, recorded);
 }
 

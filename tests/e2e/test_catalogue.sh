@@ -121,6 +121,8 @@ start --catalogue v1.so
 send 0 BookLent Ulysses
 kill -9 $sequencer && wait $sequencer 2>/dev/null
 refuses 6 "which would fork the ledger" "${serve[@]}" --catalogue row.so
+vouched=$(grep -om1 '@[0-9a-f]\{64\}' err)
+refuses 6 "rows of batch" "${serve[@]}" --catalogue "row.so$vouched"
 rm started
 start --catalogue v2.so --upgrade
 send 0 LoanRenewed Ulysses
@@ -134,5 +136,5 @@ kill $sequencer && wait $sequencer
 
 # The signer's file keeps only recent batches; the older ones are in the log.
 rm data/signer*
-refuses 6 "which would fork the ledger" "${serve[@]}" --catalogue row.so
+refuses 6 "rows of batch" "${serve[@]}" --catalogue "row.so$vouched"
 exit $failed

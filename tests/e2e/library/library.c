@@ -1,4 +1,4 @@
-/* A ledger of loans, which test_catalogue.sh and test_ledger.sh build with different macros. */
+/* A ledger of loans, which the tests build with different macros. */
 #ifndef RULES
 #define RULES 1
 #endif
@@ -72,14 +72,19 @@ static void overdue(struct dsdn_context *c, const uint8_t key[72])
     library_loan_edit_indexed(c->state, library_loan_find(c->state, key))->fine = FINE;
 }
 
+#ifdef __wasm__ /* only native rules can have one */
+#define CHECK
+#else
+#define CHECK .check = check
 static int check(const uint8_t genesis[32], uint16_t type, uint8_t version, const uint8_t *payload,
                  uint32_t len, struct dsdn_error *error)
 {
     (void)genesis, (void)type, (void)version, (void)payload;
     return len > 1 ? DSDN_OK : dsdn_fail(error, DSDN_E_MALFORMED, "a book needs a title");
 }
+#endif
 
 static const struct dsdn_deadline_kind deadlines[] = {
     {.kind = OVERDUE, .name = "overdue", .doc = "a loan is overdue", .fire = overdue}, {0}};
 
-DSDN_DEFINE_CATALOGUE(.version = DSDN_RULES(RULES), .deadlines = deadlines, .check = check);
+DSDN_DEFINE_CATALOGUE(.version = DSDN_RULES(RULES), .deadlines = deadlines, CHECK);

@@ -1,0 +1,170 @@
+#!/bin/bash
+# A WebAssembly ledger changes its rules twice and its key once in a month, of which Celestia keeps a week.  No reader gets a
+# --catalogue.  Then a native ledger moves to WebAssembly, and another begins with a module that does not fit in a genesis.
+# Usage: test_ledger_month.sh BIN
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+needs cc clang wasm-ld python3 curl jq
+# shellcheck source=tests/e2e/notes/rig.sh
+. "$(dirname "$0")/notes/rig.sh" "$1"
+# shellcheck source=tests/e2e/postgres.sh
+. "$root/tests/e2e/postgres.sh"
+trap 'postgres_stop; clean_up "${pid[@]}"' EXIT
+library=$root/tests/e2e/library guest=$root/sdks/ledger/c
+
+wasm() { # NAME FLAG...
+    succeeds clang "@$guest/flags.txt" -I"$guest" -I"$root" -I"$library" "${@:2}" "$library/library.c" -o "$1.wasm"
+}
+pad() { { printf '\0\x80\x80\x18' && head -c 393216 /dev/zero; } >>"$1"; } # with a custom section
+send() {                                                                   # HOST TYPE TITLE [OPTION...]
+    echo "{\"type\":\"$2\",\"payload\":{\"title\":\"$3\"}}" >event.json
+    ends 0 dsdn send event.json --key reader.key --coordinator "${address[$1]}" --timeout "$patience" --json "${@:4}"
+    sequence=$(jq -r .details.sequence out)
+}
+pass_time() { # DAYS_AGO HOST
+    local height
+    height=$(call devnet.CatchUp "[$(($1 * 86400))]" | jq .result)
+    await curl -sfo /dev/null "${address[$2]}/proofs/$height" || fail "$2 lacks the proof of height $height"
+}
+cannot_start() { # TEXT HOST OPTION...
+    (coordinate "${@:2}" --once) >out 2>err
+    [ $? = 6 ] || fail "$catalogue is not refused: $(cat err)"
+    says "$1" err
+}
+is() { [ "$(jq -r "$1" out)" = "$2" ] || fail "$1 is $(jq -r "$1" out), not $2"; }
+has_loans() { # ROWS SOURCE [OPTION...]
+    ends 0 dsdn-replay query "${@:2}" --table loan --format ndjson
+    [ "$(jq -r '"\(.title):\(.fine):\(.renewals)"' out | xargs)" = "$1" ] || fail "the loans of ${*:2}: $(cat out)"
+}
+
+wasm v1
+wasm v2 -DRULES=2 -DFINE=6
+wasm v3 -DRULES=3 -DFINE=7
+wasm fields -DRULES=2 -DOTHER_FIELDS
+wasm moved -DRULES=2
+pad v2.wasm
+succeeds cc -shared -fPIC -I"$library" -I"$root" -I"$bin/../include" "$library/library.c" -o v1.so
+ends 0 dsdn key reader.key
+
+start_devnet --age 32d --time-step 1800000 --first-blocks 3 --blocks submit --keep-for 169h
+catalogue=v1.wasm
+found_ledger --parameter attest_every=2 --parameter fork_window=2
+start a
+send a BookLent A
+first=$sequence
+dsdn-replay inspect a --follow --where 'outcome == OK' >inspected 2>inspect.log &
+pid[inspect]=$!
+if can_run "the mirror" postgres; then
+    postgres_init -c fsync=off
+    dsdn-mirror --genesis genesis.json --da "$url" --token-file token.read --data mirror --listen 127.0.0.1:0 --events --poll 50 &>mirror.log &
+    pid[mirror]=$!
+fi
+mirrors() { [ -z "${pid[mirror]:-}" ] || [ "$(sql "$1" 2>&1)" = "$2" ]; }
+await mirrors "SELECT title FROM dsdn.loan" A || fail "the mirror does not start"
+until_says BookLent inspected
+pass_time 27 a
+send a BookLent B
+stop a
+
+# ---- an upgrade: a wrong one, and one that is killed after its batch was signed
+catalogue=fields.wasm cannot_start "needs a new version of the event BookLent" a --upgrade
+catalogue=v1.so cannot_start "has recorded the WebAssembly module" a
+catalogue=v2.wasm
+call devnet.Fault '[{"kind":"drop","method":"blob.Submit"}]' | grep -q result || fail "the devnet refuses the fault"
+coordinate a --upgrade &>killed.log &
+pid[a]=$!
+await grep -qa LoanRenewed a/signer* || fail "the module is not signed"
+stop a -KILL
+call devnet.Clear '[0]' >/dev/null
+start a --standby "$(new_key b)"
+until_answers a ledger '"protocol":"5.2.0"'
+send a LoanRenewed A
+renewal=$sequence
+until_says LoanRenewed inspected
+stop inspect
+await mirrors "SELECT title FROM dsdn.loan, dsdn.renewer WHERE renewals = 1" A || fail "the mirror lacks the new column or table"
+[ -z "${pid[mirror]:-}" ] || stop mirror
+send a BookLent C
+pass_time 21 a
+send a LoanRenewed A
+stop a
+catalogue=v1.wasm cannot_start "ends at rules 1" a
+catalogue=moved.wasm cannot_start "has recorded the WebAssembly module" a
+
+# ---- another key, and newer rules
+catalogue=v3.wasm
+start a --key b.key --take-over 1 --upgrade
+send a BookLent D
+for ago in 15 9 3 1; do
+    pass_time $ago a
+    send a LoanRenewed D
+done
+has_month() { [ "$(fetch "${address[a]}/index.txt" | wc -l)" -gt 30 ]; }
+await has_month || fail "days are missing"
+
+# ---- readers
+ledger=${address[a]} loans="A:5:2 B:6:0 C:6:0 D:7:4"
+ends 0 dsdn-replay --verify "$ledger" --json
+is .assurance canonical
+is '[.rules[].identity] | join(" ")' "$(sha256sum v[123].wasm | cut -c-64 | xargs)"
+ends 0 dsdn-replay query "$ledger" --table head --format ndjson
+is .authority_epoch 1
+for _ in new saved; do ends 0 dsdn-replay --verify "$ledger" --state audit --require canonical; done
+ends 0 dsdn-replay record "$ledger" -o all.dsdn
+for source in "$ledger" a all.dsdn; do has_loans "$loans" "$source"; done
+has_loans A:0:0 a --at "seq:$first"
+ends 0 dsdn-replay why "$ledger" --table loan --key A
+says LoanRenewed
+stop a
+
+ends 0 dsdn-replay --verify all.dsdn --json
+state=$(jq -r .root out)
+succeeds dsdn-replay - --expect-root "$state" < <(cat all.dsdn)
+refuses 6 "not on a pipe" dsdn-replay query <(cat all.dsdn) --table loan
+refuses 6 "Readers need no --catalogue" dsdn-replay --verify all.dsdn --catalogue moved.wasm
+mkdir checkpoints
+for at in $first $renewal; do
+    ends 0 dsdn-replay checkpoint create all.dsdn --at "seq:$at" -o "checkpoints/$at.checkpoint"
+    ends 0 dsdn-replay export all.dsdn --from "seq:$((at + 1))" -o "rest$at.dsdn"
+    ends 0 dsdn-replay "rest$at.dsdn" --from "checkpoint:checkpoints/$at.checkpoint" --expect-root "$state"
+    has_loans "$loans" "rest$at.dsdn" --from "checkpoint:checkpoints/$at.checkpoint"
+done
+ends 0 dsdn-replay --verify all.dsdn --checkpoints checkpoints -j 2 --expect-root "$state"
+ends 0 dsdn-replay --verify a/days -j 2 --require canonical
+ends 0 dsdn-replay export all.dsdn -o all.sqlite
+says renewer all.sqlite
+ends 0 dsdn-replay fixture extract all.dsdn --from "seq:$first" --to "seq:$renewal" -o incident
+ends 0 dsdn-replay fixture check incident
+ends 3 dsdn-replay fixture check incident --catalogue v3.wasm
+if [ -n "${pid[mirror]:-}" ]; then
+    ends 0 dsdn-mirror --log all.dsdn --data whole --schema whole --listen 127.0.0.1:0 --once
+    mirrors "SELECT sum(renewals) FROM whole.loan" 6 || fail "the mirror of an archive"
+fi
+
+# ---- from native rules to WebAssembly
+rm -r a genesis.json
+catalogue=v1.so
+found_ledger --parameter attest_every=2
+start a
+for title in A B C D; do send a BookLent $title --catalogue v1.so; done
+stop a
+catalogue=v2.wasm cannot_start "rows of batch" a --upgrade
+catalogue=moved.wasm
+start a --upgrade
+send a LoanRenewed A
+for past in v1.so moved.wasm; do ends 0 dsdn-replay --verify "$ledger" --catalogue $past --require canonical; done
+stop a
+ends 0 dsdn-replay --verify a --json
+is '[.rules[].kind] | join(" ")' "native webassembly"
+has_loans "A:5:1 B:5:0 C:5:0 D:5:0" a
+
+# ---- a large first module
+rm -r a genesis.json
+catalogue=v2.wasm
+found_ledger
+start a
+send a BookLent A
+ends 0 dsdn-replay --verify "$ledger" --require canonical
+has_loans A:0:0 "$ledger"
+exit $failed
