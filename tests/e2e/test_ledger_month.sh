@@ -1,6 +1,6 @@
 #!/bin/bash
 # A WebAssembly ledger changes its rules twice and its key once in a month, of which Celestia keeps a week.  No reader gets a
-# --catalogue.  Then a native ledger moves to WebAssembly, and another begins with a module that does not fit in a genesis.
+# --catalogue.  Then a native ledger moves to WebAssembly, one begins with a large module, and one has an upgrade rolled back.
 # Usage: test_ledger_month.sh BIN
 set -u
 # shellcheck source=tests/e2e/cli.sh
@@ -24,18 +24,25 @@ send() {                                                                   # HOS
 }
 pass_time() { # DAYS_AGO HOST
     local height
+    truncate -s $(($1 - 1)) days_ago # each batch moves the chain on by half an hour
     height=$(call devnet.CatchUp "[$(($1 * 86400))]" | jq .result)
     await curl -sfo /dev/null "${address[$2]}/proofs/$height" || fail "$2 lacks the proof of height $height"
 }
 cannot_start() { # TEXT HOST OPTION...
-    (coordinate "${@:2}" --once) >out 2>err
+    coordinate "${@:2}" &>err &
+    pid[refused]=$!
+    until_says "$1" err
+    wait "${pid[refused]}"
     [ $? = 6 ] || fail "$catalogue is not refused: $(cat err)"
-    says "$1" err
+}
+start_mirror() {
+    dsdn-mirror --genesis genesis.json --da "$url" --token-file token.read --data mirror --listen 127.0.0.1:0 --poll 50 "$@" &>mirror.log &
+    pid[mirror]=$!
 }
 is() { [ "$(jq -r "$1" out)" = "$2" ] || fail "$1 is $(jq -r "$1" out), not $2"; }
 has_loans() { # ROWS SOURCE [OPTION...]
     ends 0 dsdn-replay query "${@:2}" --table loan --format ndjson
-    [ "$(jq -r '"\(.title):\(.fine):\(.renewals)"' out | xargs)" = "$1" ] || fail "the loans of ${*:2}: $(cat out)"
+    [ "$(jq -r 'select(.title != "Late") | "\(.title):\(.fine):\(.renewals // 0)"' out | xargs)" = "$1" ] || fail "the loans of ${*:2}: $(cat out)"
 }
 
 wasm v1
@@ -48,6 +55,8 @@ succeeds cc -shared -fPIC -I"$library" -I"$root" -I"$bin/../include" "$library/l
 ends 0 dsdn key reader.key
 
 start_devnet --age 32d --time-step 1800000 --first-blocks 3 --blocks submit --keep-for 169h
+truncate -s 31 days_ago
+export LD_PRELOAD=$bin/days_ago.so
 catalogue=v1.wasm
 found_ledger --parameter attest_every=2 --parameter fork_window=2
 start a
@@ -56,15 +65,14 @@ first=$sequence
 dsdn-replay inspect a --follow --where 'outcome == OK' >inspected 2>inspect.log &
 pid[inspect]=$!
 if can_run "the mirror" postgres; then
-    postgres_init -c fsync=off
-    dsdn-mirror --genesis genesis.json --da "$url" --token-file token.read --data mirror --listen 127.0.0.1:0 --events --poll 50 &>mirror.log &
-    pid[mirror]=$!
+    LD_PRELOAD='' postgres_init -c fsync=off
+    start_mirror --events
 fi
 mirrors() { [ -z "${pid[mirror]:-}" ] || [ "$(sql "$1" 2>&1)" = "$2" ]; }
 await mirrors "SELECT title FROM dsdn.loan" A || fail "the mirror does not start"
 until_says BookLent inspected
 pass_time 27 a
-send a BookLent B
+send a BookLent Late # it is due at about the time of the upgrade
 stop a
 
 # ---- an upgrade: a wrong one, and one that is killed after its batch was signed
@@ -86,7 +94,7 @@ stop inspect
 await mirrors "SELECT title FROM dsdn.loan, dsdn.renewer WHERE renewals = 1" A || fail "the mirror lacks the new column or table"
 [ -z "${pid[mirror]:-}" ] || stop mirror
 send a BookLent C
-pass_time 21 a
+pass_time 22 a
 send a LoanRenewed A
 stop a
 catalogue=v1.wasm cannot_start "ends at rules 1" a
@@ -96,15 +104,17 @@ catalogue=moved.wasm cannot_start "has recorded the WebAssembly module" a
 catalogue=v3.wasm
 start a --key b.key --take-over 1 --upgrade
 send a BookLent D
-for ago in 15 9 3 1; do
+for ago in 17 12 7 2; do
     pass_time $ago a
     send a LoanRenewed D
 done
-has_month() { [ "$(fetch "${address[a]}/index.txt" | wc -l)" -gt 30 ]; }
+has_month() { [ "$(fetch "${address[a]}/index.txt" | wc -l)" -gt 29 ]; }
 await has_month || fail "days are missing"
 
-# ---- readers
-ledger=${address[a]} loans="A:5:2 B:6:0 C:6:0 D:7:4"
+# ---- readers, with the real clock
+unset LD_PRELOAD
+rm days_ago
+ledger=${address[a]} loans="A:5:2 C:6:0 D:7:4"
 ends 0 dsdn-replay --verify "$ledger" --json
 is .assurance canonical
 is '[.rules[].identity] | join(" ")' "$(sha256sum v[123].wasm | cut -c-64 | xargs)"
@@ -118,7 +128,7 @@ ends 0 dsdn-replay why "$ledger" --table loan --key A
 says LoanRenewed
 stop a
 
-ends 0 dsdn-replay --verify all.dsdn --json
+ends 0 dsdn-replay --verify all.dsdn --genesis genesis.json --json
 state=$(jq -r .root out)
 succeeds dsdn-replay - --expect-root "$state" < <(cat all.dsdn)
 refuses 6 "not on a pipe" dsdn-replay query <(cat all.dsdn) --table loan
@@ -130,9 +140,9 @@ for at in $first $renewal; do
     ends 0 dsdn-replay "rest$at.dsdn" --from "checkpoint:checkpoints/$at.checkpoint" --expect-root "$state"
     has_loans "$loans" "rest$at.dsdn" --from "checkpoint:checkpoints/$at.checkpoint"
 done
-ends 0 dsdn-replay --verify all.dsdn --checkpoints checkpoints -j 2 --expect-root "$state"
+ends 0 dsdn-replay --verify all.dsdn --genesis genesis.json --checkpoints checkpoints -j 2 --expect-root "$state"
 ends 0 dsdn-replay --verify a/days -j 2 --require canonical
-ends 0 dsdn-replay export all.dsdn -o all.sqlite
+ends 0 dsdn-replay export all.dsdn --format sqlite -o all.sqlite
 says renewer all.sqlite
 ends 0 dsdn-replay fixture extract all.dsdn --from "seq:$first" --to "seq:$renewal" -o incident
 ends 0 dsdn-replay fixture check incident
@@ -166,5 +176,31 @@ found_ledger
 start a
 send a BookLent A
 ends 0 dsdn-replay --verify "$ledger" --require canonical
-has_loans A:0:0 "$ledger"
+has_loans A:0:0 "$ledger" --at "seq:$sequence"
+stop a
+
+# ---- an upgrade is rolled back under its followers, and another takes its place
+rm -rf a genesis.json mirror
+catalogue=v1.wasm
+found_ledger --parameter attest_every=1000 --quorum-member "$(new_key quorum)"
+start a --idle 3600000
+send a BookLent A
+stop a
+dsdn-replay query a --table head --format ndjson >head.json 2>err
+[ -z "${pid[mirror]:-}" ] || start_mirror --schema forked
+catalogue=v2.wasm
+start a --upgrade
+send a LoanRenewed A
+stop a
+await mirrors "SELECT count(*) FROM forked.renewer" 1 || fail "the mirror does not follow the upgrade"
+succeeds python3 -c 'import json, sys, rival; rival.roll_back(sys.argv[1], json.load(open("head.json")))' "$url"
+await mirrors "SELECT count(*) FROM forked.dsdn_rules" 1 || fail "the mirror does not roll back"
+await mirrors "SELECT count(*) FROM forked.renewer" 0 || fail "the mirror keeps rows of rules that were rolled back"
+rm -r a
+catalogue=v3.wasm
+start a --upgrade
+send a BookLent B
+ends 0 dsdn-replay --verify "$ledger" --require canonical --json
+is '[.rules[].number] | join(" ")' "1 3"
+await mirrors "SELECT count(*) || ' ' || sum(renewals) FROM forked.loan" "2 0" || fail "the mirror does not follow the other branch"
 exit $failed

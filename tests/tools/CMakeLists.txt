@@ -44,7 +44,7 @@ target_link_options(node_liar PRIVATE LINKER:--wrap=wasm_run,--wrap=dsdn_answer_
 # For test_released_upgrade.sh: another date and other ports.
 # For test_service.sh: a disk that fails.  For tests/e2e/jitter: a busy machine.  Sanitizers take the same calls, so these go without them.
 if(NOT DSDN_SANITIZE)
-  foreach(preloaded fail_output fail_sync jitter stored_network wrong_leaf)
+  foreach(preloaded days_ago fail_output fail_sync jitter stored_network wrong_leaf)
     add_library(${preloaded} MODULE ${preloaded}.c)
     target_link_libraries(${preloaded} PRIVATE dsdn_build ${CMAKE_DL_LIBS})
     set_target_properties(${preloaded} PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
