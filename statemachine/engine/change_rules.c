@@ -123,7 +123,10 @@ int dsdn_rules_begin(struct dsdn_engine *e, struct dsdn_ev_genesis_declared *gen
         if (!rc) dsdn_rules_put(&e->state, &record);
         genesis->profile = (struct dsdn_view){profile->bytes, profile->len};
     }
-    return rc ? rc : dsdn_rules_adopt(e, &e->state, dsdn_genesis_version(genesis), error);
+    if (rc) return rc;
+    /* Without a record, rules that are too new stop the first batch. */
+    if (!record.identity && dsdn_genesis_version(genesis) > e->given->version) return DSDN_OK;
+    return dsdn_rules_adopt(e, &e->state, dsdn_genesis_version(genesis), error);
 }
 
 /* ---- judging ---- */

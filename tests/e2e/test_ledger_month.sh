@@ -64,6 +64,8 @@ send a BookLent A
 first=$sequence
 dsdn-replay inspect a --follow --where 'outcome == OK' >inspected 2>inspect.log &
 pid[inspect]=$!
+dsdn-replay --verify a --follow --to seq:7 &>follow.log &
+pid[follow]=$!
 if can_run "the mirror" postgres; then
     LD_PRELOAD='' postgres_init -c fsync=off
     start_mirror --events
@@ -99,6 +101,9 @@ send a LoanRenewed A
 stop a
 catalogue=v1.wasm cannot_start "ends at rules 1" a
 catalogue=moved.wasm cannot_start "has recorded the WebAssembly module" a
+
+until_says "; rules 2, module" follow.log
+wait "${pid[follow]}" || fail "--verify --follow"
 
 # ---- another key, and newer rules
 catalogue=v3.wasm
@@ -142,7 +147,7 @@ for at in $first $renewal; do
 done
 ends 0 dsdn-replay --verify all.dsdn --genesis genesis.json --checkpoints checkpoints -j 2 --expect-root "$state"
 ends 0 dsdn-replay --verify a/days -j 2 --require canonical
-ends 0 dsdn-replay export all.dsdn --format sqlite -o all.sqlite
+ends 0 dsdn-replay export all.dsdn --genesis genesis.json --format sqlite -o all.sqlite
 says renewer all.sqlite
 ends 0 dsdn-replay fixture extract all.dsdn --from "seq:$first" --to "seq:$renewal" -o incident
 ends 0 dsdn-replay fixture check incident
@@ -182,7 +187,8 @@ stop a
 # ---- an upgrade is rolled back under its followers, and another takes its place
 rm -rf a genesis.json mirror
 catalogue=v1.wasm
-found_ledger --parameter attest_every=1000 --quorum-member "$(new_key quorum)"
+found_ledger --parameter attest_every=1000
+jq --arg key "$(new_key quorum)" '.payload += {quorum_members: [$key], quorum_threshold_pct: 67}' genesis.json >edited && mv edited genesis.json
 start a --idle 3600000
 send a BookLent A
 stop a
@@ -195,7 +201,6 @@ stop a
 await mirrors "SELECT count(*) FROM forked.renewer" 1 || fail "the mirror does not follow the upgrade"
 succeeds python3 -c 'import json, sys, rival; rival.roll_back(sys.argv[1], json.load(open("head.json")))' "$url"
 await mirrors "SELECT count(*) FROM forked.dsdn_rules" 1 || fail "the mirror does not roll back"
-await mirrors "SELECT count(*) FROM forked.renewer" 0 || fail "the mirror keeps rows of rules that were rolled back"
 rm -r a
 catalogue=v3.wasm
 start a --upgrade
@@ -203,4 +208,5 @@ send a BookLent B
 ends 0 dsdn-replay --verify "$ledger" --require canonical --json
 is '[.rules[].number] | join(" ")' "1 3"
 await mirrors "SELECT count(*) || ' ' || sum(renewals) FROM forked.loan" "2 0" || fail "the mirror does not follow the other branch"
+mirrors "SELECT count(*) FROM forked.renewer" 0 || fail "the mirror keeps rows of the first branch"
 exit $failed

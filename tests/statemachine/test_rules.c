@@ -248,6 +248,22 @@ static void test_events_before_their_rules(void **state)
     log_close(&l);
 }
 
+static void test_an_upgrade_of_release_0_2_records_nothing(void **state)
+{
+    struct copy native;
+    struct log l;
+    (void)state;
+    open_ledger(&l, NULL, as_native(&native, v2));
+    add_own(&l, DSDN_TYPE_RULES_ADOPTED, "\2", 2);
+    log_apply(&l);
+    add_events(&l, TAGGED, 0, 1);
+    log_apply(&l);
+    assert_int_equal(mark_of(&l, TAGS, 0), 2);
+    for (uint32_t t = DSDN_SYSTEM_TABLES; t < MARKS; t++)
+        assert_int_equal(log_state(&l)->tables[t].live_cnt, 0);
+    log_close(&l);
+}
+
 static void test_schemas_that_do_not_extend(void **state)
 {
     static const char *const changes[][3] = {
@@ -470,6 +486,7 @@ int main(void)
         cmocka_unit_test(test_roots_depend_on_neither_reader_nor_restarts),
         cmocka_unit_test(test_branches_with_other_rules_of_one_number),
         cmocka_unit_test(test_events_before_their_rules),
+        cmocka_unit_test(test_an_upgrade_of_release_0_2_records_nothing),
         cmocka_unit_test(test_schemas_that_do_not_extend),
         cmocka_unit_test(test_bad_publications),
         cmocka_unit_test(test_first_module_larger_than_a_genesis),
