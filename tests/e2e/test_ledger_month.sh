@@ -189,7 +189,7 @@ rm -rf a genesis.json mirror
 catalogue=v1.wasm
 found_ledger --parameter attest_every=1000
 jq --arg key "$(new_key quorum)" '.payload += {quorum_members: [$key], quorum_threshold_pct: 67}' genesis.json >edited && mv edited genesis.json
-start a --idle 3600000
+start a --idle 3600000 --standby "$(new_key c)"
 send a BookLent A
 stop a
 dsdn-replay query a --table head --format ndjson >head.json 2>err
@@ -201,12 +201,11 @@ stop a
 await mirrors "SELECT count(*) FROM forked.renewer" 1 || fail "the mirror does not follow the upgrade"
 succeeds python3 -c 'import json, sys, rival; rival.roll_back(sys.argv[1], json.load(open("head.json")))' "$url"
 await mirrors "SELECT count(*) FROM forked.dsdn_rules" 1 || fail "the mirror does not roll back"
-rm -r a
 catalogue=v3.wasm
-start a --upgrade
-send a BookLent B
-ends 0 dsdn-replay --verify "$ledger" --require canonical --json
-is '[.rules[].number] | join(" ")' "1 3"
+start c --take-over 1 --upgrade
+send c BookLent B
+ends 0 dsdn-replay query "${address[c]}" --table dsdn_rules --format ndjson
+is .number $'1\n3'
 await mirrors "SELECT count(*) || ' ' || sum(renewals) FROM forked.loan" "2 0" || fail "the mirror does not follow the other branch"
 mirrors "SELECT count(*) FROM forked.renewer" 0 || fail "the mirror keeps rows of the first branch"
 exit $failed
