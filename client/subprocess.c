@@ -69,7 +69,7 @@ static int collect(const struct dsdn_options *o, const struct subprocess *tool, 
     bool ended = false;
     int rc = DSDN_OK;
     for (int last_reads = LAST_READS; last_reads; last_reads -= ended) {
-        int ready = poll(pipes, 2, ended ? 0 : pipes[0].fd < 0 && pipes[1].fd < 0 ? 1 : POLL_MS);
+        int ready = poll(pipes, 2, ended || (tool->is_served && !rc) ? 0 : pipes[0].fd < 0 && pipes[1].fd < 0 ? 1 : POLL_MS);
         for (int i = 0; i < 2 && ready > 0; i++) {
             char piece[16 << 10];
             ssize_t len = pipes[i].revents ? read(pipes[i].fd, piece, sizeof piece) : -1;
@@ -83,7 +83,7 @@ static int collect(const struct dsdn_options *o, const struct subprocess *tool, 
         if (rc) continue;
         if (o->cancelled && o->cancelled(o->self)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped");
         if (!rc && tool->watch) rc = tool->watch(tool->self, pid, error);
-        if (rc && !ended) (void)kill(pid, SIGTERM);
+        if (rc && !ended) (void)kill(pid, tool->is_served ? SIGKILL : SIGTERM);
     }
     return rc;
 }

@@ -17,6 +17,9 @@ struct subprocess {
      */
     int (*watch)(void *self, pid_t pid, struct dsdn_error *error);
     void *self;
+    /* `watch` answers the program's requests.  It is called without a pause, and the program, which cannot end in order
+     * without it, is stopped by SIGKILL. */
+    bool is_served;
 };
 
 /* *status is that of waitpid.  NOT_FOUND: the program is not installed.  INTERRUPTED: the user cancelled. */

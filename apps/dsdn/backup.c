@@ -1,19 +1,20 @@
 /* backup.c: the command `backup` (docs/how-to/manage-backups.md). */
 #include "apps/dsdn/bucket_settings.h"
 
+#include "apps/dsdn/backup_server.h"
+#include "apps/dsdn/excludes.h"
 #include "apps/dsdn/lock.h"
-#include "apps/dsdn/places.h"
+#include "client/backup/check.h"
 #include "client/backup/costs.h"
+#include "client/backup/run.h"
 #include "client/backup/schedule.h"
-#include "client/backup/snapshots.h"
+#include "client/bucket_census.h"
 #include "client/bucket_lock.h"
 #include "client/folders/backup.h"
 #include "client/funds.h"
 #include "client/lock.h"
 #include "client/tier.h"
 #include "roles/amount.h"
-#include "sinks/buckets/lock.h"
-#include "sinks/buckets/seal.h"
 #include "views/tokens.h"
 
 #include <errno.h>
@@ -21,14 +22,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define KEEP_DEFAULT_MS (30 * LOCK_DAY_MS)
-#define OVERDUE_MS      (3 * LOCK_DAY_MS / 2)
-
 enum { NIGHTS_WARNED = 30 /* a balance that pays for fewer draws a warning */ };
 
 /* Options that only this file reads. */
 static struct {
-    bool nightly, check, stop;
+    bool nightly, plan, check, stop, no_lock, no_exclude;
+    const char *with;
+    struct cli_list drops;
 } own;
 
 struct backup {
@@ -36,9 +36,12 @@ struct backup {
     const struct cli_arguments *arguments;
     struct folder_bucket bucket;
     char address[BUCKET_ADDRESS_CAP];
-    const char *paths[CLI_ARGUMENTS_MAX + 1]; /* absolute, for free(); NULL ends them */
-    uint32_t path_cnt;
-    uint64_t lock_s, keep_ms;
+    char home_dir[AGENT_PATH_LEN];
+    struct backup_home home;
+    struct backup_request request;
+    struct backup_job job;
+    struct backup_server server;
+    uint64_t locked_ms;
     struct schedule schedule;
 };
 
@@ -70,40 +73,65 @@ static void warn_of_link(const char *typed, const char *target)
                     path, target);
 }
 
-/* One missing path must not stop the nightly backup of the others. */
-static int add_path(struct backup *b, const char *typed, struct dsdn_error *error)
+/* One missing path must not stop the backup of the others. */
+static int add_path(struct word_list *paths, const char *typed, struct dsdn_error *error)
 {
     char *path = realpath(typed, NULL);
-    if (!path && *typed == '/' && !own.nightly) path = strdup(typed);
+    if (!path && *typed == '/' && !own.nightly) path = backup_path_as_typed(typed);
     if (!path) return dsdn_fail_errno(error, errno, "opening %s", typed);
-    b->paths[b->path_cnt++] = path;
+    int rc = DSDN_OK;
     if (own.nightly) warn_of_link(typed, path);
-    for (uint32_t i = 0; i + 1 < b->path_cnt; i++)
-        if (schedule_path_within(path, b->paths[i]) || schedule_path_within(b->paths[i], path))
-            return dsdn_fail(error, DSDN_E_USAGE, "%.100s and %.100s overlap; name only the outer one",
-                             b->paths[i], path);
+    for (size_t i = 0; i < paths->cnt && !rc; i++)
+        if (folder_path_within(path, paths->items[i]) || folder_path_within(paths->items[i], path))
+            rc = dsdn_fail(error, DSDN_E_USAGE, "%.100s and %.100s overlap; name only the outer one", paths->items[i], path);
+    word_list_add(paths, "%s", path);
+    free(path);
+    return rc;
+}
+
+static int check_options(const struct options *o, struct dsdn_error *error)
+{
+    bool changes = o->lock || o->keep || excludes_given(o) || own.with || own.no_lock || own.nightly;
+    if (own.with && strcmp(own.with, "restic") != 0) return dsdn_fail(error, DSDN_E_USAGE, "--with takes only restic");
+    if (o->lock && own.no_lock) return dsdn_fail(error, DSDN_E_USAGE, "--lock and --no-lock contradict each other; give only one");
+    if (own.plan && changes) return dsdn_fail(error, DSDN_E_USAGE, "--plan runs the plan as it is; to change it, use --nightly instead");
+    if ((own.drops.cnt || own.no_exclude) && !own.nightly)
+        return dsdn_fail(error, DSDN_E_USAGE, "--drop and --no-exclude change the plan, so they need --nightly");
     return DSDN_OK;
 }
 
-static int read_times(struct backup *b, const struct options *o, struct dsdn_error *error)
+static int read_lists(struct backup_request *r, const struct options *o, struct dsdn_error *error)
 {
-    int rc = o->lock ? client_lock_parse(o->lock, &b->lock_s, error) : DSDN_OK;
+    for (uint32_t i = 0; i < o->excludes.cnt; i++) word_list_add(&r->named.excludes, "%s", o->excludes.items[i]);
+    for (uint32_t i = 0; i < own.drops.cnt; i++) {
+        char *path = backup_path_as_typed(own.drops.items[i]);
+        if (!path) return dsdn_fail_errno(error, errno, "finding %s", own.drops.items[i]);
+        word_list_add(&r->drops, "%s", path);
+        free(path);
+    }
+    if (r->named.paths.failed || r->named.excludes.failed || r->drops.failed) return backup_no_memory(error);
+    int rc = o->exclude_from ? backup_plan_name_list(&r->named, o->exclude_from, error) : DSDN_OK;
+    bool fails_again = r->named.list_file && !dsdn_io_special(o->exclude_from); /* each path then reports it */
+    return fails_again && !own.nightly ? DSDN_OK : rc;
+}
+
+static int read_request(struct backup *b, const struct options *o, struct dsdn_error *error)
+{
+    struct backup_request *r = &b->request;
+    r->has_keep = o->keep != NULL;
+    r->no_lock = own.no_lock;
+    r->no_exclude = own.no_exclude;
+    r->named.keep_ms = o->keep ? b->bucket.settings.keep_ms : 0;
+    r->named.days = o->days;
+    r->named.space = o->space;
+    r->named.restic = own.with != NULL;
+    int rc = check_options(o, error);
+    if (!rc && o->lock) rc = client_lock_parse(o->lock, &r->named.lock_s, error);
+    if (!rc && own.nightly) rc = backup_plan_check_nightly(&r->named, error);
     if (rc) return rc;
-    b->keep_ms = b->lock_s * 1000 > KEEP_DEFAULT_MS ? b->lock_s * 1000 : KEEP_DEFAULT_MS;
-    if (o->keep) b->keep_ms = b->bucket.settings.keep_ms;
-    if (b->keep_ms < b->lock_s * 1000) return dsdn_fail(error, DSDN_E_USAGE, "--keep is shorter than --lock");
-    if (own.nightly && b->lock_s && b->lock_s * 1000 < LOCK_DAY_MS)
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "a lock of %s would end before the next night; m means minutes, and d days",
-                         o->lock);
-    if (own.nightly && b->keep_ms && b->keep_ms < LOCK_DAY_MS)
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "with --keep %s, each night would delete the backup before it; m means minutes, and "
-                         "d days.  --keep 0 keeps only the newest",
-                         o->keep);
     warn_of_minutes("--lock", o->lock);
     warn_of_minutes("--keep", o->keep);
-    return DSDN_OK;
+    return own.check || own.stop ? DSDN_OK : read_lists(r, o, error);
 }
 
 static int read_arguments(struct backup *b, const struct options *o, struct dsdn_error *error)
@@ -112,45 +140,55 @@ static int read_arguments(struct backup *b, const struct options *o, struct dsdn
     int rc = DSDN_OK;
     for (uint32_t i = 0; i < b->arguments->cnt && !rc; i++) {
         const char *argument = b->arguments->items[i];
-        bool is_bare_name = (own.check || own.stop) && b->arguments->cnt == 1 && !strchr(argument, '/');
+        bool is_bare_name = (own.check || own.stop || own.plan) && b->arguments->cnt == 1 && !strchr(argument, '/');
         if (!folder_is_address(argument) && !is_bare_name)
-            rc = add_path(b, argument, error);
+            rc = add_path(&b->request.named.paths, argument, error);
         else if (address)
             rc = dsdn_fail(error, DSDN_E_USAGE, "a backup goes into one bucket");
         else
             address = argument;
     }
     if (rc) return rc;
-    if ((b->path_cnt > 0) + own.check + own.stop != 1)
+    int forms = (b->request.named.paths.cnt > 0) + own.plan + own.check + own.stop;
+    if (forms > 1 || (!forms && !own.nightly))
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "give either the paths to back up, --check or --stop; see `dsdn help backup`");
+                         "give either the paths to back up, --plan, --check or --stop; see `dsdn help backup`");
     rc = name_bucket(b, o, address, error);
-    return rc ? rc : read_times(b, o, error);
+    return rc ? rc : read_request(b, o, error);
 }
 
 /* ---- the schedule ---- */
 
-static bool is_repeated(const struct backup *b, const char *word)
+/* How many words of the command line the timer omits from here on.  It keeps only how to reach the network: the
+ * plan and the bucket have the rest. */
+static int count_omitted(const struct backup *b, const char *word)
 {
+    static const char *const flags[] = {"--nightly", "--force", "--json", "--no-lock", "--no-exclude", "--"};
+    static const char *const valued[] = {"--lock", "--keep", "--exclude", "--exclude-from", "--days", "--drop", "--with",
+                                         "--copies", "--erasure", "--tier"};
+    size_t len = strcspn(word, "=");
     for (uint32_t i = 0; i < b->arguments->cnt; i++)
-        if (b->arguments->items[i] == word) return false;
-    return strcmp(word, "--nightly") != 0 && strcmp(word, "--force") != 0 && strcmp(word, "--json") != 0 &&
-           strcmp(word, "--") != 0;
+        if (b->arguments->items[i] == word) return 1;
+    for (size_t i = 0; i < sizeof flags / sizeof *flags; i++)
+        if (strcmp(word, flags[i]) == 0) return 1;
+    for (size_t i = 0; i < sizeof valued / sizeof *valued; i++)
+        if (strlen(valued[i]) == len && strncmp(word, valued[i], len) == 0) return word[len] ? 1 : 2;
+    return 0;
 }
 
 /* The bucket is named, because the host's name may change. */
 static int repeat_nightly(struct backup *b, struct dsdn_error *error)
 {
     const struct options *o = b->visit.session.options;
-    const char *const added[] = {"--quiet", b->address, NULL};
-    const char **words = (const char **)malloc((size_t)o->argc * sizeof *words + sizeof added);
-    size_t cnt = 0;
-    if (!words) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a command line");
-    for (int i = 1; i < o->argc; i++)
-        if (is_repeated(b, o->argv[i])) words[cnt++] = o->argv[i];
-    memcpy((void *)(words + cnt), (const void *)added, sizeof added);
-    int rc = schedule_add(&b->schedule, words, b->paths, error);
-    free((void *)words);
+    struct word_list words = {0};
+    for (int i = 1; i < o->argc;) {
+        int omitted = count_omitted(b, o->argv[i]);
+        if (!omitted) word_list_add(&words, "%s", o->argv[i++]);
+        i += omitted;
+    }
+    word_list_extend(&words, (const char *[]){"--quiet", "--plan", b->address, NULL});
+    int rc = words.failed ? backup_no_memory(error) : schedule_add(&b->schedule, (const char *const *)words.items, error);
+    word_list_free(&words);
     if (rc) return rc;
     say_line(spoken("%s repeats this every night at %02u:%02u, as %s"), b->schedule.scheduler,
              b->schedule.hour, b->schedule.minute, b->schedule.name);
@@ -164,6 +202,7 @@ static int stop(struct backup *b, const struct options *o, struct dsdn_error *er
     int rc = session_open(&b->visit.session, o, error);
     if (!rc) rc = schedule_open(b->visit.session.client, b->bucket.settings.name, &b->schedule, error);
     if (!rc && o->dry_run) rc = dsdn_fail(error, DSDN_E_USAGE, "--stop has no dry run");
+    if (!rc) rc = backup_home_stop(&b->home, error);
     if (!rc) rc = schedule_remove(&b->schedule, error);
     if (!rc)
         say_line(spoken("stopped; the backups in %s stay, and cost rent until you delete the bucket"),
@@ -180,8 +219,8 @@ static int agree_to_first(struct backup *b, struct dsdn_error *error)
     const struct dsdn *a = v->session.client;
     char cost[CLI_TOKENS_LEN], tokens[CLI_TOKENS_LEN], term[REPORT_DURATION_LEN];
     struct dsdn_price price = {.balance = backup_balance(v->space),
-                               .lock_ms = agent_now(a) + b->lock_s * 1000};
-    int rc = backup_quote_first(v->space, &v->folders, b->paths, &b->bucket.settings, b->lock_s,
+                               .lock_ms = agent_now(a) + b->job.run.lock_s * 1000};
+    int rc = backup_quote_first(v->space, &v->folders, (const char *const *)b->job.run.paths.items, &b->bucket.settings, b->job.run.lock_s,
                                 &price.amount, error);
     if (rc) return rc;
     /* The upload and the lock each set aside more fees than they use. */
@@ -193,7 +232,7 @@ static int agree_to_first(struct backup *b, struct dsdn_error *error)
                          cli_tokens_text(most, cost), cli_tokens_text(price.balance, tokens));
     agent_info(a,
                spoken("the first backup and its lock of %s cost about %s tokens; the lock cannot be undone"),
-               report_duration(spoken, b->lock_s * 1000, term), cli_tokens_text(price.amount, cost));
+               report_duration(spoken, b->job.run.lock_s * 1000, term), cli_tokens_text(price.amount, cost));
     rc = v->session.options->dry_run ? DSDN_OK : agent_confirm(a, &price, error);
     if (!rc) lock_agreed(most);
     return rc;
@@ -204,9 +243,9 @@ static void tell_night_cost(const struct backup *b)
 {
     const struct visit *v = &b->visit;
     char tokens[CLI_TOKENS_LEN];
-    uint64_t cost = backup_night_cost(v->space, v->place.bucket, b->lock_s != 0);
+    uint64_t cost = backup_night_cost(v->space, v->place.bucket, b->job.run.lock_s != 0);
     client_fees_note_backup(v->session.client, b->bucket.settings.name,
-                            backup_night_fees(v->space, b->lock_s != 0));
+                            backup_night_fees(v->space, b->job.run.lock_s != 0));
     if (!cost) return;
     uint64_t nights = backup_balance(v->space) / cost;
     cli_tokens_text(cost, tokens);
@@ -236,49 +275,48 @@ static void tell_snapshot(const struct backup *b, const char *name, uint64_t loc
         say_line(spoken("%s has the snapshot %s, which is not locked"), b->address, name);
 }
 
-/* Two backups in one second get different names. */
-static int name_snapshot(const struct backup *b, char name[BUCKET_SNAPSHOT_NAME_MAX + 1],
-                         struct dsdn_error *error)
+static void tell_plan(const struct backup *b, const struct backup_plan *plan)
 {
-    const struct backup_label label = {b->keep_ms, !folder_check_complete(&b->visit.folders, NULL)};
-    const struct bucket_past *same;
-    struct bucket_history h = {0};
-    uint64_t time_ms = agent_now(b->visit.session.client);
-    int rc = client_bucket_history(b->visit.space, b->visit.place.bucket, &h, error);
-    do {
-        backup_name_write(time_ms, label, name);
-        time_ms += 1000;
-    } while (!rc && !bucket_history_named(&h, name, &same, NULL));
-    bucket_history_free(&h);
-    return rc;
-}
-
-static int fail_snapshot(const struct backup *b, int rc, struct dsdn_error *error)
-{
-    const struct dsdn_error why = *error;
-    return dsdn_fail(error, rc, "the files are stored, but %s%s: %s",
-                     b->lock_s ? "not locked" : "have no snapshot",
-                     own.nightly ? ", and the schedule was not set" : "", why.message);
-}
-
-static int take_snapshot(struct backup *b, struct dsdn_error *error)
-{
-    struct visit *v = &b->visit;
-    struct locked_snapshot locked = {0};
-    char name[BUCKET_SNAPSHOT_NAME_MAX + 1];
-    uint64_t expired;
-    int rc = name_snapshot(b, name, error);
-    if (!rc && b->lock_s) {
-        rc = client_snapshot_lock(v->space, v->place.bucket, name, b->lock_s, getenv, &locked, error);
-    } else if (!rc) {
-        CLIENT_SPACE_AWAIT(rc, v->space, error, bucket_snapshot_create(v->place.bucket, name, NULL, error));
-        if (!rc) rc = client_space_flush(v->space, error);
+    const struct dsdn *a = b->visit.session.client;
+    char lock[REPORT_DURATION_LEN], keep[REPORT_DURATION_LEN];
+    if (!plan->paths.cnt) return;
+    for (size_t i = 0; i < plan->paths.cnt; i++) {
+        agent_info(a, spoken("plan: back up %s"), plan->paths.items[i]);
+        client_describe_name(answer_item("planned"), "path", plan->paths.items[i]);
     }
-    if (rc) return fail_snapshot(b, rc, error);
-    session_clear_line(&v->session);
-    tell_snapshot(b, name, locked.until_ms);
-    rc = backup_delete_expired(v->space, v->place.bucket, &expired, error);
-    dsdn_text_member_u64(answer_details(), "expired_snapshots", expired);
+    for (size_t i = 0; i < plan->excludes.cnt; i++) agent_info(a, spoken("plan: leave out %s"), plan->excludes.items[i]);
+    if (plan->list_file || plan->list_text)
+        agent_info(a, spoken("plan: leave out the patterns of %s"), plan->list_file ? plan->list_file : "--exclude-from");
+    report_duration(spoken, plan->keep_ms, keep);
+    if (plan->lock_s)
+        agent_info(a, spoken("plan: keep each snapshot for %s, and lock it for %s"), keep, report_duration(spoken, plan->lock_s * 1000, lock));
+    else
+        agent_info(a, spoken("plan: keep each snapshot for %s, without a lock"), keep);
+    dsdn_text_member_u64(answer_details(), "plan_lock_ms", plan->lock_s * 1000);
+    dsdn_text_member_u64(answer_details(), "plan_keep_ms", plan->keep_ms);
+}
+
+static void tell_job(struct backup *b)
+{
+    session_clear_line(&b->visit.session);
+    tell_snapshot(b, b->job.snapshot, b->locked_ms);
+    dsdn_text_member_u64(answer_details(), "expired_snapshots", b->job.expired);
+    if (b->job.lacking && !b->visit.folders.totals.failed)
+        agent_info(b->visit.session.client, spoken("it counts as incomplete because of %s: %s"), b->job.lacking,
+                   backup_record_fault(&b->job.record, b->job.lacking));
+}
+
+static uint64_t on_now(void *self)
+{
+    return agent_now(((struct backup *)self)->visit.session.client);
+}
+
+static int on_lock(void *self, const char *snapshot, uint64_t seconds, struct dsdn_error *error)
+{
+    struct backup *b = self;
+    struct locked_snapshot locked = {0};
+    int rc = client_snapshot_lock(b->visit.space, b->visit.place.bucket, snapshot, seconds, getenv, &locked, error);
+    b->locked_ms = locked.until_ms;
     return rc;
 }
 
@@ -289,33 +327,63 @@ static int check_bucket(struct backup *b, struct dsdn_error *error)
 {
     struct visit *v = &b->visit;
     struct bucket_settings wanted = b->bucket.settings;
-    wanted.features.lock.enabled = b->lock_s != 0;
-    int rc = folder_resolve(&v->folders, b->address, FOLDER_NEW, &v->place, error);
-    if (!rc) rc = client_tier_offer_bucket(v->space, v->place.bucket, b->bucket.which, &wanted, error);
+    wanted.features.lock.enabled = b->job.run.lock_s != 0;
+    int rc = client_tier_offer_bucket(v->space, v->place.bucket, b->bucket.which, &wanted, error);
     if (rc || !v->place.bucket) return rc ? rc : space_check_features(v->space->space, &wanted, error);
     if (folder_is_public(&v->place))
         return dsdn_fail(error, DSDN_E_USAGE, "bucket %s is public; a backup needs a private one",
                          v->place.name);
     unsigned which = b->bucket.which & ~(unsigned)BUCKET_SET_TIER; /* an outage must not stop a backup that has its tier */
-    return bucket_check_features(v->place.bucket, which | (b->lock_s ? BUCKET_SET_LOCK : 0),
+    return bucket_check_features(v->place.bucket, which | (b->job.run.lock_s ? BUCKET_SET_LOCK : 0),
                                  &wanted.features, error);
+}
+
+static int prepare(struct backup *b, const struct options *o, struct dsdn_error *error)
+{
+    struct visit *v = &b->visit;
+    int rc = visit_open(v, o, true, error);
+    if (!rc && own.plan) { /* it may have been changed while this command waited for another */
+        backup_home_free(&b->home);
+        rc = backup_home_load(&b->home, error);
+    }
+    if (!rc && own.nightly) rc = schedule_open(v->session.client, b->bucket.settings.name, &b->schedule, error);
+    if (!rc) rc = folder_resolve(&v->folders, b->address, FOLDER_NEW, &v->place, error);
+    if (rc) return rc;
+    b->job = (struct backup_job){.kind = own.nightly ? BACKUP_EDIT : own.plan ? BACKUP_PLANNED : BACKUP_ONCE,
+                                 .request = &b->request,
+                                 .home = &b->home,
+                                 .f = &v->folders,
+                                 .top = &v->place,
+                                 .bucket = &b->bucket,
+                                 .restic = backup_server_init(&b->server, v),
+                                 .self = b,
+                                 .now_ms = on_now,
+                                 .lock = on_lock};
+    return backup_prepare(&b->job, error);
+}
+
+/* A backup stores lost files again, but cannot replace a lost part of the index. */
+static void warn_of_loss(struct visit *v)
+{
+    struct bucket_census census;
+    client_bucket_census(v->space, &v->place.id, &census);
+    if (census.empty_cnt)
+        agent_warn(v->session.client, "%s",
+                   spoken("warning: some data of this bucket has no live copy; if that lasts, back up into a new bucket"));
 }
 
 static int back_up(struct backup *b, const struct options *o, struct dsdn_error *error)
 {
     struct visit *v = &b->visit;
-    int rc = visit_open(v, o, true, error);
-    if (!rc && own.nightly)
-        rc = schedule_open(v->session.client, b->bucket.settings.name, &b->schedule, error);
-    if (!rc && own.nightly) rc = schedule_check_paths(&b->schedule, b->paths, error);
+    int rc = prepare(b, o, error);
+    if (!rc && b->job.kind != BACKUP_ONCE) tell_plan(b, &b->job.run);
     if (!rc) rc = check_bucket(b, error);
     if (!rc) lock_asks(&v->session);
-    if (!rc && b->lock_s && !v->place.bucket) rc = agree_to_first(b, error);
-    for (uint32_t i = 0; i < b->path_cnt && !rc; i++)
-        rc = folder_back_up(&v->folders, b->paths[i], &b->bucket, error);
-    if (!rc && !v->place.bucket) rc = folder_resolve(&v->folders, b->address, FOLDER_NEW, &v->place, error);
-    bool is_stored = v->place.bucket && !o->dry_run;
-    if (!rc && is_stored) rc = take_snapshot(b, error);
+    if (!rc && b->job.run.lock_s && !v->place.bucket) rc = agree_to_first(b, error);
+    if (!rc) rc = backup_run(&b->job, error);
+    bool is_stored = *b->job.snapshot;
+    if (is_stored) tell_job(b);
+    if (rc == DSDN_E_IO && v->space) warn_of_loss(v);
     if (rc) return visit_close(v, rc);
     rc = visit_finish(v, false, error);
     int scheduled = is_stored && own.nightly && rc != DSDN_E_INTERRUPTED ? repeat_nightly(b, error) : DSDN_OK;
@@ -325,43 +393,42 @@ static int back_up(struct backup *b, const struct options *o, struct dsdn_error 
 
 /* ---- checking ---- */
 
-static int check_snapshot(struct backup *b, const struct bucket_snapshot *newest, struct dsdn_error *error)
-{
-    struct visit *v = &b->visit;
-    char date[REPORT_DATE_LEN];
-    uint64_t now_ms = agent_now(v->session.client), locked_ms = 0;
-    if (!newest) return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s has no complete backup", b->address);
-    if (seal_holds_snapshot(v->place.bucket, newest)) locked_ms = newest->locked_ms;
-    tell_snapshot(b, newest->name, locked_ms);
-    if (newest->commit.time_ms + OVERDUE_MS < now_ms)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the newest complete backup in %s is from %s", b->address,
-                         report_date(NULL, newest->commit.time_ms, date));
-    if (newest->locked_ms && !locked_ms)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log holds no lock for the newest complete backup");
-    return client_bucket_check_copies(v->space, v->place.bucket, error);
-}
-
 static int check(struct backup *b, const struct options *o, struct dsdn_error *error)
 {
     struct visit *v = &b->visit;
-    struct bucket_history h = {0};
     int rc = visit_open_as(v, o, (struct client_space_options){.nodes_only = true}, error);
     if (!rc && (rc = folder_resolve(&v->folders, b->address, 0, &v->place, error)) == DSDN_E_NOT_FOUND) {
         const struct dsdn_error why = *error;
         rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "%s", why.message);
     }
-    if (!rc) rc = client_bucket_history(v->space, v->place.bucket, &h, error);
-    if (!rc) rc = check_snapshot(b, backup_newest_complete(&h), error);
-    bucket_history_free(&h);
-    return visit_close(v, rc);
+    if (rc) return visit_close(v, rc);
+    struct backup_choice choice = {.f = &v->folders, .top = &v->place, .home = &b->home, .now_ms = on_now(b)};
+    rc = backup_check(&choice, error);
+    tell_plan(b, &choice.plan);
+    if (choice.snapshot) tell_snapshot(b, choice.snapshot->name, choice.locked_ms);
+    dsdn_text_member_u64(answer_details(), "sampled_packs", choice.sampled);
+    backup_choice_free(&choice);
+    return visit_close(v, rc ? rc : client_bucket_check_copies(v->space, v->place.bucket, error));
+}
+
+static int load_home(struct backup *b, struct options *o, struct dsdn_error *error)
+{
+    if (!options_home(o, "", b->home_dir, sizeof b->home_dir)) return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
+    b->home = (struct backup_home){.dir = b->home_dir, .bucket = b->bucket.settings.name, .space = o->space};
+    int rc = own.stop ? DSDN_OK : backup_home_load(&b->home, error);
+    if (!o->days && (own.plan || own.nightly)) o->days = b->home.plan.days;
+    return rc;
 }
 
 static int command_backup(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct backup b = {.arguments = arguments};
     int rc = read_arguments(&b, options, error);
+    if (!rc) rc = load_home(&b, options, error);
     if (!rc) rc = (own.check ? check : own.stop ? stop : back_up)(&b, options, error);
-    for (uint32_t i = 0; i < b.path_cnt; i++) free((void *)b.paths[i]);
+    backup_job_free(&b.job);
+    backup_home_free(&b.home);
+    backup_request_free(&b.request);
     return rc;
 }
 
@@ -371,9 +438,14 @@ static const struct cli_option backup_options[] = {
     {"keep", 0, CLI_TEXT, "TIME", AT(keep),
      .doc = "a later backup deletes the snapshot after this time (30d, or the lock's)"},
     {"nightly", 0, CLI_FLAG, NULL, CLI_OWN(own, nightly),
-     .doc = "repeat this command every night, through systemd or cron"},
+     .doc = "make or change the plan, and have systemd or cron run it every night"},
+    {"with", 0, CLI_TEXT, "restic", CLI_OWN(own, with), .words = "restic", .doc = "let restic make the backup, which stores only the changed parts of files"},
+    {"plan", 0, CLI_FLAG, NULL, CLI_OWN(own, plan), .doc = "run the plan now, as the timer does"},
+    {"drop", 0, CLI_LIST, "PATH", CLI_OWN(own, drops), .doc = "take this path out of the plan; repeatable"},
+    {"no-lock", 0, CLI_FLAG, NULL, CLI_OWN(own, no_lock), .doc = "stop locking backups that were locked so far"},
+    {"no-exclude", 0, CLI_FLAG, NULL, CLI_OWN(own, no_exclude), .doc = "take all patterns out of the plan"},
     {"check", 0, CLI_FLAG, NULL, CLI_OWN(own, check),
-     .doc = "exit with status 6 unless there is a complete backup from the last 36 hours"},
+     .doc = "exit with status 6 unless a backup from the last 36 hours fulfils the plan"},
     {"stop", 0, CLI_FLAG, NULL, CLI_OWN(own, stop), .doc = "end the nightly backup"},
     {"force", 0, CLI_FLAG, NULL, AT(force),
      .doc = "accept, this once, a folder that has become empty or is no longer mounted"},
@@ -385,18 +457,19 @@ static const struct cli_scope backup_scopes[] = {
     {.options =
          "--lock --keep --nightly --force --days --copies --erasure --tier --exclude --exclude-from --yes --gas-price",
      .not_with = "--check --stop"},
+    {.options = "--with --drop --no-lock --no-exclude", .not_with = "--check --stop"},
     {.options = "--dry-run", .not_with = "--check"},
     {.options = NULL}};
 
 const struct cli_command backup_command = {
     .name = "backup",
     .most = CLI_ARGUMENTS_MAX,
-    .usage = "backup PATH... [dsdn://BUCKET] [--lock DURATION] [--nightly]\n"
-             "backup --check|--stop [dsdn://BUCKET]",
+    .usage = "backup PATH... [dsdn://BUCKET] [--lock DURATION] [--nightly] [--with restic]\n"
+             "backup --plan|--check|--stop [dsdn://BUCKET]",
     .doc = "Copies what has changed in these folders and files to a private bucket, by default\n"
            "backup-HOSTNAME, and takes a snapshot.  It keeps their full paths, owners and extended\n"
-           "attributes.  `dsdn sync dsdn://BUCKET FOLDER [--at SNAPSHOT]` restores them, and\n"
-           "`dsdn bucket recover` does so after your key was stolen.",
+           "attributes.  `dsdn restore` brings them back, also after your key was stolen.  With --nightly,\n"
+           "whatever you do not name stays as the plan has it.",
     .options = {backup_options, exclude_options, copies_option, erasure_option, tier_option, yes_option, dry_run_option,
                 space_option, gas_price_option, NETWORK_OPTIONS},
     .scopes = backup_scopes,

@@ -111,7 +111,7 @@ static const struct cli_summary overview[] = {
     {"keys", "Create, back up and recover your key"},
     {"Files", NULL},
     {"upload, put, get", "Store files or folders (put prints chunk hashes); download them"},
-    {"sync, backup", "Copy changes between a folder and a bucket; back up this machine"},
+    {"sync, backup, restore", "Copy changes to or from a bucket; back up this machine; restore it"},
     {"ls, list, undelete", "List files and buckets; only single files; bring deleted ones back"},
     {"mv, delete, lock, share", "Rename files; delete them; prevent that; let others read them"},
     {"status, verify, why", "Show where a file is; have nodes prove it; explain its placement"},

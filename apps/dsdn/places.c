@@ -55,7 +55,7 @@ static int on_flush(void *self, struct dsdn_error *error)
 {
     struct visit *v = self;
     int rc = client_space_flush(v->space, error);
-    if (rc || !v->folders.totals.unchanged || !v->place.bucket) return rc;
+    if (rc || v->folders.options.backup /* it repairs what is lost */ || !v->folders.totals.unchanged || !v->place.bucket) return rc;
     return client_bucket_check_copies(v->space, v->place.bucket, error);
 }
 

@@ -1,6 +1,7 @@
 #include "apps/dsdn/recover.h"
 
-#include "apps/dsdn/places.h"
+#include "apps/dsdn/backup_server.h"
+#include "client/backup/restore.h"
 #include "client/bucket_lock.h"
 #include "client/bucket_recover.h"
 #include "client/folders/transplant.h"
@@ -162,21 +163,17 @@ static int copy_to_bucket(struct call *c, const struct folder_place *from, struc
     return folder_transplant(&v->folders, from, &v->place, &want, error);
 }
 
-static int copy_state(struct call *c, struct dsdn_error *error)
+static int copy_state(struct call *c, struct folder_place *state, struct dsdn_error *error)
 {
     struct visit *v = &c->visit;
-    const struct recovery *r = &c->rescue.recovery;
+    const struct found_seal *base = c->rescue.recovery.base;
     const struct folder_totals *totals = &v->folders.totals;
     const char *prefix = c->source.key;
-    struct folder_place from = {.id = r->id, .is_folder = true, .exists = true};
-    memcpy(from.name, c->source.name, sizeof from.name);
+    struct folder_place from = *state;
     (void)snprintf(from.key, sizeof from.key, "%s%s", prefix,
                    *prefix && prefix[strlen(prefix) - 1] != '/' ? "/" : "");
     v->place = from;
-    from.bucket = r->state;
-    v->folders.host.wait = on_wait;
-    v->folders.host.turn = on_turn;
-    v->folders.host.rewind = NULL;
+    v->place.bucket = NULL;
     v->folders.options.no_ignore = true;
     int rc = folder_is_address(c->target) ? copy_to_bucket(c, &from, error)
                                           : folder_receive(&v->folders, &from, c->target, error);
@@ -187,11 +184,29 @@ static int copy_state(struct call *c, struct dsdn_error *error)
     if (totals->failed && !folder_is_address(c->target))
         agent_warn(v->session.client, "%s",
                    spoken("keys that are not file names, and objects with SSE-C, can be recovered into a bucket with -o dsdn://BUCKET"));
+    if (!rc && base) rc = backup_report_gaps(&(struct backup_source){&v->folders, state, base->snapshot, prefix, NULL}, error);
     if (rc || (rc = visit_finish(v, false, error)) || totals->copied + totals->updated + totals->unchanged)
         return rc;
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
                      "that state has no files%s; try an earlier --before, or --versions",
                      *prefix ? " in this folder" : "");
+}
+
+static int use_state(struct call *c, struct dsdn_error *error)
+{
+    struct visit *v = &c->visit;
+    const struct recovery *r = &c->rescue.recovery;
+    struct folder_place state = {.bucket = r->state, .id = r->id, .is_folder = true, .exists = true};
+    memcpy(state.name, c->source.name, sizeof state.name);
+    v->folders.host.wait = on_wait;
+    v->folders.host.turn = on_turn;
+    v->folders.host.rewind = NULL;
+    if (!c->flags->serves && !c->flags->restores) return copy_state(c, &state, error);
+    v->folders.space = r->space;
+    v->folders.key = &c->rescue.key;
+    if (c->flags->serves) return backup_serve(v, &state, error);
+    if (r->base) return restore_state(v, &state, r->base->snapshot, c->source.key, c->target, error);
+    return dsdn_fail(error, DSDN_E_NOT_FOUND, "the bucket has no locked snapshot; `dsdn bucket recover` reads its locked versions");
 }
 
 static int recover(struct call *c, struct dsdn_error *error)
@@ -206,12 +221,12 @@ static int recover(struct call *c, struct dsdn_error *error)
     if (r->later_cnt)
         agent_info(c->visit.session.client, spoken("ignoring %s from that time on"),
                    SPOKEN_COUNTED(r->later_cnt, "seal", "seals"));
-    for (size_t i = 0; !c->target && i < r->seal_cnt; i++) print_seal(&r->seals[i]);
-    if (!c->target) return DSDN_OK;
+    for (size_t i = 0; c->flags->list && i < r->seal_cnt; i++) print_seal(&r->seals[i]);
+    if (c->flags->list) return DSDN_OK;
     rc = client_rescue_open(&c->rescue, &options, error);
     size_t unread = warn_of_faults(c);
     if (!rc) tell_state(c);
-    if (!rc) rc = copy_state(c, error);
+    if (!rc) rc = use_state(c, error);
     if ((rc && rc != DSDN_E_NOT_FOUND) || !unread) return rc;
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
                      "no node delivered %s, so files may be missing or outdated; try again later",
@@ -237,10 +252,11 @@ static int check_usage(const struct call *c, const struct options *o, uint32_t c
 {
     bool lists = cnt == 1 || c->flags->list;
     if (cnt > (o->output ? 2U : 3U) || (cnt > 1 && !*c->source.name) ||
-        (lists ? c->target || o->at || o->force || c->flags->versions : !c->target))
+        (c->flags->serves && (lists || c->target || *c->source.key)) ||
+        (lists ? c->target || o->at || o->force || c->flags->versions : !c->target && !c->flags->serves))
         return dsdn_fail(
             error, DSDN_E_USAGE,
-            "usage: dsdn bucket recover NAME --before TIME -o FOLDER|dsdn://BUCKET, or recover [NAME --list]");
+            "usage: dsdn bucket recover NAME --before TIME -o FOLDER|dsdn://BUCKET, the same with --serve for -o, or recover [NAME --list]");
     if (o->at && bucket_snapshot_name_check(o->at, NULL))
         return dsdn_fail(error, DSDN_E_USAGE,
                          "here --at takes the name of a snapshot; --before takes a time");

@@ -170,7 +170,7 @@ static int set_timer(struct session *s, struct dsdn_error *error)
     word_list_add(&words, "--quiet");
     rc = words.failed
              ? dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a command line")
-             : schedule_add(&schedule, (const char *const *)words.items, (const char *[]){NULL}, error);
+             : schedule_add(&schedule, (const char *const *)words.items, error);
     word_list_free(&words);
     if (rc) return rc;
     say_line(spoken("%s repeats this every hour while this machine is on, as %s"), schedule.scheduler,

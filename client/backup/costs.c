@@ -2,6 +2,7 @@
 
 #include "client/bucket_census.h"
 #include "client/folders/exclude.h"
+#include "client/folders/holes.h"
 #include "client/folders/measure.h"
 #include "client/lock.h"
 #include "client/space_quote.h"
@@ -63,9 +64,11 @@ static int measure(const struct folders *f, const char *path, struct space_need 
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct stat st;
     if (stat(path, &st) != 0) return DSDN_OK;
-    uint64_t bytes = (uint64_t)st.st_size, files = 1;
     silent.host.event = ignore_event;
     silent.options.backup = true;
+    struct folder_tree tree = {.path = path, .is_file = true, .fd = -1};
+    const struct folder_item file = folder_item_of_stat(&silent, &tree, "", &st);
+    uint64_t bytes = folder_upload_size(&file), files = 1;
     const struct folder_source source = {path, "", -1};
     int rc = folder_exclusions_open(&silent, (struct folder_scope){.local = &source, .local_cnt = 1}, &why);
     if (!rc && S_ISDIR(st.st_mode)) rc = folder_measure(&silent, path, &bytes, &files, &why);

@@ -9,7 +9,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { TEXT_MAX = 8 << 20, FIRST_HOUR = 3, HOURS = 2 /* clocks change for the summer before three */ };
+enum { TEXT_MAX = 8 << 20, FIRST_HOUR = 4, HOURS = 2 /* clocks change for the summer before four */ };
+
+/* A run that hangs must end before the next is due.  That one continues its work. */
+enum { NIGHTLY_LIMIT_S = 22 * 3600, HOURLY_LIMIT_S = 55 * 60 };
 
 struct schedule_job {
     const char *folder, *command, *title;
@@ -36,8 +39,7 @@ static int open_job(const struct dsdn *client, const struct schedule_job *job, c
     *s = (struct schedule){.client = client, .job = job};
     if (!realpath(client->options.home, s->home))
         return dsdn_fail_errno(error, errno, "opening %s", client->options.home);
-    if (snprintf(s->paths, PATH_MAX, "%s/%s/%s.paths", s->home, job->folder, name) >= PATH_MAX ||
-        snprintf(s->script, PATH_MAX, "%s/%s/%s.sh", s->home, job->folder, name) >= PATH_MAX ||
+    if (snprintf(s->script, PATH_MAX, "%s/%s/%s.sh", s->home, job->folder, name) >= PATH_MAX ||
         strpbrk(s->home, "\n\r\\\"'%$"))
         return dsdn_fail(
             error, DSDN_E_USAGE,
@@ -94,14 +96,14 @@ static bool is_setting(const char *variable)
     return false;
 }
 
-static int save_script(const struct schedule *s, const char *const *arguments, const char *const *paths,
+static int save_script(const struct schedule *s, const char *const *arguments,
                        struct dsdn_error *error)
 {
     char program[PATH_MAX], here[PATH_MAX];
     struct dsdn_text t;
     if (!realpath("/proc/self/exe", program)) return dsdn_fail_errno(error, errno, "finding this program");
     if (strncmp(program, "/usr/", strlen("/usr/")) != 0) /* an unpacked archive or a build tree is easily tidied away */
-        agent_warn(s->client, "the timer fails if this program is moved or deleted: %s", program);
+        agent_warn(s->client, "unless dsdn is also installed in /usr, the timer fails if this program is moved or deleted: %s", program);
     dsdn_text_init(&t, TEXT_MAX, 0);
     dsdn_text_format(&t, "#!/bin/sh\n# Written by `dsdn %s`.\ncd", s->job->command);
     put_word(&t, getcwd(here, sizeof here) ? here : "/");
@@ -111,49 +113,14 @@ static int save_script(const struct schedule *s, const char *const *arguments, c
         dsdn_text_format(&t, "\nexport");
         put_word(&t, *variable);
     }
-    dsdn_text_format(&t, "\nexec");
+    dsdn_text_format(&t, "\nPATH=$PATH:/usr/local/bin\nset --");
     put_word(&t, program);
+    dsdn_text_format(&t, "\n[ -x \"$1\" ] || set -- dsdn\nexec \"$1\"");
     for (; *arguments; arguments++) put_word(&t, *arguments);
     put_word(&t, "--home");
     put_word(&t, s->home);
-    for (; *paths; paths++) put_word(&t, *paths);
     dsdn_text_format(&t, "\n");
     return save(s->script, &t, error);
-}
-
-static int save_paths(const struct schedule *s, const char *const *paths, struct dsdn_error *error)
-{
-    struct dsdn_text t;
-    dsdn_text_init(&t, TEXT_MAX, 0);
-    for (; *paths; paths++) dsdn_text_put(&t, *paths, strlen(*paths) + 1);
-    return save(s->paths, &t, error);
-}
-
-bool schedule_path_within(const char *path, const char *folder)
-{
-    size_t len = strlen(folder);
-    return len == 1 || (strncmp(path, folder, len) == 0 && (!path[len] || path[len] == '/'));
-}
-
-int schedule_check_paths(const struct schedule *s, const char *const *paths, struct dsdn_error *error)
-{
-    FILE *file = fopen(s->paths, "re");
-    if (!file) return errno == ENOENT ? DSDN_OK : dsdn_fail_errno(error, errno, "reading %s", s->paths);
-    char *old = NULL;
-    size_t cap = 0;
-    int rc = DSDN_OK;
-    while (!rc && getdelim(&old, &cap, 0, file) > 0) {
-        const char *const *path = paths;
-        while (*path && !schedule_path_within(old, *path)) path++;
-        if (!*path)
-            rc = dsdn_fail(
-                error, DSDN_E_USAGE,
-                "the nightly backup to this bucket also covers %.150s; name that too, or end it first with `dsdn backup --stop`",
-                old);
-    }
-    free(old);
-    (void)fclose(file);
-    return rc;
 }
 
 /* ---- schedulers ---- */
@@ -190,6 +157,12 @@ static const char *unit_path(const struct schedule *s, const char *type, char pa
     return path;
 }
 
+static unsigned limit_s(const struct schedule *s)
+{
+    return s->job->hourly ? HOURLY_LIMIT_S : NIGHTLY_LIMIT_S;
+}
+
+/* A night that fails is tried twice more.  After status 6 that would only pay for the same gaps again. */
 static int add_timer(const struct schedule *s, struct dsdn_error *error)
 {
     char path[PATH_MAX], unit[128], hour[16] = "*";
@@ -197,8 +170,11 @@ static int add_timer(const struct schedule *s, struct dsdn_error *error)
     (void)snprintf(unit, sizeof unit, "[Unit]\nDescription=%s\nDocumentation=man:dsdn(1)\n", s->job->title);
     if (!s->job->hourly) (void)snprintf(hour, sizeof hour, "%02u", s->hour);
     dsdn_text_init(&t, TEXT_MAX, 0);
-    dsdn_text_format(&t, "%sWants=network-online.target\nAfter=network-online.target\n\n", unit);
-    dsdn_text_format(&t, "[Service]\nType=oneshot\nNice=10\nExecStart=/bin/sh \"%s\"\n", s->script);
+    dsdn_text_format(&t, "%sWants=network-online.target\nAfter=network-online.target\n", unit);
+    if (!s->job->hourly) dsdn_text_format(&t, "StartLimitIntervalSec=6h\nStartLimitBurst=3\n");
+    dsdn_text_format(&t, "\n[Service]\nType=oneshot\nNice=10\nExecStart=/bin/sh \"%s\"\n", s->script);
+    dsdn_text_format(&t, "TimeoutStartSec=%u\n", limit_s(s));
+    if (!s->job->hourly) dsdn_text_format(&t, "Restart=on-failure\nRestartSec=30min\nRestartPreventExitStatus=6\n");
     int rc = save(unit_path(s, "service", path), &t, error);
     if (rc) return rc;
     dsdn_text_init(&t, TEXT_MAX, 0);
@@ -245,7 +221,7 @@ static int add_cron_line(const struct schedule *s, struct dsdn_error *error)
 {
     char line[2 * PATH_MAX], hour[16] = "*";
     if (!s->job->hourly) (void)snprintf(hour, sizeof hour, "%u", s->hour);
-    (void)snprintf(line, sizeof line, "%u %s * * * /bin/sh '%s' # %s\n", s->minute, hour, s->script, s->name);
+    (void)snprintf(line, sizeof line, "%u %s * * * timeout -k 60 %u /bin/sh '%s' # %s\n", s->minute, hour, limit_s(s), s->script, s->name);
     if (cron_runs(s) && set_cron_line(s, line)) return remove_timer(s, error);
     return dsdn_fail(
         error, DSDN_E_INCOMPLETE,
@@ -253,11 +229,10 @@ static int add_cron_line(const struct schedule *s, struct dsdn_error *error)
         s->job->done, s->script);
 }
 
-int schedule_add(struct schedule *s, const char *const *arguments, const char *const *paths,
+int schedule_add(struct schedule *s, const char *const *arguments,
                  struct dsdn_error *error)
 {
-    int rc = save_script(s, arguments, paths, error);
-    if (!rc) rc = save_paths(s, paths, error);
+    int rc = save_script(s, arguments, error);
     if (rc) return rc;
     bool has_systemd = systemd_runs(s);
     s->scheduler = has_systemd ? "systemd" : "cron";
@@ -283,6 +258,5 @@ int schedule_remove(const struct schedule *s, struct dsdn_error *error)
     int rc = remove_timer(s, error);
     if (rc) return rc;
     (void)set_cron_line(s, ""); /* cron may not be installed */
-    (void)unlink(s->paths);
     return unlink(s->script) == 0 ? DSDN_OK : dsdn_fail_errno(error, errno, "removing %s", s->script);
 }

@@ -1,9 +1,8 @@
 /* schedule.h: repeats a backup every night, or the renewal of services every hour, through systemd or else
  * cron.
  *
- *     HOME/backups/BUCKET.sh      the command, with its directory and environment
- *     HOME/backups/BUCKET.paths   what it backs up; a zero byte ends each path
- *     HOME/services/renew-SPACE.sh and .paths: the same for a renewal */
+ *     HOME/backups/BUCKET.sh         the command, with its directory and environment
+ *     HOME/services/renew-SPACE.sh   the same for a renewal */
 #ifndef DSDN_CLIENT_BACKUP_SCHEDULE_H
 #define DSDN_CLIENT_BACKUP_SCHEDULE_H
 
@@ -14,7 +13,7 @@
 struct schedule {
     const struct dsdn *client;
     const struct schedule_job *job;
-    char home[PATH_MAX], script[PATH_MAX], paths[PATH_MAX];
+    char home[PATH_MAX], script[PATH_MAX];
     char name[96];         /* of the units, and in the crontab; it differs between homes */
     unsigned hour, minute; /* local time; they differ between buckets, which spreads the load */
     const char *scheduler; /* "systemd" or "cron", after schedule_add */
@@ -28,16 +27,10 @@ int schedule_open_renewal(const struct dsdn *client, uint32_t space, struct sche
                           struct dsdn_error *error);
 bool schedule_is_on(const struct schedule *schedule);
 
-/* schedule_check_paths fails with USAGE if the present schedule covers a path that these do not. */
-int schedule_check_paths(const struct schedule *schedule, const char *const *paths, struct dsdn_error *error);
-/* schedule_add replaces the present one.  `arguments` are for this program, and `paths` follow them.  Both
- * end with NULL.  INCOMPLETE: no scheduler runs, and only the script is written. */
-int schedule_add(struct schedule *schedule, const char *const *arguments, const char *const *paths,
-                 struct dsdn_error *error);
+/* schedule_add replaces the present one.  `arguments` are for this program, and end with NULL.  INCOMPLETE: no
+ * scheduler runs, and only the script is written. */
+int schedule_add(struct schedule *schedule, const char *const *arguments, struct dsdn_error *error);
 /* NOT_FOUND. */
 int schedule_remove(const struct schedule *schedule, struct dsdn_error *error);
-
-/* Whether an absolute path is `folder`, or is in it. */
-bool schedule_path_within(const char *path, const char *folder);
 
 #endif

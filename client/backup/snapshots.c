@@ -1,8 +1,10 @@
 #include "client/backup/snapshots.h"
 
+#include "client/folders/private.h"
 #include "log/text/duration.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <time.h>
 
 #define NAME_START "backup-%Y%m%dT%H%M%SZ-"
@@ -32,13 +34,28 @@ bool backup_name_read(const char *name, struct backup_label *label)
            (label->complete || strcmp(keep + len, INCOMPLETE) == 0);
 }
 
-static const struct bucket_snapshot *find_newest(const struct bucket_history *h, bool complete)
+int backup_name_choose(struct folders *f, struct bucket *bucket, uint64_t time_ms, struct backup_label label, char name[BUCKET_SNAPSHOT_NAME_MAX + 1], struct dsdn_error *error)
+{
+    const struct bucket_past *same;
+    struct bucket_history h = {0};
+    int rc;
+    FOLDER_AWAIT(rc, f, error, bucket_history_read(bucket, &h, error));
+    do {
+        backup_name_write(time_ms, label, name);
+        time_ms += 1000;
+    } while (!rc && !bucket_history_named(&h, name, &same, NULL));
+    bucket_history_free(&h);
+    return rc;
+}
+
+const struct bucket_snapshot *backup_newest_before(const struct bucket_history *h, uint64_t generation, bool complete)
 {
     const struct bucket_snapshot *newest = NULL;
     for (size_t i = 0; i < h->snapshot_cnt; i++) {
         const struct bucket_snapshot *snapshot = &h->snapshots[i];
         struct backup_label label;
         if (!backup_name_read(snapshot->name, &label) || (complete && !label.complete)) continue;
+        if (snapshot->commit.generation >= generation) continue;
         if (!newest || snapshot->commit.generation > newest->commit.generation) newest = snapshot;
     }
     return newest;
@@ -46,7 +63,7 @@ static const struct bucket_snapshot *find_newest(const struct bucket_history *h,
 
 const struct bucket_snapshot *backup_newest_complete(const struct bucket_history *h)
 {
-    return find_newest(h, true);
+    return backup_newest_before(h, UINT64_MAX, true);
 }
 
 bool backup_has_expired(const struct bucket_history *h, const struct bucket_snapshot *snapshot,
@@ -54,21 +71,22 @@ bool backup_has_expired(const struct bucket_history *h, const struct bucket_snap
 {
     struct backup_label label;
     if (!backup_name_read(snapshot->name, &label) || snapshot->locked_ms > now_ms) return false;
-    return snapshot->commit.time_ms + label.keep_ms <= now_ms && snapshot != find_newest(h, true) &&
-           snapshot != find_newest(h, false);
+    return snapshot->commit.time_ms + label.keep_ms <= now_ms && snapshot != backup_newest_complete(h) &&
+           snapshot != backup_newest_before(h, UINT64_MAX, false);
 }
 
-int backup_delete_expired(struct client_space *s, struct bucket *bucket, uint64_t *deleted,
+int backup_delete_expired(struct folders *f, struct bucket *bucket, uint64_t *deleted,
                           struct dsdn_error *error)
 {
     struct bucket_history h = {0};
-    int rc = client_bucket_history(s, bucket, &h, error);
+    int rc;
+    FOLDER_AWAIT(rc, f, error, bucket_history_read(bucket, &h, error));
     *deleted = 0;
     for (size_t i = 0; i < h.snapshot_cnt && !rc; i++) {
         if (!backup_has_expired(&h, &h.snapshots[i], h.now_ms)) continue;
-        CLIENT_SPACE_AWAIT(rc, s, error, bucket_snapshot_delete(bucket, h.snapshots[i].name, NULL, error));
+        FOLDER_AWAIT(rc, f, error, bucket_snapshot_delete(bucket, h.snapshots[i].name, NULL, error));
         *deleted += !rc;
     }
     bucket_history_free(&h);
-    return rc || !*deleted ? rc : client_space_flush(s, error);
+    return rc || !*deleted ? rc : folder_finish(f, error);
 }

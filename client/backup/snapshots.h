@@ -3,7 +3,8 @@
 #ifndef DSDN_CLIENT_BACKUP_SNAPSHOTS_H
 #define DSDN_CLIENT_BACKUP_SNAPSHOTS_H
 
-#include "client/bucket_history.h"
+#include "client/folders/folders.h"
+#include "sinks/buckets/history.h"
 
 struct backup_label {
     uint64_t keep_ms; /* whole seconds */
@@ -13,15 +14,18 @@ struct backup_label {
 void backup_name_write(uint64_t time_ms, struct backup_label label, char name[BUCKET_SNAPSHOT_NAME_MAX + 1]);
 /* False: it is the name of another snapshot. */
 bool backup_name_read(const char *name, struct backup_label *label);
+/* Two backups in one second get different names. */
+int backup_name_choose(struct folders *f, struct bucket *bucket, uint64_t time_ms, struct backup_label label, char name[BUCKET_SNAPSHOT_NAME_MAX + 1], struct dsdn_error *error);
 
-/* NULL: there is none. */
+/* These two return NULL if there is none.  `complete`: only those count. */
+const struct bucket_snapshot *backup_newest_before(const struct bucket_history *history, uint64_t generation, bool complete);
 const struct bucket_snapshot *backup_newest_complete(const struct bucket_history *history);
 /* The newest backup and the newest complete one never expire. */
 bool backup_has_expired(const struct bucket_history *history, const struct bucket_snapshot *snapshot,
                         uint64_t now_ms);
 
 /* backup_delete_expired goes by the log's time, and returns once the log has the deletions. */
-int backup_delete_expired(struct client_space *s, struct bucket *bucket, uint64_t *deleted,
+int backup_delete_expired(struct folders *f, struct bucket *bucket, uint64_t *deleted,
                           struct dsdn_error *error);
 
 #endif

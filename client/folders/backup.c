@@ -8,8 +8,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+bool folder_path_within(const char *path, const char *folder)
+{
+    size_t len = strlen(folder);
+    return len == 1 || (strncmp(path, folder, len) == 0 && (!path[len] || path[len] == '/'));
+}
+
 /* `name` is a folder below the root of the file system, and of the bucket. */
-static int record_folder(struct sending *s, const char *name, struct dsdn_error *error)
+static int record_folder(struct sending *s, const char *name, bool with_time, struct dsdn_error *error)
 {
     struct bucket_entry *entry = NULL;
     struct stat st;
@@ -24,10 +30,23 @@ static int record_folder(struct sending *s, const char *name, struct dsdn_error 
     rc = folder_entry(s->f, s->place, name, &entry, error);
     bool same = entry && folder_ownership_hash(bucket_entry_attribute(entry, FOLDER_OWNERSHIP)) ==
                              folder_ownership_hash(ownership);
+    if (same && with_time) same = folder_time_same(folder_file_of_entry(s->place, name, entry).time, st.st_mtim);
     free(ownership);
     free(entry);
     if (same || (rc && rc != DSDN_E_NOT_FOUND)) return rc;
     return send_bytes(s, &item, bucket_key_of(""), error);
+}
+
+/* A restore could not have both. */
+static int remove_file_of_name(struct sending *s, const char *folder, struct dsdn_error *error)
+{
+    struct bucket_entry *entry;
+    char name[FOLDER_KEY_CAP];
+    (void)snprintf(name, sizeof name, "%.*s", (int)strlen(folder) - 1, folder);
+    int rc = folder_entry(s->f, s->place, name, &entry, error);
+    if (!rc && bucket_entry_attribute(entry, FOLDER_OWNERSHIP)) rc = send_deletion(s, &(struct folder_item){.file.name = name}, error);
+    free(entry);
+    return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
 }
 
 /* A restore must not open up what only the mode of a folder above it protects. */
@@ -43,7 +62,8 @@ static int record_folders_above(struct folders *f, const struct folder_place *pl
     folder_tree_init(&root, f, "/");
     for (const char *slash = strchr(place->key, '/'); slash && !rc; slash = strchr(slash + 1, '/')) {
         (void)snprintf(name, sizeof name, "%.*s", (int)(slash - place->key) + 1, place->key);
-        rc = record_folder(&s, name, error);
+        rc = record_folder(&s, name, !slash[1], error);
+        if (!rc) rc = remove_file_of_name(&s, name, error);
     }
     folder_tree_close(&root);
     folder_state_free(&s.plan.state);
@@ -71,12 +91,13 @@ int folder_back_up(struct folders *f, const char *path, const struct folder_buck
                    struct dsdn_error *error)
 {
     struct folder_place place = {.bucket = NULL};
+    *error = (struct dsdn_error)DSDN_ERROR_INIT;
     f->options.backup = true;
     f->done = f->total = 0;
     int rc = send_path(f, path, &place, bucket, error);
     folder_release(&place);
     if (!rc) return folder_finish(f, error);
-    if (f->stopped || rc == DSDN_E_LOCKED || rc == DSDN_E_INCOMPLETE || rc == DSDN_E_INTERRUPTED) return rc;
+    if (f->stopped || rc == DSDN_E_LOCKED || rc == DSDN_E_INTERRUPTED) return rc;
     folder_report(f, FOLDER_FAILED, *error->file ? error->file : path, error->message, 0);
     return DSDN_OK;
 }

@@ -9,4 +9,7 @@
 int folder_back_up(struct folders *f, const char *path, const struct folder_bucket *bucket,
                    struct dsdn_error *error);
 
+/* Whether an absolute path is `folder`, or is in it. */
+bool folder_path_within(const char *path, const char *folder);
+
 #endif

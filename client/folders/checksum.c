@@ -1,7 +1,9 @@
 /* checksum.c: compares local files with entries by MD5. */
 #include "client/folders/plan.h"
 
+#include "client/folders/holes.h"
 #include "log/io.h"
+#include "sinks/buckets/hole.h"
 
 #include <openssl/evp.h>
 #include <stdlib.h>
@@ -34,8 +36,14 @@ static int hash_like(struct folders *f, int fd, const struct bucket_entry *entry
     int rc = DSDN_OK;
     for (uint32_t i = 0; i < entry->extent_cnt && works && !rc; i++) {
         const struct bucket_extent *e = &entry->extents[i];
-        rc = hash_range(f, fd, offset, e->size, entry->parts ? part : whole, error);
+        if (bucket_is_hole(e)) {
+            bucket_hole_digest(folder_range_is_zero(fd, offset, e->size) ? e->size : 0, hash);
+            works = EVP_DigestUpdate(whole, hash, FOLDER_MD5_LEN);
+        } else {
+            rc = hash_range(f, fd, offset, e->size, entry->parts ? part : whole, error);
+        }
         offset += e->size;
+        if (bucket_is_hole(e)) continue;
         if (entry->parts && (i + 1 == entry->extent_cnt || e[1].part != e->part))
             works = EVP_DigestFinal_ex(part, hash, NULL) && EVP_DigestUpdate(whole, hash, FOLDER_MD5_LEN) &&
                     EVP_DigestInit_ex(part, EVP_md5(), NULL);

@@ -2,6 +2,7 @@
 #include "client/folders/private.h"
 
 #include "client/folders/ownership.h"
+#include "sinks/buckets/hole.h"
 #include "sinks/buckets/stream.h"
 
 #include <inttypes.h>
@@ -15,16 +16,16 @@ static int give_turn(void *f, struct dsdn_error *error)
     return folder_work(f, UINT32_MAX, error);
 }
 
-/* Writes to `memory`, or with NULL to the output. */
-static int copy(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry,
-                uint64_t offset, uint64_t len, struct dsdn_output *out, char *memory,
-                struct dsdn_error *error)
+/* Writes to `memory`, or with NULL to the output, from position `at` on. */
+static int copy_to(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry,
+                   uint64_t offset, uint64_t len, struct dsdn_output *out, char *memory, uint64_t at,
+                   struct dsdn_error *error)
 {
     struct bucket_download *download;
     struct dsdn_view bytes;
     int rc = bucket_download_new(place->bucket, entry, offset, len, &download, error);
     if (rc) return rc;
-    for (uint64_t at = 0; !rc; at += bytes.len) {
+    for (; !rc; at += bytes.len) {
         FOLDER_AWAIT(rc, f, error, bucket_download_read(download, &bytes, error));
         if (rc || !bytes.len) break;
         if (memory)
@@ -36,6 +37,23 @@ static int copy(struct folders *f, const struct folder_place *place, const struc
     }
     bucket_download_free(download);
     return rc;
+}
+
+/* A whole file passes over its holes.  The last byte of each is copied, which gives the file its size. */
+static int copy(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry,
+                uint64_t offset, uint64_t len, struct dsdn_output *out, char *memory,
+                struct dsdn_error *error)
+{
+    uint64_t done = 0, start = 0;
+    int rc = DSDN_OK;
+    if (!out || out->is_stream || len != entry->size) return copy_to(f, place, entry, offset, len, out, memory, 0, error);
+    for (uint32_t i = 0; i < entry->extent_cnt && !rc; start += entry->extents[i++].size) {
+        if (!bucket_is_hole(&entry->extents[i])) continue;
+        rc = copy_to(f, place, entry, done, start - done, out, NULL, done, error);
+        done = start + entry->extents[i].size - 1;
+        f->done += done - start;
+    }
+    return rc ? rc : copy_to(f, place, entry, done, len - done, out, NULL, done, error);
 }
 
 int folder_fetch(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry,

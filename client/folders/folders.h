@@ -51,6 +51,14 @@ struct folder_host {
     int (*rewind)(void *self, struct bucket **bucket, struct dsdn_error *error);
 };
 
+/* Is told of each failure, besides the host. */
+struct folder_witness {
+    void *self;
+    void (*failed)(void *self, const char *name, const char *why); /* may be NULL */
+};
+
+struct folders;
+
 struct folder_options {
     bool dry_run;  /* events are reported, and nothing is changed */
     bool deletes;  /* what the source does not have */
@@ -60,6 +68,10 @@ struct folder_options {
     bool force;    /* a plain mirror: no conflict copies, and no check for an empty stream or an unmounted source */
     bool allow_empty; /* an empty stream may replace content */
     bool backup;   /* an upload keeps owners and makes no conflict copies, but checks its source */
+    bool exact;    /* a download is a restore: what it cannot make as it was is a failure, not a warning */
+    const char *const *roots; /* then the paths that were backed up, until NULL; only root must restore the folders above them */
+    /* Gives a backup an unnamed file with one state of an open SQLite database.  NULL: databases are read like other files. */
+    int (*copy_database)(const struct folders *f, int fd, int *copy, struct dsdn_error *error);
     const char *type; /* of uploads; NULL: by the file's name */
     bool no_ignore;   /* no .dsdnignore is read */
     const char *exclude_from;    /* a file of patterns, or NULL */
@@ -76,6 +88,7 @@ struct folders {
     struct folder_options options;
 
     struct folder_totals totals;
+    struct folder_witness witness;
     struct exclusions *exclusions; /* of the running operation (exclude.h) */
     uint64_t done, total; /* bytes */
     uint64_t work;        /* since the last turn */
@@ -126,7 +139,7 @@ struct folder_file {
     struct timespec time;
     uint32_t mode; /* type and permissions, as in st_mode */
     bool has_mode; /* otherwise the permissions are 0 */
-    uint32_t ctime_hash : 24; /* of a local file, and never 0 there */
+    uint32_t ctime_hash : 24; /* of a local file's ctime and inode number, and never 0 there */
 };
 
 /* folder_list reports a key, or a folder's keys in their order.  Unless `recursive`, each subfolder is reported once, without an entry. */

@@ -1,6 +1,7 @@
 /* index.c: a bucket's entries as files. */
 #include "client/folders/private.h"
 
+#include "client/folders/nodes.h"
 #include "client/folders/ownership.h"
 #include "sinks/buckets/versions.h"
 
@@ -149,6 +150,7 @@ static int add_entry(void *self, const struct folder_file *file, const struct bu
         x->list->has_raw_names = true;
     }
     if (folder_keeps_excluded(x->f) && folder_excluded(x->f, item.file.name)) return folder_items_leave_out(x->list, item.file, false, error);
+    if (!x->place->foreign) folder_node_parse(bucket_entry_attribute(entry, FOLDER_NODE), &item);
     if (!x->place->is_folder) item.file.name = "";
     return folder_items_add(x->list, item, error);
 }

@@ -1,6 +1,6 @@
 #include "client/folders/measure.h"
 
-#include "client/folders/private.h"
+#include "client/folders/holes.h"
 
 int folder_measure(struct folders *f, const char *path, uint64_t *bytes, uint64_t *entries, struct dsdn_error *error)
 {
@@ -10,7 +10,7 @@ int folder_measure(struct folders *f, const char *path, uint64_t *bytes, uint64_
     int rc = folder_scan(f, &tree, "", NULL, &list, error);
     *bytes = *entries = 0;
     for (size_t i = 0; i < list.cnt; i++) {
-        *bytes += list.items[i].file.size;
+        *bytes += folder_upload_size(&list.items[i]);
         *entries += !list.items[i].implied;
     }
     folder_items_free(&list);

@@ -1,5 +1,7 @@
 #include "client/folders/ownership.h"
 
+#include "client/folders/backup.h"
+#include "client/folders/nodes.h"
 #include "log/hash.h"
 #include "log/json.h"
 
@@ -133,30 +135,46 @@ static int set_attributes(const struct pinned *file, const char *text, struct ds
     return rc;
 }
 
+/* The label of SELinux cannot be removed, and neither can what a file system derives from the mode. */
+static int remove_attributes(const struct pinned *file, struct dsdn_error *error)
+{
+    char names[XATTR_LIST_MAX];
+    ssize_t len = listxattr(file->path, names, sizeof names);
+    for (ssize_t at = 0; at < len; at += (ssize_t)strlen(names + at) + 1) {
+        const char *name = names + at;
+        if (strcmp(name, "security.selinux") == 0 || strcmp(name, "system.nfs4_acl") == 0) continue;
+        if (removexattr(file->path, name) != 0) return dsdn_fail_errno(error, errno, "removing its attribute %s", name);
+    }
+    return DSDN_OK;
+}
+
 /* Other users may be able to write to the folder.  What they have put there must gain no privilege. */
-static int check_origin(const struct stat *st, uid_t owner, bool privileged, struct dsdn_error *error)
+static int check_origin(const struct stat *st, const struct folder_item *item, uid_t owner, bool privileged, struct dsdn_error *error)
 {
     if (S_ISDIR(st->st_mode)) return DSDN_OK;
-    if (st->st_nlink > 1)
+    if (st->st_nlink > 1 && !(item->is_linked && item->node == folder_node_of_stat(st)))
         return dsdn_fail(error, DSDN_E_EXISTS, "it has other hard links; remove it and download it again");
     if (!privileged || st->st_uid == geteuid() || st->st_uid == owner) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_EXISTS, "another user owns it; remove it and download it again");
 }
 
 /* A change of owner clears the setuid bit and capabilities, so it comes first. */
-static int apply(const struct pinned *file, const char *text, struct dsdn_error *error)
+static int apply(const struct folders *f, const struct pinned *file, const struct folder_item *item, const char *text,
+                 struct dsdn_error *error)
 {
     uint32_t owner, group, mode;
     if (!text || !take_number(&text, 10, &owner) || !take_number(&text, 10, &group) ||
         !take_number(&text, 8, &mode))
         return fail_malformed(error);
-    int rc = check_origin(&file->st, owner, mode & (S_ISUID | S_ISGID) || *text, error);
+    int rc = check_origin(&file->st, item, owner, mode & (S_ISUID | S_ISGID) || *text, error);
     if (rc) return rc;
     if (fchownat(file->fd, "", owner, group, AT_EMPTY_PATH) != 0)
         return dsdn_fail_errno(error, errno, "giving it to %u:%u", owner, group);
     if (S_ISLNK(file->st.st_mode)) return DSDN_OK;
+    int removed = f->options.force ? remove_attributes(file, error) : DSDN_OK;
     if (chmod(file->path, mode & ALLPERMS) != 0) return dsdn_fail_errno(error, errno, "setting its mode");
-    return set_attributes(file, text, error);
+    rc = set_attributes(file, text, error);
+    return rc ? rc : removed;
 }
 
 static bool needs_restoring(const struct folders *f, const struct pinned *file,
@@ -170,18 +188,42 @@ static bool needs_restoring(const struct folders *f, const struct pinned *file,
     return !same;
 }
 
+/* Writing into a folder has changed its time. */
+static int restore_time(struct folders *f, const struct pinned *file, struct timespec time, struct dsdn_error *error)
+{
+    if (!S_ISDIR(file->st.st_mode) || folder_time_same(file->st.st_mtim, time)) return DSDN_OK;
+    if (!f->options.replaces && file->st.st_uid != geteuid()) return DSDN_OK;
+    f->restored_owners = true;
+    if (utimensat(AT_FDCWD, file->path, (struct timespec[]){{.tv_nsec = UTIME_OMIT}, time}, 0) == 0) return DSDN_OK;
+    return dsdn_fail_errno(error, errno, "setting its time");
+}
+
+/* Such as /home, for a user who restores /home/ann. */
+static bool is_beyond_user(const struct folders *f, const struct folder_place *place, const struct folder_item *item)
+{
+    char path[2 * FOLDER_KEY_CAP];
+    if (!geteuid() || !S_ISDIR(item->file.mode)) return false;
+    (void)snprintf(path, sizeof path, "/%s%s", place->key, item->file.name);
+    for (const char *const *root = f->options.roots; root && *root; root++)
+        if (folder_path_within(path, *root)) return false;
+    return true;
+}
+
 static int restore_one(struct folders *f, const struct folder_place *place, struct folder_tree *tree,
                        const struct folder_item *item, struct dsdn_error *error)
 {
     struct bucket_entry *entry = NULL;
     struct pinned file;
     int rc = pin(tree, item->file.name, &file, error);
+    int timed = rc ? rc : restore_time(f, &file, item->file.time, error);
     if (!rc && needs_restoring(f, &file, item)) rc = folder_entry(f, place, item->file.name, &entry, error);
-    if (entry) rc = apply(&file, bucket_entry_attribute(entry, FOLDER_OWNERSHIP), error);
+    if (entry) rc = apply(f, &file, item, bucket_entry_attribute(entry, FOLDER_OWNERSHIP), error);
     f->restored_owners |= entry != NULL;
     unpin(&file);
     free(entry);
-    return rc;
+    if (!rc) rc = timed;
+    if (!f->options.exact || f->stopped) return rc;
+    return is_beyond_user(f, place, item) ? DSDN_OK : folder_excuse(f, *item->file.name ? item->file.name : tree->path, rc, error);
 }
 
 /* The entry of the downloaded folder itself is not in the list. */
@@ -192,7 +234,7 @@ static int restore_top(struct folders *f, const struct folder_place *place, stru
     int rc = folder_entry(f, place, "", &entry, error);
     if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
     const struct folder_item top =
-        folder_item_of_entry(f, (struct folder_file){.name = "", .mode = S_IFDIR}, entry);
+        folder_item_of_entry(f, folder_file_of_entry(place, "", entry), entry);
     free(entry);
     return top.ownership ? restore_one(f, place, tree, &top, error) : DSDN_OK;
 }
@@ -218,7 +260,7 @@ int folder_ownership_restore(struct folders *f, const struct folder_place *place
         rc = folder_work(f, FOLDER_ITEM_WORK, error);
         if (rc) return rc;
     }
-    if (tree->is_new && *place->key && restore_top(f, place, tree, error) && !failed++) why = *error;
+    if ((tree->is_new || f->options.exact) && *place->key && restore_top(f, place, tree, error) && !failed++) why = *error;
     if (failed)
         folder_warn(f, example, "%s; owners or attributes are not restored for %" PRIu64 " in all%s",
                     why.message, failed, geteuid() ? "; that may need root" : "");

@@ -1,6 +1,7 @@
 /* plan.c: compares the two sides of a copy. */
 #include "client/folders/plan.h"
 
+#include "client/folders/nodes.h"
 #include "client/folders/ownership.h"
 #include "sinks/patterns/exclusions.h"
 
@@ -156,11 +157,25 @@ static bool same_ownership(const struct folder_item *local)
     return same;
 }
 
+/* What only a backup compares. */
+static bool same_in_backup(const struct folder_item *local)
+{
+    return local->node == local->twin->node && folder_time_same(local->file.time, local->twin->file.time) && same_ownership(local);
+}
+
+/* Only new files are linked, so a restore makes all hard links anew. */
+static bool needs_new_node(const struct folders *f, const struct folder_item *a, const struct folder_item *b)
+{
+    if (!folder_is_special(a->file.mode)) return f->options.exact && (a->node || b->node);
+    return a->node != b->node || a->file.mode != b->file.mode || !folder_time_same(a->file.time, b->file.time);
+}
+
 /* Size and time prove nothing if the bucket is known to have got other content, or the file may have. */
 static bool needs_checksum(const struct folder_plan *plan, const struct folder_item *remote)
 {
     const struct folder_record *record = remote->record;
-    if (S_ISDIR(remote->file.mode)) return false;
+    if (S_ISDIR(remote->file.mode) || folder_is_special(remote->file.mode)) return false;
+    if (plan->f->options.backup && !record) return true;
     if (plan->uploads && (plan->only_files || folder_state_doubts(remote->twin))) return true;
     return plan->f->options.checksum || (record && record->flags & FOLDER_RECORD_SYNCED &&
                                          memcmp(record->md5, remote->content.md5, FOLDER_MD5_LEN) != 0);
@@ -181,12 +196,13 @@ static int compare(struct folder_plan *plan, struct folder_item *from, struct ds
     int rc = DSDN_OK;
     if (!f->options.checksum || S_ISLNK(a->mode))
         same &= same_time; /* a link with another time is made anew */
+    same &= !needs_new_node(f, local, remote);
     if (same && needs_checksum(plan, remote)) rc = folder_same_content(plan, local, &same, error);
     if (same) folder_state_synced(&plan->state, local, &remote->content, folder_stamp(&local->file));
     if (same && (plan->uploads || !folder_state_doubts(local)))
         folder_state_trust(&plan->state, local->record, &local->file);
     if (plan->uploads && f->options.type && S_ISREG(a->mode)) same = false; /* the type is not compared */
-    bool alike = same && same_time && same_mode(a, b) && (!f->options.backup || same_ownership(local));
+    bool alike = same && same_time && same_mode(a, b) && (!f->options.backup || same_in_backup(local));
     from->todo = !same ? FOLDER_TODO_COPY : alike ? FOLDER_TODO_NOTHING : FOLDER_TODO_UPDATE;
     f->totals.unchanged += from->todo == FOLDER_TODO_NOTHING && !S_ISDIR(a->mode);
     return rc;

@@ -96,6 +96,8 @@ struct folder_item {
             uint64_t origin, serial; /* instead, in an upload: the version of its entry */
         };
     };
+    struct folder_item *leader;    /* another name of the same file, which is copied first (nodes.h); may be NULL */
+    uint64_t node;                 /* the same for all hard links of a file, or 0 if it has none; of a device: its number */
     uint32_t ownership;            /* its hash (ownership.h); 0: not recorded */
     uint8_t writer;                /* enum folder_writer */
     uint8_t todo;                  /* enum folder_todo */
@@ -105,6 +107,9 @@ struct folder_item {
     bool replaces : 1;  /* the destination has this name */
     bool set_aside : 1; /* this version becomes a conflict copy */
     bool stale : 1;     /* it is not uploaded, because the bucket has a later version */
+    bool is_sparse : 1; /* a local file whose holes are not stored */
+    bool is_in_use : 1; /* a local database (database.h) */
+    bool is_linked : 1; /* this download has made its hard links, and `node` is now that of the local file */
     bool deleted : 1;
     bool failed : 1;    /* it could not be read or copied */
 };
@@ -131,6 +136,7 @@ bool folder_items_have_prefix(const struct folder_items *list, const char *prefi
 /* ---- scan.c ---- */
 
 struct folder_file folder_file_of_stat(const char *name, const struct stat *st);
+struct folder_item folder_item_of_stat(const struct folders *f, struct folder_tree *tree, const char *name, const struct stat *st);
 /* folder_scan adds the content of a folder, each name behind `prefix`, and under a prefix the folder too.  With `source` the folder is a
  * destination: only what matters for those items is read, and the leftovers of an earlier download are removed. */
 int folder_scan(struct folders *f, struct folder_tree *tree, const char *prefix, const struct folder_items *source, struct folder_items *list,

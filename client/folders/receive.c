@@ -3,6 +3,8 @@
  * Files are written under temporary names.  One sync makes a whole batch of them durable, and only then do they get their names. */
 #include "client/folders/plan.h"
 
+#include "client/folders/database.h"
+#include "client/folders/nodes.h"
 #include "client/folders/ownership.h"
 #include "log/chunk_tree.h"
 #include "log/key_guard.h"
@@ -198,7 +200,7 @@ static int copy_files(struct receiving *r, struct dsdn_error *error)
     if (!(r->order = (struct folder_item **)calloc(r->remote.cnt + 1, sizeof(struct folder_item *)))) return folder_no_memory(error);
     for (size_t i = 0; i < r->remote.cnt; i++) {
         struct folder_item *item = &r->remote.items[i];
-        if (item->todo != FOLDER_TODO_COPY || S_ISDIR(item->file.mode)) continue;
+        if (item->todo != FOLDER_TODO_COPY || S_ISDIR(item->file.mode) || folder_is_made_as_node(item)) continue;
         r->order[r->cnt++] = item;
         r->f->total += item->file.size;
     }
@@ -405,6 +407,7 @@ static int plan(struct receiving *r, struct dsdn_error *error)
     folder_state_load(r->f, r->place, &(struct folder_source){r->tree.path, "", -1}, 1, state);
     int rc = folder_plan_make(&r->plan, error);
     if (!rc) rc = check_not_replacing(r, error);
+    if (!rc) rc = folder_find_leaders(&r->remote, error);
     if (rc) return rc;
     /* If the download ends early, the files that it has not brought back must not count as deleted here. */
     for (size_t i = 0; i < r->remote.cnt; i++)
@@ -452,7 +455,9 @@ int folder_receive(struct folders *f, const struct folder_place *place, const ch
     folder_tree_close(&r.tree); /* an unlocked folder gets its mode back before that is changed */
     if (!rc) rc = restore_all(&r, error);
     if (!rc && !f->options.dry_run) rc = copy_files(&r, error);
+    if (!rc && !f->options.dry_run) rc = folder_make_nodes(&r.plan, &r.aside, error);
     if (!rc && f->options.deletes) rc = delete_rest(&r, error);
+    if (!rc && f->options.exact) folder_remove_companions(&r.plan);
     if (!rc) rc = folder_ownership_restore(f, place, &r.tree, &r.remote, error);
     if (!rc) rc = sync_other_changes(&r, error);
     if (!rc && f->host.rewind && !f->totals.failed && !f->options.dry_run) rc = accept_present(&r, error);

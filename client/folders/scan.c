@@ -1,6 +1,9 @@
 /* scan.c: lists a local folder.  Links are listed, not followed. */
 #include "client/folders/private.h"
 
+#include "client/folders/holes.h"
+#include "client/folders/nodes.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -22,16 +25,25 @@ struct scan {
     char name[FOLDER_KEY_CAP + NAME_MAX + 2];
 };
 
+/* Renaming a folder changes no ctime in it, so only the inode number shows that a name leads to another file. */
 struct folder_file folder_file_of_stat(const char *name, const struct stat *st)
 {
     enum { PRIME_24_BITS = 16777213 };
     uint64_t ctime_ns = (uint64_t)st->st_ctim.tv_sec * 1000000000 + (uint64_t)st->st_ctim.tv_nsec;
     return (struct folder_file){.name = name,
-                                .ctime_hash = (ctime_ns % PRIME_24_BITS + 1) & 0xffffff,
+                                .ctime_hash = ((ctime_ns + st->st_ino * UINT64_C(0x9e3779b97f4a7c15)) % PRIME_24_BITS + 1) & 0xffffff,
                                 .size = S_ISDIR(st->st_mode) ? 0 : (uint64_t)st->st_size,
                                 .time = st->st_mtim,
                                 .mode = st->st_mode & (S_IFMT | 0777),
                                 .has_mode = true};
+}
+
+struct folder_item folder_item_of_stat(const struct folders *f, struct folder_tree *tree, const char *name, const struct stat *st)
+{
+    return (struct folder_item){.file = folder_file_of_stat(name, st),
+                                .tree = tree,
+                                .node = folder_node_of_stat(st),
+                                .is_sparse = f->options.backup && st->st_size - st->st_blocks * S_BLKSIZE >= FOLDER_SPARSE_MIN};
 }
 
 /* In a destination, what is left out of the list is simply never deleted. */
@@ -110,6 +122,14 @@ static void warn_of_database(const struct scan *s, const char *leaf)
                 "a database seems to be running here, so its copy may be unusable; back up a dump or a file system snapshot");
 }
 
+/* Only backups have pipes and devices. */
+static bool lists_type(const struct scan *s, mode_t mode)
+{
+    if (!folder_is_special(mode)) return S_ISREG(mode) || S_ISLNK(mode);
+    const struct folder_item *stored = s->source ? folder_items_find(s->source, s->name) : NULL;
+    return s->f->options.backup || s->f->options.exact || (stored && folder_is_special(stored->file.mode));
+}
+
 static int add(struct scan *s, int parent, const char *leaf, struct dsdn_error *error)
 {
     struct stat st;
@@ -126,9 +146,9 @@ static int add(struct scan *s, int parent, const char *leaf, struct dsdn_error *
     s->list->has_raw_names |= is_raw;
     if (len > BUCKET_KEY_MAX) return refuse(s, &st, "its path is longer than 1,024 bytes", error);
     if (S_ISDIR(st.st_mode)) return add_folder(s, parent, leaf, &st, error);
-    if (!S_ISREG(st.st_mode) && !S_ISLNK(st.st_mode)) return leave_out(s, "it is a device, a pipe or a socket", error);
+    if (!lists_type(s, st.st_mode)) return leave_out(s, "it is a device, a pipe or a socket", error);
     if (s->f->options.backup) warn_of_database(s, leaf);
-    return folder_items_add(s->list, (struct folder_item){.file = folder_file_of_stat(s->name, &st), .tree = s->tree}, error);
+    return folder_items_add(s->list, folder_item_of_stat(s->f, s->tree, s->name, &st), error);
 }
 
 /* Closes fd.  The length of names bounds the depth. */

@@ -1,6 +1,8 @@
 /* send.c: uploads files and folders. */
 #include "client/folders/send.h"
 
+#include "client/folders/database.h"
+#include "client/folders/holes.h"
 #include "sinks/files/format.h"
 
 #include <errno.h>
@@ -20,7 +22,7 @@ static int add_source(struct sending *s, const struct folder_source *source, str
     if (rc) return dsdn_error_at(error, source->path, DSDN_NO_OFFSET), rc;
     tree->is_file = S_ISREG(st.st_mode);
     if (tree->is_file && folder_excluded(s->f, source->name)) return DSDN_OK;
-    if (tree->is_file) return folder_items_add(&s->local, (struct folder_item){.file = folder_file_of_stat(source->name, &st), .tree = tree}, error);
+    if (tree->is_file) return folder_items_add(&s->local, folder_item_of_stat(s->f, tree, source->name, &st), error);
     if (!S_ISDIR(st.st_mode)) return dsdn_fail(error, DSDN_E_USAGE, "%.200s is neither a file nor a folder; - reads standard input", source->path);
     (void)snprintf(prefix, sizeof prefix, "%s%s", source->name, *source->name ? "/" : "");
     return folder_scan(s->f, tree, prefix, NULL, &s->local, error);
@@ -91,6 +93,8 @@ static int plan(struct sending *s, const struct folder_source *sources, uint32_t
     if (!rc && !only_files) rc = load_state(s, sources, cnt, error);
     s->plan.only_files = only_files;
     if (!rc) rc = folder_plan_make(&s->plan, error);
+    if (!rc && s->f->options.copy_database) folder_plan_databases(&s->plan);
+    if (!rc && s->f->options.backup && !s->f->options.dry_run) rc = send_plan_reuse(s, error);
     if (!rc && publishes) warn_of_published(s);
     /* `remote` shows neither what is above the place, nor the folders beside named files. */
     if (!rc)
@@ -162,7 +166,8 @@ static int send_planned(struct sending *s, const struct folder_bucket *want, con
     for (size_t i = 0; i < s->remote.cnt; i++) changes += s->remote.items[i].todo != FOLDER_TODO_NOTHING;
     for (size_t i = 0; i < s->local.cnt; i++) {
         changes += s->local.items[i].todo != FOLDER_TODO_NOTHING;
-        if (s->local.items[i].todo == FOLDER_TODO_COPY && !f->options.dry_run) f->total += s->local.items[i].file.size;
+        if (s->local.items[i].todo == FOLDER_TODO_COPY && !f->options.dry_run && !send_can_reuse(s, &s->local.items[i]))
+            f->total += folder_upload_size(&s->local.items[i]);
     }
     int rc = f->options.dry_run ? DSDN_OK : folder_prepare_bucket(f, s->place, want, origin, f->total, changes, error);
     if (!rc && changes) record_intentions(s);
@@ -203,6 +208,7 @@ int folder_send(struct folders *f, const struct folder_source *sources, uint32_t
         rc = send_planned(&s, want, origin, error);
     for (uint32_t i = 0; s.trees && i < cnt; i++) folder_tree_close(&s.trees[i]);
     folder_exclusions_close(f);
+    send_free_reused(&s);
     folder_plan_free(&s.plan);
     free(s.trees);
     free(s.piece);

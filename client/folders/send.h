@@ -17,6 +17,7 @@ struct sending {
     struct folder_plan plan;
     bool conditional; /* a write holds only if its key is still as the plan saw it */
     bool vanished;    /* a file has, since the scan */
+    struct bucket_entry **reused; /* for each local item of a backup: an entry with its content, or NULL */
     uint8_t *piece;   /* BUCKET_FEED_MAX bytes */
 };
 
@@ -41,6 +42,13 @@ int send_deletion(struct sending *s, const struct folder_item *remote, struct ds
 
 /* send_item uploads or updates a local item, and reports a failure that concerns only that one. */
 int send_item(struct sending *s, struct folder_item *item, struct dsdn_error *error);
+
+/* ---- send_reuse.c ---- */
+
+int send_plan_reuse(struct sending *s, struct dsdn_error *error);
+bool send_can_reuse(const struct sending *s, const struct folder_item *item);
+int send_reused(struct sending *s, struct folder_item *item, struct dsdn_error *error);
+void send_free_reused(struct sending *s);
 
 /* ---- send_stream.c ---- */
 

@@ -2,6 +2,7 @@
  * the conflict copy of what it replaces, so an interrupted run keeps those that are done. */
 #include "client/folders/send.h"
 
+#include "client/folders/nodes.h"
 #include "client/folders/ownership.h"
 #include "sinks/gateway/http.h"
 
@@ -60,8 +61,8 @@ int send_bytes(struct sending *s, struct folder_item *item, struct dsdn_view byt
 /* ---- attributes ---- */
 
 struct attributes {
-    char time[FOLDER_VALUE_CAP], mode[FOLDER_VALUE_CAP], key_len[FOLDER_VALUE_CAP];
-    struct bucket_attribute items[BUCKET_ATTRIBUTES_MAX + 3];
+    char time[FOLDER_VALUE_CAP], mode[FOLDER_VALUE_CAP], key_len[FOLDER_VALUE_CAP], node[FOLDER_VALUE_CAP];
+    struct bucket_attribute items[BUCKET_ATTRIBUTES_MAX + 4];
     uint32_t cnt;
 };
 
@@ -75,7 +76,7 @@ static void begin_attributes(struct attributes *a, const struct folder_file *fil
     a->cnt = 0;
     if (!file->has_mode) return;
     folder_time_format(file->time, a->time);
-    (void)snprintf(a->mode, sizeof a->mode, "%u", file->mode);
+    (void)snprintf(a->mode, sizeof a->mode, "%u", folder_is_special(file->mode) ? S_IFREG | (file->mode & ALLPERMS) : file->mode);
     add(a, FOLDER_MTIME, a->time);
     add(a, FOLDER_MODE, a->mode);
 }
@@ -100,6 +101,7 @@ static int add_ownership(const struct folders *f, const struct folder_item *item
     *text = NULL;
     int rc = f->options.backup && item->tree ? folder_ownership_read(item, text, error) : DSDN_OK;
     if (*text) add(a, FOLDER_OWNERSHIP, *text);
+    if (f->options.backup && folder_node_format(item, a->node)) add(a, FOLDER_NODE, a->node);
     return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
 }
 
@@ -164,6 +166,7 @@ int send_entry(struct sending *s, struct folder_item *item, struct bucket_entry 
     if ((rc = add_ownership(s->f, item, &attributes, &ownership, error))) return rc;
     if (item->set_aside) folder_conflict_key(s->place, item->file.name, entry.md5, entry.size, key);
     entry.key = bucket_key_of(key);
+    entry.time_ms = 0;
     entry.attributes = attributes.items;
     entry.attribute_cnt = attributes.cnt;
     rc = replace(s, &entry, old, error);
@@ -191,6 +194,7 @@ static int write_update(struct sending *s, const struct folder_item *item, struc
     for (uint32_t i = 0; i < entry.attribute_cnt; i++)
         if (strcmp(entry.attributes[i].name, FOLDER_MTIME) != 0 &&
             strcmp(entry.attributes[i].name, FOLDER_OWNERSHIP) != 0 &&
+            strcmp(entry.attributes[i].name, FOLDER_NODE) != 0 &&
             strcmp(entry.attributes[i].name, FOLDER_MODE) != 0)
             add(&attributes, entry.attributes[i].name, entry.attributes[i].value);
     entry.time_ms = 0;

@@ -49,6 +49,7 @@ void folder_report(struct folders *f, enum folder_action action, const char *nam
     t->deleted += action == FOLDER_DELETE;
     t->moved += action == FOLDER_MOVE;
     t->failed += action == FOLDER_FAILED;
+    if (action == FOLDER_FAILED && f->witness.failed) f->witness.failed(f->witness.self, name, detail);
     f->host.event(f->host.self, &(struct folder_event){action, name, detail, size});
 }
 

@@ -26,6 +26,7 @@ enum s3_ack {
 /* Strings and pointers outlive the API. */
 struct s3_api_options {
     struct space *space;
+    struct bucket *only;  /* not NULL: the one bucket that is served, in whichever state this handle shows */
     struct workers *jobs; /* NULL: large bodies are processed on the loop too */
     enum s3_ack ack;
     bool mirrored;                   /* the space has a mirror */

@@ -57,7 +57,9 @@ int op_list_buckets(struct task *t)
     s3_xml_begin(&c->out, "ListAllMyBucketsResult");
     call_xml_owner(c, &c->out, "Owner");
     s3_xml_open(&c->out, "Buckets");
-    int rc = space_list(t->tasks->options.space, add_bucket, &p, &t->error);
+    struct bucket *only = t->tasks->options.only;
+    if (only) add_bucket(&p, only);
+    int rc = only ? DSDN_OK : space_list(t->tasks->options.space, add_bucket, &p, &t->error);
     if (!rc) rc = p.failure;
     if (rc) return rc == DSDN_E_INCOMPLETE ? DSDN_E_IO : rc; /* a client would take a shorter list for the whole */
     s3_xml_close(&c->out, "Buckets");

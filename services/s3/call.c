@@ -3,6 +3,7 @@
 
 #include "log/text/paths.h"
 #include "net/clock.h"
+#include "sinks/buckets/retain.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -92,6 +93,11 @@ const struct task_protocol s3_protocol = {fail, release};
 
 int call_open(struct call *c, const char *name, struct bucket **bucket)
 {
+    struct bucket *only = c->task.tasks->options.only;
+    if (only && !*bucket) {
+        if (strcmp(name, bucket_settings(only)->name) != 0) return call_refuse(c, S3_NO_SUCH_BUCKET);
+        *bucket = bucket_retain(only);
+    }
     int rc = *bucket ? DSDN_OK : space_find(c->task.tasks->options.space, name, bucket, &c->task.error);
     return rc == DSDN_E_NOT_FOUND ? call_refuse(c, S3_NO_SUCH_BUCKET) : rc;
 }

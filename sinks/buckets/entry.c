@@ -1,6 +1,7 @@
 #include "sinks/buckets/entry.h"
 
 #include "sinks/buckets/bytes.h"
+#include "sinks/buckets/hole.h"
 #include "sinks/files/format.h"
 
 #include <stdio.h>
@@ -31,7 +32,7 @@ static int extent_len(const struct bucket_extent *extent, uint64_t *len, struct 
         if (!bucket_span_valid(extent->spans[i])) return dsdn_fail(error, DSDN_E_USAGE, "a span is empty or does not fit in a pack");
         stored += extent->spans[i].len;
     }
-    if (stored != extent->size + tags) return dsdn_fail(error, DSDN_E_USAGE, "the spans of an extent do not add up to its size");
+    if (stored != extent->size + tags && !bucket_is_hole(extent)) return dsdn_fail(error, DSDN_E_USAGE, "the spans of an extent do not add up to its size");
     *len += EXTENT_FIXED + (extent->enc ? 32u : 0) + extent->note.len + (uint64_t)extent->span_cnt * BUCKET_SPAN_BYTES;
     return 0;
 }

@@ -2,6 +2,7 @@
 #include "sinks/buckets/lifecycle.h"
 #include "sinks/buckets/mirror.h"
 #include "sinks/buckets/map_private.h"
+#include "sinks/buckets/retain.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -157,6 +158,12 @@ int space_give_up(struct space *s, const char *name, struct bucket **bucket, str
     struct bucket *b = look_up(s, &id, NULL, false);
     if (!b || !bucket_assume_empty(b, name)) return rc;
     return space_visit(s, &id, NULL, bucket, error);
+}
+
+struct bucket *bucket_retain(struct bucket *b)
+{
+    b->users++;
+    return b;
 }
 
 void bucket_release(struct bucket *b)

@@ -2,6 +2,7 @@
 #include "sinks/buckets/stream.h"
 
 #include "sinks/buckets/customer_key.h"
+#include "sinks/buckets/hole.h"
 #include "sinks/buckets/private.h"
 #include "sinks/files/format.h"
 
@@ -147,7 +148,8 @@ static int read_segment(struct bucket_download *d, const struct bucket_extent *x
 static int read_plain(struct bucket_download *d, const struct bucket_extent *x, struct dsdn_view *text, struct dsdn_error *error)
 {
     uint32_t len = (uint32_t)min64(min64(x->size - d->offset, d->left), DSDN_FILE_SEGMENT);
-    int rc = fill(d, x, d->offset, len, error);
+    if (bucket_is_hole(x)) memset(d->buffer, 0, len);
+    int rc = bucket_is_hole(x) ? DSDN_OK : fill(d, x, d->offset, len, error);
     if (!rc) *text = (struct dsdn_view){d->buffer, len};
     return rc;
 }

@@ -42,3 +42,9 @@ ends 0 dsdn backup --check dsdn://web --home laptop --json
 [[ $(text snapshot out) > $first ]] || fail "the check does not find the second backup: $(<out)"
 restores tuesday
 restores monday --at "$first"
+ends 0 dsdn restore "dsdn://web$work/server" newest --home laptop
+succeeds diff -r --no-dereference tuesday newest
+refuses 2 "is not empty" dsdn restore "dsdn://web$work/server" newest --at "$first" --home laptop
+ends 0 dsdn restore "dsdn://web$work/server" newest --at "$first" --force --delete --home laptop
+succeeds diff -r --no-dereference monday newest
+refuses 2 "no such backup" dsdn restore dsdn://web older --at 2020-01-01 --home laptop

@@ -66,6 +66,16 @@ restores
 ends 0 dsdn backup --stop dsdn://web --json
 [ "$(crontab -l)" = '0 1 * * * another job' ] || fail "the crontab is $(crontab -l)"
 
+# ---- the plan keeps its patterns, although they came through a pipe ----
+ends 0 dsdn backup "$data" dsdn://planned --nightly --exclude-from <(echo tool) --keep=9d
+refuses 1 "runs the plan as it is" dsdn backup --plan planned --keep 1d
+refuses 1 "need --nightly" dsdn backup server dsdn://planned --drop server
+refuses 1 "contradict" dsdn backup --nightly dsdn://planned --lock 1d --no-lock
+ends 0 dsdn backup "$data" server/settings dsdn://planned --nightly
+ends 0 env -i -C / /bin/sh -c "$(crontab -l | grep dsdn-planned | cut -d' ' -f6-)"
+ends 0 dsdn restore dsdn://planned planned --home other --json
+[[ $(text snapshot out) == *-9d && -L planned$work/$data/link && ! -e planned$work/$data/tool ]] || fail "the plan has changed: $(<out)"
+
 # ---- a lock; and no scheduler ----
 stop_private_scheduler
 refuses 6 "neither systemd nor cron" dsdn backup "$data" dsdn://web --lock 2d --nightly
@@ -99,7 +109,7 @@ refuses 0 "is in the future" dsdn bucket recover web --before 2099-01-01 -o reco
 cmp "$data/tool" "recovered$work/$data/tool" || fail "the locked snapshot has lost the excluded file"
 
 # ---- an account that is nearly empty ----
-mkdir poor && cp "$DSDN_HOME"/{network,genesis.json} poor && truncate -s 100M server/large
+mkdir poor && cp "$DSDN_HOME"/{network,genesis.json} poor && head -c 100M /dev/zero >server/large
 ends 0 dsdn transfer "$(dsdn key poor/key)" 0.8 --yes
 refuses 6 "nothing was uploaded" dsdn backup "$data" dsdn://web --lock 30d --home poor
 ends 0 dsdn transfer "$(dsdn key poor/key)" 2.2 --yes

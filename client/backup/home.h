@@ -1,0 +1,29 @@
+/* home.h: the plan that a home has for a bucket.
+ *
+ *     HOME/backups/BUCKET.plan      a record with only the plan (record.h)
+ *     HOME/backups/BUCKET.stopped   the same after --stop, until a backup has taken it out of the bucket
+ *     HOME/backups/BUCKET.paths     from release 0.2.0, which has the options in the timer's script */
+#ifndef DSDN_CLIENT_BACKUP_HOME_H
+#define DSDN_CLIENT_BACKUP_HOME_H
+
+#include "client/backup/plan.h"
+
+/* The caller sets the first group and zeroes the rest. */
+struct backup_home {
+    const char *dir, *bucket;
+    uint32_t space;
+
+    struct backup_plan plan;
+    struct word_list ended; /* paths that the bucket's plan is to lose */
+};
+
+int backup_home_load(struct backup_home *home, struct dsdn_error *error);
+void backup_home_free(struct backup_home *home);
+int backup_home_save(const struct backup_home *home, const struct backup_plan *plan,
+                     struct dsdn_error *error);
+/* This also removes a plan that cannot be read.  It needs no backup_home_load. */
+int backup_home_stop(const struct backup_home *home, struct dsdn_error *error);
+/* Due once the bucket's plan lacks the ended paths. */
+void backup_home_forget_stopped(const struct backup_home *home);
+
+#endif

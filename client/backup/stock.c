@@ -1,0 +1,180 @@
+#include "client/backup/stock.h"
+
+#include "client/folders/private.h"
+#include "log/hash.h"
+#include "sinks/buckets/map_private.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* ---- digests ---- */
+
+static int add_to_digest(void *self, const struct folder_file *file, const struct bucket_entry *entry,
+                         struct dsdn_error *error)
+{
+    struct dsdn_sha256 sha;
+    uint8_t hash[32];
+    (void)file, (void)error;
+    dsdn_sha256_init(&sha);
+    dsdn_sha256_update(&sha, entry->key.bytes, entry->key.len + 1);
+    dsdn_sha256_update(&sha, entry->md5, sizeof entry->md5);
+    for (uint32_t i = 0; i < entry->attribute_cnt; i++)
+        dsdn_sha256_update(&sha, entry->attributes[i].value, strlen(entry->attributes[i].value) + 1);
+    dsdn_sha256_final(&sha, hash);
+    *(uint64_t *)self += dsdn_load64(hash);
+    return DSDN_OK;
+}
+
+int backup_digest(struct folders *f, const struct folder_place *top, const char *path, uint64_t *digest,
+                  struct dsdn_error *error)
+{
+    struct folder_place place = {.bucket = top->bucket, .exists = true};
+    size_t len = strlen(path + 1);
+    *digest = 0;
+    if (len && bucket_key_check(bucket_key_of(path + 1), NULL)) return DSDN_OK;
+    memcpy(place.key, path + 1, len);
+    int rc = len ? folder_list(f, &place, true, add_to_digest, digest, error) : DSDN_OK;
+    if (rc && rc != DSDN_E_NOT_FOUND) return rc;
+    if (len) place.key[len] = '/';
+    place.is_folder = true;
+    return folder_list(f, &place, true, add_to_digest, digest, error);
+}
+
+/* ---- the sample: the packs with the lowest random ranks, and a random byte of each ---- */
+
+struct pick {
+    uint64_t rank, bytes;
+    struct bucket_span span;
+    char name[160]; /* for messages */
+};
+
+struct sample {
+    uint8_t key[crypto_shorthash_KEYBYTES];
+    uint64_t draws;
+    struct pick picks[BACKUP_SAMPLE_PACKS];
+    size_t cnt;
+};
+
+static uint64_t scramble(const struct sample *s, uint64_t number)
+{
+    uint8_t hash[crypto_shorthash_BYTES];
+    crypto_shorthash(hash, (const uint8_t *)&number, sizeof number, s->key);
+    return dsdn_load64(hash);
+}
+
+/* NULL: the pack is not in the sample. */
+static struct pick *pick_of(struct sample *s, uint64_t pack)
+{
+    uint64_t rank = scramble(s, pack);
+    struct pick *last = s->picks;
+    for (struct pick *pick = s->picks; pick < s->picks + s->cnt; pick++) {
+        if (pick->rank == rank) return pick;
+        if (pick->rank > last->rank) last = pick;
+    }
+    if (s->cnt < BACKUP_SAMPLE_PACKS)
+        last = &s->picks[s->cnt++];
+    else if (rank > last->rank)
+        return NULL;
+    *last = (struct pick){.rank = rank};
+    return last;
+}
+
+static void offer(struct sample *s, struct bucket_span span, const char *name)
+{
+    struct pick *pick = pick_of(s, span.pack);
+    if (!pick) return;
+    pick->bytes += span.len;
+    uint64_t at = scramble(s, s->draws++) % pick->bytes;
+    if (at >= span.len) return;
+    pick->span = (struct bucket_span){span.pack, span.offset + (uint32_t)at, 1};
+    (void)snprintf(pick->name, sizeof pick->name, "%s", name);
+}
+
+/* A read fetches and verifies the whole leaf. */
+static int read_pick(struct folders *f, struct bucket *bucket, const struct pick *pick,
+                     struct dsdn_error *error)
+{
+    uint8_t byte;
+    int rc;
+    FOLDER_AWAIT(rc, f, error, bucket_read(bucket, pick->span, 0, &byte, error));
+    if (!rc || rc == DSDN_E_INTERRUPTED) return rc;
+    const struct dsdn_error why = *error;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the nodes do not deliver /%s: %s", pick->name, why.message);
+}
+
+/* ---- lost packs ---- */
+
+struct walk {
+    struct folders *f;
+    struct bucket *bucket;
+    folder_list_fn *on_lost;
+    void *self;
+    struct sample *sample; /* may be NULL */
+    uint64_t last_found;   /* neighbours often share a pack */
+};
+
+/* Only the log's word counts: a failure to ask is not a loss. */
+static int is_lost(struct walk *w, uint64_t pack, bool *lost, struct dsdn_error *error)
+{
+    struct pack_place place;
+    int rc;
+    if (pack == w->last_found) return DSDN_OK;
+    FOLDER_AWAIT(rc, w->f, error, bucket_locate(w->bucket, pack, &place, error));
+    if (w->f->stopped || (rc && rc != DSDN_E_INCOMPLETE)) return rc;
+    *lost = bucket_pack_is_lost(w->bucket, pack);
+    if (!*lost) w->last_found = pack;
+    return *lost ? folder_turn(w->f, error) : DSDN_OK; /* it fails if a row could not be fetched */
+}
+
+static int visit_entry(void *self, const struct folder_file *file, const struct bucket_entry *entry,
+                       struct dsdn_error *error)
+{
+    struct walk *w = self;
+    for (const struct bucket_extent *x = entry->extents; x < entry->extents + entry->extent_cnt; x++)
+        for (uint32_t i = 0; i < x->span_cnt; i++) {
+            bool lost = false;
+            int rc = is_lost(w, x->spans[i].pack, &lost, error);
+            if (rc || lost) return rc ? rc : w->on_lost(w->self, file, entry, error);
+            if (w->sample) offer(w->sample, x->spans[i], file->name);
+        }
+    return DSDN_OK;
+}
+
+int backup_each_lost(struct folders *f, const struct folder_place *top, folder_list_fn *each, void *self,
+                     struct dsdn_error *error)
+{
+    struct walk w = {.f = f, .bucket = top->bucket, .on_lost = each, .self = self};
+    return folder_list(f, top, true, visit_entry, &w, error);
+}
+
+int backup_remove_key(struct folders *f, struct bucket *bucket, struct dsdn_view key,
+                      struct dsdn_error *error)
+{
+    const struct bucket_entry gone = {.key = key, .kind = BUCKET_DELETED};
+    int rc;
+    FOLDER_AWAIT(rc, f, error,
+                 bucket_write(bucket, &(struct bucket_change){.entry = &gone}, 1, 0, NULL, error));
+    return rc;
+}
+
+static int fail_lost(void *self, const struct folder_file *file, const struct bucket_entry *entry,
+                     struct dsdn_error *error)
+{
+    (void)self, (void)entry;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "no live node has /%.200s; the next backup stores it again",
+                     file->name);
+}
+
+int backup_check_bytes(struct folders *f, const struct folder_place *top, uint64_t *sampled,
+                       struct dsdn_error *error)
+{
+    struct sample sample = {.cnt = 0};
+    struct walk w = {.f = f, .bucket = top->bucket, .on_lost = fail_lost, .sample = &sample};
+    randombytes_buf(sample.key, sizeof sample.key);
+    int rc = folder_list(f, top, true, visit_entry, &w, error);
+    for (size_t i = 0; i < sample.cnt && !rc; i++) bucket_prefetch(top->bucket, sample.picks[i].span);
+    for (size_t i = 0; i < sample.cnt && !rc; i++) rc = read_pick(f, top->bucket, &sample.picks[i], error);
+    *sampled = sample.cnt;
+    return rc;
+}

@@ -1,0 +1,23 @@
+/* stock.h: what a bucket really has, whatever its record says.  `top` is the place of the whole bucket. */
+#ifndef DSDN_CLIENT_BACKUP_STOCK_H
+#define DSDN_CLIENT_BACKUP_STOCK_H
+
+#include "client/folders/folders.h"
+
+/* A hash of the keys, contents and attributes of an absolute path; 0: it has no entries. */
+int backup_digest(struct folders *f, const struct folder_place *top, const char *path, uint64_t *digest,
+                  struct dsdn_error *error);
+
+/* backup_each_lost reports the entries with bytes of which the log shows no live copy. */
+int backup_each_lost(struct folders *f, const struct folder_place *top, folder_list_fn *each, void *self,
+                     struct dsdn_error *error);
+int backup_remove_key(struct folders *f, struct bucket *bucket, struct dsdn_view key,
+                      struct dsdn_error *error);
+
+enum { BACKUP_SAMPLE_PACKS = 32 };
+/* backup_check_bytes fails with INCOMPLETE if an entry is lost, or if the nodes do not deliver a random piece
+ * of each of so many random packs. */
+int backup_check_bytes(struct folders *f, const struct folder_place *top, uint64_t *sampled,
+                       struct dsdn_error *error);
+
+#endif

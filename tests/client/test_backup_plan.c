@@ -1,0 +1,428 @@
+/* link: dsdn_deploy dsdn_folders */
+/* The plan of a backup, what its check vouches for, and what a restore gives. */
+#include "tests/support/backup_rig.h"
+
+#include <sqlite3.h>
+#include <sys/sysmacros.h>
+#include <sys/xattr.h>
+
+enum { MIB = 1 << 20 };
+
+#define FAILS(code, text, call)                                                                              \
+    do {                                                                                                     \
+        assert_int_equal(call, DSDN_E_##code);                                                               \
+        if (!strstr(rig.error.message, text)) fail_msg("%s", rig.error.message);                             \
+    } while (0)
+
+static void assert_restores(const char *name)
+{
+    RIG_OK(check());
+    RIG_OK(restore());
+    assert_int_equal(hash_tree(RESTORED(name)), hash_tree(name));
+}
+
+static void plan_two_paths(uint64_t lock_days)
+{
+    put("a/one", "1");
+    put("a/sub/two", "2");
+    put("b/three", "3");
+    b.request.named.lock_s = lock_days * DAY_S;
+    RIG_OK(back_up(BACKUP_EDIT, "ab"));
+}
+
+/* ---- the plan ---- */
+
+static void a_plan_keeps_what_is_not_named(void **state)
+{
+    (void)state;
+    put("a/cache", "x");
+    put("c/four", "4");
+    word_list_add(&b.request.named.excludes, "cache");
+    b.request.has_keep = true;
+    b.request.named.keep_ms = 365 * BACKUP_DAY_MS;
+    plan_two_paths(2);
+    FAILS(USAGE, "also covers", back_up(BACKUP_EDIT, "ac"));
+    b.request.has_keep = true;
+    FAILS(USAGE, "the plan's lock", back_up(BACKUP_EDIT, ""));
+    RIG_OK(back_up(BACKUP_EDIT, "abc"));
+    pass_hours(48);
+    RIG_OK(back_up(BACKUP_PLANNED, ""));
+    assert_restores("c");
+    assert_true(b.locked_ms && strstr(b.chosen, "-365d"));
+    assert_string_equal(content(RESTORED("a/cache")), "(missing)");
+
+    b.request.no_lock = b.request.no_exclude = true;
+    RIG_OK(back_up(BACKUP_EDIT, ""));
+    assert_non_null(strstr(t.events, "W:safe"));
+    assert_restores("a");
+    assert_int_equal(b.locked_ms, 0);
+}
+
+static void a_path_leaves_the_plan_only_by_name(void **state)
+{
+    (void)state;
+    plan_two_paths(2);
+    word_list_add(&b.request.drops, "%s", FULL("a/sub"));
+    FAILS(USAGE, "not a path of the plan", back_up(BACKUP_EDIT, ""));
+    word_list_add(&b.request.drops, "/");
+    FAILS(USAGE, "no path", back_up(BACKUP_EDIT, ""));
+
+    assert_false(rename("home", "lost") || mkdir("home", 0700));
+    pass_hours(48);
+    FAILS(NOT_FOUND, "no plan", back_up(BACKUP_PLANNED, ""));
+    RIG_OK(back_up(BACKUP_EDIT, "a"));
+    FAILS(INCOMPLETE, "/b is from", check());
+    word_list_add(&b.request.drops, "%s", FULL("b"));
+    RIG_OK(back_up(BACKUP_EDIT, ""));
+    RIG_OK(check());
+    assert_true(b.locked_ms);
+
+    RIG_OK(backup_home_stop(&(struct backup_home){.dir = "home", .bucket = "safe"}, &rig.error));
+    pass_hours(48);
+    RIG_OK(back_up(BACKUP_EDIT, "b"));
+    RIG_OK(check());
+    assert_false(b.locked_ms);
+}
+
+static void patterns_outlast_their_file(void **state)
+{
+    (void)state;
+    put("list", "one\n");
+    RIG_OK(backup_plan_name_list(&b.request.named, "./list", &rig.error));
+    assert_string_equal(b.request.named.list_file, FULL("list"));
+    plan_two_paths(0);
+    put("list", "two\n");
+    RIG_OK(back_up(BACKUP_PLANNED, ""));
+    assert_false(unlink("list"));
+    RIG_OK(back_up(BACKUP_PLANNED, ""));
+    assert_non_null(strstr(t.events, "/list "));
+    RIG_OK(restore());
+    assert_string_equal(content(RESTORED("a/one")), "1");
+    assert_string_equal(content(RESTORED("a/sub/two")), "(missing)");
+}
+
+static void the_timer_of_release_0_2_is_a_plan(void **state)
+{
+    (void)state;
+    struct backup_home home = {.dir = "home", .bucket = "safe"};
+    put("home/backups/safe.sh",
+        "#!/bin/sh\n# Written by `dsdn backup --nightly`.\ncd '/my dir' 2>/dev/null || cd /\nexport 'DSDN_SPACE=2'\n"
+        "exec '/usr/bin/dsdn' 'backup' '--lock' '2d' '--keep=90d' '--exclude' 'it'\\''s x' '--exclude-from' 'list' '--days' '60' "
+        "'--quiet' 'dsdn://safe' '--home' '/root/.dsdn' '/etc' '/srv'\n");
+    RIG_OK(dsdn_io_write_file(&dsdn_io_system, "home/backups/safe.paths", "/etc\0/srv", 10, &rig.error));
+    RIG_OK(backup_home_load(&home, &rig.error));
+    assert_int_equal(home.plan.paths.cnt, 0);
+    home.space = 2;
+    RIG_OK(backup_home_load(&home, &rig.error));
+    assert_true(home.plan.lock_s == 2 * DAY_S && home.plan.keep_ms == 90 * BACKUP_DAY_MS &&
+                home.plan.days == 60);
+    assert_string_equal(home.plan.paths.items[1], "/srv");
+    assert_string_equal(home.plan.excludes.items[0], "it's x");
+    assert_string_equal(home.plan.list_file, "/my dir/list");
+    backup_home_free(&home);
+}
+
+static void a_damaged_record_is_never_a_shorter_one(void **state)
+{
+    (void)state;
+    char text[] =
+        "dsdn-backup 1\npath /a%0a%25%ff\nlock-s 5\nresult /a\ngaps 1\ngap /a/x\ngap why\naltered 1\nend\n";
+    const char *const bad[] = {"path a",   "path /%0", "path /%",      "path /%00",
+                               "lock-s x", "lock-s",   "repository 2", "snapshot a\nsnapshot b"};
+    struct backup_record record = {0};
+    struct dsdn_text again;
+    dsdn_text_init(&again, MIB, 0);
+    RIG_OK(backup_record_decode(text, &record, &rig.error));
+    assert_string_equal(record.plan.paths.items[0], "/a\n%\xff");
+    backup_record_encode(&record, &again);
+    assert_string_equal(again.bytes, text);
+    backup_record_free(&record);
+    dsdn_text_free(&again);
+    for (size_t len = strlen(text); len--;) {
+        text[len] = 0;
+        FAILS(MALFORMED, "damaged", backup_record_decode(text, &record, &rig.error));
+    }
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
+        (void)snprintf(text, sizeof text, "dsdn-backup 1\n%s\nend\n", bad[i]);
+        FAILS(MALFORMED, "damaged", backup_record_decode(text, &record, &rig.error));
+    }
+    put("home/backups/safe.plan", "dsdn-backup 1\npath /a\n");
+    FAILS(MALFORMED, "safe.plan is damaged", back_up(BACKUP_PLANNED, ""));
+}
+
+/* ---- the check ---- */
+
+static void another_job_hides_no_failure(void **state)
+{
+    (void)state;
+    plan_two_paths(0);
+    assert_false(rename("a", "c"));
+    put("b/three", "new");
+    pass_hours(24);
+    FAILS(INCOMPLETE, "1 of the files", back_up(BACKUP_PLANNED, ""));
+    RIG_OK(check());
+    pass_hours(13);
+    RIG_OK(back_up(BACKUP_ONCE, "c"));
+    FAILS(INCOMPLETE, "is from", check());
+    FAILS(INCOMPLETE, "1 of the files", restore());
+    assert_non_null(strstr(t.events, in_folder("F:", "a ")));
+    assert_string_equal(content(RESTORED("a/one")), "1");
+    assert_string_equal(content(RESTORED("b/three")), "new");
+    RIG_OK(restore_part(FULL("b") + 1, "part"));
+}
+
+static void only_untouched_paths_count_in_a_later_snapshot(void **state)
+{
+    (void)state;
+    plan_two_paths(0);
+    word_list_add(&b.request.named.paths, "%s", FULL("a/sub"));
+    put("a/sub/two", "new");
+    RIG_OK(back_up(BACKUP_ONCE, ""));
+    assert_restores("a");
+    remove_from_bucket("a/one");
+    RIG_OK(back_up(BACKUP_ONCE, "b"));
+    assert_restores("a");
+    word_list_add(&b.request.named.excludes, "one");
+    RIG_OK(back_up(BACKUP_ONCE, "a"));
+    assert_restores("a");
+    remove_from_bucket("b");
+    FAILS(INCOMPLETE, "has removed all", check());
+}
+
+static void the_check_wants_the_lock(void **state)
+{
+    (void)state;
+    put("a/one", "1");
+    b.request.named.lock_s = DAY_S;
+    RIG_OK(back_up(BACKUP_ONCE, "a"));
+    RIG_OK(back_up(BACKUP_ONCE, "a"));
+    FAILS(INCOMPLETE, "--no-lock", check());
+    b.request.no_lock = true;
+    RIG_OK(back_up(BACKUP_ONCE, "a"));
+    RIG_OK(check());
+
+    plan_two_paths(9);
+    RIG_OK(back_up(BACKUP_ONCE, "ab"));
+    RIG_OK(check());
+    assert_true(b.locked_ms);
+    pass_hours(37);
+    RIG_OK(back_up(BACKUP_ONCE, "ab"));
+    FAILS(INCOMPLETE, "no lock", check());
+    b.request.named.lock_s = 8 * DAY_S;
+    RIG_OK(back_up(BACKUP_ONCE, "ab"));
+    FAILS(INCOMPLETE, "shorter lock", check());
+}
+
+static struct fake_row *largest_pack(void)
+{
+    struct fake_row *rows = rig.net->state.rows, *largest = rows;
+    for (size_t i = 0; i < rig.net->state.cnt; i++)
+        if (rows[i].pack.size > largest->pack.size) largest = &rows[i];
+    return largest;
+}
+
+static void a_lost_pack_is_noticed_and_stored_again(void **state)
+{
+    (void)state;
+    rig.net->limits.volume_min = 64 * MIB;
+    put("a/film", "");
+    write_at("a/film", 0, 17 * (size_t)MIB, 'f');
+    plan_two_paths(0);
+    largest_pack()->blob = NULL;
+    FAILS(INCOMPLETE, "do not deliver", check());
+    lose(largest_pack());
+    pass_hours(0);
+    FAILS(INCOMPLETE, "no live node has", check());
+    FAILS(INCOMPLETE, "of the files", restore());
+    assert_string_equal(content(RESTORED("b/three")), "3");
+    RIG_OK(dsdn_remove_tree(rig.sides[0].dir.text, &rig.error));
+    RIG_OK(back_up(BACKUP_PLANNED, ""));
+    assert_restores("a");
+}
+
+/* ---- files ---- */
+
+static uint64_t bytes_of_a_night(void)
+{
+    uint64_t before = rig.net->count.pushed_bytes;
+    RIG_OK(back_up(BACKUP_ONCE, "a"));
+    return rig.net->count.pushed_bytes - before;
+}
+
+static void holes_links_and_renamed_files_cost_nothing(void **state)
+{
+    (void)state;
+    enum { SIZE = 100000 };
+    put("a/old/log", "");
+    write_at("a/old/log", 0, SIZE, 'l');
+    write_at("a/old/image", 2L * MIB, SIZE, 'i');
+    assert_false(truncate("a/old/image", 5L * MIB) || link("a/old/log", "a/link") || mkfifo("a/pipe", 0640));
+    (void)mknod("a/null", S_IFCHR | 0600, makedev(1, 3)); /* it needs root */
+    assert_in_range(bytes_of_a_night(), 2 * SIZE, 2 * SIZE + SIZE / 2);
+    assert_restores("a");
+    assert_true(status_of(RESTORED("a/old/image")).st_blocks < MIB / 512);
+
+    assert_false(rename("a/old", "a/new") || link("a/new/image", "a/image") || unlink("a/link"));
+    assert_in_range(bytes_of_a_night(), 0, SIZE / 2);
+    assert_restores("a");
+
+    const struct timespec time = status_of("a/image").st_mtim;
+    write_at("a/image", MIB, 1, 'x');
+    set_time("a/image", time.tv_sec, time.tv_nsec);
+    assert_false(rename("a/new", "a/newer"));
+    RIG_OK(back_up(BACKUP_ONCE, "a"));
+    assert_restores("a");
+
+    assert_false(truncate("a/image", 300L << 30));
+    assert_in_range(bytes_of_a_night(), SIZE, 2 * SIZE);
+    RIG_OK(restore());
+    assert_int_equal(status_of(RESTORED("a/image")).st_size, 300L << 30);
+}
+
+static void files_that_look_alike_keep_their_contents(void **state)
+{
+    (void)state;
+    const char *const names[] = {"a/blue/version", "a/green/version"};
+    for (int i = 0; i < 2; i++) {
+        put(names[i], "");
+        write_at(names[i], 0, 2000, (char)('0' + i));
+    }
+    for (int i = 0; i < 2; i++) set_time(names[i], 1700000000, 0);
+    RIG_OK(back_up(BACKUP_ONCE, "a"));
+    assert_false(rename("a/blue", "old") || rename("a/green", "a/blue") || rename("old", "a/green"));
+    write_at("a/third", 0, 2000, '3');
+    set_time("a/third", 1700000000, 0);
+    RIG_OK(back_up(BACKUP_ONCE, "a"));
+    assert_restores("a");
+}
+
+static void a_restore_in_place_undoes_each_change(void **state)
+{
+    (void)state;
+    put("a/linked", "text");
+    assert_false(link("a/linked", "a/too") || mkfifo("a/pipe", 0600));
+    plan_two_paths(0);
+    const uint64_t before = hash_tree("a");
+    (void)setxattr("a/one", "user.added", "x", 1, 0); /* not every file system has them */
+    assert_false(unlink("a/too") || link("a/sub/two", "elsewhere") || chmod("a/pipe", 0666) ||
+                 chmod("a", 0777));
+    put("a/added", "x");
+    FAILS(EXISTS, "not empty", restore_part(FULL("a") + 1, "a"));
+    t.options.force = t.options.deletes = true;
+    FAILS(USAGE, "never backed up", restore_part("", "a"));
+    FAILS(USAGE, "one file", restore_part(FULL("a/one") + 1, "a"));
+    FAILS(NOT_FOUND, "has nothing", restore_part(FULL("a/none") + 1, "a"));
+    RIG_OK(restore_part(FULL("a/") + 1, "a"));
+    assert_int_equal(hash_tree("a"), before);
+    assert_int_equal(getxattr("a/one", "user.added", NULL, 0), -1);
+}
+
+static void change_busy_file(void)
+{
+    static unsigned count;
+    write_at("a/busy", 0, 1, (char)++count);
+    set_time("a/busy", count, 0);
+}
+
+static void a_busy_file_is_kept_as_doubtful(void **state)
+{
+    (void)state;
+    put("a/busy", "");
+    write_at("a/busy", 0, MIB + 9, 'b');
+    t.on_turn = change_busy_file;
+    FAILS(INCOMPLETE, "1 of the files", back_up(BACKUP_ONCE, "a"));
+    t.on_turn = NULL;
+    FAILS(INCOMPLETE, "1 of the files", restore());
+    assert_non_null(strstr(t.events, in_folder("F:", "a/busy ")));
+    assert_int_equal(status_of(RESTORED("a/busy")).st_size, MIB + 9);
+    RIG_OK(back_up(BACKUP_ONCE, "a"));
+    assert_restores("a");
+}
+
+/* ---- databases ---- */
+
+static sqlite3 *database;
+
+static void add_row(void)
+{
+    assert_false(sqlite3_exec(database, "INSERT INTO t VALUES (zeroblob(9000))", NULL, NULL, NULL));
+}
+
+/* 0 if the database is damaged. */
+static int count_rows(const char *path)
+{
+    const char *query = "SELECT count(*) FROM t, pragma_integrity_check WHERE integrity_check = 'ok'";
+    sqlite3_stmt *statement = NULL;
+    sqlite3 *copy;
+    assert_false(sqlite3_open(path, &copy) || sqlite3_prepare_v2(copy, query, -1, &statement, NULL));
+    assert_int_equal(sqlite3_step(statement), SQLITE_ROW);
+    int cnt = sqlite3_column_int(statement, 0);
+    assert_false(sqlite3_finalize(statement) || sqlite3_close(copy));
+    return cnt;
+}
+
+static void a_database_in_use_is_stored_in_one_state(void **state)
+{
+    (void)state;
+    put("a/notes-wal", "not a companion");
+    put("a/notes", "not a database");
+    assert_false(sqlite3_open("a/db", &database));
+    assert_false(sqlite3_exec(
+        database, "PRAGMA synchronous = OFF; CREATE TABLE t AS SELECT zeroblob(1200000)", NULL, NULL, NULL));
+    RIG_OK(back_up(BACKUP_ONCE, "a"));
+    assert_restores("a");
+
+    add_row();
+    t.on_turn = add_row;
+    RIG_OK(back_up(BACKUP_ONCE, "a"));
+    t.on_turn = NULL;
+    RIG_OK(restore());
+    assert_true(count_rows(RESTORED("a/db")) > 2);
+
+    assert_false(sqlite3_exec(database, "PRAGMA journal_mode = WAL", NULL, NULL, NULL));
+    t.options.force = true;
+    for (int night = 0; night < 2; night++) {
+        add_row();
+        RIG_OK(back_up(BACKUP_ONCE, "a"));
+        put(RESTORED("a/db-wal"), "of another moment");
+        RIG_OK(restore_part("", "out"));
+        assert_int_equal(count_entries(RESTORED("a")), 3);
+        assert_int_equal(count_rows(RESTORED("a/db")), count_rows("a/db"));
+    }
+    assert_in_range(bytes_of_a_night(), 0, MIB / 10);
+    assert_false(sqlite3_close(database));
+}
+
+static void a_database_that_sqlite_cannot_read_keeps_its_companions(void **state)
+{
+    (void)state;
+    put("a/db", "SQLite format 3");
+    write_at("a/db", 16, 4080, 'x');
+    put("a/db-journal", "changes");
+    FAILS(INCOMPLETE, "1 of the files", back_up(BACKUP_ONCE, "a"));
+    FAILS(INCOMPLETE, "1 of the files", restore());
+    assert_int_equal(hash_tree(RESTORED("a")), hash_tree("a"));
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, backup_setup, rig_teardown)
+    const struct CMUnitTest tests[] = {
+        TEST(a_plan_keeps_what_is_not_named),
+        TEST(a_path_leaves_the_plan_only_by_name),
+        TEST(patterns_outlast_their_file),
+        TEST(the_timer_of_release_0_2_is_a_plan),
+        TEST(a_damaged_record_is_never_a_shorter_one),
+        TEST(another_job_hides_no_failure),
+        TEST(only_untouched_paths_count_in_a_later_snapshot),
+        TEST(the_check_wants_the_lock),
+        TEST(a_lost_pack_is_noticed_and_stored_again),
+        TEST(holes_links_and_renamed_files_cost_nothing),
+        TEST(files_that_look_alike_keep_their_contents),
+        TEST(a_restore_in_place_undoes_each_change),
+        TEST(a_busy_file_is_kept_as_doubtful),
+        TEST(a_database_in_use_is_stored_in_one_state),
+        TEST(a_database_that_sqlite_cannot_read_keeps_its_companions),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

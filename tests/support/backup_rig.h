@@ -1,0 +1,222 @@
+/* backup_rig.h: `backup`, `backup --check` and `restore` on the fake network of folders_rig.h.  Each is a new
+ * process: a backup on the server, and the others on a machine that has only the key.  Static functions only.
+ */
+#ifndef DSDN_TESTS_BACKUP_RIG_H
+#define DSDN_TESTS_BACKUP_RIG_H
+
+#include "client/backup/check.h"
+#include "client/backup/restore.h"
+#include "client/backup/run.h"
+#include "log/hash.h"
+#include "log/store/remove_tree.h"
+#include "sinks/buckets/seal.h"
+#include "tests/support/folders_rig.h"
+
+#include <ftw.h>
+
+#define DAY_S  UINT64_C(86400)
+#define BUCKET (b.address + strlen(FOLDER_SCHEME))
+
+static struct {
+    struct backup_request request; /* of the next backup */
+    char address[32];
+    char taken[BUCKET_SNAPSHOT_NAME_MAX + 1], chosen[BUCKET_SNAPSHOT_NAME_MAX + 1];
+    uint64_t locked_ms; /* of the chosen one */
+    uint64_t last_batch;
+    int waits_left; /* until the command is killed; 0: never */
+    uint64_t tree_hash;
+    size_t tree_skip;
+} b;
+
+/* Valid for the next few calls. */
+static inline const char *in_folder(const char *folder, const char *name)
+{
+    static char paths[4][2 * PATH_MAX];
+    static unsigned next;
+    char here[PATH_MAX], *path = paths[next++ % 4];
+    (void)snprintf(path, sizeof *paths, "%s%s/%s", folder, getcwd(here, sizeof here), name);
+    return path;
+}
+
+#define FULL(name)     in_folder("", name)
+#define RESTORED(name) in_folder("out", name)
+
+static inline int backup_setup(void **state)
+{
+    rig_volume_min = 1 << 20;
+    setup(state);
+    memset(&b, 0, sizeof b);
+    (void)snprintf(b.address, sizeof b.address, "dsdn://safe");
+    t.options.replaces = false;
+    side_stop(t.side);
+    if (rename("a", "spool") != 0) return -1; /* paths have single letters */
+    rig.sides[0].dir = sub(&rig.dir, "spool");
+    rig.sides[0].options.flushes = true;
+    rig.sides[1].options.dir = NULL;
+    rig.sides[1].options.read_only = true;
+    return mkdir("home", 0700) || mkdir("new", 0700);
+}
+
+static inline int wait_or_die(void *self, struct dsdn_error *error)
+{
+    (void)self;
+    if (rig.net->state.sequence > b.last_batch) return error->code = DSDN_E_IO; /* --timeout */
+    if (b.waits_left && !--b.waits_left) return dsdn_fail(error, DSDN_E_INTERRUPTED, "killed");
+    bool served = fake_serve(rig.net);
+    if (!space_step(t.f.space, rig.now_ms, rig.net->time_ms) && !served) rig_turn();
+    return DSDN_OK;
+}
+
+static inline int start_command(int side, unsigned flags, struct folder_place *top)
+{
+    side_stop(t.side);
+    use_side(side);
+    t.home = side ? "new" : "home";
+    (void)begin("", 0, top); /* it only sets up t.f */
+    t.f.host.wait = wait_or_die;
+    b.last_batch = rig.net->state.sequence + 500;
+    return folder_resolve(&t.f, b.address, flags, top, &rig.error);
+}
+
+static inline void pass_hours(uint64_t hours)
+{
+    side_stop(t.side);
+    rig_turn();
+    rig.net->time_ms += hours * 3600000;
+    rig_turn();
+}
+
+/* ---- commands ---- */
+
+static inline uint64_t time_of_log(void *self)
+{
+    (void)self;
+    return rig.net->time_ms;
+}
+
+static inline int lock_snapshot(void *top, const char *name, uint64_t seconds, struct dsdn_error *error)
+{
+    struct bucket *bucket = ((struct folder_place *)top)->bucket;
+    uint64_t serial = 0, until_ms = rig.net->time_ms + seconds * 1000;
+    int rc = folder_finish(&t.f, error);
+    if (!rc)
+        FOLDER_AWAIT(rc, &t.f, error, bucket_snapshot_create_locked(bucket, name, until_ms, &serial, error));
+    if (!rc) FOLDER_AWAIT(rc, &t.f, error, space_reached(t.f.space, bucket, serial, BUCKET_SEALED, error));
+    return rc;
+}
+
+/* `names` has one letter for each path. */
+static inline int back_up(enum backup_kind kind, const char *names)
+{
+    struct folder_bucket bucket = {
+        .settings = {.enc = DSDN_FILE_XCHACHA, .copies = 3, .keep_ms = BACKUP_DAY_MS}};
+    struct backup_home home = {.dir = "home", .bucket = BUCKET};
+    struct folder_place top;
+    struct backup_job job = {.kind = kind,
+                             .request = &b.request,
+                             .home = &home,
+                             .f = &t.f,
+                             .top = &top,
+                             .bucket = &bucket,
+                             .self = &top,
+                             .now_ms = time_of_log,
+                             .lock = lock_snapshot};
+    (void)snprintf(bucket.settings.name, sizeof bucket.settings.name, "%s", BUCKET);
+    for (; *names; names++) word_list_add(&b.request.named.paths, "%s", FULL(((char[]){*names, 0})));
+    int rc = start_command(0, FOLDER_NEW, &top);
+    if (!rc) rc = backup_home_load(&home, &rig.error);
+    if (!rc) rc = backup_prepare(&job, &rig.error);
+    if (!rc) rc = backup_run(&job, &rig.error);
+    (void)snprintf(b.taken, sizeof b.taken, "%s", job.record.snapshot ? job.record.snapshot : "");
+    backup_job_free(&job);
+    backup_home_free(&home);
+    backup_request_free(&b.request);
+    b.request = (struct backup_request){0};
+    b.waits_left = 0;
+    return end(&top, rc);
+}
+
+/* Without a target, it checks. */
+static inline int restore_part(const char *folder, const char *target)
+{
+    const struct backup_home home = {.dir = "new", .bucket = BUCKET};
+    struct folder_place top;
+    struct backup_choice c = {.f = &t.f, .top = &top, .home = &home, .now_ms = rig.net->time_ms};
+    int rc = start_command(1, 0, &top);
+    if (!rc) rc = target ? backup_choose(&c, &rig.error) : backup_check(&c, &rig.error);
+    (void)snprintf(b.chosen, sizeof b.chosen, "%s", c.snapshot ? c.snapshot->name : "");
+    b.locked_ms = c.locked_ms;
+    if (!rc && target)
+        rc = backup_restore(&(struct backup_source){&t.f, &c.state, b.chosen, folder, NULL}, target,
+                            &rig.error);
+    backup_choice_free(&c);
+    folder_release(&top);
+    return rc ? rc : folder_check_complete(&t.f, &rig.error);
+}
+
+static inline int check(void)
+{
+    return restore_part("", NULL);
+}
+
+static inline int restore(void)
+{
+    RIG_OK(dsdn_remove_tree("out", &rig.error));
+    return restore_part("", "out");
+}
+
+/* As anybody with the key can. */
+static inline void remove_from_bucket(const char *name)
+{
+    struct folder_place place;
+    RIG_OK(start_command(0, 0, &place));
+    folder_release(&place);
+    RIG_OK(folder_resolve(&t.f, in_folder(b.address, name), 0, &place, &rig.error));
+    RIG_OK(end(&place, place.exists ? folder_remove(&t.f, &place, &rig.error) : DSDN_OK));
+}
+
+/* The nodes lose a pack or a volume for good. */
+static inline void lose(struct fake_row *row)
+{
+    row->pushed = 0;
+    row->pack.live = 0;
+    if (row->key.kind == FAKE_PACK) row->blob = NULL;
+}
+
+/* ---- trees ---- */
+
+static inline int hash_node(const char *path, const struct stat *st, int type, struct FTW *at)
+{
+    char text[2 * PATH_MAX];
+    (void)type, (void)at;
+    int len = snprintf(text, sizeof text, "%s %o %u %u %lld.%ld %lu %lu", path + b.tree_skip, st->st_mode,
+                       st->st_uid, st->st_gid, (long long)st->st_mtim.tv_sec, st->st_mtim.tv_nsec,
+                       (unsigned long)st->st_nlink, (unsigned long)st->st_rdev);
+    uint32_t hash = dsdn_crc32c(0, text, (size_t)len);
+    if (S_ISLNK(st->st_mode)) hash = dsdn_crc32c(hash, text, (size_t)readlink(path, text, sizeof text));
+    int fd = S_ISREG(st->st_mode) ? open(path, O_RDONLY) : -1;
+    for (ssize_t got; fd >= 0 && (got = read(fd, text, sizeof text)) > 0;)
+        hash = dsdn_crc32c(hash, text, (size_t)got);
+    b.tree_hash += hash;
+    return fd < 0 ? 0 : close(fd);
+}
+
+/* Of names, types, modes, owners, times, numbers of links and contents.  0: it does not exist. */
+static inline uint64_t hash_tree(const char *path)
+{
+    b.tree_hash = 0;
+    b.tree_skip = strlen(path);
+    return nftw(path, hash_node, 8, FTW_PHYS) ? 0 : b.tree_hash;
+}
+
+static inline void write_at(const char *path, off_t offset, size_t len, char filler)
+{
+    char *bytes = malloc(len);
+    int fd = open(path, O_WRONLY | O_CREAT, 0644);
+    if (!bytes || fd < 0) abort();
+    assert_int_equal(pwrite(fd, memset(bytes, filler, len), len, offset), len);
+    free(bytes);
+    close(fd);
+}
+
+#endif
