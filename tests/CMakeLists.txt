@@ -189,7 +189,7 @@ foreach(name test_accused test_node_beat test_node_bid test_node_crew test_node_
   add_dependencies(${name} wasm_modules)
 endforeach()
 
-foreach(name large_modules wasi_initialize wasi_link wasi_refusals wasi_dispute workload handler_requests replay_commands rules)
+foreach(name large_modules ledger_calls ledger_load wasi_initialize wasi_link wasi_refusals wasi_dispute workload handler_requests replay_commands rules)
   target_compile_definitions(test_${name} PRIVATE DSDN_WAT2WASM="${WAT2WASM}")
 endforeach()
 
@@ -233,7 +233,7 @@ endforeach()
 set(threaded test_node_hosting test_mux_link test_volume test_carrier test_carrier_limits test_celestia_client test_celestia_hostile test_certified_log test_checkpoint test_chunks test_chunks_index test_crash_replay
              test_dashboard_reader test_engine_properties test_fixture_statements test_join_fetch test_join_links test_lines test_outage_span test_packs test_reexecute test_takeover test_tree
              test_s3_api test_s3_stored test_sdk_handle test_wasm_run test_workers test_deploy_runs test_channel test_engine_threads test_s3_answers test_nats_stream
-             test_follow_ahead test_replay_groups test_s3_screen test_s3_access test_s3_encryption test_s3_post test_s3_versions test_sign test_spool_mirror)
+             test_follow_ahead test_ledger_calls test_replay_groups test_s3_screen test_s3_access test_s3_encryption test_s3_post test_s3_versions test_sign test_spool_mirror)
 add_custom_target(threaded)
 add_dependencies(threaded ${threaded})
 set_property(TEST ${threaded} APPEND PROPERTY LABELS threads)

@@ -64,7 +64,7 @@ if(TARGET phantom_libraries)
                       LINKER:--wrap=dsdn_http_start,--wrap=dsdn_http_done,--wrap=dsdn_http_end_call,--wrap=clock_sleep
                       LINKER:--wrap=keyring_notice,--wrap=phantom_miner_mint)
 endif()
-foreach(name committee coordinator witness)
+foreach(name committee coordinator ledger_module witness)
   target_link_libraries(fuzz-${name} PRIVATE PkgConfig::CMOCKA) # for tests/support
 endforeach()
 target_link_options(fuzz-committee PRIVATE LINKER:--wrap=getrandom)
