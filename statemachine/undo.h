@@ -30,6 +30,10 @@ dsdn_outcome dsdn_rule_fail(struct dsdn_context *c, enum dsdn_rule_code code, co
  * NO_MEMORY, and the engine refuses all further batches and roots. */
 void dsdn_rule_abandon(struct dsdn_context *c);
 
+/* Where WebAssembly rules count the fuel of the running transaction.  It begins at 0, and is never undone.
+ * The catalogue must have `rules`. */
+uint64_t *dsdn_rule_fuel_owed(const struct dsdn_context *c);
+
 struct dsdn_rule_fault {
     enum dsdn_step_kind step;                    /* EVENT, DEADLINE, or SCHEDULE for a migration */
     uint32_t number;                             /* as in struct dsdn_step */

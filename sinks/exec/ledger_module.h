@@ -8,8 +8,8 @@
 
 #include "statemachine/catalogue.h"
 
-/* The bytes are not needed afterwards, and the struct may be copied.  CATALOGUE: every machine refuses the
- * module.  NO_MEMORY: this process has no room for it. */
+/* The bytes are not needed afterwards, and an engine needs a copy of the struct with `rules` set.  CATALOGUE:
+ * every machine refuses the module.  NO_MEMORY: this process has no room for it. */
 int dsdn_ledger_module_load(const uint8_t *bytes, size_t len, const struct dsdn_catalogue **catalogue,
                             struct dsdn_error *error);
 

@@ -15,6 +15,7 @@ int dsdn_guard_prepare(struct dsdn_engine *e, struct dsdn_error *error)
     if (!guard) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for undoing events");
     dsdn_undo_attach(&e->state, &guard->log);
     guard->faults.len = 0;
+    guard->fuel_owed = 0;
     if (dsdn_engine_books(e)->bookkeeping) dsdn_engine_record_movements(e);
     return dsdn_ledger_books_init(&guard->books, dsdn_engine_books(e), error);
 }
@@ -110,6 +111,14 @@ dsdn_outcome dsdn_rule_fail(struct dsdn_context *c, enum dsdn_rule_code code, co
     guard->has_failed = true;
     if (dsdn_buffer_add(&guard->faults, (const uint8_t *)&fault, sizeof fault, NULL)) dsdn_rule_abandon(c);
     return DSDN_PRECONDITION(code);
+}
+
+uint64_t *dsdn_rule_fuel_owed(const struct dsdn_context *c)
+{
+    struct dsdn_guard *guard = dsdn_guard_of(c->state);
+    if (guard->fuel_bundle != c->bundle_ordinal) guard->fuel_owed = 0;
+    guard->fuel_bundle = c->bundle_ordinal;
+    return &guard->fuel_owed;
 }
 
 void dsdn_rule_abandon(struct dsdn_context *c)

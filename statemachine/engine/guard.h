@@ -11,11 +11,12 @@
 
 struct dsdn_guard {
     struct dsdn_undo log;
-    bool undoes;               /* false: the ledger does not record its rules */
-    struct dsdn_step step;     /* the rule that is running */
-    bool has_failed;           /* it called dsdn_rule_fail */
-    size_t first_movement;     /* of that rule */
-    struct dsdn_buffer faults; /* of the batch */
+    bool undoes;                     /* false: the ledger does not record its rules */
+    struct dsdn_step step;           /* the rule that is running */
+    bool has_failed;                 /* it called dsdn_rule_fail */
+    size_t first_movement;           /* of that rule */
+    struct dsdn_buffer faults;       /* of the batch */
+    uint64_t fuel_owed, fuel_bundle; /* the transaction is known by its bundle_ordinal */
     struct dsdn_ledger_books books;
     struct dsdn_buffer terms; /* for dsdn_ledger_books_reconcile */
 };

@@ -1,7 +1,8 @@
-/* Ledger modules.  Input: a u16, that many bytes of a module, and the content of a data section for it.  The first inputs have the code of
- * ledger_module.wat, which takes its schema and its host calls from that data.
+/* Ledger modules.  Input: a u16, that many bytes of a module, and the content of a data section for it.  The
+ * first inputs have the code of ledger_module.wat, which takes its schema and its host calls from that data.
  *
- * A refusal is safe to print.  What loads runs a short log to the same root with another hash seed, and with a restart from a checkpoint. */
+ * A refusal is safe to print.  What loads runs a short log to the same root with another hash seed, and with
+ * a restart from a checkpoint. */
 #include "tests/fuzz/fuzz.h"
 
 #include "log/random_event.h"
@@ -28,7 +29,8 @@ static void apply_events(struct ledger *l, struct dsdn_random *random)
         const struct dsdn_event_desc *e = &l->catalogue.events->events[DSDN_LEDGER_EVENTS + i % own];
         const uint64_t in_force = dsdn_head(log_state(&l->log))->version;
         const uint8_t version = dsdn_event_newest(e, in_force);
-        if (e->since <= in_force && !dsdn_random_payload(random, e, version, payload, sizeof payload, &len, NULL))
+        if (e->since <= in_force &&
+            !dsdn_random_payload(random, e, version, payload, sizeof payload, &len, NULL))
             ledger_add(l, e->type, version, payload, len);
     }
     log_apply(&l->log);
@@ -38,9 +40,13 @@ static void restart(struct log *l)
 {
     struct disk disk;
     disk_init(&disk);
-    CHECK_OK(dsdn_checkpoint_write(l->engine, (struct dsdn_view){l->genesis.bytes, l->genesis.len}, 1, &disk.io, "state", NULL, &l->error), &l->error);
+    CHECK_OK(dsdn_checkpoint_write(l->engine, (struct dsdn_view){l->genesis.bytes, l->genesis.len}, 1,
+                                   &disk.io, "state", NULL, &l->error),
+             &l->error);
     dsdn_engine_free(l->engine);
-    CHECK_OK(dsdn_checkpoint_restore(l->catalogue, &(struct dsdn_checkpoint_options){.verify = true}, &disk.io, "state", &l->engine, NULL, &l->error), &l->error);
+    CHECK_OK(dsdn_checkpoint_restore(l->catalogue, &(struct dsdn_checkpoint_options){.verify = true},
+                                     &disk.io, "state", &l->engine, NULL, &l->error),
+             &l->error);
     disk_free(&disk);
 }
 
@@ -55,7 +61,8 @@ static void play(const struct dsdn_catalogue *catalogue, bool restarts, uint8_t 
         if (restarts) restart(&l.log);
         ledger_upgrade(&l);
         apply_events(&l, &random);
-        if (restarts && catalogue->invariants) catalogue->invariants->holds(log_state(&l.log), &l.log.genesis.event, detail, sizeof detail);
+        if (restarts && catalogue->invariants)
+            catalogue->invariants->holds(log_state(&l.log), &l.log.genesis.event, detail, sizeof detail);
         story_root(l.log.engine, root);
     }
     check_printable(detail);
@@ -72,7 +79,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const size_t code_len = take16(&in);
     if (size > INPUT_MAX) return 0;
     struct dsdn_view module = {in.at, in.left};
-    if (code_len < in.left) module = with_data((struct dsdn_view){in.at, code_len}, (struct dsdn_view){in.at + code_len, in.left - code_len});
+    if (code_len < in.left)
+        module = with_data((struct dsdn_view){in.at, code_len},
+                           (struct dsdn_view){in.at + code_len, in.left - code_len});
     uint8_t *bytes = fuzz_copy(module.bytes, module.len); /* so that a read beyond it is seen */
     const int rc = dsdn_ledger_module_load(bytes, module.len, &catalogue, &error);
     free(bytes);

@@ -1,6 +1,7 @@
 /* link: dsdn_exec --wrap=dsdn_table_sorted */
-/* A ledger's module in an engine: the entries, host functions, fuel and failures of docs/formats/ledger-module.md.  The figures here are
- * part of that interface, so a change that needs others breaks existing ledgers. */
+/* A ledger's module in an engine: the entries, host functions, fuel and failures of
+ * docs/formats/ledger-module.md.  The figures here are part of that interface, so a change that needs others
+ * breaks existing ledgers. */
 #include "tests/support/ledger_text.h"
 
 #include "log/hash.h"
@@ -8,19 +9,20 @@
 
 #include <pthread.h>
 
-/* A row of `item` has its key at 0, its price at 4 and its name at 12, in 16 bytes.  One of `pair` is a key of 40 bytes. */
-#define SCHEMA \
-    "ledger 1 2 shop;" \
+/* A row of `item` has its key at 0, its price at 4 and its name at 12, in 16 bytes.  One of `pair` is a key
+ * of 40 bytes. */
+#define SCHEMA                                                                                                          \
+    "ledger 1 2 shop;"                                                                                                  \
     "table 256 1 0 item shop -; column 2 0 0 key -; column 3 0 1 price -; column 9 3 1 name -; index 1 1 0 0 by_price;" \
-    "table 257 1 3 pair shop -; column 7 0 0 owner -; column 3 0 0 serial -; index 1 0 0 0 by_owner;" \
-    "event 0x1E01 1 2 1 Ran ran shop - -; field 2 0 1 0 n -; inserts 0 3 0 -; inserts 1 9 0 -; inserts -1 1 0 -;" \
-    "event 0x1E02 1 2 1 Signed signed shop - -; field 11 0 1 0 key -; field 14 0 1 0 s -; field 12 0 1 0 digest -;" \
+    "table 257 1 3 pair shop -; column 7 0 0 owner -; column 3 0 0 serial -; index 1 0 0 0 by_owner;"                   \
+    "event 0x1E01 1 2 1 Ran ran shop - -; field 2 0 1 0 n -; inserts 0 3 0 -; inserts 1 9 0 -; inserts -1 1 0 -;"       \
+    "event 0x1E02 1 2 1 Signed signed shop - -; field 11 0 1 0 key -; field 14 0 1 0 s -; field 12 0 1 0 digest -;"     \
     "deadline 6 early -; deadline 7 due -; inserts 0 1 0 -; books 0 0 points; balance item price;"
 
-#define HELPERS \
-    "(func $deep (call $deep))" \
+#define HELPERS                                                                                                                \
+    "(func $deep (call $deep))"                                                                                                \
     "(func $put (param i32 i32) (result i32) (i32.store #0 (local.get 0)) (i32.store #4 (local.get 1)) (call $row_put #0 #0))" \
-    "(func $add (param i32) (call $is #0 (call $put (local.get 0) #0)))" \
+    "(func $add (param i32) (call $is #0 (call $put (local.get 0) #0)))"                                                       \
     "(func $n (result i32) (drop (call $input #900)) (i32.load #900))"
 #define IN(entry, body) "(if (i32.eq (local.get $entry) #" #entry ") (then " body " return))"
 #define ON(n, body)     "(if (i32.eq (call $n) #" #n ") (then " body " return))"
@@ -122,8 +124,10 @@ static void a_failure_is_named_and_undone(void **unused)
         {"(call $deadline_set #3 (i64.const 0) #7 #0 #0)", TRAPPED, "no clock 3"},
         {"(call $deadline_set #2 (i64.const 0) #0x10007 #0 #0)", TRAPPED, "not declared"},
         {"(call $deadline_clear #2 (i64.const 0) #7 #0 #73)", TRAPPED, "73 bytes"},
-        {"(call $add #2) (call $add #3) (call $put #4 #0)", OUT_OF_ROOM, "function put ran out of room: it inserts more rows into table item"},
-        {"(call $deadline_set #2 (i64.const 1) #7 #0 #0) drop (call $deadline_set #2 (i64.const 2) #7 #0 #0)", OUT_OF_ROOM, "table deadline"},
+        {"(call $add #2) (call $add #3) (call $put #4 #0)", OUT_OF_ROOM,
+         "function put ran out of room: it inserts more rows into table item"},
+        {"(call $deadline_set #2 (i64.const 1) #7 #0 #0) drop (call $deadline_set #2 (i64.const 2) #7 #0 #0)",
+         OUT_OF_ROOM, "table deadline"},
     };
     char body[256];
     (void)unused;
@@ -147,15 +151,19 @@ static void a_panic_names_the_authors_function(void **unused)
     assert_string_equal(fault(), "function shop::pay trapped");
 }
 
-/* After `work`, the event spends n more fuel: a fill costs 1 for every 64 bytes.  The hash costs 1,885,554, and all else 145. */
+/* After `work`, the event spends n more fuel: a fill costs 1 for every 64 bytes.  The hash costs 1,885,554,
+ * and all else 145. */
 static void assert_costs(const char *work, uint32_t fuel)
 {
     enum { SPARE = 2000000 - 1885554 - 145 };
     char body[1024];
-    (void)snprintf(body, sizeof body,
-                   ON(0, "(call $add #1) (call $add #2) (i32.store #108 #1) (call $row_put #1 #100)") "%s drop"
-                   "(drop (memory.grow #254)) (drop (call $sha256 #0 #232000 #0))"
-                   "(memory.fill #0 #0 (i32.shl (call $n) #6)) #4", work);
+    (void)snprintf(
+        body, sizeof body,
+        ON(0,
+           "(call $add #1) (call $add #2) (i32.store #108 #1) (call $row_put #1 #100)") "%s drop"
+                                                                                        "(drop (memory.grow #254)) (drop (call $sha256 #0 #232000 #0))"
+                                                                                        "(memory.fill #0 #0 (i32.shl (call $n) #6)) #4",
+        work);
     start(body);
     assert_int_equal(run(0), 0);
     assert_int_equal(run(SPARE - fuel), 4);
@@ -184,15 +192,37 @@ static void fuel_is_as_specified(void **unused)
     assert_costs("(i32.store #0 #0x6E) (call $embedded_valid #0 #1 #0 #0)", 8 + 50 + 12 + 50000 + 32);
 }
 
+static void a_transaction_shares_its_fuel(void **unused)
+{
+    /* An event costs 139 besides its fill, and brings 24,000.  A failure leaves nothing. */
+    static const struct {
+        uint32_t fill;
+        dsdn_outcome outcome;
+    } events[] = {{0, 4}, {0, OUT_OF_FUEL}, {23000, 4}, {25000 - 2 * 139, 4}, {24000 - 139 + 1, OUT_OF_FUEL}};
+    enum { CNT = sizeof events / sizeof *events };
+    (void)unused;
+    start("(drop (memory.grow #254))" ON(
+        0, "(drop (call $sha256 #0 #232000 #0)) #4") "(memory.fill #0 #0 (i32.shl (call $n) #6)) #4");
+    for (int transaction = 0; transaction < 2; transaction++) {
+        log_bundle(&ledger.log, DSDN_BUNDLE_POOL, &ledger.log.authority, ++ledger.nonce, 2000);
+        for (size_t i = 0; i < CNT; i++) log_event_raw(&ledger.log, 0x1E01, 1, &events[i].fill, 4);
+        log_end(&ledger.log);
+    }
+    log_apply(&ledger.log);
+    for (size_t i = 0; i < ledger.log.prepared.op_cnt; i++)
+        assert_int_equal(ledger.log.prepared.outcomes[i], events[i % CNT].outcome);
+    assert_says(fault(), "its transaction had only");
+}
+
 /* Checks that everything is as in a fresh instance, and then changes it. */
-#define DIRTY \
-    "(call $is #2 (memory.size)) (call $is #2 (memory.grow #254)) (call $is #-1 (memory.grow #1))" \
-    "(call $is #-1 (table.grow 0 (ref.null func) #1))" \
-    "(call $is #5 (global.get 0)) (global.set 0 #6)" \
-    "(call $is #1 (i32.load8_u #8196)) (i32.store #8196 #9)" \
-    "(call $is #0 (i32.load #16777212)) (i32.store #16777212 #9)" \
-    "(call $is #0 (i32.load #40958)) (drop (call $sha256 #0 #0 #40950))" \
-    "(call $is #0 (i32.load #70000)) (memory.fill #60000 #1 #20000)" \
+#define DIRTY                                                                                                \
+    "(call $is #2 (memory.size)) (call $is #2 (memory.grow #254)) (call $is #-1 (memory.grow #1))"           \
+    "(call $is #-1 (table.grow 0 (ref.null func) #1))"                                                       \
+    "(call $is #5 (global.get 0)) (global.set 0 #6)"                                                         \
+    "(call $is #1 (i32.load8_u #8196)) (i32.store #8196 #9)"                                                 \
+    "(call $is #0 (i32.load #16777212)) (i32.store #16777212 #9)"                                            \
+    "(call $is #0 (i32.load #40958)) (drop (call $sha256 #0 #0 #40950))"                                     \
+    "(call $is #0 (i32.load #70000)) (memory.fill #60000 #1 #20000)"                                         \
     "(if (i32.and (call $n) #2) (then (call $is #0 (ref.is_null (table.get 0 #0))) (table.set 0 #0 (ref.null func))))"
 #define DIRTY_FIELDS HELPERS "(global (mut i32) #5) (table 1 funcref) (elem #0 $n)"
 
@@ -203,7 +233,9 @@ static void no_call_sees_what_another_left(void **unused)
     for (uint32_t n = 0; n < 8; n++) assert_int_equal(run(n), n % 2 ? TRAPPED : 0);
     static uint8_t other_data[50000];
     const struct dsdn_catalogue *none;
-    const struct dsdn_view other = with_data(code_of("#0", "(global i32 #1)"), (struct dsdn_view){memset(other_data, 99, sizeof other_data), sizeof other_data});
+    const struct dsdn_view other =
+        with_data(code_of("#0", "(global i32 #1)"),
+                  (struct dsdn_view){memset(other_data, 99, sizeof other_data), sizeof other_data});
     assert_int_equal(dsdn_ledger_module_load(other.bytes, other.len, &none, NULL), DSDN_E_CATALOGUE);
     assert_int_equal(run(2), 0);
 }
@@ -232,27 +264,31 @@ static void threads_call_one_module_at_once(void **unused)
 static void rows_are_read_written_and_erased(void **unused)
 {
     (void)unused;
-    start(ON(0, "(i32.store #12 #0x63626101) (call $is #0 (call $put #1 #5)) (call $is #1 (call $put #1 #6))"
-                "(call $add #2) (call $add #3) (call $is #1 (call $row_erase #0 #0)) (call $is #0 (call $row_erase #0 #0))"
-                "(call $add #4) #0")
-          "(i32.store #0 #3) (call $is #0 (call $row_get #0 #0))"
-          "(i32.store #0 #1) (i32.store #12 #-1) (call $is #1 (call $row_get #0 #0))"
-          "(call $is #6 (i32.load #4)) (call $is #0x6101 (i32.load #12)) #0");
+    start(ON(
+        0,
+        "(i32.store #12 #0x63626101) (call $is #0 (call $put #1 #5)) (call $is #1 (call $put #1 #6))"
+        "(call $add #2) (call $add #3) (call $is #1 (call $row_erase #0 #0)) (call $is #0 (call $row_erase #0 #0))"
+        "(call $add #4) #0") "(i32.store #0 #3) (call $is #0 (call $row_get #0 #0))"
+                             "(i32.store #0 #1) (i32.store #12 #-1) (call $is #1 (call $row_get #0 #0))"
+                             "(call $is #6 (i32.load #4)) (call $is #0x6101 (i32.load #12)) #0");
     assert_int_equal(run(0), 0);
     assert_int_equal(items(), 3);
     assert_int_equal(run(1), 0);
 }
 
-#define NEXT(table, prefix, after, at, value) \
-    "(call $is #1 (call $index_next #" #table " #0 #200 #" #prefix " #" #after " #400)) (call $is #" #value " (i32.load8_u #" #at "))"
+#define NEXT(table, prefix, after, at, value)                                                                \
+    "(call $is #1 (call $index_next #" #table " #0 #200 #" #prefix " #" #after " #400)) (call $is #" #value  \
+    " (i32.load8_u #" #at "))"
 
 static void an_index_shows_every_write_at_once(void **unused)
 {
     (void)unused;
-    start(ON(0, "(drop (call $put #1 #300)) (drop (call $put #2 #100)) (call $put #3 #200)")
-          ON(1, "(drop (call $put #1 #100)) (call $add #4)" NEXT(0, 0, 0, 400, 4) NEXT(0, 0, 0, 400, 4) NEXT(0, 0, 1, 400, 1) NEXT(0, 8, 1, 400, 2)
-                "(call $is #0 (call $index_next #0 #0 #200 #8 #1 #400))" NEXT(0, 0, 1, 207, 200) "#4")
-          NEXT(0, 0, 0, 400, 2) NEXT(0, 0, 1, 400, 3) NEXT(0, 0, 1, 400, 1) "(call $index_next #0 #0 #200 #0 #1 #400)");
+    start(ON(0, "(drop (call $put #1 #300)) (drop (call $put #2 #100)) (call $put #3 #200)") ON(
+        1, "(drop (call $put #1 #100)) (call $add #4)" NEXT(0, 0, 0, 400, 4) NEXT(0, 0, 0, 400, 4)
+               NEXT(0, 0, 1, 400, 1)
+                   NEXT(0, 8, 1, 400, 2) "(call $is #0 (call $index_next #0 #0 #200 #8 #1 #400))" NEXT(
+                       0, 0, 1, 207, 200) "#4") NEXT(0, 0, 0, 400, 2) NEXT(0, 0, 1, 400, 3)
+              NEXT(0, 0, 1, 400, 1) "(call $index_next #0 #0 #200 #0 #1 #400)");
     assert_int_equal(run(0), 0);
     assert_int_equal(run(1), 4);
     assert_int_equal(run(2), 0);
@@ -261,8 +297,12 @@ static void an_index_shows_every_write_at_once(void **unused)
 static void an_index_by_key_has_the_exceptional_order(void **unused)
 {
     (void)unused;
-    start(ON(0, NEXT(1, 0, 0, 439, 1) NEXT(1, 0, 1, 439, 2) NEXT(1, 0, 1, 239, 3) "(i32.store8 #239 #0)" NEXT(1, 32, 0, 439, 1) NEXT(1, 32, 1, 439, 3) "#0")
-          "(i32.store8 #8 (i32.and (call $n) #1)) (i32.store8 #39 (call $n)) (call $row_put #1 #0)");
+    start(ON(
+        0,
+        NEXT(1, 0, 0, 439, 1) NEXT(1, 0, 1, 439, 2)
+            NEXT(1, 0, 1, 239, 3) "(i32.store8 #239 #0)" NEXT(1, 32, 0, 439, 1) NEXT(
+                1, 32, 1, 439,
+                3) "#0") "(i32.store8 #8 (i32.and (call $n) #1)) (i32.store8 #39 (call $n)) (call $row_put #1 #0)");
     for (uint32_t n = 4; n--;) assert_int_equal(run(n), 0);
     assert_int_equal(run(4), OUT_OF_ROOM);
     assert_says(fault(), "table pair can have at most 3 rows");
@@ -271,10 +311,11 @@ static void an_index_by_key_has_the_exceptional_order(void **unused)
 static void a_scan_has_the_keys_of_its_start_in_order(void **unused)
 {
     (void)unused;
-    start("(call $is #0 (call $scan_begin #1)) (call $add #9) (call $add #3) (call $add #5) (call $is #0 (call $scan_row #0 #0 #100))"
-          "(call $is #3 (call $scan_begin #0)) (drop (call $row_erase #0 #0)) (call $add #1)"
-          "(call $is #1 (call $scan_row #0 #0 #100)) (call $is #3 (i32.load #100)) (call $is #0 (call $scan_row #0 #1 #100))"
-          "(call $is #1 (call $scan_row #0 #2 #100)) (call $is #9 (i32.load #100)) (call $scan_row #0 #3 #100)");
+    start(
+        "(call $is #0 (call $scan_begin #1)) (call $add #9) (call $add #3) (call $add #5) (call $is #0 (call $scan_row #0 #0 #100))"
+        "(call $is #3 (call $scan_begin #0)) (drop (call $row_erase #0 #0)) (call $add #1)"
+        "(call $is #1 (call $scan_row #0 #0 #100)) (call $is #3 (i32.load #100)) (call $is #0 (call $scan_row #0 #1 #100))"
+        "(call $is #1 (call $scan_row #0 #2 #100)) (call $is #9 (i32.load #100)) (call $scan_row #0 #3 #100)");
     assert_int_equal(run(0), 0);
 }
 
@@ -293,8 +334,10 @@ static void the_hosts_lack_of_memory_is_no_outcome(void **unused)
 static void the_context_describes_the_event(void **unused)
 {
     (void)unused;
-    start(ON(999, "(call $put #1 #0)") "(call $is #0x1E01 (local.get $number)) (call $is #4 (local.get $length))"
-          "(drop (call $context #0)) (i32.or #7 (i32.shl (i32.load8_u (call $n)) #8))");
+    start(
+        ON(999,
+           "(call $put #1 #0)") "(call $is #0x1E01 (local.get $number)) (call $is #4 (local.get $length))"
+                                "(drop (call $context #0)) (i32.or #7 (i32.shl (i32.load8_u (call $n)) #8))");
     assert_int_equal(run(999), 0);
     for (uint32_t at = 0; at < 148; at++) {
         uint8_t expected[148] = {[136] = 1, [138] = 1, [140] = 1};
@@ -312,10 +355,19 @@ static void the_context_describes_the_event(void **unused)
 static void deadlines_fire_with_their_own_room(void **unused)
 {
     (void)unused;
-    start(IN(2, "(call $is #7 (local.get $number)) (call $is #72 (local.get $length)) (drop (call $context #100))"
-                "(call $is #0 (i32.load #188)) (call $add (call $n))" ON(2, "(call $put #3 #0)") "#0")
-          "(drop (call $n)) (drop " DEADLINE(set, 9) ") (call $is #1 " DEADLINE(clear, 9) ") (call $is #0 " DEADLINE(clear, 9) ")"
-          "(drop " DEADLINE(set, 2000) ")" DEADLINE(set, 2000));
+    start(IN(
+        2,
+        "(call $is #7 (local.get $number)) (call $is #72 (local.get $length)) (drop (call $context #100))"
+        "(call $is #0 (i32.load #188)) (call $add (call $n))" ON(
+            2,
+            "(call $put #3 #0)") "#0") "(drop (call $n)) (drop " DEADLINE(set,
+                                                                          9) ") (call $is #1 " DEADLINE(clear,
+                                                                                                        9) ") (call $is #0 " DEADLINE(clear,
+                                                                                                                                      9) ")"
+                                                                                                                                         "(drop " DEADLINE(
+                                                                                                                                             set,
+                                                                                                                                             2000) ")" DEADLINE(set,
+                                                                                                                                                                2000));
     assert_int_equal(run(1), 0);
     assert_int_equal(run(2), 0);
     assert_int_equal(items(), 0);
@@ -343,14 +395,17 @@ static void hashes_and_signatures_are_checked(void **unused)
     const struct dsdn_sign_key key = key_of(1);
     uint8_t payload[128] = {0}, digest[32];
     (void)unused;
-    start("(drop (call $input #0)) (drop (call $sha256 #96 #32 #96)) (i32.store #200 #0x73)"
-          "(i32.or (i32.shl (call $signature_valid #0 #96 #32) #2) (i32.shl (call $embedded_valid #200 #1 #0 #32) #3))");
+    start(
+        "(drop (call $input #0)) (drop (call $sha256 #96 #32 #96)) (i32.store #200 #0x73)"
+        "(i32.or (i32.shl (call $signature_valid #0 #96 #32) #2) (i32.shl (call $embedded_valid #200 #1 #0 #32) #3))");
     memcpy(payload, key.public_key, 32);
     dsdn_sha256(payload + 96, 32, digest);
     dsdn_sign(&key, digest, payload + 32);
     assert_int_equal(send_event(0x1E02, payload, sizeof payload), 4);
-    assert_int_equal(dsdn_embedded_message(&loaded->events->events[DSDN_LEDGER_EVENTS + 1], 1, "s", ledger.log.genesis.hash,
-                                           ledger.log.authority.public_key, 2, payload, sizeof payload, digest, NULL), 0);
+    assert_int_equal(dsdn_embedded_message(&loaded->events->events[DSDN_LEDGER_EVENTS + 1], 1, "s",
+                                           ledger.log.genesis.hash, ledger.log.authority.public_key, 2,
+                                           payload, sizeof payload, digest, NULL),
+                     0);
     dsdn_sign(&key, digest, payload + 32);
     assert_int_equal(send_event(0x1E02, payload, sizeof payload), 8);
     assert_int_equal(send_event(0x1E02, payload, sizeof payload), 0);
@@ -359,30 +414,41 @@ static void hashes_and_signatures_are_checked(void **unused)
 static const char *breach(uint32_t place)
 {
     static char detail[160];
-    return loaded->invariants[place].holds(log_state(&ledger.log), &ledger.log.genesis.event, detail, sizeof detail) ? "holds" : detail;
+    return loaded->invariants[place].holds(log_state(&ledger.log), &ledger.log.genesis.event, detail,
+                                           sizeof detail)
+               ? "holds"
+               : detail;
 }
 
 static void invariants_and_admission_only_read(void **unused)
 {
-    static const char *const writes[] = {"(call $row_put #0 #0)", "(call $row_erase #0 #0)", DEADLINE(set, 1), DEADLINE(clear, 1),
-                                         "(call $moved #0 #0 #0 #0 (i64.const 1))", "(call $embedded_valid #0 #0 #0 #0)"};
+    static const char *const writes[] = {"(call $row_put #0 #0)",
+                                         "(call $row_erase #0 #0)",
+                                         DEADLINE(set, 1),
+                                         DEADLINE(clear, 1),
+                                         "(call $moved #0 #0 #0 #0 (i64.const 1))",
+                                         "(call $embedded_valid #0 #0 #0 #0)"};
     (void)unused;
     for (size_t i = 0; i < sizeof writes / sizeof *writes; i++) {
         start_with(SCHEMA "invariant a -; hook 3", writes[i], "");
         assert_says(breach(0), "function rule trapped: it may not call");
         assert_int_equal(run(0), TRAPPED);
     }
-    start_with(SCHEMA "invariant a -; invariant b -", "(drop (call $input #0)) (drop (call $output #0 #5)) (local.get $number)", "");
+    start_with(SCHEMA "invariant a -; invariant b -",
+               "(drop (call $input #0)) (drop (call $output #0 #5)) (local.get $number)", "");
     assert_string_equal(breach(0), "holds");
     assert_string_equal(breach(1), "?test");
-    start_with(SCHEMA "invariant a -", IN(1, "(call $put #1 #0)") "(drop (memory.grow #254)) (call $sha256 #0 #16000000 #0)", HELPERS);
+    start_with(SCHEMA "invariant a -",
+               IN(1, "(call $put #1 #0)") "(drop (memory.grow #254)) (call $sha256 #0 #16000000 #0)",
+               HELPERS);
     assert_int_equal(run(0), 0);
     assert_says(breach(0), "the limit is 100020000");
 }
 
 #define ROOM(entry, rows) IN(entry, "(i32.store #4 #" #rows ") (call $output #0 #8)")
-#define ADD_ROWS(rows) \
-    "(local.set $length #" #rows ") (loop (call $add (i32.add (local.get $length) (i32.shl (local.get $number) #16)))" \
+#define ADD_ROWS(rows)                                                                                       \
+    "(local.set $length #" #rows                                                                             \
+    ") (loop (call $add (i32.add (local.get $length) (i32.shl (local.get $number) #16)))"                    \
     "(br_if 0 (local.tee $length (i32.sub (local.get $length) #1)))) #0"
 
 static void the_genesis_makes_rows_or_is_refused(void **unused)
@@ -428,6 +494,7 @@ int main(void)
         cmocka_unit_test(a_failure_is_named_and_undone),
         cmocka_unit_test(a_panic_names_the_authors_function),
         cmocka_unit_test(fuel_is_as_specified),
+        cmocka_unit_test(a_transaction_shares_its_fuel),
         cmocka_unit_test(no_call_sees_what_another_left),
         cmocka_unit_test(threads_call_one_module_at_once),
         cmocka_unit_test(rows_are_read_written_and_erased),

@@ -1,5 +1,6 @@
 /* link: dsdn_exec --wrap=malloc --wrap=calloc --wrap=realloc --wrap=mmap --wrap=mremap */
-/* Loading a ledger's module: what is refused, the limits, and that a schema gives the codecs that the compiler makes of the same declarations. */
+/* Loading a ledger's module: what is refused, the limits, and that a schema gives the codecs that the
+ * compiler makes of the same declarations. */
 #include "tests/support/ledger_text.h"
 
 #include "log/random_event.h"
@@ -45,7 +46,8 @@ static const struct dsdn_catalogue *load_text(void)
 static void faulty_modules_are_refused(void **unused)
 {
     static const char *const cases[][2] = {
-        {WASI_IMPORT("clock_time_get", "") "(memory 1)" NO_RULES, "imports wasi_snapshot_preview1.clock_time_get"},
+        {WASI_IMPORT("clock_time_get", "") "(memory 1)" NO_RULES,
+         "imports wasi_snapshot_preview1.clock_time_get"},
         {"(import \"env\" \"input\" (func (param i32) (result i32)))", "imports env.input"},
         {"(import \"dsdn_ledger\" \"input\" (memory 1))", "imports dsdn_ledger.input;"},
         {LEDGER_IMPORT("input", "i64"), "wrong type"},
@@ -64,11 +66,19 @@ static void faulty_modules_are_refused(void **unused)
         {"(memory 1)" EXPORT "i64.const 0)", "type mismatch"},
         {"(memory 1)" EXPORT "unreachable)", "gives no schema: function dsdn_call trapped"},
         {"(memory 1)" EXPORT "i32.const 1)", "invalid result 1"},
-        {"(memory 1)" EXPORT "(loop (memory.fill (i32.const 0) (i32.const 0) (i32.const 16384)) (br 0)) i32.const 0)", "fuel: the limit is 100000000"},
-        {LEDGER_IMPORT("context", "i32") "(memory 1)" EXPORT "(call $context (i32.const 0)))", "may not call context"},
-        {LEDGER_IMPORT("scan_begin", "i32") "(memory 1)" EXPORT "(call $scan_begin (i32.const 0)))", "may not call scan_begin"},
-        {LEDGER_IMPORT("output", "i32 i32") "(memory 5)" EXPORT "(call $output (i32.const 0) (i32.const 262145)))", "exceeds 256 KiB"},
-        {LEDGER_IMPORT("output", "i32 i32") "(memory 5)" EXPORT "(call $output (i32.const 0) (i32.const 262144)))", "next line is 0"},
+        {"(memory 1)" EXPORT
+         "(loop (memory.fill (i32.const 0) (i32.const 0) (i32.const 16384)) (br 0)) i32.const 0)",
+         "fuel: the limit is 100000000"},
+        {LEDGER_IMPORT("context", "i32") "(memory 1)" EXPORT "(call $context (i32.const 0)))",
+         "may not call context"},
+        {LEDGER_IMPORT("scan_begin", "i32") "(memory 1)" EXPORT "(call $scan_begin (i32.const 0)))",
+         "may not call scan_begin"},
+        {LEDGER_IMPORT("output", "i32 i32") "(memory 5)" EXPORT
+                                            "(call $output (i32.const 0) (i32.const 262145)))",
+         "exceeds 256 KiB"},
+        {LEDGER_IMPORT("output", "i32 i32") "(memory 5)" EXPORT
+                                            "(call $output (i32.const 0) (i32.const 262144)))",
+         "next line is 0"},
     };
     static const uint8_t zeros[500001];
     (void)unused;
@@ -117,7 +127,9 @@ static const char *const faulty_schemas[][2] = {
     {LEDGER "table 65536 1 0 a b -", "id is 65536"},
     {LEDGER "table 256 0 0 a b -", "role id is 0"},
     {LEDGER "table 256 1 0 head b -", "is taken"},
-    {LEDGER "table 256 1 0 dsdn_module b -", "is taken"},
+    {LEDGER "table 256 1 0 dsdn_later b -", "reserved"},
+    {LEDGER "event 0x1E01 1 2 1 DsdnLater a a - -", "reserved"},
+    {"ledger 1 1 neutral", "is taken"},
     {LEDGER "table 256 1 0 a system -", "its role"},
     {LEDGER "table 256 1 0 a b -; column 0 0 1 a -; hook 3", "at table a: the length of the key is 0"},
     {ITEM "table 256 1 0 a shop -", "same id"},
@@ -209,7 +221,8 @@ static void each_limit_is_exact(void **unused)
         {LEDGER, "record r%1$d -; field 0 0 1 0 a -;", 32, "too many records"},
         {LEDGER, "event %2$d 1 2 1 E%1$d e%1$d a - -; field 0 0 1 0 a -;", 128, "too many events"},
         {SOLD, "field 0 0 1 0 f%1$d -;", 47, "too many fields"},
-        {LEDGER "event 0x1E01 99 2 1 A a a - -; field 0 0 1 0 a -;", "version %1$d 2;", 16, "too many versions"},
+        {LEDGER "event 0x1E01 99 2 1 A a a - -; field 0 0 1 0 a -;", "version %1$d 2;", 16,
+         "too many versions"},
         {SOLD, "inserts 0 1 0 -;", 16, "too many `inserts`"},
         {SOLD "field 24 9 1 0 a -;", "inserts 0 0 1 a;", 4, "4 for each item"},
         {ITEM "deadline 1 a -;", "inserts 0 1 0 -;", 2, "too many `inserts`"},
@@ -237,7 +250,8 @@ static void each_limit_is_exact(void **unused)
 
 static void describe_fields(const struct dsdn_field *f)
 {
-    for (int records = 0; f->name; f++) APPEND("field %d %u %d %d %s -;", f->kind, f->max, f->since, f->record ? records++ : 0, f->name);
+    for (int records = 0; f->name; f++)
+        APPEND("field %d %u %d %d %s -;", f->kind, f->max, f->since, f->record ? records++ : 0, f->name);
 }
 
 static void describe_event(const struct dsdn_event_desc *e)
@@ -253,21 +267,25 @@ static void describe_event(const struct dsdn_event_desc *e)
     describe_fields(e->fields());
 }
 
-static void compare_payload(struct dsdn_random *random, const struct dsdn_event_desc *const descs[2], bool damaged)
+static void compare_payload(struct dsdn_random *random, const struct dsdn_event_desc *const descs[2],
+                            bool damaged)
 {
     _Alignas(16) uint8_t event[DSDN_EVENT_STRUCT_MAX];
     uint8_t payload[2000] = {0}, newest[2][2400];
     uint32_t len, lens[2] = {0};
     int results[2];
     const uint8_t version = (uint8_t)(1 + dsdn_random_below(random, descs[0]->version));
-    assert_int_equal(dsdn_random_payload(random, descs[0], version, payload, sizeof payload - 1, &len, NULL), 0);
+    assert_int_equal(dsdn_random_payload(random, descs[0], version, payload, sizeof payload - 1, &len, NULL),
+                     0);
     if (damaged) {
         payload[dsdn_random_below(random, len)]++;
         len += (uint32_t)dsdn_random_below(random, 3) - 1;
     }
     for (int i = 0; i < 2; i++) {
         results[i] = dsdn_event_decode(descs[i], version, payload, len, event, NULL);
-        if (!results[i]) results[i] = dsdn_event_encode(descs[i], descs[i]->version, event, newest[i], sizeof *newest, &lens[i], NULL);
+        if (!results[i])
+            results[i] = dsdn_event_encode(descs[i], descs[i]->version, event, newest[i], sizeof *newest,
+                                           &lens[i], NULL);
     }
     assert_int_equal(results[0], results[1]);
     assert_int_equal(lens[0], lens[1]);
@@ -284,8 +302,10 @@ static void events_decode_as_compiled_ones_do(void **unused)
         const struct dsdn_catalogue *c;
         describe_event(&dsdn_catalogue.events->events[i]);
         const struct dsdn_view module = module_with(schema_of(text));
-        if (dsdn_ledger_module_load(module.bytes, module.len, &c, NULL)) continue; /* it has a list within a list */
-        const struct dsdn_event_desc *descs[] = {&dsdn_catalogue.events->events[i], &c->events->events[DSDN_LEDGER_EVENTS]};
+        if (dsdn_ledger_module_load(module.bytes, module.len, &c, NULL))
+            continue; /* it has a list within a list */
+        const struct dsdn_event_desc *descs[] = {&dsdn_catalogue.events->events[i],
+                                                 &c->events->events[DSDN_LEDGER_EVENTS]};
         for (int round = 0; round < 100; round++) compare_payload(&random, descs, round % 2);
         dsdn_ledger_module_free(c);
         compared++;
@@ -306,12 +326,15 @@ static bool describe_table(const struct dsdn_table_desc *t)
     return true;
 }
 
-static void compare_row(struct dsdn_random *random, const struct dsdn_table_desc *a, const struct dsdn_table_desc *b)
+static void compare_row(struct dsdn_random *random, const struct dsdn_table_desc *a,
+                        const struct dsdn_table_desc *b)
 {
-    _Alignas(8) uint8_t stored[2 * DSDN_VALUE_MAX], rows[2][DSDN_VALUE_MAX] = {{0}}, values[2][DSDN_VALUE_MAX];
+    _Alignas(8) uint8_t stored[2 * DSDN_VALUE_MAX], rows[2][DSDN_VALUE_MAX] = {{0}},
+                                                    values[2][DSDN_VALUE_MAX];
     const size_t len = dsdn_random_below(random, 2ull * (a->key_len + a->value_max));
     const uint32_t added = (uint32_t)dsdn_random_below(random, 8);
-    for (size_t i = 0; i < len; i++) stored[i] = dsdn_random_below(random, 4) ? 0 : (uint8_t)dsdn_random_below(random, 70);
+    for (size_t i = 0; i < len; i++)
+        stored[i] = dsdn_random_below(random, 4) ? 0 : (uint8_t)dsdn_random_below(random, 70);
     const uint8_t *end = a->restore(stored, stored + len, rows[0], NULL, added);
     assert_ptr_equal(b->restore(stored, stored + len, rows[1], NULL, added), end);
     if (!end) return;
@@ -346,9 +369,10 @@ static void rows_have_the_layout_and_encoding_of_compiled_ones(void **unused)
 static void preparing_counts_rows_and_finds_keys(void **unused)
 {
     const struct dsdn_catalogue *c = must_load(module_with(schema_of(
-        ITEM "record part -; field 0 0 1 0 a -; event 0x1E01 2 2 1 A a a - -; field 11 0 1 0 buyer -; field 13 0 1 0 seller -;"
-             "field 25 3 1 0 parts -; field 14 0 2 0 consent -; inserts 0 5 2 parts; inserts -1 1 0 -; signed_by consent seller;"
-             "touch 0 seller -; touch 0 buyer seller")));
+        ITEM
+        "record part -; field 0 0 1 0 a -; event 0x1E01 2 2 1 A a a - -; field 11 0 1 0 buyer -; field 13 0 1 0 seller -;"
+        "field 25 3 1 0 parts -; field 14 0 2 0 consent -; inserts 0 5 2 parts; inserts -1 1 0 -; signed_by consent seller;"
+        "touch 0 seller -; touch 0 buyer seller")));
     const struct dsdn_reducer *reducer = &c->reducers[DSDN_LEDGER_EVENTS];
     uint8_t payload[132] = {1, [32] = 2, [64] = 3};
     uint32_t rows[DSDN_STATE_TABLES_MAX] = {0};
@@ -365,7 +389,8 @@ static void preparing_counts_rows_and_finds_keys(void **unused)
     assert_int_equal(op.hash[1], dsdn_key_hash(&key, payload, 64));
     assert_false(reducer->embedded(payload, 68, 1, &found));
     assert_true(reducer->embedded(payload, sizeof payload, 2, &found));
-    assert_true(found.key == payload + 32 && found.signature == payload + 68 && strcmp(found.field, "consent") == 0);
+    assert_true(found.key == payload + 32 && found.signature == payload + 68 &&
+                strcmp(found.field, "consent") == 0);
     payload[64]++;
     op.len++;
     assert_false(reducer->prepare(&op, &key, rows));
@@ -377,7 +402,8 @@ static void preparing_counts_rows_and_finds_keys(void **unused)
 static void describe_upgrade(int number)
 {
     *text = 0;
-    APPEND(SOLD "record part -; field 17 %d 1 0 name -; event 0x1E02 1 2 1 A a a - -; field 25 1 1 0 parts -", number);
+    APPEND(SOLD "record part -; field 17 %d 1 0 name -; event 0x1E02 1 2 1 A a a - -; field 25 1 1 0 parts -",
+           number);
 }
 
 static void modules_share_what_is_equal_and_outlive_each_other(void **unused)

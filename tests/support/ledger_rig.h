@@ -8,7 +8,8 @@
 #include "statemachine/rules.h"
 #include "statemachine/undo.h"
 
-/* Appends a data section that puts the length of `data`, and then its bytes, at address 8192.  Valid until the next call. */
+/* Appends a data section that puts the length of `data`, and then its bytes, at address 8192.  Valid until
+ * the next call. */
 static inline struct dsdn_view with_data(struct dsdn_view code, struct dsdn_view data)
 {
     static const uint8_t one_segment[] = {1, 0, 0x41, 0x80, 0xC0, 0x00, 0x0B};
@@ -31,13 +32,15 @@ struct ledger {
     uint64_t nonce;
 };
 
-/* Starts at rules 1, as a story does.  Returns what the rules say to the genesis; call log_close in any case. */
+/* Starts at rules 1, as a story does.  Returns what the rules say to the genesis; call log_close in any case.
+ */
 static inline int ledger_open(struct ledger *l, const struct dsdn_catalogue *catalogue, uint64_t hash_seed)
 {
     struct dsdn_genesis plain;
-    *l = (struct ledger){.rules = {.role = DSDN_RULES_TRIAL, .module = {(const uint8_t *)"", 1}},
-                         .catalogue = *catalogue,
-                         .log = {.catalogue = &l->catalogue, .authority = key_of(200), .builder = dsdn_batch_builder_new()}};
+    *l = (struct ledger){
+        .rules = {.role = DSDN_RULES_TRIAL, .module = {(const uint8_t *)"", 1}},
+        .catalogue = *catalogue,
+        .log = {.catalogue = &l->catalogue, .authority = key_of(200), .builder = dsdn_batch_builder_new()}};
     struct log *log = &l->log;
     l->catalogue.rules = &l->rules;
     log_genesis(log, &(struct log_options){.version = 5});
@@ -45,13 +48,15 @@ static inline int ledger_open(struct ledger *l, const struct dsdn_catalogue *cat
     plain.event.version_minor = 1;
     log_must(log, dsdn_genesis_encode(&log->genesis, &plain.event, &log->error));
     dsdn_genesis_free(&plain);
-    log_must(log, dsdn_engine_new(&l->catalogue, &(struct dsdn_engine_options){.hash_seed = hash_seed}, &log->engine, &log->error));
+    log_must(log, dsdn_engine_new(&l->catalogue, &(struct dsdn_engine_options){.hash_seed = hash_seed},
+                                  &log->engine, &log->error));
     const int rc = dsdn_engine_genesis(log->engine, log->genesis.bytes, log->genesis.len, &log->error);
     if (!rc) log_begin(log);
     return rc;
 }
 
-static inline void ledger_add(struct ledger *l, uint16_t type, uint8_t version, const void *payload, uint32_t len)
+static inline void ledger_add(struct ledger *l, uint16_t type, uint8_t version, const void *payload,
+                              uint32_t len)
 {
     log_bundle(&l->log, DSDN_BUNDLE_POOL, &l->log.authority, ++l->nonce, l->log.next.time_ms + 1000);
     log_event_raw(&l->log, type, version, payload, len);

@@ -5,13 +5,17 @@
 #include "tests/support/ledger_rig.h"
 #include "tests/support/wat.h"
 
-#define assert_says(text, part) ((void)(strstr(text, part) || (print_error("\"%s\" lacks \"%s\"\n", text, part), fail(), 0)))
+#define assert_says(text, part)                                                                              \
+    ((void)(strstr(text, part) || (print_error("\"%s\" lacks \"%s\"\n", text, part), fail(), 0)))
 
-/* Lines end with ";".  After a line's name, each word is a number or a text; "-" is the empty text.  Valid until the next call. */
+/* Lines end with ";".  After a line's name, each word is a number or a text; "-" is the empty text.  Valid
+ * until the next call. */
 static inline struct dsdn_view schema_of(const char *text)
 {
-    static const char *const tags[] = {"ledger", "table", "column", "index", "record", "event", "field", "version", "inserts", "signed_by",
-                                       "touch", "deadline", "code", "invariant", "migration", "hook", "books", "balance", NULL};
+    static const char *const tags[] = {"ledger", "table",    "column",  "index",     "record",
+                                       "event",  "field",    "version", "inserts",   "signed_by",
+                                       "touch",  "deadline", "code",    "invariant", "migration",
+                                       "hook",   "books",    "balance", NULL};
     static uint8_t bytes[1 << 16];
     uint8_t *at = bytes;
     char *copy = strdup(text), *lines, *words, *end;
@@ -28,10 +32,11 @@ static inline struct dsdn_view schema_of(const char *text)
     return (struct dsdn_view){bytes, (size_t)(at - bytes)};
 }
 
-#define LEDGER_IMPORT(name, params) "(import \"dsdn_ledger\" \"" name "\" (func $" name " (param " params ") (result i32)))"
+#define LEDGER_IMPORT(name, params)                                                                          \
+    "(import \"dsdn_ledger\" \"" name "\" (func $" name " (param " params ") (result i32)))"
 
-/* A module that gives the data of with_data as its schema, and runs `body` as the function `rule` for all other entries.  `more` has
- * further fields.  In both, #N stands for (i32.const N). */
+/* A module that gives the data of with_data as its schema, and runs `body` as the function `rule` for all
+ * other entries.  `more` has further fields.  In both, #N stands for (i32.const N). */
 static inline struct dsdn_view code_of(const char *body, const char *more)
 {
     /* clang-format off */

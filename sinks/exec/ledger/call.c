@@ -40,7 +40,8 @@ bool ledger_fail_host(struct ledger_call *call)
 
 static bool fail_without_fuel(struct ledger_call *call)
 {
-    return ledger_fail(call, DSDN_RULE_OUT_OF_FUEL, "the limit is %llu",
+    return ledger_fail(call, DSDN_RULE_OUT_OF_FUEL, "%s %llu",
+                       call->fuel_owed ? "its transaction had only" : "the limit is",
                        (unsigned long long)call->last_step - 1);
 }
 
@@ -111,7 +112,7 @@ uint64_t ledger_row_total(const struct ledger_schema *schema, const struct dsdn_
 static uint64_t fuel_of(const struct ledger_call *call)
 {
     if (call->entry == LEDGER_EVENT || call->entry == LEDGER_DEADLINE || call->entry == LEDGER_ADMITS)
-        return FUEL_SHORT;
+        return FUEL_SHORT - call->fuel_owed;
     return FUEL_LONG + FUEL_LONG_PER_ROW * ledger_row_total(call->schema, call->state);
 }
 
@@ -153,6 +154,7 @@ bool ledger_call_run(struct ledger_call *call)
     call->last_step = 1 + fuel_of(call); /* the step that opens a machine is free */
     wasm_run(m, call->last_step, false);
     const bool ok = judge_end(call);
+    if (call->entry == LEDGER_EVENT) call->fuel_owed = ok ? call->fuel_owed + m->at.step - 1 : FUEL_SHORT;
     ledger_instance_return(instance, call->program, m);
     m->code = NULL;
     for (uint32_t i = 0; call->scans && i < call->schema->table_cnt; i++) free(call->scans[i].keys);

@@ -24,6 +24,7 @@ struct ledger_call {
     uint32_t room[LEDGER_STATE_TABLES]; /* rows that it may still add */
     void *output;                       /* gets the first output_cap bytes */
     size_t output_cap;
+    uint64_t fuel_owed; /* what an event lacks of its full fuel; afterwards, with what it has used */
 
     size_t output_len;
     uint32_t result;

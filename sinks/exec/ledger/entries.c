@@ -11,6 +11,7 @@
 #include <stdlib.h>
 
 enum { SUBJECT_LEN = 72, ROOM_BASE = 262144, ROOM_PER_ROW = 4, GENESIS_FIXED_MAX = 2048 };
+enum { REFILL_PER_EVENT = 20000, REFILL_PER_BYTE = 1000 };
 
 #define CALL_OF(m, ...) {.program = &(m)->program, .schema = &(m)->schema, __VA_ARGS__}
 
@@ -70,6 +71,17 @@ int ledger_ask_schema(struct ledger_module *m, struct dsdn_error *error)
     return ledger_schema_read(&m->schema, (struct dsdn_view){m->schema_bytes, call.output_len}, error);
 }
 
+/* The events of a transaction share their fuel, so that its work is bounded by its size. */
+static bool run_in_transaction(struct ledger_call *call)
+{
+    uint64_t *owed = dsdn_rule_fuel_owed(call->context);
+    const uint64_t refill = REFILL_PER_EVENT + (uint64_t)REFILL_PER_BYTE * call->input.len;
+    call->fuel_owed = *owed > refill ? *owed - refill : 0;
+    const bool ok = ledger_call_run(call);
+    *owed = call->fuel_owed;
+    return ok;
+}
+
 dsdn_outcome ledger_apply(struct dsdn_context *c, const uint8_t *payload, uint32_t len, uint8_t version)
 {
     const struct ledger_module *m = module_of(c);
@@ -81,7 +93,7 @@ dsdn_outcome ledger_apply(struct dsdn_context *c, const uint8_t *payload, uint32
     union ledger_value values[LEDGER_FIELDS_MAX];
     if (e->insert_cnt && ledger_event_decode(e, payload, payload + len, version, values))
         ledger_event_inserts(e, values, call.room);
-    return ledger_call_run(&call) ? call.result : fail_rule(&call, c);
+    return run_in_transaction(&call) ? call.result : fail_rule(&call, c);
 }
 
 void ledger_fire(struct dsdn_context *c, const uint8_t subject[72], uint32_t place)

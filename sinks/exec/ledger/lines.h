@@ -25,6 +25,8 @@ bool ledger_in_range(struct ledger_line *l, const char *what, uint32_t value, ui
 /* Whether there may be one more of `what`. */
 bool ledger_has_room(struct ledger_line *l, const char *what, uint32_t cnt, uint32_t most);
 bool ledger_names_differ(struct ledger_line *l, const char *name, const char *other);
+/* Later releases give such names to the built-in events and tables that they add. */
+bool ledger_not_reserved(struct ledger_line *l, const char *name);
 void ledger_digest_add(uint8_t digest[32], const uint8_t *bytes, size_t len);
 
 bool ledger_read_table(struct ledger_line *l);

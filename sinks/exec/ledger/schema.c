@@ -4,7 +4,6 @@
 #include "log/hash.h"
 #include "log/typed.h"
 #include "statemachine/catalogue_name.h"
-#include "statemachine/rules.h"
 #include "statemachine/undo.h"
 
 #include <stdarg.h>
@@ -41,6 +40,12 @@ bool ledger_names_differ(struct ledger_line *l, const char *name, const char *ot
     return strcasecmp(name, other) != 0 || ledger_refuse(l, "the name %s is taken", name);
 }
 
+bool ledger_not_reserved(struct ledger_line *l, const char *name)
+{
+    return strncasecmp(name, "dsdn", strlen("dsdn")) != 0 ||
+           ledger_refuse(l, "names that begin with dsdn are reserved");
+}
+
 void ledger_digest_add(uint8_t digest[32], const uint8_t *bytes, size_t len)
 {
     uint8_t both[64];
@@ -54,6 +59,9 @@ static bool read_ledger(struct ledger_line *l)
     if (l->numbers[0] != INTERFACE)
         return ledger_refuse(l, "it has interface %u, and this release runs interface %d", l->numbers[0],
                              INTERFACE);
+    for (const char *const *built_in = (const char *const[]){"dsdn", "neutral", "phantom", NULL}; *built_in;
+         built_in++)
+        if (!ledger_names_differ(l, l->texts[0], *built_in)) return false;
     l->schema->name = l->texts[0];
     l->schema->rules = (uint16_t)l->numbers[1];
     return ledger_in_range(l, "the length of the name", (uint32_t)strlen(l->texts[0]), 1,

@@ -45,7 +45,8 @@ bool ledger_read_event(struct ledger_line *l)
     const uint32_t type = l->numbers[0], family = type >> 8;
     if (!family || family == FAMILY_UPGRADE || family > FAMILY_LAST || (uint8_t)type >= FAMILY_SIZE)
         return ledger_refuse(l, "the type 0x%04X is reserved; use one from 0x1E01 to 0x1E3F", type);
-    if (!ledger_has_room(l, "events", s->event_cnt, LEDGER_EVENTS_MAX) ||
+    if (!ledger_not_reserved(l, l->texts[0]) || !ledger_not_reserved(l, l->texts[1]) ||
+        !ledger_has_room(l, "events", s->event_cnt, LEDGER_EVENTS_MAX) ||
         !ledger_in_range(l, "the version", l->numbers[1], 1, UINT8_MAX) ||
         !ledger_in_range(l, "the author class", l->numbers[2], DSDN_AUTHOR_AUTHORITY, DSDN_AUTHOR_EITHER) ||
         !ledger_in_range(l, "the number of its first rules", l->numbers[3], 1, s->rules))

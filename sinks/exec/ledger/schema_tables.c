@@ -27,7 +27,8 @@ bool ledger_read_table(struct ledger_line *l)
 {
     struct ledger_schema *s = l->schema;
     const struct dsdn_table_desc *built_in[DSDN_STATE_TABLES_MAX];
-    if (!ledger_has_room(l, "tables", s->table_cnt, LEDGER_TABLES_MAX) ||
+    if (!ledger_not_reserved(l, l->texts[0]) ||
+        !ledger_has_room(l, "tables", s->table_cnt, LEDGER_TABLES_MAX) ||
         !ledger_in_range(l, "the id", l->numbers[0], FIRST_ID, UINT16_MAX) ||
         !ledger_in_range(l, "the role id", l->numbers[1], 1, UINT16_MAX))
         return false;
