@@ -68,3 +68,4 @@ done
 
 sed -i 's/^keys .*/&\nlevel 1/' club/story/story.txt
 refuses 6 "a club has no level 1" dsdn-replay club/story --catalogue club.wasm
+exit $failed
