@@ -7,6 +7,7 @@
 #include "log/hash.h"
 #include "statemachine/movements.h"
 
+#include <fenv.h>
 #include <pthread.h>
 
 /* A row of `item` has its key at 0, its price at 4 and its name at 12, in 16 bytes.  One of `pair` is a key
@@ -294,6 +295,52 @@ static void an_index_shows_every_write_at_once(void **unused)
     assert_int_equal(run(2), 0);
 }
 
+static void a_walk_goes_on_after_writes_and_jumps(void **unused)
+{
+    (void)unused;
+    /* clang-format off */
+    start("(call $add #1) (call $add #2) (drop (call $put #3 #9))" NEXT(0, 0, 0, 400, 1) NEXT(0, 0, 1, 400, 2)
+          "(i32.store #208 #0)" NEXT(0, 0, 1, 400, 1)
+          "(drop (call $row_erase #0 #400))" NEXT(0, 0, 1, 400, 2)
+          "(call $is #0 (call $index_next #0 #0 #200 #8 #1 #400))" NEXT(0, 0, 1, 400, 3) "#0");
+    /* clang-format on */
+    assert_int_equal(run(0), 0);
+}
+
+/* The fast loop has a shortcut only for direct calls of host functions. */
+static void host_functions_need_the_same_stack_however_called(void **unused)
+{
+    static const char *const calls[] = {"(call $input #0)", "(call_indirect (param i32) (result i32) #0 #0)"};
+    uint32_t deepest[2] = {0};
+    char fields[1024];
+    (void)unused;
+    for (int i = 0; i < 2; i++) {
+        (void)snprintf(fields, sizeof fields,
+                       HELPERS
+                       "(table 1 funcref) (elem #0 $input) (func $down (param i32) (result i32)"
+                       "(if (local.get 0) (then (return (call $down (i32.sub (local.get 0) #1))))) %s)",
+                       calls[i]);
+        start_with(SCHEMA, "(call $down (call $n))", fields);
+        for (uint32_t step = 1 << 15; step; step /= 2)
+            if (run(deepest[i] + step) == 0) deepest[i] += step;
+        assert_int_equal(run(deepest[i] + 1), OUT_OF_ROOM);
+    }
+    assert_int_equal(deepest[0], deepest[1]);
+}
+
+static void floats_ignore_the_callers_rounding(void **unused)
+{
+    (void)unused;
+    start_with(
+        SCHEMA "hook 3",
+        "(i32.and #7 (i32.reinterpret_f32 (f32.div (f32.const 1) (f32.convert_i32_u (local.get $entry)))))",
+        "");
+    assert_int_equal(fesetround(FE_DOWNWARD), 0);
+    const dsdn_outcome last_bits = loaded->admits(log_state(&ledger.log), ledger.log.genesis.hash);
+    assert_int_equal(fesetround(FE_TONEAREST), 0);
+    assert_int_equal(last_bits, 0x3EAAAAAB & 7);
+}
+
 static void an_index_by_key_has_the_exceptional_order(void **unused)
 {
     (void)unused;
@@ -499,6 +546,9 @@ int main(void)
         cmocka_unit_test(threads_call_one_module_at_once),
         cmocka_unit_test(rows_are_read_written_and_erased),
         cmocka_unit_test(an_index_shows_every_write_at_once),
+        cmocka_unit_test(a_walk_goes_on_after_writes_and_jumps),
+        cmocka_unit_test(host_functions_need_the_same_stack_however_called),
+        cmocka_unit_test(floats_ignore_the_callers_rounding),
         cmocka_unit_test(an_index_by_key_has_the_exceptional_order),
         cmocka_unit_test(a_scan_has_the_keys_of_its_start_in_order),
         cmocka_unit_test(the_hosts_lack_of_memory_is_no_outcome),

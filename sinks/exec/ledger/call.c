@@ -26,6 +26,7 @@ bool ledger_fail(struct ledger_call *call, enum dsdn_rule_code code, const char 
     va_end(arguments);
     call->detail[dsdn_shown(call->detail, strlen(call->detail))] = 0;
     call->failure = code;
+    call->machine.at.status = DSDN_WASM_ABORTED;
     if (!call->machine.code || !ledger_names_find(call->program, &call->machine, call->function))
         (void)snprintf(call->function, sizeof call->function, "%s", call->name);
     call->function[dsdn_shown(call->function, strlen(call->function))] = 0;
@@ -88,18 +89,18 @@ static bool allows(const struct ledger_call *call, enum ledger_need need)
     }
 }
 
-static bool call_host(struct wasm_machine *m)
+static void call_host(struct wasm_machine *m)
 {
     struct ledger_call *call = m->user;
     const struct dsdn_wasm_cell *cell = &call->program->world.cells.at[m->at.pc];
     assert(cell->op == WASM_HOST);
     const struct ledger_host_function *f = &ledger_host_functions[cell->a];
     uint64_t *stack = wasm_slots(m, DSDN_WASM_STACK);
-    if (!allows(call, f->needs)) return ledger_fail(call, DSDN_RULE_TRAPPED, "it may not call %s", f->name);
-    if (!ledger_charge(call, FUEL_HOST - LEDGER_STUB_STEPS + f->fuel)) return false;
+    if (f->needs == LEDGER_NEEDS_WRITING) call->cursor->walk.table = NULL;
+    if (!allows(call, f->needs)) ledger_fail(call, DSDN_RULE_TRAPPED, "it may not call %s", f->name);
+    if (!ledger_charge(call, FUEL_HOST - LEDGER_STUB_STEPS + f->fuel)) return;
     stack[m->at.len[DSDN_WASM_STACK] / sizeof *stack - 1] = f->run(call, stack + m->at.fp);
     m->at.pc++;
-    return !call->failure;
 }
 
 uint64_t ledger_row_total(const struct ledger_schema *schema, const struct dsdn_state *s)
@@ -149,6 +150,9 @@ bool ledger_call_run(struct ledger_call *call)
     struct ledger_instance *instance = ledger_instance_take(call->program, m);
     memcpy(m->at.bytes[DSDN_WASM_STACK], params, sizeof params);
     m->at.len[DSDN_WASM_STACK] = sizeof params;
+    struct ledger_cursor cursor;
+    cursor.walk.table = NULL;
+    call->cursor = &cursor;
     m->host = call_host;
     m->user = call;
     call->last_step = 1 + fuel_of(call); /* the step that opens a machine is free */
@@ -157,6 +161,7 @@ bool ledger_call_run(struct ledger_call *call)
     if (call->entry == LEDGER_EVENT) call->fuel_owed = ok ? call->fuel_owed + m->at.step - 1 : FUEL_SHORT;
     ledger_instance_return(instance, call->program, m);
     m->code = NULL;
+    call->cursor = NULL;
     for (uint32_t i = 0; call->scans && i < call->schema->table_cnt; i++) free(call->scans[i].keys);
     free(call->scans);
     return ok;

@@ -6,10 +6,17 @@
 #define DSDN_SINKS_EXEC_LEDGER_CALL_H
 
 #include "sinks/exec/ledger/program.h"
-#include "sinks/exec/ledger/schema.h"
+#include "sinks/exec/ledger/rows.h"
 #include "statemachine/undo.h"
 
 enum { LEDGER_OUTPUT_MAX = 256 << 10, LEDGER_STATE_TABLES = DSDN_LEDGER_TABLES + LEDGER_TABLES_MAX };
+
+/* Where the last index_next stopped, which saves the next one a search.  walk.table is NULL after a write. */
+struct ledger_cursor {
+    struct dsdn_walk walk;
+    uint32_t prefix_len;
+    uint8_t position[LEDGER_POSITION_MAX];
+};
 
 struct ledger_call {
     /* The caller sets these, and zeroes the rest. */
@@ -34,6 +41,7 @@ struct ledger_call {
 
     struct wasm_machine machine;
     uint64_t last_step;
+    struct ledger_cursor *cursor;
     struct ledger_scan {
         uint8_t *keys;
         uint32_t cnt;

@@ -91,7 +91,7 @@ dsdn_outcome ledger_apply(struct dsdn_context *c, const uint8_t *payload, uint32
     struct ledger_call call = CALL_OF(m, .entry = LEDGER_EVENT, .number = e->desc.type, .name = e->desc.id,
                                       .input = {payload, len}, .state = c->state, .context = c);
     union ledger_value values[LEDGER_FIELDS_MAX];
-    if (e->insert_cnt && ledger_event_decode(e, payload, payload + len, version, values))
+    if (!e->inserts_per_item || ledger_event_decode(e, payload, payload + len, version, values))
         ledger_event_inserts(e, values, call.room);
     return run_in_transaction(&call) ? call.result : fail_rule(&call, c);
 }

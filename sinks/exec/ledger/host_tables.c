@@ -53,11 +53,10 @@ uint32_t ledger_row_get(struct ledger_call *call, const uint64_t *arguments)
 static bool moves_in_an_index(const struct table *t, uint32_t row, const uint8_t *guest)
 {
     if (!t->rows->indexed) return false;
-    const uint64_t changes =
-        ledger_row_changes(t->schema, guest, dsdn_row_at(t->rows, row, t->rows->row_size));
+    const uint8_t *old = dsdn_row_at(t->rows, row, t->rows->row_size);
     for (const struct dsdn_index_desc *index = t->rows->desc->indexes; index->name; index++)
         for (uint32_t i = 0; i < index->column_cnt; i++)
-            if (index->columns[i] < t->schema->column_cnt && changes >> index->columns[i] & 1) return true;
+            if (ledger_column_differs(t->schema, index->columns[i], guest, old)) return true;
     return false;
 }
 
@@ -125,19 +124,23 @@ static uint32_t advance(struct ledger_call *call, const struct table *t, uint32_
     const uint32_t len = t->schema->indexes[index].position_len;
     const bool scattered =
         t->schema->indexes[index].folded && prefix_len > FOLD && prefix_len < LEDGER_FOLDED_LEN;
-    struct dsdn_walk walk;
-    uint8_t found[LEDGER_POSITION_MAX];
+    struct ledger_cursor *at = call->cursor;
+    const bool continues = after && at->walk.table == t->rows && at->walk.index == index &&
+                           at->prefix_len == prefix_len && memcmp(at->position, position, len) == 0;
     if (t->rows->unsettled_cnt) dsdn_state_settle(t->rows->state);
-    dsdn_walk_seek(&walk, t->rows, index, position, scattered ? FOLD : prefix_len, position, len);
-    for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) {
-        position_of(t, index, row, found);
-        if (after && memcmp(found, position, len) == 0) continue;
-        if (memcmp(found, position, prefix_len) == 0) {
-            memcpy(position, found, len);
+    if (!continues)
+        dsdn_walk_seek(&at->walk, t->rows, index, position, scattered ? FOLD : prefix_len, position, len);
+    at->prefix_len = prefix_len;
+    for (uint32_t row; (row = dsdn_walk_next(&at->walk)) != DSDN_NO_ROW;) {
+        position_of(t, index, row, at->position);
+        if (after && memcmp(at->position, position, len) == 0) continue;
+        if (memcmp(at->position, position, prefix_len) == 0) {
+            memmove(position, at->position, len);
             return row;
         }
         if (!ledger_charge(call, FUEL_SKIPPED_ROW)) break;
     }
+    at->walk.table = NULL;
     return DSDN_NO_ROW;
 }
 

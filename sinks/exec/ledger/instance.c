@@ -10,7 +10,7 @@ struct ledger_instance {
     size_t image_len;
     uint64_t vars[LEDGER_GLOBALS_MAX + LEDGER_SLOTS_MAX];
     uint64_t stack[DSDN_WASM_STACK_MAX / 8];
-    uint8_t room[WASM_MARKS + (size_t)LEDGER_PAGES_MAX * LEDGER_PAGE];
+    uint8_t room[DSDN_WASM_PAGE + WASM_MARKS + (size_t)LEDGER_PAGES_MAX * LEDGER_PAGE];
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -52,6 +52,7 @@ struct ledger_instance *ledger_instance_take(const struct ledger_program *p, str
 {
     struct ledger_instance *instance = take_any();
     uint8_t *memory = instance->room + WASM_MARKS;
+    memory += -(uintptr_t)memory % DSDN_WASM_PAGE; /* aligned pages are restored faster */
     if (!dsdn_equal32(instance->hash, p->hash)) {
         memset(memory, 0, instance->image_len);
         memcpy(memory, p->world.memory, p->image_len);
@@ -75,8 +76,8 @@ static void reset_memory(const struct ledger_program *p, const struct wasm_machi
     const uint8_t *end = marks + m->at.len[DSDN_WASM_MEMORY] / DSDN_WASM_PAGE;
     for (uint8_t *mark = marks; (mark = memchr(mark, 1, (size_t)(end - mark))); mark++) {
         const size_t at = (size_t)(mark - marks) * DSDN_WASM_PAGE;
-        if (at < p->image_len)
-            memcpy(memory + at, p->world.memory + at, DSDN_WASM_PAGE);
+        if (at + DSDN_WASM_PAGE > p->zeros_len && at < p->image_len)
+            memmove(memory + at, p->world.memory + at, DSDN_WASM_PAGE);
         else
             memset(memory + at, 0, DSDN_WASM_PAGE);
         *mark = 0;

@@ -14,7 +14,8 @@ bool ledger_event_prepare(const struct ledger_event *e, struct dsdn_op *op, cons
 bool ledger_event_embedded(const struct ledger_event *e, const uint8_t *payload, uint32_t len,
                            uint8_t version, struct dsdn_embedded *out);
 
-/* Adds to rows[], by table of the state, what a decoded event may insert. */
+/* Adds to rows[], by table of the state, what an event may insert.  It reads `values` only if
+ * inserts_per_item. */
 void ledger_event_inserts(const struct ledger_event *e, const union ledger_value *values, uint32_t *rows);
 
 #endif

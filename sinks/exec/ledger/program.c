@@ -126,6 +126,8 @@ static int link_module(struct ledger_program *p, const struct wasm_module *m, st
     int rc = ready ? wasm_link(&p->world, m, imports, NULL, &linked, error) : no_memory(error);
     if (ready && !rc) p->world.cells.at[1].a = linked.functions[wasm_exported_function(m, "dsdn_call")].at;
     if (!rc && WASM_HAS_FAST && !wasm_translate(&p->code)) rc = no_memory(error);
+    while (ready && p->zeros_len < p->image_len && dsdn_zero32(p->world.memory + p->zeros_len))
+        p->zeros_len += 32;
     wasm_linked_free(&linked);
     free(imports);
     return rc;

@@ -18,6 +18,7 @@ struct ledger_program {
     struct wasm_world world; /* its memory has only image_len bytes; the rest begins as zeros */
     struct wasm_code code;
     size_t image_len; /* a multiple of DSDN_WASM_PAGE */
+    size_t zeros_len; /* at the start of the image, where the stack usually is */
     uint32_t global_cnt, function_cnt, import_cnt;
     uint8_t hash[32];        /* of the module */
     struct dsdn_view *names; /* by function, with their bytes in the same allocation; NULL: it has none */

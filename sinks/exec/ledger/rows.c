@@ -1,19 +1,5 @@
 #include "sinks/exec/ledger/rows.h"
 
-bool ledger_column_counted(const struct dsdn_column *c)
-{
-    return !c->key && c->max;
-}
-
-uint32_t ledger_column_width(const struct dsdn_column *c)
-{
-    static const uint8_t widths[] = {
-        [DSDN_COLUMN_u8] = 1,    [DSDN_COLUMN_u16] = 2,   [DSDN_COLUMN_u32] = 4,    [DSDN_COLUMN_u64] = 8,
-        [DSDN_COLUMN_i64] = 8,   [DSDN_COLUMN_time] = 8,  [DSDN_COLUMN_height] = 8, [DSDN_COLUMN_id] = 32,
-        [DSDN_COLUMN_hash] = 32, [DSDN_COLUMN_addr] = 32, [DSDN_COLUMN_ns] = 29};
-    return c->max ? c->max : widths[c->kind];
-}
-
 /* In every form, a length byte comes right before its text.  These three count it as part of the column. */
 static uint32_t start_of(const struct dsdn_column *c)
 {
@@ -74,37 +60,38 @@ uint32_t ledger_row_added(const struct ledger_table *t, const uint8_t *row)
 }
 
 /* No checkpoint has the bytes behind a text, so no rule may see them. */
-static void copy_column(const struct dsdn_column *c, const uint8_t *from, uint8_t *to)
+static void copy_run(const struct ledger_run *run, const uint8_t *from, uint8_t *to)
 {
-    const uint32_t used =
-        used_of(c, from) < room_of(c) ? used_of(c, from) : room_of(c); /* native rules can store any length */
-    memmove(to, from, used);
-    if (used < room_of(c)) memset(to + used, 0, room_of(c) - used);
+    const size_t room = run->text ? run->text->max : 0;
+    const size_t used = from[run->len - 1] < room ? from[run->len - 1] : room;
+    memmove(to, from, run->len + used);
+    if (used < room) memset(to + run->len + used, 0, room - used);
 }
 
 void ledger_row_to_guest(const struct ledger_table *t, const uint8_t *row, uint8_t *guest)
 {
-    for (const struct dsdn_column *c = t->columns; c->name; guest += room_of(c), c++)
-        copy_column(c, row + start_of(c), guest);
+    for (const struct ledger_run *run = t->runs; run < t->runs + t->run_cnt; run++)
+        copy_run(run, row + run->row_at, guest + run->guest_at);
 }
 
 void ledger_row_from_guest(const struct ledger_table *t, const uint8_t *guest, uint8_t *row)
 {
-    for (const struct dsdn_column *c = t->columns; c->name; guest += room_of(c), c++)
-        copy_column(c, guest, row + start_of(c));
+    for (const struct ledger_run *run = t->runs; run < t->runs + t->run_cnt; run++)
+        copy_run(run, guest + run->guest_at, row + run->row_at);
 }
 
 const struct dsdn_column *ledger_row_overlong(const struct ledger_table *t, const uint8_t *guest)
 {
-    for (const struct dsdn_column *c = t->columns; c->name; guest += room_of(c), c++)
-        if (used_of(c, guest) > room_of(c)) return c;
+    for (const struct ledger_run *run = t->runs; run < t->runs + t->run_cnt; run++)
+        if (run->text && guest[run->guest_at + run->len - 1] > run->text->max) return run->text;
     return NULL;
 }
 
-uint64_t ledger_row_changes(const struct ledger_table *t, const uint8_t *guest, const uint8_t *row)
+bool ledger_column_differs(const struct ledger_table *t, uint32_t column, const uint8_t *guest,
+                           const uint8_t *row)
 {
-    uint64_t changes = 0;
-    for (const struct dsdn_column *c = t->columns; c->name; guest += room_of(c), c++)
-        if (memcmp(guest, row + start_of(c), used_of(c, guest)) != 0) changes |= 1ull << (c - t->columns);
-    return changes;
+    if (column >= t->column_cnt) return false;
+    const struct dsdn_column *c = &t->columns[column];
+    const uint8_t *value = guest + t->guest_offsets[column];
+    return memcmp(value, row + start_of(c), used_of(c, value)) != 0;
 }

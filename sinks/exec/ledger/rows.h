@@ -7,8 +7,19 @@
 enum { LEDGER_POSITION_MAX = 2 * DSDN_KEY_MAX, LEDGER_FOLDED_LEN = 40 };
 
 /* Whether the column has a length byte, and its bytes without that. */
-bool ledger_column_counted(const struct dsdn_column *c);
-uint32_t ledger_column_width(const struct dsdn_column *c);
+static inline bool ledger_column_counted(const struct dsdn_column *c)
+{
+    return !c->key && c->max;
+}
+
+static inline uint32_t ledger_column_width(const struct dsdn_column *c)
+{
+    static const uint8_t widths[] = {
+        [DSDN_COLUMN_u8] = 1,    [DSDN_COLUMN_u16] = 2,   [DSDN_COLUMN_u32] = 4,    [DSDN_COLUMN_u64] = 8,
+        [DSDN_COLUMN_i64] = 8,   [DSDN_COLUMN_time] = 8,  [DSDN_COLUMN_height] = 8, [DSDN_COLUMN_id] = 32,
+        [DSDN_COLUMN_hash] = 32, [DSDN_COLUMN_addr] = 32, [DSDN_COLUMN_ns] = 29};
+    return c->max ? c->max : widths[c->kind];
+}
 
 /* The functions of struct dsdn_table_desc. */
 uint32_t ledger_row_encode(const struct ledger_table *t, const uint8_t *row, uint8_t *out);
@@ -22,7 +33,7 @@ void ledger_row_from_guest(const struct ledger_table *t, const uint8_t *guest, u
 
 /* The first column whose length byte exceeds its size, or NULL.  The other functions need NULL. */
 const struct dsdn_column *ledger_row_overlong(const struct ledger_table *t, const uint8_t *guest);
-/* A bit for each column that differs. */
-uint64_t ledger_row_changes(const struct ledger_table *t, const uint8_t *guest, const uint8_t *row);
+bool ledger_column_differs(const struct ledger_table *t, uint32_t column, const uint8_t *guest,
+                           const uint8_t *row);
 
 #endif

@@ -54,6 +54,14 @@ struct ledger_table {
         uint32_t position_len;
         bool folded; /* it has the exceptional order */
     } indexes[DSDN_INDEX_MAX];
+    /* A row is copied in runs of columns that have no padding between them.  A text ends its run. */
+    uint32_t run_cnt;
+    struct ledger_run {
+        uint16_t row_at, guest_at;
+        uint16_t len;                   /* up to the text, with its length byte */
+        const struct dsdn_column *text; /* or NULL */
+    } runs[LEDGER_COLUMNS_MAX];
+    uint16_t guest_offsets[LEDGER_COLUMNS_MAX];
     struct dsdn_column columns[LEDGER_COLUMNS_MAX + 1];
 };
 
@@ -72,7 +80,7 @@ struct ledger_record {
 struct ledger_event {
     struct dsdn_event_desc desc;
     uint32_t version_cnt, insert_cnt, touch_cnt;
-    bool has_signature;
+    bool has_signature, inserts_per_item;
     uint8_t signature, signer;
     struct ledger_insert {
         uint8_t table, rows, per_item, list;

@@ -175,6 +175,7 @@ static bool add_to_event(struct ledger_line *l, const struct ledger_insert *inse
     struct ledger_event *e = l->owner.event;
     if (!ledger_has_room(l, "`inserts` lines", e->insert_cnt, LEDGER_INSERTS_MAX)) return false;
     e->inserts[e->insert_cnt++] = *insert;
+    e->inserts_per_item |= insert->per_item != 0;
     uint32_t rows = 0, per_item = 0;
     for (uint32_t i = 0; i < e->insert_cnt; i++) {
         if (e->inserts[i].table != insert->table) continue;

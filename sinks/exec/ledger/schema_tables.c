@@ -60,12 +60,27 @@ static uint32_t aligned_for(const struct dsdn_column *c, uint32_t offset)
     return (offset + width - 1) & ~(width - 1);
 }
 
+static void add_to_runs(struct ledger_table *t, const struct dsdn_column *c)
+{
+    const bool counted = ledger_column_counted(c);
+    const uint16_t start = counted ? c->count_offset : c->offset;
+    struct ledger_run *run = t->run_cnt ? &t->runs[t->run_cnt - 1] : NULL;
+    if (!run || run->row_at + run->len != start) {
+        run = &t->runs[t->run_cnt++];
+        *run = (struct ledger_run){.row_at = start, .guest_at = (uint16_t)t->guest_len};
+    }
+    run->len = (uint16_t)(run->len + (counted ? 1 : ledger_column_width(c)));
+    run->text = counted ? c : NULL;
+}
+
 static void lay_out(struct ledger_table *t, struct dsdn_column *c)
 {
     const uint32_t width = ledger_column_width(c), len = width + ledger_column_counted(c);
     if (ledger_column_counted(c)) c->count_offset = (uint16_t)t->desc.row_size++;
     c->offset = (uint16_t)aligned_for(c, t->desc.row_size);
     t->desc.row_size = c->offset + width;
+    add_to_runs(t, c);
+    t->guest_offsets[c - t->columns] = (uint16_t)t->guest_len;
     t->guest_len += len;
     if (c->key) {
         c->max = (uint16_t)width;

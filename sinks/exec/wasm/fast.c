@@ -287,6 +287,24 @@ FUNCTION call(STATE)
     CALL(ip[2]);
 }
 
+/* All four cells of the function at once, unless the stack or the steps may run out in it. */
+FUNCTION call_host(STATE)
+{
+    const uint64_t caller = (uint64_t)(fp - wasm_slots(m, DSDN_WASM_STACK)), result = caller + U16(1) + 1;
+    if (result + DSDN_WASM_ENTER_ROOM > DSDN_WASM_STACK_MAX / 8 || left - U32(1) < WASM_HOST_AT + 1) CALL(ip[2]);
+    fp[U16(1)] = U32(1) | caller << 32;
+    m->at.pc = (uint32_t)ip[2] + WASM_HOST_AT;
+    m->at.fp = (uint32_t)caller + U16(0);
+    m->at.len[DSDN_WASM_STACK] = 8 * (result + 1);
+    m->at.step = m->until - (uint64_t)(left - U32(1)) + WASM_HOST_AT;
+    m->host(m);
+    if (m->at.status || m->at.step + m->code->longest >= m->until) return 0;
+    fp[U16(0)] = fp[U16(1) + 1];
+    left = (int64_t)(m->until - m->at.step - 1) + U32(1);
+    const uint64_t *next = m->code->words.at + m->code->entries.at[U32(1)].at;
+    GO_ON(next);
+}
+
 FUNCTION call_indirect(STATE)
 {
     const uint64_t *table = wasm_slots(m, DSDN_WASM_VARS) + U32(2);
@@ -371,7 +389,7 @@ wasm_fast_function *const wasm_fast_functions[WASM_FAST_CNT] = {
 #undef X
     if_zero_s, if_zero_a, if_not_zero_s, if_not_zero_a, jump, table_s, table_a,
     constant, constant_d, global, global_d, set_global_s, set_global_a, copy_s, copy_a, move, select_s, select_s_d, select_a, select_a_d,
-    call, call_indirect, enter, ret, return_one_s, return_one_a, return_some, leave_here,
+    call, call_host, call_indirect, enter, ret, return_one_s, return_one_a, return_some, leave_here,
 };
 /* clang-format on */
 

@@ -64,6 +64,7 @@ enum wasm_fast {
     WASM_MOVE = WASM_COPY + 2,             /* d, x, count: slots from x on */
     WASM_SELECT,                           /* S, A: d, x, y, condition z; a pair of each */
     WASM_CALL = WASM_SELECT + 4, /* first parameter, link, next cell u32; first cell of the function */
+    WASM_CALL_HOST,              /* the same, for a function with WASM_HOST */
     WASM_CALL_INDIRECT,          /* the same; table's slot u32, type u32; this cell u32, slot of the number */
     WASM_ENTER,                  /* first local, locals; its cell u32, least u32 */
     WASM_RETURN,                 /* link, next cell u32 */

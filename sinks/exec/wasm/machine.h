@@ -21,7 +21,9 @@ static inline uint8_t *wasm_marks(uint8_t *room)
 
 struct wasm_code; /* translate.h */
 
-enum { WASM_HOST = 0x1F0 }; /* a cell that no workload has; it leaves the height of the stack alone */
+/* A cell that no workload has.  It stands only in a function of four cells: enter, const, WASM_HOST, return.  It takes no step, and
+ * replaces the constant by its result. */
+enum { WASM_HOST = 0x1F0, WASM_HOST_AT = 2 };
 
 #ifdef __wasm__ /* the browser verifier has no tail calls, and so neither fast.c nor translate.c */
 #define WASM_HAS_FAST false
@@ -40,8 +42,8 @@ struct wasm_machine {
     bool vars_written; /* besides globals */
     void (*log)(void *user, uint32_t level, const uint8_t *text, size_t len);
     void *user;
-    /* Carries out a cell WASM_HOST and steps past it; false stops the machine.  NULL: there are none. */
-    bool (*host)(struct wasm_machine *m);
+    /* Carries out a cell WASM_HOST and steps past it.  It may add steps, and end the machine.  NULL: there are none. */
+    void (*host)(struct wasm_machine *m);
 };
 
 static inline uint64_t *wasm_slots(const struct wasm_machine *m, enum dsdn_wasm_area area)

@@ -385,6 +385,12 @@ static void set_height(struct translation *t, uint32_t height)
     t->open = 0;
 }
 
+static uint32_t direct_call(const struct wasm_world *w, uint32_t function)
+{
+    bool host = function + WASM_HOST_AT < w->cells.cnt && w->cells.at[function + WASM_HOST_AT].op == WASM_HOST;
+    return host ? WASM_CALL_HOST : WASM_CALL;
+}
+
 static void call(struct translation *t, const struct dsdn_wasm_cell *cell)
 {
     bool indirect = cell->op == DSDN_WASM_call_indirect;
@@ -392,7 +398,7 @@ static void call(struct translation *t, const struct dsdn_wasm_cell *cell)
     uint32_t type = indirect ? (uint32_t)cell->b : t->world->cells.at[cell->a].a;
     uint32_t height = t->height - indirect, link = t->below + height;
     t->entries[t->cell - t->first].height = t->below + t->height;
-    uint64_t *words = emit(t, indirect ? WASM_CALL_INDIRECT : WASM_CALL, indirect ? 4 : 3);
+    uint64_t *words = emit(t, indirect ? WASM_CALL_INDIRECT : direct_call(t->world, cell->a), indirect ? 4 : 3);
     words[0] = fields(link - cell->n, link, t->cell + 1);
     words[1] = indirect ? cell->a | (uint64_t)type << 32 : cell->a;
     if (indirect) words[2] = t->cell | (uint64_t)link << 32;

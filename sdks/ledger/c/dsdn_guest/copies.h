@@ -26,6 +26,8 @@ enum { DSDN_GUEST_HALF = sizeof(struct dsdn_guest_copy) <= 512 ? 4096 : 512, DSD
 static struct {
     _Alignas(4096) struct dsdn_state state;
     uint32_t made;
+    struct dsdn_guest_copy *spare; /* the place of the next copy */
+    struct dsdn_guest_copy *last;  /* of the row that was found last */
     struct dsdn_guest_copy *buckets[1 << DSDN_GUEST_BUCKET_BITS];
     struct dsdn_guest_copy copies[2 * DSDN_GUEST_HALF];
 } dsdn_guest;
@@ -49,9 +51,8 @@ static inline bool dsdn_guest_same_key(const struct dsdn_guest_key *a, const str
     return true;
 }
 
-static void dsdn_guest_write_back(const struct dsdn_guest_copy *copy)
+__attribute__((always_inline)) static inline void dsdn_guest_write_back(const struct dsdn_guest_copy *copy)
 {
-    if (!copy->edited) return;
     const struct dsdn_guest_key now = dsdn_guest_key_of(copy->table, &copy->row);
     if (!dsdn_guest_same_key(&now, &copy->key)) dsdn_guest_abort("it changed the key of a row");
     dsdn_host_row_put(copy->table, &copy->row);
@@ -59,36 +60,60 @@ static void dsdn_guest_write_back(const struct dsdn_guest_copy *copy)
 
 static void dsdn_guest_write_all_back(void)
 {
-    for (uint32_t i = 0; i < dsdn_guest.made && i < 2 * DSDN_GUEST_HALF; i++)
-        dsdn_guest_write_back(&dsdn_guest.copies[i]);
+    const struct dsdn_guest_copy *end =
+        dsdn_guest.made < 2 * DSDN_GUEST_HALF ? dsdn_guest.spare : &dsdn_guest.copies[2 * DSDN_GUEST_HALF];
+    for (const struct dsdn_guest_copy *copy = dsdn_guest.copies; copy != end; copy++)
+        if (copy->edited) dsdn_guest_write_back(copy);
 }
 
-__attribute__((noinline)) static void dsdn_guest_evict(struct dsdn_guest_copy *copy)
+__attribute__((noinline)) static struct dsdn_guest_copy *dsdn_guest_evict(void)
 {
+    struct dsdn_guest_copy *copy = dsdn_guest_place(dsdn_guest.made);
     struct dsdn_guest_copy **link = dsdn_guest_bucket(&copy->key);
     while (*link != copy) link = &(*link)->next;
     *link = copy->next;
-    dsdn_guest_write_back(copy);
+    if (copy->edited) dsdn_guest_write_back(copy);
     copy->edited = copy->unindexed = false;
+    copy->number = 0;
+    return copy;
 }
 
-/* Also a key without a row gets a copy. */
-static struct dsdn_guest_copy *dsdn_guest_copy_of(uint32_t table, const void *key_bytes)
+/* Also a key without a row gets a copy.  `fetched`: the host has just put the key's row into the spare one.
+ */
+__attribute__((always_inline)) static inline struct dsdn_guest_copy *
+dsdn_guest_look_up(uint32_t table, const void *key_bytes, bool fetched)
 {
     const struct dsdn_guest_key key = dsdn_guest_key_of(table, key_bytes);
     struct dsdn_guest_copy **bucket = dsdn_guest_bucket(&key), *copy;
     for (copy = *bucket; copy; copy = copy->next)
         if (dsdn_guest_same_key(&copy->key, &key) && copy->table == table) return copy;
-    copy = dsdn_guest_place(dsdn_guest.made);
-    if (copy->number) dsdn_guest_evict(copy);
+    copy = dsdn_guest.spare;
     copy->number = DSDN_GUEST_FIRST_COPY + dsdn_guest.made++;
     copy->table = (uint8_t)table;
     copy->key = key;
-    copy->row.key = key;
-    copy->exists = dsdn_host_row_get(table, &copy->row);
+    if (!fetched) copy->row.key = key;
+    copy->exists = fetched || dsdn_host_row_get(table, &copy->row);
     copy->next = *bucket;
     *bucket = copy;
+    dsdn_guest.spare = dsdn_guest.made < 2 * DSDN_GUEST_HALF ? copy + 1 : dsdn_guest_evict();
     return copy;
+}
+
+/* Each table gets code of its own, without the words that its keys do not have. */
+#define END_TABLE(name)                                                                                      \
+    __attribute__((noinline)) static struct dsdn_guest_copy *dsdn_guest_look_up_##name(const void *key,      \
+                                                                                       bool fetched)         \
+    {                                                                                                        \
+        return dsdn_guest_look_up(DSDN_OWN(_TABLE_, name), key, fetched);                                    \
+    }
+#include "statemachine/each_table.h"
+
+static inline struct dsdn_guest_copy *dsdn_guest_copy_of(uint32_t table, const void *key, bool fetched)
+{
+#define END_TABLE(name)                                                                                      \
+    if (table == DSDN_OWN(_TABLE_, name)) return dsdn_guest.last = dsdn_guest_look_up_##name(key, fetched);
+#include "statemachine/each_table.h"
+    __builtin_unreachable();
 }
 
 #endif

@@ -97,25 +97,19 @@ uint32_t dsdn_call(enum dsdn_entry entry, uint32_t number, uint32_t input_len)
         return 0;
     }
     struct dsdn_state *s = &dsdn_guest.state;
-    struct dsdn_host_context given;
+    struct dsdn_context c;
     uint8_t short_input[512], *input = input_len <= sizeof short_input ? short_input : dsdn_guest_long_input;
-    dsdn_host_context(&given);
+    dsdn_host_context(&c);
     dsdn_host_input(input);
-    s->head.version = DSDN_RULES(given.rules);
+    c.version = s->head.version = DSDN_RULES(c.dsdn_rules);
     for (uint32_t i = 0; i != DSDN_GUEST_TABLES; i++)
-        s->tables[i].row_end = s->tables[i].live_cnt = given.row_cnts[i];
-    struct dsdn_context c = {.state = s,
-                             .time_ms = given.time_ms,
-                             .version = s->head.version,
-                             .ordinal = given.ordinal,
-                             .nonce = given.nonce,
-                             .origin = given.origin,
-                             .has_primary = given.has_primary,
-                             .event_version = given.event_version,
-                             .author = given.author,
-                             .genesis = given.genesis,
-                             .payload = input,
-                             .payload_len = input_len};
+        s->tables[i].row_end = s->tables[i].live_cnt = c.dsdn_row_cnts[i];
+    c.state = s;
+    c.author = c.dsdn_author;
+    c.genesis = c.dsdn_genesis;
+    c.payload = input;
+    c.payload_len = input_len;
+    dsdn_guest.spare = dsdn_guest.last = dsdn_guest.copies;
     const uint32_t result = dsdn_guest_enter(&c, entry, number);
     dsdn_guest_write_all_back(); /* also after a rejection: the native past of a ledger had no undo */
     return result;

@@ -22,25 +22,10 @@ enum dsdn_entry {
 
 enum { DSDN_HOST_TABLES_MAX = 63, DSDN_HOST_POSITION_MAX = 192 };
 
-struct dsdn_origin {
-    uint64_t height, time_ms;
-    uint8_t hash[32];
-};
-
-struct dsdn_host_context {
-    uint64_t time_ms;
-    struct dsdn_origin origin;
-    uint8_t genesis[32], author[32];
-    uint64_t nonce, ordinal;
-    uint16_t rules;
-    uint8_t event_version, has_primary;
-    uint32_t row_cnts[DSDN_HOST_TABLES_MAX];
-};
-
 #define DSDN_HOST(name, ...)                                                                                 \
     __attribute__((import_module("dsdn_ledger"), import_name(#name))) uint32_t dsdn_host_##name(__VA_ARGS__)
 
-DSDN_HOST(context, struct dsdn_host_context *to);
+DSDN_HOST(context, void *to);
 DSDN_HOST(input, void *to);
 DSDN_HOST(output, const void *from, size_t len);
 DSDN_HOST(abort, const char *text, size_t len);

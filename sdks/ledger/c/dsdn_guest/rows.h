@@ -17,26 +17,28 @@ static inline bool dsdn_guest_scan(uint32_t table, uint32_t place, bool starts, 
     return dsdn_host_scan_row(table, place, row);
 }
 
-__attribute__((noinline)) static struct dsdn_guest_copy *dsdn_guest_scanned(uint32_t table, uint32_t number)
+__attribute__((noinline)) static struct dsdn_guest_copy *dsdn_guest_resolve(uint32_t table, uint32_t number)
 {
-    union dsdn_guest_row row;
+    union dsdn_guest_row *row = &dsdn_guest.spare->row;
+    struct dsdn_guest_copy *copy = dsdn_guest_place(number - DSDN_GUEST_FIRST_COPY);
+    if (number && copy->number == number && copy->table == table) return dsdn_guest.last = copy;
     if (number == DSDN_NO_ROW) dsdn_guest_abort("it used DSDN_NO_ROW as a row");
     if (number >= DSDN_GUEST_FIRST_COPY)
         dsdn_guest_abort("it used a row number of another table, or one from too many rows ago");
-    if (!dsdn_guest_scan(table, number, false, &row)) dsdn_guest_abort("it used a row that does not exist");
-    return dsdn_guest_copy_of(table, &row);
+    if (!dsdn_guest_scan(table, number, false, row)) dsdn_guest_abort("it used a row that does not exist");
+    return dsdn_guest_copy_of(table, row, true);
 }
 
 static inline struct dsdn_guest_copy *dsdn_guest_numbered(uint32_t table, uint32_t number)
 {
-    struct dsdn_guest_copy *copy = dsdn_guest_place(number - DSDN_GUEST_FIRST_COPY);
+    struct dsdn_guest_copy *copy = dsdn_guest.last;
     return number && copy->number == number && copy->table == table ? copy
-                                                                    : dsdn_guest_scanned(table, number);
+                                                                    : dsdn_guest_resolve(table, number);
 }
 
 static inline uint32_t dsdn_guest_find(uint32_t table, const void *key)
 {
-    const struct dsdn_guest_copy *copy = dsdn_guest_copy_of(table, key);
+    const struct dsdn_guest_copy *copy = dsdn_guest_copy_of(table, key, false);
     return copy->exists ? copy->number : DSDN_NO_ROW;
 }
 
@@ -52,7 +54,7 @@ static inline union dsdn_guest_row *dsdn_guest_edit(uint32_t table, uint32_t num
 static inline uint32_t dsdn_guest_insert(uint32_t table, const void *key)
 {
     struct dsdn_table *t = &dsdn_guest.state.tables[table];
-    struct dsdn_guest_copy *copy = dsdn_guest_copy_of(table, key);
+    struct dsdn_guest_copy *copy = dsdn_guest_copy_of(table, key, false);
     if (copy->exists) dsdn_guest_abort("it inserted a key that exists");
     memset(&copy->row, 0, sizeof copy->row);
     copy->row.key = copy->key;
@@ -130,13 +132,14 @@ static inline void dsdn_walk_begin(struct dsdn_walk *w, const struct dsdn_table 
 
 static inline uint32_t dsdn_walk_next(struct dsdn_walk *w)
 {
-    union dsdn_guest_row row;
-    while (dsdn_host_index_next(w->table, w->index, w->position, w->prefix_len, w->begun, &row)) {
-        const struct dsdn_guest_copy *copy = dsdn_guest_copy_of(w->table, &row);
+    for (;;) {
+        union dsdn_guest_row *row = &dsdn_guest.spare->row;
+        if (!dsdn_host_index_next(w->table, w->index, w->position, w->prefix_len, w->begun, row))
+            return DSDN_NO_ROW;
+        const struct dsdn_guest_copy *copy = dsdn_guest_copy_of(w->table, row, true);
         w->begun = true;
         if (!copy->unindexed) return copy->number;
     }
-    return DSDN_NO_ROW;
 }
 
 #endif

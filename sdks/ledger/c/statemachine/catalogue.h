@@ -58,12 +58,24 @@ static inline const struct dsdn_sys_row_head *dsdn_head(const struct dsdn_state 
     return &s->head;
 }
 
+struct dsdn_origin {
+    uint64_t height, time_ms;
+    uint8_t hash[32];
+};
+
 struct dsdn_context {
-    struct dsdn_state *state;
-    uint64_t time_ms, version, ordinal, nonce;
+    /* The host writes these. */
+    uint64_t time_ms;
     struct dsdn_origin origin;
-    bool has_primary;
+    uint8_t dsdn_genesis[32], dsdn_author[32];
+    uint64_t nonce, ordinal;
+    uint16_t dsdn_rules;
     uint8_t event_version;
+    bool has_primary;
+    uint32_t dsdn_row_cnts[DSDN_HOST_TABLES_MAX];
+
+    struct dsdn_state *state;
+    uint64_t version;
     const uint8_t *author, *genesis, *payload;
     uint32_t payload_len;
 };
