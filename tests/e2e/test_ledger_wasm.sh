@@ -11,61 +11,61 @@ cd "$work" || exit 1
 succeeds cmake --install "$bin/.." --prefix "$work/usr" --component development
 export PATH=$bin:$PATH PKG_CONFIG_PATH=$work/usr/lib/pkgconfig
 
-cp -r "$here/club" .
-cat >club/CMakeLists.txt <<'END'
+cp -r "$here/hall" .
+cat >hall/CMakeLists.txt <<'END'
 cmake_minimum_required(VERSION 3.22)
-project(club LANGUAGES C)
+project(hall LANGUAGES C)
 find_package(dsdn REQUIRED)
-dsdn_add_catalogue(native club.c)
-dsdn_add_catalogue(club club.c WASM)
-dsdn_add_catalogue(dear club.c WASM DEFINE "MISTAKE=if (e->way == 3) add_seat(s, 9, 500)")
+dsdn_add_catalogue(native hall.c)
+dsdn_add_catalogue(hall hall.c WASM)
+dsdn_add_catalogue(dear hall.c WASM DEFINE "MISTAKE=if (e->way == 3) add_seat(s, 9, 500)")
 END
-succeeds cmake -S club -B build -DCMAKE_PREFIX_PATH="$work/usr"
+succeeds cmake -S hall -B build -DCMAKE_PREFIX_PATH="$work/usr"
 succeeds cmake --build build
-ends 0 dsdn-replay fixture record club/story --catalogue build/native.so
-ends 0 dsdn-replay fixture check club/story --catalogue build/club.wasm
-sed -i '/^expect/d' club/story/story.txt
-ends 3 dsdn-replay --verify club/story --catalogue build/dear.wasm
+ends 0 dsdn-replay fixture record hall/story --catalogue build/native.so
+ends 0 dsdn-replay fixture check hall/story --catalogue build/hall.wasm
+sed -i '/^expect/d' hall/story/story.txt
+ends 3 dsdn-replay --verify hall/story --catalogue build/dear.wasm
 cat out err >both
 says "553 in fixture" both
 
-sed -i 's/Adds members/Takes members in/' club/events.def
-succeeds cmake --build build --target club
-ends 0 dsdn-replay explain Joined --catalogue build/club.wasm
+sed -i 's/Adds members/Takes members in/' hall/events.def
+succeeds cmake --build build --target hall
+ends 0 dsdn-replay explain Joined --catalogue build/hall.wasm
 says "Takes members in" out
 
 read -ra flags <<<"$(pkg-config --cflags dsdn-wasm)"
-clang=(clang "${flags[@]}" -Wall -Wextra -Werror -Iclub club/club.c -o club.wasm)
+clang=(clang "${flags[@]}" -Wall -Wextra -Werror -Ihall hall/hall.c -o hall.wasm)
 refuses 1 "'fees' does not refer to any field" "${clang[@]}" -DMEMBER=.fees=0
 refuses 1 "cannot have references" "${clang[@]}" '-DTABLE_LINE=COL(ref, holder, member, "")'
 refuses 1 "cannot have groups" "${clang[@]}" '-DTABLE_LINE=GROUP(held, member, number)'
 refuses 1 "needs the length of its kind" "${clang[@]}" '-DTABLE_LINE=KEY(u32, more, 8, "")'
 refuses 1 "cannot have gas" "${clang[@]}" '-DEVENT_LINE=GAS(1)'
 succeeds "${clang[@]}" '-DMISTAKE=author->tally = time(NULL)'
-refuses 6 "imports wasi_snapshot_preview1.clock_time_get" dsdn-replay club/story --catalogue club.wasm
+refuses 6 "imports wasi_snapshot_preview1.clock_time_get" dsdn-replay hall/story --catalogue hall.wasm
 
 # Each mistake is one way of the event, from 10 on.
 mistakes=(
-    'club_seat_at(s, DSDN_NO_ROW)|club_reduce_tried trapped: it used DSDN_NO_ROW'
-    'club_member_at(s, seat)|a row number of another table'
-    'club_member_insert(s, c->author)|inserted a key that exists'
-    'club_seat_erase(s, seat), club_seat_edit(s, seat)|edited a row that it had erased'
-    'club_seat_erase(s, seat), club_seat_erase(s, seat)|erased a row twice'
+    'hall_seat_at(s, DSDN_NO_ROW)|hall_reduce_tried trapped: it used DSDN_NO_ROW'
+    'hall_member_at(s, seat)|a row number of another table'
+    'hall_member_insert(s, c->author)|inserted a key that exists'
+    'hall_seat_erase(s, seat), hall_seat_edit(s, seat)|edited a row that it had erased'
+    'hall_seat_erase(s, seat), hall_seat_erase(s, seat)|erased a row twice'
     'author->key[0]++|changed the key of a row'
-    'club_seat_edit(s, seat)->label_len = 9|length of seat.label exceeds 8'
-    'author->tally = 70 / club_seat_at(s, seat)->price|club_reduce_tried trapped: division by zero'
+    'hall_seat_edit(s, seat)->label_len = 9|length of seat.label exceeds 8'
+    'author->tally = 70 / hall_seat_at(s, seat)->price|hall_reduce_tried trapped: division by zero'
     'assert(!seat)|assertion failed: !seat'
 )
 statement=
 for i in "${!mistakes[@]}"; do statement+="if (e->way == 1$i) { ${mistakes[i]%|*}; return 0; }"; done
 succeeds "${clang[@]}" "-DMISTAKE=$statement"
-sed -i '/event Tried/,$d' club/story/story.txt
-for i in "${!mistakes[@]}"; do echo "event Tried gives=TRAPPED {\"way\": 1$i}"; done >>club/story/story.txt
+sed -i '/event Tried/,$d' hall/story/story.txt
+for i in "${!mistakes[@]}"; do echo "event Tried gives=PRECONDITION {\"way\": 1$i}"; done >>hall/story/story.txt
 for i in "${!mistakes[@]}"; do
-    ends 0 dsdn-replay why club/story --event "0.0.$((i + 2))" --catalogue club.wasm
+    ends 0 dsdn-replay why hall/story --event "0.0.$((i + 2))" --catalogue hall.wasm
     says "${mistakes[i]#*|}" out
 done
 
-sed -i 's/^keys .*/&\nlevel 1/' club/story/story.txt
-refuses 6 "a club has no level 1" dsdn-replay club/story --catalogue club.wasm
+sed -i 's/^keys .*/&\nlevel 1/' hall/story/story.txt
+refuses 6 "a hall has no level 1" dsdn-replay hall/story --catalogue hall.wasm
 exit $failed

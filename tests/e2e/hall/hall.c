@@ -28,16 +28,16 @@ static void genesis_rows(const struct dsdn_ev_genesis_declared *genesis, uint32_
     rows[hall_TABLE_member]++;
 }
 
-/* Adds many seats, sums their prices through a pointer from before them, and keeps the last few. */
+/* Adds many seats, sums their prices through one pointer, and keeps the last few. */
 static int found(struct dsdn_context *c, const struct dsdn_ev_genesis_declared *genesis,
                  struct dsdn_error *error)
 {
     const struct dsdn_table *seats = &c->state->tables[hall_TABLE_seat];
     if (genesis->feature_level)
         return dsdn_fail(error, DSDN_E_MALFORMED, "a hall has no level %u", genesis->feature_level);
+    for (uint32_t i = 1; i <= SEATS; i++) add_seat(c->state, i, SEATS - i);
     struct hall_row_member *total =
         hall_member_edit(c->state, hall_member_insert(c->state, genesis->coordinator));
-    for (uint32_t i = 1; i <= SEATS; i++) add_seat(c->state, i, SEATS - i);
     for (uint32_t row = 0; row < seats->row_end; row++) {
         if (!dsdn_table_live(seats, row)) continue;
         total->tally += hall_seat_at(c->state, row)->price;

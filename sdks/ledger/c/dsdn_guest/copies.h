@@ -13,7 +13,7 @@ struct dsdn_guest_copy {
     struct dsdn_guest_copy *next; /* in its bucket */
     uint32_t number;
     uint8_t table;
-    bool exists, edited;
+    bool exists, edited, pinned;
     bool unindexed; /* walks skip it, as they do in native rules */
     struct dsdn_guest_key key;
     union dsdn_guest_row row;
@@ -25,7 +25,7 @@ enum { DSDN_GUEST_HALF = sizeof(struct dsdn_guest_copy) <= 512 ? 4096 : 512, DSD
 /* What every call writes is together, because the host restores whole pages of 4 KiB. */
 static struct {
     _Alignas(4096) struct dsdn_state state;
-    uint32_t made;
+    uint32_t made, pins;
     struct dsdn_guest_copy *spare; /* the place of the next copy */
     struct dsdn_guest_copy *last;  /* of the row that was found last */
     struct dsdn_guest_copy *buckets[1 << DSDN_GUEST_BUCKET_BITS];
@@ -68,6 +68,7 @@ static void dsdn_guest_write_all_back(void)
 
 __attribute__((noinline)) static struct dsdn_guest_copy *dsdn_guest_evict(void)
 {
+    while (dsdn_guest_place(dsdn_guest.made)->pinned) dsdn_guest.made++;
     struct dsdn_guest_copy *copy = dsdn_guest_place(dsdn_guest.made);
     struct dsdn_guest_copy **link = dsdn_guest_bucket(&copy->key);
     while (*link != copy) link = &(*link)->next;
@@ -76,6 +77,16 @@ __attribute__((noinline)) static struct dsdn_guest_copy *dsdn_guest_evict(void)
     copy->edited = copy->unindexed = false;
     copy->number = 0;
     return copy;
+}
+
+/* Before a loop over a table, which is likely to use the last few rows throughout. */
+static inline void dsdn_guest_pin_recent(void)
+{
+    enum { RECENT = 8 };
+    if (dsdn_guest.made <= DSDN_GUEST_HALF || dsdn_guest.pins >= DSDN_GUEST_HALF / 2) return;
+    for (uint32_t i = 1; i <= RECENT; i++) dsdn_guest_place(dsdn_guest.made - i)->pinned = true;
+    dsdn_guest.last->pinned = true;
+    dsdn_guest.pins += RECENT + 1;
 }
 
 /* Also a key without a row gets a copy.  `fetched`: the host has just put the key's row into the spare one.

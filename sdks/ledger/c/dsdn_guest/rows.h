@@ -9,6 +9,7 @@
 static inline bool dsdn_guest_scan(uint32_t table, uint32_t place, bool starts, union dsdn_guest_row *row)
 {
     struct dsdn_table *t = &dsdn_guest.state.tables[table];
+    if (starts) dsdn_guest_pin_recent();
     if (!t->listed || (starts && t->grown)) {
         dsdn_host_scan_begin(table);
         t->listed = true;
@@ -121,6 +122,7 @@ static inline void dsdn_walk_seek(struct dsdn_walk *w, const struct dsdn_table *
     if (from_len < prefix_len || (from != prefix && memcmp(from, prefix, prefix_len) != 0))
         dsdn_guest_abort("it began a walk at a position that lacks the prefix");
     *w = (struct dsdn_walk){.table = dsdn_guest_table_number(t), .index = index, .prefix_len = prefix_len};
+    dsdn_guest_pin_recent();
     if (from_len) memcpy(w->position, from, from_len);
 }
 
