@@ -1,15 +1,13 @@
 #include "audit/options.h"
 
 #include "log/base.h"
+#include "log/text/date.h"
 #include "log/text/number.h"
 #include "log/typed.h"
 
-#include <strings.h>
 #include <unistd.h>
 
-#define DIGITS "0123456789"
-
-enum { DATE_LEN = 10, SECONDS_LEN = 19, DAY_MS = 86400000 };
+enum { DAY_MS = 86400000 };
 
 static void write_command(const struct audit_options *options, const char *suffix, char *out, size_t cap)
 {
@@ -34,38 +32,12 @@ int options_hex32(const char *name, const char *text, uint8_t out[32], struct ds
     return dsdn_typed_hex(what, text, strlen(text), out, 32, error);
 }
 
-/* Nothing, Z, UTC, +07, +0700 or +07:00. */
-static bool read_zone(const char *text, int64_t *ahead_ms)
-{
-    char clock[32];
-    uint64_t ms = 0;
-    text += *text == ' ';
-    *ahead_ms = 0;
-    if (!*text || strcasecmp(text, "Z") == 0 || strcasecmp(text, "UTC") == 0) return true;
-    if ((*text != '+' && *text != '-') || strspn(text + 1, DIGITS) < 2) return false;
-    const char *minutes = !text[3] ? "00" : text + 3 + (text[3] == ':');
-    snprintf(clock, sizeof clock, "1970-01-01T%.2s:%.2s", text + 1, minutes);
-    if (strlen(minutes) != 2 || !dsdn_typed_time(clock, &ms)) return false;
-    *ahead_ms = *text == '+' ? (int64_t)ms : -(int64_t)ms;
-    return true;
-}
-
 /* A date, which stands for `into_day_ms` after its midnight, or a time of ISO 8601. */
 static bool read_time(const char *text, uint64_t into_day_ms, uint64_t *ms)
 {
-    char plain[SECONDS_LEN + 1] = "";
-    int64_t ahead_ms;
-    if (strlen(text) <= DATE_LEN + 1) return dsdn_typed_time(text, ms) && (*ms += into_day_ms, true);
-    const size_t len = DATE_LEN + 1 + strspn(text + DATE_LEN + 1, DIGITS ":");
-    if (len > SECONDS_LEN || !strchr("Tt ", text[DATE_LEN])) return false;
-    memcpy(plain, text, len);
-    plain[DATE_LEN] = 'T';
-    if (!dsdn_typed_time(plain, ms)) return false;
-    text += len;
-    if (len == SECONDS_LEN && (*text == '.' || *text == ',') && strspn(text + 1, DIGITS))
-        for (uint64_t unit = 100; *++text >= '0' && *text <= '9'; unit /= 10) *ms += unit * (uint64_t)(*text - '0');
-    if (!read_zone(text, &ahead_ms) || ahead_ms > (int64_t)*ms) return false;
-    *ms -= (uint64_t)ahead_ms;
+    struct text_date date;
+    if (!text_date(text, &date) || date.loose || date.ms < 0) return false;
+    *ms = (uint64_t)date.ms + (date.has_time ? 0 : into_day_ms);
     return true;
 }
 

@@ -3,6 +3,7 @@
 
 #include "client/bucket_census.h"
 #include "client/light.h"
+#include "log/text/date.h"
 #include "log/text/number.h"
 #include "services/host/log_damage.h"
 
@@ -11,21 +12,19 @@
 
 /* ---- text ---- */
 
+/* Without a zone it is local time. */
 static bool parse_time(const char *text, uint64_t *time_ms)
 {
-    struct tm tm = {.tm_isdst = -1};
-    uint64_t ms = 0;
-    const char *at = strspn(text, "0123456789") == 4 ? strptime(text, "%Y-%m-%d", &tm) : NULL;
-    if (at && (*at == 'T' || *at == ' ') && (at = strptime(at + 1, "%H:%M", &tm)) && *at == ':' && (at = strptime(at + 1, "%S", &tm)) && *at == '.')
-        for (uint64_t unit = 100; *++at >= '0' && *at <= '9'; unit /= 10) ms += unit * (uint64_t)(*at - '0');
-    bool has_zone = at && *at;
-    if (has_zone) at = strcmp(at, " UTC") == 0 ? at + 4 : strptime(at, "%z", &tm);
-    if (!at || *at) return false;
-    int day = tm.tm_mday;
-    long offset = tm.tm_gmtoff;
-    time_t seconds = has_zone ? timegm(&tm) - offset : mktime(&tm);
-    *time_ms = (uint64_t)seconds * 1000 + ms;
-    return seconds >= 0 && tm.tm_mday == day; /* both take 30 February for 2 March */
+    struct text_date date;
+    struct tm local;
+    if (!text_date(text, &date)) return false;
+    time_t seconds = date.ms / 1000;
+    if (!date.has_zone && gmtime_r(&seconds, &local)) {
+        local.tm_isdst = -1;
+        date.ms += (mktime(&local) - seconds) * 1000;
+    }
+    *time_ms = (uint64_t)date.ms;
+    return date.ms >= 0;
 }
 
 int client_moment_parse(const char *text, struct client_moment *m, struct dsdn_error *error)

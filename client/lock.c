@@ -18,7 +18,6 @@
 #include <stdlib.h>
 
 enum {
-    YEAR_S = 31557600, /* 365.25 days */
     SKEW_S = 600,      /* the log's clock may be this far behind ours */
     PAYLOAD_LEN = 64,  /* of ObjectLocked, at most */
     LIVES_SEARCHED = 16
@@ -67,11 +66,12 @@ int client_lock_parse(const char *text, uint64_t *seconds, struct dsdn_error *er
 {
     size_t digits = strspn(text, "0123456789");
     uint64_t ms = 0;
-    bool in_years = digits && strcmp(text + digits, "y") == 0;
-    if (!in_years && !text_duration(text, strlen(text), &ms))
+    bool fits = text_duration(text, strlen(text), &ms);
+    bool overflows = !fits && digits && strcmp(text + digits, "y") == 0;
+    if (!fits && !overflows)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "the duration of a lock is a number with s, m (minutes), h, d or y, such as 90d");
-    *seconds = in_years ? dsdn_capped_mul(strtoull(text, NULL, 10), YEAR_S) : ms / 1000;
+    *seconds = overflows ? UINT64_MAX : ms / 1000;
     return check_duration(*seconds, error);
 }
 

@@ -20,6 +20,7 @@
 #endif
 
 #include "statemachine/bookkeeping.h"
+#include "log/choice.h"
 #include "statemachine/ledger.h"
 #include "statemachine/module.h"
 #include "statemachine/ordered.h"

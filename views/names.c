@@ -64,7 +64,7 @@ bool member_next(const char **at, const char *end, const struct described *d, st
 bool member_name(const struct member *m, struct dsdn_view *name)
 {
     uint64_t number = 0;
-    if (!m->doc || !m->value_len || m->value_len > 5) return false;
+    if (!m->doc || !m->value_len || m->value_len > 10) return false;
     for (size_t i = 0; i < m->value_len; i++) {
         if (m->value[i] < '0' || m->value[i] > '9') return false;
         number = number * 10 + (uint64_t)(m->value[i] - '0');
@@ -73,6 +73,14 @@ bool member_name(const struct member *m, struct dsdn_view *name)
 }
 
 /* ---- texts ----------------------------------------------------------------------------------- */
+
+/* In a row the member stands beside the columns.  No column can have a name with "@". */
+static const char *names_key(const struct described *d)
+{
+    for (const struct dsdn_column *c = d->columns; c && c->name; c++)
+        if (strcmp(c->name, "names") == 0) return "@names";
+    return "names";
+}
 
 void names_member(struct dsdn_text *t, size_t begin, size_t end, const struct described *d)
 {
@@ -92,7 +100,7 @@ void names_member(struct dsdn_text *t, size_t begin, size_t end, const struct de
         char key[64];
         *(char *)mempcpy(key, m.name, m.name_len < 63 ? m.name_len : 63) = 0;
         if (!any) {
-            dsdn_text_key(t, "names");
+            dsdn_text_key(t, names_key(d));
             dsdn_text_open(t, '{');
         }
         any = true;

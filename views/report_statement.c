@@ -1,5 +1,6 @@
 #include "views/statement.h"
 
+#include "log/text/date.h"
 #include "log/typed.h"
 #include "views/records.h"
 #include "views/wallet.h"
@@ -54,7 +55,7 @@ int statement_period(struct statement *m, const char *from, const char *to, uint
     char day[REPORT_DATE_LEN];
     m->is_period = true;
     m->end_ms = now_ms;
-    if (!dsdn_typed_time(from, &m->start_ms) || (to && !dsdn_typed_time(to, &m->end_ms)))
+    if (!text_date_ms(from, &m->start_ms) || (to && !text_date_ms(to, &m->end_ms)))
         return dsdn_fail(error, DSDN_E_USAGE, "--from and --to take a time in UTC, such as 2026-12-15 or 2026-12-15T08:30:00");
     (void)snprintf(m->month, sizeof m->month, "%.7s", report_date(NULL, m->start_ms, day));
     return m->start_ms < m->end_ms ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "--from must be before %s", to ? "--to" : "the newest batch");

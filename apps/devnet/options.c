@@ -1,5 +1,7 @@
 #include "apps/devnet/options.h"
 
+#include "log/text/date.h"
+
 #include <time.h>
 
 static bool read_listen(void *self, const char *text)
@@ -28,11 +30,10 @@ static bool read_blocks(void *self, const char *text)
 static bool read_genesis(void *self, const char *text)
 {
     struct options *o = self;
-    struct tm tm = {.tm_isdst = 0};
-    const char *end = strptime(text, "%Y-%m-%dT%H:%M:%SZ", &tm);
-    int day = tm.tm_mday;
-    o->genesis_time = end ? timegm(&tm) : 0;
-    return end && !*end && tm.tm_mday == day; /* timegm takes 30 February for 2 March */
+    struct text_date date;
+    if (!text_date(text, &date)) return false;
+    o->genesis_time = date.ms / 1000;
+    return true;
 }
 
 static bool read_age(void *self, const char *text)

@@ -1,5 +1,6 @@
 /* main.c: dsdn-s3: its options. */
 #include "apps/cli/daemon.h"
+#include "log/text/duration.h"
 #include "roles/dsdn.h"
 #include "roles/duties/tier.h"
 #include "services/host/read_payer.h"
@@ -40,12 +41,11 @@ static bool read_volume_size(void *options, const char *text)
 static bool read_lock_max(void *options, const char *text)
 {
     uint64_t *ms = &((struct s3_daemon_options *)options)->lock_max_ms;
-    size_t digits = strspn(text, "0123456789");
-    if (strcmp(text + digits, "y") != 0) return cli_duration(text, ms) && *ms;
-    uint64_t years = strtoull(text, NULL, 10);
-    if (!years || years > BUCKET_LOCK_YEARS_MAX) return false;
-    *ms = (years * BUCKET_YEAR_DAYS + (years + 3) / 4) * LIFECYCLE_DAY_MS; /* with leap days */
-    return true;
+    if (!strchr(text, 'y')) return cli_duration(text, ms) && *ms;
+    if (!text_duration(text, strlen(text), ms)) return false;
+    uint64_t days = *ms / LIFECYCLE_DAY_MS + (*ms % LIFECYCLE_DAY_MS != 0); /* with whole leap days */
+    *ms = days * LIFECYCLE_DAY_MS;
+    return days && days / BUCKET_YEAR_DAYS <= BUCKET_LOCK_YEARS_MAX;
 }
 
 static bool read_cipher(void *options, const char *text)

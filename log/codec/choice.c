@@ -35,18 +35,62 @@ static const char *list_of(const char *doc)
     return next_item(&second, &number, &name) && next_item(&second, &number, &name) ? doc : NULL;
 }
 
+/* "0 at first, 1 more with each gift" has the form of a list, but says how a number changes. */
+static bool describes_a_count(const char *list)
+{
+    static const char *const phrases[] = {"at first", "at the start", "initially", "to begin", "more with", "more for",
+                                          "more per", "more after",   "for each",  "for every", "per ",     "or more"};
+    uint64_t number;
+    for (struct dsdn_view name; next_item(&list, &number, &name);)
+        for (size_t i = 0; i < sizeof phrases / sizeof *phrases; i++)
+            if (*name.bytes == *phrases[i] && !strncmp((const char *)name.bytes, phrases[i], strlen(phrases[i]))) return true;
+    return false;
+}
+
+/* Steps over the next DSDN_VALUE. */
+static bool next_declared(const char **at, uint64_t *number, struct dsdn_view *name)
+{
+    for (const char *p = *at; (p = strchr(p, '['));) {
+        if (!digit(*++p)) continue;
+        for (*number = 0; digit(*p); p++) *number = *number * 10 + (uint64_t)(*p - '0');
+        if (*p != '=') continue;
+        const char *start = ++p;
+        while (*p && *p != '[' && *p != ']') p++;
+        if (*p != ']' || p == start) continue;
+        *name = (struct dsdn_view){(const uint8_t *)start, (size_t)(p - start)};
+        *at = p;
+        return true;
+    }
+    return false;
+}
+
+struct dsdn_choices dsdn_choices_of(const char *doc)
+{
+    uint64_t number;
+    struct dsdn_view name;
+    const char *at = doc;
+    bool declared = doc && next_declared(&at, &number, &name);
+    return (struct dsdn_choices){declared ? doc : list_of(doc), declared};
+}
+
+bool dsdn_choices_next(struct dsdn_choices *all, uint64_t *number, struct dsdn_view *name)
+{
+    return all->at && (all->declared ? next_declared : next_item)(&all->at, number, name);
+}
+
 bool dsdn_choice_name(const char *doc, uint64_t number, struct dsdn_view *name)
 {
-    uint64_t is;
-    for (const char *at = list_of(doc); at && next_item(&at, &is, name);)
+    struct dsdn_choices all = dsdn_choices_of(doc);
+    if (!all.at || (!all.declared && describes_a_count(all.at))) return false;
+    for (uint64_t is; dsdn_choices_next(&all, &is, name);)
         if (is == number) return true;
     return false;
 }
 
 bool dsdn_choice_number(const char *doc, const char *name, size_t len, uint64_t *number)
 {
-    struct dsdn_view is;
-    for (const char *at = list_of(doc); at && next_item(&at, number, &is);)
+    struct dsdn_choices all = dsdn_choices_of(doc);
+    for (struct dsdn_view is; dsdn_choices_next(&all, number, &is);)
         if (is.len == len && strncasecmp((const char *)is.bytes, name, len) == 0) return true;
     return false;
 }

@@ -1,7 +1,7 @@
 #include "log/codec/filter_program.h"
 
 #include "log/choice.h"
-#include "log/typed.h"
+#include "log/text/date.h"
 #include "log/suggest.h"
 
 #include <ctype.h>
@@ -315,7 +315,7 @@ static bool compile_test(struct parser *s, const char *name, const char *name_at
             return compile_named(s, t, names->codes, names->code_cnt, "no code is called", value_at);
         default:
             if (t->op == OP_GLOB) return fail(s, value_at, "%s is a number: =~ is for text and hex", name);
-            if (t->subject == ON_TIME && dsdn_typed_time(t->value.text, &t->value.bits)) return true;
+            if (t->subject == ON_TIME && text_date_ms(t->value.text, &t->value.bits)) return true;
             if (t->subject == ON_TIME && (!t->value.is_number || t->value.quoted))
                 return fail(s, value_at,
                             "time must be compared with milliseconds or a time such as '2023-11-14T22:13:21Z'");

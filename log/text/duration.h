@@ -6,14 +6,14 @@
 #include <stdint.h>
 #include <string.h>
 
-/* Reads decimal digits and one of the units ms, s, m, h and d.  Only "0" needs no unit.  Returns false for
- * anything else, and if the milliseconds do not fit in 64 bits. */
+/* Reads decimal digits and one of the units ms, s, m, h, d and y (365.25 days).  Only "0" needs no unit.
+ * Returns false for anything else, and if the milliseconds do not fit in 64 bits. */
 static inline bool text_duration(const char *text, size_t len, uint64_t *ms)
 {
     static const struct {
         char name[3];
-        uint32_t ms;
-    } units[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}, {"d", 86400000}};
+        uint64_t ms;
+    } units[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}, {"d", 86400000}, {"y", 31557600000}};
     uint64_t count = 0;
     size_t digits = 0;
     *ms = 0;

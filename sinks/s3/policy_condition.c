@@ -1,9 +1,9 @@
 /* policy_condition.c: the Condition of a statement, which is {operator: {key: values}}. */
 #include "sinks/s3/policy_private.h"
 
+#include "log/text/date.h"
 #include "log/text/number.h"
 #include "net/networks.h"
-#include "sinks/s3/dates.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -180,12 +180,10 @@ static const char *value_text(const json_t *value, char buffer[NUMBER_CAP])
 /* A date counts in seconds. */
 static bool read_number(const char *text, enum type type, uint64_t *number)
 {
-    char midnight[2 * S3_DATE_CAP];
+    struct text_date date;
     if (text_number(text, number)) return true;
-    (void)snprintf(midnight, sizeof midnight, "%.11sT00:00:00Z", text);
-    if (type != DATE || !(s3_date_parse_iso(text, number) || s3_date_parse_iso(midnight, number)))
-        return false;
-    *number /= 1000;
+    if (type != DATE || !text_date(text, &date) || date.loose) return false;
+    *number = date.ms < 0 ? 0 : (uint64_t)date.ms / 1000;
     return true;
 }
 

@@ -8,7 +8,7 @@ import {anchor, badge, card, facts, filter, foreign, grid, listCard, listPage, n
 /**
  * @typedef {import('./widgets.js').Page} Page
  * @typedef {import('./widgets.js').Visit} Visit
- * @typedef {{key: string, row: Record<string, unknown> & {names?: Record<string, string>}}} Row
+ * @typedef {{key: string, row: Record<string, unknown> & {names?: Record<string, string>, '@names'?: Record<string, string>}}} Row
  * @typedef {import('./parts.js').Place & {tables: {name: string, rows: number}[], table: {name: string, count: number, list: Row[]},
  *   refused: {count: number, list: import('./events.js').Event[]}}} Tables
  */
@@ -43,13 +43,13 @@ const stepButton = (title, enabled, keys) => {
 
 /** @param {Row} one @param {string} column */
 const cell = ({row}, column) => {
-  const value = row.names?.[column] ?? row[column] ?? '', text = typeof value === 'object' ? JSON.stringify(value) : String(value);
+  const value = (row['@names'] ?? row.names)?.[column] ?? row[column] ?? '', text = typeof value === 'object' ? JSON.stringify(value) : String(value);
   return make('td', {class: 'hash', title: text.length > 20 ? text : ''}, text.length > 20 ? text.slice(0, 16) + '…' : text);
 };
 
 /** @param {Tables} s */
 const rowsCard = (s) => {
-  const {name, list} = s.table, columns = [...new Set(list.flatMap((one) => Object.keys(one.row)))].filter((column) => column !== 'names');
+  const {name, list} = s.table, columns = [...new Set(list.flatMap(columnsOf))];
   const rows = table(columns, list.map((one) => make('tr', {}, ...columns.map((column) => cell(one, column)))), name), more = s.table.count > list.length;
   return anchor('rows', card(name, `${some(s.table.count, earlier.length ? 'remaining row' : 'row')} in key order, as of the latest batch.`,
     list.length ? make('div', {class: 'scroll', tabindex: 0, role: 'group', 'aria-label': 'Rows'}, rows) : make('p', {class: 'empty'}, 'No matching rows.'),
@@ -115,3 +115,8 @@ export const log = async (visit) => {
   softBatches(visit.live), transactions && transactionsCard(visit, transactions), batches && batchesCard(visit, batches), rejectedCard(visit, s),
   layers && layersCard(visit, layers), prefix.bar, rowsCard(s)]};
 };
+
+/** Only the names of enumeration values are a plain object. @param {Row} one */
+function columnsOf({row}) {
+  return Object.keys(row).filter((column) => Object.prototype.toString.call(row[column]) !== '[object Object]');
+}

@@ -14,12 +14,14 @@ static const char *skip_blanks(const char *at)
     return at + strspn(at, BLANKS);
 }
 
-/* These copy a value, and return its end in the text.  NULL: the quote is not closed. */
+/* These copy a value, and return its end in the text.  NULL: the quote is not closed, or the value has
+ * ${NAME}, which some programs replace and others do not. */
 static const char *read_quoted(const char *at, char *value)
 {
     static const char escaped[] = "nrt\"\\$", meant[] = "\n\r\t\"\\$";
     const char quote = *at++;
     for (; *at && *at != quote; at++) {
+        if (quote == '"' && strncmp(at, "${", 2) == 0) return NULL;
         const char *escape = quote == '"' && *at == '\\' && at[1] ? strchr(escaped, at[1]) : NULL;
         *value++ = *(escape ? &meant[escape - escaped] : at);
         at += escape != NULL;
@@ -35,7 +37,7 @@ static const char *read_plain(const char *at, char *value)
     while (end > at && strchr(BLANKS, end[-1])) end--;
     memcpy(value, at, (size_t)(end - at));
     value[end - at] = 0;
-    return end;
+    return strstr(value, "${") ? NULL : end;
 }
 
 static const char *read_variable(const char *name, char *value, struct word_list *variables)
@@ -46,8 +48,7 @@ static const char *read_variable(const char *name, char *value, struct word_list
     if (!len || *at != '=') return NULL;
     at = skip_blanks(at + 1);
     const char *end = *at == '"' || *at == '\'' ? read_quoted(at, value) : read_plain(at, value);
-    /* Programs disagree on whether ${NAME} is replaced. */
-    if (!end || !strchr("#\n", *skip_blanks(end)) || (*at != '\'' && strstr(value, "${"))) return NULL;
+    if (!end || !strchr("#\n", *skip_blanks(end))) return NULL;
     word_list_add(variables, "%.*s=%s", (int)len, name, value);
     return end;
 }

@@ -1,0 +1,99 @@
+/* date.h: parsing of a date or time that somebody typed (docs/reference/times.md).  The wire formats of other
+ * protocols have their own, stricter readers. */
+#ifndef DSDN_LOG_TEXT_DATE_H
+#define DSDN_LOG_TEXT_DATE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <string.h>
+#include <strings.h>
+
+struct text_date {
+    int64_t ms; /* since 1970, negative before; without a zone, as if it were UTC */
+    bool has_time, has_zone;
+    bool loose; /* not ISO 8601: it lacks a digit, or has an offset but no time */
+};
+
+static inline bool text_date_skip(const char **at, char c)
+{
+    bool found = **at == c;
+    *at += found;
+    return found;
+}
+
+static inline bool text_date_digits(const char **at, int fewest, int most, int64_t *number)
+{
+    int cnt = 0;
+    for (*number = 0; cnt < most && **at >= '0' && **at <= '9'; cnt++) *number = *number * 10 + (*(*at)++ - '0');
+    return cnt >= fewest;
+}
+
+static inline bool text_date_day(const char **at, int64_t *ms)
+{
+    enum { DAYS_BEFORE_1970 = 719162 };
+    int64_t year, month, day;
+    if (!text_date_digits(at, 4, 4, &year) || !text_date_skip(at, '-') || !text_date_digits(at, 1, 2, &month) ||
+        !text_date_skip(at, '-') || !text_date_digits(at, 1, 2, &day))
+        return false;
+    bool leap = year % 4 == 0 && (year % 100 || year % 400 == 0);
+    const int lengths[] = {31, 28 + leap, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
+    if (month < 1 || month > 12 || day < 1 || day > lengths[month - 1]) return false;
+    int64_t years = year - 1, days = years * 365 + years / 4 - years / 100 + years / 400 + day - 1;
+    for (int i = 0; i < month - 1; i++) days += lengths[i];
+    *ms = (days - DAYS_BEFORE_1970) * 86400000;
+    return true;
+}
+
+static inline bool text_date_clock(const char **at, int64_t *ms, bool *loose)
+{
+    const char *start = *at;
+    int64_t hour, minute, second = 0, digit;
+    if (!text_date_digits(at, 1, 2, &hour) || !text_date_skip(at, ':') || !text_date_digits(at, 1, 2, &minute))
+        return false;
+    bool has_seconds = text_date_skip(at, ':');
+    if (has_seconds && !text_date_digits(at, 1, 2, &second)) return false;
+    *loose |= (size_t)(*at - start) != strlen(has_seconds ? "14:30:05" : "14:30");
+    if (has_seconds && (text_date_skip(at, '.') || text_date_skip(at, ','))) {
+        *loose |= **at < '0' || **at > '9';
+        for (int64_t unit = 100; text_date_digits(at, 1, 1, &digit); unit /= 10) *ms += unit * digit;
+    }
+    *ms += ((hour * 60 + minute) * 60 + second) * 1000;
+    return hour < 24 && minute < 60 && second < 60;
+}
+
+static inline bool text_date_zone(const char *at, int64_t *ms)
+{
+    int64_t hours, minutes = 0;
+    if (strcasecmp(at, "Z") == 0 || strcasecmp(at, "UTC") == 0) return true;
+    bool ahead = text_date_skip(&at, '+');
+    if ((!ahead && !text_date_skip(&at, '-')) || !text_date_digits(&at, 2, 2, &hours)) return false;
+    if ((text_date_skip(&at, ':') || *at) && !text_date_digits(&at, 2, 2, &minutes)) return false;
+    *ms += (ahead ? -60000 : 60000) * (hours * 60 + minutes);
+    return !*at && hours < 24 && minutes < 60;
+}
+
+/* Reads 2026-03-01, then optionally T or a space and 14:30[:05[.250]], then optionally Z, UTC, +07, +0700 or
+ * +07:00.  Returns false for anything else, and for a day or time that does not exist. */
+static inline bool text_date(const char *text, struct text_date *date)
+{
+    const char *start = text;
+    if (!text_date_day(&text, &date->ms)) return false;
+    date->loose = text - start != sizeof "2026-03-01" - 1;
+    date->has_time = text_date_skip(&text, 'T') || text_date_skip(&text, 't') || text_date_skip(&text, ' ');
+    if (date->has_time && !text_date_clock(&text, &date->ms, &date->loose)) return false;
+    text_date_skip(&text, ' ');
+    date->has_zone = *text != 0;
+    date->loose |= !date->has_time && (*text == '+' || *text == '-');
+    return !date->has_zone || text_date_zone(text, &date->ms);
+}
+
+/* The same for an ISO 8601 time from 1970 on, which is UTC unless it names a zone. */
+static inline bool text_date_ms(const char *text, uint64_t *ms)
+{
+    struct text_date date;
+    if (!text_date(text, &date) || date.loose || date.ms < 0) return false;
+    *ms = (uint64_t)date.ms;
+    return true;
+}
+
+#endif
