@@ -57,7 +57,7 @@ static void begin(const char *name)
     gas_require(dsdn_story_compile(&made.story, &dsdn_catalogue, made.text.bytes, made.text.len, &gas_error));
     gas_require(
         dsdn_story_play(&made.story, &(struct dsdn_play_options){0}, &played, &roots, &result, &gas_error));
-    gas_require(dsdn_story_state(&made.story, made.story.tip, 0, &made.engine, &gas_error));
+    gas_require(dsdn_story_engine(&made.story, made.story.tip, 0, &made.engine, &gas_error));
     dsdn_text_free(&played);
     made.log = gas_log_of(name, &made.story);
     made.builder = dsdn_batch_builder_new();

@@ -70,7 +70,7 @@ endif()
 file(GLOB headers RELATIVE ${root} CONFIGURE_DEPENDS ${root}/log/*.h ${root}/log/*.def ${root}/log/lists/*.h ${root}/statemachine/*.h
      ${root}/statemachine/*.def ${root}/roles/*.h ${root}/roles/*.def ${root}/roles/*/*.def ${root}/roles/*/queries.h
      ${root}/roles/storage/placement.h ${root}/roles/duties/duties.h ${root}/roles/neutral/neutral.h
-     ${root}/roles/receipts/pot.h ${root}/roles/matrix/proof.h ${root}/roles/fixture/fixture.h)
+     ${root}/roles/receipts/pot.h ${root}/roles/matrix/proof.h ${root}/roles/fixture/fixture.h ${root}/roles/fixture/suite.h)
 foreach(header ${headers})
   get_filename_component(folder ${header} DIRECTORY)
   install(FILES ${root}/${header} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/dsdn/${folder} COMPONENT development)

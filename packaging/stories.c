@@ -1,53 +1,88 @@
 /* stories.c: plays stories about one catalogue; dsdn_add_stories builds it (dsdn-stories.cmake). */
 #include "log/sign.h"
-#include "roles/fixture/fixture.h"
+#include "log/typed.h"
+#include "roles/fixture/suite.h"
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 extern const struct dsdn_catalogue DSDN_STORIES_OF;
 
-static int play(const char *how, const char *folder, struct dsdn_error *error)
+enum verb { CHECK, CHECK_ONE, RECORD, BLESS, LIST, VERB_CNT }; /* CHECK_ONE and LIST are for CTest */
+static const char *const verbs[VERB_CNT] = {"check", "check-one", "record", "bless", "list"};
+
+static int play(const void *self, const char *folder, struct dsdn_text *report, struct dsdn_fixture_result *result,
+                struct dsdn_error *error)
 {
-    struct dsdn_fixture_result result;
-    struct dsdn_text report;
-    if (strcmp(how, "check") != 0)
-        return dsdn_fixture_record(&DSDN_STORIES_OF, folder, strcmp(how, "bless") == 0, error);
-    dsdn_text_init(&report, DSDN_FIXTURE_MAX, 0);
-    int rc = dsdn_fixture_check(&DSDN_STORIES_OF, folder, &report, &result, error);
-    if (report.len) fputs(report.bytes, stdout);
-    dsdn_text_free(&report);
-    return rc;
+    enum verb verb = *(const enum verb *)self;
+    if (verb == RECORD || verb == BLESS) return dsdn_fixture_record(&DSDN_STORIES_OF, folder, verb == BLESS, error);
+    return dsdn_fixture_check(&DSDN_STORIES_OF, folder, report, result, error);
 }
 
-/* Prints a failure, and keeps the exit status of the first one. */
-static void note(int rc, const char *folder, const struct dsdn_error *error, int *status)
+static void say(const char *path, const char *label, const char *text)
 {
+    char line[8192];
+    (void)snprintf(line, sizeof line, "%.4096s: %s%.1024s", path, label, text);
+    (void)fprintf(stderr, "%.*s\n", (int)dsdn_shown(line, strlen(line)), line);
+}
+
+/* Keeps the exit status of the first failure. */
+static void heard(void *self, const struct dsdn_suite_verdict *verdict)
+{
+    int *status = self;
     char text[1024];
-    if (!rc) return;
-    dsdn_error_format(error, text, sizeof text);
-    fprintf(stderr, "%s: %s\n", folder, text);
-    if (!*status) *status = dsdn_error_exit(rc);
+    if (verdict->report.len) (void)fputs((const char *)verdict->report.bytes, stdout);
+    if (verdict->left_out) say(verdict->path, "left out: ", verdict->left_out);
+    if (verdict->warning.code) say(verdict->warning.file, "warning: ", verdict->warning.message);
+    if (verdict->error.code) {
+        dsdn_error_format(&verdict->error, text, sizeof text);
+        say(verdict->path, "", text);
+        if (!*status) *status = dsdn_error_exit(verdict->error.code);
+    }
+    (void)fputs(verdict->notes, stderr);
+}
+
+static void print_argument(const char *text)
+{
+    putchar('"');
+    for (; *text; text++) printf("%s%c", strchr("\\\"$", *text) ? "\\" : "", *text);
+    printf("\" ");
+}
+
+static void print_cmake(const struct dsdn_suite *suite, const char *top)
+{
+    for (uint32_t i = 0; i < suite->cnt; i++) {
+        const struct dsdn_suite_entry *entry = &suite->entries[i];
+        const char *name = strlen(entry->path) > strlen(top) ? entry->path + strlen(top) + 1 : ".";
+        printf("dsdn_found(");
+        print_argument(name);
+        print_argument(entry->path);
+        printf("%s)\n", entry->reason && !entry->code ? "left-out" : verbs[entry->code ? CHECK : CHECK_ONE]);
+    }
 }
 
 int main(int argc, char **argv)
 {
-    const char *how = argc > 2 ? argv[1] : "";
+    struct dsdn_suite_verdict whole = {.path = argv[0], .error = DSDN_ERROR_INIT, .notes = ""};
+    struct dsdn_suite suite = {0};
+    enum verb verb = argc > 2 ? CHECK : VERB_CNT;
+    const struct dsdn_suite_job job = {.run = play, .self = &verb};
     int status = 0;
-    if (strcmp(how, "check") != 0 && strcmp(how, "record") != 0 && strcmp(how, "bless") != 0) {
-        fprintf(stderr, "usage: %s check|record|bless FOLDER...\n", argv[0]);
+    while (verb < VERB_CNT && strcmp(argv[1], verbs[verb]) != 0) verb++;
+    if (verb == VERB_CNT) {
+        (void)fprintf(stderr, "usage: %s check|record|bless FOLDER...\n", argv[0]);
         return 1;
     }
-    for (int i = 2; i < argc; i++) {
-        struct dsdn_error error = DSDN_ERROR_INIT;
-        struct dsdn_text folders;
-        dsdn_text_init(&folders, (size_t)64 << 20, 0);
-        int rc = dsdn_sign_self_test(&error);
-        if (!rc) rc = strcmp(how, "record") == 0 ? play(how, argv[i], &error) : dsdn_fixture_find(argv[i], &folders, &error);
-        note(rc, argv[i], &error, &status);
-        for (size_t at = 0; !rc && at < folders.len; at += strlen(folders.bytes + at) + 1)
-            note(play(how, folders.bytes + at, &error), folders.bytes + at, &error, &status);
-        dsdn_text_free(&folders);
-    }
+    int rc = dsdn_sign_self_test(&whole.error);
+    for (int i = 2; !rc && i < argc; i++)
+        rc = verb == RECORD || verb == CHECK_ONE ? dsdn_suite_add(&suite, argv[i], NULL, DSDN_OK, &whole.error)
+                                                 : dsdn_suite_search(&suite, argv[i], &whole.error);
+    if (!rc && verb == LIST)
+        print_cmake(&suite, argv[2]);
+    else if (!rc)
+        rc = dsdn_suite_run(&suite, &job, (unsigned)sysconf(_SC_NPROCESSORS_ONLN), heard, &status, &whole.error);
+    if (rc) heard(&status, &whole);
+    dsdn_suite_free(&suite);
     return status;
 }

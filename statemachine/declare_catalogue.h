@@ -19,8 +19,8 @@
 #define DSDN_CATALOGUE_TABLES "tables.def"
 #endif
 
-#include "statemachine/bookkeeping.h"
 #include "log/choice.h"
+#include "statemachine/bookkeeping.h"
 #include "statemachine/ledger.h"
 #include "statemachine/module.h"
 #include "statemachine/ordered.h"

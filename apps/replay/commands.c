@@ -191,7 +191,7 @@ const struct cli_command replay_commands[] = {
      "columns in declared order, joined by `/`, with ids in hex and strings percent-encoded.",
      .run = command_audit},
     {"fixture", COMMAND_FIXTURE, 2, CLI_ARGUMENTS_MAX,
-     "fixture check DIR... [--junit FILE]\nfixture record DIR...\nfixture bless DIR...\nfixture coverage DIR...\n"
+     "fixture check DIR... [--junit FILE]\nfixture record DIR...\nfixture bless DIR... [--review]\nfixture coverage DIR...\n"
      "fixture extract SOURCE --from PLACE --to PLACE [--where EXPR] -o DIR\nfixture minimize DIR... [--where EXPR] [-o DIR]",
      "Runs replay tests: folders with a story.txt.\n"
      "  check     plays every story in DIR and its subfolders, and compares the result with expect.txt\n"

@@ -40,6 +40,8 @@ extern const struct cli_command replay_commands[];
 
 int command_explain(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 int command_fixture(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
+/* Replaces an earlier JUnit file by one that reports an unfinished run. */
+void fixture_outdate_junit(const char *path);
 int command_serve(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 /* Runs the audit, and serves its metrics at --http. */
 int exporter_run(const struct options *options, struct dsdn_error *error);

@@ -1,27 +1,76 @@
-/* fixture.c: the `fixture` commands. */
+/* fixture.c: the `fixture` commands.  Rules run only in child processes (roles/fixture/suite.h); this process owns the
+ * terminal and the JUnit file. */
 #include "apps/replay/commands.h"
 
 #include "apps/replay/progress.h"
 #include "audit/fixture/fixture.h"
-#include "net/clock.h"
+#include "log/text/plural.h"
+#include "log/typed.h"
 #include "roles/fixture/fixture_extracted.h"
 #include "views/catalogues.h"
 #include "views/output.h"
 
-#define REPORT_MAX  ((size_t)4 << 20)
-#define FOLDERS_MAX ((size_t)64 << 20) /* bytes of the paths of all stories under one argument */
+#include <ctype.h>
+#include <unistd.h>
+
+enum verb { CHECK, BLESS, COVERAGE, RECORD, MINIMIZE, EXTRACT, VERB_CNT }; /* the first three search subfolders */
+static const char *const verbs[VERB_CNT] = {"check", "bless", "coverage", "record", "minimize", "extract"};
+
+enum { PATH_CAP = 4096 };
 
 /* One command over all its stories. */
-struct suite {
+struct command {
     const struct options *options;
-    unsigned cnt, failed;
-    int code; /* of the first failure */
-    struct dsdn_error *first;
-    struct dsdn_text report; /* what differs in the current story */
-    uint64_t begun_ms;       /* when it was started */
+    enum verb verb;
+    unsigned cnt, failed, left_out;
+    struct dsdn_error first; /* failure */
     struct junit junit;
     struct coverage *coverage;
+    int answer; /* the latest of a review */
 };
+
+/* ---- in the child ---- */
+
+static int minimize(const char *directory, const struct audit_options *o, struct dsdn_text *story, struct dsdn_error *error)
+{
+    if (dsdn_extracted_in(directory)) return fixture_reduce(directory, o, error);
+    if (o->output)
+        return dsdn_fail(error, DSDN_E_USAGE, "-o needs an extracted fixture; any other story is printed on standard output");
+    if (o->where) return dsdn_fail(error, DSDN_E_USAGE, "--where needs an extracted fixture");
+    return dsdn_fixture_minimize(catalogue_of_story(directory), directory, story, error);
+}
+
+static void suggest_subfolder(const char *verb, const char *directory, struct dsdn_error *error)
+{
+    struct dsdn_text folders;
+    dsdn_text_init(&folders, DSDN_SUITE_REPORT_MAX, 0);
+    if (!dsdn_fixture_find(directory, &folders, NULL) && strlen(folders.bytes) > strlen(directory))
+        dsdn_fail(error, DSDN_E_NOT_FOUND, "%s takes the folder of one story, such as %.200s", verb, folders.bytes);
+    dsdn_text_free(&folders);
+}
+
+static int work(const void *self, const char *path, struct dsdn_text *report, struct dsdn_fixture_result *result,
+                struct dsdn_error *error)
+{
+    const struct command *c = self;
+    if (c->verb == CHECK) return dsdn_fixture_check(catalogue_of_story(path), path, report, result, error);
+    if (c->verb == COVERAGE) return coverage_play(path, report, error);
+    if (c->verb == EXTRACT) return fixture_extract(path, &c->options->audit, error);
+    int rc = c->verb == MINIMIZE ? minimize(path, &c->options->audit, report, error)
+                                 : dsdn_fixture_record(catalogue_of_story(path), path, c->verb == BLESS, error);
+    if (rc == DSDN_E_NOT_FOUND) suggest_subfolder(verbs[c->verb], path, error);
+    return rc;
+}
+
+/* ---- verdicts ---- */
+
+static const char *printable(char out[PATH_CAP], const char *text)
+{
+    (void)snprintf(out, PATH_CAP, "%s", text);
+    out[dsdn_shown(out, strlen(out))] = 0;
+    return out;
+}
+#define PRINTABLE(text) printable((char[PATH_CAP]){0}, (text))
 
 static const char *base_name(const char *path)
 {
@@ -29,161 +78,189 @@ static const char *base_name(const char *path)
     return slash && slash[1] ? slash + 1 : path;
 }
 
-/* Plays one story; what differs goes to stdout as a diff, because that is the result. */
-static int check(const char *directory, struct suite *t, struct dsdn_error *error)
+static bool prints_junit(const struct command *c)
 {
-    struct dsdn_fixture_result result = {0};
-    int rc = dsdn_fixture_check(catalogue_of_story(directory), directory, &t->report, &result, error);
-    if (t->options->junit && output_is_standard(t->options->junit)) return rc;
-    if (t->report.len) fwrite(t->report.bytes, 1, t->report.len, stdout);
-    if (rc)
-        printf("FAIL %s\n", base_name(directory));
-    else if (!t->options->quiet)
-        printf("ok   %s: %u batch%s, %u refused, %u event%s, %u ways\n", base_name(directory), result.batches,
-               result.batches == 1 ? "" : "es", result.refused, result.events, result.events == 1 ? "" : "s",
-               result.ways);
-    return rc;
+    return c->options->junit && output_is_standard(c->options->junit);
 }
 
-static int write_expected(const char *directory, bool replace, const struct options *o,
-                          struct dsdn_error *error)
+static void print_result(const struct command *c, const struct dsdn_suite_verdict *v)
 {
-    int rc = dsdn_fixture_record(catalogue_of_story(directory), directory, replace, error);
-    if (!rc && !o->quiet) printf("wrote %s/" DSDN_FIXTURE_EXPECT "\n", directory);
-    return rc;
+    const bool good = !v->error.code && !v->left_out, talks = good && !c->options->quiet;
+    if (v->report.len && (c->verb == CHECK || (c->verb == MINIMIZE && good)))
+        (void)fwrite(v->report.bytes, 1, v->report.len, stdout);
+    if (v->left_out) printf("left out %s: %s\n", PRINTABLE(v->path), PRINTABLE(v->left_out));
+    if (c->verb == CHECK && v->error.code) printf("FAIL %s\n", PRINTABLE(base_name(v->path)));
+    if (c->verb == CHECK && talks)
+        printf("ok   %s: %s, %u refused, %s, %u ways\n", PRINTABLE(base_name(v->path)),
+               COUNTED(v->result.batches, "batch", "batches"), v->result.refused,
+               COUNTED(v->result.events, "event", "events"), v->result.ways);
+    if ((c->verb == RECORD || c->verb == BLESS) && talks) printf("wrote %s/" DSDN_FIXTURE_EXPECT "\n", PRINTABLE(v->path));
+    (void)fflush(stdout); /* main looks at the stream's error */
 }
 
-static int record(const char *directory, struct suite *t, struct dsdn_error *error)
+static void count_failure(struct command *c, const char *path, struct dsdn_error *failure)
 {
-    return write_expected(directory, false, t->options, error);
+    if (c->verb != EXTRACT) dsdn_error_at(failure, path, DSDN_NO_OFFSET); /* a source's name can have a token */
+    command_error(failure, use_color(c->options));
+    if (!c->failed++) c->first = *failure;
 }
 
-static int bless(const char *directory, struct suite *t, struct dsdn_error *error)
+static void heard(void *self, const struct dsdn_suite_verdict *v)
 {
-    return write_expected(directory, true, t->options, error);
+    struct command *c = self;
+    struct dsdn_error failure = v->error;
+    c->left_out += v->left_out != NULL;
+    c->cnt += !v->left_out;
+    if (c->options->junit) junit_add(&c->junit, v);
+    if (!prints_junit(c)) print_result(c, v);
+    if (c->verb == COVERAGE && v->report.len) failure.code = coverage_add(&c->coverage, v->path, v->report, &failure);
+    if (v->warning.code)
+        (void)fprintf(stderr, "warning: %s: %s\n", PRINTABLE(v->warning.file), PRINTABLE(v->warning.message));
+    if (failure.code)
+        count_failure(c, v->path, &failure);
+    else if (*v->notes)
+        (void)fprintf(stderr, "%s printed:\n", PRINTABLE(v->path));
+    (void)fputs(v->notes, stderr);
 }
 
-static int cover(const char *directory, struct suite *t, struct dsdn_error *error)
+static struct dsdn_suite_job job_of(const struct command *c)
 {
-    return coverage_add(&t->coverage, directory, error);
+    return (struct dsdn_suite_job){.run = work,
+                                   .self = c,
+                                   .rule_ms = c->options->audit.timeout * 1000,
+                                   .memory_mib = c->options->max_memory,
+                                   .stop = &interrupted};
 }
 
-/* A handwritten story goes to stdout: `fixture minimize DIR >other/story.txt`. */
-static int minimize(const char *directory, struct suite *t, struct dsdn_error *error)
+/* ---- bless --review ---- */
+
+/* The end of the input means q. */
+static int ask(const char *path)
 {
-    struct dsdn_text story;
-    if (dsdn_extracted_in(directory)) return fixture_reduce(directory, &t->options->audit, error);
-    if (t->options->audit.output)
-        return dsdn_fail(error, DSDN_E_USAGE, "-o needs an extracted fixture; any other story is printed on standard output");
-    if (t->options->audit.where) return dsdn_fail(error, DSDN_E_USAGE, "--where needs an extracted fixture");
-    dsdn_text_init(&story, REPORT_MAX, 0);
-    int rc = dsdn_fixture_minimize(catalogue_of_story(directory), directory, &story, error);
-    if (!rc) fwrite(story.bytes, 1, story.len, stdout);
-    dsdn_text_free(&story);
-    return rc;
+    for (char line[256];;) {
+        (void)fprintf(stderr, "Accept the result of %s? [y]es, [n]o, [a]ll, [q]uit: ", PRINTABLE(path));
+        if (!fgets(line, sizeof line, stdin)) memcpy(line, "q\n", sizeof "q\n");
+        if (!isatty(STDIN_FILENO) || feof(stdin)) (void)fputc('\n', stderr);
+        int answer = tolower((unsigned char)*line);
+        if (answer && strchr("ynaq", answer)) return answer;
+    }
 }
+
+/* Takes the verdict of a check.  A new expect.txt can mend only a failure of the first way. */
+static void review(void *self, const struct dsdn_suite_verdict *v)
+{
+    struct command *c = self;
+    struct dsdn_error failure = v->error;
+    bool is_new = failure.code == DSDN_E_NOT_FOUND && is_regular(DSDN_FILE_IN(v->path, DSDN_FIXTURE_STORY)) &&
+                  !is_regular(DSDN_FILE_IN(v->path, DSDN_FIXTURE_EXPECT));
+    bool differs = failure.code == DSDN_E_ROOT && v->result.ways == 1 && v->report.len;
+    if ((!is_new && !differs) || c->answer == 'q') {
+        heard(c, v);
+        return;
+    }
+    printf("%s %s\n%s", is_new ? "new" : "changed", PRINTABLE(v->path), differs ? (const char *)v->report.bytes : "");
+    (void)fflush(stdout); /* main looks at the stream's error */
+    if (c->answer != 'a') c->answer = ask(v->path);
+    if (c->answer == 'n' || c->answer == 'q') {
+        heard(c, &(struct dsdn_suite_verdict){.path = v->path, .error = failure, .notes = ""});
+        return;
+    }
+    const struct dsdn_suite_job job = job_of(c);
+    c->verb = BLESS;
+    if (dsdn_suite_run_one(v->path, &job, heard, c, &failure)) count_failure(c, v->path, &failure);
+    c->verb = CHECK;
+}
+
+/* ---- the command ---- */
 
 /* The folder of a story that is named by its file. */
-static const char *folder_of(const char *typed, char folder[4096])
+static const char *folder_of(const char *typed, char folder[PATH_CAP])
 {
     static const char file[] = "/" DSDN_FIXTURE_STORY;
     size_t len = strlen(typed), tail = sizeof file - 1;
     if (strcmp(typed, file + 1) == 0) return ".";
-    if (len <= tail || len >= 4096 || strcmp(typed + len - tail, file) != 0) return typed;
+    if (len <= tail || len >= PATH_CAP || strcmp(typed + len - tail, file) != 0) return typed;
     memcpy(folder, typed, len - tail);
     folder[len - tail] = 0;
     return folder;
 }
 
-struct verb {
-    const char *name;
-    int (*run)(const char *, struct suite *, struct dsdn_error *);
-    bool searches; /* in subfolders */
-};
-
-/* The first failure becomes the command's error.  Later ones are printed, so that none is hidden. */
-static void count(struct suite *t, int rc, const char *directory, struct dsdn_error *found)
+/* These two talk while they work, unless a handwritten story is minimized to standard output. */
+static int run_in_turn(struct command *c, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
-    if (t->options->junit)
-        junit_add(&t->junit, directory, clock_ticks() - t->begun_ms, rc ? found : NULL, t->report.len ? t->report.bytes : NULL);
-    dsdn_text_clear(&t->report);
-    t->begun_ms = clock_ticks();
-    t->cnt++;
-    if (!rc) return;
-    dsdn_error_at(found, directory, DSDN_NO_OFFSET);
-    if (t->failed++) {
-        command_error(found, use_color(t->options));
-    } else {
-        *t->first = *found;
-        t->code = rc;
+    struct dsdn_suite_job job = job_of(c);
+    int rc = DSDN_OK;
+    for (unsigned i = 1; !rc && i < arguments->cnt; i++) {
+        char folder[PATH_CAP];
+        const char *path = c->verb == EXTRACT ? arguments->items[i] : folder_of(arguments->items[i], folder);
+        job.attached = c->verb == EXTRACT || dsdn_extracted_in(path);
+        rc = dsdn_suite_run_one(path, &job, heard, c, error);
     }
+    return rc;
 }
 
-static void run_all(const struct verb *verb, const char *directory, struct suite *t)
+static int run_suite(struct command *c, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
-    struct dsdn_error found = DSDN_ERROR_INIT;
-    struct dsdn_text folders;
-    dsdn_text_init(&folders, FOLDERS_MAX, 0);
-    int rc = verb->searches ? dsdn_fixture_find(directory, &folders, &found) : verb->run(directory, t, &found);
-    struct dsdn_error below = DSDN_ERROR_INIT;
-    if (rc == DSDN_E_NOT_FOUND && !verb->searches && !dsdn_fixture_find(directory, &folders, &below) &&
-        strlen(folders.bytes) > strlen(directory)) {
-        found = below;
-        dsdn_fail(&found, rc, "%s takes the folder of one story, such as %.200s", verb->name, folders.bytes);
+    const struct dsdn_suite_job job = job_of(c);
+    struct dsdn_suite suite = {0};
+    int rc = DSDN_OK;
+    for (unsigned i = 1; !rc && i < arguments->cnt; i++) {
+        char folder[PATH_CAP];
+        const char *path = folder_of(arguments->items[i], folder);
+        rc = c->verb == RECORD ? dsdn_suite_add(&suite, path, NULL, DSDN_OK, error) : dsdn_suite_search(&suite, path, error);
     }
-    if (rc || !verb->searches) count(t, rc, directory, &found);
-    for (size_t at = 0; !rc && at < folders.len && !interrupted; at += strlen(folders.bytes + at) + 1) {
-        found = (struct dsdn_error)DSDN_ERROR_INIT;
-        count(t, verb->run(folders.bytes + at, t, &found), folders.bytes + at, &found);
-    }
-    dsdn_text_free(&folders);
+    if (!rc && c->options->review)
+        rc = dsdn_suite_run(&suite, &job, 1, review, c, error);
+    else if (!rc)
+        rc = dsdn_suite_run(&suite, &job, options_jobs(&c->options->audit), heard, c, error);
+    dsdn_suite_free(&suite);
+    return rc;
 }
 
-static void print_verdict(const struct suite *t)
+static void print_verdict(const struct command *c)
 {
-    const char *stories = t->cnt == 1 ? "story" : "stories";
-    if (t->options->junit && output_is_standard(t->options->junit)) return;
-    if (t->failed)
-        printf("verdict: FAILED: %u of %u %s failed\n", t->failed, t->cnt, stories);
-    else if (!t->options->quiet)
-        printf("verdict: %u %s passed\n", t->cnt, stories);
+    if (prints_junit(c) || (!c->failed && c->options->quiet)) return;
+    if (c->failed)
+        printf("verdict: FAILED: %u of %s failed", c->failed, COUNTED(c->cnt, "story", "stories"));
+    else
+        printf("verdict: %s passed", COUNTED(c->cnt, "story", "stories"));
+    if (c->left_out) printf(", %u left out", c->left_out);
+    printf("\n");
 }
 
-static int finish(const struct verb *verb, const struct suite *t, struct dsdn_error *error)
+void fixture_outdate_junit(const char *path)
 {
-    struct dsdn_error unwritten = DSDN_ERROR_INIT;
-    if (interrupted) return t->code ? t->code : dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again");
-    coverage_print(t->coverage, stdout);
-    if (verb->run != check) return t->code;
-    print_verdict(t);
-    int rc = t->options->junit ? junit_write(&t->junit, t->options->junit, stdout, t->code ? &unwritten : error) : DSDN_OK;
-    if (rc && t->code) command_error(&unwritten, use_color(t->options));
-    return t->code ? t->code : rc;
+    struct dsdn_suite_verdict unfinished = {.path = "fixture check", .notes = ""};
+    struct junit junit;
+    if (output_is_stream(path) || !is_regular(path)) return;
+    dsdn_fail(&unfinished.error, DSDN_E_INCOMPLETE, "the run has not finished; see its messages");
+    junit_init(&junit);
+    junit_add(&junit, &unfinished);
+    if (junit_write(&junit, path, stdout, NULL)) (void)!truncate(path, 0);
+    dsdn_text_free(&junit.cases);
 }
 
 int command_fixture(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = self;
-    static const struct verb verbs[] = {{"check", check, true},    {"record", record, false},     {"bless", bless, true},
-                                        {"coverage", cover, true}, {"minimize", minimize, false}, {0}};
-    const struct verb *verb = verbs;
-    if (o->audit.output && arguments->cnt > 2) return dsdn_fail(error, DSDN_E_USAGE, "-o takes only one source or fixture");
-    if (strcmp(arguments->items[0], "extract") == 0) return fixture_extract(arguments->items[1], &o->audit, error);
-    while (verb->name && strcmp(arguments->items[0], verb->name) != 0) verb++;
-    if (!verb->name)
+    struct command c = {.options = o};
+    while (c.verb < VERB_CNT && strcmp(arguments->items[0], verbs[c.verb]) != 0) c.verb++;
+    if (c.verb == VERB_CNT)
         return dsdn_fail(error, DSDN_E_USAGE, "expected fixture check, record, bless, coverage, extract or minimize, not \"%.40s\"",
                          arguments->items[0]);
-    if (o->state_dir) return dsdn_fail(error, DSDN_E_USAGE, "--state-dir works only with `fixture extract`");
-    struct suite t = {.options = o, .first = error, .begun_ms = clock_ticks()};
-    dsdn_text_init(&t.report, REPORT_MAX, 0);
-    junit_init(&t.junit);
-    for (unsigned i = 1; i < arguments->cnt && !interrupted; i++) {
-        char folder[4096];
-        run_all(verb, folder_of(arguments->items[i], folder), &t);
-    }
-    int rc = finish(verb, &t, error);
-    dsdn_text_free(&t.report);
-    dsdn_text_free(&t.junit.cases);
-    coverage_free(t.coverage);
-    return rc;
+    if (o->audit.output && arguments->cnt > 2) return dsdn_fail(error, DSDN_E_USAGE, "-o takes only one source or fixture");
+    if (o->state_dir && c.verb != EXTRACT) return dsdn_fail(error, DSDN_E_USAGE, "--state-dir works only with `fixture extract`");
+    if (o->review && c.verb != BLESS) return dsdn_fail(error, DSDN_E_USAGE, "--review works only with `fixture bless`");
+    if (o->review) c.verb = CHECK;
+    junit_init(&c.junit);
+    int rc = c.verb >= MINIMIZE ? run_in_turn(&c, arguments, error) : run_suite(&c, arguments, error);
+    if (!rc) coverage_print(c.coverage, stdout);
+    if (!rc && c.verb == CHECK) print_verdict(&c);
+    if (!rc && c.verb == CHECK && o->junit) rc = junit_write(&c.junit, o->junit, stdout, error);
+    dsdn_text_free(&c.junit.cases);
+    coverage_free(c.coverage);
+    if (!c.failed) return rc;
+    if (rc) command_error(error, use_color(o));
+    *error = c.first;
+    return error->code;
 }

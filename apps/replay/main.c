@@ -164,6 +164,7 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
         return dsdn_fail(error, DSDN_E_USAGE, "export takes --expect-root, --require, --known, --json, --jobs and --state-dir only for a database (--format sqlite)");
     if (o->verbose && !o->quiet && getenv("DSDN_CPU")) tell_features();
     interrupt_catch();
+    if (options->junit && strcmp(arguments->items[0], "check") == 0) fixture_outdate_junit(options->junit);
     int rc = protect_sources(options, arguments, error);
     if (!rc) rc = progress_connect(options, error);
     if (!rc) rc = cli_load_catalogues(command->bit == COMMAND_BISECT ? 2 : 1, error);
@@ -191,10 +192,11 @@ static const struct cli_scope scopes[] = {{COMMAND_CHECKPOINT, "--at --from --ou
                                           {COMMAND_SHARD, "--workers --json --roles --expect-root --max-errors --known --require --verbose", "merge", NULL},
                                           {COMMAND_SHARD, "--source --jobs --progress --state-dir", "run merge", NULL},
                                           {COMMAND_SHARD, "--force", "plan run", NULL},
-                                          {COMMAND_FIXTURE, "--from --to --jobs --progress --state --state-dir --genesis", "extract", NULL},
-                                          {COMMAND_FIXTURE, "--trusted-header --trusted-state --ca-file --token-file --witness --mirror --timeout", "extract", NULL},
+                                          {COMMAND_FIXTURE, "--from --to --progress --state --state-dir --genesis", "extract", NULL},
+                                          {COMMAND_FIXTURE, "--trusted-header --trusted-state --ca-file --token-file --witness --mirror", "extract", NULL},
                                           {COMMAND_FIXTURE, "--output --force --where", "extract minimize", NULL},
                                           {COMMAND_FIXTURE, "--junit", "check", NULL},
+                                          {COMMAND_FIXTURE, "--jobs", "check record bless coverage extract", NULL},
                                           {.options = NULL}};
 
 static const struct cli_summary overview[] = {

@@ -24,7 +24,8 @@ static inline bool text_date_skip(const char **at, char c)
 static inline bool text_date_digits(const char **at, int fewest, int most, int64_t *number)
 {
     int cnt = 0;
-    for (*number = 0; cnt < most && **at >= '0' && **at <= '9'; cnt++) *number = *number * 10 + (*(*at)++ - '0');
+    for (*number = 0; cnt < most && **at >= '0' && **at <= '9'; cnt++)
+        *number = *number * 10 + (*(*at)++ - '0');
     return cnt >= fewest;
 }
 
@@ -32,8 +33,8 @@ static inline bool text_date_day(const char **at, int64_t *ms)
 {
     enum { DAYS_BEFORE_1970 = 719162 };
     int64_t year, month, day;
-    if (!text_date_digits(at, 4, 4, &year) || !text_date_skip(at, '-') || !text_date_digits(at, 1, 2, &month) ||
-        !text_date_skip(at, '-') || !text_date_digits(at, 1, 2, &day))
+    if (!text_date_digits(at, 4, 4, &year) || !text_date_skip(at, '-') ||
+        !text_date_digits(at, 1, 2, &month) || !text_date_skip(at, '-') || !text_date_digits(at, 1, 2, &day))
         return false;
     bool leap = year % 4 == 0 && (year % 100 || year % 400 == 0);
     const int lengths[] = {31, 28 + leap, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
@@ -48,7 +49,8 @@ static inline bool text_date_clock(const char **at, int64_t *ms, bool *loose)
 {
     const char *start = *at;
     int64_t hour, minute, second = 0, digit;
-    if (!text_date_digits(at, 1, 2, &hour) || !text_date_skip(at, ':') || !text_date_digits(at, 1, 2, &minute))
+    if (!text_date_digits(at, 1, 2, &hour) || !text_date_skip(at, ':') ||
+        !text_date_digits(at, 1, 2, &minute))
         return false;
     bool has_seconds = text_date_skip(at, ':');
     if (has_seconds && !text_date_digits(at, 1, 2, &second)) return false;

@@ -1,6 +1,7 @@
 /* deadline.c: deadlines and height schedules (protocol.md, sections 10 and 11). */
 #include "statemachine/engine/engine_internal.h"
 #include "statemachine/engine/guard.h"
+#include "statemachine/engine/rule_watch.h"
 #include "statemachine/state/sparse.h"
 
 #define SUBJECT_LEN 72u
@@ -208,6 +209,7 @@ static uint32_t tell_ahead(const struct dsdn_engine *e, uint8_t clock, uint64_t 
 
 static void fire(struct dsdn_context *c, const struct dsdn_deadline_kind *kind, const struct dsdn_sys_row_deadline *due)
 {
+    DSDN_RULE_BEGINS(.step = DSDN_STEP_DEADLINE, .context = c, .deadline = kind, .subject = due->subject);
     if (!c->state->undo) {
         kind->fire(c, due->subject);
         return;

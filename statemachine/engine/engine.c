@@ -4,6 +4,7 @@
 #include "log/sign.h"
 #include "statemachine/engine/guard.h"
 #include "statemachine/engine/prepare_parts.h"
+#include "statemachine/engine/rule_watch.h"
 #include "statemachine/ledger.h"
 #include "statemachine/rules.h"
 #include "statemachine/state/sparse.h"
@@ -320,11 +321,14 @@ static dsdn_outcome admit(struct run *r, const struct dsdn_bundle *b, const stru
     return outcome;
 }
 
+void (*dsdn_rule_watcher)(const struct dsdn_rule_call *call);
+
 static void run_step(struct run *r, const struct dsdn_prepared_bundle *b, uint32_t op, dsdn_outcome fixed)
 {
     struct dsdn_state *s = &r->e->state;
     if (s->undo && s->undo->lost) return;
     dsdn_guard_begin(&r->context, DSDN_STEP_EVENT, op, NULL);
+    DSDN_RULE_BEGINS(.step = DSDN_STEP_EVENT, .context = &r->context, .batch = r->p, .bundle = b, .op = op);
     run_ops(r, b, op, op + 1, fixed);
     dsdn_guard_end(&r->context, r->p->outcomes[op]);
     dsdn_moved_by(s, DSDN_CAUSE_EVENT, op);
@@ -347,6 +351,7 @@ static uint32_t try_events(struct run *r, const struct dsdn_prepared_bundle *b)
     dsdn_guard_begin(&r->context, DSDN_STEP_EVENT, op, NULL);
     for (; op < b->first_op + b->op_cnt; op++) {
         dsdn_guard_of(&r->e->state)->step.number = op;
+        DSDN_RULE_BEGINS(.step = DSDN_STEP_EVENT, .context = &r->context, .batch = r->p, .bundle = b, .op = op);
         run_ops(r, b, op, op + 1, DSDN_OUTCOME_OK);
         dsdn_state_settle(&r->e->state);
         if (DSDN_OUTCOME_NUMBER(r->p->outcomes[op])) break;
@@ -528,13 +533,14 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
     bool version_2 = dsdn_head(s)->version >= DSDN_PROTOCOL(2, 0, 0) && dsdn_head(s)->version < DSDN_PROTOCOL(3, 0, 0);
     if (version_2 && h->time_ms - dsdn_head(s)->time_ms >= silence)
         dsdn_sys_head_edit(s, 0)->resumed_ms = h->time_ms; /* nobody could be heard meanwhile */
-    struct run r = {.e = e, .p = p, .transcript = e->transcript + 64, .stepwise = e->observer || s->undo};
+    struct run r = {.e = e, .p = p, .transcript = e->transcript + 64, .stepwise = dsdn_rule_watcher || e->observer || s->undo};
     if (s->undo) dsdn_guard_of(s)->undoes = undoes(e);
     begin_context(&r);
     if (dsdn_v3(&r.context)) r.fees = e->catalogue->fees;
     for (const struct dsdn_migration *m = e->catalogue->migrations; m && m->to; m++)
         if (migrates(m, version_before, r.context.version)) {
             dsdn_guard_begin(&r.context, DSDN_STEP_SCHEDULE, 0, NULL);
+            DSDN_RULE_BEGINS(.step = DSDN_STEP_SCHEDULE, .context = &r.context);
             m->run(&r.context);
             dsdn_guard_end(&r.context, DSDN_OUTCOME_OK);
             dsdn_moved_by(s, DSDN_CAUSE_MIGRATION, 0);
@@ -554,6 +560,7 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
     for (; i < p->bundle_cnt; i++) run_bundle(&r, &p->bundles[i]);
     skip_removed_events(&r, p->bundle_cnt);
     e->places = NULL;
+    DSDN_RULE_BEGINS(.step = DSDN_STEP_HEAD);
     if (s->undo && (rc = dsdn_guard_status(s, error))) return dsdn_error_in(error, h->sequence), rc;
     count_outcomes(&r, e->transcript + 64);
     write_head(&r);

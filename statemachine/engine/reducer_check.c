@@ -67,6 +67,14 @@ static void check_inserts(struct check *c, const char *kind, const char *name, c
     }
 }
 
+/* The row that was just looked at is the one that a new message is about. */
+static void note_row(struct check *c, const struct dsdn_old_value *old)
+{
+    if (!c->fault->message[0]) return;
+    c->fault->table = c->e->state.tables[old->table].desc;
+    memcpy(c->fault->key, old->key, sizeof old->key);
+}
+
 static void check_unchanged(struct check *c, const char *name, dsdn_outcome outcome)
 {
     const struct dsdn_state *s = &c->e->state;
@@ -81,6 +89,7 @@ static void check_unchanged(struct check *c, const char *name, dsdn_outcome outc
                      code ? dsdn_code_name(c->e->catalogue, code)
                           : dsdn_outcome_name(DSDN_OUTCOME_NUMBER(outcome)),
                      s->tables[old->table].desc->name);
+        note_row(c, old);
     }
 }
 
@@ -128,6 +137,7 @@ static void check_rows(struct check *c, const char *kind, const char *name)
         if (damage)
             snprintf(c->fault->message, sizeof c->fault->message, "%s %s damages table %s: %s", kind, name,
                      t->desc->name, damage);
+        note_row(c, &s->old_values[i]);
     }
 }
 
@@ -196,8 +206,10 @@ static void on_step(void *self, const struct dsdn_state *s, const struct dsdn_st
     if (!c->fault->message[0] && c->first < s->old_cnt) {
         if (step->kind == DSDN_STEP_EVENT) check_event(c, step);
         if (step->kind == DSDN_STEP_DEADLINE) check_deadline(c, step->number);
-        if (step->kind == DSDN_STEP_SCHEDULE && c->migrates)
+        if (step->kind == DSDN_STEP_SCHEDULE && c->migrates) {
             check_inserts(c, "a", "migration", "function `rows`");
+            check_rows(c, "a", "migration");
+        }
     }
     c->first = dsdn_engine_end_step(c->e, c->first);
     memset(c->declared, 0, sizeof c->declared);

@@ -10,6 +10,8 @@
 struct dsdn_reducer_fault {
     uint32_t op;       /* the event's number in the batch; UINT32_MAX for a deadline or a migration */
     char message[224]; /* empty: there is no mistake */
+    const struct dsdn_table_desc *table; /* of the row that it concerns; NULL: none */
+    uint8_t key[DSDN_KEY_MAX];
 };
 
 /* dsdn_engine_apply_checked applies the batch like dsdn_engine_apply, even if it finds a mistake.  The engine

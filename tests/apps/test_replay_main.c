@@ -120,6 +120,8 @@ static const struct field fields[] = {
     RANGE("time", audit.wasi.start_s, 1, 9000000000),
     RANGE("reserve", audit.wasi.reserve_mb, 1, 63),
     PLAIN("junit", junit),
+    PLAIN("review", review),
+    RANGE("max-memory", max_memory, 1, 1 << 24),
     PLAIN("listen", listen),
     PLAIN("where", audit.where),
     PLAIN("format", audit.format),

@@ -312,7 +312,7 @@ static void stories_are_found_in_subfolders(void **state)
     assert_int_equal(symlink("b", sub(&top, "link").text), 0);
     dsdn_text_init(&found, DSDN_FIXTURE_MAX, 0);
     dsdn_text_init(&wanted, DSDN_FIXTURE_MAX, 0);
-    dsdn_text_format(&wanted, "%s/a/deep%c%s/b%c%s/link%c", top.text, 0, top.text, 0, top.text, 0);
+    dsdn_text_format(&wanted, "%s/a/deep%c%s/b%c%s/b/inside%c%s/link%c", top.text, 0, top.text, 0, top.text, 0, top.text, 0);
     assert_int_equal(dsdn_fixture_find(top.text, &found, &error), 0);
     assert_int_equal(found.len, wanted.len);
     assert_memory_equal(found.bytes, wanted.bytes, wanted.len);
