@@ -149,6 +149,8 @@ static void dotenv_files(void **state)
         {"\n\nA=\"hunter2\\", "line 3"},
         {"A='hunter2' B=1", "line 1"},
         {"1A=hunter2", "line 1"},
+        {"A=\"\\${B}\"", "A=${B}|"},
+        {"A=\"\\\\${B}\"", "line 1"},
         {"A=${hunter2}", "line 1"}};
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

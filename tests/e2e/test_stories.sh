@@ -48,6 +48,13 @@ succeeds out/dsdn_stories_mine_catalogue record project/own/chunk
 succeeds out/dsdn_stories_mine_catalogue check project/own
 succeeds ctest --test-dir out --output-on-failure
 grep -q ' story_node .*Passed' log && grep -q ' mine_chunk .*Passed' log || fail "no test is named after its story: $(cat log)"
+# CTest finds what `fixture check` finds, without a new configuration.
+for name in "node/a \"b;\$c" .hidden lost; do cp -r "$source_dir/replay-fixtures/node-status" "project/stories/$name"; done
+rm project/stories/lost/story.txt
+ctest --test-dir out >log 2>&1 && fail "a lost story passes"
+for result in 'story_node/a .*Passed' 'story_.hidden .*Disabled' 'story_lost .*Failed'; do
+    grep -q "$result" log || fail "no $result: $(cat log)"
+done
 # What a story says is held against what happens.
 sed -i 's/gives=NO_EFFECT //' project/own/chunk/story.txt
 ctest --test-dir out -R mine_chunk --output-on-failure >log 2>&1 && fail "a wrong story passes"

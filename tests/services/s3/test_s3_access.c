@@ -228,6 +228,7 @@ static void conditions_and_wildcards_select_requests(void **state)
         {200, READ_IF("StringNotEquals", "aws:UserAgent", "'x'")},
         {403, READ_IF("Null", "aws:Referer", "true")},
         {200, READ_IF("DateGreaterThan", "aws:CurrentTime", "'2001-01-01'")},
+        {200, READ_IF("DateGreaterThan", "aws:CurrentTime", "'2001-01-01T00:00Z'")},
         {403, READ_IF("DateLessThan", "aws:CurrentTime", "'2001-01-01T00:00:00Z'")},
         {200, READ_IF("StringEquals", "s3:ExistingObjectTag/t", "'open door'")},
         {403, READ_IF("StringEquals", "s3:ExistingObjectTag/s", "'open door'")},
