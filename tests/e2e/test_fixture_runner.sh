@@ -10,13 +10,14 @@ sources=$root/tests/e2e/faulty work=$(in_memory) runner=
 trap 'clean_up $runner' EXIT
 cd "$work" || exit 1
 mkdir tmp
-export PATH=$bin:$PATH HOME=$work TMPDIR=$work/tmp
+export PATH=$bin:$work:$PATH HOME=$work TMPDIR=$work/tmp
 ulimit -c 0 -s 8192
 
 for step in 1 2; do
     succeeds cc -shared -fPIC -DSTEP=$step -I"$sources" -I"$root" -I"$bin/../include" "$sources/faulty.c" -o $step.so
 done
-fixture() { dsdn-replay fixture "$@" --catalogue "${rules:-1.so}"; }
+echo -e '#!/bin/sh\nexec dsdn-replay fixture "$@" --catalogue "${rules:-1.so}"' >fixture
+chmod +x fixture
 story() { # FOLDER LINE...: the first of them is line 6
     mkdir -p "$1"
     printf '%s\n' 'title t' 'why w' 'keys ann' batch ' bundle author=ann nonce=1' "${@:2}" >"$1/story.txt"
@@ -137,6 +138,9 @@ says 'writes box 7'
 story long "$count" "$(seq -f 'batch name=b%g' 4000)" 'rollback b3000' batch 'rollback b40' batch
 ends 0 fixture record long
 [ "$(wc -c <long/expect.txt)" -gt 1048576 ] || fail "the story is too short for its purpose"
+story forks "$count" 'run 1100s every=1s' 'batch name=fork' batch 'rollback fork' 'batch signer=ann refused=SIGNATURE' batch
+ends 0 fixture record forks
+ends 0 fixture check forks
 story wide "$(seq -f '  event Counted {"box": %g}' 10000 | sed p)"
 ends 0 fixture record wide
 (ulimit -t 20 && rules=2.so fixture check wide) >out 2>err
@@ -164,7 +168,7 @@ for edit in '3a level 0\nlevel 0' '3a defaults Counted {"box": 1}\ndefaults Coun
 done
 sed -i '3a protocol 5.1' twice/story.txt
 refuses 4 'line 4: write the version' fixture check twice
-ends 0 dsdn-replay query bad/well box --json --catalogue 1.so
+ends 0 dsdn-replay query bad/well --table box --json --catalogue 1.so
 says '"@names":{"place":"nowhere, 1 hopes"}'
 
 # ---- atomic transactions

@@ -48,7 +48,7 @@ static void refuses_what_is_no_story(void **state)
         {BEGIN "founders 1 of nobody\n", "no key of this name"},
         {BEGIN "parameter nothing 3\n", "write `parameter NAME VALUE`"},
         {BEGIN "parameter fork_window 0\nbatch\n", "fork_window is 0; the allowed range is"},
-        {BEGIN "protocol 1.0\nbatch\n", "protocol version 0."},
+        {BEGIN "protocol 1.0\nbatch\n", "line 6: write the version"},
         {BEGIN "primary mock start=x\n", "write `primary CHAIN start=HEIGHT`"},
         {BEGIN "batch color=red\n", "line 6: unknown attribute: \"color=red\""},
         {BEGIN "batch time=soon\n",
