@@ -1,5 +1,5 @@
-/* date.h: parsing of a date or time that somebody typed (docs/reference/glossary.md).  The wire formats of other
- * protocols have their own, stricter readers. */
+/* date.h: parsing of a date or time that somebody typed (docs/reference/glossary.md).  The wire formats of
+ * other protocols have their own, stricter readers. */
 #ifndef DSDN_LOG_TEXT_DATE_H
 #define DSDN_LOG_TEXT_DATE_H
 
