@@ -43,7 +43,7 @@ static bool describes_a_count(const char *list)
     uint64_t number;
     for (struct dsdn_view name; next_item(&list, &number, &name);)
         for (size_t i = 0; i < sizeof phrases / sizeof *phrases; i++)
-            if (*name.bytes == *phrases[i] && !strncmp((const char *)name.bytes, phrases[i], strlen(phrases[i]))) return true;
+            if (!strncmp((const char *)name.bytes, phrases[i], strlen(phrases[i]))) return true;
     return false;
 }
 

@@ -84,6 +84,7 @@ static const struct command_line lines[] = {
     {"--lifecycle-day 0", 1, "--lifecycle-day"},
     {"--lifecycle-day 2d", 1, "--lifecycle-day"},
     {"--keep 36500d", 0, ".defaults.keep_ms=3153600000000"},
+    {"--keep 1y", 0, ".defaults.keep_ms=31557600000"},
     {"--keep 3153600001s", 1, "--keep"},
     {"--keep 213503982335d", 1, "--keep"},
     {"--keep 7", 1, "--keep"},

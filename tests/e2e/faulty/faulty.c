@@ -1,5 +1,7 @@
 /* A ledger whose rules go wrong when and where an event asks for it (test_fixture_runner.sh). */
-#define DSDN_CATALOGUE faulty
+#define DSDN_CATALOGUE        faulty
+#define DSDN_CATALOGUE_EVENTS "tests/e2e/faulty/events.def"
+#define DSDN_CATALOGUE_TABLES "tests/e2e/faulty/tables.def"
 #include "statemachine/declare_catalogue.h"
 
 #ifndef __wasm__
@@ -64,7 +66,7 @@ static dsdn_outcome faulty_reduce_counted(struct dsdn_context *c, const struct f
     uint32_t row = faulty_box_find(c->state, key);
     if (row == DSDN_NO_ROW) row = faulty_box_insert(c->state, key);
     struct faulty_row_box *box = faulty_box_edit(c->state, row);
-    box->names += box->names ? STEP : 1;
+    box->names = box->names ? box->names + STEP : 1;
     box->fault = e->fault == REMEMBER ? ++remembered : e->fault;
     box->place = e->in;
     box->coins += e->fault == BOOKS;
