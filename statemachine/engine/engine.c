@@ -373,6 +373,7 @@ static void run_atomic(struct run *r, const struct dsdn_prepared_bundle *b)
     r->ok = ok;
     r->transcript = transcript;
     r->context.ordinal = r->context.bundle_ordinal;
+    *dsdn_rule_fuel_owed(&r->context) = 0;
     const dsdn_outcome others = rejected == end ? DSDN_OUTCOME_OK : DSDN_PRECONDITION(DSDN_RULE_UNDONE);
     for (uint32_t op = b->first_op; op < end; op++) run_step(r, b, op, op == rejected ? r->p->outcomes[op] : others);
 }

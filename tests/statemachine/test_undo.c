@@ -154,8 +154,19 @@ static dsdn_outcome play(struct dsdn_context *c, uint64_t seed, bool lasts)
                                      : ending;
 }
 
+/* Each event uses one unit, however often the engine runs its transaction. */
+static void use_fuel(const struct dsdn_context *c)
+{
+    uint64_t earlier = 0, *owed = dsdn_rule_fuel_owed(c);
+    for (const struct dsdn_op *op = c->op - (c->ordinal - c->bundle_ordinal); op < c->op; op++)
+        earlier += op->event == toy_EVENT_played;
+    assert_int_equal(*owed, earlier);
+    ++*owed;
+}
+
 static dsdn_outcome toy_reduce_played(struct dsdn_context *c, const struct toy_ev_played *e)
 {
+    use_fuel(c);
     return play(c, e->seed, model.ops[c->ordinal - dsdn_head(c->state)->event_count].lasts);
 }
 
