@@ -160,11 +160,6 @@ void catalogue_use_for_trials(void)
     for (uint32_t i = 0; i < loaded_cnt; i++) loaded[i].rules.role = DSDN_RULES_TRIAL;
 }
 
-void catalogue_use_for_sequencer(void)
-{
-    loaded[0].rules.fixed = true;
-}
-
 int catalogue_load(const char *path, struct dsdn_error *error)
 {
     uint8_t *bytes;

@@ -11,8 +11,6 @@ int catalogue_load(const char *path, struct dsdn_error *error);
 
 /* The loaded modules run every batch, whatever rules a ledger has recorded. */
 void catalogue_use_for_trials(void);
-/* Engines stop at rules that are newer than the loaded module. */
-void catalogue_use_for_sequencer(void);
 
 /* Returns the catalogues in the order in which they were loaded, from 0 on; NULL: there are no more. */
 const struct dsdn_catalogue *catalogue_loaded(uint32_t number);

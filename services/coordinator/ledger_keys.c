@@ -2,7 +2,7 @@
 
 #include "services/coordinator/ledger.h"
 #include "sinks/publish/genuine.h"
-#include "statemachine/ledger.h"
+#include "statemachine/rules.h"
 
 #include <inttypes.h>
 
@@ -19,14 +19,26 @@ static enum ledger_role role_in(const struct coordinator *c, const struct dsdn_s
     return dsdn_equal32(c->key.public_key, head->next_authority) ? LEDGER_STANDBY : LEDGER_FOLLOWER;
 }
 
-bool ledger_keys_may_sign(const void *coordinator)
+static bool has_its_turn(const struct coordinator *c)
 {
-    const struct coordinator *c = coordinator;
     switch (role_in(c, head_of(c))) {
     case LEDGER_SEQUENCER: return clock_ticks() >= c->ledger->keys.pause_end_ms;
     case LEDGER_STANDBY: return c->options->take_over == head_of(c)->next_epoch;
     default: return false;
     }
+}
+
+/* A standby takes WebAssembly rules from the log, but the pool and the publisher need them as --catalogue. */
+static int check_module(const struct coordinator *c, struct dsdn_error *error)
+{
+    struct dsdn_rules_record newer = {.number = DSDN_RULES_NUMBER(c->catalogue->version)};
+    if (!dsdn_rules_next(host_state(&c->host), &newer)) return DSDN_OK;
+    return dsdn_catalogue_version(c->catalogue, DSDN_RULES(newer.number), error);
+}
+
+bool ledger_keys_may_sign(const void *coordinator)
+{
+    return has_its_turn(coordinator) && !check_module(coordinator, NULL);
 }
 
 /* ---- announcing ---- */
@@ -152,9 +164,10 @@ int ledger_keys_turn(struct coordinator *c, struct dsdn_error *error)
     struct ledger_keys *k = &c->ledger->keys;
     const struct dsdn_sys_row_head *head = head_of(c);
     const enum ledger_role role = role_in(c, head);
-    if (!c->host.has_state || (role == k->role && dsdn_equal32(k->standby, head->next_authority)))
-        return DSDN_OK;
-    int rc = check_role(c, role, error);
+    if (!c->host.has_state) return DSDN_OK;
+    int rc = has_its_turn(c) ? check_module(c, error) : DSDN_OK;
+    if (rc || (role == k->role && dsdn_equal32(k->standby, head->next_authority))) return rc;
+    rc = check_role(c, role, error);
     if (rc) return rc;
     k->role = role;
     k->pause_end_ms = 0;

@@ -26,7 +26,7 @@ struct ledger_keys {
 /* Call it with every state of the log. */
 void ledger_keys_note(struct coordinator *c, const struct dsdn_state *s);
 void ledger_keys_saw(struct coordinator *c, const struct dsdn_da_height *height);
-/* AUTHORITY: this process must end. */
+/* Fails if this process must end: its key was replaced, or it cannot do what its options ask. */
 int ledger_keys_turn(struct coordinator *c, struct dsdn_error *error);
 
 bool ledger_keys_may_sign(const void *coordinator);

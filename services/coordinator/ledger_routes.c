@@ -112,12 +112,13 @@ void ledger_serve_transaction(void *self, struct dsdn_request *r)
     dsdn_text_member_u64(&t, "bundle", found->bundle);
     dsdn_text_member_u64(&t, "rejected_events", found->rejected_cnt);
     if (found->rejected_cnt) {
+        const struct dsdn_catalogue *catalogue = dsdn_engine_catalogue(dsdn_follow_engine(c->follow));
         uint16_t code = DSDN_OUTCOME_CODE(found->outcome);
         dsdn_text_member_u64(&t, "event", found->event);
         dsdn_text_member_string(&t, "code",
-                                code ? dsdn_code_name(c->catalogue, code)
+                                code ? dsdn_code_name(catalogue, code)
                                      : dsdn_outcome_name(DSDN_OUTCOME_NUMBER(found->outcome)));
-        dsdn_text_member_string(&t, "message", event_meaning(c->catalogue, found->outcome));
+        dsdn_text_member_string(&t, "message", event_meaning(catalogue, found->outcome));
     }
     ledger_end_answer(r, &t);
 }

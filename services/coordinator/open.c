@@ -224,7 +224,6 @@ int coordinator_open(struct coordinator *c, struct dsdn_error *error)
     const struct coordinator_options *o = c->options;
     c->lines = &c->host.lines;
     c->drills.rules.every_ms = 1000 * o->drill_s;
-    catalogue_use_for_sequencer();
     c->catalogue = catalogue_loaded(0) ? catalogue_loaded(0) : catalogue_default();
     int rc = c->catalogue->loaded ? ledger_check_options(o, error) : DSDN_OK;
     if (!rc) rc = load_key(o->key, &c->key, error);

@@ -1,4 +1,4 @@
-"""The routes of a ledger, through the Python client.  Usage: client.py first|restarted|scripted LEDGER_URL [DEVNET_URL]"""
+"""The routes of a ledger, through the Python client.  Usage: client.py PART LEDGER_URL [DEVNET_URL|SECOND_URL]"""
 import json
 import os
 import sys
@@ -121,6 +121,14 @@ def refusals():
     fails('NOT_FOUND', ledger.rows, 'other')
 
 
+def idle_subscribers():
+    """They read nothing, and leave room for others.  The script allows 128 connections."""
+    subscribers = [request('/changes?cursor=0') for _ in range(70)]
+    assert subscribers[0].status == 200 and subscribers[-1].status == 503
+    ledger.send(key, written('crowded'))
+    assert any(b'"crowded"' in line for line in subscribers[0])
+
+
 def rollback():
     head, cursor = ledger.row('head', 0), get('/ledger')['cursor']
     messages, final = ledger.subscribe(), request(f'/changes?final=true&cursor={cursor}')
@@ -137,7 +145,7 @@ def rollback():
 
 
 def first():
-    for part in encoding, outcomes, one_key_in_two_programs, rows_and_changes, refusals:
+    for part in encoding, outcomes, one_key_in_two_programs, rows_and_changes, refusals, idle_subscribers:
         part()
 
 
@@ -157,6 +165,22 @@ def restarted():
     rollback()
 
 
+def busy():
+    both = connect(sys.argv[2:], timeout=patience)
+
+    def write(number):
+        count = 0
+        while count < 2 or not Path('enough').exists():
+            both.send(key, written('busy', number))
+            count += 1
+            print('writing', flush=True)
+        assert both.row('note', ['busy', number])['count'] == str(count)
+
+    both.send(key, {'type': 'Visited', 'payload': {'mood': 1}})
+    with ThreadPoolExecutor(4) as pool:
+        list(pool.map(write, range(4)))
+
+
 def scripted():
     watcher = ledger.watch('t')
     assert [[row['v'] for row in next(watcher)] for _ in range(4)] == [['a2', 'b2'], ['b2'], ['rolled back'], ['gone']]
@@ -166,4 +190,4 @@ def scripted():
     fails('INVALID', ledger.send, key, event, atomic=True)
 
 
-{'first': first, 'restarted': restarted, 'scripted': scripted}[sys.argv[1]]()
+{'first': first, 'restarted': restarted, 'busy': busy, 'scripted': scripted}[sys.argv[1]]()

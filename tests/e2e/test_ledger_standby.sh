@@ -1,0 +1,39 @@
+#!/bin/bash
+# The standby of a WebAssembly ledger follows an upgrade unattended, and takes over from a busy sequencer.  Every transaction counts once.
+# Usage: test_ledger_standby.sh BIN
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+needs wasi python3
+# shellcheck source=tests/e2e/notes/rig.sh
+. "$(dirname "$0")/notes/rig.sh" "$1"
+for rules in 1 2; do
+    succeeds clang "@$root/sdks/ledger/c/flags.txt" -I"$root/sdks/ledger/c" -I"$root" -I"$notes" -DRULES=$rules "$notes/notes.c" -o v$rules.wasm
+done
+
+catalogue=v1.wasm
+start_devnet --blocks every=200 --first-blocks 3
+found_ledger --parameter attest_every=2 --parameter fork_window=3 --parameter origin_lag_max=1000
+start a --standby "$(new_key b)"
+start b
+until_answers b ready STANDBY
+stop a
+catalogue=v2.wasm start a --upgrade --idle 100
+until_answers b schema Visited
+
+python3 "$notes/client.py" busy "${address[b]}" "${address[a]}" >client.log 2>&1 &
+pid[client]=$!
+until_says writing client.log
+stop b -KILL
+start b
+until_answers b rows/visitor '"mood":1'
+stop b
+(coordinate b --take-over 1) >out 2>err
+[ $? = 6 ] && file_has "ends at rules 1" err || fail "a standby takes over with an old module: $(tail -3 err)"
+
+catalogue=v2.wasm start b --take-over 1
+until_says "this key was replaced" a.log
+touch enough
+wait "${pid[client]}" || fail "the writers"
+ends 0 dsdn-replay --verify "${address[b]}" --require canonical
+exit $failed
