@@ -2,7 +2,9 @@
 #ifndef RULES
 #define RULES 1
 #endif
-#define DSDN_CATALOGUE notes
+#define DSDN_CATALOGUE        notes
+#define DSDN_CATALOGUE_EVENTS "tests/e2e/notes/events.def"
+#define DSDN_CATALOGUE_TABLES "tests/e2e/notes/tables.def"
 #include "statemachine/declare_catalogue.h"
 
 enum { NO_NOTE = 1, TOPIC_LEN = 16 };
