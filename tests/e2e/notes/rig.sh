@@ -34,10 +34,19 @@ coordinate() { # HOST OPTION...: with the key, the data directory and the port o
     exec dsdn-coordinator --catalogue "$catalogue" --genesis genesis.json --key "$1.key" --data "$1" --da "$da" --token-file token.write \
         --listen "${address[$1]#http://}" --poll 30 --delay 20 "${@:2}"
 }
+# A process that ended while it posted looks for its blobs in the next heights, which a devnet without a timer does not make by itself.
+has_looked() { # HOST
+    cmp -s "$1/submission" "$1.posting" || return 0
+    file_has " has rules " "$1.log" && call devnet.Produce '[1]' >/dev/null
+    nap 0.3
+    return 1
+}
 start() { # HOST OPTION...
     address[$1]=${address[$1]:-http://127.0.0.1:$(free_port)}
+    [ ! -e "$1/submission" ] || cp "$1/submission" "$1.posting"
     coordinate "$@" >"$1.out" 2>"$1.log" &
     pid[$1]=$!
+    await has_looked "$1" || fail "$1 does not finish its last submission"
     await fetch -f "${address[$1]}/ledger" >/dev/null || fail "$1 does not start"
 }
 stop() { kill "${2:--TERM}" "${pid[$1]}"; wait "${pid[$1]}"; } 2>/dev/null
