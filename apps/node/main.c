@@ -18,7 +18,7 @@ enum { NO_PERCENT = 101, PROGRESS_MS = 5000 };
 
 struct options {
     struct node_options node;
-    bool retry, now;
+    bool retry, now, releases;
     uint64_t percent;
 };
 
@@ -131,6 +131,8 @@ static const struct cli_option rows[] = {
     {"retry", 0, CLI_FLAG, NULL, offsetof(struct options, retry), 0, 0, ERRORS, NULL, NULL, "retry all of them now", NULL},
     {"now", 0, CLI_FLAG, NULL, offsetof(struct options, now), 0, 0, SCRUB, NULL, NULL,
      "scrub all chunks now, as fast as the disk allows", NULL},
+    {"release-locked", 0, CLI_FLAG, NULL, offsetof(struct options, releases), 0, 0, SCRUB, NULL, NULL,
+     "as --now, and unpin the locked data that the node lost while it was out of service", NULL},
     {"to", 0, CLI_NUMBER, "PERCENT", offsetof(struct options, percent), 0, 100, SHED, NULL, NULL,
      "share of the registered capacity that may stay in use; 100 stops shedding", NULL},
     {"now", 0, CLI_FLAG, NULL, offsetof(struct options, now), 0, 0, SHED, NULL, NULL,
@@ -205,6 +207,7 @@ static int command_scrub(void *options, const struct cli_arguments *arguments, s
 {
     const struct options *o = options;
     (void)arguments;
+    if (o->releases) return print_response(o, "/scrub/release-locked", error);
     return print_response(o, o->now ? "/scrub" : "/status", error);
 }
 
@@ -298,7 +301,7 @@ static const struct cli_command commands[] = {
     {"status", STATUS, 0, 0, "status", "Prints the running node's status as JSON: whether it is ready, its chunks, disk, peers and pay.", .run = command_status},
     {"errors", ERRORS, 0, 0, "errors [--retry]",
      "Lists the running node's chunks that have an error, with the cause and the time of the next attempt.", .run = command_errors},
-    {"scrub", SCRUB, 0, 0, "scrub [--now]",
+    {"scrub", SCRUB, 0, 0, "scrub [--now | --release-locked]",
      "Shows the running node's scrub progress. Every chunk is checked once in 30 days; --now checks all of them\n"
      "at once, and removes those that are not assigned to this node.",
      .run = command_scrub},

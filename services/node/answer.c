@@ -169,6 +169,12 @@ static void on_scrub(void *self, struct dsdn_request *r)
     on_status(self, r);
 }
 
+static void on_release(void *self, struct dsdn_request *r)
+{
+    ((struct node_service *)self)->upkeep.releases = true;
+    on_scrub(self, r);
+}
+
 static void on_collect(void *self, struct dsdn_request *r)
 {
     const struct node_service *p = self;
@@ -188,6 +194,7 @@ static const struct page pages[] = {
     {ROUTE("*", "/errors", on_errors), "getErrors", "The chunks that the node cannot fetch or prove, and why", ERRORS},
     {ADMIN("/errors/retry", on_retry), "retryErrors", "Tries those chunks again now", ERRORS},
     {ADMIN("/scrub", on_scrub), "scrub", "Starts to verify every stored chunk", STATUS},
+    {ADMIN("/scrub/release-locked", on_release), "releaseLocked", "The same, and unpins the locked data that the node no longer holds", STATUS},
     {ADMIN("/collect", on_collect), "collect", "Starts to collect the node's rewards", STATUS},
     {{.method = "POST", .path = "/restoration", .answer = node_route_restoration, .any_phase = true, .admin = true,
       .params = {{"node", DSDN_PARAM_ID}, {"check", DSDN_PARAM_U64}}},

@@ -98,7 +98,7 @@ static void judge_row(struct health *h, const struct node_service *p)
         health_because(h, "NOT_ACTIVE", "keep it running; it is readmitted within minutes, or after leave_ms if it was out for 72 hours in 30 days",
                        "this node is Quarantined");
     else if (status == DSDN_NODE_CLOSED)
-        health_because(h, "NOT_ACTIVE", "`dsdn node retire NODE` shows whether it can be switched off",
+        health_because(h, "NOT_ACTIVE", "`dsdn node retire NODE` shows whether it can be switched off; after a theft of its operator's key, keep it running",
                        "this node is Closed");
     else if (status != DSDN_NODE_ACTIVE)
         health_because(h, "NOT_ACTIVE",

@@ -17,6 +17,7 @@
 #include "sinks/exec/matrix/matrix.h"
 #include "sinks/node/door.h"
 #include "sinks/node/holdback.h"
+#include "sinks/node/lock_watch.h"
 #include "sinks/node/node.h"
 #include "sinks/node/results.h"
 #include "sinks/transfer/exchange.h"
@@ -54,6 +55,8 @@ struct upkeep {
     bool all;        /* read everything: somebody asked */
     uint64_t all_ms; /* of the log: what was read before is read again */
     bool sweep;      /* look for orphans, also young ones: likewise */
+    bool releases;   /* end the pins of locked data: likewise */
+    struct lock_watch locks;
     uint64_t read_cnt, read_bytes, lost_cnt, orphan_cnt;
     struct dsdn_trouble orphans, disk;
     struct dsdn_error failed; /* the newest step of scrubbing; code 0: it did not */

@@ -27,6 +27,10 @@ struct step {
     uint32_t content_cnt;
     uint8_t *existing; /* the contents of all chunks that former holders keep; NULL: the trash is not emptied */
     uint32_t existing_cnt;
+    struct locked_file *locked; /* to pin, if the store has them; NULL once that is done */
+    uint32_t locked_cnt;
+    uint64_t locked_since_ms;
+    bool releases;
     struct dsdn_error error;  /* calls that succeed may also write to it */
     struct dsdn_error failed; /* the latest failure; code 0: none */
     struct dsdn_chunks_scrubbed scrubbed;
@@ -89,6 +93,27 @@ static int empty_trash(struct step *s)
     return rc ? rc : dsdn_chunks_empty_trash(s->program->store, s->time_ms, exists, s, &s->error);
 }
 
+static int pin_locked(struct step *s)
+{
+    for (uint32_t i = 0; i < s->locked_cnt; i++) {
+        int rc = dsdn_chunks_pin_locked(s->program->store, &s->locked[i], s->locked_since_ms, &s->error);
+        if (rc) return rc;
+    }
+    free(s->locked);
+    s->locked = NULL;
+    return DSDN_OK;
+}
+
+/* False: no memory. */
+static bool list_locked(struct step *s, const struct dsdn_state *state)
+{
+    struct lock_watch *watch = &s->program->upkeep.locks;
+    s->locked = lock_watch_candidates(state, s->program->key.public_key, &s->locked_cnt);
+    s->locked_since_ms = watch->since_ms;
+    watch->due = !s->locked;
+    return s->locked != NULL;
+}
+
 /* Records a failure.  Neither a full disk nor a skipped chunk ends the step: its later parts free space. */
 static bool goes_on(struct step *s, int rc)
 {
@@ -103,9 +128,11 @@ static void step_run(struct work_item *item)
     struct step *s = (struct step *)item;
     struct dsdn_chunks *store = s->program->store;
     if (s->tidy) dsdn_door_tidy_run(s->program->door); /* first: its list was made from the state just now */
+    (void)goes_on(s, pin_locked(s));
     bool more = goes_on(s, dsdn_chunks_scrub(store, s->time_ms, s->budget, &s->scrubbed, &s->error));
-    if (more && s->tidy) more = goes_on(s, dsdn_chunks_expire(store, s->time_ms, NULL, &s->error));
+    if (more && s->tidy && !s->locked) more = goes_on(s, dsdn_chunks_expire(store, s->time_ms, NULL, &s->error));
     if (more && s->contents) more = goes_on(s, drop_orphans(s));
+    if (s->releases) (void)goes_on(s, dsdn_chunks_release_locked(store, &s->error));
     if (more && s->existing) (void)goes_on(s, empty_trash(s));
 }
 
@@ -139,6 +166,11 @@ static void step_done(struct work_item *item)
         u->orphan_cnt += s->dropped_cnt;
         dsdn_trouble_off(lines, &u->orphans, "store");
     }
+    if (s->locked) {
+        u->locks.due = true;
+        u->locks.since_ms = s->locked_since_ms;
+    }
+    free(s->locked);
     free(s->contents);
     free(s->existing);
     free(s);
@@ -154,6 +186,7 @@ void upkeep_step(struct node_service *p)
     struct upkeep *u = &p->upkeep;
     uint64_t now = clock_ticks();
     disk_step(p);
+    if (p->host.has_state) lock_watch_look(&u->locks, host_state(&p->host), p->key.public_key);
     bool tidy = now >= u->next_ms;
     bool sweep = u->sweep || (tidy && !u->all && now >= u->orphans_ms);
     if (u->busy || p->host.phase == HOST_CATCHING_UP || !p->host.has_state || (!tidy && !u->all)) return;
@@ -168,6 +201,10 @@ void upkeep_step(struct node_service *p)
                        .time_ms = u->all ? u->all_ms : log_ms,
                        .budget = ALL_BYTES,
                        .tidy = tidy};
+    if (u->locks.due && !list_locked(s, state)) {
+        free(s);
+        return;
+    }
     if (!u->all) s->budget = dsdn_chunks_scrub_budget(p->store, u->last_ms ? now - u->last_ms : 0);
     if (sweep) {
         uint32_t me = dsdn_node_find(state, p->key.public_key);
@@ -176,7 +213,8 @@ void upkeep_step(struct node_service *p)
         list_existing(s, state);
         s->orphans_ms = s->time_ms + (u->sweep ? DSDN_CHUNKS_ORPHAN_MS - YOUNG_MS : 0);
         u->orphans_ms = now + ORPHANS_MS;
-        u->sweep = false;
+        s->releases = u->releases;
+        u->sweep = u->releases = false;
     }
     if (tidy) {
         dsdn_door_tidy_begin(p->door, state);

@@ -49,6 +49,7 @@ struct stage {
 struct pin {
     uint8_t chunk[32];
     uint32_t size;
+    uint64_t until_ms; /* of locked data; 0: of a spare copy.  A file may have several pins */
     bool unused; /* at the last dsdn_chunks_tidy_pins */
 };
 
@@ -76,6 +77,7 @@ struct dsdn_chunks {
     bool unreadable[FANOUT]; /* so may these, which could not be read completely */
     struct pin *pins; /* sorted */
     uint32_t pin_cnt, pin_cap;
+    uint64_t spare_bytes; /* the part of pinned_bytes that uses the share */
 
     pthread_mutex_t lock;
     pthread_cond_t idle; /* a stage is not busy any more, or has lost its last reference */

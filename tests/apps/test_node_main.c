@@ -8,7 +8,7 @@
 
 struct options {
     struct node_options node;
-    bool retry, now;
+    bool retry, now, releases;
     uint64_t percent;
 };
 
@@ -110,6 +110,7 @@ static const struct field fields[] = {
     PLAIN("post", node.post),
     PLAIN("retry", retry),
     PLAIN("now", now),
+    PLAIN("release-locked", releases),
     RANGE("to", percent, 0, 100),
     DERIVED(node.host.tls_only),
 };
@@ -156,6 +157,7 @@ static const struct command_line lines[] = {
     {"replace-disk --data nowhere", 2, "restore the node's key"},
     {"wait --data nowhere", 2, "check --data"},
     {"scrub --now", 0, "(/scrub)"},
+    {"scrub --release-locked", 0, "(/scrub/release-locked)"},
     {"collect", 0, "(/collect)"},
     {"retry", 1, "`dsdn-node errors --retry`"},
     {"compute f", 0, "compute f|!range"},
