@@ -7,6 +7,7 @@
 #include "log/typed.h"
 #include "roles/dsdn.h"
 #include "services/host/payer.h"
+#include "sinks/transfer/search.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -363,7 +364,7 @@ uint64_t agent_now(const struct dsdn *a)
 
 static bool find_address(void *self, const uint8_t node[32], char *out, size_t cap)
 {
-    return follower_address(&((struct dsdn *)self)->follower, node, out, cap);
+    return search_copy_address(node, out, cap) || follower_address(&((struct dsdn *)self)->follower, node, out, cap);
 }
 
 static struct pin find_pin(void *self, const uint8_t node[32])

@@ -7,10 +7,10 @@
 #include "client/work_account.h"
 #include "client/probe.h"
 #include "client/rent.h"
-#include "roles/duties/former.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/download.h"
+#include "sinks/transfer/search.h"
 #include "sinks/transfer/stripe.h"
 
 enum {
@@ -125,13 +125,10 @@ static void avoid_refusing(struct getting *g, struct dsdn_stripe_sources *stripe
 static uint32_t add_former(const struct getting *g, uint32_t chunk, uint32_t page, uint8_t nodes[][32], uint32_t listed)
 {
     const struct dsdn_state *s = follower_state(&g->agent->follower);
-    uint32_t rows[DSDN_FORMER_MAX], room = DSDN_CLIENT_HOLDERS - listed, cnt = listed;
-    uint32_t end = (page + 1) * room < DSDN_FORMER_MAX ? (page + 1) * room : DSDN_FORMER_MAX;
-    end = dsdn_former_holders(s, chunk, rows, end);
-    for (uint32_t i = page * room; i < end; i++) {
-        const uint8_t *id = dsdn_node_at(s, rows[i])->id;
-        if (listed || !client_probe_refuses(g->agent, id)) memcpy(nodes[cnt++], id, 32);
-    }
+    uint8_t found[DSDN_CLIENT_HOLDERS][32];
+    uint32_t cnt = listed, found_cnt = search_page(s, chunk, page, DSDN_CLIENT_HOLDERS - listed, found);
+    for (uint32_t i = 0; i < found_cnt; i++)
+        if (listed || !client_probe_refuses(g->agent, found[i])) memcpy(nodes[cnt++], found[i], 32);
     return cnt;
 }
 
@@ -164,7 +161,7 @@ static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_
     struct dsdn_stripe_sources sources, *stripe = dsdn_stripe_sources(s, row, &sources);
     /* Only the holders of the manifest are probed; later on they are waited for. */
     bool away = !want->chunk.index && (listed || stripe) && (stripe ? stripe_away(g, stripe) : all_away(g, nodes, listed));
-    g->searches |= away;
+    g->searches |= away || search_has_names();
     if (stripe && !away) avoid_refusing(g, stripe);
     uint32_t cnt = away ? 0 : listed;
     bool at_once = row != DSDN_NO_ROW && (g->searches || dsdn_chunk_lost(s, row));

@@ -3,6 +3,7 @@
 #include "log/json_value.h"
 #include "log/typed.h"
 #include "sinks/transfer/check.h"
+#include "sinks/transfer/search.h"
 
 #include <errno.h>
 #include <sys/random.h>
@@ -33,7 +34,8 @@ static int begin(const struct dsdn *a, struct running *r, struct probe *p, uint6
     uint8_t random[64];
     static const uint8_t no_chunk[32];
     p->result = PROBE_UNKNOWN;
-    if (!follower_address(&a->follower, p->node, r->address, sizeof r->address)) {
+    if (!search_copy_address(p->node, r->address, sizeof r->address) &&
+        !follower_address(&a->follower, p->node, r->address, sizeof r->address)) {
         set_unreachable(p, "the log has no address for it");
         return DSDN_OK;
     }

@@ -43,8 +43,8 @@ uint64_t dsdn_ring_distance(uint64_t place, const struct dsdn_row_node *node)
 static bool may_have(const struct dsdn_state *s, uint32_t chunk, uint32_t node)
 {
     const struct dsdn_row_node *n = dsdn_node_at(s, node);
-    return n->role == DSDN_NODE_ROLE_STORAGE && !n->unplaced && n->status != DSDN_NODE_CLOSED &&
-           dsdn_query_replica(s, chunk, node) == DSDN_NO_ROW;
+    if (n->status == DSDN_NODE_CLOSED && !dsdn_object_at(s, dsdn_chunk_at(s, chunk)->object)->locked_ms) return false;
+    return n->role == DSDN_NODE_ROLE_STORAGE && !n->unplaced && dsdn_query_replica(s, chunk, node) == DSDN_NO_ROW;
 }
 
 uint32_t dsdn_former_holders(const struct dsdn_state *s, uint32_t chunk, uint32_t *nodes, uint32_t cap)

@@ -19,8 +19,8 @@ bool dsdn_chunk_lost(const struct dsdn_state *s, uint32_t chunk);
 const uint8_t *dsdn_former_content(const struct dsdn_state *s, uint32_t row);
 
 /* dsdn_former_holders writes up to cap (at most DSDN_FORMER_MAX) nodes without a replica of the chunk, in the order of its
- * first walk, and returns their number.  Nodes that are off the ring count too, unless they are deregistered.  It costs eight
- * hashes for each node of the network.  There are none before protocol 3.0.0. */
+ * first walk, and returns their number.  Nodes that are off the ring count too; deregistered ones only for a locked chunk.
+ * It costs eight hashes for each node of the network.  There are none before protocol 3.0.0. */
 uint32_t dsdn_former_holders(const struct dsdn_state *s, uint32_t chunk, uint32_t *nodes, uint32_t cap);
 
 /* dsdn_ring_distance is how far a walk from `place` goes until it meets the node, if the node were on the ring. */

@@ -2,7 +2,10 @@
  *
  * A range of a stripe is a range of each data piece.  The transfer client can decode any of them, but would
  * read k pieces for each.  So pieces that are known to be missing or slow are decoded here, all from the same
- * k others, straight into the caller's buffer. */
+ * k others, straight into the caller's buffer.
+ *
+ * If the listed holders of locked data fail, a fetch goes through the pages of a search (sinks/transfer/search.h).  Later fetches
+ * of that pack or volume begin with the page that had it. */
 #include "services/host/bucket_remote_private.h"
 
 #include "net/clock.h"
@@ -10,6 +13,7 @@
 #include "sinks/buckets/volume.h"
 #include "sinks/erasure/code.h"
 #include "sinks/gateway/find.h"
+#include "sinks/transfer/search.h"
 #include "sinks/transfer/stripe.h"
 
 #include <inttypes.h>
@@ -36,9 +40,56 @@ struct fetching {
     struct remote_fetch *fetch;
     uint64_t offset, begun_ms;
     uint32_t data_cnt, running, restarts;
+    uint32_t page, first_page; /* 0: the listed holders; then those of the search */
+    uint8_t chunk[32];         /* any that it reads; zeros: the request was not valid */
     struct share shares[VOLUME_PIECES_MAX];
     struct dsdn_erasure *decoders; /* by piece; NULL: none is decoded here */
 };
+
+/* ---- searching ---- */
+
+enum { PAGE_NODES = DSDN_CLIENT_HOLDERS - 1 };
+
+/* One listed holder stays, since the other pieces of a stripe may be where they belong. */
+static uint32_t turn_to_page(const struct dsdn_state *s, uint32_t chunk, uint32_t page, uint8_t nodes[][32])
+{
+    uint32_t listed[DSDN_REPLICAS_MAX], cnt = search_page(s, chunk, page - 1, PAGE_NODES, nodes);
+    if (dsdn_query_replicas(s, chunk, listed)) memcpy(nodes[cnt++], dsdn_node_at(s, listed[0])->id, 32);
+    return cnt;
+}
+
+static void search_pieces(const struct dsdn_state *s, uint32_t page, struct dsdn_stripe_sources *stripe)
+{
+    for (struct dsdn_piece_source *piece = stripe->piece; piece < stripe->piece + stripe->n; piece++) {
+        uint32_t chunk = dsdn_chunk_find(s, piece->chunk);
+        if (chunk != DSDN_NO_ROW) piece->node_cnt = turn_to_page(s, chunk, page, piece->nodes);
+        piece->doubtful = true;
+    }
+}
+
+/* False: all have been tried. */
+static bool next_page(const struct remote *r, struct fetching *f)
+{
+    const struct dsdn_state *s = remote_state(r);
+    uint8_t nodes[PAGE_NODES][32];
+    uint32_t chunk = dsdn_zero32(f->chunk) ? DSDN_NO_ROW : dsdn_chunk_find(s, f->chunk);
+    if (chunk == DSDN_NO_ROW) return false;
+    bool searches = search_has_names() || dsdn_object_at(s, dsdn_chunk_at(s, chunk)->object)->locked_ms;
+    bool has_more = f->page < f->first_page || (searches && search_page(s, chunk, f->page, PAGE_NODES, nodes));
+    f->page = has_more ? f->page + 1 : 0;
+    return f->page != f->first_page;
+}
+
+static uint64_t id_of(const struct remote_fetch *fetch)
+{
+    return fetch->volume ? fetch->volume : fetch->pack;
+}
+
+static uint32_t likeliest_page(const struct remote *r, const struct remote_fetch *fetch)
+{
+    const struct remote_find *find = &r->finds[id_of(fetch) % REMOTE_FINDS_MAX];
+    return find->id == id_of(fetch) ? find->page : search_has_names();
+}
 
 /* ---- starting ---- */
 
@@ -48,7 +99,8 @@ static int request(struct remote *r, struct fetching *f, struct share *share, ui
     uint8_t nodes[DSDN_CLIENT_HOLDERS][32];
     wanted.nodes = nodes[0];
     if (chunk != DSDN_NO_ROW)
-        wanted.node_cnt = dsdn_find_holders(remote_state(r), chunk, r->options.zone, nodes);
+        wanted.node_cnt = f->page ? turn_to_page(remote_state(r), chunk, f->page, nodes)
+                                  : dsdn_find_holders(remote_state(r), chunk, r->options.zone, nodes);
     if (!wanted.node_cnt && !wanted.stripe)
         return dsdn_fail(error, DSDN_E_IO, "no node has %s",
                          remote_label(f->fetch->pack, f->fetch->volume).text);
@@ -67,6 +119,7 @@ static int start_copy(struct remote *r, struct fetching *f, uint32_t chunk, uint
                                       .size = k->size,
                                       .offset = (uint32_t)f->offset,
                                       .len = len};
+    memcpy(f->chunk, k->chunk, 32);
     f->shares[0] = (struct share){.from = wanted.offset, .to = wanted.offset + len};
     return request(r, f, &f->shares[0], chunk, wanted, error);
 }
@@ -133,6 +186,9 @@ static int start_stripe(struct remote *r, struct fetching *f, const struct dsdn_
 {
     uint32_t input_from = UINT32_MAX, input_to = 0;
     int rc = DSDN_OK;
+    const uint32_t object = any->object, size = any->size;
+    memcpy(f->chunk, any->chunk, 32);
+    if (f->page) search_pieces(remote_state(r), f->page, stripe);
     judge_pieces(r, f, stripe);
     plan_decoding(f, stripe, &input_from, &input_to);
     for (uint8_t i = 0; !rc && i < stripe->n; i++) {
@@ -142,8 +198,8 @@ static int start_stripe(struct remote *r, struct fetching *f, const struct dsdn_
         uint32_t to = is_wanted(share) ? MAX(share->to, input_to) : input_to;
         stripe->row = i;
         rc = request(
-            r, f, share, remote_standing_chunk(remote_state(r), any->object, i),
-            (struct dsdn_fetch){.size = any->size, .offset = from, .len = to - from, .stripe = stripe},
+            r, f, share, remote_standing_chunk(remote_state(r), object, i),
+            (struct dsdn_fetch){.size = size, .offset = from, .len = to - from, .stripe = stripe},
             error);
     }
     return rc;
@@ -195,20 +251,38 @@ static void release(struct remote *r, struct fetching *f)
 
 static void end(struct remote *r, struct fetching *f, int code)
 {
+    if (!code) r->finds[id_of(f->fetch) % REMOTE_FINDS_MAX] = (struct remote_find){id_of(f->fetch), f->page};
     f->fetch->code = code;
     r->ended = true;
     release(r, f);
 }
 
-static void start(struct remote *r, struct fetching *f)
+static int try_start(struct remote *r, struct fetching *f)
 {
     *f = (struct fetching){.next = f->next,
                            .fetch = f->fetch,
                            .begun_ms = clock_ticks(),
                            .data_cnt = 1,
-                           .restarts = f->restarts};
-    int rc = f->fetch->volume ? start_volume(r, f, &f->fetch->error) : start_pack(r, f, &f->fetch->error);
+                           .restarts = f->restarts,
+                           .page = f->page,
+                           .first_page = f->first_page};
+    return f->fetch->volume ? start_volume(r, f, &f->fetch->error) : start_pack(r, f, &f->fetch->error);
+}
+
+/* After a failure. */
+static void look_elsewhere(struct remote *r, struct fetching *f, int rc)
+{
+    while (rc && next_page(r, f)) {
+        stop(r, f);
+        rc = try_start(r, f);
+    }
     if (rc) end(r, f, rc);
+}
+
+static void start(struct remote *r, struct fetching *f)
+{
+    int rc = try_start(r, f);
+    if (rc) look_elsewhere(r, f, rc);
 }
 
 static void begin_fetch(void *self, struct remote_fetch *fetch)
@@ -219,6 +293,7 @@ static void begin_fetch(void *self, struct remote_fetch *fetch)
     r->ended |= !f;
     if (!f) return;
     f->fetch = fetch;
+    f->page = f->first_page = likeliest_page(r, fetch);
     f->next = r->fetches;
     r->fetches = f;
     start(r, f);
@@ -267,9 +342,9 @@ static void take(struct remote *r, struct fetching *f, struct share *share, cons
     share->id = 0;
     if (share->node && !out->code) note_piece(r, f, share, out->decoded);
     if (out->code)
-        end(r, f,
-            dsdn_fail(&fetch->error, DSDN_E_IO, "cannot read %s: %s",
-                      remote_label(fetch->pack, fetch->volume).text, out->error->message));
+        look_elsewhere(r, f,
+                       dsdn_fail(&fetch->error, DSDN_E_IO, "cannot read %s: %s",
+                                 remote_label(fetch->pack, fetch->volume).text, out->error->message));
     else if (!--f->running)
         end(r, f, DSDN_OK);
 }

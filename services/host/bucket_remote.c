@@ -7,6 +7,7 @@
 #include "services/host/host.h"
 #include "services/host/light.h"
 #include "sinks/buckets/commit.h"
+#include "sinks/transfer/search.h"
 #include "statemachine/system.h"
 
 #include <errno.h>
@@ -273,7 +274,7 @@ static bool host_is_live(void *self)
 
 static bool find_address(void *self, const uint8_t node[32], char *out, size_t cap)
 {
-    return follower_address(((struct remote *)self)->options.follower, node, out, cap);
+    return search_copy_address(node, out, cap) || follower_address(((struct remote *)self)->options.follower, node, out, cap);
 }
 
 static struct pin find_pin(void *self, const uint8_t node[32])

@@ -10,6 +10,7 @@
 #include "services/host/tracker.h"
 #include "sinks/transfer/away.h"
 #include "sinks/transfer/exchange.h"
+#include "sinks/transfer/pace.h"
 
 struct remote_payment {
     uint64_t rent, fees;
@@ -21,7 +22,7 @@ struct remote_payment {
 /* The space knows only of its own transactions, and they replace the others. */
 enum remote_purpose { FOR_SPACE, FOR_RENEWAL, FOR_DOUBTS };
 
-enum { REMOTE_DOUBTS_MAX = 16 };
+enum { REMOTE_DOUBTS_MAX = 16, REMOTE_FINDS_MAX = 61 };
 
 struct remote {
     struct remote_options options;
@@ -40,7 +41,12 @@ struct remote {
         uint64_t measured_ms;
         uint32_t leaves;          /* of volumes, sent since then */
         uint64_t narrow_until_ms; /* not 0: it has room for one stream */
+        struct line_pace pace;
     } line;
+    struct remote_find {
+        uint64_t id; /* of a pack or volume */
+        uint32_t page;
+    } finds[REMOTE_FINDS_MAX]; /* where recent fetches have succeeded */
     struct censuses censuses;
     struct known_volumes known;
 

@@ -35,6 +35,8 @@ struct pushing {
     uint32_t watched_leaves; /* that the node had ... */
     uint64_t watched_ms;     /* ... at this time; 0: no other node could take its place */
     uint64_t again_ms;
+    struct pace pace;
+    uint8_t left[32]; /* the holder before the last trial, which the next round begins with */
     struct dsdn_error why; /* of the last failure */
 };
 
@@ -69,7 +71,7 @@ static bool was_tried(const struct pushing *p, const uint8_t node[32])
 /* Starts the next attempts of this round.  Nodes that did not answer recently come last. */
 static void try_nodes(struct remote *r, struct pushing *p, const struct dsdn_upload_seen *seen, struct dsdn_push *push, uint64_t now_ms)
 {
-    for (int avoided = 0; avoided <= 1 && !p->running; avoided++)
+    for (int avoided = 0; avoided <= !p->pace.in_trial && !p->running; avoided++)
         for (uint32_t i = 0; i < seen->node_cnt && p->attempt_cnt < DSDN_UPLOAD_NODES; i++) {
             if (was_tried(p, seen->node[i]) || away_avoided(&r->away, dsdn_load64(seen->node[i]), now_ms) != avoided) continue;
             struct attempt *attempt = &p->attempts[p->attempt_cnt++];
@@ -82,6 +84,7 @@ static void try_nodes(struct remote *r, struct pushing *p, const struct dsdn_upl
             if (push->offer.size <= SMALL_PACK) continue;
             p->watched_ms = push->read && push->others ? now_ms : 0;
             p->watched_leaves = 0;
+            p->pace.since_ms = 0;
             return;
         }
 }
@@ -145,6 +148,29 @@ static void drop_slow_node(struct remote *r, struct pushing *p, uint64_t now_ms)
               dsdn_fail(&p->why, DSDN_E_AGAIN, "the nodes take it too slowly"), now_ms);
 }
 
+static void compare_holders(struct remote *r, struct pushing *p, uint64_t now_ms)
+{
+    const struct attempt *attempt = &p->attempts[p->attempt_cnt - 1];
+    struct dsdn_transfer_status status;
+    if (!p->watched_ms || !dsdn_client_status(r->options.transfers, attempt->id, &status)) return;
+    enum pace_advice advice = pace_advise(&p->pace, &r->line.pace, status.there, status.leaves, now_ms);
+    if (advice == PACE_STAY) return;
+    stop_attempts(r, p);
+    p->attempt_cnt = 0;
+    if (advice == PACE_GO_BACK) return;
+    memcpy(p->left, attempt->node, 32);
+    p->attempts[p->attempt_cnt++] = *attempt;
+}
+
+static void put_first(struct dsdn_upload_seen *seen, const uint8_t node[32])
+{
+    for (uint32_t i = 1; i < seen->node_cnt; i++) {
+        if (!dsdn_equal32(seen->node[i], node)) continue;
+        memcpy(seen->node[i], seen->node[0], 32);
+        memcpy(seen->node[0], node, 32);
+    }
+}
+
 /* AGAIN: it goes on. */
 static int advance_push(struct remote *r, struct pushing *p, uint64_t now_ms, struct dsdn_error *error)
 {
@@ -154,6 +180,7 @@ static int advance_push(struct remote *r, struct pushing *p, uint64_t now_ms, st
     struct dsdn_upload_seen seen;
     uint8_t key[32];
     if (p->running) drop_slow_node(r, p, now_ms);
+    if (p->running) compare_holders(r, p, now_ms);
     if (p->running || now_ms < p->again_ms) return DSDN_E_AGAIN;
     if (p->confirmed) return DSDN_OK;
     if (wanted->volume && !may_stream(r, p->size)) return DSDN_E_AGAIN;
@@ -176,7 +203,13 @@ static int advance_push(struct remote *r, struct pushing *p, uint64_t now_ms, st
                              .bytes = wanted->bytes.bytes,
                              .read = wanted->volume ? read_leaf : NULL,
                              .user = p};
+    put_first(&seen, p->left);
     try_nodes(r, p, &seen, &push, now_ms);
+    if (!p->running && p->pace.in_trial) {
+        pace_cancel_trial(&p->pace, &r->line.pace, now_ms);
+        p->attempt_cnt = 0;
+        try_nodes(r, p, &seen, &push, now_ms);
+    }
     if (p->running) return DSDN_E_AGAIN;
     if (!seen.node_cnt) dsdn_fail(&p->why, DSDN_E_IO, "no node can take it now");
     if (p->round + 1 == ROUNDS)

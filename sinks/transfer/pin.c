@@ -3,6 +3,7 @@
 #include "log/hash.h"
 #include "net/link/identity.h"
 #include "roles/registry/queries.h"
+#include "sinks/transfer/search.h"
 
 enum { CHECKSUM_MASK = (1 << 24) - 1 };
 
@@ -31,6 +32,7 @@ struct pin pin_of(const struct dsdn_state *s, const uint8_t node[32])
     struct pin pin = {.set = false};
     uint32_t row = dsdn_node_find(s, node);
     const struct dsdn_row_node *n = row == DSDN_NO_ROW ? NULL : dsdn_node_at(s, row);
+    if (search_is_named(node)) return pin;
     if (!n || (n->tls_not_after & CHECKSUM_MASK) != checksum(n->tls_fingerprint) || is_placeholder(n)) return pin;
     pin.set = true;
     pin.expired = n->tls_not_after <= dsdn_head(s)->time_ms;

@@ -193,6 +193,54 @@ static void a_crawling_first_node_gives_way(void **unused)
     assert_true(row_now().live && holder_of(0)->copies->have.place == DSDN_HAVE_STAGED);
 }
 
+/* The time until the first of two holders has a long volume.  other_ms UINT64_MAX: the second is dead. */
+static uint64_t send_beside(uint64_t first_ms, uint64_t other_ms)
+{
+    assert_int_equal(truncate(source.text, (off_t)COPY_LEAVES * LEAF), 0);
+    open_writer((struct volume_code){.copies = 2}, COPY_LEAVES * LEAF);
+    write_until(VOLUME_DECLARED);
+    for (struct test_node *n = hosts; n < hosts + HOSTS; n++) {
+        n->leaf_ms = n == holder_of(0) ? first_ms : other_ms;
+        n->dead = n->leaf_ms == UINT64_MAX;
+    }
+    uint64_t begun_ms = ticks_ms;
+    for (int i = 0; i < TICKS_MAX && !row_now().live; i++, tick(), place_chunks()) (void)volume_writer_step(writer, ticks_ms);
+    return ticks_ms - begun_ms;
+}
+
+static void a_faster_holder_takes_over_within_seconds(void **unused)
+{
+    (void)unused;
+    assert_in_range(send_beside(2000, 100), 4000, 13000);
+}
+
+static void a_slower_holder_is_left_again(void **unused)
+{
+    (void)unused;
+    assert_in_range(send_beside(1000, 2400), 40000, 50000);
+}
+
+static void a_dead_second_holder_costs_little(void **unused)
+{
+    (void)unused;
+    assert_in_range(send_beside(1000, UINT64_MAX), 40000, 45000);
+}
+
+static void a_locked_stripe_is_found_on_former_holders(void **unused)
+{
+    struct dsdn_state *s = chain_state(&chain);
+    (void)unused;
+    store(stripe_code, SIZE);
+    struct copy *first = hosts[0].copies;
+    for (int i = 0; i < HOSTS; i++) hosts[i].copies = i + 1 < HOSTS ? hosts[i + 1].copies : first;
+    assert_int_equal(read_range(0, SIZE), DSDN_E_IO);
+    dsdn_object_edit(s, dsdn_chunk_at(s, row_of_chunk(0))->object)->locked_ms = UINT64_MAX;
+    assert_int_equal(read_range(0, SIZE), 0);
+    for (int i = 0; i < HOSTS; i++) erase_disk(&hosts[i]);
+    assert_int_equal(read_range(0, SIZE), DSDN_E_IO);
+    dsdn_object_edit(s, dsdn_chunk_at(s, row_of_chunk(0))->object)->locked_ms = 0;
+}
+
 static void four_pieces_are_sent_at_a_time(void **unused)
 {
     (void)unused;
@@ -489,6 +537,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_piece_that_the_log_erased_is_declared_again, begin, finish),
         cmocka_unit_test_setup_teardown(a_transaction_takes_as_many_stripes_as_fit, begin, finish),
         cmocka_unit_test_setup_teardown(a_crawling_first_node_gives_way, begin, finish),
+        cmocka_unit_test_setup_teardown(a_faster_holder_takes_over_within_seconds, begin, finish),
+        cmocka_unit_test_setup_teardown(a_slower_holder_is_left_again, begin, finish),
+        cmocka_unit_test_setup_teardown(a_dead_second_holder_costs_little, begin, finish),
+        cmocka_unit_test_setup_teardown(a_locked_stripe_is_found_on_former_holders, begin, finish),
         cmocka_unit_test_setup_teardown(four_pieces_are_sent_at_a_time, begin, finish),
         cmocka_unit_test_setup_teardown(a_slow_line_finishes_one_piece_after_the_other, begin, finish),
         cmocka_unit_test_setup_teardown(limits_follow_the_nodes, begin, finish),
