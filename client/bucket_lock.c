@@ -1,6 +1,7 @@
 /* bucket_lock.c: pays for the locks of buckets, and waits until the log holds them. */
 #include "client/bucket_lock.h"
 
+#include "client/lock.h"
 #include "roles/amount.h"
 #include "services/host/control/space_requests.h"
 #include "views/tokens.h"
@@ -29,6 +30,7 @@ int client_locks_announce(struct client_space *s, uint64_t balance, struct dsdn_
         TR(a,
            "a lock until %s costs up to %s tokens and cannot be undone: until then, not even you can delete the data"),
         report_date(a->words, locks.expected_ms, date), cost);
+    client_lock_warn_of_own_nodes(a);
     const struct dsdn_price price = {locks.expected, balance,
                                      dsdn_capped_sub(locks.expected_ms, agent_now(a)) / LOCK_DAY_MS,
                                      locks.expected_ms};

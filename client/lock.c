@@ -13,6 +13,7 @@
 #include "roles/storage/chunk.h"
 #include "roles/storage/deposit.h"
 #include "roles/storage/queries.h"
+#include "statemachine/partial.h"
 #include "views/tokens.h"
 
 #include <stdlib.h>
@@ -142,7 +143,22 @@ static int announce(const struct locking *l, uint64_t other, struct dsdn_error *
     agent_warn(a,
                TR(a, "warning: a lock until %s costs up to %s tokens and cannot be undone: until then, not even you can delete the file"),
                report_date(a->words, price.lock_ms, date), cost);
+    client_lock_warn_of_own_nodes(a);
     return l->dry_run ? DSDN_OK : agent_confirm(a, &price, error);
+}
+
+void client_lock_warn_of_own_nodes(const struct dsdn *a)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    const struct dsdn_table *nodes = dsdn_table_whole(s, dsdn_TABLE_node);
+    uint32_t cnt = 0;
+    for (uint32_t row = 0; row < nodes->row_end; row++) {
+        const struct dsdn_row_node *n = dsdn_node_at(s, row);
+        cnt += dsdn_table_live(nodes, row) && (n->on_ring || n->replica_cnt) && dsdn_equal32(n->operator, a->key.public_key);
+    }
+    if (cnt)
+        agent_warn(a, TR(a, "warning: this key also operates %s, so a thief could leave locked data unpaid and unrepaired there; store it with another key"),
+                   TR_COUNTED(a, cnt, "node", "nodes"));
 }
 
 int client_lock_quote(const struct dsdn *a, const struct dsdn_put_options *put, const struct quote *q,

@@ -31,4 +31,7 @@ uint64_t client_lock_end(const struct dsdn *a, const uint8_t object[32]);
 int client_lock_refuse(const struct dsdn *a, const uint8_t object[32], const char *consequence,
                        struct dsdn_error *error);
 
+/* Warns if the key operates a storage node, since a thief could then move locked data away from it. */
+void client_lock_warn_of_own_nodes(const struct dsdn *a);
+
 #endif

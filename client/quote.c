@@ -261,6 +261,13 @@ static uint32_t plan_zones(const struct dsdn_state *s, const struct dsdn_placeme
     return zones;
 }
 
+static struct durability plan_durability(const struct dsdn_state *s, const struct dsdn_placement *plan, uint32_t needed)
+{
+    const uint8_t *operators[DSDN_PLACEMENT_MAX] = {NULL};
+    for (uint32_t i = 0; i < plan->cnt; i++) operators[i] = dsdn_node_at(s, plan->node[i])->operator;
+    return durability_of(operators, plan->cnt, needed);
+}
+
 int client_quote_placement(const struct dsdn *a, const struct dsdn_put_options *put, struct quote_placement *p, struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
@@ -275,6 +282,7 @@ int client_quote_placement(const struct dsdn *a, const struct dsdn_put_options *
     p->free_bytes = free_bytes(s, dsdn_head(s)->time_ms, &p->nodes);
     p->copies = plan.cnt;
     p->zones = plan_zones(s, &plan);
+    p->durability = plan_durability(s, &plan, put->erasure_data ? (uint32_t)put->erasure_data : 1);
     p->operators = 0;
     for (uint32_t i = 0; i < plan.cnt; i++) p->operators += plan.rule[i] != DSDN_PLACEMENT_OPERATOR;
     return DSDN_OK;

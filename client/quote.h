@@ -4,6 +4,7 @@
 
 #include "client/agent.h"
 #include "services/host/rent_keeper.h"
+#include "sinks/files/durability.h"
 #include "sinks/files/format.h"
 
 struct quote {
@@ -52,6 +53,7 @@ struct quote_placement {
     uint32_t nodes;         /* that take chunks */
     uint32_t copies, zones; /* that a chunk would get now */
     uint32_t operators;     /* likewise, from protocol 3.0.0 on */
+    struct durability durability;
 };
 int client_quote_placement(const struct dsdn *a, const struct dsdn_put_options *put, struct quote_placement *p, struct dsdn_error *error);
 

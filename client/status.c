@@ -2,6 +2,7 @@
 #include "client/names.h"
 #include "client/work_account.h"
 
+#include "client/chunk_list.h"
 #include "client/light.h"
 #include "client/probe.h"
 #include "client/rent.h"
@@ -23,7 +24,9 @@ struct asking {
     struct dsdn *agent;
     struct dsdn_status_options options;
     struct dsdn_file_status status;
-    uint32_t row;          /* of the object */
+    struct durability durability;
+    const struct chunk_list *list; /* NULL: the chunks are those of ... */
+    uint32_t row;                  /* ... this object */
     struct probe *holders; /* nodes with a live replica of it, sorted by id */
     uint32_t holder_cnt;
     uint32_t pending;              /* verify: challenges */
@@ -31,9 +34,24 @@ struct asking {
 };
 
 /* An object may declare four billion chunks and never register them. */
-static uint32_t chunks_of(const struct dsdn_row_object *o)
+static uint32_t chunk_cnt(const struct asking *a)
 {
+    if (a->list) return a->list->cnt;
+    const struct dsdn_row_object *o = dsdn_object_at(follower_state(&a->agent->follower), a->row);
     return o->declared_cnt < o->chunk_count ? 0 : o->chunk_count;
+}
+
+static uint32_t chunk_row(const struct asking *a, uint32_t number)
+{
+    const struct dsdn_state *s = follower_state(&a->agent->follower);
+    return a->list ? dsdn_chunk_find(s, a->list->keys[number]) : dsdn_query_chunk(s, a->row, number);
+}
+
+static uint32_t number_of(const struct asking *a, const struct dsdn_row_chunk *chunk)
+{
+    for (uint32_t i = 0; a->list && i < a->list->cnt; i++)
+        if (dsdn_equal32(a->list->keys[i], chunk->chunk)) return i;
+    return chunk->index;
 }
 
 static uint8_t replica_state(const struct dsdn_state *s, uint32_t chunk, uint32_t node)
@@ -72,11 +90,13 @@ static uint8_t observed_state(const struct asking *a, uint32_t chunk, uint32_t n
 static int list_holders(struct asking *a, struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->agent->follower);
-    dsdn_table_need_range(&s->tables[dsdn_TABLE_chunk_slot], 0, dsdn_object_at(s, a->row)->object, 32); /* and so their nodes */
+    /* A light client fetches the chunks here, and so their nodes. */
+    if (!a->list) dsdn_table_need_range(&s->tables[dsdn_TABLE_chunk_slot], 0, dsdn_object_at(s, a->row)->object, 32);
+    for (uint32_t i = 0; a->list && i < a->list->cnt; i++) (void)chunk_row(a, i);
     uint32_t nodes = s->tables[dsdn_TABLE_node].row_end, cnt = 0;
     uint32_t *holds = calloc(nodes + (size_t)1, sizeof *holds); /* by node: the row of its last chunk, plus one */
-    for (uint32_t i = 0; holds && i < chunks_of(dsdn_object_at(s, a->row)); i++) {
-        uint32_t k = dsdn_query_chunk(s, a->row, i);
+    for (uint32_t i = 0; holds && i < chunk_cnt(a); i++) {
+        uint32_t k = chunk_row(a, i);
         for (uint8_t h = 0; k != DSDN_NO_ROW && h < dsdn_chunk_at(s, k)->holders_cnt; h++) {
             uint32_t node = dsdn_chunk_at(s, k)->holders[h];
             if (replica_state(s, k, node) != DSDN_REPLICA_LIVE) continue;
@@ -108,11 +128,11 @@ static void report_unreachable(const struct dsdn *a, const struct probe *p)
     agent_warn(a, TR(a, "node %s is unreachable: %s%s"), id, p->why, contact);
 }
 
-static void report_loss(const struct dsdn *a, const struct probe *p)
+static void report_loss(const struct dsdn *a, const struct probe *p, uint32_t chunk)
 {
     char id[17];
     dsdn_hex_encode(p->node, 8, id);
-    agent_warn(a, TR(a, "node %s responds, but has lost chunk %u"), id, p->sample->index);
+    agent_warn(a, TR(a, "node %s responds, but has lost chunk %u"), id, chunk);
 }
 
 static int probe_holders(struct asking *a, struct dsdn_error *error)
@@ -123,7 +143,7 @@ static int probe_holders(struct asking *a, struct dsdn_error *error)
     client_probe_last_contacts(a->agent, a->holders, a->holder_cnt);
     for (uint32_t i = 0; i < a->holder_cnt; i++) {
         if (a->holders[i].result == PROBE_UNREACHABLE) report_unreachable(a->agent, &a->holders[i]);
-        if (a->holders[i].lacks_sample) report_loss(a->agent, &a->holders[i]);
+        if (a->holders[i].lacks_sample) report_loss(a->agent, &a->holders[i], number_of(a, a->holders[i].sample));
     }
     return DSDN_OK;
 }
@@ -139,16 +159,26 @@ struct copies {
     bool unreachable;      /* some live replica is */
     bool assigned;         /* a node has been assigned another replica */
     uint32_t data, parity; /* pieces of the last stripe */
+    uint32_t wanted;       /* copies that the chunk with the fewest should have */
+    struct durability durability;
 };
 
 struct zones {
     uint32_t cnt, rows[DSDN_STRIPE_MAX * DSDN_REPLICAS_MAX];
     uint32_t operator_cnt;
     const uint8_t *operators[DSDN_STRIPE_MAX * DSDN_REPLICAS_MAX];
+    const uint8_t *last_operator; /* of the replica that was counted last */
 };
+_Static_assert(DSDN_REPLICAS_MAX <= DURABILITY_PIECES_MAX, "every copy can be counted");
+
+static uint32_t copies_wanted(const struct dsdn_state *s, uint32_t k)
+{
+    return k == DSDN_NO_ROW ? 1 : dsdn_object_at(s, dsdn_chunk_at(s, k)->object)->rf;
+}
 
 static void add_operator(struct zones *zones, const uint8_t operator[32])
 {
+    zones->last_operator = operator;
     for (uint32_t i = 0; i < zones->operator_cnt; i++)
         if (dsdn_equal32(zones->operators[i], operator)) return;
     zones->operators[zones->operator_cnt++] = operator;
@@ -171,7 +201,7 @@ static uint32_t count_replicas(const struct asking *a, uint32_t k, struct copies
         if (at == zones->cnt) zones->rows[zones->cnt++] = zone;
         add_operator(zones, dsdn_node_at(s, nodes[i])->operator);
     }
-    c->missing += live < dsdn_object_at(s, a->row)->rf;
+    c->missing += live < copies_wanted(s, k);
     c->unreachable |= reachable < live;
     return reachable;
 }
@@ -193,10 +223,14 @@ static uint32_t count_chunk(const struct asking *a, uint32_t k, struct copies *c
     const struct dsdn_state *s = follower_state(&a->agent->follower);
     struct dsdn_stripe stripe;
     struct zones zones = {.cnt = 0};
-    uint32_t copies, slots = 1;
+    uint32_t copies, wanted = copies_wanted(s, k), slots = 1;
     if (stripe_starts(s, k, &stripe)) {
         uint32_t pieces = 0;
-        for (uint32_t row = 0; row < stripe.n; row++) pieces += count_replicas(a, stripe.piece[row], c, &zones) != 0;
+        const uint8_t *operators[DSDN_STRIPE_MAX] = {NULL};
+        for (uint32_t row = 0; row < stripe.n; row++)
+            if (count_replicas(a, stripe.piece[row], c, &zones)) operators[pieces++] = zones.last_operator;
+        c->durability = durability_weakest(c->durability, durability_of(operators, pieces, stripe.k));
+        wanted = as_copies(&stripe, stripe.n);
         copies = as_copies(&stripe, pieces);
         slots = stripe.n;
         if (!copies && !dsdn_chunk_at(s, k)->open_ms) c->unreadable += stripe.n - pieces;
@@ -204,11 +238,15 @@ static uint32_t count_chunk(const struct asking *a, uint32_t k, struct copies *c
         c->parity = (uint32_t)stripe.n - stripe.k;
     } else {
         copies = count_replicas(a, k, c, &zones);
+        c->durability = durability_weakest(c->durability, durability_of(NULL, zones.operator_cnt, 1));
         c->unreadable += !copies && k != DSDN_NO_ROW && dsdn_chunk_at(s, k)->live_cnt;
     }
-    if (copies < c->least) c->least = copies;
+    if (copies < c->least) {
+        c->least = copies;
+        c->wanted = wanted;
+    }
     /* The manifest of a larger file has fewer pieces than its stripes, and would hide how widely those are spread. */
-    if (slots > 1 && !dsdn_chunk_at(s, k)->index && stripe.k == 1 && slots < dsdn_object_at(s, a->row)->chunk_count) return slots;
+    if (slots > 1 && !dsdn_chunk_at(s, k)->index && stripe.k == 1 && !a->list && slots < chunk_cnt(a)) return slots;
     if (zones.cnt < c->zones) c->zones = zones.cnt;
     if (zones.operator_cnt < c->operators) c->operators = zones.operator_cnt;
     return slots;
@@ -216,15 +254,12 @@ static uint32_t count_chunk(const struct asking *a, uint32_t k, struct copies *c
 
 static struct copies count_copies(const struct asking *a)
 {
-    const struct dsdn_state *s = follower_state(&a->agent->follower);
-    const struct dsdn_row_object *o = dsdn_object_at(s, a->row);
-    struct copies c = {.least = UINT32_MAX, .zones = UINT32_MAX, .operators = UINT32_MAX};
-    if (!chunks_of(o)) return (struct copies){.missing = o->chunk_count - o->declared_cnt};
-    for (uint32_t i = 0; i < o->chunk_count;) i += count_chunk(a, dsdn_query_chunk(s, a->row, i), &c);
+    struct copies c = {.least = UINT32_MAX, .zones = UINT32_MAX, .operators = UINT32_MAX, .durability.may_vanish = INT32_MAX};
+    for (uint32_t i = 0; i < chunk_cnt(a);) i += count_chunk(a, chunk_row(a, i), &c);
     return c;
 }
 
-static void report_chunk(const struct asking *a, uint32_t k)
+static void report_chunk(const struct asking *a, uint32_t k, uint32_t number)
 {
     static const enum dsdn_copy_state states[] = {
         [DSDN_REPLICA_ASSIGNED] = DSDN_COPY_ASSIGNED, [DSDN_REPLICA_LIVE] = DSDN_COPY_LIVE, [DSDN_REPLICA_SUSPECT] = DSDN_COPY_SUSPECT};
@@ -233,7 +268,7 @@ static void report_chunk(const struct asking *a, uint32_t k)
     for (uint32_t i = 0; i < cnt; i++) {
         const struct dsdn_row_node *n = dsdn_node_at(s, rows[i]);
         char zone[REPORT_NAME_LEN];
-        struct dsdn_copy copy = {.chunk = dsdn_chunk_at(s, k)->index,
+        struct dsdn_copy copy = {.chunk = number,
                                  .state = is_unreachable(a, rows[i]) ? DSDN_COPY_UNREACHABLE : states[observed_state(a, k, rows[i])],
                                  .zone = report_name(dsdn_zone_at(s, n->zone)->name, 32, zone)};
         memcpy(copy.node, n->id, 32);
@@ -241,16 +276,16 @@ static void report_chunk(const struct asking *a, uint32_t k)
     }
 }
 
-static int count_file(struct asking *a, struct dsdn_file_status *status, struct dsdn_error *error)
+/* `o` is the file's row.  For a list it has only the number of chunks. */
+static int count_file(struct asking *a, const struct dsdn_row_object *o, struct dsdn_file_status *status, struct dsdn_error *error)
 {
-    const struct dsdn_state *s = follower_state(&a->agent->follower);
-    const struct dsdn_row_object *o = dsdn_object_at(s, a->row);
     int rc = o->deleted ? DSDN_OK : probe_holders(a, error);
     if (rc) return rc;
-    struct copies c = count_copies(a);
+    struct copies c = chunk_cnt(a) ? count_copies(a) : (struct copies){.missing = o->chunk_count - o->declared_cnt};
+    a->durability = c.durability;
     a->status.deleted = o->deleted;
     a->status.locked_ms = o->locked_ms;
-    a->status.wanted = o->rf + c.parity;
+    a->status.wanted = a->list ? c.wanted : o->rf + c.parity;
     a->status.erasure_data = c.data;
     a->status.erasure_parity = c.parity;
     a->status.copies = c.least;
@@ -259,9 +294,9 @@ static int count_file(struct asking *a, struct dsdn_file_status *status, struct 
     a->status.unreachable = c.unreachable;
     a->status.repairing = c.assigned;
     client_copy_out(status, &a->status, sizeof a->status);
-    for (uint32_t i = 0; a->options.each && i < chunks_of(o); i++) {
-        uint32_t k = dsdn_query_chunk(s, a->row, i);
-        if (k != DSDN_NO_ROW) report_chunk(a, k);
+    for (uint32_t i = 0; a->options.each && i < chunk_cnt(a); i++) {
+        uint32_t k = chunk_row(a, i);
+        if (k != DSDN_NO_ROW) report_chunk(a, k, i);
     }
     if (o->deleted || a->options.verify) return DSDN_OK;
     if (c.unreadable)
@@ -288,7 +323,7 @@ static void on_answer(void *self, const struct dsdn_client_out *out)
     agent_warn(a->agent, "chunk %u: %s", (uint32_t)(uintptr_t)out->user, text);
 }
 
-static int ask_holders(struct asking *a, uint32_t k, struct dsdn_error *error)
+static int ask_holders(struct asking *a, uint32_t k, uint32_t number, struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->agent->follower);
     const struct dsdn_row_chunk *chunk = dsdn_chunk_at(s, k);
@@ -306,7 +341,7 @@ static int ask_holders(struct asking *a, uint32_t k, struct dsdn_error *error)
                                  .size = chunk->size,
                                  .nodes = dsdn_node_at(s, chunk->holders[i])->id,
                                  .node_cnt = 1,
-                                 .user = (void *)(uintptr_t)chunk->index};
+                                 .user = (void *)(uintptr_t)number};
         if (getrandom(random, sizeof random, 0) != (ssize_t)sizeof random)
             return dsdn_fail_errno(error, errno, "reading random bytes");
         rc = dsdn_client_challenge(a->agent->transfers.client, &ask, random, clock_ticks(), &id, error);
@@ -323,7 +358,7 @@ static int report_verified(struct asking *a, uint32_t chunks, struct dsdn_error 
     for (uint32_t i = 0; i < chunks;) {
         struct dsdn_stripe stripe;
         uint32_t copies = a->passed[i], slots = 1, pieces = 0;
-        if (stripe_starts(s, dsdn_query_chunk(s, a->row, i), &stripe)) {
+        if (stripe_starts(s, chunk_row(a, i), &stripe)) {
             for (slots = 0; slots < stripe.n && i + slots < chunks; slots++) pieces += a->passed[i + slots] != 0;
             copies = as_copies(&stripe, pieces);
         }
@@ -344,7 +379,7 @@ static int await_answers(struct asking *a, uint32_t below, struct dsdn_error *er
 {
     int rc = DSDN_OK;
     while (!rc && a->pending >= below) rc = agent_turn(a->agent, 1000, error);
-    if (rc) return rc;
+    if (rc || a->list) return rc;
     a->row = dsdn_query_object(follower_state(&a->agent->follower), agent_owner(a->agent, a->options.owner),
                                a->status.object);
     return a->row == DSDN_NO_ROW ? dsdn_fail(error, DSDN_E_NOT_FOUND, "it was deleted") : DSDN_OK;
@@ -352,22 +387,42 @@ static int await_answers(struct asking *a, uint32_t below, struct dsdn_error *er
 
 static int verify(struct asking *a, struct dsdn_error *error)
 {
-    const struct dsdn_row_object *o = dsdn_object_at(follower_state(&a->agent->follower), a->row);
-    uint32_t chunks = chunks_of(o);
-    if (o->deleted) return dsdn_fail(error, DSDN_E_NOT_FOUND, "it was deleted");
+    uint32_t chunks = chunk_cnt(a);
+    if (a->status.deleted) return dsdn_fail(error, DSDN_E_NOT_FOUND, "it was deleted");
     a->passed = calloc(chunks + (size_t)1, sizeof *a->passed);
     if (!a->passed) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u chunks", chunks);
     a->agent->out = on_answer;
     a->agent->self = a;
     int rc = agent_open_transfers(a->agent, error);
     for (uint32_t i = 0; i < chunks && !rc; i++) {
-        uint32_t k = dsdn_query_chunk(follower_state(&a->agent->follower), a->row, i);
-        if (k != DSDN_NO_ROW) rc = ask_holders(a, k, error);
+        uint32_t k = chunk_row(a, i);
+        if (k != DSDN_NO_ROW) rc = ask_holders(a, k, i, error);
         if (!rc) rc = await_answers(a, CHALLENGES_AT_ONCE, error);
     }
     if (!rc) rc = await_answers(a, 1, error);
     agent_close_transfers(a->agent);
     return rc ? rc : report_verified(a, chunks, error);
+}
+
+static int ask(struct asking *a, const struct dsdn_row_object *o, struct dsdn_file_status *status, struct dsdn_error *error)
+{
+    int rc = count_file(a, o, status, error);
+    if (!rc && a->options.verify) rc = verify(a, error);
+    free(a->holders);
+    free(a->passed);
+    return rc;
+}
+
+int client_chunks_status(struct dsdn *client, const struct chunk_list *list, const struct dsdn_status_options *options,
+                         struct dsdn_file_status *status, struct durability *durability, struct dsdn_error *error)
+{
+    struct asking a = {.agent = client, .options = *options, .list = list};
+    int rc = agent_begin_light(client, AGENT_READS, error);
+    if (rc) return rc;
+    rc = ask(&a, &(struct dsdn_row_object){.chunk_count = list->cnt}, status, error);
+    client_copy_out(status, &a.status, sizeof a.status);
+    *durability = a.durability;
+    return agent_end_light(client, rc, error);
 }
 
 int dsdn_get_status(struct dsdn *client, const struct dsdn_status_options *options, struct dsdn_file_status *status, struct dsdn_error *error)
@@ -388,10 +443,7 @@ int dsdn_get_status(struct dsdn *client, const struct dsdn_status_options *optio
     if (!rc && bucket_is_object(dsdn_object_at(follower_state(&client->follower), a.row)->root))
         rc = dsdn_fail(error, DSDN_E_USAGE, "this object is a part of a bucket, not a file; see `dsdn bucket status`");
     if (!rc) rc = client_rent_check_object(client, a.row, error);
-    if (!rc) rc = count_file(&a, status, error);
-    if (!rc && a.options.verify) rc = verify(&a, error);
+    if (!rc) rc = ask(&a, dsdn_object_at(follower_state(&client->follower), a.row), status, error);
     client_copy_out(status, &a.status, sizeof a.status);
-    free(a.holders);
-    free(a.passed);
     return agent_end_light(client, rc, error);
 }

@@ -160,9 +160,6 @@ static void warn_of_stored(struct client_space *s, const struct bucket *bucket,
             TR(a,
                "warning: %llu stored bytes lack the tier's redundancy, and are not covered until `dsdn bucket compact %s` or upkeep has replaced them"),
             (unsigned long long)below, now->name);
-    if (bucket_copies(after) < bucket_copies(now))
-        agent_warn(a, TR(a, "warning: this lowers the bucket's copies from %u to %u"), bucket_copies(now),
-                   bucket_copies(after));
 }
 
 /* An upload of one file can do this too. */

@@ -1,5 +1,5 @@
 /* report_placement.c: why the replicas of an object are where they are, and why some are missing. */
-#include "views/report.h"
+#include "views/report_placement.h"
 
 #include "log/bucket_objects.h"
 #include "roles/dsdn.h"
@@ -61,8 +61,21 @@ static int by_chunk(const void *a, const void *b)
     return x->place < y->place ? -1 : x->place > y->place;
 }
 
-/* The copies of an object, chunk after chunk; `prefix`: only those of nodes whose id begins like this. */
-static int find_copies(const struct dsdn_state *s, uint32_t object, const char *prefix, struct copy **copies, uint32_t *cnt,
+/* The chunks of a report. */
+struct selection {
+    uint32_t object;
+    const uint32_t *numbers; /* in place of the object: by the row of a chunk */
+};
+
+/* DSDN_NO_ROW: it is not selected. */
+static uint32_t number_in(const struct dsdn_state *s, struct selection chunks, uint32_t chunk)
+{
+    if (chunks.numbers) return chunks.numbers[chunk];
+    return dsdn_chunk_at(s, chunk)->object == chunks.object ? dsdn_chunk_at(s, chunk)->index : DSDN_NO_ROW;
+}
+
+/* Their copies, chunk after chunk; `prefix`: only those of nodes whose id begins like this. */
+static int find_copies(const struct dsdn_state *s, struct selection chunks, const char *prefix, struct copy **copies, uint32_t *cnt,
                        struct dsdn_error *error)
 {
     struct dsdn_follower f;
@@ -71,7 +84,7 @@ static int find_copies(const struct dsdn_state *s, uint32_t object, const char *
     dsdn_follow(&f, s, DSDN_NO_ROW);
     while (dsdn_follow_next(&f, &d)) {
         char id[65];
-        if (dsdn_chunk_at(s, d.chunk)->object != object || d.replica == before) continue; /* the first duty says why */
+        if (number_in(s, chunks, d.chunk) == DSDN_NO_ROW || d.replica == before) continue; /* the first duty says why */
         dsdn_hex_encode(dsdn_node_at(s, d.node)->id, 32, id);
         if (prefix && strncasecmp(id, prefix, strlen(prefix)) != 0) continue;
         before = d.replica;
@@ -81,7 +94,7 @@ static int find_copies(const struct dsdn_state *s, uint32_t object, const char *
             if (!more) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u copies", cap);
             *copies = more;
         }
-        (*copies)[*cnt] = (struct copy){dsdn_chunk_at(s, d.chunk)->index, *cnt, d};
+        (*copies)[*cnt] = (struct copy){number_in(s, chunks, d.chunk), *cnt, d};
         ++*cnt;
     }
     if (*cnt) qsort(*copies, *cnt, sizeof **copies, by_chunk);
@@ -111,12 +124,12 @@ static void put_copy(const struct report *r, const struct copy *copy)
 }
 
 /* One line a copy, and with `prefix` the way to its proof. */
-static int print_copies(const struct report *r, uint32_t object, const char *prefix, struct dsdn_error *error)
+static int print_copies(const struct report *r, struct selection chunks, const char *prefix, struct dsdn_error *error)
 {
     const struct dsdn_state *s = r->state;
     struct copy *copies = NULL;
     uint32_t cnt = 0;
-    int rc = find_copies(s, object, prefix, &copies, &cnt, error);
+    int rc = find_copies(s, chunks, prefix, &copies, &cnt, error);
     report_open_list(r, "replicas");
     for (uint32_t i = 0; i < cnt && !rc; i++) {
         const struct dsdn_duty *d = &copies[i].duty;
@@ -193,13 +206,13 @@ static void put_missing(const struct report *r, uint32_t index, uint32_t want, c
 }
 
 /* Who gets the copies that a chunk lacks. */
-static void print_missing(const struct report *r, uint32_t chunk)
+static void print_missing(const struct report *r, uint32_t chunk, uint32_t index)
 {
     const struct dsdn_state *s = r->state;
     struct dsdn_heal heal;
     uint64_t now_ms = dsdn_head(s)->time_ms;
     if (!dsdn_heal_plan(s, now_ms, chunk, &heal)) return;
-    uint32_t want = dsdn_placement_want(s, chunk), index = dsdn_chunk_at(s, chunk)->index;
+    uint32_t want = dsdn_placement_want(s, chunk);
     put_missing(r, index, want, &heal);
     for (uint32_t i = 0; i < heal.targets.cnt; i++) {
         fprintf(r->out, "chunk %u  ", index);
@@ -223,15 +236,37 @@ int report_placement(const struct report *r, uint32_t object, const char *prefix
 {
     const struct dsdn_row_object *o = dsdn_object_at(r->state, object);
     dsdn_text_member_string(r->json, "type", "object");
-    int rc = print_copies(r, object, prefix, error);
+    int rc = print_copies(r, (struct selection){.object = object}, prefix, error);
     if (!rc && bucket_is_head(o->root)) report_line(r, "%s", TR(r, "this is the head of a bucket, which has no chunks; see `dsdn bucket status`"));
     report_open_list(r, "missing");
     for (uint32_t i = 0, found = 0; !rc && !prefix && found < o->declared_cnt && i < o->chunk_count; i++) {
         uint32_t chunk = dsdn_query_chunk(r->state, object, i);
         if (chunk == DSDN_NO_ROW) continue;
         found++;
-        print_missing(r, chunk);
+        print_missing(r, chunk, i);
     }
+    dsdn_text_close(r->json, ']');
+    return rc;
+}
+
+int report_chunks_placement(const struct report *r, const uint8_t *keys, uint32_t cnt, const char *prefix, struct dsdn_error *error)
+{
+    size_t len = (r->state->tables[dsdn_TABLE_chunk].row_end + (size_t)1) * sizeof(uint32_t);
+    uint32_t *numbers = malloc(len);
+    int rc = DSDN_OK;
+    if (!numbers) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the list of chunks");
+    memset(numbers, 0xff, len); /* DSDN_NO_ROW */
+    for (uint32_t i = 0; !rc && i < cnt; i++) {
+        uint32_t chunk = dsdn_chunk_find(r->state, keys + 32 * (size_t)i);
+        if (chunk == DSDN_NO_ROW)
+            rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "chunk %u was replaced in the meantime; run the command again", i);
+        else
+            numbers[chunk] = i;
+    }
+    if (!rc) rc = print_copies(r, (struct selection){.numbers = numbers}, prefix, error);
+    free(numbers);
+    report_open_list(r, "missing");
+    for (uint32_t i = 0; !rc && !prefix && i < cnt; i++) print_missing(r, dsdn_chunk_find(r->state, keys + 32 * (size_t)i), i);
     dsdn_text_close(r->json, ']');
     return rc;
 }

@@ -147,7 +147,7 @@ const struct cli_command send_command = {
 const struct cli_command nonce_command = {
     .name = "nonce",
     .usage = "nonce [--owner KEY]",
-    .doc = "Prints a key's next unused nonce, for --nonce of `draft`, `sign` and `dsdn-node init`.",
+    .doc = "Prints the next unused nonce of --key or --owner, for --nonce of `draft`, `sign` and `dsdn-node init`.",
     .options = {owner_option, NETWORK_OPTIONS},
     .run = command_nonce,
 };

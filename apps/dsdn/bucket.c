@@ -4,11 +4,13 @@
 #include "apps/dsdn/versions.h"
 
 #include "apps/dsdn/bucket_settings.h"
+#include "apps/dsdn/lock.h"
 #include "client/deploy/service/service.h"
 #include "client/bucket_lock.h"
 #include "client/quote.h"
 #include "client/tier.h"
 #include "net/http.h"
+#include "sinks/buckets/redundancy.h"
 #include "sinks/buckets/versions.h"
 #include "sinks/files/format.h"
 #include "views/address.h"
@@ -138,6 +140,9 @@ static int set(struct call *c, struct dsdn_error *error)
     if (!rc) rc = client_tier_offer_bucket(c->space, c->bucket, which, &c->settings, error);
     if (!rc) rc = configure(c, which, error);
     if (rc) return rc;
+    if (bucket_is_weaker(bucket_settings(c->bucket), &before))
+        agent_warn(c->session.client, spoken("warning: this lowers the bucket's redundancy from %s to %s"),
+                   bucket_redundancy_option(&before).text, bucket_redundancy_option(bucket_settings(c->bucket)).text);
     if (before.format2 && which & (BUCKET_SET_COPIES | BUCKET_SET_ERASURE))
         agent_info(c->session.client, spoken("upkeep converts what is already stored, by downloading and uploading it; `dsdn bucket compact %s` does so now"), before.name);
     else if (which & (BUCKET_SET_COPIES | BUCKET_SET_ENC))
@@ -504,7 +509,7 @@ static const struct cli_scope bucket_scopes[] = {
     {.options = "--lock", .only_with = "create set snapshot"},
     {.options = "--force", .only_with = "create set flush delete release recover"},
     {.options = "--endpoint", .only_with = "flush status take-over release"},
-    {.options = "--before --output --from-key --versions --list --serve", .only_with = "recover"},
+    {.options = "--before --output --from-key --versions --list --serve --node", .only_with = "recover"},
     {.options = "--deleted", .only_with = "list"},
     {.options = "--at", .only_with = "restore undelete verify recover"},
     {.options = "--delete", .only_with = "restore"},
@@ -560,7 +565,7 @@ const struct cli_command bucket_command = {
            "  purge             drop the history, and erase deleted data that no snapshot, version or lock keeps\n"
            "Paying (buckets belong to a space with its own balance, which commands top up as needed):\n"
            "  fund, withdraw    give the space more tokens, for a gateway, or take them back",
-    .options = {bucket_setting_options, erasure_option, tier_option, bucket_options, no_ignore_option, cipher_option, at_option, exclude_options, copies_option,
+    .options = {bucket_setting_options, erasure_option, tier_option, bucket_options, node_option, no_ignore_option, cipher_option, at_option, exclude_options, copies_option,
                 space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = bucket_scopes,
     .own = &own,

@@ -1,6 +1,6 @@
 /* estimate.c: what an upload would come to, by the state as it is. */
 #include "apps/dsdn/image.h"
-#include "apps/dsdn/places.h"
+#include "apps/dsdn/stored.h"
 
 #include "client/backup/costs.h"
 #include "client/folders/measure.h"
@@ -99,6 +99,7 @@ static int tell_upload(const struct visit *v, const struct quote *q, const struc
         say_line(spoken("stored       %llu bytes: %s, in %s"), (unsigned long long)q->stored * copies,
                  SPOKEN_COUNTED(copies, "copy", "copies"), SPOKEN_COUNTED(plan.zones, "zone", "zones"));
     }
+    print_durability(plan.durability);
     say_line(spoken("room         %llu bytes free on %s"), (unsigned long long)plan.free_bytes, SPOKEN_COUNTED(plan.nodes, "node", "nodes"));
     print_money(q, copies);
     if (put->lock_s && (rc = tell_lock(v, q, put, error))) return rc;

@@ -538,7 +538,7 @@ const struct cli_command get_command = {
              "get dsdn://BUCKET[/KEY] [-o FILE|FOLDER]",
     .doc = "Downloads a file and verifies every byte.  OBJECT is the ID that `upload` printed, or a file name, which selects the newest\n"
            "complete version, whichever machine uploaded it.  Seven digits of an ID are enough.  An address gives a file or a folder of a bucket.",
-    .options = {get_options, version_option, no_ignore_option, at_option, exclude_options, owner_option, dry_run_option,
+    .options = {get_options, node_option, version_option, no_ignore_option, at_option, exclude_options, owner_option, dry_run_option,
                 space_option, NETWORK_OPTIONS},
     .scopes = get_scopes,
     .run = command_get,

@@ -89,26 +89,13 @@ static int change_snapshot(struct call *c, int (*change)(struct bucket *, const 
     return rc ? rc : space_reached(s->space, b, serial, BUCKET_LOG, error);
 }
 
-static int lock_snapshot(struct call *c, struct dsdn_error *error)
-{
-    struct locked_snapshot locked;
-    char date[LOCK_DATE_CAP];
-    warn_of_minutes("--lock", c->visit.session.options->lock);
-    lock_asks(&c->visit.session);
-    int rc = client_snapshot_lock(c->visit.space, c->visit.place.bucket, c->snapshot, c->lock_s, getenv, &locked, error);
-    if (rc) return rc;
-    say_line(spoken("the log holds snapshot %s until %s"), c->snapshot, lock_date(locked.until_ms, date));
-    client_describe_time(answer_details(), "locked_until_ms", locked.until_ms);
-    dsdn_text_member_u64(answer_details(), "locked_bytes", locked.bytes);
-    dsdn_text_member_decimal(answer_details(), "cost", locked.cost);
-    return DSDN_OK;
-}
-
 static int create_snapshot(struct call *c, struct dsdn_error *error)
 {
     const struct writers_query query = {.bucket = c->name, .flushes = true, .lenient = true, .variable = getenv};
     int rc = client_space_ask_writers(c->visit.space, &query, NULL, error);
-    return rc ? rc : c->lock_s ? lock_snapshot(c, error) : change_snapshot(c, bucket_snapshot_create, error);
+    if (rc) return rc;
+    warn_of_minutes("--lock", c->visit.session.options->lock);
+    return c->lock_s ? lock_snapshot(&c->visit, c->snapshot, c->lock_s, error) : change_snapshot(c, bucket_snapshot_create, error);
 }
 
 static int delete_snapshot(struct call *c, struct dsdn_error *error)

@@ -4,6 +4,7 @@
 
 #include "apps/cli/catalogue.h"
 #include "apps/cli/rows.h"
+#include "apps/dsdn/help.h"
 #include "apps/dsdn/language.h"
 #include "log/external_key.h"
 #include "log/io.h"
@@ -107,12 +108,11 @@ static void end_unsigned(const struct dsdn_error *failure)
 
 static const struct cli_summary overview[] = {
     {"Setting up", NULL},
-    {"init, dev", "Join a network; run a development network on this machine"},
-    {"keys", "Create, back up and recover your key"},
+    {"init, dev, keys", "Join a network; run one on this machine; back up your key"},
     {"Files", NULL},
-    {"upload, put, get", "Store files or folders (put prints chunk hashes); download them"},
+    {"upload, get", "Store files or folders at an address, dsdn://BUCKET/; download them"},
     {"sync, backup, restore", "Copy changes to or from a bucket; back up this machine; restore it"},
-    {"ls, list, undelete", "List files and buckets; only single files; bring deleted ones back"},
+    {"ls, undelete", "List files and buckets; bring deleted ones back"},
     {"mv, delete, lock, share", "Rename files; delete them; prevent that; let others read them"},
     {"status, verify, why", "Show where a file is; have nodes prove it; explain its placement"},
     {"estimate, rent", "Show what an upload or a run would cost; show and pay the rent"},
@@ -127,7 +127,7 @@ static const struct cli_summary overview[] = {
     {"manifest, blocked", "Declare an application's files; check whether gateways hide them"},
     {"Wallet", NULL},
     {"balance, address, faucet", "Show your account; print its address; ask for test tokens"},
-    {"pay, transfer", "Send tokens (transfer needs no confirmation in a script)"},
+    {"pay", "Send tokens"},
     {"tx, bump, invoice", "Show a transaction; raise its gas price; list a month's costs"},
     {"delegate, undelegate, vote", "Delegate to a validator; take the tokens back; vote on a proposal"},
     {"delegations, unbonding, query", "List your delegations; your unbonding tokens; those of any account"},
@@ -138,9 +138,10 @@ static const struct cli_summary overview[] = {
     {"network, peers, watch", "Show the network's health; manage peers; follow new batches"},
     {"committee, accuse, snapshot", "Show the committee; accuse a member; list the state's checkpoints"},
     {"Transactions by hand", NULL},
-    {"send", "Sign and submit the events of a JSON file"},
+    {"send, nonce", "Sign and submit the events of a JSON file; print the next nonce"},
     {"draft, approve, sign", "Write a transaction offline; add a signature; sign it as its author"},
-    {"key, nonce", "Create a key file or print its public key; print the next nonce"},
+    {"Older forms", NULL},
+    {"put, list, transfer, key", "Like upload, ls, pay and keys"},
     {NULL, NULL}};
 
 int main(int argc, char **argv)
@@ -174,7 +175,7 @@ int main(int argc, char **argv)
     if (dev_take_prefix(argc, argv)) argc--, argv++;
     o.argc = argc;
     o.argv = argv;
-    int rc = cli_run(&cli, argc, argv, &o, &error);
+    int rc = help_or_run(&cli, argc, argv, &o, &error);
     if (rc && !is_answering) (void)answer_begin(NULL, mentions_json(argc, argv), o.level, NULL);
     return answer_end(cli.program, rc, &error);
 }

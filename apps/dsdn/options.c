@@ -131,7 +131,7 @@ const struct cli_option copies_option[] = {
 
 const struct cli_option erasure_option[] = {
     {"erasure", 0, CLI_TEXT, "K+M", AT(erasure),
-     .doc = "store volumes as K data and M parity pieces, such as 8+4; needs K+M+2 operators"},
+     .doc = "store volumes as K data and M parity pieces, such as 8+8; needs K+M+2 operators"},
     {.name = NULL}};
 
 const struct cli_option tier_option[] = {
@@ -192,7 +192,7 @@ const struct cli_option min_days_option[] = {
 const struct cli_option single_file_options[] = {
     {"erasure", 0, CLI_TEXT, "K+M", AT(erasure),
      .doc = "store K data and M parity pieces instead of copies, on K+M nodes (at most 16), of which any M "
-            "may fail; for example 8+4"},
+            "may fail; for example 8+8"},
     {"lock", 0, CLI_TEXT, "DURATION", AT(lock),
      .doc = "nobody can delete the file for this long, such as 90d or 7y"},
     {"name", 0, CLI_TEXT, "NAME", AT(name),

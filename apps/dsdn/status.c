@@ -1,6 +1,7 @@
 /* status.c: `status`, `verify` and `why`. */
 #include "apps/dsdn/deploy.h"
 
+#include "apps/dsdn/stored.h"
 #include "client/folders/address.h"
 #include "client/light.h"
 #include "client/names.h"
@@ -10,7 +11,9 @@
 #include "client/work_account.h"
 #include "client/workloads.h"
 #include "roles/dsdn.h"
+#include "roles/storage/chunk.h"
 #include "sinks/files/outlook.h"
+#include "views/report_placement.h"
 
 struct printing {
     struct dsdn_file_status status;
@@ -89,6 +92,77 @@ static int print_file(struct session *s, const uint8_t object[32], struct dsdn_e
     return rc ? rc : check_file_days(s, &p.status, error);
 }
 
+static void print_proofs(const struct dsdn_file_status *f)
+{
+    if (f->erasure_data) {
+        say_line(spoken("%u of %u pieces passed the check"), f->passed, f->challenged);
+        print_margin(f, f->verified);
+    } else
+        say_line(spoken("%u of %u chunk replicas passed the check: %u of %u copies of the file are confirmed"), f->passed, f->challenged,
+                 f->verified, f->wanted);
+}
+
+/* ---- addresses ---- */
+
+/* --owner is for single files. */
+static bool is_address(const struct options *o, const char *name)
+{
+    return name && folder_is_address(name) && !o->owner;
+}
+
+/* A folder can have thousands of chunks, so only the replicas that are in trouble get a line. */
+static void print_unless_live(void *self, const struct dsdn_copy *copy)
+{
+    if (copy->state == DSDN_COPY_LIVE)
+        client_describe_copy(answer_item("replicas"), copy);
+    else
+        print_copy(self, copy);
+}
+
+static int check_stored(const struct stored *stored, bool verifies, struct dsdn_error *error)
+{
+    const struct folder_place *place = &stored->visit.place;
+    struct session payer = stored->visit.session;
+    struct printing p = {.status.struct_size = sizeof p.status};
+    struct dsdn_status_options what = {.struct_size = sizeof what, .verify = verifies, .self = &p};
+    struct durability durability;
+    if (!verifies) what.each = place->is_folder ? print_unless_live : print_copy;
+    int rc = client_chunks_status(payer.client, &stored->chunks, &what, &p.status, &durability, error);
+    if (!p.status.wanted || (rc && rc != DSDN_E_PROOF && rc != DSDN_E_INCOMPLETE)) return rc;
+    dsdn_object_key(place->id.owner, place->id.head, p.status.object);
+    client_describe_file_status(answer_details(), &p.status, verifies);
+    if (verifies) {
+        print_proofs(&p.status);
+    } else {
+        print_summary(&p);
+        print_durability(durability);
+        answer_list("replicas");
+    }
+    payer.owner = place->id.owner;
+    return rc ? rc : check_min_days(&payer, false, error);
+}
+
+static int check_address(const struct options *o, const char *address, bool verifies, struct dsdn_error *error)
+{
+    struct stored s;
+    int rc = stored_open(&s, o, address, error);
+    if (!rc) rc = agent_begin_light(s.visit.session.client, AGENT_READS, error);
+    if (!rc) rc = agent_end_light(s.visit.session.client, check_stored(&s, verifies, error), error);
+    return stored_close(&s, rc, error);
+}
+
+static int explain_address(const struct options *o, const char *address, const char *node, struct dsdn_error *error)
+{
+    struct stored s;
+    struct session *session = &s.visit.session;
+    int rc = stored_open(&s, o, address, error);
+    if (!rc) rc = agent_begin(session->client, AGENT_READS, error);
+    if (!rc) rc = agent_end(session->client, report_chunks_placement(session_report(session), *s.chunks.keys, s.chunks.cnt, node, error));
+    return stored_close(&s, rc, error);
+}
+
+/* ---- the commands ---- */
+
 /* A file, or else a workload, whose ID is then in `id`: the first digits of one may be the name of a file. */
 static int find_either(const struct session *s, const char *name, uint8_t id[32], bool *workload, struct dsdn_error *error)
 {
@@ -115,6 +189,7 @@ static int command_status(void *options, const struct cli_arguments *arguments, 
     struct session s;
     uint8_t id[32];
     bool workload = false;
+    if (is_address(options, name)) return check_address(options, name, false, error);
     int rc = (name ? session_begin_light : session_begin)(&s, options, AGENT_READS, error);
     if (rc) return session_close(&s, rc);
     if (!name) rc = print_deployments(&s, error);
@@ -138,18 +213,14 @@ static int verify(const struct session *s, const char *name, struct dsdn_error *
     int rc = dsdn_get_status(s->client, &what, &f, error);
     bool checked = f.wanted && (!rc || rc == DSDN_E_PROOF || rc == DSDN_E_INCOMPLETE);
     if (checked) note_status(s, &f, true);
-    if (checked && f.erasure_data) {
-        say_line(spoken("%u of %u pieces passed the check"), f.passed, f.challenged);
-        print_margin(&f, f.verified);
-    } else if (checked)
-        say_line(spoken("%u of %u chunk replicas passed the check: %u of %u copies of the file are confirmed"), f.passed, f.challenged,
-                 f.verified, f.wanted);
+    if (checked) print_proofs(&f);
     return rc ? rc : check_file_days(s, &f, error);
 }
 
 static int command_verify(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct session s;
+    if (is_address(options, arguments->items[0])) return check_address(options, arguments->items[0], true, error);
     int rc = session_begin_light(&s, options, AGENT_READS, error);
     return session_close(&s, rc ? rc : verify(&s, arguments->items[0], error));
 }
@@ -191,19 +262,24 @@ static int why(struct session *s, const char *what, const char *node, struct dsd
 static int command_why(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct session s;
+    const char *what = arguments->items[0], *node = arguments->cnt > 1 ? arguments->items[1] : NULL;
+    if (is_address(options, what)) return explain_address(options, what, node, error);
     int rc = session_begin(&s, options, AGENT_READS, error);
-    return session_close(&s, rc ? rc : why(&s, arguments->items[0], arguments->cnt > 1 ? arguments->items[1] : NULL, error));
+    return session_close(&s, rc ? rc : why(&s, what, node, error));
 }
 
 /* ---- the command line ---- */
 
+static const struct cli_scope address_scopes[] = {{.options = "--space", .only_with = "dsdn://"}, {.options = NULL}};
+
 const struct cli_command status_command = {
     .name = "status",
     .most = 1,
-    .usage = "status OBJECT\n"
+    .usage = "status dsdn://BUCKET[/KEY]\n"
+             "status OBJECT\n"
              "status [WORKLOAD|DEPLOYMENT]",
-    .doc = "Shows the copies, zones, operators and nodes of a file, counting only nodes that respond now, or the state of a workload.\n"
-           "Without an argument it lists your deployments and workloads.",
+    .doc = "Shows the copies, zones, operators and nodes of files, counting only nodes that respond now, or the state of a workload.\n"
+           "For an address it also says how many operators may vanish.  Without an argument it lists your deployments and workloads.",
     .options = {min_days_option, gateway_option, owner_option, space_option, NETWORK_OPTIONS},
     .run = command_status,
 };
@@ -212,9 +288,11 @@ const struct cli_command verify_command = {
     .name = "verify",
     .least = 1,
     .most = 1,
-    .usage = "verify OBJECT",
-    .doc = "Challenges each node to prove that it still stores the file.",
-    .options = {min_days_option, owner_option, NETWORK_OPTIONS},
+    .usage = "verify dsdn://BUCKET[/KEY]\n"
+             "verify OBJECT",
+    .doc = "Challenges each node to prove that it still stores the file or folder.  `bucket verify --read-data` reads every byte.",
+    .options = {min_days_option, owner_option, space_option, NETWORK_OPTIONS},
+    .scopes = address_scopes,
     .run = command_verify,
 };
 
@@ -222,11 +300,12 @@ const struct cli_command why_command = {
     .name = "why",
     .least = 1,
     .most = 2,
-    .usage = "why OBJECT [NODE]\n"
+    .usage = "why dsdn://BUCKET[/KEY]|OBJECT [NODE]\n"
              "why WORKLOAD|RECEIPT|NODE|OWNER",
     .doc = "Explains why each node stores, fetches or drops its copy of a file, and which node gets a missing copy.  With NODE, a prefix\n"
            "of its ID, it also prints the command that shows the underlying events with proofs.\n"
            "For a workload or a receipt it shows the work, the signatures and the payment; for a node, its earnings; for an owner, the rent.",
-    .options = {owner_option, NETWORK_OPTIONS},
+    .options = {owner_option, space_option, NETWORK_OPTIONS},
+    .scopes = address_scopes,
     .run = command_why,
 };

@@ -104,7 +104,7 @@ static const struct cli_option rows[] = {
      "how long to keep committing after SIGTERM (60)", NULL},
     {"copies", 0, CLI_SMALL, "N", AT(copies), 1, 16, CLI_ALL, "DSDN_S3_COPIES", NULL, "new buckets: number of nodes that store the data (3)", NULL},
     {"erasure", 0, CLI_READ, "K+M", 0, 0, 0, CLI_ALL, "DSDN_S3_ERASURE", NULL,
-     "new buckets: store volumes as K data and M parity pieces, such as 8+4, instead of as copies", read_erasure},
+     "new buckets: store volumes as K data and M parity pieces, such as 8+8, instead of as copies", read_erasure},
     {"tier", 0, CLI_READ, "gold|silver|bronze", 0, 0, 0, CLI_ALL, "DSDN_S3_TIER", "gold silver bronze",
      "new buckets: the service tier, which sets the copies and limits how long a write is only on this machine", read_tier},
     {"volume-size", 0, CLI_READ, "SIZE", 0, 0, 0, CLI_ALL, "DSDN_S3_VOLUME_SIZE", NULL,

@@ -2,6 +2,7 @@
 #include "client/folders/private.h"
 
 #include "log/hash.h"
+#include "sinks/buckets/redundancy.h"
 #include "sinks/buckets/seal.h"
 #include "sinks/buckets/tier.h"
 #include "sinks/files/format.h"
@@ -253,6 +254,40 @@ static unsigned take_changes(const struct bucket_settings *now, const struct fol
            (now->features.tier != after->features.tier ? BUCKET_SET_TIER : 0u);
 }
 
+/* Whether the log has files of the bucket, or may have some in its history. */
+static int holds_data(struct folders *f, struct bucket *bucket, bool *holds, struct dsdn_error *error)
+{
+    struct space_status head;
+    space_status(f->space, bucket, &head);
+    *holds = head.generation > 1;
+    return head.generation == 1 ? has_key(f, bucket, "", false, holds, error) : DSDN_OK;
+}
+
+/* Upkeep converts all of a bucket to its settings, so the options of one upload may not weaken them. */
+static int keep_redundancy(struct folders *f, const struct folder_place *place, unsigned *which, struct bucket_settings *after,
+                           struct dsdn_error *error)
+{
+    const struct bucket_settings now = *bucket_settings(place->bucket);
+    bool endangers = false;
+    int rc = bucket_is_weaker(after, &now) ? holds_data(f, place->bucket, &endangers, error) : DSDN_OK;
+    if (rc || !endangers) return rc;
+    folder_warn(f, place->name, "the bucket keeps %s, also for these files; `dsdn bucket set %s %s` lowers the redundancy of all its data",
+                bucket_redundancy_option(&now).text, place->name, bucket_redundancy_option(after).text);
+    after->copies = now.copies;
+    after->features.erasure = now.features.erasure;
+    *which &= ~(unsigned)(BUCKET_SET_COPIES | BUCKET_SET_ERASURE);
+    return bucket_tier_check(after, error);
+}
+
+static void tell_changes(struct folders *f, const struct folder_place *place, unsigned which)
+{
+    const struct bucket_settings *now = bucket_settings(place->bucket);
+    if (which & (BUCKET_SET_COPIES | BUCKET_SET_ERASURE))
+        folder_warn(f, place->name, "the whole bucket now has %s", bucket_redundancy_option(now).text);
+    if (which & BUCKET_SET_TIER) folder_warn(f, place->name, "the whole bucket now has --tier %s", tier_terms[now->features.tier].name);
+    if (which & BUCKET_SET_ENC) folder_warn(f, place->name, "the bucket now uses this --cipher for all new data");
+}
+
 int folder_prepare_bucket(struct folders *f, struct folder_place *place, const struct folder_bucket *want, const char *path, uint64_t bytes,
                           uint64_t files, struct dsdn_error *error)
 {
@@ -264,8 +299,10 @@ int folder_prepare_bucket(struct folders *f, struct folder_place *place, const s
     if (place->bucket && !which && !files) return DSDN_OK;
     memcpy(settings.name, place->name, sizeof settings.name);
     int rc = place->bucket ? bucket_check_features(place->bucket, which, &settings.features, error) : space_check_features(f->space, &settings, error);
+    if (!rc && which) rc = keep_redundancy(f, place, &which, &settings, error);
     if (!rc) rc = f->host.fund(f->host.self, bytes, files, &settings, error);
     if (!rc && !place->bucket) FOLDER_AWAIT(rc, f, error, space_create(f->space, &settings, &place->bucket, NULL, error));
     if (!rc && which) FOLDER_AWAIT(rc, f, error, bucket_configure(place->bucket, which, &settings, NULL, error));
+    if (!rc && which) tell_changes(f, place, which);
     return rc || !path ? rc : record_origin(f, place, path, error);
 }

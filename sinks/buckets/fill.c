@@ -134,12 +134,32 @@ static int record_volumes(struct bucket *b, struct dsdn_error *error)
     return packs_record_volumes(b->space->packs, &b->id, moves_record_volume, b, error);
 }
 
+void space_expect_lock(struct space *s)
+{
+    s->expects_lock = true;
+}
+
+static struct volume_policy policy_for_needed(struct bucket *b)
+{
+    enum { WORTH_A_VOLUME = 256 << 10 }; /* a chunk pays rent for at least this */
+    struct volume_policy policy = *bucket_volume_policy(b);
+    struct packs_status packs;
+    packs_status(b->space->packs, &b->id, &packs);
+    if (b->space->expects_lock && packs.undeclared_bytes < policy.min) {
+        policy.large = policy.small;
+        policy.min = WORTH_A_VOLUME;
+    }
+    return policy;
+}
+
 int fill_send_needed(struct bucket *b, struct dsdn_error *error)
 {
     struct packs *packs = b->space->packs;
     int rc = DSDN_OK;
-    if (b->settings.format2 && packs_filling(packs, &b->id).has_needs)
-        rc = packs_send_needed(packs, &b->id, bucket_volume_policy(b), b->settings.enc, error);
+    if (b->settings.format2 && packs_filling(packs, &b->id).has_needs) {
+        const struct volume_policy policy = policy_for_needed(b);
+        rc = packs_send_needed(packs, &b->id, &policy, b->settings.enc, error);
+    }
     return rc ? rc : record_volumes(b, error);
 }
 

@@ -17,6 +17,10 @@ struct volume_policy fill_policy(const struct bucket_remote *remote, const struc
 /* The same for an open bucket.  It is cached for some seconds. */
 const struct volume_policy *bucket_volume_policy(struct bucket *bucket);
 
+/* space_expect_lock says that a locked snapshot will follow the next writes.  Only volumes can be locked, so their packs go into one at
+ * once, however few they are, instead of being sent loose and then again. */
+void space_expect_lock(struct space *space);
+
 /* What a command makes of so many stored bytes. */
 struct fill_plan {
     uint64_t volumes;     /* with the code policy.large */

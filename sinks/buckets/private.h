@@ -193,6 +193,7 @@ struct space {
     uint32_t origin_cnt;
     uint64_t serial;
     uint64_t volume_serials; /* the latest serials that only record new volumes */
+    bool expects_lock;       /* see space_expect_lock */
     bool sizes_spool;        /* options.spool_max follows the free space */
     uint64_t size_spool_ms, starved_ms;
     size_t pending_memory;

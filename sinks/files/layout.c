@@ -7,7 +7,7 @@
 enum {
     FREE_SHARE = 16,              /* a chunk takes at most this part of a node's free space */
     SLOW_BYTES_PER_S = 256 << 10, /* a chunk must arrive within bring_ms at this rate */
-    OPERATORS_MAX = DSDN_STRIPE_MAX + 2
+    OPERATORS_MAX = DSDN_STRIPE_MAX + 4 /* as many as the default code of backups asks for */
 };
 
 /* Counts the operators that have a node with so many free bytes, up to `enough`. */

@@ -14,7 +14,7 @@ uint32_t dsdn_layout_of_network(const struct dsdn_state *s, uint32_t holders);
 uint32_t dsdn_layout_of_file(const struct dsdn_state *s, const uint8_t owner[32],
                              const struct dsdn_file *file, uint32_t copies);
 
-/* Counts the operators that have a node on the ring, up to two more than the widest stripe. */
+/* Counts the operators that have a node on the ring, up to four more than the widest stripe. */
 uint32_t dsdn_layout_operators(const struct dsdn_state *s);
 
 #endif

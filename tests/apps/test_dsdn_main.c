@@ -162,6 +162,7 @@ static const struct field fields[] = {
     PLAIN("dir", wasi.folders),
     PLAIN("data", wasi.data),
     PARSED("env"),
+    PARSED("node"),
     PLAIN("seed", wasi.seed),
     RANGE("time", wasi.start_s, 1, 9000000000),
     RANGE("reserve", reserve_mb, 1, 63),

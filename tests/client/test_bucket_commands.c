@@ -144,11 +144,11 @@ static int sync_and_move(void)
     int rc = up("in", "dsdn://test");
     assert_int_equal(unlink("in/gone"), 0);
     t.bucket.which = BUCKET_SET_COPIES;
-    t.bucket.settings.copies = 2;
+    t.bucket.settings.copies = 4;
     if (rc || (rc = up("in", "dsdn://test"))) return rc;
     rc = begin("dsdn://test/a", 0, &from);
     to = (struct folder_place){.bucket = from.bucket, .id = from.id, .key = "d/b"};
-    assert_true(rc || bucket_settings(from.bucket)->copies == 2);
+    assert_true(rc || bucket_settings(from.bucket)->copies == 4);
     rc = end(&from, rc ? rc : folder_move(&t.f, &from, &to, &rig.error));
     if (!rc) rc = down("dsdn://test", "out");
     assert_true(rc || (count_entries("out") == 1 && strcmp(content("out/d/b"), "a") == 0));

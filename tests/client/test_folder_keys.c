@@ -115,6 +115,35 @@ static void only_changes_are_paid_for(void **state)
     assert_true(settings->copies == 5 && settings->enc == DSDN_FILE_AES);
 }
 
+static unsigned copies_after_upload(uint8_t copies, struct bucket_erasure code)
+{
+    t.bucket.which = code.data ? BUCKET_SET_ERASURE : BUCKET_SET_COPIES;
+    t.bucket.settings.copies = copies;
+    t.bucket.settings.features.erasure = code;
+    RIG_OK(up("in", "dsdn://test"));
+    unsigned now = bucket_copies(bucket_settings(side_start(1)->bucket));
+    side_stop(&rig.sides[1]);
+    return now;
+}
+
+static void an_upload_never_weakens_stored_data(void **state)
+{
+    const struct bucket_erasure none = {0};
+    (void)state;
+    rig.net->has_locks = true;
+    side_flush(side_start(1));
+    side_stop(&rig.sides[1]);
+    put("in/a", "1");
+    assert_int_equal(copies_after_upload(2, none), 2); /* it was empty */
+    assert_int_equal(copies_after_upload(1, none), 2);
+    assert_non_null(strstr(t.events, "W:test"));
+    assert_int_equal(copies_after_upload(3, none), 3);
+    assert_non_null(strstr(t.events, "W:test"));
+    assert_int_equal(copies_after_upload(3, (struct bucket_erasure){8, 4}), 3);
+    assert_int_equal(copies_after_upload(3, (struct bucket_erasure){8, 8}), 9);
+    assert_int_equal(copies_after_upload(3, none), 9);
+}
+
 static void a_stream_is_stored_whole_or_not_at_all(void **state)
 {
     static const off_t sizes[] = {0, BUCKET_FEED_MAX - 1, BUCKET_FEED_MAX, BUCKET_FEED_MAX + 1};
@@ -567,6 +596,7 @@ int main(void)
         TEST(a_stream_is_stored_whole_or_not_at_all),
         TEST(a_given_type_replaces_the_guess_and_outlasts_a_new_mode),
         TEST(a_removal_takes_only_what_it_names),
+        TEST(an_upload_never_weakens_stored_data),
         TEST(only_a_whole_bucket_is_shared),
         TEST(refused_commands_change_nothing),
         cmocka_unit_test(lengths_of_addresses_and_names),

@@ -85,12 +85,12 @@ static void keys_are_put_listed_read_and_removed(void **unused)
     returns(
         "'bucket':'test'",
         call("put",
-             "{'bucket':'dsdn://test/d/','key':'b','path':'file','flush':false,'copies':2,'cipher':'aes'}"));
+             "{'bucket':'dsdn://test/d/','key':'b','path':'file','flush':false,'copies':4,'cipher':'aes'}"));
     assert_true(has_reached(BUCKET_SPOOL) && !has_reached(BUCKET_LOG) && tidied == 1);
     returns("{'conflicts':0}", call("flush", "{}"));
     assert_true(has_reached(BUCKET_LOG) && renewed == 1 && w.space.options.writes);
 
-    returns("'cipher':'aes','copies':2", call("list", "{}"));
+    returns("'cipher':'aes','copies':4", call("list", "{}"));
     assert_true(result_has("'old'") && result_has("'unknown'") && !result_has("'expired'") &&
                 !result_has("'other'"));
     returns("[{'type':'folder','name':'d/','key':'d/'}]", call("list", "{'bucket':'test'}"));

@@ -1,4 +1,5 @@
 /* Which settings of format 2 a bucket may get. */
+#include "tests/support/bucket_invariants.h"
 #include "tests/support/lock_rig.h"
 
 #define FEATURES(...) (&(struct bucket_settings){.format2 = true, .features = {__VA_ARGS__}})
@@ -80,5 +81,6 @@ int main(void)
         LOCK_TEST(a_code_needs_two_spare_operators_and_allows_larger_volumes),
         LOCK_TEST(versioning_and_object_lock_cannot_be_turned_off),
     };
+    rig_check = check_bucket_invariants;
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

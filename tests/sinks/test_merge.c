@@ -1,4 +1,5 @@
 /* The upkeep of a bucket of format 2: what is merged, and when the old chunks go. */
+#include "tests/support/bucket_invariants.h"
 #include "tests/support/merge_rig.h"
 
 #include "sinks/buckets/merge.h"
@@ -623,5 +624,6 @@ int main(int argc, char **argv)
         RIG_TEST(a_gateway_surveys_a_large_bucket_in_slices),
     };
     if (argc > 1) cmocka_set_test_filter(argv[1]);
+    rig_check = check_bucket_invariants;
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,5 @@
 /* Two writers merge, compact and purge, while they are killed and the log is rolled back at random steps. */
+#include "tests/support/bucket_invariants.h"
 #include "tests/support/merge_rig.h"
 
 #include "tests/support/scale.h"
@@ -110,5 +111,6 @@ static void nothing_is_lost_and_the_bucket_comes_to_rest(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {RIG_TEST(nothing_is_lost_and_the_bucket_comes_to_rest)};
+    rig_check = check_bucket_invariants;
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* Locks and seals on the fake network. */
 #include "sinks/buckets/upkeep.h"
+#include "tests/support/bucket_invariants.h"
 #include "tests/support/lock_rig.h"
 #include "tests/support/scale.h"
 
@@ -427,6 +428,7 @@ static void a_writer_that_was_taken_over_does_not_call_its_locks_sealed(void **s
 static void a_lost_version_is_reported_and_holds_up_no_other(void **state)
 {
     (void)state;
+    rig.loses_data = true;
     struct side *s = locked_start(0, 1, false);
     rig_put(s->bucket, "lost", "text");
     side_flush(s);
@@ -688,5 +690,6 @@ int main(void)
         LOCK_TEST(nightly_snapshots_keep_rows_and_locks_few),
         cmocka_unit_test(a_kill_or_a_rollback_at_any_step_loses_nothing),
     };
+    rig_check = check_bucket_invariants;
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

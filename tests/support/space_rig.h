@@ -27,7 +27,13 @@ static struct {
     struct side sides[RIG_SIDES];
     uint64_t now_ms;
     struct dsdn_error error;
+    bool loses_data; /* a test sets it.  These three are for bucket_invariants.h */
+    uint64_t checked_changes;
+    unsigned fewest_copies;
 } rig;
+
+/* If set, it runs before and after each batch. */
+static void (*rig_check)(void);
 
 /* Not 0: rig_setup makes a network whose buckets have format 2, and whose volumes begin at this size. */
 static uint32_t rig_volume_min;
@@ -46,7 +52,9 @@ static inline void rig_turn(void)
 {
     rig_step();
     rig.now_ms += rig.net->turn_ms;
+    if (rig_check) rig_check();
     fake_turn(rig.net);
+    if (rig_check) rig_check();
     rig_step();
 }
 

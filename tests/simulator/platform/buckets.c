@@ -79,6 +79,7 @@ int test_bucket_put(struct dsdn *client, const struct test_file *f, struct dsdn_
     int rc = begin(&c, client, f, true, error);
     if (!rc)
         rc = client_bucket_settings(c.place.name, false, NULL, (uint8_t)f->copies, &bucket.settings, error);
+    bucket.settings.features.erasure = (struct bucket_erasure){(uint8_t)f->data, (uint8_t)f->parity};
     if (!rc)
         rc = folder_send_bytes(&c.folders, (struct dsdn_view){bytes, f->size}, "", &c.place, &bucket, error);
     free(bytes);

@@ -1,0 +1,38 @@
+#include "sinks/buckets/redundancy.h"
+
+#include "sinks/buckets/tier.h"
+#include "sinks/files/durability.h"
+
+#include <stdio.h>
+
+enum { WIDE_OPERATORS = 20 };
+
+struct bucket_erasure bucket_backup_code(const struct bucket_remote *remote)
+{
+    struct remote_log log;
+    remote->log(remote->self, &log);
+    if (!log.has_locks || remote->operators(remote->self) < WIDE_OPERATORS) return (struct bucket_erasure){0};
+    return (struct bucket_erasure){.data = 6, .parity = 10};
+}
+
+static struct durability at_best(const struct bucket_settings *settings)
+{
+    uint8_t data = settings->features.erasure.data;
+    return durability_of(NULL, bucket_holders(settings), data ? data : 1);
+}
+
+bool bucket_is_weaker(const struct bucket_settings *a, const struct bucket_settings *b)
+{
+    return at_best(a).may_vanish < at_best(b).may_vanish || at_best(a).loss > at_best(b).loss;
+}
+
+struct redundancy_option bucket_redundancy_option(const struct bucket_settings *settings)
+{
+    const struct bucket_erasure code = settings->features.erasure;
+    struct redundancy_option option;
+    if (code.data)
+        (void)snprintf(option.text, sizeof option.text, "--erasure %u+%u", code.data, code.parity);
+    else
+        (void)snprintf(option.text, sizeof option.text, "--copies %u", settings->copies);
+    return option;
+}

@@ -1,0 +1,19 @@
+/* redundancy.h: chooses and compares the copies and codes of buckets. */
+#ifndef DSDN_SINKS_BUCKETS_REDUNDANCY_H
+#define DSDN_SINKS_BUCKETS_REDUNDANCY_H
+
+#include "sinks/buckets/space.h"
+
+/* The code of a new backup whose owner has chosen none: 6+10 from 20 operators on.  Zeros: copies. */
+struct bucket_erasure bucket_backup_code(const struct bucket_remote *remote);
+
+/* Whether `a` is worse than `b` by either figure of sinks/files/durability.h. */
+bool bucket_is_weaker(const struct bucket_settings *a, const struct bucket_settings *b);
+
+/* The option that selects a bucket's redundancy, such as "--copies 3" or "--erasure 8+8". */
+struct redundancy_option {
+    char text[24];
+};
+struct redundancy_option bucket_redundancy_option(const struct bucket_settings *settings);
+
+#endif
