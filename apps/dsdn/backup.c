@@ -328,6 +328,7 @@ static int check_bucket(struct backup *b, struct dsdn_error *error)
     struct visit *v = &b->visit;
     struct bucket_settings wanted = b->bucket.settings;
     wanted.features.lock.enabled = b->job.run.lock_s != 0;
+    backup_choose_layout(v->space, !v->place.bucket, b->job.run.lock_s != 0, &b->bucket);
     int rc = client_tier_offer_bucket(v->space, v->place.bucket, b->bucket.which, &wanted, error);
     if (rc || !v->place.bucket) return rc ? rc : space_check_features(v->space->space, &wanted, error);
     if (folder_is_public(&v->place))

@@ -8,6 +8,8 @@
 #include "client/space_quote.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
+#include "sinks/buckets/fill.h"
+#include "sinks/buckets/redundancy.h"
 
 #include <sys/stat.h>
 
@@ -40,6 +42,13 @@ uint64_t backup_night_cost(struct client_space *s, const struct bucket *bucket, 
     struct bucket_census census;
     client_bucket_census(s, bucket_id(bucket), &census);
     return dsdn_capped_add(census.rent_per_day, backup_night_fees(s, locks));
+}
+
+void backup_choose_layout(struct client_space *s, bool is_new, bool locks, struct folder_bucket *bucket)
+{
+    if (locks) space_expect_lock(s->space);
+    if (is_new && !(bucket->which & (BUCKET_SET_COPIES | BUCKET_SET_ERASURE | BUCKET_SET_TIER)))
+        bucket->settings.features.erasure = bucket_backup_code(remote_calls(s->remote));
 }
 
 uint64_t backup_balance(const struct client_space *s)

@@ -20,4 +20,8 @@ uint64_t backup_night_cost(struct client_space *s, const struct bucket *bucket, 
 /* What the account and the space can spend together. */
 uint64_t backup_balance(const struct client_space *s);
 
+/* backup_choose_layout comes before a night's first write.  A new bucket gets the default code of backups, unless `bucket` names a
+ * redundancy.  A night that `locks` is written as a volume at once. */
+void backup_choose_layout(struct client_space *s, bool is_new, bool locks, struct folder_bucket *bucket);
+
 #endif

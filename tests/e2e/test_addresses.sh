@@ -75,6 +75,11 @@ refuses 1 "--node" dsdn get dsdn://photos/a --node 127.0.0.1:1
 ends 0 dsdn upload c --lock 1d --home dev/operator
 says "also operates" err
 
+mkdir server && head -c 2000000 /dev/urandom >server/disk
+ends 0 dsdn backup server dsdn://server --lock 1d
+ends 0 dsdn bucket status server --json
+is '.stored_bytes > 2000000 and .stored_bytes < 2200000 and .copies == 3' # it was sent once
+
 # ---- losses ----
 ends 0 dsdn status dsdn://photos/a --json
 holder=$(text node out)

@@ -2,13 +2,13 @@
  * operator's key. */
 #include "tests/simulator/scenario.h"
 
+#include "client/backup/costs.h"
 #include "client/bucket_lock.h"
 #include "client/bucket_recover.h"
 #include "client/chunk_list.h"
 #include "client/operator.h"
 #include "roles/dsdn.h"
 #include "roles/storage/queries.h"
-#include "sinks/buckets/redundancy.h"
 #include "sinks/buckets/stream.h"
 #include "sinks/transfer/search.h"
 #include "tests/simulator/platform/buckets.h"
@@ -43,7 +43,14 @@ static int choose_code(struct dsdn *client, void *code, struct dsdn_error *error
 {
     struct client_space *s;
     int rc = client_space_open(client, &(struct client_space_options){.writes = false}, &s, error);
-    if (!rc) *(struct bucket_erasure *)code = bucket_backup_code(remote_calls(s->remote));
+    if (rc) return rc;
+    struct folder_bucket usual = {.which = 0}, old = usual, chosen = {.which = BUCKET_SET_COPIES};
+    backup_choose_layout(s, true, false, &usual);
+    backup_choose_layout(s, false, false, &old);
+    backup_choose_layout(s, true, false, &chosen);
+    SIM_CHECK(!old.settings.features.erasure.data && !chosen.settings.features.erasure.data,
+              "a choice was overruled");
+    *(struct bucket_erasure *)code = usual.settings.features.erasure;
     client_space_close(s);
     return rc;
 }
