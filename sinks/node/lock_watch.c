@@ -2,6 +2,7 @@
 
 #include "roles/duties/former.h"
 #include "roles/storage/queries.h"
+#include "statemachine/system.h"
 
 #include <stdlib.h>
 

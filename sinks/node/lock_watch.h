@@ -8,7 +8,7 @@
 #ifndef DSDN_SINKS_NODE_LOCK_WATCH_H
 #define DSDN_SINKS_NODE_LOCK_WATCH_H
 
-#include "roles/dsdn.h"
+#include "roles/tables.h"
 #include "sinks/chunks/locked.h"
 
 static inline bool node_is_in_service(const struct dsdn_row_node *n)
