@@ -1,5 +1,6 @@
 /* restore_backup.c: the command `restore` (docs/how-to/manage-backups.md#restore). */
 #include "apps/dsdn/backup_server.h"
+#include "apps/dsdn/lock.h"
 #include "apps/dsdn/recover.h"
 #include "client/backup/check.h"
 #include "client/backup/restore.h"
@@ -107,7 +108,7 @@ const struct cli_command restore_command = {
              "restore dsdn://BUCKET --serve [--at WHEN] [--before TIME]",
     .doc = "Restores the snapshot that `dsdn backup --check` vouches for, with owners, times and links.\n"
            "If anything is missing or differs from its source, it names that and exits with status 6.",
-    .options = {restore_options, exclude_options, dry_run_option, space_option, NETWORK_OPTIONS},
+    .options = {restore_options, node_option, exclude_options, dry_run_option, space_option, NETWORK_OPTIONS},
     .scopes = restore_scopes,
     .own = &own,
     .run = command_restore,
