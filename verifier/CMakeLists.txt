@@ -32,6 +32,7 @@ list(FILTER sources EXCLUDE REGEX "^log/(store/|fork_choice/|cpu_start|private_d
 list(FILTER sources EXCLUDE REGEX "^log/codec/(json_value|json_read|lines|filter|random_event|key_file|key_guard|batch_builder)|/(avx|neon|shani|armv8)")
 list(FILTER sources EXCLUDE REGEX "^statemachine/(follow/|state/memory|engine/(checkpoint|excerpt|reducer_check|nearest|restored))")
 list(FILTER sources EXCLUDE REGEX "^roles/(fixture|generator|authority|duties)/|/stories.c|capsule_page.c")
+list(REMOVE_ITEM sources statemachine/state/system.c roles/tables.c) # tables.c includes them
 foreach(name breach conduct_text findings more options place progress prove replay report run session source
              verdict/audited verdict/claims verdict/conduct verdict/invariants verdict/modules verdict/verdict verdict/words)
   list(APPEND sources audit/${name}.c)
@@ -40,6 +41,14 @@ foreach(name catalogues event flows ledger_flows ledger_rules names picture reco
   list(APPEND sources views/${name}.c)
 endforeach()
 list(APPEND sources log/store/signer_lock.c sinks/files/format.c)
+
+# Ledgers need the interpreter, of which the exact loop is enough.  Only verifier-ledgers.wasm has the files that nothing else needs.
+file(GLOB loader RELATIVE ${root} CONFIGURE_DEPENDS ${root}/sinks/exec/ledger/*.c)
+list(APPEND sources ${loader})
+foreach(name advice body exact link long machine module reader sections)
+  list(APPEND sources sinks/exec/wasm/${name}.c)
+endforeach()
+set(only_for_ledgers "^(sinks-exec-|verifier-checker|views-ledger_rules|statemachine-(rules-extend|state-undo_log|engine-(books|change_rules)))")
 
 # include/ comes first, and replaces the libraries and the parts of POSIX that WASI lacks.
 set(flags -std=gnu11 -I${CMAKE_CURRENT_SOURCE_DIR}/include -I${root} -include ${CMAKE_CURRENT_SOURCE_DIR}/include/missing.h -D_GNU_SOURCE
@@ -53,11 +62,11 @@ list(APPEND replaced_in_roles/receipts/ahead.c dsdn_receipts_events_ahead dsdn_r
 foreach(source ${sources})
   string(REGEX REPLACE "/" "-" object ${source}.o)
   set(own -Os)
-  if(source MATCHES "^statemachine/(engine/(apply_genesis|books|direct|movements|proof|replay|workers)|state/row_json)\\.c$")
+  if(source MATCHES "^statemachine/(engine/(apply_genesis|books|direct|movements|proof|replay|workers)|rules/.*|state/row_json)\\.c$")
     set(own -Oz) # these run once for a log or a batch, or not at all
   elseif(source MATCHES "^(log/(ed25519/sign|hash/self_test|codec/(json|typed))|roles/events)\\.c$")
     set(own -Oz) # a replay spends little time in these
-  elseif(source MATCHES "^(log/(hash|ed25519|codec/batch)|statemachine|verifier)")
+  elseif(source MATCHES "^(log/(hash|ed25519|codec/batch)|sinks/exec/wasm/exact|statemachine|verifier)" AND NOT source STREQUAL "verifier/tables.c")
     set(own -O2)
   elseif(source MATCHES "^(audit|views|roles/(attestation|blocklist|book|committee|delegation|economy|fallback|governance|market|matrix))/"
          OR source MATCHES "^(log/(codec/genesis|schnorr/dkg)|roles/(chain/books|disputes|game|neutral|rent/(lock|payer)|system|wasm))")
@@ -76,21 +85,26 @@ foreach(source ${sources})
 endforeach()
 
 # The stack comes first, so that an overflow traps.  The module with function names, for profiles, is named.wasm.
-set(link ${clang} -mexec-model=reactor ${objects} -Wl,--stack-first,-z,stack-size=2097152,--max-memory=4294967296,--fatal-warnings,--error-limit=0
+set(link ${clang} -mexec-model=reactor -Wl,--stack-first,-z,stack-size=2097152,--max-memory=4294967296,--fatal-warnings,--error-limit=0
          -Wl,--export=malloc,--export=free,--allow-undefined-file=${CMAKE_CURRENT_SOURCE_DIR}/absent.txt)
-add_custom_command(OUTPUT dist/verifier.wasm DEPENDS ${objects} absent.txt VERBATIM
+set(stripped -Wl,--strip-all,--compress-relocations)
+# In verifier.wasm, the functions for ledgers are imports that throw.  index.js then repeats the job with the whole module.
+set(common ${objects})
+list(FILTER common EXCLUDE REGEX ${only_for_ledgers})
+add_custom_command(OUTPUT dist/verifier.wasm dist/verifier-ledgers.wasm DEPENDS ${objects} absent.txt VERBATIM
                    COMMAND ${CMAKE_COMMAND} -E make_directory dist
-                   COMMAND ${link} -Wl,--strip-debug -o named.wasm
-                   COMMAND ${link} -Wl,--strip-all,--compress-relocations -o dist/verifier.wasm)
+                   COMMAND ${link} ${objects} -Wl,--strip-debug -o named.wasm
+                   COMMAND ${link} ${objects} ${stripped} -o dist/verifier-ledgers.wasm
+                   COMMAND ${link} ${common} ${stripped},--import-undefined -o dist/verifier.wasm)
 
 set(api index.js index.d.ts package.json)
 list(TRANSFORM api PREPEND ${root}/sdks/node/browser/)
 file(GLOB parts CONFIGURE_DEPENDS page/*)
 add_custom_command(OUTPUT dist/verifier.html capsule.html VERBATIM
-                   DEPENDS dist/verifier.wasm ${api} ${parts} ${root}/views/report_page.html
+                   DEPENDS dist/verifier-ledgers.wasm ${api} ${parts} ${root}/views/report_page.html
                    COMMAND ${CMAKE_COMMAND} -E copy ${api} dist
-                   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/page/pack verifier dist/verifier.wasm dist/verifier.html
-                   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/page/pack capsule dist/verifier.wasm capsule.html)
+                   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/page/pack verifier dist/verifier-ledgers.wasm dist/verifier.html
+                   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/page/pack capsule dist/verifier-ledgers.wasm capsule.html)
 add_custom_target(verifier ALL DEPENDS dist/verifier.html)
 
 add_dependencies(dsdn_capsule_page verifier)

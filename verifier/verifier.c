@@ -7,6 +7,8 @@
 #include "audit/verdict/words.h"
 #include "log/archive.h"
 #include "log/typed.h"
+#include "sinks/exec/ledger_module.h"
+#include "statemachine/rules.h"
 
 #include <stdlib.h>
 
@@ -17,6 +19,7 @@ static int start(struct dsdn_error *error)
     static bool tested;
     if (tested) return DSDN_OK;
     verifier_use_simd();
+    dsdn_rules_use(dsdn_ledger_module_load);
     int rc = dsdn_sign_self_test(error);
     tested = !rc;
     return rc;

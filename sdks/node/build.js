@@ -2,7 +2,7 @@
 //   node build.js verifier    before packing: adds the browser's verifier.wasm, if it has been built or installed
 //   node build.js addon       after installing: compiles addon.c with the headers of this Node
 import {execFileSync} from 'node:child_process';
-import {copyFileSync, existsSync} from 'node:fs';
+import {copyFileSync, existsSync, readdirSync} from 'node:fs';
 import path from 'node:path';
 
 /** @param {string[]} options @returns {string | undefined} */
@@ -23,8 +23,8 @@ function fail(message) {
 function addVerifier() {
   const include = pkgConfig('--variable=includedir'); // PREFIX/include/dsdn
   const folders = ['../../build/release/verifier/dist', ...(include ? [`${include}/../../share/dsdn/verifier`] : [])];
-  const module = folders.map((folder) => `${folder}/verifier.wasm`).find(existsSync);
-  if (module) copyFileSync(module, 'browser/verifier.wasm');
+  const built = folders.find((folder) => existsSync(`${folder}/verifier.wasm`));
+  if (built) for (const name of readdirSync(built).filter((file) => file.endsWith('.wasm'))) copyFileSync(`${built}/${name}`, `browser/${name}`);
   else console.error('dsdn: verifier.wasm has not been built, so dsdn/browser will need its URL');
 }
 

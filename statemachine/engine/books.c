@@ -18,12 +18,6 @@ static const char unexplained[] = "unexplained";
 
 /* ---- declarations ---- */
 
-const struct dsdn_catalogue *dsdn_engine_books(const struct dsdn_engine *e)
-{
-    const struct dsdn_catalogue *widest = dsdn_engine_catalogue(e);
-    return widest->version > e->catalogue->version ? widest : e->catalogue;
-}
-
 static bool resolve(const struct dsdn_catalogue *catalogue, const struct dsdn_balance *balance,
                     struct dsdn_balance_column *out)
 {

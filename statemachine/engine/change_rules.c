@@ -19,11 +19,6 @@ static bool is_webassembly(const struct dsdn_catalogue *c)
     return c->rules && c->rules->module.len;
 }
 
-const struct dsdn_catalogue *dsdn_engine_rules(const struct dsdn_engine *e)
-{
-    return e->catalogue;
-}
-
 /* ---- choosing ---- */
 
 static int check_label(const struct dsdn_engine *e, const struct dsdn_rules_record *record,

@@ -87,6 +87,15 @@ const struct dsdn_catalogue *dsdn_engine_catalogue(const struct dsdn_engine *e)
 {
     return e->schema;
 }
+const struct dsdn_catalogue *dsdn_engine_rules(const struct dsdn_engine *e)
+{
+    return e->catalogue;
+}
+const struct dsdn_catalogue *dsdn_engine_books(const struct dsdn_engine *e)
+{
+    const struct dsdn_catalogue *widest = dsdn_engine_catalogue(e);
+    return widest->version > e->catalogue->version ? widest : e->catalogue;
+}
 uint64_t dsdn_engine_seed(const struct dsdn_engine *e)
 {
     return e->state.seed;

@@ -126,5 +126,8 @@ export class VerifierError extends Error {
   code: string;
 }
 
-/** Compiles the verifier. By default, it is the file verifier.wasm beside this module. */
+/**
+ * Compiles the verifier. By default, it is the file verifier.wasm beside this module.
+ * For a ledger, that one fetches verifier-ledgers.wasm from beside this module. As `source`, the latter checks every log alone.
+ */
 export function load(module?: Input): Promise<Verifier>;

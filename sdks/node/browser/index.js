@@ -4,7 +4,7 @@
 /** @typedef {import('./index.js').Options} Options */
 /** @typedef {import('./index.js').Progress} Progress */
 /** @typedef {{call: string, texts: string[], input: Blob | Uint8Array}} Job */
-/** @typedef {{json: string} | {code: string, message: string}} Outcome */
+/** @typedef {{json: string} | {code: string, message: string, absent?: boolean}} Outcome */
 
 const DOWNLOAD_MAX = 2 ** 31;
 
@@ -47,7 +47,7 @@ async function instantiate(module) {
   };
   /** @type {WebAssembly.Imports} */ const imports = {};
   for (const {module: from, name} of WebAssembly.Module.imports(module))
-    (imports[from] ??= {})[name] = () => { throw new Error(`${name} is not part of this build`); }; // see verifier/absent.txt
+    (imports[from] ??= {})[name] = () => { throw new ReferenceError(`${name} is not part of this build`); }; // see verifier/CMakeLists.txt
   const exports = /** @type {any} */ ((await WebAssembly.instantiate(module, {...imports, host})).exports);
   exports._initialize();
 
@@ -66,7 +66,8 @@ async function instantiate(module) {
       return json ? {json} : {code: 'INTERNAL', message: 'the verifier gave no answer'};
     } catch (error) {
       if (error instanceof DOMException) return {code: 'IO', message: `cannot read the file: ${error.message}`};
-      return {code: 'INTERNAL', message: `the verifier stopped: ${error instanceof Error ? error.message : error}`};
+      const message = `the verifier stopped: ${error instanceof Error ? error.message : error}`;
+      return {code: 'INTERNAL', message, absent: error instanceof ReferenceError};
     }
   };
 }
@@ -181,11 +182,22 @@ export async function load(source = new URL('verifier.wasm', import.meta.url)) {
     return outcome;
   }
 
+  /** @type {WebAssembly.Module | undefined} */ let forLedgers;
+
+  /** An instance keeps the rules that it has loaded, so each job gets a new one. @param {Job} job @param {Options} options */
+  async function runOnLedger(job, options) {
+    forLedgers ??= await compile(await bytesOf(new URL('verifier-ledgers.wasm', import.meta.url), {signal: options.signal}));
+    options.signal?.throwIfAborted();
+    if (typeof Worker === 'function') return runInWorker(forLedgers, job, options);
+    return (await instantiate(forLedgers))({...job, input: await inMemory(job.input)}, options.onProgress ?? (() => {}));
+  }
+
   /** @param {string} name @param {Input} input @param {string[]} texts @param {Options} options */
   async function call(name, input, texts, options) {
     const job = {call: name, texts, input: await bytesOf(input, options)};
     options.signal?.throwIfAborted();
-    const outcome = await (typeof Worker === 'function' ? runInWorker(module, job, options) : runHere(job, options));
+    let outcome = await (typeof Worker === 'function' ? runInWorker(module, job, options) : runHere(job, options));
+    if ('absent' in outcome && outcome.absent) outcome = await runOnLedger(job, options);
     if ('json' in outcome) return JSON.parse(outcome.json);
     throw new VerifierError(outcome.code, outcome.message);
   }
