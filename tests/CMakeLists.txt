@@ -219,7 +219,8 @@ dsdn_add_catalogue(catalogue_club e2e/club/club.c)
 dsdn_add_catalogue(catalogue_hall e2e/hall/hall.c)
 set_target_properties(catalogue_club catalogue_hall PROPERTIES EXCLUDE_FROM_ALL ON)
 target_link_libraries(test_undo PRIVATE dsdn_module)
-set_target_properties(catalogue_tickets catalogue_library PROPERTIES EXCLUDE_FROM_ALL ON)
+dsdn_add_catalogue(catalogue_market e2e/market/market.c)
+set_target_properties(catalogue_tickets catalogue_library catalogue_market PROPERTIES EXCLUDE_FROM_ALL ON)
 
 # Every folder of replay-fixtures/ is a test of its own, so that a failure is named after its story.
 file(GLOB stories CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/replay-fixtures/*/story.txt)

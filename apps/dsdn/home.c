@@ -342,7 +342,7 @@ static int create_project(const char *name, const char *dir, struct dsdn_error *
     int len = (int)dsdn_shown(shown, strlen(shown));
     if (strcmp(name, "ai-inference") == 0)
         fprintf(stderr, "%s\n", spoken("this template serves a language model; for the ai-inference of 0.1.0, use `--template classifier FOLDER`"));
-    if (strcmp(name, "ledger") == 0)
+    if (strcmp(name, "ledger") == 0 || strcmp(name, "ledger-rust") == 0)
         say_line(spoken("Created the project in %.*s.  Its README.md says how to build it."), len, shown);
     else
         say_line(spoken("Created the project in %.*s.  Read its README.md, and run `dsdn deploy .` there."), len, shown);
@@ -382,7 +382,7 @@ static const struct cli_option init_options[] = {
     {"join", 0, CLI_TEXT, "TICKET|NAME|HOST", CLI_OWN(own, join), .variable = "DSDN_JOIN",
      .doc = "join a peer network: a ticket, a network's name, a peer as HOST[:PORT], or lan"},
     {"template", 0, CLI_TEXT, "NAME", CLI_OWN(own, template_name), .words = TEMPLATE_NAMES,
-     .doc = "create a project instead: web-app, service, ai-inference, classifier, data-pipeline, storage-only or ledger"},
+     .doc = "create a project instead: web-app, service, ai-inference, classifier, data-pipeline, storage-only, ledger or ledger-rust"},
     {"genesis-hash", 0, CLI_TEXT, "HASH", CLI_OWN(own, genesis_hash),
      .doc = "refuse a genesis with a different hash"},
     {"trusted-header", 0, CLI_TEXT, "HEIGHT:HASH", AT(trusted_header),

@@ -1,5 +1,5 @@
 #!/bin/bash
-# With nothing but an installation: the tutorial "Build a ledger", and then a different ledger on dsdn-devnet, with crashes, wrong
+# With nothing but an installation: a native ledger on dsdn-devnet, with crashes, wrong
 # modules, an upgrade, the explorer and a mirror.
 # Usage: test_ledger.sh BIN
 # examples: ledger
@@ -16,7 +16,6 @@ cd "$work" || exit 1
 succeeds cmake --install "$build" --prefix "$work/usr"
 export PATH=$work/usr/bin:$PATH PKG_CONFIG_PATH=$work/usr/lib/pkgconfig HOME=$work
 
-succeeds bash "$here/test_tutorials.sh" usr/bin "$work/usr/share/doc/dsdn/docs/tutorial/build-a-ledger.md"
 ends 0 dsdn init --template ledger
 [ "$(cat ledger/*.c ledger/*.def | wc -l)" -lt 100 ] || fail "the template has 100 lines or more"
 

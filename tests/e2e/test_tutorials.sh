@@ -34,7 +34,7 @@ for page in "${pages[@]}"; do
         echo "[  SKIPPED ] the tutorial of Phantom: it is not built"
         continue
     fi
-    [ "$name" != build-a-ledger ] || [ $# -gt 1 ] || continue # test_ledger.sh runs it with an installation
+    [ "$name" != build-a-ledger ] || [ $# -gt 1 ] || continue # test_ledger_tutorial.sh runs it with an installation
     dir=$work/$name
     mkdir -p "$dir/tree/build/release" "$dir/home" "$dir/tmp"
     ln -s "$DSDN_BIN" "$dir/tree/build/release/bin"

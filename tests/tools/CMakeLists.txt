@@ -17,6 +17,10 @@ target_link_libraries(replay_root PRIVATE dsdn_roles)
 # For test_verifier.sh: the verdicts of dsdn-replay on many logs.
 add_executable(verdicts verdicts.c)
 target_link_libraries(verdicts PRIVATE dsdn_audit)
+# For test_ledger_builds.sh and bench/ledger: a ledger of random events.
+add_executable(ledger_log ledger_log.c)
+target_link_libraries(ledger_log PRIVATE dsdn_audit dsdn_exec)
+dsdn_loads_catalogues(ledger_log)
 # For test_names.sh: a program that uses the shared client library.
 add_executable(client_calls client_calls.c)
 target_link_libraries(client_calls PRIVATE dsdn::client PkgConfig::CMOCKA PkgConfig::JANSSON Threads::Threads)

@@ -1,0 +1,67 @@
+// Uses the web client of the template ledger-rust in Chromium, and then checks its ledger in a capsule and in the verifier's page.
+// The current directory has index.html and the sequencer's `data`.
+//
+//     node ledger_page.js DIST
+'use strict';
+const assert = require('node:assert/strict');
+const path = require('node:path');
+const {execFileSync} = require('node:child_process');
+const puppeteer = require('puppeteer-core');
+
+const patience = 1000 * (process.env.DSDN_PATIENCE ?? 120);
+const open = (page, ...parts) => page.goto(`file://${path.resolve(...parts)}`);
+const replay = (...args) => execFileSync('dsdn-replay', args, {encoding: 'utf8'});
+
+async function shows(page, selector, text) {
+  await page.waitForFunction((where, what) => document.querySelector(where)?.textContent.includes(what), {polling: 100}, selector, text)
+    .catch(async () => assert.fail(`no "${text}" in: ${await page.$eval('body', (body) => body.innerText)}`));
+}
+
+async function client(page) {
+  await open(page, 'index.html');
+  await shows(page, 'output', 'Connected.');
+  await page.type('[name=seat]', '12');
+  await page.click('[value=TicketIssued]');
+  await shows(page, 'ul', 'Seat 12: yours');
+  await shows(page, 'output', 'Done.');
+
+  await open(page, 'index.html'); // the key stays
+  await shows(page, 'ul', 'Seat 12: yours');
+  await page.type('[name=seat]', '12');
+  await page.type('[name=to]', 'ab'.repeat(32));
+  await page.click('[value=TicketGiven]');
+  await shows(page, 'ul', 'Seat 12: abababab');
+  await shows(page, 'output', 'Done.');
+  await page.click('[value=TicketGiven]');
+  await shows(page, 'output', 'NOT_AUTHORISED');
+}
+
+async function verification(page, dist) {
+  replay('export', 'data', '-o', 'log.dsdn');
+  replay('capsule', 'log.dsdn', '-o', 'capsule.html');
+  const {root} = JSON.parse(replay('--verify', 'log.dsdn', '--json'));
+  await page.setOfflineMode(true);
+  await open(page, 'capsule.html');
+  await shows(page, '#state', 'Checked in this browserThe report');
+  await shows(page, '#report', root);
+  await open(page, dist, 'verifier.html');
+  await (await page.$('#file')).uploadFile(path.resolve('log.dsdn'));
+  await shows(page, '#result .good', 'Valid');
+  await shows(page, '#result', root);
+}
+
+(async () => {
+  const browser = await puppeteer.launch({
+    executablePath: process.env.CHROMIUM || execFileSync('sh', ['-c', 'command -v chromium'], {encoding: 'utf8'}).trim(),
+    userDataDir: path.resolve('profile'), headless: true, timeout: patience, protocolTimeout: 2 * patience,
+    args: ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update',
+      '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1', '--no-proxy-server', ...(process.getuid() === 0 ? ['--no-sandbox'] : [])]});
+  try {
+    const [page] = await browser.pages();
+    page.setDefaultTimeout(patience);
+    await client(page);
+    await verification(page, process.argv[2]);
+  } finally {
+    await browser.close();
+  }
+})().catch((error) => { console.error(error); process.exitCode = 1; });
