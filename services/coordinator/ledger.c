@@ -100,10 +100,11 @@ static bool find_event(const struct coordinator *c, const struct dsdn_state *s, 
 }
 
 /* Adopted rules need one more batch, before the pool accepts their events. */
-static bool on_due(void *self, const struct dsdn_state *s)
+static bool on_due(void *self, const struct dsdn_state *s, bool backlog)
 {
     const struct coordinator *c = self;
     struct own_event e;
+    if (backlog) return ledger_upgrade_due(c, s);
     return dsdn_is_ledger(c->catalogue) && (upgrade_waits(s) || ledger_upgrade_due(c, s) || find_event(c, s, &e));
 }
 

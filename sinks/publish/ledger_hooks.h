@@ -7,8 +7,8 @@
 #define DSDN_LEDGER_BUNDLE_MAX 256u /* bytes, apart from a module */
 
 struct dsdn_ledger_hooks {
-    /* Whether the sequencer itself needs a batch after this state. */
-    bool (*due)(void *self, const struct dsdn_state *s);
+    /* Whether the sequencer itself needs a batch after this state.  A backlog of deadlines admits only new rules. */
+    bool (*due)(void *self, const struct dsdn_state *s, bool backlog);
     /* The most bytes that its bundle has then; they fit in a batch. */
     size_t (*room)(void *self, const struct dsdn_state *s);
     /* Adds the sequencer's bundle to that batch, if it has one. */

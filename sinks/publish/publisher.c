@@ -331,7 +331,7 @@ int publisher_make(struct dsdn_publisher *p, const struct dsdn_publisher_view *v
     uint32_t own = 0; /* events of the authority itself */
     if (o->authority && !p->selection.backlog) rc = dsdn_authority_look(o->authority, s, time_ms, &own, error);
     if (rc) return rc;
-    if (p->ledger && !p->selection.backlog) own = p->ledger->due(o->self, s);
+    if (p->ledger) own = p->ledger->due(o->self, s, p->selection.backlog);
     dsdn_pool_stats(o->pool, &pool);
     /* With its first batch the next key takes over: that alone is worth one. */
     if (!dsdn_equal32(o->key->public_key, head->authority)) own++;

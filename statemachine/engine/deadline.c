@@ -2,9 +2,11 @@
 #include "statemachine/engine/engine_internal.h"
 #include "statemachine/engine/guard.h"
 #include "statemachine/engine/rule_watch.h"
+#include "statemachine/rules.h"
 #include "statemachine/state/sparse.h"
 
 #define SUBJECT_LEN 72u
+#define ROUND_FUEL  100000000u
 
 static uint64_t excess(uint64_t a, uint64_t b)
 {
@@ -219,26 +221,96 @@ static void fire(struct dsdn_context *c, const struct dsdn_deadline_kind *kind, 
     dsdn_guard_end(c, DSDN_OUTCOME_OK);
 }
 
-void dsdn_deadlines_drain(struct dsdn_engine *e, struct dsdn_context *c, const struct dsdn_tick *tick,
-                          uint32_t budget)
+static inline void fire_row(struct dsdn_engine *e, struct dsdn_context *c, uint32_t row)
 {
     struct dsdn_state *s = &e->state;
+    struct dsdn_sys_row_deadline fired = *dsdn_sys_deadline_at(s, row);
+    uint16_t number = (uint16_t)(fired.kind[0] << 8 | fired.kind[1]);
+    dsdn_sys_deadline_erase(s, row);
+    for (const struct dsdn_deadline_kind *k = e->catalogue->deadlines; k && k->name; k++)
+        if (k->kind == number) fire(c, k, &fired);
+    dsdn_moved_by(s, DSDN_CAUSE_DEADLINE, number);
+    dsdn_state_settle(s);
+    dsdn_engine_tell(e, DSDN_STEP_DEADLINE, number, (const uint8_t *)&fired);
+}
+
+/* How many more deadlines may fire. */
+struct round {
+    uint32_t left;
+    const uint64_t *fuel_used; /* NULL: fuel does not count */
+};
+
+static bool goes_on(const struct round *r)
+{
+    return r->left && (!r->fuel_used || *r->fuel_used < ROUND_FUEL);
+}
+
+static void fire_in_order(struct dsdn_engine *e, struct dsdn_context *c, const struct dsdn_tick *tick, struct round *r)
+{
     uint64_t now;
     for (uint8_t clock = DSDN_CLOCK_OBJECTION; clock <= DSDN_CLOCK_TIME; clock++) {
         if (!clock_now(tick, clock, &now)) continue;
         uint32_t told = e->catalogue->deadlines_ahead ? 0 : UINT32_MAX; /* of so many that come next */
-        for (uint32_t row; budget && (row = first_due(s, clock, now)) != DSDN_NO_ROW; budget--, told--) {
+        for (uint32_t row; goes_on(r) && (row = first_due(&e->state, clock, now)) != DSDN_NO_ROW; r->left--, told--) {
             if (!told) told = tell_ahead(e, clock, now);
-            struct dsdn_sys_row_deadline fired = *dsdn_sys_deadline_at(s, row);
-            uint16_t number = (uint16_t)(fired.kind[0] << 8 | fired.kind[1]);
-            dsdn_sys_deadline_erase(s, row);
-            for (const struct dsdn_deadline_kind *k = e->catalogue->deadlines; k && k->name; k++)
-                if (k->kind == number) fire(c, k, &fired);
-            dsdn_moved_by(s, DSDN_CAUSE_DEADLINE, number);
-            dsdn_state_settle(s);
-            dsdn_engine_tell(e, DSDN_STEP_DEADLINE, number, (const uint8_t *)&fired);
+            fire_row(e, c, row);
         }
     }
+}
+
+/* Appends the keys of the first `most` due rows. */
+static int list_due(const struct dsdn_state *s, const struct dsdn_tick *tick, uint32_t most, struct dsdn_buffer *keys)
+{
+    uint64_t now;
+    int rc = DSDN_OK;
+    for (uint8_t clock = DSDN_CLOCK_OBJECTION; clock <= DSDN_CLOCK_TIME; clock++) {
+        if (!clock_now(tick, clock, &now)) continue;
+        struct due_rows w = due_rows(s, clock, now);
+        for (uint32_t row; !rc && most && (row = due_next(&w)) != DSDN_NO_ROW; most--)
+            rc = dsdn_buffer_add(keys, (const uint8_t *)dsdn_sys_deadline_at(s, row), dsdn_sys_KEY_LEN_deadline, NULL);
+    }
+    return rc;
+}
+
+static void fire_listed(struct dsdn_engine *e, struct dsdn_context *c, const struct dsdn_buffer *keys, struct round *r)
+{
+    for (size_t at = 0; at < keys->len && goes_on(r); at += dsdn_sys_KEY_LEN_deadline) {
+        const uint32_t row = dsdn_sys_deadline_find(&e->state, keys->bytes + at);
+        if (row == DSDN_NO_ROW) continue;
+        fire_row(e, c, row);
+        r->left--;
+    }
+}
+
+/* A faulty deadline can set itself again for ever, ahead of all others.  So half of the budget is kept for those that were due at
+ * the start (docs/formats/ledger-rules.md).  Native rules use no fuel, also when a WebAssembly module replays them. */
+static void drain_ledger(struct dsdn_engine *e, struct dsdn_context *c, const struct dsdn_tick *tick, uint32_t budget)
+{
+    struct dsdn_rules_record record;
+    struct dsdn_buffer waiting = {0};
+    const bool is_native = dsdn_rules_find(&e->state, DSDN_RULES_NUMBER(c->version), &record) && !record.size;
+    uint64_t *fuel_used = dsdn_rule_fuel_owed(c);
+    struct round first = {budget / 2, is_native ? NULL : fuel_used};
+    struct round second = {budget - first.left, first.fuel_used};
+    if (list_due(&e->state, tick, budget, &waiting)) dsdn_rule_abandon(c);
+    *fuel_used = 0;
+    fire_in_order(e, c, tick, &first);
+    if (!goes_on(&first)) {
+        *fuel_used = 0;
+        fire_listed(e, c, &waiting, &second);
+    }
+    dsdn_buffer_free(&waiting);
+}
+
+void dsdn_deadlines_drain(struct dsdn_engine *e, struct dsdn_context *c, const struct dsdn_tick *tick,
+                          uint32_t budget)
+{
+    struct dsdn_guard *guard = dsdn_guard_of(&e->state);
+    if (guard && guard->undoes)
+        drain_ledger(e, c, tick, budget);
+    else
+        fire_in_order(e, c, tick, &(struct round){.left = budget});
+    if (guard) guard->fuel_owed = 0; /* the next transaction does not pay for them */
 }
 
 /* ---- schedules ---- */

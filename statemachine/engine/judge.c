@@ -224,7 +224,18 @@ bool dsdn_backlog(const struct dsdn_state *s, const struct dsdn_header *h)
     unmoved.cursor = (struct dsdn_cursor){dsdn_head(s)->cursor_height, dsdn_head(s)->cursor_index};
     struct dsdn_tick tick = dsdn_tick_of(s, &unmoved);
     uint32_t budget = dsdn_deadline_budget(s, &tick);
-    return s->tables[dsdn_sys_TABLE_deadline].live_cnt > budget && dsdn_deadlines_due(s, &tick, budget + 1) > budget;
+    struct dsdn_rules_record record;
+    if (s->tables[dsdn_sys_TABLE_deadline].live_cnt <= budget) return false;
+    /* A ledger's faulty deadlines might never end it. */
+    if (dsdn_rules_find(s, DSDN_RULES_NUMBER(dsdn_version_at(s, &tick)), &record)) return false;
+    return dsdn_deadlines_due(s, &tick, budget + 1) > budget;
+}
+
+/* The way out of a backlog for a ledger that does not record its rules yet. */
+static bool only_publishes_rules(const struct dsdn_engine *e, const struct dsdn_prepared *p)
+{
+    return e->is_ledger && p->bundle_cnt == 1 && p->op_cnt == 1 && p->bundles->bundle.kind == DSDN_BUNDLE_AUTHORITY &&
+           p->catalogue->events->events[p->ops->event].type == DSDN_TYPE_RULES_PUBLISHED;
 }
 
 /* Does the batch hold nothing but pool bundles of governance events, by authors who can govern? */
@@ -277,7 +288,7 @@ static int judge_bundles(const struct dsdn_engine *e, const struct dsdn_prepared
     /* Of a takeover nothing is asked here: only it can end a silence in which deadlines pile up. */
     if (dsdn_zero32(h->publisher) || !dsdn_backlog(s, h)) return DSDN_OK;
     bool v3 = dsdn_version_at(s, tick) >= DSDN_PROTOCOL(3, 0, 0);
-    if ((p->bundle_cnt && !(v3 && only_governs(e, p))) || h->cursor.height != head->cursor_height ||
+    if ((p->bundle_cnt && !(v3 && only_governs(e, p)) && !only_publishes_rules(e, p)) || h->cursor.height != head->cursor_height ||
         h->cursor.blob_index != head->cursor_index)
         return refuse(error, h->sequence, DSDN_E_BACKLOG,
                       "more than %u deadlines are due, so the batch must be empty%s and must not change da_cursor",

@@ -424,6 +424,44 @@ static void deadlines_fire_with_their_own_room(void **unused)
     assert_says(fault(), "more rows into table item");
 }
 
+/* Event n sets a deadline with the subject n, which is due at that time. */
+static void start_deadlines(const char *fire, uint32_t cnt)
+{
+    char body[512];
+    (void)snprintf(body, sizeof body, IN(2, "%s") "(call $arm (call $n))", fire);
+    start_with(SCHEMA "deadline 8 again -; inserts 0 1 0 -; inserts -1 1 0 -", body,
+               HELPERS "(func $arm (param i32) (result i32)"
+                       "(call $deadline_set #2 (i64.extend_i32_u (local.get 0)) #8 #900 #4))");
+    for (uint32_t n = 0; n < cnt; n++) ledger_add(&ledger, 0x1E01, 1, &n, sizeof n);
+    log_apply(&ledger.log);
+}
+
+static void deadlines_beyond_the_fuel_of_a_batch_wait(void **unused)
+{
+    (void)unused;
+    /* 53 of these use less than the fuel of a round. */
+    start_deadlines("(drop (memory.grow #2)) (drop (call $sha256 #0 #232000 #100)) (call $put (call $n) #0)",
+                    120);
+    log_apply(&ledger.log);
+    assert_int_equal(items(), 2 * 54);
+    log_apply(&ledger.log);
+    assert_int_equal(items(), 120);
+
+    start_deadlines("(drop (i32.div_u #1 (i32.ge_u (call $n) #100))) (call $put (call $n) #0)", 101);
+    assert_int_equal(run(101), 0);
+    assert_int_equal(items(), 0);
+    log_apply(&ledger.log);
+    assert_int_equal(items(), 2);
+}
+
+static void a_deadline_that_never_ends_holds_up_no_other(void **unused)
+{
+    (void)unused;
+    start_deadlines(ON(0, "(call $arm #0)") "(call $put (call $n) #0)", 4);
+    log_apply(&ledger.log);
+    assert_int_equal(items(), 3);
+}
+
 static void a_movement_reaches_the_books(void **unused)
 {
     const struct dsdn_movement *list;
@@ -554,6 +592,8 @@ int main(void)
         cmocka_unit_test(the_hosts_lack_of_memory_is_no_outcome),
         cmocka_unit_test(the_context_describes_the_event),
         cmocka_unit_test(deadlines_fire_with_their_own_room),
+        cmocka_unit_test(deadlines_beyond_the_fuel_of_a_batch_wait),
+        cmocka_unit_test(a_deadline_that_never_ends_holds_up_no_other),
         cmocka_unit_test(a_movement_reaches_the_books),
         cmocka_unit_test(hashes_and_signatures_are_checked),
         cmocka_unit_test(invariants_and_admission_only_read),

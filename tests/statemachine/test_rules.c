@@ -418,6 +418,61 @@ static void test_given_modules(void **state)
     log_close(&l);
 }
 
+/* ---- deadlines ---- */
+
+enum { LATE = 7, BUDGET = 20000 };
+
+static void add_overdue(struct log *l, uint16_t kind, uint32_t cnt)
+{
+    struct dsdn_context c = {.state = dsdn_engine_state_for_restore(l->engine)};
+    log_must(l, dsdn_table_reserve(&c.state->tables[dsdn_sys_TABLE_deadline], cnt, &l->error));
+    for (uint32_t n = 0; n < cnt; n++) dsdn_deadline_set(&c, DSDN_CLOCK_TIME, 0, kind, &n, sizeof n);
+    dsdn_state_settle(c.state);
+}
+
+static uint32_t deadlines(const struct log *l)
+{
+    return log_state(l)->tables[dsdn_sys_TABLE_deadline].live_cnt;
+}
+
+static void test_an_upgrade_ends_a_backlog(void **state)
+{
+    struct copy native;
+    struct log l;
+    (void)state;
+    open_ledger(&l, NULL, as_native(&native, v1));
+    add_overdue(&l, LATE + 1, 2 * BUDGET + 1);
+    add_events(&l, MARKED, 0, 1);
+    assert_refused(&l, DSDN_E_BACKLOG, "");
+    add_own(&l, DSDN_TYPE_RULES_ADOPTED, "\2", 2);
+    assert_refused(&l, DSDN_E_BACKLOG, "");
+    add_rules(&l, v2);
+    add_events(&l, MARKED, 0, 1);
+    assert_refused(&l, DSDN_E_BACKLOG, "");
+    add_rules(&l, v2);
+    log_apply(&l);
+    add_events(&l, MARKED, 0, 1);
+    log_apply(&l);
+    assert_int_equal(mark_of(&l, MARKS, 0), 2);
+    assert_int_equal(deadlines(&l), 1);
+    log_close(&l);
+}
+
+/* The deadline of these modules traps, which uses all of its fuel. */
+static void test_fuel_postpones_no_deadline_of_a_native_past(void **state)
+{
+    struct copy native;
+    struct log l;
+    (void)state;
+    for (int is_native = 0; is_native < 2; is_native++) {
+        open_ledger(&l, is_native ? as_native(&native, v1) : v1, v2);
+        add_overdue(&l, LATE, 130);
+        log_apply(&l);
+        assert_int_equal(deadlines(&l), is_native ? 0 : 30);
+        log_close(&l);
+    }
+}
+
 /* ---- forced inclusion ---- */
 
 static void post(struct log *l, struct dsdn_direct_queue *queue, uint16_t type)
@@ -492,6 +547,8 @@ int main(void)
         cmocka_unit_test(test_first_module_larger_than_a_genesis),
         cmocka_unit_test(test_damaged_profiles),
         cmocka_unit_test(test_given_modules),
+        cmocka_unit_test(test_an_upgrade_ends_a_backlog),
+        cmocka_unit_test(test_fuel_postpones_no_deadline_of_a_native_past),
         cmocka_unit_test(test_direct_bundles_are_read_with_the_rules_of_their_batch),
     };
     return cmocka_run_group_tests(tests, set_up, NULL);

@@ -158,7 +158,7 @@ bool ledger_call_run(struct ledger_call *call)
     call->last_step = 1 + fuel_of(call); /* the step that opens a machine is free */
     wasm_run(m, call->last_step, false);
     const bool ok = judge_end(call);
-    if (call->entry == LEDGER_EVENT) call->fuel_owed = ok ? call->fuel_owed + m->at.step - 1 : FUEL_SHORT;
+    call->fuel_owed = ok ? call->fuel_owed + m->at.step - 1 : FUEL_SHORT;
     ledger_instance_return(instance, call->program, m);
     m->code = NULL;
     call->cursor = NULL;

@@ -96,6 +96,7 @@ dsdn_outcome ledger_apply(struct dsdn_context *c, const uint8_t *payload, uint32
     return run_in_transaction(&call) ? call.result : fail_rule(&call, c);
 }
 
+/* Each deadline has its full fuel.  The engine postpones the rest when their sum is too high. */
 void ledger_fire(struct dsdn_context *c, const uint8_t subject[72], uint32_t place)
 {
     const struct ledger_module *m = module_of(c);
@@ -105,6 +106,7 @@ void ledger_fire(struct dsdn_context *c, const uint8_t subject[72], uint32_t pla
     for (size_t i = 0; i < sizeof d->insert / sizeof *d->insert; i++)
         call.room[d->insert[i].table] += d->insert[i].rows;
     if (!ledger_call_run(&call)) fail_rule(&call, c);
+    *dsdn_rule_fuel_owed(c) += call.fuel_owed;
 }
 
 dsdn_outcome ledger_admits(const struct ledger_module *m, const struct dsdn_state *s,
