@@ -119,6 +119,14 @@ static int on_add(void *self, const struct dsdn_state *s, struct dsdn_batch_buil
     return rc ? rc : dsdn_batch_builder_end(builder, NULL, NULL, error);
 }
 
+static int on_apply(void *self, struct dsdn_engine *e, struct dsdn_prepared *batch, struct dsdn_error *error)
+{
+    const struct dsdn_state *s = dsdn_engine_state(e);
+    const bool was_due = ledger_upgrade_due(self, s);
+    int rc = ledger_crashes_apply(e, batch, error);
+    return !rc && was_due && upgrade_waits(s) ? ledger_upgrade_try(self, e, &batch->batch, error) : rc;
+}
+
 static int on_made(void *self, const struct dsdn_engine *e, struct dsdn_error *error)
 {
     struct ledger_history *history = &((struct coordinator *)self)->ledger->history;
@@ -126,7 +134,7 @@ static int on_made(void *self, const struct dsdn_engine *e, struct dsdn_error *e
     return rc ? rc : ledger_history_sync(history, error);
 }
 
-const struct dsdn_ledger_hooks ledger_hooks = {on_due, ledger_upgrade_room, on_add, ledger_crashes_apply, on_made, ledger_keys_may_sign};
+const struct dsdn_ledger_hooks ledger_hooks = {on_due, ledger_upgrade_room, on_add, on_apply, on_made, ledger_keys_may_sign};
 
 /* ---- following the log ---- */
 

@@ -1,7 +1,12 @@
 #include "services/coordinator/ledger_upgrade.h"
 
+#include "services/coordinator/ledger_crashes.h"
 #include "sinks/publish/ledger_hooks.h"
+#include "statemachine/checkpoint.h"
+#include "statemachine/undo.h"
 #include "views/ledger_rules.h"
+
+#include <unistd.h>
 
 bool ledger_upgrade_wanted(const struct coordinator *c, const struct dsdn_state *s)
 {
@@ -56,6 +61,75 @@ int ledger_upgrade_check(struct coordinator *c, struct dsdn_error *error)
         return dsdn_rules_match(c->catalogue, &record, error);
     return ledger_upgrade_due(c, s) ? check_publishing(c, s, error) : DSDN_OK;
 }
+
+/* ---- trying the migrations ---- */
+
+static bool has_migration(const struct dsdn_catalogue *catalogue, const struct dsdn_state *s)
+{
+    for (const struct dsdn_migration *m = catalogue->migrations; m && m->to; m++)
+        if (m->to > dsdn_head(s)->version) return true;
+    return false;
+}
+
+static int copy_engine(const struct coordinator *c, struct dsdn_engine *e, struct dsdn_engine **copy,
+                       struct dsdn_error *error)
+{
+    const struct dsdn_engine_options engine = {.hash_seed = dsdn_engine_seed(e)};
+    const struct dsdn_checkpoint_options restore = {.engine = &engine};
+    const struct dsdn_view genesis = {c->genesis.bytes, c->genesis.len};
+    int rc = dsdn_checkpoint_write(e, genesis, 1, &dsdn_io_system, c->scratch_path, NULL, error);
+    if (!rc)
+        rc = dsdn_checkpoint_restore(c->catalogue, &restore, &dsdn_io_system, c->scratch_path, copy, NULL,
+                                     error);
+    (void)unlink(c->scratch_path);
+    return rc;
+}
+
+static int apply_empty_batch(struct dsdn_engine *e, const struct dsdn_batch *last, struct dsdn_error *error)
+{
+    struct dsdn_header header = last->header;
+    struct dsdn_prepared prepared = {0};
+    struct dsdn_view batch;
+    struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
+    if (!builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for trying the migrations");
+    header.sequence++;
+    memcpy(header.prev, last->hash, sizeof header.prev);
+    int rc = dsdn_batch_builder_finish(builder, &header, NULL, &batch, error);
+    if (!rc)
+        rc = dsdn_prepare(&prepared, dsdn_engine_catalogue(e), dsdn_engine_seed(e), batch.bytes, batch.len,
+                          error);
+    if (!rc) rc = ledger_crashes_apply(e, &prepared, error);
+    dsdn_prepared_free(&prepared);
+    dsdn_batch_builder_free(builder);
+    return rc;
+}
+
+/* Migrations are the first rules of their batch. */
+static int check_migrated(const struct dsdn_state *s, struct dsdn_error *error)
+{
+    char text[DSDN_RULE_FAULT_TEXT];
+    uint32_t cnt;
+    const struct dsdn_rule_fault *first = dsdn_rule_faults(s, &cnt);
+    if (!cnt || first->step != DSDN_STEP_SCHEDULE) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_CATALOGUE,
+                     "rules %u were not published, because a migration fails on this ledger's rows: %.200s. "
+                     "Correct it, or start without --upgrade",
+                     DSDN_RULES_NUMBER(dsdn_head(s)->version), dsdn_rule_fault_text(first, text));
+}
+
+int ledger_upgrade_try(const struct coordinator *c, struct dsdn_engine *e,
+                       const struct dsdn_batch *publishing, struct dsdn_error *error)
+{
+    struct dsdn_engine *copy = NULL;
+    if (!has_migration(c->catalogue, dsdn_engine_state(e))) return DSDN_OK;
+    int rc = copy_engine(c, e, &copy, error);
+    if (!rc) rc = apply_empty_batch(copy, publishing, error);
+    if (!rc) rc = check_migrated(dsdn_engine_state(copy), error);
+    dsdn_engine_free(copy);
+    return rc;
+}
+
+/* ---- serving the module ---- */
 
 void ledger_serve_module(void *self, struct dsdn_request *r)
 {

@@ -19,6 +19,11 @@ int ledger_upgrade_add(const struct coordinator *c, struct dsdn_batch_builder *b
 /* Fails if the module cannot run the ledger's newest rules, or cannot be published. */
 int ledger_upgrade_check(struct coordinator *c, struct dsdn_error *error);
 
+/* The engine has applied the batch that publishes the module, which is not signed yet.  Runs the migrations
+ * on a copy of its state.  CATALOGUE: one fails. */
+int ledger_upgrade_try(const struct coordinator *c, struct dsdn_engine *e,
+                       const struct dsdn_batch *publishing, struct dsdn_error *error);
+
 /* GET /module */
 void ledger_serve_module(void *self, struct dsdn_request *r);
 

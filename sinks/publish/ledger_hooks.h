@@ -13,8 +13,9 @@ struct dsdn_ledger_hooks {
     size_t (*room)(void *self, const struct dsdn_state *s);
     /* Adds the sequencer's bundle to that batch, if it has one. */
     int (*add)(void *self, const struct dsdn_state *s, struct dsdn_batch_builder *builder, struct dsdn_error *error);
-    /* Stands for dsdn_engine_apply, before the batch is signed: one that crashes a reducer must not bind the sequencer. */
-    int (*apply)(struct dsdn_engine *e, struct dsdn_prepared *batch, struct dsdn_error *error);
+    /* Stands for dsdn_engine_apply, before the batch is signed: one that crashes a reducer, or publishes a
+     * migration that fails, must not bind the sequencer. */
+    int (*apply)(void *self, struct dsdn_engine *e, struct dsdn_prepared *batch, struct dsdn_error *error);
     /* Called when a batch is signed and applied, before it is posted.  The engine has its fingerprint. */
     int (*made)(void *self, const struct dsdn_engine *e, struct dsdn_error *error);
     /* Whether this process may sign now.  A standby may not, although the log would accept its batches. */

@@ -254,7 +254,7 @@ static int sign_and_apply(struct dsdn_publisher *p, const struct dsdn_publisher_
     int rc = dsdn_batch_builder_finish(p->builder, header, NULL, &batch, error);
     if (!rc) rc = publisher_judge(p, batch.bytes, batch.len, error);
     if (rc == DSDN_E_UPGRADE_REQUIRED) p->state = DSDN_PUBLISHER_HALTED;
-    if (!rc && p->ledger) rc = p->ledger->apply(p->ahead, &p->prepared, error);
+    if (!rc && p->ledger) rc = p->ledger->apply(p->options.self, p->ahead, &p->prepared, error);
     /* Signing changes nothing but the signature, so what was prepared from the builder's bytes stays true. */
     if (!rc)
         rc = dsdn_signer_sign(p->options.signer, p->builder, header, view->newest.height, publisher_lag(p->ahead),

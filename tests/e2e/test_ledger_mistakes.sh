@@ -72,9 +72,12 @@ pid[devnet]=$!
 wait_line devnet
 url=$(text url devnet) author=$(dsdn key author.key)
 
+coordinate() {
+    exec dsdn-coordinator --catalogue "$module" --genesis "$data.json" --key "$data.key" --da "$da" --data "$data" \
+        --listen "127.0.0.1:$port" --poll 50 --delay 20 "$@"
+}
 start() {
-    dsdn-coordinator --catalogue "$module" --genesis "$data.json" --key "$data.key" --da "$da" --data "$data" \
-        --listen "127.0.0.1:$port" --poll 50 --delay 20 "$@" >started 2>>sequencer.log &
+    coordinate "$@" >started 2>>sequencer.log &
     pid[sequencer]=$!
     await fetch -f "http://127.0.0.1:$port/ledger" >/dev/null || fail "the sequencer does not start: $(tail -3 sequencer.log)"
 }
@@ -82,7 +85,8 @@ stop() { kill "${pid[sequencer]}"; wait "${pid[sequencer]}"; }
 is_upgraded() { fetch -f "http://127.0.0.1:$port/ledger" | grep -q 5.2.0; }
 found() { # MODULE NUMBER
     module=$1 data=data$2 port=$(free_port) da="celestia:$url?namespace=$(printf %038d 0)636c756230303030303$2"
-    ends 0 dsdn-coordinator init --catalogue "$module" --network club --key "$data.key" --da "$da" -o "$data.json"
+    ends 0 dsdn-coordinator init --catalogue "$module" --network club --key "$data.key" --da "$da" -o "$data.json" \
+        --parameter deadline_budget=1000
     start
 }
 event() { echo "{\"type\": \"$1\", \"payload\": {$2}}"; }
@@ -164,23 +168,46 @@ if can_run "WebAssembly rules" wasi; then
     send 0 "$(paid 2 1 1)"
     stop
     module=next.wasm
-    start --upgrade
-    await is_upgraded || fail "the new rules are not adopted"
+    (coordinate --upgrade) >out 2>err
+    [ $? = 6 ] || fail "a migration that traps is not refused: $(tail -3 err)"
+    says "a migration fails on this ledger's rows: function round_down trapped" err
+    start
     send 0 "$(paid 2 1 1)"
     has_cash "$data" 2 998
     ends 0 dsdn-replay why "$data" --table member --key 2 --state "$data.index"
-    holds -s 'map(.function) == [null, "save_a_part", null, "round_down", null]'
+    holds -s 'map(.function) == [null, "save_a_part", null, null]'
     ends 0 dsdn-replay why "$data" --table member --key 2 --format story
     says "deadline saving failed, and was undone: function save_a_part trapped"
-    ends 0 dsdn-replay why "$data" --table member --key 3
-    holds -s 'map(.function) == [null, null, "round_down"]'
     ends 0 dsdn-replay statement "$data" --account 2 --format json
     holds '.movements | map(.balance) == ["10.00", "9.99", "9.98"]'
     ends 0 dsdn-replay --verify "$da" --genesis "$data.json" --require canonical
     says "deadline saving failed" err
-    says "a migration failed" err
+    ! is_upgraded || fail "the refused rules are adopted"
+
+    # ---- deadlines that multiply stop neither transactions nor the upgrade that ends them
+    send 0 "$(event Pledged '"member": 4, "parts": 255')"
+    for member in 5 6 7 8 9; do send 0 "$(joined $member)"; done
+    ends 0 replay query "$data" --table deadline --format ndjson
+    holds -s 'length > 2000'
+    stop
+    start --upgrade
+    await is_upgraded || fail "the new rules are not adopted"
     send 0 "$(joined 13)"
+    ends 0 replay query "$data" --table member --key 2 --format ndjson
+    holds '[.cash, .saved] == ["992", "6"]'
     ends 3 replay --verify "$data"
     says "batch $batch breaks the invariant \"luck\""
+
+    # ---- if a failing migration gets into a log all the same, it is undone
+    cp -r "$club/story" migrated
+    printf '%s\n' authority 'event RulesAdopted {"rules": 2}' 'batch traps' >>migrated/story.txt
+    ends 0 replay export migrated -o migrated.dsdn
+    has_cash migrated.dsdn 2 1000
+    ends 0 replay why migrated.dsdn --table member --key 2 --state migrated.index
+    holds -s 'map(.function) == [null, "round_down"]'
+    ends 0 replay why migrated.dsdn --table member --key 1
+    holds -s 'map(.function) == [null, "round_down"]'
+    ends 0 replay --verify migrated.dsdn
+    says "a migration failed" err
 fi
 exit $failed

@@ -9,7 +9,7 @@
 #define RULES 1
 #endif
 enum { NO_MEMBER = 1 };
-enum { SAVING = 0x1E01 };
+enum { SAVING = 0x1E01, REMINDER };
 enum { CASH, SAVED };
 
 static dsdn_outcome club_reduce_joined(struct dsdn_context *c, const struct club_ev_joined *e)
@@ -37,17 +37,31 @@ static dsdn_outcome club_reduce_pledged(struct dsdn_context *c, const struct clu
 {
     const uint8_t subject[] = {e->member, e->parts};
     if (club_member_find(c->state, &e->member) == DSDN_NO_ROW) return DSDN_PRECONDITION(NO_MEMBER);
-    dsdn_deadline_set(c, DSDN_CLOCK_TIME, c->time_ms, SAVING, subject, sizeof subject);
+    dsdn_deadline_set(c, DSDN_CLOCK_TIME, c->time_ms, e->parts == 255 ? REMINDER : SAVING, subject,
+                      sizeof subject);
     return DSDN_OUTCOME_OK;
+}
+
+static void save(struct dsdn_context *c, const uint8_t *number, uint64_t cents)
+{
+    struct club_row_member *member = club_member_edit(c->state, club_member_find(c->state, number));
+    member->cash -= cents;
+    member->saved += cents;
+    dsdn_moved(c, CASH, number, SAVED, number, cents);
 }
 
 static void save_a_part(struct dsdn_context *c, const uint8_t subject[72])
 {
-    struct club_row_member *member = club_member_edit(c->state, club_member_find(c->state, subject));
-    const uint64_t part = member->cash / subject[1];
-    member->cash -= part;
-    member->saved += part;
-    dsdn_moved(c, CASH, subject, SAVED, subject, part);
+    save(c, subject, club_member_at(c->state, club_member_find(c->state, subject))->cash / subject[1]);
+}
+
+/* Under rules 1, each reminder leads to two more, which are due at once. */
+static void remind(struct dsdn_context *c, const uint8_t subject[72])
+{
+    uint32_t number;
+    memcpy(&number, subject, sizeof number);
+    for (uint32_t next = 2 * number; c->version < DSDN_RULES(2) && next < 2 * number + 2; next++)
+        dsdn_deadline_set(c, DSDN_CLOCK_TIME, next, REMINDER, &next, sizeof next);
 }
 
 /* With a step of 0 it never ends. */
@@ -61,7 +75,7 @@ static dsdn_outcome club_reduce_counted(struct dsdn_context *c, const struct clu
 static void round_down(struct dsdn_context *c)
 {
     for (uint8_t number = 1; number <= 9; number++)
-        club_member_edit(c->state, club_member_find(c->state, &number))->cash &= ~(uint64_t)15;
+        save(c, &number, club_member_at(c->state, club_member_find(c->state, &number))->cash % 16);
 }
 
 static bool has_no_thirteen(const struct dsdn_state *s, const struct dsdn_ev_genesis_declared *genesis,
@@ -73,7 +87,13 @@ static bool has_no_thirteen(const struct dsdn_state *s, const struct dsdn_ev_gen
 }
 
 static const struct dsdn_deadline_kind deadlines[] = {
-    {.kind = SAVING, .name = "saving", .doc = "a pledge is due", .fire = save_a_part}, {0}};
+    {.kind = SAVING, .name = "saving", .doc = "a pledge is due", .fire = save_a_part},
+    {.kind = REMINDER,
+     .name = "reminder",
+     .doc = "a pledge is too small",
+     .fire = remind,
+     .insert = {{dsdn_sys_TABLE_deadline, 2}}},
+    {0}};
 static const struct dsdn_migration migrations[] = {{.to = DSDN_RULES(2), .run = round_down}, {0}};
 static const struct dsdn_code_name codes[] = {{NO_MEMBER, "NO_MEMBER", "there is no such member"}, {0}};
 static const struct dsdn_invariant invariants[] = {{"luck", "nobody has number 13", has_no_thirteen}, {0}};
