@@ -91,7 +91,9 @@ static int check(const struct audit_options *o, struct dsdn_error *error)
     const struct dsdn_catalogue *catalogue = catalogue_of_proof(bytes, len);
     rc = dsdn_proof_check_of(catalogue, bytes, len, root, &proof, error);
     if (rc == DSDN_E_UPGRADE_REQUIRED && !catalogue->loaded && proof.head.version == DSDN_RULES(DSDN_RULES_NUMBER(proof.head.version)))
-        rc = dsdn_fail(error, DSDN_E_CATALOGUE, "the proof is from a ledger with its own catalogue; pass its module with --catalogue FILE.so");
+        rc = dsdn_fail(error, DSDN_E_CATALOGUE,
+                       "the proof is from a ledger with its own catalogue; pass its module with --catalogue FILE. To get WebAssembly "
+                       "rules: curl -s LEDGER_URL/module | jq -r .webassembly | xxd -r -p > rules.wasm");
     if (rc)
         dsdn_error_at(error, o->check, DSDN_NO_OFFSET);
     else

@@ -3,8 +3,9 @@
 #include "services/coordinator/ledger_upgrade.h"
 #include "services/coordinator/outlook.h"
 #include "statemachine/catalogue_name.h"
-#include "statemachine/ledger.h"
+#include "statemachine/rules.h"
 #include "statemachine/undo.h"
+#include "views/catalogues.h"
 
 #include <stdlib.h>
 
@@ -20,9 +21,15 @@ int ledger_check_options(const struct coordinator_options *o, struct dsdn_error 
                        : o->host.coordinator ? "other coordinators"
                                              : NULL;
     return name ? dsdn_fail(error, DSDN_E_USAGE,
-                            "with --catalogue, the coordinator is a single sequencer, and cannot have %s",
+                            "the coordinator of a ledger is a single sequencer, and cannot have %s",
                             name)
                 : DSDN_OK;
+}
+
+const uint8_t *ledger_module_hash(const struct dsdn_catalogue *catalogue)
+{
+    const struct catalogue_module *module = catalogue_module(catalogue);
+    return module ? module->hash : catalogue->rules->identity;
 }
 
 int ledger_open(struct coordinator *c, struct dsdn_error *error)
@@ -37,6 +44,9 @@ int ledger_open(struct coordinator *c, struct dsdn_error *error)
         return dsdn_fail(
             error, DSDN_E_USAGE,
             "--upgrade needs a catalogue that is declared with statemachine/declare_catalogue.h");
+    if (c->options->upgrade && !catalogue_module(c->catalogue))
+        return dsdn_fail(error, DSDN_E_USAGE, "--upgrade needs the new module; pass it with --catalogue FILE.wasm");
+    coordinator_serve_ledger(c);
     c->ledger = calloc(1, sizeof *c->ledger);
     if (!c->ledger) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     return ledger_history_open(&c->ledger->history, c, error);
@@ -155,6 +165,7 @@ void ledger_applied(void *self, const struct dsdn_engine *e, const struct dsdn_p
     struct coordinator *c = self;
     struct ledger *l = c->ledger;
     if (l->failure.code || ledger_history_note(&l->history, e, &l->failure)) return;
+    if (c->pool) dsdn_pool_set_catalogue(c->pool, dsdn_engine_rules(e));
     if (c->pool) dsdn_pool_applied(c->pool, e, batch);
     ledger_keep_results(l, batch);
     ledger_changes_add(c, e, batch);
@@ -166,6 +177,8 @@ int ledger_tick(void *self, struct dsdn_error *error)
 {
     struct coordinator *c = self;
     if (c->ledger->failure.code) return *error = c->ledger->failure, error->code;
+    /* A restored checkpoint and a rollback change the rules without a batch. */
+    dsdn_pool_set_catalogue(c->pool, dsdn_engine_rules(dsdn_follow_engine(c->follow)));
     int rc = ledger_history_sync(&c->ledger->history, error);
     if (!rc) rc = ledger_upgrade_check(c, error);
     if (!rc) rc = outage_turn(c, error);

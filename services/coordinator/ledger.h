@@ -45,6 +45,8 @@ int ledger_check_options(const struct coordinator_options *o, struct dsdn_error 
 /* Sets c->ledger.  It needs the genesis and the paths, and the log must not be open yet. */
 int ledger_open(struct coordinator *c, struct dsdn_error *error);
 void ledger_close(struct coordinator *c);
+/* The SHA-256 of the file, whether it was given or found in the log. */
+const uint8_t *ledger_module_hash(const struct dsdn_catalogue *catalogue);
 /* Whether --upgrade has not taken effect yet. */
 bool ledger_upgrades(const struct coordinator *c);
 
@@ -85,6 +87,11 @@ void ledger_write_row(struct dsdn_text *t, const struct dsdn_state *s, uint32_t 
 void ledger_forget_orders(struct ledger *l);
 void ledger_serve_row(void *self, struct dsdn_request *r);
 void ledger_serve_rows(void *self, struct dsdn_request *r);
+
+/* ---- service.c ---- */
+
+/* Replaces the duties of the storage network.  The log must not be open yet. */
+void coordinator_serve_ledger(struct coordinator *c);
 
 /* ---- routes.c ---- */
 

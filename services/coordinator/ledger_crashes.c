@@ -1,7 +1,6 @@
 #include "services/coordinator/ledger_crashes.h"
 
 #include "services/coordinator/ledger.h"
-#include "views/catalogues.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -92,7 +91,7 @@ int ledger_crashes_open(struct coordinator *c, struct dsdn_error *error)
     size_t len;
     char id[65] = "";
     (void)snprintf(watch.path, sizeof watch.path, "%s/crashes", c->options->host.data);
-    memcpy(watch.record.module, catalogue_module(c->catalogue)->hash, 32);
+    memcpy(watch.record.module, ledger_module_hash(c->catalogue), 32);
     catch_signals();
     if (access(watch.path, F_OK) != 0) return DSDN_OK;
     int rc = dsdn_io_read_file(&dsdn_io_system, watch.path, FILE_MAX, &bytes, &len, error);

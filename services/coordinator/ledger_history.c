@@ -200,7 +200,7 @@ int ledger_history_open(struct ledger_history *h, const struct coordinator *c, s
         return dsdn_fail_at(error, DSDN_E_LOCKED, h->path, DSDN_NO_OFFSET,
                             "another coordinator uses this data directory");
     int rc = read_record(h, MODULE_RECORD, checked, error);
-    if (rc || dsdn_equal32(checked, module->hash)) return rc;
+    if (rc || !module || dsdn_equal32(checked, module->hash)) return rc;
     rc = check_module(h, c, !dsdn_zero32(checked), error);
     if (!rc) rc = write_record(h, MODULE_RECORD, module->hash, error);
     return rc ? rc : ledger_history_sync(h, error);

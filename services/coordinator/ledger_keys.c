@@ -3,6 +3,7 @@
 #include "services/coordinator/ledger.h"
 #include "sinks/publish/genuine.h"
 #include "statemachine/rules.h"
+#include "views/catalogues.h"
 
 #include <inttypes.h>
 
@@ -28,11 +29,16 @@ static bool has_its_turn(const struct coordinator *c)
     }
 }
 
-/* A standby takes WebAssembly rules from the log, but the pool and the publisher need them as --catalogue. */
+/* Whoever names an outdated module may think that it is in force. */
 static int check_module(const struct coordinator *c, struct dsdn_error *error)
 {
     struct dsdn_rules_record newer = {.number = DSDN_RULES_NUMBER(c->catalogue->version)};
-    if (!dsdn_rules_next(host_state(&c->host), &newer)) return DSDN_OK;
+    const bool has_newer = dsdn_rules_next(host_state(&c->host), &newer);
+    if (!has_newer && !catalogue_module(c->catalogue) && c->catalogue->version == DSDN_RULES(0))
+        return dsdn_fail(
+            error, DSDN_E_CATALOGUE,
+            "the ledger's first module is not in its log yet; pass it with --catalogue FILE.wasm");
+    if (!has_newer || !catalogue_module(c->catalogue)) return DSDN_OK;
     return dsdn_catalogue_version(c->catalogue, DSDN_RULES(newer.number), error);
 }
 

@@ -1,7 +1,6 @@
 /* ledger_routes.c: what a client that submits asks a ledger's sequencer, and what all of its routes share. */
 #include "services/coordinator/ledger.h"
 
-#include "views/catalogues.h"
 #include "views/event.h"
 
 #include <stdlib.h>
@@ -148,7 +147,7 @@ void ledger_serve(void *self, struct dsdn_request *r)
     ledger_begin_answer(&t);
     dsdn_text_member_hex(&t, "genesis", c->genesis.hash, 32);
     dsdn_text_member_string(&t, "catalogue", c->catalogue->name);
-    dsdn_text_member_hex(&t, "module", catalogue_module(c->catalogue)->hash, 32);
+    dsdn_text_member_hex(&t, "module", ledger_module_hash(dsdn_engine_catalogue(dsdn_follow_engine(c->follow))), 32);
     dsdn_text_member_string(&t, "protocol", protocol);
     write_keys(&t, dsdn_head(host_state(&c->host)));
     ledger_write_position(c, &t);

@@ -233,8 +233,10 @@ int coordinator_open(struct coordinator *c, struct dsdn_error *error)
     if (!rc) rc = host_find_network(&c->host, PEERING_COORDINATOR, error);
     if (!rc) rc = dsdn_genesis_load(&c->genesis, &dsdn_io_system, host_genesis(&c->host), error);
     if (!rc) rc = catalogue_check(&c->genesis, error);
-    if (!rc && !c->catalogue->loaded && catalogue_of_genesis(&c->genesis)->loaded)
-        rc = dsdn_fail(error, DSDN_E_CATALOGUE, "this genesis is of a ledger; pass its newest module with --catalogue FILE.wasm");
+    if (!rc && !c->catalogue->loaded && catalogue_of_genesis(&c->genesis)->loaded) {
+        c->catalogue = catalogue_of_genesis(&c->genesis); /* the first rules; engines find later ones in the log */
+        rc = ledger_check_options(o, error);
+    }
     if (!rc) rc = check_genesis(c, error);
     if (!rc) rc = make_paths(c, o->host.data, error);
     if (!rc && c->catalogue->loaded) rc = ledger_open(c, error);

@@ -7,7 +7,6 @@
 #include "services/coordinator/receipts.h"
 #include "services/coordinator/timetable.h"
 #include "services/coordinator/tuning.h"
-#include "views/catalogue_load.h"
 
 #include <stdlib.h>
 
@@ -187,24 +186,23 @@ static const struct service service = {.name = "coordinator",
                                        .vitals = outlook_vitals,
                                        .health = on_health};
 
-/* A user's catalogue has none of the storage network's duties. */
-static struct service ledger_service(void)
+void coordinator_serve_ledger(struct coordinator *c)
 {
-    struct service s = service;
+    static struct service s; /* a process has one ledger */
+    s = service;
     s.any_catalogue = true;
     s.changes = true;
     s.applied = ledger_applied;
     s.tick = ledger_tick;
     s.duties = NULL;
     s.refuse = NULL;
-    return s;
+    c->host.service = &s;
 }
 
 /* The pool, the publisher and the committee all depend on the log, so everything is opened again after a switch to a checkpoint,
  * and to another key. */
 int coordinator_run(const struct coordinator_options *o, struct dsdn_error *error)
 {
-    const struct service chosen = catalogue_loaded(0) ? ledger_service() : service;
     struct coordinator *c = calloc(1, sizeof *c);
     int rc;
     if (!c) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
@@ -218,7 +216,7 @@ int coordinator_run(const struct coordinator_options *o, struct dsdn_error *erro
         c->joining.header = header;
         c->host.generation = generation;
         c->file.fd = -1;
-        rc = host_run(&chosen, &c->host, &o->host, error);
+        rc = host_run(&service, &c->host, &o->host, error);
     } while (c->host.reopen);
     if (!rc && o->once && !c->finished)
         rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; accepted transactions are kept. Run the same command again to resume");

@@ -29,6 +29,9 @@ void dsdn_publisher_set_ledger(struct dsdn_publisher *p, const struct dsdn_ledge
  * has undone others. */
 uint32_t dsdn_ledger_rejections(const dsdn_outcome *outcomes, uint32_t cnt, uint32_t *first);
 
+/* Follows the ledger to other rules.  The engines that the pool is given from now on must have their tables. */
+void dsdn_pool_set_catalogue(struct dsdn_pool *pool, const struct dsdn_catalogue *catalogue);
+
 /* Drops a transaction that has crashed a reducer, and refuses it from now on. */
 int dsdn_pool_bar(struct dsdn_pool *pool, const uint8_t id[32], struct dsdn_error *error);
 

@@ -116,6 +116,11 @@ void dsdn_pool_close(struct dsdn_pool *pool)
 
 /* ---- taking in ---- */
 
+void dsdn_pool_set_catalogue(struct dsdn_pool *pool, const struct dsdn_catalogue *catalogue)
+{
+    pool->options.catalogue = catalogue;
+}
+
 int dsdn_pool_bar(struct dsdn_pool *pool, const uint8_t id[32], struct dsdn_error *error)
 {
     struct pool_entry *entry = pool->entries.waiting.first;

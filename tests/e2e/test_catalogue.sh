@@ -91,6 +91,7 @@ ends 0 dsdn-replay explain BookLent --catalogue v1.so
 says "Lends a book"
 ends 0 dsdn-replay prove log.dsdn --table loan --key Emma -o proof --catalogue v1.so
 refuses 6 "pass its module" dsdn-replay prove --check proof --root "$(text root out)"
+says LEDGER_URL/module err
 
 bisects() { # MODULE STATUS TEXT
     ends "$2" dsdn-replay bisect log.dsdn --catalogue v1.so --catalogue "$1.so"

@@ -178,7 +178,11 @@ has_loans "A:5:1 B:5:0 C:5:0 D:5:0" a
 rm -r a genesis.json
 catalogue=v2.wasm
 found_ledger
+catalogue='' cannot_start "first module is not in its log yet" a
 start a
+send a BookLent Late
+stop a
+catalogue='' start a
 send a BookLent A
 ends 0 dsdn-replay --verify "$ledger" --require canonical
 has_loans A:0:0 "$ledger" --at "seq:$sequence"

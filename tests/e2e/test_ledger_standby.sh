@@ -14,8 +14,11 @@ done
 catalogue=v1.wasm
 start_devnet --blocks every=200 --first-blocks 3
 found_ledger --parameter attest_every=2 --parameter fork_window=3 --parameter origin_lag_max=1000
-start a --standby "$(new_key b)"
-start b
+address[a]=http://127.0.0.1:$(free_port)
+(catalogue='' coordinate a --upgrade) >out 2>err
+[ $? = 1 ] && file_has "--upgrade needs the new module" err || fail "an upgrade without a module: $(tail -3 err)"
+catalogue='' start a --standby "$(new_key b)"
+catalogue='' start b
 until_answers b ready STANDBY
 stop a
 catalogue=v2.wasm start a --upgrade --idle 100
@@ -31,9 +34,12 @@ stop b
 (coordinate b --take-over 1) >out 2>err
 [ $? = 6 ] && file_has "ends at rules 1" err || fail "a standby takes over with an old module: $(tail -3 err)"
 
-catalogue=v2.wasm start b --take-over 1
+catalogue='' start b --take-over 1
+until_answers b ledger "$(sha256sum v2.wasm | cut -c-64)"
 until_says "this key was replaced" a.log
 touch enough
 wait "${pid[client]}" || fail "the writers"
+succeeds python3 -c 'import sys, dsdn.ledger as l
+l.connect(sys.argv[1]).send(l.Key.generate(), {"type": "Visited", "payload": {"mood": 1}})' "${address[b]}"
 ends 0 dsdn-replay --verify "${address[b]}" --require canonical
 exit $failed
