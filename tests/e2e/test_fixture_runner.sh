@@ -109,6 +109,10 @@ cp bad/well/expect.txt all/misnamed
 mkfifo all/empty/story.txt
 refuses 2 'recorded results, but no story.txt' fixture check all
 says '2 of 6 stories failed'
+mkdir -p many/b{1..70} # more than can wait for the verdict of the first
+cp -r bad/well many/a
+ends 0 fixture check many -j 2
+says ' passed, 70 left out'
 
 # ---- review
 for name in a b c d; do story review/$name "$count" "$count"; done

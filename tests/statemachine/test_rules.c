@@ -473,6 +473,19 @@ static void test_fuel_postpones_no_deadline_of_a_native_past(void **state)
     }
 }
 
+static void test_deadlines_of_new_rules_have_room(void **state)
+{
+    struct log l;
+    (void)state;
+    open_ledger(&l, v1, v1);
+    add_rules(&l, module_of(second, "late d", "late d 12: 0x1E02 tagging d 9: 1 1 0 -", 2));
+    log_apply(&l);
+    add_overdue(&l, TAGGED, 256);
+    log_apply(&l);
+    assert_int_equal(log_state(&l)->tables[TAGS].live_cnt, 256);
+    log_close(&l);
+}
+
 /* ---- forced inclusion ---- */
 
 static void post(struct log *l, struct dsdn_direct_queue *queue, uint16_t type)
@@ -549,6 +562,7 @@ int main(void)
         cmocka_unit_test(test_given_modules),
         cmocka_unit_test(test_an_upgrade_ends_a_backlog),
         cmocka_unit_test(test_fuel_postpones_no_deadline_of_a_native_past),
+        cmocka_unit_test(test_deadlines_of_new_rules_have_room),
         cmocka_unit_test(test_direct_bundles_are_read_with_the_rules_of_their_batch),
     };
     return cmocka_run_group_tests(tests, set_up, NULL);

@@ -58,6 +58,8 @@ static void clocks_and_randomness_are_refused_by_name(void **unused)
         struct image image = importing(name);
         assert_int_equal(check(image, 0), DSDN_E_CATALOGUE);
         assert_non_null(strstr(error.message, name));
+        image.symbols[SYMBOLS - 1].st_info = ELF64_ST_INFO(STB_WEAK, STT_FUNC);
+        assert_int_equal(check(image, 0), DSDN_E_CATALOGUE);
         image.symbols[SYMBOLS - 1].st_shndx = 1; /* the module's own */
         assert_int_equal(check(image, 0), 0);
     }
