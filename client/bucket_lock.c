@@ -2,6 +2,7 @@
 #include "client/bucket_lock.h"
 
 #include "client/lock.h"
+#include "client/servers.h"
 #include "roles/amount.h"
 #include "services/host/control/space_requests.h"
 #include "views/tokens.h"
@@ -44,6 +45,7 @@ static int pay_for_locks(struct client_space *s, uint64_t owed, struct dsdn_erro
     struct remote_status funds;
     char tokens[CLI_TOKENS_LEN];
     int rc = client_space_fund(s, &(struct space_need){.bytes = 1}, error);
+    if (client_space_is_server(s)) return rc;
     remote_status(s->remote, &funds);
     uint64_t lacks = dsdn_capped_sub(dsdn_capped_mul(owed, 2), funds.balance);
     if (rc || !lacks) return rc;

@@ -1,6 +1,7 @@
 #include "client/bucket_recover.h"
 
 #include "client/bucket_lock.h"
+#include "client/servers.h"
 #include "client/spaces.h"
 #include "roles/tables.h"
 
@@ -38,6 +39,7 @@ static int open_space(struct rescue *r, uint32_t number, struct dsdn_error *erro
                                           .read_only = true};
     client_rescue_close(r);
     bucket_space_key(r->master, r->number = number, &r->key);
+    if (r->master == &r->space->client->key && client_space_is_server(r->space)) r->key = *r->master;
     int rc = space_open(&options, &r->recovery.space, error);
     if (!rc) (void)step(r);
     return rc;
@@ -58,16 +60,9 @@ int client_rescue_wait(struct rescue *r, struct dsdn_error *error)
     return rc;
 }
 
-static void note_end(void *self, uint32_t number, const uint8_t key[32])
-{
-    (void)key;
-    *(uint32_t *)self = number + 1;
-}
-
 static uint32_t space_end(const struct rescue *r)
 {
-    uint32_t end = 0;
-    client_spaces_of(r->space->client, r->master, note_end, &end);
+    uint32_t end = client_spaces_end(r->space->client, r->master);
     return MAX(end, r->space->options.number + 1);
 }
 
@@ -151,13 +146,25 @@ static int date_first_seal(struct rescue *r, uint32_t number, const char *name, 
     return rc;
 }
 
+/* A server can create a bucket of any name in its space, so only the owner's row says whose backup it is. */
+static bool may_have(const struct rescue *r, uint32_t number, const struct enrolled_server *named)
+{
+    struct enrolled_server other;
+    if (number && number == r->space->options.number) return true;
+    if (named) return number == named->space;
+    return !client_server_at(r->space->client, r->master, number, &other) || other.enrolled_ms >= r->before_ms;
+}
+
 static int find_space(struct rescue *r, const char *name, uint32_t *found, struct dsdn_error *error)
 {
     const struct dsdn *a = r->space->client;
     uint64_t earliest_ms = UINT64_MAX, first_ms;
     uint32_t cnt = 0;
     char date[LOCK_DATE_CAP];
+    struct enrolled_server server;
+    bool is_enrolled = client_server_find(a, r->master, name, r->before_ms, &server);
     for (uint32_t number = 0, end = space_end(r); number < end; number++) {
+        if (!may_have(r, number, is_enrolled ? &server : NULL)) continue;
         int rc = date_first_seal(r, number, name, &first_ms, error);
         if (rc) return rc;
         earliest_ms = MIN(earliest_ms, first_ms);

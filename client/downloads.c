@@ -2,6 +2,8 @@
 
 #include "client/fee.h"
 #include "client/funds.h"
+#include "client/servers.h"
+#include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "views/tokens.h"
 
@@ -12,6 +14,7 @@ enum { SEND_MS = 3000 }; /* the longest wait for a coordinator to take the last 
 static void tell_slow(void *self, const char *why)
 {
     const struct dsdn *a = self;
+    if (client_is_server(a)) why = "a limited key pays only for small reads; restore on the owner's machine";
     agent_warn(a, TR(a, "warning: the download is slow, because nodes serve it at their free rate: %s"), why);
 }
 
@@ -21,6 +24,7 @@ static bool approve(void *self, uint64_t units)
     const struct dsdn_price price = {
         .amount = units,
         .balance = dsdn_chain_spendable(follower_state(&a->follower), a->key.public_key, agent_now(a))};
+    if (client_is_server(a) && dsdn_capped_add(units, client_server_gas(a)) > price.balance) return false;
     client_funds_mark(a);
     return agent_confirm(a, &price, NULL) == DSDN_OK;
 }
@@ -28,6 +32,7 @@ static bool approve(void *self, uint64_t units)
 int client_downloads_open(struct dsdn *a, struct dsdn_error *error)
 {
     struct read_payer_options options = {.payer = client_payer(a),
+                                         .is_space = client_is_server(a),
                                          .transfers = a->transfers.client,
                                          .coordinators = &a->coordinators,
                                          .dir = a->options.home,

@@ -3,6 +3,7 @@
 #include "client/fee.h"
 #include "client/light.h"
 #include "client/rent.h"
+#include "client/servers.h"
 #include "client/space.h"
 #include "log/external_key.h"
 #include "roles/amount.h"
@@ -86,6 +87,8 @@ static void plan_lease(struct plan *p, uint32_t space, const uint8_t owner[32], 
     uint64_t rent = dsdn_renewal_monthly_rent(&view, bytes), ample = dsdn_capped_mul(rent, LIMIT_MARGIN);
     bool ours = dsdn_equal32(now.payer, a->key.public_key);
     bool unset = !now.on && !now.turned_off && !renewal_of(a, a->key.public_key).turned_off;
+    struct enrolled_server server;
+    if (space != MAIN_LEASE && client_server_at(a, &a->key, space, &server)) return; /* its limit changes only on request */
     if (p->goal == ALL_OFF) {
         if (!now.turned_off) add_change(p, space, owner, 0);
     } else if (p->goal == ALL_ON ? !ours : unset) {
@@ -105,7 +108,7 @@ static void plan_existing(void *self, uint32_t space, const uint8_t owner[32])
 static struct plan make_plan(const struct dsdn *a, enum goal goal, const struct renewal_write *write)
 {
     struct plan p = {.client = a, .goal = goal, .spare_bytes = write->spare_bytes};
-    if (a->as_work_account || !dsdn_rent_renews(follower_state(&a->follower))) return p;
+    if (a->as_work_account || !dsdn_rent_renews(follower_state(&a->follower)) || client_is_server(a)) return p;
     if (write->owner)
         plan_lease(&p, write->owner == &a->key ? MAIN_LEASE : write->space, write->owner->public_key,
                    write->bytes);
@@ -224,6 +227,7 @@ int client_renewal_send(struct dsdn *a, const struct renewal_write *write, struc
 
 static int check_known(const struct dsdn *a, struct dsdn_error *error)
 {
+    if (client_is_server(a)) return dsdn_fail(error, DSDN_E_USAGE, "this home has the limited key of a server, whose owner decides what is paid");
     if (dsdn_rent_renews(follower_state(&a->follower))) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE,
                      "rent renews itself only from protocol 6.0.0 on; on this network, run `dsdn rent renew` "
@@ -238,6 +242,7 @@ int client_renewal_set_limit(struct dsdn *a, uint32_t space, uint64_t limit, str
     if (rc || (rc = dsdn_key_require_seed(&a->key, "derive the keys of buckets", error)) ||
         (rc = client_spaces_check_number(a, space, error)))
         return rc;
+    if (client_server_is_revoked(a, space)) return client_server_refuse(a, space, error);
     bucket_space_key(&a->key, space, &key);
     add_change(&p, space, key.public_key, limit);
     dsdn_sign_wipe(&key);

@@ -2,10 +2,32 @@
 #include "client/rent.h"
 
 #include "client/funds.h"
+#include "client/servers.h"
 #include "client/space.h"
 #include "roles/chain/queries.h"
 #include "sinks/files/renewal.h"
 #include "views/tokens.h"
+
+static void warn_of_server_limit(const struct dsdn *a, const char *name, const uint8_t key[32])
+{
+    const struct dsdn_rent_view view = client_rent_view(a, key);
+    char tokens[CLI_TOKENS_LEN];
+    if (dsdn_renewal_limit_percent(&view) < DSDN_LIMIT_WARN_PERCENT) return;
+    agent_warn(a,
+               TR(a, "warning: %s is near or at its limit of %s tokens in 30 days, where its backups stop; unless its key was stolen, the owner can run `dsdn backup enrol %s --limit TOKENS`"),
+               name, cli_tokens_text(dsdn_renewal_of(&view).limit, tokens), name);
+}
+
+/* On the server itself. */
+static void warn_server(const struct dsdn *a, const char *name)
+{
+    const struct dsdn_rent_outlook outlook = client_rent_outlook(a, dsdn_public_key(a));
+    char date[REPORT_DATE_LEN];
+    warn_of_server_limit(a, name, dsdn_public_key(a));
+    if (!outlook.warn) return;
+    agent_warn(a, TR(a, "warning: the owner's account keeps the unlocked backups of %s only until %s"), name,
+               report_date(a->words, outlook.deletion_ms, date));
+}
 
 static void warn_of_limit(const struct dsdn *a, uint32_t number, const uint8_t key[32])
 {
@@ -42,8 +64,13 @@ static void warn_of_space(void *self, uint32_t number, const uint8_t key[32])
         agent_warn(a,
                    TR(a, "warning: the rent of space %u ran out on %s, and its buckets were deleted.  `dsdn rent dismiss` ends this notice"),
                    number, report_date(a->words, outlook.lost_ms, date));
-    warn_of_limit(a, number, key);
-    warn_of_idle_tokens(a, number, key);
+    struct enrolled_server server;
+    if (client_server_at(a, &a->key, number, &server)) {
+        warn_of_server_limit(a, server.name, key);
+    } else {
+        warn_of_limit(a, number, key);
+        warn_of_idle_tokens(a, number, key);
+    }
     if (!outlook.warn) return;
     agent_warn(a,
                client_rent_renews(a, key) ? TR(a, "warning: the buckets of space %u will be deleted on %s unless your account gets more tokens")
@@ -58,7 +85,7 @@ static bool has_locks(const struct dsdn *a)
     return row != DSDN_NO_ROW && dsdn_lease_at(s, row)->locked;
 }
 
-void client_rent_warn(struct dsdn *a)
+static void warn_owner(struct dsdn *a)
 {
     const struct dsdn_rent_outlook outlook = client_rent_outlook(a, dsdn_public_key(a));
     char date[REPORT_DATE_LEN], tokens[CLI_TOKENS_LEN];
@@ -86,4 +113,13 @@ void client_rent_warn(struct dsdn *a)
         agent_warn(a, "%s",
                    TR(a, "locked files are exempt until their locks end; `dsdn ls` shows the dates"));
     client_spaces_each(a, warn_of_space, a);
+}
+
+void client_rent_warn(struct dsdn *a)
+{
+    char name[SERVER_NAME_MAX + 1];
+    if (client_server_of_home(a->options.home, dsdn_public_key(a), name))
+        warn_server(a, name);
+    else
+        warn_owner(a);
 }

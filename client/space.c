@@ -3,12 +3,14 @@
 
 #include "client/bucket_lock.h"
 #include "client/light.h"
+#include "client/servers.h"
 #include "client/space_rent.h"
 #include "client/trail.h"
 #include "log/external_key.h"
 #include "log/key_file.h"
 #include "log/private_dir.h"
 #include "net/waker.h"
+#include "services/host/bucket_spending.h"
 #include "services/host/bucket_writer.h"
 
 #include <stdlib.h>
@@ -92,6 +94,18 @@ static int choose_dir(struct client_space *s, struct dsdn_error *error)
 
 /* ---- opening ---- */
 
+static int choose_key(struct client_space *s, char server[SERVER_NAME_MAX + 1], struct dsdn_error *error)
+{
+    const struct dsdn *a = s->client;
+    if (!client_server_of_home(a->options.home, a->key.public_key, server))
+        bucket_space_key(&a->key, s->options.number, &s->key);
+    else if (s->options.number)
+        return dsdn_fail(error, DSDN_E_USAGE, "the limited key of a server has only one space; leave out --space");
+    else
+        s->key = a->key;
+    return dsdn_key_require_seed(&a->key, "derive the keys of buckets", error);
+}
+
 static int open_remote(struct client_space *s, struct dsdn_error *error)
 {
     struct dsdn *a = s->client;
@@ -165,11 +179,12 @@ int client_space_open(struct dsdn *a, const struct client_space_options *options
     s->client = a;
     s->options = *options;
     s->loop = loop;
-    bucket_space_key(&a->key, options->number, &s->key);
-    int rc = dsdn_key_require_seed(&a->key, "derive the keys of buckets", error);
+    char server[SERVER_NAME_MAX + 1];
+    int rc = choose_key(s, server, error);
     if (!rc) rc = find_gateway(s, error);
     if (!rc) rc = choose_dir(s, error);
     if (!rc) rc = open_remote(s, error);
+    if (!rc && client_space_is_server(s)) remote_act_as_server(s->remote, server);
     if (!rc && options->writes) rc = client_spaces_check_number(a, options->number, error);
     if (!rc) rc = open_space(s, error);
     if (!rc) rc = client_space_turn(s, error);

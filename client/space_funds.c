@@ -5,6 +5,7 @@
 #include "client/fee.h"
 #include "client/renewal.h"
 #include "client/rent.h"
+#include "client/servers.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
@@ -209,6 +210,7 @@ static int decide_date(struct client_space *s, uint64_t bytes, const struct buck
 static int begin_transfer(struct client_space *s, struct dsdn_error *error)
 {
     int rc = client_spaces_check_number(s->client, s->options.number, error);
+    if (!rc) rc = client_server_refuse(s->client, s->options.number, error);
     return rc ? rc : agent_lock_home(s->client, true, error);
 }
 
@@ -221,6 +223,18 @@ static int end_transfer(struct client_space *s, int rc, struct dsdn_error *error
 static bool was_overtaken(const struct client_space *s, int rc, uint32_t tries)
 {
     return rc == DSDN_E_INCOMPLETE && s->client->sent.end == TRACKER_OVERTAKEN && tries < TRIES;
+}
+
+/* Its transactions draw what they need, so this only refuses early what the limit would stop later. */
+static int check_server_funds(struct client_space *s, const struct space_need *need, uint64_t bytes,
+                              const struct bucket_settings *settings, struct dsdn_error *error)
+{
+    const struct bucket_remote *remote = remote_calls(s->remote);
+    struct remote_quote quote;
+    uint64_t lacks = need->bytes ? shortfall(s, bytes, settings, &quote) : 0;
+    int rc = client_server_afford(s, dsdn_capped_add(lacks, balance_of(s->client, s->key.public_key)), error);
+    if (!rc) rc = remote->afford(remote->self, bytes, settings, error);
+    return rc || !need->files ? rc : client_locks_announce(s, client_space_spendable(s), error);
 }
 
 int client_space_fund(struct client_space *s, const struct space_need *need, struct dsdn_error *error)
@@ -241,9 +255,13 @@ int client_space_fund_ahead(struct client_space *s, const struct space_need *nee
     space_status(s->space, NULL, &status);
     uint64_t bytes = dsdn_capped_add(need->bytes, need->bytes / CIPHER_SHARE + status.packs.unstored_bytes);
     bytes = dsdn_capped_add(bytes, dsdn_capped_mul(dsdn_capped_add(need->files, status.unpublished_cnt), ENTRY_BYTES));
+    if (client_space_is_server(s)) return check_server_funds(s, need, need->bytes ? bytes : status.packs.undeclared_bytes, settings, error);
+    if (need->bytes && (rc = client_server_refuse(s->client, s->options.number, error))) return rc;
     if ((rc = decide_date(s, bytes, settings, s->options.writes && need->bytes, error))) return rc;
-    uint64_t balance = balance_of(s->client, s->client->key.public_key) + balance_of(s->client, s->key.public_key);
-    if (need->files && (rc = client_locks_announce(s, balance, error))) return rc;
+    if (need->files && (rc = client_locks_announce(s, client_space_spendable(s), error))) return rc;
+    const struct bucket_remote *remote = remote_calls(s->remote);
+    /* A deletion in a server's space is paid from its limit. */
+    if (client_server_refuse(s->client, s->options.number, NULL) && !remote->afford(remote->self, 0, settings, NULL)) return DSDN_OK;
     uint64_t lacks = shortfall(s, bytes, settings, &quote);
     const struct renewal_write write = renewal_for(s, quote.bytes, settings);
     if (!lacks && !client_renewal_is_due(s->client, &write)) return DSDN_OK;
@@ -251,7 +269,6 @@ int client_space_fund_ahead(struct client_space *s, const struct space_need *nee
     do rc = fund(s, bytes, ahead, settings, error);
     while (was_overtaken(s, rc, ++tries));
     /* An empty account must not keep its owner from deleting, or from finishing what the space can pay for. */
-    const struct bucket_remote *remote = remote_calls(s->remote);
     if (rc == DSDN_E_INCOMPLETE && !need->bytes && !remote->afford(remote->self, status.packs.undeclared_bytes, settings, NULL)) rc = DSDN_OK;
     return end_transfer(s, rc, error);
 }

@@ -3,6 +3,7 @@
 #include "client/funds.h"
 #include "client/renewal.h"
 #include "client/rent.h"
+#include "client/servers.h"
 #include "views/tokens.h"
 
 void client_space_rent_begin(struct client_space *s)
@@ -84,7 +85,7 @@ int client_space_keep_alive(struct client_space *s, struct dsdn_error *error)
     struct dsdn *a = s->client;
     struct remote_status before, after;
     char tokens[CLI_TOKENS_LEN];
-    if (!s->options.writes || !a->connected) return DSDN_OK;
+    if (!s->options.writes || !a->connected || client_space_is_server(s)) return DSDN_OK;
     int rc = set_missing_payers(a, error);
     if (rc || !(s->keeper.before_ms || client_rent_renews(a, s->key.public_key)) ||
         !client_rent_top_up(a, s->key.public_key, s->options.days))

@@ -2,6 +2,7 @@
 #include "client/spaces.h"
 
 #include "client/quote.h"
+#include "client/servers.h"
 #include "roles/storage/owned.h"
 #include "statemachine/system.h"
 
@@ -20,9 +21,21 @@ static void expect_spaces(const struct dsdn *a, const struct dsdn_sign_key *mast
     dsdn_sign_wipe(&key);
 }
 
+struct visitor {
+    const struct dsdn *client;
+    void (*each)(void *self, uint32_t number, const uint8_t key[32]);
+    void *self;
+};
+
+static void visit_unless_revoked(void *self, uint32_t number, const uint8_t key[32])
+{
+    const struct visitor *v = self;
+    if (!client_server_is_revoked(v->client, number)) v->each(v->self, number, key);
+}
+
 void client_spaces_each(const struct dsdn *a, void (*each)(void *self, uint32_t number, const uint8_t key[32]), void *self)
 {
-    client_spaces_of(a, &a->key, each, self);
+    client_spaces_of(a, &a->key, visit_unless_revoked, &(struct visitor){a, each, self});
 }
 
 void client_spaces_of(const struct dsdn *a, const struct dsdn_sign_key *master,
@@ -56,10 +69,16 @@ static void note_number(void *self, uint32_t number, const uint8_t key[32])
     *(uint32_t *)self = number + 1;
 }
 
-int client_spaces_check_number(const struct dsdn *a, uint32_t number, struct dsdn_error *error)
+uint32_t client_spaces_end(const struct dsdn *a, const struct dsdn_sign_key *master)
 {
     uint32_t end = 0;
-    client_spaces_each(a, note_number, &end);
+    client_spaces_of(a, master, note_number, &end);
+    return end;
+}
+
+int client_spaces_check_number(const struct dsdn *a, uint32_t number, struct dsdn_error *error)
+{
+    uint32_t end = client_spaces_end(a, &a->key);
     if (number < end + CLIENT_SPACE_GAP) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE, "space %u could not be found from the key alone; use a --space below %u", number, end + CLIENT_SPACE_GAP);
 }

@@ -1,6 +1,7 @@
 /* backup.c: the command `backup` (docs/how-to/manage-backups.md). */
 #include "apps/dsdn/bucket_settings.h"
 
+#include "apps/dsdn/backup_keys.h"
 #include "apps/dsdn/backup_server.h"
 #include "apps/dsdn/excludes.h"
 #include "apps/dsdn/lock.h"
@@ -13,6 +14,7 @@
 #include "client/folders/backup.h"
 #include "client/funds.h"
 #include "client/lock.h"
+#include "client/servers.h"
 #include "client/tier.h"
 #include "roles/amount.h"
 #include "views/tokens.h"
@@ -22,13 +24,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { NIGHTS_WARNED = 30 /* a balance that pays for fewer draws a warning */ };
-
 /* Options that only this file reads. */
 static struct {
     bool nightly, plan, check, stop, no_lock, no_exclude;
     const char *with;
     struct cli_list drops;
+    struct backup_key_flags keys;
 } own;
 
 struct backup {
@@ -53,8 +54,13 @@ static int name_bucket(struct backup *b, const struct options *o, const char *ad
     char host[HOST_NAME_MAX + 1] = "", wanted[2 * HOST_NAME_MAX], name[BUCKET_NAME_MAX + 1];
     (void)gethostname(host, HOST_NAME_MAX);
     (void)snprintf(wanted, sizeof wanted, "backup-%s", host);
+    char server[SERVER_NAME_MAX + 1];
+    bool is_server = !o->key && client_server_of_home(b->home_dir, NULL, server);
+    if (is_server && !address) address = server;
     int rc = address ? DSDN_OK : folder_bucket_name(wanted, name, error);
     if (!rc) rc = options_for_bucket(o, address ? address : name, &b->bucket.settings, error);
+    if (!rc && is_server && strcmp(server, b->bucket.settings.name) != 0)
+        rc = dsdn_fail(error, DSDN_E_USAGE, "this home has the limited key of " FOLDER_SCHEME "%s, and of no other backup", server);
     b->bucket.which = options_bucket_changes(o);
     (void)snprintf(b->address, sizeof b->address, FOLDER_SCHEME "%s", b->bucket.settings.name);
     return rc;
@@ -137,6 +143,8 @@ static int read_request(struct backup *b, const struct options *o, struct dsdn_e
 static int read_arguments(struct backup *b, const struct options *o, struct dsdn_error *error)
 {
     const char *address = NULL;
+    if (b->arguments->cnt && strcmp(b->arguments->items[0], "enrol") == 0 && access("enrol", F_OK) != 0)
+        return dsdn_fail(error, DSDN_E_USAGE, "usage: dsdn backup enrol NAME --limit TOKENS");
     int rc = DSDN_OK;
     for (uint32_t i = 0; i < b->arguments->cnt && !rc; i++) {
         const char *argument = b->arguments->items[i];
@@ -153,6 +161,7 @@ static int read_arguments(struct backup *b, const struct options *o, struct dsdn
     if (forms > 1 || (!forms && !own.nightly))
         return dsdn_fail(error, DSDN_E_USAGE,
                          "give either the paths to back up, --plan, --check or --stop; see `dsdn help backup`");
+    if (!options_home(o, "", b->home_dir, sizeof b->home_dir)) return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
     rc = name_bucket(b, o, address, error);
     return rc ? rc : read_request(b, o, error);
 }
@@ -212,24 +221,44 @@ static int stop(struct backup *b, const struct options *o, struct dsdn_error *er
 
 /* ---- money ---- */
 
+static int refuse_first(const struct backup *b, uint64_t least, uint64_t most, struct dsdn_error *error)
+{
+    const struct client_space *s = b->visit.space;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    char cost[CLI_TOKENS_LEN], low[CLI_TOKENS_LEN], balance[CLI_TOKENS_LEN];
+    if (client_space_is_server(s) && client_server_afford(s, most, &why))
+        return dsdn_fail(error, why.code, "nothing was uploaded: %s", why.message);
+    if (least < most)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "nothing was uploaded: the first backup and its lock need %s tokens if restic shrinks the data to a quarter, "
+                         "or %s if not at all, and the balance is %s; add tokens, or choose a shorter lock",
+                         cli_tokens_text(least, low), cli_tokens_text(most, cost), cli_tokens_text(client_space_spendable(s), balance));
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "nothing was uploaded: the first backup and its lock need up to %s tokens, and the "
+                     "balance is %s; add tokens, or choose a shorter lock",
+                     cli_tokens_text(most, cost), cli_tokens_text(client_space_spendable(s), balance));
+}
+
 /* The first upload can take days, so the price of its lock is checked and agreed before it. */
 static int agree_to_first(struct backup *b, struct dsdn_error *error)
 {
     struct visit *v = &b->visit;
     const struct dsdn *a = v->session.client;
     char cost[CLI_TOKENS_LEN], tokens[CLI_TOKENS_LEN], term[REPORT_DURATION_LEN];
-    struct dsdn_price price = {.balance = backup_balance(v->space),
+    struct backup_quote quote;
+    struct dsdn_price price = {.balance = client_space_spendable(v->space),
                                .lock_ms = agent_now(a) + b->job.run.lock_s * 1000};
     int rc = backup_quote_first(v->space, &v->folders, (const char *const *)b->job.run.paths.items, &b->bucket.settings, b->job.run.lock_s,
-                                &price.amount, error);
+                                &quote, error);
     if (rc) return rc;
     /* The upload and the lock each set aside more fees than they use. */
-    uint64_t most = dsdn_capped_add(price.amount, dsdn_capped_mul(backup_lock_fees(v->space), 2));
+    uint64_t margin = dsdn_capped_mul(backup_lock_fees(v->space), 2), most = dsdn_capped_add(quote.cost, margin);
+    uint64_t least = b->job.run.restic ? dsdn_capped_add(quote.compressed, margin) : most;
+    price.amount = quote.cost;
+    if (least > price.balance) return refuse_first(b, least, most, error);
     if (most > price.balance)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "nothing was uploaded: the first backup and its lock need up to %s tokens, and the "
-                         "balance is %s; add tokens, or choose a shorter lock",
-                         cli_tokens_text(most, cost), cli_tokens_text(price.balance, tokens));
+        agent_warn(a, spoken("warning: the %s tokens at hand suffice only if restic compresses the data; otherwise the backup stops before its lock"),
+                   cli_tokens_text(price.balance, tokens));
     agent_info(a,
                spoken("the first backup and its lock of %s cost about %s tokens; the lock cannot be undone"),
                report_duration(spoken, b->job.run.lock_s * 1000, term), cli_tokens_text(price.amount, cost));
@@ -246,18 +275,8 @@ static void tell_night_cost(const struct backup *b)
     uint64_t cost = backup_night_cost(v->space, v->place.bucket, b->job.run.lock_s != 0);
     client_fees_note_backup(v->session.client, b->bucket.settings.name,
                             backup_night_fees(v->space, b->job.run.lock_s != 0));
-    if (!cost) return;
-    uint64_t nights = backup_balance(v->space) / cost;
-    cli_tokens_text(cost, tokens);
-    if (nights < NIGHTS_WARNED)
-        agent_warn(
-            v->session.client,
-            spoken(
-                "warning: your tokens pay for only about %s of backups, at %s each; send more to the account that `dsdn address` shows"),
-            SPOKEN_COUNTED(nights, "day", "days"), tokens);
-    else if (own.nightly)
-        agent_info(v->session.client, spoken("each night costs about %s tokens, and more for new data"),
-                   tokens);
+    if (!cost || backup_warn_of_funds(v->space, b->bucket.settings.name, cost) || !own.nightly) return;
+    agent_info(v->session.client, spoken("each night costs about %s tokens, and more for new data"), cli_tokens_text(cost, tokens));
 }
 
 /* ---- snapshots ---- */
@@ -339,10 +358,22 @@ static int check_bucket(struct backup *b, struct dsdn_error *error)
                                  &wanted.features, error);
 }
 
+/* A revoked server stops at once, and its owner never takes its name. */
+static int check_key(const struct backup *b, struct dsdn_error *error)
+{
+    const struct client_space *s = b->visit.space;
+    struct enrolled_server server;
+    if (client_space_is_server(s)) return client_server_afford(s, 0, error);
+    if (s->options.number) return client_server_refuse(s->client, s->options.number, error);
+    if (!client_server_find(s->client, &s->client->key, b->bucket.settings.name, UINT64_MAX, &server)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "%s belongs to an enrolled server; back up there, or choose another name", b->address);
+}
+
 static int prepare(struct backup *b, const struct options *o, struct dsdn_error *error)
 {
     struct visit *v = &b->visit;
     int rc = visit_open(v, o, true, error);
+    if (!rc) rc = check_key(b, error);
     if (!rc && own.plan) { /* it may have been changed while this command waited for another */
         backup_home_free(&b->home);
         rc = backup_home_load(&b->home, error);
@@ -380,6 +411,7 @@ static int back_up(struct backup *b, const struct options *o, struct dsdn_error 
     if (!rc && b->job.kind != BACKUP_ONCE) tell_plan(b, &b->job.run);
     if (!rc) rc = check_bucket(b, error);
     if (!rc) lock_asks(&v->session);
+    if (!rc && b->job.run.lock_s) backup_prepay_briefly(v->space);
     if (!rc && b->job.run.lock_s && !v->place.bucket) rc = agree_to_first(b, error);
     if (!rc) rc = backup_run(&b->job, error);
     bool is_stored = *b->job.snapshot;
@@ -397,7 +429,7 @@ static int back_up(struct backup *b, const struct options *o, struct dsdn_error 
 static int check(struct backup *b, const struct options *o, struct dsdn_error *error)
 {
     struct visit *v = &b->visit;
-    int rc = visit_open_as(v, o, (struct client_space_options){.nodes_only = true}, error);
+    int rc = visit_open_backup(v, o, b->bucket.settings.name, error);
     if (!rc && (rc = folder_resolve(&v->folders, b->address, 0, &v->place, error)) == DSDN_E_NOT_FOUND) {
         const struct dsdn_error why = *error;
         rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "%s", why.message);
@@ -414,7 +446,6 @@ static int check(struct backup *b, const struct options *o, struct dsdn_error *e
 
 static int load_home(struct backup *b, struct options *o, struct dsdn_error *error)
 {
-    if (!options_home(o, "", b->home_dir, sizeof b->home_dir)) return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
     b->home = (struct backup_home){.dir = b->home_dir, .bucket = b->bucket.settings.name, .space = o->space};
     int rc = own.stop ? DSDN_OK : backup_home_load(&b->home, error);
     if (!o->days && (own.plan || own.nightly)) o->days = b->home.plan.days;
@@ -423,6 +454,10 @@ static int load_home(struct backup *b, struct options *o, struct dsdn_error *err
 
 static int command_backup(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
+    int key_forms = backup_keys_count_forms(&own.keys);
+    if (key_forms && key_forms + own.plan + own.check + own.stop + own.nightly > 1)
+        return dsdn_fail(error, DSDN_E_USAGE, "these options belong to different forms of the command; see `dsdn help backup`");
+    if (key_forms) return command_backup_keys(options, &own.keys, arguments, error);
     struct backup b = {.arguments = arguments};
     int rc = read_arguments(&b, options, error);
     if (!rc) rc = load_home(&b, options, error);
@@ -452,6 +487,14 @@ static const struct cli_option backup_options[] = {
      .doc = "accept, this once, a folder that has become empty or is no longer mounted"},
     {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650,
      .doc = "keep the rent of the space paid for this long (30)"},
+    {"limit", 0, CLI_TEXT, "TOKENS", CLI_OWN(own, keys.limit), .doc = "with enrol: what the server may draw from your account in 30 days"},
+    {"output", 'o', CLI_TEXT, "FILE", AT(output), .words = "FILE", .doc = "with enrol: write the ticket to this file"},
+    {"ticket", 0, CLI_TEXT, "FILE", CLI_OWN(own, keys.ticket), .words = "FILE", .doc = "on a server: make the ticket's limited key that of this home"},
+    {"servers", 0, CLI_FLAG, NULL, CLI_OWN(own, keys.servers), .doc = "list your servers, with their limits and newest locks"},
+    {"revoke", 0, CLI_TEXT, "NAME", CLI_OWN(own, keys.revoke), .doc = "pay nothing more for this server's key"},
+    {"monitor", 0, CLI_TEXT, "ADDRESS", CLI_OWN(own, keys.monitor),
+     .doc = "exit with status 6 unless the log has a recent lock as long as --lock; needs no secret"},
+    {"max-age", 0, CLI_TEXT, "TIME", CLI_OWN(own, keys.max_age), .doc = "with --monitor: how old that lock may be (36h)"},
     {.name = NULL}};
 
 static const struct cli_scope backup_scopes[] = {
@@ -459,6 +502,11 @@ static const struct cli_scope backup_scopes[] = {
          "--lock --keep --nightly --force --days --copies --erasure --tier --exclude --exclude-from --yes --gas-price",
      .not_with = "--check --stop"},
     {.options = "--with --drop --no-lock --no-exclude", .not_with = "--check --stop"},
+    {.options = "--keep --force --days --copies --erasure --tier --exclude --exclude-from --with --drop --no-lock --no-exclude --space --yes",
+     .not_with = "--limit --ticket --servers --revoke --monitor"},
+    {.options = "--lock", .not_with = "--limit --ticket --servers --revoke"},
+    {.options = "--output", .only_with = "--limit"},
+    {.options = "--max-age", .only_with = "--monitor"},
     {.options = "--dry-run", .not_with = "--check"},
     {.options = NULL}};
 
@@ -466,11 +514,15 @@ const struct cli_command backup_command = {
     .name = "backup",
     .most = CLI_ARGUMENTS_MAX,
     .usage = "backup PATH... [dsdn://BUCKET] [--lock DURATION] [--nightly] [--with restic]\n"
-             "backup --plan|--check|--stop [dsdn://BUCKET]",
+             "backup --plan|--check|--stop [dsdn://BUCKET]\n"
+             "backup enrol NAME --limit TOKENS [-o FILE]\n"
+             "backup --ticket FILE|--servers|--revoke NAME\n"
+             "backup --monitor dsdn://OWNER/HEAD --lock DURATION",
     .doc = "Copies what has changed in these folders and files to a private bucket, by default\n"
            "backup-HOSTNAME, and takes a snapshot.  It keeps their full paths, owners and extended\n"
            "attributes.  `dsdn restore` brings them back, also after your key was stolen.  With --nightly,\n"
-           "whatever you do not name stays as the plan has it.",
+           "whatever you do not name stays as the plan has it.\n"
+           "enrol gives a server a key that opens only its own backup, or changes its limit.",
     .options = {backup_options, exclude_options, copies_option, erasure_option, tier_option, yes_option, dry_run_option,
                 space_option, gas_price_option, NETWORK_OPTIONS},
     .scopes = backup_scopes,

@@ -7,12 +7,15 @@
 #include "client/folders/transplant.h"
 #include "log/key_file.h"
 #include "roles/tables.h"
+#include "services/host/read_advice.h"
 #include "views/events.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 
 enum { TIME_CAP = 40, FAULTS_TOLD = 10, ADDRESS_CAP = BUCKET_ADDRESS_CAP + FOLDER_KEY_CAP };
+
+#define PAY_ELSEWHERE "if this key was stolen, run this in the home of a new account, with --from-key"
 
 struct call {
     struct visit visit; /* first, since it is the `self` of its host */
@@ -22,6 +25,7 @@ struct call {
     struct folder_address source;
     const char *target; /* a folder or an address */
     size_t bucket_cnt;
+    struct folder_host host; /* of the visit, before its calls were replaced */
 };
 
 static int parse_bucket(const char *text, char buffer[ADDRESS_CAP], struct folder_address *address,
@@ -142,6 +146,21 @@ static int on_wait(void *self, struct dsdn_error *error)
 static int on_turn(void *self, struct dsdn_error *error)
 {
     return client_rescue_turn(&((struct call *)self)->rescue, error);
+}
+
+static int on_fund(void *self, uint64_t bytes, uint64_t files, const struct bucket_settings *settings, struct dsdn_error *error)
+{
+    int rc = ((struct call *)self)->host.fund(self, bytes, files, settings, error);
+    return rc == DSDN_E_INCOMPLETE ? dsdn_fail(error, rc, "this account cannot pay for the new bucket; " PAY_ELSEWHERE) : rc;
+}
+
+/* Nothing may then ask for tokens for the account. */
+static void suspect_own_key(struct call *c)
+{
+    c->host = c->visit.folders.host;
+    c->visit.folders.host.fund = on_fund;
+    read_payer_advise(c->visit.session.client->reads, PAY_ELSEWHERE);
+    withhold_rent_warnings();
 }
 
 static int copy_to_bucket(struct call *c, const struct folder_place *from, struct dsdn_error *error)
@@ -280,6 +299,7 @@ int command_bucket_recover(const struct options *o, const struct recover_flags *
     rc = visit_open_as(&c.visit, o, (struct client_space_options){.writes = writes, .nodes_only = !writes},
                        error);
     if (!rc) {
+        if (!flags->from_key && (!flags->before || strcmp(flags->before, "now") != 0)) suspect_own_key(&c);
         c.rescue.space = c.visit.space;
         c.rescue.master = flags->from_key ? &c.old_key : &c.visit.session.client->key;
         rc = arguments->cnt > 1 ? recover(&c, error) : list_sealed_buckets(&c, error);

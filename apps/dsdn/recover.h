@@ -15,6 +15,9 @@ int command_bucket_recover(const struct options *o, const struct recover_flags *
 int command_bucket_locks(const struct options *o, const struct cli_arguments *arguments,
                          struct dsdn_error *error);
 
+/* rent.c.  Those warnings ask for tokens, which a stolen account must not get. */
+void withhold_rent_warnings(void);
+
 /* restore_backup.c.  `state` is the whole bucket in that snapshot, and `folder` the key of the part that is wanted. */
 struct visit;
 struct folder_place;

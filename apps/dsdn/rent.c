@@ -1,6 +1,7 @@
 /* rent.c: the command `rent`, and what other commands print about rent. */
 #include "apps/dsdn/session.h"
 
+#include "apps/dsdn/recover.h"
 #include "client/deploy/service/service.h"
 #include "client/funds.h"
 #include "client/renewal.h"
@@ -20,8 +21,16 @@ static struct {
 
 #define CENTURY_MS (36525 * UINT64_C(86400000))
 
+static bool warnings_withheld;
+
+void withhold_rent_warnings(void)
+{
+    warnings_withheld = true;
+}
+
 void print_rent_warnings(const struct session *s)
 {
+    if (warnings_withheld) return;
     fflush(stdout); /* the warnings come last */
     client_rent_warn(s->client);
     services_warn(s->client);

@@ -1,9 +1,11 @@
 /* restore_backup.c: the command `restore` (docs/how-to/manage-backups.md#restore). */
+#include "apps/dsdn/backup_keys.h"
 #include "apps/dsdn/backup_server.h"
 #include "apps/dsdn/lock.h"
 #include "apps/dsdn/recover.h"
 #include "client/backup/check.h"
 #include "client/backup/restore.h"
+#include "services/host/read_advice.h"
 
 /* Options that only this file reads. */
 static struct recover_flags own;
@@ -77,7 +79,10 @@ static int command_restore(void *options, const struct cli_arguments *arguments,
         const struct cli_arguments same = {.items = {"recover", address, target}, .cnt = arguments->cnt + 1};
         return command_bucket_recover(o, &own, &same, error);
     }
-    int rc = visit_open_as(&v, o, (struct client_space_options){.nodes_only = true}, error);
+    int rc = visit_open_backup(&v, o, source.name, error);
+    if (!rc)
+        read_payer_advise(v.session.client->reads,
+                          "this account has too few, and another can pay with --from-key and --before");
     return visit_close(&v, rc ? rc : restore(&v, &source, target, error));
 }
 

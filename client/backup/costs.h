@@ -5,9 +5,13 @@
 #include "client/folders/folders.h"
 #include "client/space.h"
 
+struct backup_quote {
+    uint64_t cost;
+    uint64_t compressed; /* the same if restic shrinks the data to a quarter */
+};
 /* backup_quote_first estimates the upload of `paths`, which NULL ends, into a new bucket, and its lock. */
 int backup_quote_first(struct client_space *s, const struct folders *f, const char *const *paths,
-                       const struct bucket_settings *settings, uint64_t lock_s, uint64_t *cost,
+                       const struct bucket_settings *settings, uint64_t lock_s, struct backup_quote *quote,
                        struct dsdn_error *error);
 
 /* The fees and deposits of a locked snapshot, beyond its rent. */
@@ -17,8 +21,11 @@ uint64_t backup_lock_fees(const struct client_space *s);
 uint64_t backup_night_fees(const struct client_space *s, bool locks);
 uint64_t backup_night_cost(struct client_space *s, const struct bucket *bucket, bool locks);
 
-/* What the account and the space can spend together. */
-uint64_t backup_balance(const struct client_space *s);
+/* backup_prepay_briefly is for a backup that locks.  The lock pays for the data, so the lease needs only its deposit. */
+void backup_prepay_briefly(struct client_space *s);
+
+/* backup_warn_of_funds warns if the tokens, or the limit of a server, will stop backups of that cost within 30 nights. */
+bool backup_warn_of_funds(const struct client_space *s, const char *name, uint64_t night_cost);
 
 /* backup_choose_layout comes before a night's first write.  A new bucket gets the default code of backups, unless `bucket` names a
  * redundancy.  A night that `locks` is written as a volume at once. */

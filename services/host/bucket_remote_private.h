@@ -64,6 +64,8 @@ struct remote {
 
     struct remote_payment payment; /* of the last transaction */
     uint64_t paid_fees;
+    bool prepays_briefly;             /* see bucket_spending.h */
+    char server[BUCKET_NAME_MAX + 1]; /* likewise; "": it is none */
     uint64_t reserved; /* for locks that the space has accepted */
     struct dsdn_trouble near_limit, without_payer;
     uint64_t fees, fees_since_ms;  /* of recent writes */

@@ -10,6 +10,7 @@
 #include "roles/storage/deposit.h"
 #include "roles/storage/queries.h"
 #include "net/lines.h"
+#include "services/host/bucket_spending.h"
 #include "sinks/buckets/fill.h"
 #include "sinks/files/renewal.h"
 #include "sinks/transfer/credit.h"
@@ -113,9 +114,15 @@ static uint64_t grace_seconds(const struct dsdn_state *s)
     return dsdn_rent_deposits(s) ? 0 : (uint64_t)DSDN_SETTING(s, rent_grace_ms) / 1000;
 }
 
+void remote_prepay_briefly(struct remote *r)
+{
+    r->prepays_briefly = true;
+}
+
 static uint64_t paid_seconds(const struct remote *r)
 {
-    uint64_t seconds = (uint64_t)(r->options.days ? r->options.days : DAYS) * DAY_S, least = grace_seconds(remote_state(r)) + DAY_S;
+    uint32_t usual_days = r->prepays_briefly ? 1 : DAYS;
+    uint64_t seconds = (uint64_t)(r->options.days ? r->options.days : usual_days) * DAY_S, least = grace_seconds(remote_state(r)) + DAY_S;
     return seconds > least ? seconds : least;
 }
 
@@ -132,6 +139,18 @@ static struct dsdn_renewal renewal_of(const struct remote *r)
 {
     const struct dsdn_rent_view view = view_of(r);
     return dsdn_renewal_of(&view);
+}
+
+void remote_act_as_server(struct remote *r, const char *name)
+{
+    (void)snprintf(r->server, sizeof r->server, "%s", name);
+    r->prepays_briefly = true;
+}
+
+/* No command moves tokens to it. */
+static bool lives_on_draws(const struct remote *r)
+{
+    return r->options.rent_dir || *r->server;
 }
 
 /* The gas of a draw is due before its tokens arrive. */
@@ -165,15 +184,39 @@ static uint64_t draw_for(const struct remote *r, uint64_t spent)
 {
     uint64_t reserve = read_reserve(r) + SPARE_COMMITS * commit_fees(r, USUAL_COPIES) +
                        2 * gas_fee(r, 2 * REMOTE_CHANGES_MAX);
-    uint64_t balance = remote_balance(r), low = r->options.rent_dir ? reserve / 2 : 2 * gas_fee(r, 1);
+    uint64_t balance = remote_balance(r), low = lives_on_draws(r) ? reserve / 2 : 2 * gas_fee(r, 1);
     return balance >= dsdn_capped_add(spent, low)
                ? 0
                : MIN(drawable(r), dsdn_capped_add(spent, reserve) - balance);
 }
 
+int remote_fail_as_server(const struct remote *r, uint64_t needed, struct dsdn_error *error)
+{
+    const struct dsdn_rent_view view = view_of(r);
+    const struct dsdn_renewal renewal = renewal_of(r);
+    char tokens[3][CLI_TOKENS_LEN];
+    uint64_t balance = remote_balance(r), left = dsdn_capped_add(balance, dsdn_capped_sub(renewal.limit, renewal.drawn));
+    cli_tokens_text(needed, tokens[0]);
+    if (!renewal.limited)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the key of %s is revoked; a new home needs a new ticket from its owner", r->server);
+    if (needed > left)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "%s tokens are needed, and the limit of %s in 30 days leaves %s; the owner can raise it with `dsdn backup enrol %s --limit TOKENS`",
+                         tokens[0], cli_tokens_text(renewal.limit, tokens[1]), cli_tokens_text(left, tokens[2]), r->server);
+    if (needed > dsdn_capped_add(balance, dsdn_renewal_available(&view)))
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s tokens are needed, and the account of the owner of %s has too few", tokens[0], r->server);
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "the tokens that this key keeps for gas are gone; unless it was stolen, the owner can refill them with `dsdn backup enrol %s --limit %s`",
+                     r->server, cli_tokens_text(renewal.limit, tokens[1]));
+}
+
 static int fail_limit(const struct remote *r, struct dsdn_error *error)
 {
     char tokens[CLI_TOKENS_LEN];
+    if (*r->server)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "the rent would exceed the limit of %s tokens in 30 days; the owner can raise it with `dsdn backup enrol %s --limit TOKENS`",
+                         cli_tokens_text(renewal_of(r).limit, tokens), r->server);
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
                      "the space has reached its limit of %s tokens in 30 days; its owner can raise that with "
                      "`dsdn rent limit TOKENS`",
@@ -224,6 +267,7 @@ static int fail_short(const struct remote *r, const char *purpose, uint64_t need
     char tokens[CLI_TOKENS_LEN], balance[CLI_TOKENS_LEN], key[65];
     const struct dsdn_rent_view view = view_of(r);
     const struct dsdn_renewal renewal = renewal_of(r);
+    if (*r->server) return remote_fail_as_server(r, needed, error);
     bool draws = renewal.limited && remote_balance(r) >= gas_fee(r, 1);
     if (draws && needed <= remote_balance(r) + dsdn_renewal_available(&view)) return fail_limit(r, error);
     dsdn_hex_encode(draws ? renewal.payer : r->options.key->public_key, 32, key);
@@ -281,7 +325,7 @@ int remote_rent_due(struct remote *r, const struct remote_cost *cost, struct rem
     struct dsdn_lease_now lease;
     uint64_t balance = remote_balance(r), least = least_rent(r, cost, TRANSIT_S), wanted = 0;
     if (exceeds_limit(r, cost->bytes)) return fail_limit(r, error);
-    if (cost->declares && !(r->options.rent_dir && renews_itself(r))) wanted = full_rent(r, cost->bytes);
+    if (cost->declares && !(lives_on_draws(r) && renews_itself(r))) wanted = full_rent(r, cost->bytes);
     if (wanted < least) wanted = least_rent(r, cost, DAY_S);
     uint64_t fees = cost->fees + dsdn_row_price(remote_state(r), cost->declares && !read_lease(r, &lease));
     uint64_t fees_with_rent =

@@ -7,6 +7,7 @@
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "services/host/light.h"
+#include "services/host/read_advice.h"
 #include "services/host/read_ledger.h"
 #include "services/host/tracker.h"
 #include "sinks/transfer/credit.h"
@@ -57,6 +58,7 @@ struct payment {
 
 struct read_payer {
     struct read_payer_options options;
+    const char *advice; /* may be NULL */
     char path[PATH_MAX];
     struct tracker tracker;
     struct dsdn_buffer sources;
@@ -150,6 +152,11 @@ static uint64_t spendable(const struct read_payer *p)
         dsdn_chain_spendable(state_of(p), payer->key->public_key, payer_now(payer->follower)), bound);
 }
 
+void read_payer_advise(struct read_payer *p, const char *advice)
+{
+    if (p) p->advice = advice;
+}
+
 static int check_can_pay(const struct read_payer *p, const struct read_ledger *l, struct dsdn_error *error)
 {
     char tokens[CLI_TOKENS_LEN], key[65];
@@ -163,6 +170,9 @@ static int check_can_pay(const struct read_payer *p, const struct read_ledger *l
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "this month's read budget of %s tokens is used up; raise --read-budget",
                          cli_tokens_text(p->options.budget, tokens));
+    if (cost > spendable(p) && p->advice)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "full speed costs %s tokens a GiB; %s",
+                         cli_tokens_text(dsdn_read_price(state_of(p)), tokens), p->advice);
     if (cost > spendable(p))
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "full speed costs %s tokens a GiB; send tokens to the account %s",

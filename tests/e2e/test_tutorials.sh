@@ -35,6 +35,10 @@ for page in "${pages[@]}"; do
         continue
     fi
     [ "$name" != build-a-ledger ] || [ $# -gt 1 ] || continue # test_ledger_tutorial.sh runs it with an installation
+    if [ "$name" = back-up-a-server ] && ! command -v restic >/dev/null; then
+        echo "[  SKIPPED ] the tutorial of backups: needs restic"
+        continue
+    fi
     dir=$work/$name
     mkdir -p "$dir/tree/build/release" "$dir/home" "$dir/tmp"
     ln -s "$DSDN_BIN" "$dir/tree/build/release/bin"

@@ -1,0 +1,110 @@
+#!/bin/bash
+# Two servers back up with limited keys.  One key is stolen and revoked, and the owner's key alone restores both backups.
+# usage: test_backup_keys.sh DIRECTORY with the programs
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+# shellcheck source=tests/e2e/journey.sh
+. "$(dirname "$0")/journey.sh"
+start_storage_journey "$1"
+
+new_home() { ends 0 dsdn init "http://127.0.0.1:$(<"$dev/coordinator.port")" --da "http://127.0.0.1:$(<"$dev/devnet.port")" --home "$1"; }
+restores() { # SERVER [OPTION...]
+    rm -rf restored
+    ends 0 dsdn restore "dsdn://$1" restored "${@:2}"
+    diff -r "$1.files" "restored$work/$1.files" || fail "the restore of $1 differs"
+}
+for home in web mail stranger; do new_home $home; done
+mkdir web.files mail.files forged
+head -c 500000 /dev/urandom >web.files/orders
+echo letter >mail.files/inbox
+echo forged >forged/inbox
+
+# ---- what is about to be locked is not also leased for 30 days ----
+head -c 120000000 /dev/zero >large
+first_price() { dsdn backup large dsdn://large --lock 30d --home stranger "$@" 2>&1 | grep -o 'up to [0-9.]*' | tr -dc 0-9; }
+((10#$(first_price) < 10#$(first_price --days 30))) || fail "the lease is prepaid"
+rm large
+
+# ---- enrolling ----
+refuses 1 "--limit TOKENS" dsdn backup enrol web
+refuses 1 "above 0" dsdn backup enrol web --limit 0
+refuses 1 "at most 32" dsdn backup enrol "$(printf %033d 0)" --limit 1
+refuses 1 "different forms" dsdn backup --servers --revoke web
+refuses 2 "no server web" dsdn backup --revoke web
+ends 0 dsdn backup enrol web --limit 0.01 -o web.ticket --json
+address=$(text address out) space=$(number space out)
+[ "$(stat -c %a web.ticket)" = 600 ] || fail "others can read the ticket"
+refuses 2 "exists" dsdn backup enrol mail --limit 100 -o web.ticket
+ends 0 dsdn backup enrol mail --limit 100
+mv out mail.ticket
+refuses 1 "damaged" dsdn backup --ticket <(sed s/:web:/:wed:/ web.ticket) --home web
+refuses 2 "in use" dsdn backup --ticket web.ticket
+for home in web mail; do ends 0 dsdn backup --ticket $home.ticket --home $home; done
+refuses 1 "owner's machine" dsdn backup enrol web --limit 1000 --home web
+refuses 1 "owner decides" dsdn rent limit 1000 --home web
+refuses 1 "no other backup" dsdn backup web.files dsdn://mail --home web
+refuses 1 "enrolled server" dsdn backup web.files dsdn://web
+refuses 1 "could take" dsdn sync forged dsdn://private --space "$space"
+
+# ---- the limit ----
+refuses 6 "no lock" dsdn backup --monitor "$address" --lock 2d --home stranger
+refuses 6 "dsdn backup enrol web --limit" dsdn backup web.files --lock 2d --home web
+says "nothing was uploaded" err
+ends 0 dsdn backup enrol web --limit 2.5
+[ ! -s out ] || fail "a new limit has printed the ticket"
+ends 0 dsdn backup web.files --lock 2d --quiet --home web
+says "the limit pays for only about" err
+ends 0 dsdn backup mail.files --lock 2d --quiet --home mail
+[ ! -s err ] || fail "an ample limit draws a warning: $(<err)"
+ends 0 dsdn backup --check --home web
+ends 0 dsdn backup --check web --home laptop
+restores web --before now --home web
+
+# ---- monitoring ----
+ends 0 dsdn backup --monitor "$address" --lock 2d --home stranger
+refuses 6 "no lock of 3d" dsdn backup --monitor "$address" --lock 3d --home stranger
+refuses 1 "OWNER/HEAD" dsdn backup --monitor dsdn://web --lock 2d --home stranger
+nap 1.1
+refuses 6 "overdue" dsdn backup --monitor "$address" --lock 2d --max-age 1s --home stranger
+
+# ---- the theft ----
+break_in=$(date -u +%FT%TZ)
+ends 0 dsdn backup --servers --json --home laptop
+mail_address=$(grep -o 'dsdn://[0-9a-f/]*' out | tail -1)
+ends 2 dsdn ls "$mail_address" --home web
+refuses 1 "only one space" dsdn ls dsdn://mail --space $((space + 1)) --home web
+ends 0 dsdn rm -r dsdn://web/ --home web
+ends 0 dsdn sync forged dsdn://mail --home web
+ends 0 dsdn bucket snapshot create mail forged --lock 2d --home web
+truncate -s 20G forged/large
+refuses 6 "the limit of 2.5" dsdn sync forged dsdn://mail --home web
+
+ends 0 dsdn backup --revoke web --home laptop
+refuses 6 "is revoked" dsdn backup web.files --lock 2d --home web
+refuses 1 "is revoked" dsdn backup --ticket web.ticket --home stranger
+refuses 1 "could take" dsdn bucket fund 1 --space "$space"
+refuses 1 "could take" dsdn rent limit 5 --space "$space"
+ends 0 dsdn rent auto off
+ends 0 dsdn rent auto on
+! grep "space $space" out err || fail "the owner is asked to pay for the stolen key"
+ends 0 dsdn backup --servers
+says "web  space $space  revoked" out
+says "of 100.00000000 tokens" out
+
+# ---- the recovery ----
+refuses 6 "--before" dsdn restore dsdn://web restored --home laptop
+restores mail --home laptop
+restores mail --before now --home laptop
+ends 0 dsdn backup enrol web --limit 100 -o new.ticket
+! cmp -s web.ticket new.ticket || fail "the stolen key is used again"
+restores web --before "$break_in" --home laptop
+restores web --before "$break_in" --from-key laptop/key --home stranger
+
+# ---- an account that was emptied is not asked for tokens ----
+ends 0 dsdn transfer "$(dsdn address --home stranger)" all
+refuses 6 "--from-key" dsdn bucket recover web --before "$break_in" -o dsdn://saved --home laptop
+! grep -iE "send|more tokens" err || fail "it asks for tokens"
+refuses 6 "the owner of mail has too few" dsdn sync forged dsdn://mail --home mail --exclude inbox
+ends 0 dsdn bucket recover web --before "$break_in" -o dsdn://saved --from-key laptop/key --home stranger
+exit $failed
