@@ -31,10 +31,20 @@ DSDN_MODULE(${arg_CATALOGUE});\n")
   dsdn_identify_by_sources(${name})
 endfunction()
 
-# The project's compiler makes native code, so this calls clang itself.  DSDN_WASI_CLANG may name another, such as that of wasi-sdk.
-function(dsdn_add_wasm_catalogue name sources macros)
+# Sets `result` to whether clang can link WebAssembly.  DSDN_WASI_CLANG may name another clang, such as that of wasi-sdk.
+function(dsdn_has_wasm_tools result)
   find_program(DSDN_WASI_CLANG clang)
-  if(NOT DSDN_WASI_CLANG)
+  set(probe ${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/dsdn_probe)
+  file(WRITE ${probe}.c "#include <string.h>\nint main(void) { return 0; }\n")
+  execute_process(COMMAND ${DSDN_WASI_CLANG} --target=wasm32-wasi ${probe}.c -o ${probe}.wasm RESULT_VARIABLE status OUTPUT_QUIET ERROR_QUIET)
+  string(COMPARE EQUAL "${status}" 0 works)
+  set(${result} ${works} PARENT_SCOPE)
+endfunction()
+
+# The project's compiler makes native code, so this calls clang itself.
+function(dsdn_add_wasm_catalogue name sources macros)
+  dsdn_has_wasm_tools(has_tools)
+  if(NOT has_tools)
     message(FATAL_ERROR "${name}: WebAssembly needs clang, lld, wasi-libc and libclang-rt-dev-wasm32. For a native module, leave out WASM.")
   endif()
   if(TARGET dsdn::headers) # installed
