@@ -13,6 +13,8 @@ export interface Field {
   signed: boolean;
   optional: boolean;
   max?: number;
+  /** The first version of the event that has this field; 1 if absent. */
+  since?: number;
   fields?: Field[];
 }
 export interface EventType { name: string; doc: string; type: number; version: number; fields: Field[] }

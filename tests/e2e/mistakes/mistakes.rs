@@ -63,6 +63,7 @@ fn attempt(_: &Context, e: Tried) -> Outcome {
 }
 
 fn corners() {
+    assert!(Time(3999).seconds_since(Time(1000)) == 2 && Time(1000).seconds_since(Time(3999)) == 0);
     assert!(Text::<2>::new("abc").is_none() && Text::<2>::new("a\0").is_none() && Bytes::<1>::new(b"ab").is_none());
     assert!(Text::<2>::new("é").unwrap().starts_with('é'));
     assert!(*Cell::get(key(1)).unwrap().tag == *b"a\0");

@@ -90,6 +90,14 @@ async function scripted() {
   assert.equal((await ledger.send(key, event)).sequence, 7);
   await assert.rejects(ledger.send(key, event), {code: 'AUTHOR_UNKNOWN'});
   await assert.rejects(ledger.send(key, event, {atomic: true}), {code: 'INVALID'});
+
+  const flag = (name, since) => ({name, since, form: 'integer', width: 1, max: 1});
+  const sign = (payload) => ledger.sign(key, {type: 'E', payload}, {nonce: 1});
+  Object.assign(ledger.schema.events[0], {version: 3, fields: [flag('a'), flag('b', 2), flag('c', 3)]});
+  for (const [payload, end] of [[{a: true}, [1, 1, 1]], [{a: 1, b: false}, [2, 2, 1, 0]], [{a: 1, b: 0, c: 1}, [3, 3, 1, 0, 1]]]) {
+    assert.deepEqual([...(await sign(payload)).bytes.slice(-end.length)], end); // version, length, fields
+  }
+  await assert.rejects(sign({a: 1, c: 1}), /E.b is missing/);
 }
 
 await {node: inNode, browser: inBrowser, scripted}[mode]();

@@ -199,5 +199,13 @@ def scripted():
     fails("AUTHOR_UNKNOWN", ledger.send, key, event)
     fails("INVALID", ledger.send, key, event, atomic=True)
 
+    flag = {"form": "integer", "width": 1, "signed": False, "optional": False, "max": 1}
+    ledger.schema["events"][0].update(
+        version=3, fields=[flag | {"name": "a"}, flag | {"name": "b", "since": 2}, flag | {"name": "c", "since": 3}]
+    )
+    for payload, end in ({"a": True}, [1, 1, 1]), ({"a": 1, "b": False}, [2, 2, 1, 0]), ({"a": 1, "b": 0, "c": 1}, [3, 3, 1, 0, 1]):
+        assert ledger.sign(key, {"type": "E", "payload": payload}, nonce=1).bytes.endswith(bytes(end))  # version, length, fields
+    assert "E.b is missing" in fails("INVALID", ledger.sign, key, {"type": "E", "payload": {"a": 1, "c": 1}}, nonce=1).message
+
 
 {"first": first, "restarted": restarted, "busy": busy, "scripted": scripted}[sys.argv[1]]()

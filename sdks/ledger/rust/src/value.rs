@@ -136,6 +136,11 @@ impl Time {
         Self(self.0.checked_add(1000 * u64::from(seconds)).expect("the time overflows"))
     }
 
+    /// The whole seconds that have passed since `earlier`, or 0 if that is later.
+    pub fn seconds_since(self, earlier: Self) -> u64 {
+        self.0.saturating_sub(earlier.0) / 1000
+    }
+
     fn from_le_bytes(bytes: [u8; 8]) -> Self {
         Self(u64::from_le_bytes(bytes))
     }
