@@ -86,9 +86,19 @@ static int limit_copies(const struct dsdn *client, struct intent_spec *spec, str
     return DSDN_OK;
 }
 
+/* Upkeep would also thin the earlier deployments, so a deployment never lowers them. */
+static uint8_t choose_copies(const struct store *s, const struct deployment *d)
+{
+    uint8_t present = s->bucket ? bucket_settings(s->bucket)->copies : 0;
+    if (present <= d->spec.copies) return d->spec.copies;
+    agent_info(s->client, TR(s->client, "the bucket keeps its %u copies; `dsdn bucket set %s --copies %u` lowers them"), present,
+               d->name, d->spec.copies);
+    return present;
+}
+
 int publish_prepare_bucket(struct store *s, const struct deployment *d, struct dsdn_error *error)
 {
-    struct bucket_settings settings = {.copies = d->spec.copies, .keep_ms = BUCKET_KEEP_PUBLIC_MS};
+    struct bucket_settings settings = {.copies = choose_copies(s, d), .keep_ms = BUCKET_KEEP_PUBLIC_MS};
     const struct space_need need = {d->sent_bytes + DEPLOY_RECORD_MAX, d->sent_files + s->change_cnt + 1, settings.copies, NULL};
     memcpy(settings.name, d->name, sizeof settings.name);
     int rc = client_cipher(NULL, !d->spec.encrypted, &settings.enc, error);

@@ -315,6 +315,23 @@ static void the_loss_of_added_files_is_named(void **state)
     assert_int_equal(stop(state), 0);
 }
 
+static void a_deployment_only_raises_the_copies(void **state)
+{
+    static const uint8_t before[] = {5, 2}, after[] = {5, 3};
+    make_project("f index.html");
+    w.options = (struct deploy_options){.name = "test"};
+    expect("", 0, NULL, "first");
+    for (size_t i = 0; i < sizeof before; i++) {
+        const struct bucket_settings settings = {.copies = before[i]};
+        RIG_OK(bucket_configure(published(), BUCKET_SET_COPIES, &settings, NULL, &rig.error));
+        side_flush(&rig.sides[1]);
+        assert_false(shell("echo more >>index.html"));
+        expect("", 0, NULL, "next");
+        assert_int_equal(bucket_settings(published())->copies, after[i]);
+    }
+    assert_int_equal(stop(state), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(the_output_is_what_the_build_writes),
@@ -325,6 +342,7 @@ int main(void)
                                        cmocka_unit_test(another_project_does_not_take_the_name),
                                        cmocka_unit_test(a_record_without_an_origin_is_judged_by_content),
                                        cmocka_unit_test(a_checkout_is_known_by_its_remote),
+                                       cmocka_unit_test(a_deployment_only_raises_the_copies),
                                        cmocka_unit_test(the_loss_of_added_files_is_named)};
     return setenv("PATH", "../bin:/usr/bin:/bin", 1) || dsdn_sign_self_test(NULL) ||
            cmocka_run_group_tests(tests, NULL, NULL);
