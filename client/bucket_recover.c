@@ -4,6 +4,7 @@
 #include "client/servers.h"
 #include "client/spaces.h"
 #include "roles/tables.h"
+#include "sinks/buckets/loss.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -131,17 +132,26 @@ int client_rescue_list(struct rescue *r, void (*each)(void *self, const struct s
 
 /* ---- one bucket ---- */
 
-/* *first_ms UINT64_MAX: the space has no seal of it. */
+/* It opens the space.  Of the bucket and its spares, r->recovery gets the one that was sealed last before the
+ * time.  *first_ms UINT64_MAX: the space has no seal of them. */
 static int date_first_seal(struct rescue *r, uint32_t number, const char *name, uint64_t *first_ms,
                            struct dsdn_error *error)
 {
     struct dsdn_row_object *rows;
-    struct bucket_id id;
+    uint64_t last_ms = 0;
     size_t cnt;
     int rc = read_seals(r, number, &rows, &cnt, error);
-    bucket_id_of(&r->key, name, &id);
-    for (*first_ms = UINT64_MAX; cnt--;)
-        if (client_locks_is_of(&rows[cnt], &id)) *first_ms = rows[cnt].declared_ms;
+    *first_ms = UINT64_MAX;
+    for (unsigned spare = 0; cnt && spare <= BUCKET_SPARES_MAX; spare++) {
+        const struct bucket_id id = bucket_spare_of(&r->key, name, spare).id;
+        for (const struct dsdn_row_object *row = rows; row < rows + cnt; row++) {
+            if (!client_locks_is_of(row, &id)) continue;
+            *first_ms = MIN(*first_ms, row->declared_ms);
+            if (row->declared_ms < last_ms || row->declared_ms >= r->before_ms) continue;
+            last_ms = row->declared_ms;
+            r->recovery.id = id;
+        }
+    }
     free(rows);
     return rc;
 }
@@ -191,8 +201,7 @@ int client_rescue_find(struct rescue *r, const char *name, struct dsdn_error *er
 {
     uint32_t number = 0;
     int rc = find_space(r, name, &number, error);
-    if (rc || (rc = open_space(r, number, error))) return rc;
-    bucket_id_of(&r->key, name, &r->recovery.id);
+    if (rc || (rc = date_first_seal(r, number, name, &(uint64_t){0}, error))) return rc;
     r->recovery.before_ms = r->before_ms;
     AWAIT(rc, r, error, recover_list(&r->recovery, error));
     return rc;

@@ -9,7 +9,7 @@
 #include "client/backup/costs.h"
 #include "client/backup/run.h"
 #include "client/backup/schedule.h"
-#include "client/bucket_census.h"
+#include "client/backup/spares.h"
 #include "client/bucket_lock.h"
 #include "client/folders/backup.h"
 #include "client/funds.h"
@@ -283,15 +283,16 @@ static void tell_night_cost(const struct backup *b)
 
 static void tell_snapshot(const struct backup *b, const char *name, uint64_t locked_ms)
 {
-    char date[REPORT_DATE_LEN];
+    char date[REPORT_DATE_LEN], address[BUCKET_ADDRESS_CAP];
+    (void)snprintf(address, sizeof address, FOLDER_SCHEME "%s", b->visit.place.name);
     dsdn_text_member_string(answer_details(), "snapshot", name);
     if (locked_ms) client_describe_time(answer_details(), "locked_ms", locked_ms);
     if (b->visit.session.options->quiet) return; /* cron mails any output */
     if (locked_ms)
-        say_line(spoken("%s has the snapshot %s, locked in the log until %s"), b->address, name,
+        say_line(spoken("%s has the snapshot %s, locked in the log until %s"), address, name,
                  report_date(spoken, locked_ms, date));
     else
-        say_line(spoken("%s has the snapshot %s, which is not locked"), b->address, name);
+        say_line(spoken("%s has the snapshot %s, which is not locked"), address, name);
 }
 
 static void tell_plan(const struct backup *b, const struct backup_plan *plan)
@@ -379,7 +380,7 @@ static int prepare(struct backup *b, const struct options *o, struct dsdn_error 
         rc = backup_home_load(&b->home, error);
     }
     if (!rc && own.nightly) rc = schedule_open(v->session.client, b->bucket.settings.name, &b->schedule, error);
-    if (!rc) rc = folder_resolve(&v->folders, b->address, FOLDER_NEW, &v->place, error);
+    if (!rc) rc = backup_find_target(&v->folders, &b->bucket, &v->place, error);
     if (rc) return rc;
     b->job = (struct backup_job){.kind = own.nightly ? BACKUP_EDIT : own.plan ? BACKUP_PLANNED : BACKUP_ONCE,
                                  .request = &b->request,
@@ -394,16 +395,6 @@ static int prepare(struct backup *b, const struct options *o, struct dsdn_error 
     return backup_prepare(&b->job, error);
 }
 
-/* A backup stores lost files again, but cannot replace a lost part of the index. */
-static void warn_of_loss(struct visit *v)
-{
-    struct bucket_census census;
-    client_bucket_census(v->space, &v->place.id, &census);
-    if (census.empty_cnt)
-        agent_warn(v->session.client, "%s",
-                   spoken("warning: some data of this bucket has no live copy; if that lasts, back up into a new bucket"));
-}
-
 static int back_up(struct backup *b, const struct options *o, struct dsdn_error *error)
 {
     struct visit *v = &b->visit;
@@ -416,7 +407,6 @@ static int back_up(struct backup *b, const struct options *o, struct dsdn_error 
     if (!rc) rc = backup_run(&b->job, error);
     bool is_stored = *b->job.snapshot;
     if (is_stored) tell_job(b);
-    if (rc == DSDN_E_IO && v->space) warn_of_loss(v);
     if (rc) return visit_close(v, rc);
     rc = visit_finish(v, false, error);
     int scheduled = is_stored && own.nightly && rc != DSDN_E_INTERRUPTED ? repeat_nightly(b, error) : DSDN_OK;
@@ -430,7 +420,9 @@ static int check(struct backup *b, const struct options *o, struct dsdn_error *e
 {
     struct visit *v = &b->visit;
     int rc = visit_open_backup(v, o, b->bucket.settings.name, error);
-    if (!rc && (rc = folder_resolve(&v->folders, b->address, 0, &v->place, error)) == DSDN_E_NOT_FOUND) {
+    if (rc) return visit_close(v, rc);
+    rc = backup_find_source(&v->folders, b->bucket.settings.name, NULL, UINT64_MAX, &v->place, error);
+    if (rc == DSDN_E_NOT_FOUND || (rc == DSDN_E_IO && !v->folders.stopped)) {
         const struct dsdn_error why = *error;
         rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "%s", why.message);
     }

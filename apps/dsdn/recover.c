@@ -221,6 +221,7 @@ static int use_state(struct call *c, struct dsdn_error *error)
     v->folders.host.turn = on_turn;
     v->folders.host.rewind = NULL;
     if (!c->flags->serves && !c->flags->restores) return copy_state(c, &state, error);
+    memcpy(state.name, bucket_settings(r->state)->name, sizeof state.name); /* it may be a spare */
     v->folders.space = r->space;
     v->folders.key = &c->rescue.key;
     if (c->flags->serves) return backup_serve(v, &state, error);

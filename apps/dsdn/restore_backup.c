@@ -5,6 +5,7 @@
 #include "apps/dsdn/recover.h"
 #include "client/backup/check.h"
 #include "client/backup/restore.h"
+#include "client/backup/spares.h"
 #include "services/host/read_advice.h"
 
 /* Options that only this file reads. */
@@ -46,11 +47,12 @@ static int restore(struct visit *v, const struct folder_address *source, const c
         .dir = v->session.home, .bucket = source->name, .space = v->session.options->space};
     struct backup_choice choice = {
         .f = &v->folders, .top = &v->place, .home = &home, .now_ms = agent_now(v->session.client)};
-    char address[BUCKET_ADDRESS_CAP];
-    (void)snprintf(address, sizeof address, FOLDER_SCHEME "%s", source->name);
+    const char *at = v->session.options->at;
+    const char *snapshot = at && v->moment.kind == MOMENT_SNAPSHOT ? at : NULL;
+    uint64_t time_ms = at && v->moment.kind == MOMENT_TIME ? v->moment.number : UINT64_MAX;
     v->folders.host.rewind = NULL;
     if (backup_home_load(&home, error)) agent_warn(v->session.client, "warning: %s", error->message);
-    int rc = folder_resolve(&v->folders, address, 0, &v->place, error);
+    int rc = backup_find_source(&v->folders, source->name, snapshot, time_ms, &v->place, error);
     if (!rc) rc = choose(v, &choice, error);
     if (!rc) {
         client_describe_name(answer_details(), "name", source->name);

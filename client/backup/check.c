@@ -149,15 +149,8 @@ int backup_choose(struct backup_choice *c, struct dsdn_error *error)
 
 int backup_choose_at(struct backup_choice *c, const char *name, uint64_t time_ms, struct dsdn_error *error)
 {
-    const struct bucket_snapshot *found = NULL;
-    struct backup_label label;
     int rc = read_history(c, error);
-    for (size_t i = 0; !rc && i < c->history.snapshot_cnt; i++) {
-        const struct bucket_snapshot *s = &c->history.snapshots[i];
-        bool fits = name ? strcmp(s->name, name) == 0
-                         : s->commit.time_ms <= time_ms && backup_name_read(s->name, &label);
-        if (fits && (!found || s->commit.generation > found->commit.generation)) found = s;
-    }
+    const struct bucket_snapshot *found = rc ? NULL : backup_snapshot_at(&c->history, name, time_ms);
     if (rc || found) return rc ? rc : open_snapshot(c, found, error);
     return dsdn_fail(error, DSDN_E_NOT_FOUND,
                      "there is no such backup; `dsdn bucket snapshot list %s` shows them", c->top->name);

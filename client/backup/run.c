@@ -6,6 +6,7 @@
 #include "client/backup/run.h"
 
 #include "client/backup/snapshots.h"
+#include "client/backup/spares.h"
 #include "client/backup/stock.h"
 #include "client/folders/backup.h"
 #include "client/folders/ownership.h"
@@ -18,6 +19,7 @@ enum { GAP_BYTES_MAX = 1 << 20 /* of the names and reasons in a record; further 
 
 struct running {
     struct backup_job *job;
+    struct folder_bucket bucket; /* the job's, with the name of the spare if it uses one */
     struct backup_result result; /* of the path that is being stored */
     size_t gap_bytes;
     struct restic restic;
@@ -53,7 +55,8 @@ static int take_stock(struct running *r, struct dsdn_error *error)
 {
     struct backup_job *j = r->job;
     uint64_t digest = 0;
-    int rc = folder_finish(j->f, error);
+    int rc = backup_mend_index(j->f, j->top, error);
+    if (!rc) rc = folder_finish(j->f, error);
     if (!rc) rc = backup_each_lost(j->f, j->top, remove_lost, j, error);
     for (size_t i = 0; i < j->record.result_cnt && !rc; i++) {
         struct backup_result *result = &j->record.results[i];
@@ -111,7 +114,7 @@ static int store_path(struct running *r, const char *path, struct dsdn_error *er
     r->gap_bytes = count_gap_bytes(record, path);
     j->f->witness = (struct folder_witness){r, note_gap};
     int rc = j->run.restic ? restic_back_up(&r->restic, backup_record_find(record, path), &r->result, error)
-                           : folder_back_up(j->f, path, j->bucket, error);
+                           : folder_back_up(j->f, path, &r->bucket, error);
     j->f->witness = (struct folder_witness){0};
     if (rc) return rc;
     for (size_t i = record->result_cnt; i--;)
@@ -123,7 +126,7 @@ static int store_paths(struct running *r, struct dsdn_error *error)
 {
     struct backup_job *j = r->job;
     bool serves = j->run.restic && !j->f->options.dry_run;
-    int rc = serves ? restic_begin(&r->restic, j->bucket, &j->record, error) : DSDN_OK;
+    int rc = serves ? restic_begin(&r->restic, &r->bucket, &j->record, error) : DSDN_OK;
     for (size_t i = 0; i < j->run.paths.cnt && !rc; i++) rc = store_path(r, j->run.paths.items[i], error);
     if (!rc && serves) rc = restic_forget(&r->restic, &j->run, error);
     restic_close(&r->restic);
@@ -236,9 +239,11 @@ static int save_plan(const struct backup_job *j, struct dsdn_error *error)
 
 int backup_run(struct backup_job *j, struct dsdn_error *error)
 {
-    struct running r = {.job = j, .restic = {.host = j->restic, .f = j->f, .top = j->top}};
+    struct running r = {
+        .job = j, .bucket = *j->bucket, .restic = {.host = j->restic, .f = j->f, .top = j->top}};
     char address[sizeof FOLDER_SCHEME + BUCKET_NAME_MAX];
     (void)snprintf(address, sizeof address, FOLDER_SCHEME "%s", j->top->name);
+    memcpy(r.bucket.settings.name, j->top->name, sizeof r.bucket.settings.name);
     int rc = folder_check_writable(j->f, j->top, error);
     if (!rc && j->top->bucket && !j->f->options.dry_run) rc = take_stock(&r, error);
     if (!rc) rc = store_paths(&r, error);

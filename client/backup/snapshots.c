@@ -66,6 +66,20 @@ const struct bucket_snapshot *backup_newest_complete(const struct bucket_history
     return backup_newest_before(h, UINT64_MAX, true);
 }
 
+const struct bucket_snapshot *backup_snapshot_at(const struct bucket_history *h, const char *name,
+                                                 uint64_t time_ms)
+{
+    const struct bucket_snapshot *found = NULL;
+    struct backup_label label;
+    for (size_t i = 0; i < h->snapshot_cnt; i++) {
+        const struct bucket_snapshot *s = &h->snapshots[i];
+        bool fits = name ? strcmp(s->name, name) == 0
+                         : s->commit.time_ms <= time_ms && backup_name_read(s->name, &label);
+        if (fits && (!found || s->commit.generation > found->commit.generation)) found = s;
+    }
+    return found;
+}
+
 bool backup_has_expired(const struct bucket_history *h, const struct bucket_snapshot *snapshot,
                         uint64_t now_ms)
 {

@@ -20,6 +20,9 @@ int backup_name_choose(struct folders *f, struct bucket *bucket, uint64_t time_m
 /* These two return NULL if there is none.  `complete`: only those count. */
 const struct bucket_snapshot *backup_newest_before(const struct bucket_history *history, uint64_t generation, bool complete);
 const struct bucket_snapshot *backup_newest_complete(const struct bucket_history *history);
+/* The one of that name, or with NULL the last backup until that time.  NULL: there is none. */
+const struct bucket_snapshot *backup_snapshot_at(const struct bucket_history *h, const char *name,
+                                                 uint64_t time_ms);
 /* The newest backup and the newest complete one never expire. */
 bool backup_has_expired(const struct bucket_history *history, const struct bucket_snapshot *snapshot,
                         uint64_t now_ms);

@@ -3,6 +3,7 @@
 
 #include "log/chunk_tree.h"
 #include "sinks/buckets/lifecycle.h"
+#include "sinks/buckets/loss.h"
 
 #include <sys/param.h>
 
@@ -219,6 +220,7 @@ static bool is_for_commands(const struct bucket *b, enum upkeep_mode mode)
     static const struct bucket_writer nobody;
     const struct bucket_commit *c = &b->commit;
     if (!b->ours || !c->generation || memcmp(b->settings.writer.id, nobody.id, sizeof nobody.id) != 0) return false;
+    if (bucket_is_set_aside(b)) return false;
     if (mode != UPKEEP_MERGE) return true;
     if (!c->settings.format2 || !stored_bytes(b) || survey_entry_cnt(c->map, c->map_cnt) > COMMAND_MAP_MAX) return false;
     return c->generation >= COMMAND_COMMITS && c->generation % COMMAND_COMMITS < b->space->commits;

@@ -2,6 +2,7 @@
 #include "sinks/buckets/seal_private.h"
 
 #include "roles/amount.h"
+#include "sinks/buckets/loss.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -238,7 +239,7 @@ static int check_all(struct space *s, uint64_t serial, bool only_written, struct
     struct dsdn_error why = DSDN_ERROR_INIT;
     int rc = DSDN_OK;
     for (struct bucket *b = s->buckets; b; b = b->next) {
-        if (!b->ours || !b->known || (only_written && !was_written(b))) continue;
+        if (!b->ours || !b->known || bucket_is_set_aside(b) || (only_written && !was_written(b))) continue;
         int found = bucket_follow(b, &why);
         if (!found && may_seal(b)) found = check_sealed(b, serial, &why);
         if (found && rc != DSDN_E_AGAIN) rc = dsdn_fail(error, found, "%s", why.message);

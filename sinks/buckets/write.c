@@ -1,6 +1,7 @@
 /* write.c: adds transactions to the spool, and tells how durable they are. */
 #include "sinks/buckets/private.h"
 
+#include "sinks/buckets/loss.h"
 #include "sinks/buckets/packs_volumes.h"
 #include "sinks/buckets/tier.h"
 #include "sinks/buckets/versions_private.h"
@@ -286,6 +287,7 @@ int space_reached(struct space *s, struct bucket *bucket, uint64_t serial, enum 
     if (level == BUCKET_MIRROR) level = mirror_level(s, serial);
     if (serial > s->journal.durable && s->journal.failure.code) return pass_on(&s->journal.failure, error);
     for (struct bucket *b = bucket ? bucket : s->buckets; level >= BUCKET_LOG && b; b = bucket ? NULL : b->next) {
+        if (!bucket && bucket_is_set_aside(b)) continue;
         int found = check_published(b, serial, rc ? NULL : error); /* all of them become due */
         if (!rc) rc = found;
     }

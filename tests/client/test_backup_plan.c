@@ -1,5 +1,6 @@
 /* link: dsdn_deploy dsdn_folders */
 /* The plan of a backup, what its check vouches for, and what a restore gives. */
+#include "sinks/buckets/loss.h"
 #include "tests/support/backup_rig.h"
 
 #include <sqlite3.h>
@@ -240,6 +241,128 @@ static void a_lost_pack_is_noticed_and_stored_again(void **state)
     assert_restores("a");
 }
 
+/* ---- a lost index ---- */
+
+static struct fake_row *pack_of_head(void)
+{
+    const struct bucket_remote *remote = t.side->options.remote;
+    struct bucket_id id;
+    struct remote_head head;
+    bucket_id_of(&rig.key, b.used, &id);
+    assert_true(remote->head(remote->self, &id, &head));
+    return fake_find(rig.net, FAKE_PACK, &id, bucket_root_pack(head.root));
+}
+
+/* The spool then has nothing. */
+static void settle(void)
+{
+    start_process(0);
+    rig_turns(30);
+    side_stop(t.side);
+}
+
+static void assert_night_uses(const char *bucket)
+{
+    pass_hours(24);
+    RIG_OK(back_up(BACKUP_PLANNED, ""));
+    assert_string_equal(b.used, bucket);
+    assert_restores("a");
+    assert_string_equal(b.chosen, b.taken);
+}
+
+static void assert_one_was(uint64_t time_ms, const char *text)
+{
+    b.at_ms = time_ms;
+    RIG_OK(restore());
+    assert_string_equal(content(RESTORED("a/one")), text);
+    b.at_ms = 0;
+}
+
+/* With the cache, the bucket is mended.  Without it, some losses need a spare. */
+static void no_lost_pack_ends_the_nights(void **state)
+{
+    unsigned spares = 0;
+    for (size_t turn = 0, row_cnt = 1; turn < 2 * row_cnt; turn++) {
+        assert_false(rig_teardown(state) || backup_setup(state));
+        b.copies = 4;
+        plan_two_paths(9);
+        b.copies = 3;
+        settle();
+        row_cnt = rig.net->state.cnt;
+        struct fake_row *row = &rig.net->state.rows[turn / 2];
+        bool has_cache = turn % 2, has_settings = row != pack_of_head();
+        if (!row->blob) continue;
+        lose(row);
+        if (!has_cache) empty_cache();
+        pass_hours(48);
+        RIG_OK(back_up(BACKUP_PLANNED, ""));
+        assert_restores("a");
+        if (has_cache) assert_string_equal(b.used, "safe");
+        if (has_settings) assert_int_equal(pack_of_head()->pack.copies, 4);
+        spares += strcmp(b.used, "safe") != 0;
+    }
+    assert_true(spares > 1);
+}
+
+static void nodes_that_return_bring_the_history_back(void **state)
+{
+    (void)state;
+    plan_two_paths(0);
+    const uint64_t first_ms = rig.net->time_ms;
+    settle();
+    empty_cache();
+    rig.net->nodes_away = true;
+    assert_int_equal(back_up(BACKUP_PLANNED, ""), DSDN_E_IO);
+    assert_string_equal(b.used, "safe");
+    rig.net->nodes_away = false;
+
+    const struct fake_row away = *pack_of_head();
+    lose(pack_of_head());
+    put("a/one", "meanwhile");
+    assert_night_uses("safe.dsdn-spare-1");
+    assert_night_uses("safe.dsdn-spare-1");
+    const uint64_t spare_ms = rig.net->time_ms;
+
+    *fake_find(rig.net, FAKE_PACK, &away.key.bucket, away.pack.id) = away;
+    assert_restores("a");
+    put("a/one", "afterwards");
+    assert_night_uses("safe");
+    assert_one_was(first_ms, "1");
+    assert_one_was(spare_ms, "meanwhile");
+}
+
+static void a_killed_night_and_a_loss_do_not_block_the_next(void **state)
+{
+    for (int waits = 1, rc = DSDN_E_INTERRUPTED; rc; waits += 3) {
+        assert_false(rig_teardown(state) || backup_setup(state));
+        plan_two_paths(9);
+        settle();
+        const size_t old_cnt = rig.net->state.cnt;
+        put("a/one", "new");
+        b.waits_left = waits;
+        rc = back_up(BACKUP_PLANNED, "");
+        for (size_t i = 0; i < old_cnt; i++)
+            if (rig.net->state.rows[i].blob) lose(&rig.net->state.rows[i]);
+        if (waits % 2) empty_cache();
+        pass_hours(48);
+        RIG_OK(back_up(BACKUP_PLANNED, ""));
+        assert_restores("a");
+    }
+}
+
+static void long_names_have_spares_of_their_own(void **state)
+{
+    (void)state;
+    char name[BUCKET_NAME_MAX + 1] = "";
+    memset(name, 'a', BUCKET_NAME_MAX);
+    name[39] = '.';
+    const struct bucket_spare spare = bucket_spare_of(&rig.key, name, BUCKET_SPARES_MAX);
+    RIG_OK(bucket_name_check(spare.name, &rig.error));
+    assert_non_null(strstr(spare.name, "-99"));
+    name[BUCKET_NAME_MAX - 1] = 'b';
+    assert_string_not_equal(spare.name, bucket_spare_of(&rig.key, name, BUCKET_SPARES_MAX).name);
+}
+
 /* ---- files ---- */
 
 static uint64_t bytes_of_a_night(void)
@@ -417,6 +540,10 @@ int main(void)
         TEST(only_untouched_paths_count_in_a_later_snapshot),
         TEST(the_check_wants_the_lock),
         TEST(a_lost_pack_is_noticed_and_stored_again),
+        TEST(no_lost_pack_ends_the_nights),
+        TEST(nodes_that_return_bring_the_history_back),
+        TEST(a_killed_night_and_a_loss_do_not_block_the_next),
+        TEST(long_names_have_spares_of_their_own),
         TEST(holes_links_and_renamed_files_cost_nothing),
         TEST(files_that_look_alike_keep_their_contents),
         TEST(a_restore_in_place_undoes_each_change),

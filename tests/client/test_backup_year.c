@@ -23,8 +23,8 @@ static struct {
         char name[BUCKET_SNAPSHOT_NAME_MAX + 1];
         struct version paths[PATHS];
     } snapshots[REMEMBERED];
-    unsigned snapshot_cnt, passes, alarms, losses, new_buckets;
-    bool has_loss; /* in this bucket */
+    unsigned snapshot_cnt, passes, alarms, losses;
+    bool has_loss; /* since the last good night */
 } m;
 
 static unsigned below(unsigned limit)
@@ -82,12 +82,8 @@ static int run(enum backup_kind kind, const char *names)
     return rc;
 }
 
-static void begin_bucket(void)
+static void make_plan(void)
 {
-    side_stop(t.side);
-    RIG_OK(dsdn_remove_tree("spool", &rig.error));
-    (void)snprintf(b.address, sizeof b.address, "dsdn://safe-%u", m.new_buckets++);
-    m.has_loss = false;
     b.request.named.lock_s = m.lock_s;
     b.request.named.keep_ms = 4 * BACKUP_DAY_MS;
     b.request.has_keep = true;
@@ -133,13 +129,12 @@ static bool verify(void)
     return true;
 }
 
-/* A bucket that has lost a part of its own index cannot go on, and its owner begins another. */
+/* Whatever was lost before it. */
 static void expect_good_night(int rc)
 {
-    if (!rc && verify() && strcmp(b.chosen, b.taken) == 0) return;
-    EXPECT(m.has_loss);
-    begin_bucket();
-    EXPECT(verify());
+    EXPECT(!rc);
+    EXPECT(verify() && strcmp(b.chosen, b.taken) == 0);
+    m.has_loss = false;
 }
 
 /* ---- trouble ---- */
@@ -150,6 +145,7 @@ static void lose_nodes(void)
     for (size_t i = 0; i < rig.net->state.cnt; i++)
         if (rig.net->state.rows[i].blob && !below(8)) lose(&rig.net->state.rows[i]);
     pass_hours(0);
+    if (below(2)) empty_cache();
     m.has_loss = true;
     m.losses++;
 }
@@ -168,7 +164,7 @@ static void play_theft(void)
     pass_hours(24);
     EXPECT(!verify());
 
-    RIG_OK(start_command(1, 0, &top));
+    RIG_OK(start_reading(&top));
     folder_release(&top);
     struct recovery r = {.space = t.f.space, .id = top.id, .before_ms = theft_ms};
     RIG_OK(recover_list(&r, &rig.error));
@@ -204,7 +200,7 @@ static void play_night(void)
         expect_good_night(below(10) ? run(BACKUP_PLANNED, m.planned) : change_plan());
     else
         play_trouble();
-    if (below(40)) return;
+    if (below(20)) return;
     lose_nodes();
     (void)verify();
 }
@@ -221,13 +217,13 @@ static void whatever_passes_the_check_is_restored(void **state)
     put("c/anchor", "c");
     memcpy(m.planned, "ab", sizeof "ab");
     m.lock_s = 2 * DAY_S;
-    begin_bucket();
+    make_plan();
     for (; m.night < nights; m.night++) {
         pass_hours(24);
         (m.night == theft ? play_theft : play_night)();
     }
-    print_message("%u checks passed and %u failed; %u losses, %u buckets\n", m.passes, m.alarms, m.losses,
-                  m.new_buckets);
+    print_message("%u checks passed and %u failed; %u losses, last in %s\n", m.passes, m.alarms, m.losses,
+                  b.used);
     assert_true(m.passes >= nights / 3 && m.alarms);
 }
 

@@ -7,9 +7,11 @@
 #include "client/backup/check.h"
 #include "client/backup/restore.h"
 #include "client/backup/run.h"
+#include "client/backup/spares.h"
 #include "log/hash.h"
 #include "log/store/remove_tree.h"
 #include "sinks/buckets/seal.h"
+#include "tests/support/bucket_invariants.h"
 #include "tests/support/folders_rig.h"
 
 #include <ftw.h>
@@ -20,6 +22,9 @@
 static struct {
     struct backup_request request; /* of the next backup */
     char address[32];
+    char used[BUCKET_NAME_MAX + 1]; /* by the last backup */
+    uint64_t at_ms;                 /* --at; 0: none */
+    uint8_t copies;                 /* of a new bucket */
     char taken[BUCKET_SNAPSHOT_NAME_MAX + 1], chosen[BUCKET_SNAPSHOT_NAME_MAX + 1];
     uint64_t locked_ms; /* of the chosen one */
     uint64_t last_batch;
@@ -47,6 +52,9 @@ static inline int backup_setup(void **state)
     setup(state);
     memset(&b, 0, sizeof b);
     (void)snprintf(b.address, sizeof b.address, "dsdn://safe");
+    b.copies = 3;
+    rig_checked_bucket = BUCKET;
+    rig_check = check_bucket_invariants;
     t.options.replaces = false;
     side_stop(t.side);
     if (rename("a", "spool") != 0) return -1; /* paths have single letters */
@@ -67,15 +75,21 @@ static inline int wait_or_die(void *self, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-static inline int start_command(int side, unsigned flags, struct folder_place *top)
+static inline void start_process(int side)
 {
+    struct folder_place none;
     side_stop(t.side);
     use_side(side);
     t.home = side ? "new" : "home";
-    (void)begin("", 0, top); /* it only sets up t.f */
+    (void)begin("", 0, &none); /* it only sets up t.f */
     t.f.host.wait = wait_or_die;
     b.last_batch = rig.net->state.sequence + 500;
-    return folder_resolve(&t.f, b.address, flags, top, &rig.error);
+}
+
+static inline int start_reading(struct folder_place *top)
+{
+    start_process(1);
+    return backup_find_source(&t.f, BUCKET, NULL, b.at_ms ? b.at_ms : UINT64_MAX, top, &rig.error);
 }
 
 static inline void pass_hours(uint64_t hours)
@@ -109,7 +123,7 @@ static inline int lock_snapshot(void *top, const char *name, uint64_t seconds, s
 static inline int back_up(enum backup_kind kind, const char *names)
 {
     struct folder_bucket bucket = {
-        .settings = {.enc = DSDN_FILE_XCHACHA, .copies = 3, .keep_ms = BACKUP_DAY_MS}};
+        .settings = {.enc = DSDN_FILE_XCHACHA, .copies = b.copies, .keep_ms = BACKUP_DAY_MS}};
     struct backup_home home = {.dir = "home", .bucket = BUCKET};
     struct folder_place top;
     struct backup_job job = {.kind = kind,
@@ -123,7 +137,9 @@ static inline int back_up(enum backup_kind kind, const char *names)
                              .lock = lock_snapshot};
     (void)snprintf(bucket.settings.name, sizeof bucket.settings.name, "%s", BUCKET);
     for (; *names; names++) word_list_add(&b.request.named.paths, "%s", FULL(((char[]){*names, 0})));
-    int rc = start_command(0, FOLDER_NEW, &top);
+    start_process(0);
+    int rc = backup_find_target(&t.f, &bucket, &top, &rig.error);
+    if (!rc) memcpy(b.used, top.name, sizeof b.used);
     if (!rc) rc = backup_home_load(&home, &rig.error);
     if (!rc) rc = backup_prepare(&job, &rig.error);
     if (!rc) rc = backup_run(&job, &rig.error);
@@ -142,8 +158,9 @@ static inline int restore_part(const char *folder, const char *target)
     const struct backup_home home = {.dir = "new", .bucket = BUCKET};
     struct folder_place top;
     struct backup_choice c = {.f = &t.f, .top = &top, .home = &home, .now_ms = rig.net->time_ms};
-    int rc = start_command(1, 0, &top);
-    if (!rc) rc = target ? backup_choose(&c, &rig.error) : backup_check(&c, &rig.error);
+    int rc = start_reading(&top);
+    if (!rc && b.at_ms) rc = backup_choose_at(&c, NULL, b.at_ms, &rig.error);
+    if (!rc && !b.at_ms) rc = target ? backup_choose(&c, &rig.error) : backup_check(&c, &rig.error);
     (void)snprintf(b.chosen, sizeof b.chosen, "%s", c.snapshot ? c.snapshot->name : "");
     b.locked_ms = c.locked_ms;
     if (!rc && target)
@@ -169,18 +186,30 @@ static inline int restore(void)
 static inline void remove_from_bucket(const char *name)
 {
     struct folder_place place;
-    RIG_OK(start_command(0, 0, &place));
+    struct folder_bucket bucket = {.settings.name = "safe"};
+    char address[sizeof FOLDER_SCHEME + BUCKET_NAME_MAX];
+    start_process(0);
+    RIG_OK(backup_find_target(&t.f, &bucket, &place, &rig.error));
+    (void)snprintf(address, sizeof address, FOLDER_SCHEME "%s", place.name);
     folder_release(&place);
-    RIG_OK(folder_resolve(&t.f, in_folder(b.address, name), 0, &place, &rig.error));
+    RIG_OK(folder_resolve(&t.f, in_folder(address, name), 0, &place, &rig.error));
     RIG_OK(end(&place, place.exists ? folder_remove(&t.f, &place, &rig.error) : DSDN_OK));
 }
 
 /* The nodes lose a pack or a volume for good. */
 static inline void lose(struct fake_row *row)
 {
+    rig.loses_data = true;
     row->pushed = 0;
     row->pack.live = 0;
     if (row->key.kind == FAKE_PACK) row->blob = NULL;
+}
+
+/* As when other data has taken its place. */
+static inline void empty_cache(void)
+{
+    side_stop(t.side);
+    RIG_OK(dsdn_remove_tree("spool/cache", &rig.error));
 }
 
 /* ---- trees ---- */

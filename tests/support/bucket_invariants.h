@@ -1,4 +1,4 @@
-/* bucket_invariants.h: what must hold for the bucket "test" of space_rig.h around every batch.  Static
+/* bucket_invariants.h: what must hold for one bucket of space_rig.h around every batch.  Static
  * functions only.
  *
  *     rig_check = check_bucket_invariants;      a test that destroys data also sets rig.loses_data
@@ -16,6 +16,8 @@
 #include "tests/support/space_rig.h"
 
 #include <sys/param.h>
+
+static const char *rig_checked_bucket = "test";
 
 struct observer {
     struct fake_net net;
@@ -94,7 +96,7 @@ static inline void check_bucket_invariants(void)
                                           .genesis = rig.sides[0].options.genesis,
                                           .key = &rig.key};
     int rc = space_open(&options, &o.space, &o.error);
-    if (!rc) OBSERVE(rc, &o, space_find(o.space, "test", &o.bucket, &o.error));
+    if (!rc) OBSERVE(rc, &o, space_find(o.space, rig_checked_bucket, &o.bucket, &o.error));
     if (rc && rc != DSDN_E_NOT_FOUND) fail_msg("the head cannot be opened: %s", o.error.message);
     if (!rc) check_head(&o);
     bucket_release(o.bucket);
