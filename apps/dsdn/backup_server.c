@@ -1,5 +1,8 @@
 #include "apps/dsdn/backup_server.h"
 
+#include <sys/stat.h>
+#include <unistd.h>
+
 static int on_open(void *self, struct bucket *bucket, bool writes, struct word_list *variables,
                    struct dsdn_error *error)
 {
@@ -54,6 +57,14 @@ static int print_variables(const struct word_list *variables, struct dsdn_error 
     return DSDN_OK;
 }
 
+/* A shell makes the file of `>settings` readable for all. */
+static void make_output_private(void)
+{
+    struct stat st;
+    if (fstat(STDOUT_FILENO, &st) == 0 && S_ISREG(st.st_mode))
+        (void)fchmod(STDOUT_FILENO, st.st_mode & S_IRWXU); /* it may be another user's */
+}
+
 int backup_serve(struct visit *v, const struct folder_place *state, struct dsdn_error *error)
 {
     struct backup_server server = {.visit = v};
@@ -66,6 +77,7 @@ int backup_serve(struct visit *v, const struct folder_place *state, struct dsdn_
     if (!rc || rc == DSDN_E_MALFORMED) rc = on_open(&server, state->bucket, false, &variables, error);
     if (rc) return rc;
     if (has_password) restic_add_password(v->folders.key, state->name, &variables);
+    make_output_private();
     rc = print_variables(&variables, error);
     if (!rc)
         agent_info(v->session.client, "%s",

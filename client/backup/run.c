@@ -10,6 +10,8 @@
 #include "client/backup/stock.h"
 #include "client/folders/backup.h"
 #include "client/folders/ownership.h"
+#include "sinks/buckets/loss.h"
+#include "sinks/buckets/seal.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -43,6 +45,26 @@ static int remove_lost(void *self, const struct folder_file *file, const struct 
     return backup_remove_key(j->f, j->top->bucket, entry->key, error);
 }
 
+/* A killed run leaves its snapshot for the next to lock, which fails if some of it has been lost since. */
+static int forgo_lost_locks(const struct backup_job *j, struct dsdn_error *error)
+{
+    struct bucket *bucket = j->top->bucket;
+    struct bucket_history h = {0};
+    int rc;
+    FOLDER_AWAIT(rc, j->f, error, bucket_history_read(bucket, &h, error));
+    for (size_t i = 0; i < h.snapshot_cnt && !rc; i++) {
+        const struct bucket_snapshot *s = &h.snapshots[i];
+        if (s->locked_ms <= h.now_ms || seal_holds_snapshot(bucket, s)) continue;
+        rc = folder_turn(j->f, error); /* it fails if a row could not be fetched */
+        if (!rc) rc = backup_check_commit(j->f, j->top, s->commit.root, error);
+        if (j->f->stopped || (rc != DSDN_E_INCOMPLETE && rc != DSDN_E_IO)) continue;
+        folder_warn(j->f, s->name, "this snapshot stays without its lock: %s", error->message);
+        FOLDER_AWAIT(rc, j->f, error, bucket_snapshot_forgo_lock(bucket, s->name, error));
+    }
+    bucket_history_free(&h);
+    return rc;
+}
+
 /* All results of restic have the digest of the whole repository. */
 static int digest_of(const struct backup_job *j, size_t at, uint64_t *digest, struct dsdn_error *error)
 {
@@ -57,6 +79,7 @@ static int take_stock(struct running *r, struct dsdn_error *error)
     uint64_t digest = 0;
     int rc = backup_mend_index(j->f, j->top, error);
     if (!rc) rc = folder_finish(j->f, error);
+    if (!rc && j->run.lock_s) rc = forgo_lost_locks(j, error);
     if (!rc) rc = backup_each_lost(j->f, j->top, remove_lost, j, error);
     for (size_t i = 0; i < j->record.result_cnt && !rc; i++) {
         struct backup_result *result = &j->record.results[i];

@@ -3,6 +3,7 @@
 #include "client/folders/private.h"
 #include "log/hash.h"
 #include "sinks/buckets/map_private.h"
+#include "sinks/buckets/needs.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -164,6 +165,34 @@ static int fail_lost(void *self, const struct folder_file *file, const struct bu
     (void)self, (void)entry;
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "no live node has /%.200s; the next backup stores it again",
                      file->name);
+}
+
+static int check_index(struct walk *w, struct dsdn_error *error)
+{
+    struct bucket_needs *needs = bucket_needs_new(w->bucket);
+    struct needed_place place;
+    bool lost = false;
+    int rc = needs ? DSDN_OK : folder_no_memory(error);
+    while (!rc && !lost) {
+        FOLDER_AWAIT(rc, w->f, error, bucket_needs_next(needs, &place, error));
+        if (!rc) rc = is_lost(w, place.pack, &lost, error);
+    }
+    bucket_needs_free(needs);
+    if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "no live node has a part of its index");
+}
+
+int backup_check_commit(struct folders *f, const struct folder_place *top, const uint8_t root[32],
+                        struct dsdn_error *error)
+{
+    struct folder_place state = *top;
+    int rc;
+    FOLDER_AWAIT(rc, f, error, space_visit(f->space, &top->id, root, &state.bucket, error));
+    if (rc) return rc;
+    rc = check_index(&(struct walk){.f = f, .bucket = state.bucket}, error);
+    if (!rc) rc = backup_each_lost(f, &state, fail_lost, NULL, error);
+    folder_release(&state);
+    return rc;
 }
 
 int backup_check_bytes(struct folders *f, const struct folder_place *top, uint64_t *sampled,

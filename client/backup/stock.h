@@ -11,6 +11,9 @@ int backup_digest(struct folders *f, const struct folder_place *top, const char 
 /* backup_each_lost reports the entries with bytes of which the log shows no live copy. */
 int backup_each_lost(struct folders *f, const struct folder_place *top, folder_list_fn *each, void *self,
                      struct dsdn_error *error);
+/* backup_check_commit fails unless the log shows a live copy of all that an earlier commit needs. */
+int backup_check_commit(struct folders *f, const struct folder_place *top, const uint8_t root[32],
+                        struct dsdn_error *error);
 int backup_remove_key(struct folders *f, struct bucket *bucket, struct dsdn_view key,
                       struct dsdn_error *error);
 

@@ -1,6 +1,7 @@
 #include "sinks/buckets/loss.h"
 
 #include "log/hash.h"
+#include "sinks/buckets/history.h"
 #include "sinks/buckets/map_private.h"
 
 #include <assert.h>
@@ -128,6 +129,24 @@ void space_set_aside(struct space *s, const struct bucket_id *id)
 bool bucket_is_set_aside(const struct bucket *b)
 {
     return b->paused_ms == UINT64_MAX;
+}
+
+int bucket_snapshot_forgo_lock(struct bucket *b, const char *name, struct dsdn_error *error)
+{
+    char key[2 + BUCKET_SNAPSHOT_NAME_MAX + 1];
+    struct bucket_entry *entry;
+    (void)snprintf(key, sizeof key, "%c%c%s", BUCKET_INTERNAL, BUCKET_SNAPSHOTS, name);
+    int rc = bucket_get(b, bucket_key_of(key), &entry, error);
+    if (rc) return rc;
+    const struct bucket_attribute kept[] = {{":root", bucket_entry_attribute(entry, ":root")},
+                                            {":keep", bucket_entry_attribute(entry, ":keep")}};
+    const struct bucket_change change = {.entry = entry, .conditional = true, .expected = entry->version};
+    entry->attributes = kept;
+    entry->attribute_cnt = sizeof kept / sizeof *kept;
+    if (kept[0].value && kept[1].value)
+        rc = bucket_write(b, &change, 1, BUCKET_KEEP_VERSION | BUCKET_NO_RESCUE, NULL, error);
+    free(entry);
+    return rc;
 }
 
 struct bucket_spare bucket_spare_of(const struct dsdn_sign_key *space, const char *name, unsigned number)

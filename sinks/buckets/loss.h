@@ -23,6 +23,10 @@ bool space_has_head(const struct space *space, const struct bucket_id *id);
 void space_set_aside(struct space *space, const struct bucket_id *id);
 bool bucket_is_set_aside(const struct bucket *bucket);
 
+/* A snapshot with lost data cannot be sealed, and fails each round.  This keeps it, without the lock that it
+ * waits for.  The log must not hold that lock. */
+int bucket_snapshot_forgo_lock(struct bucket *bucket, const char *name, struct dsdn_error *error);
+
 /* A backup goes on in a spare bucket meanwhile (docs/formats/backup.md).  Number 0 is the bucket itself. */
 enum { BUCKET_SPARES_MAX = 99 };
 struct bucket_spare {

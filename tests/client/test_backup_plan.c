@@ -41,6 +41,7 @@ static void a_plan_keeps_what_is_not_named(void **state)
     word_list_add(&b.request.named.excludes, "cache");
     b.request.has_keep = true;
     b.request.named.keep_ms = 365 * BACKUP_DAY_MS;
+    b.request.named.days = 90;
     plan_two_paths(2);
     FAILS(USAGE, "also covers", back_up(BACKUP_EDIT, "ac"));
     b.request.has_keep = true;
@@ -57,6 +58,11 @@ static void a_plan_keeps_what_is_not_named(void **state)
     assert_non_null(strstr(t.events, "W:safe"));
     assert_restores("a");
     assert_int_equal(b.locked_ms, 0);
+
+    struct backup_home home = {.dir = "home", .bucket = "safe"};
+    RIG_OK(backup_home_load(&home, &rig.error));
+    assert_int_equal(home.plan.days, 90);
+    backup_home_free(&home);
 }
 
 static void a_path_leaves_the_plan_only_by_name(void **state)
@@ -170,6 +176,8 @@ static void another_job_hides_no_failure(void **state)
     assert_string_equal(content(RESTORED("a/one")), "1");
     assert_string_equal(content(RESTORED("b/three")), "new");
     RIG_OK(restore_part(FULL("b") + 1, "part"));
+    t.options.force = t.options.deletes = true;
+    FAILS(USAGE, "never backed up", restore_part(FULL("a") + 1, "c"));
 }
 
 static void only_untouched_paths_count_in_a_later_snapshot(void **state)
@@ -226,6 +234,8 @@ static void a_lost_pack_is_noticed_and_stored_again(void **state)
 {
     (void)state;
     rig.net->limits.volume_min = 64 * MIB;
+    put("a/early", "in the first pack of the sample");
+    RIG_OK(back_up(BACKUP_ONCE, "a"));
     put("a/film", "");
     write_at("a/film", 0, 17 * (size_t)MIB, 'f');
     plan_two_paths(0);
@@ -241,6 +251,27 @@ static void a_lost_pack_is_noticed_and_stored_again(void **state)
     assert_restores("a");
 }
 
+static void other_content_with_the_same_attributes_is_noticed(void **state)
+{
+    (void)state;
+    struct bucket_entry *one, *two;
+    struct bucket *bucket;
+    plan_two_paths(0);
+    RIG_OK(space_find(t.f.space, "safe", &bucket, &rig.error));
+    RIG_OK(bucket_get(bucket, bucket_key_of(FULL("a/one") + 1), &one, &rig.error));
+    RIG_OK(bucket_get(bucket, bucket_key_of(FULL("a/sub/two") + 1), &two, &rig.error));
+    one->extents = two->extents;
+    memcpy(one->md5, two->md5, sizeof one->md5);
+    RIG_OK(bucket_write(bucket, &(struct bucket_change){.entry = one}, 1, 0, NULL, &rig.error));
+    side_flush(t.side);
+    bucket_release(bucket);
+    free(one);
+    free(two);
+    RIG_OK(back_up(BACKUP_ONCE, "b"));
+    assert_non_null(strstr(b.taken, "-incomplete"));
+    assert_restores("a");
+}
+
 /* ---- a lost index ---- */
 
 static struct fake_row *pack_of_head(void)
@@ -253,11 +284,13 @@ static struct fake_row *pack_of_head(void)
     return fake_find(rig.net, FAKE_PACK, &id, bucket_root_pack(head.root));
 }
 
-/* The spool then has nothing. */
-static void settle(void)
+/* The index then has several runs, and the spool has nothing. */
+static void plan_and_settle(uint64_t lock_days)
 {
+    for (char name[] = "a/many/a"; name[7] <= 'z'; name[7]++) put(name, name);
+    plan_two_paths(lock_days);
     start_process(0);
-    rig_turns(30);
+    rig_turns(3);
     side_stop(t.side);
 }
 
@@ -285,9 +318,8 @@ static void no_lost_pack_ends_the_nights(void **state)
     for (size_t turn = 0, row_cnt = 1; turn < 2 * row_cnt; turn++) {
         assert_false(rig_teardown(state) || backup_setup(state));
         b.copies = 4;
-        plan_two_paths(9);
+        plan_and_settle(9);
         b.copies = 3;
-        settle();
         row_cnt = rig.net->state.cnt;
         struct fake_row *row = &rig.net->state.rows[turn / 2];
         bool has_cache = turn % 2, has_settings = row != pack_of_head();
@@ -307,9 +339,8 @@ static void no_lost_pack_ends_the_nights(void **state)
 static void nodes_that_return_bring_the_history_back(void **state)
 {
     (void)state;
-    plan_two_paths(0);
+    plan_and_settle(0);
     const uint64_t first_ms = rig.net->time_ms;
-    settle();
     empty_cache();
     rig.net->nodes_away = true;
     assert_int_equal(back_up(BACKUP_PLANNED, ""), DSDN_E_IO);
@@ -335,8 +366,7 @@ static void a_killed_night_and_a_loss_do_not_block_the_next(void **state)
 {
     for (int waits = 1, rc = DSDN_E_INTERRUPTED; rc; waits += 3) {
         assert_false(rig_teardown(state) || backup_setup(state));
-        plan_two_paths(9);
-        settle();
+        plan_and_settle(9);
         const size_t old_cnt = rig.net->state.cnt;
         put("a/one", "new");
         b.waits_left = waits;
@@ -540,6 +570,7 @@ int main(void)
         TEST(only_untouched_paths_count_in_a_later_snapshot),
         TEST(the_check_wants_the_lock),
         TEST(a_lost_pack_is_noticed_and_stored_again),
+        TEST(other_content_with_the_same_attributes_is_noticed),
         TEST(no_lost_pack_ends_the_nights),
         TEST(nodes_that_return_bring_the_history_back),
         TEST(a_killed_night_and_a_loss_do_not_block_the_next),

@@ -129,9 +129,13 @@ static bool verify(void)
     return true;
 }
 
-/* Whatever was lost before it. */
+/* Whatever was lost before it.  Lost files outside the plan cannot be stored again, and fail one run. */
 static void expect_good_night(int rc)
 {
+    if (rc == DSDN_E_INCOMPLETE && m.has_loss && !strchr(m.planned, 'c')) {
+        EXPECT(*b.taken && strstr(t.events, in_folder("F:", "c/")));
+        rc = run(BACKUP_PLANNED, m.planned);
+    }
     EXPECT(!rc);
     EXPECT(verify() && strcmp(b.chosen, b.taken) == 0);
     m.has_loss = false;

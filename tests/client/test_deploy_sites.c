@@ -325,6 +325,7 @@ static void a_deployment_only_raises_the_copies(void **state)
         const struct bucket_settings settings = {.copies = before[i]};
         RIG_OK(bucket_configure(published(), BUCKET_SET_COPIES, &settings, NULL, &rig.error));
         side_flush(&rig.sides[1]);
+        side_stop(&rig.sides[1]);
         assert_false(shell("echo more >>index.html"));
         expect("", 0, NULL, "next");
         assert_int_equal(bucket_settings(published())->copies, after[i]);

@@ -61,9 +61,11 @@ ends 0 dsdn sync dsdn://web repository
 pack=$(cd repository && find data -size +2M)
 flip "repository/$pack" 1000
 ends 0 dsdn upload "repository/$pack" "dsdn://web/$pack"
+ends 0 dsdn upload repository/config "dsdn://web/locks/${pack##*/}" # in place of the lock of a killed restic
 rm mail/inbox
 refuses 6 "all its files are gone" env -i -C / /bin/sh -c "$(crontab -l | cut -d' ' -f6-)"
 says "somebody has changed" err
+ends 2 dsdn get "dsdn://web/locks/${pack##*/}" -o lock
 
 # ---- a theft ----
 ends 0 dsdn rm -r dsdn://web/
@@ -75,6 +77,7 @@ says "$work/mail: in the backup" err
 dsdn bucket recover web --before now --serve --home laptop >settings 2>serving &
 server=$!
 await file_has RESTIC_PASSWORD settings || fail "nothing is served: $(<serving)"
+[ "$(stat -c %a settings)" = 600 ] || fail "others can read the password"
 served() { (eval "$(<settings)" && "$@"); }
 ends 0 served restic --no-lock --no-cache dump --path "$work/server" latest "$work/server/link"
 cmp out server/link || fail "restic reads another file"
