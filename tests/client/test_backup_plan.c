@@ -311,6 +311,25 @@ static void assert_one_was(uint64_t time_ms, const char *text)
     b.at_ms = 0;
 }
 
+static int compare_ages(const void *left, const void *right)
+{
+    const struct fake_row *x = &rig.net->state.rows[*(const size_t *)left];
+    const struct fake_row *y = &rig.net->state.rows[*(const size_t *)right];
+    uint64_t x_ms = x->pack.declared_ms + x->volume.declared_ms;
+    uint64_t y_ms = y->pack.declared_ms + y->volume.declared_ms;
+    return x_ms != y_ms ? (x_ms > y_ms) - (x_ms < y_ms) : (int)x->pack.size - (int)y->pack.size;
+}
+
+/* The network sorts its rows by ids, which differ from run to run. */
+static struct fake_row *row_by_age(size_t rank)
+{
+    size_t order[64] = {0}, cnt = rig.net->state.cnt;
+    assert_true(rank < cnt && cnt <= sizeof order / sizeof *order);
+    for (size_t i = 0; i < cnt; i++) order[i] = i;
+    qsort(order, cnt, sizeof *order, compare_ages);
+    return &rig.net->state.rows[order[rank]];
+}
+
 /* With the cache, the bucket is mended.  Without it, some losses need a spare. */
 static void no_lost_pack_ends_the_nights(void **state)
 {
@@ -321,7 +340,7 @@ static void no_lost_pack_ends_the_nights(void **state)
         plan_and_settle(9);
         b.copies = 3;
         row_cnt = rig.net->state.cnt;
-        struct fake_row *row = &rig.net->state.rows[turn / 2];
+        struct fake_row *row = row_by_age(turn / 2);
         bool has_cache = turn % 2, has_settings = row != pack_of_head();
         if (!row->blob) continue;
         lose(row);
