@@ -7,6 +7,7 @@
 #include "log/typed.h"
 #include "roles/dsdn.h"
 #include "services/host/payer.h"
+#include "services/host/light_trips.h"
 #include "sinks/transfer/search.h"
 
 #include <errno.h>
@@ -330,10 +331,11 @@ int agent_need_votes(struct dsdn *a, struct dsdn_error *error)
 }
 
 /* What an older root lacks would pass for absent. */
-static int await_known_batches(struct dsdn *a, struct dsdn_error *error)
+static int await_known_batches(struct dsdn *a, bool was_connected, struct dsdn_error *error)
 {
     int rc = agent_need_votes(a, error);
-    for (const uint64_t known = light_known(&a->follower); !rc && light_lacks(&a->follower, known);) {
+    const uint64_t known = was_connected ? light_known(&a->follower) : light_known_at_start(&a->follower);
+    while (!rc && light_lacks(&a->follower, known)) {
         rc = agent_turn(a, BEAT_MS, error);
         if (!rc) rc = agent_need_votes(a, error);
     }
@@ -349,7 +351,7 @@ static int catch_up(struct dsdn *a, struct dsdn_error *error)
     if (!rc && light_declined(&a->follower)) return switch_until_signed(a, light_declined(&a->follower), error);
     a->followed_ms = clock_ticks();
     a->connected = !rc;
-    if (!rc) rc = await_known_batches(a, error);
+    if (!rc) rc = await_known_batches(a, was_connected, error);
     if (!rc && a->follower.light) client_light_report(a);
     if (!rc && !was_connected) rc = agent_need_owner(a, a->key.public_key, error);
     return rc || a->use == AGENT_READS ? rc : light_check_writing(&a->follower, error);

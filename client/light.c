@@ -1,6 +1,8 @@
 #include "client/light.h"
 
+#include "client/space.h"
 #include "roles/storage/owned.h"
+#include "services/host/light_trips.h"
 
 static bool keeps_waiting(void *self, struct dsdn_error *why, uint64_t waited_ms)
 {
@@ -27,6 +29,18 @@ bool client_light_is_usual(const struct dsdn *a)
     return !wants_log(a) && light_is_remembered(a->options.home);
 }
 
+/* Nearly every command reads these, at the latest for its warnings about rent. */
+static void foresee_accounts(const struct dsdn *a)
+{
+    struct dsdn_sign_key key;
+    light_foresee(&a->follower, a->key.public_key);
+    for (uint32_t number = 0; number < 2 * CLIENT_SPACE_GAP; number++) {
+        bucket_space_key(&a->key, number, &key);
+        light_foresee(&a->follower, key.public_key);
+    }
+    dsdn_sign_wipe(&key);
+}
+
 int client_light_open(struct dsdn *a, struct follower_options *options, struct dsdn_error *error)
 {
     const struct dsdn_options *o = &a->options;
@@ -37,6 +51,7 @@ int client_light_open(struct dsdn *a, struct follower_options *options, struct d
     if (rc || wants_log(a) || !light_suits(&usual, o->home)) return rc;
     rc = light_open(&a->follower, options, &(struct light_options){o->home, keeps_waiting, &a->depth}, error);
     if (!rc) light_keep(&a->follower, a->key.public_key);
+    if (!rc) foresee_accounts(a);
     return rc;
 }
 

@@ -12,6 +12,7 @@
 #include "net/waker.h"
 #include "services/host/bucket_spending.h"
 #include "services/host/bucket_writer.h"
+#include "services/host/light_trips.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -247,7 +248,10 @@ static bool nap(const struct client_space *s)
 /* An idle turn reads the log at once; a busy one leaves that to agent_turn's own beat. */
 static int turn(struct client_space *s, bool idle, bool *changed, struct dsdn_error *error)
 {
+    const bool is_transferring = dsdn_client_due(s->client->transfers.client) != UINT64_MAX;
+    light_set_unhurried(&s->client->follower, !s->options.writes || is_transferring);
     int rc = agent_turn(s->client, idle, error);
+    light_set_unhurried(&s->client->follower, false);
     if (!rc) rc = agent_need_votes(s->client, error);
     if (rc) return rc;
     workers_done(s->jobs);

@@ -32,7 +32,7 @@ set_source_files_properties(files/unicode.c PROPERTIES INCLUDE_DIRECTORIES "${UT
 set_source_files_properties(erasure/code.c gateway/gzip_cache.c s3/checksum.c PROPERTIES INCLUDE_DIRECTORIES "${ISAL_INCLUDE_DIRS}")
 set_source_files_properties(s3/xml_read.c PROPERTIES INCLUDE_DIRECTORIES "${EXPAT_INCLUDE_DIRS}")
 target_link_libraries(dsdn_exec PRIVATE dsdn_sinks)
-dsdn_split(dsdn_sinks INCLUDE audit join patterns rows validator/outbox "fallback/(admit|petition|shelf)" "publish/(genuine|journal|pool.*)"
+dsdn_split(dsdn_sinks INCLUDE audit buckets/names join patterns rows validator/outbox "fallback/(admit|petition|shelf)" "publish/(genuine|journal|pool.*)"
            "files/(cipher|descriptor|format|output|output_attributes|output_content|unicode)")
 dsdn_split(dsdn_exec EXCLUDE "exec/(image|matrix|qemu|vm|program.*|wasi/run)")
 

@@ -8,6 +8,7 @@
 #include "client/folders/ownership.h"
 #include "log/chunk_tree.h"
 #include "log/key_guard.h"
+#include "net/clock.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -15,13 +16,18 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 enum {
     BATCH_FILES = 1024,
     BATCH_BYTES = 64 << 20,
-    AHEAD_BYTES = 8 << 20, /* that are fetched for the next files */
+    AHEAD_FIRST = 8 << 20, /* bytes that are fetched for the next files */
+    AHEAD_MAX = 20 << 20,  /* a space has memory for little more */
+    WAITED_MS = 50,        /* for the index or a file: the line needs more bytes ahead */
     RANGE_BYTES = 2 << 20, /* of one fetch */
+    HEAD_BYTES = 4 << 20,  /* of a large file; its download fetches the rest ahead, ... */
+    FILE_AHEAD = 14 << 20, /* ... and needs so much room for that */
     PART_CAP = 40,
 };
 
@@ -38,6 +44,7 @@ struct receiving {
     size_t cnt;
     size_t fetched;     /* those before have been prefetched ... */
     uint64_t ahead;     /* ... which costs so much for the ones that are not written yet */
+    uint64_t window;    /* the limit of that */
     size_t named;       /* those before have their names, or have failed */
     uint64_t unnamed;   /* bytes */
     int volume;         /* a directory of the file system that is written to; -1: none */
@@ -139,11 +146,10 @@ static int compare_places(const void *a, const void *b)
     return x->first.offset != y->first.offset ? (x->first.offset < y->first.offset ? -1 : 1) : (x > y) - (x < y);
 }
 
-/* Of a large file only the beginning counts, because its download fetches ahead by itself. */
 static struct bucket_span span_at(const struct receiving *r, size_t at)
 {
     struct bucket_span span = r->order[at]->first;
-    if (span.len > RANGE_BYTES) span.len = RANGE_BYTES;
+    if (span.len > HEAD_BYTES) span.len = HEAD_BYTES;
     return span;
 }
 
@@ -156,13 +162,18 @@ static bool continues(const struct receiving *r, size_t at)
 
 static uint64_t cost_at(const struct receiving *r, size_t at)
 {
-    return span_at(r, at).len + (continues(r, at) ? 0 : (uint64_t)DSDN_LEAF_BYTES);
+    return MIN(r->order[at]->first.len, FILE_AHEAD) + (continues(r, at) ? 0 : (uint64_t)DSDN_LEAF_BYTES);
+}
+
+static void widen_if_waited(struct receiving *r, uint64_t since_ms)
+{
+    if (clock_ticks() - since_ms >= WAITED_MS) r->window = MIN(2 * r->window, AHEAD_MAX);
 }
 
 /* Neighbours in a pack are fetched together. */
 static void fetch_ahead(struct receiving *r)
 {
-    while (r->fetched < r->cnt && r->ahead + RANGE_BYTES <= AHEAD_BYTES) {
+    while (r->fetched < r->cnt && r->ahead + RANGE_BYTES <= r->window) {
         struct bucket_span range = span_at(r, r->fetched);
         do {
             struct bucket_span span = span_at(r, r->fetched);
@@ -207,7 +218,9 @@ static int copy_files(struct receiving *r, struct dsdn_error *error)
     qsort((void *)r->order, r->cnt, sizeof(struct folder_item *), compare_places);
     while (at < r->cnt && !rc) {
         fetch_ahead(r);
+        const uint64_t begun_ms = clock_ticks();
         rc = write_part(r, at, error);
+        widen_if_waited(r, begun_ms);
         r->ahead -= cost_at(r, at++);
         if (!rc && (at - r->named >= BATCH_FILES || r->unnamed >= BATCH_BYTES || r->output.is_open)) rc = end_batch(r, at, error);
         if (!rc) rc = folder_work(r->f, FOLDER_FILE_WORK, error);
@@ -439,14 +452,16 @@ static int accept_present(struct receiving *r, struct dsdn_error *error)
 
 int folder_receive(struct folders *f, const struct folder_place *place, const char *path, struct dsdn_error *error)
 {
-    struct receiving r = {.f = f, .place = place, .lock = -1, .volume = -1};
+    struct receiving r = {.f = f, .place = place, .lock = -1, .volume = -1, .window = AHEAD_FIRST};
     folder_tree_init(&r.tree, f, path);
     folder_plan_init(&r.plan, f, place, &r.remote, &r.local);
     const struct folder_source local = {path, "", -1};
     const struct folder_scope scope = {&local, 1, place, .deletes = f->options.deletes};
     int rc = folder_check_exists(place, error);
     if (!rc) rc = folder_exclusions_open(f, scope, error);
+    const uint64_t begun_ms = clock_ticks();
     if (!rc) rc = folder_index(f, place, false, &r.remote, error);
+    widen_if_waited(&r, begun_ms);
     if (!rc) rc = folder_screen(f, &r.remote, error);
     if (!rc) rc = open_folder(&r, error);
     if (!rc) rc = folder_plan_check_exclusions(&r.plan, error);

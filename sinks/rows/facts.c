@@ -1,10 +1,11 @@
 #include "sinks/rows/facts.h"
 
 #include "sinks/rows/proof.h"
+#include "sinks/rows/related.h"
 
 #include <stdlib.h>
 
-enum { FIRST_SLOTS = 256 };
+enum { FIRST_SLOTS = 256, LOOKUP_KEYS = 32 };
 
 /* ---- the set ---- */
 
@@ -127,6 +128,13 @@ static void learn(struct rows_facts *f, uint32_t table, struct rows_entry entry)
     if (object) object->slot_cnt++;
 }
 
+static void learn_copy(struct rows_facts *f, uint32_t table)
+{
+    struct bytes_in in = rows_in(rows_written(&f->source->copies[table].rows));
+    for (struct rows_entry entry; rows_get_entry(&in, table, &entry);) learn(f, table, entry);
+    f->whole[table] = true;
+}
+
 int rows_facts_ask(const struct rows_facts *f, enum rows_question kind, struct dsdn_view details,
                    rows_check *check, void *user, struct dsdn_error *error)
 {
@@ -146,20 +154,72 @@ struct key_question {
     struct rows_facts *facts;
     struct rows_leaf items[ROWS_KEYS_MAX];
     struct rows_leaves keys[dsdn_TABLE_END];
+    bool named[dsdn_TABLE_END]; /* with keys, or without any to ask for extras */
 };
+
+static int take_proof(struct rows_facts *f, uint32_t table, struct rows_leaves keys, struct bytes_in *in,
+                      struct dsdn_error *error)
+{
+    if (!rows_proof_check(in, f->roots.tables[table], keys))
+        return dsdn_fail(error, DSDN_E_PROOF, "a proof for table %s does not lead to the signed root",
+                         rows_desc(table)->name);
+    for (size_t i = 0; i < keys.cnt; i++) learn(f, table, keys.items[i].entry);
+    return DSDN_OK;
+}
+
+static int take_related(struct rows_facts *f, uint32_t table, size_t cnt, struct bytes_in *in, struct dsdn_error *error)
+{
+    struct rows_leaf items[ROWS_RELATED_MAX];
+    struct rows_leaves keys = {items, cnt};
+    for (size_t i = 0; i < cnt; i++) {
+        const uint8_t *key = bytes_take(in, rows_desc(table)->key_len);
+        if (!key) return dsdn_fail(error, DSDN_E_PROOF, "its list of related rows is truncated");
+        items[i] = rows_leaf_of(table, (struct rows_entry){.key = key});
+    }
+    rows_leaves_sort(&keys);
+    return take_proof(f, table, keys, in, error);
+}
+
+static int take_table(struct rows_facts *f, uint32_t table, struct bytes_in *in, struct dsdn_error *error)
+{
+    int rc = rows_source_keep(f->source, &f->roots, table, rows_get_part(in), error);
+    if (!rc) learn_copy(f, table);
+    return rc;
+}
+
+/* Release 0.2.0 sends none. */
+static int take_extras(struct rows_facts *f, struct bytes_in *in, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (size_t left = ROWS_RELATED_MAX, groups = 0; !rc && rows_more(in); groups++) {
+        const uint32_t table = rows_table_of(bytes_get_number(in, 2));
+        const size_t cnt = (size_t)bytes_get_number(in, 2);
+        if (in->failed || table == DSDN_NO_ROW || cnt > left || groups == dsdn_TABLE_END || (!cnt && !f->wished[table]))
+            return dsdn_fail(error, DSDN_E_PROOF, "it adds more to its proofs than was asked for");
+        left -= cnt;
+        rc = cnt ? take_related(f, table, cnt, in, error) : take_table(f, table, in, error);
+    }
+    return rc;
+}
 
 static int check_keys(void *user, struct dsdn_view answer, struct dsdn_error *error)
 {
     struct key_question *q = user;
     struct bytes_in in = rows_in(answer);
-    for (uint32_t table = 0; table < dsdn_TABLE_END; table++) {
-        const struct rows_leaves keys = q->keys[table];
-        if (keys.cnt && !rows_proof_check(&in, q->facts->roots.tables[table], keys))
-            return dsdn_fail(error, DSDN_E_PROOF, "a proof for table %s does not lead to the signed root",
-                             rows_desc(table)->name);
-        for (size_t i = 0; i < keys.cnt; i++) learn(q->facts, table, keys.items[i].entry);
-    }
-    return DSDN_OK;
+    int rc = DSDN_OK;
+    for (uint32_t table = 0; !rc && table < dsdn_TABLE_END; table++)
+        if (q->named[table]) rc = take_proof(q->facts, table, q->keys[table], &in, error);
+    return rc || !q->named[dsdn_sys_TABLE_head] ? rc : take_extras(q->facts, &in, error);
+}
+
+/* Whoever wants many keys at once is listing them, and does not read what they lead to. */
+static bool wants_extras(const struct rows_facts *f, const struct rows_fact *const *wanted, size_t cnt)
+{
+    for (uint32_t table = 0; table < dsdn_TABLE_END; table++)
+        if (f->wished[table]) return true;
+    for (size_t i = 0; i < cnt && cnt <= LOOKUP_KEYS && !f->is_renewing; i++)
+        if (wanted[i]->table == dsdn_TABLE_chunk_slot || (wanted[i]->table == dsdn_TABLE_object && cnt == 1)) return true;
+    return false;
 }
 
 static int fetch_some(struct rows_facts *f, struct dsdn_error *error)
@@ -170,12 +230,14 @@ static int fetch_some(struct rows_facts *f, struct dsdn_error *error)
     size_t cnt = 0, used = 0;
     for (const struct rows_fact *fact = f->unproven; fact && cnt < ROWS_KEYS_MAX; fact = fact->next)
         if (!fact->proven) wanted[cnt++] = fact;
+    q.named[dsdn_sys_TABLE_head] = wants_extras(f, wanted, cnt);
     for (uint32_t table = 0; table < dsdn_TABLE_END; table++) {
         struct rows_leaves *keys = &q.keys[table];
         keys->items = q.items + used;
         for (size_t i = 0; i < cnt; i++)
             if (wanted[i]->table == table) keys->items[keys->cnt++] = rows_leaf_of(table, wanted[i]->entry);
-        if (!keys->cnt) continue;
+        q.named[table] |= keys->cnt || (f->wished[table] && !f->whole[table]);
+        if (!q.named[table]) continue;
         used += keys->cnt;
         rows_leaves_sort(keys);
         rows_put_number(&details, rows_desc(table)->id, 2);
@@ -186,6 +248,7 @@ static int fetch_some(struct rows_facts *f, struct dsdn_error *error)
     int rc = rows_status(&details, error);
     if (!rc) rc = rows_facts_ask(f, ROWS_KEYS, rows_written(&details), check_keys, &q, error);
     rows_free(&details);
+    memset(f->wished, 0, sizeof f->wished);
     return rc == DSDN_E_TOO_LARGE ? dsdn_fail(error, DSDN_E_AGAIN, "the peers refuse to prove rows") : rc;
 }
 
@@ -261,14 +324,10 @@ static int update_copy(const struct rows_facts *f, uint32_t table, bool if_lean,
 
 static int fetch_table(struct rows_facts *f, uint32_t table, bool if_lean, struct dsdn_error *error)
 {
-    struct rows_entry entry;
     if (!f->whole[table]) {
         int rc = update_copy(f, table, if_lean, error);
         if (rc) return rc;
-        for (struct bytes_in in = rows_in(rows_written(&f->source->copies[table].rows));
-             rows_get_entry(&in, table, &entry);)
-            learn(f, table, entry);
-        f->whole[table] = true;
+        learn_copy(f, table);
     }
     return rows_facts_fetch(f, error);
 }

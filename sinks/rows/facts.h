@@ -54,6 +54,8 @@ struct rows_facts {
     struct rows_fact *unproven; /* none before it is */
     size_t cnt, slot_cnt;
     bool whole[dsdn_TABLE_END];
+    bool wished[dsdn_TABLE_END]; /* the next question about keys asks for these tables too, and for related rows */
+    bool is_renewing;            /* the wanted keys were used at the last root, and so were their related ones */
     bool nodes_listed;
     struct rows_out names; /* prefixes whose namesakes were asked for */
     bool failed;           /* for lack of memory */

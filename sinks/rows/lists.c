@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-enum { READ_AHEAD_FIRST = 8, CHUNKS_AT_ONCE = 16384, SERVERS_ASKED = 3 };
+enum { READ_AHEAD_FIRST = 8, CHUNKS_AT_ONCE = 16384, SERVERS_ASKED = 3, EARLY_FACTS = 1024 };
 
 struct list_question {
     struct rows_facts *facts;
@@ -36,6 +36,18 @@ static int check_owned(void *user, struct dsdn_view keys, struct dsdn_error *err
     return rc;
 }
 
+/* Only the first facts are searched, where the objects are that came with the first leases. */
+static uint64_t count_early_objects(const struct rows_facts *f, const uint8_t owner[32])
+{
+    const struct rows_fact *fact = f->first;
+    struct dsdn_row_object object;
+    uint64_t cnt = 0;
+    for (uint32_t i = 0; fact && i < EARLY_FACTS; i++, fact = fact->next)
+        if (fact->table == dsdn_TABLE_object && rows_decode(fact->table, fact->entry, NULL, NULL, &object))
+            cnt += dsdn_equal32(object.owner, owner);
+    return cnt;
+}
+
 int rows_facts_fetch_objects(struct rows_facts *f, const uint8_t owner[32], struct dsdn_error *error)
 {
     struct dsdn_row_lease lease;
@@ -43,7 +55,7 @@ int rows_facts_fetch_objects(struct rows_facts *f, const uint8_t owner[32], stru
     int rc = rows_facts_fetch(f, error);
     if (rc || !rows_facts_read(f, dsdn_TABLE_lease, owner, &lease) || !lease.objects) return rc;
     struct rows_fact *fact = rows_facts_find(f, dsdn_TABLE_lease, owner);
-    if (!fact->listed)
+    if (!fact->listed && count_early_objects(f, owner) != lease.objects)
         rc = rows_facts_ask(f, ROWS_OWNED, (struct dsdn_view){owner, 32}, check_owned,
                             &(struct list_question){f, owner, lease.objects}, error);
     fact->listed = !rc;

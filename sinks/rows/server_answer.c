@@ -4,6 +4,7 @@
 #include "roles/registry/tenure.h"
 #include "roles/storage/owned.h"
 #include "roles/storage/queries.h"
+#include "sinks/rows/related.h"
 
 #include <stdlib.h>
 
@@ -44,27 +45,6 @@ static const struct dsdn_table *read_table(struct answer *a)
     return &a->state->tables[a->in.failed ? 0 : table];
 }
 
-static void answer_keys(struct answer *a)
-{
-    struct rows_leaf items[ROWS_KEYS_MAX];
-    bool asked[DSDN_STATE_TABLES_MAX] = {false};
-    for (size_t left = ROWS_KEYS_MAX; rows_more(&a->in);) {
-        const struct dsdn_table *t = read_table(a);
-        struct rows_leaves keys = {items, (size_t)bytes_get_number(&a->in, 2)};
-        const uint8_t *bytes = bytes_take(&a->in, keys.cnt * t->desc->key_len);
-        a->in.failed |= keys.cnt > left || asked[t->number];
-        if (a->in.failed) return;
-        asked[t->number] = true;
-        left -= keys.cnt;
-        for (size_t i = 0; i < keys.cnt; i++)
-            items[i] = rows_leaf_of(t->number, (struct rows_entry){.key = bytes + i * t->desc->key_len});
-        rows_leaves_sort(&keys);
-        const struct rows_leaves undone = changes_since(a, a->root, t->number);
-        rows_proof_make(t, undone, keys, a->out);
-        free(undone.items);
-    }
-}
-
 /* ---- whole tables ---- */
 
 static int by_key(const void *a, const void *b, void *key_len)
@@ -96,7 +76,7 @@ static void put_changes(struct answer *a, const struct dsdn_table *t, const stru
     free(undone.items);
 }
 
-static void put_rows(struct answer *a, const struct dsdn_table *t)
+static void put_rows(struct answer *a, const struct dsdn_table *t, struct rows_out *out)
 {
     struct rows_out now = {.failed = false}, changes = now;
     uint8_t value[DSDN_VALUE_MAX];
@@ -105,7 +85,7 @@ static void put_rows(struct answer *a, const struct dsdn_table *t)
     for (uint32_t i = 0; !now.failed && i < t->live_cnt; i++)
         rows_put_entry(&now, t->number, rows_entry_of(t, rows[i], value));
     put_changes(a, t, a->root, &changes);
-    rows_merge(a->out, t->number, rows_written(&now), rows_written(&changes));
+    rows_merge(out, t->number, rows_written(&now), rows_written(&changes));
     a->out->failed |= now.failed || changes.failed;
     free(rows);
     rows_free(&now);
@@ -140,7 +120,77 @@ static void answer_table(struct answer *a)
     if (as_changes)
         put_changes(a, t, base, a->out);
     else
-        put_rows(a, t);
+        put_rows(a, t, a->out);
+}
+
+/* ---- keys ---- */
+
+static void put_proof(struct answer *a, const struct dsdn_table *t, struct rows_leaves keys)
+{
+    const struct rows_leaves undone = changes_since(a, a->root, t->number);
+    rows_leaves_sort(&keys);
+    rows_proof_make(t, undone, keys, a->out);
+    free(undone.items);
+}
+
+static void put_small_table(struct answer *a, const struct dsdn_table *t)
+{
+    struct rows_out rows = {.failed = false};
+    if (t->live_cnt > ROWS_SMALL_TABLE) return;
+    put_rows(a, t, &rows);
+    rows_put_number(a->out, t->desc->id, 2);
+    rows_put_number(a->out, 0, 2);
+    rows_put_part(a->out, rows_written(&rows));
+    a->out->failed |= rows.failed;
+    rows_free(&rows);
+}
+
+static void put_related(struct answer *a, const struct rows_related *related, const struct dsdn_table *t)
+{
+    struct rows_leaf items[ROWS_RELATED_MAX];
+    struct rows_leaves keys = {items, 0};
+    for (const struct rows_related_key *k = related->keys; k < related->keys + related->cnt; k++)
+        if (k->table == t->number) items[keys.cnt++] = rows_leaf_of(k->table, (struct rows_entry){.key = k->key});
+    if (!keys.cnt) return;
+    rows_put_number(a->out, t->desc->id, 2);
+    rows_put_number(a->out, keys.cnt, 2);
+    for (size_t i = 0; i < keys.cnt; i++) rows_put(a->out, items[i].entry.key, t->desc->key_len);
+    put_proof(a, t, keys);
+}
+
+/* Naming a table without keys asks for extras: `head` for related rows, and any other for itself. */
+static void put_extras(struct answer *a, const struct dsdn_view asked[dsdn_TABLE_END])
+{
+    struct rows_related related = {.state = a->state};
+    if (!asked[dsdn_sys_TABLE_head].bytes || asked[dsdn_sys_TABLE_head].len) return;
+    for (uint32_t table = 0; table < dsdn_TABLE_END; table++) {
+        const struct dsdn_view keys = asked[table];
+        if (keys.bytes && !keys.len && table != dsdn_sys_TABLE_head) put_small_table(a, &a->state->tables[table]);
+        for (size_t at = 0; at < keys.len; at += rows_desc(table)->key_len) {
+            rows_related_add(&related, table, keys.bytes + at);
+            a->server->undone_cnt += related.cnt / SCANNED_PER_UNDONE;
+        }
+    }
+    for (uint32_t table = 0; table < dsdn_TABLE_END; table++) put_related(a, &related, &a->state->tables[table]);
+}
+
+static void answer_keys(struct answer *a)
+{
+    struct rows_leaf items[ROWS_KEYS_MAX];
+    struct dsdn_view asked[dsdn_TABLE_END] = {{NULL, 0}};
+    for (size_t left = ROWS_KEYS_MAX; rows_more(&a->in);) {
+        const struct dsdn_table *t = read_table(a);
+        const size_t cnt = (size_t)bytes_get_number(&a->in, 2);
+        const uint8_t *bytes = bytes_take(&a->in, cnt * t->desc->key_len);
+        a->in.failed |= cnt > left || asked[t->number].bytes;
+        if (a->in.failed) return;
+        asked[t->number] = (struct dsdn_view){bytes, cnt * t->desc->key_len};
+        left -= cnt;
+        for (size_t i = 0; i < cnt; i++)
+            items[i] = rows_leaf_of(t->number, (struct rows_entry){.key = bytes + i * t->desc->key_len});
+        put_proof(a, t, (struct rows_leaves){items, cnt});
+    }
+    put_extras(a, asked);
 }
 
 /* ---- lists ---- */

@@ -1,9 +1,9 @@
 #include "sinks/rows/view.h"
 
 #include "log/genesis.h"
-#include "roles/registry/queries.h"
 #include "roles/storage/owned.h"
 #include "roles/storage/queries.h"
+#include "sinks/rows/related.h"
 
 enum { USED_BYTES = 32 << 10, REPLICAS_AHEAD_MAX = 128, NUMBERS_KEPT = 1 << 16 };
 
@@ -59,13 +59,18 @@ static uint32_t insert(struct rows_view *v, struct dsdn_table *t, const void *by
     return row;
 }
 
+void rows_view_foresee(struct rows_view *v, uint32_t table, const uint8_t *key)
+{
+    rows_put_number(&v->used, table, 1);
+    rows_put(&v->used, key, rows_desc(table)->key_len);
+}
+
 static void note_use(struct rows_view *v, uint32_t table, const uint8_t *key)
 {
     struct rows_fact *fact = rows_facts_find(v->facts, table, key);
     if (!fact || fact->used || v->used.buffer.len > USED_BYTES) return;
     fact->used = true;
-    rows_put_number(&v->used, table, 1);
-    rows_put(&v->used, key, rows_desc(table)->key_len);
+    rows_view_foresee(v, table, key);
 }
 
 static uint32_t enter(void *view, uint32_t table, const uint8_t *key)
@@ -95,33 +100,19 @@ static void enter_all(struct rows_view *v, uint32_t table)
 
 /* ---- what is usually looked up next ---- */
 
-static void want_pair(struct rows_facts *f, uint32_t table, const uint8_t first[32], const uint8_t second[32])
+static void want(void *facts, uint32_t table, const uint8_t *key)
 {
-    uint8_t key[64];
-    bool swapped = table == dsdn_TABLE_affinity && memcmp(first, second, 32) > 0;
-    memcpy(key, swapped ? second : first, 32);
-    memcpy(key + 32, swapped ? first : second, 32);
-    rows_facts_want(f, table, key);
+    rows_facts_want(facts, table, key);
 }
 
 /* With the rows by which readers rank the holders. */
 static void want_replicas(struct rows_view *v, uint32_t first)
 {
     const struct dsdn_state *s = &v->partial.state;
-    uint32_t nodes[DSDN_REPLICAS_MAX];
     if (v->replicas_ahead < REPLICAS_AHEAD_MAX) v->replicas_ahead = 2 * v->replicas_ahead + 2;
     for (uint32_t chunk = first;
-         chunk < s->tables[dsdn_TABLE_chunk].row_end && chunk - first < v->replicas_ahead; chunk++) {
-        if (!dsdn_table_live(&s->tables[dsdn_TABLE_chunk], chunk)) continue;
-        const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
-        for (uint32_t i = dsdn_query_replicas(s, chunk, nodes); i--;) {
-            const struct dsdn_row_node *n = dsdn_node_at(s, nodes[i]);
-            want_pair(v->facts, dsdn_TABLE_replica, k->chunk, n->id);
-            want_pair(v->facts, dsdn_TABLE_stake, n->id, dsdn_node_owner(n));
-            want_pair(v->facts, dsdn_TABLE_affinity, dsdn_object_at(s, k->object)->owner, n->id);
-            want_pair(v->facts, dsdn_TABLE_affinity, dsdn_object_at(s, k->object)->owner, dsdn_node_owner(n));
-        }
-    }
+         chunk < s->tables[dsdn_TABLE_chunk].row_end && chunk - first < v->replicas_ahead; chunk++)
+        if (dsdn_table_live(&s->tables[dsdn_TABLE_chunk], chunk)) rows_of_holders(s, chunk, want, v->facts);
 }
 
 static void expect(struct dsdn_partial *p, uint32_t table, const uint8_t *key)
@@ -228,6 +219,13 @@ static void need(struct dsdn_partial *p, uint32_t table, uint32_t index, struct 
 
 /* ---- roots ---- */
 
+/* At later roots only their changes are fetched. */
+static void wish_first_tables(struct rows_facts *facts)
+{
+    for (uint32_t i = 0; i < ROWS_BASE_TABLES; i++) facts->wished[rows_base_tables[i]] = true;
+    facts->wished[dsdn_TABLE_economy] = facts->wished[dsdn_TABLE_tariff] = true;
+}
+
 int rows_view_prepare(const struct rows_view *v, struct rows_facts *facts, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
@@ -236,8 +234,11 @@ int rows_view_prepare(const struct rows_view *v, struct rows_facts *facts, struc
         const uint8_t *key = bytes_take(&in, rows_desc(table)->key_len);
         if (key) rows_facts_want(facts, table, key);
     }
+    if (!v->facts) wish_first_tables(facts);
+    facts->is_renewing = true;
     for (uint32_t i = 0; !rc && i < ROWS_BASE_TABLES; i++)
         rc = rows_facts_fetch_table(facts, rows_base_tables[i], error);
+    facts->is_renewing = false;
     return rc;
 }
 

@@ -35,6 +35,8 @@ struct rows_view {
     uint32_t replicas_ahead;      /* chunks whose replicas were asked for last */
 };
 
+/* rows_view_foresee counts a row as used. */
+void rows_view_foresee(struct rows_view *v, uint32_t table, const uint8_t *key);
 /* rows_view_prepare fetches what a view always has, and the rows that this one has used.  It changes only the
  * facts. */
 int rows_view_prepare(const struct rows_view *v, struct rows_facts *facts, struct dsdn_error *error);

@@ -637,7 +637,7 @@ uint64_t dsdn_client_due(const struct dsdn_client *c)
     for (uint32_t i = 0; i < c->request_cnt; i++) {
         const struct request *r = &c->requests[i];
         sooner(c, dsdn_client_patience(c, r), &due);
-        sooner(c, r->sent_ms + (r->transfer ? c->hedge_ms : HEDGE_FIRST_MS), &due);
+        sooner(c, r->transfer ? hedge_time(c, r) : r->sent_ms + HEDGE_FIRST_MS, &due);
     }
     for (uint32_t i = 0; i < c->peer_cnt; i++) sooner(c, c->peers[i].pause_ms, &due);
     return due;

@@ -119,6 +119,7 @@ void dsdn_client_greeted(struct dsdn_client *c, const struct request *r, const s
     else
         (void)dsdn_session_proved(&p->session, a, frame, &error); /* its error is examined below */
     if (p->session.state == DSDN_SESSION_READY) p->greeted_cnt = 0;
+    p->trip_ms = (uint32_t)(c->now_ms - r->sent_ms);
     if (!error.code) return;
     dsdn_client_forget(c, r->peer);
     if (a->status == DSDN_STATUS_BUSY) {
@@ -152,9 +153,29 @@ static void sample(struct dsdn_client *c, uint32_t ms)
 /* Times for one leaf. */
 enum {
     RETRANSMIT_MS = 400, /* the longest delay that is attributed to lost packets */
-    FAR_MS = 50,
+    OVERTAKE_MS = 600,
+    OVERTAKEN_FOR_MS = 20000,
     SLOW_MS = 1000,
 };
+
+static bool has_holder(const struct transfer *t, uint32_t peer)
+{
+    for (uint32_t i = 0; i < t->holder_cnt; i++)
+        if (t->holders[i].peer == peer && !t->holders[i].out) return true;
+    return false;
+}
+
+/* A leaf has come before some that were asked of another holder long before.  Our own line would have delayed both. */
+static void note_overtaken(struct dsdn_client *c, const struct request *fast, uint32_t took_ms)
+{
+    const uint32_t lead_ms = took_ms > OVERTAKE_MS ? took_ms : OVERTAKE_MS;
+    for (const struct request *r = c->requests; r < c->requests + c->request_cnt; r++) {
+        if (r->state != UNDER_WAY || r->kind != DSDN_ASK_GET || r->peer == fast->peer) continue;
+        if (r->sent_ms + lead_ms > fast->sent_ms || !has_holder(r->transfer, fast->peer)) continue;
+        c->peers[r->peer].overtaken_ms = c->now_ms + OVERTAKEN_FOR_MS;
+        c->peers[fast->peer].overtaken_ms = 0;
+    }
+}
 
 /* The window grows while the round trip stays near its shortest: then what is sent more does not wait in a
  * queue of the line or the node.  On a lossy link most leaves also wait a few round trips for a retransmission, which is not a
@@ -169,6 +190,7 @@ void dsdn_client_good(struct dsdn_client *c, const struct request *r)
     p->heard_ms = c->now_ms;
     if (!carries_leaf(r)) return;
     sample(c, ms);
+    if (r->kind == DSDN_ASK_GET) note_overtaken(c, r, ms);
     c->leaf_peer = r->peer;
     p->best_ms = !p->round_ms || ms < p->best_ms ? ms : p->best_ms;
     p->round_ms = p->round_ms ? p->round_ms - p->round_ms / 8 + ms : ms * 8 + 1;

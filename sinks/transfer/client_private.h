@@ -9,6 +9,8 @@
 #include "sinks/transfer/client.h"
 #include "sinks/transfer/credit.h"
 
+#include <sys/param.h>
+
 /* What a transfer has to get done: its leaves or challenges, a LEAVES or OFFER for each section, and one last
  * request, which is COMMIT, HOLD, HAVE or CREDIT. */
 enum { ITEM_SECTION = DSDN_LARGE_LEAVES_MAX, ITEM_LAST = ITEM_SECTION + DSDN_SECTIONS_MAX };
@@ -25,6 +27,7 @@ enum {
     SAMPLES = 100,
     HEDGE_FIRST_MS = 300,
     HEDGE_LEAST_MS = 10,
+    FAR_MS = 50,
     STALL_MS = 1000,
     SILENT_MS = 10000, /* of a node beside which there are others */
     GREET_MS = 3000,
@@ -55,6 +58,8 @@ struct peer {
     uint32_t credit_epoch;      /* ... unless this session has ended before */
     bool crediting;             /* one is under way */
     uint32_t round_ms, best_ms; /* of a leaf: smoothed, times 8; the shortest.  0: unknown */
+    uint32_t trip_ms;           /* of the end of its greeting */
+    uint64_t overtaken_ms;      /* until then it is asked only if no other holder is ready */
 };
 
 /* A node in one transfer. */
@@ -211,6 +216,17 @@ static inline struct holder *holder_of(const struct request *r)
 static inline bool carries_leaf(const struct request *r)
 {
     return r->transfer && r->transfer->what != CHALLENGE && r->item < ITEM_SECTION;
+}
+
+/* On a long line, a new connection or a lost packet delays a leaf by some round trips.  A holder that has been
+ * silent for longer is not waited for, however long the queue has made other leaves take. */
+static inline uint64_t hedge_time(const struct dsdn_client *c, const struct request *r)
+{
+    const struct peer *p = &c->peers[r->peer];
+    const uint64_t late_ms = r->sent_ms + c->hedge_ms;
+    if (p->trip_ms < FAR_MS || !carries_leaf(r)) return late_ms;
+    const uint64_t silent_ms = p->round_ms ? MAX(r->sent_ms, p->heard_ms) + p->best_ms : late_ms;
+    return MIN(late_ms, silent_ms) + MIN(5 * p->trip_ms, (uint32_t)STALL_MS);
 }
 
 /* The place in t->sections of a leaf or of a section's item. */

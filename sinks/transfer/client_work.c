@@ -28,7 +28,7 @@ static bool slow(const struct dsdn_client *c, uint32_t peer)
     for (uint32_t i = 0; i < c->request_cnt; i++) {
         const struct request *r = &c->requests[i];
         if (r->peer == peer && carries_leaf(r) && r->state == UNDER_WAY &&
-            c->now_ms >= r->sent_ms + c->hedge_ms)
+            c->now_ms >= hedge_time(c, r))
             return true;
     }
     return false;
@@ -55,6 +55,23 @@ static bool all_lack(const struct transfer *t, uint32_t leaf)
     return true;
 }
 
+static bool is_overtaken(const struct dsdn_client *c, uint32_t peer)
+{
+    return c->now_ms < c->peers[peer].overtaken_ms;
+}
+
+/* One that is neither overtaken nor in any trouble can be asked for the item, as soon as its window has room. */
+static bool has_fast_holder(const struct dsdn_client *c, const struct transfer *t, uint32_t item)
+{
+    for (uint32_t i = 0; i < t->holder_cnt; i++) {
+        const struct holder *h = &t->holders[i];
+        const struct peer *p = &c->peers[h->peer];
+        if (h->out || h->fails || p->pause_ms > c->now_ms || p->session.state != DSDN_SESSION_READY) continue;
+        if (!is_overtaken(c, h->peer) && !lacks(t, i, item) && !asked(c, t, i, item)) return true;
+    }
+    return false;
+}
+
 /* The holder to ask for an item now, or NO_PEER.  Of those that failed least the first ones in the caller's
  * order serve, as many as `spread`; who does not even greet in time does not count among them. */
 static int pick(struct dsdn_client *c, struct transfer *t, uint32_t item, bool hedge)
@@ -67,6 +84,7 @@ static int pick(struct dsdn_client *c, struct transfer *t, uint32_t item, bool h
             const struct holder *h = &t->holders[i];
             struct peer *p = &c->peers[h->peer];
             if (h->out || h->fails != fails || p->pause_ms > c->now_ms || lacks(t, i, item)) continue;
+            if (is_overtaken(c, h->peer) && has_fast_holder(c, t, item)) continue;
             if (p->session.state != DSDN_SESSION_READY) {
                 bool late = p->session.state != DSDN_SESSION_NONE &&
                             c->now_ms >= p->session.hello_ms + HEDGE_FIRST_MS;
@@ -137,10 +155,31 @@ static bool load_leaf(struct transfer *t, struct request *r)
     return !rc;
 }
 
+static bool has_unasked_leaf(struct transfer *t)
+{
+    for (uint32_t leaf = t->next_leaf; leaf < dsdn_leaves(t->end); leaf++)
+        if (*state_of(t, leaf) == ITEM_WANTED) return true;
+    return false;
+}
+
+/* The ranges that a reader fetches ahead are served in their order.  Taking turns, they would all end together, and
+ * leave the line idle until the next ones begin. */
+static bool awaits_earlier_range(const struct dsdn_client *c, const struct transfer *t)
+{
+    for (uint32_t i = 0; i < c->transfer_cnt; i++) {
+        struct transfer *other = c->transfers[i];
+        if (other->what != FETCH || other->ended || other->ready || other->id > t->id) continue;
+        if (other->end != t->offset || !dsdn_equal32(other->chunk, t->chunk)) continue;
+        if (other->sections[0].state == ITEM_THERE && has_unasked_leaf(other)) return true;
+    }
+    return false;
+}
+
 static bool ask(struct dsdn_client *c, struct transfer *t, uint32_t item, bool hedge, struct request *r)
 {
     int holder = pick(c, t, item, hedge);
     if (holder == NO_PEER) return false;
+    if (kind_of(t, item) == DSDN_ASK_GET && !hedge && awaits_earlier_range(c, t)) return false;
     *r = (struct request){.transfer = t,
                           .holder = (uint32_t)holder,
                           .peer = t->holders[holder].peer,
@@ -153,15 +192,15 @@ static bool ask(struct dsdn_client *c, struct transfer *t, uint32_t item, bool h
 }
 
 /* A leaf that takes too long is asked of a second holder, as long as that makes no more than 5 % more work.
- */
+ * So is all that an overtaken holder owes. */
 static bool hedge(struct dsdn_client *c, struct transfer *t, struct request *r)
 {
     for (uint32_t i = 0; i < c->request_cnt; i++) {
         struct request *old = &c->requests[i];
-        if (old->transfer != t || old->state != UNDER_WAY || old->hedged ||
-            *state_of(t, old->item) != ITEM_ASKED || c->now_ms < old->sent_ms + c->hedge_ms ||
-            (carries_leaf(old) && c->leaves_hedged * 20 > c->leaves_asked))
-            continue;
+        if (old->transfer != t || old->state != UNDER_WAY || old->hedged || *state_of(t, old->item) != ITEM_ASKED) continue;
+        const bool is_affordable = !carries_leaf(old) || c->leaves_hedged * 20 <= c->leaves_asked;
+        const bool is_abandoned = is_overtaken(c, old->peer) && has_fast_holder(c, t, old->item);
+        if (!is_abandoned && (c->now_ms < hedge_time(c, old) || !is_affordable)) continue;
         if (!ask(c, t, old->item, true, r)) continue;
         c->leaves_hedged += carries_leaf(old);
         t->status.hedged += carries_leaf(old);

@@ -28,7 +28,7 @@ static struct world {
     struct rows_source source;
     struct rows_view view;
     void (*lie)(uint8_t question, struct dsdn_buffer *answer); /* of a server that is asked first */
-    uint32_t lies, caught;
+    uint32_t lies, caught, questions;
     bool down, may_refuse;
 } w;
 
@@ -50,6 +50,7 @@ static int ask(void *self, struct dsdn_view question, rows_check *check, void *u
 {
     int rc = DSDN_E_PROOF;
     (void)self;
+    w.questions++;
     if (w.down) return dsdn_fail(error, DSDN_E_AGAIN, "down");
     for (int honest = !w.lie; rc == DSDN_E_PROOF; honest++) {
         struct rows_out answer = {.failed = false};
@@ -173,6 +174,28 @@ static void test_rows_and_lists_are_those_of_the_root(void **state)
         expect_keys_of(w.ahead);
     }
     assert_true(dsdn_engine_state(w.then)->tables[dsdn_TABLE_replica].live_cnt > 50);
+}
+
+static void test_the_first_answer_has_small_tables_and_few_objects(void **state)
+{
+    const struct dsdn_state *s = dsdn_engine_state(w.then), *seen = &w.view.partial.state;
+    uint32_t spared = 0;
+    (void)state;
+    assert_true(advance(batch_cnt - LAG));
+    for (uint32_t row = 0; row < s->tables[dsdn_TABLE_lease].row_end; row++) {
+        const struct dsdn_row_lease *lease = dsdn_lease_at(s, row);
+        rows_view_free(&w.view);
+        for (uint32_t table = dsdn_sys_TABLE_head + 1; table < dsdn_TABLE_END; table++)
+            memset(w.source.copies[table].table_root, 0, 32);
+        rows_view_foresee(&w.view, dsdn_TABLE_lease, lease->owner);
+        w.questions = 0;
+        assert_true(advance(0));
+        assert_int_equal(dsdn_table_whole(seen, dsdn_TABLE_economy)->live_cnt, s->tables[dsdn_TABLE_economy].live_cnt);
+        assert_int_equal(w.questions, 1);
+        assert_int_equal(dsdn_objects_with(seen, lease->owner)->live_cnt, lease->objects);
+        spared += lease->objects && w.questions == 1;
+    }
+    assert_true(spared > 0);
 }
 
 static void test_rows_keep_their_numbers_and_addresses(void **state)
@@ -406,7 +429,7 @@ int main(void)
         TEST(test_false_and_partial_answers_are_refused), TEST(test_a_row_cannot_be_hidden_in_a_hash),
         TEST(test_a_failed_lookup_loses_the_view),        TEST(test_outcomes_are_proven),
         TEST(test_a_root_needs_more_than_two_thirds),     TEST(test_a_rollback_drops_the_roots),
-        TEST(test_nodes_without_stake_are_not_fetched)};
+        TEST(test_nodes_without_stake_are_not_fetched),   TEST(test_the_first_answer_has_small_tables_and_few_objects)};
     if (dsdn_generator_genesis_of(&options, &genesis, NULL) || dsdn_generate(&options, NULL)) return 1;
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -276,6 +276,63 @@ static void the_status_names_the_oldest_request_wherever_it_is_listed(void **sta
     assert_non_null(strstr(text, " to node 00000000, for 5 ms"));
 }
 
+static void an_overtaken_holder_loses_its_leaves_unless_it_is_the_last(void **unused)
+{
+    static const struct {
+        uint32_t lead_ms, took_ms;
+        const char *asked;
+    } cases[] = {{599, 10, ""}, {700, 701, ""}, {700, 700, "1111"}, {600, 10, "1111"}};
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        begin(4);
+        const struct request fast = {.transfer = t, .holder = 1, .peer = 1, .kind = DSDN_ASK_GET, .sent_ms = NOW + cases[i].lead_ms};
+        c->hedge_ms = 10000;
+        assert_string_equal(asked(NOW), "0000");
+        c->now_ms = fast.sent_ms + cases[i].took_ms;
+        dsdn_client_good(c, &fast);
+        assert_string_equal(asked(c->now_ms), cases[i].asked);
+    }
+    for (int others_are_out = 0; others_are_out < 2; others_are_out++) {
+        begin(2);
+        c->peers[0].overtaken_ms = NOW + 1;
+        t->holders[1].out = t->holders[2].out = others_are_out;
+        assert_string_equal(asked(NOW), others_are_out ? "00" : "11");
+    }
+}
+
+static void a_far_holder_gets_five_round_trips_more(void **unused)
+{
+    (void)unused;
+    begin(1);
+    c->peers[0].trip_ms = 100;
+    assert_string_equal(asked(NOW), "0");
+    assert_int_equal(dsdn_client_due(c), NOW + 800);
+    assert_string_equal(asked(NOW + 799), "");
+    assert_string_equal(asked(NOW + 800), "1");
+    begin(1);
+    c->peers[0].trip_ms = 100;
+    leaf_took(120);
+    assert_string_equal(asked(NOW), "0");
+    c->peers[0].heard_ms = NOW + 50;
+    assert_int_equal(dsdn_client_due(c), NOW + 670);
+}
+
+static void adjacent_ranges_are_asked_for_in_order(void **unused)
+{
+    static const uint8_t zeros[32];
+    (void)unused;
+    begin(1);
+    for (uint32_t leaf = 1; leaf < 7; leaf += 3) {
+        const struct dsdn_fetch fetch = {.chunk = zeros, .size = 7 * DSDN_LEAF_BYTES, .nodes = zeros, .node_cnt = 1,
+                                         .offset = leaf * DSDN_LEAF_BYTES, .len = 3 * DSDN_LEAF_BYTES};
+        must(dsdn_client_fetch_begin(c, &fetch, &t, test_error()));
+        t->sections[0].state = ITEM_THERE;
+    }
+    c->peers[0].window = 7;
+    assert_string_equal(asked(NOW), "0000000");
+    for (uint32_t i = 0; i < 7; i++) assert_int_equal(c->requests[i].item, i);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -294,6 +351,9 @@ int main(void)
         cmocka_unit_test(a_leaf_is_wanted_again_when_both_of_its_requests_expire_together),
         cmocka_unit_test(a_piece_of_64_kib_is_as_quick_as_a_greeting),
         cmocka_unit_test(the_status_names_the_oldest_request_wherever_it_is_listed),
+        cmocka_unit_test(an_overtaken_holder_loses_its_leaves_unless_it_is_the_last),
+        cmocka_unit_test(a_far_holder_gets_five_round_trips_more),
+        cmocka_unit_test(adjacent_ranges_are_asked_for_in_order),
     };
     return cmocka_run_group_tests(tests, NULL, end);
 }

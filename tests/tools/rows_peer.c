@@ -11,6 +11,7 @@
 #include "services/host/p2p/rows.h"
 #include "sinks/rows/server.h"
 #include "statemachine/checkpoint.h"
+#include "tests/support/rows_extras.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -54,6 +55,10 @@ static void on_message(void *self, struct swarm_peer *peer, const struct swarm_m
     int rc = rows_server_answer(&server, dsdn_engine_state(engine), question, &answer, NULL);
     (void)self;
     questions++;
+    if (strcmp(manner, "honest") != 0) { /* so that the lie is in a proof or a list */
+        const size_t extras = extras_offset(&server, dsdn_engine_state(engine), question);
+        if (extras < answer.buffer.len) answer.buffer.len = extras;
+    }
     if (!rc && *question.bytes == ROWS_KEYS && !strcmp(manner, "false"))
         answer.buffer.bytes[answer.buffer.len / 2] ^= 1;
     if (!rc && *question.bytes == ROWS_OWNED && !strcmp(manner, "partial")) answer.buffer.len -= 32;

@@ -17,6 +17,9 @@ enum {
     SIGNING_MS = 3000,        /* for the votes on a batch that the servers have applied */
     SEARCH_MS = 10000,        /* for a server, in a network that had some */
     QUIET_MS = 150000, /* an idle sequencer publishes a batch every minute */
+    KEEP_TRIPS = 60,   /* for which an unhurried owner keeps a root, ... */
+    KEEP_MS = 8000,    /* ... but not until votes seem to be missing, ... */
+    KEEP_BATCHES = 24, /* ... or the servers forget it */
 };
 
 /* ---- lookups that fail ---- */
@@ -74,6 +77,7 @@ static int adopt(struct light *l, const struct rows_signed *root, struct dsdn_er
         return DSDN_OK;
     }
     l->root = *root;
+    l->adopted_ms = clock_ticks();
     l->fetching = position_of(&root->head);
     l->refusal.code = DSDN_OK;
     l->timeout_ms -= l->timeout_ms / 8; /* back to the usual one, after an outage */
@@ -164,6 +168,35 @@ static void watch_servers(struct light *l, const struct census *c)
         servers_look_further(l);
 }
 
+void light_foresee(const struct follower *f, const uint8_t key[32])
+{
+    if (!f->light) return;
+    rows_view_foresee(&f->light->view, dsdn_TABLE_account, key);
+    rows_view_foresee(&f->light->view, dsdn_TABLE_lease, key);
+    rows_view_foresee(&f->light->view, dsdn_sys_TABLE_nonce, key);
+}
+
+void light_set_unhurried(const struct follower *f, bool unhurried)
+{
+    if (f->light) f->light->is_unhurried = unhurried;
+}
+
+static bool keeps_root(const struct light *l)
+{
+    const uint64_t age_ms = clock_ticks() - l->adopted_ms;
+    if (!l->is_unhurried || l->view.mixed || l->expected.buffer.len) return false;
+    if (age_ms >= KEEP_TRIPS * (l->trip_ms - 1) || age_ms >= KEEP_MS || light_unsigned_ms(l) >= KEEP_MS) return false;
+    return servers_progress(l).applied < l->root.head.sequence + KEEP_BATCHES;
+}
+
+/* A root below the goal would have to be replaced before its first use. */
+static bool awaits_better_offer(const struct light *l)
+{
+    for (const struct swarm_peer *peer = NULL; (peer = swarm_next(l->p2p->swarm, peer));)
+        if (server_of(peer)->offer.sequence >= l->goal) return false;
+    return !l->doubt.code && (!l->linked_ms || clock_ticks() - l->linked_ms < SIGNING_MS / 2);
+}
+
 int light_turn(struct light *l, uint32_t wait_ms, struct dsdn_error *error)
 {
     struct follower *f = l->follower;
@@ -172,7 +205,8 @@ int light_turn(struct light *l, uint32_t wait_ms, struct dsdn_error *error)
     if (rc) return rc;
     l->waiting_ms = 0;
     (void)p2p_turn(l->p2p, l->current ? 0 : wait_ms);
-    if (clock_ticks() >= l->retry_ms && trust_find_root(l, position_of(&l->root.head), &root))
+    const bool waits = clock_ticks() < l->retry_ms || (l->current ? keeps_root(l) : awaits_better_offer(l));
+    if (!waits && trust_find_root(l, position_of(&l->root.head), &root))
         rc = adopt(l, &root, error);
     const struct census peers = count_peers(l);
     if (!rc && !l->current) rc = start(l, &peers, error);

@@ -4,6 +4,7 @@
 
 #include "net/clock.h"
 #include "services/host/light.h"
+#include "services/host/light_trips.h"
 #include "services/host/p2p/rows.h"
 #include "sinks/rows/evidence.h"
 #include "sinks/rows/view.h"
@@ -69,7 +70,8 @@ struct light {
     uint64_t goal;      /* batches that the peers had applied when they were first heard */
     uint64_t linked_ms; /* since when it has had a peer with a log; 0: it has none */
     uint64_t waiting_ms; /* since when a lookup is failing, or 0 */
-    uint64_t opened_ms, looked_ms, retry_ms;
+    uint64_t opened_ms, looked_ms, retry_ms, adopted_ms;
+    bool is_unhurried;
     struct dsdn_error doubt; /* why expired validators are not believed; code 0: no reason */
 
     uint64_t awaited, awaited_ms; /* batches whose root is not signed yet, and since when; 0 ms: none */
@@ -96,6 +98,7 @@ struct light {
         struct rows_out body;
     } call;
     uint32_t timeout_ms, rounds;
+    uint64_t trip_ms;   /* of the fastest answer, plus 1; 0: there was none */
     uint64_t preferred; /* the id of the peer that answered last */
 };
 

@@ -107,7 +107,10 @@ static enum swarm_status call(struct light *l, uint64_t id, struct dsdn_view req
     if (l->timeout_ms < TIMEOUT_MS) l->timeout_ms = TIMEOUT_MS;
     l->call.status = SWARM_CLOSED;
     l->call.open = peer && swarm_request(peer, KIND_ROWS, request, l->timeout_ms, 0);
+    const uint64_t asked_ms = clock_ticks();
     for (bool more = false; l->call.open;) more = p2p_turn(l->p2p, more ? 0 : TURN_MS);
+    const uint64_t trip_ms = clock_ticks() - asked_ms + 1;
+    if (l->call.status == SWARM_OK && (!l->trip_ms || trip_ms < l->trip_ms)) l->trip_ms = trip_ms;
     return l->call.status;
 }
 

@@ -41,6 +41,12 @@ uint64_t light_known(const struct follower *f)
     return f->light ? servers_progress(f->light).applied : 0;
 }
 
+uint64_t light_known_at_start(const struct follower *f)
+{
+    const uint64_t known = light_known(f);
+    return f->light && f->light->goal < known ? f->light->goal : known;
+}
+
 bool light_lacks(const struct follower *f, uint64_t batch_cnt)
 {
     const struct light *l = f->light;

@@ -2,11 +2,15 @@
  * usage: test_bucket_rows [VOLUMES] */
 #include "roles/generator/generator.h"
 #include "roles/storage/chunk.h"
+#include "roles/storage/queries.h"
 #include "services/host/bucket_remote.h"
 #include "services/host/light/private.h"
 #include "sinks/buckets/volume_brief.h"
+#include "sinks/gateway/find.h"
+#include "sinks/rows/related.h"
 #include "sinks/rows/server.h"
 #include "tests/support/placement_world.h"
+#include "tests/support/rows_extras.h"
 
 #include <inttypes.h>
 
@@ -19,13 +23,44 @@ static struct {
     struct rows_server server;
     struct light light;
     uint64_t requests, bytes;
+    bool sends_no_extras, lies_first;
+    uint32_t caught;
 } w;
+
+static void expect_refusal(struct dsdn_view answer, rows_check *check, void *user)
+{
+    assert_int_equal(check(user, answer, NULL), DSDN_E_PROOF);
+    w.caught++;
+}
+
+/* Extras that are damaged, truncated, too many, of no table, and of a table that nobody wants. */
+static void lie(struct dsdn_buffer *answer, size_t extras, rows_check *check, void *user)
+{
+    const uint16_t nodes = rows_desc(dsdn_TABLE_node)->id;
+    const uint16_t groups[][2] = {{nodes, ROWS_RELATED_MAX + 1}, {UINT16_MAX, 1}, {nodes, 0}};
+    static const uint8_t keys[32 * (ROWS_RELATED_MAX + 1)];
+    answer->bytes[answer->len - 1] ^= 1;
+    expect_refusal((struct dsdn_view){answer->bytes, answer->len}, check, user);
+    answer->bytes[answer->len - 1] ^= 1;
+    for (size_t len = extras + 1; len < extras + 8; len++) expect_refusal((struct dsdn_view){answer->bytes, len}, check, user);
+    for (size_t i = 0; i < sizeof groups / sizeof *groups; i++) {
+        struct rows_out forged = {.failed = false};
+        rows_put(&forged, answer->bytes, extras);
+        rows_put(&forged, groups[i], sizeof groups[i]);
+        rows_put(&forged, keys, sizeof keys);
+        expect_refusal(rows_written(&forged), check, user);
+        rows_free(&forged);
+    }
+}
 
 static int ask(void *self, struct dsdn_view question, rows_check *check, void *user, struct dsdn_error *error)
 {
     struct rows_out answer = {.failed = false};
     (void)self;
     assert_int_equal(rows_server_answer(&w.server, dsdn_engine_state(w.engine), question, &answer, NULL), 0);
+    const size_t extras = extras_offset(&w.server, dsdn_engine_state(w.engine), question);
+    if (extras < answer.buffer.len && w.lies_first) lie(&answer.buffer, extras, check, user);
+    if (extras < answer.buffer.len && w.sends_no_extras) answer.buffer.len = extras;
     w.requests++;
     w.bytes += answer.buffer.len;
     int rc = check(user, rows_written(&answer), error);
@@ -184,9 +219,56 @@ static void a_pack_without_copies_costs_its_download(void **state)
     close_world();
 }
 
+static uint32_t count_holders(const uint8_t name[32], uint32_t index)
+{
+    const struct dsdn_state *s = &w.light.view.partial.state;
+    uint8_t nodes[DSDN_CLIENT_HOLDERS][32];
+    return dsdn_find_holders(s, dsdn_query_chunk(s, dsdn_query_object(s, bucket.owner, name), index), NULL, nodes);
+}
+
+/* Returns the requests from a bucket's head to the holders of its last packs and of a stripe. */
+static uint64_t read_cold(bool sends_no_extras, bool lies_first)
+{
+    enum { PIECES = 12, PACKS = 6, FIRST_PACK = (SEALS + 1) * BUCKET_SLOTS };
+    uint8_t container[32], volume[32];
+    open_world(1, PIECES);
+    struct dsdn_state *s = dsdn_engine_state_for_restore(w.engine);
+    bucket_container_name(&bucket, FIRST_PACK, container);
+    bucket_volume_name(&bucket, 1, volume);
+    rows_server_clear(&w.server);
+    add_object(s, container, PACKS);
+    dsdn_state_settle(s);
+    struct dsdn_row_object *head = add_object(s, bucket.head, 1);
+    head->has_manifest = true;
+    dsdn_store64(head->manifest, FIRST_PACK + PACKS - 1);
+    dsdn_state_settle(s);
+    assert_int_equal(rows_server_advance(&w.server, w.engine, NULL, NULL), 0);
+    w.sends_no_extras = sends_no_extras;
+    w.lies_first = lies_first;
+    light_foresee(&(struct follower){.light = &w.light}, bucket.owner);
+    begin_root();
+    assert_int_not_equal(dsdn_lease_find(&w.light.view.partial.state, bucket.owner), DSDN_NO_ROW);
+    assert_int_not_equal(dsdn_query_object(&w.light.view.partial.state, bucket.owner, bucket.head), DSDN_NO_ROW);
+    for (uint32_t back = 1; back <= 4; back++) assert_int_equal(count_holders(container, PACKS - back), 1);
+    for (uint32_t piece = 0; piece < PIECES; piece++) assert_int_equal(count_holders(volume, piece), 1);
+    assert_int_equal(w.light.view.lost.code, 0);
+    close_world();
+    return w.requests;
+}
+
+static void a_head_and_a_volume_take_one_request_each(void **state)
+{
+    (void)state;
+    assert_int_equal(read_cold(false, false), 2);
+    assert_in_range(read_cold(true, false), 10, 50);
+    assert_int_equal(read_cold(false, true), 2);
+    assert_true(w.caught > 20);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(volumes_with_copies), cmocka_unit_test(stripes),
+                                       cmocka_unit_test(a_head_and_a_volume_take_one_request_each),
                                        cmocka_unit_test(a_pack_without_copies_costs_its_download)};
     if (argc > 1) volume_cnt = strtoull(argv[1], NULL, 10);
     return cmocka_run_group_tests(tests, NULL, NULL);
