@@ -88,7 +88,7 @@
       "trusting period, pass a newer one with --trusted-header HEIGHT:HASH, or use --state from a run within "     \
       "the last week.")                                                                                            \
     X(73, CATALOGUE, 6, "the log's catalogue is missing, or its module cannot be used",                            \
-      "Pass the module with --catalogue FILE.so. It must have been built with the headers of this release (see "   \
+      "Pass the module with --catalogue FILE. A native one must be built with the headers of this release (see "   \
       "docs/reference/catalogues.md).")                                                                            \
     X(80, MISCONDUCT, 7, "the log is valid, but a validator signed a wrong state root",                            \
       "Tell the validator's operator: faulty memory or a modified program can cause this. To acknowledge it, put " \

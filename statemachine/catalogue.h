@@ -247,7 +247,7 @@ struct dsdn_catalogue {
      * A reducer must come to the same outcome and the same rows with and without a hint.  NULL: no hints. */
     void (*hint)(struct dsdn_prepared *const *batches, uint32_t cnt);
     /* It comes from a module, and the sequencer may run another build of that.  An event that it cannot decode therefore stops
-     * the replay with UPGRADE_REQUIRED, instead of making the batch invalid. */
+     * the replay with UPGRADE_REQUIRED, instead of making the batch invalid, unless the log has this very module. */
     bool loaded;
     const struct dsdn_invariant *invariants; /* in the order in which they are checked, ended by a NULL name; NULL: none */
     /* Writes the signatures that the reducer of a canonical event may pass to dsdn_signature_valid, in the order of the payload, and

@@ -3,7 +3,8 @@
  *
  * One engine holds the state of one log.  It is single-threaded: prepare batches on any thread (prepare.h),
  * judge and apply them on one.  Apply never fails half-way: it reserves every row first, so after an error
- * the state is what it was. */
+ * the state is what it was.  The exception is a ledger that runs out of memory in a rule (undo.h): its engine refuses all
+ * further batches. */
 #ifndef DSDN_STATEMACHINE_ENGINE_H
 #define DSDN_STATEMACHINE_ENGINE_H
 
@@ -42,7 +43,8 @@ extern const struct dsdn_certificate dsdn_certificate_verified;
 
 /* dsdn_engine_judge says whether a prepared batch is valid after the engine's newest: 0, or the reason (a
  * code of class 3, UPGRADE_REQUIRED to halt before it).  certificate: for takeover batches, else NULL.  What
- * takes the primary's data to judge is statemachine/direct.h's and the follower's part. */
+ * takes the primary's data to judge is statemachine/direct.h's and the follower's part.  A ledger's batch that
+ * was prepared for other rules than its own is prepared again (rules.h). */
 int dsdn_engine_judge(const struct dsdn_engine *e, const struct dsdn_prepared *p,
                       const struct dsdn_certificate *certificate, struct dsdn_error *error);
 

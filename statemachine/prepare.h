@@ -41,7 +41,7 @@ struct dsdn_prepared {
     uint64_t signatures;                          /* signatures verified */
     uint32_t checked;                             /* DSDN_CHECK_* done */
     dsdn_outcome *outcomes;                       /* op_cnt, filled by the engine */
-    const struct dsdn_catalogue *catalogue;       /* the one that dsdn_prepare was given */
+    const struct dsdn_catalogue *catalogue;       /* the one that dsdn_prepare was given; once judged, a ledger's rules */
     struct dsdn_hint *hints;                      /* room for the hints of hint_cap ops */
     uint32_t hint_cap;
     struct dsdn_listed_signature *listed;         /* approvals and evidence to verify ahead (statemachine/listed.h) */

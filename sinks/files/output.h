@@ -84,7 +84,9 @@ int dsdn_output_commit(struct dsdn_output *out, struct dsdn_error *error);
 /* dsdn_output_close discards whatever was not committed.  A zeroed output is fine. */
 void dsdn_output_close(struct dsdn_output *out);
 
-/* dsdn_output_replace does all of the above for a whole file.  It uses REPLACE and FOLLOW. */
+/* dsdn_output_whole does all of the above for a whole file, with REPLACE and `flags`.  It adds to *warnings, unless that is NULL. */
+int dsdn_output_whole(const char *path, unsigned flags, struct dsdn_view bytes, unsigned *warnings, struct dsdn_error *error);
+/* dsdn_output_replace is the same with FOLLOW. */
 int dsdn_output_replace(const char *path, const void *bytes, size_t len, struct dsdn_error *error);
 
 /* ---- many files with one sync ----

@@ -14,8 +14,6 @@
 int dsdn_output_fail(const struct dsdn_output *out, struct dsdn_error *error);
 /* Describes what has the destination's name.  False: nothing has, or see errno. */
 bool dsdn_output_stat(const struct dsdn_output *out, struct stat *st);
-int dsdn_output_whole(const char *path, unsigned flags, struct dsdn_view bytes, unsigned *warnings,
-                      struct dsdn_error *error);
 
 /* ---- output_content.c ---- */
 
