@@ -64,6 +64,7 @@ static void write_fields(struct dsdn_text *t, const struct dsdn_field *fields, u
         dsdn_text_member_string(t, "kind", kind->name);
         dsdn_text_member_string(t, "form", form_names[kind->form]);
         dsdn_text_member_u64(t, "width", kind->width);
+        if (f->since > 1) dsdn_text_member_u64(t, "since", f->since);
         write_flag(t, "signed", kind->is_signed);
         write_flag(t, "optional", kind->optional);
         if (kind->form == DSDN_FORM_NUMBER) dsdn_text_member_u64(t, "max", dsdn_field_max(f));

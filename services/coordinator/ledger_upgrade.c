@@ -1,5 +1,6 @@
 #include "services/coordinator/ledger_upgrade.h"
 
+#include "log/choice.h"
 #include "services/coordinator/ledger_crashes.h"
 #include "sinks/publish/ledger_hooks.h"
 #include "statemachine/checkpoint.h"
@@ -39,6 +40,40 @@ int ledger_upgrade_add(const struct coordinator *c, struct dsdn_batch_builder *b
     return rc ? rc : dsdn_batch_builder_end(builder, NULL, NULL, error);
 }
 
+static int keep_values(const char *owner, const char *member, const char *older_doc, const char *newer_doc,
+                       struct dsdn_error *error)
+{
+    struct dsdn_choices values = dsdn_choices_of(older_doc);
+    struct dsdn_view name;
+    uint64_t was, is;
+    while (values.declared && dsdn_choices_next(&values, &was, &name))
+        if (dsdn_choice_number(newer_doc, (const char *)name.bytes, name.len, &is) && is != was)
+            return dsdn_fail(
+                error, DSDN_E_CATALOGUE,
+                "the value \"%.*s\" of %s.%s must keep its number %llu; add new values at the end",
+                (int)name.len, (const char *)name.bytes, owner, member, (unsigned long long)was);
+    return DSDN_OK;
+}
+
+/* Descriptions do not decide whether a batch is valid, but renumbering would change what stored rows mean. */
+static int keep_enumerations(const struct dsdn_catalogue *older, const struct dsdn_catalogue *newer,
+                             struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (uint32_t i = 0; i < older->table_cnt && i < newer->table_cnt; i++) {
+        const struct dsdn_column *a = older->tables[i].columns(), *b = newer->tables[i].columns();
+        for (; !rc && a->name && b->name; a++, b++)
+            rc = keep_values(older->tables[i].name, a->name, a->doc, b->doc, error);
+    }
+    for (uint32_t i = 0; i < older->events->event_cnt && i < newer->events->event_cnt; i++) {
+        const struct dsdn_event_desc *event = &older->events->events[i];
+        const struct dsdn_field *a = event->fields(), *b = newer->events->events[i].fields();
+        for (; !rc && a->name && b->name; a++, b++)
+            rc = keep_values(event->name, a->name, a->doc, b->doc, error);
+    }
+    return rc;
+}
+
 static int check_publishing(struct coordinator *c, const struct dsdn_state *s, struct dsdn_error *error)
 {
     const struct dsdn_rules *own = c->catalogue->rules;
@@ -49,7 +84,9 @@ static int check_publishing(struct coordinator *c, const struct dsdn_state *s, s
             error, DSDN_E_CATALOGUE,
             "the module has %u bytes, which do not fit in a batch: this ledger's batch_max is %lld",
             next.size, (long long)DSDN_SETTING(s, batch_max));
-    return dsdn_rules_check_next(dsdn_follow_engine(c->follow), dsdn_head(s)->version, &next, error);
+    const struct dsdn_engine *e = dsdn_follow_engine(c->follow);
+    int rc = dsdn_rules_check_next(e, dsdn_head(s)->version, &next, error);
+    return rc ? rc : keep_enumerations(dsdn_engine_rules(e), c->catalogue, error);
 }
 
 int ledger_upgrade_check(struct coordinator *c, struct dsdn_error *error)
@@ -117,14 +154,30 @@ static int check_migrated(const struct dsdn_state *s, struct dsdn_error *error)
                      DSDN_RULES_NUMBER(dsdn_head(s)->version), dsdn_rule_fault_text(first, text));
 }
 
+/* Every later audit would stop at this batch, whatever another upgrade corrects. */
+static int check_invariants(const struct coordinator *c, const struct dsdn_state *s, struct dsdn_error *error)
+{
+    for (const struct dsdn_invariant *i = c->catalogue->invariants; i && i->name; i++) {
+        char detail[160] = "";
+        if (!i->holds(s, &c->genesis.event, detail, sizeof detail))
+            return dsdn_fail(
+                error, DSDN_E_CATALOGUE,
+                "rules %u were not published, because the ledger's rows would break their invariant "
+                "\"%.60s\"%s%s. Correct it, or repair the rows in a migration",
+                DSDN_RULES_NUMBER(dsdn_head(s)->version), i->name, *detail ? ": " : "", detail);
+    }
+    return DSDN_OK;
+}
+
 int ledger_upgrade_try(const struct coordinator *c, struct dsdn_engine *e,
                        const struct dsdn_batch *publishing, struct dsdn_error *error)
 {
     struct dsdn_engine *copy = NULL;
-    if (!has_migration(c->catalogue, dsdn_engine_state(e))) return DSDN_OK;
+    if (!c->catalogue->invariants && !has_migration(c->catalogue, dsdn_engine_state(e))) return DSDN_OK;
     int rc = copy_engine(c, e, &copy, error);
     if (!rc) rc = apply_empty_batch(copy, publishing, error);
     if (!rc) rc = check_migrated(dsdn_engine_state(copy), error);
+    if (!rc) rc = check_invariants(c, dsdn_engine_state(copy), error);
     dsdn_engine_free(copy);
     return rc;
 }

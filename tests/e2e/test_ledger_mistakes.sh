@@ -83,6 +83,11 @@ start() {
 }
 stop() { kill "${pid[sequencer]}"; wait "${pid[sequencer]}"; }
 is_upgraded() { fetch -f "http://127.0.0.1:$port/ledger" | grep -q 5.2.0; }
+refuses_upgrade() { # MODULE MESSAGE
+    (module=$1 coordinate --upgrade) >out 2>err
+    [ $? = 6 ] || fail "$1 is not refused: $(tail -3 err)"
+    says "$2" err
+}
 found() { # MODULE NUMBER
     module=$1 data=data$2 port=$(free_port) da="celestia:$url?namespace=$(printf %038d 0)636c756230303030303$2"
     ends 0 dsdn-coordinator init --catalogue "$module" --network club --key "$data.key" --da "$da" -o "$data.json" \
@@ -168,9 +173,7 @@ if can_run "WebAssembly rules" wasi; then
     send 0 "$(paid 2 1 1)"
     stop
     module=next.wasm
-    (coordinate --upgrade) >out 2>err
-    [ $? = 6 ] || fail "a migration that traps is not refused: $(tail -3 err)"
-    says "a migration fails on this ledger's rows: function round_down trapped" err
+    refuses_upgrade next.wasm "a migration fails on this ledger's rows: function round_down trapped"
     start
     send 0 "$(paid 2 1 1)"
     has_cash "$data" 2 998
@@ -190,6 +193,10 @@ if can_run "WebAssembly rules" wasi; then
     ends 0 replay query "$data" --table deadline --format ndjson
     holds -s 'length > 2000'
     stop
+    wasm -DRULES=2 -DRENUMBERED -o renumbered.wasm
+    refuses_upgrade renumbered.wasm 'the value "each" of Counted.step must keep its number 1'
+    wasm -DRULES=2 -DUNLUCKY=5 -o unlucky.wasm
+    refuses_upgrade unlucky.wasm 'would break their invariant "luck"'
     start --upgrade
     await is_upgraded || fail "the new rules are not adopted"
     send 0 "$(joined 13)"

@@ -5,6 +5,9 @@
 #ifndef GIFT
 #define GIFT 1000
 #endif
+#ifndef UNLUCKY
+#define UNLUCKY 13
+#endif
 #ifndef RULES
 #define RULES 1
 #endif
@@ -83,7 +86,7 @@ static bool has_no_thirteen(const struct dsdn_state *s, const struct dsdn_ev_gen
 {
     (void)genesis, (void)cap;
     *detail = 0;
-    return club_member_find(s, &(uint8_t){13}) == DSDN_NO_ROW;
+    return club_member_find(s, &(uint8_t){UNLUCKY}) == DSDN_NO_ROW;
 }
 
 static const struct dsdn_deadline_kind deadlines[] = {
