@@ -9,6 +9,7 @@
 #include "statemachine/rules.h"
 #include "views/module_imports.h"
 #include "views/native_identity.h"
+#include "views/saved_state.h"
 
 #include <dlfcn.h>
 #include <errno.h>
@@ -162,6 +163,7 @@ void catalogue_use_for_trials(void)
 
 int catalogue_load(const char *path, struct dsdn_error *error)
 {
+    saved_state_warn_on(stderr);
     uint8_t *bytes;
     size_t len;
     if (loaded_cnt == MODULES_MAX) return dsdn_fail(error, DSDN_E_USAGE, "too many catalogues");

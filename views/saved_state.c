@@ -5,7 +5,13 @@
 #include "views/catalogues.h"
 
 #include <stdatomic.h>
-#include <stdio.h>
+
+static FILE *warnings;
+
+void saved_state_warn_on(FILE *stream)
+{
+    warnings = stream;
+}
 
 /* Recorded WebAssembly rules run whichever module was given, unless that is on trial. */
 static bool names_its_rules(const struct dsdn_catalogue *catalogue, const struct dsdn_engine *restored)
@@ -23,8 +29,9 @@ void saved_state_accept(const struct dsdn_catalogue *catalogue, const struct dsd
 {
     static atomic_flag has_warned = ATOMIC_FLAG_INIT;
     const struct catalogue_module *module = catalogue_module(catalogue);
-    if (!module || names_its_rules(catalogue, restored) || atomic_flag_test_and_set(&has_warned)) return;
-    (void)fprintf(stderr,
+    if (!module || !warnings || names_its_rules(catalogue, restored) || atomic_flag_test_and_set(&has_warned))
+        return;
+    (void)fprintf(warnings,
                   "warning: the checkpoint %s may have been computed by another module than %s; if the rules "
                   "have changed since, replay the log from its genesis\n",
                   path, module->path);

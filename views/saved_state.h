@@ -8,14 +8,18 @@
 
 #include "statemachine/checkpoint.h"
 
+#include <stdio.h>
+
+/* Whoever loads a module calls this, before any thread starts. */
+void saved_state_warn_on(FILE *stream);
+
 /* dsdn_checkpoint_nearest under that rule. */
 int saved_state_nearest(const struct dsdn_catalogue *catalogue, const struct dsdn_checkpoint_options *options,
                         struct dsdn_store *store, const char *dir, uint64_t latest,
                         struct dsdn_engine **engine, struct dsdn_checkpoint_info *info,
                         char path[DSDN_CHECKPOINT_PATH]);
 
-/* For a checkpoint that must be used, and was restored with `catalogue`.  It warns on standard error, once in
- * a process. */
+/* For a checkpoint that must be used, and was restored with `catalogue`.  It warns once in a process. */
 void saved_state_accept(const struct dsdn_catalogue *catalogue, const struct dsdn_engine *restored,
                         const char *path);
 
