@@ -62,7 +62,10 @@ def check_alerts(rules):
             expect(named and set(re.findall(CODE, named[1] or "")) == reasons, f"#{anchor} does not name {name} with the codes {sorted(reasons)}")
     reference = (ROOT / "docs/reference/status.md").read_text()
     for code in sorted(codes | covered):
-        expect(code in covered, f"{code} has no alert")
+        if code == "STANDBY":  # the normal state of a ledger's second sequencer
+            expect(code not in covered, f"{code} is no fault, but has an alert")
+        else:
+            expect(code in covered, f"{code} has no alert")
         expect(code in codes, f"no program reports {code}")
         expect(f"`{code}`" in reference, f"status.md lacks {code}")
 

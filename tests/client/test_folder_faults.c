@@ -1,8 +1,9 @@
 /* link: dsdn_folders --wrap=readdir --wrap=pwrite --wrap=fstat --wrap=syncfs --wrap=fchmod --wrap=futimens
  --wrap=utimensat --wrap=symlinkat --wrap=renameat --wrap=unlinkat --wrap=mkdirat --wrap=fstatat
- --wrap=flock
+ --wrap=flock --wrap=clock_ticks
  --wrap=folder_screen --wrap=folder_file_of_entry --wrap=bucket_prefetch --wrap=poll */
 /* client/folders/ when system calls fail, when files change under it, and at the limits of names. */
+#include "net/clock.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/folders_rig.h"
 
@@ -299,7 +300,16 @@ INSTEAD(void, bucket_prefetch, (struct bucket * bucket, struct bucket_span span)
                        span.offset >> 10, span.len >> 10);
 }
 
-static void neighbours_are_prefetched_together_and_at_most_8_mib_ahead(void **unused)
+static uint64_t line_ms; /* that pass between two looks at the clock, with pretended spans */
+
+INSTEAD(uint64_t, clock_ticks, (void))
+{
+    static uint64_t now;
+    now = pretended_spans ? now + line_ms : __real_clock_ticks();
+    return now;
+}
+
+static void neighbours_are_prefetched_together_and_further_ahead_on_a_slow_line(void **unused)
 {
     (void)unused;
     enum { K = 1024 };
@@ -311,8 +321,16 @@ static void neighbours_are_prefetched_together_and_at_most_8_mib_ahead(void **un
     pretended_spans = spans;
     RIG_OK(down("dsdn://test", "out"));
     pretended_spans = NULL;
-    assert_string_equal(t.listing, "0:1:1+21 0:1:39+1 0:2:0+2048 0:2:2048+2048 0:3:0+2048 5:4:0+1 ");
+    assert_string_equal(t.listing, "0:1:1+21 0:1:39+1 0:2:0+2048 0:2:2048+2048 0:3:0+4096 7:4:0+1 ");
     assert_string_equal(t.events, "D:0007 D:0002 D:0001 D:0003 D:0004 D:0005 D:0000 D:0006 ");
+
+    assert_int_equal(rename("out", "first"), 0);
+    *t.listing = 0;
+    line_ms = 100;
+    pretended_spans = spans;
+    RIG_OK(down("dsdn://test", "out"));
+    pretended_spans = NULL;
+    assert_string_equal(t.listing, "0:1:1+21 0:1:39+1 0:2:0+2048 0:2:2048+2048 0:3:0+4096 0:4:0+1 ");
 }
 
 INSTEAD(int, poll, (struct pollfd * fds, nfds_t cnt, int timeout_ms))
@@ -355,7 +373,7 @@ int main(void)
         TEST(a_public_key_is_written_to_a_descriptor_or_a_readable_file),
         TEST(nothing_is_paid_for_excluded_files_or_another_writers_bucket),
         TEST(a_download_syncs_after_64_mib_or_1024_files),
-        TEST(neighbours_are_prefetched_together_and_at_most_8_mib_ahead),
+        TEST(neighbours_are_prefetched_together_and_further_ahead_on_a_slow_line),
         TEST(a_silent_producer_is_awaited),
         TEST(the_same_inode_on_another_device_is_not_the_home),
     };

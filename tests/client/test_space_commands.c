@@ -45,7 +45,7 @@ static void more_copies_send_everything_again(void **state)
     } steps[] = {{"priority: normal", 2, 2, 1, 1},
                  {"priority: normal", 3, 3, 1, 0},
                  {"priority: high", 4, 4, 1, 0},
-                 {"priority: low", 0, 3, 0, 0}};
+                 {"priority: low", 0, 4, 0, 0}};
     (void)state;
     for (size_t i = 0; i < COUNT(steps); i++) {
         put("site/dsdn.yaml", steps[i].intent);
