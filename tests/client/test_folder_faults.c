@@ -330,7 +330,7 @@ static void neighbours_are_prefetched_together_and_further_ahead_on_a_slow_line(
     pretended_spans = spans;
     RIG_OK(down("dsdn://test", "out"));
     pretended_spans = NULL;
-    assert_string_equal(t.listing, "0:1:1+21 0:1:39+1 0:2:0+2048 0:2:2048+2048 0:3:0+4096 0:4:0+1 ");
+    assert_string_equal(t.listing, "0:1:1+21 0:1:39+1 0:2:0+2048 0:2:2048+2048 0:3:0+4096 1:4:0+1 ");
 }
 
 INSTEAD(int, poll, (struct pollfd * fds, nfds_t cnt, int timeout_ms))

@@ -8,6 +8,7 @@ unset CARGO_TARGET_DIR RUSTFLAGS
 # rust_module FILE.wasm: builds the rules on standard input, in a copy of the template.
 rust_module() {
     [ -d rust ] || cp -rL "$rust_template" rust
+    rm -f rust/Cargo.lock # lint may have left one that only a newer Cargo reads
     cat >rust/src/lib.rs
     (cd rust && cargo build --quiet --offline --release) && cp rust/target/wasm32-unknown-unknown/release/rules.wasm "$1"
 }
