@@ -98,7 +98,7 @@ configure_file(dsdn.pc.in dsdn.pc @ONLY)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/dsdn.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT development)
 
 # A ledger's rules as WebAssembly: dsdn_add_catalogue with WASM, or dsdn-wasm for pkg-config.
-install(DIRECTORY ${root}/sdks/ledger/c/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/dsdn/wasm COMPONENT development)
+install(DIRECTORY ${root}/sdks/ledger/c/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/dsdn-wasm COMPONENT development)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${root}/sdks/ledger/c/flags.txt)
 file(STRINGS ${root}/sdks/ledger/c/flags.txt wasm_flags)
 list(JOIN wasm_flags " " wasm_flags)

@@ -49,7 +49,7 @@ function(dsdn_add_wasm_catalogue name sources macros)
   endif()
   if(TARGET dsdn::headers) # installed
     get_target_property(headers dsdn::headers INTERFACE_INCLUDE_DIRECTORIES)
-    set(guest ${headers}/wasm)
+    set(guest ${headers}-wasm)
   else()
     get_filename_component(headers ${CMAKE_CURRENT_FUNCTION_LIST_DIR} DIRECTORY)
     set(guest ${headers}/sdks/ledger/c)
