@@ -136,7 +136,7 @@ static int protect_sources(const struct options *options, const struct cli_argum
     uint32_t first = options->command & (COMMAND_CHECKPOINT | COMMAND_SNAPSHOT | COMMAND_SHARD) ? 1 : 0; /* after the subcommand */
     for (uint32_t i = first; i < arguments->cnt; i++)
         if (stat(arguments->items[i], &source) == 0 && source.st_dev == output.st_dev && source.st_ino == output.st_ino)
-            return dsdn_fail(error, DSDN_E_USAGE, "--output %.200s would replace the file that this command reads", o->output);
+            return dsdn_fail(error, DSDN_E_USAGE, "--output would replace %.200s, which this command reads", arguments->items[i]);
     return DSDN_OK;
 }
 
