@@ -17,7 +17,7 @@ static bool parse_time(const char *text, uint64_t *time_ms)
 {
     struct text_date date;
     struct tm local;
-    if (!text_date(text, &date)) return false;
+    if (!text_date_with_leap_seconds(text, &date)) return false;
     time_t seconds = date.ms / 1000;
     if (!date.has_zone && gmtime_r(&seconds, &local)) {
         local.tm_isdst = -1;

@@ -31,7 +31,7 @@ static bool read_genesis(void *self, const char *text)
 {
     struct options *o = self;
     struct text_date date;
-    if (!text_date(text, &date)) return false;
+    if (!text_date_with_leap_seconds(text, &date)) return false;
     o->genesis_time = date.ms / 1000;
     return true;
 }

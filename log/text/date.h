@@ -45,7 +45,7 @@ static inline bool text_date_day(const char **at, int64_t *ms)
     return true;
 }
 
-static inline bool text_date_clock(const char **at, int64_t *ms, bool *loose)
+static inline bool text_date_clock(const char **at, int last_second, int64_t *ms, bool *loose)
 {
     const char *start = *at;
     int64_t hour, minute, second = 0, digit;
@@ -60,7 +60,7 @@ static inline bool text_date_clock(const char **at, int64_t *ms, bool *loose)
         for (int64_t unit = 100; text_date_digits(at, 1, 1, &digit); unit /= 10) *ms += unit * digit;
     }
     *ms += ((hour * 60 + minute) * 60 + second) * 1000;
-    return hour < 24 && minute < 60 && second < 60;
+    return hour < 24 && minute < 60 && second <= last_second;
 }
 
 static inline bool text_date_zone(const char *at, int64_t *ms)
@@ -76,20 +76,31 @@ static inline bool text_date_zone(const char *at, int64_t *ms)
 
 /* Reads 2026-03-01, then optionally T or a space and 14:30[:05[.250]], then optionally Z, UTC, +07, +0700 or
  * +07:00.  Returns false for anything else, and for a day or time that does not exist. */
-static inline bool text_date(const char *text, struct text_date *date)
+static inline bool text_date_read(const char *text, int last_second, struct text_date *date)
 {
     const char *start = text;
     if (!text_date_day(&text, &date->ms)) return false;
     date->loose = text - start != sizeof "2026-03-01" - 1;
     date->has_time = text_date_skip(&text, 'T') || text_date_skip(&text, 't') || text_date_skip(&text, ' ');
-    if (date->has_time && !text_date_clock(&text, &date->ms, &date->loose)) return false;
+    if (date->has_time && !text_date_clock(&text, last_second, &date->ms, &date->loose)) return false;
     text_date_skip(&text, ' ');
     date->has_zone = *text != 0;
     date->loose |= !date->has_time && (*text == '+' || *text == '-');
     return !date->has_zone || text_date_zone(text, &date->ms);
 }
 
-/* The same for an ISO 8601 time from 1970 on, which is UTC unless it names a zone. */
+static inline bool text_date(const char *text, struct text_date *date)
+{
+    return text_date_read(text, 59, date);
+}
+
+/* As with strptime, the seconds 60 and 61 fall into the next minute. */
+static inline bool text_date_with_leap_seconds(const char *text, struct text_date *date)
+{
+    return text_date_read(text, 61, date);
+}
+
+/* text_date for an ISO 8601 time from 1970 on, which is UTC unless it names a zone. */
 static inline bool text_date_ms(const char *text, uint64_t *ms)
 {
     struct text_date date;
