@@ -4,12 +4,13 @@
 #include "log/text/number.h"
 #include "net/proxy/destinations.h"
 #include "sinks/service/description.h"
+#include "sinks/service/schedule.h"
 #include "views/tokens.h"
 
 #include <ctype.h>
 #include <stdlib.h>
 
-enum { MEMORY_MAX_MB = 1 << 20, PROCESSORS_MAX = 64, HEALTH_PATH_MAX = 255 };
+enum { MEMORY_MAX_MB = 1 << 20, PROCESSORS_MAX = 64 };
 
 #define SECONDS "a number of seconds from 5 to 86400"
 
@@ -23,12 +24,16 @@ static const struct {
     [SETTING_MODEL] = {"model", "the name of a model, or a folder"},
     [SETTING_PROCESSORS] = {"processors", "a number from 1 to 64"},
     [SETTING_OUTBOUND] = {"outbound", "a list of hosts, such as [api.example.com, example.net:8443]"},
-    [SETTING_PORT] = {"port", "a number from 1 to 65535"},
+    [SETTING_PORT] = {"port", "a number from 1 to 65535, or none"},
     [SETTING_HEALTH] = {"health", "a path without spaces, such as /health"},
     [SETTING_MAX_PRICE] = {"max_price", "tokens for one node and one hour, such as 0.05"},
     [SETTING_SAVE_S] = {"save_seconds", SECONDS},
     [SETTING_PROBE_S] = {"probe_seconds", SECONDS},
-    [SETTING_START_S] = {"start_seconds", SECONDS}};
+    [SETTING_START_S] = {"start_seconds", SECONDS},
+    [SETTING_RELEASE] = {"release", "a line for the shell"},
+    [SETTING_WORKERS] = {"workers", "a list of at most 8 lines for the shell"},
+    [SETTING_SCHEDULE] = {"schedule", "a list of at most 16 lines of a crontab, such as \"30 3 * * * python3 clean.py\""},
+};
 
 const char *setting_name(enum setting key)
 {
@@ -37,7 +42,7 @@ const char *setting_name(enum setting key)
 
 bool setting_takes_list(enum setting key)
 {
-    return key == SETTING_COMMAND || key == SETTING_ENV || key == SETTING_OUTBOUND;
+    return key == SETTING_COMMAND || key == SETTING_ENV || key == SETTING_OUTBOUND || key == SETTING_WORKERS || key == SETTING_SCHEDULE;
 }
 
 size_t variable_name_len(const char *text)
@@ -66,7 +71,13 @@ static bool is_path(const char *text)
 {
     size_t len = 0;
     while (isgraph((unsigned char)text[len])) len++;
-    return *text == '/' && !text[len] && len <= HEALTH_PATH_MAX;
+    return *text == '/' && !text[len] && len <= SERVICE_HEALTH_MAX;
+}
+
+static bool is_schedule(const char *text)
+{
+    struct service_schedule schedule;
+    return service_schedule_parse((struct dsdn_view){(const uint8_t *)text, strlen(text)}, &schedule);
 }
 
 static bool read_value(struct settings *s, enum setting key, const char *value)
@@ -80,7 +91,10 @@ static bool read_value(struct settings *s, enum setting key, const char *value)
     case SETTING_ENV: return *value != '=' && value[variable_name_len(value)] == '=';
     case SETTING_OUTBOUND: return *value && !destinations_check(value, NULL);
     case SETTING_PROCESSORS: return text_number(value, number) && *number && *number <= PROCESSORS_MAX;
-    case SETTING_PORT: return text_number(value, number) && *number && *number <= UINT16_MAX;
+    case SETTING_PORT: return strcmp(value, "none") == 0 || (text_number(value, number) && *number && *number <= UINT16_MAX);
+    case SETTING_RELEASE: return *value;
+    case SETTING_WORKERS: return *value && !strchr(value, '\n') && s->words[key].cnt < SERVICE_WORKERS_MAX;
+    case SETTING_SCHEDULE: return is_schedule(value) && !strchr(value, '\n') && s->words[key].cnt < SERVICE_SCHEDULE_MAX;
     case SETTING_HEALTH: return is_path(value);
     case SETTING_MAX_PRICE: return cli_tokens(value, number);
     default:
@@ -100,6 +114,11 @@ int settings_add(struct settings *s, enum setting key, const char *value, struct
 const char *settings_text(const struct settings *s, enum setting key)
 {
     return s->words[key].cnt ? s->words[key].items[0] : NULL;
+}
+
+bool settings_has_port(const struct settings *s)
+{
+    return !s->words[SETTING_PORT].cnt || s->numbers[SETTING_PORT];
 }
 
 void settings_free(struct settings *s)

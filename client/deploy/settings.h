@@ -21,6 +21,9 @@ enum setting {
     SETTING_SAVE_S,
     SETTING_PROBE_S,
     SETTING_START_S,
+    SETTING_RELEASE,
+    SETTING_WORKERS,
+    SETTING_SCHEDULE,
     SETTINGS
 };
 
@@ -37,6 +40,8 @@ bool setting_takes_list(enum setting key);
 int settings_add(struct settings *s, enum setting key, const char *value, struct dsdn_error *error);
 /* NULL: it is not set. */
 const char *settings_text(const struct settings *s, enum setting key);
+/* False for `port: none`. */
+bool settings_has_port(const struct settings *s);
 void settings_free(struct settings *s);
 
 /* The length of the name of an environment variable at the start of `text`. */

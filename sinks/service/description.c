@@ -2,8 +2,10 @@
 
 #include "log/hash.h"
 #include "sinks/buckets/bytes.h"
+#include "sinks/service/schedule.h"
 
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 static const uint8_t MAGIC[8] = "DSDNSVC1";
@@ -12,9 +14,83 @@ static const uint8_t NONCE[crypto_aead_xchacha20poly1305_ietf_NPUBBYTES]; /* eac
 enum {
     LOCK_LEN = 32 + crypto_box_SEALBYTES,
     TAG_LEN = crypto_aead_xchacha20poly1305_ietf_ABYTES,
-    FIXED_MAX = 1024, /* for all but the manifest, the secrets and the outbound hosts */
+    FIXED_MAX = 1024, /* for all but the manifest, the secrets, the outbound hosts and the extensions */
     COPIES_MAX = 16,
+    EXTENSION_HEAD = 3,
 };
+
+/* ---- extensions ---- */
+
+enum {
+    RESTARTS = 1, /* a change makes it another program */
+    OPTIONAL = 2, /* it may be left out for a node that does not know it */
+};
+
+#define NUMBER(tag, member, name, flags) {name, offsetof(struct service_body, member), tag, flags, true}
+#define BYTES(tag, member, name, flags)  {name, offsetof(struct service_body, member), tag, flags, false}
+
+/* In the order of their tags. */
+static const struct extension {
+    const char *name; /* for messages */
+    size_t offset;
+    uint8_t tag, flags;
+    bool is_number;
+} EXTENSIONS[] = {
+    NUMBER(1, speaks_http, "restarts of a hung server", OPTIONAL),
+    BYTES(2, health, "checks of `health`", RESTARTS | OPTIONAL),
+    NUMBER(3, has_no_port, "`port: none`", RESTARTS),
+    BYTES(4, release, "`release`", RESTARTS),
+    BYTES(5, workers, "`workers`", RESTARTS),
+    BYTES(6, schedule, "`schedule`", RESTARTS),
+};
+
+#define EXTENSIONS_END (EXTENSIONS + sizeof EXTENSIONS / sizeof *EXTENSIONS)
+
+/* Empty: it is not set. */
+static struct dsdn_view extension_get(const struct extension *x, const struct service_body *b)
+{
+    const uint8_t *member = (const uint8_t *)b + x->offset;
+    struct dsdn_view value = {member, dsdn_load64(member) ? sizeof(uint64_t) : 0};
+    if (!x->is_number) memcpy(&value, member, sizeof value);
+    return value;
+}
+
+static void extension_set(const struct extension *x, struct service_body *b, struct dsdn_view value)
+{
+    uint8_t *member = (uint8_t *)b + x->offset;
+    if (x->is_number)
+        dsdn_store64(member, value.len ? dsdn_load64(value.bytes) : 0);
+    else
+        memcpy(member, &value, sizeof value);
+}
+
+const char *service_body_simplify(struct service_body *body, char cleared[SERVICE_NAMES_CAP])
+{
+    const char *left = NULL;
+    *cleared = 0;
+    for (const struct extension *x = EXTENSIONS; x < EXTENSIONS_END; x++) {
+        size_t len = strlen(cleared);
+        if (!extension_get(x, body).len) continue;
+        if (x->flags & OPTIONAL) {
+            extension_set(x, body, (struct dsdn_view){NULL, 0});
+            (void)snprintf(cleared + len, SERVICE_NAMES_CAP - len, "%s%s", len ? ", " : "", x->name);
+        } else {
+            left = x->name;
+        }
+    }
+    return left;
+}
+
+struct dsdn_view service_next_line(struct dsdn_view *lines)
+{
+    struct dsdn_view line = {lines->bytes, 0};
+    while (line.len < lines->len && line.bytes[line.len] != '\n') line.len++;
+    size_t taken = line.len + (line.len < lines->len);
+    if (taken) *lines = (struct dsdn_view){lines->bytes + taken, lines->len - taken};
+    return line;
+}
+
+/* ---- names and keys ---- */
 
 void service_id(const uint8_t owner[32], const char *name, uint8_t id[32])
 {
@@ -43,6 +119,8 @@ const struct service_place *service_place_of(const struct service_header *header
 
 bool service_same_program(const struct service_body *a, const struct service_body *b)
 {
+    for (const struct extension *x = EXTENSIONS; x < EXTENSIONS_END; x++)
+        if (x->flags & RESTARTS && bucket_key_compare(extension_get(x, a), extension_get(x, b))) return false;
     return a->memory_mb == b->memory_mb && a->restarts == b->restarts && a->processors == b->processors &&
            !bucket_key_compare(a->manifest, b->manifest) && !bucket_key_compare(a->secrets, b->secrets);
 }
@@ -75,6 +153,36 @@ static bool are_variables(struct dsdn_view list)
     return true;
 }
 
+static bool is_text(struct dsdn_view text)
+{
+    return !text.len || (text.len <= SERVICE_LINES_MAX && !memchr(text.bytes, 0, text.len));
+}
+
+static bool is_list(struct dsdn_view lines, size_t most, bool is_schedule)
+{
+    struct service_schedule schedule;
+    bool good = is_text(lines);
+    for (size_t cnt = 1; good && lines.len; cnt++) {
+        struct dsdn_view line = service_next_line(&lines);
+        good = cnt <= most && line.len && (!is_schedule || service_schedule_parse(line, &schedule));
+    }
+    return good;
+}
+
+static int check_supervision(const struct service_body *b, struct dsdn_error *error)
+{
+    size_t len = 0;
+    while (len < b->health.len && b->health.bytes[len] > ' ' && b->health.bytes[len] <= '~') len++;
+    if (len < b->health.len || len > SERVICE_HEALTH_MAX || (len && *b->health.bytes != '/'))
+        return dsdn_fail(error, DSDN_E_USAGE, "`health` must be a path without spaces");
+    if (b->has_no_port && (b->speaks_http || len))
+        return dsdn_fail(error, DSDN_E_USAGE, "a service with `port: none` cannot have `health`");
+    if (!is_text(b->release) || !is_list(b->workers, SERVICE_WORKERS_MAX, false) ||
+        !is_list(b->schedule, SERVICE_SCHEDULE_MAX, true))
+        return dsdn_fail(error, DSDN_E_USAGE, "`release`, `workers` or `schedule` is malformed or too long");
+    return DSDN_OK;
+}
+
 static int check_body(const struct service_body *b, struct dsdn_error *error)
 {
     const uint32_t times[] = {b->save_s, b->probe_s, b->start_s};
@@ -90,7 +198,7 @@ static int check_body(const struct service_body *b, struct dsdn_error *error)
     if (b->copies > COPIES_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "/data can have at most %d copies", COPIES_MAX);
     return are_variables(b->secrets)
-               ? DSDN_OK
+               ? check_supervision(b, error)
                : dsdn_fail(error, DSDN_E_USAGE, "a secret is not of the form NAME=VALUE");
 }
 
@@ -128,6 +236,19 @@ static void put_body(uint8_t **out, const struct service_body *b)
     put_view(out, b->manifest);
     put_view(out, b->secrets);
     put_view(out, outbound_of(b));
+    for (const struct extension *x = EXTENSIONS; x < EXTENSIONS_END; x++) {
+        if (!extension_get(x, b).len) continue;
+        bytes_put_number(out, x->tag, 1);
+        put_view(out, extension_get(x, b));
+    }
+}
+
+static size_t variable_len(const struct service_body *b)
+{
+    size_t len = b->manifest.len + b->secrets.len + outbound_of(b).len;
+    for (const struct extension *x = EXTENSIONS; x < EXTENSIONS_END; x++)
+        if (extension_get(x, b).len) len += EXTENSION_HEAD + extension_get(x, b).len;
+    return len;
 }
 
 static bool put_lock(uint8_t **out, const uint8_t key[32], const uint8_t reader[32])
@@ -167,10 +288,10 @@ int service_description_seal(const struct service_header *h, const struct servic
         rc = dsdn_fail(error, DSDN_E_USAGE, "a service needs both a program and a node");
     if (!rc && body) rc = check_body(body, error);
     if (rc) return rc;
-    size_t variable = body ? body->manifest.len + body->secrets.len + outbound_of(body).len : 0;
+    size_t variable = body ? variable_len(body) : 0;
     if (variable > SERVICE_DESCRIPTION_MAX - FIXED_MAX)
         return dsdn_fail(error, DSDN_E_TOO_LARGE,
-                         "the manifest, secrets and outbound hosts of %s take %zu bytes; the limit is %d",
+                         "the manifest, secrets and settings of %s take %zu bytes; the limit is %d",
                          h->name, variable, SERVICE_DESCRIPTION_MAX - FIXED_MAX);
     bytes_put(&at, MAGIC, sizeof MAGIC);
     bytes_put(&at, owner->public_key, 32);
@@ -190,7 +311,7 @@ int service_description_seal(const struct service_header *h, const struct servic
 
 static int malformed(struct dsdn_error *error)
 {
-    return dsdn_fail(error, DSDN_E_MALFORMED, "the description of the service is malformed");
+    return dsdn_fail(error, DSDN_E_MALFORMED, "the service's description is malformed");
 }
 
 static struct dsdn_view get_view(struct bytes_in *in)
@@ -218,6 +339,23 @@ static int get_header(struct bytes_in *in, struct service_header *h, struct dsdn
     return in->failed ? malformed(error) : check_header(h, error);
 }
 
+static int get_extensions(struct bytes_in *in, struct service_body *b, struct dsdn_error *error)
+{
+    for (unsigned last = 0, tag; in->at < in->end; last = tag) {
+        const struct extension *x = EXTENSIONS;
+        tag = (unsigned)bytes_get_number(in, 1);
+        struct dsdn_view value = get_view(in);
+        if (tag <= last || !value.len) return malformed(error);
+        while (x < EXTENSIONS_END && x->tag != tag) x++;
+        if (x == EXTENSIONS_END)
+            return dsdn_fail(error, DSDN_E_FORMAT,
+                             "the service has a setting (number %u) that this release does not know", tag);
+        if (x->is_number && value.len != sizeof(uint64_t)) return malformed(error);
+        extension_set(x, b, value);
+    }
+    return DSDN_OK;
+}
+
 static int get_body(struct bytes_in in, struct service_body *b, struct dsdn_error *error)
 {
     b->memory_mb = (uint32_t)bytes_get_number(&in, 4);
@@ -233,9 +371,10 @@ static int get_body(struct bytes_in in, struct service_body *b, struct dsdn_erro
     b->manifest = get_view(&in);
     b->secrets = get_view(&in);
     struct dsdn_view outbound = get_view(&in);
-    if (in.at != in.end || !outbound.len || outbound.bytes[outbound.len - 1]) return malformed(error);
+    if (in.failed || !outbound.len || outbound.bytes[outbound.len - 1]) return malformed(error);
     b->outbound = (const char *)outbound.bytes;
-    return check_body(b, error);
+    int rc = get_extensions(&in, b, error);
+    return rc ? rc : check_body(b, error);
 }
 
 static bool unlock(const uint8_t lock[LOCK_LEN], const struct dsdn_sign_key *reader, uint8_t key[32])

@@ -3,7 +3,10 @@
  *
  * A description is signed by the buyer.  Its header says where the service runs.  Its body says what runs,
  * and is encrypted for those nodes and the buyer.  Every change, including a stop, is a whole description
- * with a higher generation.  The nodes pass it to each other, so reaching one of them is enough. */
+ * with a higher generation.  The nodes pass it to each other, so reaching one of them is enough.
+ *
+ * Fields that are newer than release 0.2.0 are extensions at the end of the body, and take no room while they
+ * are zero.  A node refuses a body with an extension that it does not know. */
 #ifndef DSDN_SINKS_SERVICE_DESCRIPTION_H
 #define DSDN_SINKS_SERVICE_DESCRIPTION_H
 
@@ -16,6 +19,10 @@ enum {
     SERVICE_NODES_MAX = 2,
     SERVICE_DESCRIPTION_MAX = 64 << 10, /* bytes, with the manifest and the secrets */
     SERVICE_MEMORY_MIN_MB = 32,
+    SERVICE_HEALTH_MAX = 255, /* bytes of the path */
+    SERVICE_LINES_MAX = 2047, /* bytes of the release command, of all workers, and of the schedule */
+    SERVICE_WORKERS_MAX = 8,
+    SERVICE_SCHEDULE_MAX = 16, /* lines */
     /* The defaults of the three times, and their range, in seconds. */
     SERVICE_SAVE_S = 60,
     SERVICE_PROBE_S = 30,
@@ -54,7 +61,15 @@ struct service_body {
     /* 0 is read back as the default. */
     uint32_t save_s;  /* between two saves of /data */
     uint32_t probe_s; /* of failed probes, after which the standby takes over */
-    uint32_t start_s; /* that a new version gets to listen on $PORT */
+    uint32_t start_s; /* that a new version gets to become healthy */
+
+    /* Extensions.  Each is a uint64_t or a view, and has a row in description.c. */
+    uint64_t speaks_http;      /* 1: the program answers HTTP requests, so the node can check that */
+    struct dsdn_view health;   /* a path that gives a status below 400 while it is healthy */
+    uint64_t has_no_port;      /* 1: it does not listen */
+    struct dsdn_view release;  /* a line for the shell, which runs before a new version starts */
+    struct dsdn_view workers;  /* such lines, which run beside the program; line feeds separate them */
+    struct dsdn_view schedule; /* lines of sinks/service/schedule.h, likewise */
 };
 
 struct service_description {
@@ -99,5 +114,14 @@ void service_description_free(struct service_description *description);
 /* NULL: the node is not one of the service's. */
 const struct service_place *service_place_of(const struct service_header *header, const uint8_t node[32]);
 bool service_same_program(const struct service_body *a, const struct service_body *b);
+/* service_next_line removes the first line from a list, and returns it. */
+struct dsdn_view service_next_line(struct dsdn_view *lines);
+
+/* What a node of release 0.2.0 says to a body with extensions. */
+#define SERVICE_OLD_REFUSAL "the description of the service is malformed"
+/* service_body_simplify clears the extensions that a service can do without, and lists their names.  It
+ * returns the name of one that is left, or NULL. */
+enum { SERVICE_NAMES_CAP = 200 };
+const char *service_body_simplify(struct service_body *body, char cleared[SERVICE_NAMES_CAP]);
 
 #endif

@@ -28,11 +28,24 @@ static uint64_t number_of(const struct launch *l, enum setting key, uint64_t nee
     return set ? set : needed ? needed : usual;
 }
 
+static int join(const struct settings *settings, enum setting key, const char *separator,
+                char out[VERSION_TEXT_CAP], struct dsdn_error *error)
+{
+    const struct word_list *items = &settings->words[key];
+    memset(out, 0, VERSION_TEXT_CAP);
+    for (size_t i = 0, len = 0; i < items->cnt; i++) {
+        len += (size_t)snprintf(out + len, VERSION_TEXT_CAP - len, "%s%s", i ? separator : "", items->items[i]);
+        if (len >= VERSION_TEXT_CAP)
+            return dsdn_fail(error, DSDN_E_TOO_LARGE, "`%s` must have less than %d characters",
+                             setting_name(key), VERSION_TEXT_CAP);
+    }
+    return DSDN_OK;
+}
+
 /* The length of contracts and the accepted nodes stay as they were, unless options change them. */
 static int apply_settings(const struct launch *l, struct service_version *v, struct dsdn_error *error)
 {
     const struct settings *settings = &l->project->settings;
-    const struct word_list *hosts = &settings->words[SETTING_OUTBOUND];
     const char *health = settings_text(settings, SETTING_HEALTH) ? settings_text(settings, SETTING_HEALTH)
                                                                  : l->needs.ready_path;
     v->memory_mb = number_of(l, SETTING_MEMORY, l->needs.memory_mb, MEMORY_MB);
@@ -43,16 +56,14 @@ static int apply_settings(const struct launch *l, struct service_version *v, str
     v->start_s = number_of(l, SETTING_START_S, l->needs.start_s, SERVICE_START_S);
     if (!v->hours) v->hours = DSDN_BOOK_HOURS_MAX;
     memset(v->health, 0, sizeof v->health);
-    memset(v->outbound, 0, sizeof v->outbound);
     (void)snprintf(v->health, sizeof v->health, "%s", health ? health : "");
-    for (size_t i = 0, len = 0; i < hosts->cnt; i++) {
-        len += (size_t)snprintf(v->outbound + len, sizeof v->outbound - len, "%s%s", i ? "," : "",
-                                hosts->items[i]);
-        if (len >= sizeof v->outbound)
-            return dsdn_fail(error, DSDN_E_TOO_LARGE, "`outbound` must have less than %zu characters",
-                             sizeof v->outbound);
-    }
-    return DSDN_OK;
+    v->has_no_port = !settings_has_port(settings);
+    if (v->has_no_port && health)
+        return dsdn_fail(error, DSDN_E_USAGE, "a service with `port: none` cannot have `health`");
+    int rc = join(settings, SETTING_OUTBOUND, ",", v->outbound, error);
+    if (!rc) rc = join(settings, SETTING_RELEASE, "\n", v->release, error);
+    if (!rc) rc = join(settings, SETTING_WORKERS, "\n", v->workers, error);
+    return rc ? rc : join(settings, SETTING_SCHEDULE, "\n", v->schedule, error);
 }
 
 static int set_manifest(struct launch *l, struct dsdn_error *error)

@@ -49,6 +49,7 @@ struct owned {
     } nodes[OWNED_NODES_MAX];
     uint32_t node_cnt;
     uint64_t generation; /* the highest */
+    bool has_old_node;   /* of release 0.2.0, so descriptions have no optional extensions */
 };
 
 /* ---- owned.c ---- */

@@ -1,6 +1,8 @@
 /* start.c: gives the nodes a description, and waits for what comes of it. */
 #include "client/deploy/service/contact.h"
 
+#include "sinks/buckets/entry.h"
+
 #include <ctype.h>
 #include <sodium.h>
 #include <stdlib.h>
@@ -20,13 +22,11 @@ static const struct dsdn_view NO_BODY = {NULL, 0};
 
 /* ---- announcing ---- */
 
-static int sign(struct owned *s, uint8_t sealed[SERVICE_DESCRIPTION_MAX], size_t *len,
-                struct dsdn_error *error)
+/* It has no key. */
+static struct service_body body_of(const struct owned *s)
 {
     const struct service_version *v = &s->version;
     const struct deployment *d = &s->deployment;
-    s->generation = MAX(s->generation + 1, agent_now(s->client));
-    struct service_header header = {.generation = s->generation, .place_cnt = d->service.place_cnt};
     struct service_body body = {.manifest = {v->manifest, v->manifest_len},
                                 .secrets = {s->secrets.bytes, s->secrets.len},
                                 .memory_mb = (uint32_t)v->memory_mb,
@@ -38,6 +38,23 @@ static int sign(struct owned *s, uint8_t sealed[SERVICE_DESCRIPTION_MAX], size_t
                                 .save_s = (uint32_t)v->save_s,
                                 .probe_s = (uint32_t)v->probe_s,
                                 .start_s = (uint32_t)v->start_s};
+    body.speaks_http = !v->has_no_port;
+    body.has_no_port = v->has_no_port;
+    body.health = bucket_key_of(v->health);
+    body.release = bucket_key_of(v->release);
+    body.workers = bucket_key_of(v->workers);
+    body.schedule = bucket_key_of(v->schedule);
+    return body;
+}
+
+static int sign(struct owned *s, uint8_t sealed[SERVICE_DESCRIPTION_MAX], size_t *len,
+                struct dsdn_error *error)
+{
+    const struct deployment *d = &s->deployment;
+    struct service_body body = body_of(s);
+    s->generation = MAX(s->generation + 1, agent_now(s->client));
+    struct service_header header = {.generation = s->generation, .place_cnt = d->service.place_cnt};
+    if (s->has_old_node) (void)service_body_simplify(&body, (char[SERVICE_NAMES_CAP]){0});
     memcpy(header.name, s->label, sizeof header.name);
     memcpy(header.places, d->service.places, sizeof header.places);
     memcpy(body.data_seed, s->data_key.secret, sizeof body.data_seed);
@@ -75,6 +92,26 @@ static uint32_t keep_unconvinced(const struct owned *s, struct contact_answer *a
     return kept;
 }
 
+/* Returns whether a simpler description would suit a node of release 0.2.0 that has refused.  If none would,
+ * it makes the node's reason say why. */
+static bool adapt_to_old_node(struct owned *s, struct contact_answer *answers, uint32_t cnt)
+{
+    const struct dsdn *a = s->client;
+    for (struct contact_answer *answer = answers; answer < answers + cnt && !s->has_old_node; answer++) {
+        if (answer->code != MUX_REFUSED || strcmp(answer->reason, SERVICE_OLD_REFUSAL) != 0) continue;
+        char cleared[SERVICE_NAMES_CAP];
+        struct service_body body = body_of(s);
+        const char *needed = service_body_simplify(&body, cleared);
+        if (needed) {
+            (void)snprintf(answer->reason, sizeof answer->reason, "its release is too old for %s", needed);
+            continue;
+        }
+        agent_warn(a, TR(a, "warning: node %s runs an older release, so %s will lack: %s"), OWNED_NODE(answer->node), s->name, cleared);
+        return s->has_old_node = true;
+    }
+    return false;
+}
+
 int contact_announce(struct contact *c, struct dsdn_error *error)
 {
     struct owned *s = c->service;
@@ -88,6 +125,11 @@ int contact_announce(struct contact *c, struct dsdn_error *error)
         rc = contact_ask(c, s->deployment.service.place_cnt ? SERVICE_START : SERVICE_STOP,
                          (struct dsdn_view){sealed, len}, answers, cnt, error);
         if (rc || !(cnt = keep_unconvinced(s, answers, cnt))) break;
+        if (adapt_to_old_node(s, answers, cnt)) {
+            cnt = list_contracted(s, answers);
+            if ((rc = sign(s, sealed, &len, error))) break;
+            continue;
+        }
         bool refused = answers[0].code == MUX_REFUSED && answers[cnt - 1].code == MUX_REFUSED;
         if (clock_ticks() - begun_ms < (refused ? REFUSAL_MS : PATIENCE_MS)) continue;
         while (cnt--) rc = blame(s, answers[cnt].node, answers[cnt].reason, error);

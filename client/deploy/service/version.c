@@ -11,6 +11,11 @@ enum { NONCE = crypto_secretbox_NONCEBYTES, OVERHEAD = NONCE + crypto_secretbox_
 
 #define NUMBERS(X) X(memory_mb) X(processors) X(max_price) X(hours) X(save_s) X(probe_s) X(start_s)
 #define TEXTS(X)   X(outbound) X(health) X(on)
+/* These are written only if they are set.  Release 0.2.0 would ignore them and restart the service without
+ * them, so such a file has its manifest under another key. */
+#define LATER_NUMBERS(X) X(has_no_port)
+#define LATER_TEXTS(X)   X(release) X(workers) X(schedule)
+#define LATER_MANIFEST   "manifest2"
 
 struct keys {
     uint8_t box[32], nonce[32];
@@ -26,8 +31,13 @@ static void write_members(const struct service_version *v, struct dsdn_text *t)
 {
 #define WRITE_NUMBER(name) dsdn_text_member_decimal(t, #name, v->name);
 #define WRITE_TEXT(name)   dsdn_text_member_string(t, #name, v->name);
+#define WRITE_LATER_NUMBER(name) if (v->name) is_later = true, WRITE_NUMBER(name)
+#define WRITE_LATER_TEXT(name) if (*v->name) is_later = true, WRITE_TEXT(name)
+    bool is_later = false;
     dsdn_text_open(t, '{');
-    dsdn_text_member_hex(t, "manifest", v->manifest, v->manifest_len);
+    LATER_NUMBERS(WRITE_LATER_NUMBER)
+    LATER_TEXTS(WRITE_LATER_TEXT)
+    dsdn_text_member_hex(t, is_later ? LATER_MANIFEST : "manifest", v->manifest, v->manifest_len);
     NUMBERS(WRITE_NUMBER)
     TEXTS(WRITE_TEXT)
     dsdn_text_close(t, '}');
@@ -63,12 +73,17 @@ static bool read_members(const json_t *root, struct service_version *v)
 {
 #define READ_NUMBER(name) good = good && dsdn_json_decimal(json_object_get(root, #name), false, &v->name);
 #define READ_TEXT(name)   good = good && read_text(json_object_get(root, #name), v->name);
+#define READ_LATER_NUMBER(name) if (json_object_get(root, #name)) READ_NUMBER(name)
+#define READ_LATER_TEXT(name) if (json_object_get(root, #name)) READ_TEXT(name)
     const json_t *manifest = json_object_get(root, "manifest");
+    if (!manifest) manifest = json_object_get(root, LATER_MANIFEST);
     v->manifest_len = json_string_length(manifest) / 2;
     bool good =
         v->manifest_len <= sizeof v->manifest && dsdn_json_hex(manifest, v->manifest, v->manifest_len);
     NUMBERS(READ_NUMBER)
     TEXTS(READ_TEXT)
+    LATER_NUMBERS(READ_LATER_NUMBER)
+    LATER_TEXTS(READ_LATER_TEXT)
     return good;
 }
 

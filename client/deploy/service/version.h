@@ -16,6 +16,8 @@ struct service_version {
     uint64_t save_s, probe_s, start_s;
     char outbound[VERSION_TEXT_CAP], health[VERSION_TEXT_CAP]; /* "": none */
     char on[VERSION_TEXT_CAP];                                 /* nodes, separated by commas; "": any */
+    uint64_t has_no_port;
+    char release[VERSION_TEXT_CAP], workers[VERSION_TEXT_CAP], schedule[VERSION_TEXT_CAP]; /* as in a body */
 };
 
 /* Equal versions have equal files.  `file` starts empty. */
