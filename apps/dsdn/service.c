@@ -37,6 +37,7 @@ static void describe_node(struct dsdn_text *t, const struct service_place *place
     dsdn_text_member_u64(t, "crashes", status->crashes);
     dsdn_text_member_u64(t, "data_bytes", status->data_bytes);
     client_describe_name(t, "waiting", *status->waiting ? status->waiting : NULL);
+    client_describe_name(t, "unhealthy", *status->unhealthy ? status->unhealthy : NULL);
     client_describe_name(t, "save_failure", *status->save_failure ? status->save_failure : NULL);
     dsdn_text_close(t, '}');
 }
@@ -76,6 +77,7 @@ static void print_details(const struct services_report *r)
         dsdn_hex_encode(r->deployment.service.places[i].node, 8, node);
         say_line(spoken("node %s: %s, paid until %s"), node, role_of(n), n->ends_ms ? DATE(n->ends_ms) : "-");
         if (*n->status.waiting) printf("  %s\n", n->status.waiting);
+        if (*n->status.unhealthy) printf("  %s\n", n->status.unhealthy);
     }
     if (r->price) say_line(spoken("%u MiB of memory for %s tokens an hour"), r->memory_mb, TOKENS(r->price));
     if (active && active->started_ms)
@@ -198,6 +200,12 @@ static int start(struct session *s, const struct deploy_options *options, struct
     return rc ? rc : list_one(s, options, error);
 }
 
+static int restart(struct session *s, const struct deploy_options *options, struct dsdn_error *error)
+{
+    int rc = services_restart(s->client, options, error);
+    return rc ? rc : list_one(s, options, error);
+}
+
 static int stop(struct session *s, const struct deploy_options *options, struct dsdn_error *error)
 {
     int rc = services_stop(s->client, options, error);
@@ -244,9 +252,9 @@ static const struct action {
     const char *word;
     uint32_t least, most; /* names */
     int (*run)(struct session *s, const struct deploy_options *options, struct dsdn_error *error);
-} actions[] = {{"list", 0, 0, list},     {"status", 1, 1, status}, {"renew", 0, 1, renew},
-               {"start", 1, 1, start},   {"stop", 1, 1, stop},     {"delete", 1, 1, erase},
-               {"download", 1, 1, NULL}, {NULL, 0, 0, NULL}};
+} actions[] = {{"list", 0, 0, list},     {"status", 1, 1, status},   {"renew", 0, 1, renew},
+               {"start", 1, 1, start},   {"stop", 1, 1, stop},       {"delete", 1, 1, erase},
+               {"download", 1, 1, NULL}, {"restart", 1, 1, restart}, {NULL, 0, 0, NULL}};
 
 static int command_service(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
@@ -257,7 +265,7 @@ static int command_service(void *options, const struct cli_arguments *arguments,
     if (!action->word || arguments->cnt - 1 < action->least || arguments->cnt - 1 > action->most)
         return dsdn_fail(
             error, DSDN_E_USAGE,
-            "`service` takes list or renew; or status, renew, start, stop, download or delete with the name of a service");
+            "`service` takes list or renew; or status, renew, start, restart, stop, download or delete with the name of a service");
     if (!action->run) return download(options, name, error);
     int rc = session_open(&s, options, error);
     const struct deploy_options deploy = options_for_deploy(&s, name);
@@ -291,7 +299,7 @@ const struct cli_command service_command = {
     .least = 1,
     .most = 2,
     .usage = "service list\n"
-             "service status|start|stop|delete NAME\n"
+             "service status|start|restart|stop|delete NAME\n"
              "service renew [NAME | --hourly | --no-timer]\n"
              "service download NAME -o FOLDER",
     .doc =

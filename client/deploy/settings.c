@@ -32,7 +32,8 @@ static const struct {
     [SETTING_START_S] = {"start_seconds", SECONDS},
     [SETTING_RELEASE] = {"release", "a line for the shell"},
     [SETTING_WORKERS] = {"workers", "a list of at most 8 lines for the shell"},
-    [SETTING_SCHEDULE] = {"schedule", "a list of at most 16 lines of a crontab, such as \"30 3 * * * python3 clean.py\""},
+    [SETTING_SCHEDULE] = {"schedule",
+                          "a list of at most 16 lines of a crontab, such as \"30 3 * * * python3 clean.py\""},
 };
 
 const char *setting_name(enum setting key)
@@ -42,7 +43,8 @@ const char *setting_name(enum setting key)
 
 bool setting_takes_list(enum setting key)
 {
-    return key == SETTING_COMMAND || key == SETTING_ENV || key == SETTING_OUTBOUND || key == SETTING_WORKERS || key == SETTING_SCHEDULE;
+    return key == SETTING_COMMAND || key == SETTING_ENV || key == SETTING_OUTBOUND ||
+           key == SETTING_WORKERS || key == SETTING_SCHEDULE;
 }
 
 size_t variable_name_len(const char *text)
@@ -91,10 +93,12 @@ static bool read_value(struct settings *s, enum setting key, const char *value)
     case SETTING_ENV: return *value != '=' && value[variable_name_len(value)] == '=';
     case SETTING_OUTBOUND: return *value && !destinations_check(value, NULL);
     case SETTING_PROCESSORS: return text_number(value, number) && *number && *number <= PROCESSORS_MAX;
-    case SETTING_PORT: return strcmp(value, "none") == 0 || (text_number(value, number) && *number && *number <= UINT16_MAX);
+    case SETTING_PORT:
+        return strcmp(value, "none") == 0 || (text_number(value, number) && *number && *number <= UINT16_MAX);
     case SETTING_RELEASE: return *value;
     case SETTING_WORKERS: return *value && !strchr(value, '\n') && s->words[key].cnt < SERVICE_WORKERS_MAX;
-    case SETTING_SCHEDULE: return is_schedule(value) && !strchr(value, '\n') && s->words[key].cnt < SERVICE_SCHEDULE_MAX;
+    case SETTING_SCHEDULE:
+        return is_schedule(value) && !strchr(value, '\n') && s->words[key].cnt < SERVICE_SCHEDULE_MAX;
     case SETTING_HEALTH: return is_path(value);
     case SETTING_MAX_PRICE: return cli_tokens(value, number);
     default:

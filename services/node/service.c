@@ -57,6 +57,7 @@ static struct hosted *hosted_new(struct hosting *all, const uint8_t id[32])
     h->node = all->node;
     h->decision.role = SERVICE_PREPARING;
     memcpy(h->id, id, 32);
+    hosted_log_load(h);
     TAILQ_INSERT_TAIL(&all->services, h, link);
     return h;
 }
@@ -64,6 +65,7 @@ static struct hosted *hosted_new(struct hosting *all, const uint8_t id[32])
 static void hosted_free(struct hosted *h)
 {
     hosted_rest(h);
+    hosted_log_store(h, true);
     version_assign(&h->next, NULL);
     version_assign(&h->good, NULL);
     service_description_free(h->newest);
@@ -268,6 +270,7 @@ static void remove_if_expired(struct hosted *h)
                        dsdn_contract_at(s, row)->state == DSDN_CONTRACT_RUNNING;)
         if (dsdn_equal32(dsdn_contract_at(s, row)->buyer, h->newest->header.owner)) return;
     hosted_path(h, "", path);
+    hosted_log_store(h, true);
     if (dsdn_remove_tree(path, &error)) hosted_log(h, DSDN_WARN, "%s", error.message);
     hosted_free(h);
 }
@@ -281,6 +284,7 @@ void hosting_step(struct node_service *p)
     all->stepped_ms = clock_ticks();
     for (struct hosted *h = TAILQ_FIRST(&all->services), *next; h && p->host.has_state; h = next) {
         next = TAILQ_NEXT(h, link);
+        hosted_log_store(h, false);
         if (h->rests)
             remove_if_expired(h);
         else

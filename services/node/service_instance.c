@@ -7,8 +7,7 @@
 #include <stdlib.h>
 
 enum {
-    TERMINATE_MS = 10000, /* between SIGTERM and SIGKILL */
-    STOP_MS = 2 * TERMINATE_MS,
+    STOP_MS = 2 * INSTANCE_TERMINATE_MS,
     OUTBOUND_STREAMS = 2 * OUTBOUND_CONNECTIONS,
     VISITOR_STREAMS = 2048, /* half of what the guest accepts */
     OWNER_STREAMS = VISITOR_STREAMS + 2 * OUTBOUND_STREAMS,
@@ -91,10 +90,11 @@ static void accept_from_guest(void *self, struct mux_stream *s, uint8_t kind, co
                                              .log = log_outbound,
                                              .is_own = is_own_address,
                                              .self = h};
-    bool allowed =
-        kind == DSDN_GUEST_STREAM_OUTBOUND && hosted_holds(h) && h->decision.role != SERVICE_CUT_OFF;
+    bool allowed = kind == DSDN_GUEST_STREAM_OUTBOUND && !i->on_copy && hosted_holds(h) &&
+                   h->decision.role != SERVICE_CUT_OFF;
     (void)head;
     (void)head_len;
+    i->called_out |= i->on_copy;
     if (allowed && !i->proxy) i->proxy = outbound_proxy_new(&options);
     if (allowed && i->proxy)
         outbound_proxy_accept(i->proxy, s);
@@ -119,15 +119,16 @@ void instance_run(struct instance *i)
         len = strlen((const char *)secrets.bytes + at);
         record_stream_add(&i->program, DSDN_GUEST_RECORD_VARIABLE, secrets.bytes + at, len);
     }
-    record_stream_add(&i->program, DSDN_GUEST_RECORD_START, NULL, 0);
+    instance_jobs_close(i);
     i->last_save = i->refused_save = false;
-    i->service->save_ms = clock_ticks() + UINT64_C(1000) * i->version->body->save_s;
+    if (!i->on_copy) i->service->save_ms = clock_ticks() + UINT64_C(1000) * i->version->body->save_s;
     enter(i, INSTANCE_RUNNING);
 }
 
 void instance_stop(struct instance *i)
 {
-    record_stream_add(&i->program, DSDN_GUEST_RECORD_STOP, &(uint32_t){TERMINATE_MS}, sizeof(uint32_t));
+    record_stream_add(&i->program, DSDN_GUEST_RECORD_STOP, &(uint32_t){INSTANCE_TERMINATE_MS},
+                      sizeof(uint32_t));
     enter(i, INSTANCE_STOPPING);
 }
 
@@ -135,19 +136,22 @@ static void set_listening(struct instance *i, bool listens)
 {
     i->listening_ms = listens ? clock_ticks() : 0;
     i->started_ms = listens ? clock_time() : 0;
-    i->has_listened |= listens;
 }
 
 static void take_event(struct instance *i, struct service_record r)
 {
     if (r.type == DSDN_GUEST_RECORD_OUTPUT) service_output_add(&i->service->output, r.bytes);
     if (i->phase != INSTANCE_RUNNING) return;
-    if (r.type == DSDN_GUEST_RECORD_LISTENING && r.bytes.len == sizeof(uint32_t))
+    if (i->version->body->has_no_port) {
+        if (r.type == DSDN_GUEST_RECORD_STARTED) set_listening(i, true);
+    } else if (r.type == DSDN_GUEST_RECORD_LISTENING && r.bytes.len == sizeof(uint32_t)) {
         set_listening(i, dsdn_load32(r.bytes.bytes));
+    }
     if (r.type != DSDN_GUEST_RECORD_EXITED || r.bytes.len != sizeof i->exit) return;
     memcpy(&i->exit, r.bytes.bytes, sizeof i->exit);
     i->has_exited = true;
-    i->service->crashes++;
+    i->service->crashes += !i->on_copy;
+    i->checks.awaited_ms = 0;
     set_listening(i, false);
 }
 
@@ -166,7 +170,8 @@ static void step_program(struct instance *i)
     }
     bool ended = rc && rc != DSDN_E_AGAIN;
     if (ended && i->phase == INSTANCE_RUNNING) i->failure = error;
-    if (i->phase != INSTANCE_STOPPING || (!ended && now_ms - i->phase_ms < STOP_MS)) return;
+    if (i->phase != INSTANCE_STOPPING || (!ended && now_ms - i->phase_ms < STOP_MS) || instance_has_jobs(i))
+        return;
     record_stream_close(&i->program);
     enter(i, INSTANCE_STOPPED);
     i->service->save_ms = 0;
@@ -189,15 +194,18 @@ void instance_step(struct instance *i)
     i->linked_ms = clock_ticks();
     instance_data_step(i);
     if (i->phase == INSTANCE_RUNNING || i->phase == INSTANCE_STOPPING) step_program(i);
+    instance_jobs_step(i);
+    instance_checks_step(i);
 }
 
-int instance_start(struct hosted *h, struct version *v, struct dsdn_error *error)
+int instance_new(struct hosted *h, struct version *v, bool on_copy, struct instance **instance,
+                 struct dsdn_error *error)
 {
     uint64_t host_mb = dsdn_run_host_mb(images_fast_mode(h->node), v->body->memory_mb, true);
     if (!images_reserve_memory(h->node, host_mb))
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "the node does not have %llu MiB of memory free",
                          (unsigned long long)host_mb);
-    struct instance *i = h->instance = calloc(1, sizeof *i);
+    struct instance *i = calloc(1, sizeof *i);
     if (!i) {
         images_release_memory(h->node, host_mb);
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a service");
@@ -209,6 +217,8 @@ int instance_start(struct hosted *h, struct version *v, struct dsdn_error *error
                                           .self = i};
     int channel;
     i->service = h;
+    i->on_copy = on_copy;
+    i->on_trial = on_copy || hosted_is_unproven(h, v);
     i->host_mb = host_mb;
     i->linked_ms = clock_ticks();
     version_assign(&i->version, v);
@@ -216,21 +226,41 @@ int instance_start(struct hosted *h, struct version *v, struct dsdn_error *error
     if (!rc && !(i->link = mux_link_over(&link, channel, true)))
         rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a service");
     if (!rc) rc = instance_restore_begin(i, error);
-    if (rc) instance_end(h);
+    if (rc) instance_free(i);
+    *instance = rc ? NULL : i;
     return rc;
 }
 
-void instance_end(struct hosted *h)
+void instance_free(struct instance *i)
 {
-    struct instance *i = h->instance;
     if (!i) return;
+    instance_checks_close(i);
+    instance_jobs_close(i);
     instance_isolate(i, "the service has stopped on this node");
     instance_data_close(i);
     record_stream_close(&i->program);
     mux_link_close(i->link);
     image_process_free(i->process);
-    images_release_memory(h->node, i->host_mb);
+    images_release_memory(i->service->node, i->host_mb);
     version_assign(&i->version, NULL);
     free(i);
+}
+
+int instance_start(struct hosted *h, struct version *v, struct dsdn_error *error)
+{
+    return instance_new(h, v, false, &h->instance, error);
+}
+
+void instance_end(struct hosted *h)
+{
+    hosted_rehearsal_end(h);
+    instance_free(h->instance);
     h->instance = NULL;
+}
+
+int instance_keep_data(struct instance *i, struct dsdn_error *error)
+{
+    (void)error;
+    i->on_trial = false;
+    return DSDN_OK;
 }

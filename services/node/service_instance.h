@@ -7,7 +7,11 @@
 #include "services/node/service_private.h"
 #include "sinks/service/records.h"
 
-enum { INSTANCE_STEP_MS = 4 /* that one activity may take from the loop */ };
+enum {
+    INSTANCE_STEP_MS = 4,          /* that one activity may take from the loop */
+    INSTANCE_STEADY_MS = 2000,     /* for which a new program or worker has to keep running */
+    INSTANCE_TERMINATE_MS = 10000, /* between SIGTERM and SIGKILL */
+};
 
 enum instance_phase {
     INSTANCE_RESTORING,
@@ -15,6 +19,26 @@ enum instance_phase {
     INSTANCE_STOPPING,
     INSTANCE_STOPPED, /* the guest still has /data */
     INSTANCE_SAVED,   /* and so has the spool */
+};
+
+struct checks {
+    uint64_t listening_ms; /* of the instance, when they began */
+    struct mux_stream *stream;
+    uint64_t due_ms, answered_ms;
+    uint64_t awaited_ms; /* since when the program is expected to become healthy; 0: it is not */
+    bool has_passed, was_visited;
+    uint32_t failures;    /* in a row, after one has passed */
+    uint32_t late_starts; /* in a row, for which it was restarted */
+    char failure[SERVICE_TEXT_CAP];
+};
+
+struct jobs {
+    struct job {
+        struct record_stream *records; /* NULL: it does not run */
+        uint64_t started_ms, due_ms, backoff_ms;
+    } release, workers[SERVICE_WORKERS_MAX], scheduled[SERVICE_SCHEDULE_MAX];
+    bool has_started, are_signalled;
+    struct dsdn_error failure; /* of the release command, or the last of a worker */
 };
 
 struct instance {
@@ -25,6 +49,13 @@ struct instance {
     struct dsdn_error failure; /* the guest is of no further use */
     bool unreadable;           /* that failure is the bucket's */
 
+    bool on_trial;   /* its version has not come up yet; its changes to /data end with it */
+    bool on_copy;    /* it is a rehearsal, on a copy of /data */
+    bool called_out; /* that has tried an outbound call, which was refused */
+    bool awaits_save; /* of what its release command has done */
+    struct checks checks;
+    struct jobs jobs;
+
     uint64_t host_mb; /* that are reserved for it */
     struct image_process *process;
     struct mux_link *link;
@@ -34,7 +65,7 @@ struct instance {
 
     struct record_stream program;
     uint64_t listening_ms, started_ms; /* by our ticks and as a time of day; 0: it does not listen */
-    bool has_listened, has_exited;
+    bool has_exited;
     struct dsdn_guest_exit exit;
 
     struct record_stream data;
@@ -50,10 +81,15 @@ struct instance {
     uint64_t active_ms; /* of the last progress of a restore or save */
 };
 
-/* Sets h->instance. */
+int instance_new(struct hosted *h, struct version *v, bool on_copy, struct instance **instance,
+                 struct dsdn_error *error);
+/* Kills the guest.  Accepts NULL. */
+void instance_free(struct instance *i);
+/* These do the same with h->instance. */
 int instance_start(struct hosted *h, struct version *v, struct dsdn_error *error);
-/* Kills the guest, if there is one. */
 void instance_end(struct hosted *h);
+/* Ends the trial, and makes its changes to /data the service's own. */
+int instance_keep_data(struct instance *i, struct dsdn_error *error);
 void instance_step(struct instance *i);
 void instance_run(struct instance *i);
 void instance_stop(struct instance *i);
@@ -62,6 +98,36 @@ void instance_stop(struct instance *i);
 void instance_join(struct instance *i, struct mux_stream *s, enum dsdn_guest_stream kind);
 /* Ends all of those, and the outbound connections. */
 void instance_isolate(struct instance *i, const char *why);
+
+/* ---- service_version.c ---- */
+
+/* It has not come up yet, or this node cannot tell. */
+bool hosted_is_unproven(const struct hosted *h, const struct version *v);
+/* Stops the program, which then starts again. */
+void instance_restart(struct instance *i, const char *why);
+
+/* ---- service_health.c ---- */
+
+void instance_checks_step(struct instance *i);
+void instance_checks_close(struct instance *i);
+bool instance_is_checked(const struct instance *i);
+/* A check has passed since it began to listen, or it needs none. */
+bool instance_is_healthy(const struct instance *i);
+/* It takes visitors.  Accepts NULL. */
+bool instance_admits(const struct instance *i);
+/* It has failed too many checks, or is not healthy in time. */
+bool instance_is_hung(const struct instance *i, char why[SERVICE_TEXT_CAP]);
+
+/* ---- service_jobs.c ---- */
+
+/* It also starts the program. */
+void instance_jobs_step(struct instance *i);
+/* Kills them. */
+void instance_jobs_close(struct instance *i);
+bool instance_has_jobs(struct instance *i);
+bool instance_is_releasing(const struct instance *i);
+/* "": all workers are running steadily. */
+const char *instance_worker_failure(const struct instance *i);
 
 /* ---- service_data.c ---- */
 

@@ -4,6 +4,7 @@
  *     DATA/services/ID/program   the newest description that lists this node, as it was signed
  *                      ending    the newest one that does not
  *                      seen      the last generation under which the bucket existed
+ *                      log       and log.old: the service's log, encrypted
  *                      space/    the spool and the cache of the bucket */
 #ifndef DSDN_SERVICES_NODE_SERVICE_PRIVATE_H
 #define DSDN_SERVICES_NODE_SERVICE_PRIVATE_H
@@ -63,6 +64,13 @@ struct hosted_peer {
     bool outdated;   /* it lacks our newest description */
 };
 
+/* The part of the log that is on the disk. */
+struct hosted_kept_log {
+    uint64_t position, due_ms;
+    size_t file_len;
+    bool is_cut, has_failed;
+};
+
 struct hosted {
     TAILQ_ENTRY(hosted) link;
     struct node_service *node;
@@ -90,6 +98,12 @@ struct hosted {
     struct instance *instance;
     struct dsdn_error broken; /* why this machine could not start it */
     uint64_t launch_ms, crashes;
+    uint64_t scheduled_minute, scheduled_term; /* up to which the schedule has been followed */
+
+    struct instance *rehearsal; /* of `next`, while `instance` serves */
+    uint64_t rehearsal_mb;      /* that it borrows */
+    uint64_t rehearsed;         /* the last generation that needs none any more */
+    uint64_t steady;            /* the last one that passed it */
 
     bool is_tight;             /* the log has said that /data is nearly full */
     struct dsdn_error unsaved; /* why the last save failed */
@@ -98,6 +112,7 @@ struct hosted {
     uint64_t alarm_ms;         /* when a failure was last logged; 0: there is none */
 
     struct service_output output;
+    struct hosted_kept_log kept_log;
 };
 
 struct hosting {
@@ -170,6 +185,13 @@ struct version *hosted_target(const struct hosted *h);
 void hosted_run(struct hosted *h);
 /* Stops the program, and saves.  It is done when h->instance is NULL. */
 void hosted_wind_down(struct hosted *h);
+void hosted_rehearsal_end(struct hosted *h);
+
+/* ---- service_log.c ---- */
+
+/* It comes before the first line. */
+void hosted_log_load(struct hosted *h);
+void hosted_log_store(struct hosted *h, bool is_last);
 
 /* ---- service_requests.c ---- */
 

@@ -101,10 +101,13 @@ static const char *waiting_for(const struct hosted *h)
         if (obstacles[n]->code) return obstacles[n]->message;
     if (h->decision.role == SERVICE_CLAIMING)
         return is_late(h) ? h->data.late.message : "waiting for the log";
-    if (!i || i->listening_ms) return "";
+    if (h->rehearsal) return "trying the new version on a copy of /data, while the old one serves";
+    if (!i || instance_admits(i)) return "";
     if (i->phase == INSTANCE_RESTORING) return "restoring /data";
-    return i->phase == INSTANCE_RUNNING ? "waiting for the program to listen on $PORT"
-                                        : "stopping the program and saving /data";
+    if (i->phase != INSTANCE_RUNNING) return "stopping the program and saving /data";
+    if (instance_is_releasing(i)) return "running the release command";
+    return i->listening_ms ? "waiting for the program to be healthy"
+                           : "waiting for the program to listen on $PORT";
 }
 
 /* A generation counts as running only once a standby would find it in the bucket. */
@@ -118,7 +121,7 @@ void hosted_status(const struct hosted *h, struct service_status *s)
         .probe = hosted_probe(h),
         .running = lease->newest >= h->running ? h->running : lease->running,
         .failed = h->failed,
-        .started_ms = i ? i->started_ms : 0,
+        .started_ms = instance_admits(i) ? i->started_ms : 0,
         .crashes = h->crashes,
         .saved_ms = saved_ms(h),
         .data_bytes = lease->usage.bytes,
@@ -129,6 +132,9 @@ void hosted_status(const struct hosted *h, struct service_status *s)
     (void)snprintf(s->waiting, sizeof s->waiting, "%s", waiting_for(h));
     (void)snprintf(s->failure, sizeof s->failure, "%s", h->failure);
     (void)snprintf(s->save_failure, sizeof s->save_failure, "%s", save_failure(h));
+    if (i && !i->on_trial)
+        (void)snprintf(s->unhealthy, sizeof s->unhealthy, "%.399s",
+                       *i->checks.failure ? i->checks.failure : instance_worker_failure(i));
     if (hosted_holds(h) || h->decision.role == SERVICE_ENDED || lease->running ||
         !version_is_unusable(h->next))
         return;

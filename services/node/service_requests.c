@@ -153,12 +153,22 @@ static bool is_active(const struct hosted *h)
            clock_ticks() - h->failover.stepped_ms < FAILOVER_STALE_MS;
 }
 
+/* Commands get the program's variables, which are in the guest once it or the release command has started. */
+static bool is_ready_for(const struct instance *i, enum service_request kind)
+{
+    if (!i || i->phase != INSTANCE_RUNNING) return false;
+    if (kind == SERVICE_EXEC) return i->jobs.has_started || instance_is_releasing(i);
+    return kind == SERVICE_HTTP ? instance_admits(i) : !i->on_trial;
+}
+
 static void pass_to_guest(struct hosted *h, struct mux_stream *s, enum service_request kind)
 {
     struct instance *i = h->instance;
     if (!is_active(h)) {
         mux_reset(s, MUX_ELSEWHERE, "this node is not the service's active one");
-    } else if (!i || i->phase != INSTANCE_RUNNING || (kind == SERVICE_HTTP && !i->listening_ms)) {
+    } else if (kind == SERVICE_HTTP && i && i->version->body->has_no_port) {
+        mux_reset(s, MUX_UNAVAILABLE, "the service has no port");
+    } else if (!is_ready_for(i, kind)) {
         mux_reset(s, MUX_UNAVAILABLE,
                   h->decision.role == SERVICE_LEAVING ? "the service is stopping or moving"
                                                       : "the service is starting");
@@ -166,7 +176,11 @@ static void pass_to_guest(struct hosted *h, struct mux_stream *s, enum service_r
         h->save_ms = 0;
         h->unsaved.code = DSDN_OK; /* the caller waits for the result of this save */
         respond_status(h, s);
+    } else if (kind == SERVICE_RESTART) {
+        instance_restart(i, "the owner has asked for it");
+        respond_status(h, s);
     } else {
+        i->checks.was_visited |= kind == SERVICE_HTTP;
         instance_join(i, s, kind == SERVICE_HTTP ? DSDN_GUEST_STREAM_CONNECT : DSDN_GUEST_STREAM_EXEC);
     }
 }
@@ -207,7 +221,7 @@ static void on_stream(void *self, struct mux_stream *s, uint8_t kind, const uint
     struct hosted *h = head_len >= 32 ? hosting_find(c->all, head) : NULL;
     TAILQ_REMOVE(&c->all->callers, c, link);
     TAILQ_INSERT_TAIL(&c->all->callers, c, link);
-    if (head_len < 32 || kind < SERVICE_PROBE || kind > SERVICE_SAVE)
+    if (head_len < 32 || kind < SERVICE_PROBE || kind > SERVICE_RESTART)
         mux_reset(s, MUX_REFUSED, "this node does not know the request");
     else if (kind == SERVICE_START || kind == SERVICE_STOP)
         defer(c, s, (enum service_request)kind, head, 0);

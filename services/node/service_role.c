@@ -47,7 +47,7 @@ static struct failover_facts gather(const struct hosted *h)
                                .paused = h->node->host.loop.stopped || h->unplaced.code == DSDN_E_LOCKED,
                                .prepared = !hosted_target(h)->lacks.code,
                                .broken = h->broken.code != DSDN_OK,
-                               .listening = h->instance && h->instance->listening_ms,
+                               .listening = instance_admits(h->instance),
                                .peer = h->peer.answer,
                                .peer_ms = h->peer.answered_ms};
     gather_lease(h, &x);
@@ -144,6 +144,7 @@ static void act(struct hosted *h, const struct failover_facts *x)
     if (hosted_holds(h)) h->held_term = x->term;
     if (h->instance && (!hosted_holds(h) || h->decision.role == SERVICE_CUT_OFF))
         instance_isolate(h->instance, "this node is no longer active");
+    if (h->decision.action != FAILOVER_RUN) hosted_rehearsal_end(h);
     if (h->decision.action == FAILOVER_RUN)
         hosted_run(h);
     else if (hosted_holds(h))

@@ -1,4 +1,8 @@
-/* service_version.c: decides which version of a service runs, and replaces one with another. */
+/* service_version.c: decides which version of a service runs, and replaces one with another.
+ *
+ * A new version first has a rehearsal, in a second guest on a copy of /data, while the old one serves.  Then
+ * the old one is stopped and saved, and the new one has its trial on the real /data.  Until it passes that,
+ * it gets no visitors and nothing that it writes is kept. */
 #include "services/node/service_instance.h"
 
 #include <inttypes.h>
@@ -6,7 +10,7 @@
 #include <stdlib.h>
 
 enum {
-    STEADY_MS = 2000, /* of listening, after which a version has come up */
+    RETRIAL_MS = 30000, /* after a release command has failed, if there is no older version */
     REFETCH_MAX_MS = 600000,
 };
 
@@ -136,7 +140,7 @@ static bool has_fallback(const struct hosted *h, const struct version *v)
     return h->good && !service_same_program(h->good->body, v->body);
 }
 
-static bool is_unproven(const struct hosted *h, const struct version *v)
+bool hosted_is_unproven(const struct hosted *h, const struct version *v)
 {
     return !h->good || has_fallback(h, v);
 }
@@ -148,16 +152,25 @@ struct version *hosted_target(const struct hosted *h)
 
 static void reject(struct hosted *h, const struct version *v, const char *why)
 {
-    if (v != h->next || h->failed == v->generation || !is_unproven(h, v)) return;
+    if (v != h->next || h->failed == v->generation || !hosted_is_unproven(h, v)) return;
     h->failed = v->generation;
     (void)snprintf(h->failure, sizeof h->failure, "%s", why);
     hosted_log(h, DSDN_WARN, "generation %" PRIu64 " did not come up: %s%s", v->generation, why,
                h->good ? "; keeping the previous version" : "");
 }
 
-static void approve(struct hosted *h, struct version *v)
+/* The trial's changes to /data are kept before the first visitor comes.  A node that finds the version in the
+ * lease does not run its release command, so the bucket must have the effects of that first. */
+static void approve(struct hosted *h, struct instance *i)
 {
-    if (v->generation <= h->running) return;
+    struct version *v = i->version;
+    struct dsdn_error error;
+    bool has_released = i->on_trial && v->body->release.len;
+    int rc = i->on_trial ? instance_keep_data(i, &error) : DSDN_OK;
+    if (rc && rc != DSDN_E_AGAIN) i->failure = error;
+    if (!rc && has_released) h->save_ms = 0;
+    i->awaits_save = has_released || (i->awaits_save && (!h->save_ms || i->save || h->unsaved.code));
+    if (rc || i->awaits_save || v->generation <= h->running) return;
     version_assign(&h->good, v);
     h->running = h->good_sought = v->generation;
     if (h->failed <= v->generation) {
@@ -165,30 +178,130 @@ static void approve(struct hosted *h, struct version *v)
         h->failure[0] = 0;
     }
     hosted_log(h, DSDN_INFO, "generation %" PRIu64 " is up", v->generation);
+    hosting_wake(h->node);
 }
 
-static void judge(struct hosted *h, const struct instance *i)
+/* A version that was steady in its rehearsal need not keep visitors waiting to show that again. */
+static bool has_come_up(const struct hosted *h, const struct instance *i)
+{
+    bool was_steady = h->steady == i->version->generation && instance_is_checked(i);
+    return instance_is_healthy(i) && !i->checks.failures && (!i->on_trial || !*instance_worker_failure(i)) &&
+           (was_steady || clock_ticks() - i->listening_ms >= INSTANCE_STEADY_MS);
+}
+
+static bool has_failed(const struct instance *i, char why[SERVICE_TEXT_CAP])
+{
+    if (i->jobs.failure.code)
+        (void)snprintf(why, SERVICE_TEXT_CAP, "%.399s", i->jobs.failure.message);
+    else if (i->has_exited && i->exit.ending == DSDN_GUEST_NO_MEMORY)
+        (void)snprintf(why, SERVICE_TEXT_CAP, "the program ran out of memory");
+    else if (i->has_exited)
+        (void)snprintf(why, SERVICE_TEXT_CAP, "the program ended with status %u", i->exit.status);
+    else
+        return instance_is_hung(i, why);
+    return true;
+}
+
+void instance_restart(struct instance *i, const char *why)
+{
+    hosted_log(i->service, DSDN_WARN, "restarting the program, because %s", why);
+    instance_stop(i);
+}
+
+/* Without an older version to return to, a rejected one stays, and may still come up. */
+static void supervise(struct hosted *h, struct instance *i)
 {
     char why[SERVICE_TEXT_CAP];
-    uint32_t start_s = i->version->body->start_s;
-    if (i->listening_ms && clock_ticks() - i->listening_ms >= STEADY_MS) {
-        approve(h, i->version);
-    } else if (i->has_exited) {
-        (void)snprintf(why, sizeof why, "the program ended with status %u", i->exit.status);
-        reject(h, i->version, i->exit.ending == DSDN_GUEST_NO_MEMORY ? "the program ran out of memory" : why);
-    } else if (!i->listening_ms && clock_ticks() - i->phase_ms > UINT64_C(1000) * start_s) {
-        (void)snprintf(why, sizeof why, "the program did not listen on $PORT within %u seconds", start_s);
-        reject(h, i->version, why);
+    if (i->on_trial && has_failed(i, why)) reject(h, i->version, why);
+    if (h->failed == i->version->generation && has_fallback(h, i->version)) return;
+    if (has_come_up(h, i)) {
+        approve(h, i);
+    } else if (i->jobs.failure.code && !i->jobs.has_started) {
+        instance_stop(i);
+    } else if (!i->on_trial && instance_is_hung(i, why)) {
+        i->checks.late_starts += !i->checks.has_passed;
+        h->crashes++;
+        instance_restart(i, why);
     }
+}
+
+/* ---- the rehearsal ---- */
+
+void hosted_rehearsal_end(struct hosted *h)
+{
+    instance_free(h->rehearsal);
+    h->rehearsal = NULL;
+}
+
+static void skip_rehearsal(struct hosted *h, const char *why)
+{
+    hosted_log(h, DSDN_INFO, "generation %" PRIu64 " is not tried on a copy: %s", h->next->generation, why);
+    h->rehearsed = h->next->generation;
+    hosted_rehearsal_end(h);
+}
+
+/* Its memory is not in its contract, so it stays free for workloads and other services to take. */
+static void begin_rehearsal(struct hosted *h)
+{
+    struct dsdn_error error;
+    for (const struct hosted *other = TAILQ_FIRST(&h->node->hosting->services); other;
+         other = TAILQ_NEXT(other, link)) {
+        if (!other->rehearsal) continue;
+        skip_rehearsal(h, "the node is trying another service");
+        return;
+    }
+    if (h->data.unread.code || instance_new(h, h->next, true, &h->rehearsal, &error)) {
+        skip_rehearsal(h, h->data.unread.code ? h->data.unread.message : error.message);
+        return;
+    }
+    images_release_memory(h->node, h->rehearsal_mb = h->rehearsal->host_mb);
+    h->rehearsal->host_mb = 0;
+    hosted_log(h, DSDN_INFO, "trying generation %" PRIu64 " on a copy of /data", h->next->generation);
+}
+
+static void step_rehearsal(struct hosted *h, struct instance *copy)
+{
+    char why[SERVICE_TEXT_CAP];
+    bool has_room = images_reserve_memory(h->node, h->rehearsal_mb);
+    if (has_room) images_release_memory(h->node, h->rehearsal_mb);
+    instance_step(copy);
+    if (!has_room) {
+        skip_rehearsal(h, "the node needs the memory");
+    } else if (copy->failure.code) {
+        skip_rehearsal(h, copy->failure.message);
+    } else if (copy->called_out && *copy->version->body->outbound) {
+        skip_rehearsal(h, "it calls other hosts as it starts");
+    } else if (has_failed(copy, why)) {
+        reject(h, copy->version, why);
+        hosted_rehearsal_end(h);
+    } else if (has_come_up(h, copy)) {
+        hosted_log(h, DSDN_INFO, "generation %" PRIu64 " works on the copy", copy->version->generation);
+        h->rehearsed = h->steady = copy->version->generation;
+        hosted_rehearsal_end(h);
+    }
+}
+
+/* Returns whether the target may replace the instance.  A rehearsal only spares visitors, so there is none
+ * while the service is down anyway. */
+static bool rehearse(struct hosted *h, const struct instance *i, const struct version *target)
+{
+    bool is_due = instance_admits(i) && !i->checks.failures && !target->lacks.code &&
+                  has_fallback(h, target) && h->rehearsed != target->generation &&
+                  !service_same_program(i->version->body, target->body);
+    if (h->rehearsal && (!is_due || h->rehearsal->version != target)) hosted_rehearsal_end(h);
+    if (h->rehearsal)
+        step_rehearsal(h, h->rehearsal);
+    else if (is_due)
+        begin_rehearsal(h);
+    return !is_due;
 }
 
 /* ---- the instance ---- */
 
-/* What a failed version did to /data, such as half a migration, is dropped unless a visitor may have seen it.
- */
-static bool has_data_to_keep(const struct hosted *h, const struct instance *i)
+/* What a version does to /data before it has come up, such as half a migration, is dropped. */
+static bool has_data_to_keep(const struct instance *i)
 {
-    return i->phase != INSTANCE_RESTORING && (i->has_listened || !has_fallback(h, i->version));
+    return i->phase != INSTANCE_RESTORING && !i->on_trial;
 }
 
 static void note_broken(struct hosted *h, const struct dsdn_error *why)
@@ -205,7 +318,7 @@ static void bury(struct hosted *h, const struct instance *i)
         reject(h, i->version, i->failure.message);
     if (i->phase == INSTANCE_RESTORING) {
         note_broken(h, &i->failure);
-    } else {
+    } else if (!i->on_trial) {
         hosted_log(h, DSDN_WARN, "%s; changes to /data since the last save are lost", i->failure.message);
         h->crashes++;
     }
@@ -221,7 +334,7 @@ static struct instance *step_instance(struct hosted *h)
     if (i->failure.code) return bury(h, i), NULL;
     if (i->phase != INSTANCE_RESTORING) h->broken.code = DSDN_OK;
     bool may_save =
-        !i->save && (i->phase == INSTANCE_RUNNING || i->phase == INSTANCE_STOPPED) && has_data_to_keep(h, i);
+        !i->save && (i->phase == INSTANCE_RUNNING || i->phase == INSTANCE_STOPPED) && has_data_to_keep(i);
     if (may_save && clock_ticks() >= h->save_ms && !instance_postpone_save(i)) instance_save_begin(i);
     return i;
 }
@@ -229,7 +342,7 @@ static struct instance *step_instance(struct hosted *h)
 static void retire(struct hosted *h, struct instance *i)
 {
     if (i->phase == INSTANCE_RUNNING) instance_stop(i);
-    if (i->phase == INSTANCE_STOPPING || (i->phase != INSTANCE_SAVED && has_data_to_keep(h, i))) return;
+    if (i->phase == INSTANCE_STOPPING || (i->phase != INSTANCE_SAVED && has_data_to_keep(i))) return;
     instance_end(h);
     h->launch_ms = 0;
 }
@@ -272,13 +385,24 @@ static void check_next(struct hosted *h, const struct instance *i)
     reject(h, v, why.message);
 }
 
+/* A trial starts over with the data that it began with. */
+static void resume(struct hosted *h, struct instance *i)
+{
+    if (i->on_trial) {
+        instance_end(h);
+        h->launch_ms = clock_ticks() + RETRIAL_MS;
+    } else {
+        instance_run(i);
+    }
+}
+
 void hosted_run(struct hosted *h)
 {
     struct instance *i = step_instance(h);
     check_next(h, i);
-    if (i && i->phase == INSTANCE_RUNNING) judge(h, i);
+    if (i && i->phase == INSTANCE_RUNNING) supervise(h, i);
     struct version *target = hosted_target(h);
-    bool replaces = i && i->version != target && !target->lacks.code;
+    bool replaces = rehearse(h, i, target) && i && i->version != target && !target->lacks.code;
     if (!i)
         launch(h, target);
     else if (replaces && service_same_program(i->version->body, target->body))
@@ -286,5 +410,5 @@ void hosted_run(struct hosted *h)
     else if (replaces)
         retire(h, i);
     else if (i->phase >= INSTANCE_STOPPED && !i->save)
-        instance_run(i);
+        resume(h, i);
 }

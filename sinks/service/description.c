@@ -291,8 +291,8 @@ int service_description_seal(const struct service_header *h, const struct servic
     size_t variable = body ? variable_len(body) : 0;
     if (variable > SERVICE_DESCRIPTION_MAX - FIXED_MAX)
         return dsdn_fail(error, DSDN_E_TOO_LARGE,
-                         "the manifest, secrets and settings of %s take %zu bytes; the limit is %d",
-                         h->name, variable, SERVICE_DESCRIPTION_MAX - FIXED_MAX);
+                         "the manifest, secrets and settings of %s take %zu bytes; the limit is %d", h->name,
+                         variable, SERVICE_DESCRIPTION_MAX - FIXED_MAX);
     bytes_put(&at, MAGIC, sizeof MAGIC);
     bytes_put(&at, owner->public_key, 32);
     bytes_put_number(&at, h->generation, 8);

@@ -66,6 +66,7 @@ size_t service_status_encode(const struct service_status *s, uint8_t out[SERVICE
     put_text(&at, s->waiting);
     put_text(&at, s->failure);
     put_text(&at, s->save_failure);
+    put_text(&at, s->unhealthy);
     return (size_t)(at - out);
 }
 
@@ -81,5 +82,7 @@ bool service_status_decode(struct dsdn_view bytes, struct service_status *s)
     get_text(&in, s->waiting);
     get_text(&in, s->failure);
     get_text(&in, s->save_failure);
+    s->unhealthy[0] = 0;
+    if (in.at < in.end) get_text(&in, s->unhealthy);
     return !in.failed;
 }

@@ -25,6 +25,7 @@ enum service_request {
                          log. */
     SERVICE_EXEC,     /* the records of DSDN_GUEST_STREAM_EXEC (guest/streams.h) */
     SERVICE_SAVE,     /* saves /data now.  The response is a service_status; wait until `saving` is false. */
+    SERVICE_RESTART,  /* restarts the program.  The response is a service_status. */
 };
 
 enum service_role {
@@ -67,6 +68,8 @@ struct service_status {
     char waiting[SERVICE_TEXT_CAP];      /* what keeps it from serving or from standing by */
     char failure[SERVICE_TEXT_CAP];      /* why generation `failed` did not come up */
     char save_failure[SERVICE_TEXT_CAP]; /* why /data is not being saved */
+    /* Release 0.2.0 does not send these. */
+    char unhealthy[SERVICE_TEXT_CAP]; /* why the last check has failed, or a worker does not run */
 };
 
 const char *service_role_name(enum service_role role);

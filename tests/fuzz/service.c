@@ -56,8 +56,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         CHECK(!dsdn_sign_self_test(NULL));
         dsdn_sign_key_from_seed(&key, zeros);
     }
-    if (service_status_decode((struct dsdn_view){data, size}, &status))
-        CHECK(service_status_encode(&status, bytes) <= size);
+    if (service_status_decode((struct dsdn_view){data, size}, &status)) {
+        size_t len =
+            service_status_encode(&status, bytes); /* with the fields that an older node leaves out */
+        CHECK(len <= SERVICE_STATUS_MAX && service_status_decode((struct dsdn_view){bytes, len}, &status));
+        CHECK(service_status_encode(&status, bytes + len) == len && !memcmp(bytes, bytes + len, len));
+    }
     memcpy(bytes, data, size);
     sign_and_open(size);
     as_body(data, size);

@@ -80,6 +80,16 @@ static long echo(void)
     return 0;
 }
 
+/* Answers every HTTP request with the operand as its status, until it finds /tmp/hang. */
+static long serve_http(void)
+{
+    for (int fd; (fd = accept(file, NULL, NULL)) >= 0; close(fd)) {
+        if (remove("/tmp/hang") == 0) pause();
+        if (read(fd, bytes, sizeof bytes) > 0) dprintf(fd, "HTTP/1.0 %d Status\r\n\r\n", number);
+    }
+    return -1;
+}
+
 /* With a host, it asks for a tunnel. */
 static long call_proxy(const char *variable, const char *host)
 {
@@ -166,6 +176,7 @@ static long act(const char *name)
     ACTION("listen", listen_on(AF_INET));
     ACTION("listen6", listen_on(AF_INET6));
     ACTION("echo", echo());
+    ACTION("http", serve_http());
     ACTION("proxy", call_proxy(operand, NULL));
     ACTION("tunnel", call_proxy("HTTPS_PROXY", operand));
     ACTION("map", map());
@@ -179,7 +190,12 @@ static long act(const char *name)
 
 int main(int argc, char **argv)
 {
+    static char *words[64];
     alarm(LIFE_S);
+    if (argc == 3 && strcmp(argv[1], "-c") == 0) { /* in place of a shell */
+        char *line = argv[2];
+        for (argv = words, argc = 1; line && argc < 64;) words[argc++] = strsep(&line, " ");
+    }
     for (int i = 1; i + 1 < argc; i += 2) {
         operand = argv[i + 1];
         number = (int)strtol(operand, NULL, 10);

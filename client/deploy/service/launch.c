@@ -34,7 +34,8 @@ static int join(const struct settings *settings, enum setting key, const char *s
     const struct word_list *items = &settings->words[key];
     memset(out, 0, VERSION_TEXT_CAP);
     for (size_t i = 0, len = 0; i < items->cnt; i++) {
-        len += (size_t)snprintf(out + len, VERSION_TEXT_CAP - len, "%s%s", i ? separator : "", items->items[i]);
+        len +=
+            (size_t)snprintf(out + len, VERSION_TEXT_CAP - len, "%s%s", i ? separator : "", items->items[i]);
         if (len >= VERSION_TEXT_CAP)
             return dsdn_fail(error, DSDN_E_TOO_LARGE, "`%s` must have less than %d characters",
                              setting_name(key), VERSION_TEXT_CAP);

@@ -1,4 +1,4 @@
-/* logs.c: the log of a service, from its active node. */
+/* logs.c: the log of a service, from its nodes. */
 #include "client/deploy/service/contact.h"
 
 #include <stdlib.h>
@@ -85,7 +85,37 @@ void contact_show_log(struct contact *c, const uint8_t node[32])
     free(log.bytes);
 }
 
-static int read_active(struct owned *s, const struct reader *r, bool is_retry, struct dsdn_error *error)
+/* Why a service has moved is in the log of the node that it left. */
+static int read_former(struct contact *c, const uint8_t node[32], const struct reader *r,
+                       struct dsdn_error *error)
+{
+    static const char mark[] = "this node is active";
+    const struct dsdn *a = c->service->client;
+    struct dsdn_buffer log = {.bytes = NULL};
+    int rc = DSDN_OK;
+    (void)read_log(c, node, &(struct reader){services_collect, &log, false}, &(struct dsdn_error){0});
+    if (log.len && memmem(log.bytes, log.len, mark, strlen(mark))) {
+        agent_info(a, TR(a, "the log begins with that of node %s, which ran the service earlier"),
+                   OWNED_NODE(node));
+        rc = r->output(r->self, false, (struct dsdn_view){log.bytes, log.len}, error);
+    }
+    free(log.bytes);
+    return rc;
+}
+
+static int read_all(struct owned *s, const struct reader *r, struct dsdn_error *error)
+{
+    struct contact_answer answers[SERVICE_NODES_MAX];
+    struct contact contact;
+    int active = -1, rc = contact_open(&contact, s, error);
+    if (!rc) rc = contact_survey(&contact, answers, &active, error);
+    for (int i = 0; i < (int)s->listed.place_cnt && !rc; i++)
+        if (i != active && !answers[i].code) rc = read_former(&contact, answers[i].node, r, error);
+    if (!rc && active < 0) rc = contact_find_active(&contact, &answers[active = 0], error);
+    return contact_close(&contact, rc ? rc : read_log(&contact, answers[active].node, r, error));
+}
+
+static int follow_active(struct owned *s, const struct reader *r, bool is_retry, struct dsdn_error *error)
 {
     struct contact_answer active;
     struct contact contact;
@@ -106,7 +136,10 @@ int services_logs(struct dsdn *client, const struct deploy_options *options, boo
     struct owned s;
     int rc = owned_open(&s, client, options, false, error);
     for (bool is_retry = false; !rc && !(rc = owned_check_running(&s, error)); is_retry = true) {
-        if ((rc = read_active(&s, &reader, is_retry, error)) != DSDN_E_AGAIN || !follows) break;
+        if ((rc = follows ? follow_active(&s, &reader, is_retry, error) : read_all(&s, &reader, error)) !=
+                DSDN_E_AGAIN ||
+            !follows)
+            break;
         rc = owned_load(&s, error);
     }
     return owned_close(&s, rc);

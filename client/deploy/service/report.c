@@ -21,6 +21,7 @@ static const char *state_of(const struct services_report *r)
     if (!r->deployment.service.place_cnt) return "stopped";
     if (!r->ends_ms) return "ended";
     if (r->active < 0) return "unreachable";
+    if (*r->nodes[r->active].status.unhealthy) return "unhealthy";
     return r->nodes[r->active].status.probe.role == SERVICE_SERVING ? "serving" : "starting";
 }
 

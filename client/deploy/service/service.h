@@ -19,7 +19,8 @@ enum { SERVICES_LINK_CAP = 140 };
 struct services_report {
     bool deployed; /* otherwise only the deployment's name is set */
     struct deployment deployment;
-    const char *state; /* "serving", "starting", "unreachable", "ended", "stopped" or "undeployed" */
+    const char
+        *state; /* "serving", "unhealthy", "starting", "unreachable", "ended", "stopped" or "undeployed" */
     struct services_node {
         bool answers;
         struct service_status status;
@@ -62,6 +63,9 @@ int services_check_saved(struct dsdn *client, const struct deploy_options *optio
 int services_retire(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error);
 /* Within a call. */
 bool services_exists(struct dsdn *client, const struct deploy_options *options);
+
+/* start.c: restarts the program and its workers in their guest, and waits until they are healthy. */
+int services_restart(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error);
 
 /* ---- secrets.c ---- */
 

@@ -15,6 +15,7 @@ enum {
     REQUEST_MS = 60000,
     NOTICE_MS = 3000,
     END_MS = 120000,
+    START_STAGES = 4, /* the release command and the program, on a copy and then on /data */
     STATUS_LINE_LEN = sizeof "HTTP/1.1 200" - 1
 };
 
@@ -106,7 +107,8 @@ static bool adapt_to_old_node(struct owned *s, struct contact_answer *answers, u
             (void)snprintf(answer->reason, sizeof answer->reason, "its release is too old for %s", needed);
             continue;
         }
-        agent_warn(a, TR(a, "warning: node %s runs an older release, so %s will lack: %s"), OWNED_NODE(answer->node), s->name, cleared);
+        agent_warn(a, TR(a, "warning: node %s runs an older release, so %s will lack: %s"),
+                   OWNED_NODE(answer->node), s->name, cleared);
         return s->has_old_node = true;
     }
     return false;
@@ -203,7 +205,9 @@ static int try_server(struct starting *w, const struct contact_answer *answer, s
         w->listened_ms = clock_ticks();
         w->crashes = answer->status.crashes;
     }
-    int rc = answer->status.probe.role == SERVICE_SERVING
+    if (s->version.has_no_port && answer->status.probe.role == SERVICE_SERVING)
+        w->answered_ms = clock_ticks();
+    int rc = answer->status.probe.role == SERVICE_SERVING && !s->version.has_no_port
                  ? request_page(w->contact, answer->node, &status, error)
                  : DSDN_OK;
     if (status && (status < 400 || !*s->version.health)) w->answered_ms = clock_ticks();
@@ -217,6 +221,7 @@ static int try_server(struct starting *w, const struct contact_answer *answer, s
     w->request_ms = clock_ticks() + (clock_ticks() - w->listened_ms) / 2; /* each one adds to the log */
     if (answer->status.crashes > w->crashes)
         return not_up(w, answer, "it ended before it had answered a request", error);
+    if (*answer->status.unhealthy) memcpy(reason, answer->status.unhealthy, sizeof reason);
     if (status) (void)snprintf(reason, sizeof reason, "%.255s gives status %u", s->version.health, status);
     return clock_ticks() - w->listened_ms > 1000 * s->version.start_s ? not_up(w, answer, reason, error)
                                                                       : DSDN_OK;
@@ -227,7 +232,8 @@ static int watch_crashes(struct starting *w, const struct contact_answer *answer
 {
     bool is_late = w->active_ms &&
                    clock_ticks() - w->active_ms > 1000 * w->contact->service->version.start_s + PATIENCE_MS;
-    if (is_late && answer->status.crashes > w->crashes) return not_up(w, answer, "it keeps crashing", error);
+    if (is_late && answer->status.crashes > w->crashes && answer->status.probe.role != SERVICE_SERVING)
+        return not_up(w, answer, "it keeps crashing", error);
     if (!w->active_ms) w->active_ms = clock_ticks();
     w->crashes = answer->status.crashes;
     return DSDN_OK;
@@ -284,13 +290,14 @@ int contact_await_server(struct contact *c, struct dsdn_error *error)
         if (owned_health(s, wanted->places[i].node) != SLOT_SILENT)
             memcpy(w.answers[w.cnt++].node, wanted->places[i].node, 32);
     if (!w.cnt) return dsdn_fail(error, DSDN_E_IO, "none of the service's nodes answers");
-    for (uint64_t end = clock_ticks() + s->client->timeout_ms + 1000 * s->version.start_s; !rc;
+    for (uint64_t end = clock_ticks() + s->client->timeout_ms + 1000 * s->version.start_s * START_STAGES; !rc;
          rc = contact_pause(c, CONTACT_POLL_MS, error)) {
         rc = contact_ask(c, SERVICE_STATUS, NO_BODY, w.answers, w.cnt, error);
         for (uint32_t i = 0; i < w.cnt && !rc; i++) rc = judge(&w, i, error);
         unready = find_unready(&w);
         if (rc || (w.answered_ms && (!unready || clock_ticks() - w.answered_ms > STANDBY_MS))) break;
         if (unready) tell_waiting(&w, unready);
+        for (uint32_t i = 0; i < w.cnt && !unready; i++) tell_waiting(&w, &w.answers[i]);
         if (!w.answered_ms && clock_ticks() > end)
             return dsdn_fail(
                 error, DSDN_E_INCOMPLETE,
@@ -301,6 +308,45 @@ int contact_await_server(struct contact *c, struct dsdn_error *error)
         agent_warn(s->client, TR(s->client, "warning: node %s cannot take over yet: %s"),
                    OWNED_NODE(unready->node), unready->status.waiting);
     return rc;
+}
+
+/* ---- restarting ---- */
+
+static int restart(struct contact *c, struct dsdn_error *error)
+{
+    const struct owned *s = c->service;
+    struct contact_answer active;
+    int rc = contact_find_active(c, &active, error);
+    if (!rc) rc = contact_ask(c, SERVICE_RESTART, NO_BODY, &active, 1, error);
+    if (!rc && active.code)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "node %s has not restarted %s: %.200s",
+                         OWNED_NODE(active.node), s->name,
+                         active.code == MUX_REFUSED ? "its release is too old for that" : active.reason);
+    const struct service_status *status = &active.status;
+    for (uint64_t end = clock_ticks() + PATIENCE_MS + 1000 * s->version.start_s; !rc;) {
+        if (status->started_ms && status->probe.role == SERVICE_SERVING && !*status->unhealthy) break;
+        if (clock_ticks() > end) {
+            contact_show_log(c, active.node);
+            return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s was restarted, but has not come up: %.300s",
+                             s->name,
+                             active.code          ? active.reason
+                             : *status->unhealthy ? status->unhealthy
+                                                  : status->waiting);
+        }
+        if (!(rc = contact_pause(c, CONTACT_POLL_MS, error)))
+            rc = contact_ask(c, SERVICE_STATUS, NO_BODY, &active, 1, error);
+    }
+    return rc;
+}
+
+int services_restart(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error)
+{
+    struct contact contact;
+    struct owned s;
+    int rc = owned_open(&s, client, options, false, error);
+    if (rc || (rc = owned_check_running(&s, error))) return owned_close(&s, rc);
+    rc = contact_open(&contact, &s, error);
+    return owned_close(&s, contact_close(&contact, rc ? rc : restart(&contact, error)));
 }
 
 /* ---- stopping ---- */

@@ -31,8 +31,10 @@ static void write_members(const struct service_version *v, struct dsdn_text *t)
 {
 #define WRITE_NUMBER(name) dsdn_text_member_decimal(t, #name, v->name);
 #define WRITE_TEXT(name)   dsdn_text_member_string(t, #name, v->name);
-#define WRITE_LATER_NUMBER(name) if (v->name) is_later = true, WRITE_NUMBER(name)
-#define WRITE_LATER_TEXT(name) if (*v->name) is_later = true, WRITE_TEXT(name)
+#define WRITE_LATER_NUMBER(name)                                                                             \
+    if (v->name) is_later = true, WRITE_NUMBER(name)
+#define WRITE_LATER_TEXT(name)                                                                               \
+    if (*v->name) is_later = true, WRITE_TEXT(name)
     bool is_later = false;
     dsdn_text_open(t, '{');
     LATER_NUMBERS(WRITE_LATER_NUMBER)
@@ -73,8 +75,10 @@ static bool read_members(const json_t *root, struct service_version *v)
 {
 #define READ_NUMBER(name) good = good && dsdn_json_decimal(json_object_get(root, #name), false, &v->name);
 #define READ_TEXT(name)   good = good && read_text(json_object_get(root, #name), v->name);
-#define READ_LATER_NUMBER(name) if (json_object_get(root, #name)) READ_NUMBER(name)
-#define READ_LATER_TEXT(name) if (json_object_get(root, #name)) READ_TEXT(name)
+#define READ_LATER_NUMBER(name)                                                                              \
+    if (json_object_get(root, #name)) READ_NUMBER(name)
+#define READ_LATER_TEXT(name)                                                                                \
+    if (json_object_get(root, #name)) READ_TEXT(name)
     const json_t *manifest = json_object_get(root, "manifest");
     if (!manifest) manifest = json_object_get(root, LATER_MANIFEST);
     v->manifest_len = json_string_length(manifest) / 2;
