@@ -32,6 +32,7 @@ struct guest {
     struct words arguments, environment;
     int children; /* a signalfd for SIGCHLD */
     int disk;     /* the file system of all written files */
+    bool (*prepare_command)(void); /* NULL, or called in a confined command before it is executed */
     /* The watchdog's. */
     uint64_t oom_kills, overcounted;
     int64_t precise_due_ms;

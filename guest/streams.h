@@ -27,7 +27,8 @@ enum dsdn_guest_stream {
      * Changes are DELETED records, children first; then an ENTRY for each new or changed path, parents first,
      * each followed by its changed BLOCKs in ascending order.  A path whose type changed is deleted first. */
     DSDN_GUEST_STREAM_SAVE,
-    /* Opened by the guest: the raw bytes of one connection to HTTP_PROXY. */
+    /* Opened by the guest: the raw bytes of one connection to HTTP_PROXY.  For a connection to another host,
+     * the guest sends a CONNECT and takes the response. */
     DSDN_GUEST_STREAM_OUTBOUND
 };
 
@@ -59,6 +60,13 @@ enum dsdn_guest_record {
 #define DSDN_GUEST_RECORD_MAX  (4u + DSDN_GUEST_BLOCK)
 #define DSDN_GUEST_PATH_MAX    1023u
 #define DSDN_GUEST_PORT        8080 /* $PORT, unless the variables set it */
+
+/* Variables of a service's manifest that the guest acts on. */
+#define DSDN_GUEST_VOLUMES     "DSDN_VOLUMES"     /* folders to keep in /data, separated by colons */
+#define DSDN_GUEST_STOP_SIGNAL "DSDN_STOP_SIGNAL" /* the number of the signal that replaces SIGTERM */
+/* The guest skips this first word of a command.  That of 0.2.0, which would lose the volumes, cannot start
+ * it, and shows it in the log. */
+#define DSDN_GUEST_VOLUMES_GUARD "volumes-need-a-node-newer-than-0.2.0"
 
 struct dsdn_guest_exit {
     uint32_t ending; /* enum dsdn_guest_ending of format.h */

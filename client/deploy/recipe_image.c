@@ -103,5 +103,5 @@ int recipe_image(struct project *p, struct image_builder *builder, struct local_
     if (image->command.failed || image->environment.failed) return folder_no_memory(error);
     if (!image->command.cnt && !image->default_arguments.cnt)
         return dsdn_fail(error, DSDN_E_USAGE, "the image has no command; set `command` in " INTENT_FILE);
-    return DSDN_OK;
+    return p->intent.type == INTENT_SERVICE ? local_image_for_service(builder, image, error) : DSDN_OK;
 }

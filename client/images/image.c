@@ -12,6 +12,8 @@ void local_image_free(struct local_image *image)
     word_list_free(&image->command);
     word_list_free(&image->default_arguments);
     word_list_free(&image->environment);
+    word_list_free(&image->volumes);
+    word_list_free(&image->warnings);
 }
 
 int local_image_of_base(struct image_builder *b, const char *name, struct local_image *image,

@@ -53,6 +53,9 @@ struct local_image {
     char folder[PATH_MAX];                       /* the working folder */
     struct dsdn_image_defaults defaults;         /* of a model; otherwise zero */
     uint16_t port;                               /* the lowest exposed TCP port; 0: none */
+    struct word_list volumes;                    /* folders that a service keeps */
+    int stop_signal;                             /* that stops a service; 0: SIGTERM */
+    struct word_list warnings;                   /* about what a container image asks for in vain */
 };
 
 /* An image is freed after a failure too. */
@@ -126,6 +129,10 @@ bool local_image_is_reference(const char *text);
 /* Entrypoint becomes `command`, and Cmd `default_arguments`.  Either may be empty. */
 int local_image_of_reference(struct image_builder *b, const char *reference, struct local_image *image,
                              struct dsdn_error *error);
+
+/* Adds the volumes and the stop signal to the command and the environment, which must be complete. */
+int local_image_for_service(const struct image_builder *b, struct local_image *image,
+                            struct dsdn_error *error);
 
 /* Adds a layer, such as a model, that has `files` of `folder` below the absolute path `target`. */
 int local_image_add_files(struct image_builder *b, const char *folder, const struct local_file *files,

@@ -6,9 +6,12 @@
 #include "sinks/images/manifest.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
+#include <signal.h>
 #include <stdlib.h>
+#include <strings.h>
 
-enum { OCI_LAYERS_MAX = 256, HASH_DIGITS = 64 };
+enum { OCI_LAYERS_MAX = 256, HASH_DIGITS = 64, WARNINGS_MAX = 16, REAL_TIME_MIN = 34, REAL_TIME_MAX = 64 };
 
 static const char *after(const char *text, const char *prefix)
 {
@@ -44,12 +47,12 @@ static bool is_our_platform(const json_t *platform)
            strcmp(text_at(platform, "architecture"), "amd64") == 0;
 }
 
-static int read_words(const json_t *settings, const char *key, struct word_list *list,
-                      struct dsdn_error *error)
+/* ---- the members of a configuration; `value` is never empty ---- */
+
+static int read_words(const json_t *words, const char *key, struct word_list *list, struct dsdn_error *error)
 {
-    const json_t *words = json_object_get(settings, key);
     const bool are_variables = strcmp(key, "Env") == 0;
-    bool valid = !words || json_is_null(words) || json_is_array(words);
+    bool valid = json_is_array(words);
     if (json_array_size(words) >= DSDN_IMAGE_STRINGS_MAX)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "the image's %s has more than %u entries", key,
                          DSDN_IMAGE_STRINGS_MAX - 1);
@@ -64,17 +67,162 @@ static int read_words(const json_t *settings, const char *key, struct word_list 
                              are_variables ? "NAME=VALUE" : "strings");
 }
 
-static uint16_t lowest_tcp_port(json_t *ports)
+static int read_entrypoint(json_t *value, struct local_image *image, struct dsdn_error *error)
 {
-    uint16_t lowest = 0;
-    for (void *at = json_object_iter(ports); at; at = json_object_iter_next(ports, at)) {
+    const int rc = read_words(value, "Entrypoint", &image->command, error);
+    if (image->command.cnt == 1 && !*image->command.items[0])
+        word_list_free(&image->command); /* ENTRYPOINT [""] */
+    return rc;
+}
+
+static int read_arguments(json_t *value, struct local_image *image, struct dsdn_error *error)
+{
+    return read_words(value, "Cmd", &image->default_arguments, error);
+}
+
+static int read_environment(json_t *value, struct local_image *image, struct dsdn_error *error)
+{
+    return read_words(value, "Env", &image->environment, error);
+}
+
+static int read_folder(json_t *value, struct local_image *image, struct dsdn_error *error)
+{
+    const char *folder = json_string_value(value);
+    if (!folder) return dsdn_fail(error, DSDN_E_MALFORMED, "the image's WorkingDir is not a path");
+    if (snprintf(image->folder, sizeof image->folder, "/%s", folder + (*folder == '/')) >= PATH_MAX)
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the image's WorkingDir is longer than %d bytes",
+                         PATH_MAX - 1);
+    return DSDN_OK;
+}
+
+static int read_ports(json_t *value, struct local_image *image, struct dsdn_error *error)
+{
+    (void)error;
+    for (void *at = json_object_iter(value); at; at = json_object_iter_next(value, at)) {
         char *protocol;
         const long port = strtol(json_object_iter_key(at), &protocol, 10);
         if (port < 1 || port > UINT16_MAX || (*protocol && strcmp(protocol, "/tcp") != 0)) continue;
-        if (!lowest || port < lowest) lowest = (uint16_t)port;
+        if (!image->port || port < image->port) image->port = (uint16_t)port;
     }
-    return lowest;
+    return DSDN_OK;
 }
+
+static int read_volumes(json_t *value, struct local_image *image, struct dsdn_error *error)
+{
+    if (!json_is_object(value))
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the image's Volumes is not a set of paths");
+    if (json_object_size(value) >= DSDN_IMAGE_STRINGS_MAX)
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the image has more than %u volumes",
+                         DSDN_IMAGE_STRINGS_MAX - 1);
+    for (void *at = json_object_iter(value); at; at = json_object_iter_next(value, at))
+        word_list_add(&image->volumes, "%s", json_object_iter_key(at));
+    return DSDN_OK;
+}
+
+/* Takes "SIGQUIT", "quit", "3", "SIGRTMIN+3" and "RTMAX-1".  Returns 0 for any other text. */
+static int signal_number(const char *text)
+{
+    char name[LOCAL_NAME_CAP];
+    const char *bare = strncasecmp(text, "SIG", strlen("SIG")) == 0 ? text + strlen("SIG") : text;
+    for (int number = 1; number <= REAL_TIME_MAX; number++) {
+        (void)snprintf(name, sizeof name, "%d", number);
+        if (strcmp(text, name) == 0) return number;
+        if (sigabbrev_np(number) && strcasecmp(bare, sigabbrev_np(number)) == 0) return number;
+        if (number < REAL_TIME_MIN) continue;
+        (void)snprintf(name, sizeof name, number == REAL_TIME_MIN ? "RTMIN" : "RTMIN+%d",
+                       number - REAL_TIME_MIN);
+        if (strcasecmp(bare, name) == 0) return number;
+        (void)snprintf(name, sizeof name, number == REAL_TIME_MAX ? "RTMAX" : "RTMAX-%d",
+                       REAL_TIME_MAX - number);
+        if (strcasecmp(bare, name) == 0) return number;
+    }
+    return 0;
+}
+
+static int read_stop_signal(json_t *value, struct local_image *image, struct dsdn_error *error)
+{
+    const int number = json_is_string(value) ? signal_number(json_string_value(value)) : 0;
+    (void)error;
+    if (!number)
+        word_list_add(&image->warnings, "the image's StopSignal names no signal, so a service gets SIGTERM");
+    image->stop_signal = number == SIGTERM ? 0 : number;
+    return DSDN_OK;
+}
+
+static int read_health_check(json_t *value, struct local_image *image, struct dsdn_error *error)
+{
+    const char *kind = json_string_value(json_array_get(json_object_get(value, "Test"), 0));
+    (void)error;
+    if (kind && strcmp(kind, "NONE") != 0)
+        word_list_add(&image->warnings, "the image's Healthcheck is not run; a service is checked at the "
+                                        "path that `health` in dsdn.yaml names");
+    return DSDN_OK;
+}
+
+/* The members of the OCI specification and of Docker's.  One with neither `read` nor `instead` is harmless. */
+static const struct member {
+    const char *name;
+    int (*read)(json_t *value, struct local_image *image, struct dsdn_error *error);
+    const char *instead; /* what applies in its place */
+} members[] = {
+    {"Entrypoint", .read = read_entrypoint},
+    {"Cmd", .read = read_arguments},
+    {"Env", .read = read_environment},
+    {"WorkingDir", .read = read_folder},
+    {"ExposedPorts", .read = read_ports},
+    {"Volumes", .read = read_volumes},
+    {"StopSignal", .read = read_stop_signal},
+    {"Healthcheck", .read = read_health_check},
+    {"StopTimeout", .instead = "a service gets 10 seconds to stop"},
+    {"Memory", .instead = "the run or service has its own limit"},
+    {"MemorySwap", .instead = "there is no swap"},
+    {"CpuShares", .instead = "the run or service has its own processors"},
+    {"NetworkDisabled", .instead = "only a service with `outbound` reaches other hosts"},
+    /* There is one user, who owns every file.  oci_import.c takes HOME from this. */
+    {.name = "User"},
+    /* Descriptions, and what applies only to builds or to Windows. */
+    {.name = "Labels"},
+    {.name = "Image"},
+    {.name = "OnBuild"},
+    {.name = "Shell"},
+    {.name = "ArgsEscaped"},
+    /* Left over from the container that built the image.  Docker does not inherit them either. */
+    {.name = "Hostname"},
+    {.name = "Domainname"},
+    {.name = "MacAddress"},
+    {.name = "AttachStdin"},
+    {.name = "AttachStdout"},
+    {.name = "AttachStderr"},
+    {.name = "OpenStdin"},
+    {.name = "StdinOnce"},
+    {.name = "Tty"},
+};
+
+static bool is_empty(const json_t *value)
+{
+    if (json_is_string(value)) return !json_string_length(value);
+    if (json_is_array(value)) return !json_array_size(value);
+    if (json_is_object(value)) return !json_object_size(value);
+    return json_is_integer(value) ? !json_integer_value(value) : json_is_null(value) || json_is_false(value);
+}
+
+/* Container runtimes match the names in any case. */
+static int read_member(const char *name, json_t *value, struct local_image *image, struct dsdn_error *error)
+{
+    const struct member *m = members, *const end = members + sizeof members / sizeof *members;
+    char shown[LOCAL_NAME_CAP];
+    while (m < end && strcasecmp(m->name, name) != 0) m++;
+    if (is_empty(value)) return DSDN_OK;
+    if (m < end && m->read) return m->read(value, image, error);
+    const char *instead = m < end ? m->instead : "this release does not know it";
+    (void)snprintf(shown, sizeof shown, "%s", name);
+    shown[dsdn_shown(shown, strlen(shown))] = 0;
+    if (instead && image->warnings.cnt < WARNINGS_MAX)
+        word_list_add(&image->warnings, "the image's %s is ignored: %s", shown, instead);
+    return DSDN_OK;
+}
+
+/* ---- documents ---- */
 
 static int refuse_platform(const json_t *config, struct dsdn_error *error)
 {
@@ -91,20 +239,17 @@ static int refuse_platform(const json_t *config, struct dsdn_error *error)
 
 int oci_config_read(const json_t *config, struct local_image *image, struct dsdn_error *error)
 {
-    const json_t *settings = json_object_get(config, "config");
-    const char *folder = text_at(settings, "WorkingDir");
+    json_t *settings = json_object_get(config, "config");
+    int rc = DSDN_OK;
     if (!is_our_platform(config)) return refuse_platform(config, error);
     if (!json_array_size(json_object_get(json_object_get(config, "rootfs"), "diff_ids")))
         return dsdn_fail(error, DSDN_E_MALFORMED, "the image has no layers");
-    if (snprintf(image->folder, sizeof image->folder, "/%s", folder + (*folder == '/')) >= PATH_MAX)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the image's WorkingDir is longer than %d bytes",
-                         PATH_MAX - 1);
-    image->port = lowest_tcp_port(json_object_get(settings, "ExposedPorts"));
-    int rc = read_words(settings, "Entrypoint", &image->command, error);
-    if (!rc) rc = read_words(settings, "Cmd", &image->default_arguments, error);
-    if (!rc) rc = read_words(settings, "Env", &image->environment, error);
-    if (image->command.cnt == 1 && !*image->command.items[0])
-        word_list_free(&image->command); /* ENTRYPOINT [""] */
+    (void)snprintf(image->folder, sizeof image->folder, "/");
+    image->port = 0;
+    image->stop_signal = 0;
+    for (void *at = json_object_iter(settings); !rc && at; at = json_object_iter_next(settings, at))
+        rc = read_member(json_object_iter_key(at), json_object_iter_value(at), image, error);
+    if (!rc && image->warnings.failed) rc = dsdn_fail_errno(error, ENOMEM, "describing the image");
     return rc ? rc : build_check_image(image, error);
 }
 

@@ -9,7 +9,8 @@
 /* Whether it names a registry on this machine.  As in Docker, such a registry needs no TLS. */
 bool oci_reference_is_loopback(const char *reference);
 
-/* Checks the platform, and sets the command, default arguments, environment, folder and port. */
+/* Checks the platform, and reads the configuration into `image`.  Each member that would change how a
+ * container runs is obeyed, refused, or named in image->warnings. */
 int oci_config_read(const json_t *config, struct local_image *image, struct dsdn_error *error);
 
 /* Checks the digests and declared sizes of the layers.  An index has none, and passes. */

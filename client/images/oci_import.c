@@ -68,16 +68,18 @@ static int run_skopeo(struct image_builder *b, const char *reference, const char
     return rc;
 }
 
-/* `part` is --raw for the manifest, or --config. */
-static int inspect(struct image_builder *b, const char *reference, const char *part, json_t **document,
+enum document { MANIFEST, CONFIG_AS_OCI, CONFIG_AS_WRITTEN };
+
+static int inspect(struct image_builder *b, const char *reference, enum document part, json_t **document,
                    struct dsdn_error *error)
 {
     struct dsdn_text text;
     dsdn_text_init(&text, DOCUMENT_BYTES_MAX, 0);
-    int rc = run_skopeo(
-        b, reference,
-        WORDS("inspect", part, reference, oci_reference_is_loopback(reference) ? "--tls-verify=false" : NULL),
-        &text, error);
+    int rc = run_skopeo(b, reference,
+                        WORDS("inspect", part == MANIFEST ? "--config=false" : "--config",
+                              part == CONFIG_AS_OCI ? "--raw=false" : "--raw", reference,
+                              oci_reference_is_loopback(reference) ? "--tls-verify=false" : NULL),
+                        &text, error);
     *document = rc ? NULL : json_loadb(text.bytes, text.len, 0, NULL);
     if (!rc && !json_is_object(*document))
         rc = dsdn_fail(error, DSDN_E_MALFORMED, "the manifest or configuration of %.200s is not valid JSON",
@@ -110,16 +112,34 @@ static int describe(struct image_builder *b, struct container *c, struct dsdn_er
 {
     json_t *manifest = NULL;
     int rc = is_in_registry(c->reference) ? DSDN_OK : check_file(c->reference, error);
-    if (!rc) rc = inspect(b, c->reference, "--raw", &manifest, error);
+    if (!rc) rc = inspect(b, c->reference, MANIFEST, &manifest, error);
     const char *chosen = oci_index_choose(manifest);
     if (chosen && is_in_registry(c->reference)) {
         pin(c->reference, chosen);
         json_decref(manifest);
-        rc = inspect(b, c->reference, "--raw", &manifest, error);
+        rc = inspect(b, c->reference, MANIFEST, &manifest, error);
     }
     if (!rc) rc = oci_manifest_check(manifest, error);
     json_decref(manifest);
-    return rc ? rc : inspect(b, c->reference, "--config", &c->config, error);
+    return rc ? rc : inspect(b, c->reference, CONFIG_AS_OCI, &c->config, error);
+}
+
+/* skopeo drops the members that OCI lacks, such as Docker's Healthcheck.  Docker's oldest format has no
+ * configuration but the converted one. */
+static int read_config(struct image_builder *b, const struct container *c, struct local_image *image,
+                       struct dsdn_error *error)
+{
+    json_t *written = NULL, *config = json_deep_copy(c->config);
+    json_t *settings = json_object_get(config, "config");
+    if (!config) return dsdn_fail_errno(error, ENOMEM, "describing the image");
+    if (!inspect(b, c->reference, CONFIG_AS_WRITTEN, &written, NULL))
+        (void)json_object_update_missing(settings, json_object_get(written, "config")); /* either may be NULL */
+    const int rc = oci_config_read(config, image, error);
+    for (size_t i = 0; !rc && i < image->warnings.cnt; i++)
+        client_notice(b->options, DSDN_NOTICE_WARNING, "%s", image->warnings.items[i]);
+    json_decref(written);
+    json_decref(config);
+    return rc;
 }
 
 /* Copies the image to the layout WORK/oci, in a compression that umoci reads. */
@@ -134,11 +154,11 @@ static int fetch(struct image_builder *b, const struct container *c, const char 
                               "--dest-compress-format=gzip", c->reference, copy,
                               oci_reference_is_loopback(c->reference) ? "--src-tls-verify=false" : NULL),
                         NULL, error);
-    if (!rc) rc = inspect(b, copy, "--config", &config, error);
+    if (!rc) rc = inspect(b, copy, CONFIG_AS_OCI, &config, error);
     if (!rc && !json_equal(json_object_get(config, "rootfs"), json_object_get(c->config, "rootfs")))
         rc = dsdn_fail(error, DSDN_E_AGAIN, "%.200s changed while it was fetched; try again", c->reference);
     json_decref(config);
-    if (!rc) rc = inspect(b, copy, "--raw", manifest, error);
+    if (!rc) rc = inspect(b, copy, MANIFEST, manifest, error);
     return rc ? rc : oci_manifest_check(*manifest, error);
 }
 
@@ -323,7 +343,7 @@ int local_image_of_reference(struct image_builder *b, const char *reference, str
             "'%.100s' is not an image; use docker://, oci:, oci-archive: or docker-archive:", reference);
     int rc = build_needs(WORDS("skopeo", "umoci", "mkfs.erofs", "tar"), error);
     if (!rc) rc = describe(b, &c, error);
-    if (!rc) rc = oci_config_read(c.config, image, error);
+    if (!rc) rc = read_config(b, &c, image, error);
     if (!rc) rc = add_layers(b, &c, image, error);
     json_decref(c.config);
     return rc ? rc : build_check_image(image, error);

@@ -68,15 +68,16 @@ static void has_ended(struct exec *x, struct dsdn_guest_exit how)
 static void start(struct exec *x)
 {
     struct command command = {&x->arguments, &x->environment, {-1, -1, -1}, x->terminal};
-    bool ready = x->terminal ? open_terminal(x, command.stdio) : open_pipes(x, command.stdio);
+    char why[VOLUMES_WHY_CAP] = "";
+    bool ready = volumes_attach(x->s->g, why) &&
+                 (x->terminal ? open_terminal(x, command.stdio) : open_pipes(x, command.stdio));
     enum dsdn_guest_ending ending = ready ? command_start(x->s->g, &command, &x->pid) : DSDN_GUEST_FAILED;
     for (int i = 0; i < 3 && !x->terminal; i++) close_fd(&command.stdio[i]);
     x->started = true;
     if (!ending) return;
-    char line[400];
-    int len = snprintf(line, sizeof line, "dsdn: %.200s: %.100s%s\n", x->arguments.items[0],
-                       ending == DSDN_GUEST_NOT_FOUND ? "command not found" : strerror(errno),
-                       x->terminal ? "\r" : "");
+    char line[640];
+    int len = snprintf(line, sizeof line, "dsdn: %.200s: %.400s%s\n", x->arguments.items[0],
+                       *why ? why : failure_of_start(ending), x->terminal ? "\r" : "");
     records_put(&x->records, DSDN_GUEST_RECORD_ERROR, line, (size_t)len);
     has_ended(x, exit_of_start(ending));
 }

@@ -46,6 +46,11 @@ struct dsdn_guest_exit exit_of_start(enum dsdn_guest_ending ending)
     return (struct dsdn_guest_exit){ending, ending == DSDN_GUEST_NOT_FOUND ? 127 : 126};
 }
 
+const char *failure_of_start(enum dsdn_guest_ending ending)
+{
+    return ending == DSDN_GUEST_NOT_FOUND ? "command not found" : strerror(errno);
+}
+
 __attribute__((format(printf, 2, 3))) static void note(struct program *p, const char *format, ...)
 {
     char text[400], line[sizeof text + 16];
@@ -123,19 +128,27 @@ static void start(struct program *p)
     p->broken = DSDN_GUEST_RUNNING;
     p->started_ms = p->search_ms = now_ms();
     records_put(&p->records, DSDN_GUEST_RECORD_STARTED, NULL, 0);
-    enum dsdn_guest_ending ending = command_start(g, &command, &p->pid);
+    char why[VOLUMES_WHY_CAP] = "";
+    enum dsdn_guest_ending ending =
+        volumes_attach(g, why) ? command_start(g, &command, &p->pid) : DSDN_GUEST_BAD_IMAGE;
     close_fd(&command.stdio[0]);
     if (!ending) return;
-    note(p, "cannot start %.200s: %s", g->arguments.items[0],
-         ending == DSDN_GUEST_NOT_FOUND ? "command not found" : strerror(errno));
+    note(p, "cannot start %.200s: %s", g->arguments.items[0], *why ? why : failure_of_start(ending));
     has_ended(p, exit_of_start(ending));
+}
+
+static int stop_signal(const struct guest *g)
+{
+    const char *text = words_get(&g->environment, DSDN_GUEST_STOP_SIGNAL);
+    unsigned long number = text ? strtoul(text, NULL, 10) : 0;
+    return number && number < NSIG ? (int)number : SIGTERM;
 }
 
 /* The whole group gets the signal, because a shell in front of the server would not pass it on. */
 static void stop(struct program *p, uint32_t grace_ms)
 {
     if (p->phase >= STOPPING) return;
-    if (p->pid) kill(-p->pid, SIGTERM);
+    if (p->pid) kill(-p->pid, stop_signal(p->s->g));
     p->due_ms = now_ms() + (p->pid ? grace_ms : 0);
     p->phase = STOPPING;
     set_listener(p, (struct listener){0});

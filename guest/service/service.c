@@ -71,10 +71,12 @@ void service_run(struct guest *g, int channel)
     static struct service s;
     s = (struct service){.g = g, .channel = channel};
     s.mux = must(mux_new(&(struct mux_options){.streams_max = STREAMS_MAX, .accept = on_stream, .self = &s}));
-    if (fcntl(channel, F_SETFL, O_NONBLOCK) != 0 || !loop_open() || !proxy_listen(&s)) {
+    if (fcntl(channel, F_SETFL, O_NONBLOCK) != 0 || !loop_open() || !proxy_listen(&s) ||
+        !resolver_start() || !redirect_start(g)) {
         guest_fail(g, "preparing the service");
         return;
     }
+    volumes_remove_guard(g);
     words_set_all(&s.environment, &g->environment);
     serve(&s);
     command_kill_all();

@@ -48,12 +48,14 @@ void records_end(struct records *r, const char *failure);
 
 /* ---- the state ---- */
 
+union socket_address {
+    struct sockaddr any;
+    struct sockaddr_in v4;
+    struct sockaddr_in6 v6;
+};
+
 struct listener {
-    union {
-        struct sockaddr any;
-        struct sockaddr_in v4;
-        struct sockaddr_in6 v6;
-    } address;
+    union socket_address address;
     uint16_t port; /* 0: none */
     bool on_all_addresses;
 };
@@ -91,6 +93,7 @@ void program_reaped(struct service *s, pid_t pid, int status);
 void program_lost_port(struct service *s);
 struct dsdn_guest_exit exit_of_status(int status);
 struct dsdn_guest_exit exit_of_start(enum dsdn_guest_ending ending);
+const char *failure_of_start(enum dsdn_guest_ending ending);
 
 /* ---- ports.c ---- */
 
@@ -111,6 +114,33 @@ struct listener ports_find(struct port_search *search);
 void connect_accept(struct service *s, struct mux_stream *stream);
 bool proxy_listen(struct service *s);
 void proxy_resume(struct service *s);
+
+/* ---- addresses.c, resolver.c, redirect.c: for programs that call other hosts without the proxy ---- */
+
+enum { HOST_CAP = 256 };
+
+struct target {
+    const char *host; /* a name, an IPv4 address, or an IPv6 address in brackets */
+    uint16_t port;    /* 0: only the name is meant */
+};
+
+/* Addresses are of IPv4, in the network's byte order. */
+uint32_t address_of(struct target target);
+/* The host is NULL if the address is unknown, and otherwise valid until the next address_of. */
+struct target address_meaning(uint32_t address);
+bool address_is_name(uint32_t address);
+bool address_is_target(uint32_t address);
+
+bool resolver_start(void);
+bool redirect_start(struct guest *g);
+
+/* ---- volumes.c ---- */
+
+enum { VOLUMES_WHY_CAP = 360 };
+
+/* volumes_attach fills and mounts the volumes that need it.  Call it before each command starts. */
+bool volumes_attach(const struct guest *g, char why[VOLUMES_WHY_CAP]);
+void volumes_remove_guard(struct guest *g);
 
 /* ---- exec.c ---- */
 

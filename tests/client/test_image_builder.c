@@ -2,6 +2,7 @@
 /* The image builder: its cache, the folders that become layers, and what container images say. */
 #include "client/images/oci_format.h"
 #include "client/images/project.h"
+#include "guest/streams.h"
 #include "log/hash.h"
 #include "tests/support/builder_rig.h"
 
@@ -199,6 +200,56 @@ static void a_configuration_is_read_or_refused(void **state)
     assert_non_null(strstr(why.message, "linux/arm64"));
 }
 
+static void what_is_not_obeyed_is_named(void **state)
+{
+    struct local_image image = {0};
+    (void)state;
+    assert_false(read_config("amd64",
+                             "{\"Labels\":{\"a\":\"b\"},\"Memory\":0,\"Later\":null,\"Tty\":true,"
+                             "\"Healthcheck\":{\"Test\":[\"NONE\"]}}",
+                             &image));
+    assert_int_equal(image.warnings.cnt, 0);
+    assert_false(read_config("amd64",
+                             "{\"Healthcheck\":{\"Test\":[\"CMD\",\"a\"]},\"StopTimeout\":60,\"La\\u001bter\":1,"
+                             "\"StopSignal\":\"SIGNONE\"}",
+                             &image));
+    assert_int_equal(image.warnings.cnt, 4);
+    for (size_t i = 0; i < 4; i++)
+        assert_non_null(strstr(image.warnings.items[i], WORDS("Healthcheck", "StopTimeout", "La?ter", "StopSignal")[i]));
+    local_image_free(&image);
+}
+
+/* Returns the command and the environment of a service. */
+static const char *as_service(const char *settings)
+{
+    static char text[1024];
+    struct local_image image = {0};
+    int rc = read_config("amd64", settings, &image);
+    if (!rc) rc = local_image_for_service(&builder, &image, &why);
+    char *end = stpcpy(text, rc ? why.message : "");
+    for (size_t i = 0; !rc && i < image.command.cnt; i++) end += sprintf(end, "%s ", image.command.items[i]);
+    for (size_t i = 0; !rc && i < image.environment.cnt; i++) end += sprintf(end, "%s ", image.environment.items[i]);
+    local_image_free(&image);
+    return text;
+}
+
+static void a_service_gets_the_volumes_and_the_stop_signal(void **state)
+{
+    (void)state;
+    assert_string_equal(as_service("{\"Entrypoint\":[\"a\"],\"StopSignal\":\"SIGTERM\",\"Volumes\":null}"), "a ");
+    assert_string_equal(as_service("{\"Volumes\":{\"/data/\":{},\"/sys/fs/cgroup\":{}}}"), "DSDN_VOLUMES=/data ");
+    assert_string_equal(
+        as_service("{\"Entrypoint\":[\"a\"],\"Volumes\":{\"/v/w\":{},\"v/\":{},\"/../x/..//./v\":{},\"/database\":{}}}"),
+        DSDN_GUEST_VOLUMES_GUARD " a DSDN_VOLUMES=/database:/v:/v/w ");
+    assert_non_null(strstr(as_service("{\"Volumes\":{\"/a/..\":{}}}"), "the whole image"));
+    assert_non_null(strstr(as_service("{\"Volumes\":{\"/a:/b\":{}}}"), "cannot keep the volume /a:/b"));
+    assert_non_null(strstr(as_service("{\"Volumes\":[\"/a\"]}"), "not a set of paths"));
+    assert_string_equal(as_service("{\"StopSignal\":\"SIGQUIT\"}"), "DSDN_STOP_SIGNAL=3 ");
+    assert_string_equal(as_service("{\"StopSignal\":\"int\"}"), "DSDN_STOP_SIGNAL=2 ");
+    assert_string_equal(as_service("{\"StopSignal\":\"28\"}"), "DSDN_STOP_SIGNAL=28 ");
+    assert_string_equal(as_service("{\"StopSignal\":\"SIGRTMIN+3\"}"), "DSDN_STOP_SIGNAL=37 ");
+}
+
 static int check_two_layers(const char *digest, json_int_t size)
 {
     json_t *manifest = json_pack("{s[{ss,sI},{ss,sI}]}", "layers", "digest", digest, "size", size, "digest",
@@ -264,6 +315,8 @@ int main(void)
         TEST(only_the_difference_from_a_base_remains),
         TEST(a_project_is_copied_without_packages_and_credentials),
         TEST(a_configuration_is_read_or_refused),
+        TEST(what_is_not_obeyed_is_named),
+        TEST(a_service_gets_the_volumes_and_the_stop_signal),
         TEST(a_manifest_is_limited),
         TEST(only_a_registry_on_this_machine_needs_no_tls),
         TEST(a_failure_names_the_package_or_quotes_the_tool),

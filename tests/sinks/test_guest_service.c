@@ -21,21 +21,53 @@ static char text[8192]; /* a transcript of the records that came */
 static uint8_t saved[5 << 20];
 static size_t saved_len;
 
+static bool tunnels; /* outbound streams begin with CONNECT */
+
+/* Each host sends its own name and port, except that port 9 is refused. */
+static void on_tunnel(void *self, struct mux_stream *s)
+{
+    char request[1024] = "", target[300], reply[400];
+    const uint8_t *bytes;
+    size_t len = mux_peek(s, &bytes);
+    (void)self;
+    assert_true(len < sizeof request);
+    if (!len || !strstr(memcpy(request, bytes, len), "\r\n\r\n")) return;
+    assert_int_equal(sscanf(request, "CONNECT %299s HTTP/1.1", target), 1);
+    mux_consume(s, len);
+    (void)snprintf(reply, sizeof reply, "HTTP/1.1 %s\r\n\r\n%s;",
+                   strcmp(strrchr(target, ':'), ":9") == 0 ? "403 Forbidden" : "200 OK", target);
+    mux_write(s, reply, strlen(reply));
+    mux_close(s);
+}
+
 static void on_outbound(void *self, struct mux_stream *s, uint8_t kind, const uint8_t *head, size_t head_len)
 {
     (void)self, (void)head, (void)head_len;
     assert_int_equal(kind, DSDN_GUEST_STREAM_OUTBOUND);
+    if (tunnels) {
+        mux_watch(s, on_tunnel, NULL);
+        on_tunnel(NULL, s);
+        return;
+    }
     mux_write(s, "proxy;", 6);
     mux_close(s);
 }
 
-static void boot(const char *command)
+static void boot_with(const char *variable, const char *command)
 {
     struct dsdn_run_spec spec = spec_of(command);
     spec.service = true;
+    spec.environment = &variable;
+    spec.environment_cnt = variable != NULL;
+    tunnels = false;
     start(spec);
     mux_free(mux, MUX_LOST, "");
     mux = mux_new(&(struct mux_options){.initiator = true, .accept = on_outbound});
+}
+
+static void boot(const char *command)
+{
+    boot_with(NULL, command);
 }
 
 static void turn(void)
@@ -398,6 +430,100 @@ static void a_restore_stays_in_data(void **state)
     assert_string_equal(execute("do cat /tmp/x"), "!ENOENT;[exit 0]");
 }
 
+static void calls_to_other_hosts_become_tunnels(void **state)
+{
+    (void)state;
+    boot("do listen 80 echo 9");
+    tunnels = true;
+    struct mux_stream *program = run_program("PORT=80");
+    await(program, "[port 80]");
+    assert_string_equal(execute("do call API.test:80 call-nonblocking db.test:5432 call-peer - call api.test:443"),
+                        "api.test:80;db.test:5432;db.test:5432;api.test:443;[exit 0]");
+    assert_string_equal(execute("do call 192.0.2.7:1 cat /etc/resolv.conf"),
+                        "192.0.2.7:1;nameserver 127.0.0.11\n[exit 0]");
+    assert_string_equal(execute("do call api.test:9"), "!ECONNRESET;[exit 0]");
+    assert_string_equal(execute("do call a.localhost:81"), "!ECONNREFUSED;[exit 0]");
+    assert_string_equal(execute("do call a/b.test:80"), "!ENOENT;[exit 0]");
+    assert_int_equal(visit(), MUX_OK);
+    mux_close(program);
+}
+
+/* The guest remembers 8,192 names. */
+static void a_forgotten_address_leads_to_no_other_host(void **state)
+{
+    (void)state;
+    boot("do");
+    tunnels = true;
+    assert_string_equal(execute("do call api.test:80 resolve 8200 call-again -"), "api.test:80;!ENETUNREACH;[exit 0]");
+    assert_string_equal(execute("do call api.test:80"), "api.test:80;[exit 0]");
+}
+
+static void a_volume_is_filled_once_and_kept(void **state)
+{
+    static uint8_t first[1 << 12];
+    static const char volumes[] = DSDN_GUEST_VOLUMES "=/db:/db/new:/missing";
+    (void)state;
+    put(&lower, "db", NULL);
+    put(&lower, "db/d", NULL);
+    put(&lower, "db/d/seed", "seed;");
+    put(&lower, "db/gone", "gone;");
+    boot_with(volumes, DSDN_GUEST_VOLUMES_GUARD " do cat /db/d/seed say up" FOREVER);
+    struct mux_stream *program = run_program("A=1");
+    await(program, "seed;up;");
+    stop_program(program, 0);
+    assert_string_equal(changes_of("do remove /db/gone open /db/new/row write row; open /missing/m"),
+                        " volumes:0 volumes/db:0 volumes/db/d:0 volumes/db/d/seed:5#0 volumes/db/new:0"
+                        " volumes/db/new/row:4#0 volumes/missing:0 volumes/missing/m:0");
+    size_t len = saved_len;
+    memcpy(first, saved, len);
+
+    boot_with(volumes, "do");
+    assert_string_equal(restore(first, len), "");
+    assert_string_equal(execute("do cat /db/new/row cat /db/gone"), "row;!ENOENT;[exit 0]");
+    execute("do remove /missing/m remove /data/volumes/missing");
+    assert_string_equal(execute("do open /missing/n write n; cat /data/volumes/missing/n"), "n;[exit 0]");
+}
+
+static void a_volume_in_data_is_filled_too(void **state)
+{
+    (void)state;
+    put(&lower, "data", NULL);
+    put(&lower, "data/d", NULL);
+    put(&lower, "data/d/seed", "seed;");
+    put(&lower, "data/top", "top;");
+    boot_with(DSDN_GUEST_VOLUMES "=/data", "do");
+    assert_string_equal(execute("do cat /data/top remove /data/top"), "top;[exit 0]");
+    assert_string_equal(execute("do cat /data/d/seed cat /data/top"), "seed;!ENOENT;[exit 0]");
+    boot_with(DSDN_GUEST_VOLUMES "=/data/d", "do");
+    assert_string_equal(execute("do cat /data/d/seed cat /data/top"), "seed;!ENOENT;[exit 0]");
+}
+
+static void nothing_runs_without_its_volumes(void **state)
+{
+    static const char *const lists[] = {DSDN_GUEST_VOLUMES "=/both", DSDN_GUEST_VOLUMES "=/proc/1",
+                                        DSDN_GUEST_VOLUMES "=/", DSDN_GUEST_VOLUMES "=/../../tmp"};
+    (void)state;
+    for (size_t i = 0; i < sizeof lists / sizeof *lists; i++) {
+        boot_with(lists[i], "do say up");
+        struct mux_stream *program = run_program("A=1");
+        await(program, "[exit 126]");
+        assert_non_null(strstr(text, "cannot keep the volume"));
+        mux_close(program);
+    }
+    boot_with(DSDN_GUEST_VOLUMES "=/v", "do");
+    execute("do remove /data/volumes/v link /data/volumes/v");
+    assert_non_null(strstr(execute("do say up"), "cannot keep the volume /v in /data"));
+}
+
+static void the_image_names_the_stop_signal(void **state)
+{
+    (void)state;
+    boot_with(DSDN_GUEST_STOP_SIGNAL "=2", "do say up" FOREVER);
+    struct mux_stream *program = run_program("A=1");
+    await(program, "up;");
+    assert_non_null(strstr(stop_program(program, PATIENCE_MS), "[exit 130]"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -412,6 +538,12 @@ int main(void)
         cmocka_unit_test(a_save_shows_one_moment),
         cmocka_unit_test(a_restore_brings_back_what_was_saved),
         cmocka_unit_test(a_restore_stays_in_data),
+        cmocka_unit_test(calls_to_other_hosts_become_tunnels),
+        cmocka_unit_test(a_forgotten_address_leads_to_no_other_host),
+        cmocka_unit_test(a_volume_is_filled_once_and_kept),
+        cmocka_unit_test(a_volume_in_data_is_filled_too),
+        cmocka_unit_test(nothing_runs_without_its_volumes),
+        cmocka_unit_test(the_image_names_the_stop_signal),
     };
     return cmocka_run_group_tests(tests, make_layers, remove_layers);
 }

@@ -1,8 +1,10 @@
 /* The command of the tests' images.  Its arguments are a list of actions, each with one operand.  Whatever
  * takes resources stops at its operand, so that a broken limit cannot hurt the machine. */
+#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
@@ -104,6 +106,55 @@ static long call_proxy(const char *variable, const char *host)
                : copy(file, STDOUT_FILENO);
 }
 
+/* Asks the guest's resolver for the address of a name. */
+static long resolve(const char *name, struct in_addr *address)
+{
+    uint8_t message[512] = {0, 7, 1, 0, 0, 1}, *end = message + 12;
+    struct sockaddr_in to = {AF_INET, htons(53), {inet_addr("127.0.0.11")}, {0}};
+    for (size_t len; *name; name += len + (name[len] == '.')) {
+        *end = (uint8_t)(len = strcspn(name, "."));
+        end = mempcpy(end + 1, name, len);
+    }
+    end = mempcpy(end, "\0\0\1\0\1", 5);
+    int fd = socket(AF_INET, SOCK_DGRAM, 0);
+    if (sendto(fd, message, (size_t)(end - message), 0, (struct sockaddr *)&to, sizeof to) < 0) return -1;
+    ssize_t len = read(fd, message, sizeof message);
+    close(fd);
+    if (len < 12 || message[7] != 1) return errno = ENOENT, -1;
+    memcpy(address, message + len - 4, 4);
+    return 0;
+}
+
+static struct sockaddr_in6 called; /* or a sockaddr_in */
+
+static long call_again(int flags)
+{
+    struct pollfd ready = {file = socket(called.sin6_family, SOCK_STREAM | flags, 0), POLLOUT, 0};
+    if (connect(file, (struct sockaddr *)&called, sizeof called) != 0 && (!flags || errno != EINPROGRESS))
+        return -1;
+    if (poll(&ready, 1, -1) != 1 || fcntl(file, F_SETFL, 0) != 0) return -1;
+    return copy(file, STDOUT_FILENO);
+}
+
+/* The operand is HOST:PORT, with a name or an IPv4 address. */
+static long call(int flags)
+{
+    char *host = strndupa(operand, strcspn(operand, ":"));
+    struct sockaddr_in to = {AF_INET, htons((uint16_t)strtol(operand + strlen(host) + 1, NULL, 10)), {0}, {0}};
+    if (!inet_aton(host, &to.sin_addr) && resolve(host, &to.sin_addr) != 0) return -1;
+    memcpy(&called, &to, sizeof to);
+    return call_again(flags);
+}
+
+static long resolve_many(void)
+{
+    for (int i = 0; i < number; i++) {
+        (void)snprintf(bytes, sizeof bytes, "%d.test", i);
+        if (resolve(bytes, &(struct in_addr){0}) != 0) return -1;
+    }
+    return 0;
+}
+
 /* Reading first means that the later writes cause no fault, and so set no time. */
 static long map(void)
 {
@@ -179,6 +230,12 @@ static long act(const char *name)
     ACTION("http", serve_http());
     ACTION("proxy", call_proxy(operand, NULL));
     ACTION("tunnel", call_proxy("HTTPS_PROXY", operand));
+    ACTION("call", call(0));
+    ACTION("call-nonblocking", call(SOCK_NONBLOCK));
+    ACTION("call-again", call_again(0));
+    ACTION("call-peer",
+           getpeername(file, (struct sockaddr *)&called, &(socklen_t){sizeof called}) ? -1 : call_again(0));
+    ACTION("resolve", resolve_many());
     ACTION("map", map());
     ACTION("poke", mapped ? ++mapped[number] : -1);
     ACTION("count", mapped ? count() : -1);
