@@ -177,7 +177,8 @@ set(CPACK_DEBIAN_PROGRAMS_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PROGRAMS_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PROGRAMS_PACKAGE_SUGGESTS "erofs-utils, qemu-system-x86, skopeo, umoci, python3-pip, npm, restic") # images and backups
 set(CPACK_DEBIAN_PROGRAMS_PACKAGE_RECOMMENDS "clang, lld, wasi-libc, libclang-rt-dev-wasm32") # C in `dsdn deploy` and the playground
-set(CPACK_DEBIAN_PROGRAMS_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/debian/prerm)
+set(CPACK_DEBIAN_PROGRAMS_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/debian/postinst
+                                                ${CMAKE_CURRENT_SOURCE_DIR}/debian/prerm)
 set(CPACK_COMPONENT_DEVELOPMENT_DESCRIPTION "event-sourced replay engine of a storage network: libraries and headers")
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_NAME dsdn-dev)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SECTION libdevel)

@@ -27,24 +27,12 @@ static const char answer_script[] =
     "printf '%s\\n' \"$text\"\n"
     "[ \"$text\" != \"$answer\" ] || echo 'the answer was cut off; --env LLAMA_ARG_N_PREDICT=N allows N tokens' >&2\n";
 
-static int check_gguf(const char *path, struct dsdn_error *error)
-{
-    char magic[4] = "";
-    FILE *file = fopen(path, "rbe");
-    if (!file) return dsdn_fail_errno(error, errno, "%s", path);
-    bool is_gguf = fread(magic, sizeof magic, 1, file) == 1 && memcmp(magic, "GGUF", sizeof magic) == 0;
-    (void)fclose(file);
-    return is_gguf ? DSDN_OK
-                   : dsdn_fail(error, DSDN_E_FORMAT,
-                               "%.200s is not a GGUF file; for safetensors, name the model's folder", path);
-}
-
 static int add_gguf(struct image_builder *b, const char *path, struct local_image *image,
                     struct dsdn_error *error)
 {
     char real[PATH_MAX];
     if (!realpath(path, real)) return dsdn_fail_errno(error, errno, "%s", path);
-    int rc = check_gguf(real, error);
+    int rc = model_check_gguf(real, error);
     return rc ? rc
               : local_image_add_files(b, "/", &(struct local_file){"model.gguf", real}, 1, "/model", image,
                                       error);

@@ -13,4 +13,7 @@
 int local_image_of_model(struct image_builder *b, const char *folder, const char *model,
                          struct local_image *image, struct dsdn_error *error);
 
+/* FORMAT: the file is not GGUF, or is only one part of a model. */
+int model_check_gguf(const char *path, struct dsdn_error *error);
+
 #endif

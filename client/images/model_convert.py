@@ -9,6 +9,7 @@ Safetensors weights of the Llama architecture are quantized to 8 bits.  No code 
 import fnmatch
 import importlib
 import json
+import re
 import sys
 from collections.abc import Iterator
 from pathlib import Path
@@ -25,6 +26,7 @@ SETTINGS = ["config.json", "tokenizer.json", "tokenizer_config.json", "chat_temp
 PRE_TOKENIZERS = {("Digits", "ByteLevel"): "smollm", ("ByteLevel",): "gpt-2"}
 STORED_TYPES = {"BF16": "<u2", "F16": "<f2", "F32": "<f4"}
 QUANTIZED_BLOCK = 32
+GGUF_PART = re.compile(r"-\d{5}-of-(?!00001)\d{5}\.gguf$")
 
 
 class Refused(Exception):
@@ -38,8 +40,11 @@ def unsupported(what: str) -> Refused:
 def choose_files(sizes: dict[str, int], max_bytes: int) -> list[str]:
     """Returns one GGUF file, or else the weights and their settings."""
     ready = sorted(name for name in sizes if name.endswith(".gguf"))
+    whole = [name for name in ready if not GGUF_PART.search(name)]
+    if ready and not whole:
+        raise Refused("it is split into several GGUF files; join them with `llama-gguf-split --merge`, and name the result")
     if len(ready) > 1:
-        raise Refused(f"it has {len(ready)} GGUF files; name one, by appending /{ready[0]} for example")
+        raise Refused(f"it has {len(ready)} GGUF files; name one, by appending /{whole[0]} for example")
     weights = ready or sorted(fnmatch.filter(sizes, WEIGHTS))
     if not weights:
         raise Refused("it has neither a GGUF file nor model.safetensors")

@@ -48,7 +48,8 @@ static int install_filter(void)
     const struct sock_fprog program = {COUNT(rules), rules};
     const unsigned long flags = SECCOMP_FILTER_FLAG_NEW_LISTENER;
     long fd = syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, flags | WAIT_KILLABLE, &program);
-    return (int)(fd < 0 && errno == EINVAL ? syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, flags, &program) : fd);
+    return (int)(fd < 0 && errno == EINVAL ? syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, flags, &program)
+                                           : fd);
 }
 
 /* Linux allows a process one such filter, which a container around the node may have taken. */
@@ -59,7 +60,8 @@ static bool intercept(void)
     const struct msghdr message = {.msg_control = &control, .msg_controllen = sizeof control};
     const int filter = install_filter();
     if (filter < 0)
-        return dprintf(STDERR_FILENO, "dsdn: on this node, only clients that use HTTP_PROXY reach other hosts\n") > 0;
+        return dprintf(STDERR_FILENO,
+                       "dsdn: on this node, only clients that use HTTP_PROXY reach other hosts\n") > 0;
     memcpy(CMSG_DATA(&control.header), &filter, sizeof filter);
     return sendmsg(filters[1], &message, 0) == 0;
 }
@@ -106,7 +108,8 @@ static int take_socket(const struct seccomp_notif *call, int family)
     int process = (int)syscall(SYS_pidfd_open, (pid_t)number_after(status, "\nTgid:"), 0);
     int fd = process < 0 ? -1 : (int)syscall(SYS_pidfd_getfd, process, (int)call->data.args[0], 0);
     close_fd(&process);
-    if (socket_option(fd, SO_PROTOCOL) != IPPROTO_TCP || socket_option(fd, SO_DOMAIN) != family) close_fd(&fd);
+    if (socket_option(fd, SO_PROTOCOL) != IPPROTO_TCP || socket_option(fd, SO_DOMAIN) != family)
+        close_fd(&fd);
     return fd;
 }
 
@@ -127,7 +130,8 @@ static union socket_address proxy_address(int family, uint32_t address)
 static int start_connecting(int fd, const union socket_address *to, bool *finished)
 {
     const int flags = fcntl(fd, F_GETFL);
-    if (to->any.sa_family == AF_INET6) (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int));
+    if (to->any.sa_family == AF_INET6)
+        (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int));
     if (flags < 0 || fcntl(fd, F_SETFL, flags | O_NONBLOCK) != 0) return errno;
     const int result = connect(fd, &to->any, sizeof *to) == 0 ? 0 : errno;
     *finished = flags & O_NONBLOCK || (result != EINPROGRESS && result != EALREADY);

@@ -95,7 +95,8 @@ static void on_query(void *self, bool readable)
         ssize_t got = recvfrom(server, message, sizeof message, 0, (struct sockaddr *)&from, &from_len);
         if (got < 0) return;
         size_t len = respond(message, (size_t)got);
-        if (len) (void)sendto(server, message, len, 0, (struct sockaddr *)&from, from_len); /* it asks again */
+        if (len)
+            (void)sendto(server, message, len, 0, (struct sockaddr *)&from, from_len); /* it asks again */
     }
 }
 

@@ -74,6 +74,11 @@ static int choose_fast_mode(struct image_task *task, const struct dsdn_machine *
     (void)snprintf(memo, sizeof memo, "%s/kvm", task->self_tests);
     int rc = dsdn_isolation_choose(test->isolation, machine, cgroup, memo, &test->fast_mode, error);
     if (rc || test->fast_mode != DSDN_RUN_SANDBOX) return rc;
+    if (test->isolation == DSDN_ISOLATION_AUTO) {
+        (void)snprintf(test->without_kvm, sizeof test->without_kvm, "%.300s", error->message);
+        if (machine && dsdn_isolation_wants_machine(test->isolation))
+            test->retry_s = dsdn_isolation_retry_s(memo);
+    }
     if (test->is_public_network && !cgroup)
         return dsdn_fail(
             error, DSDN_E_IO,

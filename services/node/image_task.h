@@ -31,8 +31,11 @@ struct task_self_test {
     uint32_t machine_cnt;
     enum dsdn_isolation isolation;
     bool is_public_network;
-    bool repeats;                 /* even what has passed before */
-    enum dsdn_run_mode fast_mode; /* the result */
+    bool repeats; /* even what has passed before */
+    /* The results. */
+    enum dsdn_run_mode fast_mode;
+    char without_kvm[320]; /* why `auto` has picked the sandbox */
+    uint32_t retry_s;      /* 0, or when KVM is worth another trial */
 };
 
 struct task_run {

@@ -16,6 +16,7 @@ enum {
     RETRY_MAX_MS = 60000,
     RECHECK_MS = 60000, /* between self-tests that failed runs cause */
     SELF_TEST_MS = 600000,
+    SANDBOX_IN_USE_MS = 600000, /* between attempts to change to KVM */
     MEMORY_PERCENT = 75 /* of the host's memory, for all workloads and services */
 };
 
@@ -50,6 +51,7 @@ struct images {
     struct dsdn_error verdict;
     enum dsdn_run_mode fast_mode;
     char fast_machine[DSDN_CACHE_PATH_CAP];
+    char without_kvm[sizeof((struct task_self_test *)0)->without_kvm]; /* as it was last logged */
     struct dsdn_trouble waiting;
 
     struct layer_set *prefetch;
@@ -110,12 +112,30 @@ static void end_round(struct images *im, const struct dsdn_error *verdict)
                                                                   : DSDN_NODE_IMAGES_YES);
 }
 
+/* What runs in the sandbox has its layers in another form, and needs them again for a restart. */
+static void adopt_fast_mode(struct images *im, const struct task_self_test *test)
+{
+    struct dsdn_lines *lines = &im->program->host.lines;
+    const bool improves = !im->verdict.code && im->fast_mode == DSDN_RUN_SANDBOX && test->fast_mode == DSDN_RUN_KVM;
+    const bool waits = improves && layers_any_extracted(im->program->layers);
+    const char *why = waits ? "it works now, but must wait until the sandbox is idle or the node restarts"
+                            : test->without_kvm;
+    if (*why && strcmp(why, im->without_kvm) != 0)
+        dsdn_line(lines, waits || test->retry_s ? DSDN_WARN : DSDN_INFO, "images", "KVM is not used: %s%s", why,
+                  test->retry_s ? "; the node will try it again" : "");
+    if (improves && !waits) dsdn_line(lines, DSDN_INFO, "images", "fast runs and services now use KVM");
+    (void)snprintf(im->without_kvm, sizeof im->without_kvm, "%s", why);
+    if (!waits) im->fast_mode = test->fast_mode;
+    const uint64_t retry_ms = waits ? SANDBOX_IN_USE_MS : UINT64_C(1000) * test->retry_s;
+    if (retry_ms) im->due_ms = MIN(im->due_ms, clock_ticks() + retry_ms);
+}
+
 static void await_self_test(struct images *im)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
     const struct image_task *task = image_process_result(im->self_test);
     if (task) {
-        im->fast_mode = task->self_test.fast_mode;
+        adopt_fast_mode(im, &task->self_test);
         memcpy(im->fast_machine, task->self_test.machines[0].file, sizeof im->fast_machine);
         end_round(im, &task->error);
     } else if (clock_ticks() >= im->tested_ms + SELF_TEST_MS) {

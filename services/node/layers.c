@@ -307,6 +307,13 @@ const char *layers_path(const struct layer_set *set, uint32_t index)
     return set->form == LAYERS_EXTRACTED ? set->entries[index]->tree : set->entries[index]->file;
 }
 
+bool layers_any_extracted(const struct layers *layers)
+{
+    for (const struct layer_set *set = layers->sets; set; set = set->next)
+        if (set->form == LAYERS_EXTRACTED) return true;
+    return false;
+}
+
 void layers_release(struct layer_set *set)
 {
     if (!set) return;

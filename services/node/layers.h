@@ -50,4 +50,7 @@ void layers_step(struct layers *l);
 bool layers_take(struct layers *l, const struct dsdn_client_out *out);
 struct layers_usage layers_usage(const struct layers *l);
 
+/* Whether anybody holds a set for the sandbox. */
+bool layers_any_extracted(const struct layers *layers);
+
 #endif

@@ -69,6 +69,24 @@ static void a_wrong_path_is_not_taken_for_a_name_on_the_hub(void **unused)
     (void)hash_of("model.safetensors", DSDN_E_FORMAT);
 }
 
+static void a_part_of_a_model_is_refused(void **unused)
+{
+    /* Three keys: a list of strings, a number of 32 bits, and the number of parts. */
+    char file[] = "GGUF\3\0\0\0" "\0\0\0\0\0\0\0\0" "\3\0\0\0\0\0\0\0"
+                  "\1\0\0\0\0\0\0\0t" "\11\0\0\0" "\10\0\0\0" "\1\0\0\0\0\0\0\0" "\13\0\0\0\0\0\0\0split.count"
+                  "\1\0\0\0\0\0\0\0n" "\4\0\0\0" "\7\0\0\0"
+                  "\13\0\0\0\0\0\0\0split.count" "\2\0\0\0" "?";
+    (void)unused;
+    install_tools();
+    for (char parts = 0; parts <= 2; parts++) {
+        FILE *model = fopen("p/part.gguf", "w");
+        file[sizeof file - 2] = parts;
+        assert_true(model && fwrite(file, sizeof file, 1, model) == 1 && fclose(model) == 0);
+        (void)hash_of("part.gguf", parts < 2 ? DSDN_OK : DSDN_E_FORMAT);
+    }
+    assert_non_null(strstr(why.message, "one of 2 parts"));
+}
+
 static void the_server_hides_requests_and_its_name_stays_text(void **unused)
 {
     struct local_image image;
@@ -123,6 +141,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_folder_is_converted_again_only_after_a_change),
         TEST(a_wrong_path_is_not_taken_for_a_name_on_the_hub),
+        TEST(a_part_of_a_model_is_refused),
         TEST(the_server_hides_requests_and_its_name_stays_text),
         TEST(a_private_module_keeps_its_input_its_store_and_its_limits),
     };

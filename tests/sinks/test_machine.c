@@ -11,6 +11,7 @@
 
 #include <signal.h>
 #include <sys/socket.h>
+#include <zstd.h>
 
 #define MIB (UINT64_C(1) << 20)
 
@@ -129,7 +130,7 @@ static void the_hardware_of_a_version_is_fixed(void **state)
     const struct dsdn_guest_job job = {.layer_cnt = 2, .layer_bytes = {62 * MIB + 4096, 4096}};
     assert_int_equal(DSDN_MACHINE_VERSION, 0x101);
     assert_string_equal(
-        command_line(&(struct dsdn_qemu_hardware){DSDN_RUN_EXACT, 512 * MIB, 1, &job, {"a", "b"}}),
+        command_line(&(struct dsdn_qemu_hardware){DSDN_RUN_EXACT, 512 * MIB, 1, &job, {"a", "b"}, "pc-i440fx-7.2"}),
         "qemu -nodefaults -no-user-config -S -display none -action reboot=shutdown "
         "-chardev socket,id=monitor,fd=3 -mon monitor,mode=control "
         "-M pc-i440fx-7.2,nvdimm=on,smm=off,vmport=off,mem-merge=off -global apic.vapic=off "
@@ -151,12 +152,47 @@ static void the_largest_service_boots_with_the_kernels_defences(void **state)
     const uint64_t most = 4096 * MIB;
     const struct dsdn_guest_job job = {
         .flags = DSDN_GUEST_SERVICE, .layer_cnt = 4, .layer_bytes = {most, most, most, most}};
-    const char *line = command_line(&(struct dsdn_qemu_hardware){DSDN_RUN_KVM, 64 * most, 64, &job, {""}});
+    const char *line = command_line(&(struct dsdn_qemu_hardware){DSDN_RUN_KVM, 64 * most, 64, &job, {""}, ""});
     assert_int_equal(dsdn_guest_region_bytes(&job), DSDN_GUEST_REGION_MAX);
+    assert_non_null(strstr(line, "-M pc,"));
     assert_true(strstr(line, "-smp 64 -accel kvm") && strstr(line, "virtserialport") &&
                 strstr(line, "memmap=16384M!") && strstr(line, "-- boot "));
     assert_false(strstr(line, "-icount") || strstr(line, "-seed") || strstr(line, "nokaslr") ||
                  strstr(line, "mitigations"));
+}
+
+static const char *board_of(const char *name)
+{
+    static char board[DSDN_BOARD_CAP];
+    char stream[256] = "QEVM\0\0\0\3\7\0\0\0";
+    uint8_t snapshot[512];
+    (void)sprintf(stream + 12, "%c%s1", (char)strlen(name), name);
+    size_t len = ZSTD_compress(snapshot, sizeof snapshot, stream, sizeof stream, 1);
+    return dsdn_board_of_snapshot((struct dsdn_view){snapshot, len}, board, &error) ? "refused" : board;
+}
+
+static const char *board_among(const char *listing)
+{
+    static char board[DSDN_BOARD_CAP];
+    return dsdn_board_pick((struct dsdn_view){(const uint8_t *)listing, strlen(listing)}, board, &error) ? "none" : board;
+}
+
+static void a_machine_keeps_the_board_that_it_was_built_on(void **state)
+{
+    char board[DSDN_BOARD_CAP];
+    (void)state;
+    assert_string_equal(board_of("pc-i440fx-7.2"), "pc-i440fx-7.2");
+    assert_string_equal(board_of("pc-i440fx-10.1"), "pc-i440fx-10.1");
+    assert_string_equal(board_of("pc-i440fx-7.2,usb=on"), "refused");
+    assert_string_equal(board_of("pc-i440fx-7.2222222222222222222222222222"), "refused");
+    assert_string_equal(board_of("pc"), "refused");
+    assert_int_equal(dsdn_board_of_snapshot((struct dsdn_view){(const uint8_t *)"QEVM", 4}, board, &error), DSDN_E_FORMAT);
+
+    assert_string_equal(board_among("pc  PC (alias of pc-i440fx-10.0)\npc-i440fx-10.0  PC\npc-i440fx-7.2  PC\npc-i440fx-7.1  PC\n"),
+                        "pc-i440fx-7.2");
+    assert_string_equal(board_among("pc-i440fx-9.2  PC\npc-i440fx-7.2  PC (deprecated)\npc-q35-8.0  PC\npc-i440fx-11.0"),
+                        "pc-i440fx-9.2");
+    assert_string_equal(board_among("pc-i440fx-6.2  PC\n"), "none");
 }
 
 #define COUNT(n)        "{\"return\": {\"icount\": " #n "}}\r\n"
@@ -285,6 +321,7 @@ int main(void)
         cmocka_unit_test(the_initrd_has_the_guest_and_its_modules_in_order),
         cmocka_unit_test(the_hardware_of_a_version_is_fixed),
         cmocka_unit_test(the_largest_service_boots_with_the_kernels_defences),
+        cmocka_unit_test(a_machine_keeps_the_board_that_it_was_built_on),
         cmocka_unit_test(the_count_does_not_depend_on_when_the_host_looks),
         cmocka_unit_test(trouble_with_qemu_is_no_result),
         cmocka_unit_test(a_guest_that_crashed_counts_as_killed),

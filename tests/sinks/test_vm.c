@@ -456,7 +456,8 @@ static void apparmor(void **state)
         spew(setting, (const uint8_t *)"0\n", 2);
         bool silent = where_forbidden(SYS_unshare, CLONE_NEWNS, 0, "AppArmor") == 2;
         spew(setting, (const uint8_t *)"1\n", 2);
-        _exit(!silent || where_forbidden(SYS_unshare, CLONE_NEWNS, 0, "apparmor_restrict_unprivileged_userns=1") != 1);
+        _exit(!silent || where_forbidden(SYS_unshare, CLONE_NEWNS, 0, "apparmor_restrict_unprivileged_userns=1") != 1 ||
+              where_forbidden(SYS_unshare, CLONE_NEWNS, 0, "/test_vm\" flags=(unconfined) { userns, }") != 1);
     }
     assert_int_equal(waitpid(pid, &status, 0), pid);
     if (WIFEXITED(status) && WEXITSTATUS(status) == 77) skip(); /* not root */

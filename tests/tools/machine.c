@@ -2,13 +2,15 @@
  *
  *     machine build FILE PACKAGE MIB
  *     machine check FILE
- *     machine choose FILE ISOLATION      prints the mode of fast runs
+ *     machine choose FILE ISOLATION [MEMO]   prints the mode of fast runs
  *     machine slowdown FILE MODE         in percent
  *     machine boot|restore FILE          does only that, and prints the CPU time in milliseconds
- *     machine run|serve FILE MODE [-l LAYER]... [-m MIB] [-c CPUS] [-i INSTRUCTIONS] [-t MS] COMMAND...
+ *     machine run|serve FILE MODE [-l LAYER]... [-m MIB] [-c CPUS] [-i INSTRUCTIONS] [-t MS]
+ *                                 [-e NAME=VALUE] COMMAND...
  *
  * `run` prints the ending, the instruction count and the output.  `serve` prints a service's log up to the
- * first exit of its command.  The exit status is 0 for any result, and 1 for an error. */
+ * first exit of its command, and answers each call to another host with that host's name.  DSDN_CGROUP names a
+ * cgroup.  The exit status is 0 for any result, and 1 for an error. */
 #include "guest/streams.h"
 #include "net/mux/mux.h"
 #include "sinks/exec/qemu/file.h"
@@ -53,25 +55,30 @@ static enum dsdn_run_mode mode_of(const char *name)
 
 static struct dsdn_run *start(const struct dsdn_machine *machine, bool service, int argc, char **argv)
 {
+    const char *variable = NULL;
     char folders[DSDN_GUEST_LAYERS_MAX][PATH_MAX];
     struct dsdn_run_spec spec = {.mode = mode_of(argv[0]),
                                  .machine = machine,
                                  .service = service,
                                  .memory_bytes = 256 << 20,
-                                 .instructions_max = UINT64_MAX};
-    for (int option; (option = getopt(argc, argv, "+l:m:c:i:t:")) != -1;) {
+                                 .instructions_max = UINT64_MAX,
+                                 .cgroup = getenv("DSDN_CGROUP")};
+    for (int option; (option = getopt(argc, argv, "+l:m:c:i:t:e:")) != -1;) {
         require(option != '?', "unknown option");
         uint64_t number = strtoull(optarg, NULL, 10);
         if (option == 'm') spec.memory_bytes = number << 20;
         if (option == 'c') spec.processors = (uint32_t)number;
         if (option == 'i') spec.instructions_max = number;
         if (option == 't') spec.deadline_ms = (uint32_t)number;
+        if (option == 'e') variable = optarg;
         if (option != 'l') continue;
         require(spec.layer_cnt < DSDN_GUEST_LAYERS_MAX, "too many layers");
         char *folder = folders[spec.layer_cnt];
         snprintf(folder, PATH_MAX, "%s.extracted", optarg);
         spec.layers[spec.layer_cnt++] = (struct dsdn_run_layer){.file = optarg, .folder = folder};
     }
+    spec.environment = &variable;
+    spec.environment_cnt = variable != NULL;
     spec.command = (const char *const *)argv + optind;
     spec.command_cnt = (size_t)(argc - optind);
     struct dsdn_run *run;
@@ -107,10 +114,30 @@ static void read_stream(struct mux *mux, int channel, struct mux_stream *stream,
     mux_read(stream, out, len);
 }
 
+static void answer_call(void *self, struct mux_stream *stream)
+{
+    char request[1024] = "", host[300], response[400];
+    const uint8_t *bytes;
+    size_t len = mux_peek(stream, &bytes);
+    (void)self;
+    if (!len || len >= sizeof request || !strstr(memcpy(request, bytes, len), "\r\n\r\n")) return;
+    require(sscanf(request, "CONNECT %299s", host) == 1, "a call does not begin with CONNECT");
+    mux_consume(stream, len);
+    mux_write(stream, response, (size_t)sprintf(response, "HTTP/1.1 200 OK\r\n\r\n%s;", host));
+    mux_close(stream);
+}
+
+static void accept_call(void *self, struct mux_stream *stream, uint8_t kind, const uint8_t *head, size_t head_len)
+{
+    (void)kind, (void)head, (void)head_len;
+    mux_watch(stream, answer_call, self);
+    answer_call(self, stream);
+}
+
 static void print_service_log(struct dsdn_run *run)
 {
     int channel = dsdn_run_channel(run);
-    struct mux *mux = mux_new(&(struct mux_options){.initiator = true});
+    struct mux *mux = mux_new(&(struct mux_options){.initiator = true, .accept = accept_call});
     struct mux_stream *stream = mux_open(mux, DSDN_GUEST_STREAM_RUN, "", 0);
     uint8_t head[DSDN_GUEST_RECORD_HEAD] = {DSDN_GUEST_RECORD_START}, body[DSDN_GUEST_CHUNK];
     require(fcntl(channel, F_SETFL, 0) == 0, "cannot make the channel block");
@@ -162,12 +189,12 @@ static void print_time(void (*step)(const struct dsdn_machine *), const struct d
     printf("%ld\n", processor_ms(RUSAGE_SELF) + processor_ms(RUSAGE_CHILDREN) - before);
 }
 
-static void print_choice(const struct dsdn_machine *machine, const char *text)
+static void print_choice(const struct dsdn_machine *machine, const char *text, const char *memo)
 {
     enum dsdn_isolation setting;
     enum dsdn_run_mode mode;
     must(dsdn_isolation_parse(text, &setting, &error));
-    must(dsdn_isolation_choose(setting, machine, NULL, NULL, &mode, &error));
+    must(dsdn_isolation_choose(setting, machine, getenv("DSDN_CGROUP"), memo, &mode, &error));
     printf("%s\n%s\n", modes[mode], error.message);
 }
 
@@ -192,7 +219,7 @@ int main(int argc, char **argv)
     if (!strcmp(action, "check"))
         must(dsdn_machine_check(machine, NULL, &error));
     else if (!strcmp(action, "choose"))
-        print_choice(machine, argv[3]);
+        print_choice(machine, argv[3], argc > 4 ? argv[4] : NULL);
     else if (!strcmp(action, "slowdown"))
         print_slowdown(machine, argv[3]);
     else if (!strcmp(action, "boot"))

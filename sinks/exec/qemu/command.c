@@ -74,7 +74,8 @@ static void add_board(struct dsdn_qemu_command *command, const struct dsdn_qemu_
 {
     uint64_t end =
         dsdn_guest_region_address(base_address(hardware), DSDN_GUEST_REGION_MAX) + DSDN_GUEST_REGION_MAX;
-    add(command, "-M", "pc-i440fx-7.2,nvdimm=on,smm=off,vmport=off,mem-merge=off");
+    add(command, "-M", "%s,nvdimm=on,smm=off,vmport=off,mem-merge=off",
+        hardware->mode == DSDN_RUN_EXACT ? hardware->board : DSDN_BOARD_NEWEST);
     add(command, "-global", "apic.vapic=off");
     add(command, "-bios", "/proc/self/fd/%d", FD(FIRMWARE));
     add(command, "-m", "%" PRIu64 "M,slots=%u,maxmem=%" PRIu64 "M", ram_bytes(hardware->memory_bytes) / MIB,

@@ -2,6 +2,7 @@
 #ifndef DSDN_SINKS_EXEC_QEMU_COMMAND_H
 #define DSDN_SINKS_EXEC_QEMU_COMMAND_H
 
+#include "sinks/exec/qemu/board.h"
 #include "sinks/exec/qemu/machine.h"
 
 /* QEMU's descriptors, counted from DSDN_QEMU_FIRST_FD. */
@@ -25,6 +26,7 @@ struct dsdn_qemu_hardware {
     uint32_t processors;
     const struct dsdn_guest_job *job;                       /* NULL: boot an exact machine for its snapshot */
     char layers[DSDN_GUEST_LAYERS_MAX][DSDN_QEMU_PATH_CAP]; /* as QEMU sees them */
+    char board[DSDN_BOARD_CAP];                             /* of an exact machine */
 };
 
 struct dsdn_qemu_command {

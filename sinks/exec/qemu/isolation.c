@@ -8,12 +8,13 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <time.h>
 #include <unistd.h>
 #ifdef __x86_64__
 #include <cpuid.h>
 #endif
 
-enum { SLOWDOWN_PERCENT_MAX = 150 };
+enum { SLOWDOWN_PERCENT_MAX = 150, PAUSE_MIN_S = 60, PAUSE_MAX_S = 86400 };
 
 /* The file `memo`.  It is valid for one boot, so its layout need not be portable. */
 struct trial {
@@ -21,6 +22,8 @@ struct trial {
     uint64_t qemu;
     uint8_t machine[32];
     char objection[256]; /* empty: KVM works well */
+    /* The host may only have been busy, so a failed trial is repeated after a pause that doubles. */
+    int64_t pause_s, due_s;
 };
 
 int dsdn_isolation_parse(const char *text, enum dsdn_isolation *out, struct dsdn_error *error)
@@ -76,6 +79,14 @@ static ssize_t read_start(const char *path, void *out, size_t cap)
     return len;
 }
 
+static int64_t uptime_s(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_BOOTTIME, &now);
+    return now.tv_sec;
+}
+
+/* Returns whether the earlier trial still counts. */
 static bool recall(const char *memo, struct trial *trial)
 {
     struct trial before;
@@ -83,6 +94,8 @@ static bool recall(const char *memo, struct trial *trial)
         read_start(memo, &before, sizeof before) != sizeof before ||
         memcmp(&before, trial, offsetof(struct trial, objection)) != 0)
         return false;
+    trial->pause_s = before.pause_s;
+    if (before.objection[0] && uptime_s() >= before.due_s) return false;
     memcpy(trial->objection, before.objection, sizeof before.objection - 1);
     return true;
 }
@@ -96,6 +109,18 @@ static void try_kvm(const struct dsdn_machine *machine, const char *cgroup, stru
     else if (percent > SLOWDOWN_PERCENT_MAX)
         snprintf(trial->objection, sizeof trial->objection, "took %" PRIu64 " %% of the native time",
                  percent);
+    trial->pause_s = trial->pause_s < PAUSE_MIN_S       ? PAUSE_MIN_S
+                     : trial->pause_s < PAUSE_MAX_S / 2 ? 2 * trial->pause_s
+                                                        : PAUSE_MAX_S;
+    trial->due_s = uptime_s() + trial->pause_s;
+}
+
+uint32_t dsdn_isolation_retry_s(const char *memo)
+{
+    struct trial trial;
+    if (read_start(memo, &trial, sizeof trial) != sizeof trial || !trial.objection[0]) return 0;
+    const int64_t left = trial.due_s - uptime_s();
+    return left < PAUSE_MIN_S ? PAUSE_MIN_S : left < PAUSE_MAX_S ? (uint32_t)left : PAUSE_MAX_S;
 }
 
 static int need_machine(const struct dsdn_machine *machine, struct dsdn_error *error)

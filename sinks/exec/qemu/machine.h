@@ -67,10 +67,14 @@ int dsdn_isolation_parse(const char *text, enum dsdn_isolation *out, struct dsdn
 bool dsdn_isolation_wants_machine(enum dsdn_isolation setting);
 
 /* dsdn_isolation_choose picks the mode of fast runs.  `auto` picks KVM only if a trial shows nearly native
- * speed, and never fails.  The file `memo` remembers the trial until the host reboots or QEMU is replaced.
- * `machine` may have any size; it and `memo` may be NULL.  If `auto` picks the sandbox, error->message says
- * why. */
+ * speed, and never fails.  The file `memo` remembers the trial until the host reboots or QEMU is replaced, and
+ * a failed one only for a while.  `machine` may have any size; it and `memo` may be NULL.  If `auto` picks the
+ * sandbox, error->message says why. */
 int dsdn_isolation_choose(enum dsdn_isolation setting, const struct dsdn_machine *machine, const char *cgroup,
                           const char *memo, enum dsdn_run_mode *out, struct dsdn_error *error);
+
+/* dsdn_isolation_retry_s returns after how many seconds `auto` would try KVM again, or 0 if no trial has
+ * failed. */
+uint32_t dsdn_isolation_retry_s(const char *memo);
 
 #endif

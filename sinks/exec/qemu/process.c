@@ -54,6 +54,15 @@ static struct dsdn_qemu_hardware hardware_for(const struct dsdn_run_launch *laun
     return hardware;
 }
 
+static int find_board(const char *program, const struct dsdn_machine *machine,
+                      struct dsdn_qemu_hardware *hardware, struct dsdn_error *error)
+{
+    if (hardware->mode != DSDN_RUN_EXACT) return DSDN_OK;
+    return dsdn_qemu_restores(hardware)
+               ? dsdn_board_of_snapshot(machine->parts[DSDN_MACHINE_SNAPSHOT], hardware->board, error)
+               : dsdn_board_for_snapshot(program, hardware->board, error);
+}
+
 static bool connect_pair(int *ours, int *theirs)
 {
     int ends[2];
@@ -104,6 +113,7 @@ static int spawn(struct dsdn_qemu *qemu, const struct dsdn_run_launch *launch, i
     struct dsdn_vm_tool tool = {.arguments = command.words, .descriptor_cnt = DSDN_QEMU_DESCRIPTORS};
     char program[PATH_MAX];
     int rc = dsdn_machine_find_qemu(program, sizeof program, error);
+    if (!rc) rc = find_board(program, spec->machine, &hardware, error);
     if (!rc) rc = open_descriptors(qemu, spec->machine, dsdn_qemu_restores(&hardware), fds, error);
     for (size_t i = 0; !rc && i < spec->layer_cnt; i++)
         rc = show_layer(spec->layers[i].file, (int)i, hardware.layers[i], &tool, fds, error);

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <pthread.h>
 #include <sched.h>
@@ -64,14 +65,28 @@ static bool apparmor_restricts_namespaces(void)
     return restricts;
 }
 
+/* An AppArmor pattern for this program, or for all of ours in its folder.  A question mark stands for any character. */
+static void own_programs(char *pattern, size_t cap)
+{
+    ssize_t len = readlink("/proc/self/exe", pattern, cap - 2);
+    pattern[len > 0 ? len : 0] = 0;
+    for (char *c = pattern; *c; c++)
+        if (*c < ' ' || *c > '~' || strchr("\"\\*[]{}^@,", *c)) *c = '?';
+    char *name = strrchr(pattern, '/');
+    if (name && strncmp(name, "/dsdn", strlen("/dsdn")) == 0) memcpy(name + strlen("/dsdn"), "*", sizeof "*");
+}
+
 static int cannot_isolate(const char *missing, int errno_value, struct dsdn_error *error)
 {
-    bool apparmor = (errno_value == EPERM || errno_value == EACCES) && apparmor_restricts_namespaces();
-    return dsdn_fail(error, DSDN_E_IO, "cannot sandbox programs, because this machine lacks %s: %s%s", missing,
-                     strerror(errno_value),
-                     apparmor ? ".  AppArmor restricts user namespaces (kernel.apparmor_restrict_unprivileged_userns=1): "
-                                "check that the profile dsdn.apparmor is loaded, as docs/how-to/run-linux-programs.md describes"
-                              : "");
+    char programs[PATH_MAX];
+    if ((errno_value != EPERM && errno_value != EACCES) || !apparmor_restricts_namespaces())
+        return dsdn_fail(error, DSDN_E_IO, "cannot sandbox programs, because this machine lacks %s: %s", missing, strerror(errno_value));
+    own_programs(programs, sizeof programs);
+    return dsdn_fail(error, DSDN_E_IO,
+                     "AppArmor denies the sandbox (kernel.apparmor_restrict_unprivileged_userns=1); write this to a file in "
+                     "/etc/apparmor.d, and load it with `apparmor_parser -r FILE`: abi <abi/4.0>, profile dsdn-local \"%.150s\" "
+                     "flags=(unconfined) { userns, }",
+                     programs);
 }
 
 static int refuse(const struct dsdn_vm_word *word, struct dsdn_error *error)
