@@ -47,19 +47,19 @@ static void test_verify_and_why(void **state)
     fol_close(&f);
 }
 
-/* Returns the batch at which a reader begins.  `warning` gets what it writes to standard error. */
+/* Returns the batch at which a reader begins.  `warning` gets what it warns of. */
 static uint64_t start_of(const char *dir, char warning[512])
 {
     struct dsdn_store *store;
     struct dsdn_engine *engine;
     struct dsdn_checkpoint_info info;
     char path[DSDN_CHECKPOINT_PATH];
-    FILE *const real = stderr;
     need(dsdn_store_open(dir, NULL, &store, NULL, &error));
-    stderr = fmemopen(warning, 512, "w+");
+    FILE *warnings = fmemopen(warning, 512, "w+");
+    saved_state_warn_on(warnings);
     int rc = saved_state_nearest(catalogue_default(), &(struct dsdn_checkpoint_options){0}, store, dir, UINT64_MAX, &engine, &info, path);
-    fclose(stderr);
-    stderr = real;
+    saved_state_warn_on(NULL);
+    fclose(warnings);
     assert_int_equal(rc, DSDN_OK);
     dsdn_engine_free(engine);
     dsdn_store_close(store);
