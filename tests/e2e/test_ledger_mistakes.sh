@@ -82,7 +82,7 @@ start() {
     await fetch -f "http://127.0.0.1:$port/ledger" >/dev/null || fail "the sequencer does not start: $(tail -3 sequencer.log)"
 }
 stop() { kill "${pid[sequencer]}"; wait "${pid[sequencer]}"; }
-is_upgraded() { fetch -f "http://127.0.0.1:$port/ledger" | grep -q 5.2.0; }
+is_upgraded() { fetch -f "http://127.0.0.1:$port/ledger" | grep -qF '"protocol":"5.2.0"'; }
 refuses_upgrade() { # MODULE MESSAGE
     (module=$1 coordinate --upgrade) >out 2>err
     [ $? = 6 ] || fail "$1 is not refused: $(tail -3 err)"
