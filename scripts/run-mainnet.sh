@@ -322,6 +322,7 @@ run_together() {
     [ ${#wrong[@]} = 0 ] || echo "warning: ${wrong[0]}" >&2
     [ "${LOG_LEVEL:-info}" = info ] || export RUST_LOG=dsdn=$LOG_LEVEL
     trap 'jobs -p | xargs -r kill 2>/dev/null || true; wait' EXIT
+    trap 'exit 130' INT # without it, bash ignores a Ctrl-C that arrives just as curl or sleep ends
     DSDN_ENV_FILE=$file dsdn-coordinator & # without arguments, it checks that no other network is meant
     until curl -s -m 5 -o /dev/null "$(url coordinator)/health"; do
         kill -0 $! 2>/dev/null || exit 1
